@@ -14,8 +14,8 @@ import (
 	"faultlab/nodes"
 )
 
-// misuses holds the kinds of fault that act on clients and admin requests, and not on the runtime. Each has a check of what the
-// clients see during the window of one fault.
+// misuses maps each kind of fault that acts on clients or admin requests, and not on the runtime, to a function that
+// checks the clients' history during one such fault.
 var misuses = map[string]func(t *testing.T, run *labs.Run, f nemesis.Fault, w history.Window){
 	"ops":              operated,
 	"membership":       operated,
@@ -143,7 +143,8 @@ func crashed(t *testing.T, run *labs.Run, f nemesis.Fault, w history.Window) {
 	}
 }
 
-// Lab returns a lab whose nodes are witnesses, and whose clients send ticks and reads.
+// Lab returns a test lab whose nodes only report what happened to them (see [System]). Its clients send "tick"
+// requests, which increment a counter, and reads.
 func Lab() labs.Lab {
 	operation := func(kind, name string) labs.Operation {
 		return labs.Operation{
@@ -167,8 +168,8 @@ func Lab() labs.Lab {
 	}
 }
 
-// A load is the workload of Lab. Clients alternate ticks and reads, and rotate over the nodes. In the final phase each client
-// reads every node.
+// A load is the workload of [Lab]. Clients alternate between "tick" and "read" requests, and rotate over the nodes. In
+// the final phase each client reads every node.
 type load struct{ read map[nodes.ID]int }
 
 func (l *load) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {

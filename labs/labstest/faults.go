@@ -11,10 +11,11 @@ import (
 	"faultlab/nodes"
 )
 
-// A view injects and heals a fault, and checks what a client sees before, during and after it.
+// A view is the test function for one kind of fault. It injects and heals a fault, and checks what a client sees
+// before, during and after the fault.
 type view func(w *world, k nemesis.Kind, f nemesis.Fault)
 
-// views holds the view of each kind of fault, except for the kinds that Misuse tests.
+// views maps each kind of fault to its test function, except for the kinds that [Misuse] tests.
 var views = map[string]view{
 	"partition":   cut,
 	"clog":        cut,
@@ -34,8 +35,8 @@ var views = map[string]view{
 	"disk":        damagedDisk,
 }
 
-// Faults tests every form of every kind of fault that a runtime supports, on one cluster. It fails if a kind has no view. cannot
-// names the kinds that the runtime is known not to support.
+// Faults tests every form of every kind of fault that a runtime supports, on one cluster. It fails if a kind has no
+// test function. The last parameter lists the kinds that the runtime is known not to support.
 func Faults(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), kinds []nemesis.Kind, cannot ...string) {
 	w := newWorld(t, start)
 	for _, k := range kinds {
@@ -82,7 +83,7 @@ func (w *world) hit(f nemesis.Fault) []nodes.ID {
 	return f.Nodes
 }
 
-// cut is the view of faults that block links. Requests time out on exactly the routes that use those links.
+// cut tests faults that block links. Requests must time out on exactly the routes that use those links.
 func cut(w *world, k nemesis.Kind, f nemesis.Fault) {
 	switch k.Name {
 	case "loss":
@@ -132,7 +133,8 @@ func cut(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 }
 
-// late is the view of slow links. Every request is answered, but delayed once for each slow link on its route.
+// late tests faults that slow links down. Every request must be answered, with one delay for each slow link on its
+// route.
 func late(w *world, k nemesis.Kind, f nemesis.Fault) {
 	const delay = 300 * time.Millisecond
 	f.Quality = &nodes.Quality{Delay: delay}
@@ -199,7 +201,7 @@ func spread(w *world, k nemesis.Kind, f nemesis.Fault, mean time.Duration) {
 	heal()
 }
 
-// shuffled is the view of links that duplicate or reorder messages. Every message still arrives.
+// shuffled tests faults that duplicate or reorder messages. Every message must still arrive.
 func shuffled(w *world, k nemesis.Kind, f nemesis.Fault) {
 	if f.Is(lateCopies) {
 		repeated(w, k, f)
@@ -265,7 +267,7 @@ const (
 	byThemselves = 3 // marks that may be reordered without a fault
 )
 
-// send sends a batch of marks over a link, and returns the receiver's state once all have arrived.
+// send sends a batch of numbered messages over a link, and returns the receiver's state once all have arrived.
 func (w *world) send(l nodes.Link) (got told) {
 	w.t.Helper()
 	w.batch++
@@ -279,7 +281,8 @@ func (w *world) send(l nodes.Link) (got told) {
 	return w.state(l.To)
 }
 
-// silent is the view of faults that kill or pause nodes. The nodes do not reply, and come back with the expected data.
+// silent tests faults that kill or pause nodes. The nodes must not reply during the fault, and must come back with the
+// expected data.
 func silent(w *world, k nemesis.Kind, f nemesis.Fault) {
 	if k.Name != "wipe" {
 		w.age()
@@ -326,7 +329,7 @@ func silent(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 }
 
-// restarted is the view of faults that restart nodes. The nodes are back before the fault is healed, with all their data.
+// restarted tests faults that restart nodes. The nodes must be back, with all their data, before the fault is healed.
 func restarted(w *world, k nemesis.Kind, f nemesis.Fault) {
 	w.age()
 	before := map[nodes.ID]told{}
@@ -344,7 +347,7 @@ func restarted(w *world, k nemesis.Kind, f nemesis.Fault) {
 	heal()
 }
 
-// A reading is the value of a node's clock at some cluster time between from and to.
+// A reading is the value of a node's clock at some cluster time in the interval [from, to].
 type reading struct{ clock, from, to time.Duration }
 
 func (w *world) look(at nodes.ID) (r reading) {
@@ -365,7 +368,7 @@ func gained(a, b reading) (least, most time.Duration) {
 	return b.clock - a.clock - (b.to - a.from), b.clock - a.clock - (b.from - a.to)
 }
 
-// skewedClock is the view of clock faults.
+// skewedClock tests clock faults.
 func skewedClock(w *world, k nemesis.Kind, f nemesis.Fault) {
 	const far, exact = time.Hour, 50 * time.Millisecond
 	switch f.Form {
@@ -409,7 +412,7 @@ func skewedClock(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 }
 
-// damagedDisk is the view of disk faults.
+// damagedDisk tests disk faults.
 func damagedDisk(w *world, k nemesis.Kind, f nemesis.Fault) {
 	w.age()
 	ids := w.hit(f)
@@ -466,7 +469,8 @@ func damagedDisk(w *world, k nemesis.Kind, f nemesis.Fault) {
 	}
 }
 
-// Upgrade does a rolling upgrade of all nodes to the binary bin, and checks that they then report the given edition.
+// Upgrade does a rolling upgrade of all nodes to the binary at the path bin, and checks that they then report the given
+// edition (the name of the build).
 func Upgrade(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), bin, edition string) {
 	w := newWorld(t, start)
 	k, form, err := nemesis.Parse("upgrade:rolling:bin=" + bin)

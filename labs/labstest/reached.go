@@ -17,10 +17,10 @@ var reached = flag.Int("reached", 0, "run this many seeds, and list the probes a
 
 var refusals = regexp.MustCompile(`(?:Refused|NotNow|NotYet)\{"([^"]+)"`)
 
-// Reached runs the number of seeds in the flag -reached, with all faults. It fails for each probe of the system that no run
-// reached, because no guarantee is tested on that path. guards lists the probes that a correct system does not reach, each with
-// the reason. Reached also logs the rejections in the source in folder that no client received; it matches them by their field
-// Why.
+// Reached runs as many seeds as the -reached flag gives, with all faults. It fails for each probe of the system that no
+// run reached, because no guarantee is tested on that code path. The map guards lists the probes that a correct system
+// does not reach, each with the reason. Reached also scans the source code in the given folder for rejection replies,
+// and logs those that no client received. It matches rejections by their Why field.
 func (x Trial) Reached(t *testing.T, folder string, guards map[string]string) {
 	if *reached == 0 {
 		t.Skip("this test is slow; run it with -reached 30")

@@ -27,8 +27,8 @@ type Trial struct {
 	Lab   labs.Lab
 	Start func(nodes.Spec) (labs.Cluster, error)
 
-	// WithoutEvents makes Bugs and Holds also judge each run as they would judge third-party nodes, which emit no events. A
-	// guarantee that is not Inside must still catch its bugs, and must still hold.
+	// WithoutEvents makes [Trial.Bugs] and [Trial.Holds] also judge each run as they would judge third-party nodes,
+	// which emit no events. Every guarantee must still hold and still catch its bugs, unless its Inside field is set.
 	WithoutEvents bool
 }
 
@@ -124,15 +124,16 @@ func (x Trial) median(t *testing.T, bug nodes.Bug) {
 	t.Logf("%s: a median of %d seeds catches it; the first failing seed is %d", bug.Name, took[len(took)/2], first)
 }
 
-// A Case describes one run of Holds.
+// A Case describes one of the runs that [Trial.Holds] performs.
 type Case struct {
 	Nemesis string
 	Seed    uint64
 	Time    time.Duration
 }
 
-// Holds asserts that without a bug no guarantee fails or stays unknown, under any faults. It runs four seeds with all faults,
-// one without faults, and one for each of the lab's faults. always reports whether a guarantee must be judged in a case.
+// Holds asserts that without a bug no guarantee fails or stays unknown, under any faults. It runs four seeds with all
+// faults, one without faults, and one for each of the lab's faults. The callback named always reports whether a
+// guarantee must be judged in a given run.
 func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
 	var cases []Case
 	for seed := uint64(1); seed <= 4; seed++ {
@@ -182,8 +183,9 @@ func acceptable(j labs.Judged, c Case, required bool) bool {
 	return j.Verdict == history.Pass
 }
 
-// Repeats asserts that the same seed gives the same bytes on one processor as on many, and when every message passes through its
-// wire format. The run must reach probe, so that the test is not vacuous.
+// Repeats asserts that runs are deterministic: the same seed gives identical output on one processor and on many, and
+// also when every message passes through its wire format. The run must reach the given probe, so that the test is not
+// vacuous.
 func (x Trial) Repeats(t *testing.T, o labs.Options, probe string) {
 	files := func(recode bool) map[string]string {
 		t.Helper()

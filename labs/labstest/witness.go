@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes"
 )
 
-// The requests and replies of a witness.
+// The requests and replies of a witness, a test node that only reports what happened to it.
 type (
 	ask  struct{ Via nodes.ID } // answered with yes, via another node if one is named
 	yes  struct{}
@@ -52,11 +52,12 @@ type (
 	}
 )
 
-// markEvery is the interval between marks. It is longer than the normal jitter between two nodes, and much shorter than the
-// delay that a reorder fault adds between regions.
+// markEvery is the interval between the numbered messages that test a link. It is longer than the normal jitter between
+// two nodes, and much shorter than the delay that a reorder fault adds between regions.
 const markEvery = 10 * time.Millisecond
 
-// edition is the build of this program. A test links another with -ldflags "-X faultlab/labs/labstest.edition=NAME".
+// edition names the build of this program. A test can link a build with another name by using -ldflags "-X
+// faultlab/labs/labstest.edition=NAME".
 var edition = "first"
 
 // System returns the system of witnesses, whose nodes report what happened to them.
@@ -121,7 +122,7 @@ func (n *witness) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// pass records the arrival of a mark.
+// pass records the arrival of one of the numbered messages that test a link.
 func (n *witness) pass(b passed) {
 	if b.Batch < n.now.Batch {
 		return
@@ -142,7 +143,7 @@ func (n *witness) pass(b passed) {
 	n.now.Marks++
 }
 
-// Wake sends the next mark.
+// Wake sends the next of the numbered messages that test a link.
 func (n *witness) Wake(env nodes.Env, _ string) {
 	if n.sent < n.out.Marks {
 		n.sent++

@@ -16,7 +16,7 @@ const (
 	longTimeout    = 30 * time.Second       // timeout for something that must happen, even on a busy machine
 )
 
-// A world is a cluster of witnesses, and one client.
+// A world is a test fixture: one client, and a cluster of nodes that only report what happened to them.
 type world struct {
 	t       *testing.T
 	c       labs.Cluster
@@ -60,7 +60,8 @@ func (w *world) run(d time.Duration) {
 	}
 }
 
-// until runs the cluster until holds returns true. It returns false if that does not happen within longTimeout.
+// until runs the cluster until the given condition is true. It returns false if that does not happen within
+// [longTimeout].
 func (w *world) until(holds func() bool) bool {
 	w.t.Helper()
 	for end := w.c.Now() + longTimeout; w.c.Now() < end; w.run(50 * time.Millisecond) {
@@ -71,7 +72,7 @@ func (w *world) until(holds func() bool) bool {
 	return false
 }
 
-// call sends a request to a node, and returns the reply, or nil if none arrives within wait.
+// call sends a request to a node and returns the reply, or nil if no reply arrives within the given timeout.
 func (w *world) call(to nodes.ID, body any, wait time.Duration) (reply any) {
 	w.t.Helper()
 	done := false
@@ -95,7 +96,7 @@ func (w *world) state(of nodes.ID) (state told) {
 	return state
 }
 
-// notes makes a node write n notes, one after another.
+// notes makes a node write n records to its disk, one after another.
 func (w *world) notes(at nodes.ID, n int, b note) {
 	w.t.Helper()
 	for range n {

@@ -19,8 +19,9 @@ const (
 	never time.Duration = -1
 )
 
-// cutoff returns the time up to which all changes must be known to all nodes at the first final read. It returns never if the last
-// fault was healed too late for any change. Periods in which the machine was too busy do not count towards convergeWithin.
+// cutoff returns the time up to which all changes must be known to all nodes at the first final read. It returns the
+// constant [never] if the last fault was healed too late to require that of any change. Periods in which the machine
+// was too busy do not count towards [convergeWithin].
 func cutoff(h *history.History) time.Duration {
 	at := h.End
 	for i := range h.Ops {
@@ -50,9 +51,9 @@ func cutoff(h *history.History) time.Duration {
 	return max(at, never)
 }
 
-// eventually returns a checker for eventual consistency. It first calls judge with ever, so that all changes count. If that fails,
-// it calls judge again with the result of cutoff. A failure that then disappears becomes unknown, because the later changes may
-// still have been in flight.
+// eventually returns a checker for eventual consistency. The checker first calls the function judge with no cutoff time
+// ([ever]), so that all changes count. If that fails, it calls judge again with the result of [cutoff]. A failure that
+// then disappears becomes unknown, because the later changes may still have been in flight.
 func eventually(judge func(h *history.History, cutoff time.Duration) history.Result) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := judge(h, ever)

@@ -14,7 +14,7 @@ import (
 
 // This file has the code that g-counter and pn-counter share: an eventually consistent counter.
 
-// counter returns the lab of a counter. draw generates the delta of each add.
+// counter returns the lab for a counter workload. The function draw generates the delta of each "add" request.
 func counter(name, about, letter, change string, example int64, draw func(r *rand.Rand) int64) labs.Lab {
 	return plan{
 		name: name, about: about,
@@ -77,7 +77,8 @@ func counter(name, about, letter, change string, example int64, draw func(r *ran
 	}.lab()
 }
 
-// unsure returns the history with an unknown outcome for each add that returned after cutoff and did not fail.
+// unsure returns a history in which each "add" operation that returned after the cutoff time, and did not fail, has an
+// unknown outcome.
 func unsure(h *history.History, cutoff time.Duration) *history.History {
 	if !changed(h, cutoff) {
 		return h
@@ -124,7 +125,8 @@ func (w *counterWork) observe(_ *labs.Client, op *history.Op, phase history.Phas
 	}
 }
 
-// spread reports whether every node was read since the last heal, and all returned the same possible value.
+// spread reports whether the counter has converged: every node was read since the last fault was healed, and all
+// returned the same valid value.
 func (w *counterWork) spread() bool {
 	var first int64
 	some := false

@@ -45,7 +45,8 @@ func Kafka() labs.Lab {
 	}.lab()
 }
 
-// fitsKafka returns what is wrong with a reply. With asRequested, a poll may only return the logs and offsets of its request.
+// fitsKafka returns why a reply is malformed, or "" if it is valid. If asRequested is true, a poll may return only the
+// logs and offsets that it requested.
 func fitsKafka(in, out any, asRequested bool) string {
 	switch in := in.(type) {
 	case Send:

@@ -94,8 +94,9 @@ func (w *kvWork) request(c *labs.Client, changing bool) any {
 	return Cas{Key: number(k), From: number(w.held[k]), To: number(w.value[k])}
 }
 
-// writeOwnKey alternates a write and a compare-and-set from that value, on a key that no other client uses.
-// On a shared key, races and stale reads can make every compare-and-set miss, which says nothing about recovery.
+// writeOwnKey alternates between a write and a compare-and-set that expects the written value, on a key that no other
+// client uses. On a shared key, races and stale reads could make every compare-and-set fail, even in a system that has
+// recovered.
 func (w *kvWork) writeOwnKey(c *labs.Client) any {
 	if w.own[c.ID] == 0 {
 		w.all++
@@ -177,7 +178,8 @@ func newQueue[T ~int64](first, last T) *queue[T] {
 	return &queue[T]{first: first, last: last, has: map[nodes.ID]T{}, done: map[nodes.ID]int{}}
 }
 
-// next returns the item that client c reads next. done is its number of successful final reads. ok is false if no item is left.
+// next returns the item that client c reads next. The parameter done is the number of the client's successful final
+// reads. ok is false if no item is left.
 func (q *queue[T]) next(c nodes.ID, done int) (thing T, ok bool) {
 	if thing, busy := q.has[c]; busy && done == q.done[c] {
 		return thing, true

@@ -33,11 +33,11 @@ func Labs() []labs.Lab {
 // duplicate no message.
 var defaultFaults = []string{"partition", "slow", "reorder:duplicate=0", "pause"}
 
-// under lists the faults under which all guarantees of this package apply. A node that is killed keeps its folder.
+// under lists the faults under which all guarantees of this package apply. A node that is killed keeps its files.
 var under = []string{"partition", "slow", "reorder", "pause", "kill", "restart-all", "power-loss", "loss", "lost-reply", "duplicate", "clog", "clock", "client-crash"}
 
-// first makes the first partition of a run a complete split. Nodes that flood messages can route around a single cut link, and a
-// run of 20 s has only one fault.
+// first selects the form of a run's first partition: a complete split into two halves. Nodes that flood messages can
+// route around a single cut link, and a run of 20 s has only one fault.
 var first = map[string]string{"partition": "halves"}
 
 const (
@@ -48,7 +48,7 @@ const (
 	maxMisses      = 3  // consecutive failed final reads after which a client gives up
 )
 
-// A plan holds the parts in which the workloads differ.
+// A plan defines one Maelstrom workload. It holds the parts that differ between workloads.
 type plan struct {
 	name, about   string
 	protocol      []labs.Endpoint
@@ -62,7 +62,7 @@ type plan struct {
 	asTest        func(*testPlan) // changes what differs under lab test
 }
 
-// lab returns the lab of a plan.
+// lab builds the lab for the workload that p defines.
 func (p plan) lab() labs.Lab {
 	return labs.Lab{
 		Name: p.name, About: p.about, Guide: guide,
@@ -122,8 +122,8 @@ func (p plan) outcome(in, out any) history.Outcome {
 	return history.OK
 }
 
-// refusal classifies an error reply. An error that answers the request is OK; see answer. Other codes have the meaning that
-// Maelstrom's protocol gives them, and an unknown code gives Unknown.
+// refusal returns the outcome for an error reply. An error that is a valid result of the request gives OK; see
+// [answer]. Other codes have the meaning that Maelstrom's protocol gives them, and an unknown code gives Unknown.
 func refusal(in any, e wire.Error) history.Outcome {
 	switch {
 	case answer(in, e):
@@ -215,8 +215,9 @@ func unmet(op *history.Op) bool {
 	return refused && (e.Code == wire.KeyNotFound || e.Code == wire.Precondition)
 }
 
-// responsive is like served, but accepts an unmet condition for any write: a node may pass on that error from a
-// compare-and-set of its own. R1 separately requires that writes are acknowledged.
+// responsive is like [served], but also accepts any write that was rejected because a key was missing or had another
+// value. A node may pass on such an error from a compare-and-set of its own. The recovery guarantee R1 separately
+// requires that writes are acknowledged.
 func responsive(op *history.Op) bool { return served(op) || writeType(op.In) != "" && unmet(op) }
 
 // recovers returns R1, the guarantee that each node serves its clients again. It is judged without faults too: it is the only
@@ -263,8 +264,8 @@ func available(share float64) []labs.Guarantee {
 	}
 }
 
-// servesShare checks that a share of all operations was served. The result is unknown if only misses on a busy machine
-// keep the run below that share.
+// servesShare returns a checker that requires the given fraction of all operations to be served. The result is unknown
+// if the run falls short only because of operations that failed while the machine was overloaded.
 func servesShare(share float64, served func(*history.Op) bool) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := servedOf(h, share, served, func(*history.Op) bool { return true })
@@ -281,7 +282,8 @@ func servesShare(share float64, served func(*history.Op) bool) checker.Checker {
 	})
 }
 
-// servedOf checks that at least the given share of the operations that counts selects was served.
+// servedOf checks that at least the given fraction of operations was served. It considers only the operations for which
+// the predicate counts returns true.
 func servedOf(h *history.History, share float64, served, counts func(op *history.Op) bool) history.Result {
 	asked, done := 0, 0
 	var first []int
@@ -323,7 +325,8 @@ type driver struct {
 	learn     func(c *labs.Client, op *history.Op, phase history.Phase) // called with each outcome; may be nil
 	converged func() bool                                               // reports whether all nodes have converged; may be nil
 
-	// uncontended returns a write that no other client can cause to be rejected. If it is nil, draw is used.
+	// uncontended returns a write that cannot be rejected because of another client. If it is nil, the draw field
+	// generates the request.
 	uncontended func(c *labs.Client) any
 
 	writes   writeDebt
@@ -354,8 +357,8 @@ func (d *driver) of(c *labs.Client) *progress {
 	return p
 }
 
-// nextClientless returns the next node that has no client, so that its convergence is observed too. It returns home if every node has
-// a client.
+// nextClientless returns the next node that has no client, so that the convergence of that node is observed too. If
+// every node has a client, it returns the parameter home.
 func (d *driver) nextClientless(home nodes.ID) nodes.ID {
 	for range d.t.Members {
 		id := d.t.Members[d.next%len(d.t.Members)].ID

@@ -142,7 +142,7 @@ type TsOK struct {
 	Ts int64 `json:"ts"`
 }
 
-// Traffic is the event of how many messages nodes sent each other in the whole run.
+// Traffic is an event that records how many messages the nodes sent each other in the whole run.
 type Traffic struct {
 	Messages uint64 `json:"messages"`
 }

@@ -17,8 +17,8 @@ type payload struct {
 	absent       func(out any) bool
 }
 
-// payloadOf returns the field that a guarantee of this workload reads. ok is false if an omission cannot look like
-// lost data.
+// payloadOf returns the reply field that the guarantee g depends on. ok is false if omitting the field cannot be
+// mistaken for data loss.
 func (p plan) payloadOf(g labs.Guarantee) (field payload, ok bool) {
 	switch {
 	case p.name == "broadcast":
@@ -31,7 +31,8 @@ func (p plan) payloadOf(g labs.Guarantee) (field payload, ok bool) {
 	return payload{}, false
 }
 
-// namingOmissions returns guarantees with the same verdicts. If one fails and no reply has its payload, the reason says so.
+// namingOmissions wraps the guarantees without changing their verdicts. If a guarantee fails and no reply has the data
+// field that it depends on, the failure reason names the missing field.
 func (p plan) namingOmissions(guarantees []labs.Guarantee) []labs.Guarantee {
 	all := slices.Clone(guarantees)
 	for i, g := range guarantees {
@@ -52,8 +53,8 @@ func (p plan) namingOmissions(guarantees []labs.Guarantee) []labs.Guarantee {
 	return all
 }
 
-// neverSent returns the last operation with the payload's type of reply, if all such replies lack the payload. Otherwise it
-// returns nil.
+// neverSent checks whether the field f is missing from every reply of the type that should carry it. If so, it returns
+// the last operation with such a reply. Otherwise it returns nil.
 func (f payload) neverSent(h *history.History) (last *history.Op) {
 	for i := range h.Ops {
 		if op := &h.Ops[i]; nameOf(op.Out) == f.reply {

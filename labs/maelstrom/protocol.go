@@ -23,7 +23,7 @@ func uniqueIDsProtocol() []labs.Endpoint {
 	return []labs.Endpoint{{About: "Returns an id that no node has returned before.", Request: Generate{}, Replies: []any{GenerateOK{`"n1-17"`}}}}
 }
 
-// alreadyAdded is the error by which a set may acknowledge an element.
+// alreadyAdded declares the error reply with which a node may acknowledge an element that is already in its set.
 func alreadyAdded() []labs.ErrorReply {
 	return []labs.ErrorReply{{Code: wire.KeyExists, When: "The node already has the element. This counts as an acknowledgement."}}
 }
@@ -154,7 +154,8 @@ func keyValueProtocol() []labs.Endpoint {
 	}
 }
 
-// txnProtocol declares transactions whose writes are steps of this kind.
+// txnProtocol declares the requests of a transaction workload. The parameter write is the name of its write operation,
+// "append" or "w".
 func txnProtocol(write JSON) []labs.Endpoint {
 	type Txn struct {
 		Txn []Step `json:"txn" doc:"The steps. Each is an operation, a key and a value. The value of a read is null."`

@@ -37,7 +37,8 @@ func maelstromServices() map[string]func() nodes.Node {
 	return all
 }
 
-// do executes a request against a store that get reads. It returns the reply and, if set is true, the key and value to write.
+// do executes a request against a key-value store, which it reads through the function get. It returns the reply. If
+// the result set is true, the caller must write the returned key and value.
 func do(body any, get func(key JSON) (JSON, bool)) (reply any, key, value JSON, set bool) {
 	switch b := body.(type) {
 	case Read:
@@ -141,7 +142,7 @@ func newSeqKV(maxStale time.Duration) *seqKV {
 	return &seqKV{keys: map[JSON][]version{}, past: []moment{{}}, seen: map[nodes.ID]int{}, maxStale: maxStale}
 }
 
-// A version is the value of a key from the state numbered since on.
+// A version is one value of a key, with the number of the first store state that has this value.
 type version struct {
 	since int
 	value JSON
@@ -191,7 +192,8 @@ func (s *seqKV) Receive(env nodes.Env, m nodes.Message) {
 	env.Send(m.From, reply)
 }
 
-// try evaluates a request against the state numbered at, and reports whether the request would change that state.
+// try evaluates a request against the store state with the given number, and reports whether the request would change
+// that state.
 func (s *seqKV) try(body any, at int) (reply any, key, value JSON, changes bool) {
 	reply, key, value, set := do(body, func(k JSON) (JSON, bool) { return s.read(k, at) })
 	old, there := s.read(key, at)
@@ -207,7 +209,7 @@ func (s *seqKV) read(key JSON, at int) (JSON, bool) {
 	return "", false
 }
 
-// forget drops the oldest state, and the value that only it had.
+// forget drops the oldest state of the store, and the value that no later state has.
 func (s *seqKV) forget() {
 	s.past = s.past[1:]
 	s.first++

@@ -55,7 +55,8 @@ func (w *setWork) observe(_ *labs.Client, op *history.Op, phase history.Phase) {
 	}
 }
 
-// spread reports whether every node was read since the last heal and returned all acknowledged elements.
+// spread reports whether the set has converged: every node was read since the last fault was healed, and returned all
+// acknowledged elements.
 func (w *setWork) spread() bool {
 	for _, has := range w.last {
 		if slices.ContainsFunc(w.added, func(e JSON) bool { return !has[e] }) {
@@ -65,7 +66,7 @@ func (w *setWork) spread() bool {
 	return len(w.last) == len(w.t.Members)
 }
 
-// setGuarantees returns the guarantees of a set workload. Their ids start with letter.
+// setGuarantees returns the guarantees of a set workload. Their ids start with the given letter.
 func setGuarantees(t nodes.Topology, letter, noun string, view view) []labs.Guarantee {
 	return []labs.Guarantee{
 		{

@@ -13,14 +13,16 @@ import (
 	"faultlab/nodes"
 )
 
-// TestSettings are the options of lab test that labs.Options does not have. Their JSON is a variant of each lab of this
-// package, which runs and judges as `maelstrom test` does; see [labs.Lab.WithVariant]. Fields are named after the flags.
+// TestSettings holds the options of the "lab test" command that [labs.Options] lacks. Passing their JSON to
+// [labs.Lab.WithVariant] makes any lab of this package run and judge as `maelstrom test` does. Fields are named after
+// the flags.
 type TestSettings struct {
 	Nodes       []string `json:"nodes"`
 	Latency     int      `json:"latency"` // mean, in milliseconds
 	LatencyDist string   `json:"latency-dist"`
 	Topology    string   `json:"topology"`
-	// Skip is the share of the requests of labs.Options.Rate that are not sent. It allows rates that are not integers.
+	// Skip is the fraction of requests to leave out, relative to labs.Options.Rate. It allows request rates that are
+	// not integers.
 	Skip float64 `json:"skip,omitempty"`
 
 	ConsistencyModels []string `json:"consistency-models"`
@@ -29,7 +31,7 @@ type TestSettings struct {
 	MaxWritesPerKey   int      `json:"max-writes-per-key"`
 }
 
-// spreads returns the values of --latency-dist.
+// spreads maps each valid value of --latency-dist to its latency distribution.
 func spreads() map[string]nodes.Spread {
 	return map[string]nodes.Spread{"constant": nodes.Constant, "uniform": nodes.Uniform, "exponential": nodes.Exponential}
 }

@@ -13,17 +13,17 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// messageCounts is the last event of a run of lab test.
+// messageCounts holds the message statistics of a "lab test" run. It is recorded as the run's last event.
 type messageCounts struct {
 	Clients uint64 `json:"clients"` // messages to or from a client, including init and topology
 	Servers uint64 `json:"servers"` // all others: between nodes, even if they were lost, and to or from services
 
-	// Extra has each type of reply that clients got. The value is "" if some reply had only the fields of the protocol,
-	// and otherwise names another field.
+	// Extra has an entry for each type of reply that clients received. The value is "" if at least one such reply had
+	// only the fields of the protocol. Otherwise it names a field that the protocol does not define.
 	Extra map[string]string `json:"extra_fields"`
 }
 
-// countsOf returns the counts of a run, which are zero if it has none.
+// countsOf returns the message counts recorded in a history, or zero counts if none were recorded.
 func countsOf(h *history.History) messageCounts {
 	for _, e := range slices.Backward(h.Events) {
 		if counts, ok := e.Event.(messageCounts); ok {
@@ -58,7 +58,8 @@ func newMeter(t nodes.Topology, protocol []labs.Exchange) *meter {
 	return m
 }
 
-// tap counts a line. A message between nodes counts when it is written, and not again when it is delivered.
+// tap counts one message, given as a line of a node's input or output. A message between nodes is counted when it is
+// written, and not again when it is delivered.
 func (m *meter) tap(_ nodes.ID, written bool, line []byte) {
 	e, err := wire.ReadEnvelope(line)
 	if err != nil {
@@ -127,7 +128,8 @@ func statistics(h *history.History, set view) (s labs.Statistics) {
 	return s
 }
 
-// stableLatencies returns the quantiles of the stable elements in milliseconds, or nil if no element is stable.
+// stableLatencies returns the latency quantiles, in milliseconds, of the set elements that are stable (present in the
+// last read). It returns nil if no element is stable.
 func stableLatencies(all []*element) map[string]int64 {
 	var ms []int64
 	for _, e := range all {
@@ -146,7 +148,8 @@ func stableLatencies(all []*element) map[string]int64 {
 	return quantiles
 }
 
-// An element is what the reads of a set showed of one value that a client tried to add. Each operation may be nil.
+// An element tracks one value that a client tried to add to a set, and the reads that did or did not return it. Each of
+// its operation fields may be nil.
 type element struct {
 	value   JSON
 	known   *history.Op // the first to return of its acknowledged add and the reads that have it

@@ -10,7 +10,7 @@ import (
 // A layout returns the neighbours of node i among n nodes. Indexes that are out of range are ignored.
 type layout func(i, n int) []int
 
-// layouts returns the values of --topology.
+// layouts maps each valid value of --topology to the function that computes a node's neighbours.
 func layouts() map[string]layout {
 	return map[string]layout{
 		"grid": grid, "line": line, "total": total, "tree": tree(2), "tree2": tree(2), "tree3": tree(3), "tree4": tree(4),
@@ -32,7 +32,8 @@ func neighbours(t nodes.Topology, l layout) Topology {
 	return Topology{all}
 }
 
-// grid fills the rows of the smallest square that holds all nodes.
+// grid returns the neighbours of node i when the n nodes are arranged, row by row, in the smallest square that holds
+// them.
 func grid(i, n int) []int {
 	side := int(math.Ceil(math.Sqrt(float64(n))))
 	list := []int{i + side, i - side}
@@ -55,7 +56,8 @@ func total(i, n int) []int {
 	return slices.Delete(list, i, i+1)
 }
 
-// tree fills a tree level by level. A node's list has its parent, and then its children.
+// tree returns a layout that arranges the nodes in a tree, level by level. A node's neighbours are its parent, followed
+// by its children.
 func tree(children int) layout {
 	return func(i, _ int) (list []int) {
 		if i > 0 {

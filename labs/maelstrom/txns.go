@@ -27,7 +27,8 @@ const (
 	stepsMax = 4
 )
 
-// transactions returns the lab of transactions whose writes use the operation write.
+// transactions returns the lab for a transaction workload. The parameter write is the name of its write operation,
+// "append" or "w".
 func transactions(name, about, letter string, write JSON) labs.Lab {
 	registers := write == doWrite
 	view := func(op *history.Op) ([]txn.Op, bool) { return txnView(op, write) }

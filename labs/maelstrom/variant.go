@@ -25,7 +25,7 @@ const (
 	testEmptyMost = 50 // see emptyMost; Maelstrom polls five times a second for 10 s
 )
 
-// A finalReads says how a test ends.
+// A finalReads says which reads, if any, clients make at the end of a "lab test" run.
 type finalReads int
 
 const (
@@ -34,7 +34,7 @@ const (
 	finalPolls                     // clients read every log to its end
 )
 
-// A testPlan is a plan under lab test.
+// A testPlan is a workload definition ([plan]) adapted for the "lab test" command.
 type testPlan struct {
 	plan
 	TestSettings
@@ -81,12 +81,12 @@ func (p *testPlan) latency() time.Duration { return time.Duration(p.Latency) * t
 
 func (p *testPlan) keys() keyPool { return keyPool{p.KeyCount, p.MaxWritesPerKey, skewed} }
 
-// decide adds a decisive guarantee.
+// decide adds a guarantee that counts towards the run's verdict, as opposed to an advisory guarantee.
 func (p *testPlan) decide(id, name, statement string, c checker.Checker) {
 	p.decisive = append(p.decisive, labs.Guarantee{ID: id, Name: name, Statement: statement, Checker: c, Under: under})
 }
 
-// guarantees returns the decisive guarantees, and then the advisory ones.
+// guarantees returns the guarantees that decide the verdict, followed by those that are only advisory.
 func (p *testPlan) guarantees(t nodes.Topology) []labs.Guarantee {
 	all := slices.Concat(p.namingOmissions(p.decisive), []labs.Guarantee{eachTypeSucceeds(), noExtraFields()})
 	for _, g := range append(p.namingOmissions(p.ownGuarantees(t)), p.answers()) {
@@ -165,7 +165,7 @@ func (p *testPlan) asTransactions(letter string, write JSON) {
 		})
 }
 
-// A testWork is a workload under lab test.
+// A testWork is a workload as the "lab test" command runs it.
 type testWork struct {
 	*driver
 	test *testPlan
@@ -186,5 +186,5 @@ func (w *testWork) Next(c *labs.Client, phase history.Phase) (r labs.Request, ok
 	return r, ok
 }
 
-// Settled reports whether the recovery phase is left out.
+// Settled reports whether the recovery phase can be skipped, which is the case if the test has no final reads.
 func (w *testWork) Settled() bool { return w.test.final == noFinalReads }

@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// This file has the checks that only lab test makes.
+// This file has the checks that only the "lab test" command makes.
 
 // succeeded reports whether Maelstrom counts an operation as ok: its reply is well-formed, and is not an error.
 func succeeded(op *history.Op) bool {
@@ -20,7 +20,8 @@ func succeeded(op *history.Op) bool {
 	return op.Outcome == history.OK && !refused
 }
 
-// succeedsShare returns the guarantee of --availability, or none for a share of 0.
+// succeedsShare returns the guarantee for --availability: the given fraction of requests must succeed. It returns no
+// guarantee if the fraction is 0.
 func succeedsShare(share float64) []labs.Guarantee {
 	if share <= 0 {
 		return nil
@@ -31,7 +32,8 @@ func succeedsShare(share float64) []labs.Guarantee {
 	}}
 }
 
-// eachTypeSucceeds is the check of Jepsen's stats.
+// eachTypeSucceeds returns the guarantee that each type of request succeeds at least once, as Jepsen's stats checker
+// requires.
 func eachTypeSucceeds() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "M2", Name: "each-type-ok", Statement: "Each type of request succeeds at least once.", Under: under,
@@ -59,7 +61,8 @@ func eachTypeSucceeds() labs.Guarantee {
 	}
 }
 
-// noExtraFields fails where Maelstrom's schemas leave a type of request without any success.
+// noExtraFields returns a guarantee that fails if all replies of some type have fields that the protocol does not
+// define. Maelstrom discards such replies, so no request of that type would succeed there.
 func noExtraFields() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "M3", Name: "no-extra-fields", Under: under,
@@ -80,7 +83,8 @@ func noExtraFields() labs.Guarantee {
 	}
 }
 
-// afterRecovery makes a failure of c unknown if a busy machine took a part of the recovery phase from the nodes.
+// afterRecovery wraps c so that a failure becomes unknown if the machine was overloaded during the recovery phase,
+// which left the nodes less time to recover.
 func afterRecovery(c checker.Checker) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		r := c.Check(h)
@@ -95,8 +99,8 @@ func afterRecovery(c checker.Checker) checker.Checker {
 	})
 }
 
-// notLost is the verdict of Jepsen's set-full, in which the read that started last decides. Final reads start in an
-// arbitrary order, so here an element is lost if any of them lacks it.
+// notLost returns a checker for lost set elements. It follows Jepsen's set-full checker, in which the read that started
+// last decides. Final reads start in an arbitrary order, so here an element is lost if any final read lacks it.
 func notLost(noun string, v view) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		var lost []*element

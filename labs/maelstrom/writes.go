@@ -20,7 +20,8 @@ func writeType(request any) string {
 	return ""
 }
 
-// writeKinds names the kinds of write that an operation belongs to: its type on any node, and its type on its own node.
+// writeKinds returns the two categories that a write belongs to: all writes of its request type, and the writes of that
+// type on the same node.
 func writeKinds(op *history.Op) []string {
 	kind := writeType(op.In)
 	if kind == "" {
@@ -32,7 +33,8 @@ func writeKinds(op *history.Op) []string {
 // A writeDebt records, by node and type of write, whether the node has yet to acknowledge such a write after the last heal.
 type writeDebt map[nodes.ID]map[string]bool
 
-// record notes the outcome of an operation. A node owes each type of write that it was ever sent.
+// record notes the outcome of an operation. After the last fault is healed, a node must acknowledge one write of each
+// type that it was ever sent.
 func (d writeDebt) record(op *history.Op) {
 	kind, node := writeType(op.In), nodes.ID(op.Node)
 	if kind == "" {

@@ -152,8 +152,9 @@ func (v value) plain() bool {
 	return v.open == '[' && !slices.ContainsFunc(v.parts, func(p value) bool { return p.open != 0 })
 }
 
-// shortened returns the parts of v. Of a long list of scalars, it keeps only ends elements at each end, and near elements on
-// each side of a highlighted word.
+// shortened returns the parts of v, and abbreviates a long list of scalars. The parameter ends is the number of
+// elements to keep at each end of the list. The parameter near is the number to keep on each side of a highlighted
+// word.
 func (v value) shortened(ends, near int, tell highlights) []value {
 	n := len(v.parts)
 	if !v.plain() || n <= 2*ends+4 {
@@ -226,7 +227,7 @@ type piece struct {
 	Tell bool
 }
 
-// mark splits text into pieces, so that the words in tell can be highlighted.
+// mark splits text into fragments, and flags the fragments that are words to highlight.
 func (tell highlights) mark(text string) []piece {
 	var out []piece
 	for _, w := range pieces(text) {

@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// A notation writes the operations of a run: as function calls if the run has AsCall, and otherwise as bodies.
+// A notation formats the operations of a run: as function calls if Run.AsCall is set, and otherwise as message bodies.
 type notation struct {
 	run  *labs.Run
 	tell highlights
@@ -46,7 +46,7 @@ func (n notation) long(op *history.Op) (in, out string) {
 	return words(op.In, n.tell), words(n.reply(op), n.tell)
 }
 
-// brief returns the request and the reply of an operation, for a bar.
+// brief returns the request and the reply of an operation in short form, for the operation's bar in the timeline.
 func (n notation) brief(op *history.Op) (in, out string) {
 	if n.calls() {
 		return n.call(op, 1, 0)
@@ -92,7 +92,8 @@ func (n notation) subjects(op *history.Op) []string {
 // noValue is the result of a function that succeeded and returned no value.
 const noValue = "ok"
 
-// call returns "write(3, 1)" and the result. It shortens long lists as value.shortened does.
+// call formats an operation as a function call, such as "write(3, 1)", and its result. It shortens long lists as
+// [value.shortened] does.
 func (n notation) call(op *history.Op, ends, near int) (call, result string) {
 	function, args, returned := n.run.AsCall(op)
 	var texts []string
@@ -112,7 +113,7 @@ func (n notation) call(op *history.Op, ends, near int) (call, result string) {
 	return call, strings.TrimSuffix(string(op.Outcome)+": "+failure.Text, ": ")
 }
 
-// literal writes a value in the syntax of JSON. Unlike words and label, it keeps null and false.
+// literal formats a value in JSON syntax. Unlike [value.words] and [value.label], it keeps null and false.
 func (v value) literal(ends, near int, tell highlights) string {
 	switch {
 	case v.word && v.text != "…" && v.text != `""`:

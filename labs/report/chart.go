@@ -105,7 +105,7 @@ func (p *path) box(x, y, w, h int) {
 	*p = append(*p, 'z')
 }
 
-// x returns the position of a time, in tenths of a unit.
+// x returns the horizontal position of time t in the chart, from 0 at the start of the run to 10000 at its end.
 func (s *series) x(t time.Duration) int { return int(t * 10000 / s.end) }
 
 // percentOf formats parts per 10,000 as a percentage, for CSS.
@@ -279,7 +279,7 @@ func (s *series) drawThroughput() throughput {
 	return t
 }
 
-// countTicks returns at most three round numbers up to top.
+// countTicks returns at most three round tick values for an axis of counts whose maximum is top.
 func countTicks(top int) []int {
 	step := 1
 	for unit := 1; ; unit *= 10 {

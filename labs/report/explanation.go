@@ -32,8 +32,8 @@ func ExplanationIn(dir string) *Explanation {
 // Page returns the address of the explanation, relative to the report.
 func (*Explanation) Page() string { return ExplanationFile }
 
-// Source returns the picture as the address of an image. A run folder may come from anywhere, and a browser runs no script
-// in an image.
+// Source returns the explanation's picture as an image URL. The picture is embedded as an image because a run folder is
+// untrusted, and browsers run no scripts in images.
 func (e *Explanation) Source() template.URL {
 	return template.URL("data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString(e.Picture))
 }

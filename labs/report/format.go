@@ -78,7 +78,7 @@ func at(d time.Duration) string {
 
 func list(words []string) string { return strings.Join(words, ", ") }
 
-// enumerate is like list, but puts "and" before the last word.
+// enumerate joins words like [list], but puts "and" before the last word.
 func enumerate(words []string) string {
 	if n := len(words); n > 1 {
 		return list(words[:n-1]) + " and " + words[n-1]
@@ -86,7 +86,7 @@ func enumerate(words []string) string {
 	return list(words)
 }
 
-// round formats the duration of a column.
+// round formats the length of time that one column of the chart covers.
 func round(d time.Duration) string {
 	if d%time.Second == 0 {
 		return Number(int(d/time.Second)) + " s"

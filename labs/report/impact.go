@@ -23,7 +23,7 @@ type outage struct {
 	When string
 }
 
-// newImpact returns nil if there is nothing to show.
+// newImpact builds the report's section on lost writes and outages. It returns nil if there is nothing to show.
 func newImpact(from *labs.Impact) *impact {
 	if from == nil || from.Losses == nil && len(from.Outages) == 0 {
 		return nil

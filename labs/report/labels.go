@@ -19,14 +19,17 @@ const (
 
 // A shape describes the replies to one type of request. It is inferred from the history.
 type shape struct {
-	// steps is true if each request has a list of steps and its reply has one result for each step.
+	// steps is true if each request has a list of steps, such as the reads and writes of a transaction, and its reply
+	// has one result for each step.
 	steps bool
-	// lists has the list fields that replies contain, by the verb of the step, or under "" if there are no steps.
-	// A reply omits an empty list, so only other replies show that a read returns one.
+	// lists maps the verb of a transaction step, such as "read", to the list-valued fields seen in its results. The key
+	// is "" for requests without steps. A reply omits an empty list, so the field can only be inferred from other
+	// replies.
 	lists map[string][]string
-	// numbers has the same for the number fields of steps. A reply also omits the number 0.
+	// numbers is like the lists field, but for the numeric fields of step results. A reply also omits the number 0.
 	numbers map[string][]string
-	// listed says whether any step of a kind returned a list. A kind is absent if its steps returned neither list nor number.
+	// listed records, for each kind of transaction step (see [value.kind]), whether any such step returned a list. A
+	// kind is absent if its steps returned neither a list nor a number.
 	listed map[string]bool
 }
 
@@ -73,8 +76,9 @@ func (n notation) shapeOf(op *history.Op) shape {
 	return s
 }
 
-// learnNumbers fills in numbers and listed from steps with their results. A number field that several verbs return, or that
-// only steps which read lists return, is an annotation such as a version, and not a result.
+// learnNumbers fills in s.numbers and s.listed from pairs of a transaction step and its result. A numeric field is
+// treated as an annotation, such as a version, and not as a result if several verbs return it, or if only steps that
+// read lists return it.
 func (s shape) learnNumbers(seen [][2]value) {
 	for _, x := range seen {
 		if slices.ContainsFunc(x[1].parts, value.list) {
@@ -105,8 +109,9 @@ func (s shape) learnNumbers(seen [][2]value) {
 	}
 }
 
-// complete returns the result of a step with the empty list or the 0 that the reply omits. If steps with that verb return
-// both lists and numbers, other steps of the same kind decide.
+// complete returns the result of a transaction step with an omitted empty list or 0 restored. If steps with the same
+// verb return both lists and numbers, it chooses between the two by looking at other steps of the same kind (see
+// [value.kind]).
 func (s shape) complete(step, result value) value {
 	lists, numbers := s.lists[step.verb()], s.numbers[step.verb()]
 	has := func(p value) bool { return slices.Contains(numbers, p.field) }
@@ -123,7 +128,8 @@ func (s shape) complete(step, result value) value {
 	return result
 }
 
-// kind returns the strings of a step without their digits, so that reads of "a/list1" and "a/list2" are of one kind.
+// kind classifies a transaction step by its strings with the digits removed, so that reads of "a/list1" and "a/list2"
+// are of the same kind.
 func (v value) kind() string {
 	var b strings.Builder
 	for _, p := range v.parts {
@@ -148,7 +154,8 @@ func (v value) objects() []value {
 	return nil
 }
 
-// verb returns the first field of a step if that field is a string.
+// verb returns the action of a transaction step, such as "read". That is the step's first field, if the field is a
+// string.
 func (v value) verb() string {
 	if len(v.parts) > 0 && v.parts[0].word {
 		return v.parts[0].text
@@ -170,7 +177,8 @@ func (v value) withLists(fields []string) value {
 	return v
 }
 
-// labels returns the request and the reply of an operation. It omits their least relevant parts to fit in room letters.
+// labels returns the labels for the request and the reply of an operation. It omits their least relevant parts to fit
+// the width room, in characters.
 func (n notation) labels(op *history.Op, room int) (in, out string) {
 	s := n.shapeOf(op)
 	request, reply := parse(full(op.In)), parse(full(n.reply(op)))
@@ -217,8 +225,8 @@ func (n notation) labels(op *history.Op, room int) (in, out string) {
 	return in, out
 }
 
-// fields returns the label of a body without the fields to skip. If it exceeds room letters, the first fields that the
-// reason of the failure does not mention are omitted. Lists are omitted last.
+// fields returns the label of a message body, without the fields for which skip returns true. If the label is wider
+// than room, in characters, it omits the first fields that the failure reason does not mention. Lists are omitted last.
 func (n notation) fields(body value, room int, skip func(value) bool) string {
 	if body.open != '{' {
 		return body.label(n.tell)
@@ -237,8 +245,8 @@ func (n notation) fields(body value, room int, skip func(value) bool) string {
 	return trim(ranks, " ", room, texts)[0]
 }
 
-// trim joins each row of texts. While a row exceeds room letters, it replaces the column of the lowest rank with "…"
-// in all rows. One column always remains.
+// trim joins each row of texts with sep. While a row is wider than room, in characters, it replaces the lowest-ranked
+// column with "…" in all rows. One column always remains.
 func trim(ranks []int, sep string, room int, rows ...[]string) []string {
 	order := make([]int, len(ranks))
 	for i := range order {

@@ -94,7 +94,7 @@ func finalWarnings(h *history.History) (all []string) {
 	return all
 }
 
-// serverEvents returns the first warnings and notices of a run, and the number of the others.
+// serverEvents returns the first warnings and notices of a run, and the number that it left out.
 func serverEvents(r *labs.Run) (events []serverEvent, more int) {
 	warnings := 0
 	for _, e := range r.History.Events {
@@ -254,7 +254,7 @@ func newLogView(r *labs.Run) *logView {
 	return v
 }
 
-// markGaps inserts a row wherever time that is not shown lies between two rows.
+// markGaps inserts a separator row between any two log rows that have an omitted period between them.
 func (v *logView) markGaps(shown func(time.Duration) bool) {
 	for i := len(v.Rows) - 1; i > 0; i-- {
 		from, to := v.Rows[i-1].at, v.Rows[i].at
@@ -267,7 +267,8 @@ func (v *logView) markGaps(shown func(time.Duration) bool) {
 	}
 }
 
-// fairShare returns how many lines each service may show. The lines that quiet services leave go to the others.
+// fairShare returns how many log lines each service may show. The unused quota of services with few lines goes to the
+// other services.
 func fairShare(services [][]logRow) int {
 	var counts []int
 	for _, lines := range services {
@@ -284,8 +285,9 @@ func fairShare(services [][]logRow) int {
 	return maxLogLines
 }
 
-// informative returns at most n of one service's lines, in their order. It takes one line of every shape before a second of
-// any, rare shapes before common ones, and among equals the lines closest to the periods.
+// informative selects at most n of one service's log lines, and keeps their order. It groups similar lines (see
+// logs.Shape), and takes one line from every group before a second from any. It prefers rare groups, and then the lines
+// closest to the given periods.
 func informative(lines []logRow, periods []period, n int) []logRow {
 	if len(lines) <= n {
 		return lines

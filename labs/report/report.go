@@ -124,7 +124,7 @@ type guarantee struct {
 	Evidence                    []fact
 }
 
-// A broken describes a node that broke; see nodes.Broken.
+// A broken describes a node that crashed by itself, violated the protocol or flooded the cluster; see nodes.Broken.
 type broken struct {
 	Node, At, What string
 	Stack          string   // of the goroutine that caused it; may be empty
@@ -233,12 +233,13 @@ func (p *page) addResults(r *labs.Run, o Options) {
 	p.ChecksSummary = Plural(len(p.Checks), "check") + ": " + strings.Join(counts, ", ")
 }
 
-// Others returns the causes that are listed without a reason.
+// Others returns the further causes of the verdict, which the page lists by name only.
 func (p page) Others() []cause {
 	return slices.DeleteFunc(slices.Clone(p.Causes), func(c cause) bool { return c.Reason != "" })
 }
 
-// draw calls do to build one part of the page. If do panics, draw notes that, and the other parts are still shown.
+// draw calls the given function to build one part of the page. If the function panics, draw records the panic, and the
+// other parts are still shown.
 func (p *page) draw(part string, do func()) {
 	defer func() {
 		if what := recover(); what != nil {
@@ -293,7 +294,8 @@ func failed(r *labs.Run) (string, []cause) {
 	return sentence(strings.Join(said, "; ")), all
 }
 
-// causes links to results. Only the first has its reason, because the table has all of them.
+// causes returns a link to each of the results. Only the first link includes the reason, because the table of
+// guarantees shows all reasons.
 func causes(results []labs.Judged) (all []cause) {
 	for i, j := range results {
 		if all = append(all, cause{Link: "g-" + j.ID, Name: j.ID + " " + j.Name}); i == 0 {
@@ -321,7 +323,8 @@ func byTier(results []labs.Judged) string {
 	return enumerate(parts)
 }
 
-// whole returns the cause for the run as a whole, or nil if there is none.
+// whole returns the cause of the verdict that concerns the run as a whole and not a single guarantee, or nil if there
+// is none.
 func whole(r *labs.Run) []cause {
 	if r.Reason == "" {
 		return nil

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// A logScale maps durations to y coordinates in tenths of a unit, with the longest at the top.
+// A logScale maps durations logarithmically to the chart's y coordinates, in tenths of a drawing unit. The longest
+// duration is at the top.
 type logScale struct {
 	low, span float64 // in decades
 	height    int

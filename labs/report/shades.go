@@ -9,7 +9,8 @@ import (
 
 // This file draws the faults of a timeline.
 
-// A shade is the period of one fault. Its name is at NameX and Y, and is empty if no row has room for it.
+// A shade is the shaded area that marks one fault in a timeline. The fault's name is drawn at (NameX, Y), and is empty
+// if no row has room for it.
 type shade struct {
 	X, W, NameX, Y int
 	Name, Title    string

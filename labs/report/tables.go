@@ -109,8 +109,8 @@ type shareRow struct {
 	Cells      []share
 }
 
-// A share is one cell of that table. Level ranges from 0 (at least 99% succeeded) to 4 (under 50%), and is -1 if there were no
-// requests.
+// A share is one cell of the table of success rates. Level ranges from 0 (at least 99% succeeded) to 4 (under 50%), and
+// is -1 if there were no requests.
 type share struct {
 	Percent, Count, P99 string
 	Level               int

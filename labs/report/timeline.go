@@ -39,7 +39,7 @@ type laneName struct {
 	Top            int
 }
 
-// A bar is one operation.
+// A bar shows one operation in the timeline.
 type bar struct {
 	X, Y, W, H int
 	Tail       int // x at which the dotted line of an unknown outcome ends; 0 if there is none
@@ -54,7 +54,7 @@ type bar struct {
 	TagY, MidY int
 }
 
-// ViaX returns the offset of Via from the start of the tag.
+// ViaX returns the horizontal offset of the label b.Via from the start of the label b.Tag.
 func (b bar) ViaX() int { return (letter+1)*len(b.Tag) + 6 }
 
 // LanesEnd returns the y of the bottom of the last lane.
@@ -107,7 +107,7 @@ func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
 		f.Ops = append(f.Ops, r)
 		f.Told = f.Told || slices.ContainsFunc(append(slices.Clone(r.In), r.Out...), func(p piece) bool { return p.Tell })
 	}
-	// Other operations are omitted until they do not push the cited ones out of view.
+	// Drop context operations as needed to keep the operations that the failure cites in view.
 	others := around(h, named, say)
 	for {
 		g := f
@@ -126,8 +126,9 @@ func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
 	}
 }
 
-// choose selects from more than maxNamed cited operations. It returns those whose client and time the reason mentions.
-// If they are fewer than two or still too many, it returns the first and the last operations.
+// choose selects the operations to draw when a failure cites more than [maxNamed]. It returns those whose client and
+// time appear in the failure reason. If that leaves fewer than two, or still too many, it returns the first and the
+// last cited operations.
 func choose(h *history.History, cited []int, tell highlights) []int {
 	mentions := func(t time.Duration) bool { return tell[strings.TrimSuffix(at(t), " s")] }
 	mentioned := slices.DeleteFunc(slices.Clone(cited), func(i int) bool {
@@ -153,8 +154,8 @@ func row(op *history.Op, say notation) opRow {
 	return r
 }
 
-// around chooses operations to draw for context, evenly for each cited one. It prefers operations with the same subject, such as
-// a key, and then concurrent ones.
+// around chooses the operations to draw as context, divided evenly among the operations that the failure cites. It
+// prefers operations with the same subject, such as a key, and then concurrent operations.
 func around(h *history.History, named []int, say notation) []int {
 	taken := map[int]bool{}
 	for _, i := range named {
@@ -247,7 +248,7 @@ func newWarp(times []time.Duration) warp {
 	return w
 }
 
-// widen makes the distance between two of the warp's times at least room.
+// widen stretches the time axis so that the two given times are at least the distance room apart.
 func (w *warp) widen(from, to time.Duration, room int) {
 	i, _ := slices.BinarySearch(w.times, from)
 	j, _ := slices.BinarySearch(w.times, to)

@@ -39,8 +39,8 @@ func (l allowList) fault(f nemesis.Fault) error {
 	return cmp.Or(l.check("program", f.Bin), l.check("image", f.Image))
 }
 
-// nemesis checks a value of --nemesis. It returns the checked faults encoded again, so that lab run cannot read
-// anything else from the value.
+// nemesis checks a value of --nemesis against the allow-list. It returns the checked faults re-encoded, so that "lab
+// run" cannot interpret the value differently.
 func (l allowList) nemesis(value string) (string, error) {
 	specs, err := csv.NewReader(strings.NewReader(value)).Read() // the syntax of a list flag
 	if err != nil {
@@ -122,8 +122,8 @@ func (l allowList) run(run *labs.Run, lab labs.Lab) error {
 	return nil
 }
 
-// inStore checks the files that labs.Load reads of the run folder at. Load follows links, so each file must be absent,
-// or a regular file inside the store.
+// inStore checks the files that [labs.Load] would read from the given run folder. Load follows symbolic links, so each
+// file must be absent, or be a regular file inside the results directory.
 func (s *Server) inStore(at string, run *labs.Run) error {
 	names := labs.Files()
 	for _, id := range run.Topology.IDs() {

@@ -22,7 +22,7 @@ sleep TIME  wait, as in sleep 5s
 quit        heal all faults and remove the cluster
 `
 
-// notReady is the exit status of the command status while the cluster accepts no faults.
+// notReady is the exit status of the "status" command while the cluster does not accept faults.
 const notReady = 2
 
 // Command executes one line: a fault, "fault FAULT", "heal [N]", "status", "sleep TIME", "help", or "down" (also "quit"
@@ -82,7 +82,8 @@ func (c *Console) sleep(ctx context.Context, text string) error {
 	return ctx.Err()
 }
 
-// order runs do on the loop of the cluster, once that is ready, and returns the lines that do returned.
+// order waits until the cluster is ready, runs the given function on the cluster's event loop, and returns the
+// function's output lines.
 func (c *Console) order(ctx context.Context, do func(*labs.Helm) ([]string, error)) (string, error) {
 	if err := c.await(ctx); err != nil {
 		return "", err
@@ -192,7 +193,8 @@ func (c *Console) status() (text string, status int) {
 	return b.String(), 0
 }
 
-// faultLine returns the line of the n-th fault. text comes from describe, and starts with the time of the fault.
+// faultLine formats the output line for the n-th fault. The parameter text comes from [describe], and starts with the
+// time of the fault.
 func faultLine(n int, text string) string {
 	at, fault, _ := strings.Cut(text, " ")
 	return fmt.Sprintf("fault %d: %s (at %s)", n, fault, at)

@@ -146,8 +146,8 @@ func compared(a, b *side) compareBody {
 	return body
 }
 
-// place adds a guarantee to Alike if it has the same verdict in both runs, and otherwise to Changed, where violations come
-// first.
+// place adds a guarantee to b.Alike if it has the same verdict in both runs. Otherwise it adds the guarantee to
+// b.Changed, where violations come first.
 func (b *compareBody) place(p guaranteePair) {
 	switch {
 	case p.A != nil && p.B != nil && p.A.Verdict == p.B.Verdict:

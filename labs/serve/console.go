@@ -44,7 +44,7 @@ type Console struct {
 	ending   atomic.Bool
 	result   Ending // valid once finished is closed
 
-	// These fields belong to the loop of the cluster.
+	// These fields are accessed only from the cluster's event loop.
 	containers containers   // nil if the cluster has none
 	events     int          // how many events of the history have been considered for Say
 	failed     map[int]bool // the numbers of the faults whose failed step has been reported
@@ -121,7 +121,7 @@ func (c *Console) End() {
 // Ending reports whether End has been called.
 func (c *Console) Ending() bool { return c.ending.Load() }
 
-// Finish publishes the result to the page and to the callers of the command down.
+// Finish publishes the result to the web page and to the callers that are waiting in the "down" command.
 func (c *Console) Finish(e Ending) {
 	c.result = e
 	c.hand.mu.Lock()
@@ -130,7 +130,7 @@ func (c *Console) Finish(e Ending) {
 	close(c.finished)
 }
 
-// beat is called at each beat of the cluster, after the page's state has been updated.
+// beat is called once per [labs.Beat] of cluster time, after the page's state has been updated.
 func (c *Console) beat(helm *labs.Helm) {
 	first := false
 	select {
@@ -163,7 +163,8 @@ func (c *Console) beat(helm *labs.Helm) {
 	}
 }
 
-// services returns the table of all services. targets has the states that faults have given them.
+// services returns the table of all services. The parameter targets gives the state in which faults have left each
+// service.
 func (c *Console) services(t nodes.Topology, targets []nodeState) (all []serviceState) {
 	var hosts map[string]netip.Addr
 	if c.containers != nil {
@@ -230,5 +231,5 @@ func (c *Console) serveCommand(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, text)
 }
 
-// consoleWait is how long an order waits for a console's cluster, which may be busy restarting containers.
+// consoleWait is how long a user's command waits for a console's cluster, which may be busy restarting containers.
 const consoleWait = 2 * time.Minute

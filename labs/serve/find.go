@@ -20,7 +20,8 @@ type found struct {
 	Counts [4]int // by verdict, ignoring the query's verdict
 }
 
-// find returns at most atMost of the runs that match q, starting with the match at index from.
+// find returns one page of the runs that match q. The parameter from is the index of the page's first match, and atMost
+// is the page size.
 func (v *view) find(q query, from, atMost int) (f found) {
 	words := strings.Fields(strings.ToLower(q.Words))
 	seeds := make([]*uint64, len(words))

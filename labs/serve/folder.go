@@ -67,7 +67,7 @@ func (s *Server) runPage(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, "", info.ModTime(), f)
 }
 
-// holds reports whether at names a run folder in the results directory.
+// holds reports whether the given path names a run folder in the results directory.
 func (s *Server) holds(at string) bool {
 	if strings.Count(at, "/") != 1 || !filepath.IsLocal(filepath.FromSlash(at)) || strings.HasPrefix(path.Base(at), ".") {
 		return false

@@ -50,7 +50,8 @@ const (
 	ownPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; frame-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 	// A report may come from anywhere, so it may not run scripts, load resources or submit forms.
 	reportPolicy = "default-src 'none'; style-src 'self' 'unsafe-inline'; img-src data:; form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
-	// A checker's picture and explain.html have scripts. These run in a separate origin, and can load nothing.
+	// picturePolicy applies to a checker's visualization and to explain.html, which contain scripts. The scripts run in
+	// a separate origin, and cannot load anything.
 	picturePolicy = "sandbox allow-scripts; default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:; font-src data:; form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
 )
 

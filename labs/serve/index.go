@@ -48,8 +48,8 @@ type view struct {
 	bad  []string // one message for each folder that could not be read
 }
 
-// An index tracks the runs in a results directory. A request triggers a rescan if the view is stale. A rescan reads only new
-// folders and unfinished campaigns, because the results of a run or a set never change.
+// An index tracks the runs in a results directory. A request triggers a rescan if the last snapshot is stale. A rescan
+// reads only new folders and unfinished campaigns, because the results of a single or multi-seed run never change.
 type index struct {
 	root  *os.Root
 	known map[string]*folder   // by LAB/FOLDER
@@ -64,7 +64,7 @@ type index struct {
 	pause time.Duration // the delay until the next partial view
 }
 
-// A folder is the content of one subfolder of a lab: a run, a set, or neither.
+// A folder describes one subfolder of a lab's results: a single run, a multi-seed run, or neither.
 type folder struct {
 	run     *run
 	set     *set
@@ -81,7 +81,8 @@ func newIndex(root *os.Root) *index {
 	return &index{root: root, known: map[string]*folder{}, stamp: map[string]time.Time{}, view: &view{}}
 }
 
-// now returns the newest view. If a scan is still in progress, it also returns the number of folders read so far.
+// now returns the newest snapshot of the results directory. If a scan is still in progress, it also returns the number
+// of folders read so far.
 func (x *index) now() (v *view, reading int) {
 	x.state.Lock()
 	if !x.busy && time.Since(x.read) >= fresh {
@@ -151,7 +152,8 @@ func (x *index) entries(dir string) ([]string, error) {
 	return names, err
 }
 
-// report counts a folder that was read. During a long scan, it publishes partial views at growing intervals.
+// report counts a folder that the scan has read. During a long scan, it publishes partial snapshots at growing
+// intervals.
 func (x *index) report() {
 	x.state.Lock()
 	x.count++
@@ -194,7 +196,8 @@ func (x *index) lookAt(lab string) (changed bool) {
 			unread = append(unread, at)
 		}
 	}
-	// Read sets first, because their summaries save reading their runs. Among sets and among runs, read the latest first.
+	// Read multi-seed runs first, because their summaries make it unnecessary to read their individual runs. Within
+	// each category, read the latest first.
 	slices.SortFunc(unread, func(a, b string) int {
 		return cmp.Or(-cmp.Compare(strings.Count(a, "-to-"), strings.Count(b, "-to-")), -cmp.Compare(a, b))
 	})
@@ -253,10 +256,11 @@ func (x *index) open(at string) *folder {
 // never stands for the modification time of a campaign file that does not exist.
 var never = time.Unix(0, 0)
 
-// summaryFile is the file that holds the results of a set.
+// summaryFile is the file that holds the results of a multi-seed run.
 const summaryFile = "summary.json"
 
-// decode reads a JSON file into into. It returns an error unless *format, a field of into, is then the current format.
+// decode unmarshals a JSON file into the given value. The parameter format must point to the value's format version
+// field; decode returns an error if the decoded version is not the current one.
 func (x *index) decode(name string, into any, format *int) error {
 	if info, err := x.root.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 512<<20) {
 		return fmt.Errorf("%s: it is not a regular file of at most 512 MiB", name)
@@ -322,7 +326,8 @@ func (r *run) ready() *run {
 	return r
 }
 
-// Worst returns the first finding with the run's verdict, or nil if the verdict comes from the run as a whole.
+// Worst returns the first guarantee result that has the same verdict as the run, or nil if the verdict comes from the
+// run as a whole.
 func (r *run) Worst() *labs.Finding {
 	if len(r.Findings) == 0 || r.Findings[0].Verdict != r.Verdict {
 		return nil
@@ -330,7 +335,7 @@ func (r *run) Worst() *labs.Finding {
 	return &r.Findings[0]
 }
 
-// Others returns the number of further findings with the run's verdict.
+// Others returns how many guarantee results besides [run.Worst] have the same verdict as the run.
 func (r *run) Others() int {
 	n := -1
 	for _, f := range r.Findings {
@@ -348,7 +353,7 @@ func began(at string) time.Time {
 	return t
 }
 
-// arrange builds a view from all known folders.
+// arrange builds a snapshot of the results directory from all known folders.
 func (x *index) arrange() *view {
 	v := &view{at: map[string]*run{}, of: map[string]*set{}}
 	for at, f := range x.known {

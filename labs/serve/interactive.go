@@ -33,7 +33,7 @@ type hand struct {
 	gone   chan struct{} // closed when orders are no longer received
 	stop   context.CancelFunc
 
-	// These fields belong to the loop of the cluster.
+	// These fields are accessed only from the cluster's event loop.
 	speed int       // in percent of real time, for the simulator only; 0 means paused
 	steps int       // beats to advance while paused
 	next  time.Time // when the next beat is due
@@ -43,7 +43,8 @@ type hand struct {
 	state handState
 }
 
-// An order is a user's command, to run on the cluster's loop. answer receives its error, or nil.
+// An order is a user's command, to be run on the cluster's event loop. The channel answer receives the command's error,
+// or nil.
 type order struct {
 	do     func(h *labs.Helm) error
 	answer chan error
@@ -71,7 +72,7 @@ type handState struct {
 	Asked    int
 }
 
-// A nodeState is a row of the matrix.
+// A nodeState is one node's row in the page's connectivity matrix.
 type nodeState struct {
 	ID, Region string
 	First      bool   // the first node of its region
@@ -96,7 +97,7 @@ func (n nodeState) apart() (by int) {
 	return by
 }
 
-// A linkState is a cell of the matrix: the link from the row's node to the column's.
+// A linkState is a cell of the connectivity matrix: the link from the row's node to the column's node.
 type linkState struct {
 	From, To string
 	Self     bool
@@ -134,7 +135,7 @@ func (h *hand) State() handState {
 	return h.state
 }
 
-// steer is called at each beat of the cluster.
+// steer controls an interactive run. It is called once per [labs.Beat] of cluster time.
 func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
 	real := h.Place.Real
 	if h.next.IsZero() {
@@ -170,7 +171,7 @@ func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
 			return
 		case <-timer.C:
 		}
-		// Also execute an order that arrived at the same time as the timer.
+		// Also execute a user's command that arrived just as the timer fired.
 		select {
 		case o := <-h.orders:
 			h.execute(helm, o)
@@ -182,7 +183,8 @@ func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
 	}
 }
 
-// execute runs an order. It updates the state before it answers, so that the caller's next request sees the effect.
+// execute runs a user's command. It updates the state before it answers, so that the caller's next request sees the
+// effect.
 func (h *hand) execute(helm *labs.Helm, o order) {
 	err := o.do(helm)
 	h.updateState(helm)
@@ -198,7 +200,7 @@ func (h *hand) end(helm *labs.Helm) error {
 	return helm.End()
 }
 
-// inject injects the faults of a line. It injects none if one of them is invalid.
+// inject injects the faults in one line of user input. It injects nothing if any of the faults is invalid.
 func (h *hand) inject(helm *labs.Helm, line string, allowed allowList) error {
 	specs := splitFaults(line)
 	if len(specs) == 0 {
@@ -223,8 +225,8 @@ func (h *hand) inject(helm *labs.Helm, line string, allowed allowList) error {
 	return nil
 }
 
-// describe returns the text of the i-th fault. An active fault names the nodes that had its role, and has no duration if it
-// lasts until it is healed.
+// describe returns a description of the i-th fault. For an active fault, the text names the nodes that the targeted
+// role resolved to, and omits the duration if the fault lasts until the user heals it.
 func describe(helm *labs.Helm, i int, f nemesis.Fault, active bool) string {
 	struck := helm.Struck(i)
 	if active && f.Role != "" {

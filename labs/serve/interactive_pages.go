@@ -135,7 +135,7 @@ func (h *hand) do(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.
 	return labs.Do(ctx, lab, o)
 }
 
-// command runs do on the loop of the cluster, waits for it, and returns its error.
+// command runs the given function on the cluster's event loop, waits for the function, and returns its error.
 func (h *hand) command(ctx context.Context, do func(*labs.Helm) error) error {
 	if phase := h.State().Phase; phase != "running" {
 		return errors.New("the cluster is not running, so it cannot accept commands")

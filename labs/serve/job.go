@@ -178,7 +178,7 @@ func (s *Server) choices() (all []labChoice) {
 	return all
 }
 
-// The fields of the form, each a flag of lab run. Only nemesis can name a file.
+// fields lists the fields of the form that starts a run. Each is a flag of "lab run". Only "nemesis" can name a file.
 var fields = []string{"nemesis", "seed", "seeds", "time", "on", "bug"}
 
 func (s *Server) newPage(w http.ResponseWriter, r *http.Request) {

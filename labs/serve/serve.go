@@ -50,7 +50,7 @@ type Options struct {
 	Save func(run *labs.Run, lab labs.Lab) (dir string, err error)
 }
 
-// A Place is a runtime.
+// A Place describes a runtime, such as the simulator, on which interactive runs can be started.
 type Place struct {
 	Name  string
 	Real  bool // it uses real time
@@ -107,7 +107,7 @@ func New(o Options) (*Server, error) {
 	return s, nil
 }
 
-// complete adds the routes that every server has, and puts the guards in front of all routes.
+// complete adds the routes that every server has, and puts the access checks in front of all routes.
 func (s *Server) complete(mux *http.ServeMux) {
 	for name, text := range assets {
 		mux.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) { asset(w, r, name, text) })
@@ -213,8 +213,9 @@ func (s *Server) refuse(w http.ResponseWriter, status int, why string) {
 	s.showAs(w, status, "refused", page{Title: title, Body: [2]string{title[:1] + strings.ToLower(title[1:]), why}})
 }
 
-// live serves a page that updates itself. A request with the parameter "live" gets server-sent events: live calls body at the
-// interval every, and sends each part whose HTML has changed. parts are template names. The stream ends when body returns false.
+// live serves a page that updates itself. A request with the query parameter "live" gets server-sent events: the
+// function body is called at the given interval, and each part of the page whose HTML has changed is sent. The parts
+// are identified by template name. The stream ends when body returns false.
 func (s *Server) live(w http.ResponseWriter, r *http.Request, name string, p page, every time.Duration, parts []string, body func() (body any, more bool)) {
 	var more bool
 	p.Body, more = body()

@@ -46,7 +46,7 @@ type set struct {
 // Last returns the last seed.
 func (s *set) Last() uint64 { return s.Seed + uint64(max(1, s.Seeds)) - 1 }
 
-// going returns 1 if the set is running, and otherwise 0.
+// going returns 1 if the multi-seed run is in progress, and otherwise 0.
 func (s *set) going() int {
 	if s.State == campaign.Running && time.Since(s.Updated) < silent {
 		return 1
@@ -54,10 +54,11 @@ func (s *set) going() int {
 	return 0
 }
 
-// Going reports whether the set is running.
+// Going reports whether the multi-seed run is in progress.
 func (s *set) Going() bool { return s.going() == 1 }
 
-// Why returns the reason why the set is unknown, if none of its runs explains that. Otherwise it returns "".
+// Why returns the reason for the unknown verdict of a multi-seed run, if no individual run explains that verdict.
+// Otherwise it returns "".
 func (s *set) Why() string {
 	if s.Verdict == history.Undetermined && s.Failed == 0 && s.Unknown == s.Excused {
 		return s.Reason
@@ -65,7 +66,7 @@ func (s *set) Why() string {
 	return ""
 }
 
-// Broke returns the first three groups that failed.
+// Broke returns the first three groups of failed runs; see [labs.Group].
 func (s *set) Broke() (some []group) {
 	for _, g := range s.Groups {
 		if g.Verdict == history.Fail && len(some) < 3 {
@@ -84,7 +85,7 @@ type group struct {
 // silent is how long a running campaign may go without an update before it is considered interrupted.
 const silent = 30 * time.Second
 
-// shared returns the entry of a campaign.
+// shared returns the index entry for a campaign.
 func shared(at string, c *campaign.Campaign) *set {
 	s := &set{
 		Path: at, Campaign: true, Began: c.Started, Lab: c.Lab, On: c.On, Nemesis: c.Nemesis, Bug: c.Bug, Nodes: c.Nodes, Seed: c.Seed, Seeds: c.Seeds,
@@ -98,7 +99,7 @@ func shared(at string, c *campaign.Campaign) *set {
 	return s
 }
 
-// together returns the entry of a set from its summary.
+// together returns the index entry for a multi-seed run, built from its summary.
 func together(at string, s labs.Set) *set {
 	out := &set{
 		Path: at, Began: began(at), Lab: s.Lab, On: s.On, Nemesis: s.Nemesis, Bug: s.Bug, Nodes: s.Nodes, Seed: s.Seed, Seeds: s.Seeds,
@@ -157,7 +158,7 @@ func (s *Server) setsPage(w http.ResponseWriter, r *http.Request) {
 	}{v.sets[from:to], reading, from, to, len(v.sets), perPage}})
 }
 
-// A setBody is the data of a set's page.
+// A setBody is the template data for the page of a multi-seed run.
 type setBody struct {
 	*set
 	Failures  []shownGroup

@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A Band is a state that lasts for some time.
+// A Band is a period of a trace during which some condition holds, such as a fault, an outage or a node's leadership.
 type Band struct {
 	Kind     BandKind
 	From, To time.Duration

@@ -92,7 +92,8 @@ func (b *Buffer) shorten(a *nodes.Action) {
 	}
 }
 
-// Begin moves all actions so far to time 0. A cluster on real time restarts its clock when its nodes are up.
+// Begin sets the time of all actions recorded so far to 0, because a real-time cluster restarts its clock once its
+// nodes are up.
 func (b *Buffer) Begin() {
 	for _, q := range b.quotas() {
 		for i := range min(q.n, q.limit) {
@@ -101,8 +102,8 @@ func (b *Buffer) Begin() {
 	}
 }
 
-// Finish returns the trace of the run that has this history. If own is set, the nodes are those of the system, and their
-// messages are described as values of its types. The buffer must not be used afterwards.
+// Finish returns the trace of the run with history h. If the parameter own is true, the nodes are the system's built-in
+// nodes, and their messages are described as values of the system's Go types. The buffer must not be used afterwards.
 func (b *Buffer) Finish(system nodes.System, own bool, h *history.History) *Trace {
 	var notes []string
 	if b.bytes >= wholeBytes {
@@ -154,8 +155,8 @@ type stored struct {
 	nodes.Action
 }
 
-// A quota keeps the first and the last actions of a class. The start of a run tends to have its first violation, and the end
-// has its final reads or the crash that ended it.
+// A quota stores a bounded number of actions of one class, and keeps the earliest and the latest. The start of a run
+// tends to have the first violation, and the end has the final reads or the crash that ended the run.
 type quota struct {
 	of     string // for a note
 	limit  int
@@ -165,10 +166,11 @@ type quota struct {
 
 const chunkSize = 512
 
-// headOf returns how many of the items within a limit are the first ones.
+// headOf returns how much of a quota's limit is reserved for the earliest actions. The rest holds the latest actions.
 func headOf(limit int) int { return limit / 4 * 3 }
 
-// slot returns the place of the action with that index. The places after the head are a ring.
+// slot returns the storage for the i-th action. The slots after those reserved for the earliest actions form a ring
+// buffer.
 func (q *quota) slot(i int) *stored {
 	if head := headOf(q.limit); i >= q.limit {
 		i = head + (i-head)%(q.limit-head)
@@ -184,7 +186,7 @@ func (q *quota) add(s stored) {
 	q.n++
 }
 
-// A linker plays the actions of a Buffer, and gives each its cause.
+// A linker passes the actions of a [Buffer] to a [Recorder], and links each action to its cause.
 type linker struct {
 	*player
 	codec    *wire.Codec       // nil unless bodies are values of the system's types
@@ -200,7 +202,7 @@ type request struct {
 	number   string // its msg_id; "" for a client's request, whose number is part of from
 }
 
-// link plays an action, unless it belongs to a message or a request that the buffer did not keep.
+// link adds an action to the trace, unless the action belongs to a message or a request that the buffer did not keep.
 func (l *linker) link(s *stored) {
 	a := s.Action
 	switch a.Kind {
@@ -219,7 +221,8 @@ func (l *linker) link(s *stored) {
 	}
 }
 
-// send plays a send. The cause of a reply is the receipt of the request that it names.
+// send adds the sending of a message to the trace. If the message is a reply, its cause is the receipt of the matching
+// request.
 func (l *linker) send(id ID, a nodes.Action) {
 	var number, answers string
 	raw, isRaw := a.Body.(wire.RawBody)

@@ -100,8 +100,9 @@ func quotedSize(texts ...string) (size int) {
 	return size
 }
 
-// Read reads the trace file of a run with that number of operations. In the result, all ids, lanes and operations exist, a
-// cause precedes its effect, and times do not decrease.
+// Read reads a trace file. The parameter operations is the number of operations in the run's history. Read checks that
+// all references to events, lanes and operations are valid, that each cause precedes its effect, and that times do not
+// decrease.
 func Read(r io.Reader, operations int) (*Trace, error) { return read(r, operations, maxFileBytes) }
 
 func read(r io.Reader, operations, budget int) (*Trace, error) {
@@ -174,7 +175,7 @@ func (l *lineReader) next(v any, limit int) error {
 	}
 }
 
-// validate checks the header, and returns the set of its lanes.
+// validate checks the header, and returns the set of its lanes (the nodes and clients of the trace).
 func (h *header) validate() (map[string]bool, error) {
 	switch {
 	case h.Format != fileFormat:

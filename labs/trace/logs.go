@@ -17,8 +17,8 @@ type Line struct {
 	Text string
 }
 
-// FromLogs returns the trace of a run that recorded none. It has the operations and events of the history, the log lines,
-// and the outages that the fault windows imply.
+// FromLogs reconstructs a trace for a run that did not record one. The trace has the operations and events of the
+// history, the log lines, and the outages that the fault windows imply.
 func FromLogs(source Source, system nodes.System, h *history.History, lines []Line) *Trace {
 	actions := outages(h.Windows)
 	for _, e := range h.Events {
@@ -50,7 +50,8 @@ func FromLogs(source Source, system nodes.System, h *history.History, lines []Li
 	return t
 }
 
-// crashes has the Detail of a crash, by kind of fault. Pauses and changes of membership also list nodes as down.
+// crashes maps each kind of fault that crashes nodes to the Detail text of its crash events. Pauses and membership
+// changes also list nodes as down, but are not crashes.
 var crashes = map[string]string{
 	"kill": "killed", "starve": "killed", "power-loss": "power loss", "wipe": "wiped", "disk": "disk fault",
 	"restart-all": "restarted during this fault", "upgrade": "restarted during this fault",
@@ -119,8 +120,9 @@ func (p *player) play(a nodes.Action) ID {
 	return p.Record(a)
 }
 
-// advance records the calls up to and including a time, and the returns before it. So within one instant a call precedes
-// its request, and a reply precedes its return.
+// advance records the operations that are called at or before the given time, and the returns strictly before that
+// time. So within one instant, an operation's call precedes its request message, and the reply message precedes its
+// return.
 func (p *player) advance(to time.Duration) {
 	name := func(op *history.Op) string {
 		client, _, _ := strings.Cut(op.Client, ".")

@@ -65,7 +65,8 @@ func (r *Recorder) Record(a nodes.Action) ID {
 	return r.add(e, a.Body)
 }
 
-// lane returns the lane of one end of an action. If that end is a client's request, it sets the operation of e.
+// lane returns the lane (the timeline of a node or client) for the sender or receiver of an action. If that address
+// belongs to a client's request, lane also sets e.Op.
 func (r *Recorder) lane(end nodes.ID, e *Event) string {
 	client, _, isRequest := end.Request()
 	if !isRequest {
@@ -153,7 +154,8 @@ func (r *Recorder) Finish(source Source, system nodes.System, h *history.History
 	return t
 }
 
-// findLanes lists the members, and all other lanes that have an event.
+// findLanes lists the lanes (timelines) of the trace: one for each node of the cluster, and one for every other
+// participant that has an event.
 func (t *Trace) findLanes(members []history.Member) {
 	seen := map[string]bool{"": true}
 	for _, m := range members {

@@ -9,7 +9,7 @@ import (
 // A callStack has the program counters of a call into a recorder.
 type callStack [24]uintptr
 
-// maxFrames is the number of frames that a site keeps.
+// maxFrames is the maximum number of stack frames that are kept for an event.
 const maxFrames = 10
 
 // site returns the frames of the node's code on the caller's stack.

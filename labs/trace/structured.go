@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// readableLine returns a log line that is a JSON object as its level, its message and its other fields, in their order.
-// It leaves out the time and the place in the source. Any other line is returned as it is.
+// readableLine reformats a JSON log line as plain text: the level, the message, and the other fields in their original
+// order. It leaves out the time and the source location. A line that is not a JSON object is returned unchanged.
 func readableLine(line string) string {
 	if !strings.HasPrefix(line, `{"`) || !json.Valid([]byte(line)) {
 		return line

@@ -61,7 +61,7 @@ const (
 	Leader Kind = "leader" // Node becomes the leader of Group
 )
 
-// NoOp is the Op of an event that is not part of a client's operation.
+// NoOp is the value of Event.Op for an event that is not part of a client's operation.
 const NoOp = -1
 
 // An Event is a recorded [nodes.Action] with its body in readable form. Its texts come from nodes, and must be
@@ -76,7 +76,7 @@ type Event struct {
 	Cause ID `json:"cause,omitempty"`
 	// Ref is as in [nodes.Action]. For a send that waited for an fsync, it is that fsync.
 	Ref ID `json:"ref,omitempty"`
-	// Left is when a send that waited for an fsync left the node. It is 0 for other events.
+	// Left is the time at which a message left the node, if it had to wait for an fsync. It is 0 for other events.
 	Left time.Duration `json:"left_ns,omitempty"`
 	// Op is the index of the operation in the history, or NoOp. It is set on Invoke and Return, and on the messages
 	// between a client and a node.
@@ -121,8 +121,8 @@ func (t *Trace) Event(id ID) *Event {
 	return &t.Events[id-1]
 }
 
-// Content returns the event that has the type, text and body of e: the send of a receive or a drop, the write of a lost
-// write, and otherwise e itself.
+// Content returns the event that holds the type, text and body of e. For a received or dropped message, that is the
+// send event. For a lost write, it is the write event. Otherwise it is e itself.
 func (t *Trace) Content(e *Event) *Event {
 	if e.Kind == nodes.ActionReceive || e.Kind == nodes.ActionDrop || e.Kind == nodes.ActionLost {
 		if origin := t.Event(e.Cause); origin != nil {
@@ -132,11 +132,12 @@ func (t *Trace) Content(e *Event) *Event {
 	return e
 }
 
-// clientLane starts the lane of a client. No node has a colon in its name, so client c1 and node c1 get different lanes.
+// clientLane is the prefix of the name of a client's lane (its timeline in the trace). No node has a colon in its name,
+// so client c1 and node c1 get different lanes.
 const clientLane = "client:"
 
-// Lane returns the lane of a client. The lane of a node is its name.
+// Lane returns the name of a client's lane (its timeline in the trace). A node's lane has the name of the node.
 func Lane(client string) string { return clientLane + client }
 
-// Client returns the name in a lane, and whether it is a client's.
+// Client returns the name of the client or node that a lane belongs to, and reports whether it is a client.
 func Client(lane string) (name string, ok bool) { return strings.CutPrefix(lane, clientLane) }

@@ -26,7 +26,7 @@ type workload struct {
 	readers  map[nodes.ID]*reader
 }
 
-// A groupView is what the clients of one group know.
+// A groupView holds the knowledge that the clients of one replica group share.
 type groupView struct {
 	name       string
 	repeatable []any    // the writes that may be sent again
@@ -160,7 +160,8 @@ func (w *workload) legs(r *rand.Rand, home string) []Leg {
 	return []Leg{{here[0], -out}, {there[1], out}, {there[0], -back}, {here[1], back}}
 }
 
-// amount returns an amount to debit. It is often the last balance read, or one more, to test the limit of the funds.
+// amount returns an amount to debit. The amount is often the last balance read, or that balance plus 1, to test the
+// overdraft check.
 func (w *workload) amount(r *rand.Rand, account string) int {
 	if r.IntN(4) == 0 {
 		return max(1, w.balances[account]+r.IntN(2))
@@ -168,8 +169,8 @@ func (w *workload) amount(r *rand.Rand, account string) int {
 	return 1 + r.IntN(40)
 }
 
-// repeat returns an earlier write, often the latest, which may still be in progress. It changes some payments, so that they
-// conflict.
+// repeat returns an earlier write to send again, often the latest, which may still be in progress. It sometimes alters
+// a payment, so that it conflicts with the original.
 func repeat(r *rand.Rand, earlier []any) any {
 	write := earlier[len(earlier)-1]
 	if r.IntN(2) == 0 {

@@ -34,7 +34,8 @@ func (s setup) mirrorGuarantees() []labs.Guarantee {
 	}
 }
 
-// quiet reports whether neither a fault nor a busy machine disturbed the run during an operation, or quietAfter before it.
+// quiet reports whether the run was free of faults and machine overload from [quietAfter] before an operation until the
+// operation ended.
 func (x *index) quiet(op *history.Op) bool {
 	from := op.Call - quietAfter
 	return from >= 0 &&

@@ -72,7 +72,7 @@ func (s setup) stage(about string, clients, rate int) project.Stage {
 	return stage
 }
 
-// needs returns the groups without which an operation may fail.
+// needs returns the replica groups that must be available for an operation to be served.
 func (s setup) needs(op *history.Op) []string {
 	send, isSend := op.In.(msg.Send)
 	switch {

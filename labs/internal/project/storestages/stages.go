@@ -14,7 +14,7 @@ import (
 	"faultlab/labs/internal/project"
 )
 
-// movable is the range that moves. It starts in group A, in epoch 1.
+// movable is the name of the key range that moves between groups. It starts in group A, in epoch 1.
 const movable = "M"
 
 // Project returns the stages.
