@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// Ignored returns a sentence for each thing that a user wrote and that has no effect in s: a spec without a fault, an
-// option that does not change its kind, and a field that the kind of its fault does not use. specs are those that s was
-// drawn from; nil for a plan.
+// Ignored returns one warning for each part of the user's input that has no effect in s: a fault spec that produced no
+// fault, an option that does not affect its fault kind, or a field that its fault kind does not use. specs are the
+// fault specs that s was generated from, or nil if s is a plan.
 func (s Schedule) Ignored(g Ground, specs []string) (notes []string) {
 	for i, spec := range specs {
 		if _, _, err := g.Parse(spec); err != nil || slices.Contains(specs[:i], spec) {
@@ -34,7 +34,7 @@ func (s Schedule) Ignored(g Ground, specs []string) (notes []string) {
 	return notes
 }
 
-// hardens reports whether the option hard can change the faults of a spec.
+// hardens reports whether the "hard" option can change the faults that are generated from this spec.
 func (s *source) hardens(g Ground) bool {
 	for range exactTries {
 		f := s.kind.Draw(s.faults, g, s.form)

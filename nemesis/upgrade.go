@@ -37,7 +37,7 @@ var upgrade = Kind{
 	},
 }.with(form{"rolling", allNodes}, form{"region", region}, form{"one", one})
 
-// optionImage replaces the option bin on a ground with Services.
+// optionImage is the "image" option. It replaces the "bin" option when the nodes are the services of a compose file.
 var optionImage = Option{"image", "the name of an image", func(f *Fault, text string) bool {
 	f.Image = text
 	return text != ""

@@ -8,16 +8,16 @@ import (
 	"faultlab/nodes"
 )
 
-// Vary returns s with one to three mutations. A mutation changes the step, start or duration of a fault, removes or repeats a
-// fault, or adds an operation with its accompanying faults. New faults match the specs, can be injected into the cluster, and
-// take no more members from a group than it tolerates.
+// Vary returns s with one to three mutations. A mutation changes the trigger, start or duration of a fault, removes or
+// repeats a fault, or adds an admin operation with its accompanying faults. New faults match the specs, can be injected
+// into the cluster, and take down no more nodes than their replica group tolerates.
 func Vary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, s Schedule) Schedule {
 	d := drill{seed: seedOf(r), g: g, specs: specs, cluster: cluster, over: over}
 	return d.vary(s)
 }
 
-// VaryExact is like Vary for a schedule from DrawExact. Every fault keeps the options of its spec, and every spec with
-// options keeps a fault.
+// VaryExact is like [Vary] for a schedule from [DrawExact]. Every fault keeps the options of its spec, and at least one
+// fault remains for every spec that has options.
 func VaryExact(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, s Schedule) Schedule {
 	d := drill{seed: seedOf(r), g: g, specs: specs, cluster: cluster, over: over}
 	d.exact = sources(g, d.seed, only(specs, func(spec string) bool { _, _, err := g.Parse(spec); return err == nil }))
@@ -38,7 +38,8 @@ func (d *drill) vary(s Schedule) Schedule {
 	return s
 }
 
-// keepsOptions reports whether s has a fault for each exact spec with options, and is still valid with these options.
+// keepsOptions reports whether s has a fault for each spec in d.exact that sets options, and whether s is still valid
+// with these options.
 func (d *drill) keepsOptions(s Schedule) bool {
 	optioned := only(d.exact, (*source).optioned)
 	if slices.ContainsFunc(optioned, func(x *source) bool { return !slices.ContainsFunc(s, x.describes) }) {
@@ -117,7 +118,8 @@ func (d *drill) repeated(s Schedule) Schedule {
 	return d.fitted(s, f)
 }
 
-// further adds an operation with its fault pattern. Simulated services have no operations, and get a fault instead.
+// further returns s with one more admin operation and the faults that accompany it. Simulated compose services have no
+// admin operations, so for them it adds a fault instead.
 func (d *drill) further(s Schedule) Schedule {
 	if d.g.Simulated() {
 		return d.sequel(s)
@@ -154,7 +156,7 @@ func (d *drill) fitted(s Schedule, f Fault) Schedule {
 	return nil
 }
 
-// kept returns s, or nil if s is more than the groups tolerate or ends after the phase.
+// kept returns s, or nil if s takes down more nodes than a replica group tolerates or ends after the fault phase.
 func (d *drill) kept(s Schedule) Schedule {
 	if s.overdrawn(d.g) || slices.ContainsFunc(s, func(f Fault) bool { return f.end() > d.over }) {
 		return nil

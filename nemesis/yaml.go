@@ -270,7 +270,8 @@ func readFields[T any](to *T, n *yaml.Node, what string, fields []field[T]) erro
 	return nil
 }
 
-// writeFields returns a mapping of the fields that have a value, in order. It returns nil if of is nil.
+// writeFields returns a YAML mapping of the fields that have a value, in order. It returns nil if the parameter "of" is
+// nil.
 func writeFields[T any](of *T, fields []field[T]) any {
 	if of == nil {
 		return nil
@@ -373,7 +374,7 @@ func (s Schedule) MarshalYAML() (any, error) {
 	return list, nil
 }
 
-// UnmarshalYAML reads what MarshalYAML writes. An error names the line.
+// UnmarshalYAML decodes the output of MarshalYAML. An error includes the line number.
 func (s *Schedule) UnmarshalYAML(n *yaml.Node) error {
 	p := plan{Faults: Schedule{}}
 	err := planFields[1].read(&p, n)

@@ -14,7 +14,7 @@ import (
 	encoding "golang.org/x/text/encoding/unicode"
 )
 
-// maxFileSize is the limit of a plan, a regression file or an assignment, in bytes.
+// maxFileSize is the maximum size in bytes of a plan, a regression file or an assignment.
 const maxFileSize = 32 << 20
 
 // CleanYAML reads a YAML file of at most 32 MiB that a person wrote, and returns it as a parser expects it, with the same
@@ -155,7 +155,7 @@ func (c *cleaner) clean(line string) (cleaned string, tab bool) {
 	return string(out), false
 }
 
-// next returns the first visible character after position i; a space at the end of the line.
+// next returns the first visible character after position i, or a space if the line has no more.
 func next(line []rune, i int) rune {
 	for _, r := range line[i+1:] {
 		if !unicode.Is(unicode.Cf, r) {

@@ -51,7 +51,8 @@ func (c Checkpoints) end() time.Duration {
 	return time.Duration(count-1) * c.Interval
 }
 
-// digest returns a checkpoint of a machine. A machine that does not exist has the digest zero.
+// digest returns the hash of a machine's activity at the given checkpoint time. The hash is zero for a machine that
+// does not exist.
 func (c Checkpoints) digest(id ID, at time.Duration) []byte {
 	if i, all := int(at/c.Interval), c.Digests[id]; i < len(all)/CheckpointSize {
 		return all[i*CheckpointSize:][:CheckpointSize]
@@ -59,7 +60,7 @@ func (c Checkpoints) digest(id ID, at time.Duration) []byte {
 	return make([]byte, CheckpointSize)
 }
 
-// ChangedSetups returns the sorted members of this run that have another setup in the other run, or none.
+// ChangedSetups returns the nodes of this run whose entry in Setups is different or missing in the other run, sorted.
 func (c Checkpoints) ChangedSetups(other Checkpoints) (members []ID) {
 	for _, id := range slices.Sorted(maps.Keys(c.Setups)) {
 		if c.Setups[id] != other.Setups[id] {

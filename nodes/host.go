@@ -10,7 +10,7 @@ import (
 // description of link faults (Link, Quality). labs.Cluster and the capabilities in package nemesis define a runtime's
 // operations.
 
-// A Spec is what a runtime needs to run a system.
+// A Spec holds the inputs that a runtime needs to run a system.
 type Spec struct {
 	System   System
 	Bug      string
@@ -29,22 +29,25 @@ type Spec struct {
 	// Settings are the settings of System.Server. Nil means the defaults.
 	Settings map[string]string
 
-	// DiskModel is the crash-consistency model of the file system under programs in WebAssembly and under images and
-	// servers in containers: "ext4" (ext4 in ordered mode) or "strict" (anything that POSIX allows). "" means "ext4".
+	// DiskModel is the crash-consistency model of the file system: "ext4" (ext4 in ordered mode) or "strict" (anything
+	// that POSIX allows). "" means "ext4". It applies to WebAssembly programs, and to third-party images and servers in
+	// containers.
 	DiskModel string
 
-	// Clocks means that the run may skew clocks. A runtime that must change its nodes for that does so only in such runs.
+	// Clocks is true if the run may skew clocks. A runtime that must modify its nodes to support clock skew does so
+	// only if Clocks is true.
 	Clocks bool
 
 	// Trace is called with each system call of a simulated Go program, as strace would print it. It may be nil.
 	Trace func(at time.Duration, node ID, call string)
 
-	// Latency delays every message that involves no client: between nodes, from a node to itself, and to and from services.
-	// It is a property of the network and not a fault. Only Delay and Spread are used, and not by containers.
+	// Latency delays every message that involves no client: between nodes, from a node to itself, and to and from
+	// services. It is a property of the network and not a fault. Only its Delay and Spread fields are used. Container
+	// runtimes ignore Latency.
 	Latency Quality
 	// NoJitter turns off the small random delay of each message. A link with a constant latency then keeps messages in order.
 	NoJitter bool
-	// Tap observes the lines of Program. It may be nil.
+	// Tap observes the messages on the standard input and output of Program. It may be nil.
 	Tap Tap
 	// Tracer records messages, timers, writes and crashes. It may be nil. A runtime reports as much as it can see.
 	Tracer Tracer
@@ -54,8 +57,8 @@ type Spec struct {
 // delivered to its standard input. It must not keep the line.
 type Tap func(node ID, written bool, line []byte)
 
-// A StoredLog is one log of a node's Disk, read from a saved file without the node. If the file is corrupt, Damage says
-// where, and the other fields hold the data before that point.
+// A StoredLog is one log of a node's Disk, read from a saved file without running the node. If the file is corrupt,
+// Damage says where, and the other fields hold the data before that point.
 type StoredLog struct {
 	Name     string // the name that the node used
 	File     string // below the node's disk folder
@@ -165,7 +168,7 @@ const (
 	Rollback  DamageForm = "rollback"  // a log reverts to an earlier state, but its sync marker does not
 )
 
-// The forms that last until they are healed.
+// These forms degrade a disk until the fault is healed.
 const (
 	Full        DamageForm = "full"         // nothing more can be written: the next Sync fails, and stops the node
 	FailedFsync DamageForm = "failed-fsync" // like Full, but with an I/O error from the device

@@ -31,10 +31,10 @@ func DurationKnob(name string, value, least, most time.Duration, about string) K
 	return Knob{Name: name, About: about, Default: int64(value), Min: int64(least), Max: int64(most), IsDuration: true}
 }
 
-// Int returns the value of a count in the run that has topology t.
+// Int returns the value of an integer knob in the run that has topology t.
 func (k Knob) Int(t Topology) int { return int(k.value(t)) }
 
-// Duration returns the value of a duration in the run that has topology t.
+// Duration returns the value of a duration knob in the run that has topology t.
 func (k Knob) Duration(t Topology) time.Duration { return time.Duration(k.value(t)) }
 
 func (k Knob) value(t Topology) int64 {
@@ -68,7 +68,7 @@ func (k Knob) Parse(text string) (int64, error) {
 	return v, nil
 }
 
-// Tuned returns t with the system's knobs set to the given values, which are text by knob name.
+// Tuned returns t with the system's knobs set. values maps each knob's name to its value as text.
 func (s System) Tuned(t Topology, values map[string]string) (Topology, error) {
 	t.Knobs = nil
 	for _, name := range slices.Sorted(maps.Keys(values)) {

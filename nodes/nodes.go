@@ -46,7 +46,8 @@ type Node interface {
 	Wake(Env, string)     // called when a timer set with Env.After fires
 }
 
-// A Sorted is a message body that represents several message types. Faults that target a message use it to distinguish them.
+// A Sorted is a message body whose Go type represents several sorts of message. Faults that target a message use this
+// interface to distinguish the sorts.
 type Sorted interface {
 	Sort() string    // the type of this message: "snap"
 	Sorts() []string // all possible types, regardless of this message's type
@@ -78,7 +79,7 @@ type Env interface {
 	Logf(format string, args ...any)
 }
 
-// Boot says why a node starts. Only New may bootstrap a cluster.
+// Boot says why a node starts. A node may bootstrap a cluster only if the value is [New].
 type Boot int
 
 const (
@@ -94,7 +95,8 @@ func (b Boot) String() string { return [...]string{"new", "restart", "replaced"}
 type Disk interface {
 	Log(name string) Log // returns the same log for the same name; a new log is empty
 
-	// Sync is a barrier: see Env. If the sync fails, the node is stopped.
+	// Sync makes earlier writes durable before later messages and events leave the node; see [Env]. If the sync fails,
+	// the node is stopped.
 	Sync()
 }
 
@@ -136,7 +138,7 @@ const (
 	Gone
 )
 
-// A System is the code of a design.
+// A System is the implementation of a distributed-system design: the code under test.
 type System struct {
 	Name   string                // "multi-master"
 	New    func(bug string) Node // bug is "" or the name of one of Bugs; New is nil if all nodes are external programs
@@ -152,9 +154,10 @@ type System struct {
 	// Greet returns the first request that an external node receives at every boot. The runtime waits for the reply and
 	// ignores its content. If Greet is nil or returns nil, no request is sent.
 	Greet func(t Topology, id ID) any
-	// CheckReply, if not nil, is called with an external node's first reply to a client's request. text is the body as the
-	// node wrote it, and reply is its decoded form, or nil if it cannot be decoded. An error breaks the node. The text of
-	// the error completes the sentence "the node ...". A run sets CheckReply from its lab's protocol.
+	// CheckReply, if not nil, is called with an external node's first reply to a client's request. text is the body as
+	// the node wrote it, and reply is its decoded form, or nil if it cannot be decoded. An error marks the node as
+	// [Broken]. The text of the error completes the sentence "the node ...". A run sets CheckReply from its lab's
+	// protocol.
 	CheckReply func(request, reply any, text []byte) error
 	// Describe, if not nil, presents a message body, an event or a [LogRecord] in a trace. If ok is false, the value is shown
 	// as a [Describer], or else as JSON.

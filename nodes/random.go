@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 )
 
-// Generator returns the random generator for one concern of a host, such as "node a1". Each concern has its own generator, so
-// that using one more random number for one concern does not affect the others.
+// Generator returns the random generator for one part of a runtime, which concern names, such as "node a1". Each part
+// has its own generator, so that using one more random number in one part does not affect the others.
 func Generator(seed uint64, concern string) *rand.PCG {
 	f := fnv.New64a()
 	f.Write([]byte(concern))

@@ -33,7 +33,8 @@ type Setting struct {
 	Open   bool     // values other than Values are allowed too
 }
 
-// Fsync is a setting of every server: whether its disk honours fsync. Ignored is one of its values.
+// Fsync is the name of a setting that every server has: whether the server's disk honours fsync. The constant Ignored
+// is one value of that setting.
 const (
 	Fsync   = "fsync"
 	Ignored = "ignored"

@@ -33,7 +33,8 @@ func (s Spread) Known() bool {
 // one is 1.0 in the fixed-point numbers below.
 const one = 1 << 16
 
-// Late returns a random extra delay for a message on a link of this quality: a sample of Delay under Spread, plus jitter.
+// Late returns a random extra delay for a message on a link with fault q: a sample from the distribution q.Spread with
+// mean q.Delay, plus jitter.
 func (q Quality) Late(g *rand.PCG) time.Duration {
 	return q.Spread.draw(g, q.Delay) + time.Duration(below(g, int64(q.Jitter)))
 }

@@ -2,8 +2,8 @@ package nodes
 
 import "time"
 
-// A Tracer records what happens inside a cluster: messages, timers, disk writes and crashes. A runtime calls it in the
-// cluster's loop, in the order of time. Tracing must not change a run.
+// A Tracer records the activity inside a cluster: messages, timers, disk writes and crashes. A runtime calls it from
+// the cluster's event loop, in time order. Tracing must not change a run.
 type Tracer interface {
 	// Record adds an action and returns its id, or 0 if the action was not kept. It keeps a.Body, which must not change.
 	Record(a Action) ActionID
@@ -19,10 +19,10 @@ type Action struct {
 	Node ID // where it happened; for a client, the client or one of its requests (see [Request])
 	Peer ID // the other end of a message or a connection
 
-	// Cause is the action that this one is a direct result of. If it is 0 for something that a node does, the cause is the
-	// last message, timer or boot that the node handled.
+	// Cause is the action that directly caused this action. If Cause is 0 in an action that a node performs, the cause
+	// is the last message, timer or boot that the node handled.
 	Cause ActionID
-	// Ref is a second related action. The kinds that have one say so.
+	// Ref is a second related action. Each [ActionKind] that uses Ref documents its meaning.
 	Ref ActionID
 
 	Name   string // of a timer, a log or a file; the type of a message whose body does not tell it
@@ -33,10 +33,12 @@ type Action struct {
 // An ActionKind says what an [Action] is. The values are saved in trace files.
 type ActionKind string
 
-// Messages. A message has one send, and a receive or a drop for each copy. Their Cause is the send.
+// Actions on messages. A message has one send action, and a receive or drop action for each copy of the message. The
+// Cause of a receive or drop is the send.
 const (
 	ActionSend ActionKind = "send" // Node sends Body to Peer
-	// ActionRelease says that a send which waited for an fsync leaves now. Its Cause is the send, and Ref is the fsync.
+	// ActionRelease records that a message which waited for an fsync now leaves the node. Its Cause is the send, and
+	// Ref is the fsync.
 	ActionRelease ActionKind = "release"
 	// ActionReceive says that Node handles a message from Peer. Detail is "" unless a fault delayed or duplicated it.
 	ActionReceive ActionKind = "receive"
@@ -44,18 +46,18 @@ const (
 	ActionConn    ActionKind = "connection" // Detail is what happened to a connection with Peer: "connected", "reset"
 )
 
-// Disks. Name is the log or the file.
+// Actions on disks. Action.Name is the name of the log or the file.
 const (
 	ActionWrite ActionKind = "write" // Body is written, and is not yet durable
 	ActionSync  ActionKind = "sync"  // the node requests an fsync
-	// ActionSynced says that an fsync is complete. It covers the node's writes to Name with ids up to Ref, and those to all
-	// files if Name is "". Its Cause is the request.
+	// ActionSynced records that an fsync is complete. The fsync covers the node's writes with ids up to Ref, either to
+	// the file Name or, if Name is "", to all files. Cause is the action that requested the fsync.
 	ActionSynced ActionKind = "synced"
 	ActionLost   ActionKind = "lost" // the write that is the Cause was discarded; Detail says by what
 	ActionFile   ActionKind = "file" // any other change to a file; Detail says which: "renamed to db"
 )
 
-// The life of a node.
+// Actions in the life cycle of a node.
 const (
 	ActionTimer  ActionKind = "timer"  // the timer Name fires
 	ActionBoot   ActionKind = "boot"   // Detail is the [Boot]
@@ -72,12 +74,13 @@ type Description struct {
 	Text  string   // one line with the fields that matter, without Type and Group: "term 2, entry 57: append A2/l12 5202"
 	Group string   // the consensus group or shard that it belongs to, if any
 	Keys  []string // the keys that it reads or writes
-	// Routine means that it would also occur in an idle system, as a heartbeat does.
+	// Routine is true if the described action would also occur in an idle system, as a heartbeat does.
 	Routine bool
 	// Leader is set in an event that reports a new leader of Group.
 	Leader ID
-	// Body is shown as JSON in place of the value itself, unless it is nil. It has opaque bytes in decoded form. A client's
-	// request appears in it with the fields that the client sent, so that the request can be followed through the system.
+	// Body, if not nil, is shown as JSON in place of the described value. Opaque bytes appear in Body in decoded form.
+	// A client's request appears with the fields that the client sent, so that the request can be followed through the
+	// system.
 	Body any
 }
 

@@ -21,8 +21,9 @@ type Machine struct {
 
 const kernelFix = "boot a kernel with CONFIG_NF_TABLES, CONFIG_NFT_NUMGEN, and CONFIG_NET_SCH_NETEM or CONFIG_NETFILTER_XT_TARGET_NFQUEUE with CONFIG_NFT_COMPAT (sudo modprobe nf_tables nft_numgen sch_netem)"
 
-// Check probes this machine. It builds the image if needed, starts one container, queries its abilities and removes it. The
-// error is a *Cannot if the machine cannot run container clusters at all.
+// Check tests this machine's support for container clusters. It builds the node image if needed, starts one container,
+// queries which faults the container supports, and removes it. The error is a *Cannot if the machine cannot run
+// container clusters at all.
 func Check(ctx context.Context) (m Machine, err error) {
 	e, err := connect(ctx)
 	if err != nil {
@@ -76,7 +77,8 @@ func Check(ctx context.Context) (m Machine, err error) {
 	return m, nil
 }
 
-// Refuses returns why the engine's kernel cannot apply q to links between nodes, and how to fix that. It returns nil if it can.
+// Refuses returns why the Docker engine's kernel cannot apply the fault q to links between nodes, and how to fix that.
+// It returns nil if the kernel supports q.
 func (m Machine) Refuses(q nodes.Quality) *Cannot { return refuses(m.Kernel, q) }
 
 func refuses(can holder.Abilities, q nodes.Quality) *Cannot {

@@ -9,7 +9,8 @@ import (
 	"faultlab/nodes/cluster/live"
 )
 
-// clientLinks injects the faults of links between clients and nodes. The lab does that itself, message by message.
+// clientLinks injects faults into the links between clients and nodes. The lab process applies these faults itself, to
+// each message.
 type clientLinks struct {
 	loop  *live.Loop
 	draw  *rand.Rand
@@ -27,8 +28,8 @@ func (c *clientLinks) set(harms map[nodes.Link][]nodes.Quality) {
 	c.releaseHeld()
 }
 
-// way decides at random how many copies of a message arrive, and with what delay. It applies the faults of both names of the
-// link: all stands for all clients, and one for this client.
+// way decides at random how many copies of a message arrive, and with what delay. It applies the faults of two links:
+// the parameter "all" is the link shared by all clients, and "one" is the link of this client.
 func (c *clientLinks) way(all, one nodes.Link) (copies int, delay time.Duration) {
 	if len(c.harms) == 0 {
 		return 1, 0
@@ -57,7 +58,7 @@ func (c *clientLinks) way(all, one nodes.Link) (copies int, delay time.Duration)
 // reorderMax is how long a reordered message of a client is held back: ten times the latency inside a region.
 const reorderMax = 5 * time.Millisecond
 
-// A stuck message waits on a client link that has a Hold fault.
+// A stuck holds one message that is queued on a client link with a Hold fault.
 type stuck struct {
 	links [2]nodes.Link
 	do    func()
@@ -72,7 +73,8 @@ func (c *clientLinks) holds(links [2]nodes.Link) bool {
 	return false
 }
 
-// carry delivers a message on a client link by calling do, as many times and as late as the link's faults require.
+// carry delivers a message on a client link by calling the function do. The link's faults may delay, repeat or omit
+// that call.
 func (c *clientLinks) carry(all, one nodes.Link, do func()) {
 	links := [2]nodes.Link{all, one}
 	copies, delay := c.way(all, one)

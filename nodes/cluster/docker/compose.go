@@ -23,7 +23,8 @@ import (
 
 const (
 	defaultStartWithin = 3 * time.Minute
-	// engineTimeout bounds one step of the engine or a sidecar. It is long because a busy machine must not end a run.
+	// engineTimeout is the timeout for one operation of the Docker engine or a sidecar. It is long so that a run does
+	// not fail just because the machine is busy.
 	engineTimeout = 2 * time.Minute
 )
 
@@ -70,20 +71,22 @@ type Compose struct {
 
 // ComposeOptions say how to start a compose project.
 type ComposeOptions struct {
-	// FilePorts publishes ports as the file says. Otherwise each port gets a free port on 127.0.0.1.
+	// FilePorts publishes ports as the compose file specifies. Otherwise each port is mapped to a free port on
+	// 127.0.0.1.
 	FilePorts bool
 	// StartWithin is how long the services may take to become ready, without builds and pulls. 0 means 3 minutes, or
 	// less for a service whose health check keeps failing.
 	StartWithin time.Duration
-	// Spare has the services that may finish with exit status 0.
+	// Spare lists the services for which an exit with status 0 is a normal end.
 	Spare []nodes.ID
 	// Images are checked and pulled at the start, for later calls of [Compose.Use].
 	Images []string
 	// Mailbox, if it is not nil, gives each service a folder for messages to lab.
 	Mailbox *Mailbox
-	// Harness lets every service finish with exit status 0 until shortly after Begin, as one does that only
-	// signals the end of the setup. It also makes a volume a server's own if all other services
-	// that mount it are spared and mount it read-only, as a service does that validates the server's files.
+	// Harness has two effects. First, any service may exit with status 0 until shortly after Begin, which suits a
+	// service that only signals the end of the setup. Second, a shared volume counts as one server's disk if all other
+	// services that mount it are in Spare and mount it read-only, which suits a service that validates the server's
+	// files.
 	Harness bool
 	// Progress receives a short description of each step of the start. It may be nil.
 	Progress func(string)
@@ -199,7 +202,8 @@ func (c *Compose) startProject(ctx context.Context) error {
 		return err
 	}
 	c.progress("creating the containers")
-	// The engine must not give a static address to another container first.
+	// Services with a static IP address go first, so that the engine does not assign their addresses to other
+	// containers.
 	for _, static := range []bool{true, false} {
 		group := slices.DeleteFunc(slices.Clone(c.services), func(s *service) bool {
 			return s.hasStaticAddress() != static
@@ -243,7 +247,7 @@ func uninterrupted(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), engineTimeout)
 }
 
-// progress reports a step of the start.
+// progress reports one stage of the cluster's startup.
 func (c *Compose) progress(format string, args ...any) {
 	c.mu.Lock()
 	starting := c.abort != nil
@@ -255,7 +259,7 @@ func (c *Compose) progress(format string, args ...any) {
 	}
 }
 
-// fail ends the start or the run, because the engine or a sidecar failed.
+// fail aborts the startup or the run, because the Docker engine or a sidecar failed.
 func (c *Compose) fail(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -291,11 +295,11 @@ func (c *Compose) Begin() error {
 	return nil
 }
 
-// forgets reports whether the disks are to acknowledge an fsync without effect.
+// forgets reports whether the disks should acknowledge an fsync without making the data durable.
 func (c *Compose) forgets() bool { return c.spec.Settings[nodes.Fsync] == nodes.Ignored }
 
-// Run handles all events up to and including that time. It returns an error if the engine or a sidecar has failed. A
-// service that exits is not an error: the observer receives an [Exited].
+// Run handles all events up to and including the given time. It returns an error if the Docker engine or a sidecar has
+// failed. A service that exits is not an error: the observer receives an [Exited].
 func (c *Compose) Run(until time.Duration) error {
 	for {
 		c.mu.Lock()
@@ -332,7 +336,8 @@ func (c *Compose) Close() error {
 		if c.project == nil {
 			return c.release(ctx, s)
 		}
-		// The service goes first, because its sidecar serves its files. The sweep below repeats a removal that fails.
+		// Remove the service before its sidecar, which serves the service's files. If a removal fails, the cleanup
+		// below retries it.
 		if s.container != "" {
 			c.openGate(ctx, s, gatePasses)
 			c.engine.discard(ctx, s.container)
@@ -349,7 +354,8 @@ func (c *Compose) Close() error {
 	return errors.Join(err, left)
 }
 
-// service returns the service with that name. doing describes the request, for the error.
+// service returns the service with the given id. The parameter "doing" names the caller's operation in the error
+// message.
 func (c *Compose) service(doing string, id nodes.ID) (*service, error) {
 	if s := c.index[id]; s != nil {
 		return s, nil
@@ -386,7 +392,7 @@ func (c *Compose) Published(id nodes.ID) map[string]netip.AddrPort {
 	return nil
 }
 
-// Running reports whether a service has a process. A paused service has one.
+// Running reports whether a service has a live process. It returns true for a paused service.
 func (c *Compose) Running(id nodes.ID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -66,7 +66,7 @@ func (c *Compose) adopt(ctx context.Context, s *service, name string) error {
 	return nil
 }
 
-// join starts a sidecar in the network of an adopted container.
+// join starts a sidecar in the network namespace of a container that was passed to [Adopt].
 func (c *Compose) join(ctx context.Context, s *service) error {
 	seen, err := c.engine.api.ContainerInspect(ctx, s.container, client.ContainerInspectOptions{})
 	if err != nil || !seen.Container.State.Running {

@@ -29,7 +29,7 @@ import (
 // clockMount is where a service sees the clock folder of its sidecar.
 const clockMount = "/.lab-clock"
 
-// An architecture has the names that differ between processors.
+// An architecture holds the names that depend on the CPU architecture.
 type architecture struct {
 	triplet string // in Debian's library folders
 	loader  string // glibc's dynamic loader
@@ -40,7 +40,7 @@ var architectures = map[string]architecture{
 	"arm64": {"aarch64-linux-gnu", "/lib/ld-linux-aarch64.so.1"},
 }
 
-// libraryPaths returns the places in which distributions install a library.
+// libraryPaths returns the paths at which Linux distributions install the named libraries.
 func (a architecture) libraryPaths(names ...string) (paths []string) {
 	for _, name := range names {
 		for _, dir := range []string{"/usr/lib/" + a.triplet, "/usr/lib64", "/usr/lib", "/usr/local/lib"} {
@@ -90,9 +90,9 @@ func (c *Compose) NoClock(id nodes.ID) string {
 	return "service " + string(id) + " " + s.clock.why
 }
 
-// Skew sets the wall clock of a service offset ahead of the true time, and makes it run driftPPM parts per million fast.
-// The service sees the change within a second. Its monotonic clock stays correct. If NoClock has a reason, Skew only
-// logs it.
+// Skew sets the wall clock of a service to the true time plus offset, and makes it run driftPPM parts per million fast.
+// The service sees the change within a second. Its monotonic clock stays correct. If [Compose.NoClock] returns a
+// reason, Skew only logs that reason.
 func (c *Compose) Skew(_ context.Context, id nodes.ID, offset time.Duration, driftPPM int) error {
 	s, err := c.service("skew the clock of", id)
 	if err != nil {
@@ -110,7 +110,8 @@ func (c *Compose) Skew(_ context.Context, id nodes.ID, offset time.Duration, dri
 	return err
 }
 
-// SkewSeen reports whether libfaketime in a service has read a skew that has ended since the last call.
+// SkewSeen reports whether libfaketime in a service read the clock offset during a skew. It considers only the skews
+// that have ended since the previous call.
 func (c *Compose) SkewSeen(id nodes.ID) (seen bool) {
 	if s := c.index[id]; s != nil {
 		seen, s.clock.seen = s.clock.seen, false
@@ -149,8 +150,9 @@ func (c *Compose) addClock(ctx context.Context, s *service, o *client.ContainerC
 		"FAKETIME_TIMESTAMP_FILE="+path.Join(clockMount, offsetFile),
 		"FAKETIME_CACHE_DURATION=0", // the file is read once per second
 		"FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0", "NO_FAKE_STAT=1",
-		// Old versions create shared memory that only the first user may open, and exit after an entry point has
-		// dropped its privileges. They get memory that every user may open. Newer versions can do without.
+		// Old versions of libfaketime create shared memory that only the first user may open, so they exit after an
+		// entry point has dropped its privileges. Give them shared memory that every user may open. Newer versions work
+		// without shared memory.
 		"FAKETIME_SHARED=/"+sharedName+" /"+sharedName, "FAKETIME_DISABLE_SHM=1",
 	)
 	o.HostConfig.Mounts = append(o.HostConfig.Mounts, s.clockFolder())
@@ -166,7 +168,8 @@ func (s *service) clockFolder() mount.Mount {
 	return mount.Mount{Type: mount.TypeBind, Source: path.Join(s.root, clockFolder), Target: clockMount, ReadOnly: true}
 }
 
-// preloadFor has the sidecar create the clock folder, and finds out how the service's next image can load libfaketime.
+// preloadFor makes the sidecar create the folder for libfaketime's files. It returns how libfaketime can be loaded in
+// the image that the service will boot next.
 func (c *Compose) preloadFor(ctx context.Context, s *service) (preload, error) {
 	if s.config.Ipc == "host" {
 		return preload{why: "shares /dev/shm with this machine, where lab must not put libfaketime's files"}, nil
@@ -184,12 +187,13 @@ func (c *Compose) preloadFor(ctx context.Context, s *service) (preload, error) {
 	return p, s.createClock(ctx, p.library)
 }
 
-// createClock has the sidecar create the clock folder with that library.
+// createClock makes the sidecar create the folder for libfaketime's files, with the given copy of the library.
 func (s *service) createClock(ctx context.Context, library []byte) error {
 	return s.sidecar.extra(ctx, sidecarRequest{Clock: &clockRequest{Create: true, Library: library}}, nil)
 }
 
-// probeImage looks for libfaketime in the next image of a service. If there is none, it tests this machine's library.
+// probeImage looks for libfaketime in the image that a service will boot next. If the image lacks it, probeImage tests
+// this machine's libfaketime instead.
 func (c *Compose) probeImage(ctx context.Context, s *service) (p preload, err error) {
 	arch := architectures[c.engine.arch]
 	for _, path := range arch.faketimePaths() {
@@ -243,8 +247,8 @@ func (c *Compose) probeImage(ctx context.Context, s *service) (p preload, err er
 	if err := hideSymbols(p.library, "clock_nanosleep", "timer_settime", "timerfd_settime"); err != nil {
 		return preload{why: fmt.Sprintf("has a libfaketime that lab cannot read (%v)", err)}, nil
 	}
-	// A shared jemalloc and libfaketime call each other while they initialize, and deadlock. With glibc before jemalloc,
-	// programs use glibc's allocator.
+	// A shared jemalloc and libfaketime call each other while they initialize, and deadlock. Loading glibc before
+	// jemalloc makes programs use glibc's allocator instead.
 	if glibc && find(arch.libraryPaths("libjemalloc.so.2")...) != "" {
 		p.libraries += " libc.so.6"
 	}

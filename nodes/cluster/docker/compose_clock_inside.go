@@ -38,7 +38,7 @@ type clockRequest struct {
 	DriftPPM int           `json:"drift_ppm,omitempty"`
 }
 
-// A clockFiles maintains the clock folder of a service.
+// A clockFiles maintains the folder from which libfaketime in a service reads its clock offset.
 type clockFiles struct {
 	dir string
 
@@ -63,9 +63,10 @@ func (c *clockFiles) serve(r clockRequest) (seen bool, err error) {
 	return seen, c.write()
 }
 
-// create creates the clock folder, or resets all of it but the offset. The service must not be running.
+// create creates the clock folder. If the folder exists, create resets everything except the clock offset. The service
+// must not be running.
 func (c *clockFiles) create(library []byte) (err error) {
-	// glibc's sem_t: the value 1, and the mark of a semaphore that processes share.
+	// These bytes are glibc's sem_t with the value 1 and the flag for a process-shared semaphore.
 	semaphore := binary.NativeEndian.AppendUint32(binary.NativeEndian.AppendUint64(nil, 1), 128)
 	err = errors.Join(
 		os.MkdirAll(c.dir, 0o755), c.write(),
@@ -107,9 +108,9 @@ func (c *clockFiles) write() error {
 	return os.Rename(next, filepath.Join(c.dir, offsetFile))
 }
 
-// checkClock is the command node-clock-check, which runs in the process namespace of a service. It returns why
-// libfaketime has no effect on the server, with the service as the subject, or "" if it has. The server is the process
-// with the most resident memory.
+// checkClock implements the node-clock-check command, which runs in the PID namespace of a service. It returns why
+// libfaketime has no effect on the server, worded to follow the service's name, or "" if libfaketime works. The server
+// is the process with the most resident memory.
 func checkClock(proc string) (why string, err error) {
 	entries, err := os.ReadDir(proc)
 	if err != nil {

@@ -102,14 +102,15 @@ func (s *service) resources() container.Resources {
 	return r
 }
 
-// sysctls returns the settings of the network namespace, or all the others.
+// sysctls returns the sysctls of the network namespace if ofNetwork is true, and otherwise all other sysctls.
 func sysctls(all map[string]string, ofNetwork bool) map[string]string {
 	some := maps.Clone(all)
 	maps.DeleteFunc(some, func(name, _ string) bool { return strings.HasPrefix(name, "net.") != ofNetwork })
 	return some
 }
 
-// inlineSeccomp replaces the path of a seccomp profile with the profile, as the engine expects. Other options stay.
+// inlineSeccomp replaces the path of a seccomp profile with the profile's content, as the Docker engine expects. It
+// returns other security options unchanged.
 func inlineSeccomp(option, dir string) (string, error) {
 	path, is := strings.CutPrefix(strings.Replace(option, "seccomp:", "seccomp=", 1), "seccomp=")
 	if !is || path == "unconfined" || path == "builtin" {

@@ -268,7 +268,7 @@ func (c *Compose) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 	return func(context.Context) error { return set(false) }, set(true)
 }
 
-// Opaque marks a cluster whose single messages cannot be harmed, because its services speak TCP.
+// Opaque is a marker method: faults cannot target individual messages in this cluster, because its services use TCP.
 func (c *Compose) Opaque() {}
 
 // between reports whether both ends of a link are services.
@@ -323,8 +323,8 @@ func (c *Compose) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality
 	return func(context.Context) error { return c.removeHarm(h) }, nil
 }
 
-// CarryRequest calls deliver as often and as late as the faults of the link from a client to a service let a request
-// arrive. Without such a fault it calls deliver once, at once.
+// CarryRequest passes a request over the link from a client to a service. It calls deliver for each copy that arrives;
+// the link's faults may delay, duplicate or drop the request. Without such faults it calls deliver once, immediately.
 func (c *Compose) CarryRequest(client, service nodes.ID, deliver func()) {
 	c.clients.carry(nodes.Link{From: nodes.Clients, To: service}, nodes.Link{From: client, To: service}, deliver)
 }
@@ -393,5 +393,6 @@ func (c *Compose) applyHarms(ctx context.Context, healed []nodes.Link) error {
 	return prove(ctx, peers, healed, c.probes, sum)
 }
 
-// maxProvableLoss is the packet loss, per mille, above which all probes of a healed link might be lost.
+// maxProvableLoss is the highest packet loss, per mille, at which a healed link can be verified. Above it, all probe
+// packets might be lost.
 const maxProvableLoss = 900

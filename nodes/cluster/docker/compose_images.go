@@ -28,7 +28,8 @@ import (
 
 // This file finds, pulls and builds the images of a project.
 
-// builtRepository holds the images that lab builds for services. The user's own tags are never moved.
+// builtRepository is the repository name of the images that lab builds for services. lab never reassigns the user's own
+// image tags.
 const builtRepository = "faultlab/compose"
 
 // obtainImages sets the image of each service and of the sidecars. Services with the same build or image share the work.
@@ -59,7 +60,7 @@ func (c *Compose) obtainImages(ctx context.Context) error {
 	})
 }
 
-// imageSource returns the service that builds the image which s names, or else s.
+// imageSource returns the service that builds the image of s. It returns s itself if no other service does.
 func (c *Compose) imageSource(s *service) *service {
 	for _, other := range c.services {
 		if s.config.Build == nil && other.config.Build != nil && other.config.Image == s.config.Image {
@@ -69,14 +70,14 @@ func (c *Compose) imageSource(s *service) *service {
 	return s
 }
 
-// obtainImage sets the image of services that have the same source.
+// obtainImage finds, pulls or builds the image that a group of services share, and assigns it to them.
 func (c *Compose) obtainImage(ctx context.Context, group []*service) error {
 	s := c.imageSource(group[0])
 	policy, maxAge, err := s.config.GetPullPolicy()
 	if err != nil {
 		return s.startError("has an %v", err)
 	}
-	// A service with both image and build is built, unless its pull_policy prefers an existing image.
+	// A service with both an "image" and a "build" key is built, unless its pull_policy prefers an existing image.
 	builds := s.config.Build != nil
 	var id string
 	if !builds || s.config.Image != "" && s.config.PullPolicy != "" && policy != types.PullPolicyBuild {
@@ -122,7 +123,8 @@ func (c *Compose) otherImage(ctx context.Context, ref string) (id string, err er
 	return id, nil
 }
 
-// findImage returns the id of an image, which it pulls if the policy says so. The error has no subject: "needs ...".
+// findImage returns the id of an image, and pulls the image if the pull policy requires it. The error text has the form
+// "needs ...", so the caller must prepend a subject.
 func (c *Compose) findImage(ctx context.Context, ref, platform, policy string, maxAge time.Duration) (string, error) {
 	if err := CheckReference(ref); err != nil {
 		return "", fmt.Errorf("has an invalid image: %w", err)

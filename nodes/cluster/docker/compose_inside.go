@@ -23,7 +23,7 @@ import (
 
 // This file is the program that runs inside the sidecar of a service.
 
-// The file system of a sidecar.
+// Paths inside a sidecar container.
 const (
 	sidecarRoot  = "/disk"    // a volume
 	diskFolder   = "data"     // below sidecarRoot: the service's disk, with a folder or file for each of its storages
@@ -55,7 +55,8 @@ type sidecarRequest struct {
 	Clock   *clockRequest `json:"clock,omitempty"`
 }
 
-// A content describes a new storage: a copy of the user's data, a file, or else an empty folder.
+// A content describes the initial content of a volume or mount: a copy of the user's data, a single file, or an empty
+// folder.
 type content struct {
 	Path   string      `json:"path"`             // below sidecarRoot
 	Source string      `json:"source,omitempty"` // the user's name for the data that is mounted below sourcesRoot
@@ -80,7 +81,7 @@ type serviceDisk struct {
 	sink  linesink.Sink // nil if there is no mailbox
 }
 
-// serviceSidecar is the command node-sidecar. It serves requests from standard input until that ends.
+// serviceSidecar implements the node-sidecar command. It serves requests from standard input until EOF.
 func serviceSidecar(ctx context.Context, args []string) error {
 	flags := pflag.NewFlagSet(serviceSidecarCommand, pflag.ContinueOnError)
 	power := flags.Bool("power", false, "mount a disk that can lose power")
@@ -113,7 +114,7 @@ func serviceSidecar(ctx context.Context, args []string) error {
 	return err
 }
 
-// ignoreEmptyDisk makes it no error that a service has stored nothing to corrupt.
+// ignoreEmptyDisk wraps the damage function so that it returns no error if the service has stored no data to corrupt.
 func ignoreEmptyDisk(damage func(dir, kind string, seed uint64) error) func(string, string, uint64) error {
 	return func(dir, kind string, seed uint64) error {
 		err := damage(dir, kind, seed)
@@ -176,7 +177,7 @@ func (d *serviceDisk) reset(fill func(dir string) error) error {
 	return fill(d.dir())
 }
 
-// fill creates storages.
+// fill creates the files and folders that back volumes and mounts, with the given initial content.
 func (d *serviceDisk) fill(all []content) error {
 	if err := checkCopySize(sourcesRoot, all, maxCopyBytes, maxCopyFiles); err != nil {
 		return err
@@ -191,7 +192,7 @@ func (d *serviceDisk) fill(all []content) error {
 	return d.reset(func(dir string) error { return fillFolder(dir, diskFolder, all) })
 }
 
-// fillFolder creates in dir the storages whose path starts with folder.
+// fillFolder creates in dir each of the given files and folders whose path starts with the prefix folder.
 func fillFolder(dir, folder string, all []content) error {
 	sources := filepath.Join(sourcesRoot, folder)
 	if _, err := os.Stat(sources); err == nil {

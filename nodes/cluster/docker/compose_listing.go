@@ -23,7 +23,7 @@ import (
 	"faultlab/nodes"
 )
 
-// This file lists the files that services have.
+// This file lists files in the images and containers of services.
 
 // A Listing has the modes of the files two levels below a folder, by service and by path, as in "folder/file".
 type Listing map[string]map[string]fs.FileMode
@@ -109,7 +109,7 @@ func (c *Compose) List(ctx context.Context, dir string) (found Listing, err erro
 	return found, nil
 }
 
-// Having returns the services whose container has a file.
+// Having returns the services whose container has the given file.
 func (c *Compose) Having(ctx context.Context, file string) (ids []nodes.ID) {
 	for _, s := range c.services {
 		if _, err := c.engine.api.ContainerStatPath(ctx, c.containerOf(s), client.ContainerStatPathOptions{Path: file}); err == nil {

@@ -31,7 +31,8 @@ const (
 	mailID        = -2        // of the answers with which a sidecar reports a line; no request has this id
 )
 
-// A Mailbox describes the folder MailboxDir, of which each service has its own.
+// A Mailbox configures the folder MailboxDir, through which programs in a service send lines to lab. Each service has
+// its own folder.
 type Mailbox struct {
 	Scripts map[string]string `json:"scripts"` // the content of executable files, by their path below MailboxDir
 	Links   map[string]string `json:"links"`   // the targets of symbolic links, likewise
@@ -41,7 +42,7 @@ type Mailbox struct {
 	Receive func(c *Compose, from nodes.ID, line []byte) `json:"-"`
 }
 
-// openMailbox has the sidecar of a service create the mailbox.
+// openMailbox makes the sidecar of a service create the service's [Mailbox] folder.
 func (c *Compose) openMailbox(ctx context.Context, s *service) error {
 	if c.options.Mailbox == nil {
 		return nil
@@ -52,8 +53,8 @@ func (c *Compose) openMailbox(ctx context.Context, s *service) error {
 	return nil
 }
 
-// MailboxIsPolled reports whether a mailbox lacks FUSE. Two programs that open one file of SinkDir within milliseconds of
-// each other may then overwrite each other's lines.
+// MailboxIsPolled reports whether any mailbox is read by polling because FUSE is unavailable. Two programs that open
+// the same file in SinkDir within milliseconds may then overwrite each other's lines.
 func (c *Compose) MailboxIsPolled() bool {
 	for _, s := range c.services {
 		if s.polled {
@@ -76,7 +77,7 @@ func (s *service) mailboxMount() mount.Mount {
 	return mount.Mount{Type: mount.TypeBind, Source: path.Join(s.root, mailboxFolder), Target: MailboxDir}
 }
 
-// received handles a sidecar's report of a line.
+// received handles a sidecar's report that its service wrote a line to the mailbox.
 func (c *Compose) received(s *service, report json.RawMessage) {
 	var line []byte
 	if json.Unmarshal(report, &line) == nil && c.options.Mailbox != nil {
@@ -103,7 +104,7 @@ func (c *Compose) Announce(id nodes.ID, line string) {
 	}
 }
 
-// sinkPath is where a sidecar has the sink.
+// sinkPath is the path of SinkDir inside a sidecar.
 var sinkPath = path.Join(sidecarRoot, mailboxFolder, strings.TrimPrefix(SinkDir, MailboxDir))
 
 // create makes the mailbox inside a sidecar, and reports its lines to out. It uses FUSE only if fuse is true.

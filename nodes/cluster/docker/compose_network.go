@@ -24,7 +24,7 @@ const (
 	subnetWait  = 10 * time.Minute // for another run to release a subnet with static addresses
 )
 
-// A place says where a service is reached.
+// A place holds the network addresses at which a service can be reached.
 type place struct {
 	address   netip.Addr            // for clients on this machine
 	addresses map[string]netip.Addr // by network id
@@ -201,7 +201,7 @@ func setNames(from types.ServiceConfig, config *container.Config, host *containe
 	return nil
 }
 
-// publish copies the ports of a service.
+// publish adds the published ports of a service to the container options o.
 func (c *Compose) publish(s *service, o *client.ContainerCreateOptions) error {
 	o.Config.ExposedPorts, o.HostConfig.PortBindings = network.PortSet{}, network.PortMap{}
 	for _, p := range s.config.Ports {
@@ -225,7 +225,8 @@ func (c *Compose) publish(s *service, o *client.ContainerCreateOptions) error {
 
 func loopback() netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, 1}) }
 
-// placeOf returns where a running container is reached. Clients use the preferred network if the container is in it.
+// placeOf returns the network addresses of a running container. Clients use the preferred network if the container is
+// attached to it.
 func placeOf(seen container.InspectResponse, preferred string) place {
 	p := place{addresses: map[string]netip.Addr{}, published: map[string]netip.AddrPort{}}
 	p.names = []string{seen.Config.Hostname}

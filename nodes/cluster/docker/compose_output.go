@@ -97,7 +97,7 @@ func (c *Compose) printed(s *service, line string) {
 	c.matchLine(s, line)
 }
 
-// log adds a line of lab's own to the log of a service.
+// log adds a message from lab itself to the log of a service.
 func (c *Compose) log(s *service, line string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -120,7 +120,7 @@ func (c *Compose) observeLocked(call func()) {
 	c.Arrive(func() { c.observeNext() })
 }
 
-// observeNext makes the oldest queued call, and reports whether there was one.
+// observeNext runs the oldest queued call of the observer. It returns false if the queue was empty.
 func (c *Compose) observeNext() bool {
 	c.mu.Lock()
 	if len(c.pending) == 0 {

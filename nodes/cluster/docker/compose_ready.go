@@ -29,15 +29,16 @@ const (
 	otherPortsWait = 2 * time.Second  // and then on all of them
 )
 
-// A healthCheck is a service's health check. lab runs it during the start and in Ready; the engine does not run it.
+// A healthCheck is a service's health check. lab runs it during startup and in [Compose.Ready]; the Docker engine does
+// not run it.
 type healthCheck struct {
 	args                                          []string
 	interval, timeout, startPeriod, startInterval time.Duration
 	retries                                       int
 }
 
-// newHealthCheck combines the health checks of the image and the file, which both may be nil, with Docker's defaults. It
-// returns nil if there is no check. shell is the image's SHELL.
+// newHealthCheck combines the health checks of the image and the compose file, either of which may be nil, with
+// Docker's defaults. It returns nil if there is no check. shell is the image's SHELL.
 func newHealthCheck(image *container.HealthConfig, shell []string, file *types.HealthCheckConfig) *healthCheck {
 	image, file = cmp.Or(image, &container.HealthConfig{}), cmp.Or(file, &types.HealthCheckConfig{})
 	test := image.Test
@@ -233,7 +234,7 @@ func (c *Compose) awaitReady(ctx context.Context, s *service, starting bool) err
 	return nil
 }
 
-// DeclaredPorts returns the TCP ports in a service's ports and expose.
+// DeclaredPorts returns the TCP ports listed under a service's "ports" and "expose" keys.
 func DeclaredPorts(config types.ServiceConfig) []uint16 {
 	if config.NetworkMode == hostNetwork {
 		return nil // the sidecar does not see that network
@@ -292,7 +293,7 @@ func (c *Compose) awaitHealth(ctx context.Context, s *service, starting bool) er
 
 // checkHealth runs a service's health check once, and returns nil if it passes.
 func (c *Compose) checkHealth(ctx context.Context, s *service) *notReady {
-	// The timeout is for the command. The engine needs some time to start it.
+	// The configured timeout covers only the command, so add time for the engine to start the command.
 	ctx, cancel := context.WithTimeout(ctx, s.health.timeout+5*time.Second)
 	defer cancel()
 	failed := &notReady{}

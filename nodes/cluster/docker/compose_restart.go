@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes"
 )
 
-// The delay before a restart doubles after each short life, as in Docker.
+// As in Docker, the delay before a restart doubles each time the process exits soon after it started.
 const (
 	firstRestartDelay = 100 * time.Millisecond
 	maxRestartDelay   = time.Minute
@@ -25,7 +25,7 @@ type ExitCount struct {
 	crashes  int // short lives in a row
 }
 
-// Restarts reports whether a restart policy applies to the next exit.
+// Restarts reports whether the restart policy restarts the service if it next exits with the given status.
 func (n ExitCount) Restarts(policy string, status int) bool {
 	name, limit, _ := strings.Cut(policy, ":")
 	switch container.RestartPolicyMode(name) {
@@ -38,7 +38,8 @@ func (n ExitCount) Restarts(policy string, status int) bool {
 	return false
 }
 
-// Add counts the exit of a process that ran for a time. It returns the delay before the restart, if there is one.
+// Add counts the exit of a process that ran for the given duration. It returns the delay to apply if the service is
+// restarted.
 func (n *ExitCount) Add(exit Exited, ran time.Duration) time.Duration {
 	if ran >= longLife {
 		n.crashes = 0
@@ -50,7 +51,8 @@ func (n *ExitCount) Add(exit Exited, ran time.Duration) time.Duration {
 	return min(firstRestartDelay<<min(n.crashes-1, 20), maxRestartDelay)
 }
 
-// AtStart returns a *StartError if the last exit, which came before the cluster was ready, must end the start.
+// AtStart is called for an exit that happened before the cluster was ready. It returns a *StartError if that exit must
+// abort the startup.
 func (n ExitCount) AtStart(service nodes.ID, exit Exited) error {
 	why := "exited with " + exit.status()
 	switch {

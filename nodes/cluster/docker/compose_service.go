@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes/host"
 )
 
-// This file starts, follows and restarts the process of a service.
+// This file starts, monitors and restarts the process of a service.
 
 const (
 	drainTimeout = 2 * time.Second // for the output of a process that has ended
@@ -54,7 +54,7 @@ type service struct {
 	disk  host.DiskFaults
 	tears uint64 // the number of power losses so far
 
-	// Compose.mu guards these fields. Code that changes container or sidecar holds operation too.
+	// Compose.mu guards these fields. Code that changes the container or sidecar field also holds the operation mutex.
 	container string
 	sidecar   *sidecarConn
 	place     place
@@ -72,7 +72,7 @@ func newService(id nodes.ID) *service {
 	return &service{id: id, started: make(chan struct{}), ready: make(chan struct{}), finished: make(chan struct{})}
 }
 
-// A process is one life of a container, from a start to the next exit.
+// A process represents one execution of a container, from a start to the next exit.
 type process struct {
 	began  time.Time
 	over   chan struct{} // closed after the exit, when all output has been read
@@ -114,7 +114,7 @@ func (e Exited) status() string {
 	return fmt.Sprintf("status %d", e.Status)
 }
 
-// launch starts the process of a service, unless it runs. The caller holds s.operation.
+// launch starts the process of a service, unless it is already running. The caller holds s.operation.
 func (c *Compose) launch(ctx context.Context, s *service) error {
 	c.mu.Lock()
 	closed, running := c.closed, s.process.running()
@@ -266,7 +266,8 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 	}
 }
 
-// restartAfter starts a service again after its process p, unless a fault kills or boots the service first.
+// restartAfter waits for delay and restarts a service whose process p has exited, unless a fault kills or boots the
+// service first.
 func (c *Compose) restartAfter(delay time.Duration, s *service, p *process) {
 	if sleep(c.lifetime, delay) != nil {
 		return

@@ -38,7 +38,7 @@ type sidecarConn struct {
 	stderr  string // its last line
 }
 
-// powered reports whether a service's disk can lose power.
+// powered reports whether a service's disk supports simulated power loss.
 func (s *service) powered() bool { return len(s.volumes) > 0 && s.sidecar.can.Power }
 
 // sidecarOptions returns the configuration of a sidecar that can inject only network faults.
@@ -55,7 +55,8 @@ func (c *Compose) sidecarOptions(s *service) client.ContainerCreateOptions {
 	}
 }
 
-// startSidecar starts the sidecar of a project's service, and has it create the storages that it owns.
+// startSidecar starts the sidecar of a compose service, and makes the sidecar create the volumes and file copies that
+// it owns.
 func (c *Compose) startSidecar(ctx context.Context, s *service, storages []*storage) error {
 	owned := slices.DeleteFunc(slices.Clone(storages), func(st *storage) bool { return st.owner != s })
 	creating, cancel := uninterrupted(ctx)
@@ -251,7 +252,8 @@ func (conn *sidecarConn) Do(ctx context.Context, r holder.Request) (holder.Answe
 	}
 }
 
-// extra sends a request that only the sidecar of a service knows, and decodes the answer into result unless that is nil.
+// extra sends a request that only the sidecars of compose services support. It decodes the answer into result, unless
+// result is nil.
 func (conn *sidecarConn) extra(ctx context.Context, r sidecarRequest, result any) error {
 	text, err := json.Marshal(r)
 	if err != nil {

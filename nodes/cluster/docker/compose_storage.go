@@ -33,7 +33,7 @@ type storage struct {
 	shared bool     // it is not on the owner's disk, so no fault affects it
 }
 
-// path returns where a storage is, below the root of its owner's sidecar.
+// path returns the path of the volume or file copy, relative to the root folder of the sidecar that stores it.
 func (st *storage) path() string {
 	if st.shared {
 		return path.Join(sharedFolder, strconv.Itoa(st.number))
@@ -53,7 +53,8 @@ func (s *service) sharesVolume() bool {
 	})
 }
 
-// validates reports whether a service is a validator that only reads a storage which other services use too.
+// validates reports whether s is a validator of the volume st: a service that only reads the volume while other
+// services use it too.
 func (s *service) validates(st *storage) bool {
 	writes := func(a attachment) bool { return a.storage == st && !a.mount.ReadOnly }
 	return s.validator && len(st.users) > 1 && !slices.ContainsFunc(s.attachments, writes)
@@ -75,7 +76,7 @@ func (s *service) withContainerPaths(line string) string {
 	return line
 }
 
-// A storagePlan collects the storages of a project.
+// A storagePlan collects the volumes and file copies that a compose project needs.
 type storagePlan struct {
 	project  *types.Project
 	written  map[string]bool // the keys of the volumes and paths that some service mounts writable
@@ -83,7 +84,7 @@ type storagePlan struct {
 	storages []*storage
 }
 
-// planStorage sets the attachments of all services, and returns the storages that they need.
+// planStorage determines the mounts of all services, and returns the volumes and file copies that back these mounts.
 func (c *Compose) planStorage(ctx context.Context) ([]*storage, error) {
 	for _, s := range c.services {
 		for _, v := range s.config.Volumes {
@@ -116,7 +117,8 @@ func assignStorage(project *types.Project, services []*service) ([]*storage, err
 		}
 	}
 	for _, st := range p.storages {
-		// A job has ended before any fault, so a volume that it prepares for one server is that server's own.
+		// A one-shot job ends before any fault is injected, so a volume that a job shares with one server counts as
+		// that server's disk.
 		servers := slices.DeleteFunc(slices.Clone(st.users), func(s *service) bool { return s.job || s.validates(st) })
 		if st.owner, st.shared = st.users[0], len(servers) != 1 || st.file != nil; !st.shared {
 			st.owner = servers[0]
@@ -132,7 +134,7 @@ func assignStorage(project *types.Project, services []*service) ([]*storage, err
 	return p.storages, nil
 }
 
-// storageKey is the same for all mounts of the same data.
+// storageKey returns a key that is the same for all mounts of the same data.
 func storageKey(s *service, v types.ServiceVolumeConfig) string {
 	if v.Source == "" {
 		return "anonymous " + string(s.id) + " " + v.Target
@@ -140,7 +142,7 @@ func storageKey(s *service, v types.ServiceVolumeConfig) string {
 	return v.Type + " " + filepath.Clean(v.Source)
 }
 
-// attachAll sets the attachments of one service.
+// attachAll determines all mounts of one service.
 func (p *storagePlan) attachAll(s *service) error {
 	for _, v := range s.config.Volumes {
 		if err := p.attach(s, v); err != nil {
@@ -179,7 +181,7 @@ func (p *storagePlan) attachAll(s *service) error {
 	return nil
 }
 
-// attach adds one entry of a service's volumes.
+// attach adds the mount for one entry of a service's "volumes" list.
 func (p *storagePlan) attach(s *service, v types.ServiceVolumeConfig) error {
 	key := storageKey(s, v)
 	target := mount.Mount{Target: v.Target, ReadOnly: v.ReadOnly}
@@ -271,7 +273,8 @@ func (p *storagePlan) attachFile(s *service, ref types.FileReferenceConfig, from
 	return nil
 }
 
-// use mounts the storage with that key in a service. first describes the storage if it is new.
+// use mounts the volume or file copy with the given key in a service. If the key is new, the parameter "first"
+// describes the [storage] to create.
 func (p *storagePlan) use(s *service, key string, target mount.Mount, first storage) {
 	st := p.byKey[key]
 	if st == nil {
@@ -284,7 +287,7 @@ func (p *storagePlan) use(s *service, key string, target mount.Mount, first stor
 	s.attachments = append(s.attachments, attachment{mount: target, storage: st})
 }
 
-// mountOf returns the mount of an attachment, once all sidecars run.
+// mountOf returns the Docker mount for an attachment. All sidecars must be running.
 func (c *Compose) mountOf(a attachment) mount.Mount {
 	m, st := a.mount, a.storage
 	switch {
@@ -301,7 +304,7 @@ func (c *Compose) volumeName(st *storage) string {
 	return fmt.Sprintf("%s-volume-%d", c.run, st.number)
 }
 
-// fillStorage has a sidecar create the storages that it owns.
+// fillStorage makes the sidecar of s create the volumes and file copies that it owns.
 func (c *Compose) fillStorage(ctx context.Context, s *service, owned []*storage) error {
 	var fill []content
 	for _, st := range owned {

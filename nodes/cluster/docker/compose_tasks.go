@@ -16,12 +16,14 @@ import (
 	"faultlab/nodes"
 )
 
-// This file runs commands in containers that faults may hit meanwhile, and kills such commands.
+// This file runs and kills tasks. A task is a command that runs in a container while faults may be injected into that
+// container.
 
 // ErrInterrupted is the error of a task whose container ended while the task ran.
 var ErrInterrupted = errors.New("the service was killed or has exited")
 
-// taskVariable marks the processes of a task. Child processes inherit it.
+// taskVariable is the environment variable that marks the processes started by [Compose.RunTask]. Child processes
+// inherit it.
 const taskVariable = "LAB_TASK"
 
 // statusKilled is the exit status of a process that SIGKILL ended, as when its container ends.
@@ -72,8 +74,8 @@ func (b *firstBytes) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// KillTasks sends SIGKILL to the processes of tasks in a service. The engine cannot do that, and the image may have no
-// shell, so a container of lab's own joins the service's processes.
+// KillTasks sends SIGKILL to the processes of the numbered tasks in a service. The Docker engine cannot do that, and
+// the image may have no shell, so lab starts a container of its own in the service's PID namespace.
 func (c *Compose) KillTasks(ctx context.Context, id nodes.ID, numbers []int) error {
 	s, err := c.service("kill commands in", id)
 	if err != nil {

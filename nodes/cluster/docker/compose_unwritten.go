@@ -21,8 +21,9 @@ const (
 	surveyWithin = 20 * time.Second
 )
 
-// Unwritten is the event, at the end of a run, of a service that a power loss or disk fault hit and that never wrote to
-// a volume. A service without volumes has the event only if none of the services that were hit wrote to a volume.
+// Unwritten is an event that is reported at the end of a run: a service suffered a power loss or disk fault, but never
+// wrote to a volume. For a service without volumes, it is reported only if none of the affected services wrote to a
+// volume.
 type Unwritten struct {
 	Volumes []string   `json:"volumes,omitempty"`
 	Outside []string   `json:"outside,omitempty"` // the first paths that the container changed outside its mounts
@@ -30,7 +31,7 @@ type Unwritten struct {
 	Writers []nodes.ID `json:"writers,omitempty"` // the services that did write to a volume
 }
 
-// Warning describes the event, with the service as its subject.
+// Warning describes the event in a phrase that follows the service's name.
 func (u Unwritten) Warning() string {
 	text := "has no volume of its own"
 	if len(u.Volumes) > 0 {
@@ -108,7 +109,8 @@ func (c *Compose) writtenOutside(ctx context.Context, s *service) []string {
 // notData matches the files that the engine and language runtimes create.
 var notData = regexp.MustCompile(`/(__pycache__|hsperfdata_[^/]*|docker-init)(/|$)|\.(pid|sock)$`)
 
-// dataPaths returns the sorted paths of the changes that may be data. It omits the folders above other changes.
+// dataPaths returns the sorted paths of the changed files that may hold a service's data. It omits the parent folders
+// of other changed paths.
 func dataPaths(changes []container.FilesystemChange, mounts []string) (paths []string) {
 	parents := map[string]bool{}
 	for _, change := range changes {

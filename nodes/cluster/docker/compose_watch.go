@@ -24,14 +24,14 @@ type Trigger struct {
 	Rename string         // the same for the new path
 }
 
-// A watcher is one call of Await.
+// A watcher holds the state of one call of [Compose.Await].
 type watcher struct {
 	Trigger
 	rule  callRule // the zero value if Log is set
 	found func(nodes.ID) (enough bool)
 }
 
-// A serviceWatch is the state of a service's events.
+// A serviceWatch tracks which log lines, fsyncs and renames of a service are being waited for.
 type serviceWatch struct {
 	sending sync.Mutex // held while the state of the gate is sent, so that the sidecar gets the latest one last
 
@@ -69,7 +69,7 @@ func (c *Compose) Await(t Trigger, found func(nodes.ID) (enough bool)) (cancel f
 	return func() { c.unwatch(w) }, nil
 }
 
-// unwatch removes a watcher. It does not release a call that waits.
+// unwatch removes a watcher. It does not release an fsync or rename that the sidecar is blocking.
 func (c *Compose) unwatch(w *watcher) {
 	for _, id := range w.On {
 		c.changeWatch(c.index[id], func(state *serviceWatch) {
@@ -79,7 +79,7 @@ func (c *Compose) unwatch(w *watcher) {
 	}
 }
 
-// changeWatch changes the state of a service's events, and sends it to the sidecar in the background.
+// changeWatch applies change to a service's [serviceWatch], and sends the new state to the sidecar in the background.
 func (c *Compose) changeWatch(s *service, change func(*serviceWatch)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -88,7 +88,7 @@ func (c *Compose) changeWatch(s *service, change func(*serviceWatch)) {
 	}
 }
 
-// sendGate tells the sidecar of a service which calls to report, and which it may release.
+// sendGate tells the sidecar of a service which fsyncs and renames to report, and which blocked calls it may release.
 func (c *Compose) sendGate(ctx context.Context, s *service) {
 	s.watch.sending.Lock()
 	defer s.watch.sending.Unlock()
@@ -110,8 +110,8 @@ func (c *Compose) sendGate(ctx context.Context, s *service) {
 	}
 }
 
-// openGate puts the gate of a service into a mode until restore is called. The kernel can neither end nor freeze a
-// process whose call the sidecar holds.
+// openGate sets how a service's sidecar handles fsyncs and renames, until restore is called. This is needed because the
+// kernel can neither kill nor freeze a process while the sidecar blocks its system call.
 func (c *Compose) openGate(ctx context.Context, s *service, mode gateMode) (restore func()) {
 	set := func(mode gateMode) {
 		c.mu.Lock()
@@ -135,7 +135,8 @@ func (c *Compose) matchLine(s *service, line string) {
 	}
 }
 
-// notify calls a watcher unless it has been removed, and reports whether the watcher has had enough.
+// notify calls a watcher's callback, unless the watcher has been removed. It reports whether the callback wants no more
+// events.
 func (c *Compose) notify(s *service, w *watcher) bool {
 	c.mu.Lock()
 	waits := slices.Contains(s.watch.watchers, w)
@@ -147,7 +148,7 @@ func (c *Compose) notify(s *service, w *watcher) bool {
 	return true
 }
 
-// callHeld handles a sidecar's report of a call. It may be called from any goroutine.
+// callHeld handles a sidecar's report that it is blocking an fsync or rename. It may be called from any goroutine.
 func (c *Compose) callHeld(s *service, report json.RawMessage) {
 	var call heldCall
 	if json.Unmarshal(report, &call) != nil {
@@ -173,7 +174,7 @@ func (c *Compose) callHeld(s *service, report json.RawMessage) {
 	})
 }
 
-// Note adds a line of lab's own to the log of a service. It may be called from any goroutine.
+// Note adds a message from lab itself to the log of a service. It may be called from any goroutine.
 func (c *Compose) Note(id nodes.ID, line string) {
 	if s := c.index[id]; s != nil {
 		c.log(s, PlainText([]byte(line)))

@@ -13,14 +13,17 @@ import (
 	"faultlab/nodes/powerfs"
 )
 
-// This file runs in the sidecar. It reports a service's fsyncs and renames to lab, and holds them until lab has decided.
+// This file runs in the sidecar. It reports a service's fsyncs and renames to lab, and blocks them until lab has
+// decided whether to inject a fault.
 
 const (
 	// heldCallID is the id of the answers with which a sidecar reports a heldCall. No request has this id.
 	heldCallID = -1
-	// holdLimit is how long a call waits for lab. It matters only if lab has died or stands still.
+	// holdLimit is the longest time that a blocked fsync or rename waits for lab. It matters only if lab has died or
+	// hangs.
 	holdLimit = 30 * time.Second
-	// killDelay is how long a call waits for the signal that kills its process, if it cannot detect that signal.
+	// killDelay is how long a blocked fsync or rename waits for its process to be killed, if the sidecar cannot detect
+	// the kill signal.
 	killDelay = 2 * time.Second
 )
 
@@ -33,7 +36,7 @@ const (
 	gateFails  gateMode = "fails"  // no fsync takes effect, because the service is being killed
 )
 
-// A callRule selects calls.
+// A callRule selects the fsync or rename calls to block and report.
 type callRule struct {
 	Op   powerfs.Op `json:"op"`
 	Glob string     `json:"glob"`
@@ -49,7 +52,7 @@ func (r callRule) matches(op powerfs.Op, file string) bool {
 	return false
 }
 
-// A gateState is all that lab wants of a gate.
+// A gateState is the complete configuration that lab sends to a [gate].
 type gateState struct {
 	Mode     gateMode          `json:"mode,omitempty"`
 	Rules    []callRule        `json:"rules,omitempty"`
@@ -57,15 +60,15 @@ type gateState struct {
 	Released int               `json:"released,omitempty"` // the calls up to this number may proceed
 }
 
-// A heldCall is a call that waits for lab.
+// A heldCall describes an fsync or rename that is blocked until lab releases it.
 type heldCall struct {
 	Number int        `json:"number"`
 	Op     powerfs.Op `json:"op"`
 	Path   string     `json:"path"` // in the container
 }
 
-// A gate holds one matching call at a time. All other calls wait behind it, so that nothing becomes durable between the
-// event and the fault.
+// A gate blocks one matching fsync or rename at a time. All other such calls queue behind it, so that no data becomes
+// durable between the matching call and the fault that it triggers.
 type gate struct {
 	out io.Writer // to lab
 
@@ -116,7 +119,8 @@ func (g *gate) intercept(interrupted <-chan struct{}, op powerfs.Op, name string
 	}
 }
 
-// report sends a call to lab if a rule matches it, and returns its number; otherwise it returns 0. The caller holds g.mu.
+// report sends an fsync or rename to lab if a rule matches the call, and returns the call's number; otherwise it
+// returns 0. The caller holds g.mu.
 func (g *gate) report(op powerfs.Op, name string) int {
 	storage, rest, _ := strings.Cut(name, "/")
 	file := path.Join(g.state.Mounts[storage], rest)
@@ -129,8 +133,8 @@ func (g *gate) report(op powerfs.Op, name string) int {
 	return g.reported
 }
 
-// awaitKill returns when the process of a call has probably received SIGKILL. The kernel reports only the first signal
-// that a call gets, and not which signal it is.
+// awaitKill returns when the process that made a blocked call has probably received SIGKILL. The kernel reports only
+// the first signal that interrupts a call, and not which signal it is.
 func awaitKill(interrupted <-chan struct{}) {
 	if isClosed(interrupted) {
 		interrupted = nil

@@ -19,7 +19,7 @@ import (
 // This file derives the image of a node from an image that has the server. That image may lack a shell, /tmp and
 // /etc/passwd, so each step of the build runs this program.
 
-// derive builds the image of a recipe with From, and returns its name.
+// derive builds a node image on top of the base image r.From, and returns the new image's name.
 func (e *engine) derive(ctx context.Context, r Recipe) (string, error) {
 	if !regexp.MustCompile(`^([\w.-]+(:[\w.-]+)?)?$`).MatchString(r.User) {
 		return "", &BadImage{r.From, fmt.Sprintf("cannot run as %q: give NAME, UID, NAME:GROUP or UID:GID", r.User)}
@@ -43,7 +43,8 @@ func (e *engine) derive(ctx context.Context, r Recipe) (string, error) {
 	if c := base.Config; c != nil {
 		user, command = c.User, slices.Concat(c.Entrypoint, c.Cmd)
 	}
-	// The id is part of the recipe, whose hash names the result, because a tag can move to another image.
+	// The new image is named by a hash that covers the Dockerfile. Include the base image's id, because a tag can move
+	// to another image.
 	ref, err := e.packed(ctx, lab, "# "+base.ID+"\n"+derivation(r, user, command))
 	if step, failed := errors.AsType[*stepError](err); failed {
 		return "", &BadImage{r.From, "cannot run " + r.System.Name + ": " + step.Error()}
@@ -64,7 +65,7 @@ func derivation(r Recipe, user string, command []string) string {
 	}
 	// The label comes first so that Clean also finds the layers of a build that failed.
 	recipe := "FROM " + r.From + "\nLABEL " + labelImage + "=partial\nCOPY lab /lab\n"
-	// The server may be in a folder that only the command names.
+	// The server binary may be in a folder that is known only from the base image's command.
 	if len(command) > 0 && regexp.MustCompile(`^/[\w./+-]+$`).MatchString(command[0]) {
 		recipe += "ENV PATH=$PATH:" + path.Dir(command[0]) + "\n"
 	}
@@ -105,7 +106,7 @@ func setUpAccount(root, user string) error {
 	return os.WriteFile(passwd, []byte(strings.Join(entries, "\n")), 0o644)
 }
 
-// A stepError is the error that this program reported in a step of a build.
+// A stepError is an error that the lab binary reported while it ran as a step of a Docker build.
 type stepError struct{ text string }
 
 func (e *stepError) Error() string { return e.text }

@@ -10,8 +10,8 @@ import (
 	"faultlab/nodes/host"
 )
 
-// Damage damages the disk of a node. The sidecar corrupts stored data, which requires the node to be down. The node itself
-// simulates the other forms, until heal.
+// Damage injects a disk fault into a node. The sidecar corrupts stored data, which requires the node to be down. The
+// node itself simulates the other disk faults, until heal is called.
 func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal func(context.Context) error, err error) {
 	m, err := c.member("damage the disk of", id)
 	if err != nil {

@@ -306,8 +306,8 @@ func (c *Cluster) replied(m *member, id nodes.ID, reply any) {
 	c.clients.carry(nodes.Link{From: m.id, To: nodes.Clients}, nodes.Link{From: m.id, To: k.from}, func() { c.answer(id, reply, true) })
 }
 
-// Run handles all events up to and including the time until. If a node breaks, it stays down and Run returns a *nodes.Broken
-// immediately. Run may be called again to continue.
+// Run handles all events up to and including the given time. If a node misbehaves, the node stays down and Run returns
+// a *nodes.Broken immediately. Run may be called again to continue.
 func (c *Cluster) Run(until time.Duration) error {
 	if c.closed {
 		return errors.New("docker: run: the cluster is closed")
@@ -324,12 +324,14 @@ func (c *Cluster) Run(until time.Duration) error {
 	}
 }
 
-// slowly is Slowly for one call to the engine, a sidecar or a node.
+// slowly uses Slowly to run f, one blocking call to the Docker engine, a sidecar or a node, without blocking the event
+// loop.
 func (c *Cluster) slowly(what string, f func(context.Context) error) error {
 	return c.within(callTimeout, what, f)
 }
 
-// boots is like slowly for booting these nodes. They share the machine, so the timeout grows with their number.
+// boots is like [Cluster.slowly] for a function f that boots the given nodes. The nodes share the machine, so the
+// timeout grows with their number.
 func (c *Cluster) boots(all []*member, f func(context.Context) error) error {
 	return c.within(bootTimeout+time.Duration(len(all))*bootEach, "boot "+names(all), f)
 }

@@ -53,7 +53,7 @@ func findEngine() (endpoint, error) {
 	return endpoint{host: client.DefaultDockerHost}, nil
 }
 
-// ofContext reads the endpoint of a context from the files of the docker command.
+// ofContext reads the endpoint of the named Docker context from the configuration files of the docker command.
 func ofContext(folder, name string) (endpoint, error) {
 	sum := sha256.Sum256([]byte(name))
 	id := hex.EncodeToString(sum[:])

@@ -34,7 +34,7 @@ type engine struct {
 	version  string
 }
 
-// Labels of everything that a lab starts.
+// Docker labels on all resources that lab creates.
 const (
 	labelRun   = "faultlab.run"   // which of a lab's clusters it belongs to
 	labelOwner = "faultlab.owner" // the process that started it, see owner
@@ -157,7 +157,7 @@ func networkError(err error) error {
 	return nil
 }
 
-// A pair is the two containers of a node.
+// A pair holds the two containers of a node: the sidecar and the node's own container.
 type pair struct {
 	holder, node     string
 	ip               netip.Addr
@@ -188,19 +188,20 @@ func disk(run string, id nodes.ID) mount.Mount {
 	}
 }
 
-// holder starts the container that holds a node's network and disk.
+// holder starts the sidecar container, which owns a node's network and disk.
 func (e *engine) holder(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
 	return e.launchSidecar(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand}, func(*container.HostConfig) {})
 }
 
-// writableSidecar is like holder for a node that may run as any user.
+// writableSidecar starts a sidecar like [engine.holder], but for a node that may run as any user.
 func (e *engine) writableSidecar(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
 	return e.launchSidecar(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand, "--open"}, func(c *container.HostConfig) {
 		c.CapAdd = append(c.CapAdd, "DAC_OVERRIDE", "FOWNER")
 	})
 }
 
-// launchSidecar starts a sidecar with these labels, disk and command. more may adjust its host configuration.
+// launchSidecar starts a sidecar with the given labels, disk and command. The callback "more" may adjust the sidecar's
+// host configuration.
 func (e *engine) launchSidecar(ctx context.Context, run, image string, labels map[string]string, data mount.Mount, command []string, more func(*container.HostConfig)) (p pair, err error) {
 	p.data = data
 	p.holder, err = e.start(ctx, testcontainers.ContainerRequest{
@@ -221,7 +222,7 @@ func (e *engine) launchSidecar(ctx context.Context, run, image string, labels ma
 	return p, err
 }
 
-// node starts a node's own container in the network of its holder.
+// node starts a node's own container in the network namespace of its sidecar.
 func (e *engine) node(ctx context.Context, run, image string, id nodes.ID, holder string, command []string) (string, error) {
 	listen := ":" + strconv.Itoa(nodePort)
 	return e.start(ctx, testcontainers.ContainerRequest{
@@ -290,7 +291,7 @@ func (e *engine) discard(ctx context.Context, id string) error {
 	return absent(err)
 }
 
-// wait returns the exit status of a container as soon as it does not run.
+// wait blocks until a container has stopped, and returns its exit status.
 func (e *engine) wait(ctx context.Context, id string) (int, error) {
 	wait := e.api.ContainerWait(ctx, id, client.ContainerWaitOptions{Condition: container.WaitConditionNotRunning})
 	select {
@@ -376,7 +377,7 @@ func (e *engine) localPid(ctx context.Context, id string) int {
 	return pid
 }
 
-// An exit is how a process ended.
+// An exit describes how a process ended.
 type exit struct {
 	status int
 	text   string // includes the end of its standard error
@@ -401,7 +402,7 @@ func (e *engine) exited(ctx context.Context, id string) (exit, bool) {
 	return x, true
 }
 
-// ended is like exited, but waits about 1 s for the exit. It is for a process whose connection broke.
+// ended is like [engine.exited], but waits about 1 s for the exit. It is used after the connection to a process broke.
 func (e *engine) ended(ctx context.Context, id string) (exit, bool) {
 	for range 20 {
 		if x, gone := e.exited(ctx, id); gone {
@@ -419,7 +420,7 @@ const (
 	stderrMax = 500 // lines
 )
 
-// stderr returns the last lines that a container wrote to standard error since the time started.
+// stderr returns the last lines that a container wrote to standard error since the given start time.
 func (e *engine) stderr(ctx context.Context, id, started string) string {
 	logs, err := e.api.ContainerLogs(ctx, id, client.ContainerLogsOptions{ShowStderr: true, Tail: strconv.Itoa(stderrMax), Since: started})
 	if err != nil {
@@ -449,7 +450,8 @@ func (e *engine) remove(ctx context.Context, run string) error {
 
 const sweepAgain = 100 * time.Millisecond // after a sweep that found something, or failed
 
-// sweep removes the containers, networks and volumes that match which and ours, and returns their names.
+// sweep removes the containers, networks and volumes that match both the filter "which" and the predicate "ours". It
+// returns their names.
 func (e *engine) sweep(ctx context.Context, which client.Filters, ours func(labels map[string]string) bool) (gone []string, err error) {
 	list, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: which})
 	if err != nil {

@@ -29,8 +29,8 @@ func (m *member) markDown() {
 	m.up, m.paused, m.line = false, false, nil
 }
 
-// settled is how long a replaced node must run before it is assumed to have synced a write. If it dies sooner, its disk is
-// wiped again, so it does not matter whether it had.
+// settled is how long a node must run after a wipe before it is assumed to have synced a write. If the node dies
+// sooner, its disk is wiped again, so it does not matter whether it had synced.
 const settled = 2 * time.Second
 
 // Kill kills the process of a node. Its writes survive. Messages that were waiting for an fsync are never sent.
@@ -107,7 +107,7 @@ func (c *Cluster) BootAll(_ context.Context, ids []nodes.ID) error {
 	return err
 }
 
-// settle waits until it is known whether a node runs: if its connection broke, it may have died.
+// settle waits until it is known whether a node is running. A node whose connection broke may have died.
 func (c *Cluster) settle(m *member) error {
 	broken := func() bool {
 		if !m.up || m.paused || m.line == nil {
@@ -283,8 +283,8 @@ func tearSeed(seed uint64, id nodes.ID, n uint64) uint64 {
 	return h.Sum64()
 }
 
-// Skew sets a node's clock: it reads offset ahead of true time and from now on runs driftPPM parts per million fast. It
-// outlasts crashes.
+// Skew sets a node's clock to the true time plus offset, and makes it run driftPPM parts per million fast from now on.
+// The skew survives crashes.
 func (c *Cluster) Skew(_ context.Context, id nodes.ID, offset time.Duration, driftPPM int) error {
 	m, err := c.member("skew", id)
 	if err != nil {

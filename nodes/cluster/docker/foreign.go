@@ -52,7 +52,7 @@ type BadImage struct {
 
 func (b *BadImage) Error() string { return fmt.Sprintf("the image %s %s", b.Ref, b.Why) }
 
-// A fault is an error that is the node's own failure.
+// A fault is an error for which the third-party node is to blame. It is unrelated to injected faults.
 type fault struct {
 	what    string
 	starved bool // the machine was too busy to run the node
@@ -83,8 +83,9 @@ type outputLine struct {
 	text string
 }
 
-// StartImage is Start with nodes of that image, which must be on the engine: it is never pulled. The error is a *BadImage
-// if it cannot be run. Any program may call it, including a test binary without a TestMain.
+// StartImage is like [Start], but the nodes run the image ref. The image is never pulled, so the engine must already
+// have it. The error is a *BadImage if the image cannot be run. Any program may call StartImage, including a test
+// binary without a TestMain.
 func StartImage(spec nodes.Spec, ref string) (*Foreign, error) {
 	c, err := start(spec, ref)
 	if err != nil {
@@ -138,8 +139,8 @@ func (c *Cluster) pair(ctx context.Context, id nodes.ID) (pair, error) {
 	if err != nil {
 		return p, err
 	}
-	// The node can see its disk and write to it as any user only after the sidecar has set it up. The sidecar does that before
-	// it answers.
+	// Wait for the sidecar's first answer. By then the sidecar has set up the disk, so that the node can see the disk
+	// and write to it as any user.
 	beside := holder.Dial(p.control)
 	defer beside.Close()
 	if _, err := beside.Patiently(ctx, holder.Request{Can: true}); err != nil {
@@ -214,7 +215,8 @@ func (m *member) initOK() string {
 	return fmt.Sprintf(`{"src":%q,"dest":"lab","body":{"type":"init_ok","in_reply_to":1}}`, m.id)
 }
 
-// tryGreet sends init once. If it returns neither a connection nor an error, the node did not answer, and why may give details.
+// tryGreet sends the init message once. If it returns neither a connection nor an error, the node did not answer, and
+// the result "why" may give details.
 func (m *member) tryGreet(ctx context.Context, boot nodes.Boot) (l *line, why string, err error) {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", m.pair.address)
@@ -321,14 +323,14 @@ func (l *line) readForeign(in *bufio.Reader) {
 	}
 }
 
-// A foreignReply is a line that a node of an image wrote to a client.
+// A foreignReply is a line that a third-party node wrote to a client.
 type foreignReply struct {
 	request nodes.ID // "" if the line answers no request
 	body    any      // nil if text cannot be decoded
 	text    []byte
 }
 
-// checkReply passes the first reply to a request that still waits to System.CheckReply.
+// checkReply calls System.CheckReply if r is the first reply to a pending request.
 func (c *Cluster) checkReply(r foreignReply) error {
 	k, check := c.calls[r.request], c.spec.System.CheckReply
 	if check == nil || k == nil || k.unchecked == nil {
@@ -469,7 +471,7 @@ func (c *Cluster) stopForeign(ctx context.Context) {
 // Now returns the time since the start of the cluster.
 func (f *Foreign) Now() time.Duration { return f.c.Now() }
 
-// After calls do once, d from now, in the cluster's loop.
+// After schedules one call of the function do on the cluster's event loop, d from now.
 func (f *Foreign) After(d time.Duration, do func()) { f.c.After(d, do) }
 
 // Call sends a client's request, as Cluster.Call does.
@@ -477,7 +479,7 @@ func (f *Foreign) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	f.c.Call(from, to, body, wait, done)
 }
 
-// Run handles all that happens up to that time, as Cluster.Run does.
+// Run handles all events up to the given time, as Cluster.Run does.
 func (f *Foreign) Run(until time.Duration) error { return f.c.Run(until) }
 
 // Close stops the nodes with SIGTERM, logs their output, and removes everything that the cluster started.
@@ -513,7 +515,7 @@ func (f *Foreign) Degrade(ctx context.Context, links []nodes.Link, q nodes.Quali
 	return f.c.Degrade(ctx, links, q)
 }
 
-// Kill ends the process of a node with SIGKILL. What it wrote is there when it boots.
+// Kill ends the process of a node with SIGKILL. The data that the node wrote survives.
 func (f *Foreign) Kill(ctx context.Context, id nodes.ID) error { return f.c.Kill(ctx, id) }
 
 // KillAll kills the nodes concurrently; see Kill.

@@ -22,8 +22,8 @@ const (
 	guardTimeout = 5 * time.Minute
 )
 
-// watch starts the guard of a cluster, or returns nil if it cannot. The cluster works without a guard; the next lab process
-// then cleans up.
+// watch starts the [guard], the process that removes a cluster's resources if lab is killed. It returns nil on failure.
+// The cluster works without a guard; the next lab process then cleans up.
 func watch(run string) *guard {
 	self, err := os.Executable()
 	if err != nil {
@@ -54,7 +54,8 @@ func (g *guard) dismiss(gone bool) {
 	}
 }
 
-// Guard reads in to its end, and then removes the resources of the cluster named run, unless the input says they are gone.
+// Guard reads its input until EOF. It then removes the resources of the cluster named run, unless the input says that
+// they are already removed.
 func Guard(run string, in io.Reader) error {
 	if text, _ := io.ReadAll(in); string(text) == allGone {
 		return nil

@@ -23,7 +23,7 @@ const dockerfile = "FROM scratch\nCOPY lab /lab\nENTRYPOINT [\"/lab\"]\n"
 // repository is the name of our images. Each is tagged by the hash of the program in it.
 const repository = "faultlab/node"
 
-// image returns the image of this program, which it builds if it is not there.
+// image returns the Docker image that contains the running binary. It builds the image if the engine lacks it.
 func (e *engine) image(ctx context.Context) (string, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -36,7 +36,7 @@ func (e *engine) image(ctx context.Context) (string, error) {
 	return e.imageOf(ctx, path)
 }
 
-// imageOf returns the image of a program.
+// imageOf returns the Docker image that contains the binary at path.
 func (e *engine) imageOf(ctx context.Context, path string) (string, error) {
 	files, err := inside(path)
 	if err != nil {

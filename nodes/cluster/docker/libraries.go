@@ -22,8 +22,8 @@ type packed struct {
 	text []byte
 }
 
-// inside returns the files for the image of a program. For a dynamically linked program they include, below root, its loader
-// and the libraries of this process.
+// inside returns the files for the image of a program. For a dynamically linked program, they include its loader and
+// the libraries of this process, in the folder "root".
 func inside(path string) ([]packed, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {

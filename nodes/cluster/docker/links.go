@@ -73,7 +73,7 @@ func (c *Cluster) Refuses(links []nodes.Link, q nodes.Quality) string {
 	return ""
 }
 
-// neverInContainers returns the reason why no container can suffer a link fault, or "".
+// neverInContainers returns why the link fault q cannot be injected into containers on any machine, or "" if it can.
 func neverInContainers(q nodes.Quality) string {
 	if q.Spread != nodes.Constant {
 		return "containers support only a constant delay with jitter: for a delay distribution, " +

@@ -32,7 +32,7 @@ type member struct {
 	boot   nodes.Boot // of the next boot
 	booted time.Duration
 	image  string // of the next boot
-	// started is the image of its current container.
+	// started is the image of the node's current container.
 	started string
 
 	skew   host.Skew       // the current clock fault, which outlasts a boot
@@ -91,7 +91,7 @@ func (l *line) close() {
 	})
 }
 
-// send queues a line for the node. It drops the line if the node is down or its queue is full.
+// send queues one message for the node. It drops the message if the node is down or the queue is full.
 func (m *member) send(text []byte) {
 	if m.line == nil {
 		return

@@ -14,8 +14,8 @@ import (
 	"faultlab/nodes/cluster/docker/internal/debian"
 )
 
-// labelPackages has the digest of an image's packages. It differs from labelImage because users build their own images
-// on these, which inherit the label, and Clean must not remove those.
+// labelPackages is the label for the digest of an image's Debian packages. It is separate from labelImage because
+// images that users build on top of a package image inherit the label, and Clean must not remove the users' images.
 const labelPackages = "faultlab.packages"
 
 // packageImage returns the id of an image of the recipe's Debian packages. It imports the image unless the engine has it.

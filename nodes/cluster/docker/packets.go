@@ -64,7 +64,8 @@ func packetRules(sum map[nodes.Link]nodes.Quality, peers map[nodes.ID]peer,
 	in, out := map[nodes.ID][]holder.Link{}, map[nodes.ID][]holder.Out{}
 	for _, l := range sortedLinks(sum) {
 		q := sum[l]
-		// TCP resends everything that it sent into a cut, so a cut also serves as a link that holds its messages.
+		// TCP retransmits all data that was lost while a link was cut, so cutting the link also implements a Hold
+		// fault.
 		rule := holder.Link{Cut: q.Cut || q.Hold, LossPerMille: q.LossPerMille}
 		if can.Delay != "netem" {
 			rule.Delay, rule.Jitter = q.Delay, q.Jitter

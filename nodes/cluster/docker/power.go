@@ -20,7 +20,7 @@ import (
 // This file injects disk faults into third-party nodes. The sidecar mounts a file system that can lose power (see package
 // powerfs) in the node's volume, and the engine exposes that mount to the node's unprivileged container.
 
-// A Powered is a Foreign whose disks can lose power and fail.
+// A Powered is a cluster of third-party nodes ([Foreign]) that also supports power loss and disk faults.
 type Powered struct{ *Foreign }
 
 // Powered returns the cluster with disk faults, or nil if this machine does not support them. NoPower then gives the reason.
@@ -34,7 +34,7 @@ func (f *Foreign) Powered() *Powered {
 // NoPower returns why the disks of this cluster can neither lose power nor fail, or "" if they can.
 func (f *Foreign) NoPower() string { return f.c.can.NoPower }
 
-// modelledSidecar is foreignSidecar with the cluster's disk model.
+// modelledSidecar calls foreignSidecar to start a sidecar with the cluster's crash-consistency model (Spec.DiskModel).
 func (c *Cluster) modelledSidecar(ctx context.Context, id nodes.ID) (pair, error) {
 	mode, err := crashfs.ParseMode(c.spec.DiskModel)
 	if err != nil {
@@ -81,7 +81,7 @@ func allowMounting(c *container.HostConfig) {
 	c.SecurityOpt = append(c.SecurityOpt, "apparmor=unconfined")
 }
 
-// PowerFix tells the user how to make a machine support Powered.
+// PowerFix tells the user how to enable power loss and disk faults on a machine.
 const PowerFix = "load the FUSE module (sudo modprobe fuse), " +
 	"and put Docker's volumes on a shared mount (sudo mount --make-rshared /)"
 
@@ -106,7 +106,8 @@ func volume(at string) mount.Mount {
 	return mount.Mount{Type: mount.TypeBind, Source: at, Target: "/disk", BindOptions: &mount.BindOptions{Propagation: mount.PropagationRShared}}
 }
 
-// removeMounted removes a volume in which a disk was mounted, and that disk if the process which served it was killed.
+// removeMounted removes a volume in which a powerfs disk was mounted. It also removes the stale mount if the process
+// that served the disk was killed.
 func (e *engine) removeMounted(ctx context.Context, id string) error {
 	seen, err := e.api.VolumeInspect(ctx, id, client.VolumeInspectOptions{})
 	if err != nil {

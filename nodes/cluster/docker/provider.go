@@ -32,8 +32,8 @@ type quiet struct{}
 
 func (quiet) Printf(string, ...any) {}
 
-// An open is a client that ignores Close. The library closes its client's connections after each call, which would abort the
-// requests of other goroutines.
+// The type open wraps a Docker client and ignores Close. testcontainers closes its client's connections after each
+// call, which would abort the requests of other goroutines.
 type open struct{ client.APIClient }
 
 func (open) Close() error { return nil }

@@ -20,7 +20,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// This file has the engine pull and build images.
+// This file pulls and builds images through the Docker engine.
 
 // pull pulls an image, with the user's credentials for its registry. platform may be "".
 func (e *engine) pull(ctx context.Context, ref, platform string) error {

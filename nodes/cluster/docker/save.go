@@ -20,7 +20,7 @@ import (
 // diskMax is the most bytes of one node's disk that are kept in memory between Close and SaveDisks.
 const diskMax = 256 << 20
 
-// A stored is a file of a disk: its name below the node's data folder, and its contents.
+// A stored holds one file of a node's disk: its name below the node's data folder, and its contents.
 type stored struct {
 	name string
 	text []byte
@@ -50,7 +50,7 @@ func (c *Cluster) keepDisks() {
 	}
 }
 
-// files reads the data folder of a node, from its holder. The copy for rollbacks is left out.
+// files reads the data folder of a node from its sidecar. It omits the copy that is kept for rollback faults.
 func (e *engine) files(ctx context.Context, holder string) ([]stored, error) {
 	r, err := e.api.CopyFromContainer(ctx, holder, client.CopyFromContainerOptions{SourcePath: "/data/."})
 	if err != nil {

@@ -25,11 +25,12 @@ import (
 // This file builds images from programs installed on this machine, without a registry. An image has the program and the shared
 // libraries that it needs. A server's image also has this program, as process 1.
 
-// serverUser runs servers: some refuse to run as root.
+// serverUser is the user id under which servers run, because some refuse to run as root.
 const serverUser = "1000"
 
-// StartServer is StartImage with the server of the system, as it is installed here. Its image is built if it is not there.
-// The adapter runs in a copy of this program, which must pass its arguments to cmd.Main, as for [Start].
+// StartServer is like [StartImage], but the nodes run the system's server as it is installed on this machine. The image
+// is built if the engine lacks it. The adapter runs in a copy of this program, which must pass its arguments to
+// cmd.Main, as for [Start].
 func StartServer(spec nodes.Spec) (*Foreign, error) {
 	c, err := begin(spec, func(ctx context.Context, e *engine) (*image, error) {
 		ref, err := e.server(ctx, spec.System)
@@ -62,14 +63,15 @@ func words(spec nodes.Spec) (all []string) {
 // A Recipe describes the image to build.
 type Recipe struct {
 	System nodes.System // its Server must be installed here; unset if Program is used
-	// Program is the path of a program that is a node by itself, see StartImage.
+	// Program is the path of a program that acts as a node without an adapter; see [StartImage].
 	Program string
 	From    string // an image on the engine that has the server, instead of the installed one
 	User    string // the user that runs the server; "" for the default
 	Tag     string // the image's name; "" derives it from the program's name
 
-	// Packages are Debian packages that are installed here. The image is then an ordinary one, with their files, their
-	// dependencies and a shell. Of the fields above, only Tag applies.
+	// Packages are Debian packages that are installed on this machine. If any are given, the result is a
+	// general-purpose image with their files, their dependencies and a shell. Of the fields above, only Tag then
+	// applies.
 	Packages []string
 	// Warn, if not nil, is called for each file of a package that is left out of the image.
 	Warn func(text string)
@@ -131,7 +133,7 @@ func (e *engine) self() ([]packed, error) {
 	return inside(self)
 }
 
-// server returns the image of a system's server, which it builds if it is not there.
+// server returns the image of a system's server. It builds the image if the engine lacks it.
 func (e *engine) server(ctx context.Context, s nodes.System) (string, error) {
 	lab, err := e.self()
 	if err != nil {
@@ -157,7 +159,7 @@ func (e *engine) server(ctx context.Context, s nodes.System) (string, error) {
 	return ref, err
 }
 
-// packed returns the image of files and a recipe, which it builds if it is not there.
+// packed returns the image for the given files and Dockerfile text. It builds the image if the engine lacks it.
 func (e *engine) packed(ctx context.Context, files []packed, recipe string) (string, error) {
 	sum := sha256.New()
 	fmt.Fprint(sum, recipe)

@@ -57,10 +57,11 @@ func sidecar(ctx context.Context, args []string, out io.Writer) error {
 	return holder.Serve(ctx, *listen, *data, disk)
 }
 
-// plainDisk is what a holder does to the files of one of our own nodes.
+// plainDisk holds the disk operations that a sidecar applies to the files of a built-in node.
 var plainDisk = holder.Disk{Tear: host.Tear, Wipe: host.Wipe, Damage: host.Spoil, Save: host.Save}
 
-// poweredDisk is what a holder does to the files of an external program. It logs each action to out.
+// poweredDisk returns the disk operations that a sidecar applies to the files of an external program. Each operation is
+// logged to out.
 func poweredDisk(f *powerfs.FS, out io.Writer) holder.Disk {
 	return holder.Disk{
 		Tear: func(_ string, seed uint64) error {

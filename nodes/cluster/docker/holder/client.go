@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// A Client sends requests to one holder. It sends them one at a time, except for those that wait for probes.
+// A Client sends requests to one sidecar. It sends them one at a time, except for requests that wait for probe packets.
 type Client struct {
 	address string
 	mu      sync.Mutex
@@ -20,16 +20,16 @@ type Client struct {
 	n       int
 }
 
-// Dial returns a client of the holder at that address. The client connects on its first request.
+// Dial returns a client of the sidecar at the given address. The client connects on its first request.
 func Dial(address string) *Client { return &Client{address: address} }
 
-// A Refused is the error for a request that the holder received but could not carry out.
+// A Refused is the error for a request that the sidecar received but could not carry out.
 type Refused struct{ Why string }
 
 func (r *Refused) Error() string { return r.Why }
 
-// Do sends a request and returns the answer. If the holder reports an error, that error is a *Refused. Do retries once after a
-// connection error, which is safe because requests may be repeated.
+// Do sends a request and returns the answer. If the sidecar reports an error, that error is a *Refused. Do retries once
+// after a connection error, which is safe because requests may be repeated.
 func (c *Client) Do(ctx context.Context, r Request) (Answer, error) {
 	if r.Heard != nil { // it blocks, so it gets its own connection
 		alone := Dial(c.address)
@@ -45,7 +45,7 @@ func (c *Client) Do(ctx context.Context, r Request) (Answer, error) {
 	return a, err
 }
 
-// Patiently repeats Do until the holder answers or ctx is done. It is for a holder that is still starting.
+// Patiently retries [Client.Do] until the sidecar answers or ctx is done. It is for a sidecar that is still starting.
 func (c *Client) Patiently(ctx context.Context, r Request) (Answer, error) {
 	for {
 		a, err := c.Do(ctx, r)

@@ -19,10 +19,11 @@ import (
 	"faultlab/nodes/powerfs"
 )
 
-// Port is where a holder listens, inside its network: TCP for the lab, UDP for the probes of other holders.
+// Port is the port on which a sidecar listens inside its network: TCP for lab's requests, UDP for the probe packets of
+// other sidecars.
 const Port = 7010
 
-// A Request is one line from the lab. Absent fields request nothing.
+// A Request is one JSON line that lab sends to a sidecar. Fields that are not set have no effect.
 type Request struct {
 	ID     int             `json:"id"`
 	Can    bool            `json:"can,omitempty"`
@@ -39,7 +40,7 @@ type Request struct {
 	Extra  json.RawMessage `json:"extra,omitempty"` // for Disk.Extra
 }
 
-// A Link is the faults for packets from one address.
+// A Link describes the faults to apply to incoming packets from one address.
 type Link struct {
 	From         netip.Addr    `json:"from"`
 	Cut          bool          `json:"cut,omitempty"`
@@ -48,34 +49,36 @@ type Link struct {
 	Jitter       time.Duration `json:"jitter_ns,omitempty"`
 }
 
-// An Out is the delay of packets to one address.
+// An Out describes the delay of outgoing packets to one address.
 type Out struct {
 	To     netip.Addr    `json:"to"`
 	Delay  time.Duration `json:"delay_ns,omitempty"`
 	Jitter time.Duration `json:"jitter_ns,omitempty"`
 }
 
-// A Damage corrupts a stopped node's files. Its Kind is a nodes.DamageForm.
+// A Damage is a request to corrupt a stopped node's files. Its Kind is a nodes.DamageForm.
 type Damage struct {
 	Kind string `json:"kind"`
 	Seed uint64 `json:"seed"`
 }
 
-// A Probe repeatedly sends a datagram with Number to other holders, for the duration For or until the next Probe.
+// A Probe is a request to test links: the sidecar repeatedly sends a datagram that carries Number to other sidecars,
+// for the duration For or until the next Probe.
 type Probe struct {
 	To     []netip.Addr  `json:"to"`
 	Number uint64        `json:"number"`
 	For    time.Duration `json:"for_ns"`
 }
 
-// An Expect waits until a datagram with that number has come from each of these holders.
+// An Expect is a request to wait until a [Probe] datagram with the given number has arrived from each of the listed
+// sidecars.
 type Expect struct {
 	From   []netip.Addr  `json:"from"`
 	Number uint64        `json:"number"`
 	Wait   time.Duration `json:"wait_ns"`
 }
 
-// An Answer is one line to the lab.
+// An Answer is one JSON line that a sidecar sends to lab.
 type Answer struct {
 	ID      int             `json:"id"`
 	OK      bool            `json:"ok,omitempty"`
@@ -98,7 +101,7 @@ type Abilities struct {
 	NoSyncfs bool `json:"no_syncfs,omitempty"` // on that disk, syncfs and sync make nothing durable
 }
 
-// A Disk holds the operations on the files of a stopped node. A nil function is not supported.
+// A Disk holds the operations on the files of a stopped node. A nil function means that the operation is not supported.
 type Disk struct {
 	Tear   func(dir string, seed uint64) error
 	Wipe   func(dir string) error
@@ -112,7 +115,7 @@ type Disk struct {
 
 	NoSyncfs bool // see Abilities
 
-	// Extra serves the requests that the program around this package defines. Its result is sent as JSON.
+	// Extra serves additional requests that the importer of this package defines. Its result is sent as JSON.
 	Extra func(request json.RawMessage) (any, error)
 }
 
@@ -153,8 +156,9 @@ func Serve(ctx context.Context, listen, dir string, disk Disk) error {
 	}
 }
 
-// ServeStream serves the requests on in until in or ctx ends, and then heals the network. Each answer is one write to
-// out. It listens only for probes, on a UDP address that is the same for all holders of a cluster.
+// ServeStream serves requests from the reader until EOF or until ctx is done, and then heals the network. Each answer
+// is one write to out. It listens only for probe packets, on a UDP address that is the same for all sidecars of a
+// cluster.
 func ServeStream(ctx context.Context, in io.Reader, out io.Writer, probes, dir string, disk Disk) error {
 	h, err := newServer(probes, dir, disk)
 	if err != nil {
@@ -205,7 +209,7 @@ type server struct {
 	news  chan struct{} // closed, and replaced, when heard grows
 }
 
-// A seen is a probe that has arrived.
+// A seen identifies one probe packet that has arrived.
 type seen struct {
 	from   netip.Addr
 	number uint64

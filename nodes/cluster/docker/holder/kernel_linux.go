@@ -71,7 +71,7 @@ func (f *filter) close() {
 	}
 }
 
-// in replaces all rules by those of links, in one transaction.
+// The method in replaces all rules for incoming packets with the rules for links, in one nftables transaction.
 func (f *filter) in(links []Link) error {
 	if f.nft == nil {
 		return fmt.Errorf("%s", f.able.Why)
@@ -122,7 +122,7 @@ func (f *filter) in(links []Link) error {
 	return f.nft.Flush()
 }
 
-// from matches packets from an address.
+// from returns the nftables expressions that match packets with the source address a.
 func from(a netip.Addr) []expr.Any {
 	four := a.As4()
 	return []expr.Any{

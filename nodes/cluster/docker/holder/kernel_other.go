@@ -6,7 +6,7 @@ import "errors"
 
 func newKernel() kernel { return none{} }
 
-// none is the kernel of a system without netfilter. A holder works only on Linux.
+// The type none is a stub [kernel] for systems without netfilter. A sidecar works only on Linux.
 type none struct{}
 
 var errLinux = errors.New("packet faults need Linux")

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A late delays incoming packets. Packets from one address stay in order, as on a longer wire.
+// The type late delays incoming packets in an NFQUEUE. Packets from one address stay in order, as on a longer wire.
 type late struct {
 	queue  *nfqueue.Nfqueue
 	cancel context.CancelFunc
@@ -22,7 +22,7 @@ type late struct {
 	wakeup chan struct{}
 }
 
-// A wait is the delay of the packets with one mark.
+// A wait holds the delay for the packets of one link, which a netfilter mark identifies.
 type wait struct {
 	delay, jitter time.Duration
 	last          time.Time // when the latest of them is released

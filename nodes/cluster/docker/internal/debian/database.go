@@ -38,7 +38,8 @@ type pkg struct {
 type database struct {
 	dir      string
 	packages []*pkg // sorted by name
-	// providers has, for a real or virtual name, the packages of the machine's architecture. The real package is first.
+	// providers maps a real or virtual package name to the packages of the machine's architecture that provide it. The
+	// real package is first.
 	providers map[string][]*pkg
 }
 
@@ -173,7 +174,7 @@ func (db *database) paths(p *pkg) []string {
 	})
 }
 
-// A diversion moves one file of all other packages to another path.
+// A diversion records a dpkg-divert entry, by which one package redirects a file of any other package to another path.
 type diversion struct{ to, by string }
 
 func (db *database) diversions() map[string]diversion {

@@ -127,7 +127,8 @@ func isDocumentation(name string) bool {
 // host returns the path of a file on this machine.
 func (t *Tree) host(name string) string { return filepath.Join(t.root, name) }
 
-// add adds the file source of this machine under the given name. It does not add the content of a directory.
+// add adds this machine's file at the path source to the tree, under the given name. It does not add the content of a
+// directory.
 func (t *Tree) add(name, source string, info fs.FileInfo) {
 	if info.IsDir() {
 		t.addDir(name)
@@ -146,7 +147,8 @@ func (t *Tree) put(name string, e *entry) {
 		return
 	}
 	e.header.Name, e.header.Uname, e.header.Gname = name[1:], "", ""
-	// Python compares the whole seconds with its cached bytecode, and the tar writer would round them.
+	// Truncate the modification time, which the tar writer would round: Python compares its whole seconds with the time
+	// in cached bytecode.
 	e.header.ModTime = e.header.ModTime.Truncate(time.Second)
 	if e.header.Typeflag != tar.TypeReg || e.source == "" {
 		e.header.ModTime = time.Unix(0, 0)

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// This file adds the files that no package ships, because its installation generates them.
+// This file adds the files that packages do not ship but generate during their installation.
 
 // isMachineFile reports whether a path identifies this machine, or has its accounts, keys or network settings.
 func isMachineFile(name string) bool {
@@ -65,8 +65,8 @@ func (t *Tree) addAccounts() (users, groups map[string]int) {
 func (t *Tree) addAlternatives() {
 	files, _ := os.ReadDir(filepath.Join(t.db.dir, "alternatives"))
 	for _, file := range files {
-		// The first part is the mode, the link, and a name and a link for each follower. The second part has, for each
-		// choice, its target, its priority and the target of each follower.
+		// The file has two parts. The first has the mode, the main link, and a name and a path for each secondary link.
+		// The second has, for each alternative, its target, its priority and the target of each secondary link.
 		first, second, _ := strings.Cut(t.db.read("alternatives/"+file.Name()), "\n\n")
 		links := strings.Split(first, "\n")
 		links[0] = file.Name()
