@@ -129,7 +129,8 @@ func (b *builder) build(ctx context.Context) error {
 	return nil
 }
 
-// fetchVersions moves the build to an empty module that requires the packages, if they have the form PATH@VERSION.
+// fetchVersions handles package arguments of the form PATH@VERSION. It moves the build to an empty module that requires
+// these versions.
 func (b *builder) fetchVersions(ctx context.Context) error {
 	var paths []string
 	for _, name := range b.Packages {

@@ -45,7 +45,8 @@ func needsCgo(p listedPackage, f cgoFiles) string {
 	return fmt.Sprintf("package %s needs cgo (%s).\n%s", p.ImportPath, f.added[0], avoidCgo)
 }
 
-// refuseListedCgo returns an error if a list of files has one that imports "C". go would leave that file out.
+// refuseListedCgo returns an error if the build is given as a list of files and one file imports "C". The go command
+// would silently omit that file.
 func (b *builder) refuseListedCgo() (err error) {
 	for _, name := range b.Packages {
 		if !strings.HasSuffix(name, ".go") {
@@ -102,7 +103,8 @@ func (b *builder) failsForCgo(path string) (found bool) {
 	return found
 }
 
-// blameCgo adds to the error of go build each package whose cgo files declare a name that the compiler missed.
+// blameCgo extends the error of go build with each package whose cgo files declare a name that the compiler reported as
+// undefined.
 func (b *builder) blameCgo(packages []listedPackage, err error) error {
 	failed := (*BuildError)(nil)
 	if !errors.As(err, &failed) {

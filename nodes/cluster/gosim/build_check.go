@@ -65,7 +65,8 @@ func checkFile(path string) error {
 	return nil
 }
 
-// identified has an identity for each path that was found to be a program, so that a set of runs reads the file once.
+// identified caches, by path, the files that were recognized as output of [Build], so that a multi-seed run reads each
+// file only once.
 var identified sync.Map
 
 type identity struct {
@@ -73,7 +74,8 @@ type identity struct {
 	version int
 }
 
-// interfaceOf returns the abi.Version of a program. The error says what else the file is.
+// interfaceOf returns the abi.Version of a program that [Build] made. For any other file, the error says what kind of
+// file it is.
 func interfaceOf(path string, info fs.FileInfo) (int, error) {
 	if value, ok := identified.Load(path); ok {
 		known := value.(identity)
@@ -113,7 +115,8 @@ func readInterface(path string) (int, error) {
 	if executable.Section(".go.buildinfo") == nil {
 		return 0, errors.New("is not a Go program" + only)
 	}
-	// The notice alone could be part of a file that an ordinary program embeds.
+	// Finding the text of overlay.Notice is not enough by itself: the text could be part of a file that an ordinary
+	// program embeds.
 	_, rest, _ := bytes.Cut(sectionData(executable, ".rodata"), []byte(overlay.NoticePrefix()))
 	digits, _, _ := bytes.Cut(rest[:min(len(rest), 10)], []byte(")"))
 	version, err := strconv.Atoi(string(digits))
@@ -123,8 +126,8 @@ func readInterface(path string) (int, error) {
 	return version, nil
 }
 
-// compressedNames reports whether elf.NewFile might decompress the names of the sections. The file may come from anyone,
-// and a small one could expand to gigabytes. Go's linker writes neither such names nor an extended section index.
+// compressedNames reports whether elf.NewFile might decompress the section names. The file is untrusted, and a small
+// file could expand to gigabytes. Go's linker writes neither compressed names nor an extended section index.
 func compressedNames(f io.ReaderAt) bool {
 	read := func(offset uint64, into any) bool {
 		return binary.Read(io.NewSectionReader(f, int64(offset), 1<<10), binary.LittleEndian, into) == nil

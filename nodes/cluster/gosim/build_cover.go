@@ -69,7 +69,8 @@ func (b *builder) coverageFlags(packages []listedPackage) []string {
 	return []string{"-covermode=" + mode, "-coverpkg=" + strings.Join(abbreviate(names, packages), ",")}
 }
 
-// abbreviate returns patterns that select the same packages as names. Windows limits a command to 32,767 characters.
+// abbreviate returns a shorter list of package patterns that selects the same packages as the given names, because
+// Windows limits a command line to 32,767 characters.
 func abbreviate(names []string, packages []listedPackage) (patterns []string) {
 	mixed := map[string]bool{} // prefixes of the packages that are not selected
 	for _, p := range packages {

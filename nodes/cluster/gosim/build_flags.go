@@ -23,7 +23,7 @@ func takesValue(name string) bool {
 	}, name)
 }
 
-// parseFlags separates flags from packages. Unknown flags are kept, for go build to judge.
+// parseFlags separates flags from packages. Unknown flags are kept, so that go build can accept or reject them.
 func parseFlags(args []string) (flags buildFlags, packages []string, err error) {
 	for i := 0; i < len(args); i++ {
 		if args[i] == "--" {
@@ -49,7 +49,7 @@ func parseFlags(args []string) (flags buildFlags, packages []string, err error) 
 	return flags, packages, nil
 }
 
-// environmentFlags parses the value of GOFLAGS. The go command reports its errors.
+// environmentFlags parses the value of GOFLAGS. It ignores errors, which the go command reports later.
 func environmentFlags(text string) buildFlags {
 	words := regexp.MustCompile(`"[^"]*"|'[^']*'|\S+`).FindAllString(text, -1)
 	for i, word := range words {

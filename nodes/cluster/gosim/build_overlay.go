@@ -20,7 +20,7 @@ const fileListPackage = "command-line-arguments"
 // An overlayFile is the argument of go build -overlay.
 type overlayFile struct{ Replace map[string]string }
 
-// readUserOverlay starts the overlay with the user's own, whose paths are relative to dir.
+// readUserOverlay initializes the build overlay from the user's -overlay file, whose paths are relative to dir.
 func (b *builder) readUserOverlay(dir string) error {
 	name := b.all.value("overlay")
 	if name == "" {
@@ -122,7 +122,7 @@ func (b *builder) overlaid(p listedPackage) bool {
 	})
 }
 
-// actual returns the file that go reads in place of path.
+// actual returns the file that the go command reads for path once the overlay is applied.
 func (b *builder) actual(path string) string {
 	if to, replaced := b.replace[path]; replaced {
 		return to
@@ -141,7 +141,7 @@ func (b *builder) overlay(path string, content []byte) error {
 	return os.WriteFile(to, content, 0o666)
 }
 
-// writeOverlay returns the flag that selects the present overlay.
+// writeOverlay writes the current overlay to a file, and returns the -overlay flag for that file.
 func (b *builder) writeOverlay() (flag string, err error) {
 	text, err := json.Marshal(overlayFile{b.replace})
 	if err != nil {

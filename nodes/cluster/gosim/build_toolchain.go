@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// The releases of Go that the overlay supports, by the patch releases with which it was tested.
+// The Go releases that the overlay supports. Each is given as the patch release with which the overlay was tested.
 const (
 	oldestRelease     = "go1.26.8"
 	newestRelease     = "go1.27.3"
@@ -43,7 +43,8 @@ func (b *builder) selectToolchain(ctx context.Context) (t toolchain, err error) 
 	if inside, err := filepath.Rel(t.GOMODCACHE, t.GOROOT); err != nil || !filepath.IsLocal(inside) {
 		return t, nil
 	}
-	// go refuses an overlay of files in the module cache, so the toolchain gets a second name.
+	// The go command refuses to overlay files in the module cache, so give the toolchain a second path outside the
+	// cache.
 	alias := filepath.Join(b.temp, "goroot")
 	if os.Symlink(t.GOROOT, alias) != nil { // Windows requires a privilege
 		if err := os.CopyFS(alias, os.DirFS(t.GOROOT)); err != nil {

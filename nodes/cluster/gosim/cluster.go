@@ -38,7 +38,7 @@ type Cluster struct {
 	traced   *tracing.Cluster // nil unless the spec has a tracer
 }
 
-// idle is the node of package sim that stands for a machine.
+// idle is a node that does nothing. It is the placeholder for a simulated machine in package sim.
 type idle struct{}
 
 func (idle) Start(nodes.Env)                  {}
@@ -52,7 +52,7 @@ func Start(spec nodes.Spec, services []Service, o Options) (*Cluster, error) {
 	return newCluster(spec, system, services, o)
 }
 
-// newCluster is Start with the system whose nodes stand for the machines in package sim.
+// newCluster implements [Start]. The system parameter supplies the nodes that represent the machines in package sim.
 func newCluster(spec nodes.Spec, system nodes.System, services []Service, o Options) (*Cluster, error) {
 	if err := Available(); err != nil {
 		return nil, err
@@ -77,10 +77,12 @@ func newCluster(spec nodes.Spec, system nodes.System, services []Service, o Opti
 	return c, nil
 }
 
-// Within makes a program's turn end soon after ctx ends, so that an interrupted run need not wait for the watchdog.
+// Within makes the cluster interrupt a running program soon after ctx is done, so that a cancelled run need not wait
+// for the CPU-time watchdog.
 func (c *Cluster) Within(ctx context.Context) { c.core.Context = ctx }
 
-// Begin makes the present moment time zero. Before it, the services may be started and awaited.
+// Begin makes the current virtual time the run's time zero. Before calling Begin, the caller may start the services and
+// wait until they are ready.
 func (c *Cluster) Begin() {
 	c.settleDisks()
 	c.origin = c.Cluster.Now()
@@ -93,8 +95,8 @@ func (c *Cluster) Begin() {
 // Now returns the time since Begin, or since Start if Begin has not been called.
 func (c *Cluster) Now() time.Duration { return c.Cluster.Now() - c.origin }
 
-// Run handles every event up to and including that time. The error is a *nodes.Broken if a program crashed; Run may then
-// be called again.
+// Run handles every event up to and including the given time. The error is a *nodes.Broken if a program crashed; Run
+// may then be called again.
 func (c *Cluster) Run(until time.Duration) error {
 	if len(c.errors) == 0 {
 		defer c.core.Enter()()
@@ -110,7 +112,7 @@ func (c *Cluster) Run(until time.Duration) error {
 	return err
 }
 
-// Close kills all programs. The disks can still be saved. Closing twice is the same as once.
+// Close kills all programs. The disks can still be saved afterwards. Close is idempotent.
 func (c *Cluster) Close() error {
 	if c.closed {
 		return nil

@@ -11,13 +11,13 @@ import (
 // This file reads Go's coverage counters from the memory of a program. The layouts are those of package internal/coverage
 // in Go 1.26 and 1.27. A program may have overwritten anything, so invalid data is skipped.
 
-// Limits of what is read from a program.
+// Limits on the coverage data that is read from a program's memory.
 const (
 	maxCovered        = 1 << 14 // packages
 	maxCoverageMemory = 1 << 26 // bytes of a program's counters, and of all metadata of a cluster
 )
 
-// covered is the coverage of a cluster.
+// covered accumulates the code coverage of a cluster's processes.
 type covered struct {
 	profile  coverage.Profile
 	packages map[string]*coveredPackage // by hash; nil for invalid metadata
@@ -39,7 +39,7 @@ func (c *Cluster) Coverage() *coverage.Profile {
 	return snapshot
 }
 
-// read adds the counters of a process.
+// read adds the coverage counters of a process to c.
 func (c *covered) read(p *kernel.Process) {
 	const header = 3 // words before the counters of a function: their number, the package from 1, and the function
 	shared := p.Real.Shared
@@ -73,7 +73,8 @@ func (c *covered) read(p *kernel.Process) {
 	}
 }
 
-// list returns the instrumented packages that a process has initialized. address is that of a []rtcov.CovMetaBlob.
+// list returns the instrumented packages that a process has initialized. address points to a []rtcov.CovMetaBlob in the
+// process's memory.
 func (c *covered) list(p *kernel.Process, address uint64) (packages []*coveredPackage) {
 	const sliceSize, entrySize, lengthAt, hashAt, hashSize = 16, 64, 8, 12, 16
 	le := binary.LittleEndian

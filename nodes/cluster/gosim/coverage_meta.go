@@ -12,7 +12,8 @@ type coveredPackage struct {
 	starts []int // the index in Blocks of the first block of each function, and then len(Blocks)
 }
 
-// firstBlock returns the index of a function's first block, if the function has that many blocks. p may be nil.
+// firstBlock returns the index of a function's first coverage block. exists is false unless the function has the given
+// number of blocks. p may be nil.
 func (p *coveredPackage) firstBlock(function, blocks int) (index int, exists bool) {
 	if p == nil || function+1 >= len(p.starts) || p.starts[function+1]-p.starts[function] != blocks {
 		return 0, false

@@ -19,15 +19,15 @@ const (
 	maxCheckpoints     = 1 << 14 // of one machine; the interval then doubles
 )
 
-// A recorder samples the digests of all machines at fixed times.
+// A recorder takes checkpoints: at fixed times it samples each machine's running hash of its system calls.
 type recorder struct {
 	interval time.Duration
 	count    int
 	digests  [][]byte // in the order of Cluster.machines
 }
 
-// restartCheckpoints discards the checkpoints so far, and takes the first new one now. A digest covers everything before
-// it, so that checkpoint stands for the whole start-up.
+// restartCheckpoints discards all checkpoints and takes a new first checkpoint now. A machine's hash covers all its
+// earlier activity, so this checkpoint represents the whole startup.
 func (c *Cluster) restartCheckpoints() {
 	r := &recorder{interval: checkpointInterval}
 	c.recorder = r
@@ -53,7 +53,7 @@ func (r *recorder) add(machines []*machine) {
 	}
 }
 
-// thin keeps every second checkpoint. Their count is odd, so it keeps the first and the last.
+// thin discards every second checkpoint. The number of checkpoints is odd, so the first and the last are kept.
 func (r *recorder) thin() {
 	r.interval, r.count = 2*r.interval, (r.count+1)/2
 	for i, all := range r.digests {

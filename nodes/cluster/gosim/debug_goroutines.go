@@ -62,7 +62,7 @@ func (d Dump) Groups() (groups []StackGroup) {
 	return groups
 }
 
-// rank is lower for states that are unusual in an idle server.
+// rank returns a sort key that is lower for goroutine states that are unusual in an idle server.
 func (g StackGroup) rank() int {
 	switch g.State {
 	case "running", "runnable", "syscall", "semacquire", "chan send", "sync.Mutex.Lock", "sync.RWMutex.Lock",

@@ -15,7 +15,7 @@ import (
 
 // A disk is the file system of a machine.
 type disk interface {
-	// These methods need a machine without processes.
+	// These methods may be called only while no process runs on the machine.
 	powerLoss() error // undoes changes that are not durable
 	corrupt(nodes.Damage)
 	wipe() error
@@ -122,8 +122,8 @@ func (c *Cluster) saveDisks(dir string) error {
 	return nil
 }
 
-// settleDisks makes the files from the first start durable, as on containers. The strict model requires an fsync for
-// that, unless Options.DurableStart is set.
+// settleDisks makes the files that were written during startup durable, as the container runtime does. Under the strict
+// disk model it does so only if Options.DurableStart is set; otherwise programs must call fsync.
 func (c *Cluster) settleDisks() {
 	if mode, _ := crashfs.ParseMode(c.spec.DiskModel); mode == crashfs.Ext4 || c.options.DurableStart {
 		for _, m := range c.machines {

@@ -13,13 +13,14 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/vfs"
 )
 
-// Limits of the real files that one cluster copies.
+// Limits on the host files that one cluster copies into its simulated machines.
 const (
 	maxSourceBytes = 256 << 20
 	maxSourceFiles = 20_000
 )
 
-// sources has the real files and directories that a cluster has read. The zero value is ready for use.
+// sources caches the host files and directories that a cluster has read for its mounts. The zero value is ready for
+// use.
 type sources struct {
 	trees        map[string]*vfs.Tree // by Mount.Source
 	bytes, files int64

@@ -22,12 +22,13 @@ type Unsupported struct {
 	What string `json:"what"`
 }
 
-// Warning returns the line for reports.
+// Warning describes the event in one line for the run's report.
 func (u Unsupported) Warning() string {
 	return "used " + u.What + ", which the simulator does not support"
 }
 
-// reportUnsupported reports the first use in the cluster of something that the kernel lacks.
+// reportUnsupported reports a system call or feature that the simulated kernel lacks, the first time that any program
+// in the cluster uses it.
 func (c *Cluster) reportUnsupported(id nodes.ID, what string) {
 	const most = 100 // the name may contain a number that the program chooses
 	if c.unsupported[what] || len(c.unsupported) >= most {

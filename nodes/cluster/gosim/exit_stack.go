@@ -12,7 +12,7 @@ const (
 	maxMessage = 300 // characters of a panic's message
 )
 
-// A crash is what the Go runtime prints when a program dies.
+// A crash holds the parsed output that the Go runtime prints when a program dies.
 type crash struct {
 	message string  // "panic: ..." or "fatal error: ..."
 	frames  []frame // of the first goroutine that is printed, innermost first
@@ -62,7 +62,7 @@ func (c crash) outOfMemory() bool {
 	return fatal && (strings.Contains(cause, "out of memory") || strings.Contains(cause, "cannot allocate memory"))
 }
 
-// stack returns the frames in the format of the runtime, without the innermost ones that are its own.
+// stack formats the frames as a Go stack trace. It omits the innermost frames that belong to the Go runtime.
 func (c crash) stack() string {
 	var text strings.Builder
 	program := max(0, slices.IndexFunc(c.frames, func(f frame) bool { return !strings.HasPrefix(f.function, "runtime.") }))
@@ -88,7 +88,8 @@ func (c crash) place() string {
 	return " (" + path.Base(frames[own].line) + ")"
 }
 
-// standard reports whether a frame belongs to the standard library. With -trimpath, its file starts with its package.
+// standard reports whether a frame belongs to the standard library. With -trimpath, the file name of such a frame
+// starts with its package path.
 func (f frame) standard() bool {
 	first, _, _ := strings.Cut(f.line, "/")
 	return slices.Contains([]string{

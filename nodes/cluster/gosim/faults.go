@@ -8,7 +8,8 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
-// Boot starts the program of a service, as an event of this instant. It does nothing if the program runs.
+// Boot schedules the program of a service to start at the current virtual time. It does nothing if the program is
+// already running.
 func (c *Cluster) Boot(_ context.Context, id nodes.ID) error {
 	m, err := c.service("boot", id)
 	if err != nil || m.process != nil || c.halted {
@@ -43,7 +44,8 @@ func (c *Cluster) Running(id nodes.ID) bool {
 	return c.services[id] != nil && c.services[id].process != nil
 }
 
-// Kill ends the program of a service with SIGKILL. Its machine closes its connections, and keeps what it wrote.
+// Kill ends the program of a service with SIGKILL. The machine closes the program's connections, and keeps the data
+// that the program wrote.
 func (c *Cluster) Kill(_ context.Context, id nodes.ID) error {
 	m, err := c.service("kill", id)
 	if err == nil {
@@ -81,8 +83,8 @@ func (c *Cluster) withProcess(doing string, id nodes.ID, f func(*kernel.Process)
 	return err
 }
 
-// PowerLoss switches machines off until their next Boot. Their peers are not told, and their disks lose what the disk
-// model allows.
+// PowerLoss switches machines off until their next Boot. Their peers are not notified, and their disks lose unsynced
+// changes as the disk model allows.
 func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 	for _, id := range ids {
 		if _, err := c.service("power loss of", id); err != nil {

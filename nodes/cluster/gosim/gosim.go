@@ -61,6 +61,7 @@ type Options struct {
 	StartUp bool
 	// DurableStart makes [Cluster.Begin] sync all disks under the strict disk model too.
 	DurableStart bool
-	// Receive, if it is not nil, gives each machine the device SinkFile.
+	// Receive, if not nil, is called with each line that a program writes to [SinkFile]. That device exists only if
+	// Receive is set.
 	Receive Receiver
 }

@@ -95,7 +95,8 @@ func (c *Cluster) addMachine(member nodes.Member, s Service) (_ *machine, err er
 	return m, nil
 }
 
-// start starts a process. stdout and stderr get its output. The log gets a stream whose function is nil.
+// start starts a process, and passes its output to the functions stdout and stderr. If either function is nil, that
+// stream goes to the machine's log.
 func (m *machine) start(p Program, stdout, stderr func([]byte), exited func(kernel.Exit)) (*kernel.Process, error) {
 	log := func(line []byte) {
 		m.cluster.log(m.member.ID, string(line))

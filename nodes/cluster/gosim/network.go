@@ -31,8 +31,8 @@ func (c *Cluster) Listening(id nodes.ID) []uint16 {
 	return nil
 }
 
-// Addresses returns the address for each ID, host name and alias of the services. An ID stands for its own service.
-// Another name that several services share stands for the first of them.
+// Addresses returns the address for each ID, host name and alias of the services. An ID always resolves to its own
+// service. Any other name that several services share resolves to the first of these services.
 func (c *Cluster) Addresses() map[string]netip.Addr {
 	addresses := map[string]netip.Addr{}
 	services := c.machines[:len(c.services)]

@@ -56,7 +56,8 @@ func StartNodes(spec nodes.Spec) (*NodeCluster, error) {
 	return c, nil
 }
 
-// withoutUnsupported leaves unsupported calls to the log. Checkers take any event for a sign of the lab's own node.
+// withoutUnsupported is an observer that drops [Unsupported] events, so that unsupported calls appear only in the log.
+// Checkers would take any event as a sign that the lab's built-in node is running.
 type withoutUnsupported struct{ nodes.Observer }
 
 func (o withoutUnsupported) Event(at time.Duration, id nodes.ID, event any) {
@@ -65,7 +66,8 @@ func (o withoutUnsupported) Event(at time.Duration, id nodes.ID, event any) {
 	}
 }
 
-// Boot starts the program of a member, as an event of this instant. It does nothing if the program runs.
+// Boot schedules the program of a node to start at the current virtual time. It does nothing if the program is already
+// running.
 func (c *NodeCluster) Boot(ctx context.Context, id nodes.ID) error {
 	m, err := c.service("boot", id)
 	if err != nil || m.process != nil {
@@ -77,7 +79,8 @@ func (c *NodeCluster) Boot(ctx context.Context, id nodes.ID) error {
 	return c.boot(m, func(data []byte) { c.nodes[id].output(data) }, func(data []byte) { c.nodes[id].log.write(data) })
 }
 
-// Watch is [sim.Cluster.Watch]. A write to a file is nodes.Appended, and the start of an fsync is nodes.Syncing.
+// Watch is like [sim.Cluster.Watch]. It reports a write to a file as nodes.Appended, and the start of an fsync as
+// nodes.Syncing.
 func (c *NodeCluster) Watch(f func(from, to nodes.ID, what any)) {
 	c.Cluster.Cluster.Watch(f)
 	for _, cancel := range c.cancels {
@@ -105,7 +108,8 @@ func (c *NodeCluster) watchCall(t Trigger, step nodes.Write) {
 	c.cancels = append(c.cancels, cancel)
 }
 
-// exitedByItself fails a node that exits, unless a fault of its disk explains that. The cluster reports crashes itself.
+// exitedByItself reports a node that exited as failed, unless a disk fault explains the exit. Crashes are reported by
+// [Cluster] instead.
 func (c *NodeCluster) exitedByItself(id nodes.ID, exit Exit) {
 	if !exit.Crashed && !c.services[id].diskFaulted {
 		what := c.nodes[id].talker.Ended(fmt.Sprintf("exited unexpectedly with status %d", exit.Status), "")

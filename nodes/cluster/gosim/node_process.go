@@ -17,7 +17,7 @@ const (
 	watchInterval = time.Second
 )
 
-// A node carries the messages of one process.
+// A node relays messages between the network of package sim and the standard input and output of one process.
 type node struct {
 	cluster *NodeCluster
 	talker  *talk.Talker
@@ -51,7 +51,7 @@ func (n *node) Receive(_ nodes.Env, m nodes.Message) {
 	}
 }
 
-// give appends the talker's own lines and then this line to standard input.
+// give writes any input that n.talker has queued, followed by line, to the process's standard input.
 func (n *node) give(line []byte) {
 	if data := append(n.talker.Input, line...); len(data) > 0 {
 		n.talker.Input, n.given = data[:0], n.given+len(data)
@@ -59,7 +59,8 @@ func (n *node) give(line []byte) {
 	}
 }
 
-// output takes standard output. A message may trigger a fault, so it is not sent during this callback of the process.
+// output receives data from the process's standard output. The messages in it are sent later, because a message may
+// trigger a fault, which must not happen during a callback of the process.
 func (n *node) output(data []byte) {
 	n.written = append(n.written, data...)
 	n.cluster.Wake(n.machine.member.ID, outputTimer)
@@ -83,7 +84,8 @@ func (n *node) Wake(env nodes.Env, timer string) {
 	n.give(nil)
 }
 
-// watch fails a program that does not answer init or does not read. Time in which a fault slows it does not count.
+// watch reports a program as failed if it does not answer the init message or does not read its input in time. Time
+// during which a fault slows the program does not count.
 func (n *node) watch() {
 	unread, before := n.process.UnreadInput(), n.read
 	n.read = n.given - unread

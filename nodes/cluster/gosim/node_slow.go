@@ -9,7 +9,8 @@ import (
 	"faultlab/nodes"
 )
 
-// This file records when a fault slows a node, because the deadlines for init and for reading do not apply then.
+// This file records when a fault slows a node. The deadlines for answering the init message and for reading input do
+// not apply during that time.
 
 // A slowdown is a fault that delays the programs of some members.
 type slowdown struct {
@@ -17,7 +18,7 @@ type slowdown struct {
 	until time.Duration // the end of the last delay that it can have caused
 }
 
-// Damage is [Cluster.Damage].
+// Damage is like [Cluster.Damage], but also records whether the fault slows the node.
 func (c *NodeCluster) Damage(ctx context.Context, id nodes.ID, d nodes.Damage) (func(context.Context) error, error) {
 	heal, err := c.Cluster.Damage(ctx, id, d)
 	if err != nil || d.Form != nodes.SlowFsync {
@@ -27,7 +28,7 @@ func (c *NodeCluster) Damage(ctx context.Context, id nodes.ID, d nodes.Damage) (
 	return func(ctx context.Context) error { end(); return heal(ctx) }, nil
 }
 
-// Starve is [Cluster.Starve].
+// Starve is like [Cluster.Starve], but also records that the nodes are slowed.
 func (c *NodeCluster) Starve(ids []nodes.ID, s nodes.Starvation) (func(), error) {
 	relieve, err := c.Cluster.Starve(ids, s)
 	if err != nil {

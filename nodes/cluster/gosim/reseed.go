@@ -6,7 +6,7 @@ import (
 	"faultlab/nodes"
 )
 
-// generator returns the random numbers of one concern of the machine.
+// generator returns the random generator for one part of the machine, which concern names; see [nodes.Generator].
 func (m *machine) generator(concern string) *rand.Rand {
 	c, name := m.cluster, concern+" "+string(m.member.ID)
 	r := rand.New(nodes.Generator(c.spec.Seed, name))
@@ -19,8 +19,8 @@ type generator struct {
 	rand *rand.Rand
 }
 
-// Reseed gives the kernels, the disks and the network the random numbers of another seed. The Go runtime of a running
-// program keeps the state of its own generators; programs that start later get new ones.
+// Reseed resets the random generators of the kernels, the disks and the network from another seed. The Go runtime of a
+// running program keeps the state of its own generators; programs that start later use the new seed.
 func (c *Cluster) Reseed(seed uint64) {
 	c.Cluster.Reseed(seed)
 	c.spec.Seed = seed // for machines that are added later

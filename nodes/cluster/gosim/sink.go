@@ -7,7 +7,8 @@ import (
 	"faultlab/nodes"
 )
 
-// SinkFile is a device on each machine of a cluster that has Options.Receive. Unlike other devices, it may be truncated.
+// SinkFile is the path of a device that passes the lines written to it to Options.Receive. It exists on each machine if
+// that option is set. Unlike other devices, it may be truncated.
 const SinkFile = "/dev/lab/sdk.jsonl"
 
 // maxSinkLine is the length at which a line of SinkFile is split.

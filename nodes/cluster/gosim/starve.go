@@ -13,16 +13,17 @@ import (
 // NoPreemption, as Options.Preemption, lets each goroutine run until it blocks or has run for 0.5 ms.
 const NoPreemption = -1
 
-// A scheduler is the state of a machine's preemption.
+// A scheduler holds a machine's settings for goroutine preemption.
 type scheduler struct {
 	usual       kernel.Preemption   // of the process that started last
 	starvations []*nodes.Starvation // the last one applies
 }
 
-// preemption returns the preemption of a new process. Unless the options fix the rate, each process has its own: some
-// races need frequent switches, and others need a goroutine that runs far ahead.
+// preemption returns the preemption settings for a new process. Unless the options fix the rate, each process gets a
+// random rate: some races need frequent switches, and others need a goroutine that runs far ahead.
 func (m *machine) preemption() kernel.Preemption {
-	// On a healthy machine, a goroutine is also delayed once in so many steps, as when Linux runs another thread.
+	// Even on a healthy machine, a goroutine is delayed about once per delayEvery allocations, locks and channel
+	// operations, as when Linux runs another thread.
 	const delayEvery, delay = 2000, 200 * time.Microsecond
 	every := []int{30, 200, 1000, 5000}[m.Rand.IntN(4)]
 	if fixed := m.cluster.options.Preemption; fixed != 0 {

@@ -22,7 +22,7 @@ const (
 	Rename     = "rename"
 )
 
-// A Trigger selects steps of services: either log lines or system calls.
+// A Trigger selects the log lines or the system calls of services that [Cluster.Await] waits for.
 type Trigger struct {
 	On   []nodes.ID
 	Log  *regexp.Regexp // matches a line of output
@@ -30,7 +30,7 @@ type Trigger struct {
 	Path string         // a glob for the path of the call's file, or for its last elements; "" matches any call
 }
 
-// A watcher is one call of Await.
+// A watcher holds the state of one call of [Cluster.Await].
 type watcher struct {
 	Trigger
 	numbers []int // of the calls
@@ -38,7 +38,7 @@ type watcher struct {
 	removed bool
 }
 
-// watchers are all who listen to the steps of a machine.
+// watchers holds the listeners for a machine's system calls and log lines.
 type watchers struct {
 	waiting []*watcher
 	kinds   func(nodes.ID, StepKind) // may be nil
@@ -62,9 +62,10 @@ func callNumbers(name string) (numbers []int) {
 // IsCall reports whether a name is valid as Trigger.Call.
 func IsCall(name string) bool { return name != "" && callNumbers(name) != nil }
 
-// Await calls found each time the trigger matches, until found returns true or cancel is called. Calls that fail do not
-// match. found must not harm the cluster, but the functions that it schedules without a delay run before the program's
-// next call or line. An fsync has then not started yet. Any other call has taken effect.
+// Await calls found each time the trigger matches, until found returns true or cancel is called. System calls that fail
+// do not match. found must not inject a fault directly, but the functions that it schedules without a delay run before
+// the program's next system call or log line. At that point a matching fsync has not started yet, whereas any other
+// call has taken effect.
 func (c *Cluster) Await(t Trigger, found func(nodes.ID) (enough bool)) (cancel func(), err error) {
 	w := &watcher{Trigger: t, found: found}
 	if t.Log == nil {
@@ -89,13 +90,13 @@ func (c *Cluster) unwatch(w *watcher) {
 	w.removed = true
 	for _, id := range w.On {
 		m := c.services[id]
-		// A copy, because the machine may be ranging over the list.
+		// Modify a copy, because the machine may be iterating over the list.
 		m.watchers.waiting = slices.DeleteFunc(slices.Clone(m.watchers.waiting), func(w *watcher) bool { return w.removed })
 		m.listen()
 	}
 }
 
-// listen lets the kernel report calls only while somebody waits for them.
+// listen makes the kernel report system calls only while a watcher is waiting for them.
 func (m *machine) listen() {
 	m.OnStep = nil
 	if m.watchers.kinds != nil || slices.ContainsFunc(m.watchers.waiting, func(w *watcher) bool { return w.Log == nil }) {
@@ -139,7 +140,7 @@ func (m *machine) printed(line []byte) {
 	}
 }
 
-// notify calls a watcher, and reports whether the watcher has had enough.
+// notify calls a watcher's callback, and reports whether the callback wants no more events.
 func (m *machine) notify(w *watcher) bool {
 	if w.removed || !w.found(m.member.ID) {
 		return false

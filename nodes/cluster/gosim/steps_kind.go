@@ -10,14 +10,15 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
-// A StepKind describes the steps that differ only in numbers and ids. A Trigger with the same fields matches them.
+// A StepKind describes a class of log lines or system calls that differ only in numbers and ids. A [Trigger] with the
+// same fields matches that class.
 type StepKind struct {
 	Log        string // a regular expression; if it is empty, the step is a call
 	Call, Path string
 }
 
-// WatchKinds calls f, under the rules of Await, with the kind of each log line, rename, unlink, truncate and first fsync
-// of a service. A nil f ends that.
+// WatchKinds calls f with the [StepKind] of each log line, rename, unlink, truncate and first fsync of a service. The
+// rules for the callback of [Cluster.Await] also apply to f. A nil f stops the reporting.
 func (c *Cluster) WatchKinds(f func(nodes.ID, StepKind)) {
 	for _, m := range c.machines[:len(c.services)] {
 		m.watchers.kinds = f

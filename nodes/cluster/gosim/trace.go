@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
-// This file connects a cluster to Spec.Tracer. Package tracing makes the actions.
+// This file connects a cluster to Spec.Tracer. Package tracing creates the trace entries.
 
 // TraceSource names the kind of trace that the cluster records.
 func (*Cluster) TraceSource() string { return "go" }
@@ -31,7 +31,8 @@ func (c *Cluster) startTrace() nodes.Tracer {
 	return c.traced
 }
 
-// startTrace must precede other calls of OnExit, so that the end of a process is recorded before its effects.
+// startTrace starts tracing the machine. It must be called before other OnExit callbacks are registered, so that the
+// exit of a process is recorded before its effects.
 func (m *machine) startTrace() {
 	c := m.cluster
 	if c.traced == nil {

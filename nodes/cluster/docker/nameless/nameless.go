@@ -1,6 +1,7 @@
-// Package nameless makes the program start 20 ms sooner. As it starts, testcontainers-go reads the table of all processes to
-// name its session after the one that started this one, and nobody here asks for that name. Go starts packages in the order of
-// their paths where imports leave a choice, so this one comes first, and has it find no table.
+// Package nameless makes the program start 20 ms sooner. During initialization, testcontainers-go reads the whole
+// process table to name its session after the parent process, but lab never uses that name. This package hides the
+// process table by setting HOST_PROC. It is initialized first because Go initializes independent packages in the order
+// of their import paths.
 package nameless
 
 import "os"
@@ -15,7 +16,8 @@ func init() {
 	}
 }
 
-// Over lets others find the table again. Whoever imports testcontainers-go calls it in its init.
+// Over makes the process table visible again by unsetting HOST_PROC. A package that imports testcontainers-go must call
+// Over in its init function.
 func Over() {
 	if hidden {
 		_ = os.Unsetenv(table)

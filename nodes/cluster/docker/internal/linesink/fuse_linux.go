@@ -21,7 +21,7 @@ func Mount(dir string, emit func(line []byte)) (Sink, error) {
 	return m, nil
 }
 
-// A mounted is a sink on FUSE, and the root of its file system.
+// A mounted implements [Sink] with FUSE. It is also the root node of the FUSE file system.
 type mounted struct {
 	fs.Inode
 	dir  string
@@ -31,7 +31,7 @@ type mounted struct {
 	open map[*handle]bool
 }
 
-// Flush has nothing to do, because no complete line waits.
+// Flush does nothing, because each line is emitted as soon as it is complete.
 func (m *mounted) Flush() {}
 
 func (m *mounted) Close() error {
@@ -85,7 +85,7 @@ func (f *file) Open(context.Context, uint32) (fs.FileHandle, uint32, syscall.Err
 	return h, fuse.FOPEN_DIRECT_IO, 0
 }
 
-// A handle is one open file. It has a line of its own, so the partial writes of two programs do not mix.
+// A handle is one open file. It has its own line buffer, so the partial writes of two programs do not mix.
 type handle struct {
 	sink  *mounted
 	lines splitter

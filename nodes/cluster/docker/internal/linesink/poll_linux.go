@@ -13,7 +13,8 @@ import (
 
 const (
 	pollEvery = 10 * time.Millisecond
-	// linger is how long a file is read after it was taken, even if it has no writer: a program may be about to open it.
+	// linger is how long a file is still read after [Poll] has unlinked it, even if it has no writer: a program may be
+	// about to open the file.
 	linger = time.Second
 )
 
@@ -46,7 +47,7 @@ type polled struct {
 	files []*taken
 }
 
-// A taken is a file that has been unlinked.
+// A taken is a file that [Poll] has opened and unlinked, and is still reading.
 type taken struct {
 	*os.File
 	at    time.Time
@@ -77,7 +78,8 @@ func (p *polled) Flush() {
 	})
 }
 
-// hasWriter reports whether a program may have the file open for writing. Linux grants a read lease only if none has.
+// hasWriter reports whether a program may have the file open for writing. Linux grants a read lease only if the file
+// has no writer.
 func (f *taken) hasWriter() bool {
 	_, err := unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_RDLCK)
 	return err != nil

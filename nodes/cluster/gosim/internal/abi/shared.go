@@ -31,14 +31,14 @@ const (
 	LabsTurn
 )
 
-// Values of Shared.Order: what the program does when its turn starts.
+// Values of Shared.Order, which tells the program what to do when lab next lets it run.
 const (
 	OrderContinue = iota // return Shared.Result from the last record
 	OrderSyscall         // make the real system call Shared.Real, and store its result in Shared.Result
 	OrderDump            // write the stacks of all goroutines to the real standard error
 )
 
-// Calls that Linux does not have, with their arguments.
+// Pseudo system calls that exist only in the simulator. The comments list their arguments.
 const (
 	CallWait       = 1000 + iota // deadline: wait for an event or for that monotonic time
 	CallWatch                    // fd: send an event whenever the descriptor becomes ready
@@ -114,7 +114,7 @@ type Shared struct {
 	Outbox  [OutboxSize]byte
 }
 
-// A Record is a call of the program.
+// A Record describes one system call that the program has made.
 type Record struct {
 	At     int64
 	Number uint64
@@ -122,14 +122,14 @@ type Record struct {
 	Ticket uint64 // identifies a parked goroutine that waits for the result; 0 if there is none
 }
 
-// An Event is the result of a call with a ticket, or a change of a watched descriptor.
+// An Event carries the result of a call that has a Record.Ticket, or a readiness change of a watched descriptor.
 type Event struct {
 	Ticket uint64 // 0 for a descriptor
 	Result int64
 	FD     uint64
 }
 
-// A Descriptor says which calls on a file the program may answer itself. The zero value allows none.
+// A Descriptor says which calls on a file the program may complete without waiting for lab. The zero value allows none.
 type Descriptor struct {
 	Room          uint32 // so many bytes can be written without an error and without blocking
 	Start, Length uint32 // of the bytes in Inbox that the next reads return

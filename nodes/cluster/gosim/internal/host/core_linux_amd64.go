@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Supported is true where processes can be started.
+// Supported reports whether simulated programs can run on this platform.
 const Supported = true
 
 const (
@@ -19,9 +19,9 @@ const (
 	fairShare   = 0.75 // of a CPU; a core that gets less looks for another CPU
 )
 
-// A Core keeps the processes of one simulation and the thread that drives them on one CPU. Only one of them runs at a time,
-// and a switch within a CPU is several times cheaper than waking another one. The choice of CPU has no effect on the
-// simulation. A Core is not safe for concurrent use.
+// A Core pins the processes of one simulation, and the thread that drives them, to one CPU. Only one of them runs at a
+// time, and a context switch within a CPU is several times cheaper than waking another CPU. The choice of CPU has no
+// effect on the simulation. A Core is not safe for concurrent use.
 type Core struct {
 	Limits
 	cpu       int // -1 if the affinity cannot be set
@@ -32,7 +32,7 @@ type Core struct {
 	wall, reviewed time.Duration // real time since the last review, and CPUTime at that review
 }
 
-// A cpuPool counts the cores of this process on each CPU.
+// A cpuPool counts how many simulations ([Core] values) of this process are pinned to each CPU.
 type cpuPool struct {
 	mu      sync.Mutex
 	allowed unix.CPUSet
@@ -52,7 +52,8 @@ var pool = sync.OnceValue(func() *cpuPool {
 	return p
 })
 
-// move releases a CPU, unless it is -1, and takes one of the least used: the preferred one if possible, else a random one.
+// move releases the CPU numbered from, unless that is -1, and claims and returns one of the least used CPUs. Among
+// these it picks the preferred CPU if possible, and otherwise picks at random.
 func (p *cpuPool) move(from, preferred int) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -94,7 +95,7 @@ func (c *Core) Enter() (leave func()) {
 	}
 }
 
-// review moves to a random CPU if another program competes for this one.
+// review moves the simulation to a random CPU if another program competes for the current CPU.
 func (c *Core) review() {
 	if c.wall < reviewEvery {
 		return
@@ -118,7 +119,7 @@ func (c *Core) CPUTime() time.Duration {
 	return total
 }
 
-// Close kills all processes. Closing twice is the same as once.
+// Close kills all processes. It is idempotent.
 func (c *Core) Close() {
 	for _, p := range slices.Clone(c.processes) {
 		p.Kill()

@@ -15,8 +15,8 @@ const (
 	argsOffset   = 16
 )
 
-// filter returns the seccomp program of a process. It allows memory management, signal handling and taking turns. Any
-// other call is not executed and raises SIGSYS.
+// filter returns the seccomp program of a process. It allows memory management, signal handling, and passing control to
+// and from lab. Any other system call is not executed and raises SIGSYS.
 func filter() []unix.SockFilter {
 	load := func(offset uint32) unix.SockFilter {
 		return unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: offset}
@@ -40,7 +40,8 @@ func filter() []unix.SockFilter {
 		test             uint16
 		value            uint32
 	}{
-		// A process that slept anywhere else would use no CPU time, so the watchdog would never stop it.
+		// Allow only the futex Shared.Turn. A process that slept on another futex would use no CPU time, so the
+		// watchdog would never stop it.
 		{unix.SYS_FUTEX, 0, unix.BPF_JEQ, uint32(abi.SharedAddress%(1<<32) + unsafe.Offsetof(abi.Shared{}.Turn))},
 		{unix.SYS_EXIT_GROUP, 1, unix.BPF_JEQ, abi.ExitMark},
 		{unix.SYS_MMAP, 3, unix.BPF_JSET, unix.MAP_ANONYMOUS},

@@ -1,5 +1,6 @@
-// Package host runs a program that lab build made as a real, confined process, one turn at a time. It knows nothing about
-// the meaning of the program's calls. It works only on Linux on amd64.
+// Package host runs a program that "lab build" compiled as a real, confined process. The process runs in turns: a turn
+// lasts from when lab resumes the process until the process returns control. The package does not interpret the
+// program's system calls. It works only on Linux on amd64.
 package host
 
 import (
@@ -22,17 +23,18 @@ type Options struct {
 	Args, Env []string
 	Memory    int64 // the limit of the heap, in bytes
 
-	// Prepare sets the fields of the shared memory that the first turn needs.
+	// Prepare initializes the shared memory before the program first runs.
 	Prepare func(*abi.Shared)
 }
 
-// Limits apply to the turns of all processes of a Core.
+// Limits bound how long any process of a [Core] may run before it returns control to lab.
 type Limits struct {
 	SpinLimit time.Duration   // the CPU time that one turn may take; 0 means DefaultSpinLimit
 	Context   context.Context // a turn is abandoned when it ends; may be nil
 }
 
-// A Spinning is the error of a turn that exceeded its CPU time. The process has ended.
+// A Spinning is the error for a process that exceeded its CPU time limit without returning control to lab. The process
+// has ended.
 type Spinning struct {
 	Limit time.Duration
 	Stack string // as the Go runtime prints it for SIGQUIT

@@ -9,19 +9,21 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
-// The windows of a process are at fixed addresses, so that the program sees the same ones in each run.
+// The shared mappings ([Window]) of a process are at fixed addresses, so that the program sees the same addresses in
+// each run.
 const (
 	windowBase = 0x5000_0000_0000
 	windowsMax = 1 << 44 // bytes of all windows that a process ever maps
 )
 
-// No resource limit of Linux covers the pages of windows, so lab checks them in long turns and every few turns.
+// No Linux resource limit covers the pages of shared mappings, so lab checks their usage itself: after the process has
+// been resumed a few times, and while it runs for long without returning control.
 const (
 	windowMemoryMax   = 2 << 30
 	checkWindowsEvery = 16
 )
 
-// checkWindows returns an error if the pages that are in use in the windows exceed their limit.
+// checkWindows returns an error if the process's shared mappings use more pages than their limit allows.
 func (p *Process) checkWindows() error {
 	const blockSize = 512
 	var stat unix.Stat_t
@@ -80,7 +82,7 @@ func (p *Process) Map(size int64, prot uint64) (*Window, error) {
 	return w, nil
 }
 
-// Unmap removes a window from lab and from the process.
+// Unmap removes a shared mapping from both lab and the process.
 func (p *Process) Unmap(w *Window) error {
 	size := int64(len(w.Data))
 	if size == 0 {

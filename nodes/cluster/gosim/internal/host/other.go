@@ -8,13 +8,13 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
-// Supported is true where processes can be started.
+// Supported reports whether simulated programs can run on this platform.
 const Supported = false
 
-// A Core runs nothing on this system.
+// A Core is a stub on this platform, and cannot run processes.
 type Core struct{ Limits }
 
-// A Process does not exist on this system.
+// A Process is a stub on this platform, and is never created.
 type Process struct{ Shared *abi.Shared }
 
 // NewCore returns a core that cannot start processes.

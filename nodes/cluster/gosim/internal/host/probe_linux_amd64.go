@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Probe tries the calls that this package needs. why is "" unless Linux, a sandbox or an emulator refuses one.
+// Probe tries the system calls that this package needs. If Linux, a sandbox or an emulator refuses a call, Probe
+// returns the reason and a remedy. Otherwise the reason is "".
 func Probe() (why, fix string) {
 	const native = "use Linux on amd64 without an emulator; see docs/reference/go-build.md"
 	fd, err := unix.MemfdCreate("lab-probe", unix.MFD_CLOEXEC)

@@ -39,7 +39,7 @@ type Process struct {
 	printed        int64 // bytes of stderr that have been read
 }
 
-// Continue starts the next turn and waits for its end. After an error the caller calls Kill.
+// Continue resumes the process and waits until it returns control to lab. After an error the caller must call Kill.
 func (p *Process) Continue() error { return p.order(abi.OrderContinue) }
 
 func (p *Process) order(order uint32) error {
@@ -57,12 +57,12 @@ func (p *Process) order(order uint32) error {
 	return p.Await()
 }
 
-// Await waits for the end of the current turn. The error is a *Spinning if the turn took too long.
+// Await waits until the process returns control to lab. The error is a *Spinning if the process ran for too long.
 func (p *Process) Await() error {
 	var began time.Duration // CPU time at the first check
 	timeout := unix.NsecToTimespec(int64(checkEvery))
 	for interruptions := 0; atomic.LoadUint32(&p.Shared.Turn) == abi.ProgramsTurn; {
-		// A raw call avoids a handoff in Go's scheduler. The signal with which Go preempts a goroutine interrupts it.
+		// A raw system call avoids a handoff in Go's scheduler. Go's preemption signal still interrupts the call.
 		_, _, errno := unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&p.Shared.Turn)), futexWait,
 			abi.ProgramsTurn, uintptr(unsafe.Pointer(&timeout)), 0, 0)
 		if errno == unix.EINTR {
@@ -166,7 +166,7 @@ func (p *Process) reap(options int) (status unix.WaitStatus, exited bool) {
 	return status, true
 }
 
-// Kill ends the process and frees its memory, including its windows. Killing twice is the same as once.
+// Kill ends the process and frees its memory, including its shared mappings. It is idempotent.
 func (p *Process) Kill() {
 	if p.pid != 0 {
 		_ = unix.Kill(p.pid, unix.SIGKILL)

@@ -23,7 +23,7 @@ const (
 	dataSlack   = 256 << 20 // for the runtime's own tables, beyond twice the limit of the heap
 )
 
-// Start starts a process, whose first turn begins at once. The caller calls Await.
+// Start starts a process, which runs immediately. The caller must then call Await.
 func (c *Core) Start(o Options) (_ *Process, err error) {
 	p := &Process{core: c, memory: -1, stderr: -1, size: sharedSize}
 	defer func() {
@@ -99,8 +99,8 @@ func (p *Process) spawn(o Options) (pid int, err error) {
 	return pid, nil
 }
 
-// withoutCPUFeatures adds GODEBUG=cpu.all=off to an environment. The CPU's features select the hash function of maps, and
-// with it their order.
+// withoutCPUFeatures adds GODEBUG=cpu.all=off to an environment. Otherwise the CPU's features would select the hash
+// function of maps, and so affect their iteration order.
 func withoutCPUFeatures(env []string) []string {
 	const name = "GODEBUG="
 	settings := ""

@@ -35,12 +35,12 @@ type Call struct {
 	asleep  bool // the call is blocked, and no attempt is scheduled
 }
 
-// NoTimeout makes [Call.Block] wait for its queues alone.
+// NoTimeout makes [Call.Block] wait indefinitely, until one of its queues is notified.
 const NoTimeout time.Duration = -1
 
 var errBlocked = errors.New("the call is blocked")
 
-// A fault is the panic of a failed access to the program's memory.
+// A fault is the panic value for a failed access to the program's memory.
 type fault struct{ err error }
 
 // Block returns the error with which a handler suspends its call. The handler is called again when one of the queues is
@@ -137,7 +137,7 @@ func (c *Call) unwatch() {
 	c.cancels = c.cancels[:0]
 }
 
-// release frees what the call holds.
+// release frees the resources that the system call holds.
 func (c *Call) release() {
 	c.unwatch()
 	c.asleep = false

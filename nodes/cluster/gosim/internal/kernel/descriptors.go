@@ -51,7 +51,8 @@ func (p *Process) Descriptors() (fds []int) {
 	return fds
 }
 
-// Open gives a file the lowest free descriptor. flags are those of open. If there is none, it closes the file.
+// Open assigns the lowest free descriptor to a file. flags are the flags of open(2). If no descriptor is free, Open
+// closes the file.
 func (p *Process) Open(f File, flags int) (fd int64, err error) {
 	fd, err = p.duplicate(&Description{File: f, Flags: flags &^ CloseOnExec}, 0, flags&CloseOnExec != 0)
 	if err != nil {
@@ -60,7 +61,7 @@ func (p *Process) Open(f File, flags int) (fd int64, err error) {
 	return fd, err
 }
 
-// duplicate gives an open file the lowest free descriptor that is at least from.
+// duplicate assigns an open file the lowest free descriptor that is not below the parameter "from".
 func (p *Process) duplicate(file *Description, from int, closeOnExec bool) (int64, error) {
 	for fd := from; fd < p.FileLimit; fd++ {
 		if p.descriptor(fd) == nil {

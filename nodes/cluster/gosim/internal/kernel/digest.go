@@ -2,7 +2,8 @@ package kernel
 
 import "hash/crc32"
 
-// A digest is a running hash. It detects runs that differ by accident.
+// A digest is a running hash for detecting that two runs have diverged. It is not meant to resist deliberate
+// collisions.
 type digest uint64
 
 func (d *digest) add(word uint64) {

@@ -13,12 +13,13 @@ type File interface {
 	Close()
 }
 
-// A Reader can be read. It returns EAGAIN if there is no data yet, and 0 at the end.
+// A Reader is a file that can be read. A read returns EAGAIN if there is no data yet, and 0 at the end of the file.
 type Reader interface {
 	Read(c *Call, into []byte) (int, error)
 }
 
-// A Writer can be written. It may take a part of the data, and returns EAGAIN if it can take none. It must copy the data.
+// A Writer is a file that can be written. A write may accept only part of the data, and returns EAGAIN if it can accept
+// none. It must copy the data.
 type Writer interface {
 	Write(c *Call, data []byte) (int, error)
 }
@@ -35,11 +36,11 @@ type Timed interface {
 	Timeouts() (read, write time.Duration)
 }
 
-// A Buffered file lets the program write without waiting for a result. The promise of Room holds until the program's next
-// turn, even if the file fails meanwhile. If Room shrinks for another reason than a call on the descriptor, the file must
-// notify its Queue or call [Machine.Refresh].
+// A Buffered file lets the program write without waiting for a result. The file must accept as many bytes as Room
+// reported until the program is next resumed, even if the file fails meanwhile. If Room shrinks for any reason other
+// than a call on the descriptor, the file must notify its Queue or call [Machine.Refresh].
 type Buffered interface {
-	// Room returns how many bytes writes would accept at once, and whether that includes pwrite.
+	// Room returns how many bytes can be written without blocking, and whether that also applies to pwrite.
 	Room() (bytes int, seekable bool)
 	// Put is a write that cannot fail. The offset is that of pwrite, or -1. It must copy the data.
 	Put(data []byte, offset int64)
@@ -51,10 +52,11 @@ type Bounded interface {
 	WriteLimit() int
 }
 
-// A Positioned file is a Buffered file that lets the program read its offset without asking.
+// A Positioned file is a Buffered file whose offset the program can read without a context switch to lab.
 type Positioned interface{ Offset() int64 }
 
-// A Peekable file lets the program read without asking. It must notify its Queue of each change.
+// A Peekable file lets the program read data without a context switch to lab. The file must notify its Queue of each
+// change.
 type Peekable interface {
 	Pollable
 	// Peek copies the data that reads would return. drained says that a further read would fail with EAGAIN.
@@ -63,7 +65,7 @@ type Peekable interface {
 	Skip(n int)
 }
 
-// A Named file has a path, which is reported in steps.
+// A Named file has a path, which is reported in the [Step] of each system call on the file.
 type Named interface{ Path() string }
 
 // A Typed file has a type other than that of an anonymous inode. Mode returns st_mode.
@@ -128,7 +130,7 @@ const (
 	ReadHangUp Events = 0x2000
 )
 
-// A Queue tells its watchers that something has changed. The zero value is ready for use.
+// A Queue is a wait queue, as in Linux: it notifies its watchers of changes. The zero value is ready for use.
 type Queue struct{ watchers []*watcher }
 
 type watcher struct{ notify func(Events) }

@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
-// A Loop is the simulator's event loop. Its time is true time.
+// A Loop is the simulator's event loop. Its time is not affected by clock skew.
 type Loop interface {
 	Now() time.Duration
 	After(d time.Duration, f func())
@@ -49,8 +49,8 @@ const uptimeAtBoot = 10 * time.Second
 type Machine struct {
 	Config
 
-	// OnStep is called when a system call has taken effect, before the program sees its result. It may be nil. It must not
-	// harm the machine itself, but a function that it schedules without a delay runs before the program continues.
+	// OnStep is called when a system call has taken effect, before the program sees the result. It may be nil. It must
+	// not inject a fault directly, but a function that it schedules without a delay runs before the program continues.
 	OnStep func(Step)
 	// Trace is called with a description of each completed system call, in the style of strace. It may be nil.
 	Trace func(call string)
@@ -66,7 +66,7 @@ type Machine struct {
 	scratch   []byte
 }
 
-// A Step is a completed system call, or the start of a sync.
+// A Step describes a completed system call, or the start of a call such as fsync.
 type Step struct {
 	Number int
 	Path   string // of the file that the call concerns, if any; for a rename, the new path
@@ -74,7 +74,7 @@ type Step struct {
 	Sync   Sync
 }
 
-// NewMachine returns a machine that has the calls on descriptors and pipes.
+// NewMachine returns a machine with handlers for the system calls on descriptors and pipes.
 func NewMachine(c Config) *Machine {
 	m := &Machine{Config: c}
 	m.handleDescriptors()
@@ -86,8 +86,8 @@ func NewMachine(c Config) *Machine {
 // Handle sets the handler of a system call.
 func (m *Machine) Handle(number int, h Handler) { m.handlers[number] = h }
 
-// OnExit registers a function that is called when a process ends, before its descriptors are closed. The memory and the
-// windows of the process can still be read, unless the real process has failed.
+// OnExit registers a function that is called when a process ends, before its descriptors are closed. The process's
+// memory and shared mappings can still be read then, unless the underlying OS process has failed.
 func (m *Machine) OnExit(f func(*Process)) { m.onExit = append(m.onExit, f) }
 
 // Processes returns the live processes, oldest first.
@@ -118,7 +118,8 @@ func (m *Machine) ClockChanged() {
 	}
 }
 
-// Refresh asks every open file again for its Room, before the next turn of its process.
+// Refresh makes the kernel query the free write space (Buffered.Room) of every open file again, before the file's
+// process next runs.
 func (m *Machine) Refresh() {
 	for _, p := range m.processes {
 		for fd := range p.files {

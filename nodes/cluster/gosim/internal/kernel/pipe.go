@@ -49,8 +49,9 @@ func openPipe(c *Call, flags int) error {
 
 func (*pipe) Mode() uint32 { return pipeMode }
 
-// Fcntl reports the capacity. A larger one is refused, as it is for a user who has reached pipe-user-pages-soft. It also
-// reports that the pipe has no locks, since libraries probe their standard input for the support of locks.
+// Fcntl reports the pipe's capacity. It refuses to increase the capacity, as Linux does for a user who has reached
+// pipe-user-pages-soft. It also reports that the pipe has no locks, since libraries probe their standard input for lock
+// support.
 func (*pipe) Fcntl(c *Call) (int64, error) {
 	const setSize, getSize = 1031, 1032
 	const getLock, getDescriptionLock, unlocked = 5, 36, 2

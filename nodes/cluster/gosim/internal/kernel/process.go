@@ -55,20 +55,21 @@ type Exit struct {
 	Err    error  // for Spinning and Failed
 }
 
-// ParentPID is the parent of all processes. They are not init, so they do not ignore unhandled signals.
+// ParentPID is the parent PID of all simulated processes. None of them is init (PID 1), so they do not ignore unhandled
+// signals.
 const ParentPID = 1
 
 // execTime is the longest that a program takes to start.
 const execTime = time.Millisecond
 
-// crashOutputMax is the number of bytes of Exit.Output.
+// crashOutputMax is the maximum size of Exit.Output, in bytes.
 const crashOutputMax = 256 << 10
 
 // A Process is a running program.
 type Process struct {
 	Machine *Machine
 	Program Program // Preemption may be changed at any time
-	// Real is the real process. Its memory may be accessed, and it may be given orders, until this process has ended.
+	// Real is the underlying OS process. Its memory and its methods may be used until the simulated process has ended.
 	Real *host.Process
 
 	PID          int           // also the id of its only thread; a machine never reuses one
@@ -119,8 +120,8 @@ func (m *Machine) Start(program Program) (*Process, error) {
 	return p, nil
 }
 
-// guarded returns a function that calls f while the process runs. It does nothing once the process has ended, and waits
-// while the process is paused.
+// guarded wraps f so that it is called only while the process runs. The wrapper does nothing once the process has
+// ended, and postpones f while the process is paused.
 func (p *Process) guarded(f func()) func() {
 	var guard func()
 	guard = func() {
@@ -176,7 +177,7 @@ func (p *Process) exit(args [6]uint64) {
 	p.end(e)
 }
 
-// fail ends a process after an error of the real one.
+// fail ends a simulated process after an error of the underlying OS process.
 func (p *Process) fail(err error) {
 	e := Exit{Cause: Failed, Status: 128 + sigKill, Err: err}
 	if spinning := (*host.Spinning)(nil); errors.As(err, &spinning) {

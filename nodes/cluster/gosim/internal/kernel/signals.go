@@ -48,8 +48,8 @@ func (s *signals) set(signal, disposition uint64) {
 	}
 }
 
-// Signal sends a signal. A Go program ignores most signals that it does not handle. A paused process receives only SIGKILL
-// and SIGCONT before it is resumed. A handler calls Raise instead.
+// Signal sends a signal. A Go program ignores most signals that it does not handle. A paused process receives only
+// SIGKILL and SIGCONT before it is resumed. A system call handler must call Raise instead.
 func (p *Process) Signal(signal int) {
 	switch {
 	case signal == sigKill:
@@ -64,7 +64,8 @@ func (p *Process) Signal(signal int) {
 	}
 }
 
-// Raise sends a signal from a handler. The signal arrives before the program sees the result of its call.
+// Raise sends a signal from within a system call handler. The signal arrives before the program sees the result of the
+// call.
 func (p *Process) Raise(signal int) { p.Machine.Loop.After(0, func() { p.Signal(signal) }) }
 
 func (p *Process) receive(signal int) {

@@ -1,7 +1,7 @@
 package kernel
 
-// A Sync says whether a step is the start of a call that makes data durable. Such a call is reported twice: with a Sync
-// before it has any effect, and as usual afterwards.
+// A Sync says whether a [Step] is the start of a system call that makes data durable, such as fsync. Such a call is
+// reported twice: with Sync set before it has any effect, and like any other call afterwards.
 type Sync int
 
 const (
@@ -10,7 +10,8 @@ const (
 	LaterSync
 )
 
-// start makes the first attempt of a call. A sync is announced first, so that a fault can come before its effect.
+// start makes the first attempt to execute a system call. A call such as fsync is first reported to Machine.OnStep, so
+// that a fault can be injected before the call takes effect.
 func (c *Call) start() {
 	const write, pwrite, writev, fsync, fdatasync, pwritev = 1, 18, 20, 74, 75, 296
 	const accessMode, dataSync = 3, 0x1000 // O_SYNC includes O_DSYNC

@@ -57,7 +57,8 @@ func (c *Call) trace(result int64) {
 	m.trace(Step{Number: c.Number, Path: c.Path, Result: result}, fd, data)
 }
 
-// traceSkip describes a read that the program has answered itself, if the machine is traced.
+// traceSkip traces a read that the program served from data that lab had copied to it in advance. It does nothing
+// unless the machine is traced.
 func (m *Machine) traceSkip(f Peekable, fd, n int) {
 	if m.Trace != nil {
 		data := make([]byte, min(max(n, 0), traceData))

@@ -11,13 +11,13 @@ import (
 const (
 	// turnover is the longest that a busy program runs without seeing new input.
 	turnover = 500 * time.Microsecond
-	// resultLatency is the time from the result of a call to the turn of a waiting process.
+	// resultLatency is the virtual time from the completion of a system call until the waiting process runs again.
 	resultLatency = 10 * time.Microsecond
 	// offerMax is how many received bytes of one descriptor are copied to the program in advance.
 	offerMax = 32 << 10
 )
 
-// A turn is the state of the exchange with the real process; see package abi.
+// A turn holds the state of the protocol in which lab and the OS process run alternately; see package abi.
 type turn struct {
 	next, count int   // records of the last turn
 	result      int64 // of its last record
@@ -32,7 +32,7 @@ type turn struct {
 	execute, resume func() // guarded, and allocated once
 }
 
-// resume runs the next turn.
+// resume lets the program run until it returns control to lab.
 func (p *Process) resume() {
 	shared := p.Real.Shared
 	shared.Result = p.turn.result
@@ -58,7 +58,8 @@ func (p *Process) turnEnded(err error) {
 
 var errCorrupt = errors.New("the program has overwritten the memory that it shares with lab")
 
-// scheduleNext executes the next record at the time at which the program made it.
+// scheduleNext schedules the program's next recorded system call for the virtual time at which the program made the
+// call.
 func (p *Process) scheduleNext() {
 	at := time.Duration(p.Real.Shared.Records[p.turn.next].At)
 	p.Machine.After(at-p.Machine.Monotonic(), p.turn.execute)
@@ -96,7 +97,7 @@ func (p *Process) executeNext() {
 	}
 }
 
-// posted returns the data of a record.
+// posted returns the data that the program placed in shared memory for the recorded call r.
 func (p *Process) posted(r abi.Record) []byte {
 	start := min(r.Args[2], abi.OutboxSize)
 	data := p.Real.Shared.Outbox[start : start+min(r.Args[3], abi.OutboxSize-start)]
@@ -131,12 +132,14 @@ func (p *Process) wake(latency time.Duration) {
 	}
 }
 
-// inputLatency draws the time from new input to the turn of a waiting process. All input within it shares the turn.
+// inputLatency returns a random delay from the arrival of input until a waiting process runs. All input that arrives
+// within the delay is delivered together.
 func (p *Process) inputLatency() time.Duration {
 	return resultLatency + time.Duration(p.Machine.Rand.Int64N(int64(turnover)))
 }
 
-// deliver gives the program the result of a call. A call without a ticket is the last record of its turn.
+// deliver gives the program the result of a system call. ticket identifies the waiting goroutine. If it is 0, the call
+// is the last one that the program recorded before it returned control.
 func (p *Process) deliver(ticket uint64, result int64) {
 	t := &p.turn
 	if ticket == 0 {
@@ -156,7 +159,7 @@ func (p *Process) publishSettings(shared *abi.Shared) {
 	shared.Delay = int64(preemption.Delay)
 }
 
-// publishEvents appends as many results and events as fit.
+// publishEvents appends as many call results and readiness events to the shared memory as fit.
 func (p *Process) publishEvents(shared *abi.Shared) {
 	t := &p.turn
 	sent := copy(shared.Events[shared.EventCount:], t.results)
@@ -174,7 +177,8 @@ func (p *Process) publishEvents(shared *abi.Shared) {
 	t.ready = t.ready[:copy(t.ready, t.ready[sent:])]
 }
 
-// publishDescriptors tells the program which reads and writes it may answer itself in this turn.
+// publishDescriptors tells the program which reads and writes it may complete by itself until it next returns control
+// to lab.
 func (p *Process) publishDescriptors(shared *abi.Shared) {
 	t := &p.turn
 	for _, fd := range t.offered { // the inbox is filled anew
@@ -247,7 +251,8 @@ func (p *Process) skip(fd, n int) {
 		p.Machine.traceSkip(f, fd, n)
 		f.Skip(max(n, 0))
 		if d.partial {
-			// The end of the offer causes a short read, after which a user of edge-triggered epoll may wait for an event.
+			// Only part of the data was copied to the program in advance. That causes a short read, after which a user
+			// of edge-triggered epoll may wait for a new event.
 			d.partial = false
 			f.Queue().Notify(f.Ready() & In)
 		}

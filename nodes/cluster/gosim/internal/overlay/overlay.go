@@ -70,7 +70,7 @@ func Files(src fs.FS) (map[string]string, error) {
 	return files, addGuest(files)
 }
 
-// addGuest adds the new files to an overlay.
+// addGuest adds the files from _guest, which the standard library does not have, to an overlay.
 func addGuest(files map[string]string) error {
 	entries, err := guest.ReadDir("_guest")
 	if err != nil {

@@ -11,7 +11,7 @@ type prologue struct {
 func prologues() []prologue {
 	const proc, signals = "runtime/proc.go", "runtime/signal_unix.go"
 	return []prologue{
-		// One thread.
+		// Run the program on a single thread.
 		{"runtime/os_linux.go", "osinit", "labAttach()"},
 		{"runtime/os_linux.go", "getCPUCount", "return 1"},
 		{proc, "procresize", "nprocs = 1"},
@@ -36,7 +36,7 @@ func prologues() []prologue {
 		{"sync/rwmutex.go", "RWMutex.RLock", "labStep()"},
 		{"runtime/stack.go", "isShrinkStackSafe", "if gp.labPinned { return false }"},
 
-		// Nothing of the real machine.
+		// Hide the real machine from the program.
 		{"runtime/time_nofake.go", "nanotime", "return labNow()"},
 		{"runtime/vdso_linux.go", "vdsoauxv", "return"},
 		{"runtime/vgetrandom_linux.go", "vgetrandomInit", "return"},

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// A part is something readable in binary data: a quoted string, a named number, or a record of protocol buffers.
+// A part is a readable fragment of binary data: a quoted string, a named number, or a protobuf message.
 type part struct {
 	text    string
 	record  bool
@@ -17,7 +17,7 @@ type part struct {
 	shape   string
 }
 
-// carve returns the parts of binary data, in order.
+// carve returns the readable fragments of binary data, in order.
 func carve(data []byte) (parts []part) {
 	if p, ok := wholeRecord(data); ok {
 		return []part{p}
@@ -37,7 +37,8 @@ func carve(data []byte) (parts []part) {
 	return parts
 }
 
-// framedRecord reads a record that follows its length in 4 or 8 bytes. It returns the bytes that it took, or 0.
+// framedRecord reads a protobuf message with a length prefix of 4 or 8 bytes. It returns the number of bytes consumed,
+// or 0 if there is no such message.
 func framedRecord(data []byte) (part, int) {
 	const shortest = 4
 	if len(data) < 8 {

@@ -35,13 +35,13 @@ const (
 	tls
 )
 
-// NewConnection returns the describer of a connection to a port.
+// NewConnection returns a [Connection] that describes the writes on a TCP connection to the given port.
 func NewConnection(port uint16) *Connection { return &Connection{port: port} }
 
 // startLine matches the first line of an HTTP/1 request or response.
 var startLine = regexp.MustCompile(`^(?:([A-Z]{3,10}) (\S+) HTTP/1\.[01]|HTTP/1\.[01] (\d{3})[^\r\n]*)\r\n`)
 
-// Write describes the next write of the end that dialed, or of the other end.
+// Write describes the next write on the connection. dialer is true if the writer is the end that opened the connection.
 func (c *Connection) Write(dialer bool, data []byte) Summary {
 	d := &c.directions[1]
 	if dialer {
@@ -68,7 +68,7 @@ func (c *Connection) Write(dialer bool, data []byte) Summary {
 	return s
 }
 
-// command matches the first word of a line protocol. Redis has two lengths before it.
+// command matches the first word of a line-based protocol. In the Redis protocol, two length headers precede that word.
 var command = regexp.MustCompile(`^(?:\*\d+\r\n\$\d+\r\n|[+-])?([A-Za-z]{2,16})\s`)
 
 // recognize returns the protocol of a stream that starts with the data.

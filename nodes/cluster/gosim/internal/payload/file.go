@@ -7,16 +7,19 @@ import (
 )
 
 const (
-	// pageWrite is the size from which a write may be a page that repeats earlier contents of its file.
+	// pageWrite is the minimum size in bytes at which a write is treated as a page that may repeat earlier contents of
+	// its file.
 	pageWrite = 1024
-	// maxRemembered is the number of parts that a File remembers. It forgets them all when it has more.
+	// maxRemembered is the number of readable fragments that a File remembers from earlier writes. Above this limit,
+	// the File forgets them all.
 	maxRemembered = 1 << 16
 )
 
 // A File describes the writes to one file. The zero value is ready to use.
 type File struct{ seen map[uint64]struct{} }
 
-// Write describes a write. For a large binary write, it leaves out the parts that earlier writes had.
+// Write describes a write. For a large binary write, it omits the readable fragments that earlier writes already
+// contained.
 func (f *File) Write(data []byte) Summary {
 	if data = data[:min(len(data), maxScanned)]; isText(data) {
 		return content(data)

@@ -31,7 +31,7 @@ const (
 	maxCalls    = 1 << 10 // open streams whose requests are remembered
 )
 
-// A call is the request on a stream.
+// A call describes the request on one HTTP/2 stream.
 type call struct {
 	name string // "gRPC KV/Put", "GET /status"
 	grpc bool
@@ -46,7 +46,7 @@ type frames struct {
 	fields  []hpack.HeaderField // that the decoder has found in the current frame
 }
 
-// A batch is what the frames of one write contain.
+// A batch collects the contents of the HTTP/2 frames in one write.
 type batch struct {
 	names   []string // of the frames
 	call    call     // of the first frame that belongs to a request
@@ -88,7 +88,8 @@ func (c *Connection) http2(f *frames, dialer bool, data []byte) Summary {
 	return s
 }
 
-// content describes the bytes of the DATA frames. Those of gRPC are messages, each after a flag and its length.
+// content describes the payload of the DATA frames. In gRPC the payload is a sequence of messages, each prefixed with a
+// flag and a length.
 func (b *batch) content() Summary {
 	if !b.call.grpc || len(b.data) == 0 {
 		return content(b.data)

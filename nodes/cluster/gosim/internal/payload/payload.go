@@ -22,7 +22,7 @@ type Summary struct {
 	Type string // "gRPC KV/Put", "HTTP 200"
 	Text string // one line, with the strings first
 	Body string // all that was recognized, one part per line
-	// Shape is equal for writes that differ only in their binary numbers.
+	// Shape is a fingerprint of the write. It is equal for writes that differ only in binary-encoded numbers.
 	Shape string
 	// Control means that the write only maintains its connection, as an HTTP/2 PING does.
 	Control bool
@@ -49,7 +49,7 @@ func content(data []byte) Summary {
 	return Summary{Text: clip(strings.Join(strings.Fields(text), " "), maxText), Body: clip(text, maxBody), Shape: text}
 }
 
-// summarize describes the parts that were found in size bytes.
+// summarize describes a write of the given size from the readable fragments that were found in it.
 func summarize(parts []part, size int) Summary {
 	if len(parts) == 0 {
 		text := Size(size)
@@ -85,7 +85,8 @@ func summarize(parts []part, size int) Summary {
 	return Summary{Text: clip(text+strings.Join(records, " "), maxText), Body: clip(body, maxBody), Shape: shape.String()}
 }
 
-// allStrings returns the strings of the parts, until they exceed maxBody. A record without strings stands for itself.
+// allStrings returns the strings in the given fragments, and stops once they exceed maxBody. A protobuf message without
+// strings is included whole.
 func allStrings(parts []part) string {
 	var all []byte
 	for _, p := range parts {

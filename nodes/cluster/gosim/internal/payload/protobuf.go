@@ -27,7 +27,8 @@ type field struct {
 	data                    []byte
 }
 
-// nextField reads the field at the start of the data. It returns the bytes that it took, or 0.
+// nextField reads the field at the start of the data. It returns the number of bytes consumed, or 0 if there is no
+// valid field.
 func nextField(data []byte) (f field, taken int) {
 	tag, n := binary.Uvarint(data)
 	if f.number, f.wireType = tag>>3, tag&7; n <= 0 || f.number == 0 || f.number > maxFieldNumber {
@@ -64,7 +65,7 @@ func readFields(data []byte, repeats bool) (fields []field, taken int) {
 	}
 }
 
-// wholeRecord reads data that is exactly one record.
+// wholeRecord parses data as exactly one protobuf message, and reports whether that succeeded.
 func wholeRecord(data []byte) (part, bool) {
 	fields, taken := readFields(data, true)
 	if taken == 0 || taken < len(data) || isString(data) {
@@ -73,7 +74,8 @@ func wholeRecord(data []byte) (part, bool) {
 	return record(fields), true
 }
 
-// bareRecord reads a record of unknown length whose first field is a string. It returns the bytes that it took, or 0.
+// bareRecord reads a protobuf message of unknown length whose first field is a string. It returns the number of bytes
+// consumed, or 0 if there is no such message.
 func bareRecord(data []byte) (part, int) {
 	if data[0] != 1<<3|bytesType {
 		return part{}, 0
@@ -88,7 +90,7 @@ func bareRecord(data []byte) (part, int) {
 // isString reports whether the bytes of a field are text. A line feed at the start is the tag of a nested field.
 func isString(data []byte) bool { return isText(data) && (len(data) == 0 || data[0] != '\n') }
 
-// A dump is the text of a record while it is written.
+// A dump builds the text form of a protobuf message.
 type dump struct {
 	text, shape []byte
 	strings     []string
@@ -145,7 +147,8 @@ func (d *dump) value(f field, depth int) bool {
 	return true
 }
 
-// opaque appends bytes that are neither text nor a record: their strings if they have some, or else their size.
+// opaque describes bytes that are neither text nor a protobuf message. It appends the strings found in them, or their
+// size if there are no strings.
 func (d *dump) opaque(data []byte) {
 	var parts []part
 	for rest, n := data, 0; len(rest) > 0; rest = rest[max(n, 1):] {

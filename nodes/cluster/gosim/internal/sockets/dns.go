@@ -88,7 +88,7 @@ func (s *tcpSocket) afterEachChange(f func()) {
 	s.queue.Watch(func(kernel.Events) { s.host.machine.Loop.After(0, f) })
 }
 
-// serveQueries answers the complete queries that a connection has received. Each one follows its length.
+// serveQueries answers the complete DNS queries that a TCP connection has received. Each query has a length prefix.
 func (h *Host) serveQueries(s *tcpSocket) {
 	for s.received.len() >= 2 && s.state == established {
 		size := 2 + int(binary.BigEndian.Uint16(s.received.front(2)))

@@ -77,7 +77,8 @@ func (s *inetSocket) covers(a netip.Addr) bool {
 	return a.Is6() || !s.options.onlyIPv6
 }
 
-// specificity ranks the sockets that cover a destination. The highest one receives the packet.
+// specificity ranks the socket among those whose local address matches a packet's destination. The socket with the
+// highest rank receives the packet.
 func (s *inetSocket) specificity() (rank int) {
 	if s.remote.IsValid() {
 		rank += 4
@@ -227,7 +228,8 @@ func (c *selection[S]) offer(s S) {
 	}
 }
 
-// pick returns the zero value if no socket was offered. Sockets that share a port get the senders by their ports.
+// pick returns the socket that receives a packet, or the zero value if no socket matched. If several sockets share a
+// port, the sender's port selects one of them.
 func (c *selection[S]) pick(from netip.AddrPort) (s S) {
 	if len(c.best) == 0 {
 		return s

@@ -14,13 +14,15 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
-// Limits of a host, which protect lab's own memory.
+// Per-host resource limits, which bound the memory use of the lab process.
 const (
 	memoryMax = 256 << 20 // bytes in socket buffers, beyond which the buffers stop growing (net.ipv4.tcp_mem)
-	// queuedSocketSize is what a socket in an accept queue counts towards memoryMax. It has no descriptor to limit it.
+	// queuedSocketSize is the number of bytes that a socket in an accept queue counts towards memoryMax. Such a socket
+	// has no descriptor, so the descriptor limit does not apply.
 	queuedSocketSize = 2 << 10
 	transitMax       = 64 << 20 // bytes in UDP packets that have not arrived, beyond which the oldest are lost
-	// With more TCP connections, a connection skips TIME_WAIT or is reset when it is closed.
+	// When a host has more TCP connections than these limits, a closed connection skips TIME_WAIT (timeWaitMax) or is
+	// reset (orphansMax).
 	timeWaitMax, orphansMax = 1 << 15, 1 << 16
 )
 
@@ -132,7 +134,8 @@ func (h *Host) find(a netip.Addr) *Host {
 // transmit sends a packet. As on Linux, a packet to the host itself arrives before the program's next call.
 func (h *Host) transmit(to *Host, arrive func()) { h.transmitTraced(to, nil, arrive) }
 
-// transmitTraced is transmit for a packet that is a whole message of a trace, unless traced is nil.
+// transmitTraced is like [Host.transmit]. If traced is not nil, it is the trace's entry for the message, which the
+// packet carries in full.
 func (h *Host) transmitTraced(to *Host, traced *tracing.Message, arrive func()) {
 	switch {
 	case h.off || to == nil:

@@ -204,7 +204,8 @@ func (h *Host) handleOptions() {
 	})
 }
 
-// checkLevel fails if the socket has no options of a level. inetError is the error for a socket of IPv4.
+// checkLevel returns an error if the socket does not support the given setsockopt level. inetError is the error to
+// return for an IPv4 socket.
 func (s *common) checkLevel(level int, inetError error) error {
 	switch {
 	case level == unix.SOL_SOCKET, s.family == unix.AF_NETLINK:

@@ -28,7 +28,7 @@ type socket interface {
 	name() []byte
 	peerName() ([]byte, error)
 
-	// send must copy the data. It may take only a part of it on a stream.
+	// send must copy the data. A stream socket may accept only part of the data.
 	send(c *kernel.Call, m message) (int, error)
 	// receive returns the next datagram, or up to limit bytes of a stream. The data is valid until the next call.
 	receive(limit int, peek bool) (message, error)
@@ -87,7 +87,8 @@ func (s *common) conditions() (events kernel.Events) {
 	return events
 }
 
-// offerRoom notifies a writer that found no room. Other writers are not woken, which saves a context switch.
+// offerRoom notifies a writer that earlier found the send buffer full. Other writers are not woken, which saves a
+// context switch.
 func (s *common) offerRoom() {
 	if s.wantsRoom {
 		s.wantsRoom = false
@@ -183,7 +184,8 @@ func (f file) Ioctl(c *kernel.Call) (int64, error) {
 	return 0, c.Unsupported(unix.ENOTTY, "ioctl %#x on a socket", uint32(c.Args[1]))
 }
 
-// storeCount stores the result of an ioctl. A listener has a negative count.
+// storeCount stores the byte count n as the result of an ioctl. It returns EINVAL if n is negative, as it is for a
+// listening socket.
 func storeCount(c *kernel.Call, n int) error {
 	if n < 0 {
 		return unix.EINVAL

@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
-// A tcpState is a state of RFC 9293. The closing states are part of established; see connection.
+// A tcpState is a TCP state of RFC 9293. The constant [established] also covers the closing states; see [connection].
 type tcpState uint8
 
 const (
@@ -132,7 +132,7 @@ func (s *tcpSocket) connect(c *kernel.Call, address []byte) error {
 	return s.dial(to)
 }
 
-// dial starts the handshake. It returns EINPROGRESS if it could.
+// dial starts the TCP handshake. It returns EINPROGRESS if the handshake has started.
 func (s *tcpSocket) dial(to netip.AddrPort) error {
 	h := s.host
 	from, to, err := s.path(to)
@@ -142,7 +142,7 @@ func (s *tcpSocket) dial(to netip.AddrPort) error {
 	if h.find(to.Addr()) == nil {
 		return unix.ENETUNREACH
 	}
-	// A connection in timeWait gives way, as with net.ipv4.tcp_tw_reuse.
+	// The port of a connection in TIME_WAIT may be reused, as with net.ipv4.tcp_tw_reuse.
 	unused := func(port uint16) bool {
 		old := h.connections[flow{netip.AddrPortFrom(from, port), to}]
 		return (old == nil || old.state == timeWait) && netip.AddrPortFrom(from, port) != to

@@ -14,11 +14,13 @@ import (
 const (
 	ethernetMTU = 1500
 	ethernetMSS = 1448
-	// segmentMax is the most data in one packet. Linux sends as much with segmentation offload.
+	// segmentMax is the maximum payload of one packet, in bytes. Linux sends packets of this size with segmentation
+	// offload.
 	segmentMax = 45 * ethernetMSS
-	// flightMax is the number of unacknowledged segments. Further writes are merged into larger segments.
+	// flightMax is the maximum number of unacknowledged segments. Further writes are merged into larger segments.
 	flightMax = 256
-	// splitOneIn is the inverse probability that a segment is cut between two frames. A read may then get one part.
+	// With probability 1/splitOneIn, a segment is split at an Ethernet frame boundary. A read may then return only the
+	// first part.
 	splitOneIn = 4
 
 	// The sizes of the send buffer after the handshake, and the limit of its growth (net.ipv4.tcp_wmem).
@@ -55,7 +57,8 @@ func length(flags tcpFlags, data []byte) uint64 {
 
 func (p *tcpPacket) end() uint64 { return p.seq + length(p.flags, p.data) }
 
-// A segment is sent and not yet acknowledged. Retransmissions keep its boundaries, so segments never overlap.
+// A segment records a TCP segment that has been sent but not yet acknowledged. Retransmissions keep its boundaries, so
+// segments never overlap.
 type segment struct {
 	seq    uint64
 	flags  tcpFlags

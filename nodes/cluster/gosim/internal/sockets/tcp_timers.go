@@ -22,7 +22,7 @@ const (
 	orphanGiveUp  = 102200 * time.Millisecond // 8 retransmissions from minRTO (net.ipv4.tcp_orphan_retries)
 )
 
-// earliest returns the earlier of two deadlines, of which 0 means none.
+// earliest returns the earlier of two deadlines. A value of 0 means no deadline.
 func earliest(a, b time.Duration) time.Duration {
 	if a == 0 || b == 0 {
 		return a + b
@@ -30,7 +30,8 @@ func earliest(a, b time.Duration) time.Duration {
 	return min(a, b)
 }
 
-// setTimer makes sure that expire is called by the next deadline. A deadline that moves to a later time costs no event.
+// setTimer makes sure that [tcpSocket.expire] is called by the next deadline. Postponing a deadline does not schedule
+// another simulator event.
 func (s *tcpSocket) setTimer() {
 	if s.state == closed {
 		return

@@ -11,7 +11,7 @@ import (
 
 // This file reports traffic between hosts to a trace. Traffic within a host, which includes DNS, is left out.
 
-// A tracedRoute reports the loss of a message itself. The routes of a traced network must implement it.
+// A tracedRoute is a route that reports lost messages to the trace. The routes of a traced network must implement it.
 type tracedRoute interface {
 	SendTraced(sent nodes.ActionID, from, to nodes.ID, arrive func())
 }
@@ -46,7 +46,8 @@ func failure(err unix.Errno) string {
 	return "reset"
 }
 
-// traceDatagram records a packet, and returns the one to send. A broadcast is one message for each host.
+// traceDatagram records a UDP packet in the trace, and returns the packet to send in its place. A broadcast is recorded
+// as one message per receiving host.
 func (h *Host) traceDatagram(to *Host, p *udpPacket) *udpPacket {
 	if !h.traces(to) {
 		return p

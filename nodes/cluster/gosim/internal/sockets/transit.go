@@ -4,8 +4,8 @@ package sockets
 
 import "container/list"
 
-// A transit limits the memory of a host's UDP packets on slow or clogged links. A route does not report a loss, so a
-// lost packet stays in the list until newer packets displace it.
+// A transit lists a host's UDP packets in flight, to limit their memory on slow or clogged links. A route does not
+// report a loss, so a lost packet stays in the list until newer packets displace it.
 type transit struct {
 	packets list.List // of *sentPacket, oldest first
 	bytes   int

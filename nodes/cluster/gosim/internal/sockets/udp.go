@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
-// The most data in a UDP datagram.
+// The maximum payload of a UDP datagram over IPv4 and IPv6, in bytes.
 const datagramMax4, datagramMax6 = 65507, 65527
 
 // The limits of UDP_SEGMENT. On Ethernet, a segment and its headers must fit into one frame.
@@ -54,8 +54,8 @@ func (s *udpSocket) bind(_ *kernel.Call, address []byte) error {
 	return s.host.udpPorts.bind(&s.inetSocket, address)
 }
 
-// destination parses the address of connect or sendto, gives the socket a port, and returns the ends of its packets.
-// Without an address it returns those of the connection.
+// destination parses the address argument of connect or sendto, assigns the socket a port, and returns the source and
+// destination for its packets. Without an address argument, it returns the addresses of the connected socket.
 func (s *udpSocket) destination(address []byte) (from, to netip.AddrPort, err error) {
 	switch {
 	case s.slot == 0 && !s.host.udpPorts.acquire(&s.inetSocket):

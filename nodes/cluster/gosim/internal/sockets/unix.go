@@ -41,8 +41,8 @@ type unixSocket struct {
 	waiting   []*unixSocket // found no room in the buffers or the backlog of this socket
 }
 
-// A unixStream is a unixSocket of SOCK_STREAM. It is neither Buffered nor Peekable: one program has both ends, and a
-// read must see a write of the same turn.
+// A unixStream is a unixSocket of type SOCK_STREAM. It is neither kernel.Buffered nor kernel.Peekable: one program has
+// both ends, and a read must see a preceding write even if control has not returned to lab in between.
 type unixStream struct{ *unixSocket }
 
 func (h *Host) newUnixSocket(kind int) *unixSocket {
@@ -229,7 +229,7 @@ func (s *unixSocket) accept() (socket, []byte, error) {
 	return next.asSocket(), next.peer.name(), nil
 }
 
-// waitFor makes another socket notify s when it has room, and returns EAGAIN.
+// waitFor arranges for s to be notified when the other socket has free buffer space, and returns EAGAIN.
 func (s *unixSocket) waitFor(other *unixSocket) error {
 	other.waiting = slices.DeleteFunc(other.waiting, func(w *unixSocket) bool { return w == s || w.closed })
 	other.waiting = append(other.waiting, s)

@@ -10,7 +10,8 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
-// longest limits the times that a program passes, so that the sum of two does not overflow. It is about 146 years.
+// longest is the maximum duration that is accepted from a program, so that the sum of two durations does not overflow.
+// It is about 146 years.
 const longest = time.Duration(1<<62 - 1)
 
 func (s *system) handleClocks() {

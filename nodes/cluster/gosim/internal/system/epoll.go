@@ -12,7 +12,8 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
-// An epoll is an instance that the program has created. Go's own poller does not use one.
+// An epoll is an epoll instance that the program has created explicitly. In the simulator, the Go runtime's own poller
+// does not use epoll.
 type epoll struct {
 	interests  map[interestKey]*interest
 	nested     []*epoll    // the instances among the interests
@@ -20,7 +21,8 @@ type epoll struct {
 	queue      kernel.Queue
 }
 
-// An interestKey identifies an interest as on Linux: it outlives the descriptor if the file has a duplicate.
+// An interestKey identifies an entry of an epoll interest list. As on Linux, the entry outlives its descriptor if the
+// descriptor was duplicated.
 type interestKey struct {
 	fd   int
 	file *kernel.Description
@@ -140,7 +142,8 @@ func (e *epoll) add(key interestKey, file kernel.Pollable, event epollEvent) err
 	return nil
 }
 
-// exceeds reports whether e contains outer, or has more than the given number of levels of instances below it.
+// exceeds reports whether e contains the epoll instance outer, or has instances nested more than the given number of
+// levels deep.
 func (e *epoll) exceeds(outer *epoll, levels int) bool {
 	return e == outer || slices.ContainsFunc(e.nested, func(inner *epoll) bool {
 		return levels == 0 || inner.exceeds(outer, levels-1)
@@ -160,7 +163,7 @@ func (e *epoll) remove(key interestKey) {
 	}
 }
 
-// consider makes an interest a candidate if it wants one of the events.
+// consider adds the interest-list entry i to the entries that may be ready, if i subscribes to one of the events.
 func (e *epoll) consider(i *interest, events kernel.Events) {
 	if events&i.Events == 0 {
 		return
@@ -188,7 +191,7 @@ func awaitEpoll(c *kernel.Call, timeout time.Duration) (int64, error) {
 	})
 }
 
-// take returns up to limit events. A level-triggered interest that is reported goes to the end of the candidates.
+// take returns up to limit ready events. A level-triggered entry that is reported moves to the end of e.candidates.
 func (e *epoll) take(limit int) (events []epollEvent) {
 	for unchecked := len(e.candidates); unchecked > 0 && len(events) < limit; unchecked-- {
 		i := e.candidates[0]

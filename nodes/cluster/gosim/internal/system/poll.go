@@ -14,8 +14,8 @@ import (
 // alwaysReported are the events that a program gets without requesting them.
 const alwaysReported = kernel.Error | kernel.HangUp
 
-// A poller checks files once. It returns how many are ready, and the queues of all. If last is set or a file is
-// ready, it writes its results to the program.
+// A poller checks a set of files once. It returns the number of ready files, and the wait queues of all the files. If
+// last is true or a file is ready, it writes its results to the program's memory.
 type poller func(c *kernel.Call, last bool) (ready int, queues []*kernel.Queue, err error)
 
 func (s *system) handlePoll() {

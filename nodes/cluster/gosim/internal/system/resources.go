@@ -12,8 +12,8 @@ import (
 
 const (
 	limitCount = 16
-	// openFilesMax is fs.nr_open. A process may raise its limit to it, but never gets more than kernel.MaxFiles
-	// descriptors.
+	// openFilesMax is the sysctl fs.nr_open. A process may raise its open-file limit to this value, but never gets more
+	// than kernel.MaxFiles descriptors.
 	openFilesMax = 1 << 20
 	clockTick    = 10 * time.Millisecond
 )

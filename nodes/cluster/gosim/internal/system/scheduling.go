@@ -96,8 +96,8 @@ func priorityBound(realTime int64) kernel.Handler {
 	}
 }
 
-// withPriorities returns the handler of a call whose first two arguments select a process, a process group or a user.
-// ofProcess is the first of those three consecutive constants.
+// withPriorities returns the handler of a system call whose first two arguments select a process, a process group or a
+// user. The three selectors are consecutive constants, and ofProcess is the first, which selects a process.
 func (s *system) withPriorities(ofProcess int, f func(*kernel.Call, *settings) int) kernel.Handler {
 	return func(c *kernel.Call) (_ int64, err error) {
 		p, who := c.Process, c.Int(1)

@@ -75,7 +75,8 @@ func raise(signal int, targets ...*kernel.Process) error {
 	return nil
 }
 
-// setSignalAction handles rt_sigaction. Servers restore the default action to die of the signal that has stopped them.
+// setSignalAction handles rt_sigaction. Servers use it after a shutdown signal: they restore the default action, so
+// that the same signal can then terminate them.
 func setSignalAction(c *kernel.Call) (int64, error) {
 	const byDefault, ignore = 0, 1
 	var action struct{ Handler, Flags, Restorer, Mask uint64 }

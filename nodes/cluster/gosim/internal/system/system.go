@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
-// A system has the state of these calls on one machine.
+// A system holds one machine's state for the system calls of this package.
 type system struct {
 	*kernel.Machine
 	settings map[*kernel.Process]*settings
@@ -29,7 +29,7 @@ type settings struct {
 	options        map[int]uint64 // by the option of prctl that sets the value
 }
 
-// Install adds the calls to a machine.
+// Install registers this package's system call handlers with a machine.
 func Install(m *kernel.Machine) {
 	s := &system{Machine: m, settings: map[*kernel.Process]*settings{}}
 	m.OnExit(func(p *kernel.Process) { delete(s.settings, p) })

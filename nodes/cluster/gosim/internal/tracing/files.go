@@ -19,7 +19,8 @@ type File struct {
 	from, to int64 // the range that has all unsynced writes
 }
 
-// A write is not yet durable. Its checksums tell what a power loss has left of it.
+// A write records one file write that is not yet durable. Its checksums are used to determine whether the data survived
+// a power loss.
 type write struct {
 	id           nodes.ActionID
 	name         string
@@ -30,7 +31,7 @@ type write struct {
 	old, own, latest uint32 // of its range: before the write, after it, and before the power loss
 }
 
-// File returns the reporter of a file with these contents.
+// File returns a [File] that traces the writes and fsyncs of a file with the given contents.
 func (m *Machine) File(contents io.ReaderAt) *File { return &File{machine: m, contents: contents} }
 
 // Changed records a change to a file other than a write, such as "removed".
@@ -135,7 +136,7 @@ func (f *File) BeforePowerLoss() {
 	}
 }
 
-// AfterPowerLoss records the writes that the file no longer has.
+// AfterPowerLoss records which unsynced writes the file lost in the power loss.
 func (f *File) AfterPowerLoss() {
 	for _, w := range f.unsynced {
 		now, detail := f.checksum(&w), "not synced"

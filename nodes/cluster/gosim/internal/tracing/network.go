@@ -24,7 +24,8 @@ type Message struct {
 	received bool
 }
 
-// send records a message to a lane of a machine. It returns nil if the tracer does not keep it.
+// send records a message to another machine. lane is the node or client that the trace shows as the receiver. send
+// returns nil if the tracer does not keep the message.
 func (m *Machine) send(to *Machine, lane nodes.ID, name string, s payload.Summary, size int) *Message {
 	c := m.cluster
 	routine := s.Control || m.routine || to.routine
@@ -64,7 +65,8 @@ func (g *Message) Received() {
 	}
 }
 
-// Dropped records that the receiver's program never reads the message. why applies if that program runs.
+// Dropped records that the receiving program will never read the message. The given reason is used if that program is
+// running; otherwise the reason comes from [Machine.Absence].
 func (g *Message) Dropped(why string) { g.drop(g.receiver.Absence(why)) }
 
 func (g *Message) drop(why string) {
@@ -132,8 +134,8 @@ func (e *End) Wrote(data []byte) {
 	}
 }
 
-// Resent notes the retransmission of a segment, after which the program has written so many bytes. If the segment has not
-// arrived, it holds up all later ones.
+// Resent notes the retransmission of a segment. The parameter "later" is the number of bytes that the program wrote
+// after that segment. If the segment has not arrived, it delays all following segments.
 func (e *End) Resent(later int) {
 	if s := &e.out; s.written-int64(later) > s.arrived {
 		for i := len(s.unread) - 1; i >= 0 && s.unread[i].end > s.arrived && !s.unread[i].resent; i-- {

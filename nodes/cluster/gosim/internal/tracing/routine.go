@@ -9,8 +9,9 @@ const (
 	minPeriod      = 5 * time.Millisecond
 	maxRhythms     = 1 << 14 // all are forgotten when there are more
 
-	// An interval within 5% of the last one adds 3 to the score of a shape, and one within a factor of two adds 1, because
-	// some timers have jitter. Any other interval, as two in three between random arrivals, takes 3 from the score.
+	// Each kind of message has a score, and counts as periodic from routineScore on. An interval within 5% of the
+	// previous interval adds 3. An interval within a factor of two adds 1, because some timers have jitter. Any other
+	// interval subtracts 3; two thirds of random intervals do so.
 	routineScore, maxScore = 6, 12
 )
 
@@ -26,7 +27,7 @@ type rhythm struct {
 	score          int
 }
 
-// beat notes a message, and reports whether its shape is periodic.
+// beat notes a message, and reports whether messages with the same key recur periodically.
 func (all *rhythms) beat(key rhythmKey, now time.Duration) bool {
 	if *all == nil || len(*all) > maxRhythms {
 		*all = rhythms{}

@@ -11,7 +11,8 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/payload"
 )
 
-// maxBodies is the number of bytes in the bodies of one trace. Later actions have only their line of text.
+// maxBodies limits the total size in bytes of the message and write bodies in one trace. Once it is reached, actions
+// keep only their one-line summary.
 const maxBodies = 64 << 20
 
 // A Cluster reports the actions of all machines.
@@ -19,7 +20,7 @@ type Cluster struct {
 	tracer nodes.Tracer
 	now    func() time.Duration
 
-	// StartingUp puts boots and crashes at time zero, and leaves out all other actions.
+	// While StartingUp is true, boots and crashes are recorded at time zero, and all other actions are omitted.
 	StartingUp bool
 
 	machines map[nodes.ID]*Machine
@@ -48,8 +49,8 @@ func (c *Cluster) record(a nodes.Action) nodes.ActionID {
 	return id
 }
 
-// Record is the tracer of package sim. It passes on messages and clock faults. The other actions of that package are those
-// of the nodes that stand for the machines, and not those of the programs.
+// Record implements [nodes.Tracer] for package sim. It forwards messages and clock faults. It drops all other actions,
+// because they describe the machines' placeholder nodes in package sim, and not the programs.
 func (c *Cluster) Record(a nodes.Action) nodes.ActionID {
 	switch a.Kind {
 	case nodes.ActionSend, nodes.ActionDrop, nodes.ActionSkew:
@@ -64,7 +65,7 @@ func (c *Cluster) Record(a nodes.Action) nodes.ActionID {
 	return 0
 }
 
-// Close ends the trace. The end of the processes that still run is not a part of it.
+// Close ends the trace. The exits of processes that are still running are not recorded.
 func (c *Cluster) Close() {
 	c.dropStuck()
 	c.closed = true
@@ -100,7 +101,8 @@ type Machine struct {
 	routine bool // all its traffic is routine
 	calls   uint64
 
-	// input is the last boot or message that was not routine. It is the best guess at the cause of what the program does.
+	// input is the last boot or received message, excluding routine messages such as heartbeats. It is the best guess
+	// at the cause of the program's next actions.
 	input     nodes.ActionID
 	crash     nodes.ActionID
 	down, off bool
@@ -169,7 +171,8 @@ func (m *Machine) Paused(paused bool) {
 	m.paused = paused
 }
 
-// Absence returns why the machine does not take a message, or otherwise if its program runs.
+// Absence returns why the machine cannot receive a message. If its program is running, Absence returns the argument
+// unchanged.
 func (m *Machine) Absence(otherwise string) string {
 	switch {
 	case m.off:
@@ -180,7 +183,7 @@ func (m *Machine) Absence(otherwise string) string {
 	return otherwise
 }
 
-// crashCause returns the crash of a machine that is down, or 0.
+// crashCause returns the id of the crash action if the machine is down, and otherwise 0.
 func (m *Machine) crashCause() nodes.ActionID {
 	if m.down {
 		return m.crash

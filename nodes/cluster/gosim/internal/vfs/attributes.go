@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Modes, owners and times are durable at once.
+// Changes to file modes, owners and timestamps are durable immediately, without an fsync.
 
 // A finder returns the inode that a call refers to.
 type finder func(call) (*inode, error)

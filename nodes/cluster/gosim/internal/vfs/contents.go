@@ -17,7 +17,8 @@ type contents struct {
 	total   *int64 // counts the pages of the file system
 }
 
-// A page may be shared with a snapshot or with other machines, unless it has the version of its file.
+// A page holds one page of file data, and is copied on write. Unless its version equals the file's version, it may be
+// shared with a snapshot or with other machines.
 type page struct {
 	data    []byte // zeros follow it
 	version int
@@ -61,7 +62,7 @@ func (c *contents) page(n int64) []byte {
 	return append(slices.Clip(data), make([]byte, pageSize-len(data))...)
 }
 
-// writable returns a page that the file owns.
+// writable returns page n for writing. The returned page is not shared with any snapshot or other machine.
 func (c *contents) writable(n int64) []byte {
 	p, exists := c.pages[n]
 	if exists && p.version == c.version {
@@ -144,7 +145,7 @@ func (c *contents) DataPages(from, to int64) (numbers []int64) {
 	return numbers
 }
 
-// allocated returns the bytes that the pages take.
+// allocated returns the total size of the file's allocated pages, in bytes.
 func (c *contents) allocated() int64 { return int64(len(c.pages)) * pageSize }
 
 // equal reports whether two files have the same size and the same pages.

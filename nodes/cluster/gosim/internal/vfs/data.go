@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file has the changes to the data of a regular file. Each one reaches the crash model and the file's mappings.
+// This file implements changes to the data of a regular file. Each change is also passed to the crash-consistency model
+// and to the file's memory mappings.
 
 // fits returns how many bytes of a write the disk has space for, or an error if it has none.
 func (n *inode) fits(offset int64, length int) (int, error) {

@@ -77,7 +77,8 @@ func (fs *FS) newDev() *inode {
 	return dev
 }
 
-// A sink passes its writes on. It may be truncated, because programs take it for a regular file.
+// A sink is a device that passes its writes to a callback. It may be truncated, because programs treat it as a regular
+// file.
 type sink struct {
 	null
 	take func([]byte)

@@ -47,7 +47,8 @@ func (c call) chdir(n *inode, err error) error {
 	return err
 }
 
-// getdents lists the names that the directory had at offset 0, without those that have been removed since.
+// getdents lists the names that the directory had when it was read at offset 0, except those that have been removed
+// since.
 func (c call) getdents() (int64, error) {
 	f, err := c.file(0, unix.ENOTDIR)
 	switch {

@@ -40,8 +40,8 @@ func (fs *FS) Sync() {
 	}
 }
 
-// PowerLoss is crashfs.Disk.PowerLoss. It describes the losses of the files and directories that still exist. The
-// machine must have no processes.
+// PowerLoss simulates a power loss with crashfs.Disk.PowerLoss. It returns descriptions of the changes lost from the
+// files and directories that still exist. The machine must have no processes.
 func (fs *FS) PowerLoss(random *rand.Rand) (descriptions []string) {
 	fs.advance()
 	traced := fs.tracedFiles()
@@ -107,16 +107,17 @@ func (s store) Restore(links []crashfs.Link) error {
 	return nil
 }
 
-// rememberEvery is the least time between the states that a file can be rolled back to.
+// rememberEvery is the minimum time between two snapshots that a file can be rolled back to.
 const rememberEvery = 5 * time.Second
 
-// past has two earlier states of a file. They share their unchanged pages with it.
+// past holds two earlier snapshots of a file, for rollback faults. The snapshots share their unchanged pages with the
+// file.
 type past struct {
 	older, newer *contents
 	at           time.Duration
 }
 
-// remember is called after an fsync. Now and then it keeps the state of the file, for Rollback.
+// remember is called after an fsync. At most once per rememberEvery, it takes a snapshot of the file for Rollback.
 func (n *inode) remember() {
 	now := n.fs.machine.Loop.Now()
 	if n.hasData() && n.links > 0 && (n.past.newer == nil || now-n.past.at >= rememberEvery) {
@@ -161,8 +162,8 @@ func (fs *FS) Corrupt(how crashfs.Corruption, random *rand.Rand) string {
 	return ""
 }
 
-// Rollback is like Corrupt, but returns a file to the state of an earlier fsync. If no file has one, it empties a
-// file.
+// Rollback is like Corrupt, but reverts a file to its snapshot from an earlier fsync. If no file has such a snapshot,
+// Rollback empties a file.
 func (fs *FS) Rollback(random *rand.Rand) string {
 	fs.Sync()
 	files := fs.written()

@@ -81,7 +81,7 @@ func (f *file) readAt(c call, into []byte, offset int64) (int, error) {
 	return n, nil
 }
 
-// atOffset stands for the file's own offset in a write.
+// atOffset, as the offset of a write, selects the file's current offset.
 const atOffset = -1
 
 func (f *file) Write(c *kernel.Call, data []byte) (int, error) {
@@ -121,7 +121,8 @@ func (f *file) position(offset int64) int64 {
 	return offset
 }
 
-// Room allows writes without a result only where they cannot fail, and where no mapping could show their delay.
+// Room implements kernel.Buffered. It lets the program write without waiting for a result only if the writes cannot
+// fail, and no memory mapping could reveal that they are applied late.
 func (f *file) Room() (bytes int, seekable bool) {
 	const margin = 4 * abi.OutboxSize // of space that the writes of one turn cannot exhaust
 	n, fs := f.node, f.node.fs

@@ -79,7 +79,7 @@ func (fs *FS) Format() error {
 
 func depth(name string) int { return strings.Count(path.Clean(name), "/") }
 
-// put adds an inode to a directory, without the crash model.
+// put adds an inode to a directory. It bypasses the crash-consistency model, so the entry is durable immediately.
 func (n *inode) put(name string, mode uint32) *inode {
 	child := n.newInode(mode)
 	n.set(name, child)
@@ -169,7 +169,7 @@ func (n *inode) fill(t *Tree) {
 	}
 }
 
-// emptyVolatile resets the volatile mounts. Mounts below them stay.
+// emptyVolatile resets the volatile mounts, which are not stored on the disk. Other mounts below them are kept.
 func (fs *FS) emptyVolatile() {
 	var emptied []string
 	for _, m := range fs.mounts {
@@ -211,14 +211,15 @@ func (fs *FS) newTask(p *kernel.Process) *task {
 	}
 	dir, name := fs.root.makeAll(path.Dir(t.executable)), path.Base(t.executable)
 	if dir != nil && name != "/" && dir.entries[name] == nil {
-		// It is execute-only, which libraries that hash or inspect their own binary must expect on Linux too.
+		// The executable is execute-only. That can also happen on Linux, so libraries that hash or inspect their own
+		// binary must handle it.
 		dir.put(name, unix.S_IFREG|0o111).open = func(call) (kernel.File, error) { return nil, unix.EACCES }
 	}
 	return t
 }
 
-// Export returns a copy of the directory at a path, without other volumes and special files. Holes become zeros, so
-// the error is ENOSPC beyond limit bytes.
+// Export returns a copy of the directory at a path, without other volumes and special files. Holes are filled with
+// zeros. The error is ENOSPC if the copy would exceed limit bytes.
 func (fs *FS) Export(name string, limit int64) (*Tree, error) {
 	var export func(name string, n *inode) *Tree
 	export = func(name string, n *inode) *Tree {
