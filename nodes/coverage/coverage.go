@@ -10,7 +10,7 @@ import (
 	"slices"
 )
 
-// A Package describes the instrumented code of a Go package. It must not change once a Profile has it.
+// A Package describes the instrumented code of a Go package. It must not be modified after it is added to a Profile.
 type Package struct {
 	Path   string
 	ID     string // differs between packages, and between versions of a package
@@ -25,7 +25,8 @@ type Block struct {
 	Statements             uint32
 }
 
-// Reached has, by Package.ID, a bit for each block that has run. It is small, because it does not describe the blocks.
+// Reached maps each Package.ID to a bit set of the blocks that have run. It is small, because it does not describe the
+// blocks.
 type Reached map[string]*big.Int
 
 // Add adds the blocks of other, and reports whether any of them is new.
@@ -111,8 +112,8 @@ func (p *Profile) WriteTable(w io.Writer) error {
 	return out.Flush()
 }
 
-// WriteProfile writes the format that go tool cover reads. That format has one version of each package, so it omits
-// those that were added later, as after an upgrade.
+// WriteProfile writes the format that "go tool cover" reads. That format allows only one version of each package, so
+// versions that were added later, as after an upgrade, are omitted.
 func (p *Profile) WriteProfile(w io.Writer) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprintln(out, "mode: set")

@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/internal/crashfs"
 )
 
-// A Cluster is a system on the simulator whose nodes are programs.
+// A Cluster is a simulated cluster whose nodes are WebAssembly programs.
 type Cluster struct {
 	*sim.Cluster
 	members []nodes.ID

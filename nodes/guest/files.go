@@ -16,7 +16,8 @@ import (
 // folderMax is the limit on the total size of a node's files, in bytes.
 const folderMax = 64 << 20
 
-// A mount presents a folder to wazero. It validates each call, and turns it into changes.
+// A mount exposes a node's file system to wazero. It validates each file operation, and converts it to [change]
+// records.
 type mount struct {
 	sys.UnimplementedFS
 	folder *folder
@@ -37,7 +38,7 @@ func (m mount) entry(name string) (crashfs.Entry, sys.Errno) {
 	}
 }
 
-// at makes a change to the entry of a clean path.
+// at applies the change c to the directory entry at the given path, which must already be cleaned.
 func (m mount) at(name string, c change) (errno sys.Errno) {
 	if c.entry, errno = m.entry(name); errno == 0 {
 		m.folder.do(c)

@@ -15,7 +15,7 @@ const (
 	logName = "files"
 	// snapshotMin is the least number of bytes written to the log before a snapshot replaces it.
 	snapshotMin = 1 << 20
-	// lossesMax is the number of losses that a node's log lists after a power loss.
+	// lossesMax is the maximum number of lost changes that are listed in a node's log output after a power loss.
 	lossesMax = 8
 )
 
@@ -49,7 +49,7 @@ type simulatedDisk interface {
 	Stop()
 }
 
-// A change is a record of the log.
+// A change is one file system operation, stored as a record in the log on the simulated disk.
 type change struct {
 	kind      byte // the first byte of the record
 	at        int64
@@ -102,7 +102,8 @@ func openFolder(env nodes.Env, mode crashfs.Mode, seed uint64, t *tracer) *folde
 	f := replay(mode, snapshot, records)
 	f.env, f.disk, f.trace = env, disk, t.open(env, f.Memory)
 	if f.outages != disk.Outages() {
-		// The seed depends on the position in the log. If another power loss drops this record, the same state returns.
+		// The seed depends on the position in the log. If another power loss drops this record, the next boot therefore
+		// computes the same state.
 		concern := fmt.Sprintf("power loss of %s at %d", env.ID(), first+uint64(len(records)))
 		f.losePower(nodes.Generator(seed, concern).Uint64())
 	}
@@ -150,7 +151,7 @@ func (f *folder) losePower(seed uint64) {
 	}
 }
 
-// do logs and applies a change. It returns the losses of a power loss.
+// do appends a change to the log and applies it. If the change is a power loss, do returns a list of the lost data.
 func (f *folder) do(c change) []crashfs.Loss {
 	f.trace.begin(&c)
 	c.at = f.env.Now().UnixNano()

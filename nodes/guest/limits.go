@@ -8,25 +8,26 @@ import (
 	"faultlab/nodes/wasm"
 )
 
-// An Allowance limits the total resources of the programs of one run, so that the run ends whatever they do. The limits on
-// steps and replies are reached at the same point on every machine. A zero field means no limit.
+// An Allowance limits the total resources of the programs of one run, so that the run ends whatever they do. The limits
+// on steps (function calls and loop iterations) and on replies are reached at the same point on every machine. A zero
+// field means no limit.
 type Allowance struct {
 	Context context.Context // ends the programs when it ends
 	Steps   uint64          // function calls and loop iterations
 	Replies int             // bytes of replies to clients, which the history keeps
 }
 
-// StartWithin is like Start with an allowance. A program that exceeds it breaks its node.
+// StartWithin is like [Start], but with resource limits. A node whose program exceeds them is reported as broken.
 func StartWithin(spec nodes.Spec, a Allowance) (*Cluster, error) { return start(spec, a) }
 
-// spend counts the steps that the program has taken since it was last resumed.
+// spend counts the steps (function calls and loop iterations) that the program has executed since it was last resumed.
 func (n *node) spend() {
 	if n.module != nil {
 		n.w.spent += wasm.StepsMost - n.module.ExportedGlobal(wasm.StepsName).Get()
 	}
 }
 
-// enforceLimits ends the process if the run has used up its time or its steps.
+// enforceLimits ends the process if the run has exceeded the time limit or the step limit of its [Allowance].
 func (n *node) enforceLimits() {
 	a := n.w.allowance
 	switch {

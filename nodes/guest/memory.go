@@ -17,8 +17,9 @@ const (
 // memory counts the bytes that the programs of a run use. A request beyond the limit is denied.
 type memory struct{ used uint64 }
 
-// with returns a context in which a program allocates its memory from m, and sets *denied when a request is denied. The whole
-// range is reserved at once, and the system provides each page on first use. On Go's heap, each growth would copy everything.
+// with returns a context in which a program allocates its memory from m. *denied is set when an allocation is denied.
+// The whole address range is reserved at once, and the operating system provides each page on first use. On Go's heap,
+// the memory would be copied each time that it grows.
 func (m *memory) with(ctx context.Context, denied *bool) context.Context {
 	return experimental.WithMemoryAllocator(ctx, experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory {
 		return &linear{of: m, all: reserve(memoryMax << 16), denied: denied}

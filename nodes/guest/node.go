@@ -28,7 +28,7 @@ const (
 	killed = 1 << 30
 )
 
-// A node is one process of a program.
+// A node runs one process of a WebAssembly program in the simulator.
 type node struct {
 	w      *world
 	talker *talk.Talker
@@ -153,7 +153,7 @@ func (n *node) End() {
 	}
 }
 
-// Receive gives the program a line.
+// Receive passes a message to the program as a line on its standard input.
 func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	if n.env = env; n.w.still() {
 		return
@@ -163,7 +163,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// Wake handles a timer: the program's own, or the timeout of init.
+// Wake handles a timer: either one that the program set, or the timeout for its reply to "init".
 func (n *node) Wake(env nodes.Env, name string) {
 	n.env = env
 	switch {
@@ -234,7 +234,7 @@ func (o output) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// write takes what the program writes to standard output, and acts on each whole line.
+// write receives the program's standard output, and handles each complete line.
 func (n *node) write(text []byte) {
 	if err := n.talker.Write(text, n.elapsed()); err != nil {
 		n.odd = err

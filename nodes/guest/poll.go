@@ -100,7 +100,7 @@ func (n *node) poll(memory api.Memory, in, out, count, result uint32) uint64 {
 	}
 }
 
-// wait yields to the simulator until a line arrives or the time until is reached.
+// wait yields to the simulator until a line of input arrives or the given time is reached.
 func (n *node) wait(until time.Duration) {
 	d := time.Duration(-1)
 	if until < 1<<63-1 {

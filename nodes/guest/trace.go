@@ -2,9 +2,9 @@ package guest
 
 import "faultlab/nodes"
 
-// A tracer stands between the simulator and Spec.Tracer, and shows what a program did. It replaces the records of the log
-// that implements a program's file system with the operations on its files. It withholds timers and clock reads unless
-// output follows, because the runtime of a language wakes up and reads the clock far more often than its program acts.
+// A tracer filters the simulator's actions before they reach Spec.Tracer. A program's file system is stored in a log,
+// and the tracer shows the file operations instead of that log's records. It omits timers and clock reads unless output
+// follows them, because a language runtime wakes up and reads the clock far more often than the program acts.
 type tracer struct {
 	nodes.Tracer
 	files    map[nodes.ID]*fileTrace
@@ -43,7 +43,8 @@ func (t *tracer) Record(a nodes.Action) nodes.ActionID {
 	return t.Tracer.Record(a)
 }
 
-// output records what was withheld, before a node sends a message, changes a file or logs a line. t may be nil.
+// output records the timers and clock reads that were held back. It is called before a node sends a message, changes a
+// file or logs a line. t may be nil.
 func (t *tracer) output(node nodes.ID) {
 	if t == nil {
 		return

@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes/internal/crashfs"
 )
 
-// A fileTrace records the operations on the files of one member, through all its processes.
+// A fileTrace records the file operations of one node, across restarts.
 type fileTrace struct {
 	*tracer
 	node nodes.ID
@@ -48,7 +48,7 @@ type tracedSync struct {
 	covers []*tracedChange
 }
 
-// open returns the trace of a member's files, which a boot has just read. It returns nil if t is nil.
+// open returns the fileTrace of a node that has just loaded its file system at boot. It returns nil if t is nil.
 func (t *tracer) open(env nodes.Env, fs *crashfs.Memory) *fileTrace {
 	if t == nil {
 		return nil
@@ -77,14 +77,14 @@ func (f *fileTrace) findPaths() {
 
 func (f *fileTrace) path(e crashfs.Entry) string { return path.Join(f.paths[e.Dir], e.Name) }
 
-// begin announces the change that the next record of the log has. f may be nil, as for applied.
+// begin notes that the next log record holds the change c. As in [fileTrace.applied], f may be nil.
 func (f *fileTrace) begin(c *change) {
 	if f != nil {
 		f.current, f.internal = c, true
 	}
 }
 
-// applied is called when the file system has made the change that begin announced.
+// applied is called when the file system has applied the change that was passed to [fileTrace.begin].
 func (f *fileTrace) applied(c *change) {
 	if f == nil {
 		return
@@ -117,7 +117,8 @@ func (f *fileTrace) moved(from, to string, n *crashfs.Node) {
 	}
 }
 
-// record records the current change in place of the simulator's write of its record, which is not yet applied.
+// record traces the current file operation instead of the simulator's write of the corresponding log record. The
+// operation has not been applied yet.
 func (f *fileTrace) record(logged nodes.Action) nodes.ActionID {
 	c := f.current
 	if f.current, f.now = nil, logged.At; c == nil {
@@ -165,7 +166,7 @@ func (f *fileTrace) record(logged nodes.Action) nodes.ActionID {
 	return 0 // so the simulator does not follow the record
 }
 
-// recordSync adds the file to the simulator's fsync of the whole disk.
+// recordSync traces an fsync. The simulator reports an fsync of the whole disk, so recordSync adds the file's name.
 func (f *fileTrace) recordSync(a nodes.Action) nodes.ActionID {
 	s := tracedSync{inode: f.synced, name: f.paths[f.synced], covers: slices.Clip(f.written[f.synced])}
 	if n := len(s.covers); n > 0 {
@@ -179,7 +180,8 @@ func (f *fileTrace) recordSync(a nodes.Action) nodes.ActionID {
 	return s.id
 }
 
-// recordSynced records the end of each fsync that the simulator's fsync serves, and returns the last.
+// recordSynced records the end of each of the program's fsyncs that one fsync of the simulated disk completes. It
+// returns the id of the last recorded action.
 func (f *fileTrace) recordSynced(a nodes.Action) (last nodes.ActionID) {
 	for ; len(f.syncs) > 0 && f.syncs[0].id <= a.Cause; f.syncs = f.syncs[1:] {
 		s := f.syncs[0]
@@ -195,7 +197,7 @@ func (f *fileTrace) recordSynced(a nodes.Action) (last nodes.ActionID) {
 	return last
 }
 
-// recordLosses records the changes that the files no longer show after a power loss.
+// recordLosses records which file changes were lost in a power loss.
 func (f *fileTrace) recordLosses() {
 	var lost []*tracedChange
 	for name := range f.changes {
@@ -213,8 +215,8 @@ func (f *fileTrace) recordLosses() {
 	}
 }
 
-// lostAt returns the lost changes of one path. It goes back from the last change, and stops at the changes that a surviving
-// one had replaced anyway.
+// lostAt returns the lost changes of one path. It scans from the newest change backwards, and stops at changes that a
+// surviving change had replaced anyway.
 func (f *fileTrace) lostAt(name string) (lost []*tracedChange) {
 	at := func(name string) crashfs.Inode {
 		if n := f.fs.Lookup(name); n != nil {
@@ -255,7 +257,8 @@ func (f *fileTrace) lostAt(name string) (lost []*tracedChange) {
 	return lost
 }
 
-// survives reports whether each byte of a write is in the file or was overwritten. If so, it marks them as overwritten.
+// survives reports whether each byte of a write is still in the file or was overwritten later. If so, it marks the
+// write's byte range as overwritten.
 func (c *tracedChange) survives(file []byte, overwritten []bool) bool {
 	if c.number+int64(len(c.data)) > int64(len(file)) {
 		return false
@@ -272,7 +275,7 @@ func (c *tracedChange) survives(file []byte, overwritten []bool) bool {
 	return true
 }
 
-// A fileWrite is the body of a write to a file.
+// A fileWrite describes one write to a file in a trace.
 type fileWrite struct {
 	offset int64
 	data   []byte

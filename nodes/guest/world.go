@@ -41,7 +41,8 @@ func (w *world) still() bool {
 	return time.Since(w.ended) > lastReplies
 }
 
-// system returns a system with the program as its node: the path of a WebAssembly file, and its arguments.
+// system returns a copy of s whose nodes run a program. command is the path of a WebAssembly file, followed by its
+// arguments.
 func system(s nodes.System, command []string, tap nodes.Tap, a Allowance) (nodes.System, *world, error) {
 	p, err := load(command[0])
 	if err != nil {

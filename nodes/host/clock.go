@@ -19,7 +19,7 @@ func (k clock) read(now int64) time.Time {
 	return time.Unix(0, now+k.offset+scale(now-k.since, k.ppm, million)).UTC()
 }
 
-// wait returns the true time in which the clock advances by d. gone is its inverse.
+// wait returns how much real time passes while this clock, which may drift, advances by d. [clock.gone] is its inverse.
 func (k clock) wait(d int64) int64 { return scale(d, million, million+k.ppm) }
 func (k clock) gone(d int64) int64 { return scale(d, million+k.ppm, million) }
 

@@ -42,7 +42,8 @@ func (h *Host) beginFor(a arrival) {
 	h.answer(a, wire.Error{Code: wire.Malformed, Text: fmt.Sprintf("no init could be read: %v", err)})
 }
 
-// attachLab makes back the connection to the lab, and sends it the lines that were queued while there was none.
+// attachLab uses the given connection for messages to the lab, and sends the lines that were queued while the lab was
+// not connected.
 func (h *Host) attachLab(back Line) {
 	h.lab = back
 	for len(h.untold) > 0 && back.Write(h.untold[0]) {

@@ -10,7 +10,7 @@ import (
 // This file defines the control messages between a host and the lab. Each is the body of a wire.Message. The lab's messages
 // have src "lab", and the host's have dest "lab". The first Init may also come from any other sender.
 
-// Lab is the name of the lab in envelopes.
+// Lab is the name of the lab process in the "src" and "dest" fields of a message.
 const Lab nodes.ID = "lab"
 
 // Protocol returns the codec of the control messages.
@@ -53,14 +53,14 @@ type Skew struct {
 	Since    int64 `json:"since_ns,omitempty"`
 }
 
-// A Harm is a fault on the frames that this node sends to another node.
+// A Harm is a network fault on the packets that this node sends to another node.
 type Harm struct {
 	To      nodes.ID `json:"to"`
 	Quality Quality  `json:"quality"`
 }
 
-// A Quality is a nodes.Quality with real corruption, which needs the lab's own transport: CorruptPerMille of the frames have
-// a bit flipped, and the receiver detects that.
+// A Quality extends nodes.Quality with real corruption, which needs the lab's own transport. Of every 1000 packets,
+// CorruptPerMille have a bit flipped, and the receiver detects the corruption.
 type Quality struct {
 	nodes.Quality
 	CorruptPerMille int `json:"corrupt_per_mille,omitempty"`
@@ -74,24 +74,25 @@ type DiskFaults struct {
 	Slow     int64 `json:"slow_ns,omitempty"`   // added to each fsync
 }
 
-// A Hint is a member's state, sent by a lab whose runtime has no gossip.
+// A Hint reports whether a member is alive. The lab sends it in runtimes in which nodes do not gossip.
 type Hint struct {
 	ID    nodes.ID `json:"id"`
 	State string   `json:"state"` // "alive", "suspect" or "gone"
 }
 
-// Event carries evidence that the node emitted. At is true time in Unix nanoseconds.
+// Event carries an event that the node emitted for the checkers. At is the time without clock skew, in Unix
+// nanoseconds.
 type Event struct {
 	At    int64           `json:"at_ns"`
 	Event json.RawMessage `json:"event"` // one of the system's bodies, with its type
 }
 
-// Reached counts a probe.
+// Reached reports that the node's code has reached a probe.
 type Reached struct {
 	Probe string `json:"probe"`
 }
 
-// Log is a line that the node wrote.
+// Log carries one line of the node's log output.
 type Log struct {
 	At   int64  `json:"at_ns"`
 	Line string `json:"line"`

@@ -7,7 +7,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A Crash is the error of a host whose node panicked or flooded.
+// A Crash is the error of a host whose node panicked, or exceeded the limits on Env calls or pending events.
 type Crash struct {
 	What  string // "panic: index out of range [3] with length 3 (queue.go:41)"
 	Stack []byte

@@ -42,7 +42,8 @@ type disk struct {
 	next        marks // the marks after the running fsync
 }
 
-// A log is the current generation of one log. Earlier generations are kept until an fsync covers it.
+// A log holds the current generation (file) of one log. Each snapshot starts a new generation. Earlier generations are
+// kept until an fsync covers the current one.
 type log struct {
 	d    *disk
 	stem string
@@ -121,8 +122,8 @@ func openDisk(dir string, faults DiskFaults) (*disk, error) {
 	return d, nil
 }
 
-// open finds the valid generation of a log. That is the highest one or, if that is unsynced and incomplete, the synced one.
-// All others are deleted, the lower ones only once the higher one is durable.
+// open finds the valid generation (file) of a log. That is the newest generation or, if the newest is unsynced and
+// incomplete, the synced generation. All others are deleted, but older ones only once their replacement is durable.
 func (d *disk) open(stem string, gens []uint64, m mark) (*log, error) {
 	l := &log{d: d, stem: stem, salt: salt(stem), first: 1, bad: -1}
 	for _, gen := range slices.Backward(gens) {
@@ -157,7 +158,7 @@ func (d *disk) open(stem string, gens []uint64, m mark) (*log, error) {
 	return l, nil
 }
 
-// scanGeneration reads a generation up to the damage that its mark records.
+// scanGeneration reads one generation (file) of the log. It stops at the damage that the sync mark m records, if any.
 func (l *log) scanGeneration(gen uint64, m mark) (contents, error) {
 	content, err := os.ReadFile(logName(l.d.dir, l.stem, gen))
 	if gen == m.gen && m.bad >= 0 {
@@ -166,8 +167,9 @@ func (l *log) scanGeneration(gen uint64, m mark) (contents, error) {
 	return scan(content, l.salt), err
 }
 
-// load reads a generation. A power loss may have torn one that was replacing older generations, so such a generation is
-// deleted unless it has its snapshot and reaches as far as they do.
+// load reads one generation (file) of the log. A power loss may have torn a generation that was replacing older ones.
+// Such a generation is deleted unless it contains its snapshot and its records reach as far as those of the older
+// generations.
 func (l *log) load(gen uint64, m mark, older []uint64) error {
 	name := logName(l.d.dir, l.stem, gen)
 	c, err := l.scanGeneration(gen, m)
@@ -252,7 +254,8 @@ func (d *disk) fail(doing string, err error) {
 	}
 }
 
-// settle ends a call of the node. It writes the buffered appends, and starts an fsync if one is wanted and none is running.
+// settle runs after the node's handler returns. It writes the buffered appends, and starts an fsync if the node
+// requested one and none is running.
 func (d *disk) settle() {
 	d.flush()
 	if d.wanted && !d.running && d.err == nil {
@@ -287,7 +290,7 @@ func (l *log) flush() {
 	l.buf = l.buf[:0]
 }
 
-// A job is one fsync.
+// A job describes the work of one fsync.
 type job struct {
 	dir    string
 	names  bool // file names must be made durable too
@@ -394,7 +397,8 @@ func (l *log) Append(rec []byte) uint64 {
 	return number
 }
 
-// Snapshot implements nodes.Log. It writes a new generation, which gets its final name once it is complete.
+// Snapshot implements nodes.Log. It writes a new generation (file) of the log, which gets its final name once it is
+// complete.
 func (l *log) Snapshot(upTo uint64, data []byte) {
 	d := l.d
 	d.limit()
@@ -448,8 +452,8 @@ func (l *log) replace(upTo uint64, data []byte) error {
 	return nil
 }
 
-// tail returns the raw frames of the records from index gone on. In a damaged log, some of them may lie before the damage,
-// and others may have been appended after it.
+// tail returns the encoded frames of the records, starting at the given index. In a damaged log, some of them may lie
+// before the damage, and others may have been appended after it.
 func (l *log) tail(gone int) ([]byte, error) {
 	rest := l.frames[gone:]
 	behind := 0

@@ -58,7 +58,8 @@ func logName(dir, stem string, gen uint64) string {
 	return filepath.Join(dir, stem+"."+strconv.FormatUint(gen, 10)+logSuffix)
 }
 
-// generations returns the generations of each log in a folder, by stem and in ascending order. It deletes incomplete files.
+// generations returns the generation numbers of each log's files in a folder, in ascending order. The map key is the
+// log's file name stem (see [stemOf]). Incomplete files are deleted.
 func generations(dir string) (map[string][]uint64, error) {
 	found, unwhole, err := listed(dir)
 	for _, name := range unwhole {
@@ -69,7 +70,7 @@ func generations(dir string) (map[string][]uint64, error) {
 	return found, err
 }
 
-// listed is like generations, but returns the names of incomplete files instead of deleting them.
+// listed is like [generations], but returns the names of incomplete files instead of deleting them.
 func listed(dir string) (found map[string][]uint64, unwhole []string, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

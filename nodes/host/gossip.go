@@ -37,7 +37,7 @@ type gossip struct {
 	down  map[nodes.ID]bool // the connection to it failed
 }
 
-// startGossip listens on the port after the given one.
+// startGossip starts the gossip protocol, which listens on the given port plus 1.
 func startGossip(stop context.Context, at *net.TCPAddr, group Group, in Inbox) (*gossip, error) {
 	g := &gossip{in: in, poke: make(chan struct{}, 1), done: make(chan struct{}), group: group, down: map[nodes.ID]bool{}}
 	c := memberlist.DefaultLANConfig()
@@ -142,7 +142,8 @@ func (g *gossip) join() {
 	_, _ = g.list.Join(missing) // members that do not reply are tried again later
 }
 
-// tell reports the changes since the states in told, and updates told. A member that was never seen is not reported as gone.
+// tell reports each member whose state differs from its last reported state in the map told, and updates the map. A
+// member that was never seen is not reported as gone.
 func (g *gossip) tell(told map[nodes.ID]nodes.MemberState) {
 	now := map[nodes.ID]nodes.MemberState{}
 	for id := range told {

@@ -19,7 +19,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// The flood limits for a node, which equal the simulator's, and the limits of the host's buffers.
+// Limits on a node's Env calls and pending events, which equal the simulator's, and limits on the host's buffers.
 const (
 	actsMax     = 1 << 18 // Env calls during one call of the node
 	underWayMax = 1 << 20 // pending messages, timers and events
@@ -30,7 +30,7 @@ const (
 	closeTime   = time.Second
 )
 
-// A Config says what to run.
+// A Config holds the settings of a [Host].
 type Config struct {
 	System nodes.System
 	Dir    string    // data folder; created if it does not exist
@@ -44,7 +44,7 @@ type DiskError struct{ Err error }
 func (e *DiskError) Error() string { return e.Err.Error() }
 func (e *DiskError) Unwrap() error { return e.Err }
 
-// A Host is a node in this process.
+// A Host runs one node in this process.
 type Host struct {
 	cfg   Config
 	codec *wire.Codec
@@ -79,7 +79,7 @@ type Host struct {
 	untold [][]byte // lines not yet sent to the lab
 }
 
-// An arrival is something for the loop to handle.
+// An arrival is one input to the host's event loop, such as a message or a change of a member's state.
 type arrival struct {
 	from   nodes.ID
 	body   any          // for the node; nil if it is something else
@@ -91,7 +91,7 @@ type arrival struct {
 	line   string
 }
 
-// held is a message or an event that waits for an fsync, or for the end of the call.
+// A held value is an outgoing message or event that waits for an fsync, or for the node's handler to return.
 type held struct {
 	fsync uint64
 	emit  bool
@@ -172,7 +172,7 @@ func (h *Host) synced() <-chan error {
 	return h.disk.results
 }
 
-// batch handles further pending arrivals, so that they share a write and perhaps an fsync.
+// batch handles further queued inputs, so that they share one disk write and perhaps one fsync.
 func (h *Host) batch() {
 	mine := h.mine
 	h.mine = nil
@@ -189,7 +189,8 @@ func (h *Host) batch() {
 	}
 }
 
-// wake fires the timers that are due. Timers that are set in the meantime wait for the next turn.
+// wake fires the timers that are due. Timers that are set in the meantime wait for the next iteration of the event
+// loop.
 func (h *Host) wake() {
 	now, last := time.Since(h.began), h.timers.seq
 	for h.err == nil {
@@ -201,7 +202,8 @@ func (h *Host) wake() {
 	}
 }
 
-// settle ends a turn. It writes the appends, and releases the messages and events that no longer wait for an fsync.
+// settle ends an iteration of the event loop. It writes the buffered log records, and sends the messages and events
+// that no longer wait for an fsync.
 func (h *Host) settle() {
 	if h.disk == nil {
 		return
@@ -316,7 +318,7 @@ func (h *Host) end() error {
 	return h.err
 }
 
-// handle processes one arrival.
+// handle processes one input of the event loop.
 func (h *Host) handle(a arrival) {
 	switch {
 	case h.err != nil:
@@ -386,7 +388,7 @@ func (h *Host) logf(format string, args ...any) {
 	h.tell(Log{unixNow(), line})
 }
 
-// limit panics if the node makes too many Env calls in one call, or has too many pending events.
+// limit panics if the node makes too many Env calls in one handler, or has too many pending events.
 func (h *Host) limit() {
 	if !h.calling {
 		panic(fmt.Sprintf("host: the Env of %s was used outside of the call it was passed to", h.group.Self))

@@ -7,7 +7,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// inbox passes arrivals to the loop. It decodes bodies in the goroutine that read them, to keep that work out of the loop.
+// inbox passes incoming messages to the event loop. It decodes bodies in the goroutine that read them, to keep that
+// work out of the loop.
 type inbox struct{ h *Host }
 
 func (in inbox) put(a arrival) {

@@ -88,7 +88,7 @@ func (w *writer) end() {
 	w.nudge()
 }
 
-// close calls end, waits until the queued lines are written or ctx is done, and closes the stream.
+// close stops accepting lines, waits until the queued lines are written or ctx is done, and closes the stream.
 func (w *writer) close(ctx context.Context) {
 	w.end()
 	select {
@@ -98,8 +98,8 @@ func (w *writer) close(ctx context.Context) {
 	w.to.Close()
 }
 
-// readLines passes each valid message to in, and replies to each invalid line with an error. It returns at the end of the
-// input, and reports whether any message came from the lab.
+// readLines passes each valid message to the inbox, and replies to each invalid line with an error. It returns at the
+// end of the input, and reports whether any message came from the lab.
 func readLines(from io.Reader, in Inbox, back Line) (lab bool, err error) {
 	s := bufio.NewScanner(from)
 	s.Buffer(make([]byte, 1<<16), lineMax)

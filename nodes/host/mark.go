@@ -55,7 +55,7 @@ func markSum(slot []byte) uint32 {
 	return crc32.Update(crc32.Checksum(slot[:12], castagnoli), castagnoli, slot[markHead:])
 }
 
-// decodeMarks reads a slot.
+// decodeMarks decodes one of the two slots of the file "synced".
 func decodeMarks(slot []byte) (m marks, number uint64, ok bool) {
 	if len(slot) < markHead {
 		return nil, 0, false
@@ -94,8 +94,8 @@ func decodeMarks(slot []byte) (m marks, number uint64, ok bool) {
 
 var errMarks = errors.New("every slot of the file is corrupt")
 
-// readMarks returns the marks of a folder and their number. A folder without the file has no marks. The error errMarks means
-// that the marks are unreadable.
+// readMarks returns the sync marks (the durable length of each log) of a folder, and their sequence number. A folder
+// without the file "synced" has no marks. The error errMarks means that the marks are unreadable.
 func readMarks(dir string) (m marks, number uint64, err error) {
 	file, err := os.ReadFile(filepath.Join(dir, markName))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -117,13 +117,14 @@ func readMarks(dir string) (m marks, number uint64, err error) {
 	return m, number, nil
 }
 
-// A marker writes marks.
+// A marker writes the file "synced", which records the durable length of each log.
 type marker struct {
 	file   *os.File
 	number uint64
 }
 
-// openMarker replaces the file of marks atomically, and returns a marker that continues after the given number.
+// openMarker atomically replaces the file "synced", and returns a marker that continues after the given sequence
+// number.
 func openMarker(dir string, m marks, number uint64) (*marker, error) {
 	number += number % 2 // a new file has only the first slot, which the next write must not overwrite
 	name := filepath.Join(dir, markName)

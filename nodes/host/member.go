@@ -13,7 +13,7 @@ import (
 
 const memberName = "member"
 
-// member is the file in a data folder that names the folder's node.
+// member is the content of the file that records which node a data folder belongs to.
 type member struct {
 	Format int      `json:"format"`
 	ID     nodes.ID `json:"id"`

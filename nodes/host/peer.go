@@ -86,7 +86,7 @@ func (p *peer) end() {
 	p.nudge()
 }
 
-// take moves packets from the queue to dst, one write's worth.
+// take moves as many packets from the queue to dst as fit in one write.
 func (p *peer) take(dst []byte) (out []byte, last bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -148,7 +148,7 @@ func (p *peer) run() {
 	}
 }
 
-// watchEnd closes gone when the other end, which never sends data, closes the connection.
+// watchEnd closes the given channel when the remote end, which never sends data, closes the connection.
 func watchEnd(conn net.Conn, gone chan struct{}) {
 	io.Copy(io.Discard, conn)
 	close(gone)

@@ -70,7 +70,7 @@ func tear(name string, synced int64, draw *rand.PCG) error {
 	return os.Truncate(name, synced+keep)
 }
 
-// A damage is a kind of Damage.
+// A damage is one of the kinds of corruption that [Damage] can apply.
 type damage struct {
 	name string
 	do   func(draw *rand.PCG, target area, all []area) (did string, err error)
@@ -239,7 +239,8 @@ func Save(dir string) error {
 	}
 }
 
-// Rollback restores the logs that Save copied. It keeps the sync marks, so a node that reads such a log detects the loss.
+// Rollback restores the logs that Save copied. It keeps the current sync marks (the recorded durable lengths), so a
+// node that reads such a log detects the loss.
 func Rollback(dir string) error {
 	return stopped(dir, "rollback", func() error {
 		saved := filepath.Join(dir, Saved)

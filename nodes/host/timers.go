@@ -22,7 +22,7 @@ type timer struct {
 
 func newTimers() timers { return timers{byName: map[string]*timer{}} }
 
-// set makes a timer due at that time, whether or not it was pending.
+// set schedules the named timer for the given time, whether or not it was already pending.
 func (t *timers) set(name string, due time.Duration) {
 	t.seq++
 	if x := t.byName[name]; x != nil {

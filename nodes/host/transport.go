@@ -9,15 +9,15 @@ import (
 
 // A Transport carries a host's messages. ListenTCP and NewStdio create one.
 type Transport interface {
-	// Open starts passing arrivals to in. It is called once, before the other methods. The transport calls fail when nothing
-	// more can arrive, which stops the host.
+	// Open starts passing incoming messages to the inbox. It is called once, before the other methods. When no more
+	// messages can arrive, the transport calls the function fail, which stops the host.
 	Open(in Inbox, fail func(error))
 	// Join sets this node's identity and the addresses of all members. Nothing is sent before it. It may be called again with
 	// other addresses.
 	Join(group Group) error
 	// Send sends a body to another member, and may lose it. It never blocks.
 	Send(to nodes.ID, body []byte)
-	// Harm replaces the faults on messages to members.
+	// Harm replaces the set of network faults that apply to messages sent to other members.
 	Harm([]Harm) error
 	// Close stops the transport. It first sends the data given to Send or Write, unless ctx is done earlier.
 	Close(ctx context.Context)
@@ -34,9 +34,9 @@ type Group struct {
 	Latency   func(to nodes.ID) int64 // the one-way latency in the topology, in nanoseconds
 }
 
-// An Inbox receives arrivals from any goroutine. Its methods block while the node is behind.
+// An Inbox receives a transport's input, from any goroutine. Its methods block while the node cannot keep up.
 type Inbox interface {
-	// Message receives a line. Replies to its sender go to back.
+	// Message receives one line of the message protocol. Replies to the sender are written to the given Line.
 	Message(m wire.Message, back Line)
 	// Body receives a body from another member.
 	Body(from nodes.ID, body []byte)
@@ -46,7 +46,7 @@ type Inbox interface {
 	Logf(format string, args ...any)
 }
 
-// A Line is the return path to the sender of a line. The same path is always the same value.
+// A Line is the return path to the sender of a message. Two Line values for the same path are always equal.
 type Line interface {
 	// Write sends a line, which includes its line break, and never blocks. It returns false if the receiver is gone.
 	Write(line []byte) bool

@@ -90,8 +90,9 @@ func (l *Loop) put(at time.Duration, f func()) {
 	}
 }
 
-// Step waits for the next event that is due no later than until, and handles it. If timers is false, it leaves the events of
-// After pending. It returns false without handling an event if until has come or ended is closed.
+// Step waits for the next event that is due by the deadline until, and handles it. If timers is false, events scheduled
+// with [Loop.After] stay pending. Step returns false without handling an event if the deadline has passed or the
+// channel ended is closed.
 func (l *Loop) Step(until time.Duration, timers bool, ended <-chan struct{}) bool {
 	for {
 		l.mu.Lock()
@@ -173,8 +174,8 @@ func (l *Loop) Stalls() [][2]time.Duration { return l.stalls }
 // happened. A node's report can arrive after another node's report that depends on it.
 const reorderWindow = 100 * time.Millisecond
 
-// Tell schedules f for a node's report with the timestamp unix, in nanoseconds, and passes it the cluster time. Calls are in
-// timestamp order, except for reports that arrive more than hearsay late.
+// Tell schedules f to handle a node's report, whose timestamp is given in Unix nanoseconds. f receives the timestamp as
+// cluster time. Calls are in timestamp order, except for reports that arrive more than reorderWindow late.
 func (l *Loop) Tell(unix int64, f func(at time.Duration)) {
 	l.Post(time.Duration(unix-l.began.UnixNano())+reorderWindow, func() { f(l.Told(unix)) })
 }

@@ -25,8 +25,8 @@ type own struct {
 	tears uint64 // the number of power losses so far; each has its own seed
 }
 
-// settled is how long a replacement must run before it has definitely synced something. If it dies earlier, its disk is wiped
-// again, so that it does not matter whether it had synced.
+// settled is how long a node with a wiped disk must run before it has definitely synced some data. If the node dies
+// earlier, its disk is wiped again, so that the result does not depend on whether it had synced.
 const settled = 2 * time.Second
 
 // goDown notes that the node is about to die.
@@ -38,8 +38,8 @@ func (o *own) goDown(m *member) {
 
 func (o *own) wiped() { o.gone = true }
 
-// word returns the Boot field for init. It is "" unless the node is a replacement, because the folder shows whether a boot is
-// the first.
+// word returns the Boot field of the "init" message. It is "" unless the node's disk was wiped, because a node can tell
+// a first boot from a restart by its data folder.
 func (o *own) word() string {
 	if o.gone {
 		return nodes.Replaced.String()
@@ -100,7 +100,8 @@ func (k *child) parseControl(msg wire.Message) (func(), error) {
 	return nil, odd(fmt.Sprintf("sent %q to lab", msg.Type), "an event, a probe or a log line")
 }
 
-// tell sends a node its faults. A node that is down receives them when it boots, and a paused node when it resumes.
+// tell sends a node a control message that sets its faults. A node that is down receives its faults when it boots, and
+// a paused node when it resumes.
 func (m *member) tell(ctl host.Ctl) {
 	if m.child != nil {
 		m.child.n++
@@ -197,8 +198,8 @@ func (o *Own) Skew(_ context.Context, id nodes.ID, offset time.Duration, driftPP
 	return nil
 }
 
-// Damage injects a fault into a node's disk. A form that corrupts stored data needs the node to be down. The other forms are
-// applied by the node itself, until heal is called.
+// Damage injects a fault into a node's disk. Faults that corrupt stored data require the node to be down. The node
+// itself applies all other disk faults, until heal is called.
 func (o *Own) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal func(context.Context) error, err error) {
 	m, err := o.member("damage the disk of", id)
 	if err != nil {

@@ -71,7 +71,7 @@ type child struct {
 	long   int
 	inited bool
 
-	// Only the loop uses these fields.
+	// Only the cluster's event loop uses these fields.
 	mute bool // ignore all its output
 	n    uint64
 }
@@ -203,7 +203,8 @@ func (k *child) poke() {
 	}
 }
 
-// send queues a line for the process, with an envelope id if it is an external node. If the line is lost, it returns why.
+// send queues a line for the process's standard input. For an external node, it adds the "id" field to the envelope. If
+// the line is dropped, send returns the reason.
 func (k *child) send(line []byte) (lost string) {
 	if !k.c.own {
 		line = k.c.envelopes.Number(line)
@@ -229,7 +230,7 @@ func (k *child) send(line []byte) (lost string) {
 	return ""
 }
 
-// say sends a control message of package host.
+// say sends the process one of the control messages that package host defines.
 func (k *child) say(src nodes.ID, n uint64, word any) {
 	body, err := host.Protocol().Encode(word)
 	if err != nil {
@@ -362,7 +363,7 @@ func (k *child) tapped(text []byte, handle func()) func() {
 	}
 }
 
-// line reads one line. weight is the number of bytes that it took from the budget.
+// line reads one line of the process's output. weight is the number of bytes charged to the shared memory [budget].
 func (k *child) line(in *bufio.Reader) (text []byte, weight int, err error) {
 	var all []byte
 	for {
@@ -463,7 +464,7 @@ func (k *child) stderrText() string {
 	return strings.Join(out, "\n")
 }
 
-// A budget is a number of bytes that several goroutines share.
+// A budget is a memory quota, in bytes, that several goroutines share.
 type budget struct {
 	mu   sync.Mutex
 	free int

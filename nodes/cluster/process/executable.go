@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes"
 )
 
-// nodeArgs returns the arguments that make lab one node of a system.
+// nodeArgs returns the command-line arguments that make the lab binary run as one node of a system.
 func nodeArgs(system string) []string { return []string{"node", system, "--stdio", "--data", "."} }
 
 // isCopy reports whether this package started the current process from its own executable. It is computed at start-up
@@ -43,5 +43,5 @@ func executable() (string, error) {
 	return self, nil
 }
 
-// notLab reports whether a node exited in executable.
+// notLab reports whether a node exited in the function [executable], because its binary ignored the "node" subcommand.
 func notLab(b *nodes.Broken) bool { return strings.Contains(b.What, errNotLab.Error()) }

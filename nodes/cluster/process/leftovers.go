@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// A killed lab leaves its nodes and their working folder behind. A lab holds a lock on a file in that folder while it runs.
-// The lock works across PID namespaces, and lets the next lab recognize an abandoned folder.
+// A lab process that is killed leaves its nodes and their working folder behind. While it runs, it holds a lock on a
+// file in that folder. The lock works across PID namespaces, and lets a later lab process recognize an abandoned
+// folder.
 
 const (
 	folderPrefix = "lab-nodes-"
@@ -15,7 +16,7 @@ const (
 	unclaimed    = time.Minute
 )
 
-// newFolder creates a folder for nodes, which stays claimed until claim is closed.
+// newFolder creates a working folder for nodes. The folder counts as in use until the returned file is closed.
 func newFolder() (dir string, claim *os.File, err error) {
 	if dir, err = os.MkdirTemp("", folderPrefix); err != nil {
 		return "", nil, err
@@ -37,7 +38,8 @@ func newFolder() (dir string, claim *os.File, err error) {
 	return dir, claim, nil
 }
 
-// Clean kills the nodes that killed labs left behind, and removes their folders. It returns a description of each item.
+// Clean kills the nodes left behind by lab processes that were killed, and removes their folders. It returns a
+// description of each removed item.
 func Clean() (removed []string) {
 	removed = sweepAbandoned()
 	for _, dir := range leftFolders() {
@@ -61,7 +63,7 @@ func leftFolders() (left []string) {
 	return left
 }
 
-// abandoned reports whether no lab claims a folder or is about to claim it.
+// abandoned reports whether no lab process holds the folder's lock or is about to take it.
 func abandoned(dir string) bool {
 	claim, err := os.OpenFile(filepath.Join(dir, claimName), os.O_RDWR, 0)
 	if err != nil {

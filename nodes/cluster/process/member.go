@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// A member holds the state of one node across all its processes. Only the loop uses it.
+// A member holds the state of one node across restarts. Only the cluster's event loop uses it.
 type member struct {
 	c       *Cluster
 	id      nodes.ID
@@ -48,13 +48,13 @@ type member struct {
 	own own
 }
 
-// An earlyLine waits for a node that boots.
+// An earlyLine is a message that is queued until its receiver has finished booting.
 type earlyLine struct {
 	text   []byte
 	traced *tracedMessage
 }
 
-// The lab's sender names: labName for built-in nodes, and greeter for external programs.
+// The names under which the lab sends messages: labName to built-in nodes, and greeter to external programs.
 const (
 	labName          = host.Lab
 	greeter nodes.ID = "c0"
@@ -107,8 +107,9 @@ func (m *member) start() {
 	c.Post(c.Now()+bootTimeout, func() { m.overdue(life) })
 }
 
-// overdue is called when a node's reply to init is due. Time that the node lost to a busy machine does not count. A node that
-// has not had its full time after startTimeout is stopped as starved.
+// overdue is called when the timeout for a node's reply to "init" expires. Time that the node lost to a busy machine
+// does not count. If the node still has not had its full time after startTimeout, it is stopped and reported as starved
+// of CPU.
 func (m *member) overdue(life uint64) {
 	if m.life != life || !m.up || m.ready || m.paused {
 		return
@@ -157,7 +158,7 @@ func (m *member) wantInit() string {
 	return fmt.Sprintf(`{"src":"%s","dest":"%s","body":{"type":"init_ok","in_reply_to":1}}`, m.id, greeter)
 }
 
-// inited handles the node's reply to init, and sends the greeting if the system has one.
+// inited handles the node's reply to "init". It then sends the greeting (a second setup request) if the system has one.
 func (m *member) inited() {
 	if greet := m.c.spec.System.Greet; greet != nil && !m.c.own {
 		if body := greet(m.c.spec.Topology, m.id); body != nil {
@@ -212,8 +213,8 @@ func (m *member) give(line []byte, traced *tracedMessage, delay string) {
 	}
 }
 
-// goDown kills the node's process and all its descendants. Lines that it has already written are still handled. how and
-// why are for the trace.
+// goDown kills the node's process and all its descendants. Lines that the process has already written are still
+// handled. The parameters how and why describe the crash in the trace.
 func (m *member) goDown(how string, why any) {
 	m.traceCrash(how, why)
 	m.own.goDown(m)
@@ -357,7 +358,7 @@ func (k *child) parseLine(text []byte) (func(), error) {
 	return func() { m.replied(k, a) }, nil
 }
 
-// decode reads a reply.
+// decode decodes the body of a node's reply.
 func (c *Cluster) decode(msg wire.Message) (any, error) {
 	reply, err := c.codec.Decode(msg.Body)
 	if msg.Type == "error" && errors.Is(err, wire.ErrUnknown) {
@@ -366,7 +367,7 @@ func (c *Cluster) decode(msg wire.Message) (any, error) {
 	return reply, err
 }
 
-// parseHandshake parses an external program's reply to init or to the greeting.
+// parseHandshake parses an external program's reply to "init", or to the setup request that follows it (the greeting).
 func (k *child) parseHandshake(msg wire.Message) (func(), error) {
 	switch {
 	case msg.InReplyTo == 2:

@@ -11,21 +11,21 @@ import (
 	"faultlab/nodes"
 )
 
-// Latencies that the topology does not give, as on the simulator.
+// Default latencies, used where the topology specifies none. They equal the simulator's.
 const (
 	selfLatency   = 10 * time.Microsecond // of a node's message to itself
 	jitterPercent = 10                    // the maximum jitter, as a share of the one-way latency
 	jitterMin     = 20 * time.Microsecond // added to that maximum
 )
 
-// Limits of the network's buffers. Further lines are dropped.
+// Limits of the network's buffers. Messages that would exceed a limit are dropped.
 const (
 	underWayMax = 64 << 20 // bytes of all lines
 	heldMax     = 1 << 16  // lines held on a clogged link
 )
 
-// A network carries lines. Jitter may reorder them, unless Spec.NoJitter is set. A fault affects only the lines sent while it
-// is active, so lines already in flight arrive.
+// A network carries messages, each a line of JSON. Jitter may reorder them, unless Spec.NoJitter is set. A fault
+// affects only the messages sent while it is active, so messages already in flight arrive.
 type network struct {
 	c        *Cluster
 	draw     *rand.PCG
@@ -43,8 +43,9 @@ func (n *network) init(c *Cluster) {
 	n.c, n.draw, n.harms = c, nodes.Generator(c.spec.Seed, "network"), map[nodes.Link][]*harm{}
 }
 
-// carry sends a line of the given size, subject to the faults on all links in names. The line is lost, or arrives once or
-// several times. arrive receives the cause of a delay, or "" if no fault delayed the line.
+// carry sends a message of the given size, subject to the faults on all the given links. The message is lost, or
+// arrives once or several times. The callback arrive receives the cause of a delay, or "" if no fault delayed the
+// message.
 func (n *network) carry(from, to nodes.Member, size int, traced *tracedMessage, arrive func(delay string), names ...nodes.Link) {
 	least := int64(n.c.spec.Topology.RoundTrip(from, to)) / 2
 	if from.ID == to.ID {
@@ -118,7 +119,7 @@ func (n *network) latency() time.Duration {
 	return nodes.Quality{Delay: n.c.spec.Latency.Delay, Spread: n.c.spec.Latency.Spread}.Late(n.draw)
 }
 
-// copyLate delivers a line between nodes again later, if a fault on its link calls for that.
+// copyLate schedules a late duplicate of a message between nodes, if a fault on the link requires one.
 func (n *network) copyLate(link nodes.Link, size int, arrive func(delay string)) {
 	blocked := func() bool { return slices.ContainsFunc(n.harms[link], func(h *harm) bool { return h.Cut || h.Hold }) }
 	for _, h := range n.harms[link] {
@@ -152,9 +153,9 @@ func below(g *rand.PCG, n int64) int64 {
 	return int64(hi)
 }
 
-// Degrade injects a fault into links until heal is called. heal may be called twice. Faults on one link combine. An end that
-// is neither a member nor nodes.Clients is a single client, which need not exist yet. If a link has no member at either end,
-// or the quality is out of range, Degrade returns an error and has no effect.
+// Degrade injects a fault into links until heal is called. heal may be called twice. Faults on one link combine. A link
+// endpoint that is neither a node nor nodes.Clients names a single client, which need not exist yet. If neither
+// endpoint of a link is a node, or q is out of range, Degrade returns an error and has no effect.
 func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
 	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
 		if perMille < 0 || perMille > 1000 {

@@ -100,9 +100,10 @@ type call struct {
 	unchecked any // the request, until System.CheckReply has seen a reply to it
 }
 
-// Start creates a cluster of the topology's members. Each runs the spec's program in its own working folder. Start returns at
-// time zero, when all nodes have replied to init and to the greeting. A node that fails to reply is broken, which Run
-// reports. The error is an *Unrunnable if the program cannot be started, and a *Cannot if the machine lacks a needed feature.
+// Start creates a cluster of the topology's members. Each runs the spec's program in its own working folder. Start
+// returns at time zero, when all nodes have replied to the setup requests ("init" and the system's greeting). Run
+// reports a node that failed to reply as broken. The error is an *Unrunnable if the program cannot be started, and a
+// *Cannot if the machine lacks a needed feature.
 func Start(spec nodes.Spec) (*Cluster, error) {
 	if len(spec.Program) == 0 {
 		return nil, errors.New("process: there is no program to run")
@@ -209,9 +210,9 @@ func (c *Cluster) bringUp() error {
 	return nil
 }
 
-// Call sends a request. The node receives it from a client whose requests are numbered from 1. done is called exactly once:
-// with the first reply, or with ok false after the timeout wait. Later replies are dropped. A request to a node that does not
-// exist or is down times out.
+// Call sends a client's request to a node. Each client's requests are numbered from 1. done is called exactly once:
+// with the first reply, or with ok set to false after the timeout given by wait. Later replies are dropped. A request
+// to a node that does not exist or is down times out.
 func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	if c.index[from.ID] != nil {
 		from.ID = clientPrefix + from.ID // lines and links cannot distinguish a client from a node of the same name
@@ -242,13 +243,13 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	}
 }
 
-// clientPrefix starts the name of a client that has the name of a node.
+// clientPrefix is prepended to a client's name if a node has the same name.
 const clientPrefix = "client."
 
 // maxRequestBytes is the longest line that a client sends.
 const maxRequestBytes = 64 << 10
 
-// answer ends a call, unless it has already ended.
+// answer completes a pending client request, unless it has already completed.
 func (c *Cluster) answer(id nodes.ID, reply any, ok bool) {
 	if k := c.calls[id]; k != nil {
 		delete(c.calls, id)
@@ -256,8 +257,8 @@ func (c *Cluster) answer(id nodes.ID, reply any, ok bool) {
 	}
 }
 
-// Run handles all events up to and including the time until. If a node breaks, it stays down and Run immediately returns a
-// *nodes.Broken. Run may be called again to continue.
+// Run handles all events due at or before the given time. If a node crashes by itself or misbehaves, it stays down and
+// Run immediately returns a *nodes.Broken. Run may be called again to continue.
 func (c *Cluster) Run(until time.Duration) error {
 	if c.closed {
 		return errors.New("process: run: the cluster is closed")

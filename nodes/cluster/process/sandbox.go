@@ -20,10 +20,10 @@ type Cell struct {
 	lent  []string // folders that all programs in the cell may read
 }
 
-// usersMax is the number of users in a cell. The first runs builds, and the others run nodes.
+// usersMax is the number of user ids in a sandbox. The first user runs builds, and the others run nodes.
 const usersMax = 128
 
-// StartIn is like Start, but runs the nodes in a cell.
+// StartIn is like [Start], but runs the nodes in a sandbox.
 func StartIn(spec nodes.Spec, cell *Cell) (*Cluster, error) {
 	if len(spec.Program) == 0 {
 		return nil, errors.New("process: there is no program to run")
@@ -31,7 +31,7 @@ func StartIn(spec nodes.Spec, cell *Cell) (*Cluster, error) {
 	return start(spec, spec.Program, false, cell)
 }
 
-// Lend lets all programs in the cell read a folder, which must be inside a folder that was passed to Give.
+// Lend lets all programs in the sandbox read a folder, which must be inside a folder that was passed to [Cell.Give].
 func (c *Cell) Lend(folder string) {
 	if c != nil {
 		c.lent = append(c.lent, folder)

@@ -22,16 +22,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Confined is the subcommand of this program that enters a cell and then executes another program: see Enter.
+// Confined is the subcommand of this program that enters a sandbox and then executes another program: see [Enter].
 const Confined = "confined"
 
-// Cells use user ids that no Linux distribution assigns. A container may map only low ids, but it has few users of its own.
+// Sandboxes use user ids that no Linux distribution assigns. In a container only low ids may be available, but a
+// container has few users of its own to collide with.
 const (
 	highUsers = 0x6fff0000
 	lowUsers  = 20000
 )
 
-// tools lists the paths of a machine's tools, and of the files that they read.
+// tools lists the paths that sandboxed programs may access: the machine's installed tools, and the files that those
+// read.
 var tools = []string{
 	"/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/opt", "/nix", "/etc",
 	"/proc/cpuinfo", "/proc/meminfo", "/proc/stat", "/proc/version", "/proc/sys", "/sys/kernel/mm", "/sys/devices/system/cpu",
@@ -39,8 +41,8 @@ var tools = []string{
 
 var devices = []string{"/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom"}
 
-// NewCell creates a cell whose programs cannot read the hidden files and folders. If this machine cannot provide one, the
-// error is a *Cannot that says what is missing.
+// NewCell creates a sandbox whose programs cannot read the given files and folders. If this machine cannot provide a
+// sandbox, the error is a *Cannot that names the missing feature.
 func NewCell(hidden ...string) (*Cell, error) {
 	if os.Geteuid() != 0 {
 		return nil, &Cannot{"the sandbox needs root, because it runs each untrusted program as a separate user"}
@@ -115,7 +117,7 @@ func known(user int) bool {
 	return false
 }
 
-// Give transfers a folder and its contents to the cell's build user. Nodes may read it if it is lent.
+// Give makes the sandbox's build user the owner of a folder and its contents. Nodes may read it after [Cell.Lend].
 func (c *Cell) Give(folder string) error {
 	if c == nil {
 		return nil
@@ -123,8 +125,8 @@ func (c *Cell) Give(folder string) error {
 	return c.give(folder, c.first, 0o750)
 }
 
-// Share creates the folder to for the cell's build user, with read-only copies of all files in from. If from is "", the new
-// folder is empty.
+// Share creates a folder at the path "to" for the sandbox's build user, with read-only copies of all files in the
+// folder "from". If "from" is empty, so is the new folder.
 func (c *Cell) Share(from, to string) error {
 	if c == nil {
 		return nil
@@ -195,7 +197,7 @@ type confinement struct {
 	Reads []string `json:"reads"`
 }
 
-// confine changes a command so that it starts in the cell, as the user who owns its working folder.
+// confine changes a command so that it starts in the sandbox, as the user who owns its working folder.
 func (c *Cell) confine(cmd *exec.Cmd) error {
 	if c == nil {
 		return nil
@@ -241,8 +243,8 @@ func (c *Cell) clear(folder string) {
 	<-done
 }
 
-// forbidden lists the system calls by which a program could reach other programs: through a network, through shared memory,
-// or in their own memory. Socket pairs, which many programs use internally, are allowed.
+// forbidden lists the system calls by which a program could reach other programs: through a network, through shared
+// memory, or by accessing their memory directly. Socket pairs, which many programs use internally, are allowed.
 var forbidden = []uint32{
 	unix.SYS_SOCKET, unix.SYS_IO_URING_SETUP, unix.SYS_PTRACE, unix.SYS_PROCESS_VM_READV, unix.SYS_PROCESS_VM_WRITEV, unix.SYS_PIDFD_GETFD,
 	unix.SYS_SHMGET, unix.SYS_MSGGET, unix.SYS_SEMGET, unix.SYS_MQ_OPEN, unix.SYS_ADD_KEY, unix.SYS_KEYCTL, unix.SYS_REQUEST_KEY,
@@ -278,8 +280,8 @@ var most = []struct {
 
 const nodeProcesses = 256
 
-// Enter moves this process into a cell, with the parameters that confine encoded in told, and then executes command. It
-// returns only on failure.
+// Enter moves this process into a sandbox, and then executes the command. The first argument holds the settings that
+// [Cell.confine] encoded. Enter returns only on failure.
 func Enter(told string, command []string) error {
 	var s confinement
 	if err := json.Unmarshal([]byte(told), &s); err != nil {

@@ -7,10 +7,10 @@ import (
 	"os/exec"
 )
 
-// Confined is the subcommand of this program that enters a cell and then executes another program: see Enter.
+// Confined is the subcommand of this program that enters a sandbox and then executes another program: see [Enter].
 const Confined = "confined"
 
-// NewCell returns a *Cannot, because cells need Linux.
+// NewCell returns a *Cannot, because the sandbox needs Linux.
 func NewCell(...string) (*Cell, error) {
 	return nil, &Cannot{"the sandbox that isolates untrusted programs from this machine's files and network needs Linux"}
 }
@@ -24,7 +24,7 @@ func (c *Cell) Path() string { return os.Getenv("PATH") }
 // Share does nothing.
 func (c *Cell) Share(string, string) error { return nil }
 
-// Enter returns a *Cannot, because cells need Linux.
+// Enter returns a *Cannot, because the sandbox needs Linux.
 func Enter(string, []string) error {
 	_, err := NewCell()
 	return err

@@ -17,14 +17,14 @@ const (
 	filesMax        = 1000
 )
 
-// A stored is a file, with its name relative to the node's folder and its content.
+// A stored value holds one file of a node: its name relative to the node's folder, and its content.
 type stored struct {
 	name string
 	text []byte
 }
 
-// keepDisks reads the folders of the dead nodes. A folder that is unreadable or too large is only noted in the node's log,
-// because that is no reason to lose a run.
+// keepDisks reads the nodes' folders into memory after the nodes have exited. A folder that is unreadable or too large
+// is only noted in the node's log, so that the run's results are not lost.
 func (c *Cluster) keepDisks() {
 	for _, m := range c.members {
 		if m.last == nil { // it never ran

@@ -12,7 +12,8 @@ import (
 // shell runs scripts that have no #! line, as it does under Maelstrom.
 const shell = "/bin/sh"
 
-// otherLanguages are the extensions of scripts that shell must not run. The error that asks for a #! line is more useful.
+// otherLanguages are the extensions of scripts that must not be passed to /bin/sh. For these scripts, an error about
+// the missing #! line is more useful.
 var otherLanguages = []string{".py", ".rb", ".js", ".mjs", ".cjs", ".ts", ".pl", ".php", ".lua", ".clj", ".exs", ".go"}
 
 // needsShell reports whether the file at path is a shell script without a #! line.

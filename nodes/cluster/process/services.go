@@ -16,8 +16,8 @@ import (
 // serviceLatency is the one-way latency to a service.
 const serviceLatency = 500 * time.Microsecond
 
-// A service is a helper node of the system that the lab runs in its own loop, for the other nodes to call. It is not subject
-// to faults. It is also that node's Env.
+// A service is a helper node that runs inside the lab's event loop, for the other nodes to call. It is not subject to
+// faults. The type also implements [nodes.Env] for the helper node.
 type service struct {
 	c    *Cluster
 	id   nodes.ID
@@ -108,10 +108,10 @@ func (s *service) ID() nodes.ID { return s.id }
 // Topology returns the cluster's topology, which does not include the service.
 func (s *service) Topology() nodes.Topology { return s.c.spec.Topology }
 
-// Now returns true time.
+// Now returns the real time, without clock skew.
 func (s *service) Now() time.Time { return time.Now() }
 
-// Rand returns the service's own generator.
+// Rand returns the service's own random number generator.
 func (s *service) Rand() *rand.Rand { return s.rand }
 
 // After sets a timer of the service.
@@ -129,7 +129,7 @@ func (s *service) After(d time.Duration, name string) {
 	}
 }
 
-// Disk panics: a service is never down.
+// Disk panics. A service never crashes, so it has no disk.
 func (s *service) Disk() nodes.Disk { panic(fmt.Sprintf("process: service %s has no disk", s.id)) }
 
 // Boot returns nodes.New.

@@ -16,13 +16,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A process that starts its own session leaves its node's group. It is found by the mark in its inherited environment. If it
-// has dropped the mark too, it is found by its parent, which is the lab once the processes in between have exited.
+// A process that starts its own session leaves its node's process group. Such a process is found by its mark, the
+// inherited environment variable LAB_RUN. If it has also removed the mark, it is recognized by its parent: the lab
+// process adopts it once the processes in between have exited.
 
 // markName is the environment variable that identifies the run, the node and the boot of a process.
 const markName = "LAB_RUN"
 
-// newRun returns the mark for a new run. It starts with this process's id and start time, since process ids are reused.
+// newRun returns the mark (see [markName]) for a new run. It starts with this process's id and, since process ids are
+// reused, its start time.
 func newRun() string {
 	n := os.Getpid()
 	p, _ := look(n)
@@ -52,7 +54,7 @@ func look(pid int) (proc, bool) {
 	if err != nil {
 		return proc{}, false
 	}
-	// The name, in parentheses, may hold anything.
+	// The command name, in parentheses, may contain any character.
 	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
 	if len(fields) < 20 {
 		return proc{}, false
@@ -78,7 +80,7 @@ func processes() (pids []int) {
 	return pids
 }
 
-// marked returns the processes of this user whose mark starts with prefix.
+// marked returns the processes of this user whose LAB_RUN variable starts with prefix.
 func marked(prefix string) (pids []int) {
 	for _, pid := range processes() {
 		if mark := markOf(pid); mark != "" && strings.HasPrefix(mark, prefix) {
@@ -88,8 +90,9 @@ func marked(prefix string) (pids []int) {
 	return pids
 }
 
-// orphans returns the unmarked processes that the lab inherited when their parents exited. It also reaps inherited zombies,
-// which nothing else waits for. It does not reap group leaders, which other code in this process may have started.
+// orphans returns the processes without a LAB_RUN variable that the lab adopted when their parents exited. It also
+// reaps adopted zombies, which nothing else waits for. It does not reap process group leaders, which other code in this
+// process may have started.
 func orphans() (pids []int) {
 	self, mine := os.Getpid(), syscall.Getpgrp()
 	for _, pid := range processes() {
@@ -105,7 +108,7 @@ func orphans() (pids []int) {
 	return pids
 }
 
-// markOf returns the mark of a process followed by a NUL, or "" if it has no readable mark.
+// markOf returns the LAB_RUN variable of a process followed by a NUL, or "" if the variable is missing or unreadable.
 func markOf(pid int) string {
 	env, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 	if err != nil {
@@ -122,7 +125,7 @@ func markOf(pid int) string {
 }
 
 // environUnreadable reports whether this process may not read the environment of pid, as for another user's process in
-// a container. Such a process is killed by its cell.
+// a container. The sandbox ([Cell]) kills such a process.
 func environUnreadable(pid int) bool {
 	_, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
 	return errors.Is(err, fs.ErrPermission)
@@ -138,8 +141,9 @@ func halted(pid int) bool {
 	})
 }
 
-// sweep kills all orphans, and all processes whose mark starts with prefix. It repeats until none is left, since they may be
-// forking. An orphan is killed only when it is seen twice, because a starting process briefly looks like one.
+// sweep kills all orphans, and all processes whose LAB_RUN variable starts with prefix. It repeats until none is left,
+// since they may be forking. An orphan is killed only when it is seen twice, because a starting process briefly looks
+// like an orphan.
 func sweep(prefix string) {
 	var seen []int
 	for range 50 {
@@ -161,7 +165,8 @@ func sweep(prefix string) {
 	}
 }
 
-// signalStrays signals the processes whose mark starts with prefix and that are not in the given group.
+// signalStrays signals the processes whose LAB_RUN variable starts with prefix and that are outside the given process
+// group.
 func signalStrays(prefix string, group int, s signal) {
 	for _, pid := range marked(prefix) {
 		if p, ok := look(pid); ok && p.group != group {
@@ -170,8 +175,8 @@ func signalStrays(prefix string, group int, s signal) {
 	}
 }
 
-// sweepAbandoned kills the processes that killed labs left behind, and returns their descriptions. It skips processes in
-// other PID namespaces, because it cannot tell whether their lab is still running.
+// sweepAbandoned kills the processes left behind by lab processes that were killed, and returns their descriptions. It
+// skips processes in other PID namespaces, because it cannot tell whether their lab process is still running.
 func sweepAbandoned() (killed []string) {
 	space, _ := os.Readlink("/proc/self/ns/pid")
 	for _, pid := range marked("") {

@@ -8,12 +8,13 @@ import (
 	"faultlab/nodes"
 )
 
-// This file reports to Spec.Tracer. It runs in the loop, on real time, so it passes bodies on as they are.
+// This file reports the cluster's actions to Spec.Tracer. The code runs in the event loop, in real time, so it passes
+// message bodies on without processing them.
 
 // TraceSource names the kind of trace that the cluster records.
 func (c *Cluster) TraceSource() string { return "processes" }
 
-// trace records an action of this instant. It does nothing without a tracer, and while the cluster is being closed.
+// trace records an action at the current time. It does nothing if there is no tracer or the cluster is being closed.
 func (c *Cluster) trace(a nodes.Action) nodes.ActionID {
 	if c.spec.Tracer == nil || c.closed {
 		return 0
@@ -48,7 +49,7 @@ func (k *child) traceSend(to nodes.ID, body any) *tracedMessage {
 	return k.c.traceSend(k.m.id, to, body, detail)
 }
 
-// tracedRequest returns the id of a client's request in a trace, where a client needs no prefix to differ from a node.
+// tracedRequest returns the id of a client's request as a trace shows it, which is without [clientPrefix].
 func tracedRequest(client nodes.ID, n uint64) nodes.ID {
 	return nodes.Request(nodes.ID(strings.TrimPrefix(string(client), clientPrefix)), n)
 }
@@ -72,7 +73,7 @@ func (t *tracedMessage) drop(why string) {
 	}
 }
 
-// Reasons of drops that occur in several places.
+// Reasons for dropping a message that several call sites share.
 const (
 	clientGone   = "the client no longer waited"
 	receiverDown = "the receiver was down"
@@ -92,13 +93,14 @@ func (m *member) traceBoot() {
 	m.c.trace(nodes.Action{Kind: nodes.ActionBoot, Node: m.id, Detail: boot.String()})
 }
 
-// How a process ends, in a trace.
+// The ways in which a process can end, as a trace names them.
 const (
 	killed    = "killed"
 	powerLoss = "power loss"
 )
 
-// traceCrash records the end of a process, and of the messages that waited for it. why is a sentence, or nil.
+// traceCrash records the end of a process, and the loss of the messages queued for it. The parameter why is a sentence
+// that gives the cause, or nil.
 func (m *member) traceCrash(how string, why any) {
 	if m.up || how == powerLoss { // the disk of a dead process can still lose data
 		m.c.trace(nodes.Action{Kind: nodes.ActionCrash, Node: m.id, Detail: how, Body: why})

@@ -10,8 +10,9 @@ import (
 	"faultlab/nodes"
 )
 
-// This file implements disk faults. A damaged log is truncated where the damage starts. Its sync mark reveals the damage (see
-// logfile.go), so reading it returns an error until a snapshot has replaced all of it.
+// This file implements disk faults. A damaged log is truncated where the damage starts. The log's sync mark, its
+// recorded durable length (see logfile.go), reveals the damage. Reading the log therefore returns an error until a
+// snapshot has replaced the whole log.
 
 // noteEvery is the interval between the states that a log can be rolled back to.
 const noteEvery = time.Second
@@ -92,7 +93,7 @@ func (d *disk) settle() {
 	}
 }
 
-// note saves the synced state for a rollback, at most once per noteEvery.
+// note saves the log's synced state, so that a rollback fault can restore it. It does so at most once per noteEvery.
 func (l *log) note() {
 	if now := l.d.m.c.now; now-l.notedAt >= int64(noteEvery) {
 		l.notedAt = now
@@ -109,7 +110,8 @@ func (v version) frames() int {
 	return n
 }
 
-// cut returns a damaged version that has only the first n frames.
+// cut returns a damaged copy of the log's content that has only its first n items, counting the snapshot and the
+// records.
 func (v version) cut(n int) version {
 	if v.snapshot == nil {
 		n++

@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes"
 )
 
-// fsyncTime is the duration of an fsync. It covers the writes made before it started.
+// fsyncTime is the duration of an fsync. An fsync covers the writes made before it started.
 const fsyncTime = 500 * time.Microsecond
 
 // A disk holds a node's logs and its fsyncs, each of which covers all logs. One fsync runs at a time, and Syncs requested in
@@ -34,7 +34,8 @@ type disk struct {
 	slow    time.Duration      // added to every fsync
 }
 
-// A log has three versions: as written, as the running fsync will leave it, and as a power loss would leave it.
+// A log is one simulated log file. It keeps three versions of its content: as written, as the running fsync will leave
+// it, and as a power loss would leave it.
 type log struct {
 	d                     *disk
 	name                  string
@@ -141,7 +142,8 @@ func (d *disk) complete(failures uint32) {
 // forget drops the pending Syncs of a dead process. A running fsync belongs to the kernel, and continues.
 func (d *disk) forget() { d.wanted, d.barrier = false, 0 }
 
-// fail simulates a power loss. Each log keeps a random prefix of its unsynced records. In at least 50% of cases it is empty.
+// fail simulates a power loss. Each log keeps a random prefix of its unsynced records. The prefix is empty in at least
+// 50% of cases.
 func (d *disk) fail() {
 	d.outages++
 	d.failures++

@@ -24,7 +24,7 @@ func (c *Cluster) Kill(_ context.Context, id nodes.ID) error {
 	return err
 }
 
-// Boot starts a node that is down, as an event of this instant. It is a no-op if the node runs.
+// Boot schedules the start of a node that is down, at the current simulated time. It is a no-op if the node is running.
 func (c *Cluster) Boot(_ context.Context, id nodes.ID) error {
 	m, err := c.member("boot", id)
 	if err == nil && m.node == nil {
@@ -43,7 +43,8 @@ func (c *Cluster) Pause(_ context.Context, id nodes.ID) error {
 	return err
 }
 
-// Resume continues a paused node, as an event of this instant. The node handles all queued events in order.
+// Resume schedules a paused node to continue at the current simulated time. The node handles all queued events in
+// order.
 func (c *Cluster) Resume(_ context.Context, id nodes.ID) error {
 	m, err := c.member("resume", id)
 	if err == nil && m.frozen && !m.resuming {

@@ -6,13 +6,14 @@ import (
 	"faultlab/nodes"
 )
 
-// This file has the methods of a disk for a node that keeps a file system in a log, and models the loss of unsynced
-// data itself. Package guest finds them through an interface.
+// This file has extra disk methods for nodes that store a whole file system in one log. Such nodes model the loss of
+// unsynced data themselves. Package guest calls the methods through an interface.
 
 // Outages returns how often the disk has lost power.
 func (d *disk) Outages() uint64 { return d.outages }
 
-// CutOnlyBefore makes a power loss cut the named log only before a record that matches.
+// CutOnlyBefore restricts where a power loss may truncate the named log: only just before a record for which match
+// returns true.
 func (d *disk) CutOnlyBefore(name string, match func(record []byte) bool) {
 	d.Log(name).(*log).cutBefore = match
 }
@@ -20,7 +21,8 @@ func (d *disk) CutOnlyBefore(name string, match func(record []byte) bool) {
 // FailsFsync reports whether the disk has the fault nodes.FailedFsync.
 func (d *disk) FailsFsync() bool { return slices.Contains(d.failing, nodes.FailedFsync) }
 
-// Stop stops the node as a failed Sync does. Healing the fault boots the node; if the fault is over, it boots now.
+// Stop stops the node, as a failed Sync does. The node restarts when the disk fault is healed, or immediately if it
+// already has been.
 func (d *disk) Stop() {
 	m := d.m
 	m.stop(nodes.FailedFsync)

@@ -8,7 +8,7 @@ import (
 
 // This file is for runtimes that model whole machines, and use a Cluster for its event loop, network and clocks.
 
-// A Route is one direction between two members, or between a member and a client.
+// A Route is a one-way network path between two nodes, or between a node and a client.
 type Route struct {
 	c           *Cluster
 	from, to    int32 // ends of the link
@@ -16,7 +16,7 @@ type Route struct {
 	source, end int32 // places
 }
 
-// Route returns the route between two ends. An end that is not a member is a client.
+// Route returns the route between two endpoints. An endpoint that is not a node of the cluster counts as a client.
 func (c *Cluster) Route(from, to nodes.Member) *Route {
 	n := &c.network
 	return &Route{
@@ -28,8 +28,9 @@ func (c *Cluster) Route(from, to nodes.Member) *Route {
 // Send sends a packet, subject to the faults of the link. arrive is called once for each copy that arrives.
 func (r *Route) Send(arrive func()) { r.send(event{kind: callEvent, body: arrive}) }
 
-// SendTraced is Send for a packet that the caller has reported to Spec.Tracer as a send between two lanes. If the link
-// loses the packet, the route reports the drop.
+// SendTraced is like [Route.Send], for a packet whose send the caller has already reported to Spec.Tracer. The
+// parameters from and to name the sender and receiver in the trace. If the link loses the packet, the route reports the
+// drop.
 func (r *Route) SendTraced(sent nodes.ActionID, from, to nodes.ID, arrive func()) {
 	r.c.tracer.messages[sent] = &tracedMessage{from: from, to: to}
 	r.send(event{kind: callEvent, body: arrive, sent: sent})
@@ -53,8 +54,7 @@ func (r *Route) send(e event) {
 	}
 }
 
-// Wake makes the node of a member handle the timer of that name, as an event of this instant. It does nothing if the node
-// is down.
+// Wake fires the named timer on a node at the current simulated time. It does nothing if the node is down.
 func (c *Cluster) Wake(id nodes.ID, name string) {
 	if i, ok := c.index[id]; ok && c.members[i].node != nil {
 		c.members[i].timers.set(c.members[i], 0, name)
@@ -67,7 +67,7 @@ type Clock struct {
 	clock *clock
 }
 
-// Clock returns the clock of a member. For any other name it returns a true clock.
+// Clock returns the clock of a node. If id is not a node, it returns a clock without skew.
 func (c *Cluster) Clock(id nodes.ID) Clock {
 	if i, ok := c.index[id]; ok {
 		return Clock{c, &c.members[i].clock}
@@ -81,5 +81,5 @@ func (k Clock) Wall() time.Time { return time.Unix(Epoch, k.clock.read(k.c.now))
 // Elapsed returns the time since the cluster started. It follows the clock's drift, but not its jumps.
 func (k Clock) Elapsed() time.Duration { return time.Duration(k.clock.elapsed(k.c.now)) }
 
-// Wait returns the true time in which the clock advances by d.
+// Wait returns how much simulated time passes while this clock, which may drift, advances by d.
 func (k Clock) Wait(d time.Duration) time.Duration { return time.Duration(k.clock.wait(int64(d))) }

@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// Epoch is the time of a true clock when a cluster starts, in Unix seconds: the first second of 2026, UTC.
+// Epoch is the reading of a clock without skew when a cluster starts, in Unix seconds: the first second of 2026, UTC.
 const Epoch = 1767225600
 
 // A member holds the state of one node across crashes. It is also the node's Env.
@@ -101,7 +101,7 @@ func (m *member) handle(top entry) {
 	c.cur = nil
 }
 
-// die ends the node's process and leaves its disk as it is. how is the cause, for a trace.
+// die ends the node's process and leaves its disk unchanged. The parameter how names the cause in the trace.
 func (m *member) die(how string) {
 	if m.c.tracer != nil {
 		m.traceCrash(how)
@@ -175,8 +175,8 @@ func (m *member) tell(event any) {
 	}
 }
 
-// acting reports whether the node's Env calls still take effect. They do not if the node was killed in the middle of the
-// current call. acting panics if the node kept an Env and uses it outside its call, which is a bug in the node.
+// acting reports whether the node's Env calls still take effect. They do not if the node was killed in the middle of
+// the current handler. acting panics if the node uses an Env outside its handlers, which is a bug in the node.
 func (m *member) acting() bool {
 	if m.c.cur != m {
 		panic(fmt.Sprintf("sim: the Env of %s was used outside of the call it was passed to", m.id))
@@ -184,7 +184,7 @@ func (m *member) acting() bool {
 	return m.node != nil
 }
 
-// limit panics if a node makes too many Env calls in one call, or if too many events are queued.
+// limit panics if a node makes too many Env calls while it handles one event, or if too many events are queued.
 func (m *member) limit() {
 	if m.acts++; m.acts > actsMax {
 		panic("flooded: " + strconv.Itoa(actsMax) + " actions in one call" + m.most())
@@ -194,7 +194,8 @@ func (m *member) limit() {
 	}
 }
 
-// most returns a clause that names a flooding node's most frequent recent message, or "" if it sent none.
+// most returns a clause for the error about a node that sent too many messages. The clause names the node's most
+// frequent recent message, and is "" if the node sent none.
 func (m *member) most() string {
 	if m.sentAt != m.c.now {
 		return ""

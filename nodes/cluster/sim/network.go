@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes"
 )
 
-// Latencies that the topology does not give.
+// Default latencies, used where the topology specifies none.
 const (
 	selfLatency   = 10 * time.Microsecond // of a node's message to itself
 	jitterPercent = 10                    // the maximum jitter, as a share of the one-way latency
@@ -31,7 +31,7 @@ type network struct {
 	drops    int // calls of DropLateCopies
 }
 
-// A way is the one-way latency between two places.
+// A way holds the one-way latency between two zones: its minimum and its jitter.
 type way struct{ least, jitter int64 }
 
 type harm struct {
@@ -45,10 +45,11 @@ type heldMessage struct {
 	e   event
 }
 
-// heldMax is how many messages a clogged link holds. Later ones are lost, as with a full buffer.
+// heldMax is the maximum number of messages that a link holds back until it is healed. Further messages are lost, as
+// with a full buffer.
 const heldMax = 1 << 17
 
-// named is a fault on a link to or from one specific client, which is rare.
+// A named value is a fault on a link to or from one specific client. Such faults are rare.
 type named struct {
 	link nodes.Link
 	harm *harm
@@ -60,7 +61,7 @@ func (n *network) init(t nodes.Topology, draw *rand.PCG) {
 	n.links = make([][]*harm, n.ends*n.ends)
 }
 
-// place returns the number of a member's place.
+// place returns the index of a member's location, which is its region and zone.
 func (n *network) place(m nodes.Member) int32 {
 	for i, p := range n.places {
 		if p.Region == m.Region && p.Zone == m.Zone {
@@ -208,7 +209,7 @@ func (c *Cluster) carry(w way, harms []*harm, e event) {
 	}
 }
 
-// copyLate delivers a message between nodes again later, if a fault on its link calls for that.
+// copyLate schedules a late duplicate of a message between nodes, if a fault on the link requires one.
 func (c *Cluster) copyLate(link int32, e event) {
 	n := &c.network
 	blocked := func() bool { return slices.ContainsFunc(n.links[link], func(h *harm) bool { return h.Cut || h.Hold }) }
@@ -234,7 +235,7 @@ func (n *network) chance(perMille int) bool {
 	return perMille > 0 && below(n.draw, 1000) < int64(perMille)
 }
 
-// and returns harms plus the faults that are specific to this link's client.
+// The method and returns the given faults, plus the faults that apply only to this link's client.
 func (n *network) and(harms []*harm, link nodes.Link) []*harm {
 	all := slices.Clip(harms)
 	for _, x := range n.named {
@@ -245,9 +246,9 @@ func (n *network) and(harms []*harm, link nodes.Link) []*harm {
 	return all
 }
 
-// Degrade injects a fault into links until heal is called. heal may be called twice. Faults on one link combine. An end that
-// is neither a member nor nodes.Clients is a single client, which need not exist yet. If a link has no member at either end,
-// or the quality is out of range, Degrade returns an error and has no effect.
+// Degrade injects a fault into links until heal is called. heal may be called twice. Faults on one link combine. A link
+// endpoint that is neither a node nor nodes.Clients names a single client, which need not exist yet. If neither
+// endpoint of a link is a node, or q is out of range, Degrade returns an error and has no effect.
 func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
 	for _, perMille := range []int{q.LossPerMille, q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille, q.LatePerMille} {
 		if perMille < 0 || perMille > 1000 {
@@ -292,7 +293,8 @@ func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality
 	}, nil
 }
 
-// end returns the number of a link's end: the index of a node, ends-1 for all clients, or ends for a single client.
+// end returns the index of a link's endpoint: the node's index, n.ends-1 for all clients, or n.ends for a single
+// client.
 func (n *network) end(c *Cluster, id nodes.ID) int32 {
 	if i, ok := c.index[id]; ok {
 		return i

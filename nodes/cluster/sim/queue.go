@@ -30,7 +30,8 @@ type event struct {
 	body  any
 }
 
-// An entry places an event in time. It has no pointers, so that moving it costs the garbage collector nothing.
+// An entry is a queue item that gives the time of one event. It has no pointers, so that moving it costs the garbage
+// collector nothing.
 type entry struct {
 	at   int64
 	seq  uint64
@@ -57,7 +58,8 @@ const (
 
 func (q *queue) len() int { return len(q.soon) + len(q.heap) }
 
-// next removes and returns the first entry if it is due by until. Its event stays in the slab until release.
+// next removes and returns the first entry if it is due by the given time. The entry's event stays in the slab until
+// [queue.release] is called.
 func (q *queue) next(until int64) (x entry, due bool) {
 	switch last := len(q.soon) - 1; {
 	case last >= 0 && q.soon[last].at <= until && (len(q.heap) == 0 || q.soon[last].before(q.heap[0])):

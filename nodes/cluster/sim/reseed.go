@@ -6,8 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// Reseed gives the network, the nodes, the disks and the services the random numbers of another seed. Pending messages and
-// timers keep their times. The generators change in place, because a node may have kept its own.
+// Reseed reseeds the random generators of the network, the nodes, the disks and the services. Pending messages and
+// timers keep their times. The generators are updated in place, because a node may hold a pointer to its generator.
 func (c *Cluster) Reseed(seed uint64) {
 	*c.network.draw = *nodes.Generator(seed, "network")
 	for _, m := range c.members {

@@ -11,8 +11,8 @@ import (
 // serviceLatency is the one-way latency to a service.
 const serviceLatency = 500 * time.Microsecond
 
-// A service is a helper node of the system that is not a member. Other nodes address it by name, and it is not subject to
-// faults. It is also that node's Env.
+// A service is a helper node that is not part of the topology. Other nodes address it by name, and it is not subject to
+// faults. The type also implements [nodes.Env] for the helper node.
 type service struct {
 	c    *Cluster
 	id   nodes.ID
@@ -65,7 +65,7 @@ func (s *service) Now() time.Time           { return time.Unix(Epoch, s.c.now).U
 func (s *service) Rand() *rand.Rand         { return s.rand }
 func (s *service) Boot() nodes.Boot         { return nodes.New }
 
-// Disk panics: a service is never down.
+// Disk panics. A service never crashes, so it has no disk.
 func (s *service) Disk() nodes.Disk { panic(fmt.Sprintf("sim: service %s has no disk", s.id)) }
 
 // Emit passes an event to the observer.

@@ -21,7 +21,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// Limits beyond which a node counts as flooding, so that its bug ends in an error message and not in memory exhaustion.
+// Limits beyond which a node counts as flooding the simulator. With them, such a bug causes an error message instead of
+// exhausting memory.
 const (
 	underWayMax = 1 << 20 // pending messages, timers and calls
 	instantMax  = 1 << 20 // events at one instant
@@ -72,9 +73,9 @@ type call struct {
 	gen    uint32
 }
 
-// Start creates a cluster of the topology's members. They boot in order at time zero, when Run is first called. Start returns
-// an error if the topology has no members, or a member with an invalid or duplicate name. It also does so if the system has
-// no New or, with Spec.Recode, has bodies that package wire rejects.
+// Start creates a cluster of the topology's members. They boot in order at time zero, when Run is first called. Start
+// returns an error if the topology has no members, a member's name is invalid or duplicated, or System.New is nil. With
+// Spec.Recode, it also returns an error if package wire rejects the system's message types.
 func Start(spec nodes.Spec) (*Cluster, error) {
 	c := &Cluster{
 		spec:    spec,
@@ -191,7 +192,7 @@ func (c *Cluster) newCall() int32 {
 	return int32(len(c.pending) - 1)
 }
 
-// finish ends a call, unless it has already ended.
+// finish completes a pending client request, unless it has already completed.
 func (c *Cluster) finish(i int32, gen uint32, reply any, ok bool) {
 	k := &c.pending[i]
 	if k.gen != gen {
@@ -230,15 +231,16 @@ func (c *Cluster) push(at int64, e event) {
 	c.queue.push(at, c.seq, e)
 }
 
-// Run handles every event up to and including the time until, and then Now returns until. If a node panics, it stays down and
-// Run immediately returns a *nodes.Broken, with Now at the time of the panic. Run may be called again to continue.
+// Run handles every event due at or before the given time, and advances Now to that time. If a node panics, it stays
+// down and Run immediately returns a *nodes.Broken, with Now at the time of the panic. Run may be called again to
+// continue.
 func (c *Cluster) Run(until time.Duration) error {
 	if c.closed {
 		return errors.New("sim: run: the cluster is closed")
 	}
 	for broken := c.loop(int64(until)); broken != nil; broken = c.loop(int64(until)) {
-		// A node that a fault killed in the middle of a call runs to the end of that call, but its writes have no effect.
-		// A real process would not have reached such a panic.
+		// Ignore the panic of a node that a fault killed in the middle of a handler. The handler runs to its end, but
+		// its writes have no effect. A real process would have died before the panic.
 		if !c.killed {
 			return broken
 		}

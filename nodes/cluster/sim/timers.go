@@ -17,7 +17,7 @@ func (k clock) read(now int64) int64 { return now + k.offset + scale(now-k.since
 // elapsed returns the clock's monotonic reading at a true time. It follows the drift, but not the jumps.
 func (k clock) elapsed(now int64) int64 { return now + k.gained + scale(now-k.since, k.ppm, million) }
 
-// wait returns the true time in which the clock advances by d.
+// wait returns how much simulated time passes while this clock, which may drift, advances by d.
 func (k clock) wait(d int64) int64 { return scale(d, million, million+k.ppm) }
 
 // scale returns d*num/den. It does not overflow if num and den are below a few billion.
@@ -62,7 +62,7 @@ func (t *timers) set(m *member, d time.Duration, name string) {
 	t.arm(m, i, m.c.now+m.clock.wait(int64(d)))
 }
 
-// arm makes an armed timer due at that time.
+// arm sets the time at which the active timer i fires.
 func (t *timers) arm(m *member, i int32, due int64) {
 	x := &t.all[i]
 	x.due = due

@@ -11,7 +11,7 @@ import (
 // This file reports to Spec.Tracer. Callers test c.tracer first, so that a run without a tracer pays only for that test.
 // Nothing here uses a random number or adds an event.
 
-// A tracer has what the cluster remembers only for a trace.
+// A tracer holds the state that the cluster keeps only while it records a trace.
 type tracer struct {
 	nodes.Tracer
 	members  []nodes.ID
@@ -20,7 +20,7 @@ type tracer struct {
 	disks    []tracedDisk                      // by member
 }
 
-// A tracedMessage is a message that has been sent.
+// A tracedMessage holds the tracer's record of one sent message.
 type tracedMessage struct {
 	from, to nodes.ID
 	due      int64  // the latest arrival without faults
@@ -53,7 +53,7 @@ func newTracer(spec nodes.Spec) *tracer {
 	}
 }
 
-// trace records an action of this instant. It does nothing without a tracer.
+// trace records an action at the current simulated time. It does nothing without a tracer.
 func (c *Cluster) trace(a nodes.Action) nodes.ActionID {
 	if c.tracer == nil {
 		return 0
@@ -62,7 +62,7 @@ func (c *Cluster) trace(a nodes.Action) nodes.ActionID {
 	return c.tracer.Record(a)
 }
 
-// traceSend records a message. Its id travels with the message's events.
+// traceSend records the sending of a message. The returned id is stored in the events that deliver the message.
 func (c *Cluster) traceSend(from, to nodes.ID, body any) nodes.ActionID {
 	id := c.trace(nodes.Action{Kind: nodes.ActionSend, Node: from, Peer: to, Body: body})
 	if id != 0 {
@@ -71,7 +71,7 @@ func (c *Cluster) traceSend(from, to nodes.ID, body any) nodes.ActionID {
 	return id
 }
 
-// traceDue notes when a message arrives at the latest if no fault delays it.
+// traceDue records the latest time at which a message can arrive if no fault delays it.
 func (c *Cluster) traceDue(sent nodes.ActionID, w way) {
 	if m := c.tracer.messages[sent]; m != nil {
 		m.due = c.now + w.least + w.jitter
@@ -111,7 +111,7 @@ func (c *Cluster) traceDrop(sent nodes.ActionID, why string) {
 	c.trace(nodes.Action{Kind: nodes.ActionDrop, Node: m.to, Peer: m.from, Cause: sent, Detail: why})
 }
 
-// traceCrash records the end of a member's process, and of the messages that waited in it.
+// traceCrash records the end of a node's process, and the loss of the messages that were queued in that process.
 func (m *member) traceCrash(how string) {
 	c := m.c
 	if m.node != nil || how == powerLoss { // the disk of a dead process can still lose data
@@ -128,7 +128,7 @@ func (m *member) traceCrash(how string) {
 // clientGone is why a reply is dropped after a timeout or after another reply.
 const clientGone = "the client no longer waited"
 
-// How a process ends, in a trace.
+// The ways in which a process can end, as a trace names them.
 const (
 	killed    = "killed"
 	powerLoss = "power loss"
@@ -142,7 +142,7 @@ func (m *member) traceClock(reads int64) {
 	}
 }
 
-// skewText describes a clock, or returns "" for a true one.
+// skewText describes a clock's offset and drift, or returns "" if the clock has neither.
 func skewText(offset time.Duration, driftPPM int) string {
 	var parts []string
 	switch {
@@ -194,7 +194,7 @@ func (d *disk) traceSynced() {
 	}
 }
 
-// traceFailure records the writes that the logs no longer have after a power loss.
+// traceFailure records which writes were lost in a power loss.
 func (d *disk) traceFailure() {
 	t := d.traced()
 	for _, w := range t.unsynced {
@@ -205,7 +205,7 @@ func (d *disk) traceFailure() {
 	t.unsynced = nil
 }
 
-// traceSettled records that the operating system has written out all that a dead process wrote.
+// traceSettled records that the operating system has flushed all writes of a dead process to disk.
 func (d *disk) traceSettled() {
 	if t := d.traced(); len(t.unsynced) > 0 {
 		last := t.unsynced[len(t.unsynced)-1].id

@@ -23,7 +23,7 @@ func Waited(pid int) (sum time.Duration) {
 	return sum
 }
 
-// A Meter measures the time that a process and its descendants have had for their work.
+// A Meter measures the time available to a process and its descendants, excluding time lost to a busy machine.
 type Meter struct {
 	pid  int
 	stop chan struct{}
@@ -70,7 +70,8 @@ func (m *Meter) Had() time.Duration {
 	return m.had
 }
 
-// Reason describes a node that did not answer init within the timeout, of which it could use only had.
+// Reason returns the error text for a node that did not answer the "init" message within the timeout. The parameter had
+// is the part of the timeout in which the node could run.
 func Reason(timeout, had time.Duration) string {
 	return fmt.Sprintf("did not answer init within %s, but the machine was too busy and left it only %.1f s", timeout, had.Seconds())
 }

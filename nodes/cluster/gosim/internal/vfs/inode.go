@@ -24,7 +24,8 @@ type volume struct {
 	readOnly bool
 }
 
-// durable reports whether the volume is on the disk, which the crash model and the faults apply to.
+// durable reports whether the volume is on the simulated disk. The crash model and disk faults apply only to such
+// volumes.
 func (v *volume) durable() bool { return v.magic == unix.EXT4_SUPER_MAGIC }
 
 func (fs *FS) newVolume(magic int64, readOnly bool) *volume {
@@ -77,7 +78,7 @@ func (n *inode) isDir() bool             { return n.is(unix.S_IFDIR) }
 // hasData reports whether the inode is a regular file whose data is stored.
 func (n *inode) hasData() bool { return n.is(unix.S_IFREG) && n.open == nil }
 
-// newInode returns an inode without an entry.
+// newInode returns a new inode that no directory entry refers to yet.
 func (v *volume) newInode(mode uint32) *inode {
 	fs, now := v.fs, v.fs.now()
 	fs.last++
@@ -119,7 +120,7 @@ func (n *inode) count(child *inode, delta int) {
 	}
 }
 
-// modified records a change of the data or the entries.
+// modified records that the file's data or the directory's entries have changed.
 func (n *inode) modified() {
 	n.mtime = n.fs.now()
 	n.ctime, n.touched = n.mtime, true
@@ -145,7 +146,7 @@ func (n *inode) free() {
 	delete(n.fs.inodes, n.number)
 }
 
-// path returns the absolute path of the inode's newest entry. A path beyond maxPath lacks its beginning.
+// path returns the absolute path of the inode's newest directory entry. A path longer than maxPath is cut at its start.
 func (n *inode) path() string {
 	if n.cachedPath == "" || n.cachedAt != n.fs.moves {
 		var parts []string
@@ -158,7 +159,7 @@ func (n *inode) path() string {
 	return n.cachedPath
 }
 
-// contains reports whether a directory is the other one, or one of its ancestors.
+// contains reports whether the directory n is the same as the inode other, or is an ancestor of it.
 func (n *inode) contains(other *inode) bool {
 	for other != nil && other != n {
 		other = other.parent
@@ -168,7 +169,7 @@ func (n *inode) contains(other *inode) bool {
 
 func (n *inode) sortedNames() []string { return slices.Sorted(maps.Keys(n.entries)) }
 
-// walk visits the inode and the inodes below it, in sorted order. It skips paths beyond maxPath.
+// walk visits the inode and the inodes below it, in sorted order. It skips paths longer than maxPath.
 func (n *inode) walk(name string, visit func(name string, n *inode)) {
 	if len(name) >= maxPath {
 		return

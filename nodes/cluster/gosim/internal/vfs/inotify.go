@@ -15,7 +15,7 @@ import (
 // Limits of an inotify instance, and of the instances that watch one inode.
 const maxQueuedEvents, maxWatches, maxWatchers = 16384, 8192, 128
 
-// An inotify is an instance of inotify.
+// An inotify holds the state of one inotify(7) instance.
 type inotify struct {
 	watches []*watch
 	last    int32    // the newest watch descriptor
@@ -129,7 +129,7 @@ func (n *inode) send(event, cookie uint32, name string) {
 	}
 }
 
-// endWatches reports that the inode has been deleted.
+// endWatches notifies the inode's watchers that it has been deleted.
 func (n *inode) endWatches() {
 	for n.notifySelf(unix.IN_DELETE_SELF); len(n.watches) > 0; {
 		n.watches[0].end()

@@ -21,7 +21,8 @@ type lock struct {
 	first, last int64
 }
 
-// A lockRequest is struct flock. unix.Flock_t does not declare all of its padding.
+// A lockRequest has the layout of C's struct flock. It replaces unix.Flock_t, which does not declare all of the
+// padding.
 type lockRequest struct {
 	Type, Whence int16
 	_            int32
@@ -33,13 +34,13 @@ type lockRequest struct {
 // A lockTable has locks that can conflict with each other.
 type lockTable []lock
 
-// locks are the locks of an inode. Those of flock and those of fcntl do not interact.
+// locks holds the file locks of an inode. Locks taken with flock and locks taken with fcntl do not interact.
 type locks struct {
 	whole, ranges lockTable
 	released      kernel.Queue
 }
 
-// conflict returns a lock that prevents another one, or nil.
+// conflict returns a lock in the table that conflicts with the wanted lock, or nil.
 func (t lockTable) conflict(wanted lock) *lock {
 	for i, l := range t {
 		overlaps := l.first <= wanted.last && wanted.first <= l.last
@@ -50,7 +51,8 @@ func (t lockTable) conflict(wanted lock) *lock {
 	return nil
 }
 
-// with returns the table in which a range of an owner is locked or unlocked. Adjacent locks of one kind are merged.
+// with returns the table that results from applying next, which locks or unlocks a byte range for one owner. Adjacent
+// locks of the same kind are merged.
 func (t lockTable) with(next lock) (result lockTable) {
 	for _, l := range t {
 		switch {
@@ -73,7 +75,7 @@ func (t lockTable) with(next lock) (result lockTable) {
 	return result
 }
 
-// acquire changes a table, or waits until it can.
+// acquire applies the wanted lock to the table. If wait is set, the call blocks while another lock conflicts with it.
 func (ls *locks) acquire(c *kernel.Call, table *lockTable, wanted lock, wait bool) error {
 	switch {
 	case wanted.kind == unix.F_UNLCK || table.conflict(wanted) == nil:
@@ -91,8 +93,8 @@ func (ls *locks) acquire(c *kernel.Call, table *lockTable, wanted lock, wait boo
 	return nil
 }
 
-// releaseAll handles the close of a file, which also releases the POSIX locks that its process took through other
-// files.
+// releaseAll releases the locks of a file that is being closed. It also releases the POSIX locks that the same process
+// took on the inode through other open files.
 func (ls *locks) releaseAll(f *file) {
 	owned := func(l lock) bool { return l.owner == f || l.owner == f.task }
 	ls.whole, ls.ranges = slices.DeleteFunc(ls.whole, owned), slices.DeleteFunc(ls.ranges, owned)

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// Anonymous mappings have addresses of their own, so that a program sees the same ones in each run.
+	// Anonymous mappings use this reserved address range, so that a program sees the same addresses in each run.
 	anonymousBase, anonymousEnd = 0x6800_0000_0000, 0x7800_0000_0000
 	addressSpace                = 1 << 47
 
@@ -54,7 +54,7 @@ func onRange(h func(c call, start, end uint64) error) func(call) error {
 	}
 }
 
-// indexes returns the part of the task's regions that overlaps start..end.
+// indexes returns the index range of the task's regions that overlap the addresses start..end.
 func (t *task) indexes(start, end uint64) (first, limit int) {
 	first = sort.Search(len(t.regions), func(i int) bool { return t.regions[i].end > start })
 	for limit = first; start < end && limit < len(t.regions) && t.regions[limit].start < end; {
@@ -105,7 +105,8 @@ func (t *task) covers(start, end uint64) bool {
 // ofRuntime reports whether a range lies among the addresses of the program's executable and heap.
 func ofRuntime(end uint64) bool { return end <= 1<<46 }
 
-// apply gives a part of a region its protection in the real process. Pages beyond the end of a file get none.
+// apply sets the region's memory protection on the addresses start..end in the real process. Pages beyond the end of a
+// mapped file are made inaccessible.
 func (t *task) apply(r *region, start, end uint64) error {
 	limit := end
 	if w := r.window; w != nil {
@@ -166,7 +167,8 @@ func (c call) mmap() (int64, error) {
 	return c.mapFile(r, f, offset)
 }
 
-// mapAnonymous maps a region, which starts at 0, above all others.
+// mapAnonymous maps r as anonymous memory, at an address above all other regions. The caller passes r with a start of
+// 0.
 func (c call) mapAnonymous(r *region) (int64, error) {
 	address := uint64(anonymousBase)
 	if len(c.regions) > 0 {
@@ -202,7 +204,7 @@ func (c call) mapFixed(r *region, address uint64, replace bool) (int64, error) {
 	return int64(address), nil
 }
 
-// mapFile maps a region, which starts at 0, to a file.
+// mapFile maps r to the file f at the given offset. The caller passes r with a start of 0.
 func (c call) mapFile(r *region, f *file, offset int64) (int64, error) {
 	w, err := c.newWindow(f, offset, int64(r.end), r.shared)
 	if err != nil {

@@ -30,7 +30,7 @@ func (fs *FS) handleNames() {
 	fs.handleVoid(unix.SYS_RENAMEAT2, func(c call) error { return c.rename(0, 1, 2, 3, c.Int(4)) })
 }
 
-// vacant returns the error, if any, for a new entry.
+// vacant returns nil if a new directory entry can be created at the location, and otherwise the error for the attempt.
 func (l location) vacant(forDir bool) error {
 	switch {
 	case l.node != nil:
@@ -45,7 +45,7 @@ func (l location) vacant(forDir bool) error {
 	return nil
 }
 
-// add points a vacant location at an inode.
+// add creates a directory entry for n at the location, which must be unused.
 func (l location) add(n *inode) {
 	l.dir.set(l.name, n)
 	l.dir.modified()
@@ -208,7 +208,7 @@ func (c call) unlink(dirArgument, pathArgument, flags int) error {
 	return nil
 }
 
-// unlinked records that the inode has lost an entry.
+// unlinked records that one of the inode's directory entries has been removed.
 func (n *inode) unlinked() {
 	if n.ctime = n.fs.now(); !n.isDir() {
 		n.notifySelf(unix.IN_ATTRIB)

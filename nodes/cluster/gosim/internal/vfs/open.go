@@ -22,7 +22,7 @@ const (
 	unnamed = "#unnamed"
 )
 
-// A handle is an open inode. By itself it is a file that was opened with O_PATH.
+// A handle refers to an open inode. When it is not part of another file type, it represents a file opened with O_PATH.
 type handle struct{ node *inode }
 
 func (h handle) Path() string   { return h.node.path() }
@@ -41,7 +41,7 @@ func (n *inode) hold() handle {
 // An inodeFile is a [kernel.File] that was opened from this file system, and so has an inode.
 type inodeFile interface{ opened() *inode }
 
-// inodeOf returns the inode of any open file. For a pipe, a socket or an anonymous file it makes one up.
+// inodeOf returns the inode of any open file. For a pipe, a socket or an anonymous file it returns a synthetic inode.
 func (fs *FS) inodeOf(f kernel.File) *inode {
 	if f, ok := f.(inodeFile); ok {
 		return f.opened()
@@ -62,7 +62,8 @@ func (fs *FS) inodeOf(f kernel.File) *inode {
 	return n
 }
 
-// descriptor returns the inode of the descriptor in an argument, which may not have been opened with O_PATH.
+// descriptor returns the inode of the file descriptor in the given system call argument. It rejects a descriptor that
+// was opened with O_PATH.
 func (c call) descriptor(argument int) (*inode, error) {
 	d, err := c.File(argument)
 	if err != nil || d.Flags&unix.O_PATH != 0 {
@@ -71,7 +72,8 @@ func (c call) descriptor(argument int) (*inode, error) {
 	return c.fs.inodeOf(d.File), nil
 }
 
-// file returns the open file in an argument. The error is otherwise if the descriptor is a pipe, a socket or the like.
+// file returns the open file whose descriptor is in the given system call argument. If the descriptor is a pipe, a
+// socket or the like, file returns the error passed as the last parameter.
 func (c call) file(argument int, otherwise error) (*file, error) {
 	d, err := c.File(argument)
 	if err != nil || d.Flags&unix.O_PATH != 0 {
@@ -151,7 +153,7 @@ func (c call) hasFreeDescriptor() bool {
 	return false
 }
 
-// findOrCreate returns the inode that open refers to.
+// findOrCreate returns the inode for an open system call, and creates it if the flags require that.
 func (c call) findOrCreate(dirArgument int, name string, flags int, mode uint64) (n *inode, created bool, err error) {
 	fileMode := unix.S_IFREG | uint32(mode)&permissions&^c.umask
 	follow, temporary := flags&unix.O_NOFOLLOW == 0, flags&unix.O_TMPFILE == unix.O_TMPFILE

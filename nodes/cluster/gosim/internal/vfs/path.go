@@ -17,7 +17,7 @@ const maxSymlinks = 40
 // cwd stands for AT_FDCWD in the calls that have no argument for a directory.
 const cwd = -1
 
-// A location is the last component of a path.
+// A location identifies the last component of a resolved path: a name in a directory.
 type location struct {
 	dir   *inode
 	name  string
@@ -50,7 +50,8 @@ func (c call) start(argument int) (*inode, error) {
 	return c.fs.inodeOf(d.File), nil
 }
 
-// locate resolves all of a path, and sets Call.Path. If follow is false, the last component may be a symbolic link.
+// locate resolves a whole path, and sets Call.Path. If follow is false, a symbolic link in the last component is not
+// followed.
 func (c call) locate(dirArgument int, name string, follow bool) (l location, err error) {
 	if name == "" {
 		return l, unix.ENOENT
@@ -67,7 +68,8 @@ func (c call) locate(dirArgument int, name string, follow bool) (l location, err
 	return l, err
 }
 
-// locateArgument is locate for the path in an argument. It does not follow the last component.
+// locateArgument is like [call.locate], but reads the path from a system call argument. It does not follow a symbolic
+// link in the last component.
 func (c call) locateArgument(dirArgument, pathArgument int) (location, error) {
 	return c.locate(dirArgument, c.String(c.Args[pathArgument]), false)
 }

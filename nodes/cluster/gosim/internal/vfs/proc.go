@@ -14,8 +14,8 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
-// The figures in /proc agree with those of package system: the machine has one CPU, no swap and no load. Its memory is
-// the limit of the process, which uses a sixteenth of it and 1% of the CPU.
+// The figures in /proc agree with those of package system: the machine has one CPU, no swap and no load. The machine's
+// memory equals the process's memory limit. The process appears to use 1/16 of the memory and 1% of the CPU.
 
 // tick is the unit of CPU times in /proc.
 const tick = 10 * time.Millisecond

@@ -19,8 +19,8 @@ const (
 	maxSavedSize = 256 << 20
 )
 
-// Save copies the regular files that programs have created or changed on the disk to a real directory, as sparse
-// files. It returns the number of files that it left out because of its limits or their names.
+// Save copies the regular files that programs have created or changed on the disk to a real directory, as sparse files.
+// It returns the number of files omitted because they exceed the limits for saving or have invalid names.
 func (fs *FS) Save(to *os.Root, dir string) (omitted int, err error) {
 	bytes, files := int64(0), 0
 	fs.root.walk("/", func(name string, n *inode) {

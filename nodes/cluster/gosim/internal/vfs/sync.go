@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes/internal/crashfs"
 )
 
-// An fsync takes between minSync and maxSync, and one in rareSync takes up to maxRareSync longer.
+// An fsync takes between minSync and maxSync. With probability 1/rareSync, it takes up to maxRareSync longer.
 const (
 	minSync, maxSync = 200 * time.Microsecond, 800 * time.Microsecond
 	rareSync         = 50
@@ -111,7 +111,8 @@ func (fs *FS) syncTime() time.Duration {
 	return d + fs.faults.Slow
 }
 
-// beginSync starts to make the present state of files durable. The call will return result.
+// beginSync starts to make the current state of the files durable. result is the value that the system call will
+// return.
 func (c call) beginSync(result int, files ...*file) *pendingSync {
 	pending := &pendingSync{result: result}
 	for _, f := range files {

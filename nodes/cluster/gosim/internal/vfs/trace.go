@@ -15,7 +15,7 @@ import (
 
 func (v *volume) isTraced() bool { return v.fs.machine.Traced != nil && v.durable() }
 
-// trace returns the reporter of an inode that isTraced.
+// trace returns the object that reports the inode's changes to the trace. [inode.isTraced] must be true.
 func (n *inode) trace() *tracing.File {
 	if n.traced == nil {
 		n.traced = n.fs.machine.Traced.File(&n.data)
@@ -23,7 +23,7 @@ func (n *inode) trace() *tracing.File {
 	return n.traced
 }
 
-// tracedFiles returns the reporters of the files that have a name, oldest file first.
+// tracedFiles returns the trace reporter of each file that has a name, oldest file first.
 func (fs *FS) tracedFiles() (files []*tracing.File) {
 	if fs.machine.Traced == nil {
 		return nil

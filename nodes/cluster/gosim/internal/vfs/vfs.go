@@ -16,7 +16,8 @@ import (
 const (
 	pageSize = crashfs.PageSize
 
-	// These limits bound the memory that a machine's files take in lab. Holes and preallocated space take none.
+	// These limits bound the memory that the lab process uses for a machine's files. Holes and preallocated space use
+	// no memory.
 	maxPages = 1 << 30 / pageSize
 	maxNames = 100_000
 
@@ -33,8 +34,8 @@ type Config struct {
 	// Faulted is called when a call fails because of an injected fault or a limit of the simulated disk.
 	Faulted func()
 
-	// Sink, unless it is "", is the path of a device below /dev. OpenSink returns the function that gets the writes to one of
-	// its open files.
+	// Sink, unless it is "", is the path of a device below /dev. OpenSink returns the function that receives the data
+	// written to one open file of that device.
 	Sink     string
 	OpenSink func() (write func([]byte))
 }
@@ -61,7 +62,7 @@ type FS struct {
 	tasks map[*kernel.Process]*task
 }
 
-// A task is the state of the file system that belongs to a process.
+// A task holds the per-process state of the file system.
 type task struct {
 	process    *kernel.Process
 	cwd        *inode
@@ -72,14 +73,14 @@ type task struct {
 	windows    []*window
 }
 
-// A call is a system call of a task.
+// A call is one system call, together with the file system state of the calling process.
 type call struct {
 	*kernel.Call
 	*task
 	fs *FS
 }
 
-// New gives a machine a file system, and adds the calls on files to it.
+// New creates the file system of a machine, and registers the handlers of the file system calls with the machine.
 func New(m *kernel.Machine, config Config) (*FS, error) {
 	fs := &FS{Config: config, machine: m, salt: config.Rand.Uint64(), tasks: map[*kernel.Process]*task{}}
 	fs.bootID = fs.uuid()
@@ -101,7 +102,7 @@ func New(m *kernel.Machine, config Config) (*FS, error) {
 	return fs, nil
 }
 
-// handle sets the handler of a call that has a result.
+// handle registers the handler of a system call that returns a value.
 func (fs *FS) handle(number int, h func(call) (int64, error)) {
 	fs.machine.Handle(number, func(c *kernel.Call) (int64, error) { return h(fs.enter(c)) })
 }
@@ -121,7 +122,8 @@ func (fs *FS) enter(c *kernel.Call) call {
 	return call{c, t, fs}
 }
 
-// exit writes back the mappings of a process. After the last process, it empties the volatile mounts.
+// exit writes back the memory mappings of a process that exits. When the last process exits, it also empties the
+// volatile mounts.
 func (fs *FS) exit(p *kernel.Process) {
 	t := fs.tasks[p]
 	if t == nil {
@@ -137,12 +139,13 @@ func (fs *FS) exit(p *kernel.Process) {
 	}
 }
 
-// advance tells the crash model the time. It precedes each change.
+// advance passes the current time to the crash model. It must be called before each change to the disk.
 func (fs *FS) advance() { must(fs.disk.Advance(fs.machine.Loop.Now())) }
 
 func (fs *FS) now() time.Time { return fs.machine.Clock.Wall() }
 
-// must checks an error of the crash model, which fails only if its store does. The store of an FS never fails.
+// must panics on an error from the crash model. The model fails only if its [crashfs.Store] fails, and the store of an
+// FS never does.
 func must(err error) {
 	if err != nil {
 		panic(err)

@@ -17,12 +17,14 @@ const (
 	maxWindows  = 4096 // of a process
 	maxOverlaps = 8    // windows on one part of a file
 
-	// collectEvery is how often the stores to a mapping reach its file without a call of the program.
+	// collectEvery is the interval at which a program's writes to mapped memory are copied to the file, even if the
+	// program makes no system call.
 	collectEvery = 5 * time.Second
 )
 
-// A window is the memory behind a mapping of a file. It is a copy of the file's data. lab applies writes to it at
-// once, and finds the program's stores by comparing the pages that are in use with the file.
+// A window is the memory behind one mapping of a file, and holds a copy of the file's data. Writes to the file are
+// copied to the window immediately. The program's stores (its writes to the memory) are found by comparing the pages in
+// use with the file.
 type window struct {
 	memory   *host.Window
 	task     *task
@@ -57,7 +59,7 @@ func (n *inode) overlapping(from, to int64) []*window {
 	return slices.DeleteFunc(slices.Clone(n.windows), func(w *window) bool { return w.to <= from || to <= w.from })
 }
 
-// close writes back the program's stores, and detaches the window from its file.
+// close copies the program's changes from the mapped memory to the file, and detaches the window from the file.
 func (w *window) close() {
 	w.collect(w.from, w.to)
 	same := func(other *window) bool { return other == w }
@@ -86,8 +88,8 @@ func (w *window) allowStores() {
 	fs.machine.After(collectEvery, periodically)
 }
 
-// storesToFiles reports whether the process can change a file without a call. Its writes must then not be deferred, or
-// a kill could keep a store and lose an earlier write.
+// storesToFiles reports whether the process can change a file through mapped memory, without a system call. Its write
+// calls must then not be deferred. Otherwise a kill could keep a store to memory but lose an earlier write call.
 func (t *task) storesToFiles() bool {
 	return slices.ContainsFunc(t.windows, func(w *window) bool { return w.stores })
 }
@@ -109,15 +111,15 @@ func (w *window) load(from, to int64) {
 	}
 }
 
-// store applies a write to the window.
+// store copies data that was written to the file into the mapped memory.
 func (w *window) store(data []byte, offset int64) {
 	if into := w.bytes(offset, offset+int64(len(data))); into != nil {
 		copy(into, data[max(w.from-offset, 0):])
 	}
 }
 
-// storeUnlessCopied applies a write to a private window, before the file changes. As on Linux, the window follows the
-// file except in pages that the program has changed.
+// storeUnlessCopied copies a file write into a private mapping, before the file itself changes. As on Linux, the
+// mapping shows changes to the file, except in pages that the program has modified.
 func (w *window) storeUnlessCopied(data []byte, offset int64) {
 	for end := min(offset+int64(len(data)), w.to); offset < end; {
 		start := offset &^ (pageSize - 1)
@@ -164,7 +166,8 @@ func (w *window) resized(before int64) {
 	from := min(max(roundUp(min(size, before)), w.from), w.to)
 	to := max(min(roundUp(max(size, before)), w.to), from)
 	for _, r := range w.task.overlapping(w.address(from), w.address(to)) {
-		// This fails only if the real process has ended, which its next turn reports.
+		// This fails only if the real process has ended, which is reported the next time that the process is due to
+		// run.
 		_ = w.task.apply(r, max(r.start, w.address(from)), min(r.end, w.address(to)))
 	}
 }
@@ -175,7 +178,7 @@ func (w *window) address(offset int64) uint64 { return w.memory.Address + uint64
 // offset is the inverse of address.
 func (w *window) offset(address uint64) int64 { return w.from + int64(address-w.memory.Address) }
 
-// collect writes the stores that programs have made to a range of the file through mappings.
+// collect updates a range of the file with the changes that programs have made through memory mappings.
 func (n *inode) collect(from, to int64) {
 	for _, w := range n.windows {
 		w.collect(from, to)
