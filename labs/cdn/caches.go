@@ -42,7 +42,7 @@ func oneFetch(f *facts) history.Result {
 			continue
 		}
 		if before, again := last[b]; again && f.faultFree(before, at) {
-			return history.Refuted(nil, "%s fetched chunk %d of object %s from the origin at %s and again at %s, "+
+			return history.Refuted(nil, "cache %s fetched chunk %d of object %s from the origin at %s and again at %s, "+
 				"although the object had not changed",
 				b.By, b.Number, b.Name, judging.Seconds(before), judging.Seconds(at))
 		}
@@ -97,7 +97,7 @@ func noHerd(f *facts) history.Result {
 		b.By = ""
 		recent[b] = append(slices.DeleteFunc(recent[b], func(t time.Duration) bool { return t < at-herdWithin }), at)
 		if len(recent[b]) > clusters {
-			return history.Refuted(nil, "the origin served chunk %d of object %s %d times between %s and %s",
+			return history.Refuted(nil, "the origin served chunk %d of object %s too often: %d times between %s and %s",
 				b.Number, b.Name, len(recent[b]), judging.Seconds(recent[b][0]), judging.Seconds(at))
 		}
 	}
@@ -117,7 +117,7 @@ func boundedStore(f *facts) history.Result {
 			continue
 		}
 		if disk := f.diskOf(e.Node, e.At); b.Memory > cdn.EdgeMemory || b.Disk > disk {
-			return history.Refuted(nil, "edge %s reported %d bytes in memory and %d on disk at %s; the limits are %d and %d",
+			return history.Refuted(nil, "edge %s reported %d bytes in memory and %d on disk at %s; the limits are %d in memory and %d on disk",
 				e.Node, b.Memory, b.Disk, judging.Seconds(e.At), cdn.EdgeMemory, disk)
 		}
 		if cdn.PrefetchShare*b.Prefetched > b.Fetched {

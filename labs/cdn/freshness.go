@@ -86,7 +86,8 @@ func purgesAreFinal(f *facts) history.Result {
 			later++
 			if out.Position < done.Position || replaced != nil && replaced.Before(purge) {
 				return history.Refuted([]int{purge.Index, i},
-					"a purge of %s was acknowledged at %s, but at %s edge %s served client %s a copy from before the purge (version %d)",
+					"a purge of object %s was acknowledged at %s, "+
+						"but at %s edge %s served client %s a copy from before the purge (version %d)",
 					in.Name, judging.Seconds(purge.Return), judging.Seconds(op.Call), op.Node, op.Client, out.Version)
 			}
 		}
@@ -111,7 +112,7 @@ func staleIsBounded(f *facts) history.Result {
 		if out.Fresh {
 			for _, o := range outages {
 				if o.affects(op) && op.Call > o.Start+freshFor && op.Return < o.End {
-					return history.Refuted([]int{i}, "edge %s served %s to client %s as fresh at %s, although %s since %s",
+					return history.Refuted([]int{i}, "edge %s served object %s to client %s as fresh at %s, although %s since %s",
 						op.Node, in.Name, op.Client, judging.Seconds(op.Return), o.cause(), judging.Seconds(o.Start))
 				}
 			}
@@ -123,7 +124,7 @@ func staleIsBounded(f *facts) history.Result {
 			continue
 		}
 		if oldest = max(oldest, op.Call-newer.Return); oldest > staleFor {
-			return history.Refuted([]int{newer.Index, i}, "edge %s served version %d of %s to client %s at %s, %s after it was replaced; the limit is %s",
+			return history.Refuted([]int{newer.Index, i}, "edge %s served version %d of object %s to client %s at %s, %s after that version was replaced; the limit is %s",
 				op.Node, out.Version, in.Name, op.Client, judging.Seconds(op.Call), judging.Seconds(oldest), judging.Limit(staleFor))
 		}
 	}

@@ -62,13 +62,13 @@ func rightBytes(f *facts) history.Result {
 		}
 		if len(headers[v]) == 0 {
 			first := f.seen[v.name][v.number]
-			return history.Refuted([]int{first.Index}, "edge %s served version %d of %s to client %s at %s, but no client had published that version",
+			return history.Refuted([]int{first.Index}, "edge %s served version %d of object %s to client %s at %s, but no client had published that version",
 				first.Node, v.number, v.name, first.Client, judging.Seconds(first.Return))
 		}
 		one := headers[v][0]
 		headers[v] = slices.DeleteFunc(headers[v], func(h cdn.Header) bool { return requested(in, h) != out.Body })
 		if len(headers[v]) == 0 {
-			return history.Refuted([]int{i}, "edge %s served client %s (user %s, language %s) a wrong body of %s at %s: %s",
+			return history.Refuted([]int{i}, "edge %s served client %s (user %s, language %s) a wrong body of object %s at %s: %s",
 				op.Node, op.Client, in.User, in.Lang, in.Name, judging.Seconds(op.Return), difference(out.Body, requested(in, one)))
 		}
 	}
@@ -82,10 +82,10 @@ func difference(body, want string) string {
 		at++
 	}
 	if at == min(len(body), len(want)) {
-		return fmt.Sprintf("it has %s instead of %d", judging.Count(len(body), "byte"), len(want))
+		return fmt.Sprintf("the body has %s instead of %d", judging.Count(len(body), "byte"), len(want))
 	}
 	at = strings.LastIndexByte(body[:at], '\n') + 1
-	return fmt.Sprintf("it has %.24q instead of %.24q", body[at:], want[at:])
+	return fmt.Sprintf("the body contains %.24q instead of %.24q", body[at:], want[at:])
 }
 
 // rightEtags checks that the bodies of an object and their etags correspond one to one, and counts the samples of N3.
@@ -109,11 +109,11 @@ func rightEtags(f *facts, headers map[version][]cdn.Header) history.Result {
 			continue // the replies do not show which publish made this version
 		}
 		if other, used := bodies[key{in.Name, out.Etag}]; used && other.text != body {
-			return history.Refuted([]int{other.op, i}, "edge %s served %s to client %s at %s with the etag %q, which belongs to another body",
+			return history.Refuted([]int{other.op, i}, "edge %s served object %s to client %s at %s with the etag %q, which belongs to another body",
 				op.Node, in.Name, op.Client, judging.Seconds(op.Return), out.Etag)
 		}
 		if other, tagged := etags[key{in.Name, body}]; tagged && other.text != out.Etag {
-			return history.Refuted([]int{other.op, i}, "edge %s served %s to client %s at %s with the etag %q, but the same body had the etag %q before",
+			return history.Refuted([]int{other.op, i}, "edge %s served object %s to client %s at %s with the etag %q, but the same body had the etag %q before",
 				op.Node, in.Name, op.Client, judging.Seconds(op.Return), out.Etag, other.text)
 		}
 		bodies[key{in.Name, out.Etag}], etags[key{in.Name, body}] = reply{body, i}, reply{out.Etag, i}

@@ -50,5 +50,5 @@ func describe(op *history.Op) string {
 	case cdn.Purge:
 		what = "purge"
 	}
-	return fmt.Sprintf("the %s that client %s sent to %s at %s", what, op.Client, op.Node, judging.Seconds(op.Call))
+	return fmt.Sprintf("the %s that client %s sent to node %s at %s", what, op.Client, op.Node, judging.Seconds(op.Call))
 }

@@ -35,11 +35,12 @@ func (j *judge) ordered(h *history.History) history.Result {
 		case fence && overdue && unstalled.During(h, op):
 			return history.Refuted([]int{i}, "%s was not granted, although no fault was active", describe(op))
 		case ok && fence != fenced:
-			return history.Refuted([]int{i}, "%s answered %s with a reply of the wrong type", op.Node, describe(op))
+			return history.Refuted([]int{i}, "node %s answered %s with a reply of the wrong type", op.Node, describe(op))
 		case !byOperator(op), impossible(op.In) && !ok:
 			continue
 		case impossible(op.In):
-			return history.Refuted([]int{i}, "%s is invalid, but %s acknowledged it", describe(op), op.Node)
+			return history.Refuted([]int{i}, "%s should have been rejected for an unknown group, an impossible step or an "+
+				"outdated sequence number, but node %s acknowledged it", describe(op), op.Node)
 		}
 		name := fmt.Sprintf("%T %+v", op.In, op.In)
 		if pending[name] == nil {
@@ -97,11 +98,11 @@ func (j *judge) contradiction(h *history.History, op *history.Op) string {
 	switch in := op.In.(type) {
 	case mm.MoveRange:
 		if g := o.at(in.Range, op.Return); g == nil || g.Name != in.To {
-			return "no node reported that the range moved there"
+			return "no node reported that the range moved to that group"
 		}
 	case mm.Split:
 		if !slices.ContainsFunc(o.list, func(t tenure) bool { return t.from == in.At && t.at <= op.Return }) {
-			return "no node reported a range that starts there"
+			return "no node reported a range that starts at that key"
 		}
 	case mm.Members:
 		voters := seated(until(h, op.Return), in.Group)
@@ -116,14 +117,14 @@ func (j *judge) contradiction(h *history.History, op *history.Op) string {
 		for _, e := range h.Events[len(until(h, op.Return).Events):] {
 			if d, is := e.Event.(mm.Digest); is && e.Node == op.Node && d.Group == in.Group {
 				if d.Kept > limit {
-					return fmt.Sprintf("%s still kept %d log entries; the limit is %d", op.Node, d.Kept, limit)
+					return fmt.Sprintf("node %s still kept %d log entries; the limit is %d", op.Node, d.Kept, limit)
 				}
 				break
 			}
 		}
 	case mm.Lead:
 		if lead := labs.Leader(until(h, op.Return), labs.LeaderOf(in.Group)); !slices.Equal(lead, []nodes.ID{in.Node}) {
-			return fmt.Sprintf("%s was not the last leader that the group elected", in.Node)
+			return fmt.Sprintf("node %s was not the last leader that the group elected", in.Node)
 		}
 	}
 	return ""
@@ -186,7 +187,7 @@ func resubmitted(h *history.History) history.Result {
 		}
 		for k, seen := range results(op) {
 			if s := steps(op)[k]; s.F == mm.Read && kindOf(s.Key) == memoryKind && seen.Int == staleValue {
-				return history.Refuted(append(stale, i), "%s read %d, which was written by a transaction that should "+
+				return history.Refuted(append(stale, i), "%s read the value %d, which was written by a transaction that should "+
 					"have been rejected for its outdated sequence number",
 					describe(op), staleValue)
 			}

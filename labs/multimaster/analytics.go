@@ -156,7 +156,7 @@ func bankTotals(h *history.History) history.Result {
 		}
 		totals++
 		if want := deposit * int64(len(q.Spans)); a.Sum != want || a.Count < 1 || a.Count > len(q.Spans) {
-			return history.Refuted([]int{i}, "%s answered %s with a total of %d in %s, but the bank of %s holds %d in %s",
+			return history.Refuted([]int{i}, "node %s answered %s with a total of %d in %s, but the bank with account %s should hold %d in %s",
 				op.Node, describe(op), a.Sum, judging.Count(a.Count, "account"), q.Spans[0].From, want, judging.Count(len(q.Spans), "account"))
 		}
 	}
@@ -225,7 +225,7 @@ func sameAtWatermark(h *history.History, looks [][]glimpse) history.Result {
 			case !known:
 				seen[p] = sight{l.list, i}
 			case !slices.Equal(before.list, l.list):
-				return history.Refuted([]int{before.op, op.Index}, "%s read %s as %v, but %s read it as %v at the same watermark, %d",
+				return history.Refuted([]int{before.op, op.Index}, "%s read key %s as %v, but %s read it as %v at the same watermark, %d",
 					describe(&h.Ops[before.op]), l.key, before.list, describe(op), l.list, p.mark)
 			default:
 				twice++
@@ -266,7 +266,7 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 			for _, w := range acks[l.key] {
 				if w.op.Return+j.stale < op.Call && !slices.Contains(l.list, w.value) {
 					return history.Refuted([]int{w.op.Index, op.Index},
-						"%s answered %s without the value %d of %s, which was acknowledged at %s. "+
+						"node %s answered %s without the value %d of key %s, which was acknowledged at %s. "+
 							"No fault was active, so the replica may lag by at most %s",
 						op.Node, describe(op), w.value, l.key, judging.Seconds(w.op.Return), judging.Seconds(j.stale))
 				}
@@ -303,7 +303,7 @@ func framed(h *history.History) history.Result {
 			continue
 		}
 		wrong := func(format string, args ...any) history.Result {
-			return history.Refuted([]int{i}, "%s answered %s with %s", op.Node, describe(op), fmt.Sprintf(format, args...))
+			return history.Refuted([]int{i}, "node %s answered %s with %s", op.Node, describe(op), fmt.Sprintf(format, args...))
 		}
 		if len(out.Pages) != len(scan.Spans) {
 			return wrong("%s for %s", judging.Count(len(out.Pages), "page"), judging.Count(len(scan.Spans), "span"))
@@ -319,7 +319,7 @@ func framed(h *history.History) history.Result {
 				case n >= scan.Limit:
 					return wrong("%s, but the limit was %d", judging.Count(len(out.Pages[k]), "row"), scan.Limit)
 				case row.Int != 0: // scans cover only lists
-					return wrong("the integer %d at %s, which no client wrote", row.Int, row.Key)
+					return wrong("the integer %d at key %s, which no client wrote", row.Int, row.Key)
 				}
 				last = row.Key
 				seen++

@@ -18,13 +18,13 @@ func fits(h *history.History) history.Result {
 		replies++
 		ops := steps(op)
 		if len(out.Results) != len(ops) {
-			return history.Refuted([]int{i}, "%s has %s, but %s replied with %s",
+			return history.Refuted([]int{i}, "%s has %s, but node %s replied with %s",
 				describe(op), judging.Count(len(ops), "step"), op.Node, judging.Count(len(out.Results), "result"))
 		}
 		for k, s := range ops {
 			r := &out.Results[k]
 			if s.F != mm.Read && (r.List != nil || r.Int != 0) || s.F != mm.Find && r.Rows != nil {
-				return history.Refuted([]int{i}, "%s replied to step %d (%q on %s) of %s with data that the step does not read",
+				return history.Refuted([]int{i}, "node %s replied to step %d (%q on key %s) of %s with data that the step does not read",
 					op.Node, k+1, s.F, s.Key, describe(op))
 			}
 		}
@@ -49,7 +49,7 @@ func (j *judge) answers(h *history.History) history.Result {
 			continue // conflicts may delay a multi-range transaction for longer than its client waits
 		}
 		if requests++; op.Out == nil {
-			return history.Refuted([]int{i}, "%s got no reply from %s, although no fault was active", describe(op), op.Node)
+			return history.Refuted([]int{i}, "%s got no reply from node %s, although no fault was active", describe(op), op.Node)
 		}
 	}
 	r := history.Passed("%s after recovery got a reply", judging.Count(requests, "request"))

@@ -25,17 +25,17 @@ func (j *judge) availability() []labs.Guarantee {
 	a2 := standard.RegionCut("A2", "available-outside-cut",
 		"the other regions answer 99% of their local single-range transactions, with no gap over 2 s. Keys left "+
 			"locked by cross-region transactions are exempt.",
-		txns("local single-range transactions outside the cut", 50, j.local), j.unlocked(standard.Outside))
+		txns("local single-range transactions outside the isolated region", 50, j.local), j.unlocked(standard.Outside))
 	// Clients inside spend most of a cut waiting for transactions across it, so they make few requests.
 	a3 := standard.RegionCut("A3", "available-inside-cut",
 		"it answers 99% of its local single-range transactions, with no gap over 2 s. Keys left locked by "+
 			"cross-region transactions are exempt.",
-		txns("local single-range transactions inside the cut", 10, j.local), j.unlocked(standard.Inside))
+		txns("local single-range transactions inside the isolated region", 10, j.local), j.unlocked(standard.Inside))
 	a2.Per, a3.Per = j.rangeOf, j.rangeOf
 
 	a4 := standard.RegionCut("A4", "refused-across-cut", "no transaction or fencing request succeeds if it needs "+
 		"nodes on both sides of the partition.",
-		standard.Requests{Name: "transactions and fences across the cut", AtLeast: 10}, j.acrossCut)
+		standard.Requests{Name: "transactions and fences across the partition", AtLeast: 10}, j.acrossCut)
 	a4.Refuse = true
 
 	a5 := standard.RegionCut("A5", "available-survive-region",
@@ -53,7 +53,7 @@ func (j *judge) availability() []labs.Guarantee {
 
 	a6 := standard.RegionCut("A6", "available-analytics",
 		"the other regions answer 99% of analytics queries, possibly from a stale snapshot, with no gap over 2 s.",
-		standard.Requests{Name: "analytics queries outside the cut", Of: standard.Matching(isQuery), AtLeast: 10}, standard.Outside)
+		standard.Requests{Name: "analytics queries outside the isolated region", Of: standard.Matching(isQuery), AtLeast: 10}, standard.Outside)
 	a6.Settle, a6.Scope = time.Second, func(h *history.History, f checker.Faults) (string, bool) {
 		region, ok := onlyCut(h, f)
 		return region, ok && !j.emptied(h, theCut(f))

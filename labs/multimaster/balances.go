@@ -71,7 +71,7 @@ func balances(h *history.History) history.Result {
 				least, most := netChange(moves[account], before.op, op)
 				if change := result.Int - before.balance; change < least || change > most {
 					return history.Refuted([]int{before.op.Index, op.Index},
-						"%s read a balance of %d in %s at %s, and %s read %d at %s. The transfers in between allow only %d to %d",
+						"client %s read a balance of %d in account %s at %s, and client %s read %d at %s. The transfers in between allow only a balance of %d to %d",
 						before.op.Client, before.balance, account, judging.Seconds(before.op.Call),
 						op.Client, result.Int, judging.Seconds(op.Call), before.balance+least, before.balance+most)
 				}

@@ -74,14 +74,14 @@ func (j *judge) keepUp(h *history.History) history.Result {
 		switch b := e.Event.(type) {
 		case raftlog.Leads:
 			if e.At > h.Healed+judging.Recovery && !deposed(h, b.Group, e.At) {
-				return history.Refuted(nil, "%s became the leader of group %s at %s without a fault or an admin request",
+				return history.Refuted(nil, "node %s became the leader of group %s at %s without a fault or an admin request",
 					e.Node, b.Group, judging.Seconds(e.At))
 			}
 		case raftlog.Seats:
 			steady[b.Group] = e.At + time.Second
 		case mm.Digest:
 			if since, long := over.Exceeds(e, b.Group, b.Kept, judging.LogLimit(j.snapshotEntries, b.Index)); long {
-				return history.Refuted(nil, "%s did not compact the log of group %s from %s to %s. It kept %d of %d entries; the limit is %d",
+				return history.Refuted(nil, "node %s did not compact the log of group %s from %s to %s. It kept %d of %d entries; the limit is %d",
 					e.Node, b.Group, judging.Seconds(since), judging.Seconds(e.At), b.Kept, b.Index, judging.LogLimit(j.snapshotEntries, b.Index))
 			}
 			p := place{b.Group, b.Index}
@@ -114,7 +114,7 @@ func (j *judge) keepUp(h *history.History) history.Result {
 		judged++
 		for _, id := range j.voters(p.group) {
 			if !slices.Contains(r.nodes, string(id)) {
-				return history.Refuted(nil, "%s applied entry %d of group %s at %s, but %s had not applied it %s later",
+				return history.Refuted(nil, "node %s applied entry %d of group %s at %s, but node %s had not applied it %s later",
 					r.nodes[0], p.index, p.group, judging.Seconds(r.at), id, judging.Seconds(within))
 			}
 		}

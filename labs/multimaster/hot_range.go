@@ -104,7 +104,7 @@ func (j *judge) hotRangeSplit(h *history.History) history.Result {
 		return history.Refuted(nil, "range %s was split automatically after at most %s of high load; the minimum is %s",
 			before.rng, judging.Seconds(upper.at-began), judging.Seconds(j.splitAfter))
 	case upper.from != middle:
-		return history.Refuted(nil, "hot range %s was split at %s, but the median of its load is at %s", before.rng, upper.from, middle)
+		return history.Refuted(nil, "hot range %s was split at key %s, but the median of its load is at key %s", before.rng, upper.from, middle)
 	case upper.at+j.spreadWithin <= h.End && (moved == nil || moved.Name == before.group || moved.Region != j.layout.Group(before.group).Region):
 		return history.Refuted(nil, "range %s was split off a hot range at %s, but no other group of its region owned it %s later",
 			upper.rng, judging.Seconds(upper.at), judging.Seconds(j.spreadWithin))

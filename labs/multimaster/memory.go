@@ -87,13 +87,13 @@ func (j *judge) memory(h *history.History) history.Result {
 				case s.F == mm.Append && written == 0:
 					written = op.Return
 				case s.F == mm.Read && f.found > 0 && op.Call > f.found && seen.Int != kept:
-					return history.Refuted([]int{i}, "%s read %d instead of %d, although the bit flip on %s was detected at %s",
+					return history.Refuted([]int{i}, "%s read the value %d instead of %d, although the bit flip on node %s was detected at %s",
 						describe(op), seen.Int, kept, f.node, judging.Seconds(f.found))
 				}
 			}
 		}
 		if written == 0 {
-			return history.Skipped("the key that was corrupted on %s was not written again", f.node)
+			return history.Skipped("the key that was corrupted on node %s was not written again", f.node)
 		}
 		from, to := uint64(0), uint64(0) // entries of the group since then
 		for _, e := range h.Events {
@@ -106,14 +106,14 @@ func (j *judge) memory(h *history.History) history.Result {
 		}
 		switch {
 		case f.found == 0 && to-from >= foundWithin:
-			return history.Refuted(nil, "the bit flip on %s at %s was still undetected after %d log entries of group %s",
+			return history.Refuted(nil, "the bit flip on node %s at %s was still undetected after %d log entries of group %s",
 				f.node, judging.Seconds(f.at), to-from, f.group)
 		case f.found == 0:
-			return history.Skipped("only %d log entries of group %s followed the bit flip on %s; detecting it may "+
+			return history.Skipped("only %d log entries of group %s followed the bit flip on node %s; detecting it may "+
 				"take %d",
 				to-from, f.group, f.node, foundWithin)
 		case !f.repaired && to-from >= foundWithin:
-			return history.Refuted(nil, "the bit flip on %s was detected at %s, but the replica of group %s was not repaired within %d log entries",
+			return history.Refuted(nil, "the bit flip on node %s was detected at %s, but the replica of group %s was not repaired within %d log entries",
 				f.node, judging.Seconds(f.found), f.group, to-from)
 		}
 	}

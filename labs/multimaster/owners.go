@@ -52,7 +52,7 @@ func (j *judge) homes(h *history.History) *owners {
 			t.rng, t.epoch, t.group, t.from, t.to = b.Range, b.Epoch, b.Group, b.From, b.To
 			if j.layout.Group(b.Group) == nil {
 				if o.odd == "" {
-					o.odd = fmt.Sprintf("%s reported that %q owns range %s in epoch %d, but there is no such group",
+					o.odd = fmt.Sprintf("node %s reported that group %q owns range %s in epoch %d, but there is no such group",
 						h.Events[i].Node, b.Group, b.Range, b.Epoch)
 				}
 				continue
@@ -254,7 +254,7 @@ func (j *judge) independent(h *history.History) history.Result {
 		t := op.In.(mm.Txn)
 		for _, r := range crossed[mm.ID{Session: t.Session, Number: t.Number}] {
 			if isStatus(j.layout, r) || j.layout.Find(r) != j.layout.Find(t.Ops[0].Key) {
-				return history.Refuted([]int{op.Index}, "%s touches only range %s, but it was sent to %s",
+				return history.Refuted([]int{op.Index}, "%s touches only range %s, but it was sent to range %s",
 					describe(op), j.layout.Find(t.Ops[0].Key).Name, r)
 			}
 		}

@@ -45,19 +45,19 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 	switch abort.Cause {
 	case mm.CauseCAS: // O1 judges the key's value
 		if !hasStep(steps(op), mm.CAS, abort.Key) {
-			return "it has no such compare-and-set"
+			return "the transaction has no compare-and-set on the reported key"
 		}
 	case mm.CauseNegative:
 		if !slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == mm.Transfer && s.Value < 0 }) {
-			return "it has no negative transfer"
+			return "the transaction transfers no negative amount"
 		}
 	case mm.CauseFunds:
 		if !hasStep(steps(op), mm.Transfer, abort.Key) {
-			return "it has no such transfer"
+			return "the transaction has no transfer from the reported key"
 		}
 		for _, s := range steps(op) {
 			if least := c.leastIn(s.Key, op); s.F == mm.Transfer && least >= s.Value {
-				return fmt.Sprintf("it transfers %d and %s held at least %d", s.Value, s.Key, least)
+				return fmt.Sprintf("the transaction transfers only %d, and account %s held at least %d", s.Value, s.Key, least)
 			}
 		}
 	case mm.CauseFind:

@@ -33,13 +33,13 @@ func replays() labs.Audit {
 				for _, l := range disk.Logs {
 					logs++
 					if l.Damage != nil {
-						return history.Refuted(nil, "the log of group %s on %s, in nodes/%s/disk/%s, is corrupt: %v",
+						return history.Refuted(nil, "the log of group %s on node %s, in nodes/%s/disk/%s, is corrupt: %v",
 							l.Name, disk.Node, disk.Node, l.File, l.Damage)
 					}
 				}
 				events, err := labs.Replayed(mm.System(), run.Options.Bug, run.Topology, disk)
 				if err != nil {
-					return history.Refuted(nil, "the disk of %s: %v", disk.Node, err)
+					return history.Refuted(nil, "the disk of node %s: %v", disk.Node, err)
 				}
 				for _, e := range events {
 					d, ok := e.(mm.Digest)
@@ -49,7 +49,7 @@ func replays() labs.Audit {
 					if then, known := said[place{d.Group, d.Index}]; known {
 						compared++
 						if was := then.Event.(mm.Digest); was.Sum != d.Sum {
-							return history.Refuted(nil, "replaying the log of group %s on %s gives the digest %x at entry %d, but %s reported %x at %s",
+							return history.Refuted(nil, "replaying the log of group %s on node %s gives the digest %x at entry %d, but node %s reported %x at %s",
 								d.Group, disk.Node, d.Sum, d.Index, then.Node, was.Sum, judging.Seconds(then.At))
 						}
 					}

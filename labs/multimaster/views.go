@@ -73,24 +73,24 @@ func describe(op *history.Op) string {
 	case mm.Txn:
 		what = "empty transaction"
 		if keys := keysOf(op); len(keys) > 0 {
-			what = "transaction on " + judging.List(slices.Compact(slices.Sorted(slices.Values(keys))))
+			what = "transaction on key(s) " + judging.List(slices.Compact(slices.Sorted(slices.Values(keys))))
 		}
 	case mm.Fence:
-		what = "fence of " + in.Range
+		what = "fence of range " + in.Range
 	case mm.MoveRange:
-		what = fmt.Sprintf("move of %s to group %s", in.Range, in.To)
+		what = fmt.Sprintf("move of range %s to group %s", in.Range, in.To)
 	case mm.Split:
-		what = "split at " + in.At
+		what = "split at key " + in.At
 	case mm.Lead:
-		what = fmt.Sprintf("leadership transfer of group %s to %s", in.Group, in.Node)
+		what = fmt.Sprintf("leadership transfer of group %s to node %s", in.Group, in.Node)
 	case mm.Members:
 		what = fmt.Sprintf("membership change of %s in group %s", judging.List(slices.Concat(in.In, in.Out)), in.Group)
 	case mm.Compact:
 		what = "log compaction of group " + in.Group
 	case mm.Flip:
-		what = "bit flip at " + in.Key
+		what = "bit flip at key " + in.Key
 	}
-	return fmt.Sprintf("the %s (%s, %s)", what, op.Client, judging.Seconds(op.Call))
+	return fmt.Sprintf("the %s (client %s, %s)", what, op.Client, judging.Seconds(op.Call))
 }
 
 func isList(key string) bool { return kindOf(key) == listKind || kindOf(key) == tableKind }

@@ -99,7 +99,7 @@ func (j *judge) resent(h *history.History) history.Result {
 		}
 		for _, t := range out.Tail {
 			if len(t.Resent) < len(t.Records) {
-				return refute(h, []int{said.Index, i}, "shows %s of %s as not resent, although %s had succeeded",
+				return refute(h, []int{said.Index, i}, "shows %s of shard %s as not resent, although %s had succeeded",
 					judging.Count(len(t.Records)-len(t.Resent), "record"), t.Shard, cite(said))
 			}
 		}
@@ -129,7 +129,7 @@ func (j *judge) united(h *history.History) history.Result {
 			}
 			_, end, _ := b.Shard.Span()
 			if sealed, over := f.seals[b.Shard]; end == middle && (!over || sealed.at > op.Return) {
-				return refute(h, []int{i}, "at hash %04x succeeded, but %s was still served", middle, b.Shard)
+				return refute(h, []int{i}, "for the boundary at hash %04x succeeded, but the old shard %s was still served", middle, b.Shard)
 			}
 		}
 	}

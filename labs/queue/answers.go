@@ -41,10 +41,10 @@ func (j *judge) fits(h *history.History) history.Result {
 // misfit describes how a reply contradicts its request, or returns "".
 func misfit(op *history.Op) string {
 	if !answers(op.In, op.Out) {
-		return "got a reply of type " + typeName(op.Out)
+		return "got a reply of the unexpected type " + typeName(op.Out)
 	}
 	if op.Outcome == history.OK && isInvalid(op.In) {
-		return "is invalid, but succeeded with " + typeName(op.Out)
+		return "has invalid arguments and should have been rejected, but got the reply " + typeName(op.Out)
 	}
 	switch out := op.Out.(type) {
 	case q.SendOK:
@@ -58,7 +58,7 @@ func misfit(op *history.Op) string {
 		return misread(op.In, out)
 	case q.Gone:
 		if shard, after, _ := reading(op.In); out.Shard != shard || out.First <= after+1 {
-			return fmt.Sprintf("found offset %d of %s dropped, but reports that %s starts at offset %d", after+1, shard, out.Shard, out.First)
+			return fmt.Sprintf("reports offset %d of shard %s as dropped, but also that shard %s starts at offset %d", after+1, shard, out.Shard, out.First)
 		}
 	case q.Committed:
 		if in := op.In.(q.Commit); out.Seq < in.Seq {
@@ -68,7 +68,7 @@ func misfit(op *history.Op) string {
 		return misdescribed(op, out)
 	case q.Delivered:
 		if n := len(op.In.(q.Deliver).Names); out.Fresh < 0 || out.Fresh > n {
-			return fmt.Sprintf("counted %d of %s as fresh", out.Fresh, judging.Count(n, "record"))
+			return fmt.Sprintf("got a reply that counts %d of %s as first deliveries", out.Fresh, judging.Count(n, "record"))
 		}
 	case q.Effected:
 		return mislisted(op.In.(q.Effects), out)
@@ -82,10 +82,10 @@ func misfit(op *history.Op) string {
 func misplaced(home string, shards ...q.Shard) string {
 	for i, s := range shards {
 		if homeOf(s) != home {
-			return fmt.Sprintf("returned %s, which is not in keyspace %s", s, home)
+			return fmt.Sprintf("returned shard %s, which is not in keyspace %s", s, home)
 		}
 		if slices.Contains(shards[:i], s) {
-			return fmt.Sprintf("returned %s twice", s)
+			return fmt.Sprintf("returned shard %s twice", s)
 		}
 	}
 	return ""
@@ -99,13 +99,13 @@ func misdescribed(op *history.Op, out q.Described) string {
 		parent := slices.IndexFunc(later, func(p q.State) bool { return slices.Contains(s.Parents, p.Shard) })
 		switch {
 		case parent >= 0:
-			return fmt.Sprintf("listed %s before its parent %s", s.Shard, later[parent].Shard)
+			return fmt.Sprintf("listed shard %s before its parent shard %s", s.Shard, later[parent].Shard)
 		case out.Region == out.Served && !s.Sealed && generationOf(s.Shard) != out.Generation:
-			return fmt.Sprintf("shows %s as open in generation %d, but the shard belongs to another generation", s.Shard, out.Generation)
+			return fmt.Sprintf("shows shard %s as open in generation %d, but the shard belongs to another generation", s.Shard, out.Generation)
 		case s.First > s.End+1:
-			return fmt.Sprintf("shows that %s starts at offset %d and ends at %d", s.Shard, s.First, s.End)
+			return fmt.Sprintf("shows that shard %s starts at offset %d and ends at offset %d", s.Shard, s.First, s.End)
 		case slices.ContainsFunc(s.Cursors, func(c q.Reading) bool { return c.Seq > s.End }):
-			return fmt.Sprintf("shows a committed offset beyond %d, the end of %s", s.End, s.Shard)
+			return fmt.Sprintf("shows a committed offset beyond %d, the end of shard %s", s.End, s.Shard)
 		}
 	}
 	if out.Region != op.Region {
@@ -156,13 +156,13 @@ func misread(in any, out q.Records) string {
 	_, poll := in.(q.Poll)
 	switch {
 	case out.Shard != shard:
-		return fmt.Sprintf("was for %s, but returned %s", shard, out.Shard)
+		return fmt.Sprintf("was for shard %s, but returned shard %s", shard, out.Shard)
 	case limit > 0 && len(out.Records) > limit:
 		return fmt.Sprintf("returned %d records; its limit was %d", len(out.Records), limit)
 	case len(out.Records) == 0 && out.End > after:
-		return fmt.Sprintf("returned no record after offset %d, although %s ends at %d", after, shard, out.End)
+		return fmt.Sprintf("returned no record after offset %d, although shard %s ends at %d", after, shard, out.End)
 	case poll && out.Copy:
-		return fmt.Sprintf("was served by a mirror of %s", shard)
+		return fmt.Sprintf("was served by a mirror of shard %s instead of the shard itself", shard)
 	}
 	return ""
 }

@@ -138,7 +138,7 @@ func (j *judge) wasHot(h *history.History, s q.Shard, at time.Duration) history.
 		return history.Skipped("the load of the shard is not known")
 	}
 	if _, n := j.hashed(h, s, at-span, at); n < atRate(j.SplitRate, j.SplitAfter/2) {
-		return refute(h, nil, "%s was split automatically at %s, but its keys got only %s in the %s before",
+		return refute(h, nil, "shard %s was split automatically at %s, but its keys got only %s in the %s before",
 			s, at, judging.Count(n, "record"), span)
 	}
 	return history.Passed("the shard's load was high enough for a split")
@@ -153,7 +153,7 @@ func (j *judge) wasCold(h *history.History, s q.Shard, at time.Duration) history
 		return history.Skipped("the time at which the merge was decided is not known")
 	}
 	if n, _ := j.hashed(h, s, from, to); n > atRate(j.MergeRate, j.MergeAfter) {
-		return refute(h, nil, "%s was merged automatically at %s, but its keys got %d records from %s to %s",
+		return refute(h, nil, "shard %s was merged automatically at %s, but its keys got %d records from %s to %s",
 			s, at, n, from, to)
 	}
 	return history.Passed("the shard's load was low enough for a merge")
@@ -203,7 +203,7 @@ func (j *judge) apart(h *history.History) (why string, looked int) {
 			}
 			looked++
 			if j.cold(h, a, from, op.Call) && j.cold(h, b, from, op.Call) {
-				return fmt.Sprintf("%s and %s were split from one shard and both had low load from %s to %s, but were "+
+				return fmt.Sprintf("shards %s and %s were split from one shard and both had low load from %s to %s, but were "+
 					"not merged",
 					a, b, judging.Seconds(from), judging.Seconds(op.Call)), looked
 			}
@@ -253,7 +253,7 @@ func (j *judge) halved(h *history.History) history.Result {
 		home := homeOf(t.shard)
 		if _, at, ok := end.middle(); ok && t.group == "" && at != middleOf(t.shard) && !asked[border{home, at}] {
 			return refute(h, nil,
-				"%s was split after hash %04x at %s, which is not the middle of the shard or of a requested range",
+				"shard %s was split after hash %04x at %s, which is not the middle of the shard or of a requested range",
 				t.shard, at, t.at)
 		}
 		if t.group != "" || len(end.children) != 2 || generationOf(t.shard) != f.generation(home, t.at) {
@@ -284,7 +284,7 @@ func (j *judge) halved(h *history.History) history.Result {
 		for group, n := range shards {
 			if left == right && group != left && n <= shards[left] && j.share(left, group) {
 				return refute(h, nil,
-					"group %s serves both halves of %s after the split at %s, although another group had no more shards",
+					"Raft group %s serves both halves of shard %s after the split at %s, although another group served at most as many shards",
 					left, t.shard, t.at)
 			}
 		}

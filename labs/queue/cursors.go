@@ -72,7 +72,7 @@ func (j *judge) cursors(h *history.History) history.Result {
 			asked[p] = max(asked[p], c.Seq)
 		case c.Seq > asked[p]:
 			return refute(h, []int{c.op},
-				"shows committed offset %d for group %s in %s, but no consumer had committed beyond offset %d",
+				"shows committed offset %d for group %s in shard %s, but no consumer had committed beyond offset %d",
 				c.Seq, strings.TrimPrefix(c.group, homeOf(c.Shard)+" "), c.Shard, asked[p])
 		case c.Seq > 0:
 			shown++
@@ -120,7 +120,7 @@ func (j *judge) fencing(h *history.History) history.Result {
 
 // cursorName names a group's cursor in a shard. A promotion starts a new cursor, which may be behind the old one.
 func cursorName(group string, s q.Shard, generation uint64) string {
-	name := "the committed offset of group " + group + " in " + s.String()
+	name := "the committed offset of group " + group + " in shard " + s.String()
 	if n := regime(generation); n > 0 {
 		name += " after failover " + strconv.FormatUint(n, 10)
 	}
@@ -158,7 +158,7 @@ func (j *judge) sealsAgree(h *history.History) history.Result {
 			}
 			if end.seq != b.Seq || !slices.Equal(end.children, b.Children) {
 				return refute(h, nil,
-					"%s sealed %s at offset %d with children %s (%s), but another replica sealed it at %d with %s",
+					"node %s sealed shard %s at offset %d with child shards %s at %s, but another replica sealed it at offset %d with child shards %s",
 					e.Node, b.Shard, b.Seq, shardList(b.Children), e.At, end.seq, shardList(end.children))
 			}
 		case q.Serves:
@@ -166,7 +166,7 @@ func (j *judge) sealsAgree(h *history.History) history.Result {
 			slices.SortFunc(of, compareShards)
 			for _, p := range of {
 				if end := f.seals[p]; e.At < end.at {
-					return refute(h, nil, "%s served %s from %s, but its parent %s was sealed only at %s",
+					return refute(h, nil, "node %s served shard %s from %s, but its parent shard %s was sealed only at %s",
 						e.Node, b.Shard, e.At, p, end.at)
 				}
 			}
@@ -194,13 +194,13 @@ func (j *judge) sealed(h *history.History) history.Result {
 		case q.SendOK:
 			last := out.Seq + uint64(len(h.Ops[i].In.(q.Send).Values)) - 1
 			if end, known := f.seals[out.Shard]; known && last > end.seq {
-				return refute(h, []int{i}, "got offset %d of %s, but that shard was sealed at offset %d",
+				return refute(h, []int{i}, "got offset %d of shard %s, but that shard was sealed at offset %d",
 					last, out.Shard, end.seq)
 			}
 		case q.Records:
 			n := len(out.Records)
 			if end, known := f.seals[out.Shard]; known && n > 0 && out.Records[n-1].Seq > end.seq {
-				return citing(refute(h, []int{i}, "returned offset %d of %s, but that shard was sealed at offset %d",
+				return citing(refute(h, []int{i}, "returned offset %d of shard %s, but that shard was sealed at offset %d",
 					out.Records[n-1].Seq, out.Shard, end.seq), f.ackOf(place{out.Shard, out.Records[n-1].Seq}))
 			}
 		}
@@ -254,7 +254,7 @@ func (j *judge) opened(h *history.History) history.Result {
 		for _, p := range parents[in.Shard] {
 			if done := asked[progress{in.Home + " " + in.Group, p.Shard}]; done < p.Seq {
 				return citing(refute(h, []int{i},
-					"gave group %s records of %s, but the group had committed only %d of the %d records of its parent %s",
+					"gave group %s records of shard %s, but the group had committed only %d of the %d records of its parent shard %s",
 					in.Group, in.Shard, done, p.Seq, p.Shard), f.ackOf(place{p.Shard, done + 1}))
 			}
 		}

@@ -46,7 +46,7 @@ type place struct {
 	seq   uint64
 }
 
-func (p place) String() string { return fmt.Sprintf("offset %d of %s", p.seq, p.shard) }
+func (p place) String() string { return fmt.Sprintf("offset %d of shard %s", p.seq, p.shard) }
 
 // homeOf returns the keyspace of a shard, even if the rest of its range is malformed.
 func homeOf(s q.Shard) string {

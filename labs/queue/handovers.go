@@ -38,7 +38,7 @@ func (j *judge) changes(h *history.History) history.Result {
 			}
 		case raftlog.Leads:
 			if e.At > h.Healed+judging.Recovery && !asked[b.Group] {
-				return refute(h, nil, "%s became the leader of %s at %s without a request, %s after the last fault",
+				return refute(h, nil, "node %s became the leader of group %s at %s without an admin request, %s after the last fault",
 					e.Node, b.Group, e.At, e.At-h.Healed)
 			}
 		}
@@ -97,7 +97,7 @@ func (j *judge) tooLaggy(h *history.History, op int, s q.Shard, lag time.Duratio
 	if lag > h.End {
 		reported = "an unknown lag"
 	}
-	return refute(h, []int{op}, "shows %s for region %s's mirror of %s after recovery; the limit is %s",
+	return refute(h, []int{op}, "shows %s for region %s's mirror of shard %s after recovery; the limit is %s",
 		reported, h.Ops[op].Region, s, j.reportedLag())
 }
 
@@ -156,7 +156,7 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 		}
 		for _, c := range end.children {
 			if at, is := begun[c]; !is || at > end.at+handedWithin {
-				return n, fmt.Sprintf("%s was sealed at %s, and its child %s was not served within %s",
+				return n, fmt.Sprintf("shard %s was sealed at %s, and its child shard %s was not served within %s",
 					s, judging.Seconds(end.at), c, judging.Seconds(handedWithin))
 			}
 			n++
@@ -177,7 +177,7 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 				first = -1
 			}
 			if first >= 0 && h.Ops[first].Call < p.at-j.MirrorLag {
-				return n, fmt.Sprintf("%s of keyspace %s to region %s took %s after recovery; the limit is %s",
+				return n, fmt.Sprintf("%s to move keyspace %s to region %s took %s after recovery; the limit is %s",
 					cite(&h.Ops[first]), home, p.Region, judging.Seconds(p.at-h.Ops[first].Call), judging.Seconds(j.MirrorLag))
 			}
 			known := j.knew(h, p)
@@ -190,7 +190,7 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 					within += j.ShardRetry + j.Tick
 				}
 				if n++; begun[s] > known+within {
-					return n, fmt.Sprintf("region %s learned of the failover at %s, but did not serve %s within %s",
+					return n, fmt.Sprintf("region %s learned of the failover at %s, but did not serve shard %s within %s",
 						p.Region, judging.Seconds(known), s, judging.Seconds(within))
 				}
 			}

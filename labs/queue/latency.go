@@ -111,7 +111,7 @@ func (j *judge) seldomRefused(h *history.History) history.Result {
 	reason := fmt.Sprintf("after recovery, %d of %d polls and commits failed in consumer groups that were not "+
 		"rebalancing", len(refused), judged)
 	if checker.BelowShare(judged-len(refused), judged, 950) {
-		return history.Refuted(refused[:min(5, len(refused))], "%s, first %s; the limit is 5%%", reason, cite(&h.Ops[refused[0]]))
+		return history.Refuted(refused[:min(5, len(refused))], "%s, starting with %s; the limit is 5%%", reason, cite(&h.Ops[refused[0]]))
 	}
 	return judging.Enough(history.Passed("%s", reason), judged, 25, "polls and commits were made in consumer groups "+
 		"that were not rebalancing")

@@ -48,7 +48,7 @@ func (j *judge) heard(h *history.History) history.Result {
 			continue // the wait restarts at each leader, and outlasts the client's deadline
 		}
 		if asked++; op.Out == nil {
-			return refute(h, []int{i}, "got no reply from %s for %s, although all faults had healed",
+			return refute(h, []int{i}, "got no reply from gateway %s for %s, although all faults had healed",
 				op.Node, op.Return-op.Call)
 		}
 	}
@@ -82,7 +82,7 @@ func (j *judge) resumed(h *history.History) history.Result {
 			for _, c := range out.Shards {
 				if !at(in.Group, c.Shard, c.Seq) {
 					return refute(h, []int{i},
-						"returned committed offset %d for %s, but group %s had committed more over %s earlier",
+						"returned committed offset %d for shard %s, but group %s had committed a higher offset more than %s earlier",
 						c.Seq, c.Shard, in.Group, knownBy)
 				}
 			}
@@ -95,8 +95,8 @@ func (j *judge) resumed(h *history.History) history.Result {
 				for _, c := range s.Cursors {
 					if !at(c.Group, s.Shard, c.Seq) {
 						return refute(h, []int{i},
-							"shows committed offset %d for %s in region %s, but group %s had "+
-								"committed more over %s earlier",
+							"shows committed offset %d for shard %s in region %s, but group %s had "+
+								"committed a higher offset more than %s earlier",
 							c.Seq, s.Shard, out.Region, c.Group, knownBy)
 					}
 				}

@@ -97,7 +97,7 @@ func (j *judge) repairs(h *history.History) history.Result {
 		}
 	}
 	if vain := f.comparedNothing(); len(vain) > 2 {
-		return refute(h, vain, "compared no shard, and neither did the previous %d", len(vain)-1)
+		return refute(h, vain, "compared no shard, and neither did the previous %d such requests", len(vain)-1)
 	}
 	if found == 0 {
 		return history.Skipped("no mirror was corrupted and then compared")
@@ -118,7 +118,7 @@ func (j *judge) mirrored(h *history.History) history.Result {
 			compared += out.Compared
 			for _, c := range out.Repaired {
 				if !slices.ContainsFunc(f.flips(), func(o *flipped) bool { return o.op < i && o.region == region && o.Shard == c.Shard }) {
-					return citing(refute(h, []int{i}, "found that region %s's mirror of %s differs from the shard at offset %d",
+					return citing(refute(h, []int{i}, "found that region %s's mirror of shard %s differs from the shard at offset %d",
 						region, c.Shard, c.Seq), f.ackOf(place{c.Shard, c.Seq}))
 				}
 			}
@@ -129,7 +129,7 @@ func (j *judge) mirrored(h *history.History) history.Result {
 			for k, v := range f.values[i] {
 				at, n := place{out.Shard, out.Records[k].Seq}, f.of(v)
 				if n == nil {
-					return refute(h, []int{i}, "got record %s from region %s's mirror of %s, but no client sent it",
+					return refute(h, []int{i}, "got record %s from region %s's mirror of shard %s, but no client sent that record",
 						v, region, out.Shard)
 				}
 				if want := original[at]; want != nil && want != v {
@@ -167,11 +167,11 @@ func (f *facts) replaced(read int, at place, got, want *value) history.Result {
 	polled := ""
 	if poll >= 0 {
 		ops = append(ops, poll)
-		polled = fmt.Sprintf(", and %s returned %s there", cite(&f.h.Ops[poll]), want)
+		polled = fmt.Sprintf(", and %s returned record %s there", cite(&f.h.Ops[poll]), want)
 	}
 	op := &f.h.Ops[read]
 	return refute(f.h, append(ops, read), "got record %s from region %s's mirror at %s, but the shard acknowledged that offset "+
-		"for record %s to %s%s", got, op.Region, at, want, cite(&f.h.Ops[ack]), polled)
+		"for record %s in reply to %s%s", got, op.Region, at, want, cite(&f.h.Ops[ack]), polled)
 }
 
 // firstWith returns the positions of the first acknowledged send and the first poll that have v at a place, or -1.
@@ -274,7 +274,7 @@ func (j *judge) lag(h *history.History) history.Result {
 		if !out.Copy {
 			if region, _ := f.served(home, op.Call); settled && region != op.Region && op.Call > j.healthy {
 				return refute(h, []int{i},
-					"of %s is not marked as coming from a mirror, but region %s does not serve that shard",
+					"for shard %s got a reply that is not marked as coming from a mirror, but region %s does not serve that shard",
 					out.Shard, op.Region)
 			}
 			continue
@@ -283,7 +283,7 @@ func (j *judge) lag(h *history.History) history.Result {
 			labels++
 			if must := before(acks[out.Shard], op.Call-label); must > out.End {
 				return citing(refute(h, []int{i},
-					"shows a lag of %s for region %s's mirror of %s, but the mirror lacks offset %d, which is older",
+					"shows a lag of %s for region %s's mirror of shard %s, but the mirror lacks offset %d, which is older than that lag",
 					label-time.Millisecond, op.Region, out.Shard, must), f.ackOf(place{out.Shard, must}))
 			}
 		}
@@ -293,7 +293,7 @@ func (j *judge) lag(h *history.History) history.Result {
 		bounded++
 		if must := before(acks[out.Shard], op.Call-j.lagBound); must > out.End {
 			return citing(refute(h, []int{i},
-				"shows that region %s's mirror of %s lacks offset %d, %s after its acknowledgement; the limit is %s",
+				"shows that region %s's mirror of shard %s lacks offset %d, %s after its acknowledgement; the limit is %s",
 				op.Region, out.Shard, must, op.Call-reached(acks[out.Shard], must), j.lagBound), f.ackOf(place{out.Shard, must}))
 		}
 	}

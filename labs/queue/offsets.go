@@ -51,7 +51,7 @@ func (j *judge) agreement(h *history.History) history.Result {
 			case !known:
 				m[seq] = seen{v, i}
 			case there.value != v:
-				return refute(h, []int{there.op, i}, "has record %s at %s, but %s has record %s there",
+				return refute(h, []int{there.op, i}, "shows record %s at %s, but %s shows record %s there",
 					v, place{shard, seq}, cite(&h.Ops[there.op]), there.value)
 			default:
 				again++
@@ -64,7 +64,7 @@ func (j *judge) agreement(h *history.History) history.Result {
 			for _, r := range t.Records {
 				there, known := at[t.Shard][r.Seq]
 				if known && (there.value.Producer != r.Producer || there.value.Number != r.Number || there.value.Text != r.Value) {
-					return refute(h, []int{there.op, i}, "has record %s at %s, but %s has record %s there",
+					return refute(h, []int{there.op, i}, "shows record %s at %s, but %s shows record %s there",
 						name(r.Producer, r.Number), place{t.Shard, r.Seq}, cite(&h.Ops[there.op]), there.value)
 				}
 			}
@@ -87,17 +87,17 @@ func (j *judge) dense(h *history.History) history.Result {
 		next := after + 1
 		for _, r := range out.Records {
 			if r.Seq != next {
-				return refute(h, []int{i}, "of %s returned offset %d where %d was next", out.Shard, r.Seq, next)
+				return refute(h, []int{i}, "for shard %s returned offset %d where offset %d was expected", out.Shard, r.Seq, next)
 			}
 			next++
 		}
 		shown += len(out.Records)
 		if next-1 > max(out.End, after) {
-			return refute(h, []int{i}, "returned offset %d of %s, but reports that the shard ends at %d",
+			return refute(h, []int{i}, "returned offset %d of shard %s, but reports that the shard ends at offset %d",
 				next-1, out.Shard, out.End)
 		}
 		if len(out.Records) == 0 && after < out.End {
-			return refute(h, []int{i}, "returned no record after offset %d, although %s ends at %d", after, out.Shard, out.End)
+			return refute(h, []int{i}, "returned no record after offset %d, although shard %s ends at %d", after, out.Shard, out.End)
 		}
 	}
 	return judging.Enough(history.Passed("all %d records were returned in sequence", shown), shown, 50, "records were returned")
@@ -155,7 +155,7 @@ func (j *judge) producerOrder(h *history.History) history.Result {
 		for i := 1; i < len(list); i++ {
 			a, b := list[i-1], list[i]
 			if a.producer == b.producer && a.of[by] == b.of[by] && b.number <= a.number {
-				return refute(h, []int{a.op, b.op}, "put record %s at %s, after record %s at %s",
+				return refute(h, []int{a.op, b.op}, "put record %s at %s, after record %s at %s, which violates the producer's sequence order",
 					name(b.producer, b.number), b.place, name(a.producer, a.number), a.place)
 			}
 		}
@@ -189,7 +189,7 @@ func (j *judge) fifo(h *history.History) history.Result {
 				ops, shown = append([]int{i}, ops...), ", as "+cite(&h.Ops[i])+" shows"
 			}
 		}
-		return refute(h, ops, "to key %s got %s%s, but an earlier send had been acknowledged with %s at %s",
+		return refute(h, ops, "for key %s got %s%s, but an earlier send had been acknowledged with %s at %s; a later send must come later in the log",
 			later.In.(q.Send).Key, place{b.Shard, b.Seq}, shown, place{a.Shard, a.Seq}, earlier.Return)
 	}
 	return r

@@ -45,7 +45,7 @@ func (j *judge) torn(h *history.History) history.Result {
 			for _, end := range p.Declared {
 				if b, torn := within(end); torn {
 					return refute(h, []int{b.op},
-						"got offsets %d to %d of %s, but failover %d ended that shard at offset %d",
+						"got offsets %d to %d of shard %s, but failover %d ended that shard at offset %d",
 						b.first, b.last, end.Shard, p.Generation, end.Seq)
 				}
 			}
@@ -68,7 +68,7 @@ func (j *judge) torn(h *history.History) history.Result {
 			looked++
 			if b, torn := within(end); torn {
 				return refute(h, []int{b.op, i},
-					"shows that region %s's mirror of %s ends at offset %d, inside the send at offsets %d to %d",
+					"shows that region %s's mirror of shard %s ends at offset %d, inside the send at offsets %d to %d",
 					op.Region, end.Shard, end.Seq, b.first, b.last)
 			}
 		}

@@ -11,9 +11,9 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// cite names an operation in a reason: "c3's poll at 12.345 s".
+// cite names an operation in a reason: "client c3's poll request at 12.345 s".
 func cite(op *history.Op) string {
-	return fmt.Sprintf("%s's %s at %s", op.Client, typeName(op.In), judging.Seconds(op.Call))
+	return fmt.Sprintf("client %s's %s request at %s", op.Client, typeName(op.In), judging.Seconds(op.Call))
 }
 
 // citing adds operations to those that show a failure, without changing its reason. It ignores -1.

@@ -113,7 +113,7 @@ func (j *judge) undrained(h *history.History) (left []string) {
 		for _, s := range last[home].Out.(q.Described).Shards {
 			for _, group := range []string{plainGroup, sinkGroup} {
 				if at := done[progress{group, s.Shard}]; at < s.End && joined[[2]string{home, group}] {
-					left = append(left, fmt.Sprintf("group %s has committed %d of %d records of %s", group, at, s.End, s.Shard))
+					left = append(left, fmt.Sprintf("group %s has committed %d of %d records of shard %s", group, at, s.End, s.Shard))
 				}
 			}
 		}

@@ -18,7 +18,7 @@ func (j *judge) refusedAreAbsent(h *history.History) history.Result {
 		}
 		refused++
 		if n := f.names[id{in.Producer, in.Number}]; n.placed && !n.tail {
-			return citing(refute(h, []int{i}, "of record %s to key %s was refused, but that record is at %s",
+			return citing(refute(h, []int{i}, "for record %s with key %s was refused, but that record is in the log at %s",
 				name(in.Producer, in.Number), in.Key, n.at), f.firstShowing(id{in.Producer, in.Number}))
 		}
 	}
@@ -63,7 +63,7 @@ func (j *judge) caused(h *history.History) history.Result {
 			}
 			asked[in.Producer] = max(asked[in.Producer], last)
 			if is && asked[in.Producer] <= last && !j.askedLater(h, i, last) {
-				return refute(h, []int{i}, "of record %s was refused (%s), but its producer had used no higher "+
+				return refute(h, []int{i}, "for record %s was refused (%s), but its producer had used no higher "+
 					"sequence number",
 					name(in.Producer, in.Number), no.Why)
 			}
@@ -106,7 +106,7 @@ func (j *judge) undone(h *history.History) history.Result {
 		}
 		said++
 		if n := f.names[id{in.Producer, in.Number}]; n.placed || n.tail {
-			return citing(refute(h, []int{i}, "of record %s was reported as not applied (%s), but it was applied",
+			return citing(refute(h, []int{i}, "for record %s was reported as not applied (%s), but the send was applied",
 				name(in.Producer, in.Number), no.Why), f.firstShowing(id{in.Producer, in.Number}))
 		}
 	}
@@ -140,7 +140,7 @@ func (j *judge) says(h *history.History) history.Result {
 				waited = min(waited, gatewayWait)
 			}
 			if waited > within {
-				return refute(h, []int{i}, "is invalid, and %s did not reject it within %s, although no fault was active",
+				return refute(h, []int{i}, "has invalid arguments, but gateway %s did not reject it within %s, although no fault was active",
 					op.Node, within)
 			}
 			if op.Out != nil {
@@ -154,7 +154,7 @@ func (j *judge) says(h *history.History) history.Result {
 			continue
 		}
 		if asked++; op.Out == nil {
-			return refute(h, []int{i}, "got no reply from %s for %s, although that node was running",
+			return refute(h, []int{i}, "got no reply from gateway %s for %s, although that node was running",
 				op.Node, op.Return-op.Call)
 		}
 	}

@@ -44,7 +44,7 @@ func (j *judge) snapshots(h *history.History) history.Result {
 			case h.Events[k].At > op.Return+snapshotWithin:
 				if taken++; d.Snapshot < at {
 					return refute(h, []int{i},
-						"succeeded when group %s was at entry %d, but at %s the last snapshot of %s was still at entry %d",
+						"succeeded when group %s was at entry %d, but at %s the last snapshot of node %s was still at entry %d",
 						in.Group, at, h.Events[k].At, h.Events[k].Node, d.Snapshot)
 				}
 			}
@@ -66,7 +66,7 @@ func (j *judge) compacted(h *history.History) history.Result {
 		digests++
 		limit := judging.LogLimit(every, d.Index)
 		if since, long := over.Exceeds(e, d.Group, d.Kept, limit); long {
-			return refute(h, nil, "%s kept %d log entries of group %s at %s, and had been over its limit of %d since %s",
+			return refute(h, nil, "node %s kept %d log entries of group %s at %s, and had been over its limit of %d since %s",
 				e.Node, d.Kept, d.Group, e.At, limit, since)
 		}
 	}

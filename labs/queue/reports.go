@@ -93,8 +93,8 @@ func (j *judge) fenced(h *history.History) history.Result {
 			for _, p := range f.promotions[b.Home] {
 				if p.Generation == b.Generation && (p.Region != b.Region || !reflect.DeepEqual(p.Declared, b.Declared)) {
 					return refute(h, nil,
-						"nodes disagree on failover %d of keyspace %s: at %s, %s has region %s with ends %s, "+
-							"but others have region %s with ends %s",
+						"nodes disagree on failover %d of keyspace %s: at %s, node %s reports new region %s with final shard offsets %s, "+
+							"but other nodes report region %s with final shard offsets %s",
 						b.Generation, b.Home, e.At, e.Node, b.Region, endsNotIn(b.Declared, p.Declared), p.Region, endsNotIn(p.Declared, b.Declared))
 				}
 			}
@@ -104,7 +104,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 			}
 			if slices.ContainsFunc(learnt[e.Node][b.Home], func(p promotion) bool { return p.Generation >= b.Generation }) && len(judging.LosesData.Windows(h.Windows)) == 0 {
 				return refute(h, nil,
-					"%s learned of failover %d of keyspace %s a second time at %s, so it had forgotten the failover",
+					"node %s learned of failover %d of keyspace %s a second time at %s, so it had forgotten the failover",
 					e.Node, b.Generation, b.Home, e.At)
 			}
 			learnt[e.Node][b.Home] = append(learnt[e.Node][b.Home], promotion{Promoted: q.Promoted{Generation: b.Generation}, at: e.At})
@@ -130,7 +130,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 		for _, l := range learnt[op.Node][home] {
 			if l.Generation > generationOf(out.Shard) && l.at < op.Call {
 				return refute(h, []int{i},
-					"got offset %d of %s from %s, which had known since %s that failover %d excludes that offset",
+					"got offset %d of shard %s from node %s, which had known since %s that failover %d excludes that offset",
 					out.Seq, out.Shard, op.Node, l.at, l.Generation)
 			}
 		}
@@ -149,7 +149,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 		for k := range in.Values {
 			if _, listed := tails[home][id{in.Producer, in.Number + uint64(k)}]; !listed && !f.canonical(out.Shard, out.Seq+uint64(k)) {
 				return citing(refute(h, []int{i},
-					"got offset %d of %s, which a failover left out, but no report lists that record",
+					"got offset %d of shard %s, which a failover left out, but no report lists that record",
 					out.Seq+uint64(k), out.Shard), f.finalReport(out.Shard))
 			}
 		}
@@ -181,7 +181,7 @@ func (j *judge) conserved(h *history.History) history.Result {
 			last, other := f.final(home, region)
 			if last != nil && other != nil && !reflect.DeepEqual(last.out, other.out) {
 				return refute(h, []int{other.op, last.op},
-					"on keyspace %s differs from the report that region %s gave just before",
+					"for keyspace %s returned a report that differs from the one that region %s gave just before",
 					home, region)
 			}
 			if last == nil && f.vain(home, region) {
@@ -211,7 +211,7 @@ func (j *judge) conserved(h *history.History) history.Result {
 					name(at.producer, at.number), n.at), f.firstShowing(at), f.lastListing(home, at))
 			case !n.placed && tail[at]:
 				return citing(refute(h, []int{n.op},
-					"has record %s, which the final report on keyspace %s lists as resent, but no client found it in the log",
+					"contains record %s, which the final report on keyspace %s lists as resent, but no client found that record in the log",
 					name(at.producer, at.number), home), f.lastListing(home, at))
 			}
 		}
@@ -227,7 +227,7 @@ func (j *judge) conserved(h *history.History) history.Result {
 				}
 				if _, listed := tail[id{in.Producer, in.Number + uint64(k)}]; !listed {
 					return citing(refute(h, []int{i},
-						"to key %s was acknowledged at offset %d of %s, but after recovery that record is neither in the log nor in a report",
+						"for key %s was acknowledged at offset %d of shard %s, but after recovery that record is neither in the log nor in a report",
 						in.Key, out.Seq+uint64(k), out.Shard), f.finalReport(out.Shard))
 				}
 			}
@@ -307,11 +307,11 @@ func (j *judge) everywhere(h *history.History) history.Result {
 			switch {
 			case i < 0:
 				return refute(h, []int{all.op, o.op},
-					"shows no mirror of %s in region %s, %s after the serving region listed that shard",
+					"shows no mirror of shard %s in region %s, %s after the serving region listed that shard",
 					s.Shard, o.Region, op.Call-h.Ops[all.op].Return)
 			case o.Shards[i].End < s.End:
 				return refute(h, []int{all.op, o.op},
-					"shows that region %s's mirror of %s ends at offset %d, %s after the shard had reached %d",
+					"shows that region %s's mirror of shard %s ends at offset %d, %s after the shard had reached offset %d",
 					o.Region, s.Shard, o.Shards[i].End, op.Call-h.Ops[all.op].Return, s.End)
 			}
 		}

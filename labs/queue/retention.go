@@ -70,7 +70,7 @@ func (j *judge) kept(h *history.History) history.Result {
 			for _, a := range asked[s.Shard] {
 				if a.seq < s.First && a.at > op.Call-j.keptLeast() {
 					return refute(h, []int{i},
-						"shows that %s has dropped offset %d, which was sent only %s earlier; records are kept for %s",
+						"shows that shard %s has dropped offset %d, which was sent only %s earlier; records are kept for %s",
 						s.Shard, a.seq, op.Call-a.at, j.keptLeast())
 				}
 			}
@@ -84,7 +84,7 @@ func (j *judge) kept(h *history.History) history.Result {
 				allowed := agedBy + time.Duration(f.leaders(s.Group, at))*j.clockLag() + j.faultTime(h, at, op.Call)
 				if op.Call-at > allowed {
 					return refute(h, []int{i},
-						"shows that %s still holds offset %d, which both groups have committed, %s after its acknowledgement; the limit is %s",
+						"shows that shard %s still holds offset %d, which both groups have committed, %s after its acknowledgement; the limit is %s",
 						s.Shard, s.First, op.Call-at, allowed)
 				}
 			}
@@ -135,7 +135,7 @@ func (j *judge) dropped(h *history.History) history.Result {
 				for _, k := range kept[s.Shard] {
 					if looked++; k.at+j.mirroredBy() < op.Call && k.seq > s.First {
 						return refute(h, []int{i},
-							"shows that region %s's mirror of %s still holds offset %d, %s after the shard had dropped it",
+							"shows that region %s's mirror of shard %s still holds offset %d, %s after the shard had dropped it",
 							out.Region, s.Shard, s.First, op.Call-k.at)
 					}
 				}
@@ -151,7 +151,7 @@ func (j *judge) dropped(h *history.History) history.Result {
 			committed := dealt < op.Call-j.droppedAfter() && !f.changed(home, dealt, dealt+j.droppedAfter())
 			if looked++; age >= j.Retention+j.ClockStep && committed && f.leaders(s.Group, op.Call-j.clockLag()) == 0 {
 				return refute(h, []int{i},
-					"shows that %s still holds offset %d, which is %s old and which both groups have committed",
+					"shows that shard %s still holds offset %d, which is %s old and which both groups have committed",
 					s.Shard, s.First, age)
 			}
 			list := acks[s.Shard]
@@ -160,7 +160,7 @@ func (j *judge) dropped(h *history.History) history.Result {
 				continue
 			}
 			if real := op.Call - list[at].at; real > age+time.Duration(1+f.leaders(s.Group, list[at].at))*j.clockLag() {
-				return refute(h, []int{i}, "shows offset %d of %s as %s old, but it was acknowledged %s earlier",
+				return refute(h, []int{i}, "shows offset %d of shard %s as %s old, but it was acknowledged %s earlier",
 					s.First, s.Shard, age, real)
 			}
 		}

@@ -73,7 +73,7 @@ func (j *judge) shared(h *history.History) history.Result {
 			}
 			if alone++; taken != 1<<16 {
 				return refute(h, []int{i},
-					"made it the only consumer of a new group, but its shards cover only %d of %d hashes",
+					"made the client the only consumer of a new group, but its shards cover only %d of %d hashes",
 					taken, 1<<16)
 			}
 		}
@@ -85,7 +85,7 @@ func (j *judge) shared(h *history.History) history.Result {
 		for _, c := range out.Shards {
 			if who, known := of[c.Shard]; known && who != in.Member {
 				return refute(h, []int{i},
-					"assigned %s to consumer %s in generation %d of group %s, in which %s already had that shard",
+					"assigned shard %s to consumer %s in generation %d of group %s, in which consumer %s already had that shard",
 					c.Shard, in.Member, g.number, in.Group, who)
 			}
 			of[c.Shard] = in.Member
@@ -129,7 +129,7 @@ func (j *judge) waited(h *history.History) history.Result {
 		took, wait := op.Return-op.Call, time.Duration(in.WaitMs)*time.Millisecond
 		if len(out.Records) == 0 && !out.Sealed {
 			if empty++; took < wait-j.Tick-2*waitLeast {
-				return refute(h, []int{i}, "of %s returned empty after %s, but was to wait for %s", in.Shard, took, wait)
+				return refute(h, []int{i}, "for shard %s returned no records after %s, but should have waited for %s", in.Shard, took, wait)
 			}
 		}
 		if n := len(out.Records); n > 0 {

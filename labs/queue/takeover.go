@@ -96,8 +96,8 @@ func (j *judge) promotionWaits(h *history.History) history.Result {
 				}
 				if last := out.Seq + uint64(len(op.In.(q.Send).Values)) - 1; p.ends[out.Shard] < last {
 					return refute(h, []int{k},
-						"got offset %d of %s, but the failover to region %s completed without that record "+
-							"only %s after the request",
+						"got offset %d of shard %s, but the failover to region %s completed without that record "+
+							"only %s after the failover was requested",
 						last, out.Shard, p.Region, p.at-asked)
 				}
 			}
@@ -124,7 +124,7 @@ func (j *judge) promotionWaits(h *history.History) history.Result {
 			continue
 		}
 		if waited++; !f.changed(r.home, r.from, r.from+j.waitsMost()) {
-			return refute(h, []int{r.op}, "of keyspace %s to region %s did not complete within %s, while region %s was cut off",
+			return refute(h, []int{r.op}, "to move keyspace %s to region %s did not complete within %s, while region %s was cut off",
 				r.home, r.to, j.waitsMost(), served)
 		}
 	}

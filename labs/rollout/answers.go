@@ -22,7 +22,7 @@ const (
 // wrongly returns the failure for an answer. The formatted text follows the user and the version.
 func (f *facts) wrongly(a *ask, format string, args ...any) history.Result {
 	op := &f.h.Ops[a.op]
-	return history.Refuted([]int{a.op}, "at %s, %s answered user %d (%s) with version %d%s",
+	return history.Refuted([]int{a.op}, "at %s, server %s answered user %d (client %s) with version %d%s",
 		seconds(op.Call), op.Node, a.in.User, op.Client, a.out.Version, fmt.Sprintf(format, args...))
 }
 
@@ -191,7 +191,7 @@ func differencesAreReal(f *facts) history.Result {
 			continue
 		}
 		version := op.In.(r.Compare).Version
-		about := fmt.Sprintf("the shadow test report for version %d that %s read at %s",
+		about := fmt.Sprintf("the shadow test report for version %d that client %s read at %s",
 			version, op.Client, seconds(op.Call))
 		t := of[version]
 		if t == nil {

@@ -166,12 +166,12 @@ func linearizable(f *facts) history.Result {
 		Step: func(s uint64, in, out any) (uint64, error) {
 			if c, changes := in.(change); changes {
 				if uint64(c) != s+1 {
-					return s, fmt.Errorf("the last entry is %d", s)
+					return s, fmt.Errorf("the last log entry is %d", s)
 				}
 				return s + 1, nil
 			}
 			if at, ok := out.(r.At); ok && at.Entry != s {
-				return s, fmt.Errorf("the last entry is %d", s)
+				return s, fmt.Errorf("the last log entry is %d", s)
 			} else if ok && !f.shows(at) {
 				return s, fmt.Errorf("entry %d has a different rollout step, score or freeze flag", s)
 			}

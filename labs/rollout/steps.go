@@ -49,7 +49,7 @@ func (f *facts) unfounded(step, e *entry, reported map[string][]r.Tried) string 
 	for k, server := range e.Score.Servers {
 		claim := e.Score.Tried[k]
 		if claim.Since != step.Since || !slices.ContainsFunc(reported[server], func(t r.Tried) bool { return sameTried(t, claim) }) {
-			return "the decision used results that " + server + " never reported"
+			return "the decision used results that server " + server + " never reported"
 		}
 	}
 	var errors, provenErrors, answers, provenAnswers int
@@ -63,7 +63,7 @@ func (f *facts) unfounded(step, e *entry, reported map[string][]r.Tried) string 
 	tried, proven := answers+errors, max(1, provenAnswers+provenErrors)
 	switch {
 	case answers < r.Enough:
-		return "it had given only " + judging.Count(answers, "answer")
+		return "the version had given only " + judging.Count(answers, "answer")
 	case 100*errors*proven > (100*provenErrors+r.ErrorsWithin*proven)*tried:
 		return fmt.Sprintf("%d of its %d requests had failed", errors, tried)
 	case len(times) != answers || len(provenTimes) != provenAnswers || provenAnswers == 0:
@@ -154,7 +154,7 @@ func badStaysSmall(f *facts) history.Result {
 			over := ops[total/100]
 			return history.Refuted([]int{over.Index},
 				"version %d fails on many inputs, but received %d of %d user requests; "+
-					"it exceeded the 1%% limit with the request of %s at %s",
+					"it exceeded the 1%% limit with the request of client %s at %s",
 				t.version, len(ops), total, over.Client, seconds(over.Call))
 		}
 	}

@@ -27,7 +27,7 @@ type version struct {
 func (j *judge) linearizable(f *facts) history.Result {
 	for _, shard := range f.book.Shards {
 		if f.book.Logs[shard].First > 0 {
-			return history.Skipped("the start of the log of %s was compacted before an auditor read it", shard)
+			return history.Skipped("the start of the log of shard %s was compacted before an auditor read it", shard)
 		}
 	}
 	read := map[string]bool{}
@@ -87,7 +87,7 @@ func (j *judge) linearizable(f *facts) history.Result {
 				return fmt.Sprintf("change %d", v.number)
 			}
 			balance, _ := out.([2]int64)
-			return fmt.Sprintf("read %d with %d reserved", balance[0], balance[1])
+			return fmt.Sprintf("read a balance of %d with %d reserved", balance[0], balance[1])
 		},
 	}, ops, linear.Budget{}).Result()
 	if r.Verdict == history.Pass {
@@ -133,11 +133,11 @@ func (j *judge) strictBalances(f *facts) history.Result {
 				at++
 			}
 			if high.op != nil && a.size < high.size {
-				return citing(byClient(a.op, "read a stale balance of %s: it is as of size %d, but %s had already seen size %d of %s at %s",
+				return citing(byClient(a.op, "read a stale balance of account %s at log size %d: client %s had already seen size %d of shard %s at %s",
 					out.Account, a.size, high.op.Client, high.size, shard, judging.Seconds(high.op.Return)), high.op)
 			}
 			if v, known := f.book.Balance(out.Account, a.size); known && (v.Posted != out.Posted || v.Pending != out.Pending && f.book.Logs[shard].First == 0) {
-				return citing(byClient(a.op, "read that %s holds %d with %d reserved, but the log at size %d gives %d with %d reserved",
+				return citing(byClient(a.op, "read that account %s holds %d with %d reserved, but the log at size %d gives %d with %d reserved",
 					out.Account, out.Posted, out.Pending, a.size, v.Posted, v.Pending), f.request(f.paymentAt(shard, v.Index)))
 			}
 		}
@@ -156,7 +156,7 @@ func (j *judge) honestStatements(f *facts) history.Result {
 		}
 		in := f.h.Ops[i].In.(s.GetStatement)
 		if in.AsOf > 0 && out.Head.Size != in.AsOf {
-			return byClient(&f.h.Ops[i], "requested a statement of %s as of size %d, and got one as of size %d",
+			return byClient(&f.h.Ops[i], "requested a statement of account %s as of log size %d, but got one as of log size %d",
 				in.Account, in.AsOf, out.Head.Size)
 		}
 		opening, lines, closing, known := f.book.Statement(out.Account, out.From, out.Head.Size)
@@ -166,8 +166,8 @@ func (j *judge) honestStatements(f *facts) history.Result {
 		folded++
 		same := opening == out.Opening && closing == out.Closing && slices.EqualFunc(lines, out.Lines, func(a ledger.Line, b s.Line) bool { return a == ledger.Line(b) })
 		if !same {
-			r := byClient(&f.h.Ops[i], "got a statement of %s from %s for sizes %d to %d that goes from %d to %d in %s; "+
-				"the log goes from %d to %d in %s", out.Account, f.h.Ops[i].Node, out.From, out.Head.Size,
+			r := byClient(&f.h.Ops[i], "got a statement of account %s from node %s for log sizes %d to %d whose balance goes from %d to %d in %s; "+
+				"in the log, the balance goes from %d to %d in %s", out.Account, f.h.Ops[i].Node, out.From, out.Head.Size,
 				out.Opening, out.Closing, judging.Count(len(out.Lines), "line"), opening, closing, judging.Count(len(lines), "line"))
 			return citing(r, f.request(f.book.Payments[firstDifference(lines, out.Lines)]))
 		}

@@ -53,17 +53,17 @@ func (j *judge) operated(f *facts) history.Result {
 func adminRequest(in any) string {
 	switch in := in.(type) {
 	case s.CloseWindow:
-		return "to close a window of " + in.Region
+		return "to close a window of region " + in.Region
 	case s.Plant:
-		return "to inject a discrepancy in " + in.Shard
+		return "to inject a discrepancy in shard " + in.Shard
 	case s.Compact:
-		return "to compact " + in.Shard
+		return "to compact shard " + in.Shard
 	case s.TakeSnapshot:
-		return "for a snapshot of " + in.Shard
+		return "for a snapshot of shard " + in.Shard
 	case s.Reconcile:
 		return "to reconcile"
 	case s.Lead:
-		return "to transfer " + in.Shard + " to " + string(in.Node)
+		return "to transfer the leadership of shard " + in.Shard + " to node " + string(in.Node)
 	case s.Service:
 		return "to set the FX engine " + in.Be
 	case s.Scrub:
@@ -86,7 +86,7 @@ func (f *facts) overdue(region string) (r history.Result, bad bool) {
 			age := time.Duration(before.Time - opened.Time) // after an idle period, only the next entry advances ledger time
 			request := f.request(f.book.Payments[e.Payment])
 			if request != nil && request.Call >= f.h.Healed+judging.Recovery && age > f.tuning.WindowLength+judging.Recovery {
-				return f.byEntry(e, "after recovery, window %d of %s has been open for %s, but should close after %s",
+				return f.byEntry(e, "after recovery, window %d of region %s has been open for %s, but should close after %s",
 					window, region, judging.Seconds(age), judging.Limit(f.tuning.WindowLength)), true
 			}
 		}
@@ -95,7 +95,7 @@ func (f *facts) overdue(region string) (r history.Result, bad bool) {
 		}
 		opened, window = e, e.Size+1
 		if f.book.Settled[ledger.Place{Region: region, Window: e.Size}] == nil && now.Time-e.Time > int64(judging.Recovery) {
-			return f.byEntry(e, "window %d of %s is closed, and was not settled %s later", e.Size, region, ledgerSeconds(now.Time-e.Time)), true
+			return f.byEntry(e, "window %d of region %s is closed, and was not settled %s later", e.Size, region, ledgerSeconds(now.Time-e.Time)), true
 		}
 	}
 	return r, false
@@ -126,7 +126,7 @@ func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 			}
 			if x == nil || x.Planted == nil {
 				if f.readToEnd() && f.book.Logs[in.Shard].First == 0 {
-					return byClient(op, "injected discrepancy %q in %s, but the log does not have it",
+					return byClient(op, "injected discrepancy %q in shard %s, but the log does not have it",
 						in.Item, in.Shard), true
 				}
 				continue
@@ -134,7 +134,7 @@ func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 			add(in.Shard, x.Planted)
 			want := ledger.Leg{Account: in.Shard + "/@due." + in.With + "/" + in.Currency, Amount: in.Amount}
 			if x.Planted.Legs[0] != want {
-				return byClient(op, "injected a discrepancy of %d on %s, but entry %d has %d on %s",
+				return byClient(op, "injected a discrepancy of %d on account %s, but entry %d has %d on account %s",
 					want.Amount, want.Account, x.Planted.Index, x.Planted.Legs[0].Amount, x.Planted.Legs[0].Account), true
 			}
 		case s.Reconciled:
@@ -155,7 +155,7 @@ func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 		}
 		for _, d := range all {
 			if d.shard == ledger.Shard(out.Account) && d.at < op.Call && out.Size <= d.index {
-				return citing(byClient(op, "read a balance from before entry %d of %s, although that entry's admin request had "+
+				return citing(byClient(op, "read a balance from before entry %d of shard %s, although that entry's admin request had "+
 					"completed at %s", d.index, d.shard, judging.Seconds(d.at)), &f.h.Ops[d.op]), true
 			}
 		}

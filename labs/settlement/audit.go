@@ -53,7 +53,7 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 		case s.Receipt:
 			given = append(given, out.Head)
 			if e := a.Book.Logs[out.Entry.Shard].At(out.Entry.Index); e != nil && e.Leaf != leafOf(&out.Entry) {
-				return byClient(&h.Ops[i], "got a receipt for entry %d of %s, but the disks have a different entry there", e.Index, e.Shard)
+				return byClient(&h.Ops[i], "got a receipt for entry %d of shard %s, but the disks have a different entry there", e.Index, e.Shard)
 			}
 		case s.Statement:
 			given = append(given, out.Head)
@@ -65,7 +65,7 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 		for _, head := range given {
 			root, known := a.Root(head.Shard, head.Size)
 			if head.Size > 0 && (!known || root != ledger.Hash(head.Root)) {
-				return byClient(&h.Ops[i], "got a root of %s at size %d, but the entries on the disks do not have that root", head.Shard, head.Size)
+				return byClient(&h.Ops[i], "got a Merkle root of shard %s at log size %d, but the entries on the disks do not have that root", head.Shard, head.Size)
 			}
 			heads++
 		}

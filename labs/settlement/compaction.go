@@ -62,7 +62,7 @@ func (f *facts) wrongOpening() (r history.Result, bad bool) {
 		}
 		for _, account := range sortedKeys(left) {
 			if v, known := f.book.Balance(account, out.Base); known && v.Posted != left[account] {
-				return byClient(op, "read from %s that compaction left %d on %s, but the entries below %d sum to %d",
+				return byClient(op, "read from node %s that compaction left %d on account %s, but the entries below index %d sum to %d",
 					op.Node, left[account], account, out.Base, v.Posted), true
 			}
 		}
@@ -79,7 +79,7 @@ func (f *facts) uncompacted() (r history.Result, bad bool) {
 		case s.Entries:
 			for _, e := range compactions[out.Shard] {
 				if e.Index < out.Head.Size && out.Base < e.Size {
-					return byClient(op, "read from %s that the log of %s starts at entry %d, but entry %d drops those below %d",
+					return byClient(op, "read from node %s that the log of shard %s starts at entry %d, but entry %d drops those below %d",
 						op.Node, out.Shard, out.Base, e.Index, e.Size), true
 				}
 			}
@@ -92,7 +92,7 @@ func (f *facts) uncompacted() (r history.Result, bad bool) {
 			full := f.sizeBefore(in.Shard, op.Call) / s.SegmentSize
 			below := (full - min(full, f.tuning.KeptSegments)) * s.SegmentSize
 			if below > log.First && !slices.ContainsFunc(compactions[in.Shard], func(e *ledger.Entry) bool { return e.Size >= below }) {
-				return byClient(op, "got the reply that %s is compacted, but the entries below %d were not dropped", in.Shard, below), true
+				return byClient(op, "got the reply that shard %s is compacted, but the entries below index %d were not dropped", in.Shard, below), true
 			}
 		}
 	}

@@ -57,7 +57,7 @@ func (f *facts) overwritten(ack *history.Op, paid s.Paid) (r history.Result, bad
 	home := ledger.Home(paid.Payment)
 	accepted, err := strconv.ParseUint(strings.TrimPrefix(paid.Payment, home+"-"), 10, 64)
 	if err != nil || f.book.Logs[home] == nil {
-		return lost(ack, "that name does not refer to an entry of any shard"), true
+		return lost(ack, "that payment id does not refer to an entry of any shard"), true
 	}
 	matches := func(e *ledger.Entry, index uint64) bool {
 		if index == accepted {
@@ -69,7 +69,7 @@ func (f *facts) overwritten(ack *history.Op, paid s.Paid) (r history.Result, bad
 		for _, version := range f.versions(home, index) {
 			if e, err := ledger.Decode(version.data); err == nil && !matches(e, index) {
 				read := &f.h.Ops[version.op]
-				return citing(lost(ack, "at %s %s served entry %d of %s as %s",
+				return citing(lost(ack, "at %s, node %s served entry %d of shard %s as %s",
 					judging.Seconds(read.Return), read.Node, index, home, describe(e)), read), true
 			}
 		}
@@ -94,11 +94,11 @@ func describe(e *ledger.Entry) string {
 func (f *facts) truncated(ack *history.Op, paid s.Paid, read *history.Op) (r history.Result, bad bool) {
 	log := f.book.Logs[ledger.Home(paid.Payment)]
 	if read != nil && ack.Return < read.Call && read.Out.(s.Balance).Size <= paid.Index {
-		return citing(lost(ack, "at %s, after recovery, the log of %s ended before entry %d",
+		return citing(lost(ack, "at %s, after recovery, the log of shard %s ended before entry %d",
 			judging.Seconds(read.Return), log.Shard, paid.Index), read), true
 	}
 	if !log.Open && log.End() <= paid.Index {
-		return citing(lost(ack, "the final log of %s ends before entry %d", log.Shard, paid.Index), f.endOf(log)), true
+		return citing(lost(ack, "the final log of shard %s ends before entry %d", log.Shard, paid.Index), f.endOf(log)), true
 	}
 	return r, false
 }
@@ -146,10 +146,10 @@ func (j *judge) durableBeforeAck(f *facts) history.Result {
 	reported := map[string]time.Duration{} // by payment, the time of the first report
 	for e, d := range events[s.Durable](f.h) {
 		if !slices.Contains(d.Nodes, nodes.ID(e.Node)) {
-			return citing(byNode(e, "acknowledged payment %s before it was on its own disk", d.Payment), f.ackOf(d.Payment))
+			return citing(byNode(e, "acknowledged payment %s before the payment was on its own disk", d.Payment), f.ackOf(d.Payment))
 		}
 		if j.layout.spread(d.Nodes) < 2 {
-			return citing(byNode(e, "acknowledged payment %s when it was stored in one cloud only, on %s",
+			return citing(byNode(e, "acknowledged payment %s when the payment was stored in one cloud only, on %s",
 				d.Payment, judging.List(d.Nodes)), f.ackOf(d.Payment))
 		}
 		if _, known := reported[d.Payment]; !known {

@@ -199,7 +199,7 @@ func TestAReplicaGetsItsEntriesBack(t *testing.T) {
 		why  string
 	}{
 		{"all have", []history.Op{scrubbed("l1", 0), scrubbed("l2", 0)}, ""},
-		{"one lacks some", []history.Op{scrubbed("l1", 3), scrubbed("l2", 0)}, "l1 lacks 3 entries that other replicas have"},
+		{"one lacks some", []history.Op{scrubbed("l1", 3), scrubbed("l2", 0)}, "node l1 lacks 3 entries that other replicas have"},
 		{"nobody has them", []history.Op{scrubbed("l1", 3), scrubbed("l2", 3)}, ""},
 		{"it has them at last", []history.Op{scrubbed("l1", 3), scrubbed("l2", 0), scrubbed("l1", 0)}, ""},
 	} {

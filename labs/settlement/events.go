@@ -101,14 +101,14 @@ func (j *judge) verdictsGiven(f *facts) (r history.Result, bad bool) {
 	for e, x := range events[s.Screened](f.h) {
 		given[x] = true
 		if p := f.book.Payments[x.Payment]; p != nil && x.Verdict != verdictOn(x.Region, p) {
-			return byNode(e, "gave the verdict %q on payment %s from %s to %s, but its region's rules require %q",
+			return byNode(e, "gave the compliance verdict %q on payment %s from account %s to account %s, but its region's rules require %q",
 				x.Verdict, p.ID, p.Accepted.From, p.Accepted.To, verdictOn(x.Region, p)), true
 		}
 	}
 	for _, p := range f.book.Order {
 		for _, e := range p.Screened {
 			if !given[s.Screened{Payment: p.ID, Region: e.Region, Verdict: s.Verdict(e.Verdict)}] {
-				return f.byEntry(e, "payment %s has the verdict %q, which the compliance service of %s never gave",
+				return f.byEntry(e, "payment %s has the verdict %q, which the compliance service of region %s never gave",
 					p.ID, e.Verdict, e.Region), true
 			}
 		}
@@ -150,7 +150,7 @@ func (j *judge) independent(f *facts) history.Result {
 		local++
 		if e := crossed[p.ID]; e != nil {
 			c := e.Event.(s.Crossed)
-			return byNode(e, "sent a %q message about payment %s to %s, although the payment involves only %s",
+			return byNode(e, "sent a %q message about payment %s to shard %s, although the payment involves only shard %s",
 				c.What, p.ID, c.To, p.Accepted.Shard)
 		}
 	}

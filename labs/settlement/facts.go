@@ -86,16 +86,16 @@ type seenHead struct {
 func (t *seenHead) violation(format string, args ...any) history.Result {
 	what := fmt.Sprintf(format, args...)
 	if t.op == nil {
-		return history.Refuted(nil, "at %s, %s sealed a block of %s at size %d that %s",
+		return history.Refuted(nil, "at %s, node %s sealed a block of shard %s at size %d that %s",
 			judging.Seconds(t.at), t.Node, t.Shard, t.Size, what)
 	}
-	return byClient(t.op, "got a tree head of %s at size %d from %s that %s", t.Shard, t.Size, t.Node, what)
+	return byClient(t.op, "got a tree head of shard %s at size %d from node %s that %s", t.Shard, t.Size, t.Node, what)
 }
 
 // A name is an idempotency key, with the client that it belongs to.
 type name struct{ client, key string }
 
-func (n name) String() string { return fmt.Sprintf("key %q of %s", n.key, n.client) }
+func (n name) String() string { return fmt.Sprintf("key %q of client %s", n.key, n.client) }
 
 func nameOf(p *ledger.Payment) name { return name{p.Accepted.Client, p.Accepted.Key} }
 
@@ -246,7 +246,7 @@ func (f *facts) show(shard string, index uint64, data []byte, op int) {
 	}
 	f.later[position{shard, index}] = append(f.later[position{shard, index}], shown{data, op})
 	if earlier := &f.h.Ops[first.op]; f.clash == nil {
-		r := citing(byClient(&f.h.Ops[op], "read entry %d of %s from %s, and it differs from the entry that %s served at %s",
+		r := citing(byClient(&f.h.Ops[op], "read entry %d of shard %s from node %s, and it differs from the entry that node %s served at %s",
 			index, shard, f.h.Ops[op].Node, earlier.Node, judging.Seconds(earlier.Return)), earlier)
 		f.clash = &r
 	}
@@ -317,7 +317,7 @@ func (f *facts) add(l *layout) {
 func (f *facts) garble(shard string, index uint64, err error) {
 	if f.garbled == nil {
 		op := &f.h.Ops[f.entries[shard][index].op]
-		r := byClient(op, "read entry %d of %s from %s, and it is malformed: %s", index, shard, op.Node, err)
+		r := byClient(op, "read entry %d of shard %s from node %s, and it is malformed: %s", index, shard, op.Node, err)
 		f.garbled = &r
 	}
 }

@@ -78,7 +78,7 @@ func (j *judge) flipsFound(f *facts) history.Result {
 			continue
 		}
 		scrub := &f.h.Ops[i+k]
-		const missed = "completed a scrub of %s, which missed %s of %s that was changed on its disk at %s"
+		const missed = "had node %s scrub its disk, but the scrub missed %s of shard %s that was tampered with on that disk at %s"
 		entry, block, repaired := f.found(op, in)
 		switch out := scrub.Out.(s.Scrubbed); {
 		case entry > scrub.Return:
@@ -86,10 +86,10 @@ func (j *judge) flipsFound(f *facts) history.Result {
 		case block > scrub.Return:
 			return citing(byClient(scrub, missed, op.Node, "a block", in.Shard, judging.Seconds(op.Return)), op)
 		case repaired > scrub.Return && (out.Missing == 0 || out.Missing > s.SegmentSize):
-			return citing(byClient(scrub, "got the reply that %s lacks %s, but it lacks one segment of %s",
+			return citing(byClient(scrub, "got the reply that node %s lacks %s, but the node really lacks one segment of shard %s",
 				op.Node, judging.Count(out.Missing, "entry"), in.Shard), op)
 		case min(repaired, f.h.End) > entry+j.repairTime() && len(f.h.Stalls) == 0:
-			return history.Refuted([]int{i, i + k}, "at %s, %s found a changed entry of %s, and had not repaired it %s later",
+			return history.Refuted([]int{i, i + k}, "at %s, node %s found a tampered entry of shard %s, but had not repaired it %s later",
 				judging.Seconds(entry), op.Node, in.Shard, judging.Seconds(j.repairTime()))
 		}
 		r = history.Passed("%s detected the entry and the block of shard %s that were tampered with on its disk",

@@ -26,10 +26,10 @@ func TestWhatIsChangedOnADiskIsFoundAndRepaired(t *testing.T) {
 	}{
 		{"both are found", s.FlipEntry, 40, []history.Event{entry("changed", 1), block, repaired(time.Second)}, ""},
 		{"a cut is found", s.FlipCut, 40, []history.Event{entry("unreadable", 7), block, repaired(time.Second)}, ""},
-		{"the entry is not found", s.FlipEntry, 0, []history.Event{block}, "an entry of EU1"},
-		{"it is not said which", s.FlipEntry, 40, []history.Event{entry("changed", 40), block}, "an entry of EU1"},
-		{"a hash is not found", s.FlipHash, 0, []history.Event{block}, "an entry of EU1"},
-		{"the block is not found", s.FlipEntry, 40, []history.Event{entry("changed", 1), repaired(time.Second)}, "a block of EU1"},
+		{"the entry is not found", s.FlipEntry, 0, []history.Event{block}, "an entry of shard EU1"},
+		{"it is not said which", s.FlipEntry, 40, []history.Event{entry("changed", 40), block}, "an entry of shard EU1"},
+		{"a hash is not found", s.FlipHash, 0, []history.Event{block}, "an entry of shard EU1"},
+		{"the block is not found", s.FlipEntry, 40, []history.Event{entry("changed", 1), repaired(time.Second)}, "a block of shard EU1"},
 		{"nothing is said to lack", s.FlipEntry, 0, []history.Event{entry("changed", 1), block, repaired(time.Second)}, "lacks 0 entries"},
 		{"it is repaired late", s.FlipEntry, 40, []history.Event{entry("changed", 1), block, repaired(4 * time.Second)}, "had not repaired it"},
 	} {

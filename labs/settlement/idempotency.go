@@ -83,7 +83,7 @@ func (f *facts) repliesToKey(n name, count *retries) (r history.Result, bad bool
 			case f.mayForget(n, max(previous.Return, op.Return)):
 				count.expired++
 			default:
-				return citing(byClient(op, "got payment %s for %s, but %s got payment %s for the same key at %s", paid.Payment,
+				return citing(byClient(op, "got payment %s for %s, but client %s got payment %s for the same key at %s", paid.Payment,
 					n, previous.Client, previous.Out.(s.Paid).Payment, judging.Seconds(previous.Return)), previous), true
 			}
 			previous = op

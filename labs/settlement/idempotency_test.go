@@ -60,8 +60,8 @@ func TestADoublePaymentCitesBothRequests(t *testing.T) {
 		j, f := factsOf(t, []history.Op{roundTrip(0, pay, first), roundTrip(time.Second, pay, first), roundTrip(2*time.Second, pay, last)},
 			accepted("EU1-0"), accepted("EU1-1"))
 		r := j.idempotent(f)
-		judged(t, r, "and got payment EU1-0 from node l1; c1 sent the key at 2.000 s and "+why)
-		want := `accepted, payment EU1-1, key "k" of EU1/c1, 5 from EU1/anna/EUR to EU1/bert/EUR`
+		judged(t, r, "and got payment EU1-0 from node l1; client c1 sent the key at 2.000 s and "+why)
+		want := `accepted, payment EU1-1, key "k" of client EU1/c1, 5 from EU1/anna/EUR to EU1/bert/EUR`
 		if !slices.Equal(r.Ops, []int{0, 2}) || len(r.Evidence) != 2 || r.Evidence["entry 1 of EU1"] != want {
 			t.Errorf("operations %v, evidence %v", r.Ops, r.Evidence)
 		}

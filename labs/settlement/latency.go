@@ -161,7 +161,7 @@ func (j *judge) unanswered(f *facts) (r history.Result, bad bool) {
 			usual = 8 * longestRoundTrip // four rounds to all shards
 		}
 		if usual+j.handOverDelay(op.In)*time.Duration(f.handOvers(op.Call, op.Return)) < deadline {
-			return byClient(op, "had no reply from %s to a %s request, although no fault was active", op.Node, typeName(op.In)), true
+			return byClient(op, "had no reply from node %s to a %s request, although no fault was active", op.Node, typeName(op.In)), true
 		}
 	}
 	return r, false
@@ -222,7 +222,7 @@ func (j *judge) oftenLate(f *facts) (r history.Result, bad bool) {
 	}
 	for _, class := range sortedKeys(late) {
 		if n, op := len(late[class]), late[class][0]; checker.BelowShare(total[class]-n, total[class], mostlyRate) {
-			return history.Refuted([]int{op.Index}, "%d of %d %s were late while no fault was active; the first, by %s at %s, took %s",
+			return history.Refuted([]int{op.Index}, "%d of %d %s were late while no fault was active; the first, by client %s at %s, took %s",
 				n, total[class], class, op.Client, judging.Seconds(op.Call), judging.Seconds(op.Return-op.Call)), true
 		}
 	}

@@ -47,7 +47,7 @@ func (j *judge) doubleEntry(f *facts) history.Result {
 		}
 		for _, currency := range sortedKeys(sums) {
 			if sums[currency] != 0 {
-				return history.Refuted(nil, "the balances that compaction left in %s sum to %d %s, not to 0",
+				return history.Refuted(nil, "the balances that compaction left in shard %s sum to %d %s, not to 0",
 					shard, sums[currency], currency)
 			}
 		}
@@ -68,7 +68,7 @@ func (j *judge) atomic(f *facts) history.Result {
 			continue
 		}
 		if p := f.book.Payments[paid.Payment]; p != nil && p.Decided != nil && p.State() != string(paid.State) {
-			return citing(byClient(&f.h.Ops[i], "got the reply that payment %s is %s, but entry %d of %s says that it is %s",
+			return citing(byClient(&f.h.Ops[i], "got the reply that payment %s is %s, but entry %d of shard %s says that it is %s",
 				p.ID, paid.State, p.Decided.Index, p.Decided.Shard, p.State()), f.readOf(p.Decided))
 		}
 	}
@@ -94,7 +94,7 @@ func (j *judge) noOverdraft(f *facts) history.Result {
 		if b, ok := f.h.Ops[i].Out.(s.Balance); ok && !ledger.Own(b.Account) {
 			reads++
 			if b.Posted-b.Pending < 0 || b.Pending < 0 {
-				return byClient(&f.h.Ops[i], "read an invalid balance: %s holds %d, and %d are reserved", b.Account, b.Posted, b.Pending)
+				return byClient(&f.h.Ops[i], "read an invalid balance: account %s holds %d, and %d are reserved", b.Account, b.Posted, b.Pending)
 			}
 		}
 	}
@@ -131,7 +131,7 @@ func (j *judge) windowed(f *facts) history.Result {
 		if !ok {
 			continue
 		}
-		const closed = "got the reply that window %d of %s is settled"
+		const closed = "got the reply that window %d of region %s is settled"
 		e := f.book.Settled[ledger.Place{Region: out.Region, Window: out.Window}]
 		log := f.book.Logs[out.Region+"1"]
 		switch {
@@ -141,7 +141,7 @@ func (j *judge) windowed(f *facts) history.Result {
 		case e.Index != out.Order:
 			return citing(byClient(op, closed+" by entry %d, but entry %d settles it", out.Window, out.Region, out.Order, e.Index), f.readOf(e))
 		case !slices.Equal(netsOf(out.Nets), e.Nets):
-			return citing(byClient(op, closed+", with sums that differ from those in entry %d of %s",
+			return citing(byClient(op, closed+", with sums that differ from those in entry %d of shard %s",
 				out.Window, out.Region, e.Index, e.Shard), f.readOf(e))
 		}
 	}
@@ -160,7 +160,7 @@ func (j *judge) gated(f *facts) history.Result {
 	for _, p := range f.book.Order {
 		for _, e := range p.Screened {
 			if want := verdictOn(e.Region, p); e.Verdict != string(want) {
-				return f.byEntry(e, "payment %s from %s to %s has the verdict %q of %s, but that region's rules require %q",
+				return f.byEntry(e, "payment %s from account %s to account %s has the verdict %q of region %s, but that region's rules require %q",
 					p.ID, p.Accepted.From, p.Accepted.To, e.Verdict, e.Region, want)
 			}
 			if e.Verdict != string(s.Allow) {
@@ -179,7 +179,7 @@ func (j *judge) gated(f *facts) history.Result {
 func (j *judge) finished(f *facts) history.Result {
 	for _, shard := range f.book.Shards {
 		if len(f.book.Logs[shard].Entries) == 0 {
-			return history.Doubted("the auditors read no entry of %s", shard)
+			return history.Doubted("the auditors read no entry of shard %s", shard)
 		}
 	}
 	if !f.readToEnd() {
@@ -238,7 +238,7 @@ func (j *judge) reconciled(f *facts) history.Result {
 
 // falseBreak finds a reported break that was not planted as reported.
 func (f *facts) falseBreak(op *history.Op, breaks []s.Break) (r history.Result, bad bool) {
-	const found = "reconciled and found discrepancy %q of %d on %s, "
+	const found = "reconciled and found discrepancy %q of %d on account %s, "
 	for _, b := range breaks {
 		x := f.book.Breaks[b.Shard+" "+b.Item]
 		if log := f.book.Logs[b.Shard]; x == nil && log.First == 0 && !log.Open {
@@ -246,7 +246,7 @@ func (f *facts) falseBreak(op *history.Op, breaks []s.Break) (r history.Result, 
 		}
 		if x != nil && x.Planted.Legs[0] != (ledger.Leg{Account: b.Account, Amount: b.Amount}) {
 			leg := x.Planted.Legs[0]
-			return byClient(op, found+"but it was injected as %d on %s",
+			return byClient(op, found+"but it was injected as %d on account %s",
 				b.Item, b.Amount, b.Account, leg.Amount, leg.Account), true
 		}
 	}

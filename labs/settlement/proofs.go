@@ -35,7 +35,7 @@ func (f *facts) headsAgree(heads []seenHead) (r history.Result, agreed int) {
 	for i := range heads {
 		t := &heads[i]
 		other := first[position{t.Shard, t.Size}]
-		const differs = "has the %s %x, but %s had %x at %s"
+		const differs = "has the %s %x, but node %s had %x at %s"
 		switch {
 		case other == nil:
 			first[position{t.Shard, t.Size}] = t
@@ -102,7 +102,7 @@ func (f *facts) proofs(selected func(shard string) bool) (r history.Result, rece
 			receipts++
 			in := op.In.(s.GetReceipt)
 			if n := (name{in.Client, in.Key}); f.receiptFlaw(n, &out) != "" {
-				return byClient(op, "got a receipt for %s from %s, but %s", n, op.Node, f.receiptFlaw(n, &out)), 0, 0
+				return byClient(op, "got a receipt for %s from node %s, but %s", n, op.Node, f.receiptFlaw(n, &out)), 0, 0
 			}
 		case s.Consistency:
 			if !selected(out.Shard) {
@@ -110,7 +110,7 @@ func (f *facts) proofs(selected func(shard string) bool) (r history.Result, rece
 			}
 			consistencies++
 			if !merkle.Consistent(out.Old.Size, merkle.Hash(out.Old.Root), out.New.Size, merkle.Hash(out.New.Root), plain(out.Proof)) {
-				return byClient(op, "got an invalid consistency proof from %s, for sizes %d and %d of %s",
+				return byClient(op, "got an invalid consistency proof from node %s, for sizes %d and %d of shard %s",
 					op.Node, out.Old.Size, out.New.Size, out.Shard), 0, 0
 			}
 		}
@@ -124,13 +124,13 @@ func (f *facts) receiptFlaw(n name, receipt *s.Receipt) string {
 	w, p := f.asked[n], f.book.Payments[e.Payment]
 	switch {
 	case w == nil || !slices.Contains(w.bodies, e.Body):
-		return "its entry has the hash of a request that no client sent"
+		return "the receipt's entry has the hash of a request that no client sent"
 	case e.Kind != "accepted" && e.Kind != "decided":
-		return "it proves " + describe(e)
+		return "the receipt proves " + describe(e)
 	case p != nil && nameOf(p) != n:
-		return fmt.Sprintf("it proves payment %s, which belongs to %s", p.ID, nameOf(p))
+		return fmt.Sprintf("the receipt proves payment %s, which belongs to %s", p.ID, nameOf(p))
 	case head.Shard != e.Shard || !merkle.Included(merkle.Leaf(e.Canonical()), e.Index, head.Size, plain(receipt.Proof), merkle.Hash(head.Root)):
-		return fmt.Sprintf("the inclusion proof of entry %d of %s does not verify at size %d", e.Index, e.Shard, head.Size)
+		return fmt.Sprintf("the inclusion proof of entry %d of shard %s does not verify at size %d", e.Index, e.Shard, head.Size)
 	}
 	return ""
 }
@@ -177,7 +177,7 @@ func (f *facts) wrongLeaf() (r history.Result, bad bool) {
 				kind = "accepted"
 			}
 			if e.Payment != paid.Payment || e.Kind != kind || e.Body != w.bodies[k] {
-				return byClient(&f.h.Ops[i], "got the reply that payment %s is %s by entry %d of %s, but that entry is not about "+
+				return byClient(&f.h.Ops[i], "got the reply that payment %s is %s by entry %d of shard %s, but that entry is not about "+
 					"this request: it is %s", paid.Payment, paid.State, paid.Index, e.Shard, describe(e)), true
 			}
 		}

@@ -16,12 +16,12 @@ import (
 // byClient returns a violation that op shows. The reason starts with the time of the reply and the client, which is the
 // subject of format.
 func byClient(op *history.Op, format string, args ...any) history.Result {
-	return history.Refuted([]int{op.Index}, "at %s, %s %s", judging.Seconds(op.Return), op.Client, fmt.Sprintf(format, args...))
+	return history.Refuted([]int{op.Index}, "at %s, client %s %s", judging.Seconds(op.Return), op.Client, fmt.Sprintf(format, args...))
 }
 
 // byNode returns a violation that e shows. The reason starts with the time and the node, which is the subject of format.
 func byNode(e *history.Event, format string, args ...any) history.Result {
-	return history.Refuted(nil, "at %s, %s %s", judging.Seconds(e.At), e.Node, fmt.Sprintf(format, args...))
+	return history.Refuted(nil, "at %s, node %s %s", judging.Seconds(e.At), e.Node, fmt.Sprintf(format, args...))
 }
 
 // citing adds operations to those that a violation points at. It ignores nil.
@@ -48,12 +48,12 @@ func (f *facts) breach(b *ledger.Breach) history.Result {
 		return r
 	}
 	read := &f.h.Ops[at.op]
-	source := fmt.Sprintf("%s read the entry from %s at %s", read.Client, read.Node, judging.Seconds(read.Return))
+	source := fmt.Sprintf("client %s read the entry from node %s at %s", read.Client, read.Node, judging.Seconds(read.Return))
 	if e := f.entry(b.Shard, b.Index); e != nil {
 		r.Evidence = entryEvidence(e)
 		if request := f.request(f.book.Payments[e.Payment]); request != nil {
 			_, key := named(request.In)
-			source = fmt.Sprintf("%s first sent key %q at %s", request.Client, key, judging.Seconds(request.Call))
+			source = fmt.Sprintf("client %s first sent key %q at %s", request.Client, key, judging.Seconds(request.Call))
 			r = citing(r, request, f.request(f.rival(b.Rule, e)))
 		}
 	}
@@ -123,7 +123,7 @@ func (f *facts) paidTwice(b *ledger.Breach) (r history.Result, ok bool) {
 			if paid, is := op.Out.(s.Paid); is {
 				reply = "got payment " + paid.Payment
 			}
-			r.Reason += fmt.Sprintf("; %s sent the key at %s and %s from node %s", op.Client, judging.Seconds(op.Call), reply, op.Node)
+			r.Reason += fmt.Sprintf("; client %s sent the key at %s and %s from node %s", op.Client, judging.Seconds(op.Call), reply, op.Node)
 			r = citing(r, op)
 		}
 		entries = append(entries, p.Accepted)

@@ -36,14 +36,14 @@ func (j *judge) answersFit(f *facts) history.Result {
 		flaw := j.invalid(op.In)
 		if op.Outcome == history.OK {
 			if why := cmp.Or(flaw, misfit(op.In, op.Out), f.outdated(op)); why != "" {
-				return byClient(op, "got a %s reply from %s to a %s request, although %s", typeName(op.Out), op.Node, typeName(op.In), why)
+				return byClient(op, "got a %s reply from node %s to a %s request, although %s", typeName(op.Out), op.Node, typeName(op.In), why)
 			}
 		}
 		if flaw != "" {
 			invalid++
 		} else if why, rejects := rejection(op.Out); rejects {
 			if rejected++; !c.explain(op) {
-				return byClient(op, "had a valid %s request rejected by %s (%q), and the history shows no cause", typeName(op.In), op.Node, why)
+				return byClient(op, "sent a valid %s request that node %s rejected with %q, but the history shows no cause", typeName(op.In), op.Node, why)
 			}
 		}
 	}

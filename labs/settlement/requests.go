@@ -80,7 +80,7 @@ func unfounded(p *ledger.Payment) string {
 	}
 	switch short := e.Short(); {
 	case (e.State == "posted") != (e.Why == ""):
-		return fmt.Sprintf("is %s with the reason %q, but a payment has a reason exactly if it is not posted", e.State, e.Why)
+		return fmt.Sprintf("is %s with the reason %q, but a payment must have a reason if and only if it is not posted", e.State, e.Why)
 	case e.State == "expired" && e.Time <= p.Accepted.Expires:
 		return fmt.Sprintf("expired %s too early", ledgerSeconds(p.Accepted.Expires-e.Time))
 	case (e.State == "parked") != said("review"):
@@ -103,7 +103,7 @@ func (f *facts) wrongTime() (r history.Result, bad bool) {
 			want = e.Time
 		}
 		if h.Time != want {
-			return h.violation("differs by %s from the ledger time of its last block", ledgerSeconds(h.Time-want)), true
+			return h.violation("has a timestamp that differs by %s from the ledger time of its last block", ledgerSeconds(h.Time-want)), true
 		}
 	}
 	return r, false

@@ -42,7 +42,7 @@ func (j *judge) tamperEvident(f *facts) history.Result {
 		if out, ok := op.Out.(s.Scrubbed); ok && op.Phase == history.Final {
 			scrubs++
 			if out.Damaged > 0 && !f.flipped(op.Node, op.Return) {
-				return byClient(op, "requested a final scrub, and %s found %s that it had not reported",
+				return byClient(op, "requested a final scrub, and node %s found %s that it had not reported",
 					out.Node, judging.Count(out.Damaged, "damaged segment"))
 			}
 		}
@@ -82,7 +82,7 @@ func (f *facts) damageReports() (r history.Result, damaged, repaired int) {
 		case s.Repaired:
 			at := segment{e.Node, x.Shard, x.Segment}
 			if !open[at] {
-				return byNode(e, "repaired segment %d of %s, but had not reported it as damaged", x.Segment, x.Shard), 0, 0
+				return byNode(e, "repaired segment %d of shard %s, but had not reported it as damaged", x.Segment, x.Shard), 0, 0
 			}
 			delete(open, at)
 			repaired++
@@ -106,7 +106,7 @@ func (f *facts) unreported(w history.Window) (r history.Result, bad bool) {
 			return slices.Contains(v.Down, node) && v.Start != w.Start && v.Start < deadline && w.Start < v.End
 		})
 		if !reported && !interrupted {
-			return history.Refuted(nil, "the disk of %s was damaged (%s) at %s; the node restarted at %s and never reported it",
+			return history.Refuted(nil, "the disk of node %s was damaged (%s) at %s; the node restarted at %s and never reported it",
 				node, w.Form, judging.Seconds(w.Start), judging.Seconds(w.End)), true
 		}
 	}
@@ -132,7 +132,7 @@ func lacking(h *history.History) (all []string) {
 	}
 	for _, node := range sortedKeys(last) {
 		if n := last[node].Missing; n > 0 && whole {
-			all = append(all, fmt.Sprintf("%s lacks %s that other replicas have", node, judging.Count(n, "entry")))
+			all = append(all, fmt.Sprintf("node %s lacks %s that other replicas have", node, judging.Count(n, "entry")))
 		}
 	}
 	return all

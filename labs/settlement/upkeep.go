@@ -119,7 +119,7 @@ func (f *facts) longTails() (r history.Result, bad bool) {
 			}
 			digested[at] = x.Index
 			if from, began := kept[at]; began && x.Index > from+f.longestTail(from) {
-				return byNode(e, "had applied %d commands of %s since its last snapshot; the limit is %d",
+				return byNode(e, "had applied %d commands of shard %s since its last snapshot; the limit is %d",
 					x.Index-from, x.Shard, f.longestTail(from)), true
 			}
 		}
@@ -151,7 +151,7 @@ func (f *facts) noSnapshot() (r history.Result, bad bool) {
 			}
 		}
 		if kept < had {
-			return byClient(op, "got the reply that %s took a snapshot of %s, but its last snapshot is at command %d of %d",
+			return byClient(op, "got the reply that node %s took a snapshot of shard %s, but its last snapshot is at command %d of %d",
 				op.Node, in.Shard, kept, had), true
 		}
 	}
@@ -202,7 +202,7 @@ func (j *judge) scrubbed(f *facts) (rounds int, r history.Result) {
 			}
 			rounds++
 			if got.at < f.h.End-round || got.entries < had || got.blocks < had/j.tuning.BlockEntries {
-				return rounds, history.Refuted(nil, "%s did not scrub all of %s in the last %s of the run; its last scrub, at %s, read %s of %d, and %s",
+				return rounds, history.Refuted(nil, "node %s did not scrub all of %s in the last %s of the run; its last scrub, at %s, read %s of %d, and %s",
 					node, shard.name, judging.Seconds(round), judging.Seconds(got.at), judging.Count(got.entries, "entry"), had, judging.Count(got.blocks, "block"))
 			}
 		}
@@ -228,7 +228,7 @@ func (f *facts) unread() (r history.Result, bad bool) {
 			had += size
 		}
 		if out.Entries+out.Missing < had {
-			return byClient(op, "requested a full scrub of %s, which had %d entries, but read %d and reported %d as missing",
+			return byClient(op, "requested a full scrub of node %s, which had %d entries, but the scrub read %d and reported %d as missing",
 				op.Node, had, out.Entries, out.Missing), true
 		}
 	}

@@ -43,7 +43,7 @@ func (j *judge) validArePosted(f *facts) history.Result {
 		case p.State() == "posted":
 			posted[kindOf(p)]++
 		case !f.mayFail(p):
-			return f.byEntry(p.Decided, "payment %s of %d from %s to %s is %s (%q) after the last heal, and the logs show no cause",
+			return f.byEntry(p.Decided, "payment %s of %d from account %s to account %s is %s (%q) after the last heal, and the logs show no cause",
 				p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, p.State(), p.Decided.Why)
 		}
 	}
