@@ -36,7 +36,7 @@ func (f *facts) looksFor() secret {
 // misplaced says what a node has that it may not have, "" if it is nothing, and adds the marks that it may have to found.
 func (l secret) misplaced(node string, on a.Found, found map[string]bool) string {
 	if at := slices.IndexFunc(on.Users, func(name string) bool { return l.users[name] }); at >= 0 { // others are no names
-		return fmt.Sprintf("the disk of %s holds the user name %s", node, on.Users[at])
+		return fmt.Sprintf("the disk of node %s holds the user name %s", node, on.Users[at])
 	}
 	for at := 0; at+a.MarkSize <= len(on.Marks); at += a.MarkSize {
 		mark := on.Marks[at : at+a.MarkSize]
@@ -45,7 +45,7 @@ func (l secret) misplaced(node string, on a.Found, found map[string]bool) string
 		case labs.RegionOf(node):
 			found[mark] = true
 		default:
-			return fmt.Sprintf("the disk of %s holds an event of region %s (marker %s)", node, l.home[mark], mark)
+			return fmt.Sprintf("the disk of node %s holds an event of region %s (marker %s)", node, l.home[mark], mark)
 		}
 	}
 	return ""
@@ -73,7 +73,7 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 		}
 		for _, k := range keys {
 			if other := owner[string(k)]; other != "" && other != string(d.Node) {
-				return history.Refuted(nil, "%s and %s have the same private key on their disks", other, d.Node)
+				return history.Refuted(nil, "nodes %s and %s have the same private key on their disks", other, d.Node)
 			}
 			owner[string(k)] = string(d.Node)
 		}

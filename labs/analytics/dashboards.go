@@ -32,7 +32,7 @@ func dashboardsConverge(f *facts) history.Result {
 				continue
 			}
 			if required++; !slices.ContainsFunc(shown.Answers, func(k a.Kept) bool { return k.ID == id }) {
-				return history.Refuted([]int{first, i}, "%s was answered, but %s lacks the answer", describe(&f.h.Ops[first]), describe(op))
+				return history.Refuted([]int{first, i}, "%s was answered, but %s did not show that answer", describe(&f.h.Ops[first]), describe(op))
 			}
 		}
 	}

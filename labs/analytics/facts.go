@@ -198,15 +198,15 @@ func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {
 	case a.Events, a.Shared:
-		what = fmt.Sprintf("batch %q", batchID(in))
+		what = fmt.Sprintf("upload of batch %q", batchID(in))
 	case a.Ask:
 		what = fmt.Sprintf("query %q", in.ID)
 	case a.Dashboard:
 		what = "dashboard read for consumer " + in.Consumer
 	case a.Proof:
-		what = fmt.Sprintf("request to region %s for a proof of %q", in.Region, in.ID)
+		what = fmt.Sprintf("request to region %s for a proof of audit entry %q", in.Region, in.ID)
 	}
-	return fmt.Sprintf("%s's %s at %s", op.Client, what, judging.Seconds(op.Call))
+	return fmt.Sprintf("client %s's %s at %s", op.Client, what, judging.Seconds(op.Call))
 }
 
 // outcome describes a reply for a reason.

@@ -38,12 +38,12 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 		return g
 	}
 	windows := claim("P10", "windows-end", fmt.Sprintf("A region closes each aggregation window after %s. "+
-		"It closes the window earlier if it learns that another region has done so, "+
+		"The region closes a window earlier on learning that another region has closed that window, "+
 		"but not before the window is %s old. An administrator may close a window at any time.",
 		judging.Limit(lasts), judging.Limit(atLeast)), windowsEnd)
 	windows.Tier, windows.Inside, windows.Timed = labs.TierImplementation, true, true
 	dashboards := claim("P15", "dashboards-converge", fmt.Sprintf("While no fault is active, "+
-		"a query's result appears on every node's dashboard within %s. It is also there after recovery, "+
+		"a query's result appears on every node's dashboard within %s. The result is also there after recovery, "+
 		"unless a disk loss or power loss destroyed its only copy.", judging.Limit(spread)), dashboardsConverge)
 	dashboards.Tier = labs.TierImplementation
 	groups := a.Groups(t)
@@ -130,7 +130,7 @@ func oneAnswer(f *facts) history.Result {
 		b := f.asks[id]
 		out, first := f.first(b)
 		if no, refused := out.(replicated.Refused); refused && !f.due(no.Why, b, first) {
-			return history.Refuted([]int{first}, "%s was rejected as %q without cause", describe(&f.h.Ops[first]), no.Why)
+			return history.Refuted([]int{first}, "%s was rejected with the error %q, but nothing in the history justifies that error", describe(&f.h.Ops[first]), no.Why)
 		}
 		for _, op := range b.told[min(1, len(b.told)):] {
 			repeated++
@@ -232,10 +232,10 @@ func peoplePlusNoise(f *facts) history.Result {
 		}
 		no, refused := op.Out.(replicated.Refused)
 		if refused && in[batchID(op.In)] > 0 && !abroad(op) {
-			return history.Refuted([]int{i}, "%s was rejected as %q, but was counted in window %d", describe(op), no.Why, in[batchID(op.In)])
+			return history.Refuted([]int{i}, "%s was rejected with the error %q, but was counted in window %d", describe(op), no.Why, in[batchID(op.In)])
 		}
 		if refused && batchID(op.In) != "" && !isInvalid(op.In) && !(no.Why == a.WhyOldKey && f.rekeyed(op)) && !abroad(op) {
-			return history.Refuted([]int{i}, "%s was valid, but was rejected as %q", describe(op), no.Why)
+			return history.Refuted([]int{i}, "%s was valid, but was rejected with the error %q", describe(op), no.Why)
 		}
 	}
 	known, answers := laws{}, 0
@@ -354,7 +354,7 @@ func smallCohorts(f *facts) history.Result {
 		least, cheats := many, 0
 		for i, t := range f.on(b) {
 			if told && t.people+t.unknown < few {
-				return history.Refuted([]int{op}, "%s was answered, although %s in window %d of region %s had only %s (and %d invalid)",
+				return history.Refuted([]int{op}, "%s was answered, although metric %s in window %d of region %s had only %s (and %d invalid)",
 					describe(&f.h.Ops[op]), b.Metric, b.Window, b.Regions[i], judging.Count(t.people, "valid report"), t.cheats)
 			}
 			least = min(least, t.people)
@@ -400,7 +400,7 @@ func noNodeAlone(f *facts) history.Result {
 	for i := range f.h.Ops {
 		out, _ := f.h.Ops[i].Out.(a.Found)
 		if opened += out.Opened; out.Read > 0 {
-			return history.Refuted([]int{i}, "the keys on the disk of %s decrypt both shares of %s",
+			return history.Refuted([]int{i}, "the keys on the disk of node %s decrypt both shares of %s",
 				f.h.Ops[i].Node, judging.Count(out.Read, "report"))
 		}
 	}
@@ -436,7 +436,7 @@ func auditTrail(f *facts) history.Result {
 		root := merkle.Hash(out.Root)
 		if before, seen := roots[now]; seen && before != root {
 			return history.Refuted([]int{shown[now], i},
-				"%s returned a different root than before for the Merkle tree of size %d",
+				"%s returned a root hash for the Merkle tree of size %d, but an earlier reply had a different root hash for that size",
 				describe(&f.h.Ops[i]), out.Size)
 		}
 		roots[now], shown[now] = root, i

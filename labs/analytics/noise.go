@@ -106,7 +106,7 @@ func fits(metric string, all []sample) history.Result {
 	}
 	for _, c := range []count{zero, wide, above} {
 		if c.seldom() {
-			return history.Refuted(nil, "the noise in answers about %s was %s in %.0f of %d counts; about %.0f were expected",
+			return history.Refuted(nil, "the noise in answers about metric %s was %s in %.0f of %d counts; about %.0f were expected",
 				metric, c.what, c.seen, len(all), c.mean)
 		}
 	}

@@ -112,7 +112,7 @@ func refusedWithCause(f *facts) history.Result {
 		if refuses && no.Why == why {
 			refused++
 		} else if refuses || op.Outcome == history.OK || f.faultFree(op.Call-judging.Elections(f.t, 5*time.Second), op.Return) {
-			return history.Refuted([]int{i}, "%s must be rejected as %q, but got %s", describe(op), why, outcome(op.Out))
+			return history.Refuted([]int{i}, "%s should have been rejected with the error %q, but got %s", describe(op), why, outcome(op.Out))
 		}
 	}
 	r := history.Passed("%s got the expected error code", judging.Count(refused, "invalid request"))

@@ -62,7 +62,7 @@ func safety(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 		}, {
 			ID: "H8", Name: "one-cause", Inside: true, Timed: true, Exercised: downsMachine(outageLeast),
 			Statement: fmt.Sprintf("If one machine is down for %s and its region has no other fault, "+
-				"the controllers open exactly one incident. It opens within %s and names that machine.",
+				"the controllers open exactly one incident, which opens within %s and names that machine.",
 				judging.Limit(outageLeast), judging.Limit(p.IncidentOpensWithin)),
 			Checker: known.Judge(oneCause),
 		}, {

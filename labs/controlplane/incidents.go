@@ -85,7 +85,7 @@ func oneCause(f *facts) history.Result {
 		default:
 			continue
 		}
-		return history.Refuted(nil, "%s was down from %s to %s, but %s", o.machine, seconds(o.from), seconds(o.to), why)
+		return history.Refuted(nil, "machine %s was down from %s to %s, but %s", o.machine, seconds(o.from), seconds(o.to), why)
 	}
 	if judged == 0 {
 		return history.Skipped("no machine was down for %s without another fault in its region", judging.Limit(outageLeast))
@@ -113,7 +113,7 @@ func noFalseIncidents(f *facts) history.Result {
 			continue
 		}
 		if w := faults[0]; len(w.Down) == 1 && w.End > e.at && slices.Contains(ends, w.Down[0]) {
-			return history.Refuted(nil, "an incident blamed the link %s at %s, but %s was down", cause, seconds(e.at), w.Down[0])
+			return history.Refuted(nil, "an incident blamed the link %s at %s, but the real cause was that node %s was down", cause, seconds(e.at), w.Down[0])
 		}
 	}
 	if r := f.onlyWornDrained(); r.Verdict == history.Fail {

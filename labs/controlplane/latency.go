@@ -121,7 +121,7 @@ func movesOn(f *facts) history.Result {
 	if checker.BelowShare(calls-len(late), calls, 800) {
 		first := &f.h.Ops[late[0]]
 		return history.Refuted(late[:min(5, len(late))],
-			"%d of %s waited for a machine that was down; the first was sent by %s at %s",
+			"%d of %s waited for a machine that was down; the first was sent by client %s at %s",
 			len(late), judging.Count(calls, "call"), first.Client, seconds(first.Call))
 	}
 	r := history.Passed("%d of %s waited for a machine that was down", len(late), judging.Count(calls, "call"))
@@ -173,12 +173,12 @@ func (f *facts) lateWork(x planned, applied map[string]map[plan]time.Duration) s
 		planned := slices.Contains(x.Replicas, id)
 		switch {
 		case !known || at > x.at+appliedWithin:
-			return fmt.Sprintf("%s had not applied it by %s", id, seconds(x.at+appliedWithin))
+			return fmt.Sprintf("machine %s had not applied the plan by %s", id, seconds(x.at+appliedWithin))
 		case x.until < due:
 		case planned && !f.wasReady(string(id), x.Service, due-p.StartsWithin*7/6, due): // a drill may restart the replica
-			return fmt.Sprintf("%s had no ready replica at %s", id, seconds(due))
+			return fmt.Sprintf("machine %s had no ready replica at %s", id, seconds(due))
 		case !planned && f.wasReady(string(id), x.Service, due, due):
-			return fmt.Sprintf("%s still ran a replica at %s", id, seconds(due))
+			return fmt.Sprintf("machine %s still ran a replica at %s", id, seconds(due))
 		}
 	}
 	for _, v := range x.Volumes {

@@ -21,7 +21,7 @@ func servedUnder(op *history.Op) (checker.Epoch, bool) {
 	if !ok {
 		return checker.Epoch{}, false
 	}
-	of := "the plan of " + op.In.(p.Call).Service + " on " + string(out.By)
+	of := "the placement plan of service " + op.In.(p.Call).Service + " on machine " + string(out.By)
 	return checker.Epoch{Of: of, Number: int64(out.Plan)}, true
 }
 
@@ -48,7 +48,7 @@ func plansInForce(f *facts) history.Result {
 			at := where{e.Node, b.Service}
 			if b.Generation < force[at] {
 				return history.Refuted(nil,
-					"%s applied placement plan %d of service %s at %s, after it had applied plan %d",
+					"machine %s applied placement plan %d of service %s at %s, after it had already applied plan %d",
 					e.Node, b.Generation, b.Service, seconds(e.At), force[at])
 			}
 			force[at] = b.Generation
@@ -58,7 +58,7 @@ func plansInForce(f *facts) history.Result {
 			for _, id := range f.layout.Machines[labs.RegionOf(e.Node)] {
 				if force[where{string(id), b.Service}] == b.Generation {
 					return history.Refuted(nil,
-						"placement plan %d of service %s was deleted at %s, while %s still used it",
+						"placement plan %d of service %s was deleted at %s, while machine %s still used that plan",
 						b.Generation, b.Service, seconds(e.At), id)
 				}
 			}
@@ -87,12 +87,12 @@ func converges(f *facts) history.Result {
 		last := all[len(all)-1]
 		for _, id := range f.layout.Machines[last.region] {
 			if len(f.runs[string(id)]) == 0 {
-				return history.Refuted(nil, "%s never reported its replicas", id)
+				return history.Refuted(nil, "machine %s never reported its replicas", id)
 			}
 			has := f.hasAt(string(id), f.h.End)
 			if what := deviation(last.Plan, id, has); what != "" {
 				return history.Refuted(nil,
-					"at the end of the run (%s), %s %s, contrary to placement plan %d of service %s",
+					"at the end of the run (%s), machine %s %s, contrary to placement plan %d of service %s",
 					seconds(f.h.End), id, what, last.Generation, last.Service)
 			}
 		}

@@ -85,11 +85,11 @@ func refuses(f *facts) history.Result {
 			case !valid:
 				return judging.WrongReply(op, "is invalid, but was accepted")
 			case in.If != 0 && in.If != since:
-				return judging.WrongReply(op, "required generation %d of %s, but was accepted at generation %d",
+				return judging.WrongReply(op, "was conditional on generation %d of service %s, but was accepted at generation %d",
 					in.If, in.Service, since)
 			case out.Generation <= since:
 				return judging.WrongReply(op,
-					"got generation %d of %s, although an earlier update had got generation %d",
+					"got generation %d of service %s, although an earlier update had already got generation %d",
 					out.Generation, in.Service, since)
 			}
 			accepted++

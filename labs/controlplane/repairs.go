@@ -28,7 +28,7 @@ func guardrails(f *facts) history.Result {
 			id, why := string(b.Repair.Machine), ""
 			switch silent := f.silent(b.Region, e.at); {
 			case under[b.Region] != "":
-				why = under[b.Region] + " was under repair"
+				why = under[b.Region] + ", a machine in the same region, was still under repair"
 			case b.Repair.Symptom != "asked" && breakerOpen(failed[id], e.at):
 				why = "its circuit breaker was open after three failed repairs"
 			case 2*silent >= len(f.layout.Machines[b.Region]):
@@ -39,7 +39,7 @@ func guardrails(f *facts) history.Result {
 				under[b.Region] = id
 				continue
 			}
-			return history.Refuted(nil, "a repair of %s started at %s, while %s", id, seconds(e.at), why)
+			return history.Refuted(nil, "a repair of machine %s started at %s, while %s", id, seconds(e.at), why)
 		case p.Repaired:
 			delete(under, b.Region)
 			if id := string(b.Repair.Machine); !b.OK {
@@ -80,7 +80,7 @@ func repairsAreReal(f *facts) history.Result {
 		case p.Repaired:
 			ended++
 			if why := f.wrongOutcome(b, started[b.Repair], e.at); why != "" {
-				return history.Refuted(nil, "the repair of %s (%s) %s", b.Repair.Machine, b.Repair.Remedy, why)
+				return history.Refuted(nil, "the repair of machine %s (action: %s) %s", b.Repair.Machine, b.Repair.Remedy, why)
 			}
 		}
 	}
@@ -168,7 +168,7 @@ func (f *facts) drainsHold() history.Result {
 			for _, name := range sorted(f.plans) {
 				for _, x := range f.plans[name] {
 					if x.at > e.at && x.at < end && slices.Contains(x.Replicas, b.Repair.Machine) {
-						return history.Refuted(nil, "%s was drained from %s on, but plan %d of %s put a replica there at %s",
+						return history.Refuted(nil, "machine %s was drained from %s on, but plan %d of service %s put a replica there at %s",
 							b.Repair.Machine, seconds(e.at), x.Generation, x.Service, seconds(x.at))
 					}
 				}

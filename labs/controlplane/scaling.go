@@ -29,7 +29,7 @@ func (f *facts) plansFollowLive() history.Result {
 			why := ""
 			switch live := known && d.Service == x.Service && d.Policy == p.Live.Name; {
 			case live && x.Target != max(d.Replicas, x.Min):
-				why = fmt.Sprint("the live autoscaling policy had decided on ", max(d.Replicas, x.Min))
+				why = fmt.Sprint("the live autoscaling policy had decided on a replica count of ", max(d.Replicas, x.Min))
 			case !live && x.Decision == all[i-1].Decision:
 				why = "the live autoscaling policy had made no new decision"
 			default: // an unknown decision is that of a controller that crashed before it reported it
@@ -85,7 +85,7 @@ func byPolicy(f *facts) history.Result {
 	compared := 0
 	for _, name := range sorted(f.decided) {
 		d := f.decided[name]
-		decision := fmt.Sprintf("the decision of autoscaling policy %s for %s at %s",
+		decision := fmt.Sprintf("the decision of autoscaling policy %s for service %s at %s",
 			d.Policy, d.Service, seconds(d.at))
 		if len(d.Readings) > 1 && f.isOn("mute", d.Service[:1], noticed, d.at) {
 			return history.Refuted(nil, "%s relied on recent load measurements, although the region had no telemetry",

@@ -54,7 +54,7 @@ func neverBelowMin(f *facts) history.Result {
 			}
 		}
 		if ready < least {
-			return history.Refuted(nil, "%s stopped its replica of %s at %s, which left %s; the minimum is %d",
+			return history.Refuted(nil, "machine %s stopped its replica of service %s at %s, which left %s; the minimum is %d",
 				e.Node, b.Service, seconds(e.At), judging.Count(ready, "ready replica"), least)
 		}
 	}
@@ -70,12 +70,12 @@ func stopsAreGranted(f *facts) history.Result {
 		region := labs.RegionOf(string(g.Machine))
 		name := region + " " + g.Service
 		if before := last[name]; before != nil && g.at-before.at < grantShortest {
-			return history.Refuted(nil, "%s got permission to stop its replica of %s at %s, "+
-				"while the permission that %s got at %s was still valid",
+			return history.Refuted(nil, "machine %s got permission to stop its replica of service %s at %s, "+
+				"while the permission that machine %s got at %s was still valid",
 				g.Machine, g.Service, seconds(g.at), before.Machine, seconds(before.at))
 		}
 		if least := f.minimum(region, g.Service, g.at); g.Others < least {
-			return history.Refuted(nil, "%s got permission to stop its replica of %s at %s, with %s; the minimum is %d",
+			return history.Refuted(nil, "machine %s got permission to stop its replica of service %s at %s, with %s; the minimum is %d",
 				g.Machine, g.Service, seconds(g.at), judging.Count(g.Others, "other ready replica"), least)
 		}
 		last[name] = g
@@ -100,7 +100,7 @@ func stopsAreGranted(f *facts) history.Result {
 		default:
 			continue
 		}
-		return history.Refuted(nil, "%s stopped its replica of %s at %s %s", e.Node, b.Service, seconds(e.At), why)
+		return history.Refuted(nil, "machine %s stopped its replica of service %s at %s %s", e.Node, b.Service, seconds(e.At), why)
 	}
 	r := history.Passed("%s were stopped, each with valid permission from the controllers",
 		judging.Count(stopped, "replica"))

@@ -38,7 +38,7 @@ func summariesShowAge(h *history.History) history.Result {
 			// The controller's clock may be slow, and it counts in ticks.
 			least := (op.Call-from)*8/10 - inFlight - 100*time.Millisecond
 			if age := time.Duration(out.Regions[at].AgeMs) * time.Millisecond; age < least {
-				return history.Refuted([]int{i}, "at %s, %s got a summary of region %s with an age of %s, but the region "+
+				return history.Refuted([]int{i}, "at %s, client %s got a summary of region %s marked as only %s old, but the region "+
 					"had been cut off since %s", seconds(op.Call), op.Client, region, seconds(age), seconds(w.Start))
 			}
 		}
@@ -68,7 +68,7 @@ func truthful(f *facts) history.Result {
 		case p.Served:
 			calls++
 			if service := op.In.(p.Call).Service; !f.wasReady(string(out.By), service, op.Call, op.Return) {
-				return history.Refuted([]int{i}, "%s served the call of %s at %s without a ready replica of %s",
+				return history.Refuted([]int{i}, "machine %s served the call of client %s at %s without a ready replica of service %s",
 					out.By, op.Client, seconds(op.Call), service)
 			}
 		case p.Seen:
@@ -92,7 +92,7 @@ func truthful(f *facts) history.Result {
 		}
 	}
 	if summaries >= looksLeast*len(f.layout.Regions) && (reported < low || reported > high) {
-		return history.Refuted(nil, "%d summaries reported a mean load of %d%%, but clients caused %d%% to %d%%",
+		return history.Refuted(nil, "%d summaries reported a mean load of %d%%, but clients caused a load of %d%% to %d%%",
 			summaries, reported/summaries, low/summaries, high/summaries)
 	}
 	r := history.Passed("%s were served by ready replicas, and %s matched the actual state of the region",
@@ -115,7 +115,7 @@ func (f *facts) wrongSummary(op *history.Op, s p.Summary, mostLoad int) string {
 		return "no power consumption"
 	case f.replanned(s.Region, op.Call-age-inFlight, op.Return-age+inFlight):
 	case s.Free != sum(room):
-		return fmt.Sprintf("%d free units instead of %d", s.Free, sum(room))
+		return fmt.Sprintf("%d units of free capacity instead of %d", s.Free, sum(room))
 	case s.Fits != slices.Max(room):
 		return fmt.Sprintf("room for a replica of size %d instead of %d", s.Fits, slices.Max(room))
 	}

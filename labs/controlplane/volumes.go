@@ -81,7 +81,7 @@ func volumesMoveWhole(f *facts) history.Result {
 		}
 		served++
 		if at, known := whole[e]; !known || op.Return < at {
-			return history.Refuted([]int{i}, "%s served %s at %s in epoch %d, before that epoch's copies were complete",
+			return history.Refuted([]int{i}, "%s served client %s at %s in epoch %d, before that epoch's copies were complete",
 				e.Of, op.Client, seconds(op.Return), e.Number)
 		}
 	}
@@ -105,7 +105,7 @@ func (f *facts) keptUntilCopied() history.Result {
 					deleted := !holds(all[i].Runs, name) && !f.mayLose(string(id), all[i-1].from, all[i].from)
 					if deleted && !f.copied(region, name, since, id, all[i].from) {
 						return history.Refuted(nil,
-							"%s deleted its copy of volume %s at %s, before two other machines had a full copy",
+							"machine %s deleted its copy of volume %s at %s, before two other machines had a full copy",
 							id, name, seconds(all[i].from))
 					}
 				}

@@ -103,7 +103,7 @@ func foresees(f *facts) history.Result {
 	judged := f.isolatedDeaths()
 	for _, d := range judged {
 		if had := contents(d.had); had != "" {
-			return history.Refuted(nil, "%s died of failing memory at %s before it was drained; it still hosted %s",
+			return history.Refuted(nil, "machine %s died of failing memory at %s before it was drained; it still hosted %s",
 				d.machine, seconds(d.at), had)
 		}
 	}
@@ -130,7 +130,7 @@ func (f *facts) onlyWornDrained() history.Result {
 			from -= nodes.LateUsual // a copy of the request makes the machine wear out again
 		}
 		if !slices.ContainsFunc(f.faults(from, e.at), cause) {
-			return history.Refuted(nil, "%s was drained at %s because it was predicted to fail, but it was healthy",
+			return history.Refuted(nil, "machine %s was drained at %s because it was predicted to fail, but it was healthy",
 				b.Repair.Machine, seconds(e.at))
 		}
 	}
@@ -151,7 +151,7 @@ func learnsFromWear(f *facts) history.Result {
 			return learns && inTime && l.Died && string(l.Machine) == d.machine
 		}) {
 			return history.Refuted(nil,
-				"%s died of failing memory at %s, but the failure prediction model had not been updated by %s",
+				"machine %s died of failing memory at %s, but the failure prediction model had not been updated by %s",
 				d.machine, seconds(d.at), seconds(by))
 		}
 	}

@@ -178,19 +178,19 @@ func describe(op *history.Op) string {
 	case p.Call:
 		what = "call to object " + objectOf(op)
 	case p.KVGet:
-		what = "read of " + in.Tenant + "/" + in.Key
+		what = "read of key " + in.Tenant + "/" + in.Key
 	case p.KVPut:
-		what = "put of " + in.Tenant + "/" + in.Key
+		what = "write to key " + in.Tenant + "/" + in.Key
 	case p.Deploy:
 		what = "deployment for tenant " + in.Tenant
 	case p.Rollback:
 		what = "rollback for tenant " + in.Tenant
 	case p.Move:
-		what = "move of " + in.Tenant + "/" + in.Object
+		what = "move of object " + in.Tenant + "/" + in.Object
 	case p.Drain:
-		what = "drain request for " + string(in.Pop)
+		what = "drain request for edge server " + string(in.Pop)
 	}
-	return "the " + what + " that client " + op.Client + " sent to " + op.Node + " at " + judging.Seconds(op.Call)
+	return "the " + what + " that client " + op.Client + " sent to node " + op.Node + " at " + judging.Seconds(op.Call)
 }
 
 // begins says what a request asks of a guest, by its first letter.

@@ -110,7 +110,7 @@ func fresh(f *facts) history.Result {
 			continue
 		}
 		if found, leaked := strings.CutPrefix(out.Body, leak); leaked {
-			return history.Refuted([]int{i}, "%s found %q in its memory, which another request had left at %s", describe(op), found, out.Pop)
+			return history.Refuted([]int{i}, "%s found %q in the program's memory; another request had left that data on edge server %s", describe(op), found, out.Pop)
 		}
 		if last[out.Pop] != "" && last[out.Pop] != in.Tenant {
 			after++
@@ -127,7 +127,7 @@ func bounded(f *facts) history.Result {
 		op := &f.h.Ops[i]
 		in, _ := op.In.(p.Invoke)
 		if out, returned := op.Out.(p.Returned); returned && (out.Steps > p.StepsMost || in.Tenant == runaway) {
-			return history.Refuted([]int{i}, "%s exceeds the limit on steps or memory, but it completed and reported %s",
+			return history.Refuted([]int{i}, "%s should have been stopped at the step or memory limit, but the program completed and reported %s",
 				describe(op), judging.Count(out.Steps, "step"))
 		}
 		if isStopped(op) {
@@ -234,7 +234,7 @@ func forward(f *facts) history.Result {
 	return checker.Monotonic{AtLeast: 200, View: func(op *history.Op) (checker.Reading, bool) {
 		in, _ := op.In.(p.KVGet)
 		out, read := op.Out.(p.Got)
-		return checker.Reading{Of: fmt.Sprintf("%s/%s at %s", in.Tenant, in.Key, out.Pop), Number: int64(out.Index)}, read
+		return checker.Reading{Of: fmt.Sprintf("key %s/%s at edge server %s", in.Tenant, in.Key, out.Pop), Number: int64(out.Index)}, read
 	}}.Check(f.h)
 }
 
@@ -310,7 +310,7 @@ func (f *facts) above(number func(*history.Op) uint64) func(by time.Duration) ui
 
 // missed describes a read that did not return an acknowledged put.
 func missed(read *history.Op, put change) string {
-	return fmt.Sprintf("%s returned the value with index %d, but a later put had been acknowledged at %s",
+	return fmt.Sprintf("%s returned a stale value (index %d), although a later write had been acknowledged at %s",
 		describe(read), read.Out.(p.Got).Index, judging.Seconds(put.at))
 }
 
@@ -390,7 +390,7 @@ func safeDeploy(f *facts) history.Result {
 			continue
 		}
 		if broken[out.Version] || f.failed[out.Version] != "" {
-			return history.Refuted([]int{i}, "%s was served by release %d, which fails its test request", describe(op), out.Version)
+			return history.Refuted([]int{i}, "%s was served by release %d, which fails its test request and must never be served", describe(op), out.Version)
 		}
 		if c := newest(deployed[in.Tenant], op.Call-servedWithin); c.number > out.Version && f.unaffected(out.Pop, op.Return) {
 			return history.Refuted([]int{c.op, i}, "%s was served by release %d, but a later release had been acknowledged at %s",

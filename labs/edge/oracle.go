@@ -146,7 +146,7 @@ func right(f *facts) history.Result {
 		why := ""
 		change := func(number uint64, v value) {
 			if was, known := changes[number]; known && was != v {
-				why = fmt.Sprintf("another reply gave its index %d to the value %q of %s", number, was.text, was.key)
+				why = fmt.Sprintf("another reply gave the same index %d to the value %q of key %s", number, was.text, was.key)
 			}
 			changes[number] = v
 		}
@@ -154,16 +154,16 @@ func right(f *facts) history.Result {
 		case p.Returned:
 			why = wrong(op.In.(p.Invoke), out, written)
 			if labs.RegionOf(out.Pop) != labs.RegionOf(op.Node) {
-				why = "the program ran in another region, at " + out.Pop
+				why = "the program ran in another region, on edge server " + out.Pop
 			}
 		case p.Deployed:
 			id := op.In.(p.Deploy).ID
 			if releases[id] = cmp.Or(releases[id], out.Version); releases[id] != out.Version {
-				why = fmt.Sprintf("it has version %d, but the same deployment had version %d before", out.Version, releases[id])
+				why = fmt.Sprintf("the reply has version %d, but the same deployment had version %d before", out.Version, releases[id])
 			}
 		case p.Answered:
 			if op.In.(p.Call).Method == dives && out.Result != divesTo {
-				why = fmt.Sprintf("its nested calls went %d deep instead of %d", out.Result, divesTo)
+				why = fmt.Sprintf("the nested calls went %d deep instead of %d", out.Result, divesTo)
 			}
 		case p.Put:
 			in := op.In.(p.KVPut)
@@ -173,7 +173,7 @@ func right(f *facts) history.Result {
 			v := value{in.Tenant + "/" + in.Key, out.Value}
 			switch {
 			case out.Pop != op.Node:
-				why = "it names another edge server, " + out.Pop
+				why = "the reply names another edge server, " + out.Pop
 			case out.Index == 0 && out.Value == "":
 			case in.Key == spreadTo:
 			case !written[v]:
@@ -195,15 +195,15 @@ func wrong(in p.Invoke, out p.Returned, written map[value]bool) string {
 	switch {
 	case begins(in, shouts):
 		if want, steps := strings.ToUpper(in.Body), uint64(len(in.Body)+1); out.Body != want || out.Steps != steps {
-			return fmt.Sprintf("%q in %d steps instead of %q in %d", out.Body, out.Steps, want, steps)
+			return fmt.Sprintf("the program returned %q with a step count of %d; expected %q with a step count of %d", out.Body, out.Steps, want, steps)
 		}
 	case begins(in, calls):
 		if _, err := strconv.ParseInt(out.Body, 10, 64); err != nil {
-			return fmt.Sprintf("%q instead of the number that the object returned", out.Body)
+			return fmt.Sprintf("the program returned %q instead of the number that the object returned", out.Body)
 		}
 	case begins(in, keeps):
 		if key := in.Tenant + "/" + strings.Fields(in.Body)[1]; out.Body != "" && !written[value{key, out.Body}] {
-			return fmt.Sprintf("the program read %q from %s, which no client wrote", out.Body, key)
+			return fmt.Sprintf("the program read %q from key %s, but no client wrote that value", out.Body, key)
 		}
 	}
 	return ""
@@ -261,7 +261,7 @@ func withdrawn(f *facts) history.Result {
 		for i := range f.h.Ops {
 			op := &f.h.Ops[i]
 			if op.Node == l.pop && op.Outcome == history.OK && !administers(op) && op.Call > l.acked+shownWithin && op.Return < l.to && f.unaffected(l.pop, op.Return) {
-				return history.Refuted([]int{i}, "%s was answered, although %s had been drained by %s",
+				return history.Refuted([]int{i}, "%s was answered, although edge server %s had been drained since %s",
 					describe(op), l.pop, judging.Seconds(l.acked))
 			}
 		}

@@ -97,11 +97,11 @@ func (l limits) redone(f *facts) history.Result {
 			}
 			repeated := reached - b.Step + 1
 			if repeated > repeatedMost {
-				return history.Refuted(nil, "after %s failed at %s, job j%d went back from step %d to step %d; it may repeat at most %d steps",
+				return history.Refuted(nil, "after node %s failed at %s, job j%d went back from step %d to step %d; it may repeat at most %d steps",
 					w.Down[0], judging.Seconds(w.Start), b.Job, reached, b.Step, repeatedMost)
 			}
 			if regained > deadline {
-				return history.Refuted(nil, "after %s failed at %s, job j%d had not reached step %d again by %s",
+				return history.Refuted(nil, "after node %s failed at %s, job j%d had not reached step %d again by %s",
 					w.Down[0], judging.Seconds(w.Start), b.Job, reached, judging.Seconds(deadline))
 			}
 			failures, mostSteps, longest = failures+1, max(mostSteps, repeated), max(longest, regained-w.Start)

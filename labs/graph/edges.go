@@ -105,7 +105,7 @@ func bothEnds(f *facts) history.Result {
 		source := out[v]
 		for _, to := range source.all {
 			if gone[to] {
-				return history.Refuted([]int{source.op}, "%s returned vertex %d, which had been dropped", describe(&f.h.Ops[source.op]), to)
+				return history.Refuted([]int{source.op}, "%s returned vertex %d, which had been deleted", describe(&f.h.Ops[source.op]), to)
 			}
 			if target, ok := back[to]; ok && !slices.Contains(target.all, v) {
 				return history.Refuted([]int{source.op, target.op}, "%s returned an edge to vertex %d, but vertex %d has no such incoming edge",

@@ -159,18 +159,18 @@ func describe(op *history.Op) string {
 	case graph.Run:
 		what = fmt.Sprintf("request for a %q job", in.What)
 	case graph.Result:
-		what = "read of job " + in.Job
+		what = "request for the result of job " + in.Job
 	case graph.Move:
-		what = fmt.Sprintf("move of community %d to %s", in.Community, in.To)
+		what = fmt.Sprintf("move of community %d to shard %s", in.Community, in.To)
 	}
-	return fmt.Sprintf("%s's %s at %s", op.Client, what, judging.Seconds(op.Call))
+	return fmt.Sprintf("client %s's %s at %s", op.Client, what, judging.Seconds(op.Call))
 }
 
 func describeWrite(w graph.Wrote) string {
 	if w.What == "drop" {
-		return fmt.Sprint("drop of vertex ", w.From)
+		return fmt.Sprint("deletion of vertex ", w.From)
 	}
-	return fmt.Sprintf("%s from vertex %d to %d", w.What, w.From, w.To)
+	return fmt.Sprintf("%q request for the edge from vertex %d to vertex %d", w.What, w.From, w.To)
 }
 
 // nameOf is the id of a write.

@@ -51,7 +51,7 @@ func right(f *facts) history.Result {
 			}
 			for n, v := range op.In.(graph.Result).Of {
 				if !slices.Equal(out.Values[n], want[v]) {
-					return history.Refuted(append(f.starts(s.Job), op.Index), "%s (%s) returned %v for vertex %d, but the right value is %v",
+					return history.Refuted(append(f.starts(s.Job), op.Index), "%s (algorithm %q) returned %v for vertex %d, but the sequential program gives %v",
 						describe(op), s.what, out.Values[n], v, want[v])
 				}
 			}
@@ -66,7 +66,7 @@ func right(f *facts) history.Result {
 			}
 		}
 		if sum != j.ended.Sum {
-			return history.Refuted(f.starts(s.Job), "job %s (%s) ended at %s, after %s, with values whose checksum differs from the sequential program's",
+			return history.Refuted(f.starts(s.Job), "job %s (algorithm %q) ended at %s, after %s, with values whose checksum differs from the sequential program's",
 				s.Job, s.what, judging.Seconds(j.end), judging.Count(j.ended.Attempt, "attempt"))
 		}
 		if j.ended.Attempt > 1 {
@@ -125,7 +125,7 @@ func once(f *facts) history.Result {
 			}
 			for _, from := range graph.Shards {
 				if n := sent[way{from, s.Shard, s.Step - 1}]; got[from] != n {
-					return history.Refuted(nil, "shard %s sent %s to shard %s in step %d of job j%d, but %s had received %d at %s",
+					return history.Refuted(nil, "shard %s sent %s to shard %s in step %d of job j%d, but shard %s had received %d at %s",
 						from, judging.Count(n, "message"), s.Shard, s.Step-1, s.Job, s.Shard, got[from], judging.Seconds(s.at))
 				}
 			}

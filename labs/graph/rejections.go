@@ -72,7 +72,7 @@ func rejections(f *facts) history.Result {
 		result, asks := op.In.(graph.Result)
 		switch {
 		case !can && !refused:
-			return history.Refuted([]int{i}, "%s was accepted, although it is invalid or its vertex had been dropped", describe(op))
+			return history.Refuted([]int{i}, "%s was accepted, although it is invalid or its vertex had been deleted", describe(op))
 		case !can:
 			no++
 		case writes && (f.drops[w.From] || again), isNear && f.drops[near.Of], asks && f.mayHaveExpired(result.Job, op.Return):

@@ -34,7 +34,7 @@ func exact(f *facts) history.Result {
 			}
 			if w.first.Call > run.Return && w.Stamp <= out.At {
 				return history.Refuted([]int{run.Index, w.acked.Index},
-					"%s got timestamp %d, although the snapshot of job %s had been closed at timestamp %d before",
+					"%s got timestamp %d, although job %s had already taken its snapshot at timestamp %d; a later write must get a higher timestamp",
 					describe(w.first), w.Stamp, out.Job, out.At)
 			}
 		}
@@ -153,7 +153,7 @@ func loaded(f *facts) history.Result {
 		}
 		for _, op := range f.results(s.Job) {
 			if steps := op.Out.(graph.Values).Steps; j.ended != nil && steps != j.ended.Step {
-				return history.Refuted([]int{op.Index}, "%s returned %s, but the job took %d", describe(op), judging.Count(steps, "step"), j.ended.Step)
+				return history.Refuted([]int{op.Index}, "%s reported %s, but the job actually took %d", describe(op), judging.Count(steps, "step"), j.ended.Step)
 			}
 		}
 		wantEdges, wantSum := s.graph.sum()

@@ -81,7 +81,7 @@ func writtenOnce(f *facts) history.Result {
 		switch out := op.Out.(type) {
 		case replicated.Refused:
 			if out.Why == graph.NoVertex && !f.drops[w.From] && possible(op.In) {
-				return history.Refuted([]int{i}, "%s was rejected for a missing vertex, but no client dropped vertex %d", describe(op), w.From)
+				return history.Refuted([]int{i}, "%s was rejected for a missing vertex, but no client deleted vertex %d", describe(op), w.From)
 			}
 			if acked[id] == nil {
 				rejected[id] = op

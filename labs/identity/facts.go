@@ -327,9 +327,9 @@ func describe(op *history.Op) string {
 	what := "request"
 	switch in := op.In.(type) {
 	case identity.Authorize:
-		what = fmt.Sprintf("login of %s/%s", in.Org, in.User)
+		what = fmt.Sprintf("login of user %s/%s", in.Org, in.User)
 	case identity.Saml:
-		what = fmt.Sprintf("SAML login of %s/%s", in.Org, in.User)
+		what = fmt.Sprintf("SAML login of user %s/%s", in.Org, in.User)
 	case identity.Token:
 		what = "token request to organisation " + in.Org
 		if in.RefreshToken != "" {
@@ -344,9 +344,9 @@ func describe(op *history.Op) string {
 	case identity.Revoke:
 		what = "revocation of session " + sessionOf(in.Token)
 	case identity.Disable:
-		what = fmt.Sprintf("request to disable %s/%s", in.Org, in.User)
+		what = fmt.Sprintf("request to disable user %s/%s", in.Org, in.User)
 	}
-	return fmt.Sprintf("%s's %s at %s", op.Client, what, judging.Seconds(op.Call))
+	return fmt.Sprintf("client %s's %s at %s", op.Client, what, judging.Seconds(op.Call))
 }
 
 // minimum returns a sample minimum. Before edition 3 the workload had fewer thefts and forgeries, and half as many sufficed.

@@ -122,7 +122,7 @@ func touches(w history.Window, members []nodes.ID) bool {
 func leadersStay(h *history.History) history.Result {
 	for _, e := range h.Events {
 		if b, is := e.Event.(raftlog.Leads); is && e.At > h.Healed+judging.Recovery && len(h.Stalls) == 0 {
-			return history.Refuted(nil, "%s became the leader of group %s at %s, although the last fault had ended at %s",
+			return history.Refuted(nil, "node %s became the leader of group %s at %s, although the last fault had ended at %s",
 				e.Node, b.Group, judging.Seconds(e.At), judging.Seconds(h.Healed))
 		}
 	}
@@ -145,7 +145,7 @@ func groupsWork(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	}
 	return []labs.Guarantee{
 		check("I10", "keys-take-turns", fmt.Sprintf("A signing key is used for %s, "+
-			"unless an administrator requests a rotation. It stays published for %s after that. "+
+			"unless an administrator requests a rotation. The key stays published for %s after that. "+
 			"Only a fault or an election in the issuer's Raft group extends these times.",
 			judging.Limit(signs), judging.Limit(identity.KeyRetention)),
 			known.Judge(keysTakeTurns(groups))),

@@ -92,7 +92,7 @@ func spentOnce(f *facts) history.Result {
 			op := &f.h.Ops[p.op]
 			_, ok := op.Out.(identity.Tokens)
 			if first, known := told[p.id]; ok && known && !sameTokens(&f.h.Ops[first], op) {
-				return history.Refuted([]int{first, p.op}, "%s retried the request of %s, but got different tokens",
+				return history.Refuted([]int{first, p.op}, "%s retried the request sent at %s, but got different tokens",
 					describe(op), judging.Seconds(f.h.Ops[first].Call))
 			}
 			if !ok {
@@ -168,7 +168,7 @@ func noForgery(f *facts) history.Result {
 			case x == nil:
 				return history.Refuted([]int{i}, "%s was granted as user %s with a forged token", describe(op), out.Sub)
 			case x.org != in.Org:
-				return history.Refuted([]int{x.op, i}, "%s was granted with a token that was issued for %s", describe(op), x.org)
+				return history.Refuted([]int{x.op, i}, "%s was granted with a token that was issued for another audience, %s", describe(op), x.org)
 			case out.Sub != x.sub || out.Scope != x.scope || !slices.Equal(out.Act, x.act):
 				return history.Refuted([]int{x.op, i}, "%s was granted as %s, but its token was issued for %s",
 					describe(op), grant(out.Sub, out.Scope, out.Act), grant(x.sub, x.scope, x.act))
@@ -217,7 +217,7 @@ func noForgery(f *facts) history.Result {
 
 // grant describes whom an access is for: `user A/u1 (scope "files", actors "portal")`.
 func grant(user, scope string, actors []string) string {
-	return fmt.Sprintf("user %s (scope %q, actors %q)", user, scope, strings.Join(actors, " "))
+	return fmt.Sprintf("user %s (scope %q, delegation chain %q)", user, scope, strings.Join(actors, " "))
 }
 
 // kind says which forgery a token is when it is shown to an organisation, or to the authority; "": none.
@@ -372,7 +372,7 @@ func rightsShrink(f *facts) history.Result {
 		}
 		client, _, _ := strings.Cut(f.named(in.ClientAssertion), " ")
 		if want := append(slices.Clone(subject.act), client); !slices.Equal(c.Act.Names(), want) {
-			return history.Refuted([]int{subject.op, i}, "%s returned a token with the actors %q, but the actors are %q",
+			return history.Refuted([]int{subject.op, i}, "%s returned a token with the delegation chain %q, but the correct chain is %q",
 				describe(&f.h.Ops[i]), strings.Join(c.Act.Names(), " "), strings.Join(want, " "))
 		}
 		if all++; len(subject.act) > 0 {

@@ -43,7 +43,7 @@ var model = linear.Model[family]{
 			return fmt.Sprintf("request %q with refresh token %d: outcome unknown", r.request, r.with)
 		}
 		if given, tells := out.(int); tells {
-			return fmt.Sprintf("request %q with refresh token %d: got token %d", r.request, r.with, given)
+			return fmt.Sprintf("request %q with refresh token %d: got refresh token %d", r.request, r.with, given)
 		}
 		return fmt.Sprintf("request %q with refresh token %d: %v", r.request, r.with, out)
 	},
@@ -82,7 +82,7 @@ func renew(s family, in, out any) (family, error) {
 	case known:
 		number, _, _ := strings.Cut(before, "\n")
 		if no || tells && number != fmt.Sprint(given) {
-			return s, fmt.Errorf("this request had already got token %s", number)
+			return s, fmt.Errorf("this request had already got refresh token %s", number)
 		}
 		return s, nil
 	case r.with < s.live:

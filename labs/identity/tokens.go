@@ -80,7 +80,7 @@ func differs(token string, c, want identity.Claims, until *jwt.NumericDate, expi
 		tooShort = life < full && *until != *c.Expiry
 	}
 	if life != expiresIn || life > full || tooShort {
-		return fmt.Sprintf("%s that lives for %d s, with expires_in %d s; the lifetime is %d s", token, life, expiresIn, full)
+		return fmt.Sprintf("%s that lives for %d s, with expires_in %d s; the full lifetime is %d s", token, life, expiresIn, full)
 	}
 	return ""
 }

@@ -29,9 +29,9 @@ func tokenTypes(h *history.History) history.Result {
 		_, exchange := h.Ops[i].In.(identity.Exchange)
 		switch {
 		case !isAccessToken(out.AccessToken):
-			return history.Refuted([]int{i}, "%s returned an access token without the typ %s", describe(&h.Ops[i]), accessTyp)
+			return history.Refuted([]int{i}, "%s returned an access token without the JWT header typ: %s", describe(&h.Ops[i]), accessTyp)
 		case isAccessToken(out.IDToken):
-			return history.Refuted([]int{i}, "%s returned an ID token with the typ %s", describe(&h.Ops[i]), accessTyp)
+			return history.Refuted([]int{i}, "%s returned an ID token with the JWT header typ: %s", describe(&h.Ops[i]), accessTyp)
 		case !strings.EqualFold(out.TokenType, "Bearer"):
 			return history.Refuted([]int{i}, "%s returned the token_type %q, not Bearer", describe(&h.Ops[i]), out.TokenType)
 		case exchange && out.IssuedTokenType != accessURN:

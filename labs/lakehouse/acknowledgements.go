@@ -31,7 +31,7 @@ func acknowledged(f *facts) history.Result {
 			}
 		case replicated.NotNow:
 			if applied && f.onlyAttempt(op, e.at) {
-				return history.Refuted([]int{i}, "%s was reported by %s as not applied, but created snapshot %d at %s",
+				return history.Refuted([]int{i}, "%s was reported by engine %s as not applied, but created snapshot %d at %s",
 					describe(op), op.Node, e.Number, judging.Seconds(e.at))
 			}
 		}

@@ -91,7 +91,7 @@ func noCommitInside(h *history.History) history.Result {
 		for i := range h.Ops {
 			op := &h.Ops[i]
 			if _, done := op.Out.(l.Committed); done && regionOf(h.Members, op.Node) == region && op.Call > w.Start && op.Return < w.End {
-				return history.Refuted([]int{i}, "%s was acknowledged by %s while region %s was cut off", describe(op), op.Node, region)
+				return history.Refuted([]int{i}, "%s was acknowledged by engine %s while region %s was cut off", describe(op), op.Node, region)
 			}
 		}
 	}

@@ -36,7 +36,7 @@ func (f *facts) objectsExist() history.Result {
 	for _, e := range f.h.Events {
 		if b, is := e.Event.(l.Lacking); is {
 			if oldest, _ := f.until(e.At); b.At >= oldest {
-				return history.Refuted(nil, "at %s, %s could not find object %s of snapshot %d in any object store, "+
+				return history.Refuted(nil, "at %s, node %s could not find object %s of snapshot %d in any object store, "+
 					"although that snapshot had not expired",
 					judging.Seconds(e.At), e.Node, b.Name, b.At)
 			}
@@ -49,7 +49,7 @@ func (f *facts) objectsExist() history.Result {
 		}
 		oldest, _ := f.until(op.Return)
 		if _, log := f.until(op.Call); pinnedAt(op) >= oldest && slices.ContainsFunc(log, func(e entry) bool { return e.Number == pinnedAt(op) }) {
-			return history.Refuted([]int{i}, "%s was rejected by %s, although the catalog retained snapshot %d", describe(op), op.Node, pinnedAt(op))
+			return history.Refuted([]int{i}, "%s was rejected by engine %s, although the catalog retained snapshot %d", describe(op), op.Node, pinnedAt(op))
 		}
 	}
 	return history.Passed("retained snapshots were readable")
@@ -114,7 +114,7 @@ func (f *facts) expiredAreRejected() history.Result {
 		if at == 0 {
 			engines[op.Node] = append(engines[op.Node], learned{op.Return, oldest})
 		} else if at < oldest && slices.ContainsFunc(engines[op.Node], func(k learned) bool { return k.at < op.Call && k.oldest > at }) {
-			return history.Refuted([]int{i}, "%s was answered at snapshot %d, although %s knew that the snapshot had expired", describe(op), at, op.Node)
+			return history.Refuted([]int{i}, "%s was answered at snapshot %d, although engine %s knew that the snapshot had expired", describe(op), at, op.Node)
 		}
 	}
 	return history.Passed("expired snapshots were rejected")
@@ -146,7 +146,7 @@ func (f *facts) readsAlike() history.Result {
 		if before, is := first[q]; !is {
 			first[q] = a
 		} else if before.bytes != a.bytes {
-			return history.Refuted([]int{before.op, a.op}, "%s read %d bytes of snapshot %d, but the same query at %s read %d",
+			return history.Refuted([]int{before.op, a.op}, "%s read %d bytes of snapshot %d, but the same query at %s read %d bytes",
 				describe(&f.h.Ops[a.op]), a.bytes, a.at, judging.Seconds(f.h.Ops[before.op].Call), before.bytes)
 		}
 	}
@@ -169,7 +169,7 @@ func leaks(f *facts) history.Result {
 		}
 	}
 	if f.h.End > clean && swept.Open+swept.Copied > 0 {
-		return history.Refuted(nil, "the last garbage collection before %s found %s and %s",
+		return history.Refuted(nil, "the last garbage collection before %s still found %s and %s; expected none",
 			judging.Seconds(f.h.End), judging.Count(swept.Open, "open commit"), judging.Count(swept.Copied, "missing replica"))
 	}
 	stores, objects := 0, 0

@@ -164,12 +164,12 @@ func describe(op *history.Op) string {
 	case l.SQL:
 		what = fmt.Sprintf("query %.60q", in.Text)
 		if in.Text == listing {
-			what = "listing of both tables"
+			what = "query for all rows of both tables"
 		}
 	case l.Train:
 		what = modelName(in)
 	}
-	return fmt.Sprintf("%s's %s at %s", op.Client, what, judging.Seconds(op.Call))
+	return fmt.Sprintf("client %s's %s at %s", op.Client, what, judging.Seconds(op.Call))
 }
 
 func modelName(b l.Train) string {

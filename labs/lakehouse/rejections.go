@@ -113,7 +113,7 @@ func rejections(f *facts) history.Result {
 		}
 		if isInvalid(op.In) {
 			if invalid++; op.Outcome == history.OK {
-				return history.Refuted([]int{i}, "%s is invalid, but %s accepted it", describe(op), op.Node)
+				return history.Refuted([]int{i}, "%s is invalid, but engine %s accepted it", describe(op), op.Node)
 			}
 			continue
 		}
@@ -126,7 +126,7 @@ func rejections(f *facts) history.Result {
 		attempts := f.commits[commitOf(op.In)]
 		timedOut := attempts != nil && op.Return >= attempts[0].Call+openLeast
 		if !tooFewRows && !timedOut {
-			return history.Refuted([]int{i}, "%s is valid, but %s rejected it with %.100q", describe(op), op.Node, no.Why)
+			return history.Refuted([]int{i}, "%s is valid, but engine %s rejected it with %.100q", describe(op), op.Node, no.Why)
 		}
 	}
 	r := history.Passed("no invalid request was accepted, and no valid request was rejected (%s sent)",

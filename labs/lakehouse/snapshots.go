@@ -19,10 +19,10 @@ func stays(f *facts) history.Result {
 		later, _ := op.Out.(replicated.NotNow)
 		switch {
 		case rejected && pinnedAt(op) > 0 && !isInvalid(op.In) && f.mustBeKept(op):
-			return history.Refuted([]int{i}, "%s was rejected by %s with %.100q, although snapshot %d must still be retained",
+			return history.Refuted([]int{i}, "%s was rejected by engine %s with %.100q, although snapshot %d must still be retained",
 				describe(op), op.Node, no.Why, pinnedAt(op))
 		case later.Why == l.WhyLost && f.mustBeKept(op):
-			return history.Refuted([]int{i}, "%s failed at %s because no store has an object of its snapshot, which must still be retained",
+			return history.Refuted([]int{i}, "%s failed on engine %s because an object is missing from every store, although its snapshot must still be retained",
 				describe(op), op.Node)
 		}
 	}

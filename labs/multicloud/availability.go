@@ -183,7 +183,7 @@ func (f *facts) leave(within time.Duration, cloudOf func(history.Window) (string
 		}
 		if len(left) > 0 {
 			k := left[slices.Min(slices.Collect(maps.Keys(left)))]
-			return history.Refuted(nil, "instance %v had to leave %s at %s, but had no replacement by %s",
+			return history.Refuted(nil, "instance %v had to leave cloud %s at %s, but had no replacement by %s",
 				k, cloud, seconds(w.Start), seconds(due))
 		}
 	}
@@ -209,13 +209,13 @@ func avoidsSilentAPI(f *facts) history.Result {
 		cloud := w.Nodes[0]
 		for _, e := range f.log {
 			if placed := e.What == p.LogPlaced && e.Where == "any" && e.Cloud == cloud; placed && e.at > w.Start+noticed && e.at < w.End {
-				return history.Refuted(nil, "instance %v was placed in %s at %s, whose API had been down since %s",
+				return history.Refuted(nil, "instance %v was placed in %s at %s, although that cloud's API had been down since %s",
 					e.Key, cloud, seconds(e.at), seconds(w.Start))
 			}
 		}
 		for at := w.Start + working; at < w.End; at += time.Second {
 			if f.runs(cloud, at-working, at) && !f.gaveWork(cloud, at) {
-				return history.Refuted(nil, "the machines of %s got no work from %s to %s, although only its API was down",
+				return history.Refuted(nil, "the machines in %s got no work from %s to %s, although only that cloud's API was down",
 					cloud, seconds(at-working), seconds(at))
 			}
 		}
@@ -253,7 +253,7 @@ func staleReads(h *history.History) (all []staleRead) {
 }
 
 func (r staleRead) wrongAge() history.Result {
-	return wrongReply(r.Op, "reported its data as %s old, but two control nodes had been down since %s",
+	return wrongReply(r.Op, "reported its data as only %s old, but two control nodes had been down since %s",
 		seconds(r.age), seconds(r.loss.Start))
 }
 
@@ -309,7 +309,7 @@ func stuck(h *history.History) (all []string) {
 			first[x] = op.Return
 		} else if op.Call > since+judging.Recovery && !named[x.resource] {
 			named[x.resource] = true
-			all = append(all, fmt.Sprintf("%s was being created in %s from %s to %s", x.resource, is.Cloud, seconds(since), seconds(op.Call)))
+			all = append(all, fmt.Sprintf("resource %s was being created in %s from %s to %s", x.resource, is.Cloud, seconds(since), seconds(op.Call)))
 		}
 	}
 	return all

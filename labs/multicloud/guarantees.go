@@ -51,7 +51,7 @@ func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 		}, {
 			ID: "M5", Name: "deletes-with-cause", Inside: true, Under: timelyCalls,
 			Statement: "A healthy instance is replaced only for an update, or when its cloud is evacuated or fails. " +
-				"It survives until its replacement is ready or its resource is deleted.",
+				"The instance survives until its replacement is ready or its resource is deleted.",
 			Checker: known.InTime(deletesWithCause),
 		}, {
 			ID: "M6", Name: "silence-is-not-death", Inside: true, Exercised: hasOutage,
@@ -77,7 +77,7 @@ func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 		}, {
 			ID: "M15", Name: "stale-reads-show-age", Exercised: losesMajority,
 			Statement: "While two of the three control nodes are down, every read is marked as stale, " +
-				"with an age that reaches back to the loss of the majority.",
+				"and its reported age covers the time since the Raft majority was lost.",
 			Checker: checker.Func(staleReadsShowAge),
 		},
 	}
@@ -99,8 +99,8 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	}, labs.Guarantee{
 		ID: "M17", Name: "log-is-sound", Inside: true, Under: timelyCalls,
 		Statement: "An instance is placed in the cloud that the client chose, or else in a cloud that is not being " +
-			"evacuated. It is recorded as ready at most once. It counts against the spending limit while it is alive " +
-			"or a delayed call could still create it.",
+			"evacuated. Each instance is recorded as ready at most once. An instance's price counts against the spending " +
+			"limit while the instance is alive, and also while a delayed create call could still reach the provider.",
 		Checker: known.Judge(logIsSound),
 	}, labs.Guarantee{
 		ID: "M18", Name: "avoids-silent-api", Inside: true, Timed: true, Exercised: hasOutage,

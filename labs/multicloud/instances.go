@@ -138,7 +138,7 @@ func deletesWithCause(f *facts) history.Result {
 	for i := range f.log {
 		if e := &f.log[i]; e.automatic() && f.healthy(e) {
 			return history.Refuted(nil,
-				"instance %v in %s was replaced (cause %q) at %s, but it was alive and its cloud was working",
+				"instance %v in %s was replaced for the recorded reason %q at %s, but the instance was alive and its cloud was working",
 				e.from, e.fromCloud, e.Cause, seconds(e.at))
 		}
 	}
@@ -157,7 +157,7 @@ func deletesWithCause(f *facts) history.Result {
 		switch {
 		case l.why == "term":
 			return history.Refuted(nil,
-				"%s deleted instance %s at %s, because the instance was created with an expiry time",
+				"provider %s deleted instance %s at %s, because the instance was created with an expiry time",
 				l.cloud, l.Tag, seconds(l.to))
 		case ready && !superseded:
 			return history.Refuted(nil,
@@ -242,7 +242,7 @@ func billIsComplete(f *facts) history.Result {
 				}
 			}
 			if exact := op.Phase == history.Final && op.Call > changed+settled; billed < cost || exact && billed > cost {
-				return wrongReply(op, "showed %d for %s, but the live instances there cost %d", billed, p.Clouds[j], cost)
+				return wrongReply(op, "showed a cost of %d for cloud %s, but the live instances there cost %d", billed, p.Clouds[j], cost)
 			}
 		}
 	}
@@ -290,7 +290,7 @@ func (f *facts) freedEarly(e entry) string {
 				seconds(e.at), e.Cloud)
 		case l.from+lingers > e.at && f.faultFree(l.from-grace, e.at):
 			return fmt.Sprintf(
-				"stopped counting against the spending limit at %s, when a create call could still arrive",
+				"stopped counting against the spending limit at %s, although a delayed create call could still reach the provider",
 				seconds(e.at))
 		}
 	}

@@ -35,7 +35,7 @@ func prompt(f *facts) history.Result {
 			case !wanted:
 				continue
 			case n > repeatsMost:
-				return history.Refuted(nil, "%s got %d create calls for %v from %s on, although no fault was active",
+				return history.Refuted(nil, "provider %s got %d create calls for instance %v from %s on, although no fault was active",
 					e.Cloud, n+1, e.Key, seconds(e.at))
 			case ready == 0:
 				return history.Refuted(nil,

@@ -18,7 +18,7 @@ import (
 // wrongReply is like [judging.WrongReply], but also names the resource of a get.
 func wrongReply(op *history.Op, format string, args ...any) history.Result {
 	if get, is := op.In.(p.Get); is {
-		format = "for " + get.Resource + " " + format
+		format = "for resource " + get.Resource + " " + format
 	}
 	return judging.WrongReply(op, format, args...)
 }
@@ -36,16 +36,16 @@ func repliesMatchLog(f *facts) history.Result {
 			bill := [3]int{out.AWS, out.Azure, out.GCP}
 			if all := f.owedIn(op); out.Limit != p.Limit || !slices.Contains(all, bill) {
 				return wrongReply(op, "showed costs of %d (aws), %d (azure) and %d (gcp) with a limit of %d, "+
-					"but the log has %d, %d and %d with a limit of %d",
+					"but the Raft log has %d, %d and %d with a limit of %d",
 					bill[0], bill[1], bill[2], out.Limit, all[0][0], all[0][1], all[0][2], p.Limit)
 			}
 		case p.Is:
 			if out.AgeMs > 0 && !f.wasTrue(op, out) {
-				return wrongReply(op, "returned %s with an age of %s, but that had been outdated for longer",
+				return wrongReply(op, "returned %s marked as %s old, but that state had been outdated for longer",
 					describe(out), seconds(time.Duration(out.AgeMs)*time.Millisecond))
 			}
 			if out.AgeMs == 0 && out.State != "deleted" && !f.stateAgrees(op, out) {
-				return wrongReply(op, "returned the state %s in %s, which contradicts the log",
+				return wrongReply(op, "returned the state %q in %s, which contradicts the Raft log",
 					out.State, cmp.Or(out.Cloud, "no cloud"))
 			}
 		}

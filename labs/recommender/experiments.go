@@ -79,7 +79,7 @@ func oneVariant(f *facts) history.Result {
 				v, member := x.variantOf(in.User)
 				running := op.Call > x.from+followed && op.Return < x.to
 				if member && running && out.Model != popular && f.faultFree(op.Call, op.Return) {
-					return history.Refuted([]int{i}, "%s got no variant, but the user's bucket %d belongs to %s/%s",
+					return history.Refuted([]int{i}, "%s got no variant, but the user's hash bucket %d belongs to variant %s/%s",
 						describe(op), bucket(in.User), name, v.Name)
 				}
 			}
@@ -88,7 +88,7 @@ func oneVariant(f *facts) history.Result {
 		if before := first[in.User]; before == nil {
 			first[in.User] = op
 		} else if _, earlier, _ := got(before); earlier.Variant != out.Variant {
-			return history.Refuted([]int{before.Index, i}, "%s got variant %s, but the same user got %s at %s",
+			return history.Refuted([]int{before.Index, i}, "%s got variant %s, but the same user got variant %s at %s",
 				describe(op), out.Variant, earlier.Variant, judging.Seconds(before.Call))
 		} else {
 			twice[in.User] = true
@@ -98,7 +98,7 @@ func oneVariant(f *facts) history.Result {
 			v, member := x.variantOf(in.User)
 			return member && v.Name == name
 		}) {
-			return history.Refuted([]int{i}, "%s got variant %s, but the user's bucket %d does not belong to that variant",
+			return history.Refuted([]int{i}, "%s got variant %s, but the user's hash bucket %d does not belong to that variant",
 				describe(op), out.Variant, bucket(in.User))
 		}
 	}

@@ -198,11 +198,11 @@ func describe(op *history.Op) string {
 	case r.Experiment:
 		what = "request for experiment " + strconv.Quote(in.Name)
 	case r.Offer:
-		what = "model"
+		what = "model upload"
 	case r.Promote:
-		what = "promotion"
+		what = "model promotion request"
 	}
-	return "the " + what + " that client " + op.Client + " sent to " + op.Node + " at " + judging.Seconds(op.Call)
+	return "the " + what + " that client " + op.Client + " sent to node " + op.Node + " at " + judging.Seconds(op.Call)
 }
 
 // got is a recommendation with what was asked.

@@ -238,12 +238,12 @@ func (f *facts) reports() history.Result {
 		}
 		for region, last := range out.AsOf {
 			if end := len(f.logs[region].entries); last > end {
-				return history.Refuted([]int{i}, "%s counted the log of region %s up to position %d, but the log finally ends at %d",
+				return history.Refuted([]int{i}, "%s counted the log of region %s up to position %d, but the log finally ends at position %d",
 					describe(&f.h.Ops[i]), regions[region], last, end)
 			}
 		}
 		if !slices.ContainsFunc(possible, func(x started) bool { return reflect.DeepEqual(out, f.report(x, out.AsOf)) }) {
-			return history.Refuted([]int{i}, "%s returned %s. The logs give %s",
+			return history.Refuted([]int{i}, "%s returned %s, but the event logs give %s",
 				describe(&f.h.Ops[i]), text(out), text(f.report(possible[0], out.AsOf)))
 		}
 	}
@@ -272,7 +272,7 @@ func (f *facts) pages() history.Result {
 		in, _ := f.h.Ops[i].In.(r.Log)
 		out, ok := f.h.Ops[i].Out.(r.Entries)
 		if ok && (len(out.Entries) == 0) != (in.After >= out.Last) {
-			return history.Refuted([]int{i}, "%s returned %s after position %d, although the log ends at %d",
+			return history.Refuted([]int{i}, "%s returned %s after position %d, although the log ends at position %d",
 				describe(&f.h.Ops[i]), judging.Count(len(out.Entries), "event"), in.After, out.Last)
 		}
 		for n, e := range out.Entries {
@@ -290,7 +290,7 @@ func (f *facts) untrue() string {
 		all := f.logs[i].entries
 		for _, e := range all {
 			if c := e.Click; c != nil && (c.Seen < 1 || c.Seen >= e.Position || all[c.Seen-1].Seen == nil || all[c.Seen-1].Seen.User != c.User || !slices.Contains(all[c.Seen-1].Seen.Items, c.Item)) {
-				return fmt.Sprintf("position %d of the log of region %s is a click of %s on item %d, which was not shown to that user",
+				return fmt.Sprintf("position %d of the log of region %s is a click of user %s on item %d, which was not shown to that user",
 					e.Position, regions[i], c.User, c.Item)
 			}
 		}
@@ -343,7 +343,7 @@ func sameModel(f *facts) history.Result {
 	}
 	for _, j := range f.jobs {
 		if p := j.Proof; p.Rows != j.test.Rows || p.Misses != j.test.Misses || p.Before != j.test.Before {
-			return history.Refuted(nil, "job %d, which ended at %s, reported an error of %v on %d test rows (old model: %v). The logs give %v on %d rows (%v)",
+			return history.Refuted(nil, "job %d, which ended at %s, reported an error of %v on %d test rows (old model: %v). The event logs give %v on %d rows (old model: %v)",
 				j.Job.Number, judging.Seconds(j.at), p.Misses, p.Rows, p.Before, j.test.Misses, j.test.Rows, j.test.Before)
 		}
 		if j.Model != j.model {
@@ -356,7 +356,7 @@ func sameModel(f *facts) history.Result {
 			if passes {
 				did, although = "rejected", "passed validation"
 			}
-			return history.Refuted(nil, "the registry %s model %s of job %d at %s, although it %s", did, j.model, j.Job.Number, judging.Seconds(j.at), although)
+			return history.Refuted(nil, "the registry %s model %s of job %d at %s, although the model %s", did, j.model, j.Job.Number, judging.Seconds(j.at), although)
 		}
 		if j.Job.Offered == "" {
 			trained++

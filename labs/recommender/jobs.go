@@ -95,13 +95,13 @@ func (f *facts) handed() history.Result {
 	for _, x := range f.records {
 		before := last
 		if x.What == "passed-on" && x.Job.Trainer == last {
-			return history.Refuted(nil, "job %d was reassigned at %s to %s, the trainer that had timed out", x.Job.Number, judging.Seconds(x.at), last)
+			return history.Refuted(nil, "job %d was reassigned at %s to node %s, the same trainer that had timed out", x.Job.Number, judging.Seconds(x.at), last)
 		}
 		if x.Job != nil {
 			last = x.Job.Trainer
 		}
 		if x.What == "passed-on" && !f.silenced(before, x.at) {
-			return history.Refuted(nil, "job %d was reassigned to %s at %s, although no fault was active", x.Job.Number, x.Job.Trainer, judging.Seconds(x.at))
+			return history.Refuted(nil, "job %d was reassigned to node %s at %s, although no fault was active", x.Job.Number, x.Job.Trainer, judging.Seconds(x.at))
 		}
 	}
 	return history.Passed("training jobs were reassigned only during faults")
@@ -130,7 +130,7 @@ func jobsReadRecentEvents(f *facts) history.Result {
 				continue
 			}
 			if last := x.Job.Positions[slices.Index(regions, op.Region)]; out.Position > last {
-				return history.Refuted([]int{i}, "job %d started at %s and reads the log only up to position %d, so it misses %s",
+				return history.Refuted([]int{i}, "job %d started at %s and read the event log only up to position %d, so the job missed %s",
 					x.Job.Number, judging.Seconds(x.at), last, describe(op))
 			}
 		}

@@ -102,7 +102,7 @@ func rollbackHolds(f *facts) history.Result {
 		served++
 		if want := cmp.Or(f.modelOf(in.User, op.Call), serves, "popular"); out.Model != want {
 			return history.Refuted([]int{i},
-				"%s was answered by model %s, but the registry has had %s as its current model since %s",
+				"%s was answered by model %s, but the registry had been naming model %s as the current model since %s",
 				describe(op), out.Model, want, judging.Seconds(since))
 		}
 	}

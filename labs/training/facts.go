@@ -169,8 +169,8 @@ func (f *facts) found(b training.Found, e *history.Event) {
 				return judging.LosesData.Has(w.Kind) && slices.Contains(w.Nodes, e.Node) && w.Start <= e.At
 			})
 			if told && !spoilt && !slices.Contains(b.Chunks, chunk) {
-				f.forgot = fmt.Sprintf("%s acknowledged chunk %d of the checkpoint of job %s at step %d at %s, "+
-					"but lacked it after its restart at %s",
+				f.forgot = fmt.Sprintf("storage node %s acknowledged chunk %d of job %s's checkpoint of step %d at %s, "+
+					"but lacked that chunk after restarting at %s",
 					e.Node, rank, job, chunk.Step, seconds(at), seconds(e.At))
 			}
 		}

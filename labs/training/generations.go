@@ -107,7 +107,7 @@ func asResized(f *facts) history.Result {
 			continue
 		}
 		if judged++; g.workers() > l.workers {
-			return history.Refuted(nil, "generation %d started at %s with %d workers, but the limit had been %d since %s",
+			return history.Refuted(nil, "worker generation %d started at %s with %d workers, but the limit had been %d since %s",
 				g.Generation, seconds(g.at), g.workers(), l.workers, seconds(l.at))
 		}
 	}
@@ -125,7 +125,7 @@ func usesAllWorkers(f *facts) history.Result {
 			continue
 		}
 		if judged++; g.workers() != l.workers {
-			return history.Refuted(nil, "generation %d had %d workers at %s, although %d had been allowed and available since %s",
+			return history.Refuted(nil, "worker generation %d had %d workers at %s, although %d had been allowed and available since %s",
 				g.Generation, g.workers(), seconds(c.at), l.workers, seconds(since))
 		}
 	}

@@ -78,7 +78,7 @@ func bestLayouts(h *history.History) history.Result {
 		layouts++
 		in := op.In.(training.Fit)
 		if want, fits := layout(in); fits && got != want {
-			return judging.WrongReply(op, "laid out %d parameters on %d GB as %dx%dx%d (tensor, pipeline, data), but the best layout is %dx%dx%d",
+			return judging.WrongReply(op, "laid out %d parameters on %d GB accelerators as %dx%dx%d (tensor, pipeline, data), but the best layout is %dx%dx%d",
 				in.Parameters, in.MemoryGB, got.Tensor, got.Pipeline, got.Data, want.Tensor, want.Pipeline, want.Data)
 		}
 	}

@@ -64,7 +64,7 @@ func ownJob(h *history.History) history.Result {
 	if saved.Verdict == history.Fail {
 		earlier, later := &h.Ops[saved.Ops[0]], &h.Ops[saved.Ops[1]]
 		r := judging.WrongReply(later,
-			"returned a checkpoint at step %d of job %s, but %s had seen one at step %d by %s",
+			"returned a checkpoint at step %d of job %s, but client %s had seen a checkpoint at step %d by %s",
 			later.Out.(training.At).Saved,
 			later.In.(training.Status).Job, earlier.Client, earlier.Out.(training.At).Saved, seconds(earlier.Return))
 		r.Ops = saved.Ops
@@ -85,7 +85,7 @@ func statusMatchesLog(f *facts) history.Result {
 		switch out := op.Out.(type) {
 		case training.Accepted:
 			if task, started := tasks[out.Job]; started && task != op.In {
-				return judging.WrongReply(op, "got the job %s, but the workers ran another submission under that name, with the id %s", out.Job, task.ID)
+				return judging.WrongReply(op, "got job %s, but the job that the workers ran under that name came from request id %s", out.Job, task.ID)
 			}
 		case training.At:
 			replies++

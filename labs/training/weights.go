@@ -63,13 +63,13 @@ func (o *oracle) sameWeights(h *history.History) history.Result {
 		case training.Summed:
 			if out.Sum != want.all {
 				return judging.WrongReply(op,
-					"returned the digest %s for step %d of job %s, but single-process training gives %s",
+					"returned the weights checksum %s for step %d of job %s, but single-process training gives %s",
 					out.Sum, step, job, want.all)
 			}
 		case training.Letter:
 			if letter := model.Next(want.whole, op.In.(training.Next).Text); out.Letter != letter {
 				return judging.WrongReply(op,
-					"returned the letter %q from step %d of job %s, but single-process training gives %q",
+					"predicted the letter %q with the model from step %d of job %s, but single-process training predicts %q",
 					out.Letter, step, job, letter)
 			}
 		}
@@ -87,7 +87,7 @@ func (o *oracle) sameSteps(f *facts) history.Result {
 		for _, s := range g.steps {
 			if s.Sum != o.after(g.Task, s.Step).parts[model.Of(s.Rank)] {
 				return history.Refuted(nil,
-					"after step %d of job %s, the weights of rank %d differ from those of a single process (%s)",
+					"after step %d of job %s, the weights of the worker with rank %d differ from those of single-process training (%s)",
 					s.Step, g.Job, s.Rank, g)
 			}
 		}
@@ -114,7 +114,7 @@ func (o *oracle) wholeCheckpoint(f *facts) history.Result {
 	for _, g := range f.generations {
 		for _, l := range g.loaded {
 			if l.Step > 0 && l.Sum != o.after(g.Task, l.Step).parts[model.Of(l.Rank)] {
-				return history.Refuted(nil, "rank %d loaded the checkpoint of job %s at step %d, "+
+				return history.Refuted(nil, "the worker with rank %d loaded the checkpoint of job %s at step %d, "+
 					"but the loaded weights differ from the weights at that step (%s)",
 					l.Rank, g.Job, l.Step, g)
 			}
@@ -179,7 +179,7 @@ func fenced(f *facts) history.Result {
 		for _, s := range g.steps {
 			if s.Oldest < g.Generation {
 				return history.Refuted(nil,
-					"rank %d used a message from the outdated generation %d in step %d of job %s (%s)",
+					"the worker with rank %d used a message from the outdated generation %d in step %d of job %s (%s)",
 					s.Rank, s.Oldest, s.Step, g.Job, g)
 			}
 			late += s.Late
@@ -217,7 +217,7 @@ func learns(h *history.History) history.Result {
 		if out, ok := h.Ops[i].Out.(training.Summed); ok && out.Step >= learnedAfter {
 			if replies++; out.Loss >= baseline || out.Loss <= 0 {
 				return judging.WrongReply(&h.Ops[i],
-					"returned a loss of %.2f after %d steps; the letter-frequency baseline has a loss of %.2f",
+					"returned a loss of %.2f after %d steps, but the loss must be positive and below the letter-frequency baseline's loss of %.2f",
 					out.Loss, out.Step, baseline)
 			}
 			worst = max(worst, out.Loss)
