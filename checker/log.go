@@ -246,8 +246,9 @@ func (s *logState[V]) place(i int, r Record[V], v *sent) {
 	case v.offset < 0:
 		v.log, v.offset, v.at = r.Log, r.Offset, i
 	case v.offset != r.Offset || v.log != r.Log:
-		s.note(DuplicateValue, indices(s.h, v.at, i), "%v is at two offsets: %d of %s (%s) and %d of %s (%s)",
-			r.Value, v.offset, v.log, name(&s.h.Ops[v.at]), r.Offset, r.Log, name(&s.h.Ops[i]))
+		s.note(DuplicateValue, indices(s.h, v.at, i),
+			"record %v is at two offsets: %s reported offset %d of log %s, and %s reported offset %d of log %s",
+			r.Value, name(&s.h.Ops[v.at]), v.offset, v.log, name(&s.h.Ops[i]), r.Offset, r.Log)
 	}
 }
 

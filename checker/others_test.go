@@ -227,7 +227,7 @@ func TestLog(t *testing.T) {
 	run(t, checker.Log[int]{View: as[l]}, []verdictCase{
 		{"all that was sent is polled in order", sent(did("c", 7, 8, poll(1, 2)), did("c", 9, 10, poll(3))), history.Pass, "3 acknowledged values", nil},
 		{"two values are at one place", sent(did("c", 7, 8, poll(1, 2, 3)), did("d", 7, 8, at(2, 1))), history.Fail, "has 2 at offset 2 of p, but operation 4 (client d, 0.007 s) has 1 there (also found: duplicate)", []int{1, 4}},
-		{"a value is at two offsets", sent(did("c", 7, 8, poll(1, 2, 3)), did("d", 7, 8, at(4, 1))), history.Fail, "1 is at two offsets: 1 of p (operation 0", []int{0, 4}},
+		{"a value is at two offsets", sent(did("c", 7, 8, poll(1, 2, 3)), did("d", 7, 8, at(4, 1))), history.Fail, "record 1 is at two offsets: operation 0", []int{0, 4}},
 		{"a value is lost in the middle", sent(did("c", 7, 8, moved(poll(1))), did("c", 9, 10, moved(poll(3)))), history.Fail, "sent 2 to offset 2 of p and was acknowledged; no successful poll returned it, although operation 4 (client c, 0.009 s) polled 3 at offset 3", []int{1, 4}},
 		{"a loss cites the nearest poll, not the furthest", sent(did("c", 7, 8, moved(poll(3))), did("c", 9, 10, moved(poll(2)))), history.Fail, "although operation 4 (client c, 0.009 s) polled 2 at offset 2", []int{0, 4}},
 		{"a value whose place is not known is lost in the middle", ops(did("a", 1, 2, send(-1, 1)), did("a", 3, 4, send(-1, 2)), did("c", 7, 8, poll(2))), history.Fail, "operation 2 (client c, 0.007 s) polled a later value of operation 1 (client a, 0.003 s)", []int{0, 1, 2}},

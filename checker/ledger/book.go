@@ -54,7 +54,9 @@ type Breach struct {
 	What  string
 }
 
-func (b Breach) String() string { return fmt.Sprintf("entry %d of %s: %s", b.Index, b.Shard, b.What) }
+func (b Breach) String() string {
+	return fmt.Sprintf("entry %d of shard %s: %s", b.Index, b.Shard, b.What)
+}
 
 // A Version records the balance that an account has after a given log entry.
 type Version struct {
@@ -136,7 +138,7 @@ func (b *Book) gather(l *Log) {
 	time := int64(-1 << 62)
 	for i, e := range l.Entries {
 		if e.Shard != l.Shard || e.Index != l.First+uint64(i) {
-			what := fmt.Sprintf("the entry is labelled as entry %d of %s", e.Index, e.Shard)
+			what := fmt.Sprintf("the entry is labelled as entry %d of shard %s", e.Index, e.Shard)
 			b.Breaches = append(b.Breaches, Breach{Format, l.Shard, l.First + uint64(i), what})
 		}
 		if e.Time < time {
@@ -196,11 +198,11 @@ func (b *Book) gather(l *Log) {
 // reused checks that the entry e reuses an earlier payment's idempotency key only after that payment's idempotency
 // window has ended.
 func (b *Book) reused(earlier *Payment, e *Entry) {
-	const again = "key %q of %s is accepted as payment %s, "
+	const again = "idempotency key %q of client %s is accepted as payment %s, "
 	if earlier.Decided == nil || b.config.KeyWindow == 0 {
-		b.breach(Once, e, again+"but it already belongs to payment %s", e.Key, e.Client, e.Payment, earlier.ID)
+		b.breach(Once, e, again+"but the key already belongs to payment %s", e.Key, e.Client, e.Payment, earlier.ID)
 	} else if after := e.Time - earlier.Decided.Time; after < int64(b.config.KeyWindow) {
-		b.breach(Once, e, again+"only %s after its payment %s ended; the idempotency window is %g s",
+		b.breach(Once, e, again+"only %s after the key's previous payment %s ended; the idempotency window is %g s",
 			e.Key, e.Client, e.Payment, seconds(after), earlier.ID, b.config.KeyWindow.Seconds())
 	}
 }
@@ -235,9 +237,9 @@ func (b *Book) terms(p *Payment) {
 			b.breach(Atomic, a, "the reversal of payment %s moves %d from %s to %s, but it must move %d from %s to %s",
 				o.ID, a.Amount, a.From, a.To, o.In, o.Accepted.To, o.Accepted.From)
 		case a.Client != o.Accepted.Client:
-			b.breach(Atomic, a, "%s reverses payment %s, which belongs to %s", a.Client, o.ID, o.Accepted.Client)
+			b.breach(Atomic, a, "client %s reverses payment %s, which belongs to client %s", a.Client, o.ID, o.Accepted.Client)
 		case o.Accepted.Reverses != "":
-			b.breach(Atomic, a, "payment %s is reversed, but it is itself the reversal of %s", o.ID, o.Accepted.Reverses)
+			b.breach(Atomic, a, "payment %s is reversed, but it is itself the reversal of payment %s", o.ID, o.Accepted.Reverses)
 		}
 		if p.State() == "posted" {
 			if o.Reversals++; o.Reversals > 1 {
@@ -270,7 +272,7 @@ func (b *Book) terms(p *Payment) {
 		b.breach(Exchange, by, "payment %s exchanges %s to %s, but its quote %s is for %s to %s",
 			p.ID, Currency(a.From), Currency(a.To), q.ID, q.From, q.To)
 	case q.Client != a.Client:
-		b.breach(Exchange, by, "quote %s was issued to %s, but is used by %s", q.ID, q.Client, a.Client)
+		b.breach(Exchange, by, "quote %s was issued to client %s, but is used by client %s", q.ID, q.Client, a.Client)
 	case !q.Signed(engine()):
 		b.breach(Exchange, by, "quote %s is not signed by the FX engine", q.ID)
 	}
@@ -287,12 +289,12 @@ func (b *Book) balanced(e *Entry) {
 	for _, leg := range e.Legs {
 		sums[Currency(leg.Account)] += leg.Amount
 		if Shard(leg.Account) != e.Shard {
-			b.breach(Double, e, "it has a leg on %s, an account of another shard", leg.Account)
+			b.breach(Double, e, "the entry debits or credits account %s, which is in another shard", leg.Account)
 		}
 	}
 	for _, leg := range e.Legs {
 		if sum := sums[Currency(leg.Account)]; sum != 0 {
-			b.breach(Double, e, "its legs in %s sum to %d, not to 0", Currency(leg.Account), sum)
+			b.breach(Double, e, "the entry's debits and credits in %s sum to %d, not to 0", Currency(leg.Account), sum)
 			return
 		}
 	}
@@ -325,7 +327,7 @@ func (b *Book) legs(p *Payment, e *Entry) {
 	}
 	switch {
 	case wrong != "":
-		b.breach(rule, e, "payment %s changes %s by %d, but should change it by %d", p.ID, wrong, got[wrong], want[wrong])
+		b.breach(rule, e, "payment %s changes account %s by %d, but should change it by %d", p.ID, wrong, got[wrong], want[wrong])
 	case e.Kind == "posted" && p.Rate > 0 && (e.Quote.Rate != p.Rate || e.Quote.ID != p.Quote):
 		b.breach(Exchange, e, "payment %s is posted with quote %s at the rate %d, but it has quote %s at the rate %d",
 			p.ID, e.Quote.ID, e.Quote.Rate, p.Quote, p.Rate)
@@ -358,9 +360,9 @@ func (b *Book) recordBreak(e *Entry) {
 		switch {
 		case x == nil && b.Logs[e.Shard].First > 0:
 		case x == nil:
-			b.breach(Reconciled, e, "it corrects discrepancy %q, which was never injected", e.Item)
+			b.breach(Reconciled, e, "the entry corrects discrepancy %q, which was never injected", e.Item)
 		case x.Corrected != nil:
-			b.breach(Reconciled, e, "it corrects discrepancy %q a second time, after entry %d", e.Item, x.Corrected.Index)
+			b.breach(Reconciled, e, "the entry corrects discrepancy %q a second time, after entry %d", e.Item, x.Corrected.Index)
 		default:
 			x.Corrected = e
 			sums := map[string]int64{}
@@ -369,7 +371,7 @@ func (b *Book) recordBreak(e *Entry) {
 			}
 			for _, account := range sorted(sums) {
 				if sums[account] != 0 {
-					b.breach(Reconciled, e, "it corrects the discrepancy of entry %d, but leaves %d on %s", x.Planted.Index, sums[account], account)
+					b.breach(Reconciled, e, "the entry corrects the discrepancy of entry %d, but leaves %d on account %s", x.Planted.Index, sums[account], account)
 				}
 			}
 		}
@@ -396,7 +398,7 @@ func (b *Book) whole(p *Payment) {
 			b.breach(Atomic, x.Released, "payment %s is released in this shard, but its state is %s", p.ID, p.State())
 		}
 		if x.Posted != nil && s == p.Accepted.Shard && len(p.Shards()) == 1 && p.Decided != nil && x.Posted.Index > p.Decided.Index+1 {
-			b.breach(Atomic, x.Posted, "payment %s has only this shard, but is not posted together with its decision", p.ID)
+			b.breach(Atomic, x.Posted, "payment %s involves only this shard, but is not posted together with its decision", p.ID)
 		}
 	}
 	if p.State() != "posted" {
@@ -407,7 +409,7 @@ func (b *Book) whole(p *Payment) {
 	}
 	for _, e := range p.Screened {
 		if e.Verdict != "allow" {
-			b.breach(Compliance, p.Decided, "payment %s is posted, although the compliance verdict of %s in entry %d is %s",
+			b.breach(Compliance, p.Decided, "payment %s is posted, although the compliance verdict of region %s in entry %d is %s",
 				p.ID, e.Region, e.Index, e.Verdict)
 		}
 	}
@@ -417,7 +419,7 @@ func (b *Book) whole(p *Payment) {
 			allowed = allowed || e.Region == region && e.Verdict == "allow"
 		}
 		if !allowed {
-			b.breach(Compliance, p.Decided, "payment %s is posted, but the compliance service of %s has not allowed it", p.ID, region)
+			b.breach(Compliance, p.Decided, "payment %s is posted, but the compliance service of region %s has not allowed it", p.ID, region)
 		}
 	}
 }
@@ -444,7 +446,7 @@ func (b *Book) Open() (open []Breach) {
 				what := fmt.Sprintf("payment %s is decided as posted, but its legs in %s were never posted", p.ID, s)
 				open = append(open, Breach{Atomic, p.Decided.Shard, p.Decided.Index, what})
 			case x.Prepared != nil && !x.ended():
-				say(x.Prepared, "payment %s is %s, but %s never released its reservation", p.ID, p.State(), s)
+				say(x.Prepared, "payment %s is %s, but shard %s never released its reservation", p.ID, p.State(), s)
 			}
 		}
 	}
@@ -456,7 +458,7 @@ func (b *Book) Open() (open []Breach) {
 	for _, name := range names {
 		list := b.Accounts[name]
 		if last := list[len(list)-1]; last.Pending != 0 && len(open) == 0 {
-			what := fmt.Sprintf("%d are still reserved on %s, although no payment is in progress", last.Pending, name)
+			what := fmt.Sprintf("an amount of %d is still reserved on account %s, although no payment is in progress", last.Pending, name)
 			open = append(open, Breach{Finished, Shard(name), last.Index, what})
 		}
 	}

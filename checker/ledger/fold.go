@@ -149,7 +149,7 @@ func (f *logReplay) decided(e *Entry, p *Payment) {
 		return
 	}
 	if v, needed := f.account(name), -p.Legs(f.log.Shard)[name]; v.Posted-v.Pending >= needed {
-		f.breach(Overdraft, e, "payment %s of %d is %s for insufficient funds, but %s holds %d, and only %d are reserved",
+		f.breach(Overdraft, e, "payment %s of %d is %s for insufficient funds, but account %s holds %d, and only %d are reserved",
 			p.ID, needed, e.State, name, v.Posted, v.Pending)
 	}
 }
@@ -157,7 +157,7 @@ func (f *logReplay) decided(e *Entry, p *Payment) {
 func (f *logReplay) windowClosed(e *Entry) {
 	last := f.closed[f.log.Shard]
 	if e.Region != Region(f.log.Shard) || last > 0 && e.Size != last+1 {
-		f.breach(Window, e, "window %d of %s is closed out of order, after window %d of %s",
+		f.breach(Window, e, "window %d of region %s is closed out of order, after window %d of region %s",
 			e.Size, e.Region, last, Region(f.log.Shard))
 	}
 	if whole := f.log.First == 0 || last > 0; whole && !f.amountsUnknown[e.Size] {
@@ -171,7 +171,7 @@ func (f *logReplay) windowClosed(e *Entry) {
 func (f *logReplay) windowSettled(e *Entry) {
 	at := Place{e.Region, e.Size}
 	if first := f.Settled[at]; first != nil {
-		f.breach(Window, e, "window %d of %s is settled a second time, after entry %d", e.Size, e.Region, first.Index)
+		f.breach(Window, e, "window %d of region %s is settled a second time, after entry %d", e.Size, e.Region, first.Index)
 	}
 	f.Settled[at] = e
 }

@@ -11,7 +11,8 @@ import (
 // RequestOf describes an operation for a verdict's reason, by its request type, client and time: "the bill request of
 // c8 at 1.228 s".
 func RequestOf(op *history.Op) string {
-	return fmt.Sprintf("the %s request of %s at %s", strings.ToLower(reflect.TypeOf(op.In).Name()), op.Client, Seconds(op.Call))
+	kind := strings.ToLower(reflect.TypeOf(op.In).Name())
+	return fmt.Sprintf("the %q request of client %s at %s", kind, op.Client, Seconds(op.Call))
 }
 
 // WrongReply returns the failure for one operation. The formatted text is a verb phrase that follows [RequestOf].
