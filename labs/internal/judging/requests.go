@@ -8,8 +8,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// RequestOf describes an operation for a verdict's reason, by its request type, client and time: "the bill request of
-// c8 at 1.228 s".
+// RequestOf describes an operation for a verdict's reason, by its request type, client and time:
+// the "bill" request of client c8 at 1.228 s.
 func RequestOf(op *history.Op) string {
 	kind := strings.ToLower(reflect.TypeOf(op.In).Name())
 	return fmt.Sprintf("the %q request of client %s at %s", kind, op.Client, Seconds(op.Call))

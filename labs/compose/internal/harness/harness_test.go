@@ -117,6 +117,9 @@ func (f *fake) Run(ctx context.Context, _, file string, number int) (int, []stri
 		delete(f.running, number)
 	}()
 	lasts, name := time.Second, path.Base(file)
+	if strings.HasPrefix(name, "singleton") {
+		lasts = 3 * time.Second // longer than the longest pause before an anytime command
+	}
 	if strings.Contains(name, "endless") {
 		lasts = 1000 * time.Hour
 	}
