@@ -90,7 +90,7 @@ test-compose = if docker info >/dev/null 2>&1; then LAB_DOCKER=$1 go test -vet=o
 picture: lab
 	store=$$(mktemp -d) && trap 'rm -rf $$store' EXIT; \
 	./lab run multi-master --bug lease-on-wall-clock --store $$store --quiet; ./lab explain --store $$store --quiet; \
-	chromium --headless --no-sandbox --disable-gpu --disable-background-networking --hide-scrollbars --window-size=1200,625 \
+	chromium --headless --no-sandbox --disable-gpu --disable-background-networking --log-level=3 --hide-scrollbars --window-size=1200,625 \
 		--screenshot=docs/explain.png file://$$store/latest/explain.html
 
 format-check:
@@ -119,11 +119,24 @@ test: lint
 test-real:
 	$(TEST) $(REAL)
 
+# These packages share memory between goroutines.
+CONCURRENT = ./checker/history ./checker/linear ./labs/campaign ./labs/serve ./labs/compose/internal/client \
+	./labs/compose/internal/harness ./nodes/host ./nodes/server ./nodes/powerfs ./nodes/cluster/live \
+	./nodes/cluster/docker/holder ./nodes/cluster/docker/internal/linesink ./cmd/internal/...
+# Only the race detector needs cgo, not the programs that tests build. By default, it delays the exit of each process by 1 s.
+RACE = CGO_ENABLED=1 $(TEST) -race -short -exec 'env CGO_ENABLED=0 GORACE=atexit_sleep_ms=0'
+
+# The other tests of labs are single-threaded or slow, and those of the process runtime have limits on time and memory.
+test-race:
+	$(RACE) $(CONCURRENT)
+	$(RACE) -run 'LaterRunsOfASet|ByHand|Steered|Interrupt|ACostlyRun' ./labs
+	$(RACE) -run 'Trace|FoldersOfNodes|Shebang' ./nodes/cluster/process
+
 one:
 	$(TEST) -count=1 -v -run '$(RUN)' $(or $(PKG),$(error name a package, as in: make one PKG=./nemesis RUN=SameSeed))
 
 test-manual:
-	$(TEST) ./cmd/lab
+	$(TEST) -timeout 20m ./cmd/lab
 
 test-slow:
 	LAB_SLOW=100 go test -count=1 -v -timeout 40m -run NoSlowNode ./labs/maelstrom
