@@ -21,7 +21,7 @@ func ThreeRegions(lab string, n int) (nodes.Topology, error) {
 		n = 9
 	}
 	if n < 9 || n%3 != 0 {
-		return nodes.Topology{}, fmt.Errorf("%s cannot be built with %d nodes: it needs three equal regions of 3 or more nodes; use 9, 12, 15, ...",
+		return nodes.Topology{}, fmt.Errorf("%s cannot be built with %d nodes: it needs three equal regions of 3 or more nodes; use 9, 12, 15 and so on",
 			lab, n)
 	}
 	t := nodes.Topology{RoundTrips: []nodes.RoundTrip{

@@ -67,7 +67,7 @@ func topology(n int) (nodes.Topology, error) {
 	}
 	if n < 21 || n%12 != 9 {
 		return nodes.Topology{}, fmt.Errorf("control-plane cannot be built with %d nodes: "+
-			"each of its 3 regions needs 3 controllers and a multiple of 4 machines; use 21, 33, 45, ...", n)
+			"each of its 3 regions needs 3 controllers and a multiple of 4 machines; use 21, 33, 45 and so on", n)
 	}
 	t := nodes.Topology{RoundTrips: []nodes.RoundTrip{
 		{A: "A", B: "B", Time: 40 * time.Millisecond},

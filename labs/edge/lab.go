@@ -66,7 +66,7 @@ func topology(n int) (nodes.Topology, error) {
 	}
 	if n < 12 || n%3 != 0 {
 		return nodes.Topology{}, fmt.Errorf("edge cannot be built with %d nodes: each of its 3 regions needs a "+
-			"control node and the same number of edge servers, at least 3; use 12, 15, 18, ...", n)
+			"control node and the same number of edge servers, at least 3; use 12, 15, 18 and so on", n)
 	}
 	t, err := labs.ThreeRegions("edge", n-3)
 	for _, region := range t.Regions() {

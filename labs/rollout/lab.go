@@ -59,7 +59,7 @@ func topology(n int) (nodes.Topology, error) {
 	}
 	if n < 15 || n%6 != 3 {
 		return nodes.Topology{}, fmt.Errorf("rollout cannot be built with %d nodes: each of its 3 regions needs a "+
-			"controller and two equal pools of at least 2 servers; use 15, 21, 27, ...", n)
+			"controller and two equal pools of at least 2 servers; use 15, 21, 27 and so on", n)
 	}
 	t := nodes.Topology{RoundTrips: []nodes.RoundTrip{
 		{A: "A", B: "B", Time: 40 * time.Millisecond},
