@@ -117,7 +117,7 @@ func (f *fake) Run(ctx context.Context, _, file string, number int) (int, []stri
 		delete(f.running, number)
 	}()
 	lasts, name := time.Second, path.Base(file)
-	if strings.HasPrefix(name, "singleton") {
+	if strings.Contains(name, "slow") {
 		lasts = 3 * time.Second // longer than the longest pause before an anytime command
 	}
 	if strings.Contains(name, "endless") {
@@ -210,7 +210,7 @@ func TestTheVerdictsOfCommands(t *testing.T) {
 		"parallel_driver_endless serial_driver_a eventually_a":      {unknown, skipped, pass},
 		"singleton_driver_endless finally_a":                        {unknown, unknown},
 		"singleton_driver_interrupted finally_a eventually_failing": {unknown, unknown, fail},
-		"singleton_driver_a anytime_a finally_endless":              {pass, pass, unknown},
+		"singleton_driver_slow anytime_a finally_endless":           {pass, pass, unknown},
 		"anytime_failing": {fail},
 	} {
 		_, verdicts, err := play(t, names, false)
