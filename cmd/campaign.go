@@ -20,7 +20,8 @@ import (
 	"faultlab/labs/campaign"
 )
 
-// doCampaign distributes the runs of a set to workers. It resumes a campaign that was interrupted.
+// doCampaign runs a campaign: a multi-seed run whose seeds are distributed to workers. It resumes a campaign that was
+// interrupted.
 func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFlags, st store.Store) error {
 	p, _ := resolveRuntime(f.on, f.image, f.system(lab))
 	switch {
@@ -100,7 +101,7 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 	return a.showCampaign(now, dir, &f.output)
 }
 
-// serverError gives a refusal by the NATS server the exit status of bad input.
+// serverError attaches the exit status for bad input to err if err is a rejection by the NATS server.
 func serverError(err error) error {
 	if errors.Is(err, campaign.ErrRefused) {
 		return &statusError{Usage, err}
@@ -135,8 +136,8 @@ func (f runFlags) sharedOptions(c *cobra.Command, lab labs.Lab, o labs.Options) 
 	return r
 }
 
-// saveShrunk replays a group's shrunk run, as a worker sent it, and saves it. It returns the folder, relative to the
-// results directory.
+// saveShrunk replays and saves the shrunk run that a worker sent for a group of failures. It returns the run folder,
+// relative to the results directory.
 func (a *app) saveShrunk(ctx context.Context, text string, st store.Store) (string, error) {
 	lab, o, _, err := a.parseRemoteRun("a worker's smallest run", text)
 	if err != nil {

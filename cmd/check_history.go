@@ -305,7 +305,8 @@ func (q *historyFlags) judgeHistory(ctx context.Context, m checker.Model, questi
 	}, nil
 }
 
-// judge reads and judges a history. If the times of a file contradict its lines, it reads the file again by its times.
+// judge reads and judges a history. If a file's timestamps contradict the order of its lines, judge reads the file
+// again and orders it by timestamp.
 func (q *historyFlags) judge(m checker.Model, question checker.Question,
 	inputs []*historyInput) (r checker.Judgement, err error) {
 	defer labs.Recover(&err)
@@ -334,7 +335,7 @@ const (
 	standardInput = "-"
 )
 
-// openHistory opens a history file, that of a run folder, or standard input.
+// openHistory opens a history file, the history in a run folder, or standard input.
 func openHistory(name string) (io.ReadCloser, error) {
 	path := name
 	if name == standardInput {

@@ -57,8 +57,8 @@ const grace = time.Second
 // memoryPollInterval is the interval at which memory use is checked.
 const memoryPollInterval = 20 * time.Millisecond
 
-// within calls do with a context that ends when a limit is reached or parent ends. If do has not returned within grace
-// after that, within abandons it and returns the context's cause.
+// within calls the function do with a context that is cancelled when a limit is reached or parent is done. If the
+// function has not returned [grace] later, it is abandoned and the context's cause is returned.
 func (l *limits) within(parent context.Context, do func(ctx context.Context)) error {
 	ctx, stop := context.WithCancelCause(context.WithoutCancel(parent))
 	defer stop(nil)
@@ -68,7 +68,8 @@ func (l *limits) within(parent context.Context, do func(ctx context.Context)) er
 		defer timer.Stop()
 	}
 	if l.memory > 0 {
-		// The collector works harder near its own, lower limit, so memory above our limit is really in use.
+		// Give the garbage collector a lower limit than l.memory. It collects more often near that limit, so memory
+		// above l.memory is live data and not garbage.
 		defer debug.SetMemoryLimit(debug.SetMemoryLimit(int64(l.memory) * 9 / 10))
 		ticker := time.NewTicker(memoryPollInterval)
 		defer ticker.Stop()

@@ -28,7 +28,8 @@ import (
 	"faultlab/nodes"
 )
 
-// Exit statuses. In a set of runs the worst wins, in the order Internal, Usage, Cannot, Failed, Unknown, Held.
+// Exit statuses. A multi-seed run exits with the worst status of its runs. From worst to best: Internal, Usage, Cannot,
+// Failed, Unknown, Held.
 const (
 	Held     = 0   // every judged guarantee held
 	Failed   = 1   // a guarantee failed, or a node under test broke
@@ -90,7 +91,7 @@ var credentials = regexp.MustCompile(`\b((?i:nats|tls|wss?)://)[^\s,]+@`)
 
 // run executes the command line, and returns the exit status.
 func (a *app) run(ctx context.Context, args []string) int {
-	// Output quotes nodes, files and students, so all of it is escaped here.
+	// Output can contain untrusted text from nodes, files and student submissions, so all output is escaped here.
 	stderr := escape.NewWriter(a.err)
 	a.out, a.err = escape.NewWriter(a.out), stderr
 	err := a.execute(ctx, args)
@@ -222,7 +223,7 @@ func describeType(kind string) string {
 	return "a " + kind
 }
 
-// atMost accepts at most n arguments, with an error of one sentence.
+// atMost returns a validator that accepts at most n positional arguments. Its error message is one sentence.
 func atMost(n int, what string) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if len(args) <= n {

@@ -32,7 +32,7 @@ type runtimeSupport struct {
 	support
 	About  string    `json:"about,omitempty"`
 	Faults []support `json:"faults"`
-	// GoPrograms says whether programs from lab build can run. Only the simulator has it.
+	// GoPrograms says whether programs compiled by "lab build" can run. The field is set only for the simulator.
 	GoPrograms *support `json:"go_programs,omitempty"`
 }
 

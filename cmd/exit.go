@@ -69,7 +69,8 @@ func withStatus(err error) error {
 	return err
 }
 
-// abortedError gives the error of a run its exit status. If the run left logs, it saves them and names their folder.
+// abortedError attaches an exit status to the error of an aborted run. If the run left logs, abortedError saves them
+// and names their folder in the error.
 func abortedError(s store.Store, lab labs.Lab, err error) error {
 	run := (*labs.Aborted)(nil)
 	if !errors.As(err, &run) || len(run.Logs) == 0 {

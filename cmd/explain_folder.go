@@ -21,7 +21,8 @@ import (
 
 // This file finds the run folder that lab explain reads, and writes the explanation into one.
 
-// failedRunOfSet returns the folder of the first failed run if dir is the folder of a set of runs, and otherwise dir.
+// failedRunOfSet returns the folder of the first failed run if dir is the folder of a multi-seed run. Otherwise it
+// returns dir.
 func failedRunOfSet(dir string) (string, error) {
 	path := filepath.Join(dir, store.SummaryFile)
 	text, err := labs.ReadFile(path)
@@ -40,7 +41,8 @@ func failedRunOfSet(dir string) (string, error) {
 		return "", usage.Errorf("no run in %s failed; name the folder of one run to get its diagram", dir)
 	}
 	for _, l := range failed {
-		// Runs are kept beside their set. The recorded path is relative to where lab ran, and the store may have moved.
+		// Run folders are siblings of the multi-seed run's folder. Use only the base name, because the recorded path is
+		// relative to the directory where lab ran, and the results directory may have moved.
 		folder := filepath.Join(dir, "..", filepath.Base(l.Folder))
 		if _, err := os.Stat(folder); l.Folder != "" && err == nil {
 			return folder, nil
@@ -50,8 +52,8 @@ func failedRunOfSet(dir string) (string, error) {
 		usage.Errorf("the folders of the failed runs in %s are missing; run seed %d again", dir, failed[0].Seed)
 }
 
-// sameHistory reports whether two runs have the same faults and operations, so that a story of one is true of the
-// other.
+// sameHistory reports whether two runs have the same faults and operations, so that an explanation of one run also
+// applies to the other.
 func sameHistory(a, b *labs.Run) bool {
 	return len(a.Schedule) == len(b.Schedule) && slices.EqualFunc(a.History.Ops, b.History.Ops, func(a, b history.Op) bool {
 		return a.Client == b.Client && a.Node == b.Node && a.Call == b.Call && a.Return == b.Return && a.Outcome == b.Outcome
@@ -78,8 +80,8 @@ func (a *app) saveExplained(st store.Store, x *explain.Explanation, lab labs.Lab
 	return folder, st.SetLatest(folder)
 }
 
-// addExplanation writes the page and the picture of x into the folder of a saved run, and links them from its report.
-// Each file is replaced whole. build made the run.
+// addExplanation writes the page and the picture of x into the folder of a saved run, and links them from the run's
+// report. Each file is replaced whole. The parameter build identifies the build that produced the run.
 func (a *app) addExplanation(dir string, x *explain.Explanation, saved *labs.Run, lab labs.Lab, build string) error {
 	var html bytes.Buffer
 	if err := page.Write(&html, x, page.Options{Command: a.replayLine(lab, dir)}); err != nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// headroom is how far the heap of a set of runs may grow beyond the peak live heap, in percent.
+// headroom is how far the heap may grow beyond the peak live heap during a multi-seed run, in percent.
 const headroom = 260
 
 // paceGC tunes the garbage collector for a set of runs, until stop is called. It bases the heap goal on the peak live

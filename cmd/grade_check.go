@@ -29,8 +29,8 @@ func (m *grader) checkVersion() error {
 	return nil
 }
 
-// warn prints the points that no submission can earn to standard error, and returns the number of these entries. With
-// --check it also prints the points that only simulated programs can earn, which do not count.
+// warn prints warnings to standard error about points that no submission can earn, and returns the number of warnings.
+// With --check it also lists the points that only simulated programs can earn, without counting them as warnings.
 func (m *grader) warn() (n int) {
 	p := terminal.NewPrinter(m.err, terminal.Screen{Width: 80})
 	for _, w := range m.assignment.Warnings(m.lab, grade.Runtimes{

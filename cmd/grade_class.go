@@ -16,7 +16,7 @@ import (
 	"faultlab/labs/grade"
 )
 
-// gradeClass is lab grade --all.
+// gradeClass implements "lab grade --all", which grades every submission of a class.
 func (m *grader) gradeClass(ctx context.Context) error {
 	rules, err := m.rulesHash()
 	if err != nil {

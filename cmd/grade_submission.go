@@ -87,7 +87,8 @@ func setEnv(name, value string) func() {
 	}
 }
 
-// build builds the submission in root, which is inside box. If the submission is at fault, why has the reason.
+// build builds the submission in the directory root, which is inside the directory box. If the build fails because of
+// the submission, the result "why" holds the reason.
 func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p grade.Program, why string, err error) {
 	var cell *process.Cell
 	var env []string

@@ -149,7 +149,7 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	return verdictError(verdict)
 }
 
-// overridesFor returns the common overrides, and for a compose file also --set.
+// overridesFor returns the flag overrides for r: those common to all regressions, plus --set if r uses a compose file.
 func (f *regressFlags) overridesFor(r *regressionRun, overrides map[string]string) map[string]string {
 	if len(r.Compose) > 0 && len(f.set) > 0 {
 		overrides = maps.Clone(overrides)

@@ -104,7 +104,8 @@ func (r *regressionRun) options(a *app, name string,
 	return lab, o, f, nil
 }
 
-// loadCompose loads the compose files that the regression in the file name refers to.
+// loadCompose loads the compose files that the regression refers to. The parameter name is the path of the regression
+// file.
 func (r *regressionRun) loadCompose(ctx context.Context, a *app, name string, overrides map[string]string,
 	f *regressFlags) error {
 	if err := permitCommand("the regression", r.Args, f.hostAccess); err != nil {

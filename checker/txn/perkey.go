@@ -6,9 +6,10 @@ import (
 	"slices"
 )
 
-// eachKey checks each key's operations as a separate history. A key is linearizable if that history is strictly serializable,
-// and sequential if it is strong session serializable. Both properties are local, so keys can be checked one at a time
-// (Herlihy and Wing, "Linearizability", TOPLAS 1990). If only is not nil, just the keys that it marks are checked.
+// eachKey checks each key's operations as a separate history. A key is linearizable if that history is strictly
+// serializable, and sequential if it is strong session serializable. Both properties are local, so keys can be checked
+// one at a time (Herlihy and Wing, "Linearizability", TOPLAS 1990). If the parameter "only" is not nil, just the keys
+// marked in that slice are checked.
 func (f *findings) eachKey(c *compiled, only []bool, check func(txns []Txn, one *findings)) {
 	if f.inner || f.breaks("per-key-sequential") && !f.sought("per-key-linearizable-violation") && !f.sought("per-key-sequential-violation") {
 		return

@@ -99,7 +99,8 @@ func (r *registers) make() {
 // versions returns the number of versions. Writes are numbered first, then each key's initial state, then unwritten values.
 func (r *registers) versions() int { return len(r.writer) + len(r.keys.name) + len(r.orphan) }
 
-// knownValue reports whether a register read is evidence, provided that its transaction committed.
+// knownValue reports whether the result of a register read can be used to infer dependencies, provided that its
+// transaction committed.
 func (r *registers) knownValue(t int32, op *Op) bool {
 	return op.Kind == Read && !op.Unread && (r.txns[t].Outcome == history.OK || !op.Nil)
 }
@@ -315,8 +316,8 @@ func (r *registers) relate() {
 	r.assumeOrders()
 }
 
-// moved reports a transaction that read two versions of a key and then wrote it. One of the versions came between its other
-// read and its write.
+// moved reports the anomaly of a transaction that read two versions of a key and then wrote the key. One version must
+// lie between the transaction's read of the other version and its write.
 func (r *registers) moved(t, i, w int32) {
 	for j := r.readFirst[t]; j < i; j++ {
 		if from := r.readFrom[j]; r.readKey[j] == r.readKey[i] && from != r.readFrom[i] && from != silent {
@@ -357,7 +358,7 @@ func (r *registers) versionName(n int32) string {
 	return r.keys.name[v.key] + "=" + r.say(v.value)
 }
 
-// why explains an edge of a register history.
+// why returns the explanation of the dependency edge e from u to v in a register history.
 func (r *registers) why(u, v int32, e edge) reason {
 	switch e {
 	case wr:

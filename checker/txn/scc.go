@@ -12,7 +12,7 @@ type part struct {
 	node []int32 // each node's number in the whole graph, except for the real-time helpers
 }
 
-// cut returns the part that consists of the given nodes, which must be in ascending order.
+// cut returns the subgraph that consists of the given nodes, which must be in ascending order.
 func (g *graph) cut(nodes []int32, tl *timeline, run []int32) part {
 	if g.local == nil {
 		g.local = make([]int32, g.nodes())
@@ -216,7 +216,8 @@ func (l *level) components() (comps [][]int32, of []int32) {
 	return sorted, of
 }
 
-// members returns the transactions and data helpers of a component, as nodes of the whole graph, in ascending order.
+// members returns the transactions of a strongly connected component and its helper nodes for data dependencies. It
+// returns them as nodes of the whole graph, in ascending order.
 func (p *part) members(comp []int32) []int32 {
 	var nodes []int32
 	for _, s := range comp {

@@ -71,7 +71,7 @@ func (x *facts) author(from int32) int32 {
 	return x.writer[from]
 }
 
-// ownWrites demands that a transaction sees the earlier writes of its session.
+// ownWrites returns the ordering constraints of read-your-writes: a transaction sees the earlier writes of its session.
 func (s *sessionRows) ownWrites() []demand {
 	ds := demands{facts: s.facts}
 	s.eachRead(func(t, k, from int32) {
@@ -82,7 +82,8 @@ func (s *sessionRows) ownWrites() []demand {
 	return ds.kept
 }
 
-// monotonicReads demands that a transaction sees the writes of all transactions that its session has read from.
+// monotonicReads returns the ordering constraints of monotonic reads: a transaction sees the writes of all transactions
+// that its session has read from.
 func (s *sessionRows) monotonicReads() []demand {
 	ds := demands{facts: s.facts}
 	s.eachRead(func(t, k, from int32) {
@@ -138,9 +139,9 @@ func (s *sessionRows) writesFollowReads() []demand {
 	return ds.kept
 }
 
-// eachPair considers each transaction t and each transaction by that t read from. It calls do for each read of t, with the
-// row that by's session has for the read's key. It skips t if the known version order satisfies every possible demand, and
-// stops when ds is settled.
+// eachPair considers each transaction t and each writer that t read from. For each read of t, it calls the function do
+// with the writer (as "by") and the row that the writer's session has for the read's key. It skips t if the known
+// version order satisfies every possible ordering constraint, and stops when ds is settled.
 func (s *sessionRows) eachPair(rows *rows, ds *demands, do func(r *row, t, by, from int32)) {
 	reach := make([]int32, s.runs()) // by session: 1 + the index of its last transaction that t read from
 	for t := range int32(len(s.txns)) {

@@ -69,7 +69,7 @@ type outcome struct {
 	core []int32 // if the goal is impossible: the transactions in the proof
 }
 
-// solve decides a goal for some transactions.
+// solve decides whether the consistency model g holds for the transactions txns.
 func (p *puzzle) solve(g goal, txns []int32, steps *int) outcome {
 	e := p.encode(g, txns, steps)
 	answer, events := polygraph.Solve(&e.Problem, steps)
@@ -228,8 +228,8 @@ func (e *encoding) addRealTime() {
 	}
 }
 
-// addSpans adds the open writes of each key. A write whose transaction read a version of the key directly follows that
-// version, except under prefix consistency. Such a chain of writes is one span.
+// addSpans adds each key's writes whose order is unknown. A write whose transaction read a version of the key directly
+// follows that version, except under prefix consistency. Such a chain of writes is one [polygraph.Span].
 func (e *encoding) addSpans() {
 	var writes []int32
 	written := map[[2]int32]int32{} // by transaction and key

@@ -101,7 +101,7 @@ type Report struct {
 	cause string // why a requested model is undecided, without its name
 }
 
-// An Anomaly is one example.
+// An Anomaly is one example of an isolation anomaly found in the history.
 type Anomaly struct {
 	Name   string
 	Reason string // what happened, in words

@@ -74,8 +74,9 @@ func (x *facts) wrBase(sessions bool) *edges {
 	return &es
 }
 
-// atomicViewDemands demands that, after a transaction has read from another, its later reads see all writes of the
-// other. If any is set, this applies to all its reads.
+// atomicViewDemands returns the ordering constraints of monotonic atomic view: after a transaction has read from a
+// writer, its later reads see all writes of that writer. If the parameter "any" is true, its earlier reads must see
+// them too.
 func (x *facts) atomicViewDemands(any bool) []demand {
 	var demands []demand
 	for t := range int32(len(x.txns)) {
@@ -153,11 +154,12 @@ func (h *chain) last(n int32) int32 {
 	return h.writes[i-1]
 }
 
-// mostClocks bounds the memory of causal: transactions times sessions.
+// mostClocks limits the number of vector clock entries (transactions times sessions) in [facts.causal], to bound its
+// memory.
 const mostClocks = 400_000_000
 
-// causal demands that a transaction reads no version older than a write that precedes it through sessions and reads. ok is
-// false if the history exceeds mostClocks.
+// causal returns the ordering constraints of causal consistency: a transaction reads no version older than a write that
+// precedes the transaction through sessions and reads. ok is false if the history exceeds mostClocks.
 func (x *facts) causal() (demands []demand, ok bool) {
 	g := x.flow(true)
 	return x.led(&g, false, false)

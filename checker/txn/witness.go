@@ -184,7 +184,7 @@ func (w *witness) run(t int32) {
 	}
 }
 
-// undo reverts all steps from index to onwards.
+// undo reverts all steps of the search whose index is at least the parameter "to".
 func (w *witness) undo(to int) {
 	n := int32(len(w.r.txns))
 	e, c := w.log[to].e, w.log[to].c
@@ -296,7 +296,7 @@ func (w *witness) guess() int {
 	return best
 }
 
-// earliest returns the transaction with the earliest end that has not run.
+// earliest returns the transaction that ended first, among those not yet in the serial order.
 func (w *witness) earliest() int32 {
 	if w.e < len(w.tl.byEnd) {
 		return w.tl.byEnd[w.e]
@@ -347,7 +347,7 @@ func (w *witness) guessed(t, u int32) bool {
 	return w.base.has(rt) && w.tl.end[u] < w.tl.call[t] || w.tried[[2]int32{t, u}] || slices.Contains(w.after[t], u)
 }
 
-// put records the guess that t runs before u. It returns false if guessed rules that out.
+// put records the guess that t runs before u. It returns false if [witness.guessed] rules out that order.
 func (w *witness) put(t, u int32) bool {
 	if w.guessed(t, u) {
 		return false

@@ -28,7 +28,7 @@ type variable struct {
 	marked bool
 }
 
-// A level records the state before a decision.
+// A level records the state of the search before a decision, so that the decision can be undone.
 type level struct{ trail, edges int }
 
 // clauses is the state of conflict-driven clause learning.

@@ -168,7 +168,8 @@ func (o *order) separate(e Edge) bool {
 	return true
 }
 
-// reorder moves the events that separate scanned to a point between its frontiers, and returns them.
+// reorder moves the events scanned by [order.separate] to a point between the frontiers of the two scans, and returns
+// those events.
 func (o *order) reorder(e Edge) []int32 {
 	o.moved = append(o.moved[:0], o.scanned[backward]...)
 	slices.Reverse(o.moved)
@@ -197,7 +198,8 @@ func (o *order) reorder(e Edge) []int32 {
 	return o.moved
 }
 
-// relabel spreads the labels of the n events between after and end evenly. It extends the range while it is crowded.
+// relabel evenly spreads the labels of the n events between the events "after" and "end". It extends the range as long
+// as the labels would be too close together.
 func (o *order) relabel(after, end int32, n int64) {
 	for end != o.head() && o.label[end]-o.label[after] <= (n+1)*min(n+1, spacing/2) {
 		end, n = o.next[end], n+1
@@ -212,8 +214,9 @@ func (o *order) relabel(after, end int32, n int64) {
 	}
 }
 
-// path returns a path from e.To to e.From among the events that separate reached. It prefers fixed edges, because a
-// path with fewer literals gives a stronger clause. Each arc holds an event and the literal of the edge into it.
+// path returns a path from e.To to e.From among the events reached by [order.separate]. It prefers fixed edges, because
+// a path with fewer literals gives a stronger clause. Each arc holds an event and the literal of the edge into that
+// event.
 func (o *order) path(e Edge) []arc {
 	reached := o.stamp
 	o.stamp += 2

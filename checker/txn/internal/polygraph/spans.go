@@ -43,7 +43,7 @@ func (s *solver) addSpans(keys [][]Span) {
 	}
 }
 
-// recheck queues the comparison of a span with its next one.
+// recheck queues a comparison of span a with the next span in its key's list.
 func (s *solver) recheck(a int32) {
 	if a != none && !s.queued[a] && s.later[a] != none {
 		s.queued[a] = true
@@ -75,7 +75,8 @@ func (s *solver) ordered(a, b int32) bool {
 	return true
 }
 
-// overlap returns two spans of which neither precedes the other; a commits first. It sorts the lists as it goes.
+// overlap returns two spans of which neither precedes the other. Span a is the one that commits first. overlap sorts
+// each key's list of spans while it searches.
 func (s *solver) overlap() (a, b int32, found bool) {
 	for len(s.pending) > 0 {
 		a = s.pending.pop()
@@ -93,7 +94,7 @@ func (s *solver) overlap() (a, b int32, found bool) {
 	return none, none, false
 }
 
-// swap exchanges span a with its next one, b.
+// swap exchanges span a with span b, which directly follows it in their key's list.
 func (s *solver) swap(a, b int32) {
 	left, right := s.earlier[a], s.later[b]
 	s.earlier[b], s.later[b], s.earlier[a], s.later[a] = left, a, b, right
@@ -122,7 +123,8 @@ func (s *solver) choose(a, b int32) literal {
 	return l
 }
 
-// displacement returns how far the worst edge points backward that makes span a precede span b.
+// displacement considers the edges needed for span a to precede span b. It returns the largest distance by which one of
+// them points backward in the current order.
 func (s *solver) displacement(a, b int32) (worst int64) {
 	for e := range s.edges(a, b) {
 		worst = max(worst, s.label[e.From]-s.label[e.To])
