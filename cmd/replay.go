@@ -247,7 +247,8 @@ func (r *replay) compare(run *labs.Run, folder string, width int) (notes []strin
 	return []string{note}, same, nil
 }
 
-// showStop saves and prints the goroutines at the time of --stop-at. trace is the path of the system calls, or "".
+// showStop saves and prints the goroutine dumps taken at the --stop-at time. trace is the path of the system call
+// trace, or "".
 func (r *replay) showStop(s *stop, trace string, out *output.Writer, p *terminal.Printer) error {
 	if s.err != nil {
 		return s.err
@@ -279,7 +280,7 @@ func overrideSettingsFlag(c *cobra.Command, words *[]string) {
 	c.Flags().Var(settingsFlag{words}, "set", "for a compose file: `NAME=VALUE`, which changes or adds to the saved values")
 }
 
-// changeSettings applies the words of --set to the saved run of a compose file.
+// changeSettings applies the values of --set to the saved run of a compose file.
 func changeSettings(saved *labs.Run, words []string) error {
 	set, err := variables(words)
 	if err != nil || len(set) == 0 {

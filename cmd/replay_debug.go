@@ -73,7 +73,8 @@ type stop struct {
 	err         error
 }
 
-// debugger checks the flags against the saved run. machines are those of its checkpoints.
+// debugger validates the debug flags against the saved run, and returns a debugger for the replay. machines lists the
+// simulated machines in the run's checkpoints.
 func (f debugFlags) debugger(dir string, saved *labs.Run, lab labs.Lab, machines []nodes.ID) (*debugger, error) {
 	switch {
 	case !f.stops && !f.trace && f.nodes != nil:
@@ -137,7 +138,8 @@ func (d *debugger) locked(do func()) {
 	do()
 }
 
-// call writes a line of the trace, in the format of the merged log. As there, all of start-up is at time zero.
+// call writes one system call to the trace, in the format of the merged log. As in that log, every event during
+// start-up has time zero.
 func (d *debugger) call(at time.Duration, node nodes.ID, call string) {
 	d.locked(func() {
 		if !d.started {

@@ -22,7 +22,7 @@ type changes struct {
 	compose  bool     // the run is that of a compose file
 }
 
-// causes returns a clause for each change that may have made a replay diverge. setups are the members whose setup has
+// causes returns a phrase for each change that may have made a replay diverge. setups lists the nodes whose setup has
 // changed.
 func (c changes) causes(setups []nodes.ID) (all []string) {
 	add := func(applies bool, clause string) {

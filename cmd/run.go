@@ -241,8 +241,8 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 	return nemesis.WriteYAML(a.out, s)
 }
 
-// afterFailure returns the commands to type after the run in a folder has failed. A built-in lab's run on real time
-// cannot be shrunk, so it is saved as a regression.
+// afterFailure returns the commands to suggest to the user for the failed run saved in folder. A real-time run of a
+// built-in lab cannot be shrunk, so the suggestion is to save that run as a regression.
 func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) output.FollowUp {
 	f := output.FollowUp{Explain: a.name + " explain " + shellQuote(folder),
 		Next: a.name + " shrink " + shellQuote(folder) + hostArgument(lab)}
@@ -269,7 +269,7 @@ func (a *app) saveCommand(lab labs.Lab, folder string) string {
 	return command
 }
 
-// do does one run with a progress line. An error has its exit status.
+// do performs one run and shows a progress line. A returned error carries an exit status.
 func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, st store.Store) (*labs.Run, error) {
 	bar := a.bar(quiet)
 	if lab.Description == nil {

@@ -19,7 +19,7 @@ import (
 	"faultlab/nodes"
 )
 
-// This file has what lab run does for a compose file.
+// This file implements "lab run" for compose files.
 
 const (
 	hostAccessFlag = "allow-host-access"
@@ -49,7 +49,7 @@ func (f *composeFlags) flags(c *cobra.Command) {
 		"for a compose file: permit privileged containers, host networking and the Docker socket")
 }
 
-// refuse returns an error if one of the flags was given for a built-in lab.
+// refuse returns an error if a flag that applies only to compose files was given for a built-in lab.
 func (composeFlags) refuse(c *cobra.Command, lab labs.Lab) error {
 	for _, name := range []string{"workload", "timeout", "profile", hostAccessFlag} {
 		if c.Flags().Changed(name) {
@@ -121,7 +121,7 @@ func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (la
 	return f.compose.system.Lab(), nil
 }
 
-// options checks the flags, and returns them with the words of --set as the options of a compose file.
+// options validates the flags, and combines them with the values of --set into the options for loading a compose file.
 func (f composeFlags) options(c *cobra.Command, set []string) (o compose.Options, err error) {
 	if t := f.timeout; c.Flags().Changed("timeout") && (t < time.Millisecond || t > maxTimeout) {
 		return o, usage.Errorf("--timeout %s: it must be between 1ms and %s", t, phrase.Duration(maxTimeout))
@@ -131,8 +131,8 @@ func (f composeFlags) options(c *cobra.Command, set []string) (o compose.Options
 	return o, err
 }
 
-// forCommand checks and completes the flags of a run with a command after --. Without --time, faults are injected until
-// the command ends.
+// forCommand validates the flags and fills in defaults for a run whose workload is a command given after "--". Without
+// --time, faults are injected until the command ends.
 func (f *runFlags) forCommand(c *cobra.Command) error {
 	if len(f.args) == 0 {
 		return nil
@@ -148,7 +148,7 @@ func (f *runFlags) forCommand(c *cobra.Command) error {
 	return nil
 }
 
-// runsCommand reports whether the load of a lab is a command after --.
+// runsCommand reports whether the lab's workload is a user command given after "--".
 func runsCommand(lab labs.Lab) bool {
 	_, o := compose.Source(lab)
 	return len(o.Command) > 0
@@ -162,8 +162,8 @@ func defaultTime(lab labs.Lab) time.Duration {
 	return time.Minute
 }
 
-// variables reads the words of --set for a compose file. A word without "=" continues the value before it, which had a
-// comma.
+// variables parses the NAME=VALUE items of --set for a compose file. The flag is split at commas, so an item without
+// "=" is joined back to the previous value.
 func variables(words []string) (map[string]string, error) {
 	var set map[string]string
 	last := ""
@@ -199,7 +199,7 @@ func (s settingsFlag) Set(text string) error {
 	return nil
 }
 
-// joinSettings returns the text from which a settingsFlag reads these words.
+// joinSettings returns the --set argument that a [settingsFlag] parses into the given items.
 func joinSettings(words []string) string {
 	var text strings.Builder
 	csv.NewWriter(&text).WriteAll([][]string{words}) // writing to memory cannot fail
@@ -242,7 +242,7 @@ func (a *app) loadCompose(ctx context.Context, paths []string, o compose.Options
 // runtime returns the runtime of the system.
 func (s *composeSystem) runtime() nodeRuntime { return runtimeOfCompose(s.Lab()) }
 
-// use makes the runs with these options start the system. Runs on containers also show their progress. Simulated runs
+// use configures o so that runs start this compose system. Runs on containers also show their progress. Simulated runs
 // do not, because several of them may run at once.
 func (s *composeSystem) use(o *labs.Options) {
 	if o.Real = !s.Simulated(); !o.Real {

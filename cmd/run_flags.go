@@ -67,7 +67,7 @@ type runFlags struct {
 	test *testFlags // nil unless these flags were derived from those of lab test
 }
 
-// Limits of flags. labs.Options.Validate has those of a single run.
+// Limits on flag values. The limits that apply to a single run are checked by [labs.Options.Validate].
 const (
 	maxSeeds = 1_000_000_000
 	maxVary  = 1000
@@ -381,7 +381,7 @@ func (f runFlags) system(lab labs.Lab) nodes.System {
 	return lab.System
 }
 
-// demands validates and returns the demands of --set, --consistency and --availability.
+// demands validates --set, --consistency and --availability, and returns their values as [labs.Demands].
 func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 	switch server := f.system(lab).Server; {
 	case lab.Description != nil:

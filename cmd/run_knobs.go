@@ -44,7 +44,7 @@ func knobNames(lab labs.Lab) (names []string) {
 	return names
 }
 
-// noKnobsForPrograms is why a program of --bin cannot be run with knobs.
+// noKnobsForPrograms explains why knobs (tunable settings of the nodes) cannot be used with a program given by --bin.
 const noKnobsForPrograms = "the init message of a --bin program has no topology, so the program cannot read knobs; an --image can"
 
 // knobMode checks --knobs, and returns the value for labs.Options.Knobs.
@@ -61,7 +61,7 @@ func (f runFlags) knobMode(lab labs.Lab) (string, error) {
 	return mode, nil
 }
 
-// knobValues reads the words of --set for a lab that has knobs.
+// knobValues parses the values of --set for a lab that has knobs (tunable settings).
 func (f runFlags) knobValues(lab labs.Lab) (labs.Settings, error) {
 	values, names := map[string]string{}, knobNames(lab)
 	for _, word := range f.set {
@@ -98,8 +98,8 @@ func (f runFlags) knobValues(lab labs.Lab) (labs.Settings, error) {
 	return labs.NewSettings(values), nil
 }
 
-// unknownKnob returns the message for a name that is no knob. It suggests a knob with a similar name, or else those
-// whose names contain this one or are contained in it.
+// unknownKnob returns the error message for an unknown knob name. It suggests a knob with a similar name, or else the
+// knobs whose names contain, or are part of, the unknown name.
 func unknownKnob(lab labs.Lab, typed, name string) string {
 	names := knobNames(lab)
 	similar := slices.DeleteFunc(slices.Clone(names), func(n string) bool {
@@ -116,7 +116,7 @@ func unknownKnob(lab labs.Lab, typed, name string) string {
 
 func knobRange(k nodes.Knob) string { return k.Format(k.Min) + " to " + k.Format(k.Max) }
 
-// keepKnobs sets the flags with which the run's seed gets the knobs that the run had.
+// keepKnobs sets the flags so that repeating the run with the same seed uses the same knob values.
 func (f *runFlags) keepKnobs(run *labs.Run, lab labs.Lab) {
 	gives := func(set labs.Settings) bool {
 		o := run.Options

@@ -42,7 +42,8 @@ func (f *runFlags) selectPart() error {
 	return nil
 }
 
-// portion returns seeds*n/of. If the product could overflow, it divides first.
+// portion returns the number of seeds in the first n parts, when the parameter "of" is the total number of parts:
+// seeds*n/of. If the product could overflow, it divides first.
 func portion(seeds, n, of int) int {
 	if seeds < math.MaxInt/of {
 		return seeds * n / of

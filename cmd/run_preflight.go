@@ -63,8 +63,9 @@ func dryPlan(lab labs.Lab, o labs.Options) (s nemesis.Schedule, skipped []string
 	return s, skipped, withStatus(err)
 }
 
-// interruptible calls do, which must not write files or start processes. If ctx ends and do does not return soon, it
-// returns an error and leaves do running; the caller may then not use what do changes.
+// interruptible calls the function do, which must not write files or start processes. If ctx is done and the function
+// does not return soon, interruptible returns an error and leaves the function running. The caller must then not use
+// any data that the function modifies.
 func interruptible(ctx context.Context, do func() error) error {
 	var result error
 	err := new(limits).within(ctx, func(context.Context) {

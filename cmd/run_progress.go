@@ -21,7 +21,7 @@ type startProgress struct {
 	since   time.Time
 }
 
-// begin shows the step with a running clock, until done is called.
+// begin shows the name of a start-up step and the elapsed time, until the returned function is called.
 func (p *startProgress) begin(step string) (done func()) {
 	if p.bar == nil {
 		return func() {}
@@ -46,14 +46,14 @@ func (p *startProgress) begin(step string) (done func()) {
 	}
 }
 
-// step replaces the step that is shown.
+// step replaces the name of the start-up step on the progress line.
 func (p *startProgress) step(text string) { p.locked(func() { p.current = text }) }
 
 // label says which of several runs the following lines are about.
 func (p *startProgress) label(text string) { p.locked(func() { p.prefix = text + ": " }) }
 
-// phaseTick returns a labs.Options.Tick that passes the phase of a run to show. It shows no share of the whole run,
-// because the recovery phase of a compose file usually ends long before its limit.
+// phaseTick returns a labs.Options.Tick callback that passes the run's current phase to the function show. It reports
+// no overall percentage, because the recovery phase of a compose run usually ends long before its time limit.
 func phaseTick(lab labs.Lab, o labs.Options, show func(line func() string)) func(now, end time.Duration, ops int) {
 	warmUp, calm := lab.Defaults.WarmUp, cmp.Or(o.Calm, lab.Defaults.Calm)
 	return func(now, end time.Duration, ops int) {
@@ -77,7 +77,7 @@ func (p *startProgress) show(line func() string) {
 	p.locked(func() { p.bar.Show(func() string { return p.prefix + line() }) })
 }
 
-// above removes the line and calls print. The next update draws the line again.
+// above erases the progress line and calls the function print. The next update redraws the line below the printed text.
 func (p *startProgress) above(print func()) {
 	p.locked(func() {
 		p.bar.Clear()

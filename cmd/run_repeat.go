@@ -130,7 +130,7 @@ func (a *app) commandOfSaved(run *labs.Run, dir string) string {
 	return a.commandOf(lab, f)
 }
 
-// interactiveFlags returns the flags that reproduce a steered run from its saved plan.
+// interactiveFlags returns the flags that reproduce an interactive run from its saved fault plan.
 func interactiveFlags(run *labs.Run, plan string) runFlags {
 	o := run.Options
 	return runFlags{plan: plan, beyond: o.Beyond, on: o.On, seed: o.Seed, seeds: 1, time: o.Time, bug: o.Bug}

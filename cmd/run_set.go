@@ -123,7 +123,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	return verdictError(set.Verdict)
 }
 
-// firstSeed returns the first seed of a set. named is true if --seed was given.
+// firstSeed returns the first seed of a multi-seed run. The parameter named is true if --seed was given.
 func (f runFlags) firstSeed(c store.Covered, named bool) uint64 {
 	if f.next || f.during > 0 && !named {
 		return min(c.Next, math.MaxUint64/2)
@@ -131,7 +131,7 @@ func (f runFlags) firstSeed(c store.Covered, named bool) uint64 {
 	return f.seed
 }
 
-// coverageNotes returns notes that describe what a set covered.
+// coverageNotes returns notes that describe the coverage of a multi-seed run.
 func coverageNotes(set *labs.Set, took time.Duration, newProbes []string) []string {
 	judged := 0
 	for _, c := range set.Guarantees {

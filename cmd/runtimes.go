@@ -29,8 +29,9 @@ type nodeRuntime struct {
 	runnable func(path string) error
 	real     bool         // it uses real time, so runs are not reproducible
 	kind     labs.Cluster // an unstarted cluster, whose type shows which faults are supported
-	// check returns an error if the runtime does not work on this machine. Its result refuses returns an error for a
-	// network fault that is not supported here. check is nil if the runtime works everywhere.
+	// check returns an error if the runtime does not work on this machine. It also returns the function "refuses",
+	// which returns an error for a network fault that this machine does not support. check is nil if the runtime works
+	// everywhere.
 	check func(context.Context) (about string, refuses func(nodes.Quality) error, err error)
 	// disk reads the saved disk of one node from a folder.
 	disk func(folder string) ([]nodes.StoredLog, error)
@@ -113,7 +114,7 @@ func simulateProgram(s nodes.Spec) (c labs.Cluster, err error) {
 	return c, nil
 }
 
-// simulatable returns why simulateProgram cannot run a file.
+// simulatable returns an error if [simulateProgram] cannot run the file at path.
 func simulatable(path string) error {
 	if gosim.IsProgram(path) {
 		return gosim.Check(path)
@@ -204,8 +205,8 @@ func resolveRuntime(name, image string, s nodes.System) (nodeRuntime, error) {
 	return p.image(image), nil
 }
 
-// starter returns the function that starts a cluster: of the external program if there is one, or else of the usual
-// nodes.
+// starter returns the function that starts a cluster. The cluster runs the external program if one is given, and
+// otherwise the runtime's usual nodes.
 func (p nodeRuntime) starter(program []string) func(nodes.Spec) (labs.Cluster, error) {
 	if len(program) > 0 {
 		return p.program
@@ -213,7 +214,7 @@ func (p nodeRuntime) starter(program []string) func(nodes.Spec) (labs.Cluster, e
 	return p.start
 }
 
-// prototype returns an unstarted cluster of the type that starter would start.
+// prototype returns an unstarted cluster of the type that [nodeRuntime.starter] would start.
 func (p nodeRuntime) prototype(program []string) labs.Cluster {
 	if len(program) > 0 {
 		return p.programKind

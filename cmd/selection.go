@@ -13,17 +13,19 @@ import (
 
 // This file has the flag --check, which selects the results that count towards the verdict.
 
-// tierWords are the values of --check that select whole tiers.
+// tierWords are the values of --check that select a whole category of results, such as all guarantees or all
+// implementation checks.
 var tierWords = []string{labs.CheckGuarantees, labs.CheckImplementation, labs.CheckAll, labs.CheckDefault}
 
-// checkFlag adds --check to a command. byDefault completes "default: " in its help.
+// checkFlag adds --check to a command. byDefault is the text that follows "default: " in the flag's help.
 func checkFlag(c *cobra.Command, words *[]string, byDefault string) {
 	c.Flags().StringSliceVar(words, "check", nil, "the `checks` that decide the verdict: guarantees, implementation, all, "+
 		"or ids such as O1,O5; the others become notes (default: "+byDefault+")")
 	c.RegisterFlagCompletionFunc("check", cobra.FixedCompletions(tierWords, cobra.ShellCompDirectiveNoFileComp))
 }
 
-// selection validates the words of --check, and returns them as labs.Options.Check. o has the run's other options.
+// selection validates the values of --check, and returns them in the form of labs.Options.Check. o holds the run's
+// other options.
 func selection(words []string, lab labs.Lab, t nodes.Topology, o labs.Options) ([]string, error) {
 	if len(words) == 0 {
 		return nil, usage.Errorf("--check is empty: use %s, or ids", strings.Join(tierWords, ", "))
@@ -57,7 +59,8 @@ func selection(words []string, lab labs.Lab, t nodes.Topology, o labs.Options) (
 	return o.Check, nil
 }
 
-// reselect judges a loaded run again with the words of --check. Without the flag, words is nil and nothing changes.
+// reselect judges a loaded run again, using the --check values in words. If the flag was not given, words is nil and
+// nothing changes.
 func reselect(run *labs.Run, lab labs.Lab, words []string) (err error) {
 	if words == nil {
 		return nil
@@ -68,7 +71,7 @@ func reselect(run *labs.Run, lab labs.Lab, words []string) (err error) {
 	return err
 }
 
-// hasImplementationChecks reports whether a run of a lab with these options has any.
+// hasImplementationChecks reports whether a run of the lab with options o has any implementation checks.
 func hasImplementationChecks(lab labs.Lab, o labs.Options) bool {
 	t, err := lab.Topology(o.Nodes)
 	return err == nil && slices.ContainsFunc(lab.Promises(t, o.Demands), func(g labs.Guarantee) bool {
@@ -76,7 +79,7 @@ func hasImplementationChecks(lab labs.Lab, o labs.Options) bool {
 	})
 }
 
-// checkArgument returns the flag as it is appended to a printed command, or "" if it was not given.
+// checkArgument returns the --check argument to append to a printed command, or "" if the flag was not given.
 func checkArgument(words []string) string {
 	if len(words) == 0 {
 		return ""

@@ -179,8 +179,8 @@ func (a *app) trial(ctx context.Context, name string, r *regressionRun, f *regre
 	return broke, nil
 }
 
-// seedsToReproduce returns the number of seeds, from 2 to 20, that reproduces a failure with 99% probability, given
-// that broke of trialSeeds seeds did.
+// seedsToReproduce returns how many seeds, from 2 to 20, are needed to reproduce a failure with 99% probability. The
+// parameter broke is the number of seeds, out of [trialSeeds], that reproduced the failure in the trial.
 func seedsToReproduce(broke int) int {
 	share := min(float64(broke)/trialSeeds, 0.99)
 	if share <= 0 {

@@ -28,7 +28,8 @@ func chosenStage(c *cobra.Command, lab labs.Lab, n int) (labs.Lab, error) {
 	return stage, nil
 }
 
-// checkStageProgram returns an error if the lab is a stage and the flags name no program that can be its node.
+// checkStageProgram returns an error if the lab is a stage of a course project and the flags name no program that can
+// run as the stage's nodes.
 func (a *app) checkStageProgram(lab labs.Lab, f runFlags) error {
 	switch _, n := a.stageNamed(lab.Name); {
 	case n > 0 && f.image != "":

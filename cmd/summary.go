@@ -66,13 +66,13 @@ For those, give the range with --seed and --seeds.`,
 	return c
 }
 
-// A savedSet is a set and the path of its summary.json.
+// A savedSet holds the results of a multi-seed run and the path of its summary.json.
 type savedSet struct {
 	*labs.Set
 	path string
 }
 
-// findSets reads the sets below dirs, and returns them in the order of their seeds.
+// findSets reads the multi-seed runs saved under dirs, and returns them sorted by seed.
 func findSets(dirs []string) (sets []savedSet, err error) {
 	for _, dir := range dirs {
 		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -100,7 +100,8 @@ func findSets(dirs []string) (sets []savedSet, err error) {
 	return sets, nil
 }
 
-// doSummary adds up the sets below dirs. whole is the range of --seed and --seeds; it has no seeds without those flags.
+// doSummary merges the results of the multi-seed runs saved under dirs. The parameter whole is the seed range given by
+// --seed and --seeds, and is empty without those flags.
 func (a *app) doSummary(dirs []string, whole labs.Share, out *output.Writer, st store.Store) error {
 	sets, err := findSets(dirs)
 	if err != nil {
@@ -168,7 +169,7 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output.Writer, st 
 	return a.showCampaign(c, dir, out)
 }
 
-// labOfSet returns the lab of a saved set.
+// labOfSet returns the lab of a saved multi-seed run.
 func (a *app) labOfSet(s savedSet) (labs.Lab, error) {
 	if s.Description == nil {
 		return a.lab(s.Lab)

@@ -33,8 +33,8 @@ func (s savedSet) seeds() seedRange { return seedRange{s.Seed, s.Seed + uint64(s
 
 func wholeRange(s *labs.Share) seedRange { return seedRange{s.Seed, s.Seed + uint64(s.Seeds)} }
 
-// expectedSeeds returns the range that the sets must cover. known is false if neither a set nor the command line
-// states a whole range, so that the range is only that of the sets themselves.
+// expectedSeeds returns the seed range that the multi-seed runs must cover together. If neither a saved run nor the
+// command line states the full range, known is false and the range spans only the seeds of the saved runs.
 func expectedSeeds(sets []savedSet, stated labs.Share) (all seedRange, known bool) {
 	all = sets[0].seeds()
 	if stated.Seeds > 0 {
@@ -48,7 +48,8 @@ func expectedSeeds(sets []savedSet, stated labs.Share) (all seedRange, known boo
 	return all, known
 }
 
-// missingSeeds describes each gap in all, and each set that did not finish. The sets are in order and do not overlap.
+// missingSeeds describes each gap that the multi-seed runs leave in the range "all", and each multi-seed run that did
+// not finish. sets must be sorted by seed and must not overlap.
 func missingSeeds(sets []savedSet, all seedRange) (missing []string) {
 	next := all.first
 	gap := func(end uint64) {
@@ -67,7 +68,8 @@ func missingSeeds(sets []savedSet, all seedRange) (missing []string) {
 	return missing
 }
 
-// withParts names a range of seeds, and the parts that it belongs to if a set records how the seeds were split.
+// withParts formats a range of seeds. If a saved multi-seed run records how --part split the seeds, the text also names
+// the parts that contain the range.
 func withParts(sets []savedSet, r seedRange) string {
 	for _, s := range sets {
 		share := s.Share
@@ -86,8 +88,9 @@ func withParts(sets []savedSet, r seedRange) string {
 	return r.String()
 }
 
-// storesWithoutSets describes the stores that a part left when it was killed: folders next to the store of a set that
-// are empty, or have a folder for the lab, but hold no set. Only folders in dirs, or below them, count.
+// storesWithoutSets describes the results directories left behind by killed --part jobs. Such a directory is a sibling
+// of the results directory of a saved multi-seed run. It is empty, or has a folder for the lab but no multi-seed
+// result. Only directories in or under dirs are considered.
 func storesWithoutSets(dirs []string, sets []savedSet) (missing []string) {
 	var parents []string
 	for _, s := range sets { // PARENT/STORE/LAB/FOLDER/summary.json
@@ -112,7 +115,8 @@ func storesWithoutSets(dirs []string, sets []savedSet) (missing []string) {
 	return missing
 }
 
-// holdsSet reports whether a lab's folder in a store has a finished set, or the result of an earlier summary.
+// holdsSet reports whether a lab's folder in a results directory contains a finished multi-seed run, or the result of
+// an earlier "lab summary".
 func holdsSet(folder string) bool {
 	sets, _ := fs.Glob(os.DirFS(folder), "[^.]*/"+store.SummaryFile)
 	campaigns, _ := fs.Glob(os.DirFS(folder), "[^.]*/"+campaign.File)

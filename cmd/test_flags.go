@@ -75,7 +75,7 @@ var workloadFlags = map[string][]string{
 	"max-writes-per-key": {"kafka", "txn-list-append", "txn-rw-register"},
 }
 
-// unrepeated are the flags that the command which repeats one test leaves out.
+// unrepeated lists the flags that are omitted from the printed command for repeating one test.
 var unrepeated = []string{"workload", "seed", "test-count", "store", "format", "quiet", "verbose"}
 
 func (t *testFlags) flags(a *app, c *cobra.Command) {
@@ -251,7 +251,7 @@ func (t *testFlags) nodeNames(flags *pflag.FlagSet) (names []string, err error) 
 	return slices.Concat(names, listed, trimmed(t.node)), nil
 }
 
-// clients returns the number that --concurrency stands for.
+// clients returns the number of clients that --concurrency specifies.
 func (t *testFlags) clients() (int, error) {
 	digits, perNode := strings.CutSuffix(strings.TrimSpace(t.concurrency), "n")
 	n, err := strconv.ParseInt(digits, 10, 24)

@@ -11,7 +11,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// testLog is what lab test prints while a test runs.
+// A testLog selects the logs that "lab test" prints during a test: the nodes' standard error, sent messages and
+// received messages.
 type testLog struct{ stderr, send, recv bool }
 
 // attach returns the spec with observers that print to w.
@@ -33,7 +34,8 @@ func (l testLog) attach(spec nodes.Spec, w io.Writer) nodes.Spec {
 		if written {
 			peer = e.Dest
 		}
-		// Both ends of a message between nodes are tapped. Any other message is seen once, and is never lost.
+		// A message between two nodes is observed at both the sender and the receiver. Any other message is observed
+		// once, and is never lost.
 		_, twice := spec.Topology.Member(peer)
 		text := escape.Line(string(bytes.TrimSpace(line)))
 		if l.send && (written || !twice) {

@@ -25,7 +25,8 @@ import (
 	"faultlab/labs/serve"
 )
 
-// untilEnded is the length of a fault phase that a command or the user ends. No run may be longer.
+// untilEnded is the nominal length of a fault phase that lasts until a command or the user ends it. It is also the
+// maximum length of a run.
 const untilEnded = 24 * time.Hour
 
 const prompt = "lab> "
@@ -98,7 +99,8 @@ type upSession struct {
 }
 
 func (a *app) doUp(c *cobra.Command, f *upFlags) error {
-	// The first interrupt ends the cluster in order, so the run has its own context.
+	// The first interrupt shuts the cluster down gracefully, so the run needs a context that the interrupt does not
+	// cancel.
 	ctx, abort := context.WithCancel(context.WithoutCancel(c.Context()))
 	defer abort()
 	loading := context.AfterFunc(c.Context(), abort)
@@ -194,7 +196,8 @@ func (u *upSession) greet(ctx context.Context, in io.Reader) {
 	go u.read(ctx, in)
 }
 
-// say prints a line that no command has caused. At a terminal it replaces the prompt, and prints the prompt again.
+// say prints a line that is not a response to a command. On a terminal the line replaces the prompt, which is then
+// printed again.
 func (u *upSession) say(line string) {
 	text := strings.Join(terminal.Wrap(line, u.screen.Width), "\n") + "\n"
 	if u.interactive && !u.console.Ending() {
@@ -203,7 +206,8 @@ func (u *upSession) say(line string) {
 	u.print(text)
 }
 
-// print writes text for people. It goes to standard error if standard output has a format for programs.
+// print writes human-readable text. The text goes to standard error if standard output carries a machine-readable
+// format.
 func (u *upSession) print(text string) {
 	if u.flags.output.HumanReadable() {
 		fmt.Fprint(u.out, text)
@@ -249,7 +253,8 @@ func (u *upSession) read(ctx context.Context, in io.Reader) {
 	}
 }
 
-// conclude saves and prints the run. It returns the result for the page and for lab down, and the error of lab up.
+// conclude saves and prints the run. It returns the result to send to the web page and to "lab down", and the error
+// with which "lab up" exits.
 func (u *upSession) conclude(run *labs.Run, failed error) (e serve.Ending, err error) {
 	switch {
 	case failed != nil:
@@ -296,7 +301,7 @@ func (u *upSession) report(run *labs.Run) (string, error) {
 	return result.Text(), u.flags.output.PrintRun(result)
 }
 
-// shutDown gives lab down and the page a moment to receive the result, and closes the server.
+// shutDown waits briefly for "lab down" and the web page to receive the result, and then closes the server.
 func shutDown(server *http.Server) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()

@@ -19,9 +19,9 @@ import (
 	"faultlab/labs/serve"
 )
 
-// This file has the commands that control a running lab up from another process.
+// This file has the commands that control a running "lab up" from another process.
 
-// controlCommands returns lab fault, heal, status and down.
+// controlCommands returns the commands "lab fault", "lab heal", "lab status" and "lab down".
 func (a *app) controlCommands() []*cobra.Command {
 	fault := a.controlCommand(&cobra.Command{
 		Use:   "fault FAULT...",
@@ -103,7 +103,7 @@ func sendCommand(ctx context.Context, selector, line string) (text string, statu
 	}
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	request.Header.Set("Authorization", "Bearer "+r.Token)
-	// A transport of its own uses no proxy and follows no redirect, so the token goes nowhere else.
+	// Calling a new transport directly avoids proxies and redirects, so the token is sent only to the cluster.
 	reply, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
 	var body []byte
 	if err == nil {

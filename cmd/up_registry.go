@@ -16,7 +16,8 @@ import (
 	"faultlab/cmd/internal/usage"
 )
 
-// A registration tells lab fault and its siblings where one lab up listens. It is a file that only its user can read.
+// A registration records the address of a running "lab up", for control commands such as "lab fault". It is stored in a
+// file that only its owner can read.
 type registration struct {
 	Name    string `json:"name"` // of the lab
 	PID     int    `json:"pid"`
@@ -83,7 +84,7 @@ func registrations() (all []registration) {
 	return all
 }
 
-// errNoCluster is the error of a command that needs a running lab up.
+// errNoCluster is returned when a command needs a running "lab up" and finds none.
 var errNoCluster = errors.New("no cluster is up: start one with lab up compose.yaml")
 
 // findCluster returns the cluster that the value of --cluster selects. Without a value, that is the only cluster, or

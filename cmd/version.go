@@ -18,11 +18,12 @@ import (
 // version is the release number in package names. The major number rises only with a breaking change.
 const version = "1.0.0"
 
-// The Makefile sets both. source identifies the source code independently of the commit, so that all builds of the same
-// source reproduce a run byte for byte, whatever else was committed in between.
+// commit and source are set by the Makefile. source identifies the source code independently of the commit, so that all
+// builds of the same source reproduce a run byte for byte, whatever else was committed in between.
 var commit, source string
 
-// buildID returns the identity of this program: that of its source if known, or else the hash of its executable.
+// buildID returns an identifier of this build: the source identifier if it is known, or else the hash of the
+// executable.
 func buildID() (string, error) {
 	if source != "" {
 		return "source:" + source, nil

@@ -62,7 +62,7 @@ different runs. If a worker stops or crashes, its unfinished seeds go to another
 	return c
 }
 
-// task does one task of a campaign.
+// task executes one task of a campaign (a multi-seed run distributed to workers), and returns its result.
 func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, err error) {
 	defer labs.Recover(&err)
 	lab, o, f, err := a.parseRemoteRun("the campaign", t.Run)
@@ -103,8 +103,8 @@ func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, 
 	return done, err
 }
 
-// parseRemoteRun parses a run that was received through the NATS server. Anyone who can reach the server can send one,
-// so sent refuses a run that names a program or an image, which this machine would start.
+// parseRemoteRun parses a run description received through the NATS server. Anyone who can reach the server can send
+// one, so parseRemoteRun rejects a run that names a program or an image, which this machine would start.
 func (a *app) parseRemoteRun(name, text string) (lab labs.Lab, o labs.Options, f runFlags, err error) {
 	r, err := regression.Parse(name, []byte(text))
 	if err != nil {

@@ -229,8 +229,8 @@ func (c *Class) path(r *record, ext string) string {
 	return filepath.Join(c.Dir, "students", r.file+ext)
 }
 
-// fileName returns a file name for a student. The name is unique among taken, even if the file system ignores case or
-// Unicode normalization.
+// fileName returns a file name for a student. The name differs from all names in the map "taken", even if the file
+// system ignores case or Unicode normalization.
 func fileName(student string, taken map[string]bool) string {
 	name := strings.Trim(strings.Map(func(c rune) rune {
 		if escape.Control(c) || strings.ContainsRune(`/\:*?"<>|%#`, c) {

@@ -14,8 +14,8 @@ import (
 )
 
 // githubFormat prints workflow commands, which GitHub shows as annotations: an error for a failure, and a warning for
-// an unknown result. GitHub shows only ten of each per step, so a set has one annotation per guarantee and not per
-// seed. Passes are summarized in one log line.
+// an unknown result. GitHub shows only ten of each per step, so a multi-seed run gets one annotation per guarantee and
+// not per seed. Passes are summarized in one log line.
 var githubFormat = format{
 	name: "github", about: "GitHub Actions annotations, one for each guarantee or check that failed or is unknown",
 	run: githubRun, set: githubSet, regress: githubRegress, campaign: githubCampaign,
@@ -69,8 +69,8 @@ func githubSet(w io.Writer, _ terminal.Screen, r Set) error {
 	return p.Err
 }
 
-// annotateSeeds prints one annotation for all runs of a set for which why returns a reason. It has the first run's
-// reason and the number of further runs.
+// annotateSeeds prints one annotation that covers all seeds in r for which the function "why" returns a reason. The
+// annotation gives the reason for the first such seed, and the number of further seeds.
 func (p *printer) annotateSeeds(r Set, v history.Verdict, what string, why func(labs.Line) string) {
 	var seeds []uint64
 	reason := ""

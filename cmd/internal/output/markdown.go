@@ -92,7 +92,8 @@ func (p *markdownPage) item(v history.Verdict, what, why string) {
 	p.Line("- **" + escape.Markdown(what) + "** " + v.String() + ": " + escape.Markdown(why))
 }
 
-// title names a guarantee, or an implementation check as such.
+// title returns the display name of a guarantee or an implementation check. The name of an implementation check is
+// labelled as one.
 func title(id, name string, tier labs.Tier) string {
 	if tier == labs.TierImplementation {
 		return id + " " + name + " (implementation check)"
