@@ -37,8 +37,8 @@ func (c *code) markers() (all []insertion, err error) {
 	return all, nil
 }
 
-// mutants returns the insertions that add a mutated copy of the function's body for each of the given places. mutant.Chosen
-// selects a copy at run time. Mutants are numbered from 1.
+// mutants returns the insertions that add, for each given mutation, a mutated copy of the enclosing function's body.
+// mutant.Chosen selects a copy at run time. Mutants are numbered from 1.
 func (c *code) mutants(drawn []*place) (all []insertion) {
 	for i, p := range drawn {
 		open, end := c.set.Position(p.fn.Body.Lbrace).Offset+1, c.set.Position(p.fn.Body.Rbrace).Offset

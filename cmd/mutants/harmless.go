@@ -81,7 +81,8 @@ func parseMarks(text, path string) (marks []*mark, err error) {
 	return marks, nil
 }
 
-// fit returns the marks of each place, and the marks that match no place.
+// fit matches marks, which declare mutants harmless, against the possible mutations. It returns the marks of each
+// mutation, and the marks that match no mutation.
 func fit(marks []*mark, places []*place) (of map[*place][]*mark, stale []*mark) {
 	by := map[string]*place{}
 	for _, p := range places {

@@ -21,7 +21,7 @@ type subject struct {
 	folders []string
 }
 
-// A measure holds the settings with which each subject is measured.
+// A measure holds the mutation testing settings, which apply to every [subject].
 type measure struct {
 	root       string // of the module
 	program    string // the package to build; it must respond as mutant.Serve does
@@ -50,7 +50,7 @@ type mutantResult struct {
 	unknown []string
 }
 
-// A score is the result of one subject.
+// A score is the mutation testing result of one [subject].
 type score struct {
 	lab           string
 	caught, drawn int // not counting harmless mutants
@@ -136,8 +136,8 @@ type sample struct {
 	unreached []*place // places that no run reached
 }
 
-// draw runs the lab without a mutation, and picks mutants at random from the places that were reached. Each place is ranked by a
-// hash of itself and the seed, so an edit elsewhere does not reshuffle the sample.
+// draw runs the lab without a mutation, and picks mutations at random in the code that was executed. Each mutation is
+// ranked by a hash of the mutation and the seed, so an edit elsewhere does not reshuffle the sample.
 func (m *measure) draw(ctx context.Context, c *code, program string, s subject) (sample, error) {
 	out := sample{usual: map[uint64]mutant.Result{}}
 	t := m.trial
@@ -194,7 +194,8 @@ func (m *measure) draw(ctx context.Context, c *code, program string, s subject) 
 	return out, nil
 }
 
-// wants reports whether --at selects a place. A line that was printed for a survivor is matched by its text, as marks are.
+// wants reports whether --at selects the mutation p. If the flag holds a line that was printed for a surviving mutant,
+// the line is matched by its text, like a [mark].
 func (m *measure) wants(p *place) bool {
 	return len(m.at) == 0 || slices.ContainsFunc(m.at, func(at string) bool {
 		said, _, _ := strings.Cut(at, note)

@@ -23,7 +23,8 @@ type place struct {
 	line int
 	fn   *ast.FuncDecl
 	name string // of the function, with its receiver type
-	// was and is are the source line before and after the mutation. They are printed, and marks are matched against them.
+	// The fields "was" and "is" hold the source line before and after the mutation. They are printed, and each [mark]
+	// is matched against them.
 	was, is   string
 	start     token.Pos
 	from, to  int // byte offsets of the replaced text
@@ -31,12 +32,12 @@ type place struct {
 	statement int // index of the innermost enclosing statement
 }
 
-// String describes the place without its line number, which changes with every edit above it.
+// String describes the mutation without its line number, which changes with every edit earlier in the file.
 func (p *place) String() string {
 	return fmt.Sprintf("%s %s: %s -> %s", p.file.name, p.name, p.was, p.is)
 }
 
-// at describes the place with its line number, for people and editors.
+// at describes the mutation with its line number, for people and editors.
 func (p *place) at() string {
 	return fmt.Sprintf("%s:%d %s: %s -> %s", p.file.name, p.line, p.name, p.was, p.is)
 }
@@ -52,7 +53,7 @@ type file struct {
 	rewritten bool // text differs from the file on disk
 }
 
-// A code holds the packages under test, with all places in them.
+// A code value holds the packages under test, with all their possible mutations.
 type code struct {
 	set        *token.FileSet
 	files      []*file
@@ -66,7 +67,7 @@ type statement struct {
 	from, to token.Pos
 }
 
-// load reads the packages in these folders and finds all places in them.
+// load reads the packages in these folders and finds all their possible mutations.
 func load(ctx context.Context, root string, folders []string) (*code, error) {
 	c := &code{set: token.NewFileSet()}
 	patterns := make([]string, len(folders))
@@ -138,7 +139,7 @@ func nameOf(fn *ast.FuncDecl) string {
 	return types.ExprString(t) + "." + fn.Name.Name
 }
 
-// A finder finds the places in one function.
+// A finder finds the possible mutations in one function.
 type finder struct {
 	*code
 	file *file
@@ -152,7 +153,8 @@ func (f *finder) source(n ast.Node) string {
 	return string(f.file.text[f.offset(n.Pos()):f.offset(n.End())])
 }
 
-// line returns the source lines that contain the offsets from and to, with that range replaced by instead, joined into one line.
+// line returns the source lines that contain the byte range from..to, joined into one line. The range is replaced by
+// the parameter "instead".
 func (f *finder) line(from, to int, instead string) string {
 	text := f.file.text
 	start, end := strings.LastIndexByte(string(text[:from]), '\n')+1, len(text)
@@ -191,8 +193,8 @@ func (f *finder) list(all []ast.Stmt) {
 	}
 }
 
-// visit finds the places for typical slips: a negated condition, a bound that is off by one or ten times too large, a missing
-// statement or early return, and two swapped arguments of the same type.
+// visit records mutations that imitate typical coding errors: a negated condition, a bound that is off by one or ten
+// times too large, a missing statement or early return, and two swapped arguments of the same type.
 func (f *finder) visit(n ast.Node) bool {
 	if s, ok := n.(ast.Stmt); ok && f.onlyReports(s) {
 		if s, ok := s.(*ast.IfStmt); ok && s.Init != nil {
@@ -283,7 +285,7 @@ var near = map[token.Token]token.Token{
 	token.LSS: token.LEQ, token.LEQ: token.LSS, token.GTR: token.GEQ, token.GEQ: token.GTR, token.LAND: token.LOR, token.LOR: token.LAND,
 }
 
-// turn records the negation of a condition. It leaves out the parts that test for a known bug.
+// turn records a mutation that negates a condition. It leaves out the parts of the condition that test for a known bug.
 func (f *finder) turn(cond ast.Expr) {
 	if b, ok := cond.(*ast.BinaryExpr); ok && mentionsBug(cond) {
 		if !off(b) && (b.Op == token.LAND || b.Op == token.LOR) {
@@ -307,8 +309,8 @@ func (f *finder) of(call *ast.CallExpr, path string) bool {
 	return used != nil && used.Pkg() != nil && used.Pkg().Path() == path
 }
 
-// swap records the exchange of adjacent arguments of the same type. It skips calls that take ...any, because the order of the
-// parts of a name or message does not matter.
+// swap records mutations that exchange adjacent arguments of the same type. It skips calls that take ...any, because
+// the order of the parts of a name or message does not matter.
 func (f *finder) swap(call *ast.CallExpr) {
 	if s, ok := f.file.pkg.TypesInfo.TypeOf(call.Fun).(*types.Signature); ok && s.Variadic() {
 		if last, ok := s.Params().At(s.Params().Len() - 1).Type().(*types.Slice); ok && types.Identical(last.Elem().Underlying(), types.NewInterfaceType(nil, nil)) {

@@ -14,7 +14,7 @@ import (
 )
 
 // junitFormat prints JUnit XML, with one test case per guarantee. An unknown result is an error. A guarantee that was
-// not judged is skipped, and so is an excused run of a set.
+// not judged is skipped. So is a seed of a multi-seed run that is unknown only by chance (see [labs.Line.Excused]).
 var junitFormat = format{
 	name: "junit", about: "JUnit XML with a test case for each guarantee and check", exclusive: true,
 	run: junitRun, set: junitSet, regress: junitRegress, campaign: junitCampaign,

@@ -23,7 +23,7 @@ import (
 	"faultlab/labs/campaign"
 )
 
-// A format is a way to print the results of a run or a set. Each format has its own source file.
+// A format is a way to print the results of a single or multi-seed run. Each format has its own source file.
 type format struct {
 	name  string
 	about string // a description for help texts
@@ -131,7 +131,7 @@ func (o *Writer) Open(stdout io.Writer, s terminal.Screen) (err error) {
 	return nil
 }
 
-// Discard removes the files of sinks that were not printed to.
+// Discard removes the output files to which no result was printed.
 func (o *Writer) Discard() {
 	for i := range o.sinks {
 		if f := o.sinks[i].file; f != nil {
@@ -179,7 +179,7 @@ func (o *Writer) PrintRegressions(results []regression.Result, v history.Verdict
 	return o.each(func(f format, w io.Writer, s terminal.Screen) error { return f.regress(w, s, r) })
 }
 
-// each calls print for every sink, and completes the files.
+// each calls the function print for every output destination, and finishes writing the output files.
 func (o *Writer) each(print func(format, io.Writer, terminal.Screen) error) error {
 	for i := range o.sinks {
 		s := &o.sinks[i]

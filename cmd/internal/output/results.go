@@ -68,8 +68,8 @@ func (r campaignResult) title() string {
 	return fmt.Sprintf("%s, seeds %d to %d", r.Lab, r.Seed, r.Seed+uint64(r.Seeds)-1)
 }
 
-// unknownReason returns the reason if the campaign is incomplete or unknown, which its groups need not show; otherwise
-// "".
+// unknownReason returns why the campaign is incomplete or has an unknown verdict, or "" if neither applies. The
+// campaign's groups of failures may not show that reason.
 func (r campaignResult) unknownReason() string {
 	if r.Runs < r.Seeds || r.Verdict == history.Undetermined {
 		return r.Reason
@@ -77,7 +77,8 @@ func (r campaignResult) unknownReason() string {
 	return ""
 }
 
-// groupTitle returns the name of a group's guarantee, or "the run as a whole".
+// groupTitle returns the title of a group of runs with the same cause: the name of the guarantee, or "the run as a
+// whole".
 func groupTitle(g labs.Group) string {
 	if g.ID == "" {
 		return "the run as a whole"
@@ -85,7 +86,7 @@ func groupTitle(g labs.Group) string {
 	return g.ID + " " + g.Name
 }
 
-// describeGroup describes a group: its number of runs, their seeds, and the reason.
+// describeGroup describes a group of runs with the same cause: the number of runs, their seeds, and the reason.
 func describeGroup(g labs.Group, runs int) string {
 	also := ""
 	if len(g.Also) > 0 {

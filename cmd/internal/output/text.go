@@ -53,7 +53,7 @@ func (p *printer) gap() {
 	}
 }
 
-// measure returns the number of lines that print would print.
+// measure returns the number of lines that the given function would print.
 func (p *printer) measure(print func(*printer)) int {
 	trial := newPrinter(io.Discard, p.Screen)
 	trial.tight = p.tight
@@ -93,7 +93,8 @@ func (p *printer) availability(cells []labs.Availability) {
 			regions = append(regions, c.Region)
 		}
 	}
-	// Each region lists its faults in time order, but may lack some, so Healed is moved to the end.
+	// Move the row labs.Healed to the end. Each region lists its faults in time order but may lack some, so that row
+	// may not be last yet.
 	if i := slices.Index(faults, labs.Healed); i >= 0 {
 		faults = append(slices.Delete(faults, i, i+1), labs.Healed)
 	}
@@ -143,7 +144,8 @@ func (p *printer) availability(cells []labs.Availability) {
 	}
 }
 
-// mergeForms merges the forms of each fault if the table would have too many rows.
+// mergeForms merges the variants (forms) of each fault kind into one row if the availability table would have too many
+// rows.
 func mergeForms(cells []labs.Availability) []labs.Availability {
 	const most = 10 // rows
 	var faults []string

@@ -29,7 +29,8 @@ const (
 // A warningEvent is an event that the summary of a run shows as a warning.
 type warningEvent interface{ Warning() string }
 
-// warnings prints the services whose durability was not tested, and what servers did without a fault, such as an exit.
+// warnings prints the services whose durability was not tested, and server events that no fault caused, such as an
+// unexpected exit.
 func (p *printer) warnings(h *history.History, verbose bool) {
 	var unwritten, others []string
 	for _, e := range h.Events {
@@ -55,7 +56,7 @@ func (p *printer) firstWarnings(lines []string, verbose bool) {
 	}
 }
 
-// An errorKind is the operations that ended with the same error, apart from its numbers.
+// An errorKind groups the operations that ended with the same error message, ignoring any numbers in the message.
 type errorKind struct {
 	text string // of the first of them
 	ops  int

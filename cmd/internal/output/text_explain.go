@@ -29,7 +29,7 @@ type detail struct {
 	stepLines int // the most lines for the text of one step
 }
 
-// details are the forms of an explanation without --verbose, from long to short.
+// details lists the levels of detail for an explanation printed without --verbose, from longest to shortest.
 var details = []detail{{3, 3}, {3, 2}, {2, 2}}
 
 // PrintExplanation prints x, whose page is in folder. folder is "" if the page could not be written.
@@ -110,8 +110,8 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 	}
 }
 
-// hanging prints text after a prefix, and indents further lines as far. It prints at most limit lines, unless limit is
-// 0.
+// hanging prints text after a prefix, and indents continuation lines by the width of the prefix. It prints at most
+// limit lines; 0 means no limit.
 func (p *printer) hanging(prefix, text string, limit int) {
 	indent := utf8.RuneCountInString(prefix)
 	width := max(p.Screen.Width-indent, 16)
@@ -155,8 +155,8 @@ func (p *printer) findings(all []explain.Finding, limit int) {
 	}
 }
 
-// steps prints the key steps in at most limit lines each, numbered among all steps. If limit is 0, it prints all steps
-// in full.
+// steps prints the key steps of an explanation, each in at most limit lines and with its number in the full list of
+// steps. If limit is 0, it prints all steps in full.
 func (p *printer) steps(x *explain.Explanation, limit int) {
 	all := x.Story.Steps
 	if len(all) == 0 {
@@ -179,8 +179,8 @@ func (p *printer) steps(x *explain.Explanation, limit int) {
 	}
 }
 
-// contrast prints what a node first does differently with a known bug. Only --verbose prints the steps that are the
-// same.
+// contrast prints the first difference between a node's behavior with and without a known bug. Steps that are the same
+// in both runs are printed only with --verbose.
 func (p *printer) contrast(c *explain.Contrast, d detail) {
 	if c == nil {
 		return
@@ -215,7 +215,8 @@ func (p *printer) contrast(c *explain.Contrast, d detail) {
 	side("without:", c.Without)
 }
 
-// needs prints whether each fault is necessary. Without verbose, the faults that shrinking removed share one line.
+// needs prints whether each fault is necessary to reproduce the failure. Unless verbose is set, the faults that
+// shrinking removed share one line.
 func (p *printer) needs(x *explain.Explanation, verbose bool) {
 	all, faultless := x.Faults, page.Faultless(x)
 	if len(all) == 0 && faultless == "" {

@@ -23,7 +23,7 @@ const (
 	maxUnsupported = 8 // names in a line
 )
 
-// stackOf returns the stack of the node failure that the reason of a run names, or "".
+// stackOf returns the stack trace of the node failure named in the run's verdict reason, or "" if there is none.
 func stackOf(run *labs.Run) string {
 	if len(run.Broken) == 0 {
 		return ""

@@ -113,8 +113,8 @@ func (p *printer) diagnostics(d *labs.Diagnostics) {
 	}
 }
 
-// body prints the results in the fullest form that ends by the given line: with whole reasons and the table of
-// availability, with whole reasons, or with one line per guarantee.
+// body prints the results in the most detailed layout that does not go past lastLine. The layouts are: full reasons
+// plus the availability table, full reasons only, and one line per guarantee.
 func (p *printer) body(rows []row, cells []labs.Availability, verbose bool, lastLine int) {
 	fits := func(print func(*printer)) bool { return p.Lines+p.measure(print) <= lastLine }
 	whole := func(p *printer) { p.results(rows, verbose, false) }
@@ -153,7 +153,7 @@ func (p *printer) remarks(r Run) {
 	}
 }
 
-// runRows returns the rows of a run.
+// runRows returns the rows of a run's results table, one for each guarantee or check.
 func runRows(run *labs.Run) (rows []row) {
 	for _, j := range run.Judged {
 		rows = append(rows, row{j.ID, j.Name, j.Tier, j.Verdict, j.Verdict.String(), j.Reason, j.Asserted})
@@ -183,7 +183,7 @@ func (p *printer) failure(run *labs.Run, verbose bool) {
 	}
 }
 
-// violation explains one violation, and names the others. where is "this run" or a seed.
+// violation explains one violation, and names the other violations. The parameter where is "this run" or names a seed.
 func (p *printer) violation(what, statement, where, reason string, others []string) {
 	if statement != "" {
 		statement = " It states: " + statement
@@ -195,7 +195,8 @@ func (p *printer) violation(what, statement, where, reason string, others []stri
 	}
 }
 
-// commands prints the commands that repeat a failure and that follow it up. Any may be empty.
+// commands prints the command that reproduces a failure, and the suggested follow-up commands. Any of the commands may
+// be empty.
 func (p *printer) commands(repeat string, f FollowUp) {
 	if repeat != "" {
 		p.gap()

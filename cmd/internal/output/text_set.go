@@ -13,7 +13,7 @@ import (
 	"faultlab/labs"
 )
 
-// maxSeedsListed is the number of seeds that a list in the text has; summary.json has all.
+// maxSeedsListed is the maximum number of seeds in a list in the text output. summary.json lists all seeds.
 const maxSeedsListed = 20
 
 func textSet(w io.Writer, s terminal.Screen, r Set) error {
@@ -67,7 +67,7 @@ func firstFailure(set *labs.Set) int {
 	return slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == history.Fail })
 }
 
-// eachRun prints why each of the first runs that did not pass got its verdict.
+// eachRun prints the verdict reason for each of the first few runs that did not pass.
 func (p *printer) eachRun(set *labs.Set) {
 	runs := slices.DeleteFunc(slices.Clone(set.Runs), func(l labs.Line) bool { return l.Verdict == history.Pass })
 	for _, l := range runs[:min(len(runs), maxSeedsListed)] {
@@ -81,8 +81,8 @@ func (p *printer) eachRun(set *labs.Set) {
 	}
 }
 
-// groups prints the first causes of runs that failed or are unknown. It leaves out excused runs, and the cause of the
-// first failing run, which ends the output.
+// groups prints the first few causes of failed or unknown runs. It omits runs that are unknown only by chance (see
+// [labs.Line.Excused]). It also omits the cause of the first failing run, which is printed at the end of the output.
 func (p *printer) groups(set *labs.Set) {
 	groups, of := set.Groups()
 	if i := firstFailure(set); i >= 0 && of[i] >= 0 {
@@ -97,7 +97,7 @@ func (p *printer) groups(set *labs.Set) {
 	}
 }
 
-// unmet prints the statements of the first guarantees that had to hold in one run, and held in none.
+// unmet prints the statements of the first few guarantees that had to hold in at least one run, but held in no run.
 func (p *printer) unmet(counts []labs.Count) {
 	counts = slices.DeleteFunc(slices.Clone(counts), func(c labs.Count) bool { return !c.Unmet() })
 	for _, c := range counts[:min(len(counts), maxExplained)] {
@@ -116,7 +116,7 @@ func (p *printer) seeds(heading string, seeds []uint64, all bool) {
 	}
 }
 
-// failedRun explains one failing run of a set.
+// failedRun explains one failing seed of a multi-seed run.
 func (p *printer) failedRun(r Set, l labs.Line) {
 	p.reportPath(l.Folder)
 	p.Line("")
@@ -154,7 +154,8 @@ func (p *printer) failedRun(r Set, l labs.Line) {
 	p.commands(r.Command(l.Seed), next)
 }
 
-// advisoriesOf returns a note for each advisory check that failed in a set, with the reason of its first seed.
+// advisoriesOf returns a note for each advisory check that failed in a multi-seed run, with the reason from the first
+// seed on which the check failed.
 func advisoriesOf(set *labs.Set) (notes []advisoryNote) {
 	for _, c := range set.Guarantees {
 		var seeds []uint64
@@ -173,7 +174,8 @@ func advisoriesOf(set *labs.Set) (notes []advisoryNote) {
 	return notes
 }
 
-// countedRows returns the rows of a set or a campaign with that many runs.
+// countedRows returns the rows of the results table for a multi-seed run or a campaign. The parameter runs is the total
+// number of runs.
 func countedRows(counts []labs.Count, runs int) (rows []row) {
 	for _, c := range counts {
 		v := c.Verdict(runs)
@@ -207,7 +209,8 @@ func byChance(n int) string {
 	return fmt.Sprintf(" (%d by chance)", n)
 }
 
-// excuse follows the verdict of runs that do not affect the verdict of their set.
+// excuse returns the remark printed after the verdict of excused runs, which do not affect the overall verdict of a
+// multi-seed run.
 func excuse(excused bool) string {
 	if excused {
 		return " by chance, but judged in other runs"

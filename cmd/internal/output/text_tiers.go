@@ -13,9 +13,10 @@ import (
 	"faultlab/labs"
 )
 
-// This file lays out the results of a run or a set by tier.
+// This file lays out the results of a single or multi-seed run by tier: guarantees, implementation checks and advisory
+// checks.
 
-// A row is one guarantee or check.
+// A row is the entry for one guarantee or check in the results table.
 type row struct {
 	id, name string
 	tier     labs.Tier
@@ -67,7 +68,8 @@ func (p *printer) results(rows []row, verbose, clip bool) {
 // maxAssertionRows is the number of assertions that get a row without --verbose.
 const maxAssertionRows = 12
 
-// withoutAssertions splits off the assertions that have no room. If not all have room, only the worst ones stay.
+// withoutAssertions splits rows into the rows to print and the assertion rows to omit for lack of space. If not all
+// assertions fit, only those with the worst verdicts are kept.
 func withoutAssertions(rows []row, verbose bool) (kept, omitted []row) {
 	first := slices.IndexFunc(rows, func(r row) bool { return r.asserted })
 	if verbose || first < 0 || len(rows)-first <= maxAssertionRows {
@@ -167,7 +169,7 @@ func clipped(text string, width int) string {
 	return strings.TrimRight(terminal.Wrap(text, width-3)[0], ",;:") + "..."
 }
 
-// An advisoryNote is an advisory check that failed. where is empty, or names seeds.
+// An advisoryNote describes an advisory check that failed. Its field "where" names the failing seeds, or is empty.
 type advisoryNote struct{ id, name, where, reason string }
 
 func (a advisoryNote) String() string {

@@ -5,8 +5,9 @@ import (
 	"faultlab/labs"
 )
 
-// Comment returns the comment of a run's regression file: the violation of the guarantee id, or the first
-// violation if id is "", with its operations and the faults on one clock.
+// Comment returns the comment lines for a run's regression file. They describe the violation of the guarantee with the
+// given id, or the first violation if id is "". They list the violation's operations and the faults on a common
+// timeline.
 func Comment(run *labs.Run, lab labs.Lab, id string) []string {
 	lines := violationLines(run, lab, id)
 	for _, fault := range run.CitedFaults(5) {

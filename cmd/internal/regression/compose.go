@@ -38,7 +38,8 @@ func resolve(name, path string) string {
 
 func isModelFile(workload string) bool { return strings.EqualFold(filepath.Ext(workload), ".star") }
 
-// AddCompose adds the compose files of a lab and the flags that only they take. name is the regression's file.
+// AddCompose records a lab's compose files and compose-specific flags in r. The parameter name is the path of the
+// regression file.
 func (r *File) AddCompose(name string, lab labs.Lab) {
 	relative := func(path string) string {
 		path = filepath.Join(physical(filepath.Dir(path)), filepath.Base(path))

@@ -166,7 +166,7 @@ func (r *File) SetFlag(flag, value string) {
 
 func scalar(text string) *yaml.Node { return &yaml.Node{Kind: yaml.ScalarNode, Value: text} }
 
-// Encode returns the content of the file, with the lines of why as a leading comment.
+// Encode returns the content of the regression file. The given lines become a comment at the top.
 func (r *File) Encode(why []string) ([]byte, error) {
 	var b bytes.Buffer
 	for _, line := range why {

@@ -13,11 +13,11 @@ import (
 	"faultlab/labs"
 )
 
-// coveredFile is in a lab's folder in the results directory. A CI job that keeps the file continues where the last job
-// stopped.
+// coveredFile is the name of the file that stores [Covered], in a lab's folder in the results directory. A CI job that
+// keeps the file continues where the last job stopped.
 const coveredFile = "covered.json"
 
-// Covered records what the successive sets of a lab have covered.
+// Covered records the seeds and probes that successive multi-seed runs of a lab have covered.
 type Covered struct {
 	Format  int      `json:"format"`
 	Next    uint64   `json:"next"`    // the seed after those of the last set
@@ -43,7 +43,8 @@ func (s Store) Covered(lab string) (c Covered, err error) {
 	return c, nil
 }
 
-// AddCovered adds a set to c and saves the result. It returns the probes that no earlier set had reached.
+// AddCovered adds a multi-seed run to c and saves the result. It returns the probes that no earlier multi-seed run had
+// reached.
 func (s Store) AddCovered(c Covered, set *labs.Set) (newProbes []string, err error) {
 	for _, probe := range set.Reached {
 		if !slices.Contains(c.Reached, probe) {

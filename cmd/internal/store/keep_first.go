@@ -10,7 +10,8 @@ import (
 	"faultlab/labs"
 )
 
-// KeepFirst implements --keep first. It tracks, for each guarantee and verdict, the run of a set with the lowest seed.
+// KeepFirst implements "--keep first" for a multi-seed run. For each guarantee and verdict, it tracks the run with the
+// lowest seed.
 type KeepFirst struct {
 	mu     sync.Mutex
 	lowest map[outcome]uint64 // among the runs that have ended
@@ -24,8 +25,9 @@ type outcome struct {
 	id      string
 }
 
-// Wants records a finished run, and reports whether it can be one of the first. If not, the caller can skip its folder
-// and report, which cost more than the run itself. Wants is safe for concurrent use.
+// Wants records a finished run, and reports whether the run may have the lowest seed for some guarantee and verdict. If
+// not, the caller can skip writing the run's folder and report, which cost more than the run itself. Wants is safe for
+// concurrent use.
 func (f *KeepFirst) Wants(run *labs.Run) bool {
 	var found []outcome
 	for _, j := range run.Judged {

@@ -19,7 +19,8 @@ func (s Store) WriteReport(dir string, run *labs.Run, command string) error {
 }
 
 // RegenerateReport replaces the pictures and the report of a run that was loaded from dir, and returns the path of the
-// report. The report links to the folder's explanation, if it has one. build made the run, and command reproduces it.
+// report. The report links to the folder's explanation, if there is one. The parameter build identifies the build that
+// produced the run, and command is the command line that reproduces the run.
 func RegenerateReport(dir string, run *labs.Run, build, command string) (string, error) {
 	if err := run.Draw(dir); err != nil {
 		return "", usage.Errorf("cannot write the pictures of %s: %w", dir, usage.Cause(err))

@@ -49,7 +49,7 @@ func (s Store) Open(lab string) error {
 	return nil
 }
 
-// path returns the folder for a run or set with this seed, named after the start time.
+// path returns the folder for a single or multi-seed run with this seed. The folder is named after the start time.
 func (s Store) path(lab, seed string) string {
 	return filepath.Join(s.Dir, lab, s.Started.UTC().Format("20060102T150405Z")+"-"+seed)
 }
@@ -70,7 +70,7 @@ func (s Store) SaveAborted(lab string, run *labs.Aborted) (string, error) {
 	return run.Save(s.path(lab, fmt.Sprint(run.Seed, "-error")))
 }
 
-// SetLatest makes dir the last run.
+// SetLatest records dir as the folder of the most recent run.
 func (s Store) SetLatest(dir string) error {
 	to, err := filepath.Rel(s.Dir, dir)
 	if err != nil {

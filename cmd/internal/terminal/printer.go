@@ -30,7 +30,7 @@ func (p *Printer) Line(text string) {
 	}
 }
 
-// Text prints a paragraph, its further lines indented.
+// Text prints a wrapped paragraph, and indents every line after the first.
 func (p *Printer) Text(text string) {
 	for i, l := range Wrap(text, p.Screen.Width-2) {
 		if i > 0 {
@@ -47,7 +47,7 @@ func (p *Printer) Paragraph(text string) {
 	}
 }
 
-// Prefixed prints wrapped text. The first line starts with before, and the other lines are indented to match.
+// Prefixed prints wrapped text. The first line starts with the given prefix, and the other lines are indented to match.
 func (p *Printer) Prefixed(before, text string) {
 	if text == "" {
 		return

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// namesBesideGuess is the most names that a message lists after it has suggested one.
+// namesBesideGuess is the maximum number of valid names that an error message lists in addition to a suggested
+// correction.
 const namesBesideGuess = 12
 
 // Unknown returns the message for a name that does not exist. It suggests a similar name, lists all names, or both.

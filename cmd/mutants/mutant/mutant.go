@@ -1,5 +1,6 @@
-// Package mutant is what a program with mutants in it has of its own: the switch that chooses one, notes on which
-// statements ran, limits, and how it answers cmd/mutants, which built and started it. It knows no nodes and no labs.
+// Package mutant is the run-time support for a program compiled with mutants. It selects the active mutant, records
+// which statements ran, enforces resource limits, and reports results to cmd/mutants, which built and started the
+// program. It does not depend on nodes or labs.
 package mutant
 
 import (
@@ -15,14 +16,14 @@ import (
 	"time"
 )
 
-// Chosen is the mutant that this process is; 0 is the code without a mistake. The code of a mutant has no other way to
-// know: it stands in functions whose arguments are what they always were.
+// Chosen is the number of the mutant that is active in this process; 0 selects the original code, without an inserted
+// mistake. It is a global variable because mutated functions keep their original parameters.
 var Chosen int
 
-// Reached says which statements ran, by number.
+// Reached records which statements ran, indexed by statement number.
 var Reached [1 << 16]bool
 
-// A Trial is what one process is to do. It ends after the first seed that catches the mutant.
+// A Trial describes the runs that one child process performs. It ends after the first seed that catches the mutant.
 type Trial struct {
 	Lab     string
 	Mutant  int
@@ -34,15 +35,15 @@ type Trial struct {
 	Limits
 }
 
-// Limits are what a process may take, many times what correct nodes need. Time is that of the processor, so that a busy
-// machine gives the same answer.
+// Limits are the resource limits of a process, set to many times the needs of correct nodes. Time limits use CPU time,
+// so that a busy machine gives the same result.
 type Limits struct {
 	Still  time.Duration // without a Tick
 	Run    time.Duration // for one seed
 	Memory uint64        // in bytes
 }
 
-// A Result is what one seed came to, or, if it has no seed, what became of the process.
+// A Result is the outcome of the run with one seed. A Result without a seed describes how the process ended.
 type Result struct {
 	Seed      uint64   `json:",omitempty"`
 	Failed    []string `json:",omitempty"` // the promises that failed
@@ -56,16 +57,17 @@ type Result struct {
 	Reached   []int    `json:",omitempty"`
 }
 
-// Caught says that the run accuses the nodes.
+// Caught reports whether the run detected the mutant: a guarantee was violated, a node failed, or a resource limit was
+// exceeded.
 func (r Result) Caught() bool { return len(r.Failed) > 0 || r.Node || r.Limit != "" }
 
 var ticks atomic.Uint64
 
-// Tick says that the run gets on.
+// Tick records that the run is making progress.
 func Tick() { ticks.Add(1) }
 
-// Serve does the trial that the argument holds: run calls say with the result of each seed, in order. The process ends
-// with its standard input, so none outlives whoever started it.
+// Serve performs the trial encoded in argument. The function run must call its callback with the result of each seed,
+// in order. The process exits when its standard input is closed, so it never outlives its parent.
 func Serve(argument string, run func(t Trial, say func(Result)) error) int {
 	var t Trial
 	if err := json.Unmarshal([]byte(argument), &t); err != nil {
@@ -114,7 +116,7 @@ func Serve(argument string, run func(t Trial, say func(Result)) error) int {
 	return 0
 }
 
-// watch calls end when a limit is passed.
+// watch calls the function end when the process exceeds one of the limits.
 func (l Limits) watch(seeds *atomic.Uint64, end func(limit string)) {
 	sizes := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	var ticked, done uint64

@@ -6,5 +6,6 @@ import "time"
 
 var began = time.Now()
 
-// used is how long this process has run, which on a busy machine is more than it had of a processor.
+// used returns the wall-clock time since this process started. On a busy machine, that overestimates the process's CPU
+// time.
 func used() time.Duration { return time.Since(began) }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// used is how long this process has had a processor.
+// used returns the CPU time that this process has consumed.
 func used() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
