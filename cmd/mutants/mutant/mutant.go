@@ -27,38 +27,38 @@ var Reached [1 << 16]bool
 type Trial struct {
 	Lab     string
 	Mutant  int
-	Seed    uint64 // the first
+	Seed    uint64 // the first seed
 	Seeds   int
 	Nemesis []string
 	Time    time.Duration
-	Reached bool // say which statements ran, after the last seed
+	Reached bool // report which statements ran, after the last seed
 	Limits
 }
 
 // Limits are the resource limits of a process, set to many times the needs of correct nodes. Time limits use CPU time,
 // so that a busy machine gives the same result.
 type Limits struct {
-	Still  time.Duration // without a Tick
-	Run    time.Duration // for one seed
+	Still  time.Duration // maximum time without a call of Tick
+	Run    time.Duration // maximum time for one seed
 	Memory uint64        // in bytes
 }
 
 // A Result is the outcome of the run with one seed. A Result without a seed describes how the process ended.
 type Result struct {
 	Seed      uint64   `json:",omitempty"`
-	Failed    []string `json:",omitempty"` // the promises that failed
-	Unknown   []string `json:",omitempty"` // and those that are unknown
+	Failed    []string `json:",omitempty"` // the guarantees and checks that failed
+	Unknown   []string `json:",omitempty"` // the guarantees and checks whose verdict is unknown
 	Guarantee bool     `json:",omitempty"` // one of Failed is a guarantee, and not an implementation check
 	Node      bool     `json:",omitempty"` // a node broke, or the run failed as a whole
 	Reason    string   `json:",omitempty"` // of the first failure
-	History   string   `json:",omitempty"` // a sum of all that was recorded
+	History   string   `json:",omitempty"` // a checksum of the recorded history
 	Limit     string   `json:",omitempty"` // which limit ended the process
 	Lab       string   `json:",omitempty"` // how the lab itself broke
 	Reached   []int    `json:",omitempty"`
 }
 
-// Caught reports whether the run detected the mutant: a guarantee was violated, a node failed, or a resource limit was
-// exceeded.
+// Caught reports whether the run detected the mutant: a guarantee or check failed, a node or the whole run failed, or a
+// resource limit was exceeded.
 func (r Result) Caught() bool { return len(r.Failed) > 0 || r.Node || r.Limit != "" }
 
 var ticks atomic.Uint64
