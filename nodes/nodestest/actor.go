@@ -78,7 +78,7 @@ func (a *actor) showTimers() {
 	}
 }
 
-// leave calls do once the pending Sync, if any, has completed.
+// leave calls the given function once the pending Sync, if any, has completed.
 func (a *actor) leave(do func()) {
 	if a.disk.asked {
 		a.waits = append(a.waits, do)
@@ -110,7 +110,8 @@ func (a *actor) After(d time.Duration, name string) {
 	}
 }
 
-// A disk completes a Sync immediately or, if it is slow, when the script says so.
+// A disk is a node's disk in a test script. It completes a Sync immediately or, after the "slow" command, when the
+// script says so.
 type disk struct {
 	a     *actor
 	logs  []*log
@@ -118,7 +119,8 @@ type disk struct {
 	asked bool // a Sync waits for complete
 }
 
-// A log has three versions: as written, as the pending Sync will leave it, and as a power loss would leave it.
+// A log is one log on a test disk. It keeps three versions of its content: as written, as the pending Sync will leave
+// it, and as a power loss would leave it.
 type log struct {
 	name                   string
 	written, asked, synced version

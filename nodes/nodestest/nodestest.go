@@ -43,7 +43,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// settleMax is how many messages settle delivers before it fails the test of a system that never becomes idle.
+// settleMax is the maximum number of messages that the "settle" command delivers. If the system is still not idle, the
+// test fails.
 const settleMax = 100_000
 
 // Run runs every script in dir as a subtest.
@@ -153,7 +154,8 @@ func (s *stage) deliver(l letter) {
 	}
 }
 
-// settle delivers messages until only held ones are pending, and returns how many it delivered.
+// settle delivers messages until the only pending ones are on links blocked by the "hold" command. It returns the
+// number delivered.
 func (s *stage) settle() (int, error) {
 	for n := 0; ; n++ {
 		i := slices.IndexFunc(s.letters, func(l letter) bool { return !on(s.holds, l.from, l.to) })
@@ -169,7 +171,8 @@ func (s *stage) settle() (int, error) {
 	}
 }
 
-// advance advances time by d and fires the timers that become due. It calls between before the first timer and after each one.
+// advance advances time by d and fires the timers that become due. It calls the given function before the first timer
+// and after each timer.
 func (s *stage) advance(d time.Duration, between func() error) error {
 	for until := s.now + d; ; {
 		if err := between(); err != nil {
@@ -194,7 +197,7 @@ func (s *stage) advance(d time.Duration, between func() error) error {
 // A command is one command of a script.
 type command struct{ *datadriven.TestData }
 
-// words returns the arguments without a value.
+// words returns the arguments that are plain words, as opposed to key=value pairs.
 func (c command) words() (words []string) {
 	for _, arg := range c.CmdArgs {
 		if len(arg.Vals) == 0 {
@@ -204,7 +207,8 @@ func (c command) words() (words []string) {
 	return words
 }
 
-// value returns the value of an argument, or the default without if the argument is missing.
+// value returns the value of the argument named key. If that argument is missing, it returns its second parameter as
+// the default.
 func (c command) value(key, without string) string {
 	if arg, ok := c.Arg(key); ok && len(arg.Vals) == 1 {
 		return arg.Vals[0]

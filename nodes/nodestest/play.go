@@ -188,7 +188,7 @@ func (s *stage) chosen(c command, words []string) error {
 	return nil
 }
 
-// pass runs the commands advance and run.
+// pass executes the script commands "advance" and "run".
 func (s *stage) pass(c command, words []string) error {
 	if len(words) == 0 {
 		return fmt.Errorf("%s needs a duration", c.Cmd)
@@ -210,7 +210,7 @@ func (s *stage) pass(c command, words []string) error {
 	return err
 }
 
-// tell runs the commands clock, wake and member, which take a node and an argument.
+// tell executes the script commands "clock", "wake" and "member", which take a node and an argument.
 func (s *stage) tell(c command, words []string) error {
 	if len(words) < 2 {
 		return fmt.Errorf("%s needs a node and an argument", c.Cmd)
@@ -241,7 +241,7 @@ func (s *stage) tell(c command, words []string) error {
 	return nil
 }
 
-// each calls do for every named node.
+// each calls the given function for every node in ids.
 func (s *stage) each(ids []string, do func(*actor) error) error {
 	if len(ids) == 0 {
 		return fmt.Errorf("the command needs a node")

@@ -9,8 +9,8 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-// Released unpacks a lab's runs from the first released version, and returns their folders. It skips the test if the archive is
-// not next to this repository.
+// Released unpacks the saved runs that the first released version made of a design, and returns their folders. It skips
+// the test if the archive of runs is not next to this repository.
 func Released(t *testing.T, lab string) (runs []string) {
 	t.Helper()
 	dir := t.TempDir()

@@ -42,8 +42,8 @@ func Bytes(fill func(*Pack)) []byte {
 // spare pools buffers. Their old contents are never read, so one run cannot affect another.
 var spare = sync.Pool{New: func() any { return new(Pack) }}
 
-// Read calls fill to decode bytes from Write. It may panic on other bytes: the disks verify the data that they return, so
-// invalid input can only be our own bug.
+// Read calls fill to decode bytes that [Write] produced. It may panic on other input. Disks verify the data that they
+// return, so invalid input can only come from a bug in this project.
 func Read(data []byte, fill func(*Pack)) {
 	read(data, "", fill)
 }
@@ -192,7 +192,7 @@ func Count[T any](p *Pack, list *[]T) {
 	}
 }
 
-// List writes or reads a list, calling each for every item.
+// List writes or reads a list. The given function writes or reads one item.
 func List[T any](p *Pack, list *[]T, each func(*T, *Pack)) {
 	Count(p, list)
 	for i := range *list {
@@ -200,7 +200,8 @@ func List[T any](p *Pack, list *[]T, each func(*T, *Pack)) {
 	}
 }
 
-// New adapts each for a list of pointers. When reading, it allocates each item.
+// New adapts a function that packs a T, so that it can be used for a list of pointers. When reading, it allocates each
+// item.
 func New[T any](each func(*T, *Pack)) func(**T, *Pack) {
 	return func(v **T, p *Pack) {
 		if p.reading {

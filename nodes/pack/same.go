@@ -14,7 +14,7 @@ func same(a, b reflect.Value) bool {
 		return a.IsNil() == b.IsNil() && (a.IsNil() || same(a.Elem(), b.Elem()))
 	case reflect.Struct:
 		for i := range a.NumField() {
-			// tag lookups are slow, so that check is last
+			// Looking up a struct tag is slow, so the tag is checked last.
 			if !same(a.Field(i), b.Field(i)) && a.Type().Field(i).Tag.Get("pack") != "-" {
 				return false
 			}

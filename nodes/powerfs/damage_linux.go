@@ -14,8 +14,8 @@ import (
 
 const places = 64 // offsets to try, because a file may have unused preallocated space
 
-// damage corrupts a file below dir at an offset that the seed chooses, and describes the damage. It skips the files that were
-// last modified before since.
+// damage corrupts a file below dir at an offset that the seed chooses, and describes the damage. It skips files that
+// were last modified before the given time.
 func damage(dir, kind string, seed uint64, since time.Time) (did string, err error) {
 	corruption := crashfs.CorruptionNamed(kind)
 	if corruption == nil {

@@ -15,8 +15,8 @@ import (
 	"faultlab/nodes/internal/crashfs"
 )
 
-// A disk applies the crash-consistency model and the faults to a store. One lock guards all of it, so that the model and
-// the store change together.
+// A disk applies the crash-consistency model and the disk faults to the files of a [store]. One lock guards the whole
+// disk, so that the model and the files change together.
 type disk struct {
 	mu     sync.Mutex
 	store  *store
@@ -38,7 +38,7 @@ func newDisk(back string, mode crashfs.Mode) (*disk, error) {
 	return &disk{store: s, model: s.model, handles: map[*handle]bool{}}, nil
 }
 
-// everything stands for all inodes in a call of sync.
+// everything is the argument that makes [disk.sync] sync all inodes.
 const everything crashfs.Inode = 0
 
 // sync serves the fsync of an inode, or a syncfs.
@@ -67,7 +67,7 @@ func (d *disk) sync(ino crashfs.Inode) syscall.Errno {
 	return errno(d.model.Sync(ino))
 }
 
-// advance tells the model the time since the mount, and closes the files that it no longer needs.
+// advance passes the time since the mount to the crash model, and closes the files that the model no longer needs.
 func (d *disk) advance(now time.Duration) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -78,7 +78,7 @@ func (d *disk) advance(now time.Duration) error {
 	return err
 }
 
-// settle makes everything durable, whatever the faults are.
+// settle makes all changes durable, regardless of active faults.
 func (d *disk) settle() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -123,7 +123,8 @@ func errno(err error) syscall.Errno {
 	return no
 }
 
-// A name is a path in the store, in the model's terms. The target is zero if the path does not exist.
+// A name is a path as package crashfs sees it: a directory entry and its target. The target is zero if the path does
+// not exist.
 type name struct {
 	entry  crashfs.Entry
 	target crashfs.Target
@@ -138,7 +139,7 @@ func lookup(path string) (name, error) {
 	return name{crashfs.Entry{Dir: dir.Inode, Name: filepath.Base(path)}, t}, err
 }
 
-// made records that a path is new.
+// made records in the crash model that a path has been created.
 func (d *disk) made(path string) error {
 	d.written = true
 	n, err := lookup(path)

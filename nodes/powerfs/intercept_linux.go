@@ -13,8 +13,8 @@ import (
 // Intercept makes the file system call hook for every fsync and rename from now on. A nil hook ends that.
 func (f *FS) Intercept(hook Hook) { f.disk.hook.Store(&hook) }
 
-// intercept passes a call to the hook, and returns whether the call may proceed. The call concerns the file or folder at,
-// or its entry name if that is not empty.
+// intercept passes a file operation to the hook, and reports whether the operation may proceed. The operation applies
+// to the given inode or, if name is not empty, to that entry in the inode's folder.
 func (d *disk) intercept(ctx context.Context, op Op, at *fs.Inode, name string) bool {
 	hook := d.hook.Load()
 	if hook == nil || *hook == nil {

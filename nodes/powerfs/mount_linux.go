@@ -27,9 +27,9 @@ type FS struct {
 // Mount is MountModel with the model "ext4".
 func Mount(back, at string) (*FS, error) { return MountModel(back, at, "") }
 
-// MountModel mounts a file system at the folder at, and keeps its files below the folder back. Both folders must exist.
-// The crash-consistency model is "ext4" (also if it is empty) or "strict". Mounting needs CAP_SYS_ADMIN and /dev/fuse, and
-// takes a free loop device if it can. Any user may use the file system.
+// MountModel mounts a file system on the folder given by "at", and stores its files in the folder given by "back". Both
+// folders must exist. The crash-consistency model is "ext4" (the default) or "strict". Mounting needs CAP_SYS_ADMIN and
+// /dev/fuse, and uses a free loop device if it can. Any user may use the file system.
 func MountModel(back, at, model string) (*FS, error) {
 	mode, err := crashfs.ParseMode(model)
 	if err != nil {
@@ -72,7 +72,8 @@ func (f *FS) SeesSyncfs() bool {
 	return f.conn.seesSyncfs.Load()
 }
 
-// Unmount unmounts the folder at, even if the process that served it is dead. It returns nil if nothing is mounted there.
+// Unmount unmounts the given folder, even if the process that served it is dead. It returns nil if nothing is mounted
+// there.
 func Unmount(at string) error {
 	err := unix.Unmount(at, unix.MNT_DETACH)
 	if err == unix.EINVAL || err == unix.ENOENT {
@@ -94,7 +95,7 @@ func (f *FS) Close() error {
 	return Unmount(f.at)
 }
 
-// age advances the model's time every second, so that it writes back old changes.
+// age advances the crash model's clock every second, so that old changes are written back.
 func (f *FS) age() {
 	start := time.Now()
 	for every := time.NewTicker(time.Second); ; {
@@ -145,8 +146,8 @@ func (f *FS) Reset(fill func(dir string) error) error {
 	})
 }
 
-// Dir returns the folder that stores the files. The process that serves the file system reads them there: a process
-// that is killed while it waits for its own answer never ends.
+// Dir returns the backing folder that stores the files. The process that serves the file system must read them there,
+// and not through the mount. If it were killed while waiting for its own FUSE reply, it would never exit.
 func (f *FS) Dir() string { return f.disk.store.files }
 
 // Damage corrupts stored data in a way that the seed chooses, and describes the damage. No program may be using a file.

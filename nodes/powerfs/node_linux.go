@@ -19,7 +19,7 @@ type node struct {
 	disk *disk
 }
 
-// WrapChild makes each child of a node a node too.
+// WrapChild wraps each child inode in the type [node].
 func (n *node) WrapChild(_ context.Context, child fs.InodeEmbedder) fs.InodeEmbedder {
 	return &node{LoopbackNode: fs.LoopbackNode{RootData: n.RootData}, disk: n.disk}
 }
@@ -28,14 +28,15 @@ func (n *node) path(names ...string) string {
 	return filepath.Join(append([]string{n.RootData.Path, n.Path(n.Root())}, names...)...)
 }
 
-// changes calls do with the disk's lock held.
+// changes calls the given function with the disk's lock held.
 func (n *node) changes(do func(d *disk) error) syscall.Errno {
 	n.disk.mu.Lock()
 	defer n.disk.mu.Unlock()
 	return errno(do(n.disk))
 }
 
-// makes is like changes for a call that creates a name, which it records in the model.
+// makes is like [node.changes], for an operation that creates a directory entry. It records the new entry in the crash
+// model.
 func (n *node) makes(name string, do func() syscall.Errno) syscall.Errno {
 	return n.changes(func(d *disk) error {
 		if e := do(); e != 0 {
@@ -341,7 +342,7 @@ func (h *handle) Fsync(ctx context.Context, _ uint32) syscall.Errno {
 	return h.disk.fsync(ctx, h.at, h.ino)
 }
 
-// Flush returns ENOSYS, so that the kernel stops sending it.
+// Flush returns ENOSYS, so that the kernel stops sending flush requests.
 func (h *handle) Flush(context.Context) syscall.Errno { return syscall.ENOSYS }
 
 // Release closes the file.

@@ -30,12 +30,12 @@ const (
 	Rename Op = "rename"
 )
 
-// A Hook delays a program's call for as long as it runs. The path is relative to the mount; for a rename it is the new
-// path. The channel is closed when the program gets a signal. If the hook returns false, an fsync has no effect and
-// returns EINTR. Hooks are called concurrently.
+// A Hook intercepts a program's system call, which blocks until the hook returns. The path is relative to the mount;
+// for a rename it is the new path. The channel is closed when the program gets a signal. If the hook returns false, an
+// fsync has no effect and returns EINTR. Hooks are called concurrently.
 type Hook func(interrupted <-chan struct{}, op Op, path string) (proceed bool)
 
-// A Loss is what a power loss did to one file or name.
+// A Loss describes the effect of a power loss on one file or directory entry.
 type Loss struct {
 	Name string // below the folder
 	What string // "size reset from 8192 to 4096 bytes"

@@ -25,7 +25,8 @@ const (
 
 	opSyncfs = 50 // FUSE_SYNCFS
 
-	// pollProbe is a file that go-fuse provides in every root, and that it answers a poll of with ENOSYS.
+	// pollProbe is a file that go-fuse provides in the root of every mount. go-fuse answers a poll of this file with
+	// ENOSYS.
 	pollProbe = ".go-fuse-epoll-hack"
 )
 
@@ -127,8 +128,8 @@ func openDevice(path string, kind uint32, number uint64) (*os.File, error) {
 	return os.OpenFile(path, os.O_RDWR, 0)
 }
 
-// probe finds out whether the kernel forwards syncfs. It also makes the kernel stop forwarding poll: Go's runtime polls
-// each file that it opens, and could deadlock if this process had to answer.
+// probe finds out whether the kernel forwards syncfs. It also makes the kernel stop forwarding poll requests. Go's
+// runtime polls each file that it opens, and could deadlock if this process had to answer its own poll.
 func (c *connection) probe(at string) error {
 	fd, err := unix.Open(filepath.Join(at, pollProbe), unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {

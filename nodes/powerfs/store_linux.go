@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/internal/crashfs"
 )
 
-// A store keeps the state that programs see in a folder of the host. It implements crashfs.Store.
+// A store keeps the files that programs see in a backing folder on the host. It implements crashfs.Store.
 type store struct {
 	files string // the folder that programs see
 	gone  string // the files and folders whose removal is not durable, named by inode
@@ -78,7 +78,7 @@ func (s *store) Contents(ino crashfs.Inode) crashfs.Contents { return s.open[ino
 
 func (s *store) gonePath(ino crashfs.Inode) string { return filepath.Join(s.gone, fmt.Sprint(ino)) }
 
-// keep links a file into the folder gone.
+// keep creates a hard link to a file in the folder s.gone, so that a power loss can undo the file's removal.
 func (s *store) keep(path string, ino crashfs.Inode) error {
 	if err := os.Link(path, s.gonePath(ino)); !errors.Is(err, fs.ErrExist) {
 		return err
@@ -86,7 +86,7 @@ func (s *store) keep(path string, ino crashfs.Inode) error {
 	return nil
 }
 
-// setAside moves a file or folder into the folder gone.
+// setAside moves a file or folder into s.gone, the folder for removals that are not yet durable.
 func (s *store) setAside(path string, t crashfs.Target) error {
 	if t.Dir {
 		return os.Rename(path, s.gonePath(t.Inode))
@@ -103,7 +103,8 @@ func (s *store) Release(ino crashfs.Inode) error {
 	return os.Remove(s.gonePath(ino))
 }
 
-// Restore implements crashfs.Store. It empties all the entries first, which puts each inode that it needs into gone.
+// Restore implements crashfs.Store. It first removes all the given entries, which moves every inode that it needs into
+// the folder s.gone.
 func (s *store) Restore(links []crashfs.Link) error {
 	for _, f := range s.open {
 		f.Close()
@@ -160,7 +161,7 @@ func targetAt(path string) (crashfs.Target, error) {
 	return crashfs.Target{Inode: crashfs.Inode(st.Ino), Dir: st.Mode&syscall.S_IFMT == syscall.S_IFDIR, Size: st.Size}, nil
 }
 
-// pathsByInode returns a path for each inode in some folders.
+// pathsByInode returns a path for each inode below the given folders.
 func pathsByInode(roots ...string) (map[crashfs.Inode]string, error) {
 	paths := map[crashfs.Inode]string{}
 	for _, root := range roots {

@@ -11,8 +11,8 @@ import (
 	"faultlab/nodes/internal/describe"
 )
 
-// A Describer presents the messages, events and disk records of this package in a trace. Its functions decode the bytes
-// of a [Machine]. They may panic on bytes that no machine wrote.
+// A Describer presents the messages, events and disk records of this package in a trace. Its functions decode the
+// entries and snapshots of a [Machine], and may panic on invalid data.
 type Describer struct {
 	Entry    func(group string, data []byte) nodes.Description // of which Text, Keys, Routine and Body are used
 	Snapshot func(group string, data []byte) string            // says in a few words what the state holds
@@ -111,7 +111,8 @@ func ballot(t raftpb.MessageType) string {
 	return "vote"
 }
 
-// entries adds the entries to body and their keys to d, and returns their text. d is routine if every entry is.
+// entries adds the log entries to body and their keys to d, and returns their text. It marks d as routine if every
+// entry is routine.
 func (x Describer) entries(d *nodes.Description, body *shown, entries []raftpb.Entry, p peers) string {
 	d.Routine = true
 	for _, e := range entries {
@@ -153,7 +154,8 @@ func (p peers) changeText(change raftpb.ConfChangeV2) string {
 	return strings.Join(parts, ", ")
 }
 
-// text returns the name of the node behind an id, or else its position in the topology.
+// text returns the name of the node with the given Raft id or, if the name is unknown, the node's position in the
+// topology.
 func (p peers) text(id uint64) string {
 	if node := p.node(id); node != "" {
 		return string(node)
@@ -161,7 +163,8 @@ func (p peers) text(id uint64) string {
 	return fmt.Sprintf("member %d", id&(1<<placeBits-1))
 }
 
-// snapshot adds the state to body, which has the snapshot's index, and returns the text of the snapshot.
+// snapshot adds the state machine's state to body, and returns a text that describes the snapshot. body must already
+// hold the snapshot's index.
 func (x Describer) snapshot(group string, body *shown, data []byte) string {
 	if body.Index == 0 {
 		return "empty log, waits for a snapshot from the leader"

@@ -42,7 +42,7 @@ type disk struct {
 	owes  bool   // a record or snapshot that messages will depend on is not yet synced
 }
 
-// A mark says that a record holds entries up to that index.
+// A mark pairs the number of a disk record with the highest Raft index in that record.
 type mark struct{ record, index uint64 }
 
 // append writes one record and returns its size.
@@ -67,7 +67,7 @@ func (d *disk) append(g *Group, entries []raftpb.Entry) int {
 	return len(rec)
 }
 
-// snapshot writes a snapshot that replaces all records without entries beyond b.tail.
+// snapshot writes a snapshot to disk. It replaces all records except those that hold entries after the index b.tail.
 func (d *disk) snapshot(b base, machine []byte) {
 	upTo := d.last
 	for len(d.marks) > 0 && d.marks[0].index <= b.tail {
@@ -90,8 +90,9 @@ func (d *disk) snapshot(b base, machine []byte) {
 	d.log.Snapshot(upTo, append(data, machine...))
 }
 
-// create starts a new log, or abandons a damaged one. The log is durable after the next Sync. The appended record gives the
-// snapshot a number after all existing records. The record is empty, because a crash may come before the snapshot.
+// create starts a new log, discarding a damaged one if necessary. The log is durable after the next Sync. create first
+// appends a record, so that the snapshot is numbered after all existing records. That record is empty, because the node
+// may crash before the snapshot is written.
 func (d *disk) create(b base, machine []byte) {
 	d.last = d.log.Append(appendHard(nil, raftpb.HardState{}))
 	d.replace(b, machine)

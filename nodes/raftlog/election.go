@@ -14,11 +14,11 @@ import (
 // messages from a leader, or the end of a candidate's random wait. A message from the leader does not reset the timer,
 // because that is the most frequent event. It is noticed at the next check. Nothing here compares clock readings.
 
-// looks is how many times a follower checks for a leader per election timeout. It notices a dead leader after Election at the
-// earliest, and one check later at the latest.
+// looks is how many times a follower checks for a leader per election timeout. A follower notices a dead leader after
+// Config.Election at the earliest, and one check later at the latest.
 const looks = 4
 
-// watch decides when to campaign.
+// watch holds the state from which a member decides when to start an election.
 type watch struct {
 	heard   bool // from a leader, or a candidate that got this member's vote, since the last check
 	quiet   int  // consecutive checks at which nothing had been heard
@@ -27,7 +27,7 @@ type watch struct {
 	rival uint64 // the member that this one has yielded to since it last campaigned, or 0; see yield
 }
 
-// A stamp orders the messages of leaders.
+// A stamp orders the messages from leaders, by term and then by sequence number.
 type stamp struct{ term, seq uint64 }
 
 // hear records that the leader is alive, and reports whether raft should see the message. An old message does not count: late
@@ -116,10 +116,10 @@ func (g *Group) campaign(env nodes.Env) {
 	g.arm(env, wait)
 }
 
-// jitter returns how long this member lets others campaign first. It is a number of turns, given by the member's position
-// among the voters and rotated by the term, plus a random part of a turn. A turn is longer than an election takes, so two
-// members rarely split the vote, even if a round trip is a large part of Election. Without turns, a group that spans regions
-// sometimes needs several elections.
+// jitter returns how long this member waits before it campaigns. The delay is a number of time slots plus a random part
+// of a slot. The number is the member's position among the voters, rotated by the term. A slot is longer than an
+// election takes, so two members rarely split the vote, even if a round trip is a large part of the election timeout.
+// Without slots, a group that spans regions sometimes needs several elections.
 func (g *Group) jitter(env nodes.Env) time.Duration {
 	turn := g.cfg.Election * 2 / 5
 	voters := g.Voters()

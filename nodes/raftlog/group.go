@@ -16,7 +16,7 @@ const (
 	maxUncommittedBytes = 64 << 20  // beyond this a leader drops proposals
 )
 
-// A Group is this node's membership in one replicated log.
+// A Group is this node's replica of one Raft group.
 type Group struct {
 	cfg     Config
 	machine Machine
@@ -165,9 +165,9 @@ func (g *Group) beat(env nodes.Env, from nodes.ID, m *raftpb.Message) bool {
 	return true
 }
 
-// pretend keeps a member running that has lost entries which it had acknowledged, and so should not be a member any more.
-// Otherwise raft would panic at a commit index beyond its log, and would reject the same append in a tight loop. pretend
-// reports whether raft should see the message.
+// pretend keeps a member running after it has lost acknowledged entries, although it should no longer be a member.
+// Without this, raft would panic at a commit index beyond its log, and would reject the same append in a tight loop.
+// pretend reports whether the message should be passed to raft.
 func (g *Group) pretend(m *raftpb.Message) (heed bool) {
 	last, _ := g.storage.LastIndex()
 	switch {
@@ -182,8 +182,8 @@ func (g *Group) pretend(m *raftpb.Message) (heed bool) {
 	return true
 }
 
-// write is the first half of a round. It takes the next Ready, writes the state that must be durable, and sends the messages
-// that need not wait for that. It reports whether a sync is needed.
+// write is the first half of handling a raft.Ready. It takes the next Ready, writes the state that must be durable, and
+// sends the messages that need not wait for the disk. It reports whether a sync is needed.
 func (g *Group) write(env nodes.Env) (sync bool) {
 	if len(g.proposals) > 0 {
 		// One proposal message yields one append message per follower, however many entries it has. Raft rejects proposals
@@ -236,7 +236,8 @@ func (g *Group) write(env nodes.Env) (sync bool) {
 	return sync
 }
 
-// publish is the second half of a round. It does everything that may become visible only after the writes are durable.
+// publish is the second half of handling a raft.Ready, after [Group.write]. It does the work whose effects may become
+// visible only after the writes are durable.
 func (g *Group) publish(env nodes.Env) {
 	if !g.ready {
 		return
@@ -295,8 +296,8 @@ func (g *Group) send(env nodes.Env, m *raftpb.Message) {
 	env.Send(g.logs.peers.node(m.To), out)
 	if m.Type == raftpb.MsgSnap {
 		env.Reached("raft: snapshot sent")
-		// Nothing reports whether a snapshot arrived, so assume that it did. The next probe finds out, and a lost snapshot is
-		// sent again.
+		// The network does not report whether a snapshot arrived, so assume that it did. Raft's next probe of the
+		// follower detects a lost snapshot, which is then sent again.
 		g.rn.ReportSnapshot(m.To, raft.SnapshotFinish)
 	}
 }

@@ -19,7 +19,7 @@ func (g *Group) broken(format string, values ...any) {
 	panic(fmt.Sprintf("raftlog: group %s: ", g.cfg.Name) + fmt.Sprintf(format, values...))
 }
 
-// A shadow is state that only the invariants read.
+// A shadow holds extra state that only the invariant checks read.
 type shadow struct {
 	proven    uint64 // the last read that a quorum has confirmed
 	writes    int    // records written in this boot
@@ -123,7 +123,8 @@ func (g *Group) noteWrite() {
 	}
 }
 
-// noteSnapshot schedules checkDisk, on one member in three, after the first snapshot that replaces another.
+// noteSnapshot schedules [Group.checkDisk] after the second snapshot, which is the first to replace another. Only
+// members whose Raft id is a multiple of 3 do this check.
 func (g *Group) noteSnapshot() {
 	g.snapshots++
 	g.diskDue = g.diskDue || g.snapshots == 2 && g.id%3 == 0

@@ -41,7 +41,7 @@ func (p peers) node(id uint64) nodes.ID {
 	return ""
 }
 
-// first returns the id of a node's first incarnation.
+// first returns the Raft id that a node has until it loses its disk.
 func (p peers) first(id nodes.ID) uint64 {
 	place, ok := p.places[id]
 	if !ok {
@@ -50,7 +50,7 @@ func (p peers) first(id nodes.ID) uint64 {
 	return place
 }
 
-// fresh returns the id of a new incarnation, given a random number for it.
+// fresh returns a new Raft id for a node that has lost its disk. The id is derived from the given random number.
 func (p peers) fresh(id nodes.ID, random uint32) uint64 {
 	return (1+uint64(random))<<placeBits | p.first(id)
 }
@@ -151,15 +151,16 @@ func (g *Group) reconfigure(env nodes.Env, e *raftpb.Entry) {
 	env.Emit(Seats{Group: g.cfg.Name, Index: e.Index, Voters: g.Voters(), Learners: g.Learners()})
 }
 
-// mistaken replies to a leader that addresses an earlier incarnation of this member. See peers.
+// mistaken replies to a leader that still uses the Raft id that this member had before it lost its disk. See [peers].
 func (g *Group) mistaken(env nodes.Env, leader nodes.ID, m *raftpb.Message) {
 	if returned(g.id) && beforeSync(m.Type) {
 		env.Send(leader, Rejoin{Group: g.cfg.Name, Raft: g.id})
 	}
 }
 
-// join replaces a member's old ids with a new one. A node that is not a member must be added before it can join. If joins are
-// reordered, the result is corrected when the leader next addresses the wrong id. On a follower, join does nothing.
+// join replaces a member's old Raft ids with a new one. A node that is not a member must be added to the group first.
+// If [Rejoin] messages are reordered, the result is corrected when the leader next sends to the wrong id. On a
+// follower, join does nothing.
 func (g *Group) join(node nodes.ID, id uint64) {
 	var changes []raftpb.ConfChangeSingle
 	for _, old := range slices.Concat(g.conf.Voters, g.conf.Learners) {

@@ -70,8 +70,8 @@ type Config struct {
 	// then apply entries up to a tick later, and an entry needs half as many messages.
 	LazyCommit bool
 
-	// NoJitter is a bug: candidates wait exactly Election and not a random time, so they split the vote repeatedly
-	// (YugabyteDB 1.1.9's masters).
+	// NoJitter enables a bug: candidates wait exactly the election timeout instead of a random time, so they split the
+	// vote repeatedly. The masters of YugabyteDB 1.1.9 had this bug.
 	NoJitter bool
 	// UnsyncedVote is a bug: the term and the vote are never written, so a restarted member has forgotten them and may vote
 	// twice in one term.
@@ -98,8 +98,9 @@ type Machine interface {
 	// Restore replaces the state with a snapshot taken at index, either at a restart or because the leader sent it. It must
 	// not modify data.
 	Restore(index uint64, data []byte)
-	// Leading with leading true means that this member now leads in term, and has applied all earlier committed entries. With
-	// false, it means that the member no longer leads. Calls with true and false alternate, except across a crash.
+	// Leading reports a change of leadership. With true, this member now leads in the given term, and has applied all
+	// earlier committed entries. With false, it no longer leads. Calls with true and false alternate, except across a
+	// crash.
 	Leading(env nodes.Env, leading bool, term uint64)
 }
 

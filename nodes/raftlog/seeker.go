@@ -6,8 +6,9 @@ import (
 	"faultlab/nodes"
 )
 
-// A Seeker tracks the leaders of groups, of which this node need not be a member, and chooses the next member to try if a
-// leader is unknown. Its results are only hints, so a member that gets a request and does not lead must say so.
+// A Seeker tracks the leaders of Raft groups, and chooses the next member to try if a leader is unknown. This node need
+// not belong to the groups. The results are only hints, so a member that gets a request and is not the leader must say
+// so.
 type Seeker struct {
 	hints map[string]nodes.ID // the last known leader, or the next member to try
 	fresh map[string]bool     // the hint came from a member of the group and has not been tried
@@ -33,7 +34,8 @@ func (s *Seeker) Leader(name string, g *Group, voters []nodes.ID) nodes.ID {
 	return voters[0]
 }
 
-// Rotate moves the hint to the next voter after a timeout. It keeps a hint that has not been tried yet.
+// Rotate makes the next voter the presumed leader, after a request has timed out. If the presumed leader has not been
+// tried yet, it stays unchanged.
 func (s *Seeker) Rotate(name string, g *Group, voters []nodes.ID) {
 	was, fresh := s.Leader(name, g, voters), s.fresh[name]
 	delete(s.fresh, name)

@@ -20,7 +20,8 @@ func (g *Group) start(env nodes.Env) (sync bool) {
 			g.machine.Restore(b.index, machine)
 		}
 	case err == errFresh && (env.Boot() != nodes.Replaced || g.cfg.Reformats):
-		// A member that never voted or acknowledged an entry may start from scratch, even at a Restart.
+		// A member that never voted or acknowledged an entry may start with a new log, even if this is not its first
+		// boot.
 		b, machine = g.founding(env.ID())
 		g.disk.create(b, machine)
 	default:
@@ -67,7 +68,7 @@ func (g *Group) durable() raftpb.HardState {
 	return g.hard
 }
 
-// newStorage creates raft's storage from the entries after tail and the last snapshot.
+// newStorage creates raft's storage from the last snapshot and the entries after the index b.tail.
 func newStorage(g *Group, b base, entries []raftpb.Entry, machine []byte) *storage {
 	s := &storage{MemoryStorage: raft.NewMemoryStorage()}
 	check := func(err error) {
@@ -88,7 +89,7 @@ func newStorage(g *Group, b base, entries []raftpb.Entry, machine []byte) *stora
 	return s
 }
 
-// growth determines when a snapshot is due.
+// growth tracks how much the log has grown, to decide when a snapshot is due.
 type growth struct {
 	at      uint64 // index of the last snapshot
 	size    int    // bytes of the last snapshot

@@ -5,8 +5,8 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// A storage is raft's view of the log. Raft requests the first and the last index several times per message, and
-// MemoryStorage takes a lock each time, so storage caches them.
+// The storage type implements [raft.Storage]. It caches the first and the last index, because raft requests them
+// several times per message, and raft.MemoryStorage takes a lock each time.
 type storage struct {
 	*raft.MemoryStorage
 	first, last uint64

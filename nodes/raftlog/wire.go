@@ -77,7 +77,7 @@ func (r *Raft) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// A Rejoin notifies a leader that a member has lost its disk, and uses the id in the field Raft from now on.
+// A Rejoin notifies a leader that a member has lost its disk. The Raft field holds the member's new Raft id.
 type Rejoin struct {
 	Group string `json:"group"`
 	Raft  uint64 `json:"raft"`

@@ -6,9 +6,9 @@ import (
 	"faultlab/nodes"
 )
 
-// This file has the admin requests for a group. Any node accepts them, except that Snapshot applies to the member that
-// receives it. A request states the desired result, so it can be repeated until that is reached. The reply is Done, or NotYet
-// while the change is incomplete.
+// This file has the admin requests for a Raft group. Any node accepts them, but a [Snapshot] request applies only to
+// the member that receives it. A request states the desired result, so it can be repeated until the result is reached.
+// The reply is [Done], or [NotYet] while the change is incomplete.
 
 // HandOver requests a leadership transfer to a member.
 type HandOver struct {

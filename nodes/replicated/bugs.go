@@ -50,8 +50,9 @@ var sharedBugs = []nodes.Bug{
 	},
 }
 
-// Mistake returns a shared bug for a design's list. refutes names the guarantees that it violates in that design, and seeds
-// is the number of seeds within which it is caught. nemesis names the faults that expose it; "" means the bug's default.
+// Mistake returns one of the shared bugs, for a design's list of bugs. The parameter refutes names the guarantees that
+// the bug violates in that design, and seeds is the number of seeds within which it is caught. nemesis names the faults
+// that expose the bug; "" selects its default faults.
 func Mistake(name, nemesis string, seeds int, refutes ...string) nodes.Bug {
 	b := sharedBugs[slices.IndexFunc(sharedBugs, func(b nodes.Bug) bool { return b.Name == name })]
 	if nemesis != "" {

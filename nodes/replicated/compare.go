@@ -18,7 +18,7 @@ import (
 // transfers the leadership if it has it, and copies the state of another member. If no majority agrees, the correct state is
 // unknown and nothing is done.
 
-// CompareEvery is the number of digests from one comparison of the replicas' states to the next.
+// CompareEvery is the interval between comparisons of the replicas' states, counted in state checksums ([StateDigest]).
 const CompareEvery = 4
 
 const (
@@ -26,19 +26,19 @@ const (
 	askEvery    = 6 // ticks after which a stopped replica repeats its request for a state
 )
 
-// Agreed is a log entry with the checksum that a majority's state had after the earlier entry Index.
+// Agreed is a log entry that records the state checksum that a majority of replicas had at an earlier log index.
 type Agreed struct {
 	Index uint64
 	Sum   uint64
 }
 
-// A comparison holds the members' checksums of their state after the entry index.
+// A comparison holds the checksums of the members' states at one log index.
 type comparison struct {
 	index uint64
 	sums  map[nodes.ID]uint64
 }
 
-// A stopped is the status of a replica that has dropped its diverged state.
+// The stopped type holds the recovery status of a replica that has discarded its state because the state diverged.
 type stopped struct {
 	at     uint64      // the last entry before it stopped
 	missed []entry     // the entries that it has skipped since
@@ -116,7 +116,8 @@ func (m *member) agreed(env nodes.Env, a Agreed) {
 	m.ask(env)
 }
 
-// ask makes a stopped replica request the state from the other voters, and transfer the leadership if it has it.
+// ask requests a copy of the state from the other voters, for a replica that stopped because it diverged. If the
+// replica is the leader, ask also transfers the leadership.
 func (m *member) ask(env nodes.Env) {
 	s := m.stopped
 	if s == nil {
@@ -143,14 +144,16 @@ func (n *Node) give(env nodes.Env, from nodes.ID, r GiveState) {
 }
 
 func (n *Node) given(env nodes.Env, r GivenState) {
-	// A state from before the replica stopped answers an earlier request: the entries since then are not in missed.
+	// Ignore a state from before the index at which this replica stopped. It is the reply to an earlier request, and
+	// m.stopped.missed lacks the entries that follow it.
 	if m := n.member(r.Group); m != nil && m.stopped != nil && m.stopped.given == nil && r.Index >= m.stopped.at {
 		m.stopped.given = &r
 		m.resume(env)
 	}
 }
 
-// resume installs the received state once this replica's log has reached its index, and applies the later entries.
+// resume installs the state received from another member, once this replica's log has reached that state's index. It
+// then applies the later entries.
 func (m *member) resume(env nodes.Env) {
 	s := m.stopped
 	if s.given == nil || s.given.Index > m.index {

@@ -6,8 +6,8 @@ import (
 	"faultlab/nodes"
 )
 
-// This file has counters for a design's assertions. Its name does not start with "invariants", so that sends through a
-// Counted are mutated like any other code.
+// This file has counters for a design's assertions. The file's name does not start with "invariants", so that mutation
+// testing treats sends through a [Counted] like any other code.
 
 // Counted is an Env that counts the messages sent through it. A design can use it to assert that a request gets a reply, or
 // exactly one reply.
@@ -35,7 +35,8 @@ func (e *Counted) After(d time.Duration, name string) {
 // Asks returns a counter that increases by one for each request that this node's gateway starts.
 func (n *Node) Asks() uint64 { return n.next }
 
-// Doubts returns how often Doubt was called in this boot, so that a design can assert that it reacts to a timeout.
+// Doubts returns how often [Node.Doubt] has been called since the node booted. A design uses it to assert that it
+// reacts to a timeout.
 func (n *Node) Doubts() int { return n.doubts }
 
 // Mute is an Env that discards events and probes. A design uses it to apply a command again and assert that nothing changes.

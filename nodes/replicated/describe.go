@@ -12,7 +12,8 @@ import (
 	"faultlab/nodes/raftlog"
 )
 
-// A SavedState is a snapshot that a [Saver] wrote. [Design.Describe] says in its text what the snapshot holds.
+// A SavedState is a snapshot that a [Saver] wrote. It is passed to [Design.Describe], which summarizes the snapshot's
+// content as text.
 type SavedState struct {
 	Group string
 	Data  []byte
@@ -33,7 +34,7 @@ func (x describer) describe(v any) (d nodes.Description, ok bool) {
 	return d, ok
 }
 
-// decode describes v. It may panic on bytes that no node wrote.
+// decode describes v. It may panic if v contains invalid encoded data.
 func (x describer) decode(v any) (d nodes.Description, ok bool) {
 	if r, isRecord := v.(nodes.LogRecord); isRecord && x.d.Describe != nil {
 		if d = x.d.Describe(r); d.Type != "" {
@@ -54,7 +55,7 @@ func (x describer) decode(v any) (d nodes.Description, ok bool) {
 	return x.body(v), true
 }
 
-// body describes a value that is not a relay and not one of package raftlog.
+// body describes a value that is neither a [Relay] or its reply, nor a type of package raftlog.
 func (x describer) body(v any) (d nodes.Description) {
 	switch v := v.(type) {
 	case digestEvent:
@@ -162,7 +163,7 @@ func (x describer) entry(_ string, data []byte) nodes.Description {
 	return all
 }
 
-// snapshot says what the snapshot of a group holds.
+// snapshot returns a summary of the content of a group's snapshot.
 func (x describer) snapshot(group string, data []byte) string {
 	size := describe.Count(len(data), "byte")
 	var s struct {

@@ -7,9 +7,9 @@ import (
 	"faultlab/nodes/raftlog"
 )
 
-// This file prevents a duplicated message from executing one try of a request twice. Sessions are not enough for that. A
-// request may have no session. Also, a gateway relies on the reply "not done", although a duplicate may reach the same node
-// after it has become the leader.
+// This file prevents a duplicated message from executing one attempt of a request twice. Client sessions are not
+// enough, for two reasons. A request may have no session. Also, the forwarding node trusts a reply that the attempt had
+// no effect, but a duplicate could reach the same receiver after it has become the leader.
 
 // relayed handles a relay from another node, unless it may be a duplicate.
 //
@@ -35,13 +35,13 @@ func leaderTerm(log *raftlog.Group) uint64 {
 	return log.Term()
 }
 
-// relaysSeen is a set of tries, with one bit for each. A key stands for 64 consecutive request numbers. The set forgets
-// its older half when it is full.
+// relaysSeen is the set of request attempts that this node has received, with one bit per attempt. Each map key covers
+// 64 consecutive request numbers. When the set is full, it forgets its older half.
 type relaysSeen struct{ recent, older map[Asker]uint64 }
 
 const relayKeysMax = 1 << 16
 
-// add adds a try, and reports whether it is new.
+// add adds a request attempt to the set, and reports whether the attempt is new.
 func (s *relaysSeen) add(a Asker) bool {
 	key, bit := Asker{a.from, a.number / 64, a.try}, uint64(1)<<(a.number%64)
 	if (s.recent[key]|s.older[key])&bit != 0 {

@@ -48,9 +48,9 @@ type request struct {
 	whole    int // ticks after which it is abandoned
 }
 
-// Ask sends a request to a group, and calls then with the reply. After a timeout, the reply is nil if the request may have
-// taken effect, and a [NotNow] otherwise. The request may be one that clients cannot send because Design.Group names no group
-// for it.
+// Ask sends a request to a group, and passes the reply to the callback. After a timeout, the reply is nil if the
+// request may have taken effect, and a [NotNow] otherwise. Ask also accepts internal requests, which clients cannot
+// send because Design.Group returns no group for them.
 func (n *Node) Ask(env nodes.Env, group string, body any, then func(env nodes.Env, answer any)) {
 	n.begin(env, &request{Relay: Relay{Group: group}, then: then}, body)
 }
@@ -226,7 +226,7 @@ func (r *request) mayBeLooping() bool {
 	return r.hops >= hopsMax
 }
 
-// nothing records that a try had no effect.
+// nothing records that the given attempt of the request had no effect.
 func (r *request) nothing(try uint64) {
 	r.open = slices.DeleteFunc(r.open, func(t uint64) bool { return t == try })
 }

@@ -7,8 +7,8 @@ import (
 	"faultlab/nodes"
 )
 
-// Knobs that every design has. A design may choose its own default for the heartbeat and the snapshot interval, so read
-// those two from [Design.HeartbeatKnob] and [Design.SnapshotKnob] where the default matters.
+// Tuning parameters (knobs) that every design has. A design may choose its own default for the heartbeat and the
+// snapshot interval. Where the default matters, read those two from [Design.HeartbeatKnob] and [Design.SnapshotKnob].
 var (
 	// ElectionTimeout is the election timeout of a group within one region. Every group's timeout scales with it.
 	ElectionTimeout = nodes.DurationKnob("raft-election-timeout", 500*time.Millisecond, 300*time.Millisecond, time.Second,
@@ -66,9 +66,9 @@ func (d Design) knobs() []nodes.Knob {
 	return slices.Concat(all, []nodes.Knob{GatewayRetry}, d.Knobs)
 }
 
-// scaledElection returns a group's election timeout under [ElectionTimeout], given its timeout at the knob's default.
-// A lower setting does not shorten the part that covers round trips, of which far is the longest: candidates would split
-// the vote.
+// scaledElection returns a group's election timeout, scaled by the [ElectionTimeout] setting. usual is the timeout at
+// the default setting, and far is the longest round-trip time. A lower setting does not shorten the part of the timeout
+// that covers round trips, because candidates would then split the vote.
 func scaledElection(t nodes.Topology, usual, far time.Duration) time.Duration {
 	local := ElectionTimeout.Duration(t)
 	permille := local * 1000 / time.Duration(ElectionTimeout.Default)

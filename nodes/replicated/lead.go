@@ -6,7 +6,7 @@ import (
 	"faultlab/nodes"
 )
 
-// TickInterval is the interval at which a busy [Leader]'s Tick is called.
+// TickInterval is the interval at which a [Leader]'s Tick method is called while the leader has pending work.
 const TickInterval = tick
 
 // A Leader is a design's leader-only logic, in addition to applying the log. It drives work that the state has started,
@@ -17,8 +17,8 @@ const TickInterval = tick
 // it is called when the member starts to lead, after all earlier committed entries are applied. If a Leader has the method
 // Applied(env nodes.Env), that method is called after each entry.
 type Leader interface {
-	// Asked starts a request that changes the state. It must propose the request, reply to it, or make the sender wait.
-	// Otherwise the node panics: see Lead.Keep.
+	// Asked handles a request that changes the state. It must propose the request, reply to it, or register it as
+	// waiting. Otherwise the node panics: see [Lead.Keep].
 	Asked(env nodes.Env, a Asker, request any)
 	// Told handles a message for the group's leader: see Design.Leader.
 	Told(env nodes.Env, message any)
@@ -41,7 +41,8 @@ type Lead struct {
 	seating uint64               // Group.Seated at the time of the last proposed membership change
 }
 
-// An Asker identifies one try of a request: the sending node, its request number and the try. The zero Asker gets no reply.
+// An Asker identifies one attempt of a request by the sending node, the request number and the attempt number. No reply
+// is sent to the zero Asker.
 type Asker struct {
 	from   nodes.ID
 	number uint64
@@ -55,20 +56,21 @@ type Waiter struct {
 	Ticks   int // how long it has waited
 }
 
-// A proposal is a request for the log.
+// A proposal is a request that is to be appended to the Raft log.
 type proposal struct {
 	Asker
 	body any
 }
 
-// Propose puts a request in the log. Once it is applied, a receives the result of State.Do.
+// Propose appends a request to the Raft log. Once the request is applied, its sender receives the result of State.Do.
 func (l *Lead) Propose(env nodes.Env, a Asker, request any) {
 	l.Node.markHandled(a)
 	l.enqueue(proposal{a, request})
 	l.propose(env)
 }
 
-// enqueue queues a request for the log. It is proposed at the end of the call at the latest.
+// enqueue queues a request for the Raft log. The request is proposed at the latest when the node's current handler
+// ends.
 func (l *Lead) enqueue(p proposal) { l.queue, l.Node.queued = append(l.queue, p), true }
 
 // Answer replies to a request.
@@ -76,8 +78,8 @@ func (l *Lead) Answer(env nodes.Env, a Asker, answer any) {
 	l.Node.tell(env, a, Relayed{Body: l.Node.words.wrap(answer)})
 }
 
-// Wait makes a request wait under a name, and reports whether it is the only waiter so far. A retry of a waiting request does
-// not add a waiter.
+// Wait adds a request to the named wait list, and reports whether it is the only request there so far. A retry of a
+// waiting request is not added again.
 func (l *Lead) Wait(name string, a Asker, request any) (first bool) {
 	l.Node.markHandled(a)
 	all := l.waiting[name]
@@ -93,8 +95,8 @@ func (l *Lead) Wait(name string, a Asker, request any) (first bool) {
 // bug.
 func (l *Lead) Keep(a Asker) { l.Node.markHandled(a) }
 
-// Reply sends each waiter under a name the result of answer. A waiter for which answer returns nil keeps waiting. Reply
-// reports whether there were any waiters.
+// Reply calls the function answer for each request in the named wait list, and sends the result as the reply. If the
+// result is nil, the request keeps waiting. Reply reports whether the list had any requests.
 func (l *Lead) Reply(env nodes.Env, name string, answer func(*Waiter) any) bool {
 	return l.Release(name, func(w *Waiter) bool {
 		said := answer(w)
@@ -105,8 +107,8 @@ func (l *Lead) Reply(env nodes.Env, name string, answer func(*Waiter) any) bool 
 	})
 }
 
-// Release removes the waiters under a name for which over returns true, meaning that they have been or will be answered. It
-// reports whether there were any waiters.
+// Release removes from the named wait list each request for which the callback returns true, meaning that the request
+// has been or will be answered. It reports whether the list had any requests.
 func (l *Lead) Release(name string, over func(*Waiter) bool) bool {
 	all := l.waiting[name]
 	if len(all) == 0 {
@@ -120,13 +122,14 @@ func (l *Lead) Release(name string, over func(*Waiter) bool) bool {
 	return true
 }
 
-// Leads reports whether l is the member's current leadership.
+// Leads reports whether the period of leadership that l belongs to still lasts.
 func (l *Lead) Leads() bool { return l.m.lead == l }
 
-// Waiters returns the waiters under a name. The caller must not modify them.
+// Waiters returns the requests in the named wait list. The caller must not modify them.
 func (l *Lead) Waiters(name string) []*Waiter { return l.waiting[name] }
 
-// Late is like Reply, for the waiters under all names that have waited for at least ticks.
+// Late is like [Lead.Reply], for the requests in all wait lists that have waited for at least the given number of
+// ticks.
 func (l *Lead) Late(env nodes.Env, ticks int, answer func(name string, w *Waiter) any) {
 	for _, name := range sortedKeys(l.waiting) {
 		l.Reply(env, name, func(w *Waiter) any {
@@ -142,8 +145,8 @@ func (l *Lead) Late(env nodes.Env, ticks int, answer func(name string, w *Waiter
 // false if this member does not lead.
 func (l *Lead) Read(env nodes.Env, done func(env nodes.Env, ok bool)) { l.m.log.Read(env, done) }
 
-// Confirm replies to a request with the result of answer, once the state includes every entry that was committed when Confirm
-// was called. If answer returns nil, no reply is sent yet.
+// Confirm performs a linearizable read. Once the state includes every entry that was committed when Confirm was called,
+// it replies with the callback's result. If the result is nil, no reply is sent yet.
 func (l *Lead) Confirm(env nodes.Env, a Asker, answer func(nodes.Env) any) {
 	l.Node.markHandled(a)
 	l.m.log.Read(env, func(env nodes.Env, ok bool) {
@@ -233,7 +236,7 @@ func (l *Lead) look(env nodes.Env) {
 	})
 }
 
-// busy reports whether a tick may be needed.
+// busy reports whether the leader has pending work that may need the tick timer.
 func (l *Lead) busy() bool {
 	return l != nil && (len(l.polls)+len(l.waiting) > 0 || l.own != nil && l.own.Busy())
 }

@@ -5,7 +5,7 @@ import (
 	"faultlab/nodes/raftlog"
 )
 
-// A member is this node's membership in one group, with the replicated state.
+// A member is this node's replica of one Raft group, including the replicated state.
 type member struct {
 	Group
 	n        *Node
@@ -60,10 +60,10 @@ func (n *Node) asked(env nodes.Env, a Asker, ask Relay) {
 	}
 }
 
-// Request returns the request in a relay.
+// Request returns the request that a [Relay] carries.
 func (n *Node) Request(r Relay) any { return n.words.open(r.Body) }
 
-// tell replies to a gateway, which may be this node.
+// tell replies to the node that forwarded a request, which may be this node.
 func (n *Node) tell(env nodes.Env, to Asker, a Relayed) {
 	n.markHandled(to)
 	if to.from == "" {
@@ -154,7 +154,7 @@ func (m *member) Leading(env nodes.Env, leading bool, term uint64) {
 	}
 }
 
-// busy reports whether a tick may be needed.
+// busy reports whether the replica has pending work that may need the tick timer.
 func (m *member) busy() bool { return m.stopped != nil || m.lead.busy() }
 
 func (m *member) tick(env nodes.Env) {

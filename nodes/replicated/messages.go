@@ -8,11 +8,11 @@ import (
 
 // Replies that any request may get, in addition to those of its design.
 type (
-	// Refused means that the request did not take effect, and that no retry under the same name will.
+	// Refused means that the request did not take effect, and that no retry with the same request id will take effect.
 	Refused struct {
 		Why string `json:"why" doc:"The reason, for people. The request has not taken effect, and no retry of it will."`
 	}
-	// NotNow means that this try had no effect. An earlier try of the same request may have taken effect.
+	// NotNow means that this attempt had no effect. An earlier attempt of the same request may have taken effect.
 	NotNow struct {
 		Why string `json:"why" doc:"The reason, for people. This attempt has no effect, but an earlier attempt of the same request may have one."`
 	}
@@ -27,8 +27,8 @@ type Relay struct {
 	Term   uint64 `json:"term,omitempty"` // the group's last term whose leader the sender knows
 }
 
-// Relayed is the reply to a Relay. Without a Body, it has no result: another member leads, or the request has to wait. With a
-// Group, it is the reply to a message for that group's leader from a node that is not the leader.
+// Relayed is the reply to a [Relay]. If Body is empty, there is no result: another member leads, or the request has to
+// wait. If Group is set, the sender received a message meant for that group's leader, but is not the leader.
 type Relayed struct {
 	Group   string   `json:"group,omitempty"`
 	Number  uint64   `json:"number"`
@@ -76,7 +76,8 @@ type StateDigest struct {
 // Told returns the digest itself. A design's event that embeds a StateDigest inherits this method.
 func (d StateDigest) Told() StateDigest { return d }
 
-// GiveState requests another member's state. The member replies only if it has applied the entry After.
+// GiveState requests another member's state. That member replies only if it has applied the log up to the index in the
+// After field.
 type GiveState struct {
 	Group string `json:"group"`
 	After uint64 `json:"after"`

@@ -43,7 +43,7 @@ func newNode(d *Design, words *vocabulary, bug string) *Node {
 	return n
 }
 
-// A place is the information that every node has about a group.
+// A place holds the information that every node has about a Raft group, such as its members and timeouts.
 type place struct {
 	Group
 	seats    []nodes.ID     // all nodes that may ever be members
@@ -155,7 +155,8 @@ func (n *Node) handle(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// told handles a message between nodes, and reports whether the body was one. It must not be called for a client's message.
+// told handles a message from another node, and reports whether it recognized the body. It must not be called for a
+// client's message.
 func (n *Node) told(env nodes.Env, from nodes.ID, body any) bool {
 	switch b := body.(type) {
 	case Relay:
@@ -209,15 +210,15 @@ func (n *Node) Leader(group string) nodes.ID {
 	return n.leader(p)
 }
 
-// Heard records a hint about the leader of a group, for Leader. It ignores a node that cannot be a member, because such a
-// hint is about something that another group owned at the time.
+// Heard records a hint about the leader of a group, which [Node.Leader] uses. It ignores a hint that names a node that
+// cannot be a member of the group. Such a hint concerns data that another group owned at the time.
 func (n *Node) Heard(group string, leader nodes.ID) {
 	if p := n.place(group); p != nil && slices.Contains(p.seats, leader) {
 		n.seeker.Heard(group, leader)
 	}
 }
 
-// Doubt makes Leader return another member, because the current one does not reply.
+// Doubt reports that the presumed leader of a group does not reply, so that [Node.Leader] returns another member.
 func (n *Node) Doubt(group string) {
 	n.doubts++
 	n.seeker.Rotate(group, n.logs.Group(group), n.place(group).seats)
@@ -240,7 +241,7 @@ func (n *Node) Wake(env nodes.Env, timer string) {
 	n.rest(env)
 }
 
-// Member handles a membership hint.
+// Member handles a hint that another node is alive, suspect or gone.
 func (n *Node) Member(env nodes.Env, id nodes.ID, state nodes.MemberState) {
 	n.env = env
 	n.hint(env, id, state)
@@ -250,7 +251,8 @@ func (n *Node) Member(env nodes.Env, id nodes.ID, state nodes.MemberState) {
 	n.rest(env)
 }
 
-// rest ends a call. It proposes the queued requests, flushes the logs, and sets the tick timer if pending work may need it.
+// rest runs at the end of each handler. It proposes the queued requests, flushes the logs, and sets the tick timer if
+// pending work may need it.
 func (n *Node) rest(env nodes.Env) {
 	if n.queued {
 		n.queued = false
@@ -292,7 +294,7 @@ func (n *Node) Leads(group string) bool {
 	return m != nil && m.lead != nil
 }
 
-// Beside returns the node that Design.Beside created.
+// Beside returns the unreplicated part of this node, which Design.Beside created.
 func (n *Node) Beside() nodes.Node { return n.beside }
 
 // State returns this member's copy of a group's state, which may be stale, or nil if this node has none. The caller must not

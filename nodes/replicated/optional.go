@@ -21,7 +21,8 @@ type leadingState interface {
 // An applyObserver is a [Leader] that is notified after each entry is applied.
 type applyObserver interface{ Applied(nodes.Env) }
 
-// A booter is a node from Design.Beside that examines the disk at each boot, before any Raft log is read.
+// A booter is the unreplicated part of a node (see Design.Beside), if it examines the disk at each boot, before any
+// Raft log is read.
 type booter interface{ Boot(nodes.Env) }
 
 // A digestEvent is an event that reports a state's checksum: a [StateDigest], or a result of Design.Digest.

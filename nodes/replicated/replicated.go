@@ -33,7 +33,8 @@ type Design struct {
 	Name   string
 	Groups func(nodes.Topology) []Group
 	New    func(bug string, g Group) State // returns a group's initial state, which is the same on each member
-	// Group returns the group for a client's request. If it returns "" or is nil, the request goes to the Beside node.
+	// Group returns the Raft group for a client's request. If it returns "" or is nil, the request goes to the
+	// unreplicated part of the node (see the Beside field).
 	Group    func(request any) string
 	Bodies   []any       // one zero value of each request, answer, message and event
 	Requests []any       // more bodies: requests for groups, each a separate step for step-triggered faults
@@ -44,8 +45,8 @@ type Design struct {
 	// to this package, and sends requests to groups through n. If it has the method Boot(env nodes.Env), it can examine the
 	// disk before any log is read. Beside may be nil.
 	Beside func(bug string, n *Node) nodes.Node
-	// Leader returns the group whose [Leader] should get a message between nodes. If it returns "" or is nil, the message
-	// goes to the Beside node.
+	// Leader returns the group whose [Leader] should get a message between nodes. If it returns "" or is nil, the
+	// message goes to the unreplicated part of the node (see the Beside field).
 	Leader func(message any) (group string)
 	// Patience returns a gateway's timeouts for a request: until it tries another member, and until it gives up. If Patience
 	// is nil or returns 0, the first is derived from the round-trip times, and the second is 900 ms.
@@ -54,30 +55,33 @@ type Design struct {
 	// Entries encodes log entries in the design's own format. If it is nil, the requests are stored as they were sent, in
 	// CBOR.
 	Entries Codec
-	// Log adjusts the configuration of a group's log, for a design that needs other timing or has a bug there.
+	// Log adjusts the Raft configuration of a group, for a design that needs other timing or enables a bug in the Raft
+	// layer.
 	Log func(bug string, c *raftlog.Config)
 	// Duplicates lists the known bugs under which a request that the network duplicated reaches the leader twice.
 	Duplicates []string
-	// Batch is the default of the knob raft-batch-requests, the most requests in one log entry; 64 if it is 0. With 1 no
-	// request waits for another, and the design has no knobs for batching.
+	// Batch is the default of the "raft-batch-requests" setting, the maximum number of requests in one log entry. 0
+	// means 64. If Batch is 1, no request waits for another, and the design has no settings for batching.
 	Batch int
 	// SnapshotEvery is the default of [SnapshotEntries], 200 if it is 0.
 	SnapshotEvery int
 	// Heartbeat is the default of the knob [Heartbeat], 100 ms if it is 0.
 	Heartbeat time.Duration
-	// Knobs are the design's own knobs. Those of consensus are added to them.
+	// Knobs are the design's own tuning parameters. The shared Raft parameters are added to them.
 	Knobs []nodes.Knob
 	// DigestEvery is the number of entries between the events in which members report their state's checksum, 16 if it is 0.
 	DigestEvery int
-	// Digest converts that event to the design's own type. If it is nil, the event is the [StateDigest].
-	// If the type has the method Told() StateDigest, traces show the event as a state checksum.
+	// Digest converts a state checksum to an event of the design's own type. If Digest is nil, the [StateDigest] itself
+	// is emitted. If the type has the method Told() StateDigest, traces show the event as a state checksum.
 	Digest func(StateDigest, State) any
-	// Kept returns the event to emit when a member takes a snapshot after the entry index. If it is nil, no event is emitted.
+	// Kept returns the event to emit when a member takes a snapshot at the given log index. If Kept is nil, no event is
+	// emitted.
 	Kept func(group string, index uint64) any
 
-	// Describe presents a request, an answer, a message, an event, a decoded command of Entries or a [SavedState] in a trace.
-	// It also gets each [nodes.LogRecord], and returns no Type for a record of a group's log. The type, text, keys and
-	// group that it leaves empty are derived from the fields of v. It may be nil.
+	// Describe describes a value for a trace: a request, a reply, a message, an event, a command decoded by the Entries
+	// codec, or a [SavedState]. It is also called for each [nodes.LogRecord], and must leave Type empty for a record of
+	// a Raft log. If it leaves the type, text, keys or group empty, they are derived from the fields of v. Describe may
+	// be nil.
 	Describe func(v any) nodes.Description
 }
 

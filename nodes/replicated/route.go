@@ -9,10 +9,12 @@ import (
 // A Route finds the group for a request whose group is uncertain or changes while the request is in progress. The request's
 // data may have moved, and the group that gets the request may know its new location.
 type Route interface {
-	// Group returns the group for the next try. It is called before each try, and must return an existing group.
+	// Group returns the group for the next attempt. It is called before each attempt, and must return an existing
+	// group.
 	Group() string
-	// Heard handles a group's reply to one try. If next is End, the caller receives told, where nil has the same meaning as
-	// in [Node.Ask]. unsure means that another try of the request may have taken effect, whatever the result of this one.
+	// Heard handles a group's reply to one attempt. If the second result is [End], the first result is passed to the
+	// caller; nil has the same meaning as in [Node.Ask]. The parameter unsure is true if another attempt of the request
+	// may have taken effect, whatever the result of this attempt.
 	Heard(env nodes.Env, answer any, unsure bool) (told any, next Next)
 }
 
@@ -30,7 +32,7 @@ func (n *Node) Seek(env nodes.Env, route Route, body any, then func(env nodes.En
 	n.begin(env, &request{Relay: Relay{Group: route.Group()}, route: route, then: then}, body)
 }
 
-// heard forwards a reply, or follows the request's route.
+// heard forwards a group's reply, or retries the request as its [Route] directs.
 func (n *Node) heard(env nodes.Env, r *request, try uint64, answer any) {
 	next := End
 	if r.route != nil {

@@ -12,10 +12,10 @@ type Once struct {
 	Number  uint64 `json:"number,omitempty" doc:"The number of the request in its session. A retry has the same number, and is applied at most once."`
 }
 
-// Name returns the name.
+// Name returns o, which identifies the request for deduplication.
 func (o Once) Name() Once { return o }
 
-// A once is a request that may have a name.
+// The once interface is implemented by requests that may carry an id for deduplication.
 type once interface{ Name() Once }
 
 // embedsOnce is a request that embeds Once. It matches even if a field called Name hides the method Name.
@@ -23,8 +23,9 @@ type embedsOnce interface{ embedded() Once }
 
 func (o Once) embedded() Once { return o }
 
-// Sessions holds the last request of each client session, by the session's name. A group has one, with the encoded replies. A
-// state whose parts move between groups keeps one for each part, with the data that it needs to repeat a reply.
+// Sessions holds the last request of each client session, by session name. Each group has one such table, which stores
+// the encoded replies. A state whose parts move between groups keeps a table for each part, with the data needed to
+// repeat a reply.
 type Sessions[A any] map[string]*Last[A]
 
 // Last is the last request of a session.
@@ -51,8 +52,8 @@ const (
 	Fresh                 // it is a new request
 )
 
-// Admit classifies a request, and returns its session's last request. A fresh request becomes the last one, and the caller
-// sets its Answer.
+// Admit classifies a request relative to its session, and returns the session's last request. A new request becomes the
+// last request, and the caller then sets its Answer field.
 func (s Sessions[A]) Admit(o Once) (*Last[A], Turn) {
 	known := s[o.Session] != nil
 	last := s.Of(o.Session)

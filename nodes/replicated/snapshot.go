@@ -28,7 +28,7 @@ type saved struct {
 	Sessions Sessions[[]byte]
 }
 
-// Snapshot implements raftlog.Machine. It returns nil for a stopped replica.
+// Snapshot implements raftlog.Machine. It returns nil for a replica that has stopped because its state diverged.
 func (m *member) Snapshot() []byte {
 	if m.stopped != nil {
 		return nil
@@ -79,8 +79,8 @@ func (m *member) Restore(index uint64, data []byte) {
 	m.sessions = s.Sessions
 }
 
-// refill decodes a snapshot into a fresh state. Each field in the snapshot replaces the fresh value entirely, so a map that
-// New filled is not merged. A field that an older snapshot lacks keeps its fresh value.
+// refill decodes a snapshot into a newly created state. Each field in the snapshot replaces the initial value entirely,
+// so a map that Design.New filled is not merged. A field that an older snapshot lacks keeps its initial value.
 func refill(s State, data []byte) {
 	fields, v := map[string]cbor.RawMessage{}, reflect.ValueOf(s).Elem()
 	unmarshal(data, &fields)

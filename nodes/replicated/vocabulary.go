@@ -77,7 +77,7 @@ func (v *vocabulary) next(data []byte) (body any, rest []byte) {
 	return p.Elem().Interface(), rest
 }
 
-// entry decodes all bodies of an entry.
+// entry decodes all requests in a log entry.
 func (v *vocabulary) entry(data []byte) (bodies []any) {
 	for len(data) > 0 {
 		var b any
@@ -87,8 +87,8 @@ func (v *vocabulary) entry(data []byte) (bodies []any) {
 	return bodies
 }
 
-// A parcel is a request or a reply in transit between nodes. Within one process it is passed as a value, and otherwise in the
-// vocabulary's encoding.
+// A parcel is a request or a reply in transit between nodes. It is passed as a Go value within one process, and as CBOR
+// (see [vocabulary]) between processes.
 type parcel struct {
 	words *vocabulary
 	body  any

@@ -43,8 +43,9 @@ type node struct {
 	ended   chan error
 }
 
-// Run runs a node of the system until ctx is done, and then returns nil. It returns an error sooner if the program fails to
-// start or exits. The program may write to the directory data, and its output goes to out.
+// Run runs a node of the system until ctx is done, and then returns nil. It returns an error sooner if the program
+// fails to start or exits. The parameter data names the directory that the program may write to, and out receives the
+// program's output.
 func Run(ctx context.Context, system nodes.System, set map[string]string, listen, data string, out io.Writer) error {
 	codec, err := wire.New(append(system.Bodies[:len(system.Bodies):len(system.Bodies)], wire.Error{})...)
 	if err != nil {
@@ -197,8 +198,9 @@ func (n *node) start(ctx context.Context, body []byte) error {
 	return nil
 }
 
-// awaitReady calls the adapter's Ready until it succeeds or the program exits. After the timeout awaitReady returns, and
-// the calls continue: a server that starts late still needs its table or stream.
+// awaitReady calls the adapter's Ready method until it succeeds or the program exits. After the timeout awaitReady
+// returns, but the calls continue in the background. A server that starts late still needs Ready to create its table or
+// stream.
 func (n *node) awaitReady(ctx context.Context, exited <-chan struct{}, timeout time.Duration) {
 	var last atomic.Pointer[error]
 	last.Store(&context.DeadlineExceeded)

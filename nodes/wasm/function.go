@@ -21,8 +21,8 @@ import (
 
 const pageSize = 64 << 10
 
-// A Host defines the imports and the memory limit of functions. Each import takes the offsets and lengths of two ranges of the
-// function's memory, and returns a number.
+// A Host defines the imports and the memory limit for WebAssembly functions. Each import takes two ranges of the
+// calling function's memory, each as an offset and a length, and returns a number.
 type Host struct {
 	Module  string // the module name of the imports
 	Imports []string
@@ -133,7 +133,8 @@ func (h *Host) begin() error {
 type Run struct {
 	Steps  uint32 // the step limit
 	Memory *Memory
-	// Import serves a call of an import. It may write to b, and may end the run by calling Leave.
+	// Import handles a call of an imported function. It may write to b, and may end the WebAssembly call with
+	// [Run.Leave].
 	Import func(name string, a, b []byte) int32
 
 	Took uint64 // steps that it has taken, once it has ended
@@ -150,7 +151,7 @@ type noRandomness struct{}
 
 func (noRandomness) Read([]byte) (int, error) { return 0, io.EOF }
 
-// Errors of a run that ended without a result.
+// Errors of a function call that ended without a result.
 var (
 	ErrSteps  = errors.New("steps")  // it ran out of steps
 	ErrMemory = errors.New("memory") // it was denied more memory, and then failed
@@ -158,12 +159,12 @@ var (
 	ErrLeft   = errors.New("left")   // an import ended it
 )
 
-// Leave ends a run from inside an import.
+// Leave ends the WebAssembly call. It must be called from inside an imported function.
 func (r *Run) Leave() { panic(sys.NewExitError(leaves)) }
 
 const leaves = 1 << 30
 
-// Renew resets the run's remaining steps to Steps. It must be called from inside an import.
+// Renew resets the remaining execution budget to r.Steps. It must be called from inside an imported function.
 func (r *Run) Renew() {
 	r.count()
 	r.steps.Set(uint64(r.Steps))
@@ -218,7 +219,8 @@ func typed(f api.Function, takes []api.ValueType) bool {
 	return slices.Equal(d.ParamTypes(), takes) && slices.Equal(d.ResultTypes(), []api.ValueType{api.ValueTypeI64})
 }
 
-// in creates an instance and passes it to call. It maps any failure to ErrLeft, ErrSteps, ErrMemory or ErrTrap.
+// The method in creates an instance of the module and passes it to the callback. It maps any failure to ErrLeft,
+// ErrSteps, ErrMemory or ErrTrap.
 func (r *Run) in(m *Module, call func(context.Context, api.Module) error) error {
 	ctx := context.WithValue(context.Background(), runKey{}, r)
 	ctx = experimental.WithMemoryAllocator(ctx, experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory {

@@ -10,7 +10,7 @@ import "encoding/binary"
 // A forward jump can branch directly to the end of the block that br_table would choose. The program then behaves the same with
 // fewer steps. Its native code is also faster, because it need not assume that any target can follow any other.
 
-// jumps tracks the position among these blocks while one function is read.
+// jumps tracks the current position among the blocks of the Go compiler's dispatch loop, while one function is read.
 type jumps struct {
 	state  int
 	blocks int   // of the loop
@@ -24,7 +24,7 @@ type jumps struct {
 	other bool         // some other branch goes to the head of the loop
 }
 
-// States of jumps: how much of the dispatch loop it has seen.
+// States of [jumps], which say how much of the dispatch loop has been read.
 const (
 	nothing = iota
 	theLoop

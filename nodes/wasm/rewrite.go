@@ -20,7 +20,8 @@ import (
 // The format is that of the WebAssembly specification, version 2.
 
 const (
-	// StepsMost is how many steps a program may take without waiting: a few seconds of CPU time.
+	// StepsMost is the maximum number of steps (function calls and loop iterations) that a program may execute without
+	// waiting. It corresponds to a few seconds of CPU time.
 	StepsMost = 1 << 30
 	// StepsName is the export name of the global that holds the remaining steps.
 	StepsName = "lab steps left"
@@ -61,8 +62,8 @@ type module struct {
 	golang   bool
 }
 
-// Rewrite returns the program with a step countdown added. polls reports whether the program's reads of standard input do not
-// block, so that it waits in poll_oneoff instead.
+// Rewrite returns the program with an added countdown that limits its function calls and loop iterations. The result
+// polls is true if the program's reads of standard input do not block, so that it waits in poll_oneoff instead.
 func Rewrite(program []byte) (out []byte, polls bool, err error) {
 	defer func() {
 		if what := recover(); what != nil {
@@ -180,7 +181,8 @@ func (m *module) imports(in *reader) error {
 	return nil
 }
 
-// count adds the countdown to all functions, and appends the shim if shim is not negative.
+// count adds the step countdown to all functions. Unless the parameter shim is negative, it also appends the function
+// from [module.shim].
 func (m *module) count(code []byte, shim int) ([]byte, error) {
 	in := reader(code)
 	n := in.number()

@@ -115,7 +115,8 @@ func (m Message) From() nodes.ID {
 	return nodes.Request(m.Src, m.ID)
 }
 
-// To returns the message for a node's Send(to, body). It is a reply if to is a client's request.
+// To returns the message for a node's call Send(to, body). The message is a reply if the destination is the id of a
+// client's request.
 func To(src, to nodes.ID, body []byte) Message {
 	if client, n, ok := to.Request(); ok {
 		return Message{Src: src, Dest: client, InReplyTo: n, Body: body}

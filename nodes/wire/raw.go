@@ -106,9 +106,9 @@ func compact(value []byte) string {
 	return out.String()
 }
 
-// Shorten returns the body if it has at most limit bytes, and else a new JSON value that has. Each long field becomes a
-// string with the start of its text. If that is not enough, fields are left out, but not type, msg_id and in_reply_to.
-// limit must be at least 256.
+// Shorten returns the body unchanged if it has at most limit bytes, and otherwise a new JSON value that fits the limit.
+// Each long field becomes a string with the start of its text. If that is not enough, fields other than "type",
+// "msg_id" and "in_reply_to" are omitted. limit must be at least 256.
 func (b RawBody) Shorten(limit int) RawBody {
 	const short, reserved = 48, 128 // bytes of a value that is kept whole; of the protocol's fields
 	if len(b) <= limit {

@@ -16,8 +16,8 @@ func (s *Sent) Add(body any) {
 	(*s)[reflect.TypeOf(body)]++
 }
 
-// Most returns a clause that names the most frequent message type, to end the sentence about a node that flooded the cluster.
-// It returns "" if no message was sent.
+// Most returns a clause that names the most frequent message type, for the error about a node that sent too many
+// messages. It returns "" if no message was sent.
 func (s Sent) Most(c *Codec) string {
 	most, n := "", 0
 	for t, times := range s {

@@ -18,7 +18,8 @@ type Odd struct {
 
 func (o *Odd) Error() string { return o.What + "; expected " + o.Want }
 
-// Breach returns the full sentence about a line. short is the line as returned by Short.
+// Breach returns the full failure message for the violation. Its argument is the offending line, as truncated by
+// [Short].
 func (o *Odd) Breach(short string) string {
 	return fmt.Sprintf("broke the protocol: it %s; it wrote %q; expected: %s", o.What, short, o.Want)
 }

@@ -79,7 +79,7 @@ func New(bodies ...any) (*Codec, error) {
 	return c, nil
 }
 
-// Must is like New, but panics on an error. It is for sets that are fixed in the source code.
+// Must is like [New], but panics on an error. It is for lists of types that are fixed in the source code.
 func Must(bodies ...any) *Codec {
 	c, err := New(bodies...)
 	if err != nil {

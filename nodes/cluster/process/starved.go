@@ -44,7 +44,8 @@ func (c *Cluster) lookAtWaits() {
 	}()
 }
 
-// waits handles a measurement. sums has each node's total wait since its process started.
+// waits records a stall if a node has waited too long for a processor since the last measurement. sums holds each
+// node's total wait since its process started.
 func (c *Cluster) waits(pids []int, sums []time.Duration) {
 	c.looking = false
 	from, now := c.looked, c.Now()

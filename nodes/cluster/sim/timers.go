@@ -139,7 +139,7 @@ func (t *timers) add(name string) int32 {
 	return i
 }
 
-// sweep forgets the names of unarmed timers, since a name may be used only once.
+// sweep forgets the names of inactive timers. Names that a node uses only once would otherwise accumulate.
 func (t *timers) sweep() {
 	for i := range t.all {
 		if x := &t.all[i]; !x.armed && x.name != "" {

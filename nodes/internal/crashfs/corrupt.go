@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// ErrUnsuitable is the error of a Corruption that cannot harm a file at the given offset. The caller tries another one.
+// ErrUnsuitable is the error of a Corruption that would not change a file at the given offset. The caller should try
+// another offset.
 var ErrUnsuitable = errors.New("the fault would not change the file at this offset")
 
 // A Corruption is a way in which a disk damages stored data.

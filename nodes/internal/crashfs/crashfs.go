@@ -116,7 +116,8 @@ func New(mode Mode, store Store) *Disk {
 	return &Disk{mode: mode, store: store, state: state{Files: map[Inode]*file{}, Held: map[Inode]int{}}}
 }
 
-// Sync is a successful fsync or fdatasync of a file or directory. A write with O_SYNC or O_DSYNC is a Write and a Sync.
+// Sync records a successful fsync or fdatasync of a file or directory. Report a write with O_SYNC or O_DSYNC as a Write
+// followed by a Sync.
 func (d *Disk) Sync(ino Inode) error {
 	pending, err := d.BeginSync(ino)
 	if err != nil {
@@ -166,7 +167,8 @@ func (d *Disk) FinishSync(p PendingSync) error {
 	return nil
 }
 
-// SyncAll is a successful syncfs or sync. Like Sync, it does not write the pages that a failed fsync dropped.
+// SyncAll records a successful syncfs or sync system call. Like Sync, it does not write the pages that a failed fsync
+// dropped.
 func (d *Disk) SyncAll() error {
 	if err := d.commit(d.upToLast(func(*change) bool { return true })); err != nil {
 		return err
@@ -186,7 +188,7 @@ func (d *Disk) Advance(now time.Duration) error {
 	}
 	s.Aged = now
 	for _, ino := range slices.Sorted(maps.Keys(s.Files)) {
-		// Write-back starts early enough that the journal commits it at DataAge.
+		// Write-back starts early enough that the journal commits the data when its age reaches DataAge.
 		if e := s.Files[ino].open(); e != nil && now-e.Since >= DataAge-JournalAge {
 			if err := d.flush(ino, e.Since+DataAge-JournalAge); err != nil {
 				return err

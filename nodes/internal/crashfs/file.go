@@ -9,7 +9,8 @@ import (
 
 // A file records how the data of a dirty file differs from what the disk holds.
 type file struct {
-	// Epochs are the runs of changes that are not durable, oldest first. Each but the last is closed.
+	// Epochs are the batches of changes that are not yet durable, oldest first. All except the last are closed to
+	// further changes.
 	Epochs []*epoch
 	// Failed holds the disk's version of each page that a failed fsync dropped, by page number.
 	Failed map[int64][]byte
@@ -17,8 +18,8 @@ type file struct {
 	Emptied bool
 }
 
-// An epoch is a run of changes to a file. A truncation or the start of write-back closes it. A closed epoch has a change
-// in the journal, and becomes durable with that change.
+// An epoch is a batch of consecutive changes to a file. A truncation or the start of write-back closes the epoch. A
+// closed epoch has a record in the journal, and becomes durable together with that record.
 type epoch struct {
 	Size    int64            // of the file before the epoch
 	Pages   map[int64][]byte // the previous contents of the changed pages below Size, by page number
@@ -31,7 +32,7 @@ type epoch struct {
 	closedBy uint64 // the number of the epoch's change in the journal
 }
 
-// open returns the epoch that takes further changes, or nil.
+// open returns the batch of unsynced changes ([epoch]) that new changes are added to, or nil if there is none.
 func (f *file) open() *epoch {
 	if f == nil || len(f.Epochs) == 0 || f.Epochs[len(f.Epochs)-1].Closed {
 		return nil
@@ -50,11 +51,11 @@ func (d *Disk) Write(ino Inode, data []byte, offset int64) (int, error) {
 	return d.store.Contents(ino).WriteAt(data, offset)
 }
 
-// WillChange must precede any change to the bytes from..to of a file that the front end makes itself, such as fallocate.
-// The change may extend the file, but may not shrink it.
+// WillChange must be called before the caller changes the bytes from..to of a file directly, as for fallocate. The
+// change may extend the file, but must not shrink it.
 func (d *Disk) WillChange(ino Inode, from, to int64) error { return d.save(ino, from, to, false) }
 
-// Punch records that discard turns the bytes from..to of a file into a hole, and calls it.
+// Punch records that the bytes from..to of a file become a hole, and calls the function discard to make the hole.
 func (d *Disk) Punch(ino Inode, from, to int64, discard func()) error {
 	if err := d.save(ino, from, to, true); err != nil {
 		return err
@@ -155,7 +156,8 @@ func (d *Disk) Closed(ino Inode) error {
 	return d.flush(ino, d.state.Now)
 }
 
-// flush closes the file's open epoch, if there is one, and adds its change to the journal.
+// flush starts the write-back of a file. It closes the current batch of unsynced changes, if there is one, and adds a
+// record for the batch to the journal.
 func (d *Disk) flush(ino Inode, at time.Duration) error {
 	e := d.state.Files[ino].open()
 	if e == nil {
@@ -165,8 +167,9 @@ func (d *Disk) flush(ino Inode, at time.Duration) error {
 	return d.addAt(change{Inode: ino, Bytes: int64(len(e.Pages)) * PageSize}, at)
 }
 
-// FailSync is an fsync that returns EIO. As on Linux, the file's dirty pages are marked clean without being written.
-// Programs still read the new data, but no later fsync writes a page unless it changes again. The size becomes durable.
+// FailSync records an fsync that returns EIO. As on Linux, the file's dirty pages are marked clean without being
+// written. Programs still read the new data, but no later fsync writes a page unless the page changes again. The file's
+// size becomes durable.
 func (d *Disk) FailSync(ino Inode) error {
 	f := d.state.Files[ino]
 	e := f.open()
@@ -202,7 +205,7 @@ func (d *Disk) FailSync(ino Inode) error {
 	return nil
 }
 
-// Forget discards the record of a file that has no entry left and has been released.
+// Forget discards the Disk's record of a file that has no directory entry left and has been passed to Store.Release.
 func (d *Disk) Forget(ino Inode) {
 	s := &d.state
 	if f := s.Files[ino]; f != nil && len(f.Epochs) > 0 && f.Epochs[0].Closed {
@@ -216,7 +219,7 @@ func (d *Disk) Forget(ino Inode) {
 	delete(s.Files, ino)
 }
 
-// grown reports whether the file's open epoch has extended it.
+// grown reports whether the current batch of unsynced changes has made the file longer.
 func (d *Disk) grown(ino Inode) (bool, error) {
 	e := d.state.Files[ino].open()
 	if e == nil {
@@ -228,7 +231,7 @@ func (d *Disk) grown(ino Inode) (bool, error) {
 
 const allEpochs = math.MaxInt
 
-// dropEpochs records that the file's n oldest epochs are durable.
+// dropEpochs records that the file's n oldest batches of changes are durable.
 func (d *Disk) dropEpochs(ino Inode, n int) {
 	f := d.state.Files[ino]
 	if f == nil {
@@ -248,7 +251,7 @@ func allPages(from, to int64) (pages []int64) {
 	return pages
 }
 
-// dataPages is allPages without the holes of a Sparse file.
+// dataPages is like [allPages], but omits the holes of a [Sparse] file.
 func dataPages(contents Contents, from, to int64) []int64 {
 	if sparse, ok := contents.(Sparse); ok {
 		return sparse.DataPages(from, to)
@@ -256,7 +259,7 @@ func dataPages(contents Contents, from, to int64) []int64 {
 	return allPages(from, to)
 }
 
-// readAt fills buf as far as the file reaches.
+// readAt reads into buf until buf is full or the file ends.
 func readAt(r io.ReaderAt, buf []byte, offset int64) error {
 	if _, err := r.ReadAt(buf, offset); err != io.EOF {
 		return err

@@ -19,7 +19,8 @@ type Target struct {
 	Size  int64
 }
 
-// A change is an atomic metadata operation. It either changes directory entries or ends the oldest epoch of a file.
+// A change is one atomic metadata operation in the journal. It either changes directory entries or commits a file's
+// oldest batch of data changes ([epoch]).
 type change struct {
 	Number  uint64
 	At      time.Duration
@@ -30,7 +31,7 @@ type change struct {
 	Bytes   int64  // kept to undo the change
 }
 
-// resolves reports whether the change ends an epoch of the file.
+// resolves reports whether c is the journal record of one of the file's batches of data changes.
 func (c *change) resolves(file Inode) bool { return len(c.Undo) == 0 && c.Inode == file }
 
 func (c *change) inDir(dir Inode) bool {
@@ -54,7 +55,7 @@ func (d *Disk) Unlinked(at Entry, t Target) error {
 	return d.add(change{Undo: []Link{{at, t.Inode}}, Dir: t.Dir, Removed: t.Inode, Bytes: t.Size})
 }
 
-// Renamed records a rename. The target replaced is the one that the new entry referred to before, if any.
+// Renamed records a rename. The last parameter is the file or directory that the rename overwrote, if any.
 func (d *Disk) Renamed(from, to Entry, moved, replaced Target) error {
 	if d.mode == Ext4 && replaced.Inode != 0 {
 		if err := d.flush(moved.Inode, d.state.Now); err != nil {
@@ -72,7 +73,7 @@ func (d *Disk) Exchanged(a, b Entry, x, y Target) error {
 	return d.add(change{Undo: []Link{{a, x.Inode}, {b, y.Inode}}, Dir: x.Dir || y.Dir})
 }
 
-// add appends a change that happens now to the journal.
+// add appends a change to the journal, with the current time.
 func (d *Disk) add(c change) error { return d.addAt(c, d.state.Now) }
 
 func (d *Disk) addAt(c change, at time.Duration) error {
@@ -180,7 +181,7 @@ func (d *Disk) commit(selected []bool) error {
 	return nil
 }
 
-// durableLinks returns what the disk holds for each entry that the journal changes.
+// durableLinks returns the durable state of each directory entry that has a change in the journal.
 func (d *Disk) durableLinks() []Link {
 	var links []Link
 	seen := map[Entry]bool{}

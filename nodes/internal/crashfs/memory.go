@@ -15,8 +15,8 @@ import (
 // Root is the inode of a Memory's root directory.
 const Root Inode = 1
 
-// A Memory is an in-memory file system that can lose power. Its methods do not validate their arguments: the front end
-// checks each call against the rules of its own interface, and returns its own error codes.
+// A Memory is an in-memory file system that can simulate a power loss. Its methods do not validate their arguments: the
+// caller checks each operation against the rules of its own interface, and returns its own error codes.
 type Memory struct {
 	*Disk
 	nodes map[Inode]*Node
@@ -41,7 +41,8 @@ func NewMemory(mode Mode) *Memory {
 	return m
 }
 
-// Node returns a node, or nil if it has been deleted: it has no entry, and no power loss can bring one back.
+// Node returns the file or directory with the given inode, or nil if it has been deleted. A node is deleted once it has
+// no directory entry and no power loss can restore an entry.
 func (m *Memory) Node(ino Inode) *Node { return m.nodes[ino] }
 
 // Lookup returns the node at a clean path relative to the root, or nil.

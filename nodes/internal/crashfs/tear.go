@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// loseData undoes a file's epochs. If random is not nil, parts of the oldest epoch survive. It returns a description of
-// the loss, which is empty if the file is unchanged.
+// loseData undoes a file's unsynced changes. If random is not nil, parts of the oldest batch of changes survive.
+// loseData returns a description of the loss, which is empty if the file is unchanged.
 func (d *Disk) loseData(ino Inode, random *rand.Rand) (string, error) {
 	f := d.state.Files[ino]
 	t := tear{Contents: d.store.Contents(ino)}
@@ -23,7 +23,7 @@ func (d *Disk) loseData(ino Inode, random *rand.Rand) (string, error) {
 			continue
 		}
 		t.overwrites(e, random)
-		// ext4 journals the new size behind all earlier changes.
+		// ext4 journals the new size after all earlier changes, so the size is lost if one of them is.
 		if journal := d.state.Journal; d.mode == Ext4 && len(journal) > 0 && journal[0].Number < e.Changes {
 			t.truncate(e.Size)
 		} else {
@@ -78,7 +78,7 @@ func (t *tear) truncate(size int64) {
 	}
 }
 
-// undo reverts all changes of an epoch.
+// undo reverts one batch of changes to the file.
 func (t *tear) undo(e *epoch) {
 	t.truncate(e.Size)
 	for n, old := range e.Pages {
@@ -105,8 +105,8 @@ func (t *tear) overwrites(e *epoch, random *rand.Rand) {
 	}
 }
 
-// appended damages the part of the file behind its durable size. A prefix of the data survives. The file either ends
-// there, or has a size that reached the disk before the rest of the data did.
+// appended damages the data beyond the file's durable size. A prefix of that data survives. The file either ends after
+// the prefix, or is longer because its new size reached the disk before the rest of the data.
 func (t *tear) appended(from int64, mode Mode, random *rand.Rand) {
 	to := t.size()
 	if to <= from {

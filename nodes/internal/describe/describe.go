@@ -1,5 +1,5 @@
-// Package describe has the wording that the descriptions of all designs share (see [nodes.Description]): a value as one
-// short line, abridged lists, and JSON with a type. Only traced runs use it.
+// Package describe has the formatting helpers that all designs use for traces (see [nodes.Description]). They format a
+// value as one short line, abridge lists, and add a type to JSON. Only traced runs use the package.
 package describe
 
 import (
@@ -44,7 +44,7 @@ func Line(d nodes.Description) string {
 	return d.Type + " " + d.Text
 }
 
-// JSON returns v as JSON. An object gets the member "type" first, as a message has it.
+// JSON returns v as JSON. An object gets "type" as its first field, as in a message.
 func JSON(typ string, v any) json.RawMessage {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -64,7 +64,7 @@ func JSON(typ string, v any) json.RawMessage {
 	return append(out, text[1:]...)
 }
 
-// Body returns the JSON that shows v, which d describes.
+// Body returns the JSON that a trace shows for v. d is the description of v.
 func Body(d nodes.Description, v any) json.RawMessage {
 	if d.Body != nil {
 		v = d.Body
@@ -72,8 +72,8 @@ func Body(d nodes.Description, v any) json.RawMessage {
 	return JSON(d.Type, v)
 }
 
-// Record describes a record of a design's own log, which unmarshal decodes into a T. of describes the T. A snapshot is
-// shown by its size.
+// Record describes a record of a design's own log. The record is decoded into a T with unmarshal, and the last
+// parameter describes that T. For a snapshot, only the size is shown.
 func Record[T any](r nodes.LogRecord, typ string, unmarshal func([]byte, any) error,
 	of func(any) nodes.Description) nodes.Description {
 	var v T
@@ -96,7 +96,7 @@ func Opaque(r nodes.LogRecord, typ string) nodes.Description {
 	return nodes.Description{Type: typ, Text: size}
 }
 
-// Try calls decode and reports whether it returned. Decoders of logs panic on bytes that no node wrote.
+// Try calls decode and reports whether it returned without a panic. Log decoders panic on invalid input.
 func Try(decode func()) (ok bool) {
 	defer func() { ok = recover() == nil }()
 	decode()
@@ -146,7 +146,7 @@ func If(condition bool, text string) string {
 	return ""
 }
 
-// AddKeys returns keys with those of more that it lacks.
+// AddKeys appends each further argument to keys, unless keys already contains it.
 func AddKeys(keys []string, more ...string) []string {
 	for _, k := range more {
 		if k != "" && len(keys) < maxKeys && !slices.Contains(keys, k) {

@@ -48,7 +48,7 @@ func Keys(v any, names ...string) (keys []string) {
 	return keys
 }
 
-// Type returns the name of the type of v as messages have it: TxnOK is "txn_ok".
+// Type returns the name of v's type in the form that messages use: TxnOK becomes "txn_ok".
 func Type(v any) string {
 	t := reflect.TypeOf(v)
 	if t == nil {
@@ -158,8 +158,8 @@ func stringer(v reflect.Value) (s fmt.Stringer, ok bool) {
 	return s, ok
 }
 
-// number writes a number or a truth value. An unsigned number of more than 40 bits is a hash, or a counter with a random
-// start, and is shown by its last digits.
+// number writes a number or a bool. An unsigned number of more than 40 bits is assumed to be a hash or a counter with a
+// random start, and only its last digits are shown.
 func (w *writer) number(v reflect.Value) {
 	switch s, named := stringer(v); {
 	case v.Type() == reflect.TypeFor[time.Duration]():
@@ -208,7 +208,8 @@ func (w *writer) list(n int, item func(i int)) {
 	w.WriteByte(']')
 }
 
-// Short returns a string as a text shows it: on one line, and cut if it is long. Binary data is shown by its size.
+// Short formats a string for a description: on one line, and truncated if it is long. For binary data, only the size is
+// shown.
 func Short(s string) string {
 	if !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) && !unicode.IsSpace(r) }) {
 		return "<" + Count(len(s), "byte") + ">"
@@ -225,7 +226,7 @@ func Short(s string) string {
 	return s
 }
 
-// Bytes returns short text as it is, and other data by its size.
+// Bytes returns data unchanged if it is short text, and otherwise a description of its size.
 func Bytes(data []byte) string {
 	if len(data) > maxString {
 		return "<" + Count(len(data), "byte") + ">"

@@ -4,7 +4,8 @@ package serial
 
 import "math/rand/v2"
 
-// A serial number has a random prefix for one boot of its sender, and a counter. It fits a JSON number.
+// A serial number consists of a random prefix, which identifies one boot of the sender, and a counter. It fits in a
+// JSON number.
 const bootBits, countBits = 24, 28
 
 // A Counter returns the serial numbers of one boot of a node. The zero value is ready to use.

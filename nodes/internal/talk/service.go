@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// A service answers programs in their own words.
+// A service wraps a helper node (see nodes.System.Services), so that external programs can call it with lines of JSON.
 type service struct {
 	w    *world
 	node nodes.Node
@@ -19,7 +19,8 @@ type service struct {
 func (s *service) Start(env nodes.Env)             { s.node.Start(answering{env, s}) }
 func (s *service) Wake(env nodes.Env, name string) { s.node.Wake(answering{env, s}, name) }
 
-// Receive gives the service what a program asks. It refuses requests that it does not know with an error of the protocol.
+// Receive passes a program's request to the service. An unknown request gets an error reply, as the protocol defines
+// it.
 func (s *service) Receive(env nodes.Env, m nodes.Message) {
 	text := m.Body.(ProgramLine)
 	to := answering{env, s}
@@ -41,7 +42,7 @@ func (s *service) Receive(env nodes.Env, m nodes.Message) {
 	}
 }
 
-// answering is a service's Env, which puts its replies into lines.
+// answering is the Env of a service. It encodes the service's replies as lines of JSON.
 type answering struct {
 	nodes.Env
 	s *service

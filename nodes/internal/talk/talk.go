@@ -82,7 +82,8 @@ func System(s nodes.System, tap nodes.Tap, newNode func(*Talker) nodes.Node) (no
 	return s, nil
 }
 
-// A Talker speaks the protocol with one process. Start and Write must be called during a call of the process's node.
+// A Talker speaks the message protocol with one process. Start and Write must be called from a handler of the node that
+// runs the process.
 type Talker struct {
 	Input   []byte                  // for standard input; the runtime takes it from here
 	Ready   bool                    // the program has answered init and the greeting
@@ -99,7 +100,7 @@ type Talker struct {
 	last         []string // of standard error
 }
 
-// Start puts init into Input.
+// Start queues the "init" message in t.Input.
 func (t *Talker) Start(env nodes.Env) {
 	t.env = env
 	text, err := host.Protocol().Encode(host.Init{NodeID: env.ID(), NodeIDs: env.Topology().IDs()})
@@ -109,7 +110,7 @@ func (t *Talker) Start(env nodes.Env) {
 	t.Input = t.ask(1, text)
 }
 
-// ask returns a request from lab itself.
+// ask returns the encoded line for a request that the lab itself sends.
 func (t *Talker) ask(number uint64, body []byte) []byte {
 	text, err := wire.Message{Src: greeter, Dest: t.env.ID(), ID: number, Body: body}.Append(nil)
 	if err != nil {
@@ -118,7 +119,7 @@ func (t *Talker) ask(number uint64, body []byte) []byte {
 	return t.deliver(text)
 }
 
-// deliver returns a line as the program reads it, and passes it to the tap.
+// deliver returns a line in the form in which the program will read it, and also passes it to the [nodes.Tap].
 func (t *Talker) deliver(text []byte) []byte {
 	line := t.w.envelopes.Number(text)
 	if t.w.tap != nil {
@@ -163,8 +164,8 @@ func (t *Talker) Receive(m nodes.Message) []byte {
 	return nil
 }
 
-// Write takes standard output, and sends the message on each complete line. now is the program's monotonic time. The
-// error is a violation of the protocol.
+// Write receives the program's standard output, and sends each complete line as a message. now is the program's
+// monotonic time. Write returns an error if the output violates the protocol.
 func (t *Talker) Write(text []byte, now time.Duration) error {
 	t.out = append(t.out, text...)
 	for {
@@ -201,7 +202,7 @@ func (t *Talker) floods(line []byte, now time.Duration) error {
 	}, line)
 }
 
-// handleLine acts on a line that the program wrote, and says what is wrong with it.
+// handleLine handles a line that the program wrote. It returns an error if the line is invalid.
 func (t *Talker) handleLine(text []byte) error {
 	text = bytes.TrimSpace(text)
 	if len(text) == 0 {
@@ -264,7 +265,7 @@ func (t *Talker) handleLine(text []byte) error {
 
 func breach(odd *wire.Odd, text []byte) error { return errors.New(odd.Breach(wire.Short(text))) }
 
-// greeted reads what the program answers to init and to a greeting.
+// greeted handles the program's reply to "init" or to the request from nodes.System.Greet.
 func (t *Talker) greeted(m wire.Message, text []byte) error {
 	switch {
 	case t.Ready:
@@ -292,7 +293,8 @@ func (t *Talker) greeted(m wire.Message, text []byte) error {
 	return nil
 }
 
-// Remember keeps a line of standard error for verdicts. It returns the part that it keeps, which may be empty.
+// Remember saves a line of standard error, to be quoted in failure messages. It returns the saved part, which may be
+// empty.
 func (t *Talker) Remember(line []byte) []byte {
 	if line = bytes.TrimSpace(line[:min(len(line), MaxLogLine)]); len(line) > 0 {
 		if t.last = append(t.last, string(line)); len(t.last) > lastMax {
@@ -302,7 +304,7 @@ func (t *Talker) Remember(line []byte) []byte {
 	return line
 }
 
-// LastWords returns the last lines of standard error, as the end of a sentence.
+// LastWords returns the last lines of standard error, as a clause to append to a failure message.
 func (t *Talker) LastWords() string {
 	if len(t.last) == 0 {
 		return "; it wrote nothing to standard error"
@@ -310,7 +312,8 @@ func (t *Talker) LastWords() string {
 	return "; its last lines on standard error: " + strings.Join(t.last, " | ")
 }
 
-// Ended returns the verdict on a process that has ended. how says in which way, and detail may continue that sentence.
+// Ended returns the failure message for a process that has ended. The parameter how describes the exit, and detail may
+// continue that sentence.
 func (t *Talker) Ended(how, detail string) string {
 	if !t.Ready {
 		how += " before it answered init"
@@ -318,12 +321,12 @@ func (t *Talker) Ended(how, detail string) string {
 	return how + detail + "; a node is expected to run until it is killed" + t.LastWords()
 }
 
-// NoInit returns the verdict on a program that has exceeded InitTimeout.
+// NoInit returns the failure message for a program that did not reply to "init" within InitTimeout.
 func (t *Talker) NoInit() string {
 	return fmt.Sprintf("did not answer init within %s; expected %s%s", InitTimeout, t.wantInit(), t.LastWords())
 }
 
-// NotReading returns the verdict on a program that has exceeded ReadTimeout.
+// NotReading returns the failure message for a program that did not read its input within ReadTimeout.
 func (t *Talker) NotReading() string {
 	return fmt.Sprintf("stopped reading: for %s it has left lines unread on standard input; "+
 		"a node must read its input promptly%s", ReadTimeout, t.LastWords())

@@ -1,4 +1,5 @@
-// Package crashtest holds every front end of package crashfs to the same rules. Only tests import it.
+// Package crashtest checks that every file system built on package crashfs follows the same rules. Only tests import
+// it.
 package crashtest
 
 import (
@@ -15,7 +16,7 @@ import (
 	"faultlab/nodes/internal/crashfs"
 )
 
-// An FS is a front end under test. Each method opens its file, and closes it again.
+// An FS is a file system under test. Each method opens its file, and closes it again.
 type FS interface {
 	// Write opens a file with O_WRONLY, O_CREATE and the given flags of package os, and writes to it once.
 	Write(name string, flags int, text string) error
@@ -94,7 +95,7 @@ func Play(t testing.TB, fs FS, script string) {
 	}
 }
 
-// Random returns a random command that is valid for the tree, or an empty one.
+// Random returns a random command for [Play] that is valid for the tree. The command may be empty.
 func Random(random *rand.Rand, tree Tree) string {
 	dirs := []string{"./"}
 	for _, name := range tree.Names() {

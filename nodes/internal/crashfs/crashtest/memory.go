@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/internal/crashfs"
 )
 
-// Memory is the FS of a crashfs.Memory, with which tests compare the other front ends.
+// Memory adapts a crashfs.Memory to [FS]. Tests use it as the reference for the other file systems.
 type Memory struct{ M *crashfs.Memory }
 
 // NewMemory returns an empty Memory. It panics if the model is unknown.

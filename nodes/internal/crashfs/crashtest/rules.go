@@ -4,10 +4,11 @@ import (
 	"testing"
 )
 
-// setup gives every rule a durable file a and a durable directory d.
+// setup is the script that runs before each rule. It creates a durable file "a" and a durable directory "d".
 const setup = "mkdir d; append a old; fsync a; fsync ."
 
-// rules lists scripts, and what each mode keeps of them when a power loss takes everything that is not durable.
+// rules lists test scripts, each with the files expected in both modes after a power loss drops all changes that are
+// not durable.
 var rules = []struct{ name, script, ext4, strict string }{
 	{"an unsynced append is lost", "append a +", "a=old d/", "a=old d/"},
 	{"an unsynced overwrite is lost", "overwrite a new", "a=old d/", "a=old d/"},

@@ -126,7 +126,7 @@ func (n *inode) modified() {
 	n.ctime, n.touched = n.mtime, true
 }
 
-// release ends a use of the inode.
+// release drops one reference to the inode, and frees the inode if it is then unused.
 func (n *inode) release() {
 	n.users--
 	n.freeIfUnused()
