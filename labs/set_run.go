@@ -14,9 +14,9 @@ import (
 
 // This file runs the seeds of a multi-seed run in parallel, and reports their results in seed order.
 
-// DoSet performs count runs with consecutive seeds from o.Seed, up to GOMAXPROCS at a time. keep is called concurrently with
-// each run, and returns the folder in which it saved the run, if any; the set does not retain the run. done is called with each
-// line, sequentially and in seed order. An error in one run ends the set.
+// DoSet performs count runs with consecutive seeds from o.Seed, up to GOMAXPROCS at a time. It passes each finished run to
+// keep, from several goroutines, and does not retain the run. keep returns the folder in which it saved the run, if any.
+// DoSet passes each run's summary, a [Line], to done, sequentially and in seed order. An error in one run ends the set.
 //
 // When ctx ends, the runs in progress are judged by their history so far, and no more runs start.
 func DoSet(ctx context.Context, lab Lab, o Options, count int, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {

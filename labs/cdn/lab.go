@@ -26,7 +26,7 @@ var reference string
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name: "cdn",
-		About: "a content delivery network with two cache tiers, linearizable reads under leases, " +
+		About: "a content delivery network with two cache tiers: linearizable reads under leases, " +
 			"and reliable purges",
 		Guide:    readme + "\n" + reference,
 		System:   cdn.System(),

@@ -26,7 +26,7 @@ var reference string
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "graph",
-		About:    "a graph database sharded by community, with Pregel-style jobs on consistent snapshots",
+		About:    "a graph database sharded by community: Pregel-style jobs on consistent snapshots",
 		Guide:    readme + "\n" + reference,
 		System:   graph.System(),
 		Topology: topology,

@@ -26,7 +26,7 @@ var reference string
 func Lab() labs.Lab {
 	return standard.WithProtocol(protocolIntro, protocol(), labs.Lab{
 		Name:     "identity",
-		About:    "federated single sign-on across organisations, with OpenID Connect, SAML and token exchange",
+		About:    "federated single sign-on across organisations: OpenID Connect, SAML and token exchange",
 		Guide:    readme + "\n" + reference,
 		System:   identity.System(),
 		Topology: topology,

@@ -37,7 +37,7 @@ func createOnce(f *facts) history.Result {
 	for _, l := range slices.SortedStableFunc(slices.Values(f.lives), func(a, b life) int { return cmp.Compare(a.Tag, b.Tag) }) {
 		if last != nil && last.Tag == l.Tag && l.from < last.to {
 			return history.Refuted(f.creation(l.key),
-				"resource generation %s had two live instances in %s at %s: %s and %s",
+				"resource generation %s had two live instances in %s at %s, named %q and %q",
 				l.Tag, l.cloud, seconds(l.from), last.Name, l.Name)
 		}
 		last = &l

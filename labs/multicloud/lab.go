@@ -26,7 +26,7 @@ var reference string
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "multi-cloud",
-		About:    "one control plane over AWS, Azure and GCP, with idempotent creates, failover and a spending limit",
+		About:    "one control plane over AWS, Azure and GCP: idempotent creates, failover and a spending limit",
 		Guide:    readme + "\n" + reference,
 		System:   p.System(),
 		Topology: topology,

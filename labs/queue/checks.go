@@ -247,8 +247,8 @@ func (j *judge) raftChecks() []labs.Guarantee {
 		Checker:   checker.Func(labs.OneLeader),
 	}, labs.Guarantee{
 		ID: "Q43", Name: "logs-are-compacted", Since: 3, Timed: true, Inside: true,
-		Statement: "A replica compacts its Raft log. The log exceeds twice the snapshot interval only briefly, or " +
-			"while the log is smaller than the replica's state.",
+		Statement: "A replica compacts its Raft log. Except briefly, the log holds at most two snapshot intervals' " +
+			"worth of entries. A log that is smaller than the replica's state is exempt.",
 		Checker: checker.Func(j.compacted),
 	})
 }

@@ -74,7 +74,7 @@ func (j *judge) safety() []labs.Guarantee {
 		}, {
 			ID: "Q8", Name: "cursor-fencing",
 			Statement: "Between region failovers, a consumer group's committed offset never decreases. A shard " +
-				"accepts polls and commits from only one consumer per group, of the newest generation it has seen.",
+				"accepts polls and commits from only one consumer per group, and rejects generations it knows are outdated.",
 			Checker: checker.All{checker.Func(j.fencing), checker.Monotonic{View: j.forward, AtLeast: 50}},
 		}, {
 			ID: "Q9", Name: "split-safety",

@@ -41,7 +41,7 @@ func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 		}, {
 			ID: "V4", Name: "evidence-first", Inside: true,
 			Statement: fmt.Sprintf("A rollout advances only after the new version answers %d requests. "+
-				"Compared with the stable version, it may have %d percentage points more errors and %d%% higher "+
+				"Against the stable version, it shows at most %d percentage points more errors and %d%% higher "+
 				"median running time.", r.Enough, r.ErrorsWithin, r.TimeWithin),
 			Checker: known.Judge(evidenceFirst),
 		}, {

@@ -28,7 +28,7 @@ var reference string
 func Lab() labs.Lab {
 	return standard.WithProtocol("", protocol(), labs.Lab{
 		Name:     "rollout",
-		About:    "zero-downtime deployment to three regions, with shadow traffic, canaries and rollback",
+		About:    "zero-downtime deployment to three regions: shadow traffic, canaries and rollback",
 		Guide:    readme + "\n" + reference,
 		System:   r.System(),
 		Topology: topology,

@@ -145,7 +145,7 @@ func Outside(_ *history.History, op *history.Op, region string, _ checker.Faults
 func RoleDown(id, name, statement string, r Requests, role labs.Crew) Outage {
 	return Outage{
 		ID: id, Name: name, Statement: statement, Requests: r, Least: 2 * time.Second,
-		Exercised: labs.Lacks("no fault of this run stops all nodes of the role "+role.Role, func(f nemesis.Fault) bool {
+		Exercised: labs.Lacks(`no fault of this run stops the nodes with the role "`+role.Role+`"`, func(f nemesis.Fault) bool {
 			return f.Role == role.Role && judging.Crashes.Has(f.Kind)
 		}),
 		Scope: func(h *history.History, f checker.Faults) (string, bool) {

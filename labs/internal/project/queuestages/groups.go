@@ -47,7 +47,7 @@ type membership struct {
 	generation    int
 }
 
-// A claim records the shard that a poll or commit uses, and the consumer and generation that it is sent for.
+// A claim records the shard, the consumer and the group generation of one poll or commit request.
 type claim struct {
 	membership
 	shard string

@@ -58,8 +58,8 @@ func (p *Process) turnEnded(err error) {
 
 var errCorrupt = errors.New("the program has overwritten the memory that it shares with lab")
 
-// scheduleNext schedules the program's next recorded system call for the virtual time at which the program made the
-// call.
+// scheduleNext schedules the execution of the program's next queued system call. A program runs ahead of the
+// simulator, and queues each call with the virtual time at which the call takes effect.
 func (p *Process) scheduleNext() {
 	at := time.Duration(p.Real.Shared.Records[p.turn.next].At)
 	p.Machine.After(at-p.Machine.Monotonic(), p.turn.execute)

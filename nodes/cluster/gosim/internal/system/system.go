@@ -71,7 +71,8 @@ func (s *system) process(c *kernel.Call, argument int) (*kernel.Process, error) 
 	return nil, unix.ESRCH
 }
 
-// withProcess returns a handler that calls f with the process that an argument names.
+// withProcess returns a handler that calls f with the process whose PID is the system call's argument at the given
+// index.
 func (s *system) withProcess(argument int, f func(*kernel.Call, *kernel.Process) (int64, error)) kernel.Handler {
 	return func(c *kernel.Call) (int64, error) {
 		p, err := s.process(c, argument)
@@ -104,7 +105,8 @@ func storeOptional(c *kernel.Call, address uint64, value any) {
 	}
 }
 
-// fileAs returns the file that an argument names. The error is EINVAL if the file has another type.
+// fileAs returns the file whose PID is the system call's argument at the given
+// index. The error is EINVAL if the file has another type.
 func fileAs[F kernel.File](c *kernel.Call, argument int) (file F, err error) {
 	d, err := c.File(argument)
 	if err != nil {
