@@ -66,6 +66,7 @@ func missing(released, current []string) []string {
 
 // exportedAPI returns one line for each exported name, field and method of a package.
 // An interface is one line, because a new method breaks the types that implement it.
+// A comparable struct has a further line, because a new slice field breaks == and map keys.
 func exportedAPI(p *types.Package) (lines []string) {
 	add := func(name, kind string, t types.Type) {
 		line := strings.TrimPrefix(p.Path(), module) + "." + name + " " + kind
@@ -89,6 +90,9 @@ func exportedAPI(p *types.Package) (lines []string) {
 			t := object.Type()
 			if _, isStruct := t.Underlying().(*types.Struct); isStruct {
 				add(name, "struct", nil)
+				if types.Comparable(t) {
+					add(name, "comparable", nil)
+				}
 			} else {
 				add(name, "type", t.Underlying())
 			}
@@ -185,6 +189,8 @@ func TestOnlyABreakingChangeIsMissingFromTheAPI(t *testing.T) {
 		{"func F(a, b int) {}", "func F(a int) {}", "[p.F is func(int, int)]"},
 		{"const C = 1", "const c = 1", "[p.C const untyped int]"},
 		{"type T struct{ A int }", "type T struct{ a int }", "[p.T.A field int]"},
+		{"type T struct{ A int }", "type T struct{ A int; b []int }", "[p.T comparable]"},
+		{"type T struct{ a []int }", "type T struct{ a int }", "[]"},
 		{"type T int; func (T) M() {}", "type T int", "[p.T.M method func()]"},
 		{"type I interface{ M() }", "type I interface{ M(); N() }", "[p.I type interface{M()}]"},
 	} {
