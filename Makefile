@@ -1,6 +1,8 @@
 # make              build ./lab
 # make quick        gofmt, go vet and the fast tests: run it after each change
-# make test         make lint, and the tests of the simulator, the designs and the checkers: run it before a commit
+# make test         the tests of the simulator, the checkers and the three main designs: run it before a commit
+# make test-builds  the tests that compile Go programs or grade submissions
+# make test-designs the other eleven designs with their known bugs
 # make lint         gofmt, go vet and staticcheck
 # make lint-python  mypy on the Python client helper, labs/examples and the course
 # make test-real    the tests that run nodes as processes in real time; keep the machine otherwise idle
@@ -40,7 +42,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-real test-race test-manual test-slow test-docker test-docker-brief test-examples test-servers track-record test-projects test-glomers bench mutants cross clean $(CROSS)
+.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-slow test-docker test-docker-brief test-examples test-servers track-record test-projects test-glomers bench mutants cross clean $(CROSS)
 
 lab:
 	$(call build,lab)
@@ -75,9 +77,11 @@ docs: lab
 REAL = ./nodes/cluster/process ./labs/maelstrom
 # make quick leaves out the designs' own suites. The golden hashes in ./labs still run every design.
 QUICK = ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/report
-# It also leaves out the packages that compile programs, and the tests that run many seeds.
+# It also leaves out the packages that compile programs, and the tests named TestSweep..., which run many seeds.
 COMPILING = ./nodes/guest ./cmd/mutants ./nodes/cluster/docker
-MANY_SEEDS = OtherLoadsAccuseNobody|WhoeverDiesAtWhateverMoment
+# make test leaves these packages to make test-builds and make test-designs.
+BUILDS = ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim
+DESIGNS = $(addprefix ./labs/,analytics cdn controlplane edge graph identity lakehouse multicloud recommender rollout training)
 # except lists the packages $1 without the packages $2.
 except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list $1))
 TEST = go test -vet=off -timeout 10m
@@ -110,11 +114,17 @@ lint-python:
 
 quick: format-check
 	go vet ./...
-	$(TEST) -short -skip '$(MANY_SEEDS)' $(call except,$(QUICK),$(REAL) $(COMPILING))
+	$(TEST) -short -skip '^TestSweep' $(call except,$(QUICK),$(REAL) $(COMPILING))
 
-test: lint
-	$(TEST) $(call except,./...,$(REAL) ./cmd/lab)
+test:
+	$(TEST) $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) ./cmd/lab)
 	$(TEST) -short ./cmd/lab
+
+test-builds:
+	$(TEST) $(BUILDS)
+
+test-designs:
+	$(TEST) $(DESIGNS)
 
 test-real:
 	$(TEST) $(REAL)
@@ -126,11 +136,11 @@ CONCURRENT = ./checker/history ./checker/linear ./labs/campaign ./labs/serve ./l
 # Only the race detector needs cgo, not the programs that tests build. By default, it delays the exit of each process by 1 s.
 RACE = CGO_ENABLED=1 $(TEST) -race -short -exec 'env CGO_ENABLED=0 GORACE=atexit_sleep_ms=0'
 
-# The other tests of labs are single-threaded or slow, and those of the process runtime have limits on time and memory.
+# In two further packages, only the tests named TestRace... run. The other tests of labs are single-threaded or slow, and
+# those of the process runtime have limits on time and memory.
 test-race:
 	$(RACE) $(CONCURRENT)
-	$(RACE) -run 'LaterRunsOfASet|ByHand|Steered|Interrupt|ACostlyRun' ./labs
-	$(RACE) -run 'Trace|FoldersOfNodes|Shebang' ./nodes/cluster/process
+	$(RACE) -run '^TestRace' ./labs ./nodes/cluster/process
 
 one:
 	$(TEST) -count=1 -v -run '$(RUN)' $(or $(PKG),$(error name a package, as in: make one PKG=./nemesis RUN=SameSeed))
@@ -141,14 +151,17 @@ test-manual:
 test-slow:
 	LAB_SLOW=100 go test -count=1 -v -timeout 40m -run NoSlowNode ./labs/maelstrom
 
+# These packages run designs, images and databases in containers. CI runs their tests named TestSmoke...
+CONTAINERS = ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
+
 test-docker:
-	LAB_DOCKER=1 go test -count=1 -parallel 4 -timeout 20m -skip '^TestCompose' ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
-	LAB_DOCKER=1 go test -count=1 -timeout 40m -run ManualsCommands ./cmd/lab
+	LAB_DOCKER=1 go test -vet=off -count=1 -parallel 4 -timeout 20m -skip '^TestCompose' $(CONTAINERS)
+	LAB_DOCKER=1 go test -vet=off -count=1 -timeout 40m -run '^TestManualsCommands' ./cmd/lab
 	$(call test-compose,1,-parallel 2 -timeout 30m $(COMPOSE))
 
 test-docker-brief:
-	LAB_DOCKER=brief go test -count=1 -parallel 4 -timeout 7m -skip '^TestCompose' -run 'HarmsThatMeet|GuaranteesHold|SameSeed|DisksOfNodes|Killed|ComesServes|SomebodyElses|LosesPower|StartImage|StartReports' ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
-	LAB_DOCKER=brief go test -count=1 -timeout 15m -run 'ManualsCommands/docs/.*/(containers|installing|your-own-system)' ./cmd/lab
+	LAB_DOCKER=brief go test -vet=off -count=1 -parallel 4 -timeout 7m -run '^TestSmoke' $(CONTAINERS)
+	LAB_DOCKER=brief go test -vet=off -count=1 -timeout 15m -run '^TestManualsCommands/docs/.*/(containers|installing|your-own-system)' ./cmd/lab
 	$(call test-compose,brief,-parallel 2 -timeout 15m ./labs/examples $(COMPOSE))
 
 test-examples:

@@ -365,7 +365,7 @@ func TestWhatAClientCannotGoOnWithIsAVerdictOnWhoSaidIt(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedRunIsJudgedAndNeverPasses(t *testing.T) {
+func TestRaceInterruptedRunIsJudgedAndNeverPasses(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	work := &asks{to: []nodes.ID{"a1"}, final: map[nodes.ID]bool{}}
 	cluster := &fake{answer: always("yes", time.Millisecond)}

@@ -14,7 +14,7 @@ import (
 )
 
 // Manual faults form an ordinary schedule: replaying it as a plan gives the same bytes.
-func TestARunByHandIsDoneAgainByItsPlan(t *testing.T) {
+func TestRaceInteractiveRunIsRepeatedByItsPlan(t *testing.T) {
 	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab()} {
 		var refused []string
 		orders := map[time.Duration]func(h *labs.Helm) error{
@@ -82,7 +82,7 @@ func TestARunByHandIsDoneAgainByItsPlan(t *testing.T) {
 	}
 }
 
-func TestASteeredRunOnRealTimeSlowsItsClientsAsItsHistoryGrows(t *testing.T) {
+func TestRaceInteractiveRunSlowsClientsAsHistoryGrows(t *testing.T) {
 	const rate = 10_000
 	o := labs.Options{Seed: 1, Time: 24 * time.Hour, Calm: time.Second, Rate: rate, Clients: 500, Real: true, Start: simulated}
 	var counts []int // of operations, once per second after the first 100,000

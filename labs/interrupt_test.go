@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestAnInterruptEndsARunThatIsStuck(t *testing.T) {
+func TestRaceInterruptEndsStuckRun(t *testing.T) {
 	for _, stage := range []string{"start-up", "simulation", "judging"} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, interrupt := context.WithCancel(context.Background())

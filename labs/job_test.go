@@ -95,7 +95,7 @@ func TestAJobThatEndsBeforeAnyFaultIsUnknownAlsoWhenLoaded(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedJobKeepsOnlyTheFaultsThatItMet(t *testing.T) {
+func TestRaceInterruptedJobKeepsOnlyInjectedFaults(t *testing.T) {
 	lab, o, job := withJob(time.Hour, "kill:one")
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()

@@ -10,7 +10,7 @@ import (
 )
 
 // A correct design does not fail at a lower or higher load than its default.
-func TestOtherLoadsAccuseNobody(t *testing.T) {
+func TestSweepDesignsPassUnderOtherLoads(t *testing.T) {
 	for _, lab := range designs.Labs() {
 		for _, o := range []labs.Options{{Rate: 10}, {Clients: 3}, {Clients: 40, Rate: min(2*lab.Defaults.Rate, max(lab.Defaults.Most, 200))}} {
 			t.Run(fmt.Sprintf("%s/rate %d, clients %d", lab.Name, o.Rate, o.Clients), func(t *testing.T) {

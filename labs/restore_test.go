@@ -60,7 +60,7 @@ func TestARunThatCannotStartKeepsItsLogs(t *testing.T) {
 	}
 }
 
-func TestAnInterruptDuringStartUpIsNoError(t *testing.T) {
+func TestRaceInterruptDuringStartUpIsNoError(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	o := options("none")
 	o.Real, o.Start = true, func(nodes.Spec) (labs.Cluster, error) {

@@ -16,7 +16,7 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-func TestLaterRunsOfASetVaryWhatEarlierOnesReachedAndOneProcessorGivesTheSameSet(t *testing.T) {
+func TestRaceGuidedSetIsTheSameOnOneProcessor(t *testing.T) {
 	lab := register.Lab()
 	lab.System.Probes = []string{"lowered", "raised"}
 	o := labs.Options{Seed: 1, Time: 3 * time.Second, Start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }}

@@ -86,7 +86,7 @@ func TestATypedDurationMayUseAllOfABoundedRun(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedRunReportsThePhaseThatItHad(t *testing.T) {
+func TestRaceInterruptedRunReportsActualFaultPhase(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	o := options("pause:one:for=1s")

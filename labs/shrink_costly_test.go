@@ -12,7 +12,7 @@ import (
 	"faultlab/labs/testdata/register"
 )
 
-func TestShrinkingACostlyRunCutsItsEndFirstOnAnyNumberOfProcessors(t *testing.T) {
+func TestRaceShrinkCostlyCutsEndFirstOnAnyNumberOfProcessors(t *testing.T) {
 	lab := register.Lab()
 	run, err := labs.Do(t.Context(), lab, labs.Options{
 		Seed: 1, Start: simulated, Bug: "ack-before-sync", Time: time.Minute, Rate: 50,

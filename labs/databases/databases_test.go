@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 }
 
 // One short run shows that a server that is installed can be started, lose power, and be judged.
-func TestRedisLosesPower(t *testing.T) {
+func TestSmokeRedisLosesPower(t *testing.T) {
 	if os.Getenv("LAB_DOCKER") == "" {
 		t.Skip("LAB_DOCKER is not set: make test-docker")
 	}

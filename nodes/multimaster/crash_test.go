@@ -101,7 +101,7 @@ func (w *world) read(keys ...string) []Result {
 
 // A transaction across two regions is atomic, whenever its coordinator or a participant crashes. An acknowledged
 // transaction is applied. No lock outlives the crash by more than the resolve timeout plus an election.
-func TestWhoeverDiesAtWhateverMomentATransactionIsWhole(t *testing.T) {
+func TestSweepTransactionIsAtomicAtEveryCrashPoint(t *testing.T) {
 	ops := []Op{{F: Append, Key: "A1/l1", Value: 1}, {F: Append, Key: "C2/l1", Value: 2}}
 	ctx := context.Background()
 	for _, victim := range []string{"coordinator", "A1", "C2", "router", "coordinator and C2"} {

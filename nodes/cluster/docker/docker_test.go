@@ -271,7 +271,7 @@ func TestMembersThatWereCutOffForLongFindEachOtherAgain(t *testing.T) {
 	sees("c1x", "a1 alive, b1 alive")
 }
 
-func TestWhatAClientSeesOfHarmsThatMeet(t *testing.T) {
+func TestSmokeClientObservesOverlappingFaults(t *testing.T) {
 	needDocker(t)
 	labstest.Meet(t, start)
 }
@@ -310,7 +310,7 @@ func start(s nodes.Spec) (labs.Cluster, error) {
 }
 
 // A store that is cut, killed and slowed keeps what it promised, by all that its clients saw.
-func TestTheGuaranteesHoldOnContainers(t *testing.T) {
+func TestSmokeGuaranteesHoldOnContainers(t *testing.T) {
 	needDocker(t)
 	faults := []string{"none", "partition", "partition:one-way", "kill", "pause", "power-loss", "power-loss:all", "slow", "loss", "clock", "wipe"}
 	if os.Getenv("LAB_DOCKER") == "brief" {
@@ -402,7 +402,7 @@ func TestMistakesAreCaughtOnContainersAsOnTheSimulator(t *testing.T) {
 }
 
 // Of two runs of lab run, one on each runtime, run.json has the same schedule, and so has a run of another seed not.
-func TestTheSameSeedDrawsTheSameScheduleAsOnTheSimulator(t *testing.T) {
+func TestSmokeScheduleMatchesSimulator(t *testing.T) {
 	needDocker(t)
 	self, err := os.Executable()
 	if err != nil {
@@ -445,7 +445,7 @@ func TestTheSameSeedDrawsTheSameScheduleAsOnTheSimulator(t *testing.T) {
 }
 
 // What a run leaves of its nodes' disks are the files that lab node itself would boot from.
-func TestTheDisksOfNodesAreInTheRunFolder(t *testing.T) {
+func TestSmokeNodeDisksAreInRunFolder(t *testing.T) {
 	w := newWorld(t)
 	for range 3 {
 		if !w.answers("a1", note{}) {
@@ -467,7 +467,7 @@ func TestTheDisksOfNodesAreInTheRunFolder(t *testing.T) {
 	}
 }
 
-func TestALabThatWasKilledLeavesNothing(t *testing.T) {
+func TestSmokeKilledLabLeavesNothing(t *testing.T) {
 	needDocker(t)
 	self, err := os.Executable()
 	if err != nil {
@@ -515,7 +515,7 @@ func TestALabThatWasKilledLeavesNothing(t *testing.T) {
 
 // Once the image is built, nine nodes serve after 4 s and are gone after 2 on two idle cores. The bounds here leave room
 // for a machine that is busy.
-func TestAClusterComesServesAndGoes(t *testing.T) {
+func TestSmokeClusterStartsServesAndStops(t *testing.T) {
 	needDocker(t)
 	l := brief()
 	topology, err := l.Topology(0)

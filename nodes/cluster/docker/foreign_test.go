@@ -132,7 +132,7 @@ func dataPromises(run *labs.Run) (failed, passed []string) {
 
 // The example that the README names keeps what it can promise, whatever is done to it from outside, and what its nodes
 // wrote to their output is in their logs.
-func TestAnImageOfSomebodyElsesIsBrokenAndJudged(t *testing.T) {
+func TestSmokeThirdPartyImageIsJudgedUnderFaults(t *testing.T) {
 	ref := build(t, "keeper", `ENTRYPOINT ["/program"]`, "USER 1000:1000", "EXPOSE 9000")
 	run := runOf(t, brief(), 9, ref, "partition", "kill:one", "pause:one", "loss:one", "lost-reply:one")
 	failed, passed := dataPromises(run)

@@ -102,7 +102,7 @@ func TestAnUpgradeRunsTheOtherProgram(t *testing.T) {
 }
 
 // What a run leaves of its nodes' folders are the files that lab node itself would boot from.
-func TestTheFoldersOfNodesAreInTheRunFolder(t *testing.T) {
+func TestRaceNodeFoldersAreInRunFolder(t *testing.T) {
 	t.Parallel()
 	c, err := process.StartOwn(nodes.Spec{System: multimaster.Lab().System, Seed: 1, Observer: deaf{}, Topology: three})
 	if err != nil {

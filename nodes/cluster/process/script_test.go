@@ -38,7 +38,7 @@ func startScript(t *testing.T, name, text string, spec nodes.Spec, args ...strin
 	return c, err
 }
 
-func TestAScriptWithoutAShebangRunsAndEveryLineHasAnID(t *testing.T) {
+func TestRaceScriptWithoutShebangRunsAndEveryLineHasID(t *testing.T) {
 	const script = `next() { read -r line; echo "$line" >&2; }
 echo "$(basename "$0") $1" >&2
 next; echo '{"src":"n1","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}'
@@ -80,7 +80,7 @@ next; read -r line
 	}
 }
 
-func TestAScriptInAnotherLanguageStillNeedsAShebang(t *testing.T) {
+func TestRaceScriptInAnotherLanguageNeedsShebang(t *testing.T) {
 	const python = "print('hello')\n"
 	_, err := startScript(t, "node.py", python, nodes.Spec{})
 	if unrunnable := (*process.Unrunnable)(nil); !errors.As(err, &unrunnable) || !strings.Contains(err.Error(), "#!") {

@@ -27,7 +27,7 @@ func (all *actions) Record(a nodes.Action) nodes.ActionID {
 	return nodes.ActionID(len(*all))
 }
 
-func TestTheFateOfEachMessageIsTraced(t *testing.T) {
+func TestRaceDeliveryOfEachMessageIsTraced(t *testing.T) {
 	const script = `read -r line; echo '{"src":"n1","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}'
 read -r line; echo '{"src":"n1","dest":"lin-tso","body":{"type":"ts","msg_id":1}}'
 read -r line; echo '{"src":"n1","dest":"n1","body":{"type":"note"}}'
@@ -80,7 +80,7 @@ while read -r line; do :; done
 	expect("n1 boot restart")
 }
 
-func TestARunOnProcessesSavesItsTrace(t *testing.T) {
+func TestRaceRunOnProcessesSavesTrace(t *testing.T) {
 	t.Parallel()
 	self, err := os.Executable()
 	if err != nil {

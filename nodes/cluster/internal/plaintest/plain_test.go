@@ -99,7 +99,7 @@ func needDocker(t *testing.T) {
 	}
 }
 
-func TestStartImageWorksWithoutAnObserver(t *testing.T) {
+func TestSmokeStartImageWorksWithoutObserver(t *testing.T) {
 	depths := fuse(t, 0)
 	needDocker(t)
 	program := filepath.Join(t.TempDir(), "keeper")
@@ -124,7 +124,7 @@ func TestStartImageWorksWithoutAnObserver(t *testing.T) {
 	}
 }
 
-func TestStartReportsAProgramThatIsNotLab(t *testing.T) {
+func TestSmokeStartReportsProgramThatIsNotLab(t *testing.T) {
 	fuse(t, 0)
 	needDocker(t)
 	c, err := docker.Start(oneNode())
