@@ -10,7 +10,7 @@ import (
 )
 
 // Feed checks a change feed. Writes and deletes return revisions, and a watch returns the events after a revision.
-// Revisions are positive and need not be consecutive. One revision may have several events.
+// Revisions are positive and need not be consecutive. One revision may have several events, of different keys.
 //
 // Each watch is judged by the revision that it requested, so it does not matter whether the client kept a stream open or
 // opened a new one. A watch may be stale and may return nothing, but it must return whole revisions.
@@ -37,10 +37,13 @@ const (
 	FeedRevision     = "revision-order"   // a change got a lower revision than a change that was acknowledged earlier
 	FeedCompaction   = "false-compaction" // a watch reported a compaction that no client requested
 	FeedReapplied    = "reapplied"        // one change has several revisions
+
+	feedShared = "shared-revision" // a key has two events at one revision
 )
 
 var feedAnomalies = []string{
 	FeedBackwards, FeedDuplicate, FeedInvented, FeedDisagreement, FeedGap, FeedRevision, FeedCompaction, FeedReapplied,
+	feedShared,
 }
 
 // A FeedEvent is a change of a key at a revision.
@@ -72,6 +75,20 @@ type FeedOp struct {
 	After     int64 // a watch asks for the events after this revision
 	Events    []FeedEvent
 	Compacted bool // the watch reported that some of those events were discarded
+
+	key      string        // the only key that the watch follows; "": all keys
+	progress map[int]int64 // the revisions of progress notifications, by the number of events before them
+}
+
+// reached returns the revision up to which a watch claims to have delivered every event, or 0 if it claims nothing.
+func (w FeedOp) reached() (revision int64) {
+	for _, e := range w.Events {
+		revision = max(revision, e.Revision)
+	}
+	for _, notified := range w.progress {
+		revision = max(revision, notified)
+	}
+	return revision
 }
 
 // A feedOp pairs an operation of the history with its translation by Feed.View.
@@ -170,6 +187,7 @@ func (f Feed) Check(h *history.History) history.Result {
 		s.checkCompaction(w)
 	}
 	s.checkRevisions()
+	s.checkUnique()
 	s.checkReapplied()
 
 	var first history.Result
@@ -267,9 +285,22 @@ func (s *feedState) caused(e FeedEvent, w *feedOp) bool {
 // returned before w.
 func (s *feedState) checkOrder(w *feedOp, earlier []*feedOp) bool {
 	times := map[FeedEvent]int{}
+	var notified int64
 	for i, e := range w.Events {
 		times[e]++
+		notified = max(notified, w.progress[i])
 		switch {
+		case w.key != "" && e.Key != w.key:
+			s.report(FeedInvented, []*feedOp{w}, "%s follows only the key %s, but returned %s", w, w.key, e)
+			return false
+		case notified > 0 && e.Revision <= notified:
+			s.report(FeedBackwards, []*feedOp{w}, "%s returned %s after a progress notification for revision %d",
+				w, e, notified)
+			return false
+		case w.progress[i+1] > 0 && w.progress[i+1] < e.Revision:
+			s.report(FeedBackwards, []*feedOp{w}, "%s returned a progress notification for revision %d after %s",
+				w, w.progress[i+1], e)
+			return false
 		case e.Revision <= w.After:
 			if s.wants(FeedBackwards) {
 				s.reportRewind(w, e, earlier)
@@ -309,16 +340,20 @@ func (s *feedState) reportRewind(w *feedOp, e FeedEvent, earlier []*feedOp) {
 	s.report(FeedBackwards, ops, "the feed went back: %s returned %s%s", w, e, reached)
 }
 
-// checkGaps looks for a known event that the watch w skipped between its start revision and its last event. The events
-// of w must be in order.
+// checkGaps looks for a known event that the watch w skipped between its start revision and its last event or
+// progress notification. The events of w must be in order.
 func (s *feedState) checkGaps(w *feedOp) {
 	rest := w.Events // from the revision of k on
+	reached := w.reached()
 	for _, k := range s.knownAfter(w.After) {
 		for len(rest) > 0 && rest[0].Revision < k.Revision {
 			rest = rest[1:]
 		}
-		if len(rest) == 0 {
+		if k.Revision > reached {
 			return
+		}
+		if w.key != "" && k.Key != w.key {
+			continue
 		}
 		same := rest[:sort.Search(len(rest), func(i int) bool { return rest[i].Revision > k.Revision })]
 		if slices.Contains(same, k.FeedEvent) || s.replaced(k, w) {
@@ -328,6 +363,11 @@ func (s *feedState) checkGaps(w *feedOp) {
 		if len(same) > 0 {
 			s.report(FeedDisagreement, ops, "%s, but %s lacks that event and has %s", k.proof(), w, same[0])
 			continue
+		}
+		if len(rest) == 0 {
+			s.report(FeedGap, ops, "the feed skipped an event: %s, but %s reported progress to revision %d without it",
+				k.proof(), w, reached)
+			return
 		}
 		from := "resumed at"
 		if n := len(w.Events) - len(rest); n > 0 {
@@ -368,23 +408,55 @@ func (s *feedState) checkCompaction(w *feedOp) {
 	}
 }
 
-// checkRevisions compares each acknowledged change with the highest revision that was acknowledged before it started.
+// checkRevisions compares the revision of each event with the highest revision that was known before its change
+// started. If only a watch proves the event, the earliest change that can have caused the event counts.
 func (s *feedState) checkRevisions() {
-	byCall, byReturn := slices.Clone(s.acknowledged), slices.Clone(s.acknowledged)
-	slices.SortStableFunc(byCall, func(a, b *feedOp) int { return cmp.Compare(a.Call, b.Call) })
-	slices.SortStableFunc(byReturn, func(a, b *feedOp) int { return cmp.Compare(a.Return, b.Return) })
-	var highest *feedOp
+	var byCall []sighting // each with the change that caused it
+	for _, c := range s.acknowledged {
+		byCall = append(byCall, sighting{*c.Change, c})
+	}
+	for _, k := range s.known {
+		if k.by.Change == nil {
+			causes := s.causes[k.change()] // in call order
+			first := slices.IndexFunc(causes, func(c *feedOp) bool { return c.mayPrecede(k.by) })
+			byCall = append(byCall, sighting{k.FeedEvent, causes[first]})
+		}
+	}
+	byReturn := slices.Clone(s.known)
+	slices.SortStableFunc(byCall, func(a, b sighting) int { return cmp.Compare(a.by.Call, b.by.Call) })
+	slices.SortStableFunc(byReturn, func(a, b sighting) int { return cmp.Compare(a.by.Return, b.by.Return) })
+	var highest sighting
 	for _, c := range byCall {
-		for ; len(byReturn) > 0 && byReturn[0].Return < c.Call; byReturn = byReturn[1:] {
-			if highest == nil || byReturn[0].Change.Revision > highest.Change.Revision {
+		for ; len(byReturn) > 0 && byReturn[0].by.Return < c.by.Call; byReturn = byReturn[1:] {
+			if byReturn[0].Revision > highest.Revision {
 				highest = byReturn[0]
 			}
 		}
-		if highest != nil && c.Change.Revision < highest.Change.Revision {
-			s.report(FeedRevision, []*feedOp{highest, c}, "the revision decreased: %s got revision %d, but before it started, %s",
-				c, c.Change.Revision, sighting{*highest.Change, highest}.proof())
+		if highest.by == nil || c.Revision >= highest.Revision {
+			continue
+		}
+		ops := []*feedOp{highest.by, c.by}
+		if i := slices.IndexFunc(s.known, func(k sighting) bool { return k.FeedEvent == c.FeedEvent }); i >= 0 {
+			ops = append(ops, s.known[i].by)
+		}
+		s.report(FeedRevision, ops, "the revision decreased: %s got revision %d, but before it started, %s",
+			c.by, c.Revision, highest.proof())
+		return
+	}
+}
+
+// checkUnique looks for two events of one key at one revision. It accepts two deletes, because a delete that changed
+// nothing may return the current revision.
+func (s *feedState) checkUnique() {
+	latest := map[string]sighting{}
+	for _, k := range s.known {
+		other, ok := latest[k.Key]
+		if ok && other.Revision == k.Revision && (other.Value != "" || k.Value != "") {
+			s.report(feedShared, []*feedOp{other.by, k.by}, "key %s has two events at revision %d: %s, and %s",
+				k.Key, k.Revision, other.proof(), k.proof())
 			return
 		}
+		latest[k.Key] = k
 	}
 }
 

@@ -30,8 +30,8 @@ func TestFeedModelsFindEachAnomaly(t *testing.T) {
 		"delete(b) at revision 8, but no":       {"1 watch 7 -> [[8 :b nil]]"},
 		"failed":                                {"2 invoke write [:c 3]", "2 fail write [:c 3]", "1 watch 7 -> [[8 :c 3]]"},
 		"started":                               {"1 watch 7 -> [[8 :c 3]]", "0 write [:c 3] -> {:revision 8}"},
-		"lacks that event and has write(b, 2)":  {"2 invoke write [:c 3]", "1 watch 2 -> [[4 :c 3] [4 :b 2]]", "3 watch 2 -> [[4 :b 2]]"},
-		"returned write(c, 3) at revision 5":    {"2 invoke write [:c 3]", "1 watch 4 -> [[5 :c 3]]", "3 watch 4 -> [[7 :a nil]]"},
+		"lacks that event and has write(b, 5)":  {"2 invoke write [:c 3]", "4 invoke write [:b 5]", "1 watch 7 -> [[8 :c 3] [8 :b 5]]", "3 watch 7 -> [[8 :b 5]]"},
+		"returned write(c, 3) at revision 8":    {"2 invoke write [:c 3]", "0 write [:d 4] -> {:revision 9}", "1 watch 7 -> [[8 :c 3]]", "3 watch 7 -> [[9 :d 4]]"},
 		"the revision decreased":                {"2 write [:c 3] -> {:revision 6}"},
 		"by then was compact(4)":                {"0 compact 4", "1 watch 4 -> :compacted"},
 		"no compaction can have happened":       {"1 watch 0 -> :compacted", "0 compact 4"},
@@ -95,4 +95,32 @@ func TestSomeFeedAnomaliesMustBeNamed(t *testing.T) {
 			t.Errorf("%s: %s %s, %v", anomaly, j.Verdict, j.Reason, err)
 		}
 	}
+}
+
+func TestFeedChecksKeysStartsAndProgress(t *testing.T) {
+	var cases []wholeCase
+	for _, c := range []struct {
+		want   history.Verdict
+		reason string
+		lines  []string
+	}{
+		{history.Fail, "revision decreased", []string{"2 invoke write [:c 3]", "1 watch 4 -> [[5 :c 3] [7 :a nil]]"}},
+		{history.Fail, "two events at revision 7", []string{"0 write [:a 5] -> {:revision 7}", wholeFeed}},
+		{history.Pass, "", []string{"1 watch [:a 0] -> [:a [[2 :a 1] [7 :a nil]]]"}},
+		{history.Pass, "", []string{"1 watch [:a 0] -> [[2 :a 1] [7 :a nil]]"}},
+		{history.Fail, "skipped", []string{"1 watch [:a 0] -> [[7 :a nil]]"}},
+		{history.Fail, "follows only the key a", []string{"1 watch [:a 2] -> [[4 :b 2]]"}},
+		{history.Undetermined, "beyond revision 0", []string{"1 watch [:a 2] -> [[7 :a nil]]", "1 watch [:b 0] -> []"}},
+		{history.Pass, "", []string{"1 watch nil -> [[4 :b 2] [7 :a nil]]"}},
+		{history.Fail, "skipped", []string{"1 watch :now -> [[2 :a 1] [7 :a nil]]"}},
+		{history.Pass, "", []string{"1 watch 2 -> [[4 :b 2] {:progress 6} [7 :a nil] [9]]"}},
+		{history.Fail, "reported progress to revision 7", []string{"1 watch 2 -> [[4 :b 2] {:progress 7}]"}},
+		{history.Fail, "after a progress notification", []string{"1 watch 2 -> [{:progress 4} [4 :b 2]]"}},
+		{history.Fail, "for revision 3 after", []string{"1 watch 2 -> [[4 :b 2] {:progress 3}]"}},
+	} {
+		cases = append(cases, wholeCase{
+			name: c.lines[0], models: "watch", lines: afterChanges(c.lines...), want: c.want, reason: c.reason,
+		})
+	}
+	runWhole(t, cases)
 }

@@ -142,6 +142,7 @@ func TestTheTTLModelReadsTermsAndNeedsTimes(t *testing.T) {
 		want             string // a part of the verdict and its reason, or of the error
 	}{
 		{`3`, `1500000000`, `false`, "fail lease 1 expired early"},
+		{`60`, `"20ms"`, `false`, "fail lease 1 expired early"},
 		{`3`, `1500`, `false`, "unknown the operations on each lease span"},
 		{`3`, `"2.5s"`, `[1,false]`, "unknown no lease was observed"},
 		{`{"ttl":3,"tolerance":0.1}`, `"2.5s"`, `[1,false]`, "fail lease 1 expired early"},
@@ -152,7 +153,7 @@ func TestTheTTLModelReadsTermsAndNeedsTimes(t *testing.T) {
 		{`3`, `"1s"`, `[2,true]`, "the key of the invocation"},
 	} {
 		text := fmt.Sprintf(`{"type":"invoke","process":0,"f":"grant","value":[1,%s],"time":0}
-			{"type":"ok","process":0,"f":"grant","time":1}
+			{"type":"ok","process":0,"f":"grant","time":"1ns"}
 			{"type":"invoke","process":0,"f":"alive","value":1,"time":%s}
 			{"type":"ok","process":0,"f":"alive","value":%s,"time":%[2]s}`, tc.terms, tc.at, tc.alive)
 		j, err := judge(t, "ttl", text, checker.Question{})

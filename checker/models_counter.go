@@ -116,7 +116,27 @@ func (r *counterReader) check(h *history.History, p *premises) history.Result {
 			return other
 		}
 	}
+	if result.Verdict == history.Fail && !p.hasInitial() {
+		if start = impliedStart(h); check(false).Verdict == history.Pass {
+			p.assume(suggestionOfInitial(start.String()))
+		}
+	}
 	return result
+}
+
+// impliedStart returns the first read of a counter, minus the changes that were acknowledged before that read.
+func impliedStart(h *history.History) amount {
+	first := slices.IndexFunc(h.Ops, func(op history.Op) bool { return !op.In.(counterStep).adds })
+	if first < 0 {
+		return amount{}
+	}
+	start := h.Ops[first].In.(counterStep).value
+	for i := range first {
+		if op := &h.Ops[i]; op.Outcome == history.OK && op.Before(&h.Ops[first]) {
+			start = start.plus(op.In.(counterStep).delta.negated())
+		}
+	}
+	return start
 }
 
 // monotonicReader reads the history of a number that never decreases. It translates each read into an *amount, which is

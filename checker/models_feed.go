@@ -18,9 +18,11 @@ func feedModel(name string, coalescing bool, about string) Model {
 // feedReader translates each operation of a change feed into a [FeedOp].
 type feedReader struct {
 	coalescing bool
-	compacts   bool  // the history has a compact operation
-	compacted  bool  // a watch reported a compaction
-	delivered  int64 // the highest revision that a watch returned
+	compacts   bool // the history has a compact operation
+	compacted  bool // a watch reported a compaction
+
+	// reached has the highest revision that a watch reached, by the key of the watch. "" stands for all keys.
+	reached map[string]int64
 }
 
 func (r *feedReader) read(c call, p *premises) (any, error) {
@@ -72,30 +74,72 @@ func (r *feedReader) readWatch(c call, p *premises) (any, error) {
 	if !p.observed(c) {
 		return nil, nil
 	}
-	after, ok := c.asked.Int()
-	if !ok {
+	var w FeedOp
+	start := invocation(c.Op).Value
+	if key, rest, isPair := split(start); isPair {
+		if key.Kind != history.Nil {
+			w.key = named(key)
+		}
+		// Events are lists, so a pair that starts with the key is not a list of two events.
+		if of, reply, isPair := split(c.answered); isPair && named(of) == named(key) {
+			c.answered = reply
+		}
+		start = rest
+	}
+	after, ok := start.Int()
+	fromNow := start.Kind == history.Nil || start.Text() == "now"
+	if !ok && !fromNow {
 		return nil, errUnknownOperation
 	}
+	w.After = after
 	if c.answered.Text() == "compacted" {
-		r.compacted = true
-		return FeedOp{After: after, Compacted: true}, nil
+		r.compacted, w.Compacted = true, true
+		return w, nil
 	}
 	if err := p.collection(c, history.List); err != nil {
 		return nil, c.wrong("a list of events or compacted as the value of an ok watch, not %s", c.answered)
 	}
-	w := FeedOp{After: after}
-	for _, event := range c.answered.List() {
+	for i, event := range c.answered.List() {
+		if revision, notifies := progressOf(event); notifies {
+			if w.progress == nil {
+				w.progress = map[int]int64{}
+			}
+			w.progress[len(w.Events)] = max(w.progress[len(w.Events)], revision)
+			if fromNow && i == 0 {
+				w.After = revision
+			}
+			continue
+		}
 		parts := event.List()
 		if event.Kind != history.List || len(parts) != 3 || parts[0].Kind != history.Int {
-			return nil, c.wrong("an event [revision key value], with a null value for a delete, not %s", event)
+			return nil, c.wrong("an event [revision key value], with a null value for a delete, "+
+				"or {progress revision}, not %s", event)
 		}
 		e := FeedEvent{Key: named(parts[1])}
 		if e.Revision, _ = parts[0].Int(); parts[2].Kind != history.Nil {
 			e.Value = shown(parts[2])
 		}
-		w.Events, r.delivered = append(w.Events, e), max(r.delivered, e.Revision)
+		if fromNow && i == 0 {
+			w.After = e.Revision - 1
+		}
+		w.Events = append(w.Events, e)
 	}
+	if fromNow {
+		p.assume("a watch from now starts at its first event or progress notification")
+	}
+	if r.reached == nil {
+		r.reached = map[string]int64{}
+	}
+	r.reached[w.key] = max(r.reached[w.key], w.reached())
 	return w, nil
+}
+
+// progressOf returns the revision of a progress notification, which is {progress n} or [n].
+func progressOf(event history.Value) (revision int64, ok bool) {
+	if parts := event.List(); event.Kind == history.List && len(parts) == 1 {
+		return parts[0].Int()
+	}
+	return event.Get("progress").Int()
 }
 
 func (r *feedReader) check(h *history.History, p *premises) history.Result {
@@ -110,9 +154,19 @@ func (r *feedReader) check(h *history.History, p *premises) history.Result {
 	if result.Verdict != history.Pass || f.Anomalies != nil && !slices.Contains(f.Anomalies, FeedGap) {
 		return result
 	}
-	if rest := f.Undelivered(h, r.delivered); len(rest) > 0 {
+	ofAll, followsAll := r.reached[""]
+	reached := func(op *history.Op) int64 { return max(ofAll, r.reached[op.In.(FeedOp).Change.Key]) }
+	rest := slices.DeleteFunc(f.Undelivered(h, ofAll), func(op *history.Op) bool {
+		change := op.In.(FeedOp).Change
+		if _, followed := r.reached[change.Key]; !followed && !followsAll {
+			p.assume("the changes of a key that no watch follows need not be delivered")
+			return true
+		}
+		return change.Revision <= reached(op)
+	})
+	if len(rest) > 0 {
 		result = history.Doubted("no watch got beyond revision %d, so %s never delivered; end the history with a watch that catches up",
-			r.delivered, counted(len(rest), "acknowledged change was", "acknowledged changes were"))
+			reached(rest[0]), counted(len(rest), "acknowledged change was", "acknowledged changes were"))
 		result.Ops = []int{rest[0].Index}
 	}
 	return result

@@ -253,3 +253,68 @@ func keyOf(in any) string {
 	}
 	return ""
 }
+
+// likelyStarts returns the values of --initial that are worth trying if the history fails without that flag: the first
+// value that an operation observed, and 0.
+func (o *objects) likelyStarts() []string {
+	if o.q.Initial != nil {
+		return nil
+	}
+	switch o.name {
+	case "mutex":
+		return []string{"locked"}
+	case "register", "cas-register", "multi-register", "kv", "linearizable-counter":
+	default:
+		return nil
+	}
+	first, at := "0", history.Endless
+	for _, op := range o.ops {
+		if value := observedValue(op); value != "" && op.Outcome == history.OK && op.Return < at {
+			first, at = value, op.Return
+		}
+	}
+	return slices.Compact([]string{first, "0"})
+}
+
+// observedValue returns the first value that an operation found in a register or a counter, or "".
+func observedValue(op linear.Op) string {
+	switch out := op.Out.(type) {
+	case string:
+		return out
+	case int64:
+		return fmt.Sprint(out)
+	case []linear.RegisterRead:
+		if i := slices.IndexFunc(out, func(r linear.RegisterRead) bool { return r.Known }); i >= 0 {
+			return out[i].Value
+		}
+	}
+	if cas, is := op.In.(linear.CAS); is && op.Out == true {
+		return cas.Old
+	}
+	return ""
+}
+
+// suggestInitial records an assumption if the operations, which failed the check, pass with one of the initial values.
+func (o *objects) suggestInitial(starts []string, ops []linear.Op) {
+	const steps = 1_000_000 // a hint must not delay the verdict much
+	for _, start := range starts {
+		v, err := history.Parse(start)
+		if err != nil {
+			continue
+		}
+		trial := *o
+		trial.ops, trial.notes, trial.keys = slices.Clone(ops), eventNotes{}, map[string]bool{}
+		trial.q.Initial, trial.q.Steps, trial.q.Race = &v, min(cmp.Or(o.q.Steps, steps), steps), false
+		for _, op := range ops {
+			trial.keys[keyOf(op.In)] = true
+		}
+		if trial.answer().Verdict == history.Pass {
+			o.notes.assume(suggestionOfInitial(start))
+			return
+		}
+	}
+}
+
+func suggestionOfInitial(value string) string {
+	return "the initial value is not " + value + "; the history passes with --initial " + value
+}

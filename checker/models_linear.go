@@ -21,6 +21,9 @@ type nothing struct{}
 // failure.
 type mismatchedReply struct{}
 
+// unchecked is the output of an operation that the model accepts and that constrains nothing.
+type unchecked struct{}
+
 // objects collects the operations that a linear model checks.
 type objects struct {
 	name, words string
@@ -28,12 +31,13 @@ type objects struct {
 	check       func(o *objects) linear.Report
 	q           Question
 
-	ops    []linear.Op // without the failed ones
-	failed int
-	keys   map[string]bool // of the independent objects; collected only for Question.Initial
-	named  history.Value   // the key that a value itself contains, if any
-	other  []Example       // replies that do not match their requests
-	notes  eventNotes
+	ops     []linear.Op // without the failed ones
+	failed  int
+	skipped int             // operations whose output is unchecked
+	keys    map[string]bool // of the independent objects; collected only for Question.Initial
+	named   history.Value   // the key that a value itself contains, if any
+	other   []Example       // replies that do not match their requests
+	notes   eventNotes
 
 	registers registerFacts
 }
@@ -58,6 +62,10 @@ func (o *objects) add(c call) error {
 	}
 	if err != nil {
 		return err
+	}
+	if _, skip := out.(unchecked); skip {
+		o.skipped++
+		return nil
 	}
 	if _, other := out.(mismatchedReply); other {
 		o.other = append(o.other, mismatchExample(c))
@@ -128,14 +136,16 @@ func isConditional(in any) bool {
 	return false
 }
 
-// answer checks the collected operations. If all of them failed, the history passes, as in Knossos: a failed operation did
-// not happen, and an object without operations is linearizable. If some took effect but none returned an observation, no
-// reply could have been wrong, so the verdict is unknown.
+// answer checks the collected operations. An object on which all operations failed is linearizable; the splitter
+// decides whether the whole history is then unknown. If some operations took effect but none returned an observation,
+// no reply could have been wrong, so the verdict is unknown.
 func (o *objects) answer() (a Judgement) {
 	defer func() { a.Assumptions = o.notes.sentences() }()
 	switch {
 	case len(o.other) > 0:
 		return mismatchFailure(o.other)
+	case len(o.ops) == 0 && o.skipped > 0:
+		return Judgement{Result: history.Doubted("no operation that %s checks took effect", o.name)}
 	case len(o.ops) == 0:
 		return Judgement{Result: history.Passed("every operation failed, so none took effect (%s)",
 			plural(o.failed, "operation"))}
@@ -143,6 +153,11 @@ func (o *objects) answer() (a Judgement) {
 	if o.q.Initial != nil {
 		o.q.Initial = new(spelled(*o.q.Initial, o.ops))
 		o.fill()
+	}
+	starts := o.likelyStarts()
+	var original []linear.Op // o.check modifies o.ops
+	if len(starts) > 0 {
+		original = slices.Clone(o.ops)
 	}
 	report := o.check(o)
 	a.Result = report.Result()
@@ -153,6 +168,7 @@ func (o *objects) answer() (a Judgement) {
 			"and no other reply shows the state of the %s", plural(len(o.ops), "operation"), o.name)
 	case a.Verdict == history.Fail:
 		a.Picture = report.Picture
+		o.suggestInitial(starts, original)
 	case a.Verdict == history.Undetermined && o.q.over() == nil:
 		a.Reason += fmt.Sprintf("; --model %s needs a higher --budget than %d", o.name, cmp.Or(o.q.Steps, defaultSearchSteps))
 	}

@@ -140,10 +140,17 @@ func lease(o *objects, c call) (in, out any, err error) {
 	switch c.f {
 	case "acquire", "take":
 		token, whole := c.answered.Int()
+		if granted, is := c.answered.Bool(); is && !granted {
+			o.notes.note(c.at, "an ok "+c.f+" with the value false had no effect, and is not checked")
+			return nil, unchecked{}, nil
+		}
 		if c.Outcome == history.OK && !whole {
 			return nil, nil, c.wrong("an integer token or the type fail, not %s", c.answered)
 		}
 		return linear.Take{Key: c.key}, token, nil
+	case "release":
+		o.notes.note(c.at, "a release does not affect fencing tokens, and is not checked")
+		return nil, unchecked{}, nil
 	case "use", "write":
 		if token, whole := c.asked.Int(); whole {
 			in = linear.Use{Key: c.key, Token: token}

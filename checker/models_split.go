@@ -17,6 +17,7 @@ type splitter struct {
 	keys   []string
 	pieces map[string]piece
 	seen   int // operations
+	ok     int // operations that succeeded
 
 	origin *history.Origin
 	notes  eventNotes
@@ -193,6 +194,7 @@ func (s *splitter) add(op *history.Op) error {
 	s.seen++
 	if op.Outcome == history.OK {
 		c.at = out
+		s.ok++
 	}
 	if s.paired && lacksRequest(op) && isRead(c.f) {
 		return nil // the result of the read is irrelevant
@@ -249,6 +251,10 @@ const wantSameKey = "the key of the invocation, %s, not %s"
 // judgement returns the verdict on the whole history, with all assumptions.
 func (s *splitter) judgement() Judgement {
 	a := s.answer()
+	if a.Verdict == history.Pass && s.ok == 0 {
+		a.Result = history.Doubted("there is nothing to judge: no operation succeeded (%s)", plural(s.seen, "operation"))
+		a.Holds, a.Broken = nil, nil
+	}
 	if a.Verdict == history.Pass && s.uninvoked != nil {
 		if why, doubtful := s.dependsOnStart(); doubtful {
 			a.Result = history.Doubted("the completion in %s has no invocation, so its start time is unknown%s",

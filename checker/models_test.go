@@ -123,7 +123,7 @@ func TestAHistoryIsReadAsTheQuestionSays(t *testing.T) {
 		{"unless it was refused", "cas-register", failedCAS, checker.Question{Mismatch: true}, history.Fail, "refused"},
 		{"the nemesis alone is nothing to judge", "register", nemesis, checker.Question{}, history.Undetermined, "nothing to judge"},
 		{"nor is an empty file", "list-append", "", checker.Question{}, history.Undetermined, "nothing to judge"},
-		{"where all failed nothing happened", "register", allFailed, checker.Question{}, history.Pass, "none took effect"},
+		{"nothing succeeded", "register", allFailed, checker.Question{}, history.Undetermined, "no operation succeeded"},
 		{"failed transactions are nothing to judge", "list-append", `{:type :fail, :process 0, :value [[:append :x 1]]}`, checker.Question{}, history.Undetermined, "nothing to judge"},
 		{"the total of a bank is what its reads have", "bank", bank, checker.Question{}, history.Pass, ""},
 		{"unless it is given", "bank", bank, checker.Question{Initial: &total}, history.Fail, "total of 8"},

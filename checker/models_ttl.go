@@ -16,9 +16,12 @@ func ttlModel() Model {
 }
 
 // ttlReader reads the operations on leases.
-type ttlReader struct{}
+type ttlReader struct {
+	origin *history.Origin
+}
 
-func (*ttlReader) read(c call, p *premises) (any, error) {
+func (t *ttlReader) read(c call, p *premises) (any, error) {
+	t.origin = c.at.Origin
 	action := slices.Index([]string{LeaseGrant: "grant", LeaseRenew: "renew", LeaseRevoke: "revoke", LeaseQuery: "alive"}, c.f)
 	if action < 0 {
 		return nil, errUnknownOperation
@@ -95,14 +98,14 @@ func readLeaseTerms(v history.Value, op *LeaseOp) bool {
 	return read(v.Get("ttl"), &op.TTL) && op.TTL > 0 && read(v.Get("grace"), &op.Grace) && read(v.Get("tolerance"), &op.Tolerance)
 }
 
-func (*ttlReader) check(h *history.History, p *premises) history.Result {
+func (t *ttlReader) check(h *history.History, p *premises) history.Result {
 	p.assume("times that are whole numbers are nanoseconds, no clock was wrong, and no fault extended a lease")
 	c := Leases{View: viewed[LeaseOp]}
 	gone := c.StayGone(h)
 	if gone.Verdict == history.Fail {
 		return gone
 	}
-	if !spansATTL(h) {
+	if !t.origin.TimesHaveUnit() && !spansATTL(h) {
 		return history.Doubted("the operations on each lease span less than 10%% of its TTL; " +
 			"the events need times in nanoseconds, as dates, or with a unit")
 	}

@@ -163,6 +163,7 @@ func readOurs(from source, o *Origin) ([]Op, error) {
 		}
 		ops, at = append(ops, op), append(at, placeOf(p.at))
 	}
+	o.all.unitTimes = true // the format defines them as nanoseconds
 	return inJepsen(ops, at, o), nil
 }
 

@@ -33,6 +33,10 @@ func (o *Origin) Assumptions() []string {
 	return list
 }
 
+// TimesHaveUnit reports whether the files state the unit of all their times, as dates and durations do. Call it only
+// after the last operation was read.
+func (o *Origin) TimesHaveUnit() bool { return o != nil && o.all.unitTimes && !o.all.bareTimes }
+
 // Line names a line of the file: "line 7", or "line 7 of b.edn" if the history has several files.
 func (o *Origin) Line(n int) string {
 	if o == nil || o.name == "" {
@@ -63,6 +67,8 @@ type notes struct {
 	sentences  []string
 	ignored    []string // the sentences about fields that only Jepsen.Body has
 	bodiesRead bool
+	unitTimes  bool // some time has a known unit
+	bareTimes  bool // some event has no time, or a number without a unit
 	tallies    [len(noteTexts)]struct {
 		n, line int
 		origin  *Origin

@@ -134,6 +134,11 @@ func (p *pairing) feedSorted(sources []eventSource) error {
 // they are ordered by timestamp, events with equal timestamps are simultaneous.
 func (p *pairing) tick(e *jepsenEvent) error {
 	t := e.time
+	if t.hasUnit {
+		e.origin.all.unitTimes = true
+	} else if !t.known() || t.compare(stamp{}) != 0 { // 0 is the same time in every unit
+		e.origin.all.bareTimes = true
+	}
 	switch {
 	case !t.known() && (t.form == noStamp || p.order == ByLines):
 		if e.indexed && e.index < p.index {
@@ -152,7 +157,7 @@ func (p *pairing) tick(e *jepsenEvent) error {
 		}
 	case t.form != p.previous.form && p.order != ByLines:
 		return e.origin.refuse(e.at, wantSameForm)
-	case p.order == ByTimes && t == p.previous:
+	case p.order == ByTimes && t.compare(p.previous) == 0:
 		return nil
 	}
 	at := time.Duration(t.whole - p.epoch)

@@ -111,7 +111,7 @@ func inJepsen(ops []Op, at []place, from *Origin) []Op {
 				a.Value = keyed(in, out)
 			}
 		}
-		if f, other := repliesTo(in, out); other && op.Outcome == OK {
+		if f, other := repliesTo(in, out); other && op.Outcome == OK && !errorIsResult(in, out) {
 			a.F = f
 		}
 		op.In, op.Out = j, nil
@@ -141,6 +141,23 @@ func declines(out Value) bool {
 func repliesTo(in, out Value) (f string, other bool) {
 	f, named := strings.CutSuffix(out.Get("type").Text(), "_ok")
 	return f, (named || f == "error") && f != in.Get("type").Text() && f != in.Get("f").Text()
+}
+
+// errorIsResult reports whether a reply is one of Maelstrom's errors that are valid results: a read found no key, or
+// the element of an add exists already.
+func errorIsResult(in, out Value) bool {
+	const keyNotFound, keyExists = 20, 21
+	code, _ := out.Get("code").Int()
+	if out.Get("type").Text() != "error" {
+		return false
+	}
+	switch in.Get("type").Text() {
+	case "read", "poll", "list_committed_offsets":
+		return code == keyNotFound
+	case "add", "broadcast":
+		return code == keyExists && in.Get("delta").Kind == Nil
+	}
+	return false
 }
 
 func keyed(in, v Value) Value {

@@ -14,6 +14,7 @@ type stamp struct {
 	whole    int64 // in the unit of the file; nanoseconds if the text has a unit
 	fraction int32 // billionths of that unit
 	form     stampForm
+	hasUnit  bool // the text is a date, a time of day or a duration
 }
 
 type stampForm uint8
@@ -102,16 +103,16 @@ func parseStamp(text string) stamp {
 			return s
 		}
 		if d, err := time.ParseDuration(text); err == nil {
-			return stamp{whole: int64(d), form: numberStamp}
+			return stamp{whole: int64(d), form: numberStamp, hasUnit: true}
 		}
 	}
 	for _, layout := range dateLayouts {
 		if t, err := time.Parse(layout, text); err == nil && t.Year() > 1677 && t.Year() < 2262 {
-			return stamp{whole: t.UnixNano(), form: dateStamp}
+			return stamp{whole: t.UnixNano(), form: dateStamp, hasUnit: true}
 		}
 	}
 	if t, err := time.Parse(time.TimeOnly, text); err == nil {
-		return stamp{whole: int64(t.Sub(time.Date(0, 1, 1, 0, 0, 0, 0, time.UTC))), form: numberStamp}
+		return stamp{whole: int64(t.Sub(time.Date(0, 1, 1, 0, 0, 0, 0, time.UTC))), form: numberStamp, hasUnit: true}
 	}
 	return stamp{form: badStamp}
 }

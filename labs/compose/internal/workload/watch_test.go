@@ -12,7 +12,7 @@ import (
 	"faultlab/labs"
 )
 
-// A memoryFeed is a correct change feed. Its revisions are not consecutive, and several changes may share one.
+// A memoryFeed is a correct change feed. Its revisions are not consecutive, and several keys may share one.
 type memoryFeed struct {
 	events [][3]int64 // a delete has the value 0
 	floor  int64      // the events before this revision are compacted
@@ -45,7 +45,8 @@ func (f *memoryFeed) apply(in invocation) any {
 		return nil
 	}
 	revision := f.last()
-	if !f.open || len(f.events)%3 != 0 {
+	changed := slices.ContainsFunc(f.events, func(e [3]int64) bool { return e[0] == revision && e[1] == in.Key })
+	if !f.open || len(f.events)%3 != 0 || changed {
 		revision += 1 + in.Key%3
 	}
 	f.events, f.open = append(f.events, [3]int64{revision, in.Key, in.Value}), true
