@@ -32,7 +32,7 @@ lab can audit the disks of its nodes, those verdicts are printed too, as F1 and 
 With --model, check judges history files. lab list checkers shows each model's operations.
 The model may also be your own, in a Starlark file whose name ends in .star.
 A file may be Jepsen's history.edn, history.txt or jepsen.log, the same events as JSON,
-Porcupine's operations or events as JSON, or a run folder or its history.jsonl. It may be
+Porcupine's operations or events as JSON, or a run folder of lab or Jepsen. It may be
 UTF-8 or UTF-16, plain or gzipped; - is standard input. Each file is a separate history,
 unless --merge is given. The exit status is that of the worst verdict.
 
@@ -70,7 +70,7 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 					return usage.Errorf("--check cannot be used with --model: " +
 						"it selects among the guarantees of a saved run")
 				}
-				return a.judgeFiles(c.Context(), &ask, out.Formats, out.Quiet, args)
+				return a.judgeFiles(c.Context(), &ask, &out, args)
 			}
 			for _, name := range historyFlagNames {
 				if c.Flags().Changed(name) {

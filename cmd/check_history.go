@@ -18,6 +18,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/checker/txn"
 	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 )
@@ -192,14 +193,11 @@ type historyResult struct {
 
 // judgeFiles judges each file, and prints its result as soon as it is known. A file that cannot be read is reported on
 // standard error, and the other files are still judged.
-func (a *app) judgeFiles(ctx context.Context, q *historyFlags, formats []string, quiet bool, files []string) error {
+func (a *app) judgeFiles(ctx context.Context, q *historyFlags, out *output.Writer, files []string) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(100)) // a history may be large
 	m, question, err := q.validate()
 	if err != nil {
 		return err
-	}
-	if len(formats) > 1 || len(formats) == 1 && formats[0] != "text" && formats[0] != "json" {
-		return usage.Errorf("--format %s: with --model, give one format, text or json", strings.Join(formats, " --format "))
 	}
 	if len(files) == 0 {
 		return usage.Errorf("no history given: name one or more files, or - for standard input")
@@ -211,7 +209,11 @@ func (a *app) judgeFiles(ctx context.Context, q *historyFlags, formats []string,
 	if err != nil {
 		return err
 	}
-	asJSON := len(formats) == 1 && formats[0] == "json"
+	if err := out.Open(a.out, a.screen); err != nil {
+		return err
+	}
+	defer out.Discard()
+	var results []output.History
 	count := map[history.Verdict]int{}
 	unreadable := 0
 	histories := [][]string{files}
@@ -224,26 +226,37 @@ func (a *app) judgeFiles(ctx context.Context, q *historyFlags, formats []string,
 		switch {
 		case errors.As(err, &bad):
 			unreadable++
+			results = append(results, output.History{
+				File: strings.Join(names, " + "), Verdict: history.Undetermined, Reason: bad.Error(),
+			})
 			fmt.Fprintf(a.err, "lab: %s\n", bad)
 			continue
 		case err != nil:
 			return err
 		}
 		count[found.Verdict]++
-		if err := a.printHistoryResult(found, asJSON); err != nil {
-			return usage.Errorf("cannot write to standard output: %w", usage.Cause(err))
+		result, err := found.printable()
+		if err != nil {
+			return err
 		}
+		if err := out.PrintHistory(result); err != nil {
+			return err
+		}
+		results = append(results, result)
 		if err := drawn.draw(found, a.err); err != nil {
 			return err
 		}
 	}
-	if len(histories) > 1 && !asJSON && !quiet {
-		line := fmt.Sprintf("%d files: %d pass, %d fail, %d unknown",
+	summary := ""
+	if len(histories) > 1 && !out.Quiet {
+		summary = fmt.Sprintf("%d files: %d pass, %d fail, %d unknown",
 			len(files), count[history.Pass], count[history.Fail], count[history.Undetermined])
 		if unreadable > 0 {
-			line += fmt.Sprintf(", %d could not be read", unreadable)
+			summary += fmt.Sprintf(", %d could not be read", unreadable)
 		}
-		fmt.Fprintln(a.out, line)
+	}
+	if err := out.PrintHistories(m.Name, results, summary); err != nil {
+		return err
 	}
 	switch {
 	case unreadable > 0:
@@ -342,13 +355,26 @@ func openHistory(name string) (io.ReadCloser, error) {
 		return io.NopCloser(os.Stdin), nil
 	}
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		path = filepath.Join(name, historyFile)
+		path = historyIn(name)
 	}
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, usage.Errorf("cannot read %s: %w", path, usage.Cause(err))
 	}
 	return file, nil
+}
+
+// historyIn returns the path of the history in a run folder of lab, Jepsen or Maelstrom.
+func historyIn(folder string) string {
+	for _, name := range []string{historyFile, "history.edn", "history.json", "history.txt", "jepsen.log"} {
+		for _, suffix := range []string{"", ".gz"} {
+			path := filepath.Join(folder, name+suffix)
+			if _, err := os.Stat(path); err == nil {
+				return path
+			}
+		}
+	}
+	return filepath.Join(folder, historyFile)
 }
 
 // historyError returns the error for an unreadable file. For a syntax error it gives the file, line, column and
@@ -370,12 +396,12 @@ func nonNil[T any](list []T) []T {
 	return list
 }
 
-func (a *app) printHistoryResult(j historyResult, asJSON bool) error {
-	if asJSON {
-		enc := json.NewEncoder(a.out)
-		enc.SetEscapeHTML(false)
-		return enc.Encode(j)
-	}
+// printable returns the result with its text and its JSON.
+func (j historyResult) printable() (output.History, error) {
+	var encoded strings.Builder
+	enc := json.NewEncoder(&encoded)
+	enc.SetEscapeHTML(false)
+	err := enc.Encode(j)
 	line := fmt.Sprintf("%-7s %s: %s", j.Verdict, escape.Line(j.File), strings.ReplaceAll(j.Reason, "\n", " "))
 	if len(j.Broken) > 0 {
 		line += "; violated: " + strings.Join(j.Broken, ", ")
@@ -386,6 +412,5 @@ func (a *app) printHistoryResult(j historyResult, asJSON bool) error {
 	for _, assumption := range j.Assumptions {
 		line += "\n        assumed: " + escape.Line(assumption)
 	}
-	_, err := fmt.Fprintln(a.out, line)
-	return err
+	return output.History{File: j.File, Verdict: j.Verdict, Reason: j.Reason, Text: line + "\n", JSON: encoded.String()}, err
 }

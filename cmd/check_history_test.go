@@ -88,6 +88,9 @@ func TestPublicHistoriesGetTheirVerdicts(t *testing.T) {
 		if *k.Valid {
 			want = Held
 		}
+		if text, err := os.ReadFile(public(t, k.File)); err == nil && !regexp.MustCompile(`"ok"|:ok`).Match(text) {
+			want = Unknown // Knossos accepts a history in which no operation succeeded
+		}
 		check(t, want, append(args, public(t, k.File))...)
 	}
 	if took := time.Since(start); took > 20*time.Second {
@@ -340,7 +343,10 @@ func TestJudgingFilesEndsWithTheStatusOfTheWorst(t *testing.T) {
 		{"register --order index x", Usage, "", `unknown --order "index"`},
 		{"register - -", Usage, "", "- is given twice"},
 		{"register --budget -1 x", Usage, "", "--budget -1"},
-		{"register --format junit x", Usage, "", "one format, text or json"},
+		{"register --format xml x", Usage, "", `unknown format "xml"`},
+		{"register --format junit register-fail.jsonl", Failed, `failures="1"`, ""},
+		{"register --format github register-fail.jsonl", Failed, "::error title=register", ""},
+		{"register --format markdown register-fail.jsonl", Failed, "### register: fail", ""},
 		{"register --consistency serializable x", Usage, "", "for transactions"},
 		{"register --anomalies G0 x", Usage, "", "register has no named anomalies"},
 		{"list-append --consistency serialisable x", Usage, "", `unknown consistency model "serialisable": did you mean serializable?`},
@@ -520,5 +526,19 @@ func TestLogsOfClientsAreJudgedByTheirTimes(t *testing.T) {
 		if status != c.want || !strings.Contains(out+errs, c.says) {
 			t.Errorf("%s: status %d, want %d\n%s%s", c.args, status, c.want, out, errs)
 		}
+	}
+}
+
+func TestJepsenFolderIsCheckedIntoAResultFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const events = `{:process 0, :type :invoke, :f :read} {:process 0, :type :ok, :f :read, :value 0}`
+	if err := os.WriteFile("history.edn", []byte(events), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	status, out, errs := lab(t, "check", "--model", "register", "--format", "json=result.json", ".")
+	var result historyResult
+	readJSON(t, "result.json", &result)
+	if status != Held || !strings.HasPrefix(out, "pass") || result.Verdict != history.Pass {
+		t.Errorf("status %d, %+v\n%s%s", status, result, out, errs)
 	}
 }
