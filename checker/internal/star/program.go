@@ -5,6 +5,7 @@ package star
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -114,7 +115,9 @@ func Load(name string, source []byte) (*Program, error) {
 		return nil, p.syntaxError(text, err)
 	}
 	rejects := p.prepare(file)
+	instrument(file)
 	builtins := predeclared()
+	maps.Copy(builtins, meterFunctions())
 	compiled, err := starlark.FileProgram(file, builtins.Has)
 	if err != nil {
 		return nil, p.syntaxError(text, err)
@@ -123,6 +126,11 @@ func Load(name string, source []byte) (*Program, error) {
 	globals, err := compiled.Init(thread, builtins)
 	if err != nil {
 		return nil, p.explain(err, thread, 1, "")
+	}
+	for _, name := range globals.Keys() {
+		if deepSize(globals[name]) > maxCallWork { // Freeze would visit all of it
+			return nil, p.bugAt(1, "%s: %v", name, errTooMuchWork)
+		}
 	}
 	globals.Freeze()
 	if err := p.bind(globals); err != nil {
@@ -228,6 +236,7 @@ func (p *Program) syntaxError(text string, err error) error {
 func newThread() *starlark.Thread {
 	thread := &starlark.Thread{Print: func(*starlark.Thread, string) {}}
 	thread.SetMaxExecutionSteps(maxCallSteps)
+	thread.SetLocal(meterKey, &meter{})
 	return thread
 }
 
@@ -235,6 +244,9 @@ func newThread() *starlark.Thread {
 func (p *Program) call(f *starlark.Function, args ...starlark.Value) (starlark.Value, error) {
 	thread := newThread()
 	v, err := starlark.Call(thread, f, args, nil)
+	if err == nil && deepSize(v) > maxCallWork {
+		err = fmt.Errorf("its result is invalid: %w, or is too large", errTooDeep)
+	}
 	if err != nil {
 		return nil, p.explain(err, thread, int(f.Position().Line), ", in "+f.Name()+arguments(args))
 	}
