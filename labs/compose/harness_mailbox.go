@@ -147,7 +147,7 @@ func (m *mailbox) withViolation(err error) error {
 func (c *cluster) checkMailbox(ctx context.Context) {
 	if c.MailboxIsPolled() {
 		c.system.noteOnce("FUSE is not available, so two processes that open the SDK's output within milliseconds of each " +
-			"other may overwrite assertions; see docs/guides/antithesis.md")
+			"other may overwrite assertions, and a kill loses those that the C++ SDK has buffered; see docs/guides/antithesis.md")
 	}
 	for _, id := range c.Having(ctx, sdk.VendorLibrary) {
 		why := "has " + sdk.VendorLibrary + ", so an SDK there may send lab nothing; use an image without that file"

@@ -54,11 +54,16 @@ func (m *mounted) Create(ctx context.Context, _ string, flags, _ uint32,
 	out *fuse.EntryOut) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
 	f := &file{sink: m}
 	h, openFlags, errno := f.Open(ctx, flags)
-	out.Mode = fileMode
+	out.Mode, out.Blksize = fileMode, blockSize
 	return m.NewPersistentInode(ctx, f, fs.StableAttr{Mode: fuse.S_IFREG}), h, openFlags, errno
 }
 
-const fileMode = 0o666
+const (
+	fileMode = 0o666
+	// blockSize is the st_blksize of a file in bytes. The stdio of glibc takes it as the size of its buffer, so a
+	// program that never flushes holds back at most the line end, and a SIGKILL loses no line.
+	blockSize = 1
+)
 
 type file struct {
 	fs.Inode
@@ -67,7 +72,7 @@ type file struct {
 
 // Getattr implements fs.NodeGetattrer.
 func (f *file) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut) syscall.Errno {
-	out.Mode = fileMode
+	out.Mode, out.Blksize = fileMode, blockSize
 	return 0
 }
 
@@ -102,6 +107,15 @@ func (h *handle) Write(_ context.Context, data []byte, _ int64) (uint32, syscall
 // Read implements fs.FileReader.
 func (h *handle) Read(context.Context, []byte, int64) (fuse.ReadResult, syscall.Errno) {
 	return fuse.ReadResultData(nil), 0
+}
+
+// Ioctl implements fs.FileIoctler. The stdio of musl ignores blockSize, but flushes each line of a file on which
+// TIOCGWINSZ succeeds.
+func (h *handle) Ioctl(_ context.Context, request uint32, _ uint64, _, _ []byte) (int32, syscall.Errno) {
+	if request == unix.TIOCGWINSZ {
+		return 0, 0
+	}
+	return 0, syscall.ENOTTY
 }
 
 // Fsync implements fs.FileFsyncer.

@@ -7,7 +7,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 // collect opens a sink, calls write with the path of one of its files, and returns the sorted lines.
@@ -89,4 +92,21 @@ func TestOnFUSEProgramsThatOpenOneFileAtOnceDoNotOverwriteEachOther(t *testing.T
 	if want := []string{"first program", "second program", `{"a":{}}`, `{"b":1}`}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestOnFUSEAFileKeepsStdioFromBufferingLines(t *testing.T) {
+	collect(t, Mount, func(_ Sink, path string) {
+		for _, file := range []string{"new", "existing"} {
+			f := truncated(t, path)
+			if _, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ); err != nil {
+				t.Errorf("TIOCGWINSZ on the %s file: %v", file, err)
+			}
+			info, err := f.Stat()
+			if err != nil {
+				t.Error(err)
+			} else if size := info.Sys().(*syscall.Stat_t).Blksize; size != 1 {
+				t.Errorf("the %s file has the block size %d", file, size)
+			}
+		}
+	})
 }
