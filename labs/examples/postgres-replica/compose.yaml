@@ -5,8 +5,9 @@ services:
     command: postgres -c synchronous_standby_names=* -c synchronous_commit=${synchronous_commit:-local}
     environment:
       POSTGRES_HOST_AUTH_METHOD: trust
+      PGDATA: &data /var/lib/postgresql/pgdata # the default changed in version 18
     volumes:
-      - primary:/var/lib/postgresql/data
+      - primary:/var/lib/postgresql
       - ./allow-replication.sh:/docker-entrypoint-initdb.d/allow-replication.sh:ro
     healthcheck: &ready
       test: pg_isready --host 127.0.0.1 --username postgres
@@ -16,6 +17,7 @@ services:
   replica:
     image: ${POSTGRES_IMAGE:-postgres:15}
     user: postgres
+    environment: {PGDATA: *data}
     command:
       - sh
       - -ec
@@ -24,7 +26,7 @@ services:
         chmod 700 $$PGDATA
         exec postgres
     volumes:
-      - replica:/var/lib/postgresql/data
+      - replica:/var/lib/postgresql
     healthcheck: *ready
     depends_on:
       primary: {condition: service_healthy}

@@ -7,7 +7,7 @@ RUN chmod 755 /usr/local/bin/docker-entrypoint.sh \
  && ln -s /usr/lib/postgresql/$version/bin/* /usr/local/bin \
  && echo "listen_addresses = '*'" >> /usr/share/postgresql/$version/postgresql.conf.sample \
  && mkdir /docker-entrypoint-initdb.d \
- && install -d -o postgres -g postgres -m 1777 $PGDATA /var/run/postgresql
+ && install -d -o postgres -g postgres -m 1777 /var/lib/postgresql $PGDATA /var/run/postgresql
 VOLUME /var/lib/postgresql/data
 EXPOSE 5432
 STOPSIGNAL SIGINT
