@@ -65,9 +65,9 @@ func (l *loading) checkService(s types.ServiceConfig, field string) {
 	case s.Image == "" && s.Build == nil && hasProgram:
 		l.reject(field, "", `on containers the service needs "image" or "build"; %s applies with --on sim`, programKey)
 	case s.Image == "" && s.Build == nil && s.Provider == nil:
-		l.reject(field, "", `the service needs "image" or "build"`)
+		l.reject(field, "", `the service needs "image" or "build"%s`, l.unsetInImage(s.Name))
 	case s.Image != "" && !isImage(s.Image):
-		l.reject(field+".image", "", "%q is not a valid image name", s.Image)
+		l.reject(field+".image", "", "%q is not a valid image name%s", s.Image, l.unsetInImage(s.Name))
 	}
 	if s.Build != nil && s.Build.Dockerfile != "" && s.Build.DockerfileInline != "" {
 		l.reject(field+".build.dockerfile_inline", "", `remove either this key or "dockerfile"`)
@@ -99,6 +99,26 @@ func (l *loading) checkService(s types.ServiceConfig, field string) {
 			l.reject(field+".tmpfs", v.Target, "%q is also the target of a volume", v.Target)
 		}
 	}
+}
+
+// unsetInImage returns the end of an error message that names the unset variables in the image of a service, or "".
+func (l *loading) unsetInImage(service string) (text string) {
+	at := l.documents.locate("services."+service+".image", "")
+	for _, d := range l.documents {
+		d.root.walk(func(n *node) {
+			if n.at != at || n.key != "image" {
+				return
+			}
+			for _, m := range variable.FindAllStringSubmatch(n.text, -1) {
+				name := m[1] + m[2]
+				clause := "the variable " + name + " is not set"
+				if _, set := d.variables[name]; name != "" && !set && !strings.Contains(text, clause) {
+					text += ", and " + clause
+				}
+			}
+		})
+	}
+	return strings.Replace(text, ", and", ":", 1)
 }
 
 func isImage(name string) bool {
