@@ -56,6 +56,7 @@ require (
 	golang.org/x/tools v0.52.0 // go/packages, which reads the nodes' code for cmd/mutants
 	gonum.org/v1/gonum v0.17.0 // in tests, the distributions that tell how often an experiment of the recommender is decided wrongly
 	google.golang.org/grpc v1.83.2 // the etcd adapter's connection, without the retry interceptor of clientv3
+	google.golang.org/protobuf v1.36.12 // protowire, for the few messages of a BuildKit session
 )
 
 require (
@@ -146,7 +147,6 @@ require (
 	golang.org/x/time v0.16.0 // indirect
 	google.golang.org/genproto/googleapis/api v0.0.0-20260803160001-6ac0973c030d // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260803160001-6ac0973c030d // indirect
-	google.golang.org/protobuf v1.36.12 // indirect
 	honnef.co/go/tools v0.8.2 // indirect
 	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78 // indirect
 )

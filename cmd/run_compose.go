@@ -111,6 +111,7 @@ func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (la
 		return labs.Lab{}, err
 	}
 	o.Clients, o.Command = max(f.clients, 0), f.args
+	o.PlanOnly = f.print
 	o.Automatic = !c.Flags().Changed("on")
 	o.Simulated = !o.Automatic && f.on == simulatedComposeRuntime.name
 	f.compose.namesRuntime = !o.Automatic

@@ -395,3 +395,12 @@ func TestValuesOfSetMayHaveCommasAndQuotes(t *testing.T) {
 		t.Errorf("after joining: %q", got)
 	}
 }
+
+func TestAPlanIsPrintedWithoutBuildingAnImage(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const services = "services:\n  db: {build: {dockerfile_inline: NONSENSE}}\n  tests: {build: {dockerfile_inline: NONSENSE}}\n"
+	for _, settings := range []string{"", "x-lab: {workload: set, client: {service: tests, command: client}}\n"} {
+		put(t, "compose.yaml", services+settings)
+		wantAll(t, typeWith(t, t.Context(), nil, Held, "lab run compose.yaml --nemesis kill --print-plan"), "kind: kill")
+	}
+}

@@ -36,6 +36,8 @@ type Options struct {
 	Interactive bool
 	// Manual means that there is no client, workload or command: the caller drives the system.
 	Manual bool
+	// PlanOnly means that the caller only draws a plan. Load then builds no image and starts no container.
+	PlanOnly bool
 
 	Progress func(step string) // is called with each step of start-up, from any goroutine; may be nil
 	Note     func(text string) // is called with one-line notices for the user; may be nil

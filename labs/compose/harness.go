@@ -62,6 +62,11 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 		o.Note("the simulator runs no test commands, so the services must generate their own load")
 		return h, "", nil
 	}
+	builds := func(name string) bool { return s.file.Project.Services[name].Build != nil }
+	if o.PlanOnly && slices.ContainsFunc(s.file.Project.ServiceNames(), builds) {
+		o.Note("no image is built, so the plan may target services with test commands; list those in x-lab.spare")
+		return h, "", nil
+	}
 	files, unseen, err := docker.ListFiles(ctx, s.file.Project, harness.Root, named, o.Progress)
 	commands, notes := harness.Find(files)
 	if len(commands) > 0 && len(unseen) > 0 {

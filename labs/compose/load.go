@@ -84,6 +84,20 @@ func (s *System) check(ctx context.Context) error {
 	if err := s.checkCalledNames(); err != nil {
 		return &labs.Invalid{Err: err}
 	}
+	if s.options.PlanOnly && !s.Simulated() && s.file.Settings.Client.Service != "" {
+		s.options.Note("the client's container is not started, so the plan assumes that the client has no leader function")
+		s.about.calledFunctions(func(_, name string) { s.about.Config.Defined = append(s.about.Config.Defined, name) })
+	} else if err := s.checkClient(ctx, validate); err != nil {
+		return err
+	}
+	if err := s.checkFaultSettings(s.about.ground()); err != nil {
+		return &labs.Invalid{Err: err}
+	}
+	return nil
+}
+
+// checkClient inspects the client, and checks that it has the functions that the workload and the faults call.
+func (s *System) checkClient(ctx context.Context, validate func(field string) error) error {
 	if err := s.inspectClient(ctx); err != nil {
 		return err
 	}
@@ -91,9 +105,6 @@ func (s *System) check(ctx context.Context) error {
 		return err
 	}
 	if err := s.checkCalledFunctions(); err != nil {
-		return &labs.Invalid{Err: err}
-	}
-	if err := s.checkFaultSettings(s.about.ground()); err != nil {
 		return &labs.Invalid{Err: err}
 	}
 	return nil

@@ -14,8 +14,8 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/compose-spec/compose-go/v2/types"
@@ -167,34 +167,72 @@ func (c *Compose) buildImage(ctx context.Context, s *service) (string, error) {
 		AuthConfigs: allCredentials(), Platforms: parsePlatform(s.config.Platform),
 	}
 	maps.Copy(options.Labels, config.Labels)
-	attempt := func() (string, error) {
-		files, err := buildContext(config)
-		if err != nil {
-			return "", s.startError("cannot be built: %v", err)
-		}
-		defer files.Close()
-		var tail []string
-		log := textLines(func(line string) { tail = appendTail(tail, line) })
-		id, err := c.engine.runBuild(ctx, files, log, options)
-		if log.flush(); err != nil {
-			return "", &StartError{Service: string(s.id), Why: "cannot be built: " + engineMessage(err), Log: tail}
-		}
-		return id, nil
+	recipe, _, err := readDockerfile(config)
+	if err != nil {
+		return "", s.startError("cannot be built: %v", err)
 	}
-	id, err := attempt()
-	if failed, is := errors.AsType[*StartError](err); is && needsBuildKit(failed.Why) {
-		options.Version = build.BuilderBuildKit
-		if id, err = attempt(); errors.As(err, &failed) {
-			failed.Why += "\nif docker compose build works, give the service an image name and pull_policy: never"
-		}
+	if id, end, err := c.engine.openSession(ctx, options.AuthConfigs); err == nil {
+		defer end()
+		options.Version, options.SessionID = build.BuilderBuildKit, id
+	} else if needsBuildKit.Match(recipe) {
+		return "", s.startError("cannot be built: its Dockerfile has a heredoc or a platform argument, "+
+			"and the engine offers no BuildKit: %s", engineMessage(err))
 	}
-	return id, err
+	files, err := buildContext(config)
+	if err != nil {
+		return "", s.startError("cannot be built: %v", err)
+	}
+	if options.SessionID != "" {
+		files, options.Dockerfile = withoutAdditions(files, config)
+	}
+	defer files.Close()
+	var tail []string
+	log := textLines(func(line string) { tail = appendTail(tail, line) })
+	id, err := c.engine.runBuild(ctx, files, log, options)
+	if log.flush(); err != nil {
+		why := "cannot be built: " + engineMessage(err) +
+			"\nif docker compose build works, give the service an image name and pull_policy: never"
+		return "", &StartError{Service: string(s.id), Why: why, Log: tail}
+	}
+	return id, nil
 }
 
-// needsBuildKit reports whether the engine's classic builder may have failed on syntax that only BuildKit knows.
-func needsBuildKit(message string) bool {
-	return strings.Contains(message, "BuildKit") || strings.Contains(message, "parse error") ||
-		strings.Contains(message, "failed to parse platform")
+// needsBuildKit matches the parts of a Dockerfile that the classic builder gets wrong without an error.
+var needsBuildKit = regexp.MustCompile(`(?m)^[^#\n]*(<<-?["']?[A-Za-z_]|\b(TARGET|BUILD)(PLATFORM|OS|ARCH|VARIANT)\b)`)
+
+// readDockerfile returns the text and the path of the Dockerfile of a build.
+func readDockerfile(config *types.BuildConfig) (recipe []byte, path string, err error) {
+	if path = cmp.Or(config.Dockerfile, "Dockerfile"); !filepath.IsAbs(path) {
+		path = filepath.Join(config.Context, path)
+	}
+	if config.DockerfileInline != "" {
+		return []byte(config.DockerfileInline), path, nil
+	}
+	if recipe, err = os.ReadFile(path); err != nil {
+		return nil, "", fmt.Errorf("read the Dockerfile: %w", err)
+	}
+	return recipe, path, nil
+}
+
+// withoutAdditions adapts the result of buildContext to BuildKit, which removes no file from an archive. It also
+// returns the name of the Dockerfile in the new archive. A Dockerfile at the top of the context keeps its name.
+func withoutAdditions(files io.ReadCloser, config *types.BuildConfig) (io.ReadCloser, string) {
+	remove := func(string, *tar.Header, io.Reader) (*tar.Header, []byte, error) { return nil, nil, nil }
+	changes := map[string]archive.TarModifierFunc{".dockerignore": remove}
+	name := sentDockerfile
+	recipe, path, err := readDockerfile(config)
+	if err == nil && config.DockerfileInline == "" && filepath.Dir(path) == filepath.Clean(config.Context) {
+		name = filepath.Base(path)
+		changes[sentDockerfile], changes[name] = remove, regularFile(recipe)
+	}
+	return archive.ReplaceFileTarWrapper(files, changes), name
+}
+
+// regularFile returns a modifier that adds or replaces a file in an archive.
+func regularFile(text []byte) archive.TarModifierFunc {
+	return func(string, *tar.Header, io.Reader) (*tar.Header, []byte, error) {
+		return &tar.Header{Typeflag: tar.TypeReg, Mode: 0o644}, text, nil
+	}
 }
 
 // sentDockerfile is the name of the Dockerfile in the archive that the engine receives.
@@ -206,15 +244,9 @@ func buildContext(config *types.BuildConfig) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the build context: %w", err)
 	}
-	path := cmp.Or(config.Dockerfile, "Dockerfile")
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(dir, path)
-	}
-	recipe := []byte(config.DockerfileInline)
-	if len(recipe) == 0 {
-		if recipe, err = os.ReadFile(path); err != nil {
-			return nil, fmt.Errorf("read the Dockerfile: %w", err)
-		}
+	recipe, path, err := readDockerfile(config)
+	if err != nil {
+		return nil, err
 	}
 	ignore, err := os.ReadFile(path + ".dockerignore")
 	if errors.Is(err, fs.ErrNotExist) {
@@ -233,14 +265,9 @@ func buildContext(config *types.BuildConfig) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the build context: %w", err)
 	}
-	file := func(text []byte) archive.TarModifierFunc {
-		return func(string, *tar.Header, io.Reader) (*tar.Header, []byte, error) {
-			return &tar.Header{Typeflag: tar.TypeReg, Mode: 0o644}, text, nil
-		}
-	}
-	// The engine removes these two files before COPY if .dockerignore lists them.
+	// The classic builder removes these two files before COPY if .dockerignore lists them.
 	return archive.ReplaceFileTarWrapper(files, map[string]archive.TarModifierFunc{
-		sentDockerfile:  file(recipe),
-		".dockerignore": file([]byte(sentDockerfile + "\n.dockerignore\n")),
+		sentDockerfile:  regularFile(recipe),
+		".dockerignore": regularFile([]byte(sentDockerfile + "\n.dockerignore\n")),
 	}), nil
 }

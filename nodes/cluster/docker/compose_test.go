@@ -492,7 +492,7 @@ services:
   b: {<<: *idle, image: "127.0.0.1:1/app"}
   c: {command: sleep 3600, build: {context: app, dockerfile_inline: "FROM shell-standin\nCOPY --chmod=711 kept /"}}
 `, docker.ComposeOptions{Images: []string{shellImage}})
-	s.want("a", "ls -A /app; cat /word; echo x >/data/f", "kept built")
+	s.want("a", "ls -A /app; cat /word; echo x >/data/f", ".lab.Dockerfile kept built")
 	s.want("b", "cat /word", "built")
 	s.want("c", "stat -c %a /kept", "711")
 	for _, step := range [][2]string{{shellImage, "x"}, {"", "x built"}} {

@@ -69,6 +69,10 @@ func readMessages(reply io.Reader, log io.Writer) (id string, err error) {
 			return "", errors.New(m.Error.Message)
 		}
 		io.WriteString(log, m.Stream)
+		var trace []byte
+		if m.ID == buildTrace && m.Aux != nil && json.Unmarshal(*m.Aux, &trace) == nil {
+			writeStepOutput(log, trace)
+		}
 		var built struct{ ID string }
 		if m.Aux != nil && json.Unmarshal(*m.Aux, &built) == nil {
 			id = cmp.Or(built.ID, id)
