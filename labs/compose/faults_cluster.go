@@ -37,6 +37,8 @@ func (c *cluster) Obstacle(f nemesis.Fault) string {
 	switch finished := slices.IndexFunc(f.Nodes, c.Finished); {
 	case c.system.about.Harness != nil && finished >= 0:
 		return "service " + string(f.Nodes[finished]) + " has finished; list it in x-lab.spare"
+	case known && !slices.ContainsFunc(f.Nodes, func(id nodes.ID) bool { return !c.Finished(id) }):
+		return "service " + string(f.Nodes[0]) + " has finished; list it in x-lab.spare"
 	case f.Kind == "power-loss":
 		return c.noDisk(targets, false)
 	case f.Kind == "disk":

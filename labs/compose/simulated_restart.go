@@ -26,6 +26,8 @@ type simulatedService struct {
 	job       bool // it must finish before the cluster is ready
 	mayFinish bool // exit status 0 is its normal end
 
+	possibleJob bool // see docker.ComposeOptions.PossibleJobs
+
 	lives    int           // the number of its processes so far
 	launched time.Duration // when the last one started, on a clock that Begin does not reset
 	wanted   bool          // no fault has killed it, and it has not finished
@@ -65,6 +67,9 @@ func (c *simulated) Boot(_ context.Context, id nodes.ID) error {
 	s := c.service(id)
 	if s == nil {
 		return fmt.Errorf("boot %s: no such service", id)
+	}
+	if s.finished {
+		return nil
 	}
 	if s.wanted && !c.Running(id) {
 		c.output.note(c.Now(), id, "lab: starting it again, because a fault has ended")
@@ -127,7 +132,9 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 		Status: e.Status, Restarts: s.exits.Restarts(s.config.Restart, e.Status), Log: slices.Clone(c.output.tails[id]),
 	}
 	note := func(text string) { c.output.note(c.Now(), id, "lab: "+text) }
-	if e.Status == 0 && (s.job || s.mayFinish && !exit.Restarts) {
+	remains := func(other *simulatedService) bool { return other != s && !other.job && !other.finished }
+	mayFinish := s.mayFinish || s.possibleJob && slices.ContainsFunc(c.services, remains)
+	if e.Status == 0 && (s.job || mayFinish && !exit.Restarts) {
 		s.wanted, s.finished = false, true
 		note("finished with status 0")
 		return

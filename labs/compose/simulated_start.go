@@ -75,6 +75,7 @@ func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []g
 		c.services = append(c.services, &simulatedService{
 			id: service.ID, config: s.file.Project.Services[name], args: service.Program.Args,
 			job: !keepsRunning, mayFinish: slices.Contains(s.file.Settings.Spare, name),
+			possibleJob: slices.Contains(s.possibleJobs(), service.ID),
 		})
 	}
 	options := gosim.Options{

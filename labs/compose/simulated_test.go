@@ -367,3 +367,14 @@ func TestAnUpgradeSwitchesToAnotherGoProgram(t *testing.T) {
 		t.Errorf("b has no program to upgrade to, but it started %d times", starts)
 	}
 }
+
+func TestASimulatedJobThatNothingAwaitsRunsOnce(t *testing.T) {
+	s, _ := loadSimulated(t, `services:
+  a: {command: server}
+  job: {command: server -lifetime 100ms}
+`+setClient+"  nodes: a", nil)
+	run := mustSimulate(t, s, 20*time.Second, "restart-all")
+	if job, a := strings.Count(logOf(run, "job"), "started at"), strings.Count(logOf(run, "a"), "started at"); job != 1 || a < 2 {
+		t.Errorf("the job started %d times, and the server %d times", job, a)
+	}
+}

@@ -79,6 +79,9 @@ type ComposeOptions struct {
 	StartWithin time.Duration
 	// Spare lists the services for which an exit with status 0 is a normal end.
 	Spare []nodes.ID
+	// PossibleJobs lists the services that may turn out to be one-shot jobs. Such a service has finished if it exits
+	// with status 0, its restart policy does not apply, no command has run in it, and another service has not finished.
+	PossibleJobs []nodes.ID
 	// Images are checked and pulled at the start, for later calls of [Compose.Use].
 	Images []string
 	// Mailbox, if it is not nil, gives each service a folder for messages to lab.

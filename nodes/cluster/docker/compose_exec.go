@@ -38,6 +38,7 @@ func (c *Compose) Exec(ctx context.Context, id nodes.ID, command Command) (statu
 	}
 	c.mu.Lock()
 	container, able := s.container, s.process.running() && !s.paused
+	s.commanded = s.commanded || c.begun
 	c.mu.Unlock()
 	if able {
 		status, err = c.engine.exec(ctx, container, command)

@@ -65,15 +65,26 @@ func (c *Compose) KillAll(_ context.Context, ids []nodes.ID) error {
 }
 
 // Boot starts a service that is down. It returns when the process exists, without waiting for the health check.
+// A service that has finished stays down.
 func (c *Compose) Boot(ctx context.Context, id nodes.ID) error { return c.BootAll(ctx, []nodes.ID{id}) }
 
 // BootAll boots services concurrently.
 func (c *Compose) BootAll(_ context.Context, ids []nodes.ID) error {
 	return c.operate("boot", ids, func(ctx context.Context, s *service) error {
+		if isClosed(s.finished) {
+			return nil
+		}
 		c.mu.Lock()
 		s.exits = ExitCount{} // as after docker start, the restart policy applies afresh
 		c.mu.Unlock()
-		return c.launch(ctx, s)
+		before := s.container
+		if err := c.launch(ctx, s); err != nil || s.container == before {
+			return err
+		}
+		if err := c.runPostStart(ctx, s); err != nil { // an active fault may be the cause, so the run goes on
+			c.log(s, err.Why)
+		}
+		return nil
 	})
 }
 

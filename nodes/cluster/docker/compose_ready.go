@@ -86,10 +86,13 @@ func (c *Compose) startServices(ctx context.Context) error {
 		if err := c.firstLaunch(ctx, s); err != nil {
 			return err
 		}
-		close(s.started)
-		c.reportWaiting()
 		ctx, cancel := context.WithDeadline(ctx, deadline)
 		defer cancel()
+		if err := c.runPostStart(ctx, s); err != nil {
+			return err
+		}
+		close(s.started)
+		c.reportWaiting()
 		err := c.awaitReady(ctx, s, true)
 		if late, is := errors.AsType[*notReady](err); is {
 			why := late.Error()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -61,7 +62,8 @@ type service struct {
 	process   *process // the latest; nil before the first
 	wanted    bool     // no fault has killed it, and it has not finished
 	paused    bool
-	pauses    int // how often a pause has started or ended
+	commanded bool // a command has run in it since Begin, and may have told it to exit
+	pauses    int  // how often a pause has started or ended
 	exits     ExitCount
 	tail      []string // the last lines of output
 
@@ -245,6 +247,7 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 	exit.Log = s.lastLines()
 	exit.Restarts = s.exits.Restarts(s.config.Restart, exit.Status)
 	mayFinish := s.mayFinish || c.options.Harness && (!c.begun || c.Elapsed() < setupEnds)
+	mayFinish = mayFinish || c.isPossibleJob(s)
 	if exit.Status == 0 && (s.job || mayFinish && !exit.Restarts) {
 		s.wanted = false
 		if !isClosed(s.finished) {
@@ -264,6 +267,12 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 	if exit.Restarts {
 		c.background.Go(func() { c.restartAfter(delay, s, p) })
 	}
+}
+
+// isPossibleJob applies the rule of ComposeOptions.PossibleJobs. The caller holds c.mu.
+func (c *Compose) isPossibleJob(s *service) bool {
+	remains := func(other *service) bool { return other != s && !other.job && !isClosed(other.finished) }
+	return slices.Contains(c.options.PossibleJobs, s.id) && !s.commanded && slices.ContainsFunc(c.services, remains)
 }
 
 // restartAfter waits for delay and restarts a service whose process p has exited, unless a fault kills or boots the

@@ -65,6 +65,8 @@ func TestComposeStartThatFailsNamesTheCauseAndLeavesNothing(t *testing.T) {
 		{name: "never", service: `image: "127.0.0.1:1/none", pull_policy: never`, words: []string{"pull_policy is never"}},
 		{name: "build", service: `build: {dockerfile_inline: "FROM shell-standin\nRUN echo $$((6*7)); false"}`,
 			words: []string{"service a cannot be built", "    42"}},
+		{name: "hook", service: `<<: *idle, post_start: [{command: "false"}]`,
+			words: []string{"hook 1 exited with status 1"}},
 		{name: "port", service: `<<: *idle, ports: ["` + taken.Addr().String() + `:80"]`,
 			options: docker.ComposeOptions{FilePorts: true}, words: []string{"in use", taken.Addr().String()}},
 	} {
@@ -251,4 +253,46 @@ func TestComposeLeavesNothingAfterSIGKILL(t *testing.T) {
 		t.Fatalf("the process printed %q and had %q", line, before)
 	}
 	poll(t, "everything is removed", func() bool { return len(leftBy(t, victim.Process.Pid)) == 0 })
+}
+
+func TestComposeRunsAJobAndAHookOnce(t *testing.T) {
+	needShell(t, false)
+	s := up(t, t.TempDir(), `
+services:
+  a:
+    <<: *idle
+    volumes: ["vol:/v"]
+    post_start: [{command: "sh -c 'echo $$WORD >>log'", working_dir: /v, environment: {WORD: hook}}]
+  job: {<<: *idle, command: "sh -c 'echo job >>/v/log'", volumes: ["vol:/v"], depends_on: [a]}
+volumes: {vol: {}}
+`, docker.ComposeOptions{PossibleJobs: []nodes.ID{"job"}})
+	s.until("the job finishes", func() bool { return s.Finished("job") })
+	must(t, s.KillAll(t.Context(), []nodes.ID{"a", "job"}))
+	must(t, s.BootAll(t.Context(), []nodes.ID{"a", "job"}))
+	must(t, s.Run(s.Elapsed()+time.Second))
+	s.want("a", "cat /v/log", "hook job")
+}
+
+func TestComposeBuildsWithBuildKitAndItsPlatformArguments(t *testing.T) {
+	needShell(t, false)
+	dir := t.TempDir()
+	docker.WriteFiles(t, dir, map[string]string{
+		"Dockerfile": "FROM shell-standin\nRUN false\n" +
+			"FROM shell-standin\nARG TARGETOS\nCOPY . /app\nRUN echo $TARGETOS >/os",
+	})
+	s := up(t, dir, `services: {a: {build: ., command: sleep 3600}}`, docker.ComposeOptions{})
+	s.want("a", "cat /os; ls -A /app", "linux Dockerfile")
+}
+
+func TestComposeBuildPullsItsBaseImageWithTheUsersLogin(t *testing.T) {
+	needShell(t, false)
+	host := mockRegistry(t)
+	auth := base64.StdEncoding.EncodeToString([]byte("ann:secret"))
+	t.Setenv("DOCKER_AUTH_CONFIG", fmt.Sprintf(`{"auths":{%q:{"auth":%q}}}`, host, auth))
+	// The step outlasts the first health check of the session.
+	recipe := "FROM " + host + "/app\n" + `RUN ["/busybox", "sleep", "7"]`
+	text := fmt.Sprintf(`services: {a: {build: {dockerfile_inline: %q}}}`, recipe)
+	if s := up(t, t.TempDir(), text, docker.ComposeOptions{}); !s.Running("a") {
+		t.Error("the service does not run")
+	}
 }

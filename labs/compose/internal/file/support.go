@@ -19,7 +19,8 @@ var accepted = map[string]string{
 		init read_only tty stdin_open stop_signal stop_grace_period cap_add cap_drop security_opt sysctls ulimits
 		shm_size mem_limit mem_reservation memswap_limit mem_swappiness oom_score_adj oom_kill_disable pids_limit
 		cpus cpu_shares cpu_quota cpu_period cpuset privileged devices pid ipc
-		annotations attach develop expose labels label_file logging`,
+		annotations attach develop expose labels label_file logging post_start`,
+	"services.*.post_start.*": "command user working_dir environment",
 	"services.*.build": `context dockerfile dockerfile_inline args target network extra_hosts shm_size no_cache pull
 		labels tags cache_from cache_to platforms provenance sbom`,
 	"services.*.deploy": `replicas resources restart_policy mode
@@ -44,7 +45,6 @@ var alternatives = map[string]string{
 	"volumes_from":   "mount a named volume in both services",
 	"external_links": "add the other container as a service, or use extra_hosts",
 	"pre_start":      "use a service that the others depend on with service_completed_successfully",
-	"post_start":     "use a service that depends on this one, or the client's setup function",
 	"external":       `give the content with "file"`,
 	"subpath":        "use a separate volume",
 }
