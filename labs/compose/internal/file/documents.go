@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/compose-spec/compose-go/v2/types"
 	"go.yaml.in/yaml/v4"
 )
@@ -123,6 +122,9 @@ var remote = regexp.MustCompile(`^([a-zA-Z][a-zA-Z0-9+.-]+://|git@|github\.com/)
 // follow adds the files that d names under "include" and "extends", and then d itself. Relative paths are resolved
 // against dir. The parameter chain lists the files that led to d.
 func (l *loading) follow(d document, dir string, chain []string) error {
+	if err := l.checkExpansion(d.root, d.variables); err != nil {
+		return err
+	}
 	chain = append(slices.Clip(chain), d.root.at.path)
 	for _, service := range d.root.child("services").fields() {
 		name := service.child("extends").child("file")
@@ -240,8 +242,4 @@ func (d document) reference(name *node, dir string) (string, error) {
 	default:
 		return path, nil
 	}
-}
-
-func interpolate(text string, variables types.Mapping) (string, error) {
-	return template.SubstituteWithOptions(text, variables.Resolve, template.WithoutLogging)
 }

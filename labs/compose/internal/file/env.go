@@ -23,28 +23,45 @@ func (l *loading) readEnv(path string, into, outer types.Mapping) error {
 	}
 	text += "\n"
 	missed := map[string]bool{}
-	parse := func(text string) (map[string]string, error) {
-		return dotenv.UnmarshalWithLookup(text, func(name string) (string, bool) {
-			value, ok := outer[name]
-			if !ok {
-				value, ok = into[name]
-			}
-			missed[name] = !ok
-			return value, ok
-		})
-	}
-	variables, err := parse(text)
-	lines := slices.Collect(strings.Lines(text))
-	if err != nil {
-		// The parser's own count of lines skips comments. The invalid entry starts after the longest valid prefix.
-		const maxSearched = 2000
-		valid := min(len(lines)-1, maxSearched)
-		for ; valid > 0; valid-- {
-			if _, err := parse(strings.Join(lines[:valid], "")); err == nil {
-				break
+	variables := types.Mapping{}
+	peek := func(name string) (string, bool) {
+		for _, m := range []types.Mapping{outer, into, variables} {
+			if value, ok := m[name]; ok {
+				return value, true
 			}
 		}
-		return position{path, valid + 1}.errorf("%s", mark.ReplaceAllString(firstLine(err.Error()), ""))
+		return "", false
+	}
+	lookup := func(name string) (string, bool) {
+		_, inOuter := outer[name]
+		_, inEarlier := into[name]
+		missed[name] = !inOuter && !inEarlier
+		return peek(name)
+	}
+	// Each entry is parsed by itself, so that its size is known before it is expanded. A quoted value may span lines.
+	lines := slices.Collect(strings.Lines(text))
+	var invalid error // why the lines from start on are not a complete entry
+	start := 0
+	for end, line := range lines {
+		if invalid != nil && !strings.ContainsAny(line, `"'`) {
+			continue
+		}
+		entry := strings.Join(lines[start:end+1], "")
+		if invalid == nil && strings.HasPrefix(strings.TrimSpace(line), "#") {
+			start++
+			continue
+		}
+		if err := l.expand(position{path, start + 1}, int64(len(entry))+expansion(entry, peek)); err != nil {
+			return err
+		}
+		var parsed map[string]string
+		if parsed, invalid = dotenv.UnmarshalWithLookup(entry, lookup); invalid == nil {
+			maps.Copy(variables, parsed)
+			start = end + 1
+		}
+	}
+	if invalid != nil {
+		return position{path, start + 1}.errorf("%s", mark.ReplaceAllString(firstLine(invalid.Error()), ""))
 	}
 	maps.Copy(into, variables)
 	l.inEnv = slices.AppendSeq(l.inEnv, maps.Keys(missed))

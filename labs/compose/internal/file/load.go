@@ -27,6 +27,7 @@ type loading struct {
 	bases     map[string]bool // the files that were read for extends
 	unset     map[string]bool // the variables that have a warning
 	inEnv     []string        // the variables that env files refer to
+	expanded  int64           // the bytes that the substitution of variables has handled
 	warnings  []string
 	problems  []error
 	simulated bool
@@ -59,6 +60,13 @@ func Load(ctx context.Context, paths []string, options Options) (*File, error) {
 	}
 	if details.Environment, err = l.environment(); err != nil {
 		return nil, err
+	}
+	for _, root := range roots {
+		if set := root.child(extension).child("set"); set != nil {
+			if err := l.checkExpansion(set, details.Environment); err != nil {
+				return nil, err
+			}
+		}
 	}
 	settings := newSettingsReader(l, roots, details.Environment)
 	for _, root := range roots {
