@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/charmap"
@@ -32,7 +33,7 @@ const byHand = "unpack the export yourself and give --all the folder"
 // [Submissions] does. It leaves out links. It refuses an export with a path that leaves the folder, or over the size limits.
 // Submissions from Gradescope are named by their students' email addresses, as in Gradescope's autograder.
 func Extract(ctx context.Context, export, to string) ([]Submission, error) {
-	root, err := extract(ctx, export, filepath.Join(to, "1"))
+	root, omitted, err := extract(ctx, export, filepath.Join(to, "1"))
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +43,7 @@ func Extract(ctx context.Context, export, to string) ([]Submission, error) {
 	}
 	if len(entries) == 1 && !entries[0].IsDir() && !fromPlatform(entries[0].Name()) {
 		if inner := filepath.Join(root, entries[0].Name()); isExport(inner) {
-			if root, err = extract(ctx, inner, filepath.Join(to, "2")); err != nil {
+			if root, omitted, err = extract(ctx, inner, filepath.Join(to, "2")); err != nil {
 				return nil, fmt.Errorf("%s: %w", entries[0].Name(), err)
 			}
 		}
@@ -50,6 +51,12 @@ func Extract(ctx context.Context, export, to string) ([]Submission, error) {
 	all, err := submissions(root, true)
 	for i := range all {
 		all[i].Warning = strings.ReplaceAll(all[i].Warning, root, export)
+		for _, path := range all[i].Paths {
+			if slices.ContainsFunc(omitted, func(o string) bool { return strings.HasPrefix(o, path+string(filepath.Separator)) }) {
+				warning := all[i].Student + ": a file was left out, because this file system cannot store its path"
+				all[i].Warning = strings.TrimSpace(all[i].Warning + "\n" + warning)
+			}
+		}
 	}
 	return all, err
 }
@@ -66,42 +73,49 @@ func isExport(file string) bool {
 	})
 }
 
-// extract unpacks a zip file into a new folder, and returns the folder that has the submissions.
-func extract(ctx context.Context, export, to string) (string, error) {
+// extract unpacks a zip file into a new folder, and returns the folder that has the submissions. It omits the
+// files whose paths the file system refuses, so that one student's file does not stop the whole class.
+func extract(ctx context.Context, export, to string) (root string, omitted []string, err error) {
 	z, err := zip.OpenReader(export)
 	if errors.Is(err, zip.ErrFormat) {
-		return "", errors.New("it is neither a folder nor a complete zip file")
+		return "", nil, errors.New("it is neither a folder nor a complete zip file")
 	}
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	defer z.Close()
 	if err := checkExport(z.File); err != nil {
-		return "", err
+		return "", nil, err
 	}
 	if err := os.Mkdir(to, 0o755); err != nil {
-		return "", err
+		return "", nil, err
 	}
 	for _, f := range z.File {
 		if err := ctx.Err(); err != nil {
-			return "", err
+			return "", nil, err
 		}
 		name := entryName(f)
 		if slices.Contains(strings.Split(name, "/"), "__MACOSX") || !f.Mode().IsRegular() && !f.Mode().IsDir() {
 			continue
 		}
-		err := extractEntry(f, filepath.Join(to, filepath.FromSlash(name)), strings.HasSuffix(name, "/"))
+		target := filepath.Join(to, filepath.FromSlash(name))
+		err := extractEntry(f, target, strings.HasSuffix(name, "/"))
+		if strings.Contains(name, "/") && (errors.Is(err, syscall.ENAMETOOLONG) || errors.Is(err, syscall.EINVAL)) {
+			omitted = append(omitted, target)
+			continue
+		}
 		if errors.Is(err, fs.ErrExist) {
-			return "", fmt.Errorf("two entries have the name %q; %s", name, byHand)
+			return "", nil, fmt.Errorf("two entries have the name %q; %s", name, byHand)
 		}
 		if inner := (*fs.PathError)(nil); errors.As(err, &inner) {
 			err = inner.Err // without the temporary path
 		}
 		if err != nil {
-			return "", fmt.Errorf("unpack %q: %w; %s", name, err, byHand)
+			return "", nil, fmt.Errorf("unpack %q: %w; %s", name, err, byHand)
 		}
 	}
-	return unwrapped(to)
+	root, err = unwrapped(to)
+	return root, omitted, err
 }
 
 // checkExport returns why the entries must not be unpacked. It can trust their sizes, because package zip reads no more
@@ -162,7 +176,22 @@ func entryName(f *zip.File) string {
 	if !utf8.ValidString(name) {
 		name, _ = charmap.CodePage437.NewDecoder().String(name)
 	}
-	return strings.ReplaceAll(name, `\`, "/")
+	parts := strings.Split(strings.ReplaceAll(name, `\`, "/"), "/")
+	for i, part := range parts {
+		parts[i] = shortName(part)
+	}
+	return strings.Join(parts, "/")
+}
+
+// shortName shortens a file name that is too long for Linux, which counts bytes where other systems count characters.
+// The result keeps the start and the end of the name, and has a checksum between them.
+func shortName(name string) string {
+	const maxBytes, head, tail = 255, 180, 40
+	if len(name) <= maxBytes {
+		return name
+	}
+	short := fmt.Sprintf("%s~%08x~%s", name[:head], crc32.ChecksumIEEE([]byte(name)), name[len(name)-tail:])
+	return strings.ToValidUTF8(short, "")
 }
 
 // unwrapped returns the folder that holds the submissions. It descends into the only subfolder of root if that

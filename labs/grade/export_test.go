@@ -137,3 +137,28 @@ func TestAnUnpackedGradescopeExportKeepsTheNamesOfItsSeeds(t *testing.T) {
 		t.Errorf("got %+v, %v", all, err)
 	}
 }
+
+func TestExtractSurvivesPathsThatTheFileSystemRefuses(t *testing.T) {
+	long := strings.Repeat("é", 200)
+	export := filepath.Join(t.TempDir(), "class.zip")
+	text := zipOf(t, "ada/"+long+"1.txt", "x", "ada/"+long+"2.txt", "y",
+		"bob/main.py", "x", "bob/"+strings.Repeat("folder/", 1000)+"x", "x", "eve/main.py", "x")
+	if err := os.WriteFile(export, []byte(text), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	all, err := Extract(t.Context(), export, t.TempDir())
+	if err != nil || len(all) != 3 {
+		t.Fatalf("got %v, error %v", all, err)
+	}
+	if files, _ := filepath.Glob(filepath.Join(all[0].Paths[0], "*.txt")); len(files) != 2 {
+		t.Errorf("ada has the files %q, want two", files)
+	}
+	for _, s := range all {
+		if (s.Warning != "") != (s.Student == "bob") {
+			t.Errorf("%s has the warning %q", s.Student, s.Warning)
+		}
+		if _, why, err := s.Unpack(t.TempDir()); why != "" || err != nil {
+			t.Errorf("unpack the submission of %s: %q, error %v", s.Student, why, err)
+		}
+	}
+}
