@@ -40,7 +40,7 @@ func TestSharedReleasedFilesOpen(t *testing.T) {
 		t.Skip("it judges a run of every design")
 	}
 	archives, _ := filepath.Glob(root + "/../shared/released/*.tar.xz")
-	nested, _ := filepath.Glob(root + "/../shared/released/*/*.tar.xz")
+	nested, _ := filepath.Glob(root + "/../shared/released/*/*.tar.*")
 	if archives = append(archives, nested...); len(archives) == 0 {
 		t.Skip("../shared/released is not beside this repository")
 	}
@@ -66,7 +66,7 @@ func openArchive(t *testing.T, archive string) (formats []string) {
 		if err != nil || d.Name() == "latest" {
 			return err
 		}
-		if d.IsDir() && !exists(filepath.Join(path, "run.json")) {
+		if d.IsDir() && !exists(filepath.Join(path, "run.json")) || isProjectSource(d) {
 			return nil
 		}
 		format, open := formatOf(path, d)
@@ -81,6 +81,13 @@ func openArchive(t *testing.T, archive string) (formats []string) {
 		t.Fatal(err)
 	}
 	return formats
+}
+
+// isProjectSource reports whether a file belongs to a user's project or to a handout, and has no format of lab.
+func isProjectSource(d fs.DirEntry) bool {
+	sources := []string{".go", ".mod", ".py", ".md", ".sh"}
+	names := []string{"protocol.schema.json", "run_autograder", "pack", "grade.yml"}
+	return slices.Contains(sources, filepath.Ext(d.Name())) || slices.Contains(names, d.Name())
 }
 
 func exists(path string) bool {
@@ -101,6 +108,8 @@ func formatOf(path string, d fs.DirEntry) (string, func(*testing.T, string)) {
 		return "coverage", openCoverage
 	case name == "assignment.yaml":
 		return "assignment", openAssignment
+	case name == "compose.yaml":
+		return "compose file", openCompose
 	case filepath.Base(filepath.Dir(path)) == "regress":
 		return "regression", openRegression
 	case filepath.Ext(name) == ".yaml":
@@ -215,6 +224,10 @@ func openAssignment(t *testing.T, path string) {
 	if _, err := grade.Read(path); err != nil {
 		t.Error(err)
 	}
+}
+
+func openCompose(t *testing.T, path string) {
+	runLab(t, []int{cmd.Held}, "run", path, "--on", "sim", "--nemesis", "none", "--time", "5s")
 }
 
 // openRegression runs a regression file. The samples switch a known bug on, so they must still fail.
