@@ -66,6 +66,9 @@ func Main(labs ...labs.Lab) int {
 		debug:    os.Getenv("LAB_DEBUG") != "",
 		progress: terminal.Is(os.Stderr) || os.Getenv(progressEnv) != "",
 	}
+	if terminal.Is(os.Stdin) && terminal.Is(os.Stderr) {
+		a.keyboard = os.Stdin
+	}
 	return a.run(ctx, os.Args[1:])
 }
 
@@ -74,6 +77,7 @@ type app struct {
 	labs     []labs.Lab
 	name     string // as it was typed: "./lab"
 	out, err io.Writer
+	keyboard io.Reader // the answers to questions on err; nil unless a user is at the terminal
 	screen   terminal.Screen
 	progress bool // err is a terminal
 	debug    bool // print the stack of an internal error

@@ -117,6 +117,9 @@ func (a *app) prepareReplay(ctx context.Context, dir, build string, f replayFlag
 	if r.debugger, err = f.debug.debugger(dir, saved, lab, slices.Sorted(maps.Keys(r.checkpoints.Digests))); err != nil {
 		return nil, err
 	}
+	if err := a.confirmPrograms(ctx, dir, saved, lab, f.hostAccess, quiet); err != nil {
+		return nil, err
+	}
 	if lab.Description != nil {
 		var system *composeSystem
 		if system, r.options, err = a.reloadCompose(ctx, dir, saved, lab, f.hostAccess, quiet); err != nil {

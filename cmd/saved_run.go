@@ -74,6 +74,9 @@ func (a *app) readers() []labs.Lab { return append(slices.Clip(a.labs), compose.
 // again.
 func (a *app) restartable(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
 	hostAccess, quiet bool) (*labs.Run, labs.Lab, error) {
+	if err := a.confirmPrograms(ctx, dir, saved, lab, hostAccess, quiet); err != nil {
+		return nil, lab, err
+	}
 	from, simulator, program := *saved, runtimes[0], saved.Options.Program
 	if lab.Description != nil {
 		system, o, err := a.reloadCompose(ctx, dir, saved, lab, hostAccess, quiet)

@@ -114,6 +114,9 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		return usage.Errorf("cannot shrink %s: runs with --on %s are not deterministic; "+
 			"use --save to keep it as a regression, or shrink a simulated run", dir, where.name)
 	}
+	if err := a.confirmPrograms(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
+		return err
+	}
 	if err := st.Open(lab.Name); err != nil {
 		return err
 	}

@@ -19,6 +19,9 @@ const defaultAttempts = 12
 // shrinkCompose shrinks a failed run of a compose file on fresh containers.
 func (a *app) shrinkCompose(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
 	out *output.Writer, st store.Store, f shrinkFlags) error {
+	if err := a.confirmPrograms(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
+		return err
+	}
 	system, o, err := a.reloadCompose(ctx, dir, saved, lab, f.hostAccess, out.Quiet)
 	if err != nil {
 		return err

@@ -1,0 +1,44 @@
+package store
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"faultlab/labs"
+)
+
+// IsOwn reports whether this user's lab saved the run in this folder. A folder that was moved, or whose run.json was
+// changed, does not count. The owner of the files proves nothing, because whoever unpacks an archive owns them.
+func IsOwn(dir string) bool {
+	path, err := ownerMark(dir)
+	if err == nil {
+		_, err = os.Stat(path)
+	}
+	return err == nil
+}
+
+// markOwn records that this user saved the run in dir. It ignores errors: without the mark, lab only asks a question.
+func markOwn(dir string) {
+	if path, err := ownerMark(dir); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+		_ = os.WriteFile(path, nil, 0o600)
+	}
+}
+
+// ownerMark returns the path of an empty file in the user's cache that is named after a run folder and its run.json.
+func ownerMark(dir string) (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+	if dir, err = filepath.Abs(dir); err != nil {
+		return "", err
+	}
+	if dir, err = filepath.EvalSymlinks(dir); err != nil {
+		return "", err
+	}
+	run, err := labs.ReadFile(filepath.Join(dir, "run.json"))
+	name := fmt.Sprintf("%x", sha256.Sum256(append([]byte(dir+"\x00"), run...)))
+	return filepath.Join(cache, "faultlab", "runs", name), err
+}

@@ -1,0 +1,45 @@
+package compose
+
+import (
+	"context"
+	"strings"
+
+	"faultlab/labs"
+	"faultlab/labs/compose/internal/file"
+)
+
+// Programs describes everything that [Load] and a run would build or execute for these arguments, one line each.
+// It only reads the compose files.
+func Programs(ctx context.Context, paths []string, o Options) (lines []string, err error) {
+	f, err := file.Load(ctx, paths, file.Options{
+		Set: o.Set, Profiles: o.Profiles, AllowHostAccess: o.AllowHostAccess,
+		Simulated: o.Simulated, Automatic: o.Automatic,
+	})
+	if err != nil {
+		return nil, &labs.Invalid{Err: err}
+	}
+	for _, path := range f.Paths {
+		lines = append(lines, "compose file: "+path)
+	}
+	for _, name := range f.Project.ServiceNames() {
+		s := f.Project.Services[name]
+		source := "image " + s.Image
+		if program, ok := f.Programs[name]; ok && f.Simulated {
+			source = "Go program " + program.Package
+		} else if s.Build != nil {
+			source = "built from " + s.Build.Context
+		}
+		lines = append(lines, "service "+name+": "+source)
+	}
+	if client := f.Settings.Client; len(client.Command) > 0 {
+		where := "client on this machine: "
+		if client.Service != "" {
+			where = "client in " + client.Service + ": "
+		}
+		lines = append(lines, where+strings.Join(client.Command, " "))
+	}
+	if len(o.Command) > 0 {
+		lines = append(lines, "command on this machine: "+strings.Join(o.Command, " "))
+	}
+	return lines, nil
+}
