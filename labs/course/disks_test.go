@@ -13,7 +13,7 @@ func TestTheDiskModelDecidesWhichMissingFsyncsCostPoints(t *testing.T) {
 		passes               bool
 	}{
 		{"rewrites", "strict", "power loss", true},
-		{"renames-unsynced", "", "power loss", true},
+		{"renames-unsynced", "", "power loss", false}, // a commit does not wait for the data of a rename
 		{"renames-unsynced", "strict", "power loss", false},
 		{"renames-unsynced", "strict", "kills", true},
 		{"renames-only", "strict", "power loss", false},

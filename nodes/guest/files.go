@@ -64,11 +64,11 @@ func (m mount) OpenFile(name string, flag sys.Oflag, _ fs.FileMode) (sys.File, s
 		return nil, sys.EISDIR
 	case !x.Dir && flag&sys.O_DIRECTORY != 0:
 		return nil, sys.ENOTDIR
-	case flag&sys.O_TRUNC != 0 && writes && len(x.Data) > 0:
+	case flag&sys.O_TRUNC != 0 && writes && (len(x.Data) > 0 || m.folder.mode == crashfs.Ext4):
 		m.folder.do(change{kind: truncate, inode: x.Inode})
 	}
 	return &handle{
-		in: m.folder, file: x, writes: writes, add: flag&sys.O_APPEND != 0, sync: flag&(sys.O_SYNC|sys.O_DSYNC) != 0,
+		in: m.folder, file: x, writes: writes, add: flag&sys.O_APPEND != 0, syncs: flag & (sys.O_SYNC | sys.O_DSYNC),
 	}, 0
 }
 
@@ -180,10 +180,10 @@ type handle struct {
 	sys.UnimplementedFile
 	in     *folder
 	file   *crashfs.Node
-	at     int64 // the offset of the next read or write; for a folder, the number of entries returned
-	writes bool  // opened for writing
-	add    bool  // O_APPEND
-	sync   bool  // O_SYNC or O_DSYNC
+	at     int64     // the offset of the next read or write; for a folder, the number of entries returned
+	writes bool      // opened for writing
+	add    bool      // O_APPEND
+	syncs  sys.Oflag // O_SYNC, O_DSYNC or neither
 }
 
 func (h *handle) IsDir() (bool, sys.Errno)       { return h.file.Dir, 0 }
@@ -193,7 +193,8 @@ func (h *handle) Ino() (stat.Inode, sys.Errno)   { return stat.Inode(h.file.Inod
 func (h *handle) Dev() (uint64, sys.Errno)       { return 1, 0 }
 func (h *handle) Stat() (stat.Stat_t, sys.Errno) { return status(h.file), 0 }
 func (h *handle) Utimens(int64, int64) sys.Errno { return 0 }
-func (h *handle) Datasync() sys.Errno            { return h.Sync() }
+func (h *handle) Datasync() sys.Errno            { return h.sync(true) }
+func (h *handle) Sync() sys.Errno                { return h.sync(false) }
 
 // deleted reports whether the file's removal is durable. Such a file exists only for the handles that are open.
 func (h *handle) deleted() bool { return h.in.Node(h.file.Inode) == nil }
@@ -205,14 +206,19 @@ func (h *handle) Close() sys.Errno {
 	return 0
 }
 
-// Sync makes this file or folder durable. It returns at once, and the program's later messages wait for the disk.
-func (h *handle) Sync() sys.Errno {
+// sync is fsync, or fdatasync if dataOnly is set. It returns at once, and the program's later messages wait for the
+// disk.
+func (h *handle) sync(dataOnly bool) sys.Errno {
 	if h.in.disk.FailsFsync() {
 		h.in.do(change{kind: failedFsync, inode: h.file.Inode})
 		h.in.syncFailed = true
 		return sys.EIO
 	}
-	h.in.do(change{kind: fsync, inode: h.file.Inode})
+	c := change{kind: fsync, inode: h.file.Inode}
+	if dataOnly {
+		c.number = 1
+	}
+	h.in.do(c)
 	h.in.disk.Sync()
 	return 0
 }
@@ -298,8 +304,8 @@ func (h *handle) Pwrite(buf []byte, at int64) (int, sys.Errno) {
 	if h.in.do(change{kind: write, inode: h.file.Inode, number: uint64(at), data: buf}); h.deleted() {
 		h.file.WriteAt(buf, at)
 	}
-	if h.sync {
-		if errno := h.Sync(); errno != 0 {
+	if h.syncs != 0 {
+		if errno := h.sync(h.syncs == sys.O_DSYNC); errno != 0 {
 			return 0, errno
 		}
 	}

@@ -27,6 +27,7 @@ const (
 // makes the model drop unsynced changes.
 type folder struct {
 	*crashfs.Memory
+	mode crashfs.Mode
 	env  nodes.Env // the simulator's, which is the same value in every call
 	disk simulatedDisk
 
@@ -55,7 +56,7 @@ type change struct {
 	at        int64
 	inode     crashfs.Inode
 	entry, to crashfs.Entry
-	number    uint64 // an offset, a size, or the disk's count of outages
+	number    uint64 // an offset, a size, the disk's count of outages, or 1 for an fsync that is an fdatasync
 	seed      uint64 // of a power loss
 	data      []byte
 }
@@ -112,7 +113,7 @@ func openFolder(env nodes.Env, mode crashfs.Mode, seed uint64, t *tracer) *folde
 
 // replay returns the file system that a log describes.
 func replay(mode crashfs.Mode, snapshot []byte, records [][]byte) *folder {
-	f := &folder{Memory: crashfs.NewMemory(mode), snapshot: len(snapshot)}
+	f := &folder{Memory: crashfs.NewMemory(mode), mode: mode, snapshot: len(snapshot)}
 	if snapshot != nil {
 		var image string
 		pack.Read(snapshot, func(p *pack.Pack) { p.Number(&f.outages); p.Text(&image) })
@@ -194,7 +195,7 @@ func (f *folder) apply(c *change) (losses []crashfs.Loss) {
 	case closeFile:
 		err = f.Closed(c.inode)
 	case fsync:
-		err = f.Sync(c.inode)
+		err = f.Sync(c.inode, c.number == 1)
 	case failedFsync:
 		err = f.FailSync(c.inode)
 	case powerLoss:

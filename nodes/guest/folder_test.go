@@ -43,7 +43,7 @@ func (w wasiFS) with(name string, flags sys.Oflag, use func(sys.File) sys.Errno)
 
 func (w wasiFS) Write(name string, flags int, text string) error {
 	ours := sys.O_WRONLY | sys.O_CREAT
-	for theirs, flag := range map[int]sys.Oflag{os.O_APPEND: sys.O_APPEND, os.O_TRUNC: sys.O_TRUNC, os.O_SYNC: sys.O_DSYNC} {
+	for theirs, flag := range map[int]sys.Oflag{os.O_APPEND: sys.O_APPEND, os.O_TRUNC: sys.O_TRUNC, os.O_SYNC: sys.O_SYNC} {
 		if flags&theirs != 0 {
 			ours |= flag
 		}
@@ -162,8 +162,19 @@ func TestPowerLossTearsAnUnsyncedAppendOnce(t *testing.T) {
 			t.Errorf("seed %d: the node found %q, and after the next power loss %q", seed, found[0], found[1])
 		}
 	}
-	want := []string{"log=synced", "log=synced\x00\x00", "log=synced+", "log=synced+\x00", "log=synced++"}
+	want := []string{"log=synced", "log=synced\x00\x00", "log=synced++"}
 	if got := slices.Sorted(maps.Keys(seen)); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestFdatasyncDoesNotCommitARename(t *testing.T) {
+	w := newWASIFS(t, "ext4")
+	crashtest.Play(t, w, "append-sync a old; append-sync t tmp; rename t a; overwrite a new")
+	if err := errors.Join(w.with("a", sys.O_RDWR, sys.File.Datasync), w.PowerLoss(nil)); err != nil {
+		t.Fatal(err)
+	}
+	if got := crashtest.Read(t, w).String(); got != "a=old t=new" {
+		t.Errorf("got %q, want the new data under the old name", got)
 	}
 }

@@ -42,7 +42,7 @@ func newDisk(back string, mode crashfs.Mode) (*disk, error) {
 const everything crashfs.Inode = 0
 
 // sync serves the fsync of an inode, or a syncfs.
-func (d *disk) sync(ino crashfs.Inode) syscall.Errno {
+func (d *disk) sync(ino crashfs.Inode, kind crashfs.SyncKind) syscall.Errno {
 	d.mu.Lock()
 	slow := d.faults.Slow
 	d.mu.Unlock()
@@ -64,7 +64,7 @@ func (d *disk) sync(ino crashfs.Inode) syscall.Errno {
 		return errno(d.model.SyncAll())
 	}
 	defer d.store.closeIfIdle(ino)
-	return errno(d.model.Sync(ino))
+	return errno(d.model.Sync(ino, kind))
 }
 
 // advance passes the time since the mount to the crash model, and closes the files that the model no longer needs.
@@ -139,14 +139,17 @@ func lookup(path string) (name, error) {
 	return name{crashfs.Entry{Dir: dir.Inode, Name: filepath.Base(path)}, t}, err
 }
 
-// made records in the crash model that a path has been created.
-func (d *disk) made(path string) error {
+// made records in the crash model that a path has been created, as a hard link or for a new inode.
+func (d *disk) made(path string, link bool) error {
 	d.written = true
 	n, err := lookup(path)
 	if err != nil {
 		return err
 	}
-	return d.model.Linked(n.entry, n.target)
+	if link {
+		return d.model.Linked(n.entry, n.target)
+	}
+	return d.model.Created(n.entry, n.target)
 }
 
 // remove removes a file or an empty folder.

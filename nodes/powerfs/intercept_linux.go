@@ -24,9 +24,9 @@ func (d *disk) intercept(ctx context.Context, op Op, at *fs.Inode, name string) 
 }
 
 // fsync serves the fsync of a file or folder.
-func (d *disk) fsync(ctx context.Context, at *fs.Inode, ino crashfs.Inode) syscall.Errno {
+func (d *disk) fsync(ctx context.Context, at *fs.Inode, ino crashfs.Inode, kind crashfs.SyncKind) syscall.Errno {
 	if !d.intercept(ctx, Fsync, at, "") {
 		return syscall.EINTR
 	}
-	return d.sync(ino)
+	return d.sync(ino, kind)
 }

@@ -174,3 +174,40 @@ func TestAnUnknownModelIsRefused(t *testing.T) {
 		t.Error("the model xfs was mounted")
 	}
 }
+
+func TestFUSEReportsFallocateAndFdatasyncToTheModel(t *testing.T) {
+	fsync := func(_ mount, fd int) error { return unix.Fsync(fd) }
+	syncDir := func(m mount, _ int) error {
+		dir, err := os.Open(m.dir)
+		if err != nil {
+			return err
+		}
+		return errors.Join(dir.Sync(), dir.Close())
+	}
+	for _, c := range []struct {
+		name, want string
+		before     func(fd int) error // precedes the rename of t to a
+		after      func(m mount, fd int) error
+	}{
+		{"fsync", "a=new", unix.Fsync, fsync},
+		{"fdatasync", "a=old t=new", unix.Fsync, func(_ mount, fd int) error { return unix.Fdatasync(fd) }},
+		{"fallocate", "a=\x00\x00\x00\x00", func(fd int) error { return unix.Fallocate(fd, 0, 0, 4) }, syncDir},
+		{"a hole", "a=n\x00w", func(fd int) error {
+			return unix.Fallocate(fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 1, 1)
+		}, fsync},
+	} {
+		m := mountedAs(t, "ext4")
+		crashtest.Play(t, m, "append-sync a old; append t new")
+		err := m.with("t", os.O_RDWR, func(f *os.File) error {
+			fd := int(f.Fd())
+			return errors.Join(c.before(fd), m.Rename("t", "a"), c.after(m, fd))
+		})
+		if err != nil {
+			t.Fatalf("%s: %v", c.name, err)
+		}
+		lose(t, m.fs)
+		if got := crashtest.Read(t, m).String(); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}

@@ -56,7 +56,7 @@ func (f *FS) mount() error {
 	top.RootData.RootNode = top
 	long := time.Hour // only renewed changes the files from outside, and it remounts
 	root := fs.NewNodeFS(top, &fs.Options{NullPermissions: true, EntryTimeout: &long, AttrTimeout: &long})
-	conn, err := connect(f.at, root, func() syscall.Errno { return f.disk.sync(everything) })
+	conn, err := connect(f.at, root, func() syscall.Errno { return f.disk.sync(everything, crashfs.Fsync) })
 	if err != nil {
 		return fmt.Errorf("powerfs: mount %s: %w", f.at, err)
 	}

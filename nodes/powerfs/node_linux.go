@@ -35,14 +35,13 @@ func (n *node) changes(do func(d *disk) error) syscall.Errno {
 	return errno(do(n.disk))
 }
 
-// makes is like [node.changes], for an operation that creates a directory entry. It records the new entry in the crash
-// model.
+// makes is like [node.changes], for an operation that creates an inode. It records the new entry in the crash model.
 func (n *node) makes(name string, do func() syscall.Errno) syscall.Errno {
 	return n.changes(func(d *disk) error {
 		if e := do(); e != 0 {
 			return e
 		}
-		return d.made(n.path(name))
+		return d.made(n.path(name), false)
 	})
 }
 
@@ -66,7 +65,12 @@ func (n *node) Symlink(ctx context.Context, target, name string, out *fuse.Entry
 
 // Link creates a hard link.
 func (n *node) Link(ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut) (ch *fs.Inode, e syscall.Errno) {
-	e = n.makes(name, func() (e syscall.Errno) { ch, e = n.LoopbackNode.Link(ctx, target, name, out); return e })
+	e = n.changes(func(d *disk) error {
+		if ch, e = n.LoopbackNode.Link(ctx, target, name, out); e != 0 {
+			return e
+		}
+		return d.made(n.path(name), true)
+	})
 	return ch, e
 }
 
@@ -104,7 +108,8 @@ func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out 
 		}
 		first.(fs.FileReleaser).Release(ctx)
 		if missing != nil {
-			if err := d.made(path); err != nil {
+			flags &^= syscall.O_TRUNC // Linux does not truncate a new file
+			if err := d.made(path, false); err != nil {
 				return err
 			}
 		}
@@ -137,7 +142,7 @@ func (d *disk) handle(at *fs.Inode, path string, flags uint32) (*handle, error) 
 	st, err := stat(fd)
 	h := &handle{
 		LoopbackFile: fs.NewLoopbackFileFromOS(fd), disk: d, at: at, ino: crashfs.Inode(st.Ino),
-		always: flags&(syscall.O_SYNC|syscall.O_DSYNC) != 0,
+		always: flags&(syscall.O_SYNC|syscall.O_DSYNC) != 0, dataOnly: flags&syscall.O_SYNC != syscall.O_SYNC,
 	}
 	if err == nil && mode == os.O_RDWR {
 		h.file, err = d.store.addWriter(h.ino, fd)
@@ -232,7 +237,7 @@ func (l *listing) Releasedir(context.Context, uint32) { l.Close() }
 
 // Fsyncdir makes the folder durable.
 func (l *listing) Fsyncdir(ctx context.Context, _ uint32) syscall.Errno {
-	return l.disk.fsync(ctx, l.at, l.ino)
+	return l.disk.fsync(ctx, l.at, l.ino, crashfs.SyncDir)
 }
 
 // Statfs reports the free space, which is zero while the disk is full.
@@ -264,11 +269,12 @@ func (n *node) Statx(context.Context, fs.FileHandle, uint32, uint32, *fuse.Statx
 // A handle is an open file.
 type handle struct {
 	*fs.LoopbackFile
-	disk   *disk
-	at     *fs.Inode
-	file   *file // nil if it is open read-only
-	ino    crashfs.Inode
-	always bool // each write is synced
+	disk     *disk
+	at       *fs.Inode
+	file     *file // nil if it is open read-only
+	ino      crashfs.Inode
+	always   bool // each write is synced
+	dataOnly bool // those syncs are like fdatasync
 }
 
 // PassthroughFd disables passthrough, with which the kernel would bypass the model.
@@ -278,7 +284,7 @@ func (h *handle) PassthroughFd() (int, bool) { return 0, false }
 func (h *handle) Write(ctx context.Context, data []byte, off int64) (uint32, syscall.Errno) {
 	n, err := h.write(data, off)
 	if err == nil && h.always {
-		if e := h.disk.fsync(ctx, h.at, h.ino); e != 0 {
+		if e := h.disk.fsync(ctx, h.at, h.ino, crashfs.KindOfSync(false, h.dataOnly)); e != 0 {
 			return 0, e
 		}
 	}
@@ -328,18 +334,33 @@ func (h *handle) Allocate(ctx context.Context, off, size uint64, mode uint32) sy
 	if err := h.writable(int64(off + size)); err != nil {
 		return errno(err)
 	}
-	if err := h.disk.model.WillChange(h.ino, int64(off), int64(off+size)); err != nil {
-		return errno(err)
+	from, to, keepSize := int64(off), int64(off+size), mode&unix.FALLOC_FL_KEEP_SIZE != 0
+	allocate := func(mode uint32) error { // the model sets the size
+		if e := h.LoopbackFile.Allocate(ctx, off, size, mode|unix.FALLOC_FL_KEEP_SIZE); e != 0 {
+			return e
+		}
+		return nil
 	}
-	return h.LoopbackFile.Allocate(ctx, off, size, mode)
+	var err error
+	if mode&(unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_ZERO_RANGE) != 0 {
+		err = h.disk.model.Punch(h.ino, from, to, func() error { return allocate(mode) })
+	} else {
+		err = allocate(mode)
+	}
+	if err == nil && mode&unix.FALLOC_FL_PUNCH_HOLE == 0 {
+		err = h.disk.model.Allocate(h.ino, from, to, keepSize)
+	}
+	return errno(err)
 }
 
-// Fsync makes the file durable.
-func (h *handle) Fsync(ctx context.Context, _ uint32) syscall.Errno {
+// Fsync serves fsync and fdatasync.
+func (h *handle) Fsync(ctx context.Context, flags uint32) syscall.Errno {
+	const fdatasync = 1 // FUSE_FSYNC_FDATASYNC
+	kind := crashfs.KindOfSync(false, flags&fdatasync != 0)
 	if h.always { // the kernel sends this after each write, which the hook has seen already
-		return h.disk.sync(h.ino)
+		return h.disk.sync(h.ino, kind)
 	}
-	return h.disk.fsync(ctx, h.at, h.ino)
+	return h.disk.fsync(ctx, h.at, h.ino, kind)
 }
 
 // Flush returns ENOSYS, so that the kernel stops sending flush requests.

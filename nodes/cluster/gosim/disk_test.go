@@ -120,12 +120,17 @@ func TestAPowerLossKeepsASeededPartOfAnAppendAndLogsTheLoss(t *testing.T) {
 	outcome := func(seed uint64) string {
 		d := newDiskTest(t, seed, "")
 		d.play("open f log; write f old; fsync f; write f x*9000")
+		whole := d.result("cat log")
 		d.must(d.PowerLoss(t.Context(), []nodes.ID{"a"}))
-		d.expect("a", "power loss: /work/log: ")
-		return d.result("cat log")
+		logged := strings.Contains(d.output("a"), "power loss: /work/log: ")
+		got := d.result("cat log")
+		if logged != (got != whole) {
+			t.Errorf("seed %d: the file is %.40s; a loss was logged: %v", seed, got, logged)
+		}
+		return got
 	}
 	seen := map[string]bool{}
-	for seed := range uint64(8) {
+	for seed := range uint64(12) {
 		got := outcome(seed)
 		if seen[got] = true; !strings.HasPrefix(got, `"old`) || got != outcome(seed) {
 			t.Fatalf("seed %d lost synced data or is not deterministic: %.40s", seed, got)
@@ -133,6 +138,22 @@ func TestAPowerLossKeepsASeededPartOfAnAppendAndLogsTheLoss(t *testing.T) {
 	}
 	if len(seen) < 3 || !seen[`"old"`] {
 		t.Errorf("%d different outcomes; the loss of the whole append is among them: %v", len(seen), seen[`"old"`])
+	}
+}
+
+func TestFallocateAndFdatasyncFollowExt4(t *testing.T) {
+	for script, want := range map[string]string{
+		"write g new; fsync g; rename t a; pwrite g 0 ack; fsync g":     `"ack"`,
+		"write g new; fsync g; rename t a; pwrite g 0 ack; fdatasync g": `"old"`,
+		"write g new; rename t a; sleep 20ms; fsync d":                  `"new"`,
+		"fallocate g 0 0 2; write g n; rename t a; sleep 20ms; fsync d": `"\x00\x00"`,
+	} {
+		d := newDiskTest(t, 1, "ext4")
+		lines := d.boot("open d . read; open f a; write f old; fsync f; open g t; " + script)
+		d.runFor(time.Second)
+		d.check(lines)
+		d.loseAll()
+		d.play("cat a -> " + want)
 	}
 }
 

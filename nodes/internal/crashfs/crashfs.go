@@ -48,6 +48,8 @@ const (
 	DataAge = 30 * time.Second
 	// JournalAge is the age at which an unsynced metadata change becomes durable in Ext4 mode.
 	JournalAge = 5 * time.Second
+	// WriteBackTime is the duration of the write-back that a rename or a close starts in Ext4 mode.
+	WriteBackTime = 10 * time.Millisecond
 )
 
 // An Inode identifies a file or directory. Zero means none.
@@ -102,46 +104,83 @@ type Disk struct {
 
 // state is all that a Disk remembers. Its fields, and those of the types in it, are exported for encoding/gob.
 type state struct {
-	Files   map[Inode]*file // the dirty files
-	Journal []change        // the metadata changes that are not durable, oldest first
-	Changes uint64          // the number of changes ever added to Journal
-	Held    map[Inode]int   // for each inode, the number of changes in Journal that removed one of its entries
-	Bytes   int64           // the sum of Bytes over Journal
+	Files   map[Inode]*file  // the dirty files
+	Blocks  map[Inode]blocks // for the files that have holes or reserved blocks, or were just emptied
+	Journal []change         // the metadata changes that are not durable, oldest first
+	Changes uint64           // the number of changes ever added to Journal
+	Held    map[Inode]int    // for each inode, the number of changes in Journal that removed one of its entries
+	Bytes   int64            // the sum of Bytes over Journal
+
+	WritingBack bool // an open epoch may have its WriteBack set
 
 	Now, Aged time.Duration // the time of the last Advance, and of the last one that looked for old changes
 }
 
 // New returns a Disk for a store whose present state is durable.
 func New(mode Mode, store Store) *Disk {
-	return &Disk{mode: mode, store: store, state: state{Files: map[Inode]*file{}, Held: map[Inode]int{}}}
+	empty := state{Files: map[Inode]*file{}, Blocks: map[Inode]blocks{}, Held: map[Inode]int{}}
+	return &Disk{mode: mode, store: store, state: empty}
 }
 
-// Sync records a successful fsync or fdatasync of a file or directory. Report a write with O_SYNC or O_DSYNC as a Write
-// followed by a Sync.
-func (d *Disk) Sync(ino Inode) error {
-	pending, err := d.BeginSync(ino)
-	if err != nil {
-		return err
+// A SyncKind is a way to sync one inode. The kinds differ only in Ext4 mode.
+type SyncKind uint8
+
+const (
+	// Fsync is the fsync of a file, or a write with O_SYNC.
+	Fsync SyncKind = iota
+	// Fdatasync is the fdatasync of a file, a write with O_DSYNC, or msync.
+	Fdatasync
+	// SyncDir is the fsync or fdatasync of a directory.
+	SyncDir
+)
+
+// KindOfSync returns the kind of an fsync, or of an fdatasync if dataOnly is set.
+func KindOfSync(dir, dataOnly bool) SyncKind {
+	switch {
+	case dir:
+		return SyncDir
+	case dataOnly:
+		return Fdatasync
 	}
-	return d.FinishSync(pending)
+	return Fsync
 }
+
+// Sync records a successful sync of a file or directory. Report a write with O_SYNC or O_DSYNC as a Write followed by a
+// Sync.
+func (d *Disk) Sync(ino Inode, kind SyncKind) error { return d.FinishSync(d.BeginSync(ino, kind)) }
 
 // A PendingSync is an fsync that has begun. It covers only the changes that precede it.
 type PendingSync struct {
 	ino     Inode
 	changes uint64 // the value of state.Changes at the start
 	epoch   *epoch // the file's open epoch at the start, or nil
-	grown   bool
+	kind    SyncKind
 }
 
 // BeginSync starts an fsync during which the file may change. Nothing becomes durable before FinishSync.
-func (d *Disk) BeginSync(ino Inode) (PendingSync, error) {
+func (d *Disk) BeginSync(ino Inode, kind SyncKind) PendingSync {
 	e := d.state.Files[ino].open()
 	if e != nil {
 		e.syncing = true
 	}
-	grown, err := d.grown(ino)
-	return PendingSync{ino, d.state.Changes, e, grown}, err
+	return PendingSync{ino, d.state.Changes, e, kind}
+}
+
+// awaits reports whether the sync waits for ext4 to commit a change that precedes it.
+func (p PendingSync) awaits(c *change) bool {
+	switch e := p.epoch; {
+	case p.kind == SyncDir: // ext4 commits its whole journal
+		return true
+	case e != nil && len(e.Fresh) > 0: // the allocation of the blocks is the newest change in the journal
+		return true
+	case e != nil && len(e.Ends) > 0 && c.Number < e.Ends[len(e.Ends)-1].Changes: // an append journaled the size
+		return true
+	case e != nil && c.Number < e.WriteBack:
+		return true
+	case p.kind == Fdatasync:
+		return c.Inode == p.ino && c.Layout
+	}
+	return c.mentions(p.ino)
 }
 
 // FinishSync completes an fsync successfully. There must have been no power loss since it began.
@@ -150,13 +189,14 @@ func (d *Disk) FinishSync(p PendingSync) error {
 		return c.Number < p.changes || p.epoch != nil && p.epoch.Closed && c.Number == p.epoch.closedBy
 	}
 	var durable []bool
-	switch {
-	case d.mode == Strict:
+	if d.mode == Strict {
 		durable = d.withDependencies(func(c *change) bool { return covered(c) && (c.resolves(p.ino) || c.inDir(p.ino)) })
-	case p.grown: // the new size is the newest change in the journal
-		durable = d.upToLast(covered)
-	default:
-		durable = d.upToLast(func(c *change) bool { return covered(c) && c.mentions(p.ino) })
+	} else {
+		durable = d.upToLast(func(c *change) bool { return covered(c) && p.awaits(c) })
+		for i := range durable { // overwrites reach the disk without the journal
+			c := &d.state.Journal[i]
+			durable[i] = durable[i] || covered(c) && c.resolves(p.ino)
+		}
 	}
 	if err := d.commit(durable); err != nil {
 		return err
@@ -183,6 +223,9 @@ func (d *Disk) SyncAll() error {
 func (d *Disk) Advance(now time.Duration) error {
 	s := &d.state
 	s.Now = now
+	if err := d.finishWriteBack(); err != nil {
+		return err
+	}
 	if d.mode == Strict || (now-s.Aged).Abs() < time.Second {
 		return nil
 	}
@@ -231,6 +274,9 @@ func (d *Disk) PowerLoss(random *rand.Rand) ([]Loss, error) {
 			what = "its creation was undone"
 		}
 		losses = append(losses, Loss{l.Dir, l.Name, what})
+	}
+	for ino := range s.Blocks {
+		d.editBlocks(ino, func(b *blocks) { b.Emptied = false })
 	}
 	clear(s.Files)
 	clear(s.Held)

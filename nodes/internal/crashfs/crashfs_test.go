@@ -80,7 +80,7 @@ func TestPowerLossLeavesEveryOutcomeThatTheModeAllows(t *testing.T) {
 		{"overwrite", "overwrite a " + added[:1000], sectors, "nn | no | on | oo", "nn | no | on | oo"},
 		{"entries", "mkdir b; remove a", names, "a | ab/ | b/", " | a | ab/ | b/"},
 		{"renames", "rename a b; rename b c", names, "a | b | c", "a | b | c"},
-		{"replace-by-rename", "append t nn; rename t a", replaced, "n | o", "n | o | torn"},
+		{"replace-by-rename", "append t nn; rename t a", replaced, "n | o | torn", "n | o | torn"},
 		{"replace-by-truncate", "replace a nn", replaced, "n | o | torn", "n | o | torn"},
 		{"size after entry", "mkdir b; append a nn", grown, "ab/false | ab/true | afalse", "ab/false | ab/true | afalse | atrue"},
 	} {
@@ -110,6 +110,19 @@ func TestOnlyExt4WritesOldChangesBack(t *testing.T) {
 		must(t, m.PowerLoss(nil))
 		if got := crashtest.Read(t, m).String(); got != c.want {
 			t.Errorf("%s after %s: got %q, want %q", c.model, c.after, got, c.want)
+		}
+	}
+}
+
+func TestExt4WritesAReplacementBackSoonButNotLaterWrites(t *testing.T) {
+	for _, script := range []string{"append t new; rename t a", "replace a new"} {
+		m := crashtest.NewMemory("ext4")
+		crashtest.Play(t, m, "append-sync a old;"+script)
+		must(t, m.M.Advance(crashfs.WriteBackTime))
+		crashtest.Play(t, m, "append a +; fsync .")
+		must(t, m.PowerLoss(nil))
+		if got := crashtest.Read(t, m).String(); got != "a=new" {
+			t.Errorf("after %s: got %q, want a=new", script, got)
 		}
 	}
 }

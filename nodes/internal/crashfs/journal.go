@@ -27,6 +27,7 @@ type change struct {
 	Undo    []Link // the changed entries with their previous inodes; empty if the change ends an epoch
 	Inode   Inode  // the inode that was linked or moved, or whose epoch ends
 	Dir     bool   // the change creates, moves or removes a directory
+	Layout  bool   // the change creates Inode, or changes its size or blocks, so fdatasync waits for it
 	Removed Inode  // the inode that lost an entry, if any
 	Bytes   int64  // kept to undo the change
 }
@@ -45,7 +46,13 @@ func (c *change) mentions(ino Inode) bool {
 // Holds reports whether a power loss could bring back a removed entry of the inode.
 func (d *Disk) Holds(ino Inode) bool { return d.state.Held[ino] > 0 }
 
-// Linked records a new entry, made by open with O_CREAT, mkdir, link, symlink or mknod.
+// Created records the entry of a new inode, made by open with O_CREAT, mkdir, symlink or mknod.
+func (d *Disk) Created(at Entry, t Target) error {
+	delete(d.state.Blocks, t.Inode) // a store may reuse the number of a deleted inode
+	return d.add(change{Undo: []Link{{at, 0}}, Inode: t.Inode, Dir: t.Dir, Layout: true})
+}
+
+// Linked records a new hard link.
 func (d *Disk) Linked(at Entry, t Target) error {
 	return d.add(change{Undo: []Link{{at, 0}}, Inode: t.Inode, Dir: t.Dir})
 }
@@ -58,7 +65,7 @@ func (d *Disk) Unlinked(at Entry, t Target) error {
 // Renamed records a rename. The last parameter is the file or directory that the rename overwrote, if any.
 func (d *Disk) Renamed(from, to Entry, moved, replaced Target) error {
 	if d.mode == Ext4 && replaced.Inode != 0 {
-		if err := d.flush(moved.Inode, d.state.Now); err != nil {
+		if err := d.flushDelayed(moved.Inode, 1); err != nil {
 			return err
 		}
 	}

@@ -76,7 +76,8 @@ func (m *Memory) Used() int64 { return m.used }
 func (m *Memory) Create(at Entry, dir bool) error {
 	m.last++
 	m.nodes[m.last] = &Node{Inode: m.last, Dir: dir, Modified: int64(m.state.Now)}
-	return m.Link(at, m.last)
+	m.set(at, m.last)
+	return m.Created(at, m.nodes[m.last].target())
 }
 
 // Link points an unused entry at a node.
@@ -104,6 +105,11 @@ func (m *Memory) Write(ino Inode, data []byte, offset int64) (int, error) {
 func (m *Memory) Truncate(ino Inode, size int64) error {
 	defer m.changed(m.nodes[ino], len(m.nodes[ino].Data))
 	return m.Disk.Truncate(ino, size)
+}
+
+// Sync makes a file or directory durable, as fsync does, or as fdatasync does if dataOnly is set.
+func (m *Memory) Sync(ino Inode, dataOnly bool) error {
+	return m.Disk.Sync(ino, KindOfSync(m.nodes[ino].Dir, dataOnly))
 }
 
 func (m *Memory) changed(n *Node, oldSize int) {
@@ -165,6 +171,7 @@ func (s memoryStore) Restore(links []Link) error {
 		m.countLink(n)
 	}
 	maps.DeleteFunc(m.nodes, func(_ Inode, n *Node) bool { return n.Links == 0 })
+	maps.DeleteFunc(m.state.Blocks, func(ino Inode, _ blocks) bool { return m.nodes[ino] == nil })
 	return nil
 }
 

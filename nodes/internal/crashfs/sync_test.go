@@ -13,20 +13,17 @@ func TestOverlappingFsyncsEachCoverOnlyEarlierChanges(t *testing.T) {
 			must(t, m.Create(crashfs.Entry{Dir: crashfs.Root, Name: "log"}, false))
 			must(t, m.SyncAll())
 			file := m.Lookup("log").Inode
+			dir := m.BeginSync(crashfs.Root, crashfs.SyncDir)
 			var pending []crashfs.PendingSync
 			for i, b := range []byte("abcd") {
 				_, err := m.Write(file, []byte{b}, int64(i))
 				must(t, err)
-				p, err := m.BeginSync(file)
-				must(t, err)
-				pending = append(pending, p)
+				pending = append(pending, m.BeginSync(file, crashfs.Fsync))
 			}
-			dir, err := m.BeginSync(crashfs.Root)
-			must(t, err)
 			must(t, m.Create(crashfs.Entry{Dir: crashfs.Root, Name: "late"}, false))
 			must(t, m.FinishSync(dir))
 			must(t, m.FinishSync(pending[finished]))
-			_, err = m.PowerLoss(nil)
+			_, err := m.PowerLoss(nil)
 			must(t, err)
 			if got := string(m.Lookup("log").Data); got != want || m.Lookup("late") != nil {
 				t.Errorf("mode %d: got %q, want %q; the later file: %v", mode, got, want, m.Lookup("late"))

@@ -1,14 +1,16 @@
 package crashfs
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
 )
 
-// loseData undoes a file's unsynced changes. If random is not nil, parts of the oldest batch of changes survive.
+// loseData undoes a file's unsynced changes. If random is not nil, parts of the changes survive.
 // loseData returns a description of the loss, which is empty if the file is unchanged.
 func (d *Disk) loseData(ino Inode, random *rand.Rand) (string, error) {
 	f := d.state.Files[ino]
@@ -17,17 +19,16 @@ func (d *Disk) loseData(ino Inode, random *rand.Rand) (string, error) {
 	for n, old := range f.Failed {
 		t.write(old, n*PageSize)
 	}
-	for i, e := range slices.Backward(f.Epochs) {
-		if i > 0 || e.Shrunk || random == nil {
-			t.undo(e)
-			continue
-		}
-		t.overwrites(e, random)
-		// ext4 journals the new size after all earlier changes, so the size is lost if one of them is.
-		if journal := d.state.Journal; d.mode == Ext4 && len(journal) > 0 && journal[0].Number < e.Changes {
-			t.truncate(e.Size)
-		} else {
-			t.appended(e.Size, d.mode, random)
+	if d.mode == Ext4 && len(f.Epochs) > 0 {
+		d.loseOnExt4(ino, &t, random)
+	} else {
+		for i, e := range slices.Backward(f.Epochs) {
+			if i > 0 || e.Resized || random == nil {
+				t.undo(e)
+			} else {
+				t.overwrites(e, random)
+				t.appended(e.Size, random)
+			}
 		}
 	}
 	var what []string
@@ -50,6 +51,118 @@ func (d *Disk) loseData(ino Inode, random *rand.Rand) (string, error) {
 	return strings.Join(what, "; "), t.err
 }
 
+// loseOnExt4 leaves each sector of a file with contents that the sector once had, and the file with a size that ext4
+// could have journaled.
+func (d *Disk) loseOnExt4(ino Inode, t *tear, random *rand.Rand) {
+	// ext4 journals a size or a block after all earlier changes, so either is lost if one of those changes is.
+	committed := uint64(math.MaxUint64)
+	if journal := d.state.Journal; len(journal) > 0 {
+		committed = journal[0].Number
+	}
+	epochs := d.state.Files[ino].Epochs
+	oldest, lastPageTorn := epochs[0], false
+	lastPage := t.page(oldest.Size / PageSize)
+	for i, e := range slices.Backward(epochs) {
+		if i > 0 && !e.Resized {
+			t.truncate(pagesIn(e.Size) * PageSize)
+		}
+		if e.Truncated {
+			t.truncate(e.FreedFrom * PageSize)
+		}
+		for _, n := range slices.Sorted(maps.Keys(e.Pages)) {
+			before, length := t.page(n), len(e.Pages[n])
+			written, fresh := e.Fresh[n]
+			if random == nil || fresh && written > committed {
+				t.write(padded(e.Pages[n], PageSize), n*PageSize)
+			} else if !t.tearPage(e, n, random) {
+				continue
+			}
+			if !bytes.Equal(before[:length], t.page(n)[:length]) {
+				t.reverted++
+			}
+			lastPageTorn = lastPageTorn || i == 0 && n == oldest.Size/PageSize
+			if fresh {
+				d.editBlocks(ino, func(b *blocks) { b.Holes.add(n, n+1) })
+			}
+		}
+	}
+	size := oldest.Size
+	if random != nil {
+		size = journaledSize(oldest, committed, random)
+	}
+	if lastPageTorn {
+		torn := t.page(oldest.Size / PageSize)
+		for at := oldest.Size; at < min(size, pagesIn(oldest.Size)*PageSize); at++ {
+			if torn[at%PageSize] != lastPage[at%PageSize] {
+				t.zeros++
+			}
+		}
+	}
+	// The pages that the appends added keep a prefix of their sectors.
+	if intact := pagesIn(oldest.Size) * PageSize; intact < size {
+		switch {
+		case lastPageTorn:
+		case random.IntN(2) == 0:
+			intact = size
+		default:
+			intact += random.Int64N(size-intact) / SectorSize * SectorSize
+		}
+		t.truncate(intact)
+		t.zeros += size - intact
+	}
+	t.truncate(size)
+	d.editBlocks(ino, func(b *blocks) { b.Reserved.remove(pagesIn(size), math.MaxInt64) })
+}
+
+// journaledSize returns a random size for a file whose oldest epoch is e: the size before or after one of the appends
+// that precede the change with the number committed, or a page boundary in between.
+func journaledSize(e *epoch, committed uint64, random *rand.Rand) int64 {
+	sizes := []int64{e.Size}
+	for _, end := range e.Ends {
+		if end.Changes <= committed {
+			sizes = append(sizes, end.Size)
+		}
+	}
+	switch largest := slices.Max(sizes); random.IntN(4) {
+	case 0:
+		return max(e.Size, (e.Size+random.Int64N(largest-e.Size+1))/PageSize*PageSize)
+	case 1:
+		return sizes[random.IntN(len(sizes))]
+	default:
+		return largest
+	}
+}
+
+// tearPage leaves page n with one of its versions, or with sectors of two consecutive versions. It reports whether any
+// sector was reverted.
+func (t *tear) tearPage(e *epoch, n int64, random *rand.Rand) (reverted bool) {
+	versions := append([][]byte{e.Pages[n]}, e.Versions[n]...)
+	if !e.Resized || n < e.FreedFrom {
+		if random.IntN(3) == 0 {
+			return false
+		}
+		versions = append(versions, nil) // stands for the present contents
+	} else {
+		versions = append(versions, versions[len(versions)-1])
+	}
+	i := random.IntN(len(versions) - 1)
+	older, newer := padded(versions[i], PageSize), versions[i+1]
+	whole := random.IntN(2) == 0
+	for at := 0; at < PageSize; at += SectorSize {
+		offset := n*PageSize + int64(at)
+		switch {
+		case whole || random.IntN(2) == 0:
+			t.write(older[at:at+SectorSize], offset)
+			reverted = true
+			whole = whole || offset+SectorSize > e.Size // only a prefix of an append survives
+		case newer != nil:
+			t.write(padded(newer, PageSize)[at:at+SectorSize], offset)
+			reverted = true
+		}
+	}
+	return reverted
+}
+
 // A tear applies a power loss to one file. It stops at the first error.
 type tear struct {
 	Contents
@@ -64,6 +177,15 @@ func (t *tear) size() (size int64) {
 		size, t.err = t.Size()
 	}
 	return size
+}
+
+// page returns page n, with zeros after the end of the file.
+func (t *tear) page(n int64) []byte {
+	page := make([]byte, PageSize)
+	if t.err == nil {
+		t.err = readAt(t, page, n*PageSize)
+	}
+	return page
 }
 
 func (t *tear) write(data []byte, offset int64) {
@@ -87,7 +209,7 @@ func (t *tear) undo(e *epoch) {
 	t.reverted += int64(len(e.Pages))
 }
 
-// overwrites keeps or reverts each overwritten page, or some of its sectors.
+// overwrites keeps or reverts each overwritten page, or some of its sectors, in Strict mode.
 func (t *tear) overwrites(e *epoch, random *rand.Rand) {
 	for _, n := range slices.Sorted(maps.Keys(e.Pages)) {
 		outcome := random.IntN(4)
@@ -105,9 +227,9 @@ func (t *tear) overwrites(e *epoch, random *rand.Rand) {
 	}
 }
 
-// appended damages the data beyond the file's durable size. A prefix of that data survives. The file either ends after
-// the prefix, or is longer because its new size reached the disk before the rest of the data.
-func (t *tear) appended(from int64, mode Mode, random *rand.Rand) {
+// appended damages the data beyond the file's durable size, in Strict mode. A prefix of that data survives. The file
+// either ends after the prefix, or is longer because its new size reached the disk before the rest of the data.
+func (t *tear) appended(from int64, random *rand.Rand) {
 	to := t.size()
 	if to <= from {
 		return
@@ -116,7 +238,7 @@ func (t *tear) appended(from int64, mode Mode, random *rand.Rand) {
 	switch outcome := random.IntN(4); {
 	case outcome < 2:
 		t.truncate(intact)
-	case mode == Ext4 || outcome == 2:
+	case outcome == 2:
 		t.truncate(intact)
 		t.truncate(to)
 		t.zeros += to - intact

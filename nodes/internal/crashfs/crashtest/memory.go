@@ -32,17 +32,16 @@ func (m Memory) Write(name string, flags int, text string) error {
 	var errs [4]error
 	if m.M.Lookup(name) == nil {
 		errs[0] = m.M.Create(m.entry(name), false)
+	} else if flags&os.O_TRUNC != 0 {
+		errs[1] = m.M.Truncate(m.inode(name), 0)
 	}
 	n, offset := m.M.Lookup(name), 0
-	if flags&os.O_TRUNC != 0 {
-		errs[1] = m.M.Truncate(n.Inode, 0)
-	}
 	if flags&os.O_APPEND != 0 {
 		offset = len(n.Data)
 	}
 	_, errs[2] = m.M.Write(n.Inode, []byte(text), int64(offset))
 	if flags&os.O_SYNC != 0 {
-		errs[3] = m.M.Sync(n.Inode)
+		errs[3] = m.M.Sync(n.Inode, false)
 	}
 	return errors.Join(append(errs[:], m.M.Closed(n.Inode))...)
 }
@@ -57,7 +56,7 @@ func (m Memory) Sync(name string, fail bool) error {
 	if fail {
 		return m.M.FailSync(m.inode(name))
 	}
-	return m.M.Sync(m.inode(name))
+	return m.M.Sync(m.inode(name), false)
 }
 
 // Mkdir implements FS.

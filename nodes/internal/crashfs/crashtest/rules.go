@@ -16,6 +16,8 @@ var rules = []struct{ name, script, ext4, strict string }{
 	{"an unsynced extension is lost", "truncate a 9", "a=old d/", "a=old d/"},
 	{"fsync keeps writes", "overwrite a N; append a +; fsync a; append a -", "a=Nld+ d/", "a=Nld+ d/"},
 	{"fsync keeps a truncation", "truncate a 1; append a +; fsync a", "a=o+ d/", "a=o+ d/"},
+	{"only ext4 journals an extension", "truncate a 4; mkdir e; fsync .", "a=old\x00 d/ e/", "a=old d/ e/"},
+	{"a truncation flushes nothing", "append b xyz; truncate b 2; fsync .", "a=old b=\x00\x00 d/", "a=old b= d/"},
 	{"O_SYNC keeps a write", "append-sync a +", "a=old+ d/", "a=old+ d/"},
 	{"fsync of another file keeps no data", "append a +; append b x; fsync b", "a=old b=x d/", "a=old d/"},
 	{"fsync of the directory keeps no data", "append a +; append b x; fsync .", "a=old b= d/", "a=old b= d/"},
@@ -35,7 +37,7 @@ var rules = []struct{ name, script, ext4, strict string }{
 
 	{"an unsynced rename is undone", "append t new; fsync t; fsync .; rename t a", "a=old d/ t=new", "a=old d/ t=new"},
 	{"atomic replacement works", "append t new; fsync t; rename t a; fsync .", "a=new d/", "a=new d/"},
-	{"only ext4 flushes on replace-by-rename", "append t new; rename t a; fsync .", "a=new d/", "a= d/"},
+	{"replace-by-rename awaits no data", "append t new; rename t a; fsync .", "a=\x00\x00\x00 d/", "a= d/"},
 	{"a rename to a new name flushes nothing", "append t new; rename t b; fsync .", "a=old b= d/", "a=old b= d/"},
 	{"only ext4 keeps a rename with the file's fsync", "rename a b; fsync b", "b=old d/", "a=old d/"},
 	{"a move is atomic", "rename a d/a; fsync d", "d/ d/a=old", "d/ d/a=old"},
@@ -44,8 +46,9 @@ var rules = []struct{ name, script, ext4, strict string }{
 	{"only ext4 orders a rename before a later append", "rename d e; append-sync a +", "a=old+ e/", "a=old+ d/"},
 
 	{"replace-by-truncate alone is lost", "replace a new", "a=old d/", "a=old d/"},
-	{"only ext4 flushes on replace-by-truncate", "replace a new; mkdir e; fsync .", "a=new d/ e/", "a=old d/ e/"},
-	{"that flush excludes later writes", "replace a new; append a +; mkdir e; fsync .", "a=new d/ e/", "a=old d/ e/"},
+	{"replace-by-truncate awaits no data", "replace a new; mkdir e; fsync .", "a=\x00\x00\x00 d/ e/", "a=old d/ e/"},
+	{"a rename does not flush an overwrite", "append-sync t 1; overwrite t 2; rename t a; fsync .", "a=1 d/", "a=1 d/"},
+	{"O_TRUNC of a new file flushes nothing", "replace b new; fsync .", "a=old b= d/", "a=old b= d/"},
 
 	{"a retried fsync writes nothing", "overwrite a new; failed-fsync a; fsync a", "a=old d/", "a=old d/"},
 	{"a failed fsync leaves zeros", "append a +; failed-fsync a; fsync a", "a=old\x00 d/", "a=old\x00 d/"},

@@ -82,6 +82,28 @@ func (n *inode) truncate(size int64) {
 	} else {
 		must(n.data.Truncate(size))
 	}
+	n.resized(before)
+}
+
+// allocate reserves blocks for the bytes from..to. Unless keepSize is set, it extends the file to include them.
+func (n *inode) allocate(from, to int64, keepSize bool) {
+	before := n.data.size
+	grows := !keepSize && to > before
+	if grows && n.isTraced() {
+		n.traceChange(resizeText(before, to))
+	}
+	if n.durable() {
+		must(n.fs.disk.Allocate(n.number, from, to, keepSize))
+	} else if grows {
+		must(n.data.Truncate(to))
+	}
+	if grows {
+		n.resized(before)
+	}
+}
+
+// resized tells the file's mappings and watchers that a call has set its size.
+func (n *inode) resized(before int64) {
 	for _, w := range n.windows {
 		w.resized(before)
 	}
@@ -96,11 +118,11 @@ func (n *inode) punch(from, to int64) {
 		n.traceChange(fmt.Sprintf("zeroed from offset %d to %d", from, to))
 	}
 	n.past = past{}
-	discard := func() { n.data.discard(from, to) }
+	discard := func() error { n.data.discard(from, to); return nil }
 	if n.durable() {
 		must(n.fs.disk.Punch(n.number, from, to, discard))
 	} else {
-		discard()
+		must(discard())
 	}
 	for _, w := range n.windows {
 		if w.shared {
@@ -183,8 +205,8 @@ func (c call) fallocate() error {
 	if mode&(punch|zero) != 0 && from < n.data.size {
 		n.punch(from, min(to, roundUp(n.data.size)))
 	}
-	if mode&keepSize == 0 && to > n.data.size {
-		n.truncate(to)
+	if mode&punch == 0 {
+		n.allocate(from, to, mode&keepSize != 0)
 	}
 	return nil
 }

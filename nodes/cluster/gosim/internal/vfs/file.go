@@ -105,7 +105,7 @@ func (f *file) write(c call, data []byte, offset int64) (int, error) {
 	}
 	f.Put(data[:n], offset)
 	if f.has(unix.O_DSYNC) {
-		return c.await(c.beginSync(n, f))
+		return c.await(c.beginSync(n, !f.has(unix.O_SYNC&^unix.O_DSYNC), f))
 	}
 	return n, nil
 }

@@ -343,7 +343,7 @@ func (c call) msync(start, end uint64) error {
 				}
 			}
 		}
-		pending = c.beginSync(0, slices.Compact(files)...)
+		pending = c.beginSync(0, true, slices.Compact(files)...)
 	}
 	_, err := c.await(pending)
 	return err

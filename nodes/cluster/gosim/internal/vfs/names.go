@@ -49,8 +49,10 @@ func (l location) vacant(forDir bool) error {
 func (l location) add(n *inode) {
 	l.dir.set(l.name, n)
 	l.dir.modified()
-	if l.dir.durable() {
-		must(l.dir.fs.disk.Linked(l.entry(), n.asTarget()))
+	if disk := l.dir.fs.disk; l.dir.durable() && n.links > 1 && !n.isDir() {
+		must(disk.Linked(l.entry(), n.asTarget()))
+	} else if l.dir.durable() {
+		must(disk.Created(l.entry(), n.asTarget()))
 	}
 	l.traceChange("created")
 	l.notify(n, unix.IN_CREATE, 0)

@@ -31,8 +31,8 @@ type pendingSync struct {
 }
 
 func (fs *FS) handleSyncs() {
-	fs.handleVoid(unix.SYS_FSYNC, call.fsync)
-	fs.handleVoid(unix.SYS_FDATASYNC, call.fsync)
+	fs.handleVoid(unix.SYS_FSYNC, func(c call) error { return c.fsync(false) })
+	fs.handleVoid(unix.SYS_FDATASYNC, func(c call) error { return c.fsync(true) })
 	fs.handleVoid(unix.SYS_SYNCFS, func(c call) error {
 		if n, err := c.descriptor(0); err != nil || !n.durable() {
 			return err
@@ -67,7 +67,7 @@ func (c call) hint(valid bool) error {
 	return err
 }
 
-func (c call) fsync() error {
+func (c call) fsync(dataOnly bool) error {
 	pending, blocked := c.State.(*pendingSync)
 	if !blocked {
 		f, err := c.file(0, unix.EINVAL)
@@ -78,7 +78,7 @@ func (c call) fsync() error {
 			return unix.EINVAL
 		}
 		f.node.collect(0, maxFileSize)
-		pending = c.beginSync(0, f)
+		pending = c.beginSync(0, dataOnly, f)
 	}
 	_, err := c.await(pending)
 	return err
@@ -112,13 +112,12 @@ func (fs *FS) syncTime() time.Duration {
 }
 
 // beginSync starts to make the current state of the files durable. result is the value that the system call will
-// return.
-func (c call) beginSync(result int, files ...*file) *pendingSync {
+// return. dataOnly is set for the calls that are like fdatasync.
+func (c call) beginSync(result int, dataOnly bool, files ...*file) *pendingSync {
 	pending := &pendingSync{result: result}
 	for _, f := range files {
 		if f.node.durable() {
-			changes, err := c.fs.disk.BeginSync(f.node.number)
-			must(err)
+			changes := c.fs.disk.BeginSync(f.node.number, crashfs.KindOfSync(f.node.isDir(), dataOnly))
 			pending.files, pending.changes = append(pending.files, f), append(pending.changes, changes)
 			if n := f.node; n.isTraced() {
 				pending.traced = append(pending.traced, c.fs.machine.Traced.Sync(n.path(), n.trace()))

@@ -141,6 +141,8 @@ func (s state) onFile(verb string, f *os.File, a []string) (_ any, err error) {
 		err = syscall.Fallocate(fd, uint32(number(a[0])), number(a[1]), number(a[2]))
 	case "fsync":
 		err = f.Sync()
+	case "fdatasync":
+		err = syscall.Fdatasync(fd)
 	case "flock":
 		const sh, ex, try = syscall.LOCK_SH, syscall.LOCK_EX, syscall.LOCK_NB
 		err = syscall.Flock(fd, map[string]int{"shared": sh | try, "exclusive": ex | try, "wait": ex}[a[0]])
