@@ -12,6 +12,7 @@ import (
 //   - Within a stated time of the last heal, every pair (of a shard and a client region, for example) has a success.
 //   - Once every pair has had a success, PerMille per 1,000 operations are served, as tested with [BelowShare].
 //   - No accepted work is unfinished when the stated time is over.
+//   - Before the last heal, no pair and no kind of write goes unserved for the stated time while no fault is active.
 //
 // If the host stalled, the time is counted again from the end of the stall before a failure is reported.
 type Recovery struct {
@@ -49,7 +50,7 @@ type Recovery struct {
 	NeedsFault bool
 }
 
-// Check judges the operations that were called after the last heal.
+// Check judges the operations that were called after the last heal, and the outages between faults.
 func (c Recovery) Check(h *history.History) history.Result {
 	c.Within, c.PerMille = or(c.Within, 10*time.Second), or(c.PerMille, 990)
 	c.Deadline, c.AtLeast, c.Class = or(c.Deadline, time.Second), or(c.AtLeast, 50), or(c.Class, "operations")
@@ -63,12 +64,17 @@ func (c Recovery) Check(h *history.History) history.Result {
 		return !c.Served(op) || op.Outcome != history.OK && c.Writes != nil && len(c.Writes(op)) > 0
 	}
 	r := excused(h, missed, func(h *history.History, stalls []history.Stall) history.Result {
-		if len(stalls) == 0 {
-			return c.check(h) // not a copy: labs cache results by the history's pointer
+		later := h // not a copy without stalls: labs cache results by the history's pointer
+		if len(stalls) > 0 {
+			later = new(*h)
+			later.Healed = calm(h.Healed, c.Within, stalls)
 		}
-		later := *h
-		later.Healed = calm(h.Healed, c.Within, stalls)
-		return c.check(&later)
+		r := c.check(later)
+		if outage, failed := c.betweenFaults(h, stalls); failed && r.Verdict != history.Fail {
+			outage.Evidence = r.Evidence
+			return outage
+		}
+		return r
 	})
 	switch {
 	case !c.NeedsFault || r.Verdict != history.Pass:

@@ -1,0 +1,85 @@
+package checker
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+)
+
+// outageLeast is the number of consecutive unserved operations that make an outage.
+const outageLeast = 10
+
+// LongestOutage returns the longest series of operations of which none was served, although no fault was active. A
+// series has at least 10 operations, in the order of their starts; the result is nil if there is no such series. The
+// length is the time from the first start to the last. Windows that did not take effect are ignored.
+func LongestOutage(ops []*history.Op, faults []history.Window, served func(*history.Op) bool) (
+	longest []*history.Op, length time.Duration,
+) {
+	ops = slices.SortedStableFunc(slices.Values(ops), func(a, b *history.Op) int { return cmp.Compare(a.Return, b.Return) })
+	faults = slices.SortedFunc(slices.Values(faults), func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
+	var series []*history.Op
+	var since time.Duration // the end of the last success or fault
+	interrupt := func(until time.Duration) {
+		if len(series) >= outageLeast {
+			slices.SortStableFunc(series, func(a, b *history.Op) int { return cmp.Compare(a.Call, b.Call) })
+			if d := series[len(series)-1].Call - series[0].Call; d > length {
+				longest, length = series, d
+			}
+		}
+		series, since = nil, max(since, until)
+	}
+	for _, op := range ops {
+		for ; len(faults) > 0 && faults[0].Start <= op.Return; faults = faults[1:] {
+			if faults[0].Took {
+				interrupt(faults[0].End)
+			}
+		}
+		if served(op) {
+			interrupt(op.Return)
+		} else if op.Call >= since {
+			series = append(series, op)
+		}
+	}
+	interrupt(0)
+	return longest, length
+}
+
+// betweenFaults fails if a pair or a kind of write went unserved for longer than c.Within before the last heal, while
+// no fault was active. A later fault may cure such an outage. A stall of the machine counts as a fault.
+func (c Recovery) betweenFaults(h *history.History, stalls []history.Stall) (r history.Result, failed bool) {
+	faults := withAftereffects(h.Windows)
+	for _, s := range stalls {
+		faults = append(faults, history.Window{Start: s.Start, End: s.End, Took: true})
+	}
+	var ops, unserved []*history.Op
+	for i := range h.Ops {
+		if op := &h.Ops[i]; op.Phase == history.Safety && op.Return <= h.Healed {
+			if ops = append(ops, op); c.unserved(op) {
+				unserved = append(unserved, op)
+			}
+		}
+	}
+	// Most runs have too few unserved operations for any outage, and need not group their operations.
+	if _, length := LongestOutage(unserved, faults, func(*history.Op) bool { return false }); length <= c.Within {
+		return r, false
+	}
+	pairs := func(op *history.Op) []string {
+		if c.Of != nil && !c.Of(op) {
+			return nil
+		}
+		unexpected := func(p string) bool { return c.Expect != nil && !slices.Contains(c.Expect, p) }
+		return slices.DeleteFunc(slices.Clone(c.Pairs(op)), unexpected)
+	}
+	for _, group := range slices.Concat(writeKinds(ops, pairs), writeKinds(ops, c.Writes)) {
+		series, length := LongestOutage(group.ops, faults, func(op *history.Op) bool { return !c.unserved(op) })
+		if length > c.Within {
+			first, last := series[0], series[len(series)-1]
+			return history.Refuted([]int{first.Index, last.Index},
+				"%s: none of %s was served from %s to %s, although no fault was active; the limit is %s", group.name,
+				plural(len(series), "request"), seconds(first.Call), seconds(last.Call), seconds(c.Within)), true
+		}
+	}
+	return r, false
+}
