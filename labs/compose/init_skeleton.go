@@ -31,7 +31,8 @@ func pythonSkeleton(w workload.Workload) []byte {
 	fmt.Fprintf(&b, `"""A client for lab's workload %s. node is the name of a service: connect to it with your driver.
 
 A function that returns has succeeded. An exception means that the outcome is unknown. If an operation definitely had
-no effect, raise lab.Fail, or name the exceptions with @lab.fails_on(...). lab enforces the timeout.
+no effect, raise lab.Fail, or name the exceptions with @lab.fails_on(...). With @lab.fails_if_unsent, a refused
+connection is such a failure unless the operation made an earlier attempt. lab enforces the timeout.
 """
 
 from typing import Any
@@ -87,7 +88,8 @@ func goSkeleton(w workload.Workload) []byte {
 // node is the name of a service: connect to it with your driver.
 //
 // A function that returns no error has succeeded. An error means that the outcome is unknown. If an operation
-// definitely had no effect, return Fail(err). PerNode in lab.go caches a connection for each node.
+// definitely had no effect, return Fail(err). FailIfUnsent(err) does that for a refused first attempt.
+// PerNode in lab.go caches a connection for each node.
 package main
 
 import "context"

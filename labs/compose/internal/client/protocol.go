@@ -132,14 +132,18 @@ func decode(line []byte) (Reply, error) {
 	if r.Outcome != bug {
 		r.Text = Shorten(strings.Join(strings.Fields(r.Text), " "), maxText)
 	}
+	var refusedAttempt int // the number of the attempt whose connection was refused, from 1
 	optional := map[string]any{
 		"traceback": &r.Traceback, "unencodable": &r.Unencodable, "void": &r.Void,
-		"suspect": &r.suspect, "timeouts": &r.timeouts,
+		"suspect": &r.suspect, "timeouts": &r.timeouts, "refused_attempt": &refusedAttempt,
 	}
 	for name, to := range optional {
 		if value, present := fields[name]; present && json.Unmarshal(value, to) != nil {
 			return r, fmt.Errorf("%q has the wrong type", name)
 		}
+	}
+	if r.Outcome == Unknown && refusedAttempt == 1 {
+		r.Outcome = Failed
 	}
 	return r, nil
 }

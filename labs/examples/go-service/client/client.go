@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 )
@@ -30,10 +29,8 @@ func send(ctx context.Context, method, node string, key int, body string) (strin
 		return "", Fail(err)
 	}
 	response, err := http.DefaultClient.Do(request)
-	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
-		return "", Fail(err) // nothing was sent
-	} else if err != nil {
-		return "", err
+	if err != nil {
+		return "", FailIfUnsent(err) // net/http never repeats a PUT that it has sent
 	}
 	defer response.Body.Close()
 	reply, err := io.ReadAll(response.Body)

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	labnet "net" // the name does not conflict with a declaration in the client
 	"os"
 	"reflect"
 	"runtime/debug"
@@ -40,14 +41,31 @@ func Fail(err error) error {
 	return labFailure{err}
 }
 
+// FailIfUnsent marks the error of a dial, or of PerNode's connect function, as definite if the operation made no other
+// attempt that may have reached a server. Pass it the error of every attempt. A second call of a function from PerNode
+// also counts as another attempt. It cannot see the retries inside a driver. Like PerNode, it is not safe for
+// concurrent use.
+func FailIfUnsent(err error) error {
+	var op *labnet.OpError
+	if err != nil && (errors.Is(err, labAttempts.connectErr) || errors.As(err, &op) && op.Op == "dial") {
+		return labUnsent{err}
+	}
+	labAttempts.sent = true
+	return err
+}
+
 // PerNode caches one connection for each node. It is closed and dropped when an operation that used it fails.
 func PerNode[T any](connect func(node string) (T, error)) func(node string) (T, error) {
 	cache := map[string]T{}
 	return func(node string) (T, error) {
+		if len(labDrops) > 0 {
+			labAttempts.sent = true
+		}
 		connection, cached := cache[node]
 		if !cached {
 			var err error
 			if connection, err = connect(node); err != nil {
+				labAttempts.connectErr = err
 				return connection, err
 			}
 			cache[node] = connection
@@ -112,6 +130,16 @@ type labFailure struct{ error }
 
 func (f labFailure) Unwrap() error { return f.error }
 
+type labUnsent struct{ error }
+
+func (u labUnsent) Unwrap() error { return u.error }
+
+// labAttempts describes the attempts of the current operation.
+var labAttempts struct {
+	sent       bool  // an attempt may have reached a server
+	connectErr error // the last error of a connect function
+}
+
 type labRequest struct {
 	ID      uint64
 	F, Node string
@@ -136,12 +164,13 @@ func (r labRequest) answer(functions Functions) (reply map[string]any) {
 		return map[string]any{"bug": err.Error()}
 	}
 	labDrops = nil
+	labAttempts.sent, labAttempts.connectErr = false, nil
 	results := function.Call(args)
 	if err, _ := results[len(results)-1].Interface().(error); err != nil {
 		for _, drop := range labDrops {
 			drop()
 		}
-		if errors.As(err, new(labFailure)) {
+		if errors.As(err, new(labFailure)) || errors.As(err, new(labUnsent)) && !labAttempts.sent {
 			return map[string]any{"fail": err.Error()}
 		}
 		return map[string]any{"unknown": err.Error()}

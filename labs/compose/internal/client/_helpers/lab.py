@@ -25,9 +25,9 @@ import sys
 import threading
 import traceback
 import types
-from typing import Any, Callable, Dict, NoReturn, TypeVar, cast
+from typing import Any, Callable, Dict, Iterator, NoReturn, TypeVar, cast
 
-__all__ = ["Fail", "addresses", "fails_on", "nodes", "per_node", "ports", "set", "timeout"]
+__all__ = ["Fail", "addresses", "fails_if_unsent", "fails_on", "nodes", "per_node", "ports", "set", "timeout"]
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
 _Connection = TypeVar("_Connection")
@@ -73,29 +73,47 @@ def fails_on(*errors: type[BaseException]) -> Callable[[_Function], _Function]:
     if not errors or not all(isinstance(e, type) and issubclass(e, BaseException) for e in errors):
         raise _Bug("lab.fails_on takes exception classes, as in @lab.fails_on(ConnectionRefusedError)")
 
-    def decorate(function: _Function) -> _Function:
-        @functools.wraps(function)
-        def wrapper(*args: Any, **kwargs: Any) -> Any:
-            try:
-                return _finish(function(*args, **kwargs))
-            except errors as error:
-                if isinstance(error, (Fail, *_BUGS)):
-                    raise
-                raise Fail(_describe(error)) from error
+    return lambda function: _failing(function, lambda error: isinstance(error, errors))
 
-        return cast(_Function, wrapper)
 
-    return decorate
+def fails_if_unsent(function: _Function) -> _Function:
+    """Declares that a refused connection is a definite failure, unless the operation made an earlier attempt.
+
+    Any exception of a per_node function counts as a refused connection. An earlier attempt is data that the operation
+    sent through a Python socket, which includes the retries inside a driver, or a second call of a per_node function.
+    """
+    _watch_sockets()
+    return _failing(function, _is_unsent)
 
 
 def per_node(connect: Callable[[str], _Connection]) -> Callable[[str], _Connection]:
-    """Caches one connection for each node. It is closed and dropped when an operation that used it raises."""
-    cache: dict[str, _Connection] = {}
+    """Caches one connection for each node. It is closed and dropped when an operation that used it raises.
+
+    If connect is async, each call of the returned function must be awaited.
+    """
+    cache: dict[str, Any] = {}
+    is_async = False
+
+    async def awaited(node: str, pending: Any) -> Any:
+        if pending is not None:
+            with _connecting():
+                cache[node] = await pending
+        _used.append((cache, node))
+        return cache[node]
 
     @functools.wraps(connect)
-    def cached(node: str) -> _Connection:
+    def cached(node: str) -> Any:
+        nonlocal is_async
+        _attempts.sent = _attempts.sent or bool(_used)
         if node not in cache or getattr(cache[node], "closed", False) is True:
-            cache[node] = connect(node)
+            with _connecting():
+                connection = connect(node)
+            is_async = inspect.iscoroutine(connection)
+            if is_async:
+                return awaited(node, connection)
+            cache[node] = connection
+        if is_async:
+            return awaited(node, None)
         _used.append((cache, node))
         return cache[node]
 
@@ -108,10 +126,80 @@ _BUGS = (NameError, ImportError, SyntaxError, NotImplementedError, _Bug)
 _used: list[tuple[dict[str, Any], str]] = []  # the cached connections of the current operation
 
 
+class _Attempts:
+    """Describes the attempts of the current operation."""
+
+    sent = False  # an attempt may have reached a server
+    connecting = 0  # the calls of per_node functions in progress, whose handshakes are not attempts
+    connect_error: BaseException | None = None  # the last exception of a per_node function
+
+
+_attempts = _Attempts()
+
+
+@contextlib.contextmanager
+def _connecting() -> Iterator[None]:
+    _attempts.connecting += 1
+    try:
+        yield
+    except Exception as error:
+        _attempts.connect_error = error
+        raise
+    finally:
+        _attempts.connecting -= 1
+
+
+@functools.lru_cache(maxsize=None)
+def _watch_sockets() -> None:
+    """Makes Python's network sockets record in _attempts that they send data."""
+
+    def watched(send: Callable[..., Any]) -> Callable[..., Any]:
+        def wrapper(self: socket.socket, *args: Any, **kwargs: Any) -> Any:
+            if not _attempts.connecting and self.family in (socket.AF_INET, socket.AF_INET6):
+                _attempts.sent = True
+            return send(self, *args, **kwargs)
+
+        return wrapper
+
+    classes: list[type] = [socket.socket]
+    with contextlib.suppress(ImportError):
+        import ssl
+
+        classes.append(ssl.SSLSocket)
+    for cls in classes:
+        for name in ("send", "sendall", "sendto", "sendmsg", "sendfile", "write"):
+            if hasattr(cls, name):
+                setattr(cls, name, watched(getattr(cls, name)))
+
+
+def _is_unsent(error: BaseException) -> bool:
+    """Reports whether a refused connection caused an exception, and the operation has sent nothing."""
+    chain = [error]
+    for link in chain:
+        chain.extend(e for e in (link.__cause__, link.__context__) if e is not None and e not in chain)
+    refused = any(isinstance(e, ConnectionRefusedError) for e in chain)
+    return not _attempts.sent and (refused or error is _attempts.connect_error)
+
+
+def _failing(function: _Function, definite: Callable[[BaseException], bool]) -> _Function:
+    """Wraps a function so that it raises Fail in place of the exceptions that are definite."""
+
+    @functools.wraps(function)
+    def wrapper(*args: Any, **kwargs: Any) -> Any:
+        try:
+            return _finish(function(*args, **kwargs))
+        except BaseException as error:
+            if isinstance(error, (Fail, *_BUGS)) or not definite(error):
+                raise
+            raise Fail(_describe(error)) from error
+
+    return cast(_Function, wrapper)
+
+
 def _drop_connections() -> None:
     for cache, node in _used:
         connection = cache.pop(node, None)
-        for method in ("stop", "close"):
+        for method in ("stop", "close" if hasattr(connection, "close") else "aclose"):
             with contextlib.suppress(Exception):
                 _finish(getattr(connection, method)())
 
@@ -185,6 +273,7 @@ def _is_void(function: Callable[..., Any]) -> bool:
 def _call(function: Callable[..., Any], request: _Message) -> str:
     """Calls a function of the client, and returns the reply as JSON."""
     _used.clear()
+    _attempts.sent, _attempts.connect_error = False, None
     reply: _Message
     try:
         value = _finish(function(request["node"], *request["args"].values()))

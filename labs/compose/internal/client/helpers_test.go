@@ -1,0 +1,94 @@
+package client
+
+import "testing"
+
+func TestOnlyARefusedFirstAttemptIsADefiniteFailure(t *testing.T) {
+	for line, want := range map[string]Outcome{
+		`{"id":1,"unknown":"refused","refused_attempt":1}`: Failed,
+		`{"id":1,"unknown":"refused","refused_attempt":2}`: Unknown,
+		`{"id":1,"ok":null,"refused_attempt":1}`:           OK,
+	} {
+		if r, err := decode([]byte(line)); err != nil || r.Outcome != want {
+			t.Errorf("%s: %s, %v", line, r.Outcome, err)
+		}
+	}
+}
+
+func expectOutcomes(t *testing.T, pool *Pool, want map[string]Outcome) {
+	t.Helper()
+	for key, outcome := range want {
+		if reply, err := pool.Call(t.Context(), "c1", read(key, long)); err != nil || reply.Outcome != outcome {
+			t.Errorf("%s: got %s %s, %v; want %s", key, reply.Outcome, reply.Text, err, outcome)
+		}
+	}
+}
+
+func TestPythonFailsIfUnsent(t *testing.T) {
+	pool := mustStart(t, "client.py", python(t)+`import lab, socket
+server = socket.create_server(("127.0.0.1", 0))
+@lab.per_node
+def db(node):
+    if node == "down": raise OSError("cannot connect")
+@lab.fails_if_unsent
+def read(node, key):
+    if key == "reset": raise ConnectionResetError()
+    if key == "reconnect": db(node)
+    if key in ("connect", "reconnect"): db("down")
+    if key == "retry": socket.create_connection(server.getsockname()).sendall(b"add 1")
+    db(node)
+    try: raise ConnectionRefusedError()
+    except OSError: raise RuntimeError("the driver's own error")
+`)
+	expectOutcomes(t, pool, map[string]Outcome{
+		"refused": Failed, "connect": Failed, "retry": Unknown, "reconnect": Unknown, "reset": Unknown,
+	})
+}
+
+func TestGoFailIfUnsent(t *testing.T) {
+	dir := writeFiles(t, map[string]string{"client/go.mod": "module client\ngo 1.21\n", "client/client.go": `package main
+import ("errors"; "net")
+var refused, reset = &net.OpError{Op: "dial", Err: errors.New("refused")}, errors.New("reset")
+var db = PerNode(func(node string) (int, error) { return 0, map[string]error{"down": errors.New("down")}[node] })
+func main() { Serve(Functions{"read": read}) }
+func read(node, key string) error {
+	switch key {
+	case "reset": return FailIfUnsent(reset)
+	case "retry": FailIfUnsent(reset)
+	case "joined": return errors.Join(FailIfUnsent(refused), FailIfUnsent(reset))
+	case "reconnect": db(node); fallthrough
+	case "connect": _, err := db("down"); return FailIfUnsent(err)
+	}
+	return FailIfUnsent(refused)
+}
+`})
+	pool, err := start(t, dir, testHello, "./client")
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectOutcomes(t, pool, map[string]Outcome{
+		"refused": Failed, "connect": Failed, "retry": Unknown, "joined": Unknown, "reconnect": Unknown, "reset": Unknown,
+	})
+}
+
+func TestPerNodeCachesTheResultOfAnAsyncFunction(t *testing.T) {
+	pool := mustStart(t, "client.py", python(t)+`import lab
+events = []
+class Connection:
+    async def aclose(self): events.append("close")
+@lab.per_node
+async def db(node):
+    events.append("open")
+    if node == "down": raise OSError("cannot connect")
+    return Connection()
+@lab.fails_if_unsent
+async def read(node, key):
+    await db("down" if key == "down" else node)
+    if key == "raise": raise OSError("broken")
+    return " ".join(events)
+`)
+	expect(t, pool, read(1, long), `ok "open"`)
+	expect(t, pool, read(1, long), `ok "open"`)
+	expect(t, pool, read("raise", long), "unknown OSError: broken")
+	expect(t, pool, read(1, long), `ok "open close open"`)
+	expect(t, pool, read("down", long), "fail OSError: cannot connect")
+}
