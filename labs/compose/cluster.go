@@ -13,6 +13,7 @@ import (
 
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/client"
+	"faultlab/labs/compose/internal/workload"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/wire"
@@ -37,6 +38,8 @@ type cluster struct {
 	run      context.Context // ends when the run is interrupted; nil until the run has started
 	rejected error           // about the first value that the workload did not accept
 	closed   bool
+
+	corruption workload.Corruption
 
 	mailbox *mailbox    // nil unless assertions are collected
 	harness *harnessJob // nil unless the system is a harness
@@ -79,7 +82,7 @@ func (c *cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 		inClient = false
 		if reply.Outcome != client.TimedOut {
 			out, err := c.system.replyBody(body, request, reply)
-			if err != nil {
+			if out, err = c.corruption.Screen(request.Function, reply.Value, out, err); err != nil {
 				if c.rejected == nil {
 					c.rejected = err
 				}

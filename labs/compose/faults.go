@@ -84,7 +84,13 @@ func (s *System) checkListed(g nemesis.Ground, specs []string) error {
 func (d description) addFaults(lab *labs.Lab) {
 	lab.Ground = func(nodes.Topology) nemesis.Ground { return d.ground() }
 	lab.Faults = d.defaultFaults()
-	lab.Untested = d.untestedDurability
+	ofWorkload := lab.Untested
+	lab.Untested = func(run *labs.Run) (why string) {
+		if ofWorkload != nil {
+			why = ofWorkload(run)
+		}
+		return cmp.Or(why, d.untestedDurability(run))
+	}
 	lab.PollsLeader = d.definesLeader()
 	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{
 		labs.IsLeader{}, labs.IsLeaderOK{}, labs.LeaderChange{}, docker.Exited{}, docker.Unwritten{},

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/client"
+	"faultlab/labs/compose/internal/workload"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -25,6 +26,8 @@ type simulated struct {
 	run      context.Context // ends when the run is interrupted; nil until the run has started
 	err      error           // the first one that ends the run
 	closed   bool
+
+	corruption workload.Corruption
 }
 
 // UnstartedSimulation returns a cluster that only shows which faults a simulated System supports.
@@ -52,6 +55,7 @@ func (c *simulated) Call(from nodes.Member, to nodes.ID, body any, wait time.Dur
 			return
 		}
 		out, err := c.system.replyBody(body, request, reply)
+		out, err = c.corruption.Screen(request.Function, reply.Value, out, err)
 		if c.fail(err); err == nil {
 			done(out, true)
 		}

@@ -238,6 +238,7 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 		for i := range all {
 			all[i].Checker = d.attributed(all[i].Checker)
 		}
+		all[0].Checker = uncorrupted(all[0].Checker)
 		if stores {
 			all = append(all, guarantee("W1", "no-lost-writes", "No acknowledged write is lost.",
 				audits.Judge(func(a audit) history.Result { return a.result })))
@@ -248,6 +249,7 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 		}
 		return all
 	}
+	lab.Untested = func(run *labs.Run) string { return d.untested(s, run) }
 	lab.Impact = func(h *history.History) labs.Impact {
 		impact := labs.Impact{Outages: d.outages(h)}
 		if stores {

@@ -25,15 +25,18 @@ func (d definition) attributed(c checker.Checker) checker.Checker {
 		}
 		function, _ := d.call(op.In)
 		r.Reason += fmt.Sprintf("; %s answered the %s (#%d) at %s", op.Node, function, op.Index, judging.Seconds(op.Return))
-		// A fault that starts later cannot be the cause, so it is named only if no fault came earlier.
-		past := history.History{
-			Windows: slices.DeleteFunc(faults(h), func(w history.Window) bool { return w.Start > op.Return }),
-		}
-		if fault := cmp.Or(nearestFault(&past, op.Return), nearestFault(h, op.Return)); fault != "" {
+		if fault := precedingFault(h, op.Return); fault != "" {
 			r.Reason += ", " + fault
 		}
 		return r
 	})
+}
+
+// precedingFault is like [nearestFault]. A fault that starts later cannot be a cause, so it is named only if no fault
+// came earlier.
+func precedingFault(h *history.History, at time.Duration) string {
+	past := history.History{Windows: slices.DeleteFunc(faults(h), func(w history.Window) bool { return w.Start > at })}
+	return cmp.Or(nearestFault(&past, at), nearestFault(h, at))
 }
 
 // violating returns the operation that revealed a violation: the one that the reason calls impossible, or else the

@@ -12,10 +12,10 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// recovers returns the guarantee that the system serves requests after the last heal. One node that serves them
+// recovers returns the guarantee that the system serves requests when no fault is active. One node that serves them
 // suffices, because replicas may reject writes, and a deposed primary may stay down.
 func (d definition) recovers(s settings) labs.Guarantee {
-	statement := fmt.Sprintf("The system serves reads and writes again within %s after the last fault is healed.",
+	statement := fmt.Sprintf("The system serves reads and writes again within %s whenever no fault is active.",
 		judging.Limit(s.RecoverWithin))
 	return guarantee("R1", "recovers", statement, checker.Func(func(h *history.History) history.Result {
 		var all checker.All
@@ -38,16 +38,51 @@ func giveUpAfter(recoverWithin time.Duration) time.Duration {
 	return recoverWithin + min(2*recoverWithin, time.Minute)
 }
 
-// A recovery checks that one class of request, such as reads or writes, is served again in time after the last heal.
+// A recovery checks that one class of request, such as reads or writes, is served again in time after faults.
 type recovery struct {
 	noun    string
 	matches func(*history.Op) bool
 	within  time.Duration
 }
 
-// Check fails only if the requests succeeded earlier, none succeeded after the last heal, and the machine was not
-// overloaded. A late recovery is unknown, because a slow machine can cause it.
+// Check judges the recovery after the last heal, and every other period without an active fault.
 func (r recovery) Check(h *history.History) history.Result {
+	last, earlier := r.afterLastHeal(h), r.betweenFaults(h)
+	if earlier.Verdict > last.Verdict {
+		return earlier
+	}
+	return last
+}
+
+// betweenFaults judges the longest outage during which no fault was active. A later fault may have cured it.
+func (r recovery) betweenFaults(h *history.History) history.Result {
+	var ops []*history.Op
+	for i := range h.Ops {
+		if op := &h.Ops[i]; op.Phase != history.Final && r.matches(op) {
+			ops = append(ops, op)
+		}
+	}
+	outage, length := checker.LongestOutage(ops, disturbances(h), served)
+	if length <= r.within || !slices.ContainsFunc(ops, served) {
+		return history.Passed("no outage without a fault exceeded the limit")
+	}
+	first, last := outage[0], outage[len(outage)-1]
+	reason := fmt.Sprintf("no %s succeeded for %s from %s on (%s), although no fault was active", r.noun,
+		judging.Seconds(length), judging.Seconds(first.Call), judging.Count(len(outage), "attempt"))
+	cause := lastError(h, func(op *history.Op) bool { return op == last })
+	switch {
+	case length < giveUpAfter(r.within):
+		return history.Doubted("%s%s; the limit is %s: raise recover_within if the system or this machine needs longer",
+			reason, cause, judging.Limit(r.within))
+	case running(h, first.Call, last.Call) < length:
+		return history.Doubted("%s, but the machine was overloaded%s", reason, cause)
+	}
+	return history.Refuted([]int{first.Index, last.Index}, "%s%s", reason, cause)
+}
+
+// afterLastHeal fails only if the requests succeeded earlier, none succeeded after the last heal, and the machine was
+// not overloaded. A late recovery is unknown, because a slow machine can cause it.
+func (r recovery) afterLastHeal(h *history.History) history.Result {
 	var first *history.Op // the first success after the last heal
 	var failures []int
 	worked, lastAttempt := false, time.Duration(0)

@@ -292,7 +292,9 @@ func failing(matches func(testCall) bool) behavior {
 func TestALongOutageLeavesFewUnknownWritesOnEachKey(t *testing.T) {
 	down := func(c testCall) bool { return c.writes && c.now > 2*time.Second && c.now < 12*time.Second }
 	run := trial{workload: "lin-kv", behavior: failing(down), options: labs.Options{Rate: 2000, Clients: 30}}.run(t)
-	expectPass(t, run)
+	for _, id := range []string{"C1", "W1", "R1"} {
+		expect(t, run, id, history.Pass, "")
+	}
 	unknown, total := map[int64]int{}, 0
 	for _, op := range run.History.Ops {
 		if a := kvAccesses(&op); op.Outcome == history.Unknown && len(a) > 0 {
@@ -362,9 +364,12 @@ func TestALateRecoveryIsUnknown(t *testing.T) {
 	expect(t, trial{workload: "set", behavior: failing(late)}.run(t), "R1", history.Undetermined, "recover_within")
 }
 
-func TestARecoveryThatDoesNotLastIsUnknown(t *testing.T) {
+func TestARecoveryThatDoesNotLastIsNoPass(t *testing.T) {
 	relapsed := func(c testCall) bool { return c.writes && c.now > healed+100*time.Millisecond }
-	run := trial{workload: "set", behavior: failing(relapsed), options: labs.Options{Plan: marker()}}.run(t)
+	tr := trial{workload: "set", behavior: failing(relapsed), options: labs.Options{Plan: marker()}}
+	expect(t, tr.run(t), "R1", history.Fail, "although no fault was active")
+	tr.behavior, tr.options.Calm = failing(relapsed), 20*time.Second
+	run := tr.run(t)
 	expect(t, run, "R1", history.Undetermined, "but none in the last")
 	if o := run.Impact.Outages[0]; !o.Unrecovered {
 		t.Errorf("outage: %+v", o)

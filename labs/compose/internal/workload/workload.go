@@ -30,13 +30,13 @@ type Workload struct {
 	// in the order of Function.Params.
 	Request func(body any) (function string, args json.RawMessage)
 	// Reply returns the reply body for the value that the function returned. The error says what is wrong with the
-	// value; it is the client's error, never the system's.
+	// value; [Corruption] decides whether the client or the system is to blame.
 	Reply func(body any, value json.RawMessage) (any, error)
 	// Probe returns a request that tests whether the system is ready, and changes nothing that a checker sees. ok is
 	// false if the workload has no such request.
 	Probe func(Config) (body any, ok bool)
-	// Complete sets the fields of a lab that judge a history: Outcome, Demanded, Models, Impact and AsCall. It also
-	// raises Defaults.Calm to the time that the recovery phase may need.
+	// Complete sets the fields of a lab that judge a history: Outcome, Demanded, Models, Impact, Untested and AsCall. It
+	// also raises Defaults.Calm to the time that the recovery phase may need.
 	Complete func(*labs.Lab, Config)
 
 	definition *definition

@@ -1,0 +1,109 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// untested is labs.Lab.Untested. It finds runs whose operations did not reach the nodes that the faults targeted.
+func (d definition) untested(s settings, run *labs.Run) string {
+	return cmp.Or(d.servedByNoNode(s, run), unknownWithoutFaults(s, run.History))
+}
+
+// servedByNoNode returns a reason if writes succeeded while every node was down. Reads do not count, because a read
+// that waits for a value may correctly return none.
+func (d definition) servedByNoNode(s settings, run *labs.Run) string {
+	graceful := slices.ContainsFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Graceful })
+	var down []history.Window // the faults that keep their targets down from start to end
+	for _, w := range faults(run.History) {
+		if w.Kind == "kill" && !graceful || w.Kind == "pause" || w.Kind == "power-loss" || w.Kind == "wipe" {
+			down = append(down, w.Surely())
+		}
+	}
+	var found []*history.Op
+	for i := range run.History.Ops {
+		op := &run.History.Ops[i]
+		up := func(id nodes.ID) bool {
+			return !slices.ContainsFunc(down, func(w history.Window) bool {
+				return w.Start < op.Call && op.Return < w.End && slices.Contains(w.Down, string(id))
+			})
+		}
+		if served(op) && !isState(op) && d.class(op.In) == writes && !slices.ContainsFunc(s.Nodes, up) {
+			found = append(found, op)
+		}
+	}
+	if len(found) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s succeeded while every node was down, the first (#%d) at %s; make the client connect to its "+
+		"argument node and report errors, and list the services that it uses in x-lab.nodes",
+		judging.Count(len(found), "write"), found[0].Index, judging.Seconds(found[0].Return))
+}
+
+// unknownWithoutFaults returns a reason if more than 20% of the operations had an unknown outcome at times that no
+// fault explains. A fault explains them until the time for recovery is over.
+func unknownWithoutFaults(s settings, h *history.History) string {
+	const (
+		leastOps = 50
+		probes   = 10 // per node, the operations in which the router learns that a replica rejects writes
+	)
+	disturbed := disturbances(h)
+	total, unknown, byNode := 0, 0, map[string]int{}
+	last := map[string]*history.Op{} // by node
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		explains := func(w history.Window) bool { return w.Start <= op.Return && op.Call < w.End+s.RecoverWithin }
+		if op.Phase == history.Final || isState(op) || slices.ContainsFunc(disturbed, explains) {
+			continue
+		}
+		if total++; op.Outcome == history.Unknown {
+			unknown++
+			byNode[op.Node]++
+			last[op.Node] = op
+		}
+	}
+	if total < leastOps || 5*(unknown-probes*len(byNode)) <= total {
+		return ""
+	}
+	names := slices.Sorted(maps.Keys(byNode))
+	worst := slices.MaxFunc(names, func(a, b string) int { return byNode[a] - byNode[b] })
+	return fmt.Sprintf("%d of %d operations had an unknown outcome without any fault, on %s%s; list only the services "+
+		"that serve operations in x-lab.nodes, and make the client report a rejection as a definite failure",
+		unknown, total, judging.List(names), lastError(h, func(op *history.Op) bool { return op == last[worst] }))
+}
+
+// disturbances returns the periods in which the system need not serve requests: the faults that took effect, and the
+// calls of their client functions. A fault with a permanent step lasts until the end, because only a later fault may
+// make up for it. An undo that fails does not prolong its fault, because a stuck system makes it fail.
+func disturbances(h *history.History) (all []history.Window) {
+	var calls []history.Window
+	for _, w := range h.Windows {
+		if w.Took = w.Felt().Took || w.Failed; w.Took {
+			if len(w.Permanent) > 0 {
+				w.End = max(w.End, h.End)
+			}
+			all = append(all, w)
+		}
+	}
+	for _, e := range h.Events {
+		call, ok := e.Event.(labs.AdminCall)
+		if ok && (call.Error == "" || !call.Definite && anyContains(all, call.Called)) {
+			calls = append(calls, history.Window{Start: call.Called, End: e.At, Took: true})
+		}
+	}
+	return append(all, calls...)
+}
+
+// anyContains reports whether one of the windows contains a time.
+func anyContains(windows []history.Window, at time.Duration) bool {
+	return slices.ContainsFunc(windows, func(w history.Window) bool { return w.Start <= at && at <= w.End })
+}
