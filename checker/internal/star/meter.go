@@ -2,6 +2,7 @@ package star
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"go.starlark.net/starlark"
@@ -14,6 +15,7 @@ const (
 	maxCallElements = 8_000_000
 	maxCallWork     = maxCallElements * elementSize
 	tooMuch         = maxCallWork + 1
+	maxNesting      = 10_000
 )
 
 var errTooMuchWork = fmt.Errorf("built-ins and operators handled more than the limit of %d elements", maxCallElements)
@@ -66,8 +68,11 @@ func meterFunctions() starlark.StringDict {
 	// In x += y, the interpreter applies the operator, because it may change x in place. These functions return y.
 	for op := syntax.PLUS_EQ; op <= syntax.GTGT_EQ; op++ {
 		define(meterOperator(op), 3, func(m *meter, args starlark.Tuple) (starlark.Value, error) {
-			if _, inPlace := args[0].(*starlark.List); inPlace && op == syntax.PLUS_EQ {
+			switch x := args[0].Type(); {
+			case x == "list" && op == syntax.PLUS_EQ:
 				return args[1], m.charge(ownSize(args[1]))
+			case x == "dict" && op == syntax.PIPE_EQ:
+				return args[1], m.charge(deepSize(args[1]))
 			}
 			return args[1], m.charge(operatorWork(op-syntax.PLUS_EQ+syntax.PLUS, args[0], args[1]))
 		})
@@ -119,7 +124,7 @@ func metered(f starlark.Value) starlark.Value {
 		return f
 	}
 	switch b.Name() {
-	case "len", "type", "bool", "range", "append", "hasattr", "getattr":
+	case "len", "type", "bool", "range", "append", "hasattr", "getattr", "choice":
 		return f // these take constant time
 	}
 	return starlark.NewBuiltin(b.Name(), func(
@@ -130,10 +135,26 @@ func metered(f starlark.Value) starlark.Value {
 		}
 		for _, pair := range named {
 			if pair[0] == starlark.String("key") && b.Receiver() == nil && b.Name() != "dict" {
-				pair[1] = metered(pair[1]) // sorted, min and max call it
+				pair[1] = meteredKey(pair[1])
 			}
 		}
 		return b.CallInternal(thread, args, named)
+	})
+}
+
+// meteredKey returns the key function of sorted, min or max, with the comparison of its results counted.
+func meteredKey(key starlark.Value) starlark.Value {
+	if _, ok := key.(starlark.Callable); !ok {
+		return key
+	}
+	return starlark.NewBuiltin("key", func(
+		thread *starlark.Thread, _ *starlark.Builtin, args starlark.Tuple, _ []starlark.Tuple,
+	) (starlark.Value, error) {
+		v, err := starlark.Call(thread, metered(key), args, nil)
+		if err != nil {
+			return nil, err
+		}
+		return v, meterOf(thread).charge(deepSize(v))
 	})
 }
 
@@ -225,11 +246,46 @@ func ownSize(v starlark.Value) int {
 	return 0
 }
 
+// freezable reports whether Freeze can visit all that a value refers to within the limit. Freeze visits a list or a
+// dict once, but a tuple or a function each time that it occurs. *left is the number of visits that remain.
+func freezable(v starlark.Value, seen map[starlark.Value]bool, left *int, depth int) bool {
+	if *left--; *left < 0 || depth > maxNesting {
+		return false
+	}
+	var parts []starlark.Value
+	switch v := v.(type) {
+	case starlark.Tuple:
+		parts = v
+	case alternatives:
+		parts = v.Tuple
+	case *starlark.Builtin:
+		parts = append(parts, v.Receiver())
+	case *starlark.Function:
+		for i := range v.NumParams() {
+			parts = append(parts, v.ParamDefault(i))
+		}
+		for i := range v.NumFreeVars() {
+			_, value := v.FreeVar(i)
+			parts = append(parts, value)
+		}
+	case *starlark.Dict:
+		if !seen[v] {
+			parts = slices.Concat(v.Items()...)
+		}
+		seen[v] = true
+	case *starlark.List, *starlark.Set:
+		if !seen[v] {
+			parts = slices.Collect(starlark.Elements(v.(starlark.Iterable)))
+		}
+		seen[v] = true
+	}
+	return !slices.ContainsFunc(parts, func(part starlark.Value) bool { return !freezable(part, seen, left, depth+1) })
+}
+
 // deepSize returns the size of a value, or tooMuch if that is less. A value that occurs twice counts twice.
 func deepSize(v starlark.Value) int { return min(addSize(0, v, 0), tooMuch) }
 
 func addSize(size int, v starlark.Value, depth int) int {
-	const maxNesting = 10_000
 	own := ownSize(v)
 	if size += own; size > maxCallWork || depth > maxNesting {
 		return tooMuch

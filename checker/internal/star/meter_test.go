@@ -34,6 +34,8 @@ func TestLoadRefusesCostlyBuiltinsAndOperators(t *testing.T) {
 		text + "x = json.encode([s] * 100000)",
 		shared + "y = {x: 1}",
 		shared,
+		shared + "def f(a = x):\n    pass\nx = None",
+		shared + "y = max([1, 2], key = lambda _: x)",
 	} {
 		err := loadWith(code)
 		if !errors.Is(err, ErrBug) || !strings.Contains(err.Error(), errTooMuchWork.Error()) {
@@ -51,6 +53,7 @@ func TestMeteringKeepsTheMeaningOfCode(t *testing.T) {
 		"ok = 5 in range(1000000000) and 0 not in [1] and not 2 < 1 and 2.0 * 1000000000 == 2e9",
 		"ok = sorted(['bb', 'a'], key = len)[:1] == ['a'] and dict(key = str)['key'] == str",
 		"ok = {k: v for k, v in [(1, 2)] if k < v} == {1: 2} and '%d-%s' % (1, 'a') == '1-a'",
+		"r = range(1 << 30)\nd = {}\nfor i in range(9000):\n    d |= {i: i}\nok = len(d) == 9000",
 		"x = []\nfor i in range(50000):\n    x += [len(x)]\nok = x[-1] == 49999",
 	} {
 		if err := loadWith(code + "\nif not ok:\n    fail('wrong result')"); err != nil {

@@ -127,8 +127,9 @@ func Load(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, p.explain(err, thread, 1, "")
 	}
+	seen, left := map[starlark.Value]bool{}, maxCallElements
 	for _, name := range globals.Keys() {
-		if deepSize(globals[name]) > maxCallWork { // Freeze would visit all of it
+		if !freezable(globals[name], seen, &left, 0) {
 			return nil, p.bugAt(1, "%s: %v", name, errTooMuchWork)
 		}
 	}
