@@ -40,28 +40,26 @@ func (l *loading) readEnv(path string, into, outer types.Mapping) error {
 	}
 	// Each entry is parsed by itself, so that its size is known before it is expanded. A quoted value may span lines.
 	lines := slices.Collect(strings.Lines(text))
-	var invalid error // why the lines from start on are not a complete entry
 	start := 0
 	for end, line := range lines {
-		if invalid != nil && !strings.ContainsAny(line, `"'`) {
-			continue
-		}
-		entry := strings.Join(lines[start:end+1], "")
-		if invalid == nil && strings.HasPrefix(strings.TrimSpace(line), "#") {
+		last := end == len(lines)-1
+		if end == start && strings.HasPrefix(strings.TrimSpace(line), "#") {
 			start++
 			continue
 		}
-		if err := l.expand(position{path, start + 1}, int64(len(entry))+expansion(entry, peek)); err != nil {
+		if end > start && !last && !mayCloseQuote(lines[start], line) {
+			continue
+		}
+		at, entry := position{path, start + 1}, strings.Join(lines[start:end+1], "")
+		if err := l.checkEntry(at, entry, peek); err != nil {
 			return err
 		}
-		var parsed map[string]string
-		if parsed, invalid = dotenv.UnmarshalWithLookup(entry, lookup); invalid == nil {
+		if parsed, err := dotenv.UnmarshalWithLookup(entry, lookup); err == nil {
 			maps.Copy(variables, parsed)
 			start = end + 1
+		} else if last {
+			return at.errorf("%s", mark.ReplaceAllString(firstLine(err.Error()), ""))
 		}
-	}
-	if invalid != nil {
-		return position{path, start + 1}.errorf("%s", mark.ReplaceAllString(firstLine(invalid.Error()), ""))
 	}
 	maps.Copy(into, variables)
 	l.inEnv = slices.AppendSeq(l.inEnv, maps.Keys(missed))
@@ -74,6 +72,16 @@ func (l *loading) readEnv(path string, into, outer types.Mapping) error {
 		}
 	}
 	return nil
+}
+
+// mayCloseQuote reports whether line has the quote that the line first opened.
+func mayCloseQuote(first, line string) bool {
+	i := strings.IndexAny(first, `"'`)
+	if i < 0 {
+		return false
+	}
+	quote := first[i : i+1]
+	return strings.Contains(strings.NewReplacer(`\\`, "", `\`+quote, "").Replace(line), quote)
 }
 
 func firstLine(text string) string {

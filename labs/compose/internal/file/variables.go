@@ -3,7 +3,9 @@ package file
 import (
 	"fmt"
 	"regexp"
+	"strings"
 
+	"github.com/compose-spec/compose-go/v2/dotenv"
 	"github.com/compose-spec/compose-go/v2/template"
 	"github.com/compose-spec/compose-go/v2/types"
 )
@@ -19,11 +21,13 @@ var anyVariable = regexp.MustCompile(`\$\{?([A-Za-z_]\w*)(:?[-+?])?`)
 
 // expansion returns an upper bound of the bytes that the substitution of variables in text handles.
 func expansion(text string, lookup func(string) (string, bool)) (size int64) {
-	for _, m := range anyVariable.FindAllStringSubmatch(text, -1) {
-		value, _ := lookup(m[1])
-		size += int64(len(value))
-		if m[2] != "" {
-			size += int64(len(text)) // compose-go scans the text again after each default
+	for line := range strings.Lines(text) {
+		for _, m := range anyVariable.FindAllStringSubmatch(line, -1) {
+			value, _ := lookup(m[1])
+			size += int64(len(value))
+			if m[2] != "" {
+				size += int64(len(line)) // compose-go scans the line again after each default
+			}
 		}
 	}
 	return size
@@ -45,6 +49,29 @@ func (l *loading) checkExpansion(root *node, variables types.Mapping) (err error
 		}
 	})
 	return err
+}
+
+// checkEntry counts the substitution in some lines of an env file, before the parser performs it.
+func (l *loading) checkEntry(at position, entry string, lookup func(string) (string, bool)) error {
+	unset := func(string) (string, bool) { return "", false }
+	if err := l.expand(at, int64(len(entry))+expansion(entry, unset)); err != nil {
+		return err
+	}
+	// A trial with short values finds the references as the parser sees them, after quotes and escapes.
+	var names []string
+	keys, _ := dotenv.UnmarshalWithLookup(entry, func(name string) (string, bool) {
+		names = append(names, name)
+		return "x", true
+	})
+	var size int64
+	for _, name := range names {
+		value, known := lookup(name)
+		size += int64(len(value))
+		if _, defined := keys[name]; defined && !known { // one line can define several variables
+			size = min(2*size+int64(len(entry)), maxExpansion+1)
+		}
+	}
+	return l.expand(at, size)
 }
 
 func interpolate(text string, variables types.Mapping) (string, error) {

@@ -21,6 +21,8 @@ func TestLoadRefusesMultiplyingVariables(t *testing.T) {
 	many := strings.Repeat("$A5", 10_000)
 	for _, c := range []struct{ compose, dotEnv, want string }{
 		{service, chain(12), ".env:8: "},
+		{service, strings.NewReplacer("=", `="`, "\n", `" `).Replace(chain(12)), ".env:1: "},
+		{service, chain(5) + `B="` + strings.Repeat(`\0044{A5}`, 1000) + `"`, ".env:7: "},
 		{service + "    env_file: .env\n", chain(5) + "B=\"first line\n" + many + "\"\n", ".env:7: "},
 		{service + "    command: " + many + "\n", chain(5), "compose.yaml:4: "},
 		{service + "x-lab: {set: {b: " + many + "}}\n", chain(5), "compose.yaml:4: "},
@@ -36,5 +38,17 @@ func TestLoadRefusesMultiplyingVariables(t *testing.T) {
 		if want := c.want + errExpansion.Error(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.60q: error %v, want %q", c.compose, err, want)
 		}
+	}
+}
+
+func TestEnvFileMayHaveALongQuotedValue(t *testing.T) {
+	value := strings.Repeat(`"name": "a line of a JSON document",`+"\n", 2000)
+	path := filepath.Join(t.TempDir(), ".env")
+	if err := os.WriteFile(path, []byte("A='"+value+"'\nB=${A}\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	variables := map[string]string{}
+	if err := new(loading).readEnv(path, variables, nil); err != nil || variables["B"] != value {
+		t.Errorf("B has %d bytes, want %d; error %v", len(variables["B"]), len(value), err)
 	}
 }
