@@ -16,7 +16,7 @@
 # make picture      regenerate only docs/explain.png; needs chromium
 # make test-docker  the designs, compose files and the manual in containers; skipped with a message without Docker
 # make test-docker-brief   the part of test-docker that fits in CI
-# make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/run
+# make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/setup.sh
 # make test-servers        etcd, nats-server and hashicorp/raft in the simulator; SEEDS=50 seeds per set, RUN=Etcd for some tests
 # make track-record        the simulated entries of docs/reference/track-record.md and their controls; RUN=etcd for some
 # make test-projects       grade the starters, solutions and wrong solutions of the course projects; SEEDS=10 adds seeds
