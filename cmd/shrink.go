@@ -100,6 +100,11 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 	case saved.Verdict != history.Fail:
 		return usage.Errorf("nothing failed in %s, so there is nothing to shrink", dir)
 	case f.attempts == 0 && (lab.Description != nil || simulatesGo(lab, saved.Options)):
+		if !where.real { // the simulator tries the regression before it is saved
+			if err := a.confirmPrograms(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
+				return err
+			}
+		}
 		return a.saveRegression(ctx, f, saved, lab, out, false)
 	case simulatesGo(lab, saved.Options):
 		return a.shrinkGo(ctx, dir, saved, lab, out, st, f)

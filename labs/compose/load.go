@@ -24,14 +24,18 @@ const (
 	defaultRecoverWithin = 30 * time.Second
 )
 
+func (o Options) fileOptions() file.Options {
+	return file.Options{
+		Set: o.Set, Profiles: o.Profiles, AllowHostAccess: o.AllowHostAccess,
+		Simulated: o.Simulated, Automatic: o.Automatic,
+	}
+}
+
 // Load reads a compose file and its overrides, and asks the client which functions it defines. A path may be a folder that
 // has a compose file. Load starts no service, but it builds the programs of a simulation. An error in the user's files is a
 // *labs.Invalid or a *ClientError. The caller must close the System.
 func Load(ctx context.Context, paths []string, o Options) (*System, error) {
-	f, err := file.Load(ctx, paths, file.Options{
-		Set: o.Set, Profiles: o.Profiles, AllowHostAccess: o.AllowHostAccess,
-		Simulated: o.Simulated, Automatic: o.Automatic,
-	})
+	f, err := file.Load(ctx, paths, o.fileOptions())
 	if err != nil {
 		return nil, &labs.Invalid{Err: err}
 	}

@@ -8,13 +8,10 @@ import (
 	"faultlab/labs/compose/internal/file"
 )
 
-// Programs describes everything that [Load] and a run would build or execute for these arguments, one line each.
-// It only reads the compose files.
+// Programs describes the programs that [Load] and a run would build or execute for these arguments, one line each.
+// A service's line stands for all commands in its container. Programs only reads the compose files.
 func Programs(ctx context.Context, paths []string, o Options) (lines []string, err error) {
-	f, err := file.Load(ctx, paths, file.Options{
-		Set: o.Set, Profiles: o.Profiles, AllowHostAccess: o.AllowHostAccess,
-		Simulated: o.Simulated, Automatic: o.Automatic,
-	})
+	f, err := file.Load(ctx, paths, o.fileOptions())
 	if err != nil {
 		return nil, &labs.Invalid{Err: err}
 	}
@@ -28,6 +25,9 @@ func Programs(ctx context.Context, paths []string, o Options) (lines []string, e
 			source = "Go program " + program.Package
 		} else if s.Build != nil {
 			source = "built from " + s.Build.Context
+		}
+		if upgrade := f.Settings.Upgrade[name]; upgrade != "" {
+			source += ", upgraded to " + upgrade
 		}
 		lines = append(lines, "service "+name+": "+source)
 	}
