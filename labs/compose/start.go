@@ -82,12 +82,18 @@ func (s *System) startServices(ctx context.Context, spec nodes.Spec) (*cluster, 
 func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *types.Project) (*cluster, error) {
 	settings := s.file.Settings
 	options := docker.ComposeOptions{
-		FilePorts:   len(s.about.Command) > 0 || s.options.Interactive,
+		FilePorts:   s.publishesFilePorts(),
 		StartWithin: settings.StartWithin, Progress: s.options.Progress,
 		Images: s.upgradeImages(),
 	}
 	for _, name := range settings.Spare {
 		options.Spare = append(options.Spare, nodes.ID(name))
+	}
+	// Connections from a command, or from a client in this machine's network, are not redirected.
+	if options.FilePorts || project.Services[settings.Client.Service].NetworkMode == "host" {
+		if err := checkHostPorts(hostPorts(s.file.Project)); err != nil {
+			return nil, err
+		}
 	}
 	var mailbox *mailbox
 	if options.Harness = s.about.Harness != nil; s.about.expectsAssertions() {
@@ -244,6 +250,9 @@ func (c *cluster) startPool(ctx context.Context, hello client.Hello, n int) (err
 		runner = client.InContainer(c.execIn(nodes.ID(settings.Service)), settings.Command, hello.Addresses, getenv)
 	} else {
 		if c.host, err = client.NewHost(hello.Addresses); err != nil {
+			return err
+		}
+		if err := c.redirectHostPorts(); err != nil {
 			return err
 		}
 		if why := c.host.Unresolved; why != nil {

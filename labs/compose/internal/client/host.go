@@ -42,6 +42,10 @@ func NewHost(addresses map[string]string) (*Host, error) {
 	return h, nil
 }
 
+// Redirect applies a route to the connections of the programs. It must be called before Start. The error says why this
+// machine does not permit that.
+func (h *Host) Redirect(route launch.Route) error { return h.guard.Redirect(route) }
+
 // Start starts a command as the leader of a new process group, which signals from the terminal do not reach. The caller
 // calls Wait.
 func (h *Host) Start(c *exec.Cmd) error {

@@ -10,10 +10,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // The first argument of a re-executed process selects its job.
@@ -48,7 +50,14 @@ type Guard struct {
 	process *exec.Cmd
 	in      io.WriteCloser
 	overlay func(*exec.Cmd) // sets the attributes that entering a mount namespace needs; nil without OverlayEtc
+
+	starting sync.Mutex
+	starts   chan func() // to the thread whose children are redirected; nil without Redirect; guarded by starting
 }
+
+// A Route returns the address that replaces the destination of a "tcp" or "udp" connection, or false if the destination
+// stays. An invalid address refuses the connection.
+type Route func(protocol string, destination netip.AddrPort) (netip.AddrPort, bool)
 
 // NewGuard starts a guard.
 func NewGuard() (*Guard, error) {
@@ -111,7 +120,7 @@ func (g *Guard) Start(c *exec.Cmd) error {
 
 func (g *Guard) start(c *exec.Cmd) error {
 	detach(c)
-	if err := c.Start(); err != nil {
+	if err := g.fork(c); err != nil {
 		return err
 	}
 	if _, err := fmt.Fprintln(g.in, c.Process.Pid); err != nil {
@@ -120,6 +129,18 @@ func (g *Guard) start(c *exec.Cmd) error {
 		return fmt.Errorf("the guard of the client processes has ended: %w", err)
 	}
 	return nil
+}
+
+// fork creates the process of a command.
+func (g *Guard) fork(c *exec.Cmd) error {
+	g.starting.Lock()
+	defer g.starting.Unlock()
+	if g.starts == nil {
+		return c.Start()
+	}
+	started := make(chan error)
+	g.starts <- func() { started <- c.Start() }
+	return <-started
 }
 
 // Release kills the remaining processes of a command's group.
@@ -132,6 +153,12 @@ func (g *Guard) Release(c *exec.Cmd) {
 func (g *Guard) Close() {
 	g.in.Close()
 	_ = g.process.Wait()
+	g.starting.Lock()
+	defer g.starting.Unlock()
+	if g.starts != nil {
+		close(g.starts)
+		g.starts = nil
+	}
 }
 
 // guard is the main function of the [Guard] process. It creates the temporary folder and reads the ids of the processes
