@@ -19,12 +19,14 @@ type filter struct {
 	nft   *nftables.Conn
 	table *nftables.Table
 	late  *late // nil if there is no queue
+
+	shapers map[int]*shaper // by the index of the interface
 }
 
 const queueNumber = 7
 
 func newKernel() kernel {
-	f := &filter{}
+	f := &filter{shapers: map[int]*shaper{}}
 	var why []string
 	conn, err := nftables.New()
 	if err == nil {
@@ -66,6 +68,9 @@ func newKernel() kernel {
 func (f *filter) can() Abilities { return f.able }
 
 func (f *filter) close() {
+	for _, s := range f.shapers {
+		_ = s.remove() // an adopted container outlives its sidecar
+	}
 	if f.late != nil {
 		f.late.close()
 	}
