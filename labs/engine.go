@@ -112,6 +112,9 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	e.dropOvertaken()
 	e.h.Healed = e.cluster.Now()
 	e.phase = history.Recovery
+	if job := e.job.healRequester(); job != nil {
+		job.Healed()
+	}
 	if job := e.job.staged(); job != nil {
 		err = e.finishJob(ctx, job, end)
 	} else if err = e.runRecovery(ctx, p, end); err == nil {

@@ -2,6 +2,7 @@ package labs
 
 import (
 	"context"
+	"math"
 	"time"
 )
 
@@ -24,22 +25,59 @@ func (j *jobState) staged() StagedJob {
 	return staged
 }
 
+// A healRequester is a [Job] that may request the end of all faults while it keeps running.
+type healRequester interface {
+	// HealRequested reports whether the job has made that request.
+	HealRequested() bool
+	// Healed notifies the job that no fault is active, and that none will follow. It may be called more than once.
+	Healed()
+}
+
+// healRequester returns the run's job, or nil if there is none or it cannot request a heal.
+func (j *jobState) healRequester() healRequester {
+	if j == nil {
+		return nil
+	}
+	requester, _ := j.Job.(healRequester)
+	return requester
+}
+
+// healOnRequest handles a job's request for the end of all faults.
+func (e *engine) healOnRequest(ctx context.Context) error {
+	const forever = math.MaxInt64
+	job := e.job.healRequester()
+	if job == nil || !job.HealRequested() || e.job.quietUntil == forever {
+		return nil
+	}
+	e.job.quietUntil = forever
+	err := e.healInjected(ctx)
+	if err == nil {
+		job.Healed()
+	}
+	return err
+}
+
+// healInjected heals the active faults, and restarts the servers that have exited.
+func (e *engine) healInjected(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	if err := e.injector.player.HealInjected(ctx); err != nil {
+		return err
+	}
+	return e.injector.bootExited(ctx)
+}
+
 // keepQuiet handles a job's request for a fault-free period. It heals the active faults, and then starts the period.
 func (e *engine) keepQuiet(ctx context.Context) error {
 	job := e.job.staged()
 	if job == nil {
-		return nil
+		return e.healOnRequest(ctx)
 	}
 	d := job.Quiet()
 	if d == 0 {
 		return nil
 	}
-	ctx = context.WithoutCancel(ctx)
 	e.job.quietUntil = max(e.job.quietUntil, e.cluster.Now()+d)
-	err := e.injector.player.HealInjected(ctx)
-	if err == nil {
-		err = e.injector.bootExited(ctx)
-	}
+	err := e.healInjected(ctx)
 	e.job.quietUntil = max(e.job.quietUntil, e.cluster.Now()+d)
 	return err
 }

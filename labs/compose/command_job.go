@@ -27,6 +27,7 @@ const (
 
 // A commandJob is the user's command while it runs.
 type commandJob struct {
+	*healEndpoint
 	host    *client.Host
 	process *exec.Cmd
 	output  *jobOutput
@@ -69,8 +70,15 @@ func (c *cluster) startJob(observer nodes.Observer) (labs.Job, error) {
 		return nil, err
 	}
 	defer to.Close()
+	if j.healEndpoint, err = newHealEndpoint(c.awaitServices); err != nil {
+		from.Close()
+		host.Close()
+		return nil, err
+	}
 	j.process.Env, j.process.Stdout, j.process.Stderr = append(os.Environ(), c.environment()...), to, to
+	j.process.Env = append(j.process.Env, "LAB_HEAL_URL="+j.url)
 	if err := host.Start(j.process); err != nil {
+		j.server.Close()
 		from.Close()
 		host.Close()
 		return nil, &labs.Invalid{Err: fmt.Errorf("cannot start the command %q: %w", words[0], err)}
@@ -119,6 +127,7 @@ func (j *commandJob) Close() []byte {
 		j.aborted = true
 		j.terminate(abortWithin)
 		j.host.Close()
+		j.server.Close()
 		<-j.exited
 	})
 	return j.output.text()
