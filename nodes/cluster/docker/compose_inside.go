@@ -53,6 +53,8 @@ type sidecarRequest struct {
 	Mailbox *Mailbox      `json:"mailbox,omitempty"` // create it, and return whether it is polled
 	Gate    *gateState    `json:"gate,omitempty"`
 	Clock   *clockRequest `json:"clock,omitempty"`
+
+	DNS *dnsCorrection `json:"dns,omitempty"`
 }
 
 // A content describes the initial content of a volume or mount: a copy of the user's data, a single file, or an empty
@@ -76,6 +78,7 @@ type serviceDisk struct {
 
 	written atomic.Bool // since the snapshot
 
+	dns   dnsRelay
 	gate  *gate
 	clock clockFiles
 	sink  linesink.Sink // nil if there is no mailbox
@@ -136,6 +139,8 @@ func (d *serviceDisk) serve(text json.RawMessage) (any, error) {
 		d.gate.set(*r.Gate)
 		d.fs.Intercept(d.gate.intercept)
 		return nil, nil
+	case r.DNS != nil:
+		return nil, d.dns.set(*r.DNS)
 	case r.Clock != nil:
 		return d.clock.serve(*r.Clock)
 	case r.Mailbox != nil:

@@ -150,6 +150,9 @@ func (c *Compose) joinNetworks(s *service, o *client.ContainerCreateOptions) (ma
 		endpoint := &network.EndpointSettings{
 			Aliases: append(c.aliases(s), valueOf(s.config.Networks[name]).Aliases...),
 		}
+		for _, alias := range slices.Clone(endpoint.Aliases) { // the engine would append the run's name of the network
+			endpoint.Aliases = append(endpoint.Aliases, alias+"."+c.networkName(name))
+		}
 		if text := s.staticAddress(name); text != "" {
 			address, err := netip.ParseAddr(text)
 			if err != nil {

@@ -100,6 +100,7 @@ func (c *Compose) startSidecar(ctx context.Context, s *service, storages []*stor
 	c.mu.Lock()
 	s.place = place
 	c.mu.Unlock()
+	c.correctDNS(ctx, s, sidecar)
 	if err := c.openMailbox(ctx, s); err != nil {
 		return err
 	}
@@ -110,7 +111,7 @@ func (c *Compose) startSidecar(ctx context.Context, s *service, storages []*stor
 func (c *Compose) startProjectSidecar(ctx context.Context, s *service, disk string, owned []*storage,
 	power bool) (*sidecarConn, error) {
 	o := c.sidecarOptions(s)
-	o.Name = c.run + "-net-" + string(s.id)
+	o.Name = c.sidecarName(s)
 	if power {
 		o.Config.Cmd = append(o.Config.Cmd, "--power", "--disk-model="+c.spec.DiskModel)
 		o.Config.Labels[labelDisk] = "powerfs"

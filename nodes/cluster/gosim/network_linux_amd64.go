@@ -27,6 +27,7 @@ func (c *Cluster) newNetwork(services []Service) network {
 	n.Network = sockets.NewNetwork(names, func(from, to netip.Addr) sockets.Route {
 		return c.Route(n.members[from], n.members[to])
 	})
+	n.Down = func(address netip.Addr) bool { return !c.Running(n.members[address].ID) }
 	return n
 }
 

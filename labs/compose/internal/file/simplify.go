@@ -134,10 +134,34 @@ func (l *loading) expandReplicas(p *types.Project) map[string][]string {
 			}
 		}
 		s.DependsOn = dependencies
+		if l.simulated {
+			s = withAliases(s, l.qualifiedNames(p, s)...)
+		}
 		all[name] = s
 	}
 	p.Services = all
 	return replicas
+}
+
+// qualifiedNames returns the names of a service in the form NAME.NETWORK. The name of a network may contain the project's
+// folder name, so the result has only the networks that the compose files use in that form.
+func (l *loading) qualifiedNames(p *types.Project, s types.ServiceConfig) (names []string) {
+	for key, network := range s.Networks {
+		suffix := "." + cmp.Or(p.Networks[key].Name, p.Name+"_"+key)
+		if !slices.ContainsFunc(l.documents, func(d document) bool { return containing(d.root, suffix) != nil }) {
+			continue
+		}
+		short := []string{s.Name, s.Hostname, s.ContainerName}
+		if network != nil {
+			short = append(short, network.Aliases...)
+		}
+		for _, name := range short {
+			if name != "" {
+				names = append(names, name+suffix)
+			}
+		}
+	}
+	return names
 }
 
 // containerNames returns the names that versions 2 and 1 of Docker Compose give to a replica. The names may contain the

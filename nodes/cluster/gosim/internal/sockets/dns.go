@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"golang.org/x/net/dns/dnsmessage"
@@ -47,10 +48,16 @@ func (h *Host) answerQuery(query []byte, limit int) []byte {
 }
 
 // resolve returns the records for a question. Like Docker, it returns the addresses of a name in random order.
+// It omits the addresses of services that are down, unless all are.
 func (h *Host) resolve(q dnsmessage.Question) (answers []dnsmessage.Resource, _ dnsmessage.RCode) {
 	header := dnsmessage.ResourceHeader{Name: q.Name, Class: dnsmessage.ClassINET, TTL: ttlSeconds}
 	name := strings.TrimSuffix(q.Name.String(), ".")
 	if addresses := h.network.lookup(name); len(addresses) > 0 {
+		if down := h.network.Down; down != nil {
+			if up := slices.DeleteFunc(slices.Clone(addresses), down); len(up) > 0 {
+				addresses = up
+			}
+		}
 		for _, i := range h.rand.Perm(len(addresses) * oneIf(q.Type == dnsmessage.TypeA)) {
 			body := &dnsmessage.AResource{A: addresses[i].As4()}
 			answers = append(answers, dnsmessage.Resource{Header: header, Body: body})

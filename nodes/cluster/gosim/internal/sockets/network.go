@@ -31,6 +31,9 @@ type Route interface{ Send(arrive func()) }
 
 // A Network connects hosts.
 type Network struct {
+	// Down reports whether the service at an address has no process. It may be nil.
+	Down func(netip.Addr) bool
+
 	names     []Name
 	route     func(from, to netip.Addr) Route
 	hosts     []*Host
