@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/maphash"
+	"html"
 	"io"
 	"math"
 	"slices"
@@ -224,7 +225,8 @@ func picture[S comparable](m *Model[S], part, small []Op, w io.Writer) error {
 		if len(text) > pictureState {
 			text = strings.ToValidUTF8(text[:pictureState], "") + "..."
 		}
-		return text
+		// The page inserts states as HTML. It inserts the descriptions of operations as text.
+		return html.EscapeString(text)
 	}
 	if err := porcupine.Visualize(model, info, w); err != nil {
 		return fmt.Errorf("linear: picture: %w", err)
