@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -48,20 +49,26 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 			continue
 		}
 		end, appended := ends[op.Index]
+		if appended {
+			views = slices.Clone(views) // their outcomes change below, and View may keep its result
+		}
 		switch {
 		case op.Outcome == history.OK:
 			known++
 		case appended && end.by >= 0:
 			resolved++
 			for j := range views {
-				views[j].Outcome, views[j].Return = history.OK, end.at
+				views[j].Outcome, views[j].Return, views[j].Inferred = history.OK, end.at, true
 			}
 		case appended && (c.Effects == nil || !c.Effects(op)):
 			dropped++
-			continue
+			for j := range views {
+				views[j].Outcome, views[j].Inferred = history.Failed, true
+			}
 		}
 		ops = append(ops, views...)
 	}
+	c.Budget.Confirm = cmp.Or(c.Budget.Confirm, h.Confirm)
 	report := linear.Check(c.Model, ops, c.Budget)
 	r := report.Result()
 	if r.Verdict == history.Fail {

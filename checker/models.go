@@ -51,10 +51,12 @@ type Question struct {
 	Context context.Context
 	// Race runs the search engines concurrently if the first one does not decide quickly. See linear.Budget.
 	Race bool
+	// Confirm, if not nil, has Porcupine repeat the checks of linearizability, and collects its results.
+	Confirm *history.Confirmation
 }
 
 func (q Question) budget() linear.Budget {
-	b := linear.Budget{Steps: q.Steps, Context: q.Context, Race: q.Race}
+	b := linear.Budget{Steps: q.Steps, Context: q.Context, Race: q.Race, Confirm: q.Confirm}
 	if q.Steps > defaultSearchSteps {
 		b.States = q.Steps / 10 // as in the default budget
 	}

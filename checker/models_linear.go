@@ -168,6 +168,7 @@ func (o *objects) answer() (a Judgement) {
 			"and no other reply shows the state of the %s", plural(len(o.ops), "operation"), o.name)
 	case a.Verdict == history.Fail:
 		a.Picture = report.Picture
+		o.q.Confirm = nil // the checks for a hint decide no verdict
 		o.suggestInitial(starts, original)
 	case a.Verdict == history.Undetermined && o.q.over() == nil:
 		a.Reason += fmt.Sprintf("; --model %s needs a higher --budget than %d", o.name, cmp.Or(o.q.Steps, defaultSearchSteps))

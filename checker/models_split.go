@@ -38,7 +38,9 @@ func (s *splitter) begin(ops []history.Op) error {
 	s.begun = true
 	s.paired = len(ops) > 0 && !s.m.keyed && s.pairs(ops)
 	if slices.ContainsFunc(ops, func(op history.Op) bool { return invocation(&op).Uninvoked }) {
-		s.instant = newSplitter(s.m, s.q)
+		unconfirmed := s.q
+		unconfirmed.Confirm = nil // the objects are counted once
+		s.instant = newSplitter(s.m, unconfirmed)
 		s.instant.paired = s.paired
 	}
 	for i := range ops {

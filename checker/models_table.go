@@ -67,7 +67,10 @@ func checkCounter(o *objects) linear.Report {
 		}
 	}
 	model := linear.BoundedCounter(math.MinInt64, math.MaxInt64)
-	report := linear.Check(model, o.ops, o.q.budget())
+	unconfirmed := o.q.budget()
+	unconfirmed.Confirm = nil // only the reading that decides the verdict is confirmed
+	ops, report := o.ops, linear.Check(model, o.ops, unconfirmed)
+	defer func() { linear.Confirm(func(string) linear.Model[int64] { return model }, ops, report, o.q.budget()) }()
 	if report.Verdict != history.Fail {
 		return report
 	}
@@ -80,8 +83,8 @@ func checkCounter(o *objects) linear.Report {
 		}
 	}
 	if differs {
-		if other := linear.Check(model, fetched, o.q.budget()); other.Verdict != history.Fail {
-			return other
+		if other := linear.Check(model, fetched, unconfirmed); other.Verdict != history.Fail {
+			ops, report = fetched, other
 		}
 	}
 	return report

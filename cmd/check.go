@@ -70,6 +70,7 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 					return usage.Errorf("--check cannot be used with --model: " +
 						"it selects among the guarantees of a saved run")
 				}
+				ask.store = st
 				return a.judgeFiles(c.Context(), &ask, &out, args)
 			}
 			for _, name := range historyFlagNames {
@@ -104,6 +105,13 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 			}
 			if check != nil {
 				note = "the run was judged with --check in place of its saved selection"
+			}
+			if ask.porcupineAll && !run.Options.PorcupineAll {
+				run.Options.PorcupineAll = true
+				run.Judge(lab)
+			}
+			if err := run.Disputed(); err != nil {
+				return disagreementError(err, dir, nil)
 			}
 			disks, err := disksOf(run, dir)
 			if err != nil {

@@ -19,6 +19,7 @@ import (
 	"faultlab/checker/txn"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 )
@@ -32,6 +33,9 @@ type historyFlags struct {
 	pictures, order                     string
 	merge                               bool
 	limits                              limits
+
+	porcupineAll bool        // also applies to a run folder
+	store        store.Store // receives a history on which the checkers disagree
 }
 
 // historyFlagNames lists the flags that require --model.
@@ -68,6 +72,7 @@ func (q *historyFlags) flags(c *cobra.Command) {
 	f.StringVar(&q.pictures, "pictures", "",
 		"write pictures of failures into this `folder`: .dot and .svg for cycles, HTML for linearizability")
 	q.limits.flags(c)
+	porcupineFlag(c, &q.porcupineAll)
 	words := func(list []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return cobra.FixedCompletions(list, cobra.ShellCompDirectiveNoFileComp)
 	}
@@ -187,6 +192,7 @@ type historyResult struct {
 	Broken      []string                     `json:"broken"`
 	Ops         []int                        `json:"ops"`
 	Assumptions []string                     `json:"assumptions"`
+	Porcupine   *history.Confirmation        `json:"porcupine,omitempty"`
 
 	picture func(io.Writer) error // writes the model's own page; nil if it has none
 }
@@ -285,6 +291,7 @@ func (q *historyFlags) judgeHistory(ctx context.Context, m checker.Model, questi
 	name := strings.Join(names, " + ")
 	found := make(chan checker.Judgement, 1)
 	failed := make(chan error, 1)
+	question.Confirm = q.confirmation()
 	late := q.limits.within(ctx, func(ctx context.Context) {
 		question.Context = ctx
 		if r, err := q.judge(m, question, files); err != nil {
@@ -308,6 +315,10 @@ func (q *historyFlags) judgeHistory(ctx context.Context, m checker.Model, questi
 			return historyResult{}, historyError(name, err)
 		case r = <-found:
 		}
+		if why := question.Confirm.Disagreement; why != "" {
+			return historyResult{}, disputedHistory(q.store, name, why, files)
+		}
+		r.Porcupine = question.Confirm.Results()
 	}
 	if r.Anomalies == nil {
 		r.Anomalies = map[string][]checker.Example{}
@@ -315,6 +326,7 @@ func (q *historyFlags) judgeHistory(ctx context.Context, m checker.Model, questi
 	return historyResult{
 		File: name, Model: m.Name, Verdict: r.Verdict, Reason: r.Reason, Anomalies: r.Anomalies, Holds: nonNil(r.Holds),
 		Broken: nonNil(r.Broken), Ops: nonNil(r.Ops), Assumptions: nonNil(r.Assumptions), picture: r.Picture,
+		Porcupine: r.Porcupine,
 	}, nil
 }
 
@@ -408,6 +420,9 @@ func (j historyResult) printable() (output.History, error) {
 		if len(j.Holds) > 0 {
 			line += "; still holds: " + strings.Join(j.Holds, ", ")
 		}
+	}
+	if j.Porcupine != nil {
+		line += "; " + j.Porcupine.String()
 	}
 	for _, assumption := range j.Assumptions {
 		line += "\n        assumed: " + escape.Line(assumption)

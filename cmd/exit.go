@@ -69,9 +69,22 @@ func withStatus(err error) error {
 	return err
 }
 
+// disagreementError returns the internal error for a disagreement between the two checkers of linearizability. The
+// history is in the folder dir, unless saving it gave the error unsaved.
+func disagreementError(err error, dir string, unsaved error) error {
+	if unsaved != nil {
+		return &statusError{Internal, fmt.Errorf("%v\nthe history could not be saved: %v", err, unsaved)}
+	}
+	return &statusError{Internal, fmt.Errorf("%v\nthe history is saved in %s; include it in a bug report", err, dir)}
+}
+
 // abortedError attaches an exit status to the error of an aborted run. If the run left logs, abortedError saves them
-// and names their folder in the error.
+// and names their folder in the error. If the checkers disagree on the run, it saves the whole run.
 func abortedError(s store.Store, lab labs.Lab, err error) error {
+	if disputed, ok := errors.AsType[*labs.Disagreement](err); ok {
+		dir, unsaved := s.Save(disputed.Run, lab)
+		return disagreementError(err, dir, unsaved)
+	}
 	run := (*labs.Aborted)(nil)
 	if !errors.As(err, &run) || len(run.Logs) == 0 {
 		return withStatus(err)

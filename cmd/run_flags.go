@@ -58,6 +58,8 @@ type runFlags struct {
 
 	failFast bool
 
+	porcupineAll bool
+
 	check []string // nil if the flag was not given
 
 	parsedPart *labs.Share // nil without --part
@@ -111,6 +113,7 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 	flags.StringVar(&f.diskModel, "disk-model", "", "the `model` of what survives a power loss, for simulated "+
 		"programs, images, servers and compose files: ext4 (default), or strict (anything that POSIX allows)")
 	checkFlag(c, &f.check, "guarantees, plus implementation checks for built-in nodes")
+	porcupineFlag(c, &f.porcupineAll)
 	c.RegisterFlagCompletionFunc("disk-model", cobra.FixedCompletions(diskModels, cobra.ShellCompDirectiveNoFileComp))
 	c.RegisterFlagCompletionFunc("nemesis", completeFaults)
 	c.RegisterFlagCompletionFunc("on", cobra.FixedCompletions(runtimeNames(), cobra.ShellCompDirectiveNoFileComp))
@@ -123,6 +126,12 @@ func (f *runFlags) flags(a *app, c *cobra.Command) {
 		}
 		return bugs, cobra.ShellCompDirectiveNoFileComp
 	})
+}
+
+// porcupineFlag adds --porcupine-all to a command.
+func porcupineFlag(c *cobra.Command, all *bool) {
+	c.Flags().BoolVar(all, "porcupine-all", false,
+		"have Porcupine confirm every linearizable object, and not only those that fit its default budget")
 }
 
 func bugNames(l labs.Lab) []string {
@@ -174,7 +183,7 @@ func (f *runFlags) chooseRuntime(c *cobra.Command) {
 func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) {
 	o := labs.Options{
 		Seed: f.seed, Time: f.time, Calm: f.calm, Rate: f.rate, Clients: f.clients, Nodes: f.nodes, Bug: f.bug,
-		Image: f.image, Beyond: f.beyond, On: f.on, Nemesis: f.nemesis,
+		Image: f.image, Beyond: f.beyond, On: f.on, Nemesis: f.nemesis, PorcupineAll: f.porcupineAll,
 	}
 	for _, n := range []struct {
 		flag  string

@@ -60,6 +60,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	add("consistency", f.consistency, f.consistency != "")
 	add("availability", f.availability, f.availability != "")
 	add("check", strings.Join(f.check, ","), len(f.check) > 0)
+	add("porcupine-all", "", f.porcupineAll)
 	if len(f.args) > 0 {
 		words = append(words, "--")
 		for _, arg := range f.args {
@@ -106,7 +107,7 @@ func (a *app) commandOfSaved(run *labs.Run, dir string) string {
 	f := runFlags{
 		nemesis: o.Nemesis, beyond: o.Beyond, on: o.On, seed: o.Seed, seeds: 1, time: o.Time, calm: o.Calm, bug: o.Bug,
 		image: o.Image, consistency: o.Consistency,
-		diskModel: o.DiskModel, check: o.Check,
+		diskModel: o.DiskModel, check: o.Check, porcupineAll: o.PorcupineAll,
 	}
 	if server := lab.System.Server; server != nil {
 		f.set = server.Words(o.Settings.Map())

@@ -88,6 +88,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 				Arguments: arguments{
 					a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond,
 					a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel, a.checks(),
+					a.porcupineMode(),
 				},
 				Build: o.Build, Started: o.Started.UTC().Truncate(time.Second),
 				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken,

@@ -24,7 +24,7 @@ func (run *Run) Judge(lab Lab) {
 	if failed != "" {
 		excess = "a user-defined fault failed, so the system may not be in the state that the test intended"
 	}
-	h := run.checked()
+	h := run.confirming(run.checked())
 	for _, g := range run.guarantees(lab) {
 		if run.Options.focus.skips(g) {
 			continue
@@ -103,6 +103,7 @@ func (run *Run) Judge(lab Lab) {
 		say(history.Undetermined, "the faults of this run exercise none of the selected guarantees")
 	}
 	run.Reason = strings.Join(reasons, "; ")
+	run.voidIfDisputed()
 }
 
 // complete reruns the checkers that returned abbreviated results, to add the evidence that they omitted.
@@ -115,10 +116,11 @@ func (run *Run) complete() {
 			continue
 		}
 		if h == nil {
-			h = run.checked()
+			h = run.confirming(run.checked())
 		}
 		j.Result, _ = run.check(j.Guarantee, h)
 	}
+	run.voidIfDisputed()
 }
 
 // check runs the checker of a guarantee on h. A checker may panic on a malformed reply or event. Such a panic counts as
@@ -134,7 +136,7 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 			r = history.Refuted(nil, "the nodes sent a reply or event that the checker cannot read: %s", why)
 		}
 	}()
-	r = g.Checker.Check(h)
+	r = run.confirmed(g, h)
 	if r.Chance && g.Once && run.Options.inSet {
 		r.Verdict, r.Chance = history.NotJudged, false
 	}

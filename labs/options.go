@@ -46,6 +46,9 @@ type Options struct {
 	// Empty means CheckDefault.
 	Check []string
 
+	// PorcupineAll makes Porcupine check every object that passed as linearizable, and not only those that fit its budget.
+	PorcupineAll bool
+
 	// Trace, if not nil, makes the run record its messages, timers and writes in Run.Trace. The history stays the same.
 	Trace *TraceOptions
 
@@ -56,6 +59,12 @@ type Options struct {
 
 	focus *focus // nil unless only one guarantee is judged
 	inSet bool   // the run is one of a set; see Guarantee.Once
+
+	unconfirmed bool // the run is an attempt of ShrinkTo, which confirms only its result with Porcupine
+
+	// beforePorcupine is set for a saved run whose results.json has no results of Porcupine, and for its replays. Their
+	// [Results] omit those too, so that the files can be compared.
+	beforePorcupine bool
 }
 
 // SetOptions are the options of a multi-seed run.

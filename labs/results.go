@@ -36,6 +36,8 @@ type Results struct {
 	Statistics   *Statistics       `json:"statistics,omitempty"`
 	Broken       []Break           `json:"broken,omitempty"`
 	Stalls       []history.Stall   `json:"stalls,omitempty"` // times in which the machine was too busy
+
+	Porcupine *history.Confirmation `json:"porcupine,omitempty"` // the sum over the guarantees
 }
 
 // A GuaranteeResult is one guarantee with its verdict.
@@ -75,7 +77,15 @@ func (run *Run) Results() Results {
 		Verdict: run.Verdict, Reason: run.Reason, Guarantees: []GuaranteeResult{},
 		Availability: Available(run.History), Reached: run.Reached, Broken: run.breaks(), Stalls: run.History.Stalls, Operations: run.operations(),
 	}
+	r.Porcupine = run.Porcupine()
+	omit := run.Options.porcupineMode() == "" && run.Disputed() == nil
+	if omit {
+		r.Porcupine = nil
+	}
 	for _, j := range run.Judged {
+		if omit {
+			j.Porcupine = nil
+		}
 		r.Guarantees = append(r.Guarantees, GuaranteeResult{j.ID, j.Name, j.Statement, j.Tier, j.Result})
 	}
 	return r

@@ -1,6 +1,7 @@
 package labs
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -27,7 +28,7 @@ func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Clus
 // ShrinkTo is like [Shrink], but the smaller run must violate the guarantee with the given id. If id is "", the failure
 // to preserve is a broken node; see [nodes.Broken].
 func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error), tried func(r *Run, smaller bool)) (*Run, error) {
-	s := shrinker{ctx: ctx, lab: lab, whole: run.Options.Time, broken: id, tried: tried, limit: ShrinkRuns}
+	s := shrinker{ctx: ctx, lab: lab, whole: run.Options.Time, broken: id, tried: tried, limit: ShrinkRuns, unconfirmed: true}
 	o := run.Again()
 	o.Start = start
 	if !s.fails(o) {
@@ -44,7 +45,9 @@ func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(node
 		o.Plan = s.least.Named()
 		s.fails(o)
 	}
-	return s.least, s.err
+	s.least.Options.unconfirmed = false
+	s.least.Judge(lab)
+	return s.least, cmp.Or(s.err, s.least.Disputed())
 }
 
 // Broke reports whether the run violated the guarantee or check with that id. An advisory failure is not a violation.
@@ -74,6 +77,8 @@ type shrinker struct {
 	least  *Run
 	err    error
 	search func(Options) bool // if not nil, it replaces the search over seeds in failsWithAnySeed
+
+	unconfirmed bool // see Options.unconfirmed
 }
 
 // fails makes one attempt, and reports whether it has the original violation. If so, the attempt becomes the smallest run.
@@ -82,6 +87,7 @@ func (s *shrinker) fails(o Options) bool {
 		return false
 	}
 	s.runs++
+	o.unconfirmed = s.unconfirmed
 	return s.record(Do(s.ctx, s.lab, o))
 }
 

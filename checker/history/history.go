@@ -157,4 +157,7 @@ type History struct {
 	// Brief means that the caller needs only the verdict if a guarantee holds. A checker may then omit Evidence that is
 	// expensive to compute, and sets Result.Brief if it does.
 	Brief bool
+
+	// Confirm, if not nil, asks checkers of linearizability to have Porcupine repeat their checks, and collects its results.
+	Confirm *Confirmation
 }

@@ -43,6 +43,9 @@ type Result struct {
 	// late, so another seed may reach a verdict. It is false if a budget ran out or if something was not examined.
 	Chance bool `json:"by_chance,omitempty"`
 
+	// Porcupine is what the second checker of linearizability confirmed. Whoever sets History.Confirm also sets this.
+	Porcupine *Confirmation `json:"porcupine,omitempty"`
+
 	Picture func(io.Writer) error `json:"-"` // writes a view of the failure as a page of its own; nil if there is none
 
 	Brief bool `json:"-"` // some Evidence was left out, as History.Brief allows

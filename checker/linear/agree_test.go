@@ -90,7 +90,7 @@ func agree[S comparable](t *testing.T, s subject[S]) {
 				t.Fatalf("seed %d: the search says %t, porcupine the opposite, of %s", seed, searched, tell(&m, part))
 			}
 		}
-		got := Check(m, ops, Budget{})
+		got := checkConfirmed(t, m, ops)
 		verdicts[got.Verdict]++
 		engines[got.Engine]++
 		if (got.Verdict == history.Fail) == want && len(parts) > 0 {

@@ -98,7 +98,7 @@ func checkEntangled[S comparable](model func(key string) Model[S], ops []Op, b B
 		m := joint(model, keys)
 		r := check(func(string) Model[string] { return m }, parts[g], b)
 		if steps += r.Steps; r.Verdict > worst.Verdict {
-			worst, worst.Key = r, keys[0]
+			worst, worst.Key, worst.together = r, keys[0], keys
 			worst.Reason = "each key alone is linearizable, but not the keys together, which clients used in sequence " +
 				"at the same timestamp: " + r.Reason
 		}

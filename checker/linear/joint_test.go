@@ -61,7 +61,7 @@ func TestTiesAcrossKeysAgreeWithASearchOfAllOrders(t *testing.T) {
 	crossing := 0
 	for seed := range uint64(*histories) {
 		ops := lockstep(rand.New(rand.NewPCG(seed, 5)))
-		got, want := Check(m, ops, Budget{}), possible(&all, ops, 0, all.Init)
+		got, want := checkConfirmed(t, m, ops), possible(&all, ops, 0, all.Init)
 		if (got.Verdict == history.Pass) != want || got.Verdict == history.Undetermined {
 			t.Fatalf("seed %d: %s (%s), but the oracle says %t of %s", seed, got.Verdict, got.Reason, want, inFull(&m, ops))
 		}

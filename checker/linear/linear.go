@@ -112,6 +112,10 @@ type Op struct {
 	Return  time.Duration // ignored where the outcome is unknown
 	Outcome history.Outcome
 
+	// Inferred means that the recorded outcome is unknown, and that the caller derived Outcome and Return from other
+	// operations. [Confirm] does not rely on that inference when it checks the object of a failure.
+	Inferred bool
+
 	node string // the node that the request was last sent to; "" if unknown
 	told *told  // the original times; nil if Call and Return were not shifted
 }
@@ -135,6 +139,8 @@ type Budget struct {
 	Context context.Context
 	// Race runs Porcupine concurrently with a search that has not decided after 1/16 of its budget. The first result wins.
 	Race bool
+	// Confirm, if not nil, has Porcupine repeat the check afterwards, and collects its results. See [Confirm].
+	Confirm *history.Confirmation
 }
 
 // over returns the context's cause if the context is done, and "" otherwise.
@@ -164,7 +170,9 @@ type Report struct {
 	Engine  string          // what decided it: the name of an exact check, or "search"
 	Steps   int             // operations tried by searches, over all objects
 
-	draw func(w io.Writer) error
+	draw     func(w io.Writer) error
+	example  []Op     // the operations of Ops; nil if they are not a counterexample on their own
+	together []string // the keys of the objects that failed as one; nil if the object Key failed alone
 }
 
 // Result converts the report to a checker's result.
@@ -209,6 +217,7 @@ func CheckEach[S comparable](model func(key string) Model[S], ops []Op, b Budget
 			r = checkEntangled(model, all, b, r)
 		}
 	}
+	Confirm(model, ops, r, b)
 	return r
 }
 
@@ -262,7 +271,7 @@ func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Re
 		for _, o := range small {
 			r.Ops = append(r.Ops, o.Index)
 		}
-		r.Reason = reason
+		r.Reason, r.example = reason, small
 		r.draw = func(w io.Writer) error { return picture(&m, untied(part), untied(small), w) }
 	}
 	if r.Key != "" && !(m.named && f.Verdict == history.Fail) {

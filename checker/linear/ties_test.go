@@ -109,7 +109,7 @@ func ordered[S comparable](t *testing.T, s subject[S]) {
 				want = history.Fail
 			}
 		}
-		got := Check(m, ops, Budget{})
+		got := checkConfirmed(t, m, ops)
 		if got.Verdict != want {
 			t.Fatalf("seed %d: %s (%s: %s), not %s, of %s", seed, got.Verdict, got.Engine, got.Reason, want, inFull(&m, ops))
 		}

@@ -89,7 +89,7 @@ func (j *judge) linearizable(f *facts) history.Result {
 			balance, _ := out.([2]int64)
 			return fmt.Sprintf("read a balance of %d with %d reserved", balance[0], balance[1])
 		},
-	}, ops, linear.Budget{}).Result()
+	}, ops, linear.Budget{Confirm: f.h.Confirm}).Result()
 	if r.Verdict == history.Pass {
 		r.Reason = fmt.Sprintf("the reads of %s are linearizable", judging.Count(len(read), "account"))
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -223,6 +224,7 @@ func (p *Program) Check(ops []linear.Op, b linear.Budget) (history.Result, error
 			return r, err
 		}
 	}
+	c.confirm(ops, linear.Report{Verdict: worst.Verdict})
 	return worst, nil
 }
 
@@ -275,14 +277,9 @@ func (c *checking) add(op linear.Op) error {
 
 // check judges the operations on some objects.
 func (c *checking) check(ops []linear.Op, objects ...*object) (history.Result, error) {
-	report := linear.CheckEach(func(name string) linear.Model[string] {
-		m := linear.Model[string]{Name: c.program.Name, Say: say, Show: show, Opaque: true}
-		m.Key = func(in any) string { return c.names[in.(Input).key] }
-		if o := c.objects[name]; o != nil {
-			m.Init, m.Branch = o.init, o.branch
-		}
-		return m
-	}, ops, c.budget)
+	unconfirmed := c.budget
+	unconfirmed.Confirm = nil // the search's verdict may still be discarded
+	report := linear.CheckEach(c.model, ops, unconfirmed)
 	for _, o := range objects {
 		switch {
 		case o.bug != nil:
@@ -296,5 +293,50 @@ func (c *checking) check(ops []linear.Op, objects ...*object) (history.Result, e
 			report.Reason += "; according to step, " + o.inert + " has no effect if its result is UNKNOWN"
 		}
 	}
+	if report.Verdict == history.Fail {
+		c.confirm(ops, report)
+	}
 	return report.Result(), nil
+}
+
+// model returns the model of the object with the given name.
+func (c *checking) model(name string) linear.Model[string] {
+	m := linear.Model[string]{Name: c.program.Name, Say: say, Show: show, Opaque: true}
+	m.Key = func(in any) string { return c.names[in.(Input).key] }
+	if o := c.objects[name]; o != nil {
+		m.Init, m.Branch = o.init, o.branch
+	}
+	return m
+}
+
+// confirm has Porcupine repeat a check. Porcupine may call step with other arguments than the search did, so its calls
+// do not touch the objects. A bug in the model or the end of the interpreter's budget leaves an object unconfirmed.
+func (c *checking) confirm(ops []linear.Op, report linear.Report) {
+	if c.budget.Confirm == nil {
+		return
+	}
+	left := c.limit
+	if report.Verdict == history.Pass {
+		left = min(c.budget.Confirm.Steps, math.MaxInt/stepsPerSearchStep) * stepsPerSearchStep
+	}
+	linear.Confirm(func(name string) linear.Model[string] {
+		m, own := c.model(name), c.limit
+		m.Branch = func(state string, in, out any) ([]string, error) {
+			result := unknownResult
+			if out != nil {
+				result = string(out.(output))
+			}
+			if left < 0 || own < 0 {
+				panic(errStopped) // Confirm recovers; an error would count as a rejection
+			}
+			next, cost, err := c.program.apply(state, in.(Input).op, result)
+			if errors.Is(err, ErrBug) {
+				panic(err)
+			}
+			left -= cost
+			own -= cost
+			return next, err
+		}
+		return m
+	}, ops, report, c.budget)
 }

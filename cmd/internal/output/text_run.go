@@ -45,6 +45,9 @@ func textRun(w io.Writer, s terminal.Screen, r Run) error {
 	p.settings(r.Lab, run.Options)
 	p.Line("")
 	lastLine := screenLines - frameLines - len(r.Notes) - p.measure(func(p *printer) { p.impact(run.Impact, r.verbose) })
+	if run.Porcupine() != nil {
+		lastLine--
+	}
 	if run.Description != nil { // the run of a compose file fits on a screen even if it fails
 		room := func() int { return screenLines - 1 - p.measure(func(p *printer) { p.ending(r) }) }
 		if !r.verbose {
@@ -75,6 +78,9 @@ func (p *printer) ending(r Run) {
 	}
 	if run.Coverage != nil {
 		p.Text("code coverage: " + run.Coverage.Count().String())
+	}
+	if c := run.Porcupine(); c != nil {
+		p.Text(c.String())
 	}
 	p.unsupported(unsupportedOf(run.History), r.verbose)
 	p.remarks(r)

@@ -184,7 +184,7 @@ func (m *starModel) judge(h *history.History) (j checker.Judgement, succeeded in
 	j, err = m.program.Model().Judge(func(yield func(history.Op, error) bool) {
 		for i := 0; i < len(ops) && yield(ops[i], nil); i++ {
 		}
-	}, checker.Question{})
+	}, checker.Question{Confirm: h.Confirm})
 	return j, succeeded, err
 }
 

@@ -1,0 +1,112 @@
+package labs
+
+import (
+	"fmt"
+	"math"
+
+	"faultlab/checker/history"
+)
+
+// This file gives Porcupine its budget as the second checker of linearizability, and reports its results.
+
+// Porcupine's budget for the passing objects of one guarantee. It depends only on the history and the options, so a
+// saved run gets the same results again. The values keep Porcupine at about a tenth of a run's time.
+const (
+	porcupineStepsPerOp     = 5      // in the simulator, whose time grows with the number of operations
+	porcupineStepsLeast     = 20_000 // for a short history
+	porcupineStepsPerSecond = 25_000 // on a real-time runtime
+	porcupineBriefShare     = 10     // a brief run gets the budget divided by this
+)
+
+// The values of the argument "porcupine" in run.json.
+const (
+	porcupineBudget = "budget"
+	porcupineAll    = "all"
+)
+
+// porcupineMode returns the argument "porcupine" for run.json. It is "" for the runs of versions without a second checker.
+func (o Options) porcupineMode() string {
+	switch {
+	case o.PorcupineAll:
+		return porcupineAll
+	case o.beforePorcupine:
+		return ""
+	}
+	return porcupineBudget
+}
+
+// porcupineSteps returns the budget of Porcupine for one guarantee.
+func (run *Run) porcupineSteps(h *history.History) int {
+	if run.Options.PorcupineAll {
+		return math.MaxInt
+	}
+	steps := max(porcupineStepsLeast, porcupineStepsPerOp*len(h.Ops))
+	if on := run.Options.On; on == "process" || on == "docker" {
+		steps = max(steps, int(min(h.End.Seconds(), 600))*porcupineStepsPerSecond)
+	}
+	if h.Brief {
+		steps /= porcupineBriefShare
+	}
+	return steps
+}
+
+// confirming returns a copy of h that asks checkers to use Porcupine. The attempts of shrinking and explaining do
+// without Porcupine.
+func (run *Run) confirming(h *history.History) *history.History {
+	if run.Options.focus != nil || run.Options.unconfirmed {
+		return h
+	}
+	asking := *h
+	asking.Confirm = new(history.Confirmation)
+	return &asking
+}
+
+// confirmed runs a guarantee's checker, and adds the results of Porcupine. A disagreement voids the verdict.
+func (run *Run) confirmed(g Guarantee, h *history.History) history.Result {
+	if h.Confirm == nil {
+		return g.Checker.Check(h)
+	}
+	*h.Confirm = history.Confirmation{Steps: run.porcupineSteps(h)}
+	r := g.Checker.Check(h)
+	if why := h.Confirm.Disagreement; why != "" {
+		r = history.Doubted("internal error: %s", why)
+	}
+	if r.Porcupine = h.Confirm.Results(); r.Porcupine != nil && h.Brief {
+		r.Brief = true
+	}
+	return r
+}
+
+// Porcupine returns what Porcupine confirmed over all guarantees, or nil if no check of linearizability had a verdict.
+func (run *Run) Porcupine() *history.Confirmation {
+	var sum history.Confirmation
+	for _, j := range run.Judged {
+		sum.Add(j.Porcupine)
+	}
+	return sum.Results()
+}
+
+// A Disagreement is the error for a run on which lab's linearizability checker and Porcupine disagree. It indicates a
+// bug in one of them or in a model. The verdict of Run is unknown, and Run can be saved.
+type Disagreement struct{ Run *Run }
+
+func (d *Disagreement) Error() string { return d.Run.Reason }
+
+// Disputed returns a *Disagreement if the checkers disagree on the run, and nil otherwise.
+func (run *Run) Disputed() error {
+	if c := run.Porcupine(); c == nil || c.Disagreement == "" {
+		return nil
+	}
+	return &Disagreement{run}
+}
+
+// voidIfDisputed makes the verdict of the run unknown if the checkers disagree, whatever the other guarantees say.
+func (run *Run) voidIfDisputed() {
+	for _, j := range run.Judged {
+		if j.Porcupine != nil && j.Porcupine.Disagreement != "" {
+			run.Verdict, run.Whole, run.Chance = history.Undetermined, history.Undetermined, false
+			run.Reason = fmt.Sprintf("internal error in the check of %s %s: %s", j.ID, j.Name, j.Porcupine.Disagreement)
+			return
+		}
+	}
+}
