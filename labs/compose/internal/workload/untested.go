@@ -16,6 +16,9 @@ import (
 
 // untested is labs.Lab.Untested. It finds runs whose operations did not reach the nodes that the faults targeted.
 func (d definition) untested(s settings, run *labs.Run) string {
+	if run.Verdict == history.Fail { // the violation may be the cause, and the remedies would mislead
+		return ""
+	}
 	return cmp.Or(d.servedByNoNode(s, run), unknownWithoutFaults(s, run.History))
 }
 
