@@ -50,6 +50,12 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 
 // safety returns the guarantees about data.
 func (j *judge) safety() []labs.Guarantee {
+	// Every transaction preserves these invariants, so a read that violates one has no place in any serial order. A read
+	// with a wrong total also shows only one of the two writes of some transfer.
+	totals := checker.Bank{View: bankView(j.banks), Totals: j.totals(), Partial: true, Moves: transfers}
+	banks := totals
+	banks.Limit = func(string) int64 { return 0 }
+	invariants := checker.All{banks, checker.Invariant[ward]{View: wardView, Holds: ward.covered}}
 	return []labs.Guarantee{
 		{
 			ID: "O1", Name: "linearizable-partition",
@@ -60,11 +66,11 @@ func (j *judge) safety() []labs.Guarantee {
 		}, {
 			ID: "O2", Name: "strict-serializable",
 			Statement: "Committed transactions have a serial order that respects real time.",
-			Checker:   checker.All{checker.Isolation{Of: j.lists}, checker.Func(balances)},
+			Checker:   alsoRefutedBy(checker.All{checker.Isolation{Of: j.lists}, checker.Func(balances)}, invariants),
 		}, {
 			ID: "O3", Name: "atomic-across-shards",
 			Statement: "Every reader sees either all writes of a transaction or none of them.",
-			Checker:   checker.Atomic{Of: j.lists},
+			Checker:   alsoRefutedBy(checker.Atomic{Of: j.lists}, totals),
 		}, {
 			ID: "O5", Name: "durable-ack",
 			Statement: "An acknowledged write survives crashes and power loss on all nodes, and disk loss or " +
@@ -90,13 +96,7 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "O10", Name: "application-invariants",
 			Statement: "The workload's invariants hold: each bank's total is constant, no balance is negative, and " +
 				"one doctor of each pair stays on call (no write skew).",
-			Checker: checker.All{
-				checker.Bank{
-					View: bankView(j.banks), Totals: j.totals(), Partial: true, Moves: transfers,
-					Limit: func(string) int64 { return 0 },
-				},
-				checker.Invariant[ward]{View: wardView, Holds: ward.covered},
-			},
+			Checker: invariants,
 		}, {
 			ID: "O11", Name: "analytics-replica",
 			Statement: fmt.Sprintf("An analytics query reads one consistent snapshot of all key ranges. A session's "+
@@ -110,6 +110,20 @@ func (j *judge) safety() []labs.Guarantee {
 			Checker: checker.Func(j.searches),
 		},
 	}
+}
+
+// alsoRefutedBy returns a checker that fails if either checker fails. Otherwise its result is that of the first
+// checker, so a pass needs no evidence for the second.
+func alsoRefutedBy(first, second checker.Checker) checker.Checker {
+	return checker.Func(func(h *history.History) history.Result {
+		r := first.Check(h)
+		if r.Verdict != history.Fail {
+			if other := second.Check(h); other.Verdict == history.Fail {
+				return other
+			}
+		}
+		return r
+	})
 }
 
 // checks returns the implementation checks, except R2.

@@ -405,3 +405,45 @@ func TestAKeyIsStrandedFromACrossRegionTransactionAtTheCutToTheNextWrite(t *test
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestABrokenInvariantViolatesIsolationAndAtomicity(t *testing.T) {
+	accounts := newJudge(tuned(t, nil)).banks[0]
+	// duringTransfer returns a read of a bank that overlaps a transfer and sees these changes to its two accounts.
+	duringTransfer := func(from, to int64) []history.Op {
+		var reads []mm.Op
+		var balances []mm.Result
+		for _, account := range accounts {
+			reads, balances = append(reads, mm.Op{F: mm.Read, Key: account}), append(balances, mm.Result{Int: deposit})
+		}
+		balances[0].Int += from
+		balances[1].Int += to
+		transfer := program("c1", 1, mm.Op{F: mm.Transfer, Key: accounts[0], To: accounts[1], Value: 10})
+		return []history.Op{
+			did(0, 3*second, transfer, seen(mm.Result{})), did(second, 1, program("c2", 1, reads...), seen(balances...)),
+		}
+	}
+	doctor := func(n string) mm.Op { return mm.Op{F: mm.Read, Key: "A1/" + doctorKind + n} }
+	bothOff := did(0, 1, program("c1", 1, doctor("0"), doctor("1")), seen(mm.Result{Int: 1}, mm.Result{Int: 1}))
+	for _, c := range []struct {
+		name     string
+		ops      []history.Op
+		violated string
+	}{
+		{"none of a transfer", duringTransfer(0, 0), ""},
+		{"all of a transfer", duringTransfer(-10, 10), ""},
+		{"only the withdrawal", duringTransfer(-10, 0), "O2 O3 O10"},
+		{"only the deposit", duringTransfer(0, 10), "O2 O3 O10"},
+		{"an overdraft", duringTransfer(-110, 110), "O2 O10"},
+		{"write skew", []history.Op{bothOff}, "O2 O10"},
+	} {
+		var violated []string
+		for _, id := range []string{"O2", "O3", "O10"} {
+			if judged(t, id, &history.History{Ops: c.ops}).Verdict == history.Fail {
+				violated = append(violated, id)
+			}
+		}
+		if got := strings.Join(violated, " "); got != c.violated {
+			t.Errorf("a read that sees %s violates %q, want %q", c.name, got, c.violated)
+		}
+	}
+}
