@@ -17,7 +17,7 @@ type batch struct {
 }
 
 // torn judges Q35. A region may be promoted with the mirrors that it has, so a mirror that ends within a send would break the
-// send's atomicity. The check uses the ends that mirrors report. It exempts tails, which are resent record by record.
+// send's atomicity. The check uses the ends that mirrors report. It exempts tails, which a resend appends again.
 func (j *judge) torn(h *history.History) history.Result {
 	f := j.facts(h)
 	batches := map[q.Shard][]batch{}

@@ -329,14 +329,14 @@ func (s *shard) whole(seq uint64, limit int) []line {
 	}
 	lines := s.after(seq, len(s.Lines))
 	n := min(len(lines), limit)
-	for n < len(lines) && goesOn(&lines[n-1], &lines[n]) {
+	for n < len(lines) && goesOn(&lines[n-1].Record, &lines[n].Record) {
 		n++
 	}
 	return lines[:n]
 }
 
-// goesOn reports whether two consecutive lines may belong to one send.
-func goesOn(a, b *line) bool {
+// goesOn reports whether two consecutive records may belong to one send.
+func goesOn(a, b *Record) bool {
 	return a.Producer == b.Producer && a.Number+1 == b.Number && a.Key == b.Key
 }
 

@@ -232,7 +232,7 @@ func (c *repair) apply(env nodes.Env, m *machine) any {
 		// A mirror never holds part of a send. The corrupt record does not show which send it belongs to, so the send of the
 		// preceding record is dropped too.
 		end := first.Seq - 1
-		for end >= s.First && (end+1 == first.Seq || goesOn(&s.Lines[end-s.First], &s.Lines[end+1-s.First])) {
+		for end >= s.First && (end+1 == first.Seq || goesOn(&s.Lines[end-s.First].Record, &s.Lines[end+1-s.First].Record)) {
 			end--
 		}
 		s.cut(end)

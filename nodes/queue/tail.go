@@ -82,9 +82,19 @@ func (n *node) resend(env nodes.Env, from nodes.ID, home string) {
 			return
 		}
 		env.Reached("queue: a tail was sent again")
-		q := PutBack{home, generation, missing[:min(len(missing), n.layout.tuning.ResendBatch)]}
+		q := PutBack{home, generation, nextBatch(missing, n.layout.tuning.ResendBatch)}
 		n.askAll(env, k.Region, q, func(env nodes.Env, _ []any) { env.Send(from, NotYet{Why: "it is being sent again"}) })
 	})
+}
+
+// nextBatch returns the first size records, and the rest of the send that the last of them belongs to. A shard that
+// held only part of a send could neither append a retry of that send nor acknowledge it with consecutive offsets.
+func nextBatch(records []Record, size int) []Record {
+	n := min(len(records), size)
+	for n < len(records) && goesOn(&records[n-1], &records[n]) {
+		n++
+	}
+	return records[:n]
 }
 
 // tail collects a tail from this region's groups, asks the serving region which records are on the lineage, and calls done. On

@@ -92,3 +92,25 @@ func TestAProducerAndItsCloneChangeApart(t *testing.T) {
 		}
 	}
 }
+
+func TestARetryBetweenResendBatchesIsNotRefused(t *testing.T) {
+	m := groupOf()
+	s := m.list[0]
+	tail := []Record{
+		{Producer: "other", Number: 1, Key: "k"},
+		{Producer: "p", Number: 7, Key: "k"}, {Producer: "p", Number: 8, Key: "k"}, // one send
+		{Producer: "other", Number: 2, Key: "k"},
+	}
+	for size, want := range map[int]int{1: 1, 2: 3, 3: 3, 4: 4, 5: 4} {
+		if got := len(nextBatch(tail, size)); got != want {
+			t.Errorf("a batch of size %d has %d records, want %d", size, got, want)
+		}
+	}
+	for _, r := range nextBatch(tail, 2) {
+		s.add(r, m.clock)
+	}
+	s.recognize(s.producers, s.Lines)
+	if how, where := s.standing("p", 7, 2); how != taken || where.Seq != 2 {
+		t.Errorf("the retry is %v at offset %d, want %v at offset 2", how, where.Seq, taken)
+	}
+}
