@@ -127,7 +127,8 @@ func checks(t nodes.Topology, known *labs.Facts[*facts], o *oracle) []labs.Guara
 		{
 			ID: "G16", Name: "light", Inside: true,
 			Statement: fmt.Sprintf("Workers send at most %d kB of gradients per training step, "+
-				"or 20%% of that amount with compression.", bytesMost/1000),
+				"or 20%% of that amount with compression. A compressed ring exchange meets the 20%% as a mean over "+
+				"%d or more steps.", bytesMost/1000, meanOver),
 			Checker: known.Judge(light),
 		},
 	}, raft, []labs.Guarantee{

@@ -320,3 +320,30 @@ func TestPromisesTellRightFromWrong(t *testing.T) {
 		}
 	}
 }
+
+func TestACompressedRingIsJudgedByItsMeanTraffic(t *testing.T) {
+	type stretch struct{ steps, bytes int } // a generation, and its bytes per step
+	for _, c := range []struct {
+		name, exchange string
+		generations    []stretch
+		want           history.Verdict
+	}{
+		{"one heavy step between failures", "ring", []stretch{{100, 2100}, {1, 2410}, {30, 2100}}, history.Pass},
+		{"the same with parameter servers", "servers", []stretch{{100, 1500}, {1, 2410}}, history.Fail},
+		{"one step above the worst case", "ring", []stretch{{100, 2100}, {1, 4801}}, history.Fail},
+		{"a heavy generation", "ring", []stretch{{100, 2100}, {20, 2410}}, history.Fail},
+		{"heavy short generations", "ring", []stretch{{100, 2100}, {10, 2410}, {10, 2410}}, history.Fail},
+	} {
+		f := &facts{}
+		for _, s := range c.generations {
+			task := training.Submit{Exchange: c.exchange, Compress: true}
+			f.generations = append(f.generations, &generation{
+				Formed: training.Formed{Job: "j1", Task: task}, done: make([]time.Duration, s.steps),
+				steps: []training.Stepped{{Sent: s.steps * s.bytes}},
+			})
+		}
+		if r := light(f); r.Verdict != c.want {
+			t.Errorf("%s: %v, want %v: %s", c.name, r.Verdict, c.want, r.Reason)
+		}
+	}
+}

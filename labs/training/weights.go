@@ -232,8 +232,17 @@ func learns(h *history.History) history.Result {
 // It is rounded up to whole kB.
 const bytesMost = (8*(training.Slots-1)*model.Total/1000 + 1) * 1000
 
+// meanOver is the least number of steps over which the traffic of a compressed ring is averaged.
+const meanOver = 20
+
+// light judges G16.
+//
+// Compression keeps 10% of a gradient. With parameter servers, a kept entry is sent at most once, so every step is
+// within 20% of bytesMost. In a ring an entry makes 0 to Slots-1 hops, depending on the slot that owns it. A ring meets
+// the 20% only on average, and a generation of a few steps is held to the worst case.
 func light(f *facts) history.Result {
-	steps := 0
+	type traffic struct{ sent, steps int }
+	steps, jobs := 0, map[string]traffic{} // by job: the steps that have not been part of a mean yet
 	for _, g := range f.generations {
 		sent, most := 0, bytesMost
 		for _, s := range g.steps {
@@ -244,10 +253,23 @@ func light(f *facts) history.Result {
 		if g.Task.Compress {
 			most /= 5
 		}
+		mean := most
+		if g.Task.Compress && g.Task.Exchange == "ring" && len(g.done) < meanOver {
+			most *= training.Slots - 1
+		}
 		if steps += len(g.done); len(g.done) > 0 && sent > most*len(g.done) {
 			return history.Refuted(nil, "job %s sent %d bytes of gradients per step (%s); the limit is %d",
 				g.Job, sent/len(g.done), g, most)
 		}
+		job := traffic{jobs[g.Job].sent + sent, jobs[g.Job].steps + len(g.done)}
+		if jobs[g.Job] = job; job.steps < meanOver {
+			continue
+		}
+		if job.sent > mean*job.steps {
+			return history.Refuted(nil, "job %s sent %d bytes of gradients per step over %d steps, up to %s; the limit is %d",
+				g.Job, job.sent/job.steps, job.steps, g, mean)
+		}
+		delete(jobs, g.Job)
 	}
 	r := history.Passed("gradient traffic stayed within its byte limit over %s", judging.Count(steps, "training step"))
 	return judging.Enough(r, steps, 100, "training steps completed")

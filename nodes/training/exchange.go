@@ -26,6 +26,7 @@ type exchange struct {
 	added    int     // pieces in it
 	moved    [Slots]bool
 	lettered bool
+	sent     int // bytes of gradients that this rank has sent in this step
 }
 
 // shard is which of the weights that a part keeps a slot moves.

@@ -108,24 +108,23 @@ func (r *rank) check(p Piece) {
 // Seen is what a worker has counted since it last told.
 type seen struct {
 	late int // pieces of older generations
-	sent int // bytes of gradients
 }
 
 func (w *worker) turnedAway() { w.late++ }
 
-func (r *rank) gave(p Piece) { r.w.sent += 8*len(p.Sums) + 2*len(p.At) }
+func (r *rank) gave(p Piece) { r.sent += 8*len(p.Sums) + 2*len(p.At) }
 
 // did tells of a step that is over.
 func (r *rank) did(env nodes.Env) {
 	w := r.w
-	e := Stepped{Generation: w.Generation, Step: r.step, Rank: r.number, Sum: model.Sum(w.whole[r.part]), Oldest: r.oldest, Late: w.late, Held: w.holds(), Sent: w.sent}
+	e := Stepped{Generation: w.Generation, Step: r.step, Rank: r.number, Sum: model.Sum(w.whole[r.part]), Oldest: r.oldest, Late: w.late, Held: w.holds(), Sent: r.sent}
 	if r.part == 0 {
 		for i := range micros {
 			e.Samples = append(e.Samples, r.sample(r.slot*micros+i))
 		}
 	}
 	env.Emit(e)
-	w.late, w.sent = 0, 0
+	w.late = 0
 }
 
 // holds counts the numbers that a worker has in memory in the middle of a step: weights, gradients with that of the text under

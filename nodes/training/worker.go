@@ -171,7 +171,6 @@ func (w *worker) assigned(env nodes.Env, b Assign) {
 	for _, l := range w.links {
 		l.renew()
 	}
-	w.sent = 0
 	for rank, host := range b.Hosts {
 		if host == env.ID() && b.Lives[rank] == w.life {
 			w.ranks = append(w.ranks, newRank(w, rank))
