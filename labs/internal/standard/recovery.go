@@ -3,6 +3,7 @@ package standard
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
@@ -36,9 +37,42 @@ func (r Recovery) Guarantee() labs.Guarantee {
 }
 
 // Check judges the requests that were made after the last heal.
+//
+// The first answer does not prove that service has resumed, because a cache may answer while no leader is elected yet.
+// So a system also passes if it serves its clients from the first acknowledged write on. The time limit is the same.
 func (r Recovery) Check(h *history.History) history.Result {
+	result := r.checkFrom(h, h.Healed)
+	if result.Verdict != history.Fail {
+		return result
+	}
+	if at, ok := r.firstWrite(h); ok {
+		if later := r.checkFrom(h, at); later.Verdict == history.Pass {
+			return later
+		}
+	}
+	return result
+}
+
+// firstWrite returns when the first write after the last heal was acknowledged. ok is false if no write was
+// acknowledged within the recovery time.
+func (r Recovery) firstWrite(h *history.History) (at time.Duration, ok bool) {
+	if r.Requests.Writes == nil {
+		return 0, false
+	}
+	at = h.Healed + judging.Recovery
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if op.Call >= h.Healed && op.Return < at && op.Outcome == history.OK && len(r.Requests.Writes(op)) > 0 {
+			at, ok = op.Return, true
+		}
+	}
+	return at, ok
+}
+
+// checkFrom judges the requests that were made at or after the given time.
+func (r Recovery) checkFrom(h *history.History, from time.Duration) history.Result {
 	return checker.Recovery{
-		Class: r.Requests.Name, Of: func(op *history.Op) bool { return r.Requests.has(h, op) },
+		Class: r.Requests.Name, Of: func(op *history.Op) bool { return op.Call >= from && r.Requests.has(h, op) },
 		Served: r.Requests.served(), Writes: r.Requests.Writes, Deadline: r.Requests.Deadline,
 		Pairs: r.Pairs, Expect: r.Expect, Each: r.Each, Unfinished: r.Unfinished,
 		Within: judging.Recovery, NeedsFault: true,
