@@ -122,7 +122,7 @@ func OneNodeDown(t nodes.Topology, what string, of func(op *history.Op) bool) Gu
 			When:   func(f checker.Faults) bool { return OneDown(len(t.Members), Harmful(f.All())) },
 			During: judging.NodeDown,
 			Of:     func(op *history.Op, _ checker.Faults) bool { return of == nil || of(op) },
-			Served: Answered, Settle: judging.Failover(t),
+			Served: Answered, Settle: judging.Failover(t), Grace: judging.Failover(t),
 		},
 	}
 }

@@ -24,13 +24,13 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 
 	reachable := standard.Requests{Name: "event uploads and queries that do not cross the partition",
 		Writes: writeKinds, Deadline: deadline, AtLeast: 30}
-	cut := standard.RegionCut("A2", "available-around-cut",
+	cut := standard.RegionCut(t, "A2", "available-around-cut",
 		"99% of uploads, and of queries not involving that region, are answered after the first "+failover+
 			". The isolated region answers no query.", reachable, reaches)
 	cut.Scope, cut.Settle, cut.Least = standard.CutOrJustHealed, judging.Failover(t), 2*time.Second
 	questions := standard.Requests{Name: "queries inside the region that is cut off", Deadline: deadline}
 	questions.Of = standard.Matching(func(op *history.Op) bool { _, is := op.In.(a.Ask); return is })
-	onCredit := standard.RegionCut("", "", "", questions, standard.Inside)
+	onCredit := standard.RegionCut(t, "", "", "", questions, standard.Inside)
 	onCredit.Refuse, onCredit.Least = true, 2*time.Second
 	around := cut.Guarantee()
 	around.Timed, around.Checker = true, checker.Func(func(h *history.History) history.Result {
@@ -42,7 +42,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 
 	local := standard.Requests{Name: "event uploads and dashboard reads", Writes: writeKinds, AtLeast: 20}
 	local.Of = standard.Matching(func(op *history.Op) bool { _, is := op.In.(a.Dashboard); return is || batchID(op.In) != "" })
-	down := standard.RoleDown("A3", "available-without-budget",
+	down := standard.RoleDown(t, "A3", "available-without-budget",
 		"While all nodes that hold the privacy budgets are down, "+
 			"99% of event uploads and dashboard reads are answered, starting "+failover+" into the outage.", local, budgetNodes)
 	down.Settle, down.Exercised = judging.Failover(t), losesBudget

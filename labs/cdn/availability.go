@@ -26,7 +26,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	withWrites.Writes = judging.Writes(func(in any) bool { return isWrite(in) && !invalid(in) })
 
 	failover := judging.Failover(t)
-	elsewhere := standard.RegionCut("A2", "available-around-cut",
+	elsewhere := standard.RegionCut(t, "A2", "available-around-cut",
 		fmt.Sprintf("other regions answer 99%% of reads after %s. The isolated region answers 99%% of reads of "+
 			"recently served content for %s.",
 			judging.Limit(failover), judging.Limit(cdn.Stale)), outside, standard.Outside)

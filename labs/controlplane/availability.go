@@ -65,7 +65,7 @@ func disturb(windows []history.Window) bool { return len(labs.Harmful(windows))+
 func availability(t nodes.Topology) []labs.Guarantee {
 	const claim = "99% of service calls within that region are served. Calls to low-priority services may be " +
 		"rejected for lack of capacity."
-	cut := standard.RegionCut("A3", "available-inside-cut", claim, calls,
+	cut := standard.RegionCut(t, "A3", "available-inside-cut", claim, calls,
 		func(_ *history.History, op *history.Op, region string, _ checker.Faults) bool {
 			return local(op, region)
 		})
@@ -91,6 +91,7 @@ func availability(t nodes.Topology) []labs.Guarantee {
 			Requests: standard.Requests{Name: "volume requests", Of: standard.Matching(usesVolume), Served: succeeded},
 			Scope:    func(_ *history.History, f checker.Faults) (string, bool) { return "", !disturb(f.All()) },
 			Settle:   judging.Failover(t),
+			Grace:    judging.Failover(t),
 		}.Guarantee(),
 	}
 	for i, g := range all {
@@ -120,6 +121,7 @@ func machineDown(t nodes.Topology) standard.Outage {
 func inEachRegion(t nodes.Topology, o standard.Outage, when func(region string, f checker.Faults) bool,
 	covers func(op *history.Op, region string) bool,
 ) labs.Guarantee {
+	o.Grace = judging.Failover(t)
 	var all checker.All
 	for _, region := range t.Regions() {
 		o.Requests = calls

@@ -29,7 +29,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	}
 
 	failover := judging.Failover(t)
-	cut := standard.RegionCut("A2", "available-region-cut",
+	cut := standard.RegionCut(t, "A2", "available-region-cut",
 		fmt.Sprintf("99%% of the %s are answered on both sides, starting %s into the partition.",
 			local.Name, judging.Limit(failover)), local,
 		func(h *history.History, op *history.Op, away string, _ checker.Faults) bool {
@@ -38,7 +38,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	cut.Settle = failover
 
 	const settle = 3 * time.Second // no election is needed
-	coreless := standard.RoleDown("A3", "available-without-core",
+	coreless := standard.RoleDown(t, "A3", "available-without-core",
 		fmt.Sprintf("From %s after all control nodes go down, 99%% of the %s are answered.",
 			judging.Limit(settle), reads.Name), reads, core)
 	coreless.Settle, coreless.Least = settle, 3*time.Second
@@ -63,10 +63,10 @@ func (f *facts) staysOnItsSide(op *history.Op, away string) bool {
 }
 
 // noWritesInCut returns E19.
-func noWritesInCut() labs.Guarantee {
+func noWritesInCut(t nodes.Topology) labs.Guarantee {
 	requests := standard.Requests{Name: "writes in the partitioned region",
 		Of: standard.Matching(writes), Deadline: deadline, AtLeast: 5}
-	cut := standard.RegionCut("E19", "no-writes-inside-cut",
+	cut := standard.RegionCut(t, "E19", "no-writes-inside-cut",
 		"its edge servers acknowledge no key-value write and no deployment.", requests,
 		func(_ *history.History, op *history.Op, away string, _ checker.Faults) bool {
 			return op.Region == away && labs.RegionOf(op.Node) == away

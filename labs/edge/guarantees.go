@@ -89,7 +89,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 				"p99 latency of other tenants.",
 				judging.Limit(slowerMost)),
 		},
-		noWritesInCut(),
+		noWritesInCut(t),
 	}
 	groups := p.Groups(t)
 	checks = append(checks,

@@ -71,7 +71,7 @@ func TestAPutMustNotSucceedInsideACut(t *testing.T) {
 		Kind: "partition", Form: "region", Nodes: []string{"a1"}, Start: 10 * time.Second, End: 30 * time.Second, Took: true,
 		Cuts: []history.Link{{From: "a1", To: "b1"}, {From: "b1", To: "a1"}},
 	}}
-	if r := noWritesInCut().Checker.Check(h); r.Verdict != history.Fail {
+	if r := noWritesInCut(nodes.Topology{}).Checker.Check(h); r.Verdict != history.Fail {
 		t.Errorf("%v: %s", r.Verdict, r.Reason)
 	}
 }

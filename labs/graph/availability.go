@@ -29,7 +29,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 
 	failover := judging.Limit(judging.Failover(t))
 	requests.Name = "requests that stay on one side of the partition"
-	cut := standard.RegionCut("A2", "available-around-cut",
+	cut := standard.RegionCut(t, "A2", "available-around-cut",
 		"99% of the requests that stay on one side of the partition are "+
 			"answered, starting "+failover+" after the partition begins.",
 		requests, func(h *history.History, op *history.Op, cut string, faults checker.Faults) bool {
@@ -41,8 +41,9 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 
 	requests.Name = "writes and queries"
 	requests.Of = standard.Matching(func(op *history.Op) bool { return immediate(op) && !readsResult(op) })
-	noJobs := standard.RoleDown("A3", "available-without-jobs", "While all nodes of the job coordinator are down, "+
-		"99% of writes and queries are answered, starting "+failover+" into the outage.", requests, coordinators)
+	noJobs := standard.RoleDown(t, "A3", "available-without-jobs",
+		"While all nodes of the job coordinator are down, "+
+			"99% of writes and queries are answered, starting "+failover+" into the outage.", requests, coordinators)
 	noJobs.Settle, noJobs.Covers = judging.Failover(t), inTime
 
 	all := []labs.Guarantee{oneDown.Guarantee(), cut.Guarantee(), noJobs.Guarantee(), standard.Recovery{

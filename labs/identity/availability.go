@@ -20,7 +20,7 @@ func available(t nodes.Topology) []labs.Guarantee {
 	}
 	failover := judging.Limit(judging.Failover(t))
 
-	cut := standard.RegionCut("A2", "available-around-cut",
+	cut := standard.RegionCut(t, "A2", "available-around-cut",
 		"99% of requests that do not cross the partition are answered after the first "+failover+
 			". No outside request into that region succeeds.",
 		some("requests that do not cross the partition"),
@@ -31,7 +31,7 @@ func available(t nodes.Topology) []labs.Guarantee {
 
 	requests := some("requests to organisations")
 	requests.Of = standard.Matching(func(op *history.Op) bool { return askedOf(op) != identity.Authority })
-	down := standard.RoleDown("A3", "available-without-authority",
+	down := standard.RoleDown(t, "A3", "available-without-authority",
 		"While all nodes of the token-exchange authority are down, "+
 			"99% of logins, token refreshes and resource accesses are "+
 			"answered, starting "+failover+" into the outage. No token exchange succeeds.", requests, authority)

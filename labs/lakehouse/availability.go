@@ -23,7 +23,7 @@ func available(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 
 	outside := standard.Requests{Name: "requests from regions that are not cut off",
 		Writes: writeKinds, Deadline: deadline, AtLeast: 20}
-	cut := standard.RegionCut("A2", "available-around-cut",
+	cut := standard.RegionCut(t, "A2", "available-around-cut",
 		"99% of requests from other regions are answered, starting "+
 			judging.Limit(judging.Failover(t))+" after the partition begins. "+
 			"The query engine in the isolated region commits nothing.", outside, standard.Outside)

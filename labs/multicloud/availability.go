@@ -55,6 +55,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	return []labs.Guarantee{
 		standard.Outage{
 			ID: "A1", Name: "available-without-a-cloud", Requests: requests, Covers: standard.Outside, Settle: failover, Least: least,
+			Grace: judging.Failover(t),
 			Statement: "From " + judging.Limit(failover) + " after a cloud fails with its control node, 99% of requests in the " +
 				"other clouds are answered, with no gap over 2 s.",
 			Exercised: labs.Lacks("no fault of this run takes down a cloud with its control node", takesCloud),
@@ -62,6 +63,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 		}.Guarantee(),
 		standard.Outage{
 			ID: "A2", Name: "available-without-an-interface", Requests: requests, Least: least, Exercised: hasOutage,
+			Grace:     judging.Failover(t),
 			Statement: "While a provider's API is down, 99% of requests are answered, with no gap over 2 s.",
 			Scope: func(_ *history.History, f checker.Faults) (string, bool) {
 				return "", len(labs.Harmful(f.All())) == 0 && slices.ContainsFunc(f.Active, isOutage)

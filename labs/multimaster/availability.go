@@ -22,23 +22,24 @@ func (j *judge) availability() []labs.Guarantee {
 	}
 	a1 := standard.OneNodeDown(j.topology, txns("transactions", 200, standard.Matching(isTxn)))
 
-	a2 := standard.RegionCut("A2", "available-outside-cut",
+	a2 := standard.RegionCut(j.topology, "A2", "available-outside-cut",
 		"the other regions answer 99% of their local single-range transactions, with no gap over 2 s. Keys left "+
 			"locked by cross-region transactions are exempt.",
 		txns("local single-range transactions outside the isolated region", 50, j.local), j.unlocked(standard.Outside))
 	// Clients inside spend most of a cut waiting for transactions across it, so they make few requests.
-	a3 := standard.RegionCut("A3", "available-inside-cut",
+	a3 := standard.RegionCut(j.topology, "A3", "available-inside-cut",
 		"it answers 99% of its local single-range transactions, with no gap over 2 s. Keys left locked by "+
 			"cross-region transactions are exempt.",
 		txns("local single-range transactions inside the isolated region", 10, j.local), j.unlocked(standard.Inside))
 	a2.Per, a3.Per = j.rangeOf, j.rangeOf
 
-	a4 := standard.RegionCut("A4", "refused-across-cut", "no transaction or fencing request succeeds if it needs "+
-		"nodes on both sides of the partition.",
+	a4 := standard.RegionCut(j.topology, "A4", "refused-across-cut",
+		"no transaction or fencing request succeeds if it needs "+
+			"nodes on both sides of the partition.",
 		standard.Requests{Name: "transactions and fences across the partition", AtLeast: 10}, j.acrossCut)
 	a4.Refuse = true
 
-	a5 := standard.RegionCut("A5", "available-survive-region",
+	a5 := standard.RegionCut(j.topology, "A5", "available-survive-region",
 		fmt.Sprintf("ranges replicated across regions fail over within %s. Other regions then answer 99%% of "+
 			"transactions on unlocked keys, without gaps over 2 s.", judging.Limit(j.failover)),
 		txns("transactions from connected regions on a range replicated across regions",
@@ -51,7 +52,7 @@ func (j *judge) availability() []labs.Guarantee {
 		return region, ok && len(judging.Reorders.Windows(f.Active)) == 0
 	}
 
-	a6 := standard.RegionCut("A6", "available-analytics",
+	a6 := standard.RegionCut(j.topology, "A6", "available-analytics",
 		"the other regions answer 99% of analytics queries, possibly from a stale snapshot, with no gap over 2 s.",
 		standard.Requests{Name: "analytics queries outside the isolated region", Of: standard.Matching(isQuery), AtLeast: 10}, standard.Outside)
 	a6.Settle, a6.Scope = time.Second, func(h *history.History, f checker.Faults) (string, bool) {

@@ -28,20 +28,21 @@ func (j *judge) availability() []labs.Guarantee {
 	oneDown := standard.OneNodeDown(j.topology, requests("requests to keyspaces not changing region", 200, func(f *facts, op *history.Op) bool {
 		return daily(op) && !f.changesHands(op)
 	}))
-	outside := standard.RegionCut("A2", "available-outside-cut",
+	outside := standard.RegionCut(j.topology, "A2", "available-outside-cut",
 		"99% of the other regions' requests to their own keyspaces are answered, with no gap over 2 s.",
 		requests("local requests outside the isolated region", 50, (*facts).atHome), standard.Outside)
-	inside := standard.RegionCut("A3", "available-inside-cut",
+	inside := standard.RegionCut(j.topology, "A3", "available-inside-cut",
 		"99% of its clients' requests to its own keyspace are answered, with no gap over 2 s, until another region "+
 			"takes over.",
 		requests("local requests inside the isolated region", 20, func(f *facts, op *history.Op) bool {
 			return f.atHome(op) && f.knows(op.Region, op.Region, op.Call)
 		}), standard.Inside)
-	across := standard.RegionCut("A4", "refused-across-cut", "no send is acknowledged if the client and the serving "+
-		"region are on opposite sides of the partition.",
+	across := standard.RegionCut(j.topology, "A4", "refused-across-cut",
+		"no send is acknowledged if the client and the serving "+
+			"region are on opposite sides of the partition.",
 		requests("sends across the partition", 5, func(_ *facts, op *history.Op) bool { return isSend(op) }), j.crossesCut)
 	across.Refuse = true
-	mirrors := standard.RegionCut("A5", "stale-reads-in-cut",
+	mirrors := standard.RegionCut(j.topology, "A5", "stale-reads-in-cut",
 		"every region answers 99% of reads from its mirrors of other regions' shards, with no gap over 2 s.",
 		requests("reads of mirrors", 5, func(_ *facts, op *history.Op) bool {
 			in, ok := op.In.(q.Read)

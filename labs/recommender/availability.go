@@ -24,12 +24,12 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 		Name: "recommendations and events", Served: served, Writes: writeKinds,
 		Of: standard.Matching(func(op *history.Op) bool { return recommends(op) || reports(op) }),
 	}
-	cut := standard.RegionCut("A2", "available-cut-off",
+	cut := standard.RegionCut(t, "A2", "available-cut-off",
 		fmt.Sprintf("99%% of %s are answered in all regions, starting %s after the partition begins.",
 			users.Name, judging.Limit(rerouted)), users, nil)
 	cut.Settle, cut.Least = rerouted, 2*time.Second
 	cut.Scope = standard.CutOrJustHealed
-	noRegistry := standard.RoleDown("A3", "available-without-registry",
+	noRegistry := standard.RoleDown(t, "A3", "available-without-registry",
 		fmt.Sprintf("Starting %s after all nodes of the model registry go down, "+
 			"99%% of recommendation requests are answered.", judging.Limit(rerouted)),
 		recommendations, core)

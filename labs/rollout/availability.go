@@ -30,10 +30,11 @@ func availability(t nodes.Topology) (all []labs.Guarantee) {
 			return "", labs.OneDown(len(t.Members), labs.Harmful(f.All()))
 		},
 	}
-	cut := standard.RegionCut("A2", "available-inside-cut",
+	cut := standard.RegionCut(t, "A2", "available-inside-cut",
 		"99% of its user requests are answered, with no gap over 1 s at any server.",
 		asks, standard.Inside)
-	uncontrolled := standard.RoleDown("A3", "available-without-controllers", "While all controllers are down, "+claim, asks, crew)
+	uncontrolled := standard.RoleDown(t, "A3", "available-without-controllers",
+		"While all controllers are down, "+claim, asks, crew)
 	uncontrolled.Exercised = labs.Lacks("no fault of this run stops all controllers", stopsControllers)
 	for _, o := range []standard.Outage{always, cut, uncontrolled} {
 		o.Gap, o.Per = time.Second, func(op *history.Op) string { return "at " + op.Node }

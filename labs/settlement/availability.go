@@ -73,7 +73,7 @@ func (j *judge) withoutCloud() standard.Outage {
 		Covers: func(_ *history.History, op *history.Op, cloud string, _ checker.Faults) bool {
 			return j.zoneOf(op.Client) != cloud
 		},
-		Settle: j.cloudFailover(), PerMille: 950, Least: time.Second,
+		Settle: j.cloudFailover(), PerMille: 950, Least: time.Second, Grace: judging.Failover(j.topology),
 	}
 }
 
@@ -81,6 +81,7 @@ func (j *judge) withoutCloud() standard.Outage {
 func (j *judge) inCutCloud(id, name, claim string, r standard.Requests) standard.Outage {
 	return standard.Outage{
 		ID: id, Name: name, Statement: "While a cloud is cut off, " + claim, Requests: r, Least: 3 * time.Second,
+		Grace:     judging.Failover(j.topology),
 		Exercised: needs("no fault of this run cuts off a cloud", "partition:zone"),
 		Scope: func(h *history.History, f checker.Faults) (string, bool) {
 			cloud, lost := j.lostCloud(h, f)
@@ -129,6 +130,7 @@ func (j *judge) withoutService(service, id, name, statement, class string) stand
 	forms := []string{service + "-down", service + "-slow"}
 	return standard.Outage{
 		ID: id, Name: name, Statement: statement, Requests: j.requests(class, j.local, 10), Least: time.Second,
+		Grace:     judging.Failover(j.topology),
 		Exercised: needs(fmt.Sprintf("this run has neither ops:%s nor ops:%s", forms[0], forms[1]), "ops:"+forms[0], "ops:"+forms[1]),
 		Scope: func(_ *history.History, f checker.Faults) (string, bool) {
 			return service, len(f.Active) > 0 && onlyOperations(f, forms...)
@@ -164,7 +166,7 @@ func (j *judge) withoutCompliance() standard.Outage {
 func (j *judge) whileClosing() standard.Outage {
 	pays := func(op *history.Op) bool { _, _, ok := bodyOf(op.In); return ok }
 	return standard.Outage{
-		ID: "A7", Name: "available-while-closing",
+		ID: "A7", Name: "available-while-closing", Grace: judging.Failover(j.topology),
 		Statement: "While settlement windows close and no fault is active, 99% of payments are answered, with no gap over " +
 			"3 s in any region.",
 		Exercised: func(schedule nemesis.Schedule) string {

@@ -59,6 +59,7 @@ type Outage struct {
 
 	Refuse   bool          // no covered request may succeed
 	Settle   time.Duration // time after the fault starts in which nothing is required, such as [judging.Failover]
+	Grace    time.Duration // time after a heal in which the fault still counts: [judging.Failover]; 0: 3 s
 	Gap      time.Duration // the longest time without an answer; 0: 2 s
 	PerMille int           // the share that must be answered; 0: 990
 	Least    time.Duration // see [checker.Availability.Least]
@@ -89,7 +90,7 @@ func (o Outage) Check(h *history.History) history.Result {
 			return o.Covers(h, op, scope, f)
 		},
 		During: o.during, Per: o.Per, Refuse: o.Refuse, Settle: o.Settle, Gap: o.Gap, PerMille: o.PerMille, Least: o.Least,
-		Deadline: o.Requests.Deadline, AtLeast: o.Requests.AtLeast,
+		Deadline: o.Requests.Deadline, AtLeast: o.Requests.AtLeast, Grace: o.Grace,
 	}
 	if !o.Refuse {
 		a.Served, a.Writes = o.Requests.served(), o.Requests.Writes
@@ -98,7 +99,7 @@ func (o Outage) Check(h *history.History) history.Result {
 }
 
 // OneNodeDown returns A1: requests are answered while one node is down, frozen or cut off. It is also enforced while no
-// node is down.
+// node is down. A heal may need an election just as a failure does, so both get the failover time.
 //
 // A flapping partition is not covered. Each of its cuts is a new failure, and a leader that is cut off for less than the
 // election timeout stays the leader.
@@ -109,7 +110,7 @@ func OneNodeDown(t nodes.Topology, r Requests) Outage {
 		Statement: fmt.Sprintf("Starting %s after one node crashes, pauses or is cut off, "+
 			"99%% of %s are answered, and no outage exceeds 2 s.",
 			judging.Limit(failover), r.Name),
-		Exercised: labs.DownsOne, Requests: r, Settle: failover, during: judging.NodeDown,
+		Exercised: labs.DownsOne, Requests: r, Settle: failover, Grace: failover, during: judging.NodeDown,
 		Scope: func(_ *history.History, f checker.Faults) (string, bool) {
 			faults := labs.Harmful(f.All())
 			flaps := slices.ContainsFunc(faults, func(w history.Window) bool { return w.Form == "flapping" })
@@ -120,10 +121,13 @@ func OneNodeDown(t nodes.Topology, r Requests) Outage {
 
 // RegionCut returns an outage in which one region is cut off and no other harmful fault is active or was just healed. The
 // scope is that region. covers may be [Inside], [Outside] or nil. The statement is prefixed with the condition.
-func RegionCut(id, name, claim string, r Requests, covers func(*history.History, *history.Op, string, checker.Faults) bool) Outage {
+func RegionCut(
+	t nodes.Topology, id, name, claim string, r Requests,
+	covers func(*history.History, *history.Op, string, checker.Faults) bool,
+) Outage {
 	return Outage{
 		ID: id, Name: name, Statement: "While one region is cut off, " + claim,
-		Exercised: labs.CutsRegion, Requests: r, Covers: covers, Least: 3 * time.Second,
+		Exercised: labs.CutsRegion, Requests: r, Covers: covers, Least: 3 * time.Second, Grace: judging.Failover(t),
 		Scope: func(h *history.History, f checker.Faults) (string, bool) {
 			return labs.OnlyCutOff(h.Members, f.Active, f.Recent)
 		},
@@ -142,9 +146,9 @@ func Outside(_ *history.History, op *history.Op, region string, _ checker.Faults
 
 // RoleDown returns an [Outage] in which the only harmful faults are those that take down all nodes of one role, and no
 // other node. Unlike [RegionCut], it adds no prefix to the statement.
-func RoleDown(id, name, statement string, r Requests, role labs.Crew) Outage {
+func RoleDown(t nodes.Topology, id, name, statement string, r Requests, role labs.Crew) Outage {
 	return Outage{
-		ID: id, Name: name, Statement: statement, Requests: r, Least: 2 * time.Second,
+		ID: id, Name: name, Statement: statement, Requests: r, Least: 2 * time.Second, Grace: judging.Failover(t),
 		Exercised: labs.Lacks(`no fault of this run stops the nodes with the role "`+role.Role+`"`, func(f nemesis.Fault) bool {
 			return f.Role == role.Role && judging.Crashes.Has(f.Kind)
 		}),
