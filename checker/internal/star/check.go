@@ -95,7 +95,7 @@ func (p *Program) apply(state, op, result string) (next []string, cost int, err 
 	thread := newThread()
 	v, err := starlark.Call(thread, p.step, args(), nil)
 	const callCost = 20
-	cost = callCost + int(thread.ExecutionSteps()) + len(state) + len(result)
+	cost = callCost + int(thread.ExecutionSteps()) + meterOf(thread).work/elementSize + len(state) + len(result)
 	if why, ok := errors.AsType[rejection](err); ok {
 		if why == "" {
 			why = rejection(fmt.Sprintf("%s:%d rejects it in the state %s", p.Name, lineOf(err, 1), show(state)))
