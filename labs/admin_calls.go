@@ -101,6 +101,33 @@ func (e *engine) settleCalls(ctx context.Context, s *injector, end time.Duration
 	return nil
 }
 
+// undoStuck reports whether a stuck system may be the reason why a user-defined fault failed: the only failed step is
+// an undo function that was retried in vain. It returns false if the remaining change alone may explain an outage, as a
+// read-only mode with a broken undo function does. The call then succeeded, the undo function never did, no other fault
+// followed, and some operations still succeed.
+func undoStuck(h *history.History) bool {
+	var calls []AdminCall
+	for _, e := range h.Events {
+		if c, is := e.Event.(AdminCall); is {
+			calls = append(calls, c)
+		}
+	}
+	failed := slices.DeleteFunc(slices.Clone(h.Windows), func(w history.Window) bool { return !w.Failed })
+	if len(failed) != 1 || len(calls) == 0 {
+		return false
+	}
+	w, undo := failed[0], calls[len(calls)-1]
+	if w.Undone == 0 || undo.Error == "" || undo.Called < w.End {
+		return false
+	}
+	changed := func(c AdminCall) bool { return c.Error == "" && c.Called >= w.Start }
+	worked := func(c AdminCall) bool { return c.Error == "" && c.Function == undo.Function }
+	followed := func(v history.Window) bool { return v.Took && v.End > w.Start }
+	served := func(op history.Op) bool { return op.Call >= h.Healed && op.Outcome == history.OK }
+	return !slices.ContainsFunc(calls, changed) || slices.ContainsFunc(calls, worked) ||
+		slices.ContainsFunc(h.Windows, followed) || !slices.ContainsFunc(h.Ops, served)
+}
+
 // disturbedFor is how long after its end a fault is still accepted as the cause of a failed admin operation.
 const disturbedFor = 15 * time.Second
 

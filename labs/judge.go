@@ -21,6 +21,7 @@ func (run *Run) Judge(lab Lab) {
 		reasons = append(reasons, fmt.Sprintf(format, args...))
 	}
 	excess, failed := run.beyond(lab), run.failedFault()
+	judgesRecovery := excess == "" && failed != "" && undoStuck(run.History)
 	if failed != "" {
 		excess = "a user-defined fault failed, so the system may not be in the state that the test intended"
 	}
@@ -30,6 +31,9 @@ func (run *Run) Judge(lab Lab) {
 			continue
 		}
 		why := excess
+		if judgesRecovery && g.ID == "R1" {
+			why = ""
+		}
 		if why == "" && run.Edition < g.Since {
 			why = "an earlier version made this run, and its clients did not send the requests that this check needs"
 		}

@@ -59,6 +59,32 @@ func TestAnOutageBetweenFaultsIsAFailedRecovery(t *testing.T) {
 	}
 }
 
+func TestAnUndoThatFailsInAStuckSystemIsAFailedRecovery(t *testing.T) {
+	for name, c := range map[string]struct {
+		fails   func(testCall) bool
+		callErr string
+		want    history.Verdict
+	}{
+		"stuck":                  {func(c testCall) bool { return c.now > failsAt }, "", history.Fail},
+		"stuck before the call":  {func(c testCall) bool { return c.writes && c.now > failsAt }, "no reply", history.Fail},
+		"the call blocks writes": {func(c testCall) bool { return c.writes && c.now > failsAt }, "", history.Undetermined},
+		"only the undo fails":    {func(testCall) bool { return false }, "no reply", history.Undetermined},
+	} {
+		tr := trial{workload: "set", behavior: failing(c.fails)}
+		run := tr.run(t)
+		run.History.Windows = []history.Window{
+			{Kind: "custom", Form: "demote", Start: failsAt, End: promotedAt, Undone: healed, Failed: true},
+		}
+		run.History.Events = []history.Event{
+			{At: failsAt, Event: labs.AdminCall{Function: "demote", Called: failsAt, Error: c.callErr}},
+			{At: healed, Event: labs.AdminCall{Function: "promote", Called: healed, Error: "no leader"}},
+		}
+		if run.Judge(tr.lab(t)); run.Verdict != c.want {
+			t.Errorf("%s: %s: %s", name, run.Verdict, run.Reason)
+		}
+	}
+}
+
 func TestWritesThatSucceedWhileEveryNodeIsDownAreUnknown(t *testing.T) {
 	tr := trial{workload: "set", behavior: correct()}
 	run := tr.run(t)
