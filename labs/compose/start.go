@@ -84,7 +84,7 @@ func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *typ
 	options := docker.ComposeOptions{
 		FilePorts:   s.publishesFilePorts(),
 		StartWithin: settings.StartWithin, Progress: s.options.Progress,
-		Images: s.upgradeImages(),
+		Images: s.upgradeImages(), PossibleJobs: s.possibleJobs(),
 	}
 	for _, name := range settings.Spare {
 		options.Spare = append(options.Spare, nodes.ID(name))
