@@ -32,7 +32,7 @@ func TestRetriesDrainsAndOverlapsAreCountedForWhatTheyAre(t *testing.T) {
 			"2 invoke add 1", "2 ok add 1", "1 invoke read", "1 ok read #{1}"}, history.Pass, ""},
 		{"what only a failed addition can have shown is nobody's", "set-full", []string{"0 invoke add 1", "0 fail add 1", "1 invoke read", "1 ok read #{1}",
 			"2 invoke add 1", "2 ok add 1"}, history.Fail, "before any client tried"},
-		{"of two reads that overlap either may be the last", "jepsen-set-full", append(added[:2:2], "1 invoke read", "2 invoke read", "2 ok read #{}", "1 ok read #{1}"), history.Pass, ""},
+		{"of two reads that overlap the later invocation decides", "jepsen-set-full", append(added[:2:2], "1 invoke read", "2 invoke read", "2 ok read #{}", "1 ok read #{1}"), history.Fail, "every later read"},
 		{"of two that do not the second is", "set-full", append(added[:2:2], "1 invoke read", "1 ok read #{1}", "2 invoke read", "2 ok read #{}"), history.Fail, "and every later read"},
 		{"a read from the future", "set", append(added[:2:2], "1 invoke read", "1 ok read #{1 2}", "0 invoke add 2", "0 ok add 2"), history.Fail, "before any client tried"},
 		{"a read of what is being added", "set", append(added[:2:2], "1 invoke read", "0 invoke add 2", "1 ok read #{1 2}", "0 ok add 2"), history.Pass, ""},

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -42,6 +43,9 @@ func (*bankReader) read(c call, p *premises) (any, error) {
 	case !p.observed(c):
 		return nil, nil
 	}
+	if c.answered.Kind == history.List {
+		c.answered = byAccount(c.answered)
+	}
 	if err := p.collection(c, history.Map); err != nil {
 		return nil, err
 	}
@@ -50,6 +54,20 @@ func (*bankReader) read(c call, p *premises) (any, error) {
 		return nil, c.wrong("a number as a balance, not %s", unreadable)
 	}
 	return s, nil
+}
+
+// byAccount converts a list of balances to a map. An item is a row [account balance], or else the balance of the account
+// whose number is the item's index.
+func byAccount(balances history.Value) history.Value {
+	var members []history.Value
+	for i, item := range balances.List() {
+		if row := item.List(); item.Kind == history.List && len(row) == 2 {
+			members = append(members, row...)
+		} else {
+			members = append(members, history.Word(strconv.Itoa(i)), item)
+		}
+	}
+	return history.Members(members...)
 }
 
 func readTransfer(c call) (any, error) {
@@ -127,6 +145,9 @@ func validateBankStart(initial history.Value) error {
 // bankStart returns the initial state of a bank. The state lists no accounts if the argument gives only a total.
 func bankStart(initial history.Value) (statement, error) {
 	const want = `a bank starts with a total such as 100, or with non-negative balances such as {"1":50,"2":50}`
+	if initial.Kind == history.List {
+		initial = byAccount(initial)
+	}
 	if initial.Kind != history.Map {
 		total, ok := amountOf(initial)
 		if !ok || total.sign() < 0 {

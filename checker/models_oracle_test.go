@@ -20,6 +20,7 @@ func oracleModels() []oracleModel {
 	return []oracleModel{
 		{"set", sets, setRule{}.valid},
 		{"jepsen-set", sets, setRule{jepsen: true}.valid},
+		{"exactly-once-set", sets, setRule{once: true}.valid},
 		{"set-full", sets, setRule{full: true}.valid},
 		{"jepsen-set-full", sets, setRule{full: true, jepsen: true}.valid},
 		{"causal-reverse", writes, validCausalReverse},
@@ -78,10 +79,16 @@ func simCollection(put, get, final string) func() simSystem {
 	}
 }
 
-type setRule struct{ full, jepsen bool }
+type setRule struct{ full, jepsen, once bool }
 
 func (s setRule) valid(ops []simOp) bool {
 	reads := acked(ops, "read")
+	for _, read := range reads {
+		if all := read.values(); s.once && len(slices.Compact(slices.Sorted(slices.Values(all)))) < len(all) {
+			return false
+		}
+	}
+	last := reads[len(reads)-1]
 	if !s.full {
 		reads = reads[len(reads)-1:]
 	}
@@ -94,8 +101,8 @@ func (s setRule) valid(ops []simOp) bool {
 		}
 		for _, earlier := range append(acked(ops, "add"), reads...) {
 			for _, v := range earlier.values() {
-				returns := slices.ContainsFunc(reads, func(r simOp) bool { return !r.before(read) && slices.Contains(r.values(), v) })
-				excused := s.jepsen && (returns || !explained(ops, v, read, true))
+				invoked := slices.ContainsFunc(ops, func(add simOp) bool { return add.in == v && !earlier.before(add) })
+				excused := s.jepsen && (slices.Contains(last.values(), v) || !invoked)
 				if earlier.before(read) && !slices.Contains(read.values(), v) && !excused {
 					return false
 				}

@@ -7,8 +7,8 @@ import (
 )
 
 // setReader reads the history of a grow-only set. If the field full is set, every read is checked. If the field jepsen
-// is set, Jepsen's weaker rules apply.
-type setReader struct{ full, jepsen bool }
+// is set, Jepsen's weaker rules apply. If the field once is set, a duplicate in any read is a violation.
+type setReader struct{ full, jepsen, once bool }
 
 func (*setReader) read(c call, p *premises) (any, error) {
 	return readSetOp(c, p, c.f == "add" || c.f == "broadcast")
@@ -31,7 +31,28 @@ func readSetOp(c call, p *premises, adds bool) (any, error) {
 	return SetOp[string]{Read: true, All: texts(c.answered)}, p.collection(c, history.List)
 }
 
+// check reports duplicates under every model, also if the model allows them.
 func (r *setReader) check(h *history.History, p *premises) history.Result {
+	result := r.checkElements(h, p)
+	if r.full && !r.jepsen {
+		return result // SetFull rejects duplicates itself
+	}
+	switch duplicates := (SetDuplicates[string]{View: viewed[SetOp[string]]}).Check(h); {
+	case duplicates.Verdict == history.Fail && r.once && result.Verdict != history.Fail:
+		return duplicates
+	case duplicates.Verdict == history.Fail:
+		result.Reason += "; " + duplicates.Reason
+		if !r.once {
+			p.assume("duplicates are allowed (exactly-once-set rejects them)")
+		}
+	case r.once && result.Verdict == history.Pass:
+		result.Reason += "; " + duplicates.Reason
+	}
+	return result
+}
+
+// checkElements looks for lost and unexpected elements.
+func (r *setReader) checkElements(h *history.History, p *premises) history.Result {
 	last, reads := lastRead(h)
 	covered := false // some add was acknowledged before the last read started
 	for i := range h.Ops {
@@ -40,21 +61,21 @@ func (r *setReader) check(h *history.History, p *premises) history.Result {
 		case last == nil || op.In.(SetOp[string]).Read || op.Outcome != history.OK:
 		case op.Before(last):
 			covered = true
-		default:
+		case r.full || !r.jepsen:
 			p.assume("adds acknowledged after the last read started are not checked for loss")
 		}
 	}
-	if r.jepsen {
-		h = rewritten(h, func(op *history.Op) {
-			if !op.In.(SetOp[string]).Read {
-				attempted(op)
-			}
-		})
+	var result history.Result
+	switch {
+	case r.full && r.jepsen:
+		return checkJepsenSetFull(h, p)
+	case r.full:
+		return SetFull[string]{View: viewed[SetOp[string]], Strict: true}.Check(h)
+	case r.jepsen && last != nil:
+		result = checkJepsenSet(h, last)
+	default:
+		result = Set[string]{View: viewed[SetOp[string]]}.Check(h)
 	}
-	if r.full {
-		return r.checkAllReads(h, p)
-	}
-	result := Set[string]{View: viewed[SetOp[string]]}.Check(h)
 	if result.Verdict != history.Pass {
 		return result
 	}
@@ -62,10 +83,7 @@ func (r *setReader) check(h *history.History, p *premises) history.Result {
 		return history.Doubted("no add was acknowledged before the last read, %s, started", name(last))
 	}
 	if reads > 1 {
-		p.assume("only the last read is checked (set-full checks every read)")
-	}
-	if all := last.In.(SetOp[string]).All; len(slices.Compact(slices.Sorted(slices.Values(all)))) < len(all) {
-		p.assume("an element that the last read has twice counts once (set-full rejects duplicates)")
+		p.assume("only the last read is checked for lost and unexpected elements (set-full checks every read)")
 	}
 	return result
 }
@@ -81,27 +99,82 @@ func lastRead(h *history.History) (last *history.Op, reads int) {
 	return last, reads
 }
 
-func (r *setReader) checkAllReads(h *history.History, p *premises) history.Result {
-	if !r.jepsen {
-		return SetFull[string]{View: viewed[SetOp[string]], Strict: true}.Check(h)
+// checkJepsenSet checks the read that completed last, in which Jepsen requires every acknowledged element. A correct
+// set may lack an element that was acknowledged after that read started. The verdict is then unknown, unless the read
+// that started last proves a violation.
+func checkJepsenSet(h *history.History, startedLast *history.Op) history.Result {
+	final := startedLast
+	for i := range h.Ops {
+		if op := &h.Ops[i]; op.In.(SetOp[string]).Read && op.Return > final.Return {
+			final = op
+		}
 	}
-	added := addedElements(h)
-	h = rewritten(h, func(op *history.Op) {
+	attempts := anyAttempt(h)
+	checkRead := func(read *history.Op) history.Result {
+		return Set[string]{View: func(op *history.Op) (SetOp[string], bool) {
+			s := op.In.(SetOp[string])
+			return s, !s.Read || op.Index == read.Index && op.Return == read.Return
+		}}.Check(attempts)
+	}
+	result := checkRead(final)
+	if result.Verdict != history.Pass {
+		return result
+	}
+	has := map[string]bool{}
+	for _, e := range final.In.(SetOp[string]).All {
+		has[e] = true
+	}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if s := op.In.(SetOp[string]); !s.Read && op.Outcome == history.OK && !has[s.Element] {
+			if other := checkRead(startedLast); other.Verdict == history.Fail {
+				return other
+			}
+			return history.Doubted("the last read, %s, lacks %s, which Jepsen counts as lost; "+
+				"but the add was acknowledged after the read started, so end the history with a read",
+				name(final), s.Element)
+		}
+	}
+	return result
+}
+
+// anyAttempt returns a copy of h in which every add may have taken effect, at any time.
+func anyAttempt(h *history.History) *history.History {
+	return rewritten(h, func(op *history.Op) {
+		if !op.In.(SetOp[string]).Read {
+			attempted(op)
+		}
+	})
+}
+
+// checkJepsenSetFull follows each element from the invocation of its first add. The element is lost if the read that
+// started last lacks it, and started after the element was known.
+func checkJepsenSetFull(h *history.History, p *premises) history.Result {
+	firstAdd := map[string]*history.Op{}
+	for i := range h.Ops {
+		if s := h.Ops[i].In.(SetOp[string]); !s.Read && firstAdd[s.Element] == nil {
+			firstAdd[s.Element] = &h.Ops[i]
+		}
+	}
+	tracked := rewritten(anyAttempt(h), func(op *history.Op) {
 		s := op.In.(SetOp[string])
 		seen := make(map[string]bool, len(s.All))
 		kept := slices.DeleteFunc(slices.Clone(s.All), func(e string) bool {
+			if add := firstAdd[e]; add == nil || op.Before(add) {
+				p.assume("an element that is read before any add of it is ignored (set-full rejects it)")
+				return true
+			}
 			again := seen[e]
 			seen[e] = true
-			return again || !added[e]
+			return again
 		})
 		if len(kept) < len(s.All) {
-			p.assume("duplicates in a read, and elements without an add, are ignored (set-full rejects them)")
 			op.In = SetOp[string]{Read: true, All: kept}
 		}
 	})
-	result := SetFull[string]{View: viewed[SetOp[string]]}.Check(h)
+	result := SetFull[string]{View: viewed[SetOp[string]], lastDecides: true}.Check(tracked)
 	if stale, _ := result.Evidence["stale"].(int); stale > 0 {
-		p.assume("a read may miss an element that a later or concurrent read has (set-full rejects stale reads)")
+		p.assume("a read may miss an element that a later read has (set-full rejects stale reads)")
 	}
 	return result
 }

@@ -74,7 +74,7 @@ func runWhole(t *testing.T, cases []wholeCase) {
 }
 
 const (
-	setModels   = "set jepsen-set set-full jepsen-set-full"
+	setModels   = "set jepsen-set exactly-once-set set-full jepsen-set-full"
 	queueModels = "total-queue jepsen-total-queue ordered-queue at-least-once-queue"
 	sendOne     = "0 send [[:send :t 1]] -> [[:send :t [0 1]]]"
 	pollOne     = "1 poll [[:poll]] -> [[:poll {:t [[0 1]]}]]"
@@ -155,8 +155,9 @@ func TestAPassListsWhatItDidNotCheck(t *testing.T) {
 		{name: "an element without an add vanishes and returns", models: "set-full", lines: vanished[1:], want: history.Fail, reason: "no client tried"},
 		{name: "stale reads", models: "jepsen-set-full", lines: vanished, want: history.Pass, assumes: "stale reads"},
 		{name: "earlier reads", models: "set jepsen-set", lines: vanished, want: history.Pass, assumes: "only the last read"},
-		{name: "a duplicate", models: "set jepsen-set jepsen-set-full", lines: []string{"0 add 6", "1 read nil -> [6 6]"}, want: history.Pass, assumes: "set-full rejects"},
-		{name: "a late add", models: setModels, lines: []string{"0 add 6", "1 read nil -> [6]", "0 add 7"}, want: history.Pass, assumes: "after the last read"},
+		{name: "a duplicate", models: "set jepsen-set jepsen-set-full", lines: []string{"0 add 6", "1 read nil -> [6 6]"}, want: history.Pass,
+			reason: "1 duplicated element", assumes: "exactly-once-set rejects"},
+		{name: "a late add", models: "set exactly-once-set set-full jepsen-set-full", lines: []string{"0 add 6", "1 read nil -> [6]", "0 add 7"}, want: history.Pass, assumes: "after the last read"},
 		{name: "only late adds", models: setModels, lines: []string{"1 read nil -> []", "0 add 7"}, want: history.Undetermined},
 		{name: "an unwritten value", models: "causal-reverse", lines: []string{"0 write 1", "0 write 2", "1 read nil -> [1 2 3]"}, want: history.Pass, assumes: "ignored"},
 		{name: "a repeated value", models: "ordered-queue", lines: []string{"0 enqueue 1", "0 enqueue 2", "0 enqueue 1", "1 drain nil -> [2 1 1]"}, want: history.Pass, assumes: "more than once"},
@@ -173,6 +174,53 @@ func TestAPassListsWhatItDidNotCheck(t *testing.T) {
 			t.Errorf("%s assumes %q (%v), want no assumption", model, j.Assumptions, err)
 		}
 	}
+}
+
+func TestJepsenSetModelsChooseTheFinalReadAsJepsenDoes(t *testing.T) {
+	// Process 1 starts its read first and completes it last.
+	overlap := func(outer, inner string) []string {
+		return []string{"0 add 1", "0 add 2", "1 invoke read", "2 read nil -> " + inner, "1 ok read " + outer}
+	}
+	runWhole(t, []wholeCase{
+		{name: "replicas never converge", models: setModels, lines: overlap("[1]", "[2]"), want: history.Fail},
+		{name: "the last invocation lacks an element", models: "jepsen-set-full", lines: overlap("[1 2]", "[2]"), want: history.Fail},
+		{name: "the last invocation lacks an element", models: "jepsen-set", lines: overlap("[1 2]", "[2]"), want: history.Pass},
+		{name: "the last completion lacks an element", models: "jepsen-set-full", lines: overlap("[2]", "[1 2]"), want: history.Pass},
+		{name: "the last completion lacks an element", models: "jepsen-set", lines: overlap("[2]", "[1 2]"), want: history.Fail},
+		{name: "a late add", models: "jepsen-set", want: history.Undetermined, reason: "Jepsen counts as lost",
+			lines: []string{"0 add 6", "1 read nil -> [6]", "0 add 7"}},
+		{name: "a slow read does not hide a loss", models: "jepsen-set", want: history.Fail,
+			lines: []string{"0 add 1", "1 invoke read", "0 add 2", "2 read nil -> [1]", "1 ok read [1]"}},
+		{name: "a read before the add", models: "jepsen-set-full", want: history.Pass, assumes: "before any add",
+			lines: []string{"0 add 1", "1 read nil -> [1 2]", "0 invoke add 2", "0 fail add 2", "1 read nil -> [1]"}},
+	})
+}
+
+func TestExactlyOnceSetCountsTheAddsOfAnElement(t *testing.T) {
+	const model = "exactly-once-set"
+	twice := "1 read nil -> [6 6]"
+	runWhole(t, []wholeCase{
+		{name: "a stale read", models: model, lines: []string{"0 add 6", "1 read nil -> []", "1 read nil -> [6]"}, want: history.Pass},
+		{name: "an earlier read", models: model, lines: []string{"0 add 6", twice, "1 read nil -> [6]"}, want: history.Fail, reason: "added once"},
+		{name: "an unknown retry", models: model, lines: []string{"0 add 6", "2 invoke add 6", "2 info add 6", twice}, want: history.Pass},
+		{name: "a failed retry", models: model, lines: []string{"0 add 6", "2 invoke add 6", "2 fail add 6", twice}, want: history.Fail},
+		{name: "a loss and a duplicate", models: "set " + model, lines: []string{"0 add 6", "0 add 7", twice}, want: history.Fail, reason: "1 duplicated element"},
+	})
+}
+
+func TestBankBalancesMayBeAList(t *testing.T) {
+	bank := func(before, after string) []string {
+		return []string{"0 read nil -> " + before, transferTwo, "0 read nil -> " + after}
+	}
+	runWhole(t, []wholeCase{
+		{name: "two accounts", models: "bank", lines: bank("[5 5]", "[3 7]"), want: history.Pass},
+		{name: "rows", models: "bank", lines: bank("[[1 5] [0 5]]", "[[0 3] [1 7]]"), initial: "[5,5]", want: history.Pass},
+		{name: "the total changes", models: "bank", lines: bank("[5 5 5]", "[3 5 5]"), want: history.Fail, reason: "a total of 13"},
+		{name: "other initial balances", models: "bank", lines: bank("[5 5]", "[3 7]"), initial: "[4,6]", want: history.Fail, reason: "initial"},
+		{name: "a null balance", models: "bank", lines: bank("[5 5]", "[10 nil]"), want: history.Fail, reason: "not a valid balance"},
+		{name: "a row twice", models: "bank", lines: bank("[5 5]", "[[0 5] [0 5]]"), want: history.Fail, reason: "twice"},
+		{name: "not a balance", models: "bank", lines: bank("[5 :x]", "[5 5]"), refusedAt: 2},
+	})
 }
 
 func TestBankAccountsComeAndGo(t *testing.T) {

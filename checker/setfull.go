@@ -18,6 +18,9 @@ type SetFull[E comparable] struct {
 	Strict  bool
 	Settled func(read *history.Op) bool // the reads that can prove a loss, for an eventually consistent set; nil: all
 	AtLeast int                         // stable elements that a pass needs; 0: 1
+
+	// lastDecides means that an element is lost if the read that started last lacks it, even if a concurrent read has it.
+	lastDecides bool
 }
 
 // A member holds the known facts about one element of the set.
@@ -138,7 +141,7 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 			note(2, []int{h.Ops[m.duplicate].Index}, "%s read %v twice", name(&h.Ops[m.duplicate]), e)
 		}
 		missed := m.isKnown && m.absent >= 0 && h.Ops[m.absent].Call > m.known
-		gone := missed && (m.present < 0 || m.seen < h.Ops[m.absent].Call)
+		gone := missed && m.present < m.absent && (c.lastDecides || m.present < 0 || m.seen < h.Ops[m.absent].Call)
 		switch {
 		case gone && c.Settled != nil && !c.Settled(&h.Ops[m.absent]):
 			never++
