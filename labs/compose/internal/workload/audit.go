@@ -51,6 +51,9 @@ func (d definition) audit(s settings, h *history.History) audit {
 	}
 	best, unread := all[0], silent(s, h, all)
 	if best.lacks == 0 {
+		if doubt := best.findings[0].doubt; doubt != "" {
+			return a.undecided("%s", doubt)
+		}
 		return a.intact(staleNote(all, unread), "the final reads found no loss among %s",
 			judging.Count(l.acknowledged, "acknowledged write"))
 	}

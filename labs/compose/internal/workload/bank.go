@@ -10,6 +10,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 )
 
 type transfer struct {
@@ -147,6 +148,35 @@ func bankGenerator(s settings) generator {
 	}
 }
 
+// readsBeforeSetup returns the indices of the reads that may lack accounts because a replica had not received all of the
+// setup yet. Such a read shows no transfer. It started in the warm-up, or before its node first returned all accounts.
+// waiting lists the nodes that answered reads and never returned all accounts.
+func readsBeforeSetup(s settings, h *history.History) (early map[int]bool, waiting []string) {
+	first := map[string]*history.Op{} // by node, the complete read that returned first
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if b, ok := op.Out.(balances); ok && b.complete(s) && (first[op.Node] == nil || op.Return < first[op.Node].Return) {
+			first[op.Node] = op
+		}
+	}
+	early = map[int]bool{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if b, ok := op.Out.(balances); !ok || b.complete(s) || !b.untouched(s) {
+			continue
+		}
+		complete := first[op.Node]
+		if complete == nil && !slices.Contains(waiting, op.Node) {
+			waiting = append(waiting, op.Node)
+		}
+		if complete == nil || op.Phase == history.WarmUp || !complete.Before(op) {
+			early[op.Index] = true
+		}
+	}
+	slices.Sort(waiting)
+	return early, waiting
+}
+
 func bankGuarantees(s settings) []labs.Guarantee {
 	accounts, initial := s.values["accounts"], s.values["balance"]
 	c := checker.Bank{
@@ -154,7 +184,7 @@ func bankGuarantees(s settings) []labs.Guarantee {
 		Moves: func(op *history.Op) bool { return readOrWrite(op.In) == writes && served(op) },
 		View: func(op *history.Op) (all []checker.Balance, ok bool) {
 			b, ok := op.Out.(balances)
-			if !ok || !b.complete(s) && b.untouched(s) { // a replica may not have received all of the setup yet
+			if !ok {
 				return nil, false
 			}
 			for account := range accounts {
@@ -178,10 +208,31 @@ func bankGuarantees(s settings) []labs.Guarantee {
 			return history.Doubted("no read returned the initial state; the client's setup must create the accounts "+
 				"0 to %d with a balance of %d each (options accounts and balance)", accounts-1, initial)
 		}
-		return c.Check(h)
+		early, waiting := readsBeforeSetup(s, h)
+		c, view := c, c.View
+		c.View = func(op *history.Op) ([]checker.Balance, bool) {
+			if early[op.Index] {
+				return nil, false
+			}
+			return view(op)
+		}
+		r := c.Check(h)
+		switch {
+		case r.Verdict != history.Pass:
+		case len(waiting) > 0:
+			return history.Doubted("no read of %s returned all accounts; the client's setup must create them on every node, "+
+				"or x-lab.nodes must list only the nodes that have them", judging.List(waiting))
+		case len(early) > 0:
+			r.Reason += fmt.Sprintf("; %s preceded the setup of a replica", judging.Count(len(early), "incomplete read"))
+		}
+		return r
 	}
 	return []labs.Guarantee{guarantee("C1", "constant-total", statement, checker.Func(check))}
 }
+
+// fewUnknownTransfers is the number of transfers with an unknown outcome, per account, that may explain a final read.
+// They widen the range of a balance by about 9 times maxTransfer.
+const fewUnknownTransfers = 8
 
 // bankLedger returns a [ledger] that checks each final balance against a range. The range counts every acknowledged
 // transfer, and allows each transfer of unknown outcome to be applied or not.
@@ -190,7 +241,8 @@ func bankLedger(s settings, ops []history.Op) ledger {
 	l := ledger{objects: 1, requests: []any{read{Accounts: accounts}},
 		bound: "balances do not identify transfers; a transfer that was applied twice has the same effect as a lost one"}
 	least := slices.Repeat([]int64{s.values["balance"]}, int(accounts))
-	most := slices.Clone(least)
+	most, exact := slices.Clone(least), slices.Clone(least)
+	unknown := 0
 	for i := range ops {
 		op := &ops[i]
 		in, ok := op.In.(transfer)
@@ -201,13 +253,20 @@ func bankLedger(s settings, ops []history.Op) ledger {
 		if ok && served(op) {
 			most[in.Source] -= in.Amount
 			least[in.Target] += in.Amount
+			exact[in.Source] -= in.Amount
+			exact[in.Target] += in.Amount
 			l.acknowledged++
+		}
+		if ok && op.Outcome == history.Unknown {
+			unknown++
 		}
 	}
 	compare := sinceHeal(ops, readOrWrite)
 	l.inspect = func(op *history.Op) []finding {
 		f := compare(op)
+		differs := false // from the sums of the acknowledged transfers
 		for account := range accounts {
+			differs = differs || op.Out.(balances).Values[account] != exact[account]
 			lacks, holds := 1, "no balance"
 			if balance, ok := op.Out.(balances).Values[account]; ok {
 				off := max(least[account]-balance, balance-most[account], 0)
@@ -224,6 +283,8 @@ func bankLedger(s settings, ops []history.Op) ledger {
 			f.detail = fmt.Sprintf("the final read has %s for account %d, but the transfers add up to %s",
 				holds, account, want)
 		}
+		unexplained := differs && unknown > fewUnknownTransfers*int(accounts)
+		f.doubt = doubtAbout("transfer", unknown, l.acknowledged, unexplained)
 		return []finding{f}
 	}
 	return l

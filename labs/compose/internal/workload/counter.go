@@ -84,14 +84,23 @@ func counterGuarantees(s settings) []labs.Guarantee {
 		}))}
 }
 
+// smallSurplus is the number of increments beyond the acknowledged ones that never casts doubt on a final read. Requests
+// that are in flight when a node crashes cause such a surplus.
+const smallSurplus = 5
+
+// fewUnknownIncrements returns the number of increments with an unknown outcome that may explain a final read.
+func fewUnknownIncrements(acknowledged int) int { return min(max(acknowledged/20, 20), 100) }
+
 func counterLedger(_ settings, ops []history.Op) ledger {
 	l := ledger{objects: 1, requests: []any{read{}}}
+	unknown := 0
 	for i := range ops {
 		switch op := &ops[i]; {
 		case readOrWrite(op.In) == reads:
 		case op.Outcome == history.OK:
 			l.acknowledged++
 		case op.Outcome == history.Unknown:
+			unknown++
 			l.bound = "each increment with an unknown outcome can hide a lost one"
 		}
 	}
@@ -101,6 +110,10 @@ func counterLedger(_ settings, ops []history.Op) ledger {
 		f := compare(op)
 		f.lacks = l.acknowledged - int(min(max(c.Value, 0), int64(l.acknowledged)))
 		f.detail = fmt.Sprintf("the final read returned %d", c.Value)
+		// Each increment beyond the acknowledged ones is either an applied unknown one or a repeated one.
+		surplus := c.Value - int64(l.acknowledged)
+		unexplained := unknown > fewUnknownIncrements(l.acknowledged) && surplus > smallSurplus
+		f.doubt = doubtAbout("increment", unknown, l.acknowledged, unexplained)
 		return []finding{f}
 	}
 	return l

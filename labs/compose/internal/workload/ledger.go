@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -27,6 +28,19 @@ type finding struct {
 	detail  string   // if they cannot, the evidence: "the final read returned 7"
 	current bool     // the read shows a write that was sent after the last heal
 	frozen  bool     // the read shows that the node applied no write since the last heal
+	doubt   string   // why a read that lacks no write proves nothing; "" if the read is conclusive
+}
+
+// doubtAbout returns finding.doubt for a state whose values do not identify their writes. The writes of unknown outcome
+// leave nothing to check if they exceed 25% of the acknowledged writes, or if the state differs from the acknowledged
+// writes in a way that only many of them explain. The caller decides the latter, and passes it as unexplained.
+func doubtAbout(noun string, unknown, acknowledged int, unexplained bool) string {
+	if !unexplained && unknown <= max(minimumSamples, acknowledged/4) {
+		return ""
+	}
+	return fmt.Sprintf("%d %ss have an unknown outcome and %d were acknowledged, so the final reads cannot reveal a lost "+
+		"or repeated %s; make the client report a request that had no effect, such as a refused connection, as a "+
+		"definite failure, or use the workload set", unknown, noun, acknowledged, noun)
 }
 
 // A change is one value that an operation wrote.

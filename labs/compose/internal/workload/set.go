@@ -36,7 +36,7 @@ func set() definition {
 			{Name: "read", About: "Return all values of the set, in any order."},
 		},
 		bodies:  []any{add{}, read{}, elements{}},
-		models:  []string{eventual, strong},
+		models:  []string{eventual, strong, exactlyOnce},
 		options: []option{settleOption()},
 		call: func(body any) (string, []any) {
 			if in, ok := body.(add); ok {
@@ -50,7 +50,7 @@ func set() definition {
 			}
 			values, err := integers(decode(raw))
 			slices.Sort(values)
-			return elements{slices.Compact(values)}, err
+			return elements{values}, err
 		},
 		probe:      func(settings) any { return read{} },
 		class:      readOrWrite,
@@ -96,17 +96,24 @@ func collection(inserted func(body any) (value int64, text string)) keyedState {
 	}
 }
 
+// setView converts an operation for the set checkers. The values of a read are sorted, and may repeat.
+func setView(op *history.Op) (checker.SetOp[int64], bool) {
+	if in, ok := op.In.(add); ok {
+		return checker.SetOp[int64]{Element: in.Value}, true
+	}
+	out, _ := op.Out.(elements)
+	return checker.SetOp[int64]{Read: true, All: out.Values}, true
+}
+
 func setGuarantees(s settings) []labs.Guarantee {
 	c := checker.SetFull[int64]{Strict: true, View: func(op *history.Op) (checker.SetOp[int64], bool) {
-		if in, ok := op.In.(add); ok {
-			return checker.SetOp[int64]{Element: in.Value}, true
-		}
-		out, _ := op.Out.(elements)
-		return checker.SetOp[int64]{Read: true, All: out.Values}, true
+		view, ok := setView(op)
+		view.All = slices.Compact(slices.Clone(view.All))
+		return view, ok
 	}}
 	statement := "A read returns only values that a client added to the set. " +
 		"It includes every value that was acknowledged or read before it started."
-	if s.Consistency == eventual {
+	if s.Consistency != strong {
 		statement = "A read returns only values that a client added to the set. Stale reads are allowed."
 		c.Strict, c.Settled = false, func(*history.Op) bool { return false } // W1 judges losses
 	}
@@ -124,7 +131,21 @@ func setGuarantees(s settings) []labs.Guarantee {
 		}
 		return r
 	}
-	return []labs.Guarantee{guarantee("C1", "valid-reads", statement, checker.Func(check))}
+	duplicates := checker.SetDuplicates[int64]{View: setView}
+	if s.Consistency == exactlyOnce {
+		return []labs.Guarantee{
+			guarantee("C1", "valid-reads", statement, checker.Func(check)),
+			guarantee("C2", "no-duplicates", "No read returns a value more than once.", duplicates),
+		}
+	}
+	withDuplicates := func(h *history.History) history.Result {
+		r := check(h)
+		if found := duplicates.Check(h); found.Verdict == history.Fail {
+			r.Reason += "; " + found.Reason + " (--consistency exactly-once forbids duplicates)"
+		}
+		return r
+	}
+	return []labs.Guarantee{guarantee("C1", "valid-reads", statement, checker.Func(withDuplicates))}
 }
 
 // validReads returns the result for a history in which a checker found no invalid read.

@@ -136,8 +136,8 @@ func TestAnAsynchronousFailoverLosesWrites(t *testing.T) {
 			run := trial{workload: name, behavior: f.behavior(), options: labs.Options{Plan: marker()}}.run(t)
 			losses := run.Impact.Losses
 			if name == "bank" && f.oldPrimary == "stale" { // the many unknown transfers can explain any balance
-				if expect(t, run, "W1", history.Pass, ""); !strings.HasPrefix(losses.String(), "none found") {
-					t.Errorf("the summary claims an exact count: %s", losses)
+				if expect(t, run, "W1", history.Undetermined, "unknown outcome"); !losses.Undecided {
+					t.Errorf("the summary claims a count: %s", losses)
 				}
 				continue
 			}
