@@ -28,6 +28,8 @@ type Model struct {
 	whole bool // one piece takes the operations of all keys
 	fails bool // the results of failed operations count too
 	open  func(q Question) piece
+
+	overdraft bool // a bank's balances may be negative
 }
 
 // A Question holds the options for interpreting and checking a history.

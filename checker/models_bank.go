@@ -15,7 +15,20 @@ import (
 
 // bankReader reads Jepsen's bank workload with exact arithmetic. It translates each operation into a transfer or a
 // [statement].
-type bankReader struct{}
+type bankReader struct {
+	overdraft bool // balances may be negative
+}
+
+// WithNegativeBalances returns a variant of the model bank in which balances may be negative. ok is false for any other
+// model.
+func (m Model) WithNegativeBalances() (variant Model, ok bool) {
+	if m.Name != "bank" {
+		return m, false
+	}
+	variant = whole(m.Name, m.Words, bankReader{overdraft: true}, "transfers preserve the total of all accounts")
+	variant.overdraft = true
+	return variant, true
+}
 
 type bankTransfer struct {
 	from, to string
@@ -136,29 +149,23 @@ func statementOf(balances history.Value) (s statement, unreadable string) {
 	return s, ""
 }
 
-// validateBankStart reports an error unless initial is a bank's total or its balances.
-func validateBankStart(initial history.Value) error {
-	_, err := bankStart(initial)
-	return err
-}
-
 // bankStart returns the initial state of a bank. The state lists no accounts if the argument gives only a total.
-func bankStart(initial history.Value) (statement, error) {
+func bankStart(initial history.Value, overdraft bool) (statement, error) {
 	const want = `a bank starts with a total such as 100, or with non-negative balances such as {"1":50,"2":50}`
 	if initial.Kind == history.List {
 		initial = byAccount(initial)
 	}
 	if initial.Kind != history.Map {
 		total, ok := amountOf(initial)
-		if !ok || total.sign() < 0 {
+		if !ok || total.sign() < 0 && !overdraft {
 			return statement{}, fmt.Errorf("%s, not with %s", want, initial)
 		}
 		return statement{total: total}, nil
 	}
 	s, unreadable := statementOf(initial)
 	wrong := cmp.Or(unreadable, s.invalid)
-	if b := s.overdrawn(); b != nil {
-		wrong = fmt.Sprintf("%s in account %s", b.amount, b.account)
+	if b := s.overdrawn(); b != nil && !overdraft {
+		wrong = fmt.Sprintf("%s in account %s (see --negative-balances)", b.amount, b.account)
 	}
 	if wrong != "" || len(s.accounts) == 0 {
 		return statement{}, fmt.Errorf("%s, not with %s", want, cmp.Or(wrong, "no account"))
@@ -207,10 +214,11 @@ type bankAudit struct {
 	transfers []*history.Op   // those that may have moved money
 	involved  map[string]bool // the accounts of all transfers that did not fail
 	start     statement
+	overdraft bool // balances may be negative
 }
 
-func (*bankReader) check(h *history.History, p *premises) history.Result {
-	a := bankAudit{involved: map[string]bool{}}
+func (r *bankReader) check(h *history.History, p *premises) history.Result {
+	a := bankAudit{involved: map[string]bool{}, overdraft: r.overdraft}
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if t, is := op.In.(bankTransfer); !is {
@@ -226,7 +234,7 @@ func (*bankReader) check(h *history.History, p *premises) history.Result {
 		return history.Scarce("no read returned an account")
 	}
 	if p.hasInitial() {
-		a.start, _ = bankStart(*p.Initial) // Model.Begins has validated it
+		a.start, _ = bankStart(*p.Initial, r.overdraft) // Model.Begins has validated it
 	} else {
 		a.start.total = a.commonTotal()
 		p.assume(fmt.Sprintf("the bank's total is %s, the most common total of its reads (see --initial)", a.start.total))
@@ -268,15 +276,19 @@ func (a *bankAudit) commonTotal() (total amount) {
 	return total
 }
 
-// balances checks each read by itself: its total is the bank's total, and no balance is negative.
+// balances checks each read by itself: its total is the bank's total, and no balance is negative unless
+// overdrafts are allowed.
 func (a *bankAudit) balances() history.Result {
 	result := history.Passed("%s had the right totals and no account below its limit", plural(len(a.reads), "read"))
+	if a.overdraft {
+		result = history.Passed("%s had the right totals", plural(len(a.reads), "read"))
+	}
 	total := a.start.total
 	for _, op := range a.reads {
 		s := op.In.(statement)
 		wrong, rounding := s.invalid, s.invalid == ""
-		if b := s.overdrawn(); b != nil && rounding {
-			wrong = fmt.Sprintf("%s in %s, below its limit of 0", b.amount, b.account)
+		if b := s.overdrawn(); b != nil && rounding && !a.overdraft {
+			wrong = fmt.Sprintf("%s in %s, below its limit of 0 (see --negative-balances)", b.amount, b.account)
 			rounding = total.plus(b.amount).roundsTo(total)
 		}
 		if s.total.compare(total) != 0 && rounding {

@@ -26,7 +26,8 @@ func (m Model) Begins(initial history.Value) error {
 	case "counter":
 		return validateCounterStart(initial)
 	case "bank":
-		return validateBankStart(initial)
+		_, err := bankStart(initial, m.overdraft)
+		return err
 	}
 	return nil
 }

@@ -223,6 +223,28 @@ func TestBankBalancesMayBeAList(t *testing.T) {
 	})
 }
 
+func TestBankWithNegativeBalancesChecksOnlyTheTotal(t *testing.T) {
+	strict, _ := checker.ModelNamed("bank")
+	lenient, _ := strict.WithNegativeBalances()
+	initial, _ := history.Parse("[-1 11]")
+	if strict.Begins(initial) == nil {
+		t.Error("the default accepts a negative initial balance")
+	}
+	for after, want := range map[string]history.Verdict{"[-3 13]": history.Pass, "[-3 11]": history.Fail} {
+		text := script("0 read nil -> [-1 11]", transferTwo, "0 read nil -> "+after)
+		j, err := lenient.Judge(history.ReadAny(strings.NewReader(text)), checker.Question{Initial: &initial})
+		if err != nil || j.Verdict != want {
+			t.Errorf("%s: got %s (%v), want %s: %s", after, j.Verdict, err, want, j.Reason)
+		}
+		j, _ = judge(t, "bank", text, checker.Question{})
+		expect(t, j.Result, history.Fail, "--negative-balances")
+	}
+	set, _ := checker.ModelNamed("set")
+	if _, ok := set.WithNegativeBalances(); ok {
+		t.Error("set accepts negative balances")
+	}
+}
+
 func TestBankAccountsComeAndGo(t *testing.T) {
 	closed := []string{"0 read nil -> {0 2 1 8}", transferTwo, "0 read nil -> {1 10}"}
 	opened := []string{"0 read nil -> {0 10}", transferTwo, "0 read nil -> {0 8 1 2}"}

@@ -32,6 +32,7 @@ type historyFlags struct {
 	budget                              int
 	pictures, order                     string
 	merge                               bool
+	negativeBalances                    bool
 	limits                              limits
 
 	porcupineAll bool        // also applies to a run folder
@@ -41,7 +42,7 @@ type historyFlags struct {
 // historyFlagNames lists the flags that require --model.
 var historyFlagNames = []string{
 	"initial", "null-read", "failed-cas", "consistency", "anomalies", "linearizable-keys", "sequential-keys",
-	"wfr-keys", "budget", "pictures", "merge", "order", "time-limit", "memory-limit",
+	"wfr-keys", "budget", "pictures", "merge", "order", "time-limit", "memory-limit", "negative-balances",
 }
 
 func (q *historyFlags) flags(c *cobra.Command) {
@@ -54,6 +55,7 @@ func (q *historyFlags) flags(c *cobra.Command) {
 	f.StringVar(&q.nullRead, "null-read", "", "the meaning of a read of null, `initial|unobserved`: "+
 		"it saw the initial state, or its result was not recorded "+
 		"(default: unobserved for registers and counters; initial for kv, collections and transactions)")
+	f.BoolVar(&q.negativeBalances, "negative-balances", false, "allow negative balances in the model bank")
 	f.BoolVar(&q.merge, "merge", false, "read all files as one history, such as the logs of several clients")
 	f.StringVar(&q.order, "order", "", "the source of the real-time order of Jepsen's events, `lines|times` "+
 		"(default: lines, unless the times contradict them or --merge is given)")
@@ -123,6 +125,11 @@ func (q *historyFlags) validate() (m checker.Model, question checker.Question, e
 	}
 	if !ok {
 		return m, question, usage.Errorf("%s", usage.Unknown("model", q.model, modelNames()))
+	}
+	if q.negativeBalances {
+		if m, ok = m.WithNegativeBalances(); !ok {
+			return m, question, usage.Errorf("--negative-balances is for the model bank, not %s", m.Name)
+		}
 	}
 	if q.initial != "" {
 		v, err := history.Parse(q.initial)
