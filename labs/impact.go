@@ -22,6 +22,9 @@ type Losses struct {
 	Undecided    bool        `json:"undecided,omitempty"` // the final reads do not suffice for a count; Lost is 0
 	Note         string      `json:"note,omitempty"`      // a clause that qualifies the count
 	Writes       []LostWrite `json:"writes,omitempty"`    // the lost writes that can be identified, in the order of time
+
+	// Duplicated is the number of writes that a read showed more than once. Only the workload set counts them.
+	Duplicated int `json:"duplicated,omitempty"`
 }
 
 // String returns the count: "12 of 3400 acknowledged".
@@ -72,7 +75,7 @@ type ImpactSum struct {
 	LongestSeed uint64        `json:"longest_seed,omitempty"`
 }
 
-// Lines returns the sum as one line for lost writes and one for outages. It omits a line that has no data.
+// Lines returns one line each for lost writes, duplicated writes and outages. It omits a line that has no data.
 func (s *ImpactSum) Lines() (lines []string) {
 	if s == nil {
 		return nil
@@ -83,6 +86,9 @@ func (s *ImpactSum) Lines() (lines []string) {
 			line += ", in " + judging.Count(s.LosingRuns, "run")
 		}
 		lines = append(lines, line)
+		if n := s.Losses.Duplicated; n > 0 {
+			lines = append(lines, fmt.Sprint("duplicated writes: ", n))
+		}
 	}
 	if s.Faults > 0 {
 		mean := s.Unavailable / time.Duration(s.Faults)
@@ -101,6 +107,7 @@ func (i *Impact) sum(seed uint64) *ImpactSum {
 	s := &ImpactSum{Faults: len(i.Outages)}
 	if l := i.Losses; l != nil {
 		s.Losses = &Losses{Acknowledged: l.Acknowledged, Lost: l.Lost, AtLeast: l.AtLeast, Undecided: l.Undecided}
+		s.Losses.Duplicated = l.Duplicated
 		s.LosingRuns = min(l.Lost, 1)
 	}
 	for n, o := range i.Outages {
@@ -134,6 +141,7 @@ func (s *ImpactSum) plus(other *ImpactSum) *ImpactSum {
 		sum.Losses = &Losses{
 			Acknowledged: a.Acknowledged + b.Acknowledged,
 			Lost:         a.Lost + b.Lost,
+			Duplicated:   a.Duplicated + b.Duplicated,
 			AtLeast:      a.AtLeast || b.AtLeast || a.Undecided != b.Undecided,
 			Undecided:    a.Undecided && b.Undecided,
 		}

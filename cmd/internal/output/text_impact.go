@@ -21,6 +21,9 @@ func (p *printer) impact(impact *labs.Impact, verbose bool) {
 	}
 	if impact.Losses != nil {
 		p.losses(*impact.Losses, verbose)
+		if n := impact.Losses.Duplicated; n > 0 {
+			p.Text(fmt.Sprintf("duplicated writes: %d (--consistency exactly-once forbids duplicates)", n))
+		}
 	}
 	p.outages(impact.Outages, verbose)
 	p.gap()

@@ -41,7 +41,7 @@ func (d definition) audit(s settings, h *history.History) audit {
 		return auditQueue(s, h)
 	}
 	l := d.ledger(s, h.Ops)
-	a := audit{losses: labs.Losses{Acknowledged: l.acknowledged, AtLeast: l.bound != ""}}
+	a := audit{losses: labs.Losses{Acknowledged: l.acknowledged, AtLeast: l.bound != "", Duplicated: l.duplicated}}
 	if l.acknowledged == 0 {
 		return a.noWrites(d, h)
 	}

@@ -148,14 +148,15 @@ func bankGenerator(s settings) generator {
 	}
 }
 
-// readsBeforeSetup returns the indices of the reads that may lack accounts because a replica had not received all of the
-// setup yet. Such a read shows no transfer. It started in the warm-up, or before its node first returned all accounts.
+// readsBeforeSetup returns the indices of the reads that may lack accounts because a replica had not received all of
+// the setup. Such a read shows no transfer. It started in the warm-up, or before its node first returned all accounts.
 // waiting lists the nodes that answered reads and never returned all accounts.
 func readsBeforeSetup(s settings, h *history.History) (early map[int]bool, waiting []string) {
 	first := map[string]*history.Op{} // by node, the complete read that returned first
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if b, ok := op.Out.(balances); ok && b.complete(s) && (first[op.Node] == nil || op.Return < first[op.Node].Return) {
+		b, ok := op.Out.(balances)
+		if ok && b.complete(s) && (first[op.Node] == nil || op.Return < first[op.Node].Return) {
 			first[op.Node] = op
 		}
 	}
@@ -220,8 +221,8 @@ func bankGuarantees(s settings) []labs.Guarantee {
 		switch {
 		case r.Verdict != history.Pass:
 		case len(waiting) > 0:
-			return history.Doubted("no read of %s returned all accounts; the client's setup must create them on every node, "+
-				"or x-lab.nodes must list only the nodes that have them", judging.List(waiting))
+			return history.Doubted("no read of %s returned all accounts; the client's setup must create them "+
+				"on every node, or x-lab.nodes must list only the nodes that have them", judging.List(waiting))
 		case len(early) > 0:
 			r.Reason += fmt.Sprintf("; %s preceded the setup of a replica", judging.Count(len(early), "incomplete read"))
 		}

@@ -22,9 +22,13 @@ func TestDuplicatesInASetAreReportedAndFailExactlyOnce(t *testing.T) {
 		run := trial{workload: "set", behavior: repeating(), config: Config{Consistency: model}}.run(t)
 		expectPass(t, run)
 		expect(t, run, "C1", history.Pass, "2 duplicated elements")
+		if n := run.Impact.Losses.Duplicated; n != 2 {
+			t.Errorf("the summary counts %d duplicated writes, want 2", n)
+		}
 	}
 	once := Config{Consistency: exactlyOnce}
-	expect(t, trial{workload: "set", behavior: repeating(), config: once}.run(t), "C2", history.Fail, "element 50 2 times")
+	run := trial{workload: "set", behavior: repeating(), config: once}.run(t)
+	expect(t, run, "C2", history.Fail, "element 50 2 times")
 	expectPass(t, trial{workload: "set", behavior: flaky(correct(), 1), config: once}.run(t))
 }
 

@@ -84,8 +84,8 @@ func counterGuarantees(s settings) []labs.Guarantee {
 		}))}
 }
 
-// smallSurplus is the number of increments beyond the acknowledged ones that never casts doubt on a final read. Requests
-// that are in flight when a node crashes cause such a surplus.
+// smallSurplus is the number of increments beyond the acknowledged ones that never casts doubt on a final read.
+// Requests that are in flight when a node crashes cause such a surplus.
 const smallSurplus = 5
 
 // fewUnknownIncrements returns the number of increments with an unknown outcome that may explain a final read.

@@ -12,6 +12,7 @@ import (
 // A ledger knows the acknowledged writes of a run, and which of them a final read lacks.
 type ledger struct {
 	acknowledged int
+	duplicated   int   // writes that a read showed more than once; 0 if the workload does not count them
 	objects      int   // keys that have an acknowledged write; 1 if the workload has no keys
 	requests     []any // reads that together return all objects
 	// inspect returns one finding for each object that a successful final read returned.
@@ -38,9 +39,9 @@ func doubtAbout(noun string, unknown, acknowledged int, unexplained bool) string
 	if !unexplained && unknown <= max(minimumSamples, acknowledged/4) {
 		return ""
 	}
-	return fmt.Sprintf("%d %ss have an unknown outcome and %d were acknowledged, so the final reads cannot reveal a lost "+
-		"or repeated %s; make the client report a request that had no effect, such as a refused connection, as a "+
-		"definite failure, or use the workload set", unknown, noun, acknowledged, noun)
+	return fmt.Sprintf("%d %ss have an unknown outcome and %d were acknowledged, so the final reads cannot reveal "+
+		"a lost or repeated %s; make the client report a request that had no effect, such as a refused connection, "+
+		"as a definite failure, or use the workload set", unknown, noun, acknowledged, noun)
 }
 
 // A change is one value that an operation wrote.

@@ -56,10 +56,17 @@ func set() definition {
 		class:      readOrWrite,
 		generator:  func(settings) generator { return collectionGenerator(func(n int64) any { return add{n} }) },
 		guarantees: setGuarantees,
-		ledger: collection(func(body any) (int64, string) {
-			return body.(add).Value, fmt.Sprint("add ", body.(add).Value)
-		}).ledger,
+		ledger:     setLedger,
 	}
+}
+
+func setLedger(s settings, ops []history.Op) ledger {
+	l := collection(func(body any) (int64, string) {
+		return body.(add).Value, fmt.Sprint("add ", body.(add).Value)
+	}).ledger(s, ops)
+	duplicates := checker.SetDuplicates[int64]{View: setView}.Check(&history.History{Ops: ops})
+	l.duplicated, _ = duplicates.Evidence["duplicates"].(int)
+	return l
 }
 
 // collectionGenerator inserts 1, 2, 3 and so on into one collection. A read returns the whole collection, so reads
@@ -141,7 +148,7 @@ func setGuarantees(s settings) []labs.Guarantee {
 	withDuplicates := func(h *history.History) history.Result {
 		r := check(h)
 		if found := duplicates.Check(h); found.Verdict == history.Fail {
-			r.Reason += "; " + found.Reason + " (--consistency exactly-once forbids duplicates)"
+			r.Reason += "; " + found.Reason
 		}
 		return r
 	}
