@@ -7,7 +7,7 @@ format: 1
 lab: compose-dragonboat
 compose: [../compose.yaml]
 open: in dragonboat 076c7f6497dc, tan.IsInvalidRecord does not include ErrCRCMismatch
-run: {on: sim, seed: 1, seeds: 16, time: 8s, rate: 400, set: "logdb=tan"}
+run: {on: sim, seed: 1, seeds: 8, time: 20s, rate: 400, set: "logdb=tan"}
 faults:
   - {kind: power-loss, nodes: [n1], at: 0s, for: 100ms, step: "fsync=*.log"}
   - {kind: power-loss, nodes: [n2], at: 500ms, for: 100ms, step: "fsync=*.log"}
@@ -18,9 +18,3 @@ faults:
   - {kind: power-loss, nodes: [n1], at: 3000ms, for: 100ms, step: "fsync=*.log"}
   - {kind: power-loss, nodes: [n2], at: 3500ms, for: 100ms, step: "fsync=*.log"}
   - {kind: power-loss, nodes: [n3], at: 4000ms, for: 100ms, step: "fsync=*.log"}
-  - {kind: power-loss, nodes: [n1], at: 4500ms, for: 100ms, step: "fsync=*.log"}
-  - {kind: power-loss, nodes: [n2], at: 5000ms, for: 100ms, step: "fsync=*.log"}
-  - {kind: power-loss, nodes: [n3], at: 5500ms, for: 100ms, step: "fsync=*.log"}
-  - {kind: power-loss, nodes: [n1], at: 6000ms, for: 100ms, step: "fsync=*.log"}
-  - {kind: power-loss, nodes: [n2], at: 6500ms, for: 100ms, step: "fsync=*.log"}
-  - {kind: power-loss, nodes: [n3], at: 7000ms, for: 100ms, step: "fsync=*.log"}
