@@ -41,6 +41,7 @@ var checkers = []terminal.Entry{
 	{Name: "unique", About: "no id is issued twice"},
 	{Name: "set", About: "the final read has every acknowledged element, and no element that was never added"},
 	{Name: "set-full", About: "once an element is known to be in the set, every later read includes it"},
+	{Name: "set-duplicates", About: "no read has an element more often than it was added"},
 	{Name: "counter", About: "each read of a counter lies between its lowest and highest possible value"},
 	{Name: "settled-counter", About: "after updates have propagated, a counter includes every acknowledged update"},
 	{Name: "total-queue", About: "every enqueued item has been dequeued once the queue is drained"},
