@@ -5,11 +5,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/compose"
@@ -28,8 +30,13 @@ func (a *app) confirmPrograms(ctx context.Context, dir string, saved *labs.Run, 
 		return err
 	}
 	fmt.Fprintln(a.err, "lab: this run executes:")
+	here, _ := os.Getwd()
+	p := terminal.NewPrinter(a.err, a.screen)
 	for _, line := range programs {
-		fmt.Fprintln(a.err, "  "+escape.Line(line))
+		if here != "" { // paths below the working directory are shown as relative paths
+			line = strings.ReplaceAll(line, " "+here+string(os.PathSeparator), " ."+string(os.PathSeparator))
+		}
+		p.Prefixed("  ", escape.Line(line))
 	}
 	if own || a.keyboard == nil {
 		return nil

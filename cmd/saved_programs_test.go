@@ -52,7 +52,7 @@ func TestReplayAsksBeforeItExecutesProgramsOfAReceivedFolder(t *testing.T) {
 		if (err == nil) != c.executes || (status == Usage) == c.executes {
 			t.Errorf("%s: status %d, executed: %t, want %t", c.name, status, err == nil, c.executes)
 		}
-		if strings.Contains(stderr, "[y/N]") != c.asks || !strings.Contains(stderr, "nodes: "+program) {
+		if strings.Contains(stderr, "[y/N]") != c.asks || !strings.Contains(stderr, "nodes: ./node") {
 			t.Errorf("%s: printed %q", c.name, stderr)
 		}
 	}

@@ -20,16 +20,16 @@ func Programs(ctx context.Context, paths []string, o Options) (lines []string, e
 	}
 	for _, name := range f.Project.ServiceNames() {
 		s := f.Project.Services[name]
-		source := "image " + s.Image
+		source := "the image " + s.Image
 		if program, ok := f.Programs[name]; ok && f.Simulated {
-			source = "Go program " + program.Package
+			source = "the Go program " + program.Package
 		} else if s.Build != nil {
-			source = "built from " + s.Build.Context
+			source = "an image built from " + s.Build.Context
 		}
 		if upgrade := f.Settings.Upgrade[name]; upgrade != "" {
 			source += ", upgraded to " + upgrade
 		}
-		lines = append(lines, "service "+name+": "+source)
+		lines = append(lines, "service "+name+" runs "+source)
 	}
 	if client := f.Settings.Client; len(client.Command) > 0 {
 		where := "client on this machine: "
