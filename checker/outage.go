@@ -49,6 +49,9 @@ func LongestOutage(ops []*history.Op, faults []history.Window, served func(*hist
 // betweenFaults fails if a pair or a kind of write went unserved for longer than c.Within before the last heal, while
 // no fault was active. A later fault may cure such an outage. A stall of the machine counts as a fault.
 func (c Recovery) betweenFaults(h *history.History, stalls []history.Stall) (r history.Result, failed bool) {
+	if !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Outcome == history.OK }) {
+		return r, false // a system that never worked had no outage
+	}
 	faults := withAftereffects(h.Windows)
 	for _, s := range stalls {
 		faults = append(faults, history.Window{Start: s.Start, End: s.End, Took: true})
