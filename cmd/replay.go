@@ -39,8 +39,8 @@ func (a *app) replayCommand() *cobra.Command {
 folder; the default is the last run.
 
 The build that made a simulated run reproduces it byte for byte. Another build may make different
-random choices, so it injects the saved faults into the same nodes and sends the saved requests.
-Its verdicts may differ, as in a regression test.
+random choices, so it injects the saved faults into the same nodes and generates the requests from
+the saved seed. Its verdicts may differ, as in a regression test.
 
 For a compose file, replay reads the file and its client as they are now, starts fresh services,
 and injects the same faults at the same times. --set changes or adds values, to try a fix.

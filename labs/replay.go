@@ -23,18 +23,21 @@ func (run *Run) Again() Options {
 	return o
 }
 
-// Anew returns the options that replay a run on another build, whose random choices may differ. The faults hit the same nodes,
-// and the clients send the same requests.
+// Anew returns the options that replay a run on another build, whose random choices may differ. The faults hit the same nodes.
+//
+// The workload generates the requests again from the seed. The saved requests would be wrong once a reply differs, because
+// requests depend on earlier replies: they carry watermarks, offsets and tokens, and checkers rely on that.
 func (run *Run) Anew() Options {
 	o := run.Again()
-	o.Plan, o.Requests = run.Resolved(), run.History.Ops
+	o.Plan = run.Resolved()
 	return o
 }
 
 // A script is a workload that replays the requests of another run. Under load it keeps their order. Each request goes first to
 // the node that it was last sent to, and after a timeout to the other nodes that clients of its region used. In the final phase,
 // each request is repeated until it succeeds. A history does not record retry timeouts, so the script takes its timeout from the
-// lab's current workload, which may not retry at all.
+// lab's current workload, which may not retry at all. A script ignores replies, so it does not follow a protocol in which
+// requests depend on replies.
 type script struct {
 	load, final map[nodes.ID][]history.Op // by client
 	asked       map[string][]nodes.ID     // the nodes that each region used, in the order of first use
