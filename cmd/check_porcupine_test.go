@@ -1,8 +1,10 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -16,16 +18,20 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
+	"faultlab/labs/campaign"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
 )
 
 // linearizableLab returns a lab with one guarantee, which sees each successful operation as a read of the given value
-// from a register that holds "0". If the checker is broken, it passes every history.
+// from a register that holds "0". If the checker is broken, it gives the wrong verdict.
 func linearizableLab(read string, broken bool) labs.Lab {
 	model := linear.Register("0")
 	if broken {
 		model.Exact = []linear.Exact{{Name: "broken", Check: func([]linear.Op, linear.Budget) (linear.Finding, bool) {
+			if read == "0" {
+				return linear.Finding{Verdict: history.Fail, Ops: []int{0}}, true
+			}
 			return linear.Finding{Verdict: history.Pass}, true
 		}}}
 	}
@@ -100,13 +106,16 @@ func TestRunSavedWithoutPorcupineKeepsItsResults(t *testing.T) {
 	}
 }
 
+var savedDisagreement = regexp.MustCompile(`Porcupine disagrees\nthe history is saved in (\S+);`)
+
 func TestDisagreementIsInternalErrorThatSavesHistory(t *testing.T) {
 	t.Chdir(t.TempDir())
-	l, saved := linearizableLab("1", true), regexp.MustCompile(`Porcupine disagrees\nthe history is saved in (\S+);`)
+	t.Setenv("TMPDIR", t.TempDir())
+	l, saved := linearizableLab("1", true), savedDisagreement
 	for _, args := range [][]string{{"run"}, {"run", "--seeds", "2"}} {
 		status, text := runShort(t, l, args...)
 		found := saved.FindStringSubmatch(text)
-		if status != Internal || found == nil {
+		if status != Internal || found == nil || !strings.HasPrefix(found[1], defaultStore) {
 			t.Fatalf("%v: status %d:\n%s", args, status, text)
 		}
 		if status, text := runShort(t, l, "check", found[1]); status != Internal || !saved.MatchString(text) {
@@ -115,6 +124,55 @@ func TestDisagreementIsInternalErrorThatSavesHistory(t *testing.T) {
 		if status, text := runShort(t, linearizableLab("1", false), "check", found[1]); status != Failed {
 			t.Errorf("check with the repaired checker: status %d:\n%s", status, text)
 		}
+	}
+}
+
+// A worker has no store. Like grading and lab serve, it only passes on the text of the error from labs.Do.
+func TestDisagreementOnWorkerSavesHistoryAndNamesCommand(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("TMPDIR", t.TempDir())
+	l := linearizableLab("1", true)
+	a := &app{labs: []labs.Lab{l}, name: "lab", out: io.Discard, err: io.Discard}
+	const run = "format: 1\nlab: register\nrun: {nemesis: none, time: 1s, calm: 1s}\n"
+	_, err := a.task(t.Context(), campaign.Task{Run: run, Seed: 7, Seeds: 1})
+	text := fmt.Sprint(err)
+	found := savedDisagreement.FindStringSubmatch(text)
+	_, command, _ := strings.Cut(text, "on another machine: lab ")
+	if found == nil || !strings.Contains(command, "--seed 7") {
+		t.Fatal(text)
+	}
+	if status, text := runShort(t, linearizableLab("1", false), "check", found[1]); status != Failed {
+		t.Errorf("check with the repaired checker: status %d:\n%s", status, text)
+	}
+	status, _, text := labOf(t, t.Context(), l, terminal.Screen{Width: 200}, strings.Fields(command)...)
+	if status != Internal || !savedDisagreement.MatchString(text) {
+		t.Errorf("%s: status %d:\n%s", command, status, text)
+	}
+}
+
+func TestDisagreementOnShrunkRunMovesHistoryIntoStore(t *testing.T) {
+	t.Chdir(t.TempDir())
+	temporary := t.TempDir()
+	t.Setenv("TMPDIR", temporary)
+	// The first history really fails. A shorter one is linearizable, but a broken checker fails it too.
+	l, first := linearizableLab("1", false), 0
+	g, broken := l.Guarantees(nodes.Topology{})[0], linearizableLab("0", true).Guarantees(nodes.Topology{})[0].Checker
+	correct := g.Checker
+	g.Checker = checker.Func(func(h *history.History) history.Result {
+		if first = cmp.Or(first, len(h.Ops)); len(h.Ops) < first {
+			return broken.Check(h)
+		}
+		return correct.Check(h)
+	})
+	l.Guarantees = func(nodes.Topology) []labs.Guarantee { return []labs.Guarantee{g} }
+	runShort(t, l, "run")
+	status, text := runShort(t, l, "shrink")
+	found := savedDisagreement.FindStringSubmatch(text)
+	if status != Internal || found == nil || !strings.HasPrefix(found[1], defaultStore) {
+		t.Fatalf("status %d:\n%s", status, text)
+	}
+	if left, _ := filepath.Glob(filepath.Join(temporary, "lab-disagreement-*")); len(left) > 0 {
+		t.Errorf("the temporary copy remains: %v", left)
 	}
 }
 

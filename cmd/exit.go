@@ -79,11 +79,13 @@ func disagreementError(err error, dir string, unsaved error) error {
 }
 
 // abortedError attaches an exit status to the error of an aborted run. If the run left logs, abortedError saves them
-// and names their folder in the error. If the checkers disagree on the run, it saves the whole run.
+// and names their folder in the error. If the checkers disagree on the run, it moves the whole run into the store.
 func abortedError(s store.Store, lab labs.Lab, err error) error {
 	if disputed, ok := errors.AsType[*labs.Disagreement](err); ok {
-		dir, unsaved := s.Save(disputed.Run, lab)
-		return disagreementError(err, dir, unsaved)
+		if dir, unsaved := s.Save(disputed.Run, lab); unsaved == nil { // otherwise the temporary copy remains
+			disputed.SavedIn(dir)
+		}
+		return &statusError{Internal, disputed}
 	}
 	run := (*labs.Aborted)(nil)
 	if !errors.As(err, &run) || len(run.Logs) == 0 {

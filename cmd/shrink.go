@@ -137,9 +137,12 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		bar.Show(func() string { return phrase.Count(runs, "run") + ", " + phrase.Count(faults, "fault") + " left" })
 	})
 	bar.Clear()
+	if ended != nil {
+		ended = abortedError(st, lab, ended)
+	}
 	switch {
 	case run == nil && ended != nil:
-		return withStatus(ended)
+		return ended
 	case run == nil && ctx.Err() != nil:
 		return silentExit{Unknown}
 	case run == nil:
@@ -149,7 +152,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		}
 		return nil
 	}
-	return a.showShrunk(ctx, shrunk{saved, run, runs, labs.ShrinkRuns, withStatus(ended)}, lab, out, st, f)
+	return a.showShrunk(ctx, shrunk{saved, run, runs, labs.ShrinkRuns, ended}, lab, out, st, f)
 }
 
 // A shrunk is the result of shrinking a saved run.

@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -74,7 +75,7 @@ func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, 
 		o.Set = labs.SetOptions{Cover: true, Offset: t.Offset}
 		set, err := labs.DoSet(ctx, lab, o, t.Seeds, nil, nil)
 		if err != nil {
-			return done, err
+			return done, a.withRepeatCommand(lab, f, err)
 		}
 		done.Sum = set.Sum
 		a.addRepeatCommands(lab, f, done.Sum)
@@ -83,7 +84,7 @@ func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, 
 	o.Brief = false
 	run, err := labs.Do(ctx, lab, o)
 	if err != nil {
-		return done, err
+		return done, a.withRepeatCommand(lab, f, err)
 	}
 	least, err := labs.ShrinkTo(ctx, lab, run, t.Promise, o.Start, nil)
 	if least == nil {
@@ -122,15 +123,32 @@ func (a *app) parseRemoteRun(name, text string) (lab labs.Lab, o labs.Options, f
 
 // addRepeatCommands gives each kind of failure the command that repeats its first run.
 func (a *app) addRepeatCommands(lab labs.Lab, f runFlags, sum *labs.Sum) {
+	for i := range sum.Kinds {
+		k := &sum.Kinds[i]
+		k.Command = a.repeatCommand(lab, f, k.Seeds[0], k.Vary)
+	}
+}
+
+// withRepeatCommand adds the command that repeats the run to err, if the checkers disagree on that run. The saved
+// history is on the worker's machine, which the user may be unable to reach.
+func (a *app) withRepeatCommand(lab labs.Lab, f runFlags, err error) error {
+	disputed, ok := errors.AsType[*labs.Disagreement](err)
+	if !ok {
+		return err
+	}
+	o := disputed.Run.Options
+	return fmt.Errorf("%w\nto repeat the run on another machine: %s",
+		err, a.repeatCommand(lab, f, o.Seed, o.Vary))
+}
+
+// repeatCommand returns the command that repeats one run of a campaign on any machine.
+func (a *app) repeatCommand(lab labs.Lab, f runFlags, seed uint64, vary []uint64) string {
 	as := *a
 	as.name = as.program()
 	f.seeds, f.during, f.part = 1, 0, ""
-	for i := range sum.Kinds {
-		k := &sum.Kinds[i]
-		f.seed, f.vary = k.Seeds[0], nil
-		for _, v := range k.Vary {
-			f.vary = append(f.vary, strconv.FormatUint(v, 10))
-		}
-		k.Command = as.commandOf(lab, f)
+	f.seed, f.vary = seed, nil
+	for _, v := range vary {
+		f.vary = append(f.vary, strconv.FormatUint(v, 10))
 	}
+	return as.commandOf(lab, f)
 }

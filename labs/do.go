@@ -30,7 +30,8 @@ const (
 // fails to boot, the run ends before the warm-up.
 //
 // An error means that there is no run: the options are invalid, the runtime does not support the schedule (see nemesis), or the
-// runtime failed for a reason other than its nodes. The exception is a [*Disagreement], which holds the run.
+// runtime failed for a reason other than its nodes. The exception is a [*Disagreement], which holds the run and
+// names the folder in which Do saved it.
 func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 	o, topology, err := o.resolved(lab)
 	if err != nil {
@@ -157,7 +158,7 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 		return run, nil
 	}
 	run.Logs = e.keptLogs()
-	if err := run.Disputed(); err != nil {
+	if err := run.saveIfDisputed(e.lab); err != nil {
 		return nil, err
 	}
 	return run, nil

@@ -3,6 +3,9 @@ package labs
 import (
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
+	"time"
 
 	"faultlab/checker/history"
 )
@@ -87,17 +90,52 @@ func (run *Run) Porcupine() *history.Confirmation {
 }
 
 // A Disagreement is the error for a run on which lab's linearizability checker and Porcupine disagree. It indicates a
-// bug in one of them or in a model. The verdict of Run is unknown, and Run can be saved.
-type Disagreement struct{ Run *Run }
+// bug in one of them or in a model. The verdict of Run is unknown. [Do] and the functions that shrink a run save Run in
+// a temporary folder, which the error's text names.
+type Disagreement struct {
+	Run *Run
 
-func (d *Disagreement) Error() string { return d.Run.Reason }
+	dir       string // the run folder, or "" if Run is not saved
+	temporary string // the temporary folder that contains dir, or ""
+	unsaved   error  // why saving failed
+}
+
+func (d *Disagreement) Error() string {
+	switch {
+	case d.dir != "":
+		return fmt.Sprintf("%s\nthe history is saved in %s; include it in a bug report", d.Run.Reason, d.dir)
+	case d.unsaved != nil:
+		return fmt.Sprintf("%s\nthe history could not be saved: %v", d.Run.Reason, d.unsaved)
+	}
+	return d.Run.Reason
+}
+
+// SavedIn records that the caller has saved Run in the folder dir, and removes the temporary copy.
+func (d *Disagreement) SavedIn(dir string) {
+	os.RemoveAll(d.temporary)
+	d.dir, d.temporary = dir, ""
+}
+
+// saveIfDisputed is like [Run.Disputed], but also saves a disputed run, because not every caller has a store. Only the
+// user can read the temporary folder, and its name omits the seed, which is secret in grading.
+func (run *Run) saveIfDisputed(lab Lab) error {
+	if run.Disputed() == nil {
+		return nil
+	}
+	d := &Disagreement{Run: run}
+	d.temporary, d.unsaved = os.MkdirTemp("", "lab-disagreement-")
+	if d.unsaved == nil {
+		d.dir, d.unsaved = run.Save(filepath.Join(d.temporary, "run"), Origin{Started: time.Now()}, lab.System, nil)
+	}
+	return d
+}
 
 // Disputed returns a *Disagreement if the checkers disagree on the run, and nil otherwise.
 func (run *Run) Disputed() error {
 	if c := run.Porcupine(); c == nil || c.Disagreement == "" {
 		return nil
 	}
-	return &Disagreement{run}
+	return &Disagreement{Run: run}
 }
 
 // voidIfDisputed makes the verdict of the run unknown if the checkers disagree, whatever the other guarantees say.

@@ -47,7 +47,7 @@ func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(node
 	}
 	s.least.Options.unconfirmed = false
 	s.least.Judge(lab)
-	return s.least, cmp.Or(s.err, s.least.Disputed())
+	return s.least, cmp.Or(s.err, s.least.saveIfDisputed(lab))
 }
 
 // Broke reports whether the run violated the guarantee or check with that id. An advisory failure is not a violation.

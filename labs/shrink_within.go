@@ -36,5 +36,5 @@ func ShrinkWithin(ctx context.Context, lab Lab, run *Run, id string, start func(
 	}
 	s.least.Options.focus, s.least.Options.Brief = nil, run.Options.Brief
 	s.least.Judge(lab)
-	return s.least, cmp.Or(s.err, s.least.Disputed())
+	return s.least, cmp.Or(s.err, s.least.saveIfDisputed(lab))
 }
