@@ -58,7 +58,8 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 		case appended && end.by >= 0:
 			resolved++
 			for j := range views {
-				views[j].Outcome, views[j].Return, views[j].Inferred = history.OK, end.at, true
+				// These are not marked as Inferred, because the proving read may be of another object.
+				views[j].Outcome, views[j].Return = history.OK, end.at
 			}
 		case appended && (c.Effects == nil || !c.Effects(op)):
 			dropped++

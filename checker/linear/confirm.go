@@ -80,8 +80,8 @@ func confirmPass[S comparable](model func(key string) Model[S], ops []Op, b Budg
 	}
 }
 
-// confirmFailure checks the counterexample of a failure, and the whole object with its recorded outcomes. The failure
-// is confirmed if Porcupine rejects one of them and accepts neither.
+// confirmFailure checks the counterexample of a failure, and the whole object without its inferred outcomes. The
+// failure is confirmed if Porcupine rejects one of them and accepts neither.
 func confirmFailure[S comparable](model func(key string) Model[S], ops []Op, r Report, b Budget) {
 	c, keyOf := b.Confirm, model("").Key
 	m, keys := model(r.Key), []string{r.Key}

@@ -112,8 +112,8 @@ type Op struct {
 	Return  time.Duration // ignored where the outcome is unknown
 	Outcome history.Outcome
 
-	// Inferred means that the recorded outcome is unknown, and that the caller derived Outcome and Return from other
-	// operations. [Confirm] does not rely on that inference when it checks the object of a failure.
+	// Inferred means that the recorded outcome is unknown, and that the caller derived Outcome from other operations
+	// on the same object. [Confirm] does not rely on that inference when it checks the object of a failure.
 	Inferred bool
 
 	node string // the node that the request was last sent to; "" if unknown

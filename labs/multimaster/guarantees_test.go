@@ -447,3 +447,18 @@ func TestABrokenInvariantViolatesIsolationAndAtomicity(t *testing.T) {
 		}
 	}
 }
+
+// The read of the first list proves that the transaction took effect. The history of the second list does not.
+func TestPorcupineConfirmsHalfOfATimedOutTransaction(t *testing.T) {
+	both := program("c1", 1, mm.Op{F: mm.Append, Key: "A1/l1", Value: 1}, mm.Op{F: mm.Append, Key: "A1/l2", Value: 2})
+	read := func(key string) mm.Txn { return program("c2", 1, mm.Op{F: mm.Read, Key: key}) }
+	h := &history.History{Confirm: &history.Confirmation{Steps: 1000}, Ops: []history.Op{
+		did(0, second, both, nil),
+		did(2*second, 1, read("A1/l1"), seen(mm.Result{List: []int64{1}})),
+		did(3*second, 1, read("A1/l2"), seen(mm.Result{})),
+	}}
+	r := judged(t, "O1", h)
+	if c := h.Confirm; r.Verdict != history.Fail || c.Disagreement != "" || c.ConfirmedCounterexamples != 1 {
+		t.Errorf("%v (%s); %v; %q", r.Verdict, r.Reason, c, c.Disagreement)
+	}
+}
