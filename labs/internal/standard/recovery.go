@@ -36,7 +36,7 @@ func (r Recovery) Guarantee() labs.Guarantee {
 	}
 }
 
-// Check judges the requests that were made after the last heal.
+// Check judges the requests that were made after the last heal, and the outages between faults.
 //
 // The first answer does not prove that service has resumed, because a cache may answer while no leader is elected yet.
 // So a system also passes if it serves its clients from the first acknowledged write on. The time limit is the same.
@@ -69,10 +69,11 @@ func (r Recovery) firstWrite(h *history.History) (at time.Duration, ok bool) {
 	return at, ok
 }
 
-// checkFrom judges the requests that were made at or after the given time.
+// checkFrom judges all requests except those that were made between the last heal and the given time.
 func (r Recovery) checkFrom(h *history.History, from time.Duration) history.Result {
+	counts := func(op *history.Op) bool { return (op.Call < h.Healed || op.Call >= from) && r.Requests.has(h, op) }
 	return checker.Recovery{
-		Class: r.Requests.Name, Of: func(op *history.Op) bool { return op.Call >= from && r.Requests.has(h, op) },
+		Class: r.Requests.Name, Of: counts,
 		Served: r.Requests.served(), Writes: r.Requests.Writes, Deadline: r.Requests.Deadline,
 		Pairs: r.Pairs, Expect: r.Expect, Each: r.Each, Unfinished: r.Unfinished,
 		Within: judging.Recovery, NeedsFault: true,

@@ -152,3 +152,19 @@ func TestACacheHitDoesNotStartTheRecoveredPeriod(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveryIsJudgedBeforeTheLastFault(t *testing.T) {
+	topology, err := labs.ThreeRegions("test", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for until, want := range map[time.Duration]history.Verdict{20 * s: history.Pass, 39 * s: history.Fail} {
+		h := served(topology, history.Window{}, outage("B", 10*s, until))
+		h.Windows = []history.Window{
+			{Kind: "kill", Start: 10 * s, End: 12 * s, Took: true}, {Kind: "kill", Start: 38 * s, End: 39 * s, Took: true},
+		}
+		if r := (Recovery{Requests: Requests{Name: "requests"}}).Check(h); r.Verdict != want {
+			t.Errorf("an outage until %s: %v, want %v: %s", until, r.Verdict, want, r.Reason)
+		}
+	}
+}
