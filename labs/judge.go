@@ -31,7 +31,7 @@ func (run *Run) Judge(lab Lab) {
 			continue
 		}
 		why := excess
-		if judgesRecovery && g.ID == "R1" {
+		if judgesRecovery && g.Recovery {
 			why = ""
 		}
 		if why == "" && run.Edition < g.Since {

@@ -220,6 +220,9 @@ type Guarantee struct {
 	// Once means that the guarantee needs to hold for only one seed of a multi-seed run. If it holds for none, the
 	// overall verdict is unknown. A seed that leaves it undetermined by chance counts as not having judged it.
 	Once bool
+	// Recovery means that the guarantee claims only that the system serves requests again after faults. It is still
+	// judged if a stuck system may be the reason why a user-defined fault could not be undone.
+	Recovery bool
 
 	Checker checker.Checker // returns Undetermined if there are too few samples for a meaningful pass
 }

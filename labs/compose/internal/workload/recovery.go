@@ -17,7 +17,7 @@ import (
 func (d definition) recovers(s settings) labs.Guarantee {
 	statement := fmt.Sprintf("The system serves reads and writes again within %s whenever no fault is active.",
 		judging.Limit(s.RecoverWithin))
-	return guarantee("R1", "recovers", statement, checker.Func(func(h *history.History) history.Result {
+	g := guarantee("R1", "recovers", statement, checker.Func(func(h *history.History) history.Result {
 		var all checker.All
 		for of, noun := range []string{reads: "read", writes: "write"} {
 			matches := func(op *history.Op) bool { return d.class(op.In) == class(of) }
@@ -30,6 +30,8 @@ func (d definition) recovers(s settings) labs.Guarantee {
 		}
 		return all.Check(h)
 	}))
+	g.Recovery = true
+	return g
 }
 
 // giveUpAfter returns how long a system may serve no request after the last heal before it counts as failed. The result

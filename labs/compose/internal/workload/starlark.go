@@ -193,7 +193,7 @@ func (m *starModel) judge(h *history.History) (j checker.Judgement, succeeded in
 // failure.
 func excuseRejections(all []labs.Guarantee) []labs.Guarantee {
 	for i, g := range all {
-		if g.ID != "R1" {
+		if !g.Recovery {
 			continue
 		}
 		all[i].Checker = checker.Func(func(h *history.History) history.Result {
