@@ -6,7 +6,8 @@ import (
 )
 
 // blocks records which pages of a file have a block on the disk. ext4 needs its journal only for a page without one.
-// A file without a record has a block for each page.
+// A file without a record has a block for each page. A power loss does not undo the record, so a page in Holes may
+// then have data.
 type blocks struct {
 	Holes    spans // the pages that were never written, whether or not they are reserved
 	Reserved spans // the pages that fallocate has reserved

@@ -127,6 +127,19 @@ func TestExt4WritesAReplacementBackSoonButNotLaterWrites(t *testing.T) {
 	}
 }
 
+func TestTruncationKeepsDurableDataWhereAPowerLossUndidAHole(t *testing.T) {
+	for _, model := range models {
+		m := crashtest.NewMemory(model)
+		crashtest.Play(t, m, "append-sync a old; fsync .; truncate a 0; truncate a 9")
+		must(t, m.PowerLoss(nil))
+		crashtest.Play(t, m, "append a +; truncate a 3; fsync .")
+		must(t, m.PowerLoss(nil))
+		if got := crashtest.Read(t, m).String(); got != "a=old" {
+			t.Errorf("%s: got %q, want a=old", model, got)
+		}
+	}
+}
+
 func TestAProgramThatNeverSyncsUsesBoundedMemory(t *testing.T) {
 	for _, c := range []struct{ size, rounds int }{{1, 5000}, {1 << 20, 70}} {
 		m, text := crashtest.NewMemory("strict"), strings.Repeat("x", c.size)

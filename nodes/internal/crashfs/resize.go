@@ -144,7 +144,7 @@ func (d *Disk) split(ino Inode, e *epoch, old, size, from, to int64) (*epoch, er
 	for n, changes := range e.Fresh {
 		if !freed(n) {
 			if next.Fresh[n] = changes; n*PageSize < size {
-				next.Pages[n] = fit(nil, n)
+				next.Pages[n] = fit(e.Pages[n], n)
 			}
 		}
 	}
