@@ -133,8 +133,8 @@ func (d definition) completeEveryNode(lab *labs.Lab, s settings) {
 var maskedReply = wire.Error{Code: wire.Abort, Text: "not an operation of the workload"}
 
 // maskStates returns the history for the workload's own checkers, which do not know [localState] requests. Each such
-// request is replaced by a failed read in the warm-up phase, which no checker uses. The other operations keep their
-// indexes.
+// request is replaced by a failed read in the warm-up phase. A checker that uses such reads must skip those with
+// [maskedReply]. The other operations keep their indexes.
 func maskStates(h *history.History, read any) *history.History {
 	masked := *h
 	masked.Ops = slices.Clone(h.Ops)

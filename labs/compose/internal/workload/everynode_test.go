@@ -158,6 +158,9 @@ func TestEveryNodeVerdicts(t *testing.T) {
 				run := c.system.trial("set", c.state, seed+1).run(t)
 				expect(t, run, "R2", c.r2.verdict, c.r2.text)
 				expect(t, run, "A1", c.a1.verdict, c.a1.text)
+				if c.name != "all down" { // a long series of state queries is no outage of reads
+					expect(t, run, "R1", pass, "")
+				}
 			}
 		})
 	}

@@ -60,7 +60,7 @@ func (r recovery) Check(h *history.History) history.Result {
 func (r recovery) betweenFaults(h *history.History) history.Result {
 	var ops []*history.Op
 	for i := range h.Ops {
-		if op := &h.Ops[i]; op.Phase != history.Final && r.matches(op) {
+		if op := &h.Ops[i]; op.Phase != history.Final && op.Out != maskedReply && r.matches(op) {
 			ops = append(ops, op)
 		}
 	}
