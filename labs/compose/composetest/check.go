@@ -52,7 +52,7 @@ func (c *Cluster) CheckWith(model string, q checker.Question) {
 		return result
 	}
 	if err := c.end(); err != nil {
-		c.t.Fatalf("composetest: %v%s", err, saveDisputed(c.t, err, c.lab, c.options.Store))
+		c.t.Fatalf("composetest: %v", err)
 	}
 	result := c.run.Judged[0].Result
 	if result.Porcupine != nil {
@@ -141,14 +141,6 @@ func judge(m checker.Model, q checker.Question, h *history.History) (history.Res
 
 // save writes the run folder, and returns a line with the path of the report or with the reason why there is none.
 func (c *Cluster) save() string { return save(c.t, c.run, c.lab, c.options.Store) }
-
-// saveDisputed saves the run if err is a *labs.Disagreement, and returns a line to append to the error.
-func saveDisputed(t testing.TB, err error, lab labs.Lab, folder string) string {
-	if disputed, ok := errors.AsType[*labs.Disagreement](err); ok {
-		return "\n" + save(t, disputed.Run, lab, folder)
-	}
-	return ""
-}
 
 func save(t testing.TB, run *labs.Run, lab labs.Lab, folder string) string {
 	store, err := filepath.Abs(folder)

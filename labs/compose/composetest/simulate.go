@@ -52,7 +52,7 @@ func Simulate(t testing.TB, path string, o *SimulateOptions) {
 	for i := 0; i < seeds && (run == nil || run.Verdict != history.Fail); i++ {
 		options.Seed = first + uint64(i)
 		if run, err = labs.Do(t.Context(), lab, options); err != nil {
-			t.Fatalf("composetest: seed %d: %v%s", options.Seed, err, saveDisputed(t, err, lab, o.Store))
+			t.Fatalf("composetest: seed %d: %v", options.Seed, err)
 		}
 		if run.Verdict == history.Pass {
 			passed++
