@@ -53,7 +53,7 @@ var checkers = []terminal.Entry{
 	{Name: "latency", About: "under the faults that a guarantee names, latency stays within its bound"},
 	{Name: "calm",
 		About: "while no fault is active, latency and the number of messages between nodes stay within their bounds"},
-	{Name: "recovery", About: "operations succeed everywhere within a bounded time after the last fault is healed"},
+	{Name: "recovery", About: "operations succeed everywhere within a bounded time after all active faults are healed"},
 }
 
 // lists holds the listings of lab list.
