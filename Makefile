@@ -21,6 +21,7 @@
 # make track-record        the simulated entries of docs/reference/track-record.md and their controls; RUN=etcd for some
 # make test-projects       grade the starters, solutions and wrong solutions of the course projects; SEEDS=10 adds seeds
 # make test-glomers        every Gossip Glomers command line with a correct and a wrong node; ON=real for processes
+# make test-disks   compare the disk model with a real ext4 on SEEDS=50 random call sequences; needs root
 # make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
 # make bench        the numbers of docs/reference/benchmarks.md; BENCH=Kernel for some of them
 # make mutants      mutation testing of the designs, which takes minutes; go tool mutants --help explains the options
@@ -42,7 +43,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-slow test-docker test-docker-brief test-examples test-servers track-record test-projects test-glomers bench mutants cross clean $(CROSS)
+.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-disks test-slow test-docker test-docker-brief test-examples test-servers track-record test-projects test-glomers bench mutants cross clean $(CROSS)
 
 lab:
 	$(call build,lab)
@@ -79,8 +80,9 @@ REAL = ./nodes/cluster/process ./labs/maelstrom
 QUICK = ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/report
 # It also leaves out the packages that compile programs, and the tests named TestSweep..., which run many seeds.
 COMPILING = ./nodes/guest ./cmd/mutants ./nodes/cluster/docker
-# make test leaves these packages to make test-builds and make test-designs.
-BUILDS = ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim
+# make test leaves these packages to make test-builds and make test-designs. make test-builds also runs the tests of ./cmd
+# named TestBuild..., which compile programs.
+BUILDS = ./labs/compose ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim ./nodes/guest
 DESIGNS = $(addprefix ./labs/,analytics cdn controlplane edge graph identity lakehouse multicloud recommender rollout training)
 # except lists the packages $1 without the packages $2.
 except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list $1))
@@ -117,11 +119,12 @@ quick: format-check
 	$(TEST) -short -skip '^TestSweep' $(call except,$(QUICK),$(REAL) $(COMPILING))
 
 test:
-	$(TEST) $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) ./cmd/lab)
+	GOGC=$${GOGC:-400} $(TEST) -skip '^TestBuild' $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) ./cmd/lab)
 	$(TEST) -short ./cmd/lab
 
 test-builds:
 	$(TEST) $(BUILDS)
+	$(TEST) -run '^TestBuild' ./cmd
 
 test-designs:
 	$(TEST) $(DESIGNS)
@@ -147,6 +150,9 @@ one:
 
 test-manual:
 	$(TEST) -timeout 20m ./cmd/lab
+
+test-disks:
+	LAB_EXT4_SEEDS=$(or $(SEEDS),50) go test -vet=off -count=1 -v -timeout 1h ./nodes/internal/crashfs
 
 test-slow:
 	LAB_SLOW=100 go test -count=1 -v -timeout 40m -run NoSlowNode ./labs/maelstrom

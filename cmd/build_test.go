@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes/cluster/process"
 )
 
-func TestABinaryFromLabBuildIsANodeOfTheSimulator(t *testing.T) {
+func TestBuildMakesSimulatorNode(t *testing.T) {
 	source, err := filepath.Abs("../labs/maelstrom/start/go")
 	if err != nil {
 		t.Fatal(err)

@@ -523,7 +523,7 @@ func TestCompletionKnowsNames(t *testing.T) {
 }
 
 // A module outside the repository has a lab of its own, a main of one line, and this module by require and replace.
-func TestALabOutsideTheRepositoryRuns(t *testing.T) {
+func TestBuildLabInAnotherModule(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it builds a program")
 	}
@@ -556,7 +556,7 @@ import (
 func main() { os.Exit(cmd.Main(register.Lab())) }
 `)
 	build := exec.Command("go", "build", "-o", "course", ".")
-	build.Env = append(os.Environ(), "GOFLAGS=-mod=mod -trimpath", "GOPROXY=off", "GOWORK=off")
+	build.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=mod -trimpath", "GOPROXY=off", "GOWORK=off")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -49,8 +49,8 @@ faults:
   - {kind: kill, form: one, at: 16s, for: 1s, nodes: [db]}
 `
 
-// TestGoProgramsInTheSimulator builds testdata/goset once for all its subtests. No Docker engine is available to them.
-func TestGoProgramsInTheSimulator(t *testing.T) {
+// TestBuildAndSimulateGoServices builds testdata/goset once for all its subtests. No Docker engine is available to them.
+func TestBuildAndSimulateGoServices(t *testing.T) {
 	build := func(name, flags string) string {
 		path := filepath.Join(t.TempDir(), name)
 		o := gosim.BuildOptions{Args: []string{"-ldflags=-w " + flags, "-o", path}, Packages: []string{"./testdata/goset"}}

@@ -177,7 +177,7 @@ func TestEachMessageIsLoggedOnceAtEachEnd(t *testing.T) {
 	}
 }
 
-func TestOtherCommandsKeepTheSettingsOfATest(t *testing.T) {
+func TestBuildWasmNodeAndKeepTestSettings(t *testing.T) {
 	dir := t.TempDir()
 	sources, _ := filepath.Glob("../labs/maelstrom/testdata/solutions/*.go")
 	for _, path := range append(sources, "../labs/maelstrom/start/go/go.mod", "../labs/maelstrom/start/go/node.go") {
