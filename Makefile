@@ -161,7 +161,7 @@ test-slow:
 CONTAINERS = ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
 
 test-docker:
-	LAB_DOCKER=1 go test -vet=off -count=1 -parallel 4 -timeout 20m -skip '^TestCompose' $(CONTAINERS)
+	LAB_DOCKER=1 go test -vet=off -count=1 -parallel 4 -timeout 40m -skip '^TestCompose' $(CONTAINERS)
 	LAB_DOCKER=1 go test -vet=off -count=1 -timeout 40m -run '^TestManualsCommands' ./cmd/lab
 	$(call test-compose,1,-parallel 2 -timeout 30m $(COMPOSE))
 

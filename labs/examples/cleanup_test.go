@@ -203,7 +203,8 @@ func TestComposeTwoRunsOfOneFileDoNotCollide(t *testing.T) {
 	p := newIdleProject(t)
 	first := p.start("run", "compose.yaml", "--nemesis", "none", "--time", "20m")
 	used := first.waitForContainers(4, "running")
-	second := p.start("run", "compose.yaml", "--nemesis", "kill", "--time", "8s")
+	// The client uses no service, so a run in which all services are down would be unknown.
+	second := p.start("run", "compose.yaml", "--nemesis", "kill:a", "--time", "8s")
 	used = append(used, second.waitForContainers(4, "running")...)
 	second.expect(passed)
 	if running := first.owned("Names", "ps"); len(running) != 4 {

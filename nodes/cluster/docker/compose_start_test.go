@@ -17,6 +17,7 @@ import (
 	"os"
 	"os/exec"
 	"path"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -194,7 +195,7 @@ func TestComposeStartThatIsInterruptedLeavesNothing(t *testing.T) {
 		"waiting":  neverHealthy,
 	} {
 		t.Run(step, func(t *testing.T) {
-			building := func() bool { return strings.Contains(dockerCLI(t, "ps", "--all", "--no-trunc"), "sleep 3571") }
+			building := func() bool { return processExists("sleep\x003571") } // docker ps omits the steps of BuildKit
 			ctx, interrupt := context.WithCancel(t.Context())
 			defer interrupt()
 			reached, ended := make(chan string, 100), make(chan error, 1)
@@ -217,9 +218,18 @@ func TestComposeStartThatIsInterruptedLeavesNothing(t *testing.T) {
 				t.Errorf("the error is %v", err)
 			}
 			checkNothingLeft(t)
-			poll(t, "the build's container is removed", func() bool { return !building() })
+			poll(t, "the build's process has ended", func() bool { return !building() })
 		})
 	}
+}
+
+// processExists reports whether the command line of a process on this machine contains text.
+func processExists(text string) bool {
+	paths, _ := filepath.Glob("/proc/[0-9]*/cmdline")
+	return slices.ContainsFunc(paths, func(path string) bool {
+		command, _ := os.ReadFile(path)
+		return strings.Contains(string(command), text)
+	})
 }
 
 func poll(t *testing.T, what string, holds func() bool) {
