@@ -10,6 +10,7 @@ x-node: &node
     CHECK_QUORUM: ${check_quorum}
     SNAPSHOT_ENTRIES: ${snapshot_entries}
     COMPACTION_OVERHEAD: ${compaction_overhead}
+    PADDING: ${padding}
 
 services:
   n1: {<<: *node, hostname: n1, volumes: ["n1:/data"]}
@@ -31,6 +32,7 @@ x-lab:
     sessions: "true" # repeat a proposal after a timeout, in a client session; only for the regular machine
     pre_vote: "false"
     check_quorum: "true"
+    padding: 0 # bytes that are added to each entry of the Raft log
     # With these values, every run takes snapshots, and a node that was away for seconds must install one.
     snapshot_entries: 50
     compaction_overhead: 20

@@ -182,6 +182,7 @@ func (s *server) command(ctx context.Context, request *http.Request) (any, error
 		return s.host.SyncRead(ctx, shard, c.Key)
 	}
 	entry, _ := json.Marshal(c)
+	entry = append(entry, strings.Repeat(" ", int(setting("PADDING")))...)
 	if s.sessions != nil {
 		return s.proposeInSession(ctx, entry)
 	}

@@ -1,7 +1,9 @@
 # NATS 2.15.3 rejects a conditional update of a key with "wrong last sequence", and also applies it.
 # After a partition, the deposed leader and the new leader both receive the update. The deposed leader rejects it
 # from its stale state, and that reply arrives first. See ../reports/rejected-update-applied.md.
-# symptom: cannot happen: no client wrote \d+
+# The first impossible operation is the refused update, or a read of its value.
+# symptom: cannot happen: no client wrote \d+|\(refused\) .* cannot happen
+# control: mismatch=unknown
 format: 1
 lab: compose-nats-jetstream
 promise: C1 linearizable
