@@ -99,6 +99,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 	flags.DurationVar(&f.during, "for", 0,
 		"run seeds for this `time`, and let each run finish; without --seed, continue as with --seed next")
 	flags.BoolVar(&f.failFast, "fail-fast", false, "with --seeds or --for, stop at the first seed that fails")
+	f.search.flags(c)
 	flags.StringVar(&f.part, "part", "",
 		"run one `part` of the seeds, such as 3/40 for the third of 40; lab summary combines the parts")
 	flags.StringVar(&f.workers, "workers", "",
@@ -158,6 +159,9 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 		if err := f.test.complete(lab, &o, a.err); err != nil {
 			return err
 		}
+	}
+	if err := f.search.apply(c, lab, &o); err != nil {
+		return err
 	}
 	if f.print {
 		return a.printPlan(c.Context(), lab, o, f.seeds)

@@ -57,6 +57,7 @@ type runFlags struct {
 	diskModel string // "" if the flag was not given
 
 	failFast bool
+	search   searchFlags
 
 	porcupineAll bool
 

@@ -37,7 +37,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		return st.Save(run, lab)
 	}
 	o.Brief = f.keep != "all"
-	o.Set = labs.SetOptions{Cover: true, FailFast: f.failFast}
+	o.Set.Cover, o.Set.FailFast = true, f.failFast
 	if f.parsedPart != nil {
 		o.Set.Offset = int(o.Seed - f.parsedPart.Seed)
 	}

@@ -50,6 +50,8 @@ func TestFailFastStopsAtTheFirstFailingSeed(t *testing.T) {
 	}{
 		{1, "--seeds 1000", 1},
 		{8, "--seeds 1000", 1},
+		{2, "--seeds 1000 --jobs 1", 1},
+		{2, "--seeds 1000 --jobs 5", 1},
 		{8, "--for 1h", 1},
 		{8, "--seeds 1000 --keep all", last - first + 1},
 		{8, "--seeds 1000 --part 1/2", 1},
@@ -64,7 +66,7 @@ func TestFailFastStopsAtTheFirstFailingSeed(t *testing.T) {
 		if kept, _ := filepath.Glob("store/register/*/run.json"); len(kept) != int(c.folders) {
 			t.Errorf("%s: kept %v; want %d folders", c.args, kept, c.folders)
 		}
-		if c.args == "--seeds 1000" {
+		if c.args == "--seeds 1000" || strings.Contains(c.args, "--jobs") {
 			summaries[started.ReplaceAllString(contents(t, "set.json"), "")] = true
 		}
 	}

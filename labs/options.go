@@ -67,18 +67,6 @@ type Options struct {
 	beforePorcupine bool
 }
 
-// SetOptions are the options of a multi-seed run.
-type SetOptions struct {
-	// Cover lets the first runs replace their random faults with faults that exercise the guarantees not yet judged. It
-	// applies if --nemesis is "all" or "swarm". Line.Vary reproduces such a run.
-	Cover bool
-	// Offset is the number of preceding seeds, if this multi-seed run is one part of a larger range of seeds.
-	Offset int
-	// FailFast ends the multi-seed run at the first failing run in seed order. Later runs are cancelled and not
-	// reported. The keep callback of [DoSet] does not receive them, unless they passed with Options.Brief set.
-	FailFast bool
-}
-
 // spec returns the specification from which a runtime starts the cluster of a run. The observer may be nil.
 func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.Spec {
 	if o.thirdParty() && len(lab.Protocol) > 0 {

@@ -8,6 +8,29 @@ import (
 	"faultlab/nodes/coverage"
 )
 
+// SetOptions are the options of a multi-seed run.
+type SetOptions struct {
+	// Cover lets the first runs replace their random faults with faults that exercise the guarantees not yet judged. It
+	// applies if --nemesis is "all" or "swarm". Line.Vary reproduces such a run.
+	Cover bool
+	// Offset is the number of preceding seeds, if this multi-seed run is one part of a larger range of seeds.
+	Offset int
+	// FailFast ends the multi-seed run at the first failing run in seed order. Later runs are cancelled and not
+	// reported. The keep callback of [DoSet] does not receive them, unless they passed with Options.Brief set.
+	FailFast bool
+	// Jobs is the number of simulated runs in progress at a time; 0 means GOMAXPROCS. The results do not depend on it.
+	Jobs int
+}
+
+// A Share identifies one of the consecutive parts into which a range of seeds is split (lab run --part). It is saved
+// with the part's results, so that a missing part can be detected when the parts are added up.
+type Share struct {
+	Number int    `json:"number"` // from 1 to Of
+	Of     int    `json:"of"`     // the number of parts
+	Seed   uint64 `json:"seed"`   // the first seed of the whole range
+	Seeds  int    `json:"seeds"`  // the number of seeds in the whole range
+}
+
 // A Set is the result of a multi-seed run of one lab. It is the content of summary.json.
 type Set struct {
 	Format     int             `json:"format"`
@@ -101,6 +124,37 @@ type Line struct {
 	stepTriggered bool                // the faults were step-triggered, so availability guarantees are left to other runs
 	asserted      map[string]asserted // by id, until Set.addAssertions moves them to verdicts
 }
+
+// line summarizes a run that was started with the options o. A run whose faults the [planner] chose is expected to
+// judge guarantees, so it does not count as step-triggered even if a mutation added such a fault.
+func (run *Run) line(lab Lab, o Options, planned bool) Line {
+	line := Line{
+		Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason,
+		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
+	}
+	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
+	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned
+	within := !line.stepTriggered && run.beyond(lab) == ""
+	for _, j := range run.Judged {
+		if j.Asserted {
+			line.asserted[j.ID] = asserted{countOf(j.Guarantee), j.Verdict}
+		} else {
+			scheduled := j.Unexercised(run.Schedule) == "" && j.Evidence["fault_absent"] == nil
+			line.verdicts = append(line.verdicts, j.Verdict)
+			line.could = append(line.could, within && scheduled && o.whyUnjudgeable(j.Guarantee) == "")
+		}
+		switch f := (Finding{j.ID, j.Name, j.Verdict, j.Reason, j.Chance}); {
+		case j.Tier != TierAdvisory && j.Verdict > history.Pass:
+			line.Findings = append(line.Findings, f)
+		case j.Verdict == history.Fail:
+			line.Notes = append(line.Notes, f)
+		}
+	}
+	return line
+}
+
+// failsSet reports whether the run makes its set fail.
+func (l Line) failsSet() bool { return l.Verdict == history.Fail }
 
 // A Finding is a guarantee that failed or is unknown in one run.
 type Finding struct {

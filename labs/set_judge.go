@@ -9,19 +9,17 @@ import (
 	"faultlab/checker/history"
 )
 
-// This file derives the verdict of a multi-seed run (a [Set]), and its reason, from the verdicts of the individual
-// runs.
+// This file derives the verdict of many runs, and its reason. [Sum.Judge] is the only rule for that.
 
 // SetRule states the condition that a multi-seed run must meet to pass. In addition, each run must pass or be excused;
 // see Line.Excused.
 const SetRule = "each guarantee that the faults should exercise must be judged in at least 5% of the runs, " +
 	"not counting runs with step-triggered faults"
 
-// judge counts the verdicts of the lines and gives the set its own.
+// judge counts the verdicts of the lines, builds the set's [Sum], and gives the set the verdict of that sum.
 //
-// A set gets the verdict of its worst run, except for runs that are excused. It is also unknown if a guarantee that it
-// should exercise was judged in under 5% of its runs. It should exercise a guarantee if one of its schedules could, or if
-// it picks from all of the lab's faults and the guarantee applies under each of them. Optional checks are exempt.
+// A set should exercise a guarantee if one of its schedules could, or if it picks from all of the lab's faults and the
+// guarantee applies under each of them. Optional checks are exempt.
 //
 // stopped means that the set ended early at its first failure.
 func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
@@ -56,51 +54,41 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 			}
 		}
 	}
-	struck := map[string]bool{}
+	s.Sum = s.sum(should, could)
+	s.Sum.Stopped = stopped
+	s.Verdict, s.Reason = s.Sum.Judge(s.Seeds)
 	for i := range s.Runs {
-		line := &s.Runs[i]
-		for spec, took := range line.faults {
-			struck[spec] = struck[spec] || took
-		}
-		if line.Excused = s.excuses(line); line.Excused {
-			s.Verdict = max(s.Verdict, history.Pass)
-		} else {
-			s.Verdict = max(s.Verdict, line.Verdict)
-		}
+		s.Runs[i].Excused = s.Sum.excuses(s.Runs[i].kind())
 	}
-	for spec, took := range struck {
-		if took {
+	for _, spec := range slices.Sorted(maps.Keys(s.Sum.Faults)) {
+		if s.Sum.Faults[spec].Took > 0 {
 			s.Struck = append(s.Struck, spec)
 		}
 	}
-	slices.Sort(s.Struck)
-	reasons := slices.Concat(s.causes(history.Fail), s.causes(history.Undetermined))
-	if len(s.Runs) < s.Seeds {
-		reasons = append(reasons, fmt.Sprintf("the set was interrupted after %d of %d runs", len(s.Runs), s.Seeds))
+}
+
+// Judge returns the verdict of the runs together, and its reason. The parameter seeds is the number of planned runs.
+//
+// The verdict is that of the worst run that is not excused. It is at best unknown if runs are missing, or if a guarantee
+// that the runs should exercise was judged in under 5% of them.
+func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
+	failures := s.causes(history.Fail)
+	reasons := append(failures, s.causes(history.Undetermined)...)
+	if s.Runs < seeds {
+		reasons = append(reasons, fmt.Sprintf("%d of %d runs were done", s.Runs, seeds))
 	}
-	others := len(s.Runs)
-	for _, line := range s.Runs {
-		if line.stepTriggered {
-			others--
-		}
-	}
-	s.Sum = s.sum(should, could)
-	var rare []string
-	for _, p := range s.Sum.Guarantees {
-		if p.rare(len(s.Runs), others) {
-			rare = append(rare, p.ID)
-		}
-	}
-	lacking := coverageGaps(rare, s.Sum.Guarantees)
-	if stopped {
+	if s.Stopped { // coverage gaps are expected
 		reasons = append(reasons, "stopped at the first failure")
 	} else {
-		reasons = append(reasons, lacking...)
+		reasons = append(reasons, s.coverageGaps()...)
 	}
-	if len(lacking) > 0 || len(s.Runs) < s.Seeds || len(s.Runs) == 0 {
-		s.Verdict = max(s.Verdict, history.Undetermined)
+	switch reason = strings.Join(reasons, "; "); {
+	case len(failures) > 0:
+		return history.Fail, reason
+	case len(reasons) > 0 || s.Runs == 0:
+		return history.Undetermined, reason
 	}
-	s.Reason = strings.Join(reasons, "; ")
+	return history.Pass, ""
 }
 
 // Upheld counts the runs that could have violated a guarantee and did not: their faults took effect, and its checker ran. A run
@@ -120,55 +108,20 @@ func (s *Set) Upheld(id string) (runs int) {
 	return runs
 }
 
-// excuses reports whether a run is unknown only by chance, and the other runs make up for it. That requires:
-//   - Enough runs judged each guarantee that this run left unknown.
-//   - Each fault that never took effect in this run did so in most runs that scheduled it. For step-triggered faults, whose
-//     steps may not occur in a short run, it suffices that some fault took effect in most such runs.
-func (s *Set) excuses(line *Line) bool {
-	onlyFindings := line.Whole != history.Undetermined && len(line.Findings) > 0
-	if line.Verdict != history.Undetermined || !line.chance && !onlyFindings {
+// excuses reports whether the runs in k are unknown only by chance, and the other runs make up for them. That requires:
+//   - Enough runs judged each guarantee that these runs left unknown.
+//   - Each fault that never took effect in these runs did so in most runs that scheduled it. For step-triggered faults,
+//     whose steps may not occur in a short run, it suffices that some fault took effect in most such runs.
+func (s *Sum) excuses(k *Kind) bool {
+	if !k.Chance || k.MissedSteps && 2*s.StepsHit <= s.Drilled {
 		return false
 	}
-	for _, f := range line.Findings {
-		if !f.Chance || !slices.ContainsFunc(s.Guarantees, func(c Count) bool { return c.ID == f.ID && c.Enough(len(s.Runs)) }) {
+	for _, f := range k.Found {
+		if !slices.ContainsFunc(s.Guarantees, func(p Part) bool { return p.ID == f.ID && p.Enough(s.Runs) }) {
 			return false
 		}
 	}
-	if line.chance && line.stepTriggered {
-		return s.stepFaultsTookEffect()
-	}
-	for spec, took := range line.faults {
-		if took || !line.chance {
-			continue
-		}
-		had, struck := 0, 0
-		for i := range s.Runs {
-			if took, scheduled := s.Runs[i].faults[spec]; scheduled {
-				had++
-				if took {
-					struck++
-				}
-			}
-		}
-		if 2*struck <= had {
-			return false
-		}
-	}
-	return true
-}
-
-// stepFaultsTookEffect reports whether some fault took effect in most of the runs with step-triggered faults.
-func (s *Set) stepFaultsTookEffect() bool {
-	had, struck := 0, 0
-	for i := range s.Runs {
-		if l := &s.Runs[i]; l.stepTriggered {
-			had++
-			if slices.Contains(slices.Collect(maps.Values(l.faults)), true) {
-				struck++
-			}
-		}
-	}
-	return 2*struck > had
+	return !slices.ContainsFunc(k.Missed, func(spec string) bool { return 2*s.Faults[spec].Took <= s.Faults[spec].Had })
 }
 
 // faultEffects reports, for each kind and form of fault in the schedule, whether such a fault took effect.
@@ -185,78 +138,81 @@ func (run *Run) faultEffects() map[string]bool {
 	return took
 }
 
-// causes returns clauses that name the guarantees and seeds because of which the multi-seed run has verdict v.
-func (s *Set) causes(v history.Verdict) (clauses []string) {
+// causes returns clauses that name the guarantees and seeds of the unexcused runs with verdict v.
+func (s *Sum) causes(v history.Verdict) (clauses []string) {
 	var ids []string
-	var named, whole []uint64 // seeds in which a guarantee has the verdict, and in which only the run as a whole has it
-	reason := "a node broke"
-	for _, line := range s.Runs {
-		if line.Verdict != v || line.Excused {
+	var named, whole Kind // runs in which a guarantee has the verdict, and in which only the run as a whole has it
+	for _, k := range s.Kinds {
+		if k.Verdict != v || s.excuses(&k) {
 			continue
 		}
-		found := false
-		for i, got := range line.verdicts {
-			if c := s.Guarantees[i]; got == v && c.Tier != TierAdvisory {
-				if found = true; !slices.Contains(ids, c.ID) {
-					ids = append(ids, c.ID)
-				}
+		for _, f := range k.Found {
+			if !slices.Contains(ids, f.ID) {
+				ids = append(ids, f.ID)
 			}
 		}
-		if found {
-			named = append(named, line.Seed)
-		} else if whole = append(whole, line.Seed); len(whole) == 1 && v != history.Fail {
-			reason = line.Reason
+		if len(k.Found) > 0 {
+			named.merge(&k)
+		} else {
+			whole.merge(&k)
 		}
 	}
-	if len(named) > 0 {
-		clauses = append(clauses, fmt.Sprintf("%s %s in %s", strings.Join(ids, ", "), outcomeWord(v), seedList(named)))
+	outcome, reason := "undecided", whole.Whole
+	if v == history.Fail {
+		outcome, reason = "violated", "a node broke"
+	}
+	if named.Runs > 0 {
+		clauses = append(clauses, fmt.Sprintf("%s %s in %s", strings.Join(ids, ", "), outcome, named.seedList()))
 	}
 	switch {
-	case len(whole) == 1 || len(whole) > 1 && v == history.Fail:
-		clauses = append(clauses, fmt.Sprintf("in %s, %s", seedList(whole), reason))
-	case len(whole) > 1:
-		clauses = append(clauses, fmt.Sprintf("%s are inconclusive (in the first, %s)", seedList(whole), reason))
+	case whole.Runs == 1 || whole.Runs > 1 && v == history.Fail:
+		clauses = append(clauses, fmt.Sprintf("in %s, %s", whole.seedList(), reason))
+	case whole.Runs > 1:
+		clauses = append(clauses, fmt.Sprintf("%s are inconclusive (in the first, %s)", whole.seedList(), reason))
 	}
 	return clauses
 }
 
-// outcomeWord returns the word for a guarantee that failed or is unknown.
-func outcomeWord(v history.Verdict) string {
-	if v == history.Fail {
-		return "violated"
-	}
-	return "undecided"
-}
+// smallSet is the number of runs below which the random choice among all of a lab's faults may miss a guarantee entirely.
+const smallSet = 40
 
 // coverageGaps returns the reasons why a multi-seed run is unknown although no individual run is. They name the
 // guarantees that were judged too rarely, and those that had to hold at least once but never did.
-func coverageGaps(rare []string, parts []Part) (reasons []string) {
+func (s *Sum) coverageGaps() (reasons []string) {
+	var rare []string
+	for _, p := range s.Guarantees {
+		if p.Should && !p.Enough(s.Runs-s.Drilled) && (p.Could || s.Runs >= smallSet) {
+			rare = append(rare, p.ID)
+		}
+	}
 	if len(rare) > 0 {
 		reasons = append(reasons, strings.Join(rare, ", ")+" judged in under 5% of the runs (use more --seeds or a longer --time)")
 	}
-	if why := unmet(parts); why != "" {
+	if why := unmet(s.Guarantees); why != "" {
 		reasons = append(reasons, why)
 	}
 	return reasons
 }
 
 // seedList returns "seed 3" or "seeds 3, 5".
-func seedList(seeds []uint64) string {
-	if len(seeds) == 1 {
-		return "seed " + Seeds(seeds)
+func (k *Kind) seedList() string {
+	if k.Runs == 1 {
+		return "seed " + Seeds(k.Seeds)
 	}
-	return "seeds " + Seeds(seeds)
+	return "seeds " + firstSeeds(k.Seeds, k.Runs)
 }
 
 // Seeds formats a list of seeds: the first five, and the number of the others.
-func Seeds(seeds []uint64) string {
-	const few = 5
-	words := make([]string, 0, few)
-	for _, seed := range seeds[:min(few, len(seeds))] {
+func Seeds(seeds []uint64) string { return firstSeeds(seeds, len(seeds)) }
+
+// firstSeeds is like [Seeds] for a list that has only the lowest of total seeds.
+func firstSeeds(seeds []uint64, total int) string {
+	var words []string
+	for _, seed := range seeds[:min(5, len(seeds))] {
 		words = append(words, fmt.Sprint(seed))
 	}
 	text := strings.Join(words, ", ")
-	if more := len(seeds) - few; more > 0 {
+	if more := total - len(words); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text

@@ -14,7 +14,7 @@ import (
 
 // This file runs the seeds of a multi-seed run in parallel, and reports their results in seed order.
 
-// DoSet performs count runs with consecutive seeds from o.Seed, up to GOMAXPROCS at a time. It passes each finished run to
+// DoSet performs count runs with consecutive seeds from o.Seed, up to o.Set.Jobs at a time. It passes each finished run to
 // keep, from several goroutines, and does not retain the run. keep returns the folder in which it saved the run, if any.
 // DoSet passes each run's summary, a [Line], to done, sequentially and in seed order. An error in one run ends the set.
 //
@@ -105,7 +105,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 					done(next.line)
 				}
 			}
-			stopped = failed != nil || o.Set.FailFast && next.line.Verdict == history.Fail
+			stopped = failed != nil || o.Set.FailFast && next.line.failsSet()
 			r.finished.update(set.Runs, stopped)
 		}
 		if stopped {
@@ -152,6 +152,9 @@ func (s *Set) describe(lab Lab, run *Run) []Guarantee {
 func (r *runner) start(ctx, begin context.Context) <-chan runOutcome {
 	jobs, outcomes := make(chan pendingRun), make(chan runOutcome)
 	parallel := runtime.GOMAXPROCS(0)
+	if r.o.Set.Jobs > 0 {
+		parallel = r.o.Set.Jobs
+	}
 	if r.count > 0 {
 		parallel = min(parallel, r.count)
 	}
@@ -244,37 +247,14 @@ func (r *runner) do(ctx context.Context, j pendingRun) runOutcome {
 	return out
 }
 
-// doAndKeep performs one run, passes it to the keep callback, and summarizes it as a [Line]. A run whose faults the
-// [planner] chose is expected to judge guarantees, so it does not count as step-triggered even if a mutation added such
-// a fault.
+// doAndKeep performs one run, passes it to the keep callback, and summarizes it as a [Line].
 func doAndKeep(ctx context.Context, lab Lab, o Options, planned bool, keep func(*Run) (string, error), line *Line) (run *Run, err error) {
 	defer Recover(&err)
 	run, err = Do(ctx, lab, o)
 	if err != nil {
 		return nil, err
 	}
-	*line = Line{
-		Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason,
-		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
-	}
-	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
-	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned
-	within := !line.stepTriggered && run.beyond(lab) == ""
-	for _, j := range run.Judged {
-		if j.Asserted {
-			line.asserted[j.ID] = asserted{countOf(j.Guarantee), j.Verdict}
-		} else {
-			scheduled := j.Unexercised(run.Schedule) == "" && j.Evidence["fault_absent"] == nil
-			line.verdicts = append(line.verdicts, j.Verdict)
-			line.could = append(line.could, within && scheduled && o.whyUnjudgeable(j.Guarantee) == "")
-		}
-		switch f := (Finding{j.ID, j.Name, j.Verdict, j.Reason, j.Chance}); {
-		case j.Tier != TierAdvisory && j.Verdict > history.Pass:
-			line.Findings = append(line.Findings, f)
-		case j.Verdict == history.Fail:
-			line.Notes = append(line.Notes, f)
-		}
-	}
+	*line = run.line(lab, o, planned)
 	if keep != nil {
 		line.Folder, err = keep(run)
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
-	"faultlab/labs/internal/judging"
 )
 
 // A Sum aggregates any number of runs of one lab. Adding the sums of parts gives the sum of the whole, on any machine and in any
@@ -24,6 +23,9 @@ type Sum struct {
 	Reached    map[string]int `json:"reached"` // by probe: the number of sets that reached it
 	Kinds      []Kind         `json:"kinds"`   // of runs that did not pass
 	Impact     *ImpactSum     `json:"impact,omitempty"`
+
+	StepsHit int  `json:"steps_hit,omitempty"` // the part of Drilled in which some fault took effect
+	Stopped  bool `json:"stopped,omitempty"`   // a set ended early; see SetOptions.FailFast
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
@@ -44,15 +46,6 @@ type Part struct {
 	Asserted  bool   `json:"asserted,omitempty"`
 	Name      string `json:"name,omitempty"`
 	Statement string `json:"statement,omitempty"`
-}
-
-// smallSet is the number of runs below which the random choice among all of a lab's faults may miss a guarantee entirely.
-const smallSet = 40
-
-// rare reports whether a guarantee was judged less often than required. The parameter "runs" counts all runs, and
-// "others" counts the runs without step-triggered faults.
-func (p Part) rare(runs, others int) bool {
-	return p.Should && !p.Enough(others) && (p.Could || runs >= smallSet)
 }
 
 // Enough reports whether at least 5% of the runs judged the guarantee; see [Count.Enough].
@@ -108,6 +101,8 @@ type Kind struct {
 	Seeds   []uint64        `json:"seeds"`             // the lowest seeds
 	Vary    []uint64        `json:"vary,omitempty"`    // of the first run; see Options
 	Command string          `json:"command,omitempty"` // the command that reproduces the first run
+
+	MissedSteps bool `json:"missed_steps,omitempty"` // step-triggered faults did not take effect; Missed is then empty
 }
 
 const (
@@ -117,7 +112,7 @@ const (
 
 // key returns a string that is equal for runs of the same kind.
 func (k *Kind) key() string {
-	words := []string{k.Verdict.String(), k.Shape, fmt.Sprint(k.Chance), strings.Join(k.Missed, ",")}
+	words := []string{k.Verdict.String(), k.Shape, fmt.Sprint(k.Chance, k.MissedSteps), strings.Join(k.Missed, ",")}
 	for _, f := range k.Found {
 		words = append(words, f.ID)
 	}
@@ -136,43 +131,55 @@ func (s *Set) sum(should, could []bool) *Sum {
 		l := &s.Runs[i]
 		sum.Operations.add(l.Operations)
 		sum.Impact = sum.Impact.plus(l.Impact.sum(l.Seed))
-		if l.stepTriggered {
-			sum.Drilled++
-		}
-		var missed []string
+		hit := false
 		for spec, took := range l.faults {
 			h := sum.Faults[spec]
-			if h.Had++; took {
+			h.Had++
+			if took {
 				h.Took++
-			} else {
-				missed = append(missed, spec)
+				hit = true
 			}
 			sum.Faults[spec] = h
 		}
+		if l.stepTriggered {
+			sum.Drilled++
+			if hit {
+				sum.StepsHit++
+			}
+		}
 		if l.Verdict <= history.Pass {
 			sum.Passed++
-			continue
+		} else {
+			kinds.add(l.kind())
 		}
-		k := Kind{Verdict: l.Verdict, Runs: 1, Seeds: []uint64{l.Seed}, Vary: l.Vary}
-		k.Chance = l.Verdict == history.Undetermined && (l.Whole != history.Undetermined || l.chance) && (l.chance || len(l.Findings) > 0)
-		for _, f := range l.Findings {
-			if f.Verdict == l.Verdict {
-				k.Found = append(k.Found, f)
-			}
-			k.Chance = k.Chance && f.Chance
-		}
-		if l.Whole == l.Verdict {
-			k.Whole = l.Reason
-			k.Shape = shapeOf(l.Reason)
-		}
-		if k.Chance && l.chance {
-			slices.Sort(missed)
-			k.Missed, k.Shape = missed, ""
-		}
-		kinds.add(&k)
 	}
 	sum.Kinds = kinds.all()
 	return sum
+}
+
+// kind returns the Kind that consists of this run alone.
+func (l *Line) kind() *Kind {
+	k := &Kind{Verdict: l.Verdict, Runs: 1, Seeds: []uint64{l.Seed}, Vary: l.Vary}
+	onlyFindings := l.Whole != history.Undetermined && len(l.Findings) > 0
+	k.Chance = l.Verdict == history.Undetermined && (l.chance || onlyFindings)
+	for _, f := range l.Findings {
+		if f.Verdict == l.Verdict {
+			k.Found = append(k.Found, f)
+		}
+		k.Chance = k.Chance && f.Chance
+	}
+	if l.Whole == l.Verdict || len(k.Found) == 0 { // a line of summary.json lacks Whole
+		k.Whole, k.Shape = l.Reason, shapeOf(l.Reason)
+	}
+	if k.Chance && l.chance {
+		k.Shape, k.MissedSteps = "", l.stepTriggered
+		for _, spec := range slices.Sorted(maps.Keys(l.faults)) {
+			if !l.faults[spec] && !l.stepTriggered {
+				k.Missed = append(k.Missed, spec)
+			}
+		}
+	}
+	return k
 }
 
 // byKey holds the kinds of a Sum under construction, by Kind.key.
@@ -216,7 +223,7 @@ func (o *Operations) add(other Operations) {
 }
 
 func (k *Kind) merge(other *Kind) {
-	if other.Seeds[0] < k.Seeds[0] {
+	if k.Runs == 0 || other.Seeds[0] < k.Seeds[0] {
 		k.Found, k.Whole, k.Vary, k.Command = other.Found, other.Whole, other.Vary, other.Command
 	}
 	k.Runs += other.Runs
@@ -249,6 +256,8 @@ func (s *Sum) Add(other *Sum) error {
 		s.Faults, s.Reached = map[string]Hit{}, map[string]int{}
 	}
 	s.Runs, s.Passed, s.Drilled = s.Runs+other.Runs, s.Passed+other.Passed, s.Drilled+other.Drilled
+	s.StepsHit += other.StepsHit
+	s.Stopped = s.Stopped || other.Stopped
 	s.Operations.add(other.Operations)
 	s.Impact = s.Impact.plus(other.Impact)
 	for spec, h := range other.Faults {
@@ -263,7 +272,7 @@ func (s *Sum) Add(other *Sum) error {
 	}
 	for _, k := range other.Kinds {
 		i, known := places[k.key()]
-		if !known && len(s.Kinds) >= kindsKept {
+		if !known && len(s.Kinds) >= kindsKept && !k.Chance { // whether a kind is excused depends on its details
 			i = slices.IndexFunc(s.Kinds, func(is Kind) bool { return is.Verdict == k.Verdict && is.Chance == k.Chance })
 			known = i >= 0
 		}
@@ -276,176 +285,4 @@ func (s *Sum) Add(other *Sum) error {
 	}
 	sortKinds(s.Kinds)
 	return nil
-}
-
-// A Group is a set of runs that did not pass and have the same verdict on one guarantee.
-type Group struct {
-	Verdict history.Verdict `json:"verdict"`
-	ID      string          `json:"id,omitempty"` // empty if a node broke, or the problem is with the run as a whole
-	Name    string          `json:"name,omitempty"`
-	Reason  string          `json:"reason"`         // of the first run
-	Also    []string        `json:"also,omitempty"` // other guarantees with that verdict in some of the runs
-	Runs    int             `json:"runs"`
-	Seeds   []uint64        `json:"seeds"` // the lowest seeds
-	Vary    []uint64        `json:"vary,omitempty"`
-	Excused bool            `json:"excused,omitempty"` // see Line.Excused
-
-	Command    string `json:"command,omitempty"`    // the command that reproduces the first run
-	Shrunk     string `json:"shrunk,omitempty"`     // folder of the shrunk run, relative to the results directory
-	Regression string `json:"regression,omitempty"` // the shrunk run, in the format of lab regress
-}
-
-// Groups divides the runs that did not pass into few groups. It greedily takes the runs that violated the most often violated
-// guarantee, and repeats with the rest. One bug usually violates several guarantees, and a different subset in each run.
-func (s *Sum) Groups() []Group {
-	groups, _ := s.groups()
-	return groups
-}
-
-// A trait is the property that all runs of a [Group] share.
-type trait struct {
-	verdict history.Verdict
-	excused bool
-	id      string // of the guarantee; or the shape of the run's reason, if it has no finding
-}
-
-func (s *Sum) traits(k *Kind) (all []trait) {
-	excused := s.excuses(k)
-	for _, f := range k.Found {
-		all = append(all, trait{k.Verdict, excused, f.ID})
-	}
-	if len(all) == 0 {
-		all = append(all, trait{k.Verdict, excused, "\x00" + k.Shape})
-	}
-	return all
-}
-
-func (s *Sum) groups() (groups []Group, by []trait) {
-	left := slices.Clone(s.Kinds)
-	for len(left) > 0 {
-		runs := map[trait]int{}
-		for i := range left {
-			for _, t := range s.traits(&left[i]) {
-				runs[t] += left[i].Runs
-			}
-		}
-		most := slices.MaxFunc(slices.Collect(maps.Keys(runs)), func(a, b trait) int {
-			return cmp.Or(cmp.Compare(a.verdict, b.verdict), cmp.Compare(runs[a], runs[b]), strings.Compare(b.id, a.id), cmp.Compare(fmt.Sprint(b.excused), fmt.Sprint(a.excused)))
-		})
-		g := Group{Verdict: most.verdict, Excused: most.excused}
-		left = slices.DeleteFunc(left, func(k Kind) bool {
-			if !slices.Contains(s.traits(&k), most) {
-				return false
-			}
-			if g.Runs == 0 { // kinds are in the order of their first seeds
-				g.Vary, g.Command, g.Reason = k.Vary, k.Command, k.Whole
-				for _, f := range k.Found {
-					if f.ID == most.id {
-						g.ID, g.Name, g.Reason = f.ID, f.Name, f.Reason
-					}
-				}
-			}
-			for _, f := range k.Found {
-				if f.ID != most.id && !slices.Contains(g.Also, f.ID) {
-					g.Also = append(g.Also, f.ID)
-				}
-			}
-			g.Runs += k.Runs
-			g.Seeds = append(g.Seeds, k.Seeds...)
-			return true
-		})
-		slices.Sort(g.Seeds)
-		slices.Sort(g.Also)
-		g.Seeds = g.Seeds[:min(len(g.Seeds), seedsKept)]
-		groups, by = append(groups, g), append(by, most)
-	}
-	return groups, by
-}
-
-// Groups is like [Sum.Groups] for a multi-seed run. It also returns the index of each run's group, or -1 for a run that
-// passed. It uses only the per-run entries of summary.json, because older versions wrote no Sum.
-func (s *Set) Groups() (groups []Group, of []int) {
-	sum, kinds, own := &Sum{Runs: len(s.Runs)}, byKey{}, make([]*Kind, len(s.Runs))
-	for _, c := range s.Guarantees {
-		sum.Guarantees = append(sum.Guarantees, c.part(false, false))
-	}
-	for i, l := range s.Runs {
-		if l.Verdict <= history.Pass {
-			continue
-		}
-		k := Kind{Verdict: l.Verdict, Chance: l.Excused, Runs: 1, Seeds: []uint64{l.Seed}, Vary: l.Vary}
-		for _, f := range l.Findings {
-			if f.Verdict == l.Verdict {
-				k.Found = append(k.Found, f)
-			}
-		}
-		if len(k.Found) == 0 {
-			k.Whole, k.Shape = l.Reason, shapeOf(l.Reason)
-		}
-		one := k
-		own[i] = &one
-		kinds.add(&k)
-	}
-	sum.Kinds = kinds.all()
-	groups, by := sum.groups()
-	for _, k := range own {
-		at := -1
-		if k != nil {
-			traits := sum.traits(k)
-			at = slices.IndexFunc(by, func(t trait) bool { return slices.Contains(traits, t) })
-		}
-		of = append(of, at)
-	}
-	return groups, of
-}
-
-// excuses reports whether the runs in k were unknown only by chance, and other runs make up for them; see
-// [Set.excuses].
-func (s *Sum) excuses(k *Kind) bool {
-	if !k.Chance {
-		return false
-	}
-	for _, f := range k.Found {
-		if !slices.ContainsFunc(s.Guarantees, func(p Part) bool { return p.ID == f.ID && p.Enough(s.Runs) }) {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(k.Missed, func(spec string) bool { return 2*s.Faults[spec].Took <= s.Faults[spec].Had })
-}
-
-// Judge returns the overall verdict, by the same rules as for a multi-seed run. The parameter seeds is the number of
-// planned runs.
-func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
-	if s.Passed > 0 {
-		v = history.Pass
-	}
-	var reasons []string
-	for _, g := range s.Groups() {
-		if g.Excused {
-			v = max(v, history.Pass)
-			continue
-		}
-		v = max(v, g.Verdict)
-		what := g.ID + " " + outcomeWord(g.Verdict)
-		if g.ID == "" && g.Verdict == history.Fail {
-			what = "a node broke"
-		} else if g.ID == "" {
-			what = "no conclusion"
-		}
-		reasons = append(reasons, what+" in "+judging.Count(g.Runs, "run"))
-	}
-	if s.Runs < seeds {
-		reasons = append(reasons, fmt.Sprintf("%d of %d runs were done", s.Runs, seeds))
-	}
-	var rare []string
-	for _, p := range s.Guarantees {
-		if p.rare(s.Runs, s.Runs-s.Drilled) {
-			rare = append(rare, p.ID)
-		}
-	}
-	lacking := coverageGaps(rare, s.Guarantees)
-	if reasons = append(reasons, lacking...); len(lacking) > 0 || s.Runs < seeds || s.Runs == 0 {
-		v = max(v, history.Undetermined)
-	}
-	return v, strings.Join(reasons, "; ")
 }

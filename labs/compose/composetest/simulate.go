@@ -3,6 +3,7 @@ package composetest
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -22,8 +23,8 @@ type SimulateOptions struct {
 }
 
 // Simulate runs a compose file of Go services in the simulator, with the file's workload and client, as lab run --on sim
-// does. It marks the test as failed at the first seed that fails, or if no seed passes. lab replay accepts the folder of
-// the report. On a machine that cannot run the simulator the test is skipped.
+// --fail-fast does. It marks the test as failed unless that set of runs passes. lab replay accepts the folder of the
+// report. On a machine that cannot run the simulator the test is skipped.
 func Simulate(t testing.TB, path string, o *SimulateOptions) {
 	t.Helper()
 	o = cmp.Or(o, &SimulateOptions{})
@@ -47,20 +48,31 @@ func Simulate(t testing.TB, path string, o *SimulateOptions) {
 	if single {
 		seeds = 1
 	}
-	lab, passed := system.Lab(), 0
-	var run *labs.Run
-	for i := 0; i < seeds && (run == nil || run.Verdict != history.Fail); i++ {
-		options.Seed = first + uint64(i)
-		if run, err = labs.Do(t.Context(), lab, options); err != nil {
-			t.Fatalf("composetest: seed %d: %v", options.Seed, err)
-		}
-		if run.Verdict == history.Pass {
-			passed++
-		}
+	options.Seed = first
+	options.Brief, options.Set.FailFast = true, true
+	runSet(t, system.Lab(), options, seeds, o.Store)
+}
+
+// runSet runs the seeds. Unless the set passes, it fails the test and saves the first run that is to blame.
+func runSet(t testing.TB, lab labs.Lab, o labs.Options, seeds int, store string) {
+	t.Helper()
+	set, err := labs.DoSet(t.Context(), lab, o, seeds, nil, nil)
+	if err != nil {
+		t.Fatalf("composetest: %v", err)
 	}
-	if run.Verdict == history.Fail || passed == 0 {
-		t.Errorf("composetest: %s with seed %d: %s\n%s", run.Verdict, options.Seed, run.Reason, save(t, run, lab, o.Store))
-		return
+	at := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == set.Verdict && !l.Excused })
+	switch {
+	case set.Verdict == history.Pass:
+		t.Logf("composetest: %d of %d seeds passed, and none failed", len(set.With(history.Pass)), seeds)
+	case at < 0:
+		t.Errorf("composetest: %s: %s", set.Verdict, set.Reason)
+	default:
+		line := set.Runs[at]
+		o.Seed, o.Vary = line.Seed, line.Vary
+		run, err := labs.Do(t.Context(), lab, o) // a set does not retain its runs
+		if err != nil {
+			t.Fatalf("composetest: seed %d: %v", line.Seed, err)
+		}
+		t.Errorf("composetest: %s with seed %d: %s\n%s", line.Verdict, line.Seed, line.Why(), save(t, run, lab, store))
 	}
-	t.Logf("composetest: %d of %d seeds passed, and none failed", passed, seeds)
 }

@@ -18,5 +18,8 @@ func TestSimulateFailsTheTestOnlyIfTheServerLosesWrites(t *testing.T) {
 		if !strings.Contains(s.errors, want) || strings.Contains(s.errors, "report.html") != (want != "") {
 			t.Errorf("fsync=%s: the errors are %q", fsync, s.errors)
 		}
+		if strings.Contains(s.errors, "seed 1: \n") {
+			t.Errorf("fsync=%s: the violation has no reason: %q", fsync, s.errors)
+		}
 	}
 }

@@ -1,0 +1,36 @@
+package cmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+)
+
+// searchFlags are flags of lab run that steer a multi-seed run, and change none of its runs.
+type searchFlags struct {
+	jobs int
+}
+
+// maxJobs is the limit of --jobs.
+const maxJobs = 1024
+
+func (f *searchFlags) flags(c *cobra.Command) {
+	c.Flags().IntVar(&f.jobs, "jobs", 0,
+		"simulate `N` seeds at a time; the results do not depend on it (default: the number of CPUs)")
+}
+
+// apply validates the flags, and stores them in o.Set.
+func (f searchFlags) apply(c *cobra.Command, lab labs.Lab, o *labs.Options) error {
+	switch {
+	case !c.Flags().Changed("jobs"):
+	case f.jobs < 1 || f.jobs > maxJobs:
+		return usage.Errorf("--jobs %d: it must be from 1 to %d", f.jobs, maxJobs)
+	case c.Flags().Changed("workers"):
+		return usage.Errorf("--jobs cannot be used with --workers: each worker uses its own CPUs")
+	case f.jobs > 1 && o.Real:
+		return usage.Errorf("--jobs %d needs the simulator: runs in real time would disturb each other", f.jobs)
+	}
+	o.Set.Jobs = f.jobs
+	return nil
+}
