@@ -23,10 +23,9 @@ import (
 // doCampaign runs a campaign: a multi-seed run whose seeds are distributed to workers. It resumes a campaign that was
 // interrupted.
 func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFlags, st store.Store) error {
-	p, _ := resolveRuntime(f.on, f.image, f.system(lab))
 	switch {
-	case p.real:
-		return usage.Errorf("--workers cannot be used with --on %s: campaigns run only in the simulator", p.name)
+	case o.Real:
+		return usage.Errorf("--workers cannot be used with --on %s: campaigns run only in the simulator", o.On)
 	case len(o.Program) > 0:
 		return usage.Errorf("--workers cannot be used with --bin: workers run only built-in nodes; " +
 			"give each machine a part of the seeds instead, as in --part 1/40")

@@ -121,8 +121,8 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 			run.Audit(lab, disks)
 			out.Say("judged from the files of " + dir)
 			result := runResult(run, lab, dir, a.replayLine(lab, dir)+checkArgument(check), note)
-			if p, err := runtimeNamed(run.Options.On); err == nil && shrinkable {
-				result.Next = a.afterFailure(lab, labs.Options{Real: p.real}, dir)
+			if shrinkable {
+				result.Next = a.afterFailure(lab, run.Options, dir)
 				result.Next.Next += checkArgument(check)
 			}
 			if err := out.PrintRun(result); err != nil {
@@ -141,8 +141,7 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 // disksOf reads the saved disks of a run's nodes, in topology order. It returns nil if no disks were saved.
 func disksOf(run *labs.Run, dir string) ([]labs.Disk, error) {
 	p, err := runtimeNamed(run.Options.On)
-	external := run.Options.Image != "" || len(run.Options.Program) > 0 || run.Description != nil
-	if err != nil || p.disk == nil || external {
+	if err != nil || p.disk == nil || run.Traits().UserCode() {
 		return nil, err
 	}
 	var all []labs.Disk

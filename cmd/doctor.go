@@ -143,8 +143,8 @@ func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
 				one = unsupported(k.Name, err)
 			}
 		}
-		if one.Can && p.image != nil {
-			if theirs := p.image("").kind; !k.Works(theirs) {
+		if one.Can && p.name == onDocker {
+			if theirs := (&docker.Powered{}); !k.Works(theirs) {
 				one.Why = "except with --image"
 			}
 		}

@@ -18,6 +18,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/explain"
 	"faultlab/labs/explain/page"
+	"faultlab/nodes"
 )
 
 // maxBudget is the largest value of lab explain --budget.
@@ -97,12 +98,8 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 			return err
 		}
 	}
-	where, err := runtimeOf(lab, run.Options)
-	if err != nil {
-		return err
-	}
 	from, runner := &run, lab
-	if where.real {
+	if !run.Traits().Deterministic {
 		if run.Trace, err = labs.LoadTrace(dir, &run, lab); err != nil {
 			return usage.Errorf("%w", err)
 		}
@@ -113,7 +110,7 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 		if err := st.Open(lab.Name); err != nil {
 			return err
 		}
-		f.Start = from.Options.Start
+		f.Start = func(spec nodes.Spec) (labs.Cluster, error) { return from.Options.Subject.Start(ctx, spec) }
 	}
 	out.Say("explaining " + dir)
 	bar := a.bar(out.Quiet)

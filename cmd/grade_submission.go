@@ -135,13 +135,8 @@ func chooseRuntime(command []string, cell *process.Cell) (p grade.Program, why s
 		p.On = "sim"
 		p.Start = func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error) {
 			steps, replies := grade.Steps(o)
-			return func(s nodes.Spec) (labs.Cluster, error) {
-				c, err := guest.StartWithin(s, guest.Allowance{Context: ctx, Steps: steps, Replies: replies})
-				if err != nil {
-					return nil, err
-				}
-				return c, nil
-			}
+			allowance := guest.Allowance{Context: ctx, Steps: steps, Replies: replies}
+			return starter(func(s nodes.Spec) (*guest.Cluster, error) { return guest.StartWithin(s, allowance) })
 		}
 		return p, "", nil
 	}
@@ -154,7 +149,9 @@ func chooseRuntime(command []string, cell *process.Cell) (p grade.Program, why s
 			return p, strings.ReplaceAll(err.Error(), command[0], filepath.Base(command[0])), nil
 		}
 		p.On = "sim"
-		p.Start = func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) { return simulateProgram }
+		p.Start = func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) {
+			return starter(gosim.StartNodes)
+		}
 		return p, "", nil
 	}
 	if err := process.Runnable(command[0]); err != nil {
@@ -162,13 +159,7 @@ func chooseRuntime(command []string, cell *process.Cell) (p grade.Program, why s
 	}
 	p.On, p.Real = "process", true
 	p.Start = func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) {
-		return func(s nodes.Spec) (labs.Cluster, error) {
-			c, err := process.StartIn(s, cell)
-			if err != nil {
-				return nil, err
-			}
-			return c, nil
-		}
+		return starter(func(s nodes.Spec) (*process.Cluster, error) { return process.StartIn(s, cell) })
 	}
 	return p, "", nil
 }

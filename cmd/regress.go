@@ -212,7 +212,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 			out.Say(fmt.Sprintf("%s: at most %s on real containers", name, phrase.Count(f.seeds, "run")))
 		})
 	}
-	st.OmitDisks = simulatesGo(lab, o)
+	st.OmitDisks = lab.Traits(o).Kernel
 	st.Command = func(uint64, ...uint64) string { return again }
 	t = regression.Result{File: name, Lab: lab.Name, Guarantee: r.Guarantee, Since: r.Holds, Command: again}
 	var mu sync.Mutex

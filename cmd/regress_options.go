@@ -80,7 +80,7 @@ func (r *regressionRun) options(a *app, name string,
 	}
 	f = *flags
 	if f.compose.system = r.system; r.system != nil {
-		f.on = r.system.runtime().name
+		f.on = r.system.runtime()
 		if !c.Flags().Changed("time") {
 			f.time = defaultTime(lab)
 		}

@@ -90,7 +90,6 @@ type replay struct {
 
 	lab     labs.Lab
 	options labs.Options
-	runtime nodeRuntime
 	changes changes
 }
 
@@ -106,43 +105,23 @@ func (a *app) prepareReplay(ctx context.Context, dir, build string, f replayFlag
 	if err != nil {
 		return nil, err
 	}
-	r := &replay{replayFlags: f, dir: dir, saved: saved, lab: lab, options: saved.Again()}
-	r.changes = changes{labBuild: origin.Build != build, set: len(f.set) > 0, compose: lab.Description != nil}
-	if r.runtime, err = runtimeOf(lab, saved.Options); err != nil {
-		return nil, err
-	}
+	r := &replay{replayFlags: f, dir: dir, saved: saved}
 	if r.checkpoints, err = labs.ReadCheckpoints(dir); err != nil {
 		return nil, usage.Errorf("%w", err)
 	}
-	if r.debugger, err = f.debug.debugger(dir, saved, lab, slices.Sorted(maps.Keys(r.checkpoints.Digests))); err != nil {
+	if r.debugger, err = f.debug.debugger(dir, saved, slices.Sorted(maps.Keys(r.checkpoints.Digests))); err != nil {
 		return nil, err
 	}
-	if err := a.confirmPrograms(ctx, dir, saved, lab, f.hostAccess, quiet); err != nil {
+	from, runner, err := a.restartable(ctx, dir, saved, lab, f.hostAccess, quiet)
+	if err != nil {
 		return nil, err
 	}
-	if lab.Description != nil {
-		var system *composeSystem
-		if system, r.options, err = a.reloadCompose(ctx, dir, saved, lab, f.hostAccess, quiet); err != nil {
-			return nil, err
-		}
-		r.lab = system.Lab()
-		r.changes.programs, r.changes.settings = system.ChangedPrograms(lab), system.ChangedSettings(lab)
-		return r, nil
+	r.lab, r.options = runner, from.Again()
+	r.changes = changesSince(saved, lab, from.Options.Subject)
+	r.changes.labBuild, r.changes.set = origin.Build != build, len(f.set) > 0
+	if r.changes.labBuild && !f.exact && !r.changes.compose {
+		r.options = from.Anew()
 	}
-	if r.changes.labBuild && !f.exact {
-		r.options = saved.Anew()
-	}
-	program := r.options.Program
-	if len(program) > 0 {
-		if r.runtime.program == nil {
-			return nil, usage.Errorf("cannot replay %s: it used --bin, which the runtime %s does not support",
-				dir, r.runtime.name)
-		}
-		if err := r.runtime.runnable(program[0]); err != nil {
-			return nil, usage.Errorf("%s: its program can no longer be run: %w", dir, err)
-		}
-	}
-	r.options.Start, r.options.Real = r.runtime.starter(program), r.runtime.real
 	return r, nil
 }
 
@@ -158,13 +137,10 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	if err := st.Open(lab.Name); err != nil {
 		return err
 	}
-	if err := interruptible(ctx, func() error { _, err := preflight(lab, o); return err }); err != nil {
-		return err
-	}
-	out.Say(r.runtime.about + "; a replay of " + dir)
+	out.Say(subjectOf(o).about() + "; a replay of " + dir)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if err := r.debugger.attach(&o, cancel); err != nil {
+	if err := r.debugger.attach(ctx, &o, cancel); err != nil {
 		return err
 	}
 	run, err := a.do(ctx, lab, o, out.Quiet, st)
@@ -219,8 +195,8 @@ func (r *replay) compare(run *labs.Run, folder string, width int) (notes []strin
 	if r.check != nil { // another selection gives other results
 		differ = slices.DeleteFunc(differ, func(name string) bool { return name == labs.ResultsFile })
 	}
-	var d divergence
-	if simulatesGo(r.lab, r.options) {
+	d := divergence{causes: r.changes.causes(nil)}
+	if run.Traits().Kernel {
 		if d, err = compareSimulations(r.dir, r.checkpoints, folder, r.changes); err != nil {
 			return nil, false, err
 		}
@@ -232,15 +208,19 @@ func (r *replay) compare(run *labs.Run, folder string, width int) (notes []strin
 		note = "the saved run was interrupted, so the replay cannot be compared with it"
 	case run.Stopped:
 		note = "the replay was interrupted, so it cannot be compared with the saved run"
-	case r.runtime.real:
+	case run.Options.Real && r.changes.fingerprint:
+		note = "the replay had the same faults; " + r.changes.subject()
+	case run.Options.Real:
 		note = "the replay had the same faults; the histories of real-time runs always differ"
+	case same && r.changes.fingerprint:
+		note = r.changes.subject() + ", but the replay has the same bytes as the saved run"
 	case same && !r.changes.labBuild:
 		note = "the replay has the same bytes as the saved run"
 	case same:
 		note = "another build made the saved run, but the replay has the same bytes"
 	case d.found():
 		return d.notes(width), false, nil
-	case len(d.causes) > 0:
+	case len(d.causes) > 0 && (run.Traits().Kernel || r.changes.fingerprint):
 		note = "the replay differs in " + strings.Join(differ, ", ") + "; likely cause: " + strings.Join(d.causes, "; ")
 	case !r.changes.labBuild:
 		note = "the run is NOT deterministic: on the same build, the replay differs in " + strings.Join(differ, ", ")
@@ -289,7 +269,7 @@ func changeSettings(saved *labs.Run, words []string) error {
 	if err != nil || len(set) == 0 {
 		return err
 	}
-	if saved.Description == nil {
+	if !saved.Traits().Services {
 		return usage.Errorf("--set applies only to the run of a compose file")
 	}
 	all := map[string]string{}

@@ -40,14 +40,6 @@ func (f *debugFlags) flags(c *cobra.Command) {
 		"with --stop-at or --trace: only these `nodes` or clients (default: all nodes)")
 }
 
-// simulatesGo reports whether the nodes of a run are Go programs in the simulator.
-func simulatesGo(lab labs.Lab, o labs.Options) bool {
-	if lab.Description != nil {
-		return !runtimeOfCompose(lab).real
-	}
-	return o.On == runtimes[0].name && len(o.Program) > 0 && gosim.IsProgram(o.Program[0])
-}
-
 // An inspectable is a cluster of simulated Go programs.
 type inspectable interface {
 	Goroutines() ([]gosim.Dump, error)
@@ -75,13 +67,13 @@ type stop struct {
 
 // debugger validates the debug flags against the saved run, and returns a debugger for the replay. machines lists the
 // simulated machines in the run's checkpoints.
-func (f debugFlags) debugger(dir string, saved *labs.Run, lab labs.Lab, machines []nodes.ID) (*debugger, error) {
+func (f debugFlags) debugger(dir string, saved *labs.Run, machines []nodes.ID) (*debugger, error) {
 	switch {
 	case !f.stops && !f.trace && f.nodes != nil:
 		return nil, usage.Errorf("--node needs --stop-at or --trace")
 	case !f.stops && !f.trace:
 		return &debugger{}, nil
-	case !simulatesGo(lab, saved.Options):
+	case !savedTraits(saved).Kernel:
 		return nil, usage.Errorf("--stop-at and --trace apply only to Go programs in the simulator")
 	case f.stopAt < 0 || f.stopAt > saved.History.End:
 		return nil, usage.Errorf("--stop-at %s: the run lasted from 0s to %s", f.stopAt, saved.History.End)
@@ -105,19 +97,19 @@ func (f debugFlags) debugger(dir string, saved *labs.Run, lab labs.Lab, machines
 }
 
 // attach makes the run with these options report to the debugger. cancel ends that run. The caller calls closeTrace.
-func (d *debugger) attach(o *labs.Options, cancel context.CancelFunc) (err error) {
+func (d *debugger) attach(ctx context.Context, o *labs.Options, cancel context.CancelFunc) (err error) {
 	if d.trace {
 		if d.file, err = os.CreateTemp(d.dir, ".unfinished-"); err != nil {
 			return usage.Errorf("--trace: cannot write to %s: %w", d.dir, usage.Cause(err))
 		}
 		d.calls = bufio.NewWriterSize(d.file, 1<<16)
 	}
-	start := o.Start
+	subject := o.Subject
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
 		if d.trace {
 			spec.Trace = d.call
 		}
-		c, err := start(spec)
+		c, err := subject.Start(ctx, spec)
 		d.locked(func() { d.started = true })
 		if cluster, ok := c.(inspectable); err == nil && ok && d.stops {
 			c.After(d.stopAt-c.Now(), func() {

@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes"
 )
 
-// This file explains why the replay of simulated Go programs differs from the saved run.
+// This file explains why a replay differs from the saved run.
 
 // changes are the differences between the inputs of a saved run and those of its replay.
 type changes struct {
@@ -20,6 +20,27 @@ type changes struct {
 	programs []string // of a compose file; see compose.System.ChangedPrograms
 	settings bool     // the x-lab section of a compose file
 	compose  bool     // the run is that of a compose file
+
+	fingerprint bool // the saved run has a fingerprint, and the subject now has another
+}
+
+// changesSince compares a subject with that of a saved run. lab is the lab with which the run was loaded.
+func changesSince(saved *labs.Run, lab labs.Lab, now labs.Subject) changes {
+	was := saved.Options.Fingerprint
+	c := changes{fingerprint: was != "" && was != now.Fingerprint()}
+	if system, ok := now.(*composeSystem); ok {
+		c.compose = true
+		c.programs, c.settings = system.ChangedPrograms(lab), system.ChangedSettings(lab)
+	}
+	return c
+}
+
+// subject returns the phrase for a changed fingerprint.
+func (c changes) subject() string {
+	if c.compose {
+		return "the compose project changed"
+	}
+	return "the program changed"
 }
 
 // causes returns a phrase for each change that may have made a replay diverge. setups lists the nodes whose setup has
@@ -34,13 +55,14 @@ func (c changes) causes(setups []nodes.ID) (all []string) {
 	switch {
 	case len(setups) == 0 || len(c.programs) > 0: // a setup includes the binary
 	case !c.compose:
-		add(true, "the binary of --bin has changed")
+		add(true, c.subject())
 	case c.set:
 		add(true, "--set has changed the setup of "+joinIDs(setups))
 	default:
 		add(true, "the command, environment or mounted files of "+joinIDs(setups)+" have changed")
 	}
 	add(c.settings, "the services or the x-lab section of the compose file have changed")
+	add(c.fingerprint && len(all) == 0, c.subject())
 	add(c.labBuild, "another build of lab made the saved run")
 	return all
 }

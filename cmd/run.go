@@ -156,7 +156,7 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 		return err
 	}
 	if f.test != nil {
-		if err := f.test.complete(lab, &o, a.err); err != nil {
+		if err := f.test.complete(c.Context(), lab, &o, a.err); err != nil {
 			return err
 		}
 	}
@@ -210,15 +210,14 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	if f.workers != "" {
 		return a.doCampaign(c, lab, o, f, st)
 	}
-	p, _ := runtimeOf(lab, o)
-	if len(o.Program) > 0 {
+	if lab.Traits(o).Stdio {
 		// The output of third-party nodes may be large, so collect garbage sooner than Main configures: when the heap
 		// has grown by its live size plus 32 MiB. The 32 MiB are a ballast that is never touched, so they take no
 		// physical memory.
 		defer debug.SetGCPercent(debug.SetGCPercent(100))
 		defer runtime.KeepAlive(make([]byte, 32<<20))
 	}
-	f.output.Say(p.about)
+	f.output.Say(subjectOf(o).about())
 	if many {
 		return a.doSet(c.Context(), lab, o, f, st, known)
 	}
@@ -250,10 +249,10 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) output.FollowUp {
 	f := output.FollowUp{Explain: a.name + " explain " + shellQuote(folder),
 		Next: a.name + " shrink " + shellQuote(folder) + hostArgument(lab)}
-	switch {
-	case !o.Real: // only then does explain start the system again
+	switch t := lab.Traits(o); {
+	case t.Deterministic: // only then does explain start the system again
 		f.Explain += hostArgument(lab)
-	case lab.Description == nil:
+	case !t.Services:
 		f.Next = a.saveCommand(lab, folder)
 	}
 	return f
@@ -276,7 +275,7 @@ func (a *app) saveCommand(lab labs.Lab, folder string) string {
 // do performs one run and shows a progress line. A returned error carries an exit status.
 func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, st store.Store) (*labs.Run, error) {
 	bar := a.bar(quiet)
-	if lab.Description == nil {
+	if !lab.Traits(o).Services {
 		o.Tick = percentTick(bar)
 	} else if !runsCommand(lab) {
 		o.Tick = phaseTick(lab, o, bar.Show)
@@ -315,6 +314,5 @@ func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *outp
 
 // runResult returns the printable result of the run that is saved in a folder. command reproduces the run.
 func runResult(run *labs.Run, lab labs.Lab, folder, command string, notes ...string) output.Run {
-	on, err := runtimeOf(lab, run.Options)
-	return output.Run{Run: run, Lab: lab, Folder: folder, Command: command, Notes: notes, RealTime: err == nil && on.real}
+	return output.Run{Run: run, Lab: lab, Folder: folder, Command: command, Notes: notes, RealTime: !run.Traits().Deterministic}
 }

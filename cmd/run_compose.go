@@ -100,7 +100,7 @@ func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (la
 			return labs.Lab{}, usage.Errorf("--%s does not apply to a compose file: %s", not.flag, not.why)
 		}
 	}
-	if c.Flags().Changed("on") && f.on != composeRuntime.name && f.on != simulatedComposeRuntime.name {
+	if c.Flags().Changed("on") && f.on != onDocker && f.on != onSim {
 		return labs.Lab{}, usage.Errorf("--on %s: a compose file runs on docker or on sim", f.on)
 	}
 	o, err := f.compose.options(c, f.set)
@@ -113,12 +113,12 @@ func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (la
 	o.Clients, o.Command = max(f.clients, 0), f.args
 	o.PlanOnly = f.print
 	o.Automatic = !c.Flags().Changed("on")
-	o.Simulated = !o.Automatic && f.on == simulatedComposeRuntime.name
+	o.Simulated = !o.Automatic && f.on == onSim
 	f.compose.namesRuntime = !o.Automatic
 	if f.compose.system, err = a.loadCompose(ctx, f.compose.files, o, f.output.Quiet); err != nil {
 		return labs.Lab{}, err
 	}
-	f.on = f.compose.system.runtime().name
+	f.on = f.compose.system.runtime()
 	return f.compose.system.Lab(), nil
 }
 
@@ -210,7 +210,7 @@ func joinSettings(words []string) string {
 // A composeSystem is a loaded compose file, with the line that shows its progress.
 type composeSystem struct {
 	*compose.System
-	start    func(nodes.Spec) (labs.Cluster, error)
+	fake     func(nodes.Spec) (labs.Cluster, error) // see app.fakeCompose
 	progress *startProgress
 }
 
@@ -233,34 +233,43 @@ func (a *app) loadCompose(ctx context.Context, paths []string, o compose.Options
 		return nil, withStatus(err)
 	}
 	a.closers = append(a.closers, s)
-	start := func(spec nodes.Spec) (labs.Cluster, error) { return s.Start(ctx, spec) }
-	if a.fakeCompose != nil {
-		start = a.fakeCompose
-	}
-	return &composeSystem{s, start, progress}, nil
+	return &composeSystem{s, a.fakeCompose, progress}, nil
 }
 
-// runtime returns the runtime of the system.
-func (s *composeSystem) runtime() nodeRuntime { return runtimeOfCompose(s.Lab()) }
+// runtime returns the name of the system's runtime.
+func (s *composeSystem) runtime() string {
+	if s.Simulated() {
+		return onSim
+	}
+	return onDocker
+}
 
-// use configures o so that runs start this compose system. Runs on containers also show their progress. Simulated runs
-// do not, because several of them may run at once.
-func (s *composeSystem) use(o *labs.Options) {
-	if o.Real = !s.Simulated(); !o.Real {
-		o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
-			if spec.Observer == nil { // a set plans its faults, and runs nothing on this cluster
-				return simulatedComposeRuntime.kind, nil
-			}
-			return s.start(spec)
-		}
-		return
+func (s *composeSystem) about() string {
+	if s.Simulated() {
+		return "the Go programs of a compose file, in the deterministic simulator"
 	}
-	if lab := s.Lab(); !runsCommand(lab) { // the output of a command takes the place of the progress line
-		o.Tick = phaseTick(lab, *o, s.progress.show)
-	}
-	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
+	return "real containers of a compose file, in real time"
+}
+
+// checkProgram accepts every path, because a service is upgraded to an image or to a program that its file names.
+func (*composeSystem) checkProgram(string) error { return nil }
+
+// Start starts the system. Containers show their progress. Simulations do not, because several may run at once.
+func (s *composeSystem) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, error) {
+	if !s.Simulated() {
 		defer s.progress.begin("starting")()
-		return s.start(spec)
+	}
+	if s.fake != nil {
+		return s.fake(spec)
+	}
+	return s.System.Start(ctx, spec)
+}
+
+// use makes the system the subject of o.
+func (s *composeSystem) use(o *labs.Options) {
+	*o = o.With(s)
+	if lab := s.Lab(); o.Real && !runsCommand(lab) { // the output of a command takes the place of the progress line
+		o.Tick = phaseTick(lab, *o, s.progress.show)
 	}
 }
 
@@ -314,5 +323,5 @@ func hostArgument(lab labs.Lab) string {
 
 // neverStarted reports whether a run of a compose file was interrupted during start-up, so that it has nothing to save.
 func neverStarted(run *labs.Run) bool {
-	return run.Description != nil && run.Stopped && run.Cluster == nil
+	return run.Traits().Services && run.Stopped && run.Cluster == nil
 }

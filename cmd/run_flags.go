@@ -243,13 +243,12 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 			return o, err
 		}
 	}
-	p, err := f.runtime(c, lab, &o)
-	if err != nil {
+	if err := f.resolve(c, lab, &o); err != nil {
 		return o, err
 	}
 	o.DiskModel = f.diskModel
 	if c.Flags().Changed("disk-model") {
-		if err := f.checkDiskModel(lab, p); err != nil {
+		if err := f.checkDiskModel(lab, lab.Traits(o)); err != nil {
 			return o, err
 		}
 	}
@@ -284,49 +283,53 @@ func (f runFlags) options(c *cobra.Command, lab labs.Lab) (labs.Options, error) 
 	return o, checkFaults(lab, f.nemesis)
 }
 
-// runtime returns where the nodes run, and sets the options that start them.
-func (f runFlags) runtime(c *cobra.Command, lab labs.Lab, o *labs.Options) (nodeRuntime, error) {
+// resolve sets the subject of o.
+func (f runFlags) resolve(c *cobra.Command, lab labs.Lab, o *labs.Options) (err error) {
 	if f.compose.system != nil {
 		f.compose.system.use(o)
-		return f.compose.system.runtime(), nil
+		return nil
 	}
 	if err := f.compose.refuse(c, lab); err != nil {
-		return nodeRuntime{}, err
-	}
-	p, err := resolveRuntime(f.on, f.image, f.system(lab))
-	if err != nil {
-		return p, err
+		return err
 	}
 	if c.Flags().Changed("image") {
 		if err := docker.CheckReference(f.image); err != nil {
-			return p, usage.Errorf("--image: %w", err)
+			return usage.Errorf("--image: %w", err)
 		}
 		if f.bug != "" {
-			return p, usage.Errorf("--bug %s cannot be used with --image %s: only built-in nodes have known bugs",
+			return usage.Errorf("--bug %s cannot be used with --image %s: only built-in nodes have known bugs",
 				f.bug, f.image)
 		}
 	}
-	if o.Program, err = f.command(lab, p); err != nil {
-		return p, err
+	if o.Program, err = f.command(lab); err != nil {
+		return err
 	}
-	o.Start, o.Real = p.starter(o.Program), p.real
-	return p, nil
+	s, err := resolveNodes(lab, *o)
+	if err != nil {
+		return err
+	}
+	if f.bin != "" {
+		if err := s.checkProgram(o.Program[0]); err != nil {
+			return usage.Errorf("--bin %w", err)
+		}
+	}
+	*o = o.With(s)
+	return nil
 }
 
 // diskModels are the values of --disk-model.
 var diskModels = []string{"ext4", "strict"}
 
 // checkDiskModel refuses an unknown model, and any model for nodes that do not run on a modelled file system.
-func (f runFlags) checkDiskModel(lab labs.Lab, p nodeRuntime) error {
+func (f runFlags) checkDiskModel(lab labs.Lab, t labs.Traits) error {
 	switch {
 	case !slices.Contains(diskModels, f.diskModel):
 		return usage.Errorf("--disk-model: %s", usage.Unknown("model", f.diskModel, diskModels))
-	case lab.Description != nil:
-	case f.bin != "" && p.real:
+	case t.Stdio && !t.Deterministic:
 		return usage.Errorf("--disk-model %s has no effect on a program that runs as a process, "+
 			"which uses the real file system: "+
 			"compile it to WebAssembly or with lab build, or give it as an --image", f.diskModel)
-	case f.bin == "" && f.image == "" && lab.System.Server == nil:
+	case !t.UserCode() && lab.System.Server == nil:
 		return usage.Errorf("--disk-model %s has no effect on the built-in nodes of lab %s, "+
 			"which use logs and no file system: "+
 			"it applies to a simulated program (--bin), an --image or a database", f.diskModel, lab.Name)
@@ -336,7 +339,7 @@ func (f runFlags) checkDiskModel(lab labs.Lab, p nodeRuntime) error {
 
 // command returns the program of --bin with its arguments, or nil for the lab's own nodes. Paths are made absolute,
 // because each node has its own working directory.
-func (f runFlags) command(lab labs.Lab, p nodeRuntime) ([]string, error) {
+func (f runFlags) command(lab labs.Lab) ([]string, error) {
 	switch {
 	case f.bin == "" && len(f.args) > 0:
 		return nil, usage.Errorf("arguments after -- go to the node program, so they need --bin")
@@ -344,15 +347,12 @@ func (f runFlags) command(lab labs.Lab, p nodeRuntime) ([]string, error) {
 		return nil, usage.Errorf("lab %s has no built-in node: name your own with --bin ./mynode or --image", lab.Name)
 	case f.bin == "":
 		return nil, nil
-	case p.program == nil:
-		return nil, usage.Errorf("--bin %s cannot be used with --on %s: "+
-			"a program runs as processes or in the simulator; omit --on", f.bin, p.name)
 	case f.bug != "":
 		return nil, usage.Errorf("--bin %s cannot be used with --bug %s: only built-in nodes have known bugs", f.bin, f.bug)
 	}
 	program := append([]string{lookPath(f.bin)}, f.args...)
 	for i, word := range program {
-		if i > 0 && !p.real { // a simulated program sees no files of this machine
+		if i > 0 && f.on == onSim { // a simulated program sees no files of this machine
 			break
 		}
 		if info, err := os.Stat(word); i > 0 && (err != nil || !info.Mode().IsRegular()) {
@@ -363,9 +363,6 @@ func (f runFlags) command(lab labs.Lab, p nodeRuntime) ([]string, error) {
 			return nil, usage.Errorf("--bin %s: %w", f.bin, err)
 		}
 		program[i] = abs
-	}
-	if err := p.runnable(program[0]); err != nil {
-		return nil, usage.Errorf("--bin %w", err)
 	}
 	return program, nil
 }
@@ -394,7 +391,7 @@ func (f runFlags) system(lab labs.Lab) nodes.System {
 // demands validates --set, --consistency and --availability, and returns their values as [labs.Demands].
 func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 	switch server := f.system(lab).Server; {
-	case lab.Description != nil:
+	case f.compose.system != nil:
 		set, err := variables(f.set)
 		if err != nil {
 			return d, err

@@ -3,15 +3,12 @@ package cmd
 import (
 	"context"
 	"errors"
-	"os"
 	"slices"
 	"strings"
 
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nemesis"
-	"faultlab/nodes"
-	"faultlab/nodes/cluster/gosim"
 )
 
 // This file has the checks of a run that need no running nodes.
@@ -27,38 +24,19 @@ func preflight(lab labs.Lab, o labs.Options) (ignored []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := runtimeOf(lab, o)
-	if err != nil {
-		return nil, err
-	}
 	for _, f := range s {
-		if f.Kind != "upgrade" || f.Bin == "" || lab.Description != nil { // a compose file upgrades to an image
+		if f.Kind != "upgrade" || f.Bin == "" {
 			continue
 		}
-		switch {
-		case len(o.Program) > 0 && gosim.IsProgram(o.Program[0]):
-			err = gosim.Check(f.Bin)
-		case p.runnable != nil:
-			err = p.runnable(f.Bin)
-		default:
-			_, err = os.Stat(f.Bin)
-		}
-		if err != nil {
+		if err := subjectOf(o).checkProgram(f.Bin); err != nil {
 			return nil, usage.Errorf("upgrade:bin: %w", err)
 		}
 	}
 	return ignored, nil
 }
 
-// dryPlan returns the faults of a run, as labs.Plan does, without starting a process or a container.
+// dryPlan returns the faults of a run. A returned error carries an exit status.
 func dryPlan(lab labs.Lab, o labs.Options) (s nemesis.Schedule, skipped []string, err error) {
-	p, err := runtimeOf(lab, o)
-	if err != nil {
-		return nil, nil, err
-	}
-	if o.Start = p.starter(o.Program); p.real || lab.Description != nil { // the type of a cluster shows which faults it supports
-		o.Start = func(nodes.Spec) (labs.Cluster, error) { return p.prototype(o.Program), nil }
-	}
 	s, skipped, err = labs.Plan(lab, o)
 	return s, skipped, withStatus(err)
 }

@@ -16,6 +16,7 @@ import (
 
 // withoutRealRuntimes makes the test fail if it starts a process or a container.
 func withoutRealRuntimes(t *testing.T) {
+	t.Setenv("DOCKER_HOST", "unix://"+t.TempDir()+"/absent.sock") // starting an image gives another exit status
 	original := runtimes
 	t.Cleanup(func() { runtimes = original })
 	runtimes = slices.Clone(runtimes)
@@ -23,11 +24,6 @@ func withoutRealRuntimes(t *testing.T) {
 	for i := range runtimes {
 		if runtimes[i].real {
 			runtimes[i].start = never
-			runtimes[i].image = func(ref string) nodeRuntime {
-				p := imageOnDocker(ref)
-				p.start = never
-				return p
-			}
 		}
 	}
 }

@@ -38,7 +38,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	add("beyond", "", f.beyond)
 	builtIn := f.system(lab).Server == nil && f.bin == "" && f.compose.files == nil
 	add("on", f.on, builtIn && f.on != runtimes[0].name)
-	add("on", f.on, f.compose.namesRuntime && f.on != composeRuntime.name)
+	add("on", f.on, f.compose.namesRuntime && f.on != onDocker)
 	add("bin", f.bin, f.bin != "")
 	add("seed", strconv.FormatUint(f.seed, 10), true)
 	add("vary", strings.Join(f.vary, ","), len(f.vary) > 0)

@@ -19,7 +19,7 @@ import (
 func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store.Store,
 	known store.Covered) error {
 	ended := func() {}
-	if len(o.Program) == 0 && lab.Description == nil {
+	if !lab.Traits(o).UserCode() {
 		var stop func()
 		ended, stop = paceGC()
 		defer stop()
@@ -27,7 +27,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	bar := a.bar(f.output.Quiet)
 	var first store.KeepFirst
 	var details output.SetDetails
-	st.OmitDisks = simulatesGo(lab, o) // they may be large, and lab replay recreates them
+	st.OmitDisks = lab.Traits(o).Kernel // they may be large, and lab replay recreates them
 	keep := func(run *labs.Run) (string, error) {
 		details.Add(run)
 		unwantedPass := f.keep != "all" && run.Verdict == history.Pass
@@ -54,7 +54,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	if system := f.compose.system; system != nil && o.Real { // each run takes long, so its own progress is shown too
 		show, hide = func() { system.progress.label(progress()) }, system.progress.clear
 	}
-	if lab.Description != nil { // the first run takes seconds
+	if lab.Traits(o).Costly() { // the first run takes seconds
 		show()
 	}
 	done := func(l labs.Line) {

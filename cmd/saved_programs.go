@@ -58,7 +58,7 @@ func (a *app) confirmPrograms(ctx context.Context, dir string, saved *labs.Run, 
 // savedPrograms describes the programs, images and compose services that a saved run names.
 func savedPrograms(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
 	hostAccess bool) (programs []string, err error) {
-	if lab.Description != nil {
+	if saved.Traits().Services {
 		paths, o := compose.Source(lab)
 		if err := permitCommand(dir, o.Command, hostAccess); err != nil {
 			return nil, err

@@ -70,32 +70,6 @@ func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store,
 // readers returns the labs with which saved runs are read.
 func (a *app) readers() []labs.Lab { return append(slices.Clip(a.labs), compose.Saved()) }
 
-// restartable returns a copy of a saved run of the simulator whose Options.Start is set, and the lab that runs it
-// again.
-func (a *app) restartable(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
-	hostAccess, quiet bool) (*labs.Run, labs.Lab, error) {
-	if err := a.confirmPrograms(ctx, dir, saved, lab, hostAccess, quiet); err != nil {
-		return nil, lab, err
-	}
-	from, simulator, program := *saved, runtimes[0], saved.Options.Program
-	if lab.Description != nil {
-		system, o, err := a.reloadCompose(ctx, dir, saved, lab, hostAccess, quiet)
-		if err != nil {
-			return nil, lab, err
-		}
-		from.Options, lab = o, system.Lab()
-	} else {
-		if len(program) > 0 {
-			if err := simulator.runnable(program[0]); err != nil {
-				return nil, lab, usage.Errorf("%s: its program can no longer be run: %w", dir, err)
-			}
-		}
-		from.Options.Start = simulator.starter(program)
-	}
-	_, err := preflight(lab, from.Again())
-	return &from, lab, err
-}
-
 // saveForReplay saves a run that only lab replay can reproduce, and returns its folder.
 func (a *app) saveForReplay(st store.Store, run *labs.Run, lab labs.Lab) (string, error) {
 	folder, err := st.Save(run, lab)

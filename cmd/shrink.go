@@ -93,20 +93,20 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 	if err != nil {
 		return err
 	}
-	where, err := runtimeOf(lab, saved.Options)
+	where, err := runtimeNamed(saved.Options.On)
 	switch {
 	case err != nil:
 		return err
 	case saved.Verdict != history.Fail:
 		return usage.Errorf("nothing failed in %s, so there is nothing to shrink", dir)
-	case f.attempts == 0 && (lab.Description != nil || simulatesGo(lab, saved.Options)):
+	case f.attempts == 0 && (lab.Description != nil || savedTraits(saved).Kernel):
 		if !where.real { // the simulator tries the regression before it is saved
 			if err := a.confirmPrograms(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
 				return err
 			}
 		}
 		return a.saveRegression(ctx, f, saved, lab, out, false)
-	case simulatesGo(lab, saved.Options):
+	case savedTraits(saved).Kernel:
 		return a.shrinkGo(ctx, dir, saved, lab, out, st, f)
 	case lab.Description != nil:
 		return a.shrinkCompose(ctx, dir, saved, lab, out, st, f)
@@ -119,7 +119,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		return usage.Errorf("cannot shrink %s: runs with --on %s are not deterministic; "+
 			"use --save to keep it as a regression, or shrink a simulated run", dir, where.name)
 	}
-	if err := a.confirmPrograms(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
+	if saved, lab, err = a.restartable(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
 		return err
 	}
 	if err := st.Open(lab.Name); err != nil {
@@ -128,9 +128,9 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 	if st.Build, err = buildID(); err != nil {
 		return err
 	}
-	out.Say(fmt.Sprintf("%s; shrinking %s", where.about, dir))
+	out.Say(fmt.Sprintf("%s; shrinking %s", subjectOf(saved.Options).about(), dir))
 	bar, runs, faults := a.bar(out.Quiet), 0, len(saved.Schedule)
-	run, ended := labs.Shrink(ctx, lab, saved, where.starter(saved.Options.Program), func(r *labs.Run, smaller bool) {
+	run, ended := labs.Shrink(ctx, lab, saved, nil, func(r *labs.Run, smaller bool) {
 		if runs++; smaller {
 			faults = len(r.Schedule)
 		}

@@ -42,7 +42,7 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, 
 	}
 	why := regression.Comment(run, lab, "")
 	seeds, note := 3, ""
-	if place, _ := runtimeOf(lab, run.Options); !place.real && !holds && ctx.Err() == nil {
+	if run.Traits().Deterministic && !holds && ctx.Err() == nil {
 		broke, err := a.trial(ctx, path, &regressionRun{File: r},
 			&regressFlags{hostAccess: f.hostAccess, output: output.Writer{Quiet: out.Quiet}})
 		if err != nil {
@@ -71,11 +71,9 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, 
 // newRegression returns the regression that reproduces a failed run.
 func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
 	o := run.Again()
-	o.Plan = run.Named()
-	faults, _, err := dryPlan(lab, o)
-	if err != nil {
-		return nil, err
-	}
+	named := *run
+	named.Schedule = run.Named()
+	faults := named.Plan(lab)
 	r := &regression.File{Format: labs.Format, Lab: run.Lab, Broke: dateAndVersion(), Faults: &faults}
 	if run.Variant != nil {
 		if err := yaml.Unmarshal(run.Variant, &r.Test); err != nil {
@@ -97,7 +95,7 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
 	add("clients", strconv.Itoa(o.Clients), !runsCommand(lab))
 	add("nodes", strconv.Itoa(o.Nodes), lab.Description == nil)
 	add("on", o.On, o.On != runtimes[0].name && len(o.Program) == 0 && lab.Description == nil)
-	add("on", o.On, lab.Description != nil && !runtimeOfCompose(lab).real)
+	add("on", o.On, lab.Description != nil && lab.Traits(o).Deterministic)
 	if len(o.Program) > 0 {
 		add("bin", relativePath(o.Program[0]), true)
 		for _, arg := range o.Program[1:] {

@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -83,7 +84,7 @@ func testVariant(lab labs.Lab, settings any) (labs.Lab, error) {
 }
 
 // complete adds the faults and the logging to the options of one test. Logs go to w.
-func (t *testFlags) complete(lab labs.Lab, o *labs.Options, w io.Writer) error {
+func (t *testFlags) complete(ctx context.Context, lab labs.Lab, o *labs.Options, w io.Writer) error {
 	if len(t.nemesis) > 0 {
 		topology, err := lab.Topology(o.Nodes)
 		if err != nil {
@@ -91,7 +92,7 @@ func (t *testFlags) complete(lab labs.Lab, o *labs.Options, w io.Writer) error {
 		}
 		o.Plan = flipFlop(lab.Ground(topology), t.nemesis, o.Seed, time.Duration(t.interval*float64(time.Second)), o.Time)
 	}
-	start := o.Start
-	o.Start = func(spec nodes.Spec) (labs.Cluster, error) { return start(t.log.attach(spec, w)) }
+	subject := o.Subject
+	o.Start = func(spec nodes.Spec) (labs.Cluster, error) { return subject.Start(ctx, t.log.attach(spec, w)) }
 	return nil
 }

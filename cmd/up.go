@@ -149,7 +149,7 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 
 // loadUp checks the flags and loads the compose files.
 func (a *app) loadUp(ctx context.Context, c *cobra.Command, f *upFlags) (*composeSystem, labs.Options, error) {
-	o := labs.Options{Seed: f.seed, Time: untilEnded, Rate: f.rate, On: composeRuntime.name}
+	o := labs.Options{Seed: f.seed, Time: untilEnded, Rate: f.rate, On: onDocker}
 	if err := o.Validate(); err != nil {
 		return nil, o, usage.Errorf("--%w", err)
 	}

@@ -42,7 +42,7 @@ func Attempt(ctx context.Context, lab Lab, o Options, id string) (has bool, err 
 // every machine. For a run that was loaded, it counts only the operations.
 func (run *Run) Work() time.Duration {
 	perEvent := builtInEvent
-	if run.Description != nil {
+	if run.Traits().Services {
 		perEvent = kernelEvent
 	} else if run.Options.thirdParty() {
 		perEvent = programEvent

@@ -50,7 +50,7 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 	switch {
 	case err == nil:
 		return e.judged(ctx)
-	case lab.Description == nil:
+	case !lab.Traits(o).Services:
 		return nil, err
 	case ctx.Err() != nil && e.run.Cluster == nil:
 		e.run.Stopped = true
@@ -69,12 +69,12 @@ func (e *engine) record(ctx context.Context) (err error) {
 	if lab.Tap != nil {
 		spec.Tap, e.tapped = lab.Tap(topology)
 	}
-	if len(o.Program) > 0 && lab.Description == nil {
+	if lab.Traits(o).Stdio {
 		e.diagnoser = newDiagnoser()
 		spec.Tap = e.diagnoser.tapping(spec.Tap)
 	}
 	spec.Tracer = e.startTrace()
-	e.cluster, err = o.Start(spec)
+	e.cluster, err = o.StartCluster(ctx, spec)
 	e.clusterStarted(err)
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		e.run.Broken = append(e.run.Broken, broken)

@@ -88,6 +88,7 @@ type runJSON struct {
 	Broken    []Break           `json:"broken,omitempty"`
 	Unfit     []string          `json:"unfit,omitempty"`
 
+	Fingerprint string          `json:"fingerprint,omitempty"` // see Subject
 	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
 	Variant     json.RawMessage `json:"variant,omitempty"`     // see Lab.Variant
 	Diagnostics *Diagnostics    `json:"diagnostics,omitempty"`

@@ -77,10 +77,10 @@ func (run *Run) Judge(lab Lab) {
 	default:
 		plan := slices.Equal(run.Options.Nemesis, []string{planned})
 		windows := run.History.Windows
-		if lab.Description != nil {
+		if run.Traits().Services {
 			windows = excused(lab.ground(run.Topology, run.Options), windows, plan)
 		}
-		why := ineffectiveFaults(run.Schedule, windows, plan, lab.Description == nil || run.explores())
+		why := ineffectiveFaults(run.Schedule, windows, plan, !run.Traits().Services || run.explores())
 		for _, w := range why {
 			say(history.Undetermined, "%s", w)
 		}
@@ -199,7 +199,7 @@ func (o Options) whyUnjudgeable(g Guarantee) string {
 	if g.Inside && o.thirdParty() {
 		return "this check needs internal events, which third-party nodes do not report"
 	}
-	if g.Timed && (o.Real || o.On == "process" || o.On == "docker") {
+	if g.Timed && o.realTime() {
 		return "the time limits of this check apply only in the simulator, because a busy machine can exceed them"
 	}
 	return ""
@@ -229,7 +229,7 @@ func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 // an external program one failure is enough: the program would fail again, and its author is waiting to see the cause.
 func (run *Run) tooManyCrashes() bool {
 	limited := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return b.RuntimeLimit })
-	return limited || len(run.Broken) >= brokenMax || len(run.Broken) > 0 && len(run.Options.Program) > 0
+	return limited || len(run.Broken) >= brokenMax || len(run.Broken) > 0 && run.Traits().Stdio
 }
 
 // planned is the value of Options.Nemesis in a run whose faults come from a plan. Each such fault must take effect.

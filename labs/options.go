@@ -36,6 +36,12 @@ type Options struct {
 	Steer   func(*Helm)                           // if not nil, faults are injected by hand and not generated; see Helm
 	Tick    func(now, end time.Duration, ops int) // called periodically, for a progress line; may be nil
 
+	// Subject is the system under test. It determines Real and Fingerprint. Start is then optional, and replaces the
+	// subject's method of that name.
+	Subject Subject
+	// Fingerprint is that of the subject. It is saved with the run, and is "" if it is not known.
+	Fingerprint string
+
 	DiskModel string // crash-consistency model, "ext4" or "strict"; "" means "ext4"; see nodes.Spec
 
 	// Knobs decides how the system's tunable parameters are set if Settings does not name them: KnobsAuto (also ""),
@@ -78,9 +84,6 @@ func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.
 		Latency: lab.Latency, NoJitter: lab.NoJitter,
 	}
 }
-
-// thirdParty reports whether the nodes are third-party, so that their internal events and leaders are unknown.
-func (o Options) thirdParty() bool { return o.Image != "" || len(o.Program) > 0 }
 
 // A Run is the record of one run. It holds the content of the run folder, independently of the file formats.
 type Run struct {
@@ -153,6 +156,9 @@ func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
 
 // withDefaults returns the options with each unset value replaced by the lab's default, or else by the engine's.
 func (o Options) withDefaults(lab Lab) Options {
+	if o.Subject != nil {
+		o = o.With(o.Subject)
+	}
 	fill := func(v *int, defaults ...int) {
 		for _, d := range defaults {
 			if *v <= 0 {

@@ -92,7 +92,7 @@ func (p phases) shortenedBy(by time.Duration) phases {
 // measure records that the fault phase of a run lasted for d, or for its planned length if that is shorter.
 func (run *Run) measure(lab Lab, d time.Duration) {
 	o := run.Options
-	o.Plan, o.Real = run.Schedule, o.Real || o.On == "process" || o.On == "docker"
+	o.Plan, o.Real = run.Schedule, o.realTime()
 	planned := lab.faultPhase(o)
 	d = min(max(d, 0), planned)
 	run.unused, run.cut = o.Time-d, 0

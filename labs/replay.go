@@ -10,12 +10,14 @@ import (
 	"faultlab/nodes"
 )
 
-// Again returns the options that replay a run on the same build: its arguments and its schedule. The caller must set Start.
+// Again returns the options that replay a run on the same build: its arguments and its schedule. The caller must set
+// Subject or Start, unless the run has a subject.
 func (run *Run) Again() Options {
 	o := run.Options
 	o.Start, o.Tick, o.Steer, o.Plan, o.Requests = nil, nil, nil, run.Schedule, nil
 	o.Trace, o.Branch, o.focus, o.inSet = nil, nil, nil, false
 	o.unconfirmed = false
+	o.Fingerprint = ""     // the programs may have changed
 	o.Knobs = KnobsDefault // Settings has all the knobs of the run
 	if o.Plan == nil {
 		o.Plan = nemesis.Schedule{}

@@ -242,7 +242,7 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 // skewsClocks reports whether a run of a compose file may have a clock fault. For an interactive run, that is the case
 // if the lab's own fault list has a clock fault.
 func (lab Lab) skewsClocks(t nodes.Topology, o Options) bool {
-	if lab.Description == nil {
+	if !lab.Traits(o).Services {
 		return false
 	}
 	g := lab.ground(t, o)
@@ -269,11 +269,11 @@ func Plan(lab Lab, o Options) (s nemesis.Schedule, skipped []string, err error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	cluster, err := o.Start(o.spec(lab, topology, nil))
+	cluster, release, err := o.unstarted(lab, topology)
 	if err != nil {
 		return nil, nil, err
 	}
-	defer cluster.Close()
+	defer release()
 	g := lab.ground(topology, o)
 	s, skipped, err = schedule(lab, o, g, cluster)
 	return s.Unlinked(g), skipped, err

@@ -38,6 +38,7 @@ type planner struct {
 	o          Options // resolved; Seed is the first seed of the whole set
 	ground     nemesis.Ground
 	cluster    Cluster // never run: it only shows which faults the runtime supports
+	release    func()  // releases cluster
 	guarantees []Guarantee
 
 	oneNodeDown nemesis.Schedule // a sample, to find the guarantees that the loss of one node exercises
@@ -69,7 +70,7 @@ func newPlanner(lab Lab, o Options) *planner {
 	p := &planner{lab: lab, o: o, ground: lab.ground(topology, o), tried: map[string]int{}}
 	p.guarantees = lab.Promises(topology, o.Demands)
 	p.oneNodeDown = nemesis.Schedule{{Kind: "pause", Form: "one", For: longEnough, Nodes: topology.IDs()[:1]}}
-	if p.cluster, err = o.Start(o.spec(lab, topology, nil)); err != nil {
+	if p.cluster, p.release, err = o.unstarted(lab, topology); err != nil {
 		return nil
 	}
 	return p
@@ -84,7 +85,7 @@ func planFirst(lab Lab, o Options, count int, finished *progress, start func(var
 	if p == nil {
 		return nil
 	}
-	defer p.cluster.Close()
+	defer p.release()
 	for range o.Set.Offset { // the verdicts of other parts are not available here
 		p.next(nil)
 	}

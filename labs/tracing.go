@@ -23,7 +23,7 @@ func (e *engine) startTrace() nodes.Tracer {
 		e.tracer = trace.NewBuffer()
 	case o.Trace != nil:
 		e.recorder = trace.NewRecorder()
-		e.recorder.From, e.recorder.Sites = o.Trace.From, !o.thirdParty() && e.lab.Description == nil
+		e.recorder.From, e.recorder.Sites = o.Trace.From, !e.run.Traits().UserCode()
 		e.tracer = e.recorder
 	}
 	return e.tracer

@@ -54,7 +54,7 @@ func (run *Run) TraceOrDerived(lab Lab) *trace.Trace {
 		source = trace.Processes
 	case o.On == "docker" || o.Real:
 		source = trace.Containers
-	case run.Description != nil:
+	case run.Traits().Services:
 		source = trace.GoPrograms
 	}
 	return trace.FromLogs(source, lab.System, run.History, lines)

@@ -53,8 +53,9 @@ type System struct {
 	upgrades []string // the images that the words of --nemesis name
 	options  Options  // Progress and Note are not nil, and Clients is positive
 
-	simulation *simulation // nil unless about.Simulated
-	noted      []string    // see noteOnce
+	simulation  *simulation // nil unless about.Simulated
+	noted       []string    // see noteOnce
+	fingerprint string
 }
 
 // A description has all that is needed to judge a saved run, without the compose file and the client.

@@ -65,6 +65,7 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 	if err := s.check(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+	s.fingerprint = s.computeFingerprint()
 	return s, nil
 }
 

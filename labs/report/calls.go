@@ -69,7 +69,7 @@ func (n notation) aside(op *history.Op) string {
 
 // region returns the region of an operation's client, or "" for a user's system, which has no regions.
 func (n notation) region(op *history.Op) string {
-	if n.run.Description != nil {
+	if n.run.Traits().Services {
 		return ""
 	}
 	return op.Region

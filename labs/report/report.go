@@ -143,12 +143,12 @@ func newPage(r *labs.Run, o Options) page {
 	if knobs := r.Knobs(); len(knobs) > 0 {
 		p.Notes = append(p.Notes, "knobs: "+strings.Join(knobs, ", "))
 	}
-	p.Regional, p.Explanation = r.Description == nil, o.Explanation
+	p.Regional, p.Explanation = !r.Traits().Services, o.Explanation
 	_, injected := r.Injected()
 	p.draw("the table of faults", func() { p.Faults = faults(r.Schedule, r.History) })
 	p.draw("the chart of the whole run", func() {
 		s := newSeries(r.History)
-		if p.Figure = newFigure(s, r.History); len(r.History.Ops) > 0 || r.Description == nil { // a job records no operations
+		if p.Figure = newFigure(s, r.History); len(r.History.Ops) > 0 || !r.Traits().Services { // a job records no operations
 			p.Facts = s.facts()
 		}
 	})
@@ -176,7 +176,7 @@ func newPage(r *labs.Run, o Options) page {
 		}
 		p.Broken = append(p.Broken, broken{string(b.Node), at(b.At), b.What, b.Stack, lines[max(0, len(lines)-lastLines):]})
 	}
-	if r.Description != nil {
+	if r.Traits().Services {
 		p.Warnings = finalWarnings(r.History)
 		p.draw("the server logs", func() { p.Logs = newLogView(r) })
 		p.draw("the table of server events", func() { p.Events, p.MoreEvents = serverEvents(r) })

@@ -86,7 +86,7 @@ func (l allowList) spec(spec string) error {
 // run checks everything that a replay of a stored run would start. A run folder may come from another machine, so its
 // contents are trusted no more than a request.
 func (l allowList) run(run *labs.Run, lab labs.Lab) error {
-	if run.Description != nil { // its files may name any program, and may have changed since
+	if run.Traits().Services { // its files may name any program, and may have changed since
 		return errors.New("a run of a compose file starts that file's programs, so repeat it from the command line")
 	}
 	o := run.Options

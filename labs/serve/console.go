@@ -101,7 +101,7 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.server.S
 func (c *Console) Do(ctx context.Context) (*labs.Run, error) {
 	o := c.o.Run
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
-		cluster, err := c.o.Run.Start(spec)
+		cluster, err := c.o.Run.StartCluster(ctx, spec)
 		c.containers, _ = cluster.(containers)
 		return cluster, err
 	}

@@ -48,7 +48,7 @@ func textRun(w io.Writer, s terminal.Screen, r Run) error {
 	if run.Porcupine() != nil {
 		lastLine--
 	}
-	if run.Description != nil { // the run of a compose file fits on a screen even if it fails
+	if run.Traits().Services { // the run of a compose file fits on a screen even if it fails
 		room := func() int { return screenLines - 1 - p.measure(func(p *printer) { p.ending(r) }) }
 		if !r.verbose {
 			results.Availability = nil // the impact says the same in fewer lines
@@ -72,7 +72,7 @@ func (p *printer) ending(r Run) {
 	if run.Verdict != history.Pass || r.verbose {
 		p.diagnostics(run.Diagnostics)
 	}
-	if run.Description != nil {
+	if run.Traits().Services {
 		p.clientErrors(run, r.verbose)
 		p.warnings(run.History, r.verbose)
 	}

@@ -62,7 +62,7 @@ func (s Store) Save(run *labs.Run, lab labs.Lab) (string, error) {
 	if errors.As(err, new(*fs.PathError)) || errors.As(err, new(*os.LinkError)) {
 		return "", usage.Errorf("cannot write to the store %s: %w", s.Dir, err)
 	}
-	if err == nil && (lab.Description != nil || len(run.Options.Program) > 0 || run.Options.Real) {
+	if err == nil && (run.Traits().UserCode() || run.Options.Real) {
 		markOwn(dir)
 	}
 	return dir, err

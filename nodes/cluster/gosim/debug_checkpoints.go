@@ -73,14 +73,16 @@ func (c *Cluster) Checkpoints() nodes.Checkpoints {
 		all.Digests[c.machines[i].member.ID] = slices.Clone(digests)
 	}
 	for _, s := range c.setups {
-		all.Setups[s.ID] = s.checksum()
+		h := crc32.NewIEEE()
+		s.Hash(h)
+		all.Setups[s.ID] = h.Sum32()
 	}
 	return all
 }
 
-// checksum returns a hash of everything that defines the service. It does not depend on where the real files are.
-func (s Service) checksum() uint32 {
-	h, p := crc32.NewIEEE(), s.Program
+// Hash writes everything that defines the service to the hash h. The bytes do not depend on where the real files are.
+func (s Service) Hash(h io.Writer) {
+	p := s.Program
 	fmt.Fprintf(h, "%q %q %s %q %q %q %d", s.Hostname, s.Aliases, s.Address, p.Args, p.Env, p.Dir, p.Memory)
 	hashTree(h, p.Path)
 	for _, m := range s.Mounts {
@@ -89,11 +91,10 @@ func (s Service) checksum() uint32 {
 			hashTree(h, m.Source)
 		}
 	}
-	return h.Sum32()
 }
 
 // hashTree writes the relative names and the contents of the regular files at or below root. It skips files that it
-// cannot read, because the hash only explains a divergence.
+// cannot read, because starting the service reports them.
 func hashTree(h io.Writer, root string) {
 	root, err := filepath.EvalSymlinks(root)
 	if err != nil {

@@ -1,0 +1,56 @@
+package compose
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"faultlab/labs"
+)
+
+// This file has the methods that make a System a labs.Subject, apart from Start.
+
+// Traits returns the traits of the services on their runtime.
+func (s *System) Traits() labs.Traits {
+	return labs.Traits{Services: true, Deterministic: s.Simulated(), Kernel: s.Simulated()}
+}
+
+// Unstarted returns a cluster that only shows which faults the System supports.
+func (s *System) Unstarted() labs.Cluster {
+	if s.Simulated() {
+		return UnstartedSimulation()
+	}
+	return Unstarted()
+}
+
+// Fingerprint identifies the System as [Load] found it. For a simulation it covers the programs, their arguments,
+// environment and mounted files, and the x-lab settings. For containers it covers the compose files, the model and
+// the client's files, but not the content of images, which differs between two builds of one source.
+func (s *System) Fingerprint() string { return s.fingerprint }
+
+func (s *System) computeFingerprint() string {
+	settings := s.file.Settings
+	if s.Simulated() {
+		h := sha256.New()
+		for _, service := range s.simulation.services {
+			service.Hash(h)
+			fmt.Fprint(h, service.ExtraHosts)
+		}
+		fmt.Fprintf(h, "%q %q %q %s", s.about.Programs, s.simulation.client.Args, settings.Set, s.about.portable())
+		return labs.Fingerprint(fmt.Sprintf("%x", h.Sum(nil)))
+	}
+	words := slices.Concat(s.file.Paths, []string{s.about.Model})
+	for _, path := range settings.Client.Command {
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(settings.Client.Dir, path)
+		}
+		sources, _ := filepath.Glob(filepath.Join(path, "*.go")) // a word that is not a folder has none
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+			sources = []string{path}
+		}
+		words = append(words, sources...)
+	}
+	return labs.Fingerprint(words...)
+}
