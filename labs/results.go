@@ -66,6 +66,7 @@ type Break struct {
 
 	RuntimeLimit bool   `json:"runtime_limit,omitempty"`
 	Stack        string `json:"stack,omitempty"`
+	Cause        string `json:"cause,omitempty"` // only in run.json
 }
 
 // Results returns the results of a run that was judged.
@@ -76,6 +77,9 @@ func (run *Run) Results() Results {
 		Knobs: run.Knobs(), Impact: run.Impact, Statistics: run.Statistics,
 		Verdict: run.Verdict, Reason: run.Reason, Guarantees: []GuaranteeResult{},
 		Availability: Available(run.History), Reached: run.Reached, Broken: run.breaks(), Stalls: run.History.Stalls, Operations: run.operations(),
+	}
+	for i := range r.Broken {
+		r.Broken[i].Cause = "" // so that the replay of an older run has the same results
 	}
 	r.Porcupine = run.Porcupine()
 	omit := run.Options.porcupineMode() == "" && run.Disputed() == nil
@@ -130,7 +134,7 @@ func (run *Run) Stalled() string {
 func (run *Run) breaks() []Break {
 	var out []Break
 	for _, b := range run.Broken {
-		out = append(out, Break{string(b.Node), b.At, b.What, b.Starved, b.RuntimeLimit, b.Stack})
+		out = append(out, Break{string(b.Node), b.At, b.What, b.Starved, b.RuntimeLimit, b.Stack, b.Cause})
 	}
 	return out
 }
@@ -139,6 +143,7 @@ func (run *Run) breaks() []Break {
 func (b Break) broken() *nodes.Broken {
 	return &nodes.Broken{
 		Node: nodes.ID(b.Node), At: b.At, What: b.What, Starved: b.Starved, RuntimeLimit: b.RuntimeLimit, Stack: b.Stack,
+		Cause: b.Cause,
 	}
 }
 

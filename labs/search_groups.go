@@ -2,7 +2,6 @@ package labs
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,7 +9,8 @@ import (
 	"faultlab/checker/history"
 )
 
-// A Group is a set of runs that did not pass and have the same verdict on one guarantee.
+// A Group is a set of runs that did not pass and share a cause: the signature of a failure, or an undecided
+// guarantee.
 type Group struct {
 	Verdict history.Verdict `json:"verdict"`
 	ID      string          `json:"id,omitempty"` // empty if a node broke, or the problem is with the run as a whole
@@ -22,82 +22,162 @@ type Group struct {
 	Vary    []uint64        `json:"vary,omitempty"`
 	Excused bool            `json:"excused,omitempty"` // see Line.Excused
 
+	// Signatures has the signature that all the runs share, and then those that some of them have; see Run.Signatures.
+	// A group of new failures omits the known signatures.
+	Signatures []string      `json:"signatures,omitempty"`
+	Cheapest   *Example      `json:"cheapest,omitempty"`
+	Known      *KnownFailure `json:"known,omitempty"` // set if the runs have only known failures
+
 	Command    string `json:"command,omitempty"`    // the command that reproduces the first run
 	Shrunk     string `json:"shrunk,omitempty"`     // folder of the shrunk run, relative to the results directory
 	Regression string `json:"regression,omitempty"` // the shrunk run, in the format of lab regress
 }
 
-// Groups divides the runs that did not pass into few groups. It greedily takes the runs that violated the most often violated
-// guarantee, and repeats with the rest. One bug usually violates several guarantees, and a different subset in each run.
+// An Example is one failed run of a group.
+type Example struct {
+	Seed       uint64   `json:"seed"`
+	Vary       []uint64 `json:"vary,omitempty"` // see Options
+	Faults     int      `json:"faults"`
+	Operations int      `json:"operations"`
+	Command    string   `json:"command,omitempty"` // reproduces the run
+}
+
+// cheaper returns the example with fewer faults, or else with fewer operations. Either may be nil.
+func cheaper(a, b *Example) *Example {
+	if a != nil && b != nil && cmp.Or(b.Faults-a.Faults, b.Operations-a.Operations, cmp.Compare(b.Seed, a.Seed)) < 0 {
+		return b
+	}
+	return cmp.Or(a, b)
+}
+
+// Groups divides the runs that did not pass into few groups. It greedily takes the runs with the most frequent signature,
+// and repeats with the rest, because one bug usually violates several guarantees, and a different subset in each run.
+// Crashes are taken first and availability after safety, so that a common consequence does not merge different bugs.
 func (s *Sum) Groups() []Group {
 	groups, _ := s.groups()
 	return groups
 }
 
-// A trait is the property that all runs of a [Group] share.
-type trait struct {
+// A symptom is the property that all runs of a [Group] share.
+type symptom struct {
 	verdict history.Verdict
-	excused bool
-	id      string // of the guarantee; or the shape of the run's reason, if it has no finding
+	excused bool   // by chance, or as a known failure
+	name    string // a signature; without one, the id of a guarantee, or else the shape of the run's reason
 }
 
-func (s *Sum) traits(k *Kind) (all []trait) {
-	excused := s.excuses(k)
-	for _, f := range k.Found {
-		all = append(all, trait{k.Verdict, excused, f.ID})
+// symptoms returns the symptoms by which runs may be grouped. A run with a new failure is not grouped by its known ones.
+func (s *Sum) symptoms(k *Kind) (all []symptom) {
+	names, excused := s.Known.New(k.Signatures), s.excuses(k)
+	switch {
+	case len(names) > 0:
+	case len(k.Signatures) > 0:
+		names, excused = k.Signatures, true
+	case len(k.Found) == 0:
+		names = []string{"\x00" + k.Shape}
+	default:
+		for _, f := range k.Found {
+			names = append(names, f.ID)
+		}
 	}
-	if len(all) == 0 {
-		all = append(all, trait{k.Verdict, excused, "\x00" + k.Shape})
+	for _, name := range names {
+		all = append(all, symptom{k.Verdict, excused, name})
 	}
 	return all
 }
 
-func (s *Sum) groups() (groups []Group, by []trait) {
+// finding returns the finding behind a symptom. Its ID is empty if the symptom concerns the run as a whole.
+func (k *Kind) finding(t symptom) Finding {
+	for _, f := range k.Found {
+		if f.ID == signatureID(t.name) {
+			return f
+		}
+	}
+	return Finding{Reason: k.Whole}
+}
+
+// precedence returns the sort key of a symptom, given the number of runs that have it. The lowest forms the next group.
+func (s *Sum) precedence(t symptom, runs int) []int {
+	id, excused, rank := signatureID(t.name), 0, 0
+	if t.excused {
+		excused = 1
+	}
+	at := slices.IndexFunc(s.Guarantees, func(p Part) bool { return p.ID == id })
+	if at >= 0 && t.verdict == history.Fail {
+		rank = 1 + Guarantee{ID: id, Tier: s.Guarantees[at].Tier}.rank()
+	}
+	return []int{-int(t.verdict), excused, rank, -runs, at}
+}
+
+func (s *Sum) groups() (groups []Group, by []symptom) {
 	left := slices.Clone(s.Kinds)
 	for len(left) > 0 {
-		runs := map[trait]int{}
+		runs := map[symptom]int{}
 		for i := range left {
-			for _, t := range s.traits(&left[i]) {
+			for _, t := range s.symptoms(&left[i]) {
 				runs[t] += left[i].Runs
 			}
 		}
-		most := slices.MaxFunc(slices.Collect(maps.Keys(runs)), func(a, b trait) int {
-			return cmp.Or(cmp.Compare(a.verdict, b.verdict), cmp.Compare(runs[a], runs[b]), strings.Compare(b.id, a.id), cmp.Compare(fmt.Sprint(b.excused), fmt.Sprint(a.excused)))
+		next := slices.MinFunc(slices.Collect(maps.Keys(runs)), func(a, b symptom) int {
+			return cmp.Or(slices.Compare(s.precedence(a, runs[a]), s.precedence(b, runs[b])), strings.Compare(a.name, b.name))
 		})
-		g := Group{Verdict: most.verdict, Excused: most.excused}
+		var members []Kind
 		left = slices.DeleteFunc(left, func(k Kind) bool {
-			if !slices.Contains(s.traits(&k), most) {
-				return false
+			has := slices.Contains(s.symptoms(&k), next)
+			if has {
+				members = append(members, k)
 			}
-			if g.Runs == 0 { // kinds are in the order of their first seeds
-				g.Vary, g.Command, g.Reason = k.Vary, k.Command, k.Whole
-				for _, f := range k.Found {
-					if f.ID == most.id {
-						g.ID, g.Name, g.Reason = f.ID, f.Name, f.Reason
-					}
-				}
-			}
-			for _, f := range k.Found {
-				if f.ID != most.id && !slices.Contains(g.Also, f.ID) {
-					g.Also = append(g.Also, f.ID)
-				}
-			}
-			g.Runs += k.Runs
-			g.Seeds = append(g.Seeds, k.Seeds...)
-			return true
+			return has
 		})
-		slices.Sort(g.Seeds)
-		slices.Sort(g.Also)
-		g.Seeds = g.Seeds[:min(len(g.Seeds), seedsKept)]
-		groups, by = append(groups, g), append(by, most)
+		groups, by = append(groups, s.group(next, members)), append(by, next)
 	}
 	return groups, by
 }
 
+// group returns the group of the kinds that share a symptom.
+func (s *Sum) group(shared symptom, members []Kind) Group {
+	g := Group{Verdict: shared.verdict}
+	var all Kind
+	for _, k := range members {
+		all.merge(&k)
+		for _, t := range s.symptoms(&k) {
+			if id := k.finding(t).ID; id != "" && id != signatureID(shared.name) {
+				g.Also = appendNew(g.Also, id)
+			}
+			if len(k.Signatures) > 0 {
+				g.Signatures = appendNew(g.Signatures, shared.name, t.name)
+			}
+		}
+	}
+	slices.Sort(g.Also)
+	first := all.finding(shared)
+	g.ID, g.Name, g.Reason = first.ID, first.Name, first.Reason
+	g.Runs, g.Seeds, g.Cheapest = all.Runs, all.Seeds, all.Cheapest
+	g.Vary, g.Command = all.Vary, all.Command
+	if at := s.Known.index(shared.name); at >= 0 && shared.excused && g.Verdict == history.Fail {
+		g.Known = &s.Known[at]
+	} else {
+		g.Excused = shared.excused
+	}
+	return g
+}
+
+// appendNew appends the values that the list does not have yet.
+func appendNew[T comparable](list []T, values ...T) []T {
+	for _, v := range values {
+		if !slices.Contains(list, v) {
+			list = append(list, v)
+		}
+	}
+	return list
+}
+
 // Groups is like [Sum.Groups] for a multi-seed run. It also returns the index of each run's group, or -1 for a run that
-// passed. It uses only the per-run entries of summary.json, because older versions wrote no Sum.
+// passed. It uses the per-run entries of summary.json, because older versions wrote no Sum.
 func (s *Set) Groups() (groups []Group, of []int) {
 	sum, kinds, own := &Sum{Runs: len(s.Runs)}, byKey{}, make([]*Kind, len(s.Runs))
+	if s.Sum != nil {
+		sum.Known = s.Sum.Known
+	}
 	for _, c := range s.Guarantees {
 		sum.Guarantees = append(sum.Guarantees, c.part(false, false))
 	}
@@ -116,8 +196,8 @@ func (s *Set) Groups() (groups []Group, of []int) {
 	for _, k := range own {
 		at := -1
 		if k != nil {
-			traits := sum.traits(k)
-			at = slices.IndexFunc(by, func(t trait) bool { return slices.Contains(traits, t) })
+			symptoms := sum.symptoms(k)
+			at = slices.IndexFunc(by, func(t symptom) bool { return slices.Contains(symptoms, t) })
 		}
 		of = append(of, at)
 	}

@@ -23,7 +23,7 @@ func randomLines(r *rand.Rand) []Line {
 	lines := make([]Line, 1+r.IntN(60))
 	for i := range lines {
 		took := !missed()
-		l := Line{Seed: uint64(i), Verdict: history.Pass, stepTriggered: stepped()}
+		l := Line{Seed: uint64(i), Verdict: history.Pass, Faults: r.IntN(4), stepTriggered: stepped()}
 		l.faults = map[string]bool{fmt.Sprint("fault", r.IntN(3)): took}
 		if !took {
 			l.Verdict, l.Whole = history.Undetermined, history.Undetermined
@@ -36,6 +36,7 @@ func randomLines(r *rand.Rand) []Line {
 				f.Verdict = history.NotJudged
 			case failed():
 				f.Verdict = history.Fail
+				l.Signatures = append(l.Signatures, fmt.Sprint(f.ID, "/", r.IntN(2)))
 			case undecided():
 				f.Verdict = history.Undetermined
 			case scarce():
@@ -56,6 +57,7 @@ func randomLines(r *rand.Rand) []Line {
 func TestEverySplitOfRunsGivesTheSameVerdict(t *testing.T) {
 	judged := func(lines []Line) *Set {
 		s := &Set{Nemesis: "all", Seeds: len(lines), Runs: slices.Clone(lines), Guarantees: []Count{{ID: "X0"}, {ID: "X1"}}}
+		s.known = Known{{Signature: "X0"}, {Signature: "X1/0"}}
 		s.judge([]Guarantee{{Under: []string{"kill"}}, {}}, []string{"kill"}, false)
 		return s
 	}

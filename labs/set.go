@@ -20,6 +20,8 @@ type SetOptions struct {
 	FailFast bool
 	// Jobs is the number of simulated runs in progress at a time; 0 means GOMAXPROCS. The results do not depend on it.
 	Jobs int
+	// Known lists expected failures. A run that has only those neither fails the set nor ends it.
+	Known Known
 }
 
 // A Share identifies one of the consecutive parts into which a range of seeds is split (lab run --part). It is saved
@@ -54,12 +56,15 @@ type Set struct {
 	Struck     []string        `json:"struck,omitempty"`    // faults that took effect, by kind and form
 	Sum        *Sum            `json:"sum,omitempty"`       // the form in which sets are added up
 
+	Grouped []Group `json:"groups,omitempty"` // Sum.Groups, for the readers of summary.json
+
 	Coverage *coverage.Count `json:"coverage,omitempty"` // of all runs together; see Run.Coverage
 
 	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
 
 	profile  *coverage.Profile // that Coverage counts
 	optional map[string]bool   // ids of the checks that the set may leave unjudged
+	known    Known             // see SetOptions
 }
 
 // A Count says how often a guarantee got each verdict.
@@ -111,6 +116,10 @@ type Line struct {
 	Vary    []uint64 `json:"vary,omitempty"`  // see Options
 	Knobs   []string `json:"knobs,omitempty"` // see Run.Knobs
 
+	Signatures []string `json:"signatures,omitempty"` // see Run.Signatures
+	Known      bool     `json:"known,omitempty"`      // the run failed, but only as SetOptions.Known expects
+	Faults     int      `json:"faults,omitempty"`     // the length of the schedule
+
 	Impact *Impact `json:"-"` // see Run.Impact; Sum.Impact has the total
 
 	First string    `json:"-"` // the id of the most basic violation; see Run.Violations
@@ -131,7 +140,9 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 	line := Line{
 		Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason,
 		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
+		Signatures: run.Signatures(), Faults: len(run.Schedule),
 	}
+	line.Known = o.Set.Known.Covers(line.Signatures)
 	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
 	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned
 	within := !line.stepTriggered && run.beyond(lab) == ""
@@ -154,7 +165,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 }
 
 // failsSet reports whether the run makes its set fail.
-func (l Line) failsSet() bool { return l.Verdict == history.Fail }
+func (l Line) failsSet() bool { return l.Verdict == history.Fail && !l.Known }
 
 // A Finding is a guarantee that failed or is unknown in one run.
 type Finding struct {

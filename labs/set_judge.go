@@ -56,6 +56,7 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 	}
 	s.Sum = s.sum(should, could)
 	s.Sum.Stopped = stopped
+	s.Sum.Known = s.known
 	s.Verdict, s.Reason = s.Sum.Judge(s.Seeds)
 	for i := range s.Runs {
 		s.Runs[i].Excused = s.Sum.excuses(s.Runs[i].kind())
@@ -69,8 +70,8 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 
 // Judge returns the verdict of the runs together, and its reason. The parameter seeds is the number of planned runs.
 //
-// The verdict is that of the worst run that is not excused. It is at best unknown if runs are missing, or if a guarantee
-// that the runs should exercise was judged in under 5% of them.
+// The verdict is that of the worst run that is neither excused nor a known failure. It is at best unknown if runs are
+// missing, or if a guarantee that the runs should exercise was judged in under 5% of them.
 func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
 	failures := s.causes(history.Fail)
 	reasons := append(failures, s.causes(history.Undetermined)...)
@@ -138,20 +139,23 @@ func (run *Run) faultEffects() map[string]bool {
 	return took
 }
 
-// causes returns clauses that name the guarantees and seeds of the unexcused runs with verdict v.
+// causes returns clauses that name the guarantees and seeds of the runs with verdict v. It leaves out excused runs and
+// known failures.
 func (s *Sum) causes(v history.Verdict) (clauses []string) {
 	var ids []string
 	var named, whole Kind // runs in which a guarantee has the verdict, and in which only the run as a whole has it
 	for _, k := range s.Kinds {
-		if k.Verdict != v || s.excuses(&k) {
+		if k.Verdict != v || s.excuses(&k) || s.Known.Covers(k.Signatures) {
 			continue
 		}
+		found, symptoms := false, s.symptoms(&k)
 		for _, f := range k.Found {
-			if !slices.Contains(ids, f.ID) {
-				ids = append(ids, f.ID)
+			if slices.ContainsFunc(symptoms, func(t symptom) bool { return signatureID(t.name) == f.ID }) {
+				found = true
+				ids = appendNew(ids, f.ID)
 			}
 		}
-		if len(k.Found) > 0 {
+		if found {
 			named.merge(&k)
 		} else {
 			whole.merge(&k)

@@ -24,8 +24,9 @@ type Sum struct {
 	Kinds      []Kind         `json:"kinds"`   // of runs that did not pass
 	Impact     *ImpactSum     `json:"impact,omitempty"`
 
-	StepsHit int  `json:"steps_hit,omitempty"` // the part of Drilled in which some fault took effect
-	Stopped  bool `json:"stopped,omitempty"`   // a set ended early; see SetOptions.FailFast
+	StepsHit int   `json:"steps_hit,omitempty"` // the part of Drilled in which some fault took effect
+	Stopped  bool  `json:"stopped,omitempty"`   // a set ended early; see SetOptions.FailFast
+	Known    Known `json:"known,omitempty"`     // see SetOptions
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
@@ -103,11 +104,14 @@ type Kind struct {
 	Command string          `json:"command,omitempty"` // the command that reproduces the first run
 
 	MissedSteps bool `json:"missed_steps,omitempty"` // step-triggered faults did not take effect; Missed is then empty
+
+	Signatures []string `json:"signatures,omitempty"` // sorted; see Run.Signatures
+	Cheapest   *Example `json:"cheapest,omitempty"`   // set if Signatures is
 }
 
 const (
 	seedsKept = 20   // per Kind
-	kindsKept = 2000 // per Sum; further kinds are merged into one with the same verdict
+	kindsKept = 2000 // per Sum; further kinds are merged into one with the same verdict and signatures
 )
 
 // key returns a string that is equal for runs of the same kind.
@@ -116,7 +120,7 @@ func (k *Kind) key() string {
 	for _, f := range k.Found {
 		words = append(words, f.ID)
 	}
-	return strings.Join(words, "\x00")
+	return strings.Join(append(words, k.Signatures...), "\x00")
 }
 
 // sum aggregates the per-run results of a judged multi-seed run. should[i] says whether the runs should have exercised
@@ -170,6 +174,11 @@ func (l *Line) kind() *Kind {
 	}
 	if l.Whole == l.Verdict || len(k.Found) == 0 { // a line of summary.json lacks Whole
 		k.Whole, k.Shape = l.Reason, shapeOf(l.Reason)
+	}
+	if len(l.Signatures) > 0 {
+		k.Signatures = slices.Sorted(slices.Values(l.Signatures))
+		k.Whole, k.Shape = l.Reason, ""
+		k.Cheapest = &Example{Seed: l.Seed, Vary: l.Vary, Faults: l.Faults, Operations: l.Operations.Asked}
 	}
 	if k.Chance && l.chance {
 		k.Shape, k.MissedSteps = "", l.stepTriggered
@@ -226,6 +235,7 @@ func (k *Kind) merge(other *Kind) {
 	if k.Runs == 0 || other.Seeds[0] < k.Seeds[0] {
 		k.Found, k.Whole, k.Vary, k.Command = other.Found, other.Whole, other.Vary, other.Command
 	}
+	k.Cheapest = cheaper(k.Cheapest, other.Cheapest)
 	k.Runs += other.Runs
 	k.Seeds = append(slices.Clone(k.Seeds), other.Seeds...)
 	slices.Sort(k.Seeds)
@@ -256,6 +266,7 @@ func (s *Sum) Add(other *Sum) error {
 		s.Faults, s.Reached = map[string]Hit{}, map[string]int{}
 	}
 	s.Runs, s.Passed, s.Drilled = s.Runs+other.Runs, s.Passed+other.Passed, s.Drilled+other.Drilled
+	s.Known = appendNew(slices.Clip(s.Known), other.Known...)
 	s.StepsHit += other.StepsHit
 	s.Stopped = s.Stopped || other.Stopped
 	s.Operations.add(other.Operations)
@@ -273,7 +284,9 @@ func (s *Sum) Add(other *Sum) error {
 	for _, k := range other.Kinds {
 		i, known := places[k.key()]
 		if !known && len(s.Kinds) >= kindsKept && !k.Chance { // whether a kind is excused depends on its details
-			i = slices.IndexFunc(s.Kinds, func(is Kind) bool { return is.Verdict == k.Verdict && is.Chance == k.Chance })
+			i = slices.IndexFunc(s.Kinds, func(is Kind) bool {
+				return is.Verdict == k.Verdict && !is.Chance && slices.Equal(is.Signatures, k.Signatures)
+			})
 			known = i >= 0
 		}
 		if known {

@@ -33,7 +33,7 @@ func TestTheSumOfPartsIsThatOfTheWhole(t *testing.T) {
 		if !reflect.DeepEqual(sum.Kinds, whole.Sum.Kinds) || sum.Operations != whole.Sum.Operations || !slices.Equal(sum.Guarantees, whole.Sum.Guarantees) || !reflect.DeepEqual(sum.Faults, whole.Sum.Faults) {
 			t.Errorf("bug %q: parts come to\n%+v\nand the whole to\n%+v", bug, sum, whole.Sum)
 		}
-		if groups, of := saved(t, whole).Groups(); fmt.Sprint(groups) != fmt.Sprint(whole.Sum.Groups()) || len(of) != 9 || bug != "" && slices.Max(of) < 0 {
+		if groups, of := saved(t, whole).Groups(); !reflect.DeepEqual(groups, whole.Sum.Groups()) || len(of) != 9 || bug != "" && slices.Max(of) < 0 {
 			t.Errorf("bug %q: summary.json has groups\n%+v %v\nand the sum\n%+v", bug, groups, of, whole.Sum.Groups())
 		}
 		if v, why := sum.Judge(9); v != whole.Verdict {

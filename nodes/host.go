@@ -90,6 +90,10 @@ type Broken struct {
 	RuntimeLimit bool
 
 	Stack string // of the goroutine that caused it, if the runtime has it
+
+	// Cause identifies a panic or an exit across seeds and builds: "main.apply: index out of range with length". It is
+	// empty for other misbehaviour.
+	Cause string
 }
 
 // Excused reports whether the cause lies in the machine or the runtime, and not in the node.

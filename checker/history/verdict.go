@@ -3,6 +3,7 @@ package history
 import (
 	"fmt"
 	"io"
+	"time"
 )
 
 // A Verdict is the judgement of one guarantee or of a run. When verdicts are combined, NotJudged is ignored and the worst of
@@ -39,6 +40,13 @@ type Result struct {
 	Ops      []int          `json:"ops,omitempty"`      // the fewest operations that show it, by index
 	Evidence map[string]any `json:"evidence,omitempty"` // machine-readable details; never nondeterministic floats
 
+	// The next fields describe a violation, so that no program has to read Reason. All are optional. They are not saved,
+	// because checking the saved history gives them again.
+	Anomaly  string          `json:"-"` // the kind of violation, such as "lost" or "G1c"; regression files store it
+	Offender *int            `json:"-"` // the index of the operation whose result is impossible
+	Keys     []string        `json:"-"` // the keys, ids and nodes that Reason names
+	Times    []time.Duration `json:"-"` // the times that Reason names
+
 	// Chance means that an Undetermined verdict is due only to randomness: there were too few samples, or a fault came too
 	// late, so another seed may reach a verdict. It is false if a budget ran out or if something was not examined.
 	Chance bool `json:"by_chance,omitempty"`
@@ -68,6 +76,12 @@ func Scarce(format string, args ...any) Result {
 func Refuted(ops []int, format string, args ...any) Result {
 	r := result(Fail, format, args)
 	r.Ops = ops
+	return r
+}
+
+// As returns r with the given kind of anomaly.
+func (r Result) As(anomaly string) Result {
+	r.Anomaly = anomaly
 	return r
 }
 
