@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -27,6 +28,8 @@ func (all All) Check(h *history.History) history.Result {
 			reasons = append(reasons, one.Reason)
 			r.Chance = r.Chance && one.Chance
 			r.Ops = append(r.Ops, one.Ops...)
+			r.Anomaly, r.Offender = cmp.Or(r.Anomaly, one.Anomaly), cmp.Or(r.Offender, one.Offender)
+			r.Keys, r.Times = append(r.Keys, one.Keys...), append(r.Times, one.Times...)
 		}
 		for name, v := range one.Evidence {
 			if _, taken := r.Evidence[name]; taken {

@@ -68,7 +68,7 @@ func (c Atomic) Check(h *history.History) history.Result {
 					told++
 					if !p.key.has(other, p.value) {
 						return history.Refuted(l.ops(s.by, i), "%s appended %d to %s and %d to %s, but %s read the first value without the second (%s=%s)",
-							l.name(s.by), v, k.name, p.value, p.key.name, l.name(i), p.key.name, show(other.list))
+							l.name(s.by), v, k.name, p.value, p.key.name, l.name(i), p.key.name, show(other.list)).As("fractured-read")
 					}
 				}
 			}
@@ -82,7 +82,7 @@ func (c Atomic) Check(h *history.History) history.Result {
 		for _, p := range parts[by] {
 			if r, ok := p.key.last(); ok && l.txns[r.by].Call > seen.at && !p.key.has(r, p.value) {
 				return history.Refuted(l.ops(by, seen.by, r.by), "%s appended to %s, and %s read one of those values, but the last read of %s, %s, lacks %d",
-					l.name(by), plural(len(parts[by]), "key"), l.name(seen.by), p.key.name, l.name(r.by), p.value)
+					l.name(by), plural(len(parts[by]), "key"), l.name(seen.by), p.key.name, l.name(r.by), p.value).As("partial-write")
 			}
 		}
 	}

@@ -224,7 +224,7 @@ func (a Availability) refused(intervals []interval) history.Result {
 		for _, op := range in.asked {
 			if a.served(op) {
 				r := history.Refuted([]int{op.Index}, "operation %d (client %s, %s) succeeded, although %s must be rejected from %s to %s",
-					op.Index, op.Client, seconds(op.Call), a.class(), seconds(in.from), seconds(in.to))
+					op.Index, op.Client, seconds(op.Call), a.class(), seconds(in.from), seconds(in.to)).As("not-rejected")
 				r.Evidence = map[string]any{"asked": asked, "completed": 1}
 				return r
 			}
@@ -256,7 +256,7 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 		judged++
 		if a.short(in) {
 			r := history.Refuted(a.unserved(in.asked), "from %s to %s, while %s, only %d of %d %s were served; %s are required",
-				seconds(in.from), seconds(in.to), list[in.first].faults, in.served, len(in.asked), a.class(), percent(a.PerMille))
+				seconds(in.from), seconds(in.to), list[in.first].faults, in.served, len(in.asked), a.class(), percent(a.PerMille)).As("unavailable")
 			r.Evidence = map[string]any{"asked": len(in.asked), "served": in.served, "from_ms": in.from.Milliseconds(), "to_ms": in.to.Milliseconds()}
 			return r
 		}
@@ -264,7 +264,7 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 	evidence := map[string]any{"asked": asked, "served": served, "intervals": len(intervals), "longest_gap_ms": worst.length().Milliseconds()}
 	if worst.length() > a.Gap {
 		r := history.Refuted(a.unserved(worst.ops), "from %s to %s, 0 of %d %s%s were served; the longest allowed gap is %s",
-			seconds(worst.from), seconds(worst.to), len(worst.ops), a.class(), worst.about(), seconds(a.Gap))
+			seconds(worst.from), seconds(worst.to), len(worst.ops), a.class(), worst.about(), seconds(a.Gap)).As("unavailable")
 		r.Evidence = evidence
 		return r
 	}
@@ -272,7 +272,7 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 		judged++
 		if a.short(&rest) {
 			r := history.Refuted(a.unserved(rest.asked), "over several short intervals, only %d of %d %s were served; %s are required",
-				rest.served, len(rest.asked), a.class(), percent(a.PerMille))
+				rest.served, len(rest.asked), a.class(), percent(a.PerMille)).As("unavailable")
 			r.Evidence = evidence
 			return r
 		}
@@ -298,7 +298,7 @@ func (a Availability) written(list []span, intervals []interval) history.Result 
 			for _, k := range writeKinds(ops, a.Writes) {
 				if !k.acked && len(k.ops) >= intervalWritesLeast {
 					return history.Refuted(k.examples(), "%s: none of %s was acknowledged from %s to %s",
-						k.name, plural(len(k.ops), "write"), seconds(k.ops[0].Call), seconds(k.ops[len(k.ops)-1].Return))
+						k.name, plural(len(k.ops), "write"), seconds(k.ops[0].Call), seconds(k.ops[len(k.ops)-1].Return)).As("unavailable")
 				}
 			}
 		}

@@ -71,10 +71,10 @@ func (c Calm) check(h *history.History) history.Result {
 			few = append(few, op.Index)
 		}
 		r = history.Refuted(few, "after recovery, %d of %d %s were late or not served; %s took %s, and the limit is %s",
-			len(late), judged, c.Class, name(worst), millis(worst.Return-worst.Call), millis(c.Within(worst)))
+			len(late), judged, c.Class, name(worst), millis(worst.Return-worst.Call), millis(c.Within(worst))).As("slow")
 	case bound > 0 && sent > bound:
 		r = history.Refuted(nil, "after recovery, nodes exchanged %d messages in %d s for %s; the limit is %d",
-			sent, seconds, plural(asked, "operation"), bound)
+			sent, seconds, plural(asked, "operation"), bound).As("messages")
 	case judged < c.AtLeast:
 		r = history.Scarce("too few %s after recovery (%d; the minimum is %d)", c.Class, judged, c.AtLeast)
 	}

@@ -54,7 +54,7 @@ func (c Convergence) Check(h *history.History) history.Result {
 		for _, x := range list[1:] {
 			if x.State != list[0].State {
 				return history.Refuted(indices(h, list[0].op, x.op), "%s did not converge: %s has %s (%s), %s has %s (%s)",
-					of, list[0].Who, list[0].State, name(&h.Ops[list[0].op]), x.Who, x.State, name(&h.Ops[x.op]))
+					of, list[0].Who, list[0].State, name(&h.Ops[list[0].op]), x.Who, x.State, name(&h.Ops[x.op])).As("diverged")
 			}
 		}
 		if len(list) > 1 {

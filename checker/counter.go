@@ -73,13 +73,13 @@ func (c Counter) check(h *history.History, initial amount, view func(*history.Op
 		least := initial.plus(definite.up).plus(own.up).plus(possible.down)
 		most := initial.plus(definite.down).plus(own.down).plus(possible.up)
 		if b := c.Bounds; b != nil && !x.value.within(amount{n: b[0]}, amount{n: b[1]}) {
-			return history.Refuted([]int{op.Index}, "%s read %s, but the counter is limited to the range %d to %d", name(op), x.value, b[0], b[1])
+			return history.Refuted([]int{op.Index}, "%s read %s, but the counter is limited to the range %d to %d", name(op), x.value, b[0], b[1]).As("out-of-bounds")
 		}
 		if x.value.within(least, most) {
 			continue
 		}
 		failure := history.Refuted([]int{op.Index}, "%s read %s, but the adds until then allow only %s to %s",
-			name(op), x.value, least, most)
+			name(op), x.value, least, most).As("wrong-sum")
 		if !x.value.roundsTo(least) && !x.value.roundsTo(most) {
 			return failure
 		}

@@ -32,7 +32,7 @@ func (c Duplicates) Check(h *history.History) history.Result {
 				}
 				by := k.writes[w].by
 				res := history.Refuted(l.ops(by, r.by), "%s appended %d to %s once, but %s read it twice, as elements %d and %d",
-					l.name(by), v, k.name, l.name(r.by), before+1, i+1)
+					l.name(by), v, k.name, l.name(r.by), before+1, i+1).As("duplicate")
 				res.Evidence = map[string]any{"key": k.name, "value": v}
 				return res
 			}

@@ -154,5 +154,5 @@ func (lost *loss) refute(l *lists, n int) history.Result {
 		others = " (and " + plural(n-1, "other value") + ")"
 	}
 	return history.Refuted(l.ops(ops...), "%s appended %d to %s and was acknowledged, but %s, which started later, did not read that value%s: %s",
-		l.name(w.by), w.value, k.name, l.name(lost.missed), others, how)
+		l.name(w.by), w.value, k.name, l.name(lost.missed), others, how).As("lost")
 }

@@ -48,7 +48,7 @@ func (c Epochs) Check(h *history.History) history.Result {
 				owners[k] = i
 			} else if before, _ := c.View(&h.Ops[first]); before.Owner != e.Owner {
 				return history.Refuted(indices(h, first, i), "epoch %d of %s has two owners: %s by %s, and %s by %s",
-					e.Number, e.Of, name(&h.Ops[first]), before.Owner, name(op), e.Owner)
+					e.Number, e.Of, name(&h.Ops[first]), before.Owner, name(op), e.Owner).As("two-owners")
 			}
 		}
 		if high, known := w.before(e.Of, op.Call); known && e.Number < high.number {
@@ -57,7 +57,7 @@ func (c Epochs) Check(h *history.History) history.Result {
 				by = fmt.Sprintf(" by %s", e.Owner)
 			}
 			return history.Refuted(indices(h, high.op, i), "%s was served%s in epoch %d of %s, after %s had completed in epoch %d",
-				name(op), by, e.Number, e.Of, name(&h.Ops[high.op]), high.number)
+				name(op), by, e.Number, e.Of, name(&h.Ops[high.op]), high.number).As("stale-epoch")
 		}
 		w.add(e.Of, mark{e.Number, i})
 	}

@@ -248,7 +248,7 @@ func (s *feedState) report(anomaly string, ops []*feedOp, format string, args ..
 		indices = append(indices, o.Index)
 	}
 	slices.Sort(indices)
-	s.found[anomaly] = history.Refuted(slices.Compact(indices), format, args...)
+	s.found[anomaly] = history.Refuted(slices.Compact(indices), format, args...).As(anomaly)
 }
 
 func (s *feedState) knownAfter(revision int64) []sighting {

@@ -175,7 +175,7 @@ func (c Log[V]) check(h *history.History) (history.Result, *logState[V]) {
 
 func (s *logState[V]) note(kind string, ops []int, format string, args ...any) {
 	if s.counts[kind]++; s.counts[kind] == 1 {
-		s.first[kind] = history.Refuted(ops, format, args...)
+		s.first[kind] = history.Refuted(ops, format, args...).As(kind)
 	}
 }
 

@@ -362,7 +362,7 @@ func (t *txns) answer() Judgement {
 		t.notes.assume("every read returned null, which is taken as the initial state; see --null-read")
 	}
 	r := txn.Check(t.txns, opts)
-	a := Judgement{Result: history.Result{Verdict: r.Verdict, Reason: r.Reason, Ops: r.Ops}, Holds: r.Holds, Broken: r.Broken, Anomalies: map[string][]Example{}}
+	a := Judgement{Result: r.Result(), Holds: r.Holds, Broken: r.Broken, Anomalies: map[string][]Example{}}
 	for name, found := range r.Anomalies {
 		for _, x := range found {
 			e := Example{Reason: x.Reason, Ops: x.Ops}

@@ -40,20 +40,20 @@ func (c Once[E]) Check(h *history.History) history.Result {
 	for _, e := range effects {
 		i, known := asked[e]
 		if !known {
-			return history.Refuted(nil, "%v took effect, but no client requested it", e)
+			return history.Refuted(nil, "%v took effect, but no client requested it", e).As("phantom")
 		}
 		op := &h.Ops[i]
 		if op.Outcome == history.Failed {
-			return history.Refuted([]int{op.Index}, "%v took effect, although %s failed", e, name(op))
+			return history.Refuted([]int{op.Index}, "%v took effect, although %s failed", e, name(op)).As("aborted-read")
 		}
 		if n := count[e]; n > 1 {
-			return history.Refuted([]int{op.Index}, "%v, requested by %s, took effect %s", e, name(op), times(n))
+			return history.Refuted([]int{op.Index}, "%v, requested by %s, took effect %s", e, name(op), times(n)).As("duplicate")
 		}
 	}
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if id, ok := c.Asked(op); ok && op.Outcome == history.OK && count[id] == 0 {
-			return history.Refuted([]int{op.Index}, "%v, requested by %s and acknowledged, never took effect", id, name(op))
+			return history.Refuted([]int{op.Index}, "%v, requested by %s and acknowledged, never took effect", id, name(op)).As("lost")
 		}
 	}
 	again := 0

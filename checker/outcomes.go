@@ -37,7 +37,7 @@ func (c Outcomes) Check(h *history.History) history.Result {
 			case t.Outcome == history.Failed:
 				if w.first.by >= 0 {
 					return history.Refuted(l.ops(w.by, w.first.by), "%s failed, but %s read the value %d that it had tried to append to %s",
-						l.name(w.by), l.name(w.first.by), w.value, k.name)
+						l.name(w.by), l.name(w.first.by), w.value, k.name).As("aborted-read")
 				}
 			case l.seen[w.by].by >= 0:
 				did[w.by] = true
@@ -82,8 +82,8 @@ func (c Outcomes) flip(l *lists, k *list, w write, r read) history.Result {
 	seen := l.seen[w.by].by
 	if w.first.by >= 0 && w.first.at <= l.txns[r.by].Call {
 		return history.Refuted(l.ops(w.by, w.first.by, r.by), "the outcome of %s changed: %s read its value %d in %s, but %s, which started later, read %s without it",
-			l.name(w.by), l.name(w.first.by), w.value, k.name, l.name(r.by), show(r.list))
+			l.name(w.by), l.name(w.first.by), w.value, k.name, l.name(r.by), show(r.list)).As("lost")
 	}
 	return history.Refuted(l.ops(w.by, seen, r.by), "%s took partial effect: %s read one of its values, but %s, which started later, read %s=%s without its value %d",
-		l.name(w.by), l.name(seen), l.name(r.by), k.name, show(r.list), w.value)
+		l.name(w.by), l.name(seen), l.name(r.by), k.name, show(r.list), w.value).As("partial-write")
 }

@@ -88,14 +88,14 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 			p := values[v]
 			switch {
 			case p == nil:
-				return history.Refuted([]int{op.Index}, "%s dequeued %v, which no client enqueued", name(op), v)
+				return history.Refuted([]int{op.Index}, "%s dequeued %v, which no client enqueued", name(op), v).As("phantom")
 			case p.tried == 0:
-				return history.Refuted(indices(h, p.in, i), "%s dequeued %v, which %s failed to enqueue", name(op), v, name(&h.Ops[p.in]))
+				return history.Refuted(indices(h, p.in, i), "%s dequeued %v, which %s failed to enqueue", name(op), v, name(&h.Ops[p.in])).As("aborted-read")
 			case op.Before(&h.Ops[p.in]):
-				return history.Refuted(indices(h, p.in, i), "%s dequeued %v before it was enqueued", name(op), v)
+				return history.Refuted(indices(h, p.in, i), "%s dequeued %v before it was enqueued", name(op), v).As("phantom")
 			}
 			if p.came++; p.came > p.tried && !c.Duplicates {
-				return history.Refuted(indices(h, p.out, i), "%s dequeued %v, and so did %s; it was enqueued %s", name(op), v, name(&h.Ops[p.out]), times(p.tried))
+				return history.Refuted(indices(h, p.out, i), "%s dequeued %v, and so did %s; it was enqueued %s", name(op), v, name(&h.Ops[p.out]), times(p.tried)).As("duplicate")
 			}
 			if p.out < 0 {
 				p.out, p.place = i, place
@@ -119,7 +119,7 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 	switch {
 	case lost > vanished && !drained:
 		q, _ := c.View(&h.Ops[first])
-		r = history.Refuted([]int{h.Ops[first].Index}, "%s enqueued %v and was acknowledged, but it was never dequeued%s", name(&h.Ops[first]), q.Value, others(lost-1, "value"))
+		r = history.Refuted([]int{h.Ops[first].Index}, "%s enqueued %v and was acknowledged, but it was never dequeued%s", name(&h.Ops[first]), q.Value, others(lost-1, "value")).As("lost")
 	case c.Ordered && c.disorder(h, order, values, &r):
 	case lost > 0:
 		by := plural(vanished, "dequeue")
@@ -148,7 +148,7 @@ func (c TotalQueue[V]) disorder(h *history.History, order []V, values map[V]*que
 		qa, _ := c.View(&h.Ops[a.in])
 		qb, _ := c.View(&h.Ops[b.in])
 		*r = history.Refuted(indices(h, a.in, b.in, b.out, a.out), "%v was acknowledged before %v was enqueued, and %s dequeued %v before %s dequeued %v",
-			qa.Value, qb.Value, name(&h.Ops[b.out]), qb.Value, name(&h.Ops[a.out]), qa.Value)
+			qa.Value, qb.Value, name(&h.Ops[b.out]), qb.Value, name(&h.Ops[a.out]), qa.Value).As("reordered")
 		return true
 	}
 	// Of the values acknowledged before b was enqueued, late has the dequeue that started last, and deepest has

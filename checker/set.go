@@ -64,11 +64,11 @@ func (c Set[E]) Check(h *history.History) history.Result {
 		i, known := by[e]
 		switch {
 		case !known:
-			return history.Refuted([]int{read.Index}, "the last read, %s, has %v, which no client tried to add", name(read), e)
+			return history.Refuted([]int{read.Index}, "the last read, %s, has %v, which no client tried to add", name(read), e).As("phantom")
 		case h.Ops[i].Outcome == history.Failed:
-			return history.Refuted([]int{h.Ops[i].Index, read.Index}, "the last read, %s, has %v, which %s failed to add", name(read), e, name(&h.Ops[i]))
+			return history.Refuted([]int{h.Ops[i].Index, read.Index}, "the last read, %s, has %v, which %s failed to add", name(read), e, name(&h.Ops[i])).As("aborted-read")
 		case read.Before(&h.Ops[tried[e]]):
-			return history.Refuted([]int{read.Index, h.Ops[tried[e]].Index}, "the last read, %s, has %v, before any client tried to add it", name(read), e)
+			return history.Refuted([]int{read.Index, h.Ops[tried[e]].Index}, "the last read, %s, has %v, before any client tried to add it", name(read), e).As("phantom")
 		case h.Ops[i].Outcome == history.Unknown && !in[e]:
 			recovered++
 		}
@@ -90,7 +90,7 @@ func (c Set[E]) Check(h *history.History) history.Result {
 	case lost > 0:
 		s, _ := c.View(first)
 		r = history.Refuted([]int{first.Index, read.Index}, "%s added %v and was acknowledged, but the last read, %s, does not have it%s",
-			name(first), s.Element, name(read), others(lost-1, "element"))
+			name(first), s.Element, name(read), others(lost-1, "element")).As("lost")
 	case acked < or(c.AtLeast, 1):
 		r = history.Scarce("the history has only %s; the minimum is %d",
 			plural(acked, "acknowledged element"), or(c.AtLeast, 1))

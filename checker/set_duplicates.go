@@ -43,7 +43,7 @@ func (c SetDuplicates[E]) Check(h *history.History) history.Result {
 			}
 			if len(duplicated) == 0 {
 				r = history.Refuted(append(adds[e], read.Index), "%s read the element %v %s, but it was added %s",
-					name(read), e, times(counts[e]), times(len(adds[e])))
+					name(read), e, times(counts[e]), times(len(adds[e]))).As("duplicate")
 			}
 			duplicated[e] = true
 		}

@@ -115,11 +115,12 @@ func (c SetFull[E]) Check(h *history.History) history.Result {
 
 func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) history.Result {
 	stable, lost, stale, never, duplicates := 0, 0, 0, 0, 0
-	var worst history.Result // the first failure of the most severe kind, if any
-	wrong := 0               // the severity of worst
+	var worst history.Result                                                      // the first failure of the most severe kind, if any
+	wrong := 0                                                                    // the severity of worst
+	anomalies := [...]string{1: "stale", 2: "duplicate", 3: "lost", 4: "phantom"} // by severity
 	note := func(bad int, ops []int, format string, args ...any) {
 		if bad > wrong {
-			wrong, worst = bad, history.Refuted(ops, format, args...)
+			wrong, worst = bad, history.Refuted(ops, format, args...).As(anomalies[bad])
 		}
 	}
 	for _, e := range order {

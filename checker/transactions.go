@@ -87,8 +87,9 @@ func (c Isolation) Check(h *history.History) history.Result {
 			committed++
 		}
 	}
-	r := history.Result{Verdict: report.Verdict, Reason: report.Reason, Ops: report.Ops, Evidence: map[string]any{
-		"committed": committed, "anomalies": report.Counts, "holds": report.Holds, "broken": report.Broken}}
+	r := report.Result()
+	r.Evidence = map[string]any{
+		"committed": committed, "anomalies": report.Counts, "holds": report.Holds, "broken": report.Broken}
 	if report.Brief {
 		r.Brief, r.Evidence = true, nil
 	}

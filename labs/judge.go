@@ -137,7 +137,7 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 		}
 		if what := recover(); what != nil {
 			why = strings.Join(strings.Fields(fmt.Sprint(what)), " ")
-			r = history.Refuted(nil, "the nodes sent a reply or event that the checker cannot read: %s", why)
+			r = history.Refuted(nil, "the nodes sent a reply or event that the checker cannot read: %s", why).As("unreadable")
 		}
 	}()
 	r = run.confirmed(g, h)

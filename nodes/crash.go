@@ -25,6 +25,9 @@ func Panicked(what any) string {
 	if b, ok := what.(Breach); ok {
 		return string(b)
 	}
+	if b, ok := what.(*Broken); ok { // like a Breach, with a cause
+		return b.What
+	}
 	text := fmt.Sprintf("%T", what)
 	switch what.(type) {
 	case error, string, fmt.Stringer:

@@ -101,7 +101,7 @@ func (f *findings) sum(c *compiled) Report {
 				worst = a
 			}
 		}
-		r.Ops = worst.Ops
+		r.Ops, r.worst = worst.Ops, worst
 		r.Reason = fmt.Sprintf("%s: %s", worst.Name, worst.Reason)
 		if n := f.counts[bad[0]]; n > 1 {
 			r.Reason += fmt.Sprintf(" (%d such anomalies)", n)

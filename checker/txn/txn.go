@@ -99,6 +99,19 @@ type Report struct {
 	OutOfSteps bool
 
 	cause string // why a requested model is undecided, without its name
+
+	worst Anomaly // the one that Reason describes
+}
+
+// Result converts the report to a checker's result.
+func (r Report) Result() history.Result {
+	result := history.Result{Verdict: r.Verdict, Reason: r.Reason, Ops: r.Ops, Anomaly: r.worst.Name}
+	for _, step := range r.worst.Cycle {
+		if step.Key != "" {
+			result.Keys = append(result.Keys, step.Key)
+		}
+	}
+	return result
 }
 
 // An Anomaly is one example of an isolation anomaly found in the history.

@@ -44,7 +44,7 @@ func (p plan) namingOmissions(guarantees []labs.Guarantee) []labs.Guarantee {
 				}
 				if op := field.neverSent(h); op != nil {
 					return history.Refuted([]int{op.Index}, "%s broke the protocol: no %s has the field %q; the last such request was %s, and the reply was %s",
-						op.Node, field.reply, field.field, text(op.In), text(op.Out))
+						op.Node, field.reply, field.field, text(op.In), text(op.Out)).As("protocol")
 				}
 				return r
 			}}

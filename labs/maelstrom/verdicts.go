@@ -48,9 +48,9 @@ func eachTypeSucceeds() labs.Guarantee {
 				switch op := last[name]; {
 				case ok[name]:
 				case op.Out == nil:
-					return history.Refuted([]int{op.Index}, "no %s request succeeded; %s did not reply to the last one", name, op.Node)
+					return history.Refuted([]int{op.Index}, "no %s request succeeded; %s did not reply to the last one", name, op.Node).As("unserved")
 				default:
-					return history.Refuted([]int{op.Index}, "no %s request succeeded; %s replied to the last one with %s", name, op.Node, text(op.Out))
+					return history.Refuted([]int{op.Index}, "no %s request succeeded; %s replied to the last one with %s", name, op.Node, text(op.Out)).As("unserved")
 				}
 			}
 			if len(last) == 0 {
@@ -75,7 +75,7 @@ func noExtraFields() labs.Guarantee {
 			}
 			for _, reply := range slices.Sorted(maps.Keys(counts.Extra)) {
 				if field := counts.Extra[reply]; field != "" {
-					return history.Refuted(nil, "every %s has a field that the protocol does not have, such as %.40q", reply, field)
+					return history.Refuted(nil, "every %s has a field that the protocol does not have, such as %.40q", reply, field).As("protocol")
 				}
 			}
 			return history.Passed("%s of reply matched the protocol", judging.Count(len(counts.Extra), "type"))
@@ -117,7 +117,7 @@ func notLost(noun string, v view) checker.Checker {
 		case len(lost) > 0:
 			e := lost[0]
 			return history.Refuted([]int{e.known.Index, e.absent.Index}, "%s confirmed %s %s at %.3f s, but the read from %s at %.3f s lacks it (%d lost in all)",
-				e.known.Node, noun, e.value.short(), e.known.Return.Seconds(), e.absent.Node, e.absent.Call.Seconds(), len(lost))
+				e.known.Node, noun, e.value.short(), e.known.Return.Seconds(), e.absent.Node, e.absent.Call.Seconds(), len(lost)).As("lost")
 		case stable == 0:
 			return history.Doubted("no read returned any %s", noun)
 		}

@@ -105,7 +105,11 @@ func (n *node) run() {
 		n.files.disk.Stop()
 		return
 	}
-	panic(nodes.Breach(n.end()))
+	broken := &nodes.Broken{What: n.end()}
+	if n.odd == nil && (n.err == nil || errors.As(n.err, new(*sys.ExitError))) {
+		broken.Cause = n.talker.Cause()
+	}
+	panic(broken)
 }
 
 // end describes how the process exited, or why lab ended it.

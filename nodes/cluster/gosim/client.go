@@ -5,6 +5,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/internal/postmortem"
 )
 
 // A Client is a process on a machine of its own, outside the topology. Only faults of the network affect it.
@@ -60,7 +61,7 @@ func (c *Client) Stack() string {
 	text, _ := c.process.Real.Goroutines() // the next turn reports a process that has failed
 	for block := range strings.SplitSeq(text, "\n\n") {
 		if block = strings.TrimLeft(block, "\n"); strings.HasPrefix(block, "goroutine 1 ") {
-			return parseCrash(block).stack()
+			return postmortem.Parse(block).Stack()
 		}
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/postmortem"
 )
 
 // A Dump is the goroutines of one machine at one moment.
@@ -80,19 +81,19 @@ func parseGoroutine(text string) (g StackGroup, ok bool) {
 		return g, false
 	}
 	g.State, _, _ = strings.Cut(strings.TrimSuffix(state, "]:"), ",")
-	c := parseCrash(text)
-	calls := c.frames
-	if last := len(calls) - 1; last >= 0 && strings.HasPrefix(calls[last].function, "created by ") {
-		calls[last].function, _, _ = strings.Cut(calls[last].function, " in goroutine ")
+	c := postmortem.Parse(text)
+	calls := c.Frames
+	if last := len(calls) - 1; last >= 0 && strings.HasPrefix(calls[last].Function, "created by ") {
+		calls[last].Function, _, _ = strings.Cut(calls[last].Function, " in goroutine ")
 		calls = calls[:last]
 	}
 	if len(calls) > 0 {
-		own := slices.IndexFunc(calls, func(f frame) bool { return !f.standard() })
+		own := slices.IndexFunc(calls, func(f postmortem.Frame) bool { return !f.Standard() })
 		if own < 0 {
 			own = len(calls) - 1
 		}
-		g.Function, g.Line = calls[own].function, path.Base(calls[own].line)
+		g.Function, g.Line = calls[own].Function, path.Base(calls[own].Line)
 	}
-	g.Stack = c.stack()
+	g.Stack = c.Stack()
 	return g, true
 }

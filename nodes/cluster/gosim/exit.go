@@ -6,6 +6,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/internal/postmortem"
 )
 
 // An Exit describes the end of a program.
@@ -43,7 +44,7 @@ func (c *Cluster) reportUnsupported(id nodes.ID, what string) {
 
 // exited handles the end of a service's program that no fault has killed.
 func (c *Cluster) exited(m *machine, e kernel.Exit) {
-	if e.Cause == kernel.Panicked && parseCrash(e.Output).outOfMemory() {
+	if e.Cause == kernel.Panicked && postmortem.Parse(e.Output).OutOfMemory() {
 		e.Cause = kernel.NoMemory
 	}
 	id, exit := m.member.ID, describeExit(m.service.Program, e)
@@ -60,6 +61,7 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 		c.log(id, "lab: "+exit.Why)
 		c.errors = append(c.errors, &nodes.Broken{
 			Node: id, At: c.Now(), What: exit.Why, Stack: exit.Stack, RuntimeLimit: e.Cause != kernel.Panicked,
+			Cause: postmortem.Parse(e.Output).Cause(),
 		})
 	}
 	if e.Cause == kernel.Spinning { // the other services often have the same loop, and each would take as long
@@ -75,11 +77,11 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 
 func describeExit(p Program, e kernel.Exit) Exit {
 	exit := Exit{Status: e.Status, Crashed: e.Cause != kernel.Exited && e.Cause != kernel.Signaled}
-	crash := parseCrash(e.Output)
-	exit.Stack = crash.stack()
-	switch place := crash.place(); e.Cause {
+	crash := postmortem.Parse(e.Output)
+	exit.Stack = crash.Stack()
+	switch place := crash.Place(); e.Cause {
 	case kernel.Panicked:
-		exit.Why = crash.message + place
+		exit.Why = crash.Message + place
 	case kernel.OutOfMemory:
 		// Unlike a cgroup, the limit counts pages that were never touched, so exceeding it does not prove a bug.
 		exit.Why = fmt.Sprintf("its heap exceeded the limit of %d MiB%s; unless that is a leak, raise mem_limit",

@@ -113,6 +113,6 @@ func (c *NodeCluster) watchCall(t Trigger, step nodes.Write) {
 func (c *NodeCluster) exitedByItself(id nodes.ID, exit Exit) {
 	if !exit.Crashed && !c.services[id].diskFaulted {
 		what := c.nodes[id].talker.Ended(fmt.Sprintf("exited unexpectedly with status %d", exit.Status), "")
-		c.errors = append(c.errors, &nodes.Broken{Node: id, At: c.Now(), What: what})
+		c.errors = append(c.errors, &nodes.Broken{Node: id, At: c.Now(), What: what, Cause: c.nodes[id].talker.Cause()})
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/host"
+	"faultlab/nodes/internal/postmortem"
 	"faultlab/nodes/wire"
 )
 
@@ -439,6 +440,13 @@ const keptErr = 64 // lines of standard error that are searched for a crash mess
 
 func (k *child) log(line string) {
 	k.c.Arrive(func() { k.c.spec.Observer.Log(k.c.Now(), k.m.id, line) })
+}
+
+// cause returns nodes.Broken.Cause for a process that has ended. crash is the message of a built-in node's panic, if any.
+func (k *child) cause(crash string) string {
+	k.errMu.Lock()
+	defer k.errMu.Unlock()
+	return postmortem.Cause(crash + "\n" + strings.Join(k.last, "\n"))
 }
 
 // stderrText returns the last lines of the process's standard error.

@@ -249,7 +249,7 @@ func (m *member) ended(k *child) {
 	}
 	what := fmt.Sprintf("exited unexpectedly with %s", k.exit)
 	if crash, _ := host.LastWords(k.stderrText()); m.c.own && crash != "" {
-		m.broke(crash)
+		m.stop(nodes.Broken{What: crash, Cause: k.cause(crash)})
 		return
 	}
 	if !m.ready {
@@ -258,7 +258,8 @@ func (m *member) ended(k *child) {
 			what += " (it has no #! line, so " + shell + " ran it)"
 		}
 	}
-	m.broke(what + "; a node is expected to run until it is killed" + m.lastWords())
+	what += "; a node is expected to run until it is killed" + m.lastWords()
+	m.stop(nodes.Broken{What: what, Cause: k.cause("")})
 }
 
 // lastWords returns the end of the process's standard error, as a clause to append to a sentence.

@@ -12,12 +12,14 @@ import (
 	"maps"
 	"math/bits"
 	"math/rand/v2"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/postmortem"
 	"faultlab/nodes/wire"
 )
 
@@ -261,6 +263,13 @@ func (c *Cluster) loop(until int64) (broken *nodes.Broken) {
 		}
 		c.cur = nil
 		broken = &nodes.Broken{Node: m.id, At: c.Now(), What: nodes.Panicked(what)}
+		switch what := what.(type) {
+		case nodes.Breach:
+		case *nodes.Broken:
+			broken.Cause = what.Cause
+		default:
+			broken.Cause = postmortem.Cause(broken.What + "\n" + string(debug.Stack()))
+		}
 		if !c.killed {
 			m.die("panicked")
 		}

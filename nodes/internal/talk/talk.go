@@ -14,6 +14,7 @@ import (
 	"faultlab/nodes"
 	"faultlab/nodes/host"
 	"faultlab/nodes/internal/envelope"
+	"faultlab/nodes/internal/postmortem"
 	"faultlab/nodes/wire"
 )
 
@@ -98,6 +99,7 @@ type Talker struct {
 	lines, bytes int    // that the program has written since second
 	second       time.Duration
 	last         []string // of standard error
+	stderr       []string // more lines than last, with their indentation
 }
 
 // Start queues the "init" message in t.Input.
@@ -296,13 +298,18 @@ func (t *Talker) greeted(m wire.Message, text []byte) error {
 // Remember saves a line of standard error, to be quoted in failure messages. It returns the saved part, which may be
 // empty.
 func (t *Talker) Remember(line []byte) []byte {
-	if line = bytes.TrimSpace(line[:min(len(line), MaxLogLine)]); len(line) > 0 {
+	line = line[:min(len(line), MaxLogLine)]
+	t.stderr = append(t.stderr[max(0, len(t.stderr)-postmortem.Lines):], string(bytes.TrimRight(line, "\r\n")))
+	if line = bytes.TrimSpace(line); len(line) > 0 {
 		if t.last = append(t.last, string(line)); len(t.last) > lastMax {
 			t.last = t.last[1:]
 		}
 	}
 	return line
 }
+
+// Cause returns nodes.Broken.Cause for a process that has ended.
+func (t *Talker) Cause() string { return postmortem.Cause(strings.Join(t.stderr, "\n")) }
 
 // LastWords returns the last lines of standard error, as a clause to append to a failure message.
 func (t *Talker) LastWords() string {

@@ -252,6 +252,6 @@ func (a audit) lost(h *history.History, n int, missing []change, evidence []int,
 			detail += ", " + first.Fault
 		}
 	}
-	a.result = history.Refuted(evidence, "%s writes %s lost; %s", a.losses, verb, detail)
+	a.result = history.Refuted(evidence, "%s writes %s lost; %s", a.losses, verb, detail).As("lost")
 	return a
 }

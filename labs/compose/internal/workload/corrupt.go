@@ -68,7 +68,7 @@ func uncorrupted(c checker.Checker) checker.Checker {
 					when += ", " + fault
 				}
 				return history.Refuted([]int{op.Index}, "corrupt data: %s, although its earlier values were valid; "+
-					"%s answered (#%d) at %s", e.Text, op.Node, op.Index, when)
+					"%s answered (#%d) at %s", e.Text, op.Node, op.Index, when).As("corrupt")
 			}
 		}
 		return c.Check(h)

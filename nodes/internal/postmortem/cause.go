@@ -1,0 +1,72 @@
+package postmortem
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Lines is the number of a program's last lines that a runtime should keep for [Cause].
+const Lines = 128
+
+// maxWords is the number of a message's words that a cause keeps.
+const maxWords = 8
+
+var (
+	// closure matches the compiler's suffix for an anonymous function. Its number changes when another is added.
+	closure     = regexp.MustCompile(`(\.(func|gowrap|deferwrap)|-range)\d.*`)
+	pythonFrame = regexp.MustCompile(`(?m)^\s*File ".*", line \d+, in (\S+)$`)
+	// trailer matches the lines that Rust, Node.js, Java and go run print after the message of a crash.
+	trailer = regexp.MustCompile(`^\s*($|at |note: run with|Node\.js v|\.\.\. \d+ more|exit status \d)`)
+	// logMessage matches the message of a log line in JSON or logfmt.
+	logMessage = regexp.MustCompile(`\b(?:msg|message)(?:": ?|=)"((?:[^"\\]|\\.)*)"`)
+	// variable matches quoted and bracketed values, colour codes, and the names in a date.
+	variable = regexp.MustCompile(`\x1b\[[0-9;]*m|"[^"]*"|\B'[^']*'|\[.*?\]+|\{.*\}|\(.*?\)+|` +
+		`\b(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|Mon|Tue|Wed|Thu|Fri|Sat|Sun)\b`)
+)
+
+// Cause returns nodes.Broken.Cause for a program that ended after this output. For a Go panic or a Python exception, that
+// is the function and the message. Otherwise it is "exit" and the last line.
+func Cause(output string) string {
+	if c := Parse(output); len(c.Frames) > 0 {
+		return c.Cause()
+	}
+	lines := slices.DeleteFunc(strings.Split(output, "\n"), trailer.MatchString)
+	if len(lines) == 0 {
+		return "exit"
+	}
+	place := "exit"
+	const afterFrame = 4 // the frame, its source line, a marker, and the exception
+	for _, m := range pythonFrame.FindAllStringSubmatch(strings.Join(lines[max(0, len(lines)-afterFrame):], "\n"), -1) {
+		place = m[1]
+	}
+	last := lines[len(lines)-1]
+	if m := logMessage.FindStringSubmatch(last); m != nil {
+		last = m[1]
+	}
+	return describe(place, last)
+}
+
+// Cause returns nodes.Broken.Cause for the crash.
+func (c Crash) Cause() string {
+	place := "panic"
+	if len(c.Frames) > 0 {
+		place = closure.ReplaceAllString(path.Base(c.origin().Function), "")
+	}
+	return describe(place, strings.TrimPrefix(strings.TrimPrefix(c.Message, "panic: "), "runtime error: "))
+}
+
+// describe joins a place with the first words of a message, without the values that differ between runs.
+func describe(place, message string) string {
+	var words []string
+	for _, word := range strings.Fields(variable.ReplaceAllString(message, " ")) {
+		word = strings.Trim(word, ".,:;!")
+		isValue := strings.ContainsAny(word, "0123456789/=") || !strings.ContainsFunc(word, unicode.IsLetter)
+		if !isValue && len(words) < maxWords {
+			words = append(words, strings.ToValidUTF8(word, ""))
+		}
+	}
+	return strings.TrimSuffix(place+": "+strings.Join(words, " "), ": ")
+}
