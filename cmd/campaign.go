@@ -14,6 +14,7 @@ import (
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -24,6 +25,8 @@ import (
 // interrupted.
 func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFlags, st store.Store) error {
 	switch {
+	case f.compose != nil:
+		return usage.Errorf("--workers does not apply to a compose file: split the seeds with --part")
 	case o.Real:
 		return usage.Errorf("--workers cannot be used with --on %s: campaigns run only in the simulator", o.On)
 	case len(o.Program) > 0:
@@ -43,16 +46,16 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 	if err != nil {
 		return usage.Errorf("%w", err)
 	}
-	run := f.sharedOptions(c, lab, o)
+	run := f.sharedOptions(lab, o)
 	text, err := run.Encode(nil)
 	if err != nil {
 		return err
 	}
 	command := a.commandOf(lab, f)
 	now := &campaign.Campaign{
-		Format: labs.Format, ID: lab.Name + "-" + strings.ToLower(rand.Text()[:12]), Lab: lab.Name, On: f.on,
-		Nemesis: strings.Join(o.Nemesis, ","), Nodes: len(topology.Members), Bug: o.Bug, Seed: f.seed, Seeds: f.seeds,
-		Portion: min(max(1, f.seeds/32), 64), Command: command + " --workers " + shellQuote(campaign.Redact(f.workers)),
+		Format: labs.Format, ID: lab.Name + "-" + strings.ToLower(rand.Text()[:12]), Lab: lab.Name, On: f.On,
+		Nemesis: strings.Join(o.Nemesis, ","), Nodes: len(topology.Members), Bug: o.Bug, Seed: f.Seed, Seeds: f.Seeds,
+		Portion: min(max(1, f.Seeds/32), 64), Command: command + " --workers " + shellQuote(campaign.Redact(f.workers)),
 		Build: st.Build, Started: st.Started.UTC().Truncate(time.Second), Groups: []labs.Group{},
 	}
 	conn, err := campaign.Connect(f.workers, "lab run "+lab.Name, nil)
@@ -116,22 +119,15 @@ func (a *app) showCampaign(c *campaign.Campaign, dir string, out *output.Writer)
 }
 
 // sharedOptions returns the options that all runs of a campaign share, as a regression without a seed.
-func (f runFlags) sharedOptions(c *cobra.Command, lab labs.Lab, o labs.Options) *regression.File {
+func (f runFlags) sharedOptions(lab labs.Lab, o labs.Options) *regression.File {
 	r := &regression.File{Format: labs.Format, Lab: lab.Name}
-	if f.plan != "" {
-		r.Faults = &o.Plan
+	if f.Plan != "" {
+		r.Faults, f.Nemesis = &o.Plan, nil
 	}
-	for _, flag := range regressionFlags {
-		if is := c.Flags().Lookup(flag); is.Changed && flag != "seed" && flag != "seeds" && flag != "vary" {
-			r.AddFlag(flag, strings.Trim(is.Value.String(), "[]"))
-		}
+	if f.Check == nil { // a regression without check would select all
+		f.Check = []string{labs.CheckDefault}
 	}
-	if f.check == nil { // a regression without check would select all
-		r.AddFlag("check", labs.CheckDefault)
-	}
-	if !c.Flags().Changed("knobs") && len(lab.System.Knobs) > 0 { // a regression would default to no random knobs
-		r.AddFlag("knobs", labs.KnobsAuto)
-	}
+	r.AddFlags(f.Flags(runspec.Range | runspec.Local))
 	return r
 }
 

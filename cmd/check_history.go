@@ -19,6 +19,7 @@ import (
 	"faultlab/checker/txn"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -74,7 +75,7 @@ func (q *historyFlags) flags(c *cobra.Command) {
 	f.StringVar(&q.pictures, "pictures", "",
 		"write pictures of failures into this `folder`: .dot and .svg for cycles, HTML for linearizability")
 	q.limits.flags(c)
-	porcupineFlag(c, &q.porcupineAll)
+	c.Flags().BoolVar(&q.porcupineAll, "porcupine-all", false, runspec.PorcupineHelp)
 	words := func(list []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return cobra.FixedCompletions(list, cobra.ShellCompDirectiveNoFileComp)
 	}

@@ -176,7 +176,7 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		if wrong := (*pflag.InvalidValueError)(nil); errors.As(err, &wrong) {
 			return usage.Errorf("--%s %s: expected %s",
-				wrong.GetFlag().Name, wrong.GetValue(), describeType(wrong.GetFlag().Value.Type()))
+				wrong.GetFlag().Name, wrong.GetValue(), usage.Expected(wrong.GetFlag().Value.Type()))
 		}
 		if unset := (*pflag.NotExistError)(nil); errors.As(err, &unset) {
 			var names []string
@@ -206,25 +206,6 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 func (a *app) verbatim(c *cobra.Command) *cobra.Command {
 	c.PersistentPreRun = func(*cobra.Command, []string) { a.out, a.err = escape.Raw(a.out), escape.Raw(a.err) }
 	return c
-}
-
-// describeType describes the values that a flag of the given type accepts.
-func describeType(kind string) string {
-	switch kind {
-	case "uint64":
-		return "a whole number, 0 or more"
-	case "int":
-		return "a whole number"
-	case "float64":
-		return "a number"
-	case "duration":
-		return "a duration such as 90s or 2m"
-	case "bool":
-		return "true or false"
-	case "size":
-		return "a size such as 512MiB or 2GiB"
-	}
-	return "a " + kind
 }
 
 // atMost returns a validator that accepts at most n positional arguments. Its error message is one sentence.

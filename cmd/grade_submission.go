@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/grade"
@@ -168,21 +169,16 @@ func chooseRuntime(command []string, cell *process.Cell) (p grade.Program, why s
 func (m *grader) repeatCommand(b *grade.Build, o labs.Options, seeds int) string {
 	a := *m.app
 	a.name = a.program()
-	f := runFlags{
-		nemesis: o.Nemesis, on: o.On, bin: b.Program[0], args: b.Program[1:], seed: o.Seed, seeds: seeds, time: o.Time,
-		calm: o.Calm, rate: o.Rate,
-		clients: o.Clients, nodes: o.Nodes, consistency: o.Consistency, diskModel: o.DiskModel,
-	}
-	if o.Availability > 0 {
-		f.availability = fmt.Sprint(o.Availability)
-	}
-	if len(o.Check) > 0 && hasImplementationChecks(m.lab, o) { // otherwise the default selects the same
-		f.check = o.Check
+	f := runFlags{Spec: runspec.Of(m.lab, o)}
+	f.Bin, f.Args = b.Program[0], b.Program[1:]
+	f.Seeds = seeds
+	if !hasImplementationChecks(m.lab, o) { // the default selects the same
+		f.Check = nil
 	}
 	if len(o.Plan) > 0 {
-		f.plan = "plan.yaml"
+		f.Plan = "plan.yaml"
 	} else if o.Plan != nil {
-		f.nemesis = []string{"none"}
+		f.Nemesis = []string{"none"}
 	}
 	return a.commandOf(m.lab, f)
 }

@@ -15,6 +15,7 @@ import (
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -153,7 +154,7 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 func (f *regressFlags) overridesFor(r *regressionRun, overrides map[string]string) map[string]string {
 	if len(r.Compose) > 0 && len(f.set) > 0 {
 		overrides = maps.Clone(overrides)
-		overrides["set"] = joinSettings(f.set)
+		overrides["set"] = runspec.Join(f.set)
 	}
 	return overrides
 }
@@ -209,7 +210,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		r.system.progress.label(name)
 		defer r.system.progress.clear()
 		r.system.progress.above(func() {
-			out.Say(fmt.Sprintf("%s: at most %s on real containers", name, phrase.Count(f.seeds, "run")))
+			out.Say(fmt.Sprintf("%s: at most %s on real containers", name, phrase.Count(f.Seeds, "run")))
 		})
 	}
 	st.OmitDisks = lab.Traits(o).Kernel
@@ -239,7 +240,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		return st.Save(run, lab)
 	}
 	o.Brief = true
-	set, err := labs.DoSet(ctx, lab, o, f.seeds, keep, first.Prune)
+	set, err := labs.DoSet(ctx, lab, o, f.Seeds, keep, first.Prune)
 	if err != nil {
 		return t, abortedError(st, lab, fmt.Errorf("%s: %w", name, err))
 	}

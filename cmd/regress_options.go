@@ -1,13 +1,15 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
-	"github.com/spf13/cobra"
+	"go.yaml.in/yaml/v3"
 
 	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 )
@@ -18,43 +20,71 @@ type regressionRun struct {
 	system *composeSystem // of the file's compose files, once they are loaded
 }
 
-// regressionFlags are the flags of lab run that a regression may have, in the order in which they are written.
-var regressionFlags = []string{
-	"seed", "seeds", "time", "calm", "rate", "clients", "nodes", "on", "bin", "image", "set", "knobs", "bug", "nemesis",
-	"vary", "beyond", "consistency", "availability", "disk-model", "check", "workload", "timeout", "profile",
+// newRegression returns the regression that reproduces a failed run.
+func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
+	o := run.Again()
+	named := *run
+	named.Schedule = run.Named()
+	faults := named.Plan(lab)
+	r := &regression.File{Format: labs.Format, Lab: run.Lab, Broke: dateAndVersion(), Faults: &faults}
+	if run.Variant != nil {
+		if err := yaml.Unmarshal(run.Variant, &r.Test); err != nil {
+			return nil, err
+		}
+	}
+	if all := run.Violations(); len(all) > 0 {
+		r.Guarantee = all[0].ID + " " + all[0].Name
+	}
+	s, t := runspec.Of(lab, o), lab.Traits(o)
+	s.Nemesis, s.Vary = nil, nil // Faults has their result
+	s.PorcupineAll = false
+	if lab.Job != nil {
+		s.Rate = 0
+	}
+	if runsCommand(lab) {
+		s.Clients = 0
+	}
+	switch {
+	case t.Services:
+		s.Nodes, r.Args = 0, s.Args
+	case t.Stdio:
+		s.On, s.Bin = "", relativePath(s.Bin)
+		for _, arg := range s.Args {
+			r.Args = append(r.Args, relativePath(arg))
+		}
+	default:
+		omit(&s.On, onSim)
+	}
+	if len(s.Check) == 0 && t.Foreign { // a file without check counts every check
+		s.Check = []string{labs.CheckGuarantees}
+	} else if !t.Services && slices.Equal(s.Check, []string{labs.CheckAll}) {
+		s.Check = nil
+	}
+	r.AddFlag("seed", fmt.Sprint(s.Seed))
+	r.AddFlags(s.Flags(runspec.Range))
+	return r, nil
 }
 
 // flags returns the flags of lab run that the file gives. The flags in overrides take precedence.
-func (r *regressionRun) flags(a *app, overrides map[string]string) (*cobra.Command, *runFlags, error) {
-	c, f := &cobra.Command{}, &runFlags{args: r.Args}
-	f.flags(a, c)
-	set := func(flag, value string) error {
-		if flag == hostAccessFlag {
-			return usage.Errorf("run: a file cannot grant host access; give --%s to lab regress", hostAccessFlag)
-		}
-		if !slices.Contains(regressionFlags, flag) {
-			return usage.Errorf("run: %s", usage.Unknown("flag", flag, regressionFlags))
-		}
-		if err := c.Flags().Set(flag, value); err != nil {
-			return usage.Errorf("run: %s: expected %s, not %q",
-				flag, describeType(c.Flags().Lookup(flag).Value.Type()), value)
-		}
-		return nil
-	}
+func (r *regressionRun) flags(overrides map[string]string) (f runFlags, err error) {
+	f = runFlags{Spec: runspec.Default(), compose: r.system}
+	f.Args = r.Args
+	f.Knobs = labs.KnobsDefault // a file names all of its knobs, and files from before there were knobs have none
 	for flag, value := range r.Flags() {
-		if _, overruled := overrides[flag]; overruled && flag != "set" { // a value of --set replaces only its own name
-			continue
+		if flag == hostAccessFlag {
+			return f, usage.Errorf("run: a file cannot grant host access; give --%s to lab regress", hostAccessFlag)
 		}
-		if err := set(flag, value); err != nil {
-			return nil, nil, err
+		if _, overruled := overrides[flag]; !overruled || flag == "set" { // a value of --set replaces only its own name
+			err = cmp.Or(err, f.Parse(flag, value))
 		}
 	}
 	for flag, value := range overrides {
-		if err := set(flag, value); err != nil {
-			return nil, nil, err
-		}
+		err = cmp.Or(err, f.Parse(flag, value))
 	}
-	return c, f, nil
+	if err != nil {
+		return f, usage.Errorf("run: %w", err)
+	}
+	return f, nil
 }
 
 // options returns the lab and options that lab run would derive from the file, with the overrides applied. A compose
@@ -74,29 +104,20 @@ func (r *regressionRun) options(a *app, name string,
 			return fail(err)
 		}
 	}
-	c, flags, err := r.flags(a, overrides)
-	if err != nil {
+	if f, err = r.flags(overrides); err != nil {
 		return fail(err)
 	}
-	f = *flags
-	if f.compose.system = r.system; r.system != nil {
-		f.on = r.system.runtime()
-		if !c.Flags().Changed("time") {
-			f.time = defaultTime(lab)
-		}
+	if !f.Given("time") {
+		f.Time = defaultTime(lab)
 	}
-	f.chooseRuntime(c)
-	if o, err = f.options(c, lab); err != nil {
+	if o, err = f.options(lab); err != nil {
 		return fail(err)
 	}
 	if o.Check == nil && r.system == nil { // as in the versions without tiers, whose files keep their verdicts
 		o.Check = []string{labs.CheckAll}
 	}
-	if !c.Flags().Changed("knobs") { // a file names all of its knobs, and files from before there were knobs have none
-		o.Knobs = labs.KnobsDefault
-	}
 	if r.Faults != nil {
-		if c.Flags().Changed("nemesis") || c.Flags().Changed("vary") {
+		if f.Given("nemesis") || f.Given("vary") {
 			return fail(usage.Errorf("faults cannot be combined with the flags nemesis and vary, which generate faults"))
 		}
 		o.Nemesis, o.Plan = []string{"plan"}, *r.Faults
@@ -111,15 +132,15 @@ func (r *regressionRun) loadCompose(ctx context.Context, a *app, name string, ov
 	if err := permitCommand("the regression", r.Args, f.hostAccess); err != nil {
 		return err
 	}
-	c, flags, err := r.flags(a, overrides)
+	flags, err := r.flags(overrides)
 	if err != nil {
 		return err
 	}
-	flags.compose.files = r.ComposePaths(name)
-	flags.compose.workload = regression.ResolveWorkload(name, flags.compose.workload)
-	flags.compose.hostAccess, flags.output.Quiet = f.hostAccess, f.output.Quiet
-	_, err = a.composeLab(ctx, c, flags)
-	r.system = flags.compose.system
+	flags.Files = r.ComposePaths(name)
+	flags.Workload = regression.ResolveWorkload(name, flags.Workload)
+	flags.HostAccess, flags.output.Quiet = f.hostAccess, f.output.Quiet
+	_, err = a.composeLab(ctx, &flags)
+	r.system = flags.compose
 	return err
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
@@ -260,7 +261,7 @@ func (r *replay) showStop(s *stop, trace string, out *output.Writer, p *terminal
 
 // overrideSettingsFlag adds --set to a command that runs a saved run or a regression again.
 func overrideSettingsFlag(c *cobra.Command, words *[]string) {
-	c.Flags().Var(settingsFlag{words}, "set", "for a compose file: `NAME=VALUE`, which changes or adds to the saved values")
+	c.Flags().Var((*runspec.List)(words), "set", "for a compose file: `NAME=VALUE`, which changes or adds to the saved values")
 }
 
 // changeSettings applies the values of --set to the saved run of a compose file.

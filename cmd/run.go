@@ -6,13 +6,13 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -23,7 +23,7 @@ import (
 const defaultStore = "store"
 
 func (a *app) runCommand() *cobra.Command {
-	var f runFlags
+	f := runFlags{Spec: runspec.Default()}
 	c := &cobra.Command{
 		Use:   "run LAB | run COMPOSE-FILE...",
 		Short: "Run a lab or a compose file, inject faults, and check its guarantees",
@@ -84,6 +84,9 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 				return usage.Errorf("lab run -- %s: name the lab before --; "+
 					"the words after -- are arguments for the --bin program", strings.Join(args, " "))
 			}
+			if c.Flags().Changed("for") && f.during < time.Second {
+				return usage.Errorf("--for %s: it must be at least 1s", f.during)
+			}
 			lab, err := a.labToRun(c, args, &f)
 			if err != nil {
 				return err
@@ -91,10 +94,9 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 			return a.doRun(c, lab, f)
 		},
 	}
-	f.flags(a, c)
 	flags := c.Flags()
+	f.Bind(flags)
 	stageFlag(c, &f.stage)
-	flags.StringVar(&f.plan, "plan", "", "inject the faults in this `file` (YAML or JSON) instead of random ones")
 	flags.BoolVar(&f.print, "print-plan", false, "print the faults as a plan in YAML, and run nothing")
 	flags.DurationVar(&f.during, "for", 0,
 		"run seeds for this `time`, and let each run finish; without --seed, continue as with --seed next")
@@ -108,7 +110,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 	flags.StringVar(&f.keep, "keep", "failed", "with --seeds or --for, the `runs` to save: "+
 		"failed (all that did not pass), first (the first for each violated or unknown guarantee), or all")
 	verboseOutputFlags(c, &f.output)
-	c.RegisterFlagCompletionFunc("keep", cobra.FixedCompletions(keepModes, cobra.ShellCompDirectiveNoFileComp))
+	a.completeRunFlags(c)
 	return c
 }
 
@@ -118,16 +120,16 @@ func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, 
 		if c.Flags().Changed("stage") {
 			return labs.Lab{}, usage.Errorf("--stage is for the course projects; a compose file has no stages")
 		}
-		f.compose.files = args
+		f.Files = args
 		if dash := c.ArgsLenAtDash(); dash == len(args) {
 			return labs.Lab{}, usage.Errorf("no command follows --")
 		} else if dash > 0 {
-			f.compose.files, f.args = args[:dash], args[dash:]
+			f.Files, f.Args = args[:dash], args[dash:]
 		}
-		if why := splitListHint(c); why != "" && len(f.compose.files) > 1 {
-			return labs.Lab{}, usage.Errorf("%q is one argument too many%s", f.compose.files[1], why)
+		if why := splitListHint(c); why != "" && len(f.Files) > 1 {
+			return labs.Lab{}, usage.Errorf("%q is one argument too many%s", f.Files[1], why)
 		}
-		return a.composeLab(c.Context(), c, f)
+		return a.composeLab(c.Context(), f)
 	}
 	lab, err := a.lab(args[0])
 	if err != nil {
@@ -142,17 +144,13 @@ func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, 
 	if err := a.checkStageProgram(lab, *f); err != nil {
 		return lab, err
 	}
-	f.args = args[1:]
-	if lab.System.Server != nil && !c.Flags().Changed("on") {
-		f.on = "docker"
-	}
-	f.chooseRuntime(c)
+	f.Args = args[1:]
 	return lab, nil
 }
 
 func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	var o labs.Options
-	if err := interruptible(c.Context(), func() (err error) { o, err = f.options(c, lab); return err }); err != nil {
+	if err := interruptible(c.Context(), func() (err error) { o, err = f.options(lab); return err }); err != nil {
 		return err
 	}
 	if f.test != nil {
@@ -164,19 +162,14 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 		return err
 	}
 	if f.print {
-		return a.printPlan(c.Context(), lab, o, f.seeds)
+		return a.printPlan(c.Context(), lab, o, f.Seeds)
 	}
 	if err := f.output.Open(a.out, a.screen); err != nil {
 		return err
 	}
 	defer f.output.Discard()
 	st := store.Store{Dir: f.store, Started: time.Now(), Command: func(seed uint64, vary ...uint64) string {
-		f := f
-		f.seed, f.seeds, f.during, f.vary = seed, 1, 0, nil
-		for _, v := range vary {
-			f.vary = append(f.vary, strconv.FormatUint(v, 10))
-		}
-		return a.commandOf(lab, f)
+		return a.commandOf(lab, f.single(seed, vary))
 	}}
 	if err := st.Open(lab.Name); err != nil {
 		return err
@@ -185,23 +178,23 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 		return err
 	}
 	var known store.Covered
-	if f.next || f.during > 0 {
+	if f.Next || f.during > 0 {
 		if known, err = st.Covered(lab.Name); err != nil {
 			return err
 		}
 	}
-	f.seed = f.firstSeed(known, c.Flags().Changed("seed"))
+	f.Seed = f.firstSeed(known)
 	if f.part != "" {
 		if err := f.selectPart(); err != nil {
 			return err
 		}
 	}
-	o.Seed = f.seed
+	o.Seed = f.Seed
 	var ignored []string
 	if err := interruptible(c.Context(), func() (err error) { ignored, err = preflight(lab, o); return err }); err != nil {
 		return err
 	}
-	many := f.seeds > 1 || f.during > 0 || f.part != ""
+	many := f.Seeds > 1 || f.during > 0 || f.part != ""
 	for _, why := range ignored {
 		if many || f.workers != "" { // a single run prints them with its result
 			fmt.Fprintf(a.err, "lab: skipped with seed %d: %s\n", o.Seed, why)

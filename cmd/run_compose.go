@@ -2,7 +2,6 @@ package cmd
 
 import (
 	"context"
-	"encoding/csv"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -26,39 +26,6 @@ const (
 	maxTimeout     = 10 * time.Minute
 )
 
-// composeFlags are the flags of lab run that only a compose file takes.
-type composeFlags struct {
-	files      []string // as they were typed; nil for a built-in lab
-	workload   string
-	timeout    time.Duration
-	profiles   []string
-	hostAccess bool
-
-	namesRuntime bool // --on was given
-
-	system *composeSystem // nil until the files are loaded
-}
-
-func (f *composeFlags) flags(c *cobra.Command) {
-	c.Flags().StringVar(&f.workload, "workload", "",
-		"for a compose file: the `name` of a workload, or a .star file (default: x-lab.workload)")
-	c.Flags().DurationVar(&f.timeout, "timeout", 0,
-		"for a compose file: the `time` after which an operation's outcome is unknown (default: x-lab.timeout, or 2s)")
-	c.Flags().StringSliceVar(&f.profiles, "profile", nil, "for a compose file: also start the services of these `profiles`")
-	c.Flags().BoolVar(&f.hostAccess, hostAccessFlag, false,
-		"for a compose file: permit privileged containers, host networking and the Docker socket")
-}
-
-// refuse returns an error if a flag that applies only to compose files was given for a built-in lab.
-func (composeFlags) refuse(c *cobra.Command, lab labs.Lab) error {
-	for _, name := range []string{"workload", "timeout", "profile", hostAccessFlag} {
-		if c.Flags().Changed(name) {
-			return usage.Errorf("--%s applies only to a compose file, and %s is a built-in lab", name, lab.Name)
-		}
-	}
-	return nil
-}
-
 // notForCompose has the flags of lab run that a compose file does not take, with the reason.
 var notForCompose = []struct{ flag, why string }{
 	{"nodes", "the file's services are the nodes; add services or set deploy.replicas"},
@@ -66,7 +33,6 @@ var notForCompose = []struct{ flag, why string }{
 	{"bin", "each service names its own image and command"},
 	{"image", "each service names its own image; write image: ${IMAGE} and give --set IMAGE=NAME"},
 	{"knobs", "only the built-in designs have knobs; --set gives values to the file's variables"},
-	{"workers", "workers do not have your files; split the seeds with --part, and add them up with lab summary"},
 }
 
 // isCompose reports whether the first argument of lab run is a path, even a mistyped one. A lab's name or a URL is not.
@@ -94,57 +60,55 @@ func composeFolders() (folders []string) {
 }
 
 // composeLab checks the flags of a run of compose files, loads the files, and returns their lab.
-func (a *app) composeLab(ctx context.Context, c *cobra.Command, f *runFlags) (labs.Lab, error) {
+func (a *app) composeLab(ctx context.Context, f *runFlags) (labs.Lab, error) {
 	for _, not := range notForCompose {
-		if c.Flags().Changed(not.flag) {
+		if f.Given(not.flag) {
 			return labs.Lab{}, usage.Errorf("--%s does not apply to a compose file: %s", not.flag, not.why)
 		}
 	}
-	if c.Flags().Changed("on") && f.on != onDocker && f.on != onSim {
-		return labs.Lab{}, usage.Errorf("--on %s: a compose file runs on docker or on sim", f.on)
+	if f.Given("on") && f.On != onDocker && f.On != onSim {
+		return labs.Lab{}, usage.Errorf("--on %s: a compose file runs on docker or on sim", f.On)
 	}
-	o, err := f.compose.options(c, f.set)
+	o, err := composeOptions(f.Spec)
 	if err != nil {
 		return labs.Lab{}, err
 	}
-	if err := f.forCommand(c); err != nil {
+	if err := f.forCommand(); err != nil {
 		return labs.Lab{}, err
 	}
-	o.Clients, o.Command = max(f.clients, 0), f.args
+	o.Clients, o.Command = max(f.Clients, 0), f.Args
 	o.PlanOnly = f.print
-	o.Automatic = !c.Flags().Changed("on")
-	o.Simulated = !o.Automatic && f.on == onSim
-	f.compose.namesRuntime = !o.Automatic
-	if f.compose.system, err = a.loadCompose(ctx, f.compose.files, o, f.output.Quiet); err != nil {
+	o.Automatic = !f.Given("on")
+	o.Simulated = !o.Automatic && f.On == onSim
+	if f.compose, err = a.loadCompose(ctx, f.Files, o, f.output.Quiet); err != nil {
 		return labs.Lab{}, err
 	}
-	f.on = f.compose.system.runtime()
-	return f.compose.system.Lab(), nil
+	return f.compose.Lab(), nil
 }
 
-// options validates the flags, and combines them with the values of --set into the options for loading a compose file.
-func (f composeFlags) options(c *cobra.Command, set []string) (o compose.Options, err error) {
-	if t := f.timeout; c.Flags().Changed("timeout") && (t < time.Millisecond || t > maxTimeout) {
+// composeOptions validates the flags, and returns the options for loading a compose file.
+func composeOptions(f runspec.Spec) (o compose.Options, err error) {
+	if t := f.Timeout; f.Given("timeout") && (t < time.Millisecond || t > maxTimeout) {
 		return o, usage.Errorf("--timeout %s: it must be between 1ms and %s", t, phrase.Duration(maxTimeout))
 	}
-	o = compose.Options{Workload: f.workload, Timeout: f.timeout, Profiles: f.profiles, AllowHostAccess: f.hostAccess}
-	o.Set, err = variables(set)
+	o = compose.Options{Workload: f.Workload, Timeout: f.Timeout, Profiles: f.Profiles, AllowHostAccess: f.HostAccess}
+	o.Set, err = variables(f.Set)
 	return o, err
 }
 
 // forCommand validates the flags and fills in defaults for a run whose workload is a command given after "--". Without
 // --time, faults are injected until the command ends.
-func (f *runFlags) forCommand(c *cobra.Command) error {
-	if len(f.args) == 0 {
+func (f *runFlags) forCommand() error {
+	if len(f.Args) == 0 {
 		return nil
 	}
 	for _, name := range []string{"workload", "timeout", "clients", "rate"} {
-		if c.Flags().Changed(name) {
+		if f.Given(name) {
 			return usage.Errorf("--%s does not apply with a command after --, which runs in place of the workload", name)
 		}
 	}
-	if !c.Flags().Changed("time") && !f.print {
-		f.time = untilEnded
+	if !f.Given("time") && !f.print {
+		f.Time = untilEnded
 	}
 	return nil
 }
@@ -183,28 +147,6 @@ func variables(words []string) (map[string]string, error) {
 		}
 	}
 	return set, nil
-}
-
-// settingsFlag is the value of --set: a list like that of a string slice flag, except that a value may contain quotes.
-type settingsFlag struct{ words *[]string }
-
-func (s settingsFlag) String() string { return strings.Join(*s.words, ",") }
-func (settingsFlag) Type() string     { return "stringSlice" }
-
-func (s settingsFlag) Set(text string) error {
-	words, err := csv.NewReader(strings.NewReader(text)).Read()
-	if err != nil && text != "" {
-		words = strings.Split(text, ",")
-	}
-	*s.words = append(*s.words, words...)
-	return nil
-}
-
-// joinSettings returns the --set argument that a [settingsFlag] parses into the given items.
-func joinSettings(words []string) string {
-	var text strings.Builder
-	csv.NewWriter(&text).WriteAll([][]string{words}) // writing to memory cannot fail
-	return strings.TrimSuffix(text.String(), "\n")
 }
 
 // A composeSystem is a loaded compose file, with the line that shows its progress.
@@ -285,12 +227,8 @@ func permitCommand(from string, command []string, allowed bool) error {
 	if len(command) == 0 || allowed {
 		return nil
 	}
-	var words []string
-	for _, word := range command {
-		words = append(words, shellQuote(word))
-	}
 	return usage.Errorf("%s runs this command on your machine: %s\ngive --%s to permit it",
-		from, strings.Join(words, " "), hostAccessFlag)
+		from, shellWords(command), hostAccessFlag)
 }
 
 // reloadCompose loads the compose files of the run that is saved in dir. It returns the system, and the options that

@@ -20,6 +20,7 @@ import (
 
 	"faultlab/cmd/internal/junit"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
@@ -379,7 +380,7 @@ func TestATerminalShowsThePhaseOfAComposeRun(t *testing.T) {
 func TestValuesOfSetMayHaveCommasAndQuotes(t *testing.T) {
 	read := func(text string) map[string]string {
 		var words []string
-		settingsFlag{&words}.Set(text)
+		(*runspec.List)(&words).Set(text)
 		set, err := variables(words)
 		if err != nil {
 			t.Fatal(err)
@@ -391,7 +392,7 @@ func TestValuesOfSetMayHaveCommasAndQuotes(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	want["peers"] = "a=1,b=2"
-	if got := read(joinSettings(labs.NewSettings(want).Words())); !maps.Equal(got, want) {
+	if got := read(runspec.Join(labs.NewSettings(want).Words())); !maps.Equal(got, want) {
 		t.Errorf("after joining: %q", got)
 	}
 }

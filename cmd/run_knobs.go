@@ -16,25 +16,17 @@ import (
 // knobModes are the values of --knobs.
 var knobModes = []string{labs.KnobsAuto, labs.KnobsDefault, labs.KnobsRandom}
 
-// knobFlags adds --set and --knobs.
-func (f *runFlags) knobFlags(a *app, c *cobra.Command) {
-	c.Flags().Var(settingsFlag{&f.set}, "set",
-		"`NAME=VALUE` pairs: knobs of a design, such as raft-heartbeat=50ms (see lab list LAB); "+
-			"settings of a database, such as sync_interval=always; or variables of a compose file and its client")
-	c.Flags().StringVar(&f.knobs, "knobs", labs.KnobsAuto, "the `mode` for knobs that --set does not name: "+
-		"auto (random in a third of the seeds under all and swarm), default, or random (in every seed)")
-	c.RegisterFlagCompletionFunc("knobs", cobra.FixedCompletions(knobModes, cobra.ShellCompDirectiveNoFileComp))
-	c.RegisterFlagCompletionFunc("set", func(_ *cobra.Command, args []string, typed string) (out []string, _ cobra.ShellCompDirective) {
-		head := typed[:strings.LastIndex(typed, ",")+1]
-		for _, l := range a.labs {
-			if len(args) > 0 && args[0] == l.Name {
-				for _, name := range knobNames(l) {
-					out = append(out, head+name+"=")
-				}
+// completeKnobs is the shell completion for the last knob of a list.
+func (a *app) completeKnobs(_ *cobra.Command, args []string, typed string) (out []string, _ cobra.ShellCompDirective) {
+	head := typed[:strings.LastIndex(typed, ",")+1]
+	for _, l := range a.labs {
+		if len(args) > 0 && args[0] == l.Name {
+			for _, name := range knobNames(l) {
+				out = append(out, head+name+"=")
 			}
 		}
-		return out, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
-	})
+	}
+	return out, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 }
 
 func knobNames(lab labs.Lab) (names []string) {
@@ -49,13 +41,13 @@ const noKnobsForPrograms = "the init message of a --bin program has no topology,
 
 // knobMode checks --knobs, and returns the value for labs.Options.Knobs.
 func (f runFlags) knobMode(lab labs.Lab) (string, error) {
-	mode := strings.ToLower(strings.TrimSpace(f.knobs))
+	mode := strings.ToLower(strings.TrimSpace(f.Knobs))
 	switch {
 	case !slices.Contains(knobModes, mode):
-		return "", usage.Errorf("--knobs: %s", usage.Unknown("mode", f.knobs, knobModes))
+		return "", usage.Errorf("--knobs: %s", usage.Unknown("mode", f.Knobs, knobModes))
 	case mode == labs.KnobsRandom && len(lab.System.Knobs) == 0:
 		return "", usage.Errorf("--knobs random: lab %s has no knobs", lab.Name)
-	case mode == labs.KnobsRandom && f.bin != "":
+	case mode == labs.KnobsRandom && f.Bin != "":
 		return "", usage.Errorf("--knobs random: %s", noKnobsForPrograms)
 	}
 	return mode, nil
@@ -64,11 +56,11 @@ func (f runFlags) knobMode(lab labs.Lab) (string, error) {
 // knobValues parses the values of --set for a lab that has knobs (tunable settings).
 func (f runFlags) knobValues(lab labs.Lab) (labs.Settings, error) {
 	values, names := map[string]string{}, knobNames(lab)
-	for _, word := range f.set {
+	for _, word := range f.Set {
 		if strings.TrimSpace(word) == "" {
 			continue
 		}
-		if f.bin != "" {
+		if f.Bin != "" {
 			return labs.Settings{}, usage.Errorf("--set %s: %s", word, noKnobsForPrograms)
 		}
 		typed, text, _ := strings.Cut(word, "=")
@@ -123,11 +115,12 @@ func (f *runFlags) keepKnobs(run *labs.Run, lab labs.Lab) {
 		o.Settings, o.Knobs = set, labs.KnobsAuto
 		return slices.Equal(o.Tuned(lab).Settings.Words(), run.Knobs())
 	}
-	if len(lab.System.Knobs) == 0 || gives(labs.Settings{}) {
-		return
-	}
-	if f.set = run.Knobs(); !gives(run.Options.Settings) {
-		f.knobs = labs.KnobsDefault
+	switch {
+	case len(lab.System.Knobs) == 0:
+	case gives(labs.Settings{}):
+		f.Set = nil
+	case !gives(run.Options.Settings):
+		f.Knobs = labs.KnobsDefault
 	}
 }
 

@@ -8,9 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
@@ -149,9 +148,8 @@ func TestARegressionGetsRandomKnobsOnlyIfItSaysSo(t *testing.T) {
 }
 
 func TestWorkersPickTheKnobsThatALocalSetWould(t *testing.T) {
-	a, c, f := &app{labs: []labs.Lab{tunable()}}, &cobra.Command{}, runFlags{}
-	f.flags(a, c)
-	text, err := f.sharedOptions(c, tunable(), labs.Options{}).Encode(nil)
+	a, f := &app{labs: []labs.Lab{tunable()}}, runFlags{Spec: runspec.Default()}
+	text, err := f.sharedOptions(tunable(), labs.Options{}).Encode(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -185,7 +183,7 @@ func TestPartsWithDifferentKnobsAreNotAddedUp(t *testing.T) {
 	for _, n := range []string{"1", "2"} {
 		withKnobs(t, Held, strings.Fields("run register --nemesis kill --time 5s --seeds 2 --part "+n+"/2 --set batch-size="+n)...)
 	}
-	if out := withKnobs(t, Usage, "summary", "store"); !strings.Contains(out, "--set or --knobs differ") {
+	if out := withKnobs(t, Usage, "summary", "store"); !strings.Contains(out, "--set differs") {
 		t.Error(out)
 	}
 }

@@ -33,12 +33,12 @@ func (f *runFlags) selectPart() error {
 	if err != nil || n < 1 || n > of {
 		return wrong()
 	}
-	if f.seeds < of {
-		return usage.Errorf("--part %s: cannot split %s into %d parts", f.part, phrase.Count(f.seeds, "seed"), of)
+	if f.Seeds < of {
+		return usage.Errorf("--part %s: cannot split %s into %d parts", f.part, phrase.Count(f.Seeds, "seed"), of)
 	}
-	f.parsedPart = &labs.Share{Number: n, Of: of, Seed: f.seed, Seeds: f.seeds}
-	from, to := portion(f.seeds, n-1, of), portion(f.seeds, n, of)
-	f.seed, f.seeds = f.seed+uint64(from), to-from
+	f.parsedPart = &labs.Share{Number: n, Of: of, Seed: f.Seed, Seeds: f.Seeds}
+	from, to := portion(f.Seeds, n-1, of), portion(f.Seeds, n, of)
+	f.Seed, f.Seeds = f.Seed+uint64(from), to-from
 	return nil
 }
 

@@ -3,6 +3,7 @@ package cmd
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/labs"
 )
@@ -44,14 +46,14 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	counts := map[history.Verdict]int{}
 	lines := 0
 	progress := func() string {
-		of := fmt.Sprintf("%d of %d seeds", lines, f.seeds)
+		of := fmt.Sprintf("%d of %d seeds", lines, f.Seeds)
 		if f.during > 0 {
 			of = fmt.Sprintf("%d seeds, %s of %s", lines, time.Since(st.Started).Truncate(time.Second), f.during)
 		}
 		return fmt.Sprintf("%s, %d failed, %d unknown", of, counts[history.Fail], counts[history.Undetermined])
 	}
 	show, hide := func() { bar.Show(progress) }, bar.Clear
-	if system := f.compose.system; system != nil && o.Real { // each run takes long, so its own progress is shown too
+	if system := f.compose; system != nil && o.Real { // each run takes long, so its own progress is shown too
 		show, hide = func() { system.progress.label(progress()) }, system.progress.clear
 	}
 	if lab.Traits(o).Costly() { // the first run takes seconds
@@ -71,7 +73,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	if f.during > 0 {
 		set, err = labs.DoFor(ctx, lab, o, f.during, keep, done)
 	} else {
-		set, err = labs.DoSet(ctx, lab, o, f.seeds, keep, done)
+		set, err = labs.DoSet(ctx, lab, o, f.Seeds, keep, done)
 	}
 	hide()
 	if err != nil {
@@ -84,7 +86,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	}
 	took := time.Since(st.Started)
 	var notes []string
-	if f.during > 0 || f.next {
+	if f.during > 0 || f.Next {
 		newProbes, err := st.AddCovered(known, set)
 		if err != nil {
 			return err
@@ -92,6 +94,8 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		notes = coverageNotes(set, took, newProbes)
 	}
 	set.Share = f.parsedPart
+	set.Fingerprint = f.fingerprint(o)
+	set.Flags = maps.Collect(runspec.Shared(lab, o).Flags(runspec.Range | runspec.Free))
 	a.addRepeatCommands(lab, f, set.Sum)
 	dir, err := st.SaveSet(set)
 	if err != nil {
@@ -123,12 +127,20 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	return verdictError(set.Verdict)
 }
 
-// firstSeed returns the first seed of a multi-seed run. The parameter named is true if --seed was given.
-func (f runFlags) firstSeed(c store.Covered, named bool) uint64 {
-	if f.next || f.during > 0 && !named {
+// fingerprint identifies the user's code: the subject, and the command that runs against a compose file.
+func (f runFlags) fingerprint(o labs.Options) string {
+	if f.compose == nil || len(f.Args) == 0 {
+		return o.Fingerprint
+	}
+	return labs.Fingerprint(append([]string{o.Fingerprint}, f.Args...)...)
+}
+
+// firstSeed returns the first seed of a multi-seed run.
+func (f runFlags) firstSeed(c store.Covered) uint64 {
+	if f.Next || f.during > 0 && !f.Given("seed") {
 		return min(c.Next, math.MaxUint64/2)
 	}
-	return f.seed
+	return f.Seed
 }
 
 // coverageNotes returns notes that describe the coverage of a multi-seed run.

@@ -57,7 +57,7 @@ func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store,
 		check, _ := c.Flags().GetStringSlice("check")
 		command := a.name + " " + name + " " + shellQuote(dir) + checkArgument(check)
 		if set := c.Flags().Lookup("set"); set != nil && set.Changed {
-			command += " --set " + shellQuote(joinSettings(*set.Value.(settingsFlag).words))
+			command += " --set " + shellQuote(set.Value.String())
 		}
 		if allowed, _ := c.Flags().GetBool(hostAccessFlag); allowed {
 			command += " --" + hostAccessFlag

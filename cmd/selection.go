@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nodes"
@@ -19,8 +20,7 @@ var tierWords = []string{labs.CheckGuarantees, labs.CheckImplementation, labs.Ch
 
 // checkFlag adds --check to a command. byDefault is the text that follows "default: " in the flag's help.
 func checkFlag(c *cobra.Command, words *[]string, byDefault string) {
-	c.Flags().StringSliceVar(words, "check", nil, "the `checks` that decide the verdict: guarantees, implementation, all, "+
-		"or ids such as O1,O5; the others become notes (default: "+byDefault+")")
+	c.Flags().StringSliceVar(words, "check", nil, runspec.CheckHelp+" (default: "+byDefault+")")
 	c.RegisterFlagCompletionFunc("check", cobra.FixedCompletions(tierWords, cobra.ShellCompDirectiveNoFileComp))
 }
 

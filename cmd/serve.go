@@ -180,13 +180,11 @@ func (a *app) saveInteractive(dir, build string, run *labs.Run, lab labs.Lab) (s
 	if err != nil {
 		return "", err
 	}
-	plan, err := labs.SavePlan(folder, run, lab)
-	if err != nil {
+	if _, err := labs.SavePlan(folder, run, lab); err != nil {
 		return "", err
 	}
 	// The command that reproduces the run names the folder, which is known only now.
-	again := a.commandOf(lab, interactiveFlags(run, plan))
-	if err := st.WriteReport(folder, run, again); err != nil {
+	if err := st.WriteReport(folder, run, a.commandOfSaved(run, folder)); err != nil {
 		return "", err
 	}
 	return folder, st.SetLatest(folder)

@@ -6,17 +6,13 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/output"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -33,9 +29,6 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, 
 	}
 	if lab.Description != nil {
 		r.AddCompose(path, lab)
-		if words := run.Options.Settings.Words(); len(words) > 0 {
-			r.AddFlag("set", joinSettings(words))
-		}
 	}
 	if holds {
 		r.Holds = dateAndVersion()
@@ -66,59 +59,6 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, 
 	}
 	out.Say("saved: " + path + note + "; run it with " + a.name + " regress " + shellQuote(path) + hostArgument(lab))
 	return nil
-}
-
-// newRegression returns the regression that reproduces a failed run.
-func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
-	o := run.Again()
-	named := *run
-	named.Schedule = run.Named()
-	faults := named.Plan(lab)
-	r := &regression.File{Format: labs.Format, Lab: run.Lab, Broke: dateAndVersion(), Faults: &faults}
-	if run.Variant != nil {
-		if err := yaml.Unmarshal(run.Variant, &r.Test); err != nil {
-			return nil, err
-		}
-	}
-	if all := run.Violations(); len(all) > 0 {
-		r.Guarantee = all[0].ID + " " + all[0].Name
-	}
-	add := func(flag, value string, given bool) {
-		if given {
-			r.AddFlag(flag, value)
-		}
-	}
-	add("seed", strconv.FormatUint(o.Seed, 10), true)
-	add("time", phrase.Duration(o.Time), true)
-	add("calm", phrase.Duration(o.Calm), o.Calm > 0)
-	add("rate", strconv.Itoa(o.Rate), lab.Job == nil)
-	add("clients", strconv.Itoa(o.Clients), !runsCommand(lab))
-	add("nodes", strconv.Itoa(o.Nodes), lab.Description == nil)
-	add("on", o.On, o.On != runtimes[0].name && len(o.Program) == 0 && lab.Description == nil)
-	add("on", o.On, lab.Description != nil && lab.Traits(o).Deterministic)
-	if len(o.Program) > 0 {
-		add("bin", relativePath(o.Program[0]), true)
-		for _, arg := range o.Program[1:] {
-			r.Args = append(r.Args, relativePath(arg))
-		}
-	}
-	add("image", o.Image, o.Image != "")
-	if server := lab.System.Of(o.Program).Server; server != nil {
-		set := server.Words(o.Settings.Map())
-		add("set", strings.Join(set, ","), len(set) > 0)
-	}
-	add("set", strings.Join(run.Knobs(), ","), len(run.Knobs()) > 0)
-	add("disk-model", o.DiskModel, o.DiskModel != "")
-	add("bug", o.Bug, o.Bug != "")
-	add("beyond", "true", o.Beyond)
-	add("consistency", o.Consistency, o.Consistency != "")
-	add("availability", strconv.FormatFloat(o.Availability, 'g', -1, 64), o.Availability > 0)
-	if len(o.Check) == 0 && (len(o.Program) > 0 || o.Image != "") { // a file without check counts every check
-		o.Check = []string{labs.CheckGuarantees}
-	}
-	add("check", strings.Join(o.Check, ","),
-		len(o.Check) > 0 && (lab.Description != nil || !slices.Equal(o.Check, []string{labs.CheckAll})))
-	return r, nil
 }
 
 // dateAndVersion returns the date and the version of this build, as free text.

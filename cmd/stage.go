@@ -32,10 +32,10 @@ func chosenStage(c *cobra.Command, lab labs.Lab, n int) (labs.Lab, error) {
 // run as the stage's nodes.
 func (a *app) checkStageProgram(lab labs.Lab, f runFlags) error {
 	switch _, n := a.stageNamed(lab.Name); {
-	case n > 0 && f.image != "":
+	case n > 0 && f.Image != "":
 		return usage.Errorf("a stage cannot run an --image: " +
 			"containers get no layout request\nName a program with --bin instead.")
-	case n > 0 && f.bin == "":
+	case n > 0 && f.Bin == "":
 		return usage.Errorf("a stage runs your own node: name it with --bin\n" +
 			"(lab course new DIR writes handouts, starters and solutions)")
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math"
 	"path/filepath"
 	"slices"
@@ -16,6 +17,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -33,8 +35,8 @@ func (a *app) summaryCommand() *cobra.Command {
 verdict, and saves it in a new folder as campaign.json. It searches each DIR recursively for the
 summary.json files of the parts.
 
-A seed that occurs in two parts is an error. If a part is missing or incomplete, summary names
-it, and the verdict cannot be pass.
+The parts must have the same programs and options, and no seed may occur twice. If a part is
+missing or incomplete, summary names it, and the verdict cannot be pass.
 
 Results from older versions, or from runs without --part, do not record the whole range of seeds.
 For those, give the range with --seed and --seeds.`,
@@ -70,6 +72,25 @@ For those, give the range with --seed and --seeds.`,
 type savedSet struct {
 	*labs.Set
 	path string
+}
+
+// compare returns an error unless both are parts of one set, as far as the older of them shows.
+func (s savedSet) compare(other savedSet) error {
+	basics := func(s savedSet) map[string]string {
+		spec := runspec.Spec{On: s.On, Nodes: s.Nodes, Bug: s.Bug, Image: s.Image, Set: s.Pinned, Knobs: s.Knobs}
+		spec.Nemesis = strings.Split(s.Nemesis, ",")
+		return maps.Collect(spec.Flags(0))
+	}
+	if s.Lab != other.Lab {
+		return fmt.Errorf("their labs differ: %s and %s", s.Lab, other.Lab)
+	}
+	if err := runspec.Compare(basics(s), basics(other)); err != nil || s.Flags == nil || other.Flags == nil {
+		return err
+	}
+	if err := runspec.Compare(s.Flags, other.Flags); err != nil || s.Fingerprint == other.Fingerprint {
+		return err
+	}
+	return errors.New("their programs, arguments or compose files differ")
 }
 
 // findSets reads the multi-seed runs saved under dirs, and returns them sorted by seed.
@@ -113,14 +134,10 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output.Writer, st 
 		return err
 	}
 	sum := &labs.Sum{}
+	recent := sets[max(0, slices.IndexFunc(sets, func(s savedSet) bool { return s.Flags != nil }))]
 	for i, s := range sets {
-		sameSystem := s.Lab == first.Lab && s.Nodes == first.Nodes && s.Bug == first.Bug
-		if !sameSystem || s.On != first.On || s.Nemesis != first.Nemesis {
-			return usage.Errorf("cannot combine %s and %s: their lab, runtime, nodes, faults or bug differ",
-				first.path, s.path)
-		}
-		if !slices.Equal(s.Pinned, first.Pinned) || s.Knobs != first.Knobs {
-			return usage.Errorf("cannot combine %s and %s: their --set or --knobs differ", first.path, s.path)
+		if err := recent.compare(s); err != nil {
+			return usage.Errorf("cannot combine %s and %s: %w", recent.path, s.path, err)
 		}
 		if i > 0 && s.Seed < sets[i-1].seeds().end {
 			return usage.Errorf("%s and %s both have seed %d", sets[i-1].path, s.path, s.Seed)

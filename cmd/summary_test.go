@@ -68,3 +68,37 @@ func TestAMissingOrIncompletePartIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestSummaryComparesOptionsAndPrograms(t *testing.T) {
+	t.Chdir(t.TempDir())
+	part := func(n int, flags string, change func(*labs.Set)) string {
+		dir := t.TempDir()
+		args := fmt.Sprintf("run register --time 1s --calm 1s --seeds 3 --part %d/3 --plan a.yaml %s", n, flags)
+		lab(t, append(strings.Fields(args), "--store", dir)...)
+		sets, err := findSets([]string{dir})
+		if err != nil {
+			t.Fatal(err)
+		}
+		change(sets[0].Set)
+		text, _ := labs.JSON(sets[0].Set)
+		put(t, sets[0].path, string(text))
+		return dir
+	}
+	put(t, "a.yaml", "format: 1\nfaults: []\n")
+	put(t, "copy.yaml", "format: 1\nfaults: []\n")
+	put(t, "b.yaml", "format: 1\nfaults: [{kind: pause, form: one, at: 0s, for: 500ms, nodes: [n1]}]\n")
+	same := func(*labs.Set) {}
+	old, second := part(1, "", func(s *labs.Set) { s.Flags = nil }), part(2, "", same)
+	for want, third := range map[string]string{
+		"3 runs":                    part(3, "--plan copy.yaml --knobs auto --porcupine-all", same),
+		"--time differs: 1s and 2s": part(3, "--time 2s", same),
+		"--rate differs":            part(3, "--rate 7", same),
+		"--plan differs":            part(3, "--plan b.yaml", same),
+		"their programs":            part(3, "", func(s *labs.Set) { s.Fingerprint = "other" }),
+	} {
+		status, out, err := lab(t, "summary", old, second, third)
+		if (status == Usage) == (want == "3 runs") || !strings.Contains(strings.Join(strings.Fields(out+err), " "), want) {
+			t.Errorf("want %q: status %d\n%s%s", want, status, out, err)
+		}
+	}
+}

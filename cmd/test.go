@@ -42,17 +42,14 @@ The exit status is 0 for a valid test, 1 for an invalid one, and 2 if the result
 					fmt.Fprintln(a.err, line)
 				}
 			}
-			run := &cobra.Command{} // without flags: some of those of lab test have another meaning in lab run
-			run.SetContext(c.Context())
-			f.chooseRuntime(run)
 			for i := range t.count {
 				if i > 0 && len(f.output.Formats) == 0 && !f.output.Quiet { // separate the full text results
 					fmt.Fprintln(a.out)
 				}
-				if err := a.doRun(run, lab, f); err != nil {
+				if err := a.doRun(c, lab, f); err != nil {
 					return err
 				}
-				f.seed++
+				f.Seed++
 			}
 			return nil
 		},

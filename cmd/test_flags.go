@@ -82,7 +82,7 @@ func (t *testFlags) flags(a *app, c *cobra.Command) {
 	flags, s := c.Flags(), &t.settings
 	flags.SortFlags = false
 	flags.StringVarP(&t.workload, "workload", "w", "lin-kv", "the workload's `name`: "+strings.Join(a.workloads(), ", "))
-	flags.StringVar(&t.run.bin, "bin", "", "the `path` of the program to run as each node")
+	flags.StringVar(&t.run.Bin, "bin", "", "the `path` of the program to run as each node")
 	flags.IntVar(&t.nodeCount, "node-count", 0, "run `N` nodes, named n0, n1 and so on (default: five, n1 to n5)")
 	flags.StringSliceVar(&t.nodes, "nodes", nil, "the `names` of the nodes, separated by commas")
 	flags.StringArrayVarP(&t.node, "node", "n", nil, "the `name` of one node; may be repeated")
@@ -111,7 +111,7 @@ func (t *testFlags) flags(a *app, c *cobra.Command) {
 	flags.BoolVar(&t.log.recv, "log-net-recv", false, "print each message when it is received")
 	flags.IntVar(&t.count, "test-count", 1,
 		"run up to `N` tests with successive seeds, and stop at the first that is not valid")
-	flags.Uint64Var(&t.run.seed, "seed", 1, "the `number` from which requests, latencies and faults are generated")
+	flags.Uint64Var(&t.run.Seed, "seed", 1, "the `number` from which requests, latencies and faults are generated")
 	flags.StringVar(&t.run.store, "store", defaultStore, "the `folder` for saved runs")
 	verboseOutputFlags(c, &t.run.output)
 	for _, f := range ignoredFlags {
@@ -127,15 +127,15 @@ func (t *testFlags) flags(a *app, c *cobra.Command) {
 
 // parse checks the command line, and returns the lab and the flags with which lab run's machinery does the test.
 func (t *testFlags) parse(a *app, c *cobra.Command, args []string) (lab labs.Lab, f runFlags, err error) {
-	if t.run.args, err = t.repairDashes(c, args); err != nil {
+	if t.run.Args, err = t.repairDashes(c, args); err != nil {
 		return lab, f, err
 	}
 	f = t.run
-	f.test, f.seeds, f.knobs = t, 1, labs.KnobsAuto
+	f.test, f.Seeds, f.Knobs = t, 1, labs.KnobsAuto
 	switch {
 	case !slices.Contains(a.workloads(), t.workload):
 		return lab, f, usage.Errorf("%s", usage.Unknown("workload", t.workload, a.workloads()))
-	case f.bin == "":
+	case f.Bin == "":
 		return lab, f, usage.Errorf("--bin is missing: name the program to test, as in --bin ./node")
 	}
 	err = cmp.Or(
@@ -145,8 +145,8 @@ func (t *testFlags) parse(a *app, c *cobra.Command, args []string) (lab labs.Lab
 	if err != nil {
 		return lab, f, err
 	}
-	f.time, f.rate = time.Duration(t.timeLimit)*time.Second, max(1, int(math.Ceil(t.rate)))
-	t.settings.Skip = 1 - t.rate/float64(f.rate)
+	f.Time, f.Rate = time.Duration(t.timeLimit)*time.Second, max(1, int(math.Ceil(t.rate)))
+	t.settings.Skip = 1 - t.rate/float64(f.Rate)
 	t.settings.ConsistencyModels = trimmed(t.settings.ConsistencyModels)
 	if t.settings.Nodes, err = t.nodeNames(c.Flags()); err != nil {
 		return lab, f, err
@@ -157,14 +157,14 @@ func (t *testFlags) parse(a *app, c *cobra.Command, args []string) (lab labs.Lab
 	if lab, err = testVariant(lab, t.settings); err != nil {
 		return lab, f, err
 	}
-	if f.clients, err = t.clients(); err != nil {
+	if f.Clients, err = t.clients(); err != nil {
 		return lab, f, err
 	}
-	if f.nemesis, err = t.faults(); err != nil {
+	if f.Nemesis, err = t.faults(); err != nil {
 		return lab, f, err
 	}
 	if share, err := strconv.ParseFloat(t.availability, 64); err != nil || share != 0 { // 0 demands nothing
-		f.availability = t.availability
+		f.Availability = t.availability
 	}
 	c.Flags().Visit(t.record)
 	return lab, f, nil
@@ -327,10 +327,10 @@ func (t *testFlags) note(format string, args ...any) {
 func (t *testFlags) command(program string, seed uint64) string {
 	words := slices.Concat([]string{program, "test", "-w", t.workload}, t.typed,
 		[]string{"--seed", strconv.FormatUint(seed, 10)})
-	if len(t.run.args) > 0 {
+	if len(t.run.Args) > 0 {
 		words = append(words, "--")
 	}
-	for _, arg := range t.run.args {
+	for _, arg := range t.run.Args {
 		words = append(words, shellQuote(arg))
 	}
 	return strings.Join(words, " ")

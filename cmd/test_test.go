@@ -40,7 +40,7 @@ func TestLabTestHasMaelstromsDefaults(t *testing.T) {
 		Nodes: []string{"n1", "n2", "n3", "n4", "n5"}, LatencyDist: "constant", Topology: "grid",
 		ConsistencyModels: []string{"strict-serializable"}, KeyCount: 10, MaxTxnLength: 4, MaxWritesPerKey: 16,
 	}
-	got := []any{flags.settings, flags.workload, f.time, f.rate, f.clients, f.nemesis, flags.interval, len(flags.notes)}
+	got := []any{flags.settings, flags.workload, f.Time, f.Rate, f.Clients, f.Nemesis, flags.interval, len(flags.notes)}
 	if want := []any{want, "lin-kv", time.Minute, 5, 5, []string{"none"}, 10.0, 0}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -52,7 +52,7 @@ func TestLabTestReadsMaelstromsFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	names := func(f runFlags) any { return f.test.settings.Nodes }
-	faults := func(f runFlags) any { return f.nemesis }
+	faults := func(f runFlags) any { return f.Nemesis }
 	for _, c := range []struct {
 		line string
 		get  func(runFlags) any
@@ -63,13 +63,13 @@ func TestLabTestReadsMaelstromsFlags(t *testing.T) {
 		{"--nodes x,y --node-count 1", names, []string{"n0"}, "--node-count overrides it"},
 		{"-n z --nodes x,y --node w --nodes-file hosts", names, []string{"a", "b", "x", "y", "z", "w"}, ""},
 		{"--nodes 3", names, []string{"3"}, "names one node"},
-		{"--node-count 3 --concurrency 2n", func(f runFlags) any { return f.clients }, 6, ""},
-		{"--concurrency 7", func(f runFlags) any { return f.clients }, 7, ""},
-		{"--rate 1.5", func(f runFlags) any { return []any{f.rate, f.test.settings.Skip} }, []any{2, 0.25}, ""},
+		{"--node-count 3 --concurrency 2n", func(f runFlags) any { return f.Clients }, 6, ""},
+		{"--concurrency 7", func(f runFlags) any { return f.Clients }, 7, ""},
+		{"--rate 1.5", func(f runFlags) any { return []any{f.Rate, f.test.settings.Skip} }, []any{2, 0.25}, ""},
 		{"--rate 0", func(f runFlags) any { return f.test.settings.Skip }, 1.0, ""},
-		{"--availability 0", func(f runFlags) any { return f.availability }, "", ""},
-		{"--availability total", func(f runFlags) any { return f.availability }, "total", ""},
-		{"one --rate 1 two -- --rate –-nemesis", func(f runFlags) any { return f.args }, []string{"one", "two", "--rate", "–-nemesis"}, ""},
+		{"--availability 0", func(f runFlags) any { return f.Availability }, "", ""},
+		{"--availability total", func(f runFlags) any { return f.Availability }, "total", ""},
+		{"one --rate 1 two -- --rate –-nemesis", func(f runFlags) any { return f.Args }, []string{"one", "two", "--rate", "–-nemesis"}, ""},
 		{"-w txn-rw-register --consistency-models read-committed,causal", func(f runFlags) any { return f.test.settings.ConsistencyModels }, []string{"read-committed", "causal"}, ""},
 		{"--nemesis pause,kill,pause", faults, []string{"kill", "pause"}, ""},
 		{"–-nemesis partition", faults, []string{"partition"}, "long dash"},

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
@@ -33,11 +34,7 @@ const prompt = "lab> "
 
 // upFlags are the flags of lab up.
 type upFlags struct {
-	composeFlags
-	set    []string
-	seed   uint64
-	rate   int
-	beyond bool
+	runspec.Spec
 	store  string
 	listen string
 	allow  []string
@@ -65,19 +62,19 @@ The cluster keeps running after the end of that input.`,
 			if c.ArgsLenAtDash() >= 0 {
 				return usage.Errorf("lab up takes no command; to run one under faults, use lab run FILE -- COMMAND")
 			}
-			if f.files = args; len(args) == 0 {
-				f.files = []string{"."}
+			if f.Files = args; len(args) == 0 {
+				f.Files = []string{"."}
 			}
 			return a.doUp(c, &f)
 		},
 	}
-	f.composeFlags.flags(c)
 	flags := c.Flags()
+	f.Bind(flags, runspec.Names(runspec.Compose)...)
 	flags.Lookup("workload").Usage = "the `name` of a workload, a .star file, or none (default: x-lab.workload)"
-	flags.Var(settingsFlag{&f.set}, "set", "`NAME=VALUE`, for the variables of the file and for the client")
-	flags.Uint64Var(&f.seed, "seed", 1, "the seed of the workload, and of the targets of faults that name no service")
-	flags.IntVar(&f.rate, "rate", 0, "requests per second, over all clients (default: x-lab.rate, or 100)")
-	flags.BoolVar(&f.beyond, "beyond", false,
+	flags.Var((*runspec.List)(&f.Set), "set", "`NAME=VALUE`, for the variables of the file and for the client")
+	flags.Uint64Var(&f.Seed, "seed", 1, "the seed of the workload, and of the targets of faults that name no service")
+	flags.IntVar(&f.Rate, "rate", 0, "requests per second, over all clients (default: x-lab.rate, or 100)")
+	flags.BoolVar(&f.Beyond, "beyond", false,
 		"permit faults that destroy more data than a quorum tolerates; the run is then not judged")
 	flags.StringVar(&f.store, "store", defaultStore, "the `folder` for saved runs")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:0", "the `address` of the web page; port 0 picks a free port")
@@ -104,7 +101,7 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 	ctx, abort := context.WithCancel(context.WithoutCancel(c.Context()))
 	defer abort()
 	loading := context.AfterFunc(c.Context(), abort)
-	system, o, err := a.loadUp(ctx, c, f)
+	system, o, err := a.loadUp(ctx, f)
 	if loading(); err != nil {
 		return err
 	}
@@ -123,7 +120,7 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 	defer l.Close()
 	token, address := rand.Text(), l.Addr().(*net.TCPAddr)
 	u.page = "http://" + publicAddress(address) + "/?token=" + token
-	o.Beyond = f.beyond || u.lab.Workload == nil
+	o.Beyond = f.Beyond || u.lab.Workload == nil
 	u.console = serve.NewConsole(serve.ConsoleOptions{
 		Lab: u.lab, Run: o, Token: token, Allow: f.allow,
 		Ready: func() { u.greet(ctx, c.InOrStdin()) }, Say: u.say, Abort: abort,
@@ -148,19 +145,19 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 }
 
 // loadUp checks the flags and loads the compose files.
-func (a *app) loadUp(ctx context.Context, c *cobra.Command, f *upFlags) (*composeSystem, labs.Options, error) {
-	o := labs.Options{Seed: f.seed, Time: untilEnded, Rate: f.rate, On: onDocker}
+func (a *app) loadUp(ctx context.Context, f *upFlags) (*composeSystem, labs.Options, error) {
+	o := labs.Options{Seed: f.Seed, Time: untilEnded, Rate: f.Rate, On: onDocker}
 	if err := o.Validate(); err != nil {
 		return nil, o, usage.Errorf("--%w", err)
 	}
-	with, err := f.options(c, f.set)
+	with, err := composeOptions(f.Spec)
 	if err != nil {
 		return nil, o, err
 	}
 	if with.Interactive = true; with.Workload == "none" {
 		with.Workload, with.Manual = "", true
 	}
-	system, err := a.loadCompose(ctx, f.files, with, f.output.Quiet)
+	system, err := a.loadCompose(ctx, f.Files, with, f.output.Quiet)
 	if err != nil {
 		return nil, o, err
 	}

@@ -70,7 +70,7 @@ func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, 
 	if err != nil {
 		return done, err
 	}
-	o.Seed, o.Vary, o.Brief = t.Seed, t.Vary, true
+	o.Seed, o.Brief = t.Seed, true
 	if t.Number >= 0 {
 		o.Set = labs.SetOptions{Cover: true, Offset: t.Offset}
 		set, err := labs.DoSet(ctx, lab, o, t.Seeds, nil, nil)
@@ -81,7 +81,7 @@ func (a *app) task(ctx context.Context, t campaign.Task) (done campaign.Result, 
 		a.addRepeatCommands(lab, f, done.Sum)
 		return done, nil
 	}
-	o.Brief = false
+	o.Vary, o.Brief = t.Vary, false
 	run, err := labs.Do(ctx, lab, o)
 	if err != nil {
 		return done, a.withRepeatCommand(lab, f, err)
@@ -145,10 +145,5 @@ func (a *app) withRepeatCommand(lab labs.Lab, f runFlags, err error) error {
 func (a *app) repeatCommand(lab labs.Lab, f runFlags, seed uint64, vary []uint64) string {
 	as := *a
 	as.name = as.program()
-	f.seeds, f.during, f.part = 1, 0, ""
-	f.seed, f.vary = seed, nil
-	for _, v := range vary {
-		f.vary = append(f.vary, strconv.FormatUint(v, 10))
-	}
-	return as.commandOf(lab, f)
+	return as.commandOf(lab, f.single(seed, vary))
 }

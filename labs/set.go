@@ -60,6 +60,10 @@ type Set struct {
 
 	Coverage *coverage.Count `json:"coverage,omitempty"` // of all runs together; see Run.Coverage
 
+	// Parts of a set must agree in Flags and Fingerprint. Older versions wrote neither.
+	Flags       map[string]string `json:"flags,omitempty"`       // of lab run, by name
+	Fingerprint string            `json:"fingerprint,omitempty"` // see Subject
+
 	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
 
 	profile  *coverage.Profile // that Coverage counts

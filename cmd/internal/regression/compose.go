@@ -4,7 +4,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"faultlab/cmd/internal/phrase"
 	"faultlab/labs"
 	"faultlab/labs/compose"
 )
@@ -38,7 +37,7 @@ func resolve(name, path string) string {
 
 func isModelFile(workload string) bool { return strings.EqualFold(filepath.Ext(workload), ".star") }
 
-// AddCompose records a lab's compose files and compose-specific flags in r. The parameter name is the path of the
+// AddCompose records a lab's compose files and the path of its model in r. The parameter name is the path of the
 // regression file.
 func (r *File) AddCompose(name string, lab labs.Lab) {
 	relative := func(path string) string {
@@ -53,18 +52,8 @@ func (r *File) AddCompose(name string, lab labs.Lab) {
 		r.Compose = append(r.Compose, relative(path))
 	}
 	if isModelFile(with.Workload) {
-		with.Workload = relative(with.Workload)
+		r.SetFlag("workload", relative(with.Workload))
 	}
-	if with.Workload != "" {
-		r.AddFlag("workload", with.Workload)
-	}
-	if with.Timeout > 0 {
-		r.AddFlag("timeout", phrase.Duration(with.Timeout))
-	}
-	if len(with.Profiles) > 0 {
-		r.AddFlag("profile", strings.Join(with.Profiles, ","))
-	}
-	r.Args = with.Command
 }
 
 // physical returns the absolute path of a folder without symbolic links, as far as the folder exists.

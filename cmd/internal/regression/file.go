@@ -153,6 +153,13 @@ func (r *File) AddFlag(flag, value string) {
 	r.Run.Content = append(r.Run.Content, scalar(flag), scalar(value))
 }
 
+// AddFlags appends flags to r.Run.
+func (r *File) AddFlags(flags iter.Seq2[string, string]) {
+	for flag, value := range flags {
+		r.AddFlag(flag, value)
+	}
+}
+
 // SetFlag sets a flag in r.Run, and adds it if it is missing.
 func (r *File) SetFlag(flag, value string) {
 	for i := 0; i+1 < len(r.Run.Content); i += 2 {

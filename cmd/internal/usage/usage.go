@@ -24,3 +24,24 @@ func Cause(err error) error {
 	}
 	return err
 }
+
+// Expected describes the values that a flag of the given type accepts.
+func Expected(kind string) string {
+	switch kind {
+	case "uint64":
+		return "a whole number, 0 or more"
+	case "uint64Slice":
+		return "seeds, such as 5,12"
+	case "int":
+		return "a whole number"
+	case "float64":
+		return "a number"
+	case "duration":
+		return "a duration such as 90s or 2m"
+	case "bool":
+		return "true or false"
+	case "size":
+		return "a size such as 512MiB or 2GiB"
+	}
+	return "a " + kind
+}
