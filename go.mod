@@ -28,8 +28,10 @@ require (
 	github.com/moby/moby/api v1.56.1 // the types of the engine's client
 	github.com/moby/moby/client v0.6.2 // Docker calls that testcontainers-go lacks: pause, signals, volumes, labels
 	github.com/moby/patternmatcher v0.6.1 // reads .dockerignore
+	github.com/nats-io/jwt/v2 v2.8.2 // issues NATS credentials in tests
 	github.com/nats-io/nats-server/v2 v2.14.8 // the embedded server of lab nats, and the baseline in the queue's benchmark
 	github.com/nats-io/nats.go v1.55.0 // hands out the seeds of campaigns over JetStream
+	github.com/nats-io/nkeys v0.4.16 // the keys of those credentials
 	github.com/ncruces/go-sqlite3 v0.38.0 // the lakehouse's SQL engine, and the oracle for its query results
 	github.com/opencontainers/image-spec v1.1.1 // names the platform of a pull or a build
 	github.com/parquet-go/parquet-go v0.32.1 // the files in which the lakehouse keeps rows
@@ -111,8 +113,6 @@ require (
 	github.com/moby/sys/user v0.4.1 // indirect
 	github.com/moby/sys/userns v0.1.0 // indirect
 	github.com/moby/term v0.5.2 // indirect
-	github.com/nats-io/jwt/v2 v2.8.2 // indirect
-	github.com/nats-io/nkeys v0.4.16 // indirect
 	github.com/nats-io/nuid v1.0.1 // indirect
 	github.com/ncruces/go-sqlite3-wasm/v6 v6.7.35401 // indirect
 	github.com/ncruces/julianday v1.0.0 // indirect

@@ -9,13 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
@@ -23,15 +22,11 @@ import (
 
 // doCampaign runs a campaign: a multi-seed run whose seeds are distributed to workers. It resumes a campaign that was
 // interrupted.
-func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFlags, st store.Store) error {
+func (a *app) doCampaign(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store.Store) error {
 	switch {
-	case f.compose != nil:
-		return usage.Errorf("--workers does not apply to a compose file: split the seeds with --part")
-	case o.Real:
-		return usage.Errorf("--workers cannot be used with --on %s: campaigns run only in the simulator", o.On)
-	case len(o.Program) > 0:
-		return usage.Errorf("--workers cannot be used with --bin: workers run only built-in nodes; " +
-			"give each machine a part of the seeds instead, as in --part 1/40")
+	case o.Real && f.compose == nil && f.Bin == "":
+		return usage.Errorf("--workers cannot be used with --on %s: workers run a compose file, a --bin program, "+
+			"or built-in nodes in the simulator; split the seeds with --part instead", o.On)
 	case f.during > 0 || f.keep == "all":
 		return usage.Errorf("--workers cannot be used with --for or --keep all: " +
 			"a campaign runs a fixed number of --seeds, and keeps the smallest run of each failure")
@@ -40,15 +35,18 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 			"leave one out, or split the seeds with --part")
 	}
 	topology, err := lab.Topology(o.Nodes)
-	if err == nil {
+	if err == nil && f.compose == nil {
 		topology, err = lab.System.Tuned(topology, o.Settings.Map())
 	}
 	if err != nil {
 		return usage.Errorf("%w", err)
 	}
-	run := f.sharedOptions(lab, o)
-	text, err := run.Encode(nil)
+	own := localSubject{app: a, flags: f, fingerprint: f.workerFingerprint(o)}
+	text, err := own.encode(f.sharedOptions(lab, o), nil)
 	if err != nil {
+		return err
+	}
+	if _, _, _, err := own.decode("--workers", text); err != nil { // every worker would refuse it
 		return err
 	}
 	command := a.commandOf(lab, f)
@@ -57,8 +55,9 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 		Nemesis: strings.Join(o.Nemesis, ","), Nodes: len(topology.Members), Bug: o.Bug, Seed: f.Seed, Seeds: f.Seeds,
 		Portion: min(max(1, f.Seeds/32), 64), Command: command + " --workers " + shellQuote(campaign.Redact(f.workers)),
 		Build: st.Build, Started: st.Started.UTC().Truncate(time.Second), Groups: []labs.Group{},
+		Fingerprint: own.fingerprint,
 	}
-	conn, err := campaign.Connect(f.workers, "lab run "+lab.Name, nil)
+	conn, err := f.nats.Connect(f.workers, "lab run "+lab.Name, nil)
 	if err != nil {
 		return usage.Errorf("--workers: %w", err)
 	}
@@ -74,8 +73,17 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 	}
 	bar := a.bar(f.output.Quiet)
 	l := &campaign.Leader{
-		Campaign: now, Dir: dir, Run: string(text), Lab: lab, Guarantees: lab.Promises(topology, o.Demands),
-		Smallest: func(ctx context.Context, text string) (string, error) { return a.saveShrunk(ctx, text, st) },
+		Campaign: now, Dir: dir, Run: text, Lab: lab, Guarantees: lab.Promises(topology, o.Demands),
+		Smallest: func(ctx context.Context, text string) (string, error) { return own.saveShrunk(ctx, text, st) },
+		Annotate: func(sum *labs.Sum) {
+			sum.Known = o.Set.Known
+			a.addRepeatCommands(lab, f, sum)
+		},
+		Repeat: func(ctx context.Context, seed uint64, vary []uint64) (*labs.Run, error) {
+			o := o
+			o.Seed, o.Vary = seed, vary
+			return labs.Do(ctx, lab, o)
+		},
 		Changed: func(c *campaign.Campaign) {
 			bar.Show(func() string {
 				left := ""
@@ -89,10 +97,10 @@ func (a *app) doCampaign(c *cobra.Command, lab labs.Lab, o labs.Options, f runFl
 		},
 		Say: func(text string) {
 			bar.Clear()
-			fmt.Fprintf(a.err, "lab: %s\n", text)
+			fmt.Fprintln(a.err, strings.Join(terminal.Wrap("lab: "+text, a.screen.Width), "\n"))
 		},
 	}
-	err = l.Lead(c.Context(), conn)
+	err = l.Lead(ctx, conn)
 	bar.Clear()
 	if err != nil {
 		return serverError(err)
@@ -124,17 +132,17 @@ func (f runFlags) sharedOptions(lab labs.Lab, o labs.Options) *regression.File {
 	if f.Plan != "" {
 		r.Faults, f.Nemesis = &o.Plan, nil
 	}
-	if f.Check == nil { // a regression without check would select all
+	if f.Check == nil && f.compose == nil { // a regression without check would select all
 		f.Check = []string{labs.CheckDefault}
 	}
-	r.AddFlags(f.Flags(runspec.Range | runspec.Local))
+	r.AddFlags(f.Flags(runspec.Range))
 	return r
 }
 
 // saveShrunk replays and saves the shrunk run that a worker sent for a group of failures. It returns the run folder,
 // relative to the results directory.
-func (a *app) saveShrunk(ctx context.Context, text string, st store.Store) (string, error) {
-	lab, o, _, err := a.parseRemoteRun("a worker's smallest run", text)
+func (s localSubject) saveShrunk(ctx context.Context, text string, st store.Store) (string, error) {
+	lab, o, _, err := s.decode("a worker's smallest run", text)
 	if err != nil {
 		return "", err
 	}
@@ -142,7 +150,7 @@ func (a *app) saveShrunk(ctx context.Context, text string, st store.Store) (stri
 	if err != nil {
 		return "", withStatus(err)
 	}
-	folder, err := a.saveForReplay(st, run, lab)
+	folder, err := s.app.saveForReplay(st, run, lab)
 	if err != nil {
 		return "", err
 	}

@@ -53,18 +53,21 @@ func TestPartsOfASetAddUpToTheWhole(t *testing.T) {
 
 // Whoever reaches the server can send a task. It must not start a program or a container on the machine of a worker.
 func TestWorkersStartNothingButTheLabsOwnNodes(t *testing.T) {
-	a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &bytes.Buffer{}, err: &bytes.Buffer{}}
+	w := &worker{localSubject: localSubject{app: &app{labs: []labs.Lab{register.Lab()}, name: "lab"}}}
 	for _, run := range []string{
 		"{bin: /bin/true}", "{bin: /bin/true, on: process}", "{on: process}", "{image: debian}",
 		"{bin: no/such/file}", // refused before the file is looked up
+		"{nemesis: 'kill,upgrade:one:bin=/bin/true'}", "{nemesis: ['upgrade:image=x']}", "{workload: model.star}",
+		"{profile: debug}", "{plan: plan.yaml}", "{allow-host-access: true}", "{}\nargs: [x]", "{}\ncompose: [x.yaml]",
+		"{}\nfaults: [{kind: upgrade, form: one, at: 1s, for: 1s, nodes: [n1], image: x}]",
 		"{on: process, nemesis: 'upgrade:bin=/bin/true'}",
 		"{}\nfaults: [{kind: upgrade, form: one, at: 1s, for: 1s, nodes: [n1], bin: /bin/true}]",
 	} {
 		text := "format: 1\nlab: register\nrun: " + run + "\n"
-		_, task := a.task(t.Context(), campaign.Task{Run: text, Seed: 1, Seeds: 1})
-		_, result := a.saveShrunk(t.Context(), text, store.Store{Dir: t.TempDir()})
+		_, task := w.task(t.Context(), campaign.Task{Run: text, Seed: 1, Seeds: 1})
+		_, result := w.saveShrunk(t.Context(), text, store.Store{Dir: t.TempDir()})
 		for _, err := range []error{task, result} {
-			if err == nil || !strings.Contains(err.Error(), "only built-in nodes in the simulator") {
+			if err == nil || !strings.Contains(err.Error(), "accepts no code from the network") {
 				t.Errorf("%s: %v", run, err)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/cmd/internal/usage"
+	"faultlab/labs/campaign"
 )
 
 func (a *app) natsCommand() *cobra.Command {
@@ -70,6 +71,15 @@ its state across restarts.`,
 	c.Flags().StringVar(&token, "token", "", "require clients to connect as nats://`TOKEN`@HOST:4222; "+
 		"without a token, anyone who can reach the address can use the server")
 	return c
+}
+
+// credentialFlags adds the flags with which a client of a NATS server authenticates.
+func credentialFlags(c *cobra.Command, cr *campaign.Credentials) {
+	c.Flags().StringVar(&cr.File, "nats-creds", "", "a NATS credentials `file`, with a user's JWT and seed")
+	c.Flags().StringVar(&cr.Cert, "nats-cert", "", "a PEM `file` with the client certificate for the NATS server")
+	c.Flags().StringVar(&cr.Key, "nats-key", "", "a PEM `file` with the key of --nats-cert (default: the same file)")
+	c.Flags().StringVar(&cr.CA, "nats-ca", "",
+		"a PEM `file` with the authority of the NATS server's certificate (default: those of the system)")
 }
 
 // openWarning returns a warning if other machines can use a server at this address without a token, and otherwise "".

@@ -16,6 +16,7 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
+	"faultlab/labs/campaign"
 	"faultlab/nemesis"
 )
 
@@ -87,6 +88,9 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 			if c.Flags().Changed("for") && f.during < time.Second {
 				return usage.Errorf("--for %s: it must be at least 1s", f.during)
 			}
+			if f.workers == "" && f.nats != (campaign.Credentials{}) {
+				return usage.Errorf("--nats-creds, --nats-cert, --nats-key and --nats-ca need --workers")
+			}
 			lab, err := a.labToRun(c, args, &f)
 			if err != nil {
 				return err
@@ -106,6 +110,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 		"run one `part` of the seeds, such as 3/40 for the third of 40; lab summary combines the parts")
 	flags.StringVar(&f.workers, "workers", "",
 		"distribute the seeds to the lab worker processes on the NATS server at this `URL`")
+	credentialFlags(c, &f.nats)
 	flags.StringVar(&f.store, "store", defaultStore, "the `folder` for saved runs")
 	flags.StringVar(&f.keep, "keep", "failed", "with --seeds or --for, the `runs` to save: "+
 		"failed (all that did not pass), first (the first for each violated or unknown guarantee), or all")
@@ -201,7 +206,7 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 		}
 	}
 	if f.workers != "" {
-		return a.doCampaign(c, lab, o, f, st)
+		return a.doCampaign(c.Context(), lab, o, f, st)
 	}
 	if lab.Traits(o).Stdio {
 		// The output of third-party nodes may be large, so collect garbage sooner than Main configures: when the heap

@@ -158,7 +158,6 @@ func TestMistakesInTheRunOfAComposeFileAreNamed(t *testing.T) {
 		"app --bug x":               "--bug does not apply",
 		"app --bin x":               "--bin does not apply",
 		"app --image x":             "--image does not apply",
-		"app --workers nats://x":    "--part",
 		"app --on process":          "on docker or on sim",
 		"app --timeout 0s":          "between 1ms and 10m",
 		"app --set durable":         "NAME=VALUE",

@@ -15,6 +15,7 @@ import (
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
+	"faultlab/labs/campaign"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
@@ -30,6 +31,7 @@ type runFlags struct {
 	during   time.Duration // --for: run as many seeds as fit
 	part     string        // --part: the part of the seeds to run
 	workers  string        // URL of the workers' NATS server
+	nats     campaign.Credentials
 	store    string
 	keep     string
 	failFast bool

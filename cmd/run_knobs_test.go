@@ -126,7 +126,7 @@ func TestABugSetsItsKnobAndShrinkingKeepsOnlyThatOne(t *testing.T) {
 	if out := withKnobs(t, Failed, "shrink", "--save", "lost"); !strings.Contains(out, "the run did not fail without --set disk-sync=0\n") {
 		t.Errorf("shrink printed:\n%s", out)
 	}
-	if file := contents(t, "lost.yaml"); !strings.Contains(file, "set: disk-sync=0,") {
+	if file := contents(t, "lost.yaml"); !strings.Contains(file, "set: disk-sync=0}") {
 		t.Errorf("the regression file is:\n%s", file)
 	}
 	withKnobs(t, Failed, "regress", "lost.yaml")
@@ -153,7 +153,7 @@ func TestWorkersPickTheKnobsThatALocalSetWould(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, o, _, err := a.parseRemoteRun("the campaign", string(text)); err != nil || o.Knobs != labs.KnobsAuto {
+	if _, o, _, err := (localSubject{app: a}).decode("the campaign", string(text)); err != nil || o.Knobs != labs.KnobsAuto {
 		t.Errorf("a worker has the mode %q; error %v", o.Knobs, err)
 	}
 }

@@ -27,6 +27,9 @@ func saveCoverage(dir string, p *coverage.Profile, whole bool) error {
 // SaveCoverage writes the combined code coverage of all runs to dir, if the nodes have coverage counters.
 func (s *Set) SaveCoverage(dir string) error { return saveCoverage(dir, s.profile, true) }
 
+// SaveCoverage writes a table of the code coverage, and a profile for go tool cover, to dir.
+func SaveCoverage(dir string, p *coverage.Profile) error { return saveCoverage(dir, p, true) }
+
 // cover merges p, the code coverage of one run, into the total of all runs. p may be nil.
 func (s *Set) cover(p *coverage.Profile) {
 	if p == nil {

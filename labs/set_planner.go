@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/guidance"
 	"faultlab/nemesis"
 )
 
@@ -18,7 +19,8 @@ import (
 // run is reproduced like any other.
 
 const (
-	coverRuns       = 10  // only the first runs of a set are planned
+	coverRuns = guidance.Planned // only the first runs of a set are planned
+
 	coverLag        = 4   // a run is planned without the verdicts of the 3 runs before it, so 4 can run in parallel
 	coverEvenFrom   = 6   // before this position, even seeds keep their step-triggered faults
 	coverHardFrom   = 2   // replaces coverEvenFrom while a guarantee with Needs is unjudged

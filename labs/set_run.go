@@ -63,7 +63,7 @@ type runner struct {
 func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	r := &runner{lab: lab, o: o, count: count, keep: keep, search: newGuidedSearch(o.Seed), finished: newProgress()}
+	r := &runner{lab: lab, o: o, count: count, keep: keep, search: newGuidedSearch(o), finished: newProgress()}
 	set := &Set{Format: Format, Lab: lab.Name, On: o.On, Bug: o.Bug, Image: o.Image, Seed: o.Seed, Seeds: count, Runs: []Line{}}
 	shared, err := o.shared(lab)
 	if err != nil {
@@ -115,6 +115,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if failed != nil {
 		return nil, failed
 	}
+	r.search.finish(o.usesGuidedSearch(lab))
 	stopped = stopped && len(set.Runs) != count
 	if count == 0 || stopped {
 		set.Seeds = len(set.Runs)

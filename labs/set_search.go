@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"faultlab/nodes/coverage"
+	"faultlab/labs/internal/guidance"
 )
 
 // A guidedSearch is the coverage-guided search of a set. It tracks what each run reaches, and makes some later runs mutate the faults
@@ -14,34 +14,25 @@ import (
 // Runs are grouped into blocks of searchBlock. A run depends only on earlier blocks, excluding the one just before its own. A set
 // is therefore the same at any degree of parallelism, and no run waits long.
 type guidedSearch struct {
-	first uint64 // first seed of the set
+	first  uint64          // first seed of the set
+	offset int             // see SetOptions
+	batch  *guidance.Batch // see SetOptions
 
 	mu      sync.Mutex
-	runs    []searchedRun   // the runs that have started
+	runs    []guidance.Run  // the runs that have started
 	done    []chan struct{} // by block: closed when all its runs have ended
 	over    []int           // by block: the number of runs that have ended
 	reached map[string]bool
 
 	// The state of the search, which [guidedSearch.vary] updates in run order.
 	absorbed int
-	met      map[[2]string]bool
-	blocks   coverage.Reached
-	parents  []int
+	corpus   guidance.Corpus
 }
 
 const (
-	searchBlock  = 16
-	varyEvery    = 4 // one run in this many is a mutation; it replaces a run with timed faults
-	parentsMax   = 12
-	mutationsMax = 6 // maximum number of successive mutations of one schedule
+	searchBlock = 16
+	varyEvery   = 4 // one run in this many is a mutation; it replaces a run with timed faults
 )
-
-// A searchedRun is the search's record of one run.
-type searchedRun struct {
-	trail  probeTrail
-	blocks coverage.Reached
-	vary   []uint64
-}
 
 // A probeTrail records the pairs of probes that were reached consecutively. Each probe is also recorded alone, paired with "".
 type probeTrail struct {
@@ -69,8 +60,8 @@ func (o Options) usesGuidedSearch(lab Lab) bool {
 	return !o.Real && o.Plan == nil && len(o.Vary) == 0 && (all || explored)
 }
 
-func newGuidedSearch(first uint64) *guidedSearch {
-	return &guidedSearch{first: first, reached: map[string]bool{}, met: map[[2]string]bool{}, blocks: coverage.Reached{}}
+func newGuidedSearch(o Options) *guidedSearch {
+	return &guidedSearch{first: o.Seed, offset: o.Set.Offset, batch: o.Set.Batch, reached: map[string]bool{}}
 }
 
 // begin records the next run and its Options.Vary, before the run starts.
@@ -80,15 +71,27 @@ func (s *guidedSearch) begin(vary []uint64) {
 	if len(s.runs)%searchBlock == 0 {
 		s.done, s.over = append(s.done, make(chan struct{})), append(s.over, 0)
 	}
-	s.runs = append(s.runs, searchedRun{vary: vary})
+	s.runs = append(s.runs, guidance.Run{Lineage: append(slices.Clip(vary), s.first+uint64(len(s.runs)))})
 }
 
 // vary returns Options.Vary for run i, or nil if the run generates its own faults. It must be called in run order. It waits for
 // the runs that run i depends on.
 func (s *guidedSearch) vary(ctx context.Context, i int) []uint64 {
-	seed, known := s.first+uint64(i), i/searchBlock-1
-	if seed%varyEvery != varyEvery-1 || known < 1 {
+	seed := s.first + uint64(i)
+	if seed%varyEvery != varyEvery-1 || s.offset+i < 2*searchBlock {
 		return nil
+	}
+	parents := s.parents(ctx, i/searchBlock-1)
+	if len(parents) == 0 {
+		return nil
+	}
+	return slices.Clone(parents[generator(seed, "parent").IntN(len(parents))])
+}
+
+// parents returns the runs to mutate: those that a campaign selected, or else those from the known first blocks.
+func (s *guidedSearch) parents(ctx context.Context, known int) []guidance.Lineage {
+	if s.batch != nil && len(s.batch.Parents) > 0 {
+		return s.batch.Parents
 	}
 	for block := s.absorbed / searchBlock; block < known; block++ {
 		s.mu.Lock()
@@ -105,29 +108,29 @@ func (s *guidedSearch) vary(ctx context.Context, i int) []uint64 {
 		}
 		s.mu.Unlock()
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.parents) == 0 {
-		return nil
-	}
-	late := s.parents[max(0, len(s.parents)-parentsMax):]
-	parent := late[generator(seed, "parent").IntN(len(late))]
-	return append(slices.Clone(s.runs[parent].vary), s.first+uint64(parent))
+	return s.corpus.Parents()
 }
 
-// absorb merges the coverage of the next run. If that run reached something new, it becomes a candidate for mutation.
+// absorb moves the features of the next run to the corpus.
 func (s *guidedSearch) absorb() {
-	run := &s.runs[s.absorbed]
-	news := s.blocks.Add(run.blocks)
-	for pair := range run.trail.pairs {
-		news = news || !s.met[pair]
-		s.met[pair] = true
+	run := s.runs[s.absorbed]
+	if s.batch != nil {
+		s.batch.Found = append(s.batch.Found, s.corpus.Unseen(run)...)
 	}
-	if news && len(run.vary) < mutationsMax {
-		s.parents = append(s.parents, s.absorbed)
-	}
-	run.trail, run.blocks = probeTrail{}, nil
+	s.corpus.Add(run)
+	s.runs[s.absorbed] = guidance.Run{}
 	s.absorbed++
+}
+
+// finish completes the report to the campaign, if there is one, after all runs have ended.
+func (s *guidedSearch) finish(guided bool) {
+	if s.batch == nil {
+		return
+	}
+	s.batch.Guided = guided
+	for s.absorbed < len(s.runs) {
+		s.absorb()
+	}
 }
 
 // learn records the coverage of run i when it has ended. run is nil after an error.
@@ -135,8 +138,12 @@ func (s *guidedSearch) learn(i int, run *Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if run != nil {
-		if s.runs[i].trail = run.trail; run.Coverage != nil {
-			s.runs[i].blocks = run.Coverage.Reached
+		for pair := range run.trail.pairs {
+			s.runs[i].Pairs = append(s.runs[i].Pairs, guidance.Pair(pair[0], pair[1]))
+		}
+		slices.Sort(s.runs[i].Pairs)
+		if run.Coverage != nil {
+			s.runs[i].Blocks = run.Coverage.Reached
 		}
 	}
 	block := i / searchBlock

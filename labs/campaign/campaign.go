@@ -18,6 +18,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/guidance"
 )
 
 // A Task is one unit of work: a portion of seeds, or one run to shrink.
@@ -30,6 +31,9 @@ type Task struct {
 	Offset   int      `json:"offset,omitempty"` // the number of the campaign's seeds before Seed
 	Vary     []uint64 `json:"vary,omitempty"`
 	Promise  string   `json:"promise,omitempty"` // the violated guarantee of the run to shrink; "" if a node broke
+
+	Signature string             `json:"signature,omitempty"` // of the group of the run to shrink
+	Parents   []guidance.Lineage `json:"parents,omitempty"`   // the runs whose faults some of the seeds mutate
 }
 
 // A Result is the outcome of a Task.
@@ -40,6 +44,9 @@ type Result struct {
 	Promise    string    `json:"promise,omitempty"`    // of the run that was shrunk
 	Regression string    `json:"regression,omitempty"` // the smallest run; "" if it no longer failed
 	Error      string    `json:"error,omitempty"`      // why the task failed; this ends the campaign
+
+	Signature string          `json:"signature,omitempty"` // see Task
+	Search    *guidance.Batch `json:"search,omitempty"`    // set by Task.Do
 }
 
 const (
@@ -63,7 +70,7 @@ func buildToken(build string) string {
 
 // Work executes the tasks of this build's campaigns until ctx ends. A task in progress is then returned to the queue at once;
 // the task of a worker that dies is redelivered after a timeout. Work waits for a server that is down, and returns an
-// [ErrRefused] if waiting cannot help.
+// [ErrRefused] if waiting cannot help. To serve a user's system, append Campaign.Fingerprint to build.
 func Work(ctx context.Context, c *nats.Conn, name, build string, do func(context.Context, Task) (Result, error), say func(string)) (err error) {
 	js, err := jetstream.New(c)
 	if err != nil {
@@ -91,7 +98,7 @@ func Work(ctx context.Context, c *nats.Conn, name, build string, do func(context
 				continue
 			}
 		}
-		batch, err := tasks.Fetch(1, jetstream.FetchMaxWait(5*time.Second))
+		batch, err := tasks.Fetch(1, jetstream.FetchMaxWait(time.Second))
 		if err != nil {
 			tasks = nil
 			pause(ctx, time.Second)
@@ -161,6 +168,7 @@ func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every 
 		}
 	}
 	r.Number, r.Promise, r.Worker = t.Number, t.Promise, name
+	r.Signature = t.Signature
 	subject, id := resultPrefix+t.Campaign, fmt.Sprintf("%s/%d", t.Campaign, t.Number)
 	err := publish(ctx, js, subject, id, r)
 	if permanent(err) { // such as a result above the stream's size limit, which the leader would await forever

@@ -1,10 +1,12 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"slices"
 	"time"
@@ -21,14 +23,58 @@ var ErrRefused = errors.New("the NATS server refused")
 // the "say" callback, which may be nil. Wrong credentials make Connect fail, or Work and Lead if the server comes up
 // later.
 func Connect(url, name string, say func(string)) (*nats.Conn, error) {
+	return Credentials{}.Connect(url, name, say)
+}
+
+// Credentials are the paths of the files with which a client and a server authenticate each other. Each may be "".
+type Credentials struct {
+	File string // a NATS credentials file, with a user's JWT and seed
+	Cert string // the client's certificate, in PEM
+	Key  string // the private key of Cert, unless that file has it too
+	CA   string // the authorities that may sign the server's certificate, in place of the system's
+}
+
+// options checks the files, so that a wrong one is not taken for a server that is down.
+func (cr Credentials) options() (options []nats.Option, err error) {
+	use := func(what string, option nats.Option) {
+		var o nats.Options
+		wrong := option(&o)
+		if wrong == nil && o.SignatureCB != nil {
+			_, wrong = o.SignatureCB(nil)
+		}
+		if wrong != nil && err == nil {
+			err = fmt.Errorf("read %s: %w", what, wrong)
+		}
+		options = append(options, option)
+	}
+	if cr.File != "" {
+		use("the credentials file "+cr.File, nats.UserCredentials(cr.File))
+	}
+	if cr.CA != "" {
+		use("the certificate authority "+cr.CA, nats.RootCAs(cr.CA))
+	}
+	if cr.Cert != "" {
+		use("the client certificate "+cr.Cert+" and its key", nats.ClientCert(cr.Cert, cmp.Or(cr.Key, cr.Cert)))
+	} else if cr.Key != "" {
+		return nil, fmt.Errorf("the key %s needs a client certificate", cr.Key)
+	}
+	return options, err
+}
+
+// Connect is like the function [Connect], with these credentials. It reads the files again for each reconnection.
+func (cr Credentials) Connect(url, name string, say func(string)) (*nats.Conn, error) {
 	if say == nil {
 		say = func(string) {}
 	}
 	if err := checkURLs(url); err != nil {
 		return nil, err
 	}
-	options := []nats.Option{
-		nats.Name(name), nats.MaxReconnects(-1), nats.ReconnectWait(time.Second), nats.Timeout(5 * time.Second),
+	options, err := cr.options()
+	if err != nil {
+		return nil, err
+	}
+	options = append(options,
+		nats.Name(name), nats.MaxReconnects(-1), nats.ReconnectWait(time.Second), nats.Timeout(5*time.Second),
 		nats.DisconnectErrHandler(func(_ *nats.Conn, err error) {
 			if err != nil {
 				say("disconnected from the NATS server: " + err.Error())
@@ -36,7 +82,7 @@ func Connect(url, name string, say func(string)) (*nats.Conn, error) {
 		}),
 		nats.ReconnectHandler(func(*nats.Conn) { say("reconnected to the NATS server") }),
 		nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {}), // watch reports them; the default prints
-	}
+	)
 	c, err := nats.Connect(url, options...)
 	if err != nil && !permanent(err) {
 		c, err = nats.Connect(url, append(options, nats.RetryOnFailedConnect(true))...)
@@ -66,10 +112,17 @@ func permanent(err error) bool {
 			jetstream.JSErrCodeJetStreamNotEnabled, jetstream.JSErrCodeJetStreamNotEnabledForAccount, noStorage, noMemory,
 		}, api.ErrorCode)
 	}
-	return errors.As(err, new(*tls.CertificateVerificationError)) || slices.ContainsFunc([]error{
+	return badCertificate(err) || slices.ContainsFunc([]error{
 		ErrRefused, nats.ErrAuthorization, nats.ErrAuthExpired, nats.ErrAuthRevoked, nats.ErrAccountAuthExpired,
 		nats.ErrPermissionViolation, nats.ErrSecureConnWanted, nats.ErrMaxPayload,
 	}, func(known error) bool { return errors.Is(err, known) })
+}
+
+// badCertificate reports whether one side of a TLS connection has rejected the other.
+func badCertificate(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	alert := ok && op.Op == "remote error" // crypto/tls exports no type for the alerts that it receives
+	return alert || errors.As(err, new(*tls.CertificateVerificationError))
 }
 
 // refused wraps a permanent error in ErrRefused.
@@ -78,7 +131,11 @@ func refused(err error) error {
 	case errors.Is(err, ErrRefused):
 		return err
 	case errors.Is(err, nats.ErrAuthorization):
-		return fmt.Errorf("%w the credentials: check the token, or the user and password, in the URL (%w)", ErrRefused, err)
+		return fmt.Errorf("%w the credentials: check the token, or the user and password, in the URL, "+
+			"or the credentials file (%w)", ErrRefused, err)
+	case badCertificate(err):
+		return fmt.Errorf("%w the connection: check the client certificate and the certificate authority (%w)",
+			ErrRefused, err)
 	}
 	return fmt.Errorf("%w: %w", ErrRefused, err)
 }
@@ -97,7 +154,7 @@ func watch(ctx context.Context, c *nats.Conn) (_ context.Context, stop func() er
 			case closed && err == nil:
 				found <- nats.ErrConnectionClosed
 				return
-			case closed, errors.Is(err, nats.ErrPermissionViolation):
+			case closed, badCertificate(err), errors.Is(err, nats.ErrPermissionViolation):
 				found <- refused(err)
 				return
 			}

@@ -20,6 +20,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nodes/coverage"
 )
 
 // The files of a campaign's folder.
@@ -65,6 +66,9 @@ type Campaign struct {
 	Workers    []Worker        `json:"workers,omitempty"`
 	Reached    map[string]int  `json:"reached,omitempty"`
 	Unreached  []string        `json:"unreached,omitempty"`
+
+	Fingerprint string          `json:"fingerprint,omitempty"` // of the user's system, which the workers must have too
+	Coverage    *coverage.Count `json:"coverage,omitempty"`    // of all runs together, once they are done
 }
 
 // A Worker records how many runs one worker has contributed.
@@ -91,8 +95,8 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 				c.ByChance += g.Runs
 			}
 		}
-		for _, old := range known { // a group's main guarantee may have changed since it was shrunk
-			if old.Shrunk != "" && g.Shrunk == "" && old.Verdict == g.Verdict && violated(g, old.ID) {
+		for _, old := range known { // a group's main signature may have changed since it was shrunk
+			if old.Shrunk != "" && g.Shrunk == "" && old.Verdict == g.Verdict && shows(g, signature(old)) {
 				g.Shrunk, g.Regression = old.Shrunk, old.Regression
 			}
 		}
@@ -106,8 +110,14 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	slices.Sort(c.Unreached)
 }
 
-// violated reports whether some run of a group violated the guarantee id.
-func violated(g labs.Group, id string) bool { return g.ID == id || slices.Contains(g.Also, id) }
+// signature returns the signature that the runs of a group share, or else the id of its guarantee.
+func signature(g labs.Group) string { return cmp.Or(cmp.Or(g.Signatures...), g.ID) }
+
+// shows reports whether some run of a group has the signature.
+func shows(g labs.Group, s string) bool { return signature(g) == s || slices.Contains(g.Signatures, s) }
+
+// queue returns the subject token of the workers that can run the campaign.
+func (c *Campaign) queue() string { return buildToken(c.Build + c.Fingerprint) }
 
 // Save writes campaign.json atomically.
 func (c *Campaign) Save(dir string) error {
@@ -163,7 +173,12 @@ type Leader struct {
 	Smallest func(ctx context.Context, regression string) (folder string, err error)
 	Changed  func(*Campaign) // called on progress, about once per second; may be nil
 	Say      func(string)    // called with warnings for the user; may be nil
+	// Annotate adds to the sum of a batch the facts that workers lack, such as known failures. It may be nil.
+	Annotate func(*labs.Sum)
+	// Repeat performs one run on this machine. If it is nil, the campaign saves no code coverage.
+	Repeat func(ctx context.Context, seed uint64, vary []uint64) (*labs.Run, error)
 
+	search  *search
 	sum     *labs.Sum
 	done    map[int]bool
 	out     map[int]bool // tasks that were handed out and have no result yet
@@ -185,12 +200,15 @@ func (l *Leader) Lead(ctx context.Context, c *nats.Conn) (err error) {
 		return err
 	}
 	defer l.file.Close()
-	l.subject, l.epoch = workPrefix+buildToken(l.Campaign.Build)+"."+l.Campaign.ID, time.Now().UnixNano()
+	l.subject, l.epoch = workPrefix+l.Campaign.queue()+"."+l.Campaign.ID, time.Now().UnixNano()
 	l.Campaign.State = Running
 	watched, stop := watch(ctx, c)
 	l.forget(watched)
 	err = l.gather(watched)
 	err = cmp.Or(stop(), err)
+	if err == nil && ctx.Err() == nil {
+		err = l.cover(ctx)
+	}
 	l.Campaign.State = Finished
 	if err != nil || ctx.Err() != nil {
 		l.Campaign.State = Interrupted
@@ -251,7 +269,7 @@ func (l *Leader) gather(ctx context.Context) error {
 		}
 		if time.Since(heard) > silence {
 			if idle := l.resendLost(ctx); idle && !warned {
-				l.say("no worker of this build is connected: start one with lab worker")
+				l.say(l.Campaign.noWorker())
 				warned = true
 			}
 			heard = time.Now()
@@ -260,8 +278,18 @@ func (l *Leader) gather(ctx context.Context) error {
 	return nil
 }
 
+// noWorker returns the warning that no worker takes the tasks.
+func (c *Campaign) noWorker() string {
+	if c.Fingerprint == "" {
+		return "no worker of this build is connected: start one with lab worker"
+	}
+	return "no worker of this build has the fingerprint " + c.Fingerprint +
+		": start lab worker with the same compose files and --set, or the same --bin and arguments"
+}
+
 func (l *Leader) portions() int {
-	return (l.Campaign.Seeds + l.Campaign.Portion - 1) / l.Campaign.Portion
+	c := l.Campaign
+	return min(1, c.Seeds) + (c.Seeds-c.offset(1)+c.Portion-1)/c.Portion
 }
 
 // shrinking returns the number of outstanding shrink tasks.
@@ -277,6 +305,7 @@ func (l *Leader) shrinking() (n int) {
 // loadCounted reads the results that were counted before a restart. It discards a last line that a crash has truncated.
 func (l *Leader) loadCounted() error {
 	l.sum, l.done, l.out, l.asked = &labs.Sum{}, map[int]bool{}, map[int]bool{}, map[string]int{}
+	l.search = newSearch()
 	path := filepath.Join(l.Dir, portionsFile)
 	text, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -294,9 +323,10 @@ func (l *Leader) loadCounted() error {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}
+	l.Campaign.Fill(l.sum, l.Lab, l.Guarantees)
 	for i := range l.Campaign.Groups { // do not shrink a group again
 		if g := &l.Campaign.Groups[i]; g.Shrunk != "" {
-			l.asked[g.ID] = -1 - len(l.asked)
+			l.asked[signature(*g)] = -1 - len(l.asked)
 		}
 	}
 	if l.file, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o666); err != nil {
@@ -327,6 +357,10 @@ func (l *Leader) add(r *Result) error {
 	workers[at].Runs += r.Sum.Runs
 	workers[at].Seen = time.Now().UTC().Truncate(time.Second)
 	l.Campaign.Workers = workers
+	l.search.add(r.Number, r.Search)
+	if l.Annotate != nil {
+		l.Annotate(r.Sum)
+	}
 	return l.sum.Add(r.Sum)
 }
 
@@ -345,6 +379,9 @@ func (l *Leader) count(ctx context.Context, msg jetstream.Msg) error {
 			return err
 		}
 	case !l.done[r.Number]:
+		if r.Search != nil { // the file already has the other features
+			r.Search.Found = l.search.corpus.Unseen(r.Search.Found...)
+		}
 		line, err := json.Marshal(r)
 		if err != nil {
 			return err
@@ -359,15 +396,15 @@ func (l *Leader) count(ctx context.Context, msg jetstream.Msg) error {
 	return msg.Ack()
 }
 
-// handOut keeps enough tasks queued for the active workers, and requests shrinking of the first run of each failed group.
+// handOut keeps enough tasks queued for the active workers, and requests shrinking of the cheapest run of each failed group.
 func (l *Leader) handOut(ctx context.Context) error {
-	want := 8
+	want := unguidedBatches // the first result shows whether later batches need guidance
 	for _, w := range l.Campaign.Workers {
 		if time.Since(w.Seen) < time.Minute {
 			want += 3
 		}
 	}
-	for ; l.next < l.portions() && len(l.out) < want; l.next++ {
+	for ; l.next < l.portions() && len(l.out) < want && l.search.ready(l.next); l.next++ {
 		if !l.done[l.next] {
 			l.out[l.next] = true
 			if err := l.send(ctx, l.next); err != nil {
@@ -380,7 +417,7 @@ func (l *Leader) handOut(ctx context.Context) error {
 			continue
 		}
 		number := -1 - len(l.asked)
-		l.asked[g.ID], l.out[number] = number, true
+		l.asked[signature(g)], l.out[number] = number, true
 		if err := l.send(ctx, number); err != nil {
 			return err
 		}
@@ -388,14 +425,14 @@ func (l *Leader) handOut(ctx context.Context) error {
 	return nil
 }
 
-// needsShrinking reports whether a group failed and no shrink task has been sent for it.
+// needsShrinking reports whether a group has a new, repeatable failure and no shrink task has been sent for it.
 func (l *Leader) needsShrinking(g labs.Group) bool {
-	for id := range l.asked {
-		if violated(g, id) {
+	for asked := range l.asked {
+		if shows(g, asked) {
 			return false
 		}
 	}
-	return g.Verdict == history.Fail
+	return g.Verdict == history.Fail && g.Known == nil && !l.Campaign.realTime()
 }
 
 // task returns the task with that number. It returns false for a shrink task whose group no longer exists.
@@ -403,13 +440,19 @@ func (l *Leader) task(number int) (Task, bool) {
 	c := l.Campaign
 	t := Task{Campaign: c.ID, Number: number, Run: l.Run}
 	if number >= 0 {
-		from := number * c.Portion
-		t.Seed, t.Seeds, t.Offset = c.Seed+uint64(from), min(c.Portion, c.Seeds-from), from
+		t.Offset = c.offset(number)
+		t.Seed, t.Seeds = c.Seed+uint64(t.Offset), c.offset(number+1)-t.Offset
+		if l.search.guided && l.search.ready(number) {
+			t.Parents = l.search.parents[guidedBy(number)]
+		}
 		return t, true
 	}
 	for _, g := range c.Groups {
-		if number == l.asked[g.ID] {
-			t.Seed, t.Seeds, t.Vary, t.Promise = g.Seeds[0], 1, g.Vary, g.ID
+		if number == l.asked[signature(g)] {
+			example := cmp.Or(g.Cheapest, &labs.Example{Seed: g.Seeds[0], Vary: g.Vary})
+			t.Seed, t.Vary = example.Seed, example.Vary
+			t.Seeds = 1
+			t.Promise, t.Signature = g.ID, signature(g)
 			return t, true
 		}
 	}
@@ -427,17 +470,22 @@ func (l *Leader) send(ctx context.Context, number int) error {
 
 // smallest saves the shrunk run that r contains, and links the matching groups of failed runs to it.
 func (l *Leader) smallest(ctx context.Context, r *Result) error {
-	delete(l.out, l.asked[r.Promise])
+	if number, asked := l.asked[r.Signature]; asked { // an earlier start of the campaign may have asked
+		delete(l.out, number)
+	}
 	for i := range l.Campaign.Groups {
 		g := &l.Campaign.Groups[i]
-		if !violated(*g, r.Promise) || g.Verdict != history.Fail || g.Shrunk != "" || r.Regression == "" {
+		if !shows(*g, r.Signature) || g.Verdict != history.Fail || g.Shrunk != "" || r.Regression == "" {
 			continue
 		}
 		folder, err := l.Smallest(ctx, r.Regression)
 		if err != nil {
 			return err
 		}
-		g.Shrunk, g.Regression = folder, r.Regression
+		g.Shrunk = folder
+		if l.Campaign.Fingerprint == "" { // otherwise the text lacks the paths of the user's system
+			g.Regression = r.Regression
+		}
 	}
 	return nil
 }
@@ -468,7 +516,7 @@ func (l *Leader) resendLost(ctx context.Context) (idle bool) {
 	if err != nil {
 		return false
 	}
-	workers, err := work.Consumer(ctx, "workers-"+buildToken(l.Campaign.Build))
+	workers, err := work.Consumer(ctx, "workers-"+l.Campaign.queue())
 	if idle = errors.Is(err, jetstream.ErrConsumerNotFound); err == nil {
 		info, err := workers.Info(ctx)
 		idle = err == nil && info.NumAckPending == 0 && info.NumWaiting == 0

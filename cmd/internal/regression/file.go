@@ -187,16 +187,6 @@ func (r *File) Encode(why []string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// NamesProgram reports whether a regression names a program, an image or a compose file.
-func (r *File) NamesProgram() bool {
-	for flag := range r.Flags() {
-		if flag == "bin" || flag == "image" {
-			return true
-		}
-	}
-	return r.Compose != nil || r.Faults != nil && slices.ContainsFunc(*r.Faults, func(f nemesis.Fault) bool { return f.Bin != "" })
-}
-
 // NoteHolds adds the line "holds: SINCE" to a regression file, and leaves the rest unchanged.
 func NoteHolds(name, since string) error {
 	text, err := labs.ReadFile(name)

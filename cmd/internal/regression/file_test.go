@@ -37,20 +37,6 @@ func TestAFileIsFoundAndReadBackWithItsNote(t *testing.T) {
 	}
 }
 
-func TestEveryWayToNameAProgramIsNoticed(t *testing.T) {
-	for line, want := range map[string]bool{
-		"run: {nemesis: [kill, pause]}":                         false,
-		"run: {seed: 1, bin: node}":                             true,
-		"run: {image: node}":                                    true,
-		"compose: [compose.yaml]":                               true,
-		"faults: [{kind: upgrade, at: 1s, for: 1s, bin: node}]": true,
-	} {
-		if r, err := Parse("x.yaml", []byte("format: 1\nlab: queue\n"+line)); err != nil || r.NamesProgram() != want {
-			t.Errorf("%s: want %t; error %v", line, want, err)
-		}
-	}
-}
-
 func TestAResultKeepsItsJSONKeys(t *testing.T) {
 	got, err := json.Marshal(Result{Guarantee: "Q1", Verdict: history.Fail, Outcome: BreaksAnew, Took: time.Second})
 	const want = `{"file":"","lab":"","promise":"Q1","verdict":"fail","became":"breaks anew","runs":0}`

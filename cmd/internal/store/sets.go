@@ -74,6 +74,9 @@ func (s Store) OpenCampaign(c *campaign.Campaign) (dir string, lock io.Closer, e
 		if err != nil || old.State == campaign.Finished || old.Build != c.Build || plain(old.Command) != plain(c.Command) {
 			continue
 		}
+		if old.Fingerprint != c.Fingerprint { // the user's system has changed
+			continue
+		}
 		if old.Seeds != c.Seeds || old.Portion < 1 {
 			return "", nil, usage.Errorf("%s is damaged: its seeds or portion are invalid; remove it to start again", at)
 		}

@@ -1,0 +1,120 @@
+package campaign
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"faultlab/labs"
+	"faultlab/labs/internal/guidance"
+	"faultlab/nodes/coverage"
+)
+
+// This file extends the search of a set over the batches of a campaign. The guidance of a batch depends on its number
+// and on the results of earlier batches, and not on which workers finish first.
+
+const (
+	unguidedBatches = 8      // the first batches wait for no results
+	lagMax          = 1024   // the most batches that can be in progress under guidance
+	pairsMax        = 20_000 // in one result, so that it stays below the server's default limit of 1 MiB
+)
+
+// guidedBy returns the number of first batches whose results guide batch n. The lag grows, so that a longer campaign
+// can occupy more workers.
+func guidedBy(n int) int {
+	if n < unguidedBatches {
+		return 0
+	}
+	return max(n/2, n-lagMax)
+}
+
+// offset returns the number of seeds before batch n. The runs whose faults are planned are all in the first batch,
+// because each plan depends on the verdicts before it.
+func (c *Campaign) offset(n int) int {
+	first := c.Portion
+	if (c.Nemesis == "all" || c.Nemesis == "swarm") && c.Bug == "" && !c.realTime() {
+		first = max(first, guidance.Planned)
+	}
+	if n == 0 {
+		return 0
+	}
+	return min(first+(n-1)*c.Portion, c.Seeds)
+}
+
+// realTime reports whether the runs cannot be repeated exactly.
+func (c *Campaign) realTime() bool { return !labs.Lab{}.Traits(labs.Options{On: c.On}).Deterministic }
+
+// A search adds the features that workers report to one corpus, in the order of the batches.
+type search struct {
+	corpus  guidance.Corpus
+	guided  bool                   // see guidance.Batch
+	early   map[int][]guidance.Run // by batch: results that wait for those of earlier batches
+	parents [][]guidance.Lineage   // parents[n] are the parents after the first n batches
+}
+
+func newSearch() *search {
+	return &search{early: map[int][]guidance.Run{}, parents: make([][]guidance.Lineage, 1)}
+}
+
+func (s *search) add(n int, b *guidance.Batch) {
+	b = cmp.Or(b, &guidance.Batch{})
+	s.guided = s.guided || b.Guided
+	s.early[n] = b.Found
+	for next := len(s.parents) - 1; ; next++ {
+		found, arrived := s.early[next]
+		if !arrived {
+			return
+		}
+		delete(s.early, next)
+		for _, run := range found {
+			s.corpus.Add(run)
+		}
+		s.parents = append(s.parents, s.corpus.Parents())
+	}
+}
+
+// ready reports whether the results that guide batch n have arrived.
+func (s *search) ready(n int) bool { return !s.guided || guidedBy(n) < len(s.parents) }
+
+// Do runs the seeds of a batch with the options that all runs share. keep is as in [labs.DoSet].
+func (t Task) Do(ctx context.Context, lab labs.Lab, o labs.Options, keep func(*labs.Run) (string, error)) (Result, error) {
+	batch := &guidance.Batch{Parents: t.Parents}
+	o.Seed, o.Brief = t.Seed, true
+	o.Set.Cover = true
+	o.Set.Offset, o.Set.Batch = t.Offset, batch
+	set, err := labs.DoSet(ctx, lab, o, t.Seeds, keep, nil)
+	if err != nil {
+		return Result{}, err
+	}
+	batch.Parents = nil
+	room := pairsMax
+	for i, run := range batch.Found {
+		batch.Found[i].Pairs = run.Pairs[:min(len(run.Pairs), room)]
+		room -= len(batch.Found[i].Pairs)
+	}
+	return Result{Sum: set.Sum, Search: batch}, nil
+}
+
+// cover saves the code coverage of all runs. Workers send one bit per block. The positions of the blocks could exceed
+// the size of a message, so they come from a local run.
+func (l *Leader) cover(ctx context.Context) error {
+	corpus := &l.search.corpus
+	if l.Repeat == nil || len(corpus.Witnesses) == 0 {
+		return nil
+	}
+	all := &coverage.Profile{Reached: coverage.Reached{}}
+	for _, lineage := range corpus.Witnesses {
+		last := len(lineage) - 1
+		run, err := l.Repeat(ctx, lineage[last], lineage[:last])
+		if ctx.Err() != nil {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("repeat seed %d for the code coverage: %w", lineage[last], err)
+		}
+		all.Merge(cmp.Or(run.Coverage, &coverage.Profile{}))
+	}
+	all.Reached.Add(corpus.Blocks)
+	l.Campaign.Coverage = new(all.Count())
+	return labs.SaveCoverage(l.Dir, all)
+}

@@ -1,0 +1,86 @@
+package campaign
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+
+	"faultlab/labs"
+	"faultlab/labs/internal/guidance"
+	"faultlab/labs/testdata/register"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/sim"
+)
+
+// mutations runs 60 seeds in batches of 3, and returns the Vary of each. It interrupts the coordinator when a worker
+// starts the seed stopAt, and then resumes the campaign.
+func mutations(t *testing.T, workers int, stopAt uint64) map[uint64][]uint64 {
+	url, lab := serve(t, &server.Options{}).ClientURL(), register.Lab()
+	o := labs.Options{Time: 3 * time.Second, Start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }}
+	first, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var mu sync.Mutex
+	all := map[uint64][]uint64{}
+	do := func(ctx context.Context, task Task) (Result, error) {
+		return task.Do(ctx, lab, o, func(run *labs.Run) (string, error) {
+			mu.Lock()
+			defer mu.Unlock()
+			all[run.Options.Seed] = run.Options.Vary
+			if run.Options.Seed == stopAt {
+				interrupt()
+			}
+			return "", nil
+		})
+	}
+	for range workers {
+		go Work(t.Context(), connect(t, url), "w", "", do, func(string) {})
+	}
+	c, dir := &Campaign{ID: "c", Nemesis: "all", Seed: 1, Seeds: 60, Portion: 3}, t.TempDir()
+	for _, ctx := range []context.Context{first, t.Context()} {
+		if err := (&Leader{Dir: dir, Campaign: c}).Lead(ctx, connect(t, url)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	mu.Lock()
+	defer mu.Unlock()
+	if c.Runs != 60 || len(all) != 60 {
+		t.Fatalf("%d runs of %d seeds", c.Runs, len(all))
+	}
+	return maps.Clone(all)
+}
+
+func TestGuidanceSpansBatchesAndRestarts(t *testing.T) {
+	t.Parallel()
+	one := mutations(t, 1, 0)
+	for seed := uint64(guidance.Planned + 1); seed <= 60; seed++ {
+		vary := one[seed]
+		if mutated := seed > 32 && seed%4 == 3; mutated != (len(vary) > 0) {
+			t.Errorf("seed %d varies %v", seed, vary)
+		} else if last := len(vary) - 1; mutated && !slices.Equal(one[vary[last]], vary[:last]) {
+			t.Errorf("seed %d varies %v, which is no run of the campaign", seed, vary)
+		}
+	}
+	if three := mutations(t, 3, 40); !reflect.DeepEqual(one, three) {
+		t.Errorf("one worker: %v\nthree workers and a restart: %v", one, three)
+	}
+}
+
+func TestParentsDoNotDependOnArrivalOrder(t *testing.T) {
+	pairs := [][]uint64{{1}, {1}, {1, 2}}
+	for _, order := range [][]int{{0, 1, 2}, {2, 1, 0}, {1, 0, 2}} {
+		s := newSearch()
+		for _, n := range order {
+			s.add(n, &guidance.Batch{Found: []guidance.Run{{Lineage: guidance.Lineage{uint64(n)}, Pairs: pairs[n]}}})
+		}
+		if got := fmt.Sprint(s.parents); got != "[[] [[0]] [[0]] [[0] [2]]]" {
+			t.Errorf("order %v: parents %s", order, got)
+		}
+	}
+}
