@@ -242,16 +242,12 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 	return nemesis.WriteYAML(a.out, s)
 }
 
-// afterFailure returns the commands to suggest to the user for the failed run saved in folder. A real-time run of a
-// built-in lab cannot be shrunk, so the suggestion is to save that run as a regression.
+// afterFailure returns the commands to suggest to the user for the failed run saved in folder.
 func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) output.FollowUp {
 	f := output.FollowUp{Explain: a.name + " explain " + shellQuote(folder),
 		Next: a.name + " shrink " + shellQuote(folder) + hostArgument(lab)}
-	switch t := lab.Traits(o); {
-	case t.Deterministic: // only then does explain start the system again
+	if lab.Traits(o).Deterministic { // only then does explain start the system again
 		f.Explain += hostArgument(lab)
-	case !t.Services:
-		f.Next = a.saveCommand(lab, folder)
 	}
 	return f
 }
@@ -259,15 +255,6 @@ func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) output.F
 // replayLine returns the command that replays the run in a folder.
 func (a *app) replayLine(lab labs.Lab, folder string) string {
 	return a.name + " replay " + shellQuote(folder) + hostArgument(lab)
-}
-
-// saveCommand returns the command that saves the run in a folder as a regression.
-func (a *app) saveCommand(lab labs.Lab, folder string) string {
-	command := a.name + " shrink " + shellQuote(folder) + " --save regress/NAME"
-	if lab.Description != nil {
-		command += " --attempts 0"
-	}
-	return command
 }
 
 // do performs one run and shows a progress line. A returned error carries an exit status.

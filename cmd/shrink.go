@@ -1,11 +1,12 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -16,6 +17,7 @@ import (
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
+	"faultlab/nemesis"
 )
 
 type shrinkFlags struct {
@@ -35,18 +37,14 @@ func (a *app) shrinkCommand() *cobra.Command {
 		Short: "Reduce a failed run to the smallest run that still fails",
 		Long: `shrink repeats a failed run with default knobs, fewer faults, fewer clients and less time, for as
 long as its most basic violation remains; --check ID picks another violation. The result is a new
-run folder, from which no single fault can be removed. This takes some tens of runs, and stops
-after ` + strconv.Itoa(labs.ShrinkRuns) + ` with the smallest so far.
-RUN is a run folder of the simulator or of a compose file; the default is the last run.
+run folder. RUN is a run folder; the default is the last run.
 
-On containers each attempt starts fresh services and takes real time. shrink drops faults
-and shortens the run within --attempts, so the result need not be minimal.
+shrink ends when no single fault can be removed, or after --attempts runs with the smallest so far.
+In the simulator it tries candidates on all processors. On processes and containers each attempt
+starts fresh nodes and takes real time.
 
-For Go programs in the simulator each attempt takes seconds of CPU time. shrink first cuts off the
-end of the run, tries candidates on all processors, and stops after --attempts runs.
-
---save also writes the smallest run as a regression file for lab regress. A real-time run of a
-built-in lab, or a run that no longer fails, is saved without shrinking.
+--save also writes the smallest run as a regression file for lab regress. A run that no longer
+fails is saved without shrinking.
 
 The exit status is 1, that of the smallest run. It is 0 if the run no longer fails, as on a build
 in which the bug is fixed.`,
@@ -62,11 +60,11 @@ in which the bug is fixed.`,
 	}
 	c.Flags().StringVar(&f.save, "save", "", "also save the smallest run in this `file`, for lab regress")
 	c.Flags().StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
-	c.Flags().IntVar(&f.attempts, "attempts", defaultAttempts,
-		fmt.Sprintf("for a compose file or Go programs: the maximum number of `runs` "+
-			"to try; with 0, --save saves the run as it is (default: %d on containers, %d in the simulator)",
-			defaultAttempts, simulatedAttempts))
-	c.Flags().Lookup("attempts").DefValue = "0" // the usage has both defaults
+	simulatedGo := labs.Traits{Deterministic: true, Kernel: true}
+	c.Flags().IntVar(&f.attempts, "attempts", 0,
+		fmt.Sprintf("the maximum number of `runs` to try; with 0, --save does not shrink the run "+
+			"(default: %d on real time, %d for simulated Go programs, otherwise %d)",
+			labs.Traits{}.ShrinkAttempts(), simulatedGo.ShrinkAttempts(), labs.ShrinkRuns))
 	addHostAccessFlag(c, &f.hostAccess)
 	verboseOutputFlags(c, &out)
 	checkFlag(c, &f.check, "as in the saved run")
@@ -82,8 +80,8 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 			return usage.Errorf("--save %s: the file already exists; choose another name", f.save)
 		}
 	}
-	save := f.save
-	if f.attempts < 0 || f.attempts == 0 && save == "" || f.attempts > labs.ShrinkRuns {
+	unshrunk := f.limited && f.attempts == 0
+	if f.attempts < 0 || unshrunk && f.save == "" || f.attempts > labs.ShrinkRuns {
 		return usage.Errorf("--attempts %d: it must be between 1 and %d, or 0 with --save", f.attempts, labs.ShrinkRuns)
 	}
 	saved, lab, _, err := a.loadInterruptibly(ctx, dir)
@@ -93,34 +91,17 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 	if err != nil {
 		return err
 	}
-	where, err := runtimeNamed(saved.Options.On)
-	switch {
-	case err != nil:
-		return err
-	case saved.Verdict != history.Fail:
+	if saved.Verdict != history.Fail {
 		return usage.Errorf("nothing failed in %s, so there is nothing to shrink", dir)
-	case f.attempts == 0 && (lab.Description != nil || savedTraits(saved).Kernel):
-		if !where.real { // the simulator tries the regression before it is saved
-			if err := a.confirmPrograms(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
-				return err
-			}
-		}
-		return a.saveRegression(ctx, f, saved, lab, out, false)
-	case savedTraits(saved).Kernel:
-		return a.shrinkGo(ctx, dir, saved, lab, out, st, f)
-	case lab.Description != nil:
-		return a.shrinkCompose(ctx, dir, saved, lab, out, st, f)
-	case f.attempts != defaultAttempts:
-		return usage.Errorf("--attempts applies only to a run of a compose file or of Go programs")
-	case where.real && save != "":
-		out.Say("the run used real time, so it is saved without shrinking")
-		return a.saveRegression(ctx, f, saved, lab, out, false)
-	case where.real:
-		return usage.Errorf("cannot shrink %s: runs with --on %s are not deterministic; "+
-			"use --save to keep it as a regression, or shrink a simulated run", dir, where.name)
 	}
-	if saved, lab, err = a.restartable(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
-		return err
+	exact := saved.Traits().Deterministic
+	if !unshrunk || exact { // otherwise no program is executed
+		if saved, lab, err = a.restartable(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
+			return err
+		}
+	}
+	if unshrunk {
+		return a.saveRegression(ctx, f, saved, lab, out, false)
 	}
 	if err := st.Open(lab.Name); err != nil {
 		return err
@@ -128,31 +109,37 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 	if st.Build, err = buildID(); err != nil {
 		return err
 	}
-	out.Say(fmt.Sprintf("%s; shrinking %s", subjectOf(saved.Options).about(), dir))
-	bar, runs, faults := a.bar(out.Quiet), 0, len(saved.Schedule)
-	run, ended := labs.Shrink(ctx, lab, saved, nil, func(r *labs.Run, smaller bool) {
-		if runs++; smaller {
-			faults = len(r.Schedule)
-		}
-		bar.Show(func() string { return phrase.Count(runs, "run") + ", " + phrase.Count(faults, "fault") + " left" })
-	})
-	bar.Clear()
-	if ended != nil {
-		ended = abortedError(st, lab, ended)
+	s := shrunk{saved: saved, limit: cmp.Or(f.attempts, saved.Traits().ShrinkAttempts())}
+	out.Say(fmt.Sprintf("shrinking %s in at most %s; Ctrl-C keeps the smallest run so far",
+		dir, phrase.Count(s.limit, "attempt")))
+	if err := s.search(ctx, lab, a.progressOf(saved.Options, out.Quiet), out); err != nil {
+		s.ended = abortedError(st, lab, err)
 	}
 	switch {
-	case run == nil && ended != nil:
-		return ended
-	case run == nil && ctx.Err() != nil:
-		return silentExit{Unknown}
-	case run == nil:
-		out.Say("the saved violation does not occur on this build")
-		if save != "" {
-			return a.saveRegression(ctx, f, saved, lab, out, true)
-		}
-		return nil
+	case s.least != nil:
+		return a.showShrunk(ctx, s, lab, out, st, f)
+	case s.ended != nil:
+		return s.ended
+	case ctx.Err() != nil:
+		return errInterrupted()
+	case exact:
+		out.Say("the saved violation does not occur on this build; lab replay says what has changed")
+	default:
+		out.Say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing",
+			phrase.Count(s.runs, "attempt")))
 	}
-	return a.showShrunk(ctx, shrunk{saved, run, runs, labs.ShrinkRuns, ended}, lab, out, st, f)
+	if f.save != "" {
+		return a.saveRegression(ctx, f, saved, lab, out, exact)
+	}
+	return nil
+}
+
+// progressOf returns the progress line for the runs of a subject.
+func (a *app) progressOf(o labs.Options, quiet bool) *startProgress {
+	if system, ok := o.Subject.(*composeSystem); ok {
+		return system.progress
+	}
+	return &startProgress{bar: a.bar(quiet)}
 }
 
 // A shrunk is the result of shrinking a saved run.
@@ -160,6 +147,55 @@ type shrunk struct {
 	saved, least *labs.Run
 	runs, limit  int
 	ended        error // of the last attempt, with its exit status
+}
+
+// search shrinks the saved run. It prints each attempt on real time, and each success of another costly subject.
+func (s *shrunk) search(ctx context.Context, lab labs.Lab, progress *startProgress, out *output.Writer) (err error) {
+	defer progress.clear()
+	traits, faults, tries := s.saved.Traits(), len(s.saved.Schedule), map[string]int{}
+	announce := func() {
+		progress.label(fmt.Sprint("attempt ", s.runs+1))
+		progress.show(func() string { return phrase.Count(faults, "fault") + " left" })
+	}
+	announce()
+	s.least, err = labs.ShrinkCostly(ctx, lab, s.saved, nil, s.limit, func(r *labs.Run, smaller bool) {
+		s.runs++
+		what, outcome := output.FaultPhase(r)+faultNames(r.Schedule), "the violation did not occur"
+		if smaller {
+			faults, outcome = len(r.Schedule), "the same violation"
+		}
+		candidate := fmt.Sprint(r.Options.Time, r.Schedule)
+		tries[candidate]++
+		if traits.Deterministic {
+			what += ", " + phrase.Count(r.Options.Clients, "client")
+		} else if tries[candidate] > 1 {
+			what += ", again in case the violation depends on timing"
+		}
+		if !traits.Deterministic || traits.Costly() && smaller {
+			progress.above(func() { out.Say(fmt.Sprintf("attempt %d: %s: %s", s.runs, what, outcome)) })
+		}
+		announce()
+	})
+	return err
+}
+
+// faultNames returns the kinds of the faults, as " (kill, failover)", so that attempts of the same size can be told
+// apart. It returns "" if there are no faults.
+func faultNames(faults nemesis.Schedule) string {
+	var names []string
+	for _, f := range faults {
+		name := f.Kind
+		if name == nemesis.Custom {
+			name = f.Form
+		}
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(names, ", ") + ")"
 }
 
 // showShrunk keeps and prints the smallest run. It also writes that run as a regression, if --save was given.
@@ -177,7 +213,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	was, is := saved.Options, run.Options
 	note := fmt.Sprintf("shrunk in %s: faults from %d to %d",
 		phrase.Count(runs, "run"), len(saved.Schedule), len(run.Schedule))
-	if lab.Description == nil || was.Clients != is.Clients {
+	if !run.Traits().Services || was.Clients != is.Clients {
 		note += fmt.Sprintf(", clients from %d to %d", was.Clients, is.Clients)
 	}
 	if lab.Job == nil {
@@ -200,7 +236,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	}
 	result := runResult(run, lab, folder, again, notes...)
 	if save == "" {
-		result.Next = output.FollowUp{Next: a.saveCommand(lab, folder)}
+		result.Next = output.FollowUp{Next: a.name + " shrink " + shellQuote(folder) + " --save regress/NAME --attempts 0"}
 	}
 	if err := out.PrintRun(result); err != nil {
 		return err

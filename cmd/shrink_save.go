@@ -27,7 +27,7 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, 
 	if err != nil {
 		return err
 	}
-	if lab.Description != nil {
+	if run.Traits().Services {
 		r.AddCompose(path, lab)
 	}
 	if holds {

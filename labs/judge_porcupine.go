@@ -56,7 +56,7 @@ func (run *Run) porcupineSteps(h *history.History) int {
 // confirming returns a copy of h that asks checkers to use Porcupine. The attempts of shrinking and explaining do
 // without Porcupine.
 func (run *Run) confirming(h *history.History) *history.History {
-	if run.Options.focus != nil || run.Options.unconfirmed {
+	if run.Options.focus != nil {
 		return h
 	}
 	asking := *h

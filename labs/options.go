@@ -66,8 +66,6 @@ type Options struct {
 	focus *focus // nil unless only one guarantee is judged
 	inSet bool   // the run is one of a set; see Guarantee.Once
 
-	unconfirmed bool // the run is an attempt of ShrinkTo, which confirms only its result with Porcupine
-
 	// beforePorcupine is set for a saved run whose results.json has no results of Porcupine, and for its replays. Their
 	// [Results] omit those too, so that the files can be compared.
 	beforePorcupine bool

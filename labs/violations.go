@@ -21,6 +21,19 @@ func (run *Run) Violations() []Judged {
 	return failed
 }
 
+// Broke reports whether the run violated the guarantee or check with that id. An advisory failure is not a violation.
+func (run *Run) Broke(id string) bool {
+	return slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.ID == id && j.violated() })
+}
+
+// firstViolation returns the id of the first entry of [Run.Violations], or "" if the run has no violation.
+func (run *Run) firstViolation() string {
+	if violations := run.Violations(); len(violations) > 0 {
+		return violations[0].ID
+	}
+	return ""
+}
+
 // vagueness ranks an assertion (0) before a guarantee (1), because a failed assertion points to a line of code.
 func (g Guarantee) vagueness() int {
 	if g.Asserted {

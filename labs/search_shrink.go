@@ -1,0 +1,211 @@
+package labs
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"runtime"
+	"sync"
+	"time"
+
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// ShrinkRuns is the maximum number of attempts that Shrink makes.
+const ShrinkRuns = 300
+
+// A shrinkPolicy limits the effort of shrinking.
+type shrinkPolicy struct {
+	Seeds    int           // per candidate; a smaller run takes another course, so it may miss the violation by chance
+	Jobs     int           // attempts in progress at a time; the result does not depend on it
+	Attempts int           // in total
+	Budget   time.Duration // no attempt starts after this much [Run.Work]; 0 is no limit
+}
+
+// shrinkPolicy returns the default policy for a subject with these traits.
+func (t Traits) shrinkPolicy() shrinkPolicy {
+	switch {
+	case !t.Deterministic:
+		return shrinkPolicy{Seeds: 2, Jobs: 1, Attempts: 12}
+	case t.Costly():
+		return shrinkPolicy{Seeds: 3, Jobs: runtime.GOMAXPROCS(0), Attempts: 100}
+	}
+	return shrinkPolicy{Seeds: 3, Jobs: runtime.GOMAXPROCS(0), Attempts: ShrinkRuns}
+}
+
+// ShrinkAttempts returns the default limit on the runs with which a failure of such a subject is shrunk.
+func (t Traits) ShrinkAttempts() int { return t.shrinkPolicy().Attempts }
+
+// shrink does the work of [ShrinkTo] and of the other presets.
+func (p shrinkPolicy) shrink(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error),
+	tried func(r *Run, smaller bool)) (*Run, error) {
+	s := &shrinker{
+		shrinkPolicy: p, ctx: ctx, lab: lab, id: id, start: start, tried: tried, real: run.Options.Real,
+		ground: lab.ground(run.Topology, run.Options), least: run, missed: map[string]bool{},
+	}
+	if !s.reproduce() {
+		return nil, s.err
+	}
+	s.reduce()
+	s.least.Options.focus, s.least.Options.Brief = nil, run.Options.Brief
+	s.least.Judge(lab)
+	return s.least, cmp.Or(s.err, s.least.saveIfDisputed(lab))
+}
+
+// Shrink is [ShrinkTo] for the run's most basic violation.
+func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Cluster, error),
+	tried func(r *Run, smaller bool)) (*Run, error) {
+	return ShrinkTo(ctx, lab, run, run.firstViolation(), start, tried)
+}
+
+// ShrinkTo searches for a smaller run that still has the violation with the given id (see [Run.Has]): with fewer faults,
+// less time, default knobs and fewer clients (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing
+// Input", 2002). It returns nil if no attempt has the violation, as on a build without the bug. If start is nil, the
+// run's subject starts the clusters. It makes one attempt at a time, up to [Traits.ShrinkAttempts].
+//
+// tried, if not nil, is called with each attempt and whether it is the smallest so far. An attempt is judged only by the
+// guarantee with that id. If ctx ends, a limit is reached or an attempt returns an error, the result is the smallest
+// run so far.
+func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error),
+	tried func(r *Run, smaller bool)) (*Run, error) {
+	p := run.Traits().shrinkPolicy()
+	p.Jobs = 1
+	return p.shrink(ctx, lab, run, id, start, tried)
+}
+
+// ShrinkWithin is like [ShrinkTo], but starts no attempt once the budget is used up; see [Run.Work].
+// start must be safe for concurrent use.
+func ShrinkWithin(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error),
+	budget time.Duration, tried func(r *Run, smaller bool)) (*Run, error) {
+	p := run.Traits().shrinkPolicy()
+	p.Budget = budget
+	return p.shrink(ctx, lab, run, id, start, tried)
+}
+
+// ShrinkCostly is like [Shrink], with a limit on the attempts. On a deterministic runtime, start must be safe for
+// concurrent use.
+func ShrinkCostly(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Cluster, error), attempts int,
+	tried func(r *Run, smaller bool)) (*Run, error) {
+	p := run.Traits().shrinkPolicy()
+	p.Attempts = attempts
+	return p.shrink(ctx, lab, run, run.firstViolation(), start, tried)
+}
+
+// ShrinkReal is [ShrinkCostly] for a run on real time.
+func ShrinkReal(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Cluster, error), attempts int,
+	tried func(r *Run, smaller bool)) (*Run, error) {
+	from := *run
+	from.Options.Real = true
+	return ShrinkCostly(ctx, lab, &from, start, attempts, tried)
+}
+
+// A shrinker runs the candidates that its passes propose.
+type shrinker struct {
+	shrinkPolicy
+	ctx    context.Context
+	lab    Lab
+	id     string
+	start  func(nodes.Spec) (Cluster, error)
+	tried  func(*Run, bool)
+	real   bool
+	ground nemesis.Ground
+
+	least  *Run            // the smallest run with the violation
+	missed map[string]bool // the keys of the attempts without the violation
+	runs   int
+	spent  time.Duration
+	err    error
+}
+
+// A shrinkAttempt is one run of a candidate.
+type shrinkAttempt struct {
+	o    Options
+	key  string
+	done sync.WaitGroup
+	run  *Run
+	err  error
+}
+
+// current returns the options that replay the smallest run so far.
+func (s *shrinker) current() Options {
+	o := s.least.Again()
+	o.Start, o.Brief, o.focus = s.start, true, &focus{id: s.id}
+	if s.real {
+		o.Tick = s.least.Options.Tick
+	}
+	return o
+}
+
+// valid reports whether a candidate's faults can be injected. A wiped node, for example, needs time to rebuild.
+func (s *shrinker) valid(o Options) bool {
+	return o.Plan.Linked(s.ground).Validate(s.ground, o.Time) == nil
+}
+
+// untried returns the attempts of all candidates with their own seeds, followed by those with further seeds. It omits
+// invalid candidates, except for the first replay, whose error the caller must see.
+func (s *shrinker) untried(seeds int, candidates []Options) (all []*shrinkAttempt) {
+	for further := range uint64(seeds) {
+		for _, o := range candidates {
+			if s.lab.Job == nil { // the seed of a job selects its commands, and real time varies the run anyway
+				o.Seed += further
+			}
+			variant := o.Seed
+			if s.real {
+				variant = further
+			}
+			plan, _ := json.Marshal(o.Plan) // a schedule has only plain data
+			key := fmt.Sprint(variant, o.Time, o.Clients, o.Settings.Map(), string(plan))
+			if s.runs+len(all) < s.Attempts && !s.missed[key] && (s.valid(o) || s.runs == 0 && !s.real) {
+				all = append(all, &shrinkAttempt{o: o, key: key})
+			}
+		}
+	}
+	return all
+}
+
+// try runs each candidate with that many seeds, until an attempt has the violation and becomes the smallest run. It
+// reports whether there was one. Later attempts may have started in parallel; they are cancelled, and do not count.
+func (s *shrinker) try(seeds int, candidates ...Options) bool {
+	attempts, started := s.untried(seeds, candidates), 0
+	ctx, cancel := context.WithCancel(s.ctx)
+	defer func() {
+		cancel()
+		for _, a := range attempts {
+			a.done.Wait()
+		}
+	}()
+	for n, a := range attempts {
+		if s.err != nil || ctx.Err() != nil || s.Budget > 0 && s.spent >= s.Budget {
+			return false
+		}
+		for ; started < min(n+max(s.Jobs, 1), len(attempts)); started++ {
+			next := attempts[started]
+			next.done.Go(func() {
+				defer Recover(&next.err)
+				next.run, next.err = Do(ctx, s.lab, next.o)
+			})
+		}
+		a.done.Wait()
+		if ctx.Err() != nil {
+			return false
+		}
+		if a.err != nil {
+			s.err = a.err
+			return false
+		}
+		s.runs++
+		s.spent += a.run.Work()
+		if s.tried != nil {
+			s.tried(a.run, a.run.Has(s.id))
+		}
+		if a.run.Has(s.id) {
+			s.least = a.run
+			return true
+		}
+		s.missed[a.key] = true
+		a.run = nil // frees its history
+	}
+	return false
+}

@@ -1,0 +1,265 @@
+package labs
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nemesis"
+)
+
+// This file has the passes of the shrinker. Each proposes smaller runs, and reports whether one had the violation.
+
+const (
+	shrinkMargin   = 2 * time.Second // of load before the first fault and after the last
+	shrinkGap      = 5 * time.Second // between two faults, in which a system may recover
+	shrinkSuspects = 3               // faults that are tried alone
+	realShortest   = 3 * time.Second // of load on real time
+)
+
+// reproduce gets a first run with the violation. On real time even the unchanged run may miss it, so the short and
+// likely candidates come first.
+func (s *shrinker) reproduce() bool {
+	if s.real {
+		all := s.Attempts
+		s.Attempts = max(all-s.Seeds, 1) // the last attempts are for the run as it was
+		found := s.isolate(1) || s.try(1, s.compacted(s.current()))
+		s.Attempts = all
+		clear(s.missed) // one miss says little
+		return found || s.try(s.Seeds+1, s.current())
+	}
+	if !s.try(1, s.current()) {
+		return false
+	}
+	s.cutEnd() // which makes all later attempts cheaper
+	s.isolate(s.Seeds)
+	return true
+}
+
+// reduce repeats the passes until none of them makes progress.
+func (s *shrinker) reduce() {
+	passes := []func() bool{s.dropFaults, s.compact, s.cutEnd, s.resetKnobs, s.halveClients, s.halveTime}
+	for more := true; more; {
+		more = false
+		for _, pass := range passes {
+			more = pass() || more
+		}
+	}
+	if o := s.current(); stepTriggered(o.Plan) && !s.real { // name the steps at which the faults were injected
+		o.Plan = s.least.Named()
+		s.Budget = 0
+		s.try(1, o)
+	}
+}
+
+// cutEnd searches for the shortest fault phase that still has the violation. It first ends the phase just after the
+// violation became visible, and then bisects. This needs a deterministic run, whose earlier part stays the same.
+func (s *shrinker) cutEnd() (done bool) {
+	tooShort, next := time.Duration(0), s.least.evidenceTime()-s.lab.warmUp()
+	for {
+		whole := s.least.Options.Time
+		if s.real || whole-tooShort <= max(time.Second, whole/8) {
+			return done
+		}
+		if next = next.Truncate(time.Second) + time.Second; next <= tooShort || next >= whole {
+			next = max((tooShort+whole)/2, tooShort+time.Second).Truncate(time.Second)
+		}
+		if s.try(1, cutAt(s.current(), next)) {
+			done = true
+		} else {
+			tooShort = next
+		}
+		next = s.least.Options.Time // only the first guess comes from the evidence
+	}
+}
+
+// cutAt returns the options with a fault phase that ends at that time. Faults that are active then are healed early.
+func cutAt(o Options, end time.Duration) Options {
+	o.Time = end
+	o.Plan = slices.DeleteFunc(slices.Clone(o.Plan), func(f nemesis.Fault) bool { return f.At >= end })
+	for i := range o.Plan {
+		f := &o.Plan[i]
+		f.For = min(f.For, end-f.At)
+	}
+	return o
+}
+
+// evidenceTime returns when the run's most basic violation became visible, not counting the final reads. It returns the
+// end of the run if that is unknown.
+func (run *Run) evidenceTime() (last time.Duration) {
+	all, ops := run.Violations(), run.History.Ops
+	if len(all) == 0 && len(run.Broken) > 0 {
+		return run.Broken[0].At
+	}
+	for _, j := range all[:min(len(all), 1)] {
+		for _, i := range j.Ops {
+			if i >= 0 && i < len(ops) && ops[i].Phase != history.Final {
+				last = max(last, ops[i].Return)
+			}
+		}
+	}
+	if last == 0 {
+		return run.History.End
+	}
+	return last
+}
+
+// isolate tries each of the faults closest in time to the violation as the only fault of a short run.
+func (s *shrinker) isolate(seeds int) bool {
+	var candidates []Options
+	for _, f := range s.least.suspects() {
+		o := s.current()
+		o.Plan = nemesis.Schedule{f}
+		candidates = append(candidates, s.compacted(o))
+	}
+	return s.try(seeds, candidates...)
+}
+
+// suspects returns the faults that were closest in time to the operations that show the run's most basic violation.
+// Without such operations it returns the last faults.
+func (run *Run) suspects() nemesis.Schedule {
+	if len(run.Schedule) < 2 {
+		return nil
+	}
+	var ops []history.Op
+	if all := run.Violations(); len(all) > 0 {
+		for _, i := range all[0].Ops {
+			if i >= 0 && i < len(run.History.Ops) && run.History.Ops[i].Phase != history.Final {
+				ops = append(ops, run.History.Ops[i])
+			}
+		}
+	}
+	phase, _ := run.Injected()
+	began := max(run.History.Healed-phase, 0) // when the schedule started, or a little later
+	if first := slices.IndexFunc(run.History.Ops, func(op history.Op) bool { return op.Phase == history.Safety }); first >= 0 {
+		began = min(began, run.History.Ops[first].Call)
+	}
+	distance := func(f nemesis.Fault) time.Duration {
+		least := time.Duration(math.MaxInt64)
+		for _, op := range ops {
+			least = min(least, max(0, began+f.At-op.Return, op.Call-(began+f.At+f.For)))
+		}
+		return least
+	}
+	faults := slices.Clone(run.Schedule)
+	slices.SortStableFunc(faults, func(a, b nemesis.Fault) int {
+		return cmp.Or(cmp.Compare(distance(a), distance(b)), cmp.Compare(b.At, a.At))
+	})
+	return faults[:min(len(faults), shrinkSuspects)]
+}
+
+// dropFaults leaves out halves of the faults, then quarters, and so on, and in the end single faults.
+func (s *shrinker) dropFaults() (done bool) {
+	for size := (len(s.least.Schedule) + 1) / 2; size > 0; {
+		var candidates []Options
+		for from := 0; from < len(s.least.Schedule); from += size {
+			o := s.current()
+			o.Plan = slices.Delete(slices.Clone(o.Plan), from, min(from+size, len(o.Plan)))
+			if s.real { // there are too few attempts to do this separately
+				o = s.compacted(o)
+			}
+			candidates = append(candidates, o)
+		}
+		if !s.real { // without its last faults, most of a run stays the same
+			slices.Reverse(candidates)
+		}
+		if !s.try(s.Seeds, candidates...) {
+			size /= 2
+		} else {
+			done, size = true, min(size, (len(s.least.Schedule)+1)/2)
+		}
+	}
+	return done
+}
+
+// compact removes idle time before, between and after the faults.
+func (s *shrinker) compact() bool {
+	o := s.compacted(s.current())
+	return o.Time < s.least.Options.Time && s.try(s.Seeds, o)
+}
+
+// compacted returns the options with less idle time before, between and after the faults of their plan, if that is valid.
+// The faults of a [Job] keep their times, because each must hit the same part of the job.
+func (s *shrinker) compacted(whole Options) Options {
+	o := whole
+	o.Plan = slices.Clone(o.Plan)
+	var end, saved time.Duration
+	for i := range o.Plan {
+		f, gap := &o.Plan[i], shrinkGap
+		if i == 0 {
+			gap = shrinkMargin
+		}
+		saved += max(0, f.At-saved-end-gap)
+		f.At -= saved
+		end = max(end, f.At+f.For)
+		if f.Step != nil { // it starts when its event occurs
+			end = max(end, f.At+cmp.Or(f.Step.Within, o.Time)+f.Step.After+f.For)
+		}
+	}
+	o.Time = min(o.Time, (end + shrinkMargin).Round(time.Second))
+	if len(o.Plan) == 0 || s.lab.Job != nil || !s.valid(o) {
+		return whole
+	}
+	return o
+}
+
+// resetKnobs returns knobs to their defaults: all at once, and if the failure needs some of them, one by one.
+func (s *shrinker) resetKnobs() (done bool) {
+	knobs := s.least.Knobs()
+	if len(knobs) > 1 {
+		o := s.current()
+		o.Settings = Settings{}
+		if s.try(s.Seeds, o) {
+			return true
+		}
+	}
+	for _, word := range knobs {
+		name, _, _ := strings.Cut(word, "=")
+		o := s.current()
+		values := o.Settings.Map()
+		delete(values, name)
+		o.Settings = knobSettings(values)
+		done = s.try(s.Seeds, o) || done
+	}
+	return done
+}
+
+// halveClients halves the number of clients while the violation remains, down to one per region or two per service. The
+// rate per client stays the same. On real time, fewer clients would save nothing.
+func (s *shrinker) halveClients() (done bool) {
+	fewest := len(s.least.Topology.Regions())
+	if s.least.Traits().Services {
+		fewest = 2 * len(s.least.Topology.Members)
+	}
+	for ; ; done = true {
+		o := s.current()
+		before := o.Clients
+		o.Clients = max(before/2, fewest)
+		o.Rate = max(1, o.Rate*o.Clients/before)
+		if s.real || o.Clients >= before || !s.try(s.Seeds, o) {
+			return done
+		}
+	}
+}
+
+// halveTime halves the duration of the long faults, or of the run itself if it has no faults.
+func (s *shrinker) halveTime() bool {
+	o := s.current()
+	o.Plan = slices.Clone(o.Plan)
+	for i := range o.Plan {
+		if f := &o.Plan[i]; f.For >= 2*shrinkMargin && f.Kind != nemesis.Custom { // its steps need their time
+			f.For = (f.For / 2).Round(100 * time.Millisecond)
+		}
+	}
+	if len(o.Plan) == 0 {
+		o.Time = max(o.Time/2, time.Second).Round(time.Second)
+	}
+	o = s.compacted(o)
+	if s.lab.Job != nil || s.real && o.Time < realShortest {
+		return false
+	}
+	return o.Time < s.least.Options.Time && s.try(s.Seeds, o)
+}

@@ -1,0 +1,196 @@
+package labs_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/testdata/register"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/sim"
+)
+
+func simulated(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }
+
+func TestWhatIsLeftOfAFailureIsTheFaultThatMattered(t *testing.T) {
+	lab := register.Lab()
+	run, err := labs.Do(t.Context(), lab, labs.Options{
+		Seed: 1, Start: simulated, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all", "kill", "slow", "partition"}, Time: time.Minute,
+	})
+	if err != nil || run.Verdict != history.Fail || len(run.Schedule) < 5 {
+		t.Fatalf("%v, under %v: %v", run.Verdict, run.Schedule, err)
+	}
+	least, err := labs.Shrink(t.Context(), lab, run, simulated, nil)
+	if err != nil || least == nil {
+		t.Fatal(least, err)
+	}
+	if s := least.Schedule; least.Verdict != history.Fail || len(s) != 1 || !s[0].Is("power-loss:all") || least.Options.Time > 15*time.Second {
+		t.Errorf("%v after %v under %v", least.Verdict, least.Options.Time, s)
+	}
+	if len(run.Schedule) < 5 || run.Schedule[0].At != 2*time.Second {
+		t.Errorf("the run itself became %v", run.Schedule)
+	}
+
+	run.Options.Bug = "" // as on a build with the fix
+	if least, err := labs.Shrink(t.Context(), lab, run, simulated, nil); least != nil || err != nil {
+		t.Errorf("%v, %v, though the mistake is gone", least, err)
+	}
+
+	run.Options.Bug = "ack-before-sync"
+	ctx, stop := context.WithCancel(t.Context())
+	least, err = labs.Shrink(ctx, lab, run, simulated, func(*labs.Run, bool) { stop() })
+	if err != nil || least == nil || len(least.Schedule) != len(run.Schedule) {
+		t.Errorf("stopped after one run: %v, %v", least, err)
+	}
+}
+
+func TestShrinkingKeepsWhatItFoundAndEnds(t *testing.T) {
+	lab := register.Lab()
+	run, err := labs.Do(t.Context(), lab, labs.Options{Seed: 1, Start: simulated, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all", "slow"}, Time: time.Minute})
+	if err != nil || run.Verdict != history.Fail {
+		t.Fatalf("%v: %v", run.Verdict, err)
+	}
+
+	starts, gone := 0, errors.New("the machine has no more room")
+	least, err := labs.Shrink(t.Context(), lab, run, func(s nodes.Spec) (labs.Cluster, error) {
+		if starts++; starts > 4 {
+			return nil, gone
+		}
+		return sim.Start(s)
+	}, nil)
+	if !errors.Is(err, gone) || least == nil || least.Verdict != history.Fail {
+		t.Errorf("%v, %v", least, err)
+	}
+
+	// Every further run passes, and there are more faults to remove than attempts.
+	slow := run.Schedule[slices.IndexFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Is("slow") })]
+	run = least // which is shorter
+	for i := range 100 {
+		slow.At, slow.For = time.Duration(i)*30*time.Millisecond, 20*time.Millisecond
+		run.Schedule = append(run.Schedule, slow)
+	}
+	slices.SortStableFunc(run.Schedule, func(a, b nemesis.Fault) int { return cmp.Compare(a.At, b.At) })
+	starts = 0
+	least, err = labs.Shrink(t.Context(), lab, run, func(s nodes.Spec) (labs.Cluster, error) {
+		if starts++; starts > 1 {
+			s.Bug = ""
+		}
+		return sim.Start(s)
+	}, nil)
+	if err != nil || least == nil || starts != labs.ShrinkRuns {
+		t.Errorf("%d runs, %v, %v", starts, least != nil, err)
+	}
+}
+
+func TestRaceShrinkCostlyCutsEndFirstOnAnyNumberOfProcessors(t *testing.T) {
+	lab := register.Lab()
+	run, err := labs.Do(t.Context(), lab, labs.Options{
+		Seed: 1, Start: simulated, Bug: "ack-before-sync", Time: time.Minute, Rate: 50,
+		Nemesis: []string{"power-loss:all", "kill", "slow", "partition"},
+	})
+	if err != nil || !run.Broke("R1") || len(run.Schedule) < 5 {
+		t.Fatalf("%v, under %v: %v", run.Verdict, run.Schedule, err)
+	}
+	shrink := func(ctx context.Context, processors, attempts int, each func()) (least *labs.Run, tried []string) {
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(processors))
+		least, err := labs.ShrinkCostly(ctx, lab, run, simulated, attempts, func(r *labs.Run, smaller bool) {
+			tried = append(tried, fmt.Sprint(r.Options.Seed, r.Options.Time, r.Schedule, smaller))
+			each()
+		})
+		if err != nil || len(tried) > attempts {
+			t.Fatalf("%d runs of %d: %v", len(tried), attempts, err)
+		}
+		return least, tried
+	}
+
+	least, alone := shrink(t.Context(), 1, 40, func() {})
+	if s := least.Schedule; !least.Broke("R1") || len(s) != 1 || !s[0].Is("power-loss:all") || least.Options.Time > 15*time.Second {
+		t.Errorf("%v after %v of load under %v", least.Verdict, least.Options.Time, s)
+	}
+	if _, parallel := shrink(t.Context(), 4, 40, func() {}); !slices.Equal(alone, parallel) {
+		t.Errorf("one processor tried\n%q\nand four tried\n%q", alone, parallel)
+	}
+	if least, _ := shrink(t.Context(), 2, 3, func() {}); least.Options.Time >= time.Minute {
+		t.Errorf("3 attempts left %v of load", least.Options.Time)
+	}
+	ctx, stop := context.WithCancel(t.Context())
+	if least, tried := shrink(ctx, 2, 40, stop); least == nil || len(tried) != 1 {
+		t.Errorf("%d runs, though an interrupt followed the first", len(tried))
+	}
+	run.Options.Bug = ""
+	if least, tried := shrink(t.Context(), 2, 40, func() {}); least != nil || len(tried) != 1 {
+		t.Errorf("without the bug: %v after %d runs", least, len(tried))
+	}
+}
+
+// The simulator stands in for real time: ShrinkReal only decides which runs to do.
+func TestShrinkingOnRealTimeStaysWithinItsAttempts(t *testing.T) {
+	lab := register.Lab()
+	run, err := labs.Do(t.Context(), lab, labs.Options{
+		Seed: 1, Start: simulated, Bug: "ack-before-sync", Time: time.Minute,
+		Nemesis: []string{"power-loss:all", "kill", "slow", "partition"},
+	})
+	if err != nil || !run.Broke("R1") || len(run.Schedule) < 5 {
+		t.Fatalf("%v, under %v: %v", run.Verdict, run.Schedule, err)
+	}
+	shrink := func(ctx context.Context, attempts int, tried func()) (least *labs.Run, runs int) {
+		least, err := labs.ShrinkReal(ctx, lab, run, simulated, attempts, func(*labs.Run, bool) {
+			runs++
+			tried()
+		})
+		if err != nil || runs > attempts {
+			t.Fatalf("%d runs of %d: %v", runs, attempts, err)
+		}
+		return least, runs
+	}
+
+	least, _ := shrink(t.Context(), 20, func() {})
+	if least == nil || !least.Broke("R1") {
+		t.Fatalf("the violation was lost: %v", least)
+	}
+	if s := least.Schedule; len(s) != 1 || !s[0].Is("power-loss:all") || least.Options.Time > 15*time.Second {
+		t.Errorf("%v of load under %v", least.Options.Time, s)
+	}
+	for attempts := 1; attempts < 5; attempts++ {
+		shrink(t.Context(), attempts, func() {})
+	}
+
+	ctx, stop := context.WithCancel(t.Context())
+	if _, runs := shrink(ctx, 20, stop); runs != 1 {
+		t.Errorf("%d runs, though the first was followed by an interrupt", runs)
+	}
+
+	run.Options.Bug = ""
+	if least, runs := shrink(t.Context(), 20, func() {}); least != nil || runs > 7 {
+		t.Errorf("without the bug: %v after %d runs", least, runs)
+	}
+}
+
+func TestShrinkPresetsAgreeAndAddNoClients(t *testing.T) {
+	lab := register.Lab()
+	run, err := labs.Do(t.Context(), lab, labs.Options{
+		Seed: 1, Start: simulated, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all"}, Clients: 1, Rate: 20,
+	})
+	if err != nil || !run.Broke("R1") || len(run.Topology.Regions()) < 2 {
+		t.Fatalf("%v in the regions %v: %v", run.Verdict, run.Topology.Regions(), err)
+	}
+	describe := func(least *labs.Run, err error) string {
+		if err != nil || least.Options.Clients != 1 {
+			t.Fatalf("%d clients: %v", least.Options.Clients, err)
+		}
+		return fmt.Sprint(least.Options.Seed, least.Options.Time, least.Schedule)
+	}
+	shrunk := describe(labs.ShrinkTo(t.Context(), lab, run, "R1", simulated, nil))
+	explained := describe(labs.ShrinkWithin(t.Context(), lab, run, "R1", simulated, time.Hour, nil))
+	if shrunk != explained {
+		t.Errorf("ShrinkTo left %s, and ShrinkWithin left %s", shrunk, explained)
+	}
+}
