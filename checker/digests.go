@@ -2,7 +2,6 @@ package checker
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -51,15 +50,17 @@ func (c Digests) Check(h *history.History) history.Result {
 		}
 		if differ {
 			var said []string
+			var phrases []history.Phrase
 			other := 0 // the first report that differs from reports[i]
 			for k, r := range reports[i:j] {
 				e := &h.Events[r.event]
-				said = append(said, fmt.Sprintf("%s (%s) has %s", e.Node, seconds(e.At), r.Sum))
+				phrases = append(phrases, history.Phrasef("%s (%s) has %s", e.Node, seconds(e.At), r.Sum))
+				said = append(said, phrases[k].Text)
 				if other == 0 && r.Sum != reports[i].Sum {
 					other = k
 				}
 			}
-			r := history.Refuted(nil, "the state of %s after log index %d differs: %s, %s", reports[i].Group, reports[i].Index, said[0], said[other])
+			r := history.Refuted(nil, "the state of %s after log index %d differs: %s, %s", reports[i].Group, reports[i].Index, phrases[0], phrases[other])
 			r.Evidence = map[string]any{"group": reports[i].Group, "index": reports[i].Index, "said": said}
 			return r
 		}

@@ -144,10 +144,10 @@ func (lost *loss) refute(l *lists, n int) history.Result {
 	switch {
 	case w.first.by >= 0:
 		ops = append(ops, w.first.by)
-		how = l.name(w.first.by) + " had already read it"
+		how = l.name(w.first.by).Text + " had already read it"
 	case lost.later >= 0:
 		ops = append(ops, lost.later)
-		how = l.name(lost.later) + " appended a later value, which is present"
+		how = l.name(lost.later).Text + " appended a later value, which is present"
 	}
 	others := ""
 	if n > 1 {

@@ -123,7 +123,7 @@ func or[T comparable](v, otherwise T) T {
 }
 
 // seconds formats a duration in seconds: 12.345 s.
-func seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
+func seconds(d time.Duration) history.Phrase { return history.Seconds(d) }
 
 // millis formats a latency: 12.34 ms.
 func millis(d time.Duration) string { return fmt.Sprintf("%.2f ms", float64(d.Microseconds())/1000) }
@@ -137,7 +137,7 @@ func when(call time.Duration) string {
 	if call < 500*time.Microsecond {
 		return ""
 	}
-	return ", " + seconds(call)
+	return ", " + seconds(call).Text
 }
 
 // plural prints a number with its noun.

@@ -191,9 +191,9 @@ func (k *list) last() (r read, ok bool) {
 }
 
 // name describes transaction i for a verdict's reason: "operation 12 (client c3, 1.200 s)".
-func (l *lists) name(i int) string {
+func (l *lists) name(i int) history.Phrase {
 	t := &l.txns[i]
-	return fmt.Sprintf("operation %d (client %s%s)", t.Index, t.Client, when(t.Call))
+	return name(&history.Op{Index: t.Index, Client: t.Client, Call: t.Call})
 }
 
 // ops returns the sorted, distinct history indices of the transactions at these positions.

@@ -88,12 +88,13 @@ func (c Locks) Check(h *history.History) history.Result {
 		}
 		longest = max(longest, age)
 		if age > c.Bound {
-			end := "to the end of the run"
+			end := history.Phrasef("to the end of the run")
 			if !l.held {
-				end = "to " + seconds(l.to)
+				end = history.Phrasef("to %s", seconds(l.to))
 			}
 			r := history.Refuted(nil, "%s held the locks of %s on %s from %s %s; for %s of that time no fault prevented their release, and the limit is %s",
 				l.Group, l.Txn, strings.Join(l.Keys, ", "), seconds(l.from), end, seconds(age), seconds(c.Bound))
+			r.Keys = append(r.Keys, l.Keys...)
 			r.Evidence = map[string]any{"group": l.Group, "txn": l.Txn, "keys": l.Keys, "held_ms": (l.to - l.from).Milliseconds(), "unexcused_ms": age.Milliseconds()}
 			met := slices.DeleteFunc(slices.Clone(h.Stalls), func(s history.Stall) bool { return s.End < l.from || l.to < s.Start })
 			if len(met) == 0 {

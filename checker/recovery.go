@@ -120,7 +120,7 @@ func (c Recovery) check(h *history.History) history.Result {
 			few := asked[p][:min(5, len(asked[p]))]
 			when := "none was served later"
 			if known {
-				when = "the first was served after " + seconds(at-h.Healed)
+				when = "the first was served after " + seconds(at-h.Healed).Text
 			}
 			return history.Refuted(few, "%s: none of %s was served within %s of the last heal (%s); %s",
 				p, plural(len(asked[p]), "request"), seconds(c.Within), seconds(h.Healed), when)

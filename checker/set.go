@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"time"
 
 	"faultlab/checker/history"
 )
@@ -111,8 +112,9 @@ func rank(o history.Outcome) int {
 }
 
 // name formats an operation for use in a verdict's reason.
-func name(op *history.Op) string {
-	return fmt.Sprintf("operation %d (client %s%s)", op.Index, op.Client, when(op.Call))
+func name(op *history.Op) history.Phrase {
+	text := fmt.Sprintf("operation %d (client %s%s)", op.Index, op.Client, when(op.Call))
+	return history.Phrase{Text: text, Times: []time.Duration{op.Call}}
 }
 
 // others returns a suffix such as " (and 2 other keys)", or "" if n is 0.

@@ -132,7 +132,7 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 			if m.add < 0 {
 				why = "which no client tried to add"
 			} else if add := &h.Ops[m.add]; add.Outcome == history.Failed {
-				why = "which " + name(add) + " failed to add"
+				why = "which " + name(add).Text + " failed to add"
 				ops = []int{min(add.Index, read.Index), max(add.Index, read.Index)}
 			}
 			note(4, ops, "%s read %v, %s", name(read), e, why)
@@ -152,7 +152,7 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 			how := "was acknowledged"
 			if m.present >= 0 {
 				ops = append([]int{h.Ops[m.present].Index}, ops...)
-				how = "was read by " + name(&h.Ops[m.present])
+				how = "was read by " + name(&h.Ops[m.present]).Text
 			}
 			if m.add >= 0 {
 				ops = append([]int{h.Ops[m.add].Index}, ops...)
@@ -165,7 +165,7 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 				if c.Strict && m.add >= 0 { // an element without an add is reported above
 					known := "was already in the set"
 					if when(m.known) != "" { // the history has times
-						known = "was in the set by " + seconds(m.known)
+						known = "was in the set by " + seconds(m.known).Text
 					}
 					note(1, []int{h.Ops[m.add].Index, h.Ops[m.absent].Index, h.Ops[m.present].Index},
 						"element %v %s, but %s, which started later, does not have it, although %s does",

@@ -55,7 +55,7 @@ func describeStalls(stalls []history.Stall) string {
 			s = other
 		}
 	}
-	text := "from " + seconds(s.Start) + " to " + seconds(s.End)
+	text := "from " + seconds(s.Start).Text + " to " + seconds(s.End).Text
 	if n := len(stalls) - 1; n > 0 {
 		text += " and in " + plural(n, "shorter period")
 	}

@@ -95,7 +95,7 @@ func OneLeader(h *history.History) history.Result {
 			return history.Refuted(nil, "%s and %s both led group %s in term %d", other, e.Node, b.Group, b.Term)
 		}
 		if own[me] >= b.Term {
-			return history.Refuted(nil, "%s became the leader of group %s in term %d at %.3f s, although it had already led term %d", e.Node, b.Group, b.Term, e.At.Seconds(), own[me])
+			return history.Refuted(nil, "%s became the leader of group %s in term %d at %s, although it had already led term %d", e.Node, b.Group, b.Term, history.Seconds(e.At), own[me])
 		}
 		leaders[t], own[me] = e.Node, b.Term
 	}
@@ -150,7 +150,7 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 	for _, g := range groups {
 		for _, id := range voters(g) {
 			if at, lost := keptVoteAfterWipe(h, g, id); lost {
-				return history.Refuted(nil, "%s lost its disk at %.3f s, but kept voting in group %s", id, at.Seconds(), g)
+				return history.Refuted(nil, "%s lost its disk at %s, but kept voting in group %s", id, history.Seconds(at), g)
 			}
 		}
 	}
@@ -176,7 +176,7 @@ func KeepsVotes(h *history.History, groups []string, voters func(group string) [
 			}) || askedBy(e.At, id) {
 				continue
 			}
-			return history.Refuted(nil, "%s lost its vote in group %s at %.3f s without a disk fault or an admin request", id, b.Group, e.At.Seconds())
+			return history.Refuted(nil, "%s lost its vote in group %s at %s without a disk fault or an admin request", id, b.Group, history.Seconds(e.At))
 		}
 	}
 	return history.Passed("no node wrongly lost or kept its Raft vote (%s checked)",

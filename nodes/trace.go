@@ -57,6 +57,9 @@ const (
 	ActionFile   ActionKind = "file" // any other change to a file; Detail says which: "renamed to db"
 )
 
+// NotSynced starts the Detail of an [ActionLost] whose write no fsync had covered.
+const NotSynced = "not synced"
+
 // Actions in the life cycle of a node.
 const (
 	ActionTimer  ActionKind = "timer"  // the timer Name fires

@@ -72,11 +72,11 @@ func Scarce(format string, args ...any) Result {
 	return r
 }
 
-// Refuted returns a result with the verdict Fail, and the operations that show the violation.
+// Refuted returns a result with the verdict Fail, and the operations that show the violation. It takes Keys and Times
+// from the arguments, as [Phrasef] does.
 func Refuted(ops []int, format string, args ...any) Result {
-	r := result(Fail, format, args)
-	r.Ops = ops
-	return r
+	p := Phrasef(format, args...)
+	return Result{Verdict: Fail, Reason: p.Text, Ops: ops, Keys: p.Keys, Times: p.Times}
 }
 
 // As returns r with the given kind of anomaly.

@@ -101,6 +101,7 @@ type Finding struct {
 	until  time.Duration // for a failure found by a search: operations called later are irrelevant
 	cut    bool          // until is set
 	closed bool          // Ops is already a complete counterexample
+	named  []int         // positions of the operations that Model.words names, the impossible one first
 }
 
 // An Op is one operation. In and Out have the model's own types. A nil Out is an unknown output.
@@ -170,6 +171,8 @@ type Report struct {
 	Engine  string          // what decided it: the name of an exact check, or "search"
 	Steps   int             // operations tried by searches, over all objects
 
+	offender *int // see history.Result
+	times    []time.Duration
 	draw     func(w io.Writer) error
 	example  []Op     // the operations of Ops; nil if they are not a counterexample on their own
 	together []string // the keys of the objects that failed as one; nil if the object Key failed alone
@@ -177,7 +180,28 @@ type Report struct {
 
 // Result converts the report to a checker's result.
 func (r Report) Result() history.Result {
-	return history.Result{Verdict: r.Verdict, Reason: r.Reason, Ops: r.Ops}
+	result := history.Result{Verdict: r.Verdict, Reason: r.Reason, Ops: r.Ops, Offender: r.offender, Times: r.times}
+	if r.Key != "" {
+		result.Keys = []string{r.Key}
+	}
+	return result
+}
+
+// blame records the operations that the reason of a failure names.
+func (r *Report) blame(ops []Op, f Finding) {
+	if len(f.named) > 0 {
+		r.offender, f.Ops = new(ops[f.named[0]].Index), f.named
+	}
+	for _, i := range f.Ops {
+		if i < 0 || i >= len(ops) { // an exact check is broken, which Confirm reports
+			continue
+		}
+		if o := &ops[i]; o.Outcome == history.Unknown {
+			r.times = append(r.times, o.called())
+		} else {
+			r.times = append(r.times, o.over())
+		}
+	}
 }
 
 // Picture writes Porcupine's visualization of the failed object as a self-contained HTML page. It runs a new search. It
@@ -262,16 +286,18 @@ func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Re
 	r.Key = keys[worst]
 	part := parts[worst]
 	if f.Verdict == history.Fail && m.Opaque {
+		r.blame(part, f.Finding)
 		for _, i := range f.Ops {
 			r.Ops = append(r.Ops, part[i].Index)
 		}
 	} else if f.Verdict == history.Fail {
 		b.Race = false // an explanation tries many small parts
-		small, reason := m.explained(part, f.Finding, b)
+		small, why := m.explained(part, f.Finding, b)
+		r.blame(small, why)
 		for _, o := range small {
 			r.Ops = append(r.Ops, o.Index)
 		}
-		r.Reason, r.example = reason, small
+		r.Reason, r.example = why.Reason, small
 		r.draw = func(w io.Writer) error { return picture(&m, untied(part), untied(small), w) }
 	}
 	if r.Key != "" && !(m.named && f.Verdict == history.Fail) {
@@ -317,7 +343,8 @@ func judge[S comparable](m *Model[S], ops []Op, b Budget) verdict {
 		f.Steps += steps
 	}
 	if m.Opaque && f.Verdict == history.Fail {
-		f.Ops, f.Reason = around(ops, f), m.words(ops, f)
+		f.Ops = around(ops, f)
+		f.Reason, f.named = m.words(ops, f)
 	}
 	return verdict{f.Finding, "search"}
 }

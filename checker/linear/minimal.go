@@ -16,14 +16,14 @@ const minimalSteps = 20_000_000
 
 // explained is like explain, but keeps the failure if explain panics. It then returns the finding's own operations and
 // reason.
-func (m *Model[S]) explained(part []Op, f Finding, b Budget) (small []Op, reason string) {
+func (m *Model[S]) explained(part []Op, f Finding, b Budget) (small []Op, why Finding) {
 	defer func() {
 		if what := recover(); what != nil {
 			small = nil
 			for _, i := range f.Ops {
 				small = append(small, part[i])
 			}
-			reason = cmp.Or(f.Reason, "these operations have no order that respects real time") + fmt.Sprintf(" (no smaller example was found: %v)", what)
+			why.Reason = cmp.Or(f.Reason, "these operations have no order that respects real time") + fmt.Sprintf(" (no smaller example was found: %v)", what)
 		}
 	}()
 	return m.explain(part, f, b)
@@ -31,7 +31,7 @@ func (m *Model[S]) explained(part []Op, f Finding, b Budget) (small []Op, reason
 
 // explain returns a minimal counterexample for a failed object, and its description. Removing any single operation would
 // either make the rest linearizable or remove an operation that another depends on.
-func (m *Model[S]) explain(part []Op, f Finding, b Budget) ([]Op, string) {
+func (m *Model[S]) explain(part []Op, f Finding, b Budget) ([]Op, Finding) {
 	if len(f.Ops) > 0 && !f.closed {
 		if some := m.related(part, f.Ops); len(some) < len(part) {
 			w := newWorld(m, some, b)
@@ -97,18 +97,16 @@ func (m *Model[S]) refute(ops []Op, stuck int, b Budget) (Finding, bool) {
 const refuted = 256
 
 // tell returns the operations at the given positions, and the reason why they are not linearizable.
-func (w *world[S]) tell(set []int, f Finding) ([]Op, string) {
+func (w *world[S]) tell(set []int, f Finding) ([]Op, Finding) {
 	ops := w.pick(set)
 	if v := judge(w.m, ops, w.budget); v.Verdict == history.Fail && v.Reason != "" {
-		return ops, v.Reason
+		return ops, v.Finding
 	}
 	if s := w.m.search(ops, w.budget); s.Verdict == history.Fail {
-		return ops, w.m.words(ops, s)
+		s.Reason, s.named = w.m.words(ops, s)
+		return ops, s.Finding
 	}
-	if f.Reason != "" {
-		return ops, f.Reason
-	}
-	return ops, "these operations have no order that respects real time"
+	return ops, Finding{Reason: cmp.Or(f.Reason, "these operations have no order that respects real time")}
 }
 
 // related returns the operations at the given positions and all operations that they may depend on. It does not build

@@ -78,7 +78,8 @@ func TestAModelThatPanicsLeavesTheVerdictAndNoPicture(t *testing.T) {
 		t.Errorf("%s; %v", r.Verdict, err)
 	}
 	m.Say = func(_, _ any) string { panic("no words") }
-	small, reason := m.explained(ops, Finding{Verdict: history.Fail, Ops: []int{3}, Reason: "it says no"}, Budget{}.orDefault())
+	small, why := m.explained(ops, Finding{Verdict: history.Fail, Ops: []int{3}, Reason: "it says no"}, Budget{}.orDefault())
+	reason := why.Reason
 	if len(small) != 1 || small[0].Index != 3 || reason != "it says no (no smaller example was found: no words)" {
 		t.Errorf("%v: %s", small, reason)
 	}
@@ -91,5 +92,19 @@ func TestShrinkingEndsWithItsSteps(t *testing.T) {
 	w.left = 1000
 	if set := w.shrink(w.all()); len(set) == 0 || w.left > 0 {
 		t.Errorf("%d operations, %d steps left", len(set), w.left)
+	}
+}
+
+func TestResultNamesTheImpossibleOperation(t *testing.T) {
+	m := Model[int]{Name: "ticket", Step: func(last int, _, out any) (int, error) {
+		if out != last+1 {
+			return last, fmt.Errorf("the last ticket was %d", last)
+		}
+		return last + 1, nil
+	}, Opaque: true}
+	ops := []Op{at(4, "c1", 1, 2, "take", 1), at(5, "c2", 3, 4, "take", 1), at(6, "c3", 3, 9, "take", 2)}
+	r := Check(m, ops, Budget{}).Result()
+	if r.Offender == nil || *r.Offender != 5 || r.Times[0] != ops[1].Return {
+		t.Errorf("%+v", r)
 	}
 }

@@ -84,8 +84,9 @@ func around[S comparable](ops []Op, f found[S]) []int {
 	return slices.Compact(near)
 }
 
-// words explains why a minimal set of operations is not linearizable.
-func (m *Model[S]) words(ops []Op, f found[S]) string {
+// words explains why a minimal set of operations is not linearizable. It also returns Finding.named.
+func (m *Model[S]) words(ops []Op, f found[S]) (reason string, named []int) {
+	named = []int{f.stuck}
 	o := &ops[f.stuck]
 	said := m.say(o.In, o.Out) + " (" + who(o) + ")"
 	var ways []string
@@ -102,12 +103,13 @@ func (m *Model[S]) words(ops []Op, f found[S]) string {
 		way := err.Error()
 		if w.last >= 0 {
 			l := &ops[w.last]
+			named = append(named, w.last)
 			way += " after " + m.say(l.In, l.Out) + " (" + who(l) + ")"
 		}
 		ways = append(ways, way)
 	}
 	if len(ways) == 0 {
-		return said + " cannot happen in any order of these operations that respects real time"
+		return said + " cannot happen in any order of these operations that respects real time", named
 	}
 	last := ""
 	if m.Opaque && len(ops) > 2 {
@@ -115,5 +117,5 @@ func (m *Model[S]) words(ops []Op, f found[S]) string {
 	} else if len(ops) > 2 {
 		last = fmt.Sprintf(", in whatever order these %d operations happened", len(ops))
 	}
-	return said + " cannot happen: " + strings.Join(ways, ", or ") + last
+	return said + " cannot happen: " + strings.Join(ways, ", or ") + last, named
 }

@@ -102,6 +102,11 @@ func (f *findings) sum(c *compiled) Report {
 			}
 		}
 		r.Ops, r.worst = worst.Ops, worst
+		for _, step := range worst.Cycle {
+			if i := slices.IndexFunc(c.txns, func(t Txn) bool { return t.Index == step.From }); i >= 0 {
+				r.times = append(r.times, c.txns[i].Call)
+			}
+		}
 		r.Reason = fmt.Sprintf("%s: %s", worst.Name, worst.Reason)
 		if n := f.counts[bad[0]]; n > 1 {
 			r.Reason += fmt.Sprintf(" (%d such anomalies)", n)

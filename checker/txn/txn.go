@@ -100,12 +100,13 @@ type Report struct {
 
 	cause string // why a requested model is undecided, without its name
 
-	worst Anomaly // the one that Reason describes
+	worst Anomaly         // the one that Reason describes
+	times []time.Duration // at which the transactions of its cycle started
 }
 
 // Result converts the report to a checker's result.
 func (r Report) Result() history.Result {
-	result := history.Result{Verdict: r.Verdict, Reason: r.Reason, Ops: r.Ops, Anomaly: r.worst.Name}
+	result := history.Result{Verdict: r.Verdict, Reason: r.Reason, Ops: r.Ops, Anomaly: r.worst.Name, Times: r.times}
 	for _, step := range r.worst.Cycle {
 		if step.Key != "" {
 			result.Keys = append(result.Keys, step.Key)

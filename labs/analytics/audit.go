@@ -1,7 +1,6 @@
 package analytics
 
 import (
-	"fmt"
 	"slices"
 
 	"faultlab/checker/history"
@@ -34,9 +33,9 @@ func (f *facts) looksFor() secret {
 }
 
 // misplaced says what a node has that it may not have, "" if it is nothing, and adds the marks that it may have to found.
-func (l secret) misplaced(node string, on a.Found, found map[string]bool) string {
+func (l secret) misplaced(node string, on a.Found, found map[string]bool) history.Phrase {
 	if at := slices.IndexFunc(on.Users, func(name string) bool { return l.users[name] }); at >= 0 { // others are no names
-		return fmt.Sprintf("the disk of node %s holds the user name %s", node, on.Users[at])
+		return history.Phrasef("the disk of node %s holds the user name %s", node, on.Users[at])
 	}
 	for at := 0; at+a.MarkSize <= len(on.Marks); at += a.MarkSize {
 		mark := on.Marks[at : at+a.MarkSize]
@@ -45,10 +44,10 @@ func (l secret) misplaced(node string, on a.Found, found map[string]bool) string
 		case labs.RegionOf(node):
 			found[mark] = true
 		default:
-			return fmt.Sprintf("the disk of node %s holds an event of region %s (marker %s)", node, l.home[mark], mark)
+			return history.Phrasef("the disk of node %s holds an event of region %s (marker %s)", node, l.home[mark], mark)
 		}
 	}
-	return ""
+	return history.Phrase{}
 }
 
 // saved is the audit of the disks that a run left, which needs no word of the nodes.
@@ -68,7 +67,7 @@ func audit(run *labs.Run, disks []labs.Disk) history.Result {
 			all = append(append(all, log.Snapshot), log.Records...)
 		}
 		on, keys := a.Scan(all)
-		if why := l.misplaced(string(d.Node), on, found); why != "" {
+		if why := l.misplaced(string(d.Node), on, found); why.Text != "" {
 			return history.Refuted(nil, "%s", why)
 		}
 		for _, k := range keys {

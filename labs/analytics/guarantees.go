@@ -386,7 +386,7 @@ func staysHome(f *facts) history.Result {
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if out, ok := op.Out.(a.Found); ok {
-			if why := l.misplaced(op.Node, out, found); why != "" {
+			if why := l.misplaced(op.Node, out, found); why.Text != "" {
 				return history.Refuted([]int{i}, "%s", why)
 			}
 		}

@@ -81,7 +81,7 @@ func oneCause(f *facts) history.Result {
 		case len(causes) > 1 || causes[0] != o.machine:
 			why = "the controllers blamed " + judging.List(causes)
 		case opened > o.from+p.IncidentOpensWithin:
-			why = "its incident was not opened until " + seconds(opened)
+			why = "its incident was not opened until " + seconds(opened).Text
 		default:
 			continue
 		}

@@ -97,23 +97,23 @@ func (f *facts) wrongOutcome(b p.Repaired, start, end time.Duration) string {
 	switch {
 	case b.OK && moves:
 		if has := contents(f.hasAt(id, end)); has != "" && f.hears(id, end) {
-			return "was reported as successful at " + seconds(end) + ", but the machine still had " + has
+			return "was reported as successful at " + seconds(end).Text + ", but the machine still had " + has
 		}
 	case b.OK:
 		if slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
 			return down(w, id) && w.Start+noticed < end && end < w.End && !f.mayHearOld(w.Start, end)
 		}) {
-			return "was reported as successful at " + seconds(end) + ", but the machine was down"
+			return "was reported as successful at " + seconds(end).Text + ", but the machine was down"
 		}
 	case moves:
 		others := slices.DeleteFunc(f.faultsIn(b.Region, end-judging.Recovery, end), func(w history.Window) bool {
 			return f.downsOnly(w) == id
 		})
 		if !disturb(others) {
-			return "failed at " + seconds(end) + ", although the region had no other fault"
+			return "failed at " + seconds(end).Text + ", although the region had no other fault"
 		}
 	case b.Repair.Symptom == "stuck" && len(f.faultsIn(b.Region, start, end)) == 0:
-		return "failed at " + seconds(end) + ", although the region had no fault"
+		return "failed at " + seconds(end).Text + ", although the region had no fault"
 	}
 	return ""
 }

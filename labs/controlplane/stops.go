@@ -94,9 +94,9 @@ func stopsAreGranted(f *facts) history.Result {
 		case g == nil:
 			why = "without the controllers' permission"
 		case e.At > g.at+readyWithin:
-			why = "with an expired permission from " + seconds(g.at)
+			why = "with an expired permission from " + seconds(g.at).Text
 		case known && e.At > requested+grantLongest && clocks.Between(f.h, requested, e.At):
-			why = "with an expired permission that it had requested at " + seconds(requested)
+			why = "with an expired permission that it had requested at " + seconds(requested).Text
 		default:
 			continue
 		}

@@ -106,7 +106,7 @@ func (f *facts) wrongSummary(op *history.Op, s p.Summary, mostLoad int) string {
 	room := f.room(s.Region, op.Call-age)
 	switch {
 	case age > fresh:
-		return "an age of " + seconds(age)
+		return "an age of " + seconds(age).Text
 	case s.Up != len(room):
 		return fmt.Sprintf("%d of %d machines up", s.Up, len(room))
 	case s.Load >= 100 && mostLoad < 100:

@@ -190,7 +190,7 @@ func describe(op *history.Op) string {
 	case p.Drain:
 		what = "drain request for edge server " + string(in.Pop)
 	}
-	return "the " + what + " that client " + op.Client + " sent to node " + op.Node + " at " + judging.Seconds(op.Call)
+	return "the " + what + " that client " + op.Client + " sent to node " + op.Node + " at " + judging.Seconds(op.Call).Text
 }
 
 // begins says what a request asks of a guest, by its first letter.

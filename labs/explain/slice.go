@@ -38,7 +38,8 @@ const (
 
 // An incident describes the violation or node crash to explain.
 type incident struct {
-	reason string
+	keys   []string // see history.Result
+	times  []time.Duration
 	cited  []int         // operations, by their index in the history
 	broken *nodes.Broken // the node that crashed, if no guarantee was violated
 }
@@ -56,8 +57,8 @@ func emptySliceOf(x *index, m *matcher) *slice {
 // are added later; see slice_context.go.
 func newSlice(t *trace.Trace, in incident) *slice {
 	s := emptySlice(t)
-	s.ops = s.focus(in.reason, in.cited)
-	clues := s.clues(in.reason)
+	s.ops = s.focus(in.times, in.cited)
+	clues := s.clues(in.keys)
 	s.findHorizon(in)
 	s.addAttempts()
 	for _, op := range s.ops {
@@ -77,7 +78,7 @@ func newSlice(t *trace.Trace, in incident) *slice {
 		s.addSources(op)
 	}
 	if len(s.ops) == 0 {
-		s.addMoments(in.reason)
+		s.addMoments(in.times, in.keys)
 	}
 	s.addMentions(clues)
 	if in.broken != nil {
@@ -93,7 +94,7 @@ func (s *slice) findHorizon(in incident) {
 	for _, op := range s.ops {
 		s.horizon = max(s.horizon, op.last().ID)
 	}
-	switch mentioned := times(in.reason); {
+	switch mentioned := in.times; {
 	case in.broken != nil:
 		s.horizon = s.lastAt(in.broken.At)
 	case len(mentioned) > 0 && (len(s.ops) != 1 || slices.Max(mentioned) > s.Event(s.horizon).At):

@@ -161,15 +161,14 @@ func (s *slice) citesWrite() bool {
 	return slices.ContainsFunc(s.ops, func(op *operation) bool { return !op.related && writes(op) })
 }
 
-// addMoments finds the nodes and times that a violation's reason mentions, and adds the events of those nodes at those
+// addMoments takes the nodes and times that a violation names, and adds the events of those nodes at those
 // times. It is for violations that cite no operation.
-func (s *slice) addMoments(reason string) {
-	moments := times(reason)
+func (s *slice) addMoments(moments []time.Duration, keys []string) {
 	for _, at := range moments[:min(len(moments), maxMoments)] {
 		events := s.between(s.lastAt(at-time.Millisecond), s.lastAt(at+time.Millisecond))
 		for i := range events {
 			e := &events[i]
-			if input := s.Event(e.Cause); input != nil && (e.Kind == trace.Emit || e.Kind == trace.Leader) && mentions(reason, e.Node) {
+			if input := s.Event(e.Cause); input != nil && (e.Kind == trace.Emit || e.Kind == trace.Leader) && slices.Contains(keys, e.Node) {
 				s.add(e)
 				s.introduces[e.ID] = true
 				s.addAnchor(input, []*trace.Event{e})

@@ -2,11 +2,9 @@ package explain
 
 import (
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"faultlab/labs"
 	"faultlab/labs/trace"
@@ -22,9 +20,9 @@ const (
 
 // focus selects the operations to explain from those that the checker cited. A checker may cite many operations that
 // only support its argument. So focus prefers the operations whose times the reason mentions, and then the latest ones.
-func (x *index) focus(reason string, cited []int) []*operation {
+func (x *index) focus(mentioned []time.Duration, cited []int) []*operation {
 	var named, others []*operation
-	mentioned, seen := times(reason), map[int]bool{}
+	seen := map[int]bool{}
 	isMentioned := func(e *trace.Event) bool {
 		return slices.ContainsFunc(mentioned, func(at time.Duration) bool { return (at - e.At).Abs() < time.Millisecond })
 	}
@@ -50,26 +48,17 @@ func (x *index) focus(reason string, cited []int) []*operation {
 
 func byStart(a, b *operation) int { return int(a.invoke.ID) - int(b.invoke.ID) }
 
-var quotedText = regexp.MustCompile(`"([^"]{3,})"`)
-
-// clues returns the ids and keys in the reason of a violation: quoted texts, and words with both letters and digits or
-// a slash. The names of nodes and clients are no clues.
-func (x *index) clues(reason string) (names []string) {
-	add := func(name string) {
-		lane, _, _ := strings.Cut(name, ".") // of a retired identity, such as c3.1
-		if len(names) < maxClues && !slices.Contains(names, name) && !slices.Contains(x.Nodes, name) && !slices.Contains(x.Clients, lane) {
-			names = append(names, name)
+// clues returns those keys of a violation that are worth a search of the trace. Short keys and bare numbers match too
+// much, and the names of nodes and clients are no clues.
+func (x *index) clues(keys []string) (names []string) {
+	for _, key := range keys {
+		lane, _, _ := strings.Cut(key, ".") // of a retired identity, such as c3.1
+		isLane := slices.Contains(x.Nodes, key) || slices.Contains(x.Clients, lane)
+		if len(key) >= 3 && strings.Trim(key, digits+".-") != "" && !isLane && !slices.Contains(names, key) {
+			names = append(names, key)
 		}
 	}
-	for _, m := range quotedText.FindAllStringSubmatch(reason, -1) {
-		add(m[1])
-	}
-	for _, w := range words(reason) {
-		if len(w) >= 3 && strings.ContainsFunc(w, unicode.IsLetter) && strings.ContainsAny(w, digits+"/") {
-			add(w)
-		}
-	}
-	return names
+	return names[:min(len(names), maxClues)]
 }
 
 // names reports whether the request of the operation has the name in it.
@@ -109,18 +98,6 @@ func (x *index) sharingData(op *operation, clues []string) (best []*operation) {
 		}
 	}
 	return best
-}
-
-var secondsText = regexp.MustCompile(`\b(\d+\.\d{3}) s\b`)
-
-// times returns the timestamps that occur in the text of a violation's reason.
-func times(reason string) (all []time.Duration) {
-	for _, m := range secondsText.FindAllStringSubmatch(reason, -1) {
-		if at, err := time.ParseDuration(m[1] + "s"); err == nil {
-			all = append(all, at)
-		}
-	}
-	return all
 }
 
 // clearest returns the violation whose story is easiest to follow. That is the most basic one, unless another of the same

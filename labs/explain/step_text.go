@@ -209,7 +209,7 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 
 // lossReason returns why a write was lost, as a clause.
 func lossReason(loss *trace.Event) string {
-	if loss.Detail == "" || strings.HasPrefix(loss.Detail, "not synced") {
+	if loss.Detail == "" || strings.HasPrefix(loss.Detail, nodes.NotSynced) {
 		return "it had not been synced"
 	}
 	return loss.Detail

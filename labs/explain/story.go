@@ -53,7 +53,7 @@ const (
 
 // tell returns the story of a violation, or of a node's crash if the violation has no id.
 func tell(run *labs.Run, t *trace.Trace, violation labs.Judged) Story {
-	in := incident{reason: violation.Reason, cited: violation.Ops}
+	in := incident{keys: violation.Keys, times: violation.Times, cited: violation.Ops}
 	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }); i >= 0 && violation.ID == "" {
 		in.broken = run.Broken[i]
 	}

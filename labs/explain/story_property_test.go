@@ -77,11 +77,11 @@ func randomIncident(t *trace.Trace, real labs.Judged, operations []int, r *rand.
 	node := t.Nodes[r.IntN(len(t.Nodes))]
 	switch r.IntN(4) {
 	case 0:
-		return incident{reason: real.Reason, cited: real.Ops}
+		return incident{keys: real.Keys, times: real.Times, cited: real.Ops}
 	case 1:
 		return incident{broken: &nodes.Broken{Node: nodes.ID(node), At: at}}
 	}
-	in := incident{reason: []string{"", real.Reason, node + " failed at " + moment(at)}[r.IntN(3)]}
+	in := []incident{{}, {keys: real.Keys, times: real.Times}, {keys: []string{node}, times: []time.Duration{at}}}[r.IntN(3)]
 	for range r.IntN(5) {
 		in.cited = append(in.cited, operations[r.IntN(len(operations))])
 	}

@@ -135,7 +135,7 @@ func (f *facts) stuckJobs() (left []string) {
 	})
 	if requested && !stepped {
 		left = append(left,
-			"no job completed a superstep after "+judging.Seconds(since)+", although clients requested jobs")
+			"no job completed a superstep after "+judging.Seconds(since).Text+", although clients requested jobs")
 	}
 	for _, j := range f.jobs {
 		if j.What != "" && j.at < f.h.Healed && (j.ended == nil || j.end > f.h.Healed+judging.Recovery) {

@@ -264,7 +264,7 @@ func logIsSound(f *facts) history.Result {
 			}
 		case p.LogReady:
 			if ready[e.Key] {
-				why = "became ready a second time at " + seconds(e.at)
+				why = "became ready a second time at " + seconds(e.at).Text
 			}
 			ready[e.Key] = true
 		case p.LogGone:

@@ -61,7 +61,7 @@ func (j *judge) ordered(h *history.History) history.Result {
 				describe(first), judging.Seconds(op.Return-first.Call))
 		}
 	}
-	if slow := j.slowMove(h); slow != "" {
+	if slow := j.slowMove(h); slow.Text != "" {
 		return history.Refuted(nil, "%s", slow)
 	}
 	if done == 0 {
@@ -71,7 +71,7 @@ func (j *judge) ordered(h *history.History) history.Result {
 }
 
 // slowMove describes a range that had no owner for too long after the last fault. It returns "" if there is none.
-func (j *judge) slowMove(h *history.History) string {
+func (j *judge) slowMove(h *history.History) history.Phrase {
 	o := j.homes(h)
 	for _, t := range o.list {
 		within := movedWithin
@@ -84,12 +84,12 @@ func (j *judge) slowMove(h *history.History) string {
 		if !slices.ContainsFunc(o.list, func(next tenure) bool {
 			return next.group != "" && next.rng == t.rng && next.epoch >= t.epoch && next.at <= t.at+within
 		}) {
-			return fmt.Sprintf("range %s stopped serving for a move at %s and still had no owner %s later, although "+
+			return history.Phrasef("range %s stopped serving for a move at %s and still had no owner %s later, although "+
 				"no fault was active",
 				t.rng, judging.Seconds(t.at), judging.Seconds(within))
 		}
 	}
-	return ""
+	return history.Phrase{}
 }
 
 // contradiction returns a clause if the nodes' events contradict an acknowledged admin request, and "" otherwise.

@@ -117,7 +117,7 @@ func (j *judge) balanced(h *history.History) history.Result {
 		}
 	}
 	apart, looked := j.apart(h)
-	if apart != "" {
+	if apart.Text != "" {
 		return history.Refuted(nil, "%s", apart)
 	}
 	if automatic+looked == 0 {
@@ -159,9 +159,9 @@ func (j *judge) wasCold(h *history.History, s q.Shard, at time.Duration) history
 	return history.Passed("the shard's load was low enough for a merge")
 }
 
-// apart describes two neighbours from one initial shard that stayed cold without being merged, or returns "". looked is the
+// apart describes two neighbours from one initial shard that stayed cold without being merged, or is empty. looked is the
 // number of pairs that it examined.
-func (j *judge) apart(h *history.History) (why string, looked int) {
+func (j *judge) apart(h *history.History) (why history.Phrase, looked int) {
 	f := j.facts(h)
 	last := lastDescribed(h)
 	began := map[q.Shard]time.Duration{}
@@ -203,13 +203,13 @@ func (j *judge) apart(h *history.History) (why string, looked int) {
 			}
 			looked++
 			if j.cold(h, a, from, op.Call) && j.cold(h, b, from, op.Call) {
-				return fmt.Sprintf("shards %s and %s were split from one shard and both had low load from %s to %s, but were "+
+				return history.Phrasef("shards %s and %s were split from one shard and both had low load from %s to %s, but were "+
 					"not merged",
 					a, b, judging.Seconds(from), judging.Seconds(op.Call)), looked
 			}
 		}
 	}
-	return "", looked
+	return history.Phrase{}, looked
 }
 
 // cold reports whether a shard was below the merge rate in every load window between two times, wherever the windows start.

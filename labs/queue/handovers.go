@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -44,7 +43,7 @@ func (j *judge) changes(h *history.History) history.Result {
 		}
 	}
 	handed, why := j.handed(h, begun)
-	if why != "" {
+	if why.Text != "" {
 		return history.Refuted(nil, "%s", why)
 	}
 	if handed == 0 {
@@ -93,7 +92,7 @@ func (j *judge) recoveredLag(h *history.History, op *history.Op) (s q.Shard, lag
 }
 
 func (j *judge) tooLaggy(h *history.History, op int, s q.Shard, lag time.Duration) history.Result {
-	reported := "a lag of " + judging.Seconds(lag)
+	reported := "a lag of " + judging.Seconds(lag).Text
 	if lag > h.End {
 		reported = "an unknown lag"
 	}
@@ -146,7 +145,7 @@ func (j *judge) knew(h *history.History, p promotion) (at time.Duration) {
 
 // handed counts the new shards that were served in time after recovery. why describes the first shard or promotion that was
 // late, or is "".
-func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n int, why string) {
+func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n int, why history.Phrase) {
 	f := j.facts(h)
 	from, to := h.Healed+j.healthy, h.End-time.Second
 	for _, s := range slices.SortedFunc(maps.Keys(f.seals), compareShards) {
@@ -156,7 +155,7 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 		}
 		for _, c := range end.children {
 			if at, is := begun[c]; !is || at > end.at+handedWithin {
-				return n, fmt.Sprintf("shard %s was sealed at %s, and its child shard %s was not served within %s",
+				return n, history.Phrasef("shard %s was sealed at %s, and its child shard %s was not served within %s",
 					s, judging.Seconds(end.at), c, judging.Seconds(handedWithin))
 			}
 			n++
@@ -177,7 +176,7 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 				first = -1
 			}
 			if first >= 0 && h.Ops[first].Call < p.at-j.MirrorLag {
-				return n, fmt.Sprintf("%s to move keyspace %s to region %s took %s after recovery; the limit is %s",
+				return n, history.Phrasef("%s to move keyspace %s to region %s took %s after recovery; the limit is %s",
 					cite(&h.Ops[first]), home, p.Region, judging.Seconds(p.at-h.Ops[first].Call), judging.Seconds(j.MirrorLag))
 			}
 			known := j.knew(h, p)
@@ -190,13 +189,13 @@ func (j *judge) handed(h *history.History, begun map[q.Shard]time.Duration) (n i
 					within += j.ShardRetry + j.Tick
 				}
 				if n++; begun[s] > known+within {
-					return n, fmt.Sprintf("region %s learned of the failover at %s, but did not serve shard %s within %s",
+					return n, history.Phrasef("region %s learned of the failover at %s, but did not serve shard %s within %s",
 						p.Region, judging.Seconds(known), s, judging.Seconds(within))
 				}
 			}
 		}
 	}
-	return n, ""
+	return n, history.Phrase{}
 }
 
 // unheld reports whether the last shard that a promotion declared for a range is empty. The promoted region may have known that

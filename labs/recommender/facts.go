@@ -202,7 +202,7 @@ func describe(op *history.Op) string {
 	case r.Promote:
 		what = "model promotion request"
 	}
-	return "the " + what + " that client " + op.Client + " sent to node " + op.Node + " at " + judging.Seconds(op.Call)
+	return "the " + what + " that client " + op.Client + " sent to node " + op.Node + " at " + judging.Seconds(op.Call).Text
 }
 
 // got is a recommendation with what was asked.

@@ -99,7 +99,7 @@ func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
 	say := newNotation(run, j.Reason, len(named))
 	f := failure{ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: j.Reason}
 	if cited := len(named); cited > maxNamed {
-		named = choose(h, named, say.tell)
+		named = choose(h, named, j.Times)
 		f.More = cited - len(named)
 	}
 	for _, i := range named {
@@ -126,14 +126,13 @@ func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
 	}
 }
 
-// choose selects the operations to draw when a failure cites more than [maxNamed]. It returns those whose client and
-// time appear in the failure reason. If that leaves fewer than two, or still too many, it returns the first and the
+// choose selects the operations to draw when a failure cites more than [maxNamed]. It returns those whose times
+// the failure names. If that leaves fewer than two, or still too many, it returns the first and the
 // last cited operations.
-func choose(h *history.History, cited []int, tell highlights) []int {
-	mentions := func(t time.Duration) bool { return tell[strings.TrimSuffix(at(t), " s")] }
+func choose(h *history.History, cited []int, times []time.Duration) []int {
 	mentioned := slices.DeleteFunc(slices.Clone(cited), func(i int) bool {
 		op := &h.Ops[i]
-		return !tell[op.Client] || !mentions(op.Call) && !mentions(op.Return)
+		return !slices.Contains(times, op.Call) && !slices.Contains(times, op.Return)
 	})
 	if len(mentioned) >= 2 && len(mentioned) <= maxNamed {
 		return mentioned

@@ -182,7 +182,7 @@ func TestOfManyCitedOperationsThoseInTheReasonAreDrawn(t *testing.T) {
 		cited = append(cited, i)
 	}
 	a, b := &r.History.Ops[20], &r.History.Ops[25]
-	f, _ := newFailure(r, labs.Judged{Result: history.Refuted(cited, "(%s, %s) lacks (%s, %s)", b.Client, at(b.Return), a.Client, at(a.Return))})
+	f, _ := newFailure(r, labs.Judged{Result: history.Refuted(cited, "(%s, %s) lacks (%s, %s)", b.Client, history.Seconds(b.Return), a.Client, history.Seconds(a.Return))})
 	if len(f.Ops) != 2 || f.Ops[0].Index != 20 || f.Ops[1].Index != 25 || f.More != 38 {
 		t.Errorf("%d operations are drawn and %d omitted, want #20 and #25 alone", len(f.Ops), f.More)
 	}

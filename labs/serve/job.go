@@ -3,12 +3,13 @@ package serve
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
-	"path"
+	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,7 +31,7 @@ type job struct {
 	line   []byte // the incomplete last line, which may be a progress line
 	ended  bool
 	why    string
-	folder string // LAB/FOLDER of its results
+	result jobResult
 }
 
 const (
@@ -83,14 +84,32 @@ type jobState struct {
 func (j *job) State() jobState {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	s := jobState{Number: j.Number, Command: j.Command, Began: j.Began, Text: string(j.text), Ended: j.ended, Why: j.why, Folder: j.folder}
+	s := jobState{Number: j.Number, Command: j.Command, Began: j.Began, Text: string(j.text), Ended: j.ended, Why: j.why}
 	s.Progress = strings.TrimSpace(string(bytes.ReplaceAll(j.line, clear, nil)))
-	s.Many = strings.Contains(path.Base(j.folder), "-to-")
+	s.Folder, s.Many = j.result.Folder, j.result.Many
 	return s
 }
 
-// resultFolderLine matches the line in which a command prints its result folder.
-var resultFolderLine = regexp.MustCompile(`(?m)^(?:run folder|summary|campaign):\s+(.+)$`)
+// A jobResult is the output of a command in the format "job".
+type jobResult struct {
+	Folder string `json:"folder"`
+	Many   bool   `json:"many"`
+}
+
+// execute runs a lab command. The result is empty if the command saved nothing, and else has the folder as LAB/FOLDER.
+func (s *Server) execute(ctx context.Context, args []string, out io.Writer) (result jobResult, err error) {
+	dir, err := os.MkdirTemp("", "lab-job-")
+	if err != nil {
+		return result, err
+	}
+	defer os.RemoveAll(dir)
+	file := filepath.Join(dir, "result.json")
+	err = s.o.Begin(ctx, append(args, "--format=job="+file, "--store="+s.o.Store), out)
+	if text, _ := os.ReadFile(file); json.Unmarshal(text, &result) == nil && result.Folder != "" {
+		result.Folder = filepath.Base(filepath.Dir(result.Folder)) + "/" + filepath.Base(result.Folder)
+	}
+	return result, err
+}
 
 // do starts a lab command in the background, and returns its job. It fails if too many jobs are running or the server is
 // closing.
@@ -114,7 +133,7 @@ func (s *Server) do(args ...string) (*job, error) {
 	s.jobs = append(s.jobs, j)
 	s.work.Go(func() {
 		defer stop()
-		err := s.o.Begin(ctx, append(args, "--store="+s.o.Store), j)
+		result, err := s.execute(ctx, args, j)
 		j.mu.Lock()
 		defer j.mu.Unlock()
 		if len(j.line) > 0 {
@@ -124,10 +143,7 @@ func (s *Server) do(args ...string) (*job, error) {
 		if err != nil {
 			j.why = err.Error()
 		}
-		if found := resultFolderLine.FindAllSubmatch(j.text, -1); found != nil {
-			dir := filepath.ToSlash(string(found[len(found)-1][1]))
-			j.folder = path.Base(path.Dir(dir)) + "/" + path.Base(dir)
-		}
+		j.result = result
 	})
 	return j, nil
 }

@@ -358,7 +358,9 @@ func TestARunIsBegunShownAndEnded(t *testing.T) {
 		args = a
 		fmt.Fprint(out, "simulated\n\r 34 %  20s of 60s\x1b[K")
 		<-ctx.Done()
-		fmt.Fprintf(out, "\r\x1b[Kverdict: unknown\nrun folder: %s\n", filepath.Join(dir, "register", "20260102T080000Z-7"))
+		fmt.Fprint(out, "\r\x1b[Kverdict: unknown\n")
+		folder := filepath.Join(dir, "register", "20260102T080000Z-7")
+		write(t, strings.TrimPrefix(a[len(a)-2], "--format=job="), map[string]any{"folder": folder})
 		return nil
 	}})
 	form := url.Values{"lab": {"register"}, "seed": {"12"}, "nemesis": {"kill,pause"}, "seeds": {"1"}, "time": {"5s"}, "on": {"sim"}, "bug": {""}}

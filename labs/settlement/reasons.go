@@ -200,7 +200,7 @@ func typeName(message any) string {
 }
 
 // ledgerSeconds formats a difference of ledger times.
-func ledgerSeconds(nanoseconds int64) string { return judging.Seconds(time.Duration(nanoseconds)) }
+func ledgerSeconds(nanoseconds int64) string { return judging.Seconds(time.Duration(nanoseconds)).Text }
 
 // unreadLogs is the reason for an unknown verdict on a guarantee that needs the end of every log.
 const unreadLogs = "the auditing clients did not read all shard logs to the end"

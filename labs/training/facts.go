@@ -23,7 +23,7 @@ type facts struct {
 	limits      []limit
 	first       []turn                                       // what was done while another job had the right to go first
 	stored      map[training.Stored]map[string]time.Duration // who had a chunk on disk, and when that was told last
-	forgot      string                                       // what a store had said to have, and had not when it started again
+	forgot      history.Phrase                               // what a store had said to have, and had not when it started again
 
 	failover, resumes, preempts time.Duration // the bounds that follow the election timeout
 }
@@ -169,7 +169,7 @@ func (f *facts) found(b training.Found, e *history.Event) {
 				return judging.LosesData.Has(w.Kind) && slices.Contains(w.Nodes, e.Node) && w.Start <= e.At
 			})
 			if told && !spoilt && !slices.Contains(b.Chunks, chunk) {
-				f.forgot = fmt.Sprintf("storage node %s acknowledged chunk %d of job %s's checkpoint of step %d at %s, "+
+				f.forgot = history.Phrasef("storage node %s acknowledged chunk %d of job %s's checkpoint of step %d at %s, "+
 					"but lacked that chunk after restarting at %s",
 					e.Node, rank, job, chunk.Step, seconds(at), seconds(e.At))
 			}

@@ -162,7 +162,7 @@ func (f *facts) idle() []string {
 	late := span{f.h.Healed + judging.Recovery, f.h.End}
 	for _, s := range f.waits() {
 		if s.meet(late) > pace {
-			return []string{"no training step completed from " + seconds(s.from) + " to " + seconds(s.to)}
+			return []string{"no training step completed from " + seconds(s.from).Text + " to " + seconds(s.to).Text}
 		}
 	}
 	for i, g := range f.generations {

@@ -107,7 +107,7 @@ func (o *oracle) wholeCheckpoint(f *facts) history.Result {
 				c.job, c.step, seconds(c.at), judging.Count(c.thin, "chunk"))
 		}
 	}
-	if f.forgot != "" {
+	if f.forgot.Text != "" {
 		return history.Refuted(nil, "%s", f.forgot)
 	}
 	restarts := 0

@@ -148,7 +148,7 @@ func (f *fileTrace) record(logged nodes.Action) nodes.ActionID {
 		traced.path, traced.inode = f.path(c.to), f.fs.Node(c.entry.Dir).Entries[c.entry.Name]
 		a.Detail = "renamed to " + traced.path
 	case failedFsync:
-		a.Detail, traced = "not synced: fsync failed", nil
+		a.Detail, traced = nodes.NotSynced+": fsync failed", nil
 	case fsync:
 		f.synced = c.inode
 		return 0
@@ -205,7 +205,7 @@ func (f *fileTrace) recordLosses() {
 	}
 	slices.SortFunc(lost, func(a, b *tracedChange) int { return int(a.id) - int(b.id) })
 	for _, c := range lost {
-		detail := "not synced"
+		detail := nodes.NotSynced
 		if c.durable {
 			detail = "the file's directory entry was not synced"
 		} else if c.kind != write && c.kind != truncate {

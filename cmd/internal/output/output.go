@@ -90,7 +90,7 @@ func (o *Writer) Open(stdout io.Writer, s terminal.Screen) (err error) {
 	for _, want := range o.Formats {
 		name, path, toFile := strings.Cut(want, "=")
 		var f format
-		for _, have := range formats {
+		for _, have := range append([]format{jobFormat}, formats...) {
 			if have.name == name {
 				f = have
 			}

@@ -1,7 +1,6 @@
 package judging
 
 import (
-	"fmt"
 	"reflect"
 	"strings"
 
@@ -10,12 +9,12 @@ import (
 
 // RequestOf describes an operation for a verdict's reason, by its request type, client and time:
 // the "bill" request of client c8 at 1.228 s.
-func RequestOf(op *history.Op) string {
+func RequestOf(op *history.Op) history.Phrase {
 	kind := strings.ToLower(reflect.TypeOf(op.In).Name())
-	return fmt.Sprintf("the %q request of client %s at %s", kind, op.Client, Seconds(op.Call))
+	return history.Phrasef("the %q request of client %s at %s", kind, op.Client, Seconds(op.Call))
 }
 
 // WrongReply returns the failure for one operation. The formatted text is a verb phrase that follows [RequestOf].
 func WrongReply(op *history.Op, format string, args ...any) history.Result {
-	return history.Refuted([]int{op.Index}, "%s %s", RequestOf(op), fmt.Sprintf(format, args...))
+	return history.Refuted([]int{op.Index}, "%s %s", RequestOf(op), history.Phrasef(format, args...))
 }

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"faultlab/checker/history"
 )
 
 // Count returns a number with its noun, which is given in the singular: "1 write", "3 retries", "2 batches".
@@ -23,7 +25,7 @@ func Count[N int | int64 | uint64](n N, noun string) string {
 }
 
 // Seconds formats a moment of a run, or a measured duration, for a reason: "12.345 s".
-func Seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
+func Seconds(d time.Duration) history.Phrase { return history.Seconds(d) }
 
 // Limit formats a round bound for a statement: "3 s", "1.5 s", "40 ms".
 func Limit(d time.Duration) string {

@@ -199,7 +199,7 @@ func (d *disk) traceFailure() {
 	t := d.traced()
 	for _, w := range t.unsynced {
 		if kept := w.log.written; w.snapshot && kept.first <= w.number || !w.snapshot && kept.end() <= w.number {
-			d.m.c.trace(nodes.Action{Kind: nodes.ActionLost, Node: d.m.id, Name: w.log.name, Cause: w.id, Detail: "not synced"})
+			d.m.c.trace(nodes.Action{Kind: nodes.ActionLost, Node: d.m.id, Name: w.log.name, Cause: w.id, Detail: nodes.NotSynced})
 		}
 	}
 	t.unsynced = nil

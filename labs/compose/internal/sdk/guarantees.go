@@ -157,11 +157,13 @@ func (r *record) judge(*history.History) history.Result {
 }
 
 // When returns the service and the time of an event, as in "db at 1.500 s".
-func When(e history.Event) string {
+func When(e history.Event) history.Phrase {
 	if e.At == 0 {
-		return e.Node + " during the setup"
+		return history.Phrasef("%s during the setup", e.Node)
 	}
-	return fmt.Sprintf("%s at %.3f s", e.Node, e.At.Seconds())
+	p := history.Phrasef("%s at %s", e.Node, history.Seconds(e.At))
+	p.Keys = []string{e.Node}
+	return p
 }
 
 // Reported returns the guarantee that prevents a pass when no assertion was reported. An SDK can be compiled out, and

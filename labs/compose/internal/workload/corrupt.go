@@ -65,7 +65,7 @@ func uncorrupted(c checker.Checker) checker.Checker {
 			if e, ok := op.Out.(wire.Error); ok && e.Code == corruptCode {
 				when := judging.Seconds(op.Return)
 				if fault := precedingFault(h, op.Return); fault != "" {
-					when += ", " + fault
+					when.Text += ", " + fault
 				}
 				return history.Refuted([]int{op.Index}, "corrupt data: %s, although its earlier values were valid; "+
 					"%s answered (#%d) at %s", e.Text, op.Node, op.Index, when).As("corrupt")

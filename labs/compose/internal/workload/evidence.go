@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker"
@@ -25,6 +24,7 @@ func (d definition) attributed(c checker.Checker) checker.Checker {
 		}
 		function, _ := d.call(op.In)
 		r.Reason += fmt.Sprintf("; %s answered the %s (#%d) at %s", op.Node, function, op.Index, judging.Seconds(op.Return))
+		r.Times = append(r.Times, op.Return)
 		if fault := precedingFault(h, op.Return); fault != "" {
 			r.Reason += ", " + fault
 		}
@@ -39,7 +39,7 @@ func precedingFault(h *history.History, at time.Duration) string {
 	return cmp.Or(nearestFault(&past, at), nearestFault(h, at))
 }
 
-// violating returns the operation that revealed a violation: the one that the reason calls impossible, or else the
+// violating returns the operation that revealed a violation: the one that the checker calls impossible, or else the
 // last of the evidence to succeed. It returns nil if there is none.
 func violating(h *history.History, r history.Result) (last *history.Op) {
 	if r.Verdict != history.Fail {
@@ -47,10 +47,9 @@ func violating(h *history.History, r history.Result) (last *history.Op) {
 	}
 	for _, i := range r.Ops {
 		op := &h.Ops[i]
-		at := judging.Seconds(op.Return.Truncate(time.Millisecond))
 		switch {
 		case op.Outcome != history.OK:
-		case strings.Contains(r.Reason, fmt.Sprintf("(%s, %s) cannot happen", op.Client, at)):
+		case r.Offender != nil && *r.Offender == i:
 			return op
 		case last == nil || op.Return > last.Return:
 			last = op
@@ -129,6 +128,7 @@ func checkKV(h *history.History) history.Result {
 		reason += fmt.Sprintf("; %d is an older value, from %s", *value, judging.Seconds(ofKey[i].Return))
 	}
 	slices.Sort(ops)
+	r.Offender, r.Keys, r.Times = &stale.Index, []string{fmt.Sprint(key)}, []time.Duration{missed.Return}
 	r.Ops, r.Reason, r.Picture = ops, reason, c.Check(&history.History{Ops: ofKey}).Picture
 	return r
 }

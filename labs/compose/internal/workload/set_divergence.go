@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
@@ -38,7 +39,7 @@ func explainDivergence(h *history.History, r history.Result) history.Result {
 		}
 		if len(have) > 0 && len(without) > 1 {
 			first := without[0]
-			r.Ops = []int{write.Index, first.Index}
+			r.Ops, r.Times = []int{write.Index, first.Index}, []time.Duration{write.Return, first.Call}
 			r.Reason = fmt.Sprintf("add(%d) was acknowledged at %s, but %s lacks the value in all of its %d reads from %s on, "+
 				"while the last read of %s has it", in.Value, judging.Seconds(write.Return), first.Node, len(without),
 				judging.Seconds(first.Call), strings.Join(have, " and of "))

@@ -139,14 +139,14 @@ func (f *File) BeforePowerLoss() {
 // AfterPowerLoss records which unsynced writes the file lost in the power loss.
 func (f *File) AfterPowerLoss() {
 	for _, w := range f.unsynced {
-		now, detail := f.checksum(&w), "not synced"
+		now, detail := f.checksum(&w), nodes.NotSynced
 		switch {
 		case now == w.own || now == w.latest:
 			continue
 		case w.failed:
 			detail = "its fsync failed"
 		case now != w.old && !w.overlaps && now != crc32.ChecksumIEEE(make([]byte, w.size)):
-			detail = "not synced, and torn"
+			detail = nodes.NotSynced + ", and torn"
 		}
 		f.machine.record(nodes.Action{Kind: nodes.ActionLost, Name: w.name, Cause: w.id, Detail: detail})
 	}
