@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/diagnose"
 	"faultlab/nodes"
 )
 
@@ -18,7 +19,6 @@ const (
 	defaultTimeout = time.Second            // default of Request.Deadline
 	finalReadDelay = 100 * time.Millisecond // delay after a final read that did not succeed
 	brokenMax      = 100                    // the run ends once nodes have broken this many times
-	logsMax        = 4000                   // number of most recent log lines kept per node
 )
 
 // Do performs one run. It generates the schedule, starts a cluster and warms it up, injects faults under load, heals them,
@@ -70,8 +70,8 @@ func (e *engine) record(ctx context.Context) (err error) {
 		spec.Tap, e.tapped = lab.Tap(topology)
 	}
 	if lab.Traits(o).Stdio {
-		e.diagnoser = newDiagnoser()
-		spec.Tap = e.diagnoser.tapping(spec.Tap)
+		e.diagnoser = diagnose.New()
+		spec.Tap = e.diagnoser.Tap(spec.Tap)
 	}
 	spec.Tracer = e.startTrace()
 	e.cluster, err = o.StartCluster(ctx, spec)
@@ -132,7 +132,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 // judged judges the recorded history and returns the run. The cluster is closed by then, or never started fully.
 func (e *engine) judged(ctx context.Context) (*Run, error) {
 	run := e.run
-	run.made, run.Diagnostics = true, e.diagnoser.diagnostics()
+	run.made, run.Diagnostics = true, diagnosticsOf(e.diagnoser)
 	e.finishTrace()
 	// The checkers get copies of the run and the history, because a checker that is abandoned after an interrupt may
 	// keep running.

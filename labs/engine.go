@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/diagnose"
 	"faultlab/labs/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -48,7 +49,7 @@ type engine struct {
 	tracer      nodes.Tracer    // nil unless the run is traced; the recorder, or a *trace.Buffer on real time
 	recorder    *trace.Recorder // nil unless a simulation is traced
 	traceSource trace.Source
-	diagnoser   *diagnoser // nil unless the nodes are a user's program
+	diagnoser   *diagnose.Collector // nil unless the nodes are a user's program
 }
 
 // newEngine returns an engine with an empty run.

@@ -166,14 +166,3 @@ func TestAvailabilityIsCountedByRegionAndFault(t *testing.T) {
 		}
 	}
 }
-
-func TestALogKeepsItsLastLines(t *testing.T) {
-	l := &tail{}
-	for i := range logsMax + 3 {
-		l.Add(time.Duration(i)*time.Millisecond, "line")
-	}
-	lines := l.Lines()
-	if len(lines) != logsMax+1 || lines[0] != "... 3 earlier lines were not kept" || lines[1] != "0.003000 line" || lines[logsMax] != "4.002000 line" {
-		t.Errorf("%d lines: %q, %q, ..., %q", len(lines), lines[0], lines[1], lines[len(lines)-1])
-	}
-}

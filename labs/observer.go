@@ -1,7 +1,6 @@
 package labs
 
 import (
-	"fmt"
 	"time"
 
 	"faultlab/checker/history"
@@ -35,7 +34,7 @@ func (e *engine) Reached(node nodes.ID, probe string) {
 func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 	t := e.logs[node]
 	if t == nil {
-		t = &tail{}
+		t = &logs.Tail{}
 		if e.run.Traits().Services { // a user's server may write far more than a tail holds
 			t = &logs.Log{}
 		}
@@ -46,7 +45,7 @@ func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 		e.tracer.Record(nodes.Action{At: at, Kind: trace.Log, Node: node, Body: line})
 	}
 	if e.diagnoser != nil {
-		e.diagnoser.log(at, node, line)
+		e.diagnoser.Log(at, node, line)
 	}
 }
 
@@ -66,38 +65,4 @@ func (e *engine) keptLogs() map[nodes.ID][]string {
 type nodeLog interface {
 	Add(at time.Duration, line string)
 	Lines() []string
-}
-
-// A tail keeps the last logsMax lines of a log.
-type tail struct {
-	kept []logLine
-	n    int // total number of lines added
-}
-
-type logLine struct {
-	at   time.Duration
-	text string
-}
-
-func (t *tail) Add(at time.Duration, line string) {
-	l := logLine{at, line}
-	if len(t.kept) < logsMax {
-		t.kept = append(t.kept, l)
-	} else {
-		t.kept[t.n%logsMax] = l
-	}
-	t.n++
-}
-
-// Lines returns the kept lines, each with its time in seconds.
-func (t *tail) Lines() []string {
-	var out []string
-	if t.n > logsMax {
-		out = append(out, fmt.Sprintf("... %d earlier lines were not kept", t.n-logsMax))
-	}
-	for i := range t.kept {
-		l := t.kept[(t.n+i)%len(t.kept)]
-		out = append(out, logs.Format(l.at, l.text))
-	}
-	return out
 }

@@ -69,3 +69,14 @@ func TestParseReadsWhatFormatWrites(t *testing.T) {
 		}
 	}
 }
+
+func TestTailKeepsItsLastLines(t *testing.T) {
+	l := &Tail{}
+	for i := range tailLines + 3 {
+		l.Add(time.Duration(i)*time.Millisecond, "line")
+	}
+	lines := l.Lines()
+	if len(lines) != tailLines+1 || lines[0] != "... 3 earlier lines were not kept" || lines[1] != "0.003000 line" || lines[tailLines] != "4.002000 line" {
+		t.Errorf("%d lines: %q, %q, ..., %q", len(lines), lines[0], lines[1], lines[len(lines)-1])
+	}
+}

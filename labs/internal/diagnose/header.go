@@ -1,11 +1,11 @@
-package labs
+package diagnose
 
 import (
 	"bytes"
 	"encoding/json"
 )
 
-// A header holds the fields of a message that [Diagnostics] needs. Except for the field kind, each is raw JSON, or nil
+// A header holds the fields of a message that a [Collector] needs. Except for the field kind, each is raw JSON, or nil
 // if the message lacks it.
 type header struct {
 	kind                           string
