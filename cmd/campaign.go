@@ -76,7 +76,7 @@ func (a *app) doCampaign(ctx context.Context, lab labs.Lab, o labs.Options, f ru
 		Campaign: now, Dir: dir, Run: text, Lab: lab, Guarantees: lab.Promises(topology, o.Demands),
 		Smallest: func(ctx context.Context, text string) (string, error) { return own.saveShrunk(ctx, text, st) },
 		Annotate: func(sum *labs.Sum) {
-			sum.Known = o.Set.Known
+			sum.Known = o.Known
 			a.addRepeatCommands(lab, f, sum)
 		},
 		Repeat: func(ctx context.Context, seed uint64, vary []uint64) (*labs.Run, error) {

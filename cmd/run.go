@@ -199,7 +199,7 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	if err := interruptible(c.Context(), func() (err error) { ignored, err = preflight(lab, o); return err }); err != nil {
 		return err
 	}
-	many := f.Seeds > 1 || f.during > 0 || f.part != ""
+	many := f.Seeds > 1 || f.during > 0 || f.part != "" || len(o.Known) > 0
 	for _, why := range ignored {
 		if many || f.workers != "" { // a single run prints them with its result
 			fmt.Fprintf(a.err, "lab: skipped with seed %d: %s\n", o.Seed, why)

@@ -1,15 +1,19 @@
 package cmd
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 )
 
 // searchFlags are flags of lab run that steer a multi-seed run, and change none of its runs.
 type searchFlags struct {
-	jobs int
+	jobs  int
+	known []string // regression files and their folders
 }
 
 // maxJobs is the limit of --jobs.
@@ -18,9 +22,11 @@ const maxJobs = 1024
 func (f *searchFlags) flags(c *cobra.Command) {
 	c.Flags().IntVar(&f.jobs, "jobs", 0,
 		"simulate `N` seeds at a time; the results do not depend on it (default: the number of CPUs)")
+	c.Flags().StringArrayVar(&f.known, "known", nil,
+		"list the failures of the open regressions in this file or `folder` as known, and fail only on new ones")
 }
 
-// apply validates the flags, and stores them in o.Set.
+// apply validates the flags, and stores them in o.
 func (f searchFlags) apply(c *cobra.Command, lab labs.Lab, o *labs.Options) error {
 	switch {
 	case !c.Flags().Changed("jobs"):
@@ -32,5 +38,26 @@ func (f searchFlags) apply(c *cobra.Command, lab labs.Lab, o *labs.Options) erro
 		return usage.Errorf("--jobs %d needs the simulator: runs in real time would disturb each other", f.jobs)
 	}
 	o.Set.Jobs = f.jobs
-	return nil
+	return interruptible(c.Context(), func() (err error) {
+		o.Known, err = knownFailures(f.known, lab)
+		return err
+	})
+}
+
+// knownFailures returns the failures that the lab's open regressions under paths expect.
+func knownFailures(paths []string, lab labs.Lab) (known labs.Known, err error) {
+	names, err := regression.Find(paths)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		file, err := regression.Read(name)
+		if err != nil {
+			return nil, err
+		}
+		if file.Lab == lab.Name && file.Open != "" {
+			known = append(known, labs.KnownFailure{Signature: cmp.Or(file.ID(), "crash"), Source: name})
+		}
+	}
+	return known, nil
 }

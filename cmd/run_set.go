@@ -97,6 +97,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	set.Fingerprint = f.fingerprint(o)
 	set.Flags = maps.Collect(runspec.Shared(lab, o).Flags(runspec.Range | runspec.Free))
 	a.addRepeatCommands(lab, f, set.Sum)
+	set.Grouped = set.Sum.Groups()
 	dir, err := st.SaveSet(set)
 	if err != nil {
 		return err

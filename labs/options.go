@@ -63,6 +63,9 @@ type Options struct {
 
 	Set SetOptions // used by DoSet and DoFor; Do ignores it
 
+	// Known lists expected failures. A run that has only those neither fails its set nor ends it.
+	Known Known
+
 	focus *focus // nil unless only one guarantee is judged
 	inSet bool   // the run is one of a set; see Guarantee.Once
 

@@ -23,8 +23,6 @@ type SetOptions struct {
 	Batch *guidance.Batch
 	// Jobs is the number of simulated runs in progress at a time; 0 means GOMAXPROCS. The results do not depend on it.
 	Jobs int
-	// Known lists expected failures. A run that has only those neither fails the set nor ends it.
-	Known Known
 }
 
 // A Share identifies one of the consecutive parts into which a range of seeds is split (lab run --part). It is saved
@@ -71,7 +69,7 @@ type Set struct {
 
 	profile  *coverage.Profile // that Coverage counts
 	optional map[string]bool   // ids of the checks that the set may leave unjudged
-	known    Known             // see SetOptions
+	known    Known             // see Options
 }
 
 // A Count says how often a guarantee got each verdict.
@@ -124,12 +122,12 @@ type Line struct {
 	Knobs   []string `json:"knobs,omitempty"` // see Run.Knobs
 
 	Signatures []string `json:"signatures,omitempty"` // see Run.Signatures
-	Known      bool     `json:"known,omitempty"`      // the run failed, but only as SetOptions.Known expects
+	Known      bool     `json:"known,omitempty"`      // the run failed, but only as Options.Known expects
 	Faults     int      `json:"faults,omitempty"`     // the length of the schedule
 
 	Impact *Impact `json:"-"` // see Run.Impact; Sum.Impact has the total
 
-	First string    `json:"-"` // the id of the most basic violation; see Run.Violations
+	First string    `json:"-"` // the id of the most basic violation, preferring new ones; see Run.Violations
 	Notes []Finding `json:"-"` // advisory checks that failed
 
 	Whole         history.Verdict     `json:"-"` // the verdict that belongs to Reason
@@ -149,9 +147,12 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
 		Signatures: run.Signatures(), Faults: len(run.Schedule),
 	}
-	line.Known = o.Set.Known.Covers(line.Signatures)
+	line.Known = o.Known.Covers(line.Signatures)
 	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
 	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned
+	if fresh := o.Known.New(line.Signatures); len(fresh) > 0 && signatureID(fresh[0]) != crashID {
+		line.First = signatureID(fresh[0])
+	}
 	within := !line.stepTriggered && run.beyond(lab) == ""
 	for _, j := range run.Judged {
 		if j.Asserted {

@@ -123,7 +123,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if o.thirdParty() { // third-party nodes seldom support all faults, so only the schedules decide what should be exercised
 		lab.Faults = nil
 	}
-	set.known = o.Set.Known
+	set.known = o.Known
 	set.addAssertions()
 	set.judge(guarantees, lab.Faults, stopped)
 	if set.profile != nil {

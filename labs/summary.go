@@ -26,7 +26,7 @@ type Sum struct {
 
 	StepsHit int   `json:"steps_hit,omitempty"` // the part of Drilled in which some fault took effect
 	Stopped  bool  `json:"stopped,omitempty"`   // a set ended early; see SetOptions.FailFast
-	Known    Known `json:"known,omitempty"`     // see SetOptions
+	Known    Known `json:"known,omitempty"`     // see Options
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also

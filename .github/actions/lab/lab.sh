@@ -148,6 +148,8 @@ run_tests() {
 		local arguments=("$lab" --keep first)
 		[ -z "$duration" ] || arguments+=(--for "$duration")
 		[ -z "$bin" ] || arguments+=(--bin "$bin")
+		# After a broken file, the new seeds still run.
+		[ ! -f "$LAB_REPORTS/regress.md" ] || arguments+=(--known "$regressions")
 		while IFS= read -r -d '' word; do arguments+=("$word"); done < <(words)
 		judge run "${arguments[@]}" || status=$?
 		if [ "$status" = 2 ] && [[ $strict != [tT]* ]]; then

@@ -41,9 +41,11 @@ func githubRun(w io.Writer, _ terminal.Screen, r Run) error {
 
 func githubSet(w io.Writer, _ terminal.Screen, r Set) error {
 	set, p := r.Set, newPrinter(w, terminal.Screen{})
+	groups, _ := set.Groups()
+	p.logKnown(groups, len(set.Runs))
 	for _, v := range []history.Verdict{history.Fail, history.Undetermined} { // the worst first, in case not all are shown
 		for _, c := range set.Guarantees {
-			if c.Verdict(len(set.Runs)) == v {
+			if newVerdict(c, len(set.Runs), groups) == v {
 				p.annotateSeeds(r, v, ": "+c.ID+" "+c.Name, func(l labs.Line) string { return l.Of(c.ID, v) })
 			}
 		}
@@ -75,7 +77,7 @@ func (p *printer) annotateSeeds(r Set, v history.Verdict, what string, why func(
 	var seeds []uint64
 	reason := ""
 	for _, l := range r.Set.Runs {
-		if text := why(l); text != "" {
+		if text := why(l); text != "" && !l.Known {
 			if len(seeds) == 0 {
 				reason = text
 			}
@@ -104,8 +106,9 @@ func (p *printer) annotate(v history.Verdict, title, text string) {
 
 func githubCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 	p := newPrinter(w, terminal.Screen{})
+	p.logKnown(r.Groups, r.Runs)
 	for _, g := range r.Groups {
-		if !g.Excused {
+		if !g.Excused && g.Known == nil {
 			p.annotate(g.Verdict, r.title()+": "+groupTitle(g), describeGroup(g, r.Runs)+"\nrepeat it: "+g.Command)
 		}
 	}

@@ -28,6 +28,15 @@ func addResult(s *junit.Suite, class, name string, tier labs.Tier, v history.Ver
 	s.Add(class, name, v, reason, text)
 }
 
+// addKnown adds a skipped case for each group of known failures.
+func addKnown(s *junit.Suite, class string, groups []labs.Group, runs int) {
+	for _, g := range groups {
+		if g.Known != nil {
+			s.Add(class, groupVerdict(g)+": "+groupTitle(g), history.NotJudged, describeGroup(g, runs), "")
+		}
+	}
+}
+
 func junitRun(w io.Writer, _ terminal.Screen, r Run) error {
 	s := &junit.Suite{Name: fmt.Sprintf("%s seed %d", r.Run.Lab, r.Run.Options.Seed)}
 	for _, j := range r.Run.Judged {
@@ -50,12 +59,13 @@ const maxSeedsExplained = 5
 func junitSet(w io.Writer, _ terminal.Screen, r Set) error {
 	set := r.Set
 	s := &junit.Suite{Name: fmt.Sprintf("%s seeds %d to %d", set.Lab, set.Seed, set.Seed+uint64(set.Seeds)-1)}
+	groups, _ := set.Groups()
 	for _, c := range set.Guarantees {
-		v, reason, text := c.Verdict(len(set.Runs)), verdictCounts(c), c.Statement
+		v, reason, text := newVerdict(c, len(set.Runs), groups), verdictCounts(c), c.Statement
 		listed := 0
 		for _, l := range set.Runs {
 			for _, f := range l.Findings {
-				if f.ID == c.ID && f.Verdict == v && listed < maxSeedsExplained {
+				if f.ID == c.ID && f.Verdict == v && !l.Known && listed < maxSeedsExplained {
 					listed++
 					text += fmt.Sprintf("\nseed %d: %s: %s\nrepeat it: %s", l.Seed, f.Verdict, f.Reason, r.Command(l.Seed))
 				}
@@ -66,12 +76,13 @@ func junitSet(w io.Writer, _ terminal.Screen, r Set) error {
 	for _, l := range set.Runs {
 		if l.Reason != "" {
 			v := l.Whole
-			if l.Excused {
+			if l.Excused || l.Known {
 				v = history.NotJudged
 			}
 			s.Add(set.Lab, fmt.Sprintf("seed %d as a whole", l.Seed), v, l.Reason, "repeat it: "+r.Command(l.Seed))
 		}
 	}
+	addKnown(s, set.Lab, groups, len(set.Runs))
 	if set.Reason != "" {
 		s.Add(set.Lab, "the set as a whole", history.Undetermined, set.Reason, labs.SetRule)
 	}
@@ -88,13 +99,14 @@ func junitCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 				text += "\n" + describeGroup(g, r.Runs) + "\nrepeat it: " + g.Command
 			}
 		}
-		addResult(s, r.Lab, c.ID+" "+c.Name, c.Tier, c.Verdict(r.Runs), verdictCounts(c), text)
+		addResult(s, r.Lab, c.ID+" "+c.Name, c.Tier, newVerdict(c, r.Runs, r.Groups), verdictCounts(c), text)
 	}
 	for _, g := range r.Groups {
-		if g.ID == "" && !g.Excused {
+		if g.ID == "" && !g.Excused && g.Known == nil {
 			s.Add(r.Lab, groupTitle(g), g.Verdict, describeGroup(g, r.Runs), "repeat it: "+g.Command)
 		}
 	}
+	addKnown(s, r.Lab, r.Groups, r.Runs)
 	if why := r.unknownReason(); why != "" {
 		s.Add(r.Lab, "the campaign as a whole", history.Undetermined, why, "")
 	}

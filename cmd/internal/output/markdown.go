@@ -37,31 +37,15 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 	set, p := r.Set, &markdownPage{newPrinter(w, terminal.Screen{})}
 	p.head(set.Verdict, fmt.Sprintf("%s, seeds %d to %d", set.Lab, set.Seed, set.Seed+uint64(set.Seeds)-1))
 	rows := countedRows(set.Guarantees, len(set.Runs))
-	for _, c := range slices.Concat(ofTier(rows, labs.TierGuarantee), ofTier(rows, labs.TierImplementation)) {
-		v := c.verdict
-		if v <= history.Pass {
-			continue
+	groups, _ := r.groups()
+	for _, g := range groups {
+		if !g.Excused {
+			p.group(g, set.Guarantees, len(set.Runs))
 		}
-		seeds, reason := []uint64{}, ""
-		for _, l := range set.Runs {
-			if why := l.Of(c.id, v); why != "" {
-				if seeds = append(seeds, l.Seed); reason == "" {
-					reason = why
-				}
-			}
-		}
-		text := c.reason // no single run is the cause
-		if len(seeds) > 0 {
-			text = fmt.Sprintf("%s of %d (seed %s): %s",
-				phrase.Count(len(seeds), "run"), len(set.Runs), labs.Seeds(seeds), reason)
-		}
-		p.item(v, title(c.id, c.name, c.tier), text)
 	}
-	listed := 0
-	for _, l := range set.Runs {
-		if l.Reason != "" && l.Whole > history.Pass && !l.Excused && listed < maxSeedsExplained {
-			listed++
-			p.item(l.Whole, fmt.Sprintf("seed %d as a whole", l.Seed), l.Reason)
+	for _, c := range set.Guarantees {
+		if c.Unmet() { // no single run is the cause
+			p.item(history.Undetermined, title(c.ID, c.Name, c.Tier), verdictCounts(c))
 		}
 	}
 	if set.Reason != "" {
@@ -73,8 +57,8 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 		p.Line(escape.Markdown(note))
 	}
 	command := ""
-	if failed := set.With(history.Fail); len(failed) > 0 {
-		command = r.Command(failed[0])
+	if i := firstFailure(set); i >= 0 {
+		command = r.Command(set.Runs[i].Seed)
 	}
 	p.end(rows, advisoriesOf(set), command, set.Verdict)
 	return p.Err
@@ -123,14 +107,8 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 	p := &markdownPage{newPrinter(w, terminal.Screen{})}
 	p.head(r.Verdict, r.title())
 	for _, g := range r.Groups {
-		if g.Excused {
-			continue
-		}
-		p.item(g.Verdict, groupTitle(g), describeGroup(g, r.Runs))
-		if g.Command != "" {
-			p.Line("")
-			p.Line("      " + escape.Line(g.Command))
-			p.Line("")
+		if !g.Excused {
+			p.group(g, r.Guarantees, r.Runs)
 		}
 	}
 	if why := r.unknownReason(); why != "" {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
@@ -77,25 +76,6 @@ func (r campaignResult) unknownReason() string {
 	return ""
 }
 
-// groupTitle returns the title of a group of runs with the same cause: the name of the guarantee, or "the run as a
-// whole".
-func groupTitle(g labs.Group) string {
-	if g.ID == "" {
-		return "the run as a whole"
-	}
-	return g.ID + " " + g.Name
-}
-
-// describeGroup describes a group of runs with the same cause: the number of runs, their seeds, and the reason.
-func describeGroup(g labs.Group, runs int) string {
-	also := ""
-	if len(g.Also) > 0 {
-		also = " (some also " + strings.Join(g.Also, ", ") + ")"
-	}
-	return fmt.Sprintf("%d of %s, with seed %s%s: %s",
-		g.Runs, phrase.Count(runs, "run"), labs.Seeds(g.Seeds), also, g.Reason)
-}
-
 // regressionResults holds the results of all regressions.
 type regressionResults struct {
 	Format      int                 `json:"format"`
@@ -128,7 +108,8 @@ func (f *SetDetails) Add(run *labs.Run) {
 			f.unsupported = append(f.unsupported, name)
 		}
 	}
-	if seed := run.Options.Seed; run.Verdict == history.Fail && (!f.failed || seed < f.seed) {
+	isNew := run.Verdict == history.Fail && !run.Options.Known.Covers(run.Signatures())
+	if seed := run.Options.Seed; isNew && (!f.failed || seed < f.seed) {
 		f.failed, f.seed, f.stack, f.diagnostics = true, seed, stackOf(run), run.Diagnostics
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"io"
 	"strings"
 
-	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
@@ -13,8 +12,8 @@ import (
 
 func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	p := newPrinter(w, s)
-	head := fmt.Sprintf("%s: %s, %d passed, %d failed, %d unknown%s",
-		r.title(), phrase.Count(r.Runs, "run"), r.Passed, r.Failed, r.Unknown, byChance(r.ByChance))
+	head := fmt.Sprintf("%s: %s, %d passed, %d failed%s, %d unknown%s",
+		r.title(), phrase.Count(r.Runs, "run"), r.Passed, r.Failed, knownRuns(r.Groups), r.Unknown, byChance(r.ByChance))
 	if r.quiet {
 		p.Line(s.Paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder +
 			phrase.Aside(phrase.OneLine(r.Reason)))
@@ -25,13 +24,7 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	p.results(countedRows(r.Guarantees, r.Runs), r.verbose, false)
 	p.Line("")
 	for _, g := range r.Groups {
-		p.Text(fmt.Sprintf("%s%s: %s: %s", g.Verdict, excuse(g.Excused), groupTitle(g), describeGroup(g, r.Runs)))
-		if g.Shrunk != "" {
-			p.Line("  smallest run: " + g.Shrunk)
-		}
-		if g.Verdict == history.Fail && g.Command != "" {
-			p.Line("  repeat it:    " + g.Command)
-		}
+		p.group(g, r.Runs)
 	}
 	var notes []advisoryNote
 	for _, c := range r.Guarantees {

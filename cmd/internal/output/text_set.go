@@ -19,8 +19,9 @@ const maxSeedsListed = 20
 func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	set := r.Set
 	failed, unknown := set.With(history.Fail), set.With(history.Undetermined)
-	counts := fmt.Sprintf("%d passed, %d failed, %d unknown%s",
-		len(set.Runs)-len(failed)-len(unknown), len(failed), len(unknown), byChance(len(set.Excused())))
+	groups, of := r.groups()
+	counts := fmt.Sprintf("%d passed, %d failed%s, %d unknown%s", len(set.Runs)-len(failed)-len(unknown),
+		len(failed), knownRuns(groups), len(unknown), byChance(len(set.Excused())))
 	last := set.Seed + uint64(set.Seeds) - 1
 	if r.quiet {
 		_, err := fmt.Fprintf(w, "%s  %s seeds %d to %d: %s  %s%s\n", s.Paint(set.Verdict, set.Verdict.String()),
@@ -40,9 +41,11 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	}
 	if r.verbose {
 		p.eachRun(set)
-	} else {
-		p.groups(set)
 	}
+	if i := firstFailure(set); i >= 0 {
+		groups[of[i]].Reason = "" // the output ends with that run
+	}
+	p.groups(groups, len(set.Runs), r.verbose)
 	p.unmet(set.Guarantees)
 	p.seeds("failing seeds: ", failed, r.verbose)
 	p.seeds("unknown seeds: ", unknown, r.verbose)
@@ -62,9 +65,9 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	return p.Err
 }
 
-// firstFailure returns the index of the first run that failed, or -1.
+// firstFailure returns the index of the first run with a new failure, or -1.
 func firstFailure(set *labs.Set) int {
-	return slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == history.Fail })
+	return slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == history.Fail && !l.Known })
 }
 
 // eachRun prints the verdict reason for each of the first few runs that did not pass.
@@ -81,18 +84,20 @@ func (p *printer) eachRun(set *labs.Set) {
 	}
 }
 
-// groups prints the first few causes of failed or unknown runs. It omits runs that are unknown only by chance (see
-// [labs.Line.Excused]). It also omits the cause of the first failing run, which is printed at the end of the output.
-func (p *printer) groups(set *labs.Set) {
-	groups, of := set.Groups()
-	if i := firstFailure(set); i >= 0 && of[i] >= 0 {
-		groups = slices.Delete(groups, of[i], of[i]+1)
+// groups prints each group of failed runs. Unless the runs were listed, it also prints the first few causes of unknown
+// runs, except for those that are unknown only by chance (see [labs.Line.Excused]).
+func (p *printer) groups(groups []labs.Group, runs int, listed bool) {
+	unknown := 0
+	for _, g := range groups {
+		if g.Verdict == history.Fail {
+			p.group(g, runs)
+		} else if !g.Excused && !listed {
+			if unknown++; unknown <= maxExplained {
+				p.group(g, runs)
+			}
+		}
 	}
-	groups = slices.DeleteFunc(groups, func(g labs.Group) bool { return g.Excused })
-	for _, g := range groups[:min(len(groups), maxExplained)] {
-		p.Text(fmt.Sprintf("%s: %s: %s", g.Verdict, groupTitle(g), describeGroup(g, len(set.Runs))))
-	}
-	if more := len(groups) - maxExplained; more > 0 {
+	if more := unknown - maxExplained; more > 0 {
 		p.Text(phrase.Count(more, "other cause") + " not shown; --verbose lists the runs")
 	}
 }

@@ -19,7 +19,7 @@ type KeepFirst struct {
 	dropped map[uint64]bool // seeds whose folders were removed
 }
 
-// An outcome is a verdict on a guarantee, or on the run as a whole if id is "".
+// An outcome is a verdict on a guarantee or a signature, or on the run as a whole if id is "".
 type outcome struct {
 	verdict history.Verdict
 	id      string
@@ -34,6 +34,9 @@ func (f *KeepFirst) Wants(run *labs.Run) bool {
 		if j.Verdict == run.Verdict && j.Tier != labs.TierAdvisory {
 			found = append(found, outcome{j.Verdict, j.ID})
 		}
+	}
+	for _, signature := range run.Signatures() {
+		found = append(found, outcome{history.Fail, signature})
 	}
 	if run.Reason != "" && run.Whole == run.Verdict {
 		found = append(found, outcome{run.Verdict, ""})

@@ -1,0 +1,142 @@
+package output
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
+)
+
+// This file prints the groups of a multi-seed run or a campaign; see [labs.Group].
+
+// groups is like [labs.Set.Groups], and adds the commands of the cheapest runs.
+func (r Set) groups() (groups []labs.Group, of []int) {
+	groups, of = r.Set.Groups()
+	for _, g := range groups {
+		if g.Cheapest != nil {
+			g.Cheapest.Command = r.Command(g.Cheapest.Seed)
+		}
+	}
+	return groups, of
+}
+
+// groupTitle returns the title of a group of runs with the same cause: the name of the guarantee, or "the run as a
+// whole".
+func groupTitle(g labs.Group) string {
+	if g.ID == "" {
+		return "the run as a whole"
+	}
+	return g.ID + " " + g.Name
+}
+
+// describeGroup describes a group of runs with the same cause: the number of runs, their seeds, and the reason.
+func describeGroup(g labs.Group, runs int) string {
+	also := ""
+	if len(g.Also) > 0 {
+		also = " (some also " + strings.Join(g.Also, ", ") + ")"
+	}
+	return fmt.Sprintf("%d of %s, with seed %s%s%s",
+		g.Runs, phrase.Count(runs, "run"), labs.Seeds(g.Seeds), also, phrase.Colon(g.Reason))
+}
+
+// groupVerdict returns the verdict of a group, with the reason why it does not count, if any.
+func groupVerdict(g labs.Group) string {
+	if g.Known != nil {
+		return "known failure (" + g.Known.Source + ")"
+	}
+	return g.Verdict.String() + excuse(g.Excused)
+}
+
+// groupCommand returns the command that repeats the cheapest run of a group, or else its first run.
+func groupCommand(g labs.Group) string {
+	if g.Cheapest != nil && g.Cheapest.Command != "" {
+		return g.Cheapest.Command
+	}
+	return g.Command
+}
+
+func describeExample(e *labs.Example) string {
+	return fmt.Sprintf("seed %d, with %s and %s",
+		e.Seed, phrase.Count(e.Faults, "fault"), phrase.Count(e.Operations, "operation"))
+}
+
+// knownRuns says how many of the failed runs had only known failures.
+func knownRuns(groups []labs.Group) string {
+	runs := 0
+	for _, g := range groups {
+		if g.Known != nil {
+			runs += g.Runs
+		}
+	}
+	if runs == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (%d known)", runs)
+}
+
+// newVerdict returns the verdict of a guarantee for CI systems: not-judged if only known failures keep it from passing.
+func newVerdict(c labs.Count, runs int, groups []labs.Group) history.Verdict {
+	v := c.Verdict(runs)
+	if v <= history.Pass || c.Unmet() || knownRuns(groups) == "" {
+		return v
+	}
+	v = history.NotJudged
+	for _, g := range groups {
+		if g.Known == nil && !g.Excused && (g.ID == c.ID || slices.Contains(g.Also, c.ID)) {
+			v = max(v, g.Verdict)
+		}
+	}
+	return v
+}
+
+// group prints a group as text. The parameter runs is the total number of runs.
+func (p *printer) group(g labs.Group, runs int) {
+	p.Text(fmt.Sprintf("%s: %s: %s", groupVerdict(g), groupTitle(g), describeGroup(g, runs)))
+	if g.Cheapest != nil {
+		label := "  signatures:   "
+		for _, line := range terminal.Wrap(strings.Join(g.Signatures, ", "), p.Screen.Width-len(label)) {
+			p.Line(label + line)
+			label = strings.Repeat(" ", len(label))
+		}
+		p.Line("  cheapest run: " + describeExample(g.Cheapest))
+	}
+	if g.Shrunk != "" {
+		p.Line("  smallest run: " + g.Shrunk)
+	}
+	if command := groupCommand(g); g.Verdict == history.Fail && command != "" {
+		p.Line("  repeat it:    " + command)
+	}
+}
+
+// group prints a group as an item of a list. counts has the guarantees of all runs.
+func (p *markdownPage) group(g labs.Group, counts []labs.Count, runs int) {
+	name := groupTitle(g)
+	if i := slices.IndexFunc(counts, func(c labs.Count) bool { return c.ID == g.ID }); i >= 0 {
+		name = title(g.ID, g.Name, counts[i].Tier)
+	}
+	p.Line("- **" + escape.Markdown(name) + "** " + escape.Markdown(groupVerdict(g)+": "+describeGroup(g, runs)))
+	if g.Cheapest != nil {
+		p.Line("")
+		p.Line("  " + escape.Markdown(fmt.Sprintf("Signatures: %s. Cheapest run: %s.",
+			strings.Join(g.Signatures, ", "), describeExample(g.Cheapest))))
+	}
+	if command := groupCommand(g); command != "" {
+		p.Line("")
+		p.Line("      " + escape.Line(command))
+		p.Line("")
+	}
+}
+
+// logKnown prints one line of a job's log for each group of known failures.
+func (p *printer) logKnown(groups []labs.Group, runs int) {
+	for _, g := range groups {
+		if g.Known != nil {
+			p.Line(escape.Line(fmt.Sprintf("%s: %s: %s", groupVerdict(g), groupTitle(g), describeGroup(g, runs))))
+		}
+	}
+}
