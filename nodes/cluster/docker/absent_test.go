@@ -54,6 +54,7 @@ func TestWhatThisMachineLacksIsNamedWithAFix(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var mu sync.Mutex
+			created := 0
 			left := map[string]bool{} // what was made and not removed
 			engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				mu.Lock()
@@ -75,8 +76,13 @@ func TestWhatThisMachineLacksIsNamedWithAFix(t *testing.T) {
 				case strings.HasSuffix(path, "/networks/create"):
 					left["net1"] = true
 					says(`{"Id":"net1"}`)(w, r)
+				case strings.HasSuffix(path, "/volumes/create"):
+					says(`{}`)(w, r)
+				case strings.HasSuffix(path, "/attach"):
+					w.WriteHeader(http.StatusSwitchingProtocols)
 				case strings.HasSuffix(path, "/containers/create"):
-					id := fmt.Sprintf("%064d", len(left))
+					created++
+					id := fmt.Sprintf("%064d", created)
 					left[id] = true
 					says(`{"Id":"`+id+`"}`)(w, r)
 				case strings.HasSuffix(path, "/containers/json") && strings.Contains(r.URL.RawQuery, "faultlab"):

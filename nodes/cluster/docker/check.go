@@ -3,6 +3,7 @@ package docker
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -16,13 +17,13 @@ type Machine struct {
 	Image  string           // that nodes are started from
 	Kernel holder.Abilities // of the engine, which may be another machine's
 	Left   int              // containers, networks and volumes that labs left behind
-	Took   time.Duration    // to start and remove one container
+	Took   time.Duration    // to start and remove one node
 }
 
 const kernelFix = "boot a kernel with CONFIG_NF_TABLES, CONFIG_NFT_NUMGEN, and CONFIG_NET_SCH_NETEM or CONFIG_NETFILTER_XT_TARGET_NFQUEUE with CONFIG_NFT_COMPAT (sudo modprobe nf_tables nft_numgen sch_netem)"
 
-// Check tests this machine's support for container clusters. It builds the node image if needed, starts one container,
-// queries which faults the container supports, and removes it. The error is a *Cannot if the machine cannot run
+// Check tests this machine's support for container clusters. It builds the node image if needed, starts one node,
+// queries which faults its sidecar supports, and removes it. The error is a *Cannot if the machine cannot run
 // container clusters at all.
 func Check(ctx context.Context) (m Machine, err error) {
 	e, err := connect(ctx)
@@ -39,41 +40,32 @@ func Check(ctx context.Context) (m Machine, err error) {
 		return m, err
 	}
 	began := time.Now()
-	run := newRun()
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
-		defer cancel()
-		if gone := e.remove(ctx, run); err == nil {
-			err = gone
-		}
-		m.Took = time.Since(began)
-	}()
-	if err := e.network(ctx, run); err != nil {
+	// The node is a second sidecar, which listens on TCP. Its answer shows that published ports work.
+	probe := &image{ref: m.Image, id: m.Image, lab: true, words: []string{sidecarCommand, fmt.Sprint("--listen=:", nodePort)}}
+	c, err := e.startNodes(ctx, nodes.Spec{Topology: nodes.Topology{Members: []nodes.Member{{ID: "probe"}}}}, probe)
+	if errors.As(err, new(*Cannot)) {
 		return m, err
-	}
-	p, err := e.foreignSidecar(ctx, run, m.Image, "probe")
-	if err == nil {
-		err = e.addresses(ctx, run, &p)
-	}
-	if err != nil {
+	} else if err != nil {
 		return m, &Cannot{
 			"cannot start a container: " + oneLine(err.Error()),
 			"check the Docker engine's log (journalctl -u docker)",
 		}
 	}
-	client := holder.Dial(p.control)
+	defer func() {
+		err = cmp.Or(err, c.Close())
+		m.Took = time.Since(began)
+	}()
+	client := holder.Dial(c.nodeAddress("probe"))
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, bootTimeout)
 	defer cancel()
-	a, err := client.Patiently(ctx, holder.Request{Can: true})
-	if err != nil {
+	if _, err := client.Patiently(ctx, holder.Request{}); err != nil {
 		return m, &Cannot{
-			fmt.Sprintf("a container does not answer on %s: %v", p.control, err),
+			fmt.Sprintf("a container does not answer on %s: %v", c.nodeAddress("probe"), err),
 			"allow connections to 127.0.0.1 (sudo iptables -L), and check docker logs",
 		}
 	}
-	m.Kernel = *a.Can
-	m.Kernel.NoPower = cmp.Or(m.Kernel.NoPower, p.noPower)
+	m.Kernel = c.can
 	return m, nil
 }
 

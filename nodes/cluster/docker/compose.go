@@ -156,15 +156,20 @@ func launchCompose(ctx context.Context, spec nodes.Spec, services []*service,
 	if len(services) == 0 {
 		return nil, errors.New("docker: there are no services")
 	}
+	e, err := connectAndClean(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return e.launch(ctx, spec, services, start)
+}
+
+// launch is launchCompose on a given engine.
+func (e *engine) launch(ctx context.Context, spec nodes.Spec, services []*service,
+	start func(context.Context, *Compose) error) (*Compose, error) {
 	if _, err := crashfs.ParseMode(spec.DiskModel); err != nil {
 		return nil, fmt.Errorf("docker: %w", err)
 	}
 	spec.Observer = silent.IfNil(spec.Observer)
-	e, err := connect(ctx)
-	if err != nil {
-		return nil, cmp.Or(ctx.Err(), err)
-	}
-	e.clean(ctx, false) // may fail while the guard of a killed run removes the same things
 	c := &Compose{
 		Loop: live.New(), spec: spec, engine: e, run: newRun(), services: services,
 		index: map[nodes.ID]*service{}, images: map[string]string{}, preloads: map[string]preload{},
@@ -179,7 +184,7 @@ func launchCompose(ctx context.Context, spec nodes.Spec, services []*service,
 	starting, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	c.abort = abort
-	err = start(starting, c)
+	err := start(starting, c)
 	c.mu.Lock()
 	c.abort = nil
 	c.mu.Unlock()
@@ -201,6 +206,17 @@ func (c *Compose) startProject(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := c.startSidecars(ctx, storages); err != nil {
+		return err
+	}
+	if err := c.startServices(ctx); err != nil {
+		return err
+	}
+	return c.checkClocks(ctx)
+}
+
+// startSidecars creates the networks, the sidecars and the volumes.
+func (c *Compose) startSidecars(ctx context.Context, storages []*storage) error {
 	if err := c.createNetworks(ctx); err != nil {
 		return err
 	}
@@ -219,13 +235,13 @@ func (c *Compose) startProject(ctx context.Context) error {
 		}
 	}
 	c.can = c.services[0].sidecar.can
+	for _, s := range c.services {
+		c.can.NoPower = cmp.Or(c.can.NoPower, s.sidecar.can.NoPower)
+	}
 	if c.forgets() && c.NoPower() != "" {
 		return &Cannot{Why: "this machine cannot provide a disk that ignores fsync: " + c.NoPower()}
 	}
-	if err := c.startServices(ctx); err != nil {
-		return err
-	}
-	return c.checkClocks(ctx)
+	return nil
 }
 
 // firstError calls f for all items concurrently and returns the first error. That error cancels the other calls.
@@ -277,7 +293,10 @@ func (c *Compose) fail(err error) {
 }
 
 // Begin starts the clock. Under the default disk model it first makes the content of all volumes durable.
-func (c *Compose) Begin() error {
+func (c *Compose) Begin() error { return c.begin(false) }
+
+// begin implements Begin. If durable is true, the volumes become durable under every disk model.
+func (c *Compose) begin(durable bool) error {
 	ctx, cancel := context.WithTimeout(c.lifetime, engineTimeout)
 	defer cancel()
 	mode, _ := crashfs.ParseMode(c.spec.DiskModel) // checked at the start
@@ -285,7 +304,7 @@ func (c *Compose) Begin() error {
 		if !s.powered() {
 			return nil
 		}
-		_, err := s.sidecar.Do(ctx, holder.Request{Save: mode == crashfs.Ext4, Ail: ptr(powerfsFaults(s.disk, c.forgets()))})
+		_, err := s.sidecar.Do(ctx, holder.Request{Save: durable || mode == crashfs.Ext4, Ail: ptr(powerfsFaults(s.disk, c.forgets()))})
 		return err
 	})
 	c.Loop.Begin()
@@ -304,6 +323,11 @@ func (c *Compose) forgets() bool { return c.spec.Settings[nodes.Fsync] == nodes.
 // Run handles all events up to and including the given time. It returns an error if the Docker engine or a sidecar has
 // failed. A service that exits is not an error: the observer receives an [Exited].
 func (c *Compose) Run(until time.Duration) error {
+	return c.runWhile(until, func() bool { return true })
+}
+
+// runWhile is like Run, but also returns as soon as the condition is false.
+func (c *Compose) runWhile(until time.Duration, condition func() bool) error {
 	for {
 		c.mu.Lock()
 		closed, failure := c.closed, c.failure
@@ -311,7 +335,7 @@ func (c *Compose) Run(until time.Duration) error {
 		if closed {
 			return errors.New("docker: run: the cluster is closed")
 		}
-		if failure != nil || !c.Step(until, true, nil) {
+		if failure != nil || !condition() || !c.Step(until, true, nil) {
 			return failure
 		}
 	}

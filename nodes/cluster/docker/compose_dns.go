@@ -101,7 +101,7 @@ func (c *Compose) downAddresses() (down []netip.Addr) {
 
 // correctDNS makes the sidecar of a service relay DNS queries, and keeps its correction up to date until Close.
 func (c *Compose) correctDNS(ctx context.Context, s *service, sidecar *sidecarConn) {
-	if len(s.networks()) == 0 {
+	if len(s.networks()) == 0 || s.node != "" {
 		return
 	}
 	correction := dnsCorrection{Reverse: c.reverseNames()}

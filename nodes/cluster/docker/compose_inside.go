@@ -63,6 +63,7 @@ type content struct {
 	Path   string      `json:"path"`             // below sidecarRoot
 	Source string      `json:"source,omitempty"` // the user's name for the data that is mounted below sourcesRoot
 	File   *inlineFile `json:"file,omitempty"`
+	Open   bool        `json:"open,omitempty"` // every user may write to the empty folder
 }
 
 type inlineFile struct {
@@ -89,6 +90,7 @@ func serviceSidecar(ctx context.Context, args []string) error {
 	flags := pflag.NewFlagSet(serviceSidecarCommand, pflag.ContinueOnError)
 	power := flags.Bool("power", false, "mount a disk that can lose power")
 	model := flags.String("disk-model", "", "the crash-consistency model of that disk: ext4 or strict")
+	node := flags.String("node", "", "the kind of node that the service runs, if any")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -96,7 +98,9 @@ func serviceSidecar(ctx context.Context, args []string) error {
 	d := serviceDisk{gate: newGate(os.Stdout), clock: clockFiles{dir: filepath.Join(sidecarRoot, clockFolder)}}
 	var disk holder.Disk
 	at := filepath.Join(sidecarRoot, diskFolder)
-	if *power {
+	if nodeKind(*node) == builtInNode {
+		disk, at = plainDisk, nodeFolder
+	} else if *power {
 		err := os.MkdirAll(at, 0o755)
 		if err == nil {
 			d.fs, err = powerfs.MountModel(filepath.Join(sidecarRoot, "back"), at, *model)
@@ -106,7 +110,9 @@ func serviceSidecar(ctx context.Context, args []string) error {
 		} else {
 			defer d.fs.Close()
 			disk = poweredDisk(d.fs, os.Stderr)
-			disk.Damage = ignoreEmptyDisk(disk.Damage)
+			if *node == "" {
+				disk.Damage = ignoreEmptyDisk(disk.Damage)
+			}
 		}
 	}
 	disk.Wipe, disk.Extra = func(string) error { return d.restore() }, d.serve
@@ -218,6 +224,8 @@ func fillFolder(dir, folder string, all []content) error {
 		case !here || c.Source != "":
 		case c.File != nil:
 			err = errors.Join(os.WriteFile(path, c.File.Content, c.File.Mode), os.Chown(path, c.File.UID, c.File.GID))
+		case c.Open:
+			err = os.Mkdir(path, 0o777)
 		default:
 			err = os.Mkdir(path, 0o755)
 		}

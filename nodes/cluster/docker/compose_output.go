@@ -90,6 +90,10 @@ func (c *Compose) readOutput(s *service, output io.Reader) {
 
 // printed handles a line that a service has just written.
 func (c *Compose) printed(s *service, line string) {
+	if s.node != "" {
+		c.keepLine(&s.output, s.id, line)
+		return
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.tail = appendTail(s.tail, line)

@@ -27,13 +27,14 @@ type service struct {
 	// These fields do not change after the start.
 	id           nodes.ID
 	config       types.ServiceConfig // zero if the container is adopted
-	job          bool                // it must finish before the cluster is ready
-	mayFinish    bool                // exit status 0 is its normal end
-	validator    bool                // a volume that it only reads can be another service's own
-	polled       bool                // its mailbox lacks FUSE
-	firstImage   string              // an image id
-	imageVolumes []string            // the paths that the image declares as volumes
-	health       *healthCheck        // nil if it has none
+	node         nodeKind
+	job          bool         // it must finish before the cluster is ready
+	mayFinish    bool         // exit status 0 is its normal end
+	validator    bool         // a volume that it only reads can be another service's own
+	polled       bool         // its mailbox lacks FUSE
+	firstImage   string       // an image id
+	imageVolumes []string     // the paths that the image declares as volumes
+	health       *healthCheck // nil if it has none
 	attachments  []attachment
 	volumes      []string // the paths in the container that are on its disk
 	root         string   // the folder on the engine's machine that the sidecar sees at sidecarRoot
@@ -47,13 +48,14 @@ type service struct {
 	image     string // the id of the container's image
 	nextImage string // the id of the image for the next boot
 	snapshot  bool   // the sidecar has saved the initial content of the disk
+	tears     uint64 // the number of power losses so far
 
 	watch serviceWatch
 	clock serviceClock
 
 	// These fields belong to the event loop.
-	disk  host.DiskFaults
-	tears uint64 // the number of power losses so far
+	disk   host.DiskFaults
+	mended time.Duration // when a disk fault was last healed
 
 	// Compose.mu guards these fields. Code that changes the container or sidecar field also holds the operation mutex.
 	container string
@@ -67,6 +69,8 @@ type service struct {
 	exits     ExitCount
 	tail      []string // the last lines of output
 
+	output, sidecarOutput []outputLine // only of a node
+
 	diskHit bool // a power loss or disk fault has hit the service; only the event loop uses this
 }
 
@@ -78,6 +82,7 @@ func newService(id nodes.ID) *service {
 type process struct {
 	began  time.Time
 	over   chan struct{} // closed after the exit, when all output has been read
+	exit   Exited        // set before over is closed
 	killed bool          // by a fault; guarded by Compose.mu
 }
 
@@ -167,12 +172,12 @@ func (c *Compose) createContainer(ctx context.Context, s *service) error {
 		c.creating.Lock() // two concurrent copies into one volume fail
 		defer c.creating.Unlock()
 	}
-	made, err := c.engine.api.ContainerCreate(ctx, options)
+	id, err := c.engine.create(ctx, s, options)
 	if err != nil {
 		return err
 	}
 	c.mu.Lock()
-	s.container, s.image = made.ID, s.nextImage
+	s.container, s.image = id, s.nextImage
 	c.mu.Unlock()
 	if s.snapshot || len(s.volumes) == 0 {
 		return nil
@@ -215,12 +220,7 @@ func (c *Compose) follow(s *service, output client.HijackedResponse) {
 	})
 	c.background.Go(func() {
 		status, err := c.engine.wait(c.lifetime, id)
-		if c.lifetime.Err() == nil {
-			select {
-			case <-drained:
-			case <-time.After(drainTimeout):
-			}
-		}
+		await(c.lifetime, drainTimeout, drained)
 		output.Close()
 		if absent(err) != nil {
 			c.fail(fmt.Errorf("docker: follow service %s: %w", s.id, err))
@@ -239,9 +239,10 @@ func (c *Compose) follow(s *service, output client.HijackedResponse) {
 func (c *Compose) ended(s *service, p *process, exit Exited) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	p.exit = exit
 	close(p.over)
 	s.paused = false
-	if p.killed || c.closed {
+	if p.killed || c.closed || s.node != "" {
 		return
 	}
 	exit.Log = s.lastLines()
@@ -281,22 +282,43 @@ func (c *Compose) restartAfter(delay time.Duration, s *service, p *process) {
 	if sleep(c.lifetime, delay) != nil {
 		return
 	}
+	err := c.unlessRestarted(s, p, func(ctx context.Context, s *service) error {
+		c.log(s, "restarting by its restart policy")
+		return c.launch(ctx, s)
+	})
+	if err != nil {
+		c.fail(fmt.Errorf("docker: restart service %s: %w", s.id, err))
+	}
+}
+
+// unlessRestarted calls f with s.operation held, unless a fault has killed or booted the service since p started.
+func (c *Compose) unlessRestarted(s *service, p *process, f func(context.Context, *service) error) error {
 	s.operation.Lock()
 	defer s.operation.Unlock()
 	c.mu.Lock()
 	due := s.wanted && s.process == p && !c.closed
-	if due {
-		c.logLocked(s, "lab: restarting by its restart policy")
-	}
 	c.mu.Unlock()
 	if !due {
-		return
+		return nil
 	}
 	ctx, cancel := uninterrupted(c.lifetime)
 	defer cancel()
-	if err := c.launch(ctx, s); err != nil {
-		c.fail(fmt.Errorf("docker: restart service %s: %w", s.id, err))
+	return f(ctx, s)
+}
+
+func (c *Compose) processOf(s *service) *process {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return s.process
+}
+
+// stop ends the process of a service gracefully, and waits for its last output.
+func (c *Compose) stop(ctx context.Context, s *service) (err error) {
+	if p := c.processOf(s); p.running() {
+		err = c.engine.stop(ctx, c.containerOf(s))
+		await(ctx, answerTimeout, p.over)
 	}
+	return err
 }
 
 // kill ends the process of a service with SIGKILL, and keeps the service down. The caller holds s.operation.
@@ -324,6 +346,16 @@ func (c *Compose) kill(ctx context.Context, s *service) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+}
+
+// await waits until a channel is closed, the timeout has passed or ctx ends. It reports whether the channel is closed.
+func await(ctx context.Context, timeout time.Duration, done <-chan struct{}) bool {
+	select {
+	case <-done:
+	case <-ctx.Done():
+	case <-time.After(timeout):
+	}
+	return isClosed(done)
 }
 
 // sleep waits for d. It returns the error of ctx if that ends first.

@@ -45,7 +45,8 @@ func (s *service) powered() bool { return len(s.volumes) > 0 && s.sidecar.can.Po
 func (c *Compose) sidecarOptions(s *service) client.ContainerCreateOptions {
 	return client.ContainerCreateOptions{
 		Config: &container.Config{
-			Image: c.sidecarImage, Cmd: []string{serviceSidecarCommand}, Labels: labels(c.run, s.id),
+			Image: c.sidecarImage, Labels: labels(c.run, s.id), User: "0", // the image may be that of a server
+			Entrypoint: []string{"/lab"}, Cmd: []string{serviceSidecarCommand, "--node=" + string(s.node)},
 			OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 		},
 		HostConfig: &container.HostConfig{
@@ -62,7 +63,7 @@ func (c *Compose) startSidecar(ctx context.Context, s *service, storages []*stor
 	creating, cancel := uninterrupted(ctx)
 	defer cancel()
 	disk := client.VolumeCreateOptions{Name: c.run + "-disk-" + string(s.id), Labels: labels(c.run, s.id)}
-	power := len(s.volumes) > 0 || c.options.Mailbox != nil // both want FUSE
+	power := len(s.volumes) > 0 && s.node != builtInNode || c.options.Mailbox != nil // both want FUSE
 	if power {
 		disk.Labels[labelDisk] = "powerfs"
 	}
@@ -80,6 +81,11 @@ func (c *Compose) startSidecar(ctx context.Context, s *service, storages []*stor
 		}
 	}
 	switch {
+	case err != nil && portTaken(err) && s.node != "":
+		return &Cannot{
+			"a port that the Docker engine chose on 127.0.0.1 is in use (" + oneLine(err.Error()) + ")",
+			"run it again, or free the port",
+		}
 	case err != nil && portTaken(err):
 		return s.startError("cannot publish a port, because the port is in use: stop the program or container that "+
 			"has it, or change ports (%s)", engineMessage(err))
@@ -142,34 +148,34 @@ func (c *Compose) startProjectSidecar(ctx context.Context, s *service, disk stri
 func (c *Compose) runSidecar(ctx context.Context, s *service, o client.ContainerCreateOptions,
 	networks map[string]*network.EndpointSettings) (_ *sidecarConn, err error) {
 	api := c.engine.api
-	made, err := api.ContainerCreate(ctx, o)
+	id, err := c.engine.create(ctx, s, o)
 	if err != nil {
 		return nil, err
 	}
 	defer func() {
 		if err != nil {
-			c.engine.discard(ctx, made.ID) // Close repeats a removal that fails
+			c.engine.discard(ctx, id) // Close repeats a removal that fails
 		}
 	}()
 	for name, endpoint := range networks {
-		_, err := api.NetworkConnect(ctx, name, client.NetworkConnectOptions{Container: made.ID, EndpointConfig: endpoint})
+		_, err := api.NetworkConnect(ctx, name, client.NetworkConnectOptions{Container: id, EndpointConfig: endpoint})
 		if err != nil {
 			return nil, err
 		}
 	}
-	attached, err := api.ContainerAttach(ctx, made.ID, client.ContainerAttachOptions{
+	attached, err := api.ContainerAttach(ctx, id, client.ContainerAttachOptions{
 		Stream: true, Stdin: true, Stdout: true, Stderr: true,
 	})
 	if err != nil {
 		return nil, err
 	}
 	conn := &sidecarConn{
-		container: made.ID, stream: attached.HijackedResponse,
+		container: id, stream: attached.HijackedResponse,
 		gone: make(chan struct{}), waiting: map[int]chan holder.Answer{},
 	}
 	c.background.Go(func() { c.readSidecar(s, conn) })
 	var answer holder.Answer
-	if err = c.engine.boot(ctx, made.ID); err == nil {
+	if err = c.engine.boot(ctx, id); err == nil {
 		answer, err = conn.Do(ctx, holder.Request{Can: true})
 	}
 	if err != nil {
@@ -212,7 +218,11 @@ func (c *Compose) readSidecar(s *service, conn *sidecarConn) {
 		conn.mu.Lock()
 		conn.stderr = line
 		conn.mu.Unlock()
-		c.log(s, s.withContainerPaths(line))
+		if line = s.withContainerPaths(line); s.node != "" {
+			c.keepLine(&s.sidecarOutput, s.id, line)
+		} else {
+			c.log(s, line)
+		}
 	})
 	stdcopy.StdCopy(answers, log, conn.stream.Reader)
 }
@@ -274,9 +284,7 @@ func (c *Compose) dismiss(ctx context.Context, conn *sidecarConn) error {
 	}
 	defer conn.stream.Close()
 	if conn.stream.CloseWrite() == nil {
-		soon, cancel := context.WithTimeout(ctx, answerTimeout)
-		defer cancel()
-		await(soon, conn.gone)
+		await(ctx, answerTimeout, conn.gone)
 	}
 	return c.engine.discard(ctx, conn.container)
 }

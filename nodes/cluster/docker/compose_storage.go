@@ -301,14 +301,14 @@ func (c *Compose) mountOf(a attachment) mount.Mount {
 }
 
 func (c *Compose) volumeName(st *storage) string {
-	return fmt.Sprintf("%s-volume-%d", c.run, st.number)
+	return fmt.Sprintf("%s-volume-%s-%d", c.run, st.owner.id, st.number)
 }
 
 // fillStorage makes the sidecar of s create the volumes and file copies that it owns.
 func (c *Compose) fillStorage(ctx context.Context, s *service, owned []*storage) error {
 	var fill []content
 	for _, st := range owned {
-		fill = append(fill, content{Path: st.path(), Source: valueOf(st.source).Source, File: st.file})
+		fill = append(fill, content{Path: st.path(), Source: valueOf(st.source).Source, File: st.file, Open: s.node != ""})
 		if !st.volume {
 			continue
 		}

@@ -49,11 +49,7 @@ func (c *Compose) RunTask(ctx context.Context, id nodes.ID, number int, command 
 	// The engine prints this text in place of the command's output if the container was frozen or gone.
 	refused := bytes.HasPrefix(first, []byte("OCI runtime exec failed")) || bytes.HasPrefix(first, []byte("cannot exec in a"))
 	if status == statusKilled || refused || err != nil { // the engine reports the end of the container a little later
-		select {
-		case <-p.over:
-		case <-time.After(drainTimeout + time.Second):
-		case <-ctx.Done():
-		}
+		await(ctx, drainTimeout+time.Second, p.over)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -49,7 +49,7 @@ func (u Unwritten) Warning() string {
 
 // reportUnwritten queues the Unwritten events. It queues none if a sidecar does not answer.
 func (c *Compose) reportUnwritten(ctx context.Context) {
-	hit := slices.DeleteFunc(slices.Clone(c.services), func(s *service) bool { return !s.diskHit })
+	hit := slices.DeleteFunc(slices.Clone(c.services), func(s *service) bool { return !s.diskHit || s.node != "" })
 	if len(hit) == 0 {
 		return
 	}

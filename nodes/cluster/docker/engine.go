@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
 	"os"
 	"strconv"
 	"strings"
@@ -13,16 +12,11 @@ import (
 	"time"
 
 	"github.com/containerd/errdefs"
-	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/container"
-	"github.com/moby/moby/api/types/mount"
-	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
-	"faultlab/nodes/host"
 )
 
 // An engine is a connection to a Docker engine.
@@ -140,12 +134,6 @@ func labels(run string, id nodes.ID) map[string]string {
 	return l
 }
 
-// network creates the network of a cluster.
-func (e *engine) network(ctx context.Context, run string) error {
-	_, err := e.api.NetworkCreate(ctx, run, client.NetworkCreateOptions{Driver: "bridge", Labels: labels(run, "")})
-	return networkError(err)
-}
-
 // networkError explains why a network was not created. It returns nil for nil.
 func networkError(err error) error {
 	if err != nil && (strings.Contains(err.Error(), "address pool") || strings.Contains(err.Error(), "subnet")) {
@@ -157,127 +145,7 @@ func networkError(err error) error {
 	return nil
 }
 
-// A pair holds the two containers of a node: the sidecar and the node's own container.
-type pair struct {
-	holder, node     string
-	ip               netip.Addr
-	address, control string // of the node and of its holder, as the lab dials them
-	data             mount.Mount
-	noPower          string // why its disk cannot lose power, if the engine said so
-}
-
-// pair starts both containers of a node: first the sidecar, then the node's own container in the sidecar's network.
-func (e *engine) pair(ctx context.Context, run, image string, id nodes.ID, command []string) (pair, error) {
-	p, err := e.holder(ctx, run, image, id)
-	if err != nil {
-		return p, err
-	}
-	if p.node, err = e.node(ctx, run, image, id, p.holder, command); err != nil {
-		return p, err
-	}
-	return p, e.addresses(ctx, run, &p)
-}
-
 var logs = container.LogConfig{Type: "json-file", Config: map[string]string{"max-size": "1m", "max-file": "2"}}
-
-// disk returns the volume of a node, which outlives its containers.
-func disk(run string, id nodes.ID) mount.Mount {
-	return mount.Mount{
-		Type: mount.TypeVolume, Source: run + "-" + string(id), Target: "/data",
-		VolumeOptions: &mount.VolumeOptions{Labels: labels(run, id), NoCopy: true}, // empty, whatever an image has there
-	}
-}
-
-// holder starts the sidecar container, which owns a node's network and disk.
-func (e *engine) holder(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
-	return e.launchSidecar(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand}, func(*container.HostConfig) {})
-}
-
-// writableSidecar starts a sidecar like [engine.holder], but for a node that may run as any user.
-func (e *engine) writableSidecar(ctx context.Context, run, image string, id nodes.ID) (pair, error) {
-	return e.launchSidecar(ctx, run, image, labels(run, id), disk(run, id), []string{sidecarCommand, "--open"}, func(c *container.HostConfig) {
-		c.CapAdd = append(c.CapAdd, "DAC_OVERRIDE", "FOWNER")
-	})
-}
-
-// launchSidecar starts a sidecar with the given labels, disk and command. The callback "more" may adjust the sidecar's
-// host configuration.
-func (e *engine) launchSidecar(ctx context.Context, run, image string, labels map[string]string, data mount.Mount, command []string, more func(*container.HostConfig)) (p pair, err error) {
-	p.data = data
-	p.holder, err = e.start(ctx, testcontainers.ContainerRequest{
-		Image: image, Name: run + "-" + labels[labelNode] + "-net", Labels: labels, Networks: []string{run},
-		Entrypoint: []string{"/lab"}, Cmd: command, User: "0", // whatever the image is for
-		ExposedPorts: []string{port(nodePort), port(holder.Port)},
-		HostConfigModifier: func(c *container.HostConfig) {
-			c.CapDrop, c.CapAdd = []string{"ALL"}, []string{"NET_ADMIN"}
-			c.SecurityOpt = []string{"no-new-privileges"}
-			c.Mounts, c.LogConfig, c.ReadonlyRootfs = []mount.Mount{data}, logs, true
-			c.PortBindings = network.PortMap{}
-			for _, n := range []int{nodePort, holder.Port} {
-				c.PortBindings[network.MustParsePort(port(n))] = []network.PortBinding{{HostIP: netip.MustParseAddr("127.0.0.1")}}
-			}
-			more(c)
-		},
-	})
-	return p, err
-}
-
-// node starts a node's own container in the network namespace of its sidecar.
-func (e *engine) node(ctx context.Context, run, image string, id nodes.ID, holder string, command []string) (string, error) {
-	listen := ":" + strconv.Itoa(nodePort)
-	return e.start(ctx, testcontainers.ContainerRequest{
-		Image: image, Name: run + "-" + string(id), Labels: labels(run, id), Cmd: append(command, "--listen", listen, "--data", "/data"),
-		Env: map[string]string{"LAB_LISTEN": listen, "LAB_DATA": "/data"},
-		HostConfigModifier: func(c *container.HostConfig) {
-			c.CapDrop, c.SecurityOpt = []string{"ALL"}, []string{"no-new-privileges"}
-			c.Mounts, c.LogConfig, c.ReadonlyRootfs = []mount.Mount{disk(run, id)}, logs, true
-			c.NetworkMode = container.NetworkMode("container:" + holder)
-		},
-	})
-}
-
-// addresses fills in the IP address and the published ports of p.
-func (e *engine) addresses(ctx context.Context, run string, p *pair) error {
-	seen, err := e.api.ContainerInspect(ctx, p.holder, client.ContainerInspectOptions{})
-	if err != nil {
-		return err
-	}
-	if at := seen.Container.NetworkSettings.Networks[run]; at != nil {
-		p.ip = at.IPAddress
-	}
-	published := func(n int) string {
-		for _, b := range seen.Container.NetworkSettings.Ports[network.MustParsePort(port(n))] {
-			return net.JoinHostPort("127.0.0.1", b.HostPort)
-		}
-		return ""
-	}
-	p.address, p.control = published(nodePort), published(holder.Port)
-	if !p.ip.IsValid() || p.address == "" || p.control == "" {
-		return errors.New("the Docker engine did not assign the container an address and a port")
-	}
-	return nil
-}
-
-func port(n int) string { return strconv.Itoa(n) + "/tcp" }
-
-// start creates a container and starts it.
-func (e *engine) start(ctx context.Context, r testcontainers.ContainerRequest) (id string, err error) {
-	provider, err := e.provider()
-	if err != nil {
-		return "", err
-	}
-	c, err := provider.CreateContainer(ctx, r)
-	if err == nil {
-		err = c.Start(ctx)
-	}
-	if err != nil {
-		if portTaken(err) {
-			return "", &Cannot{"a port that the Docker engine chose on 127.0.0.1 is in use (" + oneLine(err.Error()) + ")", "run it again, or free the port"}
-		}
-		return "", err
-	}
-	return c.GetContainerID(), nil
-}
 
 // portTaken reports whether a container did not start because a port that it publishes is in use.
 func portTaken(err error) bool {
@@ -319,9 +187,9 @@ func (e *engine) kill(ctx context.Context, id string) error {
 	return err
 }
 
-// stop sends SIGTERM to a node's process, kills it after stopTimeout seconds, and returns when it has exited.
+// stop sends SIGTERM to a node's process, kills it after 3 s, and returns when it has exited.
 func (e *engine) stop(ctx context.Context, id string) error {
-	timeout := stopTimeout
+	timeout := 3
 	e.unpause(ctx, id)
 	_, err := e.api.ContainerStop(ctx, id, client.ContainerStopOptions{Timeout: &timeout})
 	return err
@@ -343,13 +211,8 @@ func (e *engine) pause(ctx context.Context, id string) error {
 		if err == nil || strings.Contains(err.Error(), "already paused") {
 			return nil
 		}
-		if !strings.Contains(err.Error(), "unable to freeze") {
+		if !strings.Contains(err.Error(), "unable to freeze") || sleep(ctx, pauseAgain) != nil {
 			return err
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(pauseAgain):
 		}
 	}
 }
@@ -377,73 +240,13 @@ func (e *engine) localPid(ctx context.Context, id string) int {
 	return pid
 }
 
-// An exit describes how a process ended.
-type exit struct {
-	status int
-	text   string // includes the end of its standard error
-}
-
-// exited returns how a container's process ended, and false if it still runs or cannot be inspected.
-func (e *engine) exited(ctx context.Context, id string) (exit, bool) {
-	c, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
-	if err != nil || c.Container.State == nil || c.Container.State.Running {
-		return exit{}, false
-	}
-	x := exit{status: c.Container.State.ExitCode}
-	x.text = fmt.Sprintf("exited unexpectedly with status %d", x.status)
-	if c.Container.State.OOMKilled {
-		x.text += " (out of memory)"
-	}
-	if crash, last := host.LastWords(e.stderr(ctx, id, c.Container.State.StartedAt)); crash != "" {
-		x.text = crash
-	} else if last != "" {
-		x.text += ": " + last
-	}
-	return x, true
-}
-
-// ended is like [engine.exited], but waits about 1 s for the exit. It is used after the connection to a process broke.
-func (e *engine) ended(ctx context.Context, id string) (exit, bool) {
-	for range 20 {
-		if x, gone := e.exited(ctx, id); gone {
-			return x, true
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(50 * time.Millisecond):
-		}
-	}
-	return exit{}, false
-}
-
-const (
-	stderrMax = 500 // lines
-)
-
-// stderr returns the last lines that a container wrote to standard error since the given start time.
-func (e *engine) stderr(ctx context.Context, id, started string) string {
-	logs, err := e.api.ContainerLogs(ctx, id, client.ContainerLogsOptions{ShowStderr: true, Tail: strconv.Itoa(stderrMax), Since: started})
-	if err != nil {
-		return ""
-	}
-	defer logs.Close()
-	var text strings.Builder
-	stdcopy.StdCopy(&text, &text, logs)
-	return strings.TrimSpace(text.String())
-}
-
 // remove removes everything that a cluster started. The engine may still create a resource after its request was cancelled, so
 // remove repeats until it finds nothing.
 func (e *engine) remove(ctx context.Context, run string) error {
 	for {
 		gone, err := e.sweep(ctx, client.Filters{}.Add("label", labelRun+"="+run), func(map[string]string) bool { return true })
-		if err == nil && len(gone) == 0 {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
+		if err == nil && len(gone) == 0 || sleep(ctx, sweepAgain) != nil {
 			return err
-		case <-time.After(sweepAgain):
 		}
 	}
 }

@@ -4,15 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/fnv"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
 	"faultlab/nodes/host"
 )
+
+// This file injects faults into nodes. [Compose] acts on the containers; a Cluster keeps track of the connections, and
+// passes to built-in nodes the faults that they apply themselves.
 
 func (c *Cluster) member(doing string, id nodes.ID) (*member, error) {
 	if m := c.index[id]; m != nil {
@@ -21,17 +22,18 @@ func (c *Cluster) member(doing string, id nodes.ID) (*member, error) {
 	return nil, fmt.Errorf("docker: %s %s: no such node", doing, id)
 }
 
-// markDown marks a node that is about to die as down. Messages that it has already sent are still handled.
-func (m *member) markDown() {
-	if m.up && m.c.Now()-m.booted > settled {
-		m.boot = nodes.Restart
+// each calls f for the nodes, unless one of them does not exist.
+func (c *Cluster) each(doing string, ids []nodes.ID, f func(*member)) error {
+	for _, id := range ids {
+		if _, err := c.member(doing, id); err != nil {
+			return err
+		}
 	}
-	m.up, m.paused, m.line = false, false, nil
+	for _, id := range ids {
+		f(c.index[id])
+	}
+	return nil
 }
-
-// settled is how long a node must run after a wipe before it is assumed to have synced a write. If the node dies
-// sooner, its disk is wiped again, so it does not matter whether it had synced.
-const settled = 2 * time.Second
 
 // Kill kills the process of a node. Its writes survive. Messages that were waiting for an fsync are never sent.
 func (c *Cluster) Kill(ctx context.Context, id nodes.ID) error {
@@ -39,24 +41,11 @@ func (c *Cluster) Kill(ctx context.Context, id nodes.ID) error {
 }
 
 // KillAll kills the nodes concurrently; see Kill.
-func (c *Cluster) KillAll(_ context.Context, ids []nodes.ID) error {
-	var all []*member
-	for _, id := range ids {
-		m, err := c.member("kill", id)
-		if err != nil {
-			return err
-		}
-		if m.up {
-			m.markDown()
-			all = append(all, m)
-		}
+func (c *Cluster) KillAll(ctx context.Context, ids []nodes.ID) error {
+	if err := c.each("kill", ids, (*member).markDown); err != nil {
+		return err
 	}
-	if len(all) == 0 {
-		return nil
-	}
-	return c.slowly("kill "+names(all), func(ctx context.Context) error {
-		return inParallel(all, func(m *member) error { return c.engine.kill(ctx, m.pair.node) })
-	})
+	return c.containers.KillAll(ctx, ids)
 }
 
 // Boot starts a node that is down, and returns when it has answered. It is a no-op if the node runs.
@@ -66,221 +55,121 @@ func (c *Cluster) Boot(ctx context.Context, id nodes.ID) error {
 
 // BootAll boots the nodes concurrently; see Boot. A node that fails to boot does not stop the others.
 func (c *Cluster) BootAll(_ context.Context, ids []nodes.ID) error {
-	var all []*member
-	for _, id := range ids {
-		m, err := c.member("boot", id)
-		if err == nil {
-			err = c.settle(m)
-		}
-		if err != nil {
-			return err
-		}
-		if !m.up && !slices.Contains(all, m) {
-			all = append(all, m)
-		}
+	type attempt struct {
+		boot nodes.Boot
+		ctl  host.Ctl
+		line *line
+		own  *fault
 	}
-	if len(all) == 0 {
-		return nil
-	}
-	rises := map[*member]func(context.Context) error{}
-	lines := map[*member]**line{}
-	for _, m := range all {
-		l := new(*line)
-		lines[m], rises[m] = l, c.prepareBoot(m, l)
-	}
-	err := c.boots(all, func(ctx context.Context) error {
-		return inParallel(all, func(m *member) error { return rises[m](ctx) })
+	attempts := map[nodes.ID]*attempt{}
+	err := c.each("boot", ids, func(m *member) {
+		for m.up && !m.paused && (m.line == nil || isClosed(m.line.dead)) && !c.closed {
+			c.Slowly(callTimeout, func(ctx context.Context) error { return sleep(ctx, greetAgain) }) // until lost has decided
+		}
+		if !m.up {
+			attempts[m.id] = &attempt{boot: m.boot, ctl: m.wanted()}
+		}
 	})
-	for _, m := range all {
-		l := *lines[m]
-		if l == nil {
-			continue
+	if err != nil {
+		return err
+	}
+	down := slices.Sorted(maps.Keys(attempts))
+	err = c.containers.operate("boot", down, func(ctx context.Context, s *service) (err error) {
+		a, prepare := attempts[s.id], c.containers.kill // a broken node may still be running
+		if a.boot == nodes.Replaced {
+			prepare = c.containers.wipe
 		}
-		m.up, m.line, m.booted = true, l, c.Now()
-		delete(c.dark, m.id)
-		select {
-		case <-l.dead: // it has already died, and lost ignored that because m.line was not set yet
-			m.lost(l)
-		default:
+		if err = prepare(ctx, s); err == nil {
+			err = c.containers.launch(ctx, s)
+		}
+		if err == nil {
+			a.line, err = c.index[s.id].connect(ctx, a.boot, a.ctl)
+		}
+		if errors.As(err, &a.own) {
+			return nil
+		}
+		return err
+	})
+	for _, id := range down {
+		if m, a := c.index[id], attempts[id]; a.own != nil {
+			m.broke(*a.own)
+		} else if a.line != nil {
+			m.up, m.dark = true, false
+			m.booted = c.Now()
+			m.use(a.line)
 		}
 	}
 	return err
 }
 
-// settle waits until it is known whether a node is running. A node whose connection broke may have died.
-func (c *Cluster) settle(m *member) error {
-	broken := func() bool {
-		if !m.up || m.paused || m.line == nil {
-			return m.up && !m.paused
-		}
-		select {
-		case <-m.line.dead:
-			return true
-		default:
-			return false
-		}
-	}
-	for tries := 0; broken(); tries++ {
-		if tries*int(settleEvery) > int(bootTimeout) {
-			return fmt.Errorf("docker: boot %s: cannot determine whether the node is running", m.id)
-		}
-		if err := c.slowly("check whether "+string(m.id)+" runs",
-			func(context.Context) error { time.Sleep(settleEvery); return nil }); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-const settleEvery = 20 * time.Millisecond
-
-// prepareBoot returns the part of a node's boot that runs outside the event loop, using the node's current settings. On
-// success, that function stores the connection to the node in *line.
-func (c *Cluster) prepareBoot(m *member, line **line) func(context.Context) error {
-	boot, ctl, image, busy, ending := m.boot, m.wanted(), m.image, m.busy, m.ending
-	return func(ctx context.Context) (err error) {
-		await(ctx, busy, ending)
-		if err := c.engine.kill(ctx, m.pair.node); err != nil { // a broken node may still be running
-			return err
-		}
-		if boot == nodes.Replaced {
-			if _, err := m.holder.Do(ctx, holder.Request{Wipe: true}); err != nil {
-				return err
-			}
-		}
-		if image == m.started {
-			err = c.engine.boot(ctx, m.pair.node)
-		} else {
-			err = c.renew(ctx, m, image)
-		}
-		if err != nil {
-			return err
-		}
-		l, err := m.join(ctx, boot, ctl)
-		if err == nil {
-			*line = l
-		}
-		return err
-	}
-}
-
-// await waits until all non-nil channels are closed or ctx is done.
-func await(ctx context.Context, all ...chan struct{}) {
-	for _, over := range all {
-		if over == nil {
-			continue
-		}
-		select {
-		case <-over:
-		case <-ctx.Done():
-		}
-	}
-}
-
-// names returns the ids of the nodes, for a message.
-func names(all []*member) string {
-	var ids []string
-	for _, m := range all {
-		ids = append(ids, string(m.id))
-	}
-	return strings.Join(ids, ", ")
-}
-
 // Pause freezes a running node. Until Resume, the node handles and sends nothing. A crash ends the pause.
-func (c *Cluster) Pause(_ context.Context, id nodes.ID) error {
+func (c *Cluster) Pause(ctx context.Context, id nodes.ID) error {
 	m, err := c.member("pause", id)
 	if err != nil || !m.up || m.paused {
 		return err
 	}
 	m.paused = true
-	return c.slowly("pause "+string(id), func(ctx context.Context) error { return c.engine.pause(ctx, m.pair.node) })
+	return c.containers.Pause(ctx, id)
 }
 
 // Resume resumes a paused node, and returns when the node has responded.
-func (c *Cluster) Resume(_ context.Context, id nodes.ID) error {
+func (c *Cluster) Resume(ctx context.Context, id nodes.ID) error {
 	m, err := c.member("resume", id)
 	if err != nil || !m.paused {
 		return err
 	}
-	l := m.line
-	err = c.slowly("resume "+string(id), func(ctx context.Context) error {
-		if err := c.engine.unpause(ctx, m.pair.node); err != nil {
-			return err
-		}
-		return m.apply(ctx, l, false, host.Ctl{})
-	})
-	if err != nil {
+	if err := c.containers.Resume(ctx, id); err != nil {
 		return err
 	}
 	m.paused = false
 	if m.line == nil && m.up { // its connection ended during the pause
 		m.lost(nil)
 	}
-	return nil
+	return c.tell("resume "+string(id), map[*member]host.Ctl{m: {}})
 }
 
 // PowerLoss cuts the power of the nodes at one instant, whether or not they run. It first blocks their traffic, then kills
 // them, and then drops or tears the data that no completed fsync covers. If a node does not exist, it returns an error and does
 // nothing.
 func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
-	hit := map[nodes.ID]bool{}
-	var all []*member
-	for _, id := range ids {
-		m, err := c.member("power loss of", id)
-		if err != nil {
-			return err
-		}
-		if !hit[id] {
-			all = append(all, m)
-		}
-		hit[id] = true
+	if err := c.each("power loss of", ids, func(m *member) { m.markDown(); m.dark = true }); err != nil {
+		return err
 	}
-	cut := &harm{quality: nodes.Quality{Cut: true}}
-	for _, m := range all {
-		c.dark[m.id] = true
-		for _, other := range c.members {
-			if other != m {
-				cut.links = append(cut.links, nodes.Link{From: m.id, To: other.id})
-				if !hit[other.id] {
-					cut.links = append(cut.links, nodes.Link{From: other.id, To: m.id})
-				}
-			}
-		}
-	}
-	var errs []error
-	if c.can.Cut {
-		c.harms = append(c.harms, cut)
-		errs = append(errs, c.harm("disconnect the nodes that lose power", nil))
-	}
-	seeds := map[*member]uint64{}
-	for _, m := range all {
-		m.markDown()
-		m.tears++
-		seeds[m] = tearSeed(c.spec.Seed, m.id, m.tears)
-	}
-	errs = append(errs, c.slowly("power loss", func(ctx context.Context) error {
-		return inParallel(all, func(m *member) error {
-			if err := c.engine.kill(ctx, m.pair.node); err != nil {
-				return fmt.Errorf("kill %s: %w", m.id, err)
-			}
-			if m.busy != nil {
-				<-m.busy
-			}
-			_, err := m.holder.Do(ctx, holder.Request{Tear: ptr(seeds[m])})
-			return err
-		})
-	}))
-	if c.can.Cut {
-		errs = append(errs, c.healLinks(cut))
-	}
-	return errors.Join(errs...)
+	return c.containers.cutPower(ids)
 }
 
-// tearSeed returns the seed that decides which data a node loses in its nth power loss.
-func tearSeed(seed uint64, id nodes.ID, n uint64) uint64 {
-	h := fnv.New64a()
-	fmt.Fprintf(h, "%d power loss %d of %s", seed, n, id)
-	return h.Sum64()
+// Wipe kills a node and erases its disk. The node boots as a new member with the old name.
+func (c *Cluster) Wipe(ctx context.Context, id nodes.ID) error {
+	m, err := c.member("wipe", id)
+	if err != nil {
+		return err
+	}
+	m.markDown()
+	m.boot = nodes.Replaced
+	return c.containers.Wipe(ctx, id)
+}
+
+// Damage injects a disk fault into a node. The sidecar corrupts stored data, which requires the node to be down. The
+// node itself simulates the other disk faults, until heal is called.
+func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal func(context.Context) error, err error) {
+	m, err := c.member("damage the disk of", id)
+	if err != nil {
+		return nil, err
+	}
+	return c.containers.damage(m.service, d, func() error {
+		return c.tell("set the disk faults of "+string(id), map[*member]host.Ctl{m: {Disk: ptr(m.service.disk)}})
+	})
+}
+
+// Use makes a node run the program at path from its next boot on, or its original program if path is empty. The program must be
+// a statically linked lab binary for the engine's architecture.
+func (c *Cluster) Use(_ context.Context, id nodes.ID, path string) error {
+	return c.containers.use(id, path, func(ctx context.Context, path string) (string, error) {
+		if err := fits(path, c.containers.engine.arch); err != nil {
+			return "", err
+		}
+		return c.containers.engine.imageOf(ctx, path)
+	})
 }
 
 // Skew sets a node's clock to the true time plus offset, and makes it run driftPPM parts per million fast from now on.
@@ -291,14 +180,64 @@ func (c *Cluster) Skew(_ context.Context, id nodes.ID, offset time.Duration, dri
 		return err
 	}
 	m.skew = host.Skew{Offset: int64(offset), DriftPPM: int64(driftPPM), Since: time.Now().UnixNano()}
-	return c.tell("set the clock of "+string(id), m, host.Ctl{Skew: ptr(m.skew)})
+	return c.tell("set the clock of "+string(id), map[*member]host.Ctl{m: {Skew: ptr(m.skew)}})
 }
 
-// tell sends a change of faults to one node. It does nothing if the node has no connection.
-func (c *Cluster) tell(what string, m *member, ctl host.Ctl) error {
-	l, paused := m.line, m.paused
-	if l == nil {
-		return nil
+// Degrade degrades the links until heal is called. Faults on one link add up. Cuts, loss and delay between nodes apply to
+// packets, so they affect TCP: a link that loses acknowledgements also slows the opposite direction. The sending node applies
+// duplication, reordering and corruption to its frames, because TCP would hide them. The lab itself applies faults on client
+// links. heal is idempotent, and returns once a probe has passed over the links.
+func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
+	return c.containers.degrade(links, q, c.Refuses(links, q), c.tellFrames)
+}
+
+// Refuses returns why q cannot be applied to these links, or "" if it can.
+func (c *Cluster) Refuses(links []nodes.Link, q nodes.Quality) string {
+	if c == nil {
+		return neverInContainers(q)
 	}
-	return c.slowly(what, func(ctx context.Context) error { return m.apply(ctx, l, paused, ctl) })
+	q.DuplicatePerMille, q.ReorderPerMille, q.CorruptPerMille = 0, 0, 0 // the nodes apply these
+	return c.containers.Refuses(links, q)
+}
+
+// tellFrames sends each node the part of the active link faults that it applies to its frames, if that has changed.
+func (c *Cluster) tellFrames() error {
+	sum, _ := sumHarms(c.containers.harms, c.containers.between)
+	frames := map[nodes.ID][]host.Harm{} // by sender
+	for _, l := range sortedLinks(sum) {
+		if q := sum[l]; q.DuplicatePerMille+q.ReorderPerMille+q.CorruptPerMille > 0 {
+			frames[l.From] = append(frames[l.From], host.Harm{To: l.To, Quality: host.Quality{
+				Quality:         nodes.Quality{DuplicatePerMille: q.DuplicatePerMille, ReorderPerMille: q.ReorderPerMille},
+				CorruptPerMille: q.CorruptPerMille,
+			}})
+		}
+	}
+	changes := map[*member]host.Ctl{}
+	for _, m := range c.members {
+		if !slices.Equal(frames[m.id], m.frames) || m.unsure {
+			m.frames = frames[m.id]
+			changes[m] = host.Ctl{Frames: nonNil(m.frames)}
+		}
+	}
+	err := c.tell("set the faults of frames", changes)
+	for m := range changes {
+		m.unsure = err != nil
+	}
+	return err
+}
+
+// tell sends changes of faults to built-in nodes. A node that is down gets them when it boots, and a paused node reads
+// them when it resumes.
+func (c *Cluster) tell(doing string, changes map[*member]host.Ctl) error {
+	var sends []func(context.Context) error
+	for m, ctl := range changes {
+		if l, wait := m.line, !m.paused; l != nil && c.theirs == nil {
+			sends = append(sends, func(ctx context.Context) error { return l.control(ctx, ctl, wait) })
+		}
+	}
+	return c.containers.slowly(doing, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		return inParallel(sends, func(send func(context.Context) error) error { return send(ctx) })
+	})
 }

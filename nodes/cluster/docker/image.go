@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash"
 	"os"
 	"path/filepath"
 	"strings"
@@ -46,16 +47,21 @@ func (e *engine) imageOf(ctx context.Context, path string) (string, error) {
 	for _, f := range files {
 		sum.Write(f.text)
 	}
+	recipe := dockerfile
+	if len(files) > 1 {
+		recipe += withLibraries
+	}
+	return e.buildOnce(ctx, repository, sum, files, recipe)
+}
+
+// buildOnce returns the image that is tagged with the hash sum. It builds the image if the engine lacks it.
+func (e *engine) buildOnce(ctx context.Context, repository string, sum hash.Hash, files []packed, recipe string) (string, error) {
 	tag := hex.EncodeToString(sum.Sum(nil)[:8])
 	ref := repository + ":" + tag
 	if _, err := e.api.ImageInspect(ctx, ref); err == nil {
 		return ref, nil
 	} else if !errdefs.IsNotFound(err) {
 		return "", fmt.Errorf("docker: look for the image %s: %w", ref, err)
-	}
-	recipe := dockerfile
-	if len(files) > 1 {
-		recipe += withLibraries
 	}
 	return ref, e.build(ctx, repository, tag, files, recipe)
 }

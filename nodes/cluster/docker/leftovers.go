@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -98,34 +99,23 @@ func (e *engine) clean(ctx context.Context, all bool) ([]string, error) {
 
 // left counts the resources of lab processes that have exited.
 func (e *engine) left(ctx context.Context) (n int, err error) {
-	which := client.Filters{}.Add("label", labelRun)
-	count := func(l map[string]string) {
+	_, err = e.sweep(ctx, client.Filters{}.Add("label", labelRun), func(l map[string]string) bool {
 		if alive, _ := ownerAlive(l[labelOwner]); !alive {
 			n++
 		}
-	}
-	containers, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: which})
+		return false
+	})
+	return n, err
+}
+
+// connectAndClean connects to the engine, and removes the resources of lab processes that have exited.
+func connectAndClean(ctx context.Context) (*engine, error) {
+	e, err := connect(ctx)
 	if err != nil {
-		return 0, fmt.Errorf("docker: list containers: %w", err)
+		return nil, cmp.Or(ctx.Err(), err)
 	}
-	for _, c := range containers.Items {
-		count(c.Labels)
-	}
-	networks, err := e.api.NetworkList(ctx, client.NetworkListOptions{Filters: which})
-	if err != nil {
-		return 0, fmt.Errorf("docker: list networks: %w", err)
-	}
-	for _, x := range networks.Items {
-		count(x.Labels)
-	}
-	volumes, err := e.api.VolumeList(ctx, client.VolumeListOptions{Filters: which})
-	if err != nil {
-		return 0, fmt.Errorf("docker: list volumes: %w", err)
-	}
-	for _, v := range volumes.Items {
-		count(v.Labels)
-	}
-	return n, nil
+	e.clean(ctx, false) // may fail while the guard of a killed run removes the same things
+	return e, nil
 }
 
 // Clean removes the containers, networks, volumes and images that lab processes left behind, and returns their names. It keeps

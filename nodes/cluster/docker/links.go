@@ -5,13 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
-	"faultlab/nodes/host"
 )
 
 // A harm is an active link fault: one call of Degrade that has not been healed.
@@ -24,30 +21,6 @@ const (
 	proofTimeout = 5 * time.Second // for a probe to come over a healed link
 	thousand     = 1000
 )
-
-// Degrade degrades the links until heal is called. Faults on one link add up. Cuts, loss and delay between nodes apply to
-// packets, so they affect TCP: a link that loses acknowledgements also slows the opposite direction. The sending node applies
-// duplication, reordering and corruption to its frames, because TCP would hide them. The lab itself applies faults on client
-// links. heal is idempotent, and returns once a probe has passed over the links.
-func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (heal func(context.Context) error, err error) {
-	if err := checkQuality(q); err != nil {
-		return nil, err
-	}
-	for _, l := range links {
-		if c.index[l.From] == nil && c.index[l.To] == nil {
-			return nil, fmt.Errorf("docker: degrade: neither end of the link from %s to %s is a node", l.From, l.To)
-		}
-	}
-	if why := c.Refuses(links, q); why != "" {
-		return nil, fmt.Errorf("docker: degrade: %s", why)
-	}
-	h := &harm{slices.Clone(links), q}
-	c.harms = append(c.harms, h)
-	if err := c.harm("degrade links", nil); err != nil {
-		return nil, errors.Join(err, c.healLinks(h))
-	}
-	return func(context.Context) error { return c.healLinks(h) }, nil
-}
 
 // checkQuality returns an error if a probability or a delay is out of range.
 func checkQuality(q nodes.Quality) error {
@@ -62,17 +35,6 @@ func checkQuality(q nodes.Quality) error {
 	return nil
 }
 
-// Refuses returns why q cannot be applied to these links, or "" if it can.
-func (c *Cluster) Refuses(links []nodes.Link, q nodes.Quality) string {
-	if why := neverInContainers(q); why != "" || c == nil || !slices.ContainsFunc(links, c.between) {
-		return why
-	}
-	if no := refuses(c.can, q); no != nil {
-		return no.Error()
-	}
-	return ""
-}
-
 // neverInContainers returns why the link fault q cannot be injected into containers on any machine, or "" if it can.
 func neverInContainers(q nodes.Quality) string {
 	if q.Spread != nodes.Constant {
@@ -85,100 +47,141 @@ func neverInContainers(q nodes.Quality) string {
 	return ""
 }
 
-// between reports whether both ends of a link are nodes.
-func (c *Cluster) between(l nodes.Link) bool { return c.index[l.From] != nil && c.index[l.To] != nil }
+// Opaque is a marker method: faults cannot target individual messages in this cluster, because its services use TCP.
+func (c *Compose) Opaque() {}
 
-// healLinks removes a link fault, and verifies that traffic passes again.
-func (c *Cluster) healLinks(h *harm) error {
-	i := slices.Index(c.harms, h)
-	if i >= 0 {
-		c.harms = slices.Delete(c.harms, i, i+1)
+// between reports whether both ends of a link are services.
+func (c *Compose) between(l nodes.Link) bool { return c.index[l.From] != nil && c.index[l.To] != nil }
+
+// Refuses returns the reason why a fault cannot be injected into these links, or "" if it can.
+func (c *Compose) Refuses(links []nodes.Link, q nodes.Quality) string {
+	started := c != nil && c.engine != nil
+	if started {
+		links = slices.DeleteFunc(slices.Clone(links), func(l nodes.Link) bool { return !c.between(l) })
 	}
-	return c.harm("heal links", h.links)
+	if q.DuplicatePerMille+q.ReorderPerMille+q.CorruptPerMille > 0 && (!started || len(links) > 0) {
+		return "services speak TCP to each other, which hides duplicated, reordered and corrupted packets"
+	}
+	if why := neverInContainers(q); why != "" || !started || len(links) == 0 {
+		return why
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, l := range links {
+		for _, id := range []nodes.ID{l.From, l.To} {
+			if why := c.index[id].place.noFaults; why != "" {
+				return fmt.Sprintf("service %s %s, so network faults cannot be injected on its links", id, why)
+			}
+		}
+	}
+	if no := refuses(c.can, q); no != nil {
+		return no.Error()
+	}
+	return ""
 }
 
-// harm sends the combined effect of the active link faults to the sidecars and nodes for which it has changed. It then verifies
-// that traffic passes over the healed links, except those that another fault cuts.
-func (c *Cluster) harm(what string, healed []nodes.Link) error {
-	sum, ofClients := sumHarms(c.harms, c.between)
+// Degrade cuts or slows links, or makes them lose packets, until heal is called. Faults of one link add up. heal returns
+// when packets pass again. Faults of links with clients apply only to CarryRequest and CarryReply.
+func (c *Compose) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality) (
+	heal func(context.Context) error, err error) {
+	return c.degrade(links, q, c.Refuses(links, q), func() error { return nil })
+}
+
+// degrade injects a link fault, unless there is a refusal. It calls changed after the injection and after each heal.
+func (c *Compose) degrade(links []nodes.Link, q nodes.Quality, refusal string, changed func() error) (
+	heal func(context.Context) error, err error) {
+	if err := checkQuality(q); err != nil {
+		return nil, err
+	}
+	for _, l := range links {
+		if c.index[l.From] == nil && c.index[l.To] == nil {
+			return nil, fmt.Errorf("docker: degrade: neither end of the link from %s to %s is a node", l.From, l.To)
+		}
+	}
+	if refusal != "" {
+		return nil, errors.New("docker: degrade: " + refusal)
+	}
+	h := &harm{slices.Clone(links), q}
+	heal = func(context.Context) error { return errors.Join(c.removeHarm(h), changed()) }
+	if err := errors.Join(c.addHarm(h), changed()); err != nil {
+		return nil, errors.Join(err, heal(c.lifetime))
+	}
+	return heal, nil
+}
+
+// CarryRequest passes a request over the link from a client to a service. It calls deliver for each copy that arrives;
+// the link's faults may delay, duplicate or drop the request. Without such faults it calls deliver once, immediately.
+func (c *Compose) CarryRequest(client, service nodes.ID, deliver func()) {
+	c.clients.carry(nodes.Link{From: nodes.Clients, To: service}, nodes.Link{From: client, To: service}, deliver)
+}
+
+// CarryReply is CarryRequest for the link from a service to a client.
+func (c *Compose) CarryReply(client, service nodes.ID, deliver func()) {
+	c.clients.carry(nodes.Link{From: service, To: nodes.Clients}, nodes.Link{From: service, To: client}, deliver)
+}
+
+func (c *Compose) addHarm(h *harm) error {
+	c.setHarms(append(slices.Clone(c.harms), h))
+	return c.slowly("degrade links", func(ctx context.Context) error { return c.applyHarms(ctx, nil) })
+}
+
+func (c *Compose) removeHarm(h *harm) error {
+	c.setHarms(slices.DeleteFunc(slices.Clone(c.harms), func(other *harm) bool { return other == h }))
+	return c.slowly("heal links", func(ctx context.Context) error { return c.applyHarms(ctx, h.links) })
+}
+
+func (c *Compose) setHarms(harms []*harm) {
+	c.mu.Lock()
+	c.harms = harms
+	c.mu.Unlock()
+	_, ofClients := sumHarms(harms, c.between)
 	c.clients.set(ofClients)
-	peers := map[nodes.ID]peer{}
-	for _, m := range c.members {
-		peers[m.id] = peer{m.holder, map[string]netip.Addr{c.run: m.pair.ip}}
-	}
-	rules := packetRules(sum, peers, c.can)
-	harmed := map[nodes.ID][]host.Harm{} // by sender
-	for _, l := range sortedLinks(sum) {
-		if q := sum[l]; q.DuplicatePerMille > 0 || q.ReorderPerMille > 0 || q.CorruptPerMille > 0 {
-			harmed[l.From] = append(harmed[l.From], host.Harm{To: l.To, Quality: frames(q)})
-		}
-	}
-	type task struct {
-		m      *member
-		ask    *holder.Request
-		ctl    *host.Ctl
-		line   *line
-		paused bool
-	}
-	var tasks []task
-	for _, m := range c.members {
-		t := task{m: m, line: m.line, paused: m.paused}
-		r := rules[m.id]
-		if text, _ := json.Marshal(r); string(text) != m.told.links {
-			m.told.links = "" // until it is done
-			t.ask = &r
-		}
-		if f := nonNil(harmed[m.id]); !slices.Equal(f, m.frames) || m.told.unsure {
-			m.frames, m.told.unsure = f, true // until it is done
-			t.ctl = &host.Ctl{Frames: f}
-		}
-		if t.ask != nil || t.ctl != nil {
-			tasks = append(tasks, t)
-		}
-	}
-	healed = slices.DeleteFunc(slices.Clone(healed), func(l nodes.Link) bool { return !c.between(l) || sum[l].Cut || sum[l].Hold })
-	if len(tasks) == 0 && len(healed) == 0 {
-		return nil
-	}
-	c.probes++
-	number := c.probes
-	done := make([]bool, len(tasks))
-	err := c.slowly(what, func(ctx context.Context) error {
-		indices := make([]int, len(tasks))
-		for i := range indices {
-			indices[i] = i
-		}
-		err := inParallel(indices, func(i int) error {
-			t := tasks[i]
-			if t.ask != nil {
-				if _, err := t.m.holder.Do(ctx, *t.ask); err != nil {
-					return fmt.Errorf("the sidecar of %s: %w", t.m.id, err)
-				}
-			}
-			if t.ctl != nil {
-				if err := t.m.apply(ctx, t.line, t.paused, *t.ctl); err != nil {
-					return err
-				}
-			}
-			done[i] = true
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		return prove(ctx, peers, healed, number, sum)
-	})
-	for i, t := range tasks {
-		if done[i] && t.ask != nil {
-			text, _ := json.Marshal(*t.ask)
-			t.m.told.links = string(text)
-		}
-		if done[i] && t.ctl != nil {
-			t.m.told.unsure = false
-		}
-	}
-	return err
 }
+
+// applyHarms sends the sidecars their packet rules, and then checks that packets pass over the healed links.
+func (c *Compose) applyHarms(ctx context.Context, healed []nodes.Link) error {
+	c.linking.Lock()
+	defer c.linking.Unlock()
+	c.mu.Lock()
+	sum, _ := sumHarms(c.harms, c.between)
+	peers := map[nodes.ID]peer{}
+	var reachable []nodes.ID
+	for _, s := range c.services {
+		peers[s.id] = peer{s.sidecar, s.place.addresses}
+		// An adopted container has a network only while it runs.
+		if s.sidecar != nil && s.sidecar.can.Cut && (c.project != nil || s.process.running()) {
+			reachable = append(reachable, s.id)
+		}
+	}
+	c.mu.Unlock()
+	rules := packetRules(sum, peers, c.can)
+	err := inParallel(reachable, func(id nodes.ID) error {
+		conn := peers[id].sidecar
+		text, _ := json.Marshal(rules[id])
+		if string(text) == conn.rules {
+			return nil
+		}
+		conn.rules = ""
+		if _, err := conn.Do(ctx, rules[id]); err != nil {
+			return fmt.Errorf("service %s: %w", id, err)
+		}
+		conn.rules = string(text)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	healed = slices.DeleteFunc(slices.Clone(healed), func(l nodes.Link) bool {
+		blocked := sum[l].Cut || sum[l].Hold || sum[l].LossPerMille > maxProvableLoss
+		return blocked || !slices.Contains(reachable, l.From) || !slices.Contains(reachable, l.To)
+	})
+	c.probes++
+	return prove(ctx, peers, healed, c.probes, sum)
+}
+
+// maxProvableLoss is the highest packet loss, per mille, at which a healed link can be verified. Above it, all probe
+// packets might be lost.
+const maxProvableLoss = 900
 
 // add combines two faults on one link. Probabilities are treated as independent, and delays are summed.
 func add(a, b nodes.Quality) nodes.Quality {
@@ -196,14 +199,6 @@ func add(a, b nodes.Quality) nodes.Quality {
 
 // eitherPerMille returns the probability of at least one of two independent events, per mille and rounded.
 func eitherPerMille(a, b int) int { return a + b - (a*b+thousand/2)/thousand }
-
-// frames returns the part of q that the sending node applies to its frames.
-func frames(q nodes.Quality) host.Quality {
-	return host.Quality{
-		Quality:         nodes.Quality{DuplicatePerMille: q.DuplicatePerMille, ReorderPerMille: q.ReorderPerMille},
-		CorruptPerMille: q.CorruptPerMille,
-	}
-}
 
 func ptr[T any](v T) *T { return &v }
 

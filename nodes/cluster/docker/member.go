@@ -1,436 +1,231 @@
 package docker
 
 import (
-	"bufio"
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"sync"
+	"net/netip"
+	"strings"
 	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker/holder"
-	"faultlab/nodes/cluster/live"
+	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/host"
-	"faultlab/nodes/wire"
+)
+
+const (
+	greetTimeout = 30 * time.Second      // for a node of an image to answer init
+	serverWithin = 90 * time.Second      // the same for a server image, whose server must be ready first
+	greetAgain   = 20 * time.Millisecond // between connection attempts
+	lastLines    = 3                     // output lines reported for a third-party node that exited
+	stopped      = 3                     // the exit status of a built-in node that stopped because of a disk failure
 )
 
 // A member is the lab's state for one node. The event loop owns it, except for the work of its connections' goroutines.
 type member struct {
-	c         *Cluster
-	id        nodes.ID
-	pair      pair
-	can       holder.Abilities
-	holder    *holder.Client
-	addresses map[nodes.ID]string
+	c       *Cluster
+	id      nodes.ID
+	service *service
 
 	up     bool // it is supposed to be running
 	paused bool
+	dark   bool       // it lost power and has not booted; its replies are dropped
 	line   *line      // to the node; nil when it is down
 	boot   nodes.Boot // of the next boot
 	booted time.Duration
-	image  string // of the next boot
-	// started is the image of the node's current container.
-	started string
 
-	skew   host.Skew       // the current clock fault, which outlasts a boot
-	disk   host.DiskFaults // the current disk faults, which outlast a boot
-	mended time.Duration   // when its disk was last healed; it may have died of the fault just before
+	skew   host.Skew // the current clock fault, which outlasts a boot
 	frames []host.Harm
-	told   sent
-	tears  uint64        // the number of its power losses; each has its own seed
-	kept   []stored      // its disk, as it was when the cluster was closed
-	unkept error         // why kept is incomplete
-	busy   chan struct{} // closed when the sidecar has finished work on its disk; may be nil
-	ending chan struct{} // closed when the kill by broke is done, which must precede a boot; may be nil
-	said   []outputLine  // the output of its removed containers
+	unsure bool     // the node may not have received its frame faults
+	kept   []stored // its disk, as it was when the cluster was closed
 }
 
-// sent records the link faults that were last sent to the sidecar (as JSON) and to the node.
-type sent struct {
-	links  string
-	unsure bool // the node may not have received its frame faults
+// A fault is an error for which the third-party node is to blame. It is unrelated to injected faults.
+type fault struct {
+	what    string
+	starved bool // the machine was too busy to run the node
 }
 
-// wanted returns all faults that the node itself must apply.
+func (f *fault) Error() string { return f.what }
+
+// wanted returns all faults that a built-in node itself must apply.
 func (m *member) wanted() host.Ctl {
-	frames := m.frames
-	if frames == nil {
-		frames = []host.Harm{}
-	}
-	return host.Ctl{Skew: &m.skew, Frames: frames, Disk: &m.disk}
+	return host.Ctl{Skew: ptr(m.skew), Frames: nonNil(m.frames), Disk: ptr(m.service.disk)}
 }
 
-const (
-	lineMax    = 16 << 20 // bytes of one line from a node
-	lineQueue  = 1 << 13  // lines that wait to be sent to one node
-	redial     = 5 * time.Millisecond
-	redialMax  = 200 * time.Millisecond // limits the backoff, which delays nodes that boot together
-	quoteBytes = 200
-)
-
-// A line is one connection to a node.
-type line struct {
-	m    *member
-	conn net.Conn
-	out  chan []byte
-	once sync.Once
-	dead chan struct{} // closed when the connection is closed
-
-	mu    sync.Mutex
-	n     uint64 // messages of the lab itself
-	waits map[uint64]chan wire.Message
-}
-
-func (l *line) close() {
-	l.once.Do(func() {
-		close(l.dead)
-		l.conn.Close()
-	})
-}
-
-// send queues one message for the node. It drops the message if the node is down or the queue is full.
-func (m *member) send(text []byte) {
-	if m.line == nil {
-		return
-	}
-	select {
-	case m.line.out <- text:
-	default:
-	}
-}
-
-// join connects to the node and sends init until the node answers. The node applies the faults in ctl before it boots.
-func (m *member) join(ctx context.Context, boot nodes.Boot, ctl host.Ctl) (*line, error) {
-	var last error
-	for wait := redial; ctx.Err() == nil; wait = min(2*wait, redialMax) {
-		l, err := m.tryJoin(ctx, boot, ctl)
-		if err == nil {
-			return l, nil
-		}
-		last = err
-		if broken := (*refusal)(nil); errors.As(err, &broken) {
-			break
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
-		// The proxy of a published port accepts connections even for a dead node, so check the container.
-		if exit, gone := m.c.engine.exited(ctx, m.pair.node); gone {
-			return nil, fmt.Errorf("node %s exited while booting: %s", m.id, exit.text)
-		}
-	}
-	return nil, fmt.Errorf("node %s did not answer init: %w", m.id, last)
-}
-
-// A refusal is a reply to init that is not an init_ok.
-type refusal struct{ text string }
-
-func (r *refusal) Error() string { return r.text }
-
-func (m *member) tryJoin(ctx context.Context, boot nodes.Boot, ctl host.Ctl) (*line, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", m.pair.address)
-	if err != nil {
-		return nil, err
-	}
-	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	defer stop()
-	topology := m.c.spec.Topology
+// connect sends init to the node until it answers. A built-in node applies the faults in ctl before it boots. The error
+// is a *fault if a third-party node is to blame.
+func (m *member) connect(ctx context.Context, boot nodes.Boot, ctl host.Ctl) (*line, error) {
+	c, topology, hosts := m.c, m.c.spec.Topology, m.c.containers.Hosts()
 	init := host.Init{
-		NodeID: m.id, NodeIDs: topology.IDs(), Topology: &topology, Addresses: m.addresses,
-		Seed: m.c.spec.Seed, Bug: m.c.spec.Bug, Boot: boot.String(),
+		NodeID: m.id, NodeIDs: topology.IDs(), Topology: &topology, Addresses: map[nodes.ID]string{},
+		Seed: c.spec.Seed, Boot: boot.String(),
 	}
-	var text []byte
-	for i, word := range []any{ctl, init} {
-		body, err := host.Protocol().Encode(word)
-		if err != nil {
-			panic(err)
-		}
-		if text, err = (wire.Message{Src: host.Lab, Dest: m.id, ID: uint64(i + 1), Body: body}).Append(text); err != nil {
-			panic(err)
-		}
+	for _, id := range init.NodeIDs {
+		init.Addresses[id] = netip.AddrPortFrom(hosts[string(id)], nodePort).String()
 	}
-	if _, err := conn.Write(text); err != nil {
-		conn.Close()
-		return nil, err
+	if c.theirs != nil && c.theirs.server {
+		return m.greetWithin(ctx, serverWithin, init)
+	} else if c.theirs != nil {
+		return m.greetWithin(ctx, greetTimeout, init)
 	}
-	in := bufio.NewReaderSize(conn, 1<<16)
-	for {
-		text, err := in.ReadSlice('\n')
-		if err != nil {
-			conn.Close()
-			return nil, err
-		}
-		msg, err := wire.ReadMessage(text)
-		if err != nil {
-			conn.Close()
-			return nil, &refusal{fmt.Sprintf("it answered %q", short(text))}
-		}
-		if msg.Type == "error" {
-			conn.Close()
-			return nil, &refusal{fmt.Sprintf("it answered %s", short(msg.Body))}
-		}
-		if msg.Type == "init_ok" && msg.InReplyTo == 2 {
-			break
-		}
-		if msg.Type != "ctl_ok" {
-			conn.Close()
-			return nil, &refusal{fmt.Sprintf("it sent a message before init_ok: %s", short(text))}
-		}
+	init.Bug = c.spec.Bug
+	l, err := m.greetWithin(ctx, bootTimeout+time.Duration(len(c.members))*bootEach, ctl, init)
+	if err != nil {
+		return nil, fmt.Errorf("node %s %v", m.id, err) // not wrapped: lab is to blame for a built-in node
 	}
-	l := &line{m: m, conn: conn, out: make(chan []byte, lineQueue), dead: make(chan struct{}), n: 2, waits: map[uint64]chan wire.Message{}}
-	go l.write()
-	go l.read(in)
 	return l, nil
 }
 
-func short(text []byte) []byte {
-	text = bytes.TrimSpace(text)
-	if len(text) > quoteBytes {
-		return append(append([]byte(nil), text[:quoteBytes]...), "..."...)
-	}
-	return text
-}
-
-func (l *line) write() {
-	w := bufio.NewWriterSize(l.conn, 1<<16)
-	for {
-		select {
-		case <-l.dead:
-			return
-		case text := <-l.out:
-			_, err := w.Write(text)
-			if err == nil && len(l.out) == 0 {
-				err = w.Flush()
+// greetWithin repeats [member.greet] until the node answers or exits, or the timeout has passed.
+func (m *member) greetWithin(ctx context.Context, timeout time.Duration, opening ...any) (*line, error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+	defer cancel()
+	containers := m.c.containers
+	p := containers.processOf(m.service)
+	meter := starve.Watch(containers.engine.localPid(ctx, containers.containerOf(m.service)))
+	defer meter.Stop()
+	for ; ; sleep(ctx, greetAgain) {
+		l, err := m.greet(ctx, opening)
+		switch {
+		case err == nil || errors.As(err, new(*fault)):
+			return l, err
+		case !p.running(): // the proxy of a published port accepts connections even for a dead node
+			text := m.lastWords(p)
+			if m.c.theirs != nil && strings.Contains(text, "exec format error") {
+				return nil, &BadImage{m.c.theirs.ref, "contains a program for another architecture (exec format error)"}
 			}
-			if err != nil {
-				return // the reader finds out
-			}
-		}
-	}
-}
-
-func (l *line) read(in *bufio.Reader) {
-	c, m := l.m.c, l.m
-	var long []byte
-	for {
-		text, err := in.ReadSlice('\n')
-		if errors.Is(err, bufio.ErrBufferFull) && len(long) < lineMax {
-			long = append(long, text...)
+			return nil, &fault{what: "did not answer init: it " + text}
+		case ctx.Err() == nil:
 			continue
+		case !errors.Is(err, errSilent):
+			err = fmt.Errorf("it never listened on LAB_LISTEN (0.0.0.0:%d)", nodePort)
 		}
-		if err != nil {
-			l.close()
-			c.Arrive(func() { m.lost(l) })
-			return
+		if had := meter.Had(); had < timeout*4/5 {
+			return nil, &fault{what: starve.Reason(timeout, had), starved: true}
 		}
-		if len(long) > 0 {
-			text = append(long, text...)
-			long = nil
-		}
-		f, err := l.parseLine(text)
-		if err != nil {
-			what := fmt.Sprintf("broke the protocol: %v: %q", err, short(text))
-			f = func() { m.broke(what) }
-		}
-		if f != nil && !c.Arrive(f) {
-			c.Post(c.Elapsed(), func() { m.broke(fmt.Sprintf("flooded: %d messages are waiting to be handled", live.InboxMax)) })
-			l.close()
-			return
-		}
+		return nil, &fault{what: fmt.Sprintf("did not answer init within %s: %v; expected %s", timeout, err, m.initOK(opening))}
 	}
 }
 
-// parseLine parses one line from the node, and returns the function to run on the event loop, if any.
-func (l *line) parseLine(text []byte) (func(), error) {
-	c, m := l.m.c, l.m
-	msg, err := wire.ReadMessage(text)
-	if err != nil {
-		return nil, err
-	}
-	if msg.Dest != host.Lab {
-		if msg.InReplyTo == 0 {
-			return nil, nil // to a client, but no reply
+// lastWords describes how a process of the node exited, with its last lines of output.
+func (m *member) lastWords(p *process) string {
+	m.c.containers.mu.Lock()
+	defer m.c.containers.mu.Unlock()
+	var said []string
+	for _, line := range m.service.output {
+		if !line.at.Before(p.began) {
+			said = append(said, line.text)
 		}
-		var reply any
-		if msg.Type == "error" {
-			reply, err = host.Protocol().Decode(msg.Body)
-		} else {
-			reply, err = c.codec.Decode(msg.Body)
-		}
-		if err != nil {
-			return nil, err
-		}
-		id := nodes.Request(msg.Dest, msg.InReplyTo)
-		return func() { c.replied(m, id, reply) }, nil
 	}
-	switch msg.Type {
-	case "ctl_ok", "error", "init_ok":
-		l.mu.Lock()
-		wait := l.waits[msg.InReplyTo]
-		delete(l.waits, msg.InReplyTo)
-		l.mu.Unlock()
-		if wait != nil {
-			wait <- msg
-		}
-		return nil, nil
+	text := "exited unexpectedly with " + p.exit.status()
+	if len(said) == 0 {
+		return text + ", and wrote nothing"
 	}
-	word, err := host.Protocol().Decode(msg.Body)
-	if err != nil {
-		return nil, err
+	if m.c.theirs == nil {
+		crash, last := host.LastWords(strings.TrimSpace(strings.Join(said, "\n")))
+		return cmp.Or(crash, text+": "+last)
 	}
-	switch w := word.(type) {
-	case host.Event:
-		event, err := c.codec.Decode(w.Event)
-		if err != nil {
-			return nil, err
-		}
-		return func() { c.Tell(w.At, func(at time.Duration) { c.spec.Observer.Event(at, m.id, event) }) }, nil
-	case host.Reached:
-		return func() { c.spec.Observer.Reached(m.id, w.Probe) }, nil
-	case host.Log:
-		return func() { c.Tell(w.At, func(at time.Duration) { c.spec.Observer.Log(at, m.id, w.Line) }) }, nil
+	said = said[max(0, len(said)-lastLines):]
+	for i, line := range said {
+		said[i] = string(short([]byte(line)))
 	}
-	return nil, fmt.Errorf("a node must not send %q to lab", msg.Type)
+	return text + "; its last output: " + strings.Join(said, " / ")
 }
 
-// ask sends a control message to the node. If wait is true, it waits for the reply.
-func (l *line) ask(ctx context.Context, word any, wait bool) error {
-	body, err := host.Protocol().Encode(word)
-	if err != nil {
-		panic(err)
+// markDown marks a node that is about to die as down. Messages that it has already sent are still handled.
+func (m *member) markDown() {
+	if m.up && m.c.Now()-m.booted > settled {
+		m.boot = nodes.Restart
 	}
-	answer := make(chan wire.Message, 1)
-	l.mu.Lock()
-	l.n++
-	n := l.n
-	l.waits[n] = answer
-	l.mu.Unlock()
-	text, err := wire.Message{Src: host.Lab, Dest: l.m.id, ID: n, Body: body}.Append(nil)
-	if err != nil {
-		panic(err)
-	}
-	select {
-	case l.out <- text:
-	case <-l.dead:
-		return errGone
-	case <-ctx.Done():
-		return fmt.Errorf("node %s does not accept messages", l.m.id)
-	}
-	if !wait {
-		return nil
-	}
-	select {
-	case msg := <-answer:
-		if msg.Type == "error" {
-			return fmt.Errorf("node %s answers %s", l.m.id, short(msg.Body))
-		}
-		return nil
-	case <-l.dead:
-		return errGone
-	case <-ctx.Done():
-		return fmt.Errorf("node %s does not answer", l.m.id)
-	}
+	m.up, m.paused, m.line = false, false, nil
 }
 
-// errGone is the error of a request to a node that has died.
-var errGone = errors.New("the node died")
-
-// apply sends faults to the node. A node that is down gets them when it boots, and a paused node reads them when it resumes.
-func (m *member) apply(ctx context.Context, l *line, paused bool, ctl host.Ctl) error {
-	if l == nil {
-		return nil
-	}
-	if err := l.ask(ctx, ctl, !paused); err != nil && !errors.Is(err, errGone) {
-		return err
-	}
-	return nil
-}
+// settled is how long a node must run after a wipe before it is assumed to have synced a write. If the node dies
+// sooner, its disk is wiped again, so it does not matter whether it had synced.
+const settled = 2 * time.Second
 
 // broke records the node as broken, and kills it.
-func (m *member) broke(what string) {
-	m.c.broken = append(m.c.broken, &nodes.Broken{Node: m.id, At: m.c.Now(), What: what})
+func (m *member) broke(f fault) {
+	containers := m.c.containers
+	m.c.broken = append(m.c.broken, &nodes.Broken{Node: m.id, At: m.c.Now(), What: f.what, Starved: f.starved})
 	if m.line != nil {
 		m.line.close()
 	}
 	m.markDown()
-	before, killed := m.ending, make(chan struct{})
-	m.ending = killed
-	go func() {
-		defer close(killed)
-		m.c.engine.kill(context.Background(), m.pair.node)
-		if before != nil {
-			<-before
-		}
-	}()
+	go containers.unlessRestarted(m.service, containers.processOf(m.service), containers.kill) // a boot repeats the kill
 }
 
-// lost handles the end of a connection. If the node should be running, lost checks whether it has died, and reconnects if not.
+// lost handles the end of a connection. If the node should be running, lost finds out whether it has died. A built-in
+// node that lives gets a new connection. A third-party node must keep its connection open.
 func (m *member) lost(l *line) {
 	if m.line != l {
 		return // it was killed
 	}
 	m.line = nil
-	if m.c.closed {
+	if m.c.closed || m.paused { // Resume calls lost again
 		return
 	}
-	paused, ctl := m.paused, m.wanted()
+	c, s, ctl := m.c, m.service, m.wanted()
+	p := c.containers.processOf(s)
+	// An active or recently healed disk fault may explain the exit.
+	excused := s.disk != (host.DiskFaults{Slow: s.disk.Slow}) || s.mended > 0 && c.Now()-s.mended < callTimeout
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
-		defer cancel()
-		if paused {
-			return
+		var again *line
+		err := errors.New("closed the connection to lab, which must stay open while the node runs")
+		if c.theirs != nil {
+			await(c.containers.lifetime, answerTimeout, p.over)
+		} else if !await(c.containers.lifetime, time.Second, p.over) {
+			again, err = m.connect(c.containers.lifetime, nodes.Restart, ctl)
 		}
-		exit, gone := m.c.engine.ended(ctx, m.pair.node)
-		if gone {
-			m.c.Arrive(func() { m.ended(exit) })
-			return
+		exited := !p.running()
+		if exited {
+			err = errors.New(m.lastWords(p))
 		}
-		again, err := m.join(ctx, nodes.Restart, ctl)
-		m.c.Arrive(func() {
+		note := fmt.Sprint("the node stopped during a disk fault: ", err)
+		if c.theirs == nil {
+			note = "the node stopped because of a disk fault"
+			if excused = excused && exited && p.exit.Status == stopped; excused {
+				if err := c.containers.unlessRestarted(s, p, c.containers.tear); err != nil {
+					note += fmt.Sprint("; cannot drop its unsynced writes: ", err)
+				}
+			}
+		}
+		c.Post(c.Elapsed(), func() { // also if the inbox is full, because a boot waits for this
 			switch {
-			case err != nil && m.up && m.line == nil:
-				m.broke(err.Error())
-			case err == nil && m.up && m.line == nil:
-				m.line = again
+			case !m.up || m.line != nil || c.containers.processOf(s) != p: // it was killed meanwhile
+				if again != nil {
+					again.close()
+				}
 			case err == nil:
-				again.close()
+				m.use(again)
+			case excused:
+				m.markDown()
+				c.spec.Observer.Log(c.Now(), m.id, note)
+			default:
+				m.broke(fault{what: err.Error()})
 			}
 		})
 	}()
 }
 
-// stopped is the exit status of a node that stopped because of a disk failure.
-const stopped = 3
+// use makes l the connection to the node.
+func (m *member) use(l *line) {
+	m.line = l
+	if isClosed(l.dead) { // lost has ignored that, because m.line was not set yet
+		m.lost(l)
+	}
+}
 
-// ended handles the exit of a node's process that the lab did not kill.
-func (m *member) ended(e exit) {
-	if !m.up || m.line != nil {
-		return // it was killed meanwhile, or is up again
+// saveEvery is how often the files of a node are copied for a later rollback.
+const saveEvery = 5 * time.Second
+
+// save copies a node's files, and schedules the next copy.
+func (m *member) save() {
+	m.c.After(saveEvery, m.save)
+	if m.up && !m.paused { // if the request fails, a rollback reports the missing copy
+		go m.service.sidecar.Do(m.c.containers.lifetime, holder.Request{Save: true})
 	}
-	if e.status == stopped && m.failing() {
-		m.markDown()
-		m.tears++
-		seed := tearSeed(m.c.spec.Seed, m.id, m.tears)
-		m.c.spec.Observer.Log(m.c.Now(), m.id, "the node stopped because of a disk fault")
-		h, busy := m.holder, make(chan struct{})
-		m.busy = busy
-		go func() {
-			defer close(busy)
-			ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
-			defer cancel()
-			if _, err := h.Do(ctx, holder.Request{Tear: &seed}); err != nil {
-				m.c.Arrive(func() {
-					m.c.spec.Observer.Log(m.c.Now(), m.id,
-						fmt.Sprintf("cannot drop the node's unsynced writes: %v", err))
-				})
-			}
-		}()
-		return
-	}
-	m.broke(e.text)
 }

@@ -15,14 +15,9 @@ import (
 
 // This file turns link faults into the packet rules that sidecars apply.
 
-// A requester sends requests to one sidecar.
-type requester interface {
-	Do(context.Context, holder.Request) (holder.Answer, error)
-}
-
 // A peer is a node at one end of a link.
 type peer struct {
-	sidecar   requester
+	sidecar   *sidecarConn
 	addresses map[string]netip.Addr // by network
 }
 

@@ -11,9 +11,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/docker/holder"
 	"faultlab/nodes/host"
-	"faultlab/nodes/internal/crashfs"
 	"faultlab/nodes/powerfs"
 )
 
@@ -25,53 +23,14 @@ type Powered struct{ *Foreign }
 
 // Powered returns the cluster with disk faults, or nil if this machine does not support them. NoPower then gives the reason.
 func (f *Foreign) Powered() *Powered {
-	if !f.c.can.Power {
+	if f.c.containers.NoPower() != "" {
 		return nil
 	}
 	return &Powered{f}
 }
 
 // NoPower returns why the disks of this cluster can neither lose power nor fail, or "" if they can.
-func (f *Foreign) NoPower() string { return f.c.can.NoPower }
-
-// modelledSidecar calls foreignSidecar to start a sidecar with the cluster's crash-consistency model (Spec.DiskModel).
-func (c *Cluster) modelledSidecar(ctx context.Context, id nodes.ID) (pair, error) {
-	mode, err := crashfs.ParseMode(c.spec.DiskModel)
-	if err != nil {
-		return pair{}, fmt.Errorf("docker: %w", err)
-	}
-	if mode == crashfs.Ext4 { // the default, also of a holder from a build without the flag
-		return c.engine.foreignSidecar(ctx, c.run, c.image, id)
-	}
-	return c.engine.foreignSidecar(ctx, c.run, c.image, id, "--disk-model", c.spec.DiskModel)
-}
-
-// foreignSidecar starts a sidecar for a node that may run as any user. Its disk can lose power if this machine supports that,
-// which the sidecar reports in its Abilities.
-func (e *engine) foreignSidecar(ctx context.Context, run, image string, id nodes.ID, flags ...string) (pair, error) {
-	mine := labels(run, id)
-	mine[labelDisk] = "powerfs"
-	made, err := e.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: run + "-" + string(id), Labels: mine})
-	if err != nil {
-		return pair{}, err
-	}
-	command := append([]string{"node-net", "--power", "--data", "/disk/data"}, flags...)
-	p, err := e.launchSidecar(ctx, run, image, mine, volume(made.Volume.Mountpoint), command, allowMounting)
-	if cannot := (*Cannot)(nil); errors.As(err, &cannot) {
-		return p, err
-	}
-	if err == nil {
-		p.data = mount.Mount{Type: mount.TypeBind, Source: made.Volume.Mountpoint + "/data", Target: "/data"}
-		return p, nil
-	}
-	// There is no /dev/fuse, or mounts in volumes do not propagate. Fall back to a plain disk.
-	if _, gone := e.api.ContainerRemove(ctx, run+"-"+string(id)+"-net", client.ContainerRemoveOptions{Force: true}); absent(gone) != nil {
-		return p, errors.Join(err, gone)
-	}
-	p, plain := e.writableSidecar(ctx, run, image, id)
-	p.noPower = oneLine(err.Error())
-	return p, plain
-}
+func (f *Foreign) NoPower() string { return f.c.containers.can.NoPower }
 
 // allowMounting gives a sidecar the privileges to mount and serve powerfs.
 func allowMounting(c *container.HostConfig) {
@@ -84,22 +43,6 @@ func allowMounting(c *container.HostConfig) {
 // PowerFix tells the user how to enable power loss and disk faults on a machine.
 const PowerFix = "load the FUSE module (sudo modprobe fuse), " +
 	"and put Docker's volumes on a shared mount (sudo mount --make-rshared /)"
-
-// settled makes the files that nodes wrote at startup durable, as if they had been set up long ago. Under the strict model it
-// does so only for server images. It then applies the cluster's fsync setting to the disks.
-func (c *Cluster) settled(ctx context.Context) error {
-	if !c.can.Power {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	mode, _ := crashfs.ParseMode(c.spec.DiskModel) // checked by modelledSidecar
-	return inParallel(c.members, func(m *member) error {
-		how := powerfsFaults(m.disk, c.forgets)
-		_, err := m.holder.Do(ctx, holder.Request{Save: mode == crashfs.Ext4 || c.theirs.server, Ail: &how})
-		return err
-	})
-}
 
 // volume returns the sidecar's mount of a node's volume. Mounts below it are visible to containers that start later.
 func volume(at string) mount.Mount {
@@ -158,45 +101,12 @@ func (*Powered) Spoils(form nodes.DamageForm) string {
 
 // Damage damages the disk of a node, as Cluster.Damage does. The node itself decides how to react to a failing disk.
 func (p *Powered) Damage(ctx context.Context, id nodes.ID, d nodes.Damage) (heal func(context.Context) error, err error) {
-	c := p.c
-	if d.Form.Stored() {
-		return c.Damage(ctx, id, d)
-	}
-	m, err := c.member("damage the disk of", id)
-	if err != nil {
-		return nil, err
-	}
-	tell := func() error {
-		how := powerfsFaults(m.disk, c.forgets)
-		return c.slowly("set the disk faults of "+string(id), func(ctx context.Context) error {
-			_, err := m.holder.Do(ctx, holder.Request{Ail: &how})
-			return err
-		})
-	}
-	if err := m.updateDiskFaults(d, true); err != nil {
-		return nil, err
-	}
-	healed := false
-	return func(context.Context) error {
-		if !healed {
-			healed, m.mended = true, max(c.Now(), 1)
-			m.updateDiskFaults(d, false)
-		}
-		return tell()
-	}, tell()
+	return p.c.containers.Damage(ctx, id, d)
 }
 
 // powerfsFaults converts the faults of a disk for powerfs.
 func powerfsFaults(disk host.DiskFaults, forgets bool) powerfs.Faults {
 	return powerfs.Faults{Slow: time.Duration(disk.Slow), Full: disk.Full, FailSync: disk.FailSync, Forgets: forgets}
-}
-
-// updateDiskFaults adds a fault to the node's disk state, or removes it.
-func (m *member) updateDiskFaults(d nodes.Damage, on bool) error {
-	if err := setDiskFault(&m.disk, d, on); err != nil {
-		return fmt.Errorf("docker: damage the disk of %s: %w", m.id, err)
-	}
-	return nil
 }
 
 // setDiskFault adds a fault to the faults of a disk, or removes it.
@@ -216,9 +126,4 @@ func setDiskFault(disk *host.DiskFaults, d nodes.Damage, on bool) error {
 		return fmt.Errorf("unknown disk fault %q", d.Form)
 	}
 	return nil
-}
-
-// failing reports whether an active or recently healed disk fault may explain the node's exit.
-func (m *member) failing() bool {
-	return m.disk != (host.DiskFaults{Slow: m.disk.Slow}) || m.mended > 0 && m.c.Now()-m.mended < callTimeout
 }

@@ -1,13 +1,41 @@
 package docker
 
 import (
+	"context"
 	"fmt"
 	"os"
 
+	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/log"
 )
+
+// create creates a container for a service or its sidecar, and returns its id. Nodes are created by testcontainers-go.
+// A user's project is not: it may run in a Go test that has its own, process-wide settings for that library.
+func (e *engine) create(ctx context.Context, s *service, o client.ContainerCreateOptions) (string, error) {
+	if s.node == "" {
+		made, err := e.api.ContainerCreate(ctx, o)
+		return made.ID, err
+	}
+	provider, err := e.provider()
+	if err != nil {
+		return "", err
+	}
+	request := testcontainers.ContainerRequest{
+		Image: o.Config.Image, Name: o.Name, Labels: o.Config.Labels,
+		ConfigModifier:     func(c *container.Config) { *c = *o.Config },
+		HostConfigModifier: func(h *container.HostConfig) { *h = *o.HostConfig },
+	}
+	for port := range o.Config.ExposedPorts {
+		request.ExposedPorts = append(request.ExposedPorts, port.String())
+	}
+	made, err := provider.CreateContainer(ctx, request)
+	if err != nil {
+		return "", err
+	}
+	return made.GetContainerID(), nil
+}
 
 // provide returns a testcontainers provider for the engine. The library would otherwise choose an engine by its own rules, and
 // read settings for other projects, such as an image prefix, from the home directory. provide therefore overrides the

@@ -26,33 +26,9 @@ type stored struct {
 	text []byte
 }
 
-// keepDisks stops all nodes gracefully and reads their disks, concurrently. A disk that cannot be read does not fail the run;
-// the reason goes to the node's log.
-func (c *Cluster) keepDisks() {
-	if !c.served || c.theirs != nil { // the files of a third-party node are unknown
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
-	defer cancel()
-	_ = inParallel(c.members, func(m *member) error {
-		if m.unkept = c.engine.stop(ctx, m.pair.node); m.unkept == nil {
-			if m.busy != nil {
-				<-m.busy
-			}
-			m.kept, m.unkept = c.engine.files(ctx, m.pair.holder)
-		}
-		return nil
-	})
-	for _, m := range c.members {
-		if m.unkept != nil {
-			c.spec.Observer.Log(c.Now(), m.id, fmt.Sprintf("the node's disk was saved only in part: %v", m.unkept))
-		}
-	}
-}
-
 // files reads the data folder of a node from its sidecar. It omits the copy that is kept for rollback faults.
 func (e *engine) files(ctx context.Context, holder string) ([]stored, error) {
-	r, err := e.api.CopyFromContainer(ctx, holder, client.CopyFromContainerOptions{SourcePath: "/data/."})
+	r, err := e.api.CopyFromContainer(ctx, holder, client.CopyFromContainerOptions{SourcePath: nodeFolder + "/."})
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"debug/elf"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,7 +15,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
 
 	"faultlab/nodes"
@@ -32,21 +30,17 @@ const serverUser = "1000"
 // is built if the engine lacks it. The adapter runs in a copy of this program, which must pass its arguments to
 // cmd.Main, as for [Start].
 func StartServer(spec nodes.Spec) (*Foreign, error) {
-	c, err := begin(spec, func(ctx context.Context, e *engine) (*image, error) {
+	return startForeign(spec, func(ctx context.Context, e *engine) (*image, error) {
 		ref, err := e.server(ctx, spec.System)
 		if err != nil {
 			return nil, err
 		}
-		theirs, err := e.foreign(ctx, ref)
+		theirs, err := e.foreign(ctx, spec, ref)
 		if err == nil {
-			theirs.words, theirs.lab = words(spec), true
+			theirs.lab = true
 		}
 		return theirs, err
 	})
-	if err != nil {
-		return nil, err
-	}
-	return &Foreign{c}, nil
 }
 
 // words returns the arguments that pass the settings to the program in a server's image.
@@ -167,14 +161,7 @@ func (e *engine) packed(ctx context.Context, files []packed, recipe string) (str
 		fmt.Fprintln(sum, f.name, len(f.text))
 		sum.Write(f.text)
 	}
-	tag := hex.EncodeToString(sum.Sum(nil)[:8])
-	ref := "faultlab/server:" + tag
-	if _, err := e.api.ImageInspect(ctx, ref); err == nil {
-		return ref, nil
-	} else if !errdefs.IsNotFound(err) {
-		return "", fmt.Errorf("docker: look for the image %s: %w", ref, err)
-	}
-	return ref, e.build(ctx, "faultlab/server", tag, files, recipe)
+	return e.buildOnce(ctx, "faultlab/server", sum, files, recipe)
 }
 
 // gather reads files of this machine and the libraries that they need. Each name is a program in PATH, a path or a glob. If a

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 
 	"github.com/spf13/pflag"
 
@@ -16,15 +14,11 @@ import (
 	"faultlab/nodes/powerfs"
 )
 
-// sidecar is the command node-net. It runs in the container beside a node, owns the node's network and disk, and injects
-// the faults that the lab requests.
-func sidecar(ctx context.Context, args []string, out io.Writer) error {
+// sidecar is the command node-net: a sidecar that takes its requests over TCP, as in docker/compose.yaml.
+func sidecar(ctx context.Context, args []string) error {
 	flags := pflag.NewFlagSet(sidecarCommand, pflag.ContinueOnError)
 	listen := flags.String("listen", fmt.Sprintf(":%d", holder.Port), "the address to listen on")
 	data := flags.String("data", "/data", "the node's data folder")
-	open := flags.Bool("open", false, "let the node write its data as any user")
-	power := flags.Bool("power", false, "like -open, and mount a disk that can lose power on the data folder")
-	model := flags.String("disk-model", "", "the crash-consistency model of that disk: ext4 or strict")
 	unmount := flags.Bool("unmount", false, "unmount the disk that a killed sidecar left behind, and exit")
 	if err := flags.Parse(args); err != nil {
 		return err
@@ -35,26 +29,7 @@ func sidecar(ctx context.Context, args []string, out io.Writer) error {
 	if *unmount {
 		return errors.Join(powerfs.Unmount(*data), powerfs.Unmount(sinkPath))
 	}
-	disk := plainDisk
-	if *power {
-		if err := os.MkdirAll(*data, 0o777); err != nil {
-			return err
-		}
-		clearUmask()
-		f, err := powerfs.MountModel(filepath.Join(filepath.Dir(*data), "back"), *data, *model)
-		if err == nil {
-			defer f.Close()
-			disk = poweredDisk(f, out)
-		} else {
-			disk = holder.Disk{Wipe: host.Wipe, NoPower: err.Error()}
-		}
-	}
-	if *open || *power {
-		if err := os.Chmod(*data, 0o777); err != nil {
-			return err
-		}
-	}
-	return holder.Serve(ctx, *listen, *data, disk)
+	return holder.Serve(ctx, *listen, *data, plainDisk)
 }
 
 // plainDisk holds the disk operations that a sidecar applies to the files of a built-in node.
@@ -76,7 +51,6 @@ func poweredDisk(f *powerfs.FS, out io.Writer) holder.Disk {
 			}
 			return err
 		},
-		Wipe: func(string) error { return f.Wipe() },
 		Damage: func(_, kind string, seed uint64) error {
 			did, err := f.Damage(kind, seed)
 			if err == nil {

@@ -35,7 +35,7 @@ func init() {
 	case command == sidecarCommand:
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		context.AfterFunc(ctx, stop) // a second signal ends the process at once
-		err = sidecar(ctx, args, os.Stdout)
+		err = sidecar(ctx, args)
 	case command == serviceSidecarCommand:
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		context.AfterFunc(ctx, stop)

@@ -1,5 +1,5 @@
 // Package holder implements the sidecar container of a node. The sidecar owns the node's network, shares its disk, and injects
-// faults into both. It makes no decisions: the lab sends it requests as JSON lines over TCP.
+// faults into both. It makes no decisions: the lab sends it requests as JSON lines, over standard input or TCP.
 package holder
 
 import (
