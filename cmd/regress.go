@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -30,6 +31,8 @@ type regressFlags struct {
 	set      []string
 	note     bool
 	bisect   bool
+	measure  bool
+	budget   budgetFlag
 	store    store.Store
 	output   output.Writer
 
@@ -49,8 +52,11 @@ containers, or in the simulator if it says "on: sim".
 regress also reports regressions that no longer test anything, because a fault never took effect
 or the guarantee was not judged.
 
+Each "holds" comes with its power: the probability that its runs would have caught the bug. The
+power follows from the hit rate in the file. --measure renews that rate, on a build with the bug.
+
 The exit status is 1 if a regression fails, and 2 if one tests nothing. A file with the field
-"open: REASON" is expected to fail, so its failure does not count.`,
+"open: REASON" is expected to fail, so its own failure does not count. Any other failure does.`,
 		Example: `  lab shrink --save regress/lost-ack
   lab regress regress/
   lab regress regress/ --set sync=yes
@@ -69,6 +75,9 @@ The exit status is 1 if a regression fails, and 2 if one tests nothing. A file w
 	flags.StringVar(&f.bin, "bin", "", "the `path` of the node program; overrides bin in the files")
 	checkFlag(c, &f.check, "the selection in each file, or all")
 	flags.BoolVar(&f.note, "note", false, "record today's date in the holds field of each passing file that has none")
+	flags.BoolVar(&f.measure, "measure", false, "first measure the hit rate of each file, and update its rate and seeds")
+	flags.Var(&f.budget, "budget", "with --measure: the estimated CPU `time` for each measurement, and for each later "+
+		"run of a file (default: 10m on real time and for simulated Go programs, otherwise 2m)")
 	flags.BoolVar(&f.bisect, "bisect", false, "for git bisect run: exit with 125 (skip this commit) instead of 2")
 	flags.StringVar(&f.store.Dir, "store", defaultStore, "the `folder` for saved runs")
 	overrideSettingsFlag(c, &f.set)
@@ -98,6 +107,12 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	if f.note && len(f.set) > 0 {
 		return usage.Errorf("--note cannot be combined with --set; write the values into the compose file first")
 	}
+	if f.budget.given && (!f.measure || f.budget.value == 0) {
+		return usage.Errorf("--budget needs --measure, and a time above 0")
+	}
+	if f.measure && overrides["on"] != "" {
+		return usage.Errorf("--measure cannot be combined with --on: a file has the hit rate of its own runtime")
+	}
 	// Read all files first, so that an error in the last one is reported before anything runs.
 	all := make([]*regressionRun, len(files))
 	for i, name := range files {
@@ -119,6 +134,12 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	verdict, results := history.Pass, []regression.Result{}
 	bar := a.bar(f.output.Quiet)
 	for i, r := range all {
+		if f.measure {
+			bar.Clear()
+			if err := a.measureAgain(ctx, files[i], r, f.overridesFor(r, overrides), f); err != nil {
+				return err
+			}
+		}
 		bar.Show(func() string { return fmt.Sprintf("%d of %d, %s", i, len(all), files[i]) })
 		if r.onContainers() { // it has a progress line of its own
 			bar.Clear()
@@ -128,7 +149,7 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 			bar.Clear()
 			return err
 		}
-		if f.note && r.Holds == "" && (found.Outcome == regression.Holds || found.Outcome == regression.HoldsNow) {
+		if f.note && r.Holds == "" && found.Held() {
 			if err := regression.NoteHolds(files[i], dateAndVersion()); err != nil {
 				return err
 			}
@@ -204,7 +225,10 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	}
 	if r.system != nil {
 		again += hostArgument(lab)
-		o.Set.FailFast = true // further seeds would take minutes and add nothing
+	}
+	o.Set.FailFast = r.system != nil || r.Measured != nil // further seeds may take minutes, and add nothing
+	if len(r.Signature) > 0 {
+		o.Known = r.Known(name)
 	}
 	if r.onContainers() {
 		r.system.progress.label(name)
@@ -218,14 +242,13 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	t = regression.Result{File: name, Lab: lab.Name, Guarantee: r.Guarantee, Since: r.Holds, Command: again}
 	var mu sync.Mutex
 	var first store.KeepFirst
-	cited, unjudged := map[uint64][]string{}, ""
+	failures, unjudged := map[uint64]regression.Failure{}, ""
 	keep := func(run *labs.Run) (string, error) {
 		mu.Lock()
+		if run.Verdict == history.Fail {
+			failures[run.Options.Seed] = r.Failure(run, lab)
+		}
 		for _, j := range run.Judged {
-			_, done := cited[run.Options.Seed]
-			if !done && run.Broke(j.ID) && (j.ID == r.ID() || !run.Broke(r.ID())) {
-				cited[run.Options.Seed] = run.Cited(lab.System, j.Result, 5)
-			}
 			if j.ID == r.ID() && j.Verdict != history.Pass {
 				unjudged = j.Reason
 			}
@@ -245,19 +268,16 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		return t, abortedError(st, lab, fmt.Errorf("%s: %w", name, err))
 	}
 	t.Runs, t.Took = len(set.Runs), time.Since(started)
-	if broke := set.With(history.Fail); len(broke) > 0 {
-		at := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == history.Fail && l.Of(r.ID(), history.Fail) != "" })
-		at = max(at, slices.IndexFunc(set.Runs, func(l labs.Line) bool { return at < 0 && l.Verdict == history.Fail }))
-		l := set.Runs[at]
-		t.Verdict, t.Outcome, t.Seed, t.Operations = history.Fail, regression.Breaks, l.Seed, cited[l.Seed]
+	if broke := slices.DeleteFunc(slices.Clone(set.Runs), func(l labs.Line) bool { return l.Verdict != history.Fail }); len(broke) > 0 {
+		l := slices.MinFunc(broke, func(a, b labs.Line) int { return cmp.Compare(failures[a.Seed].Kind, failures[b.Seed].Kind) })
+		failure := failures[l.Seed]
+		t.Verdict, t.Outcome, t.Seed = history.Fail, regression.Breaks, l.Seed
+		t.Guarantee, t.Reason, t.Operations = failure.Guarantee, cmp.Or(failure.Reason, l.Why())+failure.Note, failure.Operations
 		if !first.Removed(l.Seed) {
 			t.Folder = l.Folder
 		}
-		if t.Reason = l.Of(r.ID(), history.Fail); t.Reason == "" { // another guarantee failed, or a node broke
-			t.Reason = l.Why()
-		}
 		switch {
-		case r.Open != "":
+		case failure.Kind == regression.Expected:
 			t.Verdict, t.Outcome = history.Pass, regression.BreaksStill
 		case r.Holds != "":
 			t.Outcome = regression.BreaksAnew
@@ -270,6 +290,10 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	}
 	if upheld > 0 {
 		t.Verdict, t.Outcome = history.Pass, regression.Holds
+		t.Power, t.Reason = r.Power(upheld)
+		if overrides["on"] != "" || overrides["check"] != "" {
+			t.Power, t.Reason = nil, "power unknown: the hit rate does not apply with --on or --check"
+		}
 		if r.Open != "" {
 			t.Outcome = regression.HoldsNow
 		}

@@ -236,7 +236,7 @@ func testGoSets(t *testing.T) {
 func testGoShrink(t *testing.T) {
 	next := lineAfter(t, typeGo(t, Failed, losingGoRun), "next:")
 	out := typeGo(t, Failed, next+" --attempts 10 --save regress/lost")
-	wantAll(t, out, "faults from 5 to 1", "seeds reproduce it")
+	wantAll(t, out, "faults from 5 to 1", "fresh seeds hit the bug")
 	wantAll(t, typeGo(t, Failed, lineAfter(t, out, "repeat it:")), "the same bytes as the saved run")
 	wantAll(t, contentOf(t, "regress/lost.yaml"), "on: sim", "kind: power-loss")
 	wantAll(t, typeGo(t, Failed, "lab regress regress"), "1 breaks")

@@ -1,7 +1,6 @@
 package cmd
 
 import (
-	"cmp"
 
 	"github.com/spf13/cobra"
 
@@ -56,7 +55,7 @@ func knownFailures(paths []string, lab labs.Lab) (known labs.Known, err error) {
 			return nil, err
 		}
 		if file.Lab == lab.Name && file.Open != "" {
-			known = append(known, labs.KnownFailure{Signature: cmp.Or(file.ID(), "crash"), Source: name})
+			known = append(known, file.Known(name)...)
 		}
 	}
 	return known, nil

@@ -25,6 +25,7 @@ type shrinkFlags struct {
 	check      []string
 	attempts   int
 	limited    bool // --attempts was given
+	budget     budgetFlag
 	hostAccess bool
 }
 
@@ -43,8 +44,10 @@ shrink ends when no single fault can be removed, or after --attempts runs with t
 In the simulator it tries candidates on all processors. On processes and containers each attempt
 starts fresh nodes and takes real time.
 
---save also writes the smallest run as a regression file for lab regress. A run that no longer
-fails is saved without shrinking.
+--save also writes a regression file for lab regress. If few seeds hit the bug, it first searches
+for faults that hit more often. It then measures the hit rate on fresh seeds, and gives the file
+enough seeds to catch the bug with a probability of 99%, or says that --budget is too small.
+A run that no longer fails is saved without shrinking.
 
 The exit status is 1, that of the smallest run. It is 0 if the run no longer fails, as on a build
 in which the bug is fixed.`,
@@ -65,6 +68,8 @@ in which the bug is fixed.`,
 		fmt.Sprintf("the maximum number of `runs` to try; with 0, --save does not shrink the run "+
 			"(default: %d on real time, %d for simulated Go programs, otherwise %d)",
 			labs.Traits{}.ShrinkAttempts(), simulatedGo.ShrinkAttempts(), labs.ShrinkRuns))
+	c.Flags().Var(&f.budget, "budget", "with --save: the estimated CPU `time` for raising and measuring the hit rate, "+
+		"and for each later run of the file; 0 skips both (default: 0 on real time, 10m for simulated Go programs, otherwise 2m)")
 	addHostAccessFlag(c, &f.hostAccess)
 	verboseOutputFlags(c, &out)
 	checkFlag(c, &f.check, "as in the saved run")
@@ -79,6 +84,9 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		if _, err := os.Stat(f.save); err == nil {
 			return usage.Errorf("--save %s: the file already exists; choose another name", f.save)
 		}
+	}
+	if f.budget.given && f.save == "" {
+		return usage.Errorf("--budget applies only with --save; --attempts limits the shrinking")
 	}
 	unshrunk := f.limited && f.attempts == 0
 	if f.attempts < 0 || unshrunk && f.save == "" || f.attempts > labs.ShrinkRuns {
@@ -95,13 +103,19 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		return usage.Errorf("nothing failed in %s, so there is nothing to shrink", dir)
 	}
 	exact := saved.Traits().Deterministic
-	if !unshrunk || exact { // otherwise no program is executed
+	if !unshrunk || exact || f.budget.value > 0 { // otherwise no program is executed
 		if saved, lab, err = a.restartable(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
 			return err
 		}
 	}
 	if unshrunk {
-		return a.saveRegression(ctx, f, saved, lab, out, false)
+		if exact && f.saveBudget(saved) > 0 {
+			if has, err := labs.Attempt(ctx, lab, saved.Again(), mainViolation(saved)); err == nil && !has {
+				out.Say("the saved violation does not occur on this build")
+				f.budget.given = true // only an explicit budget is spent on a bug that may be fixed
+			}
+		}
+		return a.saveRegression(ctx, f, saved, saved, lab, out, false)
 	}
 	if err := st.Open(lab.Name); err != nil {
 		return err
@@ -129,7 +143,8 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 			phrase.Count(s.runs, "attempt")))
 	}
 	if f.save != "" {
-		return a.saveRegression(ctx, f, saved, lab, out, exact)
+		f.budget = budgetFlag{given: true}
+		return a.saveRegression(ctx, f, saved, saved, lab, out, exact)
 	}
 	return nil
 }
@@ -245,7 +260,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 		return ended
 	}
 	if save != "" {
-		if err := a.saveRegression(ctx, f, run, lab, out, false); err != nil {
+		if err := a.saveRegression(ctx, f, run, saved, lab, out, false); err != nil {
 			return err
 		}
 	}

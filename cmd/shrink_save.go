@@ -1,52 +1,120 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
-	"faultlab/checker/history"
 	"faultlab/cmd/internal/atomicfile"
+	"faultlab/cmd/internal/hitrate"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 )
 
-// saveRegression writes a failed run as a regression file, and prints the path. holds is true if the run no longer
-// fails.
-func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, lab labs.Lab, out *output.Writer,
-	holds bool) error {
-	path := f.save
+// unmeasuredSeeds is the number of seeds of a regression whose hit rate is unknown.
+const unmeasuredSeeds = 3
+
+// saveBudget returns the budget for the regression of a run. Real time is spent only on request.
+func (f shrinkFlags) saveBudget(run *labs.Run) time.Duration {
+	if !run.Traits().Deterministic {
+		return f.budget.value
+	}
+	return f.budget.orDefault(run.Traits())
+}
+
+// mainViolation returns the id of a failed run's most basic violation, or "" if only a node broke.
+func mainViolation(run *labs.Run) string {
+	if all := run.Violations(); len(all) > 0 {
+		return all[0].ID
+	}
+	return ""
+}
+
+// A draft is a regression that is not saved yet.
+type draft struct {
+	*regression.File
+	comment []string
+}
+
+// newDraft returns the unmeasured regression of a run, for the violation with that id.
+func newDraft(path string, run *labs.Run, lab labs.Lab, id string) (draft, error) {
 	r, err := newRegression(run, lab)
 	if err != nil {
-		return err
+		return draft{}, err
 	}
 	if run.Traits().Services {
 		r.AddCompose(path, lab)
 	}
-	if holds {
-		r.Holds = dateAndVersion()
+	r.SetFailure(run, id)
+	r.SetFlag("seeds", strconv.Itoa(unmeasuredSeeds))
+	return draft{r, regression.Comment(run, lab, id)}, nil
+}
+
+// strengthen replaces the draft of a shrunk run with one that hits more often, if it finds one, and measures it. It
+// returns a sentence about the power.
+func (a *app) strengthen(ctx context.Context, f shrinkFlags, d *draft, run, original *labs.Run, lab labs.Lab,
+	out *output.Writer) (string, error) {
+	progress := a.progressOf(run.Options, out.Quiet)
+	m := &hitrate.Meter{Hit: d.Hit, Seed: run.Options.Seed, Budget: f.saveBudget(run), Progress: progress.countRuns}
+	better, err := m.Improve(ctx, lab, run, original)
+	progress.clear()
+	if err != nil {
+		return "", err
 	}
-	why := regression.Comment(run, lab, "")
-	seeds, note := 3, ""
-	if run.Traits().Deterministic && !holds && ctx.Err() == nil {
-		broke, err := a.trial(ctx, path, &regressionRun{File: r},
-			&regressFlags{hostAccess: f.hostAccess, output: output.Writer{Quiet: out.Quiet}})
+	if better != nil {
+		improved, err := newDraft(f.save, better, lab, d.ID())
 		if err != nil {
-			return err
+			return "", err
 		}
-		if ctx.Err() == nil {
-			seeds, note = seedsToReproduce(broke), fmt.Sprintf("; %d of %d seeds reproduce it", broke, trialSeeds)
+		improved.Faults = new(better.Plan(lab)) // with the faults whose events this one run did not reach
+		d.Signature.Add(improved.Signature)
+		improved.Signature = d.Signature
+		*d = improved
+		out.Say("another plan hits the bug more often for its cost: " + output.FaultPhase(better))
+	}
+	r := &regressionRun{File: d.File}
+	if len(r.Compose) > 0 {
+		flags := &regressFlags{hostAccess: f.hostAccess, output: output.Writer{Quiet: out.Quiet}}
+		if err := r.loadCompose(ctx, a, f.save, nil, flags); err != nil {
+			return "", err
 		}
 	}
-	r.SetFlag("seeds", strconv.Itoa(seeds))
-	text, err := r.Encode(why)
+	lab, o, _, err := r.options(a, f.save, nil) // the file is measured as lab regress runs it
+	if err != nil {
+		return "", err
+	}
+	sample, err := a.measure(ctx, m, lab, o, out.Quiet)
+	if err != nil {
+		return "", err
+	}
+	d.Signature.Add(sample.Signatures)
+	return chooseSeeds(d.File, sample, m.Budget, 1), nil
+}
+
+// saveRegression writes a regression file for run, which was shrunk from original, and prints its path and power.
+// holds is true if the run no longer fails. After an interrupt or an error, the file has no hit rate.
+func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run, original *labs.Run, lab labs.Lab,
+	out *output.Writer, holds bool) error {
+	path := f.save
+	d, err := newDraft(path, run, lab, mainViolation(original))
+	if err != nil {
+		return err
+	}
+	if holds {
+		d.Holds = dateAndVersion()
+	}
+	var power string
+	var failed error
+	if f.saveBudget(run) > 0 && ctx.Err() == nil {
+		power, failed = a.strengthen(ctx, f, &d, run, original, lab, out)
+	}
+	text, err := d.Encode(d.comment)
 	if err != nil {
 		return err
 	}
@@ -57,8 +125,13 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run *labs.Run, 
 	if err != nil {
 		return usage.Errorf("--save %s: %w", path, usage.Cause(err))
 	}
-	out.Say("saved: " + path + note + "; run it with " + a.name + " regress " + shellQuote(path) + hostArgument(lab))
-	return nil
+	out.Say("saved: " + path + "; run it with " + a.name + " regress " + shellQuote(path) + hostArgument(lab))
+	out.Say(cmp.Or(power, "its hit rate was not measured, so it may miss the bug; "+
+		"run it with --measure on a build that has the bug"))
+	if ctx.Err() != nil {
+		return nil
+	}
+	return withStatus(failed)
 }
 
 // dateAndVersion returns the date and the version of this build, as free text.
@@ -82,47 +155,4 @@ func relativePath(path string) string {
 		return path
 	}
 	return "." + string(filepath.Separator) + rel
-}
-
-// trialSeeds is the number of seeds with which a regression is tried before it is saved.
-const trialSeeds = 8
-
-// trial runs a regression as lab regress would, and returns how many seeds violate the guarantee. That estimates the
-// failure rate on another build, whose random choices differ.
-func (a *app) trial(ctx context.Context, name string, r *regressionRun, f *regressFlags) (broke int, err error) {
-	if len(r.Compose) > 0 {
-		if err := r.loadCompose(ctx, a, name, nil, f); err != nil {
-			return 0, err
-		}
-	}
-	lab, o, _, err := r.options(a, name, nil)
-	if err != nil {
-		return 0, err
-	}
-	o.Brief = true
-	bar, done := a.bar(f.output.Quiet), 0
-	set, err := labs.DoSet(ctx, lab, o, trialSeeds, nil, func(labs.Line) {
-		done++
-		bar.Show(func() string { return fmt.Sprintf("trying the regression: %d of %d seeds", done, trialSeeds) })
-	})
-	bar.Clear()
-	if err != nil {
-		return 0, withStatus(err)
-	}
-	for _, l := range set.Runs {
-		if l.Verdict == history.Fail && (r.ID() == "" || l.Of(r.ID(), history.Fail) != "") {
-			broke++
-		}
-	}
-	return broke, nil
-}
-
-// seedsToReproduce returns how many seeds, from 2 to 20, are needed to reproduce a failure with 99% probability. The
-// parameter broke is the number of seeds, out of [trialSeeds], that reproduced the failure in the trial.
-func seedsToReproduce(broke int) int {
-	share := min(float64(broke)/trialSeeds, 0.99)
-	if share <= 0 {
-		return 20
-	}
-	return min(max(2, int(math.Ceil(math.Log(0.01)/math.Log(1-share)))), 20)
 }

@@ -208,11 +208,7 @@ func (w *worker) task(ctx context.Context, t campaign.Task) (done campaign.Resul
 	if err != nil {
 		return done, err
 	}
-	for _, j := range least.Judged { // the run may violate other guarantees too
-		if j.ID == t.Promise {
-			small.Guarantee = j.ID + " " + j.Name
-		}
-	}
+	small.SetFailure(least, t.Promise) // the run may violate other guarantees too
 	done.Regression, err = w.encode(small, regression.Comment(least, lab, t.Promise))
 	return done, err
 }

@@ -26,6 +26,16 @@ func (run *Run) Broke(id string) bool {
 	return slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.ID == id && j.violated() })
 }
 
+// Gravest reports whether the run has the failure with that id (see [Run.Has]), and no violation of a class that
+// [Run.Violations] lists earlier. A crash ranks below the safety guarantees only.
+func (run *Run) Gravest(id string) bool {
+	all, rank := run.Violations(), Guarantee{Timed: true}.rank()
+	if i := slices.IndexFunc(all, func(j Judged) bool { return j.ID == id }); i >= 0 {
+		rank = all[i].rank()
+	}
+	return run.Has(id) && (len(all) == 0 || all[0].rank() >= rank)
+}
+
 // firstViolation returns the id of the first entry of [Run.Violations], or "" if the run has no violation.
 func (run *Run) firstViolation() string {
 	if violations := run.Violations(); len(violations) > 0 {

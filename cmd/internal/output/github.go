@@ -136,6 +136,6 @@ func githubRegress(w io.Writer, _ terminal.Screen, r regressionResults) error {
 			held++
 		}
 	}
-	p.Line(fmt.Sprintf("regressions: %d of %d hold", held, len(r.Regressions)))
+	p.Line(fmt.Sprintf("regressions: %d of %d hold", held, len(r.Regressions)) + lowestPower(r.Regressions))
 	return p.Err
 }

@@ -127,7 +127,6 @@ func markdownRegress(w io.Writer, _ terminal.Screen, r regressionResults) error 
 	for _, t := range r.Regressions {
 		if t.Outcome == regression.Holds {
 			held++
-			continue
 		}
 		p.Line("- **" + escape.Markdown(t.File) + "** " + t.Outcome + ": " + escape.Markdown(t.Guarantee+phrase.Colon(t.Reason)))
 		for _, op := range t.Operations {

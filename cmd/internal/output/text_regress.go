@@ -3,6 +3,7 @@ package output
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"faultlab/checker/history"
@@ -20,6 +21,8 @@ func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 		about := t.Guarantee
 		if t.Verdict == history.Undetermined {
 			about = t.Reason
+		} else if t.Held() {
+			about = strings.TrimPrefix(about+"; "+t.Reason, "; ")
 		}
 		rows = append(rows, row{id: t.File, name: t.Lab, verdict: t.Verdict, word: t.Outcome, reason: about})
 	}
@@ -32,8 +35,28 @@ func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 			}
 		}
 	}
-	p.verdict(r.Verdict, tally(counts, len(r.Regressions)))
+	p.verdict(r.Verdict, tally(counts, len(r.Regressions))+lowestPower(r.Regressions))
 	return p.Err
+}
+
+// lowestPower returns a clause about the weakest of the regressions that hold, or "" if none holds.
+func lowestPower(all []regression.Result) (clause string) {
+	var powers []float64
+	unknown := 0
+	for _, t := range all {
+		if t.Power != nil {
+			powers = append(powers, *t.Power)
+		} else if t.Held() {
+			unknown++
+		}
+	}
+	if len(powers) > 0 {
+		clause = fmt.Sprintf("; lowest power %.1f%%", 100*slices.Min(powers))
+	}
+	if unknown > 0 {
+		clause += fmt.Sprintf("; %d of unknown power", unknown)
+	}
+	return clause
 }
 
 // failedRegression prints the details of a regression that failed.

@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"faultlab/cmd/internal/atomicfile"
+	"faultlab/cmd/internal/hitrate"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nemesis"
@@ -38,6 +39,9 @@ type File struct {
 	Holds     string `yaml:"holds,omitempty"`   // since when it passes; free text
 	Open      string `yaml:"open,omitempty"`    // why it is known to fail still; a failure is then expected
 
+	Signature Signatures   `yaml:"signature,omitempty,flow"`
+	Measured  *Measurement `yaml:"measured,omitempty,flow"`
+
 	Compose []string `yaml:"compose,omitempty,flow"` // the compose files, relative to the regression's file
 
 	Test map[string]any `yaml:"test,omitempty,flow"` // the lab's variant, if lab test made the run
@@ -55,7 +59,10 @@ func Fields() []nemesis.Member {
 		{Name: "broke", About: "when the run failed, as free text"},
 		{Name: "holds", About: "when the regression started to pass, as free text; `lab regress --note` writes it"},
 		{Name: "open",
-			About: "why the regression is still expected to fail; its failure then does not affect the exit status"},
+			About: "why the regression is still expected to fail; its own failure then does not affect the exit status"},
+		{Name: "signature", About: "the signatures of the bug's failures, the main one first; `open` excuses only these"},
+		{Name: "measured", About: "how many `runs` with fresh seeds were `hits` of the bug; " +
+			"`plan` is a hash of the faults and the load that were measured"},
 		{Name: "compose", About: "the compose file and its overrides; " +
 			"these paths and that of a `workload` file are relative to the regression file"},
 		{Name: "test", About: "the settings of `lab test`, if that command made the run"},
@@ -119,6 +126,8 @@ func decode(name string, from io.Reader) (*File, error) {
 		return nil, usage.Errorf("%s: format is %d, but this version reads format %d", name, r.Format, labs.Format)
 	case r.Lab == "":
 		return nil, usage.Errorf("%s: the field lab is missing", name)
+	case r.Measured != nil && !r.Measured.valid():
+		return nil, usage.Errorf("%s: measured needs 1 to %d runs, and from 0 to that many hits", name, hitrate.MaxRuns)
 	case r.Run.Kind != 0 && r.Run.Kind != yaml.MappingNode:
 		return nil,
 			usage.Errorf("%s: line %d: run must be a mapping of flags, such as {seed: 7, time: 10s}", name, r.Run.Line)
@@ -167,6 +176,10 @@ func (r *File) SetFlag(flag, value string) {
 			r.Run.Content[i+1].Value = value
 			return
 		}
+	}
+	if r.Run.Kind == 0 {
+		r.AddFlag(flag, value)
+		return
 	}
 	r.Run.Content = slices.Insert(r.Run.Content, min(2, len(r.Run.Content)), scalar(flag), scalar(value))
 }

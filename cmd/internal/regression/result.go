@@ -20,7 +20,7 @@ const (
 type Result struct {
 	File       string          `json:"file"`
 	Lab        string          `json:"lab"`
-	Guarantee  string          `json:"promise,omitempty"`
+	Guarantee  string          `json:"promise,omitempty"` // that of the file, unless another one failed
 	Verdict    history.Verdict `json:"verdict"`
 	Outcome    string          `json:"became"`
 	Since      string          `json:"holds_since,omitempty"`
@@ -31,5 +31,12 @@ type Result struct {
 	Folder     string          `json:"folder,omitempty"`
 	Command    string          `json:"command,omitempty"`
 
+	// Power is the probability that the runs of a regression that holds would have caught its bug; nil if unknown.
+	// Reason then has it in words.
+	Power *float64 `json:"power,omitempty"`
+
 	Took time.Duration `json:"-"`
 }
+
+// Held reports whether the regression was tested, and no run failed.
+func (r Result) Held() bool { return r.Outcome == Holds || r.Outcome == HoldsNow }

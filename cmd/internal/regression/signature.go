@@ -1,0 +1,128 @@
+package regression
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"faultlab/labs"
+)
+
+// This file tells the bug of a regression from other failures.
+
+// Signatures identify the failures of one bug; see [labs.Run.Signatures]. In a file they are a list or one string.
+type Signatures []string
+
+// UnmarshalYAML implements [yaml.Unmarshaler].
+func (s *Signatures) UnmarshalYAML(n *yaml.Node) error {
+	if n.Kind == yaml.ScalarNode {
+		*s = Signatures{n.Value}
+		return nil
+	}
+	return n.Decode((*[]string)(s))
+}
+
+// Add appends the signatures that s lacks.
+func (s *Signatures) Add(more []string) {
+	for _, signature := range more {
+		if !slices.Contains(*s, signature) {
+			*s = append(*s, signature)
+		}
+	}
+}
+
+// SetFailure makes the run's violation with that id, or its crash if id is "", the bug of the file.
+func (r *File) SetFailure(run *labs.Run, id string) {
+	r.Guarantee, r.Signature = "", nil
+	for _, j := range run.Violations() {
+		if j.ID == id {
+			r.Guarantee = j.ID + " " + j.Name
+		}
+	}
+	main := r.symptoms("")
+	r.Signature = slices.DeleteFunc(run.Signatures(), func(s string) bool { return !main.Covers([]string{s}) })
+	r.Signature.Add(run.Signatures())
+}
+
+// symptoms returns the file's signatures, or else one that covers its whole guarantee. name is the file's path.
+func (r *File) symptoms(name string) (all labs.Known) {
+	for _, signature := range r.Signature {
+		all = append(all, labs.KnownFailure{Signature: signature, Source: name})
+	}
+	if all == nil {
+		return labs.Known{{Signature: cmp.Or(r.ID(), "crash"), Source: name}}
+	}
+	return all
+}
+
+// Known returns the failures that the file expects, which are none unless it is open. name is the file's path.
+func (r *File) Known(name string) labs.Known {
+	if r.Open == "" {
+		return nil
+	}
+	return r.symptoms(name)
+}
+
+// Hit reports whether a run has the main signature of the file's bug.
+func (r *File) Hit(run *labs.Run) bool {
+	all := run.Signatures()
+	return len(r.symptoms("")[:1].New(all)) < len(all)
+}
+
+// excuses reports whether the file expects all failures of a run. A file without signatures does not say which other
+// guarantees its bug violates, so it excuses those that accompany its own and are no graver.
+func (r *File) excuses(run *labs.Run) bool {
+	if len(r.Signature) == 0 {
+		return r.Open != "" && run.Gravest(r.ID())
+	}
+	return r.Known("").Covers(run.Signatures())
+}
+
+// A FailureKind says how a failure relates to a file. Of several failed runs, the one of the lowest kind is reported.
+type FailureKind int
+
+// The kinds of failure.
+const (
+	Own      FailureKind = iota - 1 // of the file's guarantee, and not expected
+	Other                           // of another guarantee, or a crash
+	Expected                        // the file is open for it
+)
+
+// A Failure describes a failed run of a regression.
+type Failure struct {
+	Kind       FailureKind
+	Guarantee  string // its id and name; "" for a crash
+	Reason     string // "" if the run's own summary serves
+	Note       string // a clause that says why an open file does not excuse the failure
+	Operations []string
+}
+
+// Failure describes the failure of a run that matters most: one that an open file does not excuse, or else that of the
+// file's guarantee, or else the most basic one.
+func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
+	id, all := r.ID(), run.Violations()
+	unexpected := r.Known("").New(run.Signatures())
+	switch {
+	case r.excuses(run):
+		f.Kind = Expected
+	case r.Open != "" && len(unexpected) > 0:
+		id, _, _ = strings.Cut(unexpected[0], "/")
+		f.Reason = run.Reason
+		f.Note = "; the file is not open for the signature " + strings.Join(unexpected, ", ")
+	case run.Broke(id):
+		f.Kind = Own
+	case len(all) > 0:
+		id = all[0].ID
+	}
+	for _, j := range all {
+		if j.ID == id {
+			f.Guarantee, f.Operations = j.ID+" "+j.Name, run.Cited(lab.System, j.Result, 5)
+			if id == r.ID() || f.Note != "" {
+				f.Reason = j.Reason
+			}
+		}
+	}
+	return f
+}

@@ -1,0 +1,108 @@
+package cmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/testdata/register"
+	"faultlab/nodes"
+)
+
+const unmeasuredFile = `# A comment.
+format: 1
+lab: register
+promise: R1
+run: {seed: 1, seeds: 2, time: 3s, calm: 2s}
+faults:
+  - {kind: power-loss, nodes: [n1], at: 1s, for: 1s} # Another comment.
+`
+
+func TestMeasureGivesOldFileItsPower(t *testing.T) {
+	shop(t)
+	put(t, "r.yaml", unmeasuredFile)
+	wantAll(t, typeShop(t, Held, "lab regress r.yaml"), "not measured", "1 of unknown power")
+	wantAll(t, typeShop(t, Held, "lab regress r.yaml --measure --budget 100ms"), "r.yaml is unchanged")
+	if text := contents(t, "r.yaml"); text != unmeasuredFile {
+		t.Errorf("a build without the bug changed the file:\n%s", text)
+	}
+	typeShop(t, Failed, "lab regress r.yaml --measure --bug ack-before-sync")
+	text := contents(t, "r.yaml")
+	wantAll(t, text, "# A comment.", "# Another comment.", "measured: {hits: 20, runs: ")
+	for _, format := range []string{"text", "json", "markdown", "github"} {
+		wantAll(t, typeShop(t, Held, "lab regress r.yaml --format "+format), "power 99")
+	}
+	put(t, "r.yaml", strings.Replace(text, "at: 1s", "at: 2s", 1))
+	wantAll(t, typeShop(t, Held, "lab regress r.yaml"), "the file has changed")
+	put(t, "r.yaml", strings.Replace(text, "hits: 20", "hits: 9999", 1))
+	wantAll(t, typeShop(t, Usage, "lab regress r.yaml"), "measured needs")
+	wantAll(t, typeShop(t, Usage, "lab regress r.yaml --budget 1s"), "needs --measure")
+}
+
+func TestSaveReportsSmallBudget(t *testing.T) {
+	shop(t)
+	typeShop(t, Failed, "lab run register --nemesis power-loss:all --bug ack-before-sync")
+	wantAll(t, typeShop(t, Failed, "lab shrink --attempts 2 --save r --budget 1ms"), "in 2 runs", "does not allow 99%")
+	wantAll(t, typeShop(t, Usage, "lab shrink --budget 1s"), "only with --save")
+	wantAll(t, typeShop(t, Usage, "lab shrink --save s --budget -1s"), "--budget")
+}
+
+func TestInterruptedSaveClaimsNoRate(t *testing.T) {
+	shop(t)
+	typeShop(t, Failed, losingRun)
+	const save = "lab shrink --attempts 0 --budget 1h --save "
+	wantAll(t, typeShop(t, Held, save+"whole"), "power 99")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	starts := 0
+	out := typeWith(t, ctx, func(spec nodes.Spec) (labs.Cluster, error) {
+		if starts++; starts == 7 { // in the middle of the measurement
+			interrupt()
+		}
+		return startShop(spec)
+	}, Held, save+"cut")
+	wantAll(t, out, "was not measured")
+	if text := contents(t, "cut.yaml"); strings.Contains(text, "measured") {
+		t.Errorf("the file claims a hit rate:\n%s", text)
+	}
+}
+
+func TestOpenFileExcusesOnlyItsSignature(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, test := range []struct {
+		fields, failures string
+		status           int
+		want             string
+	}{
+		{"promise: A1", "A1/down", Held, "breaks still"},
+		{"promise: A1", "C1/lost", Failed, "seed 1: C1"},
+		{"promise: A1", "A1/down C1/lost", Failed, "seed 1: C1"},
+		{"promise: C1", "A1/down C1/lost", Held, "breaks still"},
+		{"promise: C1", "A1/down", Failed, "seed 1: A1"},
+		{"signature: C1/stale", "C1/stale", Held, "breaks still"},
+		{"signature: C1/stale", "C1/lost", Failed, "C1/lost"},
+		{"signature: [C1/stale]", "C1/stale A1/down", Failed, "A1/down"},
+		{"signature: [C1/stale, A1]", "C1/stale A1/down", Held, "breaks still"},
+	} {
+		l := register.Lab()
+		l.Defaults.Calm = time.Second
+		l.Guarantees = func(nodes.Topology) (all []labs.Guarantee) {
+			for signature := range strings.FieldsSeq(test.failures) {
+				id, anomaly, _ := strings.Cut(signature, "/")
+				result := history.Refuted(nil, "planted")
+				result.Anomaly = anomaly
+				check := checker.Func(func(*history.History) history.Result { return result })
+				all = append(all, labs.Guarantee{ID: id, Name: "planted", Checker: check})
+			}
+			return all
+		}
+		const file = "format: 1\nlab: register\nopen: known\n%s\nrun: {seed: 1, time: 1s, rate: 10}\nfaults: []\n"
+		put(t, "r.yaml", fmt.Sprintf(file, test.fields))
+		expect(t, l, "regress r.yaml", test.status, test.want)
+	}
+}
