@@ -80,15 +80,12 @@ func bugNames(l labs.Lab) []string {
 	return names
 }
 
-// faultPresets lists the values of --nemesis that stand for a list of faults.
-var faultPresets = []string{"all", "swarm", "steps", "none"}
-
 // completeFaults is the shell completion for the last fault of a list.
 func completeFaults(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 	head := typed[:strings.LastIndex(typed, ",")+1]
 	var out []string
 	if head == "" {
-		out = append(out, faultPresets...)
+		out = append(out, nemesis.Presets()...)
 	}
 	for _, k := range nemesis.Kinds {
 		out = append(out, head+k.Name)
@@ -197,13 +194,14 @@ func (f *runFlags) options(lab labs.Lab) (labs.Options, error) {
 	for i, spec := range f.Nemesis { // allow spaces, as in "kill, pause"
 		f.Nemesis[i] = strings.TrimSpace(spec)
 	}
+	o.Nemesis = f.Nemesis
 	if system := f.compose; system != nil {
 		if o.Nemesis, err = system.Faults(f.Nemesis); err != nil {
 			return o, usage.Errorf("%w", err)
 		}
 		return o, nil
 	}
-	return o, checkFaults(lab, f.Nemesis)
+	return o, checkFaults(lab, topology, o)
 }
 
 // resolve sets the subject of o.
@@ -360,41 +358,34 @@ func (f runFlags) demands(lab labs.Lab) (d labs.Demands, err error) {
 	return d, nil
 }
 
-func checkFaults(lab labs.Lab, specs []string) error {
-	if len(specs) == 0 {
-		return usage.Errorf("--nemesis is empty; to run without faults, use --nemesis none")
+// checkFaults is like [labs.Lab.CheckFaults], but suggests a name for a mistyped fault or form.
+func checkFaults(lab labs.Lab, topology nodes.Topology, o labs.Options) error {
+	_, specs, err := nemesis.SplitPreset(o.Nemesis)
+	if err != nil {
+		return usage.Errorf("--nemesis: %w", err)
 	}
 	var known []string
 	for _, k := range nemesis.Kinds {
 		known = append(known, k.Name)
 	}
 	for _, spec := range specs {
-		for _, word := range faultPresets {
-			if spec == word && len(specs) > 1 {
-				return usage.Errorf("--nemesis %s: %s cannot be combined with other faults", strings.Join(specs, ","), word)
-			}
-			if spec == word {
-				return nil
-			}
-			if strings.HasPrefix(spec, word+":") {
-				return usage.Errorf("--nemesis %s: %s takes no options; name the faults, "+
-					"as in kill:for=8s,partition:for=8s", spec, word)
-			}
-		}
 		kind, form, _ := strings.Cut(spec, ":")
 		form, _, _ = strings.Cut(form, ":")
 		k, ok := nemesis.Find(kind)
 		if !ok {
-			return usage.Errorf("%s", usage.Unknown("fault", kind, append(known, faultPresets...)))
+			return usage.Errorf("%s", usage.Unknown("fault", kind, append(known, nemesis.Presets()...)))
 		}
-		forms := k.Forms
+		o.Nemesis = []string{spec}
+		err := lab.CheckFaults(topology, o)
+		forms, mistyped := k.Forms, err != nil && usage.Nearest(form, k.Forms) != ""
 		if k.Open {
 			forms = operations(lab, kind)
+			mistyped = len(forms) > 0 && form != "" && !strings.Contains(form, "=")
 		}
-		if form != "" && !strings.Contains(form, "=") && !slices.Contains(forms, form) && !(k.Open && len(forms) == 0) {
+		if mistyped && !slices.Contains(forms, form) {
 			return usage.Errorf("%s", usage.Unknown("form of "+kind, form, forms))
 		}
-		if _, _, err := nemesis.Parse(spec); err != nil {
+		if err != nil {
 			return usage.Errorf("%w", err)
 		}
 	}

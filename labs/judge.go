@@ -80,7 +80,7 @@ func (run *Run) Judge(lab Lab) {
 		if run.Traits().Services {
 			windows = excused(lab.ground(run.Topology, run.Options), windows, plan)
 		}
-		why := ineffectiveFaults(run.Schedule, windows, plan, !run.Traits().Services || run.explores())
+		why := ineffectiveFaults(run.Schedule, windows, plan, run.drawsSteps())
 		for _, w := range why {
 			say(history.Undetermined, "%s", w)
 		}
@@ -262,7 +262,7 @@ func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drill
 		event := "" // the start of Window.Step, if f waits for an event
 		if !drills && f.Step != nil {
 			if spec += " at " + f.Step.Name; !f.Step.Explores() {
-				event = f.Step.Name + " at "
+				event = f.Step.Name + " "
 			}
 		}
 		if slices.Contains(seen, spec) {

@@ -58,7 +58,7 @@ type leaderPoll struct {
 // pollLeader starts to poll every node, if the lab finds its leader that way and the run may need the leader.
 func (e *engine) pollLeader() {
 	planned := slices.ContainsFunc(e.run.Schedule, func(f nemesis.Fault) bool { return f.Role != "" })
-	if !e.lab.PollsLeader || len(e.o.Program) > 0 || !planned && len(e.ground.Roles) == 0 {
+	if !e.lab.PollsLeader || e.ground.Stdio || !planned && len(e.ground.Roles) == 0 {
 		return
 	}
 	e.leaders = &leaderPoll{e: e, failure: map[nodes.ID]string{}}
@@ -152,9 +152,11 @@ func (e *engine) resolve(role string) []nodes.ID {
 // Leader only if the run's options name that role. Its other runs thus generate the same faults as they would without
 // the role.
 func (o Options) withLeader(g nemesis.Ground) nemesis.Ground {
-	named := func(spec string) bool { return slices.Contains(strings.Split(spec, ":"), nemesis.Leader) }
+	named := func(spec string) bool {
+		return slices.Contains(strings.Split(strings.ReplaceAll(spec, "+", ":"), ":"), nemesis.Leader)
+	}
 	switch {
-	case len(o.Program) > 0:
+	case g.Stdio:
 	case g.Services != nil || o.Steer != nil || slices.ContainsFunc(o.Nemesis, named):
 		g.Roles = []string{nemesis.Leader}
 	default:

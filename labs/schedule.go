@@ -31,75 +31,41 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 	if lab.Job != nil {
 		return jobSchedule(lab, o, g, cluster)
 	}
+	if err := checkFaults(g, o.Nemesis); err != nil {
+		return nil, nil, &Invalid{err}
+	}
 	if o.named() {
 		return namedSchedule(lab, o, g, cluster)
 	}
 	if len(o.Vary) > 0 {
 		return variedSchedule(lab, o, g, cluster)
 	}
-	specs := o.Nemesis
-	var omitted []string
-	switch strings.Join(specs, ",") {
-	case "none":
-		return nil, nil, nil
-	case stepped:
-		if g.Simulated() {
-			if s, skipped = lab.explore(o, g, cluster); s == nil {
-				return nil, nil, &Unsupported{stepped + ": no kill, power-loss, pause, partition or starve can be injected; " +
-					"check x-lab.nemesis, x-lab.quorums and --time"}
-			}
-			return s, skipped, nil
-		}
-		if why := lab.whyNoSteps(cluster); why != "" {
-			return nil, nil, &Unsupported{why}
-		}
-		return lab.drill(o, g, cluster), nil, nil
-	case "all":
-		specs, omitted = o.automaticFaults(lab.Faults)
-		if g.Simulated() && o.Seed%3 == 0 {
-			if s, skipped = nemesis.Scenarios(generator(o.Seed, "scenarios"), g, lab.Faults, lab.faultPhase(o), cluster); s != nil {
-				return s, skipped, nil
-			}
-		}
-		if g.Simulated() && o.Seed%2 == 0 {
-			if s, skipped = lab.explore(o, g, cluster); s != nil {
-				return s, skipped, nil
-			}
-		}
-		if g.Services != nil {
-			break
-		}
-		if why := lab.whyNoSteps(cluster); why != "" {
-			omitted = append(omitted, why)
-		} else if o.Seed%2 == 0 { // so that a set has both timed and step-triggered schedules
-			return lab.drill(o, g, cluster), omitted, nil
-		}
-	case "swarm":
-		specs, omitted = o.automaticFaults(nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults))
-	}
+	return presetSchedule(lab, o, g, cluster)
+}
+
+// CheckFaults returns an error if o.Nemesis is invalid for the lab on this topology, whatever the runtime.
+func (lab Lab) CheckFaults(t nodes.Topology, o Options) error {
+	return checkFaults(lab.ground(t, o), o.Nemesis)
+}
+
+func checkFaults(g nemesis.Ground, entries []string) error {
+	_, specs, err := nemesis.SplitPreset(entries)
 	for _, spec := range specs {
 		if _, _, err := g.Parse(spec); err != nil {
-			return nil, nil, &Invalid{err}
+			return err
 		}
 	}
-	s, skipped = nemesis.Draw(generator(o.Seed, "nemesis"), g, specs, lab.faultPhase(o), cluster)
-	s, why := supportedFaults(s, cluster)
-	return s, slices.Concat(omitted, skipped, why), nil
+	return err
 }
 
 // named reports whether Options.Nemesis lists individual faults, rather than a preset such as "all".
 func (o Options) named() bool {
-	return !slices.Contains([]string{"none", stepped, "all", "swarm"}, strings.Join(o.Nemesis, ","))
+	return len(o.Nemesis) == 0 || !slices.Contains(nemesis.Presets(), o.Nemesis[0])
 }
 
 // namedSchedule generates the faults that the user listed, with exactly their options. It returns an error if one of them cannot be
 // injected as specified.
 func namedSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, ignored []string, err error) {
-	for _, spec := range o.Nemesis {
-		if _, _, err := g.Parse(spec); err != nil {
-			return nil, nil, &Invalid{err}
-		}
-	}
 	seeds := append(slices.Clone(o.Vary), o.Seed)
 	s, skipped, err := nemesis.DrawExact(generator(seeds[0], "nemesis"), g, o.Nemesis, lab.faultPhase(o), cluster)
 	if err != nil && lab.faultPhase(o) < o.Time { // like a plan, the faults may use all of the time
@@ -135,43 +101,18 @@ func variedSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesi
 
 // mutated returns schedule s after the random mutations that the seed selects; see Options.Vary.
 func mutated(lab Lab, o Options, g nemesis.Ground, cluster any, s nemesis.Schedule, seed uint64) nemesis.Schedule {
-	specs, _ := o.automaticFaults(lab.Faults)
-	if o.Nemesis[0] == "none" {
-		specs = nil
-	}
+	specs, _ := o.presetFaults(lab.Faults)
 	return nemesis.Vary(generator(seed, "vary"), g, specs, lab.faultPhase(o), cluster, s)
 }
 
-// stepped is the value of Options.Nemesis that selects only step-triggered faults, which start when a node performs a
-// certain action instead of at a fixed time.
-const stepped = "steps"
-
-// whyNoSteps returns why step-triggered faults are not possible on this cluster, or "" if they are.
-func (lab Lab) whyNoSteps(cluster any) string {
-	switch _, can := cluster.(nemesis.Watched); {
-	case !can:
-		return stepped + ": this runtime cannot observe protocol steps"
-	case lab.System.New == nil:
-		return stepped + ": this lab has no built-in nodes, so its protocol steps are unknown"
+// drawsSteps reports whether the seed, and not the user, may have chosen triggers of the run's faults. Many such
+// triggers never occur.
+func (run *Run) drawsSteps() bool {
+	o := run.Options
+	if run.Traits().Services {
+		return !o.named() && exploring(run.Schedule)
 	}
-	return ""
-}
-
-// drill generates a schedule of step-triggered faults, which start when a node performs a certain action.
-func (lab Lab) drill(o Options, g nemesis.Ground, cluster any) nemesis.Schedule {
-	specs, _ := o.automaticFaults(lab.Faults)
-	return nemesis.Drill(generator(o.Seed, stepped), g, specs, lab.faultPhase(o), cluster, o.Seed/2)
-}
-
-// explore generates faults that are triggered by steps (actions) that simulated services rarely perform.
-func (lab Lab) explore(o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string) {
-	return nemesis.Explore(generator(o.Seed, stepped), g, lab.Faults, lab.faultPhase(o), cluster)
-}
-
-// explores reports whether the run's faults are triggered by rare actions of the nodes, chosen by the seed; see
-// [Lab.explore]. Many of these actions never occur.
-func (run *Run) explores() bool {
-	return !run.Options.named() && exploring(run.Schedule)
+	return !o.named() || len(o.Vary) > 0 || len(o.Nemesis) == 0 || o.Nemesis[0] == planned
 }
 
 // exploring reports whether s has a fault whose trigger matches many types of step (node action).
@@ -183,19 +124,6 @@ func exploring(s nemesis.Schedule) bool {
 // to exercise the guarantees that need one.
 func stepTriggered(s nemesis.Schedule) bool {
 	return slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step != nil })
-}
-
-// automaticFaults splits a lab's list of faults into those that may be picked automatically, and a note for each of the others. On
-// third-party nodes, admin operations must be named explicitly, because only the nodes' author knows whether they are supported.
-func (o Options) automaticFaults(specs []string) (some, skipped []string) {
-	for _, spec := range specs {
-		if kind, _, _ := strings.Cut(spec, ":"); o.thirdParty() && (kind == "ops" || kind == "membership") {
-			skipped = append(skipped, spec+": third-party nodes get this operation only if --nemesis names it")
-		} else {
-			some = append(some, spec)
-		}
-	}
-	return some, skipped
 }
 
 // supportedFaults returns s without the network faults that the cluster's machine cannot inject, and the reasons. The remaining faults
@@ -226,7 +154,10 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 	if lab.Ground != nil {
 		g = lab.Ground(t)
 	}
-	if g.Beyond = o.Beyond; o.thirdParty() {
+	traits := lab.Traits(o)
+	g.Beyond = o.Beyond
+	g.Stdio = traits.Stdio
+	if traits.Foreign {
 		g.Roles = nil
 	}
 	if lab.PollsLeader {
@@ -250,7 +181,7 @@ func (lab Lab) skewsClocks(t nodes.Topology, o Options) bool {
 	for _, f := range o.Plan {
 		specs = append(specs, f.Kind, faultName(f.Kind, f.Form))
 	}
-	if o.Plan == nil && o.named() {
+	if o.Plan == nil && (o.named() || len(o.Nemesis) > 1) {
 		specs = o.Nemesis
 	} else if o.Steer != nil || o.Plan == nil && !slices.Equal(o.Nemesis, []string{"none"}) {
 		specs = append(specs, lab.Faults...)

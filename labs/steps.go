@@ -77,15 +77,25 @@ type shape struct {
 	sorts map[string]*mark // by subtype, for a nodes.Sorted
 }
 
+// A programLine is a message between the programs of a user, whose types the lab does not know.
+type programLine interface{ Type() string }
+
 // watch starts to report steps to the nemesis, if the schedule has step-triggered faults.
 func (e *engine) watch(t *nemesis.Target) {
 	c, able := e.cluster.(nemesis.Watched)
-	if !able || !stepTriggered(e.run.Schedule) || e.ground.Services != nil && !exploring(e.run.Schedule) {
+	if !able || !stepTriggered(e.run.Schedule) || e.ground.Simulated() && !exploring(e.run.Schedule) {
 		return
 	}
 	s := &steps{codec: e.lab.codec(), marks: map[string]*mark{}}
 	e.steps = s
-	c.Watch(func(from, to nodes.ID, what any) { s.take(e.cluster.Now(), s.markOf(what), from, to) })
+	c.Watch(func(from, to nodes.ID, what any) {
+		s.take(e.cluster.Now(), s.markOf(what), from, to)
+		if line, ok := what.(programLine); ok {
+			if name := line.Type(); name != "" {
+				s.take(e.cluster.Now(), s.named("message="+name), from, to)
+			}
+		}
+	})
 	t.Steps = func(f func(nemesis.Taken) bool) { s.listeners = append(s.listeners, f) }
 }
 

@@ -13,6 +13,19 @@ import (
 	"faultlab/nemesis"
 )
 
+func TestPowerLossAtFsyncPrecedesTheFsync(t *testing.T) {
+	for bug, want := range map[string]history.Verdict{"": history.Pass, "ack-before-sync": history.Fail} {
+		o := labs.Options{Seed: 1, Start: simulated, Bug: bug, Nemesis: []string{"power-loss:at=fsync"}, Time: time.Minute}
+		run, err := labs.Do(t.Context(), register.Lab(), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if w := run.History.Windows[0]; run.Verdict != want || w.Step != "fsync at "+strings.Join(w.Down, "") {
+			t.Errorf("bug %q: %s (%s), %+v", bug, run.Verdict, run.Reason, w)
+		}
+	}
+}
+
 func TestAFaultAtAStepIsDoneAgainAndShrinksToTheStepThatMattered(t *testing.T) {
 	lab := register.Lab()
 	plan := nemesis.Schedule{

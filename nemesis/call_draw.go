@@ -13,7 +13,7 @@ import (
 // Administrative reports whether f is a user-defined fault that only calls functions of the client.
 func (g Ground) Administrative(f Fault) bool {
 	other := func(a Action) bool { return a.Call == "" }
-	return f.Kind == Custom && g.Services != nil && !slices.ContainsFunc(g.Services.Faults[f.Form], other)
+	return f.Kind == Custom && !slices.ContainsFunc(g.services().Faults[f.Form], other)
 }
 
 // administrative reports whether the faults of a valid spec are administrative, may be repeated, and wait for no event.
@@ -98,7 +98,7 @@ func timeNear(r *rand.Rand, f Fault) time.Duration {
 // destroy a node's data.
 func (g Ground) excludes(f Fault) func(Fault) bool {
 	changes := func(f Fault) bool {
-		return f.Kind == Custom && slices.ContainsFunc(g.Services.Faults[f.Form], func(a Action) bool { return a.UndoCall != "" })
+		return f.Kind == Custom && slices.ContainsFunc(g.services().Faults[f.Form], func(a Action) bool { return a.UndoCall != "" })
 	}
 	return func(e Fault) bool {
 		within := func(margin time.Duration) bool { return e.At < f.end()+margin && f.At < e.end()+margin }

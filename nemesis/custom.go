@@ -75,7 +75,7 @@ func drawCustom(r *rand.Rand, g Ground, name string) Fault {
 		f.Role = Follower
 		return f
 	}
-	for _, a := range g.Services.Faults[name] {
+	for _, a := range g.services().Faults[name] {
 		for _, word := range slices.Concat(a.On, splitSpec(a.Fault)[1:]) {
 			t, _ := g.target(word) // a form or an option is an empty target
 			f.Nodes = g.union(f.Nodes, t.ids)
@@ -126,7 +126,7 @@ func (a Action) spec() string {
 
 // checkCustom returns an error if a user-defined fault is unknown, is too short for its steps, or has an invalid step.
 func (g Ground) checkCustom(f Fault) error {
-	if _, known := g.Services.Faults[f.Form]; !known {
+	if _, known := g.services().Faults[f.Form]; !known {
 		return fmt.Errorf("x-lab.faults has no fault %q", f.Form)
 	}
 	if err := g.checkPick(f.Form); err != nil {
@@ -172,12 +172,12 @@ func (g Ground) customRefused(cluster any, f Fault) string {
 			_, why = g.drawAction(f.generator(), cluster, a)
 		} else if a.Call != "" {
 			for _, function := range []string{a.UndoCall, a.Call} {
-				if function != "" && !slices.Contains(g.Services.Functions, function) {
+				if function != "" && !slices.Contains(g.services().Functions, function) {
 					why = "the client does not define " + function + "(node)"
 				}
 			}
 		} else if !has[Commands](cluster) {
-			if why = "this runtime cannot run commands"; g.Services.Simulated {
+			if why = "this runtime cannot run commands"; g.services().Simulated {
 				why = "the simulator cannot run exec or undo: use built-in faults, call, or containers"
 			}
 		}
@@ -298,7 +298,7 @@ func (s *sequence) fail(step int, err error) {
 func (s *sequence) services(a Action) (ids []nodes.ID) {
 	g := s.t.Ground
 	for _, name := range a.On {
-		switch role := g.Services.Roles[name]; {
+		switch role := g.services().Roles[name]; {
 		case role != nil:
 			ids = merged(ids, role)
 		case g.isName(name):

@@ -17,16 +17,16 @@ const (
 
 // names reports whether a step of a user-defined fault has that keyword as a target.
 func (g Ground) names(fault, keyword string) bool {
-	return !g.isName(keyword) && slices.ContainsFunc(g.Services.Faults[fault], func(a Action) bool {
+	return !g.isName(keyword) && slices.ContainsFunc(g.services().Faults[fault], func(a Action) bool {
 		return slices.Contains(a.On, keyword)
 	})
 }
 
 // needsLeader reports whether a step of a user-defined fault has the leader among its targets.
 func (g Ground) needsLeader(fault string) bool {
-	for _, a := range g.Services.Faults[fault] {
+	for _, a := range g.services().Faults[fault] {
 		for _, word := range slices.Concat(a.On, splitSpec(a.Fault)[1:]) {
-			if t, _ := g.target(word); t.leader { // a form or an option is an empty target
+			if t, _ := g.target(word); t.role != "" { // a form or an option is an empty target
 				return true
 			}
 		}
@@ -36,7 +36,7 @@ func (g Ground) needsLeader(fault string) bool {
 
 // pickable returns the services that the keyword [Any] may stand for.
 func (g Ground) pickable() []nodes.ID {
-	if ids := g.union(g.Services.Receivers, nil); len(ids) > 0 {
+	if ids := g.union(g.services().Receivers, nil); len(ids) > 0 {
 		return ids
 	}
 	return g.Topology.IDs()
@@ -71,7 +71,7 @@ func (g Ground) actions(fault string, picked nodes.ID) []Action {
 	if ids := g.pickable(); picked == "" && len(ids) > 0 {
 		picked = ids[0]
 	}
-	actions := slices.Clone(g.Services.Faults[fault])
+	actions := slices.Clone(g.services().Faults[fault])
 	for i := range actions {
 		on := slices.Clone(actions[i].On)
 		for j, word := range on {

@@ -5,7 +5,6 @@ import (
 	"hash/fnv"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -30,15 +29,40 @@ const (
 // leaves no group a majority. DrawExact keeps every option.
 func Draw(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
 	d := deck{seed: seedOf(r), g: g, cluster: cluster}
+	s, skipped, _ = d.schedule(specs, over) // only an exact deck has an error
+	return s, skipped
+}
+
+// schedule implements [Draw] and [DrawExact].
+func (d *deck) schedule(specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
 	specs, skipped = d.supported(specs)
 	if len(specs) == 0 || over <= 0 {
-		return nil, skipped
+		return nil, skipped, nil
 	}
-	if g.Services != nil {
-		s, unfit, _ := d.drawServices(specs, over) // only an exact deck has an error
-		return s, append(skipped, unfit...)
+	draw := d.drawOverlapping
+	if d.g.Services != nil {
+		draw = d.drawSourced
 	}
-	return d.draw(specs, over).withoutSources(), skipped
+	s, unfit, err := draw(specs, over)
+	return s.withoutSources(), append(skipped, unfit...), err
+}
+
+// drawOverlapping is like [deck.drawSourced] for the nodes of a lab, whose timed faults may overlap.
+func (d *deck) drawOverlapping(specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
+	if timed := only(specs, func(spec string) bool { return !d.waits(spec) }); len(timed) > 0 {
+		if s = d.draw(timed, over); d.exact && !d.honours(s, over) {
+			if s = d.packed(timed, over); s == nil {
+				return nil, nil, d.noRoom(over)
+			}
+		}
+	}
+	return d.withTriggered(s, specs, over)
+}
+
+// waits reports whether a valid spec has a trigger.
+func (d *deck) waits(spec string) bool {
+	k, _, _ := d.g.parse(spec)
+	return k.waits()
 }
 
 // draw generates a schedule from the specs. The parameter over is the length of the fault phase.
@@ -139,12 +163,10 @@ func (d *deck) obstacle(k Kind, form string, f Fault) string {
 	switch {
 	case k.refuses(d.cluster, f) != "":
 		return k.refuses(d.cluster, f)
-	case k.Lacks != nil && k.Lacks(g) != "":
-		return k.Lacks(g)
-	case k.Open && f.Kind == "":
-		return fmt.Sprintf("there is no such operation: use one of [%s]", strings.Join(g.operations(k.Name), ", "))
 	case f.Kind == "":
-		return "this topology has no suitable target for the fault"
+		return g.whyNoTarget(k, form)
+	case f.Refused(d.cluster, g) != "":
+		return f.Refused(d.cluster, g)
 	case (form != "" || d.exact) && !g.within(f):
 		return "the fault hits more nodes than a consensus group tolerates; --beyond allows it"
 	}
@@ -219,7 +241,7 @@ type source struct {
 func (s *source) firstForm(g Ground) string {
 	form := g.First[s.kind.Name]
 	named := slices.ContainsFunc(s.peers, func(p *source) bool { return p.kind.Name == s.kind.Name && p.form == form })
-	if s.form != "" || named {
+	if s.form != "" || named || s.kind.targeted {
 		return ""
 	}
 	return form

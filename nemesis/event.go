@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes"
 )
 
-// An Event is something that a real server does, and that a fault can wait for.
+// An Event is something that a program does, and that a fault can wait for.
 // Exactly one of Log, Fsync, Rename and Call is set.
 type Event struct {
 	On     []nodes.ID // the services at which it counts; empty: the fault's targets
@@ -25,7 +25,7 @@ type Event struct {
 	Call   string     // the name of a system call, which only the simulator reports
 	Path   string     // with Call: a glob for its file; "" for any
 
-	rare string // in place of all others: RareStep or RareFile
+	watched string // in place of all others: a wildcard or a name in Target.Steps
 }
 
 // String returns the name with which a Step waits for e: "rename=*.snap".
@@ -59,8 +59,33 @@ type Events interface {
 	Await(e Event, f func(node nodes.ID) (enough bool)) (cancel func(), err error)
 }
 
+// A kernel is a cluster that reports the log lines and system calls of its programs.
+type kernel interface {
+	HasCall(name string) bool
+	// AwaitStep is like Events.Await. It waits for a line that matches log, or else for a call on a file.
+	AwaitStep(on []nodes.ID, log, call, glob string, f func(nodes.ID) bool) (cancel func(), err error)
+}
+
 // eventTypes are the options that describe an event. A step may have such an option as its name: "rename=*.snap".
-var eventTypes = []string{"log", "fsync", "rename", "call", "assertion"}
+var eventTypes = []string{"log", "fsync", "rename", "call", "assertion", "message"}
+
+// plainEvents are the names of events that need no pattern.
+var plainEvents = []string{"fsync", "rename", RareFile, rareEvent}
+
+// describesEvent reports whether the name of a step has the form TYPE=PATTERN.
+func describesEvent(name string) bool {
+	kind, _, found := strings.Cut(name, "=")
+	return found && slices.Contains(eventTypes, kind)
+}
+
+// awaitsEvent reports whether f waits for an [Event]. The protocol steps of a lab take precedence.
+func (g Ground) awaitsEvent(f Fault) bool {
+	if f.Step == nil || slices.Contains(g.Steps, f.Step.Name) {
+		return false
+	}
+	name := f.Step.Name
+	return g.Services != nil || name == "" || describesEvent(name) || slices.Contains(plainEvents, name)
+}
 
 var eventOptions = []Option{
 	{"at", "the name of an event", func(f *Fault, text string) bool { f.step().Name = text; return text != "" }},
@@ -69,6 +94,7 @@ var eventOptions = []Option{
 	eventOption("rename", "a file name or a glob"),
 	eventOption("call", "the name of a system call, or NAME:GLOB"),
 	eventOption("assertion", "a part of the message of a Sometimes or Reachable assertion"),
+	eventOption("message", "the type of a message between nodes"),
 	{"nth", "a number, 1 or more", func(f *Fault, text string) (ok bool) {
 		f.step().Nth, ok = number(text, 1, 1<<30)
 		return ok
@@ -89,7 +115,7 @@ func (f *Fault) step() *Step {
 
 // event returns the [Event] that a Step.Name, such as "rename=*.snap", refers to.
 func (g Ground) event(name string) (e Event, err error) {
-	if e, named := g.Services.Events[name]; named {
+	if e, named := g.services().Events[name]; named {
 		return e, nil
 	}
 	kind, pattern, _ := strings.Cut(name, "=")
@@ -106,12 +132,17 @@ func (g Ground) event(name string) (e Event, err error) {
 	case kind == "call" && pattern != "":
 		e.Call, e.Path, _ = strings.Cut(pattern, ":")
 		pattern = e.Path
-	case (name == RareStep || name == RareFile) && g.Simulated():
-		e.rare = name
+	case kind == "message" && pattern != "":
+		if !g.Stdio {
+			return e, errors.New("message= needs nodes from --bin; for a built-in design, write at=TYPE")
+		}
+		return Event{watched: name}, nil
+	case (name == RareStep || name == RareFile || name == rareEvent) && (g.Simulated() || g.Services == nil):
+		e.watched = name
 	case name == "":
 		return e, errors.New("no event is named: add at=EVENT, log=REGEX, fsync=GLOB or rename=GLOB")
 	default:
-		known := append(slices.Sorted(maps.Keys(g.Services.Events)), "fsync", "rename")
+		known := append(slices.Sorted(maps.Keys(g.services().Events)), "fsync", "rename")
 		if g.Simulated() {
 			known = append(known, RareStep, RareFile)
 		}
@@ -133,7 +164,7 @@ func (g Ground) awaited(f Fault) (Event, error) {
 	case s.Nth < 0 || s.After < 0 || s.Within < 0:
 		return e, errors.New(`"nth", "after" and "within" of a step may not be negative`)
 	case s.On != "" || s.Disk != "" || s.Pick != 0:
-		return e, errors.New(`"on", "disk" and "pick" of a step are only for built-in designs`)
+		return e, errors.New(`"on", "disk" and "pick" of a step are only for built-in designs, and not for events`)
 	case len(e.On) == 0 && len(f.Nodes) > 0 && f.Kind != Custom:
 		e.On = f.Nodes
 	case len(e.On) == 0:
@@ -148,17 +179,27 @@ func (g Ground) awaited(f Fault) (Event, error) {
 
 // eventRefused returns why the cluster cannot observe the event that f waits for, or "" if it can.
 func (g Ground) eventRefused(cluster any, f Fault) string {
-	c, able := cluster.(Events)
-	e, err := g.awaited(f)
-	switch {
+	c, reports := cluster.(Events)
+	k, simulated := cluster.(kernel)
+	watched := has[Watched](cluster)
+	switch e, err := g.awaited(f); {
 	case err != nil:
 		return err.Error()
-	case e.rare != "" && has[Watched](cluster):
+	case e.watched != "":
+		if watched && (simulated || reports || g.Stdio && e.watched != RareFile) {
+			return ""
+		}
+	case reports:
+		return c.CannotAwait(e)
+	case simulated && e.Call != "" && !k.HasCall(e.Call):
+		return fmt.Sprintf("Linux has no system call %q: use a name such as unlink or connect", e.Call)
+	case simulated, watched && e.Fsync == "*":
 		return ""
-	case !able || e.rare != "":
-		return "this runtime cannot observe log lines, fsyncs or renames"
 	}
-	return c.CannotAwait(e)
+	if watched {
+		return "these nodes report no log lines, file names or system calls: use at=fsync, or a program from lab build"
+	}
+	return "this runtime cannot observe the event: use the simulator, or a compose file"
 }
 
 // eventGap is the minimum time between the end of an event-triggered fault and the moment at which the next such fault
@@ -195,7 +236,7 @@ func (p *Player) awaitEvent(ctx context.Context, a *activeFault, start time.Dura
 		return
 	}
 	e, _ := g.awaited(f)
-	onlyTargets := f.Role != "" && f.Kind != Custom && len(g.Services.Events[f.Step.Name].On) == 0
+	onlyTargets := f.Role != "" && f.Kind != Custom && len(g.services().Events[f.Step.Name].On) == 0
 	seen := 0
 	cancel, err := p.listen(e, start, func(name string, id nodes.ID) bool {
 		if ids, _ := p.t.aim(f); onlyTargets && !slices.Contains(ids, id) {
@@ -234,17 +275,27 @@ const learning = 500 * time.Millisecond
 // found. Only the first occurrence of each name counts, so that a fault that waits for that name explicitly is injected
 // at the same moment.
 func (p *Player) listen(e Event, start time.Duration, found func(name string, id nodes.ID) bool) (func(), error) {
-	if e.rare == "" {
-		return p.t.Cluster.(Events).Await(e, func(id nodes.ID) bool { return found("", id) })
+	foundAt := func(id nodes.ID) bool { return found("", id) }
+	if c, ok := p.t.Cluster.(Events); ok && e.watched == "" {
+		return c.Await(e, foundAt)
+	}
+	if k, ok := p.t.Cluster.(kernel); ok && e.watched == "" {
+		kind, _, _ := strings.Cut(e.String(), "=")
+		return k.AwaitStep(e.On, e.Log, cmp.Or(e.Call, kind), e.Fsync+e.Rename+e.Path, foundAt)
 	}
 	if p.t.Steps == nil {
-		return nil, errors.New("rare steps are known only to faults of the schedule")
+		return nil, errors.New("this event is known only to faults of the schedule")
 	}
+	step := Step{Name: cmp.Or(e.watched, string(nodes.Syncing))}
 	met, cancelled := map[string]bool{}, false
 	p.t.Steps(func(t Taken) bool {
-		other := !slices.Contains(e.On, t.From) || e.rare == RareFile && strings.HasPrefix(t.Name, logPrefix)
-		if cancelled || other || met[t.Name] {
+		switch {
+		case cancelled || !slices.Contains(e.On, t.From) || met[t.Name]:
 			return cancelled
+		case !step.Explores():
+			return t.Name == step.Name && foundAt(t.From)
+		case !describesEvent(t.Name), step.Name == RareFile && !strings.HasPrefix(t.Name, "call="):
+			return false
 		}
 		met[t.Name] = true
 		return t.Rare && p.t.Now() >= start+learning && found(t.Name, t.From)

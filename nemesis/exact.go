@@ -21,32 +21,26 @@ const (
 // error if they still do not fit.
 func DrawExact(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string, err error) {
 	d := deck{seed: seedOf(r), g: g, cluster: cluster, exact: true}
-	specs, skipped = d.supported(specs)
-	if len(specs) == 0 || over <= 0 {
-		return nil, skipped, nil
-	}
-	if g.Services != nil {
-		s, _, err = d.drawServices(specs, over)
-		return s, skipped, err
-	}
-	if s = d.draw(specs, over); d.honours(s, over) {
-		return s.withoutSources(), skipped, nil
-	}
+	return d.schedule(specs, over)
+}
+
+// packed returns the first of many attempts of [deck.pack] that succeeds, or nil.
+func (d *deck) packed(specs []string, over time.Duration) (s Schedule) {
 	// The fallback seed is the same for all runs. Specs that fit with it are therefore accepted for every seed of a
 	// multi-seed run.
 	for _, seed := range []seed{d.seed, {}} {
-		all := sources(g, seed, specs)
+		all := sources(d.g, seed, specs)
 		for try := range exactTries {
 			if s = d.pack(all, over, try < exactTries/2); s != nil {
-				return s.withoutSources(), skipped, nil
+				return s
 			}
 		}
 	}
-	return nil, skipped, d.noRoom(over)
+	return nil
 }
 
-// optioned reports whether the spec has options.
-func (s *source) optioned() bool { return len(s.kind.set) > 0 }
+// optioned reports whether the spec has options or a target.
+func (s *source) optioned() bool { return len(s.kind.set) > 0 || s.kind.targeted }
 
 // duration returns the value of the spec's option for=, or 0.
 func (s *source) duration() time.Duration { return s.kind.set.apply(Fault{}).For }
@@ -101,7 +95,10 @@ func (d *deck) pack(all []*source, over time.Duration, spaced bool) (s Schedule)
 		if a.from.optioned() == b.from.optioned() {
 			return cmp.Compare(a.from.turn, b.from.turn)
 		}
-		return len(b.from.kind.set) - len(a.from.kind.set)
+		if a.from.optioned() {
+			return -1
+		}
+		return 1
 	})
 	for _, f := range faults {
 		if f.For == 0 {

@@ -50,6 +50,7 @@ func TestEveryOptionOfEveryKindIsKept(t *testing.T) {
 		"disk:delay":           {"30ms", func(f Fault) bool { return *f.Damage == nodes.Damage{Form: nodes.SlowFsync, Delay: 30 * ms} }},
 		"starve:steps":         {"77", func(f Fault) bool { return f.Starvation.Steps == 77 }},
 		"starve:delay":         {"9ms", func(f Fault) bool { return f.Starvation.Delay == 9*ms }},
+		"kill:graceful":        {"true", func(f Fault) bool { return f.Graceful }},
 		"starve:kill":          {"false", func(f Fault) bool { return !f.Starvation.Kill }},
 		"upgrade:bin":          {"/bin/other", func(f Fault) bool { return f.Bin == "/bin/other" }},
 	}

@@ -57,7 +57,7 @@ faults:
 	fmt.Println(plan.Validate(targets, 20*time.Second))
 	// Output:
 	// 2s kill n1 for 3s
-	// fault 2, 8s pause n4 for 4s: there is no node "n4": use one of [n1 n2 n3]
+	// fault 2, 8s pause n4 for 4s: there is no node or role "n4": use one of n1, n2, n3
 }
 
 // Inject one fault and heal it. [nemesis.Play] does this for a whole schedule.

@@ -28,7 +28,7 @@ func KindsOf(word string) (kinds []string) {
 // are exempt from the kind. If any service is exempt, the leader role is removed too, because that service may be the
 // leader.
 func (g Ground) exposed(kind string) Ground {
-	exempt := g.Services.Exempt[kind]
+	exempt := g.services().Exempt[kind]
 	if len(exempt) == 0 {
 		return g
 	}

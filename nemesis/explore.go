@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// This file generates faults that are triggered by rare steps of simulated services, such as an unusual log line or
+// This file generates faults that are triggered by rare steps of simulated programs, such as an unusual log line or
 // file operation.
 
-// Explore draws a schedule for simulated services in which kills, power losses, pauses, partitions and starvations strike
+// Explore draws a schedule for simulated programs in which kills, power losses, pauses, partitions and starvations strike
 // at rare steps. Most rare steps are reactions to a fault, so most of these faults wait during or after an ordinary one.
 // All faults are of the specs, and keep their targets and options. Specs that wait for an event or happen once are left out.
 //
@@ -67,7 +67,7 @@ func (d *deck) stepFaultSources(specs []string) []*source {
 	var waiting []string
 	for _, x := range d.repeatable(specs) {
 		if slices.Contains([]string{kill.Name, powerLoss.Name, pause.Name, partition.Name, starve.Name}, x.kind.Name) {
-			waiting = append(waiting, x.spec+":at="+RareStep)
+			waiting = append(waiting, x.spec+":at="+d.g.anyRare())
 		}
 	}
 	waiting, _ = d.supported(waiting)
@@ -79,8 +79,12 @@ func (d *deck) stepFaultSources(specs []string) []*source {
 func (d *deck) stepFault(r *rand.Rand, x *source) Fault {
 	f := d.slot(x).fault
 	f.For = cmp.Or(f.For, uniform(r, 100*time.Millisecond, 1500*time.Millisecond).Truncate(time.Millisecond))
-	f.Step = &Step{Name: RareStep, Nth: 1 + r.IntN(1<<r.IntN(7)), Within: 2 * time.Second}
-	if r.IntN(2) == 0 { // log lines far outnumber the steps on files
+	scale := 7
+	if d.g.Services == nil { // nodes have far fewer types of step than servers have log lines
+		scale = 3
+	}
+	f.Step = &Step{Name: d.g.anyRare(), Nth: 1 + r.IntN(1<<r.IntN(scale)), Within: 2 * time.Second}
+	if r.IntN(2) == 0 && d.seesFiles() { // log lines far outnumber the steps on files
 		f.Step.Name, f.Step.Nth = RareFile, 1+r.IntN(1<<r.IntN(3))
 	}
 	if r.IntN(3) == 0 {
@@ -89,10 +93,21 @@ func (d *deck) stepFault(r *rand.Rand, x *source) Fault {
 	return f
 }
 
+// anyRare returns the wildcard for all rare events. In a lab, RareStep matches protocol steps instead.
+func (g Ground) anyRare() string {
+	if g.Stdio {
+		return rareEvent
+	}
+	return RareStep
+}
+
+// seesFiles reports whether a fault can wait for RareFile.
+func (d *deck) seesFiles() bool { return d.g.Simulated() || has[kernel](d.cluster) }
+
 // plus returns s with one more fault, or nil if that is not a valid schedule.
 func (s Schedule) plus(g Ground, f Fault, over time.Duration) Schedule {
 	s = append(slices.Clone(s), f)
-	if s.sort(); s.Validate(g, over) != nil {
+	if s.sort(); s.Validate(g, over) != nil || s.overdrawn(g) {
 		return nil
 	}
 	return s

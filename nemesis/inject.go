@@ -41,17 +41,19 @@ func (t Target) aim(f Fault) (ids []nodes.ID, why string) {
 	if len(f.Nodes) > 0 || f.Role == "" {
 		return f.Nodes, ""
 	}
-	switch {
-	case t.Resolve == nil:
-	case t.Ground.Services != nil:
-		aim, _ := t.Ground.target(f.Role) // Validate reports an invalid role
-		// Target.cast picks a follower once the leader is known.
-		aim.leader = aim.leader || f.Kind == Custom
-		ids = aim.resolve(f.generator(), t.Ground, t.Resolve(Leader))
-	default:
-		ids = t.Resolve(f.Role)
+	aim, err := t.Ground.target(f.Role)
+	if f.Kind == Custom { // Target.cast picks a follower once the leader is known
+		aim = target{word: Leader, role: Leader}
+	} else if err != nil { // Target.Ground is optional
+		aim = target{word: f.Role, role: f.Role}
 	}
-	if len(ids) == 0 && (t.Ground.Services != nil || f.Role == Leader) {
+	if t.Resolve != nil && aim.role != "" {
+		ids = t.Resolve(aim.role)
+	}
+	if aim.word != aim.role {
+		ids = aim.resolve(f.generator(), t.Ground, ids)
+	}
+	if len(ids) == 0 && aim.role == Leader {
 		return nil, "no node reported that it was the leader"
 	}
 	if len(ids) == 0 {

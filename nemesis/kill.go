@@ -8,15 +8,16 @@ import (
 )
 
 var kill = Kind{
-	Name:  "kill",
-	Code:  "P1",
-	About: "processes are killed and later restarted; all their writes survive, even unsynced ones",
-	Works: has[Processes],
-	Check: needNodes,
-	Takes: func(Fault) Loss { return Presence },
+	Name:    "kill",
+	Code:    "P1",
+	About:   "processes are killed and later restarted; all their writes survive, even unsynced ones",
+	Works:   has[Processes],
+	Check:   needNodes,
+	Takes:   func(Fault) Loss { return Presence },
+	Options: []Option{switchOption("graceful", func(f *Fault) *bool { return &f.Graceful })},
 	Refuses: func(cluster any, f Fault) string {
 		if f.Graceful && !has[Stops](cluster) {
-			return "a graceful stop needs Go programs in the simulator: leave out graceful"
+			return "a graceful stop needs a compose file of Go programs in the simulator: leave out graceful"
 		}
 		return ""
 	},
@@ -27,9 +28,6 @@ var kill = Kind{
 		return takeDown(ctx, t, f, func(ids []nodes.ID) error { return t.kill(ctx, ids) })
 	},
 }.with(form{"one", one}, form{"minority", minority}, form{"all", allNodes}, form{"region", region}, form{"leader", leader}, form{"role", role}).named(form{"zone", zone})
-
-// optionGraceful is the "graceful" option of kill faults. It applies only to systems defined by a compose file.
-var optionGraceful = switchOption("graceful", func(f *Fault) *bool { return &f.Graceful })
 
 // stop sends the targets of f their stop signals. A target that still runs when f ends is killed, so that it can boot.
 func stop(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {

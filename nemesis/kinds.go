@@ -1,10 +1,8 @@
 package nemesis
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 
 	"faultlab/nodes"
 )
@@ -27,55 +25,6 @@ func Find(name string) (Kind, bool) {
 		return custom(), true
 	}
 	return Kind{}, false
-}
-
-// Parse parses a spec as written on the command line: a kind with an optional form and options, such as "partition",
-// "power-loss:minority" or "slow:region:delay=200ms:for=4s". The form is "" if the spec names none. The Draw of the returned
-// kind applies the options. The error is one sentence that names the accepted values.
-func Parse(spec string) (Kind, string, error) {
-	name, rest, more := strings.Cut(spec, ":")
-	k, ok := Find(name)
-	if !ok || name == Custom {
-		return Kind{}, "", fmt.Errorf("%q is not a fault: use one of %s", name, strings.Join(names(), ", "))
-	}
-	form := ""
-	if more {
-		words := strings.Split(rest, ":")
-		if !strings.Contains(words[0], "=") {
-			form, words = words[0], words[1:]
-			if !slices.Contains(k.Forms, form) && (!k.Open || form == "") {
-				return Kind{}, "", fmt.Errorf("%s has no form %q: use one of %s", name, form, strings.Join(k.accepted(), ", "))
-			}
-		}
-		var err error
-		if k, err = k.withOptions(spec, form, words); err != nil {
-			return Kind{}, "", err
-		}
-	}
-	return k, form, nil
-}
-
-// withOptions returns a copy of k whose Draw function applies the options of a spec. Each element of words has the form
-// "name=value".
-func (k Kind) withOptions(spec, form string, words []string) (Kind, error) {
-	set, err := k.settings(words)
-	if err != nil {
-		return Kind{}, err
-	}
-	if k.implies != nil && form != "" {
-		if implied, only := k.implies(set); only && form != implied {
-			return Kind{}, fmt.Errorf("%s: these options apply only to %s:%s", spec, k.Name, implied)
-		}
-	}
-	return k.optioned(set), nil
-}
-
-// accepted returns the forms of a kind, for an error message.
-func (k Kind) accepted() []string {
-	if k.Open {
-		return []string{"the lab's operations"}
-	}
-	return k.Forms
 }
 
 // refuses returns why the cluster cannot inject f, or "" if it can.
@@ -107,11 +56,11 @@ func (f Fault) Refused(cluster any, g Ground) string {
 		return "there is no such fault"
 	case k.refuses(cluster, f) != "":
 		return k.refuses(cluster, f)
-	case f.Kind == Custom && g.Services != nil && g.customRefused(cluster, f) != "":
+	case f.Kind == Custom && g.customRefused(cluster, f) != "":
 		return g.customRefused(cluster, f)
-	case f.Step != nil && g.Services != nil:
+	case g.awaitsEvent(f) && g.eventRefused(cluster, f) != "":
 		return g.eventRefused(cluster, f)
-	case f.Step != nil && !has[Watched](cluster):
+	case f.Step != nil && !g.awaitsEvent(f) && !has[Watched](cluster):
 		return "this runtime cannot observe protocol steps"
 	case k.Lacks != nil:
 		return k.Lacks(g)

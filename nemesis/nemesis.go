@@ -4,6 +4,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"time"
@@ -64,10 +65,39 @@ type Ground struct {
 
 	Operations []Operation // the admin operations of the lab's system
 	Steps      []string    // the names that a Step may wait for; empty if the system declares none
+	Stdio      bool        // the nodes are programs that exchange messages through standard input and output
 	Beyond     bool        // faults may take more from a group than it tolerates
 
 	Services *Services // nil unless the members are the services of a compose file
 }
+
+// Services describes a system whose members are the services of a compose file. A Ground that has Services differs from
+// other grounds in these ways:
+//
+//   - A spec may name the roles, events and faults that the file defines; see [Ground.Parse].
+//   - Only Ground.Groups are quorums. Without groups, no majority is protected.
+//   - Faults are drawn one after another, and last long enough for real failure detectors.
+type Services struct {
+	Roles    map[string][]nodes.ID // named lists of services
+	Spared   []nodes.ID            // services that no fault targets; Ground.Topology omits them
+	Exempt   map[string][]nodes.ID // by kind, the services that a fault without a target does not hit
+	Faults   map[string][]Action   // user-defined faults, by name
+	Events   map[string]Event      // by name
+	Upgrades map[nodes.ID]string   // by service, the image that the upgrade fault switches to
+
+	Receivers []nodes.ID // the services that receive operations; empty: all
+	Functions []string   // that the client defines
+
+	// Simulated says that the services are Go programs in the simulator. Faults are then short and close together, and
+	// those that only degrade a link or a disk run beside the others.
+	Simulated bool
+}
+
+// Simulated reports whether the members are the services of a compose file, and run in the simulator.
+func (g Ground) Simulated() bool { return g.Services != nil && g.Services.Simulated }
+
+// services returns g.Services, or the zero value if that is nil.
+func (g Ground) services() Services { return *cmp.Or(g.Services, &Services{}) }
 
 // An Operation is an admin operation of a system. Faults of the kinds "ops" and "membership" request such operations.
 type Operation struct {

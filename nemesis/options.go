@@ -191,8 +191,11 @@ func (s settings) apply(f Fault) Fault {
 // "hard" comes first, so that it scales random values only. "jitter" comes last, because "delay" and "spread" remove
 // the random jitter.
 func (k Kind) settings(words []string) (settings, error) {
+	if len(words) == 0 {
+		return nil, nil
+	}
 	var set settings
-	all := slices.Concat(k.Options, common)
+	all := slices.Concat(k.Options, common, eventOptions)
 	var known []string
 	for _, o := range all {
 		known = append(known, o.Name)

@@ -179,15 +179,13 @@ func ReadPlan(r io.Reader) (Schedule, error) {
 }
 
 // Linked returns a copy of s in which each fault that names no links gets the links implied by its form and its nodes
-// or role. Step names are normalized to their spelling in g. For a system defined by a compose file, Linked expands
-// roles and user-defined faults, and leaves step names unchanged.
+// or role. Step names are normalized to their spelling in g. Targets and user-defined faults are expanded.
 func (s Schedule) Linked(g Ground) Schedule {
 	s = slices.Clone(s)
 	for i, f := range s {
-		if g.Services != nil {
-			f = g.expanded(f)
-			s[i] = f
-		} else {
+		f = g.expanded(f)
+		s[i] = f
+		if !g.awaitsEvent(f) {
 			s[i].Step = f.Step.known(g)
 		}
 		if len(f.Links) == 0 {
@@ -209,18 +207,6 @@ func (s Schedule) Unlinked(g Ground) Schedule {
 		}
 	}
 	return s
-}
-
-// impliedLinks returns the links that the form and targets of f select, or nil if its kind does not act on links.
-func (f Fault) impliedLinks(g Ground) []nodes.Link {
-	switch k, _ := Find(f.Kind); {
-	case k.Links == nil:
-		return nil
-	case g.Services != nil:
-		return g.serviceLinks(k, f)
-	default:
-		return k.Links(g, f)
-	}
 }
 
 // Validate returns an error if s is invalid for the targets in g, or for a fault phase whose length is the parameter
@@ -271,7 +257,7 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 	if err := f.checkLimits(); err != nil {
 		return err
 	}
-	if err := f.checkNames(g); err != nil {
+	if err := g.check(f); err != nil {
 		return err
 	}
 	if q := f.Quality; q != nil {
@@ -290,11 +276,6 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 			return fmt.Errorf("there is no spread %q: use one of %v, or none", q.Spread, nodes.Spreads)
 		}
 	}
-	if f.Step != nil && g.Services == nil {
-		if err := f.validateStep(g); err != nil {
-			return err
-		}
-	}
 	if f.targetFromStep() {
 		var why string
 		if f, why = f.withExampleTargets(g); why != "" {
@@ -307,27 +288,4 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 		}
 	}
 	return k.Check(f)
-}
-
-// checkNames returns an error if f names a role or a node that does not exist in g.
-func (f Fault) checkNames(g Ground) error {
-	if g.Services != nil {
-		return g.check(f)
-	}
-	if f.Image != "" {
-		return errors.New(`"image" is only for the services of a compose file: use "bin"`)
-	}
-	if roles := slices.Concat(g.Roles, g.Moments); f.Role != "" && !slices.Contains(roles, f.Role) {
-		return fmt.Errorf("there is no role %q: use one of [%s]", f.Role, strings.Join(roles, ", "))
-	}
-	ids := slices.Clone(f.Nodes)
-	for _, l := range f.Links {
-		ids = append(ids, l.From, l.To)
-	}
-	for _, id := range ids {
-		if _, ok := g.Topology.Member(id); !ok && (id != nodes.Clients || slices.Contains(f.Nodes, id)) {
-			return fmt.Errorf("there is no node %q: use one of [%s]", id, join(g.Topology.IDs()))
-		}
-	}
-	return nil
 }

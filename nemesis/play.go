@@ -47,7 +47,7 @@ func Play(ctx context.Context, t Target, s Schedule, start time.Duration, done f
 	for i, f := range s {
 		a := p.add(i, f, start)
 		t.After(max(0, start+f.At-t.Now()), func() {
-			if f.Step != nil && t.Ground.Services != nil {
+			if t.Ground.awaitsEvent(f) {
 				p.awaitEvent(ctx, a, start)
 				return
 			}

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/nodes"
@@ -14,6 +15,9 @@ import (
 func fits(g Ground, a, b Fault) bool {
 	if g.Beyond {
 		return true
+	}
+	if g.Services == nil && strings.Contains(a.Role+b.Role, "+") { // stranded counts a role as one node
+		return false
 	}
 	if g.Simulated() {
 		a, b = a.asOutage(), b.asOutage()

@@ -12,7 +12,7 @@ import (
 
 // This file builds schedules from scenarios. scenario_list.go has the scenarios.
 
-// Scenarios generates a schedule for simulated services from combinations of faults that independent choices seldom produce,
+// Scenarios generates a schedule from combinations of faults that independent choices seldom produce,
 // such as a crash during recovery, or a quorum that moves to nodes that are behind. Each run uses a random subset of the
 // scenarios, so that it repeats them.
 //
@@ -77,7 +77,7 @@ func (d *deck) thinned(specs []string) []string {
 
 // open reports whether the spec of x lets a scenario choose the target and the duration of its faults.
 func (g Ground) open(x *source) bool {
-	if x.kind.targeted || x.kind.set.has(nameFor) || len(g.Services.Exempt[x.kind.Name]) > 0 {
+	if x.kind.targeted || x.kind.set.has(nameFor) || len(g.services().Exempt[x.kind.Name]) > 0 {
 		return false
 	}
 	if x.kind.Name == disk.Name {
@@ -142,7 +142,8 @@ func (b *builder) add(f Fault) bool {
 			together = append(together, e.asOutage())
 		}
 	}
-	if !b.g.Beyond && !tolerable(b.g, together...) {
+	exempt := b.g.Beyond || b.g.Services == nil && f.losslessOutage() // as in the lab's other schedules
+	if !exempt && !tolerable(b.g, together...) {
 		return false
 	}
 	more := b.s.plus(b.g, f, b.over)

@@ -103,6 +103,10 @@ func (b *builder) laggard(at time.Duration) {
 		if b.r.IntN(2) == 0 {
 			crash.Step.After = b.duration(time.Millisecond, 200*time.Millisecond)
 		}
+		if !b.seesFiles() {
+			crash.Step = nil
+			crash.At += b.short()
+		}
 		b.add(crash)
 	}
 }

@@ -43,8 +43,8 @@ func (d *deck) mild(spec string) bool {
 func (d *deck) withMild(s Schedule, specs []string, over time.Duration) Schedule {
 	if mild := only(specs, d.mild); len(mild) > 0 {
 		own := deck{seed: d.seed, g: d.g, cluster: d.cluster}
-		beside, _, _ := own.drawServices(mild, over) // only an exact deck has an error
-		s = append(s, beside...)
+		beside, _, _ := own.drawSourced(mild, over) // only an exact deck has an error
+		s = append(s, beside.withoutSources()...)
 		s.sort()
 	}
 	return s

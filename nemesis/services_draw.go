@@ -12,7 +12,8 @@ import (
 	"faultlab/nodes"
 )
 
-// This file generates the fault schedule for a system defined by a compose file; see [Services].
+// This file generates the fault schedule for a system defined by a compose file (see [Services]), and the faults
+// with a trigger for any system.
 
 const (
 	// detection is the shortest default duration of a fault that should cause a failover. It exceeds the usual timeouts of
@@ -32,30 +33,22 @@ type slot struct {
 	gap, leastGap time.Duration
 }
 
-// drawServices draws faults one after another. Every source has its turn before any has a second turn, and faults that
+// drawSourced draws faults one after another. Every source has its turn before any has a second turn, and faults that
 // happen once come last. Faults that wait for an event are drawn beside the others, which may cause the event.
 //
 // If d.exact is true, every spec gets a fault, or the error says how much time they need. Otherwise the first spec
 // starts the schedule, and skipped names the one-time faults that have no room.
-func (d *deck) drawServices(specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
-	s, skipped, err = d.drawSourced(specs, over)
-	return s.withoutSources(), skipped, err
-}
-
-// drawSourced is like [deck.drawServices], but each fault keeps its reference to the [source] that generated it.
 func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skipped []string, err error) {
 	if some := only(specs, d.administrative); 0 < len(some) && len(some) < len(specs) {
 		return d.drawAdministered(only(specs, func(spec string) bool { return !d.administrative(spec) }), some, over)
 	}
-	if mild := only(specs, d.mild); d.g.Services.Simulated && 0 < len(mild) && len(mild) < len(specs) {
+	if mild := only(specs, d.mild); d.g.Simulated() && 0 < len(mild) && len(mild) < len(specs) {
 		return d.drawSideBySide(only(specs, func(spec string) bool { return !d.mild(spec) }), mild, over)
 	}
 	var first, last []slot
-	var waiting []*source
 	for _, x := range sources(d.g, d.seed, specs) {
 		switch sample := x.kind.Draw(d.seed.stream("trial"), d.g, x.form); {
 		case sample.Step != nil:
-			waiting = append(waiting, x)
 		case d.g.once(sample):
 			last = append(last, d.slot(x))
 		default:
@@ -96,8 +89,13 @@ func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skip
 			misses++
 		}
 	}
-	s = layOut(slices.Concat(first, last), start, room)
-	for _, x := range waiting {
+	s, unfit, err := d.withTriggered(layOut(slices.Concat(first, last), start, room), specs, over)
+	return s, append(skipped, unfit...), err
+}
+
+// withTriggered returns s with the faults of those specs that have a trigger.
+func (d *deck) withTriggered(s Schedule, specs []string, over time.Duration) (_ Schedule, skipped []string, err error) {
+	for _, x := range sources(d.g, d.seed, only(specs, d.waits)) {
 		more := d.withWaiting(s, x, over)
 		if len(more) == len(s) {
 			why := x.spec + ": the schedule has no room beside the other faults; raise --time, or run it alone"
@@ -171,7 +169,8 @@ func (d *deck) withWaiting(s Schedule, x *source, over time.Duration) Schedule {
 		if more == nil {
 			return s
 		}
-		if s, at = more, at+f.For+next.gap; d.g.once(f) {
+		s, at = more, at+f.For+next.gap
+		if d.g.once(f) || !d.g.awaitsEvent(f) { // faults that wait for one protocol step would all strike at once
 			return s
 		}
 	}
@@ -186,10 +185,12 @@ func (d *deck) slot(x *source) slot {
 	f.from = x
 	s := slot{fault: f, lasts: d.g.usualDuration(x.faults, f), least: shortestHarm, leastGap: shortestGap}
 	s.gap = uniform(x.faults, 3500*time.Millisecond, 5500*time.Millisecond).Truncate(time.Millisecond)
-	if d.g.Services.Simulated && (f.Kind != Custom || d.g.Administrative(f)) && f.Kind != upgrade.Name {
+	dense := d.g.Services == nil || d.g.Simulated()
+	if dense && (f.Kind != Custom || d.g.Administrative(f)) && f.Kind != upgrade.Name {
 		s.lasts, s.gap = denseTimes(x.faults, f)
+		s.lasts = max(s.lasts, d.g.takes(f))
 	}
-	if actions := d.g.Services.Faults[f.Form]; f.Kind == Custom {
+	if actions := d.g.services().Faults[f.Form]; f.Kind == Custom {
 		s.lasts, s.least = usualLength(actions, s.lasts), usualLength(actions, shortestHarm)
 	}
 	if f.For > 0 {
@@ -290,5 +291,5 @@ func linksRefused(cluster any, f Fault) string {
 // once reports whether a run may have at most one fault like f.
 func (g Ground) once(f Fault) bool {
 	oneTime := func(a Action) bool { return a.Once || a.Permanent }
-	return f.Kind == upgrade.Name || f.Kind == Custom && slices.ContainsFunc(g.Services.Faults[f.Form], oneTime)
+	return f.Kind == upgrade.Name || f.Kind == Custom && slices.ContainsFunc(g.services().Faults[f.Form], oneTime)
 }

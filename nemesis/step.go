@@ -30,15 +30,16 @@ const (
 	AnyStep     = "any"          // steps of any type
 	RareStep    = "rare"         // steps of a type that has not occurred for Rarely
 	RareMessage = "rare-message" // rare messages from one node to another
-	RareFile    = "rare-file"    // rare file operations of a simulated service
+	RareFile    = "rare-file"    // rare file operations of a Go program in the simulator
+	rareEvent   = "rare-event"   // rare log lines, file operations and messages of a simulated program
 )
 
-// wildcardSteps returns the names that match many types of step, except RareFile.
+// wildcardSteps returns the names that match many types of protocol step.
 func wildcardSteps() []string { return []string{AnyStep, RareStep, RareMessage} }
 
 // Explores reports whether s matches many types of step rather than a single named one.
 func (s *Step) Explores() bool {
-	return s != nil && (s.Name == RareFile || slices.Contains(wildcardSteps(), s.Name))
+	return s != nil && (s.Name == RareFile || s.Name == rareEvent || slices.Contains(wildcardSteps(), s.Name))
 }
 
 // Rarely is how long a type of step must not have occurred for its next occurrence to count as rare.
@@ -173,10 +174,15 @@ func (s *Step) known(g Ground) *Step {
 
 // validateStep returns an error if the step of a hand-written fault is invalid.
 func (f Fault) validateStep(g Ground) error {
+	if g.awaitsEvent(f) {
+		_, err := g.awaited(f)
+		return err
+	}
 	s := f.Step
 	names := append(wildcardSteps(), g.Steps...)
 	switch {
 	case !slices.Contains(names, s.Name):
+		names = append(names, plainEvents...)
 		return fmt.Errorf("there is no step %q: use one of %s", s.Name, strings.Join(names, ", "))
 	case s.Nth < 0 || s.After < 0 || s.Within < 0 || s.Pick < 0:
 		return errors.New(`"nth", "after", "within" and "pick" of a step may not be negative`)
@@ -198,7 +204,7 @@ func (f Fault) validateStep(g Ground) error {
 func (f Fault) withExampleTargets(g Ground) (aimed Fault, why string) {
 	why = "there is nobody to hit"
 	links := mesh(g)
-	if ids := g.Topology.IDs(); g.Services != nil && len(ids) > 0 { // an event has one side
+	if ids := g.Topology.IDs(); g.awaitsEvent(f) && len(ids) > 0 { // an event has one side
 		links = []nodes.Link{{From: ids[0], To: ids[0]}}
 	}
 	for _, l := range links {
@@ -329,7 +335,7 @@ func (f Fault) counts(t Taken, met map[string]bool) bool {
 		return true
 	}
 	between := t.From != t.To && t.From != nodes.Clients && t.To != nodes.Clients
-	if met[t.Name] || !between && f.targetFromStep() && (f.side() == Between || f.side() == Others) {
+	if met[t.Name] || describesEvent(t.Name) || !between && f.targetFromStep() && (f.side() == Between || f.side() == Others) {
 		return false
 	}
 	return f.Step.Name == AnyStep || t.Rare && (f.Step.Name == RareStep || f.Step.Name == RareMessage && between)

@@ -41,11 +41,11 @@ func (d *drill) vary(s Schedule) Schedule {
 // keepsOptions reports whether s has a fault for each spec in d.exact that sets options, and whether s is still valid
 // with these options.
 func (d *drill) keepsOptions(s Schedule) bool {
-	optioned := only(d.exact, (*source).optioned)
+	optioned := only(d.exact, func(x *source) bool { return len(x.kind.set) > 0 })
 	if slices.ContainsFunc(optioned, func(x *source) bool { return !slices.ContainsFunc(s, x.describes) }) {
 		return false
 	}
-	return len(optioned) == 0 && d.g.Services == nil || s.Validate(d.g, d.over) == nil
+	return len(optioned) == 0 && d.g.Services == nil && !slices.ContainsFunc(s, d.g.awaitsEvent) || s.Validate(d.g, d.over) == nil
 }
 
 // place returns the index of a random fault for which keep returns true, or -1 if there is none.
@@ -133,6 +133,9 @@ func (d *drill) further(s Schedule) Schedule {
 	for _, f := range act {
 		f.At += at
 		if i := slices.IndexFunc(d.exact, func(x *source) bool { return x.names(f) }); i >= 0 {
+			if d.exact[i].kind.targeted {
+				continue
+			}
 			f = d.exact[i].kind.set.apply(f)
 		}
 		if more := d.fitted(next, f); more != nil {

@@ -20,33 +20,30 @@ import (
 // cannot tell whether this machine can inject the faults.
 func (s *System) Faults(specs []string) ([]string, error) {
 	g := s.about.ground()
-	if len(specs) == 0 {
-		return nil, errors.New("--nemesis is empty; to run without faults, use --nemesis none")
-	}
 	words := make([]string, len(specs))
 	for i, spec := range specs {
 		words[i] = strings.TrimSpace(spec)
-		name, _, hasOptions := strings.Cut(words[i], ":")
-		switch whole := slices.Contains([]string{"all", "swarm", "steps", "none"}, name); {
-		case name == "steps" && !s.Simulated():
-			return nil, errors.New("--nemesis steps needs the simulator; " +
-				"on containers, let a fault wait for an event, as in power-loss:at=rename")
-		case whole && len(specs) > 1:
-			return nil, fmt.Errorf("--nemesis %s: %s cannot be combined with other faults", strings.Join(specs, ","), name)
-		case whole && hasOptions:
-			return nil, fmt.Errorf("--nemesis %s: %s takes no options; name the faults, as in kill:for=8s", spec, name)
-		case whole && name != "none" && !s.options.Manual:
-			if err := s.checkListed(g, s.about.defaultFaults()); err != nil {
-				return nil, err
-			}
-		case !whole:
-			k, form, err := g.Parse(words[i])
-			if err != nil {
-				return nil, fmt.Errorf("--nemesis: %w", err)
-			}
-			if image := k.Draw(rand.New(&rand.PCG{}), g, form).Image; image != "" {
-				s.upgrades = append(s.upgrades, image)
-			}
+		if name, _, _ := strings.Cut(words[i], ":"); name == "scenarios" && g.Services.Faults[name] != nil {
+			words[i] = nemesis.Custom + ":" + words[i] // the file's own fault takes precedence over the preset
+		}
+	}
+	preset, specs, err := nemesis.SplitPreset(words)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("--nemesis: %w", err)
+	case preset == "steps" && !s.Simulated():
+		return nil, errors.New("--nemesis steps needs the simulator; " +
+			"on containers, let a fault wait for an event, as in power-loss:at=rename")
+	case len(specs) == 0 && preset != "none" && !s.options.Manual:
+		return words, s.checkListed(g, s.about.defaultFaults())
+	}
+	for _, spec := range specs {
+		k, form, err := g.Parse(spec)
+		if err != nil {
+			return nil, fmt.Errorf("--nemesis: %w", err)
+		}
+		if image := k.Draw(rand.New(&rand.PCG{}), g, form).Image; image != "" {
+			s.upgrades = append(s.upgrades, image)
 		}
 	}
 	return words, nil

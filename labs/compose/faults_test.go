@@ -25,7 +25,6 @@ var _ interface {
 
 var _ interface {
 	nemesis.Limited
-	nemesis.Events
 	nemesis.Watched
 	nemesis.Starves
 	nemesis.Stops

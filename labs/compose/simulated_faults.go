@@ -2,9 +2,7 @@ package compose
 
 import (
 	"context"
-	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +10,6 @@ import (
 
 	"faultlab/nemesis"
 	"faultlab/nodes"
-	"faultlab/nodes/cluster/gosim"
 )
 
 // This file has the fault-injection methods that a simulated system provides beyond those of gosim.Cluster.
@@ -69,38 +66,5 @@ func signalNumber(name string) int {
 	return 1 + slices.Index(strings.Fields(names), strings.TrimPrefix(strings.ToUpper(name), "SIG"))
 }
 
-// CannotAwait returns why the cluster cannot observe an event, or "" if it can.
-func (c *simulated) CannotAwait(e nemesis.Event) string {
-	if e.Log+e.Fsync+e.Rename == "" && !gosim.IsCall(e.Call) {
-		return fmt.Sprintf("Linux has no system call %q: use a name such as unlink or connect", e.Call)
-	}
-	return ""
-}
-
-// Await calls the "found" callback each time the event e happens; see nemesis.Events.
-func (c *simulated) Await(e nemesis.Event, found func(nodes.ID) bool) (cancel func(), err error) {
-	t := gosim.Trigger{On: e.On, Call: e.Call, Path: e.Path}
-	switch {
-	case e.Log != "":
-		if t.Log, err = regexp.Compile(e.Log); err != nil {
-			return nil, err
-		}
-	case e.Fsync != "":
-		t.Call, t.Path = gosim.Fsync, e.Fsync
-	case e.Rename != "":
-		t.Call, t.Path = gosim.Rename, e.Rename
-	}
-	return c.Cluster.Await(t, found)
-}
-
-// Watch calls f for the actions of the services that may be rare; see nemesis.Watched. Each action is reported under
-// the name that a fault can use as its trigger.
-func (c *simulated) Watch(f func(from, to nodes.ID, what any)) {
-	if f == nil {
-		c.WatchKinds(nil)
-		return
-	}
-	c.WatchKinds(func(id nodes.ID, k gosim.StepKind) {
-		f(id, id, nemesis.Event{Log: k.Log, Call: k.Call, Path: k.Path}.String())
-	})
-}
+// Watch calls f for the actions of the services that may be rare; see nemesis.Watched.
+func (c *simulated) Watch(f func(from, to nodes.ID, what any)) { c.WatchEvents(f) }

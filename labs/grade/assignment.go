@@ -593,16 +593,11 @@ func (t *Task) fits(lab labs.Lab) error {
 	if t.Needs != "" && !slices.Contains(known, t.Needs) {
 		return fmt.Errorf("needs: lab %s has no guarantee %s (it has %s)", lab.Name, t.Needs, strings.Join(known, ", "))
 	}
-	for _, spec := range t.Nemesis {
-		if slices.Contains([]string{"all", "swarm", "steps", "none"}, spec) {
-			if len(t.Nemesis) > 1 {
-				return fmt.Errorf("nemesis: %s cannot be combined with other faults", spec)
-			}
-			continue
-		}
-		if _, _, err := nemesis.Parse(spec); err != nil {
-			return fmt.Errorf("nemesis: %w", err)
-		}
+	if len(t.Nemesis) == 0 { // the task has a plan
+		return nil
+	}
+	if err := lab.CheckFaults(topology, labs.Options{Nemesis: t.Nemesis, Program: []string{"submission"}}); err != nil {
+		return fmt.Errorf("nemesis: %w", err)
 	}
 	return nil
 }

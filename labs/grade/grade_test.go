@@ -262,7 +262,7 @@ hunt: {bugs: {read-local-no-quorum: 3, reformat-rejoins-as-voter: 2}, longest: 1
 	}{
 		{plan, 3, ""},
 		{append(plan, plan...), 0, "the plan has 2 faults, but the limit is 1"},
-		{nemesis.Schedule{{Kind: "partition", For: time.Second, Nodes: []nodes.ID{"x9"}}}, 0, `the plan cannot be run: fault 1, 0s partition x9 for 1s: there is no node "x9"`},
+		{nemesis.Schedule{{Kind: "partition", For: time.Second, Nodes: []nodes.ID{"x9"}}}, 0, `the plan cannot be run: fault 1, 0s partition x9 for 1s: there is no node or role "x9"`},
 		{nemesis.Schedule{{Kind: "upgrade", Form: "rolling", For: time.Second, Bin: "/bin/sh"}}, 0, "the plan names a program"},
 	} {
 		grade, err := g.Catch(context.Background(), p, tc.plan, nil)

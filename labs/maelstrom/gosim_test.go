@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -48,6 +49,14 @@ func TestGoNodesFromLabBuildRunOnTheSimulator(t *testing.T) {
 
 	if r := run(EchoLab(), 1, []string{"starve"}); r.Verdict != history.Pass || len(r.Schedule) == 0 {
 		t.Errorf("with %d starvations: %s: %s", len(r.Schedule), r.Verdict, r.Reason)
+	}
+
+	for _, faults := range []string{"kill:n0:call=write", "power-loss:at=fsync", "steps,kill", "scenarios,kill,partition"} {
+		r := run(LinKV(), 1, strings.Split(faults, ","))
+		hit := func(w history.Window) bool { return w.Took && (w.Step != "" || strings.HasPrefix(faults, "scenarios")) }
+		if r.Verdict != history.Pass || !slices.ContainsFunc(r.History.Windows, hit) {
+			t.Errorf("%s: %s: %s: %v", faults, r.Verdict, r.Reason, r.History.Windows)
+		}
 	}
 
 	power := []string{"power-loss:all"}

@@ -56,25 +56,24 @@ func (l allowList) nemesis(value string) (string, error) {
 	return strings.TrimSuffix(text.String(), "\n"), err
 }
 
-// spec checks one fault of --nemesis by applying each of its options to an empty fault.
+// spec checks one fault of --nemesis by applying each of its options to an empty fault. It leaves the form and the target
+// to "lab run".
 func (l allowList) spec(spec string) error {
-	if !strings.Contains(spec, "=") {
-		return nil // no options
-	}
-	kind, _, err := nemesis.Parse(spec)
-	if err != nil {
-		return err
-	}
-	options := slices.Concat(kind.Options, nemesis.Common())
-	for word := range strings.SplitSeq(spec, ":") {
-		name, value, isOption := strings.Cut(word, "=")
-		if !isOption {
+	words := strings.Split(spec, ":")
+	for _, word := range words {
+		if !strings.Contains(word, "=") {
 			continue
 		}
+		kind, _, err := nemesis.Parse(words[0] + ":" + word)
+		if err != nil {
+			return err
+		}
 		var f nemesis.Fault
-		i := slices.IndexFunc(options, func(o nemesis.Option) bool { return o.Name == name })
-		if i < 0 || !options[i].Set(&f, value) {
-			return &forbidden{"option", word}
+		name, value, _ := strings.Cut(strings.TrimSpace(word), "=")
+		for _, o := range kind.Options { // the options that all kinds have name no program
+			if o.Name == name {
+				o.Set(&f, value)
+			}
 		}
 		if err := l.fault(f); err != nil {
 			return err

@@ -80,9 +80,10 @@ func (c *NodeCluster) Boot(ctx context.Context, id nodes.ID) error {
 }
 
 // Watch is like [sim.Cluster.Watch]. It reports a write to a file as nodes.Appended, and the start of an fsync as
-// nodes.Syncing.
+// nodes.Syncing. It includes [Cluster.WatchEvents].
 func (c *NodeCluster) Watch(f func(from, to nodes.ID, what any)) {
 	c.Cluster.Cluster.Watch(f)
+	c.WatchEvents(f)
 	for _, cancel := range c.cancels {
 		cancel()
 	}

@@ -38,6 +38,9 @@ func (n *node) Start(env nodes.Env) {
 	n.log = lines{max: maxLine, take: func(line []byte) {
 		n.talker.Remember(line)
 		n.cluster.log(id, string(line))
+		if !n.process.Ended() { // a kill flushes the log, perhaps from within a watcher
+			n.machine.printed(line)
+		}
 	}}
 	n.talker.Start(env)
 	n.give(nil)

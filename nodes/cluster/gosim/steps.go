@@ -86,6 +86,20 @@ func (c *Cluster) Await(t Trigger, found func(nodes.ID) (enough bool)) (cancel f
 	return func() { c.unwatch(w) }, nil
 }
 
+// HasCall is [IsCall], for package nemesis, which imports no runtime.
+func (*Cluster) HasCall(name string) bool { return IsCall(name) }
+
+// AwaitStep is [Cluster.Await] with the fields of a Trigger, for package nemesis. The call counts only if log is "".
+func (c *Cluster) AwaitStep(on []nodes.ID, log, call, glob string, found func(nodes.ID) bool) (_ func(), err error) {
+	t := Trigger{On: on}
+	if log == "" {
+		t.Call, t.Path = call, glob
+	} else if t.Log, err = regexp.Compile(log); err != nil {
+		return nil, err
+	}
+	return c.Await(t, found)
+}
+
 func (c *Cluster) unwatch(w *watcher) {
 	w.removed = true
 	for _, id := range w.On {

@@ -26,6 +26,21 @@ func (c *Cluster) WatchKinds(f func(nodes.ID, StepKind)) {
 	}
 }
 
+// WatchEvents is like [Cluster.WatchKinds], but reports each kind under the name that a fault can wait for.
+func (c *Cluster) WatchEvents(f func(from, to nodes.ID, name any)) {
+	if f == nil {
+		c.WatchKinds(nil)
+		return
+	}
+	c.WatchKinds(func(id nodes.ID, k StepKind) {
+		if k.Log != "" {
+			f(id, id, "log="+k.Log)
+		} else {
+			f(id, id, "call="+k.Call+":"+k.Path)
+		}
+	})
+}
+
 // callKind returns the kind of a call that creates, replaces or removes stored data.
 func callKind(s kernel.Step) (kind StepKind, notable bool) {
 	switch abi.CallName(s.Number) {

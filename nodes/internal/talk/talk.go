@@ -51,6 +51,12 @@ func (l ProgramLine) Describe() nodes.Description {
 	return wire.RawBody(e.Body).Describe()
 }
 
+// Type returns the type of the line's body, or "" if it has none.
+func (l ProgramLine) Type() string {
+	m, _ := wire.ReadMessage(l.Text) // programs may send each other any body
+	return m.Type
+}
+
 // A world is the state that the nodes of one cluster share.
 type world struct {
 	system nodes.System

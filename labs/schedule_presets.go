@@ -1,0 +1,100 @@
+package labs
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/nemesis"
+)
+
+// This file selects the generator of a schedule for a preset of Options.Nemesis.
+
+// stepped is the preset whose faults start when a node performs a certain action, instead of at a fixed time.
+const stepped = "steps"
+
+// A scheduler is one generator of schedules.
+type scheduler struct {
+	preset string // that selects it; also names its stream of random numbers
+	able   bool   // the subject meets its requirements
+	inAll  bool   // the preset "all" uses it too, for the multiples of oneIn that no earlier scheduler has taken
+	oneIn  uint64
+	draw   func(*rand.Rand, nemesis.Ground, []string, time.Duration, any) (nemesis.Schedule, []string)
+}
+
+// schedulers returns the generators in order of preference. Their shares of "all" are fixed, because assignments and
+// the track record depend on the faults of each seed.
+func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
+	_, watched := cluster.(nemesis.Watched)
+	protocol := watched && lab.System.New != nil && !g.Simulated()
+	drill := func(r *rand.Rand, g nemesis.Ground, specs []string, over time.Duration, c any) (nemesis.Schedule, []string) {
+		return nemesis.Drill(r, g, specs, over, c, o.Seed/2), nil
+	}
+	return []scheduler{
+		{"scenarios", watched || g.Simulated() || g.Stdio, g.Simulated(), 3, nemesis.Scenarios},
+		{stepped, protocol && len(o.Nemesis) == 1, true, 2, drill}, // it would ignore the targets and options of a list
+		{stepped, watched || g.Simulated(), g.Simulated(), 2, nemesis.Explore},
+	}
+}
+
+// presetNeeds says, by preset, why none of its schedulers may be able to run.
+var presetNeeds = map[string]string{
+	"scenarios": "scenarios: their short faults need the simulator, or nodes from --bin",
+	stepped:     "steps: this runtime cannot observe protocol steps",
+}
+
+// presetSchedule generates the faults of a preset. The seeds of "all" that no scheduler takes get timed faults.
+func presetSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
+	preset, over := o.Nemesis[0], lab.faultPhase(o)
+	if preset == "swarm" {
+		lab.Faults = nemesis.Swarm(generator(o.Seed, preset), lab.Faults)
+	}
+	specs, omitted := o.presetFaults(lab.Faults)
+	for _, x := range schedulers(lab, o, g, cluster) {
+		inTurn := preset == "all" && x.inAll && o.Seed%x.oneIn == 0
+		if !x.able || !inTurn && preset != x.preset {
+			continue
+		}
+		s, skipped = x.draw(generator(o.Seed, x.preset), g, specs, over, cluster)
+		switch {
+		case len(o.Nemesis) > 1 && len(skipped) > 0:
+			return nil, nil, &Unsupported{strings.Join(skipped, "; ")}
+		case len(s) == 0 && preset == stepped && g.Simulated():
+			return nil, nil, &Unsupported{stepped + ": no kill, power-loss, pause, partition or starve can be injected; " +
+				"check x-lab.nemesis, x-lab.quorums and --time"}
+		case len(s) > 0 || !inTurn:
+			return s, append(omitted, skipped...), nil
+		}
+	}
+	if why := presetNeeds[preset]; why != "" {
+		return nil, nil, &Unsupported{why}
+	}
+	if _, watched := cluster.(nemesis.Watched); preset == "all" && !watched && !lab.Traits(o).Services {
+		omitted = append(omitted, presetNeeds[stepped])
+	}
+	for _, spec := range specs {
+		if _, _, err := g.Parse(spec); err != nil {
+			return nil, nil, &Invalid{err}
+		}
+	}
+	s, skipped = nemesis.Draw(generator(o.Seed, "nemesis"), g, specs, over, cluster)
+	s, why := supportedFaults(s, cluster)
+	return s, slices.Concat(omitted, skipped, why), nil
+}
+
+// presetFaults returns the specs that a preset picks from: those that follow it, or else those of the lab. On third-party
+// nodes it skips the lab's admin operations, because only the nodes' author knows whether they are supported.
+func (o Options) presetFaults(ofLab []string) (specs, skipped []string) {
+	if len(o.Nemesis) > 1 || o.Nemesis[0] == "none" {
+		return o.Nemesis[1:], nil
+	}
+	for _, spec := range ofLab {
+		if kind, _, _ := strings.Cut(spec, ":"); o.thirdParty() && (kind == "ops" || kind == "membership") {
+			skipped = append(skipped, spec+": third-party nodes get this operation only if --nemesis names it")
+		} else {
+			specs = append(specs, spec)
+		}
+	}
+	return specs, skipped
+}
