@@ -92,6 +92,9 @@ func (e *engine) record(ctx context.Context) (err error) {
 	if e.run.Schedule, e.run.Skipped, err = schedule(lab, o, e.ground, e.cluster); err != nil {
 		return err
 	}
+	if len(e.run.Schedule) == 0 && lab.requestsFaults(o) {
+		e.run.Skipped = append(e.run.Skipped, noFaults)
+	}
 	if lab.PollsLeader {
 		awaitLeader(e.run.Schedule)
 	}

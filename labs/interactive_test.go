@@ -53,7 +53,7 @@ func TestRaceInteractiveRunIsRepeatedByItsPlan(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(refused) != 1 || !strings.Contains(refused[0], `no node "nobody"`) {
+		if len(refused) != 1 || !strings.Contains(refused[0], `no node or role "nobody"`) {
 			t.Errorf("%s: refused were %q", lab.Name, refused)
 		}
 		if got := byHand.Options.Time; got != 6*time.Second {

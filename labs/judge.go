@@ -81,6 +81,9 @@ func (run *Run) Judge(lab Lab) {
 			windows = excused(lab.ground(run.Topology, run.Options), windows, plan)
 		}
 		why := ineffectiveFaults(run.Schedule, windows, plan, run.drawsSteps())
+		if run.missedFaults() {
+			why = append(why, noFaults)
+		}
 		for _, w := range why {
 			say(history.Undetermined, "%s", w)
 		}

@@ -69,6 +69,8 @@ type Options struct {
 	focus *focus // nil unless only one guarantee is judged
 	inSet bool   // the run is one of a set; see Guarantee.Once
 
+	missedFaults bool // the run repeats one that requested faults and got none
+
 	// beforePorcupine is set for a saved run whose results.json has no results of Porcupine, and for its replays. Their
 	// [Results] omit those too, so that the files can be compared.
 	beforePorcupine bool

@@ -43,6 +43,20 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 	return presetSchedule(lab, o, g, cluster)
 }
 
+// noFaults is the entry of Run.Skipped for a run that requested faults and got none. Run folders store this text, so it
+// must not change.
+const noFaults = "none of the requested faults was scheduled: raise --time, or name other faults"
+
+// requestsFaults reports whether a run with an empty schedule fails to test what the user asked for.
+func (lab Lab) requestsFaults(o Options) bool {
+	if o.Plan != nil {
+		return o.missedFaults
+	}
+	return o.Nemesis[0] != "none" && (o.Nemesis[0] != "all" || len(lab.Faults) > 0)
+}
+
+func (run *Run) missedFaults() bool { return slices.Contains(run.Skipped, noFaults) }
+
 // CheckFaults returns an error if o.Nemesis is invalid for the lab on this topology, whatever the runtime.
 func (lab Lab) CheckFaults(t nodes.Topology, o Options) error {
 	return checkFaults(lab.ground(t, o), o.Nemesis)

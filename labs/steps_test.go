@@ -13,14 +13,34 @@ import (
 	"faultlab/nemesis"
 )
 
-func TestPowerLossAtFsyncPrecedesTheFsync(t *testing.T) {
-	for bug, want := range map[string]history.Verdict{"": history.Pass, "ack-before-sync": history.Fail} {
+func TestRunWithoutItsRequestedFaultsIsUnknown(t *testing.T) {
+	o := labs.Options{Seed: 2, Start: simulated, Nemesis: []string{"steps"}, Time: 500 * time.Millisecond}
+	for _, name := range []string{"run", "replay"} {
+		run, err := labs.Do(t.Context(), register.Lab(), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if run.Verdict != history.Undetermined || !strings.Contains(run.Reason, "none of the requested faults") {
+			t.Errorf("%s: %s (%s) with %v", name, run.Verdict, run.Reason, run.Schedule)
+		}
+		o = run.Again()
+		o.Start = simulated
+	}
+	o.Plan, o.Nemesis = nil, []string{"all"}
+	if s, _, err := labs.Plan(register.Lab(), o); len(s) == 0 {
+		t.Errorf("the preset all does not fall back to timed faults: %v", err)
+	}
+}
+
+func TestFaultAtFsyncNeedsAnFsync(t *testing.T) {
+	// With this bug, the register never syncs.
+	for bug, want := range map[string]history.Verdict{"": history.Pass, "ack-before-sync": history.Undetermined} {
 		o := labs.Options{Seed: 1, Start: simulated, Bug: bug, Nemesis: []string{"power-loss:at=fsync"}, Time: time.Minute}
 		run, err := labs.Do(t.Context(), register.Lab(), o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if w := run.History.Windows[0]; run.Verdict != want || w.Step != "fsync at "+strings.Join(w.Down, "") {
+		if w := run.History.Windows[0]; run.Verdict != want || w.Took && w.Step != "fsync at "+strings.Join(w.Down, "") {
 			t.Errorf("bug %q: %s (%s), %+v", bug, run.Verdict, run.Reason, w)
 		}
 	}
