@@ -172,7 +172,7 @@ func (m *grader) repeatCommand(b *grade.Build, o labs.Options, seeds int) string
 	f := runFlags{Spec: runspec.Of(m.lab, o)}
 	f.Bin, f.Args = b.Program[0], b.Program[1:]
 	f.Seeds = seeds
-	if !hasImplementationChecks(m.lab, o) { // the default selects the same
+	if len(o.Check) > 0 && !hasImplementationChecks(m.lab, o) { // the default selects the same
 		f.Check = nil
 	}
 	if len(o.Plan) > 0 {

@@ -204,6 +204,9 @@ func (w *worker) task(ctx context.Context, t campaign.Task) (done campaign.Resul
 	if least == nil {
 		return done, err
 	}
+	if !slices.Contains(least.Signatures(), t.Signature) { // the smaller run belongs to another group
+		least = run
+	}
 	small, err := newRegression(least, lab)
 	if err != nil {
 		return done, err
@@ -213,11 +216,14 @@ func (w *worker) task(ctx context.Context, t campaign.Task) (done campaign.Resul
 	return done, err
 }
 
-// addRepeatCommands gives each kind of failure the command that repeats its first run.
+// addRepeatCommands gives each kind of failure the commands that repeat its first and its cheapest run.
 func (a *app) addRepeatCommands(lab labs.Lab, f runFlags, sum *labs.Sum) {
 	for i := range sum.Kinds {
 		k := &sum.Kinds[i]
 		k.Command = a.repeatCommand(lab, f, k.Seeds[0], k.Vary)
+		if e := k.Cheapest; e != nil {
+			e.Command = a.repeatCommand(lab, f, e.Seed, e.Vary)
+		}
 	}
 }
 

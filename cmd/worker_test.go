@@ -83,6 +83,21 @@ func TestShortCampaignEqualsLocalSet(t *testing.T) {
 	}
 }
 
+func TestCampaignShrinksOnlyNewFailures(t *testing.T) {
+	t.Chdir(t.TempDir())
+	url := startNATS(t)
+	startWorker(t, url)
+	run := "lab run register --nemesis power-loss:all --bug ack-before-sync --time 20s --seeds 7 --workers " + url
+	typeShop(t, Failed, run)
+	g := lastCampaign(t).Groups[0]
+	typeShop(t, Failed, g.Cheapest.Command)
+	put(t, "known/lost.yaml", g.Regression+"open: not fixed yet\n")
+	typeShop(t, Held, run+" --known known")
+	if g := lastCampaign(t).Groups[0]; g.Known == nil || g.Shrunk != "" {
+		t.Errorf("the group is %+v", g)
+	}
+}
+
 func TestWorkerTakesOnlyItsFingerprint(t *testing.T) {
 	shop(t)
 	url := startNATS(t)

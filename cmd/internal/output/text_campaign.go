@@ -36,6 +36,9 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	if n := len(r.Unreached); n > 0 && r.verbose {
 		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(r.Unreached, "; ")))
 	}
+	if r.Coverage != nil {
+		p.Text("code coverage: " + r.Coverage.String())
+	}
 	for _, by := range r.Workers {
 		p.Text(fmt.Sprintf("worker %s completed %s", by.Name, phrase.Count(by.Runs, "run")))
 	}
