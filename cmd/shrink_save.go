@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"time"
 
 	"faultlab/cmd/internal/atomicfile"
@@ -136,8 +135,7 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run, original *
 
 // dateAndVersion returns the date and the version of this build, as free text.
 func dateAndVersion() string {
-	what, _, _ := strings.Cut(versionText(), ", go")
-	return time.Now().UTC().Format(time.DateOnly) + ", " + what
+	return time.Now().UTC().Format(time.DateOnly) + ", " + versionAndCommit()
 }
 
 // relativePath makes a path below the working directory relative, so that it also works in another checkout. It returns

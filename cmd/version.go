@@ -58,8 +58,11 @@ func versionID() string { return strings.TrimSuffix(version+"+"+builtFrom(), "+"
 
 // versionText returns one line with the version, the commit if it is known, the Go release and the platform.
 func versionText() string {
-	of := cmp.Or(builtFrom(), "unknown")
-	return fmt.Sprintf("lab %s, commit %s, %s %s/%s", version, of, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	return fmt.Sprintf("%s, %s %s/%s", versionAndCommit(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+}
+
+func versionAndCommit() string {
+	return fmt.Sprintf("lab %s, commit %s", version, cmp.Or(builtFrom(), "unknown"))
 }
 
 func (a *app) versionCommand() *cobra.Command {
