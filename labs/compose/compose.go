@@ -53,6 +53,7 @@ type System struct {
 	upgrades []string // the images that the words of --nemesis name
 	options  Options  // Progress and Note are not nil, and Clients is positive
 
+	built       builtImages
 	simulation  *simulation // nil unless about.Simulated
 	noted       []string    // see noteOnce
 	fingerprint string
@@ -72,7 +73,7 @@ type description struct {
 	FaultsOnly bool     `json:"faults_only,omitempty"` // there is no client and no workload
 
 	Harness  *harnessSetup `json:"harness,omitempty"`   // nil unless the services bring their own load and checks
-	LinksSDK bool          `json:"links_sdk,omitempty"` // a simulated program has assertions, although the file does not say so
+	LinksSDK bool          `json:"links_sdk,omitempty"` // a Go program has assertions, although the file does not say so
 
 	Simulated bool `json:"simulated,omitempty"` // see Options
 	// Programs has the SHA-256 of each binary of a simulation, by the name of its service or of its field in x-lab.

@@ -62,7 +62,10 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 		o.Note("the simulator runs no test commands, so the services must generate their own load")
 		return h, "", nil
 	}
-	builds := func(name string) bool { return s.file.Project.Services[name].Build != nil }
+	builds := func(name string) bool {
+		service := s.file.Project.Services[name]
+		return service.Build != nil || lacksImage(service)
+	}
 	if o.PlanOnly && slices.ContainsFunc(s.file.Project.ServiceNames(), builds) {
 		o.Note("no image is built, so the plan may target services with test commands; list those in x-lab.spare")
 		return h, "", nil

@@ -51,6 +51,9 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 	if o.Note == nil {
 		s.options.Note = func(string) {}
 	}
+	if err := s.buildImages(ctx); err != nil {
+		return nil, err
+	}
 	harness, hint, err := s.findHarness(ctx)
 	if err != nil {
 		return nil, err
@@ -123,6 +126,7 @@ func (s *System) describe(h *harnessSetup, hint string) error {
 	*d = description{
 		Name: labName(s.file.Project.Name), Files: s.file.Paths, Services: longRunning(s.file.Project), Settings: settings,
 		Command: o.Command, FaultsOnly: o.Manual || len(o.Command) > 0 || h != nil, Harness: h, Simulated: s.file.Simulated,
+		LinksSDK: s.built.linksSDK && settings.Assertions == nil,
 		Flags: flags{
 			Workload: strings.TrimSpace(o.Workload), Timeout: o.Timeout, Profiles: o.Profiles, HostAccess: o.AllowHostAccess,
 		},

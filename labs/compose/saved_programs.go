@@ -21,7 +21,7 @@ func Programs(ctx context.Context, paths []string, o Options) (lines []string, e
 	for _, name := range f.Project.ServiceNames() {
 		s := f.Project.Services[name]
 		source := "the image " + s.Image
-		if program, ok := f.Programs[name]; ok && f.Simulated {
+		if program, ok := f.Programs[name]; ok && (f.Simulated || lacksImage(s)) {
 			source = "the Go program " + program.Package
 		} else if s.Build != nil {
 			source = "an image built from " + s.Build.Context

@@ -164,8 +164,9 @@ func TestTheSimulatorIsTheDefaultOnlyIfDockerCouldRunNoService(t *testing.T) {
 			t.Errorf("%s: want %v; error %v", services, want, err)
 		}
 	}
-	_, err := file.Load(t.Context(), []string{projectWith(t, "services: {a: {x-lab-go: .}}")}, file.Options{})
-	if err == nil || !strings.Contains(err.Error(), "x-lab-go applies with --on sim") {
+	dir := withBinaries(t, map[string]string{"compose.yaml": "services: {a: {x-lab-go: bin/server}}" + setClient})
+	_, err := Load(t.Context(), []string{dir}, Options{})
+	if !errors.As(err, new(*labs.Invalid)) || !strings.Contains(err.Error(), "runs only in the simulator") {
 		t.Errorf("on containers: %v", err)
 	}
 }

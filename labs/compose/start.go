@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,7 +85,10 @@ func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *typ
 	options := docker.ComposeOptions{
 		FilePorts:   s.publishesFilePorts(),
 		StartWithin: settings.StartWithin, Progress: s.options.Progress,
-		Images: s.upgradeImages(), PossibleJobs: s.possibleJobs(),
+		PossibleJobs: s.possibleJobs(),
+	}
+	for _, text := range s.upgradeImages() {
+		options.Images = append(options.Images, cmp.Or(s.built.upgrades[text], text))
 	}
 	for _, name := range settings.Spare {
 		options.Spare = append(options.Spare, nodes.ID(name))
@@ -96,7 +100,7 @@ func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *typ
 		}
 	}
 	var mailbox *mailbox
-	if options.Harness = s.about.Harness != nil; s.about.expectsAssertions() {
+	if options.Harness = s.about.Harness != nil; s.about.expectsAssertions() || s.about.LinksSDK {
 		mailbox = newMailbox()
 		project, options.Mailbox = mailbox.install(project)
 	}

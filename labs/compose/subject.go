@@ -41,7 +41,7 @@ func (s *System) computeFingerprint() string {
 		fmt.Fprintf(h, "%q %q %q %s", s.about.Programs, s.simulation.client.Args, settings.Set, s.about.portable())
 		return labs.Fingerprint(fmt.Sprintf("%x", h.Sum(nil)))
 	}
-	words := slices.Concat(s.file.Paths, []string{s.about.Model})
+	words := slices.Concat(s.file.Paths, []string{s.about.Model}, s.built.all)
 	for _, path := range settings.Client.Command {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(settings.Client.Dir, path)

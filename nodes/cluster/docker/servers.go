@@ -63,6 +63,10 @@ type Recipe struct {
 	User    string // the user that runs the server; "" for the default
 	Tag     string // the image's name; "" derives it from the program's name
 
+	// Static means that Program is the statically linked program of a compose service. The image has it in
+	// /usr/local/bin, and is named by its content, so Tag does not apply.
+	Static bool
+
 	// Packages are Debian packages that are installed on this machine. If any are given, the result is a
 	// general-purpose image with their files, their dependencies and a shell. Of the fields above, only Tag then
 	// applies.
@@ -85,6 +89,8 @@ func Build(ctx context.Context, r Recipe) (ref string, err error) {
 		if made, err = e.packageImage(ctx, r); err != nil {
 			return "", err
 		}
+	case r.Static:
+		return e.staticImage(ctx, r.Program)
 	case r.Program != "":
 		files, err := e.gather([]string{r.Program}, "")
 		if err != nil {
@@ -107,6 +113,20 @@ func Build(ctx context.Context, r Recipe) (ref string, err error) {
 		return "", fmt.Errorf("docker: tag the image %s: %w", ref, err)
 	}
 	return ref, nil
+}
+
+// staticImage returns an image that has only a program, and the folders for temporary files and for $HOME.
+func (e *engine) staticImage(ctx context.Context, program string) (string, error) {
+	if err := fits(program, e.arch); err != nil {
+		return "", &Cannot{err.Error(), "give the service an image"}
+	}
+	text, err := os.ReadFile(program)
+	if err != nil {
+		return "", err
+	}
+	at := "/usr/local/bin/" + filepath.Base(program)
+	return e.packed(ctx, []packed{{"root" + at, text}, {"root/tmp/", nil}, {"root/root/", nil}},
+		fmt.Sprintf("FROM scratch\nCOPY root /\nENV HOME=/root\nENTRYPOINT [%q]\n", at))
 }
 
 func entry(s nodes.System) string {

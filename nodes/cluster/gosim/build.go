@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -24,6 +25,10 @@ type BuildOptions struct {
 
 	// Helper is a Go file. It is added as lab.go to each main package that calls Serve without declaring it.
 	Helper []byte
+
+	// Native builds a static program for real Linux on this machine's architecture, without the simulator's runtime,
+	// the coverage counters and Helper.
+	Native bool
 }
 
 // A BuildError means that Build refused its input, or that the program does not compile.
@@ -85,6 +90,10 @@ func (b *builder) build(ctx context.Context) error {
 	userDir := b.Dir
 	if err := b.fetchVersions(ctx); err != nil {
 		return err
+	}
+	if b.Native {
+		b.env = append(b.env, "GOARCH="+runtime.GOARCH)
+		return b.run(ctx, nil, slices.Concat([]string{"build", "-trimpath", "-buildvcs=false"}, b.flags.args(), b.Packages)...)
 	}
 	tools, err := b.selectToolchain(ctx)
 	if err != nil {

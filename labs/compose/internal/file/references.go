@@ -61,9 +61,7 @@ func (l *loading) checkReferences(p *types.Project) {
 
 func (l *loading) checkService(s types.ServiceConfig, field string) {
 	switch _, hasProgram := l.programs[s.Name]; {
-	case l.simulated:
-	case s.Image == "" && s.Build == nil && hasProgram:
-		l.reject(field, "", `on containers the service needs "image" or "build"; %s applies with --on sim`, programKey)
+	case l.simulated, s.Image == "" && s.Build == nil && hasProgram:
 	case s.Image == "" && s.Build == nil && s.Provider == nil:
 		l.reject(field, "", `the service needs "image" or "build"%s`, l.unsetInImage(s.Name))
 	case s.Image != "" && !isImage(s.Image):

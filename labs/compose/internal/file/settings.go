@@ -272,7 +272,7 @@ func (r *settingsReader) readUpgrade(v value, spare []string) map[string]string 
 	images := map[string]string{}
 	assign := func(v value, services []string) {
 		image := v.string()
-		if !r.simulated && !isImage(image) {
+		if !r.simulated && len(r.programs) == 0 && !isImage(image) {
 			v.rejectf("%q is not a valid image name", image)
 		}
 		for _, name := range services {

@@ -45,8 +45,7 @@ func (b *Builder) Close() { b.guard.Close() }
 // Build returns the binary of a source, which it builds at most once. helper is nil for a server. For a client it is the
 // text of lab.go, and the binary gets no coverage counters.
 func (b *Builder) Build(ctx context.Context, s Source, helper []byte) (Binary, error) {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t", s.binary, s.dir, s.packages, helper != nil))
-	key := hex.EncodeToString(sum[:12])
+	key := s.key(helper != nil)
 	if made, ok := b.made[key]; ok {
 		return made, nil
 	}
@@ -65,6 +64,25 @@ func (b *Builder) Build(ctx context.Context, s Source, helper []byte) (Binary, e
 	}
 	b.made[key] = made
 	return made, nil
+}
+
+func (s Source) key(isClient bool) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t", s.binary, s.dir, s.packages, isClient))
+	return hex.EncodeToString(sum[:12])
+}
+
+// BuildNative returns the path of a static binary for containers, which it builds at most once.
+func (b *Builder) BuildNative(ctx context.Context, s Source) (string, error) {
+	if s.binary != "" {
+		return "", &gosim.BuildError{Text: "a binary from lab build runs only in the simulator;\n" +
+			"name its package, or give the service an image"}
+	}
+	to := filepath.Join(b.guard.Dir, "native", s.key(false), s.Name)
+	if _, err := os.Stat(to); err == nil {
+		return to, nil
+	}
+	b.progress("building " + s.Label + " for containers")
+	return to, gosim.Build(ctx, gosim.BuildOptions{Dir: s.dir, Args: []string{"-o", to}, Packages: s.packages, Native: true})
 }
 
 // compile builds a package. It first copies the cached binary to the output path, so that "go build" can keep the

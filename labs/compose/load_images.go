@@ -1,0 +1,99 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"faultlab/labs"
+	"faultlab/labs/compose/internal/goprogram"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// This file builds the images of services that name only a Go program.
+
+// builtImages describes the images that lab has built from Go programs. Their names depend only on their content.
+type builtImages struct {
+	all      []string
+	upgrades map[string]string // by the value of x-lab.upgrade
+	linksSDK bool
+}
+
+func lacksImage(s types.ServiceConfig) bool { return s.Image == "" && s.Build == nil }
+
+// buildImages changes each service that lacks an image, so that its container runs what the simulator would run.
+func (s *System) buildImages(ctx context.Context) error {
+	project := s.file.Project
+	names := slices.DeleteFunc(project.ServiceNames(), func(name string) bool { return !lacksImage(project.Services[name]) })
+	if s.file.Simulated || s.options.PlanOnly || len(names) == 0 {
+		return nil
+	}
+	builder, err := goprogram.NewBuilder(s.options.Progress)
+	if err != nil {
+		return err
+	}
+	defer builder.Close()
+	s.built.upgrades = map[string]string{}
+	for _, name := range names {
+		var machine gosim.Service
+		n, err := s.planService(name, &machine)
+		if err != nil {
+			return &labs.Invalid{Err: err}
+		}
+		service := project.Services[name]
+		if service.Image, err = s.buildImage(ctx, builder, n); err != nil {
+			return err
+		}
+		service.Entrypoint, service.Command = nil, machine.Program.Args[1:]
+		service.Hostname, service.PullPolicy = machine.Hostname, types.PullPolicyNever
+		project.Services[name] = service
+		s.dropHealthCheck(name)
+
+		if text := s.file.Settings.Upgrade[name]; text != "" && goprogram.Exists(s.dir(), text) {
+			n.field = "x-lab.upgrade"
+			if n.source, err = goprogram.Find(s.dir(), text); err != nil {
+				return &labs.Invalid{Err: s.file.Errorf(n.field, "%w", err)}
+			}
+			if s.built.upgrades[text], err = s.buildImage(ctx, builder, n); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (s *System) buildImage(ctx context.Context, builder *goprogram.Builder, n need) (string, error) {
+	program, err := builder.BuildNative(ctx, n.source)
+	if err != nil {
+		return "", s.buildError(n, err)
+	}
+	image, err := docker.Build(ctx, docker.Recipe{Program: program, Static: true})
+	s.built.all = append(s.built.all, image)
+	s.built.linksSDK = s.built.linksSDK || linksSDK(program)
+	return image, err
+}
+
+// dropHealthCheck removes the health check of a service whose image has no program that could run the check.
+func (s *System) dropHealthCheck(name string) {
+	services := s.file.Project.Services
+	if service := services[name]; service.HealthCheck != nil {
+		s.noteOnce("the image of an x-lab-go service has only its program, so its healthcheck does not run")
+		service.HealthCheck = nil
+		services[name] = service
+	}
+	for _, other := range services {
+		if d := other.DependsOn[name]; d.Condition == types.ServiceConditionHealthy {
+			d.Condition = types.ServiceConditionStarted
+			other.DependsOn[name] = d
+		}
+	}
+}
+
+// Use makes a service run an image, or a Go program of x-lab.upgrade, from its next boot on; see nemesis.Builds.
+func (c *cluster) Use(ctx context.Context, id nodes.ID, text string) error {
+	return c.Compose.Use(ctx, id, cmp.Or(c.system.built.upgrades[text], text))
+}
