@@ -37,6 +37,7 @@ type regressFlags struct {
 	output   output.Writer
 
 	hostAccess bool
+	on         confirmFlag
 }
 
 func (a *app) regressCommand() *cobra.Command {
@@ -60,6 +61,7 @@ The exit status is 1 if a regression fails, and 2 if one tests nothing. A file w
 		Example: `  lab shrink --save regress/lost-ack
   lab regress regress/
   lab regress regress/ --set sync=yes
+  lab regress regress/ --on docker
   lab regress regress/ --format github --format junit=lab.xml
   git bisect run lab regress --bisect regress/lost-ack.yaml`,
 		Args: func(c *cobra.Command, args []string) error {
@@ -80,6 +82,7 @@ The exit status is 1 if a regression fails, and 2 if one tests nothing. A file w
 		"run of a file (default: 10m on real time and for simulated Go programs, otherwise 2m)")
 	flags.BoolVar(&f.bisect, "bisect", false, "for git bisect run: exit with 125 (skip this commit) instead of 2")
 	flags.StringVar(&f.store.Dir, "store", defaultStore, "the `folder` for saved runs")
+	f.on.add(c)
 	overrideSettingsFlag(c, &f.set)
 	addHostAccessFlag(c, &f.hostAccess)
 	outputFlags(c, &f.output)
@@ -97,6 +100,12 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	}
 	if f.bin != "" {
 		overrides["bin"] = f.bin
+	}
+	if f.on != "" {
+		overrides["on"] = onDocker
+	}
+	if f.note && f.on != "" {
+		return usage.Errorf("--note cannot be combined with --on: a file records the result of its own runtime")
 	}
 	if f.check != nil {
 		overrides["check"] = strings.Join(f.check, ",")
@@ -148,6 +157,9 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 		if err != nil {
 			bar.Clear()
 			return err
+		}
+		if r.confirmation != nil {
+			r.confirmation.judgeRegression(&found)
 		}
 		if f.note && r.Holds == "" && found.Held() {
 			if err := regression.NoteHolds(files[i], dateAndVersion()); err != nil {
@@ -218,7 +230,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		return t, err
 	}
 	again := a.name + " regress " + shellQuote(name)
-	for _, flag := range []string{"bug", "bin", "check", "set"} {
+	for _, flag := range []string{"bug", "bin", "check", "on", "set"} {
 		if overrides[flag] != "" {
 			again += " --" + flag + " " + shellQuote(overrides[flag])
 		}
@@ -226,7 +238,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	if r.system != nil {
 		again += hostArgument(lab)
 	}
-	o.Set.FailFast = r.system != nil || r.Measured != nil // further seeds may take minutes, and add nothing
+	o.Set.FailFast = r.confirmation != nil || r.system != nil || r.Measured != nil // further seeds may take minutes, and add nothing
 	if len(r.Signature) > 0 {
 		o.Known = r.Known(name)
 	}

@@ -18,6 +18,8 @@ import (
 type regressionRun struct {
 	*regression.File
 	system *composeSystem // of the file's compose files, once they are loaded
+
+	confirmation *confirmation // nil unless --on changes the runtime
 }
 
 // newRegression returns the regression that reproduces a failed run.
@@ -121,6 +123,10 @@ func (r *regressionRun) options(a *app, name string,
 			return fail(usage.Errorf("faults cannot be combined with the flags nemesis and vary, which generate faults"))
 		}
 		o.Nemesis, o.Plan = []string{"plan"}, *r.Faults
+	}
+	if overrides["on"] != "" && !r.savedOnContainers(lab) {
+		r.confirmation = dropFaults(lab, &o)
+		f.Seeds = min(f.Seeds, confirmSeeds)
 	}
 	return lab, o, f, nil
 }

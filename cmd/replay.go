@@ -26,6 +26,7 @@ import (
 type replayFlags struct {
 	check, set        []string
 	exact, hostAccess bool
+	on                confirmFlag
 	debug             debugFlags
 }
 
@@ -50,12 +51,16 @@ Go programs in the simulator (--on sim) replay byte for byte. If a program or it
 changed, replay says where the run diverges. --stop-at shows all goroutines at a virtual time, and
 --trace lists the system calls; both write their files into RUN.
 
+--on docker injects the faults into containers, to confirm a simulated failure on a real kernel. It
+names the faults that have no real counterpart; without them, the replay cannot pass.
+
 The exit status is that of lab run; with --exact it is 1 unless the bytes are the same. With
 --stop-at it is 0 if the replay reaches that time.`,
 		Example: `  lab replay
   lab replay store/LAB/20260102T150405Z-7 --exact
   lab replay --stop-at 12.5s --node n1
-  lab replay --trace`,
+  lab replay --trace
+  lab replay --on docker`,
 		Args:              atMost(1, "one run folder"),
 		ValidArgsFunction: completeFolders,
 		RunE: a.withSavedRun("replay", &out, &st, func(ctx context.Context, dir string) error {
@@ -68,9 +73,15 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
 					return usage.Errorf("--%s does not apply with --stop-at, which gives no verdict", name)
 				}
 			}
+			for _, name := range []string{"exact", "stop-at", "trace"} {
+				if f.on != "" && c.Flags().Changed(name) {
+					return usage.Errorf("--%s needs the simulator; omit --on", name)
+				}
+			}
 			return nil
 		},
 	}
+	f.on.add(c)
 	f.debug.flags(c)
 	c.Flags().BoolVar(&f.exact, "exact", false, "fail unless the replay matches the saved run byte for byte")
 	c.Flags().StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
@@ -92,6 +103,8 @@ type replay struct {
 	lab     labs.Lab
 	options labs.Options
 	changes changes
+
+	confirmation *confirmation // nil unless --on changes the runtime
 }
 
 // prepareReplay loads the run that is saved in dir, and the programs that it needs. build identifies this executable.
@@ -112,6 +125,9 @@ func (a *app) prepareReplay(ctx context.Context, dir, build string, f replayFlag
 	}
 	if r.debugger, err = f.debug.debugger(dir, saved, slices.Sorted(maps.Keys(r.checkpoints.Digests))); err != nil {
 		return nil, err
+	}
+	if f.on != "" && saved.Options.On != onDocker {
+		return r, a.prepareConfirmation(ctx, r, lab, quiet)
 	}
 	from, runner, err := a.restartable(ctx, dir, saved, lab, f.hostAccess, quiet)
 	if err != nil {
@@ -161,6 +177,9 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 			Unknown, fmt.Errorf("--stop-at %s: the replay diverged and ended at %s", f.debug.stopAt, run.History.End),
 		}
 	}
+	if r.confirmation != nil {
+		run.Skipped = append(run.Skipped, r.confirmation.dropped...)
+	}
 	folder, err := st.Save(run, lab)
 	if err != nil {
 		return err
@@ -189,6 +208,9 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 
 // compare compares the run that is saved in folder with the original. It returns at least one note.
 func (r *replay) compare(run *labs.Run, folder string, width int) (notes []string, same bool, err error) {
+	if r.confirmation != nil {
+		return []string{r.confirmation.judgeReplay(r.saved, run)}, false, nil
+	}
 	differ, err := compare(r.dir, folder)
 	if err != nil {
 		return nil, false, err

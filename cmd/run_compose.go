@@ -240,6 +240,7 @@ func (a *app) reloadCompose(ctx context.Context, dir string, saved *labs.Run, la
 		return nil, labs.Options{}, err
 	}
 	o := saved.Again()
+	with.Simulated = with.Simulated && o.On != onDocker
 	with.Set, with.Clients, with.AllowHostAccess = o.Settings.Map(), o.Clients, allowed
 	s, err := a.loadCompose(ctx, paths, with, quiet)
 	if err != nil {

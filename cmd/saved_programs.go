@@ -63,6 +63,7 @@ func savedPrograms(ctx context.Context, dir string, saved *labs.Run, lab labs.La
 		if err := permitCommand(dir, o.Command, hostAccess); err != nil {
 			return nil, err
 		}
+		o.Simulated = o.Simulated && saved.Options.On != onDocker
 		o.Set, o.AllowHostAccess = saved.Options.Settings.Map(), hostAccess
 		if programs, err = compose.Programs(ctx, paths, o); err != nil {
 			return nil, usage.Errorf("%s: %w", dir, err)

@@ -56,8 +56,10 @@ func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store,
 		st.Started = time.Now()
 		check, _ := c.Flags().GetStringSlice("check")
 		command := a.name + " " + name + " " + shellQuote(dir) + checkArgument(check)
-		if set := c.Flags().Lookup("set"); set != nil && set.Changed {
-			command += " --set " + shellQuote(set.Value.String())
+		for _, name := range []string{"on", "set"} {
+			if flag := c.Flags().Lookup(name); flag != nil && flag.Changed {
+				command += " --" + name + " " + shellQuote(flag.Value.String())
+			}
 		}
 		if allowed, _ := c.Flags().GetBool(hostAccessFlag); allowed {
 			command += " --" + hostAccessFlag

@@ -21,6 +21,7 @@ import (
 	"faultlab/labs/labstest"
 	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
+	"faultlab/labs/testdata/register"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
@@ -32,7 +33,8 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		quick := brief()
 		quick.Name = "brief"
-		os.Exit(cmd.Main(multimaster.Lab(), queue.Lab(), quick, labstest.Lab(), labs.Lab{Name: "neighbour", System: neighbours}))
+		os.Exit(cmd.Main(multimaster.Lab(), queue.Lab(), quick, labstest.Lab(), register.Lab(),
+			labs.Lab{Name: "neighbour", System: neighbours}))
 	}
 	if os.Getenv("LAB_DOCKER") != "" {
 		if _, err := docker.Check(context.Background()); err != nil {

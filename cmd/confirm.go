@@ -1,0 +1,135 @@
+package cmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/regression"
+	"faultlab/labs"
+	"faultlab/nemesis"
+)
+
+// This file implements --on docker of replay and regress, which confirms a failure on a real kernel.
+
+// confirmSeeds limits the runs of a regression on containers. Its own number of seeds suits the simulator's speed.
+const confirmSeeds = 5
+
+// A confirmFlag is the value of --on: "" or onDocker.
+type confirmFlag string
+
+func (f *confirmFlag) String() string { return string(*f) }
+func (*confirmFlag) Type() string     { return "string" }
+
+func (f *confirmFlag) Set(name string) error {
+	if name != onDocker {
+		return errors.New("only docker can replace the saved runtime")
+	}
+	*f = onDocker
+	return nil
+}
+
+func (f *confirmFlag) add(c *cobra.Command) {
+	c.Flags().Var(f, "on", "with `docker`: inject the saved faults into containers, to confirm a failure on a real kernel")
+}
+
+// A confirmation is a run or a regression that has moved from another runtime to containers.
+type confirmation struct {
+	dropped []string // each fault that has no real counterpart, with the reason
+}
+
+// dropFaults removes the faults that containers cannot inject from the plan of o, whose subject is on containers.
+func dropFaults(lab labs.Lab, o *labs.Options) *confirmation {
+	c := &confirmation{}
+	o.Plan = slices.DeleteFunc(slices.Clone(o.Plan), func(f nemesis.Fault) bool {
+		why := noCounterpart(lab, *o, f)
+		if why != "" {
+			c.dropped = append(c.dropped, fmt.Sprintf("%s has no real counterpart (%s)", f, why))
+		}
+		return why != ""
+	})
+	if o.Plan == nil && !slices.Equal(o.Nemesis, []string{"none"}) {
+		c.dropped = []string{"the file lists no faults, and containers may get others than the simulator"}
+	}
+	return c
+}
+
+// noCounterpart returns why the subject of o cannot inject f, or "". It leaves the mistakes of a plan to [preflight].
+func noCounterpart(lab labs.Lab, o labs.Options, f nemesis.Fault) string {
+	if f.Kind == "clock" && lab.Traits(o).Services {
+		return "a Go program in a container reads the kernel's clock, which cannot be skewed"
+	}
+	o.Plan = nemesis.Schedule{f}
+	_, _, err := labs.Plan(lab, o)
+	if errors.As(err, new(*labs.Unsupported)) || err != nil && f.Step != nil { // some steps exist only in the simulator
+		return strings.TrimPrefix(err.Error(), f.Kind+": ")
+	}
+	return ""
+}
+
+// prepareConfirmation prepares r to run on containers. Faults keep their roles, because other nodes may have them there.
+func (a *app) prepareConfirmation(ctx context.Context, r *replay, lab labs.Lab, quiet bool) error {
+	moved := *r.saved
+	moved.Options.On = onDocker
+	moved.Schedule = slices.DeleteFunc(r.saved.Named(), func(f nemesis.Fault) bool {
+		return f.Bin == "" && f.Image == "" // the others run programs, which need the user's consent
+	})
+	from, runner, err := a.restartable(ctx, r.dir, &moved, lab, r.hostAccess, quiet)
+	if err != nil {
+		return err
+	}
+	r.lab, r.options = runner, from.Again()
+	r.options.Plan = r.saved.Named()
+	r.confirmation = dropFaults(r.lab, &r.options)
+	_, err = preflight(r.lab, r.options)
+	return err
+}
+
+// judgeReplay returns a note that compares a run on containers with the saved run. If a fault was dropped, it changes
+// the verdict pass to unknown.
+func (c *confirmation) judgeReplay(saved, run *labs.Run) string {
+	if run.Verdict == history.Pass && len(c.dropped) > 0 {
+		run.Verdict = history.Undetermined
+		run.Reason = "nothing failed, but containers could not inject " + phrase.Count(len(c.dropped), "saved fault")
+	}
+	switch {
+	case saved.Verdict != history.Fail:
+		return "the saved run did not fail, so there is no failure to confirm"
+	case run.Verdict != history.Fail:
+		return "not confirmed; real timing differs, so this run does not show that the bug is absent"
+	}
+	for _, v := range saved.Violations() {
+		if run.Broke(v.ID) {
+			return "confirmed: " + v.ID + " also fails on containers"
+		}
+	}
+	return "the run also fails on containers, but violates none of the same guarantees; compare the reasons"
+}
+
+// savedOnContainers reports whether the regression runs on containers even without --on.
+func (r *regressionRun) savedOnContainers(lab labs.Lab) bool {
+	own, _ := r.flags(nil) // options reports the error
+	if own.Given("on") {
+		return own.On == onDocker
+	}
+	return len(r.Compose) > 0 || own.Image != "" || lab.System.Server != nil
+}
+
+// judgeRegression adds the dropped faults to a result. A regression does not hold if it lacked a fault, or if its bug is
+// known to be open.
+func (c *confirmation) judgeRegression(t *regression.Result) {
+	switch dropped := strings.Join(c.dropped, "; "); {
+	case t.Outcome == regression.Holds && dropped != "", t.Outcome == regression.HoldsNow:
+		t.Verdict, t.Outcome = history.Undetermined, regression.TestsNothing
+		t.Reason = cmp.Or(dropped, "the open bug was not confirmed on containers")
+	case dropped != "":
+		t.Reason += "; " + dropped
+	}
+}
