@@ -78,7 +78,7 @@ func (c *Compose) join(ctx context.Context, s *service) error {
 		o := c.sidecarOptions(s)
 		o.HostConfig.NetworkMode = container.NetworkMode("container:" + s.container)
 		if sidecar, err = c.runSidecar(ctx, s, o, nil); err != nil {
-			if await(ctx, answerTimeout, c.processOf(s).over) {
+			if c.endsSoon(s, c.processOf(s)) {
 				return nil // follow reports the exit
 			}
 			return err

@@ -312,6 +312,18 @@ func (c *Compose) processOf(s *service) *process {
 	return s.process
 }
 
+// endsSoon reports whether the process p of a service exits within about 1 s.
+func (c *Compose) endsSoon(s *service, p *process) bool {
+	if await(c.lifetime, time.Second, p.over) {
+		return true
+	}
+	// A busy engine reports an exit late, but answers this request only after it has handled the exit.
+	ctx, cancel := context.WithTimeout(c.lifetime, callTimeout)
+	defer cancel()
+	seen, err := c.engine.api.ContainerInspect(ctx, c.containerOf(s), client.ContainerInspectOptions{})
+	return err == nil && !valueOf(seen.Container.State).Running && await(ctx, callTimeout, p.over)
+}
+
 // stop ends the process of a service gracefully, and waits for its last output.
 func (c *Compose) stop(ctx context.Context, s *service) (err error) {
 	if p := c.processOf(s); p.running() {

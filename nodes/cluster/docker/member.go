@@ -175,9 +175,7 @@ func (m *member) lost(l *line) {
 	go func() {
 		var again *line
 		err := errors.New("closed the connection to lab, which must stay open while the node runs")
-		if c.theirs != nil {
-			await(c.containers.lifetime, answerTimeout, p.over)
-		} else if !await(c.containers.lifetime, time.Second, p.over) {
+		if !c.containers.endsSoon(s, p) && c.theirs == nil {
 			again, err = m.connect(c.containers.lifetime, nodes.Restart, ctl)
 		}
 		exited := !p.running()
