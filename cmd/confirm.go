@@ -13,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -22,22 +23,16 @@ import (
 // confirmSeeds limits the runs of a regression on containers. Its own number of seeds suits the simulator's speed.
 const confirmSeeds = 5
 
-// A confirmFlag is the value of --on: "" or onDocker.
-type confirmFlag string
-
-func (f *confirmFlag) String() string { return string(*f) }
-func (*confirmFlag) Type() string     { return "string" }
-
-func (f *confirmFlag) Set(name string) error {
-	if name != onDocker {
-		return errors.New("only docker can replace the saved runtime")
-	}
-	*f = onDocker
-	return nil
+// confirmFlag adds --on to replay or regress.
+func confirmFlag(c *cobra.Command, on *string) {
+	c.Flags().StringVar(on, "on", "", "inject the saved faults into `docker` containers, to confirm a failure on a real kernel")
 }
 
-func (f *confirmFlag) add(c *cobra.Command) {
-	c.Flags().Var(f, "on", "with `docker`: inject the saved faults into containers, to confirm a failure on a real kernel")
+func checkConfirmFlag(on string) error {
+	if on != "" && on != onDocker {
+		return usage.Errorf("--on %s: only docker can replace the saved runtime", on)
+	}
+	return nil
 }
 
 // A confirmation is a run or a regression that has moved from another runtime to containers.
@@ -98,6 +93,7 @@ func (c *confirmation) judgeReplay(saved, run *labs.Run) string {
 	if run.Verdict == history.Pass && len(c.dropped) > 0 {
 		run.Verdict = history.Undetermined
 		run.Reason = "nothing failed, but containers could not inject " + phrase.Count(len(c.dropped), "saved fault")
+		return run.Reason
 	}
 	switch {
 	case saved.Verdict != history.Fail:

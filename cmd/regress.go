@@ -37,7 +37,7 @@ type regressFlags struct {
 	output   output.Writer
 
 	hostAccess bool
-	on         confirmFlag
+	on         string
 }
 
 func (a *app) regressCommand() *cobra.Command {
@@ -82,7 +82,7 @@ The exit status is 1 if a regression fails, and 2 if one tests nothing. A file w
 		"run of a file (default: 10m on real time and for simulated Go programs, otherwise 2m)")
 	flags.BoolVar(&f.bisect, "bisect", false, "for git bisect run: exit with 125 (skip this commit) instead of 2")
 	flags.StringVar(&f.store.Dir, "store", defaultStore, "the `folder` for saved runs")
-	f.on.add(c)
+	confirmFlag(c, &f.on)
 	overrideSettingsFlag(c, &f.set)
 	addHostAccessFlag(c, &f.hostAccess)
 	outputFlags(c, &f.output)
@@ -100,6 +100,9 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	}
 	if f.bin != "" {
 		overrides["bin"] = f.bin
+	}
+	if err := checkConfirmFlag(f.on); err != nil {
+		return err
 	}
 	if f.on != "" {
 		overrides["on"] = onDocker

@@ -26,7 +26,7 @@ import (
 type replayFlags struct {
 	check, set        []string
 	exact, hostAccess bool
-	on                confirmFlag
+	on                string
 	debug             debugFlags
 }
 
@@ -78,10 +78,10 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
 					return usage.Errorf("--%s needs the simulator; omit --on", name)
 				}
 			}
-			return nil
+			return checkConfirmFlag(f.on)
 		},
 	}
-	f.on.add(c)
+	confirmFlag(c, &f.on)
 	f.debug.flags(c)
 	c.Flags().BoolVar(&f.exact, "exact", false, "fail unless the replay matches the saved run byte for byte")
 	c.Flags().StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
