@@ -54,7 +54,7 @@ func TestWhatCannotWorkIsRefusedBeforeAnythingStarts(t *testing.T) {
 		{"run register --on process --nemesis steps", Cannot, "cannot observe protocol steps"},
 		{"run register --on process --nemesis upgrade:bin=./missing", Usage, "missing"},
 		{"run register --on docker --nemesis pause:for=20s --time 10s", Usage, "use --time 20s or more"},
-		{"run register --on docker --plan nobody.yaml", Usage, `no node "nobody"`},
+		{"run register --on docker --plan nobody.yaml", Usage, `no node or role "nobody"`},
 		{"run register --nemesis swarm:for=3s", Usage, "swarm takes no options"},
 		{"run register --nodes 999999", Usage, "--nodes 999999: the limit is 1000"},
 		{"run register --seeds 2000000000", Usage, "the limit is 1000000000"},

@@ -463,7 +463,7 @@ func TestFaultsAreDoneByHandAndKept(t *testing.T) {
 	}
 	order("speed 0", "", "")
 	order("kill n1", "", "")
-	order("kill n99", "", `There is no node "n99"`)
+	order("kill n99", "", `There is no node or role "n99"`)
 	order("fault", "slow:delay=90ms:for=2s", "")
 	order("fault", "slwo", "is not a fault")
 	order("fault", "", "Name a fault")
