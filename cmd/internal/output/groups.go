@@ -36,12 +36,16 @@ func groupTitle(g labs.Group) string {
 
 // describeGroup describes a group of runs with the same cause: the number of runs, their seeds, and the reason.
 func describeGroup(g labs.Group, runs int) string {
+	listed := g.Seeds[:min(len(g.Seeds), maxSeedsExplained)]
 	also := ""
+	if more := g.Runs - len(listed); more > 0 {
+		also = fmt.Sprintf(" and %d more", more)
+	}
 	if len(g.Also) > 0 {
-		also = " (some also " + strings.Join(g.Also, ", ") + ")"
+		also += " (some also " + strings.Join(g.Also, ", ") + ")"
 	}
 	return fmt.Sprintf("%d of %s, with seed %s%s%s",
-		g.Runs, phrase.Count(runs, "run"), labs.Seeds(g.Seeds), also, phrase.Colon(g.Reason))
+		g.Runs, phrase.Count(runs, "run"), labs.Seeds(listed), also, phrase.Colon(g.Reason))
 }
 
 // groupVerdict returns the verdict of a group, with the reason why it does not count, if any.
@@ -96,6 +100,9 @@ func newVerdict(c labs.Count, runs int, groups []labs.Group) history.Verdict {
 
 // group prints a group as text. The parameter runs is the total number of runs.
 func (p *printer) group(g labs.Group, runs int) {
+	if g.Cheapest != nil {
+		g.Also = nil // the signatures name them
+	}
 	p.Text(fmt.Sprintf("%s: %s: %s", groupVerdict(g), groupTitle(g), describeGroup(g, runs)))
 	if g.Cheapest != nil {
 		label := "  signatures:   "
@@ -115,6 +122,9 @@ func (p *printer) group(g labs.Group, runs int) {
 
 // group prints a group as an item of a list. counts has the guarantees of all runs.
 func (p *markdownPage) group(g labs.Group, counts []labs.Count, runs int) {
+	if g.Cheapest != nil {
+		g.Also = nil // the signatures name them
+	}
 	name := groupTitle(g)
 	if i := slices.IndexFunc(counts, func(c labs.Count) bool { return c.ID == g.ID }); i >= 0 {
 		name = title(g.ID, g.Name, counts[i].Tier)

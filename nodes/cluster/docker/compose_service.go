@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/host"
+	"faultlab/nodes/internal/postmortem"
 )
 
 // This file starts, monitors and restarts the process of a service.
@@ -113,6 +115,9 @@ func (e Exited) Warning() string {
 	}
 	return text
 }
+
+// Cause identifies the exit across seeds, like nodes.Broken.Cause.
+func (e Exited) Cause() string { return postmortem.Cause(strings.Join(e.Log, "\n")) }
 
 func (e Exited) status() string {
 	if e.OutOfMemory {

@@ -136,7 +136,7 @@ func (c *Cluster) greetAll(ctx context.Context) error {
 		m.service = c.containers.index[m.id]
 		m.line, err = m.connect(ctx, nodes.New, m.wanted())
 		if own, is := errors.AsType[*fault](err); is {
-			return &nodes.Broken{Node: m.id, What: own.what, Starved: own.starved}
+			return &nodes.Broken{Node: m.id, What: own.what, Cause: own.cause, Starved: own.starved}
 		}
 		m.up, m.boot = err == nil, nodes.Restart
 		return err

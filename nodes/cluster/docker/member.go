@@ -13,6 +13,7 @@ import (
 	"faultlab/nodes/cluster/docker/holder"
 	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/host"
+	"faultlab/nodes/internal/postmortem"
 )
 
 const (
@@ -45,7 +46,8 @@ type member struct {
 // A fault is an error for which the third-party node is to blame. It is unrelated to injected faults.
 type fault struct {
 	what    string
-	starved bool // the machine was too busy to run the node
+	cause   string // see nodes.Broken
+	starved bool   // the machine was too busy to run the node
 }
 
 func (f *fault) Error() string { return f.what }
@@ -93,11 +95,11 @@ func (m *member) greetWithin(ctx context.Context, timeout time.Duration, opening
 		case err == nil || errors.As(err, new(*fault)):
 			return l, err
 		case !p.running(): // the proxy of a published port accepts connections even for a dead node
-			text := m.lastWords(p)
+			text, cause := m.lastWords(p)
 			if m.c.theirs != nil && strings.Contains(text, "exec format error") {
 				return nil, &BadImage{m.c.theirs.ref, "contains a program for another architecture (exec format error)"}
 			}
-			return nil, &fault{what: "did not answer init: it " + text}
+			return nil, &fault{what: "did not answer init: it " + text, cause: cause}
 		case ctx.Err() == nil:
 			continue
 		case !errors.Is(err, errSilent):
@@ -110,8 +112,8 @@ func (m *member) greetWithin(ctx context.Context, timeout time.Duration, opening
 	}
 }
 
-// lastWords describes how a process of the node exited, with its last lines of output.
-func (m *member) lastWords(p *process) string {
+// lastWords describes how a process of the node exited, with its last lines of output. For cause, see nodes.Broken.
+func (m *member) lastWords(p *process) (text, cause string) {
 	m.c.containers.mu.Lock()
 	defer m.c.containers.mu.Unlock()
 	var said []string
@@ -120,19 +122,20 @@ func (m *member) lastWords(p *process) string {
 			said = append(said, line.text)
 		}
 	}
-	text := "exited unexpectedly with " + p.exit.status()
+	text = "exited unexpectedly with " + p.exit.status()
+	output := strings.Join(said, "\n")
 	if len(said) == 0 {
-		return text + ", and wrote nothing"
+		return text + ", and wrote nothing", postmortem.Cause("")
 	}
 	if m.c.theirs == nil {
-		crash, last := host.LastWords(strings.TrimSpace(strings.Join(said, "\n")))
-		return cmp.Or(crash, text+": "+last)
+		crash, last := host.LastWords(strings.TrimSpace(output))
+		return cmp.Or(crash, text+": "+last), postmortem.Cause(crash + "\n" + output)
 	}
 	said = said[max(0, len(said)-lastLines):]
 	for i, line := range said {
 		said[i] = string(short([]byte(line)))
 	}
-	return text + "; its last output: " + strings.Join(said, " / ")
+	return text + "; its last output: " + strings.Join(said, " / "), postmortem.Cause(output)
 }
 
 // markDown marks a node that is about to die as down. Messages that it has already sent are still handled.
@@ -150,7 +153,7 @@ const settled = 2 * time.Second
 // broke records the node as broken, and kills it.
 func (m *member) broke(f fault) {
 	containers := m.c.containers
-	m.c.broken = append(m.c.broken, &nodes.Broken{Node: m.id, At: m.c.Now(), What: f.what, Starved: f.starved})
+	m.c.broken = append(m.c.broken, &nodes.Broken{Node: m.id, At: m.c.Now(), What: f.what, Cause: f.cause, Starved: f.starved})
 	if m.line != nil {
 		m.line.close()
 	}
@@ -179,8 +182,10 @@ func (m *member) lost(l *line) {
 			again, err = m.connect(c.containers.lifetime, nodes.Restart, ctl)
 		}
 		exited := !p.running()
+		var text, cause string
 		if exited {
-			err = errors.New(m.lastWords(p))
+			text, cause = m.lastWords(p)
+			err = errors.New(text)
 		}
 		note := fmt.Sprint("the node stopped during a disk fault: ", err)
 		if c.theirs == nil {
@@ -203,7 +208,7 @@ func (m *member) lost(l *line) {
 				m.markDown()
 				c.spec.Observer.Log(c.Now(), m.id, note)
 			default:
-				m.broke(fault{what: err.Error()})
+				m.broke(fault{what: err.Error(), cause: cause})
 			}
 		})
 	}()

@@ -143,7 +143,7 @@ func judgeCrashes(h *history.History) history.Result {
 		}
 		if is && (exit.Status != 0 && !exit.Restarts || slices.Contains(panics, exit.Status)) &&
 			!slices.ContainsFunc(h.Windows, damaged) {
-			return history.Refuted(nil, "at %.1f s, %s %s", e.At.Seconds(), e.Node, exit.Warning())
+			return history.Refuted(nil, "at %.1f s, %s %s", e.At.Seconds(), e.Node, exit.Warning()).As(exit.Cause())
 		}
 	}
 	return history.Passed("no service panicked or stayed down")
