@@ -160,7 +160,7 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output.Writer, st 
 			"give the whole range with --seed and --seeds", all))
 	}
 	topology, err := lab.Topology(first.Nodes)
-	if err == nil && lab.Description == nil {
+	if err == nil && !first.Traits().Services {
 		values := map[string]string{}
 		for _, word := range first.Pinned {
 			name, value, _ := strings.Cut(word, "=")
@@ -188,7 +188,7 @@ func (a *app) doSummary(dirs []string, whole labs.Share, out *output.Writer, st 
 
 // labOfSet returns the lab of a saved multi-seed run.
 func (a *app) labOfSet(s savedSet) (labs.Lab, error) {
-	if s.Description == nil {
+	if !s.Traits().Services {
 		return a.lab(s.Lab)
 	}
 	lab, err := labs.Find(a.readers(), s.Lab, s.Description)

@@ -119,7 +119,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 		return err
 	}
 	spent := time.Since(began)
-	if !o.Real || o.Image != "" { // the clock of an image starts when its containers are ready
+	if t := e.run.Traits(); !o.Real || t.Foreign && !t.Stdio { // the clock of an image starts when its containers are ready
 		spent = 0
 	}
 	o.Plan = e.run.Schedule

@@ -52,6 +52,9 @@ func (lab Lab) Traits(o Options) Traits {
 // Traits returns the traits of the run's subject; see [Lab.Traits].
 func (run *Run) Traits() Traits { return Lab{Description: run.Description}.Traits(run.Options) }
 
+// Traits returns the traits that the results of a set show: those of its lab and runtime.
+func (s *Set) Traits() Traits { return Lab{Description: s.Description}.Traits(Options{On: s.On}) }
+
 // thirdParty reports whether the nodes are third-party, so that their internal events and leaders are unknown.
 func (o Options) thirdParty() bool { return o.Image != "" || len(o.Program) > 0 }
 

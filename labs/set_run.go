@@ -72,7 +72,8 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if set.Pinned = shared.Knobs(); o.Knobs != KnobsAuto {
 		set.Knobs = o.Knobs
 	}
-	if set.Description = lab.Description; lab.Description != nil {
+	set.Description = lab.Description
+	if lab.Traits(o).Services {
 		set.Pinned = o.Settings.Words()
 	}
 	var failed error

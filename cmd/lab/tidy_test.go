@@ -5,10 +5,12 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -136,6 +138,7 @@ func untidy(files []file) []string {
 		}
 		described[folder] = described[folder] || tree.Doc != nil
 		imports(tree, folder, say)
+		readsTraits(tree, f.name, say)
 		if isSystem(folder) {
 			sansIO(tree, say)
 		}
@@ -152,6 +155,21 @@ func untidy(files []file) []string {
 }
 
 type say func(at token.Pos, format string, args ...any)
+
+// subjectTest matches an expression that infers the kind of subject from a field of a lab, a run or its options.
+var subjectTest = regexp.MustCompile(`^(\S+\.Description [!=]= nil|(len\()?(\S*\.)?(o|Options)\.(Program\)|Image) [!=>]=? (0|""))$`)
+
+// readsTraits reports each such expression, except in the files that define the traits.
+func readsTraits(tree *ast.File, name string, say say) {
+	if name == "labs/run_subject.go" || name == "cmd/subject.go" {
+		return
+	}
+	for n := range ast.Preorder(tree) {
+		if e, ok := n.(*ast.BinaryExpr); ok && subjectTest.MatchString(types.ExprString(e)) {
+			say(e.Pos(), "read labs.Traits instead of %s", types.ExprString(e))
+		}
+	}
+}
 
 func inits(tree *ast.File, say say) {
 	for _, d := range tree.Decls {
@@ -386,6 +404,8 @@ func TestABreachOfTheRulesIsFound(t *testing.T) {
 		{"a history that knows its checkers", "checker/history/h.go", `import "faultlab/checker/txn"`, "checker/history/h.go:3: checker/history may not import checker/txn"},
 		{"a page that knows the commands", "labs/report/r.go", `import "faultlab/cmd"`, "labs/report/r.go:3: labs/report may not import cmd"},
 		{"commands that know a lab", "cmd/c.go", `import "faultlab/labs/queue"`, "cmd/c.go:3: cmd may not import labs/queue"},
+		{"a command that tests for a compose file", "cmd/c.go", `var b = l.Description != nil`, "cmd/c.go:3: read labs.Traits instead of l.Description != nil"},
+		{"a command that tests for a program", "cmd/c.go", `var b = len(o.Program) > 0`, "cmd/c.go:3: read labs.Traits instead of len(o.Program) > 0"},
 		{"code where none belongs", "docker/d.go", ``, "docker/d.go:2: no Go code has its place in docker"},
 
 		{"something that runs unasked", "checker/c.go", `func init() {}`, "checker/c.go:3: no init: what runs unasked is not seen"},

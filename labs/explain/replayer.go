@@ -33,9 +33,9 @@ type replayer struct {
 
 func newReplayer(ctx context.Context, lab labs.Lab, x *Explanation, o Options) *replayer {
 	budget := designBudget
-	if lab.Description != nil {
+	if t := lab.Traits(x.Original.Options); t.Services {
 		budget = servicesBudget
-	} else if len(x.Original.Options.Program) > 0 {
+	} else if t.Stdio {
 		budget = programBudget
 	}
 	const most = 1e6 // keeps the product within a Duration

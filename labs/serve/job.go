@@ -252,21 +252,20 @@ func (s *Server) runArgs(form map[string]string) (args []string, err error) {
 
 // againPage shows the commands that reproduce, replay, shrink and explain a saved run.
 func (s *Server) againPage(w http.ResponseWriter, r *http.Request) {
-	dir, run, lab, err := s.saved(r.PathValue("lab"), r.PathValue("name"))
+	dir, run, _, err := s.saved(r.PathValue("lab"), r.PathValue("name"))
 	if err != nil {
 		s.refuse(w, http.StatusNotFound, sentence(err.Error()))
 		return
 	}
 	at := r.PathValue("lab") + "/" + r.PathValue("name")
 	v, _ := s.index.now()
-	simulated := run.Options.On == "sim" && (lab.System.New != nil || run.Description != nil)
 	s.show(w, "again", page{Title: "Reproduce " + at, Here: "runs", Body: struct {
 		Path, Command, Replay, Shrink, Explain string
 		Known                                  *runState
-		Simulated, Starts                      bool
+		Starts                                 bool
 		Faults                                 int
 	}{at, s.o.Again(run, dir), s.o.Typed("replay", dir), s.o.Typed("shrink", dir), s.o.Typed("explain", dir),
-		v.state(at), simulated, s.o.Begin != nil && run.Description == nil, len(run.Schedule)}})
+		v.state(at), s.o.Begin != nil && !run.Traits().Services, len(run.Schedule)}})
 }
 
 // A runState is the index's entry for a run, as againPage needs it. It is nil if the index does not know the run.

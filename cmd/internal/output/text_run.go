@@ -323,7 +323,7 @@ func (p *printer) settings(lab labs.Lab, o labs.Options) {
 			p.Text("settings: " + strings.Join(words, ", "))
 		}
 	}
-	if lab.Description != nil && len(values) > 0 {
+	if lab.Traits(o).Services && len(values) > 0 {
 		p.Text("settings: " + strings.Join(o.Settings.Words(), ", "))
 	}
 	var knobs []string

@@ -149,7 +149,7 @@ func (p *printer) failedRun(r Set, l labs.Line) {
 		p.Line("")
 		p.losses(*l.Impact.Losses, r.verbose)
 	}
-	if !slices.Equal(l.Knobs, r.Set.Pinned) && r.Set.Description == nil {
+	if !slices.Equal(l.Knobs, r.Set.Pinned) && !r.Set.Traits().Services {
 		p.Text("knobs of " + seed + ": " + strings.Join(l.Knobs, ", "))
 	}
 	var next FollowUp

@@ -10,7 +10,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/compose"
-	"faultlab/nodes"
 )
 
 // SimulateOptions are the optional arguments of [Simulate]. A nil pointer is the same as the zero value.
@@ -38,10 +37,7 @@ func Simulate(t testing.TB, path string, o *SimulateOptions) {
 		t.Fatalf("composetest: %v", err)
 	}
 	defer system.Close()
-	options := labs.Options{
-		On: "sim", Time: o.Time, Nemesis: o.Nemesis,
-		Start: func(spec nodes.Spec) (labs.Cluster, error) { return system.Start(t.Context(), spec) },
-	}
+	options := labs.Options{On: "sim", Time: o.Time, Nemesis: o.Nemesis, Subject: system}
 	options.Settings = labs.NewSettings(o.Set)
 	first, single := chooseSeed(t, o.Seed)
 	seeds := max(o.Seeds, 1)

@@ -1,0 +1,155 @@
+# The scripts of TestEveryCommandOnEverySubject. A function exits with 0 if the command works, with lab's status if lab
+# refuses the command, and otherwise with 1.
+
+# The set-up of a subject saves these variables:
+#   subject  the arguments of lab run that name it
+#   load     flags for a short run
+#   faults   the faults that expose its bug
+#   node     the name of one node
+#   after    the arguments that come last
+#   consent  the flag that a saved run needs
+#   program  the file that --bin names
+#   compose  the compose file
+load='--time 2s --calm 2s' faults=none node=n1
+[ ! -f variables ] || . ./variables
+save() { declare -p subject load faults node after consent program compose >variables 2>/dev/null || true; }
+trap 'status=$?; kill $(jobs -p) 2>/dev/null || true; wait; exit $status' EXIT
+
+design() {
+	subject="multi-master --on $1" load='--time 4s --calm 2s --bug index-unsigned-compare --check O14' node=a1
+	save
+}
+
+# program builds the node with the command in its arguments.
+program() {
+	(cd "$ROOT/cmd/lab/testdata/badecho" && "$@" -o "$OLDPWD/node" .)
+	subject='echo --bin ./node' program=./node
+	save
+}
+
+image() {
+	program go build
+	lab image ./node --tag faultlab/badecho
+	subject='echo --image faultlab/badecho' program=
+	save
+}
+
+database() {
+	subject='redis --set fsync=ignored' load='--time 10s --calm 3s' faults=power-loss:all
+	save
+}
+
+services() {
+	cp -r "$ROOT/labs/examples/go-service/." .
+	subject="compose.yaml --on $1 --set bug=true" compose=compose.yaml load='--time 10s --calm 3s'
+	faults=power-loss:all:for=1s
+	save
+}
+
+harness() {
+	cp -r "$ROOT/labs/examples/antithesis/." .
+	compose='compose.yaml --set BASE_IMAGE=busybox-standin' load='--time 10s' faults=partition:replica node=replica
+	subject="$compose --on $1 --set bug=true"
+	[ "$1" = docker ] || subject+=' simulated.yaml'
+	sh build.sh && sh standin/build.sh
+	save
+}
+
+own_command() {
+	services docker
+	after='-- false' consent=--allow-host-access load= faults=none
+	save
+}
+
+# expect runs lab, which must exit with the status $1.
+expect() {
+	local status=0
+	lab "${@:2}" || status=$?
+	((status == $1)) || exit $((status == 253 || status == 254 ? status : 1))
+}
+
+# await prints the first match of the pattern $2 in the output of the command $1, as soon as there is one.
+await() {
+	for _ in {1..1200}; do
+		! $1 | grep -m1 -oE "$2" || return 0
+		sleep 0.1
+	done
+	return 1
+}
+
+# needs ends a script whose command has no argument that could name the subject.
+needs() { [ -n "$1" ] || { echo "lab: $2"; exit 254; }; }
+
+fails() { expect 1 run $subject $load --nemesis $faults "$@" $after; }
+plans() { expect 0 run $subject --print-plan --nemesis "$1" $after >plan && grep -q "$2" plan; }
+
+try_run() { fails --store first; }
+try_set() { fails --seeds 2 --fail-fast; }
+try_summary() { fails --seeds 1 --part 1/1 --store parts && expect 1 summary parts; }
+try_check() { expect 1 check first/latest; }
+try_report() { expect 0 report first/latest; }
+try_export() { expect 0 export first/latest >history.edn; }
+try_replay() { expect 1 replay first/latest $consent; }
+try_stop() { expect 0 replay first/latest --stop-at 1s $consent; }
+try_containers() { expect 1 replay first/latest --on docker $consent; }
+try_shrink() { expect 1 shrink first/latest --attempts 2 --save regress/bug $consent; }
+try_regress() { expect 1 regress regress $consent; }
+try_explain() { expect 1 explain first/latest --budget 0.05 $consent; }
+try_target() { plans kill:$node "nodes: \[$node\]"; }
+try_event() { plans kill:at=fsync fsync; }
+try_steps() { plans steps step; }
+
+# replay_fixed replays the failure of a WebAssembly node after its bug is fixed.
+replay_fixed() {
+	program env GOOS=wasip1 GOARCH=wasm go build
+	try_run
+	program env GOOS=wasip1 GOARCH=wasm go build -ldflags '-X main.fixed=yes'
+	expect 0 replay first/latest >replay.log
+	tr -s ' \n' ' ' <replay.log | grep 'the program changed'
+}
+
+try_worker() {
+	lab nats --listen 127.0.0.1:0 >nats.log 2>&1 &
+	url=$(await 'cat nats.log' 'nats://[0-9.:]+')
+	[ -z "$program" ] || own="--bin $program"
+	[ -z "$compose" ] || own="$subject $after"
+	lab worker "$url" $own >worker.log 2>&1 &
+	fails --seeds 2 --workers "$url"
+}
+
+try_serve() {
+	cp -r first served
+	lab serve --listen 127.0.0.1:0 --store served --allow "${program:-faultlab/badecho}" >serve.log 2>&1 &
+	url=$(await 'cat serve.log' 'http://[0-9.:]+')
+	run=$(realpath --relative-to first first/latest)
+	if [ "$(curl -s -o page -w '%{http_code}' -d do=replay "$url/again/$run")" = 403 ]; then
+		needs '' "$(sed -n "s/&#39;/'/g; s/.*<p[^>]*>\(.\)\(.*\)\.<\/p>.*/\l\1\2/p" page | head -1)"
+	fi
+	await "curl -s $url/job/1" 'Open the report'
+}
+
+try_grade() {
+	needs "$program" 'these commands take the program of one node'
+	mkdir submission && cp "$program" submission
+	cat >echo.yaml <<-END
+		format: 1
+		name: echo
+		lab: echo
+		build: [{when: node, program: [./node]}]
+		seeds: {public: [1]}
+		time: 2s
+		tasks: [{name: calm, nemesis: none, points: {E1: 5}}]
+	END
+	lab grade echo.yaml --submission submission --public --trust | grep 'another payload'
+}
+
+try_test() {
+	needs "$program" 'these commands take the program of one node'
+	expect 1 test -w echo --bin "$program" --node-count 1 --time-limit 2
+}
+
+try_up() {
+	needs "$compose" 'it takes a compose file, and starts containers'
+	lab up $compose --workload none >up.log 2>&1 &
+	lab status --wait 2m && lab fault pause:$node && lab heal && lab down || { cat up.log; exit 1; }
+}
