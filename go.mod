@@ -58,7 +58,7 @@ require (
 	golang.org/x/tools v0.52.0 // go/packages, which reads the nodes' code for cmd/mutants
 	gonum.org/v1/gonum v0.17.0 // in tests, the distributions that tell how often an experiment of the recommender is decided wrongly
 	google.golang.org/grpc v1.83.2 // the etcd adapter's connection, without the retry interceptor of clientv3
-	google.golang.org/protobuf v1.36.12 // protowire, for the few messages of a BuildKit session
+	google.golang.org/protobuf v1.36.12 // protowire, for a BuildKit session and for the payloads in traces
 )
 
 require (

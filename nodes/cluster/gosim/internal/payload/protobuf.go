@@ -1,21 +1,14 @@
 package payload
 
 import (
-	"encoding/binary"
 	"fmt"
 	"strconv"
 	"strings"
+
+	"google.golang.org/protobuf/encoding/protowire"
 )
 
 // This file shows protocol buffers by their field numbers, as in {1:"key" 2:7 3:{1:2}}. It omits zero and empty fields.
-
-// The wire types.
-const (
-	varintType  = 0
-	fixed64Type = 1
-	bytesType   = 2
-	fixed32Type = 5
-)
 
 const (
 	maxFieldNumber = 2047 // the highest with a tag of two bytes
@@ -23,30 +16,30 @@ const (
 )
 
 type field struct {
-	number, wireType, value uint64
-	data                    []byte
+	number   protowire.Number
+	wireType protowire.Type
+	value    uint64
+	data     []byte
 }
 
 // nextField reads the field at the start of the data. It returns the number of bytes consumed, or 0 if there is no
 // valid field.
 func nextField(data []byte) (f field, taken int) {
-	tag, n := binary.Uvarint(data)
-	if f.number, f.wireType = tag>>3, tag&7; n <= 0 || f.number == 0 || f.number > maxFieldNumber {
+	var n, size int
+	f.number, f.wireType, n = protowire.ConsumeTag(data)
+	if n <= 0 || f.number > maxFieldNumber {
 		return f, 0
 	}
-	size := 0
-	switch rest := data[n:]; {
-	case f.wireType == varintType:
-		f.value, size = binary.Uvarint(rest)
-	case f.wireType == fixed64Type && len(rest) >= 8:
-		f.value, size = binary.LittleEndian.Uint64(rest), 8
-	case f.wireType == fixed32Type && len(rest) >= 4:
-		f.value, size = uint64(binary.LittleEndian.Uint32(rest)), 4
-	case f.wireType == bytesType:
-		if length, n := binary.Uvarint(rest); n > 0 && length <= uint64(len(rest)-n) {
-			size = n + int(length)
-			f.data = rest[n:size]
-		}
+	switch f.wireType {
+	case protowire.VarintType:
+		f.value, size = protowire.ConsumeVarint(data[n:])
+	case protowire.Fixed64Type:
+		f.value, size = protowire.ConsumeFixed64(data[n:])
+	case protowire.Fixed32Type:
+		value, length := protowire.ConsumeFixed32(data[n:])
+		f.value, size = uint64(value), length
+	case protowire.BytesType:
+		f.data, size = protowire.ConsumeBytes(data[n:])
 	}
 	if size <= 0 {
 		return f, 0
@@ -56,7 +49,7 @@ func nextField(data []byte) (f field, taken int) {
 
 // readFields reads fields for as long as their numbers do not decrease, which is the order in which encoders write them.
 func readFields(data []byte, repeats bool) (fields []field, taken int) {
-	for last := uint64(0); ; {
+	for last := protowire.Number(0); ; {
 		f, n := nextField(data[taken:])
 		if n == 0 || f.number < last || f.number == last && !repeats {
 			return fields, taken
@@ -77,7 +70,7 @@ func wholeRecord(data []byte) (part, bool) {
 // bareRecord reads a protobuf message of unknown length whose first field is a string. It returns the number of bytes
 // consumed, or 0 if there is no such message.
 func bareRecord(data []byte) (part, int) {
-	if data[0] != 1<<3|bytesType {
+	if data[0] != 1<<3|byte(protowire.BytesType) {
 		return part{}, 0
 	}
 	fields, taken := readFields(data, false)
@@ -98,7 +91,7 @@ type dump struct {
 
 func record(fields []field) part {
 	var d dump
-	if first := fields[0]; first.wireType == varintType && first.value < 64 { // it often says what the record is
+	if first := fields[0]; first.wireType == protowire.VarintType && first.value < 64 { // it often says what the record is
 		d.shape = strconv.AppendUint(nil, first.value, 10)
 	}
 	d.fields(fields, 0)
