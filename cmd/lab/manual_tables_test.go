@@ -199,7 +199,7 @@ var explained = []string{
 	"fault | the service's disk | its other files",
 	"target | hits",
 	"fault | default duration",
-	"option | waits for",
+	"option | waits for | works with",
 	"field | value",
 	"field of a step | value",
 	"keys",
