@@ -322,7 +322,7 @@ func TestEachRuntimeRefusesTheFaultsOfTheOther(t *testing.T) {
 		spec, want string // "" if the fault works
 	}{
 		{false, "starve", "needs Go programs in the simulator"},
-		{false, "kill:graceful=true", "needs Go programs in the simulator"},
+		{false, "kill:graceful=true", "needs a compose file of Go programs in the simulator"},
 		{false, "kill:call=unlink", "only the simulator reports system calls"},
 		{true, "promote", "the simulator cannot run exec"},
 		{true, "kill:call=remove", `no system call "remove"`},
