@@ -101,12 +101,14 @@ func (c *confirmation) judgeReplay(saved, run *labs.Run) string {
 	case run.Verdict != history.Fail:
 		return "not confirmed; real timing differs, so this run does not show that the bug is absent"
 	}
-	for _, v := range saved.Violations() {
-		if run.Broke(v.ID) {
-			return "confirmed: " + v.ID + " also fails on containers"
+	before, now := saved.Signatures(), run.Signatures()
+	for _, signature := range before {
+		if slices.Contains(now, signature) {
+			return "confirmed on containers: " + signature
 		}
 	}
-	return "the run also fails on containers, but violates none of the same guarantees; compare the reasons"
+	return fmt.Sprintf("the failure differs: containers show %s, and the saved run has %s",
+		strings.Join(now, ", "), strings.Join(before, ", "))
 }
 
 // savedOnContainers reports whether the regression runs on containers even without --on.

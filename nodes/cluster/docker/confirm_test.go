@@ -61,14 +61,15 @@ func TestSmokeReplayWithDroppedFaultDoesNotPass(t *testing.T) {
 
 func TestFailureOfDesignIsConfirmedOnContainers(t *testing.T) {
 	needDocker(t)
-	lab := labWith(t, map[string]string{
-		"plan.yaml": "format: 1\n" + powerLosses,
-		"lost.yaml": "format: 1\nlab: register\npromise: R1\nrun: {time: 16s, seeds: 1}\n" + powerLosses,
-	})
-	lab("run register --bug ack-before-sync --plan plan.yaml --time 16s", cmd.Failed)
-	lab("replay --on docker", cmd.Failed, "real containers", "confirmed: R1 also fails on containers")
-	lab("regress lost.yaml --on docker --bug ack-before-sync", cmd.Failed, "--on docker")
-	lab("regress lost.yaml --on docker", cmd.Held, "power unknown")
+	lab := labWith(t, map[string]string{"large.yaml": `format: 1
+lab: register
+run: {time: 15s, rate: 500, clients: 30, seeds: 1}
+faults: [{kind: kill, form: one, at: 1s, for: 1s, nodes: [n2]}]
+`})
+	lab("run register --bug panic-at-1000 --nemesis kill:n2 --time 15s --rate 500 --clients 30", cmd.Failed)
+	lab("replay --on docker", cmd.Failed, "real containers", "faults: kill", "confirmed on containers: crash/")
+	lab("regress large.yaml --on docker --bug panic-at-1000", cmd.Failed, "the number is too large", "--on docker")
+	lab("regress large.yaml --on docker", cmd.Held, "power unknown")
 }
 
 func TestComposeFailureOfGoServicesIsConfirmedOnContainers(t *testing.T) {
@@ -82,7 +83,7 @@ func TestComposeFailureOfGoServicesIsConfirmedOnContainers(t *testing.T) {
 		"upgrade.yaml": "x-lab: {upgrade: ./server}",
 	})
 	lab("run app --set fsync=false --plan plan.yaml --time 16s", cmd.Failed, "simulator")
-	lab("replay --on docker", cmd.Failed, "real containers", "confirmed: ", "kernel's clock")
+	lab("replay --on docker", cmd.Failed, "real containers", "confirmed on containers: W1", "kernel's clock")
 	lab("regress lost.yaml --on docker --set fsync=false", cmd.Failed, "no real counterpart")
 	lab("regress lost.yaml --on docker", cmd.Unknown, "tests nothing", "no real counterpart")
 	lab("run app/compose.yaml upgrade.yaml --on docker --nemesis upgrade:n2 --time 8s", cmd.Held, "real containers")
