@@ -1,0 +1,7 @@
+services:
+  db:
+    x-lab-go: ./server
+    environment: {BUG: "${bug:-none}"}
+    volumes: ["db:/data"]
+volumes: {db: {}}
+x-lab: {workload: lin-kv, client: ./client}
