@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"context"
+	"fmt"
 	"os"
 
 	"faultlab/cmd/internal/usage"
@@ -80,11 +81,13 @@ func resolveNodes(lab labs.Lab, o labs.Options) (*nodeSubject, error) {
 
 // useProgram replaces the lab's own nodes with a program and its arguments.
 func (s *nodeSubject) useProgram(program []string) error {
-	s.fingerprint = labs.Fingerprint(program...)
-	on := &s.runtime
+	on, words := &s.runtime, program
 	if !on.real {
 		on.about = "simulated" // without the hint of --on docker, which refuses a program
+		// The arguments count as text, because a simulated program sees no files of this machine.
+		words = []string{program[0], fmt.Sprintf("%q", program[1:])}
 	}
+	s.fingerprint = labs.Fingerprint(words...)
 	switch {
 	case on.name == onDocker:
 		return usage.Errorf("--bin %s cannot be used with --on %s: "+

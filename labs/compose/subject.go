@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"faultlab/labs"
+	"faultlab/nodes/cluster/docker"
 )
 
 // This file has the methods that make a System a labs.Subject, apart from Start.
@@ -26,8 +27,9 @@ func (s *System) Unstarted() labs.Cluster {
 }
 
 // Fingerprint identifies the System as [Load] found it. For a simulation it covers the programs, their arguments,
-// environment and mounted files, and the x-lab settings. For containers it covers the compose files, the model and
-// the client's files, but not the content of images, which differs between two builds of one source.
+// environment and mounted files, how they start and stop, and the x-lab settings. For containers it covers the compose
+// files, the model and the files that the client's command names, but not the content of images, which differs between
+// two builds of one source.
 func (s *System) Fingerprint() string { return s.fingerprint }
 
 func (s *System) computeFingerprint() string {
@@ -36,21 +38,30 @@ func (s *System) computeFingerprint() string {
 		h := sha256.New()
 		for _, service := range s.simulation.services {
 			service.Hash(h)
-			fmt.Fprint(h, service.ExtraHosts)
+			c := s.file.Project.Services[string(service.ID)]
+			checked := c.HealthCheck != nil && !c.HealthCheck.Disable
+			fmt.Fprintln(h, service.ExtraHosts, docker.DeclaredPorts(c), checked)
+			fmt.Fprintln(h, c.DependsOn, c.Restart, c.StopSignal, c.StopGracePeriod)
 		}
 		fmt.Fprintf(h, "%q %q %q %s", s.about.Programs, s.simulation.client.Args, settings.Set, s.about.portable())
 		return labs.Fingerprint(fmt.Sprintf("%x", h.Sum(nil)))
 	}
-	words := slices.Concat(s.file.Paths, []string{s.about.Model}, s.built.all)
+	words := slices.Concat(s.file.Sources, []string{s.about.Model}, s.built.all)
 	for _, path := range settings.Client.Command {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(settings.Client.Dir, path)
+		} else if settings.Client.Service != "" { // the file is in an image
+			continue
 		}
-		sources, _ := filepath.Glob(filepath.Join(path, "*.go")) // a word that is not a folder has none
 		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-			sources = []string{path}
+			words = append(words, path)
 		}
-		words = append(words, sources...)
+		entries, _ := os.ReadDir(path) // a word that is not a folder has none
+		for _, entry := range entries {
+			if filepath.Ext(entry.Name()) == ".go" {
+				words = append(words, filepath.Join(path, entry.Name()))
+			}
+		}
 	}
 	return labs.Fingerprint(words...)
 }

@@ -218,7 +218,7 @@ func (l *loading) add(path string, d document, dir string, chain []string) error
 
 // read returns the text and the documents of a compose file.
 func (l *loading) read(path string) (string, []*node, error) {
-	if l.files++; l.files > maxFiles {
+	if l.files = append(l.files, path); len(l.files) > maxFiles {
 		return "", nil, position{path: path}.errorf("the project reads more than the limit of %d files", maxFiles)
 	}
 	text, err := ReadText(path)

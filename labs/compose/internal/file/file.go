@@ -10,7 +10,8 @@ import (
 
 // A File is a compose project with lab's settings.
 type File struct {
-	Paths []string // absolute; the first file, then its overrides
+	Paths   []string // absolute; the first file, then its overrides
+	Sources []string // Paths, and the files that they include or extend
 	// Project has absolute paths and resolved variables. It has only the enabled services, one for each container: a
 	// service with n replicas has become NAME-1 to NAME-n, each with the network alias NAME.
 	// Links have become aliases, env_file has become environment, and the limits and the restart policy under deploy

@@ -23,7 +23,7 @@ type loading struct {
 	options   Options
 	dir       string // of the first file
 	documents documents
-	files     int             // read so far
+	files     []string        // read so far
 	bases     map[string]bool // the files that were read for extends
 	unset     map[string]bool // the variables that have a warning
 	inEnv     []string        // the variables that env files refer to
@@ -83,7 +83,7 @@ func Load(ctx context.Context, paths []string, options Options) (*File, error) {
 		return nil, l.err()
 	}
 	f := &File{
-		Paths: paths, Project: project, Simulated: l.simulated, Programs: l.programs,
+		Paths: paths, Sources: l.files, Project: project, Simulated: l.simulated, Programs: l.programs,
 		documents: l.documents, replicas: maps.Clone(replicas),
 	}
 	f.Settings, f.SparesNone = settings.read(project, replicas), settings.sparesNone()
