@@ -154,6 +154,8 @@ func trySubject(t *testing.T, dir, script string) string {
 	switch {
 	case err == nil:
 		return works
+	case status == 3:
+		return "not applicable: " + strings.TrimSpace(string(out))
 	case (status == cmd.Usage || status == cmd.Cannot) && at >= 0:
 		reason := strings.Join(strings.Fields(string(out[at+len("lab: "):])), " ")
 		return "refused: " + regexp.MustCompile(`\S*first/\S+\w`).ReplaceAllString(reason, "RUN")

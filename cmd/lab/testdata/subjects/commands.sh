@@ -1,5 +1,5 @@
 # The scripts of TestEveryCommandOnEverySubject. A function exits with 0 if the command works, with lab's status if lab
-# refuses the command, and otherwise with 1.
+# refuses the command, with 3 if the command does not apply, and otherwise with 1.
 
 # The set-up of a subject saves these variables:
 #   subject  the arguments of lab run that name it
@@ -64,7 +64,7 @@ own_command() {
 # expect runs lab, which must exit with the status $1.
 expect() {
 	local status=0
-	lab "${@:2}" || status=$?
+	timeout 10m lab "${@:2}" || status=$?
 	((status == $1)) || exit $((status == 253 || status == 254 ? status : 1))
 }
 
@@ -78,14 +78,19 @@ await() {
 }
 
 # needs ends a script whose command has no argument that could name the subject.
-needs() { [ -n "$1" ] || { echo "lab: $2"; exit 254; }; }
+needs() { [ -n "$1" ] || { echo "$2"; exit 3; }; }
 
 fails() { expect 1 run $subject $load --nemesis $faults "$@" $after; }
 plans() { expect 0 run $subject --print-plan --nemesis "$1" $after >plan && grep -q "$2" plan; }
 
-try_run() { fails --store first; }
+try_run() { fails --store first && ! grep '"broken"' first/latest/run.json; }
 try_set() { fails --seeds 2 --fail-fast; }
-try_summary() { fails --seeds 1 --part 1/1 --store parts && expect 1 summary parts; }
+try_summary() {
+	fails --seeds 2 --part 1/2 --store parts/1
+	lab run $subject $load --nemesis $faults --seeds 2 --part 2/2 --store parts/2 $after || true # it may miss the bug
+	expect 1 summary parts >summary.log
+	grep '2 runs' summary.log
+}
 try_check() { expect 1 check first/latest; }
 try_report() { expect 0 report first/latest; }
 try_export() { expect 0 export first/latest >history.edn; }
@@ -123,7 +128,8 @@ try_serve() {
 	url=$(await 'cat serve.log' 'http://[0-9.:]+')
 	run=$(realpath --relative-to first first/latest)
 	if [ "$(curl -s -o page -w '%{http_code}' -d do=replay "$url/again/$run")" = 403 ]; then
-		needs '' "$(sed -n "s/&#39;/'/g; s/.*<p[^>]*>\(.\)\(.*\)\.<\/p>.*/\l\1\2/p" page | head -1)"
+		echo "lab: $(sed -n "s/&#39;/'/g; s/.*<p[^>]*>\(.\)\(.*\)\.<\/p>.*/\l\1\2/p" page | head -1)"
+		exit 254
 	fi
 	await "curl -s $url/job/1" 'Open the report'
 }
@@ -149,7 +155,8 @@ try_test() {
 }
 
 try_up() {
-	needs "$compose" 'it takes a compose file, and starts containers'
+	[[ $subject != *'--on sim'* ]] || compose=
+	needs "$compose" 'it starts the containers of a compose file'
 	lab up $compose --workload none >up.log 2>&1 &
 	lab status --wait 2m && lab fault pause:$node && lab heal && lab down || { cat up.log; exit 1; }
 }
