@@ -70,6 +70,13 @@ func (c *Compose) Boot(ctx context.Context, id nodes.ID) error { return c.BootAl
 
 // BootAll boots services concurrently.
 func (c *Compose) BootAll(_ context.Context, ids []nodes.ID) error {
+	c.mu.Lock()
+	for _, id := range ids { // a service may have died of a disk fault without the engine having reported that yet
+		if s := c.index[id]; s != nil && s.mended > 0 && c.Now()-s.mended < answerTimeout {
+			s.process.bootUntil = time.Now().Add(answerTimeout)
+		}
+	}
+	c.mu.Unlock()
 	return c.operate("boot", ids, func(ctx context.Context, s *service) error {
 		if isClosed(s.finished) {
 			return nil

@@ -86,6 +86,8 @@ type process struct {
 	over   chan struct{} // closed after the exit, when all output has been read
 	exit   Exited        // set before over is closed
 	killed bool          // by a fault; guarded by Compose.mu
+
+	bootUntil time.Time // an exit before this time is followed by a boot; guarded by Compose.mu
 }
 
 func (p *process) running() bool { return p != nil && !isClosed(p.over) }
@@ -271,7 +273,9 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 		return
 	}
 	if exit.Restarts {
-		c.background.Go(func() { c.restartAfter(delay, s, p) })
+		c.background.Go(func() { c.restartAfter(delay, s, p, "by its restart policy") })
+	} else if time.Now().Before(p.bootUntil) {
+		c.background.Go(func() { c.restartAfter(0, s, p, "after a disk fault") })
 	}
 }
 
@@ -283,12 +287,12 @@ func (c *Compose) isPossibleJob(s *service) bool {
 
 // restartAfter waits for delay and restarts a service whose process p has exited, unless a fault kills or boots the
 // service first.
-func (c *Compose) restartAfter(delay time.Duration, s *service, p *process) {
+func (c *Compose) restartAfter(delay time.Duration, s *service, p *process, why string) {
 	if sleep(c.lifetime, delay) != nil {
 		return
 	}
 	err := c.unlessRestarted(s, p, func(ctx context.Context, s *service) error {
-		c.log(s, "restarting by its restart policy")
+		c.log(s, "restarting "+why)
 		return c.launch(ctx, s)
 	})
 	if err != nil {
