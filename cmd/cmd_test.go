@@ -21,6 +21,8 @@ import (
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
+	"faultlab/nemesis"
+	"faultlab/nodes"
 )
 
 // lab runs a command line with the register lab, and returns its exit status and output.
@@ -40,7 +42,7 @@ func labOf(t *testing.T, ctx context.Context, l labs.Lab, s terminal.Screen, arg
 // withOperation returns a lab that has an admin operation.
 func withOperation() labs.Lab {
 	l := register.Lab()
-	l.Operations = []labs.Operation{{Kind: "ops", Name: "split"}}
+	l.Operations = []labs.Operation{{Kind: "ops", Name: "split", Aims: func(nodes.Topology) []nemesis.Aim { return nil }}}
 	return l
 }
 
