@@ -21,14 +21,17 @@ func (all All) Check(h *history.History) history.Result {
 		worst = max(worst, results[i].Verdict)
 	}
 	r := history.Result{Verdict: worst, Chance: worst == history.Undetermined, Evidence: map[string]any{}}
-	var reasons []string
+	var reasons, anomalies []string
 	for i, one := range results {
 		r.Brief = r.Brief || one.Brief
 		if one.Verdict == worst {
 			reasons = append(reasons, one.Reason)
 			r.Chance = r.Chance && one.Chance
 			r.Ops = append(r.Ops, one.Ops...)
-			r.Anomaly, r.Offender = cmp.Or(r.Anomaly, one.Anomaly), cmp.Or(r.Offender, one.Offender)
+			if worst == history.Fail {
+				anomalies = append(anomalies, one.Anomaly)
+			}
+			r.Offender = cmp.Or(r.Offender, one.Offender)
 			r.Keys, r.Times = append(r.Keys, one.Keys...), append(r.Times, one.Times...)
 		}
 		for name, v := range one.Evidence {
@@ -41,5 +44,6 @@ func (all All) Check(h *history.History) history.Result {
 	slices.Sort(r.Ops)
 	r.Ops = slices.Compact(r.Ops)
 	r.Reason = strings.Join(reasons, "; ")
+	r.Anomaly = strings.Join(slices.Compact(anomalies), ",")
 	return r
 }

@@ -87,7 +87,9 @@ func TestOpenFileExcusesOnlyItsSignature(t *testing.T) {
 		{"signature: C1/stale", "C1/stale", Held, "breaks still"},
 		{"signature: C1/stale", "C1/lost", Failed, "C1/lost"},
 		{"signature: [C1/stale]", "C1/stale A1/down", Failed, "A1/down"},
-		{"signature: [C1/stale, A1]", "C1/stale A1/down", Held, "breaks still"},
+		{"signature: C1", "C1/lost", Failed, "C1/lost"},
+		{"signature: C1/stale", "C1/stale,lost", Failed, "C1/lost"},
+		{"signature: [C1/stale, A1/*]", "C1/stale A1/down", Held, "breaks still"},
 	} {
 		l := register.Lab()
 		l.Defaults.Calm = time.Second

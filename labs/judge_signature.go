@@ -29,7 +29,9 @@ func (run *Run) Signatures() (all []string) {
 		}
 	}
 	for _, j := range run.Violations() {
-		add(j.ID, j.Anomaly)
+		for anomaly := range strings.SplitSeq(j.Anomaly, ",") {
+			add(j.ID, anomaly)
+		}
 	}
 	for _, b := range run.Broken {
 		if !b.Excused() {
@@ -50,7 +52,7 @@ type Known []KnownFailure
 
 // A KnownFailure is an expected signature; see [Run.Signatures].
 type KnownFailure struct {
-	Signature string `json:"signature"` // an id alone covers all anomalies of that guarantee, and "crash" all crashes
+	Signature string `json:"signature"` // "ID/*" covers all violations of a guarantee, and "crash/*" all crashes
 	Source    string `json:"source"`    // the regression file that says so
 }
 
@@ -66,6 +68,6 @@ func (known Known) Covers(signatures []string) bool {
 
 func (known Known) index(signature string) int {
 	return slices.IndexFunc(known, func(f KnownFailure) bool {
-		return f.Signature == signature || f.Signature == signatureID(signature)
+		return f.Signature == signature || f.Signature == signatureID(signature)+"/*"
 	})
 }

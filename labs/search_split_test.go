@@ -57,7 +57,7 @@ func randomLines(r *rand.Rand) []Line {
 func TestEverySplitOfRunsGivesTheSameVerdict(t *testing.T) {
 	judged := func(lines []Line) *Set {
 		s := &Set{Nemesis: "all", Seeds: len(lines), Runs: slices.Clone(lines), Guarantees: []Count{{ID: "X0"}, {ID: "X1"}}}
-		s.known = Known{{Signature: "X0"}, {Signature: "X1/0"}}
+		s.known = Known{{Signature: "X0/*"}, {Signature: "X1/0"}}
 		s.judge([]Guarantee{{Under: []string{"kill"}}, {}}, []string{"kill"}, false)
 		return s
 	}
@@ -94,5 +94,30 @@ func TestEverySplitOfRunsGivesTheSameVerdict(t *testing.T) {
 	}
 	if len(seen) != 6 {
 		t.Errorf("want each verdict with and without excused runs, got %v", seen)
+	}
+}
+
+func TestKnownFailureExcusesNoMissingVerdict(t *testing.T) {
+	for _, c := range []struct {
+		other       history.Verdict
+		interrupted bool
+		want        history.Verdict
+	}{
+		{history.Pass, false, history.Pass},
+		{history.Pass, true, history.Undetermined},
+		{history.Undetermined, false, history.Undetermined},
+	} {
+		s := &Set{Seeds: 1, Guarantees: []Count{{ID: "X0"}}, known: Known{{Signature: "crash/*"}}, Runs: []Line{{
+			Verdict: history.Fail, Signatures: []string{"crash/exit"}, Known: true,
+			interrupted: c.interrupted, verdicts: []history.Verdict{c.other}, could: []bool{true},
+		}}}
+		s.judge(nil, nil, false)
+		var sum Sum
+		if err := sum.Add(s.Sum); err != nil {
+			t.Fatal(err)
+		}
+		if v, why := sum.Judge(1); v != c.want || s.Verdict != c.want {
+			t.Errorf("%+v: the set is %s, and its sum %s (%s)", c, s.Verdict, v, why)
+		}
 	}
 }

@@ -131,6 +131,7 @@ type Line struct {
 	Notes []Finding `json:"-"` // advisory checks that failed
 
 	Whole         history.Verdict     `json:"-"` // the verdict that belongs to Reason
+	interrupted   bool                // see Run.Stopped
 	chance        bool                // Reason says only that generated faults never took effect
 	faults        map[string]bool     // by scheduled kind and form: whether such a fault took effect
 	verdicts      []history.Verdict   // by guarantee
@@ -145,7 +146,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 	line := Line{
 		Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason,
 		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
-		Signatures: run.Signatures(), Faults: len(run.Schedule),
+		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
 	}
 	line.Known = o.Known.Covers(line.Signatures)
 	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}

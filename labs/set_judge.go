@@ -75,8 +75,8 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
 	failures := s.causes(history.Fail)
 	reasons := append(failures, s.causes(history.Undetermined)...)
-	if s.Runs < seeds {
-		reasons = append(reasons, fmt.Sprintf("%d of %d runs were done", s.Runs, seeds))
+	if done := s.Runs - s.Interrupted; done < seeds {
+		reasons = append(reasons, fmt.Sprintf("%d of %d runs were done", done, seeds))
 	}
 	if s.Stopped { // coverage gaps are expected
 		reasons = append(reasons, "stopped at the first failure")
@@ -185,6 +185,9 @@ const smallSet = 40
 func (s *Sum) coverageGaps() (reasons []string) {
 	var rare []string
 	for _, p := range s.Guarantees {
+		if len(s.Known) > 0 { // a known failure hides that its run left other guarantees undecided
+			p.Chance = p.Unknown
+		}
 		if p.Should && !p.Enough(s.Runs-s.Drilled) && (p.Could || s.Runs >= smallSet) {
 			rare = append(rare, p.ID)
 		}

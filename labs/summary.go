@@ -27,6 +27,8 @@ type Sum struct {
 	StepsHit int   `json:"steps_hit,omitempty"` // the part of Drilled in which some fault took effect
 	Stopped  bool  `json:"stopped,omitempty"`   // a set ended early; see SetOptions.FailFast
 	Known    Known `json:"known,omitempty"`     // see Options
+
+	Interrupted int `json:"interrupted,omitempty"` // runs with only known failures that were interrupted
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
@@ -135,6 +137,9 @@ func (s *Set) sum(should, could []bool) *Sum {
 		l := &s.Runs[i]
 		sum.Operations.add(l.Operations)
 		sum.Impact = sum.Impact.plus(l.Impact.sum(l.Seed))
+		if l.Known && l.interrupted {
+			sum.Interrupted++
+		}
 		hit := false
 		for spec, took := range l.faults {
 			h := sum.Faults[spec]
@@ -267,6 +272,7 @@ func (s *Sum) Add(other *Sum) error {
 	}
 	s.Runs, s.Passed, s.Drilled = s.Runs+other.Runs, s.Passed+other.Passed, s.Drilled+other.Drilled
 	s.Known = appendNew(slices.Clip(s.Known), other.Known...)
+	s.Interrupted += other.Interrupted
 	s.StepsHit += other.StepsHit
 	s.Stopped = s.Stopped || other.Stopped
 	s.Operations.add(other.Operations)

@@ -42,7 +42,7 @@ type Result struct {
 
 	// The next fields describe a violation, so that no program has to read Reason. All are optional. They are not saved,
 	// because checking the saved history gives them again.
-	Anomaly  string          `json:"-"` // the kind of violation, such as "lost" or "G1c"; regression files store it
+	Anomaly  string          `json:"-"` // the kinds of violation, as in "G1c" or "stale,lost"; regressions store them
 	Offender *int            `json:"-"` // the index of the operation whose result is impossible
 	Keys     []string        `json:"-"` // the keys, ids and nodes that Reason names
 	Times    []time.Duration `json:"-"` // the times that Reason names

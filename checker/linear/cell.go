@@ -275,10 +275,10 @@ func checkCell(ops []Op, b Budget) (Finding, bool) {
 		switch {
 		case !ok:
 			return Finding{Verdict: history.Fail, Ops: []int{longestBy}, Reason: fmt.Sprintf("%s (%s) has %d, which no client appended",
-				cellSay(o.In, o.Out), who(o), v)}, true
+				cellSay(o.In, o.Out), who(o), v), anomaly: phantom}, true
 		case place[v] > 0:
 			return Finding{Verdict: history.Fail, Ops: []int{longestBy}, Reason: fmt.Sprintf("%s (%s) has %d twice, but it was appended once (%s)",
-				cellSay(o.In, o.Out), who(o), v, who(&ops[a]))}, true
+				cellSay(o.In, o.Out), who(o), v, who(&ops[a])), anomaly: duplicate}, true
 		}
 		place[v] = p + 1
 	}

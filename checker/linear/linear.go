@@ -102,6 +102,8 @@ type Finding struct {
 	cut    bool          // until is set
 	closed bool          // Ops is already a complete counterexample
 	named  []int         // positions of the operations that Model.words names, the impossible one first
+
+	anomaly string // see history.Result
 }
 
 // An Op is one operation. In and Out have the model's own types. A nil Out is an unknown output.
@@ -171,7 +173,8 @@ type Report struct {
 	Engine  string          // what decided it: the name of an exact check, or "search"
 	Steps   int             // operations tried by searches, over all objects
 
-	offender *int // see history.Result
+	anomaly  string // see history.Result
+	offender *int
 	times    []time.Duration
 	draw     func(w io.Writer) error
 	example  []Op     // the operations of Ops; nil if they are not a counterexample on their own
@@ -181,6 +184,7 @@ type Report struct {
 // Result converts the report to a checker's result.
 func (r Report) Result() history.Result {
 	result := history.Result{Verdict: r.Verdict, Reason: r.Reason, Ops: r.Ops, Offender: r.offender, Times: r.times}
+	result.Anomaly = r.anomaly
 	if r.Key != "" {
 		result.Keys = []string{r.Key}
 	}
@@ -285,6 +289,14 @@ func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Re
 	}
 	r.Key = keys[worst]
 	part := parts[worst]
+	if f.Verdict == history.Fail {
+		r.anomaly = f.anomaly
+		for i := worst; i < len(parts) && r.anomaly == ""; i++ { // an early stale read must not hide a later phantom
+			if other := model(keys[i]); other.hasPhantom(parts[i]) {
+				r.anomaly = phantom
+			}
+		}
+	}
 	if f.Verdict == history.Fail && m.Opaque {
 		r.blame(part, f.Finding)
 		for _, i := range f.Ops {

@@ -108,3 +108,23 @@ func TestResultNamesTheImpossibleOperation(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 }
+
+func TestResultNamesPhantomsAndDuplicates(t *testing.T) {
+	for value, want := range map[string]string{"0": "", "7": phantom} {
+		ops := []Op{
+			at(0, "c1", 1, 2, Write{"x", "1"}, nil), at(1, "c1", 3, 4, Read{"x"}, "0"), at(2, "c1", 5, 6, Read{"y"}, value),
+		}
+		if r := Check(Register("0"), ops, Budget{}).Result(); r.Verdict != history.Fail || r.Anomaly != want {
+			t.Errorf("a stale read of x, and y=%s: %+v", value, r)
+		}
+	}
+	for want, list := range map[string][]int64{"": {}, phantom: {1, 7}, duplicate: {1, 1}} {
+		ops := []Op{
+			at(0, "c1", 1, 2, CellIn{Steps: []CellStep{{Do: AppendList, Value: 1}}}, nil),
+			at(1, "c1", 3, 4, CellIn{Steps: []CellStep{{Do: ReadList}}}, []CellResult{{Known: true, List: list}}),
+		}
+		if r := Check(Cell(), ops, Budget{}).Result(); r.Verdict != history.Fail || r.Anomaly != want {
+			t.Errorf("a read of %v: %+v", list, r)
+		}
+	}
+}

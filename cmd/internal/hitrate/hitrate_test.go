@@ -135,7 +135,7 @@ func TestPlanThatMayFailWithFixIsUnsafe(t *testing.T) {
 		{Sample{ineffective: 3}, true},
 	} {
 		test.Runs = 8
-		if got := (&candidate{Sample: test.Sample}).unsafe(labs.Known{{Signature: "C1"}}); got != test.want {
+		if got := (&candidate{Sample: test.Sample}).unsafe(labs.Known{{Signature: "C1/*"}}); got != test.want {
 			t.Errorf("%+v: unsafe is %t", test.Sample, got)
 		}
 	}

@@ -53,7 +53,7 @@ func (m *Meter) Improve(ctx context.Context, lab labs.Lab, least, original *labs
 	var symptoms labs.Known
 	for _, signature := range slices.Concat(least.Signatures(), original.Signatures(), first.Signatures, first.others) {
 		id, _, _ := strings.Cut(signature, "/")
-		symptoms = append(symptoms, labs.KnownFailure{Signature: id})
+		symptoms = append(symptoms, labs.KnownFailure{Signature: id + "/*"})
 	}
 	best, seen := first, map[string]bool{key(first.o): true}
 	for round := 0; round < maxRounds && 2*best.Hits <= best.Runs; round++ {

@@ -52,7 +52,7 @@ func (r *File) symptoms(name string) (all labs.Known) {
 		all = append(all, labs.KnownFailure{Signature: signature, Source: name})
 	}
 	if all == nil {
-		return labs.Known{{Signature: cmp.Or(r.ID(), "crash"), Source: name}}
+		return labs.Known{{Signature: cmp.Or(r.ID(), "crash") + "/*", Source: name}}
 	}
 	return all
 }

@@ -75,7 +75,7 @@ func earliest(c checker.Checker) checker.Checker {
 			if earlier.Verdict != history.Fail {
 				break
 			}
-			earlier.Evidence = r.Evidence // the figures of the whole run
+			earlier.Evidence, earlier.Anomaly = r.Evidence, r.Anomaly // of the whole run
 			r = earlier
 		}
 		return r
