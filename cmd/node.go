@@ -127,7 +127,7 @@ func (a *app) node(ctx context.Context, name string, o nodeOptions) error {
 	case err == nil, errors.Is(err, host.ErrNoInput):
 		return nil
 	case errors.As(err, &crash):
-		fmt.Fprintf(a.err, "lab: %s\n%s", crash.What, crash.Stack)
+		fmt.Fprint(a.err, crash.Report())
 		return silentExit{nodeCrashed}
 	case errors.As(err, &disk):
 		return &statusError{diskFailed, err}

@@ -262,10 +262,10 @@ func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drill
 	var seen []string
 	for _, f := range s {
 		spec := faultName(f.Kind, f.Form)
-		event := "" // the start of Window.Step, if f waits for an event
+		event := "" // the name of the event that f waits for, if any
 		if !drills && f.Step != nil {
 			if spec += " at " + f.Step.Name; !f.Step.Explores() {
-				event = f.Step.Name + " "
+				event = f.Step.Name
 			}
 		}
 		if slices.Contains(seen, spec) {
@@ -277,7 +277,7 @@ func ineffectiveFaults(s nemesis.Schedule, windows []history.Window, plan, drill
 			switch {
 			case w.Kind != f.Kind:
 			case there(w):
-				kindTook, took = true, took || w.Form == f.Form && strings.HasPrefix(w.Step, event)
+				kindTook, took = true, took || w.Form == f.Form && (event == "" || nemesis.TakenName(w.Step) == event)
 			case w.Form == f.Form:
 				nobody = nobody && w.Role != "" && len(w.Nodes) == 0
 				because = w.Why

@@ -2,7 +2,6 @@ package labs
 
 import (
 	"slices"
-	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/nemesis"
@@ -32,7 +31,7 @@ func (run *Run) Windows(lab Lab) []history.Window {
 		if i < len(run.Taken) {
 			taken = run.Taken[i]
 		}
-		return w.Start >= lab.warmUp()+f.At && (w.Step == "") == (taken == "") && strings.HasPrefix(w.Step, taken)
+		return w.Start >= lab.warmUp()+f.At && nemesis.TakenName(w.Step) == taken
 	})
 	match(func(int, nemesis.Fault, history.Window) bool { return true })
 	for i, f := range run.Schedule {

@@ -15,7 +15,10 @@ import (
 )
 
 // String returns a readable form of the fault: "3.2s partition region C for 8s".
-func (f Fault) String() string {
+func (f Fault) String() string { return f.Onset() + " for " + rounded(f.For) }
+
+// Onset is like [Fault.String], without the duration.
+func (f Fault) Onset() string {
 	words := []string{rounded(f.At), f.Kind, f.Form}
 	if f.Kind == Custom {
 		words[1] = ""
@@ -94,7 +97,6 @@ func (f Fault) String() string {
 	if f.Step != nil {
 		words = append(words, f.Step.String())
 	}
-	words = append(words, "for "+rounded(f.For))
 	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), " ")
 }
 

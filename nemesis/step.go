@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -65,12 +66,20 @@ type Taken struct {
 	Rare     bool     // see Rarely
 }
 
+// The formats of what follows the name of a step in history.Window.Step, which run folders store.
+const takenAt, takenBetween = " at %s", " from %s to %s"
+
+var takenPlace = regexp.MustCompile("(" + strings.ReplaceAll(takenAt+"|"+takenBetween, "%s", `\S*`) + ")$")
+
 func (t Taken) String() string {
 	if t.From == t.To {
-		return fmt.Sprintf("%s at %s", t.Name, t.From)
+		return t.Name + fmt.Sprintf(takenAt, t.From)
 	}
-	return fmt.Sprintf("%s from %s to %s", t.Name, t.From, t.To)
+	return t.Name + fmt.Sprintf(takenBetween, t.From, t.To)
 }
+
+// TakenName returns the name of the step in a result of [Taken.String].
+func TakenName(text string) string { return takenPlace.ReplaceAllString(text, "") }
 
 // targetFromStep reports whether the target of f is known only once the step that triggers f has occurred.
 func (f Fault) targetFromStep() bool {

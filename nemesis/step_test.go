@@ -201,3 +201,13 @@ func TestAVariedScheduleDiffersAndCanBeBorne(t *testing.T) {
 		t.Errorf("%d of 200 are as they were", 200-changed)
 	}
 }
+
+func TestTakenNameInvertsString(t *testing.T) {
+	for _, name := range []string{"vote", "log=stopped at 5", "log=moved from a to b"} {
+		for _, step := range []Taken{{Name: name, From: "a1", To: "a1"}, {Name: name, From: "a1", To: "b1"}} {
+			if got := TakenName(step.String()); got != name {
+				t.Errorf("%s has the name %q", step, got)
+			}
+		}
+	}
+}

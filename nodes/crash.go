@@ -12,6 +12,12 @@ import (
 // Broken.What.
 type Breach string
 
+// The result of [Panicked] for a built-in node starts with one of these.
+const (
+	PanicPrefix = "panic: "
+	FloodPrefix = "flooded: " // the node exceeded a limit of its host
+)
+
 // An Ender is a Node that holds resources other than memory. End is called when the node's process is gone, even in the
 // middle of the call that killed the process.
 type Ender interface{ End() }
@@ -33,7 +39,7 @@ func Panicked(what any) string {
 	case error, string, fmt.Stringer:
 		text = fmt.Sprint(what)
 	}
-	if strings.HasPrefix(text, "flooded: ") {
+	if strings.HasPrefix(text, FloodPrefix) {
 		return text
 	}
 	if err, ok := what.(runtime.Error); ok {
@@ -47,9 +53,9 @@ func Panicked(what any) string {
 	for panicked := false; more; {
 		f, more = frames.Next()
 		if panicked && !strings.HasPrefix(f.Function, "runtime.") && !strings.HasPrefix(f.Function, host) {
-			return "panic: " + text + " (" + filepath.Base(f.File) + ":" + strconv.Itoa(f.Line) + ")"
+			return PanicPrefix + text + " (" + filepath.Base(f.File) + ":" + strconv.Itoa(f.Line) + ")"
 		}
 		panicked = panicked || f.Function == "runtime.gopanic"
 	}
-	return "panic: " + text
+	return PanicPrefix + text
 }

@@ -57,8 +57,12 @@ const (
 	ActionFile   ActionKind = "file" // any other change to a file; Detail says which: "renamed to db"
 )
 
-// NotSynced starts the Detail of an [ActionLost] whose write no fsync had covered.
-const NotSynced = "not synced"
+// Parts of the texts in saved traces that readers rely on.
+const (
+	NotSynced      = "not synced" // starts the Detail of an [ActionLost] whose write no fsync had covered
+	BatchSeparator = "; "         // separates the entries of a batch in Description.Text
+	SizeUnit       = "byte"       // a Description.Text that only counts these stands for unreadable data
+)
 
 // Actions in the life cycle of a node.
 const (

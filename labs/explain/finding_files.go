@@ -74,7 +74,7 @@ func (s *slice) readableWrites(node, file string, from, to trace.ID) (all []*tra
 	return all
 }
 
-var onlySize = regexp.MustCompile(`^\d+ bytes$`)
+var onlySize = regexp.MustCompile(`^\d+ ` + nodes.SizeUnit + `s?$`)
 
 // lastBatch returns the last readable writes between two events that one fsync covers.
 func (s *slice) lastBatch(node, file string, from, to trace.ID) []*trace.Event {

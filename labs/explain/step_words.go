@@ -12,7 +12,7 @@ import (
 // name formats the name of a node or client for use in a sentence.
 func name(lane string) string {
 	if client, ok := trace.Client(lane); ok {
-		return "client " + client
+		return clientWord + client
 	}
 	return lane
 }
@@ -32,7 +32,7 @@ func list(lanes []string) string {
 // list is like the function [list], but returns a text such as "all 9 nodes" for a long list that contains every node.
 func (x *index) list(lanes []string) string {
 	if len(lanes) > 3 && len(lanes) == len(x.Nodes) && !slices.ContainsFunc(lanes, isClient) {
-		return fmt.Sprintf("all %d nodes", len(lanes))
+		return fmt.Sprintf("%s%d nodes", allWord, len(lanes))
 	}
 	return list(lanes)
 }
@@ -106,9 +106,12 @@ func request(op *operation) string {
 	return fmt.Sprintf("%s's request (%s)", name(op.invoke.Node), clip(content(op.invoke), 70))
 }
 
+// The words with which a subject starts, unless it is the name of a node.
+const clientWord, allWord = "client ", "all "
+
 // sentence starts a text with a capital letter, unless it starts with the name of a node.
 func sentence(text string) string {
-	if strings.HasPrefix(text, "client ") || strings.HasPrefix(text, "all ") {
+	if strings.HasPrefix(text, clientWord) || strings.HasPrefix(text, allWord) {
 		return strings.ToUpper(text[:1]) + text[1:]
 	}
 	return text

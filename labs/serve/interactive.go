@@ -234,7 +234,7 @@ func describe(helm *labs.Helm, i int, f nemesis.Fault, active bool) string {
 	}
 	text := f.String()
 	if active && f.At+f.For >= helm.Limit() {
-		text = text[:strings.LastIndex(text, " for ")]
+		text = f.Onset()
 	}
 	if struck.Failed {
 		text += "; " + struck.Why

@@ -15,6 +15,12 @@ type Crash struct {
 
 func (c *Crash) Error() string { return c.What }
 
+// reportPrefix starts the report of a crash. Released images write it too.
+const reportPrefix = "lab: "
+
+// Report returns the text for standard error that [LastWords] reads.
+func (c *Crash) Report() string { return reportPrefix + c.What + "\n" + string(c.Stack) }
+
 // crashed returns the Crash for a recovered panic value. Call it in the deferred function that recovered the value.
 func crashed(what any) *Crash { return &Crash{nodes.Panicked(what), debug.Stack()} }
 
@@ -25,8 +31,8 @@ const wordsMax = 12 // lines
 func LastWords(stderr string) (crash, last string) {
 	lines := strings.Split(stderr, "\n")
 	for _, line := range lines {
-		for _, sort := range []string{"panic: ", "flooded: "} {
-			if text, ok := strings.CutPrefix(line, "lab: "); ok && strings.HasPrefix(text, sort) {
+		for _, sort := range []string{nodes.PanicPrefix, nodes.FloodPrefix} {
+			if text, ok := strings.CutPrefix(line, reportPrefix); ok && strings.HasPrefix(text, sort) {
 				crash = text // of the last boot, if there were several
 			}
 		}

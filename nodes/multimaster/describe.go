@@ -28,7 +28,7 @@ func description(v any) (d nodes.Description) {
 	case NotLeader:
 		d.Text = fmt.Sprintf("does not lead range %s", v.Range) + describe.If(v.Leader != "", ", ask "+string(v.Leader))
 	case Moved:
-		d.Text = describe.Join(v.Places, "; ", Place.text)
+		d.Text = describe.Join(v.Places, nodes.BatchSeparator, Place.text)
 	case Prepare:
 		d.Text = fmt.Sprintf("lock range %s for %s: %s; coordinator %s",
 			v.Range, v.ID.attempt(v.Attempt), programText(v.Ops), v.Coordinator)
@@ -77,7 +77,7 @@ func description(v any) (d nodes.Description) {
 	case replicated.SavedState:
 		var s snapshot
 		unmarshal(v.Data, &s)
-		d.Text = cmp.Or(describe.Join(s.Ranges, "; ", func(r savedRange) string {
+		d.Text = cmp.Or(describe.Join(s.Ranges, nodes.BatchSeparator, func(r savedRange) string {
 			return "range " + r.Name + " with " + r.text()
 		}), "no ranges")
 	}

@@ -143,7 +143,7 @@ func broughtDescription(from string, keyspaces []Brought) nodes.Description {
 		}
 	}
 	d.Routine = len(parts) == 0
-	d.Text = "from " + from + ": " + cmp.Or(describe.Join(parts, "; ", func(s string) string { return s }), "nothing new")
+	d.Text = "from " + from + ": " + cmp.Or(describe.Join(parts, nodes.BatchSeparator, func(s string) string { return s }), "nothing new")
 	return d
 }
 

@@ -120,7 +120,7 @@ func (x Describer) entries(d *nodes.Description, body *shown, entries []raftpb.E
 		d.Keys, d.Routine = describe.AddKeys(d.Keys, inner.Keys...), d.Routine && inner.Routine
 		body.Entries = append(body.Entries, shownEntry{e.Index, e.Term, inner.Body, inner.Text})
 	}
-	return describe.Join(body.Entries, "; ", func(e shownEntry) string { return fmt.Sprintf("entry %d: %s", e.Index, e.text) })
+	return describe.Join(body.Entries, nodes.BatchSeparator, func(e shownEntry) string { return fmt.Sprintf("entry %d: %s", e.Index, e.text) })
 }
 
 func (x Describer) entry(group string, e raftpb.Entry, p peers) (d nodes.Description) {

@@ -186,7 +186,7 @@ func entriesDescription(shard string, canonical [][]byte) nodes.Description {
 	d := nodes.Description{Group: shard, Keys: []string{}}
 	d.Text = describe.Count(len(canonical), "ledger entry") + describe.If(len(canonical) > 0, ": ")
 	var shown []any
-	d.Text += describe.Join(canonical, "; ", func(data []byte) string {
+	d.Text += describe.Join(canonical, nodes.BatchSeparator, func(data []byte) string {
 		text := describe.Bytes(data)
 		describe.Try(func() {
 			e := ParseEntry(data)

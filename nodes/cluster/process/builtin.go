@@ -58,7 +58,7 @@ func StartOwn(spec nodes.Spec) (*Own, error) {
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(c.broken, notLab) {
+	if c.notLab {
 		return nil, errors.Join(errNotLab, c.Close())
 	}
 	o := &Own{c}

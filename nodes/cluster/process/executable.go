@@ -6,8 +6,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-
-	"faultlab/nodes"
 )
 
 // nodeArgs returns the command-line arguments that make the lab binary run as one node of a system.
@@ -34,7 +32,7 @@ var errNotLab = errors.New("process: this program cannot run as a node: main (in
 func executable() (string, error) {
 	if isCopy {
 		fmt.Fprintln(os.Stderr, errNotLab)
-		os.Exit(1)
+		os.Exit(notLabStatus)
 	}
 	self, err := os.Executable()
 	if err != nil {
@@ -43,5 +41,5 @@ func executable() (string, error) {
 	return self, nil
 }
 
-// notLab reports whether a node exited in the function [executable], because its binary ignored the "node" subcommand.
-func notLab(b *nodes.Broken) bool { return strings.Contains(b.What, errNotLab.Error()) }
+// notLabStatus is the exit status of a copy that ignored the "node" subcommand.
+const notLabStatus = 78

@@ -247,6 +247,7 @@ func (m *member) ended(k *child) {
 	if m.c.own && m.stoppedByItsDisk(k) {
 		return
 	}
+	m.c.notLab = m.c.notLab || k.code == notLabStatus
 	what := fmt.Sprintf("exited unexpectedly with %s", k.exit)
 	if crash, _ := host.LastWords(k.stderrText()); m.c.own && crash != "" {
 		m.stop(nodes.Broken{What: crash, Cause: k.cause(crash)})

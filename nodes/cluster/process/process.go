@@ -79,6 +79,7 @@ type Cluster struct {
 	numbers map[nodes.ID]uint64 // requests of each client so far
 	calls   map[nodes.ID]*call
 	broken  []*nodes.Broken
+	notLab  bool // a node exited with notLabStatus
 	booting sync.WaitGroup
 	closed  bool
 	gone    chan struct{} // closed by Close

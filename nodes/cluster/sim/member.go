@@ -187,10 +187,10 @@ func (m *member) acting() bool {
 // limit panics if a node makes too many Env calls while it handles one event, or if too many events are queued.
 func (m *member) limit() {
 	if m.acts++; m.acts > actsMax {
-		panic("flooded: " + strconv.Itoa(actsMax) + " actions in one call" + m.most())
+		panic(nodes.FloodPrefix + strconv.Itoa(actsMax) + " actions in one call" + m.most())
 	}
 	if m.c.queue.len() > underWayMax {
-		panic("flooded: " + strconv.Itoa(underWayMax) + " events are pending")
+		panic(nodes.FloodPrefix + strconv.Itoa(underWayMax) + " events are pending")
 	}
 }
 

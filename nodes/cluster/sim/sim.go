@@ -299,7 +299,7 @@ func (c *Cluster) stuck(top entry) {
 		most = c.cur.most()
 	}
 	c.queue.release(top.slot)
-	panic("flooded: " + strconv.Itoa(instantMax) + " events in one instant" + most)
+	panic(nodes.FloodPrefix + strconv.Itoa(instantMax) + " events in one instant" + most)
 }
 
 func (c *Cluster) dispatch(top entry) {

@@ -89,7 +89,7 @@ func Record[T any](r nodes.LogRecord, typ string, unmarshal func([]byte, any) er
 
 // Opaque describes a record or a snapshot by its size.
 func Opaque(r nodes.LogRecord, typ string) nodes.Description {
-	size := Count(len(r.Data), "byte")
+	size := Count(len(r.Data), nodes.SizeUnit)
 	if r.Snapshot {
 		return nodes.Description{Type: typ + ".snapshot", Text: "replaces the log with " + size}
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"faultlab/nodes"
 )
 
 // Limits for one write, in bytes.
@@ -106,9 +108,9 @@ func allStrings(parts []part) string {
 // Size returns a number of bytes with its unit.
 func Size(n int) string {
 	if n == 1 {
-		return "1 byte"
+		return "1 " + nodes.SizeUnit
 	}
-	return fmt.Sprint(n, " bytes")
+	return fmt.Sprint(n, " ", nodes.SizeUnit, "s")
 }
 
 // clip returns at most n bytes of a text, and does not keep the rest in memory.
