@@ -4,6 +4,7 @@ package labs
 
 import (
 	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -275,7 +276,7 @@ type Client struct {
 //     the loop or a node, sorted by time.
 //   - SaveDisks(dir string) error saves the nodes' disks. It is called after Close.
 //
-// The file capabilities.go declares these and the other optional methods.
+// The file run_capabilities.go declares these and the other optional methods.
 type Cluster interface {
 	Now() time.Duration // since the start
 	After(d time.Duration, f func())
@@ -286,4 +287,15 @@ type Cluster interface {
 	// misbehaved, for example by panicking; Run can then be called again.
 	Run(until time.Duration) error
 	Close() error
+}
+
+// Stage returns stage n of the lab's course project. Stages are numbered from 1.
+func (lab Lab) Stage(n int) (Lab, error) {
+	switch {
+	case len(lab.Stages) == 0:
+		return Lab{}, fmt.Errorf("lab %s has no stages", lab.Name)
+	case n < 1 || n > len(lab.Stages):
+		return Lab{}, fmt.Errorf("lab %s has stages 1 to %d", lab.Name, len(lab.Stages))
+	}
+	return lab.Stages[n-1], nil
 }
