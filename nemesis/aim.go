@@ -336,8 +336,12 @@ func (g Ground) expanded(f Fault) Fault {
 	k, _ := Find(f.Kind)
 	word := targetOf(f.Nodes)
 	foreign := func(id nodes.ID) bool { _, member := g.Topology.Member(id); return !member }
+	resolved := !slices.ContainsFunc(f.Nodes, foreign)
+	if g.Services != nil { // a service that is listed twice is hit once
+		resolved = len(g.union(f.Nodes, nil)) == len(f.Nodes)
+	}
 	switch {
-	case word != "" && (f.Role != "" || !slices.ContainsFunc(f.Nodes, foreign)),
+	case word != "" && (f.Role != "" || resolved),
 		word == "" && f.Role == "" && len(f.Links) > 0,
 		k.operates(),
 		f.targetFromStep() && !g.awaitsEvent(f):

@@ -32,6 +32,15 @@ func TestSpecTargetsNodesAndRolesOfLab(t *testing.T) {
 	}
 }
 
+func TestPlanHitsRepeatedServiceOnce(t *testing.T) {
+	for listed, want := range map[string]string{"b a b": "a b", "b a": "b a"} {
+		s := Schedule{{Kind: "kill", For: second, Nodes: ids(listed)}}.Linked(services("a b c"))
+		if got := join(s[0].Nodes); got != want {
+			t.Errorf("%s: got %s, want %s", listed, got, want)
+		}
+	}
+}
+
 func TestShortPhaseHitsEveryNamedTarget(t *testing.T) {
 	if s, _, err := drawExact(1, nine(), "kill:a1,kill:a2,kill:a3", 5*second); err != nil || len(s) != 3 {
 		t.Fatal(s, err)
