@@ -37,7 +37,12 @@ func Simulate(t testing.TB, path string, o *SimulateOptions) {
 		t.Fatalf("composetest: %v", err)
 	}
 	defer system.Close()
-	options := labs.Options{On: "sim", Time: o.Time, Nemesis: o.Nemesis, Subject: system}
+	options := labs.Options{On: "sim", Time: o.Time, Subject: system}
+	if len(o.Nemesis) > 0 {
+		if options.Nemesis, err = system.Faults(o.Nemesis); err != nil {
+			t.Fatalf("composetest: %v", err)
+		}
+	}
 	options.Settings = labs.NewSettings(o.Set)
 	first, single := chooseSeed(t, o.Seed)
 	seeds := max(o.Seeds, 1)
