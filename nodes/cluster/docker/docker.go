@@ -223,6 +223,8 @@ func (c *Cluster) Close() error {
 	ctx, cancel := uninterrupted(context.Background())
 	defer cancel()
 	inParallel(c.members, func(m *member) error {
+		m.service.operation.Lock() // the sidecar may still be dropping the unsynced writes of a node that stopped
+		defer m.service.operation.Unlock()
 		if m.line != nil && c.theirs != nil { // it may wait for the end of its connection
 			m.line.close()
 		}
