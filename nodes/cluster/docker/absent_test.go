@@ -1,6 +1,7 @@
 package docker_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -10,7 +11,21 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/moby/moby/api/types/container"
 )
+
+// checkSidecarIsConfined checks the request that creates the sidecar of a built-in node.
+func checkSidecarIsConfined(t *testing.T, r *http.Request) {
+	var request struct{ HostConfig container.HostConfig }
+	err := json.NewDecoder(r.Body).Decode(&request)
+	h := request.HostConfig
+	got := fmt.Sprint(h.CapDrop, h.CapAdd, h.SecurityOpt, h.ReadonlyRootfs, h.Privileged, h.Devices, h.PortBindings)
+	const want = "[ALL] [CAP_NET_ADMIN] [no-new-privileges] true false [] map[7000/tcp:[{127.0.0.1 0}]]"
+	if err != nil || got != want {
+		t.Errorf("the sidecar has %s, want %s; error: %v", got, want, err)
+	}
+}
 
 // A machine that cannot do it says so in one sentence, with the fix and status 253. What an engine would answer is made
 // up here, so none is needed.
@@ -81,6 +96,7 @@ func TestWhatThisMachineLacksIsNamedWithAFix(t *testing.T) {
 				case strings.HasSuffix(path, "/attach"):
 					w.WriteHeader(http.StatusSwitchingProtocols)
 				case strings.HasSuffix(path, "/containers/create"):
+					checkSidecarIsConfined(t, r)
 					created++
 					id := fmt.Sprintf("%064d", created)
 					left[id] = true

@@ -128,7 +128,9 @@ func (c *Compose) startProjectSidecar(ctx context.Context, s *service, disk stri
 		}
 	} else {
 		o.HostConfig.Mounts = []mount.Mount{{Type: mount.TypeVolume, Source: disk, Target: sidecarRoot}}
-		o.HostConfig.CapAdd = append(o.HostConfig.CapAdd, "DAC_OVERRIDE", "CHOWN", "FOWNER", "FSETID")
+		if s.node != builtInNode { // the files of a built-in node all belong to root
+			o.HostConfig.CapAdd = append(o.HostConfig.CapAdd, "DAC_OVERRIDE", "CHOWN", "FOWNER", "FSETID")
+		}
 	}
 	for _, st := range owned {
 		if st.source != nil {
