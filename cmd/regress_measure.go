@@ -64,8 +64,8 @@ func (a *app) measure(ctx context.Context, m *hitrate.Meter, lab labs.Lab, o lab
 }
 
 // chooseSeeds stores a hit rate in r, with as many seeds as the goal needs and the budget allows, but at least fewest.
-// It returns a sentence about their power.
-func chooseSeeds(r *regression.File, s hitrate.Sample, budget time.Duration, fewest int) string {
+// It returns the number of seeds, and a sentence about their power.
+func chooseSeeds(r *regression.File, s hitrate.Sample, budget time.Duration, fewest int) (int, string) {
 	needed := blindSeeds
 	if s.Hits > 0 {
 		needed = s.Needed()
@@ -76,11 +76,11 @@ func chooseSeeds(r *regression.File, s hitrate.Sample, budget time.Duration, few
 	short := fmt.Sprintf("%s; --budget %s does not allow %g%%", text, phrase.Duration(budget), 100*hitrate.Goal)
 	switch {
 	case s.Hits == 0:
-		return short + ", so the file may miss the bug after any change"
+		return seeds, short + ", so the file may miss the bug after any change"
 	case seeds < needed:
-		return fmt.Sprintf("%s, which needs %d runs", short, needed)
+		return seeds, fmt.Sprintf("%s, which needs %d runs", short, needed)
 	}
-	return text
+	return seeds, text
 }
 
 // measureAgain measures a regression on this build, and updates its file. It keeps the faults and all earlier seeds.
@@ -102,6 +102,7 @@ func (a *app) measureAgain(ctx context.Context, name string, r *regressionRun, o
 			name, phrase.Count(sample.Runs, "fresh seed")))
 		return nil
 	}
-	f.output.Say(name + ": " + chooseSeeds(r.File, sample, m.Budget, flags.Seeds))
+	_, power := chooseSeeds(r.File, sample, m.Budget, flags.Seeds)
+	f.output.Say(name + ": " + power)
 	return r.NoteRate(name)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -93,11 +94,24 @@ func (a *app) strengthen(ctx context.Context, f shrinkFlags, d *draft, run, orig
 		return "", err
 	}
 	d.Signature.Add(sample.Signatures)
-	return chooseSeeds(d.File, sample, m.Budget, 1), nil
+	seeds, power := chooseSeeds(d.File, sample, m.Budget, 1)
+	if o.Real {
+		return power, nil
+	}
+	// The file's own seeds may show further symptoms of the bug, with which an open file would fail at once.
+	o.Brief = true
+	defer progress.clear()
+	_, err = labs.DoSet(ctx, lab, o, seeds, nil, func(l labs.Line) {
+		progress.countRuns("running the file", int(l.Seed-o.Seed)+1)
+		if slices.ContainsFunc(l.Signatures, func(s string) bool { return slices.Contains(d.Signature, s) }) {
+			d.Signature.Add(l.Signatures)
+		}
+	})
+	return power, err
 }
 
 // saveRegression writes a regression file for run, which was shrunk from original, and prints its path and power.
-// holds is true if the run no longer fails. After an interrupt or an error, the file has no hit rate.
+// holds is true if the run no longer fails. The file has a hit rate only if its measurement was completed.
 func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run, original *labs.Run, lab labs.Lab,
 	out *output.Writer, holds bool) error {
 	path := f.save

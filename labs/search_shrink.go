@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -64,6 +65,8 @@ func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Clus
 // less time, default knobs and fewer clients (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing
 // Input", 2002). It returns nil if no attempt has the violation, as on a build without the bug. If start is nil, the
 // run's subject starts the clusters. It makes one attempt at a time, up to [Traits.ShrinkAttempts].
+//
+// The violation keeps its signature; see [Run.Signatures].
 //
 // tried, if not nil, is called with each attempt and whether it is the smallest so far. An attempt is judged only by the
 // guarantee with that id. If ctx ends, a limit is reached or an attempt returns an error, the result is the smallest
@@ -165,6 +168,15 @@ func (s *shrinker) untried(seeds int, candidates []Options) (all []*shrinkAttemp
 	return all
 }
 
+// same reports whether an attempt has the violation, with the signature that it has in the smallest run. The first
+// replay of a deterministic run may have any signature, because an earlier version may have saved the run without one.
+func (s *shrinker) same(run *Run) bool {
+	all := s.least.Signatures()
+	i := slices.IndexFunc(all, func(signature string) bool { return signatureID(signature) == cmp.Or(s.id, crashID) })
+	unknown := i < 0 || all[i] == crashID+"/other" || s.runs == 1 && !s.real
+	return run.Has(s.id) && (unknown || slices.Contains(run.Signatures(), all[i]))
+}
+
 // try runs each candidate with that many seeds, until an attempt has the violation and becomes the smallest run. It
 // reports whether there was one. Later attempts may have started in parallel; they are cancelled, and do not count.
 func (s *shrinker) try(seeds int, candidates ...Options) bool {
@@ -197,10 +209,11 @@ func (s *shrinker) try(seeds int, candidates ...Options) bool {
 		}
 		s.runs++
 		s.spent += a.run.Work()
+		same := s.same(a.run)
 		if s.tried != nil {
-			s.tried(a.run, a.run.Has(s.id))
+			s.tried(a.run, same)
 		}
-		if a.run.Has(s.id) {
+		if same {
 			s.least = a.run
 			return true
 		}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
@@ -171,6 +172,25 @@ func TestShrinkingOnRealTimeStaysWithinItsAttempts(t *testing.T) {
 	run.Options.Bug = ""
 	if least, runs := shrink(t.Context(), 20, func() {}); least != nil || runs > 7 {
 		t.Errorf("without the bug: %v after %d runs", least, runs)
+	}
+}
+
+func TestShrinkKeepsSignature(t *testing.T) {
+	lab := register.Lab()
+	lab.Guarantees = func(nodes.Topology) []labs.Guarantee {
+		return []labs.Guarantee{{ID: "C1", Under: lab.Faults, Checker: checker.Func(func(h *history.History) history.Result {
+			result := history.Refuted(nil, "planted")
+			result.Anomaly = fmt.Sprint("faults-", min(len(h.Windows), 1))
+			return result
+		})}}
+	}
+	run, err := labs.Do(t.Context(), lab, labs.Options{Seed: 1, Start: simulated, Nemesis: []string{"kill"}, Rate: 10})
+	if err != nil {
+		t.Fatal(err)
+	}
+	least, err := labs.Shrink(t.Context(), lab, run, simulated, nil)
+	if err != nil || len(least.Schedule) != 1 || least.Signatures()[0] != "C1/faults-1" {
+		t.Errorf("%v under %v: %v", least.Signatures(), least.Schedule, err)
 	}
 }
 
