@@ -242,8 +242,9 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		again += hostArgument(lab)
 	}
 	o.Set.FailFast = r.confirmation != nil || r.system != nil || r.Measured != nil // further seeds may take minutes, and add nothing
-	if len(r.Signature) > 0 {
-		o.Known = r.Known(name)
+	o.Known = r.Known(name)
+	if r.Open != "" && len(r.Signature) == 0 { // the set cannot tell which failures such a file expects
+		o.Set.FailFast = false
 	}
 	if r.onContainers() {
 		r.system.progress.label(name)

@@ -108,3 +108,51 @@ func TestOpenFileExcusesOnlyItsSignature(t *testing.T) {
 		expect(t, l, "regress r.yaml", test.status, test.want)
 	}
 }
+
+// twoBugsLab violates A1 in every run, and C1 in the runs with an odd number of operations.
+func twoBugsLab() labs.Lab {
+	l := register.Lab()
+	l.Guarantees = func(nodes.Topology) []labs.Guarantee {
+		always := func(*history.History) history.Result { return history.Refuted(nil, "unavailable") }
+		sometimes := func(h *history.History) history.Result {
+			if len(h.Ops)%2 == 0 {
+				return history.Result{Verdict: history.Pass}
+			}
+			return history.Refuted(nil, "data was lost")
+		}
+		return []labs.Guarantee{{ID: "A1", Checker: checker.Func(always)}, {ID: "C1", Checker: checker.Func(sometimes)}}
+	}
+	return l
+}
+
+func TestAvailabilityFileNeverExcusesDataLoss(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := twoBugsLab()
+	for seed := 1; seed <= 20; seed++ {
+		name := fmt.Sprint(seed, ".yaml")
+		expect(t, l, fmt.Sprint("run register --nemesis none --time 1s --seed ", seed), Failed)
+		expect(t, l, "shrink --attempts 0 --save "+name, Held)
+		text := contents(t, name)
+		if !strings.Contains(text, "promise: 'A1") {
+			continue
+		}
+		wantAll(t, text, "signature: [A1]", "seeds: 4")
+		// The first seed has only the expected failure.
+		text = strings.Replace(text, "seeds: 4", "seeds: 20", 1) + "open: known\n"
+		for _, text := range []string{text, strings.Replace(text, "signature: [A1]", "", 1)} {
+			put(t, name, text)
+			expect(t, l, "regress "+name, Failed, "data was lost")
+		}
+		return
+	}
+	t.Fatal("every seed violates C1")
+}
+
+func TestSaveOfProcessRunExecutesNothingByDefault(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := twoBugsLab()
+	expect(t, l, "run register --nemesis none --time 1s", Failed)
+	const path = "store/latest/run.json"
+	put(t, path, strings.Replace(contents(t, path), `"on": "sim"`, `"on": "process"`, 1))
+	expect(t, l, "shrink --save r", Held, "saved without shrinking", "was not measured")
+}

@@ -47,7 +47,8 @@ starts fresh nodes and takes real time.
 --save also writes a regression file for lab regress. If few seeds hit the bug, it first searches
 for faults that hit more often. It then measures the hit rate on fresh seeds, and gives the file
 enough seeds to catch the bug with a probability of 99%, or says that --budget is too small.
-A run that no longer fails is saved without shrinking.
+A run that no longer fails is saved without shrinking. So is a real-time run of a built-in lab,
+unless --attempts is given.
 
 The exit status is 1, that of the smallest run. It is 0 if the run no longer fails, as on a build
 in which the bug is fixed.`,
@@ -103,6 +104,10 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		return usage.Errorf("nothing failed in %s, so there is nothing to shrink", dir)
 	}
 	exact := saved.Traits().Deterministic
+	if !exact && !saved.Traits().Services && f.save != "" && !f.limited {
+		out.Say("the run used real time, so it is saved without shrinking; give --attempts to shrink it first")
+		unshrunk = true
+	}
 	if !unshrunk || exact || f.budget.value > 0 { // otherwise no program is executed
 		if saved, lab, err = a.restartable(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"faultlab/cmd/internal/atomicfile"
@@ -78,6 +79,13 @@ func (a *app) strengthen(ctx context.Context, f shrinkFlags, d *draft, run, orig
 		*d = improved
 		out.Say("another plan hits the bug more often for its cost: " + output.FaultPhase(better))
 	}
+	return a.measureDraft(ctx, f, d, m, out)
+}
+
+// measureDraft gives a draft its hit rate, its seeds and the further signatures of its bug. It returns a sentence about
+// the power.
+func (a *app) measureDraft(ctx context.Context, f shrinkFlags, d *draft, m *hitrate.Meter,
+	out *output.Writer) (string, error) {
 	r := &regressionRun{File: d.File}
 	if len(r.Compose) > 0 {
 		flags := &regressFlags{hostAccess: f.hostAccess, output: output.Writer{Quiet: out.Quiet}}
@@ -89,23 +97,30 @@ func (a *app) strengthen(ctx context.Context, f shrinkFlags, d *draft, run, orig
 	if err != nil {
 		return "", err
 	}
+	var mu sync.Mutex
+	var seen regression.Signatures
+	defer func() { d.Signature.Add(slices.Sorted(slices.Values(seen))) }()
+	collect := func(run *labs.Run) {
+		mu.Lock()
+		defer mu.Unlock()
+		seen.Add(d.Companions(run))
+	}
+	m.Hit = func(run *labs.Run) bool { collect(run); return d.Hit(run) }
 	sample, err := a.measure(ctx, m, lab, o, out.Quiet)
 	if err != nil {
 		return "", err
 	}
-	d.Signature.Add(sample.Signatures)
 	seeds, power := chooseSeeds(d.File, sample, m.Budget, 1)
 	if o.Real {
 		return power, nil
 	}
 	// The file's own seeds may show further symptoms of the bug, with which an open file would fail at once.
 	o.Brief = true
+	progress := a.progressOf(o, out.Quiet)
 	defer progress.clear()
-	_, err = labs.DoSet(ctx, lab, o, seeds, nil, func(l labs.Line) {
+	keep := func(run *labs.Run) (string, error) { collect(run); return "", nil }
+	_, err = labs.DoSet(ctx, lab, o, seeds, keep, func(l labs.Line) {
 		progress.countRuns("running the file", int(l.Seed-o.Seed)+1)
-		if slices.ContainsFunc(l.Signatures, func(s string) bool { return slices.Contains(d.Signature, s) }) {
-			d.Signature.Add(l.Signatures)
-		}
 	})
 	return power, err
 }

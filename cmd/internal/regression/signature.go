@@ -43,7 +43,16 @@ func (r *File) SetFailure(run *labs.Run, id string) {
 	}
 	main := r.symptoms("")
 	r.Signature = slices.DeleteFunc(run.Signatures(), func(s string) bool { return !main.Covers([]string{s}) })
-	r.Signature.Add(run.Signatures())
+	r.Signature.Add(r.Companions(run))
+}
+
+// Companions returns the signatures of a run that may be attributed to the file's bug. It returns none unless that bug
+// is the run's gravest failure, so that a file about availability never lists the data loss of another bug.
+func (r *File) Companions(run *labs.Run) []string {
+	if r.Hit(run) && run.Gravest(r.ID()) {
+		return run.Signatures()
+	}
+	return nil
 }
 
 // symptoms returns the file's signatures, or else one that covers its whole guarantee. name is the file's path.
