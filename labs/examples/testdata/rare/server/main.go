@@ -52,7 +52,7 @@ func (s *store) read(key int) int {
 	value, cached := s.cache[key]
 	if !cached {
 		value = s.values[key]
-		if s.bug == "stale-cache" { // a write in this window does not invalidate the entry
+		if s.bug == "stale-cache" && rand.N(5) == 0 { // a write during a slow lookup does not invalidate the entry
 			s.mu.Unlock()
 			time.Sleep(20 * time.Microsecond)
 			s.mu.Lock()
