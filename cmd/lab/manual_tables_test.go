@@ -154,6 +154,10 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 // explained lists the heads of the tables that state rules in prose. The tests of each package cover the rules.
 var explained = []string{
 	"to add | read",
+	"flags | where to give them",
+	"variant | change",
+	"system | default of `lab shrink --budget`",
+	"failure | signature | example",
 	"subject | the fingerprint covers",
 	"subject | commands | result", // see TestEveryCommandOnEverySubject
 	"page | contents",
