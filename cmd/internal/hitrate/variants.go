@@ -102,7 +102,7 @@ func atEvent(o labs.Options, step nemesis.Step) labs.Options {
 	o = edited(o, func(f *nemesis.Fault) {
 		if f.Step == nil && slices.ContainsFunc([]string{"kill", "power-loss", "pause"}, f.Is) {
 			f.Step = &step
-			end = max(end, (f.At + f.For).Truncate(time.Second)+eventWait)
+			end = max(end, (f.At+f.For).Truncate(time.Second)+eventWait)
 		}
 	})
 	o.Time = end
