@@ -175,13 +175,14 @@ func describe(op *history.Op) string {
 // violated returns a failure. Each operation among the arguments is described in the reason and cited as evidence.
 func violated(format string, args ...any) history.Result {
 	var cited []int
+	described := slices.Clone(args)
 	for i, arg := range args {
 		if op, ok := arg.(*history.Op); ok {
-			cited, args[i] = append(cited, op.Index), describe(op)
+			cited, described[i] = append(cited, op.Index), describe(op)
 		}
 	}
 	slices.Sort(cited)
-	return history.Refuted(slices.Compact(cited), format, args...)
+	return history.Refuted(slices.Compact(cited), format, described...)
 }
 
 // enough returns a pass if a check had at least the given number of samples.
