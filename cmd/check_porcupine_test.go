@@ -160,7 +160,7 @@ func TestDisagreementOnShrunkRunMovesHistoryIntoStore(t *testing.T) {
 	correct := g.Checker
 	g.Checker = checker.Func(func(h *history.History) history.Result {
 		if first = cmp.Or(first, len(h.Ops)); len(h.Ops) < first {
-			return broken.Check(h)
+			return broken.Check(h).As("phantom") // shrinking keeps the kind of anomaly
 		}
 		return correct.Check(h)
 	})

@@ -35,7 +35,7 @@ image() {
 }
 
 database() {
-	subject='redis --set fsync=ignored' load='--time 10s --calm 3s' faults=power-loss:all
+	subject='redis --set fsync=ignored' load='--time 10s --calm 3s' faults=power-loss:all node=n0
 	save
 }
 
