@@ -74,7 +74,7 @@ func (a *app) strengthen(ctx context.Context, f shrinkFlags, d *draft, run, orig
 			return "", err
 		}
 		improved.Faults = new(better.Plan(lab)) // with the faults whose events this one run did not reach
-		d.Signature.Add(improved.Signature)
+		d.Signature.Add(d.Companions(better))
 		improved.Signature = d.Signature
 		*d = improved
 		out.Say("another plan hits the bug more often for its cost: " + output.FaultPhase(better))

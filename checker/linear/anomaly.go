@@ -6,11 +6,14 @@ import (
 	"faultlab/checker/history"
 )
 
-// The kinds of anomaly. A wrong order has no name: a stale read and a lost write leave the same history if the next
-// write comes soon, so a name would depend on the seed.
+// The kinds of anomaly. A wrong order, such as a stale read, has no name.
 const (
 	phantom   = "phantom"   // a result has a value that nobody wrote, or that only a failed operation wrote
 	duplicate = "duplicate" // a list has an element twice
+
+	// permanent is a wrong order that stale reads do not explain, such as a lost write. Not every run of such a bug has
+	// the evidence. The unnamed anomaly therefore stays the first one, by which runs are shrunk and hits are counted.
+	permanent = ",permanent"
 )
 
 // hasPhantom reports whether an operation saw a state that is neither the initial one nor the effect of an operation.

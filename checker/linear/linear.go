@@ -296,6 +296,9 @@ func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Re
 				r.anomaly = phantom
 			}
 		}
+		if r.anomaly == "" && isPermanent(model, keys, parts, worst, b) {
+			r.anomaly = permanent
+		}
 	}
 	if f.Verdict == history.Fail && m.Opaque {
 		r.blame(part, f.Finding)

@@ -48,11 +48,13 @@ func (r *File) SetFailure(run *labs.Run, id string) {
 
 // Companions returns the signatures of a run that may be attributed to the file's bug. It returns none unless that bug
 // is the run's gravest failure, so that a file about availability never lists the data loss of another bug.
+// Likewise, a file about an unnamed anomaly, such as a stale read, gets no named anomaly of its guarantee.
 func (r *File) Companions(run *labs.Run) []string {
-	if r.Hit(run) && run.Gravest(r.ID()) {
-		return run.Signatures()
+	if !r.Hit(run) || !run.Gravest(r.ID()) {
+		return nil
 	}
-	return nil
+	named := r.symptoms("")[0].Signature + "/"
+	return slices.DeleteFunc(run.Signatures(), func(s string) bool { return strings.HasPrefix(s, named) })
 }
 
 // symptoms returns the file's signatures, or else one that covers its whole guarantee. name is the file's path.
