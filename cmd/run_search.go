@@ -1,8 +1,12 @@
 package cmd
 
 import (
+	"fmt"
+	"io"
+
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -37,13 +41,13 @@ func (f searchFlags) apply(c *cobra.Command, lab labs.Lab, o *labs.Options) erro
 	}
 	o.Set.Jobs = f.jobs
 	return interruptible(c.Context(), func() (err error) {
-		o.Known, err = knownFailures(f.known, lab)
+		o.Known, err = knownFailures(f.known, lab, *o, c.ErrOrStderr())
 		return err
 	})
 }
 
-// knownFailures returns the failures that the lab's open regressions under paths expect.
-func knownFailures(paths []string, lab labs.Lab) (known labs.Known, err error) {
+// knownFailures returns the failures that the open regressions under paths expect of the system under test.
+func knownFailures(paths []string, lab labs.Lab, o labs.Options, notes io.Writer) (known labs.Known, err error) {
 	names, err := regression.Find(paths)
 	if err != nil {
 		return nil, err
@@ -53,7 +57,12 @@ func knownFailures(paths []string, lab labs.Lab) (known labs.Known, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if file.Lab == lab.Name && file.Open != "" {
+		if file.Lab != lab.Name || file.Open == "" {
+			continue
+		}
+		if other := file.OtherSubject(name, lab, o); other != "" {
+			fmt.Fprintf(notes, "lab: --known skips %s, which is for another %s\n", escape.Line(name), other)
+		} else {
 			known = append(known, file.Known(name)...)
 		}
 	}

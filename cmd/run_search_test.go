@@ -120,6 +120,8 @@ func TestThreeBugsFormThreeGroupsAndOnlyNewOnesFail(t *testing.T) {
 		}
 		wantGroups(t, nil, all)
 	}
+	expect(t, l, buggySearch+"--part 2/2 --store strict", Failed)
+	expect(t, l, "summary parts/1 strict", Usage, "different signatures as --known")
 }
 
 func TestSearchFlagsRejectBadValues(t *testing.T) {
@@ -130,5 +132,28 @@ func TestSearchFlagsRejectBadValues(t *testing.T) {
 		"--known absent":        "cannot read the regression absent",
 	} {
 		expect(t, register.Lab(), buggySearch+flags, Usage, want)
+	}
+}
+
+func TestKnownSkipsFilesOfOtherSystems(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := labs.Lab{Name: "kv", Description: []byte(`{"files":["a/compose.yaml"]}`)}
+	o := labs.Options{Program: []string{"a/node"}, Image: "db:2"}
+	for fields, applies := range map[string]bool{
+		"compose: [../a/compose.yaml, more.yaml]":            true,
+		"compose: [../b/compose.yaml]":                       false,
+		"compose: [../a/compose.yaml]\nrun: {workload: set}": false,
+		"run: {bin: ./a/node}":                               true,
+		"run: {bin: ./a/node}\nargs: [regress/bug.yaml]":     false,
+		"run: {bin: ./b/node}":                               false,
+		"run: {image: 'db:1'}":                               true,
+		"run: {image: 'cache:2'}":                            false,
+	} {
+		writeKnown(t, "bug", "lab: kv\nopen: later\n"+fields)
+		var notes strings.Builder
+		known, err := knownFailures([]string{"regress"}, l, o, &notes)
+		if err != nil || (len(known) > 0) != applies || (notes.Len() == 0) != applies {
+			t.Errorf("%s: known %v, notes %q, error %v", fields, known, notes.String(), err)
+		}
 	}
 }

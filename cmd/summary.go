@@ -84,6 +84,9 @@ func (s savedSet) compare(other savedSet) error {
 	if s.Lab != other.Lab {
 		return fmt.Errorf("their labs differ: %s and %s", s.Lab, other.Lab)
 	}
+	if !maps.Equal(s.knownSignatures(), other.knownSignatures()) {
+		return errors.New("they treat different signatures as --known")
+	}
 	if err := runspec.Compare(basics(s), basics(other)); err != nil || s.Flags == nil || other.Flags == nil {
 		return err
 	}
@@ -91,6 +94,14 @@ func (s savedSet) compare(other savedSet) error {
 		return err
 	}
 	return errors.New("their programs, arguments or compose files differ")
+}
+
+func (s savedSet) knownSignatures() map[string]bool {
+	all := map[string]bool{}
+	for _, f := range s.Sum.Known {
+		all[f.Signature] = true
+	}
+	return all
 }
 
 // findSets reads the multi-seed runs saved under dirs, and returns them sorted by seed.
