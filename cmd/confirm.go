@@ -91,7 +91,7 @@ func (a *app) prepareConfirmation(ctx context.Context, r *replay, lab labs.Lab, 
 // the verdict pass to unknown.
 func (c *confirmation) judgeReplay(saved, run *labs.Run) string {
 	if run.Verdict == history.Pass && len(c.dropped) > 0 {
-		run.Verdict = history.Undetermined
+		run.Verdict, run.Whole = history.Undetermined, history.Undetermined
 		run.Reason = "nothing failed, but containers could not inject " + phrase.Count(len(c.dropped), "saved fault")
 		return run.Reason
 	}

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/regression"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
@@ -34,7 +35,7 @@ func TestMeasureGivesOldFileItsPower(t *testing.T) {
 	typeShop(t, Failed, "lab regress r.yaml --measure --bug ack-before-sync")
 	text := contents(t, "r.yaml")
 	wantAll(t, text, "# A comment.", "# Another comment.", "measured: {hits: 20, runs: ")
-	for _, format := range []string{"text", "json", "markdown", "github"} {
+	for _, format := range []string{"text", "json", "markdown", "github", "junit"} {
 		wantAll(t, typeShop(t, Held, "lab regress r.yaml --format "+format), "power 99")
 	}
 	put(t, "r.yaml", strings.Replace(text, "at: 1s", "at: 2s", 1))
@@ -155,4 +156,21 @@ func TestSaveOfProcessRunExecutesNothingByDefault(t *testing.T) {
 	const path = "store/latest/run.json"
 	put(t, path, strings.Replace(contents(t, path), `"on": "sim"`, `"on": "process"`, 1))
 	expect(t, l, "shrink --save r", Held, "saved without shrinking", "was not measured")
+}
+
+func TestStaleReadFileNeverLearnsDataLoss(t *testing.T) {
+	failed := func(anomaly string) *labs.Run {
+		j := labs.Judged{Result: history.Refuted(nil, "planted").As(anomaly)}
+		j.ID = "C1"
+		return &labs.Run{Judged: []labs.Judged{j}}
+	}
+	stale, lost := failed(""), failed(",permanent")
+	for _, saved := range []*labs.Run{stale, lost} {
+		r := regression.File{Open: "later"}
+		r.SetFailure(saved, "C1")
+		r.Signature.Add(r.Companions(lost))
+		if !r.Hit(stale) || !r.Hit(lost) || r.Known("").Covers(lost.Signatures()) != (saved == lost) {
+			t.Errorf("the file of a run with %q has %q", saved.Signatures(), r.Signature)
+		}
+	}
 }

@@ -44,6 +44,7 @@ type Case struct {
 	Failure *Detail `xml:"failure"`
 	Error   *Detail `xml:"error"`
 	Skipped *Detail `xml:"skipped"`
+	Output  string  `xml:"system-out,omitempty"`
 }
 
 // A Detail explains why a case did not pass.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/junit"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
@@ -119,7 +120,11 @@ func junitRegress(w io.Writer, _ terminal.Screen, r regressionResults) error {
 	for _, t := range r.Regressions {
 		text := strings.Join(append(t.Operations, "repeat it: "+t.Command), "\n")
 		s.Add(t.Lab, t.File+": "+t.Guarantee, t.Verdict, t.Outcome+phrase.Colon(t.Reason), text)
-		s.Cases[len(s.Cases)-1].Time = junit.Seconds(t.Took)
+		added := &s.Cases[len(s.Cases)-1]
+		added.Time = junit.Seconds(t.Took)
+		if t.Verdict == history.Pass { // the power of a file that holds, or the failure of an open file
+			added.Output = escape.Text(t.Outcome + phrase.Colon(t.Reason))
+		}
 	}
 	return s.Write(w)
 }
