@@ -43,6 +43,9 @@ func (s *System) Faults(specs []string) ([]string, error) {
 			return nil, fmt.Errorf("--nemesis: %w", err)
 		}
 		if image := k.Draw(rand.New(&rand.PCG{}), g, form).Image; image != "" {
+			if err := s.checkUpgrade(image); err != nil {
+				return nil, fmt.Errorf("--nemesis %s: %w", spec, err)
+			}
 			s.upgrades = append(s.upgrades, image)
 		}
 	}

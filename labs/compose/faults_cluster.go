@@ -29,6 +29,11 @@ func (c *cluster) Obstacle(f nemesis.Fault) string {
 	if c.system == nil { // not started
 		return ""
 	}
+	if f.Image != "" {
+		if err := c.system.checkUpgrade(f.Image); err != nil {
+			return err.Error()
+		}
+	}
 	// If the targets are not known yet, it suffices that the fault works for one service.
 	targets, known := f.Nodes, len(f.Nodes) > 0
 	if !known {

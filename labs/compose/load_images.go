@@ -3,11 +3,13 @@ package compose
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"faultlab/labs"
+	"faultlab/labs/compose/internal/file"
 	"faultlab/labs/compose/internal/goprogram"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
@@ -19,25 +21,53 @@ import (
 // builtImages describes the images that lab has built from Go programs. Their names depend only on their content.
 type builtImages struct {
 	all      []string
-	upgrades map[string]string // by the value of x-lab.upgrade
+	upgrades map[string]string // by the value of x-lab.upgrade; "" until the image is built
 	linksSDK bool
 }
 
 func lacksImage(s types.ServiceConfig) bool { return s.Image == "" && s.Build == nil }
 
+// checkUpgrade returns an error unless containers can be upgraded to text: an image, or a Go program that lab builds.
+func (s *System) checkUpgrade(text string) error {
+	_, built := s.built.upgrades[text]
+	if s.file.Simulated || built || file.IsImage(text) {
+		return nil
+	}
+	return fmt.Errorf("%q is not a valid image name; lab builds a Go program for an upgrade only if "+
+		"x-lab.upgrade names it for a service without an image", text)
+}
+
+// planUpgradeImages finds the Go programs in x-lab.upgrade that need an image, and validates the other values.
+func (s *System) planUpgradeImages() error {
+	s.built.upgrades = map[string]string{}
+	for name, text := range s.file.Settings.Upgrade {
+		if lacksImage(s.file.Project.Services[name]) && goprogram.Exists(s.dir(), text) {
+			s.built.upgrades[text] = ""
+		}
+	}
+	for _, text := range s.upgradeImages() {
+		if err := s.checkUpgrade(text); err != nil {
+			return &labs.Invalid{Err: s.file.Errorf("x-lab.upgrade", "%w", err)}
+		}
+	}
+	return nil
+}
+
 // buildImages changes each service that lacks an image, so that its container runs what the simulator would run.
 func (s *System) buildImages(ctx context.Context) error {
 	project := s.file.Project
 	names := slices.DeleteFunc(project.ServiceNames(), func(name string) bool { return !lacksImage(project.Services[name]) })
-	if s.file.Simulated || s.options.PlanOnly || len(names) == 0 {
+	if s.file.Simulated {
 		return nil
+	}
+	if err := s.planUpgradeImages(); err != nil || s.options.PlanOnly || len(names) == 0 {
+		return err
 	}
 	builder, err := goprogram.NewBuilder(s.options.Progress)
 	if err != nil {
 		return err
 	}
 	defer builder.Close()
-	s.built.upgrades = map[string]string{}
 	for _, name := range names {
 		var machine gosim.Service
 		n, err := s.planService(name, &machine)

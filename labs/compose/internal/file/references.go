@@ -64,7 +64,7 @@ func (l *loading) checkService(s types.ServiceConfig, field string) {
 	case l.simulated, s.Image == "" && s.Build == nil && hasProgram:
 	case s.Image == "" && s.Build == nil && s.Provider == nil:
 		l.reject(field, "", `the service needs "image" or "build"%s`, l.unsetInImage(s.Name))
-	case s.Image != "" && !isImage(s.Image):
+	case s.Image != "" && !IsImage(s.Image):
 		l.reject(field+".image", "", "%q is not a valid image name%s", s.Image, l.unsetInImage(s.Name))
 	}
 	if s.Build != nil && s.Build.Dockerfile != "" && s.Build.DockerfileInline != "" {
@@ -119,7 +119,8 @@ func (l *loading) unsetInImage(service string) (text string) {
 	return strings.Replace(text, ", and", ":", 1)
 }
 
-func isImage(name string) bool {
+// IsImage reports whether name has the syntax of an image reference.
+func IsImage(name string) bool {
 	_, err := reference.ParseAnyReference(name)
 	return err == nil
 }

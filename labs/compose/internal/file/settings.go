@@ -272,7 +272,7 @@ func (r *settingsReader) readUpgrade(v value, spare []string) map[string]string 
 	images := map[string]string{}
 	assign := func(v value, services []string) {
 		image := v.string()
-		if !r.simulated && len(r.programs) == 0 && !isImage(image) {
+		if !r.simulated && len(r.programs) == 0 && !IsImage(image) { // with programs, package compose checks it
 			v.rejectf("%q is not a valid image name", image)
 		}
 		for _, name := range services {
