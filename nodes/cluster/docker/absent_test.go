@@ -62,6 +62,8 @@ func TestWhatThisMachineLacksIsNamedWithAFix(t *testing.T) {
 		{"windows containers", "1.41", map[string]http.HandlerFunc{"/version": version("1.41", "windows")}, []string{"windows containers", "Linux containers"}},
 		{"an image that does not build", "1.41", map[string]http.HandlerFunc{"/build": says(`{"error":"no space left on device","errorDetail":{"message":"no space left on device"}}`)},
 			[]string{"cannot build the image", "no space left on device", "docker system df"}},
+		{"leftovers", "1.41", map[string]http.HandlerFunc{"/volumes": fails(500, "the driver is down")},
+			[]string{"cannot remove the leftovers", "lab doctor --clean"}},
 		{"no subnet", "1.41", map[string]http.HandlerFunc{"/images/": image, "/networks/create": fails(404, "could not find an available, non-overlapping IPv4 address pool among the defaults to assign to the network")},
 			[]string{"no subnet left", "docker network prune"}},
 		{"a port in use", "1.41", map[string]http.HandlerFunc{"/images/": image, "/start": fails(500, "driver failed programming external connectivity: listen tcp4 127.0.0.1:32768: bind: address already in use")},

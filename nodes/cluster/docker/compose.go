@@ -156,7 +156,7 @@ func launchCompose(ctx context.Context, spec nodes.Spec, services []*service,
 	if len(services) == 0 {
 		return nil, errors.New("docker: there are no services")
 	}
-	e, err := connectAndClean(ctx)
+	e, err := connectAndClean(ctx, false)
 	if err != nil {
 		return nil, err
 	}

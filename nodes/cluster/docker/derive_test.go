@@ -3,6 +3,7 @@ package docker
 import (
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -61,5 +62,14 @@ func TestTheErrorOfAStepIsFoundInTheBuildLog(t *testing.T) {
 	}
 	if got := failedStep(steps + "no space left on device\n"); got != nil {
 		t.Errorf("found %v in an error of the engine", got)
+	}
+}
+
+func TestFailedStepReadsErrorsOfRealCommands(t *testing.T) {
+	for _, args := range [][]string{{serverCommand, "absent", "--prepare"}, {sidecarCommand, "absent"}} {
+		out, _ := exec.Command(os.Args[0], args...).CombinedOutput()
+		if got := failedStep(string(out)); got == nil || !strings.Contains(got.text, "absent") {
+			t.Errorf("%s: found %v in %q", args, got, out)
+		}
 	}
 }

@@ -101,7 +101,7 @@ func begin(spec nodes.Spec, find func(context.Context, *engine) (*image, error))
 		c.members = append(c.members, c.index[id])
 	}
 	ctx := context.Background()
-	e, err := connectAndClean(ctx)
+	e, err := connectAndClean(ctx, true)
 	if err != nil {
 		return nil, err
 	}

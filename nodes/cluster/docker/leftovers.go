@@ -109,13 +109,21 @@ func (e *engine) left(ctx context.Context) (n int, err error) {
 }
 
 // connectAndClean connects to the engine, and removes the resources of lab processes that have exited.
-func connectAndClean(ctx context.Context) (*engine, error) {
+// If strict is true, a repeated failure to remove them is an error.
+func connectAndClean(ctx context.Context, strict bool) (*engine, error) {
 	e, err := connect(ctx)
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), err)
 	}
-	e.clean(ctx, false) // may fail while the guard of a killed run removes the same things
-	return e, nil
+	const attempts = 10 // one may fail while the guard of a killed run removes the same things
+	for n := 1; ; n++ {
+		if _, err = e.clean(ctx, false); err == nil || !strict {
+			return e, nil
+		}
+		if n == attempts || sleep(ctx, sweepAgain) != nil {
+			return nil, &Cannot{"cannot remove the leftovers of an earlier run: " + err.Error(), "lab doctor --clean"}
+		}
+	}
 }
 
 // Clean removes the containers, networks, volumes and images that lab processes left behind, and returns their names. It keeps

@@ -48,8 +48,12 @@ func (l *Loop) Begin() {
 	}
 }
 
-// Elapsed returns the real time since the start.
-func (l *Loop) Elapsed() time.Duration { return time.Since(l.began) }
+// Elapsed returns the real time since the start. It may be called from any goroutine.
+func (l *Loop) Elapsed() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Since(l.began)
+}
 
 // Now returns the time of the current event, since the start of the cluster.
 func (l *Loop) Now() time.Duration { return l.now }
@@ -77,7 +81,7 @@ func (l *Loop) Arrive(f func()) bool {
 	if len(l.inbox) >= InboxMax {
 		return false
 	}
-	l.put(l.Elapsed(), f)
+	l.put(time.Since(l.began), f)
 	return true
 }
 
@@ -100,7 +104,7 @@ func (l *Loop) Step(until time.Duration, timers bool, ended <-chan struct{}) boo
 		if timers && len(l.timers) > 0 && (len(l.inbox) == 0 || l.timers[0].before(l.inbox[0])) {
 			from = &l.timers
 		}
-		next, now := until, l.Elapsed()
+		next, now := until, time.Since(l.began)
 		if len(*from) > 0 && (*from)[0].at <= until {
 			next = (*from)[0].at
 			if next <= now {

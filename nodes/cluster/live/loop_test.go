@@ -61,3 +61,12 @@ func TestTheTimesInWhichTheLabStoodStillAreKept(t *testing.T) {
 		t.Errorf("it stood still %v, and did what it was told", s)
 	}
 }
+
+func TestRaceElapsedDuringBegin(t *testing.T) {
+	l, elapsed := New(), make(chan time.Duration)
+	go func() { elapsed <- l.Elapsed() }()
+	l.Begin()
+	if d := <-elapsed; d < 0 {
+		t.Errorf("%v have elapsed", d)
+	}
+}
