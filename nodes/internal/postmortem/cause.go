@@ -30,10 +30,16 @@ var (
 // Cause returns nodes.Broken.Cause for a program that ended after this output. For a Go panic or a Python exception, that
 // is the function and the message. Otherwise it is "exit" and the last line.
 func Cause(output string) string {
-	if c := Parse(output); len(c.Frames) > 0 {
-		return c.Cause()
+	lines := strings.Split(output, "\n")
+	for i, line := range slices.Backward(lines) { // earlier stacks may be those of recovered panics
+		if i > 0 && !startsCrash(line) {
+			continue
+		}
+		if c := Parse(strings.Join(lines[i:], "\n")); len(c.Frames) > 0 {
+			return c.Cause()
+		}
 	}
-	lines := slices.DeleteFunc(strings.Split(output, "\n"), trailer.MatchString)
+	lines = slices.DeleteFunc(lines, trailer.MatchString)
 	if len(lines) == 0 {
 		return "exit"
 	}

@@ -8,6 +8,9 @@ func TestCauseOmitsValuesThatDifferBetweenRuns(t *testing.T) {
 		"store.(*Log).apply: index out of range with length": {
 			"panic: runtime error: index out of range [3] with length 3" + goroutine +
 				"example.com/store.(*Log).apply(0xc000012345)\n\texample.com/store/log.go:41 +0x1d\n",
+			"http: panic serving a client" + goroutine + "main.handle()\n\tmain.go:9\n" +
+				"panic: runtime error: index out of range [1] with length 0" + goroutine +
+				"example.com/store.(*Log).apply()\n\texample.com/store/log.go:41\n",
 			"a new log line\npanic: runtime error: index out of range [9] with length 2" + goroutine +
 				"slices.Insert[...](...)\n\t/go/src/slices/slices.go:9\n" +
 				"example.com/store.(*Log).apply.func2()\n\t/src/moved.go:77 +0x2f\n",

@@ -31,7 +31,7 @@ func Parse(output string) (c Crash) {
 	inGoroutine := false
 	for i, line := range lines {
 		switch {
-		case c.Message == "" && (strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")):
+		case c.Message == "" && startsCrash(line):
 			c.Message = line
 		case strings.HasPrefix(line, "goroutine ") && strings.HasSuffix(line, ":"):
 			inGoroutine = !strings.HasPrefix(line, "goroutine 0 ") // that is the scheduler's stack
@@ -48,6 +48,10 @@ func Parse(output string) (c Crash) {
 		}
 	}
 	return c.shortened()
+}
+
+func startsCrash(line string) bool {
+	return strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")
 }
 
 func (c Crash) shortened() Crash {
