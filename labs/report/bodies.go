@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -201,22 +200,21 @@ func (v value) mostRelevant(tell highlights) (kept []value) {
 // keys and values.
 type highlights map[string]bool
 
-// counts matches "196 of 1409", whose numbers are neither keys nor values.
-var counts = regexp.MustCompile(`\b[0-9]+ of [0-9]+ `)
-
-func newHighlights(reason string) highlights {
-	tell := highlights{}
-	before := ""
-	for _, w := range pieces(counts.ReplaceAllString(reason, "")) {
-		if isWord(w) {
-			operation := strings.HasSuffix(before, "#") || strings.HasPrefix(strings.TrimSpace(before), "operation")
-			if strings.ContainsAny(w, "0123456789") && !operation {
-				tell[strings.TrimRight(w, ".")] = true
-			}
+// newHighlights returns the highlights of a failure. It omits one mention of each given index of an operation, and
+// every index that is written as "#12".
+func newHighlights(reason string, cited ...int) highlights {
+	indices := map[string]bool{}
+	for _, i := range cited {
+		indices[strconv.Itoa(i)] = true
+	}
+	tell, before := highlights{}, ""
+	for _, w := range pieces(reason) {
+		w = strings.TrimRight(w, ".")
+		if strings.ContainsAny(w, "0123456789") && !indices[w] && !strings.HasSuffix(before, "#") {
+			tell[w] = true
 		}
-		if strings.TrimSpace(w) != "" {
-			before = w
-		}
+		delete(indices, w)
+		before = w
 	}
 	return tell
 }
@@ -261,13 +259,6 @@ func pieces(text string) []string {
 
 func inWord(r rune) bool {
 	return r == '.' || r == '/' || r == '_' || r == '-' || unicode.IsLetter(r) || unicode.IsDigit(r)
-}
-
-func isWord(piece string) bool {
-	for _, r := range piece {
-		return inWord(r)
-	}
-	return false
 }
 
 // tokens returns the distinct string values in a body, sorted. Field names are not included.

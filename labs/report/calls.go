@@ -19,9 +19,10 @@ type notation struct {
 	shapes map[reflect.Type]shape
 }
 
-// newNotation returns the notation for a failure with the given reason and number of cited operations.
-func newNotation(run *labs.Run, reason string, cited int) notation {
-	n := notation{run, newHighlights(reason), 60, map[reflect.Type]shape{}}
+// newNotation returns the notation for a failure with the given reason and number of cited operations. For
+// indices, see newHighlights.
+func newNotation(run *labs.Run, reason string, cited int, indices ...int) notation {
+	n := notation{run, newHighlights(reason, indices...), 60, map[reflect.Type]shape{}}
 	if !n.calls() && cited > 2 {
 		n.room = 40
 	}

@@ -16,7 +16,7 @@ func TestABodyIsSaidInFewWords(t *testing.T) {
 	for i := range long {
 		long[i] = 10 + i
 	}
-	tell := newHighlights("the append of 16 to k7 is missing, says operation 13 (#14)")
+	tell := newHighlights("the append of 16 to k7 is missing, says operation 13 (#14)", 13)
 	for _, c := range []struct {
 		name  string
 		body  any
@@ -43,7 +43,8 @@ func TestABodyIsSaidInFewWords(t *testing.T) {
 }
 
 func TestTheWordsThatTheReasonNamesAreMarked(t *testing.T) {
-	tell := newHighlights("B1/l7: 2903 comes before 4207 in #12 (c4.3, 23.17 s) and not in operation 873, which shows 5.")
+	tell := newHighlights("B1/l7: 2903 comes before 4207 in #12 (c4.3, 23.17 s) and not in operation 873, which shows 5.",
+		873)
 	var got string
 	for _, p := range tell.mark("r B1/l7 [3, 5, 12, 873, 2903, 42070] B1/l70") {
 		if p.Tell {

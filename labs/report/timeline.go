@@ -3,8 +3,10 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math/bits"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -96,7 +98,12 @@ func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
 	if len(named) == 0 {
 		return failure{}, false
 	}
-	say := newNotation(run, j.Reason, len(named))
+	requested := highlights{} // a number in a cited request is a key or a value, even if it is also an index
+	for _, i := range named {
+		maps.Copy(requested, newHighlights(full(h.Ops[i].In)))
+	}
+	indices := slices.DeleteFunc(slices.Clone(named), func(i int) bool { return requested[strconv.Itoa(i)] })
+	say := newNotation(run, j.Reason, len(named), indices...)
 	f := failure{ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: j.Reason}
 	if cited := len(named); cited > maxNamed {
 		named = choose(h, named, j.Times)
