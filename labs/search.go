@@ -63,7 +63,7 @@ type runner struct {
 func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	r := &runner{lab: lab, o: o, count: count, keep: keep, search: newGuidedSearch(o), finished: newProgress()}
+	r := &runner{lab: lab, o: o, count: count, keep: keep, search: newGuidedSearch(ctx, o), finished: newProgress()}
 	set := &Set{Format: Format, Lab: lab.Name, On: o.On, Bug: o.Bug, Image: o.Image, Seed: o.Seed, Seeds: count, Runs: []Line{}}
 	shared, err := o.shared(lab)
 	if err != nil {

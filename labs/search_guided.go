@@ -16,7 +16,7 @@ import (
 type guidedSearch struct {
 	first  uint64          // first seed of the set
 	offset int             // see SetOptions
-	batch  *guidance.Batch // see SetOptions
+	batch  *guidance.Batch // nil unless the set is a batch of a campaign
 
 	mu      sync.Mutex
 	runs    []guidance.Run  // the runs that have started
@@ -60,8 +60,8 @@ func (o Options) usesGuidedSearch(lab Lab) bool {
 	return !o.Real && o.Plan == nil && len(o.Vary) == 0 && (all || explored)
 }
 
-func newGuidedSearch(o Options) *guidedSearch {
-	return &guidedSearch{first: o.Seed, offset: o.Set.Offset, batch: o.Set.Batch, reached: map[string]bool{}}
+func newGuidedSearch(ctx context.Context, o Options) *guidedSearch {
+	return &guidedSearch{first: o.Seed, offset: o.Set.Offset, batch: guidance.BatchOf(ctx), reached: map[string]bool{}}
 }
 
 // begin records the next run and its Options.Vary, before the run starts.

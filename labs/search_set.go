@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
-	"faultlab/labs/internal/guidance"
 	"faultlab/nodes/coverage"
 )
 
@@ -19,8 +18,6 @@ type SetOptions struct {
 	// FailFast ends the multi-seed run at the first failing run in seed order. Later runs are cancelled and not
 	// reported. The keep callback of [DoSet] does not receive them, unless they passed with Options.Brief set.
 	FailFast bool
-	// Batch is nil unless package campaign runs the set as one batch of a larger search.
-	Batch *guidance.Batch
 	// Jobs is the number of simulated runs in progress at a time; 0 means GOMAXPROCS. The results do not depend on it.
 	Jobs int
 }

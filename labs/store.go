@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/coverfiles"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
@@ -40,7 +41,7 @@ func (run *Run) OptionalFiles() (names []string) {
 		names = append(names, TraceFile)
 	}
 	if run.Coverage != nil {
-		names = append(names, coverageTableFile)
+		names = append(names, coverfiles.Table)
 	}
 	return names
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/coverfiles"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -130,7 +131,7 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 			return err
 		}
 	}
-	if err := saveCoverage(dir, run.Coverage, !o.OmitDisks); err != nil { // a profile may be as large as the disks
+	if err := coverfiles.Save(dir, run.Coverage, !o.OmitDisks); err != nil { // a profile may be as large as the disks
 		return err
 	}
 	if run.Output != nil {

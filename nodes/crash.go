@@ -6,17 +6,13 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+
+	"faultlab/nodes/internal/crashtext"
 )
 
 // A Breach is the panic value of a node that wraps an external program. It describes the program's violation in the form of
 // Broken.What.
 type Breach string
-
-// The result of [Panicked] for a built-in node starts with one of these.
-const (
-	PanicPrefix = "panic: "
-	FloodPrefix = "flooded: " // the node exceeded a limit of its host
-)
 
 // An Ender is a Node that holds resources other than memory. End is called when the node's process is gone, even in the
 // middle of the call that killed the process.
@@ -39,7 +35,7 @@ func Panicked(what any) string {
 	case error, string, fmt.Stringer:
 		text = fmt.Sprint(what)
 	}
-	if strings.HasPrefix(text, FloodPrefix) {
+	if strings.HasPrefix(text, crashtext.Flood) {
 		return text
 	}
 	if err, ok := what.(runtime.Error); ok {
@@ -53,9 +49,9 @@ func Panicked(what any) string {
 	for panicked := false; more; {
 		f, more = frames.Next()
 		if panicked && !strings.HasPrefix(f.Function, "runtime.") && !strings.HasPrefix(f.Function, host) {
-			return PanicPrefix + text + " (" + filepath.Base(f.File) + ":" + strconv.Itoa(f.Line) + ")"
+			return crashtext.Panic + text + " (" + filepath.Base(f.File) + ":" + strconv.Itoa(f.Line) + ")"
 		}
 		panicked = panicked || f.Function == "runtime.gopanic"
 	}
-	return PanicPrefix + text
+	return crashtext.Panic + text
 }

@@ -60,6 +60,7 @@ const (
 // Parts of the texts in saved traces that readers rely on.
 const (
 	NotSynced      = "not synced" // starts the Detail of an [ActionLost] whose write no fsync had covered
+	Killed         = "killed"     // the Detail of an [ActionCrash] that keeps all written data
 	BatchSeparator = "; "         // separates the entries of a batch in Description.Text
 	SizeUnit       = "byte"       // a Description.Text that only counts these stands for unreadable data
 )

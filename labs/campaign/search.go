@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"faultlab/labs"
+	"faultlab/labs/internal/coverfiles"
 	"faultlab/labs/internal/guidance"
 	"faultlab/nodes/coverage"
 )
@@ -81,8 +82,8 @@ func (t Task) Do(ctx context.Context, lab labs.Lab, o labs.Options, keep func(*l
 	batch := &guidance.Batch{Parents: t.Parents}
 	o.Seed, o.Brief = t.Seed, true
 	o.Set.Cover = true
-	o.Set.Offset, o.Set.Batch = t.Offset, batch
-	set, err := labs.DoSet(ctx, lab, o, t.Seeds, keep, nil)
+	o.Set.Offset = t.Offset
+	set, err := labs.DoSet(guidance.WithBatch(ctx, batch), lab, o, t.Seeds, keep, nil)
 	if err != nil {
 		return Result{}, err
 	}
@@ -116,5 +117,5 @@ func (l *Leader) cover(ctx context.Context) error {
 	}
 	all.Reached.Add(corpus.Blocks)
 	l.Campaign.Coverage = new(all.Count())
-	return labs.SaveCoverage(l.Dir, all)
+	return coverfiles.Save(l.Dir, all, true)
 }

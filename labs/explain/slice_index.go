@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -93,7 +94,7 @@ func within(events []*trace.Event, from, to trace.ID) []*trace.Event {
 }
 
 // ok reports whether the operation succeeded.
-func (op *operation) ok() bool { return op.end != nil && op.end.Detail == "ok" }
+func (op *operation) ok() bool { return op.end != nil && op.end.Detail == string(history.OK) }
 
 // last returns the operation's Return, or its Invoke if it has none.
 func (op *operation) last() *trace.Event {

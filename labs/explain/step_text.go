@@ -47,7 +47,7 @@ func (s *slice) step(d *draft) Step {
 	case nodes.ActionCrash:
 		st.Kind, st.Label = FaultStep, cmp.Or(h.Detail, "down")
 		st.Text = does("goes", "go") + " down (" + st.Label + ")"
-		if b := s.band(trace.FaultBand, h.Node, h.At); b != nil && b.From < h.At && h.Detail == "killed" {
+		if b := s.band(trace.FaultBand, h.Node, h.At); b != nil && b.From < h.At && h.Detail == nodes.Killed {
 			st.Text += ", during the fault " + b.Label // some faults wait for their moment to kill
 		}
 	case nodes.ActionBoot:

@@ -53,7 +53,7 @@ func FromLogs(source Source, system nodes.System, h *history.History, lines []Li
 // crashes maps each kind of fault that crashes nodes to the Detail text of its crash events. Pauses and membership
 // changes also list nodes as down, but are not crashes.
 var crashes = map[string]string{
-	"kill": "killed", "starve": "killed", "power-loss": "power loss", "wipe": "wiped", "disk": "disk fault",
+	"kill": nodes.Killed, "starve": nodes.Killed, "power-loss": "power loss", "wipe": "wiped", "disk": "disk fault",
 	"restart-all": "restarted during this fault", "upgrade": "restarted during this fault",
 }
 

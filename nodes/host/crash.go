@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/crashtext"
 )
 
 // A Crash is the error of a host whose node panicked, or exceeded the limits on Env calls or pending events.
@@ -31,7 +32,7 @@ const wordsMax = 12 // lines
 func LastWords(stderr string) (crash, last string) {
 	lines := strings.Split(stderr, "\n")
 	for _, line := range lines {
-		for _, sort := range []string{nodes.PanicPrefix, nodes.FloodPrefix} {
+		for _, sort := range []string{crashtext.Panic, crashtext.Flood} {
 			if text, ok := strings.CutPrefix(line, reportPrefix); ok && strings.HasPrefix(text, sort) {
 				crash = text // of the last boot, if there were several
 			}

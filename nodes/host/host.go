@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/crashtext"
 	"faultlab/nodes/wire"
 )
 
@@ -394,9 +395,9 @@ func (h *Host) limit() {
 		panic(fmt.Sprintf("host: the Env of %s was used outside of the call it was passed to", h.group.Self))
 	}
 	if h.acts++; h.acts > actsMax {
-		panic(nodes.FloodPrefix + strconv.Itoa(actsMax) + " actions in one call" + h.sent.Most(h.codec))
+		panic(crashtext.Flood + strconv.Itoa(actsMax) + " actions in one call" + h.sent.Most(h.codec))
 	}
 	if len(h.outbox)+len(h.timers.queue)+len(h.mine) > underWayMax {
-		panic(nodes.FloodPrefix + strconv.Itoa(underWayMax) + " events are pending")
+		panic(crashtext.Flood + strconv.Itoa(underWayMax) + " events are pending")
 	}
 }

@@ -4,6 +4,7 @@ package guidance
 
 import (
 	"cmp"
+	"context"
 	"hash/fnv"
 	"math/big"
 	"slices"
@@ -91,4 +92,17 @@ type Batch struct {
 
 	Guided bool  `json:"guided,omitempty"` // to the campaign: the options of the runs permit mutations
 	Found  []Run `json:"found,omitempty"`  // to the campaign: the features of each run that were new in the batch
+}
+
+type batchKey struct{}
+
+// WithBatch returns a context in which labs.DoSet runs its seeds as the batch b.
+func WithBatch(ctx context.Context, b *Batch) context.Context {
+	return context.WithValue(ctx, batchKey{}, b)
+}
+
+// BatchOf returns the batch of [WithBatch], or nil.
+func BatchOf(ctx context.Context) *Batch {
+	b, _ := ctx.Value(batchKey{}).(*Batch)
+	return b
 }

@@ -53,7 +53,7 @@ func endText(p Program, e kernel.Exit) string {
 	case e.Cause != kernel.Signaled:
 		return "crashed: " + describeExit(p, e).Why
 	case e.Status == signaled+sigKill:
-		return "killed"
+		return nodes.Killed
 	}
 	return fmt.Sprint("ended by signal ", e.Status-signaled)
 }

@@ -95,7 +95,7 @@ func (m *member) traceBoot() {
 
 // The ways in which a process can end, as a trace names them.
 const (
-	killed    = "killed"
+	killed    = nodes.Killed
 	powerLoss = "power loss"
 )
 

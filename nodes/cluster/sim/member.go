@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/crashtext"
 	"faultlab/nodes/wire"
 )
 
@@ -187,10 +188,10 @@ func (m *member) acting() bool {
 // limit panics if a node makes too many Env calls while it handles one event, or if too many events are queued.
 func (m *member) limit() {
 	if m.acts++; m.acts > actsMax {
-		panic(nodes.FloodPrefix + strconv.Itoa(actsMax) + " actions in one call" + m.most())
+		panic(crashtext.Flood + strconv.Itoa(actsMax) + " actions in one call" + m.most())
 	}
 	if m.c.queue.len() > underWayMax {
-		panic(nodes.FloodPrefix + strconv.Itoa(underWayMax) + " events are pending")
+		panic(crashtext.Flood + strconv.Itoa(underWayMax) + " events are pending")
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/crashtext"
 	"faultlab/nodes/internal/postmortem"
 	"faultlab/nodes/wire"
 )
@@ -299,7 +300,7 @@ func (c *Cluster) stuck(top entry) {
 		most = c.cur.most()
 	}
 	c.queue.release(top.slot)
-	panic(nodes.FloodPrefix + strconv.Itoa(instantMax) + " events in one instant" + most)
+	panic(crashtext.Flood + strconv.Itoa(instantMax) + " events in one instant" + most)
 }
 
 func (c *Cluster) dispatch(top entry) {

@@ -130,7 +130,7 @@ const clientGone = "the client no longer waited"
 
 // The ways in which a process can end, as a trace names them.
 const (
-	killed    = "killed"
+	killed    = nodes.Killed
 	powerLoss = "power loss"
 )
 
