@@ -34,7 +34,7 @@ func savedBugs() []savedBug {
 	}
 	etcd := func(name, search string) savedBug {
 		search += " --time 20s --set etcd=3.5.3"
-		return savedBug{"etcd-" + name, "etcd-releases", "3.5.3/server", search, "etcd=3.7.5", false}
+		return savedBug{"etcd-" + name, "etcd-releases", "3.5.3/etcd", search, "etcd=3.7.5", false}
 	}
 	return []savedBug{
 		rare("ack-before-log", "kill"),
@@ -98,9 +98,9 @@ func (bug savedBug) save(t *testing.T) *project {
 	p := newFolder(t)
 	p.must(os.CopyFS(p.dir, os.DirFS(bug.example)))
 	if bug.example == "etcd-releases" { // the module cache is read-only, so the edits need a main package here
-		p.write("compose.yaml", strings.Replace(p.read("compose.yaml"), "go.etcd.io/etcd/server/v3", "./server", 1))
+		p.write("compose.yaml", strings.Replace(p.read("compose.yaml"), "go.etcd.io/etcd/server/v3", "./etcd", 1))
 		for _, release := range []string{"3.5.3", "3.7.5"} {
-			p.write(release+"/server/main.go",
+			p.write(release+"/etcd/main.go",
 				`package main; import ("os"; "go.etcd.io/etcd/server/v3/etcdmain"); func main() { etcdmain.Main(os.Args) }`)
 		}
 	}
