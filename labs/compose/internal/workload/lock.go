@@ -14,7 +14,7 @@ import (
 	"faultlab/checker/linear"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
-	"faultlab/nodes"
+	"faultlab/nemesis"
 )
 
 // acquire is a request to take the lock. Each attempt uses a new owner id.
@@ -100,39 +100,6 @@ func lockReply(body any, raw json.RawMessage) (any, error) {
 		return verdictOf(accepted), nil
 	}
 	return acknowledged{}, nil
-}
-
-// lockGenerator lets a holder use the resource and release the lock. A client that is refused the lock sometimes uses
-// its previous token, like a holder that was paused until after its lease expired.
-func lockGenerator(s settings) generator {
-	pending, previous, attempts := map[nodes.ID][]any{}, map[nodes.ID]use{}, 0
-	return generator{
-		readShare: fixedShare(0),
-		next: func(*labs.Client, class) any {
-			attempts++
-			return acquire{fmt.Sprint("o", attempts), s.values["ttl"]}
-		},
-		followUp: func(c *labs.Client) any {
-			if len(pending[c.ID]) == 0 {
-				return nil
-			}
-			body := pending[c.ID][0]
-			pending[c.ID] = pending[c.ID][1:]
-			return body
-		},
-		done: func(c *labs.Client, op *history.Op) {
-			in, acquires := op.In.(acquire)
-			if out, ok := op.Out.(granted); ok {
-				if s.defines("use") {
-					previous[c.ID] = use{in.Owner, out.Token}
-					pending[c.ID] = []any{previous[c.ID]}
-				}
-				pending[c.ID] = append(pending[c.ID], release{in.Owner})
-			} else if stale, ok := previous[c.ID]; ok && acquires && op.Outcome == history.OK && c.Rand.IntN(10) == 0 {
-				pending[c.ID] = []any{stale}
-			}
-		},
-	}
 }
 
 func lockGuarantees(s settings) []labs.Guarantee {
@@ -229,7 +196,8 @@ func holds(s settings, h *history.History) []*hold {
 	all = slices.DeleteFunc(all, func(held *hold) bool {
 		from, to := held.op.Call, held.until
 		excuses := func(w history.Window) bool {
-			return (s.Consistency == fencing || w.Kind == "clock") && w.Start <= to && from <= w.End+faultAftermath
+			clock := w.Kind == "clock" || w.Kind == nemesis.Custom && slices.Contains(s.ClockFaults, w.Form)
+			return (s.Consistency == fencing || clock) && w.Start <= to && from <= w.End+faultAftermath
 		}
 		return to <= held.op.Return || running(h, from, to) < to-from || slices.ContainsFunc(h.Windows, excuses)
 	})

@@ -21,12 +21,14 @@ type gap struct {
 }
 
 // gaps returns the intervals in which clients tried to write and no write was acknowledged, in time order. In a healthy
-// system, each interval is the latency of one write.
+// system, each interval is the latency of one write. A refused acquire counts as acknowledged, because clients hold
+// the lock for seconds.
 func (d definition) gaps(h *history.History) (all []gap) {
 	var attempts []*history.Op
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if _, no := op.Out.(refused); !no && d.class(op.In) == writes {
+		_, acquires := op.In.(acquire)
+		if _, no := op.Out.(refused); (!no || acquires) && d.class(op.In) == writes {
 			attempts = append(attempts, op)
 		}
 	}
