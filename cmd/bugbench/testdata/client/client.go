@@ -19,6 +19,7 @@ func main() {
 			"write":  c.binary("write", "Key", "Value"),
 			"leader": c.nullary("leader"),
 		},
+		"register":        {"read": c.unary("read", "Key"), "write": c.binary("write", "Key", "Value")},
 		"log":             {"read": c.nullary("read"), "append": c.unary("append", "Value")},
 		"txn-list-append": {"txn": c.unary("txn", "Steps")},
 		"lock": {
