@@ -109,7 +109,7 @@ func (f *facts) wrongPayment(n name, op *history.Op, body ledger.Hash) (r histor
 func (f *facts) wronglyRejected(n name, op *history.Op, body ledger.Hash) (r history.Result, bad bool) {
 	_, conflict := op.Out.(s.Conflict)
 	if conflict && !slices.ContainsFunc(f.asked[n].bodies, func(b ledger.Hash) bool { return b != body }) {
-		return byClient(op, "got a conflict for %s, but no client sent a different body with that key", n), true
+		return byClient(op, "got a conflict for %s, but that client never sent another body with that key", n), true
 	}
 	for _, p := range f.payments(n) {
 		read := f.h.Ops[f.entries[p.Accepted.Shard][p.Accepted.Index].op].Return // p was accepted by then

@@ -33,7 +33,7 @@ func TestAKeyHasOnePaymentWithinItsWindow(t *testing.T) {
 		{"a concurrent status is rejected", 0, status, s.Refused{}, ""},
 		{"the status of another key is rejected", late, s.Status{Client: "EU1/c1", Key: "l"}, s.Refused{}, ""},
 		{"a retry is rejected", late, pay, s.Refused{}, "the same request was accepted"},
-		{"a retry is a conflict", late, pay, s.Conflict{}, "no client sent a different body"},
+		{"a retry is a conflict", late, pay, s.Conflict{}, "never sent another body"},
 		{"a different body is a conflict", late, s.Pay{Client: "EU1/c1", Key: "k", Amount: 1}, s.Conflict{}, ""},
 		{"a different body gets the payment", late, s.Pay{Client: "EU1/c1", Key: "k", Amount: 1}, paid, "instead of a conflict"},
 	} {

@@ -31,6 +31,7 @@ type workload struct {
 
 	payers    map[nodes.ID]*payer
 	keys      int
+	lastKey   map[string]name   // by home shard: the key of the last payment, while only one client has used it
 	joint     map[string]*owner // by shard: a name that several clients pay under
 	windows   map[string]uint64 // by region: the last window known to be closed
 	items     int
@@ -48,7 +49,7 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{
 		topology: t, layout: l, tuning: s.TuningOf(t),
 		payers: map[nodes.ID]*payer{}, joint: map[string]*owner{}, windows: map[string]uint64{},
-		read: newReading(l), finishing: map[nodes.ID]bool{},
+		read: newReading(l), finishing: map[nodes.ID]bool{}, lastKey: map[string]name{},
 	}
 }
 
@@ -434,13 +435,29 @@ func (p *payer) pay(w *workload, o *owner, r *rand.Rand) any {
 		body.From, body.To = swapCurrency(body.From, q.From), swapCurrency(body.To, q.To)
 		body.Quote = q
 	}
-	w.keys++
-	body.Client, body.Key = o.name, fmt.Sprint("k", w.keys)
+	body.Client, body.Key = o.name, w.newKey(o.name)
 	o.remember(body)
 	if r.IntN(25) == 0 {
 		o.again = append(o.again, body)
 	}
 	return body
+}
+
+// sharedKeyOneIn is the inverse of the share of payments that try to use the key of another client.
+const sharedKeyOneIn = 8
+
+// newKey returns an idempotency key that the client has not used. Sometimes another client of the same home shard has
+// just used that key, and the ledger must keep the two payments apart.
+func (w *workload) newKey(client string) string {
+	w.keys++
+	home := ledger.Shard(client)
+	if last, ok := w.lastKey[home]; ok && last.client != client && w.keys%sharedKeyOneIn == 0 {
+		delete(w.lastKey, home)
+		return last.key
+	}
+	key := fmt.Sprint("k", w.keys)
+	w.lastKey[home] = name{client, key}
+	return key
 }
 
 // third returns the currency that a quote does not involve.

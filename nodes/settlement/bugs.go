@@ -11,6 +11,7 @@ const (
 	idemCheckThenAct   = "idem-check-then-act"
 	idemInMemory       = "idem-in-memory"
 	idemIgnoresBody    = "idem-ignores-body"
+	idemIgnoresClient  = "idem-ignores-client"
 	idemExpiresEarly   = "idem-expires-early"
 	revertTwice        = "revert-not-exclusive"
 	batchRerun         = "batch-rerun-new-ids"
@@ -54,6 +55,10 @@ var bugs = []nodes.Bug{
 		Name: idemIgnoresBody,
 		About: "a request that reuses a key with a different body gets the reply of the first request (Formance " +
 			"#921)",
+		Refutes: []string{"L3"}, Seeds: 2,
+	}, {
+		Name:    idemIgnoresClient,
+		About:   "all clients of a shard share one set of keys, so a payment conflicts with that of another client",
 		Refutes: []string{"L3"}, Seeds: 2,
 	}, {
 		Name:    idemExpiresEarly,

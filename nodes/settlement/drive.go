@@ -26,7 +26,7 @@ type drive struct {
 
 // pay starts a payment. If its key is known or already proposed, the client waits for that payment instead.
 func (l *leader) pay(env nodes.Env, a replicated.Asker, c *command) {
-	name := keyName(c.Client, c.Key)
+	name := l.keyName(c.Client, c.Key)
 	first := l.group.Wait(name, a, c)
 	p := l.keys[name]
 	if l.bug == idemInMemory {
@@ -257,7 +257,7 @@ func (l *leader) ended(env nodes.Env, p *payment) {
 			l.drop(d)
 		}
 	}
-	l.settleAsked(env, keyName(p.Client, p.Key), p)
+	l.settleAsked(env, l.keyName(p.Client, p.Key), p)
 }
 
 func (l *leader) drop(d *drive) {
@@ -279,7 +279,7 @@ func (l *leader) onResolved(env nodes.Env, v Resolved) {
 	d.p.everywhere = true
 	l.forget = append(l.forget, v.Payment)
 	l.drop(d)
-	l.settleAsked(env, keyName(d.p.Client, d.p.Key), d.p)
+	l.settleAsked(env, l.keyName(d.p.Client, d.p.Key), d.p)
 }
 
 // onQuery replies to a participant that has waited long for an outcome. If the payment is unknown, either it was forgotten and

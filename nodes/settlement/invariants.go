@@ -61,7 +61,7 @@ func (m *machine) check() {
 		return
 	}
 	name, wrong := least(m.keys, func(name string, p *payment) bool {
-		return p.ID != "" && m.payments[p.ID] != p || name != keyName(p.Client, p.Key)
+		return p.ID != "" && m.payments[p.ID] != p || name != m.keyName(p.Client, p.Key)
 	})
 	if p := m.keys[name]; wrong {
 		panic(fmt.Sprintf("key %s of %s and the id %s refer to different payments", p.Key, p.Client, p.ID))

@@ -7,11 +7,17 @@ import (
 	"faultlab/nodes"
 )
 
-func keyName(client, key string) string { return client + "\n" + key }
+// keyName returns the name of an idempotency key in m.keys. Each client has its own keys.
+func (m *machine) keyName(client, key string) string {
+	if m.bug == idemIgnoresClient {
+		return key
+	}
+	return client + "\n" + key
+}
 
 // accept starts a payment if its key is new.
 func (m *machine) accept(env nodes.Env, c *command) {
-	name := keyName(c.Client, c.Key)
+	name := m.keyName(c.Client, c.Key)
 	if p := m.keys[name]; p != nil && m.bug != idemCheckThenAct && m.bug != idemInMemory {
 		env.Reached("settlement: a key came twice in the log")
 		m.lead.known(env, name, p)
@@ -215,6 +221,6 @@ func (m *machine) end(env nodes.Env, p *payment, state State, why string) {
 			original.Reversal = ""
 		}
 	}
-	m.retireKey(keyName(p.Client, p.Key))
+	m.retireKey(m.keyName(p.Client, p.Key))
 	m.lead.ended(env, p)
 }

@@ -58,7 +58,7 @@ func (r *machine) statement(env nodes.Env, b GetStatement) any {
 
 // receipt proves that a payment is in the log.
 func (r *machine) receipt(env nodes.Env, b GetReceipt) any {
-	p := r.keys[keyName(b.Client, b.Key)]
+	p := r.keys[r.keyName(b.Client, b.Key)]
 	if p == nil || p.State == refused {
 		return Refused{Why: "this replica knows of no such payment"}
 	}

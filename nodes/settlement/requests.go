@@ -109,7 +109,7 @@ func (m *machine) balance(name string) Balance {
 }
 
 func (m *machine) status(s Status) any {
-	p := m.keys[keyName(s.Client, s.Key)]
+	p := m.keys[m.keyName(s.Client, s.Key)]
 	if p == nil {
 		return Refused{Why: "the client has used no such key"}
 	}

@@ -93,7 +93,7 @@ func (m *machine) restore(s *saved) {
 		m.accounts[a.name] = &account{a.posted, a.pending}
 	}
 	for _, p := range s.Payments {
-		m.keys[keyName(p.Client, p.Key)] = p
+		m.keys[m.keyName(p.Client, p.Key)] = p
 		if p.ID != "" {
 			m.payments[p.ID] = p
 		}
