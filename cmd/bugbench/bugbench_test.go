@@ -34,7 +34,8 @@ done
 burn() ( until read -r stat </proc/self/stat; set -- $stat; [ $((${14} + ${15})) -ge 30 ]; do :; done )
 runs() {
 	for verdict; do
-		list="$list,{\"seed\": $seed, \"verdict\": \"$verdict\", \"findings\": [{\"id\": \"C1\", \"verdict\": \"$verdict\"}]}"
+		field="\"verdict\": \"$verdict\""
+		list="$list,{\"seed\": $seed, $field, \"findings\": [{\"id\": \"C1\", $field}]}"
 		seed=$((seed + 1))
 	done
 	echo "{\"runs\": [${list#,}]}"

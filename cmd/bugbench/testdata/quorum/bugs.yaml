@@ -11,3 +11,4 @@ bugs:
   - name: duplicate-replies-counted
     about: The replies to a request and to its retry count as two replicas. With three replicas, this does no harm.
     run: five.yaml --on sim --time 20s --set bug={bug}
+    plan: plans/slow-minority.yaml

@@ -11,6 +11,7 @@ bugs:
     about: A voter compares the lengths of the logs, and not their last terms.
   - name: votes-twice
     about: A node votes for several candidates in one term.
+    plan: plans/slow-elections.yaml
   - name: counts-old-votes
     about: A candidate counts a vote from an earlier term.
   - name: accepts-old-leader
@@ -19,8 +20,9 @@ bugs:
     about: A follower does not check the term of the entry before the new entries.
   - name: always-truncates
     about: A follower truncates its log at every append, even at a late one without a conflict.
+    plan: plans/late-appends.yaml
   - name: commits-past-match
-    about: A follower limits its commit index by the end of its log, and not by the last entry that matches the leader's.
+    about: A follower limits its commit index by the end of its log, and not by the last matching entry.
   - name: commits-old-terms
     about: A leader commits an entry of an earlier term by counting its replicas (Figure 8 of the paper).
   - name: local-reads
