@@ -26,6 +26,7 @@
 # make test-disks   compare the disk model with a real ext4 on SEEDS=50 random call sequences; needs root
 # make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
 # make bench        the numbers of docs/reference/benchmarks.md; BENCH=Kernel for some of them
+# make bench-bugs   the CPU time that the search needs for each known bug; RUN=raft for some, ARGS=--help for the options
 # make mutants      mutation testing of the designs, which takes minutes; go tool mutants --help explains the options
 #                   LAB=queue NUMBER=40 SEED=1 SEEDS=3 NEMESIS=all TIME=1m AT=FILE:LINE ASSERTIONS=true
 # make cross        ./lab for other systems, as lab-OS-ARCH
@@ -45,7 +46,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-disks test-slow test-subjects test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench mutants cross clean $(CROSS)
+.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-disks test-slow test-subjects test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench bench-bugs mutants cross clean $(CROSS)
 
 lab:
 	$(call build,lab)
@@ -107,6 +108,7 @@ format-check:
 lint: format-check
 	go vet ./...
 	go -C labs/examples/go-service vet ./server
+	cd cmd/bugbench/testdata && go vet $$(go list ./... | grep -v /client)
 	go tool staticcheck ./...
 
 lint-python:
@@ -195,6 +197,9 @@ test-glomers:
 
 bench:
 	go test -timeout 60m -run '^$$' -bench '$(BENCH)' -benchmem ./...
+
+bench-bugs: lab
+	go run ./cmd/bugbench --run '$(RUN)' $(ARGS)
 
 mutants:
 	go tool mutants $(foreach v,lab=$(LAB) number=$(NUMBER) seed=$(SEED) seeds=$(SEEDS) nemesis=$(NEMESIS) time=$(TIME) at=$(AT) least=$(LEAST) assertions=$(ASSERTIONS),$(if $(filter %=,$v),,--$v))
