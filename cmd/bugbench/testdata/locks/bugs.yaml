@@ -6,8 +6,10 @@ bugs:
     about: A release frees the lock even if another owner holds it.
   - name: token-not-durable
     about: Fencing tokens start at 1 again after a restart.
+    plan: plans/restarts.yaml
   - name: fence-not-durable
     about: The resource forgets the highest token that it has accepted when it restarts.
+    plan: plans/restarts.yaml
   - name: renewal-after-expiry
     about: A renewal revives a lease that has expired.
     run: compose.yaml ttl.yaml --on sim --time 20s --set bug={bug}

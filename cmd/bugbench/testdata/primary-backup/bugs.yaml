@@ -10,3 +10,4 @@ bugs:
     about: The view service promotes a backup that has not yet received the primary's state.
   - name: backup-accepts-old-view
     about: A server confirms the operations of the primary of an old view.
+    plan: plans/cut-from-views.yaml
