@@ -2,6 +2,7 @@ run: compose.yaml --on sim --time 20s --set bug={bug}
 bugs:
   - name: holder-not-durable
     about: The server forgets the holder of the lock when it restarts.
+    plan: plans/restarts.yaml
   - name: anyone-releases
     about: A release frees the lock even if another owner holds it.
   - name: token-not-durable

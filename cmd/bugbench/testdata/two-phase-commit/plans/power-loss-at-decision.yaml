@@ -1,13 +1,19 @@
-# The coordinator and a slow participant lose power after the other participant has committed.
+# A participant loses power at an fsync, and the coordinator loses power while it waits for that participant.
 format: 1
 faults:
-  - {kind: disk, form: slow, nodes: [p2], damage: {form: slow, delay: 100ms}, at: 0.5s, for: 1s}
-  - {kind: power-loss, nodes: [coordinator, p2], at: 1.4s, for: 200ms}
-  - {kind: disk, form: slow, nodes: [p2], damage: {form: slow, delay: 100ms}, at: 4.5s, for: 1s}
-  - {kind: power-loss, nodes: [coordinator, p2], at: 5.4s, for: 200ms}
-  - {kind: disk, form: slow, nodes: [p2], damage: {form: slow, delay: 100ms}, at: 8.5s, for: 1s}
-  - {kind: power-loss, nodes: [coordinator, p2], at: 9.4s, for: 200ms}
-  - {kind: disk, form: slow, nodes: [p2], damage: {form: slow, delay: 100ms}, at: 12.5s, for: 1s}
-  - {kind: power-loss, nodes: [coordinator, p2], at: 13.4s, for: 200ms}
-  - {kind: disk, form: slow, nodes: [p2], damage: {form: slow, delay: 100ms}, at: 16.5s, for: 1s}
-  - {kind: power-loss, nodes: [coordinator, p2], at: 17.4s, for: 200ms}
+  - {kind: power-loss, nodes: [p2], at: 0.2s, for: 700ms, step: {name: "fsync=log", nth: 2, within: 1s}}
+  - {kind: power-loss, nodes: [coordinator], at: 0.6s, for: 200ms}
+  - {kind: power-loss, nodes: [p2], at: 2.6s, for: 700ms, step: {name: "fsync=log", nth: 2, within: 1s}}
+  - {kind: power-loss, nodes: [coordinator], at: 3s, for: 200ms}
+  - {kind: power-loss, nodes: [p2], at: 5s, for: 700ms, step: {name: "fsync=log", nth: 2, within: 1s}}
+  - {kind: power-loss, nodes: [coordinator], at: 5.4s, for: 200ms}
+  - {kind: power-loss, nodes: [p2], at: 7.4s, for: 700ms, step: {name: "fsync=log", nth: 2, within: 1s}}
+  - {kind: power-loss, nodes: [coordinator], at: 7.8s, for: 200ms}
+  - {kind: power-loss, nodes: [p2], at: 9.8s, for: 700ms, step: {name: "fsync=log", nth: 2, within: 1s}}
+  - {kind: power-loss, nodes: [coordinator], at: 10.2s, for: 200ms}
+  - {kind: power-loss, nodes: [p2], at: 12.2s, for: 700ms, step: {name: "fsync=log", nth: 2, within: 1s}}
+  - {kind: power-loss, nodes: [coordinator], at: 12.6s, for: 200ms}
+  - {kind: power-loss, nodes: [p2], at: 14.6s, for: 700ms, step: {name: "fsync=log", nth: 2, within: 1s}}
+  - {kind: power-loss, nodes: [coordinator], at: 15s, for: 200ms}
+  - {kind: power-loss, nodes: [p2], at: 17s, for: 700ms, step: {name: "fsync=log", nth: 2, within: 1s}}
+  - {kind: power-loss, nodes: [coordinator], at: 17.4s, for: 200ms}
