@@ -131,6 +131,7 @@ type Line struct {
 	interrupted   bool                // see Run.Stopped
 	chance        bool                // Reason says only that generated faults never took effect
 	faults        map[string]bool     // by scheduled kind and form: whether such a fault took effect
+	leaderless    []string            // see Run.leaderlessFaults
 	verdicts      []history.Verdict   // by guarantee
 	could         []bool              // by guarantee: the run's schedule could exercise it
 	stepTriggered bool                // the faults were step-triggered, so availability guarantees are left to other runs
@@ -145,6 +146,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
 		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
 	}
+	line.leaderless = run.leaderlessFaults()
 	line.Known = o.Known.Covers(line.Signatures)
 	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
 	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned

@@ -106,6 +106,7 @@ type Kind struct {
 	Command string          `json:"command,omitempty"` // the command that reproduces the first run
 
 	MissedSteps bool `json:"missed_steps,omitempty"` // step-triggered faults did not take effect; Missed is then empty
+	NoLeader    bool `json:"no_leader,omitempty"`    // faults of a preset found no leader; Missed omits them
 
 	Signatures []string `json:"signatures,omitempty"` // sorted; see Run.Signatures
 	Cheapest   *Example `json:"cheapest,omitempty"`   // set if Signatures is
@@ -118,7 +119,7 @@ const (
 
 // key returns a string that is equal for runs of the same kind.
 func (k *Kind) key() string {
-	words := []string{k.Verdict.String(), k.Shape, fmt.Sprint(k.Chance, k.MissedSteps), strings.Join(k.Missed, ",")}
+	words := []string{k.Verdict.String(), k.Shape, fmt.Sprint(k.Chance, k.MissedSteps, k.NoLeader), strings.Join(k.Missed, ",")}
 	for _, f := range k.Found {
 		words = append(words, f.ID)
 	}
@@ -188,7 +189,11 @@ func (l *Line) kind() *Kind {
 	if k.Chance && l.chance {
 		k.Shape, k.MissedSteps = "", l.stepTriggered
 		for _, spec := range slices.Sorted(maps.Keys(l.faults)) {
-			if !l.faults[spec] && !l.stepTriggered {
+			switch {
+			case l.faults[spec], l.stepTriggered:
+			case slices.Contains(l.leaderless, spec):
+				k.NoLeader = true
+			default:
 				k.Missed = append(k.Missed, spec)
 			}
 		}

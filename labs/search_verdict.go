@@ -113,8 +113,12 @@ func (s *Set) Upheld(id string) (runs int) {
 //   - Enough runs judged each guarantee that these runs left unknown.
 //   - Each fault that never took effect in these runs did so in most runs that scheduled it. For step-triggered faults,
 //     whose steps may not occur in a short run, it suffices that some fault took effect in most such runs.
+//     For a fault of a preset that found no leader, it suffices that any fault took effect in any run.
 func (s *Sum) excuses(k *Kind) bool {
 	if !k.Chance || k.MissedSteps && 2*s.StepsHit <= s.Drilled {
+		return false
+	}
+	if k.NoLeader && !slices.ContainsFunc(slices.Collect(maps.Values(s.Faults)), func(h Hit) bool { return h.Took > 0 }) {
 		return false
 	}
 	for _, f := range k.Found {
@@ -137,6 +141,23 @@ func (run *Run) faultEffects() map[string]bool {
 		}
 	}
 	return took
+}
+
+// leaderlessFaults returns the kinds and forms of the faults that a preset picked, and that never found a node in their
+// role. It returns nil if the user named the run's faults.
+func (run *Run) leaderlessFaults() (specs []string) {
+	if run.Options.named() || len(run.Options.Nemesis) > 1 {
+		return nil
+	}
+	var others []string
+	for _, w := range run.History.Windows {
+		if spec := faultName(w.Kind, w.Form); !w.Took && w.Role != "" && len(w.Nodes) == 0 {
+			specs = appendNew(specs, spec)
+		} else {
+			others = appendNew(others, spec)
+		}
+	}
+	return slices.DeleteFunc(specs, func(spec string) bool { return slices.Contains(others, spec) })
 }
 
 // causes returns clauses that name the guarantees and seeds of the runs with verdict v. It leaves out excused runs and
