@@ -208,7 +208,9 @@ func goCompose(packages []string) string {
 `, strings.ReplaceAll(packages[0], "$", "$$"), alternatives) + newServices
 }
 
-const optionalSettings = `  # nodes: [n1, n2]  # the services that receive operations; default: all
+const optionalSettings = `  failover_within: 10s # with quorums, a healthy majority must serve requests within this time
+  # quorums: [n1, n2, n3] # the services of which the system needs a majority
+  # nodes: [n1, n2]  # the services that receive operations; default: all
   # timeout: 2s      # of one operation
   # set: {k: v}      # values for the client; --set overrides them
 `

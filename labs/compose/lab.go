@@ -10,10 +10,12 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/workload"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
 )
 
 const (
@@ -45,6 +47,10 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		config.ClockFaults = d.clockFaults()
 		config.PermanentFaults = d.faultsWith(func(a nemesis.Action) bool { return a.Permanent })
 		w.Complete(&lab, config)
+		w.AddProgress(&lab, workload.Progress{
+			Quorums: d.Settings.Quorums, FailoverWithin: d.Settings.FailoverWithin, RecoverWithin: config.RecoverWithin,
+			Exited: func(e history.Event) bool { _, is := e.Event.(docker.Exited); return is },
+		})
 	}
 	d.addFaults(&lab)
 	d.addCommand(&lab)

@@ -65,6 +65,8 @@ type Settings struct {
 	StartWithin time.Duration `json:"start_within_ns,omitempty"`
 	// RecoverWithin is how long the system may take to serve clients again after the last fault.
 	RecoverWithin time.Duration `json:"recover_within_ns,omitempty"`
+	// FailoverWithin is how long a healthy majority of the quorums may serve no client. 0 makes that check advisory.
+	FailoverWithin time.Duration `json:"failover_within_ns,omitempty"`
 	// EveryNode adds the guarantees that every node recovers and that all nodes agree.
 	EveryNode bool `json:"every_node,omitempty"`
 	// Assertions says whether the programs have assertions of an Antithesis SDK. nil lets lab find that out.

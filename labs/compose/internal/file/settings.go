@@ -93,7 +93,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	x := r.root
 	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
 		"recover_within", "every_node", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
-		"preemption", "durable_start", "assertions")
+		"preemption", "durable_start", "failover_within", "assertions")
 	r.readRoles(x.get("roles"))
 	s := Settings{
 		Workload:      strings.TrimSpace(x.get("workload").string()),
@@ -114,6 +114,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 		Preemption:    readPreemption(x.get("preemption")),
 		DurableStart:  x.get("durable_start").bool(),
 	}
+	s.FailoverWithin = x.get("failover_within").duration(time.Second)
 	if len(r.set) > 0 {
 		s.Set = r.set
 	}

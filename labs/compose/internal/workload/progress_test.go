@@ -1,0 +1,85 @@
+package workload
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+// progressCheck returns R3 for the quorum of a, b and c.
+func progressCheck(failoverWithin time.Duration) labs.Guarantee {
+	lab := labs.Lab{Demanded: func(nodes.Topology, labs.Demands) []labs.Guarantee { return nil }}
+	lock().workload().AddProgress(&lab, Progress{
+		Quorums: [][]string{{"a", "b", "c"}}, FailoverWithin: failoverWithin, RecoverWithin: 30 * time.Second,
+		Exited: func(history.Event) bool { return true },
+	})
+	return lab.Promises(nodes.Topology{}, labs.Demands{})[0]
+}
+
+func TestProgressIsAdvisoryWithoutALimit(t *testing.T) {
+	if progressCheck(0).Tier != labs.TierAdvisory || progressCheck(time.Second).Tier == labs.TierAdvisory {
+		t.Error("R3 must count exactly if failover_within is set")
+	}
+}
+
+func TestProgressIsRequiredOnlyOfAHealthyMajority(t *testing.T) {
+	const s = time.Second
+	type windows = []history.Window
+	down := func(kind, ids string, from, to time.Duration) history.Window {
+		return history.Window{Kind: kind, Down: strings.Fields(ids), Start: from, End: to, Took: true}
+	}
+	cut := func(form, links string) windows {
+		w := history.Window{Kind: "partition", Form: form, Start: 10 * s, End: 30 * s, Took: true}
+		for link := range strings.FieldsSeq(links) {
+			w.Cuts = append(w.Cuts, history.Link{From: link[:1], To: link[1:]})
+		}
+		return windows{w}
+	}
+	kill := down("kill", "a", 10*s, 30*s)
+	for name, c := range map[string]struct {
+		faults   windows
+		events   []history.Event
+		stalls   []history.Stall
+		failover bool // b serves again after 5 s instead of 20 s
+		want     history.Verdict
+	}{
+		"dead minority":        {faults: windows{kill}, want: history.Fail},
+		"isolated minority":    {faults: cut("", "ab ba ac ca ax xa"), want: history.Fail},
+		"after a recovery":     {faults: windows{down("kill", "b c", s, 5*s), kill}, want: history.Fail},
+		"failover":             {faults: windows{kill}, failover: true, want: history.Pass},
+		"during a recovery":    {faults: windows{down("kill", "b c", s, 10*s), kill}},
+		"dead majority":        {faults: windows{kill, down("pause", "c", 10*s, 30*s)}},
+		"changing minority":    {faults: windows{down("kill", "a", 10*s, 20*s), down("kill", "c", 20*s, 30*s)}},
+		"sent to the minority": {faults: cut("", "ab ba bc cb")},
+		"bridge":               {faults: cut("", "ac ca")},
+		"mute node":            {faults: cut("", "ab ac")},
+		"deaf node":            {faults: cut("", "ba ca")},
+		"flapping":             {faults: cut("flapping", "ab ba ac ca")},
+		"dead outsider":        {faults: windows{down("kill", "x", 10*s, 30*s)}},
+		"isolated outsider":    {faults: cut("", "ab ba ac ca xb bx xc cx")},
+		"slow links":           {faults: windows{kill, down("slow", "", 10*s, 30*s)}},
+		"membership change":    {faults: windows{down("custom", "", s, 2*s), kill}},
+		"wiped node":           {faults: windows{down("wipe", "c", s, 2*s), kill}},
+		"exited node":          {faults: windows{kill}, events: []history.Event{{At: s}}},
+		"busy machine":         {faults: windows{kill}, stalls: []history.Stall{{Start: 15 * s, End: 25 * s}}},
+	} {
+		h := &history.History{
+			Members: []history.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "x"}},
+			Windows: c.faults, Events: c.events, Stalls: c.stalls, End: 40 * s,
+		}
+		for at := time.Duration(0); at < h.End; at += s / 2 {
+			op := history.Op{Index: len(h.Ops), Node: "b", In: acquire{}, Call: at, Return: at + 1, Outcome: history.Unknown}
+			if at < 10*s || at >= 30*s || c.failover && at >= 15*s {
+				op.Outcome = history.OK
+			}
+			h.Ops = append(h.Ops, op)
+		}
+		if got := progressCheck(10 * s).Checker.Check(h); got.Verdict != c.want {
+			t.Errorf("%s: %s (%s), want %s", name, got.Verdict, got.Reason, c.want)
+		}
+	}
+}
