@@ -20,6 +20,11 @@ type Carrier interface {
 // An eventCounter is a simulated cluster that counts the events that it has processed; see [Run.Work].
 type eventCounter interface{ Events() uint64 }
 
+// A powerLossCounter is a simulated cluster that counts the power losses of its nodes, and those that discarded data.
+type powerLossCounter interface {
+	PowerLosses() (all, discarding int)
+}
+
 // A reseeder is a simulated cluster whose random generators can be reseeded during a run; see [Branch].
 type reseeder interface{ Reseed(seed uint64) }
 

@@ -121,12 +121,14 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if count == 0 || stopped {
 		set.Seeds = len(set.Runs)
 	}
+	faults := lab.Faults
 	if o.thirdParty() { // third-party nodes seldom support all faults, so only the schedules decide what should be exercised
-		lab.Faults = nil
+		faults = nil
 	}
 	set.known = o.Known
 	set.addAssertions()
-	set.judge(guarantees, lab.Faults, stopped)
+	set.judge(guarantees, faults, stopped)
+	set.Sum.Activity.Untried = untriedFaults(lab, o, set.Struck)
 	if set.profile != nil {
 		set.Coverage = new(set.profile.Count())
 	}

@@ -127,7 +127,8 @@ type Line struct {
 	First string    `json:"-"` // the id of the most basic violation, preferring new ones; see Run.Violations
 	Notes []Finding `json:"-"` // advisory checks that failed
 
-	Whole         history.Verdict     `json:"-"` // the verdict that belongs to Reason
+	Whole         history.Verdict `json:"-"` // the verdict that belongs to Reason
+	activity      Activity
 	interrupted   bool                // see Run.Stopped
 	chance        bool                // Reason says only that generated faults never took effect
 	faults        map[string]bool     // by scheduled kind and form: whether such a fault took effect
@@ -147,6 +148,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
 	}
 	line.leaderless = run.leaderlessFaults()
+	line.activity = run.activity()
 	line.Known = o.Known.Covers(line.Signatures)
 	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
 	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned

@@ -23,6 +23,7 @@ type Sum struct {
 	Reached    map[string]int `json:"reached"` // by probe: the number of sets that reached it
 	Kinds      []Kind         `json:"kinds"`   // of runs that did not pass
 	Impact     *ImpactSum     `json:"impact,omitempty"`
+	Activity   *Activity      `json:"activity,omitempty"` // nil if an older version did some of the runs
 
 	StepsHit int   `json:"steps_hit,omitempty"` // the part of Drilled in which some fault took effect
 	Stopped  bool  `json:"stopped,omitempty"`   // a set ended early; see SetOptions.FailFast
@@ -119,7 +120,8 @@ const (
 
 // key returns a string that is equal for runs of the same kind.
 func (k *Kind) key() string {
-	words := []string{k.Verdict.String(), k.Shape, fmt.Sprint(k.Chance, k.MissedSteps, k.NoLeader), strings.Join(k.Missed, ",")}
+	flags := fmt.Sprint(k.Chance, k.MissedSteps, k.NoLeader)
+	words := []string{k.Verdict.String(), k.Shape, flags, strings.Join(k.Missed, ",")}
 	for _, f := range k.Found {
 		words = append(words, f.ID)
 	}
@@ -129,7 +131,7 @@ func (k *Kind) key() string {
 // sum aggregates the per-run results of a judged multi-seed run. should[i] says whether the runs should have exercised
 // guarantee i, and could[i] whether the fault schedule of some run could exercise it.
 func (s *Set) sum(should, could []bool) *Sum {
-	sum := &Sum{Runs: len(s.Runs), Faults: map[string]Hit{}, Reached: map[string]int{}}
+	sum := &Sum{Runs: len(s.Runs), Faults: map[string]Hit{}, Reached: map[string]int{}, Activity: &Activity{}}
 	for i, c := range s.Guarantees {
 		sum.Guarantees = append(sum.Guarantees, c.part(should[i], could[i]))
 	}
@@ -137,6 +139,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 	for i := range s.Runs {
 		l := &s.Runs[i]
 		sum.Operations.add(l.Operations)
+		sum.Activity = sum.Activity.plus(&l.activity)
 		sum.Impact = sum.Impact.plus(l.Impact.sum(l.Seed))
 		if l.Known && l.interrupted {
 			sum.Interrupted++
@@ -256,6 +259,7 @@ func (k *Kind) merge(other *Kind) {
 func (s *Sum) Add(other *Sum) error {
 	if s.Runs == 0 {
 		s.Guarantees = slices.Clone(other.Guarantees)
+		s.Activity = other.Activity
 	} else if other.Runs > 0 {
 		ours, theirs := s.withAssertionsOf(other), other.withAssertionsOf(s)
 		if !slices.EqualFunc(ours, theirs, func(a, b Part) bool { return a.ID == b.ID }) {
@@ -266,6 +270,7 @@ func (s *Sum) Add(other *Sum) error {
 			return errors.New("the runs were done with different --check")
 		}
 		s.Guarantees = ours
+		s.Activity = s.Activity.plus(other.Activity)
 		for i := range ours {
 			a, b := &ours[i], &theirs[i]
 			a.Pass, a.Fail, a.Unknown, a.NotJudged, a.Chance = a.Pass+b.Pass, a.Fail+b.Fail, a.Unknown+b.Unknown, a.NotJudged+b.NotJudged, a.Chance+b.Chance

@@ -96,18 +96,22 @@ func (run *Run) Results() Results {
 }
 
 func (run *Run) operations() (o Operations) {
-	o.Asked = len(run.History.Ops)
 	for i := range run.History.Ops {
-		switch run.History.Ops[i].Outcome {
-		case history.OK:
-			o.OK++
-		case history.Failed:
-			o.Failed++
-		default:
-			o.Unknown++
-		}
+		o.record(run.History.Ops[i].Outcome)
 	}
 	return o
+}
+
+func (o *Operations) record(outcome history.Outcome) {
+	o.Asked++
+	switch outcome {
+	case history.OK:
+		o.OK++
+	case history.Failed:
+		o.Failed++
+	default:
+		o.Unknown++
+	}
 }
 
 // Stalled returns a sentence that says when the machine was too busy, or "" if it never was.

@@ -69,6 +69,7 @@ type Campaign struct {
 
 	Fingerprint string          `json:"fingerprint,omitempty"` // of the user's system, which the workers must have too
 	Coverage    *coverage.Count `json:"coverage,omitempty"`    // of all runs together, once they are done
+	Activity    *labs.Activity  `json:"activity,omitempty"`
 }
 
 // A Worker records how many runs one worker has contributed.
@@ -83,6 +84,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	c.Verdict, c.Reason = sum.Judge(c.Seeds)
 	c.Runs, c.Passed, c.Failed, c.Unknown, c.ByChance = sum.Runs, sum.Passed, 0, 0, 0
 	c.Operations, c.Guarantees, c.Reached, c.Unreached = sum.Operations, sum.Counts(guarantees), sum.Reached, nil
+	c.Activity = sum.Activity
 	known := c.Groups
 	c.Groups = []labs.Group{}
 	for _, g := range sum.Groups() {

@@ -45,6 +45,7 @@ type folder struct {
 type simulatedDisk interface {
 	nodes.Disk
 	Outages() uint64
+	Discarded()
 	CutOnlyBefore(log string, match func(record []byte) bool)
 	FailsFsync() bool
 	Stop()
@@ -146,6 +147,9 @@ func (f *folder) losePower(seed uint64) {
 		if listed++; listed <= lossesMax {
 			f.env.Logf("power loss: %s: %s", path.Join(name, l.Name), l.What)
 		}
+	}
+	if listed > 0 {
+		f.disk.Discarded()
 	}
 	if listed > lossesMax {
 		f.env.Logf("power loss: %d more not listed", listed-lossesMax)

@@ -48,6 +48,9 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 			p.item(history.Undetermined, title(c.ID, c.Name, c.Tier), verdictCounts(c))
 		}
 	}
+	if set.Sum != nil {
+		p.activity(set.Verdict, set.Sum.Activity)
+	}
 	if set.Reason != "" {
 		p.Line("")
 		p.Line(escape.Markdown(set.Reason))
@@ -111,6 +114,7 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 			p.group(g, r.Guarantees, r.Runs)
 		}
 	}
+	p.activity(r.Verdict, r.Activity)
 	if why := r.unknownReason(); why != "" {
 		p.item(history.Undetermined, "the campaign as a whole", why)
 	}

@@ -36,6 +36,7 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	if n := len(r.Unreached); n > 0 && r.verbose {
 		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(r.Unreached, "; ")))
 	}
+	p.activity(r.Verdict, r.Activity)
 	if r.Coverage != nil {
 		p.Text("code coverage: " + r.Coverage.String())
 	}

@@ -36,6 +36,9 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	p.results(countedRows(set.Guarantees, len(set.Runs)), r.verbose, false)
 	p.Line("")
 	p.impactSum(set.Sum)
+	if set.Sum != nil {
+		p.activity(set.Verdict, set.Sum.Activity)
+	}
 	if set.Coverage != nil {
 		p.Text("code coverage: " + set.Coverage.String())
 	}

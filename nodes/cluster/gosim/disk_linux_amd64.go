@@ -44,7 +44,7 @@ func (f *fileSystem) logf(format string, args ...any) {
 	f.machine.cluster.log(f.machine.member.ID, fmt.Sprintf(format, args...))
 }
 
-func (f *fileSystem) powerLoss() error {
+func (f *fileSystem) powerLoss() (discarded bool) {
 	random := f.losses
 	if random.IntN(2) == 0 {
 		random = nil // nothing unsynced has reached the disk
@@ -54,7 +54,7 @@ func (f *fileSystem) powerLoss() error {
 	for _, l := range losses[:min(len(losses), maxLoggedLosses)] {
 		f.logf("power loss: %s", l)
 	}
-	return nil
+	return len(losses) > 0
 }
 
 func (f *fileSystem) corrupt(d nodes.Damage) {

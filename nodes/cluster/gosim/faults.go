@@ -98,11 +98,21 @@ func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 		}
 		m.link.powerOff()
 		m.kill()
-		if err := m.disk.powerLoss(); err != nil {
-			return err
+		m.powerLosses++
+		if m.disk.powerLoss() {
+			m.discards++
 		}
 	}
 	return nil
+}
+
+// PowerLosses is like [sim.Cluster.PowerLosses] for the machines of the services.
+func (c *Cluster) PowerLosses() (all, discarding int) {
+	for _, m := range c.services {
+		all += m.powerLosses
+		discarding += m.discards
+	}
+	return all, discarding
 }
 
 // Skew sets the clock of a machine, as [sim.Cluster.Skew] does. The monotonic clock follows the drift, but not the offset.

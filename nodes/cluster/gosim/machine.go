@@ -32,6 +32,9 @@ type machine struct {
 	killing bool            // a fault or Close is ending the processes
 	off     bool            // from a power loss until the next boot
 
+	powerLosses int
+	discards    int // power losses that discarded data
+
 	// diskFaulted is true once an injected fault has made a call fail, or has damaged or wiped stored data.
 	diskFaulted bool
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -29,6 +30,8 @@ type disk struct {
 	failures    uint32 // power losses; an fsync that started before one never completes
 	syncs       uint64 // calls of Sync
 	outages     uint64 // calls of fail
+	discards    int    // outages that discarded data
+	lastDiscard uint64 // the number of the last such outage
 
 	failing []nodes.DamageForm // the active faults that make an fsync fail; see damage.go
 	slow    time.Duration      // added to every fsync
@@ -162,6 +165,9 @@ func (d *disk) fail() {
 				keep++
 			}
 			kept.records = append(kept.records, loose[:keep]...)
+		}
+		if w := l.written; kept.end() < w.end() || kept.first != w.first || !bytes.Equal(kept.snapshot, w.snapshot) {
+			d.Discarded()
 		}
 		l.written, l.next, l.synced, l.dirty = kept, version{}, kept, false
 	}

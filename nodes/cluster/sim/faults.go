@@ -71,6 +71,15 @@ func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 	return nil
 }
 
+// PowerLosses returns how often a node has lost power, and how often that discarded data. It may be called after Close.
+func (c *Cluster) PowerLosses() (all, discarding int) {
+	for _, m := range c.members {
+		all += int(m.disk.outages)
+		discarding += m.disk.discards
+	}
+	return all, discarding
+}
+
 // Skew sets a node's clock offset ahead of true time, and makes it run fast by driftPPM parts per million from now on.
 // driftPPM must exceed -1,000,000, at which the clock would stop. The skew survives crashes. Pending timers follow the drift.
 func (c *Cluster) Skew(_ context.Context, id nodes.ID, offset time.Duration, driftPPM int) error {

@@ -12,6 +12,14 @@ import (
 // Outages returns how often the disk has lost power.
 func (d *disk) Outages() uint64 { return d.outages }
 
+// Discarded records that the last power loss discarded data.
+func (d *disk) Discarded() {
+	if d.lastDiscard != d.outages {
+		d.lastDiscard = d.outages
+		d.discards++
+	}
+}
+
 // CutOnlyBefore restricts where a power loss may truncate the named log: only just before a record for which match
 // returns true.
 func (d *disk) CutOnlyBefore(name string, match func(record []byte) bool) {

@@ -98,7 +98,8 @@ func (p Progress) sentToMajority(period majorityPeriod, ops []*history.Op) (sent
 		return nil // R1 reports a system that never worked
 	}
 	from := period.lastHeal + p.RecoverWithin - p.FailoverWithin
-	if i := slices.IndexFunc(ops, func(op *history.Op) bool { return op.Call >= period.lastHeal && answered(op) }); i >= 0 {
+	recovered := func(op *history.Op) bool { return op.Call >= period.lastHeal && answered(op) }
+	if i := slices.IndexFunc(ops, recovered); i >= 0 {
 		from = min(from, ops[i].Call)
 	}
 	for _, op := range ops {
@@ -205,7 +206,8 @@ func healthyMajority(members []history.Member, quorums [][]string, faults []hist
 	for _, quorum := range quorums {
 		minority := slices.DeleteFunc(slices.Clone(quorum), isHealthy)
 		linked := func(a string) bool {
-			return isHealthy(a) && slices.ContainsFunc(minority, func(b string) bool { return reaches(a, b) || reaches(b, a) })
+			eitherWay := func(b string) bool { return reaches(a, b) || reaches(b, a) }
+			return isHealthy(a) && slices.ContainsFunc(minority, eitherWay)
 		}
 		if 2*len(minority) >= len(quorum) || slices.ContainsFunc(quorum, linked) {
 			return nil

@@ -72,7 +72,7 @@ func TestProgressIsRequiredOnlyOfAHealthyMajority(t *testing.T) {
 			Windows: c.faults, Events: c.events, Stalls: c.stalls, End: 40 * s,
 		}
 		for at := time.Duration(0); at < h.End; at += s / 2 {
-			op := history.Op{Index: len(h.Ops), Node: "b", In: acquire{}, Call: at, Return: at + 1, Outcome: history.Unknown}
+			op := history.Op{Node: "b", In: acquire{}, Call: at, Return: at + 1, Outcome: history.Unknown}
 			if at < 10*s || at >= 30*s || c.failover && at >= 15*s {
 				op.Outcome = history.OK
 			}

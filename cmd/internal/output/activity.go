@@ -1,0 +1,59 @@
+package output
+
+import (
+	"fmt"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/labs"
+)
+
+// activityLines describes how hard runs with the verdict v tested the system. It returns no lines unless they passed.
+func activityLines(v history.Verdict, a *labs.Activity) (lines []string) {
+	if v != history.Pass || a == nil {
+		return nil
+	}
+	var events []string
+	if a.LeaderChanges != nil {
+		events = append(events, phrase.Count(*a.LeaderChanges, "leader change"))
+	}
+	if a.Restarts > 0 {
+		events = append(events, phrase.Count(a.Restarts, "restart"))
+	}
+	if a.PowerLosses > 0 {
+		text := fmt.Sprint(a.PowerLosses, " power loss")
+		if a.PowerLosses > 1 {
+			text += "es"
+		}
+		if a.DiscardedData != nil {
+			text += fmt.Sprintf(" (%d discarded data)", *a.DiscardedData)
+		}
+		events = append(events, text)
+	}
+	if len(events) > 0 {
+		lines = append(lines, "covered: "+strings.Join(events, ", "))
+	}
+	if ops := a.DuringFaults; ops.Asked > 0 {
+		lines = append(lines,
+			fmt.Sprintf("during faults: %d of %s succeeded", ops.OK, phrase.Count(ops.Asked, "operation")))
+	}
+	if len(a.Untried) > 0 {
+		lines = append(lines, fmt.Sprintf("faults not tried: %s; to try one, use --nemesis %s",
+			strings.Join(a.Untried, ", "), a.Untried[0]))
+	}
+	return lines
+}
+
+func (p *printer) activity(v history.Verdict, a *labs.Activity) {
+	for _, line := range activityLines(v, a) {
+		p.Text(line)
+	}
+}
+
+func (p *markdownPage) activity(v history.Verdict, a *labs.Activity) {
+	for _, line := range activityLines(v, a) {
+		p.Line("- " + escape.Markdown(line))
+	}
+}

@@ -1,0 +1,28 @@
+package output
+
+import (
+	"strings"
+	"testing"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+func TestActivityOmitsFiguresThatWereNotObserved(t *testing.T) {
+	for want, a := range map[string]*labs.Activity{
+		"":                                  nil,
+		"covered: 2 restarts, 1 power loss": {Restarts: 2, PowerLosses: 1},
+		"covered: 0 leader changes, 2 power losses (0 discarded data)": {
+			LeaderChanges: new(0), PowerLosses: 2, DiscardedData: new(0),
+		},
+		"during faults: 0 of 5 operations succeeded":                     {DuringFaults: labs.Operations{Asked: 5}},
+		"faults not tried: clock, wipe; to try one, use --nemesis clock": {Untried: []string{"clock", "wipe"}},
+	} {
+		if got := strings.Join(activityLines(history.Pass, a), "\n"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if got := activityLines(history.Fail, a); got != nil {
+			t.Errorf("a failure prints %q", got)
+		}
+	}
+}

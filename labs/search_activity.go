@@ -1,0 +1,172 @@
+package labs
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nemesis"
+	"faultlab/nodes/raftlog"
+)
+
+// Activity counts the events that show how hard some runs tested a system. A nil figure was not observable in any run.
+type Activity struct {
+	LeaderChanges *int `json:"leader_changes,omitempty"` // without the first leader of each group
+	Restarts      int  `json:"restarts,omitempty"`       // of single nodes, at the end of built-in faults
+	PowerLosses   int  `json:"power_losses,omitempty"`   // of single nodes
+	DiscardedData *int `json:"discarded_data,omitempty"` // the part of PowerLosses that discarded unsynced data
+
+	DuringFaults Operations `json:"during_faults,omitzero"` // the operations that started and ended within one fault
+
+	// Untried lists the kinds of fault that apply to the system and never took effect, as values of --nemesis.
+	Untried []string `json:"untried,omitempty"`
+}
+
+// plus returns the activity of both groups of runs. It returns nil if either is unknown.
+func (a *Activity) plus(b *Activity) *Activity {
+	if a == nil || b == nil {
+		return nil
+	}
+	sum := &Activity{
+		LeaderChanges: addObserved(a.LeaderChanges, b.LeaderChanges),
+		Restarts:      a.Restarts + b.Restarts,
+		PowerLosses:   a.PowerLosses + b.PowerLosses,
+		DiscardedData: addObserved(a.DiscardedData, b.DiscardedData),
+		DuringFaults:  a.DuringFaults,
+	}
+	sum.DuringFaults.add(b.DuringFaults)
+	for _, name := range a.Untried {
+		if slices.Contains(b.Untried, name) {
+			sum.Untried = append(sum.Untried, name)
+		}
+	}
+	return sum
+}
+
+func addObserved(a, b *int) *int {
+	if a == nil || b == nil {
+		return cmp.Or(a, b)
+	}
+	return new(*a + *b)
+}
+
+// activity returns the figures of one run. It leaves Untried empty.
+func (run *Run) activity() Activity {
+	h := run.History
+	faults := slices.DeleteFunc(slices.Clone(h.Windows), func(w history.Window) bool { return !w.Took })
+	a := Activity{
+		LeaderChanges: countLeaderChanges(h.Events),
+		Restarts:      countRestarts(faults),
+		DuringFaults:  countDuringFaults(h.Ops, faults),
+	}
+	if c, ok := run.Cluster.(powerLossCounter); ok {
+		a.DiscardedData = new(0)
+		a.PowerLosses, *a.DiscardedData = c.PowerLosses()
+		return a
+	}
+	for _, w := range faults {
+		if w.Kind == "power-loss" {
+			a.PowerLosses += len(w.Down)
+		}
+	}
+	return a
+}
+
+// countLeaderChanges returns how often another node became the leader of a group, or nil if no event names a leader.
+func countLeaderChanges(events []history.Event) *int {
+	changes, leaders := 0, map[string]string{}
+	for i := range events {
+		var group, leader string
+		switch e := events[i].Event.(type) {
+		case raftlog.Leads:
+			group, leader = e.Group, string(e.Node)
+		case LeaderChange:
+			leader = e.Leader
+		}
+		if leader == "" {
+			continue
+		}
+		if last, ok := leaders[group]; ok && last != leader {
+			changes++
+		}
+		leaders[group] = leader
+	}
+	if len(leaders) == 0 {
+		return nil
+	}
+	return &changes
+}
+
+// countRestarts counts one restart for each period in which faults, sorted by start, kept a node dead.
+func countRestarts(faults []history.Window) (restarts int) {
+	deadUntil := map[string]time.Duration{}
+	for _, w := range faults {
+		if !slices.Contains([]string{"kill", "power-loss", "wipe", "restart-all", "upgrade"}, w.Kind) {
+			continue
+		}
+		for _, id := range w.Down {
+			if w.Start >= deadUntil[id] {
+				restarts++
+			}
+			deadUntil[id] = max(deadUntil[id], w.End)
+		}
+	}
+	return restarts
+}
+
+// countDuringFaults counts the operations that started and ended while one fault was definitely active.
+func countDuringFaults(ops []history.Op, faults []history.Window) (count Operations) {
+	var active []history.Window
+	for _, w := range faults {
+		active = append(active, w.Surely())
+	}
+	slices.SortFunc(active, func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
+	var until time.Duration // the latest end of the faults that have started
+	for i := range ops {
+		for ; len(active) > 0 && active[0].Start <= ops[i].Call; active = active[1:] {
+			until = max(until, active[0].End)
+		}
+		if ops[i].Return < until {
+			count.record(ops[i].Outcome)
+		}
+	}
+	return count
+}
+
+// untriedFaults returns Activity.Untried, given the faults that took effect, by kind and form. A fault applies if
+// --nemesis accepts it for the subject, and a guarantee must hold under it.
+func untriedFaults(lab Lab, o Options, struck []string) (untried []string) {
+	o.Seed, o.Vary, o.Plan = 1, nil, nil // all parts of a set must get the same result
+	o, topology, err := o.resolved(lab)
+	if err != nil || o.Subject == nil {
+		return nil
+	}
+	var candidates []string
+	if services := lab.ground(topology, o).Services; services != nil {
+		for _, name := range slices.Sorted(maps.Keys(services.Faults)) {
+			candidates = append(candidates, faultName(nemesis.Custom, name))
+		}
+	}
+	for _, kind := range nemesis.Kinds {
+		candidates = append(candidates, kind.Name)
+	}
+	guarantees, cluster := lab.Promises(topology, o.Demands), o.Subject.Unstarted()
+	for _, name := range candidates {
+		if slices.ContainsFunc(struck, func(spec string) bool { return strings.HasPrefix(spec+":", name+":") }) {
+			continue
+		}
+		if lab.Workload == nil && slices.Contains([]string{"client-crash", "duplicate-submit", "lost-reply"}, name) {
+			continue // the run has no clients, which a cluster that has not started cannot tell
+		}
+		o.Nemesis = []string{name}
+		s, _, err := schedule(lab, o, lab.ground(topology, o), cluster)
+		judges := func(g Guarantee) bool { return o.requires(g) && slices.ContainsFunc(s, g.appliesUnder) }
+		if err == nil && len(s) > 0 && (lab.Assertions != nil || slices.ContainsFunc(guarantees, judges)) {
+			untried = append(untried, name)
+		}
+	}
+	return untried
+}
