@@ -66,5 +66,8 @@ func signalNumber(name string) int {
 	return 1 + slices.Index(strings.Fields(names), strings.TrimPrefix(strings.ToUpper(name), "SIG"))
 }
 
-// Watch calls f for the actions of the services that may be rare; see nemesis.Watched.
-func (c *simulated) Watch(f func(from, to nodes.ID, what any)) { c.WatchEvents(f) }
+// Watch calls f for the actions of the services; see nemesis.Watched.
+func (c *simulated) Watch(f func(from, to nodes.ID, what any)) {
+	c.WatchEvents(f)
+	c.WatchTraffic(f)
+}

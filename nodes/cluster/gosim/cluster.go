@@ -23,6 +23,7 @@ type Cluster struct {
 	services map[nodes.ID]*machine
 	network  network
 	sources  sources
+	traffic  func(from, to nodes.ID, what any) // see WatchTraffic
 
 	generators []generator // of all machines
 

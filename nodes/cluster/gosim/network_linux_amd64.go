@@ -28,6 +28,14 @@ func (c *Cluster) newNetwork(services []Service) network {
 		return c.Route(n.members[from], n.members[to])
 	})
 	n.Down = func(address netip.Addr) bool { return !c.Running(n.members[address].ID) }
+	n.Sent = func(source, destination netip.Addr) {
+		if c.traffic == nil {
+			return
+		}
+		if from, to := n.members[source].ID, n.members[destination].ID; c.services[from] != nil && c.services[to] != nil {
+			c.traffic(from, to, "data")
+		}
+	}
 	return n
 }
 

@@ -113,7 +113,8 @@ func (c *Cluster) unwatch(w *watcher) {
 // listen makes the kernel report system calls only while a watcher is waiting for them.
 func (m *machine) listen() {
 	m.OnStep = nil
-	if m.watchers.kinds != nil || slices.ContainsFunc(m.watchers.waiting, func(w *watcher) bool { return w.Log == nil }) {
+	watched := m.watchers.kinds != nil || m.cluster.traffic != nil
+	if watched || slices.ContainsFunc(m.watchers.waiting, func(w *watcher) bool { return w.Log == nil }) {
 		m.OnStep = m.called
 	}
 }
@@ -132,6 +133,9 @@ func (m *machine) called(s kernel.Step) {
 			}
 			m.cluster.log(m.member.ID, text)
 		}
+	}
+	if m.cluster.traffic != nil && s.Sync != kernel.NoSync {
+		m.cluster.traffic(m.member.ID, m.member.ID, nodes.Syncing)
 	}
 	if m.watchers.kinds != nil {
 		if kind, notable := callKind(s); notable {

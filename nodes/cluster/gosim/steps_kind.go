@@ -41,6 +41,15 @@ func (c *Cluster) WatchEvents(f func(from, to nodes.ID, name any)) {
 	})
 }
 
+// WatchTraffic calls f when a service starts an fsync, with nodes.Syncing, and when it connects or writes to another
+// service, with "data". The rules of [Cluster.WatchKinds] apply.
+func (c *Cluster) WatchTraffic(f func(from, to nodes.ID, what any)) {
+	c.traffic = f
+	for _, m := range c.machines[:len(c.services)] {
+		m.listen()
+	}
+}
+
 // callKind returns the kind of a call that creates, replaces or removes stored data.
 func callKind(s kernel.Step) (kind StepKind, notable bool) {
 	switch abi.CallName(s.Number) {

@@ -33,6 +33,8 @@ type Route interface{ Send(arrive func()) }
 type Network struct {
 	// Down reports whether the service at an address has no process. It may be nil.
 	Down func(netip.Addr) bool
+	// Sent is called when a program connects or writes to another host. It may be nil.
+	Sent func(from, to netip.Addr)
 
 	names     []Name
 	route     func(from, to netip.Addr) Route
@@ -132,6 +134,13 @@ func (h *Host) find(a netip.Addr) *Host {
 		return h
 	}
 	return h.network.byAddress[a]
+}
+
+// reportSent calls Network.Sent.
+func (h *Host) reportSent(to *Host) {
+	if h.network.Sent != nil && to != nil && to != h {
+		h.network.Sent(h.machine.Address, to.machine.Address)
+	}
 }
 
 // transmit sends a packet. As on Linux, a packet to the host itself arrives before the program's next call.

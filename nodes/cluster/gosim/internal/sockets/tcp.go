@@ -168,6 +168,7 @@ func (s *tcpSocket) dial(to netip.AddrPort) error {
 	s.connecting, s.err, s.readShut, s.writeShut = true, 0, false, false
 	s.begin(synSent)
 	s.traceDial()
+	h.reportSent(s.peer)
 	s.sendSegment(syn, nil)
 	s.setTimer()
 	return unix.EINPROGRESS
@@ -330,6 +331,7 @@ func (s *tcpSocket) Put(data []byte, _ int64) {
 		if s.traced != nil {
 			s.traced.Wrote(data)
 		}
+		s.host.reportSent(s.peer)
 		s.unsent.push(s.host, data)
 		s.push()
 		s.setTimer()

@@ -205,6 +205,7 @@ func (s *udpSocket) applyControl(c *kernel.Call, control []byte, o *sendOptions)
 
 func (h *Host) sendUDP(to *Host, p *udpPacket) {
 	if to == h || !p.from.Addr().IsLoopback() {
+		h.reportSent(to)
 		p = h.traceDatagram(to, p)
 		sent, traced := h.transit.add(p), p.traced
 		h.transmitTraced(to, traced, func() {
