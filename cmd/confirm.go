@@ -43,7 +43,12 @@ type confirmation struct {
 // dropFaults removes the faults that containers cannot inject from the plan of o, whose subject is on containers.
 func dropFaults(lab labs.Lab, o *labs.Options) *confirmation {
 	c := &confirmation{}
-	o.Plan = slices.DeleteFunc(slices.Clone(o.Plan), func(f nemesis.Fault) bool {
+	o.Plan = slices.Clone(o.Plan)
+	for i := range o.Plan { // containers do not show their messages, so the recorded times replace the cues
+		f := &o.Plan[i]
+		f.When, f.Until = nil, nil
+	}
+	o.Plan = slices.DeleteFunc(o.Plan, func(f nemesis.Fault) bool {
 		why := noCounterpart(lab, *o, f)
 		if why != "" {
 			c.dropped = append(c.dropped, fmt.Sprintf("%s has no real counterpart (%s)", f, why))

@@ -54,6 +54,9 @@ type Lab struct {
 	// read, so it is OK and is checked like any other value. If Refusal is nil, a definite error code means Failed and any other
 	// code means Unknown.
 	Refusal func(in any, e wire.Error) history.Outcome
+	// Writes reports whether an operation requests a write, for the cues of faults. If it is nil, each operation counts
+	// both as a read and as a write.
+	Writes func(*history.Op) bool
 	// FailureIsFinal means that each request has a unique id, and the system applies an id at most once. Failed then holds for
 	// all attempts of an operation, not only for the attempt that got the reply.
 	FailureIsFinal bool

@@ -147,6 +147,7 @@ func (c *client) invoke() bool {
 		e.recorder.Invoked(string(c.ID), &e.h.Ops[c.index])
 	}
 	c.try(now)
+	e.cueRequest(&e.h.Ops[c.index])
 	return true
 }
 
@@ -247,6 +248,7 @@ func (c *client) finish(now time.Duration, reply any, outcome history.Outcome) {
 		c.retired++
 		c.Identity = fmt.Sprintf("%s.%d", c.ID, c.retired)
 	}
+	c.e.cueReply(op)
 	c.e.stagger.freed()
 }
 

@@ -39,6 +39,7 @@ type engine struct {
 	leaders         *leaderPoll // nil unless the leader is polled
 	job             *jobState   // nil unless the lab has a Job
 	injector        *injector   // nil before the fault phase
+	cued            bool        // a schedule with cues is being played
 
 	violated bool       // a reply has violated the protocol
 	stagger  *stagger   // nil unless the load is staggered
@@ -106,6 +107,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		return err
 	}
 	e.unwatch()
+	e.recordCued()
 	if err := e.settleCalls(ctx, faults, end); err != nil {
 		return err
 	}

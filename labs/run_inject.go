@@ -31,6 +31,8 @@ func (e *engine) startFaults(ctx context.Context) *injector {
 	target := nemesis.Target{Cluster: e.cluster, After: e.cluster.After, Now: e.cluster.Now, Resolve: e.resolve}
 	target.Operate, target.Clients, target.Ground = e.operate, clientFaults{e}, e.ground
 	target.Omits, target.Call = e.omits, e.administer
+	target.Phase = e.o.Time
+	e.cued = e.run.Schedule.Cued()
 	e.watch(&target)
 	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
 		if e.job.overtakes(i, w, e.healing) {

@@ -18,6 +18,9 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 		if err := plan.Validate(g, lab.faultPhase(o)); err != nil {
 			return nil, nil, &Invalid{err}
 		}
+		if plan.Cued() && !lab.takesCues(o) {
+			return nil, nil, &Unsupported{"a plan with cues needs a workload, and cannot be combined with manual faults"}
+		}
 		for _, f := range plan {
 			if why := f.Refused(cluster, g); why != "" {
 				return nil, nil, &Unsupported{f.Kind + ": " + why}
@@ -52,7 +55,7 @@ func (lab Lab) requestsFaults(o Options) bool {
 	if o.Plan != nil {
 		return o.missedFaults
 	}
-	return o.Nemesis[0] != "none" && (o.Nemesis[0] != "all" || len(lab.Faults) > 0)
+	return o.Nemesis[0] != "none" && (o.Nemesis[0] != "all" && o.Nemesis[0] != "timed" || len(lab.Faults) > 0)
 }
 
 func (run *Run) missedFaults() bool { return slices.Contains(run.Skipped, noFaults) }
@@ -129,15 +132,15 @@ func (run *Run) drawsSteps() bool {
 	return !o.named() || len(o.Vary) > 0 || len(o.Nemesis) == 0 || o.Nemesis[0] == planned
 }
 
-// exploring reports whether s has a fault whose trigger matches many types of step (node action).
+// exploring reports whether s has cues, or a fault whose trigger matches many types of step (node action).
 func exploring(s nemesis.Schedule) bool {
-	return slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step.Explores() })
+	return s.Cued() || slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step.Explores() })
 }
 
-// stepTriggered reports whether s has a step-triggered fault. Such schedules seldom leave fault-free periods, so they are not expected
-// to exercise the guarantees that need one.
+// stepTriggered reports whether s has cues or a step-triggered fault. Such schedules seldom leave fault-free periods, so
+// they are not expected to exercise the guarantees that need one.
 func stepTriggered(s nemesis.Schedule) bool {
-	return slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step != nil })
+	return s.Cued() || slices.ContainsFunc(s, func(f nemesis.Fault) bool { return f.Step != nil })
 }
 
 // supportedFaults returns s without the network faults that the cluster's machine cannot inject, and the reasons. The remaining faults

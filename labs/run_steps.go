@@ -89,11 +89,15 @@ func (e *engine) watch(t *nemesis.Target) {
 	s := &steps{codec: e.lab.codec(), marks: map[string]*mark{}}
 	e.steps = s
 	c.Watch(func(from, to nodes.ID, what any) {
-		s.take(e.cluster.Now(), s.markOf(what), from, to)
+		name := ""
 		if line, ok := what.(programLine); ok {
-			if name := line.Type(); name != "" {
-				s.take(e.cluster.Now(), s.named("message="+name), from, to)
-			}
+			name = line.Type()
+		}
+		if name == "" || !e.cued { // a cue must count each message once
+			s.take(e.cluster.Now(), s.markOf(what), from, to)
+		}
+		if name != "" {
+			s.take(e.cluster.Now(), s.named("message="+name), from, to)
 		}
 	})
 	t.Steps = func(f func(nemesis.Taken) bool) { s.listeners = append(s.listeners, f) }

@@ -48,7 +48,7 @@ func (s *shrinker) reduce() {
 			more = pass() || more
 		}
 	}
-	if o := s.current(); stepTriggered(o.Plan) && !s.real { // name the steps at which the faults were injected
+	if o := s.current(); stepTriggered(o.Plan) && !o.Plan.Cued() && !s.real { // name the steps at which the faults were injected
 		o.Plan = s.least.Named()
 		s.Budget = 0
 		s.try(1, o)
@@ -81,8 +81,9 @@ func cutAt(o Options, end time.Duration) Options {
 	o.Time = end
 	o.Plan = slices.DeleteFunc(slices.Clone(o.Plan), func(f nemesis.Fault) bool { return f.At >= end })
 	for i := range o.Plan {
-		f := &o.Plan[i]
-		f.For = min(f.For, end-f.At)
+		if f := &o.Plan[i]; f.At+f.For > end {
+			f.For, f.Until = end-f.At, nil
+		}
 	}
 	return o
 }

@@ -62,6 +62,8 @@ func (f Fault) Refused(cluster any, g Ground) string {
 		return g.eventRefused(cluster, f)
 	case f.Step != nil && !g.awaitsEvent(f) && !has[Watched](cluster):
 		return "this runtime cannot observe protocol steps"
+	case !has[Watched](cluster) && f.needsTraffic():
+		return "this runtime observes only the cues ack and read: use the simulator"
 	case k.Lacks != nil:
 		return k.Lacks(g)
 	}

@@ -39,6 +39,15 @@ type Fault struct {
 
 	Step *Step `json:"step,omitempty"` // it waits for this step from At on; For counts from the injection
 
+	// When and Until list cues, such as "3 acks or 2s", that start and end the fault. The cues are awaited in turn, from
+	// the previous start or end of any fault on. They replace the planned time since then, and all later times move by
+	// the difference.
+	When  []string `json:"when,omitempty"`
+	Until []string `json:"until,omitempty"`
+	// Assume is "leader=n1" if the fault was written for the case that n1 leads. If another node leads, the two nodes
+	// change places in the fault. "actor=n1" stands for the node of the last cue, and "same" repeats the last exchange.
+	Assume string `json:"assume,omitempty"`
+
 	// Tag lets a caller recognize the fault in a schedule that was derived from this one. It has no effect and is not saved.
 	Tag int `json:"-"`
 
@@ -140,6 +149,8 @@ type Target struct {
 	// Omits reports whether to skip the fault at the given index of the schedule, which is about to start. Omits may be
 	// nil.
 	Omits func(place int) bool
+
+	Phase time.Duration // the length of the fault phase, after which a schedule with cues makes no progress; 0: a day
 
 	held *holds // state shared by overlapping faults; set by Play
 }

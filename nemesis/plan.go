@@ -214,8 +214,13 @@ func (s Schedule) Unlinked(g Ground) Schedule {
 // Validate returns an error if s is invalid for the targets in g, or for a fault phase whose length is the parameter
 // over. The error is one sentence that names the first invalid fault and the reason.
 func (s Schedule) Validate(g Ground, over time.Duration) error {
+	cued := s.Cued()
 	for i, f := range s {
-		if err := f.validate(g, over); err != nil {
+		err := f.validate(g, over)
+		if err == nil && cued {
+			err = f.validateCued(g)
+		}
+		if err != nil {
 			return fmt.Errorf("fault %d, %s: %w", i+1, f, err)
 		}
 		if f.DriftPPM != 0 {

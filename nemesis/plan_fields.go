@@ -32,6 +32,9 @@ var faultAbout = map[string]string{
 	"starvation": "for starve, the intensity: " + strings.Join(namesOf(starvationFields), ", "),
 	"graceful":   "for kill in a simulated compose system: send the services their stop signal first",
 	"step":       "the protocol step that triggers the fault: a step name, or a mapping of step fields",
+	"when":       "the cues that start the fault, such as [3 acks, fsync or 1s]",
+	"until":      "the cues that end the fault",
+	"assume":     "leader=NODE or actor=NODE: in this fault, NODE changes places with the actual leader or actor; or same",
 }
 
 var stepAbout = map[string]string{

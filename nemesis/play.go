@@ -26,6 +26,7 @@ type Player struct {
 	active []*activeFault // in the order of the schedule, each until its window is reported
 	done   func(i int, w Window)
 	closed bool
+	cued   *cuePlayer // nil unless the schedule has cues
 }
 
 type activeFault struct {
@@ -44,6 +45,10 @@ type activeFault struct {
 // [Player.HealAll].
 func Play(ctx context.Context, t Target, s Schedule, start time.Duration, done func(i int, w Window)) *Player {
 	p := &Player{t: t.holding(), done: done}
+	if s.Cued() {
+		p.playCued(ctx, s, start)
+		return p
+	}
 	for i, f := range s {
 		a := p.add(i, f, start)
 		t.After(max(0, start+f.At-t.Now()), func() {
@@ -127,11 +132,21 @@ func (p *Player) strike(ctx context.Context, a *activeFault, start time.Duration
 	if p.closed || a.gone {
 		return
 	}
-	f, w := a.fault, &a.window
+	f := a.fault
 	if _, nobody := p.t.aim(f); nobody != "" && p.t.Now() < start+f.At+min(f.Wait, f.For) {
 		p.t.After(waitStep, func() { p.strike(ctx, a, start) })
 		return
 	}
+	if p.inject(ctx, a) {
+		p.t.After(max(0, start+f.At+f.For-p.t.Now()), func() { p.finish(ctx, a) })
+	} else {
+		p.finish(ctx, a)
+	}
+}
+
+// inject injects a fault, and reports whether it must stay active, if only to keep down a node that is down already.
+func (p *Player) inject(ctx context.Context, a *activeFault) (lasts bool) {
+	f, w := a.fault, &a.window
 	a.struck = true
 	w.Start = p.t.Now()
 	k, ok := Find(f.Kind)
@@ -150,12 +165,11 @@ func (p *Player) strike(ctx context.Context, a *activeFault, start time.Duration
 		}
 		if err != nil {
 			w.Strike.Took, w.Strike.Why = false, err.Error()
-		} else if len(strike.Nodes)+len(strike.Cuts)+len(strike.Hurts) > 0 || strike.late != nil { // if only to keep down who is down already
-			p.t.After(max(0, start+f.At+f.For-p.t.Now()), func() { p.finish(ctx, a) })
-			return
+			return false
 		}
+		return len(strike.Nodes)+len(strike.Cuts)+len(strike.Hurts) > 0 || strike.late != nil
 	}
-	p.finish(ctx, a)
+	return false
 }
 
 // finish heals an active fault and reports it. A fault that cannot be healed stays active.

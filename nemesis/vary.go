@@ -25,6 +25,9 @@ func VaryExact(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 }
 
 func (d *drill) vary(s Schedule) Schedule {
+	if s.Cued() { // it takes another course with every seed
+		return s
+	}
 	d.r = d.seed.stream("vary")
 	changes := []func(Schedule) Schedule{d.otherStep, d.otherStep, d.otherTime, d.without, d.repeated, d.further, d.further}
 	for range within(d.r, 1, 3) {

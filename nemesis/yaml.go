@@ -86,6 +86,9 @@ var faultFields = []field[Fault]{
 		}
 		return readFields(f.Step, n, "a step", stepFields)
 	}, func(f *Fault) any { return writeFields(f.Step, stepFields) }},
+	cues("when", func(f *Fault) *[]string { return &f.When }),
+	cues("until", func(f *Fault) *[]string { return &f.Until }),
+	text("assume", func(f *Fault) *string { return &f.Assume }),
 }
 
 var stepFields = []field[Step]{
@@ -144,6 +147,20 @@ func text[T any](name string, part func(*T) *string) field[T] {
 		}
 		return *part(of)
 	}}
+}
+
+// cues returns a field that holds one cue or a list of cues.
+func cues(name string, part func(*Fault) *[]string) field[Fault] {
+	return field[Fault]{name, func(f *Fault, n *yaml.Node) error {
+		add := func(n *yaml.Node) error {
+			*part(f) = append(*part(f), n.Value)
+			return scalar(n, "", "expected a cue, such as 3 acks or 2s")
+		}
+		if n.Kind == yaml.SequenceNode {
+			return each(n, add)
+		}
+		return add(n)
+	}, func(f *Fault) any { return orNil(*part(f)) }}
 }
 
 func duration[T any](name string, part func(*T) *time.Duration) field[T] {

@@ -108,6 +108,7 @@ func (s Stage) lab(name string) labs.Lab {
 		Workload:       func(_ nodes.Topology, r *rand.Rand) labs.Workload { return s.Workload(r) },
 		Outcome:        s.outcome,
 		Refusal:        func(in any, e wire.Error) history.Outcome { return s.outcome(in, e) },
+		Writes:         func(op *history.Op) bool { return s.Writes == nil || len(s.Writes(op)) > 0 },
 		FailureIsFinal: s.Deduplicated,
 		Guarantees:     func(nodes.Topology) []labs.Guarantee { return s.guarantees() },
 		Faults:         s.faults(),

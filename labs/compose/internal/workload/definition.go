@@ -225,6 +225,10 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 		}
 		return history.OK
 	}
+	lab.Writes = func(op *history.Op) bool {
+		_, no := op.Out.(refused)
+		return !no && !isState(op) && d.class(op.In) == writes
+	}
 	lab.AsCall = func(op *history.Op) (string, json.RawMessage, json.RawMessage) {
 		function, args := d.request(op.In)
 		return function, args, returned(op)

@@ -1,0 +1,108 @@
+package nemesis
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// This file has the grammar and the rules of cues; see [Fault.When].
+
+// The events that a cue can count. The first two need only clients, and the others need a [Watched] cluster.
+const (
+	cueAck       = "ack"        // a node that is not cut off acknowledges a write that was sent during the wait
+	cueRead      = "read"       // a client sends a read to a node that is cut off, or to any node if none is
+	cueMessage   = "message"    // a node sends a message that can arrive
+	cueCandidate = "candidate"  // one more node other than the leader broadcasts
+	cueNewLeader = "new-leader" // see [traffic]
+	cueFsync     = "fsync"      // an fsync is about to start
+)
+
+func cueEvents() []string {
+	return []string{cueAck, cueRead, cueMessage, cueCandidate, cueNewLeader, cueFsync, rareEvent, RareFile}
+}
+
+// The values of [Fault.Assume], besides [Leader].
+const (
+	assumeActor = "actor"
+	assumeSame  = "same"
+)
+
+// A cue is the parsed form of "new-leader or 6 acks or 3s".
+type cue struct {
+	left    map[string]int // by event, how many more of them complete the cue
+	timeout time.Duration  // 0: none
+}
+
+func parseCue(text string) (cue, error) {
+	c := cue{left: map[string]int{}}
+	for choice := range strings.SplitSeq(strings.Join(strings.Fields(strings.ToLower(text)), " "), " or ") {
+		if d, err := time.ParseDuration(choice); err == nil && 0 < d && d <= 24*time.Hour {
+			c.timeout = d
+			continue
+		}
+		count, event, counted := strings.Cut(choice, " ")
+		if !counted {
+			count, event = "1", choice
+		}
+		n, ok := number(count, 1, 1<<30)
+		if event = strings.TrimSuffix(event, "s"); !ok || !slices.Contains(cueEvents(), event) {
+			return c, fmt.Errorf(`%q is not a cue: write "3 acks or 2s", with the events %s`,
+				brief(text), strings.Join(cueEvents(), ", "))
+		}
+		c.left[event] = n
+	}
+	return c, nil
+}
+
+// Cued reports whether the times or the targets of s depend on the course of the run; see [Fault.When].
+func (s Schedule) Cued() bool {
+	return slices.ContainsFunc(s, func(f Fault) bool { return len(f.When)+len(f.Until) > 0 || f.Assume != "" })
+}
+
+// needsTraffic reports whether f has a cue that clients cannot observe.
+func (f Fault) needsTraffic() bool {
+	return slices.ContainsFunc(slices.Concat(f.When, f.Until), func(text string) bool {
+		c, _ := parseCue(text)
+		delete(c.left, cueAck)
+		delete(c.left, cueRead)
+		return len(c.left) > 0
+	})
+}
+
+// validateCued returns an error if f cannot be part of a schedule with cues.
+func (f Fault) validateCued(g Ground) error {
+	for _, text := range slices.Concat(f.When, f.Until) {
+		if _, err := parseCue(text); err != nil {
+			return err
+		}
+	}
+	role, id, _ := strings.Cut(f.Assume, "=")
+	_, member := g.Topology.Member(nodes.ID(id))
+	bound := member && (role == Leader || role == assumeActor)
+	switch {
+	case !bound && f.Assume != "" && f.Assume != assumeSame:
+		return fmt.Errorf(`cannot assume %q: use leader=NODE, actor=NODE or same`, brief(f.Assume))
+	case f.Step != nil:
+		return errors.New(`a plan with cues cannot have a "step": use "when"`)
+	case f.takes() == Promises:
+		return errors.New("a plan with cues cannot destroy synced data, because it reserves no time to rebuild the data")
+	case g.hasTimetable(f):
+		return errors.New("a plan with cues cannot have this fault, because its parts need a fixed duration")
+	}
+	return nil
+}
+
+// hasTimetable reports whether f has parts that are spread over its duration.
+func (g Ground) hasTimetable(f Fault) bool {
+	if f.Kind == Custom {
+		return slices.ContainsFunc(g.services().Faults[f.Form], func(a Action) bool { return a.Fault != "" || a.After > 0 })
+	}
+	k, _ := Find(f.Kind)
+	killsLater := f.Starvation != nil && f.Starvation.Kill
+	return killsLater || k.operates() || f.Kind == restartAll.Name || f.Kind == upgrade.Name
+}

@@ -1,0 +1,287 @@
+package nemesis
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// This file plays a schedule with cues. It visits the times at which faults start or end, in order. It records the actual
+// times and targets in each fault. That leaves the meaning of the schedule unchanged, so the record replays exactly.
+
+// A moment is a time at which faults of a schedule start or end.
+type moment struct {
+	at           time.Duration // as planned
+	ends, starts []int         // indexes in the schedule
+	cues         []string      // if there are any, they replace the time since the previous moment
+}
+
+// moments returns the moments of s in order. A moment has the cues of the first fault that gives it any.
+func (s Schedule) moments() []*moment {
+	byTime := map[time.Duration]*moment{}
+	at := func(t time.Duration, cues []string) *moment {
+		m := cmp.Or(byTime[t], &moment{at: t})
+		byTime[t] = m
+		if len(m.cues) == 0 {
+			m.cues = cues
+		}
+		return m
+	}
+	for i, f := range s {
+		start, end := at(f.At, f.When), at(f.At+f.For, f.Until)
+		start.starts = append(start.starts, i)
+		end.ends = append(end.ends, i)
+	}
+	return slices.SortedFunc(maps.Values(byTime), func(a, b *moment) int { return cmp.Compare(a.at, b.at) })
+}
+
+// A cuePlayer is the part of a [Player] that plays a schedule with cues.
+type cuePlayer struct {
+	*Player
+	ctx      context.Context
+	schedule Schedule
+	start    time.Duration
+	ahead    []*moment
+	started  []*activeFault // by index in the schedule
+	reached  time.Duration  // when the previous moment happened
+
+	waiting *wait // nil unless a cue is awaited
+	traffic traffic
+	actor   nodes.ID    // the node whose event last completed a cue
+	swapped [2]nodes.ID // the nodes that exchange their names under the current assumption
+}
+
+// A wait is a cue in progress.
+type wait struct {
+	cue
+	since      time.Duration
+	candidates []nodes.ID
+	rest       []string // the cues that follow it
+}
+
+func (p *Player) playCued(ctx context.Context, s Schedule, start time.Duration) {
+	c := &cuePlayer{Player: p, ctx: ctx, schedule: s, start: start, ahead: s.moments(), reached: start}
+	c.traffic = traffic{last: map[nodes.ID]sending{}, heard: map[nodes.ID]time.Duration{}}
+	p.cued = c
+	if p.t.Steps != nil {
+		p.t.Steps(c.observe)
+	}
+	c.approach(0)
+}
+
+// approach waits for the next moment. The previous moment was planned for the given time.
+func (c *cuePlayer) approach(previous time.Duration) {
+	switch {
+	case len(c.ahead) == 0:
+	case len(c.ahead[0].cues) > 0:
+		c.awaitCues(c.ahead[0].cues)
+	default:
+		c.t.After(max(0, c.reached+c.ahead[0].at-previous-c.t.Now()), c.arrive)
+	}
+}
+
+// awaitCues waits for one cue after another, and then arrives at the next moment.
+func (c *cuePlayer) awaitCues(cues []string) {
+	if len(cues) == 0 {
+		c.waiting = nil
+		c.t.After(max(0, c.reached+time.Nanosecond-c.t.Now()), c.arrive) // recorded moments must stay distinct
+		return
+	}
+	parsed, _ := parseCue(cues[0]) // see Schedule.Validate
+	w := &wait{cue: parsed, since: c.t.Now(), rest: cues[1:]}
+	c.waiting = w
+	if w.timeout > 0 {
+		c.t.After(w.timeout, func() {
+			if c.waiting == w {
+				c.awaitCues(w.rest)
+			}
+		})
+	}
+}
+
+// arrive heals and injects the faults of the next moment.
+func (c *cuePlayer) arrive() {
+	c.reached = c.t.Now()
+	at, phase := c.reached-c.start, cmp.Or(c.t.Phase, 24*time.Hour)
+	if c.closed || at >= phase {
+		return
+	}
+	m, leader := c.ahead[0], c.leader()
+	c.ahead = c.ahead[1:]
+	for _, i := range m.ends {
+		a := c.started[i]
+		a.fault.For, a.fault.Until = at-a.fault.At, c.schedule[i].Until
+		if c.Active(i) {
+			c.finish(c.ctx, a)
+		}
+	}
+	for _, i := range m.starts {
+		f := c.assumed(c.schedule[i], leader)
+		f.At, f.For = at, phase-at // unless its end is reached
+		f.Until, f.Wait = nil, 0
+		a := c.add(i, f, c.start)
+		c.started = append(c.started, a)
+		if !c.inject(c.ctx, a) {
+			c.finish(c.ctx, a)
+		}
+	}
+	c.approach(m.at)
+}
+
+// leader returns the node that reports itself as the leader, unless it is cut off, and otherwise the inferred leader.
+func (c *cuePlayer) leader() nodes.ID {
+	if slices.Contains(c.t.Ground.Roles, Leader) && c.t.Resolve != nil {
+		if ids := c.t.Resolve(Leader); len(ids) == 1 && !slices.Contains(c.cutOff(), ids[0]) {
+			return ids[0]
+		}
+	}
+	return c.traffic.leader
+}
+
+// assumed returns f with two nodes exchanged, so that its assumption holds. In a compose file, it exchanges only members
+// of the same quorums, so that the faults stay within each quorum's tolerance.
+func (c *cuePlayer) assumed(f Fault, leader nodes.ID) Fault {
+	g := c.t.Ground
+	if role, name, binds := strings.Cut(f.Assume, "="); binds {
+		written, actual := nodes.ID(name), c.actor
+		if role == Leader {
+			actual = leader
+		}
+		separates := func(group []nodes.ID) bool { return slices.Contains(group, written) != slices.Contains(group, actual) }
+		_, member := g.Topology.Member(actual)
+		if !member || g.Services != nil && slices.ContainsFunc(g.Groups, separates) {
+			actual = written
+		}
+		c.swapped = [2]nodes.ID{written, actual}
+		f.Assume = role + "=" + string(actual)
+	}
+	if f.Assume == "" || c.swapped[0] == c.swapped[1] {
+		return f
+	}
+	swap := func(id nodes.ID) nodes.ID {
+		if i := slices.Index(c.swapped[:], id); i >= 0 {
+			return c.swapped[1-i]
+		}
+		return id
+	}
+	moved := f
+	moved.Nodes, moved.Links, moved.Aim = nil, nil, ""
+	for _, id := range f.Nodes {
+		if f.Kind == Custom && !slices.Contains(g.pickable(), swap(id)) {
+			return f
+		}
+		moved.Nodes = append(moved.Nodes, swap(id))
+	}
+	for _, l := range f.Links {
+		moved.Links = append(moved.Links, nodes.Link{From: swap(l.From), To: swap(l.To)})
+	}
+	if slices.Equal(f.Links, f.impliedLinks(g)) { // keep the order that Schedule.Unlinked recognizes
+		moved.Links = moved.impliedLinks(g)
+	}
+	return moved
+}
+
+// cutOff returns the nodes that active faults have stopped, paused or disconnected.
+func (c *cuePlayer) cutOff() (ids []nodes.ID) {
+	for _, a := range c.active {
+		if ids = append(ids, a.window.Strike.Down...); a.fault.cuts() {
+			ids = append(ids, a.window.Strike.Nodes...)
+		}
+	}
+	return ids
+}
+
+// latency returns the most that the active faults delay a message on a link. open is false if it cannot arrive now.
+func (c *cuePlayer) latency(l nodes.Link) (delay time.Duration, open bool) {
+	for _, a := range c.active {
+		s, q := &a.window.Strike, a.fault.Quality
+		hurt := q != nil && slices.Contains(s.Hurts, l)
+		if hurt && q.Hold || slices.Contains(s.Cuts, l) || slices.Contains(s.Down, l.To) {
+			return 0, false
+		}
+		if hurt {
+			delay += q.Delay + q.Jitter
+		}
+	}
+	return delay, true
+}
+
+// count counts an event at a node towards w, unless w is over.
+func (c *cuePlayer) count(w *wait, event string, id nodes.ID) {
+	if w == nil || w != c.waiting || w.left[event] == 0 {
+		return
+	}
+	w.left[event]--
+	if w.left[event] == 0 {
+		c.actor = id
+		c.awaitCues(w.rest)
+	}
+}
+
+// observe derives the events of cues from a step of a node.
+func (c *cuePlayer) observe(t Taken) (enough bool) {
+	w, now := c.waiting, c.t.Now()
+	switch {
+	case t.From == nodes.Clients || t.To == nodes.Clients:
+		return c.closed
+	case t.From != t.To:
+		leader := c.traffic.leader
+		broadcast := c.traffic.sent(t, now)
+		if c.traffic.leader != leader {
+			c.count(w, cueNewLeader, t.From)
+		}
+		if broadcast && t.From != leader && w != nil && !slices.Contains(w.candidates, t.From) {
+			w.candidates = append(w.candidates, t.From)
+			c.count(w, cueCandidate, t.From)
+		}
+		if delay, open := c.latency(nodes.Link{From: t.From, To: t.To}); open {
+			c.traffic.heard[t.To] = now + delay
+			c.count(w, cueMessage, t.From)
+		}
+	case t.Name == string(nodes.Syncing):
+		c.count(w, cueFsync, t.From)
+	case t.Rare && strings.HasPrefix(t.Name, "call="):
+		c.count(w, RareFile, t.From)
+	}
+	if t.Rare && now >= c.start+learning {
+		c.count(w, rareEvent, t.From)
+	}
+	return c.closed
+}
+
+// Reading reports to a schedule with cues that a client has sent a read to a node.
+func (p *Player) Reading(id nodes.ID) {
+	if c := p.cued; c != nil {
+		if ids := c.cutOff(); len(ids) == 0 || slices.Contains(ids, id) {
+			c.count(c.waiting, cueRead, id)
+		}
+	}
+}
+
+// Acknowledged reports to a schedule with cues that a node has acknowledged a write that was sent at the given time.
+func (p *Player) Acknowledged(id nodes.ID, sent time.Duration) {
+	if c := p.cued; c != nil && c.waiting != nil && sent >= c.waiting.since && !slices.Contains(c.cutOff(), id) {
+		c.count(c.waiting, cueAck, id)
+	}
+}
+
+// Played returns the faults of a schedule with cues that have started, with their actual times and targets. They are the
+// first faults of the schedule; the others are never reported. Played returns nil for a schedule without cues.
+func (p *Player) Played() Schedule {
+	if p.cued == nil {
+		return nil
+	}
+	s := Schedule{}
+	for _, a := range p.cued.started {
+		s = append(s, a.fault)
+	}
+	if len(s) > 0 && !s.Cued() { // the same player must replay it, or simultaneous events could change their order
+		s[0].Assume = assumeSame
+	}
+	return s
+}
