@@ -17,7 +17,7 @@ import (
 // runtime. It builds and starts nothing. ignored has a sentence for each thing that the user wrote and that has no
 // effect.
 func preflight(lab labs.Lab, o labs.Options) (ignored []string, err error) {
-	if o.Plan == nil && slices.Contains([]string{"all", "swarm", "none"}, strings.Join(o.Nemesis, ",")) {
+	if o.Plan == nil && slices.Contains([]string{"all", "swarm", "timed", "none"}, strings.Join(o.Nemesis, ",")) {
 		return nil, nil // the lab's own faults are skipped where they cannot work
 	}
 	s, ignored, err := dryPlan(lab, o)

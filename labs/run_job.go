@@ -142,7 +142,7 @@ const (
 // rounds, that double in length. A job of a few seconds thus gets short faults at once, and a long job gets faults of
 // the usual length.
 func jobSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
-	lab.Job = nil
+	lab.Job, lab.Workload = nil, nil                // rounds with cues cannot be concatenated
 	if slices.Equal(o.Nemesis, []string{"swarm"}) { // every round has the same subset
 		lab.Faults, o.Nemesis = nemesis.Swarm(generator(o.Seed, "swarm"), lab.Faults), []string{"all"}
 	}

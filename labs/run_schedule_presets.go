@@ -18,29 +18,39 @@ const stepped = "steps"
 type scheduler struct {
 	preset string // that selects it; also names its stream of random numbers
 	able   bool   // the subject meets its requirements
-	inAll  bool   // the preset "all" uses it too, for the multiples of oneIn that no earlier scheduler has taken
-	oneIn  uint64
+	inAll  bool   // the preset "all" uses it for this seed, unless an earlier scheduler has taken the seed
 	draw   func(*rand.Rand, nemesis.Ground, []string, time.Duration, any) (nemesis.Schedule, []string)
 }
 
-// schedulers returns the generators in order of preference. Their shares of "all" are fixed, because assignments and
-// the track record depend on the faults of each seed.
+// schedulers returns the generators in order of preference.
 func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
 	_, watched := cluster.(nemesis.Watched)
 	protocol := watched && lab.System.New != nil && !g.Simulated()
 	drill := func(r *rand.Rand, g nemesis.Ground, specs []string, over time.Duration, c any) (nemesis.Schedule, []string) {
 		return nemesis.Drill(r, g, specs, over, c, o.Seed/2), nil
 	}
+	adversary := func(r *rand.Rand, g nemesis.Ground, specs []string, over time.Duration, c any) (nemesis.Schedule, []string) {
+		if g.Services == nil && len(o.Nemesis) == 1 && slices.Contains(specs, "slow") { // a clog only delays messages too
+			specs = append(slices.Clip(specs), "clog")
+		}
+		return nemesis.Adversary(r, g, specs, over, c)
+	}
+	// A design's bounds on latency and availability, and a required share of served requests, assume sparser faults.
+	attacked := (g.Simulated() || g.Stdio && !protocol) && o.Demands.Availability == 0 && lab.takesCues(o)
+	turn := o.Seed % 8
+	scenarios := attacked && turn == 3 || !attacked && o.Seed%3 == 0
 	return []scheduler{
-		{"scenarios", watched || g.Simulated() || g.Stdio, g.Simulated(), 3, nemesis.Scenarios},
-		{stepped, protocol && len(o.Nemesis) == 1, true, 2, drill}, // it would ignore the targets and options of a list
-		{stepped, watched || g.Simulated(), g.Simulated(), 2, nemesis.Explore},
+		{"scenarios", watched || g.Simulated() || g.Stdio, g.Simulated() && scenarios, nemesis.Scenarios},
+		{"adversary", watched && lab.takesCues(o), attacked && turn != 1 && (turn != 6 || g.Stdio), adversary},
+		{stepped, protocol && len(o.Nemesis) == 1, turn%2 == 0, drill}, // it would ignore the targets and options of a list
+		{stepped, watched || g.Simulated(), g.Simulated() && turn%2 == 0, nemesis.Explore},
 	}
 }
 
 // presetNeeds says, by preset, why none of its schedulers may be able to run.
 var presetNeeds = map[string]string{
 	"scenarios": "scenarios: their short faults need the simulator, or nodes from --bin",
+	"adversary": "adversary: it needs the simulator and a workload",
 	stepped:     "steps: this runtime cannot observe protocol steps",
 }
 
@@ -52,7 +62,7 @@ func presetSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesi
 	}
 	specs, omitted := o.presetFaults(lab.Faults)
 	for _, x := range schedulers(lab, o, g, cluster) {
-		inTurn := preset == "all" && x.inAll && o.Seed%x.oneIn == 0
+		inTurn := preset == "all" && x.inAll
 		if !x.able || !inTurn && preset != x.preset {
 			continue
 		}

@@ -23,7 +23,7 @@ func (s *System) Faults(specs []string) ([]string, error) {
 	words := make([]string, len(specs))
 	for i, spec := range specs {
 		words[i] = strings.TrimSpace(spec)
-		if name, _, _ := strings.Cut(words[i], ":"); name == "scenarios" && g.Services.Faults[name] != nil {
+		if name, _, _ := strings.Cut(words[i], ":"); slices.Contains(nemesis.Presets(), name) && g.Services.Faults[name] != nil {
 			words[i] = nemesis.Custom + ":" + words[i] // the file's own fault takes precedence over the preset
 		}
 	}

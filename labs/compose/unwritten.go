@@ -18,7 +18,7 @@ func (d description) untestedDurability(run *labs.Run) string {
 		return ""
 	}
 	requested := run.Options.Nemesis
-	if slices.Contains(requested, "all") || slices.Contains(requested, "swarm") {
+	if len(requested) == 1 && slices.Contains([]string{"all", "swarm", "timed"}, requested[0]) {
 		requested = d.Settings.Nemesis
 	}
 	var kinds, hit []string

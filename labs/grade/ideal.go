@@ -106,7 +106,7 @@ func (r rehearsal) needingFaults() (ids []string) {
 	if r.lab.System.New == nil {
 		return nil
 	}
-	o := r.task.options(1)
+	o := r.task.options(r.lab, 1)
 	o.Time, o.Calm, o.Rate, o.Clients, o.Nemesis, o.Plan = time.Second, 0, 0, 0, []string{"none"}, nil
 	o.On, o.Start = "sim", r.Simulate
 	run, err := runOnce(context.Background(), r.lab, o)

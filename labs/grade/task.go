@@ -140,7 +140,7 @@ func Steps(o labs.Options) (steps uint64, replies int) {
 }
 
 // options returns the options of a run of the task, without those that depend on the program.
-func (t *Task) options(seed uint64) labs.Options {
+func (t *Task) options(lab labs.Lab, seed uint64) labs.Options {
 	o := labs.Options{
 		Seed: seed, Time: t.Time, Calm: t.Calm, Rate: t.Rate, Clients: t.Clients, Nodes: t.Nodes, Nemesis: t.Nemesis, Plan: t.Faults,
 		Demands: t.demands(), Knobs: labs.KnobsDefault,
@@ -149,12 +149,15 @@ func (t *Task) options(seed uint64) labs.Options {
 	if o.Plan != nil {
 		o.Nemesis = []string{"plan"}
 	}
+	if slices.Equal(o.Nemesis, []string{"all"}) && lab.System.New == nil { // the adversary would change existing grades
+		o.Nemesis = []string{"timed"}
+	}
 	return o
 }
 
 // options returns the options of a run of the task with a program.
 func (g *Grader) options(ctx context.Context, p Program, t *Task, seed uint64) labs.Options {
-	o := t.options(seed)
+	o := t.options(g.Lab, seed)
 	o.Program, o.On, o.Real = p.Command, p.On, p.Real
 	if !p.Real { // processes use the machine's own file system
 		o.DiskModel = g.DiskModel

@@ -142,7 +142,7 @@ func (r rehearsal) warnings() (all []Warning) {
 // obstacles returns, by id, why the run with this seed cannot judge some of the guarantees.
 func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Guarantee, needingFaults func() []string) map[string]obstacle {
 	found := map[string]obstacle{}
-	o := r.task.options(seed)
+	o := r.task.options(r.lab, seed)
 	o.Program, o.On, o.Real, o.Start = []string{"submission"}, "sim", r.real, r.startIdle
 	if r.real {
 		o.On, o.Start = "process", func(nodes.Spec) (labs.Cluster, error) { return r.Process, nil }

@@ -82,7 +82,7 @@ func TestNoGuaranteeWithAWarningPassesInARun(t *testing.T) {
 		for _, fault := range []string{"none", "kill", "partition"} {
 			t.Run(lab.Name+"/"+fault, func(t *testing.T) {
 				task := Task{Nemesis: List{fault}, Conditions: Conditions{Time: 15 * time.Second, Calm: 12 * time.Second}, Seeds: &Seeds{Public: []uint64{1}}}
-				o := task.options(1)
+				o := task.options(lab, 1)
 				o.Program, o.On = []string{"submission"}, "sim"
 				o.Start = func(s nodes.Spec) (labs.Cluster, error) { s.Program = nil; return sim.Start(s) }
 				run, err := labs.Do(context.Background(), lab, o)

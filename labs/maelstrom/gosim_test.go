@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -57,6 +58,23 @@ func TestGoNodesFromLabBuildRunOnTheSimulator(t *testing.T) {
 		if r.Verdict != history.Pass || !slices.ContainsFunc(r.History.Windows, hit) {
 			t.Errorf("%s: %s: %s: %v", faults, r.Verdict, r.Reason, r.History.Windows)
 		}
+	}
+
+	caught := 0
+	for seed := range uint64(4) {
+		r := run(LinKV(), seed, []string{"adversary", "power-loss", "partition"}, "never-syncs")
+		o := r.Again()
+		o.Start = r.Options.Start
+		again, err := labs.Do(t.Context(), LinKV(), o)
+		if err != nil || !r.Schedule.Cued() || !reflect.DeepEqual(r.History.Ops, again.History.Ops) {
+			t.Errorf("seed %d of the adversary has no cues, or its record does not replay (%v)", seed, err)
+		}
+		if r.Broke("L1") {
+			caught++
+		}
+	}
+	if caught == 0 {
+		t.Error("the adversary missed a node that never syncs")
 	}
 
 	power := []string{"power-loss:all"}

@@ -65,7 +65,8 @@ func (s *Spec) fields(o *labs.Options) []field {
 		{"plan", &s.Plan, nil, Typed | Local, "inject the faults in this `file` (YAML or JSON) instead of random ones"},
 		{"nemesis", &s.Nemesis, &o.Nemesis, 0, "the `faults` to inject, such as " +
 			"kill:n1,partition:region,slow:delay=200ms; or one of: all, swarm (a random subset with random intensities), " +
-			"steps (faults timed at steps of the system's own operations), scenarios (combinations of faults), none"},
+			"steps (faults timed at steps of the system's own operations), scenarios (combinations of faults), " +
+			"adversary (faults that react to the run), timed (faults at random times), none"},
 		{"beyond", &s.Beyond, &o.Beyond, 0,
 			"permit more damage than a consensus group tolerates; guarantees that depend on that limit are then not judged"},
 		{"on", &s.On, &o.On, Local, "the `runtime` for the nodes: sim, process or docker (default: process for a " +

@@ -1,0 +1,251 @@
+package nemesis
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// This file writes schedules with cues. adversary_tactics.go has the patterns that they repeat.
+
+// Adversary generates a dense schedule whose faults react to the run; see [Fault.When]. It repeats one or two tactics with
+// few kinds of fault, because a fault often repairs the damage of another. The schedule has more faults than a run is
+// likely to reach.
+//
+// It uses the specs that leave the target and the duration open, and administrative faults. The quorums of a compose
+// file keep their majorities. The schedule is nil if the specs allow no tactic. skipped is as for Draw.
+func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
+	d := &deck{seed: seedOf(r), g: g, cluster: cluster}
+	specs, skipped = d.supported(specs)
+	a := &adversary{builder: builder{deck: d, r: d.seed.stream("adversary"), over: over}}
+	a.open = only(d.repeatable(specs), g.open)
+	a.calls = only(sources(g, d.seed, only(specs, d.administrative)), func(x *source) bool {
+		return a.chance(40) && !g.hasTimetable(Fault{Kind: Custom, Form: x.form})
+	})
+	a.patience = a.duration(2*time.Second, 8*time.Second)
+	rounds := a.pickTactics()
+	if len(rounds) == 0 {
+		return nil, skipped
+	}
+	noise := ""
+	if a.chance(30) {
+		noise = a.kind(slow.Name, loss.Name, reorder.Name, duplicate.Name, clock.Name)
+	}
+	a.wait(upTo(a.count(8), cueAck, min(time.Second, over/5)))
+	for a.now < over {
+		a.cast()
+		if a.chance(70) {
+			a.disturb(noise)
+		}
+		oneOf(a.r, rounds)()
+		if a.stop(a.active...); a.now == a.end {
+			a.sleep(a.short())
+		}
+		a.end = a.now
+	}
+	s = only(a.s, func(f Fault) bool { return f.At < over })
+	for i, f := range s {
+		if f.end() > over {
+			s[i].For, s[i].Until = over-f.At, nil
+		}
+	}
+	return s.withoutSources(), skipped
+}
+
+// plannedWait is the time that a schedule plans for a cue. It is less than most cues take, so that the schedule does not
+// run out of faults.
+const plannedWait = 50 * time.Millisecond
+
+// An adversary appends faults to a schedule in the order of time.
+type adversary struct {
+	builder
+	patience time.Duration // the longest wait for a failover
+
+	now     time.Duration
+	cues    []string // the waits that lead to now
+	cued    bool     // not all of them are durations
+	arrived bool     // a fault starts or ends now
+	healed  bool     // a fault ends now
+	assumes string   // Fault.Assume of the next fault
+	active  []int    // indexes in the schedule
+}
+
+func (a *adversary) chance(percent int) bool { return a.r.IntN(100) < percent }
+
+// count returns a number from 1 to most, which is a power of two. Small numbers are more likely.
+func (a *adversary) count(most int) int {
+	for most > 1 && a.chance(50) {
+		most /= 2
+	}
+	return within(a.r, 1, most)
+}
+
+// kind returns one of the kinds that the specs allow, or "".
+func (a *adversary) kind(kinds ...string) string {
+	kinds = only(kinds, func(kind string) bool { return len(a.ofKinds([]string{kind})) > 0 })
+	if len(kinds) == 0 {
+		return ""
+	}
+	return oneOf(a.r, kinds)
+}
+
+// cast picks the nodes of a round, in random order. The first is the round's main target.
+func (a *adversary) cast() {
+	first := oneOf(a.r, a.g.Topology.IDs())
+	a.group = a.g.Topology.IDs()
+	if groups := only(a.g.Groups, func(group []nodes.ID) bool { return slices.Contains(group, first) }); len(groups) > 0 {
+		if group := a.g.union(oneOf(a.r, groups), nil); len(group) > 1 {
+			a.group = group
+		}
+	}
+	a.r.Shuffle(len(a.group), func(i, j int) { a.group[i], a.group[j] = a.group[j], a.group[i] })
+	a.assumes = ""
+}
+
+// assume makes the main target stand for the leader or the actor, from the next fault on.
+func (a *adversary) assume(role string) { a.assumes = role + "=" + string(a.group[0]) }
+
+// upTo returns the cue that waits for n events, or until the timeout if that is not 0.
+func upTo(n int, event string, timeout time.Duration) string {
+	if n > 1 {
+		event = fmt.Sprintf("%d %ss", n, event)
+	}
+	if timeout > 0 {
+		event += " or " + timeout.String()
+	}
+	return event
+}
+
+func (a *adversary) advance(d time.Duration, cue string) {
+	if a.arrived {
+		a.cues = nil
+		a.cued, a.arrived, a.healed = false, false, false
+	}
+	a.now += d
+	a.cues = append(a.cues, cue)
+}
+
+// sleep lets time pass before the next start or end of a fault.
+func (a *adversary) sleep(d time.Duration) { a.advance(d, d.String()) }
+
+// wait lets the next start or end of a fault wait for a cue.
+func (a *adversary) wait(cue string) {
+	a.advance(plannedWait, cue)
+	a.cued = true
+}
+
+// start starts f now, and returns its index. It returns -1 if f is empty or would cost a declared quorum its majority.
+func (a *adversary) start(f Fault) int {
+	if f.Kind == "" {
+		return -1
+	}
+	together := []Fault{f.asOutage()}
+	for _, i := range a.active {
+		together = append(together, a.s[i].asOutage())
+	}
+	if a.g.Services != nil && !a.g.Beyond && !tolerable(a.g, together...) {
+		return -1
+	}
+	f.At, f.Assume = a.now, a.assumes
+	if a.cued && !a.healed {
+		f.When = a.cues
+	}
+	if a.assumes != "" {
+		a.assumes = assumeSame
+	}
+	a.arrived = true
+	a.active = append(a.active, len(a.s))
+	a.s = append(a.s, f)
+	return len(a.s) - 1
+}
+
+// stop ends those of the faults that are active.
+func (a *adversary) stop(faults ...int) {
+	faults = only(faults, func(i int) bool { return slices.Contains(a.active, i) })
+	if slices.ContainsFunc(faults, func(i int) bool { return a.s[i].At == a.now }) {
+		a.sleep(time.Millisecond)
+	}
+	for _, i := range faults {
+		f := &a.s[i]
+		f.For = a.now - f.At
+		if a.cued {
+			f.Until = a.cues
+		}
+		a.arrived, a.healed = true, true
+	}
+	a.active = only(a.active, func(i int) bool { return !slices.Contains(faults, i) })
+}
+
+// on returns a fault of a kind on some nodes. Its Kind is "" if the specs allow no such fault.
+func (a *adversary) on(kind string, ids ...nodes.ID) Fault {
+	f := a.fault([]string{kind}, targetOf(ids), 0, a.patience)
+	if a.g.hasTimetable(f) {
+		return Fault{}
+	}
+	if k, _ := Find(kind); k.plainForm() != "" && !slices.Contains(k.Forms, f.Form) { // the form names the nodes
+		switch f.Form = ""; {
+		case len(ids) == 1:
+			f.Form = k.plainForm()
+		case len(ids) == len(a.g.Topology.Members) && slices.Contains(k.Forms, formAll):
+			f.Form = formAll
+		}
+	}
+	return f
+}
+
+// hit starts a fault of a kind on some nodes.
+func (a *adversary) hit(kind string, ids ...nodes.ID) int { return a.start(a.on(kind, ids...)) }
+
+// block starts a network fault on exactly these links.
+func (a *adversary) block(kind string, links []nodes.Link) int {
+	if len(links) == 0 {
+		return -1
+	}
+	f := a.on(kind, a.group[0])
+	f.Form, f.Nodes, f.Links = "link", nil, links
+	return a.start(f)
+}
+
+// restart crashes some nodes, and boots them again before their peers notice.
+func (a *adversary) restart(kind string, ids ...nodes.ID) {
+	if crash := a.hit(kind, ids...); crash >= 0 {
+		if a.s[crash].Graceful {
+			a.sleep(a.short())
+		}
+		a.sleep(a.duration(time.Millisecond, 32*time.Millisecond))
+		a.stop(crash)
+	}
+}
+
+// disturb starts a fault that only degrades links or a clock.
+func (a *adversary) disturb(kind string) {
+	if kind == clock.Name || a.chance(50) {
+		a.hit(kind, a.group[0])
+	} else {
+		a.hit(kind, a.group...)
+	}
+}
+
+// administer may start an administrative operation, for the given node if its definition leaves the node open.
+func (a *adversary) administer(percent int, id nodes.ID) (started bool) {
+	if len(a.calls) == 0 || !a.chance(percent) {
+		return false
+	}
+	f := a.slot(oneOf(a.r, a.calls)).fault
+	if slices.Contains(a.g.pickable(), id) && (a.g.names(f.Form, Any) || a.g.names(f.Form, Follower)) {
+		f.Nodes = []nodes.ID{id}
+		f = a.g.expanded(f)
+	}
+	a.stop(only(a.active, func(i int) bool { return a.s[i].Kind == Custom })...)
+	return a.start(f) >= 0
+}
+
+// recover heals all faults, and waits for up to n acknowledged writes. The wait has no timeout, so no later fault cures a
+// system that is stuck.
+func (a *adversary) recover(n int) {
+	a.stop(a.active...)
+	a.wait(upTo(a.count(n), cueAck, 0))
+}

@@ -1,0 +1,280 @@
+package nemesis
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// A tactic attacks one weak point of distributed systems. It knows nothing about the system.
+type tactic struct {
+	weight int
+	nodes  int      // the fewest nodes that it needs
+	needs  []string // it is possible if the specs have one of these kinds
+	// prepare makes the choices that hold for a whole run, and returns the function that adds one round of faults.
+	prepare func(*adversary) func()
+}
+
+// pickTactics returns the rounds of one or two of the possible tactics.
+func (a *adversary) pickTactics() (rounds []func()) {
+	var possible []tactic
+	for _, t := range []tactic{
+		{4, 3, upsets, (*adversary).depose},
+		{1, 3, []string{clog.Name}, (*adversary).splitVote},
+		{2, 2, cutoffs, (*adversary).strand},
+		{4, 1, crashes, (*adversary).crash},
+		{1, 1, slices.Concat(stalls, outages), (*adversary).interrupt},
+		{1, 2, outages, (*adversary).leaveBehind},
+		{2, 2, []string{partition.Name, clog.Name, slow.Name}, (*adversary).shuffleLinks},
+	} {
+		if len(a.g.Topology.Members) >= t.nodes && len(a.ofKinds(t.needs)) > 0 {
+			possible = append(possible, slices.Repeat([]tactic{t}, t.weight)...)
+		}
+	}
+	for range min(len(possible), within(a.r, 1, 2)) {
+		rounds = append(rounds, oneOf(a.r, possible).prepare(a))
+	}
+	return rounds
+}
+
+// crashKind returns a kind of crash in the given share of the calls, and otherwise "". It prefers a power loss, which
+// loses all that a kill loses.
+func (a *adversary) crashKind(percent int) string {
+	if !a.chance(percent) {
+		return ""
+	}
+	return a.kind(kill.Name, powerLoss.Name, powerLoss.Name, powerLoss.Name)
+}
+
+// minority returns the main target, and perhaps further nodes that leave its group a majority.
+func (a *adversary) minority() []nodes.ID {
+	return a.group[:within(a.r, 1, max(1, tolerated(len(a.group))))]
+}
+
+// depose cuts off one leader after another, a few messages after its election or just after its first writes. Entries
+// of several terms thus reach only some nodes. Requests may be held back, because new entries cover up the old ones.
+func (a *adversary) depose() func() {
+	crash := a.crashKind(40)
+	kinds := []string{a.kind(upsets...), partition.Name, partition.Name, clog.Name}
+	return func() {
+		quiet := a.chance(45)
+		for range within(a.r, 3, 8) {
+			if !quiet && a.chance(40) {
+				a.overtake()
+			}
+			a.assume(Leader)
+			side := a.minority()
+			faults := []int{a.hit(a.kind(kinds...), side...)}
+			if quiet {
+				faults = append(faults, a.block(clog.Name, between([]nodes.ID{nodes.Clients}, a.group[len(side):])))
+			}
+			if !quiet && a.chance(50) {
+				a.restart(crash, oneOf(a.r, a.group[1:]))
+			}
+			if quiet || a.chance(40) {
+				a.wait(cueNewLeader + " or " + upTo(6, cueAck, a.patience))
+			} else {
+				a.wait(upTo(a.count(4), cueAck, a.patience))
+			}
+			if a.chance(85) {
+				a.wait(upTo(within(a.r, 1, 2*len(a.group)), cueMessage, 500*time.Millisecond))
+			}
+			if a.administer(30, oneOf(a.r, a.group[1:])) {
+				a.sleep(a.short())
+			}
+			a.stop(faults...)
+		}
+		a.recover(16)
+	}
+}
+
+// overtake delays a few messages, and lets later ones pass. The delayed messages arrive during the next fault.
+func (a *adversary) overtake() {
+	if delayed := a.block(slow.Name, inside(a.g, a.group)); delayed >= 0 {
+		a.wait(upTo(within(a.r, 2, 2*len(a.group)), cueMessage, time.Second))
+		a.stop(delayed)
+		a.wait(upTo(a.count(4), cueAck, time.Millisecond+a.s[delayed].Quality.Delay.Truncate(time.Millisecond)))
+	}
+}
+
+// splitVote holds all messages until two nodes campaign. The old leader then hears one side after the other, and may
+// restart in between. The sides stay apart, so that both can serve clients if both have won.
+func (a *adversary) splitVote() func() {
+	crash := a.crashKind(60)
+	return func() {
+		half := 1 + len(a.group)/2
+		voter, first, second := a.group[:1], a.group[1:half], a.group[half:]
+		a.assume(Leader)
+		a.block(a.kind(partition.Name, clog.Name), both(first, second))
+		early, late := a.block(clog.Name, both(voter, first)), a.block(clog.Name, both(voter, second))
+		a.wait(upTo(2, cueCandidate, a.patience))
+		a.stop(early)
+		if a.chance(70) {
+			a.wait(cueNewLeader + " or " + upTo(a.count(16), cueMessage, 100*time.Millisecond))
+		}
+		if a.chance(80) {
+			a.restart(crash, voter...)
+			a.sleep(a.duration(time.Millisecond, 64*time.Millisecond))
+		}
+		a.stop(late)
+		a.wait(upTo(4+a.count(16), cueAck, a.patience/2))
+		a.recover(4)
+	}
+}
+
+// strand takes out the leader until other nodes have acknowledged writes, and a read has been sent to it after that. It
+// then sees the read before any news. Replies that its peers sent earlier may arrive late.
+func (a *adversary) strand() func() {
+	role := oneOf(a.r, []string{Leader, Leader, assumeActor})
+	return func() {
+		kind := a.kind(pause.Name, pause.Name, partition.Name)
+		old, rest := a.group[:1], a.group[1:]
+		a.assume(role)
+		if a.chance(40) {
+			a.block(slow.Name, between(rest, old))
+			a.sleep(a.short())
+			if a.administer(80, rest[0]) { // it may depose the leader without an outage
+				a.sleep(time.Second)
+				a.recover(8)
+				return
+			}
+		}
+		if kind == pause.Name && a.chance(60) {
+			a.hit(a.kind(partition.Name, clog.Name), old...)
+		}
+		outage := a.hit(kind, old...)
+		a.wait(upTo(2+a.count(16), cueAck, 2*a.patience))
+		a.wait(upTo(1, cueRead, 3*time.Second))
+		a.sleep(a.duration(5*time.Millisecond, 80*time.Millisecond))
+		a.stop(outage)
+		a.sleep(a.short() / 2)
+		a.recover(16)
+	}
+}
+
+// awaitActor waits for a random event, and makes the node of that event the main target.
+func (a *adversary) awaitActor() {
+	events := []string{cueAck, cueAck, cueFsync, cueFsync, rareEvent}
+	if len(a.g.Topology.Members) > 1 {
+		events = append(events, cueMessage, cueMessage)
+	}
+	if a.seesFiles() {
+		events = append(events, RareFile, RareFile)
+	}
+	timeout := time.Second
+	if a.chance(20) {
+		timeout = a.patience
+	}
+	a.wait(upTo(a.count(8), oneOf(a.r, events), timeout))
+	if a.chance(25) {
+		a.sleep(uniform(a.r, time.Microsecond, 20*time.Millisecond>>a.r.IntN(8)))
+	}
+	a.assume(assumeActor)
+}
+
+// crash crashes a node just when it has acknowledged, sent or stored something, or crashes all nodes at that moment. A
+// slow disk or a starved process widens the windows in which memory and disk disagree.
+func (a *adversary) crash() func() {
+	all := oneOf(a.r, []int{0, 50, 100})
+	return func() {
+		kind := a.crashKind(100)
+		f := a.on(oneOf(a.r, []string{"", disk.Name, starve.Name}), a.group...)
+		if f.Damage != nil {
+			f.Damage.Delay = a.duration(4*time.Millisecond, 500*time.Millisecond)
+		}
+		widened, aimed := a.start(f), true
+		if widened < 0 && f.Kind != "" {
+			f.Nodes, aimed = a.group[:1], false
+			widened = a.start(f)
+		}
+		if widened >= 0 {
+			a.sleep(a.duration(100*time.Millisecond, 800*time.Millisecond))
+		}
+		a.administer(50, a.group[0])
+		if a.awaitActor(); !aimed {
+			a.assumes = ""
+		}
+		a.stop(widened)
+		if !a.chance(all) || a.hit(kind, a.group...) < 0 {
+			a.hit(kind, a.group[0])
+			if len(a.group) > 1 && a.chance(20) { // the others take over
+				a.wait(upTo(a.count(4), cueAck, a.patience/2))
+			}
+		}
+		a.sleep(a.duration(time.Millisecond, 128*time.Millisecond))
+		if a.chance(80) { // otherwise the next crash may interrupt the recovery
+			a.recover(16)
+		}
+	}
+}
+
+// interrupt stalls or disconnects a node in the middle of an exchange, for long enough that timeouts and leases expire.
+func (a *adversary) interrupt() func() {
+	longest := oneOf(a.r, []time.Duration{time.Second, 4 * time.Second, 12 * time.Second})
+	return func() {
+		if a.awaitActor(); a.chance(30) {
+			a.assume(Leader)
+		}
+		a.hit(a.kind(slices.Concat(stalls, outages)...), a.group[0])
+		a.sleep(a.duration(longest/4, longest))
+		a.recover(16)
+	}
+}
+
+// leaveBehind keeps a follower away while the others write. When it returns, the leader fails, or the follower crashes
+// while it catches up.
+func (a *adversary) leaveBehind() func() {
+	kind, crash, writes := a.kind(outages...), a.crashKind(70), oneOf(a.r, []int{4, 32, 128})
+	return func() {
+		laggard := a.group[1]
+		a.assume(Leader)
+		outage := a.hit(kind, laggard)
+		a.wait(upTo(within(a.r, writes/2, writes), cueAck, a.patience))
+		for range 3 {
+			if a.administer(70, laggard) {
+				a.sleep(a.duration(200*time.Millisecond, 1600*time.Millisecond))
+			}
+		}
+		if a.chance(50) { // the others lose what they kept only in memory
+			a.restart(crash, slices.Concat(a.group[:a.r.IntN(2)], a.group[2:])...)
+		}
+		if crash != "" && a.seesFiles() && a.chance(50) {
+			a.stop(outage)
+			a.wait(upTo(a.count(8), RareFile, a.patience/2))
+			a.wait(upTo(a.count(4), cueFsync, a.short()))
+			a.restart(crash, laggard)
+		} else {
+			a.stop(outage)
+			a.hit(a.kind(upsets...), a.group[0])
+			a.wait(upTo(a.count(8), cueAck, a.patience))
+		}
+		a.recover(16)
+	}
+}
+
+// shuffleLinks blocks other links every few messages, so that consecutive requests meet different quorums. Some links
+// stay blocked for several turns, and then deliver messages that are out of date.
+func (a *adversary) shuffleLinks() func() {
+	kinds := []string{partition.Name, slow.Name, clog.Name, clog.Name}
+	longest, crash := oneOf(a.r, []time.Duration{200 * time.Millisecond, 1600 * time.Millisecond}), a.crashKind(30)
+	return func() {
+		var faults []int
+		for range 4 + a.count(8) {
+			links := only(inside(a.g, a.group), func(nodes.Link) bool { return a.chance(30) })
+			if a.chance(40) {
+				links = around(a.g, sample(a.r, a.group, len(a.group)/2))
+			}
+			faults = append(faults, a.block(a.kind(kinds...), links))
+			a.sleep(a.duration(longest/8, longest))
+			if a.chance(50) {
+				a.wait(upTo(a.count(4), cueMessage, longest))
+			}
+			if a.chance(20) {
+				a.restart(crash, oneOf(a.r, a.group))
+			}
+			a.stop(only(faults, func(int) bool { return a.chance(60) })...)
+		}
+		a.recover(4)
+	}
+}
