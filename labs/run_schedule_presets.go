@@ -14,6 +14,9 @@ import (
 // stepped is the preset whose faults start when a node performs a certain action, instead of at a fixed time.
 const stepped = "steps"
 
+// turns is the number of seeds after which "all" repeats its choice of schedulers. Turn 1 always has timed faults.
+const turns = 12
+
 // A scheduler is one generator of schedules.
 type scheduler struct {
 	preset string // that selects it; also names its stream of random numbers
@@ -33,18 +36,36 @@ func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
 		if g.Services == nil && len(o.Nemesis) == 1 && slices.Contains(specs, "slow") { // a clog only delays messages too
 			specs = append(slices.Clip(specs), "clog")
 		}
-		return nemesis.Adversary(r, g, specs, over, c)
+		s, skipped := nemesis.Adversary(r, g, specs, over, c)
+		for _, spec := range nemesis.AdversaryOmits(g, o.Nemesis[1:], c) {
+			skipped = append(skipped, spec+": the adversary cannot use this fault; name it without a preset")
+		}
+		return s, skipped
 	}
 	// A design's bounds on latency and availability, and a required share of served requests, assume sparser faults.
 	attacked := (g.Simulated() || g.Stdio && !protocol) && o.Demands.Availability == 0 && lab.takesCues(o)
-	turn := o.Seed % 8
-	scenarios := attacked && turn == 3 || !attacked && o.Seed%3 == 0
+	turn := o.Seed % turns
 	return []scheduler{
-		{"scenarios", watched || g.Simulated() || g.Stdio, g.Simulated() && scenarios, nemesis.Scenarios},
-		{"adversary", watched && lab.takesCues(o), attacked && turn != 1 && (turn != 6 || g.Stdio), adversary},
+		{"scenarios", watched || g.Simulated() || g.Stdio, g.Simulated() && turn%3 == 0, nemesis.Scenarios},
+		{"adversary", watched && lab.takesCues(o), attacked && !leavesTurn(lab, g, cluster, turn), adversary},
 		{stepped, protocol && len(o.Nemesis) == 1, turn%2 == 0, drill}, // it would ignore the targets and options of a list
 		{stepped, watched || g.Simulated(), g.Simulated() && turn%2 == 0, nemesis.Explore},
 	}
+}
+
+// leavesTurn reports whether the adversary leaves a turn of "all" to the other schedulers. It leaves more
+// turns if a compose file lists faults that only the others can use.
+func leavesTurn(lab Lab, g nemesis.Ground, cluster any, turn uint64) bool {
+	if g.Stdio {
+		return turn%6 == 1
+	}
+	switch omitted := len(nemesis.AdversaryOmits(g, lab.Faults, cluster)); turn {
+	case 5:
+		return omitted > 0
+	case 2, 7:
+		return 2*omitted >= len(lab.Faults)
+	}
+	return turn == 1 || turn == 8
 }
 
 // presetNeeds says, by preset, why none of its schedulers may be able to run.

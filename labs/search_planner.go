@@ -151,7 +151,7 @@ func (p *planner) search(seed uint64, own candidate, wanted []int, known int) ca
 	for range coverCandidates {
 		source := r.Uint64N(100_000) | 1 // even seeds have step-triggered faults
 		if p.lab.System.New == nil {
-			source &^= 6 // and most odd seeds have cues
+			source = source/turns*turns + 1 // and most odd seeds have cues
 		}
 		base := p.generate(source)
 		candidates = append(candidates, p.candidate([]uint64{source}, base, mutate(base, seed)))
