@@ -83,6 +83,8 @@ func (run *Run) Judge(lab Lab) {
 		why := ineffectiveFaults(run.Schedule, windows, plan, run.drawsSteps())
 		if run.missedFaults() {
 			why = append(why, noFaults)
+		} else if run.missedCues() {
+			why = append(why, unreachedFaults)
 		}
 		for _, w := range why {
 			say(history.Undetermined, "%s", w)

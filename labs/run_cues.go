@@ -1,7 +1,8 @@
 package labs
 
 import (
-	"fmt"
+	"slices"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/nodes"
@@ -23,24 +24,49 @@ func (e *engine) cueRequest(op *history.Op) {
 
 // cueReply reports the end of an operation to the nemesis.
 func (e *engine) cueReply(op *history.Op) {
-	if e.cued && op.Outcome == history.OK && (e.lab.Writes == nil || e.lab.Writes(op)) {
+	if !e.cued {
+		return
+	}
+	writes := e.lab.Writes == nil || e.lab.Writes(op)
+	if writes {
+		e.lastWrite = op.Return
+	}
+	if op.Outcome == history.OK && (writes || e.stoppedWriting()) {
 		e.injector.player.Acknowledged(nodes.ID(op.Node), op.Call)
 	}
 }
 
+// stoppedWriting reports whether the clients have attempted no write for some time. Other operations then count as
+// acknowledgements, because a wait for a write would hold back all later faults.
+func (e *engine) stoppedWriting() bool {
+	const idle = 5 * time.Second
+	writing := func(c *client) bool { return c.busy && e.lab.Writes(&e.h.Ops[c.index]) }
+	return e.cluster.Now()-e.lastWrite >= idle && !slices.ContainsFunc(e.clients, writing)
+}
+
+// unreachedFaults is the entry of Run.Skipped for a run that did not get to the end of its plan. Run folders store this
+// text, so it must not change.
+const unreachedFaults = "the fault phase ended before the cues led to the plan's last fault: raise --time"
+
+// missedCues reports whether a run without a violation did not get to the end of the user's plan.
+func (run *Run) missedCues() bool {
+	plan := slices.Equal(run.Options.Nemesis, []string{planned})
+	return plan && run.Verdict != history.Fail && slices.Contains(run.Skipped, unreachedFaults)
+}
+
 // recordCued replaces a schedule that has cues with the faults that the run reached, at their actual times and targets.
-func (e *engine) recordCued() {
+func (e *engine) recordCued(interrupted bool) {
 	if !e.cued {
 		return
 	}
 	e.cued = false
 	run, played := e.run, e.injector.player.Played()
 	switch n := len(played); {
+	case interrupted || e.tooManyCrashes(): // more time would not have helped
 	case n == 0:
 		run.Skipped = append(run.Skipped, noFaults)
-	case n < len(run.Schedule) && e.o.Plan != nil:
-		run.Skipped = append(run.Skipped, fmt.Sprintf("the fault phase ended before the cues led to fault %d of %d",
-			n+1, len(run.Schedule)))
+	case n < len(run.Schedule) && e.o.Plan != nil && e.o.focus == nil, e.o.missedCues:
+		run.Skipped = append(run.Skipped, unreachedFaults)
 	}
 	run.Schedule, run.Struck, run.Taken = played, run.Struck[:len(played)], nil
 }

@@ -39,7 +39,9 @@ type engine struct {
 	leaders         *leaderPoll // nil unless the leader is polled
 	job             *jobState   // nil unless the lab has a Job
 	injector        *injector   // nil before the fault phase
-	cued            bool        // a schedule with cues is being played
+
+	cued      bool          // a schedule with cues is being played
+	lastWrite time.Duration // when the last write ended during such a schedule
 
 	violated bool       // a reply has violated the protocol
 	stagger  *stagger   // nil unless the load is staggered
@@ -107,7 +109,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		return err
 	}
 	e.unwatch()
-	e.recordCued()
+	e.recordCued(ctx.Err() != nil)
 	if err := e.settleCalls(ctx, faults, end); err != nil {
 		return err
 	}

@@ -33,6 +33,7 @@ func (e *engine) startFaults(ctx context.Context) *injector {
 	target.Omits, target.Call = e.omits, e.administer
 	target.Phase = e.o.Time
 	e.cued = e.run.Schedule.Cued()
+	e.lastWrite = e.cluster.Now()
 	e.watch(&target)
 	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
 		if e.job.overtakes(i, w, e.healing) {

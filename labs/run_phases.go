@@ -36,6 +36,9 @@ func (lab Lab) faultPhase(o Options) time.Duration {
 
 // lastHeal returns when the last fault of the plan ends, counted from the start of the fault phase.
 func (o Options) lastHeal() (end time.Duration) {
+	if o.Plan.Cued() { // its times may move
+		return o.Time
+	}
 	for _, f := range o.Plan {
 		end = max(end, min(f.At+f.For, o.Time))
 	}

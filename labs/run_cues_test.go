@@ -1,0 +1,91 @@
+package labs_test
+
+import (
+	"errors"
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/testdata/register"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// twoPauses returns the options of a plan whose second fault waits for a cue.
+func twoPauses(cue string) labs.Options {
+	o := options()
+	o.Plan = nemesis.Schedule{
+		{Kind: "pause", Nodes: []nodes.ID{"n1"}, At: time.Second, For: time.Millisecond},
+		{Kind: "pause", Nodes: []nodes.ID{"n1"}, At: 2 * time.Second, For: time.Millisecond, When: []string{cue}},
+	}
+	return o
+}
+
+func TestPlanThatMissesACueIsUnknownAndSoIsItsReplay(t *testing.T) {
+	lab := register.Lab()
+	for cue, want := range map[string]history.Verdict{"ack": history.Pass, "99999 acks": history.Undetermined} {
+		run := do(t, twoPauses(cue))
+		o := reloaded(t, run, lab).Again()
+		o.Start = start
+		again := do(t, o)
+		if run.Verdict != want || !maps.Equal(repeated(t, lab, run), repeated(t, lab, again)) {
+			t.Errorf("%s: got %s (%s), and %s in the replay", cue, run.Verdict, run.Reason, again.Verdict)
+		}
+	}
+}
+
+func TestCuesMayUseAllTimeOfABoundedRun(t *testing.T) {
+	o := twoPauses("8s")
+	o.Real, o.On = true, "process"
+	o.Plan[1].Until = []string{"1m"}
+	if run := mustDo(t, bounded(), o); len(run.Schedule) != 2 || run.Shortened() != "" {
+		t.Errorf("got %v, with the note %q", run.Schedule, run.Shortened())
+	}
+}
+
+func TestReadsCountAsAcksOnlyIfNoWriteIsAttempted(t *testing.T) {
+	for attempted, want := range map[bool]int{false: 2, true: 1} {
+		lab := register.Lab()
+		lab.Writes = func(op *history.Op) bool { _, put := op.In.(register.Put); return put && attempted }
+		lab.Outcome = func(in, _ any) history.Outcome {
+			if _, put := in.(register.Put); put {
+				return history.Unknown
+			}
+			return history.OK
+		}
+		if run := mustDo(t, lab, twoPauses("ack")); len(run.Schedule) != want {
+			t.Errorf("writes attempted: %t; got %v", attempted, run.Schedule)
+		}
+	}
+}
+
+func TestAdversaryRefusesANamedFaultThatItCannotUse(t *testing.T) {
+	_, _, err := labs.Plan(register.Lab(), options("adversary", "kill", "pause:for=2s"))
+	if !errors.As(err, new(*labs.Unsupported)) || !strings.HasPrefix(err.Error(), "pause:for=2s: ") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestAllLeavesSeedsToFaultsThatTheAdversaryCannotUse(t *testing.T) {
+	for faults, want := range map[string]int{"kill pause": 6, "kill pause kill:n1": 5, "pause kill:n1": 3} {
+		lab := register.Lab()
+		lab.Faults = strings.Fields(faults)
+		lab.Ground = func(t nodes.Topology) nemesis.Ground {
+			return nemesis.Ground{Topology: t, Services: &nemesis.Services{Simulated: true}}
+		}
+		o, cued := options("all"), 0
+		for o.Seed = 1; o.Seed <= 12; o.Seed++ {
+			if s, _, err := labs.Plan(lab, o); err != nil {
+				t.Fatal(err)
+			} else if s.Cued() {
+				cued++
+			}
+		}
+		if cued != want {
+			t.Errorf("%s: the adversary has %d of 12 seeds, want %d", faults, cued, want)
+		}
+	}
+}
