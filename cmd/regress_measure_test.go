@@ -174,3 +174,19 @@ func TestStaleReadFileNeverLearnsDataLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestRegressionWithCuesMustReachItsLastFault(t *testing.T) {
+	shop(t)
+	put(t, "plan.yaml", `format: 1
+faults:
+  - {kind: pause, nodes: [n1], at: 1s, for: 10ms}
+  - {kind: power-loss, nodes: [n1], at: 2s, for: 1s, when: 30 acks}
+`)
+	typeShop(t, Failed, "lab run register --plan plan.yaml --time 3s --bug ack-before-sync --seeds 8")
+	typeShop(t, Held, "lab shrink --attempts 0 --budget 0 --save r")
+	text := contents(t, "r.yaml")
+	wantAll(t, text, "time: 8s")
+	typeShop(t, Failed, "lab regress r.yaml")
+	put(t, "r.yaml", strings.Replace(text, "30 acks", "30000 acks", 1))
+	wantAll(t, typeShop(t, Unknown, "lab regress r.yaml"), "cues")
+}

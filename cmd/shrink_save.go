@@ -73,7 +73,9 @@ func (a *app) strengthen(ctx context.Context, f shrinkFlags, d *draft, run, orig
 		if err != nil {
 			return "", err
 		}
-		improved.Faults = new(better.Plan(lab)) // with the faults whose events this one run did not reach
+		whole := *better
+		whole.Schedule = better.Options.Plan // with the faults whose events or cues this one run did not reach
+		improved.Faults = new(whole.Plan(lab))
 		d.Signature.Add(d.Companions(better))
 		improved.Signature = d.Signature
 		*d = improved
@@ -125,11 +127,31 @@ func (a *app) measureDraft(ctx context.Context, f shrinkFlags, d *draft, m *hitr
 	return power, err
 }
 
+// withSpareTime repeats a run with cues in a longer fault phase; see [hitrate.WithSpareTime]. It returns the given run
+// if the repetition loses the violation with that id.
+func withSpareTime(ctx context.Context, lab labs.Lab, run *labs.Run, id string) *labs.Run {
+	if !run.Schedule.Cued() || !run.Traits().Deterministic {
+		return run
+	}
+	o := run.Again()
+	o.Start = run.Options.Start
+	if longer, err := labs.Do(ctx, lab, hitrate.WithSpareTime(o)); err == nil && longer.Has(id) {
+		return longer
+	}
+	if has, err := labs.Attempt(ctx, lab, o, id); has || err != nil {
+		return run
+	}
+	fixed := *run // this build has no violation to lose
+	fixed.Options.Time = hitrate.WithSpareTime(o).Time
+	return &fixed
+}
+
 // saveRegression writes a regression file for run, which was shrunk from original, and prints its path and power.
 // holds is true if the run no longer fails. The file has a hit rate only if its measurement was completed.
 func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run, original *labs.Run, lab labs.Lab,
 	out *output.Writer, holds bool) error {
 	path := f.save
+	run = withSpareTime(ctx, lab, run, mainViolation(original))
 	d, err := newDraft(path, run, lab, mainViolation(original))
 	if err != nil {
 		return err

@@ -29,12 +29,21 @@ func variants(lab labs.Lab, o labs.Options, example *labs.Run, original labs.Opt
 		}
 		loaded := o
 		loaded.Clients, loaded.Rate = original.Clients, original.Rate
-		all = append(all, loaded, stretched(o), repeated(ending(o)))
+		all = append(all, loaded, stretched(o), WithSpareTime(repeated(ending(o))))
 	}
 	all = slices.DeleteFunc(all, func(v labs.Options) bool {
 		return len(v.Plan) > max(maxFaults, len(o.Plan)) || v.Time > max(maxTime, o.Time)
 	})
-	return append(all, original)
+	return append(all, WithSpareTime(original))
+}
+
+// WithSpareTime lengthens the fault phase of a plan with cues. The cues may take longer under another seed or after a
+// fix, and the run must still reach the last fault.
+func WithSpareTime(o labs.Options) labs.Options {
+	if o.Plan.Cued() {
+		o.Time += max(o.Time/2, 5*time.Second).Truncate(time.Second)
+	}
+	return o
 }
 
 // edited returns the options with a change applied to each fault.
