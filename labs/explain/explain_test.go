@@ -191,3 +191,9 @@ func TestAFullTraceStartsAgainBeforeTheViolation(t *testing.T) {
 		}
 	}
 }
+
+func TestManyFaultsAreTestedBeforeCertaintyGetsItsShare(t *testing.T) {
+	run := registerRun(t, "ack-before-sync", "power-loss", "pause", "pause", "pause", "pause")
+	x := mustExplain(t, run, Options{NoShrink: true, Budget: 10 * run.Work().Seconds() / designBudget.Seconds()})
+	wantNeeds(t, x, Unclear, Unnecessary, Unnecessary, Unnecessary, Unnecessary)
+}

@@ -74,7 +74,7 @@ func keptFaults(lab labs.Lab, original, shrunk *labs.Run) []Fault {
 }
 
 // testFaults tests whether each fault that remains after shrinking is necessary for the failure. It leaves two thirds
-// of the remaining budget for measureCertainty.
+// of the remaining budget for measureCertainty, unless one replay for each fault needs more.
 func (r *replayer) testFaults() error {
 	var kept []*Fault
 	for i := range r.x.Faults {
@@ -85,7 +85,7 @@ func (r *replayer) testFaults() error {
 	if len(kept) == 0 {
 		return nil
 	}
-	reserve := r.affordable() * 2 / 3
+	reserve := min(r.affordable()*2/3, max(0, r.affordable()-len(kept)))
 	if r.o.NoCertainty {
 		reserve = 0
 	}

@@ -4,8 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/trace"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -105,19 +107,28 @@ func (s *slice) steps() (steps []Step) {
 	}
 	for _, w := range s.faults {
 		for _, step := range s.faultSteps(w) {
-			i := slices.IndexFunc(steps, func(st Step) bool { return st.At >= step.At })
-			switch {
-			case i < 0:
-				steps = append(steps, step)
-			case steps[i].Kind == FaultStep && steps[i].At == step.At && len(steps[i].Events) > 0: // a crash, a pause or a clock jump
-				steps[i].Text += ", by the fault " + trace.FaultName(w)
-				steps[i].Key = true
-			default:
-				steps = slices.Insert(steps, i, step)
-			}
+			steps = withFaultStep(steps, w, step)
 		}
 	}
 	return steps
+}
+
+// withFaultStep adds the start or the end of a fault to the steps. If a step shows the fault's crash, pause or clock
+// jump, that step names the fault instead.
+func withFaultStep(steps []Step, w history.Window, step Step) []Step {
+	hitsNodes := len(w.Down) > 0 || w.Kind == "clock" || w.Kind == nemesis.Custom
+	targeted := func(lane string) bool { return hitsNodes && slices.Contains(w.Nodes, lane) }
+	for i, st := range steps {
+		if st.Kind == FaultStep && st.At == step.At && len(st.Events) > 0 && slices.ContainsFunc(st.Lanes, targeted) {
+			steps[i].Text += ", by the fault " + trace.FaultName(w)
+			steps[i].Key = true
+			return steps
+		}
+	}
+	if i := slices.IndexFunc(steps, func(st Step) bool { return st.At >= step.At }); i >= 0 {
+		return slices.Insert(steps, i, step)
+	}
+	return append(steps, step)
 }
 
 // addFinding adds an observation to the story's findings, and sets Step.Key on the steps that show it.
