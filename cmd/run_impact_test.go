@@ -47,3 +47,17 @@ func TestLostWritesAndOutagesArePrintedForARunAndASet(t *testing.T) {
 		}
 	}
 }
+
+func TestOutageOfOverlappingFaultsIsPrintedOnce(t *testing.T) {
+	const end = 9 * time.Second
+	var impact labs.Impact
+	for at := time.Second; at < end; at += time.Second {
+		impact.Outages = append(impact.Outages, labs.Outage{Fault: "kill of n1", At: at, Unavailable: end - at, End: end})
+	}
+	lab := register.Lab()
+	lab.Impact = func(*history.History) labs.Impact { return impact }
+	var out strings.Builder
+	a := &app{labs: []labs.Lab{lab}, name: "lab", out: &out, err: &out, screen: terminal.Screen{Width: 80}}
+	a.run(t.Context(), []string{"run", "register", "--time", "1s", "--nemesis", "none", "--store", t.TempDir()})
+	wantAll(t, out.String(), "unavailable: 8.0 s after kill of n1 at 1.0 s and 7 further faults verdict:")
+}

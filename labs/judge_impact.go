@@ -55,6 +55,8 @@ type Outage struct {
 	At          time.Duration `json:"at_ns"` // when the fault started
 	Unavailable time.Duration `json:"unavailable_ns"`
 	Unrecovered bool          `json:"unrecovered,omitempty"` // no write was acknowledged from then to the end of the run
+	// End is when the outage ended, or 0 if that is not known. Faults with the same End share one outage.
+	End time.Duration `json:"-"`
 }
 
 // Length returns how long the outage lasted: "4.2 s", or "over 31.0 s" if it did not end.

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
+	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 )
@@ -53,26 +55,44 @@ func (p *printer) losses(l labs.Losses, verbose bool) {
 	}
 }
 
-// outages prints how long writes were unavailable after each fault. If there are many faults, it prints the longest.
+// outages prints how long writes were unavailable after each fault. If there are many faults, it prints the longest
+// outages, and each of them only once.
 func (p *printer) outages(all []labs.Outage, verbose bool) {
 	if len(all) == 0 {
 		return
 	}
 	listed, others := slices.Clone(all), []labs.Outage(nil)
+	sharing := map[time.Duration]int{} // by the end of a listed outage, the number of its further faults
 	if most := p.limit(maxOutagesListed, 1); !verbose && len(all) > most+1 {
 		slices.SortStableFunc(listed, func(a, b labs.Outage) int { return cmp.Compare(b.Unavailable, a.Unavailable) })
-		listed, others = listed[:most], listed[most:]
+		longest := listed
+		listed = nil
+		for _, o := range longest {
+			switch {
+			case o.End > 0 && slices.ContainsFunc(listed, func(l labs.Outage) bool { return l.End == o.End }):
+				sharing[o.End]++
+			case len(listed) < most:
+				listed = append(listed, o)
+			default:
+				others = append(others, o)
+			}
+		}
 		slices.SortStableFunc(listed, func(a, b labs.Outage) int { return cmp.Compare(a.At, b.At) })
 	}
 	p.Line("writes unavailable:")
 	for _, o := range listed {
 		text := fmt.Sprintf("after %s at %.1f s", o.Fault, o.At.Seconds())
+		if n := sharing[o.End]; n > 0 {
+			text += " and " + phrase.Count(n, "further fault")
+		}
 		if o.Unrecovered {
 			text += ", until the end of the run"
 		}
 		p.item(o.Length(), text)
 	}
-	if len(others) > 0 {
+	if len(others) == 1 {
+		p.item(others[0].Length(), "after the other fault")
+	} else if len(others) > 1 {
 		p.item(others[0].Length(), fmt.Sprintf("or less after each of the other %d faults", len(others)))
 	}
 }

@@ -78,7 +78,7 @@ func (d definition) outages(h *history.History) (all []labs.Outage) {
 				g.to, g.open = limit, false
 			}
 			if length := g.to - max(g.from, w.Start); length > o.Unavailable {
-				o.Unavailable, o.Unrecovered = length, g.open
+				o.Unavailable, o.Unrecovered, o.End = length, g.open, g.to
 			}
 		}
 		all = append(all, o)
@@ -92,10 +92,15 @@ func describe(w history.Window) string {
 	if w.Kind == nemesis.Custom {
 		name = w.Form
 	}
-	if len(w.Nodes) == 0 {
-		return name
+	switch links := slices.Concat(w.Cuts, w.Hurts); {
+	case len(w.Nodes) > 0:
+		return name + " of " + judging.List(w.Nodes)
+	case len(links) == 1:
+		return name + " of the link from " + links[0].From + " to " + links[0].To
+	case len(links) > 1:
+		return name + " of " + judging.Count(len(links), "link")
 	}
-	return name + " of " + judging.List(w.Nodes)
+	return name
 }
 
 // nearestFault relates a time to the nearest fault: "0.2 s before kill of n1". It returns "" if the run had no fault.

@@ -492,3 +492,20 @@ func TestASavedHistoryGetsTheSameResults(t *testing.T) {
 		}
 	})
 }
+
+func TestOverlappingFaultsShareTheEndOfTheirOutage(t *testing.T) {
+	const s = time.Second
+	links := []history.Link{{From: "n1", To: "n2"}, {From: "n2", To: "n1"}}
+	h := &history.History{End: 9 * s, Ops: []history.Op{{Call: s, Return: 5 * s, Outcome: history.OK}}}
+	h.Windows = []history.Window{
+		{Kind: "slow", Start: s, End: 4 * s, Hurts: links, Took: true},
+		{Kind: "partition", Start: 2 * s, End: 3 * s, Cuts: links[:1], Took: true},
+	}
+	want := []labs.Outage{
+		{Fault: "slow of 2 links", At: s, Unavailable: 4 * s, End: 5 * s},
+		{Fault: "partition of the link from n1 to n2", At: 2 * s, Unavailable: 3 * s, End: 5 * s},
+	}
+	if got := linKV().outages(h); !slices.Equal(got, want) {
+		t.Errorf("got %+v", got)
+	}
+}
