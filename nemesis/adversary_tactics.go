@@ -128,7 +128,7 @@ func (a *adversary) splitVote() func() {
 func (a *adversary) strand() func() {
 	role := oneOf(a.r, []string{Leader, Leader, assumeActor})
 	return func() {
-		kind := a.kind(pause.Name, pause.Name, partition.Name)
+		kind := a.kind(pause.Name, pause.Name, partition.Name, disk.Name)
 		old, rest := a.group[:1], a.group[1:]
 		a.assume(role)
 		if a.chance(40) {
