@@ -121,7 +121,7 @@ func TestAPlanNeedNotListLinksThatItsMembersMean(t *testing.T) {
 func TestAFileThatIsNoPlanIsRefusedByNameAndPlace(t *testing.T) {
 	for text, want := range map[string]string{
 		"": ":1:1: the file is empty: a plan starts with format: 1",
-		"format: 1\nfaults:\n- kind: kill\n  when: 3s\n":            ":4:3: \"when\": a fault has no such field: use one of kind, form, at, for, nodes, role, wait, aim, group, links, quality, every, offset, drift_ppm, damage, bin, image, starvation, graceful, step",
+		"format: 1\nfaults:\n- kind: kill\n  then: 3s\n":            ":4:3: \"then\": a fault has no such field: use one of kind, form, at, for, nodes, role, wait, aim, group, links, quality, every, offset, drift_ppm, damage, bin, image, starvation, graceful, step, when, until, assume",
 		"format: 1\nfaults:\n- {kind: kill, at: soon}\n":            ":3:20: \"soon\": expected a duration, such as 200ms or 2.5s",
 		"format: 1\nfaults:\n- {kind: kill, kind: pause}\n":         ":3:16: \"kind\": this field appears twice",
 		"format: 1\nfaults:\n- {kind: slow, links: [a1-b1]}\n":      ":3:24: \"a1-b1\": expected a link, such as a1>b1",
@@ -135,7 +135,7 @@ func TestAFileThatIsNoPlanIsRefusedByNameAndPlace(t *testing.T) {
 		"{\"format\":1,\n\"faults\":[":                       ":2:10: the file ends in the middle of the plan",
 		"{\"format\":1,\n\"faults\":[}":                      ":2:11: invalid character '}' looking for beginning of value",
 		"{\"format\":1,\n\n\"faults\":[{\"at_ns\":\"3s\"}]}": ":3:23: the field faults.at_ns has a JSON string, but needs the type time.Duration",
-		"{\"format\":1,\n\"faults\":[{\"when\":3}]}":         `:2:22: unknown field "when"`,
+		"{\"format\":1,\n\"faults\":[{\"then\":3}]}":         `:2:22: unknown field "then"`,
 		`{"format":2,"faults":[]}`:                           `: "format" is 2, but this version reads only format 1`,
 		`{"faults":[]}`:                                      `: "format" is 0, but this version reads only format 1`,
 		"{\"format\":1,\"faults\":[]}\n{}":                   ":1:24: unexpected text after the plan: a file may hold only one plan",

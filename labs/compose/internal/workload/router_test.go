@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -75,7 +76,11 @@ func TestRequestsThatHangDoNotKeepTheOtherClassFromAnyNode(t *testing.T) {
 
 func TestReservationsDoNotLowerTheRate(t *testing.T) {
 	eachWorkload(t, false, func(t *testing.T, name string) {
-		run := trial{workload: name, behavior: correct(), options: labs.Options{Rate: 600, Clients: 9}}.run(t)
+		tr := trial{workload: name, behavior: correct(), options: labs.Options{Rate: 600, Clients: 9}}
+		if name == "lock" { // with a shorter ttl, holders wait on purpose
+			tr.config.Options = map[string]json.RawMessage{"ttl": json.RawMessage("6")}
+		}
+		run := tr.run(t)
 		sent := 0
 		for _, op := range run.History.Ops {
 			if op.Call < healed {
