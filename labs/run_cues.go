@@ -22,10 +22,16 @@ func (e *engine) cueRequest(op *history.Op) {
 	}
 }
 
+// A positioned is a reply that has the position of a node's own state.
+type positioned interface{ Applied() int64 }
+
 // cueReply reports the end of an operation to the nemesis.
 func (e *engine) cueReply(op *history.Op) {
 	if !e.cued {
 		return
+	}
+	if state, ok := op.Out.(positioned); ok {
+		e.injector.player.Applied(nodes.ID(op.Node), state.Applied())
 	}
 	writes := e.lab.Writes == nil || e.lab.Writes(op)
 	if writes {

@@ -23,9 +23,10 @@ func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 	a := &adversary{builder: builder{deck: d, r: d.seed.stream("adversary"), over: over}}
 	a.open = only(d.repeatable(specs), g.open)
 	a.calls = only(sources(g, d.seed, only(specs, d.administrative)), func(x *source) bool {
-		return a.chance(40) && !g.hasTimetable(Fault{Kind: Custom, Form: x.form})
+		return !g.hasTimetable(Fault{Kind: Custom, Form: x.form})
 	})
 	a.patience = a.duration(2*time.Second, 8*time.Second)
+	a.waitsForAll = g.Services != nil && a.chance(50)
 	rounds := a.pickTactics()
 	if len(rounds) == 0 {
 		return nil, skipped
@@ -62,7 +63,8 @@ const plannedWait = 50 * time.Millisecond
 // An adversary appends faults to a schedule in the order of time.
 type adversary struct {
 	builder
-	patience time.Duration // the longest wait for a failover
+	patience    time.Duration // the longest wait for an event that need not occur
+	waitsForAll bool          // a recovery includes the nodes that lag
 
 	now     time.Duration
 	cues    []string // the waits that lead to now
@@ -229,18 +231,12 @@ func (a *adversary) disturb(kind string) {
 	}
 }
 
-// administer may start an administrative operation, for the given node if its definition leaves the node open.
-func (a *adversary) administer(percent int, id nodes.ID) (started bool) {
-	if len(a.calls) == 0 || !a.chance(percent) {
-		return false
+// failover returns the longest wait for a new leader. It is generous if the system is known to have leaders.
+func (a *adversary) failover() time.Duration {
+	if a.g.Services != nil && slices.Contains(a.g.Roles, Leader) {
+		return a.patience + 8*time.Second
 	}
-	f := a.slot(oneOf(a.r, a.calls)).fault
-	if slices.Contains(a.g.pickable(), id) && (a.g.names(f.Form, Any) || a.g.names(f.Form, Follower)) {
-		f.Nodes = []nodes.ID{id}
-		f = a.g.expanded(f)
-	}
-	a.stop(only(a.active, func(i int) bool { return a.s[i].Kind == Custom })...)
-	return a.start(f) >= 0
+	return a.patience
 }
 
 // recover heals all faults, and waits for up to n acknowledged writes. The wait has no timeout, so no later fault cures a
@@ -248,4 +244,7 @@ func (a *adversary) administer(percent int, id nodes.ID) (started bool) {
 func (a *adversary) recover(n int) {
 	a.stop(a.active...)
 	a.wait(upTo(a.count(n), cueAck, 0))
+	if a.waitsForAll {
+		a.wait(cueCaughtUp)
+	}
 }

@@ -18,6 +18,9 @@ type tactic struct {
 
 // pickTactics returns the rounds of one or two of the possible tactics.
 func (a *adversary) pickTactics() (rounds []func()) {
+	if len(a.calls) > 0 && a.chance(60) {
+		return []func(){a.operate()}
+	}
 	var possible []tactic
 	for _, t := range []tactic{
 		{4, 3, upsets, (*adversary).depose},
@@ -26,6 +29,7 @@ func (a *adversary) pickTactics() (rounds []func()) {
 		{4, 1, crashes, (*adversary).crash},
 		{1, 1, slices.Concat(stalls, outages), (*adversary).interrupt},
 		{1, 2, outages, (*adversary).leaveBehind},
+		{2, 2, crashes, (*adversary).catchUp},
 		{2, 2, []string{partition.Name, clog.Name, slow.Name}, (*adversary).shuffleLinks},
 	} {
 		if len(a.g.Topology.Members) >= t.nodes && len(a.ofKinds(t.needs)) > 0 {
@@ -73,15 +77,12 @@ func (a *adversary) depose() func() {
 				a.restart(crash, oneOf(a.r, a.group[1:]))
 			}
 			if quiet || a.chance(40) {
-				a.wait(cueNewLeader + " or " + upTo(6, cueAck, a.patience))
+				a.wait(cueNewLeader + " or " + upTo(6, cueAck, a.failover()))
 			} else {
-				a.wait(upTo(a.count(4), cueAck, a.patience))
+				a.wait(upTo(a.count(4), cueAck, a.failover()))
 			}
 			if a.chance(85) {
 				a.wait(upTo(within(a.r, 1, 2*len(a.group)), cueMessage, 500*time.Millisecond))
-			}
-			if a.administer(30, oneOf(a.r, a.group[1:])) {
-				a.sleep(a.short())
 			}
 			a.stop(faults...)
 		}
@@ -127,6 +128,7 @@ func (a *adversary) splitVote() func() {
 // then sees the read before any news. Replies that its peers sent earlier may arrive late.
 func (a *adversary) strand() func() {
 	role := oneOf(a.r, []string{Leader, Leader, assumeActor})
+	outlastsLeases := a.chance(30)
 	return func() {
 		kind := a.kind(pause.Name, pause.Name, partition.Name, disk.Name)
 		old, rest := a.group[:1], a.group[1:]
@@ -134,17 +136,15 @@ func (a *adversary) strand() func() {
 		if a.chance(40) {
 			a.block(slow.Name, between(rest, old))
 			a.sleep(a.short())
-			if a.administer(80, rest[0]) { // it may depose the leader without an outage
-				a.sleep(time.Second)
-				a.recover(8)
-				return
-			}
 		}
 		if kind == pause.Name && a.chance(60) {
 			a.hit(a.kind(partition.Name, clog.Name), old...)
 		}
 		outage := a.hit(kind, old...)
-		a.wait(upTo(2+a.count(16), cueAck, 2*a.patience))
+		a.wait(upTo(2+a.count(16), cueAck, a.patience+a.failover()))
+		if outlastsLeases {
+			a.sleep(a.long() / 2)
+		}
 		a.wait(upTo(1, cueRead, 3*time.Second))
 		a.sleep(a.duration(5*time.Millisecond, 80*time.Millisecond))
 		a.stop(outage)
@@ -191,7 +191,6 @@ func (a *adversary) crash() func() {
 		if widened >= 0 {
 			a.sleep(a.duration(100*time.Millisecond, 800*time.Millisecond))
 		}
-		a.administer(50, a.group[0])
 		if a.awaitActor(); !aimed {
 			a.assumes = ""
 		}
@@ -222,34 +221,47 @@ func (a *adversary) interrupt() func() {
 	}
 }
 
-// leaveBehind keeps a follower away while the others write. When it returns, the leader fails, or the follower crashes
-// while it catches up.
+// lag keeps a follower away while the others acknowledge writes, and returns the follower. The others may then restart,
+// so that they lose what they kept only in memory, such as the entries before their last snapshot.
+func (a *adversary) lag(crash string, writes int) nodes.ID {
+	laggard, others := a.group[1], slices.Concat(a.group[:1], a.group[2:])
+	a.assume(Leader)
+	outage := a.hit(a.kind(outages...), laggard)
+	a.wait(upTo(within(a.r, writes/2, writes), cueAck, a.patience))
+	if a.chance(60) {
+		a.restart(crash, others[a.r.IntN(4)/3:]...)
+	}
+	a.stop(outage)
+	return laggard
+}
+
+// leaveBehind takes out the leader just when a follower returns that lacks writes.
 func (a *adversary) leaveBehind() func() {
-	kind, crash, writes := a.kind(outages...), a.crashKind(70), oneOf(a.r, []int{4, 32, 128})
+	crash, writes := a.crashKind(60), oneOf(a.r, []int{4, 32, 128})
 	return func() {
-		laggard := a.group[1]
-		a.assume(Leader)
-		outage := a.hit(kind, laggard)
-		a.wait(upTo(within(a.r, writes/2, writes), cueAck, a.patience))
-		for range 3 {
-			if a.administer(70, laggard) {
-				a.sleep(a.duration(200*time.Millisecond, 1600*time.Millisecond))
-			}
-		}
-		if a.chance(50) { // the others lose what they kept only in memory
-			a.restart(crash, slices.Concat(a.group[:a.r.IntN(2)], a.group[2:])...)
-		}
-		if crash != "" && a.seesFiles() && a.chance(50) {
-			a.stop(outage)
-			a.wait(upTo(a.count(8), RareFile, a.patience/2))
-			a.wait(upTo(a.count(4), cueFsync, a.short()))
-			a.restart(crash, laggard)
-		} else {
-			a.stop(outage)
-			a.hit(a.kind(upsets...), a.group[0])
-			a.wait(upTo(a.count(8), cueAck, a.patience))
-		}
+		a.lag(crash, writes)
+		a.hit(a.kind(upsets...), a.group[0])
+		a.wait(upTo(a.count(8), cueAck, a.failover()))
 		a.recover(16)
+	}
+}
+
+// catchUp leaves a follower so far behind that it may need a snapshot. It then crashes the follower while it catches
+// up, or just afterwards.
+func (a *adversary) catchUp() func() {
+	return func() {
+		laggard := a.lag(a.crashKind(100), oneOf(a.r, []int{64, 128, 256}))
+		if a.chance(50) && a.seesFiles() {
+			a.wait(upTo(1, cueAck, a.patience))
+			a.wait(upTo(a.count(8), RareFile, a.short()))
+			a.wait(upTo(a.count(4), cueFsync, a.short()))
+		} else {
+			a.wait(upTo(a.count(32), cueAck, a.failover()))
+		}
+		if a.chance(70) {
+			a.restart(a.crashKind(100), laggard)
+		}
+		a.recover(32)
 	}
 }
 

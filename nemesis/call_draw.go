@@ -93,13 +93,16 @@ func timeNear(r *rand.Rand, f Fault) time.Duration {
 	return uniform(r, f.At, f.At+f.For)
 }
 
+// hasUndo reports whether a user-defined fault calls a function that must be undone.
+func (g Ground) hasUndo(fault string) bool {
+	return slices.ContainsFunc(g.services().Faults[fault], func(a Action) bool { return a.UndoCall != "" })
+}
+
 // excludes returns a predicate for the faults that must not be scheduled close to the administrative fault f. A fault
 // with an undo function may change the membership, so it is kept apart from other such faults, and from faults that
 // destroy a node's data.
 func (g Ground) excludes(f Fault) func(Fault) bool {
-	changes := func(f Fault) bool {
-		return f.Kind == Custom && slices.ContainsFunc(g.services().Faults[f.Form], func(a Action) bool { return a.UndoCall != "" })
-	}
+	changes := func(f Fault) bool { return f.Kind == Custom && g.hasUndo(f.Form) }
 	return func(e Fault) bool {
 		within := func(margin time.Duration) bool { return e.At < f.end()+margin && f.At < e.end()+margin }
 		if changes(f) && e.takes() == Promises {

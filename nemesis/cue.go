@@ -12,10 +12,11 @@ import (
 
 // This file has the grammar and the rules of cues; see [Fault.When].
 
-// The events that a cue can count. The first two need only clients, and the others need a [Watched] cluster.
+// The events that a cue can count. The first three need only clients, and the others need a [Watched] cluster.
 const (
 	cueAck       = "ack"        // a node that is not cut off acknowledges a write that was sent during the wait
 	cueRead      = "read"       // a client sends a read to a node that is cut off, or to any node if none is
+	cueCaughtUp  = "caught-up"  // no node is behind the highest position that was known when the wait began
 	cueMessage   = "message"    // a node sends a message that can arrive
 	cueCandidate = "candidate"  // one more node other than the leader broadcasts
 	cueNewLeader = "new-leader" // see [traffic]
@@ -23,7 +24,7 @@ const (
 )
 
 func cueEvents() []string {
-	return []string{cueAck, cueRead, cueMessage, cueCandidate, cueNewLeader, cueFsync, rareEvent, RareFile}
+	return []string{cueAck, cueRead, cueCaughtUp, cueMessage, cueCandidate, cueNewLeader, cueFsync, rareEvent, RareFile}
 }
 
 // The values of [Fault.Assume], besides [Leader].
@@ -70,6 +71,7 @@ func (f Fault) needsTraffic() bool {
 		c, _ := parseCue(text)
 		delete(c.left, cueAck)
 		delete(c.left, cueRead)
+		delete(c.left, cueCaughtUp)
 		return len(c.left) > 0
 	})
 }

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"bytes"
 	"reflect"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -19,8 +20,8 @@ func cuedPlan(t *testing.T, faults string) Schedule {
 	return s.Linked(nine())
 }
 
-// playEvents plays s for 10 s. Each event is "TIME ack NODE", "TIME read NODE", "TIME sync NODE" or "TIME TYPE FROM TO...".
-// Writes take 100 ms.
+// playEvents plays s for 10 s. Each event is "TIME ack NODE", "TIME read NODE", "TIME sync NODE",
+// "TIME applied NODE POSITION" or "TIME TYPE FROM TO...". Writes take 100 ms.
 func playEvents(t *testing.T, s Schedule, events []string) (played Schedule, calls []string) {
 	t.Helper()
 	c := newFake()
@@ -41,6 +42,9 @@ func playEvents(t *testing.T, s Schedule, events []string) (played Schedule, cal
 			p.Acknowledged(id, at-100*time.Millisecond)
 		case "read":
 			p.Reading(id)
+		case "applied":
+			position, _ := strconv.ParseInt(words[3], 10, 64)
+			p.Applied(id, position)
 		case "sync":
 			c.take(Taken{Name: name, From: id, To: id})
 		default:
@@ -68,6 +72,10 @@ func TestCuesMoveFaultsAndTheRecordReplays(t *testing.T) {
 		{"a stall holds back later faults",
 			"{kind: pause, nodes: [a1], at: 1s, for: 1s}, {kind: kill, nodes: [a1], at: 3s, for: 1s, when: ack}",
 			"", "1s pause a1 for 1s"},
+		{"a node that lags holds back a fault", "{kind: kill, nodes: [a1], at: 1s, for: 1s, when: [2s, caught-up]}",
+			"1s applied a1 9, 1s applied a2 3, 3s applied a1 20, 4s applied a2 8, 5s applied a2 9", "5s kill a1 for 1s"},
+		{"no node reports a position", "{kind: kill, nodes: [a1], at: 1s, for: 1s, when: [2s, caught-up]}",
+			"", "2s kill a1 for 1s"},
 		{"the phase ends during a wait",
 			"{kind: pause, nodes: [a1], at: 1s, for: 3s, until: fsync}, {kind: kill, nodes: [a2], at: 2s, for: 1s, when: ack}",
 			"3s sync a3", "1s pause a1 for 9s"},

@@ -52,14 +52,16 @@ type cuePlayer struct {
 
 	waiting *wait // nil unless a cue is awaited
 	traffic traffic
-	actor   nodes.ID    // the node whose event last completed a cue
-	swapped [2]nodes.ID // the nodes that exchange their names under the current assumption
+	applied map[nodes.ID]int64 // the last position that each node reported
+	actor   nodes.ID           // the node whose event last completed a cue
+	swapped [2]nodes.ID        // the nodes that exchange their names under the current assumption
 }
 
 // A wait is a cue in progress.
 type wait struct {
 	cue
 	since      time.Duration
+	position   int64 // the highest of all nodes at that time
 	candidates []nodes.ID
 	rest       []string // the cues that follow it
 }
@@ -67,6 +69,7 @@ type wait struct {
 func (p *Player) playCued(ctx context.Context, s Schedule, start time.Duration) {
 	c := &cuePlayer{Player: p, ctx: ctx, schedule: s, start: start, ahead: s.moments(), reached: start}
 	c.traffic = traffic{last: map[nodes.ID]sending{}, heard: map[nodes.ID]time.Duration{}}
+	c.applied = map[nodes.ID]int64{}
 	p.cued = c
 	if p.t.Steps != nil {
 		p.t.Steps(c.observe)
@@ -101,6 +104,12 @@ func (c *cuePlayer) awaitCues(cues []string) {
 				c.awaitCues(w.rest)
 			}
 		})
+	}
+	for _, position := range c.applied {
+		w.position = max(w.position, position)
+	}
+	if len(c.applied) == 0 && w.left[cueCaughtUp] > 0 { // the system reports no positions
+		c.awaitCues(w.rest)
 	}
 }
 
@@ -267,6 +276,18 @@ func (p *Player) Reading(id nodes.ID) {
 func (p *Player) Acknowledged(id nodes.ID, sent time.Duration) {
 	if c := p.cued; c != nil && c.waiting != nil && sent >= c.waiting.since && !slices.Contains(c.cutOff(), id) {
 		c.count(c.waiting, cueAck, id)
+	}
+}
+
+// Applied reports to a schedule with cues that a node has reached a position, such as an index of its log.
+func (p *Player) Applied(id nodes.ID, position int64) {
+	c := p.cued
+	if c == nil {
+		return
+	}
+	c.applied[id] = position
+	if w := c.waiting; w != nil && slices.Min(slices.Collect(maps.Values(c.applied))) >= w.position {
+		c.count(w, cueCaughtUp, id)
 	}
 }
 

@@ -27,6 +27,9 @@ type stateAt struct {
 	Digest   string `json:"digest"`
 }
 
+// Applied returns the position, for the cue "caught-up".
+func (s stateAt) Applied() int64 { return s.Position }
+
 const stateFunction = "state"
 
 func isState(op *history.Op) bool { return op.In == localState{} }

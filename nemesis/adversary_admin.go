@@ -1,0 +1,106 @@
+package nemesis
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// This file has the adversary's tactic for administrative operations.
+
+// operate calls administrative operations at the moments when an operator should not.
+func (a *adversary) operate() func() {
+	rounds := []func([]*source){a.operateOnAbsent, a.operateAtFailover, a.operateWithLateReplies, a.operateAndCrash}
+	if len(a.g.Topology.Members) == 1 {
+		rounds = rounds[3:]
+	}
+	a.r.Shuffle(len(rounds), func(i, j int) { rounds[i], rounds[j] = rounds[j], rounds[i] })
+	a.waitsForAll = true
+	return func() {
+		rounds[0](a.pickOperations())
+		rounds = append(rounds[1:], rounds[0])
+		a.recover(8)
+	}
+}
+
+// pickOperations returns some of the administrative operations. At most one of them must be undone, because the
+// player refuses a second such change.
+func (a *adversary) pickOperations() (picked []*source) {
+	changes := only(a.calls, func(x *source) bool { return a.g.hasUndo(x.form) })
+	for len(picked) == 0 {
+		picked = only(a.calls, func(x *source) bool { return !slices.Contains(changes, x) && a.chance(75) })
+		if len(changes) > 0 && a.chance(35) {
+			picked = append(picked, oneOf(a.r, changes))
+		}
+	}
+	return picked
+}
+
+// call ends the active operations and starts these. Each is for the given node if its definition leaves the node open.
+func (a *adversary) call(operations []*source, id nodes.ID) {
+	a.stop(only(a.active, func(i int) bool { return a.s[i].Kind == Custom })...)
+	for _, x := range operations {
+		f := a.slot(x).fault
+		if slices.Contains(a.g.pickable(), id) && (a.g.names(f.Form, Any) || a.g.names(f.Form, Follower)) {
+			f.Nodes = []nodes.ID{id}
+			f = a.g.expanded(f)
+		}
+		a.start(f)
+	}
+}
+
+// operateOnAbsent retries the operations on a follower that has been away for some time. The leader may lose its
+// office while they are pending, and is then their target.
+func (a *adversary) operateOnAbsent(operations []*source) {
+	leader, absent := a.group[0], a.group[1]
+	a.assume(Leader)
+	outage := a.hit(a.kind(partition.Name, a.kind(outages...)), absent)
+	a.sleep(a.duration(time.Second, 6*time.Second))
+	for range within(a.r, 2, 4) {
+		a.sleep(a.duration(600*time.Millisecond, 2*time.Second))
+		a.call(operations, absent)
+	}
+	a.sleep(a.short() / 2)
+	if a.chance(70) {
+		kind := a.kind(partition.Name, clog.Name)
+		if a.hit(kind, leader) < 0 { // a quorum must keep its majority
+			a.stop(outage)
+			a.hit(kind, leader)
+		}
+		a.sleep(a.duration(time.Second, 3*time.Second))
+		a.stop(a.active...)
+		a.wait(upTo(a.count(4), cueAck, 0))
+		a.call(operations, leader)
+		a.sleep(a.short())
+	}
+}
+
+// operateAtFailover calls the operations just after a new leader's first writes, while the old leader is cut off with
+// entries that it could not commit.
+func (a *adversary) operateAtFailover(operations []*source) {
+	a.assume(Leader)
+	a.hit(a.kind(partition.Name, a.kind(upsets...)), a.group[0])
+	a.wait(upTo(within(a.r, 1, 8), cueAck, a.failover()))
+	if a.chance(75) {
+		a.assume(assumeActor)
+	}
+	a.call(operations, a.group[0])
+	a.sleep(100*time.Millisecond + a.short())
+}
+
+// operateWithLateReplies calls the operations for a follower while the leader hears its peers late.
+func (a *adversary) operateWithLateReplies(operations []*source) {
+	a.assume(Leader)
+	a.block(slow.Name, between(a.group[1:], a.group[:1]))
+	a.sleep(a.short())
+	a.call(operations, a.group[1])
+	a.sleep(time.Second)
+}
+
+// operateAndCrash crashes a node at one of the first unusual file operations after the calls.
+func (a *adversary) operateAndCrash(operations []*source) {
+	a.call(operations, a.group[0])
+	a.wait(upTo(within(a.r, 1, 4), RareFile, a.duration(20*time.Millisecond, 320*time.Millisecond)))
+	a.restart(a.crashKind(100), a.group[0])
+}
