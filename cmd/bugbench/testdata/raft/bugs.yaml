@@ -3,6 +3,7 @@ run: multi-master --stage 2 --bin {bin} --time 20s --check S1,S2,S3,S4,S5,M1,R1 
 bugs:
   - name: term-not-saved
     about: A node keeps its term and its vote only in memory.
+    plan: plans/term-not-saved.yaml
   - name: follower-not-saved
     about: A follower keeps the entries that it receives only in memory.
   - name: no-election-restriction
@@ -14,6 +15,7 @@ bugs:
     plan: plans/slow-elections.yaml
   - name: counts-old-votes
     about: A candidate counts a vote from an earlier term.
+    plan: plans/counts-old-votes.yaml
   - name: accepts-old-leader
     about: A node accepts an append from the leader of an earlier term.
   - name: no-log-matching
