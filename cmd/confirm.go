@@ -48,7 +48,8 @@ func dropFaults(lab labs.Lab, o *labs.Options) *confirmation {
 		f := &o.Plan[i]
 		f.When, f.Until = nil, nil
 	}
-	o.Plan = slices.DeleteFunc(o.Plan, func(f nemesis.Fault) bool {
+	o.Plan = o.Plan.Without(func(i int) bool {
+		f := o.Plan[i]
 		why := noCounterpart(lab, *o, f)
 		if why != "" {
 			c.dropped = append(c.dropped, fmt.Sprintf("%s has no real counterpart (%s)", f, why))

@@ -89,3 +89,30 @@ func TestAllLeavesSeedsToFaultsThatTheAdversaryCannotUse(t *testing.T) {
 		}
 	}
 }
+
+func TestShrinkingKeepsTheAssumptionOfADroppedFault(t *testing.T) {
+	o := options()
+	o.Bug = "ack-before-sync"
+	for i, assume := range []string{"actor=n1", "leader=n1", "", "same", "same"} {
+		o.Plan = append(o.Plan, nemesis.Fault{
+			Kind: "pause", Nodes: []nodes.ID{"n1"}, At: time.Duration(i) * time.Second, For: time.Millisecond,
+			Assume: assume,
+		})
+	}
+	o.Plan[4].Kind = "power-loss"
+	run := do(t, o)
+	for ; run.Verdict != history.Fail && o.Seed < 40; run = do(t, o) {
+		o.Seed++
+	}
+	least, err := labs.Shrink(t.Context(), register.Lab(), run, start, nil)
+	if err != nil || least == nil {
+		t.Fatal(least, err)
+	}
+	if s := least.Schedule; len(s) != 1 || s[0].Assume != "leader=n1" {
+		t.Errorf("got %#v", s)
+	}
+	s := o.Plan.Without(func(i int) bool { return i == 1 })
+	if s[1].Assume != "" || s[2].Assume != "leader=n1" || s[3].Assume != "same" {
+		t.Errorf("only the next fault with an assumption may inherit it: %#v", s)
+	}
+}

@@ -145,7 +145,10 @@ func (run *Run) suspects() nemesis.Schedule {
 		}
 		return least
 	}
-	faults := slices.Clone(run.Schedule)
+	var faults nemesis.Schedule
+	for alone := range run.Schedule {
+		faults = append(faults, run.Schedule.Without(func(i int) bool { return i != alone })...)
+	}
 	slices.SortStableFunc(faults, func(a, b nemesis.Fault) int {
 		return cmp.Or(cmp.Compare(distance(a), distance(b)), cmp.Compare(b.At, a.At))
 	})
@@ -158,7 +161,7 @@ func (s *shrinker) dropFaults() (done bool) {
 		var candidates []Options
 		for from := 0; from < len(s.least.Schedule); from += size {
 			o := s.current()
-			o.Plan = slices.Delete(slices.Clone(o.Plan), from, min(from+size, len(o.Plan)))
+			o.Plan = o.Plan.Without(func(i int) bool { return from <= i && i < from+size })
 			if s.real { // there are too few attempts to do this separately
 				o = s.compacted(o)
 			}

@@ -211,6 +211,26 @@ func (s Schedule) Unlinked(g Ground) Schedule {
 	return s
 }
 
+// Without returns a copy of s without the faults whose indexes drop selects. A remaining fault that assumes the "same"
+// as a dropped fault inherits its [Fault.Assume]. The result is nil only if s is nil.
+func (s Schedule) Without(drop func(i int) bool) Schedule {
+	kept, inherited := s[:0:0], assumeSame
+	for i, f := range s {
+		if f.Assume == assumeSame {
+			f.Assume = inherited
+		}
+		if drop(i) {
+			inherited = cmp.Or(f.Assume, inherited)
+			continue
+		}
+		if f.Assume != "" {
+			inherited = assumeSame
+		}
+		kept = append(kept, f)
+	}
+	return kept
+}
+
 // Validate returns an error if s is invalid for the targets in g, or for a fault phase whose length is the parameter
 // over. The error is one sentence that names the first invalid fault and the reason.
 func (s Schedule) Validate(g Ground, over time.Duration) error {
