@@ -42,7 +42,7 @@ func Attempt(ctx context.Context, lab Lab, o Options, id string) (has bool, err 
 // every machine. For a run that was loaded, it counts only the operations.
 func (run *Run) Work() time.Duration {
 	perEvent := builtInEvent
-	if run.Traits().Services {
+	if t := run.Traits(); t.Services || t.Kernel {
 		perEvent = kernelEvent
 	} else if run.Options.thirdParty() {
 		perEvent = programEvent
@@ -59,6 +59,6 @@ const (
 	startWork     = time.Millisecond
 	operationWork = 15 * time.Microsecond
 	builtInEvent  = 2 * time.Microsecond
-	programEvent  = 60 * time.Microsecond // a node that is a user's program
-	kernelEvent   = 22 * time.Microsecond // services on simulated machines
+	programEvent  = 60 * time.Microsecond // a node in WebAssembly
+	kernelEvent   = 22 * time.Microsecond // programs on the simulated kernel
 )

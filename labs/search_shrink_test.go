@@ -214,3 +214,17 @@ func TestShrinkPresetsAgreeAndAddNoClients(t *testing.T) {
 		t.Errorf("ShrinkTo left %s, and ShrinkWithin left %s", shrunk, explained)
 	}
 }
+
+type kernelSubject struct{ simSubject }
+
+func (kernelSubject) Traits() labs.Traits { return labs.Traits{Deterministic: true, Kernel: true} }
+
+func TestNativeNodeCostsLessWorkThanWebAssembly(t *testing.T) {
+	run := do(t, options("none"))
+	run.Options.Program = []string{"node"}
+	wasm := run.Work()
+	run.Options.Subject = kernelSubject{}
+	if native := run.Work(); native >= wasm {
+		t.Errorf("estimated %s, and %s for WebAssembly", native, wasm)
+	}
+}

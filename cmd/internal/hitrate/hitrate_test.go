@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"runtime"
+	"slices"
 	"testing"
 	"time"
 
@@ -137,6 +138,41 @@ func TestPlanThatMayFailWithFixIsUnsafe(t *testing.T) {
 		test.Runs = 8
 		if got := (&candidate{Sample: test.Sample}).unsafe(labs.Known{{Signature: "C1/*"}}); got != test.want {
 			t.Errorf("%+v: unsafe is %t", test.Sample, got)
+		}
+	}
+}
+
+func TestPlanWithCuesIsRepeatedWithPausesAndSpareTime(t *testing.T) {
+	lab, example := lateSyncLab(), rareRun(t)
+	o := planned(example)
+	o.Plan, o.Time = nil, 40*time.Second
+	for i := range time.Duration(10) {
+		o.Plan = append(o.Plan, nemesis.Fault{
+			Kind: "pause", Nodes: []nodes.ID{"n1"}, At: i * 200 * time.Millisecond, For: time.Millisecond,
+			When: []string{"2 acks"},
+		})
+	}
+	all := variants(lab, o, example, o)
+	i := slices.IndexFunc(all, func(v labs.Options) bool { return len(v.Plan) == 40 })
+	if i < 0 {
+		t.Fatal("no variant repeats the plan")
+	}
+	run, err := labs.Do(t.Context(), lab, all[i])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s := run.Schedule; len(s) != 40 || s[10].At-s[9].At < lead || all[i].Time != 18*time.Second {
+		t.Errorf("played %v in %s", s, all[i].Time)
+	}
+}
+
+func TestOneHitBeatsOnlyAPlanWithoutHits(t *testing.T) {
+	for hits, want := range []bool{true, false} {
+		best := &candidate{Sample: Sample{Rate: Rate{hits, 40}, cost: 40}}
+		rival := &candidate{Sample: Sample{Rate: Rate{1, 4}, cost: 4}}
+		winner, err := new(Meter).race(t.Context(), labs.Lab{}, best, []*candidate{rival}, nil)
+		if err != nil || (winner == rival) != want {
+			t.Errorf("against %d hits, the winner has %v: %v", hits, winner.Rate, err)
 		}
 	}
 }

@@ -87,7 +87,7 @@ func (m *Meter) race(ctx context.Context, lab labs.Lab, best *candidate, rivals 
 		leader, bar := best, margin*best.score()
 		rivals = slices.DeleteFunc(rivals, func(c *candidate) bool { return c.unsafe(symptoms) })
 		for _, c := range rivals {
-			if c.Hits >= fewHits && c.score() > bar {
+			if (c.Hits >= fewHits || best.Hits == 0) && c.score() > bar {
 				leader, bar = c, c.score()
 			}
 		}

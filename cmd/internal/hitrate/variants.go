@@ -12,6 +12,7 @@ import (
 
 const (
 	maxFaults = 32              // of a variant, so that its file stays readable
+	maxCued   = 128             // replaces maxFaults in a plan with cues, whose faults are dense
 	maxTime   = 2 * time.Minute // of the fault phase of a variant
 	repeats   = 4
 	lead      = time.Second // of load before a pattern of faults
@@ -29,10 +30,14 @@ func variants(lab labs.Lab, o labs.Options, example *labs.Run, original labs.Opt
 		}
 		loaded := o
 		loaded.Clients, loaded.Rate = original.Clients, original.Rate
-		all = append(all, loaded, stretched(o), WithSpareTime(repeated(ending(o))))
+		all = append(all, loaded, stretched(o), repeated(ending(o)))
+	}
+	most := maxFaults
+	if o.Plan.Cued() {
+		most = maxCued
 	}
 	all = slices.DeleteFunc(all, func(v labs.Options) bool {
-		return len(v.Plan) > max(maxFaults, len(o.Plan)) || v.Time > max(maxTime, o.Time)
+		return len(v.Plan) > max(most, len(o.Plan)) || v.Time > max(maxTime, o.Time)
 	})
 	return append(all, WithSpareTime(original))
 }
@@ -58,11 +63,29 @@ func edited(o labs.Options, change func(*nemesis.Fault)) labs.Options {
 // repeated injects the faults several times in one run, which pays for start-up and recovery only once.
 func repeated(o labs.Options) labs.Options {
 	once := o
+	if o.Plan.Cued() {
+		once = asRound(o)
+		o.Time = once.Time
+	}
 	for range repeats - 1 {
 		o.Plan = append(slices.Clip(o.Plan), edited(once, func(f *nemesis.Fault) { f.At += o.Time }).Plan...)
 		o.Time += once.Time
 	}
-	return o
+	return WithSpareTime(o)
+}
+
+// asRound prepares a plan with cues to follow a copy of itself. It removes the spare time. The first cues replace the
+// planned pause between two rounds, so they get a pause of their own, in which clients can observe the damage.
+func asRound(o labs.Options) labs.Options {
+	var end time.Duration
+	round := edited(o, func(f *nemesis.Fault) {
+		end = max(end, f.At+f.For)
+		if f.At == o.Plan[0].At && len(f.When) > 0 {
+			f.When = slices.Concat([]string{lead.String()}, f.When)
+		}
+	})
+	round.Time = (end + lead).Round(time.Second)
+	return round
 }
 
 // ending keeps only the last faults that overlap each other, without the idle time around them. Shrinking seldom gets
@@ -82,7 +105,8 @@ func ending(o labs.Options) labs.Options {
 		}
 	}
 	idle := o.Plan[first].At - lead
-	o.Plan, o.Time = o.Plan[first:], (end-idle).Truncate(time.Second)+time.Second
+	o.Plan = o.Plan.Without(func(i int) bool { return i < first })
+	o.Time = (end - idle).Truncate(time.Second) + time.Second
 	return edited(o, func(f *nemesis.Fault) { f.At -= idle })
 }
 
@@ -122,7 +146,7 @@ func atEvent(o labs.Options, step nemesis.Step) labs.Options {
 func atRoles(lab labs.Lab, o labs.Options, example *labs.Run) labs.Options {
 	windows := slices.Clone(example.History.Windows)
 	return edited(o, func(f *nemesis.Fault) {
-		if len(f.Nodes) != 1 || f.Role != "" || f.Group != "" {
+		if len(f.Nodes) != 1 || f.Role != "" || f.Group != "" || f.Assume != "" {
 			return
 		}
 		i := slices.IndexFunc(windows, func(w history.Window) bool {
