@@ -1,7 +1,9 @@
 package labs
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"faultlab/labs/internal/judging"
@@ -65,6 +67,25 @@ func (o Outage) Length() string {
 		return fmt.Sprintf("over %.1f s", o.Unavailable.Seconds())
 	}
 	return fmt.Sprintf("%.1f s", o.Unavailable.Seconds())
+}
+
+// LongestOutages returns the n longest distinct outages in the order of time. Each names its first fault, and further
+// has the number of other faults that share it. rest has the outages of all remaining faults, the longest first.
+func (i *Impact) LongestOutages(n int) (longest []Outage, further map[Outage]int, rest []Outage) {
+	further = map[Outage]int{}
+	byLength := func(a, b Outage) int { return cmp.Compare(b.Unavailable, a.Unavailable) }
+	for _, o := range slices.SortedStableFunc(slices.Values(i.Outages), byLength) {
+		switch same := slices.IndexFunc(longest, func(l Outage) bool { return o.End > 0 && l.End == o.End }); {
+		case same >= 0:
+			further[longest[same]]++
+		case len(longest) < n:
+			longest = append(longest, o)
+		default:
+			rest = append(rest, o)
+		}
+	}
+	slices.SortStableFunc(longest, func(a, b Outage) int { return cmp.Compare(a.At, b.At) })
+	return longest, further, rest
 }
 
 // An ImpactSum adds up the impacts of several runs.

@@ -2,8 +2,11 @@ package report
 
 import "faultlab/labs"
 
-// maxLostWrites is the number of lost writes that the page lists.
-const maxLostWrites = 500
+// The numbers of lost writes and of outages that the page lists.
+const (
+	maxLostWrites = 500
+	maxOutages    = 20
+)
 
 // An impact is the section on lost writes and outages.
 type impact struct {
@@ -11,6 +14,7 @@ type impact struct {
 	Writes       []lostWrite
 	More         int // lost writes that are not listed
 	Outages      []outage
+	Shorter      []labs.Outage // of the faults that are not listed, the longest first
 }
 
 type lostWrite struct {
@@ -20,7 +24,8 @@ type lostWrite struct {
 
 type outage struct {
 	labs.Outage
-	When string
+	When    string
+	Further int // other faults that share the outage
 }
 
 // newImpact builds the report's section on lost writes and outages. It returns nil if there is nothing to show.
@@ -38,8 +43,10 @@ func newImpact(from *labs.Impact) *impact {
 			section.Writes = append(section.Writes, lostWrite{w, at(w.At)})
 		}
 	}
-	for _, o := range from.Outages {
-		section.Outages = append(section.Outages, outage{o, at(o.At)})
+	longest, further, rest := from.LongestOutages(maxOutages)
+	section.Shorter = rest
+	for _, o := range longest {
+		section.Outages = append(section.Outages, outage{o, at(o.At), further[o]})
 	}
 	return section
 }

@@ -28,3 +28,25 @@ func TestAPageListsLostWritesAndOutages(t *testing.T) {
 		}
 	}
 }
+
+func TestDenseRunListsItsLongestOutagesOnce(t *testing.T) {
+	r := fake(20)
+	r.Impact = &labs.Impact{}
+	for i := range time.Duration(maxOutages + 2) {
+		end := (i + 1) * time.Minute
+		for n, fault := range []string{"first of n1", "second of n1", "third of n1"} {
+			length := (i + 1) * time.Second >> n
+			o := labs.Outage{Fault: fault, At: end - length, Unavailable: length, End: end}
+			r.Impact.Outages = append(r.Impact.Outages, o)
+		}
+	}
+	page := write(t, r, Options{})
+	wellFormed(t, page)
+	for text, want := range map[string]int{
+		"first of n1, and 2 further faults": maxOutages, "second of n1": 0, "(6 in all) has 2.0 s or less": 1,
+	} {
+		if got := strings.Count(page, text); got != want {
+			t.Errorf("the page has %q %d times, want %d", text, got, want)
+		}
+	}
+}

@@ -1,10 +1,7 @@
 package output
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
-	"time"
 
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
@@ -27,7 +24,7 @@ func (p *printer) impact(impact *labs.Impact, verbose bool) {
 			p.Text(fmt.Sprintf("duplicated writes: %d (--consistency exactly-once forbids duplicates)", n))
 		}
 	}
-	p.outages(impact.Outages, verbose)
+	p.outages(impact, verbose)
 	p.gap()
 }
 
@@ -57,32 +54,20 @@ func (p *printer) losses(l labs.Losses, verbose bool) {
 
 // outages prints how long writes were unavailable after each fault. If there are many faults, it prints the longest
 // outages, and each of them only once.
-func (p *printer) outages(all []labs.Outage, verbose bool) {
-	if len(all) == 0 {
+func (p *printer) outages(impact *labs.Impact, verbose bool) {
+	listed := impact.Outages
+	if len(listed) == 0 {
 		return
 	}
-	listed, others := slices.Clone(all), []labs.Outage(nil)
-	sharing := map[time.Duration]int{} // by the end of a listed outage, the number of its further faults
-	if most := p.limit(maxOutagesListed, 1); !verbose && len(all) > most+1 {
-		slices.SortStableFunc(listed, func(a, b labs.Outage) int { return cmp.Compare(b.Unavailable, a.Unavailable) })
-		longest := listed
-		listed = nil
-		for _, o := range longest {
-			switch {
-			case o.End > 0 && slices.ContainsFunc(listed, func(l labs.Outage) bool { return l.End == o.End }):
-				sharing[o.End]++
-			case len(listed) < most:
-				listed = append(listed, o)
-			default:
-				others = append(others, o)
-			}
-		}
-		slices.SortStableFunc(listed, func(a, b labs.Outage) int { return cmp.Compare(a.At, b.At) })
+	var further map[labs.Outage]int
+	var others []labs.Outage
+	if most := p.limit(maxOutagesListed, 1); !verbose && len(listed) > most+1 {
+		listed, further, others = impact.LongestOutages(most)
 	}
 	p.Line("writes unavailable:")
 	for _, o := range listed {
 		text := fmt.Sprintf("after %s at %.1f s", o.Fault, o.At.Seconds())
-		if n := sharing[o.End]; n > 0 {
+		if n := further[o]; n > 0 {
 			text += " and " + phrase.Count(n, "further fault")
 		}
 		if o.Unrecovered {
