@@ -60,6 +60,10 @@ func (a *app) initText(dir, example string, result compose.InitResult) string {
 	if result.Settings != "" {
 		fmt.Fprintf(&b, "\n%s was not changed. It needs these settings:\n\n%s", in(result.Compose), result.Settings)
 	}
+	if example == "" {
+		b.WriteString("\nIf a majority of your nodes must keep serving when the others fail, list the\n" +
+			"nodes in x-lab.quorums. lab then checks failover against x-lab.failover_within.\n")
+	}
 	var edit []string
 	for _, name := range result.Edit {
 		edit = append(edit, in(name))

@@ -92,6 +92,10 @@ func Load(ctx context.Context, paths []string, options Options) (*File, error) {
 	}
 	l.warnAboutText()
 	l.warnUnusedSet(f.Settings.Client, settings.declared)
+	if f.Settings.FailoverWithin > 0 && len(f.Settings.Quorums) == 0 {
+		l.warn(settings.root.get("failover_within").at, "failover (R3) is not checked: list the services that need a "+
+			"majority in x-lab.quorums, or remove failover_within")
+	}
 	f.Warnings = l.warnings
 	return f, nil
 }

@@ -342,3 +342,13 @@ func TestAVolumeNameOfOneLetterIsNotADrive(t *testing.T) {
 	equal(t, "mounts", mounts, []string{"volume p:/a:rw", "volume q:/b:ro"})
 	equal(t, "volumes", f.Project.VolumeNames(), []string{"p", "q"})
 }
+
+func TestFailoverLimitWithoutQuorumsGetsAWarning(t *testing.T) {
+	const services = "services: {a: {image: a}, b: {image: a}, c: {image: a}}\n"
+	for settings, want := range map[string]bool{
+		"failover_within: 5s": true, "failover_within: 5s, quorums: [a, b, c]": false, "timeout: 1s": false,
+	} {
+		f := files{"compose.yaml": services + "x-lab: {" + settings + "}"}.load(t, Options{})
+		equal(t, settings, strings.HasPrefix(strings.Join(f.Warnings, ""), "compose.yaml:2: failover (R3)"), want)
+	}
+}
