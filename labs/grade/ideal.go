@@ -72,7 +72,7 @@ func lenient(c checker.Checker) (_ checker.Checker, timed bool) {
 func (r rehearsal) idealHistory(o labs.Options, s nemesis.Schedule) *history.History {
 	needsNodes := func(f nemesis.Fault) bool { return f.Step != nil || f.Role != "" || f.Group != "" }
 	rate := max(cmp.Or(o.Rate, r.lab.Defaults.Rate), minIdealRate)
-	if slices.ContainsFunc(s, needsNodes) || rate*int((o.Time+o.Calm)/time.Second) > maxIdealOps {
+	if s.Cued() || slices.ContainsFunc(s, needsNodes) || rate*int((o.Time+o.Calm)/time.Second) > maxIdealOps {
 		return nil
 	}
 	lab := labs.Lab{

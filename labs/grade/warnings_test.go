@@ -13,6 +13,8 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/designs"
 	"faultlab/labs/maelstrom"
+	"faultlab/labs/multimaster"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/process"
 	"faultlab/nodes/cluster/sim"
@@ -70,6 +72,16 @@ func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
 				t.Errorf("got %+v, want %q with the cause %q", warnings, c.want, c.cause)
 			}
 		})
+	}
+}
+
+func TestFaultThatWaitsForACueGetsNoWarning(t *testing.T) {
+	kill := nemesis.Fault{Kind: "kill", Form: "one", Nodes: []nodes.ID{"a1"}, For: 12 * time.Second}
+	kill.When = []string{"ack"}
+	task := Task{Faults: nemesis.Schedule{kill}, Points: []Point{{"A1", 1}}, Seeds: &Seeds{Public: []uint64{1}}}
+	task.Time = 20 * time.Second
+	if got := (rehearsal{multimaster.Lab(), &task, runtimes, false}).warnings(); got != nil {
+		t.Errorf("got %+v", got)
 	}
 }
 
