@@ -15,7 +15,9 @@ func (a *adversary) operate() func() {
 	if len(a.g.Topology.Members) == 1 {
 		rounds = rounds[3:]
 	}
-	a.r.Shuffle(len(rounds), func(i, j int) { rounds[i], rounds[j] = rounds[j], rounds[i] })
+	if a.chance(70) { // otherwise the longest round comes first, so that it fits into a short run
+		a.r.Shuffle(len(rounds), func(i, j int) { rounds[i], rounds[j] = rounds[j], rounds[i] })
+	}
 	a.waitsForAll = true
 	return func() {
 		rounds[0](a.pickOperations())
@@ -34,6 +36,8 @@ func (a *adversary) pickOperations() (picked []*source) {
 			picked = append(picked, oneOf(a.r, changes))
 		}
 	}
+	// The calls for one node run one after another.
+	a.r.Shuffle(len(picked), func(i, j int) { picked[i], picked[j] = picked[j], picked[i] })
 	return picked
 }
 
@@ -50,8 +54,8 @@ func (a *adversary) call(operations []*source, id nodes.ID) {
 	}
 }
 
-// operateOnAbsent retries the operations on a follower that has been away for some time. The leader may lose its
-// office while they are pending, and is then their target.
+// operateOnAbsent retries the operations on a follower that has been away for some time. The leader may be deposed
+// while they are pending, and is then their target. Otherwise the follower stays away for much longer.
 func (a *adversary) operateOnAbsent(operations []*source) {
 	leader, absent := a.group[0], a.group[1]
 	a.assume(Leader)
@@ -62,7 +66,7 @@ func (a *adversary) operateOnAbsent(operations []*source) {
 		a.call(operations, absent)
 	}
 	a.sleep(a.short() / 2)
-	if a.chance(70) {
+	if a.chance(60) {
 		kind := a.kind(partition.Name, clog.Name)
 		if a.hit(kind, leader) < 0 { // a quorum must keep its majority
 			a.stop(outage)
@@ -73,6 +77,8 @@ func (a *adversary) operateOnAbsent(operations []*source) {
 		a.wait(upTo(a.count(4), cueAck, 0))
 		a.call(operations, leader)
 		a.sleep(a.short())
+	} else {
+		a.sleep(4*time.Second + a.long())
 	}
 }
 
@@ -98,9 +104,13 @@ func (a *adversary) operateWithLateReplies(operations []*source) {
 	a.sleep(time.Second)
 }
 
-// operateAndCrash crashes a node at one of the first unusual file operations after the calls.
+// operateAndCrash calls one operation at a time, and crashes its node at an unusual file operation or soon after the call.
 func (a *adversary) operateAndCrash(operations []*source) {
-	a.call(operations, a.group[0])
-	a.wait(upTo(within(a.r, 1, 4), RareFile, a.duration(20*time.Millisecond, 320*time.Millisecond)))
-	a.restart(a.crashKind(100), a.group[0])
+	for _, x := range slices.Repeat(operations, 2) {
+		a.recover(16)
+		id := oneOf(a.r, a.group)
+		a.call([]*source{x}, id)
+		a.wait(upTo(within(a.r, 1, 4), RareFile, a.duration(8*time.Millisecond, 256*time.Millisecond)))
+		a.restart(a.crashKind(100), id)
+	}
 }

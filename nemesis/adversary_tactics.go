@@ -221,45 +221,43 @@ func (a *adversary) interrupt() func() {
 	}
 }
 
-// lag keeps a follower away while the others acknowledge writes, and returns the follower. The others may then restart,
-// so that they lose what they kept only in memory, such as the entries before their last snapshot.
-func (a *adversary) lag(crash string, writes int) nodes.ID {
-	laggard, others := a.group[1], slices.Concat(a.group[:1], a.group[2:])
+// lag takes out the follower a.group[1] until the others have acknowledged writes, and returns that fault. The others
+// may then restart, so that they lose what they kept only in memory, such as the entries before their last snapshot.
+func (a *adversary) lag(crash string, writes int) (outage int) {
 	a.assume(Leader)
-	outage := a.hit(a.kind(outages...), laggard)
+	outage = a.hit(a.kind(partition.Name, partition.Name, a.kind(outages...)), a.group[1])
 	a.wait(upTo(within(a.r, writes/2, writes), cueAck, a.patience))
-	if a.chance(60) {
-		a.restart(crash, others[a.r.IntN(4)/3:]...)
+	if a.chance(20) {
+		a.restart(crash, a.group[2:]...)
+	} else {
+		a.restart(crash, slices.Concat(a.group[:1], a.group[2:])...)
 	}
-	a.stop(outage)
-	return laggard
+	return outage
 }
 
 // leaveBehind takes out the leader just when a follower returns that lacks writes.
 func (a *adversary) leaveBehind() func() {
-	crash, writes := a.crashKind(60), oneOf(a.r, []int{4, 32, 128})
+	writes := oneOf(a.r, []int{4, 32, 128})
 	return func() {
-		a.lag(crash, writes)
+		a.stop(a.lag(a.crashKind(35), writes))
 		a.hit(a.kind(upsets...), a.group[0])
 		a.wait(upTo(a.count(8), cueAck, a.failover()))
 		a.recover(16)
 	}
 }
 
-// catchUp leaves a follower so far behind that it may need a snapshot. It then crashes the follower while it catches
+// catchUp leaves a follower so far behind that it may need a snapshot. It may then crash the follower while it catches
 // up, or just afterwards.
 func (a *adversary) catchUp() func() {
 	return func() {
-		laggard := a.lag(a.crashKind(100), oneOf(a.r, []int{64, 128, 256}))
-		if a.chance(50) && a.seesFiles() {
-			a.wait(upTo(1, cueAck, a.patience))
-			a.wait(upTo(a.count(8), RareFile, a.short()))
-			a.wait(upTo(a.count(4), cueFsync, a.short()))
+		outage := a.lag(a.crashKind(80), oneOf(a.r, []int{64, 128, 256}))
+		a.wait(upTo(1, cueAck, a.patience))
+		a.stop(outage)
+		if a.chance(65) {
+			a.wait(upTo(within(a.r, 2, 12), cueFsync, 0) + atTarget + " or " + a.patience.String())
+			a.restart(a.crashKind(100), a.group[1])
 		} else {
-			a.wait(upTo(a.count(32), cueAck, a.failover()))
-		}
-		if a.chance(70) {
-			a.restart(a.crashKind(100), laggard)
+			a.sleep(a.patience / 2) // its connections may need seconds to resume
 		}
 		a.recover(32)
 	}

@@ -23,6 +23,9 @@ const (
 	cueFsync     = "fsync"      // an fsync is about to start
 )
 
+// atTarget follows an event that counts only at the nodes of the faults that it starts or ends.
+const atTarget = " at target"
+
 func cueEvents() []string {
 	return []string{cueAck, cueRead, cueCaughtUp, cueMessage, cueCandidate, cueNewLeader, cueFsync, rareEvent, RareFile}
 }
@@ -46,6 +49,7 @@ func parseCue(text string) (cue, error) {
 			c.timeout = d
 			continue
 		}
+		choice, targeted := strings.CutSuffix(choice, atTarget)
 		count, event, counted := strings.Cut(choice, " ")
 		if !counted {
 			count, event = "1", choice
@@ -54,6 +58,9 @@ func parseCue(text string) (cue, error) {
 		if event = strings.TrimSuffix(event, "s"); !ok || !slices.Contains(cueEvents(), event) {
 			return c, fmt.Errorf(`%q is not a cue: write "3 acks or 2s", with the events %s`,
 				brief(text), strings.Join(cueEvents(), ", "))
+		}
+		if targeted {
+			event += atTarget
 		}
 		c.left[event] = n
 	}
@@ -69,9 +76,10 @@ func (s Schedule) Cued() bool {
 func (f Fault) needsTraffic() bool {
 	return slices.ContainsFunc(slices.Concat(f.When, f.Until), func(text string) bool {
 		c, _ := parseCue(text)
-		delete(c.left, cueAck)
-		delete(c.left, cueRead)
-		delete(c.left, cueCaughtUp)
+		for _, event := range []string{cueAck, cueRead, cueCaughtUp} {
+			delete(c.left, event)
+			delete(c.left, event+atTarget)
+		}
 		return len(c.left) > 0
 	})
 }

@@ -76,6 +76,10 @@ func TestCuesMoveFaultsAndTheRecordReplays(t *testing.T) {
 			"1s applied a1 9, 1s applied a2 3, 3s applied a1 20, 4s applied a2 8, 5s applied a2 9", "5s kill a1 for 1s"},
 		{"no node reports a position", "{kind: kill, nodes: [a1], at: 1s, for: 1s, when: [2s, caught-up]}",
 			"", "2s kill a1 for 1s"},
+		{"only events at the exchanged target count",
+			"{kind: pause, nodes: [a1], at: 1s, for: 1s, when: fsync, until: fsync at target, assume: actor=a1}, " +
+				"{kind: kill, nodes: [a3], at: 3s, for: 1s, when: 2 fsyncs at target, assume: same}",
+			"1s sync a3, 2s sync a1, 3s sync a3, 4s sync a1, 5s sync a3, 6s sync a1", "1s pause a3 for 2s; 6s kill a1 for 1s"},
 		{"the phase ends during a wait",
 			"{kind: pause, nodes: [a1], at: 1s, for: 3s, until: fsync}, {kind: kill, nodes: [a2], at: 2s, for: 1s, when: ack}",
 			"3s sync a3", "1s pause a1 for 9s"},

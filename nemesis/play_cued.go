@@ -222,14 +222,31 @@ func (c *cuePlayer) latency(l nodes.Link) (delay time.Duration, open bool) {
 
 // count counts an event at a node towards w, unless w is over.
 func (c *cuePlayer) count(w *wait, event string, id nodes.ID) {
-	if w == nil || w != c.waiting || w.left[event] == 0 {
+	if w == nil || w != c.waiting {
 		return
 	}
-	w.left[event]--
-	if w.left[event] == 0 {
+	if w.completes(event) || w.left[event+atTarget] > 0 && c.targets(id) && w.completes(event+atTarget) {
 		c.actor = id
 		c.awaitCues(w.rest)
 	}
+}
+
+// completes counts an event, and reports whether it is the last that w needs.
+func (w *wait) completes(event string) bool {
+	if w.left[event] == 0 {
+		return false
+	}
+	w.left[event]--
+	return w.left[event] == 0
+}
+
+// targets reports whether a fault of the next moment would have a node among its targets, if that node completed the cue.
+func (c *cuePlayer) targets(id nodes.ID) bool {
+	m, trial := c.ahead[0], *c
+	trial.actor = id
+	ends := func(i int) bool { return slices.Contains(c.started[i].fault.Nodes, id) }
+	starts := func(i int) bool { return slices.Contains(trial.assumed(c.schedule[i], c.leader()).Nodes, id) }
+	return slices.ContainsFunc(m.ends, ends) || slices.ContainsFunc(m.starts, starts)
 }
 
 // observe derives the events of cues from a step of a node.

@@ -2,7 +2,7 @@
 # If a power loss removes those files, the member panics at every start; the message depends on which files are missing.
 # The restart of etcd2 and etcd3 shortens their logs, so that etcd1 needs a snapshot.
 # This is https://github.com/etcd-io/etcd/issues/22340.
-# symptom: failed to recover v3 backend from snapshot|state\.commit \d+ is out of range
+# symptom: failed to recover v3 backend from snapshot|state\.commit \d+ is out of range|failed to read WAL
 # control: etcd=3.7.5
 format: 1
 lab: compose-etcd
