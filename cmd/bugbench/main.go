@@ -75,7 +75,7 @@ func parse(args []string, out io.Writer) (o options, err error) {
 	f.StringVar(&o.run, "run", "", "select the bugs whose PROGRAM/BUG matches this `regexp`")
 	f.StringVar(&o.nemesis, "nemesis", "all", "the `faults` of lab run")
 	f.StringVar(&o.json, "json", "", "also write the results to this `file`, after each bug")
-	f.Uint64Var(&o.seed, "seed", 0, "the first `seed` of each bug (default: random)")
+	f.Uint64Var(&o.seed, "seed", 0, "the first `seed` of the first bug (default: random)")
 	f.IntVar(&o.hits, "hits", 3, "end the search for a bug after `N` hits")
 	f.DurationVar(&o.budget, "budget", time.Minute, "end the search for a bug after this CPU `time`")
 	f.IntVar(&o.controls, "controls", 0, "run `N` seeds of each correct version instead of the bugs")

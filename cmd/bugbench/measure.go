@@ -15,6 +15,10 @@ import (
 // setSize is the number of seeds in a search. A failure or the budget normally ends the set much earlier.
 const setSize = 10_000
 
+// seedStride separates the seeds of consecutive bugs, so that one lucky seed does not find several of them. It is a
+// prime, because lab picks its scheduler by the remainder of the seed.
+const seedStride = 1_000_003
+
 // A result is the measurement of one bug.
 type result struct {
 	Name     string         `json:"name"`
@@ -60,6 +64,7 @@ func measureAll(ctx context.Context, o options, bugs []bug, out io.Writer) (err 
 	var problems []error
 	for _, b := range bugs {
 		r, err := measure(ctx, l, o, b)
+		o.seed += seedStride
 		if ctx.Err() != nil {
 			problems = append(problems, errors.New("interrupted"))
 			break
