@@ -13,3 +13,5 @@ bugs:
   - name: abort-presumed-while-undecided
     about: The coordinator answers an inquiry with abort while it can still commit.
     plan: plans/slow-decision.yaml
+  - name: check-then-lock
+    about: A participant releases its mutex between checking and taking the locks of a transaction.

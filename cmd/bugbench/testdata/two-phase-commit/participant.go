@@ -68,6 +68,10 @@ func (p *participant) prepare(in prepareRequest) ([]step, error) {
 		}
 		vote.Lists[s.key()] = slices.Clone(p.lists[s.key()])
 	}
+	if bug.On("check-then-lock") {
+		p.mu.Unlock()
+		p.mu.Lock()
+	}
 	for i, s := range in.Steps {
 		if s[0] == "append" {
 			vote.Lists[s.key()] = append(vote.Lists[s.key()], s[2])

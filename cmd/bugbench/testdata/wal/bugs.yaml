@@ -18,3 +18,5 @@ bugs:
   - name: replay-overlaps-snapshot
     about: Recovery applies log records that the snapshot already contains.
     plan: plans/kill-after-rename.yaml
+  - name: append-not-atomic
+    about: The server releases its mutex between reading the list and appending to it.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log"
 	"os"
+	"slices"
 	"sync"
 
 	"textbook/internal/bug"
@@ -48,8 +49,12 @@ func (s *store) read(struct{}) ([]int, error) {
 }
 
 func (s *store) append(in struct{ Value int }) (any, error) {
+	before, _ := s.read(struct{}{})
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if bug.On("append-not-atomic") {
+		s.values = slices.Clip(before)
+	}
 	s.log.Append(record{len(s.values), in.Value})
 	switch {
 	case bug.On("no-fsync"):
