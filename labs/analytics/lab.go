@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -35,6 +36,7 @@ func Lab() labs.Lab {
 		Workload: newWorkload,
 		Edition:  1, // repeats more questions
 		Outcome:  labs.ToldBut(isReadOnly),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // what counts or costs has an id, under which it does so once
 

@@ -23,7 +23,7 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	gets := standard.Requests{Name: "reads", Of: standard.Matching(isGet), Deadline: deadline}
 	outside, withWrites := gets, gets
 	outside.Name = "reads outside the partitioned region"
-	withWrites.Writes = judging.Writes(func(in any) bool { return isWrite(in) && !invalid(in) })
+	withWrites.Writes = writeKinds
 
 	failover := judging.Failover(t)
 	elsewhere := standard.RegionCut(t, "A2", "available-around-cut",
@@ -154,3 +154,6 @@ func (f *facts) cachedGets(o outage) (ops []*history.Op) {
 	}
 	return ops
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(in any) bool { return isWrite(in) && !invalid(in) })

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -35,6 +36,7 @@ func Lab() labs.Lab {
 		Workload: newWorkload,
 		Edition:  1, // 1 added the lease testers
 		Outcome:  labs.ToldBut(gets),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // a publish and a purge have an id, under which they are done once; a get changes nothing
 

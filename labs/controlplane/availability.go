@@ -210,10 +210,7 @@ func muted(region string, f checker.Faults) bool {
 
 func recovery(t nodes.Topology) labs.Guarantee {
 	requests := calls
-	requests.Writes = judging.Writes(func(request any) bool {
-		_, stores := request.(p.Store)
-		return stores && !invalid(request)
-	})
+	requests.Writes = writeKinds
 	return standard.Recovery{
 		Requests: requests,
 		Pairs: func(op *history.Op) []string {
@@ -245,3 +242,9 @@ func unread(t nodes.Topology, h *history.History) (all []string) {
 	}
 	return all
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool {
+	_, stores := request.(p.Store)
+	return stores && !invalid(request)
+})

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -35,6 +36,7 @@ func Lab() labs.Lab {
 		Workload: newWorkload,
 		Edition:  1,
 		Outcome:  labs.ToldBut(looks),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // a want has a name, under which it is done once; a value an ID; and a call changes nothing
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -36,6 +37,7 @@ func Lab() labs.Lab {
 		Workload: newWorkload,
 		Edition:  1, // 1 added runaway guests, and puts in the whole recovery phase
 		Outcome:  labs.ToldBut(looks),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // a call and a deployment have names; a guest that is refused has written nothing; and a look changes nothing
 

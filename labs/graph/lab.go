@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -34,6 +35,7 @@ func Lab() labs.Lab {
 		Workload: newWorkload,
 		Edition:  1, // resolves unknown writes, drops more vertices and samples more of each result
 		Outcome:  labs.ToldBut(isReadOnly),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // a write and a job have an id, under which they are done once; the others change nothing
 

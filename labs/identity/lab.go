@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -34,6 +35,7 @@ func Lab() labs.Lab {
 		Workload: newWorkload,
 		Edition:  3,
 		Outcome:  labs.ToldBut(isReadOnly),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // what gives tokens has a name, under which it is done once; an access changes nothing
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -37,6 +38,7 @@ func Lab() labs.Lab {
 		Workload: newWorkload,
 		Edition:  1, // queries both sides of each compaction, and retries unknown commits repeatedly
 		Outcome:  labs.ToldBut(isReadOnly),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // an append and a delete have an id, under which they are done once; the rest changes nothing
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -33,6 +34,7 @@ func Lab() labs.Lab {
 		Ground:   ground,
 		Workload: newWorkload,
 		Outcome:  labs.ToldBut(looks),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // a create and an update have a name, under which they are done once; the rest may be done again
 

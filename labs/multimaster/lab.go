@@ -33,6 +33,7 @@ func Lab() labs.Lab {
 		Workload: newWorkload,
 		Edition:  4,
 		Outcome:  outcome,
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // by (session, number)
 

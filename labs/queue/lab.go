@@ -32,6 +32,7 @@ func Lab() labs.Lab {
 		Workload: newWorkload,
 		Edition:  5,
 		Outcome:  outcome,
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // a request with an effect is reported as failed only if its name was refused
 

@@ -34,6 +34,7 @@ func Lab() labs.Lab {
 		Workload: newWorkload,
 		Edition:  1, // in 0, a retried experiment could be refused although it had started
 		Outcome:  labs.ToldBut(isReadOnly),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // what changes something has a session and a number, under which it is done once
 

@@ -35,6 +35,7 @@ func Lab() labs.Lab {
 		Ground:   ground,
 		Workload: newWorkload,
 		Outcome:  outcome,
+		Writes:   isControl,
 
 		FailureIsFinal: true, // a change has a name, under which it is done once; and an answer to a user changes nothing
 
@@ -92,4 +93,11 @@ func outcome(in, out any) history.Outcome {
 		}
 	}
 	return labs.Told(in, out)
+}
+
+// isControl reports whether an operation is for the controllers. All of these count as writes for the cues of faults,
+// because releases change only every few seconds.
+func isControl(op *history.Op) bool {
+	_, byUser := op.In.(r.Ask)
+	return !byUser
 }

@@ -58,7 +58,7 @@ func (j *judge) cloudFailover() time.Duration {
 func (j *judge) requests(name string, is func(*history.Op) bool, atLeast int) standard.Requests {
 	return standard.Requests{
 		Name: name, Of: standard.Matching(is), Served: answered, Deadline: clientDeadline(j.tuning), AtLeast: atLeast,
-		Writes: judging.Writes(func(request any) bool { _, pays := request.(s.Pay); return pays }),
+		Writes: writeKinds,
 	}
 }
 
@@ -306,3 +306,6 @@ func downsOne(schedule nemesis.Schedule) string {
 func needs(why string, specs ...string) func(nemesis.Schedule) string {
 	return labs.Lacks(why, func(f nemesis.Fault) bool { return slices.ContainsFunc(specs, f.Is) })
 }
+
+// writeKinds names the writes that must be acknowledged, and not merely answered.
+var writeKinds = judging.Writes(func(request any) bool { _, pays := request.(s.Pay); return pays })

@@ -36,6 +36,7 @@ func Lab() labs.Lab {
 		Edition:  5,
 		Readable: readable,
 		Outcome:  outcome,
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // a key is applied at most once, and a refusal is permanent
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
@@ -35,6 +36,7 @@ func Lab() labs.Lab {
 		Ground:   ground,
 		Workload: newWorkload,
 		Outcome:  labs.ToldBut(isReadOnly),
+		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		FailureIsFinal: true, // a job has an ID, under which it is one; all else changes nothing
 
