@@ -150,7 +150,8 @@ func (l *Logs) Group(name string) *Group {
 // snapshot are applied once a leader has sent its commit index.
 func (l *Logs) Start(env nodes.Env) {
 	l.peers = newPeers(env.Topology())
-	sync := false
+	// A killed process may have left unsynced writes in any log. The node must not act on them until they are durable.
+	sync := env.Boot() == nodes.Restart
 	for _, g := range l.groups {
 		sync = g.start(env) || sync
 		l.touch(g)
