@@ -7,6 +7,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/cdn"
+	"faultlab/nodes/raftlog"
 )
 
 // This file judges how caches fetch and store parts. Only getsAreAnswered does without the events of nodes.
@@ -84,13 +85,22 @@ func (f *facts) bursts() (n int) {
 	return n
 }
 
+// backlogFor is how long after a pause or a delay the origin may receive a request together with its retries. After
+// an election, it is the time in which caches renew their leases. A cache without a lease must not share a fetch.
+const backlogFor = 2 * cdn.FollowEvery
+
 func noHerd(f *facts) history.Result {
+	noBacklog := judging.FaultFree{Of: judging.Pauses | judging.Delays, Grace: backlogFor}
+	from := f.h.Healed
 	clusters, fetches := len(f.t.Regions()), 0
 	recent := map[cdn.Served][]time.Duration{}
 	for i := range f.h.Events {
 		b, ok := f.h.Events[i].Event.(cdn.Served)
 		at := f.h.Events[i].At
-		if !ok || !cacheable(b) || at < f.h.Healed {
+		if _, elected := f.h.Events[i].Event.(raftlog.Leads); elected {
+			from = max(from, at+backlogFor)
+		}
+		if !ok || !cacheable(b) || at < from || !noBacklog.Between(f.h, at, at) {
 			continue
 		}
 		fetches++

@@ -7,6 +7,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/nodes"
 	"faultlab/nodes/cdn"
+	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"
 )
 
@@ -95,6 +96,42 @@ func TestMoreFetchesAtOnceThanClustersAreAHerd(t *testing.T) {
 		h.Events = append(h.Events, history.Event{At: time.Second, Event: cdn.Served{Want: cdn.Want{Name: page}}})
 		if r := noHerd(factsOf(top, h)); r.Verdict != want {
 			t.Errorf("%d fetches give %v: %s", len(h.Events), r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestRetriesThatAFaultHeldBackAreNoHerd(t *testing.T) {
+	top, err := topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		kind  string
+		after time.Duration
+		fails bool
+	}{{"pause", 0, false}, {"clog", 0, false}, {"pause", 2 * time.Second, true}, {"partition", 0, true}} {
+		h := &history.History{Healed: time.Second, Windows: []history.Window{{Kind: c.kind, End: time.Second, Took: true}}}
+		for range 4 {
+			h.Events = append(h.Events, history.Event{At: h.Healed + c.after, Event: cdn.Served{Want: cdn.Want{Name: page}}})
+		}
+		if r := noHerd(factsOf(top, h)); (r.Verdict == history.Fail) != c.fails {
+			t.Errorf("%s after a %s: %v: %s", c.after, c.kind, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestFetchesBeforeLeasesAreRenewedAreNoHerd(t *testing.T) {
+	top, err := topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for at, fails := range map[time.Duration]bool{backlogFor - 1: false, backlogFor: true} {
+		h := &history.History{Events: []history.Event{{Event: raftlog.Leads{Group: cdn.Core}}}}
+		for range 4 {
+			h.Events = append(h.Events, history.Event{At: at, Event: cdn.Served{Want: cdn.Want{Name: page}}})
+		}
+		if r := noHerd(factsOf(top, h)); (r.Verdict == history.Fail) != fails {
+			t.Errorf("%s after an election: %v: %s", at, r.Verdict, r.Reason)
 		}
 	}
 }

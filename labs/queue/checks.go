@@ -216,8 +216,9 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 			Checker: checker.Func(j.changes),
 		}, {
 			ID: "Q34", Name: "leaders-are-followed", Since: 3, Timed: true, Inside: true,
-			Statement: statement("The median time to replace a failed leader is at most %s. After recovery, no mirror reports a lag "+
-				"above %s, except within %s of a split, merge or change of leader.", j.medianElection(), j.reportedLag(), j.caughtUp()),
+			Statement: statement("The median time to replace a failed leader is at most %s, if no other fault is active. "+
+				"After recovery, no mirror reports a lag above %s, except within %s of a split, merge or change of leader.",
+				j.medianElection(), j.reportedLag(), j.caughtUp()),
 			Checker: checker.Func(j.followed),
 		}, {
 			ID: "Q36", Name: "says-that-it-cannot", Since: 4, Timed: true, Tier: labs.TierAdvisory,

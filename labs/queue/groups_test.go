@@ -90,6 +90,16 @@ func TestWhatIsPromisedOfGroupsAndGateways(t *testing.T) {
 		{"Q33", "nothing was said", history.NotJudged, func(d *day) { d.alone(lonely, nil, true) }},
 		{"Q34", "another one leads soon", history.Pass, func(d *day) { d.replaced(1100 * time.Millisecond) }},
 		{"Q34", "another one leads late", history.Fail, func(d *day) { d.replaced(1300 * time.Millisecond) }},
+		{"Q34", "a second fault delays the elections", history.Pass, func(d *day) {
+			d.replaced(1300 * time.Millisecond)
+			d.Windows = append(d.Windows, history.Window{Kind: "clog", End: 26 * s, Took: true})
+		}},
+		{"Q34", "the leaders resume before an election is due", history.Pass, func(d *day) {
+			d.replaced(1300 * time.Millisecond)
+			for i, w := range d.Windows {
+				d.Windows[i].Kind, d.Windows[i].End = "pause", w.Start+s/10
+			}
+		}},
 		{"Q34", "copies are old in calm", history.Fail, func(d *day) { d.ages(healed+7*s, 2500) }},
 		{"Q34", "they are when a group has just got a leader", history.Pass, func(d *day) { d.leads(over-s/2, "a1", 2); d.ages(over-s/2, 2500) }},
 	} {

@@ -54,10 +54,16 @@ func (j *judge) changes(h *history.History) history.Result {
 }
 
 // elections returns how long each group, except the directory, had no leader after its leader went down. leads holds each
-// group's leader events.
-func elections(h *history.History, leads map[string][]*history.Event) (took []time.Duration) {
+// group's leader events. A fault counts only if no other fault is active during the given time from its start. A pause
+// must also last that long, because a leader that resumes may keep its office.
+func elections(h *history.History, leads map[string][]*history.Event, within time.Duration) (took []time.Duration) {
 	for _, w := range h.Windows {
-		if len(w.Down) != 1 || !w.Took {
+		if len(w.Down) != 1 || !w.Took || judging.Pauses.Has(w.Kind) && w.End < w.Start+within {
+			continue
+		}
+		other := func(o history.Window) bool { return o.Start != w.Start || !slices.Equal(o.Down, w.Down) }
+		alone := judging.FaultFree{Of: judging.Harmful &^ judging.HitsClients, Only: other}
+		if !alone.Between(h, w.Start, w.Start+within) {
 			continue
 		}
 		for _, group := range leads {
@@ -108,7 +114,7 @@ func (j *judge) followed(h *history.History) history.Result {
 			leads[b.Group] = append(leads[b.Group], &h.Events[i])
 		}
 	}
-	took := elections(h, leads)
+	took := elections(h, leads, j.medianElection())
 	if median, above := medianAbove(took, j.medianElection()); above {
 		return refute(h, nil, "the median of %d elections after a leader failed was %s; the limit is %s",
 			len(took), median, j.medianElection())
