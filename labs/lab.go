@@ -55,7 +55,7 @@ type Lab struct {
 	// code means Unknown.
 	Refusal func(in any, e wire.Error) history.Outcome
 	// Writes reports whether an operation requests a write, for the cues of faults. If it is nil, each operation counts
-	// both as a read and as a write.
+	// both as a read and as a write, and --nemesis all does not use the adversary on the lab's built-in nodes.
 	Writes func(*history.Op) bool
 	// FailureIsFinal means that each request has a unique id, and the system applies an id at most once. Failed then holds for
 	// all attempts of an operation, not only for the attempt that got the reply.

@@ -6,6 +6,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/nodes"
+	"faultlab/nodes/raftlog"
 )
 
 // This file connects a run to a schedule with cues; see nemesis.Fault.When.
@@ -19,6 +20,13 @@ func (lab Lab) takesCues(o Options) bool {
 func (e *engine) cueRequest(op *history.Op) {
 	if e.cued && (e.lab.Writes == nil || !e.lab.Writes(op)) {
 		e.injector.player.Reading(nodes.ID(op.Node))
+	}
+}
+
+// cueEvent reports an event to the nemesis if it is an election.
+func (e *engine) cueEvent(event any) {
+	if leads, ok := event.(raftlog.Leads); ok && e.cued {
+		e.injector.player.Elected(leads.Group, leads.Node, leads.Term)
 	}
 }
 
@@ -37,7 +45,7 @@ func (e *engine) cueReply(op *history.Op) {
 	if writes {
 		e.lastWrite = op.Return
 	}
-	if op.Outcome == history.OK && (writes || e.stoppedWriting()) {
+	if op.Outcome == history.OK && (writes || e.stoppedWriting()) && !e.injector.player.AwaitsElection() {
 		e.injector.player.Acknowledged(nodes.ID(op.Node), op.Call)
 	}
 }

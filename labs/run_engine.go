@@ -90,6 +90,9 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	steady := context.WithoutCancel(ctx)
 	faults := e.startFaults(steady)
 	e.injector = faults
+	for i := range e.h.Events { // the elections of the warm-up
+		e.cueEvent(e.h.Events[i].Event)
+	}
 	if e.o.Steer != nil {
 		e.steered(steady, faults, p.safety)
 	}

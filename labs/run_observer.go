@@ -14,6 +14,7 @@ import (
 // Event records an event of a node. Event, Reached and Log make the engine the observer of its cluster.
 func (e *engine) Event(at time.Duration, node nodes.ID, event any) {
 	e.h.Events = append(e.h.Events, history.Event{At: at, Node: string(node), Event: event})
+	e.cueEvent(event)
 	if e.tracer != nil {
 		e.tracer.Record(nodes.Action{At: at, Kind: trace.Emit, Node: node, Body: event})
 	}

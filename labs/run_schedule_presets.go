@@ -17,6 +17,9 @@ const stepped = "steps"
 // turns is the number of seeds after which "all" repeats its choice of schedulers. Turn 1 always has timed faults.
 const turns = 12
 
+// drillTurns is the number of even turns in which a design gets steps. The adversary has the later even turns.
+const drillTurns = 3
+
 // A scheduler is one generator of schedules.
 type scheduler struct {
 	preset string // that selects it; also names its stream of random numbers
@@ -29,8 +32,18 @@ type scheduler struct {
 func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
 	_, watched := cluster.(nemesis.Watched)
 	protocol := watched && lab.System.New != nil && !g.Simulated()
+	attacked := g.Simulated() || g.Stdio
+	if protocol { // the adversary would change the grades of third-party nodes
+		attacked = lab.Writes != nil && !o.thirdParty()
+	}
+	// A required share of served requests assumes sparser faults.
+	attacked = attacked && o.Demands.Availability == 0 && lab.takesCues(o)
+	turn, drills := o.Seed%turns, o.Seed/2
+	if attacked && o.Nemesis[0] == "all" { // only consecutive drills go through all combinations
+		drills = o.Seed/turns*drillTurns + turn/2
+	}
 	drill := func(r *rand.Rand, g nemesis.Ground, specs []string, over time.Duration, c any) (nemesis.Schedule, []string) {
-		return nemesis.Drill(r, g, specs, over, c, o.Seed/2), nil
+		return nemesis.Drill(r, g, specs, over, c, drills), nil
 	}
 	adversary := func(r *rand.Rand, g nemesis.Ground, specs []string, over time.Duration, c any) (nemesis.Schedule, []string) {
 		if g.Services == nil && len(o.Nemesis) == 1 && slices.Contains(specs, "slow") { // a clog only delays messages too
@@ -42,9 +55,6 @@ func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
 		}
 		return s, skipped
 	}
-	// A design's bounds on latency and availability, and a required share of served requests, assume sparser faults.
-	attacked := (g.Simulated() || g.Stdio && !protocol) && o.Demands.Availability == 0 && lab.takesCues(o)
-	turn := o.Seed % turns
 	return []scheduler{
 		{"scenarios", watched || g.Simulated() || g.Stdio, g.Simulated() && turn%3 == 0, nemesis.Scenarios},
 		{"adversary", watched && lab.takesCues(o), attacked && !leavesTurn(lab, g, cluster, turn), adversary},
@@ -58,6 +68,9 @@ func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
 func leavesTurn(lab Lab, g nemesis.Ground, cluster any, turn uint64) bool {
 	if g.Stdio {
 		return turn%6 == 1
+	}
+	if !g.Simulated() { // a design, whose availability guarantees need the timed faults of the odd turns
+		return turn%2 == 1 || turn/2 < drillTurns
 	}
 	switch omitted := len(nemesis.AdversaryOmits(g, lab.Faults, cluster)); turn {
 	case 5:

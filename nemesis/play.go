@@ -27,6 +27,8 @@ type Player struct {
 	done   func(i int, w Window)
 	closed bool
 	cued   *cuePlayer // nil unless the schedule has cues
+
+	elections map[string]election // by group
 }
 
 type activeFault struct {
@@ -44,7 +46,7 @@ type activeFault struct {
 // be injected. Errors of the runtime are reported in Strike.Why. A fault that could not be healed stays active until
 // [Player.HealAll].
 func Play(ctx context.Context, t Target, s Schedule, start time.Duration, done func(i int, w Window)) *Player {
-	p := &Player{t: t.holding(), done: done}
+	p := &Player{t: t.holding(), done: done, elections: map[string]election{}}
 	if s.Cued() {
 		p.playCued(ctx, s, start)
 		return p
