@@ -56,8 +56,8 @@ func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
 		return s, skipped
 	}
 	return []scheduler{
-		{"scenarios", watched || g.Simulated() || g.Stdio, g.Simulated() && turn%3 == 0, nemesis.Scenarios},
 		{"adversary", watched && lab.takesCues(o), attacked && !leavesTurn(lab, g, cluster, turn), adversary},
+		{"scenarios", watched || g.Simulated() || g.Stdio, g.Simulated() && turn%3 == 0, nemesis.Scenarios},
 		{stepped, protocol && len(o.Nemesis) == 1, turn%2 == 0, drill}, // it would ignore the targets and options of a list
 		{stepped, watched || g.Simulated(), g.Simulated() && turn%2 == 0, nemesis.Explore},
 	}
@@ -73,12 +73,12 @@ func leavesTurn(lab Lab, g nemesis.Ground, cluster any, turn uint64) bool {
 		return turn%2 == 1 || turn/2 < drillTurns
 	}
 	switch omitted := len(nemesis.AdversaryOmits(g, lab.Faults, cluster)); turn {
-	case 5:
+	case 0, 5, 6:
 		return omitted > 0
 	case 2, 7:
 		return 2*omitted >= len(lab.Faults)
 	}
-	return turn == 1 || turn == 8
+	return slices.Contains([]uint64{1, 3, 8, 9}, turn)
 }
 
 // presetNeeds says, by preset, why none of its schedulers may be able to run.

@@ -63,7 +63,7 @@ func (f Fault) Refused(cluster any, g Ground) string {
 	case f.Step != nil && !g.awaitsEvent(f) && !has[Watched](cluster):
 		return "this runtime cannot observe protocol steps"
 	case !has[Watched](cluster) && f.needsTraffic():
-		return "this runtime observes only the cues ack and read: use the simulator"
+		return "this runtime observes only the cues ack, read and caught-up: use the simulator"
 	case k.Lacks != nil:
 		return k.Lacks(g)
 	}
