@@ -2,6 +2,7 @@ package edge
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"faultlab/checker"
@@ -32,8 +33,8 @@ func availability(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee 
 	cut := standard.RegionCut(t, "A2", "available-region-cut",
 		fmt.Sprintf("99%% of the %s are answered on both sides, starting %s into the partition.",
 			local.Name, judging.Limit(failover)), local,
-		func(h *history.History, op *history.Op, away string, _ checker.Faults) bool {
-			return known.In(h).staysOnItsSide(op, away)
+		func(h *history.History, op *history.Op, away string, f checker.Faults) bool {
+			return known.In(h).staysOnItsSide(op, away) && !lacksCopy(h, op, away, f)
 		})
 	cut.Settle = failover
 
@@ -60,6 +61,17 @@ func (f *facts) staysOnItsSide(op *history.Op, away string) bool {
 		return lives != "" && (lives == away) == (op.Region == away)
 	}
 	return op.Region != away || !writes(op)
+}
+
+// lacksCopy reports whether an operation went to a PoP in region away that came back without its disk during the cut.
+// Such a PoP needs a copy of the releases and values from across the cut.
+func lacksCopy(h *history.History, op *history.Op, away string, f checker.Faults) bool {
+	return labs.RegionOf(op.Node) == away && slices.ContainsFunc(h.Windows, func(w history.Window) bool {
+		lost := judging.LosesData.Has(w.Kind) && slices.Contains(w.Down, op.Node) && w.End <= op.Call
+		return lost && slices.ContainsFunc(f.Active, func(cut history.Window) bool {
+			return len(cut.Cuts) > 0 && cut.Start <= w.End
+		})
+	})
 }
 
 // noWritesInCut returns E19.
