@@ -14,10 +14,17 @@ type election struct {
 	term   uint64
 }
 
-// Elected reports that a node has become the leader of a consensus group. Reports may arrive in any order.
+// Elected reports that a node has become the leader of a consensus group. Reports may arrive in any order. They replace
+// the inference of new leaders from messages, which mistakes the leaders of several groups for successors.
 func (p *Player) Elected(group string, id nodes.ID, term uint64) {
-	if term > p.elections[group].term {
-		p.elections[group] = election{id, term}
+	if term <= p.elections[group].term {
+		return
+	}
+	_, replaces := p.elections[group]
+	p.elections[group] = election{id, term}
+	if c := p.cued; c != nil && replaces {
+		c.traffic.leader = id
+		c.count(c.waiting, cueNewLeader, id)
 	}
 }
 

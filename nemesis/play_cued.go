@@ -258,7 +258,7 @@ func (c *cuePlayer) observe(t Taken) (enough bool) {
 	case t.From != t.To:
 		leader := c.traffic.leader
 		broadcast := c.traffic.sent(t, now)
-		if c.traffic.leader != leader {
+		if c.traffic.leader != leader && len(c.elections) == 0 { // see Player.Elected
 			c.count(w, cueNewLeader, t.From)
 		}
 		if broadcast && t.From != leader && w != nil && !slices.Contains(w.candidates, t.From) {

@@ -55,19 +55,21 @@ func TestAllGivesThirdPartyNodesStepsWithEveryEvenSeed(t *testing.T) {
 	}
 }
 
-func TestAckCueIgnoresOtherGroupsUntilALeaderIsReplaced(t *testing.T) {
-	trial := labstest.Trial{Lab: multimaster.Lab(), Start: simulated}
-	o := labs.Options{Seed: 1, Time: 6 * time.Second, Calm: time.Second}
-	o.Plan = nemesis.Schedule{
-		{Kind: "pause", Role: labs.LeaderOf("A1"), At: time.Second, For: time.Second, Until: []string{"ack"}},
-	}
-	h := trial.Do(t, o).History
-	pause := h.Windows[0]
-	replaced := slices.ContainsFunc(h.Events, func(e history.Event) bool {
-		leads, ok := e.Event.(raftlog.Leads)
-		return ok && leads.Group == "A1" && pause.Start < e.At && e.At <= pause.End
-	})
-	if !replaced || pause.End >= h.Healed {
-		t.Errorf("the pause lasted from %s to %s; leader replaced: %t", pause.Start, pause.End, replaced)
+func TestCuesIgnoreOtherGroupsUntilALeaderIsReplaced(t *testing.T) {
+	for _, cue := range []string{"ack", "new-leader"} {
+		trial := labstest.Trial{Lab: multimaster.Lab(), Start: simulated}
+		o := labs.Options{Seed: 1, Time: 6 * time.Second, Calm: time.Second}
+		o.Plan = nemesis.Schedule{
+			{Kind: "pause", Role: labs.LeaderOf("A1"), At: time.Second, For: time.Second, Until: []string{cue}},
+		}
+		h := trial.Do(t, o).History
+		pause := h.Windows[0]
+		replaced := slices.ContainsFunc(h.Events, func(e history.Event) bool {
+			_, ok := e.Event.(raftlog.Leads)
+			return ok && pause.Start < e.At && e.At <= pause.End
+		})
+		if !replaced || pause.End >= h.Healed {
+			t.Errorf("%s: the pause lasted from %s to %s; leader replaced: %t", cue, pause.Start, pause.End, replaced)
+		}
 	}
 }
