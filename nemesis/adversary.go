@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes"
 )
 
-// This file writes schedules with cues. adversary_tactics.go has the patterns that they repeat.
+// This file writes schedules with cues. adversary_tactics.go lists the patterns that they repeat.
 
 // Adversary generates a dense schedule whose faults react to the run; see [Fault.When]. It repeats one or two tactics with
 // few kinds of fault, because a fault often repairs the damage of another. The schedule has more faults than a run is
@@ -34,6 +34,9 @@ func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 	noise := ""
 	if a.chance(30) {
 		noise = a.kind(slow.Name, loss.Name, reorder.Name, duplicate.Name, clock.Name)
+	}
+	if g.Services != nil && a.kind(clock.Name) != "" && a.chance(50) { // a compose file has it only on request
+		noise = clock.Name
 	}
 	a.wait(upTo(a.count(8), cueAck, min(time.Second, over/5)))
 	for a.now < over {

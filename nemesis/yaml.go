@@ -129,6 +129,7 @@ var damageFields = []field[nodes.Damage]{
 		return d.Seed
 	}},
 	duration("delay", func(d *nodes.Damage) *time.Duration { return &d.Delay }),
+	flag("by_class", func(d *nodes.Damage) *bool { return &d.ByClass }),
 }
 
 var starvationFields = []field[nodes.Starvation]{

@@ -157,6 +157,9 @@ type Damage struct {
 	Form  DamageForm    `json:"form"`
 	Seed  uint64        `json:"seed,omitempty"`     // for a form that corrupts data: selects the log and the position
 	Delay time.Duration `json:"delay_ns,omitempty"` // of SlowFsync: added to every fsync
+	// ByClass makes the simulated kernel pick a class of files before it picks a page. The names of a class differ only
+	// in their numbers. Small files, such as metadata, are otherwise seldom hit.
+	ByClass bool `json:"by_class,omitempty"`
 }
 
 // DamageForm is a way in which a disk fails.

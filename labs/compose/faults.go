@@ -150,9 +150,19 @@ func (d description) ground() nemesis.Ground {
 }
 
 // defaultFaults returns the list that --nemesis all picks from. Every run starts with the first fault of the list.
-// Unless x-lab.nemesis says otherwise, it has the user-defined faults, and no built-in fault that destroys synced data
-// or skews a clock.
 func (d description) defaultFaults() []string {
+	specs, g := slices.Clip(d.listedFaults()), d.ground()
+	for _, spec := range d.Settings.Tolerated {
+		if _, _, err := g.Parse(spec); err == nil && !slices.Contains(specs, spec) {
+			specs = append(specs, spec)
+		}
+	}
+	return specs
+}
+
+// listedFaults returns x-lab.nemesis. Its default has the user-defined faults, and no built-in fault that destroys synced
+// data or skews a clock.
+func (d description) listedFaults() []string {
 	if len(d.Settings.Nemesis) > 0 {
 		return d.Settings.Nemesis
 	}

@@ -210,6 +210,7 @@ func goCompose(packages []string) string {
 
 const optionalSettings = `  failover_within: 10s # with quorums, a healthy majority must serve requests within this time
   # quorums: [n1, n2, n3] # the services of which the system needs a majority
+  # tolerates: [clock, corruption] # further faults for --nemesis all
   # nodes: [n1, n2]  # the services that receive operations; default: all
   # timeout: 2s      # of one operation
   # set: {k: v}      # values for the client; --set overrides them

@@ -12,3 +12,6 @@ bugs:
     about: The replies to a request and to its retry count as two replicas. With three replicas, this does no harm.
     run: five.yaml --on sim --time 20s --set bug={bug}
     plan: plans/slow-minority.yaml
+  - name: wall-clock-timestamps
+    about: A write takes its timestamp from the wall clock, so a write at a server whose clock is behind is lost.
+    run: compose.yaml clock.yaml --on sim --time 20s --set bug={bug}

@@ -60,6 +60,9 @@ func (s *server) write(v version) (any, error) {
 		return nil, rpc.Rejected(err.Error())
 	}
 	v.Counter = slices.MaxFunc(versions, byTimestamp).Counter + 1
+	if bug.On("wall-clock-timestamps") {
+		v.Counter = int(time.Now().UnixNano())
+	}
 	v.Writer = rand.Uint64()
 	_, err = s.phase(v, s.majority())
 	return nil, err

@@ -78,6 +78,8 @@ type Settings struct {
 	Exempt  map[string][]string `json:"exempt,omitempty"`  // by kind of fault, further services that it spares
 	Quorums [][]string          `json:"quorums,omitempty"` // groups of services of which faults leave a majority intact
 
+	Tolerated []string `json:"tolerated,omitempty"` // the faults that x-lab.tolerates adds to --nemesis all
+
 	Nemesis []string          `json:"nemesis,omitempty"` // what --nemesis all picks from; empty: lab's choice
 	Faults  map[string][]Step `json:"faults,omitempty"`  // the user's own faults, by name
 	Events  map[string]Event  `json:"events,omitempty"`  // events that a fault can wait for, by name

@@ -93,7 +93,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	x := r.root
 	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
 		"recover_within", "every_node", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
-		"preemption", "durable_start", "failover_within", "assertions")
+		"preemption", "durable_start", "failover_within", "assertions", "tolerates")
 	r.readRoles(x.get("roles"))
 	s := Settings{
 		Workload:      strings.TrimSpace(x.get("workload").string()),
@@ -115,6 +115,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 		DurableStart:  x.get("durable_start").bool(),
 	}
 	s.FailoverWithin = x.get("failover_within").duration(time.Second)
+	s.Tolerated = readTolerated(x.get("tolerates"))
 	if len(r.set) > 0 {
 		s.Set = r.set
 	}
@@ -289,6 +290,21 @@ func (r *settingsReader) readUpgrade(v value, spare []string) map[string]string 
 		assign(e, value{key, v.field, r}.services())
 	}
 	return images
+}
+
+// readTolerated returns the faults that the words of x-lab.tolerates stand for.
+func readTolerated(v value) (specs []string) {
+	for _, word := range v.words() {
+		switch strings.ToLower(word) {
+		case "clock":
+			specs = append(specs, "clock")
+		case "corruption":
+			specs = append(specs, "disk:bit-flip", "disk:torn", "disk:truncate", "disk:misdirect")
+		default:
+			v.rejectf("%q is not a class of fault: use clock or corruption", word)
+		}
+	}
+	return specs
 }
 
 // reserved are the words of --nemesis that are not faults.

@@ -5,8 +5,10 @@ package vfs
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"path"
+	"slices"
 	"time"
 
 	"faultlab/nodes/internal/crashfs"
@@ -138,20 +140,28 @@ func (fs *FS) written() (files []*inode) {
 
 // Corrupt makes all changes durable, and then damages a random page that a program has written. It describes the
 // damage, or returns "" if it found nothing to damage. The machine must have no processes.
-func (fs *FS) Corrupt(how crashfs.Corruption, random *rand.Rand) string {
+//
+// classOf groups the files by their paths. Each class is equally likely to be hit, whatever its size.
+func (fs *FS) Corrupt(how crashfs.Corruption, classOf func(path string) string, random *rand.Rand) string {
 	const attempts = 64
 	type place struct {
 		file *inode
 		page int64
 	}
 	fs.Sync()
-	var places []place
+	byClass := map[string][]place{}
 	for _, n := range fs.written() {
+		class := classOf(n.path())
 		for _, page := range n.data.DataPages(0, n.data.size) {
-			places = append(places, place{n, page})
+			byClass[class] = append(byClass[class], place{n, page})
 		}
 	}
-	for i := 0; i < attempts && len(places) > 0; i++ {
+	classes := slices.Sorted(maps.Keys(byClass))
+	for i := 0; i < attempts && len(classes) > 0; i++ {
+		places := byClass[classes[0]]
+		if len(classes) > 1 { // a saved seed without classes must select the same page as before
+			places = byClass[classes[random.IntN(len(classes))]]
+		}
 		p := places[random.IntN(len(places))]
 		at := p.page*pageSize + random.Int64N(min(pageSize, p.file.data.size-p.page*pageSize))
 		if description, err := how.Apply(&p.file.data, at, random); !errors.Is(err, crashfs.ErrUnsuitable) {
