@@ -70,7 +70,7 @@ func TestAdversaryRefusesANamedFaultThatItCannotUse(t *testing.T) {
 }
 
 func TestAllLeavesSeedsToFaultsThatTheAdversaryCannotUse(t *testing.T) {
-	for faults, want := range map[string]int{"kill pause": 6, "kill pause kill:n1": 5, "pause kill:n1": 3} {
+	for faults, want := range map[string]int{"kill pause": 8, "kill pause kill:n1": 5, "pause kill:n1": 3} {
 		lab := register.Lab()
 		lab.Faults = strings.Fields(faults)
 		lab.Ground = func(t nodes.Topology) nemesis.Ground {
@@ -114,5 +114,14 @@ func TestShrinkingKeepsTheAssumptionOfADroppedFault(t *testing.T) {
 	s := o.Plan.Without(func(i int) bool { return i == 1 })
 	if s[1].Assume != "" || s[2].Assume != "leader=n1" || s[3].Assume != "same" {
 		t.Errorf("only the next fault with an assumption may inherit it: %#v", s)
+	}
+}
+
+func TestAdversaryIgnoresTheDurationsInALabsOwnList(t *testing.T) {
+	lab := register.Lab()
+	lab.Faults = []string{"kill:for=9s"}
+	s, _, err := labs.Plan(lab, options("adversary"))
+	if err != nil || !s.Cued() || s[0].Kind != "kill" {
+		t.Errorf("got %v, %v", s, err)
 	}
 }

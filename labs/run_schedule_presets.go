@@ -46,8 +46,8 @@ func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
 		return nemesis.Drill(r, g, specs, over, c, drills), nil
 	}
 	adversary := func(r *rand.Rand, g nemesis.Ground, specs []string, over time.Duration, c any) (nemesis.Schedule, []string) {
-		if g.Services == nil && len(o.Nemesis) == 1 && slices.Contains(specs, "slow") { // a clog only delays messages too
-			specs = append(slices.Clip(specs), "clog")
+		if g.Services == nil && len(o.Nemesis) == 1 {
+			specs = withImpliedFaults(specs)
 		}
 		s, skipped := nemesis.Adversary(r, g, specs, over, c)
 		for _, spec := range nemesis.AdversaryOmits(g, o.Nemesis[1:], c) {
@@ -61,6 +61,20 @@ func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
 		{stepped, protocol && len(o.Nemesis) == 1, turn%2 == 0, drill}, // it would ignore the targets and options of a list
 		{stepped, watched || g.Simulated(), g.Simulated() && turn%2 == 0, nemesis.Explore},
 	}
+}
+
+// withImpliedFaults extends a lab's own list by faults that it must tolerate too, for the adversary. The durations in
+// that list only serve timed faults, and a clog only delays messages.
+func withImpliedFaults(specs []string) []string {
+	all := slices.Clone(specs)
+	for _, spec := range specs {
+		if kind, _, timed := strings.Cut(spec, ":for="); timed && !strings.Contains(kind, ":") {
+			all = append(all, kind)
+		} else if spec == "slow" {
+			all = append(all, "clog")
+		}
+	}
+	return all
 }
 
 // leavesTurn reports whether the adversary leaves a turn of "all" to the other schedulers. It leaves more
