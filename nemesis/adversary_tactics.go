@@ -23,14 +23,16 @@ func (a *adversary) pickTactics() (rounds []func()) {
 	}
 	var possible []tactic
 	for _, t := range []tactic{
-		{4, 3, upsets, (*adversary).depose},
+		{5, 3, upsets, (*adversary).depose},
 		{1, 3, []string{clog.Name}, (*adversary).splitVote},
-		{2, 2, cutoffs, (*adversary).strand},
-		{4, 1, crashes, (*adversary).crash},
+		{3, 2, cutoffs, (*adversary).strand},
+		{6, 1, crashes, (*adversary).crash},
 		{1, 1, slices.Concat(stalls, outages), (*adversary).interrupt},
 		{1, 2, outages, (*adversary).leaveBehind},
 		{2, 2, crashes, (*adversary).catchUp},
 		{2, 2, []string{partition.Name, clog.Name, slow.Name}, (*adversary).shuffleLinks},
+		{2, 3, []string{partition.Name}, (*adversary).swing},
+		{1, 1, []string{clog.Name}, (*adversary).idle},
 	} {
 		if len(a.g.Topology.Members) >= t.nodes && len(a.ofKinds(t.needs)) > 0 {
 			possible = append(possible, slices.Repeat([]tactic{t}, t.weight)...)
@@ -49,108 +51,6 @@ func (a *adversary) crashKind(percent int) string {
 		return ""
 	}
 	return a.kind(kill.Name, powerLoss.Name, powerLoss.Name, powerLoss.Name)
-}
-
-// minority returns the main target, and perhaps further nodes that leave its group a majority.
-func (a *adversary) minority() []nodes.ID {
-	return a.group[:within(a.r, 1, max(1, tolerated(len(a.group))))]
-}
-
-// depose cuts off one leader after another, a few messages after its election or just after its first writes. Entries
-// of several terms thus reach only some nodes. Requests may be held back, because new entries cover up the old ones.
-func (a *adversary) depose() func() {
-	crash := a.crashKind(40)
-	kinds := []string{a.kind(upsets...), partition.Name, partition.Name, clog.Name}
-	return func() {
-		quiet := a.chance(45)
-		for range within(a.r, 3, 8) {
-			if !quiet && a.chance(40) {
-				a.overtake()
-			}
-			a.assume(Leader)
-			side := a.minority()
-			faults := []int{a.hit(a.kind(kinds...), side...)}
-			if quiet {
-				faults = append(faults, a.block(clog.Name, between([]nodes.ID{nodes.Clients}, a.group[len(side):])))
-			}
-			if !quiet && a.chance(50) {
-				a.restart(crash, oneOf(a.r, a.group[1:]))
-			}
-			if quiet || a.chance(40) {
-				a.wait(cueNewLeader + " or " + upTo(6, cueAck, a.failover()))
-			} else {
-				a.wait(upTo(a.count(4), cueAck, a.failover()))
-			}
-			if a.chance(85) {
-				a.wait(upTo(within(a.r, 1, 2*len(a.group)), cueMessage, 500*time.Millisecond))
-			}
-			a.stop(faults...)
-		}
-		a.recover(16)
-	}
-}
-
-// overtake delays a few messages, and lets later ones pass. The delayed messages arrive during the next fault.
-func (a *adversary) overtake() {
-	if delayed := a.block(slow.Name, inside(a.g, a.group)); delayed >= 0 {
-		a.wait(upTo(within(a.r, 2, 2*len(a.group)), cueMessage, time.Second))
-		a.stop(delayed)
-		a.wait(upTo(a.count(4), cueAck, time.Millisecond+a.s[delayed].Quality.Delay.Truncate(time.Millisecond)))
-	}
-}
-
-// splitVote holds all messages until two nodes campaign. The old leader then hears one side after the other, and may
-// restart in between. The sides stay apart, so that both can serve clients if both have won.
-func (a *adversary) splitVote() func() {
-	crash := a.crashKind(60)
-	return func() {
-		half := 1 + len(a.group)/2
-		voter, first, second := a.group[:1], a.group[1:half], a.group[half:]
-		a.assume(Leader)
-		a.block(a.kind(partition.Name, clog.Name), both(first, second))
-		early, late := a.block(clog.Name, both(voter, first)), a.block(clog.Name, both(voter, second))
-		a.wait(upTo(2, cueCandidate, a.patience))
-		a.stop(early)
-		if a.chance(70) {
-			a.wait(cueNewLeader + " or " + upTo(a.count(16), cueMessage, 100*time.Millisecond))
-		}
-		if a.chance(80) {
-			a.restart(crash, voter...)
-			a.sleep(a.duration(time.Millisecond, 64*time.Millisecond))
-		}
-		a.stop(late)
-		a.wait(upTo(4+a.count(16), cueAck, a.patience/2))
-		a.recover(4)
-	}
-}
-
-// strand takes out the leader until other nodes have acknowledged writes, and a read has been sent to it after that. It
-// then sees the read before any news. Replies that its peers sent earlier may arrive late.
-func (a *adversary) strand() func() {
-	role := oneOf(a.r, []string{Leader, Leader, assumeActor})
-	outlastsLeases := a.chance(30)
-	return func() {
-		kind := a.kind(pause.Name, pause.Name, partition.Name, disk.Name)
-		old, rest := a.group[:1], a.group[1:]
-		a.assume(role)
-		if a.chance(40) {
-			a.block(slow.Name, between(rest, old))
-			a.sleep(a.short())
-		}
-		if kind == pause.Name && a.chance(60) {
-			a.hit(a.kind(partition.Name, clog.Name), old...)
-		}
-		outage := a.hit(kind, old...)
-		a.wait(upTo(2+a.count(16), cueAck, a.patience+a.failover()))
-		if outlastsLeases {
-			a.sleep(a.long() / 2)
-		}
-		a.wait(upTo(1, cueRead, 3*time.Second))
-		a.sleep(a.duration(5*time.Millisecond, 80*time.Millisecond))
-		a.stop(outage)
-		a.sleep(a.short() / 2)
-		a.recover(16)
-	}
 }
 
 // awaitActor waits for a random event, and makes the node of that event the main target.
@@ -286,5 +186,14 @@ func (a *adversary) shuffleLinks() func() {
 			a.stop(only(faults, func(int) bool { return a.chance(60) })...)
 		}
 		a.recover(4)
+	}
+}
+
+// idle holds the requests of all clients until idle timeouts expire. The requests then arrive in a burst.
+func (a *adversary) idle() func() {
+	return func() {
+		a.block(clog.Name, between([]nodes.ID{nodes.Clients}, a.g.Topology.IDs()))
+		a.sleep(a.duration(500*time.Millisecond, 8*time.Second))
+		a.recover(32)
 	}
 }

@@ -11,3 +11,5 @@ bugs:
   - name: dedup-not-atomic
     about: The consumer commits a value and its idempotency key separately.
     plan: plans/kill-before-reply.yaml
+  - name: idle-relay-exits
+    about: The relay exits after 3 s without messages, and a new message does not restart it.

@@ -61,11 +61,16 @@ func (p *producer) read(struct{}) (values json.RawMessage, err error) {
 }
 
 func (p *producer) relay() {
+	used := time.Now()
 	for range time.Tick(pollEvery) {
 		p.mu.Lock()
 		batch := p.unsent
 		p.mu.Unlock()
+		if len(batch) == 0 && time.Since(used) > 3*time.Second && bug.On("idle-relay-exits") {
+			return
+		}
 		for _, m := range batch {
+			used = time.Now()
 			if bug.On("marked-sent-before-delivery") {
 				p.commit(outboxRecord{Sent: true})
 				p.deliver(m)
