@@ -202,7 +202,8 @@ func (j *judge) apart(h *history.History) (why history.Phrase, looked int) {
 				continue // the second may be waiting to merge with its own right neighbour first
 			}
 			looked++
-			if j.cold(h, a, from, op.Call) && j.cold(h, b, from, op.Call) {
+			// The left shard's leader inquires once per window, perhaps just before the right shard's window ends.
+			if j.cold(h, a, from, op.Call) && j.cold(h, b, from-j.LoadWindow, op.Call) {
 				return history.Phrasef("shards %s and %s were split from one shard and both had low load from %s to %s, but were "+
 					"not merged",
 					a, b, judging.Seconds(from), judging.Seconds(op.Call)), looked

@@ -142,7 +142,7 @@ func (j *judge) shardChecks() []labs.Guarantee {
 			ID: "Q21", Name: "split-with-cause", Since: 1, Inside: true,
 			Statement: statement("Shards are split automatically only under high load, and merged automatically only "+
 				"under low load. Two shards that were split from the same initial shard are merged once both have had "+
-				"low load for %s.", j.mergedBy()),
+				"low load for %s, and the right one for %s more.", j.mergedBy(), j.LoadWindow),
 			Checker: checker.Func(j.balanced),
 		}, {
 			ID: "Q29", Name: "drops-what-is-old", Since: 2, Inside: true,

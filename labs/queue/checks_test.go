@@ -157,6 +157,11 @@ func TestWhatIsPromisedInCalm(t *testing.T) {
 			s.h.Events[0].At = 9 * time.Second
 		}},
 		{"Q21", "neighbours with something to do stay apart", history.Pass, func(s *story) { parted(s, 20) }},
+		{"Q21", "the right neighbour became cold just after the last inquiry", history.Pass, func(s *story) {
+			send := q.Send{Home: "A", Key: keyIn(right), Producer: "r", Number: 1, Values: texts(1, 20)}
+			at(s.op("A", send, q.SendOK{Shard: right, Seq: 1}), 2*time.Second, history.Recovery)
+			parted(s, 1)
+		}},
 		{"Q21", "cold neighbours stay apart", history.Fail, func(s *story) { parted(s, 1) }},
 	} {
 		t.Run(c.id+" "+c.name, func(t *testing.T) { judged(t, c.id, c.want, c.tell) })
