@@ -193,7 +193,9 @@ func (a *adversary) shuffleLinks() func() {
 func (a *adversary) idle() func() {
 	return func() {
 		a.block(clog.Name, between([]nodes.ID{nodes.Clients}, a.g.Topology.IDs()))
-		a.sleep(a.duration(500*time.Millisecond, 8*time.Second))
-		a.recover(32)
+		lasts := a.duration(500*time.Millisecond, 8*time.Second)
+		a.sleep(lasts)
+		a.recover(8)
+		a.sleep(lasts) // the checks need enough operations
 	}
 }
