@@ -85,9 +85,27 @@ func (f *facts) bursts() (n int) {
 	return n
 }
 
-// backlogFor is how long after a pause or a delay the origin may receive a request together with its retries. After
-// an election, it is the time in which caches renew their leases. A cache without a lease must not share a fetch.
+// backlogFor is how long after a pause, a delay or the loss of its quorum the origin may serve a request together with
+// its retries. After an election, it is the time in which caches renew their leases. A cache without a lease must not
+// share a fetch.
 const backlogFor = 2 * cdn.FollowEvery
+
+// lackedQuorum reports whether a core node could not reach a majority of the core shortly before a time.
+func (f *facts) lackedQuorum(node string, at time.Duration) bool {
+	voters, reached := cdn.Groups(f.t)[0].Voters, 0
+	for _, id := range voters {
+		peer := string(id)
+		separates := func(w history.Window) bool {
+			return slices.Contains(w.Down, peer) || slices.ContainsFunc(w.Cuts, func(l history.Link) bool {
+				return l == history.Link{From: node, To: peer} || l == history.Link{From: peer, To: node}
+			})
+		}
+		if (judging.FaultFree{Of: judging.Any, Only: separates, Grace: backlogFor}).Between(f.h, at, at) {
+			reached++
+		}
+	}
+	return 2*reached <= len(voters)
+}
 
 func noHerd(f *facts) history.Result {
 	noBacklog := judging.FaultFree{Of: judging.Pauses | judging.Delays, Grace: backlogFor}
@@ -106,7 +124,7 @@ func noHerd(f *facts) history.Result {
 		fetches++
 		b.By = ""
 		recent[b] = append(slices.DeleteFunc(recent[b], func(t time.Duration) bool { return t < at-herdWithin }), at)
-		if len(recent[b]) > clusters {
+		if len(recent[b]) > clusters && !f.lackedQuorum(f.h.Events[i].Node, at) {
 			return history.Refuted(nil, "the origin served chunk %d of object %s too often: %d times between %s and %s",
 				b.Number, b.Name, len(recent[b]), judging.Seconds(recent[b][0]), judging.Seconds(at))
 		}

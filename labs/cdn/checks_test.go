@@ -1,6 +1,7 @@
 package cdn
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -132,6 +133,21 @@ func TestFetchesBeforeLeasesAreRenewedAreNoHerd(t *testing.T) {
 		}
 		if r := noHerd(factsOf(top, h)); (r.Verdict == history.Fail) != fails {
 			t.Errorf("%s after an election: %v: %s", at, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestRetriesThatWaitedForAQuorumAreNoHerd(t *testing.T) {
+	top, err := topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	links := []history.Link{{From: "a4", To: "b4"}, {From: "c4", To: "a4"}}
+	for cut, fails := range map[int]bool{1: true, 2: false} {
+		h := &history.History{Windows: []history.Window{{Kind: "partition", Cuts: links[:cut], Took: true}}}
+		h.Events = slices.Repeat([]history.Event{{Node: "a4", Event: cdn.Served{Want: cdn.Want{Name: page}}}}, 4)
+		if r := noHerd(factsOf(top, h)); (r.Verdict == history.Fail) != fails {
+			t.Errorf("%d cut links: %v: %s", cut, r.Verdict, r.Reason)
 		}
 	}
 }

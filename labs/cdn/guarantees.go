@@ -75,7 +75,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			ID: "N16", Name: "no-herd", Inside: true, Checker: known.Judge(noHerd),
 			Statement: fmt.Sprintf("Recovery causes no thundering herd. After the last fault, "+
 				"the number of times that the origin serves the same chunk within %s is at most the number of "+
-				"regional caches. The first %s after a pause, a message delay or an election is not counted.",
+				"regional caches. The first %s after a pause, a message delay, an election or the loss of the "+
+				"origin's quorum is not counted.",
 				judging.Limit(herdWithin), judging.Limit(backlogFor)),
 		},
 	}
