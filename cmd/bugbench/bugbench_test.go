@@ -116,8 +116,8 @@ func TestSetAsideBugNeedsItsFlag(t *testing.T) {
 }
 
 func TestEachDistinctRunHasOneControl(t *testing.T) {
-	if bugs, err := (options{root: root, run: "^quorum/", controls: 2}).selection(); len(bugs) != 2 {
-		t.Errorf("selected %+v, %v; want three nodes and five nodes", bugs, err)
+	if bugs, err := (options{root: root, run: "^quorum/", controls: 2}).selection(); len(bugs) != 3 {
+		t.Errorf("selected %+v, %v; want three nodes, five nodes and clock faults", bugs, err)
 	}
 }
 

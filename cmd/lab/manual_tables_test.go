@@ -48,14 +48,14 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"system | what lab finds | CPU time": func(t *testing.T, rows [][]string) {
+	"system | what lab finds | hits / runs | CPU time per hit": func(t *testing.T, rows [][]string) {
 		record, err := os.ReadFile(filepath.Join(root, "docs/reference/track-record.md"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, row := range rows {
 			system, version, _ := strings.Cut(row[0], " ")
-			entry := fmt.Sprintf(`(?m)^\| %s \|.*\| %s; .*\| search \| seed \d+, %s \|`, system, regexp.QuoteMeta(version), row[2])
+			entry := fmt.Sprintf(`(?m)^\| %s \|.*\| %s; .*\| %s \| %s \|`, system, regexp.QuoteMeta(version), row[2], row[3])
 			if !regexp.MustCompile(entry).Match(record) {
 				t.Errorf("the track record has no entry for %q", row)
 			}
@@ -224,7 +224,8 @@ var explained = []string{
 	// The pages about Go programs in the simulator.
 	"`x-lab-go` | the program",
 	"scenario | faults",
-	"system | bug | versions | how it was found | first failure | command",
+	"system | bug | versions | first found by | hits / runs | CPU time per hit",
+	"system | bug | versions | first found by | hits / runs | CPU time per hit | with 147c99d2",
 	"miss | what it would need",
 	"release | CPU time | runs | covered | result",
 	"fault | effect",
