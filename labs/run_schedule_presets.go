@@ -68,9 +68,11 @@ func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
 func withImpliedFaults(specs []string) []string {
 	all := slices.Clone(specs)
 	for _, spec := range specs {
-		if kind, _, timed := strings.Cut(spec, ":for="); timed && !strings.Contains(kind, ":") {
+		kind, _, timed := strings.Cut(spec, ":for=")
+		if timed && strings.Count(spec, ":") == 1 {
 			all = append(all, kind)
-		} else if spec == "slow" {
+		}
+		if kind == "slow" {
 			all = append(all, "clog")
 		}
 	}

@@ -41,12 +41,13 @@ func (a *adversary) pickOperations() (picked []*source) {
 	return picked
 }
 
-// call ends the active operations and starts these. Each is for the given node if its definition leaves the node open.
+// call starts the operations, each for the given node if its definition leaves the node open. It first ends the active
+// operations that need no undo.
 func (a *adversary) call(operations []*source, id nodes.ID) {
-	a.stop(only(a.active, func(i int) bool { return a.s[i].Kind == Custom })...)
+	a.stop(only(a.active, func(i int) bool { return a.s[i].Kind == Custom && !a.g.hasUndo(a.s[i].Form) })...)
 	for _, x := range operations {
 		f := a.slot(x).fault
-		if slices.Contains(a.g.pickable(), id) && (a.g.names(f.Form, Any) || a.g.names(f.Form, Follower)) {
+		if slices.Contains(a.g.pickable(), id) && (a.g.names(f.Form, Any) || f.Role == Follower) {
 			f.Nodes = []nodes.ID{id}
 			f = a.g.expanded(f)
 		}
@@ -64,6 +65,7 @@ func (a *adversary) operateOnAbsent(operations []*source) {
 	for range within(a.r, 2, 4) {
 		a.sleep(a.duration(600*time.Millisecond, 2*time.Second))
 		a.call(operations, absent)
+		operations = only(operations, func(x *source) bool { return !a.g.hasUndo(x.form) })
 	}
 	a.sleep(a.short() / 2)
 	if a.chance(60) {
@@ -88,7 +90,9 @@ func (a *adversary) operateAtFailover(operations []*source) {
 	a.assume(Leader)
 	a.hit(a.kind(partition.Name, a.kind(upsets...)), a.group[0])
 	a.wait(upTo(within(a.r, 1, 8), cueAck, a.failover()))
-	if a.chance(75) {
+	forLeader := only(operations, func(x *source) bool { return !a.g.names(x.form, Follower) })
+	if len(forLeader) > 0 && a.chance(75) {
+		operations = forLeader
 		a.assume(assumeActor)
 	}
 	a.call(operations, a.group[0])
@@ -106,9 +110,17 @@ func (a *adversary) operateWithLateReplies(operations []*source) {
 
 // operateAndCrash calls one operation at a time, and crashes its node at an unusual file operation or soon after the call.
 func (a *adversary) operateAndCrash(operations []*source) {
-	for _, x := range slices.Repeat(operations, 2) {
-		a.recover(16)
+	for i, x := range slices.Repeat(operations, 2) {
+		if i > 0 {
+			a.recover(16)
+		}
+		a.assume(Leader)
 		id := oneOf(a.r, a.group)
+		if a.g.needsLeader(x.form) {
+			id = a.group[0]
+		} else if a.g.names(x.form, Follower) {
+			id = a.group[len(a.group)-1]
+		}
 		a.call([]*source{x}, id)
 		a.wait(upTo(within(a.r, 1, 4), RareFile, a.duration(8*time.Millisecond, 256*time.Millisecond)))
 		a.restart(a.crashKind(100), id)

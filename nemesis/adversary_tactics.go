@@ -18,9 +18,6 @@ type tactic struct {
 
 // pickTactics returns the rounds of one or two of the possible tactics.
 func (a *adversary) pickTactics() (rounds []func()) {
-	if len(a.calls) > 0 && a.chance(60) {
-		return []func(){a.operate()}
-	}
 	var possible []tactic
 	for _, t := range []tactic{
 		{5, 3, upsets, (*adversary).depose},
@@ -37,6 +34,9 @@ func (a *adversary) pickTactics() (rounds []func()) {
 		if len(a.g.Topology.Members) >= t.nodes && len(a.ofKinds(t.needs)) > 0 {
 			possible = append(possible, slices.Repeat([]tactic{t}, t.weight)...)
 		}
+	}
+	if len(a.calls) > 0 && (len(possible) == 0 || a.chance(60)) {
+		return []func(){a.operate()}
 	}
 	for range min(len(possible), within(a.r, 1, 2)) {
 		rounds = append(rounds, oneOf(a.r, possible).prepare(a))

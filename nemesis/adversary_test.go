@@ -42,3 +42,29 @@ func TestAdversaryNeedsAFaultThatItCanAim(t *testing.T) {
 		t.Errorf("got %v", s)
 	}
 }
+
+func TestAdversaryAimsAdministrativeOperationsAsDefined(t *testing.T) {
+	g, specs := simulated()
+	g.Roles = []string{Leader}
+	g.Services.Faults = map[string][]Action{
+		"snapshot": {{Call: "snapshot", On: []string{Any}}},
+		"remove":   {{Call: "remove", On: []string{Follower}, UndoCall: "add"}},
+		"handover": {{Call: "resign", On: []string{Leader}}, {Call: "campaign", On: []string{Follower}}},
+	}
+	g.Services.Functions = []string{"snapshot", "remove", "add", "resign", "campaign"}
+	calls := []string{"snapshot", "remove", "handover"}
+	const over = 30 * time.Second
+	for seed := range uint64(40) {
+		some := [][]string{calls, slices.Concat(calls, specs)}[seed%2]
+		s, skipped := Adversary(rand.New(rand.NewPCG(seed, 0)), g, some, over, newComposed())
+		if err := s.Validate(g, over); err != nil || len(s) == 0 {
+			t.Fatalf("seed %d: %d faults, skipped %q: %v", seed, len(s), skipped, err)
+		}
+		for _, f := range s {
+			removesNewLeader := f.Form == "remove" && strings.HasPrefix(f.Assume, assumeActor)
+			if removesNewLeader || f.Form == "handover" && len(f.Nodes) > 0 {
+				t.Fatalf("seed %d: wrong target: %s", seed, f)
+			}
+		}
+	}
+}

@@ -59,7 +59,9 @@ func parseCue(text string) (cue, error) {
 			return c, fmt.Errorf(`%q is not a cue: write "3 acks or 2s", with the events %s`,
 				brief(text), strings.Join(cueEvents(), ", "))
 		}
-		if targeted {
+		if targeted && event == cueCaughtUp {
+			return c, fmt.Errorf("%q is not a cue: %s always waits for all nodes", brief(text), event)
+		} else if targeted {
 			event += atTarget
 		}
 		c.left[event] = n

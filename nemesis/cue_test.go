@@ -127,6 +127,7 @@ func TestValidateRejectsInvalidCues(t *testing.T) {
 		"kind: kill, when: election":                  "is not a cue",
 		"kind: kill, until: [ack, 0 acks]":            "is not a cue",
 		"kind: kill, until: ack or -1s":               "is not a cue",
+		"kind: kill, when: caught-up at target":       "is not a cue",
 		"kind: kill, assume: leader=z9":               "cannot assume",
 		"kind: kill, assume: follower=a1":             "cannot assume",
 		"kind: kill, when: ack, step: any":            `cannot have a "step"`,

@@ -240,13 +240,15 @@ func (w *wait) completes(event string) bool {
 	return w.left[event] == 0
 }
 
-// targets reports whether a fault of the next moment would have a node among its targets, if that node completed the cue.
+// targets reports whether a node may be a target of a fault of the next moment. Any node may be, if the fault makes a
+// new assumption.
 func (c *cuePlayer) targets(id nodes.ID) bool {
-	m, trial := c.ahead[0], *c
-	trial.actor = id
 	ends := func(i int) bool { return slices.Contains(c.started[i].fault.Nodes, id) }
-	starts := func(i int) bool { return slices.Contains(trial.assumed(c.schedule[i], c.leader()).Nodes, id) }
-	return slices.ContainsFunc(m.ends, ends) || slices.ContainsFunc(m.starts, starts)
+	starts := func(i int) bool {
+		f := c.schedule[i]
+		return f.Assume != "" && f.Assume != assumeSame || slices.Contains(c.assumed(f, "").Nodes, id)
+	}
+	return slices.ContainsFunc(c.ahead[0].ends, ends) || slices.ContainsFunc(c.ahead[0].starts, starts)
 }
 
 // observe derives the events of cues from a step of a node.

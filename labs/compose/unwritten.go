@@ -19,7 +19,12 @@ func (d description) untestedDurability(run *labs.Run) string {
 	}
 	requested := run.Options.Nemesis
 	if len(requested) == 1 && slices.Contains([]string{"all", "swarm", "timed"}, requested[0]) {
-		requested = d.Settings.Nemesis
+		requested = slices.Clip(d.Settings.Nemesis)
+		for _, spec := range d.Settings.Tolerated {
+			if strings.HasPrefix(spec, "disk:") {
+				requested = append(requested, spec)
+			}
+		}
 	}
 	var kinds, hit []string
 	for _, w := range run.History.Windows {
