@@ -54,6 +54,9 @@ type Lab struct {
 	// read, so it is OK and is checked like any other value. If Refusal is nil, a definite error code means Failed and any other
 	// code means Unknown.
 	Refusal func(in any, e wire.Error) history.Outcome
+	// Served reports whether an operation succeeded, or got a refusal that the protocol requires, such as a failed
+	// comparison. If it is nil, only the outcome OK counts.
+	Served func(*history.Op) bool
 	// Writes reports whether an operation requests a write, for the cues of faults. If it is nil, each operation counts
 	// both as a read and as a write, and --nemesis all does not use the adversary on the lab's built-in nodes.
 	Writes func(*history.Op) bool

@@ -75,6 +75,7 @@ func (p plan) lab() labs.Lab {
 		Workload: func(t nodes.Topology, r *rand.Rand) labs.Workload { return p.work(t, r) },
 		Outcome:  p.outcome,
 		Refusal:  refusal,
+		Served:   served,
 		Writes:   func(op *history.Op) bool { return p.noWrites || writeType(op.In) != "" },
 		Traffic:  func(messages uint64) any { return Traffic{messages} },
 		Guarantees: func(t nodes.Topology) []labs.Guarantee {

@@ -41,6 +41,8 @@ func (c Cluster) Replicated() bool {
 	return slices.ContainsFunc(c, func(g Group) bool { return len(g.Members) > 1 })
 }
 
+func (c Cluster) size() int { return len(c.topology().Members) }
+
 // Named returns the group with this name. It panics if there is none.
 func (c Cluster) Named(name string) Group {
 	return c[slices.IndexFunc(c, func(g Group) bool { return g.Name == name })]

@@ -29,6 +29,12 @@ func (s Stage) guarantees() []labs.Guarantee {
 		all = append(all, s.availableIn())
 	}
 	all = append(all, s.wellFormed(), s.recovers())
+	if len(s.Work) > 0 {
+		all = append(all, featureGuarantee("F1", "does-the-work", s.Work))
+	}
+	if len(s.Topic) > 0 {
+		all = append(all, featureGuarantee("F2", "shows-the-topic", s.Topic))
+	}
 	for i := range all {
 		if all[i].Under == nil {
 			all[i].Under = Tolerated

@@ -25,9 +25,12 @@ type Project struct {
 
 // A Stage describes one step of a project.
 type Stage struct {
-	About    string // one sentence, for lab list stages
-	Cluster  Cluster
-	Protocol []labs.Endpoint // without layout, which all stages have
+	About   string // one sentence, for lab list stages
+	Cluster Cluster
+	// WithCluster, if not nil, returns the same stage on another cluster. A stage with one replicated group then also
+	// runs on five nodes.
+	WithCluster func(Cluster) Stage
+	Protocol    []labs.Endpoint // without layout, which all stages have
 
 	Workload func(*rand.Rand) labs.Workload
 	// Malformed returns why a reply breaks the protocol although it has a declared type, or "". Such a reply violates M1
@@ -52,6 +55,11 @@ type Stage struct {
 	// Covered names the operations that the availability guarantee A1 covers, for use in its statement: "requests", or
 	// "transactions on one range".
 	Covered string
+
+	// Work lists what must succeed in a run before its safety means anything. It adds the guarantee F1.
+	Work []Feature
+	// Topic lists what only succeeds, under suitable faults, if the stage's topic is implemented. It adds F2.
+	Topic []Feature
 
 	Faults  []string // what --nemesis all picks from
 	Clients int
@@ -79,38 +87,60 @@ func (p Project) Labs() []labs.Lab {
 }
 
 func (s Stage) lab(name string) labs.Lab {
-	layout := s.Cluster.layout()
-	protocol := append([]labs.Endpoint{layoutEndpoint(layout)}, s.Protocol...)
-	system := nodes.System{Name: name, Bodies: []any{wire.Error{}}, Greet: func(nodes.Topology, nodes.ID) any { return layout }}
+	large := s
+	if s.WithCluster != nil && len(s.Cluster) == 1 && s.Cluster.Replicated() {
+		group := s.Cluster[0]
+		group.Members = []nodes.ID{"n1", "n2", "n3", "n4", "n5"}
+		large = s.WithCluster(Cluster{group})
+	}
+	on := func(t nodes.Topology) Stage {
+		if len(t.Members) > s.Cluster.size() {
+			return large
+		}
+		return s
+	}
+	protocol := append([]labs.Endpoint{layoutEndpoint(s.Cluster.layout())}, s.Protocol...)
+	system := nodes.System{
+		Name: name, Bodies: []any{wire.Error{}},
+		Greet: func(t nodes.Topology, _ nodes.ID) any { return on(t).Cluster.layout() },
+	}
 	for _, e := range protocol {
 		system.Bodies = slices.Concat(system.Bodies, []any{e.Request}, e.Replies)
 	}
 	if s.Cluster.Replicated() {
 		system.Bodies = append(system.Bodies, consensus.Bodies()...)
-		system.Services = map[string]func() nodes.Node{consensus.Name: func() nodes.Node { return consensus.New(layout.Groups) }}
+		system.Services = map[string]func() nodes.Node{
+			consensus.Name: func() nodes.Node { return consensus.New(large.Cluster.layout().Groups) },
+		}
 	}
 	return labs.Lab{
 		Name: name, About: s.About, System: system, Protocol: protocol,
 		Topology: func(n int) (nodes.Topology, error) {
-			t := s.Cluster.topology()
-			if n != 0 && n != len(t.Members) {
-				return t, fmt.Errorf("%d nodes: the size of this stage is fixed at %d", n, len(t.Members))
+			switch t, least, most := s.Cluster.topology(), s.Cluster.size(), large.Cluster.size(); {
+			case n == 0 || n == least:
+				return t, nil
+			case n == most:
+				return large.Cluster.topology(), nil
+			case least == most:
+				return t, fmt.Errorf("%d nodes: the size of this stage is fixed at %d", n, least)
+			default:
+				return t, fmt.Errorf("%d nodes: this stage runs on %d or %d nodes", n, least, most)
 			}
-			return t, nil
 		},
 		Ground: func(t nodes.Topology) nemesis.Ground {
 			g := nemesis.Ground{Topology: t}
-			for _, group := range s.Cluster {
+			for _, group := range on(t).Cluster {
 				g.Groups = append(g.Groups, group.Members)
 			}
 			return g
 		},
-		Workload:       func(_ nodes.Topology, r *rand.Rand) labs.Workload { return s.Workload(r) },
+		Workload:       func(t nodes.Topology, r *rand.Rand) labs.Workload { return on(t).Workload(r) },
 		Outcome:        s.outcome,
 		Refusal:        func(in any, e wire.Error) history.Outcome { return s.outcome(in, e) },
 		Writes:         func(op *history.Op) bool { return s.Writes == nil || len(s.Writes(op)) > 0 },
+		Served:         s.served,
 		FailureIsFinal: s.Deduplicated,
-		Guarantees:     func(nodes.Topology) []labs.Guarantee { return s.guarantees() },
+		Guarantees:     func(t nodes.Topology) []labs.Guarantee { return on(t).guarantees() },
 		Faults:         s.faults(),
 		Defaults:       labs.Defaults{Clients: s.Clients, Rate: s.Rate, WarmUp: warmUp, Calm: recovery},
 	}

@@ -46,6 +46,8 @@ func (s stage) build(about string) project.Stage {
 		Faults:     []string{"kill", "power-loss", "pause", "lost-reply", "client-crash"},
 		Clients:    6 * len(s.cluster), Rate: 30,
 	}
+	p.Work, p.Topic = s.features()
+	p.WithCluster = func(c project.Cluster) project.Stage { return stage{c, s.proofs, s.holds}.build(about) }
 	if s.cluster.Replicated() {
 		p.Faults, p.Available, p.Covered = project.Tolerated, s.needs, "requests"
 	}

@@ -56,6 +56,12 @@ func (s setup) stage(about string, clients, rate int) project.Stage {
 		Guarantees:   s.logGuarantees(),
 		Faults:       []string{"kill", "restart-all", "power-loss", "pause", "lost-reply"},
 	}
+	stage.Work, stage.Topic = s.features()
+	stage.WithCluster = func(c project.Cluster) project.Stage {
+		resized := s
+		resized.cluster = c
+		return resized.stage(about, clients, rate)
+	}
 	if s.cluster.Replicated() {
 		stage.Available, stage.Covered = s.needs, "requests"
 		stage.Faults = append(stage.Faults, "partition", "slow", "reorder", "loss", "duplicate", "clock")

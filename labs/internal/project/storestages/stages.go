@@ -44,8 +44,11 @@ func Project() project.Project {
 
 // stage returns a stage with the protocol and the guarantees that all stages have.
 func stage(about string, cluster project.Cluster, m mix) project.Stage {
+	work, topic := features(cluster, m)
 	return project.Stage{
-		About: about, Cluster: cluster, Protocol: []labs.Endpoint{txnEndpoint()},
+		Work: work, Topic: topic,
+		WithCluster: func(c project.Cluster) project.Stage { return stage(about, c, m) },
+		About:       about, Cluster: cluster, Protocol: []labs.Endpoint{txnEndpoint()},
 		Workload:  func(*rand.Rand) labs.Workload { return newWorkload(cluster, m) },
 		Malformed: malformed, Rejected: rejected, Writes: writeKinds, Deduplicated: true,
 		Guarantees: safety(),
