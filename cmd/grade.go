@@ -50,7 +50,8 @@ guarantee that was judged and held. ASSIGNMENT is a YAML file; docs/reference/gr
 
 Builds and programs are isolated from the files, the environment and the network of this machine.
 Isolation needs Linux and root, as in a container; --trust turns it off. Secret seeds are derived
-from a key and the student's name. The key is in the file that --key names, or in ` + gradeKeyEnv + `.
+from a key and, unless the assignment has same-seeds, the student's name.
+The key is in the file that --key names, or in ` + gradeKeyEnv + `.
 
 The exit status is 0 whatever the points are. Any other status means that the grader failed and
 gave no grade. With --check, the status is 1 if the assignment has a warning or the solution misses
@@ -172,7 +173,7 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 		}
 		return m.gradeClass(c.Context())
 	}
-	if m.secret != nil && m.student == "" {
+	if m.secret != nil && m.student == "" && !m.assignment.SameSeeds {
 		return usage.Errorf("--student is missing: secret seeds are derived from the key and the student's name")
 	}
 	out, err := grading.Open(f.formats, a.out, a.screen, f.quiet)

@@ -2,6 +2,7 @@ package grade
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -41,6 +42,10 @@ type Assignment struct {
 	Conditions `yaml:",inline"`
 	Tasks      []Task `yaml:"tasks"`
 	Hunt       *Hunt  `yaml:"hunt"`
+
+	SameSeeds bool   `yaml:"same-seeds"` // all students get the same secret seeds
+	Credit    string `yaml:"credit"`     // of the tasks that set none
+	Clean     *Clean `yaml:"clean"`
 }
 
 // A Build is one way to build the node program from a submission.
@@ -80,22 +85,24 @@ type Task struct {
 	Plan         string  `yaml:"plan"`    // or a plan file, relative to the assignment
 	Points       Points  `yaml:"points"`  // by guarantee id
 	Needs        string  `yaml:"needs"`   // a guarantee without which the others earn nothing
-	Credit       string  `yaml:"credit"`  // AllSeeds, which is the default, or EachSeed
+	Credit       string  `yaml:"credit"`  // AllSeeds, which is the default, EachSeed or Pooled
 	Consistency  string  `yaml:"consistency"`
 	Availability float64 `yaml:"availability"`
 	Conditions   `yaml:",inline"`
 	Seeds        *Seeds        `yaml:"seeds"` // overrides the assignment's seeds
 	Budget       time.Duration `yaml:"budget"`
 	Visibility   string        `yaml:"visibility"` // when Gradescope shows it to students: one of Visibilities
+	Requires     List          `yaml:"requires"`   // guarantees that must hold in some run of any task
 
 	Faults nemesis.Schedule `yaml:"-"` // read from Plan
 }
 
 // The values of Credit, which say how points are earned.
 const (
-	AllSeeds = "all"   // the guarantee must hold in every run
-	EachSeed = "seeds" // each run in which it holds earns a share
-	AnySeed  = "any"   // for a hunt: one run is enough
+	AllSeeds = "all"    // the guarantee must hold in every run
+	EachSeed = "seeds"  // each run in which it holds earns a share
+	Pooled   = "pooled" // no run may violate it, and a third of the runs must judge it
+	AnySeed  = "any"    // for a hunt: one run is enough
 )
 
 // A Hunt asks students for a plan of faults, or for requests, that expose the known bugs of a design.
@@ -378,6 +385,9 @@ func (a *Assignment) fill() error {
 		if a.DiskModel != "" {
 			return errors.New("disk-model: a hunt runs the lab's own nodes, which have no file system")
 		}
+		if a.Clean != nil || a.Credit != "" {
+			return errors.New("clean and credit apply only to tasks; a hunt has its own field credit")
+		}
 		return a.Hunt.fill(a)
 	}
 	if len(a.Build) == 0 {
@@ -406,7 +416,7 @@ func (a *Assignment) fill() error {
 	if sum == 0 {
 		return errors.New("no task has points")
 	}
-	return nil
+	return a.Clean.check(a.Tasks)
 }
 
 func (s Seeds) check() error {
@@ -470,11 +480,9 @@ func (t *Task) fill(a *Assignment, i int) (err error) {
 	case len(t.Points) == 0:
 		return errors.New("points are missing: list the guarantees that earn points, such as {B1: 5}")
 	}
-	if t.Credit == "" {
-		t.Credit = AllSeeds
-	}
-	if t.Credit != AllSeeds && t.Credit != EachSeed {
-		return fmt.Errorf("credit: %s: use all or seeds", t.Credit)
+	t.Credit = cmp.Or(t.Credit, a.Credit, AllSeeds)
+	if !slices.Contains([]string{AllSeeds, EachSeed, Pooled}, t.Credit) {
+		return fmt.Errorf("credit: %s: use all, seeds or pooled", t.Credit)
 	}
 	if t.Seeds == nil {
 		t.Seeds = &a.Seeds
@@ -528,6 +536,9 @@ func (a *Assignment) Most() (sum int) {
 	for _, t := range a.Tasks {
 		sum += t.Points.Sum()
 	}
+	if a.Clean != nil {
+		sum += a.Clean.Points
+	}
 	return sum
 }
 
@@ -561,14 +572,14 @@ func (a *Assignment) Fits(lab labs.Lab) error {
 		return nil
 	}
 	for _, t := range a.Tasks {
-		if err := t.fits(lab); err != nil {
+		if err := t.fits(lab, a.Clean); err != nil {
 			return fmt.Errorf("%s: %w", t.where(), err)
 		}
 	}
 	return nil
 }
 
-func (t *Task) fits(lab labs.Lab) error {
+func (t *Task) fits(lab labs.Lab, clean *Clean) error {
 	topology, err := lab.Topology(t.Nodes)
 	if err != nil {
 		return fmt.Errorf("nodes: %d: %w", t.Nodes, err)
@@ -584,14 +595,22 @@ func (t *Task) fits(lab labs.Lab) error {
 	for _, g := range lab.Promises(topology, t.demands()) {
 		known = append(known, g.ID)
 	}
+	var scored []string
 	for _, p := range t.Points {
-		if !slices.Contains(known, p.Name) {
-			return fmt.Errorf("points: lab %s has no guarantee %s (it has %s)",
-				lab.Name, p.Name, strings.Join(known, ", "))
-		}
+		scored = append(scored, p.Name)
 	}
-	if t.Needs != "" && !slices.Contains(known, t.Needs) {
-		return fmt.Errorf("needs: lab %s has no guarantee %s (it has %s)", lab.Name, t.Needs, strings.Join(known, ", "))
+	check := func(field string, ids ...string) error {
+		for _, id := range ids {
+			if id != "" && !slices.Contains(known, id) {
+				return fmt.Errorf("%s: lab %s has no guarantee %s (it has %s)", field, lab.Name, id, strings.Join(known, ", "))
+			}
+		}
+		return nil
+	}
+	err = cmp.Or(check("points", scored...), check("needs", t.Needs), check("requires", t.Requires...),
+		check("clean", clean.guarantees()...))
+	if err != nil {
+		return err
 	}
 	if len(t.Nemesis) == 0 { // the task has a plan
 		return nil

@@ -136,7 +136,7 @@ func TestWhatIsWrongWithAnAssignmentIsSaidWithItsPlace(t *testing.T) {
 		{"{B1: 5, B2: 5}", "10", "a.yaml:22: expected points, such as {B1: 5, B2: 5}"},
 		{"secret: example}", "secret: all}", "a.yaml: show: secret: all would reveal the secret seeds"},
 		{"[1, 2, 3]", "[1, 2, 2]", "a.yaml: seeds: the public seed 2 is listed twice"},
-		{"credit: seeds", "credit: some", `a.yaml: task "also while links are cut": credit: some: use all or seeds`},
+		{"credit: seeds", "credit: some", `a.yaml: task "also while links are cut": credit: some: use all, seeds or pooled`},
 		{"nemesis: [none], ", "", `a.yaml: task "everybody hears everything": nemesis is missing`},
 		{"one way", "also while links are cut", "two tasks have this name"},
 		{"visibility: after_due_date", "visibility: later", "use one of visible, after_due_date, after_published, hidden"},

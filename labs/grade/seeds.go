@@ -59,9 +59,13 @@ func (g *Grader) seeds(of Seeds, task string) (all []seed) {
 	for _, n := range of.Public {
 		all = append(all, seed{n, false})
 	}
+	student := g.Student
+	if g.SameSeeds {
+		student = ""
+	}
 	if g.Key != nil {
 		for i := range of.Secret {
-			all = append(all, seed{secret(g.Key, g.Student, g.Name, task, i+1), true})
+			all = append(all, seed{secret(g.Key, student, g.Name, task, i+1), true})
 		}
 	}
 	return all

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -68,6 +67,9 @@ func (g *Grader) Blank() *Grade {
 		}
 		grade.Tasks = append(grade.Tasks, r)
 	}
+	if g.Clean != nil {
+		grade.Tasks = append(grade.Tasks, g.Clean.blank(g.Tasks))
+	}
 	return grade
 }
 
@@ -88,21 +90,24 @@ func (g *Grader) Nothing(why string) *Grade {
 // Grade runs all tasks, until ctx ends or the budget is used up. Points earned by then are kept. An error is a failure of the
 // grader, never of the submission.
 func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
-	grade := g.Blank()
+	grade, all := g.Blank(), &overall{held: map[string]bool{}}
 	report := func() error {
-		if grade.add(); g.Told == nil {
+		if g.Told == nil {
 			return nil
 		}
-		return g.Told(grade)
+		return g.Told(g.withholding(grade, all))
 	}
 	var searches []func() // searches for examples; they use the remaining time and earn no points
 	for i := range g.Tasks {
 		t, r := &g.Tasks[i], &grade.Tasks[i]
-		more, err := g.task(ctx, p, t, r)
+		more, err := g.task(ctx, p, t, r, all)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t.where(), err)
 		}
 		searches = append(searches, more...)
+		if i == len(g.Tasks)-1 && g.Clean != nil {
+			searches = append(searches, g.explain(ctx, p, g.scoreClean(grade, all), &all.violations)...)
+		}
 		if err := report(); err != nil {
 			return nil, err
 		}
@@ -116,7 +121,7 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 			return nil, err
 		}
 	}
-	return grade, nil
+	return g.withholding(grade, all), nil
 }
 
 const (
@@ -124,9 +129,6 @@ const (
 	// program uses.
 	stepsPerSecond = 20_000_000
 	maxReplyBytes  = 128 << 20
-	// servedLeast sets the minimum fraction of requests that must be served, which is 1/servedLeast. Without a minimum,
-	// a program that rarely answers would violate few guarantees.
-	servedLeast = 2
 	// cancelGrace is how long a cancelled run may take to end.
 	cancelGrace = 15 * time.Second
 	// tries is the number of attempts for a run of real processes, if the machine is too busy for them.
@@ -166,90 +168,8 @@ func (g *Grader) options(ctx context.Context, p Program, t *Task, seed uint64) l
 	return o
 }
 
-// A finding is the result of one guarantee in one run.
-type finding struct {
-	id      string // the guarantee that is scored, or the one in Task.Needs
-	verdict history.Verdict
-	why     string
-	chance  bool // it was not judged, and the submission is not to blame
-}
-
-// find returns the result of a guarantee in a run of a task, with a reason for students. A violation of Task.Needs fails the
-// guarantee too.
-func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
-	f := find(run, id)
-	if t.Needs != "" && f.verdict != history.Fail {
-		if n := find(run, t.Needs); n.verdict == history.Fail {
-			f, f.why = n, fmt.Sprintf("%s was violated, and %s earns no points without it: %s", t.Needs, id, n.why)
-		}
-	}
-	f.why = g.cleaned(f.why)
-	return f
-}
-
-// cleaned removes the path of the build folder from a reason.
-func (g *Grader) cleaned(why string) string {
-	if g.Folder == "" {
-		return why
-	}
-	return strings.ReplaceAll(why, g.Folder+string(filepath.Separator), "")
-}
-
-func find(run *labs.Run, id string) finding {
-	i := slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == id })
-	if i < 0 {
-		return finding{id, history.Undetermined, "the guarantee was not judged", false}
-	}
-	j, served := run.Judged[i], 0
-	for k := range run.History.Ops {
-		if run.History.Ops[k].Outcome == history.OK {
-			served++
-		}
-	}
-	requests := len(run.History.Ops)
-	switch {
-	case len(run.Broken) > 0 && run.Whole == history.Fail:
-		return finding{id, history.Fail, run.Reason, false}
-	case j.Verdict == history.Fail:
-		return finding{id, history.Fail, j.Reason, false}
-	case len(run.Broken) > 0: // the machine was too busy for a node
-		return finding{id, history.Undetermined, run.Reason, true}
-	case served*servedLeast < requests || requests == 0:
-		why := fmt.Sprintf("only %d of %d requests were served; a run earns points only if at least 50%% are served",
-			served, requests)
-		return finding{id, history.Undetermined, why, false}
-	case run.Whole == history.Undetermined:
-		return finding{id, history.Undetermined, run.Reason, run.Chance}
-	}
-	return finding{id, j.Verdict, j.Reason, j.Chance || j.Verdict == history.NotJudged}
-}
-
-// A tally aggregates the results of one guarantee over the runs of a task.
-type tally struct {
-	held, open int     // runs in which it held, and runs that by chance did not judge it
-	lost       bool    // some run counts against the guarantee
-	first      finding // the first of the worst findings against it
-	seed       seed    // the seed of that finding
-	run        *labs.Run
-	chance     string // why a run did not judge it
-	fromSecret bool   // chance may come from a run with a secret seed
-}
-
-func (t *tally) add(f finding, s seed, run *labs.Run) {
-	switch {
-	case f.verdict == history.Pass:
-		t.held++
-	case f.chance:
-		t.open++
-		t.chance, t.fromSecret = f.why, t.fromSecret || s.secret
-	case t.first.verdict < f.verdict: // a violation outranks an unknown result
-		t.first, t.seed, t.run = f, s, run
-	}
-	t.lost = t.first.verdict != history.NotJudged
-}
-
 // task runs a task and records its points in r. It returns functions that search for examples of the violations.
-func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (searches []func(), err error) {
+func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *overall) (searches []func(), err error) {
 	whole := ctx
 	ctx, cancel := context.WithTimeout(ctx, t.Budget)
 	defer cancel()
@@ -261,12 +181,13 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (searc
 		}
 		return nil, nil
 	}
-	tallies := make([]tally, len(r.Earned))
+	tallies := slices.Repeat([]tally{{pooled: t.Credit == Pooled}}, len(r.Earned))
 	ran, err := runEach(ctx, p.Real, seeds, func(ctx context.Context, s seed) (*labs.Run, error) { return g.run(ctx, p, t, s) }, func(i int, run *labs.Run) (enough bool) {
 		if g.Tick != nil {
 			g.Tick(t.Name, i+1, len(seeds))
 		}
-		enough = t.Credit == AllSeeds
+		g.observe(all, t, seeds[i], run)
+		enough = t.Credit != EachSeed
 		for k := range tallies {
 			tallies[k].add(g.find(t, run, r.Earned[k].ID), seeds[i], run)
 			enough = enough && tallies[k].lost
@@ -283,82 +204,37 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result) (searc
 	if err != nil {
 		return nil, err
 	}
-	r.Done = ran == len(seeds) || t.Credit == AllSeeds && !slices.ContainsFunc(tallies, func(t tally) bool { return !t.lost })
+	r.Done = ran == len(seeds) || t.Credit != EachSeed && !slices.ContainsFunc(tallies, func(t tally) bool { return !t.lost })
 	if !r.Done {
 		r.Note = fmt.Sprintf("unfinished: the time budget ran out after %d of %s",
 			ran, judging.Count(len(seeds), "run"))
 	}
 	for k := range tallies {
 		g.score(t, &r.Earned[k], &tallies[k], len(seeds), r)
-	}
-	for k := range tallies {
-		e, of := &r.Earned[k], &tallies[k]
-		show := g.Show.Public
-		if of.seed.secret {
-			show = g.Show.Secret
-		}
-		switch {
-		case of.first.verdict == history.Undetermined && !of.seed.secret && (show == ShowAll || show == ShowExample):
-			if len(of.run.Diagnostics.Problems()) > 0 { // they may be why too few requests were served
-				e.Example = &Example{Words: g.diagnostics(of.run)}
-			}
-		case of.first.verdict != history.Fail:
-		case show == ShowAll:
-			g.show(e, of.run, of.first.id)
-		case show == ShowExample:
-			searches = append(searches, func() { g.findExample(whole, p, e, of) })
-		}
+		searches = append(searches, g.explain(whole, p, &r.Earned[k], &tallies[k])...)
 	}
 	return searches, nil
 }
 
-// score sets the points, the verdict and the reason of a guarantee from its tally.
-func (g *Grader) score(t *Task, e *Earned, of *tally, all int, r *Result) {
-	judged, enough := all-of.open, of.open*2 < all
-	against := ""
-	if of.lost {
-		e.Verdict = of.first.verdict
-		what := map[history.Verdict]string{
-			history.Fail: "violated", history.Undetermined: "could not be judged",
-		}[e.Verdict]
-		switch {
-		case of.seed.secret:
-			against = what + " in a run with a secret seed"
-		case g.Show.Public == ShowAll:
-			against = fmt.Sprintf("%s with seed %d: %s", what, of.seed.number, of.first.why)
-		default:
-			against = what + " in a run"
-		}
+// explain adds the evidence for lost points to e, or returns a function that searches for an example.
+func (g *Grader) explain(ctx context.Context, p Program, e *Earned, of *tally) (searches []func()) {
+	show := g.Show.Public
+	if of.seed.secret {
+		show = g.Show.Secret
 	}
 	switch {
-	case t.Credit == EachSeed && enough && (of.lost || !r.Done):
-		e.Verdict, e.Points = max(e.Verdict, history.Undetermined), share(e.Most, of.held, judged)
-		why := []string{fmt.Sprintf("held in %d of %s", of.held, judging.Count(judged, "run")), against, r.Note}
-		e.Why = strings.Join(slices.DeleteFunc(why, func(w string) bool { return w == "" }), "; ")
-	case of.lost:
-		e.Why = against
-	case !r.Done:
-		e.Verdict, e.Why = history.Undetermined, r.Note
-	case !enough:
-		e.Verdict = history.Undetermined
-		e.Why = fmt.Sprintf("could not be judged in %d of %s", of.open, judging.Count(all, "run"))
-		if g.Show.Public == ShowAll && !of.fromSecret {
-			e.Why += ": " + of.chance
+	case e.Verdict == history.Pass:
+	case of.first.verdict == history.Undetermined && !of.seed.secret && (show == ShowAll || show == ShowExample):
+		if len(of.run.Diagnostics.Problems()) > 0 { // they may be why too few requests were served
+			e.Example = &Example{Words: g.diagnostics(of.run)}
 		}
-	default:
-		e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "held in "+runs(of.held, all)
+	case of.first.verdict != history.Fail:
+	case show == ShowAll:
+		g.show(e, of.run, of.first.id)
+	case show == ShowExample:
+		searches = append(searches, func() { g.findExample(ctx, p, e, of) })
 	}
-}
-
-// runs describes in how many of the runs a guarantee held.
-func runs(held, all int) string {
-	switch {
-	case all == 1:
-		return "the only run"
-	case held == all:
-		return fmt.Sprintf("all %d runs", all)
-	}
-	return fmt.Sprintf("%d of %d runs, and could not be judged in the rest", held, all)
+	return searches
 }
 
 // run performs one run. A run of real processes is retried if the machine was too busy for them.

@@ -59,7 +59,7 @@ func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
 }
 
 // runsAsProcess reports whether the build's program runs on real time. It returns false for WebAssembly, for the output
-// of lab build, and for a prebuilt binary without an extension, which may be either.
+// of lab build, and for a prebuilt binary (no extension, or .bin), which may be either.
 func (b Build) runsAsProcess() bool {
 	words := slices.Concat(b.Program[:1], b.Run, slices.Collect(maps.Values(b.Env)))
 	if slices.ContainsFunc(words, func(w string) bool { return strings.Contains(strings.ToLower(w), "wasm") }) {
@@ -68,7 +68,8 @@ func (b Build) runsAsProcess() bool {
 	if len(b.Run) > 0 {
 		return filepath.Base(b.Run[0]) != "lab"
 	}
-	return slices.ContainsFunc(b.Program, func(w string) bool { return filepath.Ext(w) != "" })
+	isScript := func(word string) bool { return filepath.Ext(word) != "" && filepath.Ext(word) != ".bin" }
+	return slices.ContainsFunc(b.Program, isScript)
 }
 
 // A rehearsal plays the fault schedules of a task on one runtime, without a submission.
@@ -83,7 +84,7 @@ type rehearsal struct {
 type obstacle struct{ cause, fix string }
 
 // warnings returns the warnings for the task. It applies the rule of [Grader.score]: a guarantee earns points only if
-// more than half of the runs judge it.
+// enough runs judge it.
 func (r rehearsal) warnings() (all []Warning) {
 	topology, _ := r.lab.Topology(r.task.Nodes)
 	var scored []labs.Guarantee
@@ -127,12 +128,12 @@ func (r rehearsal) warnings() (all []Warning) {
 	total := len(seeds.Public) + seeds.Secret
 	for _, g := range scored {
 		n, o := blocked[g.ID], first[g.ID]
-		if 2*n < total {
+		if total-n >= r.task.quorum(total) {
 			continue
 		}
 		if n < total {
-			o.cause = fmt.Sprintf("more than half of the runs must judge the guarantee, and %d of %d cannot: %s",
-				n, total, o.cause)
+			o.cause = fmt.Sprintf("%d runs must judge the guarantee, and %d of %d cannot: %s",
+				r.task.quorum(total), n, total, o.cause)
 		}
 		all = append(all, Warning{Task: r.task.Name, ID: g.ID, Name: g.Name, Points: points[g.ID], Cause: o.cause, Fix: o.fix})
 	}

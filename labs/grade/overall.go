@@ -1,0 +1,130 @@
+package grade
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+// This file has the rules that look at the runs of all tasks: Assignment.Clean and Task.Requires.
+
+// Clean gives points to a submission that violates none of some guarantees in any run of any task. A bug thus costs
+// these points once, however often it shows.
+type Clean struct {
+	Points     int  `yaml:"points"`
+	Guarantees List `yaml:"guarantees"`
+}
+
+// cleanTask is the name under which a grade lists the points of [Clean].
+const cleanTask = "all runs"
+
+func (c *Clean) guarantees() []string {
+	if c == nil {
+		return nil
+	}
+	return c.Guarantees
+}
+
+func (c *Clean) check(tasks []Task) error {
+	scored := func(t Task) bool {
+		return slices.ContainsFunc(t.Points, func(p Point) bool { return slices.Contains(c.Guarantees, p.Name) })
+	}
+	switch {
+	case c == nil:
+	case c.Points < 1 || len(c.Guarantees) == 0:
+		return errors.New("clean: give points and guarantees, such as {points: 20, guarantees: [B1, B2]}")
+	case !slices.ContainsFunc(tasks, scored): // a program that does nothing violates nothing
+		return errors.New("clean: a task must give points for at least one of these guarantees")
+	case slices.ContainsFunc(tasks, func(t Task) bool { return t.Name == cleanTask }):
+		return fmt.Errorf("clean: its points are listed as %q; rename the task of that name", cleanTask)
+	}
+	return nil
+}
+
+// blank returns the entry of a grade. It may quote any task, so it is no more visible than the least visible one.
+func (c *Clean) blank(tasks []Task) Result {
+	visibility := 0
+	for _, t := range tasks {
+		visibility = max(visibility, slices.Index(Visibilities, t.Visibility))
+	}
+	about := "No run of any task violates " + strings.Join(c.Guarantees, ", ") + "."
+	return Result{
+		Name: cleanTask, Most: c.Points, Visibility: Visibilities[visibility],
+		Earned: []Earned{{ID: "clean", Name: "no-violation", About: about, Most: c.Points}},
+	}
+}
+
+// An overall holds what the runs of all tasks have shown so far.
+type overall struct {
+	runs       int
+	held       map[string]bool // the guarantees that held in some run
+	violations tally           // of the guarantees of Clean
+	task       *Task           // of violations.first
+}
+
+// observe adds a run of task t.
+func (g *Grader) observe(all *overall, t *Task, s seed, run *labs.Run) {
+	all.runs++
+	for _, j := range run.Judged {
+		all.held[j.ID] = all.held[j.ID] || j.Verdict == history.Pass
+	}
+	for _, id := range g.Clean.guarantees() {
+		f := find(run, id)
+		if f.verdict == history.Fail && (!all.violations.lost || all.violations.seed.secret && !s.secret) {
+			f.why = g.cleaned(f.why)
+			all.violations, all.task = tally{}, t
+			all.violations.add(f, s, run)
+		}
+	}
+}
+
+// withholding returns a copy of a grade without the points of the tasks whose required guarantees have not held.
+func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
+	result := *grade
+	result.Tasks = slices.Clone(grade.Tasks)
+	for i, t := range g.Tasks {
+		missing := slices.DeleteFunc(slices.Clone(t.Requires), func(id string) bool { return all.held[id] })
+		earned := slices.Clone(grade.Tasks[i].Earned)
+		for k := range earned {
+			if e := &earned[k]; len(missing) > 0 && e.Points > 0 {
+				e.Points, e.Verdict = 0, max(e.Verdict, history.Undetermined)
+				e.Why = "the task requires " + strings.Join(missing, " and ") + ", which held in no run"
+			}
+		}
+		result.Tasks[i].Earned = earned
+	}
+	result.add()
+	return &result
+}
+
+// scoreClean scores and returns the last entry of a grade whose tasks have all run. The absence of violations counts
+// only if the guarantees have earned their points in every task that ran.
+func (g *Grader) scoreClean(grade *Grade, all *overall) *Earned {
+	r := &grade.Tasks[len(g.Tasks)]
+	e := &r.Earned[0]
+	if r.Done = true; all.violations.lost {
+		g.score(&Task{Credit: AllSeeds}, e, &all.violations, all.runs, r)
+		e.Why = fmt.Sprintf("%s in %s: %s", all.violations.first.id, all.task.where(), e.Why)
+		return e
+	}
+	e.Verdict, e.Why = history.Undetermined, "no task has judged these guarantees"
+	for i, result := range g.withholding(grade, all).Tasks[:len(g.Tasks)] {
+		t := &g.Tasks[i]
+		for _, scored := range result.Earned {
+			switch {
+			case !slices.Contains(g.Clean.Guarantees, scored.ID) || len(g.seeds(*t.Seeds, t.Name)) == 0:
+			case scored.Verdict == history.Pass:
+				e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "held in "+runs(all.runs, all.runs)
+			default:
+				e.Verdict, e.Points = history.Undetermined, 0
+				e.Why = fmt.Sprintf("%s must first earn its points in %s", scored.ID, t.where())
+				return e
+			}
+		}
+	}
+	return e
+}

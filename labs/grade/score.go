@@ -1,0 +1,192 @@
+package grade
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+)
+
+// This file turns the runs of one task into points.
+
+// The percentage of its requests that a run must serve. Without a minimum, a program that rarely answers would violate
+// few guarantees. Pooled tasks may have faults that leave no majority for most of the time.
+const (
+	servedLeast       = 50
+	servedLeastPooled = 25
+)
+
+// A finding is the result of one guarantee in one run.
+type finding struct {
+	id      string // the guarantee that is scored, or the one in Task.Needs
+	verdict history.Verdict
+	why     string
+	chance  bool // it was not judged, and the submission is not to blame
+	unmet   bool // it held, but Task.Needs was not judged
+}
+
+// find returns the result of a guarantee in a run of a task, with a reason for students. It applies the task's
+// conditions: enough served requests, and Task.Needs.
+func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
+	f := find(run, id)
+	if why := g.starved(t, run); why != "" && f.verdict != history.Fail && len(run.Broken) == 0 {
+		f = finding{id: id, verdict: history.Undetermined, why: why}
+	}
+	if t.Needs != "" && f.verdict != history.Fail {
+		n := find(run, t.Needs)
+		unknown := n.verdict == history.Undetermined || n.verdict == history.NotJudged && t.Credit == Pooled
+		switch {
+		case n.verdict == history.Fail:
+			f, f.why = n, fmt.Sprintf("%s was violated, and %s earns no points without it: %s", t.Needs, id, n.why)
+		case unknown && f.verdict == history.Pass:
+			f = finding{id: n.id, verdict: history.Undetermined, chance: n.chance, unmet: true}
+			f.why = fmt.Sprintf("the task needs %s, which was not shown: %s", t.Needs, n.why)
+		}
+	}
+	f.why = g.cleaned(f.why)
+	return f
+}
+
+// starved returns why a run served too few requests to earn points, or "".
+func (g *Grader) starved(t *Task, run *labs.Run) string {
+	least, served, requests := servedLeast, 0, len(run.History.Ops)
+	if t.Credit == Pooled {
+		least = servedLeastPooled
+	}
+	for i := range run.History.Ops {
+		if op := &run.History.Ops[i]; op.Outcome == history.OK || g.Lab.Served != nil && g.Lab.Served(op) {
+			served++
+		}
+	}
+	if requests > 0 && 100*served >= least*requests {
+		return ""
+	}
+	return fmt.Sprintf("only %d of %d requests were served; a run earns points only if at least %d%% are served",
+		served, requests, least)
+}
+
+// cleaned removes the path of the build folder from a reason.
+func (g *Grader) cleaned(why string) string {
+	if g.Folder == "" {
+		return why
+	}
+	return strings.ReplaceAll(why, g.Folder+string(filepath.Separator), "")
+}
+
+// find returns the result of a guarantee in a run. A node that crashed or violated the protocol fails every guarantee.
+func find(run *labs.Run, id string) finding {
+	i := slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == id })
+	if i < 0 {
+		return finding{id: id, verdict: history.Undetermined, why: "the guarantee was not judged"}
+	}
+	j := run.Judged[i]
+	switch {
+	case len(run.Broken) > 0 && run.Whole == history.Fail:
+		return finding{id: id, verdict: history.Fail, why: run.Reason}
+	case j.Verdict == history.Fail:
+		return finding{id: id, verdict: history.Fail, why: j.Reason}
+	case len(run.Broken) > 0: // the machine was too busy for a node
+		return finding{id: id, verdict: history.Undetermined, why: run.Reason, chance: true}
+	case run.Whole == history.Undetermined:
+		return finding{id: id, verdict: history.Undetermined, why: run.Reason, chance: run.Chance}
+	}
+	return finding{id: id, verdict: j.Verdict, why: j.Reason, chance: j.Chance || j.Verdict == history.NotJudged}
+}
+
+// A tally aggregates the results of one guarantee over the runs of a task.
+type tally struct {
+	pooled     bool    // only a violation counts against the guarantee
+	held, open int     // runs in which it held, and runs that did not judge it and do not count against it
+	unmet      int     // the open runs that lacked only Task.Needs
+	lost       bool    // some run counts against the guarantee
+	first      finding // the first of the worst findings against it
+	seed       seed    // the seed of that finding
+	run        *labs.Run
+	chance     string // why the first open run did not judge it
+	fromSecret bool   // chance comes from a run with a secret seed
+}
+
+func (t *tally) add(f finding, s seed, run *labs.Run) {
+	switch {
+	case f.verdict == history.Pass:
+		t.held++
+		return
+	case f.chance || t.pooled && f.verdict != history.Fail:
+		if t.open++; t.open == 1 {
+			t.chance, t.fromSecret = f.why, s.secret
+		}
+		if f.unmet {
+			t.unmet++
+		}
+	default:
+		t.lost = true
+	}
+	if !f.chance && t.first.verdict < f.verdict { // a violation outranks an unknown result
+		t.first, t.seed, t.run = f, s, run
+	}
+}
+
+// quorum returns how many of the task's runs must judge a guarantee.
+func (t *Task) quorum(runs int) int {
+	if t.Credit == Pooled {
+		return (runs + 2) / 3
+	}
+	return runs/2 + 1
+}
+
+// score sets the points, the verdict and the reason of a guarantee from its tally.
+func (g *Grader) score(t *Task, e *Earned, of *tally, all int, r *Result) {
+	judged := all - of.open
+	enough := judged >= t.quorum(all)
+	if t.Credit != Pooled { // with few seeds, one run without samples for Task.Needs must not cost the whole task
+		enough = judged > 0 && judged+of.unmet >= t.quorum(all)
+	}
+	against := ""
+	if of.lost {
+		e.Verdict = of.first.verdict
+		what := map[history.Verdict]string{
+			history.Fail: "violated", history.Undetermined: "could not be judged",
+		}[e.Verdict]
+		switch {
+		case of.seed.secret:
+			against = what + " in a run with a secret seed"
+		case g.Show.Public == ShowAll:
+			against = fmt.Sprintf("%s with seed %d: %s", what, of.seed.number, of.first.why)
+		default:
+			against = what + " in a run"
+		}
+	}
+	switch {
+	case t.Credit == EachSeed && enough && (of.lost || !r.Done):
+		e.Verdict, e.Points = max(e.Verdict, history.Undetermined), share(e.Most, of.held, judged)
+		why := []string{fmt.Sprintf("held in %d of %s", of.held, judging.Count(judged, "run")), against, r.Note}
+		e.Why = strings.Join(slices.DeleteFunc(why, func(w string) bool { return w == "" }), "; ")
+	case of.lost:
+		e.Why = against
+	case !r.Done:
+		e.Verdict, e.Why = history.Undetermined, r.Note
+	case !enough:
+		e.Verdict = history.Undetermined
+		e.Why = fmt.Sprintf("could not be judged in %d of %s", of.open, judging.Count(all, "run"))
+		if g.Show.Public == ShowAll && !of.fromSecret {
+			e.Why += ": " + of.chance
+		}
+	default:
+		e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "held in "+runs(of.held, all)
+	}
+}
+
+// runs describes in how many of the runs a guarantee held.
+func runs(held, all int) string {
+	switch {
+	case all == 1:
+		return "the only run"
+	case held == all:
+		return fmt.Sprintf("all %d runs", all)
+	}
+	return fmt.Sprintf("%d of %d runs, and could not be judged in the rest", held, all)
+}

@@ -1,0 +1,119 @@
+package grade
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// judgedRun returns a run in which S1 and F1 have these results.
+func judgedRun(s1, f1 history.Result) *labs.Run {
+	return &labs.Run{
+		History: &history.History{Ops: []history.Op{{Outcome: history.OK}}},
+		Judged: []labs.Judged{
+			{Guarantee: labs.Guarantee{ID: "S1"}, Result: s1}, {Guarantee: labs.Guarantee{ID: "F1"}, Result: f1},
+		},
+	}
+}
+
+func TestCreditWithANeededGuarantee(t *testing.T) {
+	pass := history.Passed("held")
+	runs := map[string]*labs.Run{
+		"good": judgedRun(pass, pass), "violated": judgedRun(history.Refuted(nil, "lost"), history.Skipped("idle")),
+		"stuck": judgedRun(history.Doubted("no final read"), pass), "idle": judgedRun(pass, history.Skipped("idle")),
+		"scarce": judgedRun(pass, history.Scarce("few")), "doubted": judgedRun(pass, history.Doubted("errors")),
+	}
+	for _, c := range []struct {
+		credit, runs string
+		want         float64
+	}{
+		{Pooled, "good stuck idle", 10}, {Pooled, "good stuck idle idle", 0}, {Pooled, "good good violated", 0},
+		{AllSeeds, "good stuck good", 0}, {AllSeeds, "good doubted good", 0},
+		{AllSeeds, "good scarce", 10}, {AllSeeds, "scarce scarce", 0}, {AllSeeds, "idle", 10},
+		{EachSeed, "good doubted", 5},
+	} {
+		g, task, names := &Grader{Assignment: &Assignment{}}, &Task{Credit: c.credit, Needs: "F1"}, strings.Fields(c.runs)
+		of, e := tally{pooled: c.credit == Pooled}, Earned{Most: 10}
+		for _, name := range names {
+			of.add(g.find(task, runs[name], "S1"), seed{}, runs[name])
+		}
+		if g.score(task, &e, &of, len(names), &Result{Done: true}); e.Points != c.want {
+			t.Errorf("credit %s, runs %s: %v points (%s), want %v", c.credit, c.runs, e.Points, e.Why, c.want)
+		}
+	}
+}
+
+func TestRequiredRefusalsAreServed(t *testing.T) {
+	run := &labs.Run{History: &history.History{Ops: []history.Op{{Outcome: history.Failed}}}}
+	for _, required := range []bool{false, true} {
+		g := &Grader{Lab: labs.Lab{Served: func(*history.Op) bool { return required }}}
+		if why := g.starved(&Task{}, run); (why == "") != required {
+			t.Errorf("required = %v: the reason is %q", required, why)
+		}
+	}
+}
+
+func TestSameSeedsDependOnTheKeyAndNotOnTheStudent(t *testing.T) {
+	seeds := func(same bool, student, key string) []seed {
+		g := &Grader{Assignment: &Assignment{SameSeeds: same}, Student: student, Key: []byte(key)}
+		return g.seeds(Seeds{Secret: 2}, "task")
+	}
+	if !slices.Equal(seeds(true, "ada", "k"), seeds(true, "bob", "k")) {
+		t.Error("with same-seeds, two students get different seeds")
+	}
+	if slices.Equal(seeds(true, "ada", "k"), seeds(true, "ada", "l")) {
+		t.Error("two keys give the same seeds")
+	}
+	if slices.Equal(seeds(false, "ada", "k"), seeds(false, "bob", "k")) {
+		t.Error("without same-seeds, two students get the same seeds")
+	}
+}
+
+func TestCleanAndRequiresLookAtAllTasks(t *testing.T) {
+	const text = `format: 1
+name: store
+lab: lin-kv
+build: [{program: [node.wasm]}]
+disk-model: strict
+seeds: {public: [1]}
+show: {public: points}
+time: 10s
+clean: {points: 20, guarantees: [L1]}
+tasks:
+  - {name: calm, nemesis: none, time: 3s, points: {L1: 1}}
+  - {name: power, nemesis: "power-loss:all", points: {M1: 2}}
+`
+	for _, c := range []struct {
+		name, from, to, mistake string
+		want                    float64
+	}{
+		{name: "correct", want: 23},
+		{name: "violation of an unscored guarantee", mistake: "never-syncs", want: 3},
+		{"requirement that a later task meets", "time: 3s", "time: 3s, requires: [F9]", "", 23},
+		{"unmet requirement", "time: 3s", "time: 3s, requires: [F8]", "", 2},
+	} {
+		a, err := Parse("test.yaml", []byte(strings.Replace(text, c.from, c.to, 1)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		g := &Grader{Assignment: a, Lab: lab(t, "lin-kv")}
+		own := g.Lab.Guarantees
+		g.Lab.Guarantees = func(topology nodes.Topology) []labs.Guarantee {
+			under := func(id, kind string) labs.Guarantee {
+				return labs.Guarantee{
+					ID: id, Under: []string{kind}, Checker: alwaysPasses,
+					Exercised: labs.Lacks("no such fault", func(f nemesis.Fault) bool { return f.Kind == kind }),
+				}
+			}
+			return append(own(topology), under("F8", "pause"), under("F9", "power-loss"))
+		}
+		if got := graded(t, g, program(strings.Fields("solutions lin-kv "+c.mistake)...)); got.Points != c.want {
+			t.Errorf("%s: %v points, want %v: %+v", c.name, got.Points, c.want, got.Tasks)
+		}
+	}
+}
