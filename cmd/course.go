@@ -46,7 +46,9 @@ Actions are included. You may change all of it.`,
 			in := func(name string) string { return shellQuote(filepath.Join(dir, filepath.FromSlash(name))) }
 			_, err := fmt.Fprintf(a.out, "Read %s for the contents and how to hand them out.\n"+
 				"Try grading a solution: %s grade %s --submission %s --public --trust\n"+
-				"Do not give %s or %s to students.\n",
+				"Do not give %s or %s to students.\n"+
+				"The solutions are public: any student can get them with this command.\n"+
+				"README.md says how copies are flagged, and how to vary an assignment.\n",
 				in("README.md"), a.name, in("go/1-echo/assignment.yaml"), in("solutions/1-echo"), in("solutions"),
 				in("autograders"))
 			return err

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/grading"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -25,7 +26,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// gradeOne grades one submission. onTask, if not nil, is called with the partial grade after each task.
+// gradeOne grades one submission. onTask is called with the partial grade after each task. It is nil for --check.
 func (m *grader) gradeOne(ctx context.Context, s grade.Submission, onTask func(*grade.Grade) error) (*grade.Grade, error) {
 	bar := m.bar(m.quiet)
 	defer bar.Clear()
@@ -62,6 +63,14 @@ func (m *grader) gradeOne(ctx context.Context, s grade.Submission, onTask func(*
 	if why != "" {
 		return g.Nothing("nothing was graded: " + why), nil
 	}
+	resembles := ""
+	if !m.check {
+		resembles = grading.Resemblance(m.assignment, os.DirFS(filepath.Dir(m.path)), os.DirFS(root))
+		g.Told = func(partial *grade.Grade) error {
+			partial.Resembles = resembles
+			return onTask(partial)
+		}
+	}
 	defer setEnv("PATH", os.Getenv("PATH"))() // the sandbox narrows PATH
 	p, why, err := m.build(ctx, b, box, root)
 	if err != nil {
@@ -74,7 +83,11 @@ func (m *grader) gradeOne(ctx context.Context, s grade.Submission, onTask func(*
 	// Programs are compiled again for this machine. No other submission can use the result, so the cache is temporary.
 	defer setEnv("XDG_CACHE_HOME", filepath.Join(work, "cache"))()
 	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the output of third-party nodes may be large
-	return g.Grade(ctx, p)
+	result, err := g.Grade(ctx, p)
+	if err == nil {
+		result.Resembles = resembles
+	}
+	return result, err
 }
 
 // setEnv sets an environment variable, and returns a function that restores it.

@@ -22,6 +22,9 @@ type Grade struct {
 
 	StudentID  string `json:"student_id,omitempty"`  // see Submission.ID
 	LabVersion string `json:"lab_version,omitempty"` // see Grader.Version
+
+	// Resembles says which public solution the submission seems to copy. It is for the teacher, and changes no points.
+	Resembles string `json:"resembles,omitempty"`
 }
 
 // A Result is the score of one task.

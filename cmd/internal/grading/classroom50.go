@@ -92,8 +92,8 @@ func writeClassroom50(w io.Writer, _ terminal.Screen, g *grade.Grade) error {
 			r.Tests = append(r.Tests, x)
 		}
 	}
-	if g.Note != "" && len(r.Tests) > 0 {
-		r.Tests[0].Output = strings.TrimSpace(escape.Text(g.Note) + "\n" + r.Tests[0].Output)
+	if notes(g) != "" && len(r.Tests) > 0 {
+		r.Tests[0].Output = strings.TrimSpace(escape.Text(notes(g)) + "\n" + r.Tests[0].Output)
 	}
 	if g.LabVersion != "" && len(r.Tests) > 0 { // the schema has no field for it
 		last := &r.Tests[len(r.Tests)-1]

@@ -1,6 +1,6 @@
 // Package grading has the output of lab grade. A [Writer] prints one submission's grade as text, JSON, JUnit XML or
-// HTML, or for Gradescope or Classroom 50. A [Class] grades many submissions and writes their gradebook. Package
-// labs/grade computes the points.
+// HTML, or for Gradescope or Classroom 50. A [Class] grades many submissions and writes their gradebook.
+// [Resemblance] finds copies of the course's solutions. Package labs/grade computes the points.
 package grading
 
 import (

@@ -31,6 +31,8 @@ type gradebookEntry struct {
 	Late    bool     `json:"late,omitempty"`
 	Points  *float64 `json:"points"` // nil if the grader failed
 	Note    string   `json:"note,omitempty"`
+
+	Resembles string `json:"resembles,omitempty"` // see grade.Grade
 }
 
 // A classPage is the data of grades.html.
@@ -83,7 +85,8 @@ func (c *Class) writeGradebook(records []*record) error {
 			Cells: make([]string, len(p.Columns)),
 		}
 		if g := r.Grade; g != nil {
-			row.Points, row.Note, entry.Points = points(g.Points), g.Note, &g.Points
+			row.Points, row.Note, entry.Points = points(g.Points), notes(g), &g.Points
+			entry.Resembles = g.Resembles
 			row.Page = "students/" + url.PathEscape(r.file) + ".html"
 			sum, graded = sum+g.Points, graded+1
 			column := 0

@@ -36,7 +36,7 @@ type gradescopeTest struct {
 // writeGradescope writes one test for each guarantee of each task. A picture needs HTML, which Gradescope sanitizes;
 // the text remains if the picture is removed.
 func writeGradescope(w io.Writer, _ terminal.Screen, g *grade.Grade) error {
-	r := gradescopeResults{Output: escape.Text(g.Note), OutputFormat: "text", StdoutVisibility: "hidden",
+	r := gradescopeResults{Output: escape.Text(notes(g)), OutputFormat: "text", StdoutVisibility: "hidden",
 		Tests: []gradescopeTest{}}
 	r.ExtraData = map[string]string{"lab_version": g.LabVersion}
 	for i, t := range g.Tasks {

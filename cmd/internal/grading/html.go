@@ -19,6 +19,7 @@ var gradePages string
 var gradePage = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"points": points,
+		"notes":  notes,
 		"image":  func(svg string) template.URL { return template.URL(dataURI(svg)) },
 	}).Parse(gradePages))
 })

@@ -22,7 +22,7 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 		name += ", " + g.Student
 	}
 	p.Text(fmt.Sprintf("%s: %s of %d points", name, points(g.Points), g.Most))
-	p.Prefixed("", g.Note)
+	p.Prefixed("", notes(g))
 	for _, t := range g.Tasks {
 		p.Line("")
 		p.Text(fmt.Sprintf("%s: %s of %d", t.Name, points(t.Points), t.Most))
@@ -37,6 +37,14 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 		p.Line(gradedBy(g))
 	}
 	return p.Err
+}
+
+// notes returns the remarks on a whole grade.
+func notes(g *grade.Grade) string {
+	if g.Resembles == "" {
+		return g.Note
+	}
+	return strings.TrimSpace(g.Note + "\nfor the teacher to review: " + g.Resembles)
 }
 
 // gradedBy returns the line that names the version of lab.
