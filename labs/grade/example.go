@@ -2,196 +2,182 @@ package grade
 
 import (
 	"bytes"
-	"context"
 	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes/wire"
 )
 
-// Limits on the search for examples. They count runs and simulated time, so that every machine finds the same examples.
+// Limits that keep an example to about 30 lines.
 const (
-	maxExamples     = 3                // examples per grade
-	suggestedSeeds  = 100              // seeds that a student is told to try if no example is found
-	seedsTried      = 8                // public seeds with which the faults of a secret run are tried
-	shrinkBudget    = 4                // the budget for shrinking, in multiples of the original run's length
-	runOverhead     = 10 * time.Second // the length of a run in addition to its load
-	maxListedOps    = 12               // operations that are listed
-	maxListedFaults = 12               // faults that are listed
-	maxBodyChars    = 300              // characters of a request or reply
+	maxListedOps    = 4
+	maxListedFaults = 3
+	maxOpsChars     = 560 // of all requests and replies
+	maxReasonChars  = 560
 )
 
-// findExample finds a small example of a violation. Of a run with a secret seed it reveals only the faults, rounded to 0.1 s.
-// Everything else comes from a run with those faults and a public seed, because a program could print its random inputs, from
-// which the seed might be recovered.
-func (g *Grader) findExample(ctx context.Context, p Program, e *Earned, of *tally) {
-	run, id := of.run, of.first.id
-	if of.seed.secret {
-		if run = g.withPublicSeed(ctx, p, of.run, id); run == nil {
-			o := of.run.Again()
-			o.Plan, o.Seed = rounded(o.Plan), 1
-			e.Repeat = g.Typed(o, suggestedSeeds)
-			e.Example = &Example{
-				Words: []string{"These faults cause the violation only with some seeds: try more seeds."},
-				Plan:  g.plan(&labs.Run{Schedule: o.Plan, Topology: of.run.Topology}),
-			}
-			return
+// show fills in the example and the commands of a loss. Its run must not have a secret seed, because a program chooses
+// much of the text.
+func (g *Grader) show(l loss) {
+	e, run := l.entry, l.run
+	var words []string
+	if why := clipped(l.why, maxReasonChars); !strings.HasSuffix(e.Why, why) {
+		words = append(words, fmt.Sprintf("seed %d shows it: %s", run.Options.Seed, why))
+	}
+	e.Example = &Example{}
+	g.setCommand(l, run.Options, 1)
+	if l.verdict == history.Fail {
+		ops, evident := evidence(l)
+		words = slices.Concat(words, faultsBefore(run, evident), g.describeOps(ops))
+		if note := g.Lab.PlanNote(run.Schedule); note != "" && e.Example.Plan != "" {
+			words = append(words, note)
 		}
+		e.Example.Picture, e.Explain = g.Draw(run, l.id), explainCommand(l)
 	}
-	if !p.Real {
-		run = g.shrink(ctx, p, run, id)
-	}
-	g.show(e, run, id)
-}
-
-// show fills in e's example from a run that violated the guarantee id. The run must not have a secret seed.
-func (g *Grader) show(e *Earned, run *labs.Run, id string) {
-	e.Repeat = g.Typed(run.Options, 1)
-	words := slices.DeleteFunc(g.words(run, id), func(w string) bool { return strings.Contains(e.Why, w) })
-	e.Example = &Example{Words: append(words, g.diagnostics(run)...), Picture: g.Draw(run, id)}
-	if len(run.Options.Plan) > 0 {
-		e.Example.Plan = g.plan(run)
-		if note := g.Lab.PlanNote(run.Schedule); note != "" {
-			e.Example.Words = append(e.Example.Words, note)
-		}
-	}
-}
-
-// diagnostics returns the unhandled message types, the exceptions and the message counts of a run. A program chooses
-// their text, so the run must not have a secret seed.
-func (g *Grader) diagnostics(run *labs.Run) (words []string) {
 	for _, problem := range run.Diagnostics.Problems() {
-		words = append(words, g.cleaned(problem))
+		words = append(words, clipped(g.cleaned(problem), maxReasonChars))
 	}
 	if sent := run.Diagnostics.Sent(); sent != "" {
 		words = append(words, sent)
 	}
-	return words
+	e.Example.Words = words
 }
 
-// rounded returns a copy of a schedule without the details that could reveal its seed.
-func rounded(s nemesis.Schedule) nemesis.Schedule {
-	const tenth = 100 * time.Millisecond
-	s = slices.Clone(s)
-	for i := range s {
-		s[i].At, s[i].For = s[i].At.Truncate(tenth), max(s[i].For.Truncate(tenth), tenth)
-		if d := s[i].Damage; d != nil {
-			damage := *d
-			damage.Seed = uint64(i + 1)
-			s[i].Damage = &damage
-		}
-		if step := s[i].Step; step != nil {
-			coarse := *step
-			coarse.After = coarse.After.Truncate(time.Millisecond)
-			s[i].Step = &coarse
-		}
+// explainCommand returns the command that explains a violation after its run has been repeated.
+func explainCommand(l loss) string {
+	program, _, _ := strings.Cut(l.entry.Repeat, " run ")
+	command := program + " explain"
+	if l.kind != crashed && l.run.Broke(l.id) {
+		command += " --check " + l.id
 	}
-	return s
+	if !l.run.Options.Real {
+		command += " --no-certainty" // which would take most of the time
+	}
+	return command
 }
 
-// withPublicSeed reruns the faults of a secret-seed run with public seeds, and returns a run that violates the same
-// guarantee. It returns nil if [seedsTried] seeds produce no such run, or if the program runs in real time.
-func (g *Grader) withPublicSeed(ctx context.Context, p Program, run *labs.Run, id string) *labs.Run {
-	if p.Real {
-		return nil
+// setCommand sets the command that runs o. It adds o's plan to the example, unless the student has it as a file.
+func (g *Grader) setCommand(l loss, o labs.Options, seeds int) {
+	e := l.entry
+	e.Repeat = g.Typed(o, seeds)
+	if g.hasPlanFile(l.task) {
+		e.Repeat = strings.Replace(e.Repeat, "plan.yaml", l.task.Plan, 1)
+	} else if len(o.Plan) > 0 {
+		e.Example.Plan = g.plan(o.Plan, l.run)
 	}
-	o := run.Again()
-	o.Plan, o.Nemesis, o.Seed = rounded(o.Plan), []string{"plan"}, 1
-	return g.firstViolation(ctx, p, o, id, seedsTried)
 }
 
-// firstViolation tries the given number of seeds from o.Seed on. It returns the first run that violates the guarantee id, or nil.
-func (g *Grader) firstViolation(ctx context.Context, p Program, o labs.Options, id string, seeds int) *labs.Run {
-	for range seeds {
-		o.Start = p.Start(ctx, o)
-		if run, err := runOnce(ctx, g.Lab, o); err == nil && !run.Stopped && find(run, id).verdict == history.Fail {
-			return run
-		}
-		o.Seed++
+// unquoted matches the paths that a shell takes literally.
+var unquoted = regexp.MustCompile(`^[\w./-]+$`)
+
+// hasPlanFile reports whether the submission has the task's plan, unchanged.
+func (g *Grader) hasPlanFile(t *Task) bool {
+	if g.Folder == "" || !unquoted.MatchString(t.Plan) {
+		return false
 	}
-	return nil
+	path := filepath.Join(g.Folder, t.Plan)
+	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || info.Size() > 1<<20 {
+		return false
+	}
+	text, _ := os.ReadFile(path)
+	faults, err := nemesis.ReadPlan(bytes.NewReader(text))
+	return err == nil && reflect.DeepEqual(faults, t.Faults)
 }
 
-// shrink returns the smallest run that it finds with the same violation. It removes faults first, because the necessary faults
-// are the most useful hint, and there is no time for full shrinking.
-func (g *Grader) shrink(ctx context.Context, p Program, run *labs.Run, id string) *labs.Run {
-	for i := 0; i < len(run.Schedule); {
-		o := run.Again()
-		o.Nemesis, o.Plan = []string{"plan"}, slices.Delete(slices.Clone(o.Plan), i, i+1)
-		if less := g.firstViolation(ctx, p, o, id, 2); less != nil {
-			run = less
-		} else {
-			i++
-		}
-	}
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	alone := *run
-	alone.Judged = slices.DeleteFunc(slices.Clone(run.Judged), func(j labs.Judged) bool { return j.ID != id || j.Verdict != history.Fail })
-	alone.Options.Nemesis = []string{"plan"}
-	spent := time.Duration(0)
-	small, _ := labs.Shrink(ctx, g.Lab, &alone, p.Start(ctx, run.Options), func(r *labs.Run, _ bool) {
-		if spent += r.Options.Time + runOverhead; spent >= shrinkBudget*(run.Options.Time+runOverhead) {
-			stop()
-		}
-	})
-	if small == nil {
-		return run
-	}
-	return small
-}
-
-// plan returns the faults of a run as a YAML plan.
-func (g *Grader) plan(run *labs.Run) string {
-	s := run.Schedule
+// plan returns faults for the cluster of a run as a YAML plan, with one line for each fault.
+func (g *Grader) plan(s nemesis.Schedule, run *labs.Run) string {
 	if g.Lab.Ground != nil {
 		s = s.Unlinked(g.Lab.Ground(run.Topology))
 	}
 	var text bytes.Buffer
-	if err := nemesis.WriteYAML(&text, s); err != nil {
+	var file yaml.Node
+	if nemesis.WriteYAML(&text, s) != nil || yaml.Unmarshal(text.Bytes(), &file) != nil {
 		return ""
 	}
-	return text.String()
+	for _, field := range file.Content[0].Content {
+		for _, fault := range field.Content {
+			fault.Style = yaml.FlowStyle
+		}
+	}
+	compact, _ := yaml.Marshal(&file)
+	return string(compact)
 }
 
-// words returns the lines that describe a violation: the size of the run, its faults, the reason and the cited operations.
-func (g *Grader) words(run *labs.Run, id string) []string {
-	o := run.Options
-	all := []string{fmt.Sprintf("%s, %s, %s of requests",
-		judging.Count(len(run.Topology.Members), "node"), judging.Count(o.Clients, "client"), o.Time)}
-	all = append(all, run.CitedFaults(maxListedFaults)...)
-	all = append(all, g.cleaned(find(run, id).why))
+// evidence returns the operations that a violation cites, and a time by which it had happened.
+func evidence(l loss) (ops []*history.Op, evident time.Duration) {
+	if l.kind == crashed {
+		return nil, l.run.Broken[0].At
+	}
+	h := l.run.History
+	for _, j := range l.run.Judged {
+		for _, i := range j.Ops {
+			if j.ID == l.id && i >= 0 && i < len(h.Ops) {
+				ops = append(ops, &h.Ops[i])
+				evident = max(evident, h.Ops[i].Call, h.Ops[i].Return)
+			}
+		}
+	}
+	if len(ops) == 0 {
+		return nil, h.Healed
+	}
+	return ops, evident
+}
+
+// faultsBefore describes the last faults that started by a time.
+func faultsBefore(run *labs.Run, at time.Duration) []string {
+	n := 0
+	for _, w := range run.History.Windows {
+		if w.Took && w.Start <= at {
+			n++
+		}
+	}
+	lines := run.CitedFaults(n)[:n]
+	if earlier := n - maxListedFaults; earlier > 0 {
+		return append([]string{fmt.Sprint("earlier faults: ", earlier)}, lines[earlier:]...)
+	}
+	return lines
+}
+
+// describeOps returns a line for each of the first operations, and for the last one.
+func (g *Grader) describeOps(ops []*history.Op) (lines []string) {
 	codec, err := wire.New(append(slices.Clip(g.Lab.System.Bodies), wire.Error{})...)
 	if err != nil {
-		return all
+		return nil
+	}
+	if len(ops) > maxListedOps {
+		ops = slices.Delete(ops, maxListedOps-1, len(ops)-1)
 	}
 	say := func(body any) string {
 		text, err := codec.Encode(body)
 		if err != nil || body == nil {
 			return "no reply"
 		}
-		if r := []rune(string(text)); len(r) > maxBodyChars {
-			return string(r[:maxBodyChars]) + "..."
-		}
-		return string(text)
+		return clipped(string(text), maxOpsChars/(2*len(ops)))
 	}
-	for _, j := range run.Judged {
-		if j.ID != id || j.Verdict != history.Fail {
-			continue
-		}
-		for _, i := range j.Ops[:min(len(j.Ops), maxListedOps)] {
-			if i >= 0 && i < len(run.History.Ops) {
-				op := &run.History.Ops[i]
-				all = append(all, fmt.Sprintf("at %.3f s %s sent to %s: %s -> %s",
-					op.Call.Seconds(), op.Client, op.Node, say(op.In), say(op.Out)))
-			}
-		}
+	for _, op := range ops {
+		lines = append(lines, fmt.Sprintf("at %.3f s %s sent to %s: %s -> %s",
+			op.Call.Seconds(), op.Client, op.Node, say(op.In), say(op.Out)))
 	}
-	return all
+	return lines
+}
+
+// clipped shortens a text to n characters by leaving out its middle.
+func clipped(text string, n int) string {
+	const gap = " ... "
+	r, half := []rune(text), (n-len(gap))/2
+	if len(r) <= n {
+		return text
+	}
+	return string(r[:half]) + gap + string(r[len(r)-half:])
 }

@@ -27,7 +27,7 @@ func TestFeedbackShowsFaultsOnTheClockOfOperations(t *testing.T) {
 		t.Errorf("the fault starts at %s, but the feedback says %s s", want, fault[1])
 	}
 	run.Options.Plan = run.Schedule
-	g.show(&grade.Tasks[0].Earned[0], run, "U1")
+	g.show(loss{entry: &grade.Tasks[0].Earned[0], task: &g.Tasks[0], finding: find(run, "U1"), run: run})
 	if text := told(t, grade); !strings.Contains(text, fmt.Sprintf("is %s s in the run", fault[1])) {
 		t.Errorf("the plan's clock is not explained:\n%s", text)
 	}
@@ -43,13 +43,13 @@ func TestFeedbackShowsDiagnosticsOnlyWhereShowAllows(t *testing.T) {
 		{"misspells", ShowPoints, false, false, "gosip"},
 		{"raises", ShowAll, false, true, "KeyError: 'x'"},
 		{"raises", ShowPoints, false, false, "KeyError"},
-		{"raises", ShowAll, true, false, "KeyError"},
+		{"raises", ShowPoints, true, false, "KeyError"},
 	} {
 		g := grader(t, "broadcast", "partition:halves", "{B2: 1}")
 		g.Tasks, g.Show.Public = g.Tasks[:1], tc.show
 		g.Tasks[0].Time = 2 * time.Second
 		if tc.secret {
-			g.Assignment.Seeds.Public = nil
+			g.Assignment.Seeds.Public, g.Show.Secret = nil, tc.show
 		} else {
 			g.Key = nil
 		}

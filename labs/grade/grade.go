@@ -49,9 +49,10 @@ type Earned struct {
 	Why     string          `json:"why"`
 	Repeat  string          `json:"repeat,omitempty"` // the command that reproduces the failure
 	Example *Example        `json:"example,omitempty"`
+	Explain string          `json:"explain,omitempty"` // the command that explains the run of Repeat
 }
 
-// An Example is a small run that violates a guarantee.
+// An Example is a run that violates a guarantee, or cannot judge it.
 type Example struct {
 	Words   []string `json:"words"`             // the run as lines of text
 	Picture string   `json:"picture,omitempty"` // the run as SVG

@@ -196,7 +196,7 @@ func TestSecretSeedsStaySecret(t *testing.T) {
 	grade := graded(t, g, program("solutions", "broadcast", "tells-once"))
 	text := told(t, grade)
 	e := grade.Tasks[0].Earned[1]
-	if e.Why != "violated in a run with a secret seed" || e.Example == nil || !strings.Contains(e.Example.Plan, "kind: partition") || e.Example.Picture == "" {
+	if e.Why != "violated in a run with a secret seed: lost" || e.Example == nil || !strings.Contains(e.Example.Plan, "kind: partition") || e.Example.Picture == "" {
 		t.Errorf("there is no example:\n%s", text)
 	}
 	if !strings.HasPrefix(e.Repeat, "--seed ") || strings.HasSuffix(e.Repeat, " 0 faults") || len(e.Repeat) > 30 {
@@ -288,10 +288,10 @@ func TestPointsFollowFromWhatRunsSaid(t *testing.T) {
 		{AllSeeds, ShowAll, true, []finding{pass, pass, pass, pass}, 10, "held in all 4 runs"},
 		{AllSeeds, ShowAll, true, []finding{pass, luck, pass, pass}, 10, "held in 3 of 4 runs, and could not be judged in the rest"},
 		{AllSeeds, ShowAll, true, []finding{pass, luck, luck, pass}, 0, "could not be judged in 2 of 4 runs"},
-		{AllSeeds, ShowAll, true, []finding{pass, fail}, 0, "violated with seed 2: it lost 7"},
+		{AllSeeds, ShowAll, true, []finding{pass, fail}, 0, "violated with seed 2"},
 		{AllSeeds, ShowPoints, true, []finding{pass, fail}, 0, "violated in a run"},
 		{AllSeeds, ShowAll, true, []finding{pass, pass, fail}, 0, "violated in a run with a secret seed"},
-		{AllSeeds, ShowAll, true, []finding{pass, unclear}, 0, "could not be judged with seed 2: it answered nothing"},
+		{AllSeeds, ShowAll, true, []finding{pass, unclear}, 0, "could not be judged with seed 2"},
 		{AllSeeds, ShowAll, false, []finding{pass, pass}, 0, "late"},
 		{EachSeed, ShowAll, true, []finding{pass, pass, fail, pass}, 7.5, "held in 3 of 4 runs; violated in a run with a secret seed"},
 		{EachSeed, ShowAll, true, []finding{pass, luck, fail, pass}, 6.67, "held in 2 of 3 runs; violated in a run with a secret seed"},

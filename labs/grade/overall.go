@@ -101,15 +101,15 @@ func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
 	return &result
 }
 
-// scoreClean scores and returns the last entry of a grade whose tasks have all run. The absence of violations counts
+// scoreClean scores the last entry of a grade whose tasks have all run. The absence of violations counts
 // only if the guarantees have earned their points in every task that ran.
-func (g *Grader) scoreClean(grade *Grade, all *overall) *Earned {
+func (g *Grader) scoreClean(grade *Grade, all *overall) {
 	r := &grade.Tasks[len(g.Tasks)]
 	e := &r.Earned[0]
 	if r.Done = true; all.violations.lost {
 		g.score(&Task{Credit: AllSeeds}, e, &all.violations, all.runs, r)
 		e.Why = fmt.Sprintf("%s in %s: %s", all.violations.first.id, all.task.where(), e.Why)
-		return e
+		return
 	}
 	e.Verdict, e.Why = history.Undetermined, "no task has judged these guarantees"
 	for i, result := range g.withholding(grade, all).Tasks[:len(g.Tasks)] {
@@ -122,9 +122,8 @@ func (g *Grader) scoreClean(grade *Grade, all *overall) *Earned {
 			default:
 				e.Verdict, e.Points = history.Undetermined, 0
 				e.Why = fmt.Sprintf("%s must first earn its points in %s", scored.ID, t.where())
-				return e
+				return
 			}
 		}
 	}
-	return e
 }

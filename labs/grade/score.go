@@ -20,13 +20,17 @@ const (
 	servedLeastPooled = 25
 )
 
+// crashed is the kind of a finding in a run in which a node broke.
+const crashed = "a node crashed or violated the protocol"
+
 // A finding is the result of one guarantee in one run.
 type finding struct {
 	id      string // the guarantee that is scored, or the one in Task.Needs
 	verdict history.Verdict
 	why     string
-	chance  bool // it was not judged, and the submission is not to blame
-	unmet   bool // it held, but Task.Needs was not judged
+	kind    string // the reason without any text or number that depends on the program or the seed; may be "" for a violation
+	chance  bool   // it was not judged, and the submission is not to blame
+	unmet   bool   // it held, but Task.Needs was not judged
 }
 
 // find returns the result of a guarantee in a run of a task, with a reason for students. It applies the task's
@@ -34,7 +38,7 @@ type finding struct {
 func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
 	f := find(run, id)
 	if why := g.starved(t, run); why != "" && f.verdict != history.Fail && len(run.Broken) == 0 {
-		f = finding{id: id, verdict: history.Undetermined, why: why}
+		f = finding{id: id, verdict: history.Undetermined, why: why, kind: "too few requests were served"}
 	}
 	if t.Needs != "" && f.verdict != history.Fail {
 		n := find(run, t.Needs)
@@ -42,9 +46,13 @@ func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
 		switch {
 		case n.verdict == history.Fail:
 			f, f.why = n, fmt.Sprintf("%s was violated, and %s earns no points without it: %s", t.Needs, id, n.why)
+			if f.kind != crashed {
+				f.kind = strings.TrimSuffix("the task needs "+t.Needs+", which was violated: "+n.kind, ": ")
+			}
 		case unknown && f.verdict == history.Pass:
 			f = finding{id: n.id, verdict: history.Undetermined, chance: n.chance, unmet: true}
 			f.why = fmt.Sprintf("the task needs %s, which was not shown: %s", t.Needs, n.why)
+			f.kind = n.kind
 		}
 	}
 	f.why = g.cleaned(f.why)
@@ -81,20 +89,28 @@ func (g *Grader) cleaned(why string) string {
 func find(run *labs.Run, id string) finding {
 	i := slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == id })
 	if i < 0 {
-		return finding{id: id, verdict: history.Undetermined, why: "the guarantee was not judged"}
+		const why = "the guarantee was not judged"
+		return finding{id: id, verdict: history.Undetermined, why: why, kind: why}
 	}
 	j := run.Judged[i]
 	switch {
 	case len(run.Broken) > 0 && run.Whole == history.Fail:
-		return finding{id: id, verdict: history.Fail, why: run.Reason}
+		return finding{id: id, verdict: history.Fail, why: run.Reason, kind: crashed}
 	case j.Verdict == history.Fail:
-		return finding{id: id, verdict: history.Fail, why: j.Reason}
-	case len(run.Broken) > 0: // the machine was too busy for a node
-		return finding{id: id, verdict: history.Undetermined, why: run.Reason, chance: true}
+		return finding{id: id, verdict: history.Fail, why: j.Reason, kind: j.Anomaly}
+	case len(run.Broken) > 0:
+		const kind = "the machine was too busy, or a node reached a limit of the runtime"
+		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, chance: true}
 	case run.Whole == history.Undetermined:
-		return finding{id: id, verdict: history.Undetermined, why: run.Reason, chance: run.Chance}
+		const kind = "a fault did not take effect, or the run was incomplete"
+		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, chance: run.Chance}
 	}
-	return finding{id: id, verdict: j.Verdict, why: j.Reason, chance: j.Chance || j.Verdict == history.NotJudged}
+	f := finding{id: id, verdict: j.Verdict, why: j.Reason, chance: j.Chance || j.Verdict == history.NotJudged}
+	f.kind = fmt.Sprintf("replies that %s %s needs, such as the final reads, were missing or inconclusive", id, j.Name)
+	if f.chance {
+		f.kind = fmt.Sprintf("too few operations or faults exercised %s %s", id, j.Name)
+	}
+	return f
 }
 
 // A tally aggregates the results of one guarantee over the runs of a task.
@@ -103,29 +119,24 @@ type tally struct {
 	held, open int     // runs in which it held, and runs that did not judge it and do not count against it
 	unmet      int     // the open runs that lacked only Task.Needs
 	lost       bool    // some run counts against the guarantee
-	first      finding // the first of the worst findings against it
+	first      finding // the first of the worst findings against it, or else that of the first open run
 	seed       seed    // the seed of that finding
 	run        *labs.Run
-	chance     string // why the first open run did not judge it
-	fromSecret bool   // chance comes from a run with a secret seed
 }
 
 func (t *tally) add(f finding, s seed, run *labs.Run) {
 	switch {
 	case f.verdict == history.Pass:
 		t.held++
-		return
 	case f.chance || t.pooled && f.verdict != history.Fail:
-		if t.open++; t.open == 1 {
-			t.chance, t.fromSecret = f.why, s.secret
+		if t.open++; t.open == 1 && !t.lost {
+			t.first, t.seed, t.run = f, s, run
 		}
 		if f.unmet {
 			t.unmet++
 		}
-	default:
+	case !t.lost || t.first.verdict < f.verdict: // a violation outranks an unknown result
 		t.lost = true
-	}
-	if !f.chance && t.first.verdict < f.verdict { // a violation outranks an unknown result
 		t.first, t.seed, t.run = f, s, run
 	}
 }
@@ -138,7 +149,8 @@ func (t *Task) quorum(runs int) int {
 	return runs/2 + 1
 }
 
-// score sets the points, the verdict and the reason of a guarantee from its tally.
+// score sets the points, the verdict and the start of the reason of a guarantee from its tally. [feedback.explain]
+// completes the reason.
 func (g *Grader) score(t *Task, e *Earned, of *tally, all int, r *Result) {
 	judged := all - of.open
 	enough := judged >= t.quorum(all)
@@ -155,7 +167,7 @@ func (g *Grader) score(t *Task, e *Earned, of *tally, all int, r *Result) {
 		case of.seed.secret:
 			against = what + " in a run with a secret seed"
 		case g.Show.Public == ShowAll:
-			against = fmt.Sprintf("%s with seed %d: %s", what, of.seed.number, of.first.why)
+			against = fmt.Sprintf("%s with seed %d", what, of.seed.number)
 		default:
 			against = what + " in a run"
 		}
@@ -163,7 +175,7 @@ func (g *Grader) score(t *Task, e *Earned, of *tally, all int, r *Result) {
 	switch {
 	case t.Credit == EachSeed && enough && (of.lost || !r.Done):
 		e.Verdict, e.Points = max(e.Verdict, history.Undetermined), share(e.Most, of.held, judged)
-		why := []string{fmt.Sprintf("held in %d of %s", of.held, judging.Count(judged, "run")), against, r.Note}
+		why := []string{fmt.Sprintf("held in %d of %s", of.held, judging.Count(judged, "run")), r.Note, against}
 		e.Why = strings.Join(slices.DeleteFunc(why, func(w string) bool { return w == "" }), "; ")
 	case of.lost:
 		e.Why = against
@@ -172,9 +184,6 @@ func (g *Grader) score(t *Task, e *Earned, of *tally, all int, r *Result) {
 	case !enough:
 		e.Verdict = history.Undetermined
 		e.Why = fmt.Sprintf("could not be judged in %d of %s", of.open, judging.Count(all, "run"))
-		if g.Show.Public == ShowAll && !of.fromSecret {
-			e.Why += ": " + of.chance
-		}
 	default:
 		e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "held in "+runs(of.held, all)
 	}

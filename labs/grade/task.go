@@ -97,29 +97,22 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 		}
 		return g.Told(g.withholding(grade, all))
 	}
-	var searches []func() // searches for examples; they use the remaining time and earn no points
+	fb := &feedback{Grader: g, program: p, runsLeft: searchRuns}
 	for i := range g.Tasks {
 		t, r := &g.Tasks[i], &grade.Tasks[i]
-		more, err := g.task(ctx, p, t, r, all)
-		if err != nil {
+		if err := g.task(ctx, p, t, r, all, fb); err != nil {
 			return nil, fmt.Errorf("%s: %w", t.where(), err)
 		}
-		searches = append(searches, more...)
 		if i == len(g.Tasks)-1 && g.Clean != nil {
-			searches = append(searches, g.explain(ctx, p, g.scoreClean(grade, all), &all.violations)...)
+			g.scoreClean(grade, all)
+			fb.explain(all.task, &grade.Tasks[i+1], []tally{all.violations})
 		}
 		if err := report(); err != nil {
 			return nil, err
 		}
 	}
-	for _, findExample := range searches[:min(len(searches), maxExamples)] {
-		if ctx.Err() != nil {
-			break
-		}
-		findExample()
-		if err := report(); err != nil {
-			return nil, err
-		}
+	if err := fb.finish(ctx, report); err != nil {
+		return nil, err
 	}
 	return g.withholding(grade, all), nil
 }
@@ -168,9 +161,8 @@ func (g *Grader) options(ctx context.Context, p Program, t *Task, seed uint64) l
 	return o
 }
 
-// task runs a task and records its points in r. It returns functions that search for examples of the violations.
-func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *overall) (searches []func(), err error) {
-	whole := ctx
+// task runs a task and records its points and their reasons in r.
+func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *overall, fb *feedback) error {
 	ctx, cancel := context.WithTimeout(ctx, t.Budget)
 	defer cancel()
 	seeds := g.seeds(*t.Seeds, t.Name)
@@ -179,7 +171,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 		for i := range r.Earned {
 			r.Earned[i].Why = r.Note
 		}
-		return nil, nil
+		return nil
 	}
 	tallies := slices.Repeat([]tally{{pooled: t.Credit == Pooled}}, len(r.Earned))
 	ran, err := runEach(ctx, p.Real, seeds, func(ctx context.Context, s seed) (*labs.Run, error) { return g.run(ctx, p, t, s) }, func(i int, run *labs.Run) (enough bool) {
@@ -187,6 +179,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 			g.Tick(t.Name, i+1, len(seeds))
 		}
 		g.observe(all, t, seeds[i], run)
+		fb.remember(t, seeds[i], run)
 		enough = t.Credit != EachSeed
 		for k := range tallies {
 			tallies[k].add(g.find(t, run, r.Earned[k].ID), seeds[i], run)
@@ -199,10 +192,10 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 		for i := range r.Earned {
 			r.Earned[i].Verdict, r.Earned[i].Why = history.Undetermined, r.Note
 		}
-		return nil, nil
+		return nil
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	r.Done = ran == len(seeds) || t.Credit != EachSeed && !slices.ContainsFunc(tallies, func(t tally) bool { return !t.lost })
 	if !r.Done {
@@ -211,30 +204,9 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	}
 	for k := range tallies {
 		g.score(t, &r.Earned[k], &tallies[k], len(seeds), r)
-		searches = append(searches, g.explain(whole, p, &r.Earned[k], &tallies[k])...)
 	}
-	return searches, nil
-}
-
-// explain adds the evidence for lost points to e, or returns a function that searches for an example.
-func (g *Grader) explain(ctx context.Context, p Program, e *Earned, of *tally) (searches []func()) {
-	show := g.Show.Public
-	if of.seed.secret {
-		show = g.Show.Secret
-	}
-	switch {
-	case e.Verdict == history.Pass:
-	case of.first.verdict == history.Undetermined && !of.seed.secret && (show == ShowAll || show == ShowExample):
-		if len(of.run.Diagnostics.Problems()) > 0 { // they may be why too few requests were served
-			e.Example = &Example{Words: g.diagnostics(of.run)}
-		}
-	case of.first.verdict != history.Fail:
-	case show == ShowAll:
-		g.show(e, of.run, of.first.id)
-	case show == ShowExample:
-		searches = append(searches, func() { g.findExample(ctx, p, e, of) })
-	}
-	return searches
+	fb.explain(t, r, tallies)
+	return nil
 }
 
 // run performs one run. A run of real processes is retried if the machine was too busy for them.

@@ -219,3 +219,24 @@ func TestTextOfASubmissionStaysTextInEveryFormat(t *testing.T) {
 		}
 	}
 }
+
+func TestFormatsGiveTheExplainCommandAndTheResemblance(t *testing.T) {
+	g := sample()
+	g.Resembles, g.Tasks[0].Earned[1].Explain = "90% of store.go", "lab explain --check B2"
+	for _, format := range []string{"text", "json", "html", "gradescope", "classroom50"} {
+		text := string(printed(t, format, g))
+		if !strings.Contains(text, g.Resembles) || !strings.Contains(text, "lab explain --check B2") {
+			t.Errorf("%s:\n%s", format, text)
+		}
+	}
+}
+
+func TestTextGivesASharedReasonOnce(t *testing.T) {
+	g := sample()
+	twin := g.Tasks[1].Earned[0]
+	twin.ID = "B7"
+	g.Tasks[1].Earned = append(g.Tasks[1].Earned, twin)
+	if text := string(printed(t, "text", g)); strings.Count(text, twin.Why) != 1 || !strings.Contains(text, "B7") {
+		t.Error(text)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs/grade"
@@ -23,14 +24,19 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 	}
 	p.Text(fmt.Sprintf("%s: %s of %d points", name, points(g.Points), g.Most))
 	p.Prefixed("", notes(g))
+	apart := true // tasks that take one line have no empty line between them
 	for _, t := range g.Tasks {
-		p.Line("")
+		passed := !slices.ContainsFunc(t.Earned, func(e grade.Earned) bool { return e.Verdict != history.Pass })
+		if apart || !passed {
+			p.Line("")
+		}
+		apart = !passed
 		p.Text(fmt.Sprintf("%s: %s of %d", t.Name, points(t.Points), t.Most))
 		if !t.Done && t.Note == "" && g.Note == "" {
 			p.Line("  not reached yet")
-			continue
+		} else if !passed {
+			printEarned(p, t.Earned)
 		}
-		printEarned(p, t.Earned)
 	}
 	if g.LabVersion != "" {
 		p.Line("")
@@ -50,15 +56,27 @@ func notes(g *grade.Grade) string {
 // gradedBy returns the line that names the version of lab.
 func gradedBy(g *grade.Grade) string { return "graded by lab " + g.LabVersion }
 
-// printEarned prints the points of guarantees, each with its reason and its example.
+// printEarned prints the points of guarantees, and the reason and the example of each loss. Entries that passed share a
+// line, and so do entries with the same reason.
 func printEarned(p *terminal.Printer, all []grade.Earned) {
-	for _, e := range all {
-		what := e.ID
-		if e.Name != e.ID {
-			what += " " + e.Name
+	for all = slices.Clone(all); len(all) > 0; {
+		e := all[0]
+		var names []string
+		all = slices.DeleteFunc(all, func(other grade.Earned) bool {
+			if other.Verdict != e.Verdict || e.Verdict != history.Pass && other.Why != e.Why {
+				return false
+			}
+			if other.Example != nil && other.Example != e.Example {
+				return false
+			}
+			name := strings.Join(slices.Compact([]string{other.ID, other.Name}), " ")
+			names = append(names, fmt.Sprintf("%s %s of %d", name, points(other.Points), other.Most))
+			return true
+		})
+		p.Prefixed("  ", strings.Join(names, ", ")+": "+p.Screen.Paint(e.Verdict, e.Verdict.String()))
+		if e.Verdict == history.Pass {
+			continue
 		}
-		p.Text(fmt.Sprintf("  %s  %s of %d  %s",
-			what, points(e.Points), e.Most, p.Screen.Paint(e.Verdict, e.Verdict.String())))
 		p.Prefixed("    ", e.Why)
 		if e.Example != nil {
 			for _, l := range e.Example.Words {
@@ -74,6 +92,9 @@ func printEarned(p *terminal.Printer, all []grade.Earned) {
 		if e.Repeat != "" {
 			p.Line("    see it: " + e.Repeat)
 		}
+		if e.Explain != "" {
+			p.Line("    see why: " + e.Explain)
+		}
 	}
 }
 
@@ -88,6 +109,9 @@ func feedback(e grade.Earned) string {
 	}
 	if e.Repeat != "" {
 		lines = append(lines, "see it: "+e.Repeat)
+	}
+	if e.Explain != "" {
+		lines = append(lines, "see why: "+e.Explain)
 	}
 	return escape.Text(strings.Join(lines, "\n"))
 }

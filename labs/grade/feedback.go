@@ -1,0 +1,138 @@
+package grade
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+// This file decides what a grade says about each loss of points. It shows each failure once.
+
+// A loss is an entry of a grade that missed points, with the run that is to blame.
+type loss struct {
+	entry  *Earned
+	result *Result // has the entry
+	task   *Task   // of the run
+	finding
+	seed seed
+	run  *labs.Run
+}
+
+// feedback holds the failures of one grade.
+type feedback struct {
+	*Grader
+	program  Program
+	shown    []loss // the losses to which later ones may refer
+	pending  []loss // the losses whose own run must not be shown
+	public   []loss // for each task, the first public run with each violation; they have no entry
+	runsLeft int    // for all searches
+}
+
+// failure identifies a failure across runs. One bug causes many kinds of anomaly, so all violations of a guarantee count
+// as one failure.
+func (f finding) failure() string {
+	if f.verdict == history.Fail && f.kind != crashed {
+		return f.id
+	}
+	return f.kind
+}
+
+// mayCite reports whether everyone who sees l also sees a task with this visibility.
+func (l loss) mayCite(visibility string) bool {
+	return visibility == Visibilities[0] || visibility == l.result.Visibility
+}
+
+// rank orders the losses of a task: violations come first, and among them the most basic one of its run.
+func (l loss) rank() int {
+	if l.verdict != history.Fail {
+		return len(l.run.Judged)
+	}
+	return slices.IndexFunc(l.run.Violations(), func(j labs.Judged) bool { return j.ID == l.id })
+}
+
+func byRank(a, b loss) int { return cmp.Compare(a.rank(), b.rank()) }
+
+// remember keeps a public run that can save a search, even if its task gives no points for the violated guarantee.
+func (fb *feedback) remember(t *Task, s seed, run *labs.Run) {
+	for _, j := range run.Violations() {
+		known := slices.ContainsFunc(fb.public, func(l loss) bool { return l.task == t && l.id == j.ID })
+		if !known && !s.secret && fb.Show.Public == ShowAll {
+			fb.public = append(fb.public, loss{task: t, finding: fb.find(t, run, j.ID), run: run})
+		}
+	}
+}
+
+// explain completes the reasons of r's entries, which have been scored from these tallies of task t.
+func (fb *feedback) explain(t *Task, r *Result, tallies []tally) {
+	var losses []loss
+	for i, of := range tallies {
+		if e := &r.Earned[i]; of.lost || r.Done && of.open > 0 && e.Verdict != history.Pass {
+			losses = append(losses, loss{e, r, t, of.first, of.seed, of.run})
+		}
+	}
+	slices.SortStableFunc(losses, byRank)
+	for _, l := range losses {
+		show, violated := fb.Show.Public, l.verdict == history.Fail
+		if l.seed.secret {
+			show = fb.Show.Secret
+		}
+		first := fb.firstLike(l)
+		switch {
+		case show == ShowAll && (first == nil || !violated):
+			l.entry.Why += ": " + clipped(l.why, maxReasonChars)
+		case l.kind != "" && (show != ShowPoints || !violated):
+			l.entry.Why += ": " + l.kind
+		}
+		switch {
+		case show == ShowExample:
+			fb.pending = append(fb.pending, l)
+		case show == ShowPoints:
+		case first == nil:
+			fb.show(l)
+			fb.shown = append(fb.shown, l)
+		case violated:
+			fb.refer(l, *first)
+		}
+	}
+}
+
+// firstLike returns an earlier loss with the same failure, or with a violation that came together with l in one of
+// their runs. It may return nil.
+func (fb *feedback) firstLike(l loss) *loss {
+	for _, first := range fb.shown {
+		together := first.run == l.run || first.run.Broke(l.failure()) || l.run.Gravest(first.failure())
+		sameRun := together && first.verdict == history.Fail && l.kind != crashed
+		if l.mayCite(first.result.Visibility) && (sameRun || first.failure() == l.failure()) {
+			return &first
+		}
+	}
+	return nil
+}
+
+// refer points from l to the entry that shows its failure. Later losses like l then point there too.
+func (fb *feedback) refer(l, first loss) {
+	l.entry.Why += fmt.Sprintf("; see %s in %q", first.entry.ID, first.result.Name)
+	l.entry, l.result = first.entry, first.result
+	fb.shown = append(fb.shown, l)
+}
+
+// finish finds examples for the pending losses, and calls report after each.
+func (fb *feedback) finish(ctx context.Context, report func() error) error {
+	slices.SortStableFunc(fb.pending, byRank)
+	for _, l := range fb.pending {
+		if first := fb.firstLike(l); first != nil {
+			fb.refer(l, *first)
+			continue
+		}
+		fb.findExample(ctx, l)
+		fb.shown = append(fb.shown, l)
+		if err := report(); err != nil {
+			return err
+		}
+	}
+	return nil
+}

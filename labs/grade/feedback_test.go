@@ -1,0 +1,95 @@
+package grade
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+func TestFeedbackGivesEachFailureOnceAndNoTextOfASecretRun(t *testing.T) {
+	pass, lost := history.Passed("held"), history.Refuted(nil, "TEXT").As("lost")
+	violated, both, scarce := judgedRun(lost, pass), judgedRun(lost, lost), judgedRun(history.Scarce("TEXT"), pass)
+	crash := judgedRun(pass, pass)
+	crash.Broken, crash.Whole, crash.Reason = []*nodes.Broken{{Cause: "TEXT"}}, history.Fail, "TEXT"
+	g := grader(t, "echo", "kill", "{E1: 1}")
+	fb := &feedback{Grader: g, program: program("solutions", "echo")}
+	for _, c := range []struct {
+		task, visibility, id string
+		secret               bool
+		run                  *labs.Run
+		why                  string
+		example              bool
+	}{
+		{"a", "hidden", "S1", false, violated, "violated with seed 7: TEXT", true},
+		{"b", "visible", "S1", false, violated, "violated with seed 7: TEXT", true},
+		{"c", "visible", "F1", false, both, `seed 7: lost; see S1 in "b"`, false},
+		{"d", "after_due_date", "S1", true, judgedRun(lost, pass), `secret seed: lost; see S1 in "b"`, false},
+		{"e", "visible", "S1", true, crash, "secret seed: " + crashed, true},
+		{"f", "visible", "S1", true, scarce, "too few operations or faults exercised S1", true},
+		{"g", "visible", "S1", false, scarce, "could not be judged in 1 of 1 run: TEXT", false},
+	} {
+		r := Result{Name: c.task, Done: true, Visibility: c.visibility, Earned: []Earned{{ID: c.id, Most: 1}}}
+		task, e, of := &g.Tasks[0], &r.Earned[0], tally{}
+		of.add(g.find(task, c.run, c.id), seed{7, c.secret}, c.run)
+		g.score(task, e, &of, 1, &r)
+		fb.pending = nil
+		fb.explain(task, &r, []tally{of})
+		fb.finish(t.Context(), func() error { return nil })
+		text := told(t, &Grade{Tasks: []Result{r}})
+		leaks := c.secret && (strings.Contains(text, "TEXT") || strings.Contains(text, "7"))
+		if !strings.Contains(e.Why, c.why) || (e.Example != nil) != c.example || leaks {
+			t.Errorf("want %q, example %v:\n%s", c.why, c.example, text)
+		}
+	}
+}
+
+func TestSearchIsBoundedAndHidesCuedFaults(t *testing.T) {
+	g := grader(t, "echo", "kill", "{E1: 1}")
+	g.Tasks[0].Time = time.Second
+	p := program("solutions", "echo")
+	var runs atomic.Int64
+	fb := &feedback{Grader: g, program: p, runsLeft: 3}
+	fb.program.Start = func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error) {
+		return func(s nodes.Spec) (labs.Cluster, error) {
+			runs.Add(1)
+			return p.Start(ctx, o)(s)
+		}
+	}
+	run := &labs.Run{Schedule: nemesis.Schedule{{Kind: "kill", When: []string{"123ms"}}}}
+	for _, id := range []string{"E1", "M1"} {
+		var e Earned
+		fb.findExample(t.Context(), loss{&e, nil, &g.Tasks[0], finding{id: id, verdict: history.Fail}, seed{7, true}, run})
+		if runs.Load() != 3 || e.Example.Plan != "" || e.Repeat != "--seed 1 with 0 faults" {
+			t.Errorf("after %d runs: %q, %+v", runs.Load(), e.Repeat, e.Example)
+		}
+	}
+}
+
+func TestFeedbackNamesOnlyAnUnchangedPlanFile(t *testing.T) {
+	const plan = "format: 1\nfaults: [{kind: kill, at: 1s, for: 2s, nodes: [n1]}]\n"
+	faults, err := nemesis.ReadPlan(strings.NewReader(plan))
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := &Grader{Folder: t.TempDir(), Typed: func(labs.Options, int) string { return "plan.yaml" }}
+	for text, want := range map[string]string{plan: "kill.yaml", strings.Replace(plan, "2s", "3s", 1): "plan.yaml"} {
+		if err := os.WriteFile(filepath.Join(g.Folder, "kill.yaml"), []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		e := Earned{Example: &Example{}}
+		g.setCommand(loss{entry: &e, task: &Task{Plan: "kill.yaml", Faults: faults}}, labs.Options{Plan: faults}, 1)
+		printed, _ := nemesis.ReadPlan(strings.NewReader(e.Example.Plan))
+		if e.Repeat != want || (len(printed) == 1) != (want == "plan.yaml") {
+			t.Errorf("want %s, got %s and %q", want, e.Repeat, e.Example.Plan)
+		}
+	}
+}
