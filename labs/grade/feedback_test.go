@@ -67,7 +67,8 @@ func TestSearchIsBoundedAndHidesCuedFaults(t *testing.T) {
 	run := &labs.Run{Schedule: nemesis.Schedule{{Kind: "kill", When: []string{"123ms"}}}}
 	for _, id := range []string{"E1", "M1"} {
 		var e Earned
-		fb.findExample(t.Context(), loss{&e, nil, &g.Tasks[0], finding{id: id, verdict: history.Fail}, seed{7, true}, run})
+		violation := finding{id: id, verdict: history.Fail}
+		fb.findExample(t.Context(), loss{&e, nil, &g.Tasks[0], violation, seed{7, true}, run})
 		if runs.Load() != 3 || e.Example.Plan != "" || e.Repeat != "--seed 1 with 0 faults" {
 			t.Errorf("after %d runs: %q, %+v", runs.Load(), e.Repeat, e.Example)
 		}

@@ -28,7 +28,7 @@ type finding struct {
 	id      string // the guarantee that is scored, or the one in Task.Needs
 	verdict history.Verdict
 	why     string
-	kind    string // the reason without any text or number that depends on the program or the seed; may be "" for a violation
+	kind    string // the reason in words that neither the program nor the seed chooses; may be "" for a violation
 	chance  bool   // it was not judged, and the submission is not to blame
 	unmet   bool   // it held, but Task.Needs was not judged
 }

@@ -21,8 +21,8 @@ const (
 // findExample shows a run with the failure of l and a seed that is not secret. A secret run is never shown, because a
 // program could print its random inputs, from which the seed might be recovered.
 //
-// The search reuses the faults of a secret run, rounded to 0.1 s, unless they have cues. Those are too many to reduce, and
-// their durations could reveal the seed.
+// The search reuses the faults of a secret run, rounded to 0.1 s, unless they have cues. Those are too many to
+// reduce, and their durations could reveal the seed.
 func (fb *feedback) findExample(ctx context.Context, l loss) {
 	for _, other := range fb.public {
 		if other.failure() == l.failure() && l.mayCite(other.task.Visibility) {
@@ -39,7 +39,8 @@ func (fb *feedback) findExample(ctx context.Context, l loss) {
 			seeds = seeds[:seedsTried]
 		}
 		if !fb.reproduce(ctx, &l, o, seeds) {
-			l.entry.Example = &Example{Words: []string{"No other seed is known to show this. The command tries more seeds."}}
+			const advice = "No other seed is known to show this. The command tries more seeds."
+			l.entry.Example = &Example{Words: []string{advice}}
 			fb.setCommand(l, o, suggestedSeeds)
 			return
 		}
@@ -70,8 +71,8 @@ func rounded(s nemesis.Schedule) nemesis.Schedule {
 	return s
 }
 
-// reproduce runs o with the seeds until a run has the failure of l, and puts that run into l. It reports whether it found
-// one. It tries no program that runs in real time.
+// reproduce runs o with the seeds until a run has the failure of l, and puts that run into l. It reports whether it
+// found one. It tries no program that runs in real time.
 func (fb *feedback) reproduce(ctx context.Context, l *loss, o labs.Options, seeds []uint64) (found bool) {
 	if fb.program.Real {
 		return false
@@ -82,7 +83,8 @@ func (fb *feedback) reproduce(ctx context.Context, l *loss, o labs.Options, seed
 		return runOnce(ctx, fb.Lab, o)
 	}
 	allowed := Seeds{Public: seeds[:min(len(seeds), fb.runsLeft)]}
-	ran, _ := runEach(ctx, false, fb.seeds(allowed, ""), do, func(_ int, run *labs.Run) bool { // an error costs only the example
+	// An error costs only the example.
+	ran, _ := runEach(ctx, false, fb.seeds(allowed, ""), do, func(_ int, run *labs.Run) bool {
 		f := fb.find(l.task, run, l.id)
 		if found = f.verdict != history.Pass && f.failure() == l.failure(); found {
 			l.finding, l.run = f, run
