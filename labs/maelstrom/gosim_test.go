@@ -60,8 +60,8 @@ func TestGoNodesFromLabBuildRunOnTheSimulator(t *testing.T) {
 		}
 	}
 
-	caught := 0
-	for seed := range uint64(4) {
+	caught := 0 // about a quarter of the seeds cut the power of the primary at the right time
+	for seed := uint64(0); seed < 4 || seed < 40 && caught == 0; seed++ {
 		r := run(LinKV(), seed, []string{"adversary", "power-loss", "partition"}, "never-syncs")
 		o := r.Again()
 		o.Start = r.Options.Start
