@@ -69,7 +69,10 @@ func withImpliedFaults(specs []string) []string {
 	all := slices.Clone(specs)
 	for _, spec := range specs {
 		kind, _, timed := strings.Cut(spec, ":for=")
-		if timed && strings.Count(spec, ":") == 1 {
+		if strings.Count(spec, ":") > 1 { // it has a target or a form
+			continue
+		}
+		if timed {
 			all = append(all, kind)
 		}
 		if kind == "slow" {

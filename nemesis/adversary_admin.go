@@ -56,7 +56,8 @@ func (a *adversary) call(operations []*source, id nodes.ID) {
 }
 
 // operateOnAbsent retries the operations on a follower that has been away for some time. The leader may be deposed
-// while they are pending, and is then their target. Otherwise the follower stays away for much longer.
+// while they are pending, and is then the target of those without an undo. Otherwise the follower stays away for much
+// longer.
 func (a *adversary) operateOnAbsent(operations []*source) {
 	leader, absent := a.group[0], a.group[1]
 	a.assume(Leader)

@@ -121,10 +121,13 @@ func noHerd(f *facts) history.Result {
 		if !ok || !cacheable(b) || at < from || !noBacklog.Between(f.h, at, at) {
 			continue
 		}
+		if f.lackedQuorum(f.h.Events[i].Node, at) {
+			continue
+		}
 		fetches++
 		b.By = ""
 		recent[b] = append(slices.DeleteFunc(recent[b], func(t time.Duration) bool { return t < at-herdWithin }), at)
-		if len(recent[b]) > clusters && !f.lackedQuorum(f.h.Events[i].Node, at) {
+		if len(recent[b]) > clusters {
 			return history.Refuted(nil, "the origin served chunk %d of object %s too often: %d times between %s and %s",
 				b.Number, b.Name, len(recent[b]), judging.Seconds(recent[b][0]), judging.Seconds(at))
 		}
