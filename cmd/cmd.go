@@ -62,10 +62,11 @@ func Main(labs ...labs.Lab) int {
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once
 	a := &app{
-		labs: labs, name: os.Args[0], out: os.Stdout, err: os.Stderr, screen: terminal.ScreenOf(os.Stdout),
+		name: os.Args[0], out: os.Stdout, err: os.Stderr, screen: terminal.ScreenOf(os.Stdout),
 		debug:    os.Getenv("LAB_DEBUG") != "",
 		progress: terminal.Is(os.Stderr) || os.Getenv(progressEnv) != "",
 	}
+	a.offer(labs...)
 	if terminal.Is(os.Stdin) && terminal.Is(os.Stderr) {
 		a.keyboard = os.Stdin
 	}
@@ -75,7 +76,8 @@ func Main(labs ...labs.Lab) int {
 // An app is one invocation of the command line.
 type app struct {
 	labs     []labs.Lab
-	name     string // as it was typed: "./lab"
+	projects []labs.Lab // the labs that consist only of stages
+	name     string     // as it was typed: "./lab"
 	out, err io.Writer
 	keyboard io.Reader // the answers to questions on err; nil unless a user is at the terminal
 	screen   terminal.Screen
@@ -245,6 +247,10 @@ func (a *app) lab(name string) (labs.Lab, error) {
 	}
 	if design, n := a.stageNamed(name); n > 0 {
 		return design.Stage(n)
+	}
+	if project, ok := a.project(name); ok {
+		return labs.Lab{}, usage.Errorf("%s is a course project: name one of its stages 1 to %d (lab list stages), as in\n"+
+			"%s run %[1]s --stage 1 --bin node.wasm", name, len(project.Stages), a.program())
 	}
 	return labs.Lab{}, usage.Errorf("%s", usage.Unknown("lab", name, a.labNames()))
 }

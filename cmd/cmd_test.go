@@ -34,7 +34,8 @@ func lab(t *testing.T, args ...string) (status int, out, err string) {
 func labOf(t *testing.T, ctx context.Context, l labs.Lab, s terminal.Screen, args ...string) (status int, out, err string) {
 	t.Helper()
 	var o, e bytes.Buffer
-	a := &app{labs: []labs.Lab{l}, name: "./lab", out: &o, err: &e, screen: s}
+	a := &app{name: "./lab", out: &o, err: &e, screen: s}
+	a.offer(l)
 	status = a.run(ctx, args)
 	return status, o.String(), e.String()
 }

@@ -19,7 +19,7 @@ func (a *app) courseCommand() *cobra.Command {
 		Use:   "course new DIR",
 		Short: "Create a course with handouts, starter code, solutions and autograders",
 		Long: `course new writes a course into a new or empty folder. It has eight assignments, from an echo
-server to a replicated store, and three projects of five stages each: the multi-master store, the queue
+server to a replicated store, and four projects in stages: Raft, the multi-master store, the queue
 and the settlement ledger. Each assignment and stage has a handout, starters in Go and Python,
 a solution, and the file for lab grade. Autograders for Gradescope, Classroom 50 and GitHub
 Actions are included. You may change all of it.`,

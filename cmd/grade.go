@@ -130,7 +130,7 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	if err := m.checkVersion(); err != nil {
 		return err
 	}
-	if m.lab, err = a.lab(m.assignment.Lab); err != nil {
+	if m.lab, err = a.labForStage(m.assignment.Lab, m.assignment.Stage); err != nil {
 		return usage.Errorf("%s: %w", path, err)
 	}
 	if n := m.assignment.Stage; n != 0 {

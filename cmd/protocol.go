@@ -23,7 +23,7 @@ are generated from the types by which lab checks the replies of your nodes.`,
 			if len(args) != 1 {
 				return usage.Errorf("lab protocol takes the name of one lab (lab list names them)")
 			}
-			lab, err := a.lab(args[0])
+			lab, err := a.labForStage(args[0], stage)
 			if err != nil {
 				return err
 			}

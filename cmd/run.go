@@ -136,7 +136,7 @@ func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, 
 		}
 		return a.composeLab(c.Context(), f)
 	}
-	lab, err := a.lab(args[0])
+	lab, err := a.labForStage(args[0], f.stage)
 	if err != nil {
 		return lab, err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,9 @@ var notForCompose = []struct{ flag, why string }{
 func (a *app) isCompose(word string) bool {
 	if _, err := a.lab(word); err == nil || strings.Contains(word, "://") {
 		return false
+	}
+	if _, ok := a.project(word); ok { // a course has a folder of the same name, and so may a user's own system
+		return slices.Contains(composeFolders(), word)
 	}
 	if _, err := os.Stat(word); err == nil {
 		return true

@@ -70,7 +70,13 @@ func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store,
 }
 
 // readers returns the labs with which saved runs are read.
-func (a *app) readers() []labs.Lab { return append(slices.Clip(a.labs), compose.Saved()) }
+func (a *app) readers() []labs.Lab {
+	all := slices.Clone(a.labs)
+	for _, project := range a.projects {
+		all = append(all, project.Stages...)
+	}
+	return append(all, compose.Saved())
+}
 
 // saveForReplay saves a run that only lab replay can reproduce, and returns its folder.
 func (a *app) saveForReplay(st store.Store, run *labs.Run, lab labs.Lab) (string, error) {

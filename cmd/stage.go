@@ -16,6 +16,33 @@ func stageFlag(c *cobra.Command, stage *int) {
 	c.Flags().IntVar(stage, "stage", 0, "use stage `N` of the lab's course project (lab list stages)")
 }
 
+// offer adds labs to the program. A lab that consists only of stages stays out of the lists of labs that can run.
+func (a *app) offer(all ...labs.Lab) {
+	for _, l := range all {
+		if l.Topology == nil && len(l.Stages) > 0 {
+			a.projects = append(a.projects, l)
+		} else {
+			a.labs = append(a.labs, l)
+		}
+	}
+}
+
+// project finds a lab that consists only of stages.
+func (a *app) project(name string) (labs.Lab, bool) {
+	if i := slices.IndexFunc(a.projects, func(l labs.Lab) bool { return l.Name == name }); i >= 0 {
+		return a.projects[i], true
+	}
+	return labs.Lab{}, false
+}
+
+// labForStage is like lab, but also finds a project if the caller goes on to select a stage other than 0.
+func (a *app) labForStage(name string, stage int) (labs.Lab, error) {
+	if project, ok := a.project(name); ok && stage != 0 {
+		return project, nil
+	}
+	return a.lab(name)
+}
+
 // chosenStage returns the stage that --stage selects, or the lab itself if the flag is absent.
 func chosenStage(c *cobra.Command, lab labs.Lab, n int) (labs.Lab, error) {
 	if !c.Flags().Changed("stage") {
@@ -44,7 +71,7 @@ func (a *app) checkStageProgram(lab labs.Lab, f runFlags) error {
 
 // stageNamed returns the design and the number of the stage with this name. The number is 0 if no stage has the name.
 func (a *app) stageNamed(name string) (design labs.Lab, n int) {
-	for _, l := range a.labs {
+	for _, l := range slices.Concat(a.labs, a.projects) {
 		if i := slices.IndexFunc(l.Stages, func(s labs.Lab) bool { return s.Name == name }); i >= 0 {
 			return l, i + 1
 		}
@@ -54,7 +81,7 @@ func (a *app) stageNamed(name string) (design labs.Lab, n int) {
 
 // listStages prints the stages of each course project.
 func (a *app) listStages(p *terminal.Printer) {
-	for _, l := range a.labs {
+	for _, l := range slices.Concat(a.labs, a.projects) {
 		if len(l.Stages) == 0 {
 			continue
 		}

@@ -32,3 +32,20 @@ func TestAStageIsListedAndRunsOnlyAProgram(t *testing.T) {
 		}
 	}
 }
+
+func TestAProjectWithoutADesignNeedsAStage(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := labs.Lab{Name: "paxos", Stages: []labs.Lab{nodeless()}}
+	for args, want := range map[string]string{
+		"list stages":         "run paxos --stage N",
+		"run paxos":           "run paxos --stage 1 --bin",
+		"protocol paxos":      "is a course project",
+		"run paxos --stage 1": "a stage runs your own node",
+		"run paxos --stage 2": "has stages 1 to 1",
+	} {
+		_, out, err := labOf(t, t.Context(), l, terminal.Screen{Width: 80}, strings.Fields(args)...)
+		if !strings.Contains(out+err, want) {
+			t.Errorf("lab %s: want %q:\n%s%s", args, want, out, err)
+		}
+	}
+}

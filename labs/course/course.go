@@ -1,4 +1,4 @@
-// Package course generates the course that lab course new writes: eight assignments and three projects, with handouts,
+// Package course generates the course that lab course new writes: eight assignments and four projects, with handouts,
 // starters, solutions and autograders. The sources are in _files.
 package course
 

@@ -12,6 +12,7 @@ import (
 	"faultlab/labs/internal/project"
 	"faultlab/labs/internal/project/ledgerstages"
 	"faultlab/labs/internal/project/queuestages"
+	"faultlab/labs/internal/project/raftstages"
 	"faultlab/labs/internal/project/storestages"
 )
 
@@ -37,17 +38,25 @@ type stage struct {
 
 func (s stage) dir() string { return s.dirs[len(s.dirs)-1] }
 
+// isRaft reports whether the stage belongs to the Raft project. Its students get the main file and write the consensus
+// file, whatever Options.Consensus says.
+func (s stage) isRaft() bool { return s.design == raftstages.Name }
+
 // stages returns the stages of all projects.
 func stages() []stage {
 	var all []stage
-	for _, p := range []project.Project{storestages.Project(), queuestages.Project(), ledgerstages.Project()} {
+	add := func(p project.Project, stageLabs []labs.Lab) {
 		var dirs []string
-		for i, lab := range p.Labs() {
+		for i, lab := range stageLabs {
 			dir := glob(fmt.Sprintf("projects/%s/%d-*", p.Design, i+1))[0]
 			dirs = append(dirs, dir)
 			all = append(all, stage{p.Stages[i], lab, p.Design, i + 1, path.Base(dir), slices.Clone(dirs)})
 		}
 	}
+	for _, p := range []project.Project{storestages.Project(), queuestages.Project(), ledgerstages.Project()} {
+		add(p, p.Labs())
+	}
+	add(raftstages.Project(), raftstages.Lab().Stages)
 	return all
 }
 
@@ -89,7 +98,9 @@ func (o Options) projectFiles() folder {
 func (s stage) kit(l language, consensus string) folder {
 	files := folder{"project" + l.ext: text("projects/kit/project" + l.ext)}
 	maps.Copy(files, l.helpers)
-	if s.Cluster.Replicated() {
+	if s.isRaft() {
+		files[l.starter] = render("projects/raft/starter/"+l.starter+".tmpl", s.number)
+	} else if s.Cluster.Replicated() {
 		files["consensus"+l.ext] = text("projects/kit/consensus_" + consensus + l.ext)
 	}
 	return files
@@ -97,10 +108,13 @@ func (s stage) kit(l language, consensus string) folder {
 
 // handout returns the folder that students get, and the assignment in it.
 func (s stage) handout(l language, consensus string) (folder, *grade.Assignment) {
+	if s.isRaft() {
+		consensus = raftstages.Name
+	}
 	data := page{language: l, Consensus: consensus, Replicated: s.Cluster.Replicated(), stage: s}
 	files := s.kit(l, consensus)
 	yaml := render(s.dir()+"/assignment.yaml", data)
-	if data.Replicated && consensus != ConsensusService {
+	if data.Replicated && consensus != ConsensusService && !s.isRaft() {
 		yaml = append(yaml, "services: none # nodes cannot use lab's consensus service\n"...)
 	}
 	files["assignment.yaml"] = append(yaml, render("build.yaml", builds{Python: !l.Go})...)
@@ -110,24 +124,41 @@ func (s stage) handout(l language, consensus string) (folder, *grade.Assignment)
 	}
 	for _, t := range data.assignment.Tasks {
 		if t.Plan != "" {
-			files[t.Plan] = text(path.Join(s.dir(), t.Plan))
+			files[t.Plan] = s.plan(t.Plan)
 		}
 	}
 	files["README.md"] = render(s.dir()+"/README.md", data)
 	files["guide.md"] = render("projects/kit/guide.md", data)
 	files["protocol.md"] = fmt.Appendf(nil, "# Protocol of %s, stage %d\n\n%s", s.design, s.number, s.lab.ProtocolReference())
 	files["protocol.schema.json"] = s.lab.ProtocolSchema()
-	files[l.starter] = render("projects/starter"+l.ext+".tmpl", data)
+	if s.isRaft() {
+		files["consensus"+l.ext] = text("projects/raft/starter/consensus" + l.ext)
+		files["raft.md"] = render("projects/raft/raft.md", data)
+	} else {
+		files[l.starter] = render("projects/starter"+l.ext+".tmpl", data)
+	}
 	return files, data.assignment
+}
+
+// plan returns the fault plan of this name, from the latest stage so far that has it.
+func (s stage) plan(name string) []byte {
+	for _, dir := range slices.Backward(s.dirs[1:]) {
+		if len(glob(path.Join(dir, name))) > 0 {
+			return text(path.Join(dir, name))
+		}
+	}
+	return text(path.Join(s.dirs[0], name))
 }
 
 // solution returns the reference solution, or nil if the stage has none in this language. It consists of the solution
 // files of all stages so far. A later file replaces an earlier one of the same name, and an empty file removes it.
 func (s stage) solution(l language, consensus string) folder {
-	if len(glob(s.dir()+"/solution/*"+l.ext)) == 0 {
+	files := s.kit(l, consensus)
+	if s.isRaft() { // one file solves all stages
+		files["consensus"+l.ext] = text("projects/raft/solution/consensus" + l.ext)
+	} else if len(glob(s.dir()+"/solution/*"+l.ext)) == 0 {
 		return nil
 	}
-	files := s.kit(l, consensus)
 	for _, dir := range s.dirs {
 		for _, name := range glob(dir + "/solution/*" + l.ext) {
 			files[path.Base(name)] = text(name)

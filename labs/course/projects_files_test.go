@@ -52,7 +52,7 @@ func TestEveryStageHasAllItsParts(t *testing.T) {
 			t.Errorf("%s/%s has no wrong solution", s.design, s.name)
 		}
 	}
-	for _, design := range designs.Labs() {
+	for _, design := range append(designs.Labs(), designs.Projects()...) {
 		if count[design.Name] != len(design.Stages) {
 			t.Errorf("%s has %d stages, and the course has %d", design.Name, len(design.Stages), count[design.Name])
 		}
@@ -74,8 +74,12 @@ func TestStageAssignmentsFitTheirLabs(t *testing.T) {
 						t.Errorf("%s gives points that cannot be earned: %+v", name, w)
 					}
 				}
-				offered := len(g.Restricted(g.Lab).System.Services) > 0
-				if want := mode == course.ConsensusService && len(g.Lab.System.Services) > 0; offered != want {
+				services := g.Restricted(g.Lab).System.Services
+				if s.design == "raft" && services["monitor"] == nil {
+					t.Errorf("%s: nodes cannot reach the monitor", name)
+				}
+				offered, replicated := services["consensus"] != nil, s.design != "raft" && len(g.Lab.System.Services) > 0
+				if want := mode == course.ConsensusService && replicated; offered != want {
 					t.Errorf("%s: consensus service offered = %v, want %v", name, offered, want)
 				}
 				for _, page := range []string{"README.md", "guide.md", "protocol.md"} {
@@ -144,7 +148,11 @@ func TestStudentsGetNoRaftUnlessTheTeacherSuppliesIt(t *testing.T) {
 		}
 		compared := 0
 		for name, text := range files {
-			if strings.HasPrefix(name, "go/") && strings.HasSuffix(name, file) {
+			if strings.HasPrefix(name, "go/raft/") {
+				if !bytes.Equal(text, library[name]) || bytes.Contains(text, []byte("raft_append")) {
+					t.Errorf("consensus %s: %s depends on the mode, or implements Raft", mode, name)
+				}
+			} else if strings.HasPrefix(name, "go/") && strings.HasSuffix(name, file) {
 				if compared++; bytes.Equal(text, library[name]) {
 					t.Errorf("consensus %s: %s is the Raft library", mode, name)
 				}
@@ -162,7 +170,7 @@ func TestStudentsGetNoRaftUnlessTheTeacherSuppliesIt(t *testing.T) {
 // The long test grades all stages. This one keeps the path from a course to a grade working in every CI run.
 func TestLastStagesEarnFullPointsWithOneSeed(t *testing.T) {
 	for _, s := range projectStages(t, course.ConsensusLibrary) {
-		if s.number() != "5" {
+		if s.number() != "5" && s.name != "4-snapshots" {
 			continue
 		}
 		t.Run(s.design, func(t *testing.T) {

@@ -65,7 +65,7 @@ func (s projectStage) grader(t *testing.T, language string) *grade.Grader {
 	if err != nil {
 		t.Fatal(err)
 	}
-	design, err := labs.Find(designs.Labs(), a.Lab, nil)
+	design, err := labs.Find(append(designs.Labs(), designs.Projects()...), a.Lab, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

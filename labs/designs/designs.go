@@ -12,6 +12,7 @@ import (
 	"faultlab/labs/internal/project"
 	"faultlab/labs/internal/project/ledgerstages"
 	"faultlab/labs/internal/project/queuestages"
+	"faultlab/labs/internal/project/raftstages"
 	"faultlab/labs/internal/project/storestages"
 	"faultlab/labs/lakehouse"
 	"faultlab/labs/multicloud"
@@ -31,6 +32,9 @@ func Labs() []labs.Lab {
 		cdn.Lab(), training.Lab(), identity.Lab(), analytics.Lab(), recommender.Lab(), lakehouse.Lab(), graph.Lab(),
 	}
 }
+
+// Projects returns the course projects that lead to no design. These labs have no topology: only their stages can run.
+func Projects() []labs.Lab { return []labs.Lab{raftstages.Lab()} }
 
 // withStages adds the stages of a course project to its design.
 func withStages(lab labs.Lab, p project.Project) labs.Lab {

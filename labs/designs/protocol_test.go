@@ -44,7 +44,7 @@ func parse(t *testing.T, text []byte) any {
 }
 
 func TestEveryProtocolIsDocumentedAndItsExamplesMatchItsSchema(t *testing.T) {
-	for _, design := range designs.Labs() {
+	for _, design := range append(designs.Labs(), designs.Projects()[0].Stages...) {
 		for _, lab := range append(design.Stages, design) {
 			compiler := jsonschema.NewCompiler()
 			if err := compiler.AddResource("protocol.json", parse(t, lab.ProtocolSchema())); err != nil {

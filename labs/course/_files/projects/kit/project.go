@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"log"
 	"math/rand"
+	"os"
 	"path"
 	"reflect"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +26,11 @@ type Cluster struct {
 	Regions map[string]string   // region by group
 	Group   string              // this node's group
 
+	// Only the Raft project sets these fields.
+	Monitored bool       // Report sends the state to lab
+	Snapshots *Snapshots // nil if the log must not be compacted
+
+	reported atomic.Value  // the last RaftState
 	started  chan struct{} // closed when start has returned
 	answered sync.Map      // by group, the index of the member that last answered Ask
 }
@@ -133,6 +140,65 @@ func Ask[R any](c *Cluster, group string, request Body, wait time.Duration) (R, 
 // The node exits if v does not fit T.
 func Decode[T any](v any) T { return kitDecode[T](kitEncode(v)) }
 
+// A RaftState is the state that a node of the Raft project reports to lab.
+type RaftState struct {
+	Term                    int
+	Vote, Leader            string // in Term; "" for none
+	LastIndex, LastTerm     int    // of the last entry of the log
+	CommitIndex, CommitTerm int    // of the last entry that is known to be committed
+}
+
+// Report sends the state to lab if it has changed. Outside the Raft project it does nothing.
+func (c *Cluster) Report(s RaftState) {
+	if !c.Monitored || c.reported.Load() == s {
+		return
+	}
+	c.reported.Store(s)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	// Reports are frequent, and this is faster than Send.
+	fmt.Fprintf(c.out, `{"src":%q,"dest":"monitor","body":{"type":"state","msg_id":1,"node":%q,"term":%d,"vote":%q,`+
+		`"leader":%q,"last_index":%d,"last_term":%d,"commit_index":%d,"commit_term":%d}}`+"\n",
+		c.ID, c.ID, s.Term, s.Vote, s.Leader, s.LastIndex, s.LastTerm, s.CommitIndex, s.CommitTerm)
+	c.out.Flush()
+}
+
+// Reported returns the state of the last report.
+func (c *Cluster) Reported() RaftState {
+	s, _ := c.reported.Load().(RaftState)
+	return s
+}
+
+func (c *Cluster) monitor(report Body) {
+	report["msg_id"], report["node"] = 1, c.ID
+	c.Send("monitor", report)
+}
+
+// Snapshots describes a state machine that can be saved and restored. The applier calls its functions.
+type Snapshots struct {
+	Every   int // committed entries between two snapshots
+	Save    func() string
+	Restore func(state string)
+}
+
+// ReplaceLog closes a log, replaces its content with the lines, and returns the reopened log. After a crash, the file has
+// either all old lines or all new lines.
+func ReplaceLog(old *Log, lines ...Body) *Log {
+	name := old.file.Name()
+	file, err := os.Create(name + ".new")
+	if err == nil {
+		(&Log{file: file}).Append(lines...)
+		err = errors.Join(file.Close(), old.file.Close(), os.Rename(name+".new", name), syncFolderOf(name))
+	}
+	if err == nil {
+		file, err = os.OpenFile(name, os.O_WRONLY|os.O_APPEND, 0)
+	}
+	if err != nil {
+		log.Fatalf("replace %s: %v", name, err)
+	}
+	return &Log{file: file}
+}
+
 func kitEncode(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
@@ -179,12 +245,13 @@ func kitExitOnPanic(where, input string) {
 // A kitApplier is the half of a Replica that does not depend on the consensus algorithm. It calls apply for committed
 // commands, and passes each result to the Submit that waits for it. Commands are JSON text until they are applied.
 type kitApplier[C, R any] struct {
+	c     *Cluster
 	apply func(C) R
 	state sync.Mutex // held during apply and View
 
 	mu      sync.Mutex // guards the fields below
 	more    *sync.Cond // signals that queue has grown
-	queue   []kitCommand
+	queue   []kitJob
 	applied int
 	prefix  string // makes the ids of this process differ from those of all others, including earlier ones of this node
 	lastID  int
@@ -196,9 +263,16 @@ type kitCommand struct {
 	Text string `json:"command"`
 }
 
+// A kitJob is a command to apply, or a function to call between two commands.
+type kitJob struct {
+	kitCommand
+	call func()
+}
+
 func kitNewApplier[C, R any](c *Cluster, apply func(C) R) *kitApplier[C, R] {
 	kitCheckFields[C]()
-	a := &kitApplier[C, R]{apply: apply, prefix: fmt.Sprintf("%s-%x-", c.ID, rand.Int63n(1<<48)), results: map[string]chan R{}}
+	a := &kitApplier[C, R]{c: c, apply: apply, results: map[string]chan R{}}
+	a.prefix = fmt.Sprintf("%s-%x-", c.ID, rand.Int63n(1<<48))
 	a.more = sync.NewCond(&a.mu)
 	go func() {
 		<-c.started
@@ -238,10 +312,26 @@ func (a *kitApplier[C, R]) awaited(id string) bool {
 }
 
 // committed queues the next command of the log. It does not wait for apply.
-func (a *kitApplier[C, R]) committed(command kitCommand) {
+func (a *kitApplier[C, R]) committed(command kitCommand) { a.enqueue(kitJob{kitCommand: command}) }
+
+// snapshot queues a call of done with the state that results from the commands queued so far.
+func (a *kitApplier[C, R]) snapshot(done func(state string)) {
+	a.enqueue(kitJob{kitCommand{Text: "a snapshot"}, func() {
+		var state string
+		a.view(func() { state = a.c.Snapshots.Save() })
+		done(state)
+	}})
+}
+
+// restore queues the replacement of the state with a snapshot.
+func (a *kitApplier[C, R]) restore(state string) {
+	a.enqueue(kitJob{kitCommand{Text: "a snapshot"}, func() { a.view(func() { a.c.Snapshots.Restore(state) }) }})
+}
+
+func (a *kitApplier[C, R]) enqueue(job kitJob) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.queue = append(a.queue, command)
+	a.queue = append(a.queue, job)
 	a.more.Signal()
 }
 
@@ -259,11 +349,7 @@ func (a *kitApplier[C, R]) run() {
 		}
 		command := a.queue[0]
 		a.mu.Unlock()
-		var result R
-		a.view(func() {
-			defer kitExitOnPanic("apply of", command.Text)
-			result = a.apply(kitDecode[C]([]byte(command.Text)))
-		})
+		result := a.do(command)
 		a.mu.Lock()
 		a.queue, a.applied = a.queue[1:], a.applied+1
 		if waiter := a.results[command.ID]; waiter != nil {
@@ -271,6 +357,16 @@ func (a *kitApplier[C, R]) run() {
 			delete(a.results, command.ID)
 		}
 	}
+}
+
+func (a *kitApplier[C, R]) do(job kitJob) (result R) {
+	defer kitExitOnPanic("apply of", job.Text)
+	if job.call != nil {
+		job.call()
+	} else {
+		a.view(func() { result = a.apply(kitDecode[C]([]byte(job.Text))) })
+	}
+	return result
 }
 
 // watch exits if a command is stuck. It counts its own wake-ups, so a pause of the whole process does not count.

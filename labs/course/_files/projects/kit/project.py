@@ -7,12 +7,32 @@ import queue
 import threading
 import time
 import traceback
-from typing import Any, Callable, Dict, Iterator, List, NoReturn, Optional, Set, Tuple
+from typing import Any, Callable, Dict, Iterator, List, NamedTuple, NoReturn, Optional, Set, Tuple, Union
 
-from node import CRASH, TIMEOUT, UNAVAILABLE, Body, Error, Message, Node, log
+from node import CRASH, TIMEOUT, UNAVAILABLE, Body, Error, Log, Message, Node, log
 
 RequestHandler = Callable[[str, Body], Optional[Body]]
 Command = Tuple[str, str]  # a unique id, and the command as JSON text
+
+
+class RaftState(NamedTuple):
+    """The state that a node of the Raft project reports to lab."""
+
+    term: int = 0
+    vote: str = ""  # in term; "" for none
+    leader: str = ""  # of term; "" if unknown
+    last_index: int = 0  # of the last entry of the log
+    last_term: int = 0
+    commit_index: int = 0  # of the last entry that is known to be committed
+    commit_term: int = 0
+
+
+class Snapshots(NamedTuple):
+    """Describes a state machine that can be saved and restored. The applier calls its functions."""
+
+    every: int  # committed entries between two snapshots
+    save: Callable[[], str]
+    restore: Callable[[str], None]
 
 
 class Cluster(Node):
@@ -26,6 +46,20 @@ class Cluster(Node):
         self.started = threading.Event()  # set when start has returned
         self._answered: Dict[str, int] = {}  # by group, the index of the member that last answered ask
         self._inline: Set[str] = set()
+
+        # Only the Raft project sets these fields.
+        self.monitored = False  # report sends the state to lab
+        self.reported = RaftState(term=-1)  # the state of the last report
+        self.snapshots: Optional[Snapshots] = None  # None if the log must not be compacted
+
+    def report(self, state: RaftState) -> None:
+        """Sends the state to lab if it has changed. Outside the Raft project it does nothing."""
+        if self.monitored and state != self.reported:
+            self.reported = state
+            self.monitor("state", state._asdict())
+
+    def monitor(self, kind: str, fields: Body) -> None:
+        self.send("monitor", {"type": kind, "msg_id": 1, "node": self.id, **fields})
 
     def on(self, kind: str, inline: bool = False) -> Callable[[RequestHandler], RequestHandler]:  # type: ignore[override]
         """Returns a decorator that registers the handler of a message type. Use it in start. The handler takes the sender
@@ -119,6 +153,19 @@ def serve(start: Callable[[Cluster], object]) -> None:
     c.run()
 
 
+def replace_log(old: Log, *lines: object) -> Log:
+    """Closes a log, replaces its content with the lines, and returns the reopened log. After a crash, the file has either
+    all old lines or all new lines."""
+    name = old._file.name
+    old._file.close()
+    with open(name + ".new", "w") as file:
+        file.writelines(json.dumps(line) + "\n" for line in lines)
+        file.flush()
+        os.fsync(file.fileno())
+    os.replace(name + ".new", name)
+    return Log(name)  # syncs the folder
+
+
 def fail(why: str) -> NoReturn:
     """Ends the node. The cause follows the traceback, because a verdict quotes only the end of the log."""
     trace = traceback.format_exc()
@@ -139,7 +186,7 @@ class Applier:
     def __init__(self, c: Cluster, apply: Callable[[Any], Any]) -> None:
         self._c, self._apply = c, apply
         self._state = threading.RLock()  # held during apply and view
-        self._queue: "queue.SimpleQueue[Command]" = queue.SimpleQueue()
+        self._queue: "queue.SimpleQueue[Union[Command, Callable[[], None]]]" = queue.SimpleQueue()
         self._results: Dict[str, "queue.SimpleQueue[Any]"] = {}  # by command id
         self._current: Optional[Command] = None
         threading.Thread(target=self._run, daemon=True).start()
@@ -166,6 +213,27 @@ class Applier:
         """Queues the next command of the log. It does not wait for apply."""
         self._queue.put(command)
 
+    def snapshot(self, done: Callable[[str], None]) -> None:
+        """Queues a call of done with the state that results from the commands queued so far."""
+
+        def job() -> None:
+            assert self._c.snapshots, "this state machine has no snapshots"
+            with self._state:
+                state = self._c.snapshots.save()
+            done(state)
+
+        self._queue.put(job)
+
+    def restore(self, state: str) -> None:
+        """Queues the replacement of the state with a snapshot."""
+
+        def job() -> None:
+            assert self._c.snapshots, "this state machine has no snapshots"
+            with self._state:
+                self._c.snapshots.restore(state)
+
+        self._queue.put(job)
+
     @contextlib.contextmanager
     def view(self) -> Iterator[None]:
         with self._state:
@@ -174,7 +242,11 @@ class Applier:
     def _run(self) -> None:
         self._c.started.wait()
         while True:
-            name, text = self._current = self._queue.get()
+            job = self._queue.get()
+            if callable(job):
+                job()
+                continue
+            name, text = self._current = job
             with self._state:
                 try:
                     result = self._apply(json.loads(text))

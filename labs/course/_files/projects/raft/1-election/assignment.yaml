@@ -1,0 +1,52 @@
+format: 1
+name: raft-1
+title: "Raft, stage 1: leader election"
+lab: raft
+stage: 1
+budget: 8m
+same-seeds: true
+credit: pooled
+{{- if .Go}}
+disk-model: strict
+{{- end}}
+seeds: {public: [1], secret: 1}
+time: 20s
+calm: 6s
+clean: {points: 20, guarantees: [S1, S2, R1]}
+tasks:
+  - name: no faults
+    nemesis: none
+    time: 4s
+    points: {F1: 10, L1: 5}
+  - name: each node cut off
+    plan: each-node.yaml
+    time: 24s
+    needs: F1
+    requires: [F2]
+    points: {F2: 10, A1: 10}
+  - name: late votes
+    plan: late-votes.yaml
+    time: 30s
+{{- if .Go}}
+    seeds: {public: [1], secret: 4}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S1: 5, S2: 6}
+  - name: churn
+    nemesis: {{if .Go}}adversary{{else}}scenarios{{end}},partition,clog,slow
+{{- if .Go}}
+    seeds: {public: [1, 2, 3, 4, 5, 6], secret: 36}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S1: 7, S2: 7, R1: 3}
+  - name: churn on five nodes
+    nemesis: {{if .Go}}adversary{{else}}scenarios{{end}},partition,clog,slow
+    nodes: 5
+{{- if .Go}}
+    seeds: {public: [1, 2, 3, 4], secret: 20}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S1: 7, S2: 7, R1: 3}

@@ -1,0 +1,6 @@
+# Each node in turn is cut off from the other two.
+format: 1
+faults:
+  - {kind: partition, form: one-node, at: 0s, for: 7500ms, nodes: [n1]}
+  - {kind: partition, form: one-node, at: 8s, for: 7500ms, nodes: [n2]}
+  - {kind: partition, form: one-node, at: 16s, for: 7500ms, nodes: [n3]}

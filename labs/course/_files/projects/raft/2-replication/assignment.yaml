@@ -1,0 +1,61 @@
+format: 1
+name: raft-2
+title: "Raft, stage 2: log replication"
+lab: raft
+stage: 2
+budget: 8m
+same-seeds: true
+credit: pooled
+{{- if .Go}}
+disk-model: strict
+{{- end}}
+seeds: {public: [1], secret: 1}
+time: 20s
+calm: 6s
+clean: {points: 20, guarantees: [S1, S2, S3, S4, S5, S6, S7, R1]}
+tasks:
+  - name: no faults
+    nemesis: none
+    time: 4s
+    points: {F1: 12, L1: 3}
+  - name: each node cut off
+    plan: each-node.yaml
+    time: 24s
+    needs: F1
+    requires: [F2]
+    points: {F2: 10, A1: 9, S4: 4}
+  - name: unreliable network
+    plan: unreliable.yaml
+    time: 12s
+{{- if .Go}}
+    seeds: {public: [1], secret: 2}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S3: 3, S6: 4}
+  - name: diverging logs
+    plan: diverging.yaml
+    time: 30s
+{{- if .Go}}
+    seeds: {public: [1], secret: 5}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S3: 3, S5: 3, S7: 3}
+  - name: churn
+    nemesis: {{if .Go}}adversary{{else}}scenarios{{end}},partition,clog,slow
+{{- if .Go}}
+    seeds: {public: [1, 2, 3, 4], secret: 32}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S1: 2, S3: 2, S4: 2, S5: 2, S7: 2, R1: 3}
+  - name: churn on five nodes
+    nemesis: {{if .Go}}adversary{{else}}scenarios{{end}},partition,clog,slow
+    nodes: 5
+{{- if .Go}}
+    seeds: {public: [1, 2], secret: 20}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S1: 2, S3: 2, S4: 2, S5: 2, S7: 2, R1: 3}

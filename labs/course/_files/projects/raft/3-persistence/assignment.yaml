@@ -1,0 +1,46 @@
+format: 1
+name: raft-3
+title: "Raft, stage 3: persistence"
+lab: raft
+stage: 3
+budget: 8m
+same-seeds: true
+credit: pooled
+{{- if .Go}}
+disk-model: strict
+{{- end}}
+seeds: {public: [1], secret: 1}
+time: 20s
+calm: 6s
+clean: {points: 20, guarantees: [S1, S2, S3, S4, S5, S6, S7, R1]}
+tasks:
+  - name: no faults
+    nemesis: none
+    time: 4s
+    points: {F1: 12, L1: 3}
+  - name: all nodes crash
+    plan: {{if .Go}}power-loss{{else}}kills{{end}}.yaml
+    time: 14s
+{{- if .Go}}
+    seeds: {public: [1], secret: 4}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {F2: 15, R1: 4, S2: 4, S3: 4, S6: 4}
+  - name: churn
+    nemesis: {{if .Go}}adversary,power-loss{{else}}scenarios{{end}},kill,partition,clog,slow
+{{- if .Go}}
+    seeds: {public: [1, 2, 3, 4], secret: 32}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S1: 2, S2: 3, S3: 3, S4: 2, S6: 2, S7: 2, R1: 3}
+  - name: churn on five nodes
+    nemesis: {{if .Go}}adversary,power-loss{{else}}scenarios{{end}},kill,partition,clog,slow
+    nodes: 5
+{{- if .Go}}
+    seeds: {public: [1, 2], secret: 20}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S1: 2, S2: 3, S3: 3, S4: 2, S6: 2, S7: 2, R1: 3}

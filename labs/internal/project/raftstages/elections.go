@@ -1,0 +1,136 @@
+package raftstages
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
+)
+
+// A candidacy is a node's attempt to lead a term.
+type candidacy struct {
+	node string
+	term int
+}
+
+// voters returns the nodes that reported a vote for each candidacy.
+func voters(h *history.History) map[candidacy][]string {
+	all := map[candidacy][]string{}
+	for _, r := range reports[State](h) {
+		if c := (candidacy{r.body.Vote, r.body.Term}); c.node != "" && !slices.Contains(all[c], r.body.Node) {
+			all[c] = append(all[c], r.body.Node)
+		}
+	}
+	return all
+}
+
+func isMajority(h *history.History, nodes []string) bool { return 2*len(nodes) > len(h.Members) }
+
+func electionSafety() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "S1", Name: "election-safety",
+		Statement: "All nodes that report a leader of a term name the same node. A majority voted for it in that term.",
+		Checker: checker.Func(func(h *history.History) history.Result {
+			votes, first := voters(h), map[int]report[State]{}
+			for _, r := range reports[State](h) {
+				s := r.body
+				if s.Leader == "" {
+					continue
+				}
+				if other, ok := first[s.Term]; !ok {
+					first[s.Term] = r
+				} else if other.body.Leader != s.Leader {
+					return history.Refuted(nil, "term %d has two leaders: %s reported %s at %s, and %s reported %s at %s",
+						s.Term, other.body.Node, other.body.Leader, other.when(), s.Node, s.Leader, r.when())
+				}
+				if got := votes[candidacy{s.Leader, s.Term}]; !isMajority(h, got) {
+					return history.Refuted(nil,
+						"at %s, %s reported %s as the leader of term %d, but only %d of %d nodes reported that vote",
+						r.when(), s.Node, s.Leader, s.Term, len(got), len(h.Members))
+				}
+			}
+			if len(first) == 0 {
+				return history.Doubted("no node reported a leader")
+			}
+			return history.Passed("%s had one elected leader", judging.Count(len(first), "term"))
+		}),
+	}
+}
+
+func termsAndVotes() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "S2", Name: "terms-and-votes",
+		Statement: "A node's term never decreases, and the node never changes or forgets its vote within a term.",
+		Checker: checker.Func(func(h *history.History) history.Result {
+			for _, c := range changes(h) {
+				switch s := c.body; {
+				case s.Term < c.old.Term:
+					return history.Refuted(nil, "at %s, the term of %s went back from %d to %d",
+						c.when(), s.Node, c.old.Term, s.Term)
+				case s.Term == c.old.Term && c.old.Vote != "" && s.Vote != c.old.Vote:
+					return history.Refuted(nil, "at %s, the vote of %s in term %d changed from %s to %s",
+						c.when(), s.Node, s.Term, c.old.Vote, cmp.Or(s.Vote, "none"))
+				}
+			}
+			if len(voters(h)) == 0 {
+				return history.Doubted("no node reported a vote")
+			}
+			return history.Passed("no term decreased, and no vote changed")
+		}),
+	}
+}
+
+func stableLeader() labs.Guarantee {
+	const settle, observed = 4 * time.Second, 4 * time.Second
+	return labs.Guarantee{
+		ID: "L1", Name: "stable-leader",
+		Statement: "In a run without faults, at most one leader is elected after the first " + judging.Limit(settle) + ".",
+		Exercised: func(s nemesis.Schedule) string {
+			if len(s) > 0 {
+				return "this run has faults"
+			}
+			return ""
+		},
+		Checker: checker.Func(func(h *history.History) history.Result {
+			if len(h.Windows) > 0 {
+				return history.Skipped("this run has faults")
+			}
+			term, elected := 0, 0
+			for _, r := range reports[State](h) {
+				if r.body.Leader == "" || r.body.Term <= term {
+					continue
+				}
+				term = r.body.Term
+				stalled := func(s history.Stall) bool { return s.Start <= r.at && r.at <= s.End+settle }
+				if r.at > settle && !slices.ContainsFunc(h.Stalls, stalled) {
+					elected++
+				}
+			}
+			switch {
+			case term == 0:
+				return history.Doubted("no node reported a leader")
+			case elected > 1:
+				return history.Refuted(nil, "%d leaders were elected although no fault was active", elected)
+			case h.End-settle < observed:
+				return history.Skipped("the run is shorter than %s", judging.Limit(settle+observed))
+			}
+			return history.Passed("the leader was stable while no fault was active")
+		}),
+	}
+}
+
+// electedReplies counts the replies that name a leader for which a majority voted.
+func electedReplies(h *history.History) (n int) {
+	votes := voters(h)
+	for i := range h.Ops {
+		if out, ok := h.Ops[i].Out.(FindLeaderOK); ok && isMajority(h, votes[candidacy{out.Leader, out.Term}]) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,111 @@
+package raftstages
+
+import (
+	"cmp"
+	"slices"
+
+	"faultlab/checker"
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+// This file checks Raft's rules for logs against the State reports.
+
+// heldWithEntries returns a pass, unless the nodes left their logs out of their reports.
+func heldWithEntries(h *history.History, reason string) history.Result {
+	hasEntry := func(r report[State]) bool { return r.body.LastIndex > 0 && r.body.LastTerm > 0 }
+	if !slices.ContainsFunc(reports[State](h), hasEntry) {
+		return history.Doubted("no node reported a log entry")
+	}
+	return history.Passed("%s", reason)
+}
+
+func electionRestriction() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "S5", Name: "election-restriction",
+		Statement: "A node votes only for a candidate whose log is at least as up to date as its own.",
+		Checker: checker.Func(func(h *history.History) history.Result {
+			candidates := map[candidacy]State{}
+			for _, c := range changes(h) {
+				s := c.body
+				// A node that knows the leader may already have its entries, and some implementations record it as their vote.
+				if s.Leader != "" || s.Term == c.old.Term && s.Vote == c.old.Vote || s.LastTerm == s.Term {
+					continue
+				}
+				if s.Vote == s.Node {
+					candidates[candidacy{s.Node, s.Term}] = s
+				}
+				theirs, ok := candidates[candidacy{s.Vote, s.Term}]
+				if ok && cmp.Or(cmp.Compare(theirs.LastTerm, s.LastTerm), cmp.Compare(theirs.LastIndex, s.LastIndex)) < 0 {
+					return history.Refuted(nil, "at %s, %s voted for %s in term %d, although its own log ends with "+
+						"entry %d of term %d, and the candidate's with entry %d of term %d",
+						c.when(), s.Node, s.Vote, s.Term, s.LastIndex, s.LastTerm, theirs.LastIndex, theirs.LastTerm)
+				}
+			}
+			return heldWithEntries(h, "no node voted for a candidate with an older log")
+		}),
+	}
+}
+
+// keepsEntries relies on the Log Matching property. A log that ends in the current term is a prefix of the leader's log,
+// so no message of that term conflicts with it.
+func keepsEntries() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "S6", Name: "keeps-entries",
+		Statement: "A node never loses a log entry of its current term, unless a snapshot covers the entry.",
+		Checker: checker.Func(func(h *history.History) history.Result {
+			for _, c := range changes(h) {
+				s, old := c.body, c.old
+				if s.Term == old.Term && old.LastTerm == s.Term && (s.LastIndex < old.LastIndex || s.LastTerm < s.Term) {
+					return history.Refuted(nil,
+						"at %s, %s lost entry %d of its current term %d: its log now ends with entry %d of term %d",
+						c.when(), s.Node, old.LastIndex, s.Term, s.LastIndex, s.LastTerm)
+				}
+			}
+			return heldWithEntries(h, "no node lost an entry of its current term")
+		}),
+	}
+}
+
+func commitRule() labs.Guarantee {
+	return labs.Guarantee{
+		ID: "S7", Name: "commit-rule",
+		Statement: "A leader advances its commit index only to an entry of its own term that a majority has reported.",
+		Checker: checker.Func(func(h *history.History) history.Result {
+			ends := map[int]map[string]int{} // by term and node, the highest index of an entry of that term
+			for _, r := range reports[State](h) {
+				s := r.body
+				if ends[s.LastTerm] == nil {
+					ends[s.LastTerm] = map[string]int{}
+				}
+				ends[s.LastTerm][s.Node] = max(ends[s.LastTerm][s.Node], s.LastIndex)
+			}
+			commits := 0
+			for _, c := range changes(h) {
+				s := c.body
+				if s.Leader != s.Node || s.Term != c.old.Term || s.CommitIndex <= c.old.CommitIndex {
+					continue
+				}
+				if s.CommitTerm != s.Term {
+					return history.Refuted(nil, "at %s, %s led term %d and advanced its commit index to entry %d of term %d",
+						c.when(), s.Node, s.Term, s.CommitIndex, s.CommitTerm)
+				}
+				var holders []string
+				for node, end := range ends[s.Term] {
+					if end >= s.CommitIndex {
+						holders = append(holders, node)
+					}
+				}
+				if !isMajority(h, holders) {
+					return history.Refuted(nil, "at %s, %s committed entry %d of term %d, which only %d of %d nodes reported",
+						c.when(), s.Node, s.CommitIndex, s.Term, len(holders), len(h.Members))
+				}
+				commits++
+			}
+			if commits == 0 {
+				return history.Doubted("no leader reported a new commit index")
+			}
+			return history.Passed("every commit was of a replicated entry of the leader's term")
+		}),
+	}
+}
