@@ -35,7 +35,8 @@ func TestProjectsAcceptTheSolutionOfTheRaftProject(t *testing.T) {
 // Unlike the reference solution, the library has pre-vote and check-quorum, and its followers commit before the leader.
 func TestProjectsAcceptTheLibraryAsAStudentsRaft(t *testing.T) {
 	raft := strings.Replace(string(courseFiles()["go/queue/2-replicated/consensus.go"]), "save() {", `save() {
-		defer n.c.Report(RaftState{n.term, n.vote, n.leader, n.last(), n.log[n.last()].Term, n.settled, n.log[n.settled].Term})`, 1)
+		defer n.c.Report(RaftState{n.term, n.vote, n.leader, n.last(), n.log[n.last()].Term,
+			n.settled, n.log[n.settled].Term})`, 1)
 	raft = strings.NewReplacer(
 		"type raftNode struct {", "type raftNode struct {\nsettled int // commit, once commitTo has returned",
 		"commitTo(index int) {", "commitTo(index int) {\ndefer func() { n.settled = n.commit }()",

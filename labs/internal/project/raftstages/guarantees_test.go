@@ -9,7 +9,7 @@ import (
 	"faultlab/labs"
 )
 
-// historyOf returns a history of three nodes with one report, operation or fault per second. A nil item is an idle second.
+// historyOf returns a history of three nodes with one report, operation or fault per second. nil is an idle second.
 func historyOf(items ...any) *history.History {
 	h := &history.History{Members: []history.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
 	for _, item := range items {
@@ -52,10 +52,10 @@ func succeeded(in, out any) history.Op {
 }
 
 func appended(value, position int) history.Op {
-	return succeeded(Append{Value: value}, AppendOK{position})
+	return succeeded(ListAppend{Value: value}, ListAppendOK{position})
 }
 
-func read(length int) history.Op { return succeeded(Read{}, ReadOK{length}) }
+func read(length int) history.Op { return succeeded(ListRead{}, ListReadOK{length}) }
 
 func applied(node string, first int, values ...int) Applied { return Applied{node, first, values} }
 
@@ -66,7 +66,7 @@ func TestGuarantees(t *testing.T) {
 	candidate, voter := votes("n1", 3, "n1"), votes("n2", 3, "n1")
 	elected := []any{votes("n1", 2, "n1"), votes("n2", 2, "n1"), leader}
 	quiet := then(elected, make([]any, 6)...)
-	slow, lost := appended(7, 1), history.Op{In: Append{Value: 7}, Outcome: history.Unknown}
+	slow, lost := appended(7, 1), history.Op{In: ListAppend{Value: 7}, Outcome: history.Unknown}
 	slow.Return = time.Minute
 	var many []any
 	for i := 1; i <= storedBytes/paddingBytes+1; i++ {
@@ -130,8 +130,9 @@ func TestFeaturesCountOnlyRealWork(t *testing.T) {
 	found := func(term int) history.Op { return succeeded(FindLeader{}, FindLeaderOK{"n1", term}) }
 	kill := func(down ...string) history.Window { return history.Window{Kind: "kill", Down: down} }
 	for name, got := range map[string]int{
-		"replies":   electedReplies(historyOf(votes("n1", 1, "n1"), votes("n2", 1, "n1"), found(1), found(2))),
-		"appends":   replicatedAppends(historyOf(appended(7, 1), appended(8, 2), applied("n1", 1, 7, 8), applied("n2", 1, 7))),
+		"replies": electedReplies(historyOf(votes("n1", 1, "n1"), votes("n2", 1, "n1"), found(1), found(2))),
+		"appends": replicatedAppends(historyOf(appended(7, 1), appended(8, 2),
+			applied("n1", 1, 7, 8), applied("n2", 1, 7))),
 		"snapshots": installedSnapshots(historyOf(Restored{"n1", 0, 9}, Restored{"n1", 9, 9}, Restored{"n1", 9, 20})),
 		"values": recoveredValues(historyOf(applied("n1", 1, 7, 8), kill("n1"), applied("n1", 1, 7, 8),
 			kill("n1", "n2", "n3"), applied("n1", 1, 7, 9), applied("n2", 1, 7))),

@@ -29,7 +29,7 @@ func placements(h *history.History) []report[placement] {
 		}
 	}
 	for _, op := range answered(h) {
-		if in, ok := op.In.(Append); ok {
+		if in, ok := op.In.(ListAppend); ok {
 			all = append(all, report[placement]{op.Return, placement{op.Node, lengthAfter(op), in.Value}})
 		}
 	}
@@ -50,10 +50,10 @@ func answered(h *history.History) []*history.Op {
 
 // lengthAfter returns the length of the list just after a successful operation.
 func lengthAfter(op *history.Op) int {
-	if out, ok := op.Out.(AppendOK); ok {
+	if out, ok := op.Out.(ListAppendOK); ok {
 		return out.Position
 	}
-	return op.Out.(ReadOK).Length
+	return op.Out.(ListReadOK).Length
 }
 
 // lengthBefore returns the length of the list just before a successful operation.
@@ -67,7 +67,7 @@ func lengthBefore(op *history.Op) int {
 // appendsOf returns the indexes of the operations that append these values.
 func appendsOf(h *history.History, values ...int) (ops []int) {
 	for i := range h.Ops {
-		if in, ok := h.Ops[i].In.(Append); ok && slices.Contains(values, in.Value) {
+		if in, ok := h.Ops[i].In.(ListAppend); ok && slices.Contains(values, in.Value) {
 			ops = append(ops, i)
 		}
 	}
@@ -153,7 +153,7 @@ func replicatedAppends(h *history.History) (n int) {
 		}
 	}
 	for _, op := range answered(h) {
-		if in, ok := op.In.(Append); ok && isMajority(h, appliers[in.Value]) {
+		if in, ok := op.In.(ListAppend); ok && isMajority(h, appliers[in.Value]) {
 			n++
 		}
 	}

@@ -47,8 +47,8 @@ func electionRestriction() labs.Guarantee {
 	}
 }
 
-// keepsEntries relies on the Log Matching property. A log that ends in the current term is a prefix of the leader's log,
-// so no message of that term conflicts with it.
+// keepsEntries relies on the Log Matching property. A log that ends in the current term is a prefix of the leader's
+// log, so no message of that term conflicts with it.
 func keepsEntries() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S6", Name: "keeps-entries",

@@ -11,22 +11,22 @@ type FindLeaderOK struct {
 	Term   int    `json:"term" doc:"The term in which it leads."`
 }
 
-// Append adds a value to the replicated list.
-type Append struct {
+// ListAppend adds a value to the replicated list.
+type ListAppend struct {
 	Value   int    `json:"value" doc:"A number that no other request has."`
 	Padding string `json:"padding,omitempty" doc:"Text that belongs to the command and has no effect. Stage 4 sends it."`
 }
 
-// AppendOK answers an Append.
-type AppendOK struct {
+// ListAppendOK answers a ListAppend.
+type ListAppendOK struct {
 	Position int `json:"position" doc:"The position of the value in the list. The first position is 1."`
 }
 
-// Read requests the length of the list.
-type Read struct{}
+// ListRead requests the length of the list.
+type ListRead struct{}
 
-// ReadOK answers a Read.
-type ReadOK struct {
+// ListReadOK answers a ListRead.
+type ListReadOK struct {
 	Length int `json:"length" doc:"The number of values in the list."`
 }
 
@@ -41,8 +41,8 @@ func listEndpoints() []labs.Endpoint {
 	return []labs.Endpoint{
 		{
 			About:   "Adds a value to the end of the replicated list. A client never repeats this request.",
-			Request: Append{Value: 7}, Replies: []any{AppendOK{3}},
+			Request: ListAppend{Value: 7}, Replies: []any{ListAppendOK{3}},
 		},
-		{About: "Returns the length of the list.", Request: Read{}, Replies: []any{ReadOK{3}}},
+		{About: "Returns the length of the list.", Request: ListRead{}, Replies: []any{ListReadOK{3}}},
 	}
 }

@@ -7,10 +7,13 @@ import (
 	"faultlab/nodes"
 )
 
+// monitorName is the address of the monitor.
+const monitorName = "monitor"
+
 const monitorProtocol = `## Reports
 
 Nodes send reports to the address "monitor". The supplied code does this, so you need this section only for a node in
-another language. A report gets no reply, and no fault affects it. Its msg_id may be any number, and "node" is its sender.
+another language. A report gets no reply, and no fault affects it. Its msg_id is any number, and "node" is its sender.
 
 The saved Raft state, after each change and before any message that depends on the change:
 
@@ -82,8 +85,12 @@ type report[T any] struct {
 	body T
 }
 
-// when returns the time of the report, for a reason.
-func (r report[T]) when() history.Phrase { return history.Seconds(r.at) }
+// when returns the time of the report, for a reason. Its key leads lab explain to the monitor's event.
+func (r report[T]) when() history.Phrase {
+	p := history.Seconds(r.at)
+	p.Keys = []string{monitorName}
+	return p
+}
 
 // reports returns the reports of one type, in time order.
 func reports[T any](h *history.History) []report[T] {

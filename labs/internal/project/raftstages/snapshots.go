@@ -47,8 +47,8 @@ func boundedLog() labs.Guarantee {
 	}
 }
 
-// installedSnapshots counts the snapshots that moved a running node forward. A node that restores its own snapshot after
-// a restart starts from length 0.
+// installedSnapshots counts the snapshots that moved a running node forward. A node that restores its own snapshot
+// after a restart starts from length 0.
 func installedSnapshots(h *history.History) (n int) {
 	for _, r := range reports[Restored](h) {
 		if 0 < r.body.From && r.body.From < r.body.To {

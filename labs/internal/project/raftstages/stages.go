@@ -32,7 +32,7 @@ func Lab() labs.Lab {
 		stage := &lab.Stages[i]
 		stage.ProtocolIntro = monitorProtocol
 		stage.System.Bodies = append(stage.System.Bodies, State{}, Applied{}, Restored{}, Stored{})
-		stage.System.Services = map[string]func() nodes.Node{"monitor": func() nodes.Node { return monitor{} }}
+		stage.System.Services = map[string]func() nodes.Node{monitorName: func() nodes.Node { return monitor{} }}
 	}
 	return lab
 }
@@ -96,6 +96,6 @@ func snapshots(c project.Cluster) project.Stage {
 // isWrite reports whether the adversary may take an operation's success as progress. Stage 1 has no log, so an answer
 // from a leader counts.
 func isWrite(op *history.Op) bool {
-	_, reads := op.In.(Read)
+	_, reads := op.In.(ListRead)
 	return !reads
 }

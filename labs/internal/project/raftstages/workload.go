@@ -35,10 +35,10 @@ func newListRequests(padding int) *listRequests {
 
 func (w *listRequests) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final || c.Rand.IntN(4) == 0 {
-		return toHome(c, Read{}), !w.finished[c.ID]
+		return toHome(c, ListRead{}), !w.finished[c.ID]
 	}
 	w.values++
-	return toHome(c, Append{w.values, w.padding}), true
+	return toHome(c, ListAppend{w.values, w.padding}), true
 }
 
 func (w *listRequests) Done(c *labs.Client, op *history.Op) {

@@ -23,7 +23,7 @@ tasks:
     time: 24s
     needs: F1
     requires: [F2]
-    points: {F2: 10, A1: 10}
+    points: {F2: 13, A1: 12}
   - name: late votes
     plan: late-votes.yaml
     time: 30s
@@ -32,7 +32,7 @@ tasks:
 {{- end}}
     needs: F1
     requires: [F2]
-    points: {S1: 5, S2: 6}
+    points: {S1: 5, S2: 5}
   - name: churn
     nemesis: {{if .Go}}adversary{{else}}scenarios{{end}},partition,clog,slow
 {{- if .Go}}
@@ -40,7 +40,7 @@ tasks:
 {{- end}}
     needs: F1
     requires: [F2]
-    points: {S1: 7, S2: 7, R1: 3}
+    points: {S1: 6, S2: 6, R1: 3}
   - name: churn on five nodes
     nemesis: {{if .Go}}adversary{{else}}scenarios{{end}},partition,clog,slow
     nodes: 5
@@ -49,4 +49,4 @@ tasks:
 {{- end}}
     needs: F1
     requires: [F2]
-    points: {S1: 7, S2: 7, R1: 3}
+    points: {S1: 6, S2: 6, R1: 3}
