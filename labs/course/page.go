@@ -2,6 +2,7 @@ package course
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"faultlab/labs/grade"
@@ -35,13 +36,23 @@ func (p page) Points() string {
 		}
 		condition := ""
 		if t.Needs != "" {
-			condition, graded[t.Needs] = "; none if "+t.Needs+" is violated", true
+			condition = "; needs " + t.Needs
+		}
+		if len(t.Requires) > 0 {
+			condition += "; requires " + strings.Join(t.Requires, ", ")
 		}
 		faults := strings.Join(t.Nemesis, ",")
 		if t.Plan != "" {
 			faults = t.Plan
 		}
 		fmt.Fprintf(&b, "| %s | `%s` | %s%s |\n", t.Name, faults, strings.Join(points, ", "), condition)
+	}
+	if c := p.assignment.Clean; c != nil {
+		fmt.Fprintf(&b, "| all runs | | %d, if no run violates %s |\n", c.Points, strings.Join(c.Guarantees, ", "))
+	}
+	b.WriteString("\n`guide.md` explains *needs* and *requires*.\n")
+	if slices.ContainsFunc(p.assignment.Tasks, func(t grade.Task) bool { return t.Nodes == 5 }) {
+		b.WriteString("Some runs have five nodes (`--nodes 5`), so take the members of the group from the layout.\n")
 	}
 	b.WriteString("\n| guarantee | statement |\n|---|---|\n")
 	topology, _ := p.stage.lab.Topology(0) // the default size is always valid
@@ -70,6 +81,7 @@ func (p page) Commands() string {
 		}
 		flag("nemesis", strings.Join(t.Nemesis, ","), t.Plan == "")
 		flag("plan", t.Plan, t.Plan != "")
+		flag("nodes", t.Nodes, t.Nodes > 0)
 		flag("time", t.Time, true)
 		flag("calm", t.Calm, t.Calm > 0)
 		flag("rate", t.Rate, t.Rate > 0)

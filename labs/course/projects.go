@@ -83,11 +83,10 @@ func (o Options) projectFiles() folder {
 		solutions := path.Join("solutions", s.design)
 		all[solutions+"/README.md"] = text("projects/" + s.design + "/README.md")
 		for _, l := range languages() {
-			files, assignment := s.handout(l, o.Consensus)
-			all.add(path.Join(l.folder, s.design, s.name), files)
+			all.add(path.Join(l.folder, s.design, s.name), s.handout(l, o.Consensus))
 			all.add(path.Join(solutions, l.folder, s.name), s.solution(l, solved))
 			if l.Go {
-				all.add(solutions+"/wrong", s.wrongSolutions(l, assignment))
+				all.add(solutions+"/wrong", s.wrongSolutions(l))
 			}
 		}
 	}
@@ -106,8 +105,8 @@ func (s stage) kit(l language, consensus string) folder {
 	return files
 }
 
-// handout returns the folder that students get, and the assignment in it.
-func (s stage) handout(l language, consensus string) (folder, *grade.Assignment) {
+// handout returns the folder that students get.
+func (s stage) handout(l language, consensus string) folder {
 	if s.isRaft() {
 		consensus = raftstages.Name
 	}
@@ -137,17 +136,17 @@ func (s stage) handout(l language, consensus string) (folder, *grade.Assignment)
 	} else {
 		files[l.starter] = render("projects/starter"+l.ext+".tmpl", data)
 	}
-	return files, data.assignment
+	return files
 }
 
-// plan returns the fault plan of this name, from the latest stage so far that has it.
+// plan returns the fault plan of this name, from the latest stage so far that has it, or else from the kit.
 func (s stage) plan(name string) []byte {
-	for _, dir := range slices.Backward(s.dirs[1:]) {
+	for _, dir := range slices.Backward(s.dirs) {
 		if len(glob(path.Join(dir, name))) > 0 {
 			return text(path.Join(dir, name))
 		}
 	}
-	return text(path.Join(s.dirs[0], name))
+	return text("projects/kit/" + name)
 }
 
 // solution returns the reference solution, or nil if the stage has none in this language. It consists of the solution

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -78,7 +79,7 @@ func (s projectStage) grader(t *testing.T, language string) *grade.Grader {
 		t.Fatal(err)
 	}
 	return &grade.Grader{
-		Assignment: a, Lab: lab,
+		Assignment: a, Lab: lab, Key: []byte("test key " + os.Getenv("LAB_KEY")),
 		Typed: func(o labs.Options, _ int) string { return fmt.Sprint("seed ", o.Seed) },
 		Draw:  func(*labs.Run, string) string { return "" },
 	}
@@ -159,28 +160,31 @@ func wantFullPoints(t *testing.T, g *grade.Grader, p grade.Program) {
 	}
 }
 
-// wantListedLosses checks that a wrong solution earns and loses exactly what its README says.
-func wantListedLosses(t *testing.T, g *grade.Grader, dir string) {
+// wantExpectedLosses checks that a wrong solution earns and misses what its README says.
+func wantExpectedLosses(t *testing.T, g *grade.Grader, dir string) {
 	t.Helper()
 	readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, list, _ := strings.Cut(strings.TrimSpace(string(readme)), "loses:\n\n- ")
-	want := slices.Sorted(slices.Values(strings.Split(list, "\n- ")))
+	expected := regexp.MustCompile(`earn (\d+) to (\d+) points, and miss (.*)\.`).FindStringSubmatch(string(readme))
+	least, _ := strconv.ParseFloat(expected[1], 64)
+	most, _ := strconv.ParseFloat(expected[2], 64)
+	g.Show.Secret = grade.ShowPoints
 	points, lost := losses(t, g, goProgram(t, dir))
-	got := slices.Sorted(maps.Keys(lost))
-	for _, name := range got {
-		t.Logf("%s: %s", name, lost[name])
+	t.Logf("%v points; it loses %q", points, slices.Sorted(maps.Keys(lost)))
+	missed := strings.Fields(lost["all runs: clean"] + " -")[:1] // the reason starts with the guarantee
+	for name := range lost {
+		missed = append(missed, name[strings.LastIndex(name, " ")+1:])
 	}
-	if !slices.Equal(got, want) {
-		t.Errorf("it loses %q, want %q", got, want)
-	} else if !strings.Contains(string(readme), fmt.Sprintf("earns %v points", points)) {
-		t.Errorf("it earns %v points, and its README says:\n%s", points, readme)
+	listed := func(id string) bool { return slices.Contains(strings.Split(expected[3], " or "), id) }
+	if points < least || points > most || !slices.ContainsFunc(missed, listed) {
+		t.Errorf("it earns %v points and misses %v, but should %s", points, missed, expected[0])
 	}
 }
 
-// TestProjects grades the starters, reference solutions and wrong solutions of all projects. It takes minutes.
+// TestProjects grades the starters, reference solutions and wrong solutions of all projects. It takes about an hour.
+// LAB_KEY selects other secret seeds.
 func TestProjects(t *testing.T) {
 	if os.Getenv("LAB_PROJECTS") == "" {
 		t.Skip("make test-projects runs this test")
@@ -199,13 +203,13 @@ func TestProjects(t *testing.T) {
 		}
 		run("starter", func(t *testing.T) {
 			g := s.grader(t, "go")
-			g.Show.Public = grade.ShowPoints
+			g.Show.Public, g.Key = grade.ShowPoints, nil
 			if points, _ := losses(t, g, goProgram(t, s.folder("go"))); points != 0 {
 				t.Errorf("the starter earns %v points", points)
 			}
 		})
 		for _, dir := range s.wrongSolutions() {
-			run("wrong/"+filepath.Base(dir)[2:], func(t *testing.T) { wantListedLosses(t, s.grader(t, "go"), dir) })
+			run("wrong/"+filepath.Base(dir)[2:], func(t *testing.T) { wantExpectedLosses(t, s.grader(t, "go"), dir) })
 		}
 		if _, err := os.Stat(s.solution("python")); err == nil {
 			run("python", func(t *testing.T) { wantFullPoints(t, s.grader(t, "python"), pythonProgram(t, s.solution("python"))) })

@@ -141,6 +141,15 @@ func (t *tally) add(f finding, s seed, run *labs.Run) {
 	}
 }
 
+// decided reports whether the task's remaining seeds are skipped. That is so if all its guarantees are lost. After one
+// violation, a pooled task is content with two runs for its other guarantees, because the runs of a broken program can
+// cost ten times the usual CPU time.
+func (t *Task) decided(tallies []tally) bool {
+	lost := func(of tally) bool { return of.lost }
+	open := func(of tally) bool { return !of.lost && (t.Credit != Pooled || of.held+of.open < 2) }
+	return t.Credit != EachSeed && slices.ContainsFunc(tallies, lost) && !slices.ContainsFunc(tallies, open)
+}
+
 // quorum returns how many of the task's runs must judge a guarantee.
 func (t *Task) quorum(runs int) int {
 	if t.Credit == Pooled {

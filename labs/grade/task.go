@@ -174,18 +174,17 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 		return nil
 	}
 	tallies := slices.Repeat([]tally{{pooled: t.Credit == Pooled}}, len(r.Earned))
-	ran, err := runEach(ctx, p.Real, seeds, func(ctx context.Context, s seed) (*labs.Run, error) { return g.run(ctx, p, t, s) }, func(i int, run *labs.Run) (enough bool) {
+	do := func(ctx context.Context, s seed) (*labs.Run, error) { return g.run(ctx, p, t, s) }
+	ran, err := runEach(ctx, p.Real, seeds, do, func(i int, run *labs.Run) (enough bool) {
 		if g.Tick != nil {
 			g.Tick(t.Name, i+1, len(seeds))
 		}
 		g.observe(all, t, seeds[i], run)
 		fb.remember(t, seeds[i], run)
-		enough = t.Credit != EachSeed
 		for k := range tallies {
 			tallies[k].add(g.find(t, run, r.Earned[k].ID), seeds[i], run)
-			enough = enough && tallies[k].lost
 		}
-		return enough
+		return t.decided(tallies)
 	})
 	if why, rejected := optionsError(err); rejected && p.Real { // a fault that only the simulator supports, such as power-loss
 		r.Done, r.Note = true, why+"; compile the program to WebAssembly to earn the points of this task"
@@ -197,13 +196,17 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	if err != nil {
 		return err
 	}
-	r.Done = ran == len(seeds) || t.Credit != EachSeed && !slices.ContainsFunc(tallies, func(t tally) bool { return !t.lost })
+	r.Done = ran == len(seeds) || t.decided(tallies)
+	planned := len(seeds)
+	if r.Done {
+		planned = ran
+	}
 	if !r.Done {
 		r.Note = fmt.Sprintf("unfinished: the time budget ran out after %d of %s",
 			ran, judging.Count(len(seeds), "run"))
 	}
 	for k := range tallies {
-		g.score(t, &r.Earned[k], &tallies[k], len(seeds), r)
+		g.score(t, &r.Earned[k], &tallies[k], planned, r)
 	}
 	fb.explain(t, r, tallies)
 	return nil

@@ -4,6 +4,7 @@ title: 1. Echo
 lab: echo
 disk-model: strict
 seeds: {public: [1, 2], secret: 2}
+same-seeds: true
 budget: 8m
 nodes: 3
 time: 10s

@@ -4,6 +4,7 @@ title: 2. Unique ids
 lab: unique-ids
 disk-model: strict
 seeds: {public: [1, 2, 3], secret: 3}
+same-seeds: true
 budget: 8m
 nodes: 3
 time: 10s

@@ -4,6 +4,7 @@ title: 3. Broadcast
 lab: broadcast
 disk-model: strict
 seeds: {public: [1, 2, 3], secret: 3}
+same-seeds: true
 budget: 8m
 nodes: 5
 rate: 50

@@ -4,6 +4,7 @@ title: 5. A log
 lab: kafka
 disk-model: strict
 seeds: {public: [1, 2, 3], secret: 3}
+same-seeds: true
 budget: 8m
 nodes: 3
 time: 10s

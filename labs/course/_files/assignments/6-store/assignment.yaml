@@ -5,6 +5,7 @@ lab: lin-kv
 services: none
 disk-model: strict
 seeds: {public: [1, 2, 3], secret: 3}
+same-seeds: true
 budget: 8m
 nodes: 1
 time: 10s

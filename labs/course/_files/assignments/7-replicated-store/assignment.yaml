@@ -5,6 +5,7 @@ lab: lin-kv
 services: none
 disk-model: strict
 seeds: {public: [1, 2], secret: 2}
+same-seeds: true
 budget: 8m
 nodes: 3
 rate: 50

@@ -3,6 +3,7 @@ name: hunt
 title: 8. A hunt for bugs
 lab: queue
 seeds: {public: [1, 2], secret: 1}
+same-seeds: true
 budget: 8m
 time: 20s
 calm: 5s

@@ -5,26 +5,33 @@ lab: multi-master
 stage: 1
 budget: 8m
 {{if .Go}}disk-model: strict
-seeds: {public: [1, 2], secret: 3}
+seeds: {public: [1, 2, 3], secret: 9}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}time: 10s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [S1, S2, S3, S4, S5, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
-    points: {S1: 10, S3: 10, S4: 10, S5: 10}
+    points: {F1: 12, R1: 4, S1: 2, S3: 2, S4: 2, S5: 2}
   - name: lost replies
     nemesis: lost-reply
-    needs: S1
-    points: {S4: 10}
+    needs: F1
+    requires: F2
+    points: {F1: 4, S4: 6}
   - name: kills
     plan: kills.yaml
-    points: {S2: 10, S4: 15}
+    needs: F1
+    requires: F2
+    points: {F2: 16, R1: 4, S2: 5, S4: 5}
 {{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
-    points: {S1: 10, S2: 15}
 {{- else}}
   - name: restarts
     nemesis: restart-all
-    points: {S1: 10, S2: 15}
 {{- end}}
+    needs: F1
+    requires: F2
+    points: {R1: 4, S1: 4, S2: 8}

@@ -5,31 +5,62 @@ lab: multi-master
 stage: 3
 budget: 8m
 {{if .Go}}disk-model: strict
-seeds: {public: [1, 2], secret: 1}
+seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}time: 10s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [S1, S2, S3, S4, S5, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
     time: 2s
-    needs: S1
-    points: {S1: 10, R1: 5}
+    points: {F1: 14, R1: 6, S1: 4}
   - name: bad network
     plan: lossy.yaml
     time: 8s
-    points: {S1: 10, S4: 10}
+    needs: F1
+    requires: F2
+    points: {S1: 3, S4: 3}
   - name: members down
     plan: members-down.yaml
     time: 13s
-    needs: S1
-    points: {A1: 20}
+    needs: F1
+    requires: F2
+    points: {A1: 10}
   - name: cut
     plan: cut.yaml
     time: 9s
-    needs: S1
-    points: {A1: 20}
+    needs: F1
+    requires: F2
+    points: {F2: 10, A1: 8}
   - name: group down
     plan: group-down.yaml
     time: 11s
-    needs: S1
-    points: {S2: 10, A1: 15}
+    needs: F1
+    requires: F2
+    points: {S2: 3, A1: 7}
+{{- if .Go}}
+  - name: jitter
+    plan: jitter.yaml
+    time: 15s
+    seeds: {public: [1, 2], secret: 6}
+    needs: F1
+    requires: F2
+    points: {S1: 2, S4: 2, R1: 2}
+  - name: adversary
+    nemesis: adversary
+    time: 20s
+    seeds: {public: [1, 2], secret: 12}
+    needs: F1
+    requires: F2
+    points: {S1: 2, S4: 2, R1: 2}
+{{- else}}
+  - name: random faults
+    nemesis: scenarios,partition,kill,pause
+    time: 12s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    requires: F2
+    points: {S1: 4, S4: 4, R1: 4}
+{{- end}}

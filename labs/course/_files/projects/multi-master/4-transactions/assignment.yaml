@@ -5,32 +5,62 @@ lab: multi-master
 stage: 4
 budget: 8m
 {{if .Go}}disk-model: strict
-seeds: {public: [1, 2], secret: 1}
+seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}time: 10s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [S1, S2, S3, S4, S5, S6, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
     time: 2s
-    seeds: {public: [1]}
-    needs: S1
-    points: {S4: 5, S5: 5}
+    points: {F1: 16, R1: 4, S4: 2, S5: 2}
   - name: contention
     plan: contention.yaml
     time: 7s
-    needs: R1
-    points: {S1: 15, S3: 5}
+    needs: F1
+    requires: F2
+    points: {F1: 6, S1: 4, S3: 2}
   - name: crashes
     plan: crashes.yaml
-    needs: S1
-    points: {S3: 5, S4: 5, S6: 10}
+    needs: F1
+    requires: F2
+    points: {F1: 4, S3: 2, S4: 2, S6: 3}
   - name: coordinator down
     plan: coordinator-down.yaml
     time: 11s
-    needs: S1
-    points: {A1: 5, S6: 5}
+    needs: F1
+    requires: F2
+    points: {A1: 4, S6: 3}
   - name: cut
     plan: cut.yaml
-    seeds: {public: [1], secret: 1}
-    needs: S1
-    points: {A1: 40}
+    needs: F1
+    requires: F2
+    points: {F2: 6, A1: 8}
+{{- if .Go}}
+  - name: jitter
+    plan: jitter.yaml
+    time: 15s
+    rate: 24
+    seeds: {public: [1], secret: 6}
+    needs: F1
+    requires: F2
+    points: {S1: 2, S3: 2, R1: 2}
+  - name: adversary
+    nemesis: adversary
+    time: 20s
+    rate: 24
+    seeds: {public: [1], secret: 10}
+    needs: F1
+    requires: F2
+    points: {S1: 2, S3: 2, R1: 2}
+{{- else}}
+  - name: random faults
+    nemesis: scenarios,partition,kill,pause
+    time: 12s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    requires: F2
+    points: {S1: 4, S3: 4, R1: 4}
+{{- end}}

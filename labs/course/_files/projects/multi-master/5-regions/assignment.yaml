@@ -5,30 +5,57 @@ lab: multi-master
 stage: 5
 budget: 8m
 {{if .Go}}disk-model: strict
-seeds: {public: [1, 2], secret: 1}
+seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}time: 10s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [S1, S2, S3, S4, S5, S6, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
     time: 4s
-    needs: R1
-{{- if .Go}}
-    points: {S1: 10, S4: 10, S7: 20}
-{{- else}}
-    points: {S1: 15, S4: 15}
-{{- end}}
+    points: {F1: 8, R1: 4, S1: 2, S4: 2, {{if .Go}}S7{{else}}F2{{end}}: 10}
   - name: cut
     plan: cut.yaml
     time: 12s
-    needs: S1
-    points: {A1: {{if .Go}}25{{else}}35{{end}}}
+    needs: F1
+    requires: F2
+    points: {F2: 12, A1: 12}
   - name: broken move
     plan: broken-move.yaml
     time: 5s
-    needs: S1
-    points: {S2: 10, S6: 5, R1: 10}
+    needs: F1
+    requires: F2
+    points: {S2: 4, S6: 3, R1: 4}
   - name: late copies
     plan: late-copies.yaml
-    needs: R1
-    points: {S1: 10}
+    needs: F1
+    requires: F2
+    points: {F1: 3, S1: 4}
+{{- if .Go}}
+  - name: jitter
+    plan: jitter.yaml
+    time: 15s
+    rate: 24
+    seeds: {public: [1], secret: 6}
+    needs: F1
+    requires: F2
+    points: {S1: 2, S4: 2, R1: 2}
+  - name: adversary
+    nemesis: adversary
+    time: 20s
+    rate: 24
+    seeds: {public: [1], secret: 10}
+    needs: F1
+    requires: F2
+    points: {S1: 2, S4: 2, R1: 2}
+{{- else}}
+  - name: random faults
+    nemesis: scenarios,partition,kill,pause
+    time: 12s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    requires: F2
+    points: {S1: 4, S4: 4, R1: 4}
+{{- end}}

@@ -5,32 +5,36 @@ lab: queue
 stage: 1
 {{- if .Go}}
 disk-model: strict
-seeds: {public: [1, 2, 3], secret: 3}
+seeds: {public: [1, 2, 3], secret: 9}
 {{- else}}
 seeds: {public: [1], secret: 1}
 {{- end}}
-budget: 10m
+budget: 8m
 time: 10s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
-    points: {Q1: 5, Q2: 5, Q3: 5, Q4: 5}
+    points: {F1: 12, R1: 4, Q1: 2, Q2: 2, Q3: 2, Q4: 2}
   - name: lost replies
     plan: lost-replies.yaml
-    needs: Q1
-    points: {Q3: 10, Q4: 5}
+    needs: F1
+    requires: F2
+    points: {F1: 4, Q3: 4, Q4: 2}
   - name: kills
     plan: kills.yaml
-    needs: Q1
-    points: {Q2: 15, Q3: 10, R1: 5}
+    needs: F1
+    requires: F2
+    points: {F2: 16, R1: 4, Q2: 5, Q3: 5}
 {{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
-    needs: Q1
-    points: {Q2: 25, Q3: 10}
 {{- else}}
   - name: quick restarts
     nemesis: restart-all
-    needs: Q1
-    points: {Q2: 25, Q3: 10}
 {{- end}}
+    needs: F1
+    requires: F2
+    points: {R1: 4, Q2: 8, Q3: 4}

@@ -5,32 +5,82 @@ lab: queue
 stage: 2
 {{- if .Go}}
 disk-model: strict
-seeds: {public: [1, 2], secret: 2}
+seeds: {public: [1], secret: 2}
 {{- else}}
 seeds: {public: [1], secret: 1}
 {{- end}}
-budget: 10m
+budget: 8m
 time: 10s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
-    needs: Q1
-    points: {Q2: 5, Q3: 5, Q4: 5}
+    points: {F1: 14, R1: 4, Q1: 2, Q3: 2, Q4: 2}
   - name: one node down
     plan: one-node-down.yaml
     time: 22s
-    needs: Q1
-    points: {Q2: 5, A1: 15}
+    needs: F1
+    requires: F2
+    points: {F2: 5, A1: 7}
   - name: partitions
     plan: partitions.yaml
     time: 22s
-    needs: Q1
-    points: {Q2: 20, A1: 10}
+    needs: F1
+    requires: F2
+    points: {F2: 5, A1: 5, Q2: 4}
   - name: lossy network
     plan: lossy.yaml
-    needs: Q1
-    points: {Q3: 10, Q4: 5}
+    needs: F1
+    requires: F2
+    points: {F1: 2, Q3: 3, Q4: 2}
   - name: {{if .Go}}power loss{{else}}restarts{{end}}
     plan: {{if .Go}}power-loss.yaml{{else}}restarts.yaml{{end}}
-    needs: Q1
-    points: {Q2: 10, Q3: 5, R1: 5}
+    needs: F1
+    requires: F2
+    points: {F1: 2, Q2: 3, Q3: 2}
+{{- if .Go}}
+  - name: contested elections
+    plan: elections.yaml
+    time: 26s
+    rate: 20
+    seeds: {public: [1, 2], secret: 10}
+    needs: F1
+    requires: F2
+    points: {Q1: 2, R1: 2}
+  - name: conflicting logs
+    plan: conflicts.yaml
+    time: 24s
+    rate: 24
+    seeds: {public: [1, 2], secret: 8}
+    needs: F1
+    requires: F2
+    points: {Q1: 2, R1: 2}
+  - name: adversary
+    nemesis: adversary
+    time: 25s
+    rate: 20
+    seeds: {public: [1, 2], secret: 18}
+    needs: F1
+    requires: F2
+    points: {Q1: 2, R1: 2}
+  - name: five nodes
+    nemesis: adversary,partition,clog,slow,power-loss
+    nodes: 5
+    time: 25s
+    rate: 20
+    seeds: {public: [1], secret: 9}
+    needs: F1
+    requires: F2
+    points: {Q1: 2, R1: 2}
+{{- else}}
+  - name: random faults
+    nemesis: scenarios,partition,kill,pause
+    nodes: 5
+    time: 12s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    requires: F2
+    points: {Q1: 8, R1: 8}
+{{- end}}

@@ -5,27 +5,52 @@ lab: queue
 stage: 3
 {{- if .Go}}
 disk-model: strict
-seeds: {public: [1, 2], secret: 2}
+seeds: {public: [1], secret: 2}
 {{- else}}
 seeds: {public: [1], secret: 1}
 {{- end}}
-budget: 10m
+budget: 8m
 time: 10s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, G1, G2, G3, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
-    needs: Q1
-    points: {G1: 10, G2: 10, G3: 5, G4: 15}
+    points: {F1: 18, G1: 2, G2: 2, G3: 2, G4: 6}
   - name: partitions
     plan: partitions.yaml
     time: 22s
-    needs: G1
-    points: {G2: 15, G3: 5, Q2: 5, A1: 5}
+    needs: F1
+    points: {F1: 6, A1: 6, G2: 3, G3: 2, Q2: 2}
   - name: lossy network
     plan: lossy.yaml
-    needs: G1
-    points: {G2: 5, G3: 5}
+    needs: F1
+    points: {F1: 4, G2: 2, G3: 2}
   - name: {{if .Go}}power loss{{else}}restarts{{end}}
     plan: {{if .Go}}power-loss.yaml{{else}}restarts.yaml{{end}}
-    needs: G1
-    points: {G2: 5, G3: 10, G4: 5}
+    needs: F1
+    points: {F1: 4, G2: 2, G3: 3, G4: 2}
+{{- if .Go}}
+  - name: adversary
+    nemesis: adversary
+    time: 20s
+    seeds: {public: [1, 2], secret: 14}
+    needs: F1
+    points: {G1: 2, G2: 2, R1: 2}
+  - name: five nodes
+    nemesis: adversary,partition,clog,slow,power-loss
+    nodes: 5
+    time: 20s
+    seeds: {public: [1, 2], secret: 6}
+    needs: F1
+    points: {G1: 2, G2: 2, R1: 2}
+{{- else}}
+  - name: random faults
+    nemesis: scenarios,partition,kill,pause
+    nodes: 5
+    time: 12s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    points: {G1: 4, G2: 4, R1: 4}
+{{- end}}

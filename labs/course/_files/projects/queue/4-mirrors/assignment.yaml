@@ -5,32 +5,62 @@ lab: queue
 stage: 4
 {{- if .Go}}
 disk-model: strict
-seeds: {public: [1, 2], secret: 1}
+seeds: {public: [1], secret: 2}
 {{- else}}
 seeds: {public: [1], secret: 1}
 {{- end}}
-budget: 10m
+budget: 8m
 time: 10s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
-    needs: Q1
-    points: {C1: 10, L1: 15}
+    points: {F1: 12, C1: 4, L1: 8}
   - name: region cut
     plan: cut.yaml
     time: 11s
-    needs: Q1
-    points: {A2: 20, Q2: 5, C1: 10}
+    needs: F1
+    requires: F2
+    points: {F2: 10, A2: 8, Q2: 2, C1: 3}
   - name: one node down
     plan: one-node-down.yaml
     time: 15s
-    needs: Q1
-    points: {A1: 10}
+    needs: F1
+    requires: F2
+    points: {A1: 7}
   - name: lossy network
     plan: lossy.yaml
-    needs: Q1
-    points: {Q3: 5, Q4: 5, C1: 5}
+    needs: F1
+    requires: F2
+    points: {Q1: 3, Q3: 2, C1: 2}
   - name: {{if .Go}}power loss{{else}}restarts{{end}}
     plan: {{if .Go}}power-loss.yaml{{else}}restarts.yaml{{end}}
-    needs: Q1
-    points: {Q2: 10, C1: 5}
+    needs: F1
+    requires: F2
+    points: {F1: 2, Q2: 3, C1: 2}
+{{- if .Go}}
+  - name: jitter
+    plan: jitter.yaml
+    time: 15s
+    seeds: {public: [1, 2], secret: 6}
+    needs: F1
+    requires: F2
+    points: {Q1: 2, Q2: 2, R1: 2}
+  - name: adversary
+    nemesis: adversary
+    time: 20s
+    seeds: {public: [1, 2], secret: 12}
+    needs: F1
+    requires: F2
+    points: {Q1: 2, Q2: 2, R1: 2}
+{{- else}}
+  - name: random faults
+    nemesis: scenarios,partition,kill,pause
+    time: 12s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    requires: F2
+    points: {Q1: 4, Q2: 4, R1: 4}
+{{- end}}

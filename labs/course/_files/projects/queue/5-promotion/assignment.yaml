@@ -5,28 +5,51 @@ lab: queue
 stage: 5
 {{- if .Go}}
 disk-model: strict
-seeds: {public: [1, 2], secret: 1}
+seeds: {public: [1], secret: 2}
 {{- else}}
 seeds: {public: [1], secret: 1}
 {{- end}}
-budget: 10m
+budget: 8m
 time: 10s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, P1, P2, P3, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
-    needs: Q1
-    points: {P1: 5, P2: 10, P3: 5, C1: 5}
+    points: {F1: 16, P1: 2, P2: 2, P3: 2, C1: 2}
   - name: region cut
     plan: cut.yaml
     time: 12s
-    needs: Q1
-    points: {A2: 15, P2: 5, P3: 15, Q2: 5}
+    needs: F1
+    points: {F1: 8, A2: 10, P2: 2, P3: 4, Q2: 2}
   - name: lossy network
     plan: lossy.yaml
-    needs: Q1
-    points: {P1: 5, Q3: 5, Q4: 5}
+    needs: F1
+    points: {F1: 4, P1: 2, Q3: 2}
   - name: {{if .Go}}power loss{{else}}restarts{{end}}
     plan: {{if .Go}}power-loss.yaml{{else}}restarts.yaml{{end}}
     time: 14s
-    needs: Q1
-    points: {P1: 5, P2: 5, P3: 10}
+    needs: F1
+    points: {F1: 4, P1: 2, P2: 2, P3: 2}
+{{- if .Go}}
+  - name: jitter
+    plan: jitter.yaml
+    time: 15s
+    seeds: {public: [1, 2], secret: 6}
+    needs: F1
+    points: {P1: 2, P3: 2, R1: 2}
+  - name: adversary
+    nemesis: adversary
+    time: 20s
+    seeds: {public: [1, 2], secret: 12}
+    needs: F1
+    points: {P1: 2, P3: 2, R1: 2}
+{{- else}}
+  - name: random faults
+    nemesis: scenarios,partition,kill,pause
+    time: 12s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    points: {P1: 4, P3: 4, R1: 4}
+{{- end}}

@@ -4,21 +4,28 @@ title: "Settlement, stage 1: double entry"
 lab: settlement
 stage: 1
 {{if .Go}}disk-model: strict
-seeds: {public: [1, 2], secret: 2}
+seeds: {public: [1, 2, 3], secret: 9}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}budget: 8m
 time: 10s
 calm: 6s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [L1, L3, L7, L8, L9, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
-    points: {L1: 10, L3: 10, L8: 10, L9: 5}
+    points: {F1: 12, R1: 4, L1: 2, L3: 2, L8: 2, L9: 2}
   - name: lost replies
     nemesis: lost-reply
-    points: {L3: 10}
+    needs: F1
+    requires: F2
+    points: {F1: 4, L3: 6}
   - name: kills
     plan: kills.yaml
-    points: {L1: 5, L3: 10, L7: 10, R1: 5}
+    needs: F1
+    requires: F2
+    points: {F2: 16, R1: 4, L1: 2, L3: 4, L7: 4}
 {{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
@@ -26,4 +33,6 @@ tasks:
   - name: restarts
     nemesis: restart-all
 {{- end}}
-    points: {L3: 5, L7: 20}
+    needs: F1
+    requires: F2
+    points: {R1: 4, L3: 4, L7: 8}

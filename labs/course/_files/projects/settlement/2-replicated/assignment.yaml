@@ -4,25 +4,30 @@ title: "Settlement, stage 2: replication"
 lab: settlement
 stage: 2
 {{if .Go}}disk-model: strict
-seeds: {public: [1, 2], secret: 1}
+seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}budget: 8m
 time: 10s
 calm: 6s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [L1, L3, L7, L8, L9, M1, R1]}
 tasks:
   - name: slow links
     plan: slow.yaml
-    points: {L1: 5, L3: 10, L8: 10, L9: 5}
+    points: {F1: 14, R1: 2, L1: 2, L3: 2, L8: 2, L9: 2}
   - name: partitions
     plan: partitions.yaml
-    points: {L3: 10, L7: 5, L9: 10}
+    needs: F1
+    requires: F2
+    points: {F1: 4, L3: 2, L7: 2, L9: 3}
   - name: one node down
     plan: one-node-down.yaml
     time: 32s
     rate: 20
-    seeds: {public: [1], secret: 1}
-    needs: L7
-    points: {A1: 20}
+    needs: F1
+    requires: F2
+    points: {F2: 10, A1: 10}
 {{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
@@ -30,5 +35,50 @@ tasks:
   - name: restarts
     nemesis: restart-all
 {{- end}}
-    needs: L7
-    points: {L3: 5, L7: 15, R1: 5}
+    needs: F1
+    requires: F2
+    points: {F1: 3, L3: 2, L7: 4}
+{{- if .Go}}
+  - name: contested elections
+    plan: elections.yaml
+    time: 26s
+    rate: 20
+    seeds: {public: [1, 2], secret: 10}
+    needs: F1
+    requires: F2
+    points: {L7: 2, R1: 2}
+  - name: conflicting logs
+    plan: conflicts.yaml
+    time: 24s
+    rate: 24
+    seeds: {public: [1, 2], secret: 8}
+    needs: F1
+    requires: F2
+    points: {L7: 2, R1: 2}
+  - name: adversary
+    nemesis: adversary
+    time: 25s
+    rate: 20
+    seeds: {public: [1, 2], secret: 18}
+    needs: F1
+    requires: F2
+    points: {L7: 2, R1: 2}
+  - name: five nodes
+    nemesis: adversary,partition,clog,slow,power-loss
+    nodes: 5
+    time: 25s
+    rate: 20
+    seeds: {public: [1], secret: 9}
+    needs: F1
+    requires: F2
+    points: {L7: 2, R1: 2}
+{{- else}}
+  - name: random faults
+    nemesis: scenarios,partition,kill,pause
+    nodes: 5
+    time: 12s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    requires: F2
+    points: {L7: 8, R1: 8}
+{{- end}}

@@ -4,27 +4,56 @@ title: "Settlement, stage 3: payments between regions"
 lab: settlement
 stage: 3
 {{if .Go}}disk-model: strict
-seeds: {public: [1, 2], secret: 1}
+seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}budget: 8m
 time: 10s
 calm: 6s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [L1, L2, L3, L7, L8, L9, L13, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
     time: 5s
-    needs: L2
-    points: {L1: 3, L2: 5, L3: 3, L8: 5, L9: 2, L17: 2}
+    points: {F1: 16, L1: 2, L2: 2, L3: 2, L8: 2, L17: 4}
   - name: cut
     plan: cut.yaml
     time: 11s
-    needs: L2
-    points: {A1: 35, L2: 2, L8: 3}
+    needs: F1
+    requires: F2
+    points: {F2: 8, A1: 10, L8: 2}
   - name: crashes
     plan: crashes.yaml
-    needs: L2
-    points: {L2: 10, L13: 10, R1: 2}
+    needs: F1
+    requires: F2
+    points: {F1: 4, L2: 3, L13: 3}
   - name: unreliable links
     plan: unreliable.yaml
-    needs: L2
-    points: {L2: 8, L3: 3, L13: 7}
+    needs: F1
+    requires: F2
+    points: {F1: 4, L2: 3, L13: 3}
+{{- if .Go}}
+  - name: jitter
+    plan: jitter.yaml
+    time: 15s
+    seeds: {public: [1, 2], secret: 6}
+    needs: F1
+    requires: F2
+    points: {L2: 2, L13: 2, R1: 2}
+  - name: adversary
+    nemesis: adversary
+    time: 20s
+    seeds: {public: [1, 2], secret: 12}
+    needs: F1
+    requires: F2
+    points: {L2: 2, L13: 2, R1: 2}
+{{- else}}
+  - name: random faults
+    nemesis: scenarios,partition,kill,pause
+    time: 12s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    requires: F2
+    points: {L2: 4, L13: 4, R1: 4}
+{{- end}}

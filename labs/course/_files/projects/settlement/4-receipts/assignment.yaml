@@ -4,22 +4,27 @@ title: "Settlement, stage 4: receipts and proofs"
 lab: settlement
 stage: 4
 {{if .Go}}disk-model: strict
-seeds: {public: [1, 2], secret: 1}
+seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}budget: 8m
 time: 10s
 calm: 6s
+same-seeds: true
+credit: pooled
+clean: {points: 20, guarantees: [L1, L3, L4, L5, L7, L8, L9, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
     time: 5s
-    points: {L4: 20, L5: 20}
+    points: {F1: 20, L4: 5, L5: 5}
   - name: slow links
     plan: slow.yaml
-    points: {L4: 5, L5: 5, L9: 5}
+    needs: F1
+    points: {F1: 6, L4: 2, L5: 2, L9: 2}
   - name: partitions
     plan: partitions.yaml
-    points: {L4: 5, L5: 10, L9: 5}
+    needs: F1
+    points: {F1: 6, L4: 2, L5: 3, L9: 2}
 {{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
@@ -27,5 +32,28 @@ tasks:
   - name: restarts
     nemesis: restart-all
 {{- end}}
-    needs: L5
-    points: {L4: 10, L5: 10, R1: 5}
+    needs: F1
+    points: {F1: 6, R1: 3, L4: 2, L5: 2}
+{{- if .Go}}
+  - name: adversary
+    nemesis: adversary
+    time: 20s
+    seeds: {public: [1, 2], secret: 14}
+    needs: F1
+    points: {L4: 2, L5: 2, R1: 2}
+  - name: five nodes
+    nemesis: adversary,partition,clog,slow,power-loss
+    nodes: 5
+    time: 20s
+    seeds: {public: [1, 2], secret: 6}
+    needs: F1
+    points: {L4: 2, L5: 2, R1: 2}
+{{- else}}
+  - name: random faults
+    nemesis: scenarios,partition,kill,pause
+    nodes: 5
+    time: 12s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    points: {L4: 4, L5: 4, R1: 4}
+{{- end}}

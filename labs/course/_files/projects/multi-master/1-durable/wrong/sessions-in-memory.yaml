@@ -1,6 +1,7 @@
 about: The node recovers its lists after a restart, but not its sessions. It executes resent transactions again, also when it replays its log.
+kind: safety
 edits:
   - file: main.go
     from: " // rebuilds the sessions as well as the lists"
     to: "\n\t\t\tclear(store.Sessions)"
-loses: ["kills: S2", "kills: S4", "power loss: S1", "power loss: S2"]
+loses: [S4]

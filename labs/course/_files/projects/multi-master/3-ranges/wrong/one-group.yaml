@@ -1,4 +1,5 @@
 about: Group A stores both ranges. The store is consistent, but range B is unavailable whenever group A is.
+kind: skips-topic
 edits:
   - {file: main.go, from: "group := t.Ranges()[0]", to: "group := \"A\""}
-loses: ["cut: A1", "group down: A1"]
+loses: [A1]

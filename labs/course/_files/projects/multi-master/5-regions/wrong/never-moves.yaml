@@ -1,4 +1,5 @@
 about: The node acknowledges a move and leaves range M in group A. The west then needs the east for its own range.
+kind: skips-topic
 edits:
   - {file: main.go, from: "\"move_range_ok\"}, s.Move(m)", to: "\"move_range_ok\"}, nil"}
-loses: ["no faults: S7", "cut: A1"]
+loses: [S7, A1]

@@ -1,4 +1,5 @@
 about: Group A serves both keyspaces, and group B forwards every request to it.
+kind: skips-topic
 edits:
   - file: state.go
     from: "return homeOf(shard) == g.name"
@@ -9,4 +10,4 @@ edits:
   - file: main.go
     from: "return replica.Submit(Command{Read: &r}, wait)"
     to: "if !g.serves(r.Shard) {\n\t\t\t\trequest := Decode[Body](r)\n\t\t\t\trequest[\"type\"] = \"read\"\n\t\t\t\treturn Ask[Body](c, g.other(), request, wait)\n\t\t\t}\n\t\t\treturn replica.Submit(Command{Read: &r}, wait)"
-loses: ["no faults: L1", "region cut: A2"]
+loses: [L1, A2]

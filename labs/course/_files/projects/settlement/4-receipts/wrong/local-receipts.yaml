@@ -1,4 +1,5 @@
 about: Each node serves receipts from its own copy. A node that is cut off denies payments that the others have acknowledged.
+kind: safety
 edits:
   - file: main.go
     from: 'handleRead(c, replica, "get_receipt", prover.receipt)'
@@ -7,4 +8,4 @@ edits:
       		replica.View(func() { reply, err = prover.receipt(r) })
       		return reply, err
       	})
-loses: ["slow links: L5", "slow links: L9", "partitions: L5", "partitions: L9"]
+loses: [L5, L9]
