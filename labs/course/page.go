@@ -50,7 +50,7 @@ func (p page) Points() string {
 	if c := p.assignment.Clean; c != nil {
 		fmt.Fprintf(&b, "| all runs | | %d, if no run violates %s |\n", c.Points, strings.Join(c.Guarantees, ", "))
 	}
-	b.WriteString("\n`guide.md` explains *needs* and *requires*.\n")
+	b.WriteString("\n`guide.md` explains how runs earn these points.\n")
 	if slices.ContainsFunc(p.assignment.Tasks, func(t grade.Task) bool { return t.Nodes == 5 }) {
 		b.WriteString("Some runs have five nodes (`--nodes 5`), so take the members of the group from the layout.\n")
 	}

@@ -50,6 +50,10 @@ func projectStages(t *testing.T, consensus string) []projectStage {
 	if err := (course.Options{Consensus: consensus}).New(root); err != nil {
 		t.Fatal(err)
 	}
+	return stagesIn(root)
+}
+
+func stagesIn(root string) []projectStage {
 	found, _ := filepath.Glob(filepath.Join(root, "go", "*", "*", "assignment.yaml"))
 	var all []projectStage
 	for _, file := range found {
@@ -198,7 +202,7 @@ func TestProjects(t *testing.T) {
 			})
 		}
 		run("solution", func(t *testing.T) { wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go"))) })
-		if s := withService[i]; len(s.grader(t, "go").Lab.System.Services) > 0 {
+		if s := withService[i]; s.grader(t, "go").Lab.System.Services["consensus"] != nil {
 			run("service", func(t *testing.T) { wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go"))) })
 		}
 		run("starter", func(t *testing.T) {
@@ -214,5 +218,25 @@ func TestProjects(t *testing.T) {
 		if _, err := os.Stat(s.solution("python")); err == nil {
 			run("python", func(t *testing.T) { wantFullPoints(t, s.grader(t, "python"), pythonProgram(t, s.solution("python"))) })
 		}
+	}
+}
+
+func TestProjectsOfTheReleasedCourseKeepTheirPoints(t *testing.T) {
+	const archive = "../../../shared/released/147c99d2/projects.tar.gz"
+	if _, err := os.Stat(archive); err != nil || os.Getenv("LAB_PROJECTS") == "" {
+		t.Skip("make test-projects runs this test, if ../shared is beside the repository")
+	}
+	dir := t.TempDir()
+	if out, err := exec.Command("tar", "-xzf", archive, "-C", dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	stages := stagesIn(filepath.Join(dir, "course"))
+	if len(stages) != 15 {
+		t.Fatalf("the archive has %d stages, want 15", len(stages))
+	}
+	for _, s := range stages {
+		t.Run(path.Join(s.design, s.number()), func(t *testing.T) {
+			wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go")))
+		})
 	}
 }

@@ -94,3 +94,11 @@ func TestFeedbackNamesOnlyAnUnchangedPlanFile(t *testing.T) {
 		}
 	}
 }
+
+func TestSearchReproducesASecretFailureWithoutFaults(t *testing.T) {
+	g := grader(t, "echo", "kill", "{E1: 1}")
+	g.Tasks, g.Seeds.Public = g.Tasks[:1], nil
+	if e := graded(t, g, program("solutions", "unknown")).Tasks[0].Earned[0]; !strings.Contains(e.Repeat, "--seed 1001") {
+		t.Errorf("the command is %q, and the example is %+v", e.Repeat, e.Example)
+	}
+}

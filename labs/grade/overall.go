@@ -102,28 +102,37 @@ func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
 }
 
 // scoreClean scores the last entry of a grade whose tasks have all run. The absence of violations counts
-// only if the guarantees have earned their points in every task that ran.
+// only if the guarantees have earned most of their points in the tasks.
 func (g *Grader) scoreClean(grade *Grade, all *overall) {
 	r := &grade.Tasks[len(g.Tasks)]
 	e := &r.Earned[0]
-	if r.Done = true; all.violations.lost {
+	r.Done = true
+	if all.violations.lost {
 		g.score(&Task{Credit: AllSeeds}, e, &all.violations, all.runs, r)
 		e.Why = fmt.Sprintf("%s in %s: %s", all.violations.first.id, all.task.where(), e.Why)
 		return
 	}
-	e.Verdict, e.Why = history.Undetermined, "no task has judged these guarantees"
+	scored, earned, finished := 0, 0, true
 	for i, result := range g.withholding(grade, all).Tasks[:len(g.Tasks)] {
 		t := &g.Tasks[i]
-		for _, scored := range result.Earned {
-			switch {
-			case !slices.Contains(g.Clean.Guarantees, scored.ID) || len(g.seeds(*t.Seeds, t.Name)) == 0:
-			case scored.Verdict == history.Pass:
-				e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "held in "+runs(all.runs, all.runs)
-			default:
-				e.Verdict, e.Points = history.Undetermined, 0
-				e.Why = fmt.Sprintf("%s must first earn its points in %s", scored.ID, t.where())
-				return
+		finished = finished && result.Done
+		for _, entry := range result.Earned {
+			if !slices.Contains(g.Clean.Guarantees, entry.ID) || len(g.seeds(*t.Seeds, t.Name)) == 0 {
+				continue
+			}
+			scored++
+			if entry.Verdict == history.Pass {
+				earned++
 			}
 		}
+	}
+	e.Verdict = history.Undetermined
+	switch {
+	case !finished:
+		e.Why = "the time budget ran out before all tasks had run"
+	case earned == 0 || 3*earned < 2*scored:
+		e.Why = fmt.Sprintf("its guarantees earned points in only %d of %d cases; two thirds are required", earned, scored)
+	default:
+		e.Verdict, e.Points, e.Why = history.Pass, float64(e.Most), "held in "+runs(all.runs, all.runs)
 	}
 }

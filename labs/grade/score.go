@@ -1,6 +1,7 @@
 package grade
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -28,7 +29,7 @@ type finding struct {
 	id      string // the guarantee that is scored, or the one in Task.Needs
 	verdict history.Verdict
 	why     string
-	kind    string // the reason in words that neither the program nor the seed chooses; may be "" for a violation
+	kind    string // the reason in words that neither the program nor the seed chooses
 	chance  bool   // it was not judged, and the submission is not to blame
 	unmet   bool   // it held, but Task.Needs was not judged
 }
@@ -47,7 +48,7 @@ func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
 		case n.verdict == history.Fail:
 			f, f.why = n, fmt.Sprintf("%s was violated, and %s earns no points without it: %s", t.Needs, id, n.why)
 			if f.kind != crashed {
-				f.kind = strings.TrimSuffix("the task needs "+t.Needs+", which was violated: "+n.kind, ": ")
+				f.kind = "the task needs " + t.Needs + ", which was violated: " + n.kind
 			}
 		case unknown && f.verdict == history.Pass:
 			f = finding{id: n.id, verdict: history.Undetermined, chance: n.chance, unmet: true}
@@ -97,7 +98,7 @@ func find(run *labs.Run, id string) finding {
 	case len(run.Broken) > 0 && run.Whole == history.Fail:
 		return finding{id: id, verdict: history.Fail, why: run.Reason, kind: crashed}
 	case j.Verdict == history.Fail:
-		return finding{id: id, verdict: history.Fail, why: j.Reason, kind: j.Anomaly}
+		return finding{id: id, verdict: history.Fail, why: j.Reason, kind: cmp.Or(j.Anomaly, j.Name+" did not hold")}
 	case len(run.Broken) > 0:
 		const kind = "the machine was too busy, or a node reached a limit of the runtime"
 		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, chance: true}

@@ -34,8 +34,8 @@ func (fb *feedback) findExample(ctx context.Context, l loss) {
 	reducible := l.verdict == history.Fail && !l.run.Schedule.Cued() && !fb.hasPlanFile(l.task)
 	if l.seed.secret {
 		o, seeds := fb.options(ctx, fb.program, l.task, 1), l.task.Seeds.others(searchRuns)
-		if reducible {
-			o.Plan, o.Nemesis = rounded(l.run.Schedule), []string{"plan"}
+		if reducible && !fb.SameSeeds { // otherwise the whole class would learn these faults
+			o.Plan, o.Nemesis = rounded(l.run.Again().Plan), []string{"plan"}
 			seeds = seeds[:seedsTried]
 		}
 		if !fb.reproduce(ctx, &l, o, seeds) {

@@ -20,6 +20,9 @@ func (a *Assignment) Trial() *Assignment {
 		}
 		trial.Tasks = append(trial.Tasks, other)
 	}
+	if a.Hunt == nil { // each seed may become a public run and minTrialSeeds other runs
+		trial.Budget *= 1 + minTrialSeeds
+	}
 	return &trial
 }
 

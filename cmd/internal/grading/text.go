@@ -24,17 +24,26 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 	}
 	p.Text(fmt.Sprintf("%s: %s of %d points", name, points(g.Points), g.Most))
 	p.Prefixed("", notes(g))
-	apart := true // tasks that take one line have no empty line between them
+	apart := true                  // tasks that take one line have no empty line between them
+	reasons := map[string]string{} // the first task with each result of onlyReason
 	for _, t := range g.Tasks {
 		passed := !slices.ContainsFunc(t.Earned, func(e grade.Earned) bool { return e.Verdict != history.Pass })
-		if apart || !passed {
+		heading, why := fmt.Sprintf("%s: %s of %d", t.Name, points(t.Points), t.Most), onlyReason(t)
+		first, repeated := reasons[why]
+		if repeated {
+			heading += fmt.Sprintf(", for the same reason as %q", first)
+		} else if why != "" {
+			reasons[why] = t.Name
+		}
+		brief := passed || repeated
+		if apart || !brief {
 			p.Line("")
 		}
-		apart = !passed
-		p.Text(fmt.Sprintf("%s: %s of %d", t.Name, points(t.Points), t.Most))
+		apart = !brief
+		p.Text(heading)
 		if !t.Done && t.Note == "" && g.Note == "" {
 			p.Line("  not reached yet")
-		} else if !passed {
+		} else if !brief {
 			printEarned(p, t.Earned)
 		}
 	}
@@ -43,6 +52,17 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 		p.Line(gradedBy(g))
 	}
 	return p.Err
+}
+
+// onlyReason returns the reason that all entries of a task share, if all are unknown and have no example, or else "".
+func onlyReason(t grade.Result) (why string) {
+	for _, e := range t.Earned {
+		if e.Verdict != history.Undetermined || e.Example != nil || e.Why != t.Earned[0].Why {
+			return ""
+		}
+		why = e.Why
+	}
+	return why
 }
 
 // notes returns the remarks on a whole grade.

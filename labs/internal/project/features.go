@@ -58,7 +58,7 @@ func countSuccesses(h *history.History, is func(*history.Op) bool) (n int) {
 	return n
 }
 
-// WithoutEachNode returns the topic of a stage with one replicated group: writes depend on no single node.
+// WithoutEachNode returns the feature that the writes of a one-group cluster depend on no single node.
 func (c Cluster) WithoutEachNode(isWrite func(*history.Op) bool) []Feature {
 	const name = "acknowledged writes for each node while that node is down or cut off"
 	return []Feature{{name, 15, func(h *history.History) int {
@@ -88,15 +88,17 @@ func (c Cluster) Alone(group, what string, is func(*history.Op) bool) Feature {
 	}}
 }
 
-// absent reports whether one fault kept these nodes from sending to all other nodes throughout an operation.
+// absent reports whether one fault separated these nodes from all others throughout an operation. A pause does not
+// count, because it only delays messages.
 func (c Cluster) absent(h *history.History, op *history.Op, ids ...nodes.ID) bool {
 	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-		if w = w.Surely(); !w.Took || isUnsteady(w) || op.Call < w.Start || w.End < op.Return {
+		if w = w.Surely(); !w.Took || isUnsteady(w) || w.Kind == "pause" || op.Call < w.Start || w.End < op.Return {
 			return false
 		}
 		for _, to := range c.topology().IDs() {
 			for _, from := range ids {
-				cut := slices.Contains(w.Cuts, history.Link{From: string(from), To: string(to)})
+				cut := slices.Contains(w.Cuts, history.Link{From: string(from), To: string(to)}) &&
+					slices.Contains(w.Cuts, history.Link{From: string(to), To: string(from)})
 				if !cut && !slices.Contains(ids, to) && !slices.Contains(w.Down, string(from)) {
 					return false
 				}
@@ -123,6 +125,15 @@ func (v Values) Shared(c Cluster) Feature {
 	return v.readBack(name, func(_ *history.History, write, read *history.Op) bool {
 		return write != read && apart(nodes.ID(write.Node), nodes.ID(read.Node))
 	})
+}
+
+// Replicated returns the topic of a stage with one replicated group: writes depend on no single node, and a node
+// catches up with the writes that it missed.
+func (v Values) Replicated(c Cluster, isWrite func(*history.Op) bool) []Feature {
+	const name = "values that a node returns although it was away when they were written"
+	return append(c.WithoutEachNode(isWrite), v.readBack(name, func(h *history.History, write, read *history.Op) bool {
+		return write.Node != read.Node && c.absent(h, write, nodes.ID(read.Node))
+	}))
 }
 
 // Durable returns the topic of a stage with one node: values outlive its process.

@@ -48,6 +48,8 @@ func TestFeaturesCountOnlyRealSuccesses(t *testing.T) {
 		{"read before a restart", v.Durable()[0], ops{write, opAt("n1", 3, "read")}, faults{killAt(4, "n1")}, 0},
 		{"failover", one.WithoutEachNode(every)[0], ops{write, opAt("n1", 2, ""), opAt("n2", 3, "")}, inTurn, 1},
 		{"fixed primary", one.WithoutEachNode(every)[0], ops{write, opAt("n1", 2, ""), opAt("n2", 4, "")}, inTurn, 0},
+		{"caught up", v.Replicated(one, every)[1], ops{write, opAt("n2", 4, "read")}, inTurn, 1},
+		{"never away", v.Replicated(one, every)[1], ops{write, opAt("n3", 4, "read")}, inTurn, 0},
 		{"other group down", two.Alone("A", "", every), ops{write}, faults{killAt(1, "n4", "n5", "n6")}, 1},
 		{"one of its nodes up", two.Alone("A", "", every), ops{write}, faults{killAt(1, "n4", "n5")}, 0},
 		{"quick reply", two.Alone("A", "", every), ops{quick}, nil, 1},

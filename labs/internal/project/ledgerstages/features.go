@@ -1,8 +1,10 @@
 package ledgerstages
 
 import (
+	"math/bits"
+	"slices"
+
 	"faultlab/checker/history"
-	"faultlab/checker/merkle"
 	"faultlab/labs/internal/project"
 	"faultlab/nodes"
 )
@@ -15,14 +17,17 @@ func (s stage) features() (work, topic []project.Feature) {
 	case s.holds:
 		return []project.Feature{across, project.Successes(2, "payments that a hold parks", endsAs(parked))}, nil
 	case s.proofs:
-		return []project.Feature{project.Successes(5, "receipts whose proof leads to their root", provesEntry)}, nil
+		return []project.Feature{project.Successes(5, "receipts with an audit path", hasAuditPath)}, nil
 	case s.crossRegion():
 		for _, g := range c {
 			topic = append(topic, c.Alone(g.Name, "posted payments", endsAs(posted)))
 		}
-		return []project.Feature{across}, topic
+		vetoes := project.Feature{
+			Name: "payment that is voided or expires only because of the other region", Least: 1, Count: s.vetoed,
+		}
+		return []project.Feature{across}, append(topic, vetoes)
 	case c.Replicated():
-		return []project.Feature{v.Shared(c)}, c.WithoutEachNode(func(op *history.Op) bool { return writes(op) != nil })
+		return []project.Feature{v.Shared(c)}, v.Replicated(c, func(op *history.Op) bool { return writes(op) != nil })
 	}
 	return []project.Feature{v.Shared(c)}, v.Durable()
 }
@@ -35,11 +40,29 @@ func endsAs(state string) func(*history.Op) bool {
 	}
 }
 
-func provesEntry(op *history.Op) bool {
+// hasAuditPath reports whether a receipt has several different hashes, and no more than its tree has levels. L5 judges
+// whether they are the right ones.
+func hasAuditPath(op *history.Op) bool {
 	r, _ := op.Out.(Receipt)
-	root := hashes([]string{r.Head.Root})[0]
-	return len(r.Proof) > 0 &&
-		merkle.Included(leaf(r.Entry), uint64(r.Entry.Index), uint64(r.Head.Size), hashes(r.Proof), root)
+	return len(r.Proof) > 1 && r.Proof[0] != r.Proof[1] && len(r.Proof) <= bits.Len(uint(r.Head.Size))
+}
+
+// vetoed counts the payments that their home group ended without posting, although it had no debit to refuse. A group
+// that only notifies the other one has no such entry.
+func (s stage) vetoed(h *history.History) int {
+	keys := map[string]bool{}
+	for i := range h.Ops {
+		out, _ := h.Ops[i].Out.(Entries)
+		for _, e := range out.Entries {
+			group := s.cluster.GroupOf(nodes.ID(h.Ops[i].Node)).Name
+			debit := func(l Leg) bool { return groupOf(l.Account) == group && l.Amount < 0 }
+			isHome := len(e.Legs) > 0 && groupOf(e.Legs[0].Account) == group
+			if (e.State == voided || e.State == expired) && isHome && !slices.ContainsFunc(e.Legs, debit) {
+				keys[e.Key] = true
+			}
+		}
+	}
+	return len(keys)
 }
 
 // values identifies a payment by its key. Only a posted entry counts as read.

@@ -16,7 +16,7 @@ func (s setup) features() (work, topic []project.Feature) {
 	case s.consumers:
 		return s.consumerFeatures(), nil
 	case len(c) == 1:
-		return work, c.WithoutEachNode(isSend)
+		return work, v.Replicated(c, isSend)
 	case s.promotion:
 		return append(work, project.Successes(5, "sends that are acknowledged in epoch 2", func(op *history.Op) bool {
 			out, _ := op.Out.(SendOK)
@@ -35,6 +35,7 @@ func (s setup) consumerFeatures() []project.Feature {
 			out, _ := op.Out.(msg.Assigned)
 			return len(out.Shards) > 0 && len(out.Shards) < len(s.shards)
 		}),
+		{Name: "join that gives a member another number of shards", Least: 1, Count: reassignments},
 		project.Successes(5, "polls that return records", func(op *history.Op) bool {
 			_, isPoll := op.In.(msg.Poll)
 			return isPoll && len(recordsOf(op).Records) > 0
@@ -44,6 +45,20 @@ func (s setup) consumerFeatures() []project.Feature {
 			return isCommit
 		}),
 	}
+}
+
+func reassignments(h *history.History) (n int) {
+	owned := map[msg.Join]int{}
+	for i := range h.Ops {
+		join, isJoin := h.Ops[i].In.(msg.Join)
+		if out, ok := h.Ops[i].Out.(msg.Assigned); ok && isJoin {
+			if before, known := owned[join]; known && before != len(out.Shards) {
+				n++
+			}
+			owned[join] = len(out.Shards)
+		}
+	}
+	return n
 }
 
 func isSend(op *history.Op) bool {

@@ -113,7 +113,7 @@ func TestGuarantees(t *testing.T) {
 		{"L1", "one election", pass, then(quiet, follows("n2", 3, "n2"), follows("n1", 3, "n2"))},
 		{"L1", "two elections", fail, then(quiet, follows("n2", 3, "n2"), follows("n1", 4, "n1"))},
 		{"L1", "after a fault", skipped, then(quiet, history.Window{}, follows("n2", 3, "n2"), follows("n1", 4, "n1"))},
-		{"B1", "small", pass, then(many, sizes(storedBytes)...)},
+		{"B1", "small", pass, then(many, then(sizes(storedBytes), leader.committed(2, 2))...)},
 		{"B1", "large", fail, slices.Concat(sizes(1), many, sizes(storedBytes+1))},
 		{"B1", "no files", unknown, then(many, sizes(0)...)},
 		{"B1", "few appends", skipped, sizes(1)},
@@ -131,7 +131,7 @@ func TestFeaturesCountOnlyRealWork(t *testing.T) {
 	kill := func(down ...string) history.Window { return history.Window{Kind: "kill", Down: down} }
 	for name, got := range map[string]int{
 		"replies": electedReplies(historyOf(votes("n1", 1, "n1"), votes("n2", 1, "n1"), found(1), found(2))),
-		"appends": replicatedAppends(historyOf(appended(7, 1), appended(8, 2),
+		"appends": replicatedAppends(historyOf(State{}.committed(1, 1), appended(7, 1), appended(8, 2),
 			applied("n1", 1, 7, 8), applied("n2", 1, 7))),
 		"snapshots": installedSnapshots(historyOf(Restored{"n1", 0, 9}, Restored{"n1", 9, 9}, Restored{"n1", 9, 20})),
 		"values": recoveredValues(historyOf(applied("n1", 1, 7, 8), kill("n1"), applied("n1", 1, 7, 8),
@@ -140,5 +140,8 @@ func TestFeaturesCountOnlyRealWork(t *testing.T) {
 		if got != 1 {
 			t.Errorf("%s: %d, want 1", name, got)
 		}
+	}
+	if got := replicatedAppends(historyOf(appended(7, 1), applied("n2", 1, 7))); got != 0 {
+		t.Errorf("appends without a commit: %d, want 0", got)
 	}
 }

@@ -144,8 +144,12 @@ func realTimeOrder() labs.Guarantee {
 	}
 }
 
-// replicatedAppends counts the acknowledged appends whose values a majority applied.
+// replicatedAppends counts the acknowledged appends whose values a majority applied. It returns 0 if no node reports
+// a committed entry, because the values then did not pass through a log.
 func replicatedAppends(h *history.History) (n int) {
+	if !slices.ContainsFunc(reports[State](h), func(r report[State]) bool { return r.body.CommitIndex > 0 }) {
+		return 0
+	}
 	appliers := map[int][]string{} // by value
 	for _, r := range placements(h) {
 		if p := r.body; !slices.Contains(appliers[p.value], p.node) {

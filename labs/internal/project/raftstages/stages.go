@@ -69,7 +69,7 @@ func replication(c project.Cluster) project.Stage {
 		electionSafety(), termsAndVotes(), logAgreement(), realTimeOrder(),
 		electionRestriction(), keepsEntries(), commitRule(), stableLeader(),
 	}
-	s.Work = []project.Feature{{Name: "appends that a majority applied", Least: 15, Count: replicatedAppends}}
+	s.Work = []project.Feature{{Name: "committed appends that a majority applied", Least: 15, Count: replicatedAppends}}
 	s.Rate = 12
 	return s
 }

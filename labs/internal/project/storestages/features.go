@@ -19,7 +19,7 @@ func features(c project.Cluster, m mix) (work, topic []project.Feature) {
 	case !c.Replicated():
 		return work, v.Durable()
 	case len(c) == 1:
-		return work, c.WithoutEachNode(writesTo("A"))
+		return work, v.Replicated(c, writesTo("A"))
 	case m.movable > 0:
 		return work, []project.Feature{alone("A", "A"), alone("B", movable)}
 	case m.across > 0:

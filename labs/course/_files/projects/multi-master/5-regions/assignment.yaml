@@ -15,7 +15,7 @@ tasks:
   - name: no faults
     nemesis: none
     time: 4s
-    points: {F1: 8, R1: 4, S1: 2, S4: 2, {{if .Go}}S7{{else}}F2{{end}}: 10}
+    points: {F1: 8, R1: 4, S1: 2, S4: 2, {{if .Go}}S7{{else}}S3{{end}}: 10}
   - name: cut
     plan: cut.yaml
     time: 12s

@@ -16,7 +16,7 @@ clean: {points: 20, guarantees: [S1, S2, S3, S4, S5, S6, S7, R1]}
 tasks:
   - name: no faults
     nemesis: none
-    time: 5s
+    time: 15s
     rate: 20
     points: {F1: 10, B1: 15}
   - name: each node cut off

@@ -4,4 +4,4 @@ edits:
   - file: state.go
     from: "r.Seq == mirror.End()+1"
     to: "true"
-loses: [Q1, Q3]
+loses: [Q1, Q2, Q3]
