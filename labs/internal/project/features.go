@@ -59,8 +59,8 @@ func countSuccesses(h *history.History, is func(*history.Op) bool) (n int) {
 }
 
 // WithoutEachNode returns the feature that the writes of a one-group cluster depend on no single node.
-func (c Cluster) WithoutEachNode(isWrite func(*history.Op) bool) []Feature {
-	const name = "acknowledged writes for each node while that node is down or cut off"
+func (c Cluster) WithoutEachNode(what string, isWrite func(*history.Op) bool) []Feature {
+	name := what + " during the absence of each node"
 	return []Feature{{name, 15, func(h *history.History) int {
 		var counts []int
 		for _, id := range c[0].Members {
@@ -131,9 +131,10 @@ func (v Values) Shared(c Cluster) Feature {
 // catches up with the writes that it missed.
 func (v Values) Replicated(c Cluster, isWrite func(*history.Op) bool) []Feature {
 	const name = "values that a node returns although it was away when they were written"
-	return append(c.WithoutEachNode(isWrite), v.readBack(name, func(h *history.History, write, read *history.Op) bool {
+	caughtUp := v.readBack(name, func(h *history.History, write, read *history.Op) bool {
 		return write.Node != read.Node && c.absent(h, write, nodes.ID(read.Node))
-	}))
+	})
+	return append(c.WithoutEachNode("acknowledged writes", isWrite), caughtUp)
 }
 
 // Durable returns the topic of a stage with one node: values outlive its process.

@@ -51,7 +51,7 @@ func election(c project.Cluster) project.Stage {
 		},
 		Guarantees: []labs.Guarantee{electionSafety(), termsAndVotes(), stableLeader()},
 		Work:       []project.Feature{{Name: "replies of an elected leader", Least: 20, Count: electedReplies}},
-		Topic:      c.WithoutEachNode(isWrite),
+		Topic:      c.WithoutEachNode("requests that a leader serves", isWrite),
 		Available:  func(*history.Op) []string { return []string{c[0].Name} },
 		Covered:    "requests",
 		Faults:     []string{"partition", "slow", "reorder", "pause", "loss", "duplicate", "clog"},

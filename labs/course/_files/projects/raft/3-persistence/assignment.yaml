@@ -26,7 +26,16 @@ tasks:
 {{- end}}
     needs: F1
     requires: [F2]
-    points: {F2: 15, R1: 4, S2: 4, S3: 4, S6: 4}
+    points: {F2: 15, R1: 4, S2: {{if .Go}}2{{else}}4{{end}}, S3: 4, S6: 4}
+{{- if .Go}}
+  - name: crash after a vote
+    plan: votes.yaml
+    time: 8s
+    seeds: {public: [1, 2], secret: 4}
+    needs: F1
+    requires: [F2]
+    points: {S2: 2}
+{{- end}}
   - name: churn
     nemesis: {{if .Go}}adversary,power-loss{{else}}scenarios{{end}},kill,partition,clog,slow
 {{- if .Go}}
