@@ -2,7 +2,6 @@ package ledgerstages
 
 import (
 	"math/bits"
-	"slices"
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/project"
@@ -23,7 +22,7 @@ func (s stage) features() (work, topic []project.Feature) {
 			topic = append(topic, c.Alone(g.Name, "posted payments", endsAs(posted)))
 		}
 		vetoes := project.Feature{
-			Name: "payment that is voided or expires only because of the other region", Least: 1, Count: s.vetoed,
+			Name: "payment that expires, or that both regions void", Least: 1, Count: s.vetoed,
 		}
 		return []project.Feature{across}, append(topic, vetoes)
 	case c.Replicated():
@@ -47,22 +46,28 @@ func hasAuditPath(op *history.Op) bool {
 	return len(r.Proof) > 1 && r.Proof[0] != r.Proof[1] && len(r.Proof) <= bits.Len(uint(r.Head.Size))
 }
 
-// vetoed counts the payments that their home group ended without posting, although it had no debit to refuse. A group
-// that only notifies the other one has no such entry.
-func (s stage) vetoed(h *history.History) int {
-	keys := map[string]bool{}
+// vetoed counts the payments that their home group did not post because the other group refused or did not answer. A
+// group that only notifies the other one has no such entry.
+func (s stage) vetoed(h *history.History) (n int) {
+	home, other := map[string]string{}, map[string]string{} // final states, by key
 	for i := range h.Ops {
 		out, _ := h.Ops[i].Out.(Entries)
 		for _, e := range out.Entries {
-			group := s.cluster.GroupOf(nodes.ID(h.Ops[i].Node)).Name
-			debit := func(l Leg) bool { return groupOf(l.Account) == group && l.Amount < 0 }
-			isHome := len(e.Legs) > 0 && groupOf(e.Legs[0].Account) == group
-			if (e.State == voided || e.State == expired) && isHome && !slices.ContainsFunc(e.Legs, debit) {
-				keys[e.Key] = true
+			switch {
+			case e.State == reserved || len(groupsOf(e.Legs)) < 2:
+			case groupOf(e.Legs[0].Account) == s.cluster.GroupOf(nodes.ID(h.Ops[i].Node)).Name:
+				home[e.Key] = e.State
+			default:
+				other[e.Key] = e.State
 			}
 		}
 	}
-	return len(keys)
+	for key, state := range home {
+		if state == expired || state == voided && other[key] == voided {
+			n++
+		}
+	}
+	return n
 }
 
 // values identifies a payment by its key. Only a posted entry counts as read.

@@ -1,6 +1,8 @@
 package queuestages
 
 import (
+	"fmt"
+
 	"faultlab/checker/history"
 	"faultlab/labs/internal/project"
 	"faultlab/labs/internal/project/queuestages/msg"
@@ -14,7 +16,9 @@ func (s setup) features() (work, topic []project.Feature) {
 	case !c.Replicated():
 		return work, v.Durable()
 	case s.consumers:
-		return s.consumerFeatures(), nil
+		handedOver := project.Values(cursors).Shared(c)
+		handedOver.Name, handedOver.Least = "committed cursors that a join at another node returns", 2
+		return s.consumerFeatures(), []project.Feature{handedOver}
 	case len(c) == 1:
 		return work, v.Replicated(c, isSend)
 	case s.promotion:
@@ -59,6 +63,21 @@ func reassignments(h *history.History) (n int) {
 		}
 	}
 	return n
+}
+
+func cursors(op *history.Op) (written, read []string) {
+	switch in := op.In.(type) {
+	case msg.Commit:
+		if in.Seq > 0 {
+			written = []string{fmt.Sprintln(in.Group, in.Shard, in.Seq)}
+		}
+	case msg.Join:
+		out, _ := op.Out.(msg.Assigned)
+		for _, c := range out.Shards {
+			read = append(read, fmt.Sprintln(in.Group, c.Shard, c.Seq))
+		}
+	}
+	return written, read
 }
 
 func isSend(op *history.Op) bool {

@@ -5,7 +5,7 @@ lab: multi-master
 stage: 4
 budget: 8m
 {{if .Go}}disk-model: strict
-seeds: {public: [1], secret: 2}
+seeds: {public: [1], secret: 1}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}time: 10s
 same-seeds: true
@@ -35,6 +35,9 @@ tasks:
     points: {A1: 4, S6: 3}
   - name: cut
     plan: cut.yaml
+{{- if .Go}}
+    seeds: {public: [1], secret: 4}
+{{- end}}
     needs: F1
     requires: F2
     points: {F2: 6, A1: 8}
@@ -43,7 +46,7 @@ tasks:
     plan: jitter.yaml
     time: 15s
     rate: 24
-    seeds: {public: [1], secret: 6}
+    seeds: {public: [1], secret: 4}
     needs: F1
     requires: F2
     points: {S1: 2, S3: 2, R1: 2}
@@ -51,7 +54,7 @@ tasks:
     nemesis: adversary
     time: 20s
     rate: 24
-    seeds: {public: [1], secret: 10}
+    seeds: {public: [1], secret: 7}
     needs: F1
     requires: F2
     points: {S1: 2, S3: 2, R1: 2}

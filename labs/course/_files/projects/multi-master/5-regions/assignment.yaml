@@ -38,7 +38,7 @@ tasks:
     plan: jitter.yaml
     time: 15s
     rate: 24
-    seeds: {public: [1], secret: 6}
+    seeds: {public: [1], secret: 4}
     needs: F1
     requires: F2
     points: {S1: 2, S4: 2, R1: 2}
@@ -46,7 +46,7 @@ tasks:
     nemesis: adversary
     time: 20s
     rate: 24
-    seeds: {public: [1], secret: 10}
+    seeds: {public: [1], secret: 7}
     needs: F1
     requires: F2
     points: {S1: 2, S4: 2, R1: 2}

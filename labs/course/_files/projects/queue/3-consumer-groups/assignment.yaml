@@ -17,19 +17,22 @@ clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, G1, G2, G3, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
-    points: {F1: 18, G1: 2, G2: 2, G3: 2, G4: 6}
+    points: {F1: 16, G1: 2, G2: 2, G3: 2, G4: 6}
   - name: partitions
     plan: partitions.yaml
     time: 22s
     needs: F1
-    points: {F1: 6, A1: 6, G2: 3, G3: 2, Q2: 2}
+    requires: F2
+    points: {F1: 6, A1: 8, G2: 3, G3: 2, Q2: 2}
   - name: lossy network
     plan: lossy.yaml
     needs: F1
+    requires: F2
     points: {F1: 4, G2: 2, G3: 2}
   - name: {{if .Go}}power loss{{else}}restarts{{end}}
     plan: {{if .Go}}power-loss.yaml{{else}}restarts.yaml{{end}}
     needs: F1
+    requires: F2
     points: {F1: 4, G2: 2, G3: 3, G4: 2}
 {{- if .Go}}
   - name: adversary
@@ -37,6 +40,7 @@ tasks:
     time: 20s
     seeds: {public: [1, 2], secret: 14}
     needs: F1
+    requires: F2
     points: {G1: 2, G2: 2, R1: 2}
   - name: five nodes
     nemesis: adversary,partition,clog,slow,power-loss
@@ -44,6 +48,7 @@ tasks:
     time: 20s
     seeds: {public: [1, 2], secret: 6}
     needs: F1
+    requires: F2
     points: {G1: 2, G2: 2, R1: 2}
 {{- else}}
   - name: random faults
@@ -52,5 +57,6 @@ tasks:
     time: 12s
     seeds: {public: [1], secret: 2}
     needs: F1
+    requires: F2
     points: {G1: 4, G2: 4, R1: 4}
 {{- end}}
