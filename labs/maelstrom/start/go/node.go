@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"log"
 	"maps"
 	"math/rand"
@@ -241,7 +242,7 @@ func OpenLog(name string) (*Log, []Body) {
 	for rest := text; ; {
 		line, after, ended := bytes.Cut(rest, []byte("\n"))
 		var b Body
-		if !ended || json.Unmarshal(line, &b) != nil {
+		if !ended || json.Unmarshal(withoutLogChecksum(line), &b) != nil {
 			break
 		}
 		all, whole, rest = append(all, b), whole+len(line)+1, after
@@ -265,6 +266,15 @@ func OpenLog(name string) (*Log, []Body) {
 	return &Log{file: file}, all
 }
 
+// logChecksum returns the prefix of a line in a Log. Without it, garbage inside a JSON string would go unnoticed.
+func logChecksum(text []byte) []byte { return fmt.Appendf(nil, "%08x ", crc32.ChecksumIEEE(text)) }
+
+// withoutLogChecksum removes a correct checksum. A line with a wrong one stays as it is, and so is not valid JSON.
+func withoutLogChecksum(line []byte) []byte {
+	_, text, _ := bytes.Cut(line, []byte(" "))
+	return bytes.TrimPrefix(line, logChecksum(text))
+}
+
 // syncFolderOf makes the names in a file's folder durable. Call it after creating, renaming or removing the file:
 // syncing a file makes its contents durable, but not its name.
 func syncFolderOf(name string) error {
@@ -284,7 +294,7 @@ func (l *Log) Append(lines ...Body) {
 		if err != nil {
 			log.Fatalf("encode a log line as JSON: %v", err)
 		}
-		text = append(append(text, line...), '\n')
+		text = append(append(append(text, logChecksum(line)...), line...), '\n')
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
