@@ -117,6 +117,14 @@ func (f *facts) gaveWork(cloud string, at time.Duration) bool {
 	return f.has(at, func(e *entry) bool { return e.What == p.LogGiven && e.Cloud == cloud && e.at > at-working })
 }
 
+// workedBefore reports whether the cloud that a placement leaves was given work shortly before it. Entries of one batch
+// have the same time, so their order in the log decides.
+func (f *facts) workedBefore(placed *entry) bool {
+	return f.has(placed.at, func(e *entry) bool {
+		return e.What == p.LogGiven && e.Cloud == placed.fromCloud && e.at > placed.at-working && e.Number < placed.Number
+	})
+}
+
 // closed reports whether a cloud was under evacuation at a log entry.
 func (f *facts) closed(cloud string, number uint64) (closed bool) {
 	for i := range f.log {
@@ -131,7 +139,7 @@ func (f *facts) closed(cloud string, number uint64) (closed bool) {
 func (f *facts) healthy(e *entry) bool {
 	ready := f.has(e.at, func(o *entry) bool { return o.What == p.LogReady && o.Key == e.from })
 	alive := slices.ContainsFunc(f.lives, func(l life) bool { return l.key == e.from && l.alive(e.at) })
-	return ready && alive && !f.closed(e.fromCloud, e.Number) && f.gaveWork(e.fromCloud, e.at)
+	return ready && alive && !f.closed(e.fromCloud, e.Number) && f.workedBefore(e)
 }
 
 func deletesWithCause(f *facts) history.Result {
@@ -172,7 +180,7 @@ func deletesWithCause(f *facts) history.Result {
 
 func silenceIsNotDeath(f *facts) history.Result {
 	for i := range f.log {
-		if e := &f.log[i]; e.What == p.LogPlaced && e.Cause == "lost" && f.gaveWork(e.fromCloud, e.at) {
+		if e := &f.log[i]; e.What == p.LogPlaced && e.Cause == "lost" && f.workedBefore(e) {
 			return history.Refuted(nil,
 				"instance %v failed over from %s at %s, although the machines there were still getting work",
 				e.from, e.fromCloud, seconds(e.at))
