@@ -22,7 +22,7 @@ const (
 // program could print its random inputs, from which the seed might be recovered.
 //
 // The search reuses the faults of a secret run, rounded to 0.1 s, unless they have cues. Those are too many to
-// reduce, and their durations could reveal the seed.
+// reduce, and their durations could reveal the seed. With SameSeeds it reuses no faults.
 func (fb *feedback) findExample(ctx context.Context, l loss) {
 	for _, other := range fb.public {
 		if other.failure() == l.failure() && l.mayCite(other.task.Visibility) {

@@ -1,6 +1,9 @@
 package grade
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // minTrialSeeds is the minimum number of non-public seeds that [Assignment.Trial] gives each task.
 const minTrialSeeds = 3
@@ -11,7 +14,10 @@ func (a *Assignment) Trial() *Assignment {
 	trial := *a
 	trial.Show.Public, trial.Tasks = ShowAll, nil
 	trial.Seeds = Seeds{Public: slices.Concat(a.Seeds.Public, a.Seeds.others(a.Seeds.Secret))} // those of a hunt
+	runs, added := 0, 0                                                                        // the budget grows with the added runs
 	for _, t := range a.Tasks {
+		runs += len(t.Seeds.Public) + t.Seeds.Secret
+		added += max(minTrialSeeds-t.Seeds.Secret, 0)
 		public, other := t, t
 		public.Name, public.Seeds = t.Name+", public seeds", &Seeds{Public: t.Seeds.Public}
 		other.Name, other.Seeds = t.Name+", other seeds", &Seeds{Public: t.Seeds.others(max(t.Seeds.Secret, minTrialSeeds))}
@@ -20,8 +26,8 @@ func (a *Assignment) Trial() *Assignment {
 		}
 		trial.Tasks = append(trial.Tasks, other)
 	}
-	if a.Hunt == nil { // each seed may become a public run and minTrialSeeds other runs
-		trial.Budget *= 1 + minTrialSeeds
+	if runs > 0 {
+		trial.Budget += a.Budget / time.Duration(runs) * time.Duration(added)
 	}
 	return &trial
 }

@@ -2,6 +2,7 @@ package ledgerstages
 
 import (
 	"math/bits"
+	"slices"
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/project"
@@ -16,13 +17,13 @@ func (s stage) features() (work, topic []project.Feature) {
 	case s.holds:
 		return []project.Feature{across, project.Successes(2, "payments that a hold parks", endsAs(parked))}, nil
 	case s.proofs:
-		return []project.Feature{project.Successes(5, "receipts with an audit path", hasAuditPath)}, nil
+		return []project.Feature{{Name: "receipts with different audit paths", Least: 5, Count: auditPaths}}, nil
 	case s.crossRegion():
 		for _, g := range c {
 			topic = append(topic, c.Alone(g.Name, "posted payments", endsAs(posted)))
 		}
 		vetoes := project.Feature{
-			Name: "payment that expires, or that both regions void", Least: 1, Count: s.vetoed,
+			Name: "payment that expires, or that both regions void because one refuses", Least: 1, Count: s.vetoed,
 		}
 		return []project.Feature{across}, append(topic, vetoes)
 	case c.Replicated():
@@ -39,31 +40,41 @@ func endsAs(state string) func(*history.Op) bool {
 	}
 }
 
-// hasAuditPath reports whether a receipt has several different hashes, and no more than its tree has levels. L5 judges
-// whether they are the right ones.
-func hasAuditPath(op *history.Op) bool {
-	r, _ := op.Out.(Receipt)
-	return len(r.Proof) > 1 && r.Proof[0] != r.Proof[1] && len(r.Proof) <= bits.Len(uint(r.Head.Size))
+// auditPaths counts the different first hashes of the receipts whose proof fits the height of their tree. L5 judges
+// whether the hashes are the right ones.
+func auditPaths(h *history.History) int {
+	siblings := map[string]bool{}
+	for i := range h.Ops {
+		if r, _ := h.Ops[i].Out.(Receipt); len(r.Proof) > 1 && len(r.Proof) <= bits.Len(uint(r.Head.Size)) {
+			siblings[r.Proof[0]] = true
+		}
+	}
+	return len(siblings)
 }
 
 // vetoed counts the payments that their home group did not post because the other group refused or did not answer. A
 // group that only notifies the other one has no such entry.
 func (s stage) vetoed(h *history.History) (n int) {
 	home, other := map[string]string{}, map[string]string{} // final states, by key
+	admitted := map[string]bool{}                           // a group had the funds, or needed none
 	for i := range h.Ops {
 		out, _ := h.Ops[i].Out.(Entries)
 		for _, e := range out.Entries {
 			switch {
-			case e.State == reserved || len(groupsOf(e.Legs)) < 2:
+			case len(groupsOf(e.Legs)) < 2:
+			case e.State == reserved:
+				admitted[e.Key] = true
 			case groupOf(e.Legs[0].Account) == s.cluster.GroupOf(nodes.ID(h.Ops[i].Node)).Name:
 				home[e.Key] = e.State
+				debitsHome := func(l Leg) bool { return l.Amount < 0 && groupOf(l.Account) == groupOf(e.Legs[0].Account) }
+				admitted[e.Key] = admitted[e.Key] || !slices.ContainsFunc(e.Legs, debitsHome)
 			default:
 				other[e.Key] = e.State
 			}
 		}
 	}
 	for key, state := range home {
-		if state == expired || state == voided && other[key] == voided {
+		if state == expired || state == voided && other[key] == voided && admitted[key] {
 			n++
 		}
 	}

@@ -225,6 +225,7 @@ func number(v any) int {
 }
 
 // A Log is a file of JSON lines in the node's working directory, which is private to the node and survives a restart.
+// Each line starts with a checksum.
 type Log struct {
 	mu   sync.Mutex
 	file *os.File

@@ -170,7 +170,7 @@ def sync_folder_of(name: str) -> None:
 class Log:
     """A file of JSON lines in the node's working directory, which is private to the node and survives a restart.
     lines holds the values that the file had when it was opened. After a power loss the end of the file may be truncated,
-    or hold zeros or garbage. That part is dropped."""
+    or hold zeros or garbage. It is dropped from the first line that is not valid JSON."""
 
     def __init__(self, name: str) -> None:
         self.lines: List[Any] = []

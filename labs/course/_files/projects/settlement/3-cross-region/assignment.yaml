@@ -22,7 +22,7 @@ tasks:
     time: 11s
     needs: F1
     requires: F2
-    points: {F2: 8, A1: 10, L8: 2}
+    points: {F1: 8, A1: 10, L8: 2}
   - name: crashes
     plan: crashes.yaml
     needs: F1
