@@ -9,7 +9,7 @@ import (
 func TestACourseIsWrittenOnceAndSaysWhatIsNext(t *testing.T) {
 	t.Chdir(t.TempDir())
 	status, out, err := lab(t, "course", "new", "my course")
-	if status != Held || err != "" || strings.Count(out, "\n") != 3 {
+	if status != Held || err != "" || strings.Count(out, "\n") != 5 || !strings.Contains(out, "solutions are public") {
 		t.Fatalf("%d: %s%s", status, out, err)
 	}
 	for _, name := range []string{"README.md", "go/1-echo/assignment.yaml", "solutions/1-echo"} {
