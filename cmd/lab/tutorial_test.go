@@ -37,8 +37,9 @@ func addTutorialDesign(t *testing.T, clone string) {
 	t.Helper()
 	const list = "labs/designs/designs.go"
 	files := tutorial(read(t, tutorialPage))
+	const designs = "func Labs() []labs.Lab {\n\treturn []labs.Lab{"
 	files[list] = strings.NewReplacer(
-		"import (", `import ("faultlab/labs/booking";`, "return []labs.Lab{", "return []labs.Lab{booking.Lab(),",
+		"import (", `import ("faultlab/labs/booking";`, designs, designs+"booking.Lab(),",
 	).Replace(read(t, list))
 	for name, code := range files {
 		path := filepath.Join(clone, name)
