@@ -18,6 +18,7 @@ require (
 	github.com/fxamacker/cbor/v2 v2.9.6 // snapshots of the store: compact, and the same value gives the same bytes
 	github.com/go-jose/go-jose/v4 v4.1.9 // identity's tokens: signed JSON, with keys of Ed25519
 	github.com/gomodule/redigo v1.9.3 // the Redis adapter's client: it never retries, and compiles much faster than go-redis
+	github.com/google/go-containerregistry v0.22.1 // reads image archives, and pulls images for the simulator without Docker
 	github.com/google/nftables v0.3.0 // cuts and loses packets in a node's network namespace
 	github.com/hanwen/go-fuse/v2 v2.12.1 // nodes/powerfs, a disk that can lose power under any program
 	github.com/hashicorp/golang-lru/v2 v2.0.7 // the baseline cache in cdn's figures
@@ -40,7 +41,7 @@ require (
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.1 // tests validate the generated schemas of protocols
 	github.com/sirupsen/logrus v1.10.1 // the logger of compose-go, which is silenced while a compose file is read
 	github.com/spf13/cobra v1.10.2 // commands, help and shell completion
-	github.com/spf13/pflag v1.0.9 // cobra's flags, imported for its error types
+	github.com/spf13/pflag v1.0.10 // cobra's flags, imported for its error types
 	github.com/testcontainers/testcontainers-go v0.44.0 // makes containers
 	github.com/tetratelabs/wazero v1.12.0 // runs programs compiled to WebAssembly as nodes of the simulator
 	github.com/vishvananda/netlink v1.3.1 // delays packets by netem where the kernel has it
@@ -75,6 +76,8 @@ require (
 	github.com/containerd/platforms v0.2.1 // indirect
 	github.com/coreos/go-semver v0.3.1 // indirect
 	github.com/coreos/go-systemd/v22 v22.5.0 // indirect
+	github.com/docker/cli v29.7.2+incompatible // indirect
+	github.com/docker/docker-credential-helpers v0.9.3 // indirect
 	github.com/docker/go-connections v0.8.2 // indirect
 	github.com/ebitengine/purego v0.10.1 // indirect
 	github.com/felixge/httpsnoop v1.1.0 // indirect
