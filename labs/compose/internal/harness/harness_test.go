@@ -149,7 +149,9 @@ func (f *fake) Kill(_ context.Context, _ string, numbers []int) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, n := range numbers {
-		f.running[n].killed <- struct{}{}
+		if e, runs := f.running[n]; runs {
+			e.killed <- struct{}{}
+		}
 	}
 	return nil
 }
