@@ -54,7 +54,7 @@ func (c *Compose) adopt(ctx context.Context, s *service, name string) error {
 		return s.startError("cannot be adopted: its container is %s; start it first", seen.State.Status)
 	}
 	s.container, s.tty, s.autoRemove = seen.ID, seen.Config.Tty, seen.HostConfig.AutoRemove
-	s.health = newHealthCheck(seen.Config.Healthcheck, seen.Config.Shell, nil)
+	s.health = NewHealthCheck(seen.Config.Healthcheck, seen.Config.Shell, nil)
 	output, err := c.attach(ctx, s)
 	if err == nil {
 		c.follow(s, output)

@@ -98,7 +98,7 @@ func (c *Compose) obtainImage(ctx context.Context, group []*service) error {
 	for _, s := range group {
 		s.firstImage, s.image, s.nextImage, s.tty = id, id, id, s.config.Tty
 		s.imageVolumes = slices.Sorted(maps.Keys(image.Volumes))
-		s.health = newHealthCheck(image.Healthcheck, image.Shell, s.config.HealthCheck)
+		s.health = NewHealthCheck(image.Healthcheck, image.Shell, s.config.HealthCheck)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -94,16 +94,16 @@ func TestACopyBeyondALimitIsRefusedByName(t *testing.T) {
 
 func TestTheFilesHealthCheckOverridesTheImagesFieldByField(t *testing.T) {
 	image := &container.HealthConfig{Test: []string{"CMD-SHELL", "true"}, Interval: time.Minute, Retries: 7}
-	got := newHealthCheck(image, nil, &types.HealthCheckConfig{Interval: ptr(types.Duration(time.Second))})
-	want := &healthCheck{
-		args: []string{"/bin/sh", "-c", "true"}, interval: time.Second, startInterval: time.Second,
-		timeout: 30 * time.Second, retries: 7,
+	got := NewHealthCheck(image, nil, &types.HealthCheckConfig{Interval: ptr(types.Duration(time.Second))})
+	want := &HealthCheck{
+		Args: []string{"/bin/sh", "-c", "true"}, interval: time.Second, startInterval: time.Second,
+		Timeout: 30 * time.Second, retries: 7,
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	for _, off := range []*types.HealthCheckConfig{{Disable: true}, {Test: []string{"NONE"}}} {
-		if got := newHealthCheck(image, nil, off); got != nil {
+		if got := NewHealthCheck(image, nil, off); got != nil {
 			t.Errorf("%+v leaves the check %+v", off, got)
 		}
 	}

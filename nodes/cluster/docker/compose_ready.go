@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/compose-spec/compose-go/v2/types"
-	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
 
 	"faultlab/nodes"
@@ -22,51 +21,10 @@ import (
 
 const (
 	readyPoll      = 100 * time.Millisecond
-	quickInterval  = time.Second      // between health checks that no other service waits for
-	unhealthyGrace = time.Minute      // beyond the time at which Docker would call a service unhealthy
 	stableAfter    = time.Second      // a process without a health check must have run this long
 	firstPortWait  = 30 * time.Second // for a service to listen on any declared port
 	otherPortsWait = 2 * time.Second  // and then on all of them
 )
-
-// A healthCheck is a service's health check. lab runs it during startup and in [Compose.Ready]; the Docker engine does
-// not run it.
-type healthCheck struct {
-	args                                          []string
-	interval, timeout, startPeriod, startInterval time.Duration
-	retries                                       int
-}
-
-// newHealthCheck combines the health checks of the image and the compose file, either of which may be nil, with
-// Docker's defaults. It returns nil if there is no check. shell is the image's SHELL.
-func newHealthCheck(image *container.HealthConfig, shell []string, file *types.HealthCheckConfig) *healthCheck {
-	image, file = cmp.Or(image, &container.HealthConfig{}), cmp.Or(file, &types.HealthCheckConfig{})
-	test := image.Test
-	if len(file.Test) > 0 {
-		test = file.Test
-	}
-	if file.Disable || len(test) < 2 || test[0] == "NONE" {
-		return nil
-	}
-	duration := func(file *types.Duration, image, usual time.Duration) time.Duration {
-		return cmp.Or(time.Duration(valueOf(file)), image, usual)
-	}
-	h := &healthCheck{
-		args:        test[1:],
-		interval:    duration(file.Interval, image.Interval, 30*time.Second),
-		timeout:     duration(file.Timeout, image.Timeout, 30*time.Second),
-		startPeriod: duration(file.StartPeriod, image.StartPeriod, 0),
-		retries:     cmp.Or(int(min(valueOf(file.Retries), 1<<20)), image.Retries, 3),
-	}
-	h.startInterval = duration(file.StartInterval, image.StartInterval, min(h.interval, 5*time.Second))
-	if test[0] == "CMD-SHELL" {
-		if len(shell) == 0 {
-			shell = []string{"/bin/sh", "-c"}
-		}
-		h.args = slices.Concat(shell, h.args)
-	}
-	return h
-}
 
 func valueOf[T any](p *T) (v T) {
 	if p != nil {
@@ -258,20 +216,13 @@ func DeclaredPorts(config types.ServiceConfig) []uint16 {
 
 // awaitHealth runs a service's health check until it passes.
 func (c *Compose) awaitHealth(ctx context.Context, s *service, starting bool) error {
-	h, began := s.health, time.Now()
-	// A dependent service starts no sooner than under Docker. Entry points often run a temporary server during their
-	// setup, which more frequent checks would mistake for the real one.
-	gate := starting && awaited(c.project, string(s.id), types.ServiceConditionHealthy)
-	last := &notReady{why: "has not completed a health check"}
-	for failures := 0; !isClosed(s.finished); {
-		interval := h.interval
-		if time.Since(began) < h.startPeriod {
-			interval = h.startInterval
-		}
-		if !gate {
-			interval = min(interval, quickInterval)
-		}
-		if last.cause = sleep(ctx, interval); last.cause != nil {
+	began, wait := time.Now(), HealthWait{Check: s.health}
+	if starting {
+		wait = s.health.AtStart(c.project, string(s.id), c.options.StartWithin)
+	}
+	last := &notReady{why: HealthUnchecked}
+	for !isClosed(s.finished) {
+		if last.cause = sleep(ctx, wait.Interval(time.Since(began))); last.cause != nil {
 			return last
 		}
 		failed := c.checkHealth(ctx, s)
@@ -281,13 +232,8 @@ func (c *Compose) awaitHealth(ctx context.Context, s *service, starting bool) er
 		if ctx.Err() == nil {
 			last = failed
 		}
-		if time.Since(began) >= h.startPeriod {
-			failures++
-		}
-		allowed := h.startPeriod + time.Duration(h.retries)*h.interval + unhealthyGrace
-		if starting && c.options.StartWithin == 0 && failures >= h.retries && time.Since(began) > allowed {
-			last.why = fmt.Sprintf("is unhealthy after %s: it %s; if it needs more time, set x-lab.start_within",
-				time.Since(began).Round(time.Second), last.why)
+		if unhealthy := wait.Failed(time.Since(began), last.why); unhealthy != "" {
+			last.why = unhealthy
 			return last
 		}
 	}
@@ -297,7 +243,7 @@ func (c *Compose) awaitHealth(ctx context.Context, s *service, starting bool) er
 // checkHealth runs a service's health check once, and returns nil if it passes.
 func (c *Compose) checkHealth(ctx context.Context, s *service) *notReady {
 	// The configured timeout covers only the command, so add time for the engine to start the command.
-	ctx, cancel := context.WithTimeout(ctx, s.health.timeout+5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, s.health.Timeout+5*time.Second)
 	defer cancel()
 	failed := &notReady{}
 	output := textLines(func(line string) {
@@ -305,18 +251,9 @@ func (c *Compose) checkHealth(ctx context.Context, s *service) *notReady {
 			failed.output = appendTail(failed.output, "health check: "+line)
 		}
 	})
-	status, err := c.Exec(ctx, s.id, Command{Args: s.health.args, Stdout: output, Stderr: output})
+	status, err := c.Exec(ctx, s.id, Command{Args: s.health.Args, Stdout: output, Stderr: output})
 	output.flush()
-	switch {
-	case errors.Is(err, ErrNotRunning):
-		failed.why = "is down or paused"
-	case errors.Is(err, context.DeadlineExceeded):
-		failed.why = fmt.Sprintf("does not complete its health check within %s", s.health.timeout)
-	case err != nil:
-		failed.why = "cannot run its health check: " + engineMessage(err)
-	case status != 0:
-		failed.why = fmt.Sprintf("fails its health check with status %d", status)
-	default:
+	if failed.why = s.health.Failure(status, err); failed.why == "" {
 		return nil
 	}
 	return failed

@@ -36,7 +36,7 @@ type service struct {
 	polled       bool         // its mailbox lacks FUSE
 	firstImage   string       // an image id
 	imageVolumes []string     // the paths that the image declares as volumes
-	health       *healthCheck // nil if it has none
+	health       *HealthCheck // nil if it has none
 	attachments  []attachment
 	volumes      []string // the paths in the container that are on its disk
 	root         string   // the folder on the engine's machine that the sidecar sees at sidecarRoot
