@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/url"
 	"os"
 	"path"
@@ -24,6 +25,7 @@ type disk interface {
 	// impair starts a fault that lasts until it is healed, or ends it if sign is -1.
 	impair(d nodes.Damage, sign int)
 	sync()
+	readDir(name string) map[string]fs.FileMode
 	save(to *os.Root, dir string) (omitted int, err error)
 
 	bindSocket(c *kernel.Call, path string, socket any) error

@@ -33,6 +33,9 @@ func (m *machine) mounts() (mounts []vfs.Mount, err error) {
 		tree := &vfs.Tree{Mode: unix.S_IFDIR | 0o755}
 		if mount.Content != nil {
 			tree = &vfs.Tree{Mode: unix.S_IFREG | 0o644, Data: mount.Content}
+			if mount.Executable {
+				tree.Mode |= 0o111
+			}
 		} else if mount.Source != "" {
 			if tree, err = m.cluster.sources.get(mount.Source); err != nil {
 				return nil, fmt.Errorf("mount %s: %w", mount.Target, err)

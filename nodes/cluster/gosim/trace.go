@@ -40,7 +40,11 @@ func (m *machine) startTrace() {
 	}
 	_, service := c.spec.Topology.Member(m.member.ID)
 	if m.Traced = c.traced.Machine(m.member.ID, !service); service {
-		m.OnExit(func(p *kernel.Process) { m.Traced.Ended(endText(m.service.Program, p.Ending)) })
+		m.OnExit(func(p *kernel.Process) {
+			if p == m.process {
+				m.Traced.Ended(endText(m.service.Program, p.Ending))
+			}
+		})
 	}
 }
 
