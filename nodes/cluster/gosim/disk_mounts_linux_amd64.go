@@ -22,8 +22,16 @@ const (
 // sources caches the host files and directories that a cluster has read for its mounts. The zero value is ready for
 // use.
 type sources struct {
-	trees        map[string]*vfs.Tree // by Mount.Source
+	trees        map[source]*vfs.Tree
 	bytes, files int64
+}
+
+// A source is a real file or directory.
+type source struct {
+	name string
+	// public makes private files readable for all users. On a machine that has several users, the umask of a checkout
+	// would otherwise decide who may read a file.
+	public bool
 }
 
 // mounts returns the initial files of a machine.
@@ -37,23 +45,24 @@ func (m *machine) mounts() (mounts []vfs.Mount, err error) {
 				tree.Mode |= 0o111
 			}
 		} else if mount.Source != "" {
-			if tree, err = m.cluster.sources.get(mount.Source); err != nil {
+			if tree, err = m.cluster.sources.get(source{mount.Source, m.service.Root != nil}); err != nil {
 				return nil, fmt.Errorf("mount %s: %w", mount.Target, err)
 			}
 		}
 		mounts = append(mounts, vfs.Mount{
 			Target: mount.Target, Tree: tree, ReadOnly: mount.ReadOnly, Volatile: mount.Volatile,
-			Plain: i < len(configuration),
+			Plain: i < len(configuration), Seeded: mount.Content == nil && mount.Source == "", Owned: mount.Source != "",
 		})
 	}
 	return mounts, nil
 }
 
 // get returns the copy of a real file or directory, which is read only once.
-func (s *sources) get(name string) (*vfs.Tree, error) {
-	if tree := s.trees[name]; tree != nil {
+func (s *sources) get(from source) (*vfs.Tree, error) {
+	if tree := s.trees[from]; tree != nil {
 		return tree, nil
 	}
+	name := from.name
 	info, err := os.Stat(name)
 	if err != nil {
 		return nil, err
@@ -65,11 +74,30 @@ func (s *sources) get(name string) (*vfs.Tree, error) {
 	if tree == nil {
 		return nil, fmt.Errorf("%s is not a regular file or a directory", name)
 	}
-	if s.trees == nil {
-		s.trees = map[string]*vfs.Tree{}
+	if from.public {
+		makePublic(tree)
 	}
-	s.trees[name] = tree
+	if s.trees == nil {
+		s.trees = map[source]*vfs.Tree{}
+	}
+	s.trees[from] = tree
 	return tree, nil
+}
+
+// makePublic lets all users read and execute the files that their owner may read and execute.
+func makePublic(tree *vfs.Tree) {
+	owner := tree.Mode & 0o500
+	tree.Mode |= owner>>3 | owner>>6
+	for _, child := range tree.Children {
+		makePublic(child)
+	}
+}
+
+// mountOwner returns the owner of the copies of real files, which is the user of the service.
+func (m *machine) mountOwner(files *vfs.FS) (uid, gid uint32) {
+	// The start of the program reports an unknown user.
+	user, _ := findAccount(m.service.Program.User, files.ReadText("/etc/passwd"), files.ReadText("/etc/group"))
+	return user.uid, user.gid
 }
 
 // read copies a file, a directory or a symbolic link, which it does not follow. It returns nil for any other type.

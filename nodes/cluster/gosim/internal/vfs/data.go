@@ -168,6 +168,9 @@ func (n *inode) resize(size int64) error {
 	case size > maxFileSize:
 		return unix.EFBIG
 	}
+	if err := n.copyUp(); err != nil {
+		return err
+	}
 	n.truncate(size)
 	return nil
 }

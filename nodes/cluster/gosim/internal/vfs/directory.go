@@ -65,7 +65,8 @@ func (c call) getdents() (int64, error) {
 		dynamic = dir.dynamic(c)
 	}
 	if f.offset == 0 || f.listing == nil {
-		f.listing = c.fs.shuffled(slices.AppendSeq(slices.Collect(maps.Keys(dir.entries)), maps.Keys(dynamic)))
+		names := slices.Collect(maps.Keys(dir.allEntries()))
+		f.listing = c.fs.shuffled(slices.AppendSeq(names, maps.Keys(dynamic)))
 	}
 	var records []byte
 	next := f.offset

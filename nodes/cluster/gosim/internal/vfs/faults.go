@@ -122,12 +122,16 @@ type past struct {
 // remember is called after an fsync. At most once per rememberEvery, it takes a snapshot of the file for Rollback.
 func (n *inode) remember() {
 	now := n.fs.machine.Loop.Now()
-	if n.hasData() && n.links > 0 && (n.past.newer == nil || now-n.past.at >= rememberEvery) {
+	if !n.hasData() || n.origin != nil {
+		return
+	}
+	if n.links > 0 && (n.past.newer == nil || now-n.past.at >= rememberEvery) {
 		n.past = past{older: n.past.newer, newer: n.data.snapshot(), at: now}
 	}
 }
 
-// written returns the files on the disk that programs have stored data in.
+// written returns the files on the disk that programs have stored data in. On a machine with a root, it leaves
+// out the files outside mounts if there are any inside: an interpreter's caches are not the service's data.
 func (fs *FS) written() (files []*inode) {
 	seen := map[*inode]bool{}
 	fs.root.walk("/", func(_ string, n *inode) {
@@ -135,6 +139,10 @@ func (fs *FS) written() (files []*inode) {
 			files, seen[n] = append(files, n), true
 		}
 	})
+	outside := func(n *inode) bool { return n.volume == fs.root.volume }
+	if mounted := slices.DeleteFunc(slices.Clone(files), outside); fs.Root != nil && len(mounted) > 0 {
+		return mounted
+	}
 	return files
 }
 

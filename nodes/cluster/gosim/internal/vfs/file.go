@@ -19,8 +19,8 @@ type file struct {
 	offset      int64
 	syncErrors  int // of the inode, that fsync has reported through this file
 
-	device  device    // nil unless the file is a device
-	text    *contents // of a file in /proc, from the last read at offset 0
+	device  device // nil unless the file is a device
+	text    string // of a file in /proc, from the last read at offset 0
 	render  func(call) string
 	listing []string // of a directory, from the last read at offset 0
 }
@@ -56,8 +56,7 @@ func (f *file) Read(c *kernel.Call, into []byte) (int, error) {
 	return n, err
 }
 
-func (f *file) readAt(c call, into []byte, offset int64) (int, error) {
-	data := &f.node.data
+func (f *file) readAt(c call, into []byte, offset int64) (n int, err error) {
 	switch {
 	case f.node.isDir():
 		return 0, unix.EISDIR
@@ -66,19 +65,17 @@ func (f *file) readAt(c call, into []byte, offset int64) (int, error) {
 	case f.device != nil:
 		return f.device.read(c, into), nil
 	case f.render != nil:
-		if offset == 0 || f.text == nil {
-			f.text = &contents{total: new(int64)}
-			f.text.fill([]byte(f.render(c)))
+		if offset == 0 || f.text == "" {
+			f.text = f.render(c)
 		}
-		data = f.text
+		n = copy(into, f.text[min(offset, int64(len(f.text))):])
 	default:
-		f.node.collect(offset, offset+int64(len(into)))
+		n, err = f.node.readAt(into, offset)
 	}
-	n, _ := data.ReadAt(into, offset) // a short count is the end of the file
 	if n > 0 {
 		f.node.notify(unix.IN_ACCESS)
 	}
-	return n, nil
+	return n, err
 }
 
 // atOffset, as the offset of a write, selects the file's current offset.
@@ -277,7 +274,11 @@ func (c call) seek() (int64, error) {
 			return 0, unix.ENXIO
 		}
 		f.node.collect(offset, data.size)
-		if whence == unix.SEEK_HOLE {
+		if f.node.origin != nil { // the files of the root have no holes
+			if whence == unix.SEEK_HOLE {
+				offset = data.size
+			}
+		} else if whence == unix.SEEK_HOLE {
 			for offset < data.size && data.has(offset/pageSize) {
 				offset = min(roundUp(offset+1), data.size)
 			}

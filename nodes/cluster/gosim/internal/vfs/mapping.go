@@ -143,28 +143,38 @@ func (c call) mmap() (int64, error) {
 		return 0, unix.EINVAL
 	}
 	r := &region{end: roundUp(length), protection: protection, shared: shared}
-	switch {
-	case f == nil || f.device == (zeros{}):
+	if f == nil || f.device == (zeros{}) {
 		if fixed {
 			return c.mapFixed(r, address, flags&unix.MAP_FIXED_NOREPLACE == 0)
 		}
 		return c.mapAnonymous(r)
-	case offset < 0 || offset > math.MaxInt64-int64(r.end):
-		return 0, unix.EOVERFLOW
-	case !f.readable() || shared && protection&unix.PROT_WRITE != 0 && !f.writable():
-		return 0, unix.EACCES
-	case !f.node.hasData():
-		return 0, unix.ENODEV
-	case fixed:
-		return 0, c.Unsupported(unix.EINVAL, "mmap of a file with MAP_FIXED")
 	}
 	writable := shared && protection&unix.PROT_WRITE != 0
+	if err := f.checkMapping(offset, int64(r.end), writable); err != nil {
+		return 0, err
+	}
+	if fixed {
+		return 0, c.Unsupported(unix.EINVAL, "mmap of a file with MAP_FIXED")
+	}
 	for _, other := range f.node.overlapping(offset, offset+int64(r.end)) {
 		if shared && other.shared && (writable || other.stores) {
 			c.fs.machine.Unsupported("two shared mappings of one page if one is writable; they agree only after msync")
 		}
 	}
 	return c.mapFile(r, f, offset)
+}
+
+// checkMapping returns the error of an attempt to map a range of the file. stores is set for a shared, writable mapping.
+func (f *file) checkMapping(offset, length int64, stores bool) error {
+	switch {
+	case offset < 0 || offset > math.MaxInt64-length:
+		return unix.EOVERFLOW
+	case !f.readable() || stores && !f.writable():
+		return unix.EACCES
+	case !f.node.hasData():
+		return unix.ENODEV
+	}
+	return nil
 }
 
 // mapAnonymous maps r as anonymous memory, at an address above all other regions. The caller passes r with a start of
@@ -235,7 +245,7 @@ func (c call) munmap(start, end uint64) error {
 			c.Path = w.node.path()
 			if w.regions--; w.regions == 0 {
 				w.close()
-				if err := c.Process.Real.Unmap(w.memory); err != nil {
+				if err := c.Process.Real.Unmap(w.real); err != nil {
 					return err
 				}
 				continue
@@ -336,17 +346,24 @@ func (c call) msync(start, end uint64) error {
 		var files []*file
 		for _, r := range c.overlapping(start, end) {
 			if w := r.window; w != nil && w.shared {
-				c.Path = w.node.path()
-				w.node.collect(w.offset(max(r.start, start)), w.offset(min(r.end, end)))
-				if flags&unix.MS_SYNC != 0 && w.file.writable() {
-					files = append(files, w.file)
-				}
+				files = c.collectForMsync(files, w.file, w.offset(max(r.start, start)), w.offset(min(r.end, end)))
 			}
 		}
-		pending = c.beginSync(0, true, slices.Compact(files)...)
+		pending = c.beginSync(0, true, files...)
 	}
 	_, err := c.await(pending)
 	return err
+}
+
+// collectForMsync turns the stores to a range of a file into writes. It adds the file to the list if the call must also
+// make them durable.
+func (c call) collectForMsync(files []*file, f *file, from, to int64) []*file {
+	c.Path = f.node.path()
+	f.node.collect(from, to)
+	if c.Int(2)&unix.MS_SYNC == 0 || !f.writable() {
+		return files
+	}
+	return slices.Compact(append(files, f))
 }
 
 // mremap shrinks a mapping in place, and grows it by moving it.

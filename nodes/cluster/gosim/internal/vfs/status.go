@@ -71,7 +71,7 @@ func (n *inode) stat() *unix.Stat_t {
 	timespec := func(t time.Time) unix.Timespec { return unix.Timespec{Sec: t.Unix(), Nsec: int64(t.Nanosecond())} }
 	s := &unix.Stat_t{
 		Dev: n.device, Ino: uint64(n.number), Nlink: uint64(n.links), Mode: n.mode, Uid: n.uid, Gid: n.gid, Rdev: n.rdev,
-		Size: n.data.size, Blksize: pageSize, Blocks: max(n.data.allocated(), roundUp(n.reserved)) / blockSize,
+		Size: n.data.size, Blksize: pageSize, Blocks: n.allocated() / blockSize,
 		Atim: timespec(n.atime), Mtim: timespec(n.mtime), Ctim: timespec(n.ctime),
 	}
 	switch {
@@ -80,6 +80,9 @@ func (n *inode) stat() *unix.Stat_t {
 	case n.isDir() && n.links > 0:
 		if s.Nlink = uint64(2 + n.subdirs); n.durable() {
 			s.Size, s.Blocks = pageSize, pageSize/blockSize
+		}
+		if n.origin != nil { // as on overlayfs, which does not count the subdirectories of all layers either
+			s.Nlink = 1
 		}
 	}
 	return s
@@ -115,7 +118,7 @@ func (v *volume) statfs() *unix.Statfs_t {
 	if !v.durable() && v.magic != unix.TMPFS_MAGIC {
 		return s
 	}
-	s.Blocks, s.Files, s.Ffree = diskPages, maxNames, uint64(max(maxNames-v.fs.names, 0))
+	s.Blocks, s.Files, s.Ffree = diskPages, maxNames, uint64(min(max(maxNames-v.fs.names, 0), maxNames))
 	if v.fs.faults.Full == 0 || !v.durable() {
 		s.Bfree = uint64(v.fs.freePages())
 	}

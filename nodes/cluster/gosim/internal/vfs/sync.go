@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 	"faultlab/nodes/internal/crashfs"
 )
@@ -28,6 +29,12 @@ type pendingSync struct {
 	until      time.Duration // the value of Call.Elapsed at the end
 	result     int
 	traced     []*tracing.Sync
+}
+
+// Syncing reports whether a call waits for the disk, which no signal interrupts.
+func Syncing(c *kernel.Call) bool {
+	_, is := c.State.(*pendingSync)
+	return is
 }
 
 func (fs *FS) handleSyncs() {
@@ -93,6 +100,9 @@ func (c call) syncAll() error {
 					w.collect(0, maxFileSize)
 				}
 			}
+		}
+		for _, w := range c.fs.caches {
+			w.collect(0, maxFileSize)
 		}
 		pending = &pendingSync{everything: true, until: c.Elapsed() + c.fs.syncTime()}
 		if traced := c.fs.machine.Traced; traced != nil {

@@ -25,34 +25,51 @@ const (
 // A window is the memory behind one mapping of a file, and holds a copy of the file's data. Writes to the file are
 // copied to the window immediately. The program's stores (its writes to the memory) are found by comparing the pages in
 // use with the file.
+//
+// Each mapping by a program from lab build has its own window. Ordinary executables share the file's cache.
 type window struct {
-	memory   *host.Window
-	task     *task
-	file     *file // may have been closed
+	view     []byte // lab's mapping of the memory
 	node     *inode
 	from, to int64 // the range of the file
 	shared   bool
 	stores   bool // the mapping is shared, and is or was writable
-	regions  int  // that the program has not unmapped
+	regions  int  // that the program has not unmapped; for a cache, the number of mappings
+
+	memory Memory // of a cache
+
+	// These fields are nil for a cache.
+	real *host.Window
+	task *task
+	file *file // may have been closed
 }
 
 // newWindow maps a range of a file. The program cannot access the memory yet.
 func (c call) newWindow(f *file, from, length int64, shared bool) (*window, error) {
 	n := f.node
+	if err := n.copyUp(); err != nil {
+		return nil, err
+	}
 	if len(c.windows) >= maxWindows || len(n.overlapping(from, from+length)) >= maxOverlaps {
 		return nil, c.Unsupported(unix.ENOMEM, "more than %d mapped files, or %d mappings of one page",
 			maxWindows, maxOverlaps)
 	}
-	memory, err := c.Process.Real.Map(length, unix.PROT_NONE)
+	real, err := c.Process.Real.Map(length, unix.PROT_NONE)
 	if err != nil {
 		return nil, err
 	}
-	w := &window{memory: memory, task: c.task, file: f, node: n, from: from, to: from + length, shared: shared}
+	w := &window{view: real.Data, real: real, task: c.task, file: f, node: n, from: from, to: from + length, shared: shared}
 	w.load(w.from, w.to)
-	n.users++
-	n.windows, c.windows = append(n.windows, w), append(c.windows, w)
-	c.fs.machine.Refresh()
+	w.attach()
+	c.windows = append(c.windows, w)
 	return w, nil
+}
+
+// attach makes the window receive the writes to its file.
+func (w *window) attach() {
+	n := w.node
+	n.users++
+	n.windows = append(n.windows, w)
+	n.fs.machine.Refresh()
 }
 
 func (n *inode) overlapping(from, to int64) []*window {
@@ -63,7 +80,10 @@ func (n *inode) overlapping(from, to int64) []*window {
 func (w *window) close() {
 	w.collect(w.from, w.to)
 	same := func(other *window) bool { return other == w }
-	w.node.windows, w.task.windows = slices.DeleteFunc(w.node.windows, same), slices.DeleteFunc(w.task.windows, same)
+	w.node.windows = slices.DeleteFunc(w.node.windows, same)
+	if w.task != nil {
+		w.task.windows = slices.DeleteFunc(w.task.windows, same)
+	}
 	w.stores = false
 	w.node.release()
 	w.node.fs.machine.Refresh()
@@ -77,6 +97,9 @@ func (w *window) allowStores() {
 	w.stores = true
 	fs := w.node.fs
 	fs.machine.Refresh()
+	if w.task == nil && !w.node.durable() { // shared memory is not written back
+		return
+	}
 	var periodically func()
 	periodically = func() {
 		if w.stores {
@@ -100,12 +123,17 @@ func (w *window) bytes(from, to int64) []byte {
 	if from >= to {
 		return nil
 	}
-	return w.memory.Data[from-w.from : to-w.from]
+	return w.view[from-w.from : to-w.from]
 }
 
 // load copies the file's data to memory that holds zeros. The range consists of whole pages.
 func (w *window) load(from, to int64) {
 	w.node.collect(from, to)
+	w.copyPages(from, to)
+}
+
+// copyPages is like load, but ignores the stores in other windows.
+func (w *window) copyPages(from, to int64) {
 	for _, n := range w.node.data.DataPages(from, to) {
 		w.store(w.node.data.pages[n].data, n*pageSize)
 	}
@@ -147,7 +175,7 @@ func (w *window) zero(from, to int64) {
 func (w *window) used(from, to int64) func(yield func(from, to int64) bool) {
 	return func(yield func(from, to int64) bool) {
 		for at, end := max(from, w.from), min(to, w.to); at < end; {
-			start, stop := w.task.process.Real.Used(w.memory, at-w.from)
+			start, stop := w.nextUsed(at - w.from)
 			if at = w.from + stop; w.from+start >= end || !yield(w.from+start, min(at, end)) {
 				return
 			}
@@ -155,13 +183,25 @@ func (w *window) used(from, to int64) func(yield func(from, to int64) bool) {
 	}
 }
 
-// resized adjusts the window to the file's size. As on Linux, an access to a page beyond the end is a fault.
+// nextUsed is [Memory.Used] for any window.
+func (w *window) nextUsed(offset int64) (start, end int64) {
+	if w.task == nil {
+		return w.memory.Used(offset)
+	}
+	return w.task.process.Real.Used(w.real, offset)
+}
+
+// resized adjusts the window to the file's size. As on Linux, an access to a page beyond the end is a fault,
+// except in a cache.
 func (w *window) resized(before int64) {
 	size := w.node.data.size
 	if size < before {
 		w.zero(size, roundUp(before))
 	} else if size > before && w.stores {
 		w.zero(before, roundUp(before)) // stores beyond the end of the file do not count
+	}
+	if w.task == nil {
+		return
 	}
 	from := min(max(roundUp(min(size, before)), w.from), w.to)
 	to := max(min(roundUp(max(size, before)), w.to), from)
@@ -173,10 +213,10 @@ func (w *window) resized(before int64) {
 }
 
 // address returns the address in the program of an offset in the file.
-func (w *window) address(offset int64) uint64 { return w.memory.Address + uint64(offset-w.from) }
+func (w *window) address(offset int64) uint64 { return w.real.Address + uint64(offset-w.from) }
 
 // offset is the inverse of address.
-func (w *window) offset(address uint64) int64 { return w.from + int64(address-w.memory.Address) }
+func (w *window) offset(address uint64) int64 { return w.from + int64(address-w.real.Address) }
 
 // collect updates a range of the file with the changes that programs have made through memory mappings.
 func (n *inode) collect(from, to int64) {
