@@ -15,8 +15,7 @@ func (fs *FS) ReadDir(name string) map[string]iofs.FileMode {
 		return nil
 	}
 	modes := map[string]iofs.FileMode{}
-	for _, name := range l.node.sortedNames() {
-		entry := l.node.entries[name]
+	for name, entry := range l.node.allEntries() {
 		modes[name] = iofs.FileMode(entry.mode).Perm()
 		switch {
 		case entry.isDir():
