@@ -19,7 +19,6 @@ func TestMissingFeaturesAreReportedByName(t *testing.T) {
 	for _, text := range []string{
 		"child: ENOSYS", "child processes (fork, os/exec)",
 		"exec: ENOSYS", "replacing the program (execve)",
-		"user: EPERM", "users and groups other than root",
 		`mapped twice: "b"`, "two shared mappings of one page",
 	} {
 		c.expect("a", text)

@@ -42,6 +42,9 @@ type Config struct {
 	Unsupported func(what string)
 }
 
+// CallCount exceeds the numbers of all system calls.
+const CallCount = 512
+
 // uptimeAtBoot is what the monotonic clock shows when a machine has booted.
 const uptimeAtBoot = 10 * time.Second
 
@@ -57,10 +60,11 @@ type Machine struct {
 	// ClockChanges is notified when the clock has jumped or changed its rate.
 	ClockChanges Queue
 
-	handlers  [512]Handler
+	handlers  [CallCount]Handler
 	processes []*Process
 	started   int // counts the processes
 	onExit    []func(*Process)
+	onFork    []func(parent, child *Process)
 	booted    time.Duration // Clock.Elapsed at the last boot
 	digest    digest
 	scratch   []byte
@@ -85,6 +89,11 @@ func NewMachine(c Config) *Machine {
 
 // Handle sets the handler of a system call.
 func (m *Machine) Handle(number int, h Handler) { m.handlers[number] = h }
+
+// Handles reports whether a system call has a handler.
+func (m *Machine) Handles(number int) bool {
+	return uint(number) < CallCount && m.handlers[number] != nil
+}
 
 // OnExit registers a function that is called when a process ends, before its descriptors are closed. The process's
 // memory and shared mappings can still be read then, unless the underlying OS process has failed.

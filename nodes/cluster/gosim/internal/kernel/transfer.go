@@ -106,7 +106,7 @@ func write(c *Call, buffers []Buffer) (int64, error) {
 	case nil:
 		c.written += n
 	case syscall.EPIPE:
-		c.Process.Raise(sigPipe)
+		c.Raise(sigPipe)
 	}
 	if _, timeout := timeouts(file); err == syscall.EAGAIN || err == nil && c.written < len(data) {
 		err = c.Wait(file, timeout, err)

@@ -114,13 +114,13 @@ func (c call) send(head header, buffers []kernel.Buffer, flags int) (_ int64, er
 	n, err := c.socket.send(c.Call, m)
 	sent += n
 	if c.blocking(flags) && (err == unix.EAGAIN || err == nil && n < len(m.data)) {
-		if blocked := c.Wait(c.file, s.options.sendTimeout, nil); blocked != nil {
+		if blocked := c.Wait(c.file, s.options.sendTimeout, nil); blocked != nil && (sent == 0 || !c.Interrupted()) {
 			c.State = sent
 			return 0, blocked
 		}
 	}
 	if err == unix.EPIPE && s.kind == unix.SOCK_STREAM && flags&unix.MSG_NOSIGNAL == 0 {
-		c.Process.Raise(int(unix.SIGPIPE))
+		c.Raise(int(unix.SIGPIPE))
 	}
 	if sent > 0 {
 		err = nil
@@ -176,7 +176,7 @@ func (c call) receive(buffers []kernel.Buffer, flags int) (int64, message, error
 	if unfinished && s.readShut {
 		err = nil
 	} else if unfinished {
-		if blocked := c.Wait(c.file, s.options.receiveTimeout, nil); blocked != nil {
+		if blocked := c.Wait(c.file, s.options.receiveTimeout, nil); blocked != nil && (n == 0 || !c.Interrupted()) {
 			c.State = n
 			return 0, m, blocked
 		}

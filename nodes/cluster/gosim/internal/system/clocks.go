@@ -25,25 +25,25 @@ func (s *system) handleClocks() {
 	s.Handle(unix.SYS_CLOCK_GETRES, func(c *kernel.Call) (int64, error) {
 		_, err := readClock(c.Process, c.Int(0))
 		if err == nil {
-			storeOptional(c, c.Args[1], timespec(time.Nanosecond))
+			c.StoreOptional(c.Args[1], timespec(time.Nanosecond))
 		}
 		return 0, err
 	})
 	s.Handle(unix.SYS_GETTIMEOFDAY, func(c *kernel.Call) (int64, error) {
-		storeOptional(c, c.Args[0], timeval(wall(s.Machine)))
-		storeOptional(c, c.Args[1], [2]int32{}) // UTC
+		c.StoreOptional(c.Args[0], timeval(wall(s.Machine)))
+		c.StoreOptional(c.Args[1], [2]int32{}) // UTC
 		return 0, nil
 	})
 	s.Handle(unix.SYS_TIME, func(c *kernel.Call) (int64, error) {
 		seconds := s.Clock.Wall().Unix()
-		storeOptional(c, c.Args[0], seconds)
+		c.StoreOptional(c.Args[0], seconds)
 		return seconds, nil
 	})
 	s.Handle(unix.SYS_NANOSLEEP, func(c *kernel.Call) (int64, error) {
-		return 0, sleep(c, unix.CLOCK_MONOTONIC, 0, c.Args[0])
+		return 0, sleep(c, unix.CLOCK_MONOTONIC, 0, c.Args[0], c.Args[1])
 	})
 	s.Handle(unix.SYS_CLOCK_NANOSLEEP, func(c *kernel.Call) (int64, error) {
-		return 0, sleep(c, c.Int(0), c.Int(1), c.Args[2])
+		return 0, sleep(c, c.Int(0), c.Int(1), c.Args[2], c.Args[3])
 	})
 }
 
@@ -58,10 +58,16 @@ func readClock(p *kernel.Process, clock int) (time.Duration, error) {
 	case unix.CLOCK_PROCESS_CPUTIME_ID, unix.CLOCK_THREAD_CPUTIME_ID:
 		return cpuTime(p), nil
 	}
+	// The functions pthread_getcpuclockid and clock_getcpuclockid encode an ID in a negative number.
+	const kindBits = 3
+	if id := ^(clock >> kindBits); clock < 0 && (id == 0 || hasThread(p, id)) {
+		return cpuTime(p), nil
+	}
 	return 0, unix.EINVAL
 }
 
-func sleep(c *kernel.Call, clock, flags int, address uint64) error {
+// sleep reads its duration or its end from address. If a signal interrupts it, it writes the time that is left to rest.
+func sleep(c *kernel.Call, clock, flags int, address, rest uint64) error {
 	now, err := readClock(c.Process, clock)
 	if err != nil {
 		return err
@@ -80,17 +86,20 @@ func sleep(c *kernel.Call, clock, flags int, address uint64) error {
 	if err != nil || now >= end {
 		return err
 	}
+	if c.Interrupted() && flags&unix.TIMER_ABSTIME == 0 {
+		c.StoreOptional(rest, timespec(end-now))
+	}
 	return c.Block(end - now)
 }
 
 func loadTimespec(c *kernel.Call, address uint64) (time.Duration, error) {
 	var t unix.Timespec
 	c.Load(address, &t)
-	return duration(t)
+	return Duration(t)
 }
 
-// duration converts a timespec. The error is EINVAL if it is negative or not normalized.
-func duration(t unix.Timespec) (time.Duration, error) {
+// Duration converts a timespec. The error is EINVAL if it is negative or not normalized.
+func Duration(t unix.Timespec) (time.Duration, error) {
 	switch {
 	case t.Sec < 0 || t.Nsec < 0 || t.Nsec >= int64(time.Second):
 		return 0, unix.EINVAL

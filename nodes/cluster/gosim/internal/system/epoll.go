@@ -56,7 +56,7 @@ func (s *system) handleEpoll() {
 	s.handleAll(func(c *kernel.Call) (int64, error) { return awaitEpoll(c, milliseconds(c.Int(3))) },
 		unix.SYS_EPOLL_WAIT, unix.SYS_EPOLL_PWAIT)
 	s.Handle(unix.SYS_EPOLL_PWAIT2, func(c *kernel.Call) (int64, error) {
-		timeout, err := loadTimeout(c, c.Args[3])
+		timeout, err := LoadTimeout(c, c.Args[3])
 		if err != nil {
 			return 0, err
 		}

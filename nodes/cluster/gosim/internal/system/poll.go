@@ -40,12 +40,12 @@ func await(c *kernel.Call, timeout time.Duration, poll poller) (int64, error) {
 
 // awaitTimespec is await with an optional timespec, which it replaces with the remaining time.
 func awaitTimespec(c *kernel.Call, address uint64, poll poller) (int64, error) {
-	timeout, err := loadTimeout(c, address)
+	timeout, err := LoadTimeout(c, address)
 	if err != nil {
 		return 0, err
 	}
 	ready, err := await(c, timeout, poll)
-	if err == nil && timeout > 0 {
+	if (err == nil || c.Interrupted()) && timeout > 0 {
 		c.Store(address, timespec(remaining(c, timeout)))
 	}
 	return ready, err
@@ -58,18 +58,19 @@ func awaitTimeval(c *kernel.Call, address uint64, poll poller) (int64, error) {
 	}
 	var t unix.Timeval
 	c.Load(address, &t)
-	timeout, err := duration(unix.Timespec{Sec: t.Sec + t.Usec/1e6, Nsec: t.Usec % 1e6 * 1e3})
+	timeout, err := Duration(unix.Timespec{Sec: t.Sec + t.Usec/1e6, Nsec: t.Usec % 1e6 * 1e3})
 	if err != nil {
 		return 0, err
 	}
 	ready, err := await(c, timeout, poll)
-	if err == nil && timeout > 0 {
+	if (err == nil || c.Interrupted()) && timeout > 0 {
 		c.Store(address, timeval(remaining(c, timeout)))
 	}
 	return ready, err
 }
 
-func loadTimeout(c *kernel.Call, address uint64) (time.Duration, error) {
+// LoadTimeout reads an optional timespec. It returns kernel.NoTimeout for NULL.
+func LoadTimeout(c *kernel.Call, address uint64) (time.Duration, error) {
 	if address == 0 {
 		return kernel.NoTimeout, nil
 	}
@@ -159,7 +160,7 @@ func selectFiles(c *kernel.Call, last bool) (ready int, queues []*kernel.Queue, 
 	}
 	if ready > 0 || last {
 		for i, set := range results {
-			storeOptional(c, c.Args[1+i], set)
+			c.StoreOptional(c.Args[1+i], set)
 		}
 	}
 	return ready, queues, nil

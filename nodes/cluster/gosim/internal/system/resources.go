@@ -30,7 +30,7 @@ func (s *system) handleResources() {
 	}))
 	s.Handle(unix.SYS_GETRUSAGE, getUsage)
 	s.Handle(unix.SYS_TIMES, func(c *kernel.Call) (int64, error) {
-		storeOptional(c, c.Args[0], unix.Tms{Utime: int64(cpuTime(c.Process) / clockTick)})
+		c.StoreOptional(c.Args[0], unix.Tms{Utime: int64(cpuTime(c.Process) / clockTick)})
 		return int64(s.Monotonic() / clockTick), nil
 	})
 	s.Handle(unix.SYS_SYSINFO, s.information)
@@ -58,6 +58,9 @@ func (s *system) limit(c *kernel.Call, p *kernel.Process, resource int, from, to
 		if c.Load(from, &wanted); wanted.Cur > wanted.Max {
 			return unix.EINVAL
 		}
+		if wanted.Max > old.Max && c.Process.UID != 0 {
+			return unix.EPERM
+		}
 		switch resource {
 		case unix.RLIMIT_NOFILE:
 			if wanted.Max > openFilesMax {
@@ -71,7 +74,7 @@ func (s *system) limit(c *kernel.Call, p *kernel.Process, resource int, from, to
 		}
 		*limit = wanted
 	}
-	storeOptional(c, to, old)
+	c.StoreOptional(to, old)
 	return nil
 }
 

@@ -15,8 +15,8 @@ const maskSize = 8
 func (s *system) handleScheduling() {
 	s.Handle(unix.SYS_SCHED_YIELD, returns(0))
 	s.Handle(unix.SYS_GETCPU, func(c *kernel.Call) (int64, error) {
-		storeOptional(c, c.Args[0], uint32(0))
-		storeOptional(c, c.Args[1], uint32(0))
+		c.StoreOptional(c.Args[0], uint32(0))
+		c.StoreOptional(c.Args[1], uint32(0))
 		return 0, nil
 	})
 	s.Handle(unix.SYS_SCHED_GETAFFINITY, s.withProcess(0, getAffinity))
@@ -37,6 +37,10 @@ func (s *system) handleScheduling() {
 			return 0, c.Unsupported(unix.EPERM, "scheduling policies other than SCHED_OTHER")
 		}
 		return 0, setNormalPriority(c, c.Args[2])
+	}))
+	s.Handle(unix.SYS_SCHED_RR_GET_INTERVAL, s.withProcess(0, func(c *kernel.Call, _ *kernel.Process) (int64, error) {
+		c.Store(c.Args[1], timespec(clockTick))
+		return 0, nil
 	}))
 	s.Handle(unix.SYS_SCHED_GET_PRIORITY_MIN, priorityBound(1))
 	s.Handle(unix.SYS_SCHED_GET_PRIORITY_MAX, priorityBound(99))
@@ -105,8 +109,8 @@ func (s *system) withPriorities(ofProcess int, f func(*kernel.Call, *settings) i
 		case which < 0 || which > 2:
 			err = unix.EINVAL
 		case which == 0:
-			p, err = s.process(c, 1)
-		case who != 0 && (which == 2 || who != s.of(p).group):
+			p, err = s.process(c, who)
+		case who != 0 && (which == 2 || who != p.Group):
 			err = unix.ESRCH
 		}
 		if err != nil {

@@ -35,11 +35,11 @@ func (s *system) kill(c *kernel.Call) (int64, error) {
 	var targets []*kernel.Process
 	for _, p := range s.Processes() {
 		selected := pid == p.PID
-		switch group := s.of(p).group; {
+		switch group := p.Group; {
 		case pid == all:
 			selected = p != c.Process
 		case pid == 0:
-			selected = group == s.of(c.Process).group
+			selected = group == c.Process.Group
 		case pid < 0:
 			selected = group == -pid
 		}
@@ -58,7 +58,7 @@ func (s *system) killThread(c *kernel.Call, thread int) error {
 	if c.Int(0) <= 0 || c.Int(thread) <= 0 {
 		return unix.EINVAL
 	}
-	p, err := s.process(c, thread)
+	p, err := s.process(c, c.Int(thread))
 	if err != nil || p.PID != c.Int(0) {
 		return unix.ESRCH
 	}
@@ -124,6 +124,6 @@ func (s *system) maskSignals(c *kernel.Call) (int64, error) {
 			return 0, unix.EINVAL
 		}
 	}
-	storeOptional(c, c.Args[2], old)
+	c.StoreOptional(c.Args[2], old)
 	return 0, nil
 }

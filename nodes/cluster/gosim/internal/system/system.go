@@ -2,10 +2,14 @@
 
 // Package system has the system calls of the simulated Linux that concern neither files nor sockets.
 //
-// The machine has one CPU. Each process runs as root, has one thread and cannot start another process.
+// The machine has one CPU. Package native replaces the calls on threads, child processes and signals for ordinary
+// executables.
 package system
 
 import (
+	"maps"
+	"slices"
+
 	"golang.org/x/sys/unix"
 
 	"faultlab/nodes/cluster/gosim/internal/kernel"
@@ -19,13 +23,10 @@ type system struct {
 
 // settings are the attributes of a process that it can change and read back.
 type settings struct {
-	group, session int
-	groups         []uint32
 	limits         [limitCount]unix.Rlimit
 	nice           int
 	ioPriority     int
 	blockedSignals uint64
-	name           [16]byte
 	options        map[int]uint64 // by the option of prctl that sets the value
 }
 
@@ -33,7 +34,10 @@ type settings struct {
 func Install(m *kernel.Machine) {
 	s := &system{Machine: m, settings: map[*kernel.Process]*settings{}}
 	m.OnExit(func(p *kernel.Process) { delete(s.settings, p) })
+	m.OnFork(s.inherit)
 	s.handleIdentity()
+	s.handleCredentials()
+	s.handleCapabilities()
 	s.handleResources()
 	s.handleScheduling()
 	s.handleOptions()
@@ -49,22 +53,28 @@ func Install(m *kernel.Machine) {
 
 func (s *system) of(p *kernel.Process) *settings {
 	if s.settings[p] == nil {
-		s.settings[p] = &settings{
-			group: kernel.ParentPID, session: kernel.ParentPID, groups: []uint32{0},
-			limits: defaultLimits(), name: defaultName(p), options: defaultOptions(),
-		}
+		s.settings[p] = &settings{limits: defaultLimits(), options: defaultOptions()}
 	}
 	return s.settings[p]
 }
 
-// process returns the process that an argument names, or ESRCH. 0 names the caller.
-func (s *system) process(c *kernel.Call, argument int) (*kernel.Process, error) {
-	pid := c.Int(argument)
+func (s *system) inherit(parent, child *kernel.Process) {
+	copied := *s.of(parent)
+	copied.options = maps.Clone(copied.options)
+	s.settings[child] = &copied
+}
+
+func hasThread(p *kernel.Process, id int) bool {
+	return id == p.PID || slices.Contains(p.ThreadIDs(), id)
+}
+
+// process returns the process that has a thread with the ID pid, or ESRCH. 0 names the caller.
+func (s *system) process(c *kernel.Call, pid int) (*kernel.Process, error) {
 	if pid == 0 {
 		return c.Process, nil
 	}
 	for _, p := range s.Processes() {
-		if p.PID == pid {
+		if hasThread(p, pid) {
 			return p, nil
 		}
 	}
@@ -75,7 +85,7 @@ func (s *system) process(c *kernel.Call, argument int) (*kernel.Process, error) 
 // index.
 func (s *system) withProcess(argument int, f func(*kernel.Call, *kernel.Process) (int64, error)) kernel.Handler {
 	return func(c *kernel.Call) (int64, error) {
-		p, err := s.process(c, argument)
+		p, err := s.process(c, c.Int(argument))
 		if err != nil {
 			return 0, err
 		}
@@ -98,15 +108,8 @@ func fails(errno unix.Errno) kernel.Handler {
 	return func(*kernel.Call) (int64, error) { return 0, errno }
 }
 
-// storeOptional writes a value unless the address is NULL.
-func storeOptional(c *kernel.Call, address uint64, value any) {
-	if address != 0 {
-		c.Store(address, value)
-	}
-}
-
-// fileAs returns the file whose PID is the system call's argument at the given
-// index. The error is EINVAL if the file has another type.
+// fileAs returns the file whose descriptor is the system call's argument at the given index. The
+// error is EINVAL if the file has another type.
 func fileAs[F kernel.File](c *kernel.Call, argument int) (file F, err error) {
 	d, err := c.File(argument)
 	if err != nil {

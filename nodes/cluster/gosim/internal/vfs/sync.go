@@ -143,7 +143,7 @@ func (c call) beginSync(result int, dataOnly bool, files ...*file) *pendingSync 
 // await blocks the call until the disk has finished. Nothing becomes durable before then.
 func (c call) await(pending *pendingSync) (result int, err error) {
 	if left := pending.until - c.Elapsed(); left > 0 {
-		c.State = pending
+		c.State, c.Uninterruptible = pending, true
 		return 0, c.Block(left)
 	}
 	fs, fails := c.fs, c.fs.faults.FailedSync > 0

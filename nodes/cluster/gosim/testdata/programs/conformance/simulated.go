@@ -15,7 +15,6 @@ import (
 func missingFeatures() {
 	fmt.Println("child:", describe((&exec.Cmd{Path: "/absent", Args: []string{"absent"}}).Run()))
 	fmt.Println("exec:", describe(syscall.Exec("/absent", []string{"absent"}, nil)))
-	fmt.Println("user:", describe(syscall.Setuid(1000)))
 
 	fd := create("f", "a")
 	first := get(unix.Mmap(fd, 0, page, readWrite, unix.MAP_SHARED))

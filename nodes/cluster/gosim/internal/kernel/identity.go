@@ -1,0 +1,58 @@
+package kernel
+
+import "path"
+
+// NameMax is the longest name of a process, in bytes.
+const NameMax = 15
+
+// A Threaded guest has several threads.
+type Threaded interface {
+	// ThreadIDs returns the IDs of the live threads, oldest first.
+	ThreadIDs() []int
+}
+
+// newProcess returns a process of root without descriptors.
+func (m *Machine) newProcess(program Program) *Process {
+	p := &Process{
+		Machine: m, Program: program, PID: m.NewID(), Started: m.Monotonic(),
+		Parent: ParentPID, Group: ParentPID, Session: ParentPID, Credentials: NewCredentials(0, 0, []uint32{0}),
+		FileLimit: MaxFiles, FileLimitMax: MaxFiles, stdin: &pipe{},
+	}
+	if len(program.Args) > 0 {
+		p.NameAfter(program.Args[0])
+	}
+	return p
+}
+
+// NameAfter sets the name of the process to that of a file, as execve does.
+func (p *Process) NameAfter(file string) {
+	name := path.Base(file)
+	p.Name = name[:min(len(name), NameMax)]
+}
+
+// ThreadIDs returns the IDs of the live threads, oldest first.
+func (p *Process) ThreadIDs() []int {
+	if g, ok := p.Guest.(Threaded); ok {
+		return g.ThreadIDs()
+	}
+	return []int{p.PID}
+}
+
+// OnFork registers a function that is called when a process has inherited the attributes of its parent.
+func (m *Machine) OnFork(f func(parent, child *Process)) { m.onFork = append(m.onFork, f) }
+
+// inherit gives a new process the attributes and the descriptors of its parent.
+func (p *Process) inherit(parent *Process) {
+	p.Parent, p.Group, p.Session = parent.PID, parent.Group, parent.Session
+	p.Name, p.Credentials = parent.Name, parent.Credentials
+	p.FileLimit, p.FileLimitMax = parent.FileLimit, parent.FileLimitMax
+	p.Program.Exited = func(Exit) {}
+	for fd, d := range parent.files {
+		if d != nil {
+			p.install(fd, d.Description, d.closeOnExec)
+		}
+	}
+	for _, f := range p.Machine.onFork {
+		f(parent, p)
+	}
+}
