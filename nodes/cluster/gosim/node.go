@@ -27,17 +27,26 @@ type NodeCluster struct {
 	cancels []func()                          // of the triggers that serve the watcher
 }
 
-// StartNodes starts spec.Program as each member of the topology. The caller calls Close.
+// StartNodes starts spec.Program, which [Build] made, as each member of the topology. The caller calls Close.
 func StartNodes(spec nodes.Spec) (*NodeCluster, error) {
+	return startNodes(spec, Program{Path: spec.Program[0], Args: append([]string{"node"}, spec.Program[1:]...)}, nil)
+}
+
+// StartNodes is like the function [StartNodes], but starts p in place of spec.Program.
+func (p *HostProgram) StartNodes(spec nodes.Spec) (*NodeCluster, error) {
+	return startNodes(spec, p.Program, p.Root)
+}
+
+func startNodes(spec nodes.Spec, program Program, root *Root) (*NodeCluster, error) {
 	c := &NodeCluster{nodes: map[nodes.ID]*node{}}
 	system, err := talk.System(spec.System, spec.Tap, func(t *talk.Talker) nodes.Node { return &node{cluster: c, talker: t} })
 	if err != nil {
 		return nil, fmt.Errorf("gosim: %w", err)
 	}
-	program := Program{Path: spec.Program[0], Args: append([]string{"node"}, spec.Program[1:]...), Dir: nodeFolder}
+	program.Dir = nodeFolder
 	var services []Service
 	for _, id := range spec.Topology.IDs() {
-		services = append(services, Service{ID: id, Program: program, Mounts: []Mount{{Target: nodeFolder}}})
+		services = append(services, Service{ID: id, Program: program, Root: root, Mounts: []Mount{{Target: nodeFolder}}})
 	}
 	if spec.Observer != nil {
 		spec.Observer = withoutUnsupported{spec.Observer}
@@ -47,7 +56,11 @@ func StartNodes(spec nodes.Spec) (*NodeCluster, error) {
 	}
 	for _, m := range c.machines {
 		id := m.member.ID
-		m.OnExit(func(*kernel.Process) { _ = c.Cluster.Cluster.Kill(context.Background(), id) }) // id is a member
+		m.OnExit(func(p *kernel.Process) {
+			if p == m.process { // and not one of its children
+				_ = c.Cluster.Cluster.Kill(context.Background(), id) // id is a member
+			}
+		})
 		if err := c.Boot(context.Background(), id); err != nil {
 			_ = c.Close() // the first error says more
 			return nil, err

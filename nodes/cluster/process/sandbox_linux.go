@@ -20,6 +20,8 @@ import (
 	"github.com/landlock-lsm/go-landlock/landlock"
 	ll "github.com/landlock-lsm/go-landlock/landlock/syscall"
 	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/internal/installed"
 )
 
 // Confined is the subcommand of this program that enters a sandbox and then executes another program: see [Enter].
@@ -34,15 +36,13 @@ const (
 
 // tools lists the paths that sandboxed programs may access: the machine's installed tools, and the files that those
 // read.
-var tools = []string{
-	"/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/opt", "/nix", "/etc",
-	"/proc/cpuinfo", "/proc/meminfo", "/proc/stat", "/proc/version", "/proc/sys", "/sys/kernel/mm", "/sys/devices/system/cpu",
-}
+var tools = append(installed.Folders(), "/opt", "/etc",
+	"/proc/cpuinfo", "/proc/meminfo", "/proc/stat", "/proc/version", "/proc/sys", "/sys/kernel/mm", "/sys/devices/system/cpu")
 
 var devices = []string{"/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom"}
 
-// NewCell creates a sandbox whose programs cannot read the given files and folders. If this machine cannot provide a
-// sandbox, the error is a *Cannot that names the missing feature.
+// NewCell creates a sandbox whose programs cannot read the given files and folders, nor their neighbors below /usr and
+// /opt. If this machine cannot provide a sandbox, the error is a *Cannot that names the missing feature.
 func NewCell(hidden ...string) (*Cell, error) {
 	if os.Geteuid() != 0 {
 		return nil, &Cannot{"the sandbox needs root, because it runs each untrusted program as a separate user"}
@@ -52,16 +52,12 @@ func NewCell(hidden ...string) (*Cell, error) {
 	}
 	abi, _ := ll.LandlockGetABIVersion()
 	for _, path := range hidden {
-		path, err := filepath.Abs(path)
-		if err != nil {
-			return nil, err
-		}
-		if real, err := filepath.EvalSymlinks(path); err == nil {
-			path = real
-		}
-		if (abi < 1 || slices.ContainsFunc(tools, func(t string) bool { return within(path, t) })) && public(path) {
-			return nil, &Cannot{fmt.Sprintf("an untrusted program could read %s, which is world-readable: run chmod -R o= %s",
-				path, path)}
+		path = installed.Real(path)
+		for _, path := range []string{installed.Project(path), path} {
+			if (abi < 1 || isTool(path)) && public(path) {
+				return nil, &Cannot{fmt.Sprintf("an untrusted program could read %s, which is world-readable: run chmod -R o= %s",
+					path, path)}
+			}
 		}
 	}
 	c := &Cell{first: highUsers + os.Getpid()%(1<<21)*usersMax}
@@ -74,9 +70,9 @@ func NewCell(hidden ...string) (*Cell, error) {
 	return c, nil
 }
 
-// within reports whether path is folder or lies inside it.
-func within(path, folder string) bool {
-	return path == folder || strings.HasPrefix(path, strings.TrimSuffix(folder, "/")+"/")
+// isTool reports whether a real path lies in one of the tools.
+func isTool(path string) bool {
+	return slices.ContainsFunc(tools, func(tool string) bool { return installed.Within(path, tool) })
 }
 
 // public reports whether any user can read a file or list a folder.
@@ -98,7 +94,7 @@ func public(path string) bool {
 func (c *Cell) Path() string {
 	return strings.Join(slices.DeleteFunc(filepath.SplitList(os.Getenv("PATH")), func(dir string) bool {
 		real, err := filepath.EvalSymlinks(dir)
-		return err != nil || !public(real) || !slices.ContainsFunc(tools, func(t string) bool { return within(real, t) })
+		return err != nil || !public(real) || !isTool(real)
 	}), ":")
 }
 
@@ -312,7 +308,7 @@ func Enter(told string, command []string) error {
 			own = own.WithRefer()
 		}
 		var readable []string
-		for _, path := range append(tools, s.Reads...) {
+		for _, path := range slices.Concat(tools, s.Reads) {
 			if _, err := os.Stat(path); err == nil {
 				readable = append(readable, path)
 			}

@@ -2,6 +2,7 @@ package rootfs
 
 import (
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -9,42 +10,183 @@ import (
 	"sync"
 )
 
-// OpenHost returns a root directory that has only these absolute paths of the host, with everything below them.
-// Directories and files are read on first use.
-func OpenHost(paths []string) *Entry {
-	return hostEntry("/", paths)
+// A Host selects files of this machine for a root. All paths are absolute.
+//
+// The root has no special files, and root owns every file. Symbolic links keep their text. The simulated machine
+// resolves them, so they lead only to files that the root has.
+type Host struct {
+	// Public lists trees of which the root has only the files that every user may read.
+	Public []string
+	// Given lists trees that the root has completely.
+	Given []string
+	// Moved is like Given, but maps a path in the root to the path of its tree on this machine.
+	Moved map[string]string
+	// Hidden lists files and directories that are left out of all trees, under each of their names. A tree that is itself
+	// inside a hidden directory stays.
+	Hidden []string
+	// Files are further regular files, by their path in the root.
+	Files map[string]File
 }
 
-func hostEntry(name string, paths []string) *Entry {
-	inside := func(dir, name string) bool { return strings.HasPrefix(name+"/", strings.TrimSuffix(dir, "/")+"/") }
-	if !slices.ContainsFunc(paths, func(p string) bool { return inside(p, name) || inside(name, p) }) {
-		return nil
+// A File is a regular file in memory.
+type File struct {
+	Data       []byte
+	Executable bool
+}
+
+// fixedTime is the modification time of the files whose real time would make a run depend on a checkout or on the
+// installation of an unrelated package.
+const fixedTime = 1_000_000_000
+
+// A place is a path of the root that a [Host] names, or a directory on the way to such a path.
+type place struct {
+	source string // the real file or tree; "" if there is none
+	public bool   // only what every user may read
+	file   *File
+	below  map[string]*place
+}
+
+// Open returns the root directory. The directories and files of this machine are read on first use.
+func (h Host) Open() *Entry {
+	root := &place{}
+	for _, name := range h.Public {
+		root.show(name, true)
 	}
-	info, err := os.Lstat(name)
-	if err != nil {
-		return nil
+	for _, name := range h.Given {
+		root.show(name, false)
 	}
-	e := &Entry{Name: info.Name(), Mode: uint32(info.Mode().Perm()), ModTime: info.ModTime().Unix()}
-	switch info.Mode().Type() {
-	case 0:
-		e.Mode, e.Size = e.Mode|Regular, info.Size()
-		e.data = sync.OnceValues(func() ([]byte, error) { return mapFile(name) })
-	case fs.ModeSymlink:
-		e.Mode |= Symlink
-		e.Target, _ = os.Readlink(name)
-	case fs.ModeDir:
-		e.Mode |= Directory
-		e.children = sync.OnceValue(func() (children []*Entry) {
-			list, _ := os.ReadDir(name) // an unreadable directory is empty
-			for _, item := range list {
-				if child := hostEntry(path.Join(name, item.Name()), paths); child != nil {
-					children = append(children, child)
-				}
-			}
-			return children
-		})
-	default:
-		return nil
+	for target, source := range h.Moved {
+		root.at(target).source = source
 	}
+	for name, file := range h.Files {
+		root.at(name).file = &file
+	}
+	var hidden hiddenFiles
+	for _, name := range h.Hidden {
+		if info, err := os.Stat(name); err == nil {
+			hidden = append(hidden, info)
+		}
+	}
+	return hidden.entry("/", root)
+}
+
+// at returns the place of a path below p, and creates it if necessary.
+func (p *place) at(name string) *place {
+	for part := range strings.FieldsFuncSeq(name, func(r rune) bool { return r == '/' }) {
+		if p.below == nil {
+			p.below = map[string]*place{}
+		}
+		if p.below[part] == nil {
+			p.below[part] = &place{}
+		}
+		p = p.below[part]
+	}
+	return p
+}
+
+// show adds a real tree to the root p, with the symbolic links that lead to it.
+func (p *place) show(name string, public bool) {
+	dir, rest := "/", strings.Split(name, "/")
+	for links := 0; len(rest) > 0; {
+		next := path.Join(dir, rest[0])
+		rest = rest[1:]
+		target, err := os.Readlink(next)
+		if err != nil {
+			dir = next
+			continue
+		}
+		if links++; links > maxLinks {
+			return
+		}
+		p.at(next).source = next
+		if path.IsAbs(target) {
+			dir = "/"
+		}
+		rest = append(strings.Split(target, "/"), rest...)
+	}
+	if _, err := os.Lstat(dir); err == nil {
+		tree := p.at(dir)
+		tree.source, tree.public = dir, public
+	}
+}
+
+type hiddenFiles []fs.FileInfo
+
+// entry returns the entry of a place, or nil if the root does not have it.
+func (h hiddenFiles) entry(name string, p *place) *Entry {
+	e := &Entry{Name: name, ModTime: fixedTime}
+	if p.file != nil {
+		e.Mode, e.Size = Regular|permissions(p.file.Executable), int64(len(p.file.Data))
+		e.data = func() ([]byte, error) { return p.file.Data, nil }
+		return e
+	}
+	switch info := h.visible(p); {
+	case info == nil && p.below == nil:
+		return nil
+	case info == nil:
+		p = &place{below: p.below}
+	case info.Mode().IsRegular():
+		// The time stays, because Python compares it with the time in its compiled files.
+		e.Mode, e.Size, e.ModTime = Regular|permissions(info.Mode()&0o100 != 0), info.Size(), info.ModTime().Unix()
+		e.data = sync.OnceValues(func() ([]byte, error) { return mapFile(p.source) })
+		return e
+	case !info.IsDir():
+		target, err := os.Readlink(p.source)
+		if err != nil {
+			return nil
+		}
+		e.Mode, e.Target = Symlink|0o777, target
+		return e
+	}
+	e.Mode = Directory | 0o755
+	e.children = sync.OnceValue(func() []*Entry { return h.children(p) })
 	return e
+}
+
+// visible returns the real file of a place, or nil if it has none that the root may have.
+func (h hiddenFiles) visible(p *place) fs.FileInfo {
+	info, err := os.Lstat(p.source)
+	if err != nil || info.Mode().Type()&^(fs.ModeDir|fs.ModeSymlink) != 0 {
+		return nil
+	}
+	needed := fs.FileMode(0o004)
+	if info.IsDir() {
+		needed = 0o005
+	}
+	if p.public && info.Mode()&needed != needed {
+		return nil
+	}
+	if slices.ContainsFunc(h, func(hidden fs.FileInfo) bool { return os.SameFile(hidden, info) }) {
+		return nil
+	}
+	return info
+}
+
+func (h hiddenFiles) children(dir *place) (children []*Entry) {
+	places := map[string]*place{}
+	maps.Copy(places, dir.below)
+	real, _ := os.ReadDir(dir.source) // an unreadable directory is empty
+	for _, item := range real {
+		inherited := &place{source: path.Join(dir.source, item.Name()), public: dir.public}
+		if named := places[item.Name()]; named != nil {
+			if named.source != "" || named.file != nil {
+				continue
+			}
+			inherited.below = named.below
+		}
+		places[item.Name()] = inherited
+	}
+	for _, name := range slices.Sorted(maps.Keys(places)) {
+		if child := h.entry(name, places[name]); child != nil {
+			children = append(children, child)
+		}
+	}
+	return children
+}
+
+func permissions(executable bool) uint32 {
+	if executable {
+		return 0o755
+	}
+	return 0o644
 }
