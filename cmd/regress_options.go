@@ -50,7 +50,8 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
 	case t.Services:
 		s.Nodes, r.Args = 0, s.Args
 	case t.Stdio:
-		s.On, s.Bin = "", relativePath(s.Bin)
+		omit(&s.On, runtimeOfProgram(s.Bin))
+		s.Bin = relativePath(s.Bin)
 		for _, arg := range s.Args {
 			r.Args = append(r.Args, relativePath(arg))
 		}

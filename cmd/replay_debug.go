@@ -74,7 +74,7 @@ func (f debugFlags) debugger(dir string, saved *labs.Run, machines []nodes.ID) (
 	case !f.stops && !f.trace:
 		return &debugger{}, nil
 	case !savedTraits(saved).Kernel:
-		return nil, usage.Errorf("--stop-at and --trace apply only to Go programs in the simulator")
+		return nil, usage.Errorf("--stop-at and --trace apply only to Linux programs in the simulator")
 	case f.stopAt < 0 || f.stopAt > saved.History.End:
 		return nil, usage.Errorf("--stop-at %s: the run lasted from 0s to %s", f.stopAt, saved.History.End)
 	}

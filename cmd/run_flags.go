@@ -19,8 +19,6 @@ import (
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
-	"faultlab/nodes/cluster/gosim"
-	"faultlab/nodes/guest"
 )
 
 // runFlags are the flags of lab run.
@@ -107,10 +105,10 @@ func (f *runFlags) chooseRuntime(lab labs.Lab) {
 	case f.Given("on"):
 	case f.Given("image"), f.system(lab).Server != nil:
 		f.On = onDocker
-	case f.Bin == "", guest.IsProgram(lookPath(f.Bin)), gosim.IsProgram(lookPath(f.Bin)):
+	case f.Bin == "":
 		f.On = onSim
 	default:
-		f.On = onProcess
+		f.On = runtimeOfProgram(f.Bin)
 	}
 }
 
@@ -251,7 +249,7 @@ func (f runFlags) checkDiskModel(lab labs.Lab, t labs.Traits) error {
 	case t.Stdio && !t.Deterministic:
 		return usage.Errorf("--disk-model %s has no effect on a program that runs as a process, "+
 			"which uses the real file system: "+
-			"compile it to WebAssembly or with lab build, or give it as an --image", f.DiskModel)
+			"add --on sim, or give it as an --image", f.DiskModel)
 	case !t.UserCode() && lab.System.Server == nil:
 		return usage.Errorf("--disk-model %s has no effect on the built-in nodes of lab %s, "+
 			"which use logs and no file system: "+
@@ -275,7 +273,7 @@ func (f runFlags) command(lab labs.Lab) ([]string, error) {
 	}
 	program := append([]string{lookPath(f.Bin)}, f.Args...)
 	for i, word := range program {
-		if i > 0 && f.On == onSim { // a simulated program sees no files of this machine
+		if i > 0 && f.On == onSim && !isOrdinary(program[0]) { // such a program sees no files of this machine
 			break
 		}
 		if info, err := os.Stat(word); i > 0 && (err != nil || !info.Mode().IsRegular()) {

@@ -25,6 +25,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	}
 	switch {
 	case f.Files != nil && f.Given("on"):
+	case f.Bin != "" && f.On == onSim && runtimeOfProgram(f.Bin) != onSim:
 	case f.Files != nil, f.Bin != "", lab.System.Server != nil, f.On == onSim: // the subject implies the runtime
 		f.On = ""
 	}

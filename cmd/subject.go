@@ -81,29 +81,58 @@ func resolveNodes(lab labs.Lab, o labs.Options) (*nodeSubject, error) {
 
 // useProgram replaces the lab's own nodes with a program and its arguments.
 func (s *nodeSubject) useProgram(program []string) error {
-	on, words := &s.runtime, program
-	if !on.real {
-		on.about = "simulated" // without the hint of --on docker, which refuses a program
-		// The arguments count as text, because a simulated program sees no files of this machine.
-		words = []string{program[0], fmt.Sprintf("%q", program[1:])}
-	}
-	s.fingerprint = labs.Fingerprint(words...)
-	switch {
-	case on.name == onDocker:
+	on := &s.runtime
+	switch on.name {
+	case onDocker:
 		return usage.Errorf("--bin %s cannot be used with --on %s: "+
 			"a program runs as processes or in the simulator; omit --on", relativePath(program[0]), on.name)
-	case on.name == onProcess:
+	case onProcess:
 		on.start, on.kind = starter(process.Start), on.programKind
-		s.runnable = runnableAsProcess
-	case gosim.IsProgram(program[0]):
-		on.start, on.kind = starter(gosim.StartNodes), &gosim.NodeCluster{Cluster: &gosim.Cluster{}}
-		s.runnable = gosim.Check
-		s.traits.Kernel = true
-	default:
+		s.runnable, s.fingerprint = runnableAsProcess, labs.Fingerprint(program...)
+		return nil
+	}
+	on.about = "simulated" // without the hint of --on docker, which refuses a program
+	// The arguments count as text, because only an ordinary program sees the files that they name.
+	s.fingerprint = labs.Fingerprint(program[0], fmt.Sprintf("%q", program[1:]))
+	if guest.IsProgram(program[0]) {
 		on.start, on.kind = starter(guest.Start), on.programKind
 		s.runnable = guest.Runnable
+		return nil
+	}
+	on.start, on.kind = starter(gosim.StartNodes), &gosim.NodeCluster{Cluster: &gosim.Cluster{}}
+	s.runnable, s.traits.Kernel = gosim.Check, true
+	if isOrdinary(program[0]) {
+		s.useOrdinary(program)
 	}
 	return nil
+}
+
+// useOrdinary makes the simulated nodes run a script or an ordinary executable, with the interpreters and libraries of
+// this machine.
+func (s *nodeSubject) useOrdinary(command []string) {
+	program, err := gosim.FromHost(command, gosim.HostOptions{})
+	s.runnable = func(path string) error {
+		if path != command[0] {
+			return fmt.Errorf("%s: the simulator upgrades only WebAssembly and output of lab build; use --on process", path)
+		}
+		return err
+	}
+	s.runtime.start = func(nodes.Spec) (labs.Cluster, error) { return nil, err }
+	if err == nil {
+		s.runtime.start, s.fingerprint = starter(program.StartNodes), labs.Fingerprint(program.Digest)
+	}
+}
+
+// isOrdinary reports whether the file at path was not built for the simulator: it is neither WebAssembly nor output of lab
+// build.
+func isOrdinary(path string) bool { return !guest.IsProgram(path) && !gosim.IsProgram(path) }
+
+// runtimeOfProgram returns the runtime of a --bin program if --on is not given.
+func runtimeOfProgram(bin string) string {
+	if isOrdinary(lookPath(bin)) {
+		return onProcess
+	}
+	return onSim
 }
 
 // restartable returns a copy of the run that is saved in dir with its subject as it is now, and the lab that runs it
@@ -135,9 +164,9 @@ func (a *app) restartable(ctx context.Context, dir string, saved *labs.Run, lab 
 	return &from, lab, interruptible(ctx, func() error { _, err := preflight(lab, from.Again()); return err })
 }
 
-// savedTraits is like [labs.Run.Traits] for a run that was loaded, but also recognizes a program from lab build.
+// savedTraits is like [labs.Run.Traits] for a run that was loaded, but also recognizes a program on the simulated kernel.
 func savedTraits(saved *labs.Run) labs.Traits {
 	t := saved.Traits()
-	t.Kernel = t.Kernel || t.Deterministic && t.Stdio && gosim.IsProgram(saved.Options.Program[0])
+	t.Kernel = t.Kernel || t.Deterministic && t.Stdio && !guest.IsProgram(saved.Options.Program[0])
 	return t
 }

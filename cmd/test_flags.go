@@ -83,6 +83,8 @@ func (t *testFlags) flags(a *app, c *cobra.Command) {
 	flags.SortFlags = false
 	flags.StringVarP(&t.workload, "workload", "w", "lin-kv", "the workload's `name`: "+strings.Join(a.workloads(), ", "))
 	flags.StringVar(&t.run.Bin, "bin", "", "the `path` of the program to run as each node")
+	t.run.Bind(flags, "on")
+	flags.Lookup("on").Usage = "the `runtime` of the program: process or sim (default: as for lab run)"
 	flags.IntVar(&t.nodeCount, "node-count", 0, "run `N` nodes, named n0, n1 and so on (default: five, n1 to n5)")
 	flags.StringSliceVar(&t.nodes, "nodes", nil, "the `names` of the nodes, separated by commas")
 	flags.StringArrayVarP(&t.node, "node", "n", nil, "the `name` of one node; may be repeated")

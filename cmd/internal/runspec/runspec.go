@@ -72,7 +72,7 @@ func (s *Spec) fields(o *labs.Options) []field {
 		{"on", &s.On, &o.On, Local, "the `runtime` for the nodes: sim, process or docker (default: process for a " +
 			"native --bin; docker for an --image, a database, or a compose file that has images; otherwise sim)"},
 		{"bin", &s.Bin, nil, Local | Free, "run the program at this `path` as each node, with the arguments after --; " +
-			"WebAssembly and output of lab build run in the simulator, and other programs run as processes"},
+			"WebAssembly and output of lab build run in the simulator, and other programs run as processes unless --on is sim"},
 		{"seed", &s.Seed, &o.Seed, Range, "the `seed` of all random choices: a number, a commit hash, " +
 			"or next (continue after the seeds recorded in the store)"},
 		{"vary", &s.Vary, &o.Vary, 0, "start from the fault schedule of the first of these `seeds`, " +

@@ -55,9 +55,9 @@ type HostOptions struct {
 	// Hidden lists files and folders that the program must not find among the installed files. For a path below /usr,
 	// the surrounding folder is hidden too: all of /usr/share/course for /usr/share/course/key.
 	Hidden []string
-	// Untrusted says that the program's files may be hostile, although the command is not. They then cannot select any
-	// file outside their folder, except for the interpreters in PATH.
-	Untrusted bool
+	// Untrusted, unless it is "", is the absolute path of a folder whose files may be hostile, although the command is not.
+	// They cannot select any file outside that folder, except for the interpreters in PATH.
+	Untrusted string
 }
 
 // FromHost prepares a command of this machine: an executable, a script, or an interpreter with its arguments. It executes

@@ -35,6 +35,9 @@ func isSource(name string) bool {
 // addFile adds a file that the command names, and returns its path on the simulated machine. The first such file
 // determines the program's folder.
 func (p *Plan) addFile(file string) (string, error) {
+	if p.isUntrusted(file) && !installed.Within(installed.Real(file), installed.Real(p.untrusted)) {
+		return "", fmt.Errorf("%s is a link that leaves its folder", file)
+	}
 	file = installed.Real(file)
 	if p.folder == "" {
 		p.folder = filepath.Dir(file)

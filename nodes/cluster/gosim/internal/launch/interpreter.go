@@ -30,22 +30,27 @@ func isShell(program string) bool {
 
 // isInstalled reports whether a file is an interpreter or a program of the operating system, and not the user's own.
 func isInstalled(file string) bool {
-	dir := filepath.Dir(file)
-	switch name := filepath.Base(dir); {
-	case name == "shims":
+	name, dir := filepath.Base(file), filepath.Base(filepath.Dir(file))
+	switch {
+	case dir == "shims" || isSystemProgram(file):
 		return true
-	case name != "bin" && name != "sbin":
+	case dir != "bin" || !interpreterName.MatchString(name):
 		return false
-	case installed.Contains(file) && installed.Project(dir) == dir:
-		return true
 	}
-	_, err := os.Stat(filepath.Join(filepath.Dir(installed.Real(file)), "..", "lib"))
-	return interpreterName.MatchString(filepath.Base(file)) && (err == nil || venvOf(file) != "")
+	// The user's own program may be bin/node too, but has no standard library such as lib/node_modules.
+	prefix := filepath.Dir(filepath.Dir(installed.Real(file)))
+	libraries, _ := os.ReadDir(filepath.Join(prefix, "lib")) // it need not exist
+	isStandard := func(e os.DirEntry) bool {
+		return e.IsDir() && strings.HasPrefix(e.Name(), strings.TrimRight(name, "0123456789."))
+	}
+	return slices.ContainsFunc(libraries, isStandard) || isJavaRuntime(prefix) || venvOf(file) != ""
 }
+
+func isJavaRuntime(prefix string) bool { return isRegular(filepath.Join(prefix, "release")) }
 
 // addNamedInterpreter is like addInterpreter, for a name that comes from one of the program's files.
 func (p *Plan) addNamedInterpreter(name string) (string, error) {
-	if p.untrusted && strings.Contains(name, "/") && !isSystemProgram(name) {
+	if p.untrusted != "" && strings.Contains(name, "/") && !isSystemProgram(name) {
 		return "", fmt.Errorf("its interpreter %s is not a program of the operating system", name)
 	}
 	program, err := p.addInterpreter(name)
@@ -57,7 +62,11 @@ func (p *Plan) addNamedInterpreter(name string) (string, error) {
 
 // isSystemProgram reports whether a path names a file in a standard folder such as /usr/bin.
 func isSystemProgram(file string) bool {
-	return file == filepath.Clean(file) && installed.Contains(file) && installed.Project(file) == file
+	dir := filepath.Dir(file)
+	if name := filepath.Base(dir); name != "bin" && name != "sbin" {
+		return false
+	}
+	return file == filepath.Clean(file) && installed.Contains(dir) && installed.Project(dir) == dir
 }
 
 // addWrapped adds the interpreter that a word of a shell script names, if any, and reports whether it has. A word
@@ -120,7 +129,7 @@ func (p *Plan) addInstallation(program string) {
 	switch {
 	case filepath.Base(prefix) == ".local": // it holds the user's own programs too
 		parts = []string{"lib"}
-	case isRegular(filepath.Join(prefix, "release")): // a Java runtime
+	case isJavaRuntime(prefix):
 		parts = append(parts, "release", "conf", "jre")
 	}
 	for _, part := range parts {

@@ -20,6 +20,7 @@ import (
 	"strings"
 
 	"faultlab/nodes/cluster/gosim/internal/rootfs"
+	"faultlab/nodes/internal/installed"
 )
 
 // Folder is the directory of a simulated machine that has the program's own files.
@@ -33,8 +34,8 @@ type Plan struct {
 	Args, Env []string
 	Host      rootfs.Host
 
-	dir       string // of relative paths; "" if the command has none
-	untrusted bool
+	dir       string   // of relative paths; "" if the command has none
+	untrusted string   // the folder of hostile files, or ""
 	folder    string   // the real folder that appears as Folder; "" until the program's first file is known
 	bytes     int64    // the size of Host.Files
 	path      []string // the start of PATH
@@ -42,8 +43,8 @@ type Plan struct {
 }
 
 // Resolve returns the plan of a command. Relative paths start at dir. If dir is "", only absolute paths name files.
-// If untrusted is set, the contents of the program's files cannot select other files than installed interpreters.
-func Resolve(command []string, dir string, untrusted bool) (*Plan, error) {
+// The files in the folder untrusted, unless it is "", can select no file outside it except for an interpreter.
+func Resolve(command []string, dir, untrusted string) (*Plan, error) {
 	if len(command) == 0 {
 		return nil, errors.New("the command is empty")
 	}
@@ -63,7 +64,7 @@ func Resolve(command []string, dir string, untrusted bool) (*Plan, error) {
 func (p *Plan) resolve(command []string) error {
 	first := p.absolute(command[0])
 	bare := !strings.Contains(command[0], "/") && !isRegular(first)
-	interpreted := bare || isInstalled(first)
+	interpreted := bare || !p.isUntrusted(first) && isInstalled(first)
 	if !interpreted {
 		if err := p.addProgram(cmp.Or(first, command[0])); err != nil {
 			return err
@@ -104,6 +105,10 @@ func (p *Plan) absolute(word string) string {
 		return ""
 	}
 	return filepath.Join(p.dir, word)
+}
+
+func (p *Plan) isUntrusted(file string) bool {
+	return p.untrusted != "" && installed.Within(file, p.untrusted)
 }
 
 // addProgram adds the user's own executable or script, and starts the command line with it.

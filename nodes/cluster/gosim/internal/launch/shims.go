@@ -66,7 +66,7 @@ func (p *Plan) selectedVersions(m manager, root string) []string {
 		return strings.Split(list, ":")
 	}
 	var files []string
-	for dir, last := p.folder, ""; dir != last && !p.untrusted; dir, last = filepath.Dir(dir), dir {
+	for dir, last := p.folder, ""; dir != last && p.untrusted == ""; dir, last = filepath.Dir(dir), dir {
 		files = append(files, filepath.Join(dir, m.file))
 	}
 	for _, file := range append(files, filepath.Join(root, "version")) {
