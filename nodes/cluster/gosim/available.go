@@ -18,3 +18,18 @@ func Available() error {
 	}
 	return nil
 }
+
+// OrdinaryAvailable is like [Available] for ordinary Linux executables, which also need ptrace. Its first call starts and
+// ends a confined process.
+func OrdinaryAvailable() error {
+	if err := Available(); err != nil {
+		return err
+	}
+	if err := probeTracer(); err != nil {
+		return &UnavailableError{
+			"the simulator cannot run ordinary executables here: " + err.Error(),
+			"it needs ptrace: run lab without a debugger or an emulator, and in a container add --cap-add SYS_PTRACE",
+		}
+	}
+	return nil
+}

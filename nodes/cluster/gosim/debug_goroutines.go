@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/internal/postmortem"
 )
 
@@ -16,7 +17,7 @@ type Dump struct {
 	Machine nodes.ID
 	Client  bool
 	Running bool   // false if the machine has no process
-	Text    string // as the Go runtime prints it
+	Text    string // as the Go runtime prints it; for an ordinary executable, a line for each thread
 }
 
 // A StackGroup is the goroutines that have the same state and the same stack.
@@ -35,7 +36,7 @@ func (c *Cluster) Goroutines() ([]Dump, error) {
 	for _, m := range c.machines {
 		d := Dump{Machine: m.member.ID, Client: c.services[m.member.ID] == nil}
 		for _, p := range m.Processes() {
-			text, err := p.Real.Goroutines()
+			text, err := stacksOf(p)
 			if err != nil {
 				return nil, fmt.Errorf("dump the goroutines of %s: %w", m.member.ID, err)
 			}
@@ -44,6 +45,14 @@ func (c *Cluster) Goroutines() ([]Dump, error) {
 		dumps = append(dumps, d)
 	}
 	return dumps, nil
+}
+
+// stacksOf returns the goroutines of a process, or a line for each thread of an ordinary executable.
+func stacksOf(p *kernel.Process) (string, error) {
+	if p.Guest != nil {
+		return p.Guest.Threads(), nil
+	}
+	return p.Real.Goroutines()
 }
 
 // Groups returns the goroutines by stack. Those that run or wait for a lock come first, and then the largest groups.

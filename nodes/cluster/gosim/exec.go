@@ -79,13 +79,14 @@ func overrideEnv(base, more []string) []string {
 // Wait handles events until done returns true, which it calls once per step of virtual time. Unlike [Cluster.Run], Wait
 // may be called from a function that was passed to After. The next call of Run reports any crash of a program.
 func (c *Cluster) Wait(step time.Duration, done func() bool) error {
-	defer c.core.Enter()()
-	for !done() {
-		if err := c.Cluster.Run(c.Cluster.Now() + step); err != nil {
-			return err
+	return c.drive(func() error {
+		for !done() {
+			if err := c.Cluster.Run(c.Cluster.Now() + step); err != nil {
+				return err
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // ReadDir returns the modes of the entries of a folder on a service's disk, by name. It follows symbolic links to the

@@ -44,7 +44,7 @@ func (c *Cluster) reportUnsupported(id nodes.ID, what string) {
 
 // exited handles the end of a service's program that no fault has killed.
 func (c *Cluster) exited(m *machine, e kernel.Exit) {
-	if e.Cause == kernel.Panicked && postmortem.Parse(e.Output).OutOfMemory() {
+	if e.Cause == kernel.Panicked && e.Status < signalStatus && postmortem.Parse(e.Output).OutOfMemory() {
 		e.Cause = kernel.NoMemory
 	}
 	id, exit := m.member.ID, describeExit(m.service.Program, e)
@@ -61,7 +61,7 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 		c.log(id, "lab: "+exit.Why)
 		c.errors = append(c.errors, &nodes.Broken{
 			Node: id, At: c.Now(), What: exit.Why, Stack: exit.Stack, RuntimeLimit: e.Cause != kernel.Panicked,
-			Cause: postmortem.Parse(e.Output).Cause(),
+			Cause: crashCause(e),
 		})
 	}
 	if e.Cause == kernel.Spinning { // the other services often have the same loop, and each would take as long
@@ -76,6 +76,9 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 }
 
 func describeExit(p Program, e kernel.Exit) Exit {
+	if p.Path == "" && (e.Cause != kernel.Panicked || e.Status != goPanicStatus) {
+		return describeOrdinaryExit(e)
+	}
 	exit := Exit{Status: e.Status, Crashed: e.Cause != kernel.Exited && e.Cause != kernel.Signaled}
 	crash := postmortem.Parse(e.Output)
 	exit.Stack = crash.Stack()

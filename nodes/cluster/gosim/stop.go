@@ -24,6 +24,7 @@ func (c *Cluster) Terminate(id nodes.ID, signal int, grace time.Duration) error 
 				p.Kill()
 			}
 		})
+		m.signal = signal
 		p.Signal(signal)
 	})
 }

@@ -14,7 +14,7 @@ import (
 func (t *thread) exitThread() {
 	t.releaseFutexes()
 	t.remove()
-	t.endReal()
+	t.endRealThread()
 	if t.clearID != 0 && t.writeWord(t.clearID, 0) {
 		t.wakeFutex(t.futexKey(t.clearID), 1, anyBits)
 	}
@@ -43,6 +43,9 @@ func (p *process) Release() {
 	if p == p.first {
 		for _, other := range slices.Clone(p.processes) {
 			other.Kill()
+		}
+		for _, s := range p.segments.objects {
+			s.memory.Free()
 		}
 	}
 	p.abandonChildren()

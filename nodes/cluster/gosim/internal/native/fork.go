@@ -58,7 +58,7 @@ func (r cloneRequest) check(c *kernel.Call) error {
 func (t *thread) spawn(c *kernel.Call, r cloneRequest) (int64, error) {
 	child, started := c.State.(*thread)
 	if !started {
-		if err := cmp.Or(r.check(c), t.mayClone(c)); err != nil {
+		if err := r.check(c); err != nil {
 			return 0, err
 		}
 		child = t.startChild(c, r)

@@ -8,44 +8,52 @@ import (
 	"golang.org/x/sys/unix"
 
 	"faultlab/nodes/cluster/gosim/internal/host"
-	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
+// A realProcess is the process of Linux behind a simulated process. It is zero before the first execve, and at the end.
+type realProcess struct {
+	leader *tracee // it stays until the process ends, since its id names the address space
+	others []*tracee
+	space  *space
+}
+
+// attach gives the process a real process.
+func (p *process) attach(leader *tracee, s *space) {
+	p.leader, p.space, p.Real = leader, s, leader.real
+	p.residents = append(p.residents, &p.realProcess)
+	s.pending = append(s.pending, startTicks())
+}
+
+// A futexKey identifies a word of memory in all processes that share it.
 type futexKey struct {
-	object any // a process, or that of a sharing
+	object any
 	offset uint64
 }
 
 func (p *process) futexKey(address uint64) futexKey {
-	for _, s := range slices.Backward(p.sharings) {
-		if address-s.start < s.length {
-			return futexKey{s.object, address - s.start + s.offset}
-		}
+	if r, mapped := p.space.at(address); mapped && r.shared {
+		return futexKey{r.source.object, r.offset + address - r.start}
 	}
-	return futexKey{p, address}
+	return futexKey{p.space, address}
 }
 
-func (t *thread) mayClone(c *kernel.Call) error {
-	const most = 500
-	if len(t.processes) >= most || len(t.threads) >= most {
-		return c.Unsupported(unix.EAGAIN, "more than %d processes or threads", most)
-	}
-	return nil
-}
-
-// cloneThread returns a new thread of the same process, with the registers of t.
+// cloneThread returns another thread of t's process, with the same registers.
 func (t *thread) cloneThread() *thread {
-	return t.newThread(t.clone(unix.CLONE_VM|unix.CLONE_THREAD), t.Machine.NewID())
+	child := t.cloneReal(unix.CLONE_VM | unix.CLONE_THREAD)
+	t.others = append(t.others, child)
+	return t.newThread(child, t.Machine.NewID())
 }
 
-// cloneInto gives a new process the memory of t or a copy, and returns its only thread.
-func (t *thread) cloneInto(p *process, sharesMemory bool) *thread {
-	flags := uint64(0)
-	if sharesMemory {
-		flags = unix.CLONE_VM
+// cloneInto gives a new process a copy of t's memory, or the same memory, and returns its thread.
+func (t *thread) cloneInto(p *process, sameMemory bool) *thread {
+	p.Real = host.NoProcess() // in case the clone fails
+	if sameMemory {
+		p.attach(t.cloneReal(unix.CLONE_VM), t.space)
+		p.space.users++
+	} else {
+		p.attach(t.cloneReal(0), t.space.fork())
 	}
-	p.leader, p.sharings = t.clone(flags), slices.Clone(t.sharings)
-	p.Real = host.MemoryOf(p.leader.tid)
+	p.space.apply(p.leader)
 	return p.newThread(p.leader, p.PID)
 }
 
@@ -54,32 +62,39 @@ func (t *thread) remove() {
 	same := func(other *thread) bool { return other == t }
 	t.abandonCall()
 	t.gone = true
-	t.runnable, t.threads = slices.DeleteFunc(t.runnable, same), slices.DeleteFunc(t.threads, same)
+	t.runnable = slices.DeleteFunc(t.runnable, same)
+	t.threads = slices.DeleteFunc(t.threads, same)
 }
 
-// endReal ends the real thread.
-func (t *thread) endReal() {
-	if t.tracee != t.leader {
-		t.prepare(unix.SYS_EXIT)
-		t.ptrace(unix.PTRACE_CONT, 0, nil)
-		t.reap()
+// replaceReal ends the real process and all other threads, and gives the thread a new process without memory.
+func (t *thread) replaceReal() {
+	t.killReal(t)
+	t.tracee = nil
+	t.open()
+	t.tracee = t.newProcess()
+	t.attach(t.tracee, &space{users: 1})
+}
+
+// endRealThread ends the real thread of a thread that has exited while its process continues.
+func (t *thread) endRealThread() {
+	if i := slices.Index(t.others, t.tracee); i >= 0 {
+		t.tracee.exit()
+		t.others = slices.Delete(t.others, i, i+1)
 	}
 }
 
-// killReal ends the real process, and removes all threads but keep.
+// killReal removes all threads but keep, ends the real process and frees its memory. It works on any thread of lab.
 func (p *process) killReal(keep *thread) {
-	if p.leader == nil {
-		return
-	}
-	_ = unix.Kill(p.leader.tid, unix.SIGKILL)
 	for _, t := range slices.Clone(p.threads) {
-		if t.tracee != p.leader {
-			t.reap()
-		}
 		if t != keep {
 			t.remove()
 		}
 	}
-	p.leader.reap() // Linux reports the leader last
-	p.leader, p.Real, p.sharings = nil, host.MemoryOf(0), nil
+	if p.leader == nil {
+		return
+	}
+	p.leader.killProcess(p.others...)
+	p.space.leave()
+	p.residents = slices.DeleteFunc(p.residents, func(other *realProcess) bool { return other == &p.realProcess })
+	p.realProcess, p.Real = realProcess{}, host.NoProcess()
 }

@@ -3,18 +3,18 @@
 package native
 
 import (
+	"fmt"
 	"slices"
 
 	"golang.org/x/sys/unix"
 
 	"faultlab/nodes/cluster/gosim/internal/kernel"
-	"faultlab/nodes/cluster/gosim/internal/vfs"
 )
 
 // A segment is System V shared memory.
 type segment struct {
 	ipcHeader
-	memory *vfs.Backing
+	memory *block
 	size   uint64
 
 	creator, lastUser  int   // process IDs
@@ -38,13 +38,14 @@ func (t *thread) shmget(c *kernel.Call) (int64, error) {
 	const hugePages = 0o4000
 	size := c.Args[1]
 	return t.segments.get(c, func(s *segment) bool { return size <= s.size }, func() (*segment, error) {
-		if size == 0 || size > slotSize {
+		if size == 0 || size > blockSize {
 			return nil, unix.EINVAL
 		}
 		if c.Int(2)&hugePages != 0 {
 			return nil, unix.ENOMEM
 		}
-		return &segment{memory: arenas().allocate(), size: size, creator: t.PID}, nil
+		memory, err := t.store.allocate()
+		return &segment{memory: memory, size: size, creator: t.PID}, err
 	})
 }
 
@@ -136,34 +137,59 @@ func (g *container) collectSegments() {
 	for _, s := range slices.Clone(g.segments.objects) {
 		if s.Mode&segmentRemoved != 0 && g.countMappings(s) == 0 {
 			g.segments.remove(s)
+			s.memory.Free()
 		}
 	}
 }
 
-func (t *thread) mapSegment(s *segment, address, protection, flags uint64) (int64, error) {
-	result, err := t.inject(unix.SYS_MMAP, address, s.size, protection, flags, sharedFD, s.memory.Offset)
-	if err == nil {
-		t.sharings = append(t.sharings, sharing{uint64(result), s.size, 0, s})
+func (t *thread) mapSegment(s *segment, hint, protection, flags uint64) (int64, error) {
+	size := roundUp(s.size)
+	start, err := t.space.place(hint, size, flags)
+	if err != nil {
+		return 0, err
 	}
-	return result, err
+	from := s.memory.source(fmt.Sprintf("/SYSV%08x (deleted)", uint32(s.Key)))
+	from.size, from.object = size, s
+	if protection&unix.PROT_WRITE == 0 {
+		from.allowStores = func() error { return unix.EACCES }
+	}
+	t.space.add(region{start: start, end: start + size, protection: protection, source: from, shared: true})
+	t.space.apply(t.tracee)
+	return int64(start), nil
+}
+
+// segment returns the segment that the region maps, or nil.
+func (r region) segment() *segment {
+	if r.source == nil {
+		return nil
+	}
+	s, _ := r.source.object.(*segment)
+	return s
 }
 
 // unmapSegment removes the mapping that starts at an address, and returns its segment or nil.
 func (t *thread) unmapSegment(address uint64) *segment {
-	for i, mapping := range t.sharings {
-		if s, ok := mapping.object.(*segment); ok && mapping.start == address {
-			t.sharings = slices.Delete(t.sharings, i, i+1)
-			t.must(unix.SYS_MUNMAP, address, s.size)
-			return s
+	first, _ := t.space.at(address)
+	if first.segment() == nil || first.start != address || first.offset != 0 {
+		return nil
+	}
+	parts, _ := t.space.overlapping(address, address+first.source.size)
+	for _, r := range parts {
+		if r.source == first.source {
+			t.space.remove(r.start, r.end)
 		}
 	}
-	return nil
+	t.space.apply(t.tracee)
+	return first.segment()
 }
 
 func (g *container) countMappings(s *segment) (count int) {
 	for _, p := range g.processes {
-		for _, mapping := range p.sharings {
-			if mapping.object == s {
+		if p.space == nil {
+			continue
+		}
+		for _, r := range p.space.regions {
+			if r.segment() == s {
 				count++
 			}
 		}

@@ -165,8 +165,12 @@ func timeRows() []Row {
 func memoryRows() []Row {
 	return []Row{
 		partial("mmap", (*thread).mmap, "No huge pages."),
-		{Names: "munmap mprotect mremap brk", Level: Full, direct: true},
-		partial("madvise", (*thread).madvise, "Hints have no effect."),
+		full("munmap", (*thread).munmap),
+		full("mprotect", (*thread).mprotect),
+		full("brk", (*thread).brk),
+		partial("mremap", (*thread).mremap, "No `MREMAP_DONTUNMAP`."),
+		partial("madvise", (*thread).madvise, "Hints have no effect. No `MADV_REMOVE`."),
+		partial("mincore", (*thread).mincore, "All pages are resident."),
 		ignored("msync", succeed),
 		ignored("mlock mlock2 munlock mlockall munlockall", nil),
 		refused("membarrier pkey_alloc pkey_free mbind get_mempolicy set_mempolicy move_pages migrate_pages", absent),

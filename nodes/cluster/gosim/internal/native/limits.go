@@ -1,0 +1,92 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strconv"
+	"time"
+)
+
+// This file bounds what the guests of one machine take from the real machine.
+
+const (
+	maxTasks      = 1000    // processes and threads of a machine
+	maxRegions    = 1 << 15 // mappings of a process; Linux allows twice as many by default
+	maxCopiedSize = 2 << 30 // bytes of the files whose copies a machine has mapped
+
+	// Memory is sampled. A sample after a fixed number of turns stops a program at the same call in each run. A patrol
+	// follows real time, so it allows more memory, and stops only a program that grows quickly.
+	sampleEvery = 2048
+	patrolEvery = 100 * time.Millisecond
+	patrolSlack = 2
+)
+
+// exhausted is the error of a container that has reached a limit of the simulator.
+type exhausted string
+
+func (e exhausted) Error() string { return string(e) }
+
+// account records a turn of one of the machine's threads.
+func (s *sandbox) account() {
+	s.turns++
+	if s.turns%sampleEvery == 0 {
+		s.checkMemory(1)
+	}
+	s.patrolIfDue()
+}
+
+// patrolIfDue ends the running container if the run has been cancelled, or if the machine has far too much memory.
+func (s *sandbox) patrolIfDue() {
+	if time.Since(s.patrolled) < patrolEvery {
+		return
+	}
+	s.patrolled = time.Now()
+	if ctx := s.tracer.core.Context; ctx != nil {
+		check("run", ctx.Err())
+	}
+	s.checkMemory(patrolSlack)
+}
+
+// checkMemory ends the running container if the machine uses more than a multiple of its programs' limits. As in a
+// cgroup, only pages that have been touched count.
+func (s *sandbox) checkMemory(factor int64) {
+	var limit int64
+	for _, g := range s.containers {
+		if !g.first.Ended() {
+			limit += g.first.Program.Memory
+		}
+	}
+	// The first sum is cheap, but counts the pages that a fork has shared once for each process.
+	private := factor*limit - s.store.resident()
+	if limit == 0 || s.sum("status", "RssAnon", "VmPTE") <= private {
+		return
+	}
+	if s.sum("smaps_rollup", "Pss_Anon")+s.sum("status", "VmPTE") > private {
+		text := fmt.Sprintf("its memory exceeded the limit of %d MiB; unless that is a leak, raise mem_limit", limit>>20)
+		panic(failure{exhausted(text)})
+	}
+}
+
+// sum adds fields of a file in /proc over all address spaces, and returns bytes.
+func (s *sandbox) sum(file string, fields ...string) (total int64) {
+	seen := map[*space]bool{}
+	for _, p := range s.residents {
+		if seen[p.space] {
+			continue
+		}
+		seen[p.space] = true
+		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", p.leader.tid, file))
+		check("measure memory", err)
+		for _, field := range fields {
+			_, rest, _ := bytes.Cut(text, []byte("\n"+field+":"))
+			number, _, _ := bytes.Cut(rest, []byte("kB"))
+			kibibytes, err := strconv.ParseInt(string(bytes.TrimSpace(number)), 10, 64)
+			check("read "+field+" in /proc/PID/"+file, err)
+			total += kibibytes << 10
+		}
+	}
+	return total
+}
