@@ -18,6 +18,7 @@ type changes struct {
 	labBuild bool
 	set      bool     // --set was given
 	programs []string // of a compose file; see compose.System.ChangedPrograms
+	images   []string // likewise
 	settings bool     // the x-lab section of a compose file
 	compose  bool     // the run is that of a compose file
 
@@ -29,7 +30,7 @@ func changesSince(saved *labs.Run, lab labs.Lab, now labs.Subject) changes {
 	was := saved.Options.Fingerprint
 	c := changes{fingerprint: was != "" && was != now.Fingerprint()}
 	if system, ok := now.(*composeSystem); ok {
-		c.compose = true
+		c.compose, c.images = true, system.ChangedImages(lab)
 		c.programs, c.settings = system.ChangedPrograms(lab), system.ChangedSettings(lab)
 	}
 	return c
@@ -52,6 +53,7 @@ func (c changes) causes(setups []nodes.ID) (all []string) {
 		}
 	}
 	add(len(c.programs) > 0, "the binary of "+strings.Join(c.programs, ", ")+" has changed")
+	add(len(c.images) > 0, "the image of "+strings.Join(c.images, ", ")+" has changed")
 	switch {
 	case len(setups) == 0 || len(c.programs) > 0: // a setup includes the binary
 	case !c.compose:

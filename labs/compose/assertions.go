@@ -11,6 +11,7 @@ import (
 	"faultlab/labs/compose/internal/harness"
 	"faultlab/labs/compose/internal/sdk"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/gosim"
 )
 
@@ -36,7 +37,7 @@ func (d description) addAssertions(lab *labs.Lab) {
 	if d.expectsAssertions() {
 		more = append(more, sdk.Reported())
 	}
-	if d.Harness != nil && !d.Simulated { // the simulator fails a run with a crash anyway
+	if d.runsTestCommands() { // otherwise all services are simulated Go programs, whose crashes fail a run anyway
 		more = append(more, harness.Guarantees(d.Harness.Commands)...)
 	}
 	own := lab.Guarantees
@@ -73,7 +74,7 @@ func linksSDK(program string) bool {
 // assertions.
 func (s *System) directAssertions() {
 	d, simulation := &s.about, s.simulation
-	programs := []*gosim.Program{&simulation.client}
+	programs := []*gosim.Program{&simulation.client.Program}
 	for i := range simulation.services {
 		programs = append(programs, &simulation.services[i].Program)
 	}
@@ -90,6 +91,16 @@ func (s *System) directAssertions() {
 		})
 		p.Env = append(p.Env, sdk.LocalOutput+"="+gosim.SinkFile, sdk.OutputDir+"="+strings.TrimSuffix(gosim.SinkFile, "/"+sdk.OutputFile))
 	}
+	script := gosim.Mount{
+		Target: docker.MailboxDir + "/" + stopFaultsFile, Content: []byte(sdk.StopFaultsScript(gosim.SinkFile)),
+		Executable: true, ReadOnly: true,
+	}
+	for i := range simulation.services {
+		if service := &simulation.services[i]; service.Root != nil {
+			service.Mounts = append(service.Mounts, script)
+			service.Program.Env = append(service.Program.Env, sdk.StopFaults+"="+script.Target)
+		}
+	}
 }
 
 // receiver returns the function that records the assertions of a simulated cluster, or nil if it has none. An assertion
@@ -98,11 +109,14 @@ func (c *simulated) receiver() gosim.Receiver {
 	if d := c.system.about; !d.expectsAssertions() && !d.LinksSDK {
 		return nil
 	}
-	var filter sdk.Filter
+	c.mailbox = newMailbox()
 	return func(from nodes.ID, line []byte) (log []string) {
 		for _, message := range sdk.Parse(line) {
-			if event := filter.Event(message); event != nil {
+			if event := c.mailbox.filter.Event(message); event != nil {
 				c.output.Event(c.Now(), from, event)
+			}
+			if note := c.mailbox.apply(from, message); note != "" && c.system.about.runsTestCommands() {
+				c.note(from, note)
 			}
 			a, _ := message.(sdk.Assertion)
 			if a.Satisfied() {

@@ -21,7 +21,7 @@ type Options struct {
 	Profiles []string          // enabled in addition to x-lab.profiles
 	Clients  int               // the number of concurrent clients; it overrides x-lab.concurrency
 
-	// Simulated runs the Go programs of the services in the deterministic simulator, in place of containers.
+	// Simulated runs the services in the deterministic simulator, in place of containers.
 	Simulated bool
 	// Automatic sets Simulated if no service has an image or a build section that Docker could run.
 	Automatic bool
@@ -78,6 +78,8 @@ type description struct {
 	Simulated bool `json:"simulated,omitempty"` // see Options
 	// Programs has the SHA-256 of each binary of a simulation, by the name of its service or of its field in x-lab.
 	Programs map[string]string `json:"programs,omitempty"`
+	// Images has the digest of each image of a simulation, by the name of its service.
+	Images map[string]string `json:"images,omitempty"`
 
 	Flags flags `json:"flags,omitzero"`
 }

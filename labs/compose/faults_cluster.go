@@ -141,13 +141,18 @@ func (c *cluster) execute(ctx context.Context, id nodes.ID, command docker.Comma
 	defer cancel()
 	var output lastBytes
 	command.Stdout, command.Stderr = &output, &output
-	program := command.Args[0]
-	c.Note(id, "running "+program)
+	note := func(text string) { c.Note(id, text) }
+	note("running " + command.Args[0])
 	status, err := c.Exec(ctx, id, command)
-	text := strings.ToValidUTF8(string(output), "?")
-	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+	return reportCommand(id, command.Args[0], output, status, err, note)
+}
+
+// reportCommand passes the output and the result of a fault's command to note. It returns an error unless the exit status
+// is 0.
+func reportCommand(id nodes.ID, program string, output lastBytes, status int, err error, note func(string)) error {
+	lines := output.lines()
 	for _, line := range lines {
-		c.Note(id, program+": "+line)
+		note(program + ": " + line)
 	}
 	result := fmt.Sprintf("exited with status %d", status)
 	switch {
@@ -158,7 +163,7 @@ func (c *cluster) execute(ctx context.Context, id nodes.ID, command docker.Comma
 	case err != nil:
 		result = fmt.Sprintf("could not run (%v)", err)
 	}
-	if c.Note(id, program+" "+result); err == nil && status == 0 {
+	if note(program + " " + result); err == nil && status == 0 {
 		return nil
 	}
 	if len(lines) > 0 {
@@ -174,4 +179,18 @@ func (b *lastBytes) Write(p []byte) (int, error) {
 	*b = append(*b, p...)
 	*b = (*b)[max(0, len(*b)-commandOutput):]
 	return len(p), nil
+}
+
+// lines returns the lines that are not empty.
+func (b lastBytes) lines() []string {
+	return strings.FieldsFunc(strings.ToValidUTF8(string(b), "?"), func(r rune) bool { return r == '\n' || r == '\r' })
+}
+
+// tail returns the last lines as plain text, each with a prefix.
+func (b lastBytes) tail(prefix string) (tail []string) {
+	lines := b.lines()
+	for _, line := range lines[max(0, len(lines)-lastLogLines):] {
+		tail = append(tail, prefix+docker.PlainText([]byte(line)))
+	}
+	return tail
 }

@@ -51,29 +51,37 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 		return nil, "", nil
 	case !named && (workload != "" || len(settings.Client.Command) > 0):
 		return nil, "", nil
-	case !named && s.file.Simulated:
+	}
+	onlyGo := false
+	if s.file.Simulated {
+		if err := s.planMachines(ctx); err != nil {
+			return nil, "", err
+		}
+		onlyGo = s.simulation.imageDigests() == nil
+	}
+	if onlyGo && !named {
 		return nil, "; if the services have their own load and Antithesis assertions, give --workload " + harnessWorkload, nil
 	}
 	h = &harnessSetup{}
 	if h.CommandTimeout, err = s.commandTimeout(); err != nil {
 		return nil, "", err
 	}
-	if s.file.Simulated {
-		o.Note("the simulator runs no test commands, so the services must generate their own load")
+	if onlyGo {
+		o.Note("Go services have no test commands, so they must generate their own load")
 		return h, "", nil
 	}
 	builds := func(name string) bool {
 		service := s.file.Project.Services[name]
 		return service.Build != nil || lacksImage(service)
 	}
-	if o.PlanOnly && slices.ContainsFunc(s.file.Project.ServiceNames(), builds) {
+	if o.PlanOnly && !s.file.Simulated && slices.ContainsFunc(s.file.Project.ServiceNames(), builds) {
 		o.Note("no image is built, so the plan may target services with test commands; list those in x-lab.spare")
 		return h, "", nil
 	}
-	files, unseen, err := docker.ListFiles(ctx, s.file.Project, harness.Root, named, o.Progress)
+	files, unseen, err := s.listHarnessFiles(ctx, named)
 	commands, notes := harness.Find(files)
 	if len(commands) > 0 && len(unseen) > 0 {
-		files, _, err = docker.ListFiles(ctx, s.file.Project, harness.Root, true, o.Progress)
+		files, _, err = s.listHarnessFiles(ctx, true)
 		named = true
 		commands, notes = harness.Find(files)
 	}
@@ -99,6 +107,37 @@ func (s *System) findHarness(ctx context.Context) (h *harnessSetup, hint string,
 		o.Note(fmt.Sprintf("one run uses only some of the %d test commands; --seeds %d uses all", len(h.Commands), n))
 	}
 	return h, "", nil
+}
+
+// listHarnessFiles is like [docker.ListFiles] for harness.Root, on either runtime.
+func (s *System) listHarnessFiles(ctx context.Context, pull bool) (files docker.Listing, unseen []string, err error) {
+	if s.file.Simulated {
+		files, err = s.listSimulatedFiles(ctx)
+		return files, nil, err
+	}
+	return docker.ListFiles(ctx, s.file.Project, harness.Root, pull, s.options.Progress)
+}
+
+// runningCommands returns the test commands among the files that the services have after the setup. It reports those that
+// Load has not seen.
+func (s *System) runningCommands(files docker.Listing, report func(service string, event any)) ([]harness.Command, []string) {
+	commands, notes := harness.Find(files)
+	if commands = s.placeCommands(commands); len(commands) == 0 {
+		notes = append(notes, "no running service has test commands in "+harness.Root+", so the services must generate their own load")
+	}
+	for _, command := range commands {
+		if !slices.ContainsFunc(s.about.Harness.Commands, func(known harness.Command) bool { return known.Name == command.Name }) {
+			report(command.Services[0], harness.CommandFound{Command: command.Name})
+		}
+	}
+	return commands, notes
+}
+
+func (s *System) harnessOptions(seed uint64) harness.Options {
+	timeout := s.about.Harness.CommandTimeout
+	return harness.Options{
+		Seed: seed, Parallel: s.options.Clients, Alone: cmp.Or(timeout, defaultAlone), Drain: cmp.Or(timeout, defaultDrain),
+	}
 }
 
 // commandTimeout returns the timeout of test commands from x-lab.options. It ignores options that belong to another
@@ -184,7 +223,16 @@ func (d description) addHarness(lab *labs.Lab) {
 		return
 	}
 	lab.Defaults.Calm = harnessCalm
-	if !d.Simulated {
-		lab.Job, lab.Defaults.WarmUp = startHarness, time.Millisecond
+	if !d.runsTestCommands() {
+		return
 	}
+	lab.Job, lab.Defaults.WarmUp = startHarness, time.Millisecond
+	if d.Simulated {
+		lab.Job = startSimulatedHarness
+	}
+}
+
+// runsTestCommands reports whether the system is a harness whose services can have test commands.
+func (d description) runsTestCommands() bool {
+	return d.Harness != nil && (!d.Simulated || len(d.Images) > 0)
 }

@@ -1,12 +1,10 @@
 package compose
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -35,42 +33,22 @@ func (c *cluster) prepareHarness(ctx context.Context, seed uint64) error {
 	if err := c.awaitSetup(ctx); err != nil {
 		return err
 	}
-	commands, err := c.commands(ctx)
+	files, err := c.List(ctx, harness.Root)
 	if err != nil {
 		return err
 	}
-	lineup, timeout := harness.LineupOf(commands, seed), s.about.Harness.CommandTimeout
 	c.harness = &harnessJob{cluster: c}
-	c.harness.session = harness.NewSession(ctx, lineup, c.harness, harness.Options{
-		Seed: seed, Parallel: s.options.Clients, Alone: cmp.Or(timeout, defaultAlone), Drain: cmp.Or(timeout, defaultDrain),
-	})
+	commands, notes := s.runningCommands(files, c.harness.Report)
+	for _, note := range notes {
+		s.noteOnce(docker.PlainText([]byte(note)))
+	}
+	lineup := harness.LineupOf(commands, seed)
+	c.harness.session = harness.NewSession(ctx, lineup, c.harness, s.harnessOptions(seed))
 	if lineup.First != nil {
 		s.options.Progress("running " + docker.PlainText([]byte(lineup.First.Name)))
 	}
 	c.harness.session.Prepare()
 	return errors.Join(ctx.Err(), c.harness.session.Err())
-}
-
-// commands returns the test commands that the containers have after the setup. It reports those that Load has not seen.
-func (c *cluster) commands(ctx context.Context) ([]harness.Command, error) {
-	s := c.system
-	files, err := c.List(ctx, harness.Root)
-	if err != nil {
-		return nil, err
-	}
-	commands, notes := harness.Find(files)
-	if commands = s.placeCommands(commands); len(commands) == 0 {
-		notes = append(notes, "no running service has test commands in "+harness.Root+", so the services must generate their own load")
-	}
-	for _, command := range commands {
-		if !slices.ContainsFunc(s.about.Harness.Commands, func(known harness.Command) bool { return known.Name == command.Name }) {
-			c.Report(nodes.ID(command.Services[0]), harness.CommandFound{Command: command.Name})
-		}
-	}
-	for _, note := range notes {
-		s.noteOnce(docker.PlainText([]byte(note)))
-	}
-	return commands, nil
 }
 
 // startHarness starts the harness's driver commands, which generate the load. The cluster comes from [System.Start].
@@ -102,20 +80,30 @@ func (j *harnessJob) Run(ctx context.Context, service, program string, number in
 		Args: []string{program}, Stdout: &output, Stderr: &output,
 		Env: []string{fmt.Sprintf("%s=%s/command-%d", sdk.LocalOutput, docker.SinkDir, number)},
 	})
-	if errors.Is(err, docker.ErrNotRunning) {
-		return 0, nil, harness.ErrNotStarted
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.output.addCommand(service, program, j.cluster.Elapsed(), &output)
+	return status, output.tail(), harnessError(err)
+}
+
+// harnessError converts an error of [docker.Compose.RunTask] to that of a harness.Result.
+func harnessError(err error) error {
+	switch {
+	case errors.Is(err, docker.ErrNotRunning):
+		return harness.ErrNotStarted
+	case errors.Is(err, docker.ErrInterrupted):
+		return harness.ErrInterrupted
 	}
+	return err
+}
+
+// addCommand appends the output of a test command that has ended at the given time.
+func (o *jobOutput) addCommand(service, program string, ended time.Duration, output *jobOutput) {
 	output.finish()
 	if text := plain(output.text()); text != "" {
-		j.mu.Lock()
-		fmt.Fprintf(&j.output, "== %s in %s, until %.1f s\n%s\n", path.Base(program), service, j.cluster.Elapsed().Seconds(),
+		fmt.Fprintf(o, "== %s in %s, until %.1f s\n%s\n", path.Base(program), service, ended.Seconds(),
 			strings.TrimSuffix(text, "\n"))
-		j.mu.Unlock()
 	}
-	if errors.Is(err, docker.ErrInterrupted) {
-		err = harness.ErrInterrupted
-	}
-	return status, output.tail(), err
 }
 
 func (j *harnessJob) Kill(ctx context.Context, service string, numbers []int) error {

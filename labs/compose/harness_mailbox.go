@@ -69,21 +69,39 @@ func (m *mailbox) receive(c *docker.Compose, from nodes.ID, line []byte) {
 		if event := m.filter.Event(message); event != nil {
 			c.Report(from, event)
 		}
-		switch message := message.(type) {
-		case sdk.SetupComplete:
-			c.Note(from, "the setup is complete")
-			m.signalled.Do(func() { close(m.setUp) })
-		case sdk.Quiet:
-			c.Note(from, fmt.Sprintf("a program requests %s without faults", message.For))
-			m.quiet = max(m.quiet, message.For)
-		case sdk.Assertion:
-			if text := message.LogLine(); text != "" {
-				c.Announce(from, text)
-			}
-			if message.Violated() && m.violation == "" {
-				m.violation = strings.TrimSpace(fmt.Sprintf("%s violated the assertion %q %s", from, message.Message, message.Location))
-			}
+		if a, _ := message.(sdk.Assertion); a.LogLine() != "" {
+			c.Announce(from, a.LogLine())
 		}
+		if note := m.apply(from, message); note != "" {
+			c.Note(from, note)
+		}
+	}
+}
+
+// apply updates the state for a message, and returns a note for the sender's log or "". The caller holds m.mu, or is
+// the only goroutine.
+func (m *mailbox) apply(from nodes.ID, message any) (note string) {
+	switch message := message.(type) {
+	case sdk.SetupComplete:
+		m.signalled.Do(func() { close(m.setUp) })
+		return "the setup is complete"
+	case sdk.Quiet:
+		m.quiet = max(m.quiet, message.For)
+		return fmt.Sprintf("a program requests %s without faults", message.For)
+	case sdk.Assertion:
+		if message.Violated() && m.violation == "" {
+			m.violation = strings.TrimSpace(fmt.Sprintf("%s violated the assertion %q %s", from, message.Message, message.Location))
+		}
+	}
+	return ""
+}
+
+func (m *mailbox) isSetUp() bool {
+	select {
+	case <-m.setUp:
+		return true
+	default:
+		return false
 	}
 }
 
@@ -110,16 +128,29 @@ func (c *cluster) awaitSetup(ctx context.Context) error {
 		case <-note:
 			s.options.Note(fmt.Sprintf("still waiting for %s, for at most %s", setupSignal, within))
 		case <-late:
-			return c.mailbox.notSetUp(fmt.Sprintf("no program sent %s within %s (x-lab.start_within); call SetupComplete of an SDK, "+
-				`or append {"antithesis_setup":{"status":"complete"}} to $%s/%s`, setupSignal, within, sdk.OutputDir, sdk.OutputFile))
+			return c.mailbox.lateSetup(within)
 		case <-tick:
-			for _, id := range c.Exited() {
-				if policy := s.file.Project.Services[string(id)].Restart; policy == "" || policy == types.RestartPolicyNo {
-					return c.mailbox.notSetUp(fmt.Sprintf("service %s exited with an error before any program sent %s", id, setupSignal))
-				}
+			if err := c.mailbox.exitedBeforeSetup(s.file.Project, c.Exited()); err != nil {
+				return err
 			}
 		}
 	}
+}
+
+// lateSetup returns the error of a setup that has not completed within the time limit.
+func (m *mailbox) lateSetup(within time.Duration) error {
+	return m.notSetUp(fmt.Sprintf("no program sent %s within %s (x-lab.start_within); call SetupComplete of an SDK, "+
+		`or append {"antithesis_setup":{"status":"complete"}} to $%s/%s`, setupSignal, within, sdk.OutputDir, sdk.OutputFile))
+}
+
+// exitedBeforeSetup returns an error if one of the services that have exited will stay down.
+func (m *mailbox) exitedBeforeSetup(project *types.Project, exited []nodes.ID) error {
+	for _, id := range exited {
+		if policy := project.Services[string(id)].Restart; policy == "" || policy == types.RestartPolicyNo {
+			return m.notSetUp(fmt.Sprintf("service %s exited with an error before any program sent %s", id, setupSignal))
+		}
+	}
+	return nil
 }
 
 const setupSignal = "the signal antithesis_setup"
@@ -150,8 +181,9 @@ func (c *cluster) checkMailbox(ctx context.Context) {
 			"other may overwrite assertions, and a kill loses those that the C++ SDK has buffered; see docs/guides/antithesis.md")
 	}
 	for _, id := range c.Having(ctx, sdk.VendorLibrary) {
-		why := "has " + sdk.VendorLibrary + ", so an SDK there may send lab nothing; use an image without that file"
-		c.system.noteOnce("service " + string(id) + " " + why)
-		c.Report(id, sdk.Unreadable{Why: why})
+		c.system.noteOnce("service " + string(id) + " " + hasVendorLibrary)
+		c.Report(id, sdk.Unreadable{Why: hasVendorLibrary})
 	}
 }
+
+const hasVendorLibrary = "has " + sdk.VendorLibrary + ", so an SDK there may send lab nothing; use an image without that file"

@@ -45,6 +45,9 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 		}
 	}
 	s := &System{file: f, options: o}
+	if f.Simulated {
+		s.simulation = &simulation{upgrades: map[string]string{}}
+	}
 	if o.Progress == nil {
 		s.options.Progress = func(string) {}
 	}

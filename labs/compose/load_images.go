@@ -70,10 +70,15 @@ func (s *System) buildImages(ctx context.Context) error {
 	defer builder.Close()
 	for _, name := range names {
 		var machine gosim.Service
-		n, err := s.planService(name, &machine)
+		plan, err := s.planService(name, &machine)
+		if err == nil && plan.delay > 0 {
+			err = s.file.Errorf(s.file.Field(name, "command"), "the container of a Go service has no shell to run sleep: "+
+				"use the simulator, or give the service an image")
+		}
 		if err != nil {
 			return &labs.Invalid{Err: err}
 		}
+		n := plan.program
 		service := project.Services[name]
 		if service.Image, err = s.buildImage(ctx, builder, n); err != nil {
 			return err

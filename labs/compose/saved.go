@@ -107,13 +107,26 @@ func (d description) relocate(path string) string {
 
 // ChangedPrograms returns the sorted names of the programs of a saved simulation that differ from those of the System.
 // A replay with another build is not the same run.
-func (s *System) ChangedPrograms(saved labs.Lab) (names []string) {
-	var d description
+func (s *System) ChangedPrograms(saved labs.Lab) []string {
+	return changedHashes(descriptionOf(saved).Programs, s.about.Programs)
+}
+
+// ChangedImages is like [System.ChangedPrograms], and returns the services whose images differ.
+func (s *System) ChangedImages(saved labs.Lab) []string {
+	return changedHashes(descriptionOf(saved).Images, s.about.Images)
+}
+
+// descriptionOf returns the description of a saved lab, or the zero value if it is invalid.
+func descriptionOf(saved labs.Lab) (d description) {
 	if err := json.Unmarshal(saved.Description, &d); err != nil {
-		return nil
+		return description{}
 	}
-	for name, hash := range d.Programs {
-		if s.about.Programs[name] != hash {
+	return d
+}
+
+func changedHashes(before, now map[string]string) (names []string) {
+	for name, hash := range before {
+		if now[name] != hash {
 			names = append(names, name)
 		}
 	}

@@ -27,6 +27,12 @@ type simulated struct {
 	err      error           // the first one that ends the run
 	closed   bool
 
+	blocked int      // the number of commands that the run is waiting for
+	overdue []func() // the timers of the run that became due meanwhile
+
+	mailbox *mailbox          // nil unless assertions are collected
+	harness *simulatedHarness // nil unless test commands run
+
 	corruption workload.Corruption
 }
 
@@ -72,6 +78,12 @@ func (c *simulated) clientMachine(m nodes.Member) nodes.Member {
 
 // Use makes a service run a program of x-lab.upgrade from its next boot on; see nemesis.Builds.
 func (c *simulated) Use(ctx context.Context, id nodes.ID, program string) error {
+	if c.service(id) != nil && c.service(id).plan.runsImage {
+		if program == "" {
+			return nil
+		}
+		return fmt.Errorf("upgrade %s: %s", id, noImageUpgrade)
+	}
 	path, built := c.system.simulation.upgrades[program]
 	if !built && program != "" {
 		return fmt.Errorf("upgrade %s: x-lab.upgrade does not name the program %s", id, program)

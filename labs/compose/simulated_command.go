@@ -1,12 +1,14 @@
 package compose
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
@@ -19,21 +21,25 @@ import (
 // A commandLine is the entry point and the command of a service, without a shell.
 type commandLine struct {
 	words []string
-	named bool // the first word is definitely the name of the program
+	delay time.Duration // of a sleep that precedes the program
+	named bool          // the first word is definitely the name of the program
 }
 
 var (
 	shells   = []string{"sh", "bash", "ash", "dash"}
 	wrappers = []string{"tini", "dumb-init", "env", "gosu", "su-exec", "go", "wait-for", "wait-for-it", "dockerize"}
 
-	shellFlags  = regexp.MustCompile(`^-[eux]*c[eux]*$`)
-	shellSyntax = regexp.MustCompile("[|&;<>()$`*~#\n]|^\\w+=")
-	variable    = regexp.MustCompile(`\$([A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
+	shellFlags   = regexp.MustCompile(`^-[eux]*c[eux]*$`)
+	shellSyntax  = regexp.MustCompile("[|&;<>()$`*~#\n]|^\\w+=")
+	leadingSleep = regexp.MustCompile(`^\s*sleep +(\d{1,6}(?:\.\d+)?)([smh]?) *(?:&&|;|\n)`)
+	variable     = regexp.MustCompile(`\$([A-Za-z_]\w*|\{[A-Za-z_]\w*\})`)
 )
 
-// readCommand returns the command line of a service. It accepts a shell only if the shell starts one program.
+// readCommand returns the command line of a service. It accepts a shell only if the shell starts one program,
+// possibly after a sleep.
 func readCommand(service types.ServiceConfig, env map[string]string) (commandLine, error) {
-	const advice = ":\nwrite the program's arguments as a list, or in x-lab-go as {package: ..., args: [...]}"
+	const advice = ":\nwrite the program's arguments as a list, or in x-lab-go as {package: ..., args: [...]},\n" +
+		"or run the service's image with x-lab-go: false"
 	line := commandLine{words: slices.Concat(service.Entrypoint, service.Command), named: service.Entrypoint != nil}
 	if len(line.words) == 0 {
 		return line, nil
@@ -41,16 +47,28 @@ func readCommand(service types.ServiceConfig, env map[string]string) (commandLin
 	if words := line.words; slices.Contains(shells, path.Base(words[0])) {
 		plain := false
 		if len(words) == 3 && shellFlags.MatchString(words[1]) {
-			line.words, plain = splitScript(words[2], env)
+			var script string
+			line.delay, script = cutSleep(words[2])
+			line.words, plain = splitScript(script, env)
 		}
 		if line.named = true; !plain {
-			return line, fmt.Errorf("the simulator has no shell, and this script does more than start a program%s", advice)
+			return line, fmt.Errorf("a Go service has no shell, and this script does more than start a program%s", advice)
 		}
 	}
 	if first := path.Base(line.words[0]); slices.Contains(wrappers, first) || path.Ext(first) == ".sh" && first[0] != '-' {
-		return line, fmt.Errorf("the simulator runs only the Go program, so it cannot run %s%s", first, advice)
+		return line, fmt.Errorf("a Go service has only its program, so it cannot run %s%s", first, advice)
 	}
 	return line, nil
+}
+
+// cutSleep splits a script such as "sleep 3 && exec server" into the duration of the sleep and the rest.
+func cutSleep(script string) (delay time.Duration, rest string) {
+	match := leadingSleep.FindStringSubmatch(script)
+	if match == nil {
+		return 0, script
+	}
+	delay, _ = time.ParseDuration(match[1] + cmp.Or(match[2], "s")) // the pattern admits only valid durations
+	return delay, script[len(match[0]):]
 }
 
 // splitScript returns the words of a script such as "exec server --id $HOSTNAME". ok is false for any other script.

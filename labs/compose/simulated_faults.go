@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -17,6 +18,8 @@ import (
 // usualGrace is the default of stop_grace_period.
 const usualGrace = 10 * time.Second
 
+const noImageUpgrade = "the simulator cannot replace an image"
+
 // Obstacle returns why a fault cannot be injected into these services, or "" if it can.
 func (c *simulated) Obstacle(f nemesis.Fault) string {
 	if c.system == nil { // not started
@@ -27,7 +30,10 @@ func (c *simulated) Obstacle(f nemesis.Fault) string {
 	}
 	upgrades := slices.Collect(maps.Values(c.system.about.Settings.Upgrade))
 	if f.Image != "" && !slices.Contains(upgrades, f.Image) {
-		return "the simulator runs no images: name the new program in x-lab.upgrade"
+		return noImageUpgrade + ": name a Go program in x-lab.upgrade, or use containers"
+	}
+	if f.Kind == nemesis.Custom {
+		return c.system.commandObstacle(f.Form)
 	}
 	for _, id := range f.Nodes {
 		if name, _ := c.stopSettings(id); f.Graceful && signalNumber(name) == 0 {
@@ -47,9 +53,7 @@ func (c *simulated) Stop(_ context.Context, id nodes.ID) error {
 // stopSettings returns the stop_signal and the stop_grace_period of a service.
 func (c *simulated) stopSettings(id nodes.ID) (signal string, grace time.Duration) {
 	service := c.system.file.Project.Services[string(id)]
-	if signal, grace = service.StopSignal, usualGrace; signal == "" {
-		signal = "SIGTERM"
-	}
+	signal, grace = cmp.Or(service.StopSignal, c.system.simulation.plans[id].stopSignal, "SIGTERM"), usualGrace
 	if service.StopGracePeriod != nil {
 		grace = time.Duration(*service.StopGracePeriod)
 	}

@@ -63,6 +63,7 @@ func TestTheProgramAndItsArgumentsFollowFromTheService(t *testing.T) {
 		store + "entrypoint: [app, -a], command: serve": "./cmd/store: app|-a|serve",
 		store + "entrypoint: [], command: app -v":       "./cmd/store: app|-v",
 
+		store + `command: [sh, -c, 'sleep 1.5 && exec app -v']`:               "./cmd/store: app|-v",
 		store + `command: [sh, -c, 'exec app --id $$HOSTNAME "a b"']`:         "./cmd/store: app|--id|a|a b",
 		"x-lab-go: {package: ./cmd/store, args: -a b}, command: sh -c 'a; b'": "./cmd/store: store|-a|b",
 		"x-lab-go: {package: ./cmd/store, args: []}, command: serve":          "./cmd/store: store",
@@ -84,18 +85,32 @@ func TestTheProgramAndItsArgumentsFollowFromTheService(t *testing.T) {
 	}
 }
 
+func TestAServiceWithoutOneGoProgramRunsItsImage(t *testing.T) {
+	for _, service := range []string{"image: redis", "build: cmd", "build: library", "build: one, x-lab-go: false"} {
+		f, err := file.Load(t.Context(), []string{projectWith(t, "services: {a: {"+service+"}}"+setClient)},
+			file.Options{Simulated: true})
+		if err != nil {
+			t.Fatalf("%s: %v", service, err)
+		}
+		s := &System{file: f, simulation: &simulation{}}
+		if needs, err := s.planServices(); err != nil || len(needs) > 0 || !s.simulation.plans["a"].runsImage {
+			t.Errorf("%s: the programs are %v; error %v", service, needs, err)
+		}
+	}
+}
+
 func TestWhatTheSimulatorCannotRunIsRefusedWithItsLine(t *testing.T) {
 	service := func(keys ...string) string {
 		return "services:\n  a:\n    " + strings.Join(keys, "\n    ") + setClient
 	}
 	client := func(value string) string {
-		return "services: {a: {command: server}, b: {image: x}}\nx-lab:\n  workload: set\n  client: " + value
+		return "services: {a: {command: server}, b: {command: server}}\nx-lab:\n  workload: set\n  client: " + value
 	}
 	const server = "x-lab-go: bin/server"
 	for _, c := range [][2]string{
-		{service("image: redis"), "2: services.a: the simulator needs the service's Go program:\nadd x-lab-go"},
-		{service("image: redis", "scale: 2"), "2: services.a: the simulator needs"},
-		{service("build: cmd"), "3: services.a.build: the context has 2 main packages (./cmd/store, ./cmd/tool)"},
+		{service("command: redis"), "2: services.a: the simulator needs the service's image or Go program:\nadd image"},
+		{service("command: redis", "scale: 2"), "2: services.a: the simulator needs"},
+		{service("x-lab-go: false"), "3: services.a.x-lab-go: the value must be a path or a Go package"},
 		{service("x-lab-go: [a]"), "3: services.a.x-lab-go: the value must be a path or a Go package"},
 		{service("x-lab-go:", "  pakage: a"), `4: services.a.x-lab-go.pakage: unknown field "pakage": did you mean`},
 		{service("x-lab-go: {dir: a}"), `3: services.a.x-lab-go: the mapping needs "package"`},
@@ -105,17 +120,16 @@ func TestWhatTheSimulatorCannotRunIsRefusedWithItsLine(t *testing.T) {
 		{service("x-lab-go: ./library"), "the folder ./library has no main package"},
 		{service("x-lab-go: a.com/b:1"), `"a.com/b:1" is neither a path nor the import path`},
 		{service("x-lab-go: script"), "3: services.a.x-lab-go: script: is a script"},
-		{service(server, "command: sh -c 'sleep 1; server'"), "4: services.a.command: the simulator has no shell"},
-		{service(server, "entrypoint: /start.sh"), "4: services.a.entrypoint: the simulator runs only the Go program"},
+		{service(server, "command: sh -c 'cd /; server'"), "4: services.a.command: a Go service has no shell"},
+		{service(server, "entrypoint: /start.sh"), "4: services.a.entrypoint: a Go service has only its program"},
 		{service(server, "network_mode: host"), "4: services.a.network_mode: in the simulator each service"},
 		{service(server, `volumes: ["/proc:/host"]`), "4: services.a.volumes: the simulator cannot copy a mount of /proc"},
 		{service(server, `volumes: ["v:/data"]`) + "volumes: {v: {external: true}}", "cannot read an external volume"},
 		{service(server, "scale: 2", `volumes: ["v:/data"]`) + "volumes: {v: {}}",
 			"5: services.a.volumes: a-1 and a-2 share the volume v"},
 		{service(server) + "  upgrade: ./missing", "8: x-lab.upgrade: there is no file or folder ./missing"},
-		{client("client.py"), "4: x-lab.client: the simulator runs only Go programs, so it cannot run client.py"},
-		{client("go run ./client"), "4: x-lab.client: the simulator runs only Go programs, so it cannot run go"},
-		{client("{service: b, command: client}"), "4: x-lab.client.service: the simulator runs the client on machines"},
+		{client("go run ./client"), "4: x-lab.client: the simulator builds a Go client itself"},
+		{client("{service: b, command: client}"), "4: x-lab.client.service: b is a Go service, which has no image"},
 		{client(""), "4: x-lab.client: no client is named"},
 	} {
 		_, err := Load(t.Context(), []string{projectWith(t, c[0])}, Options{Simulated: true})

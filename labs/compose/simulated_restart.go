@@ -22,6 +22,7 @@ import (
 type simulatedService struct {
 	id        nodes.ID
 	config    types.ServiceConfig
+	plan      *servicePlan
 	args      []string
 	job       bool // it must finish before the cluster is ready
 	mayFinish bool // exit status 0 is its normal end
@@ -35,7 +36,8 @@ type simulatedService struct {
 	crashed  bool // a crash of it has made the run fail
 	exits    docker.ExitCount
 
-	start serviceStart
+	sleeping bool // its command is in the sleep that precedes the program
+	started  bool // its first process has started, and its post_start hooks have ended
 }
 
 // service returns the state of the service with the given id, or nil if there is no such service.
@@ -55,11 +57,45 @@ func (c *simulated) crashed() bool {
 
 // launch starts the process of a service, unless the process is already running.
 func (c *simulated) launch(s *simulatedService) error {
-	if s.wanted = true; c.Running(s.id) {
+	if s.wanted = true; c.Running(s.id) || s.sleeping {
 		return nil
 	}
-	s.lives, s.launched = s.lives+1, c.elapsed()
-	return c.Cluster.Boot(context.Background(), s.id)
+	s.lives++
+	if s.plan.delay == 0 {
+		return c.startProgram(s)
+	}
+	s.sleeping = true
+	life := s.lives
+	c.Cluster.After(s.plan.delay, func() {
+		if s.sleeping && s.lives == life {
+			s.sleeping = false
+			c.fail(c.startProgram(s))
+		}
+	})
+	s.started = true
+	return nil
+}
+
+// startProgram starts the process of a service, and then its hooks.
+func (c *simulated) startProgram(s *simulatedService) error {
+	s.launched = c.elapsed()
+	if err := c.Cluster.Boot(context.Background(), s.id); err != nil {
+		if c.output.begun {
+			return err
+		}
+		return &labs.Invalid{Err: &docker.StartError{Service: string(s.id), Why: "does not start: " + err.Error()}}
+	}
+	c.runHooks(s, 0, func(failure *docker.StartError) {
+		switch {
+		case failure == nil:
+			s.started = true
+		case s.started: // an active fault may be the cause, so the run goes on
+			c.note(s.id, failure.Why)
+		default:
+			c.fail(&labs.Invalid{Err: failure})
+		}
+	})
+	return nil
 }
 
 // Boot starts a service that is down. Its restart policy applies afresh, as after docker start.
@@ -110,7 +146,7 @@ func (c *simulated) PowerLoss(ctx context.Context, ids []nodes.ID) error {
 func (c *simulated) keepDown(ids ...nodes.ID) {
 	for _, id := range ids {
 		if s := c.service(id); s != nil {
-			s.wanted = false
+			s.wanted, s.sleeping = false, false
 		}
 	}
 }
@@ -118,7 +154,7 @@ func (c *simulated) keepDown(ids ...nodes.ID) {
 // Exited returns the services that exited by themselves and are still down. The run boots them when the faults end.
 func (c *simulated) Exited() (ids []nodes.ID) {
 	for _, s := range c.services {
-		if s.wanted && !c.Running(s.id) {
+		if s.wanted && !c.Running(s.id) && !s.sleeping {
 			ids = append(ids, s.id)
 		}
 	}
@@ -156,7 +192,7 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 		c.output.Event(c.Now(), id, exit)
 	}
 	if life := s.lives; exit.Restarts {
-		c.After(delay, func() {
+		c.Cluster.After(delay, func() {
 			if s.wanted && s.lives == life {
 				note("restarting by its restart policy")
 				c.fail(c.launch(s))
@@ -166,7 +202,7 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 }
 
 // exitAtStart returns the error for a service that exited before the cluster was ready, or nil if start-up can
-// continue. The error includes the command line, because lab may have misread the first word of the command.
+// continue. For a Go service, the error includes the command line, because lab may have misread the first word of the command.
 func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 	err, ends := errors.AsType[*docker.StartError](s.exits.AtStart(s.id, exit))
 	if !ends {
@@ -175,6 +211,9 @@ func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 	if e.Crashed {
 		stack := strings.FieldsFunc(e.Stack, func(r rune) bool { return r == '\n' })
 		err.Why, err.Log = "crashed during start-up: "+e.Why, stack[:min(len(stack), lastLogLines)]
+	}
+	if s.plan.runsImage {
+		return err
 	}
 	return fmt.Errorf("%w\nits command line was: %s", err, strings.Join(s.args, " "))
 }

@@ -25,17 +25,7 @@ const (
 	startStep      = 10 * time.Millisecond  // between two looks at the services
 	maxStagger     = 100 * time.Millisecond // services do not start in the same instant
 	servicesWithin = 3 * time.Minute        // the default of x-lab.start_within
-	stableAfter    = time.Second            // a service must have run this long
-	firstPortWait  = 30 * time.Second       // for a service to listen on any port
-	otherPortsWait = 2 * time.Second        // and then on all ports that it declares
 )
-
-// A serviceStart is the progress of a service during start-up.
-type serviceStart struct {
-	due    bool          // its dependencies are met
-	giveUp time.Duration // when lab stops waiting for its ports
-	ready  bool
-}
 
 // startSimulation is Start for a simulated System.
 func (s *System) startSimulation(ctx context.Context, spec nodes.Spec) (labs.Cluster, error) {
@@ -43,7 +33,14 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec) (labs.Clu
 	if err != nil {
 		return nil, err
 	}
-	if err = c.startServices(ctx, rand.New(nodes.Generator(spec.Seed, "start-up"))); err == nil && s.simulation.hasClient() {
+	err = c.mailbox.withViolation(c.startServices(ctx, rand.New(nodes.Generator(spec.Seed, "start-up"))))
+	if err == nil && c.mailbox != nil {
+		c.checkVendorLibrary()
+	}
+	if err == nil && s.about.runsTestCommands() {
+		err = c.prepareHarness(ctx, spec.Seed)
+	}
+	if err == nil && s.simulation.hasClient() {
 		c.startPool(c.hello())
 		waiting := simulatedCalls{c, c.clientMachine(nodes.Member{
 			ID: readySession, Region: spec.Topology.Members[0].Region, Zone: spec.Topology.Members[0].Zone,
@@ -73,8 +70,9 @@ func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []g
 			spec.Topology.Members = append(spec.Topology.Members, nodes.Member{ID: service.ID, Region: "here", Zone: name})
 		}
 		c.services = append(c.services, &simulatedService{
-			id: service.ID, config: s.file.Project.Services[name], args: service.Program.Args,
-			job: !keepsRunning, mayFinish: slices.Contains(s.file.Settings.Spare, name),
+			id: service.ID, config: s.file.Project.Services[name], plan: s.simulation.plans[service.ID],
+			args: service.Program.Args,
+			job:  !keepsRunning, mayFinish: slices.Contains(s.file.Settings.Spare, name),
 			possibleJob: slices.Contains(s.possibleJobs(), service.ID),
 		})
 	}
@@ -102,44 +100,53 @@ func (c *simulated) runUntil(ctx context.Context, done func() bool) error {
 	return nil
 }
 
+// startWithin returns the time limit of start-up.
+func (c *simulated) startWithin() time.Duration {
+	return cmp.Or(c.system.file.Settings.StartWithin, servicesWithin)
+}
+
 // startServices starts each service when its dependencies are met, and returns when all are ready.
 func (c *simulated) startServices(ctx context.Context, random *rand.Rand) error {
-	within := cmp.Or(c.system.file.Settings.StartWithin, servicesWithin)
-	var late *simulatedService // the first one that has started and is not ready
+	waits, ready := map[nodes.ID]*readyWait{}, map[nodes.ID]bool{} // a wait begins when the dependencies are met
+	var late *readyWait                                            // the first one that has not ended, or an unhealthy one
 	err := c.runUntil(ctx, func() bool {
 		all := true
 		late = nil
 		for _, s := range c.services {
-			if !s.start.due && c.dependenciesMet(s) {
-				s.start.due, s.start.giveUp = true, c.Now()+firstPortWait
-				c.After(time.Duration(random.Int64N(int64(maxStagger))), func() { c.fail(c.firstLaunch(s)) })
+			if waits[s.id] == nil && c.dependenciesMet(s, ready) {
+				waits[s.id] = c.newStartWait(s)
+				c.Cluster.After(time.Duration(random.Int64N(int64(maxStagger))), func() { c.fail(c.firstLaunch(s)) })
 			}
-			s.start.ready = s.start.ready || c.isReady(s)
-			if all = all && s.start.ready; s.start.due && !s.start.ready {
-				late = cmp.Or(late, s)
+			w := waits[s.id]
+			ready[s.id] = ready[s.id] || w != nil && c.isReady(w)
+			if all = all && ready[s.id]; w != nil && !ready[s.id] && (late == nil || w.unhealthy) {
+				late = w
 			}
 		}
-		return all || late != nil && c.Now() > within
+		return all || late != nil && (late.unhealthy || c.Now() > c.startWithin())
 	})
 	if err != nil || late == nil {
 		return err
 	}
-	why := "does not listen on its ports"
-	if late.job {
-		why = "has not finished"
-	} else if !c.isStable(late) {
-		why = "does not keep running"
-	}
-	return &labs.Invalid{Err: &docker.StartError{
-		Service: string(late.id), Why: fmt.Sprintf("was not ready within %s (x-lab.start_within): it %s", within, why),
-		Log: c.output.tails[late.id],
-	}}
+	return &labs.Invalid{Err: c.notReady(late)}
 }
 
-func (c *simulated) dependenciesMet(s *simulatedService) bool {
+// newStartWait returns the wait for the first start of a service.
+func (c *simulated) newStartWait(s *simulatedService) *readyWait {
+	w := c.newReadyWait(s)
+	if file := c.system.file; s.plan.health != nil {
+		w.health = s.plan.health.AtStart(file.Project, string(s.id), file.Settings.StartWithin)
+	}
+	return w
+}
+
+func (c *simulated) dependenciesMet(s *simulatedService, ready map[nodes.ID]bool) bool {
 	for name, dependency := range s.config.DependsOn {
 		other := c.service(nodes.ID(name))
-		if other.lives == 0 || dependency.Condition != types.ServiceConditionStarted && !other.start.ready {
+		if other == nil { // optional, and not enabled
+			continue
+		}
+		if !other.started || dependency.Condition != types.ServiceConditionStarted && !ready[other.id] {
 			return false
 		}
 	}
@@ -168,33 +175,6 @@ func (c *simulated) finishOrder() []*simulatedService {
 	return finished
 }
 
-func (c *simulated) isStable(s *simulatedService) bool {
-	return c.Running(s.id) && c.elapsed()-s.launched >= stableAfter
-}
-
-// isReady reports whether a service has finished, or keeps running and listens on the ports that it declares. A health
-// check cannot run, so a service that has one must listen on some port. The wait for ports is limited.
-func (c *simulated) isReady(s *simulatedService) bool {
-	if s.finished || s.job || s.lives == 0 {
-		return s.finished
-	}
-	open, declared := c.Listening(s.id), docker.DeclaredPorts(s.config)
-	missing := slices.DeleteFunc(slices.Clone(declared), func(port uint16) bool { return slices.Contains(open, port) })
-	if len(missing) < len(declared) {
-		s.start.giveUp = min(s.start.giveUp, c.Now()+otherPortsWait)
-	}
-	listens := len(missing) == 0 && (len(open) > 0 || !c.hasHealthCheck(s))
-	return c.isStable(s) && (listens || c.Now() > s.start.giveUp)
-}
-
-// hasHealthCheck reports whether a service has a health check in the file, or must have one in its image.
-func (c *simulated) hasHealthCheck(s *simulatedService) bool {
-	check := s.config.HealthCheck
-	return check != nil && !check.Disable || slices.ContainsFunc(c.services, func(other *simulatedService) bool {
-		return other.config.DependsOn[string(s.id)].Condition == types.ServiceConditionHealthy
-	})
-}
-
 // hello returns the handshake request for a client process. In it, each published port maps to the address of the
 // service itself.
 func (c *simulated) hello() client.Hello {
@@ -221,7 +201,7 @@ func (c *simulated) startPool(hello client.Hello) {
 // trySimulatedClient starts the client once, without the services, and records the functions that it defines.
 func (s *System) trySimulatedClient(ctx context.Context) error {
 	s.options.Progress("checking the client")
-	unused := gosim.Service{ID: "unused", Program: s.simulation.client} // a cluster needs a service
+	unused := gosim.Service{ID: "unused", Program: s.simulation.client.Program} // a cluster needs a service, which never starts
 	c, err := s.newSimulated(ctx, nodes.Spec{}, []gosim.Service{unused})
 	if err != nil {
 		return err

@@ -46,7 +46,7 @@ func withBinaries(t *testing.T, files map[string]string) string {
 	bin := filepath.Join(dir, "bin")
 	if err := errors.Join(os.Mkdir(bin, 0o777),
 		os.Symlink(s.simulation.services[0].Program.Path, filepath.Join(bin, "server")),
-		os.Symlink(s.simulation.client.Path, filepath.Join(bin, "client"))); err != nil {
+		os.Symlink(s.simulation.client.Program.Path, filepath.Join(bin, "client"))); err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -217,7 +217,7 @@ func TestASimulatedServiceWaitsForItsDependencies(t *testing.T) {
     command: server -lifetime 3s -write /out/seed
     volumes: ["v:/out"]
     depends_on: {slow: {condition: service_healthy}}
-  slow: {command: server -delay 5s, healthcheck: {test: curl localhost}}
+  slow: {command: server -delay 5s, healthcheck: {test: server check, interval: 100ms}}
 volumes: {v: {}}
 `+setClient+"  nodes: a", nil)
 	run := mustSimulate(t, s, time.Second, "none")

@@ -2,6 +2,7 @@ package compose
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -26,7 +27,7 @@ func (s *System) Unstarted() labs.Cluster {
 	return Unstarted()
 }
 
-// Fingerprint identifies the System as [Load] found it. For a simulation it covers the programs, their arguments,
+// Fingerprint identifies the System as [Load] found it. For a simulation it covers the programs and images, their arguments,
 // environment and mounted files, how they start and stop, and the x-lab settings. For containers it covers the compose
 // files, the model and the files that the client's command names, but not the content of images, which differs between
 // two builds of one source.
@@ -42,8 +43,12 @@ func (s *System) computeFingerprint() string {
 			checked := c.HealthCheck != nil && !c.HealthCheck.Disable
 			fmt.Fprintln(h, service.ExtraHosts, docker.DeclaredPorts(c), checked)
 			fmt.Fprintln(h, c.DependsOn, c.Restart, c.StopSignal, c.StopGracePeriod)
+			if plan := s.simulation.plans[service.ID]; plan.runsImage || plan.health != nil || plan.delay > 0 {
+				hooks, _ := json.Marshal(c.PostStart) // they were decoded from YAML
+				fmt.Fprintln(h, plan.digest, service.Program.User, plan.health, plan.delay, string(hooks))
+			}
 		}
-		fmt.Fprintf(h, "%q %q %q %s", s.about.Programs, s.simulation.client.Args, settings.Set, s.about.portable())
+		fmt.Fprintf(h, "%q %q %q %s", s.about.Programs, s.simulation.client.Program.Args, settings.Set, s.about.portable())
 		return labs.Fingerprint(fmt.Sprintf("%x", h.Sum(nil)))
 	}
 	words := slices.Concat(s.file.Sources, []string{s.about.Model}, s.built.all)

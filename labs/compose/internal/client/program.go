@@ -82,11 +82,10 @@ func (p *Program) prepare(ctx context.Context) error {
 	path := p.absolute(name)
 	info, err := os.Stat(path)
 	extension := strings.ToLower(filepath.Ext(name))
-	isPath := extension == ".py" || extension == ".go" || filepath.Base(name) != name
 	switch {
-	case err != nil && isPath:
-		return &Error{Problem: fmt.Sprintf("cannot read the client %s: %v", path, errors.Unwrap(err))}
-	case err != nil || !isPath && len(p.command) > 1 && onPath(name):
+	case err != nil && isPath(name):
+		return cannotRead(path, err)
+	case err != nil || !isPath(name) && len(p.command) > 1 && onPath(name):
 	case info.IsDir() || extension == ".go":
 		return p.build(ctx, path, info.IsDir())
 	case extension == ".py":
@@ -108,12 +107,22 @@ func (p *Program) prepare(ctx context.Context) error {
 	if script := pythonScript(p.command); script > 0 {
 		path := p.absolute(p.command[script])
 		if _, err := os.Stat(path); err != nil {
-			return &Error{Problem: fmt.Sprintf("cannot read the client %s: %v", path, errors.Unwrap(err))}
+			return cannotRead(path, err)
 		}
 		p.interpreter = p.command[0]
 		p.command = slices.Insert(p.command, script, helper)
 	}
 	return nil
+}
+
+// isPath reports whether the first word of a command can only be a file, and not a program in PATH.
+func isPath(name string) bool {
+	return isPython(name) || strings.EqualFold(filepath.Ext(name), ".go") || filepath.Base(name) != name
+}
+
+// cannotRead describes an error of os.Stat.
+func cannotRead(path string, err error) error {
+	return &Error{Problem: fmt.Sprintf("cannot read the client %s: %v", path, errors.Unwrap(err))}
 }
 
 // ServiceForm shows the settings for a client that runs in a container.

@@ -60,7 +60,7 @@ type Exec func(ctx context.Context, command, env []string, stdin io.Reader, stdo
 // the helper library as an argument, so the container needs no copy of the library. getenv looks up the container's
 // environment variables.
 func InContainer(run Exec, command []string, addresses map[string]string, getenv func(string) string) Runner {
-	if strings.EqualFold(filepath.Ext(command[0]), ".py") {
+	if isPython(command[0]) {
 		command = append([]string{"python3"}, command...)
 	}
 	if script := pythonScript(command); script > 0 {

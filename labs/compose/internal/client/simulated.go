@@ -15,7 +15,7 @@ import (
 type SimulatedPool struct {
 	caller
 	cluster  *gosim.Cluster
-	program  gosim.Program
+	client   Simulated
 	sessions map[string]*session
 	defined  []string
 	err      error
@@ -46,10 +46,10 @@ type simulatedProcess struct {
 // NewSimulatedPool returns a pool without processes. A process must answer hello within helloWithin; 0 means 30 s. log
 // gets the standard error of all processes, and the first text of each kind of exception. The processes end when the
 // cluster is closed.
-func NewSimulatedPool(cluster *gosim.Cluster, program gosim.Program, hello Hello, helloWithin time.Duration,
+func NewSimulatedPool(cluster *gosim.Cluster, client Simulated, hello Hello, helloWithin time.Duration,
 	log func(line string)) *SimulatedPool {
 	p := &SimulatedPool{
-		caller: newCaller(hello, helloWithin, true), cluster: cluster, program: program, sessions: map[string]*session{},
+		caller: newCaller(hello, helloWithin, true), cluster: cluster, client: client, sessions: map[string]*session{},
 	}
 	p.log.forward = log
 	return p
@@ -118,9 +118,12 @@ func (p *SimulatedPool) greet(s *session) error {
 	if err != nil {
 		return err
 	}
-	c := &simulatedProcess{dialog: dialog{stderr: &stream{log: p.log, name: s.name}, banner: true}}
+	c := &simulatedProcess{dialog: dialog{
+		stderr: &stream{log: p.log, name: s.name}, banner: p.client.Root == nil,
+		interpreter: p.client.interpreter, alone: len(p.hello.Addresses) == 0,
+	}}
 	c.Client, err = p.cluster.StartClient(gosim.ClientOptions{
-		Member: s.member, Program: p.program,
+		Member: s.member, Program: p.client.Program, Root: p.client.Root, Mounts: p.client.Mounts,
 		Stdout: func(data []byte) { p.fail(c.read(data)) },
 		Stderr: func(data []byte) { _, _ = c.stderr.Write(data) },
 		Exited: func(exit gosim.Exit) { p.fail(c.exited(exit)) },

@@ -1,6 +1,7 @@
 package file
 
 import (
+	"encoding/json"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -41,7 +42,7 @@ func (l *loading) readPrograms(p *types.Project) {
 	named, containers := false, false
 	for _, name := range p.ServiceNames() {
 		s, field := p.Services[name], "services."+name
-		if value := s.Extensions[programKey]; value != nil {
+		if value := s.Extensions[programKey]; value != nil && !RunsImage(s) {
 			l.programs[name], named = l.readProgram(value, field+"."+programKey), true
 		}
 		for _, key := range slices.Sorted(maps.Keys(s.Extensions)) {
@@ -54,6 +55,11 @@ func (l *loading) readPrograms(p *types.Project) {
 		containers = containers || s.Build != nil || s.Image != "" && !inImage
 	}
 	l.simulated = l.options.Simulated || l.options.Automatic && named && !containers
+}
+
+// RunsImage reports whether a service has "x-lab-go: false", so that the simulator looks for no Go program.
+func RunsImage(s types.ServiceConfig) bool {
+	return s.Extensions[programKey] == false && (s.Image != "" || s.Build != nil)
 }
 
 // IsPath reports whether a name can only be a path, and not an image or an import path.
@@ -112,9 +118,22 @@ var simulatedAlike = strings.Fields(`image build platform pull_policy pull_refre
 	configs secrets depends_on healthcheck restart profiles scale deploy init tty stdin_open stop_signal stop_grace_period
 	mem_limit mem_reservation annotations attach develop expose labels label_file logging`)
 
-// checkSimulation records the values that the simulator cannot apply, and warns once about the keys that it ignores.
+// IgnoredKeys returns the keys of a service that the simulator does not apply, in no particular order.
+func IgnoredKeys(s types.ServiceConfig, runsImage bool) (ignored []string) {
+	var keys map[string]any
+	text, _ := json.Marshal(s) // checkKeys has reported any error
+	_ = json.Unmarshal(text, &keys)
+	for key, value := range keys {
+		applied := slices.Contains(simulatedAlike, key) || runsImage && (key == "user" || key == "post_start")
+		if value != nil && value != false && !applied {
+			ignored = append(ignored, key)
+		}
+	}
+	return ignored
+}
+
+// checkSimulation records the values that the simulator cannot apply.
 func (l *loading) checkSimulation(p *types.Project) {
-	var ignored []string
 	for _, name := range p.ServiceNames() {
 		s, field := p.Services[name], "services."+name
 		if s.NetworkMode == "host" {
@@ -129,15 +148,6 @@ func (l *loading) checkSimulation(p *types.Project) {
 					strings.TrimSuffix(what, ","))
 			}
 		}
-		keys, _ := l.plain(s, field).(map[string]any)
-		for key, value := range keys {
-			if value != nil && value != false && !slices.Contains(simulatedAlike, key) {
-				ignored = append(ignored, key)
-			}
-		}
-	}
-	if slices.Sort(ignored); len(ignored) > 0 {
-		l.warnings = append(l.warnings, "the simulator ignores "+strings.Join(slices.Compact(ignored), ", "))
 	}
 	if len(p.Networks) > 1 {
 		l.warnings = append(l.warnings, "the simulator connects all services to one network")

@@ -67,7 +67,7 @@ func (b *Builder) Build(ctx context.Context, s Source, helper []byte) (Binary, e
 }
 
 func (s Source) key(isClient bool) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t", s.binary, s.dir, s.packages, isClient))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t%s", s.binary, s.dir, s.packages, isClient, s.text))
 	return hex.EncodeToString(sum[:12])
 }
 
@@ -90,10 +90,16 @@ func (b *Builder) BuildNative(ctx context.Context, s Source) (string, error) {
 func (b *Builder) compile(ctx context.Context, s Source, helper []byte, to string) error {
 	b.progress("building " + s.Label + " for the simulator")
 	key := filepath.Base(to)
+	if s.text != nil {
+		s.dir = to + ".source"
+		if err := errors.Join(os.Mkdir(s.dir, 0o700), os.WriteFile(filepath.Join(s.dir, "main.go"), s.text, 0o600)); err != nil {
+			return err
+		}
+	}
 	b.cache.fetch(key, to)
 	err := gosim.Build(ctx, gosim.BuildOptions{
 		Dir: s.dir, Args: []string{"-o", to}, Packages: s.packages,
-		NoCoverage: helper != nil, Helper: helper,
+		NoCoverage: helper != nil || s.text != nil, Helper: helper,
 	})
 	if err != nil {
 		return err

@@ -29,6 +29,12 @@ type Source struct {
 	binary   string // "" for a package
 	dir      string // the working directory of go build
 	packages []string
+	text     []byte // of the only file of a program that lab supplies
+}
+
+// FromText returns a program that consists of one file, and imports only the standard library.
+func FromText(label string, text []byte) Source {
+	return Source{Label: label, Name: "main", packages: []string{"main.go"}, text: text}
 }
 
 // Find returns the program that a path or an import path names. dir is the base of a path, and selects the module.

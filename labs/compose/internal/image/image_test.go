@@ -120,7 +120,7 @@ func TestUnusableImagesAreRefusedWithTheCause(t *testing.T) {
 		"absent": "no such file", "text": "not an archive of an image", ".": "not a tar file",
 		"foreign": "built for linux/s390x", "damaged": "the data is damaged",
 	} {
-		expectError(t, dir, named("oci-archive:" + file, ""), text)
+		expectError(t, dir, named("oci-archive:"+file, ""), text)
 	}
 	expectError(t, dir, built(&types.BuildConfig{Context: dir}), "its build needs Docker")
 }

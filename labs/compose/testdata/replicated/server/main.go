@@ -22,11 +22,19 @@ var (
 	delay    = flag.Duration("delay", 0, "before it listens")
 	lifetime = flag.Duration("lifetime", time.Hour, "until it exits")
 	status   = flag.Int("status", 0, "of that exit; -1 is a panic")
+	warmUp   = flag.Duration("warm-up", 0, "until it answers an HTTP request with status 200")
 )
+
+var began = time.Now()
 
 func main() {
 	flag.Parse()
 	log.SetFlags(0)
+	if flag.Arg(0) == "check" { // a health check
+		_, err := net.Dial("tcp", "localhost:7000")
+		must(err)
+		return
+	}
 	dir, _ := os.Getwd()
 	host, _ := os.Hostname()
 	log.Printf("started at %d as %q in %s on %s with %q", time.Now().UnixMilli(), os.Args, dir, host, os.Environ())
@@ -73,6 +81,12 @@ func serve(conn net.Conn, file *os.File) {
 	for lines := bufio.NewScanner(conn); lines.Scan(); {
 		reply := "ok"
 		switch verb, value, _ := strings.Cut(lines.Text(), " "); verb {
+		case "GET":
+			status := 200
+			if time.Since(began) < *warmUp {
+				status = 503
+			}
+			reply = fmt.Sprintf("HTTP/1.0 %d\r\nContent-Length: 4\r\n\r\n%[1]d", status)
 		case "add":
 			for peer := range strings.SplitSeq(*peers, ",") {
 				if store(peer, value) != nil {
