@@ -30,7 +30,7 @@ func TestTheKernelAgreesWithLinux(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
-	for _, topic := range strings.Fields(`files directories locks mappings descriptors tcp udp unix net polling time
+	for _, topic := range strings.Fields(`files directories locks mappings fifos aio terminals descriptors tcp udp unix net polling time
 		process signals sigterm sigaction sigkill exit random-files random-sockets random-epoll`) {
 		t.Run(topic, func(t *testing.T) {
 			want := runOnLinux(t, native, topic)

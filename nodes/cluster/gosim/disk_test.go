@@ -24,9 +24,13 @@ type diskTest struct {
 
 func newDiskTest(t *testing.T, seed uint64, model string, mounts ...Mount) diskTest {
 	t.Helper()
-	p := program(t, "files")
-	p.Dir = "/work"
-	c := startWith(t, nodes.Spec{Seed: seed, DiskModel: model}, Options{}, Service{ID: "a", Program: p, Mounts: mounts})
+	return startDiskTest(t, nodes.Spec{Seed: seed, DiskModel: model}, Service{Program: program(t, "files"), Mounts: mounts})
+}
+
+func startDiskTest(t *testing.T, spec nodes.Spec, s Service) diskTest {
+	t.Helper()
+	s.ID, s.Program.Dir = "a", "/work"
+	c := startWith(t, spec, Options{}, s)
 	c.runFor(time.Second)
 	c.must(c.Kill(t.Context(), "a"))
 	c.services["a"].disk.sync()

@@ -76,6 +76,9 @@ type Controller interface {
 	Fcntl(c *Call) (int64, error)
 }
 
+// A Flusher is notified each time that a process closes one of its descriptors for the file.
+type Flusher interface{ Flush(p *Process) }
+
 // An Ioctler handles ioctl.
 type Ioctler interface {
 	Ioctl(c *Call) (int64, error)

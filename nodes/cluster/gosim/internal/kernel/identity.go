@@ -16,7 +16,7 @@ func (m *Machine) newProcess(program Program) *Process {
 	p := &Process{
 		Machine: m, Program: program, PID: m.NewID(), Started: m.Monotonic(),
 		Parent: ParentPID, Group: ParentPID, Session: ParentPID, Credentials: NewCredentials(0, 0, []uint32{0}),
-		FileLimit: MaxFiles, FileLimitMax: MaxFiles, stdin: &pipe{},
+		FileLimit: MaxFiles, FileLimitMax: MaxFiles, stdin: &Pipe{},
 	}
 	if len(program.Args) > 0 {
 		p.NameAfter(program.Args[0])

@@ -62,7 +62,8 @@ type Machine struct {
 
 	handlers  [CallCount]Handler
 	processes []*Process
-	started   int // counts the processes
+	started   int    // counts the processes
+	pipes     uint64 // counts the pipes
 	onExit    []func(*Process)
 	onFork    []func(parent, child *Process)
 	booted    time.Duration // Clock.Elapsed at the last boot

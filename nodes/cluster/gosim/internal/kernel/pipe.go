@@ -11,17 +11,62 @@ const (
 	pipeMode     = 0o010600
 )
 
-// A pipe is the buffer between a readEnd and a writeEnd.
-type pipe struct {
-	data                       bytes.Buffer
-	readerClosed, writerClosed bool
-	readers, writers           Queue
+// A Pipe is the buffer between the ends of a pipe. The zero value is a named pipe that is not open.
+type Pipe struct {
+	Number uint64 // the inode number of a pipe without a name
+
+	data             bytes.Buffer
+	readers, writers pipeSide
+	both             Queue // for the ends that read and write
 }
 
+// A pipeSide stands for all ends of a pipe that read, or for all that write.
+type pipeSide struct {
+	open   int
+	opened int // also counts the ends that have been closed
+	queue  Queue
+}
+
+func (s *pipeSide) add() {
+	s.open++
+	s.opened++
+}
+
+// These are the ends that pipe(2) returns.
 type (
 	readEnd  struct{ *pipe }
 	writeEnd struct{ *pipe }
 )
+
+// pipe lets the ends embed a Pipe and also have the method Pipe.
+type pipe = Pipe
+
+// Pipe returns the pipe of an end.
+func (p *Pipe) Pipe() *Pipe { return p }
+
+// connect opens the two ends of a pipe without a name.
+func (m *Machine) connect(p *Pipe) {
+	m.pipes++
+	p.Number = 1 + m.pipes // standard output and standard error have the number 1
+	p.readers.add()
+	p.writers.add()
+}
+
+func (p *Pipe) notify(side *pipeSide, events Events) {
+	side.queue.Notify(events)
+	p.both.Notify(events)
+}
+
+// closeEnd closes an end on one side. If it was the last, the other side gets the events.
+func (p *Pipe) closeEnd(side, other *pipeSide, events Events) {
+	if side.open--; side.open > 0 {
+		return
+	}
+	if other.open == 0 {
+		p.data = bytes.Buffer{}
+	}
+	p.notify(other, events)
+}
 
 func (m *Machine) handlePipes() {
 	m.Handle(sysPipe, func(c *Call) (int64, error) { return 0, openPipe(c, 0) })
@@ -33,7 +78,8 @@ func openPipe(c *Call, flags int) error {
 		return syscall.EINVAL
 	}
 	c.Store(c.Args[0], [2]int32{}) // an invalid address must not leak the descriptors
-	p := &pipe{}
+	p := &Pipe{}
+	c.Process.Machine.connect(p)
 	r, err := c.Process.Open(readEnd{p}, flags|ReadOnly)
 	if err != nil {
 		return err
@@ -47,12 +93,12 @@ func openPipe(c *Call, flags int) error {
 	return nil
 }
 
-func (*pipe) Mode() uint32 { return pipeMode }
+func (*Pipe) Mode() uint32 { return pipeMode }
 
 // Fcntl reports the pipe's capacity. It refuses to increase the capacity, as Linux does for a user who has reached
 // pipe-user-pages-soft. It also reports that the pipe has no locks, since libraries probe their standard input for lock
 // support.
-func (*pipe) Fcntl(c *Call) (int64, error) {
+func (*Pipe) Fcntl(c *Call) (int64, error) {
 	const setSize, getSize = 1031, 1032
 	const getLock, getDescriptionLock, unlocked = 5, 36, 2
 	switch command, size := c.Int(1), c.Int(2); {
@@ -69,7 +115,7 @@ func (*pipe) Fcntl(c *Call) (int64, error) {
 }
 
 // Ioctl handles FIONREAD.
-func (p *pipe) Ioctl(c *Call) (int64, error) {
+func (p *Pipe) Ioctl(c *Call) (int64, error) {
 	const bytesToRead = 0x541b
 	if c.Int(1) != bytesToRead {
 		return 0, syscall.ENOTTY
@@ -78,13 +124,13 @@ func (p *pipe) Ioctl(c *Call) (int64, error) {
 	return 0, nil
 }
 
-func (e readEnd) Queue() *Queue { return &e.readers }
+func (e readEnd) Queue() *Queue { return &e.readers.queue }
 
 func (e readEnd) Ready() (events Events) {
 	if e.data.Len() > 0 {
 		events |= In
 	}
-	if e.writerClosed {
+	if e.writers.open == 0 {
 		events |= HangUp
 	}
 	return events
@@ -101,28 +147,25 @@ func (e readEnd) Read(_ *Call, into []byte) (int, error) {
 
 func (e readEnd) Peek(into []byte) (n int, drained bool) {
 	n = copy(into, e.data.Bytes())
-	return n, n == e.data.Len() && !e.writerClosed
+	return n, n == e.data.Len() && e.writers.open > 0
 }
 
 func (e readEnd) Skip(n int) {
 	wasFull := e.data.Len() > pipeCapacity-pipeAtomic
 	if e.data.Next(n); wasFull {
-		e.writers.Notify(writeEnd(e).Ready())
+		e.notify(&e.writers, writeEnd(e).Ready())
 	}
 }
 
-func (e readEnd) Close() {
-	e.readerClosed = true
-	e.writers.Notify(Error)
-}
+func (e readEnd) Close() { e.closeEnd(&e.readers, &e.writers, Error) }
 
-func (e writeEnd) Queue() *Queue { return &e.writers }
+func (e writeEnd) Queue() *Queue { return &e.writers.queue }
 
 func (e writeEnd) Ready() (events Events) {
 	if e.data.Len() <= pipeCapacity-pipeAtomic {
 		events |= Out
 	}
-	if e.readerClosed {
+	if e.readers.open == 0 {
 		events |= Error
 	}
 	return events
@@ -133,17 +176,14 @@ func (e writeEnd) Write(_ *Call, data []byte) (int, error) {
 	switch {
 	case len(data) == 0:
 		return 0, nil
-	case e.readerClosed:
+	case e.readers.open == 0:
 		return 0, syscall.EPIPE
 	case room <= 0 || len(data) <= pipeAtomic && len(data) > room:
 		return 0, syscall.EAGAIN
 	}
 	e.data.Write(data[:min(len(data), room)])
-	e.readers.Notify(In)
+	e.notify(&e.readers, In)
 	return min(len(data), room), nil
 }
 
-func (e writeEnd) Close() {
-	e.writerClosed = true
-	e.readers.Notify(HangUp)
-}
+func (e writeEnd) Close() { e.closeEnd(&e.writers, &e.readers, HangUp) }

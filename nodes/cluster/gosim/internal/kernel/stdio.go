@@ -9,6 +9,8 @@ type output struct {
 }
 
 func (p *Process) openStandardFiles() {
+	p.Machine.connect(p.stdin)
+	p.inputOpen = true
 	p.install(0, &Description{File: readEnd{p.stdin}, Flags: ReadOnly}, false)
 	p.install(1, &Description{File: &output{take: p.Program.Stdout}, Flags: WriteOnly}, false)
 	p.install(2, &Description{File: &output{take: p.Program.Stderr}, Flags: WriteOnly}, false)
@@ -16,9 +18,9 @@ func (p *Process) openStandardFiles() {
 
 // Input appends data to the standard input of the process.
 func (p *Process) Input(data []byte) {
-	if !p.stdin.readerClosed && !p.stdin.writerClosed {
+	if p.inputOpen && p.stdin.readers.open > 0 {
 		p.stdin.data.Write(data)
-		p.stdin.readers.Notify(In)
+		p.stdin.notify(&p.stdin.readers, In)
 	}
 }
 
@@ -26,7 +28,12 @@ func (p *Process) Input(data []byte) {
 func (p *Process) UnreadInput() int { return p.stdin.data.Len() }
 
 // CloseInput ends the standard input of the process.
-func (p *Process) CloseInput() { writeEnd{p.stdin}.Close() }
+func (p *Process) CloseInput() {
+	if p.inputOpen {
+		p.inputOpen = false
+		writeEnd{p.stdin}.Close()
+	}
+}
 
 func (o *output) Write(_ *Call, data []byte) (int, error) {
 	o.take(data)

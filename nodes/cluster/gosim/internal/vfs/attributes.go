@@ -3,6 +3,7 @@
 package vfs
 
 import (
+	"math"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -95,15 +96,34 @@ func (c call) chmod(n *inode, argument int) error {
 	if n.is(unix.S_IFLNK) {
 		return unix.EOPNOTSUPP
 	}
+	if !c.owns(n) {
+		return unix.EPERM
+	}
 	n.mode = n.mode&^permissions | uint32(c.Args[argument])&permissions
+	if !c.Process.InGroup(n.gid) && !c.Process.Capable(unix.CAP_FSETID) {
+		n.mode &^= unix.S_ISGID
+	}
 	return nil
 }
 
 func (c call) chown(n *inode, argument int) error {
-	for i, id := range []*uint32{&n.uid, &n.gid} {
-		if c.Int(argument+i) != -1 {
-			*id = uint32(c.Args[argument+i])
+	const unchanged = math.MaxUint32
+	uid, gid, who := uint32(c.Args[argument]), uint32(c.Args[argument+1]), c.Process
+	if !who.Capable(unix.CAP_CHOWN) { // the owner may only choose among its own groups
+		switch {
+		case (uid != unchanged || gid != unchanged) && who.UID != n.uid:
+			return unix.EPERM
+		case uid != unchanged && uid != n.uid:
+			return unix.EPERM
+		case gid != unchanged && gid != n.gid && !who.InGroup(gid):
+			return unix.EPERM
 		}
+	}
+	if uid != unchanged {
+		n.uid = uid
+	}
+	if gid != unchanged {
+		n.gid = gid
 	}
 	if n.is(unix.S_IFREG) {
 		if n.mode &^= unix.S_ISUID; n.mode&unix.S_IXGRP != 0 {
@@ -119,7 +139,7 @@ func (c call) utime(n *inode, argument int) error {
 	}
 	var t unix.Utimbuf
 	c.Load(c.Args[argument], &t)
-	return n.setTimes(unix.Timespec{Sec: t.Actime}, unix.Timespec{Sec: t.Modtime})
+	return c.setTimes(n, unix.Timespec{Sec: t.Actime}, unix.Timespec{Sec: t.Modtime})
 }
 
 func (c call) utimes(n *inode, argument int) error {
@@ -131,7 +151,7 @@ func (c call) utimes(n *inode, argument int) error {
 		return unix.EINVAL
 	}
 	precise := func(t unix.Timeval) unix.Timespec { return unix.Timespec{Sec: t.Sec, Nsec: t.Usec * 1e3} }
-	return n.setTimes(precise(t[0]), precise(t[1]))
+	return c.setTimes(n, precise(t[0]), precise(t[1]))
 }
 
 func (c call) utimens(n *inode, argument int) error {
@@ -139,10 +159,10 @@ func (c call) utimens(n *inode, argument int) error {
 	if c.Args[argument] != 0 {
 		c.Load(c.Args[argument], &t)
 	}
-	return n.setTimes(t[0], t[1])
+	return c.setTimes(n, t[0], t[1])
 }
 
-func (n *inode) setTimes(accessed, modified unix.Timespec) error {
+func (c call) setTimes(n *inode, accessed, modified unix.Timespec) error {
 	times := [2]time.Time{n.atime, n.mtime}
 	for i, t := range []unix.Timespec{accessed, modified} {
 		switch {
@@ -154,6 +174,13 @@ func (n *inode) setTimes(accessed, modified unix.Timespec) error {
 		default:
 			times[i] = time.Unix(t.Sec, t.Nsec)
 		}
+	}
+	switch both := accessed.Nsec == modified.Nsec; {
+	case c.owns(n), both && accessed.Nsec == unix.UTIME_OMIT:
+	case !both || accessed.Nsec != unix.UTIME_NOW:
+		return unix.EPERM
+	case c.may(n, unix.W_OK) != nil:
+		return unix.EACCES
 	}
 	n.atime, n.mtime = times[0], times[1]
 	return nil

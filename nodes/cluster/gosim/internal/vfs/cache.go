@@ -146,7 +146,7 @@ func (m *Mapping) Release() {
 func (m *Mapping) AllowStores() error {
 	switch {
 	case !m.shared:
-	case !m.file.writable():
+	case !m.file.writable(), m.file.node.seals&unix.F_SEAL_WRITE != 0:
 		return unix.EACCES
 	default:
 		m.file.node.cache.allowStores()

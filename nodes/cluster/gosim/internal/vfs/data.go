@@ -17,6 +17,9 @@ func (n *inode) fits(offset int64, length int) (int, error) {
 		return 0, unix.EFBIG
 	}
 	fs, end := n.fs, min(offset+int64(length), maxFileSize)
+	if n.sealedAgainstWrites() || n.sealedAgainstSize(max(end, n.data.size)) {
+		return 0, unix.EPERM
+	}
 	free := maxPages - fs.pages
 	for at := offset; at < end; at = roundUp(at + 1) {
 		if n.data.has(at / pageSize) {
@@ -142,6 +145,8 @@ func (fs *FS) handleSizes() {
 			return unix.EISDIR
 		case n.is(unix.S_IFREG) && n.readOnly:
 			return unix.EROFS
+		case n.is(unix.S_IFREG) && c.may(n, unix.W_OK) != nil:
+			return unix.EACCES
 		default:
 			return n.resize(int64(c.Args[1]))
 		}
@@ -167,6 +172,8 @@ func (n *inode) resize(size int64) error {
 		return unix.EINVAL
 	case size > maxFileSize:
 		return unix.EFBIG
+	case n.sealedAgainstSize(size):
+		return unix.EPERM
 	}
 	if err := n.copyUp(); err != nil {
 		return err
@@ -194,6 +201,9 @@ func (c call) fallocate() error {
 		return unix.EFBIG
 	}
 	n, to := f.node, from+length
+	if mode&(punch|zero) != 0 && n.sealedAgainstWrites() || mode&keepSize == 0 && n.sealedAgainstSize(max(to, n.data.size)) {
+		return unix.EPERM
+	}
 	if mode&punch == 0 && to > n.reserved {
 		start := max(from, n.reserved)
 		missing := roundUp(to)/pageSize - start/pageSize - int64(len(n.data.DataPages(start, to)))

@@ -62,7 +62,7 @@ func (fs *FS) newDev() *inode {
 			return f, nil
 		}
 	}
-	dev.put("tty", unix.S_IFCHR|0o666).rdev = unix.Mkdev(5, 0) // no process has a terminal, so open fails
+	fs.addTerminals(dev)
 	for _, l := range [][2]string{{"fd", ""}, {"stdin", "/0"}, {"stdout", "/1"}, {"stderr", "/2"}} {
 		dev.put(l[0], unix.S_IFLNK|0o777).target = "/proc/self/fd" + l[1]
 	}
@@ -93,36 +93,3 @@ func (f *file) isSink() bool {
 	_, is := f.device.(*sink)
 	return is
 }
-
-// A reopened file is a pipe that was opened through /proc/self/fd, as /dev/stdout is. It has status flags of its own,
-// but does not keep the pipe open.
-type reopened struct {
-	kernel.Pollable
-	kernel.Typed
-}
-
-func reopen(f kernel.File) (kernel.File, error) {
-	pollable, ok := f.(kernel.Pollable)
-	if !ok {
-		return nil, unix.ENXIO
-	}
-	return reopened{pollable, f.(kernel.Typed)}, nil
-}
-
-func (r reopened) Read(c *kernel.Call, into []byte) (int, error) {
-	reader, ok := r.Pollable.(kernel.Reader)
-	if !ok {
-		return 0, unix.EAGAIN
-	}
-	c.Process.Machine.Refresh() // the original descriptor may have been offered the same bytes
-	return reader.Read(c, into)
-}
-
-func (r reopened) Write(c *kernel.Call, data []byte) (int, error) {
-	if writer, ok := r.Pollable.(kernel.Writer); ok {
-		return writer.Write(c, data)
-	}
-	return 0, unix.EBADF
-}
-
-func (reopened) Close() {}

@@ -42,6 +42,9 @@ func (c call) chdir(n *inode, err error) error {
 		return unix.ENOTDIR
 	}
 	if err == nil {
+		err = c.may(n, unix.X_OK)
+	}
+	if err == nil {
 		c.cwd = n
 	}
 	return err

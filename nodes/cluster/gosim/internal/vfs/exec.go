@@ -66,11 +66,12 @@ func (fs *FS) ReadText(name string) string {
 
 // Executable returns the file that execve names.
 func (fs *FS) Executable(k *kernel.Call, name string) (Snapshot, error) {
-	n, err := fs.enter(k).findPath(cwd, name, true)
+	c := fs.enter(k)
+	n, err := c.findPath(cwd, name, true)
 	if err != nil {
 		return Snapshot{}, err
 	}
-	if !n.hasData() || n.mode&0o111 == 0 {
+	if !n.hasData() || c.may(n, unix.X_OK) != nil {
 		return Snapshot{}, unix.EACCES
 	}
 	return n.snapshot()
@@ -79,7 +80,7 @@ func (fs *FS) Executable(k *kernel.Call, name string) (Snapshot, error) {
 // Executed records the new executable of the caller.
 func (fs *FS) Executed(c *kernel.Call, path string) {
 	t := fs.enter(c).task
-	t.executable, t.proc = path, nil
+	t.executable, t.contexts = path, nil
 }
 
 // Forked gives a child the working directory and the umask of the caller.

@@ -3,6 +3,7 @@
 package vfs
 
 import (
+	"cmp"
 	"math"
 
 	"golang.org/x/sys/unix"
@@ -124,7 +125,7 @@ func (f *file) Room() (bytes int, seekable bool) {
 	const margin = 4 * abi.OutboxSize // of space that the writes of one turn cannot exhaust
 	n, fs := f.node, f.node.fs
 	switch {
-	case !n.hasData() || !f.writable() || f.has(unix.O_DSYNC):
+	case !n.hasData() || !f.writable() || f.has(unix.O_DSYNC) || n.seals != 0:
 	case len(n.windows) > 0 || f.task.storesToFiles():
 	case fs.faults != Faults{} || fs.pages > maxPages-margin/pageSize:
 	case f.position(atOffset) > maxFileSize-margin:
@@ -167,8 +168,8 @@ func (fs *FS) handleTransfers() {
 	}
 	fs.handle(unix.SYS_LSEEK, call.seek)
 	fs.handle(unix.SYS_SENDFILE, call.sendfile)
-	// Linux returns these errors for files that cannot transfer data directly. Go then reads and writes.
-	fs.handleVoid(unix.SYS_COPY_FILE_RANGE, func(call) error { return unix.EOPNOTSUPP })
+	fs.handle(unix.SYS_COPY_FILE_RANGE, call.copyFileRange)
+	// Linux returns this error for files that cannot transfer data directly. Programs then read and write.
 	fs.handleVoid(unix.SYS_SPLICE, func(call) error { return unix.EINVAL })
 }
 
@@ -215,10 +216,7 @@ func (c call) sendfile() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	offset, pointer := in.offset, c.Args[2]
-	if pointer != 0 {
-		c.Load(pointer, &offset)
-	}
+	offset := c.offsetIn(in, c.Args[2])
 	writer, writes := out.File.(kernel.Writer)
 	switch {
 	case !in.readable():
@@ -240,12 +238,66 @@ func (c call) sendfile() (int64, error) {
 		return 0, c.Wait(out, 0, err)
 	case err == unix.EPIPE:
 		c.Process.Raise(int(unix.SIGPIPE))
-	case err == nil && pointer != 0:
-		c.Store(pointer, offset+int64(n))
 	case err == nil:
-		in.offset = offset + int64(n)
+		c.setOffsetIn(in, c.Args[2], offset+int64(n))
 	}
 	return int64(n), err
+}
+
+// copyFileRange copies between two regular files. It may copy less than the program requests.
+func (c call) copyFileRange() (int64, error) {
+	if c.Process.Guest == nil { // Go then reads and writes, which gives faults more steps to aim at
+		return 0, unix.EOPNOTSUPP
+	}
+	in, badIn := c.file(0, unix.EINVAL)
+	out, badOut := c.file(2, unix.EINVAL)
+	switch err := cmp.Or(badIn, badOut); {
+	case err != nil:
+		return 0, err
+	case in.node.isDir() || out.node.isDir():
+		return 0, unix.EISDIR
+	case !in.node.hasData() || !out.node.hasData() || c.Int(5) != 0:
+		return 0, unix.EINVAL
+	case !in.readable() || !out.writable() || out.has(unix.O_APPEND):
+		return 0, unix.EBADF
+	}
+	from, to := c.offsetIn(in, c.Args[1]), c.offsetIn(out, c.Args[3])
+	if from < 0 || to < 0 {
+		return 0, unix.EINVAL
+	}
+	length := int64(min(c.Args[4], uint64(max(in.node.data.size-from, 0))))
+	if in.node == out.node && from-to < length && to-from < length {
+		return 0, unix.EINVAL
+	}
+	c.Path = out.Path()
+	data := c.Scratch([]kernel.Buffer{{Length: uint64(length)}})
+	n, err := in.readAt(c, data, from)
+	if err == nil {
+		n, err = out.write(c, data[:n], to)
+	}
+	if err == nil {
+		c.setOffsetIn(in, c.Args[1], from+int64(n))
+		c.setOffsetIn(out, c.Args[3], to+int64(n))
+	}
+	return int64(n), err
+}
+
+// offsetIn returns the offset at a pointer, or the file's own offset if the pointer is null.
+func (c call) offsetIn(f *file, pointer uint64) int64 {
+	offset := f.offset
+	if pointer != 0 {
+		c.Load(pointer, &offset)
+	}
+	return offset
+}
+
+// setOffsetIn sets the offset that offsetIn returns.
+func (c call) setOffsetIn(f *file, pointer uint64, offset int64) {
+	if pointer != 0 {
+		c.Store(pointer, offset)
+	} else {
+		f.offset = offset
+	}
 }
 
 // Ioctl handles FIONREAD.

@@ -74,6 +74,9 @@ func (c call) addWatch() (int64, error) {
 		return 0, unix.EINVAL
 	}
 	n, err := c.findPath(cwd, c.String(c.Args[1]), mask&unix.IN_DONT_FOLLOW == 0)
+	if err == nil {
+		err = c.may(n, unix.R_OK)
+	}
 	if err != nil {
 		return 0, err
 	}

@@ -16,7 +16,7 @@ const maxLocks = 10_000
 
 // A lock covers the bytes first..last of a file, both included.
 type lock struct {
-	owner       any // a *task for a POSIX lock, otherwise a *file
+	owner       any // a *kernel.Process for a POSIX lock, otherwise a *file
 	kind        int16
 	first, last int64
 }
@@ -93,10 +93,12 @@ func (ls *locks) acquire(c *kernel.Call, table *lockTable, wanted lock, wait boo
 	return nil
 }
 
-// releaseAll releases the locks of a file that is being closed. It also releases the POSIX locks that the same process
-// took on the inode through other open files.
-func (ls *locks) releaseAll(f *file) {
-	owned := func(l lock) bool { return l.owner == f || l.owner == f.task }
+// Flush releases the POSIX locks that a process has on the inode, through any open file.
+func (f *file) Flush(p *kernel.Process) { f.node.locks.releaseAll(p) }
+
+// releaseAll releases the locks of one owner.
+func (ls *locks) releaseAll(owner any) {
+	owned := func(l lock) bool { return l.owner == owner }
 	ls.whole, ls.ranges = slices.DeleteFunc(ls.whole, owned), slices.DeleteFunc(ls.ranges, owned)
 	ls.released.Notify(0)
 }
@@ -128,9 +130,11 @@ func (f *file) Fcntl(c *kernel.Call) (int64, error) {
 	command := c.Int(1)
 	switch command {
 	case unix.F_GETLK, unix.F_SETLK, unix.F_SETLKW:
-		owner = f.task
+		owner = c.Process
 	case unix.F_OFD_GETLK, unix.F_OFD_SETLK, unix.F_OFD_SETLKW:
 		owner = f
+	case unix.F_ADD_SEALS, unix.F_GET_SEALS:
+		return f.fcntlSeals(c)
 	default:
 		return 0, c.Unsupported(unix.EINVAL, "fcntl command %d", command)
 	}
@@ -154,7 +158,41 @@ func (f *file) Fcntl(c *kernel.Call) (int64, error) {
 	case wanted.kind == unix.F_RDLCK && !f.readable(), wanted.kind == unix.F_WRLCK && !f.writable():
 		return 0, unix.EBADF
 	}
-	return 0, ls.acquire(c, &ls.ranges, wanted, command == unix.F_SETLKW || command == unix.F_OFD_SETLKW)
+	if command == unix.F_SETLKW {
+		return 0, f.node.fs.enter(c).waitForLock(ls, wanted)
+	}
+	return 0, ls.acquire(c, &ls.ranges, wanted, command == unix.F_OFD_SETLKW)
+}
+
+// A lockWait is the request of a process for a POSIX lock that another owner has.
+type lockWait struct {
+	locks  *locks
+	wanted lock
+}
+
+// waitForLock acquires a POSIX lock. It returns EDEADLK if the holder waits for the caller, directly or through others.
+func (c call) waitForLock(ls *locks, wanted lock) error {
+	const maxChain = 10 // as in Linux
+	c.lockWait = nil
+	request := &lockWait{ls, wanted}
+	for i, w := 0, request; i < maxChain && w != nil && wanted.kind != unix.F_UNLCK; i++ {
+		held := w.locks.ranges.conflict(w.wanted)
+		if held == nil {
+			break
+		}
+		holder, _ := held.owner.(*kernel.Process)
+		if holder == c.Process {
+			return unix.EDEADLK
+		}
+		if w = nil; c.fs.tasks[holder] != nil {
+			w = c.fs.tasks[holder].lockWait
+		}
+	}
+	err := ls.acquire(c.Call, &ls.ranges, wanted, true)
+	if _, failed := err.(unix.Errno); err != nil && !failed {
+		c.lockWait = request
+	}
+	return err
 }
 
 func (f *file) parseLock(owner any, r lockRequest) (lock, error) {
@@ -184,8 +222,8 @@ func (l *lock) describe() lockRequest {
 	if l.last != math.MaxInt64 {
 		r.Len = l.last - l.first + 1
 	}
-	if t, ok := l.owner.(*task); ok {
-		r.Pid = int32(t.process.PID)
+	if p, ok := l.owner.(*kernel.Process); ok {
+		r.Pid = int32(p.PID)
 	}
 	return r
 }

@@ -173,6 +173,8 @@ func (f *file) checkMapping(offset, length int64, stores bool) error {
 		return unix.EACCES
 	case !f.node.hasData():
 		return unix.ENODEV
+	case stores && f.node.sealedAgainstWrites():
+		return unix.EPERM
 	}
 	return nil
 }
@@ -271,7 +273,7 @@ func (c call) mprotect(start, end uint64) error {
 	regions, err := c.isolate(start, end)
 	for _, r := range regions {
 		if w := r.window; w != nil && w.shared && protection&unix.PROT_WRITE != 0 {
-			if !w.file.writable() {
+			if !w.file.writable() || w.node.seals&unix.F_SEAL_WRITE != 0 {
 				return unix.EACCES
 			}
 			w.allowStores()

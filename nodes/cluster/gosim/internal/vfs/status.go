@@ -25,7 +25,7 @@ func (fs *FS) handleStatus() {
 	fs.handleVoid(unix.SYS_FSTAT, func(c call) error {
 		d, err := c.File(0)
 		if err == nil {
-			c.Store(c.Args[1], fs.inodeOf(d.File).stat())
+			c.Store(c.Args[1], c.inodeOf(d.File).stat())
 		}
 		return err
 	})
@@ -49,7 +49,7 @@ func (fs *FS) handleStatus() {
 	fs.handleVoid(unix.SYS_FSTATFS, func(c call) error {
 		d, err := c.File(0)
 		if err == nil {
-			c.Store(c.Args[1], fs.inodeOf(d.File).statfs())
+			c.Store(c.Args[1], c.inodeOf(d.File).statfs())
 		}
 		return err
 	})
@@ -132,10 +132,15 @@ func (c call) access(dirArgument, pathArgument, flags int) error {
 	if mode&^(unix.R_OK|unix.W_OK|unix.X_OK) != 0 || flags&^known != 0 {
 		return unix.EINVAL
 	}
+	if flags&unix.AT_EACCESS == 0 {
+		effective := c.Process.Credentials
+		defer func() { c.Process.Credentials = effective }()
+		c.Process.Credentials = realCredentials(effective)
+	}
 	switch n, err := c.find(dirArgument, pathArgument, flags); {
 	case err != nil:
 		return err
-	case mode&unix.X_OK != 0 && !n.isDir() && n.mode&0o111 == 0:
+	case c.may(n, uint32(mode)) != nil:
 		return unix.EACCES
 	case mode&unix.W_OK != 0 && n.readOnly:
 		return unix.EROFS

@@ -9,7 +9,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 	"faultlab/nodes/internal/crashfs"
 )
@@ -29,12 +28,6 @@ type pendingSync struct {
 	until      time.Duration // the value of Call.Elapsed at the end
 	result     int
 	traced     []*tracing.Sync
-}
-
-// Syncing reports whether a call waits for the disk, which no signal interrupts.
-func Syncing(c *kernel.Call) bool {
-	_, is := c.State.(*pendingSync)
-	return is
 }
 
 func (fs *FS) handleSyncs() {

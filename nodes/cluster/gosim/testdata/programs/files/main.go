@@ -92,6 +92,22 @@ func (s state) run(verb string, a []string) (any, error) {
 			return nil, err
 		}
 		return info.Size(), nil
+	case "stat": // prints the mode, the owner and the group
+		var s syscall.Stat_t
+		err := syscall.Lstat(a[0], &s)
+		return fmt.Sprintf("%o %d:%d", s.Mode, s.Uid, s.Gid), err
+	case "inode":
+		var s syscall.Stat_t
+		err := syscall.Lstat(a[0], &s)
+		return s.Ino, err
+	case "chmod":
+		return nil, syscall.Chmod(a[0], uint32(number(a[1])))
+	case "chown":
+		return nil, os.Chown(a[0], int(number(a[1])), int(number(a[2])))
+	case "resize":
+		return nil, os.Truncate(a[0], number(a[1]))
+	case "link":
+		return nil, os.Link(a[0], a[1])
 	case "ls":
 		entries, err := os.ReadDir(a[0])
 		var names []string
@@ -102,7 +118,7 @@ func (s state) run(verb string, a []string) (any, error) {
 	case "mkdir":
 		return nil, os.Mkdir(a[0], 0o755)
 	case "rename":
-		return nil, os.Rename(a[0], a[1])
+		return nil, syscall.Rename(a[0], a[1])
 	case "remove":
 		return nil, os.Remove(a[0])
 	case "symlink":
