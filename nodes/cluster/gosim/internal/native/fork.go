@@ -110,7 +110,6 @@ func (t *thread) forkProcess(c *kernel.Call, r cloneRequest) *thread {
 		p.setParent(t.parent)
 	}
 	t.processes = append(t.processes, p)
-	t.fs.Forked(c, p.Process)
 	child := t.cloneInto(p, r.has(unix.CLONE_VM))
 	child.savedVectors = slices.Clone(t.savedVectors) // fork may be called in a signal handler
 	if p.inVfork || !r.has(unix.CLONE_VM) {

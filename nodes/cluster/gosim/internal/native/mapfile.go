@@ -3,6 +3,8 @@
 package native
 
 import (
+	"golang.org/x/sys/unix"
+
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/vfs"
 )
@@ -25,7 +27,33 @@ func (t *thread) fileSource(c *kernel.Call) (*source, error) {
 			m.Release()
 		}
 	}
+	from.file = m
 	from.allowStores = m.AllowStores
 	from.extend = func(end uint64) error { return m.Extend(int64(end)) }
 	return from, nil
 }
+
+func (t *thread) msync(c *kernel.Call) (int64, error) {
+	if c.Blocked() { // another thread may have unmapped the pages since
+		return 0, t.fs.Msync(c, nil)
+	}
+	const both = unix.MS_ASYNC | unix.MS_SYNC
+	if flags := c.Int(2); flags&^(both|unix.MS_INVALIDATE) != 0 || flags&both == both {
+		return 0, unix.EINVAL
+	}
+	parts, err := t.mappedPages(c)
+	if err != nil {
+		return 0, err
+	}
+	var ranges []vfs.MappedRange
+	for _, r := range parts {
+		if r.source != nil && r.source.file != nil {
+			from := int64(r.offset)
+			ranges = append(ranges, vfs.MappedRange{Mapping: r.source.file, From: from, To: from + int64(r.end-r.start)})
+		}
+	}
+	return 0, t.fs.Msync(c, ranges)
+}
+
+// ConstantPage returns the address of a page that is readable in every process.
+func (*process) ConstantPage() uint64 { return vdsoAddress }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/vfs"
 )
 
 // A space is lab's record of an address space. lab chooses each address from this record, and then makes the real
@@ -40,6 +42,8 @@ type source struct {
 	data           []byte // of a copy, before any patch
 	object         any    // identifies the memory for futexes
 	regions        int    // in all spaces
+
+	file *vfs.Mapping // nil unless mmap has mapped a file
 
 	// These functions may be nil.
 	release     func()                 // the last region is gone

@@ -15,7 +15,7 @@ const (
 	// blockSize is the size of each block of a store.
 	blockSize = 1 << 40
 	// maxViewed bounds the addresses, in bytes, that one store takes in lab.
-	maxViewed = 1 << 38
+	maxViewed = 2 * blockSize
 )
 
 // A store has the memory that the processes of one machine share with each other, or with lab.
@@ -97,7 +97,7 @@ func (b *block) View(size int64) ([]byte, error) {
 	if size <= int64(len(b.view)) {
 		return b.view[:size], nil
 	}
-	if size > maxViewed-b.store.viewed {
+	if size > min(blockSize, maxViewed-b.store.viewed) {
 		return nil, unix.ENOMEM
 	}
 	view, err := unix.Mmap(b.store.fd, int64(b.offset), int(size), readWrite, unix.MAP_SHARED)

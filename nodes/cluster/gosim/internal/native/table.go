@@ -164,14 +164,14 @@ func timeRows() []Row {
 
 func memoryRows() []Row {
 	return []Row{
-		partial("mmap", (*thread).mmap, "No huge pages."),
+		partial("mmap", (*thread).mmap, "No huge pages. An access beyond the end of a file may not raise `SIGBUS`."),
 		full("munmap", (*thread).munmap),
 		full("mprotect", (*thread).mprotect),
 		full("brk", (*thread).brk),
 		partial("mremap", (*thread).mremap, "No `MREMAP_DONTUNMAP`."),
 		partial("madvise", (*thread).madvise, "Hints have no effect. No `MADV_REMOVE`."),
 		partial("mincore", (*thread).mincore, "All pages are resident."),
-		ignored("msync", succeed),
+		full("msync", (*thread).msync),
 		ignored("mlock mlock2 munlock mlockall munlockall", nil),
 		refused("membarrier pkey_alloc pkey_free mbind get_mempolicy set_mempolicy move_pages migrate_pages", absent),
 		refused("userfaultfd process_madvise memfd_secret map_shadow_stack mseal", absent),
@@ -220,7 +220,10 @@ func fileRows() []Row {
 		partial("mknod mknodat", nil, "No devices."),
 		partial("preadv2 pwritev2 fallocate", nil, "Not all flags."),
 		ignored("sync_file_range fadvise64 readahead", nil),
-		refused("openat2 copy_file_range splice", nil),
+		full("copy_file_range", nil),
+		partial("memfd_create", nil, "No huge pages."),
+		partial("io_setup io_destroy io_submit io_cancel io_getevents", nil, "Reads, writes and syncs of regular files."),
+		refused("openat2 splice", nil),
 		refused("getxattr lgetxattr fgetxattr setxattr lsetxattr fsetxattr removexattr lremovexattr fremovexattr", nil),
 		full("listxattr llistxattr flistxattr", nil),
 		refused("name_to_handle_at cachestat statmount listmount", absent),

@@ -83,8 +83,8 @@ func (fs *FS) Executed(c *kernel.Call, path string) {
 	t.executable, t.contexts = path, nil
 }
 
-// Forked gives a child the working directory and the umask of the caller.
-func (fs *FS) Forked(c *kernel.Call, child *kernel.Process) {
-	t := fs.enter(c).task
+// fork gives a child the working directory, the umask and the executable of its parent.
+func (fs *FS) fork(parent, child *kernel.Process) {
+	t := fs.taskOf(parent)
 	fs.tasks[child] = &task{process: child, cwd: t.cwd, umask: t.umask, executable: t.executable}
 }
