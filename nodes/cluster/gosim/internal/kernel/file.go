@@ -103,6 +103,9 @@ type Description struct {
 
 	references int
 	synced     bool // see FirstSync
+
+	owner       int    // of F_SETOWN: a process, or the negative ID of a group
+	stopSignals func() // see setAsync
 }
 
 // Nonblocking reports whether O_NONBLOCK is set.
@@ -115,7 +118,8 @@ func (d *Description) path() string {
 	return ""
 }
 
-func (d *Description) release() {
+// Release gives up a reference, such as that of [Process.Hold]. The last one closes the file.
+func (d *Description) Release() {
 	if d.references--; d.references == 0 {
 		d.File.Close()
 		d.Closed.Notify(0)

@@ -199,7 +199,7 @@ func descriptorRows() []Row {
 		full("read write readv writev close dup dup2 dup3 pipe eventfd eventfd2", nil),
 		partial("pipe2", nil, "No `O_DIRECT`."),
 		partial("close_range", nil, "No `CLOSE_RANGE_UNSHARE` in a process with several threads."),
-		partial("fcntl", nil, "No leases, and no signals for I/O."),
+		partial("fcntl", nil, "No leases, and no `F_SETSIG`."),
 		partial("ioctl", nil, "No terminals and no devices."),
 		full("poll select epoll_create epoll_create1 epoll_ctl epoll_wait", nil),
 		full("ppoll", (*thread).ppoll),
@@ -234,7 +234,7 @@ func socketRows() []Row {
 	return []Row{
 		partial("socket", nil, "TCP, UDP, Unix sockets and netlink routing dumps."),
 		full("socketpair bind listen accept accept4 connect shutdown getsockname getpeername", nil),
-		partial("sendto recvfrom sendmsg recvmsg sendmmsg recvmmsg", nil, "No urgent data or TCP Fast Open."),
+		partial("sendto recvfrom sendmsg recvmsg sendmmsg recvmmsg", nil, "No urgent data, TCP Fast Open or `SCM_CREDENTIALS`."),
 		partial("getsockopt setsockopt", nil, "Options that only tune performance have no effect."),
 	}
 }

@@ -56,7 +56,11 @@ func (h *Host) handleSockets() {
 	})
 	h.handle(unix.SYS_CONNECT, connect)
 	h.handle(unix.SYS_LISTEN, func(c call) (int64, error) {
-		return 0, c.socket.listen(int(min(uint32(c.Args[1]), backlogMax)))
+		err := c.socket.listen(int(min(uint32(c.Args[1]), backlogMax)))
+		if err == nil {
+			c.socket.base().peerCredentials = credentialsOf(c.Process)
+		}
+		return 0, err
 	})
 	h.handle(unix.SYS_ACCEPT, func(c call) (int64, error) { return accept(c, 0) })
 	h.handle(unix.SYS_ACCEPT4, func(c call) (int64, error) { return accept(c, c.Int(3)) })

@@ -42,9 +42,11 @@ func (q *datagramQueue) nextSize() int {
 }
 
 func (q *datagramQueue) clear(h *Host) {
-	for _, m := range q.messages {
-		traceDrop(m.traced, "the receiver closed its socket")
-	}
+	messages := q.messages
 	h.memory -= q.bytes
 	*q = datagramQueue{}
+	for _, m := range messages {
+		traceDrop(m.traced, "the receiver closed its socket")
+		m.rights.discard()
+	}
 }

@@ -36,6 +36,9 @@ func (h *Host) handleMessages() {
 	})
 	h.handle(unix.SYS_RECVFROM, func(c call) (int64, error) {
 		n, m, err := c.receive([]kernel.Buffer{{Address: c.Args[1], Length: c.Args[2]}}, c.Int(3))
+		if c.Int(3)&unix.MSG_PEEK == 0 {
+			m.rights.discard()
+		}
 		if err == nil && c.Args[4] != 0 {
 			err = c.storeAddress(c.Args[4], c.Args[5], m.address)
 		}
@@ -109,6 +112,9 @@ func (c call) send(head header, buffers []kernel.Buffer, flags int) (_ int64, er
 		}
 	}
 	sent, _ := c.State.(int)
+	if sent > 0 {
+		m.control = nil // it went with the first bytes
+	}
 	m.data = c.Gather(buffers)
 	m.data = m.data[min(sent, len(m.data)):]
 	n, err := c.socket.send(c.Call, m)
@@ -138,6 +144,15 @@ func (c call) receiveMessage(pointer uint64, flags int) (int64, error) {
 		return 0, err
 	}
 	result := int32(flags & unix.MSG_CMSG_CLOEXEC)
+	if m.rights != nil {
+		var complete bool
+		if m.control, complete = m.rights.install(c.Call, head.ControlLength, result != 0); !complete {
+			result |= unix.MSG_CTRUNC
+		}
+		if flags&unix.MSG_PEEK == 0 {
+			m.rights.discard()
+		}
+	}
 	if len(m.data) > capacity(buffers) {
 		result |= unix.MSG_TRUNC
 	}
@@ -172,6 +187,7 @@ func (c call) receive(buffers []kernel.Buffer, flags int) (int64, message, error
 	}
 	n := before + len(m.data)
 	wantsAll := flags&(unix.MSG_WAITALL|unix.MSG_PEEK) == unix.MSG_WAITALL && s.kind == unix.SOCK_STREAM
+	wantsAll = wantsAll && m.rights == nil
 	unfinished := c.blocking(flags) && (err == unix.EAGAIN || wantsAll && n < limit && err == nil)
 	if unfinished && s.readShut {
 		err = nil

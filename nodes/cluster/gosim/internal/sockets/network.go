@@ -63,6 +63,7 @@ type Host struct {
 	connections        map[flow]*tcpSocket
 	resolver           *tcpSocket
 	abstractNames      map[abstractName]*unixSocket
+	rightsInFlight     []*rights
 }
 
 // A flow identifies a TCP connection on a host.
@@ -78,6 +79,7 @@ func (n *Network) Attach(m *kernel.Machine, random *rand.Rand, paths Paths) *Hos
 	h.resolver = h.startResolver()
 	n.hosts = append(n.hosts, h)
 	n.byAddress[m.Address] = h
+	m.OnExit(h.discardOrphanedRights)
 	h.handleSockets()
 	h.handleMessages()
 	h.handleOptions()

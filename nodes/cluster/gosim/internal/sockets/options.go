@@ -3,6 +3,7 @@
 package sockets
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 	"net/netip"
@@ -342,7 +343,7 @@ func (c call) option(which option) []byte {
 	case which == option{unix.SOL_SOCKET, unix.SO_LINGER}:
 		return pack(o.linger)
 	case which == option{unix.SOL_SOCKET, unix.SO_PEERCRED} && s.family == unix.AF_UNIX:
-		return pack(unix.Ucred{Pid: int32(c.Process.PID)}) // the only process of a machine runs as root
+		return pack(cmp.Or(s.peerCredentials, &unix.Ucred{Uid: math.MaxUint32, Gid: math.MaxUint32}))
 	case which == option{unix.SOL_TCP, unix.TCP_INFO} && tcp != nil:
 		return pack(tcp.info())
 	}

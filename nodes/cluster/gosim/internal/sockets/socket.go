@@ -40,6 +40,7 @@ type socket interface {
 type message struct {
 	data, address, control []byte
 	traced                 *tracing.Message // of a UDP datagram; nil unless it is in a trace
+	rights                 *rights          // the caller of receive must discard them, unless it only peeks
 }
 
 // common is the state that all sockets have.
@@ -51,7 +52,8 @@ type common struct {
 	err                    unix.Errno // for SO_ERROR or the next call
 	listening              bool
 	readShut, writeShut    bool
-	wantsRoom              bool // a writer found no room, and has not been notified since
+	wantsRoom              bool        // a writer found no room, and has not been notified since
+	peerCredentials        *unix.Ucred // of a Unix socket; a listener has those that its clients will see
 }
 
 func (h *Host) newCommon(family, kind, protocol int) common {
@@ -163,6 +165,7 @@ func (f file) Read(_ *kernel.Call, into []byte) (int, error) {
 		return 0, nil
 	}
 	m, err := f.receive(len(into), false)
+	defer m.rights.discard()
 	return copy(into, m.data), err
 }
 

@@ -35,6 +35,8 @@ type unixSocket struct {
 	closed bool
 
 	stream    byteQueue     // of SOCK_STREAM
+	consumed  int           // bytes that have left the stream
+	rights    []*rights     // in the stream, oldest first
 	datagrams datagramQueue // of the other types
 	backlog   int
 	accepted  []*unixSocket
@@ -68,6 +70,8 @@ func (h *Host) socketpair(c *kernel.Call) (int64, error) {
 	c.Store(c.Args[3], fds) // an invalid address must not leak the descriptors
 	a, b := h.newUnixSocket(s.base().kind), h.newUnixSocket(s.base().kind)
 	a.peer, b.peer = b, a
+	a.peerCredentials = credentialsOf(c.Process)
+	b.peerCredentials = a.peerCredentials
 	first, err := open(c, a.asSocket(), c.Int(1)&openFlags)
 	if err != nil {
 		return 0, err
@@ -193,6 +197,7 @@ func (s *unixSocket) connect(c *kernel.Call, address []byte) error {
 	}
 	s.peer = s.host.newUnixSocket(s.kind)
 	s.peer.peer, s.peer.path = s, other.path
+	s.peerCredentials, s.peer.peerCredentials = other.peerCredentials, credentialsOf(c.Process)
 	other.accepted = append(other.accepted, s.peer)
 	s.host.charge(queuedSocketSize)
 	other.queue.Notify(kernel.In)
@@ -269,6 +274,10 @@ func (s *unixSocket) Close() {
 	}
 	s.stream.clear(s.host)
 	s.datagrams.clear(s.host)
+	for _, r := range s.rights {
+		r.discard()
+	}
+	s.rights = nil
 	_ = s.shutdown(true, true) // it cannot fail
 }
 
@@ -313,8 +322,6 @@ func (s *unixSocket) queued() (in, out int) {
 func (s *unixSocket) receiver(c *kernel.Call, m message) (_ *unixSocket, err error) {
 	to, connectionless := s.peer, s.kind == unix.SOCK_DGRAM
 	switch {
-	case len(m.control) > 0:
-		return nil, c.Unsupported(unix.EINVAL, "passing descriptors or credentials over a Unix socket")
 	case len(m.address) > 0 && connectionless:
 		if to, err = s.find(c, m.address); err != nil {
 			return nil, err
@@ -349,7 +356,11 @@ func (s *unixSocket) send(c *kernel.Call, m message) (int, error) {
 	case s.roomAt(to) == 0:
 		return 0, s.waitFor(to)
 	}
-	to.datagrams.push(s.host, message{data: bytes.Clone(m.data), address: s.source()})
+	r, err := s.host.takeRights(c, m.control)
+	if err != nil {
+		return 0, err
+	}
+	to.datagrams.push(s.host, message{data: bytes.Clone(m.data), address: s.source(), rights: r})
 	to.queue.Notify(kernel.In)
 	return len(m.data), nil
 }
@@ -389,6 +400,15 @@ func (s unixStream) send(c *kernel.Call, m message) (int, error) {
 			return 0, err
 		}
 	}
+	r, err := s.host.takeRights(c, m.control)
+	if err != nil {
+		return 0, err
+	}
+	if r != nil {
+		r.start = to.consumed + to.stream.len()
+		r.end = r.start + n
+		to.rights = append(to.rights, r)
+	}
 	to.stream.push(s.host, m.data[:n])
 	to.queue.Notify(kernel.In)
 	return n, nil
@@ -399,14 +419,31 @@ func (s unixStream) receive(limit int, peek bool) (m message, err error) {
 	case s.peer == nil:
 		err = unix.EINVAL
 	case s.stream.len() > 0:
-		if m = (message{data: s.stream.front(limit), address: s.peer.source()}); !peek {
-			s.stream.pop(s.host, len(m.data))
-			s.wakeWaiting()
-		}
+		m = s.nextBytes(limit, peek)
 	case s.err != 0:
 		err = s.takeError()
 	case !s.readShut:
 		err = unix.EAGAIN
 	}
 	return m, err
+}
+
+// nextBytes returns up to limit bytes of the stream. As on Linux, they end with the first write that carries files.
+func (s unixStream) nextBytes(limit int, peek bool) message {
+	m := message{address: s.peer.source()}
+	if len(s.rights) > 0 && s.rights[0].start < s.consumed+limit {
+		m.rights = s.rights[0]
+		limit = min(limit, m.rights.end-s.consumed)
+	}
+	m.data = s.stream.front(limit)
+	if peek {
+		return m
+	}
+	if m.rights != nil {
+		s.rights = s.rights[1:]
+	}
+	s.consumed += len(m.data)
+	s.stream.pop(s.host, len(m.data))
+	s.wakeWaiting()
+	return m
 }

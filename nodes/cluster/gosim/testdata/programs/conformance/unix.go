@@ -8,7 +8,10 @@ import (
 )
 
 func unixCases() []func() {
-	return []func(){socketFiles, unixConnections, abstractNames, unixStreams, unixClose, unixDatagrams, unixPackets}
+	return []func(){
+		socketFiles, unixConnections, abstractNames, unixStreams, unixClose, unixDatagrams, unixPackets,
+		passDescriptors, descriptorsInStream, descriptorsInFlight, peerCredentials, signalOnInput,
+	}
 }
 
 func socketPair(kind int) (a, b int) {
