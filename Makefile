@@ -74,6 +74,7 @@ generate:
 
 docs: lab
 	$(TEST) ./labs/maelstrom -run Guide -rewrite
+	$(TEST) ./nodes/cluster/gosim -run ListOfSystemCalls -rewrite
 	./lab tables README.md docs/*/*.md labs/*/*.md
 	$(TEST) ./cmd/lab -run Manual -rewrite
 

@@ -11,42 +11,106 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
 const (
 	conformanceSource = "testdata/programs/conformance"
 	conformanceSeeds  = 3
+
+	noPreemptionSignals = "GODEBUG=asyncpreemptoff=1"
 )
 
-// TestTheKernelAgreesWithLinux runs the conformance program on this machine and in the simulator. TMPDIR selects the
-// real file system.
+// TestTheKernelAgreesWithLinux runs the conformance program on this machine and in the simulator, both from lab build
+// and as an ordinary executable. TMPDIR selects the real file system.
 func TestTheKernelAgreesWithLinux(t *testing.T) {
-	native := filepath.Join(t.TempDir(), "conformance")
-	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", native, "./"+conformanceSource)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
-	for _, topic := range strings.Fields(`files directories locks mappings fifos aio terminals descriptors tcp udp unix net polling time
-		process signals sigterm sigaction sigkill exit random-files random-sockets random-epoll`) {
+	executable := ordinaryConformance(t)
+	root := HostRoot(executable)
+	for _, topic := range strings.Fields(`files directories locks mappings fifos aio terminals descriptors tcp udp unix net
+		polling time process signals sigterm sigaction sigkill exit random-files random-sockets random-epoll`) {
 		t.Run(topic, func(t *testing.T) {
-			want := runOnLinux(t, native, topic)
-			for seed := range uint64(conformanceSeeds) {
-				if found := differences(want, runSimulated(t, seed, topic)); len(found) > 0 {
-					t.Fatalf("seed %d:\n%s", seed, strings.Join(found, "\n"))
-				}
-			}
+			want := runOnLinux(t, executable, topic)
+			t.Run("lab-build", func(t *testing.T) { compareRuns(t, want, conformance(t, topic), conformanceSeeds) })
+			t.Run("ordinary", func(t *testing.T) { compareRuns(t, want, onRoot(t, root, executable, topic, "/tmp"), 1) })
 		})
 	}
 }
 
+// TestProcessesAgreeWithLinux runs the part of the conformance program that is written in C.
+func TestProcessesAgreeWithLinux(t *testing.T) {
+	if _, err := exec.LookPath("gcc"); err != nil {
+		t.Skip("*** SKIPPED: gcc is not installed")
+	}
+	executable := filepath.Join(t.TempDir(), "conformance")
+	build := exec.CommandContext(t.Context(), "sh", "-c", `gcc -pthread -o "$0" c/*.c -lrt`, executable)
+	build.Dir = conformanceSource
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("gcc: %v\n%s", err, out)
+	}
+	root := HostRoot(executable)
+	for _, topic := range strings.Fields("children jobs handlers timers futexes ipc users") {
+		t.Run(topic, func(t *testing.T) {
+			if topic == "users" && !hasContainerCapabilities() {
+				t.Skip("*** SKIPPED: only root can change its user")
+			}
+			compareRuns(t, runOnLinux(t, executable, topic), onRoot(t, root, executable, topic, "/tmp"), conformanceSeeds)
+		})
+	}
+}
+
+func hasContainerCapabilities() bool {
+	var sets [2]unix.CapUserData
+	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0])
+	return err == nil && os.Geteuid() == 0 && kernel.ContainerCapabilities&^sets[0].Effective == 0
+}
+
+// ordinaryConformance builds the conformance program once with go build, and returns its path.
+func ordinaryConformance(t *testing.T) string {
+	t.Helper()
+	const name = "ordinary-conformance"
+	build, _ := built.programs.LoadOrStore(name, sync.OnceValues(func() (string, error) {
+		path := filepath.Join(built.dir, name)
+		cmd := exec.Command("go", "build", "-ldflags=-w", "-o", path, "./"+conformanceSource)
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return "", fmt.Errorf("go build: %w\n%s", err, out)
+		}
+		return path, nil
+	}))
+	path, err := build.(func() (string, error))()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// onRoot returns a service that runs an ordinary executable in the environment that the real run has.
+func onRoot(t *testing.T, root *Root, args ...string) Service {
+	if err := OrdinaryAvailable(); err != nil {
+		t.Skip("*** SKIPPED: ", err)
+	}
+	return Service{ID: "a", Root: root, Program: Program{Args: args, Env: []string{noPreemptionSignals}}}
+}
+
+func compareRuns(t *testing.T, want []string, s Service, seeds uint64) {
+	for seed := range seeds {
+		if found := differences(want, runSimulated(t, seed, s)); len(found) > 0 {
+			t.Fatalf("seed %d:\n%s", seed, strings.Join(found, "\n"))
+		}
+	}
+}
+
 // runOnLinux returns the lines that the program prints, followed by its exit status.
-func runOnLinux(t *testing.T, native, topic string) []string {
-	cmd := exec.CommandContext(t.Context(), native, topic, t.TempDir())
-	cmd.Env = []string{"GODEBUG=asyncpreemptoff=1"}
+func runOnLinux(t *testing.T, executable, topic string) []string {
+	cmd := exec.CommandContext(t.Context(), executable, topic, t.TempDir())
+	cmd.Env = []string{noPreemptionSignals}
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil || len(out) == 0 || strings.Contains(string(out), "FAILED") {
 		t.Fatalf("the program does not work on Linux: %v\n%s", err, out)
@@ -58,8 +122,8 @@ func runOnLinux(t *testing.T, native, topic string) []string {
 	return strings.Split(fmt.Sprint(string(out), "exit status ", status), "\n")
 }
 
-func runSimulated(t *testing.T, seed uint64, topic string) []string {
-	c := start(t, seed, conformance(t, topic))
+func runSimulated(t *testing.T, seed uint64, s Service) []string {
+	c := start(t, seed, s)
 	c.runFor(time.Hour)
 	if len(c.exits["a"]) != 1 {
 		t.Fatalf("the program did not end:\n%s", c.output("a"))

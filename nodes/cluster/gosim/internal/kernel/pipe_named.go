@@ -65,7 +65,7 @@ func (o *PendingOpen) Finish(c *Call) (fd int64, err error) {
 		c.State = o
 		return 0, c.Block(NoTimeout, o.end.Queue())
 	}
-	return c.Process.duplicate(c.files[pendingFile], 0, o.closeOnExec)
+	return c.Process.Duplicate(c.files[pendingFile], 0, o.closeOnExec)
 }
 
 // Queue implements Pollable.

@@ -29,12 +29,7 @@ func (t *thread) exitThread() {
 
 // Release implements kernel.Guest. The end of the first process ends all others.
 func (p *process) Release() {
-	for _, t := range p.threads {
-		t.abandonCall()
-	}
-	for _, t := range p.threads {
-		t.releaseFutexes()
-	}
+	p.releaseLocks()
 	p.killReal(nil)
 	p.closeTimers()
 	p.undoSemaphores()
@@ -53,6 +48,16 @@ func (p *process) Release() {
 		p.hangUpIfOrphaned(p.Group)
 	}
 	p.reportExit()
+}
+
+// releaseLocks passes on the futexes of all threads to other processes, before the memory of the process disappears.
+func (p *process) releaseLocks() {
+	for _, t := range p.threads {
+		t.leaveQueues()
+	}
+	for _, t := range p.threads {
+		t.releaseFutexes()
+	}
 }
 
 // children returns the children of the process, including zombies, oldest first.

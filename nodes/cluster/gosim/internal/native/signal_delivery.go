@@ -202,12 +202,31 @@ func (t *thread) pushFrame(info signalInfo, a action) (address uint64, pushed bo
 	if t.Real.Write(address, f.bytes()) != nil {
 		return 0, false
 	}
-	t.takeVectors(address)
+	t.saveVectors(address)
+	return address, true
+}
+
+// saveVectors saves the vector registers with a frame. As on Linux, the handler starts with the default rounding modes.
+func (t *thread) saveVectors(frame uint64) {
+	const (
+		stateSizeMax                      = 12 << 10
+		controlAt, defaultControl         = 0, 0x37f // of x87
+		mxcsrAt, defaultMXCSR, modeBits   = 24, 0x1f80, 0xffc0
+		componentsAt, x87AndSSEComponents = 512, 3
+	)
+	state := t.vectorState(unix.PTRACE_GETREGSET, make([]byte, stateSizeMax))
+	if le.Uint16(state[controlAt:]) != defaultControl || le.Uint16(state[mxcsrAt:])&modeBits != defaultMXCSR {
+		initial := slices.Clone(state)
+		le.PutUint16(initial[controlAt:], defaultControl)
+		le.PutUint16(initial[mxcsrAt:], defaultMXCSR)
+		initial[componentsAt] |= x87AndSSEComponents
+		t.vectorState(unix.PTRACE_SETREGSET, initial)
+	}
+	t.takeVectors(frame)
 	if len(t.savedVectors) == nestedHandlersMax {
 		t.savedVectors = slices.Delete(t.savedVectors, 0, 1)
 	}
-	t.savedVectors = append(t.savedVectors, savedVectors{address, t.vectorState(unix.PTRACE_GETREGSET, make([]byte, 12<<10))})
-	return address, true
+	t.savedVectors = append(t.savedVectors, savedVectors{frame, state})
 }
 
 // takeVectors removes and returns the registers that were saved with a frame, or nil.

@@ -11,16 +11,18 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
-// A Level says how well the simulator supports a system call of an ordinary executable.
+// A Level says how well the simulator supports a system call of an ordinary executable. A call without a row is
+// unsupported: it fails with ENOSYS, and the run reports it.
 type Level int
 
 const (
-	Unsupported Level = iota // the call fails with ENOSYS, and the run reports it; so does each call without a row
-	Full                     // the call behaves as on Linux
-	Partial                  // the note names the difference
-	Ignored                  // the call succeeds, and has no effect
-	Refused                  // the call fails as on a Linux without the feature, and programs fall back to another call
+	Full    Level = iota // the call behaves as on Linux
+	Partial              // the note names the difference
+	Ignored              // the call succeeds, and has no effect
+	Refused              // the call fails as on a Linux without the feature, and programs fall back to another call
 )
+
+func (l Level) String() string { return [...]string{"full", "partial", "ignored", "refused"}[l] }
 
 // A Row describes system calls that have the same handler and the same level of support.
 type Row struct {
@@ -33,7 +35,7 @@ type Row struct {
 }
 
 // NeedsMachine reports whether the calls rely on handlers of the machine.
-func (r Row) NeedsMachine() bool { return r.handler == nil && !r.direct && r.Level != Unsupported }
+func (r Row) NeedsMachine() bool { return r.handler == nil && !r.direct }
 
 func full(names string, h handler) Row { return Row{Names: names, Level: Full, handler: h} }
 

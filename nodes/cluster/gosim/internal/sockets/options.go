@@ -378,6 +378,8 @@ func (c call) integerOption(which option) (value int, ok bool) {
 		return o.receiveBuffer, true
 	case unix.SO_RCVLOWAT, unix.SO_SNDLOWAT:
 		return 1, true
+	case unix.SO_INCOMING_NAPI_ID, unix.SO_INCOMING_CPU:
+		return 0, true
 	case unix.SO_ACCEPTCONN:
 		return oneIf(s.listening), true
 	}

@@ -57,6 +57,7 @@ func topics() map[string][]func() {
 
 		"missing": {missingFeatures},
 		"machine": {machine},
+		"probe":   {probeCalls},
 		"jump":    {waitAcrossJump},
 	}
 }

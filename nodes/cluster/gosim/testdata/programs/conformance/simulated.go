@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strconv"
 	"syscall"
 	"time"
 
@@ -22,6 +23,13 @@ func missingFeatures() {
 	first[0] = 'b'
 	must(unix.Msync(first, unix.MS_SYNC))
 	fmt.Println("mapped twice:", describe(second[:1]))
+}
+
+// probeCalls makes the system calls whose numbers are the further arguments of the program. Their arguments are zero.
+func probeCalls() {
+	for _, number := range os.Args[3:] {
+		fmt.Println("call", number, describe(errorOf(raw(uintptr(get(strconv.Atoi(number)))))))
+	}
 }
 
 func machine() {
