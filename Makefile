@@ -191,7 +191,7 @@ test-regressions:
 	LAB_REGRESSIONS=1 go test -vet=off -count=1 -v -timeout 4h -run '^TestRegressionsSurviveEdits$$/($(RUN))' ./labs/examples
 
 test-projects:
-	LAB_PROJECTS=1 LAB_SEEDS=$(SEEDS) go test -vet=off -count=1 -v -timeout 3h -run '^Test(Projects.*|Kit)$$' ./labs/course
+	LAB_PROJECTS=1 LAB_SEEDS=$(SEEDS) go test -vet=off -count=1 -v -timeout 3h -run '^Test(Projects.*|Kit|CourseGradesJavaAndRust)$$' ./labs/course ./cmd/lab
 
 test-glomers:
 	LAB_GLOMERS=$(or $(ON),1) go test -vet=off -count=1 -v -timeout 1h -run '^TestGossipGlomers' ./cmd

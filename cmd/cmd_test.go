@@ -127,7 +127,7 @@ func TestExitStatuses(t *testing.T) {
 		{name: "a program that is none", args: "run register --bin file", want: Usage, err: "it is not executable (chmod +x"},
 		{name: "a program that is a folder", args: "run register --bin empty.d", want: Usage, err: "it is a folder, not a program"},
 		{name: "a program that the system does not know how to run", args: "run register --bin junk", want: Usage, err: "junk: exec format error: the file is not an executable for this system; a script must start with a line such as #!"},
-		{name: "a program in the simulator", args: "run register --bin junk --on sim", want: Usage, err: "it is not compiled to WebAssembly, which the simulator needs; --on process runs any program"},
+		{name: "a program in the simulator", args: "run register --bin junk --on sim", want: Usage, err: "junk: it is not a script, a Linux executable or WebAssembly"},
 		{name: "a program with a known mistake", args: "run register --bin junk --bug ack-before-sync", want: Usage, err: "only built-in nodes have known bugs"},
 		{name: "a fault that only our own nodes suffer", args: "run register --bin junk --print-plan --nemesis clock", want: Cannot, err: "clock: this runtime does not support the fault"},
 		{name: "a program's arguments without it", args: "run register -- x", want: Usage, err: "arguments after -- go to the node program, so they need --bin"},

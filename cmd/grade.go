@@ -37,7 +37,8 @@ type gradeFlags struct {
 	formats    []string
 	check      bool
 	anyVersion bool
-	inClass    bool // this process grades one submission for --all, which has checked the assignment
+	hide       []string // with inClass, the files of the class, which the submission must not read
+	inClass    bool     // this process grades one submission for --all, which has checked the assignment
 }
 
 func (a *app) gradeCommand() *cobra.Command {
@@ -88,6 +89,8 @@ a point.`,
 	flags.BoolVar(&f.quiet, "quiet", false, "print no progress, and the grade in one line")
 	flags.BoolVar(&f.inClass, "in-class", false, "skip the checks of the assignment, which --all has done")
 	flags.MarkHidden("in-class")
+	flags.StringArrayVar(&f.hide, "hide", nil, "a `path` that the submission must not read")
+	flags.MarkHidden("hide")
 	names := grading.Formats()
 	flags.StringArrayVar(&f.formats, "format", nil, "how a grade is printed: "+strings.Join(names, ", ")+
 		"; `FORMAT=FILE` rewrites a file after each task; may be repeated")

@@ -64,6 +64,9 @@ func (m *grader) childCommand(ctx context.Context, s grade.Submission, jsonPath,
 	for _, p := range s.Paths {
 		args = append(args, "--submission", p)
 	}
+	for _, path := range []string{m.all, m.to, m.key} {
+		args = append(args, "--hide", path)
+	}
 	if m.secret != nil || !m.public {
 		args = append(args, "--student", s.Student)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/grading"
+	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -107,11 +108,7 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p
 	var cell *process.Cell
 	var env []string
 	if !m.trust {
-		hidden := append([]string{m.path}, m.submission...)
-		if m.key != "" {
-			hidden = append(hidden, m.key)
-		}
-		if cell, err = process.NewCell(hidden...); err != nil {
+		if cell, err = process.NewCell(m.private()...); err != nil {
 			return p, "", fmt.Errorf("%w; run lab as root in a dedicated container, "+
 				"or pass --trust to build and run submissions with your own permissions", err)
 		}
@@ -131,7 +128,47 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p
 	if err != nil || why != "" {
 		return p, why, err
 	}
-	return chooseRuntime(command, cell)
+	notice := ""
+	if b.On == grade.OnSim && isOrdinary(command[0]) {
+		unavailable := gosim.OrdinaryAvailable()
+		if unavailable == nil {
+			return m.simulate(command, root)
+		}
+		notice = "the submission ran as processes, in real time and without power loss: " +
+			phrase.OneLine(unavailable.Error())
+	}
+	p, why, err = chooseRuntime(command, cell)
+	p.Notice = notice
+	return p, why, err
+}
+
+// private returns the files and folders that a submission must not read.
+func (m *grader) private() []string {
+	paths := slices.Concat([]string{m.path, m.key}, m.submission, m.hide)
+	return slices.DeleteFunc(paths, func(path string) bool { return path == "" })
+}
+
+// simulate returns a built program that runs in the simulator with the interpreters and libraries of this machine. If the
+// program cannot run because of the submission in the directory root, why has the reason.
+func (m *grader) simulate(command []string, root string) (p grade.Program, why string, err error) {
+	if root, err = filepath.Abs(root); err != nil {
+		return p, "", err
+	}
+	o := gosim.HostOptions{Hidden: append(m.private(), root)}
+	if !m.trust {
+		o.Untrusted = root
+	}
+	program, err := gosim.FromHost(command, o)
+	if prefix := root + string(filepath.Separator); err != nil && strings.HasPrefix(command[0], prefix) {
+		return p, strings.ReplaceAll(err.Error(), prefix, ""), nil
+	}
+	if err != nil {
+		return p, "", fmt.Errorf("cannot run submissions: %w", err)
+	}
+	start := func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) {
+		return starter(program.StartNodes)
+	}
+	return grade.Program{Command: command, On: onSim, Start: start}, "", nil
 }
 
 // buildEnv is the environment of builds, in addition to the assignment's own. There is no network, and GOPROXY=off
@@ -185,6 +222,9 @@ func (m *grader) repeatCommand(b *grade.Build, o labs.Options, seeds int) string
 	f := runFlags{Spec: runspec.Of(m.lab, o)}
 	f.Bin, f.Args = b.Program[0], b.Program[1:]
 	f.Seeds = seeds
+	if b.On != grade.OnSim { // the program implies the runtime
+		f.On = ""
+	}
 	if len(o.Check) > 0 && !hasImplementationChecks(m.lab, o) { // the default selects the same
 		f.Check = nil
 	}

@@ -169,6 +169,8 @@ var explained = []string{
 	"at the prompt | in another terminal | effect",
 	"case | result now",
 	"field | meaning",
+	"files | where",
+	"the built program | runs | same points each time, power loss",
 	"format | what is read",
 	"function | value",
 	"knob | effect",

@@ -26,7 +26,7 @@ const (
 // A subjectKind is one kind of system under test, with a bug that its run exposes.
 type subjectKind struct {
 	name  string
-	real  bool   // it takes real time
+	real  bool   // it takes real time, or is slow
 	setup string // shell commands that build the subject and set the variables of testdata/subjects/commands.sh
 }
 
@@ -37,6 +37,7 @@ var subjectKinds = []subjectKind{
 	{"WebAssembly node", false, "program env GOOS=wasip1 GOARCH=wasm go build"},
 	{"`lab build` node", false, "program lab build"},
 	{"native node", true, "program go build"},
+	{"native node, simulated", true, "ordinary"},
 	{"image", true, "image"},
 	{"database", true, "database"},
 	{"compose file, simulated", false, "services sim"},
@@ -117,6 +118,13 @@ func TestReplayReportsChangedProgram(t *testing.T) {
 		t.Skip("it compiles programs")
 	}
 	if result := trySubject(t, t.TempDir(), "replay_fixed"); result != works {
+		t.Errorf("the result is %q", result)
+	}
+}
+
+func TestScriptInSimulatorIsRepeatedAndBecomesRegression(t *testing.T) {
+	needOrdinary(t)
+	if result := trySubject(t, t.TempDir(), "replay_script"); result != works {
 		t.Errorf("the result is %q", result)
 	}
 }

@@ -29,14 +29,14 @@ type language struct {
 	helpers map[string][]byte // files beside each starter
 
 	Go    bool
-	Node  string // the value of --bin for lab run
-	Build string // the command that builds Node; "" if none is needed
+	Bin   string // the flags of lab run that select the node
+	Build string // the command that builds the node; "" if none is needed
 }
 
 func languages() []language {
 	return []language{
-		{folder: "go", ext: ".go", starter: "main.go", helpers: goHelpers(), Go: true, Node: "node.wasm", Build: "GOOS=wasip1 GOARCH=wasm go build -o node.wasm ."},
-		{folder: "python", ext: ".py", starter: "main.py", helpers: map[string][]byte{"node.py": text("node.py")}, Node: "./main.py"},
+		{folder: "go", ext: ".go", starter: "main.go", helpers: goHelpers(), Go: true, Bin: "--bin node.wasm", Build: "GOOS=wasip1 GOARCH=wasm go build -o node.wasm ."},
+		{folder: "python", ext: ".py", starter: "main.py", helpers: map[string][]byte{"node.py": text("node.py")}, Bin: "--on sim --bin ./main.py"},
 	}
 }
 
@@ -46,7 +46,7 @@ func goHelpers() map[string][]byte {
 
 // builds holds the data for the build.yaml template.
 type builds struct {
-	Python bool // the assignment accepts a submission in Python
+	Ordinary bool // the assignment accepts Python, Java and Rust, which run as ordinary Linux programs
 }
 
 // Options select a variant of the course.
@@ -110,7 +110,7 @@ func assignmentFiles() map[string][]byte {
 			case "assignment.yaml":
 				all[name] = text(from)
 				if programmed(from) {
-					all[name] = slices.Concat(text(from), render("build.yaml", builds{Python: true}))
+					all[name] = slices.Concat(text(from), render("build.yaml", builds{Ordinary: true}))
 				}
 			default:
 				all[name] = text(from)

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -32,5 +33,26 @@ func main() {
 	const want = "[map[v:no checksum] map[v:intact]]"
 	if out, err := run.CombinedOutput(); err != nil || string(out) != want {
 		t.Errorf("got %s (%v), want %s", out, err, want)
+	}
+}
+
+func TestPythonLogDropsDamagedLines(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("NOT tried: ", err)
+	}
+	const program = `
+from node import Log, log_line
+for tail in (log_line("damaged").replace(b"damaged", b"garbage") + log_line("later"), b"12\n", log_line(1)[:-1], b"\0" * 9):
+    open("log", "wb").write(log_line("intact") + tail)
+    Log("log").append("new")
+    print(*Log("log").lines, end="; ")
+`
+	run := exec.Command("python3", "-B", "-c", program)
+	run.Dir = t.TempDir()
+	if err := os.WriteFile(filepath.Join(run.Dir, "node.py"), courseFiles()["python/1-echo/node.py"], 0o666); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := run.CombinedOutput(); err != nil || string(out) != strings.Repeat("intact new; ", 4) {
+		t.Errorf("got %s (%v)", out, err)
 	}
 }

@@ -23,6 +23,14 @@ type page struct {
 // Title returns the title of the assignment.
 func (p page) Title() string { return p.assignment.Title }
 
+// Fallback returns the line of a task that has its faults for processes, or "" if the language never runs as processes.
+func (p page) Fallback(faults string) string {
+	if p.Go {
+		return ""
+	}
+	return "\n    fallback: {" + faults + "} # on a machine that cannot simulate the program"
+}
+
 // Points returns a table of the points of each task, and a table of the guarantees that earn them.
 func (p page) Points() string {
 	var b strings.Builder
@@ -73,7 +81,7 @@ func (p page) Commands() string {
 		lines = append(lines, p.Build)
 	}
 	for _, t := range p.assignment.Tasks {
-		line := fmt.Sprintf("lab run %s --stage %d --bin %s", p.stage.design, p.stage.number, p.Node)
+		line := fmt.Sprintf("lab run %s --stage %d %s", p.stage.design, p.stage.number, p.Bin)
 		flag := func(name string, value any, set bool) {
 			if set {
 				line += fmt.Sprintf(" --%s %v", name, value)
@@ -86,7 +94,7 @@ func (p page) Commands() string {
 		flag("calm", t.Calm, t.Calm > 0)
 		flag("rate", t.Rate, t.Rate > 0)
 		flag("clients", t.Clients, t.Clients > 0)
-		flag("disk-model", p.assignment.DiskModel, p.Go && p.assignment.DiskModel != "")
+		flag("disk-model", p.assignment.DiskModel, p.assignment.DiskModel != "")
 		lines = append(lines, line)
 	}
 	lines = append(lines, "lab grade assignment.yaml --public --trust")

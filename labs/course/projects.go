@@ -116,7 +116,7 @@ func (s stage) handout(l language, consensus string) folder {
 	if data.Replicated && consensus != ConsensusService && !s.isRaft() {
 		yaml = append(yaml, "services: none # nodes cannot use lab's consensus service\n"...)
 	}
-	files["assignment.yaml"] = append(yaml, render("build.yaml", builds{Python: !l.Go})...)
+	files["assignment.yaml"] = append(yaml, render("build.yaml", builds{Ordinary: !l.Go})...)
 	var err error
 	if data.assignment, err = grade.Parse(s.dir()+"/assignment.yaml", files["assignment.yaml"]); err != nil {
 		panic(err)
@@ -124,6 +124,9 @@ func (s stage) handout(l language, consensus string) folder {
 	for _, t := range data.assignment.Tasks {
 		if t.Plan != "" {
 			files[t.Plan] = s.plan(t.Plan)
+		}
+		if t.Fallback != nil && t.Fallback.Plan != "" {
+			files[t.Fallback.Plan] = s.plan(t.Fallback.Plan)
 		}
 	}
 	files["README.md"] = render(s.dir()+"/README.md", data)

@@ -1,6 +1,7 @@
 package course_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -19,6 +20,7 @@ import (
 	"faultlab/labs/designs"
 	"faultlab/labs/grade"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim"
 	"faultlab/nodes/cluster/process"
 	"faultlab/nodes/guest"
 )
@@ -135,6 +137,20 @@ func pythonProgram(t *testing.T, dir string) grade.Program {
 	}
 }
 
+func simulatedPython(t *testing.T, dir string) grade.Program {
+	t.Helper()
+	command := []string{"python3", filepath.Join(dir, "main.py")}
+	program, err := gosim.FromHost(command, gosim.HostOptions{})
+	if err := cmp.Or(err, gosim.OrdinaryAvailable()); err != nil {
+		t.Skip("the Python solution was NOT simulated: ", err)
+	}
+	start := func(s nodes.Spec) (labs.Cluster, error) { return program.StartNodes(s) }
+	return grade.Program{
+		Command: command, On: "sim",
+		Start: func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) { return start },
+	}
+}
+
 // losses grades a program. It returns the points, and the reason for each "TASK: GUARANTEE" that earned less than all.
 func losses(t *testing.T, g *grade.Grader, p grade.Program) (float64, map[string]string) {
 	t.Helper()
@@ -216,7 +232,8 @@ func TestProjects(t *testing.T) {
 			run("wrong/"+filepath.Base(dir)[2:], func(t *testing.T) { wantExpectedLosses(t, s.grader(t, "go"), dir) })
 		}
 		if _, err := os.Stat(s.solution("python")); err == nil {
-			run("python", func(t *testing.T) { wantFullPoints(t, s.grader(t, "python"), pythonProgram(t, s.solution("python"))) })
+			run("python", func(t *testing.T) { wantFullPoints(t, s.grader(t, "python"), simulatedPython(t, s.solution("python"))) })
+			run("fallback", func(t *testing.T) { wantFullPoints(t, s.grader(t, "python"), pythonProgram(t, s.solution("python"))) })
 		}
 	}
 }

@@ -58,7 +58,15 @@ type Build struct {
 	// Without it, every Go build compiles the standard library again.
 	Warm Command       `yaml:"warm"`
 	Time time.Duration `yaml:"time"` // time limit of Run; default 2m
+	// Tools lists the programs that Run starts. If one is not installed, the grader fails, and not the submission.
+	Tools List `yaml:"tools"`
+	// On is OnSim if a script or an ordinary executable runs in the simulator, where the machine supports that. If On is
+	// "", such a program runs as processes.
+	On string `yaml:"on"`
 }
+
+// OnSim is the only value of Build.On other than "".
+const OnSim = "sim"
 
 // NoServices is the only value of Assignment.Services other than "".
 const NoServices = "none"
@@ -93,8 +101,27 @@ type Task struct {
 	Budget       time.Duration `yaml:"budget"`
 	Visibility   string        `yaml:"visibility"` // when Gradescope shows it to students: one of Visibilities
 	Requires     List          `yaml:"requires"`   // guarantees that must hold in some run of any task
+	Fallback     *Fallback     `yaml:"fallback"`
 
 	Faults nemesis.Schedule `yaml:"-"` // read from Plan
+}
+
+// A Fallback has the faults that replace those of a task if the program runs as processes, which cannot lose power.
+type Fallback struct {
+	Nemesis List   `yaml:"nemesis"`
+	Plan    string `yaml:"plan"`
+
+	Faults nemesis.Schedule `yaml:"-"` // read from Plan
+}
+
+// forProcesses returns the task with the faults that it has for a program that runs as processes.
+func (t *Task) forProcesses() *Task {
+	if t.Fallback == nil {
+		return t
+	}
+	replaced := *t
+	replaced.Nemesis, replaced.Plan, replaced.Faults = t.Fallback.Nemesis, t.Fallback.Plan, t.Fallback.Faults
+	return &replaced
 }
 
 // The values of Credit, which say how points are earned.
@@ -237,22 +264,35 @@ func Read(path string) (*Assignment, error) {
 		return nil, err
 	}
 	for i := range a.Tasks {
-		if t := &a.Tasks[i]; t.Plan != "" {
-			file, err := os.Open(filepath.Join(filepath.Dir(path), filepath.FromSlash(t.Plan)))
-			if err != nil {
-				return nil, fmt.Errorf("%s: %s: %w", path, t.where(), err)
-			}
-			t.Faults, err = nemesis.ReadPlan(file)
-			file.Close()
-			if err != nil {
-				return nil, err
-			}
-			if t.Faults == nil {
-				t.Faults = nemesis.Schedule{}
-			}
+		t := &a.Tasks[i]
+		if t.Faults, err = t.readPlan(path, t.Plan); err != nil {
+			return nil, err
+		}
+		if t.Fallback == nil {
+			continue
+		}
+		if t.Fallback.Faults, err = t.readPlan(path, t.Fallback.Plan); err != nil {
+			return nil, err
 		}
 	}
 	return a, nil
+}
+
+// readPlan reads a plan that the task names, beside the file of the assignment. It returns nil only if name is "".
+func (t *Task) readPlan(assignment, name string) (nemesis.Schedule, error) {
+	if name == "" {
+		return nil, nil
+	}
+	file, err := os.Open(filepath.Join(filepath.Dir(assignment), filepath.FromSlash(name)))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %s: %w", assignment, t.where(), err)
+	}
+	defer file.Close()
+	faults, err := nemesis.ReadPlan(file)
+	if faults == nil {
+		faults = nemesis.Schedule{}
+	}
+	return faults, err
 }
 
 // Parse parses an assignment and fills in the defaults. An error names the file, and the line or the task. Use [Assignment.Fits]
@@ -398,6 +438,9 @@ func (a *Assignment) fill() error {
 		if len(b.Program) == 0 {
 			return fmt.Errorf("build %d: program is missing: name the node's command, such as [node.wasm]", i+1)
 		}
+		if b.On != "" && b.On != OnSim {
+			return fmt.Errorf("build %d: on: %s: use sim, or omit the field", i+1, b.On)
+		}
 		if b.Time == 0 {
 			b.Time = buildTime
 		}
@@ -477,6 +520,8 @@ func (t *Task) fill(a *Assignment, i int) (err error) {
 		return errors.New("plan and nemesis are both set; use only one, because a plan lists all faults")
 	case t.Plan == "" && len(t.Nemesis) == 0:
 		return errors.New("nemesis is missing: list the faults to inject, such as [partition] or [none]")
+	case t.Fallback != nil && (t.Fallback.Plan == "") == (len(t.Fallback.Nemesis) == 0):
+		return errors.New("fallback must have either nemesis or plan, such as {nemesis: restart-all}")
 	case len(t.Points) == 0:
 		return errors.New("points are missing: list the guarantees that earn points, such as {B1: 5}")
 	}
@@ -612,13 +657,16 @@ func (t *Task) fits(lab labs.Lab, clean *Clean) error {
 	if err != nil {
 		return err
 	}
-	if len(t.Nemesis) == 0 { // the task has a plan
+	checkFaults := func(field string, faults List) error {
+		if len(faults) == 0 { // the task has a plan
+			return nil
+		}
+		if err := lab.CheckFaults(topology, labs.Options{Nemesis: faults, Program: []string{"submission"}}); err != nil {
+			return fmt.Errorf("%s: %w", field, err)
+		}
 		return nil
 	}
-	if err := lab.CheckFaults(topology, labs.Options{Nemesis: t.Nemesis, Program: []string{"submission"}}); err != nil {
-		return fmt.Errorf("nemesis: %w", err)
-	}
-	return nil
+	return cmp.Or(checkFaults("nemesis", t.Nemesis), checkFaults("fallback", t.forProcesses().Nemesis))
 }
 
 func (t *Task) demands() labs.Demands {

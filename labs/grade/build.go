@@ -42,8 +42,10 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 	}
 	slices.Sort(env)
 	if len(b.Run) > 0 {
-		if _, err := exec.LookPath(b.Run[0]); err != nil {
-			return nil, "", fmt.Errorf("cannot build submissions: %s is not installed on this machine", b.Run[0])
+		for _, tool := range slices.Concat([]string{b.Run[0]}, b.Tools) {
+			if _, err := exec.LookPath(tool); err != nil {
+				return nil, "", fmt.Errorf("cannot build submissions: %s is not installed on this machine", tool)
+			}
 		}
 		ctx, cancel := context.WithTimeout(ctx, b.Time)
 		defer cancel()

@@ -333,3 +333,28 @@ func TestAPromiseNeedsAnother(t *testing.T) {
 		t.Errorf("where it needs L1 it is %v", f)
 	}
 }
+
+func TestProcessesGetTheFallbackFaultsAndTheNotice(t *testing.T) {
+	g := grader(t, "echo", "power-loss", "{E1: 1}")
+	g.Key, g.Tasks = nil, g.Tasks[1:]
+	g.Tasks[0].Fallback = &Fallback{Nemesis: List{"kill"}}
+	for real, want := range map[bool]string{false: "power-loss", true: "kill"} {
+		p := program("solutions", "echo")
+		start, faults := p.Start, ""
+		p.Real, p.Notice = real, "a notice"
+		p.Start = func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error) {
+			faults = o.Nemesis[0]
+			return start(ctx, o)
+		}
+		if got := graded(t, g, p); faults != want || got.Notice != p.Notice {
+			t.Errorf("the faults are %s, want %s; the notice is %q", faults, want, got.Notice)
+		}
+	}
+}
+
+func TestMissingToolIsErrorOfGrader(t *testing.T) {
+	b := Build{Run: Command{"go", "version"}, Tools: List{"no-such-compiler"}}
+	if _, why, err := b.Make(t.Context(), t.TempDir(), nil, nil); err == nil || why != "" {
+		t.Errorf("got %q, %v", why, err)
+	}
+}

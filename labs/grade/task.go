@@ -21,7 +21,8 @@ import (
 type Program struct {
 	Command []string // nil for the lab's own nodes
 	On      string
-	Real    bool // it runs on real time, so runs are not reproducible
+	Real    bool   // it runs on real time, so runs are not reproducible
+	Notice  string // why it runs as processes, although the assignment selects the simulator; see Grade.Notice
 	Start   func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error)
 }
 
@@ -91,6 +92,7 @@ func (g *Grader) Nothing(why string) *Grade {
 // grader, never of the submission.
 func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 	grade, all := g.Blank(), &overall{held: map[string]bool{}}
+	grade.Notice = p.Notice
 	report := func() error {
 		if g.Told == nil {
 			return nil
@@ -100,6 +102,9 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 	fb := &feedback{Grader: g, program: p, runsLeft: searchRuns}
 	for i := range g.Tasks {
 		t, r := &g.Tasks[i], &grade.Tasks[i]
+		if p.Real {
+			t = t.forProcesses()
+		}
 		if err := g.task(ctx, p, t, r, all, fb); err != nil {
 			return nil, fmt.Errorf("%s: %w", t.where(), err)
 		}
@@ -187,7 +192,11 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 		return t.decided(tallies)
 	})
 	if why, rejected := optionsError(err); rejected && p.Real { // a fault that only the simulator supports, such as power-loss
-		r.Done, r.Note = true, why+"; compile the program to WebAssembly to earn the points of this task"
+		advice := "compile the program to WebAssembly"
+		if p.Notice != "" {
+			advice = "grade on a machine that can simulate the program"
+		}
+		r.Done, r.Note = true, why+"; "+advice+" to earn the points of this task"
 		for i := range r.Earned {
 			r.Earned[i].Verdict, r.Earned[i].Why = history.Undetermined, r.Note
 		}

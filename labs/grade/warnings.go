@@ -40,15 +40,20 @@ const sampledSeeds = 32
 // submission runs, so Warnings misses a guarantee for which the workload happens to send too few suitable requests.
 func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
 	hasProcesses := slices.ContainsFunc(a.Build, Build.runsAsProcess)
-	hasSimulated := slices.ContainsFunc(a.Build, func(b Build) bool { return !b.runsAsProcess() })
+	hasSimulated := slices.ContainsFunc(a.Build, func(b Build) bool { return b.On == OnSim || !b.runsAsProcess() })
 	for i := range a.Tasks {
 		t := &a.Tasks[i]
-		first := rehearsal{lab, t, r, !hasSimulated}.warnings()
+		simulated, asProcesses := rehearsal{lab, t, r, false}, rehearsal{lab, t.forProcesses(), r, true}
+		usual := simulated
+		if !hasSimulated {
+			usual = asProcesses
+		}
+		first := usual.warnings()
 		all = append(all, first...)
 		if !hasProcesses || !hasSimulated {
 			continue
 		}
-		for _, w := range (rehearsal{lab, t, r, true}).warnings() {
+		for _, w := range asProcesses.warnings() {
 			if !slices.ContainsFunc(first, func(v Warning) bool { return v.ID == w.ID }) {
 				w.ProcessesOnly = true
 				all = append(all, w)
@@ -58,8 +63,9 @@ func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
 	return all
 }
 
-// runsAsProcess reports whether the build's program runs on real time. It returns false for WebAssembly, for the output
-// of lab build, and for a prebuilt binary (no extension, or .bin), which may be either.
+// runsAsProcess reports whether the build's program runs on real time, at least on a machine that cannot simulate it. It
+// returns false for WebAssembly, for the output of lab build, and for a prebuilt binary (no extension, or .bin), which
+// may be either.
 func (b Build) runsAsProcess() bool {
 	words := slices.Concat(b.Program[:1], b.Run, slices.Collect(maps.Values(b.Env)))
 	if slices.ContainsFunc(words, func(w string) bool { return strings.Contains(strings.ToLower(w), "wasm") }) {
@@ -153,7 +159,7 @@ func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Gua
 		refusal := obstacle{"the task's faults cannot be injected: " + why, "change the task's faults or its time"}
 		if errors.As(err, new(*labs.Unsupported)) && r.real {
 			refusal = obstacle{"the task's faults cannot be injected into processes: " + why,
-				"choose other faults, or build submissions for WebAssembly"}
+				"choose other faults, or give the builds on: sim"}
 		}
 		for _, g := range of {
 			found[g.ID] = refusal
@@ -205,7 +211,7 @@ func (r rehearsal) fixFor(g labs.Guarantee) string {
 	case g.Inside:
 		return "give the points to a guarantee that clients can observe"
 	case g.Timed && r.real:
-		return "give the points to another guarantee, or build submissions for WebAssembly"
+		return "give the points to another guarantee, or give the builds on: sim"
 	}
 	return "change the task's faults, or move " + g.ID + " to another task"
 }

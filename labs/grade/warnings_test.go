@@ -28,6 +28,7 @@ var runtimes = Runtimes{
 const (
 	wasmBuild   = "{program: [node.wasm]}"
 	pythonBuild = "{program: [python3, main.py]}"
+	simBuild    = "{program: [python3, main.py], on: sim}"
 )
 
 func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
@@ -50,6 +51,8 @@ func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
 		{"power loss of processes", "lin-kv", pythonBuild, "nemesis: power-loss, points: {L1: 1}", "L1", "into processes"},
 		{"power loss in the simulator", "lin-kv", wasmBuild, "nemesis: power-loss, points: {L1: 1}", "", ""},
 		{"power loss of either", "lin-kv", wasmBuild + ", " + pythonBuild, "nemesis: power-loss, points: {L1: 1}", "(L1)", "into processes"},
+		{"power loss with on: sim", "lin-kv", simBuild, "nemesis: power-loss, points: {L1: 1}", "(L1)", "into processes"},
+		{"power loss with a fallback", "lin-kv", simBuild, "nemesis: power-loss, fallback: {nemesis: kill}, points: {L1: 1}", "", ""},
 	} {
 		t.Run(c.about, func(t *testing.T) {
 			a, err := Parse("a.yaml", fmt.Appendf(nil, "format: 1\nname: a\nlab: %s\nbuild: [%s]\ntasks: [{%s}]", c.lab, c.builds, c.task))

@@ -67,10 +67,11 @@ func onlyReason(t grade.Result) (why string) {
 
 // notes returns the remarks on a whole grade.
 func notes(g *grade.Grade) string {
+	all := strings.TrimSpace(g.Note + "\n" + g.Notice)
 	if g.Resembles == "" {
-		return g.Note
+		return all
 	}
-	return strings.TrimSpace(g.Note + "\nfor the teacher to review: " + g.Resembles)
+	return strings.TrimSpace(all + "\nfor the teacher to review: " + g.Resembles)
 }
 
 // gradedBy returns the line that names the version of lab.
@@ -140,7 +141,7 @@ func feedback(e grade.Earned) string {
 // of these entries.
 func PrintMisses(w io.Writer, s terminal.Screen, g *grade.Grade) (missed int, err error) {
 	p := terminal.NewPrinter(w, s)
-	p.Prefixed("", g.Note)
+	p.Prefixed("", notes(g))
 	for _, t := range g.Tasks {
 		t.Earned = slices.DeleteFunc(t.Earned, func(e grade.Earned) bool { return e.Points >= float64(e.Most) })
 		missed += len(t.Earned)

@@ -6,9 +6,34 @@ build:
     env: {GOOS: wasip1, GOARCH: wasm}
     program: [node.wasm]
     warm: [go, build, bufio, bytes, encoding/json, errors, fmt, hash/crc32, log, maps, math/rand, math/rand/v2, os, slices, sort, strconv, strings, sync, time]
-{{- if .Python}}
+{{- if .Ordinary}}
   - when: main.py
     program: [python3, main.py]
+    on: sim
 {{- end}}
   - when: node.wasm # compiled by the student, from any language
     program: [node.wasm]
+{{- if .Ordinary}}
+  - when: Main.java # the class Main, in no package; libraries are in lib/*.jar
+    run:
+      - sh
+      - -ec
+      - |
+        rm -rf .classes && mkdir .classes
+        for library in lib/*.jar; do [ ! -f "$library" ] || (cd .classes && jar xf "../$library"); done
+        rm -f .classes/META-INF/MANIFEST.MF .classes/META-INF/*.SF .classes/module-info.class
+        javac -proc:none -encoding UTF-8 -cp .classes -sourcepath . -d .classes *.java
+        jar cfe node.jar Main -C .classes .
+    tools: [javac, jar]
+    program: [java, -XX:+UseSerialGC, -XX:TieredStopAtLevel=1, -XX:-UsePerfData, -jar, node.jar]
+    on: sim
+  - when: Cargo.toml # one binary; there is no network, so dependencies come from cargo vendor
+    run: [sh, -ec, rm -rf .installed && cargo install --quiet --offline --path . --root .installed && cp .installed/bin/* node.bin]
+    tools: [cargo]
+    program: [node.bin]
+    on: sim
+  - when: main.rs
+    run: [rustc, --edition, "2021", -O, -o, node.bin, main.rs]
+    program: [node.bin]
+    on: sim
+{{- end}}

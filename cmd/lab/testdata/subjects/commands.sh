@@ -9,10 +9,11 @@
 #   after    the arguments that come last
 #   consent  the flag that a saved run needs
 #   program  the file that --bin names
+#   on       the runtime of that program, unless it is the default
 #   compose  the compose file
 load='--time 2s --calm 2s' faults=none node=n1
 [ ! -f variables ] || . ./variables
-save() { declare -p subject load faults node after consent program compose >variables 2>/dev/null || true; }
+save() { declare -p subject load faults node after consent program on compose >variables 2>/dev/null || true; }
 trap 'status=$?; kill $(jobs -p) 2>/dev/null || true; wait; exit $status' EXIT
 
 design() {
@@ -24,6 +25,12 @@ design() {
 program() {
 	(cd "$ROOT/cmd/lab/testdata/badecho" && "$@" -o "$OLDPWD/node" .)
 	subject='echo --bin ./node' program=./node
+	save
+}
+
+ordinary() {
+	program go build
+	subject+=' --on sim' on=sim
 	save
 }
 
@@ -113,10 +120,27 @@ replay_fixed() {
 	tr -s ' \n' ' ' <replay.log | grep 'the program changed'
 }
 
+# replay_script follows the failure of a script in the simulator into another folder, a regression and a fix.
+replay_script() {
+	mkdir here there && cp "$ROOT/cmd/lab/testdata/subjects/node.sh" here && cp here/node.sh there
+	subject='unique-ids --on sim --bin ./node.sh --nodes 1 --rate 10' load='--time 4s --calm 2s' faults=kill
+	(cd here && fails >run.log && tr -d '\\\n' <run.log | grep -e '--on *sim')
+	(cd there && TZ=Asia/Tokyo fails)
+	for file in history.jsonl events.jsonl results.json; do cmp {here,there}/store/latest/$file; done
+	cd here
+	cp -rL store/latest saved
+	expect 1 replay saved | grep 'the same bytes'
+	expect 1 shrink saved --attempts 1 --save regress/bug
+	grep -r '"\?on"\?: sim' regress
+	expect 1 regress regress
+	sed -i 's/^count=0/count=$(date +%s)000/' node.sh
+	expect 0 replay saved | tr -s ' \n' ' ' | grep 'the program changed'
+}
+
 try_worker() {
 	lab nats --listen 127.0.0.1:0 >nats.log 2>&1 &
 	url=$(await 'cat nats.log' 'nats://[0-9.:]+')
-	[ -z "$program" ] || own="--bin $program"
+	[ -z "$program" ] || own="--bin $program ${on:+--on $on}"
 	[ -z "$compose" ] || own="$subject $after"
 	lab worker "$url" $own >worker.log 2>&1 &
 	fails --seeds 2 --workers "$url"
@@ -141,7 +165,7 @@ try_grade() {
 		format: 1
 		name: echo
 		lab: echo
-		build: [{when: node, program: [./node]}]
+		build: [{when: node, program: [./node], on: "$on"}]
 		seeds: {public: [1]}
 		time: 2s
 		tasks: [{name: calm, nemesis: none, points: {E1: 5}}]
@@ -151,7 +175,7 @@ try_grade() {
 
 try_test() {
 	needs "$program" 'these commands take the program of one node'
-	expect 1 test -w echo --bin "$program" --node-count 1 --time-limit 2
+	expect 1 test -w echo --bin "$program" ${on:+--on $on} --node-count 1 --time-limit 2
 }
 
 try_up() {

@@ -15,6 +15,7 @@ import sys
 import threading
 import time
 import traceback
+import zlib
 from typing import Any, Callable, Dict, List, NoReturn, Optional
 
 Body = Dict[str, Any]  # has a "type"; a request has a "msg_id", and its reply has that number as "in_reply_to"
@@ -167,10 +168,19 @@ def sync_folder_of(name: str) -> None:
         os.close(folder)
 
 
+def log_line(value: object) -> bytes:
+    """Returns the line of a value in a Log. Without its checksum, garbage inside a JSON string would go unnoticed."""
+    return _with_checksum(json.dumps(value).encode() + b"\n")
+
+
+def _with_checksum(text: bytes) -> bytes:
+    return b"%08x %s" % (zlib.crc32(text), text)
+
+
 class Log:
     """A file of JSON lines in the node's working directory, which is private to the node and survives a restart.
     lines holds the values that the file had when it was opened. After a power loss the end of the file may be truncated,
-    or hold zeros or garbage. It is dropped from the first line that is not valid JSON."""
+    or hold zeros or garbage. Each line starts with a checksum, and the file is cut before the first wrong one."""
 
     def __init__(self, name: str) -> None:
         self.lines: List[Any] = []
@@ -179,13 +189,11 @@ class Log:
         self._file.seek(0)
         whole = 0
         for line in self._file:
-            try:
-                if not line.endswith(b"\n"):
-                    break
-                self.lines.append(json.loads(line))
-                whole += len(line)
-            except ValueError:
+            text = line.partition(b" ")[2]
+            if not text.endswith(b"\n") or line != _with_checksum(text):
                 break
+            self.lines.append(json.loads(text))
+            whole += len(line)
         self._file.truncate(whole)
         os.fsync(self._file.fileno())  # a killed process may have left lines that are not durable yet
         sync_folder_of(name)
@@ -193,8 +201,7 @@ class Log:
     def append(self, *lines: object) -> None:
         """Writes one line for each value, and returns when the lines are durable."""
         with self._lock:
-            for line in lines:
-                self._file.write(json.dumps(line).encode() + b"\n")
+            self._file.write(b"".join(map(log_line, lines)))
             self._file.flush()
             os.fsync(self._file.fileno())
 

@@ -9,7 +9,7 @@ import time
 import traceback
 from typing import Any, Callable, Dict, Iterator, List, NamedTuple, NoReturn, Optional, Set, Tuple, Union
 
-from node import CRASH, TIMEOUT, UNAVAILABLE, Body, Error, Log, Message, Node, log
+from node import CRASH, TIMEOUT, UNAVAILABLE, Body, Error, Log, Message, Node, log, log_line
 
 RequestHandler = Callable[[str, Body], Optional[Body]]
 Command = Tuple[str, str]  # a unique id, and the command as JSON text
@@ -158,8 +158,8 @@ def replace_log(old: Log, *lines: object) -> Log:
     all old lines or all new lines."""
     name = old._file.name
     old._file.close()
-    with open(name + ".new", "w") as file:
-        file.writelines(json.dumps(line) + "\n" for line in lines)
+    with open(name + ".new", "wb") as file:
+        file.writelines(map(log_line, lines))
         file.flush()
         os.fsync(file.fileno())
     os.replace(name + ".new", name)

@@ -4,8 +4,8 @@ title: "Multi-master store, stage 1: one durable node"
 lab: multi-master
 stage: 1
 budget: 8m
-{{if .Go}}disk-model: strict
-seeds: {public: [1, 2, 3], secret: 9}
+disk-model: strict
+{{if .Go}}seeds: {public: [1, 2, 3], secret: 9}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}time: 10s
 same-seeds: true
@@ -25,13 +25,9 @@ tasks:
     needs: F1
     requires: F2
     points: {F2: 16, R1: 4, S2: 5, S4: 5}
-{{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
-{{- else}}
-  - name: restarts
-    nemesis: restart-all
-{{- end}}
+{{- .Fallback "nemesis: restart-all"}}
     needs: F1
     requires: F2
     points: {R1: 4, S1: 4, S2: 8}

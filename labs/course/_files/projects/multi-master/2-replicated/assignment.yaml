@@ -4,8 +4,8 @@ title: "Multi-master store, stage 2: a replicated range"
 lab: multi-master
 stage: 2
 budget: 8m
-{{if .Go}}disk-model: strict
-seeds: {public: [1], secret: 2}
+disk-model: strict
+{{if .Go}}seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}time: 10s
 same-seeds: true
@@ -27,13 +27,9 @@ tasks:
     needs: F1
     requires: F2
     points: {S1: 2, S3: 3}
-{{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
-{{- else}}
-  - name: restarts
-    nemesis: restart-all
-{{- end}}
+{{- .Fallback "nemesis: restart-all"}}
     time: 8s
     needs: F1
     requires: F2

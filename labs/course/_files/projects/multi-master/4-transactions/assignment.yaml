@@ -4,8 +4,8 @@ title: "Multi-master store, stage 4: transactions across ranges"
 lab: multi-master
 stage: 4
 budget: 8m
-{{if .Go}}disk-model: strict
-seeds: {public: [1], secret: 1}
+disk-model: strict
+{{if .Go}}seeds: {public: [1], secret: 1}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}time: 10s
 same-seeds: true

@@ -4,8 +4,8 @@ title: "Multi-master store, stage 5: regions and cuts"
 lab: multi-master
 stage: 5
 budget: 8m
-{{if .Go}}disk-model: strict
-seeds: {public: [1], secret: 2}
+disk-model: strict
+{{if .Go}}seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}time: 10s
 same-seeds: true

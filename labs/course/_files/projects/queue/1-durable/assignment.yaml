@@ -3,8 +3,8 @@ name: queue-durable
 title: "Queue, stage 1: a durable log"
 lab: queue
 stage: 1
-{{- if .Go}}
 disk-model: strict
+{{- if .Go}}
 seeds: {public: [1, 2, 3], secret: 9}
 {{- else}}
 seeds: {public: [1], secret: 1}
@@ -28,13 +28,9 @@ tasks:
     needs: F1
     requires: F2
     points: {F2: 16, R1: 4, Q2: 5, Q3: 5}
-{{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
-{{- else}}
-  - name: quick restarts
-    nemesis: restart-all
-{{- end}}
+{{- .Fallback "nemesis: restart-all"}}
     needs: F1
     requires: F2
     points: {R1: 4, Q2: 8, Q3: 4}

@@ -3,8 +3,8 @@ name: queue-replicated
 title: "Queue, stage 2: replication"
 lab: queue
 stage: 2
-{{- if .Go}}
 disk-model: strict
+{{- if .Go}}
 seeds: {public: [1], secret: 2}
 {{- else}}
 seeds: {public: [1], secret: 1}
@@ -35,8 +35,9 @@ tasks:
     needs: F1
     requires: F2
     points: {F1: 2, Q3: 3, Q4: 2}
-  - name: {{if .Go}}power loss{{else}}restarts{{end}}
-    plan: {{if .Go}}power-loss.yaml{{else}}restarts.yaml{{end}}
+  - name: power loss
+    plan: power-loss.yaml
+{{- .Fallback "plan: restarts.yaml"}}
     needs: F1
     requires: F2
     points: {F1: 2, Q2: 3, Q3: 2}

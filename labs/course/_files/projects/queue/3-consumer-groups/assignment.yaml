@@ -3,8 +3,8 @@ name: queue-consumer-groups
 title: "Queue, stage 3: consumer groups"
 lab: queue
 stage: 3
-{{- if .Go}}
 disk-model: strict
+{{- if .Go}}
 seeds: {public: [1], secret: 2}
 {{- else}}
 seeds: {public: [1], secret: 1}
@@ -29,8 +29,9 @@ tasks:
     needs: F1
     requires: F2
     points: {F1: 4, G2: 2, G3: 2}
-  - name: {{if .Go}}power loss{{else}}restarts{{end}}
-    plan: {{if .Go}}power-loss.yaml{{else}}restarts.yaml{{end}}
+  - name: power loss
+    plan: power-loss.yaml
+{{- .Fallback "plan: restarts.yaml"}}
     needs: F1
     requires: F2
     points: {F1: 4, G2: 2, G3: 3, G4: 2}

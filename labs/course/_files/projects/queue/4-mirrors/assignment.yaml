@@ -3,8 +3,8 @@ name: queue-mirrors
 title: "Queue, stage 4: regions and mirrors"
 lab: queue
 stage: 4
-{{- if .Go}}
 disk-model: strict
+{{- if .Go}}
 seeds: {public: [1], secret: 2}
 {{- else}}
 seeds: {public: [1], secret: 1}
@@ -35,8 +35,9 @@ tasks:
     needs: F1
     requires: F2
     points: {Q1: 3, Q3: 2, C1: 2}
-  - name: {{if .Go}}power loss{{else}}restarts{{end}}
-    plan: {{if .Go}}power-loss.yaml{{else}}restarts.yaml{{end}}
+  - name: power loss
+    plan: power-loss.yaml
+{{- .Fallback "plan: restarts.yaml"}}
     needs: F1
     requires: F2
     points: {F1: 2, Q2: 3, C1: 2}

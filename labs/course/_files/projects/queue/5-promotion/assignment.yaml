@@ -3,8 +3,8 @@ name: queue-promotion
 title: "Queue, stage 5: promotion"
 lab: queue
 stage: 5
-{{- if .Go}}
 disk-model: strict
+{{- if .Go}}
 seeds: {public: [1], secret: 2}
 {{- else}}
 seeds: {public: [1], secret: 1}
@@ -27,8 +27,9 @@ tasks:
     plan: lossy.yaml
     needs: F1
     points: {F1: 4, P1: 2, Q3: 2}
-  - name: {{if .Go}}power loss{{else}}restarts{{end}}
-    plan: {{if .Go}}power-loss.yaml{{else}}restarts.yaml{{end}}
+  - name: power loss
+    plan: power-loss.yaml
+{{- .Fallback "plan: restarts.yaml"}}
     time: 14s
     needs: F1
     points: {F1: 4, P1: 2, P2: 2, P3: 2}

@@ -6,9 +6,7 @@ stage: 1
 budget: 8m
 same-seeds: true
 credit: pooled
-{{- if .Go}}
 disk-model: strict
-{{- end}}
 seeds: {public: [1], secret: 1}
 time: 20s
 calm: 6s
@@ -34,7 +32,8 @@ tasks:
     requires: [F2]
     points: {S1: 5, S2: 5}
   - name: churn
-    nemesis: {{if .Go}}adversary{{else}}scenarios{{end}},partition,clog,slow
+    nemesis: adversary,partition,clog,slow
+{{- .Fallback "nemesis: [scenarios, partition, clog, slow]"}}
 {{- if .Go}}
     seeds: {public: [1, 2, 3, 4, 5, 6], secret: 36}
 {{- end}}
@@ -42,7 +41,8 @@ tasks:
     requires: [F2]
     points: {S1: 6, S2: 6, R1: 3}
   - name: churn on five nodes
-    nemesis: {{if .Go}}adversary{{else}}scenarios{{end}},partition,clog,slow
+    nemesis: adversary,partition,clog,slow
+{{- .Fallback "nemesis: [scenarios, partition, clog, slow]"}}
     nodes: 5
 {{- if .Go}}
     seeds: {public: [1, 2, 3, 4], secret: 20}

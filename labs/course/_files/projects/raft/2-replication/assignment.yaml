@@ -6,9 +6,7 @@ stage: 2
 budget: 8m
 same-seeds: true
 credit: pooled
-{{- if .Go}}
 disk-model: strict
-{{- end}}
 seeds: {public: [1], secret: 1}
 time: 20s
 calm: 6s
@@ -43,7 +41,8 @@ tasks:
     requires: [F2]
     points: {S3: 3, S5: 3, S7: 3}
   - name: churn
-    nemesis: {{if .Go}}adversary{{else}}scenarios{{end}},partition,clog,slow
+    nemesis: adversary,partition,clog,slow
+{{- .Fallback "nemesis: [scenarios, partition, clog, slow]"}}
 {{- if .Go}}
     seeds: {public: [1, 2, 3, 4], secret: 32}
 {{- end}}
@@ -51,7 +50,8 @@ tasks:
     requires: [F2]
     points: {S1: 2, S3: 2, S4: 2, S5: 2, S7: 2, R1: 3}
   - name: churn on five nodes
-    nemesis: {{if .Go}}adversary{{else}}scenarios{{end}},partition,clog,slow
+    nemesis: adversary,partition,clog,slow
+{{- .Fallback "nemesis: [scenarios, partition, clog, slow]"}}
     nodes: 5
 {{- if .Go}}
     seeds: {public: [1, 2], secret: 20}

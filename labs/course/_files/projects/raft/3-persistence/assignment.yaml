@@ -6,9 +6,7 @@ stage: 3
 budget: 8m
 same-seeds: true
 credit: pooled
-{{- if .Go}}
 disk-model: strict
-{{- end}}
 seeds: {public: [1], secret: 1}
 time: 20s
 calm: 6s
@@ -19,7 +17,8 @@ tasks:
     time: 4s
     points: {F1: 12, L1: 3}
   - name: all nodes crash
-    plan: {{if .Go}}power-loss{{else}}kills{{end}}.yaml
+    plan: power-loss.yaml
+{{- .Fallback "plan: kills.yaml"}}
     time: 14s
 {{- if .Go}}
     seeds: {public: [1], secret: 4}
@@ -37,7 +36,8 @@ tasks:
     points: {S2: 2}
 {{- end}}
   - name: churn
-    nemesis: {{if .Go}}adversary,power-loss{{else}}scenarios{{end}},kill,partition,clog,slow
+    nemesis: adversary,power-loss,kill,partition,clog,slow
+{{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow]"}}
 {{- if .Go}}
     seeds: {public: [1, 2, 3, 4], secret: 32}
 {{- end}}
@@ -45,7 +45,8 @@ tasks:
     requires: [F2]
     points: {S1: 2, S2: 3, S3: 3, S4: 2, S6: 2, S7: 2, R1: 3}
   - name: churn on five nodes
-    nemesis: {{if .Go}}adversary,power-loss{{else}}scenarios{{end}},kill,partition,clog,slow
+    nemesis: adversary,power-loss,kill,partition,clog,slow
+{{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow]"}}
     nodes: 5
 {{- if .Go}}
     seeds: {public: [1, 2], secret: 20}

@@ -6,9 +6,7 @@ stage: 4
 budget: 8m
 same-seeds: true
 credit: pooled
-{{- if .Go}}
 disk-model: strict
-{{- end}}
 seeds: {public: [1], secret: 1}
 time: 20s
 calm: 6s
@@ -26,13 +24,15 @@ tasks:
     requires: [F2]
     points: {F2: 10, S3: 5}
   - name: all nodes crash
-    plan: {{if .Go}}power-loss{{else}}kills{{end}}.yaml
+    plan: power-loss.yaml
+{{- .Fallback "plan: kills.yaml"}}
     time: 14s
     needs: F1
     requires: [F2]
     points: {S2: 4, S3: 4, S6: 4}
   - name: churn
-    nemesis: {{if .Go}}adversary,power-loss{{else}}scenarios{{end}},kill,partition,clog,slow
+    nemesis: adversary,power-loss,kill,partition,clog,slow
+{{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow]"}}
 {{- if .Go}}
     seeds: {public: [1, 2, 3, 4], secret: 20}
 {{- end}}
@@ -40,7 +40,8 @@ tasks:
     requires: [F2]
     points: {S2: 3, S3: 3, S4: 2, S6: 3, R1: 3}
   - name: churn on five nodes
-    nemesis: {{if .Go}}adversary,power-loss{{else}}scenarios{{end}},kill,partition,clog,slow
+    nemesis: adversary,power-loss,kill,partition,clog,slow
+{{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow]"}}
     nodes: 5
 {{- if .Go}}
     seeds: {public: [1, 2], secret: 10}

@@ -3,8 +3,8 @@ name: settlement-1
 title: "Settlement, stage 1: double entry"
 lab: settlement
 stage: 1
-{{if .Go}}disk-model: strict
-seeds: {public: [1, 2, 3], secret: 9}
+disk-model: strict
+{{if .Go}}seeds: {public: [1, 2, 3], secret: 9}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}budget: 8m
 time: 10s
@@ -26,13 +26,9 @@ tasks:
     needs: F1
     requires: F2
     points: {F2: 16, R1: 4, L1: 2, L3: 4, L7: 4}
-{{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
-{{- else}}
-  - name: restarts
-    nemesis: restart-all
-{{- end}}
+{{- .Fallback "nemesis: restart-all"}}
     needs: F1
     requires: F2
     points: {R1: 4, L3: 4, L7: 8}

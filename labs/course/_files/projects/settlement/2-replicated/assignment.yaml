@@ -3,8 +3,8 @@ name: settlement-2
 title: "Settlement, stage 2: replication"
 lab: settlement
 stage: 2
-{{if .Go}}disk-model: strict
-seeds: {public: [1], secret: 2}
+disk-model: strict
+{{if .Go}}seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}budget: 8m
 time: 10s
@@ -28,13 +28,9 @@ tasks:
     needs: F1
     requires: F2
     points: {F2: 10, A1: 10}
-{{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
-{{- else}}
-  - name: restarts
-    nemesis: restart-all
-{{- end}}
+{{- .Fallback "nemesis: restart-all"}}
     needs: F1
     requires: F2
     points: {F1: 3, L3: 2, L7: 4}

@@ -3,8 +3,8 @@ name: settlement-3
 title: "Settlement, stage 3: payments between regions"
 lab: settlement
 stage: 3
-{{if .Go}}disk-model: strict
-seeds: {public: [1], secret: 2}
+disk-model: strict
+{{if .Go}}seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}budget: 8m
 time: 10s

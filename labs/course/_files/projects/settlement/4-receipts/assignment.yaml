@@ -3,8 +3,8 @@ name: settlement-4
 title: "Settlement, stage 4: receipts and proofs"
 lab: settlement
 stage: 4
-{{if .Go}}disk-model: strict
-seeds: {public: [1], secret: 2}
+disk-model: strict
+{{if .Go}}seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}budget: 8m
 time: 10s
@@ -25,13 +25,9 @@ tasks:
     plan: partitions.yaml
     needs: F1
     points: {F1: 6, L4: 2, L5: 3, L9: 2}
-{{- if .Go}}
   - name: power loss
     plan: power-loss.yaml
-{{- else}}
-  - name: restarts
-    nemesis: restart-all
-{{- end}}
+{{- .Fallback "nemesis: restart-all"}}
     needs: F1
     points: {F1: 6, R1: 3, L4: 2, L5: 2}
 {{- if .Go}}

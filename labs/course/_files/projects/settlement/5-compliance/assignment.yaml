@@ -3,8 +3,8 @@ name: settlement-5
 title: "Settlement, stage 5: compliance"
 lab: settlement
 stage: 5
-{{if .Go}}disk-model: strict
-seeds: {public: [1], secret: 2}
+disk-model: strict
+{{if .Go}}seeds: {public: [1], secret: 2}
 {{else}}seeds: {public: [1], secret: 1}
 {{end}}budget: 8m
 time: 10s
