@@ -153,6 +153,7 @@ func timeRows() []Row {
 		full("clock_gettime clock_getres gettimeofday time nanosleep timerfd_create timerfd_gettime", nil),
 		partial("clock_nanosleep", nil, noCPUClocks),
 		partial("timerfd_settime", nil, "No `TFD_TIMER_CANCEL_ON_SET`."),
+		partial("adjtimex", nil, "It only reads the state of the clock, which is always synchronized."),
 		full("alarm", (*thread).alarm),
 		partial("getitimer", (*thread).getitimer, noCPUClocks),
 		partial("setitimer", (*thread).setitimer, noCPUClocks),
@@ -175,7 +176,7 @@ func memoryRows() []Row {
 		partial("mincore", (*thread).mincore, "All pages are resident."),
 		full("msync", (*thread).msync),
 		ignored("mlock mlock2 munlock mlockall munlockall", nil),
-		refused("membarrier pkey_alloc pkey_free mbind get_mempolicy set_mempolicy move_pages migrate_pages", absent),
+		refused("membarrier pkey_alloc pkey_free pkey_mprotect mbind get_mempolicy set_mempolicy move_pages migrate_pages", absent),
 		refused("userfaultfd process_madvise memfd_secret map_shadow_stack mseal", absent),
 	}
 }
@@ -202,7 +203,7 @@ func descriptorRows() []Row {
 		partial("pipe2", nil, "No `O_DIRECT`."),
 		partial("close_range", nil, "No `CLOSE_RANGE_UNSHARE` in a process with several threads."),
 		partial("fcntl", nil, "No leases, and no `F_SETSIG`."),
-		partial("ioctl", nil, "No terminals and no devices."),
+		partial("ioctl", nil, "Pipes, sockets, network interfaces and pseudoterminals have their common requests."),
 		full("poll select epoll_create epoll_create1 epoll_ctl epoll_wait", nil),
 		full("ppoll", (*thread).ppoll),
 		full("pselect6", (*thread).pselect),
@@ -219,6 +220,7 @@ func fileRows() []Row {
 		full("unlink unlinkat rename renameat renameat2", nil),
 		full("chmod fchmod fchmodat fchmodat2 chown lchown fchown fchownat utime utimes futimesat utimensat", nil),
 		full("fsync fdatasync sync syncfs inotify_init inotify_init1 inotify_add_watch inotify_rm_watch", nil),
+		partial("chroot", nil, "Only to `/`."),
 		partial("mknod mknodat", nil, "No devices."),
 		partial("preadv2 pwritev2 fallocate", nil, "Not all flags."),
 		ignored("sync_file_range fadvise64 readahead", nil),
@@ -229,6 +231,7 @@ func fileRows() []Row {
 		refused("getxattr lgetxattr fgetxattr setxattr lsetxattr fsetxattr removexattr lremovexattr fremovexattr", nil),
 		full("listxattr llistxattr flistxattr", nil),
 		refused("name_to_handle_at cachestat statmount listmount", absent),
+		refused("getxattrat setxattrat listxattrat removexattrat file_getattr file_setattr", absent),
 	}
 }
 

@@ -116,6 +116,8 @@ func (h *Host) newSocket(c *kernel.Call) (socket, error) {
 			return nil, unix.ESOCKTNOSUPPORT
 		case protocol == unix.NETLINK_ROUTE:
 			return &netlinkSocket{common: h.newCommon(family, kind, protocol)}, nil
+		case protocol == unix.NETLINK_AUDIT: // su and useradd work on a Linux without auditing
+			return nil, unix.EPROTONOSUPPORT
 		}
 		return nil, c.Unsupported(unix.EPROTONOSUPPORT, "netlink protocols other than NETLINK_ROUTE")
 	}

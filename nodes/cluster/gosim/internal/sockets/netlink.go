@@ -5,15 +5,11 @@ package sockets
 import (
 	"encoding/binary"
 	"net/netip"
-	"slices"
 
 	"golang.org/x/sys/unix"
 
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
-
-// The indexes of the interfaces.
-const loopbackIndex, ethernetIndex = 1, 2
 
 // A netlinkSocket lists the interfaces, addresses and routes. They never change, so it has no notifications.
 type netlinkSocket struct {
@@ -116,20 +112,13 @@ func attribute(kind uint16, value any) []byte {
 	return pack(unix.RtAttr{Len: uint16(unix.SizeofRtAttr + len(data)), Type: kind}, data, make([]byte, -len(data)&3))
 }
 
-func (h *Host) describeLinks() [][]byte {
-	const up, loopbackMTU = unix.IFF_UP | unix.IFF_RUNNING | unix.IFF_LOWER_UP, 65536
-	link := func(info unix.IfInfomsg, name string, mtu uint32, hardware []byte) []byte {
-		return pack(info, attribute(unix.IFLA_IFNAME, []byte(name+"\x00")), attribute(unix.IFLA_MTU, mtu),
-			attribute(unix.IFLA_ADDRESS, hardware))
+func (h *Host) describeLinks() (bodies [][]byte) {
+	for _, d := range h.devices() {
+		bodies = append(bodies, pack(unix.IfInfomsg{Type: d.kind, Index: d.index, Flags: d.flags},
+			attribute(unix.IFLA_IFNAME, []byte(d.name+"\x00")), attribute(unix.IFLA_MTU, d.mtu),
+			attribute(unix.IFLA_ADDRESS, d.hardware)))
 	}
-	loopback := unix.IfInfomsg{Type: unix.ARPHRD_LOOPBACK, Index: loopbackIndex, Flags: up | unix.IFF_LOOPBACK}
-	ethernet := unix.IfInfomsg{
-		Type: unix.ARPHRD_ETHER, Index: ethernetIndex, Flags: up | unix.IFF_BROADCAST | unix.IFF_MULTICAST,
-	}
-	return [][]byte{
-		link(loopback, "lo", loopbackMTU, make([]byte, 6)),
-		link(ethernet, "eth0", ethernetMTU, slices.Concat([]byte{0x02, 0x42}, h.machine.Address.AsSlice())),
-	}
+	return bodies
 }
 
 // describeAddresses returns the addresses of a family, or all of them.

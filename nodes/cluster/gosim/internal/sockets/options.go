@@ -149,6 +149,8 @@ func (o *options) hint(which option) (value int, ok bool) {
 		switch which.name {
 		case unix.IP_TOS, unix.IP_MULTICAST_IF, unix.IP_BIND_ADDRESS_NO_PORT:
 			return 0, true
+		case unix.IP_RECVERR: // the resolver of glibc needs it; only a connected socket gets errors, as without it
+			return 0, true
 		case unix.IP_MULTICAST_TTL, unix.IP_MTU_DISCOVER:
 			return 1, true
 		case unix.IP_TTL:
@@ -156,7 +158,7 @@ func (o *options) hint(which option) (value int, ok bool) {
 		}
 	case unix.SOL_IPV6:
 		switch which.name {
-		case unix.IPV6_TCLASS, unix.IPV6_MULTICAST_IF, unix.IPV6_DONTFRAG:
+		case unix.IPV6_TCLASS, unix.IPV6_MULTICAST_IF, unix.IPV6_DONTFRAG, unix.IPV6_RECVERR:
 			return 0, true
 		case unix.IPV6_MULTICAST_HOPS, unix.IPV6_MULTICAST_LOOP, unix.IPV6_MTU_DISCOVER:
 			return 1, true
@@ -221,9 +223,19 @@ func (s *common) checkLevel(level int, inetError error) error {
 	return unix.ENOPROTOOPT
 }
 
+// isOptional reports whether programs probe for an option, and work without it.
+func isOptional(which option) bool {
+	return slices.Contains([]option{
+		{unix.SOL_SOCKET, unix.SO_ZEROCOPY}, {unix.SOL_SOCKET, unix.SO_COOKIE}, {unix.SOL_SOCKET, unix.SO_PEERSEC},
+		{unix.SOL_SOCKET, unix.SO_PEERGROUPS}, {unix.SOL_SOCKET, unix.SO_PEERPIDFD},
+		{unix.SOL_TCP, unix.TCP_INQ}, {unix.SOL_TCP, unix.TCP_ULP}, {unix.SOL_TCP, unix.TCP_FASTOPEN_CONNECT},
+		{unix.SOL_IP, unix.IP_MULTICAST_ALL}, {unix.SOL_IPV6, unix.IPV6_MULTICAST_ALL},
+	}, which)
+}
+
 func (c call) unsupportedOption(which option) error {
 	const namesMax = 256 // Linux has no option with a higher number
-	if which.name < 0 || which.name >= namesMax {
+	if which.name < 0 || which.name >= namesMax || isOptional(which) {
 		return unix.ENOPROTOOPT
 	}
 	return c.Unsupported(unix.ENOPROTOOPT, "socket option %d of level %d", which.name, which.level)

@@ -184,7 +184,7 @@ func (f file) Ioctl(c *kernel.Call) (int64, error) {
 	case unix.TCGETS, unix.TIOCGWINSZ:
 		return 0, unix.ENOTTY
 	}
-	return 0, c.Unsupported(unix.ENOTTY, "ioctl %#x on a socket", uint32(c.Args[1]))
+	return 0, f.base().host.controlDevices(c)
 }
 
 // storeCount stores the byte count n as the result of an ioctl. It returns EINVAL if n is negative, as it is for a

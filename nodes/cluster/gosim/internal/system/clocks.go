@@ -39,12 +39,26 @@ func (s *system) handleClocks() {
 		c.StoreOptional(c.Args[0], seconds)
 		return seconds, nil
 	})
+	s.Handle(unix.SYS_ADJTIMEX, s.readClockState)
 	s.Handle(unix.SYS_NANOSLEEP, func(c *kernel.Call) (int64, error) {
 		return 0, sleep(c, unix.CLOCK_MONOTONIC, 0, c.Args[0], c.Args[1])
 	})
 	s.Handle(unix.SYS_CLOCK_NANOSLEEP, func(c *kernel.Call) (int64, error) {
 		return 0, sleep(c, c.Int(0), c.Int(1), c.Args[2], c.Args[3])
 	})
+}
+
+// readClockState handles adjtimex. The machine believes that its clock is synchronized, also during a clock fault.
+func (s *system) readClockState(c *kernel.Call) (int64, error) {
+	const timeOffset, tickOffset, size = 72, 88, 208 // in struct timex
+	var modes uint32
+	if c.Load(c.Args[0], &modes); modes != 0 {
+		return 0, c.Unsupported(unix.EPERM, "setting the clock")
+	}
+	c.CopyOut(c.Args[0], make([]byte, size))
+	c.Store(c.Args[0]+timeOffset, timeval(wall(s.Machine)))
+	c.Store(c.Args[0]+tickOffset, clockTick.Microseconds())
+	return unix.TIME_OK, nil
 }
 
 func wall(m *kernel.Machine) time.Duration { return time.Duration(m.Clock.Wall().UnixNano()) }

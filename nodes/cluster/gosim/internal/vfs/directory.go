@@ -22,6 +22,17 @@ func (fs *FS) handleDirectories() {
 		}
 		return c.chdir(c.start(0))
 	})
+	fs.handleVoid(unix.SYS_CHROOT, func(c call) error { // scripts change their user with chroot --userspec=USER /
+		switch n, err := c.find(cwd, 0, 0); {
+		case err != nil:
+			return err
+		case !c.Process.Capable(unix.CAP_SYS_CHROOT):
+			return unix.EPERM
+		case n != fs.root:
+			return c.Unsupported(unix.EPERM, "chroot to a directory other than /")
+		}
+		return nil
+	})
 	fs.handle(unix.SYS_GETCWD, func(c call) (int64, error) {
 		name := c.cwd.path() + "\x00"
 		switch {

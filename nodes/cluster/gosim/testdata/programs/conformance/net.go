@@ -5,11 +5,14 @@ import (
 	"net"
 	"os"
 	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // netCases use package net, and with it Go's poller.
 func netCases() []func() {
-	return []func(){dialErrors, echo, deadlines, closeWakes, resetByPeer, packets, proxy}
+	return []func(){dialErrors, echo, deadlines, closeWakes, resetByPeer, packets, proxy, loopbackDevice}
 }
 
 func listen() net.Listener { return get(net.Listen("tcp", "127.0.0.1:0")) }
@@ -112,4 +115,29 @@ func proxy() {
 	show(io.Copy(get(os.Create("to")), sink))
 	show(sent(), relayed())
 	show(os.ReadFile("to"))
+}
+
+// loopbackDevice reads the properties of an interface as Java does.
+func loopbackDevice() {
+	fd := socket(unix.AF_INET, unix.SOCK_DGRAM)
+	control := func(name string, request uint) (*unix.Ifreq, error) {
+		r := get(unix.NewIfreq(name))
+		r.SetUint32(1)
+		return r, unix.IoctlIfreq(fd, request, r)
+	}
+	show(errorOf(control("absent", unix.SIOCGIFFLAGS)))
+	show(get(control("", unix.SIOCGIFNAME)).Name())
+	show(get(control("lo", unix.SIOCGIFINDEX)).Uint32())
+	show(get(control("lo", unix.SIOCGIFFLAGS)).Uint16(), get(control("lo", unix.SIOCGIFHWADDR)).Uint16())
+	for _, request := range []uint{unix.SIOCGIFADDR, unix.SIOCGIFNETMASK, unix.SIOCGIFBRDADDR} {
+		showAs(request)(get(control("lo", request)).Inet4Addr())
+	}
+	first := make([]byte, 50)
+	list := struct {
+		size   int32
+		buffer *byte
+	}{int32(len(first)), &first[0]}
+	get(result(unix.Syscall(unix.SYS_IOCTL, uintptr(fd), unix.SIOCGIFCONF, uintptr(unsafe.Pointer(&list)))))
+	show(list.size, first[:24])
+	show(unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_RECVERR, 1))
 }
