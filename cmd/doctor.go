@@ -34,6 +34,8 @@ type runtimeSupport struct {
 	Faults []support `json:"faults"`
 	// GoPrograms says whether programs compiled by "lab build" can run. The field is set only for the simulator.
 	GoPrograms *support `json:"go_programs,omitempty"`
+	// OrdinaryPrograms says whether other Linux executables can run. The field is set only for the simulator.
+	OrdinaryPrograms *support `json:"ordinary_programs,omitempty"`
 }
 
 // A support value says whether one feature works on this machine.
@@ -123,6 +125,10 @@ func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
 		f.GoPrograms = &support{Name: "Go programs", Can: true}
 		if e, ok := errors.AsType[*gosim.UnavailableError](gosim.Available()); ok {
 			f.GoPrograms = &support{Name: "Go programs", Why: e.Why, Fix: e.Fix}
+		}
+		f.OrdinaryPrograms = &support{Name: "other Linux programs", Can: true}
+		if e, ok := errors.AsType[*gosim.UnavailableError](gosim.OrdinaryAvailable()); ok {
+			f.OrdinaryPrograms = &support{Name: f.OrdinaryPrograms.Name, Why: e.Why, Fix: e.Fix}
 		}
 	}
 	for _, k := range nemesis.Kinds {
@@ -259,7 +265,7 @@ func (a *app) printDiagnosis(d diagnosis, format string, clean bool) error {
 		var rows []terminal.Entry
 		listed := r.Faults
 		if r.GoPrograms != nil {
-			listed = append([]support{*r.GoPrograms}, listed...)
+			listed = append([]support{*r.GoPrograms, *r.OrdinaryPrograms}, listed...)
 		}
 		for _, f := range listed {
 			text := f.Why

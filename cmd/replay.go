@@ -157,7 +157,7 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	out.Say(subjectOf(o).about() + "; a replay of " + dir)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if err := r.debugger.attach(ctx, &o, cancel); err != nil {
+	if err := r.debugger.attach(ctx, &o, &r.checkpoints, cancel); err != nil {
 		return err
 	}
 	run, err := a.do(ctx, lab, o, out.Quiet, st)

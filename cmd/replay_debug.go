@@ -96,8 +96,11 @@ func (f debugFlags) debugger(dir string, saved *labs.Run, machines []nodes.ID) (
 	return &debugger{debugFlags: f, dir: dir}, nil
 }
 
-// attach makes the run with these options report to the debugger. cancel ends that run. The caller calls closeTrace.
-func (d *debugger) attach(ctx context.Context, o *labs.Options, cancel context.CancelFunc) (err error) {
+// attach makes the run with these options report to the debugger, and compare its calls with the saved checkpoints.
+// cancel ends that run. The caller calls closeTrace.
+func (d *debugger) attach(
+	ctx context.Context, o *labs.Options, saved *nodes.Checkpoints, cancel context.CancelFunc,
+) (err error) {
 	if d.trace {
 		if d.file, err = os.CreateTemp(d.dir, ".unfinished-"); err != nil {
 			return usage.Errorf("--trace: cannot write to %s: %w", d.dir, usage.Cause(err))
@@ -106,6 +109,7 @@ func (d *debugger) attach(ctx context.Context, o *labs.Options, cancel context.C
 	}
 	subject := o.Subject
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
+		spec.Replays = saved
 		if d.trace {
 			spec.Trace = d.call
 		}

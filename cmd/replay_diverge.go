@@ -77,6 +77,7 @@ func joinIDs(ids []nodes.ID) string {
 type divergence struct {
 	at, interval time.Duration // of the first checkpoint that differs
 	machines     []nodes.ID    // empty if no checkpoint differs
+	call         string        // the first one that differs, if the run has ordinary executables
 	lines        []labs.Difference
 	causes       []string
 }
@@ -85,6 +86,10 @@ type divergence struct {
 func diverged(saved, replay nodes.Checkpoints, c changes) divergence {
 	d := divergence{interval: max(saved.Interval, replay.Interval), causes: c.causes(saved.ChangedSetups(replay))}
 	d.at, d.machines = saved.Diverged(replay)
+	d.call = replay.DifferentCall
+	if saved.CPU != "" && replay.CPU != "" && saved.CPU != replay.CPU {
+		d.causes = append(d.causes, fmt.Sprintf("the saved run used the CPU %q, and the replay used %q", saved.CPU, replay.CPU))
+	}
 	return d
 }
 
@@ -102,7 +107,7 @@ func compareSimulations(dir string, saved nodes.Checkpoints, folder string, c ch
 }
 
 // found reports whether there is any difference.
-func (d divergence) found() bool { return len(d.machines) > 0 || len(d.lines) > 0 }
+func (d divergence) found() bool { return len(d.machines) > 0 || len(d.lines) > 0 || d.call != "" }
 
 // notes returns the lines that explain the divergence on a screen of that width.
 func (d divergence) notes(width int) []string {
@@ -115,6 +120,9 @@ func (d divergence) notes(width int) []string {
 			joinIDs(d.machines))
 	}
 	notes := []string{first}
+	if d.call != "" {
+		notes = append(notes, "first call that differs: "+d.call)
+	}
 	for _, l := range d.lines {
 		saved, replay := contrast(l.Saved, l.Replay, width-len("  - replay: "))
 		notes = append(notes, fmt.Sprintf("first difference in %s, line %d:", l.File, l.Line),

@@ -48,6 +48,9 @@ func (run *Run) Judge(lab Lab) {
 			continue
 		}
 		result, panicked := run.check(g, h)
+		if result.Verdict == history.Fail && run.UnsupportedUse != "" {
+			result = history.Doubted("%s, but %s", result.Reason, run.doubt())
+		}
 		run.record(g, result)
 		if panicked != "" {
 			unfit = append(unfit, g.ID)
@@ -111,9 +114,18 @@ func (run *Run) Judge(lab Lab) {
 		run.Chance = false
 		say(history.Undetermined, "the faults of this run exercise none of the selected guarantees")
 	}
+	if run.Verdict >= history.Undetermined && run.UnsupportedUse != "" {
+		run.Verdict, run.Whole, run.Chance = history.Undetermined, history.Undetermined, false
+		if !strings.Contains(strings.Join(reasons, ""), run.UnsupportedUse) { // the text of a crash has it
+			reasons = append(reasons, run.doubt())
+		}
+	}
 	run.Reason = strings.Join(reasons, "; ")
 	run.voidIfDisputed()
 }
+
+// doubt says why a failure of a run with an unsupported system call is no violation.
+func (run *Run) doubt() string { return "this run proves no bug, because " + run.UnsupportedUse }
 
 // complete reruns the checkers that returned abbreviated results, to add the evidence that they omitted.
 func (run *Run) complete() {

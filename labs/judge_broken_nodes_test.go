@@ -1,6 +1,7 @@
 package labs
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -20,6 +21,29 @@ func TestAStarvedNodeIsNotBlamedForBeingDown(t *testing.T) {
 		run := Run{History: &h, Broken: []*nodes.Broken{{Node: "a1", At: time.Second, Starved: starved}}}
 		if run.Judge(lab); run.Judged[0].Verdict != want || run.Verdict != want {
 			t.Errorf("starved %t: R1 is %v and the run is %v, want %v", starved, run.Judged[0].Verdict, run.Verdict, want)
+		}
+	}
+}
+
+func TestUnsupportedCallTurnsFailureIntoUnknown(t *testing.T) {
+	const use = "a1 used ptrace, which the simulator does not support, at 1.000000 s in main (/app+0x10)"
+	for _, test := range []struct {
+		outcome history.Outcome
+		use     string
+		want    history.Verdict
+	}{{history.Unknown, "", history.Fail}, {history.Unknown, use, history.Undetermined}, {history.OK, use, history.Pass}} {
+		h := history.History{Healed: time.Second, End: 20 * time.Second, Ops: []history.Op{{Outcome: history.OK}}}
+		for i := 1; i < 20; i++ {
+			at := time.Duration(i) * time.Second
+			h.Ops = append(h.Ops, history.Op{Index: i, Call: at, Return: at + time.Second/2, Outcome: test.outcome})
+		}
+		run := Run{History: &h, UnsupportedUse: test.use}
+		run.Judge(Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{{ID: "R1", Checker: checker.Recovery{}}} }})
+		if run.Judged[0].Verdict != test.want || run.Verdict != test.want {
+			t.Errorf("%+v: R1 is %v and the run is %v", test, run.Judged[0].Verdict, run.Verdict)
+		}
+		if named := strings.Contains(run.Reason, use); named != (test.want == history.Undetermined) {
+			t.Errorf("%+v: the reason is %q", test, run.Reason)
 		}
 	}
 }

@@ -67,5 +67,11 @@ type instrumented interface {
 // A checkpointer is a cluster that records periodic hashes of the run, which show where a replay diverges.
 type checkpointer interface{ Checkpoints() nodes.Checkpoints }
 
+// An incompleteKernel is a cluster whose simulated kernel lacks some system calls.
+type incompleteKernel interface {
+	// UnsupportedUse describes the first call that failed for that reason, or returns "". It may be called after Close.
+	UnsupportedUse() string
+}
+
 // A traceSourcer is a cluster that names its [trace.Source].
 type traceSourcer interface{ TraceSource() string }

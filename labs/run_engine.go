@@ -308,5 +308,8 @@ func (e *engine) close() error {
 	if c, ok := e.cluster.(instrumented); ok {
 		e.run.Coverage = c.Coverage()
 	}
+	if c, ok := e.cluster.(incompleteKernel); ok {
+		e.run.UnsupportedUse = c.UnsupportedUse()
+	}
 	return err
 }

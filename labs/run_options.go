@@ -111,9 +111,13 @@ type Run struct {
 	Reason   string          // problems of the run as a whole: a node broke, a fault never took effect
 	Chance   bool            // Reason says only that generated faults never took effect; see history.Result.Chance
 	Unfit    []string        // ids of the guarantees whose checkers panicked on the nodes' replies or events
-	Impact   *Impact         // from Lab.Impact; nil if the lab has none or the run was not judged
-	trail    probeTrail      // the probes that the run reached
-	Cluster  Cluster         // closed; a runtime may still be able to save its disks; nil in a run that was loaded
+
+	// UnsupportedUse describes a system call that failed because the simulator lacks it. The run then proves no bug.
+	UnsupportedUse string
+
+	Impact  *Impact    // from Lab.Impact; nil if the lab has none or the run was not judged
+	trail   probeTrail // the probes that the run reached
+	Cluster Cluster    // closed; a runtime may still be able to save its disks; nil in a run that was loaded
 
 	Trace    *trace.Trace // nil unless Options.Trace was set; see also [Run.TraceOrDerived]
 	recorded *recording   // nil unless the nodes were processes; nil in a run that was loaded

@@ -89,6 +89,8 @@ type runJSON struct {
 	Broken    []Break           `json:"broken,omitempty"`
 	Unfit     []string          `json:"unfit,omitempty"`
 
+	UnsupportedUse string `json:"unsupported_use,omitempty"`
+
 	Fingerprint string          `json:"fingerprint,omitempty"` // see Subject
 	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description
 	Variant     json.RawMessage `json:"variant,omitempty"`     // see Lab.Variant

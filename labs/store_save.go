@@ -95,7 +95,8 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken,
 				Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
 				Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
-				Description: run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
+				UnsupportedUse: run.UnsupportedUse,
+				Description:    run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
 				Fingerprint: run.Options.Fingerprint,
 			})
 		}},

@@ -17,6 +17,15 @@ type Checkpoints struct {
 	Digests map[ID][]byte `json:"digests"`
 	// Setups has, for each member, a hash of its program, arguments, environment and mounted files.
 	Setups map[ID]uint32 `json:"setups"`
+
+	// The next fields are set only for a run with ordinary executables.
+
+	// Calls has, for each machine, one byte of its hash after each of its first system calls.
+	Calls map[ID][]byte `json:"calls,omitempty"`
+	// CPU is the model of the real processor, which generated code can see.
+	CPU string `json:"cpu,omitempty"`
+	// DifferentCall describes the first call whose byte differs from that in Spec.Replays, or is "".
+	DifferentCall string `json:"different_call,omitempty"`
 }
 
 // Diverged returns the time of the first checkpoint that differs between two runs, and the sorted machines for which it

@@ -40,6 +40,8 @@ type Spec struct {
 
 	// Trace is called with each system call of a simulated Go program, as strace would print it. It may be nil.
 	Trace func(at time.Duration, node ID, call string)
+	// Replays has the checkpoints of the saved run that this run repeats; see Checkpoints.DifferentCall. It may be nil.
+	Replays *Checkpoints
 
 	// Latency delays every message that involves no client: between nodes, from a node to itself, and to and from
 	// services. It is a property of the network and not a fault. Only its Delay and Spread fields are used. Container

@@ -30,7 +30,12 @@ func (u Unsupported) Warning() string {
 
 // reportUnsupported reports a system call or feature that the simulated kernel lacks, the first time that any program
 // in the cluster uses it.
-func (c *Cluster) reportUnsupported(id nodes.ID, what string) {
+func (m *machine) reportUnsupported(what string) {
+	c, id := m.cluster, m.member.ID
+	if p := m.Caller; p != nil && p.Guest != nil && c.firstUnsupported == "" {
+		c.firstUnsupported = fmt.Sprintf("%s used %s, which the simulator does not support, %s%s",
+			id, what, c.moment(), inPlace(p.Guest.Place()))
+	}
 	const most = 100 // the name may contain a number that the program chooses
 	if c.unsupported[what] || len(c.unsupported) >= most {
 		return
@@ -40,6 +45,18 @@ func (c *Cluster) reportUnsupported(id nodes.ID, what string) {
 	if c.spec.Observer != nil {
 		c.spec.Observer.Event(c.Now(), id, Unsupported{what})
 	}
+}
+
+// UnsupportedUse describes the first use of an unsupported call or feature by an ordinary executable, or returns "". The
+// program has then seen an error that Linux would not have returned, so a later failure proves no bug.
+func (c *Cluster) UnsupportedUse() string { return c.firstUnsupported }
+
+// moment returns the current time as a phrase.
+func (c *Cluster) moment() string {
+	if c.options.StartUp && !c.begun {
+		return "during start-up"
+	}
+	return fmt.Sprintf("at %.6f s", c.Now().Seconds())
 }
 
 // exited handles the end of a service's program that no fault has killed.
@@ -57,6 +74,11 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 		// Many servers panic on purpose when their disk fails, because they cannot continue safely.
 		exit.Crashed = false
 		c.log(id, "lab: this panic is not a failure, because a fault has damaged the disk")
+	case e.Cause == kernel.Panicked && c.firstUnsupported != "":
+		c.log(id, "lab: "+exit.Why)
+		c.errors = append(c.errors, &nodes.Broken{
+			Node: id, At: c.Now(), What: exit.Why + ", after " + c.firstUnsupported, Stack: exit.Stack, RuntimeLimit: true,
+		})
 	case exit.Crashed:
 		c.log(id, "lab: "+exit.Why)
 		c.errors = append(c.errors, &nodes.Broken{

@@ -55,10 +55,7 @@ func goPanicIn(output string) string {
 // describeOrdinaryExit is describeExit for an ordinary executable, unless a Go panic has ended it.
 func describeOrdinaryExit(e kernel.Exit) Exit {
 	exit := Exit{Status: e.Status, Crashed: e.Cause != kernel.Exited && e.Cause != kernel.Signaled}
-	place := ""
-	if e.Place != "" {
-		place = " in " + e.Place
-	}
+	place := inPlace(e.Place)
 	switch e.Cause {
 	case kernel.Panicked:
 		exit.Why = "it received " + faultName(e.Status-signalStatus) + place
@@ -73,6 +70,14 @@ func describeOrdinaryExit(e kernel.Exit) Exit {
 		exit.Why = e.Err.Error()
 	}
 	return exit
+}
+
+// inPlace returns the end of a sentence that names a place, which may be "".
+func inPlace(place string) string {
+	if place == "" {
+		return ""
+	}
+	return " in " + place
 }
 
 // faultName returns the name of a signal of Linux for which kernel.IsFault is true.

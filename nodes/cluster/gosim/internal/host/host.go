@@ -6,6 +6,9 @@ package host
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"strings"
 	"time"
 
 	"faultlab/nodes/cluster/gosim/internal/abi"
@@ -49,4 +52,19 @@ type Window struct {
 	Address uint64 // in the process
 	Data    []byte
 	offset  int64 // in the shared file
+}
+
+// CPUModel returns the name and the model numbers of the real processor, or "" if they are not known.
+func CPUModel() string {
+	text, err := os.ReadFile("/proc/cpuinfo")
+	if err != nil {
+		return ""
+	}
+	first, _, _ := strings.Cut(string(text), "\n\n")
+	fields := map[string]string{}
+	for line := range strings.Lines(first) {
+		name, value, _ := strings.Cut(line, ":")
+		fields[strings.TrimSpace(name)] = strings.TrimSpace(value)
+	}
+	return fmt.Sprintf("%s, family %s, model %s", fields["model name"], fields["cpu family"], fields["model"])
 }

@@ -57,6 +57,10 @@ type Machine struct {
 	OnStep func(Step)
 	// Trace is called with a description of each completed system call, in the style of strace. It may be nil.
 	Trace func(call string)
+	// OnGuestCall is called when a thread of an ordinary executable has started a system call. It may be nil.
+	OnGuestCall func(p *Process, thread, number int)
+	// Caller is the process whose system call is being handled, or nil.
+	Caller *Process
 	// ClockChanges is notified when the clock has jumped or changed its rate.
 	ClockChanges Queue
 
