@@ -1,0 +1,236 @@
+// A guest for the tests of the tracer. Its first argument selects a case.
+#define _GNU_SOURCE
+#include <arpa/inet.h>
+#include <cpuid.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <sched.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include <sys/mman.h>
+#include <sys/shm.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { PAGE = 4096, MIB = 1 << 20, RW = PROT_READ | PROT_WRITE, PRIVATE = MAP_PRIVATE | MAP_ANONYMOUS };
+
+static char **args;
+
+static void show(const char *what, long result) { printf("%s: %s\n", what, result == -1 ? strerrorname_np(errno) : "ok"); }
+
+static sigjmp_buf recovery;
+static void recover(int signal) { siglongjmp(recovery, signal); }
+
+// touch reads or writes a byte, and returns the signal that this raises, or 0.
+static int touch(volatile char *address, int writes) {
+	signal(SIGSEGV, recover);
+	signal(SIGBUS, recover);
+	int raised = sigsetjmp(recovery, 1);
+	if (!raised) {
+		char byte = *address;
+		if (writes) *address = byte;
+	}
+	return raised;
+}
+
+// lab's pages are next to the vDSO.
+static char *lab_page(int before_vdso) { return (char *)getauxval(AT_SYSINFO_EHDR) - before_vdso * PAGE; }
+enum { STUB = 1, CLOCK, CONTROL };
+
+// outside tries the port, the Unix socket and the folder that the test has made on the real machine.
+static void outside(void) {
+	struct sockaddr_in tcp = {AF_INET, htons(atoi(args[0])), {htonl(INADDR_LOOPBACK)}};
+	show("tcp", connect(socket(AF_INET, SOCK_STREAM, 0), (void *)&tcp, sizeof tcp));
+	struct sockaddr_un local = {AF_UNIX};
+	snprintf(local.sun_path, sizeof local.sun_path, "%s/given/socket", args[1]);
+	printf("unix: %d\n", connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&local, sizeof local));
+	chdir(args[1]);
+	show("hidden", open("hidden", O_RDONLY));
+	show("link", open("given/link", O_RDONLY));
+	show("parent", open("given/../hidden", O_RDONLY));
+	int fd = open("given/file", O_RDWR);
+	show("write", write(fd, "GUEST", 5));
+	char *mapped = mmap(0, PAGE, RW, MAP_SHARED, fd, 0);
+	mapped[0] = 'Q';
+	show("create", creat("given/new", 0666));
+	show("signal", kill(atoi(args[2]), 0));
+}
+
+// stub tries to change lab's pages, and to make real calls with the stub's code.
+static void stub(void) {
+	for (int i = STUB; i <= CONTROL; i++) {
+		char *page = lab_page(i), *mine = mmap(0, PAGE, RW, PRIVATE, -1, 0);
+		int allowed = mprotect(page, PAGE, RW | PROT_EXEC) == 0;
+		allowed += mmap(page, PAGE, RW, PRIVATE | MAP_FIXED, -1, 0) != MAP_FAILED;
+		allowed += mremap(page, PAGE, 64 * PAGE, MREMAP_MAYMOVE) != MAP_FAILED;
+		allowed += mremap(mine, PAGE, PAGE, MREMAP_MAYMOVE | MREMAP_FIXED, page) != MAP_FAILED;
+		allowed += madvise(page, PAGE, MADV_DONTFORK) == 0;
+		munmap(page, PAGE);
+		printf("page %d: allowed %d, read %d, write %d\n", i, allowed, touch(page, 0), touch(page, 1));
+	}
+	// The stub would map the real file 1 in this way. In the simulation, that descriptor is standard output.
+	static long call[7] = {SYS_mmap, 0x10000000, PAGE, PROT_READ, MAP_PRIVATE | MAP_FIXED, 1, 0};
+	signal(SIGTRAP, recover);
+	if (!sigsetjmp(recovery, 1)) __asm__ volatile("mov $1, %%ebp; jmp *%1" : : "b"(call), "a"(lab_page(STUB) + 0x100));
+	printf("stub's mapping: %d\n", touch((char *)call[1], 0));
+	show("x32", syscall(0x40000000 | SYS_getpid));
+}
+
+static void clock_page(void) {
+	volatile long *page = (long *)lab_page(CLOCK);
+	struct timespec before, after;
+	syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &before);
+	page[0] = page[2] = 1L << 62;
+	getppid();
+	page[0] = -(1L << 62);
+	syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &after);
+	long elapsed = (after.tv_sec - before.tv_sec) * 1000000000 + after.tv_nsec - before.tv_nsec;
+	printf("clock is sound: %d\n", elapsed > 0 && elapsed < 1000000);
+}
+
+// neighbours reads beyond the end of each kind of mapping, where the real files have the data of others.
+static void neighbours(void) {
+	int fd = open("/proc/self/exe", O_RDONLY);
+	long size = (lseek(fd, 0, SEEK_END) + PAGE - 1) / PAGE * PAGE;
+	char *file = mmap(0, size + MIB, PROT_READ, MAP_PRIVATE, fd, 0);
+	printf("file: %d %d\n", touch(file + size - 1, 0), touch(file + size, 0));
+	printf("offset: %d\n", touch(mmap(0, PAGE, PROT_READ, MAP_PRIVATE, fd, size), 0));
+	file = mremap(mmap(0, PAGE, PROT_READ, MAP_PRIVATE, fd, 0), PAGE, size + MIB, MREMAP_MAYMOVE);
+	printf("grown file: %d %d\n", touch(file + size - 1, 0), touch(file + size, 0));
+	char *kinds[] = {mmap(0, PAGE, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0), shmat(shmget(IPC_PRIVATE, PAGE, 0600), 0, 0)};
+	for (int i = 0; i < 2; i++) {
+		char *grown = mremap(kinds[i], PAGE, 2L << 40, MREMAP_MAYMOVE);
+		printf("grown memory %d: %d %d %d\n", i, touch(grown, 1), touch(grown + PAGE, 0), touch(grown + (1L << 40), 0));
+	}
+}
+
+static const char constant[] = "original";
+
+// overwrite prints a constant of its executable, and then changes it in every way that mappings offer.
+static void overwrite(void) {
+	printf("constant: %c\n", *(volatile const char *)constant);
+	mprotect((void *)((long)constant & -PAGE), PAGE, RW | PROT_EXEC);
+	*(volatile char *)constant = 'X';
+	char *shared = mmap(0, PAGE, PROT_READ, MAP_SHARED, open("/proc/self/exe", O_RDONLY), 0);
+	show("shared", mprotect(shared, PAGE, RW));
+}
+
+static void vsyscall(void) { printf("real time %ld\n", ((long (*)(long *))0xffffffffff600400)(0)); }
+
+static void int80(void) {
+	long result = 20; // getpid
+	__asm__ volatile("int $0x80" : "+a"(result));
+	printf("real pid %ld\n", result);
+}
+
+// fill touches args[1] MiB of private or shared memory in each of args[2] processes, and then makes many calls.
+static void fill(void) {
+	long size = atol(args[1]) * MIB;
+	int flags = MAP_ANONYMOUS | (strcmp(args[0], "shared") ? MAP_PRIVATE : MAP_SHARED), inherited = !strcmp(args[0], "inherited");
+	char *memory = inherited ? memset(mmap(0, size, RW, flags, -1, 0), 1, size) : 0;
+	int child = 0;
+	for (int i = 1; i < atoi(args[2]) && !child; i++) child = !fork();
+	if (!memory) memset(mmap(0, size, RW, flags, -1, 0), 1, size);
+	if (child) pause();
+	sleep(1);
+	for (int i = 0; i < 2100; i++) getppid();
+}
+
+static void grow(void) {
+	for (volatile char *memory = mmap(0, 2000L * MIB, RW, PRIVATE, -1, 0);; memory += PAGE) *memory = 1;
+}
+
+static void *rest(void *unused) { return pause(), unused; }
+
+static void threads(void) {
+	for (pthread_t id; !pthread_create(&id, 0, rest, 0);) {}
+}
+
+static void mappings(void) {
+	for (int i = 0;; i++) mmap((char *)0x10000000 + 2L * i * PAGE, PAGE, RW, PRIVATE | MAP_FIXED, -1, 0);
+}
+
+// addresses prints addresses, and exercises mremap on a region that Linux keeps in several parts.
+static void addresses(void) {
+	char *first = mmap(0, 3 * PAGE, RW, PRIVATE, -1, 0), *other = mmap(0, 2 * PAGE, RW, PRIVATE, -1, 0);
+	first[0] = 'a', first[2 * PAGE] = 'c', other[0] = 'b';
+	mremap(other, PAGE, PAGE, MREMAP_MAYMOVE | MREMAP_FIXED, first + PAGE);
+	char *moved = mremap(first, 3 * PAGE, MIB, MREMAP_MAYMOVE);
+	printf("moved: %c%c%c%d, old: %d\n", moved[0], moved[PAGE], moved[2 * PAGE], moved[MIB - 1], touch(first, 0));
+	printf("%p %p %p\n", (void *)&first, (void *)moved, sbrk(0));
+	char line[256];
+	for (FILE *maps = fopen("/proc/self/maps", "r"); fgets(line, sizeof line, maps);) fputs(line, stdout);
+}
+
+// This function has no unwind table. The table after it has the bytes of cpuid and rdtsc, and must not be patched.
+__asm__(".text; ret\n"
+	"counter: test %edi, %edi; jz 1f; ud2; 1: rdtsc; shl $32, %rdx; or %rdx, %rax; ret\n"
+	"table: .byte 0x0f, 0xa2, 0x0f, 0x31, 0xc3");
+long counter(int);
+extern const unsigned char table[];
+
+static void cpu(void) {
+	unsigned a, b, c, d;
+	unsigned long random;
+	__cpuid(1, a, b, c, d);
+	__asm__ volatile("rdrand %0" : "=r"(random));
+	struct timespec now;
+	long ticks = counter(0);
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	printf("model %x, counter follows the clock %d, table %x %x\n", a, ticks / 2000000000 == now.tv_sec, table[0], table[2]);
+	printf("random %lx\n", random);
+}
+
+static volatile int flag;
+static void spin(void) { while (!flag) {} }
+static void crash(void) { *(volatile int *)args[0] = 1; }
+static void unsupported(void) { show("call", syscall(SYS_acct, 0)); if (args[0]) abort(); }
+
+static void *take_turns(void *name) {
+	for (int i = 0; i < 2000; i++) {
+		if (i % 100 == 0) fputs(name, stdout);
+		getppid();
+	}
+	return 0;
+}
+
+static void race(void) {
+	pthread_t id;
+	pthread_create(&id, 0, take_turns, "a");
+	take_turns("b");
+	pthread_join(id, 0);
+	puts("");
+}
+
+// ticks prints the time from a child process.
+static void ticks(void) {
+	if (fork()) pause();
+	for (;; usleep(100000)) printf("tick %ld\n", (long)time(0));
+}
+
+static void calls(void) {
+	for (long n = atol(args[0]); n > 0; n--) getppid();
+}
+
+int main(int argc, char **argv) {
+#define CASE(name) {#name, name}
+	struct { const char *name; void (*run)(void); } cases[] = {
+		CASE(outside), CASE(stub), CASE(clock_page), CASE(neighbours), CASE(overwrite), CASE(vsyscall), CASE(int80),
+		CASE(fill), CASE(grow), CASE(threads), CASE(mappings), CASE(addresses), CASE(cpu), CASE(spin), CASE(crash),
+		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls),
+	};
+	setlinebuf(stdout);
+	args = argv + 2;
+	for (size_t i = 0; argc > 1 && i < sizeof cases / sizeof *cases; i++) {
+		if (!strcmp(argv[1], cases[i].name)) return cases[i].run(), 0;
+	}
+	return 64;
+}
