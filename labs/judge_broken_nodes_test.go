@@ -25,20 +25,22 @@ func TestAStarvedNodeIsNotBlamedForBeingDown(t *testing.T) {
 	}
 }
 
+// fixedVerdict is a checker that ignores the history.
+type fixedVerdict history.Verdict
+
+func (v fixedVerdict) Check(*history.History) history.Result {
+	return history.Result{Verdict: history.Verdict(v)}
+}
+
 func TestUnsupportedCallTurnsFailureIntoUnknown(t *testing.T) {
 	const use = "a1 used ptrace, which the simulator does not support, at 1.000000 s in main (/app+0x10)"
 	for _, test := range []struct {
-		outcome history.Outcome
-		use     string
-		want    history.Verdict
-	}{{history.Unknown, "", history.Fail}, {history.Unknown, use, history.Undetermined}, {history.OK, use, history.Pass}} {
-		h := history.History{Healed: time.Second, End: 20 * time.Second, Ops: []history.Op{{Outcome: history.OK}}}
-		for i := 1; i < 20; i++ {
-			at := time.Duration(i) * time.Second
-			h.Ops = append(h.Ops, history.Op{Index: i, Call: at, Return: at + time.Second/2, Outcome: test.outcome})
-		}
-		run := Run{History: &h, UnsupportedUse: test.use}
-		run.Judge(Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{{ID: "R1", Checker: checker.Recovery{}}} }})
+		checked, want history.Verdict
+		use           string
+	}{{history.Fail, history.Fail, ""}, {history.Fail, history.Undetermined, use}, {history.Pass, history.Pass, use}} {
+		g := Guarantee{ID: "R1", Checker: fixedVerdict(test.checked)}
+		run := Run{History: &history.History{Ops: []history.Op{{Outcome: history.OK}}}, UnsupportedUse: test.use}
+		run.Judge(Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{g} }})
 		if run.Judged[0].Verdict != test.want || run.Verdict != test.want {
 			t.Errorf("%+v: R1 is %v and the run is %v", test, run.Judged[0].Verdict, run.Verdict)
 		}
