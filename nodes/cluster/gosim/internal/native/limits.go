@@ -14,6 +14,7 @@ import (
 
 const (
 	maxTasks      = 1000    // processes and threads of a machine
+	maxZombies    = 4000    // of a container
 	maxRegions    = 1 << 15 // mappings of a process; Linux allows twice as many by default
 	maxCopiedSize = 2 << 30 // bytes of the files whose copies a machine has mapped
 

@@ -122,8 +122,8 @@ func attributeRows() []Row {
 		partial("getrusage times sysinfo", nil, "The figures follow fixed rules."),
 		full("sched_yield sched_getaffinity sched_setaffinity getcpu sched_getscheduler sched_getparam sched_setparam", nil),
 		full("sched_get_priority_min sched_get_priority_max sched_rr_get_interval", nil),
-		partial("sched_setscheduler", nil, "Only `SCHED_OTHER`."),
-		partial("getpriority setpriority ioprio_get ioprio_set", nil, "A priority is stored, and has no effect."),
+		partial("sched_setscheduler getpriority setpriority ioprio_get ioprio_set", nil,
+			"Policies and priorities are stored for the process, and have no effect."),
 		refused("sched_getattr sched_setattr", absent),
 	}
 }

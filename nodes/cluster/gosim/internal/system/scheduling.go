@@ -22,8 +22,8 @@ func (s *system) handleScheduling() {
 	s.Handle(unix.SYS_SCHED_GETAFFINITY, s.withProcess(0, getAffinity))
 	s.Handle(unix.SYS_SCHED_SETAFFINITY, s.withProcess(0, setAffinity))
 
-	s.Handle(unix.SYS_SCHED_GETSCHEDULER, s.withProcess(0, func(*kernel.Call, *kernel.Process) (int64, error) {
-		return unix.SCHED_NORMAL, nil
+	s.Handle(unix.SYS_SCHED_GETSCHEDULER, s.withProcess(0, func(_ *kernel.Call, p *kernel.Process) (int64, error) {
+		return int64(s.of(p).policy), nil
 	}))
 	s.Handle(unix.SYS_SCHED_GETPARAM, s.withProcess(0, func(c *kernel.Call, _ *kernel.Process) (int64, error) {
 		c.Store(c.Args[1], int32(0))
@@ -32,12 +32,7 @@ func (s *system) handleScheduling() {
 	s.Handle(unix.SYS_SCHED_SETPARAM, s.withProcess(0, func(c *kernel.Call, _ *kernel.Process) (int64, error) {
 		return 0, setNormalPriority(c, c.Args[1])
 	}))
-	s.Handle(unix.SYS_SCHED_SETSCHEDULER, s.withProcess(0, func(c *kernel.Call, _ *kernel.Process) (int64, error) {
-		if c.Int(1) != unix.SCHED_NORMAL {
-			return 0, c.Unsupported(unix.EPERM, "scheduling policies other than SCHED_OTHER")
-		}
-		return 0, setNormalPriority(c, c.Args[2])
-	}))
+	s.Handle(unix.SYS_SCHED_SETSCHEDULER, s.withProcess(0, s.setPolicy))
 	s.Handle(unix.SYS_SCHED_RR_GET_INTERVAL, s.withProcess(0, func(c *kernel.Call, _ *kernel.Process) (int64, error) {
 		c.Store(c.Args[1], timespec(clockTick))
 		return 0, nil
@@ -78,7 +73,23 @@ func setAffinity(c *kernel.Call, _ *kernel.Process) (int64, error) {
 	return 0, nil
 }
 
-// setNormalPriority checks the sched_param of SCHED_OTHER, whose only static priority is 0.
+// setPolicy handles sched_setscheduler. As in a container, a real-time policy is not permitted.
+func (s *system) setPolicy(c *kernel.Call, p *kernel.Process) (int64, error) {
+	switch c.Int(1) &^ unix.SCHED_RESET_ON_FORK {
+	case unix.SCHED_NORMAL, unix.SCHED_BATCH, unix.SCHED_IDLE:
+	case unix.SCHED_FIFO, unix.SCHED_RR:
+		return 0, unix.EPERM
+	default:
+		return 0, unix.EINVAL
+	}
+	if err := setNormalPriority(c, c.Args[2]); err != nil {
+		return 0, err
+	}
+	s.of(p).policy = c.Int(1)
+	return 0, nil
+}
+
+// setNormalPriority checks the sched_param of a policy such as SCHED_OTHER, whose only static priority is 0.
 func setNormalPriority(c *kernel.Call, address uint64) error {
 	var priority int32
 	if c.Load(address, &priority); priority != 0 {

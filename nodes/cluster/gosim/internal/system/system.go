@@ -24,6 +24,7 @@ type system struct {
 // settings are the attributes of a process that it can change and read back.
 type settings struct {
 	limits         [limitCount]unix.Rlimit
+	policy         int // of sched_setscheduler
 	nice           int
 	ioPriority     int
 	blockedSignals uint64

@@ -57,6 +57,7 @@ func topics() map[string][]func() {
 
 		"missing": {missingFeatures},
 		"machine": {machine},
+		"cycle":   {leaveCycle},
 		"probe":   {probeCalls},
 		"jump":    {waitAcrossJump},
 	}

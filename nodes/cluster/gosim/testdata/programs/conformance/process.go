@@ -70,6 +70,10 @@ func scheduling() {
 	show(raw(unix.SYS_SCHED_GET_PRIORITY_MAX, unix.SCHED_FIFO))
 	show(raw(unix.SYS_SCHED_GET_PRIORITY_MIN, unix.SCHED_NORMAL))
 	show(raw(unix.SYS_SCHED_GET_PRIORITY_MIN, 99))
+	for _, policy := range []uintptr{99, unix.SCHED_BATCH} {
+		showAs(policy)(result(unix.Syscall(unix.SYS_SCHED_SETSCHEDULER, 0, policy, uintptr(unsafe.Pointer(new(int32))))))
+	}
+	show(raw(unix.SYS_SCHED_GETSCHEDULER))
 	show(unix.Setpriority(unix.PRIO_PROCESS, 0, 100))
 	show(unix.Getpriority(unix.PRIO_PROCESS, 0))
 	show(unix.Getpriority(unix.PRIO_PROCESS, noProcess))

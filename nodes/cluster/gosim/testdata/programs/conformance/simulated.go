@@ -32,6 +32,13 @@ func probeCalls() {
 	}
 }
 
+// leaveCycle ends while the only reference to a socket with a name is in that socket's receive buffer.
+func leaveCycle() {
+	a, b := socketPair(unix.SOCK_STREAM)
+	fmt.Println("bind:", describe(unix.Bind(b, named("@cycle"))))
+	must(sendRights(a, "x", b))
+}
+
 func machine() {
 	var info unix.Sysinfo_t
 	must(unix.Sysinfo(&info))

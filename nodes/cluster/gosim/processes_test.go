@@ -1,0 +1,49 @@
+//go:build linux && amd64
+
+package gosim
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// These tests cover the behaviour of processes that the conformance program cannot compare with Linux.
+
+func TestInitPassesSignalsToTheFirstProcess(t *testing.T) {
+	c := start(t, 1, ordinary("n1", "sh", "-c", `trap 'exit 7' TERM; kill -KILL 1; (kill 1) & sleep 10 & wait`))
+	if exit := c.runToExit("n1"); exit.Status != 7 {
+		t.Errorf("exit: %+v\n%s", exit, c.output("n1"))
+	}
+}
+
+func TestInitReapsOrphans(t *testing.T) {
+	c := start(t, 1, ordinary("n1", "sh", "-c", `pid=$(sleep 1 >/dev/null & echo $!)
+		kill -0 $pid && echo alive; sleep 2; kill -0 $pid || echo reaped`))
+	c.runToExit("n1")
+	c.expect("n1", "alive")
+	c.expect("n1", "reaped")
+}
+
+func TestEndOfPauseDoesNotContinueStoppedChild(t *testing.T) {
+	c := start(t, 1, ordinary("n1", "sh", "-c", `sh -c 'kill -STOP $$; echo child' &
+		sleep 5; echo parent; kill -CONT $!; wait`))
+	c.runFor(time.Second)
+	c.must(c.Pause(t.Context(), "n1"))
+	c.runFor(time.Second)
+	c.must(c.Resume(t.Context(), "n1"))
+	c.runToExit("n1")
+	if got := strings.Fields(c.output("n1")); len(got) != 2 || got[0] != "parent" {
+		t.Errorf("the output is %q, want parent and then child", got)
+	}
+}
+
+func TestSocketInItsOwnMessageDoesNotOutliveTheProgram(t *testing.T) {
+	c := start(t, 1, conformance(t, "cycle"))
+	c.runFor(time.Second)
+	c.must(c.Boot(t.Context(), "a"))
+	c.runFor(time.Second)
+	if strings.Count(c.output("a"), "bind: ok") != 2 {
+		t.Errorf("the name was not free at both starts:\n%s", c.output("a"))
+	}
+}
