@@ -57,8 +57,7 @@ func Runnable(path string) error {
 	case info.IsDir():
 		return fmt.Errorf("%s: it is a folder, not a program", path)
 	case !IsProgram(path):
-		return fmt.Errorf("%s: it is not compiled to WebAssembly, which the simulator needs; "+
-			"--on process runs any program, and lab build compiles Go for the simulator", path)
+		return fmt.Errorf("%s: it is not compiled to WebAssembly", path)
 	}
 	_, err = load(path)
 	return err

@@ -234,7 +234,7 @@ func TestWhatIsNoProgramIsRefused(t *testing.T) {
 		text []byte
 		want string
 	}{
-		{"script.sh", []byte("#!/bin/sh\n"), "it is not compiled to WebAssembly, which the simulator needs; --on process runs any program"},
+		{"script.sh", []byte("#!/bin/sh\n"), "it is not compiled to WebAssembly"},
 		{"empty.wasm", empty, "not a runnable WASI preview 1 program: the module does not export the entry point _start"},
 		{"cut.wasm", append(empty[:8:8], 1, 200), "not a runnable WASI preview 1 program: it ends in the middle"},
 		{"odd.wasm", append(empty[:8:8], 10, 6, 1, 4, 0, 0xff, 0x0b, 0x0b), "not a runnable WASI preview 1 program: function 0: it has the unknown instruction ff"},
