@@ -29,7 +29,7 @@ func HostRoot(paths ...string) *Root { return hostRootOf(rootfs.Host{Given: path
 
 // hostRootOf adds the operating system's files to a selection.
 func hostRootOf(h rootfs.Host) *Root {
-	h.Public = installed.Folders()
+	h.Public = append(h.Public, installed.Folders()...)
 	for _, pattern := range []string{ // the part of /etc that belongs to libraries and interpreters
 		"alternatives", "ld.so.cache", "ld-musl-*", "java", "java-*", "python3*", "perl", "php", "mime.types", "protocols",
 		"services", "ssl/certs", "ssl/openssl.cnf", "crypto-policies",
@@ -56,7 +56,8 @@ type HostOptions struct {
 	// the surrounding folder is hidden too: all of /usr/share/course for /usr/share/course/key.
 	Hidden []string
 	// Untrusted, unless it is "", is the absolute path of a folder whose files may be hostile, although the command is not.
-	// They cannot select any file outside that folder, except for the interpreters in PATH.
+	// They cannot select any file outside that folder, except for the files of the interpreters in PATH that every user may
+	// read.
 	Untrusted string
 }
 
@@ -78,6 +79,9 @@ func FromHost(command []string, o HostOptions) (*HostProgram, error) {
 	for _, path := range o.Hidden {
 		path = installed.Real(path)
 		plan.Host.Hidden = append(plan.Host.Hidden, path, installed.Project(path))
+	}
+	if o.Untrusted != "" {
+		plan.Host.Public, plan.Host.Given = plan.Host.Given, nil
 	}
 	program := Program{Args: plan.Args, Env: plan.Env, Dir: launch.Folder}
 	return &HostProgram{Root: hostRootOf(plan.Host), Program: program, Digest: plan.Digest()}, nil
