@@ -93,7 +93,7 @@ static void inheritance(void) {
 	block(SIGUSR1);
 	raise(SIGUSR1);
 	alarm(1000);
-	int fd = MUST(open(".", O_TMPFILE | O_RDWR, 0600));
+	int fd = MUST(open("offset", O_CREAT | O_RDWR, 0600));
 	await(CHILD({
 		MUST(getrlimit(RLIMIT_NOFILE, &limit));
 		SHOW(limit.rlim_cur * 1000 + limit.rlim_max);

@@ -73,7 +73,7 @@ void *shared_page(void);
 pthread_t start_thread(void *(*run)(void *), void *argument);
 long join(pthread_t thread);
 
-// exec_case replaces the program with one that runs a function of after_exec.
+// exec_case replaces the program with one that runs a function of after_exec, or nothing for another name.
 void exec_case(const char *name);
 void report_after_exec(void);
 void report_user_after_exec(void);

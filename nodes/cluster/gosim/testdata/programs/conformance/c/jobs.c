@@ -26,8 +26,10 @@ static void groups_and_sessions(void) {
 }
 
 static void group_after_exec(void) {
-	pid_t child = vfork();
-	if (child == 0) exec_case("none");
+	struct gate g = new_gate();
+	pid_t child = CHILD(MUST(fcntl(g.out, F_SETFD, FD_CLOEXEC)); exec_case("none"));
+	MUST(close(g.out));
+	pass_gate(g); // exec closes the other end
 	SHOW(setpgid(child, 0));
 	await(child, 0);
 }
