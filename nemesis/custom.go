@@ -177,9 +177,7 @@ func (g Ground) customRefused(cluster any, f Fault) string {
 				}
 			}
 		} else if !has[Commands](cluster) {
-			if why = "this runtime cannot run commands"; g.services().Simulated {
-				why = "the simulator cannot run exec or undo: use built-in faults, call, or containers"
-			}
+			why = "this runtime cannot run commands"
 		}
 		if why != "" {
 			return fmt.Sprintf("step %d: %s", i+1, why)

@@ -97,9 +97,11 @@ type Services struct {
 	Receivers []nodes.ID // the services that receive operations; empty: all
 	Functions []string   // that the client defines
 
-	// Simulated says that the services are Go programs in the simulator. Faults are then short and close together, and
-	// those that only degrade a link or a disk run beside the others.
+	// Simulated says that the services run in the simulator. Faults are then short and close together, and those that only
+	// degrade a link or a disk run beside the others.
 	Simulated bool
+	// Images says that some simulated services run images. Timed faults then last as long as on containers.
+	Images bool
 }
 
 // Simulated reports whether the members are the services of a compose file, and run in the simulator.

@@ -185,7 +185,7 @@ func (d *deck) slot(x *source) slot {
 	f.from = x
 	s := slot{fault: f, lasts: d.g.usualDuration(x.faults, f), least: shortestHarm, leastGap: shortestGap}
 	s.gap = uniform(x.faults, 3500*time.Millisecond, 5500*time.Millisecond).Truncate(time.Millisecond)
-	dense := d.g.Services == nil || d.g.Simulated()
+	dense := d.g.Services == nil || d.g.Simulated() && !d.g.Services.Images
 	if dense && (f.Kind != Custom || d.g.Administrative(f)) && f.Kind != upgrade.Name {
 		s.lasts, s.gap = denseTimes(x.faults, f)
 		s.lasts = max(s.lasts, d.g.takes(f))

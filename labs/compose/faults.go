@@ -109,7 +109,7 @@ func (d description) ground() nemesis.Ground {
 	services := &nemesis.Services{
 		Spared: serviceIDs(set.Spare), Roles: map[string][]nodes.ID{}, Faults: map[string][]nemesis.Action{},
 		Events: map[string]nemesis.Event{}, Upgrades: map[nodes.ID]string{}, Simulated: d.Simulated,
-		Receivers: d.Config.Nodes, Functions: d.Config.Defined, Exempt: map[string][]nodes.ID{},
+		Images: len(d.Images) > 0, Receivers: d.Config.Nodes, Functions: d.Config.Defined, Exempt: map[string][]nodes.ID{},
 	}
 	g := nemesis.Ground{Services: services}
 	for _, name := range d.Services {
