@@ -113,7 +113,7 @@ lint: format-check
 	go tool staticcheck ./...
 
 lint-python:
-	for file in labs/compose/internal/client/_helpers/lab.py labs/examples/*/*.py labs/examples/*/reports/*.py; do \
+	for file in labs/compose/internal/client/_helpers/*.py labs/examples/*/*.py labs/examples/*/reports/*.py; do \
 		mypy --config-file labs/examples/mypy.ini --no-error-summary $$file || exit 1; \
 	done
 	mypy --config-file labs/examples/mypy.ini --no-error-summary labs/maelstrom/start/python/node.py

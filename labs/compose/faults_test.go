@@ -337,7 +337,7 @@ func TestEachRuntimeRefusesTheFaultsOfTheOther(t *testing.T) {
 		{false, "starve", "needs Go programs in the simulator"},
 		{false, "kill:graceful=true", "needs a compose file of Go programs in the simulator"},
 		{false, "kill:call=unlink", "only the simulator reports system calls"},
-		{true, "promote", "the simulator cannot run exec"},
+		{true, "promote", ""},
 		{true, "kill:call=remove", `no system call "remove"`},
 		{true, "starve:a:call=unlink:*.wal:nth=2", ""},
 		{true, "kill:graceful=true:at=rare", ""},

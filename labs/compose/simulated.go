@@ -54,7 +54,9 @@ func (c *simulated) fail(err error) { c.err = cmp.Or(c.err, err) }
 func (c *simulated) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	session, request := c.system.request(from.ID, to, body, wait)
 	machine := c.clientMachine(from)
-	c.TraceCall(machine.ID, from.ID, request.Function == client.Leader)
+	if !c.system.simulation.client.SharesMachine { // otherwise the pool knows the process
+		c.TraceCall(machine.ID, from.ID, request.Function == client.Leader)
+	}
 	c.pool.Call(session, machine, request, func(reply client.Reply) {
 		if reply.Outcome == client.TimedOut {
 			done(nil, false)

@@ -43,9 +43,15 @@ x-lab: {workload: set, rate: 5, concurrency: 2, client: {service: tester, comman
 	}
 }
 
-const pythonClient = `import re, lab, wire
+const pythonClient = `import os, re, lab, wire
+
+def leader(node):
+    return wire.send(node, "ping") != "" and node == lab.nodes[0]
 
 def add(node, value):
+    if "exit" in lab.set:
+        print("last words", flush=True)
+        os._exit(3)
     wire.send(node, f"add {value}")
 
 def read(node):
@@ -75,6 +81,17 @@ func TestAPythonClientGivesTheSameBytesInAnotherFolder(t *testing.T) {
 	if expectText(t, records[0], "unknown"); records[0] != records[1] {
 		t.Error("the runs differ")
 	}
+}
+
+func TestTheExitOfAForkedClientIsNoVerdict(t *testing.T) {
+	needPython(t)
+	s, _ := loadSimulated(t, "services: {a: {command: server}}\nx-lab: {workload: set, client: client.py, set: {exit: x}}",
+		map[string]string{"client.py": pythonClient, "wire.py": pythonModule})
+	_, err := simulate(s, 1, time.Second, "none")
+	if !errors.As(err, new(*ClientError)) {
+		t.Fatal(err)
+	}
+	expectText(t, err.Error(), "the client exited in add(", "(exit status 3)", "last words")
 }
 
 func TestAnInstalledClientThatCannotStartIsExplained(t *testing.T) {

@@ -32,6 +32,11 @@ func (c *simulated) Obstacle(f nemesis.Fault) string {
 	if f.Image != "" && !slices.Contains(upgrades, f.Image) {
 		return noImageUpgrade + ": name a Go program in x-lab.upgrade, or use containers"
 	}
+	isOneClient := func(id nodes.ID) bool { return id != nodes.Clients && c.service(id) == nil }
+	hitsOneClient := func(l nodes.Link) bool { return isOneClient(l.From) || isOneClient(l.To) }
+	if c.system.simulation.client.SharesMachine && slices.ContainsFunc(f.Links, hitsOneClient) {
+		return "the processes of a Python client share a machine, so a link cannot name one of them: use " + string(nodes.Clients)
+	}
 	if f.Kind == nemesis.Custom {
 		return c.system.commandObstacle(f.Form)
 	}

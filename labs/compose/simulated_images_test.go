@@ -163,7 +163,7 @@ func TestAGoServiceHasTheUsualHealthChecks(t *testing.T) {
 		"curl -s localhost:7000 | grep -q 200":               5,
 		"curl localhost:7000":                                2,
 		"nc -z localhost 7000":                               2,
-		"[CMD, /app/server, check]":                         2,
+		"[CMD, /app/server, check]":                          2,
 		"[CMD, pg_isready]":                                  2,
 	} {
 		s, notes := loadSimulated(t, `services:

@@ -209,7 +209,7 @@ func (s *System) trySimulatedClient(ctx context.Context) error {
 	c.startPool(s.hello())
 	c.pool.Start(readySession, nodes.Member{ID: readySession})
 	err = c.runUntil(ctx, func() bool { return c.pool.Defined() != nil })
-	s.about.Config.Defined = c.pool.Defined()
+	s.about.Config.Defined, s.simulation.client = c.pool.Defined(), c.pool.Forking()
 	return errors.Join(err, c.Close())
 }
 

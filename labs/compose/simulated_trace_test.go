@@ -22,6 +22,22 @@ func TestATraceFollowsAnOperationThroughGoPrograms(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	expectTrace(t, s)
+}
+
+func TestATraceSeparatesTheClientsThatShareAMachine(t *testing.T) {
+	needPython(t)
+	s, _ := loadSimulated(t, `services: {n: {command: "server -peers n-1,n-2,n-3", scale: 3}}
+x-lab: {workload: set, rate: 50, concurrency: 4, client: client.py}`,
+		map[string]string{"client.py": pythonClient, "wire.py": pythonModule})
+	if !s.simulation.client.SharesMachine {
+		t.Error("each client has its own interpreter")
+	}
+	expectTrace(t, s)
+}
+
+// expectTrace checks the trace of three servers that replicate a set.
+func expectTrace(t *testing.T, s *System) {
 	plain := mustSimulate(t, s, 5*time.Second, "kill:leader")
 	o := plain.Again()
 	o.Trace, o.Start = &labs.TraceOptions{}, func(spec nodes.Spec) (labs.Cluster, error) { return s.Start(t.Context(), spec) }

@@ -21,6 +21,14 @@ func (c *Cluster) TraceCall(machine, client nodes.ID, routine bool) {
 	}
 }
 
+// TraceSession is like [Cluster.TraceCall] for a machine that has the processes of several clients. It applies only to the
+// processes with this session ID.
+func (c *Cluster) TraceSession(machine nodes.ID, session int, client nodes.ID, routine bool) {
+	if c.traced != nil {
+		c.traced.Machine(machine, true).CallIn(session, client, routine)
+	}
+}
+
 // startTrace returns the tracer for package sim, which is nil if the spec has none.
 func (c *Cluster) startTrace() nodes.Tracer {
 	if c.spec.Tracer == nil {

@@ -19,6 +19,9 @@ type SimulatedPool struct {
 	sessions map[string]*session
 	defined  []string
 	err      error
+
+	endsOwnCalls bool        // see Reply.timeouts
+	server       *forkServer // nil unless the client shares a machine and has started
 }
 
 // A session holds the state of one logical client, which makes one call at a time.
@@ -38,9 +41,16 @@ type call struct {
 // A simulatedProcess is one client on a simulated machine.
 type simulatedProcess struct {
 	dialog
-	*gosim.Client
+	control
 	partial []byte       // an incomplete line of standard output
 	await   func(*Reply) // gets the next reply
+}
+
+// A control is the handle of a simulated process: a [gosim.Client] or a [fork].
+type control interface {
+	Write(line []byte)
+	Kill()
+	Stack() string
 }
 
 // NewSimulatedPool returns a pool without processes. A process must answer hello within helloWithin; 0 means 30 s. log
@@ -122,12 +132,17 @@ func (p *SimulatedPool) greet(s *session) error {
 		stderr: &stream{log: p.log, name: s.name}, banner: p.client.Root == nil,
 		interpreter: p.client.interpreter, alone: len(p.hello.Addresses) == 0,
 	}}
-	c.Client, err = p.cluster.StartClient(gosim.ClientOptions{
+	options := gosim.ClientOptions{
 		Member: s.member, Program: p.client.Program, Root: p.client.Root, Mounts: p.client.Mounts,
 		Stdout: func(data []byte) { p.fail(c.read(data)) },
 		Stderr: func(data []byte) { _, _ = c.stderr.Write(data) },
 		Exited: func(exit gosim.Exit) { p.fail(c.exited(exit)) },
-	})
+	}
+	if p.client.SharesMachine {
+		c.control, err = p.startFork(options)
+	} else {
+		c.control, err = p.cluster.StartClient(options)
+	}
 	if err != nil {
 		return err
 	}
@@ -140,6 +155,7 @@ func (p *SimulatedPool) greet(s *session) error {
 		defined, err := p.hello.defined(*reply)
 		p.fail(err)
 		p.defined, c.timeouts = append([]string{}, defined...), reply.timeouts
+		p.endsOwnCalls = reply.timeouts
 		p.release(s)
 	})
 }
@@ -147,6 +163,9 @@ func (p *SimulatedPool) greet(s *session) error {
 // call sends the request of a call. After a timeout it replaces the process, as [Pool] does.
 func (p *SimulatedPool) call(s *session, k call) error {
 	c, r := s.process, k.request
+	if f, forked := c.control.(*fork); forked {
+		f.trace(s.member.ID, r.Function == Leader)
+	}
 	finish := func(reply Reply) {
 		p.fail(p.note(p.now(), s.name, r, reply))
 		k.done(reply)

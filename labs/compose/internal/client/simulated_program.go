@@ -19,6 +19,8 @@ type Simulated struct {
 	Program gosim.Program
 	Root    *gosim.Root // nil for a program from lab build
 	Mounts  []gosim.Mount
+	// SharesMachine is true if all processes run on one machine; see [SimulatedPool.Forking].
+	SharesMachine bool
 
 	interpreter string // of a Python client on this machine
 }

@@ -24,11 +24,11 @@ type Message struct {
 	received bool
 }
 
-// send records a message to another machine. lane is the node or client that the trace shows as the receiver. send
-// returns nil if the tracer does not keep the message.
-func (m *Machine) send(to *Machine, lane nodes.ID, name string, s payload.Summary, size int) *Message {
-	c := m.cluster
-	routine := s.Control || m.routine || to.routine
+// send records a message to another machine. receiver is the node or client that the trace shows. send returns nil
+// if the tracer does not keep the message.
+func (m *Machine) send(to *Machine, receiver caller, name string, s payload.Summary, size int) *Message {
+	c, lane := m.cluster, receiver.lane
+	routine := s.Control || m.routine || receiver.routine
 	if !routine && !m.client && !to.client && size <= maxRoutineSize {
 		routine = c.rhythms.beat(rhythmKey{m, to, s.Type, s.Shape}, c.now())
 	}
@@ -45,7 +45,7 @@ func (m *Machine) send(to *Machine, lane nodes.ID, name string, s payload.Summar
 
 // Datagram records a UDP datagram. It returns nil if the tracer does not keep it.
 func (m *Machine) Datagram(to *Machine, fromPort, toPort uint16, data []byte) *Message {
-	return m.send(to, to.lane, fmt.Sprintf("UDP %d to %d", fromPort, toPort), payload.Datagram(data), len(data))
+	return m.send(to, caller{to.lane, to.routine}, fmt.Sprintf("UDP %d to %d", fromPort, toPort), payload.Datagram(data), len(data))
 }
 
 // Received records that the receiver's program has read the whole message.
@@ -81,6 +81,7 @@ type End struct {
 	dialer  bool
 	name    string   // "TCP 40312 to 2379"
 	lane    nodes.ID // of the machine at its last write, so that a late reply belongs to its own request
+	routine bool     // likewise
 	decoder *payload.Connection
 	out     stream
 
@@ -99,14 +100,29 @@ type stream struct {
 func (m *Machine) Dial(to *Machine, fromPort, toPort uint16) *End {
 	decoder := payload.NewConnection(toPort)
 	e := &End{machine: m, dialer: true, name: fmt.Sprintf("TCP %d to %d", fromPort, toPort), lane: m.lane, decoder: decoder}
+	e.routine = m.routine
 	e.Peer = &End{Peer: e, machine: to, name: fmt.Sprintf("TCP %d to %d", toPort, fromPort), lane: to.lane, decoder: decoder}
 	return e
 }
 
-func (e *End) report(what string, cause nodes.ActionID) {
-	if m := e.machine; !m.off && !m.routine && !e.Peer.machine.routine {
-		m.record(nodes.Action{Kind: nodes.ActionConn, Peer: e.Peer.lane, Name: e.name, Detail: what, Cause: cause})
+// caller returns the request to which the traffic for this end belongs.
+func (e *End) caller() caller {
+	if e.machine.callers != nil {
+		return caller{e.lane, e.routine}
 	}
+	return caller{e.lane, e.machine.routine}
+}
+
+func (e *End) report(what string, cause nodes.ActionID) {
+	m := e.machine
+	if m.off || e.caller().routine || e.Peer.caller().routine {
+		return
+	}
+	a := nodes.Action{Kind: nodes.ActionConn, Node: m.lane, Peer: e.Peer.lane, Name: e.name, Detail: what, Cause: cause}
+	if m.callers != nil { // another session may have run last
+		a.Node = e.lane
+	}
+	m.cluster.record(a)
 }
 
 // Established records the end of the handshake.
@@ -123,7 +139,8 @@ func (e *End) Wrote(data []byte) {
 	}
 	m, s := e.machine, &e.out
 	e.lane, s.written = m.lane, s.written+int64(len(data))
-	g := m.send(e.Peer.machine, e.Peer.lane, e.name, e.decoder.Write(e.dialer, data), len(data))
+	e.routine = m.routine
+	g := m.send(e.Peer.machine, e.Peer.caller(), e.name, e.decoder.Write(e.dialer, data), len(data))
 	switch {
 	case g == nil:
 	case s.refused != "":

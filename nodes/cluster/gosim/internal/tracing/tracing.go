@@ -100,6 +100,7 @@ type Machine struct {
 	client  bool
 	routine bool // all its traffic is routine
 	calls   uint64
+	callers map[int]caller // by session ID; nil unless several clients share the machine
 
 	// input is the last boot or received message, excluding routine messages such as heartbeats. It is the best guess
 	// at the cause of the program's next actions.
@@ -127,6 +128,28 @@ func (c *Cluster) Machine(id nodes.ID, client bool) *Machine {
 func (m *Machine) Call(client nodes.ID, routine bool) {
 	m.calls++
 	m.lane, m.routine = nodes.Request(client, m.calls), routine
+}
+
+// A caller is the request that the processes of one session are making.
+type caller struct {
+	lane    nodes.ID
+	routine bool
+}
+
+// CallIn is like [Machine.Call] for the processes of one session.
+func (m *Machine) CallIn(session int, client nodes.ID, routine bool) {
+	if m.callers == nil {
+		m.callers = map[int]caller{}
+	}
+	m.calls++
+	m.callers[session] = caller{nodes.Request(client, m.calls), routine}
+}
+
+// Enter attributes the machine's next actions to a session, if [Machine.CallIn] has named that session.
+func (m *Machine) Enter(session int) {
+	if c, known := m.callers[session]; known {
+		m.lane, m.routine = c.lane, c.routine
+	}
 }
 
 func (m *Machine) record(a nodes.Action) nodes.ActionID {
