@@ -192,7 +192,7 @@ func (s *composeSystem) runtime() string {
 
 func (s *composeSystem) about() string {
 	if s.Simulated() {
-		return "the Go programs of a compose file, in the deterministic simulator"
+		return "the services of a compose file, in the deterministic simulator"
 	}
 	return "real containers of a compose file, in real time"
 }

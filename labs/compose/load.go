@@ -59,10 +59,10 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 	}
 	harness, hint, err := s.findHarness(ctx)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, s.Close())
 	}
 	if err := s.describe(harness, hint); err != nil {
-		return nil, &labs.Invalid{Err: err}
+		return nil, errors.Join(&labs.Invalid{Err: err}, s.Close())
 	}
 	for _, warning := range f.Warnings {
 		s.options.Note(warning)

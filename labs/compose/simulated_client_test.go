@@ -63,7 +63,7 @@ const pythonModule = `import socket
 def send(node, request):
     with socket.create_connection((node, 7000)) as s:
         s.sendall(request.encode() + b"\n")
-        return s.makefile().readline()
+        return next(s.makefile())
 `
 
 func TestAPythonClientGivesTheSameBytesInAnotherFolder(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/file"
+	"faultlab/labs/compose/internal/goprogram"
 )
 
 const mainPackage = "package main\n\nfunc main() {}\n"
@@ -24,6 +25,8 @@ var project = map[string]string{
 	"one/testdata/x/a.go": mainPackage,
 	"library/a.go":        "package library\n",
 	"broken/main.go":      "package main\n\nfunc main() { undefined() }\n",
+	"cgo/main.go":         "package main\n\nfunc main() { inC() }\n",
+	"cgo/c.go":            "package main\n\nimport \"C\"\n\nfunc inC() {}\n",
 	"client.py":           "",
 	"script":              "#!/bin/sh\n",
 }
@@ -75,26 +78,35 @@ func TestTheProgramAndItsArgumentsFollowFromTheService(t *testing.T) {
 			continue
 		}
 		s := &System{file: f, simulation: &simulation{}, options: Options{Note: func(string) {}}}
-		needs, err := s.planServices()
-		if err != nil {
+		if err := s.planServices(); err != nil {
 			t.Fatalf("%s: %v", service, err)
 		}
-		if got := needs[0].source.Label + ": " + strings.Join(s.simulation.services[0].Program.Args, "|"); got != want {
+		if got := s.simulation.programs()[0].source.Label + ": " + strings.Join(s.simulation.services[0].Program.Args, "|"); got != want {
 			t.Errorf("%s: got %s, want %s", service, got, want)
 		}
 	}
 }
 
-func TestAServiceWithoutOneGoProgramRunsItsImage(t *testing.T) {
-	for _, service := range []string{"image: redis", "build: cmd", "build: library", "build: one, x-lab-go: false"} {
+func TestAServiceWithoutOneUsableGoProgramRunsItsImage(t *testing.T) {
+	for _, service := range []string{
+		"image: redis", "build: cmd", "build: library", "build: one, x-lab-go: false", "build: one, entrypoint: /start.sh",
+		"build: cgo",
+	} {
 		f, err := file.Load(t.Context(), []string{projectWith(t, "services: {a: {"+service+"}}"+setClient)},
 			file.Options{Simulated: true})
 		if err != nil {
 			t.Fatalf("%s: %v", service, err)
 		}
-		s := &System{file: f, simulation: &simulation{}}
-		if needs, err := s.planServices(); err != nil || len(needs) > 0 || !s.simulation.plans["a"].runsImage {
-			t.Errorf("%s: the programs are %v; error %v", service, needs, err)
+		s := &System{file: f, simulation: &simulation{}, options: Options{Note: func(string) {}}}
+		if s.simulation.builder, err = goprogram.NewBuilder(func(string) {}); err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		if err := s.planServices(); err != nil {
+			t.Fatalf("%s: %v", service, err)
+		}
+		if s.tryInferredPrograms(t.Context()); !s.simulation.plans["a"].runsImage {
+			t.Errorf("%s: the programs are %v", service, s.simulation.programs())
 		}
 	}
 }
@@ -119,6 +131,7 @@ func TestWhatTheSimulatorCannotRunIsRefusedWithItsLine(t *testing.T) {
 		{service("x-lab-go: ./cmd"), "the folder ./cmd has no main package: did you mean ./cmd/store?"},
 		{service("x-lab-go: ./library"), "the folder ./library has no main package"},
 		{service("x-lab-go: a.com/b:1"), `"a.com/b:1" is neither a path nor the import path`},
+		{service("x-lab-go: ./cgo"), "can also run the service's image"},
 		{service("x-lab-go: script"), "3: services.a.x-lab-go: script: is a script"},
 		{service(server, "command: sh -c 'cd /; server'"), "4: services.a.command: a Go service has no shell"},
 		{service(server, "entrypoint: /start.sh"), "4: services.a.entrypoint: a Go service has only its program"},

@@ -28,7 +28,7 @@ func TestATraceFollowsAnOperationThroughGoPrograms(t *testing.T) {
 func TestATraceSeparatesTheClientsThatShareAMachine(t *testing.T) {
 	needPython(t)
 	s, _ := loadSimulated(t, `services: {n: {command: "server -peers n-1,n-2,n-3", scale: 3}}
-x-lab: {workload: set, rate: 50, concurrency: 4, client: client.py}`,
+x-lab: {workload: set, rate: 20, concurrency: 4, client: client.py}`,
 		map[string]string{"client.py": pythonClient, "wire.py": pythonModule})
 	if !s.simulation.client.SharesMachine {
 		t.Error("each client has its own interpreter")

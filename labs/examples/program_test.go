@@ -69,11 +69,16 @@ type project struct {
 // newProject returns an empty folder for a test on containers. The test runs in parallel with others.
 func newProject(t *testing.T) *project {
 	t.Helper()
+	needDocker(t)
+	t.Parallel()
+	return newFolder(t)
+}
+
+func needDocker(t *testing.T) {
+	t.Helper()
 	if os.Getenv("LAB_DOCKER") == "" {
 		t.Skip("LAB_DOCKER is not set: make test-examples")
 	}
-	t.Parallel()
-	return newFolder(t)
 }
 
 // newFolder returns an empty folder, which go test -artifacts keeps.

@@ -95,22 +95,28 @@ func TestServersGiveTheSameBytesTwice(t *testing.T) {
 				p, seeds := newServer(t, name)
 				projects[i], sets[i] = p, p.runSet(withSeeds(seeds, "--keep", "all"), passed, failed, unknown)
 			}
-			for i, first := range sets[0].Runs {
-				logs, _ := filepath.Glob(filepath.Join(projects[0].dir, first.Folder, "nodes/*/log"))
-				if len(logs) < 3 {
-					t.Fatalf("seed %d has the logs %q", first.Seed, logs)
-				}
-				files := []string{"history.jsonl", "events.jsonl", "results.json"}
-				for _, log := range logs {
-					files = append(files, filepath.Join("nodes", filepath.Base(filepath.Dir(log)), "log"))
-				}
-				for _, file := range files {
-					a := projects[0].read(filepath.Join(first.Folder, file))
-					if a != projects[1].read(filepath.Join(sets[1].Runs[i].Folder, file)) {
-						t.Errorf("seed %d: %s differs", first.Seed, file)
-					}
-				}
-			}
+			expectSameBytes(t, projects, sets)
 		})
+	}
+}
+
+// expectSameBytes checks that two sets of runs, each in its own project, saved the same histories and logs.
+func expectSameBytes(t *testing.T, projects [2]*project, sets [2]labs.Set) {
+	t.Helper()
+	for i, first := range sets[0].Runs {
+		logs, _ := filepath.Glob(filepath.Join(projects[0].dir, first.Folder, "nodes/*/log"))
+		if len(logs) < 3 {
+			t.Fatalf("seed %d has the logs %q", first.Seed, logs)
+		}
+		files := []string{"history.jsonl", "events.jsonl", "results.json"}
+		for _, log := range logs {
+			files = append(files, filepath.Join("nodes", filepath.Base(filepath.Dir(log)), "log"))
+		}
+		for _, file := range files {
+			a := projects[0].read(filepath.Join(first.Folder, file))
+			if a != projects[1].read(filepath.Join(sets[1].Runs[i].Folder, file)) {
+				t.Errorf("seed %d: %s differs", first.Seed, file)
+			}
+		}
 	}
 }

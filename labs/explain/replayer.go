@@ -15,7 +15,7 @@ import (
 const (
 	designBudget   = 50 * time.Second
 	programBudget  = 2 * time.Minute // nodes that are a user's program
-	servicesBudget = 8 * time.Minute // the Go programs of a compose file
+	servicesBudget = 8 * time.Minute // the simulated services of a compose file
 )
 
 // A replayer does the stages of Explain that need replays, and fills in the explanation.

@@ -1,5 +1,5 @@
 # lab run compose.yaml simulated.yaml --on sim
-# The simulator starts no test commands, so the service workload makes the load by itself.
+# A Go service has no test commands, so the service workload makes the load by itself.
 services:
   primary: {x-lab-go: ./server}
   replica: {x-lab-go: ./server}

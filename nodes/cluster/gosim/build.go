@@ -34,6 +34,7 @@ type BuildOptions struct {
 // A BuildError means that Build refused its input, or that the program does not compile.
 type BuildError struct {
 	Machine bool // the cause is the installed Go, not the program or the flags
+	Cgo     bool // the program needs cgo
 	Text    string
 }
 

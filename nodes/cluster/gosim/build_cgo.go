@@ -39,7 +39,11 @@ func (b *builder) cgoFiles(p listedPackage) cgoFiles {
 	return f
 }
 
-const avoidCgo = "The simulator runs only pure Go: use a build tag or a library that avoids cgo."
+const avoidCgo = "lab build needs pure Go: use a build tag or a library that avoids cgo."
+
+func cgoErrorf(format string, args ...any) error {
+	return &BuildError{Cgo: true, Text: fmt.Sprintf(format, args...)}
+}
 
 func needsCgo(p listedPackage, f cgoFiles) string {
 	return fmt.Sprintf("package %s needs cgo (%s).\n%s", p.ImportPath, f.added[0], avoidCgo)
@@ -54,7 +58,7 @@ func (b *builder) refuseListedCgo() (err error) {
 		}
 		b.inspect(absolute(b.Dir, name), func(node ast.Node) {
 			if spec, ok := node.(*ast.ImportSpec); ok && spec.Path.Value == `"C"` {
-				err = buildErrorf("%s needs cgo.\n%s", name, avoidCgo)
+				err = cgoErrorf("%s needs cgo.\n%s", name, avoidCgo)
 			}
 		})
 	}
@@ -67,7 +71,7 @@ func (b *builder) refuseCgo(packages []listedPackage) error {
 	for _, p := range packages {
 		f := b.cgoFiles(p)
 		if len(p.GoFiles) == 0 && len(f.added) > 0 {
-			return buildErrorf("%s", needsCgo(p, f))
+			return cgoErrorf("%s", needsCgo(p, f))
 		}
 		if !f.importsC { // a wrapper with a stub makes cgo optional on purpose
 			continue
@@ -78,7 +82,7 @@ func (b *builder) refuseCgo(packages []listedPackage) error {
 		case os.Getenv("CGO_ENABLED") == "0":
 			b.warn(fmt.Sprintf("package %s is a stub without cgo (%s)", p.ImportPath, f.replaced[stub]))
 		default:
-			return buildErrorf("%s\nWithout cgo the package is a stub (%s).\n"+
+			return cgoErrorf("%s\nWithout cgo the package is a stub (%s).\n"+
 				"If the program does not use it, set CGO_ENABLED=0 to build anyway.", needsCgo(p, f), f.replaced[stub])
 		}
 	}
@@ -131,6 +135,7 @@ func (b *builder) blameCgo(packages []listedPackage, err error) error {
 		}
 		if declares {
 			failed.Text += "\n" + needsCgo(p, f)
+			failed.Cgo = true
 		}
 	}
 	return failed

@@ -1,0 +1,80 @@
+//go:build linux && amd64
+
+package examples_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"faultlab/labs"
+)
+
+// The tests of this file run ordinary images in the simulator: make test-examples. Docker only builds the images.
+
+// A simulatedImages is an example whose services run images.
+type simulatedImages struct {
+	name    string
+	prepare func(p *project) // may be nil
+	// unsafe are the arguments of lab run with which the example fails on containers, and violation is part of the output.
+	unsafe, violation string
+	safe              string // the arguments with which it passes
+}
+
+func imageExamples() []simulatedImages {
+	return []simulatedImages{{
+		name:   "redis-sentinel",
+		unsafe: "--nemesis partition:leader --time 20s", violation: "W1 violated",
+		safe: "--nemesis partition:leader --time 20s --set wait=2",
+	}, {
+		name:   "postgres-replica",
+		unsafe: "--nemesis failover --time 10s", violation: "W1 violated",
+		safe: "--nemesis failover --time 10s --set synchronous_commit=on",
+	}, {
+		name:   "etcd",
+		unsafe: "--nemesis partition:leader --time 10s --set reads=serializable", violation: "C1 violated",
+		safe: "--time 15s",
+	}, {
+		name: "antithesis", prepare: func(p *project) { p.run("sh", "build.sh") },
+		unsafe: "--time 20s --seeds 4 --set bug=true", violation: "the replica's log has no gaps",
+		safe: "--time 20s",
+	}}
+}
+
+// newProject returns a copy of the example, whose images exist.
+func (e simulatedImages) newProject(t *testing.T) *project {
+	p := newSimulated(t, e.name)
+	p.buildImage(e.name, "standin/build.sh")
+	if e.prepare != nil {
+		e.prepare(p)
+	}
+	return p
+}
+
+func simulatedRun(args string) []string {
+	return append([]string{"run", "compose.yaml", "--on", "sim"}, strings.Fields(args)...)
+}
+
+func TestComposeImagesReachTheSameVerdictsInTheSimulator(t *testing.T) {
+	skipIfBrief(t)
+	for _, e := range imageExamples() {
+		t.Run(e.name, func(t *testing.T) {
+			needDocker(t)
+			t.Parallel()
+			projects := [2]*project{e.newProject(t), e.newProject(t)}
+			first := projects[0]
+			first.contains(first.lab(failed, simulatedRun(e.unsafe)...), e.violation)
+
+			var sets [2]labs.Set
+			for i, p := range projects {
+				p.lab(passed, simulatedRun(e.safe+" --seeds 3 --keep all --format json=set.json --jobs "+[]string{"1", "2"}[i])...)
+				p.must(json.Unmarshal([]byte(p.read("set.json")), &sets[i]))
+			}
+			if impact := sets[0].Sum.Impact; impact.Faults < len(sets[0].Runs) {
+				t.Errorf("too few faults: %+v", impact)
+			}
+			expectSameBytes(t, projects, sets)
+			first.lab(passed, "replay", "--exact", sets[0].Runs[0].Folder)
+		})
+	}
+}
