@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -44,41 +45,48 @@ func (a *app) help(c *cobra.Command) {
 			p.Command(line)
 		}
 	}
-	var rows []terminal.Entry
-	for _, sub := range c.Commands() {
-		if sub.IsAvailableCommand() {
-			rows = append(rows, terminal.Entry{Name: "  " + sub.Name(), About: sub.Short})
-		}
-	}
-	if len(rows) > 0 {
-		p.Line("")
-		p.Line("Commands:")
-		p.Entries(rows)
-	}
-	rows = nil
-	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if f.Hidden {
-			return
-		}
-		takes, about := pflag.UnquoteUsage(f)
-		name := "  --" + f.Name
-		if f.Shorthand != "" {
-			name = "  -" + f.Shorthand + ", --" + f.Name
-		}
-		if standard := defaultOf(f); standard != "" {
-			about += " (default " + standard + ")"
-		}
-		rows = append(rows, terminal.Entry{Name: strings.TrimRight(name+" "+takes, " "), About: about})
-	})
-	if len(rows) > 0 {
-		p.Line("")
-		p.Line("Flags:")
-		p.Entries(rows)
-	}
+	printSections(p, "Commands", commandSections(c), commandEntry)
+	printSections(p, "Flags", flagSections(c), flagEntry)
 	if c.HasAvailableSubCommands() {
 		p.Line("")
 		p.Text(fmt.Sprintf("Use %s COMMAND --help for details of a command.", c.CommandPath()))
 	}
+}
+
+// printSections prints each section under its title, or under heading if it has none. The descriptions of all sections
+// start in the same column.
+func printSections[T any](p *terminal.Printer, heading string, sections []section[T], entryOf func(T) terminal.Entry) {
+	width := 0
+	for _, s := range sections {
+		for _, item := range s.items {
+			width = max(width, utf8.RuneCountInString(entryOf(item).Name))
+		}
+	}
+	for _, s := range sections {
+		var rows []terminal.Entry
+		for _, item := range s.items {
+			rows = append(rows, entryOf(item))
+		}
+		p.Line("")
+		p.Line(cmp.Or(s.title, heading) + ":")
+		p.AlignedEntries(rows, width)
+	}
+}
+
+func commandEntry(c *cobra.Command) terminal.Entry {
+	return terminal.Entry{Name: "  " + c.Name(), About: c.Short}
+}
+
+func flagEntry(f *pflag.Flag) terminal.Entry {
+	takes, about := pflag.UnquoteUsage(f)
+	name := "  --" + f.Name
+	if f.Shorthand != "" {
+		name = "  -" + f.Shorthand + ", --" + f.Name
+	}
+	if standard := defaultOf(f); standard != "" {
+		about += " (default " + standard + ")"
+	}
+	return terminal.Entry{Name: strings.TrimRight(name+" "+takes, " "), About: about}
 }
 
 // defaultOf returns the default of a flag for help texts, or "" if the default is a zero value.

@@ -3,9 +3,13 @@ package cmd
 import (
 	"bytes"
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
@@ -46,5 +50,48 @@ func TestExamplesAreOfTheLabsThereAre(t *testing.T) {
 func TestAnExampleMayBeginWithAnotherProgram(t *testing.T) {
 	if _, out, _ := lab(t, "regress", "--help"); !strings.Contains(out, "\n  git bisect run lab regress --bisect ") {
 		t.Errorf("%s", out)
+	}
+}
+
+// checkSections fails the test unless the sections have exactly the titles and names of the groups.
+func checkSections[T any](t *testing.T, sections []section[T], nameOf func(T) string, want []group) {
+	t.Helper()
+	var got []group
+	for _, s := range sections {
+		var names []string
+		for _, item := range s.items {
+			names = append(names, nameOf(item))
+		}
+		got = append(got, group{s.title, strings.Join(names, " ")})
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the help lists\n%q\nbut help_groups.go has\n%q", got, want)
+	}
+}
+
+func TestHelpGroupsNameEveryCommandAndFlagOnce(t *testing.T) {
+	root := (&app{labs: []labs.Lab{register.Lab()}, name: "./lab"}).root()
+	root.InitDefaultCompletionCmd()
+	checkSections(t, commandSections(root), (*cobra.Command).Name, commandGroups)
+	for name, groups := range flagGroups {
+		c, _, err := root.Find([]string{name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		checkSections(t, flagSections(c), func(f *pflag.Flag) string { return f.Name }, groups)
+	}
+}
+
+func TestHelpPrintsCommandsAndFlagsUnderTheirHeadings(t *testing.T) {
+	for command, want := range map[string]string{
+		"":           "\nTest a system:\n  run ",
+		"run":        "\nFaults:\n  --nemesis ",
+		"shrink":     "\nOther:\n  -h, --help ",
+		"export":     "\nFlags:\n  --format ",
+		"completion": "\nCommands:\n  bash ",
+	} {
+		if _, out, _ := lab(t, append(strings.Fields(command), "--help")...); !strings.Contains(out, want) {
+			t.Errorf("lab %s --help lacks %q:\n%s", command, want, out)
+		}
 	}
 }

@@ -160,8 +160,9 @@ func runtimeTable(*app, string) (mdtable.Table, error) {
 
 func commandTable(a *app, _ string) (mdtable.Table, error) {
 	t := mdtable.Table{Head: []string{"command", "what it does"}}
-	for _, c := range a.root().Commands() {
-		if c.IsAvailableCommand() {
+	for _, s := range commandSections(a.root()) {
+		t.AddHeading(s.title)
+		for _, c := range s.items {
 			t.Add("lab "+c.Name(), c.Short)
 		}
 	}
@@ -174,13 +175,15 @@ func flagTable(a *app, name string) (mdtable.Table, error) {
 		if c.Name() != name {
 			continue
 		}
-		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			if f.Hidden {
-				return
+		for _, s := range flagSections(c) {
+			if s.title != "" {
+				t.AddHeading(s.title)
 			}
-			takes, about := pflag.UnquoteUsage(f)
-			t.Add(strings.TrimSpace("--"+f.Name+" "+takes), about, defaultOf(f))
-		})
+			for _, f := range s.items {
+				takes, about := pflag.UnquoteUsage(f)
+				t.Add(strings.TrimSpace("--"+f.Name+" "+takes), about, defaultOf(f))
+			}
+		}
 		return t, nil
 	}
 	return t, fmt.Errorf("there is no command %q", name)

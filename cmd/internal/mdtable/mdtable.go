@@ -18,6 +18,13 @@ type Table struct {
 // Add appends a row.
 func (t *Table) Add(cells ...string) { t.Rows = append(t.Rows, cells) }
 
+// AddHeading appends a row that has only a bold title, for the rows that follow it.
+func (t *Table) AddHeading(title string) {
+	cells := make([]string, len(t.Head))
+	cells[0] = "**" + title + "**"
+	t.Add(cells...)
+}
+
 const beginMarker, endMarker = "<!-- table ", "<!-- /table -->"
 
 // Update returns the page with each marked table replaced by the result of generate. arg is the text after the name in

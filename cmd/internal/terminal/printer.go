@@ -112,8 +112,12 @@ func (p *Printer) Command(text string) {
 type Entry struct{ Name, About string }
 
 // Entries prints names and descriptions, in two columns if the screen is wide enough.
-func (p *Printer) Entries(rows []Entry) {
-	name := 0
+func (p *Printer) Entries(rows []Entry) { p.AlignedEntries(rows, 0) }
+
+// AlignedEntries is like [Printer.Entries], but the column of names is at least minWidth wide, so that several lists
+// can be aligned.
+func (p *Printer) AlignedEntries(rows []Entry, minWidth int) {
+	name := minWidth
 	for _, r := range rows {
 		name = max(name, utf8.RuneCountInString(r.Name))
 	}
