@@ -36,6 +36,24 @@ type runtimeSupport struct {
 	GoPrograms *support `json:"go_programs,omitempty"`
 	// OrdinaryPrograms says whether other Linux executables can run. The field is set only for the simulator.
 	OrdinaryPrograms *support `json:"ordinary_programs,omitempty"`
+
+	warnings []string // the problems that About also states
+}
+
+// features returns the kinds of programs and of faults that were checked for a runtime.
+func (r runtimeSupport) features() []support {
+	if r.GoPrograms == nil {
+		return r.Faults
+	}
+	return append([]support{*r.GoPrograms, *r.OrdinaryPrograms}, r.Faults...)
+}
+
+// A runtimeCheck is the result of trying a runtime on this machine.
+type runtimeCheck struct {
+	about    string
+	warnings []string // problems that do not prevent runs
+	// refuses returns an error for a network fault that this machine does not support. It is nil if all are supported.
+	refuses func(nodes.Quality) error
 }
 
 // A support value says whether one feature works on this machine.
@@ -48,12 +66,12 @@ type support struct {
 
 func (a *app) doctorCommand() *cobra.Command {
 	var format, on string
-	var clean bool
+	var clean, verbose bool
 	c := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check which runtimes and faults work on this machine",
-		Long: `doctor tries each runtime on this machine, and lists the faults that it supports. For each
-problem it prints the cause and, if there is one, the fix.
+		Long: `doctor tries each runtime on this machine, and prints a summary. For each problem it prints
+the cause and, if there is one, the fix. --verbose also lists the faults that each runtime supports.
 
 --clean removes the processes, folders, containers, networks, volumes and images that earlier
 runs left behind. It does not touch runs that are still in progress.
@@ -88,7 +106,7 @@ does not. With --on, the status refers to that runtime.`,
 			if on != "" {
 				needed = on
 			}
-			if err := a.printDiagnosis(d, format, clean); err != nil {
+			if err := a.printDiagnosis(d, format, clean, verbose); err != nil {
 				return err
 			}
 			for _, r := range d.Runtimes {
@@ -102,6 +120,7 @@ does not. With --on, the status refers to that runtime.`,
 	c.Flags().StringVar(&format, "format", "text", "the output `format`: text or json")
 	c.Flags().StringVar(&on, "on", "", "check only this `runtime`: "+strings.Join(runtimeNames(), ", "))
 	c.Flags().BoolVar(&clean, "clean", false, "first remove the leftovers of earlier runs")
+	c.Flags().BoolVar(&verbose, "verbose", false, "also list the runtimes and faults that work")
 	return c
 }
 
@@ -110,12 +129,13 @@ func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
 	f := runtimeSupport{support: support{Name: p.name, Can: true}, About: p.about}
 	refuses := func(nodes.Quality) error { return nil }
 	if p.check != nil {
-		about, some, err := p.check(ctx)
-		if about != "" {
-			f.About = about
+		found, err := p.check(ctx)
+		if found.about != "" {
+			f.About = strings.Join(append([]string{found.about}, found.warnings...), "; ")
 		}
-		if some != nil {
-			refuses = some
+		f.warnings = found.warnings
+		if found.refuses != nil {
+			refuses = found.refuses
 		}
 		if err != nil {
 			f.support = unsupported(p.name, err)
@@ -198,47 +218,55 @@ func unsupported(name string, err error) support {
 }
 
 // checkProcess checks whether nodes can run as processes on this machine.
-func checkProcess(context.Context) (about string, refuses func(nodes.Quality) error, err error) {
-	about = "one process per node, for built-in nodes and for --bin"
+func checkProcess(context.Context) (runtimeCheck, error) {
+	found := runtimeCheck{about: "one process per node, for built-in nodes and for --bin"}
 	if left := process.Left(); left > 0 {
-		about += "; earlier runs left " + phrase.Count(left, "folder") + " behind (lab doctor --clean)"
+		found.warnings = append(found.warnings, leftoverWarning(left, "folder"))
 	}
-	return about, nil, process.Check()
+	return found, process.Check()
 }
 
 // checkDocker checks whether nodes can run as containers, by starting one.
-func checkDocker(ctx context.Context) (about string, refuses func(nodes.Quality) error, err error) {
+func checkDocker(ctx context.Context) (runtimeCheck, error) {
+	var found runtimeCheck
 	m, err := docker.Check(ctx)
 	if m.Engine != "" {
-		about = "engine " + m.Engine
+		found.about = "engine " + m.Engine
 	}
 	if err != nil {
-		return about, nil, err
+		return found, err
 	}
 	if m.Kernel.Delay != "" {
-		about += "; network delay uses " + m.Kernel.Delay
+		found.about += "; network delay uses " + m.Kernel.Delay
 	}
-	about += fmt.Sprintf("; a test container took %.1f s", m.Took.Seconds())
+	found.about += fmt.Sprintf("; a test container took %.1f s", m.Took.Seconds())
 	if m.Kernel.NoSyncfs {
-		about += "; syncfs and sync do not make data durable for images and databases here: " +
-			"that needs loop devices and a recent Linux (6.18 works)"
+		found.warnings = append(found.warnings,
+			"syncfs and sync do not make data durable for images and databases here: "+
+				"that needs loop devices and a recent Linux (6.18 works)")
 	}
 	if !m.Kernel.Power {
-		about += "; power loss and disk faults are unavailable for images and databases: " + docker.PowerFix + " (" + m.Kernel.NoPower + ")"
+		found.warnings = append(found.warnings, "power loss and disk faults are unavailable for images and databases: "+
+			docker.PowerFix+" ("+m.Kernel.NoPower+")")
 	}
 	if m.Left > 0 {
-		about += "; earlier runs left " + phrase.Count(m.Left, "Docker object") + " behind (lab doctor --clean)"
+		found.warnings = append(found.warnings, leftoverWarning(m.Left, "Docker object"))
 	}
-	return about, func(q nodes.Quality) error {
+	found.refuses = func(q nodes.Quality) error {
 		if no := m.Refuses(q); no != nil {
 			return no
 		}
 		return nil
-	}, nil
+	}
+	return found, nil
 }
 
-// printDiagnosis prints a diagnosis.
-func (a *app) printDiagnosis(d diagnosis, format string, clean bool) error {
+func leftoverWarning(n int, noun string) string {
+	return "earlier runs left " + phrase.Count(n, noun) + " behind (lab doctor --clean)"
+}
+
+// printDiagnosis prints a diagnosis. Unless verbose is set, the text has only the problems and the summary.
+func (a *app) printDiagnosis(d diagnosis, format string, clean, verbose bool) error {
 	if format == "json" {
 		text, err := json.MarshalIndent(d, "", "  ")
 		if err == nil {
@@ -253,32 +281,74 @@ func (a *app) printDiagnosis(d diagnosis, format string, clean bool) error {
 	if clean && len(d.Removed) == 0 {
 		p.Line("nothing was left behind")
 	}
+	var summary []string
 	for _, r := range d.Runtimes {
-		p.Line("")
-		p.Entries([]terminal.Entry{{Name: r.Name + ": " + yesOrNo(r.Can), About: r.About}})
-		if !r.Can {
-			p.Entries([]terminal.Entry{{Name: "  why", About: r.Why}})
+		problems := r.problems()
+		state := r.Name + " works"
+		switch {
+		case !r.Can:
+			state = r.Name + " does not work"
+		case len(problems) > 0:
+			state = r.Name + " has " + phrase.Count(len(problems), "problem")
 		}
-		if r.Fix != "" {
-			p.Entries([]terminal.Entry{{Name: "  fix", About: r.Fix}})
-		}
-		var rows []terminal.Entry
-		listed := r.Faults
-		if r.GoPrograms != nil {
-			listed = append([]support{*r.GoPrograms, *r.OrdinaryPrograms}, listed...)
-		}
-		for _, f := range listed {
-			text := f.Why
-			if f.Fix != "" {
-				text += "; fix: " + f.Fix
-			}
-			rows = append(rows, terminal.Entry{Name: "  " + f.Name + ": " + yesOrNo(f.Can), About: text})
-		}
-		if r.Can {
-			p.Entries(rows)
+		summary = append(summary, state)
+		switch {
+		case verbose:
+			p.Entries([]terminal.Entry{{Name: r.Name + ": " + yesOrNo(r.Can), About: r.About}})
+			p.Entries(r.details())
+			p.Line("")
+		case len(problems) > 0:
+			p.Line(r.Name + ":")
+			p.Entries(problems)
+			p.Line("")
 		}
 	}
+	text := strings.Join(summary, ", ")
+	if !verbose {
+		text += " (details: --verbose)"
+	}
+	p.Text(text)
 	return p.Err
+}
+
+// problems returns the cause and the fix if the runtime does not work. Otherwise it returns one row for each warning
+// and for each feature that does not work.
+func (r runtimeSupport) problems() (rows []terminal.Entry) {
+	if !r.Can {
+		rows = append(rows, terminal.Entry{Name: "  why", About: r.Why})
+		if r.Fix != "" {
+			rows = append(rows, terminal.Entry{Name: "  fix", About: r.Fix})
+		}
+		return rows
+	}
+	for _, warning := range r.warnings {
+		rows = append(rows, terminal.Entry{Name: "  warning", About: warning})
+	}
+	for _, f := range r.features() {
+		if !f.Can {
+			rows = append(rows, f.entry())
+		}
+	}
+	return rows
+}
+
+// details returns the cause and the fix if the runtime does not work. Otherwise it returns one row for each feature.
+func (r runtimeSupport) details() (rows []terminal.Entry) {
+	if !r.Can {
+		return r.problems()
+	}
+	for _, f := range r.features() {
+		rows = append(rows, f.entry())
+	}
+	return rows
+}
+
+func (f support) entry() terminal.Entry {
+	text := f.Why
+	if f.Fix != "" {
+		text += "; fix: " + f.Fix
+	}
+	return terminal.Entry{Name: "  " + f.Name + ": " + yesOrNo(f.Can), About: text}
 }
 
 func yesOrNo(can bool) string {

@@ -30,10 +30,8 @@ type nodeRuntime struct {
 	real        bool         // it uses real time, so runs are not reproducible
 	kind        labs.Cluster // an unstarted cluster, whose type shows which faults are supported
 	programKind labs.Cluster // like kind, for the nodes of --bin; nil if the runtime has none
-	// check returns an error if the runtime does not work on this machine. It also returns the function "refuses",
-	// which returns an error for a network fault that this machine does not support. check is nil if the runtime works
-	// everywhere.
-	check func(context.Context) (about string, refuses func(nodes.Quality) error, err error)
+	// check returns an error if the runtime does not work on this machine. It is nil if the runtime works everywhere.
+	check func(context.Context) (runtimeCheck, error)
 	// disk reads the saved disk of one node from a folder.
 	disk func(folder string) ([]nodes.StoredLog, error)
 }
