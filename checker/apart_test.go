@@ -63,7 +63,7 @@ func judged(t *testing.T, model string, body func(r *rand.Rand) (f string, asked
 	}
 }
 
-func TestAStaleReadOfAClientsOwnWriteIsOneAlsoWhereTheyMeet(t *testing.T) {
+func TestStaleReadOfOwnWriteFailsAtEqualTimestamps(t *testing.T) {
 	for model, text := range map[string]string{
 		"register": `{"index":0,"client":"ann","in":{"f":"write","value":7},"call":3,"return":8,"outcome":"ok"}
 {"index":1,"client":"ann","in":{"f":"read"},"out":{"value":null},"call":8,"return":8,"outcome":"ok"}

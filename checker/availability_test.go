@@ -38,7 +38,7 @@ func cutOnly(f checker.Faults) bool {
 	return len(f.Active) > 0
 }
 
-func TestAvailability(t *testing.T) {
+func TestAvailabilityRequiresServiceDuringFault(t *testing.T) {
 	inB := checker.Availability{
 		Class: "requests in B", When: cutOnly, Least: 3 * time.Second,
 		Of: func(op *history.Op, f checker.Faults) bool { return op.Region == "B" },
@@ -128,7 +128,7 @@ func TestAvailability(t *testing.T) {
 	})
 }
 
-func TestRefusal(t *testing.T) {
+func TestRefusalForbidsSuccessAcrossPartition(t *testing.T) {
 	cut := window("partition", 10*time.Second, 20*time.Second)
 	refuse := checker.Availability{
 		Class: "requests from B to A", Refuse: true,
@@ -158,7 +158,7 @@ func TestRefusal(t *testing.T) {
 	})
 }
 
-func TestRecovery(t *testing.T) {
+func TestRecoveryRequiresLastingServiceAfterHeal(t *testing.T) {
 	const healed, end = 10 * time.Second, 40 * time.Second
 	h := func(outcome func(time.Duration, string) history.Outcome) *history.History {
 		return &history.History{Ops: steady(end, outcome), Healed: healed, End: end}

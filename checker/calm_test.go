@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/history"
 )
 
-func TestCalm(t *testing.T) {
+func TestCalmBoundsLatencyAndTrafficAfterRecovery(t *testing.T) {
 	const healed, end = 10 * time.Second, 25 * time.Second
 	h := func(took time.Duration, perSecond uint64) *history.History {
 		h := &history.History{Ops: steady(end, fine), Healed: healed, End: end}

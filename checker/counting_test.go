@@ -19,7 +19,7 @@ func told(lines ...string) string {
 	return b.String()
 }
 
-func TestRetriesDrainsAndOverlapsAreCountedForWhatTheyAre(t *testing.T) {
+func TestModelsCountRetriesDrainsAndOverlapsCorrectly(t *testing.T) {
 	added := []string{"0 invoke add 1", "0 ok add 1"}
 	queued := []string{"0 invoke enqueue 1", "0 ok enqueue 1", "0 invoke enqueue 2", "0 ok enqueue 2"}
 	for _, c := range []struct {

@@ -22,7 +22,7 @@ func answered(lines ...string) string {
 	return b.String()
 }
 
-func TestObjectsThatHaveKeysAreNeverOne(t *testing.T) {
+func TestModelsNeverMergeObjectsWithDifferentKeys(t *testing.T) {
 	// Two objects, of which each is sound, and one would not be.
 	registers := answered(`"f":"write","key":"cup","value":1`, `"f":"write","key":"cup","value":1`,
 		`"f":"write","key":"jar","value":2`, `"f":"write","value":2`, `"f":"read","key":"cup"`, `"f":"read","value":1`)
@@ -68,7 +68,7 @@ func TestObjectsThatHaveKeysAreNeverOne(t *testing.T) {
 	}
 }
 
-func TestWhatThereIsAtFirstIsTold(t *testing.T) {
+func TestModelsValidateAndUseInitialValue(t *testing.T) {
 	const (
 		bank = `{:type :ok, :process 0, :f :read, :value {1 50, 2 50}}
 			{:type :invoke, :process 0, :f :transfer, :value {:from 1, :to 2, :amount 5}} {:type :ok, :process 0, :f :transfer}
@@ -128,7 +128,7 @@ func TestWhatThereIsAtFirstIsTold(t *testing.T) {
 	}
 }
 
-func TestAWordThatSaysWhyIsNoValue(t *testing.T) {
+func TestErrorReasonIsNotParsedAsValue(t *testing.T) {
 	for model, text := range map[string]string{
 		"list-append":      `{:type :invoke, :process 0, :f :txn, :value [[:append :x 1]]} {:type :info, :process 0, :f :txn, :value :timed-out} {:type :ok, :process 1, :f :txn, :value [[:r :x [1]]]}`,
 		"rw-register":      `{:type :invoke, :process 0, :f :txn, :value [[:w :x 1]]} {:type :fail, :process 0, :f :txn, :value "conflict"} {:type :ok, :process 1, :f :txn, :value [[:w :x 2]]} {:type :ok, :process 1, :f :txn, :value [[:r :x 2]]}`,
@@ -148,7 +148,7 @@ func TestAWordThatSaysWhyIsNoValue(t *testing.T) {
 	}
 }
 
-func TestTheLabsWordsAreThoseOfTheModels(t *testing.T) {
+func TestModelsAcceptLabMessageTypes(t *testing.T) {
 	line := func(i string, in, out string) string {
 		return `{"index":` + i + `,"client":"c` + i + `","in":` + in + `,"out":` + out + `,"call":1` + i + `0,"return":1` + i + `5,"outcome":"ok"}` + "\n"
 	}

@@ -7,7 +7,7 @@ import (
 	"faultlab/checker/history"
 )
 
-func TestLimit(t *testing.T) {
+func TestLimitFailsOnlyAboveItsBound(t *testing.T) {
 	type spent struct {
 		Of string
 		N  int64

@@ -65,7 +65,7 @@ func listView(op *history.Op) (ops []txn.Op, ok bool) {
 
 func view() *checker.Transactions { return &checker.Transactions{View: listView} }
 
-func TestDurable(t *testing.T) {
+func TestDurableDetectsLostAcknowledgedWrite(t *testing.T) {
 	const appends = `
 		c1 ok 1-2 append x 1
 		c1 ok 3-4 append x 2
@@ -92,7 +92,7 @@ func TestDurable(t *testing.T) {
 	expect(t, checker.Durable{Of: view()}.Check(cases[0].history), history.Undetermined, "only 3 appends acknowledged; the minimum is 50")
 }
 
-func TestOutcomes(t *testing.T) {
+func TestOutcomesDetectsVisibleFailedTransaction(t *testing.T) {
 	run(t, checker.Outcomes{Of: view()}, []verdictCase{
 		{"a failed transaction stays invisible", lists("a failed 1-2 append x 1\nb ok 3-4 read x []"), history.Pass, "no failed transaction is visible (1 failed)", nil},
 		{"a failed transaction is visible", lists("a failed 1-2 append x 1\nb ok 3-4 read x [1]"), history.Fail, "operation 0 (client a, 0.001 s) failed, but operation 1", []int{0, 1}},
@@ -107,7 +107,7 @@ func TestOutcomes(t *testing.T) {
 	})
 }
 
-func TestDuplicates(t *testing.T) {
+func TestDuplicatesDetectsValueReadTwice(t *testing.T) {
 	run(t, checker.Duplicates{Of: view(), AtLeast: 1}, []verdictCase{
 		{"each value is read once", lists("a ok 1-2 append x 1\nb ok 3-4 read x [1]"), history.Pass, "twice (1 value read)", nil},
 		{"a value is read twice", lists("a ok 1-2 append x 1\na ok 2-3 append x 2\nb ok 3-4 read x [1 2 1]\nb ok 5-6 read x [1 2 1]"), history.Fail,
@@ -118,7 +118,7 @@ func TestDuplicates(t *testing.T) {
 	})
 }
 
-func TestAtomic(t *testing.T) {
+func TestAtomicDetectsPartlyVisibleTransaction(t *testing.T) {
 	const both = "a ok 1-4 append x 1, append y 2\n"
 	run(t, checker.Atomic{Of: view(), AtLeast: 1}, []verdictCase{
 		{"both parts are read together", lists(both + "b ok 2-3 read x [1], read y [2]"), history.Pass, "2 write pairs", nil},
@@ -133,7 +133,7 @@ func TestAtomic(t *testing.T) {
 	})
 }
 
-func TestLinearizable(t *testing.T) {
+func TestLinearizableJudgesListOperations(t *testing.T) {
 	cells := func(op *history.Op) []linear.Op {
 		var list []linear.Op
 		steps, _ := listView(op)
@@ -162,7 +162,7 @@ func TestLinearizable(t *testing.T) {
 	}
 }
 
-func TestOneViewServesManyCheckersAndIsReadOnce(t *testing.T) {
+func TestSharedViewIsComputedOnce(t *testing.T) {
 	n := 0
 	shared := &checker.Transactions{View: func(op *history.Op) ([]txn.Op, bool) { n++; return listView(op) }}
 	h := lists("a ok 1-2 append x 1\nb ok 3-4 read x [1]")

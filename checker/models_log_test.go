@@ -27,7 +27,7 @@ func events(lines ...string) string {
 	return b.String()
 }
 
-func TestALogIsJudgedAsJepsenHasIt(t *testing.T) {
+func TestLogModelMatchesJepsen(t *testing.T) {
 	const (
 		sent123  = "0 ok send [[:send 0 [0 1]] [:send 0 [1 2]] [:send 0 [2 3]]]"
 		polled   = "9 ok poll [[:poll {0 [[0 1] [1 2] [2 3]]}]]"

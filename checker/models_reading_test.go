@@ -11,7 +11,7 @@ import (
 
 func several(all ...string) []string { return all }
 
-func TestANullReadIsAnAnswerOrIsReported(t *testing.T) {
+func TestNullReadIsJudgedOrReported(t *testing.T) {
 	gone := several("0 write [:k 1]", "0 read [:k nil] -> [:k 1]", "0 read [:k nil] -> [:k nil]")
 	runWhole(t, []wholeCase{
 		{name: "all is lost", models: "linearizable-set", lines: several("0 add 1", "0 read nil -> [1]", "0 read nil"), want: history.Fail},

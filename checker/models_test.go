@@ -21,7 +21,7 @@ func judge(t *testing.T, model, text string, q checker.Question) (checker.Judgem
 	return m.Judge(history.ReadAny(strings.NewReader(text)), q)
 }
 
-func TestEachModelHasAHistoryThatPassesAndOneThatFails(t *testing.T) {
+func TestEachModelHasPassingAndFailingHistory(t *testing.T) {
 	for _, m := range checker.Models {
 		for suffix, want := range map[string]history.Verdict{"pass": history.Pass, "fail": history.Fail} {
 			text, err := os.ReadFile(filepath.Join("testdata", "models", m.Name+"-"+suffix+".jsonl"))
@@ -58,7 +58,7 @@ func inJepsen(op *history.Op) (f string, in, out history.Value, ok bool) {
 	return asked.F, asked.Value, answered.Value, true
 }
 
-func TestAHistoryIsReadAsTheQuestionSays(t *testing.T) {
+func TestQuestionOptionsControlHistoryInterpretation(t *testing.T) {
 	sevens, err := history.Parse(`{"1":7,"2":7}`)
 	if err != nil {
 		t.Fatal(err)
@@ -162,7 +162,7 @@ func TestAHistoryIsReadAsTheQuestionSays(t *testing.T) {
 	}
 }
 
-func TestAnOperationThatAModelDoesNotKnowIsNamedWithItsPlace(t *testing.T) {
+func TestUnknownOperationIsReportedWithItsLocation(t *testing.T) {
 	for _, c := range []struct{ model, text, want string }{
 		{"register", "\n  {:type :invoke, :process 0, :f :dance, :value 1}", "line 2, column 3: want an operation of a register (read v, write v), not dance 1"},
 		{"cas-register", `{"type":"invoke","process":0,"f":"cas","value":3}`, "line 1, column 1: want an operation of a cas-register"},
@@ -200,7 +200,7 @@ func FuzzEveryModelJudgesWhateverItReads(f *testing.F) {
 	})
 }
 
-func TestModelsOfJepsenAllowWhatOursDoNot(t *testing.T) {
+func TestStrictModelsRejectHistoriesThatJepsenModelsAccept(t *testing.T) {
 	for _, name := range []string{"set", "set-full", "total-queue"} {
 		text, err := os.ReadFile(filepath.Join("testdata", "models", "jepsen-"+name+"-pass.jsonl"))
 		if err != nil {

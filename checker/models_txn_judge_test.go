@@ -31,7 +31,7 @@ func txnEvents(lines ...string) string {
 	return b.String()
 }
 
-func TestTransactionModelsPassNothingOverSilently(t *testing.T) {
+func TestTransactionModelsSkipNothingSilently(t *testing.T) {
 	const (
 		writeX, writeY = "0 done txn [[:w :x 1]]", "1 done txn [[:w :y 1]]"
 		readX          = "2 done txn [[:r :x 1]]"

@@ -11,7 +11,7 @@ import (
 )
 
 // Reads that begin alike share their numbers, and none changes what another returned.
-func TestReadsOfAKeyKeepWhatTheyReturned(t *testing.T) {
+func TestReadsWithSharedPrefixKeepTheirValues(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 300 {
 		var x txns

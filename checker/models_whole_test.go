@@ -107,7 +107,7 @@ func TestNullIsTheEmptyCollection(t *testing.T) {
 	})
 }
 
-func TestAnUpdateIsUnderstoodOrRefused(t *testing.T) {
+func TestModelsParseOrRejectEveryUpdate(t *testing.T) {
 	var cases []wholeCase
 	for _, u := range []struct{ models, update, other, read string }{
 		{setModels, "0 add 1", "2", "1 read nil -> [1]"},
@@ -245,7 +245,7 @@ func TestBankWithNegativeBalancesChecksOnlyTheTotal(t *testing.T) {
 	}
 }
 
-func TestBankAccountsComeAndGo(t *testing.T) {
+func TestBankAllowsAccountsToOpenAndClose(t *testing.T) {
 	closed := []string{"0 read nil -> {0 2 1 8}", transferTwo, "0 read nil -> {1 10}"}
 	opened := []string{"0 read nil -> {0 10}", transferTwo, "0 read nil -> {0 8 1 2}"}
 	runWhole(t, []wholeCase{

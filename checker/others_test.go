@@ -32,7 +32,7 @@ func as[T any](op *history.Op) (v T, ok bool) {
 	return v, ok
 }
 
-func TestSet(t *testing.T) {
+func TestSetDetectsLostAndUnexpectedElements(t *testing.T) {
 	type s = checker.SetOp[int]
 	add := func(e int) s { return s{Element: e} }
 	read := func(all ...int) s { return s{Read: true, All: all} }
@@ -46,7 +46,7 @@ func TestSet(t *testing.T) {
 	})
 }
 
-func TestSetFull(t *testing.T) {
+func TestSetFullDetectsElementsThatVanish(t *testing.T) {
 	type s = checker.SetOp[int]
 	add := func(e int) s { return s{Element: e} }
 	read := func(all ...int) s { return s{Read: true, All: all} }
@@ -69,7 +69,7 @@ func TestSetFull(t *testing.T) {
 	expect(t, checker.SetFull[int]{View: as[s], Strict: true}.Check(stale), history.Fail, "1 was in the set by 0.002 s, but operation 1", 0, 1, 2)
 }
 
-func TestTotalQueue(t *testing.T) {
+func TestTotalQueueDetectsLostAndUnexpectedValues(t *testing.T) {
 	type q = checker.QueueOp[int]
 	in := func(v int) q { return q{Enqueue: true, Value: v} }
 	out := func(v ...int) q { return q{Dequeued: v} }
@@ -93,7 +93,7 @@ func TestTotalQueue(t *testing.T) {
 	expect(t, ordered.Check(ops(did("a", 1, 2, in(1)), did("a", 3, 4, in(2)), did("b", 5, 8, out(2)), did("d", 6, 7, out(1)))), history.Pass, "")
 }
 
-func TestUnique(t *testing.T) {
+func TestUniqueDetectsDuplicateIDs(t *testing.T) {
 	run(t, checker.Unique[string]{View: as[string]}, []verdictCase{
 		{"all ids differ", ops(did("a", 1, 2, "x"), did("b", 1, 2, "y")), history.Pass, "twice (2 ids)", nil},
 		{"one id is given twice", ops(did("a", 1, 2, "x"), did("b", 1, 2, "y"), did("b", 3, 4, "x")), history.Fail, "operation 0 (client a, 0.001 s) and operation 2 (client b, 0.003 s) both received x", []int{0, 2}},
@@ -102,7 +102,7 @@ func TestUnique(t *testing.T) {
 	})
 }
 
-func TestCounter(t *testing.T) {
+func TestCounterDetectsReadOutsideBounds(t *testing.T) {
 	type c = checker.CounterOp
 	add := func(n int64) c { return c{Add: n} }
 	read := func(n int64) c { return c{Read: true, Value: n} }
@@ -119,7 +119,7 @@ func TestCounter(t *testing.T) {
 	expect(t, bounded.Check(ops(did("a", 1, 2, add(-1)), did("b", 3, 4, read(-1)))), history.Fail, "limited to the range 0 to 10", 1)
 }
 
-func TestMonotonic(t *testing.T) {
+func TestMonotonicDetectsDecreasingValue(t *testing.T) {
 	at := func(n int64) checker.Reading { return checker.Reading{Of: "cursor", Number: n} }
 	run(t, checker.Monotonic{View: as[checker.Reading]}, []verdictCase{
 		{"it rises", ops(did("a", 1, 2, at(1)), did("b", 3, 4, at(1)), did("b", 5, 6, at(2))), history.Pass, "no value decreased in 3 readings", nil},
@@ -131,7 +131,7 @@ func TestMonotonic(t *testing.T) {
 	expect(t, checker.Monotonic{View: as[checker.Reading], Strict: true}.Check(ops(did("a", 1, 2, at(5)), did("b", 3, 4, at(5)))), history.Fail, "cursor did not increase", 0, 1)
 }
 
-func TestEpochs(t *testing.T) {
+func TestEpochsDetectsStaleAndDuplicateOwners(t *testing.T) {
 	e := func(n int64, owner string) checker.Epoch { return checker.Epoch{Of: "r1", Number: n, Owner: owner} }
 	run(t, checker.Epochs{View: as[checker.Epoch]}, []verdictCase{
 		{"owners follow each other", ops(did("a", 1, 2, e(1, "n1")), did("a", 3, 4, e(2, "")), did("a", 5, 6, e(2, "n2"))), history.Pass, "3 operations, 2 epochs", nil},
@@ -143,7 +143,7 @@ func TestEpochs(t *testing.T) {
 	})
 }
 
-func TestOnce(t *testing.T) {
+func TestOnceDetectsLostDuplicateAndUnrequestedEffects(t *testing.T) {
 	once := func(effects ...string) checker.Once[string] {
 		return checker.Once[string]{Asked: as[string], Effects: func(*history.History) ([]string, bool) { return effects, effects != nil }}
 	}
@@ -160,7 +160,7 @@ func TestOnce(t *testing.T) {
 	expect(t, calm.Check(h), history.Undetermined, "no request was delivered twice")
 }
 
-func TestConvergence(t *testing.T) {
+func TestConvergenceDetectsDivergentReplicas(t *testing.T) {
 	c := checker.Convergence{View: func(op *history.Op) []checker.Copy { return op.In.([]checker.Copy) }}
 	state := func(who, state string) []checker.Copy { return []checker.Copy{{"x", who, state}} }
 	run(t, c, []verdictCase{
@@ -170,7 +170,7 @@ func TestConvergence(t *testing.T) {
 	})
 }
 
-func TestOracle(t *testing.T) {
+func TestOracleDetectsWrongAnswer(t *testing.T) {
 	oracle := func(err error, a ...checker.Answer) checker.Oracle {
 		return checker.Oracle{Answers: func(*history.History) ([]checker.Answer, error) { return a, err }}
 	}
@@ -181,7 +181,7 @@ func TestOracle(t *testing.T) {
 	expect(t, oracle(nil).Check(ops()), history.Undetermined, "only 0 answers")
 }
 
-func TestLatency(t *testing.T) {
+func TestLatencyBoundsPercentileDuringFault(t *testing.T) {
 	cut := window("partition", 10*time.Second, 20*time.Second)
 	l := checker.Latency{Class: "sends", When: func(f checker.Faults) bool { return len(f.Active) > 0 },
 		Of: func(*history.Op, checker.Faults) bool { return true }, Bound: 6 * ms}
@@ -205,7 +205,7 @@ func TestLatency(t *testing.T) {
 	expect(t, l.Check(h(6*ms, cut)), history.Pass, "")
 }
 
-func TestLog(t *testing.T) {
+func TestLogDetectsOffsetAnomalies(t *testing.T) {
 	type l = checker.LogOp[int]
 	type rec = checker.Record[int]
 	send := func(offset int64, v int) l { return l{Sends: []rec{{"p", offset, v}}} }

@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/history"
 )
 
-func TestAReplyToSomethingElseNeverPasses(t *testing.T) {
+func TestMismatchedReplyNeverPasses(t *testing.T) {
 	events := func(asked, answered string) string {
 		return `{:type :ok, :process 1, :f :txn, :value [[:write :cup 1] [:write :jar 2]]}
 			{:type :invoke, :process 0, :f :txn, :value ` + asked + `} {:type :ok, :process 0, :f :txn, :value ` + answered + `}`
@@ -52,7 +52,7 @@ func TestAReplyToSomethingElseNeverPasses(t *testing.T) {
 	}
 }
 
-func TestWhatNothingCouldContradictIsNoPass(t *testing.T) {
+func TestVacuousHistoryDoesNotPass(t *testing.T) {
 	ok := func(f, value string) string { return `{:type :ok, :process 0, :f ` + f + `, :value ` + value + `} ` }
 	for _, c := range []struct{ model, blind, more string }{
 		{"register", ok(":write", "1") + ok(":write", "2"), ok(":read", "2")},
@@ -81,7 +81,7 @@ func TestWhatNothingCouldContradictIsNoPass(t *testing.T) {
 	}
 }
 
-func TestAnEventThatSaysNothingKeepsNoKeysTogether(t *testing.T) {
+func TestEventWithoutValueDoesNotMergeKeys(t *testing.T) {
 	// Two registers, of which each is sound, and one would not be.
 	const keys = `{:type :ok, :process 0, :f :write, :value [:cup 1]} {:type :ok, :process 0, :f :write, :value [:jar 2]}
 		{:type :ok, :process 0, :f :read, :value [:cup 1]} `

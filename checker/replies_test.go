@@ -10,7 +10,7 @@ import (
 )
 
 // A reply must be to the steps that were asked for; what it says beyond that is judged, and nothing else passes.
-func TestATransactionIsAnsweredByItsOwnSteps(t *testing.T) {
+func TestTransactionReplyMustMatchRequestedSteps(t *testing.T) {
 	const write = `{:process 0, :type :invoke, :f :txn, :value [[%[1]s :cup 1]]} {:process 0, :type :ok, :f :txn, :value [[%[1]s :cup 1]]}`
 	for _, c := range []struct {
 		model, asked, answered string

@@ -7,7 +7,7 @@ import (
 	"faultlab/checker/history"
 )
 
-func TestASettledCounterIsTheSumOfWhatHappened(t *testing.T) {
+func TestSettledCounterEqualsSumOfAppliedAdds(t *testing.T) {
 	at := func(in checker.CounterOp, outcome history.Outcome, phase history.Phase) history.Op {
 		return history.Op{Client: "c1", Node: "n1", In: in, Call: 10 * ms, Return: 20 * ms, Outcome: outcome, Phase: phase}
 	}

@@ -20,7 +20,7 @@ func reads[T any](values ...T) *history.History {
 	return h
 }
 
-func TestBank(t *testing.T) {
+func TestBankDetectsWrongTotalsAndBalances(t *testing.T) {
 	type balances []checker.Balance
 	move := "move"
 	bank := checker.Bank{
@@ -47,7 +47,7 @@ func TestBank(t *testing.T) {
 	})
 }
 
-func TestInvariant(t *testing.T) {
+func TestInvariantDetectsViolatingRead(t *testing.T) {
 	onCall := checker.Invariant[[2]bool]{
 		View: func(op *history.Op) ([2]bool, bool) { d, ok := op.Out.([2]bool); return d, ok },
 		Holds: func(d [2]bool) error {
@@ -65,7 +65,7 @@ func TestInvariant(t *testing.T) {
 	})
 }
 
-func TestDigests(t *testing.T) {
+func TestDigestsDetectsDivergenceAtSameLogIndex(t *testing.T) {
 	c := checker.Digests{AtLeast: 1, View: func(e *history.Event) (checker.Digest, bool) { d, ok := e.Event.(checker.Digest); return d, ok }}
 	said := func(node string, index uint64, sum string) history.Event {
 		return history.Event{At: time.Duration(index) * ms, Node: node, Event: checker.Digest{Group: "A1", Index: index, Sum: sum}}
@@ -87,7 +87,7 @@ func stalled(h *history.History, at time.Duration) *history.History {
 	return h
 }
 
-func TestLocks(t *testing.T) {
+func TestLocksDetectsLockHeldTooLong(t *testing.T) {
 	members := []history.Member{{ID: "a1", Region: "A"}, {ID: "a2", Region: "A"}, {ID: "a3", Region: "A"},
 		{ID: "b1", Region: "B"}, {ID: "c1", Region: "C"}}
 	locks := checker.Locks{
@@ -152,7 +152,7 @@ func TestLocks(t *testing.T) {
 	expect(t, locks.Check(h(nil)), history.NotJudged, "no node reported a lock")
 }
 
-func TestAPassOnTooLittleIsUndetermined(t *testing.T) {
+func TestNonVacuousWithholdsPassWithoutEvidence(t *testing.T) {
 	pass := checker.Func(func(*history.History) history.Result { return history.Passed("fine") })
 	fail := checker.Func(func(*history.History) history.Result { return history.Refuted([]int{1}, "broken") })
 	needs := []checker.Need{checker.Ops("unknown operations", func(op *history.Op) bool { return op.Outcome == history.Unknown }, 1)}
@@ -163,14 +163,14 @@ func TestAPassOnTooLittleIsUndetermined(t *testing.T) {
 	expect(t, checker.NonVacuous{Checker: pass, Needs: needs}.Check(h), history.Pass, "fine")
 }
 
-func TestIsolation(t *testing.T) {
+func TestIsolationJudgesListAppendTransactions(t *testing.T) {
 	c := func() checker.Checker { return checker.Isolation{Of: view(), AtLeast: 1} }
 	expect(t, c().Check(lists("a ok 1-2 append x 1\nb ok 3-4 read x [1]")), history.Pass, "")
 	expect(t, c().Check(lists("a ok 1-2 append x 1\nb ok 3-4 read x []")), history.Fail, "", 0, 1)
 	expect(t, checker.Isolation{Of: view()}.Check(lists("a ok 1-2 append x 1\nb ok 3-4 read x [1]")), history.Undetermined, "only 2 transactions committed")
 }
 
-func TestABankThatReadsPartOfItsCurrenciesIsHeldToThoseAlone(t *testing.T) {
+func TestBankChecksOnlyCurrenciesOfPartialRead(t *testing.T) {
 	read := func(amount int64) *history.History {
 		return &history.History{Ops: []history.Op{{Outcome: history.OK, Out: []checker.Balance{{Account: "a", Currency: "EUR", Amount: amount}}}}}
 	}

@@ -23,7 +23,7 @@ func numbered(n int, err error, read *int) iter.Seq2[history.Op, error] {
 	}
 }
 
-func TestReadingAheadHandsOnTheSame(t *testing.T) {
+func TestReadAheadYieldsSameOperationsAndError(t *testing.T) {
 	broken := errors.New("broken")
 	for _, n := range []int{0, 1, 255, 256, 257, 10_000} {
 		for _, err := range []error{nil, broken} {
@@ -45,7 +45,7 @@ func TestReadingAheadHandsOnTheSame(t *testing.T) {
 	}
 }
 
-func TestReadingAheadEndsWithItsReader(t *testing.T) {
+func TestReadAheadStopsWithItsConsumer(t *testing.T) {
 	const n = 1_000_000
 	read := 0
 	ended := make(chan struct{})
@@ -63,7 +63,7 @@ func TestReadingAheadEndsWithItsReader(t *testing.T) {
 	}
 }
 
-func TestWhatPanicsInReadingAheadPanicsInItsReader(t *testing.T) {
+func TestReadAheadPropagatesPanicToConsumer(t *testing.T) {
 	defer func() {
 		if bug := recover(); bug != "wrong" {
 			t.Errorf("the panic was %v", bug)

@@ -51,7 +51,7 @@ func moved(ops []history.Op, whole bool) (all []history.Op, spans []history.Span
 	return all, spans, tangled
 }
 
-func TestTimesMovedApartSayWhatOperationsAreInOrder(t *testing.T) {
+func TestSeparatedTimestampsPreserveOperationOrder(t *testing.T) {
 	seen := map[string]int{}
 	for seed := range uint64(5000) {
 		ops := meeting(rand.New(rand.NewPCG(seed, 1)))
@@ -80,7 +80,7 @@ func TestTimesMovedApartSayWhatOperationsAreInOrder(t *testing.T) {
 	}
 }
 
-func TestAClientWithoutANameIsAnotherEachTime(t *testing.T) {
+func TestUnnamedClientsHaveNoSessionOrder(t *testing.T) {
 	ops := []history.Op{{Call: 0, Return: 5, Outcome: history.OK}, {Index: 1, Call: 5, Return: 9, Outcome: history.OK}}
 	if _, spans, _ := moved(ops, true); spans != nil || ops[0].Before(&ops[1]) {
 		t.Errorf("moved to %v", spans)
@@ -136,7 +136,7 @@ func TestAnExportedProcessCompletesBeforeItInvokesAgain(t *testing.T) {
 	}
 }
 
-func TestARecorderKeepsTheOrderThatItsClockDoesNotTell(t *testing.T) {
+func TestRecorderPreservesOrderAtEqualTimestamps(t *testing.T) {
 	times := []time.Duration{0, 0, 0, 5, 4, 5}
 	rec := history.Recorder{Now: func() time.Duration {
 		now := times[0]

@@ -14,7 +14,7 @@ import (
 )
 
 // Whatever stands where a large file is cut to be read by all processors, it is read as one processor reads it.
-func TestALargeFileIsReadAlikeByAnyNumberOfProcessors(t *testing.T) {
+func TestLargeFileParsesIdenticallyOnAnyNumberOfCPUs(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	event := func(i int, value string) string {
 		return fmt.Sprintf("{:type %s, :f :w, :value %s, :process %d, :time %d}", []string{":invoke", ":ok"}[i%2], value, i/2%7, i)

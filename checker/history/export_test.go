@@ -8,7 +8,7 @@ import (
 	"faultlab/checker/history"
 )
 
-func TestWhatIsExportedForJepsenReadsBackTheSame(t *testing.T) {
+func TestJepsenExportRoundTrips(t *testing.T) {
 	ops := []history.Op{
 		{Index: 0, Client: "c1", Call: 10, Return: 20, Outcome: history.OK},
 		{Index: 1, Client: "c2", Call: 20, Return: 30, Outcome: history.Unknown},

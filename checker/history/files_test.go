@@ -24,7 +24,7 @@ var sample = []history.Op{
 		Outcome: history.Failed},
 }
 
-func TestAHistoryReadsBackAsItWasWritten(t *testing.T) {
+func TestHistoryFileRoundTrips(t *testing.T) {
 	var file bytes.Buffer
 	if err := history.WriteOps(&file, sample, history.JSON{}); err != nil {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func TestAHistoryReadsBackAsItWasWritten(t *testing.T) {
 	}
 }
 
-func TestEventsReadBackAsTheyWereWritten(t *testing.T) {
+func TestEventFileRoundTrips(t *testing.T) {
 	events := []history.Event{{At: 5, Node: "a1", Event: "digest"}, {At: 7, Node: "b2", Event: json.Number("9")}}
 	var file bytes.Buffer
 	if err := history.WriteEvents(&file, events, history.JSON{}); err != nil {
@@ -58,7 +58,7 @@ func TestEventsReadBackAsTheyWereWritten(t *testing.T) {
 	}
 }
 
-func TestAnErrorNamesLineColumnAndWhatWasExpected(t *testing.T) {
+func TestParseErrorNamesLineColumnAndExpectedToken(t *testing.T) {
 	const good = `{"index":0,"client":"c1","in":1,"call":1,"return":2,"outcome":"ok"}` + "\n"
 	for _, c := range []struct{ text, want string }{
 		{`{"index":0,"client":"c1","in":[1,2`, "line 1, column 35: want a comma or ]"},
@@ -90,14 +90,14 @@ type refusing struct{ history.JSON }
 
 func (refusing) Decode([]byte) (any, error) { return nil, errors.New("no body is called x") }
 
-func TestABodyThatTheSystemDoesNotKnowIsNamedWithItsPlace(t *testing.T) {
+func TestUnknownBodyTypeIsReportedWithLineAndColumn(t *testing.T) {
 	_, err := history.ReadOps(strings.NewReader(`{"index":0,"client":"c","in": {},"call":1,"return":2,"outcome":"ok"}`), refusing{})
 	if want := "line 1, column 31: want a request that this lab can decode: no body is called x"; err == nil || err.Error() != want {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestMembersFromALaterVersionAndBlankLinesArePassedOver(t *testing.T) {
+func TestReaderSkipsUnknownFieldsAndBlankLines(t *testing.T) {
 	ops, err := history.ReadOps(strings.NewReader("\n"+`{"index":0,"client":"c","new":{"a":[1,-2.5e3,"\u00e9"]},"call":1,"return":2,"outcome":"ok"}`), history.JSON{})
 	if err != nil || len(ops) != 1 {
 		t.Errorf("got %v, %v", ops, err)
@@ -139,7 +139,7 @@ func FuzzReadingNeverPanicsAndWhatItAcceptsReadsBack(f *testing.F) {
 	})
 }
 
-func TestARecorderRetiresAnIdentityWhoseOperationIsUnknown(t *testing.T) {
+func TestRecorderRetiresClientAfterUnknownOutcome(t *testing.T) {
 	var rec history.Recorder
 	rec.Call("c1", "w1").Unknown()
 	rec.Call("c1", "w2").OK("done")

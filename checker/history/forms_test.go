@@ -48,7 +48,7 @@ func compare(t *testing.T, read func(*testing.T, string) string, groups [][]stri
 	}
 }
 
-func TestWhatIsEqualInClojureIsEqualAndNothingElse(t *testing.T) {
+func TestEDNValueEqualityMatchesClojure(t *testing.T) {
 	compare(t, asEDN, [][]string{
 		{`"\uD83D\uDE00"`, `"😀"`},
 		{`\A`, `\u0041`, `\o101`},
@@ -78,7 +78,7 @@ func TestWhatIsEqualInClojureIsEqualAndNothingElse(t *testing.T) {
 	})
 }
 
-func TestWhatIsEqualInJSONIsEqualAndNothingElse(t *testing.T) {
+func TestJSONValuesAreEqualOnlyIfEquivalent(t *testing.T) {
 	compare(t, asJSON, [][]string{
 		{`"\uD83D\uDE00"`, `"😀"`},
 		{`"A\n/"`, `"\u0041\u000a\/"`},
@@ -94,7 +94,7 @@ func TestWhatIsEqualInJSONIsEqualAndNothingElse(t *testing.T) {
 	})
 }
 
-func TestWhatReadersDisagreeOnIsRefused(t *testing.T) {
+func TestReaderRejectsAmbiguousSyntax(t *testing.T) {
 	for text, want := range map[string]string{
 		`{:type :ok, :process 0, :value {:a 1, :a 2}}`:                                       "line 1, column 33: want a map that has each key once, not a twice",
 		`{:type :ok, :process 0, :value 1, :value 2}`:                                        "want each field only once, not :value twice",
@@ -180,7 +180,7 @@ func TestEveryDialectIsReadInEveryEncoding(t *testing.T) {
 	}
 }
 
-func TestAnErrorInHistoryTxtMayGoOnForLines(t *testing.T) {
+func TestHistoryTxtAllowsMultilineErrors(t *testing.T) {
 	const text = "0\t:invoke\t:write\t1\n0\t:info\t:write\t1\tjava.net.Timeout: it\n\tat a.b(C.java:5)\n1 says no\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t[1 \"a\tb\"]\n"
 	h, err := history.Collect(history.ReadAny(strings.NewReader(text)))
 	if got, want := tell(t, h, err), "0 write 1 -> unknown 1 [1,2]\n1 read nil -> ok [1 \"a\\tb\"] [3,4]"; got != want {
@@ -197,7 +197,7 @@ func TestAnErrorInHistoryTxtMayGoOnForLines(t *testing.T) {
 	}
 }
 
-func TestLinesWithoutAProcessAreOfALogOrOfOneClient(t *testing.T) {
+func TestEventsWithoutProcessRequireSingleClient(t *testing.T) {
 	for text, want := range map[string]string{
 		`{:type :info, :value "up"} {:type :log, :value "x"} {:type :invoke, :process 0, :f :read} {:type :sleep, :value 1} {:type :info, :f :kill} {:type :ok, :process 0, :f :read, :value 1}`: "0 read nil -> ok 1 [1,2]",
 		`{:type "Invoke", :process 0, :f :read} {:type " OK", :process 0, :f :read, :value 1}`:                                                                                                   "0 read nil -> ok 1 [1,2]",

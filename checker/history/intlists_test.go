@@ -9,7 +9,7 @@ import (
 )
 
 // However the numbers of a list are set, it is the same value: as text, by its elements, as an answer and in a file.
-func TestListsOfNumbersAreOneValueHoweverTheyAreWritten(t *testing.T) {
+func TestIntegerListsAreEqualInAnyNotation(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range 2000 {
 		numbers := make([]Value, rng.IntN(12))
@@ -59,7 +59,7 @@ func integers(list []Value) []int64 {
 	return numbers
 }
 
-func TestTwoKeysThatAreTheSameListAreOne(t *testing.T) {
+func TestEqualListsAreTheSameKey(t *testing.T) {
 	for _, text := range []string{"{[1 2 3 4] 1, [1  2 3 4] 2}", "{[1 2 3 4] 1, [1 2 3 4] 2}", "{(1 2 3 4) 1, [1 2 3 4] 2}"} {
 		if v, err := Parse(text); err == nil {
 			t.Errorf("%s was read as %s", text, v)

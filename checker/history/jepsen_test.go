@@ -72,7 +72,7 @@ func TestJepsenEventsBecomeOperations(t *testing.T) {
 	}
 }
 
-func TestAnOperationWithoutAnInvocationBeganAfterTheOneBeforeItInItsProcess(t *testing.T) {
+func TestCompletionWithoutInvocationFollowsPreviousOperation(t *testing.T) {
 	const want = `0 write 1 -> ok 1 [0,1]
 1 read 1 -> ok 1 [0,2]
 0 write 3 -> ok 3 [0,5]
@@ -94,7 +94,7 @@ type oneByOne struct{ r io.Reader }
 
 func (o oneByOne) Read(p []byte) (int, error) { return o.r.Read(p[:1]) }
 
-func TestAnErrorInAJepsenHistoryIsNamedWithItsPlace(t *testing.T) {
+func TestJepsenParseErrorGivesItsLocation(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"{:type :invoke, :f :read,\n :value [1 2}", "line 2, column 13: want ] to close the collection opened in line 2"},
 		{"[{:type :ok}\n", "line 2, column 1: want ] after the last event"},
@@ -162,7 +162,7 @@ func TestValuesThatDifferPrintDifferently(t *testing.T) {
 	}
 }
 
-func TestAFractionOfATimeIsCutOff(t *testing.T) {
+func TestFractionalTimestampIsTruncated(t *testing.T) {
 	for _, text := range []string{
 		`{"type":"invoke","process":0,"f":"read","time":7.9} {"type":"ok","process":0,"f":"read","time":1.25e1}`,
 		`{:type :invoke, :process 0, :f :read, :time 7.9} {:type :ok, :process 0, :f :read, :time 12.5}`,
@@ -174,7 +174,7 @@ func TestAFractionOfATimeIsCutOff(t *testing.T) {
 	}
 }
 
-func TestAByteOrderMarkIsPassedOver(t *testing.T) {
+func TestReaderSkipsByteOrderMark(t *testing.T) {
 	for _, text := range []string{
 		`{"type":"ok","process":0,"f":"read"}`, `[{"type":"ok","process":0,"f":"read"}]`, `{:type :ok :process 0 :f :read}`,
 	} {
@@ -185,7 +185,7 @@ func TestAByteOrderMarkIsPassedOver(t *testing.T) {
 	}
 }
 
-func TestTheDialectOfAFileIsToldByItsBeginning(t *testing.T) {
+func TestDialectIsDetectedFromStartOfFile(t *testing.T) {
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
 	fmt.Fprint(z, `{"type":"invoke"}`)

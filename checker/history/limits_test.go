@@ -21,7 +21,7 @@ func (e *endless) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func TestAnEndlessEventIsRefusedWithTheLimit(t *testing.T) {
+func TestOversizedEventIsRejectedWithLimit(t *testing.T) {
 	for _, c := range []struct{ start, repeated, want string }{
 		{`{"type":"ok","value":"`, "x", "64 MiB"},
 		{`[{"type":"ok","value":"`, "x", "64 MiB"},

@@ -76,7 +76,7 @@ func written(steps []step) *Book {
 	return p.book()
 }
 
-func TestAPaymentThatIsDoneAsItShouldBeBreaksNothing(t *testing.T) {
+func TestCorrectPaymentViolatesNoRule(t *testing.T) {
 	b := written(across())
 	if len(b.Breaches) > 0 || len(b.Open()) > 0 {
 		t.Fatal(b.Breaches, b.Open())
@@ -98,7 +98,7 @@ func find(steps []step, shard, kind string) int {
 	return slices.IndexFunc(steps, func(s step) bool { return s.shard == shard && s.Kind == kind && s.Payment != "EU1-0" && s.Key != "k0" })
 }
 
-func TestWhatIsWrongBreaksItsRule(t *testing.T) {
+func TestEachInvalidLedgerViolatesItsRule(t *testing.T) {
 	without := func(shard, kind string) func([]step) []step {
 		return func(s []step) []step { i := find(s, shard, kind); return slices.Delete(s, i, i+1) }
 	}
@@ -184,7 +184,7 @@ func TestAKeyIsReusedOnlyAfterItsWindow(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotFinishedIsOpen(t *testing.T) {
+func TestUnfinishedPaymentIsOpen(t *testing.T) {
 	for _, c := range []struct {
 		shard, kind string
 		says        string
@@ -214,7 +214,7 @@ func exchange(q Quote, legs []Leg) *Book {
 	return p.book()
 }
 
-func TestAnExchangeComesToWhatItsQuoteSays(t *testing.T) {
+func TestExchangeAmountMatchesQuote(t *testing.T) {
 	good := Quote{ID: "q", Client: "EU1/c1", From: "EUR", To: "USD", Rate: 1_500_000, Until: 100}
 	legs := []Leg{
 		{"EU1/anna/EUR", -101}, {"EU1/@fx/EUR", 101}, {"EU1/@fx/USD", -151}, {"EU1/bert/USD", 151},
@@ -237,7 +237,7 @@ func TestAnExchangeComesToWhatItsQuoteSays(t *testing.T) {
 	}
 }
 
-func TestOnlyCanonicalBytesAreAnEntry(t *testing.T) {
+func TestEntryRequiresCanonicalEncoding(t *testing.T) {
 	e := &Entry{
 		Shard: "EU1", Index: 300, Time: -5, Kind: "posted", Payment: "EU1-7", Memo: "請求書", Amount: 1 << 50, Quote: Quote{ID: "q", Sig: "sig"},
 		Windows: []Place{{"EU", 3}}, Legs: []Leg{{"EU1/a/EUR", -9}, {"EU1/b/EUR", 9}}, Nets: []Net{{"EUR", 1, 2, 3}}, Item: "i", Size: 9,

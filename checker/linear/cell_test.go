@@ -73,7 +73,7 @@ func at(i int, client string, call, ret int, in, out any) Op {
 	return o
 }
 
-func TestCells(t *testing.T) {
+func TestCellModelJudgesSmallHistories(t *testing.T) {
 	do := func(s ...CellStep) CellIn { return CellIn{"k", s} }
 	add := func(v int64) CellIn { return do(CellStep{Do: AppendList, Value: v}) }
 	read := do(CellStep{Do: ReadList})

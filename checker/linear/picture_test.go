@@ -24,7 +24,7 @@ func crowded(n int) []Op {
 	return ops
 }
 
-func TestAFailureThatIsHardToDrawIsDrawnAsFarAsTheStepsGo(t *testing.T) {
+func TestPictureOfHardFailureIsBoundedAndDeterministic(t *testing.T) {
 	var first string
 	for range 2 {
 		r := Check(Cell(), crowded(60), Budget{})
@@ -43,7 +43,7 @@ func TestAFailureThatIsHardToDrawIsDrawnAsFarAsTheStepsGo(t *testing.T) {
 	}
 }
 
-func TestACounterexampleBeyondWhatAPageHoldsIsSaidToBe(t *testing.T) {
+func TestPictureReportsOversizedCounterexample(t *testing.T) {
 	m := Register("0")
 	ops := make([]Op, picturedMost+1)
 	for i := range ops {
@@ -67,7 +67,7 @@ func fragile(armed *bool) Model[int] {
 	}}
 }
 
-func TestAModelThatPanicsLeavesTheVerdictAndNoPicture(t *testing.T) {
+func TestModelPanicInPictureKeepsVerdict(t *testing.T) {
 	armed := false
 	ops := []Op{at(0, "a", 0, 1, "yes", 1), at(1, "a", 2, 3, "yes", 1), at(2, "a", 4, 5, "yes", 1), at(3, "a", 6, 7, "no", 1)}
 	m := fragile(&armed)
@@ -85,7 +85,7 @@ func TestAModelThatPanicsLeavesTheVerdictAndNoPicture(t *testing.T) {
 	}
 }
 
-func TestShrinkingEndsWithItsSteps(t *testing.T) {
+func TestShrinkingStopsAtStepBudget(t *testing.T) {
 	m := Cell()
 	ops := crowded(200)
 	w := newWorld(&m, ops, Budget{}.orDefault())

@@ -34,7 +34,7 @@ func say[S comparable](t *testing.T, m Model[S], all []one) {
 	}
 }
 
-func TestEachModelHasALeastFailureAndANearMiss(t *testing.T) {
+func TestEachModelHasMinimalFailureAndNearMiss(t *testing.T) {
 	write, read, cas := func(v string) Write { return Write{"x", v} }, Read{"x"}, func(a, b string) CAS { return CAS{"x", a, b} }
 	say(t, Register("0"), []one{
 		{"a stale read", []Op{at(0, "1", 0, 10, write("3"), nil), at(1, "2", 1090, 1100, write("5"), nil), at(2, "4", 1190, 1200, read, "3")},
@@ -110,7 +110,7 @@ func TestEachModelHasALeastFailureAndANearMiss(t *testing.T) {
 	})
 }
 
-func TestABudgetThatRunsOutIsNoVerdict(t *testing.T) {
+func TestExhaustedBudgetGivesUnknown(t *testing.T) {
 	ops := casHistory(1, 300, 10, 0)
 	for _, b := range []Budget{{Steps: 100}, {States: 10}} {
 		if r := Check(CASRegister("0"), ops, b); r.Verdict != history.Undetermined || !strings.Contains(r.Reason, "gave up after") {

@@ -49,7 +49,7 @@ func TestTablesAgreeWithPorcupine(t *testing.T) {
 	agree(t, subject[TableState]{threeRows, randomTable})
 }
 
-func TestTables(t *testing.T) {
+func TestTableModelJudgesSmallHistories(t *testing.T) {
 	write := func(row int, v int64) TableIn { return TableIn{"k", []TableStep{{Row: row, Value: v}}} }
 	find := func(low, high int64, skip, limit int) TableIn {
 		return TableIn{"k", []TableStep{{Do: FindRows, To: 3, Low: low, High: high, Skip: skip, Limit: limit}}}

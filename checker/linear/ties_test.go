@@ -143,7 +143,7 @@ func inFull[S comparable](m *Model[S], ops []Op) string {
 	return s
 }
 
-func TestAClientsOperationsAreInOrderOnAnyClock(t *testing.T) {
+func TestSessionOrderHoldsOnAnyClock(t *testing.T) {
 	enqueue, dequeue := func(v string) any { return Enqueue{"", v} }, func(string) any { return Dequeue{} }
 	push, pop := func(v string) any { return Push{"", v} }, func(string) any { return Pop{} }
 	front := func(*rand.Rand, int) int { return 0 }

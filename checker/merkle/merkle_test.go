@@ -79,7 +79,7 @@ func (l *log) consistency(t testing.TB, size2, size1 int64) []Hash {
 	return plain(p)
 }
 
-func TestRootsAreThoseOfTheRFC(t *testing.T) {
+func TestRootsMatchRFCVectors(t *testing.T) {
 	// The tree of the eight leaves that certificate-transparency's own tests use.
 	leaves := []string{"", "00", "10", "2021", "3031", "40414243", "5051525354555657", "606162636465666768696a6b6c6d6e6f"}
 	roots := []string{
@@ -166,7 +166,7 @@ func flipped(h Hash, bit int) Hash {
 	return h
 }
 
-func TestWhateverIsAlteredFails(t *testing.T) {
+func TestAlteredProofsFailVerification(t *testing.T) {
 	l := grown(t, 40)
 	for _, size := range []int64{1, 2, 3, 7, 8, 21, 40} {
 		n, root := uint64(size), l.root(t, size)

@@ -144,7 +144,7 @@ var fixtures = []struct {
 	{"per-key-linearizable-violation", "per-key-linearizable", false, "a 0 1 x=1\nb 2 3 x=2\nc 4 5 x:1", "a 0 1 x=1\nb 2 3 x=2\nc 4 5 x:2"},
 }
 
-func TestEachAnomalyHasASmallestHistoryThatShowsItAndANearMiss(t *testing.T) {
+func TestEachAnomalyHasMinimalHistoryAndNearMiss(t *testing.T) {
 	for _, x := range fixtures {
 		kind := map[bool]string{true: "lists", false: "registers"}[x.lists]
 		t.Run(kind+"/"+x.anomaly, func(t *testing.T) {
@@ -165,14 +165,14 @@ func TestEachAnomalyHasASmallestHistoryThatShowsItAndANearMiss(t *testing.T) {
 	}
 }
 
-func TestWhoReadsARegisterAndWritesItNeedNotHaveWrittenTheNextVersion(t *testing.T) {
+func TestRegisterReadThenWriteImpliesNoWriteCycle(t *testing.T) {
 	txns := parse(t, "a 0 9 x:2 x=1\nb 0 9 x:1 x=2", false)
 	if r := Check(txns, Options{Models: []string{"read-uncommitted"}}); r.Verdict != history.Pass || r.Counts["G0"] > 0 || r.Counts["G1c"] == 0 {
 		t.Errorf("%v %s", r.Verdict, r.Reason)
 	}
 }
 
-func TestARegisterWhoseVersionsFollowRealTimeInACircleIsReported(t *testing.T) {
+func TestCyclicRealTimeVersionOrderIsReported(t *testing.T) {
 	txns := parse(t, "a 0 1 x=1\nb 2 3 x=2\nc 4 5 x:1", false)
 	if r := Check(txns, Options{LinearizableKeys: true}); r.Counts["cyclic-versions"] == 0 {
 		t.Errorf("%v", r.Counts)
@@ -182,7 +182,7 @@ func TestARegisterWhoseVersionsFollowRealTimeInACircleIsReported(t *testing.T) {
 	}
 }
 
-func TestWhatIsAskedForByNameIsFoundBesideWhatBreaksTheSameModels(t *testing.T) {
+func TestRequestedAnomalyIsFoundAmongOthers(t *testing.T) {
 	for _, x := range []struct{ anomaly, shows, near string }{
 		{"long-fork", "a 0 9 x+1 w+1\nb 0 9 y+1\nc 0 9 x:1 y: w:\nd 0 9 x: y:1", "a 0 9 x+1 w+1\nb 0 9 y+1\nc 0 9 x:1 y: w:\nd 0 9 x:1 y:1"},
 		{"fractured-read", "a 0 9 x+1 y+1\nb 2 3 x:1 y:", "a 0 9 x+1 y+1\nb 2 3 x:1 y:1"},
@@ -208,7 +208,7 @@ func TestWhatIsAskedForByNameIsFoundBesideWhatBreaksTheSameModels(t *testing.T) 
 	}
 }
 
-func TestUpdateAtomicityIsOpenWhereTheOrderOfWritesIs(t *testing.T) {
+func TestUpdateAtomicityIsUnknownWithoutWriteOrder(t *testing.T) {
 	for text, want := range map[string]history.Verdict{
 		"a 0 9 x=1\nb 0 9 x=2\nc 0 9 u=1\nd 0 9 u:1 v=1\ne 0 9 v:1 u:- x=3": history.Undetermined,
 		"a 0 9 x+1 z+1 y:\nb 0 9 x+2 z: y+1":                                history.Undetermined,
@@ -220,7 +220,7 @@ func TestUpdateAtomicityIsOpenWhereTheOrderOfWritesIs(t *testing.T) {
 	}
 }
 
-func TestSessionGuaranteesAreOpenWhereReadsOfOneListDisagree(t *testing.T) {
+func TestSessionGuaranteesAreUnknownIfListReadsConflict(t *testing.T) {
 	for _, x := range []struct {
 		text, model string
 		want        history.Verdict
@@ -238,7 +238,7 @@ func TestSessionGuaranteesAreOpenWhereReadsOfOneListDisagree(t *testing.T) {
 	}
 }
 
-func TestVersionsReadAndWrittenInACircleAreReported(t *testing.T) {
+func TestCyclicReadWriteVersionOrderIsReported(t *testing.T) {
 	opts := Options{Anomalies: []string{"cyclic-versions"}, WFRKeys: true}
 	if r := Check(parse(t, "a 0 9 x:2 x=1\nb 0 9 x:1 x=2", false), opts); r.Verdict != history.Fail {
 		t.Errorf("%v %s", r.Verdict, r.Reason)
@@ -248,7 +248,7 @@ func TestVersionsReadAndWrittenInACircleAreReported(t *testing.T) {
 	}
 }
 
-func TestNamesThatElleGivesToAModelAreKnown(t *testing.T) {
+func TestElleModelNamesAreAccepted(t *testing.T) {
 	for _, name := range strings.Fields("PL-1 PL-2 PL-CS PL-2+ PL-2.99 PL-3 PL-SI PL-SS PL-FCV forward-consistent-view view-serializable ROLA PRAM strong-session-PL-2 session-serializable") {
 		if !KnownModel(name) || below(canonical(name)) == nil {
 			t.Errorf("%s is not known", name)
@@ -262,7 +262,7 @@ func TestNamesThatElleGivesToAModelAreKnown(t *testing.T) {
 }
 
 // A writer of unknown outcome that was read did commit, unless it aborted and the model allows to read that.
-func TestAWriterOfUnknownOutcomeMayHaveAbortedWhereThatMayBeRead(t *testing.T) {
+func TestUnknownWriterMayHaveAbortedIfModelAllowsDirtyReads(t *testing.T) {
 	for _, x := range []struct {
 		text, model string
 		want        history.Verdict
@@ -287,7 +287,7 @@ func TestAWriterOfUnknownOutcomeMayHaveAbortedWhereThatMayBeRead(t *testing.T) {
 	}
 }
 
-func TestWritesThatNobodyReadAreUnknown(t *testing.T) {
+func TestUnobservedWritesGiveUnknown(t *testing.T) {
 	for text, want := range map[string]history.Verdict{
 		"a 0 1 x+1":                      history.Undetermined,
 		"a 0 1 x+1\nb 0 1 x+2 y+2":       history.Undetermined,
@@ -318,7 +318,7 @@ func TestAHistoryWithNothingToJudgeIsUnknown(t *testing.T) {
 	}
 }
 
-func TestEveryStepOfACycleBeginsWhereTheLastEndedAndIsDrawn(t *testing.T) {
+func TestCycleEdgesAreConnectedAndDrawn(t *testing.T) {
 	r := Check(parse(t, "a 0 9 x+1\nb 0 9 y+1\nc 0 9 x:1 y:\nd 0 9 x: y:1", true), Options{})
 	a := r.Anomalies["G-nonadjacent-item"][0]
 	for i, s := range a.Cycle {

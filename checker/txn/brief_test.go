@@ -8,7 +8,7 @@ import (
 )
 
 // What a brief report leaves out is what else is known, and never the verdict.
-func TestABriefReportHasTheVerdictOfAWholeOne(t *testing.T) {
+func TestBriefAndFullReportsHaveSameVerdict(t *testing.T) {
 	shortened := map[history.Verdict]int{}
 	for seed := range uint64(300) {
 		txns := dice(rand.New(rand.NewPCG(seed, 41)), Append)

@@ -219,7 +219,7 @@ func (o oracle) among() map[string]bool {
 	return holds
 }
 
-func TestModelsThatLieBetweenOthersAreJudgedAsByTryingEverything(t *testing.T) {
+func TestIntermediateModelsAgreeWithBruteForce(t *testing.T) {
 	for kind, name := range map[Kind]string{Append: "lists", Write: "registers"} {
 		counts := map[string][3]int{}        // that hold, that do not, that are open
 		for seed := range (*seeds + 3) / 4 { // each tries more than the others do
@@ -282,7 +282,7 @@ func TestTextbookAnomaliesRefuteTheModelsThatForbidThem(t *testing.T) {
 	}
 }
 
-func TestNamesOfModelsAreTakenAsTheyAreTyped(t *testing.T) {
+func TestModelNamesAcceptAlternativeSpellings(t *testing.T) {
 	for typed, name := range map[string]string{"Snapshot Isolation": "snapshot-isolation", "strict_serializable": "strict-serializable", ":PL-3U": "update-serializable", "pl-2l": "monotonic-view", "PL_MSR": "monotonic-snapshot-read", "pram": "pram", "PL-2+": "consistent-view"} {
 		if got := canonical(typed); got != name || !KnownModel(typed) {
 			t.Errorf("%s is %s, not %s", typed, got, name)

@@ -6,7 +6,7 @@ import (
 	"faultlab/checker/history"
 )
 
-func TestKeysFollowAClientsOrderWhereItsTransactionsMeet(t *testing.T) {
+func TestVersionOrderFollowsSessionOrderAtEqualTimestamps(t *testing.T) {
 	txns := []Txn{
 		{Index: 0, Client: "ann", Call: 0, Return: 10, Ops: []Op{{Kind: Write, Key: "x", Value: 1}}},
 		{Index: 1, Client: "bob", Call: 0, Return: 90, Ops: []Op{{Kind: Read, Key: "x", Value: 1}, {Kind: Read, Key: "y", Value: 2}}},

@@ -660,11 +660,11 @@ func show(txns []Txn) string {
 // models below read atomicity are judged by what else it shows, and the oracle knows nothing of them.
 var torn = []string{"internal", "future-read", "G1a", "G1b", "incompatible-order", "atomicity", "garbage-read", "duplicate-elements"}
 
-func TestVerdictsOnSmallListHistoriesAreThoseOfTryingEverything(t *testing.T) {
+func TestListVerdictsAgreeWithBruteForce(t *testing.T) {
 	tryEverything(t, Append, 7)
 }
 
-func TestVerdictsOnSmallRegisterHistoriesAreThoseOfTryingEverything(t *testing.T) {
+func TestRegisterVerdictsAgreeWithBruteForce(t *testing.T) {
 	tryEverything(t, Write, 8)
 }
 

@@ -50,7 +50,7 @@ func TestHistoriesWithBlindWritesAreDecided(t *testing.T) {
 }
 
 // Every order that the solver finds is replayed on a store, which shares no code with the solver.
-func TestAnOrderThatIsFoundExplainsEveryRead(t *testing.T) {
+func TestFoundOrderExplainsEveryRead(t *testing.T) {
 	answers := map[polygraph.Answer]int{}
 	for i, c := range stores {
 		c.seed, c.txns = uint64(i), 400
@@ -115,7 +115,7 @@ func replay(e *encoding, events []int32) error {
 	return nil
 }
 
-func TestAnExhaustedBudgetNamesWhatWasRequested(t *testing.T) {
+func TestExhaustedBudgetNamesRequestedCheck(t *testing.T) {
 	txns := store{txns: 500, clients: 30, keys: 8, blind: 100}.history()
 	for _, opts := range []Options{
 		{Models: []string{"snapshot-isolation"}}, {Models: []string{"PL-SI"}}, {Models: []string{"strong-snapshot-isolation"}},

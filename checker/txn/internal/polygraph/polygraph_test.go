@@ -96,7 +96,7 @@ func exists(p *Problem, fixed []Edge, allowed func(a, b Span) bool) bool {
 	return try(c, p.Misses, pairs)
 }
 
-func TestAnswersAgreeWithTryingEveryOrder(t *testing.T) {
+func TestSolverAgreesWithBruteForce(t *testing.T) {
 	answers := map[Answer]int{}
 	for seed := range uint64(3000) {
 		p, steps := random(rand.New(rand.NewPCG(seed, 1))), 1_000_000
