@@ -36,7 +36,7 @@ func TestAdversaryWritesValidPlansFromItsSpecs(t *testing.T) {
 	}
 }
 
-func TestAdversaryNeedsAFaultThatItCanAim(t *testing.T) {
+func TestAdversaryNeedsTargetableFault(t *testing.T) {
 	specs := []string{"kill:a1", "pause:for=2s", "loss", "wipe"}
 	if s, _ := Adversary(rand.New(rand.NewPCG(1, 0)), nine(), specs, time.Minute, newFake()); s != nil {
 		t.Errorf("got %v", s)

@@ -88,7 +88,7 @@ func TestACallIsUndoneUnlessItDefinitelyFailed(t *testing.T) {
 	}
 }
 
-func TestOnlyOneChangeIsInForceAtATime(t *testing.T) {
+func TestAdminChangesNeverOverlap(t *testing.T) {
 	strikes, calls := administer(t, Schedule{
 		{Kind: "remove", Nodes: members("r1"), For: 3 * time.Second},
 		{Kind: "remove", Nodes: members("r2"), At: 4 * time.Second, For: time.Second}, // the undo has not returned yet

@@ -20,7 +20,7 @@ func drawn(seed uint64, specs []string, over time.Duration) Schedule {
 	return s
 }
 
-func TestTheSameSeedDrawsTheSameSchedule(t *testing.T) {
+func TestSameSeedGeneratesSameSchedule(t *testing.T) {
 	for seed := range uint64(20) {
 		var a, b, c bytes.Buffer
 		for i, w := range []*bytes.Buffer{&a, &b, &c} {
@@ -71,7 +71,7 @@ func TestAScheduleFillsItsPhaseAndLeavesRoomToRecover(t *testing.T) {
 	}
 }
 
-func TestTwoFaultsNeverTakeMoreFromAGroupThanItTolerates(t *testing.T) {
+func TestOverlappingFaultsStayWithinGroupTolerance(t *testing.T) {
 	g, overlaps := nine(), 0
 	for seed := range uint64(300) {
 		s := drawn(seed, names(), time.Minute)
@@ -91,7 +91,7 @@ func TestTwoFaultsNeverTakeMoreFromAGroupThanItTolerates(t *testing.T) {
 	}
 }
 
-func TestAPhaseOfAnyLengthIsFilledAndKept(t *testing.T) {
+func TestScheduleFillsPhaseOfAnyLengthWithoutOverrun(t *testing.T) {
 	for _, over := range []time.Duration{time.Millisecond, time.Second, 5 * time.Second, 10 * time.Second, time.Hour} {
 		s := drawn(3, names(), over)
 		if err := s.Validate(nine(), over); err != nil || len(s) == 0 {
@@ -106,7 +106,7 @@ func TestAPhaseOfAnyLengthIsFilledAndKept(t *testing.T) {
 	}
 }
 
-func TestTheFirstFaultOfAKindHasTheFormThatTheGroundAsksFor(t *testing.T) {
+func TestFirstFaultOfKindHasRequiredForm(t *testing.T) {
 	g := nine()
 	g.First = map[string]string{"partition": "halves"}
 	others := 0
@@ -127,7 +127,7 @@ func TestTheFirstFaultOfAKindHasTheFormThatTheGroundAsksFor(t *testing.T) {
 	}
 }
 
-func TestTheFirstFormIsLeftToASpecThatNamesIt(t *testing.T) {
+func TestExplicitSpecOverridesRequiredFirstForm(t *testing.T) {
 	g, specs := nine(), []string{"partition", "partition:halves"}
 	g.First = map[string]string{"partition": "halves"}
 	for seed := range uint64(20) {
@@ -138,7 +138,7 @@ func TestTheFirstFormIsLeftToASpecThatNamesIt(t *testing.T) {
 	}
 }
 
-func TestTheFirstFaultOfALoneSpecLastsAsLongAsTheGroundRequires(t *testing.T) {
+func TestFirstFaultOfSingleSpecHasRequiredDuration(t *testing.T) {
 	g := nine()
 	g.First, g.FirstLasts = map[string]string{"partition": "region"}, 8*time.Second
 	for seed := range uint64(50) {
@@ -152,7 +152,7 @@ func TestTheFirstFaultOfALoneSpecLastsAsLongAsTheGroundRequires(t *testing.T) {
 }
 
 // Adding a kind to the list changes only the times of the faults that a seed generates for the other kinds.
-func TestAFurtherKindChangesNoFaultOfTheOthers(t *testing.T) {
+func TestAddingKindLeavesOtherFaultsUnchanged(t *testing.T) {
 	aims := func(s Schedule, kind string) (aims []string) {
 		for _, f := range s {
 			if f.Kind == kind {
@@ -174,7 +174,7 @@ func TestAFurtherKindChangesNoFaultOfTheOthers(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeDoneIsSkippedAndNamed(t *testing.T) {
+func TestUnsupportedFaultsAreSkippedAndReported(t *testing.T) {
 	onlyLinks := struct{ Links }{newFake()}
 	g := nine()
 	g.Roles, g.Operations = nil, nil
@@ -201,7 +201,7 @@ func TestWhatCannotBeDoneIsSkippedAndNamed(t *testing.T) {
 	}
 }
 
-func TestASwarmIsASubsetThatOneMoreSpecHardlyChanges(t *testing.T) {
+func TestSwarmSubsetIsStableWhenSpecIsAdded(t *testing.T) {
 	sizes, hard := map[int]bool{}, map[string]bool{}
 	for seed := range uint64(200) {
 		swarm := func(specs []string) []string { return Swarm(rand.New(rand.NewPCG(seed, 1)), specs) }
@@ -230,7 +230,7 @@ func TestASwarmIsASubsetThatOneMoreSpecHardlyChanges(t *testing.T) {
 }
 
 // A generated fault has the options and the duration of its spec.
-func TestOptionsAreKept(t *testing.T) {
+func TestGeneratedFaultHasOptionsOfItsSpec(t *testing.T) {
 	for spec, holds := range map[string]func(f Fault) bool{
 		"slow:delay=200ms":       func(f Fault) bool { return f.Quality.Delay == 200*time.Millisecond },
 		"loss:per-mille=300":     func(f Fault) bool { return f.Quality.LossPerMille == 300 },
@@ -250,7 +250,7 @@ func TestOptionsAreKept(t *testing.T) {
 }
 
 // A fault that is longer than a span takes the time of the following spans. Other faults keep their usual spacing.
-func TestALongFaultTakesTheTimeOfThoseAfterIt(t *testing.T) {
+func TestLongFaultDisplacesLaterFaults(t *testing.T) {
 	long, others := 0, 0
 	for seed := range uint64(200) {
 		s := drawn(seed, append(names(), "partition:region:for=11s"), time.Minute)
@@ -274,7 +274,7 @@ func TestALongFaultTakesTheTimeOfThoseAfterIt(t *testing.T) {
 }
 
 // A node that lost synced data counts as down until it is replaced. No fault in that time may exceed a group's tolerance.
-func TestMembersThatLostTheirPromisesCountUntilTheyAreReplaced(t *testing.T) {
+func TestNodeThatLostSyncedDataCountsAsDownUntilReplaced(t *testing.T) {
 	g, lost, victims := nine(), 0, map[string]bool{}
 	for seed := range uint64(300) {
 		s := drawn(seed, []string{"wipe:one", "wipe:minority", "disk", "partition", "kill", "pause", "membership"}, 2*time.Minute)
@@ -340,7 +340,7 @@ func TestMembersThatLostTheirPromisesCountUntilTheyAreReplaced(t *testing.T) {
 	}
 }
 
-func TestAnOperationHasTheTimeThatItTakes(t *testing.T) {
+func TestAdminOperationGetsItsDeclaredDuration(t *testing.T) {
 	g := nine()
 	shortest := func(takes time.Duration) time.Duration {
 		g.Operations = []Operation{{Kind: "ops", Name: "promote", Aims: []Aim{{Group: "A"}}, Takes: takes}}

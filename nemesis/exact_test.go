@@ -20,7 +20,7 @@ func drawExact(seed uint64, g Ground, specs string, over time.Duration) (Schedul
 	return DrawExact(rand.New(rand.NewPCG(seed, 1)), g, strings.Split(specs, ","), over, newFake())
 }
 
-func TestEveryOptionOfEveryKindIsKept(t *testing.T) {
+func TestScheduleHonoursEveryOptionOfEveryKind(t *testing.T) {
 	const ms = time.Millisecond
 	type check struct {
 		value string
@@ -91,7 +91,7 @@ func TestEveryOptionOfEveryKindIsKept(t *testing.T) {
 	}
 }
 
-func TestAFaultThatLeavesNoMajorityLastsAsLongAsTyped(t *testing.T) {
+func TestQuorumLossKeepsRequestedDuration(t *testing.T) {
 	for seed := range uint64(20) {
 		for _, spec := range []string{"partition:halves:for=8s", "kill:all:for=8s", "pause:one:for=8s"} {
 			s, _, err := drawExact(seed, two(), spec, 30*second)
@@ -111,7 +111,7 @@ func TestTheOrderOfOptionsDoesNotMatter(t *testing.T) {
 	}
 }
 
-func TestHardScalesWhatIsDrawn(t *testing.T) {
+func TestHardOptionScalesFaultIntensity(t *testing.T) {
 	draw := func(spec string) int {
 		k, form, _ := Parse(spec)
 		return k.Draw(rand.New(rand.NewPCG(1, 1)), nine(), form).Quality.LossPerMille
@@ -130,7 +130,7 @@ func TestFaultsOverlapIfTheyDoNotFitOneAfterAnother(t *testing.T) {
 	}
 }
 
-func TestFaultsThatDoNotFitAreRefusedWithATimeThatIsEnough(t *testing.T) {
+func TestScheduleThatDoesNotFitSuggestsSufficientTime(t *testing.T) {
 	for specs, enough := range map[string]string{
 		"slow:all:for=20s":                  "20s",
 		"slow:all:for=10400ms":              "11s",
@@ -153,7 +153,7 @@ func TestFaultsThatDoNotFitAreRefusedWithATimeThatIsEnough(t *testing.T) {
 	}
 }
 
-func TestSpecsWithoutOptionsAreDrawnAsByDraw(t *testing.T) {
+func TestSpecsWithoutOptionsGiveSameScheduleAsDraw(t *testing.T) {
 	for seed := range uint64(20) {
 		s, _, err := drawExact(seed, nine(), strings.Join(names(), ","), time.Minute)
 		if want := drawn(seed, names(), time.Minute); err != nil || !reflect.DeepEqual(s, want) {
@@ -162,7 +162,7 @@ func TestSpecsWithoutOptionsAreDrawnAsByDraw(t *testing.T) {
 	}
 }
 
-func TestOptionsThatCannotBeKeptAreRefused(t *testing.T) {
+func TestUnsatisfiableOptionsAreRejected(t *testing.T) {
 	for spec, want := range map[string]string{
 		"disk:torn:delay=30ms":   "apply only to disk:slow",
 		"pause:for=2s:for=3s":    "for is given twice",
@@ -180,7 +180,7 @@ func TestOptionsThatCannotBeKeptAreRefused(t *testing.T) {
 	}
 }
 
-func TestWhatHasNoEffectIsReported(t *testing.T) {
+func TestUnusedOptionsAndFieldsAreReported(t *testing.T) {
 	for specs, want := range map[string]string{
 		"kill:hard=200":             "hard has no effect",
 		"slow:delay=100ms:hard=200": "hard has no effect",

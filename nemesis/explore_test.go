@@ -81,7 +81,7 @@ func TestExplorationHitsOnlyTheTargetsOfItsSpecs(t *testing.T) {
 	}
 }
 
-func TestAFaultStrikesAtTheNthRareStepAndNamesIt(t *testing.T) {
+func TestFaultIsInjectedAtNthRareStepAndNamesIt(t *testing.T) {
 	for step, want := range map[Step]string{
 		{Name: RareStep, Nth: 2}: "log=elected at c",
 		{Name: RareFile, Nth: 2}: "call=unlink:*.wal at a",

@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestASpecIsAKindOrAKindWithAForm(t *testing.T) {
+func TestSpecParsesAsKindWithOptionalForm(t *testing.T) {
 	for _, c := range []struct{ spec, kind, form, err string }{
 		{spec: "partition", kind: "partition"},
 		{spec: "power-loss:minority", kind: "power-loss", form: "minority"},
@@ -45,7 +45,7 @@ func TestASpecIsAKindOrAKindWithAForm(t *testing.T) {
 }
 
 // Every form of every kind can be generated, validated and injected, and can be healed completely at any time.
-func TestEveryFormStrikesAndHealsWithoutTrace(t *testing.T) {
+func TestEveryFormIsInjectedAndHealsCompletely(t *testing.T) {
 	g := nine()
 	for _, k := range Kinds {
 		forms := k.Forms
@@ -85,7 +85,7 @@ func TestEveryFormStrikesAndHealsWithoutTrace(t *testing.T) {
 	}
 }
 
-func TestAFormThatTheGroundHasNoPlaceForIsNotDrawn(t *testing.T) {
+func TestFormWithoutTargetIsNotGenerated(t *testing.T) {
 	lone := Ground{Beyond: true, Topology: nodes.Topology{Members: []nodes.Member{{ID: "n1", Region: "A", Zone: "A"}}}}
 	for _, k := range Kinds {
 		for _, form := range append([]string{""}, k.Forms...) {
@@ -108,7 +108,7 @@ func TestAFormThatTheGroundHasNoPlaceForIsNotDrawn(t *testing.T) {
 }
 
 // Each form of partition is checked by the peers that each node can still reach.
-func TestPartitionsCutWhatTheirFormSays(t *testing.T) {
+func TestPartitionCutsLinksOfItsForm(t *testing.T) {
 	g := nine()
 	for form, holds := range map[string]func(f Fault, sees map[nodes.ID][]nodes.ID) bool{
 		"halves": func(f Fault, sees map[nodes.ID][]nodes.ID) bool {
@@ -171,7 +171,7 @@ func alike(sees map[nodes.ID][]nodes.ID, these, those []nodes.ID) bool {
 	return !slices.ContainsFunc(these, func(id nodes.ID) bool { return !slices.Equal(sees[id], those) })
 }
 
-func TestAMinorityIsWhatEveryGroupCanLose(t *testing.T) {
+func TestMinorityPartitionKeepsQuorumOfEveryGroup(t *testing.T) {
 	six := Ground{Topology: nodes.Topology{Members: nine().Topology.Members[:6]}}
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -185,7 +185,7 @@ func TestAMinorityIsWhatEveryGroupCanLose(t *testing.T) {
 }
 
 // A bare Inject, without Play, does the same.
-func TestAFaultIsInjectedAloneToo(t *testing.T) {
+func TestInjectWorksWithoutPlay(t *testing.T) {
 	c := newFake()
 	heal, w, err := kill.Inject(t.Context(), c.target(), Fault{Kind: "kill", Nodes: []nodes.ID{"a1"}})
 	if err != nil || !w.Took || !c.down["a1"] {
@@ -199,7 +199,7 @@ func TestAFaultIsInjectedAloneToo(t *testing.T) {
 }
 
 // A zone fault spares nodes that are in no group, such as a gateway at the edge of a cloud.
-func TestAZoneIsTheMembersOfGroupsThatStandInIt(t *testing.T) {
+func TestZoneFaultSparesNodesOutsideGroups(t *testing.T) {
 	g := Ground{Topology: nodes.Topology{Members: []nodes.Member{
 		{ID: "l1", Region: "A", Zone: "x"}, {ID: "l2", Region: "B", Zone: "x"}, {ID: "l3", Region: "B", Zone: "y"}, {ID: "l4", Region: "C", Zone: "y"},
 		{ID: "gate", Region: "A", Zone: "x"}, {ID: "other", Region: "C", Zone: "edge"},

@@ -2,7 +2,7 @@ package nemesis
 
 import "testing"
 
-func TestEveryMemberOfAPlanIsExplained(t *testing.T) {
+func TestEveryPlanFieldIsDocumented(t *testing.T) {
 	for _, c := range []struct {
 		members []Member
 		about   map[string]string

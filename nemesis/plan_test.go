@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestAFaultPrintsAsAPersonSaysIt(t *testing.T) {
+func TestFaultStringIsReadable(t *testing.T) {
 	link := between(ids("a1"), ids("a2"))
 	for want, f := range map[string]Fault{
 		"3.2s partition region C for 8s":                           {Kind: "partition", Form: "region", Aim: "C", Nodes: ids("c1 c2 c3"), At: 3210 * time.Millisecond, For: 8 * second},
@@ -37,7 +37,7 @@ func TestAFaultPrintsAsAPersonSaysIt(t *testing.T) {
 	}
 }
 
-func TestAPlanIsReadAsItWasWritten(t *testing.T) {
+func TestPlanRoundTrips(t *testing.T) {
 	for seed := range uint64(20) {
 		s := drawn(seed, names(), time.Minute)
 		var file bytes.Buffer
@@ -56,7 +56,7 @@ func TestAPlanIsReadAsItWasWritten(t *testing.T) {
 	}
 }
 
-func TestAPlanInYAMLIsReadAsItWasWritten(t *testing.T) {
+func TestPlanRoundTripsThroughYAML(t *testing.T) {
 	for seed := range uint64(50) {
 		s := drawn(seed, names(), time.Minute)
 		var b bytes.Buffer
@@ -88,7 +88,7 @@ faults:
 	}
 }
 
-func TestAPlanNeedNotListLinksThatItsMembersMean(t *testing.T) {
+func TestPlanOmitsLinksImpliedByNodes(t *testing.T) {
 	g, r := nine(), rand.New(rand.NewPCG(1, 1))
 	var listed []string
 	for _, k := range Kinds {
@@ -118,7 +118,7 @@ func TestAPlanNeedNotListLinksThatItsMembersMean(t *testing.T) {
 	}
 }
 
-func TestAFileThatIsNoPlanIsRefusedByNameAndPlace(t *testing.T) {
+func TestInvalidPlanIsRejectedWithNameAndLocation(t *testing.T) {
 	for text, want := range map[string]string{
 		"": ":1:1: the file is empty: a plan starts with format: 1",
 		"format: 1\nfaults:\n- kind: kill\n  then: 3s\n":            ":4:3: \"then\": a fault has no such field: use one of kind, form, at, for, nodes, role, wait, aim, group, links, quality, every, offset, drift_ppm, damage, bin, image, starvation, graceful, step, when, until, assume",
@@ -156,7 +156,7 @@ func TestAFileThatIsNoPlanIsRefusedByNameAndPlace(t *testing.T) {
 	}
 }
 
-func TestAFaultThatCouldNotBeDoneIsRefusedInASentence(t *testing.T) {
+func TestInvalidFaultIsRejectedWithReason(t *testing.T) {
 	link := between(ids("a1"), ids("a2"))
 	for _, c := range []struct {
 		f    Fault
@@ -201,7 +201,7 @@ func TestAFaultThatCouldNotBeDoneIsRefusedInASentence(t *testing.T) {
 	}
 }
 
-func TestDriftsOfOneClockMayNotAddUpToMoreThanAClockCanDo(t *testing.T) {
+func TestCombinedClockDriftIsBounded(t *testing.T) {
 	slow := func(at time.Duration, who string, ppm int) Fault {
 		return Fault{Kind: "clock", Form: "drift", At: at, For: 5 * second, Nodes: ids(who), DriftPPM: ppm}
 	}

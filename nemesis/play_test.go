@@ -21,7 +21,7 @@ func ids(names string) []nodes.ID {
 	return ids
 }
 
-func TestASchedulePlaysAsItSays(t *testing.T) {
+func TestPlayFollowsSchedule(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		s    Schedule
@@ -170,7 +170,7 @@ func TestASchedulePlaysAsItSays(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeHealedIsTriedAgainAtTheEndAndTold(t *testing.T) {
+func TestFailedHealIsRetriedAtEndAndReported(t *testing.T) {
 	f := newFake()
 	f.refuse = "boot"
 	var got []Window
@@ -187,7 +187,7 @@ func TestWhatCannotBeHealedIsTriedAgainAtTheEndAndTold(t *testing.T) {
 	}
 }
 
-func TestAWindowTellsWhenItsHarmWasDoneAndWhenItsHealingBegan(t *testing.T) {
+func TestWindowRecordsEndOfInjectionAndStartOfHeal(t *testing.T) {
 	f := newFake()
 	f.takes = 300 * time.Millisecond
 	var w Window
@@ -199,7 +199,7 @@ func TestAWindowTellsWhenItsHarmWasDoneAndWhenItsHealingBegan(t *testing.T) {
 	}
 }
 
-func TestWhatGoesWrongBetweenAStrikeAndItsHealingIsTold(t *testing.T) {
+func TestErrorDuringActiveFaultIsReported(t *testing.T) {
 	for refuse, s := range map[string]Schedule{
 		"skew a1 0s 0": {{Kind: "clock", Form: "strobe", For: 3 * second, Every: second, Nodes: ids("a1"), Offset: second}},
 		"pause a1":     {{Kind: "pause", For: 9 * second, Nodes: ids("a1")}, {Kind: "kill", At: second, For: second, Nodes: ids("a1")}},
@@ -217,7 +217,7 @@ func TestWhatGoesWrongBetweenAStrikeAndItsHealingIsTold(t *testing.T) {
 	}
 }
 
-func TestAKindThatTheRuntimeCannotDoIsReportedAndNotDone(t *testing.T) {
+func TestUnsupportedKindIsReportedAndNotInjected(t *testing.T) {
 	f := newFake()
 	target := f.target()
 	target.Cluster = struct{ Links }{f}
@@ -261,7 +261,7 @@ func (c crew) BootAll(_ context.Context, ids []nodes.ID) error {
 	return c.does("boot all %s", join(ids))
 }
 
-func TestWhatARuntimeDoesToAllAtOnceIsAskedForOnce(t *testing.T) {
+func TestBulkFaultUsesOneRuntimeCall(t *testing.T) {
 	for _, f := range []Fault{{Kind: "restart-all", Form: "at-once"}, {Kind: "kill", Form: "all"}} {
 		c := newFake()
 		target := c.target()

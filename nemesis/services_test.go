@@ -142,7 +142,7 @@ func planned(t *testing.T, g Ground, faults string) Schedule {
 	return s.Linked(g)
 }
 
-func TestATargetIsHitAndNothingElse(t *testing.T) {
+func TestFaultHitsOnlyItsTarget(t *testing.T) {
 	for spec, want := range map[string]string{
 		"kill:r2": "r2", "kill:sentinels": "s1 s2 s3", "pause:leader": "r1", "partition:leader+s2": "r1 s2",
 		"power-loss:front": "r1", "slow:r3:delay=50ms": "r3", "disk:slow:r2": "r2", "clock:r2:offset=5s": "r2",
@@ -411,7 +411,7 @@ func TestAFaultWaitsForItsEvent(t *testing.T) {
 	}
 }
 
-func TestAnEventCountsAtItsOwnServicesOrElseAtTheTargets(t *testing.T) {
+func TestTriggerEventCountsAtNamedServicesOrElseAtTargets(t *testing.T) {
 	g, c := sentinel(), newComposed()
 	c.emit(time.Second, Event{Log: "elected"}, "s2")
 	c.emit(2*time.Second, Event{Log: "elected"}, "s1")

@@ -98,7 +98,7 @@ func (w world) sees(ways ...string) string {
 	return strings.Join(seen, ", ")
 }
 
-func TestAPauseOutlastsAKillInIt(t *testing.T) {
+func TestPauseSurvivesOverlappingKill(t *testing.T) {
 	w := newWorld(t)
 	defer w.Close()
 	fault := func(kind string, from, to time.Duration) nemesis.Fault {
@@ -122,7 +122,7 @@ func TestAPauseOutlastsAKillInIt(t *testing.T) {
 }
 
 // A whole drawn schedule leaves a cluster that works as before.
-func TestADrawnScheduleIsSurvived(t *testing.T) {
+func TestClusterRecoversFromGeneratedSchedule(t *testing.T) {
 	for seed := range uint64(20) {
 		w := newWorld(t)
 		var g nemesis.Ground

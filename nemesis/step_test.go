@@ -13,7 +13,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestAFaultStrikesAtItsStep(t *testing.T) {
+func TestFaultIsInjectedAtItsStep(t *testing.T) {
 	// The steps of the system, 100 ms apart, starting in the twelfth second.
 	steps := []Taken{
 		{"offer", "a1", "b1", true}, {"append", "b1", "b1", false}, {"adopt", "a1", "b1", true}, {"sync", "a1", "a1", false},
@@ -86,7 +86,7 @@ func TestAFaultStrikesAtItsStep(t *testing.T) {
 	}
 }
 
-func TestAStepIsSaidAsItIsMeantAndReadAsItIsWritten(t *testing.T) {
+func TestStepTriggerParsesAndPrints(t *testing.T) {
 	g := nine()
 	g.Steps = []string{"adopt", "move_range"}
 	for text, want := range map[string]string{
@@ -118,7 +118,7 @@ func drilled(number uint64, g Ground) Schedule {
 	return Drill(rand.New(rand.NewPCG(number, 1)), g, []string{"partition", "kill", "power-loss", "pause", "slow", "loss", "lost-reply", "wipe", "disk", "ops", "membership"}, time.Minute, newFake(), number)
 }
 
-func TestADrillIsAPlanThatGroupsCanBear(t *testing.T) {
+func TestDrillIsValidPlanWithinGroupTolerance(t *testing.T) {
 	g, steps, longest := nine(), 0, time.Duration(0)
 	for number := range uint64(60) {
 		s := drilled(number, g)
@@ -148,7 +148,7 @@ func TestADrillIsAPlanThatGroupsCanBear(t *testing.T) {
 	}
 }
 
-func TestDrillsThatFollowEachOtherGoThroughAllCombinations(t *testing.T) {
+func TestConsecutiveDrillsCoverAllCombinations(t *testing.T) {
 	const all, some = 500, 12
 	for first := range uint64(longTurn) {
 		met := map[int]bool{}
@@ -165,7 +165,7 @@ func TestDrillsThatFollowEachOtherGoThroughAllCombinations(t *testing.T) {
 	}
 }
 
-func TestADrillHasNoFaultThatWasNotAskedFor(t *testing.T) {
+func TestDrillUsesOnlyRequestedFaults(t *testing.T) {
 	for number := range uint64(40) {
 		for _, f := range Drill(rand.New(rand.NewPCG(number, 1)), nine(), []string{"kill", "partition:link", "ops:split"}, time.Minute, newFake(), number) {
 			if !f.Is("kill") && !f.Is("partition:link") && !f.Is("ops:split") {
@@ -175,7 +175,7 @@ func TestADrillHasNoFaultThatWasNotAskedFor(t *testing.T) {
 	}
 }
 
-func TestAVariedScheduleDiffersAndCanBeBorne(t *testing.T) {
+func TestMutatedScheduleDiffersAndStaysWithinTolerance(t *testing.T) {
 	g, specs, changed := nine(), names(), 0
 	for seed := range uint64(200) {
 		s := drawn(seed, specs, time.Minute)

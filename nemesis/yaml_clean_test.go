@@ -30,7 +30,7 @@ func inUTF16(text string, bigEndian bool) string {
 	return string(b)
 }
 
-func TestAPlanAsEditorsSaveItIsTheSamePlan(t *testing.T) {
+func TestPlanParsingToleratesEditorArtifacts(t *testing.T) {
 	want, err := ReadPlan(strings.NewReader(cleanPlan))
 	if err != nil {
 		t.Fatal(err)
@@ -71,7 +71,7 @@ type endless struct{}
 
 func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
-func TestWhatCannotBeRepairedIsNamedWithItsLine(t *testing.T) {
+func TestUnrepairableYAMLIsReportedWithItsLine(t *testing.T) {
 	for text, want := range map[string]string{
 		strings.Replace(cleanPlan, "    at", "\tat", 1):     "plan:4: the line is indented with a tab",
 		strings.Replace(cleanPlan, "  - {", " \t- {", 1):    "plan:7: the line is indented with a tab",
@@ -90,7 +90,7 @@ func TestWhatCannotBeRepairedIsNamedWithItsLine(t *testing.T) {
 	}
 }
 
-func TestCleaningLeavesTextAsItIs(t *testing.T) {
+func TestYAMLCleaningPreservesStringContent(t *testing.T) {
 	const text = "a: \"x\u00a0\u200b \\\" “y”\"\n" +
 		"b: 'it''s\u00a0x'\n" +
 		"c: Part 1:\u00a0“Gossip” – می\u200cخواهم\n" +
