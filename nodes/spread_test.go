@@ -8,7 +8,7 @@ import (
 )
 
 // Of many draws: the mean is what was asked for, and so many of a thousand are no larger than a share of it.
-func TestDelaysAreSpreadAsTheySay(t *testing.T) {
+func TestDelaysFollowTheirDistribution(t *testing.T) {
 	const mean, draws = 100 * time.Millisecond, 100_000
 	for s, shares := range map[Spread]map[float64]int{ // share of the mean: per mille that are below
 		Uniform:     {0.5: 250, 1: 500, 2.001: 1000},
@@ -37,7 +37,7 @@ func TestDelaysAreSpreadAsTheySay(t *testing.T) {
 	}
 }
 
-func TestADelayThatIsNotSpreadDrawsForItsJitterAlone(t *testing.T) {
+func TestConstantDelayUsesRandomnessOnlyForJitter(t *testing.T) {
 	g, same := rand.NewPCG(1, 2), rand.NewPCG(1, 2)
 	if got := (Quality{Delay: time.Second}).Late(g); got != time.Second || g.Uint64() != same.Uint64() {
 		t.Errorf("%s, or something was drawn", got)

@@ -9,7 +9,7 @@ import (
 
 // The floor's noise is clamped, so its outcome is certain for 19 people and not for 20. The lab's
 // REFERENCE.md states the δ.
-func TestTheFloorCostsTheStatedDelta(t *testing.T) {
+func TestNoisyThresholdHasDocumentedDelta(t *testing.T) {
 	delta := float64(tables[cheapest]()[floorMost-1]) / (1 << 64) / 2 // P(noise >= floorMost)
 	if delta < 2.3e-6 || delta > 2.4e-6 || Budget/cheapest*delta > 2.4e-5 {
 		t.Errorf("δ is %g per answer", delta)
@@ -28,7 +28,7 @@ func TestTablesAreDiscreteLaplace(t *testing.T) {
 	}
 }
 
-func TestNoiseHasTheScaleThatIsPromised(t *testing.T) {
+func TestNoiseHasDocumentedScale(t *testing.T) {
 	for epsilon, want := range map[int]float64{1: 2.8, 2: 0.86, 4: 0.25} {
 		squares, n := 0, 40_000
 		for i := range n / Buckets {
@@ -42,7 +42,7 @@ func TestNoiseHasTheScaleThatIsPromised(t *testing.T) {
 	}
 }
 
-func TestTheSameQuestionHasTheSameNoise(t *testing.T) {
+func TestSameQueryGetsSameNoise(t *testing.T) {
 	draw := func(secret, question string) string {
 		return fmt.Sprint(newSource("", []byte(secret), question).counts(make([]int, 40), 1))
 	}
@@ -54,7 +54,7 @@ func TestTheSameQuestionHasTheSameNoise(t *testing.T) {
 	}
 }
 
-func TestTheFloorIsCertainAwayFromIt(t *testing.T) {
+func TestNoisyThresholdIsRandomOnlyNearCutoff(t *testing.T) {
 	refused := 0
 	for i := range 20_000 {
 		s := func() source { return newSource("", []byte("secret"), fmt.Sprint(i)) }
@@ -70,7 +70,7 @@ func TestTheFloorIsCertainAwayFromIt(t *testing.T) {
 	}
 }
 
-func TestCorrectionFindsThePeopleBehindLocalNoise(t *testing.T) {
+func TestCorrectionEstimatesCountsUnderLocalNoise(t *testing.T) {
 	r, reported := rand.New(rand.NewPCG(1, 2)), make([]int, Buckets)
 	for i := range 100_000 {
 		reported[Draw(r, i%4)]++

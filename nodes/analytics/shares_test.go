@@ -42,7 +42,7 @@ func TestNoncesAreRandomAndRequired(t *testing.T) {
 	}
 }
 
-func TestAnyPairCountsTheReportsThatAreValid(t *testing.T) {
+func TestAnyNodePairCountsValidReports(t *testing.T) {
 	r, prio := rand.New(rand.NewPCG(1, 2)), newPrio()
 	keys, own := ring(r)
 	sealed := batch(r, keys, []int{3, -1, 7, 3})
@@ -85,7 +85,7 @@ func TestAnyPairCountsTheReportsThatAreValid(t *testing.T) {
 	}
 }
 
-func TestABoxIsForItsNodeAlone(t *testing.T) {
+func TestSealedBoxOpensOnlyForItsNodeAndBatch(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	keys, own := ring(r)
 	sealed := batch(r, keys, []int{3})

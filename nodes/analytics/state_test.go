@@ -46,7 +46,7 @@ func TestAPersonCountsOnceInAWindow(t *testing.T) {
 	s.Holds()
 }
 
-func TestAQuestionHasOneAnswerAndAProof(t *testing.T) {
+func TestQueryHasStableAnswerWithProof(t *testing.T) {
 	s := newRegion("", "A")
 	s.Do(quiet{}, Secret{drawn})
 	for n := range uint64(80) {
@@ -82,7 +82,7 @@ func TestAQuestionHasOneAnswerAndAProof(t *testing.T) {
 	}
 }
 
-func TestASnapshotHasAllOfARegion(t *testing.T) {
+func TestSnapshotHoldsCompleteRegionState(t *testing.T) {
 	s := newRegion("", "A")
 	s.Do(quiet{}, Secret{drawn})
 	s.Do(quiet{}, Announce{Node: "a1", Keys: [][]byte{[]byte("key")}})

@@ -20,7 +20,7 @@ func yard() nodes.Topology {
 }
 
 // All alarms have the smallest cause that there can be.
-func TestCauses(t *testing.T) {
+func TestAlarmsAreAttributedToSmallestCause(t *testing.T) {
 	l := NewLayout(yard())
 	heard := func(to ...nodes.ID) (all []alarm) {
 		for _, from := range l.Controllers["A"] {

@@ -8,7 +8,7 @@ import (
 
 // The load of a day rises and falls between 40 and 120, with noise. The highest of the next four seconds is foreseen from the second
 // day on.
-func TestTheForecastKnowsTheTimeOfTheDay(t *testing.T) {
+func TestForecastFollowsTimeOfDay(t *testing.T) {
 	rand := rand.New(rand.NewPCG(1, 1))
 	var load, clean []int
 	for i := range 5 * day {
@@ -30,7 +30,7 @@ func TestTheForecastKnowsTheTimeOfTheDay(t *testing.T) {
 	}
 }
 
-func TestAServiceThatMustRunCanLoseAReplica(t *testing.T) {
+func TestAutoscalerKeepsSpareReplica(t *testing.T) {
 	for load, want := range map[int]int{0: 2, 40: 2, 48: 2, 49: 3, 96: 3, 97: 4, 500: 4} {
 		if got := Live.Replicas([]int{load, load, load, load}, 2, 4); got != want {
 			t.Errorf("a load of %d takes %d replicas, not %d", load, got, want)
@@ -39,7 +39,7 @@ func TestAServiceThatMustRunCanLoseAReplica(t *testing.T) {
 }
 
 // Most machines that wear out are known seconds before they die, and bursts of errors are no wear.
-func TestWearIsToldFromBursts(t *testing.T) {
+func TestWearIsDistinguishedFromErrorBursts(t *testing.T) {
 	rand := rand.New(rand.NewPCG(2, 2))
 	risk := func(w *wear, reports int) (first int) {
 		var errors []int
@@ -64,7 +64,7 @@ func TestWearIsToldFromBursts(t *testing.T) {
 	}
 }
 
-func TestWeightsLearnAndStayNear(t *testing.T) {
+func TestRiskWeightsAdaptWithinBounds(t *testing.T) {
 	errors := []int{7, 8, 7, 8}
 	before := fitted.Risk(errors)
 	w := fitted
@@ -81,7 +81,7 @@ func TestWeightsLearnAndStayNear(t *testing.T) {
 	}
 }
 
-func TestThreeOddTimesInARowAreAnAnomaly(t *testing.T) {
+func TestThreeConsecutiveOutliersAreAnAnomaly(t *testing.T) {
 	n := norm{}
 	for i := range 50 {
 		if n.see(1000 + i%7*10) {

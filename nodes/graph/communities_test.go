@@ -53,7 +53,7 @@ func letters(of []int) string {
 	return b.String()
 }
 
-func TestTheCommunitiesAreThoseThatLouvainFinds(t *testing.T) {
+func TestStoredCommunitiesMatchLouvain(t *testing.T) {
 	now := letters(louvain())
 	if *renew {
 		if err := os.WriteFile("communities.txt", []byte(now), 0o666); err != nil {

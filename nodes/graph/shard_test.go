@@ -28,7 +28,7 @@ func first(shard string) (vertex, community int) {
 	panic("no community lives in " + shard)
 }
 
-func TestCopiesMayComeTwiceAndInAnyOrder(t *testing.T) {
+func TestEdgeCopiesTolerateDuplicationAndReordering(t *testing.T) {
 	to, c := first("A1")
 	from, _ := first("B1")
 	copies := []Copy{
@@ -48,7 +48,7 @@ func TestCopiesMayComeTwiceAndInAnyOrder(t *testing.T) {
 	}
 }
 
-func TestTheCutOfAnEdgeIsStampedAfterTheDrop(t *testing.T) {
+func TestEdgeRemovalIsStampedAfterVertexDrop(t *testing.T) {
 	to, c := first("A1")
 	from, _ := first("B1")
 	s := newShard("", "A1")
@@ -59,7 +59,7 @@ func TestTheCutOfAnEdgeIsStampedAfterTheDrop(t *testing.T) {
 	}
 }
 
-func TestAnEdgeToADroppedVertexIsCutWheneverItComes(t *testing.T) {
+func TestLateEdgeToDroppedVertexIsRemoved(t *testing.T) {
 	to, c := first("A1")
 	from, _ := first("B1")
 	s := newShard("", "A1")
@@ -74,7 +74,7 @@ func TestAnEdgeToADroppedVertexIsCutWheneverItComes(t *testing.T) {
 	}
 }
 
-func TestAWriteIsDoneOnceWhereverItsCommunityMoves(t *testing.T) {
+func TestWriteAppliesOnceAcrossCommunityMoves(t *testing.T) {
 	v, c := first("A1")
 	to, _ := first("B1")
 	a, b := newShard("", "A1"), newShard("", "B1")
@@ -101,7 +101,7 @@ func TestAWriteIsDoneOnceWhereverItsCommunityMoves(t *testing.T) {
 }
 
 // What a shard does not have any more does not come back with a snapshot, which is read into a new state.
-func TestASnapshotHasNoCommunityThatLeft(t *testing.T) {
+func TestSnapshotOmitsMovedCommunity(t *testing.T) {
 	_, c := first("A1")
 	s := newShard("", "A1")
 	s.Do(env, Seal{1, c, "B1"})
@@ -119,7 +119,7 @@ func TestASnapshotHasNoCommunityThatLeft(t *testing.T) {
 }
 
 // A shard shows itself as it was, though edges were unlinked and a community has left.
-func TestAJobWorksOnWhatWas(t *testing.T) {
+func TestJobReadsSnapshotDespiteLaterWrites(t *testing.T) {
 	v, c := first("A1")
 	s := newShard("", "A1")
 	task := Task{What: "rank", Places: newJobs("").Places}

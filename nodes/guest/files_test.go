@@ -73,7 +73,7 @@ func real(t *testing.T, root string) string {
 }
 
 // A program's files are what those of the operating system are, whatever is done to them, and are so after a kill.
-func TestFilesAreAsThoseOfTheOperatingSystem(t *testing.T) {
+func TestGuestFilesBehaveLikeOSFiles(t *testing.T) {
 	for seed := range uint64(20) {
 		r, root := rand.New(rand.NewPCG(seed, 1)), t.TempDir()
 		var before string

@@ -116,7 +116,7 @@ func newWASIFS(t *testing.T, model string) wasiFS {
 	return wasiFS{mount{folder: f}, mode}
 }
 
-func TestWASIFollowsTheRules(t *testing.T) {
+func TestWASIFollowsDiskModel(t *testing.T) {
 	crashtest.CheckRules(t, func(t *testing.T, model string) crashtest.FS { return newWASIFS(t, model) })
 }
 

@@ -36,7 +36,7 @@ func (l *logs) Event(time.Duration, nodes.ID, any)           {}
 func (l *logs) Reached(nodes.ID, string)                     {}
 func (l *logs) Log(_ time.Duration, _ nodes.ID, line string) { l.lines = append(l.lines, line) }
 
-func TestWhatNoNodeMayDoIsSaidInASentence(t *testing.T) {
+func TestMisbehavingGuestIsReportedWithCause(t *testing.T) {
 	program := built(t, "testdata/odd")
 	for _, tc := range []struct{ does, want string }{
 		{"silent", `did not answer init within 10s; expected {"src":"n1","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}; it wrote nothing to standard error`},
@@ -161,7 +161,7 @@ func TestEveryLineThatAProgramReadsHasAnID(t *testing.T) {
 	}
 }
 
-func TestProgramsStandStillOnceTheirRunIsInterrupted(t *testing.T) {
+func TestGuestsStopWhenRunIsInterrupted(t *testing.T) {
 	c, err := Start(nodes.Spec{
 		System: nodes.System{Name: "test", Bodies: []any{Hello{}}}, Program: []string{built(t, "testdata/odd"), "forwards"}, Observer: &logs{},
 		Topology: nodes.Topology{Members: []nodes.Member{{ID: "n1", Region: "here", Zone: "n1"}}},
@@ -180,7 +180,7 @@ func TestProgramsStandStillOnceTheirRunIsInterrupted(t *testing.T) {
 	}
 }
 
-func TestAProgramGoesOnAfterPanics(t *testing.T) {
+func TestGuestContinuesAfterPanics(t *testing.T) {
 	c, err := Start(nodes.Spec{
 		System: nodes.System{Name: "test", Bodies: []any{Hello{}}}, Program: []string{built(t, "testdata/odd"), "recovers"}, Observer: &logs{},
 		Topology: nodes.Topology{Members: []nodes.Member{{ID: "n1", Region: "here", Zone: "n1"}}},
@@ -226,7 +226,7 @@ func TestAnUnknownDiskModelIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoProgramIsRefused(t *testing.T) {
+func TestInvalidProgramIsRejected(t *testing.T) {
 	dir := t.TempDir()
 	empty := []byte("\x00asm\x01\x00\x00\x00")
 	for _, tc := range []struct {

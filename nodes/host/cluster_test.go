@@ -330,7 +330,7 @@ func TestAClusterOfProcessesLosesNothingItAcknowledged(t *testing.T) {
 }
 
 // The lab's own bodies must come through its protocol as they are.
-func TestWordsComeBackAsTheyWere(t *testing.T) {
+func TestControlMessagesRoundTrip(t *testing.T) {
 	for _, tc := range []struct {
 		word any
 		text string

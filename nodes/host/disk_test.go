@@ -139,7 +139,7 @@ func (b *bench) lose() {
 	}
 }
 
-func TestRandomWorkSurvivesKillsAndLosesInPowerLossOnlyWhatWasNotSynced(t *testing.T) {
+func TestDiskSurvivesKillAndLosesOnlyUnsyncedDataOnPowerLoss(t *testing.T) {
 	for seed := range uint64(24) {
 		r := rand.New(nodes.Generator(seed, "test"))
 		b := newBench(t, "a", "b/..", "", "é\x00", strings.Repeat("long ", 90))
@@ -183,7 +183,7 @@ func unsynced(t *testing.T) *bench {
 	return b
 }
 
-func TestATornTailIsCutWhereverItIsTorn(t *testing.T) {
+func TestTornTailIsTruncatedAtAnyOffset(t *testing.T) {
 	b := unsynced(t)
 	name := logName(b.dir, "log", 1)
 	whole, err := os.ReadFile(name)
@@ -216,7 +216,7 @@ func TestATornTailIsCutWhereverItIsTorn(t *testing.T) {
 	}
 }
 
-func TestDamageBelowTheMarkIsFoundAndNeverServed(t *testing.T) {
+func TestCorruptionBelowSyncMarkIsDetectedAndNeverServed(t *testing.T) {
 	b := newBench(t, "log")
 	b.append("log", "zero")
 	b.snapshot("log", 1, "snap")
@@ -350,7 +350,7 @@ func TestALogWhoseFileIsGoneIsDamaged(t *testing.T) {
 	}
 }
 
-func TestMarksThatAreLostAreDamage(t *testing.T) {
+func TestCorruptSyncMarksAreReportedAsDamage(t *testing.T) {
 	b := unsynced(t)
 	b.must(os.WriteFile(filepath.Join(b.dir, markName), []byte("nothing that makes sense, but long enough"), 0o666))
 	for range 2 {
@@ -362,7 +362,7 @@ func TestMarksThatAreLostAreDamage(t *testing.T) {
 	}
 }
 
-func TestOneSlotOfTheMarksIsEnough(t *testing.T) {
+func TestOneIntactSyncMarkSlotSuffices(t *testing.T) {
 	b := unsynced(t)
 	name := filepath.Join(b.dir, markName)
 	file, err := os.ReadFile(name)
@@ -380,7 +380,7 @@ func TestOneSlotOfTheMarksIsEnough(t *testing.T) {
 	}
 }
 
-func TestASnapshotThatWasNotWholeIsNone(t *testing.T) {
+func TestIncompleteSnapshotIsIgnored(t *testing.T) {
 	b := newBench(t, "log")
 	b.append("log", "one")
 	b.sync()
@@ -397,7 +397,7 @@ func TestASnapshotThatWasNotWholeIsNone(t *testing.T) {
 	}
 }
 
-func TestAGenerationThatWasReplacedIsDeletedOnceTheNextIsDurable(t *testing.T) {
+func TestOldGenerationIsDeletedOnceNextIsDurable(t *testing.T) {
 	b := newBench(t, "log")
 	files := func() string {
 		left, err := generations(b.dir)
@@ -427,7 +427,7 @@ func TestAGenerationThatWasReplacedIsDeletedOnceTheNextIsDurable(t *testing.T) {
 	b.kill()
 }
 
-func TestDamageIsFoundWhateverTheSeed(t *testing.T) {
+func TestCorruptionIsDetectedForEverySeed(t *testing.T) {
 	for _, kind := range Damages() {
 		found := 0
 		for seed := range uint64(16) {
@@ -476,7 +476,7 @@ func TestDamageIsFoundWhateverTheSeed(t *testing.T) {
 	}
 }
 
-func TestARollbackIsFound(t *testing.T) {
+func TestDiskRollbackIsDetected(t *testing.T) {
 	for name, more := range map[string]func(b *bench){
 		"records":  func(b *bench) { b.append("log", "three") },
 		"snapshot": func(b *bench) { b.snapshot("log", 2, "s") },
@@ -504,7 +504,7 @@ func TestARollbackIsFound(t *testing.T) {
 	}
 }
 
-func TestAFolderInUseIsLeftAlone(t *testing.T) {
+func TestFolderInUseIsNotModified(t *testing.T) {
 	b := unsynced(t)
 	held, err := lock(b.dir)
 	b.must(err)
@@ -521,7 +521,7 @@ func TestAFolderInUseIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestADiskThatFailsSaysSoOnceAndDoesNothingMore(t *testing.T) {
+func TestFailedDiskReportsOnceAndStops(t *testing.T) {
 	for _, tc := range []struct {
 		faults DiskFaults
 		want   error
@@ -558,7 +558,7 @@ func TestADiskThatFailsSaysSoOnceAndDoesNothingMore(t *testing.T) {
 	}
 }
 
-func TestASlowDiskIsSlow(t *testing.T) {
+func TestSlowDiskDelaysSync(t *testing.T) {
 	b := newBench(t, "log")
 	b.d.faults.Slow = int64(30 * time.Millisecond)
 	b.append("log", "one")
@@ -602,7 +602,7 @@ func TestManySyncsShareAnFsync(t *testing.T) {
 	b.kill()
 }
 
-func TestTearingKeepsNothingHalfTheTimeAndAnyByteOtherwise(t *testing.T) {
+func TestTornWriteKeepsNothingOrRandomPrefix(t *testing.T) {
 	sizes := map[int64]int{}
 	b := unsynced(t)
 	whole, err := os.ReadFile(logName(b.dir, "log", 1))

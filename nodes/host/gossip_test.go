@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-func TestGossipTellsAWatcherOfMembers(t *testing.T) {
+func TestGossipNotifiesWatcherOfMembership(t *testing.T) {
 	pair := two(t, system(func() nodes.Node { return watcher{} }))
 	a, b := pair[0], pair[1]
 	a.until(func(m wire.Message) bool { return strings.Contains(string(m.Body), "a2 is alive") })

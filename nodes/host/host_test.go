@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-func TestANodeIsInitedServesAndEnds(t *testing.T) {
+func TestNodeInitializesServesAndStops(t *testing.T) {
 	r := pipe(t, system(plain), t.TempDir())
 	r.tell("<early")
 	r.want(`{"type":"error","code":11,"text":"there was no init yet","in_reply_to":1}`)
@@ -41,7 +41,7 @@ func TestANodeIsInitedServesAndEnds(t *testing.T) {
 	}
 }
 
-func TestAnybodyWhoSpeaksTheProtocolMayInitANode(t *testing.T) {
+func TestAnyProtocolClientMayInitNode(t *testing.T) {
 	r := pipe(t, system(plain), t.TempDir())
 	r.write(`{"src":"c0","dest":"a1","body":{"type":"init","msg_id":1,"node_id":7}}`)
 	if _, got := r.next(); !strings.HasPrefix(got, `{"type":"error","code":12,"text":"no init could be read`) {
@@ -56,7 +56,7 @@ func TestAnybodyWhoSpeaksTheProtocolMayInitANode(t *testing.T) {
 	}
 }
 
-func TestWhatFollowsASyncLeavesInOrderWhenItIsDurable(t *testing.T) {
+func TestMessagesAfterSyncAreSentInOrderOnceDurable(t *testing.T) {
 	r := pipe(t, system(plain), t.TempDir())
 	if got := r.lab(`{"type":"ctl","disk":{"slow_ns":50000000}}`); got != `{"type":"ctl_ok","in_reply_to":1}` {
 		t.Fatal(got)
@@ -115,7 +115,7 @@ func TestARestartedNodeHasItsDiskAndNoTimers(t *testing.T) {
 	r.end()
 }
 
-func TestANodeThatBreaksItsWordEndsTheHost(t *testing.T) {
+func TestNodePanicOrFloodStopsHost(t *testing.T) {
 	for words, want := range map[string]string{
 		"<ok %": "panic: index out of range [0] with length 0",
 		"&":     "flooded: 262144 actions in one call; its most frequent message is say",
@@ -132,7 +132,7 @@ func TestANodeThatBreaksItsWordEndsTheHost(t *testing.T) {
 	}
 }
 
-func TestAnEnvThatWasKeptIsAMistake(t *testing.T) {
+func TestUsingEnvAfterItsCallIsAnError(t *testing.T) {
 	defer func() {
 		if what := fmt.Sprint(recover()); what != "host: the Env of a1 was used outside of the call it was passed to" {
 			t.Error(what)
@@ -141,7 +141,7 @@ func TestAnEnvThatWasKeptIsAMistake(t *testing.T) {
 	env{&Host{group: Group{Self: "a1"}}}.After(0, "x")
 }
 
-func TestAFailedFsyncEndsTheHostAndLetsNothingOut(t *testing.T) {
+func TestFailedFsyncStopsHostAndSendsNothing(t *testing.T) {
 	for _, fault := range []string{`"fail_sync":true`, `"full":true`, `"io_error":true`} {
 		dir := t.TempDir()
 		r := pipe(t, system(plain), dir)
@@ -163,7 +163,7 @@ func TestAFailedFsyncEndsTheHostAndLetsNothingOut(t *testing.T) {
 	}
 }
 
-func TestTheEndOfTheInputIsAnEnd(t *testing.T) {
+func TestHostExitsCleanlyAtEndOfInput(t *testing.T) {
 	r := pipe(t, system(plain), t.TempDir())
 	r.init("")
 	r.to.(io.Closer).Close()
@@ -172,7 +172,7 @@ func TestTheEndOfTheInputIsAnEnd(t *testing.T) {
 	}
 }
 
-func TestAFolderIsForOneHost(t *testing.T) {
+func TestDataFolderIsExclusiveToOneHost(t *testing.T) {
 	dir := t.TempDir()
 	r := pipe(t, system(plain), dir)
 	if _, err := New(Config{System: system(plain), Dir: dir}); err == nil || !strings.Contains(err.Error(), "in use by another node") {

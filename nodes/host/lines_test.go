@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAReaderThatDoesNotReadIsGivenUp(t *testing.T) {
+func TestStalledReaderIsAbandoned(t *testing.T) {
 	_, out := io.Pipe()
 	w := newWriter(out)
 	line := make([]byte, 1<<20)

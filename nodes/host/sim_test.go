@@ -53,7 +53,7 @@ func script(r *rand.Rand) (lives [][]string) {
 	return lives
 }
 
-func TestAHostDoesWhatTheSimulatorDoes(t *testing.T) {
+func TestHostBehavesLikeSimulator(t *testing.T) {
 	for seed := range uint64(20) {
 		lives := script(rand.New(nodes.Generator(seed, "script")))
 		topology := nodes.Topology{Members: []nodes.Member{{ID: "a1"}, {ID: "a2"}}}

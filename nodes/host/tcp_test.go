@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-func TestEvidenceWaitsForALabThatIsNotThere(t *testing.T) {
+func TestEvidenceIsQueuedUntilLabConnects(t *testing.T) {
 	r := dialled(t, system(plain), t.TempDir(), "127.0.0.1:0")
 	address := r.to.(net.Conn).RemoteAddr().String()
 	r.lab(`{"type":"init","node_id":"a1","node_ids":["a1"]}`)
@@ -53,7 +53,7 @@ func TestEvidenceWaitsForALabThatIsNotThere(t *testing.T) {
 	r.end()
 }
 
-func TestFramesAreHarmedAsTheLabSays(t *testing.T) {
+func TestFrameFaultsFollowControlMessage(t *testing.T) {
 	pair := two(t, system(plain))
 	a, b := pair[0], pair[1]
 	say := func(words string) {
@@ -101,7 +101,7 @@ func TestFramesAreHarmedAsTheLabSays(t *testing.T) {
 	b.end()
 }
 
-func TestAPeerThatComesBackIsReachedAgain(t *testing.T) {
+func TestHostReconnectsToRestartedPeer(t *testing.T) {
 	pair := two(t, system(plain))
 	a, b := pair[0], pair[1]
 	a.tell(">one")
@@ -129,7 +129,7 @@ func TestAPeerThatComesBackIsReachedAgain(t *testing.T) {
 	b.end()
 }
 
-func TestAStrangerIsNotListenedTo(t *testing.T) {
+func TestHostRejectsUnknownPeer(t *testing.T) {
 	r := dialled(t, system(plain), t.TempDir(), "127.0.0.1:0")
 	address := r.to.(net.Conn).RemoteAddr().String()
 	r.lab(`{"type":"init","node_id":"a1","node_ids":["a1","a2"],"addresses":{"a2":"127.0.0.1:1"}}`)

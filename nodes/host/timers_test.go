@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestAClockThatJumpsAndTimersThatDoNot(t *testing.T) {
+func TestClockJumpDoesNotMoveTimers(t *testing.T) {
 	r := pipe(t, system(plain), t.TempDir())
 	r.init("")
 	r.want("*new 1 [] <nil>")

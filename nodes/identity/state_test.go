@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestARefreshThatIsAskedAgainOnceItsReplyIsForgottenEndsNothing(t *testing.T) {
+func TestRefreshRetryAfterReplyExpiryKeepsSession(t *testing.T) {
 	s := newState("A", "")
 	s.Eras = []era{{Key: newKey("A", 1, []byte(strings.Repeat("k", 32))), Ended: map[string]bool{}}}
 	id := s.open(session{User: "u1", Client: "portal", Scope: "openid", Secret: 7})

@@ -26,7 +26,7 @@ func answer(org, name string, k key, r reply) any {
 	return newState(org, "").Lead(nil, nil).(*leader).signed(name, r, k)
 }
 
-func TestAStrangerTakesAnIDToken(t *testing.T) {
+func TestThirdPartyLibraryAcceptsIDToken(t *testing.T) {
 	k := newKey("A", 7, []byte(strings.Repeat("k", 32)))
 	tokens := answer("A", "portal 1", k, reply{Session: "A1", Sub: "A/u1", Client: "portal", Audience: "A", Scope: "openid files", Nonce: "n1", Refresh: "A1.1.x"}).(Tokens)
 	published, err := json.Marshal(KeysOk{Keys: []JWK{k.jwk("A"), newKey(SAMLOrg, 1, nil).jwk(SAMLOrg)}})
@@ -58,7 +58,7 @@ func TestAStrangerTakesAnIDToken(t *testing.T) {
 	}
 }
 
-func TestAStrangerTakesASAMLResponse(t *testing.T) {
+func TestThirdPartyLibraryAcceptsSAMLResponse(t *testing.T) {
 	k := newKey(SAMLOrg, 3, nil)
 	response := answer(SAMLOrg, "q1", k, reply{Assertion: true, Session: "C1", Sub: "C/u1", Client: Authority, Audience: Authority, Scope: "files"}).(SamlOk).Response
 	consumer, err := url.Parse(Consumer(Authority))

@@ -8,7 +8,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-func TestATokenIsWhatTheLibraryWouldWrite(t *testing.T) {
+func TestTokenEncodingMatchesLibrary(t *testing.T) {
 	key := ClientKey("portal")
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: jose.JSONWebKey{KeyID: "A7", Key: key}}, (&jose.SignerOptions{}).WithType("JWT"))
 	if err != nil {

@@ -26,7 +26,7 @@ func world() *post {
 	return p
 }
 
-func TestAnObjectThatIsNotWhatItsNameSaysCountsAsMissing(t *testing.T) {
+func TestObjectThatMismatchesItsNameCountsAsMissing(t *testing.T) {
 	data := []byte("a file")
 	name := NameOf(data)
 	for _, good := range []int{0, 1, 2, 3} { // stores that give something else first
@@ -54,7 +54,7 @@ func TestAnObjectThatIsNotWhatItsNameSaysCountsAsMissing(t *testing.T) {
 	}
 }
 
-func TestASnapshotThatHasEndedStaysSo(t *testing.T) {
+func TestLateReplyDoesNotReviveExpiredSnapshot(t *testing.T) {
 	e := &engine{seen: map[uint64]Tip{}}
 	e.learn(Tip{Number: 9, Oldest: 7})
 	e.learn(Tip{Number: 5, Oldest: 4}) // was said before, and comes later

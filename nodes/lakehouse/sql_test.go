@@ -45,7 +45,7 @@ func some(n int) (rows []row) {
 	return rows
 }
 
-func TestAFileGivesBackItsRows(t *testing.T) {
+func TestDataFileRowsRoundTrip(t *testing.T) {
 	sales, _ := TableOf("sales")
 	rows := some(100)
 	data := sales.write("c1/1", rows)
@@ -69,7 +69,7 @@ func TestAFileGivesBackItsRows(t *testing.T) {
 }
 
 // However the rows are spread over files, a query has the same answer, and no file that matters is skipped.
-func TestFilesAreSkippedAndNothingIsMissed(t *testing.T) {
+func TestFilePruningMissesNoRow(t *testing.T) {
 	for text, skips := range map[string]int{
 		"select sale from sales where day=3":                                       9,
 		"select sale from sales where day>=3 and day<5":                            8,
@@ -102,7 +102,7 @@ func TestFilesAreSkippedAndNothingIsMissed(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoPureQueryIsRefused(t *testing.T) {
+func TestImpureQueryIsRejected(t *testing.T) {
 	v := shelf(t, some(300), 128)
 	for _, text := range []string{
 		"", ";", "delete from sales", "select 1; select 2", "select random()", "select datetime('now')", "select current_timestamp", "pragma user_version",
@@ -119,7 +119,7 @@ func TestWhatIsNoPureQueryIsRefused(t *testing.T) {
 	}
 }
 
-func TestAPredicateSaysNothingButWhichRows(t *testing.T) {
+func TestPredicateMayOnlyFilterRows(t *testing.T) {
 	v := shelf(t, some(100), 128)
 	for text, fine := range map[string]bool{
 		"day<3": true, "sale%10>1 and city is null or length(city)>9": true, "sale in (1,2) -- these": true, "1": true,

@@ -7,7 +7,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-func TestAResolveThatIsLateDoesNotTouchALaterAttempt(t *testing.T) {
+func TestLateResolveDoesNotAffectLaterAttempt(t *testing.T) {
 	env := newPaper()
 	m := newReplica(env)
 	key := []Op{{F: Append, Key: "A1/k", Value: 1}}

@@ -31,7 +31,7 @@ func (r reluctant) Receive(env nodes.Env, m nodes.Message) {
 // A replica of A1 with corrupt memory is detected after some entries, whether it leads or follows. It discards its
 // state and does not lead until it gets another replica's state, which it then keeps. If all three replicas differ,
 // none is stopped.
-func TestAReplicaThatDiffersIsFoundAndStoppedUntilItIsRepaired(t *testing.T) {
+func TestDivergentReplicaIsDetectedAndStoppedUntilRepaired(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		bad  []nodes.ID

@@ -161,7 +161,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func TestWhoLedARangeElsewhereIsNotAskedForIt(t *testing.T) {
+func TestRouterIgnoresLeaderFromRangesFormerGroup(t *testing.T) {
 	w := newWorld(t, "")
 	for _, m := range w.top.Members { // as if the range had moved there briefly and returned
 		w.c.Call(home, m.ID, NotLeader{Range: "W1", Leader: m.ID}, time.Second, func(any, bool) {})

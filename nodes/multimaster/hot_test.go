@@ -18,7 +18,7 @@ func (w *world) load(perSecond int, long time.Duration, keys ...string) {
 	w.run(long + time.Second)
 }
 
-func TestAHotRangeIsSplitWhereItsLoadPartsAndAHotKeyIsNot(t *testing.T) {
+func TestHotRangeIsSplitByLoadButHotKeyIsNot(t *testing.T) {
 	four := []string{"A1/a", "A1/b", "A1/c", "A1/d"}
 	for _, tc := range []struct {
 		name  string
@@ -53,7 +53,7 @@ func TestAHotRangeIsSplitWhereItsLoadPartsAndAHotKeyIsNot(t *testing.T) {
 	}
 }
 
-func TestAHotRangeIsSplitOnlyAtAKeyOfItsOwn(t *testing.T) {
+func TestHotRangeIsSplitOnlyAtKeyInsideIt(t *testing.T) {
 	env := newPaper()
 	l := newReplica(env).lead
 	l.warm(env, []Op{{F: Read, Key: "A2/a"}, {F: Read, Key: "A1/a"}})

@@ -25,7 +25,7 @@ func scan(all map[string]int64, op Op) (rows []Row) {
 	return rows
 }
 
-func TestASearchFindsWhatAScanWould(t *testing.T) {
+func TestIndexSearchAgreesWithScan(t *testing.T) {
 	s, chance := newStore(), rand.New(rand.NewPCG(6, 6))
 	integers := []int64{math.MinInt64, math.MinInt64 + 1, -300, -2, -1, 0, 0, 1, 2, 300, math.MaxInt64 - 1, math.MaxInt64}
 	integer := func() int64 { return integers[chance.IntN(len(integers))] }
@@ -86,7 +86,7 @@ func TestADigestCoversTheIndex(t *testing.T) {
 	}
 }
 
-func TestMistakesOfTheIndex(t *testing.T) {
+func TestIndexBugsChangeSearchResults(t *testing.T) {
 	for _, tc := range []struct {
 		bug         string
 		pages       [2]string

@@ -51,7 +51,7 @@ func TestEveryKeyHasOneRange(t *testing.T) {
 	}
 }
 
-func TestARangeLivesInItsRegionAndAStatusGroupInAll(t *testing.T) {
+func TestRangeIsRegionalAndStatusGroupSpansRegions(t *testing.T) {
 	for _, tc := range []struct{ regions, size, statuses int }{{1, 1, 1}, {1, 3, 3}, {2, 2, 2}, {3, 3, 3}, {3, 5, 3}, {5, 1, 1}} {
 		top := topology(tc.regions, tc.size)
 		l := NewLayout(top)
@@ -94,7 +94,7 @@ func TestARangeLivesInItsRegionAndAStatusGroupInAll(t *testing.T) {
 	}
 }
 
-func TestATransactionIsCoordinatedWhereItAloneSays(t *testing.T) {
+func TestCoordinatorDependsOnlyOnTransaction(t *testing.T) {
 	l := NewLayout(topology(3, 3))
 	names := func(ranges []*Range) (s string) {
 		for _, r := range ranges {

@@ -179,7 +179,7 @@ func (g *group) entry(env nodes.Env, index uint64, c *command) {
 	g.Holds()
 }
 
-func TestAMachineIsAFunctionOfItsLog(t *testing.T) {
+func TestStateMachineIsDeterministic(t *testing.T) {
 	waited, locked, divided := 0, 0, 0
 	for seed := range uint64(16) {
 		straightEnv, restoredEnv := newPaper(), newPaper()
@@ -329,7 +329,7 @@ func drain(t *testing.T, env nodes.Env, m *machine) {
 }
 
 // The state depends only on the order of the log, so a follower computes the same state as the leader.
-func TestAFollowerComesToTheSameState(t *testing.T) {
+func TestFollowerReachesLeadersState(t *testing.T) {
 	env := newPaper()
 	leader, follower := newReplica(env), newReplica(env)
 	follower.group.Resign(env)

@@ -39,7 +39,7 @@ func program(chance *rand.Rand) []Op {
 	return ops
 }
 
-func TestAProgramRunDryOrAbortedChangesNothing(t *testing.T) {
+func TestDryRunOrAbortedProgramChangesNothing(t *testing.T) {
 	s, chance := newStore(), rand.New(rand.NewPCG(2, 2))
 	aborts := 0
 	for range 5000 {
@@ -65,7 +65,7 @@ func TestAProgramRunDryOrAbortedChangesNothing(t *testing.T) {
 	}
 }
 
-func TestAProgramSeesItsOwnSteps(t *testing.T) {
+func TestProgramReadsItsOwnWrites(t *testing.T) {
 	s := newStore()
 	results, abort := s.run([]Op{
 		{F: Read, Key: "A1/a"},
@@ -91,7 +91,7 @@ func TestAProgramSeesItsOwnSteps(t *testing.T) {
 	}
 }
 
-func TestAConditionThatFailsSaysWhich(t *testing.T) {
+func TestAbortNamesFailedCondition(t *testing.T) {
 	for _, tc := range []struct {
 		op   Op
 		want string
@@ -109,7 +109,7 @@ func TestAConditionThatFailsSaysWhich(t *testing.T) {
 	}
 }
 
-func TestADigestDependsOnWhatIsHeldAndNotOnHowItCame(t *testing.T) {
+func TestDigestDependsOnStateNotHistory(t *testing.T) {
 	ops := []Op{
 		{F: Append, Key: "A1/a", Value: 1}, {F: Append, Key: "A1/b", Value: 2}, {F: Write, Key: "A1/c", Value: 3},
 		{F: Write, Key: "A1/a", Value: 4}, {F: Append, Key: "A1/d", Value: 1},

@@ -16,7 +16,7 @@ import (
 
 // The store starts from disks written by the first released version. Each list still starts with the values that
 // clients read, and accepts appends.
-func TestTheStoreGoesOnFromDisksOfTheFirstRelease(t *testing.T) {
+func TestStoreRecoversFromDisksOfFirstRelease(t *testing.T) {
 	for _, run := range nodestest.Released(t, "multi-master") {
 		w := worldOf(t, nodestest.Heirs(System(), run), "", 1)
 		lists := lastRead(t, filepath.Join(run, "history.jsonl"))

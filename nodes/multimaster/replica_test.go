@@ -102,7 +102,7 @@ func TestAnOlderVersionNeverReplacesANewerOne(t *testing.T) {
 	}
 }
 
-func TestAFeedThatForgotSaysSo(t *testing.T) {
+func TestChangeFeedReportsTrimmedPosition(t *testing.T) {
 	const keptChanges = 8
 	f := &feed{}
 	for i := range uint64(2*keptChanges + 1) {

@@ -21,18 +21,18 @@ type deed struct {
 	heard        map[string][]int64 // what it read
 }
 
-// TestAStormLeavesEveryTransactionWholeOnceAndInOneOrder lets clients append to a few keys while messages are lost,
+// TestTransactionsAreAtomicExactlyOnceAndOrderedUnderRandomFaults lets clients append to a few keys while messages are lost,
 // duplicated and delayed, and nodes crash. In the end, every transaction must appear once on all of its keys or on
 // none, as its reply said. Two transactions must have the same order on all shared keys, and that order must respect
 // real time. No key may stay locked.
-func TestAStormLeavesEveryTransactionWholeOnceAndInOneOrder(t *testing.T) {
+func TestTransactionsAreAtomicExactlyOnceAndOrderedUnderRandomFaults(t *testing.T) {
 	for _, seed := range stormSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { storm(t, "", seed, 20*time.Second, false) })
 	}
 }
 
 // The same while ranges are moved, split and fenced.
-func TestAStormOverRangesThatMoveLeavesEveryTransactionWholeOnceAndInOneOrder(t *testing.T) {
+func TestTransactionsAreAtomicExactlyOnceAndOrderedWhileRangesMove(t *testing.T) {
 	for _, seed := range stormSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { storm(t, "", seed, 20*time.Second, true) })
 	}

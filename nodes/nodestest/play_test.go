@@ -19,7 +19,7 @@ func (loud) Start(nodes.Env)                        {}
 func (loud) Wake(nodes.Env, string)                 {}
 func (loud) Receive(env nodes.Env, m nodes.Message) { env.Send("a1", m.Body) }
 
-func TestAMistakeInAScriptIsAnError(t *testing.T) {
+func TestInvalidScriptIsAnError(t *testing.T) {
 	for _, tc := range []struct{ script, want string }{
 		{"boot", "a script must start with the command cluster"},
 		{"cluster", "a cluster needs a line for each region: its name, then its nodes"},

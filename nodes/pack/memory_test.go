@@ -2,7 +2,7 @@ package pack
 
 import "testing"
 
-func TestWhatWasWrittenOrReadOutlastsTheMemoryThatIsUsedAgain(t *testing.T) {
+func TestPackedDataSurvivesBufferReuse(t *testing.T) {
 	write := func(s string) []byte { return Bytes(func(p *Pack) { p.Text(&s) }) }
 	first := write("first")
 	var shared, copied string
@@ -16,7 +16,7 @@ func TestWhatWasWrittenOrReadOutlastsTheMemoryThatIsUsedAgain(t *testing.T) {
 	}
 }
 
-func TestNothingIsReadBeyondTheEnd(t *testing.T) {
+func TestUnpackNeverReadsPastEnd(t *testing.T) {
 	for name, read := range map[string]func(*Pack){
 		"text":   func(p *Pack) { p.Text(new(string)) },
 		"octets": func(p *Pack) { p.Octets(make([]byte, 4)) },

@@ -8,7 +8,7 @@ import (
 )
 
 // So many names are added that some have the same hash.
-func TestNamesAreASetThatKeepsItsOrderThroughSnapshots(t *testing.T) {
+func TestNameSetKeepsOrderAcrossSnapshots(t *testing.T) {
 	chance := rand.New(rand.NewPCG(1, 2))
 	var names Names
 	var want []string

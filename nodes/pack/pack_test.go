@@ -27,7 +27,7 @@ func (t *thing) pack(p *Pack) {
 	List(p, &t.Empty, func(s *string, p *Pack) { Name(p, s) })
 }
 
-func TestWhatIsReadIsWhatWasWritten(t *testing.T) {
+func TestPackRoundTrips(t *testing.T) {
 	in := thing{7, true, 1 << 40, -3, ^uint64(0), "ä", []string{"", "b"}, nil}
 	out := thing{Empty: []string{"left from before"}}
 	Read(Write(0, in.pack), out.pack)
@@ -36,7 +36,7 @@ func TestWhatIsReadIsWhatWasWritten(t *testing.T) {
 	}
 }
 
-func TestBytesLeftOverAreOurMistake(t *testing.T) {
+func TestTrailingBytesPanic(t *testing.T) {
 	defer func() {
 		if recover() == nil {
 			t.Error("nobody noticed")

@@ -6,7 +6,7 @@ import (
 	"faultlab/nodes/pack"
 )
 
-func TestWhatWasForgottenIsNotTheSame(t *testing.T) {
+func TestSameDetectsLostFields(t *testing.T) {
 	type item struct {
 		Name   string
 		Amount int64

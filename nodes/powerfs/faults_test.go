@@ -59,7 +59,7 @@ func lose(t *testing.T, f *FS) {
 	}
 }
 
-func TestAnFsyncThatFailedIsNotMadeGoodByTheNext(t *testing.T) {
+func TestLaterFsyncDoesNotRepairFailedFsync(t *testing.T) {
 	f, dir := mounted(t)
 	path := filepath.Join(dir, "x")
 	write(t, path, "old and long")
@@ -82,7 +82,7 @@ func TestAnFsyncThatFailedIsNotMadeGoodByTheNext(t *testing.T) {
 	reads(t, path, "new and long")
 }
 
-func TestADiskThatForgetsLosesWhatWasSynced(t *testing.T) {
+func TestLyingDiskLosesSyncedData(t *testing.T) {
 	f, dir := mounted(t)
 	path := filepath.Join(dir, "x")
 	write(t, path, "old")
@@ -94,7 +94,7 @@ func TestADiskThatForgetsLosesWhatWasSynced(t *testing.T) {
 	reads(t, path, "old")
 }
 
-func TestAFullDiskTakesWhatHasItsPlace(t *testing.T) {
+func TestFullDiskAllowsOverwriteButNotGrowth(t *testing.T) {
 	f, dir := mounted(t)
 	path := filepath.Join(dir, "x")
 	write(t, path, "1234")
@@ -126,7 +126,7 @@ func TestAFullDiskTakesWhatHasItsPlace(t *testing.T) {
 	}
 }
 
-func TestASlowDiskTakesItsTimeForAnFsync(t *testing.T) {
+func TestSlowDiskDelaysFsync(t *testing.T) {
 	f, dir := mounted(t)
 	f.Ail(Faults{Slow: 50 * time.Millisecond})
 	began := time.Now()
@@ -136,7 +136,7 @@ func TestASlowDiskTakesItsTimeForAnFsync(t *testing.T) {
 	}
 }
 
-func TestWhatIsOldIsWrittenBack(t *testing.T) {
+func TestOldDirtyDataIsWrittenBack(t *testing.T) {
 	f, dir := mounted(t)
 	later := time.Duration(0)
 	make := func(name string) {
@@ -178,7 +178,7 @@ func TestWritesOfAFileOpenedForSyncAreSynced(t *testing.T) {
 	reads(t, path, "kept")
 }
 
-func TestNamesOfOtherSortsAreUndoneToo(t *testing.T) {
+func TestPowerLossUndoesLinksExchangesAndFIFOs(t *testing.T) {
 	f, dir := mounted(t)
 	at := func(name string) string { return filepath.Join(dir, name) }
 	write(t, at("x"), "x")
@@ -202,7 +202,7 @@ func TestNamesOfOtherSortsAreUndoneToo(t *testing.T) {
 	}
 }
 
-func TestDamageChangesWhatWasSynced(t *testing.T) {
+func TestCorruptionChangesSyncedData(t *testing.T) {
 	f, dir := mounted(t)
 	text := strings.Repeat("0123456789abcdef", 1000)
 	for i := range crashfs.PageSize / 16 {

@@ -95,7 +95,7 @@ func (m mount) PowerLoss(random *rand.Rand) error {
 	return err
 }
 
-func TestFUSEFollowsTheRules(t *testing.T) {
+func TestFUSEFollowsDiskModel(t *testing.T) {
 	crashtest.CheckRules(t, func(t *testing.T, model string) crashtest.FS { return mountedAs(t, model) })
 }
 

@@ -36,7 +36,7 @@ func TestEveryShardHasOneReader(t *testing.T) {
 	}
 }
 
-func TestAShardIsReadableOnceItsParentsAreReadAndUntilItIsItself(t *testing.T) {
+func TestShardIsReadableAfterItsParentsUntilFullyRead(t *testing.T) {
 	p, q, left, right, merged := Shard{"A/0", 1}, Shard{"A/1", 1}, Shard{"A/00", 2}, Shard{"A/01", 2}, Shard{"A/01-1", 3}
 	all := []Standing{
 		{Shard: p, Seq: 3}, {Shard: q, Seq: 9, Over: true},

@@ -12,7 +12,7 @@ type silent struct{ nodes.Env }
 func (silent) Reached(string) {}
 func (silent) Emit(any)       {}
 
-func TestADigestIsThatOfTheStateHoweverItCame(t *testing.T) {
+func TestDigestDependsOnStateNotHistory(t *testing.T) {
 	m, other := groupOf(), groupOf()
 	first := m.Sum()
 	for i := range uint64(10) {

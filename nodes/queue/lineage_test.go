@@ -52,7 +52,7 @@ func held(t *testing.T, text string) (all []Held) {
 	return all
 }
 
-func TestALineageIsWhatARegionHasWithoutAHole(t *testing.T) {
+func TestLineageIsGaplessPrefixOfRegionsShards(t *testing.T) {
 	for _, c := range []struct{ name, held, want string }{
 		{"nothing has happened", "0@1 =7\n1@1 =0", "0@1:7 1@1:0"},
 		{"the child of a complete parent is on it, though nothing came of it", "0@1 =7! >00@2 >01@2\n00@2 <0@1 =3", "0@1:7 00@2:3 01@2:0"},
@@ -76,7 +76,7 @@ func TestALineageIsWhatARegionHasWithoutAHole(t *testing.T) {
 	}
 }
 
-func TestTheLastOfARangeHasASuccessorInTheNextThousand(t *testing.T) {
+func TestPromotionGivesLeafShardsSuccessorsInNextGeneration(t *testing.T) {
 	all, _ := lineage(held(t, "0@1 =7! >00@2 >01@2\n00@2 <0@1 =3"))
 	k := Keyspace{Home: "A", Generation: 1, Region: "B", Lineage: all}
 	for i, want := range []string{"A/00@2 A/01@2", "A/00@1001", "A/01@1001"} {

@@ -8,7 +8,7 @@ import (
 
 // A pull returns a limited number of records. The reply must still mention every shard that has more, or the mirror
 // would consider itself complete and report a wrong lag.
-func TestAPullThatIsFullNamesWhatItLeavesOut(t *testing.T) {
+func TestFullPullReplyListsOmissions(t *testing.T) {
 	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
 	m := newMachine("", l, l.Group("A1"))
 	long, pullLines := m.list[0], uint64(m.tuning.MirrorBatch)
@@ -31,7 +31,7 @@ func TestAPullThatIsFullNamesWhatItLeavesOut(t *testing.T) {
 }
 
 // Answers to two pulls may come in the other order.
-func TestAnOlderAnswerDoesNotTakeCursorsBack(t *testing.T) {
+func TestStaleReplyDoesNotRewindCursors(t *testing.T) {
 	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
 	m := newMachine("", l, l.Group("B1"))
 	s := m.list[0]

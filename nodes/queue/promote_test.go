@@ -10,7 +10,7 @@ import (
 )
 
 // The directory must declare the offsets at which the serving region froze, however late the directory replies.
-func TestAPlannedPromotionLeavesNothingBehindThoughTheDirectoryAnswersLate(t *testing.T) {
+func TestPlannedPromotionLosesNothingWithSlowDirectory(t *testing.T) {
 	w := newWorld(t, "", 1)
 	for _, group := range []string{"A1", "A4"} { // a1 is about to lose its links to the directory's other voters
 		until[Done](w, "A", 5*time.Second, Lead{group, "a2"})
@@ -49,7 +49,7 @@ func TestAPlannedPromotionLeavesNothingBehindThoughTheDirectoryAnswersLate(t *te
 }
 
 // A consumer that knows of a promotion may contact a group in the old region that does not know of it.
-func TestAGroupTakesNothingFromConsumersOfALaterPromotion(t *testing.T) {
+func TestGroupRejectsConsumersOfLaterPromotion(t *testing.T) {
 	w := newWorld(t, "", 1)
 	at := until[SendOK](w, "A", 5*time.Second, Send{Home: "A", Key: "k", Producer: "p", Number: 1, Values: []string{"v"}})
 	for _, request := range []any{

@@ -7,7 +7,7 @@ import (
 )
 
 // A region may be promoted at any moment, so even a mirror under repair must end at the boundary of a send.
-func TestACopyThatIsRepairedEndsBetweenTwoSends(t *testing.T) {
+func TestMirrorRepairTruncatesAtSendBoundary(t *testing.T) {
 	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
 	for _, wrong := range []struct {
 		name   string

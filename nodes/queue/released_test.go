@@ -12,7 +12,7 @@ import (
 )
 
 // The queue starts from disks written by the first released version, and reads all their log entries and snapshots.
-func TestTheQueueGoesOnFromDisksOfTheFirstRelease(t *testing.T) {
+func TestQueueRecoversFromDisksOfFirstRelease(t *testing.T) {
 	for _, run := range nodestest.Released(t, "queue") {
 		w := worldOf(t, nodestest.Heirs(System(), run), "", 1)
 		w.inherits(run)

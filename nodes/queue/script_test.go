@@ -14,7 +14,7 @@ import (
 // change there. They hide Raft messages and leader discovery.
 //
 // Region A has groups A1 to A4, led by a1, a2, a3 and a1. A keyspace has 65536 hashes, and at first a shard for each
-// quarter: A/0000-3fff in A1, and so on. TestWhereTheKeysOfTheScriptsLie says which key
+// quarter: A/0000-3fff in A1, and so on. TestScriptKeysMapToExpectedShards says which key
 // lies where.
 func TestScripts(t *testing.T) {
 	s := System()
@@ -128,7 +128,7 @@ func wordsOf(body any) string {
 	return ""
 }
 
-func TestWhereTheKeysOfTheScriptsLie(t *testing.T) {
+func TestScriptKeysMapToExpectedShards(t *testing.T) {
 	for key, want := range map[string]uint16{
 		"cat": 0x0c14, "gnu": 0x1aba, "yak": 0x2175, "emu": 0x36bf, "hen": 0x4d1d, "koi": 0x6a35, "owl": 0xbf42, "ant": 0xe915,
 	} {

@@ -7,7 +7,7 @@ import (
 	"faultlab/nodes/pack"
 )
 
-func TestANameTakesEffectOnce(t *testing.T) {
+func TestSinkAppliesEachNameOnce(t *testing.T) {
 	s := newSink()
 	if n := s.deliver([]string{"b", "a", "b"}, ""); n != 2 {
 		t.Errorf("%d of two names were new", n)
@@ -29,7 +29,7 @@ func TestANameTakesEffectOnce(t *testing.T) {
 	}
 }
 
-func TestSinksThatMeetHaveOneRowOfEachName(t *testing.T) {
+func TestMergedSinksHaveOneRowPerName(t *testing.T) {
 	a, b := newSink(), newSink()
 	a.deliver([]string{"x", "y"}, "")
 	b.deliver([]string{"y", "z"}, "")
@@ -47,7 +47,7 @@ func TestSinksThatMeetHaveOneRowOfEachName(t *testing.T) {
 	}
 }
 
-func TestASinkThatCountsDeliveriesIsWrong(t *testing.T) {
+func TestSinkThatCountsDeliveriesDuplicatesEffects(t *testing.T) {
 	s := newSink()
 	s.deliver([]string{"a"}, sinkNotIdempotent)
 	s.deliver([]string{"a"}, sinkNotIdempotent)

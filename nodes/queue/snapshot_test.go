@@ -8,7 +8,7 @@ import (
 )
 
 // A member that lost its disk begins with a snapshot, and may be handed the leadership while a promotion waits.
-func TestWhoBeginsWithASnapshotKnowsWhatHoldsStill(t *testing.T) {
+func TestSnapshotPreservesFrozenKeyspaces(t *testing.T) {
 	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
 	m := newMachine("", l, l.Group("A1"))
 	loaded := func() []string {

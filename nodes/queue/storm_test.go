@@ -135,7 +135,7 @@ func (w *world) whole(region string, s State, shown map[uint64]Record) (all []Re
 	return all
 }
 
-func TestAPlannedPromotionLeavesNothingBehind(t *testing.T) {
+func TestPlannedPromotionLosesNothing(t *testing.T) {
 	w := newWorld(t, "", 1)
 	for i := range 20 {
 		until[SendOK](w, "A", 2*time.Second, Send{Home: "A", Key: fmt.Sprint("k", i), Producer: "p", Number: uint64(i + 1), Values: []string{"v"}})
@@ -189,7 +189,7 @@ func (w *world) alike(home string) (all []State) {
 }
 
 // A region that kept serving while it was cut off must account for the records that it acknowledged.
-func TestWhatACutRegionAcknowledgedIsReportedAndCanBeSentAgain(t *testing.T) {
+func TestRecordsAcknowledgedByIsolatedRegionAreReportedAndResendable(t *testing.T) {
 	ctx := context.Background()
 	w := newWorld(t, "", 1)
 	number := uint64(0)
@@ -366,9 +366,9 @@ func (g *readings) commit(t *testing.T, s Shard, seq uint64) {
 	}
 }
 
-// TestAStormLeavesEveryAcknowledgedRecordOnTheLineageOrInTheReport lets producers send and consumers read while regions are
+// TestAcknowledgedRecordsAreKeptOrReportedUnderRandomFaults lets producers send and consumers read while regions are
 // cut and promoted, shards split and merged, nodes die, and messages are lost, doubled and late.
-func TestAStormLeavesEveryAcknowledgedRecordOnTheLineageOrInTheReport(t *testing.T) {
+func TestAcknowledgedRecordsAreKeptOrReportedUnderRandomFaults(t *testing.T) {
 	for _, seed := range stormSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { storm(t, "", seed, 30*time.Second) })
 	}

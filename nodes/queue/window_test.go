@@ -14,7 +14,7 @@ func groupOf() *machine {
 	return newMachine("", l, l.Group("A1"))
 }
 
-func TestAProducerIsForgottenWhenItHasBeenSilentForTheWindow(t *testing.T) {
+func TestIdleProducerExpiresAfterWindow(t *testing.T) {
 	m := groupOf()
 	s := m.list[0]
 	for i := range 1000 {
@@ -38,7 +38,7 @@ func TestAProducerIsForgottenWhenItHasBeenSilentForTheWindow(t *testing.T) {
 }
 
 // A tail's records may be resent at any time, and must not be appended twice.
-func TestAProducerThatSentSinceAPromotionIsNotForgotten(t *testing.T) {
+func TestProducerActiveSincePromotionDoesNotExpire(t *testing.T) {
 	m := groupOf()
 	s := m.list[0]
 	s.remember("p", run{1, 1, successor(s.Shard, 1), 1}, m.clock)
@@ -48,7 +48,7 @@ func TestAProducerThatSentSinceAPromotionIsNotForgotten(t *testing.T) {
 	}
 }
 
-func TestNoMoreOfAProducersSendsAreRememberedThanTheWindow(t *testing.T) {
+func TestDeduplicationStateIsBoundedByWindow(t *testing.T) {
 	s := groupOf().list[0]
 	for i := range uint64(3 * Window) {
 		s.remember("p", run{i + 1, 1, s.Shard, i + 1}, 0)
@@ -62,7 +62,7 @@ func TestNoMoreOfAProducersSendsAreRememberedThanTheWindow(t *testing.T) {
 }
 
 // Retention keeps records that a consumer group has not read, so a rejected commit must not create a new group.
-func TestARefusedCommitHoldsNothingBack(t *testing.T) {
+func TestRejectedCommitDoesNotBlockRetention(t *testing.T) {
 	m := groupOf()
 	s := m.list[0]
 	if _, refused := m.commit(nil, &commit{Shard: s.Shard, Group: "nobody", Seq: 7}).(Refused); !refused || len(s.groups) > 0 {
@@ -73,7 +73,7 @@ func TestARefusedCommitHoldsNothingBack(t *testing.T) {
 	}
 }
 
-func TestAProducerAndItsCloneChangeApart(t *testing.T) {
+func TestProducerCloneSharesNoState(t *testing.T) {
 	in := First("A")[0]
 	for name, change := range map[string]func(*producer){
 		"a send goes on":    func(p *producer) { p.grow(run{6, 1, in, 3}) },

@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestDescribe(t *testing.T) {
+func TestDescribeSummarizesRaftMessagesAndRecords(t *testing.T) {
 	x := Describer{Entry: func(_ string, data []byte) nodes.Description {
 		return nodes.Description{Text: "put " + string(data[:2])} // panics on a shorter entry
 	}}

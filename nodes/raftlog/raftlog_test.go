@@ -20,7 +20,7 @@ func TestTheFirstVoterLeadsANewGroupAtOnce(t *testing.T) {
 	}
 }
 
-func TestAnotherIsElectedWhenTheLeaderDies(t *testing.T) {
+func TestNewLeaderIsElectedAfterLeaderCrash(t *testing.T) {
 	var gaps time.Duration
 	const seeds = 40
 	for seed := range uint64(seeds) {
@@ -75,7 +75,7 @@ func TestALeaderCutOffStepsDownAndItsReadsFail(t *testing.T) {
 	}
 }
 
-func TestALeaderKnowsWhoHoldsAnEntry(t *testing.T) {
+func TestLeaderTracksReplicasOfEntry(t *testing.T) {
 	c := start(t, 3, 3, 3, nil, false)
 	leader := c.leader()
 	c.fill(leader, "a", 3)
@@ -179,7 +179,7 @@ func TestAMemberRestartsFromItsSnapshot(t *testing.T) {
 	}
 }
 
-func TestAMemberTakesASnapshotWhenItIsAskedTo(t *testing.T) {
+func TestNodeTakesSnapshotOnRequest(t *testing.T) {
 	c := start(t, 5, 3, 3, func(cfg *raftlog.Config) { cfg.SnapshotEvery = 1000 }, false)
 	c.fill(c.leader(), "a", 20)
 	c.run(time.Second)
@@ -339,7 +339,7 @@ func TestWithoutJitterCandidatesSplitTheVoteForEver(t *testing.T) {
 
 // A member that forgets its term and vote elects a second leader in a term that has one, and the entries of the two
 // are taken for the same.
-func TestAForgottenVoteMakesMembersDisagree(t *testing.T) {
+func TestUnpersistedVoteMakesReplicasDiverge(t *testing.T) {
 	for _, unsynced := range []bool{false, true} {
 		c := start(t, 13, 3, 3, func(cfg *raftlog.Config) { cfg.UnsyncedVote = unsynced }, false)
 		mistakes := 0
@@ -358,7 +358,7 @@ func TestAForgottenVoteMakesMembersDisagree(t *testing.T) {
 	}
 }
 
-func TestAMemberThatLostItsDiskOrFindsItDamagedReturnsAsALearnerAndIsPromoted(t *testing.T) {
+func TestNodeWithLostOrCorruptDiskRejoinsAsLearnerAndIsPromoted(t *testing.T) {
 	for i, lost := range []nodes.ID{"n1", "n2", "n1", "n2"} {
 		c := start(t, 14, 3, 3, nil, true)
 		c.fill(c.leader(), "a", 50)
@@ -391,7 +391,7 @@ func TestAMemberThatLostItsDiskOrFindsItDamagedReturnsAsALearnerAndIsPromoted(t 
 	}
 }
 
-func TestAMemberWithoutItsDiskDoesNotVoteUnderItsOldName(t *testing.T) {
+func TestWipedNodeDoesNotVoteUnderOldID(t *testing.T) {
 	c := start(t, 15, 3, 3, nil, false)
 	c.fill(c.leader(), "a", 5)
 	c.kill("n1")
@@ -410,7 +410,7 @@ func TestAMemberWithoutItsDiskDoesNotVoteUnderItsOldName(t *testing.T) {
 	}
 }
 
-func TestWhatAMemberKeepsStaysBounded(t *testing.T) {
+func TestNodeStorageStaysBounded(t *testing.T) {
 	for _, state := range []int{0, 1 << 20} {
 		l, machines := newLoop()
 		for _, m := range machines {
@@ -459,7 +459,7 @@ func TestProposalsToManyGroupsShareOneSync(t *testing.T) {
 
 // One member after another loses its disk, or finds it damaged, under load: each is replaced before the next, and nothing
 // that was acknowledged is lost though in the end no disk is what it was.
-func TestMembersThatLoseTheirDisksOneAfterAnotherLoseNothing(t *testing.T) {
+func TestSuccessiveDiskLossesLoseNoData(t *testing.T) {
 	for seed := range uint64(5) {
 		c := start(t, seed, 3, 3, nil, seed == 0)
 		c.fill(c.leader(), "a", 50)
@@ -493,7 +493,7 @@ func TestMembersThatLoseTheirDisksOneAfterAnotherLoseNothing(t *testing.T) {
 }
 
 // A wiped member that dies again before anything of it is durable has still no right to its old name.
-func TestAWipedMemberThatDiesAtOnceDoesNotReturnUnderItsOldName(t *testing.T) {
+func TestWipedNodeThatCrashesAtOnceDoesNotReuseOldID(t *testing.T) {
 	c := start(t, 3, 3, 3, nil, false)
 	c.fill(c.leader(), "a", 5)
 	c.kill("n1")

@@ -23,7 +23,7 @@ func side(g *rand.Rand, users int, rate float64) (s r.Side) {
 
 var halves = []r.Variant{{Name: "a", Buckets: 250}, {Name: "b", Buckets: 250}}
 
-func TestEqualsDrawAndTheBetterOneWins(t *testing.T) {
+func TestExperimentTiesEqualVariantsAndPicksBetterOne(t *testing.T) {
 	if one := (distuv.ChiSquared{K: 1}).Survival(r.Sure); one < 0.00009 || one > 0.00011 {
 		t.Errorf("one pair of equals in %.0f is so far apart, not in 10000", 1/one)
 	}
@@ -45,7 +45,7 @@ func TestEqualsDrawAndTheBetterOneWins(t *testing.T) {
 	}
 }
 
-func TestTooManyOfOneSideAreUnsound(t *testing.T) {
+func TestSampleRatioMismatchMakesExperimentUnsound(t *testing.T) {
 	g := rand.New(rand.NewPCG(1, 2))
 	for _, c := range []struct {
 		a, b int

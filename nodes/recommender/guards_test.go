@@ -7,7 +7,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-func TestWhatCannotBeIsRefused(t *testing.T) {
+func TestInvalidRequestsAreRejected(t *testing.T) {
 	seen := func(change func(*Seen)) Seen {
 		b := Seen{User: "A/u1", Shown: Shown{Items: []int{0, 1, 2, 3, 9}, Model: popular}}
 		change(&b)

@@ -13,7 +13,7 @@ type quiet struct{ nodes.Env }
 func (quiet) Emit(any) {}
 
 // Two models serve in turn, and one is withdrawn: the other one serves, and can be promoted like any.
-func TestAModelThatServedTwiceServesOnceARollbackHasLeftItAlone(t *testing.T) {
+func TestRollbackLeavesRepromotedModelListedOnce(t *testing.T) {
 	s := newRegistry("")
 	one, two := begin(1), begin(2)
 	s.Models[one.Hash()], s.Models[two.Hash()] = one, two

@@ -23,7 +23,7 @@ func (w *world) reseat(at nodes.ID, in, out []nodes.ID) {
 	w.t.Fatalf("members did not change: %v", answer)
 }
 
-func TestAChangeOfMembersThatComesLateUndoesNoneThatWasAskedForSince(t *testing.T) {
+func TestLateMembershipChangeDoesNotUndoNewerOne(t *testing.T) {
 	w := beginOn(t, system(nil), "", 4)
 	spare := []nodes.ID{"a4"}
 	w.must(w.c.Pause(t.Context(), "a3"))
@@ -37,7 +37,7 @@ func TestAChangeOfMembersThatComesLateUndoesNoneThatWasAskedForSince(t *testing.
 	}
 }
 
-func TestAMemberThatIsBeingRemovedIsNotSaidToBeThere(t *testing.T) {
+func TestNodeBeingRemovedIsNotReportedAsMember(t *testing.T) {
 	w := begin(t, system(nil), "")
 	for w.ask("a1", replicated.HandOver{Group: "A", Node: "a1"}) != (replicated.Done{}) {
 	}

@@ -65,7 +65,7 @@ func (w *world) ask(at nodes.ID, body any) (reply any) {
 	return reply
 }
 
-func TestAReplicaThatDiffersIsStoppedAndGivenTheStateOfTheOthers(t *testing.T) {
+func TestDivergentReplicaIsStoppedAndRepairedFromPeers(t *testing.T) {
 	for _, leader := range []nodes.ID{"a1", "a3"} { // a3 is the one that differs
 		w := begin(t, system(nil), "differs")
 		for w.ask("a1", replicated.HandOver{Group: "A", Node: leader}) != (replicated.Done{}) {
@@ -98,7 +98,7 @@ func TestAReplicaThatDiffersIsStoppedAndGivenTheStateOfTheOthers(t *testing.T) {
 	}
 }
 
-func TestAnInvariantThatDoesNotHoldNamesItsPlace(t *testing.T) {
+func TestInvariantViolationNamesItsLocation(t *testing.T) {
 	w := begin(t, system(nil), "")
 	w.c.Call(client, "a1", Add{List: "A/x", Value: -1}, time.Second, func(any, bool) {})
 	err := w.c.Run(w.c.Now() + time.Second)
@@ -153,7 +153,7 @@ func (l *plainLists) Load(_ nodes.Env, snapshot []byte) []replicated.Session {
 }
 
 // A design may keep the formats that its logs and snapshots have had: the disk holds them and no others.
-func TestADesignKeepsItsOwnFormats(t *testing.T) {
+func TestDesignMayUseCustomLogAndSnapshotFormats(t *testing.T) {
 	w := begin(t, system(func(d *replicated.Design) {
 		d.Entries, d.Batch = plain{}, 1
 		d.New = func(string, replicated.Group) replicated.State {

@@ -8,7 +8,7 @@ import (
 	"faultlab/nodes/replicated"
 )
 
-func TestAGatewayThatHasFoundTheNextLeaderAsksTheDeadOneNoMore(t *testing.T) {
+func TestGatewayStopsCallingDeadLeaderAfterFailover(t *testing.T) {
 	w := beginOn(t, system(nil), "", 4) // a4 is no member
 	w.ask("a4", Show{List: "A/x"})
 	w.must(w.c.Kill(t.Context(), "a1"))

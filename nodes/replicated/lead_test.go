@@ -120,7 +120,7 @@ func shelves() nodes.System {
 	})
 }
 
-func TestALeaderAnswersOnceAnotherGroupHasDoneItsPart(t *testing.T) {
+func TestLeaderRepliesAfterCrossGroupStepCompletes(t *testing.T) {
 	w := begin(t, shelves(), "")
 	if got := w.ask("a3", Send{"left", "right", 7}); got != (Sent{}) {
 		t.Fatal(got)
@@ -139,7 +139,7 @@ func TestALeaderAnswersOnceAnotherGroupHasDoneItsPart(t *testing.T) {
 }
 
 // Who waits on a leader that is cut off from the others hears so in time; and of one that dies, its successor answers.
-func TestWhoWaitsIsNotForgotten(t *testing.T) {
+func TestWaitingClientGetsReplyAfterLeaderPartitionOrCrash(t *testing.T) {
 	w := begin(t, shelves(), "")
 	cut, err := w.c.Degrade(t.Context(), []nodes.Link{{From: "a1", To: "a2"}}, nodes.Quality{Cut: true})
 	if err != nil {
@@ -159,7 +159,7 @@ func TestWhoWaitsIsNotForgotten(t *testing.T) {
 }
 
 // A gateway would ask again, and nobody would notice.
-func TestALeaderThatForgetsWhoAsksIsBroken(t *testing.T) {
+func TestLeaderThatDropsRequestIsReportedAsBroken(t *testing.T) {
 	w := begin(t, shelves(), "")
 	w.c.Call(client, "a3", Send{"left", "right", forgotten}, time.Second, func(any, bool) {})
 	var broken *nodes.Broken
@@ -169,7 +169,7 @@ func TestALeaderThatForgetsWhoAsksIsBroken(t *testing.T) {
 }
 
 // Faults can strike at a request on its way, by its name.
-func TestARelayIsOfTheSortOfWhatItBrings(t *testing.T) {
+func TestRelayHasTypeOfRelayedRequest(t *testing.T) {
 	w := begin(t, shelves(), "")
 	seen := map[string]bool{}
 	w.c.Watch(func(_, _ nodes.ID, what any) {

@@ -76,7 +76,7 @@ func rooms(void int) nodes.System {
 	})
 }
 
-func TestARequestGoesWhereItsRouteLeads(t *testing.T) {
+func TestRequestFollowsItsRoute(t *testing.T) {
 	w := begin(t, rooms(0), "")
 	before, took := w.c.Now(), time.Duration(0)
 	var got any
@@ -88,7 +88,7 @@ func TestARequestGoesWhereItsRouteLeads(t *testing.T) {
 	}
 }
 
-func TestAnAnswerThatIsVoidLeavesARequestUnsure(t *testing.T) {
+func TestVoidReplyMarksRequestAsUnsure(t *testing.T) {
 	w := begin(t, rooms(1), "")
 	if got := w.ask("a3", Fetch{}); got != (Found{Unsure: true}) {
 		t.Error(got)

@@ -20,7 +20,7 @@ func (f *founded) Do(env nodes.Env, request any) any {
 	return f.lists.Do(env, request)
 }
 
-func TestWhatWasDeletedStaysSoAfterARestart(t *testing.T) {
+func TestDeletionSurvivesRestart(t *testing.T) {
 	w := begin(t, system(func(d *replicated.Design) {
 		d.New = func(string, replicated.Group) replicated.State {
 			return &founded{lists{Lists: map[string][]int64{"A/first": {1}}}}

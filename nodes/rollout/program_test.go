@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAProgramThatFailsFailsAloneAndSoon(t *testing.T) {
+func TestFailingProgramIsIsolatedAndBounded(t *testing.T) {
 	p, err := Load(`def answer(input, variant, flags):
     if input == "loop":
         for i in range(1000000):

@@ -4,7 +4,7 @@ import "testing"
 
 // Who gets what is a hash, so shares are as stated only if the hash spreads users evenly, whatever their numbers and for
 // every version.
-func TestRingsAndVariantsHaveTheSharesThatAreStated(t *testing.T) {
+func TestRingsAndVariantsGetConfiguredShares(t *testing.T) {
 	const users, regions = 100_000, 3
 	near := func(n, ofTenThousand int) bool {
 		return max(n-ofTenThousand*users/10_000, ofTenThousand*users/10_000-n) <= users/100

@@ -28,7 +28,7 @@ func (d *desk) Topology() (t nodes.Topology) {
 
 // A user tries a version as soon as the first server knows: the one that has it, and has not heard yet, waits for the log
 // and does not pass the request back.
-func TestAServerThatLagsBehindPassesNothingBack(t *testing.T) {
+func TestLaggingServerDoesNotForwardRequestBack(t *testing.T) {
 	serve := func(id nodes.ID, entry uint64, step int, ask any) []any {
 		d := &desk{id: id}
 		s := newServer("", nil, NewLayout(d.Topology()), d)

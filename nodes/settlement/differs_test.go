@@ -9,7 +9,7 @@ import (
 )
 
 // A replica whose state has diverged is detected, stopped, and given the others' state. It then has the same entries.
-func TestAReplicaThatDiffersIsGivenTheStateOfTheOthers(t *testing.T) {
+func TestDivergentReplicaIsRepairedFromPeers(t *testing.T) {
 	s, all := System(), []*replicated.Node{}
 	begin := s.New
 	s.New = func(bug string) nodes.Node {

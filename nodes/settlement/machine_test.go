@@ -81,7 +81,7 @@ func ledgerOf() *machine { return newMachine("", NewLayout(clouds()).Shard("EU1"
 
 // The same log gives the same state, entries and replies, wherever a replica restarts from a snapshot. This holds
 // whether its disk has all, some or none of the entries.
-func TestAMachineIsAFunctionOfItsLog(t *testing.T) {
+func TestStateMachineIsDeterministic(t *testing.T) {
 	for seed := range uint64(30) {
 		chance := rand.New(rand.NewPCG(seed, 3))
 		d := newDesk()
@@ -128,7 +128,7 @@ func TestAMachineIsAFunctionOfItsLog(t *testing.T) {
 }
 
 // The invariants hold for any log.
-func TestNoLogMakesMoney(t *testing.T) {
+func TestEveryLogConservesMoney(t *testing.T) {
 	kinds := map[Kind]int{}
 	for seed := range uint64(30) {
 		d := newDesk()
@@ -179,7 +179,7 @@ func TestNoLogMakesMoney(t *testing.T) {
 }
 
 // Legs sum to zero in each shard and currency, and a reversal undoes all of them.
-func TestLegsComeToZeroAndAReversalTakesThemBack(t *testing.T) {
+func TestLegsSumToZeroAndReversalUndoesThem(t *testing.T) {
 	chance := rand.New(rand.NewPCG(1, 5))
 	shards := []string{"EU1", "EU2", "US1", "AP1"}
 	for range 2000 {
@@ -226,7 +226,7 @@ func TestLegsComeToZeroAndAReversalTakesThemBack(t *testing.T) {
 }
 
 // A tree that is restored from a snapshot produces the same root at every later size.
-func TestASavedTreeGoesOnToTheSameRoots(t *testing.T) {
+func TestRestoredMerkleTreeGivesSameRoots(t *testing.T) {
 	whole := tree{}
 	var saved []savedTree
 	for n := range 2*SegmentSize + 40 {

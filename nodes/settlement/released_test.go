@@ -14,7 +14,7 @@ import (
 )
 
 // The ledger starts from disks written by the first released version, and reads all their log entries and snapshots.
-func TestTheLedgerGoesOnFromDisksOfTheFirstRelease(t *testing.T) {
+func TestLedgerRecoversFromDisksOfFirstRelease(t *testing.T) {
 	for _, run := range nodestest.Released(t, "settlement") {
 		w := worldOf(t, nodestest.Heirs(System(), run), "", 1)
 		before := w.logs()

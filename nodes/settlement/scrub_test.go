@@ -79,7 +79,7 @@ func filled(d *desk, n int) *ledger {
 
 // If any byte of an entry changes on disk while the node runs, the entry is never served. The next scrub reports the
 // damage, and an intact replica repairs it.
-func TestAChangedByteIsNeverServedIsToldAndIsRepaired(t *testing.T) {
+func TestCorruptEntryIsNeverServedAndIsReportedAndRepaired(t *testing.T) {
 	const size = 3*SegmentSize + 77
 	good := newDesk()
 	whole := filled(good, size)
@@ -131,7 +131,7 @@ func TestAChangedByteIsNeverServedIsToldAndIsRepaired(t *testing.T) {
 }
 
 // A boot detects unreadable, changed and missing entries. Later entries are kept until the segment is repaired.
-func TestABootFindsWhatIsWrongAndGoesOnWriting(t *testing.T) {
+func TestBootDetectsCorruptionAndKeepsAppending(t *testing.T) {
 	const size = SegmentSize + 100
 	for _, c := range []struct {
 		how  string
@@ -174,7 +174,7 @@ func TestABootFindsWhatIsWrongAndGoesOnWriting(t *testing.T) {
 }
 
 // A compacted log gives the same proofs as a complete one, even after a restart.
-func TestACompactedLogProvesWhatAWholeOneDoes(t *testing.T) {
+func TestCompactedLogGivesSameProofsAsFullLog(t *testing.T) {
 	const size = 3*SegmentSize + 10
 	good, d := newDesk(), newDesk()
 	whole, l := filled(good, size), filled(d, size)
@@ -226,7 +226,7 @@ func TestACompactedSegmentThatWasRolledBackIsReportedAtBoot(t *testing.T) {
 }
 
 // Both a boot and a scrub report an unreadable base file and rewrite it.
-func TestADamagedBaseIsToldOfAndWrittenAnew(t *testing.T) {
+func TestCorruptBaseIsReportedAndRewritten(t *testing.T) {
 	d := newDesk()
 	l := filled(d, 2*SegmentSize+10)
 	l.compact(d, SegmentSize, []SavedBalance{{Account: "EU1/a", Posted: 7}})
@@ -247,7 +247,7 @@ func TestADamagedBaseIsToldOfAndWrittenAnew(t *testing.T) {
 
 // A replica that boots from a snapshot older than the compaction reapplies the later commands. It can then serve other
 // replicas' fetches, wherever its snapshot ends.
-func TestALogThatIsCompactedAgainHelpsOthers(t *testing.T) {
+func TestReplicaServesFetchesAfterReapplyingCompaction(t *testing.T) {
 	const size = 3*SegmentSize + 10
 	good := newDesk()
 	whole := filled(good, size)
@@ -283,7 +283,7 @@ func TestALogThatIsCompactedAgainHelpsOthers(t *testing.T) {
 }
 
 // A replica that no peer can repair reports that it has halted, and keeps requesting the entries.
-func TestAReplicaThatNobodyCanHelpHalts(t *testing.T) {
+func TestUnrepairableReplicaHalts(t *testing.T) {
 	d := newDesk()
 	l := filled(d, 10)
 	d.logs["EU1.0"].records = d.logs["EU1.0"].records[:5]
@@ -306,7 +306,7 @@ func TestAReplicaThatNobodyCanHelpHalts(t *testing.T) {
 
 // A bit flips on a disk while its node is down. After the restart, the node serves only correct data and reports the
 // damage immediately. In the end it has all entries again.
-func TestANodeWithAFlippedBitServesNothingElse(t *testing.T) {
+func TestNodeWithFlippedBitServesNoCorruptData(t *testing.T) {
 	ctx := context.Background()
 	told := 0
 	for seed := uint64(1); seed <= 12; seed++ {
@@ -343,7 +343,7 @@ func TestANodeWithAFlippedBitServesNothingElse(t *testing.T) {
 	}
 }
 
-func TestAScrubLeavesTheDiskAloneUntilTheReplicaHasATree(t *testing.T) {
+func TestScrubWaitsUntilReplicaHasMerkleTree(t *testing.T) {
 	d := newDesk()
 	filled(d, 5*BlockSize)
 	d.events = nil

@@ -233,10 +233,10 @@ func (w *world) client(name string, end time.Duration) {
 	next()
 }
 
-// TestAStormLeavesEveryPaymentWholeOnceAndOnEveryReplica lets clients pay while messages are lost, duplicated and
+// TestPaymentsAreAtomicExactlyOnceAndReplicatedUnderRandomFaults lets clients pay while messages are lost, duplicated and
 // delayed. Nodes crash, lose power or lose their disks, and bytes flip on the disks of stopped nodes. In the end, all
 // replicas must have the same logs, and the logs must follow the ledger's rules.
-func TestAStormLeavesEveryPaymentWholeOnceAndOnEveryReplica(t *testing.T) {
+func TestPaymentsAreAtomicExactlyOnceAndReplicatedUnderRandomFaults(t *testing.T) {
 	for _, seed := range []uint64{1, 3, 4, 5, 6} {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := newWorld(t, "", seed)

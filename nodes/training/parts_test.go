@@ -11,7 +11,7 @@ import (
 )
 
 // No layout of all there are is better: it has fewer accelerators, or as many and fewer stages, or fewer that share a matrix.
-func TestLayoutsAreTheBestOfAll(t *testing.T) {
+func TestChosenLayoutIsOptimal(t *testing.T) {
 	for parameters := int64(1e6); parameters < 1e14; parameters = parameters*13/7 + 1 {
 		for _, memory := range []int64{16, 40, 80, 192} {
 			b := Fit{parameters, memory}
@@ -82,7 +82,7 @@ func TestEveryWorkerHasOnePart(t *testing.T) {
 	}
 }
 
-func TestThoseWhoHearEachOtherAreLeft(t *testing.T) {
+func TestCliqueKeepsMutuallyConnectedWorkers(t *testing.T) {
 	all := []nodes.ID{"x1", "x2", "y1", "y2", "z1"}
 	cut := func(a, b nodes.ID) bool { return a[0] == 'x' && b[0] != 'x' } // one way is enough
 	if got := clique(all, cut); fmt.Sprint(got) != "[y1 y2 z1]" {
@@ -96,7 +96,7 @@ func TestThoseWhoHearEachOtherAreLeft(t *testing.T) {
 	}
 }
 
-func TestEachPieceIsTakenOnce(t *testing.T) {
+func TestLinkDropsDuplicatePieces(t *testing.T) {
 	l := &link{}
 	var taken []uint64
 	for _, n := range []uint64{3, 1, 3, 2, 1, 5, 4, 5, 6} {

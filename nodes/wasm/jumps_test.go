@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAJumpForwardGoesStraightAndOneBackToTheHeadOfTheLoop(t *testing.T) {
+func TestForwardJumpIsDirectAndBackwardJumpUsesLoopHead(t *testing.T) {
 	empty := byte(0x40) // the type of a block
 	code := reader{
 		block, empty, loop, empty, block, empty, block, empty, block, empty,
@@ -36,7 +36,7 @@ func TestAJumpForwardGoesStraightAndOneBackToTheHeadOfTheLoop(t *testing.T) {
 	}
 }
 
-func TestNumbersThatNothingLooksUpAreLeftOut(t *testing.T) {
+func TestUnusedJumpTargetsAreOmitted(t *testing.T) {
 	empty := byte(0x40)
 	returns := func(number byte) []byte { // writes the address for function 1 onto the stack, and calls
 		return []byte{localGet, 1, i64Const, 0x80 | number, 0x80, 0x80 | 0x04, 0x80, 0x01, i64Store, 3, 0, i32Const, 0, call, 0}

@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestAMessageIsALineAndComesBackAsItWas(t *testing.T) {
+func TestMessageRoundTripsAsOneLine(t *testing.T) {
 	for _, tc := range []struct {
 		m    Message
 		line string
@@ -43,7 +43,7 @@ func TestAMessageIsALineAndComesBackAsItWas(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotAMessageIsAnError(t *testing.T) {
+func TestMalformedMessageIsRejected(t *testing.T) {
 	for _, tc := range []struct{ line, want string }{
 		{``, "wire: message: unexpected end of JSON input"},
 		{`{}`, "wire: message: body: not an object with a type"},
@@ -68,7 +68,7 @@ func TestWhatIsNotAMessageIsAnError(t *testing.T) {
 	}
 }
 
-func TestARequestIsAnsweredUnderItsNumber(t *testing.T) {
+func TestReplyCarriesRequestID(t *testing.T) {
 	if from := (Message{Src: "c3", ID: 17}).From(); from != nodes.Request("c3", 17) {
 		t.Error(from)
 	}
@@ -83,7 +83,7 @@ func TestARequestIsAnsweredUnderItsNumber(t *testing.T) {
 	}
 }
 
-func TestAnErrorIsABodyLikeAnyOther(t *testing.T) {
+func TestErrorIsEncodedAsOrdinaryBody(t *testing.T) {
 	c := Must(Error{})
 	text, err := c.Encode(Error{Unavailable, "no leader"})
 	if err != nil || string(text) != `{"type":"error","code":11,"text":"no leader"}` {

@@ -51,7 +51,7 @@ func codec(t testing.TB) *Codec {
 	return c
 }
 
-func TestABodyComesBackAsItWas(t *testing.T) {
+func TestBodyRoundTrips(t *testing.T) {
 	c := codec(t)
 	for _, tc := range []struct {
 		body any
@@ -77,7 +77,7 @@ func TestABodyComesBackAsItWas(t *testing.T) {
 	}
 }
 
-func TestTheTypeMayStandAnywhereAndMembersOfTheProtocolAreIgnored(t *testing.T) {
+func TestDecoderFindsTypeAnywhereAndIgnoresProtocolFields(t *testing.T) {
 	for _, text := range []string{
 		`{"Key":"a","type":"txn"}`,
 		` { "msg_id": 3, "type" : "txn", "Key":"a", "in_reply_to":9 } `,
@@ -89,7 +89,7 @@ func TestTheTypeMayStandAnywhereAndMembersOfTheProtocolAreIgnored(t *testing.T) 
 	}
 }
 
-func TestWhatIsNotABodyIsAnError(t *testing.T) {
+func TestMalformedBodyIsRejected(t *testing.T) {
 	for _, tc := range []struct{ text, want string }{
 		{``, "wire: body: unexpected end of JSON input"},
 		{`null`, "wire: body: not an object with a type"},
@@ -120,7 +120,7 @@ func TestABodyOutsideTheSetIsNotEncoded(t *testing.T) {
 	}
 }
 
-func TestASetThatCannotBeToldApartIsRefused(t *testing.T) {
+func TestAmbiguousOrInvalidBodyTypesAreRejected(t *testing.T) {
 	type txn struct{}
 	type Typed struct{ Type string }
 	type Answer struct {

@@ -29,7 +29,7 @@ func checkSidecarIsConfined(t *testing.T, r *http.Request) {
 
 // A machine that cannot do it says so in one sentence, with the fix and status 253. What an engine would answer is made
 // up here, so none is needed.
-func TestWhatThisMachineLacksIsNamedWithAFix(t *testing.T) {
+func TestMissingPrerequisiteIsReportedWithFix(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil || runtime.GOOS != "linux" {
 		t.Skip(err)

@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/cluster/docker"
 )
 
-func TestComposeAMailboxWithoutFUSEKeepsTheLinesOfEachLife(t *testing.T) {
+func TestComposeMailboxWithoutFUSEKeepsLinesAcrossRestarts(t *testing.T) {
 	needShell(t, false)
 	var mu sync.Mutex
 	var lines []string

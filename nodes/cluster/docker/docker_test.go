@@ -201,7 +201,7 @@ func (w world) harm(q nodes.Quality, links ...nodes.Link) (heal func()) {
 func both(a, b nodes.ID) []nodes.Link { return []nodes.Link{{From: a, To: b}, {From: b, To: a}} }
 
 // What a client sees of every fault by itself. Two clusters have half of the kinds each, and wait side by side.
-func TestWhatAClientSeesOfEachFaultOnContainers(t *testing.T) {
+func TestClientObservesEachFaultOnContainers(t *testing.T) {
 	needDocker(t)
 	t.Parallel()
 	for half, name := range []string{"one half", "the other half"} {
@@ -218,7 +218,7 @@ func TestWhatAClientSeesOfEachFaultOnContainers(t *testing.T) {
 	}
 }
 
-func TestWhatClientsSeeWhenTheyOrAdministratorsMisbehaveOnContainers(t *testing.T) {
+func TestClientObservesClientAndAdminFaultsOnContainers(t *testing.T) {
 	needDocker(t)
 	t.Parallel()
 	labstest.Misuse(t, start)
@@ -237,7 +237,7 @@ func TestAnUpgradeRunsTheOtherProgram(t *testing.T) {
 
 // A link that was cut for longer than memberlist takes to give a member up for ever is found again by itself, and what
 // waited on it in vain is given up, so that what is sent when it is healed passes.
-func TestMembersThatWereCutOffForLongFindEachOtherAgain(t *testing.T) {
+func TestNodesReconnectAfterLongPartition(t *testing.T) {
 	needDocker(t)
 	t.Parallel()
 	w := newWorld(t)
@@ -278,7 +278,7 @@ func TestSmokeClientObservesOverlappingFaults(t *testing.T) {
 	labstest.Meet(t, start)
 }
 
-func TestALinkThatLosesMuchIsLateOften(t *testing.T) {
+func TestHighPacketLossDelaysRequests(t *testing.T) {
 	w := newWorld(t)
 	heal := w.harm(nodes.Quality{LossPerMille: 800}, both("a1", "b1")...)
 	late := 0
@@ -352,7 +352,7 @@ func TestSmokeGuaranteesHoldOnContainers(t *testing.T) {
 
 // A queue that is cut and killed keeps what it promised, and clients read more than a thousand acknowledged records from
 // the copies of both other regions.
-func TestTheQueueIsReadFromAllItsCopiesOnContainers(t *testing.T) {
+func TestQueueIsReadFromAllReplicasOnContainers(t *testing.T) {
 	needDocker(t)
 	run, err := labs.Do(context.Background(), queue.Lab(), labs.Options{Seed: 1, Time: 20 * time.Second, Nemesis: []string{"partition", "kill"}, Start: start, On: "docker"})
 	if err != nil {
@@ -373,7 +373,7 @@ func TestTheQueueIsReadFromAllItsCopiesOnContainers(t *testing.T) {
 
 // What a schedule meets on real time is not the same twice, so each mistake has three seeds to show itself in, as those
 // of the README's table have theirs. Nearly always the first will do.
-func TestMistakesAreCaughtOnContainersAsOnTheSimulator(t *testing.T) {
+func TestKnownBugsAreCaughtOnContainers(t *testing.T) {
 	needDocker(t)
 	for name, faults := range map[string][]string{
 		"retry-unknown-as-new": {"partition"},

@@ -155,7 +155,7 @@ func TestSmokeThirdPartyImageIsJudgedUnderFaults(t *testing.T) {
 }
 
 // Our own node is an image like any other, and a design that outlives faults outlives them here.
-func TestAnImageThatOutlivesFaultsPasses(t *testing.T) {
+func TestFaultTolerantImagePasses(t *testing.T) {
 	needDocker(t)
 	self, err := os.Executable()
 	if err != nil {
@@ -169,7 +169,7 @@ func TestAnImageThatOutlivesFaultsPasses(t *testing.T) {
 }
 
 // Each node for itself: what one was told the others do not know.
-func TestAnImageThatServesWhatIsStaleIsCaught(t *testing.T) {
+func TestImageWithStaleReadsFails(t *testing.T) {
 	failed, _ := dataPromises(runOf(t, brief(), 9, build(t, "keeper", `ENTRYPOINT ["/program", "alone"]`), "partition:link"))
 	if len(failed) == 0 {
 		t.Error("nothing failed")
@@ -178,7 +178,7 @@ func TestAnImageThatServesWhatIsStaleIsCaught(t *testing.T) {
 }
 
 // A node that does not keep to the protocol fails its run, with what it did and what was expected; and nothing hangs.
-func TestAnImageThatBreaksTheProtocolIsTold(t *testing.T) {
+func TestProtocolViolationOfImageIsReported(t *testing.T) {
 	for _, c := range []struct {
 		how, broken, log string
 	}{
@@ -231,7 +231,7 @@ func TestAnImageThatBreaksTheProtocolIsTold(t *testing.T) {
 }
 
 // What cannot be done to nodes of an image is refused if it was named, and else named and left out.
-func TestWhatAnImageCannotSufferIsNamed(t *testing.T) {
+func TestFaultsUnsupportedForImagesAreReported(t *testing.T) {
 	kind := func(nodes.Spec) (labs.Cluster, error) { return (*docker.Foreign)(nil), nil }
 	for _, fault := range []string{"power-loss", "clock", "disk", "duplicate", "reorder", "corrupt"} {
 		_, _, err := labs.Plan(brief(), labs.Options{Seed: 1, Nemesis: []string{fault}, Image: "x", Start: kind})
@@ -263,7 +263,7 @@ func TestWhatAnImageCannotSufferIsNamed(t *testing.T) {
 	}
 }
 
-func TestAnImageThatCannotBeRunIsTold(t *testing.T) {
+func TestUnrunnableImageIsReported(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -18,14 +18,14 @@ import (
 
 // What can be tried without an engine.
 
-func TestTheDockerfileIsTheOneThatIsBuilt(t *testing.T) {
+func TestCheckedInDockerfileMatchesBuild(t *testing.T) {
 	text, err := os.ReadFile("../../../docker/Dockerfile")
 	if err != nil || string(text) != dockerfile {
 		t.Errorf("docker/Dockerfile is %q (%v), and lab builds %q", text, err, dockerfile)
 	}
 }
 
-func TestTheProgramForTheContainersIsThisOneOrItsSibling(t *testing.T) {
+func TestContainersRunThisBinaryOrItsSibling(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil || runtime.GOOS != "linux" {
 		t.Skip(err)
@@ -77,7 +77,7 @@ func TestTheProgramForTheContainersIsThisOneOrItsSibling(t *testing.T) {
 	}
 }
 
-func TestAnOwnerLivesUntilItsProcessEnds(t *testing.T) {
+func TestResourceOwnerIsAliveUntilItsProcessExits(t *testing.T) {
 	if alive, known := ownerAlive(owner()); !alive || !known {
 		t.Error("this process is said to be no more")
 	}
@@ -104,7 +104,7 @@ func TestAnOwnerLivesUntilItsProcessEnds(t *testing.T) {
 	}
 }
 
-func TestHarmsAddUp(t *testing.T) {
+func TestLinkFaultsCombine(t *testing.T) {
 	q := add(nodes.Quality{LossPerMille: 500, Delay: time.Second}, nodes.Quality{LossPerMille: 500, Delay: time.Second, Cut: true})
 	if q != (nodes.Quality{LossPerMille: 750, Delay: 2 * time.Second, Cut: true}) {
 		t.Errorf("they come to %+v", q)
@@ -114,7 +114,7 @@ func TestHarmsAddUp(t *testing.T) {
 	}
 }
 
-func TestWhatAKernelCannotDoIsNamedWithAFix(t *testing.T) {
+func TestMissingKernelFeatureIsReportedWithFix(t *testing.T) {
 	none := holder.Abilities{Why: "no nftables"}
 	for _, q := range []nodes.Quality{{Cut: true}, {Hold: true}, {LossPerMille: 1}, {Delay: 1}, {Jitter: 1}} {
 		if no := refuses(none, q); no == nil || !strings.Contains(no.Why, "no nftables") || no.Fix == "" {

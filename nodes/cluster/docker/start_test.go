@@ -9,7 +9,7 @@ import (
 )
 
 // The name of a session that is not made from the table of processes is a UUID. See package nameless.
-func TestAStartReadsNoTableOfProcesses(t *testing.T) {
+func TestStartupDoesNotScanProcessTable(t *testing.T) {
 	if id := testcontainers.SessionID(); strings.Count(id, "-") != 4 {
 		t.Errorf("the session's name is %s, for which all processes were read", id)
 	}

@@ -35,7 +35,7 @@ func TestEventsAreHandledInOrderOfTimeAndRepliesAreNotLate(t *testing.T) {
 	}
 }
 
-func TestTheTimesInWhichTheLabStoodStillAreKept(t *testing.T) {
+func TestLoopRecordsItsStalls(t *testing.T) {
 	l := New()
 	l.Begin()
 	l.After(10*time.Millisecond, func() { time.Sleep(2 * stall) })

@@ -234,7 +234,7 @@ func TestAHostileNodeGetsAVerdictAndLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestWhatALabThatWasKilledLeftIsEndedByTheNext(t *testing.T) {
+func TestNextRunCleansUpAfterKilledLab(t *testing.T) {
 	whatALabThatWasKilledLeft(t, func(self, dir string) *exec.Cmd {
 		lab := exec.Command(self, "run", "echo", "--bin", self, "--nodes", "1", "--nemesis", "none", "--time", "1s", "--rate", "80", "--store", filepath.Join(dir, "store"), "--", "be", "good")
 		lab.Env = append(os.Environ(), "TMPDIR="+dir)
@@ -242,7 +242,7 @@ func TestWhatALabThatWasKilledLeftIsEndedByTheNext(t *testing.T) {
 	})
 }
 
-func TestWhatALabThatWasKilledLeftIsEndedByTheDoctor(t *testing.T) {
+func TestDoctorCleansUpAfterKilledLab(t *testing.T) {
 	whatALabThatWasKilledLeft(t, func(self, dir string) *exec.Cmd {
 		// DOCKER_HOST: containers are not the matter here, and may be another lab's.
 		lab := exec.Command("sh", "-c", `"$1" doctor --clean | grep -q "removed folder "`, "sh", self)

@@ -74,19 +74,19 @@ func faults(t *testing.T, clusters int, start func(nodes.Spec) (labs.Cluster, er
 	}
 }
 
-func TestWhatAClientSeesOfEachFaultOnProcesses(t *testing.T) { faults(t, 6, own) }
+func TestClientObservesEachFaultOnProcesses(t *testing.T) { faults(t, 6, own) }
 
-func TestWhatAClientSeesOfEachFaultOnProgramsOfOthers(t *testing.T) {
+func TestClientObservesEachFaultOnExternalPrograms(t *testing.T) {
 	faults(t, 4, theirs, "power-loss", "clock", "disk")
 }
 
 // This test is not parallel. Its faults last 0.6 s and its nodes sync their disks, so it must not run beside the test that
 // links a second program.
-func TestWhatClientsSeeWhenTheyOrAdministratorsMisbehaveOnProcesses(t *testing.T) {
+func TestClientObservesClientAndAdminFaultsOnProcesses(t *testing.T) {
 	labstest.Misuse(t, own)
 }
 
-func TestWhatAClientSeesOfHarmsThatMeetOnProcesses(t *testing.T) {
+func TestClientObservesOverlappingFaultsOnProcesses(t *testing.T) {
 	t.Parallel()
 	labstest.Meet(t, own)
 }
@@ -149,7 +149,7 @@ func TestRaceNodeFoldersAreInRunFolder(t *testing.T) {
 	}
 }
 
-func TestTheMultiMasterStoreHoldsAsProcesses(t *testing.T) {
+func TestMultiMasterGuaranteesHoldOnProcesses(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("it takes half a minute")

@@ -18,7 +18,7 @@ func at(c *Cluster, now time.Duration) *Cluster {
 	return c
 }
 
-func TestANodeThatWaitsForAProcessorIsKeptWaitingByTheMachine(t *testing.T) {
+func TestRunQueueWaitCountsAsStarvation(t *testing.T) {
 	const ms = time.Millisecond
 	c := &Cluster{Loop: live.New(), members: []*member{{}, {}}}
 	c.Begin()

@@ -116,7 +116,7 @@ func (c books) damage(d nodes.Damage) shown {
 	return c.again()
 }
 
-func TestWhatWasSyncedAndIsHarmedIsToldAndWhatLiesBeforeItIsThere(t *testing.T) {
+func TestCorruptionOfSyncedDataIsReportedAndPrefixSurvives(t *testing.T) {
 	for _, form := range []nodes.DamageForm{nodes.BitFlip, nodes.Torn, nodes.Truncate, nodes.Misdirect, nodes.Rollback} {
 		seen := map[int]bool{}
 		for seed := range uint64(20) {
@@ -146,7 +146,7 @@ func TestWhatWasSyncedAndIsHarmedIsToldAndWhatLiesBeforeItIsThere(t *testing.T) 
 	}
 }
 
-func TestASnapshotCanBeHarmedToo(t *testing.T) {
+func TestSnapshotCanBeCorrupted(t *testing.T) {
 	gone := 0
 	for seed := range uint64(40) {
 		c := open(t, 1)
@@ -165,7 +165,7 @@ func TestASnapshotCanBeHarmedToo(t *testing.T) {
 }
 
 // A snapshot that replaces a damaged log and is lost with the power leaves the log damaged.
-func TestAReplacementThatIsNotDurableReplacesNothing(t *testing.T) {
+func TestUnsyncedSnapshotDoesNotRepairDamagedLog(t *testing.T) {
 	c := open(t, 1)
 	c.ask(enter{10})
 	c.damage(nodes.Damage{Form: nodes.Torn})
@@ -177,7 +177,7 @@ func TestAReplacementThatIsNotDurableReplacesNothing(t *testing.T) {
 	}
 }
 
-func TestADamageThatCannotBeDoneIsAnError(t *testing.T) {
+func TestInapplicableDiskDamageIsAnError(t *testing.T) {
 	c := open(t, 1)
 	for what, d := range map[string]nodes.Damage{
 		"sim: damage the disk of n1: the node is running; kill it first":      {Form: nodes.BitFlip},
@@ -202,7 +202,7 @@ func TestADamageThatCannotBeDoneIsAnError(t *testing.T) {
 }
 
 // A node without its disk is a new member at every boot, until it has made a promise of its own.
-func TestAWipedNodeIsReplacedUntilItHasSynced(t *testing.T) {
+func TestWipedNodeBootsAsReplacementUntilFirstSync(t *testing.T) {
 	c := open(t, 1)
 	c.ask(enter{10})
 	c.must(c.Wipe(t.Context(), "n1"))
@@ -220,7 +220,7 @@ func TestAWipedNodeIsReplacedUntilItHasSynced(t *testing.T) {
 	}
 }
 
-func TestANodeThatNeverRanIsNewThoughItWasWiped(t *testing.T) {
+func TestNodeWipedBeforeFirstBootIsNew(t *testing.T) {
 	c := open(t, 1)
 	c.must(c.Wipe(t.Context(), "n1"))
 	if got := c.again(); got.Boot != "new" {
@@ -228,7 +228,7 @@ func TestANodeThatNeverRanIsNewThoughItWasWiped(t *testing.T) {
 	}
 }
 
-func TestHarmsToOneDiskHealApart(t *testing.T) {
+func TestOverlappingDiskFaultsHealIndependently(t *testing.T) {
 	c := open(t, 1)
 	var heals []func()
 	for _, d := range []nodes.Damage{{Form: nodes.Full}, {Form: nodes.FailedFsync}, {Form: nodes.SlowFsync, Delay: 5 * time.Second}, {Form: nodes.SlowFsync, Delay: time.Millisecond}} {
@@ -252,7 +252,7 @@ func TestHarmsToOneDiskHealApart(t *testing.T) {
 	}
 }
 
-func TestADamagedDiskIsSavedAsOne(t *testing.T) {
+func TestSavedDiskKeepsItsDamage(t *testing.T) {
 	c := open(t, 1)
 	c.ask(enter{10})
 	c.damage(nodes.Damage{Form: nodes.Torn})
@@ -274,7 +274,7 @@ func TestADamagedDiskIsSavedAsOne(t *testing.T) {
 }
 
 // Two runs with the same harm are the same.
-func TestDisksAreHarmedTheSameTwice(t *testing.T) {
+func TestDiskFaultsAreDeterministic(t *testing.T) {
 	run := func() (lines []string) {
 		c := open(t, 5)
 		for i, form := range []nodes.DamageForm{nodes.BitFlip, nodes.Misdirect, nodes.Truncate, nodes.Rollback, nodes.Torn} {

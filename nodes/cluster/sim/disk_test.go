@@ -63,7 +63,7 @@ func (w *world) tell(at time.Duration, words string) {
 
 const ms = time.Millisecond
 
-func TestANodeCanTellWhatItHasNotSynced(t *testing.T) {
+func TestDiskReportsUnsyncedWrites(t *testing.T) {
 	for words, want := range map[string]string{"?": "false", "x ?": "true", "x ! ?": "false", "x ! y ?": "true", "x ! y ! ?": "false", "x ! ^1 ?": "true"} {
 		w := start(t, teller, nodes.Spec{Seed: 1})
 		w.tell(0, words)
@@ -74,7 +74,7 @@ func TestANodeCanTellWhatItHasNotSynced(t *testing.T) {
 	}
 }
 
-func TestAKillKeepsAllAndPowerLossKeepsWhatWasSynced(t *testing.T) {
+func TestKillKeepsAllWritesAndPowerLossKeepsSyncedOnes(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
 		words []string // told at 0, 10, 20... ms
@@ -128,7 +128,7 @@ func TestAKillKeepsAllAndPowerLossKeepsWhatWasSynced(t *testing.T) {
 	}
 }
 
-func TestPowerLossTakesFromAProcessThatIsDeadAlready(t *testing.T) {
+func TestPowerLossDropsUnsyncedWritesOfKilledNode(t *testing.T) {
 	found := map[string]bool{}
 	for seed := range uint64(20) {
 		w := start(t, teller, nodes.Spec{Seed: seed})
@@ -145,7 +145,7 @@ func TestPowerLossTakesFromAProcessThatIsDeadAlready(t *testing.T) {
 	}
 }
 
-func TestWhatFollowsASyncLeavesWhenItIsDurable(t *testing.T) {
+func TestMessagesAfterSyncAreSentOnceDurable(t *testing.T) {
 	for _, tc := range []struct{ words, want string }{
 		{"x >one *two", "300µs a1 {two}; 800µs a2 hears one"},
 		{"x ! >one *two", "800µs a1 {two}; 1.3ms a2 hears one"},
@@ -163,7 +163,7 @@ func TestWhatFollowsASyncLeavesWhenItIsDurable(t *testing.T) {
 	}
 }
 
-func TestWhatWaitsForADiskNeverLeavesANodeThatDied(t *testing.T) {
+func TestCrashDropsMessagesWaitingForSync(t *testing.T) {
 	for name, crash := range map[string]func(*world) error{
 		"in a kill":       func(w *world) error { return w.Kill(w.t.Context(), "a1") },
 		"in a power loss": func(w *world) error { return w.PowerLoss(w.t.Context(), []nodes.ID{"a1"}) },
@@ -187,7 +187,7 @@ func TestWhatWaitsForADiskNeverLeavesANodeThatDied(t *testing.T) {
 	}
 }
 
-func TestASyncAfterARestartCoversWhatTheDeadProcessWrote(t *testing.T) {
+func TestSyncAfterRestartCoversWritesBeforeCrash(t *testing.T) {
 	for seed := range uint64(10) {
 		w := start(t, teller, nodes.Spec{Seed: seed})
 		w.tell(0, "x")
@@ -204,7 +204,7 @@ func TestASyncAfterARestartCoversWhatTheDeadProcessWrote(t *testing.T) {
 	}
 }
 
-func TestACrashLeavesNoTraceInTheDisksQueue(t *testing.T) {
+func TestCrashDiscardsQueuedFsyncs(t *testing.T) {
 	for _, tc := range []struct{ name, before, after, want string }{
 		{"a sync of a new life waits for the fsync that a dead one began", "x !", "! *now", "800µs a1 {now}"},
 		{"nothing waits for an fsync that a dead life asked for", "x ! y !", "*now", "700µs a1 {now}"},
@@ -237,7 +237,7 @@ func TestACrashLeavesNoTraceInTheDisksQueue(t *testing.T) {
 	})
 }
 
-func TestNothingLeavesAPausedNodeThoughItsDiskIsDone(t *testing.T) {
+func TestPausedNodeSendsNothingAfterSyncCompletes(t *testing.T) {
 	w := start(t, teller, nodes.Spec{})
 	w.tell(0, "x ! >one *two")
 	w.run(500 * time.Microsecond)
@@ -250,7 +250,7 @@ func TestNothingLeavesAPausedNodeThoughItsDiskIsDone(t *testing.T) {
 	w.want("5ms a1 {two}; 5ms a1 {three}; 5.5ms a2 hears one")
 }
 
-func TestDisksAreSavedAsTheyStand(t *testing.T) {
+func TestSavedDisksMatchCurrentState(t *testing.T) {
 	w := start(t, funcs{start: func(env nodes.Env) {
 		l := env.Disk().Log("group/1")
 		l.Append([]byte("a"))
@@ -280,7 +280,7 @@ func TestDisksAreSavedAsTheyStand(t *testing.T) {
 	}
 }
 
-func TestALogFileTellsDamageFromATornTail(t *testing.T) {
+func TestLogFileDistinguishesCorruptionFromTornTail(t *testing.T) {
 	var b bytes.Buffer
 	whole := sim.LogFile{Snapshot: []byte("snap"), First: 5, Records: [][]byte{[]byte("five"), []byte("six"), []byte("seven")}, Synced: 2}
 	if err := sim.WriteLog(&b, whole); err != nil {

@@ -23,7 +23,7 @@ func (w *world) asked(n int) string {
 	return fmt.Sprintf("a1 hears %d, c1 %d, a2 %d", strings.Count(said, "a1 hears q"), strings.Count(said, "c1 {q}"), strings.Count(said, "a2 hears hello"))
 }
 
-func TestALinkIsHarmedInOneDirectionUntilItIsHealed(t *testing.T) {
+func TestLinkFaultIsOneWayAndLastsUntilHealed(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		q    nodes.Quality
@@ -58,7 +58,7 @@ func TestALinkIsHarmedInOneDirectionUntilItIsHealed(t *testing.T) {
 	}
 }
 
-func TestChancesAreOfAThousand(t *testing.T) {
+func TestFaultProbabilitiesArePerMille(t *testing.T) {
 	for _, tc := range []struct {
 		q        nodes.Quality
 		min, max int
@@ -77,7 +77,7 @@ func TestChancesAreOfAThousand(t *testing.T) {
 	}
 }
 
-func TestHarmsToOneLinkAddUpAndHealApart(t *testing.T) {
+func TestOverlappingLinkFaultsCombineAndHealIndependently(t *testing.T) {
 	w := start(t, echo, nodes.Spec{})
 	cut := w.degrade(nodes.Quality{Cut: true}, link("a1", "a2"), link("clients", "a1"))
 	also := w.degrade(nodes.Quality{Cut: true}, link("a1", "a2"))
@@ -138,7 +138,7 @@ func TestANodeIsNeverCutFromItself(t *testing.T) {
 	w.want("300µs a1 hears tell a1 from c1:1; 300µs a1 hears hello from a1")
 }
 
-func TestADegradeThatNamesNoLinkIsAnErrorAndHarmsNothing(t *testing.T) {
+func TestDegradeOfInvalidLinkFailsWithoutEffect(t *testing.T) {
 	w := start(t, echo, nodes.Spec{})
 	for _, tc := range []struct {
 		q    nodes.Quality
@@ -157,7 +157,7 @@ func TestADegradeThatNamesNoLinkIsAnErrorAndHarmsNothing(t *testing.T) {
 	}
 }
 
-func TestANodeThatIsDownHearsNothingAndBootsAgain(t *testing.T) {
+func TestDownNodeReceivesNothingAndReboots(t *testing.T) {
 	f := echo
 	f.start = func(env nodes.Env) { env.Logf("boots %s", env.Boot()); env.After(100*time.Millisecond, "t") }
 	f.wake = func(env nodes.Env, name string) { env.Logf("wakes") }
@@ -190,7 +190,7 @@ func TestANodeThatIsDownHearsNothingAndBootsAgain(t *testing.T) {
 	}
 }
 
-func TestAMessageUnderWayArrivesThoughItsSenderDied(t *testing.T) {
+func TestInFlightMessageSurvivesSenderCrash(t *testing.T) {
 	w := start(t, echo, nodes.Spec{})
 	w.call("c1", "a1", "tell b1")
 	w.run(time.Millisecond)
@@ -199,7 +199,7 @@ func TestAMessageUnderWayArrivesThoughItsSenderDied(t *testing.T) {
 	w.want("300µs a1 hears tell b1 from c1:1; 41.2ms b1 hears hello from a1")
 }
 
-func TestAPausedNodeHandlesAllThatWaitedInOrder(t *testing.T) {
+func TestResumedNodeHandlesQueuedEventsInOrder(t *testing.T) {
 	f := echo
 	f.start = func(env nodes.Env) {
 		if env.ID() == "a1" {
@@ -227,7 +227,7 @@ func TestAPausedNodeHandlesAllThatWaitedInOrder(t *testing.T) {
 	w.want("4s a1 hears one from c1:1; 4s a1 wakes late; 4s a1 hears two from c2:1; 4s a1 wakes moved; 4s a1 hears three from c3:1; 5s a1 wakes on time")
 }
 
-func TestAPauseInThePauseAndACrashInThePause(t *testing.T) {
+func TestRepeatedPauseHoldsAndCrashClearsIt(t *testing.T) {
 	w := start(t, echo, nodes.Spec{})
 	w.run(time.Millisecond)
 	w.must(w.Pause(t.Context(), "a1"))

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestEventsComeByTimeAndNumberWhetherTheyAreNearOrFar(t *testing.T) {
+func TestQueueOrdersNearAndFarEventsByTimeAndSequence(t *testing.T) {
 	chance := rand.New(rand.NewPCG(1, 2))
 	var q queue
 	var want []entry

@@ -144,7 +144,7 @@ var echo = funcs{receive: func(env nodes.Env, m nodes.Message) {
 	env.Send(m.From, SayOK(say))
 }}
 
-func TestARequestIsAnsweredOnceAndSilenceIsSilence(t *testing.T) {
+func TestCallGetsOneReplyOrTimesOut(t *testing.T) {
 	w := start(t, echo, nodes.Spec{})
 	w.call("c1", "a1", "one")
 	w.call("c1", "nobody", "two")
@@ -155,7 +155,7 @@ func TestARequestIsAnsweredOnceAndSilenceIsSilence(t *testing.T) {
 		"542.6ms b1 hears three from c1:3; 585ms c1 {three}; 1s c1 silence after two")
 }
 
-func TestALateReplyAnswersNothing(t *testing.T) {
+func TestReplyAfterTimeoutIsIgnored(t *testing.T) {
 	slow := funcs{
 		receive: func(env nodes.Env, m nodes.Message) { env.After(2*time.Second, string(m.From)) },
 		wake:    func(env nodes.Env, name string) { env.Send(nodes.ID(name), SayOK{name}); env.Logf("answers %s", name) },
@@ -168,7 +168,7 @@ func TestALateReplyAnswersNothing(t *testing.T) {
 	w.want("1s c1 silence after one; 2.0003s a1 answers c1:1; 2.5s c1 silence after two; 3.5003s a1 answers c1:2")
 }
 
-func TestALateReplyUnderWayIsNotTakenForAnother(t *testing.T) {
+func TestLateReplyIsNotMatchedToAnotherCall(t *testing.T) {
 	w := start(t, echo, nodes.Spec{})
 	w.degrade(nodes.Quality{Delay: time.Second}, nodes.Link{From: "a1", To: nodes.Clients})
 	w.call("c1", "a1", "one")
@@ -179,7 +179,7 @@ func TestALateReplyUnderWayIsNotTakenForAnother(t *testing.T) {
 	w.want("1.0426s b1 hears two from c1:2; 1.085s c1 {two}")
 }
 
-func TestLatencyIsThatOfTheTopology(t *testing.T) {
+func TestLatencyFollowsTopology(t *testing.T) {
 	var sent time.Duration
 	var took map[nodes.ID]time.Duration
 	w := start(t, echo, nodes.Spec{Topology: nodes.Topology{
@@ -200,7 +200,7 @@ func TestLatencyIsThatOfTheTopology(t *testing.T) {
 	}
 }
 
-func TestANodeThatTakesItsTimeHandlesOneMessageAfterAnother(t *testing.T) {
+func TestBusyNodeHandlesMessagesSerially(t *testing.T) {
 	const each = 10 * time.Millisecond
 	w := start(t, echo, nodes.Spec{Handling: each})
 	answered := func(n int) (took []time.Duration) {
@@ -246,7 +246,7 @@ func TestAfterRunsInOrderAndUpToAndIncludingTheEnd(t *testing.T) {
 	}
 }
 
-func TestANodeThatPanicsIsBrokenAndDownAndTheOthersGoOn(t *testing.T) {
+func TestNodePanicStopsOnlyThatNode(t *testing.T) {
 	var list []int
 	w := start(t, funcs{receive: func(env nodes.Env, m nodes.Message) {
 		switch m.Body.(Say).Text {
@@ -290,7 +290,7 @@ func TestANodeThatPanicsIsBrokenAndDownAndTheOthersGoOn(t *testing.T) {
 	}
 }
 
-func TestAPanicOfTheDriverIsNotANodes(t *testing.T) {
+func TestDriverPanicIsNotBlamedOnNode(t *testing.T) {
 	w := start(t, echo, nodes.Spec{})
 	w.After(1, func() { panic("of the driver") })
 	defer func() {
@@ -327,7 +327,7 @@ func TestANodeThatFloodsIsBroken(t *testing.T) {
 	}
 }
 
-func TestAnythingDoneWithoutEndInOneCallIsAFlood(t *testing.T) {
+func TestAnyUnboundedActionInOneCallIsAFlood(t *testing.T) {
 	for name, do := range map[string]func(env nodes.Env, i int){
 		"append":      func(env nodes.Env, _ int) { env.Disk().Log("log").Append(nil) },
 		"snapshot":    func(env nodes.Env, i int) { env.Disk().Log("log").Snapshot(uint64(i), nil) },
@@ -351,7 +351,7 @@ func TestAnythingDoneWithoutEndInOneCallIsAFlood(t *testing.T) {
 	}
 }
 
-func TestAnEnvThatWasKeptIsAMistake(t *testing.T) {
+func TestUsingEnvAfterItsCallIsAnError(t *testing.T) {
 	var kept nodes.Env
 	w := start(t, funcs{start: func(env nodes.Env) {
 		if kept != nil {
@@ -365,7 +365,7 @@ func TestAnEnvThatWasKeptIsAMistake(t *testing.T) {
 	}
 }
 
-func TestASpecThatCannotRunIsAnError(t *testing.T) {
+func TestInvalidSpecIsRejected(t *testing.T) {
 	system := nodes.System{Name: "s", New: func(string) nodes.Node { return funcs{} }}
 	for _, tc := range []struct {
 		spec nodes.Spec
@@ -504,7 +504,7 @@ func TestTheSameSeedGivesTheSameRun(t *testing.T) {
 	}
 }
 
-func TestOneGeneratorDrawsNothingFromAnother(t *testing.T) {
+func TestRandomStreamsAreIndependent(t *testing.T) {
 	numbers := func(seed uint64, ids []nodes.ID, draws int) map[nodes.ID][]int {
 		got := map[nodes.ID][]int{}
 		w := start(t, funcs{start: func(env nodes.Env) {
@@ -527,7 +527,7 @@ func TestOneGeneratorDrawsNothingFromAnother(t *testing.T) {
 	}
 }
 
-func TestALongRunRemembersNothing(t *testing.T) {
+func TestLongRunUsesBoundedMemory(t *testing.T) {
 	var before, after runtime.MemStats
 	w := start(t, funcs{
 		start: func(env nodes.Env) { env.After(time.Millisecond, "0") },

@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-func TestAMemberMayDieBetweenWhatItWritesAndWhatItSendsBehindIt(t *testing.T) {
+func TestNodeMayCrashBetweenWriteAndSend(t *testing.T) {
 	for _, tc := range []struct {
 		at    nodes.Write
 		nth   int
@@ -78,7 +78,7 @@ func TestAPanicAfterAFaultHasKilledTheNodeIsNotItsFailure(t *testing.T) {
 	}
 }
 
-func TestWhoeverWatchesIsToldOfAMessageBeforeItLeaves(t *testing.T) {
+func TestWatcherSeesMessageBeforeItIsSent(t *testing.T) {
 	w := start(t, teller, nodes.Spec{Seed: 1})
 	var told []string
 	w.Watch(func(from, to nodes.ID, what any) {

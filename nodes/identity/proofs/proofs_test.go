@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOnlyWhatWasSignedIsRemembered(t *testing.T) {
+func TestCacheHoldsOnlySignedMessages(t *testing.T) {
 	p := New()
 	p.Note([]byte("key"), "token")
 	for _, c := range []struct {

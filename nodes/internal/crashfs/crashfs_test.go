@@ -22,7 +22,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func TestTheModelFollowsTheRules(t *testing.T) {
+func TestModelFollowsDiskRules(t *testing.T) {
 	crashtest.CheckRules(t, func(_ *testing.T, model string) crashtest.FS { return crashtest.NewMemory(model) })
 }
 

@@ -27,7 +27,7 @@ func all(kept [Parts][]float64) (whole [Parts][]float64) {
 	return whole
 }
 
-func TestGradientsAreThoseOfFiniteDifferences(t *testing.T) {
+func TestGradientsMatchFiniteDifferences(t *testing.T) {
 	text := NewText("otter swims ")
 	kept := Initial(3)
 	gradients, _ := pass(all(kept), &text, len(text.Next))
@@ -81,7 +81,7 @@ func TestEachEpochHasEachSampleOnce(t *testing.T) {
 	}
 }
 
-func TestNumbersAreThoseOfMath(t *testing.T) {
+func TestExpAndLnMatchMathPackage(t *testing.T) {
 	for x := -600.0; x <= 0; x += 0.37 {
 		if want := math.Exp(x); math.Abs(exp(x)-want) > 1e-14*want {
 			t.Fatalf("exp(%g) is %g, and should be %g", x, exp(x), want)
@@ -92,7 +92,7 @@ func TestNumbersAreThoseOfMath(t *testing.T) {
 	}
 }
 
-func TestTheLargestTenthIsSentAndTheRestCarried(t *testing.T) {
+func TestCompressionSendsTopTenPercentAndCarriesResidual(t *testing.T) {
 	sums, carried := make([]int64, 20), make([]int64, 20)
 	for i := range sums {
 		sums[i], carried[i] = int64(i-10)*3, 1
@@ -106,7 +106,7 @@ func TestTheLargestTenthIsSentAndTheRestCarried(t *testing.T) {
 	}
 }
 
-func TestItLearnsMoreThanHowOftenLettersCome(t *testing.T) {
+func TestModelBeatsUnigramBaseline(t *testing.T) {
 	for _, seed := range []uint64{1, 2, 3} {
 		kept := Initial(seed)
 		var first, second [Parts][]float64
