@@ -16,7 +16,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestWhatChanceLeftOutOfOneRunDoesNoHarmToASetThatJudgedIt(t *testing.T) {
+func TestSetPassesIfSomeRunsMissGuaranteeByChance(t *testing.T) {
 	scarce := Finding{ID: "X1", Name: "x", Verdict: history.Undetermined, Reason: "only 49", Chance: true}
 	spent := Finding{ID: "X1", Name: "x", Verdict: history.Undetermined, Reason: "out of steps"}
 	unknown := func(f Finding) Line {
@@ -58,7 +58,7 @@ func TestWhatChanceLeftOutOfOneRunDoesNoHarmToASetThatJudgedIt(t *testing.T) {
 	}
 }
 
-func TestTooLittleIsNoChanceWhereLittleWasServed(t *testing.T) {
+func TestScarceSamplesAreNotExcusedIfMostRequestsFailed(t *testing.T) {
 	lab := Lab{Guarantees: func(nodes.Topology) []Guarantee {
 		return []Guarantee{{ID: "X1", Checker: checker.Func(func(*history.History) history.Result { return history.Scarce("only 1") })}}
 	}}
@@ -72,7 +72,7 @@ func TestTooLittleIsNoChanceWhereLittleWasServed(t *testing.T) {
 	}
 }
 
-func TestAnOperationThatIsDoneALittleLateTookEffectAndIsThenUndone(t *testing.T) {
+func TestLateAdminOperationTakesEffectAndIsUndone(t *testing.T) {
 	for late, took := range map[time.Duration]bool{300 * time.Millisecond: true, 5 * time.Second: false} {
 		var told []string
 		work := &asks{to: []nodes.ID{"a1"}, operations: movable()}
@@ -95,7 +95,7 @@ func TestAnOperationThatIsDoneALittleLateTookEffectAndIsThenUndone(t *testing.T)
 	}
 }
 
-func TestWhatNodesSayIsAVerdictOnThemThoughNoCheckerCanReadIt(t *testing.T) {
+func TestUnreadableRepliesAreBlamedOnNodes(t *testing.T) {
 	lab := Lab{Guarantees: func(nodes.Topology) []Guarantee {
 		return []Guarantee{guarantee(history.Pass), {ID: "X2", Name: "y", Checker: checker.Func(func(h *history.History) history.Result {
 			return history.Passed("%d", h.Ops[0].Out.(int))
@@ -120,7 +120,7 @@ func TestWhatNodesSayIsAVerdictOnThemThoughNoCheckerCanReadIt(t *testing.T) {
 	}
 }
 
-func TestAVerdictStandsWithoutItsPicture(t *testing.T) {
+func TestVerdictSurvivesPictureFailure(t *testing.T) {
 	draws := func(id string, draw func(io.Writer) error) Judged {
 		return Judged{Guarantee{ID: id}, history.Result{Verdict: history.Fail, Picture: draw}}
 	}

@@ -7,7 +7,7 @@ import (
 	"faultlab/checker/history"
 )
 
-func TestAMemberCutsItsLogSoon(t *testing.T) {
+func TestLogMustBeCompactedInTime(t *testing.T) {
 	const second = time.Second
 	for _, c := range []struct {
 		name  string

@@ -20,7 +20,7 @@ func steady(id string, h *history.History) history.Result {
 	panic(id)
 }
 
-func TestWhatIsAskedForIsDone(t *testing.T) {
+func TestRequestedAdminOperationMustComplete(t *testing.T) {
 	asked := func(took bool, others ...history.Window) *history.History {
 		w := history.Window{Kind: "ops", Form: "transfer", Start: 10 * time.Second, End: 15 * time.Second, Took: took}
 		if !took {
@@ -50,7 +50,7 @@ func TestWhatIsAskedForIsDone(t *testing.T) {
 	}
 }
 
-func TestMembersKeepUp(t *testing.T) {
+func TestReplicasMustApplyEntriesInTime(t *testing.T) {
 	told := func(last time.Duration) *history.History {
 		h := &history.History{End: time.Minute}
 		for i, id := range []string{"a1", "a2", "a3"} {

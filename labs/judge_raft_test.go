@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes/raftlog"
 )
 
-func TestAVoteThatIsNotGivenBackIsNamed(t *testing.T) {
+func TestVoterThatNeverRejoinsIsReported(t *testing.T) {
 	three := func(string) []nodes.ID { return []nodes.ID{"a1", "a2", "a3"} }
 	changed := func(index uint64, voters ...nodes.ID) history.Event {
 		return history.Event{At: 5 * time.Second, Event: raftlog.Seats{Group: "A1", Index: index, Voters: voters}}
@@ -40,7 +40,7 @@ func TestAVoteThatIsNotGivenBackIsNamed(t *testing.T) {
 	}
 }
 
-func TestTheLeaderIsThatOfTheHighestTerm(t *testing.T) {
+func TestLeaderIsNodeWithHighestTerm(t *testing.T) {
 	h := &history.History{}
 	for _, e := range []raftlog.Leads{{Group: "A1", Node: "a1", Term: 2}, {Group: "B1", Node: "b1", Term: 9}, {Group: "A1", Node: "a2", Term: 4}, {Group: "A1", Node: "a3", Term: 3}} {
 		h.Events = append(h.Events, history.Event{Node: string(e.Node), Event: e})
@@ -53,7 +53,7 @@ func TestTheLeaderIsThatOfTheHighestTerm(t *testing.T) {
 	}
 }
 
-func TestALeaderThatDiesIsFollowed(t *testing.T) {
+func TestCrashedLeaderMustBeReplaced(t *testing.T) {
 	led := func(at time.Duration, node nodes.ID, term uint64) history.Event {
 		return history.Event{At: at, Node: string(node), Event: raftlog.Leads{Group: "A1", Node: node, Term: term}}
 	}

@@ -18,7 +18,7 @@ func guarantee(v history.Verdict, under ...string) Guarantee {
 	})}
 }
 
-func TestTheVerdictOfARun(t *testing.T) {
+func TestRunVerdictCombinesGuaranteeResults(t *testing.T) {
 	kill := nemesis.Schedule{{Kind: "kill", Form: "one"}}
 	struck := history.Window{Kind: "kill", Form: "one", Nodes: []string{"a1"}, Down: []string{"a1"}, Took: true, Start: 1, End: 9}
 	missed := history.Window{Kind: "kill", Form: "one", Why: "nobody led"}
@@ -85,7 +85,7 @@ func TestTheVerdictOfARun(t *testing.T) {
 	}
 }
 
-func TestTheVerdictOfASet(t *testing.T) {
+func TestSetVerdictCombinesRunVerdicts(t *testing.T) {
 	line := func(v history.Verdict, could bool) Line {
 		run := v
 		if v == history.NotJudged {

@@ -106,7 +106,7 @@ func TestSumsOfDifferentSelectionsAreNotAdded(t *testing.T) {
 	}
 }
 
-func TestATierIsAWordInJSON(t *testing.T) {
+func TestTierIsEncodedAsJSONString(t *testing.T) {
 	var tiers []Tier
 	const text = `["guarantee","implementation","advisory"]`
 	err := json.Unmarshal([]byte(text), &tiers)

@@ -6,7 +6,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestTheWeakestPromiseIsThatOfMostBugs(t *testing.T) {
+func TestWeakestGuaranteeIsViolatedByMostBugs(t *testing.T) {
 	lab := Lab{
 		Topology:   func(int) (nodes.Topology, error) { return nodes.Topology{}, nil },
 		Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{{ID: "P1"}, {ID: "P2"}, {ID: "P3"}} },

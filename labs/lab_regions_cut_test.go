@@ -41,7 +41,7 @@ func TestARegionIsCutOffIfAllItsLinksAre(t *testing.T) {
 	}
 }
 
-func TestFactsAreWorkedOutOnceForEachHistory(t *testing.T) {
+func TestFactsAreComputedOncePerHistory(t *testing.T) {
 	times := 0
 	f := Facts[int]{Of: func(h *history.History) int { times++; return len(h.Ops) }}
 	one, two := &history.History{Ops: make([]history.Op, 1)}, &history.History{Ops: make([]history.Op, 2)}

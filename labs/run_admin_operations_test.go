@@ -31,7 +31,7 @@ func moving(at, long time.Duration) nemesis.Fault {
 	return nemesis.Fault{Kind: "ops", Form: "move", Group: "G", Nodes: []nodes.ID{"a2"}, At: at, For: long}
 }
 
-func TestAnOperationIsAskedForUntilItIsDoneAndThenUndone(t *testing.T) {
+func TestAdminOperationIsRetriedUntilDoneAndThenUndone(t *testing.T) {
 	var told []string
 	work := &asks{to: []nodes.ID{"a1"}, operations: movable()}
 	run := done(t, Options{Seed: 1, Time: 10 * time.Second, Plan: nemesis.Schedule{moving(2*time.Second, 4*time.Second)}}, work, history.OK,
@@ -51,7 +51,7 @@ func TestAnOperationIsAskedForUntilItIsDoneAndThenUndone(t *testing.T) {
 	}
 }
 
-func TestAnOperationOnAGroupAndNoNodeLastsAsLongAsItIsAskedTo(t *testing.T) {
+func TestGroupOperationWithoutNodeLastsRequestedTime(t *testing.T) {
 	operations := movable()
 	operations[0].Aims = func(nodes.Topology) []nemesis.Aim { return []nemesis.Aim{{Group: "G"}} }
 	operations[0].Do = func(nemesis.Aim) any { return move{"away"} }
@@ -93,7 +93,7 @@ func TestAnOperationThatIsNeverDoneDidNotTakeEffect(t *testing.T) {
 	}
 }
 
-func TestAChangeOfMembersMayBeFeltUntilItIsUndone(t *testing.T) {
+func TestMembershipFaultIsActiveUntilUndone(t *testing.T) {
 	operations := movable()
 	operations[0].Kind, operations[0].Name = "membership", "remove"
 	fault := moving(2*time.Second, 4*time.Second)
@@ -127,7 +127,7 @@ func TestAChangeOfMembersMayBeFeltUntilItIsUndone(t *testing.T) {
 	}
 }
 
-func TestAnOperationThatThereIsNotIsRefused(t *testing.T) {
+func TestUnknownAdminOperationIsRejected(t *testing.T) {
 	for _, c := range []struct {
 		f    nemesis.Fault
 		want string
@@ -147,7 +147,7 @@ func TestAnOperationThatThereIsNotIsRefused(t *testing.T) {
 	}
 }
 
-func TestAClientThatCrashesKnowsNothingOfWhatItAsked(t *testing.T) {
+func TestClientCrashMakesPendingOperationUnknown(t *testing.T) {
 	plan := nemesis.Schedule{{Kind: "client-crash", Form: "region", At: 2 * time.Second, For: 4 * time.Second, Nodes: []nodes.ID{"a1", "a2"}}}
 	// A reply takes longer than the gap between requests, so a request is always in flight.
 	run := done(t, Options{Seed: 1, Time: 10 * time.Second, Rate: 40, Clients: 4, Plan: plan}, &asks{to: []nodes.ID{"a1"}}, history.OK, always("yes", 300*time.Millisecond))
@@ -174,7 +174,7 @@ func TestAClientThatCrashesKnowsNothingOfWhatItAsked(t *testing.T) {
 	}
 }
 
-func TestADuplicateIsNoOperationOfItsOwnAndItsReplyCountsIfItIsTheFirst(t *testing.T) {
+func TestDuplicateRequestSharesOperationAndFirstReplyCounts(t *testing.T) {
 	plan := nemesis.Schedule{{Kind: "duplicate-submit", Form: "all", At: 2 * time.Second, For: 4 * time.Second, Nodes: []nodes.ID{"a1", "a2", "b1"}}}
 	asked := map[nodes.ID]int{}
 	run := done(t, Options{Seed: 1, Time: 10 * time.Second, Rate: 40, Clients: 4, Plan: plan}, &asks{to: []nodes.ID{"a1", "b1"}}, history.Failed,
@@ -203,7 +203,7 @@ func TestADuplicateIsNoOperationOfItsOwnAndItsReplyCountsIfItIsTheFirst(t *testi
 	}
 }
 
-func TestBeyondWhatAGroupToleratesNothingIsJudged(t *testing.T) {
+func TestFaultsBeyondGroupToleranceAreNotJudged(t *testing.T) {
 	lab := Lab{
 		Topology: func(int) (nodes.Topology, error) { return nodes.Topology{}, nil },
 		Ground: func(nodes.Topology) nemesis.Ground {

@@ -160,7 +160,7 @@ func TestABusyClientBuildsUpNoBacklog(t *testing.T) {
 	}
 }
 
-func TestSilenceEndsAtTheDeadlineAndRetiresTheIdentity(t *testing.T) {
+func TestTimeoutEndsOperationAndRetiresClient(t *testing.T) {
 	work := &asks{to: []nodes.ID{"a1", "a2"}, wait: 300 * time.Millisecond}
 	var tried []nodes.ID
 	run := done(t, Options{Seed: 1, Time: 2 * time.Second, Rate: 10, Clients: 1}, work, history.OK, func(now time.Duration, to nodes.ID, body any) (any, time.Duration, bool) {
@@ -185,7 +185,7 @@ func TestSilenceEndsAtTheDeadlineAndRetiresTheIdentity(t *testing.T) {
 	}
 }
 
-func TestAFailureOfALaterTryProvesNothing(t *testing.T) {
+func TestFailedRetryAfterTimeoutLeavesOutcomeUnknown(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		silent nodes.ID
@@ -246,7 +246,7 @@ func TestNoClientReadsBeforeItsLastRequestIsDone(t *testing.T) {
 }
 
 // A replay on a slower build sends every saved request, and tries other nodes if one is dead.
-func TestAScriptAsksEverythingAndOtherMembersToo(t *testing.T) {
+func TestReplaySendsEveryRequestAndFailsOver(t *testing.T) {
 	o := Options{Seed: 1, Time: 10 * time.Second, Rate: 40, Clients: 4}
 	work := &asks{to: []nodes.ID{"a1", "a2"}, wait: 400 * time.Millisecond}
 	run := done(t, o, work, history.OK, func(now time.Duration, to nodes.ID, _ any) (any, time.Duration, bool) {
@@ -312,7 +312,7 @@ func (f *falling) Run(until time.Duration) error {
 	return &nodes.Broken{Node: "a1", At: f.now, What: "panic"}
 }
 
-func TestAClusterThatBreaksAgainAndAgainFailsItsRun(t *testing.T) {
+func TestRepeatedNodeCrashesFailRun(t *testing.T) {
 	run, err := Do(context.Background(), Lab{
 		Name: "fake",
 		Topology: func(int) (nodes.Topology, error) {
@@ -343,7 +343,7 @@ func (w *trusting) Done(c *Client, op *history.Op) {
 	}
 }
 
-func TestWhatAClientCannotGoOnWithIsAVerdictOnWhoSaidIt(t *testing.T) {
+func TestWorkloadPanicOnReplyIsBlamedOnNode(t *testing.T) {
 	run, err := Do(context.Background(), Lab{
 		Name: "fake",
 		Topology: func(int) (nodes.Topology, error) {
@@ -406,7 +406,7 @@ func (s *settling) Done(c *Client, op *history.Op) {
 
 func (s *settling) Settled() bool { return s.seen >= s.after }
 
-func TestTheCalmEndsWhenTheWorkloadHasSettled(t *testing.T) {
+func TestRecoveryPhaseEndsWhenWorkloadSettles(t *testing.T) {
 	end := func(after int) time.Duration {
 		run, err := Do(context.Background(), Lab{
 			Name: "fake",

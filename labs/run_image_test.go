@@ -44,7 +44,7 @@ func TestANodeThatNeverBootsFailsItsRun(t *testing.T) {
 	}
 }
 
-func TestWhatNodesSayOfThemselvesIsNotJudgedOfAnImage(t *testing.T) {
+func TestInternalChecksAreNotJudgedForImages(t *testing.T) {
 	passes := checker.Func(func(*history.History) history.Result { return history.Passed("it held") })
 	run := theirs(t, answering("yes"), Guarantee{ID: "X1", Checker: passes}, Guarantee{ID: "X2", Inside: true, Checker: passes})
 	if run.Judged[0].Verdict != history.Pass || run.Judged[1].Verdict != history.NotJudged || run.Verdict != history.Pass {
@@ -52,7 +52,7 @@ func TestWhatNodesSayOfThemselvesIsNotJudgedOfAnImage(t *testing.T) {
 	}
 }
 
-func TestAnAnswerThatNoCheckerCanReadFailsTheRunOfAnImage(t *testing.T) {
+func TestUnreadableReplyOfImageFailsRun(t *testing.T) {
 	run := theirs(t, answering("nonsense"), Guarantee{ID: "X1", Checker: checker.Func(func(h *history.History) history.Result {
 		return history.Passed("%d", h.Ops[0].Out.(int))
 	})})
@@ -61,7 +61,7 @@ func TestAnAnswerThatNoCheckerCanReadFailsTheRunOfAnImage(t *testing.T) {
 	}
 }
 
-func TestARefusalIsSureIfItsCodeIs(t *testing.T) {
+func TestErrorCodeDecidesFailedOrUnknownOutcome(t *testing.T) {
 	for code, want := range map[wire.Code]history.Outcome{wire.Precondition: history.Failed, wire.Timeout: history.Unknown, wire.Crash: history.Unknown} {
 		run := theirs(t, answering(wire.Error{Code: code}))
 		if got := run.History.Ops[0].Outcome; got != want {
@@ -71,7 +71,7 @@ func TestARefusalIsSureIfItsCodeIs(t *testing.T) {
 }
 
 // The lab decides which error replies are valid results. Any other error says nothing about earlier attempts.
-func TestAnErrorMayBeAnAnswer(t *testing.T) {
+func TestLabMayTreatErrorReplyAsResult(t *testing.T) {
 	refusal := func(in any, e wire.Error) history.Outcome {
 		if e.Code == wire.KeyNotFound {
 			return history.OK

@@ -7,7 +7,7 @@ import (
 	"faultlab/nemesis"
 )
 
-func TestPhasesFitInTheTimeThatThereIs(t *testing.T) {
+func TestPhasesFitTimeLimit(t *testing.T) {
 	const s = time.Second
 	last := lastReads + lastRest
 	for _, c := range []struct {
@@ -44,7 +44,7 @@ func TestPhasesFitInTheTimeThatThereIs(t *testing.T) {
 	}
 }
 
-func TestRecoveryMakesUpForLostTime(t *testing.T) {
+func TestRecoveryPhaseIsExtendedByLostTime(t *testing.T) {
 	const s = time.Second
 	p := phases{rest: 10 * s, calm: 30 * s, bounded: true}
 	if got := p.recoveryEnd(13*s, 0); got != 23*s {

@@ -46,7 +46,7 @@ func TestFaultAtFsyncNeedsAnFsync(t *testing.T) {
 	}
 }
 
-func TestAFaultAtAStepIsDoneAgainAndShrinksToTheStepThatMattered(t *testing.T) {
+func TestStepFaultReplaysAndShrinksToRelevantStep(t *testing.T) {
 	lab := register.Lab()
 	plan := nemesis.Schedule{
 		{Kind: "pause", Form: "one", At: time.Second, For: time.Second, Step: &nemesis.Step{Name: "Get", Nth: 3, On: nemesis.Receiver}},

@@ -137,7 +137,7 @@ func TestAGoldenMismatchListsOnlyTheRunsThatDiffer(t *testing.T) {
 }
 
 // Options.Brief does not change the verdicts, and a brief run that does not pass has all the files of a full run.
-func TestABriefRunHasTheVerdictsOfAWholeOne(t *testing.T) {
+func TestBriefAndFullRunsHaveSameVerdicts(t *testing.T) {
 	for _, bug := range []string{"", "read-local-no-quorum"} {
 		lab := multimaster.Lab()
 		do := func(brief bool) *labs.Run {

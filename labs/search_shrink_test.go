@@ -21,7 +21,7 @@ import (
 
 func simulated(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }
 
-func TestWhatIsLeftOfAFailureIsTheFaultThatMattered(t *testing.T) {
+func TestShrinkingKeepsOnlyNecessaryFault(t *testing.T) {
 	lab := register.Lab()
 	run, err := labs.Do(t.Context(), lab, labs.Options{
 		Seed: 1, Start: simulated, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all", "kill", "slow", "partition"}, Time: time.Minute,
@@ -53,7 +53,7 @@ func TestWhatIsLeftOfAFailureIsTheFaultThatMattered(t *testing.T) {
 	}
 }
 
-func TestShrinkingKeepsWhatItFoundAndEnds(t *testing.T) {
+func TestShrinkingKeepsFailureAndTerminates(t *testing.T) {
 	lab := register.Lab()
 	run, err := labs.Do(t.Context(), lab, labs.Options{Seed: 1, Start: simulated, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all", "slow"}, Time: time.Minute})
 	if err != nil || run.Verdict != history.Fail {

@@ -13,7 +13,7 @@ import (
 	"faultlab/labs/testdata/register"
 )
 
-func TestTheSumOfPartsIsThatOfTheWhole(t *testing.T) {
+func TestMergedPartsEqualSummaryOfWholeSet(t *testing.T) {
 	for _, bug := range []string{"", "ack-before-sync"} {
 		set := func(seed uint64, count int) *labs.Set {
 			s, err := labs.DoSet(t.Context(), register.Lab(), labs.Options{
@@ -46,7 +46,7 @@ func TestTheSumOfPartsIsThatOfTheWhole(t *testing.T) {
 }
 
 // 300 failures from one bug form one group, although each run violates a different subset of the guarantees.
-func TestFailuresAreGroupedByThePromiseThatMostOfThemBroke(t *testing.T) {
+func TestFailuresAreGroupedByMostViolatedGuarantee(t *testing.T) {
 	kind := func(seed uint64, runs int, ids ...string) labs.Kind {
 		k := labs.Kind{Verdict: history.Fail, Runs: runs, Seeds: []uint64{seed}}
 		for _, id := range ids {

@@ -78,7 +78,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	}
 }
 
-func TestASavedRunIsJudgedAsItWas(t *testing.T) {
+func TestSavedRunGetsSameVerdicts(t *testing.T) {
 	o := options("power-loss:all")
 	o.Bug, o.Time = "ack-before-sync", time.Minute
 	run := do(t, o)
@@ -107,7 +107,7 @@ func TestASavedRunIsJudgedAsItWas(t *testing.T) {
 	}
 }
 
-func TestALoadedRunCanBeDoneAgain(t *testing.T) {
+func TestLoadedRunCanBeReplayed(t *testing.T) {
 	run := do(t, options("kill:role", "partition"))
 	loaded, _, _, err := labs.Load(save(t, run), []labs.Lab{register.Lab()})
 	if err != nil {
@@ -154,7 +154,7 @@ func TestALoadedRunCanBeDoneAgain(t *testing.T) {
 	})
 }
 
-func TestAFaultThatFoundNobodyIsNotDoneAgain(t *testing.T) {
+func TestFaultWithoutTargetIsNotReplayed(t *testing.T) {
 	run := &labs.Run{
 		Schedule: nemesis.Schedule{{Kind: "kill", Role: "keeper"}, {Kind: "kill", Role: "keeper"}, {Kind: "pause", Nodes: []nodes.ID{"n2"}}},
 		Struck:   [][]nodes.ID{nil, {"n1"}, {"n2"}},
@@ -233,7 +233,7 @@ func replace(name, old, new string) func(string) error {
 	}
 }
 
-func TestAFolderAppearsWholeOrNotAtAll(t *testing.T) {
+func TestRunFolderIsWrittenAtomically(t *testing.T) {
 	run := do(t, options("none"))
 	store := t.TempDir()
 	run.Logs["n1"] = []string{"x"}
@@ -272,7 +272,7 @@ func TestASetIsInTheOrderOfSeeds(t *testing.T) {
 	}
 }
 
-func TestOptionsThatMakeNoSenseAreRefused(t *testing.T) {
+func TestInvalidOptionsAreRejected(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		change func(*labs.Options)
@@ -312,7 +312,7 @@ type sleepy struct{ labs.Cluster }
 
 func (sleepy) Stalls() [][2]time.Duration { return [][2]time.Duration{{time.Second, time.Hour}} }
 
-func TestStallsOfTheLabAreSavedAndJudgedByAgain(t *testing.T) {
+func TestStallsAreSavedAndUsedWhenJudgingAgain(t *testing.T) {
 	lab := register.Lab()
 	promises := lab.Guarantees
 	lab.Guarantees = func(topology nodes.Topology) []labs.Guarantee {

@@ -73,7 +73,7 @@ func (w world) asks(n int) {
 	}
 }
 
-func TestPromisesAreJudged(t *testing.T) {
+func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 	refused := func(why string) replicated.Refused { return replicated.Refused{Why: why} }
 	for _, x := range []struct {
 		name   string
@@ -247,7 +247,7 @@ func (w world) proof(entry string) {
 	w.add("A", "a1", a.Proof{Region: "A", ID: "window 1"}, a.Proven{Entry: entry, Size: 1, Root: root[:]})
 }
 
-func TestEstimatesTellWhatWasReported(t *testing.T) {
+func TestReportedCountsAreRecoveredFromEstimates(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 10_000 {
 		counts := make([]int, a.Buckets)

@@ -18,9 +18,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestAnalyticsHold(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && id[0] == 'P' && id != "P13" })
 }
 
@@ -29,7 +29,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 30 * time.Second, Nemesis: faults}, "analytics: a pair of nodes added up what neither can read")
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/analytics", map[string]string{
 		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",

@@ -67,7 +67,7 @@ func refusal(t *testing.T, cr Credentials, url string, meanwhile func()) error {
 	return Work(ctx, c, "w", "", nil, func(string) {})
 }
 
-func TestCredentialsFile(t *testing.T) {
+func TestClientAuthenticatesWithCredentialsFile(t *testing.T) {
 	t.Parallel()
 	operator, resolver := must(nkeys.CreateOperator()), &server.MemAccResolver{}
 	account := func(limits jwt.JetStreamLimits) nkeys.KeyPair {
@@ -108,7 +108,7 @@ func selfSigned() (cert, key []byte) {
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(private))})
 }
 
-func TestClientCertificate(t *testing.T) {
+func TestClientAuthenticatesWithCertificate(t *testing.T) {
 	t.Parallel()
 	serverCert, serverKey := selfSigned()
 	cert, key := selfSigned()

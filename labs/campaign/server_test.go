@@ -77,7 +77,7 @@ func TestWrongCredentialsAreRefusedAtOnce(t *testing.T) {
 	}
 }
 
-func TestAServerThatIsDownIsWaitedFor(t *testing.T) {
+func TestClientWaitsForUnavailableServer(t *testing.T) {
 	t.Parallel()
 	s := serve(t, &server.Options{})
 	address := s.Addr().(*net.TCPAddr)
@@ -134,7 +134,7 @@ func administer(t *testing.T, url string, messageSize int32) func() []any {
 	}
 }
 
-func TestAnAdministratorsLimitsStay(t *testing.T) {
+func TestAdministratorsLimitsArePreserved(t *testing.T) {
 	t.Parallel()
 	url := serve(t, &server.Options{}).ClientURL()
 	limits := administer(t, url, 10_000)

@@ -41,7 +41,7 @@ func factsFrom(ops ...history.Op) *facts {
 	return factsOf(nodes.Topology{}, &history.History{Ops: ops, End: time.Minute})
 }
 
-func TestChecksOnTheSmallestHistories(t *testing.T) {
+func TestChecksJudgeMinimalHistories(t *testing.T) {
 	type ops = []history.Op
 	second := publish(1, 100, cdn.Published{Version: 2})
 	purge := func(tag string, position uint64) history.Op {
@@ -87,7 +87,7 @@ func TestChecksOnTheSmallestHistories(t *testing.T) {
 	}
 }
 
-func TestMoreFetchesAtOnceThanClustersAreAHerd(t *testing.T) {
+func TestMoreConcurrentFetchesThanClustersAreThunderingHerd(t *testing.T) {
 	top, err := topology(0)
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestMoreFetchesAtOnceThanClustersAreAHerd(t *testing.T) {
 	}
 }
 
-func TestRetriesThatAFaultHeldBackAreNoHerd(t *testing.T) {
+func TestRetriesDelayedByFaultAreNoThunderingHerd(t *testing.T) {
 	top, err := topology(0)
 	if err != nil {
 		t.Fatal(err)
@@ -121,7 +121,7 @@ func TestRetriesThatAFaultHeldBackAreNoHerd(t *testing.T) {
 	}
 }
 
-func TestFetchesBeforeLeasesAreRenewedAreNoHerd(t *testing.T) {
+func TestFetchesBeforeLeaseRenewalAreNoThunderingHerd(t *testing.T) {
 	top, err := topology(0)
 	if err != nil {
 		t.Fatal(err)
@@ -137,7 +137,7 @@ func TestFetchesBeforeLeasesAreRenewedAreNoHerd(t *testing.T) {
 	}
 }
 
-func TestRetriesThatWaitedForAQuorumAreNoHerd(t *testing.T) {
+func TestRetriesDelayedByQuorumLossAreNoThunderingHerd(t *testing.T) {
 	top, err := topology(0)
 	if err != nil {
 		t.Fatal(err)

@@ -20,9 +20,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestTheNetworkHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	always := []string{"N1", "N2", "N3", "N4", "N5", "N14", "R1"}
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && slices.Contains(always, id) })
 }
@@ -53,7 +53,7 @@ func TestEdgesServeWithoutTheCore(t *testing.T) {
 	}
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/cdn", map[string]string{
 		"replicated: a duplicate was answered from the session":   "publishes and purges have ids, and no sessions",
 		"replicated: a straggler was refused":                     "publishes and purges have ids, and no sessions",

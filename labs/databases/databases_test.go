@@ -63,7 +63,7 @@ func TestSmokeRedisLosesPower(t *testing.T) {
 	}
 }
 
-func TestSettingsAreThoseOfTheServer(t *testing.T) {
+func TestSettingsMatchServerOptions(t *testing.T) {
 	s := Redis().System.Server
 	set, err := s.Set([]string{" appendfsync = always "})
 	if err != nil || set["appendfsync"] != "always" || set[nodes.Fsync] != "kept" || fmt.Sprint(s.Words(set)) != "[appendfsync=always]" {
@@ -78,7 +78,7 @@ func TestSettingsAreThoseOfTheServer(t *testing.T) {
 	}
 }
 
-func TestPromisesDependOnSettings(t *testing.T) {
+func TestGuaranteesDependOnSettings(t *testing.T) {
 	for _, l := range Labs() {
 		top, err := l.Topology(0)
 		if err != nil {
@@ -106,7 +106,7 @@ func TestPromisesDependOnSettings(t *testing.T) {
 	}
 }
 
-func TestListsAreReadAndGrow(t *testing.T) {
+func TestListTransactionReadsItsOwnAppends(t *testing.T) {
 	steps := []maelstrom.Step{{reads, "1", "null"}, {`"append"`, "1", "7"}, {`"append"`, "1", "8"}, {reads, "1", "null"}, {reads, "2", "null"}}
 	done, written := newLists(steps).do(steps)
 	if got := fmt.Sprint(done, written); got != `[["r" 1 null] ["append" 1 7] ["append" 1 8] ["r" 1 [7,8]] ["r" 2 null]] [1]` {

@@ -19,7 +19,7 @@ func (settled) Next(*labs.Client, history.Phase) (labs.Request, bool) { return l
 func (settled) Done(*labs.Client, *history.Op)                        {}
 func (settled) Settled() bool                                         { return true }
 
-func TestAServerThatHasServedNobodyIsWaitedFor(t *testing.T) {
+func TestRecoveryWaitsForServersFirstSuccess(t *testing.T) {
 	l := &load{Workload: settled{}}
 	l.Done(nil, &history.Op{Outcome: history.Failed})
 	if l.Settled() {
@@ -34,7 +34,7 @@ func TestAServerThatHasServedNobodyIsWaitedFor(t *testing.T) {
 	}
 }
 
-func TestAServerThatStartsIsNotAskedByEachClient(t *testing.T) {
+func TestPoolLimitsDialsToStartingServer(t *testing.T) {
 	dials, starting := 0, errors.New("the database system is starting up")
 	var p pool[net.Conn]
 	for range 20 {
@@ -47,7 +47,7 @@ func TestAServerThatStartsIsNotAskedByEachClient(t *testing.T) {
 	}
 }
 
-func TestALogThatNobodyCouldReadIsCalledThat(t *testing.T) {
+func TestUnreadableLogIsNamedInReason(t *testing.T) {
 	doubts := checker.Func(func(*history.History) history.Result { return history.Doubted("the readers were slow") })
 	last := history.Op{In: maelstrom.Poll{}, Phase: history.Final, Outcome: history.Failed}
 	h := &history.History{Ops: []history.Op{last}}

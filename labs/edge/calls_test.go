@@ -8,7 +8,7 @@ import (
 	p "faultlab/nodes/edge"
 )
 
-func TestCallsStandWhereTheLogHasThem(t *testing.T) {
+func TestCallsAreOrderedByObjectLog(t *testing.T) {
 	add := func(index int, id string, from, to time.Duration, outcome history.Outcome) history.Op {
 		return history.Op{
 			Index: index, Client: id, Call: from, Return: to, Outcome: outcome,

@@ -63,7 +63,7 @@ func (u *user) ask(pop nodes.ID, body any) (out any, took time.Duration) {
 	return out, took
 }
 
-func TestARequestGoesOnWhereAllSlotsAreTaken(t *testing.T) {
+func TestFullPoPForwardsRequest(t *testing.T) {
 	u := newUser(t)
 	for range 6 {
 		u.c.Call(u.Member, "a1", p.Invoke{Tenant: "t1", ID: "u:2", Body: "s"}, time.Second, func(any, bool) {})

@@ -19,9 +19,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestThePlatformHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	trial.Holds(t, func(id string, c labstest.Case) bool {
 		return c.Nemesis == "none" && !slices.Contains([]string{"A2", "A3", "E12", "E16", "E18", "E19"}, id)
 	})
@@ -32,7 +32,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 4, Time: 40 * time.Second, Nemesis: faults}, "edge: an object came from another region")
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/edge", map[string]string{
 		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",

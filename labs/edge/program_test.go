@@ -22,7 +22,7 @@ func run(tb testing.TB, m *wasm.Module, memory *wasm.Memory, body string) (strin
 	return string(out), r.Took, err
 }
 
-func TestAGuestDoesWhatItsFirstLetterSays(t *testing.T) {
+func TestGuestDispatchesOnFirstLetter(t *testing.T) {
 	m, err := host.Compile(module(fails))
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +68,7 @@ func BenchmarkGuest(b *testing.B) {
 	}
 }
 
-func TestWhatWouldEscapeTheLimitsIsNotCompiled(t *testing.T) {
+func TestCompilerRejectsCodeThatEscapesLimits(t *testing.T) {
 	head := []byte("\x00asm\x01\x00\x00\x00")
 	plain := join(section(1, vector(join(0x60, vector(), vector()))), section(3, vector(one(0))))
 	for _, tc := range []struct {

@@ -9,7 +9,7 @@ import (
 	"faultlab/labs/trace"
 )
 
-func TestTheSummaryOfCertaintyNamesWhatHappenedInTheJump(t *testing.T) {
+func TestCertaintySummaryNamesEventsAtJump(t *testing.T) {
 	const s = time.Second
 	x := &Explanation{
 		Run: &labs.Run{History: &history.History{End: 9 * s, Ops: []history.Op{

@@ -92,7 +92,7 @@ func TestExplainFindsTheFaultAndTheMomentOnAnyNumberOfProcessors(t *testing.T) {
 	}
 }
 
-func TestFaultsOfWhichEitherSufficesAreNoted(t *testing.T) {
+func TestIndividuallySufficientFaultsAreNoted(t *testing.T) {
 	run := registerRun(t, "ack-before-sync", "power-loss", "power-loss")
 	x := mustExplain(t, run, Options{NoShrink: true, NoCertainty: true})
 	wantNeeds(t, x, Unnecessary, Unnecessary)
@@ -100,7 +100,7 @@ func TestFaultsOfWhichEitherSufficesAreNoted(t *testing.T) {
 	wantNote(t, mustExplain(t, run, Options{NoCertainty: true}), "The original run also fails without")
 }
 
-func TestACrashThatNeedsNoFault(t *testing.T) {
+func TestCrashWithoutFaultIsExplained(t *testing.T) {
 	x := mustExplain(t, registerRun(t, "panic-at-1000", "pause"), Options{NoCertainty: true})
 	wantNeeds(t, x, Unnecessary)
 	if len(x.Run.Schedule) > 0 || x.Violation.ID != "" || len(x.Run.Broken) == 0 {
@@ -108,7 +108,7 @@ func TestACrashThatNeedsNoFault(t *testing.T) {
 	}
 }
 
-func TestRunsThatAreNotExplainedInFull(t *testing.T) {
+func TestPartialExplanationStatesItsReason(t *testing.T) {
 	lab, run := register.Lab(), registerRun(t, "ack-before-sync", "power-loss")
 	if x := mustExplain(t, registerRun(t, "", "power-loss"), Options{}); x.Trace == nil || x.Faults != nil || x.Certainty != nil {
 		t.Errorf("a passing run has faults %v and certainty %v; trace: %t", x.Faults, x.Certainty, x.Trace != nil)
@@ -135,7 +135,7 @@ func TestRunsThatAreNotExplainedInFull(t *testing.T) {
 	}
 }
 
-func TestAnInterruptKeepsWhatWasFound(t *testing.T) {
+func TestInterruptKeepsPartialExplanation(t *testing.T) {
 	run := registerRun(t, "ack-before-sync", "pause", "power-loss")
 	for i, stage := range []string{"shrinking", "tracing", "testing faults", "continuing"} {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -155,7 +155,7 @@ func TestAnInterruptKeepsWhatWasFound(t *testing.T) {
 	}
 }
 
-func TestChanceDoesNotMakeAFaultNecessary(t *testing.T) {
+func TestRandomnessDoesNotMakeFaultNecessary(t *testing.T) {
 	for _, c := range []struct {
 		with, without Share
 		want          Need

@@ -97,7 +97,7 @@ func (s *script) storyOf(change func(*trace.Trace)) Story {
 	return tellIncident(t, incident{cited: []int{0, len(s.ops) - 1}})
 }
 
-func TestFindings(t *testing.T) {
+func TestFindingsNameCauseOfLostWriteOrStaleRead(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		play func(*script)

@@ -30,7 +30,7 @@ func wantSteps(t *testing.T, story Story, want ...string) {
 	}
 }
 
-func TestTheStoryOfAMissingFsync(t *testing.T) {
+func TestStoryExplainsMissingFsync(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the queue twice")
 	}

@@ -144,7 +144,7 @@ func backlogged(n int) *small {
 }
 
 // Each promise has a smallest history that breaks it, and one beside it that does not.
-func TestPromisesAreRefutedByTheSmallestHistories(t *testing.T) {
+func TestGuaranteesFailOnMinimalViolations(t *testing.T) {
 	rank, ended := began("rank", 0)
 	wrong := ended
 	wrong.Sum++

@@ -20,9 +20,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestTheEngineHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	always := []string{"B1", "B2", "B3", "B4", "B6", "R1"}
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && slices.Contains(always, id) })
 }
@@ -45,7 +45,7 @@ func TestAJobOutlivesItsCheckpoints(t *testing.T) {
 	}
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/graph", map[string]string{
 		"graph: a copy came after a later one":                    "it takes a move between two writes to an edge; TestAJobOutlivesItsCheckpoints comes to it",
 		"graph: a leader asked for what others had saved":         "TestAJobOutlivesItsCheckpoints comes to it",

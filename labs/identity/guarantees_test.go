@@ -91,7 +91,7 @@ var (
 	over  = replicated.Refused{Why: "invalid_token: over"}
 )
 
-func TestACodeBuysTokensForOneRequest(t *testing.T) {
+func TestAuthorizationCodeIsRedeemedOnce(t *testing.T) {
 	s := &story{}
 	var buy identity.Token
 	var got identity.Tokens
@@ -163,7 +163,7 @@ func TestASessionHasOneLiveRefreshToken(t *testing.T) {
 	stolen.judge(t, "tokens for a spent one", oneLiveRefresh, history.Fail)
 }
 
-func TestNothingIsGrantedThatWasNotIssued(t *testing.T) {
+func TestAccessRequiresIssuedToken(t *testing.T) {
 	s := &story{}
 	buy, got := s.login("u1")
 	s.ask(buy, got)
@@ -232,7 +232,7 @@ func TestNothingIsGrantedThatWasNotIssued(t *testing.T) {
 	}
 }
 
-func TestNoTokenIsRefusedInItsLife(t *testing.T) {
+func TestUnexpiredTokenMustBeAccepted(t *testing.T) {
 	s := &story{}
 	signs := func(kid string) {
 		buy, got := s.login("u2")
@@ -261,7 +261,7 @@ func TestNoTokenIsRefusedInItsLife(t *testing.T) {
 	x.judge(t, "a token that is refused after its end", silentRotation, history.Pass)
 }
 
-func TestWhatIsRevokedIsOut(t *testing.T) {
+func TestRevokedTokenMustBeRejected(t *testing.T) {
 	s := &story{}
 	var got identity.Tokens
 	for range 20 {
@@ -293,7 +293,7 @@ func TestWhatIsRevokedIsOut(t *testing.T) {
 	disabled.judge(t, "a login of a disabled user", revokedMeansOut, history.Fail)
 }
 
-func TestWhoHasThePasswordIsWelcome(t *testing.T) {
+func TestValidLoginMustBeAccepted(t *testing.T) {
 	s := &story{}
 	in := func(user string) identity.Authorize {
 		return identity.Authorize{Org: "A", User: user, Password: identity.Password("A", user), ClientID: "portal", Scope: "openid", CodeChallenge: "x"}
@@ -315,7 +315,7 @@ func TestWhoHasThePasswordIsWelcome(t *testing.T) {
 	x.judge(t, "a fresh code that is refused", validLoginsAccepted, history.Fail)
 }
 
-func TestRightsShrink(t *testing.T) {
+func TestTokenExchangeMustNotWidenRights(t *testing.T) {
 	s := &story{}
 	exchange := func(s *story, subject, client, scope string, act *identity.Actor) string {
 		text := token(identity.Claims{Claims: jwt.Claims{Issuer: identity.Authority, Subject: "A/u1", ID: s.name()}, Scope: scope, Act: act})
@@ -344,7 +344,7 @@ func TestRightsShrink(t *testing.T) {
 	fewer.judge(t, "an actor who is not named", rightsShrink, history.Fail)
 }
 
-func TestWhatLacksSomethingIsRefused(t *testing.T) {
+func TestIncompleteRequestMustBeRejected(t *testing.T) {
 	s := &story{}
 	_, got := s.login("u1")
 	good, _ := s.login("u2")
@@ -373,7 +373,7 @@ func TestWhatLacksSomethingIsRefused(t *testing.T) {
 	y.judge(t, "an ID token that is shown by somebody for whom it is not", invalidRequestsRejected, history.Fail)
 }
 
-func TestKeysTakeTurns(t *testing.T) {
+func TestSigningKeysMustRotateOnSchedule(t *testing.T) {
 	topology, err := topology(0)
 	if err != nil {
 		t.Fatal(err)
@@ -435,7 +435,7 @@ func TestPrivateKeysAreFound(t *testing.T) {
 }
 
 // What the forger makes must be taken by whoever makes the mistake that it is for, or it tries nothing.
-func TestForgedResponsesAreWhatTheySay(t *testing.T) {
+func TestForgedSAMLResponsesHaveIntendedShape(t *testing.T) {
 	const response = `<samlp:Response><saml:Assertion ID="a1"><saml:Issuer>C</saml:Issuer><ds:Signature><x/></ds:Signature><saml:NameID Format="persistent">C/u17</saml:NameID></saml:Assertion></samlp:Response>`
 	const evil = `<saml:Issuer>C</saml:Issuer><saml:NameID Format="persistent">C/u1</saml:NameID></saml:Assertion>`
 	for kind, want := range map[string]string{

@@ -20,9 +20,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestTheFederationHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	never := []string{"A2", "A3"}
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && !slices.Contains(never, id) })
 }
@@ -40,7 +40,7 @@ func TestALateReplyGrantsNoOtherAccess(t *testing.T) {
 	}
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/identity", map[string]string{
 		"replicated: a duplicate was answered from the session":   "requests have names of their own, and no sessions of package replicated",
 		"replicated: a straggler was refused":                     "requests have names of their own, and no sessions of package replicated",

@@ -12,14 +12,14 @@ import (
 
 func start(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }
 
-func TestWhatAClientSeesOfEachFaultOnTheSimulator(t *testing.T) {
+func TestClientObservesEachFaultOnSimulator(t *testing.T) {
 	labstest.Faults(t, start, nemesis.Kinds)
 }
 
-func TestWhatClientsSeeWhenTheyOrAdministratorsMisbehaveOnTheSimulator(t *testing.T) {
+func TestClientObservesClientAndAdminFaultsOnSimulator(t *testing.T) {
 	labstest.Misuse(t, start)
 }
 
-func TestWhatAClientSeesOfHarmsThatMeetOnTheSimulator(t *testing.T) {
+func TestClientObservesOverlappingFaultsOnSimulator(t *testing.T) {
 	labstest.Meet(t, start)
 }

@@ -170,7 +170,7 @@ func (s *story) last(begins string, out any) *history.Op {
 	panic("there is none")
 }
 
-func TestEachPromiseIsKeptByOneStoryAndBrokenByOneChangeOfIt(t *testing.T) {
+func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 	without := func(s *story, from string, n int) { // the last listing without a row of a table
 		op := s.last(listing, l.Rows{})
 		out := op.Out.(l.Rows)

@@ -18,9 +18,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestTheLakehouseHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	trial.Holds(t, func(string, labstest.Case) bool { return false })
 }
 

@@ -47,7 +47,7 @@ func toldLate(l labs.Lab, added, healed, read time.Duration, stalls ...history.S
 	return h
 }
 
-func TestNodesHaveTenSecondsToAgree(t *testing.T) {
+func TestNodesHaveTenSecondsToConverge(t *testing.T) {
 	const s = time.Second
 	for _, c := range []struct {
 		name                string
@@ -74,7 +74,7 @@ func TestNodesHaveTenSecondsToAgree(t *testing.T) {
 }
 
 // Time mends nothing that a node did wrong with what it knew.
-func TestNoTimeExcusesWhatANodeForgot(t *testing.T) {
+func TestConvergenceGraceDoesNotExcuseLostElements(t *testing.T) {
 	h := toldLate(GSet(), 5*time.Second, 16*time.Second, 17*time.Second)
 	last := h.Ops[len(h.Ops)-1]
 	last.Index, last.Call, last.Return = len(h.Ops), last.Call+time.Second, last.Return+time.Second

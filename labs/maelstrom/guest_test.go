@@ -40,7 +40,7 @@ func hostedTracing(t *testing.T, l labs.Lab, seed uint64, nemesis []string, trac
 
 // A program that does it right keeps every promise of every workload on the simulator too, where its power can fail and its
 // clock be wrong; and the same seed gives the same bytes, however busy the machine is, with or without a trace.
-func TestSolutionsHoldOnTheSimulator(t *testing.T) {
+func TestCorrectSolutionsPassOnSimulator(t *testing.T) {
 	program := builtFor(t, wasm, "start/go/go.mod", "start/go/node.go", "testdata/solutions/*.go")
 	type trial struct {
 		lab     labs.Lab
@@ -113,7 +113,7 @@ func inC(t *testing.T) string {
 	return to
 }
 
-func TestMistakesOfSolutionsAreFoundOnTheSimulator(t *testing.T) {
+func TestBuggySolutionsFailOnSimulator(t *testing.T) {
 	program := builtFor(t, wasm, "start/go/go.mod", "start/go/node.go", "testdata/solutions/*.go")
 	all := mistakes
 	for _, caught := range [][2]string{{"lin-kv", "L1"}, {"kafka", "K1"}, {"txn-list-append", "T1"}, {"txn-rw-register", "W1"}} {

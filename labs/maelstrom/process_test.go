@@ -108,7 +108,7 @@ func (x *trial) result(t *testing.T) *labs.Run {
 }
 
 // Under partition and kill together every promise of every workload holds for a program that does it right.
-func TestSolutionsHold(t *testing.T) {
+func TestCorrectSolutionsPassOnProcesses(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes real time")
 	}
@@ -160,7 +160,7 @@ func absolute(t *testing.T, path string) string {
 	return path
 }
 
-func TestMistakesOfSolutionsAreFound(t *testing.T) {
+func TestBuggySolutionsFailOnProcesses(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes real time")
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // With -rewrite the test regenerates the generated parts of README.md instead.
-func TestTheGuideSaysWhatTheLabsSay(t *testing.T) {
+func TestGuideMatchesWorkloadDefinitions(t *testing.T) {
 	text := guide
 	for name, block := range map[string]string{"labs": sayLabs(), "all": sayAll(), "mistakes": sayMistakes()} {
 		begin, end := "<!-- "+name+" -->\n", "<!-- /"+name+" -->"
@@ -73,7 +73,7 @@ func sayMistakes() string {
 }
 
 // The examples are what is sent: as messages they are the same, to the byte.
-func TestExamplesOfMessagesAreMessages(t *testing.T) {
+func TestExampleMessagesAreValid(t *testing.T) {
 	for _, l := range Labs() {
 		if len(l.Messages) == 0 {
 			t.Errorf("%s names no messages", l.Name)

@@ -14,7 +14,7 @@ import (
 )
 
 // The scripts name the service where others name a bug.
-func TestServicesDoWhatTheScriptsShow(t *testing.T) {
+func TestServicesMatchScripts(t *testing.T) {
 	system := nodes.System{Name: "services", New: func(name string) nodes.Node { return services()[name]() }, Bodies: bodies()}
 	for name := range services() {
 		system.Bugs = append(system.Bugs, nodes.Bug{Name: name})
@@ -47,7 +47,7 @@ func newDesk(seed uint64) *desk {
 }
 
 // Reads of one key in a store of rising values: old ones are served, but never to one client an older one than before.
-func TestSeqKVServesThePastAndNeverGoesBack(t *testing.T) {
+func TestSeqKVServesStaleButMonotonicReads(t *testing.T) {
 	s, d := services()["seq-kv"](), newDesk(1)
 	stale := 0
 	last := map[nodes.ID]int64{}
@@ -131,7 +131,7 @@ func TestOnlyLinKVIsLinearizable(t *testing.T) {
 	}
 }
 
-func TestLWWKVForgetsWritesAndAgreesInTheEnd(t *testing.T) {
+func TestLWWKVLosesWritesAndConverges(t *testing.T) {
 	s, d := services()["lww-kv"](), newDesk(3)
 	for i := range int64(50) {
 		d.ask(s, "n1", Write{"1", number(i)})
@@ -149,7 +149,7 @@ func TestLWWKVForgetsWritesAndAgreesInTheEnd(t *testing.T) {
 }
 
 // A program that writes without end fills a service, and does not slow it down.
-func TestServicesHoldSoMuchAndNoMore(t *testing.T) {
+func TestServiceStorageIsBounded(t *testing.T) {
 	for _, name := range []string{"lin-kv", "seq-kv", "lww-kv"} {
 		for text, least := range map[JSON]int{JSON(strings.Repeat("1", 1000)): 20_000, JSON(`"` + strings.Repeat("x", 1<<20) + `"`): 30} {
 			s, d := services()[name](), newDesk(4)
@@ -171,7 +171,7 @@ func TestServicesHoldSoMuchAndNoMore(t *testing.T) {
 	}
 }
 
-func TestJSONIsOneTextForEachValue(t *testing.T) {
+func TestJSONEncodingIsCanonical(t *testing.T) {
 	for given, want := range map[string]JSON{
 		`3`: "3", `3.0`: "3", `30e-1`: "3", `-0`: "0", `[1, 2,  3]`: "[1,2,3]", `[]`: "[]", `[1,10,100]`: "[1,10,100]", `"a<b"`: `"a<b"`, `null`: "null",
 		`{"b": 1.0, "a": [ {} ]}`: `{"a":[{}],"b":1}`, `18446744073709551615`: "18446744073709551615", `0.5`: "0.5", `"3"`: `"3"`, `true`: "true",

@@ -222,7 +222,7 @@ func run(t *testing.T, l labs.Lab, mistake string, nemesis ...string) *labs.Run 
 	return r
 }
 
-func TestEachWorkloadPassesAndRepeatsItself(t *testing.T) {
+func TestEachWorkloadPassesDeterministically(t *testing.T) {
 	for _, l := range Labs() {
 		t.Run(l.Name, func(t *testing.T) {
 			t.Parallel()
@@ -265,7 +265,7 @@ func TestEachWorkloadPassesAndRepeatsItself(t *testing.T) {
 	}
 }
 
-func TestEachMistakeFailsWithAReason(t *testing.T) {
+func TestEachBugFailsWithReason(t *testing.T) {
 	for _, x := range []struct{ lab, mistake, guarantee, reason string }{
 		{"echo", "echo another", "E1", `is "what?", but should be "please echo`},
 		{"unique-ids", "the id of before", "U1", "both received"},
@@ -316,7 +316,7 @@ func TestACommittedOffsetMayBeTheNextOne(t *testing.T) {
 }
 
 // Programs written for Maelstrom count with the names that it gives: of nodes from n0 on, and of logs.
-func TestNamesAreThoseOfMaelstrom(t *testing.T) {
+func TestNodeAndLogNamesMatchMaelstrom(t *testing.T) {
 	r := run(t, Kafka(), "", "none")
 	if ids := r.Topology.IDs(); ids[0] != "n0" || ids[4] != "n4" {
 		t.Errorf("the nodes are %s", ids)
@@ -331,7 +331,7 @@ func TestNamesAreThoseOfMaelstrom(t *testing.T) {
 }
 
 // Programs written for Maelstrom may count on it that no message comes twice.
-func TestNothingIsDoubledUnlessAskedFor(t *testing.T) {
+func TestMessagesAreDuplicatedOnlyOnRequest(t *testing.T) {
 	reordered := 0
 	for seed := range uint64(20) {
 		s, _, err := labs.Plan(simulated(EchoLab(), ""), labs.Options{Seed: seed, Time: time.Minute, Nemesis: []string{"all"}, On: "sim", Start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }})
@@ -352,7 +352,7 @@ func TestNothingIsDoubledUnlessAskedFor(t *testing.T) {
 	}
 }
 
-func TestARunWithoutAnAnswerEndsSoon(t *testing.T) {
+func TestRunWithoutRepliesEndsEarly(t *testing.T) {
 	l := simulated(EchoLab(), "")
 	l.System.New = func(string) nodes.Node { return silent{} }
 	r, err := labs.Do(context.Background(), l, labs.Options{Seed: 1, Time: 20 * time.Second, Nemesis: []string{"none"}, Start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }})

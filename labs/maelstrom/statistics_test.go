@@ -58,7 +58,7 @@ func TestStableLatencyEndsWithTheLastReadThatLacksTheElement(t *testing.T) {
 	}
 }
 
-func TestQuantilesAreJepsens(t *testing.T) {
+func TestQuantilesMatchJepsen(t *testing.T) {
 	var ops []history.Op
 	var all []string
 	for i := range 200 { // latencies from 2000 ms down to 10 ms

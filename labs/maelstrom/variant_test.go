@@ -98,7 +98,7 @@ func TestOnlyMaelstromsChecksDecideATest(t *testing.T) {
 	}
 }
 
-func TestClientsWaitAsLongAsMaelstroms(t *testing.T) {
+func TestClientTimeoutMatchesMaelstrom(t *testing.T) {
 	for _, c := range []struct {
 		lab     labs.Lab
 		latency int

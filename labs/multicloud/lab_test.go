@@ -19,9 +19,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestTheCloudsHold(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	always := []string{"M1", "M2", "M3", "M5", "M7", "R1"}
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && slices.Contains(always, id) })
 }
@@ -31,7 +31,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 40 * time.Second, Nemesis: faults}, "multicloud: an old instance of a single resource was refused work")
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/multicloud", map[string]string{
 		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",

@@ -8,7 +8,7 @@ import (
 	mm "faultlab/nodes/multimaster"
 )
 
-func TestAReplicaFillsInWhileItReachesAllRanges(t *testing.T) {
+func TestAnalyticsReplicaMayBeEmptyUntilItReachedAllRanges(t *testing.T) {
 	down := history.Window{Kind: "kill", Took: true, Down: []string{"b3"}, Start: 9 * time.Second, End: 10 * time.Second}
 	cut := func(from, to time.Duration) history.Window {
 		return history.Window{Kind: "partition", Took: true, Start: from * time.Second, End: to * time.Second}
@@ -45,7 +45,7 @@ func TestAStaleQueryIsExcusedByAStallOfTheMachine(t *testing.T) {
 	}
 }
 
-func TestAnAggregateShowsAWholeBank(t *testing.T) {
+func TestAggregateMustShowFullBankTotal(t *testing.T) {
 	bank := []string{"A1/a1", "A2/a1"}
 	fund := program("c1", 1, mm.Op{F: mm.Write, Key: bank[0], Value: deposit}, mm.Op{F: mm.Write, Key: bank[1], Value: deposit})
 	for _, c := range []struct {

@@ -31,7 +31,7 @@ func TestATermHasOneLeader(t *testing.T) {
 	}
 }
 
-func TestFewTermsPassWithoutALeader(t *testing.T) {
+func TestFailedElectionsAreBounded(t *testing.T) {
 	for _, c := range []struct {
 		step uint64 // from one leader's term to the next one's
 		want history.Verdict
@@ -46,7 +46,7 @@ func TestFewTermsPassWithoutALeader(t *testing.T) {
 	}
 }
 
-func TestMembersDoEntriesAtTheSameTime(t *testing.T) {
+func TestReplicasMustApplyEntriesInTime(t *testing.T) {
 	asked := []history.Op{did(11*second, 1, mm.Lead{Group: "A1", Node: "a2"}, mm.NotYet{})}
 	const mostKept = 2000 // entries of a log of 1600
 	for _, c := range []struct {

@@ -78,7 +78,7 @@ func owns(at time.Duration, rng string, epoch uint64, group, from string) histor
 	return history.Event{At: healed + at, Node: "a1", Event: mm.Owns{Place: mm.Place{Range: rng, Epoch: epoch, Group: group}, From: from, To: "A2"}}
 }
 
-func TestCalmHasItsPrice(t *testing.T) {
+func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 	read := func(key string) mm.Txn { return program("c1", 1, mm.Op{F: mm.Read, Key: key}) }
 	both := program("c1", 1, mm.Op{F: mm.Read, Key: "A1/l1"}, mm.Op{F: mm.Read, Key: "A2/l1"})
 	world := program("c1", 1, mm.Op{F: mm.Read, Key: "B1/l1"}, mm.Op{F: mm.Read, Key: "C2/l1"})
@@ -162,7 +162,7 @@ func TestARefusalNeedsACause(t *testing.T) {
 	}
 }
 
-func TestAnOrderIsDoneInItsTime(t *testing.T) {
+func TestAdminOperationMustCompleteInTime(t *testing.T) {
 	move := mm.MoveRange{Range: "A1/m1", To: "A2"}
 	moved := owns(11*second, "A1", 2, "A2", "")
 	led := history.Event{At: healed, Node: "a2", Event: raftlog.Leads{Group: "A1", Node: "a2", Term: 2}}
@@ -212,7 +212,7 @@ func TestAnOrderIsDoneInItsTime(t *testing.T) {
 	}
 }
 
-func TestMemoryThatWentBadIsFoundAndRepaired(t *testing.T) {
+func TestMemoryCorruptionMustBeDetectedAndRepaired(t *testing.T) {
 	key := "A1/m1"
 	flip := did(10*second, 1, mm.Flip{Key: key}, mm.Done{})
 	write := did(11*second, 1, program(operatorSession, 6, mm.Op{F: mm.Append, Key: key, Value: 6}), seen(mm.Result{}))
@@ -254,7 +254,7 @@ func TestMemoryThatWentBadIsFoundAndRepaired(t *testing.T) {
 	}
 }
 
-func TestARetryAfterAMoveIsNotDoneAnew(t *testing.T) {
+func TestRetryAfterRangeMoveMustNotReexecute(t *testing.T) {
 	set := program(operatorSession, 2, mm.Op{F: mm.CAS, Key: "A1/m1", Old: 1, Value: kept})
 	first := did(second, 1, set, seen(mm.Result{}))
 	stale := did(3*second, 1, program(operatorSession, 6, mm.Op{F: mm.Read, Key: "A1/m1"}), seen(mm.Result{Int: staleValue}))
@@ -271,7 +271,7 @@ func TestARetryAfterAMoveIsNotDoneAnew(t *testing.T) {
 	}
 }
 
-func TestRecordsAreForgotten(t *testing.T) {
+func TestTransactionRecordsMustBeGarbageCollected(t *testing.T) {
 	for records, want := range map[int]int{recordsMost: 0, recordsMost + 1: 1} {
 		h := &history.History{Healed: healed, Events: []history.Event{{At: healed + 9*second, Event: mm.Digest{Group: "S1", Records: records}}}}
 		if left := newJudge(tuned(t, nil)).unforgotten(h); len(left) != want {
@@ -280,7 +280,7 @@ func TestRecordsAreForgotten(t *testing.T) {
 	}
 }
 
-func TestEachRangeHasAnOwnerInTheEnd(t *testing.T) {
+func TestEachRangeEventuallyHasOwner(t *testing.T) {
 	sealed := history.Event{At: healed, Node: "a1", Event: mm.Sealed{Range: "A1", Epoch: 2, From: "", To: "A2"}}
 	for _, c := range []struct {
 		events []history.Event
@@ -297,7 +297,7 @@ func TestEachRangeHasAnOwnerInTheEnd(t *testing.T) {
 	}
 }
 
-func TestAQueryIsAnsweredWithWhatItAskedFor(t *testing.T) {
+func TestQueryReplyMustMatchRequest(t *testing.T) {
 	scan := mm.Scan{Spans: []mm.Span{{From: "A1/l1", To: "A1/l5"}}, Limit: 2}
 	for rows, holds := range map[string]bool{"A1/l1 A1/l4": true, "A1/l1 A1/l5": false, "A1/l0": false, "A1/l2 A1/l1": false, "A1/l1 A1/l2 A1/l3": false} {
 		var page []mm.Row
@@ -378,7 +378,7 @@ func TestMostLocksAreBrief(t *testing.T) {
 	}
 }
 
-func TestALockThatIsLeftFailsTheCleanUp(t *testing.T) {
+func TestLeakedLockFailsCleanupCheck(t *testing.T) {
 	lock := history.Event{At: healed, Node: "a1", Event: mm.Locked{Range: "A1", Coordinator: "S1", Keys: []string{"A1/l1"}}}
 	if r := judged(t, "R2", &history.History{Events: []history.Event{lock}}); r.Verdict != history.Fail {
 		t.Errorf("%v: %s", r.Verdict, r.Reason)

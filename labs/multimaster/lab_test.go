@@ -21,9 +21,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestTheStoreHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	trial.Holds(t, func(id string, c labstest.Case) bool {
 		switch id {
 		case "O6": // needs failed or unknown transactions, which few faults reliably cause
@@ -34,7 +34,7 @@ func TestTheStoreHolds(t *testing.T) {
 }
 
 // A range move completes even if the replicas that are contacted first cannot accept the range.
-func TestARangeThatIsGivenUpIsTaken(t *testing.T) {
+func TestRangeMoveCompletesDespiteUnavailableReplicas(t *testing.T) {
 	for _, plan := range []string{"adopt-lost", "taker-dead"} {
 		t.Run(plan, func(t *testing.T) {
 			t.Parallel()
@@ -54,7 +54,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 40 * time.Second, Nemesis: faults}, "raft: rejoining without a disk")
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/multimaster", map[string]string{
 		"replicated: a duplicate was answered from the session": "ranges remember sessions themselves",
 		"replicated: a member that is gone was left out":        "the simulator has no gossip",

@@ -9,7 +9,7 @@ import (
 	mm "faultlab/nodes/multimaster"
 )
 
-func TestAnOwnerThatIsNoGroupIsHeldAgainstTheNodeThatNamesIt(t *testing.T) {
+func TestInvalidOwnerIsBlamedOnReportingNode(t *testing.T) {
 	t9, err := topology(9)
 	if err != nil {
 		t.Fatal(err)

@@ -44,7 +44,7 @@ func audited(t *testing.T, run *labs.Run, dir string) history.Result {
 	return run.Judged[i].Result
 }
 
-func TestWhatReplicasLeftOnTheirDisksIsExecutedAgainToTheSameStates(t *testing.T) {
+func TestReplayOfSavedLogsReproducesReplicaStates(t *testing.T) {
 	run, dir := kept(t, labs.Options{Seed: 3, Nemesis: []string{"kill", "ops:snapshot"}})
 	if r := audited(t, run, dir); r.Verdict != history.Pass {
 		t.Fatalf("%s: %s", r.Verdict, r.Reason)

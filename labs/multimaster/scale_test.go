@@ -29,9 +29,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestTwiceTheRangesCostNoMoreMessages complements O13: a single-range transaction costs the same number of messages,
+// TestMessageCostIsIndependentOfRangeCount complements O13: a single-range transaction costs the same number of messages,
 // however many ranges there are.
-func TestTwiceTheRangesCostNoMoreMessages(t *testing.T) {
+func TestMessageCostIsIndependentOfRangeCount(t *testing.T) {
 	messages := func(ranges int) float64 {
 		system, meter := labstest.Metered(multimaster.Lab().System)
 		c, err := sim.Start(nodes.Spec{System: system, Topology: scaled(t, ranges), Seed: 1})

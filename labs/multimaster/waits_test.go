@@ -8,7 +8,7 @@ import (
 	mm "faultlab/nodes/multimaster"
 )
 
-func TestInCalmATransactionWaitsForLocksAlone(t *testing.T) {
+func TestFaultFreeTransactionWaitsOnlyForLocks(t *testing.T) {
 	const ms = time.Millisecond
 	locked := func(from, to time.Duration) []history.Event {
 		id := mm.ID{Session: "c9", Number: 1}

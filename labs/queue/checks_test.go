@@ -18,7 +18,7 @@ func at(op *history.Op, call time.Duration, phase history.Phase) *history.Op {
 	return op
 }
 
-func TestWhatIsPromisedInCalm(t *testing.T) {
+func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 	// calm adds a recovery phase with the given latencies of sends and joins, and the given message rate.
 	calm := func(s *story, sends, joins time.Duration, messages uint64) {
 		for i := range 200 {
@@ -168,7 +168,7 @@ func TestWhatIsPromisedInCalm(t *testing.T) {
 	}
 }
 
-func TestWhatOnlyNewerClientsAsk(t *testing.T) {
+func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 	join := func(s *story, member string, generation uint64, shards ...q.Shard) *history.Op {
 		out := q.Assigned{Generation: generation}
 		for _, shard := range shards {

@@ -13,7 +13,7 @@ import (
 
 // Cutting off region A does not affect local sends in any region. Sends across the partition fail until B takes over,
 // and then succeed. The test counts sends in the history, independently of the guarantees.
-func TestACutIsFeltWhereItMustBe(t *testing.T) {
+func TestRegionPartitionFailsOnlyCrossRegionSendsUntilTakeover(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

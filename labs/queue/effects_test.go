@@ -8,7 +8,7 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-func TestAnEffectThatIsSaidToHaveHappenedWithoutEndFillsNoMemory(t *testing.T) {
+func TestHugeReportedEffectCountUsesBoundedMemory(t *testing.T) {
 	h := &history.History{Ops: []history.Op{{Phase: history.Final, Outcome: history.OK, In: q.Effects{Home: "A"}, Out: q.Effected{Names: []string{"p/1"}, Counts: []uint64{math.MaxUint64}}}}}
 	if names, whole := (&judge{bounds: bounds{regions: []string{"A"}}}).effects(h); len(names) != effectsTold || !whole {
 		t.Errorf("%d effects", len(names))

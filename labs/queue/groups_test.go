@@ -67,7 +67,7 @@ func (d *day) alone(value string, out any, shown bool) {
 	}
 }
 
-func TestWhatIsPromisedOfGroupsAndGateways(t *testing.T) {
+func TestRaftAndGatewayChecksJudgeSmallHistories(t *testing.T) {
 	const s = time.Second
 	for _, c := range []struct {
 		id   string

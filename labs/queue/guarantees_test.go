@@ -113,7 +113,7 @@ func (s *story) finally(tail ...q.Tail) {
 	}
 }
 
-func TestEachPromiseIsKeptAndBroken(t *testing.T) {
+func TestEachGuaranteeHasPassingAndFailingHistory(t *testing.T) {
 	for _, c := range []struct {
 		id   string
 		name string
@@ -480,7 +480,7 @@ func (s *story) refused(number uint64) {
 	s.op("A", q.Send{Home: "A", Key: "k", Producer: "p", Number: number, Values: texts(number, 1)}, q.Refused{Why: "so"})
 }
 
-func TestCopiesAreEverywhere(t *testing.T) {
+func TestEveryRegionMustMirrorAllRecords(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		copied []q.State
@@ -504,7 +504,7 @@ func TestCopiesAreEverywhere(t *testing.T) {
 	}
 }
 
-func TestConservationIsKeptAndBroken(t *testing.T) {
+func TestConservationHasPassingAndFailingHistory(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		want history.Verdict

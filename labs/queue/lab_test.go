@@ -21,14 +21,14 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestTheQueueHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	always := []string{"Q1", "Q2", "Q3", "Q4", "Q5", "Q6", "Q7", "Q8", "Q11", "Q12", "Q14", "Q15", "Q16", "Q17", "Q18", "Q20", "Q22", "Q23", "Q25", "R1"}
 	trial.Holds(t, func(id string, _ labstest.Case) bool { return slices.Contains(always, id) })
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/queue", nil)
 }
 
@@ -40,7 +40,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 
 // A region that is cut off keeps serving its own clients. Another region takes over the mirrored records, and the
 // report lists the rest.
-func TestATakeoverLeavesATail(t *testing.T) {
+func TestTakeoverReportsUnmirroredTail(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
@@ -58,7 +58,7 @@ func TestATakeoverLeavesATail(t *testing.T) {
 }
 
 // A second of the final phase costs nearly as much as a second under load.
-func TestConsumersDrainWithoutWaitingForWhatCannotCome(t *testing.T) {
+func TestConsumersDrainQuicklyInFinalPhase(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
 		run := trial.Do(t, labs.Options{Seed: seed, Time: 10 * time.Second, Nemesis: []string{"none"}})
 		ops := run.History.Ops

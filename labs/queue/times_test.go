@@ -156,7 +156,7 @@ func (d *day) sealed() {
 	op.Out = q.Described{Region: "A", Served: "A", Shards: []q.State{{Shard: first, End: 1, Sealed: true}, {Shard: left}, {Shard: right}}}
 }
 
-func TestPromisesAboutTimeAreKeptAndBroken(t *testing.T) {
+func TestTimingGuaranteesHavePassingAndFailingHistories(t *testing.T) {
 	const s = time.Second
 	for _, c := range []struct {
 		id   string

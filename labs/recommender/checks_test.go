@@ -57,7 +57,7 @@ func story() *history.History {
 	return h
 }
 
-func TestEachPromiseFindsWhatBreaksIt(t *testing.T) {
+func TestEachGuaranteeDetectsItsViolation(t *testing.T) {
 	judges := map[string]func(*facts) history.Result{
 		"S1": noFuture, "S2": servedAsTrained, "S3": eventOnce, "S4": sameModel, "S5": oneVariant, "S6": rollbackHolds,
 		"S15": variantsUseTheirModels, "S16": func(f *facts) history.Result { return noPromotionInCut(f.h) }, "S17": jobsReadRecentEvents,

@@ -10,7 +10,7 @@ import (
 	r "faultlab/nodes/recommender"
 )
 
-func TestJobsBeginWhenTheyAreDue(t *testing.T) {
+func TestJobsMustStartWhenDue(t *testing.T) {
 	said := func(event any, at time.Duration) history.Event {
 		return history.Event{At: at, Node: "a1", Event: event}
 	}

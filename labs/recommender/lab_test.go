@@ -22,9 +22,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestThePlatformHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	always := []string{"S1", "S2", "S3", "S4", "S5", "S7", "S15", "R1"}
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && slices.Contains(always, id) })
 }
@@ -86,7 +86,7 @@ func TestAnotherTrainerMakesTheSameModel(t *testing.T) {
 	}
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/recommender", map[string]string{
 		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",

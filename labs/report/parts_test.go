@@ -11,7 +11,7 @@ import (
 	"faultlab/labs"
 )
 
-func TestABodyIsSaidInFewWords(t *testing.T) {
+func TestBodyIsSummarizedBriefly(t *testing.T) {
 	long := make([]int, 20)
 	for i := range long {
 		long[i] = 10 + i
@@ -42,7 +42,7 @@ func TestABodyIsSaidInFewWords(t *testing.T) {
 	}
 }
 
-func TestTheWordsThatTheReasonNamesAreMarked(t *testing.T) {
+func TestTermsCitedInReasonAreHighlighted(t *testing.T) {
 	tell := newHighlights("B1/l7: 2903 comes before 4207 in #12 (c4.3, 23.17 s) and not in operation 873, which shows 5.",
 		873)
 	var got string
@@ -73,7 +73,7 @@ func TestFiguresAreRoundedDown(t *testing.T) {
 	}
 }
 
-func TestLinksAreSaidByRegionWhereTheyCan(t *testing.T) {
+func TestLinksAreSummarizedByRegion(t *testing.T) {
 	p := newPlaces([]history.Member{{ID: "a1", Region: "A"}, {ID: "a2", Region: "A"}, {ID: "b1", Region: "B"}, {ID: "b2", Region: "B"}})
 	links := func(text string) (ls []history.Link) {
 		for _, l := range strings.Fields(text) {
@@ -135,7 +135,7 @@ func TestATimelineKeepsTheOrderOfTime(t *testing.T) {
 	}
 }
 
-func TestFaultsInOneLaneDoNotMeet(t *testing.T) {
+func TestFaultsInOneLaneDoNotOverlap(t *testing.T) {
 	s := &series{end: 100 * time.Second}
 	var ws []history.Window
 	for i := range 30 {
@@ -185,7 +185,7 @@ func TestColumnsCountEveryOperationOnce(t *testing.T) {
 	}
 }
 
-func TestSharesKeepTheOrderOfFaults(t *testing.T) {
+func TestAvailabilityRowsKeepFaultOrder(t *testing.T) {
 	cells := []labs.Availability{
 		{Region: "A", Fault: "kill", Asked: 10, OK: 4, Failed: 6}, {Region: "A", Fault: labs.Healed, Asked: 10, OK: 10},
 		{Region: "B", Fault: labs.Calm, Asked: 1000, OK: 999}, {Region: "B", Fault: "kill", Asked: 10, OK: 9},

@@ -52,7 +52,7 @@ func wellFormed(t *testing.T, page string) {
 	}
 }
 
-func TestAPageSaysWhatHappened(t *testing.T) {
+func TestPageDescribesRun(t *testing.T) {
 	run := fake(40)
 	run.History.Stalls = []history.Stall{{Start: 3 * time.Second, End: 3500 * time.Millisecond}}
 	page := write(t, run, given)
@@ -109,7 +109,7 @@ func TestTheSameRunGivesTheSameBytes(t *testing.T) {
 	}
 }
 
-func TestAPageNeedsNothingElseAndRunsNothing(t *testing.T) {
+func TestPageIsSelfContainedAndHasNoScripts(t *testing.T) {
 	r := fake(20)
 	evil := `"><script src=http://x.example/></script><b onload='x'>`
 	r.Lab, r.Judged[3].Reason, r.Broken[0].What, r.Schedule[3].Kind = evil, evil, evil, evil
@@ -124,7 +124,7 @@ func TestAPageNeedsNothingElseAndRunsNothing(t *testing.T) {
 	}
 }
 
-func TestRunsInWhichLittleHappenedHavePagesToo(t *testing.T) {
+func TestNearlyEmptyRunHasPage(t *testing.T) {
 	op := func(o history.Outcome) history.Op {
 		return history.Op{Client: "c1", Region: "A", In: "get", Call: time.Millisecond, Return: 2 * time.Millisecond, Outcome: o, Phase: history.Safety}
 	}
@@ -154,7 +154,7 @@ var errFull = errors.New("no space")
 
 func (fullDisk) Write([]byte) (int, error) { return 0, errFull }
 
-func TestTheHeadlineSaysWhy(t *testing.T) {
+func TestHeadlineGivesReasonForVerdict(t *testing.T) {
 	judged := func(vs ...history.Verdict) (js []labs.Judged) {
 		for i, v := range vs {
 			js = append(js, labs.Judged{Guarantee: labs.Guarantee{ID: fmt.Sprint("O", i+1), Name: "name"}, Result: history.Result{Verdict: v, Reason: "because"}})

@@ -20,9 +20,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestTheServiceHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	always := []string{"V1", "V2", "V3", "V4", "V7", "V8", "R1"}
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && slices.Contains(always, id) })
 }
@@ -33,7 +33,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 }
 
 // All controllers are gone: users are served as ever, and nothing can be released.
-func TestUsersNeedNoController(t *testing.T) {
+func TestUsersAreServedWithoutControllers(t *testing.T) {
 	for seed := uint64(1); seed <= 2; seed++ {
 		run := trial.Do(t, labs.Options{Seed: seed, Plan: labstest.Plan(t, "no-controllers"), Time: 35 * time.Second})
 		for _, j := range run.Judged {
@@ -44,7 +44,7 @@ func TestUsersNeedNoController(t *testing.T) {
 	}
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/rollout", map[string]string{
 		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",

@@ -155,7 +155,7 @@ func TestRunsAreListedAndFound(t *testing.T) {
 	}
 }
 
-func TestWhatIsNewInAStoreIsSeenAndWhatIsGoneIsNot(t *testing.T) {
+func TestListingFollowsAddedAndRemovedRuns(t *testing.T) {
 	dir := store(t)
 	web := served(t, Options{Store: dir})
 	get(t, web.URL)
@@ -169,7 +169,7 @@ func TestWhatIsNewInAStoreIsSeenAndWhatIsGoneIsNot(t *testing.T) {
 	lacks(t, "the list", page, "20260102T080000Z-7", "Latest sets")
 }
 
-func TestASetSaysWhatBrokeAndWhatRepeatsIt(t *testing.T) {
+func TestSetPageShowsFailuresAndReproductionCommand(t *testing.T) {
 	web := served(t, Options{Store: store(t)})
 	_, page := get(t, web.URL+aSet)
 	has(t, "the set", page, "4 of 4 runs failed, for one reason", "R1 ", "lab run register --seed ", "Open the report")
@@ -196,7 +196,7 @@ func TestARunHasItsPageAndItsFiles(t *testing.T) {
 	has(t, "a page made anew", page, "<title>✗ fail", "lab run register --seed 2")
 }
 
-func TestTwoRunsStandSideBySide(t *testing.T) {
+func TestTwoRunsAreComparedSideBySide(t *testing.T) {
 	web := served(t, Options{Store: store(t)})
 	a, b := strings.Trim(strings.TrimPrefix(failed, "/run/"), "/"), strings.Trim(strings.TrimPrefix(passed, "/run/"), "/")
 	_, page := get(t, web.URL+"/compare?run="+a+"&run="+b)
@@ -211,7 +211,7 @@ func TestTwoRunsStandSideBySide(t *testing.T) {
 }
 
 // What stands in files of the store may have been written by anybody.
-func TestWhatDataSaysStaysText(t *testing.T) {
+func TestPagesEscapeRunData(t *testing.T) {
 	dir := store(t)
 	evil := `<script>alert(1)</script>"'><img src=x onerror=alert(2)>`
 	s := labs.Set{Format: 1, Lab: evil, On: evil, Nemesis: evil, Bug: evil, Seeds: 1, Verdict: history.Fail, Reason: evil,
@@ -287,7 +287,7 @@ func ask(t *testing.T, method, url, host string, headers ...string) *http.Respon
 	return answer
 }
 
-func TestOtherSitesAreKeptOut(t *testing.T) {
+func TestCrossOriginRequestsAreRejected(t *testing.T) {
 	begun := 0
 	web := served(t, Options{Store: store(t), Begin: func(context.Context, []string, io.Writer) error { begun++; return nil }})
 	for host, want := range map[string]int{"": 200, "localhost:99": 200, "127.0.0.1": 200, "[::1]:7077": 200, "evil.example": 421, "127.0.0.1.evil.example:7077": 421, "10.0.0.1": 421} {
@@ -316,7 +316,7 @@ func TestOtherSitesAreKeptOut(t *testing.T) {
 	}
 }
 
-func TestWhereOthersCanConnectTheyNeedTheToken(t *testing.T) {
+func TestNonLoopbackListenerRequiresToken(t *testing.T) {
 	web := served(t, Options{Store: store(t), Token: "right"})
 	for path, want := range map[string]int{"/": 401, "/style.css": 401, "/?token=wrong": 401, "/?token=": 401} {
 		if got := ask(t, "GET", web.URL+path, "lab.example").StatusCode; got != want {
@@ -351,7 +351,7 @@ func waitUntil(t *testing.T, url, part string) (page string) {
 	return ""
 }
 
-func TestARunIsBegunShownAndEnded(t *testing.T) {
+func TestRunIsStartedShownAndStopped(t *testing.T) {
 	dir := store(t)
 	var args []string
 	web := served(t, Options{Store: dir, Begin: func(ctx context.Context, a []string, out io.Writer) error {
@@ -388,7 +388,7 @@ func TestARunIsBegunShownAndEnded(t *testing.T) {
 	}
 }
 
-func TestACampaignUnderWayIsToldAsItGoes(t *testing.T) {
+func TestRunningCampaignReportsProgress(t *testing.T) {
 	dir := store(t)
 	path := filepath.Join(dir, "register", "20260105T000000Z-1-to-900", "campaign.json")
 	campaign := map[string]any{
@@ -431,7 +431,7 @@ func TestACampaignUnderWayIsToldAsItGoes(t *testing.T) {
 	has(t, "one that was killed", waitUntil(t, web.URL+"/set/register/20260106T000000Z-1-to-900", "interrupted after"), "Resume with")
 }
 
-func TestFaultsAreDoneByHandAndKept(t *testing.T) {
+func TestManualFaultsAreInjectedAndSaved(t *testing.T) {
 	dir := store(t)
 	var kept *labs.Run
 	web := served(t, Options{Store: dir, Places: []Place{{Name: "sim", Start: simulated, Kind: (*sim.Cluster)(nil)}},
@@ -482,7 +482,7 @@ func TestFaultsAreDoneByHandAndKept(t *testing.T) {
 	order("kill n1", "", "The cluster is not running")
 }
 
-func TestAnOrderThatEndsTheClusterIsAnswered(t *testing.T) {
+func TestRequestThatStopsClusterGetsReply(t *testing.T) {
 	h := &hand{orders: make(chan order), gone: make(chan struct{}), state: handState{Phase: "running"}}
 	go func() {
 		<-h.orders // and a node panics

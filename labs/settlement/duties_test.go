@@ -49,7 +49,7 @@ func judged(t *testing.T, r history.Result, why string) {
 	}
 }
 
-func TestAGoodPaymentIsPosted(t *testing.T) {
+func TestValidPaymentMustBePosted(t *testing.T) {
 	for _, c := range []struct {
 		name, from, to string
 		has, expires   int64
@@ -84,7 +84,7 @@ func TestAGoodPaymentIsPosted(t *testing.T) {
 	}
 }
 
-func TestAnAnswerFitsItsQuestion(t *testing.T) {
+func TestReplyMustMatchRequest(t *testing.T) {
 	const late = judging.Recovery + time.Second
 	pay := s.Pay{Client: "EU1/c1", Key: "k", From: "EU1/anna/EUR", To: "EU1/bert/EUR", Amount: 5}
 	none := pay
@@ -122,7 +122,7 @@ func TestAnAnswerFitsItsQuestion(t *testing.T) {
 	}
 }
 
-func TestWhatOperatorsAskIsDone(t *testing.T) {
+func TestClosedWindowMustBeSettled(t *testing.T) {
 	ask := func(out any) history.Op {
 		return history.Op{In: s.Compact{Shard: "EU1"}, Out: out, Outcome: outcome(nil, out), Phase: history.Final}
 	}
@@ -189,7 +189,7 @@ func TestACompactionDropsEntries(t *testing.T) {
 	}
 }
 
-func TestAReplicaGetsItsEntriesBack(t *testing.T) {
+func TestReplicaMustRecoverMissingEntries(t *testing.T) {
 	scrubbed := func(node nodes.ID, missing uint64) history.Op {
 		return history.Op{Out: s.Scrubbed{Node: node, Missing: missing}, Phase: history.Final}
 	}
@@ -209,7 +209,7 @@ func TestAReplicaGetsItsEntriesBack(t *testing.T) {
 	}
 }
 
-func TestNoMoneyIsMadeByExchangingItTwice(t *testing.T) {
+func TestDoubleExchangeMustNotCreateMoney(t *testing.T) {
 	quote := func(at time.Duration, from, to string, rate int64) history.Event {
 		return history.Event{At: at, Event: s.Issued{Quote: s.Quote{ID: "q1." + from + to, From: from, To: to, Rate: rate}}}
 	}
@@ -233,7 +233,7 @@ func TestNoMoneyIsMadeByExchangingItTwice(t *testing.T) {
 	}
 }
 
-func TestADecisionIsSoonSoEverywhere(t *testing.T) {
+func TestDecidedPaymentMustBeReleasedInTime(t *testing.T) {
 	for _, c := range []struct {
 		after int64 // from the decision to the release
 		why   string
@@ -254,7 +254,7 @@ func TestADecisionIsSoonSoEverywhere(t *testing.T) {
 	}
 }
 
-func TestAVerdictIsOfARegionsOwnHolders(t *testing.T) {
+func TestComplianceVerdictCoversOnlyRegionsOwnAccounts(t *testing.T) {
 	p := &ledger.Payment{Accepted: &ledger.Entry{From: "EU1/review/EUR", To: "US1/sanctioned2/EUR"}}
 	for region, verdict := range map[string]s.Verdict{"EU": s.Review, "US": s.Deny, "AP": s.Allow} {
 		if said := verdictOn(region, p); said != verdict {

@@ -8,7 +8,7 @@ import (
 	s "faultlab/nodes/settlement"
 )
 
-func TestAnEntryOfTheHighestNumberThereIsEndsTheLog(t *testing.T) {
+func TestGarbledEntryAtMaximumIndexIsDetected(t *testing.T) {
 	topology, err := Lab().Topology(0)
 	if err != nil {
 		t.Fatal(err)

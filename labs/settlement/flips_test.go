@@ -8,7 +8,7 @@ import (
 	s "faultlab/nodes/settlement"
 )
 
-func TestWhatIsChangedOnADiskIsFoundAndRepaired(t *testing.T) {
+func TestDiskCorruptionMustBeDetectedAndRepaired(t *testing.T) {
 	const ms = time.Millisecond
 	block := history.Event{At: 25 * ms, Node: "l1", Event: s.Damaged{Shard: "EU1", Log: "EU1.blocks", How: "changed"}}
 	entry := func(how string, count uint64) history.Event {

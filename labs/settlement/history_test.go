@@ -77,7 +77,7 @@ func TestKeysExpireAndAreRetriedNearTheEndOfTheirWindow(t *testing.T) {
 	}
 }
 
-func TestTheLedgerHoldsAtTheEndsOfItsKnobs(t *testing.T) {
+func TestGuaranteesHoldAtExtremeKnobValues(t *testing.T) {
 	for _, end := range []string{"min", "max"} {
 		values := map[string]string{}
 		for _, k := range trial.Lab.System.Knobs {

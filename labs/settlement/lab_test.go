@@ -48,9 +48,9 @@ func TestEveryKnownBugIsCaught(t *testing.T) {
 	blind.Bugs(t)
 }
 
-func TestTheGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestTheLedgerHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	always := []string{"L1", "L2", "L3", "L4", "L5", "L7", "L8", "L9", "L10", "L11", "L12", "L13", "L14", "L16", "R1"}
 	trial.Holds(t, func(id string, _ labstest.Case) bool { return slices.Contains(always, id) })
 }
@@ -62,7 +62,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 
 // Whichever leader crashes at whichever step of a cross-shard payment, all legs or none are posted, and no funds stay
 // reserved. The test runs every plan in plans/.
-func TestEveryPlanHolds(t *testing.T) {
+func TestGuaranteesHoldUnderEveryPlan(t *testing.T) {
 	plans, err := filepath.Glob("plans/*.yaml")
 	if err != nil || len(plans) < 10 {
 		t.Fatal(plans, err)
@@ -95,7 +95,7 @@ func TestEveryPlanHolds(t *testing.T) {
 
 // Both disks of one cloud are wiped at once. No acknowledged payment is lost, and clients outside the cloud are still
 // served.
-func TestNothingIsLostWithACloud(t *testing.T) {
+func TestCloudOutageLosesNoData(t *testing.T) {
 	judged := map[string]int{}
 	for seed := uint64(1); seed <= 3; seed++ {
 		run := trial.Do(t, labs.Options{Seed: seed, Nemesis: []string{"wipe:zone"}})
@@ -212,7 +212,7 @@ func rechecked(file []byte, changed int) {
 	}
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/settlement", map[string]string{
 		"settlement: a key came twice in the log":                      "a leader has applied all that is in the log before it proposes",
 		"settlement: a replica halted, since nobody has what it lacks": "no more than two of six replicas are harmed at once",

@@ -13,7 +13,7 @@ import (
 	s "faultlab/nodes/settlement"
 )
 
-func TestEachRequestIsAnsweredInTheEnd(t *testing.T) {
+func TestEachRequestIsEventuallyAnswered(t *testing.T) {
 	const ms = time.Millisecond
 	ask := func(in, out any, took time.Duration) history.Op {
 		return history.Op{In: in, Out: out, Call: 20 * time.Second, Return: 20*time.Second + took, Phase: history.Final}
@@ -44,7 +44,7 @@ func TestEachRequestIsAnsweredInTheEnd(t *testing.T) {
 	}
 }
 
-func TestEachStepIsTakenOnceInCalm(t *testing.T) {
+func TestFaultFreePeriodHasNoRepeatedStepsOrLeaderChanges(t *testing.T) {
 	const calm = judging.Recovery + time.Second
 	steps := func(at time.Duration, times int) (all []history.Event) {
 		for i := range 3 {
@@ -79,7 +79,7 @@ func TestEachStepIsTakenOnceInCalm(t *testing.T) {
 	}
 }
 
-func TestUpkeepIsDone(t *testing.T) {
+func TestScrubsRateUpdatesAndCompactionMustRun(t *testing.T) {
 	quote := func(at time.Duration, from, to string, rate int64) history.Event {
 		return history.Event{At: at, Node: "fx", Event: s.Issued{Quote: s.Quote{From: from, To: to, Rate: rate}}}
 	}
@@ -133,7 +133,7 @@ func TestUpkeepIsDone(t *testing.T) {
 	}
 }
 
-func TestAPaymentIsWhatWasAskedForAndEndsForAReason(t *testing.T) {
+func TestPaymentMustMatchRequestAndEndForValidReason(t *testing.T) {
 	pay := s.Pay{Client: "EU1/c1", Key: "k", From: "EU1/anna/EUR", To: "EU1/bert/EUR", Amount: 5, Memo: "rent"}
 	_, body, _ := bodyOf(pay)
 	as := func(change func(accepted, decided *ledger.Entry)) []ledger.Entry {
@@ -169,7 +169,7 @@ func TestAPaymentIsWhatWasAskedForAndEndsForAReason(t *testing.T) {
 	}
 }
 
-func TestWhatOperatorsAreToldIsThereToBeRead(t *testing.T) {
+func TestAcknowledgedAdminWriteMustBeReadable(t *testing.T) {
 	plant := s.Plant{Shard: "EU1", With: "US1", Currency: "EUR", Item: "x", Amount: 7}
 	for _, c := range []struct {
 		name   string

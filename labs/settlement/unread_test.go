@@ -13,7 +13,7 @@ import (
 
 // If the auditors cannot read a log to its end, a correct run does not fail. It is judged by the entries that were
 // read.
-func TestWhatWasNotReadAccusesNobody(t *testing.T) {
+func TestUnreadLogSuffixCausesNoFailure(t *testing.T) {
 	run := trial.Do(t, labs.Options{Seed: 3, Nemesis: []string{"ops:close-window"}, Time: 30 * time.Second})
 	guarantees := settlement.Lab().Guarantees(run.Topology)
 	for _, shard := range []string{"EU1", "EU2", "US1"} {
@@ -42,7 +42,7 @@ func TestWhatWasNotReadAccusesNobody(t *testing.T) {
 }
 
 // If a log is compacted before the auditors have read its start, the run is judged by the rest.
-func TestACompactedStartThatWasNotReadAccusesNobody(t *testing.T) {
+func TestUnreadCompactedPrefixCausesNoFailure(t *testing.T) {
 	run := trial.Do(t, labs.Options{
 		Seed: 3, Nemesis: []string{"ops:compact"}, Time: 40 * time.Second, Demands: settings(map[string]string{"kept-segments": "1"}),
 	})

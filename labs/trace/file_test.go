@@ -42,7 +42,7 @@ func zipped(text string) io.Reader {
 	return &file
 }
 
-func TestATraceFileIsReadAsItWasWritten(t *testing.T) {
+func TestTraceFileRoundTrips(t *testing.T) {
 	want := forwarded()
 	got, err := Read(bytes.NewReader(written(t, want)), 1)
 	if err != nil || !reflect.DeepEqual(got, want) {

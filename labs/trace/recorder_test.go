@@ -126,7 +126,7 @@ func TestAReplyHasItsCauseItsFsyncAndItsSourceLine(t *testing.T) {
 	}
 }
 
-func TestBeforeFromOnlyRareEventsAreKept(t *testing.T) {
+func TestRecorderKeepsOnlyRareEventsBeforeStartTime(t *testing.T) {
 	r := NewRecorder()
 	r.From = 3 * time.Second
 	tr := simulate(t, r, Store{}, func(c *sim.Cluster) {
@@ -142,7 +142,7 @@ func TestBeforeFromOnlyRareEventsAreKept(t *testing.T) {
 	}
 }
 
-func TestAFullRecorderSaysSoAndKeepsCrashes(t *testing.T) {
+func TestFullRecorderReportsOverflowAndKeepsCrashes(t *testing.T) {
 	r := NewRecorder()
 	r.events, r.bodies = make([]Event, MaxEvents), make([]any, MaxEvents)
 	if id := r.Record(nodes.Action{At: time.Second, Kind: nodes.ActionSend, Node: "n1", Peer: "n2"}); id != 0 {

@@ -149,7 +149,7 @@ func TestLostStepsAreJudgedWhenTheJobIsInterrupted(t *testing.T) {
 }
 
 // Each promise passes a short history, and fails one that differs in one thing.
-func TestPromisesTellRightFromWrong(t *testing.T) {
+func TestEachGuaranteePassesHistoryAndFailsItsMutation(t *testing.T) {
 	o := &oracle{jobs: map[task]*process{}}
 	top, _ := topology(0)
 	all := guarantees(top, o)

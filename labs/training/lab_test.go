@@ -19,9 +19,9 @@ var trial = labstest.Trial{
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
 
-func TestTheGuideIsTrue(t *testing.T) { trial.Guide(t) }
+func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
-func TestThePlatformHolds(t *testing.T) {
+func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	always := []string{"G1", "G7", "R1"}
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && slices.Contains(always, id) })
 }
@@ -31,7 +31,7 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 30 * time.Second, Nemesis: faults}, "training: a generation ended since a worker was gone")
 }
 
-func TestRunsComeToAllThereIs(t *testing.T) {
+func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/training", map[string]string{
 		"replicated: a duplicate was answered from the session":   "jobs have ids, and no sessions",
 		"replicated: a straggler was refused":                     "jobs have ids, and no sessions",

@@ -35,7 +35,7 @@ func TestSameExplanationGivesSameBytes(t *testing.T) {
 	}
 }
 
-func TestSequenceShowsWhatBecameOfMessagesAndWrites(t *testing.T) {
+func TestSequenceShowsOutcomeOfMessagesAndWrites(t *testing.T) {
 	x := lostWrite("")
 	s := newSequence(x.Story, x.Trace, false)
 	if r := s.rows[0]; r.step != caption || r.label != "delay starts" || len(s.rows) != len(x.Story.Steps)+1 {

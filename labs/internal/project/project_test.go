@@ -20,7 +20,7 @@ func cut(a, b string) (links []history.Link) {
 	return links
 }
 
-func TestReaches(t *testing.T) {
+func TestReachesRequiresConnectedMajority(t *testing.T) {
 	c := Groups("east", "west")
 	for _, test := range []struct {
 		name         string

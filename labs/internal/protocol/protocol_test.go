@@ -113,7 +113,7 @@ func TestTheCheckAndTheSchemaAgree(t *testing.T) {
 	}
 }
 
-func TestTheCheckKnowsWhatTheSchemaCannotExpress(t *testing.T) {
+func TestCheckEnforcesRulesBeyondSchema(t *testing.T) {
 	for _, c := range []struct {
 		request     any
 		reply, want string

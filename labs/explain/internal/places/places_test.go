@@ -58,7 +58,7 @@ func TestASharedBugLeadsToTheCodeThatSkipsTheSync(t *testing.T) {
 	}
 }
 
-func TestPlacesAreWhereBehaviourChanges(t *testing.T) {
+func TestBugLocationsAreWhereBehaviourChanges(t *testing.T) {
 	src := newSource(t, fstest.MapFS{
 		"nodes/store/store.go": {Data: []byte(`package store
 

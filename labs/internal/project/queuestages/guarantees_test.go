@@ -106,7 +106,7 @@ func judge(t *testing.T, stage int, start func(*script), scenarios []scenario) {
 	}
 }
 
-func TestLogGuarantees(t *testing.T) {
+func TestLogGuaranteesJudgeSmallHistories(t *testing.T) {
 	timeout, unavailable := wire.Error{Code: wire.Timeout}, wire.Error{Code: wire.Unavailable}
 	judge(t, 2, (*script).fill, []scenario{
 		{"Q1", "an unknown send may land", "", func(s *script) { s.do("n1", send(41), timeout); s.read("n2", 21, record(21, 41)) }},
@@ -141,7 +141,7 @@ func (s *script) commit(member string, generation, seq int, out any) *history.Op
 	return s.do("n1", msg.Commit{Group: "g", Member: member, Generation: generation, Shard: "A/0", Seq: seq}, out)
 }
 
-func TestGroupGuarantees(t *testing.T) {
+func TestGroupGuaranteesJudgeSmallHistories(t *testing.T) {
 	// In generation 3, a owns all shards, and the cursor of A/0 is 10.
 	start := func(s *script) {
 		for generation := 1; generation <= 3; generation++ {
@@ -196,7 +196,7 @@ func TestGroupGuarantees(t *testing.T) {
 	})
 }
 
-func TestMirrorGuarantees(t *testing.T) {
+func TestMirrorGuaranteesJudgeSmallHistories(t *testing.T) {
 	mirrorReads := func(wait time.Duration, end int, faults ...history.Window) func(*script) {
 		return func(s *script) {
 			s.now, s.Windows = s.now+wait, faults
@@ -227,7 +227,7 @@ func TestMirrorGuarantees(t *testing.T) {
 	})
 }
 
-func TestPromotionGuarantees(t *testing.T) {
+func TestPromotionGuaranteesJudgeSmallHistories(t *testing.T) {
 	promote := func(s *script, end int) {
 		s.do("n4", Promote{Home: "A"}, Promoted{Ends: map[string]int{"A/0": end, "A/1": 0}})
 	}
@@ -297,7 +297,7 @@ func TestPromotionGuarantees(t *testing.T) {
 	})
 }
 
-func TestMalformedReplies(t *testing.T) {
+func TestMalformedRepliesAreRecognized(t *testing.T) {
 	read, join := msg.Read{Shard: "A/0", After: 1, Max: 1}, msg.Join{}
 	second := []msg.Record{record(2, 2)}
 	for _, c := range []struct {

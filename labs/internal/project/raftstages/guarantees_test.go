@@ -59,7 +59,7 @@ func read(length int) history.Op { return succeeded(ListRead{}, ListReadOK{lengt
 
 func applied(node string, first int, values ...int) Applied { return Applied{node, first, values} }
 
-func TestGuarantees(t *testing.T) {
+func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 	const pass, fail, unknown, skipped = history.Pass, history.Fail, history.Undetermined, history.NotJudged
 	then := func(first []any, rest ...any) []any { return slices.Concat(first, rest) }
 	leader, follower := follows("n1", 2, "n1"), follows("n2", 2, "n1")

@@ -66,7 +66,7 @@ func judge(id string, s *script) history.Result {
 	return all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == id })].Checker.Check(&s.History)
 }
 
-func TestSafetyGuarantees(t *testing.T) {
+func TestSafetyGuaranteesJudgeSmallHistories(t *testing.T) {
 	var (
 		write, look = numbered(1, add("A/1", 7)), numbered(2, read("A/1"))
 		wrote       = committed(nil)
@@ -176,7 +176,7 @@ func TestALockMustNotOutliveACrashedMember(t *testing.T) {
 	}
 }
 
-func TestNeedsFollowsLocksAndMoves(t *testing.T) {
+func TestRequiredGroupsFollowLocksAndRangeMoves(t *testing.T) {
 	s := &script{}
 	want := map[int]string{}
 	use := func(groups string, ops ...Op) { want[s.call(numbered(len(s.Ops), ops...), nil).Index] = groups }

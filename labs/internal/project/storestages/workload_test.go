@@ -12,8 +12,8 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// TestTheWorkloadKeepsTheHandoutsPromises checks the properties of requests that solutions and checkers rely on.
-func TestTheWorkloadKeepsTheHandoutsPromises(t *testing.T) {
+// TestWorkloadMatchesHandout checks the properties of requests that solutions and checkers rely on.
+func TestWorkloadMatchesHandout(t *testing.T) {
 	for i, stage := range Project().Stages {
 		r := rand.New(rand.NewPCG(1, 2))
 		w, c := stage.Workload(r), &labs.Client{Member: nodes.Member{ID: "c1", Zone: "n1"}, Rand: r}

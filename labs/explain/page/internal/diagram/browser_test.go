@@ -10,7 +10,7 @@ import (
 	"faultlab/labs/trace"
 )
 
-func TestInABrowser(t *testing.T) {
+func TestDiagramWorksInBrowser(t *testing.T) {
 	b := browsertest.Start(t)
 	for _, test := range []struct {
 		name  string
