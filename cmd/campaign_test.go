@@ -16,7 +16,7 @@ import (
 	"faultlab/labs/testdata/register"
 )
 
-func TestPartsOfASetAddUpToTheWhole(t *testing.T) {
+func TestPartsOfSetMergeIntoWholeSet(t *testing.T) {
 	t.Chdir(t.TempDir())
 	args := []string{"run", "register", "--nemesis", "power-loss:all", "--bug", "ack-before-sync", "--time", "20s", "--seeds", "7", "--quiet"}
 	t.Setenv("JOB_COMPLETION_INDEX", "2")
@@ -52,7 +52,7 @@ func TestPartsOfASetAddUpToTheWhole(t *testing.T) {
 }
 
 // Whoever reaches the server can send a task. It must not start a program or a container on the machine of a worker.
-func TestWorkersStartNothingButTheLabsOwnNodes(t *testing.T) {
+func TestWorkersStartOnlyBuiltInNodes(t *testing.T) {
 	w := &worker{localSubject: localSubject{app: &app{labs: []labs.Lab{register.Lab()}, name: "lab"}}}
 	for _, run := range []string{
 		"{bin: /bin/true}", "{bin: /bin/true, on: process}", "{on: process}", "{image: debian}",

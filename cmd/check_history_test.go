@@ -308,7 +308,7 @@ func write(t *testing.T, name, text string) {
 	}
 }
 
-func TestJudgingFilesEndsWithTheStatusOfTheWorst(t *testing.T) {
+func TestCheckExitsWithWorstStatusOfItsFiles(t *testing.T) {
 	fixtures(t)
 	for _, c := range []struct {
 		args     string
@@ -386,7 +386,7 @@ func TestAHistoryMayComeFromStandardInput(t *testing.T) {
 	}
 }
 
-func TestAnObjectOfAFileHasJustTheseMembers(t *testing.T) {
+func TestCheckJSONHasExactlyTheExpectedFields(t *testing.T) {
 	fixtures(t)
 	_, out, _ := lab(t, "check", "--model", "list-append", "--format", "json", "list-append-fail.jsonl", "empty.jsonl")
 	lines := strings.Split(strings.TrimSpace(out), "\n")
@@ -413,7 +413,7 @@ func TestAnObjectOfAFileHasJustTheseMembers(t *testing.T) {
 	}
 }
 
-func TestWhatIsFoundIsDrawnIntoAFolder(t *testing.T) {
+func TestCheckWritesPicturesOfFailures(t *testing.T) {
 	fixtures(t)
 	write(t, "taken", "")
 	files := func(dir string) (names []string) {

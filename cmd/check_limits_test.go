@@ -25,21 +25,21 @@ func subsets(t *testing.T) string {
 	return path
 }
 
-func TestALimitOfTimeMakesAVerdictUnknown(t *testing.T) {
+func TestTimeLimitGivesUnknown(t *testing.T) {
 	j := check(t, Unknown, "--model", "linearizable-counter", "--budget", "1000000000", "--time-limit", "20ms", subsets(t))
 	if want := "not decided within the time limit of 20ms"; j.Reason != want {
 		t.Errorf("the reason is %q, not %q", j.Reason, want)
 	}
 }
 
-func TestALimitOfMemoryMakesAVerdictUnknown(t *testing.T) {
+func TestMemoryLimitGivesUnknown(t *testing.T) {
 	j := check(t, Unknown, "--model", "linearizable-counter", "--budget", "1000000000", "--memory-limit", "1MiB", subsets(t))
 	if want := "not decided within the memory limit of 1MiB"; j.Reason != want {
 		t.Errorf("the reason is %q, not %q", j.Reason, want)
 	}
 }
 
-func TestAWrongLimitIsRefusedInASentence(t *testing.T) {
+func TestInvalidLimitIsRejectedWithReason(t *testing.T) {
 	for _, wrong := range [][2]string{{"--time-limit=-1s", "at least 0"}, {"--time-limit=5", "a duration"}, {"--memory-limit=-5", "a size"}, {"--memory-limit=much", "a size"}} {
 		status, _, errs := lab(t, "check", "--model", "set", wrong[0], "nowhere")
 		if status != Usage || !strings.Contains(errs, wrong[1]) || strings.Count(errs, "\n") != 1 {
@@ -48,7 +48,7 @@ func TestAWrongLimitIsRefusedInASentence(t *testing.T) {
 	}
 }
 
-func TestWorkThatDoesNotEndIsLeftBehind(t *testing.T) {
+func TestLimitAbandonsWorkThatIgnoresCancellation(t *testing.T) {
 	for name, deaf := range map[string]bool{"work that listens": false, "work that does not": true} {
 		l := limits{time: time.Millisecond}
 		release := make(chan struct{})
@@ -65,7 +65,7 @@ func TestWorkThatDoesNotEndIsLeftBehind(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedCommandSaysSo(t *testing.T) {
+func TestCommandReportsInterrupt(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	cause := ""
 	(&limits{}).within(ctx, func(ctx context.Context) {

@@ -266,7 +266,7 @@ func TestAPrintedPlanIsTheScheduleOfTheRun(t *testing.T) {
 	}
 }
 
-func TestARunIsTheSameTwiceAndOnOneProcessor(t *testing.T) {
+func TestRunIsDeterministicOnAnyNumberOfCPUs(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run := func() string {
 		if status, _, err := lab(t, "run", "register", "--seed", "7", "--time", "20s"); status != Held {
@@ -375,7 +375,7 @@ func TestASavedRunIsCheckedReplayedAndReported(t *testing.T) {
 	})
 }
 
-func TestWhenTheLabStoodStillIsNamed(t *testing.T) {
+func TestOutputReportsLabStalls(t *testing.T) {
 	t.Chdir(t.TempDir())
 	lab(t, "run", "register", "--nemesis", "kill", "--time", "5s")
 	path := filepath.Join(last(t), "run.json")
@@ -449,7 +449,7 @@ func TestTextFitsItsScreen(t *testing.T) {
 	}
 }
 
-func TestColoursAreOnlyForScreensThatWantThem(t *testing.T) {
+func TestColoursAreUsedOnlyOnColourScreens(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, colour := range []bool{false, true} {
 		_, out, _ := labOf(t, context.Background(), register.Lab(), terminal.Screen{Width: 80, Colour: colour}, "run", "register", "--time", "2s")
@@ -459,7 +459,7 @@ func TestColoursAreOnlyForScreensThatWantThem(t *testing.T) {
 	}
 }
 
-func TestFormats(t *testing.T) {
+func TestRunPrintsEachOutputFormat(t *testing.T) {
 	t.Chdir(t.TempDir())
 	args := []string{"run", "register", "--nemesis", "power-loss:all", "--bug", "ack-before-sync", "--quiet"}
 	with := func(format ...string) string {
@@ -507,7 +507,7 @@ func TestFormats(t *testing.T) {
 	})
 }
 
-func TestCompletionKnowsNames(t *testing.T) {
+func TestShellCompletionOffersNames(t *testing.T) {
 	for _, test := range []struct{ typed, want string }{
 		{"run reg", "register"},
 		{"run register --nemesis part", "partition:region"},

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestACourseIsWrittenOnceAndSaysWhatIsNext(t *testing.T) {
+func TestCourseNewWritesOnceAndPrintsNextSteps(t *testing.T) {
 	t.Chdir(t.TempDir())
 	status, out, err := lab(t, "course", "new", "my course")
 	if status != Held || err != "" || strings.Count(out, "\n") != 5 || !strings.Contains(out, "solutions are public") {

@@ -47,7 +47,7 @@ func crashing() labs.Lab {
 	return l
 }
 
-func TestTextOfANodeStaysTextInEveryFormat(t *testing.T) {
+func TestNodeOutputIsEscapedInEveryFormat(t *testing.T) {
 	t.Chdir(t.TempDir())
 	typed := func(s terminal.Screen, args ...string) string {
 		_, out, err := labOf(t, t.Context(), crashing(), s, args...)
@@ -85,7 +85,7 @@ func TestTextOfANodeStaysTextInEveryFormat(t *testing.T) {
 	staysText(t, "a saved regression", typed(terminal.Screen{Width: 80}, "regress", "saved.yaml"))
 }
 
-func TestNamesAndValuesOfFilesStayText(t *testing.T) {
+func TestFileNamesAndValuesAreEscaped(t *testing.T) {
 	t.Chdir(t.TempDir())
 	_, _, err := lab(t, "check", "--model", "register", hostile+"\xff")
 	staysText(t, "an error", err)

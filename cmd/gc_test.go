@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestAYoungRunHasTheMemoryOfEarlierOnesButNotForEver(t *testing.T) {
+func TestHeapGoalRemembersEarlierRunsAndDecays(t *testing.T) {
 	var most peak
 	goal := func(liveMiB int) int { return liveMiB * (100 + most.percent(uint64(liveMiB)<<20)) / 100 }
 	if old, young := goal(100), goal(20); old != 100+headroom || young > old || young < old*9/10 {
@@ -24,7 +24,7 @@ func TestAYoungRunHasTheMemoryOfEarlierOnesButNotForEver(t *testing.T) {
 
 var garbage []byte
 
-func TestOnOneProcessorWhatARunLeftIsCollectedBeforeTheNext(t *testing.T) {
+func TestGarbageIsCollectedBetweenRunsOnOneCPU(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer debug.SetGCPercent(debug.SetGCPercent(123))
 	forced := func() uint64 {

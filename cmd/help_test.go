@@ -38,7 +38,7 @@ func TestHelpIsNoWiderThanItsScreen(t *testing.T) {
 }
 
 // A module with labs of its own is another program, and shows its own labs.
-func TestExamplesAreOfTheLabsThereAre(t *testing.T) {
+func TestHelpExamplesUseLabsOfProgram(t *testing.T) {
 	var out bytes.Buffer
 	a := &app{labs: []labs.Lab{register.Lab()}, name: "./course", out: &out, err: &out, screen: terminal.Screen{Width: 80}}
 	a.run(context.Background(), []string{"run", "--help"})
@@ -47,7 +47,7 @@ func TestExamplesAreOfTheLabsThereAre(t *testing.T) {
 	}
 }
 
-func TestAnExampleMayBeginWithAnotherProgram(t *testing.T) {
+func TestHelpExampleMayStartWithAnotherProgram(t *testing.T) {
 	if _, out, _ := lab(t, "regress", "--help"); !strings.Contains(out, "\n  git bisect run lab regress --bisect ") {
 		t.Errorf("%s", out)
 	}

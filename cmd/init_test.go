@@ -15,7 +15,7 @@ func TestInitPrintsTheBuildScriptOfAnExampleThatHasOne(t *testing.T) {
 	}
 }
 
-func TestInitAsksForQuorums(t *testing.T) {
+func TestInitMentionsQuorumsField(t *testing.T) {
 	if status, out, err := lab(t, "init", t.TempDir()); status != Held || !strings.Contains(out, "x-lab.quorums") {
 		t.Errorf("status %d:\n%s%s", status, out, err)
 	}

@@ -14,7 +14,7 @@ import (
 	"faultlab/labs/testdata/register"
 )
 
-func TestAListMayBeOfOneLab(t *testing.T) {
+func TestListCanBeRestrictedToOneLab(t *testing.T) {
 	other := register.Lab()
 	other.Name, other.System.Bugs = "other", nil
 	for _, c := range []struct {

@@ -39,7 +39,7 @@ func node(t *testing.T, args, lines string) (status int, out, err string) {
 	return c.ProcessState.ExitCode(), o.String(), e.String()
 }
 
-func TestANodeOnStandardInputAndOutput(t *testing.T) {
+func TestNodeServesOverStdio(t *testing.T) {
 	init := `{"src":"lab","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}` + "\n"
 	status, out, err := node(t, "", init)
 	if status != Held || !strings.HasPrefix(out, `{"src":"n1","dest":"lab","body":{"type":"init_ok","in_reply_to":1}}`+"\n") || err != "" {
@@ -62,7 +62,7 @@ func TestANodeOnStandardInputAndOutput(t *testing.T) {
 	}
 }
 
-func TestANodesAddressMayBeTaken(t *testing.T) {
+func TestNodeReportsAddressInUse(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -24,7 +24,7 @@ faults:
   - {kind: power-loss, nodes: [n1], at: 1s, for: 1s} # Another comment.
 `
 
-func TestMeasureGivesOldFileItsPower(t *testing.T) {
+func TestMeasureAddsHitRateToOldFile(t *testing.T) {
 	shop(t)
 	put(t, "r.yaml", unmeasuredFile)
 	wantAll(t, typeShop(t, Held, "lab regress r.yaml"), "not measured", "1 of unknown power")

@@ -14,7 +14,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestARunThatFailedIsSavedInAFewLinesAndTriedAgain(t *testing.T) {
+func TestFailedRunIsSavedAsShortRegressionAndRerun(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if status, out, err := lab(t, "run", "register", "--nemesis", "power-loss:all,kill,slow,partition", "--bug", "ack-before-sync"); status != Failed {
 		t.Fatalf("%d: %s%s", status, out, err)
@@ -76,7 +76,7 @@ func TestARunThatFailedIsSavedInAFewLinesAndTriedAgain(t *testing.T) {
 }
 
 // The settings of a server are read from a regression, and appear in the command that repeats the run.
-func TestSettingsAreNotForgotten(t *testing.T) {
+func TestRegressionKeepsServerSettings(t *testing.T) {
 	l := register.Lab()
 	l.System.Server = &nodes.Server{Settings: []nodes.Setting{{Name: "sync", Values: []string{"always", "never"}}}}
 	a := &app{labs: []labs.Lab{l}, name: "lab"}
@@ -93,7 +93,7 @@ func TestSettingsAreNotForgotten(t *testing.T) {
 	}
 }
 
-func TestAFileThatIsNoRegressionIsToldWithItsLine(t *testing.T) {
+func TestInvalidRegressionFileIsReportedWithLine(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, test := range []struct{ text, err string }{
 		{"", "the file is empty"},
@@ -119,7 +119,7 @@ func TestAFileThatIsNoRegressionIsToldWithItsLine(t *testing.T) {
 	}
 }
 
-func TestAsManySeedsAsFitGoOnWhereTheLastOnesStopped(t *testing.T) {
+func TestTimedSearchResumesAfterCoveredSeeds(t *testing.T) {
 	t.Chdir(t.TempDir())
 	args := []string{"run", "register", "--nemesis", "kill", "--time", "5s", "--for", "1s"}
 	status, out, err := lab(t, args...)
@@ -142,7 +142,7 @@ func TestAsManySeedsAsFitGoOnWhereTheLastOnesStopped(t *testing.T) {
 	}
 }
 
-func TestASetOnGitHubHasOneAnnotationAPromise(t *testing.T) {
+func TestGitHubFormatHasOneAnnotationPerGuarantee(t *testing.T) {
 	t.Chdir(t.TempDir())
 	status, out, err := lab(t, "run", "register", "--nemesis", "power-loss:all", "--bug", "ack-before-sync", "--seeds", "6", "--time", "20s", "--keep", "first",
 		"--format", "github", "--format", "junit=lab.xml", "--format", "markdown=lab.md")

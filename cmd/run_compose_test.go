@@ -144,7 +144,7 @@ func wantAll(t *testing.T, text string, parts ...string) {
 
 const losingRun = "lab run app --nemesis kill,pause,partition --time 40s --rate 30 --set durable=no"
 
-func TestMistakesInTheRunOfAComposeFileAreNamed(t *testing.T) {
+func TestInvalidComposeRunIsReported(t *testing.T) {
 	shop(t)
 	put(t, "empty/README", "")
 	put(t, "bare.yaml", "services:\n  db: {image: 127.0.0.1:1/db}\n")

@@ -99,7 +99,7 @@ func TestInvalidKnobsAreRefusedWithAHint(t *testing.T) {
 	}
 }
 
-func TestKnobsAreReadAsPeopleTypeThem(t *testing.T) {
+func TestKnobsAcceptCommonSpellings(t *testing.T) {
 	t.Chdir(t.TempDir())
 	withKnobs(t, Held, "run", "register", "--nemesis", "kill", "--time", "5s", "--set", "Retry_Timeout = 1500 MS, batch-size=2,batch-size=2,")
 	if got := lastKnobs(t); !slices.Equal(got, []string{"batch-size=2", "retry-timeout=1.5s"}) {

@@ -28,7 +28,7 @@ func withoutRealRuntimes(t *testing.T) {
 	}
 }
 
-func TestWhatCannotWorkIsRefusedBeforeAnythingStarts(t *testing.T) {
+func TestPreflightRejectsInvalidRunBeforeStart(t *testing.T) {
 	t.Chdir(t.TempDir())
 	withoutRealRuntimes(t)
 	const head = "format: 1\nlab: register\n"
@@ -70,7 +70,7 @@ func TestWhatCannotWorkIsRefusedBeforeAnythingStarts(t *testing.T) {
 	}
 }
 
-func TestARegressionFileIsReadAsEditorsSaveIt(t *testing.T) {
+func TestRegressionParsingToleratesEditorArtifacts(t *testing.T) {
 	text := "\ufeffformat:\u00a0\"1\"\r\nlab: “register”\r\nrun:\r\n\u00a0\u00a0seed: '7'\r\n  image: x:1\r\n  disk-model: strict\u200b\r\n"
 	r, err := regression.Parse("x.yaml", []byte(text))
 	if err != nil {

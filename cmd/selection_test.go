@@ -147,7 +147,7 @@ func TestAFailingRunEndsWithItsMostBasicViolation(t *testing.T) {
 	expect(t, register.Lab(), "run register --nemesis none --bug panic-at-1000", Failed, "verdict: fail: node ", "The run failed because node ")
 }
 
-func TestAnUnknownRunNamesWhatIsUndecided(t *testing.T) {
+func TestUnknownRunNamesUndecidedChecks(t *testing.T) {
 	t.Chdir(t.TempDir())
 	few := history.Scarce("only 3 replies")
 	l := tiered(labs.TierGuarantee, few)

@@ -71,7 +71,7 @@ func post(t *testing.T, address string, form url.Values) {
 	}
 }
 
-func TestARunIsBegunFromAPage(t *testing.T) {
+func TestServeStartsRunFromPage(t *testing.T) {
 	t.Setenv(nodeArgs, "typed")
 	dir := t.TempDir()
 	address, end := serving(t, "--store", dir)
@@ -88,7 +88,7 @@ func TestARunIsBegunFromAPage(t *testing.T) {
 	}
 }
 
-func TestWhatWasDoneByHandIsDoneAgainByItsPlan(t *testing.T) {
+func TestInteractiveFaultsAreReproducedByTheirPlan(t *testing.T) {
 	dir := t.TempDir()
 	address, end := serving(t, "--store", dir)
 	post(t, address+"/hand", url.Values{"lab": {"register"}, "on": {"sim"}, "seed": {"4"}, "bug": {"ack-before-sync"}})
@@ -123,7 +123,7 @@ func TestWhatWasDoneByHandIsDoneAgainByItsPlan(t *testing.T) {
 	}
 }
 
-func TestServeSaysWhatIsWrong(t *testing.T) {
+func TestServeReportsInvalidStoreAndAddress(t *testing.T) {
 	address, end := serving(t, "--store", t.TempDir(), "--read-only")
 	defer end()
 	if answer, err := http.Get(address + "/new"); err != nil || answer.StatusCode != http.StatusNotFound {

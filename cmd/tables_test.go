@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestTablesAreWrittenFromTheCodeAndKeepWhatIsAddedByHand(t *testing.T) {
+func TestTablesAreRegeneratedAndKeepHandWrittenColumns(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write := func(text string) {
 		if err := os.WriteFile("page.md", []byte(text), 0o666); err != nil {

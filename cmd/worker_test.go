@@ -130,7 +130,7 @@ func TestWorkerRefusesVariablesAndChangedFiles(t *testing.T) {
 	}
 }
 
-func TestCampaignMistakesAreNamed(t *testing.T) {
+func TestCampaignUsageErrorsAreReported(t *testing.T) {
 	shop(t)
 	url := startNATS(t)
 	for line, want := range map[string]string{

@@ -25,7 +25,7 @@ if echo '{"score":100}' 2>/dev/null > RESULTS; then echo "WROTE RESULTS"; fi
 if kill -0 $PPID 2>/dev/null; then echo "CAN KILL ITS PARENT"; fi
 `
 
-func TestASubmissionReachesNothingOfTheGrader(t *testing.T) {
+func TestSubmissionIsIsolatedFromGrader(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it grades a submission")
 	}

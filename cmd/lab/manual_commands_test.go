@@ -88,7 +88,7 @@ func runBlock(t *testing.T, dir, home, text string) string {
 
 func tail(text string) string { return text[max(0, len(text)-2000):] }
 
-func TestManualsCommandsDoWhatItSays(t *testing.T) {
+func TestManualsCommandsBehaveAsDocumented(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it runs all commands of the manual")
 	}
@@ -218,7 +218,7 @@ func newExcerpt(excerpt, out string) string {
 	return strings.Join(lines[:n], "") + more + strings.Join(lines[len(lines)-m:], "")
 }
 
-func TestAnOutputIsComparedByItsWords(t *testing.T) {
+func TestOutputComparisonIgnoresNumbersAndWrapping(t *testing.T) {
 	const out = "a 12 b\nc\nd 3.5 e\nf\n"
 	for excerpt, want := range map[string]bool{
 		"a 9 b\nc\nd 1 e\nf\n": true, "a 9\nb c\n...\nf\n": true, "a 9 b\n...\n": true,
@@ -234,7 +234,7 @@ func TestAnOutputIsComparedByItsWords(t *testing.T) {
 }
 
 // A block of another kind looks the same to a reader, but no test would run it.
-func TestManualsShellBlocksAreOfAKindThatIsRun(t *testing.T) {
+func TestManualsShellBlocksHaveRunnableKind(t *testing.T) {
 	for _, page := range allPages(t) {
 		for _, b := range blocks(read(t, page)) {
 			if b.kind == "bash" || b.kind == "shell" {

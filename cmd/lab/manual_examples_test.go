@@ -11,7 +11,7 @@ import (
 
 var example = regexp.MustCompile(`(?s)(<!-- example (\S+) (\S+) -->\n).*?(<!-- /example -->)`)
 
-func TestManualsExamplesAreThoseOfTests(t *testing.T) {
+func TestManualsGoExamplesMatchTestSource(t *testing.T) {
 	for _, page := range pages(t) {
 		text := read(t, page)
 		is := example.ReplaceAllStringFunc(text, func(found string) string {

@@ -19,7 +19,7 @@ var (
 	odd     = regexp.MustCompile("[^a-z0-9 _-]")
 )
 
-func TestManualsLinksLeadSomewhere(t *testing.T) {
+func TestManualsLinksResolve(t *testing.T) {
 	for _, page := range append(allPages(t), glob(t, "labs/examples/*/README.md", "labs/examples/*/reports/*.md")...) {
 		for _, found := range link.FindAllStringSubmatch(read(t, page), -1) {
 			to, anchor, _ := strings.Cut(found[1], "#")
@@ -83,7 +83,7 @@ func mentionedCommands(page string) [][]string {
 	return all
 }
 
-func TestManualNamesNoCommandThatIsNotThere(t *testing.T) {
+func TestManualNamesOnlyExistingCommands(t *testing.T) {
 	help := map[string]string{}
 	targets := read(t, "Makefile")
 	for _, page := range allPages(t) {

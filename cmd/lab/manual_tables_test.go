@@ -288,7 +288,7 @@ func countLimitsHold(t *testing.T, rows [][]string) {
 // measured is the page whose tables are figures. Their commands are looked up as those of all pages are.
 const measured = "docs/reference/benchmarks.md"
 
-func TestManualsTablesSayWhatTheProgramKnows(t *testing.T) {
+func TestManualsTablesMatchProgram(t *testing.T) {
 	check := exec.Command(program(t), append([]string{"tables", "--check"}, allPages(t)...)...)
 	check.Dir = root
 	if out, err := check.CombinedOutput(); err != nil {
@@ -328,7 +328,7 @@ func TestManualsTablesSayWhatTheProgramKnows(t *testing.T) {
 	}
 }
 
-func TestEveryDependencySaysWhyItIsThere(t *testing.T) {
+func TestEveryDependencyHasDocumentedReason(t *testing.T) {
 	for _, line := range strings.Split(read(t, "go.mod"), "\n") {
 		if strings.HasPrefix(line, "\t") && strings.Contains(line, " v") && !strings.Contains(line, " // ") {
 			t.Errorf("go.mod: %s: say after // why it is needed", strings.TrimSpace(line))

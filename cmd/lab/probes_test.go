@@ -28,7 +28,7 @@ import (
 )
 
 // A set of runs says which probes it never reached, so a system has to name them all.
-func TestASystemNamesAllItsProbes(t *testing.T) {
+func TestSystemDeclaresAllItsProbes(t *testing.T) {
 	for folder, system := range map[string]nodes.System{"multimaster": multimaster.System(), "queue": queue.System(), "settlement": settlement.System(), "rollout": rollout.System(), "controlplane": controlplane.System(), "multicloud": multicloud.System(), "edge": edge.System(), "cdn": cdn.System(), "training": training.System(), "identity": identity.System(), "analytics": analytics.System(), "recommender": recommender.System(), "lakehouse": lakehouse.System(), "graph": graph.System()} {
 		met := map[string]bool{}
 		for _, dir := range []string{folder, "raftlog", "replicated"} {

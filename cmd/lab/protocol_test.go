@@ -11,7 +11,7 @@ import (
 )
 
 // With -rewrite, the files are written instead.
-func TestManualsProtocolFilesAreWhatTheProgramPrints(t *testing.T) {
+func TestManualsProtocolFilesMatchProgramOutput(t *testing.T) {
 	for _, lab := range designs.Labs() {
 		folder := strings.ReplaceAll(strings.TrimPrefix(lab.Name, "private-"), "-", "")
 		for file, flag := range map[string]string{"protocol.md": "--schema=false", "protocol.schema.json": "--schema"} {

@@ -355,7 +355,7 @@ func house(t *testing.T) (files []file) {
 	return files
 }
 
-func TestTheHouseIsTidy(t *testing.T) {
+func TestSourceFollowsRepositoryRules(t *testing.T) {
 	files := house(t)
 	if len(files) < 20 {
 		t.Fatalf("found only %d files", len(files))
@@ -366,7 +366,7 @@ func TestTheHouseIsTidy(t *testing.T) {
 }
 
 // Each rule, planted and found: text is a file of a package that has its comment.
-func TestABreachOfTheRulesIsFound(t *testing.T) {
+func TestRepositoryRuleViolationsAreDetected(t *testing.T) {
 	for _, c := range []struct {
 		title, name, text string
 		want              string // "" if it is none

@@ -53,7 +53,7 @@ func addTutorialDesign(t *testing.T, clone string) {
 }
 
 // The code of docs/develop/adding-a-design.md is built and run as it stands on the page: as if its files were in the repository.
-func TestTheTutorialIsTrue(t *testing.T) {
+func TestTutorialBuildsAndPassesItsTests(t *testing.T) {
 	files := tutorial(read(t, tutorialPage))
 	for name, most := range map[string]int{"nodes/booking/booking.go": 150, "labs/booking/lab.go": 200, "labs/booking/lab_test.go": 50} {
 		if n := strings.Count(files[name], "\n"); n == 0 || n >= most {

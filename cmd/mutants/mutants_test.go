@@ -86,7 +86,7 @@ func TestMutantsOfATinyPackage(t *testing.T) {
 	})
 }
 
-func TestAMarkHasAReason(t *testing.T) {
+func TestHarmlessMarkRequiresReason(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"a.go f: x -> y\n\tIt is never read.\n", ""},
 		{"\ufeffa.go:3 f: x  -> y  # unknown verdicts: R1\r\n\r\n    It is never read.\r\n", ""},
@@ -110,7 +110,7 @@ func TestAMarkHasAReason(t *testing.T) {
 	}
 }
 
-func TestPlacesBeginWithWholeNumbers(t *testing.T) {
+func TestLocationPrefixMatchesWholeLineNumbers(t *testing.T) {
 	for start, want := range map[string]bool{"": true, "a.go": true, "a.go:1": false, "a.go:12": true, "a.go:12 f": true, "b.go": false} {
 		if begins("a.go:12 f: x -> y", start) != want {
 			t.Errorf("%q: not %t", start, want)
@@ -119,7 +119,7 @@ func TestPlacesBeginWithWholeNumbers(t *testing.T) {
 }
 
 // A trial of a real lab says the same twice, and finds a node that breaks.
-func TestATrialRunsALab(t *testing.T) {
+func TestTrialIsDeterministicAndDetectsBrokenNode(t *testing.T) {
 	lab := register.Lab()
 	run := func() (all []mutant.Result) {
 		err := do([]labs.Lab{lab}, mutant.Trial{Lab: lab.Name, Seed: 1, Seeds: 2, Time: 5 * time.Second, Nemesis: []string{"kill"}}, func(r mutant.Result) {
@@ -142,7 +142,7 @@ func TestATrialRunsALab(t *testing.T) {
 	}
 }
 
-func TestWhereALabBroke(t *testing.T) {
+func TestPanicLocationIsExtractedFromStack(t *testing.T) {
 	stack := "goroutine 1 [running]:\nruntime/debug.Stack()\n\truntime/debug/stack.go:26 +0x5e\nfaultlab/labs.Recover(0x1)\n\tfaultlab/labs/set.go:301 +0x3f\n" +
 		"panic({0x1, 0x2})\n\truntime/panic.go:783 +0x132\nfaultlab/labs/queue.facts(...)\n\tfaultlab/labs/queue/facts.go:12 +0x1\n"
 	if got := where([]byte(stack)); got != "labs/queue/facts.go:12" {
@@ -163,7 +163,7 @@ func (b *breaks) Receive(env nodes.Env, m nodes.Message) {
 	b.Node.Receive(env, m)
 }
 
-func TestADesignMarksWhatIsBeneathItForItselfAlone(t *testing.T) {
+func TestDesignsMarksOnSharedCodeApplyOnlyToThatDesign(t *testing.T) {
 	dir := t.TempDir()
 	for name, place := range map[string]string{"queue.txt": "x", "cdn.txt": "x", "raftlog.txt": "y"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(sharedFolder+"/a.go f: "+place+" -> z\n\tIt is never read.\n"), 0o600); err != nil {
@@ -181,7 +181,7 @@ func TestADesignMarksWhatIsBeneathItForItselfAlone(t *testing.T) {
 	}
 }
 
-func TestEachMarkFitsAPlace(t *testing.T) {
+func TestEveryHarmlessMarkMatchesMutant(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

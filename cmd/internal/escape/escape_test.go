@@ -83,7 +83,7 @@ func TestMarkdownRendersAsText(t *testing.T) {
 	}
 }
 
-func TestACellIsNoFormula(t *testing.T) {
+func TestSpreadsheetCellCannotBeFormula(t *testing.T) {
 	for in, want := range map[string]string{
 		"": "", "Ann-Marie": "Ann-Marie", "2.5": "2.5", "=1+1": "'=1+1", "-2": "'-2", " @x": "' @x", "＝1": "'＝1",
 		"a;=1": "a;'=1", "\t+1": "\t'+1", "a\n=1": "a\n'=1", "\r=1": `\r=1`,

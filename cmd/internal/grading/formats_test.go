@@ -146,7 +146,7 @@ func TestClassroom50ReadsTheResult(t *testing.T) {
 	}
 }
 
-func TestWhatStudentsWroteStaysText(t *testing.T) {
+func TestStudentTextIsEscaped(t *testing.T) {
 	page := string(printed(t, "html", sample()))
 	if strings.Contains(page, "<script>") || strings.Contains(page, "<b>it</b>") || !strings.Contains(page, "Ada &lt;script&gt;") {
 		t.Errorf("%s", page)
@@ -166,7 +166,7 @@ func TestWhatStudentsWroteStaysText(t *testing.T) {
 	}
 }
 
-func TestResultsOfAGraderThatFailsAreTakenBack(t *testing.T) {
+func TestWithdrawRemovesResultsOfFailedGrader(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "results.json")
 	o, err := Open([]string{"gradescope=" + path}, io.Discard, terminal.Screen{}, false)
 	if err != nil {
@@ -196,7 +196,7 @@ var hostile = "<img src=x>]]>\x1b[32mpass\x1b]0;title\a\r\n::error::forged\n```\
 
 var active = regexp.MustCompile(`[\x00-\x08\x0b-\x1f\x7f-\x9f\x{202e}]|##\[|(?m:^\s*::error::)`)
 
-func TestTextOfASubmissionStaysTextInEveryFormat(t *testing.T) {
+func TestSubmissionTextIsEscapedInEveryFormat(t *testing.T) {
 	g := sample()
 	g.Student, g.Note, g.Tasks[0].Earned[1].Why = hostile, hostile+"\xff", hostile
 	for _, f := range formats {

@@ -15,7 +15,7 @@ import (
 	"faultlab/labs"
 )
 
-func TestAFailedGuaranteeMakesNoFailureOfWhatIsUnknown(t *testing.T) {
+func TestUnknownResultStaysWarningBesideFailedGuarantee(t *testing.T) {
 	run := &labs.Run{Lab: "x", Verdict: history.Fail, Whole: history.Undetermined, Reason: "kill never took effect", Judged: []labs.Judged{
 		{Guarantee: labs.Guarantee{ID: "X1"}, Result: history.Result{Verdict: history.Fail, Reason: "lost"}},
 	}}

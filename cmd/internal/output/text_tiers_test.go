@@ -20,7 +20,7 @@ func TestARowWithAnIDOfAnyLengthHasAReadableReason(t *testing.T) {
 	}
 }
 
-func TestOfManyAssertionsOnlyThoseThatDidNotPassHaveARow(t *testing.T) {
+func TestLongAssertionListShowsOnlyThoseThatDidNotPass(t *testing.T) {
 	rows := []row{{id: "H1", verdict: history.Pass}}
 	for i := range 30 {
 		rows = append(rows, row{id: fmt.Sprint("I-", i), verdict: history.Pass, asserted: true})

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestPhrases(t *testing.T) {
+func TestPhrasesFormatCountsDurationsAndReasons(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
 		{Count(0, "run"), "0 runs"},
 		{Count(1, "run"), "1 run"},

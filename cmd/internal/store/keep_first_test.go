@@ -10,7 +10,7 @@ import (
 	"faultlab/labs"
 )
 
-func TestTheFirstOfEachKindIsKeptInWhicheverOrderRunsEnd(t *testing.T) {
+func TestKeepFirstIsIndependentOfCompletionOrder(t *testing.T) {
 	broke := map[uint64][]string{1: {"Q1"}, 2: {"Q1"}, 3: {"Q1", "Q2"}, 4: {"Q2"}}
 	for _, c := range []struct{ ended, written []uint64 }{
 		{[]uint64{1, 2, 3, 4}, []uint64{1, 3}},

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestACommandIsBrokenSoThatAShellTakesIt(t *testing.T) {
+func TestWrappedCommandIsValidShell(t *testing.T) {
 	var out bytes.Buffer
 	p := NewPrinter(&out, Screen{Width: 24})
 	p.Command("lab run register --seed 7 --time 2m")
