@@ -148,6 +148,9 @@ func (t portTable) bind(s *inetSocket, raw []byte) error {
 	case a.Is4() && s.options.onlyIPv6:
 		return unix.EINVAL
 	case !a.IsUnspecified() && !s.host.owns(a) && !s.host.isGroup(a):
+		if free, _ := s.options.hint(option{unix.SOL_IP, unix.IP_FREEBIND}); free != 0 {
+			s.host.machine.Unsupported("binding an address of another machine with IP_FREEBIND")
+		}
 		return unix.EADDRNOTAVAIL
 	case s.slot != 0:
 		return unix.EINVAL

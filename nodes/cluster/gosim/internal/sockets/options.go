@@ -147,7 +147,7 @@ func (o *options) hint(which option) (value int, ok bool) {
 		return 0, which.name == unix.UDP_GRO // Linux may merge datagrams, but need not
 	case unix.SOL_IP:
 		switch which.name {
-		case unix.IP_TOS, unix.IP_MULTICAST_IF, unix.IP_BIND_ADDRESS_NO_PORT:
+		case unix.IP_TOS, unix.IP_MULTICAST_IF, unix.IP_BIND_ADDRESS_NO_PORT, unix.IP_FREEBIND:
 			return 0, true
 		case unix.IP_RECVERR: // the resolver of glibc needs it; only a connected socket gets errors, as without it
 			return 0, true

@@ -140,4 +140,5 @@ func loopbackDevice() {
 	get(result(unix.Syscall(unix.SYS_IOCTL, uintptr(fd), unix.SIOCGIFCONF, uintptr(unsafe.Pointer(&list)))))
 	show(list.size, first[:24])
 	show(unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_RECVERR, 1))
+	show(unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_FREEBIND, 1))
 }
