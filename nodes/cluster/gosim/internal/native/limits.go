@@ -44,11 +44,11 @@ func (s *sandbox) patrolIfDue() {
 	if time.Since(s.patrolled) < patrolEvery {
 		return
 	}
-	s.patrolled = time.Now()
 	if ctx := s.tracer.core.Context; ctx != nil {
 		check("run", ctx.Err())
 	}
 	s.checkMemory(patrolSlack)
+	s.patrolled = time.Now() // only now, because a measurement of many processes can take longer than patrolEvery
 }
 
 // checkMemory ends the running container if the machine uses more than a multiple of its programs' limits. As in a

@@ -46,8 +46,7 @@ func partial(names string, h handler, note string) Row {
 func ignored(names string, h handler) Row { return Row{Names: names, Level: Ignored, handler: h} }
 func refused(names string, h handler) Row { return Row{Names: names, Level: Refused, handler: h} }
 
-func succeed(*thread, *kernel.Call) (int64, error) { return 0, nil }
-func absent(*thread, *kernel.Call) (int64, error)  { return 0, unix.ENOSYS }
+func absent(*thread, *kernel.Call) (int64, error) { return 0, unix.ENOSYS }
 
 // A Topic is a part of the table of system calls.
 type Topic struct {
@@ -176,8 +175,8 @@ func memoryRows() []Row {
 		partial("mincore", (*thread).mincore, "All pages are resident."),
 		full("msync", (*thread).msync),
 		ignored("mlock mlock2 munlock mlockall munlockall", nil),
-		refused("membarrier pkey_alloc pkey_free pkey_mprotect mbind get_mempolicy set_mempolicy move_pages migrate_pages", absent),
-		refused("userfaultfd process_madvise memfd_secret map_shadow_stack mseal", absent),
+		refused("membarrier pkey_alloc pkey_free pkey_mprotect mbind get_mempolicy set_mempolicy", absent),
+		refused("move_pages migrate_pages userfaultfd process_madvise memfd_secret map_shadow_stack mseal", absent),
 	}
 }
 

@@ -17,7 +17,8 @@ siginfo_t last_info;
 void show(const char *file, int line, long value) {
 	char text[200];
 	int saved = errno;
-	int n = value == -1 ? sprintf(text, "%s:%d errno %d\n", file, line, saved) : sprintf(text, "%s:%d %ld\n", file, line, value);
+	int n = value == -1 ? sprintf(text, "%s:%d errno %d\n", file, line, saved)
+	                    : sprintf(text, "%s:%d %ld\n", file, line, value);
 	if (write(1, text, n) != n) abort();
 	errno = saved;
 }
