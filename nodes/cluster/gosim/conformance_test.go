@@ -55,9 +55,9 @@ func TestProcessesAgreeWithLinux(t *testing.T) {
 		t.Fatalf("gcc: %v\n%s", err, out)
 	}
 	root := HostRoot(executable)
-	for _, topic := range strings.Fields("children jobs handlers timers futexes ipc users") {
+	for _, topic := range strings.Fields("children jobs handlers timers futexes ipc users permissions sharing") {
 		t.Run(topic, func(t *testing.T) {
-			if topic == "users" && !hasContainerCapabilities() {
+			if (topic == "users" || topic == "permissions") && !hasContainerCapabilities() {
 				t.Skip("*** SKIPPED: only root can change its user")
 			}
 			compareRuns(t, runOnLinux(t, executable, topic), onRoot(t, root, executable, topic, "/tmp"), conformanceSeeds)

@@ -26,6 +26,7 @@ var buildOrdinaryFiles = sync.OnceValues(func() (string, error) {
 // newOrdinaryDiskTest is like newDiskTest, but runs the scripts in an ordinary executable.
 func newOrdinaryDiskTest(t *testing.T, seed uint64, model string) diskTest {
 	t.Helper()
+	requireTools(t)
 	executable, err := buildOrdinaryFiles()
 	if err != nil {
 		t.Fatal(err)
@@ -84,14 +85,36 @@ func TestOrdinaryMappingsAgreeWithEachOtherAndWithTheirFile(t *testing.T) {
 		open c /app/conf read; mmap c conf 4096 read; load conf 0 8 -> "original"`)
 }
 
+func TestCommandSharesFilesWithAProgramFromLabBuild(t *testing.T) {
+	requireTools(t, "sh", "flock")
+	s := ordinary("a")
+	s.Program.Path, s.Program.Args = program(t, "files").Path, []string{"files"}
+	d := startDiskTest(t, nodes.Spec{}, s)
+	d.play("open f db; write f old; flock f exclusive; mmap f m 4096 write; store m 0 new")
+	script := `echo "read $(cat db)"; flock -n db true || echo "the file is locked"`
+	_, err := d.Exec("a", Command{Args: []string{"sh", "-c", script}, Exited: func(Exit) {}})
+	d.must(err)
+	d.runFor(time.Second)
+	d.expect("a", "read new\nthe file is locked")
+}
+
+// requireTools skips a test unless ordinary executables can run, and the host has these programs.
+func requireTools(t *testing.T, tools ...string) {
+	t.Helper()
+	if err := OrdinaryAvailable(); err != nil {
+		t.Skip("*** SKIPPED: ", err)
+	}
+	for _, tool := range tools {
+		if _, err := os.Stat("/usr/bin/" + tool); err != nil {
+			t.Skipf("*** SKIPPED: %s is not installed", tool)
+		}
+	}
+}
+
 // runScript runs a bash script as root with the host's programs. It fails unless the output is as expected.
 func runScript(t *testing.T, script, want string, tools ...string) {
 	t.Helper()
-	for _, tool := range append(tools, "bash") {
-		if _, err := os.Stat("/usr/bin/" + tool); err != nil {
-			t.Skipf("%s is not installed", tool)
-		}
-	}
+	requireTools(t, append(tools, "bash")...)
 	c := start(t, 1, ordinary("a", "bash", "-c", script))
 	c.runToExit("a")
 	if got, want := strings.Fields(c.output("a")), strings.Fields(want); strings.Join(got, " ") != strings.Join(want, " ") {

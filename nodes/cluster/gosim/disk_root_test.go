@@ -143,10 +143,10 @@ func TestInodeNumbersDoNotDependOnUnusedFilesOfTheRoot(t *testing.T) {
 }
 
 func TestVolumeStartsWithTheImageUnlessAJobHasFilledIt(t *testing.T) {
-	d := newRootTest(t, "", sampleImage(t), Mount{Target: "/data"}, Mount{Target: "/job"}, Mount{Target: "/run", Volatile: true},
-		Mount{Target: "/scratch", Volatile: true})
-	d.play(`stat /data -> 40700 70:70; cat /data/seed -> "from-image"; rename /data/seed /app/seed -> invalid cross-device link
-		stat /run -> 40755 0:0; stat /scratch -> 41777 0:0`)
+	d := newRootTest(t, "", sampleImage(t), Mount{Target: "/data"}, Mount{Target: "/job"},
+		Mount{Target: "/run", Volatile: true}, Mount{Target: "/scratch", Volatile: true})
+	d.play(`stat /data -> 40700 70:70; cat /data/seed -> "from-image"; stat /run -> 40755 0:0
+		rename /data/seed /app/seed -> invalid cross-device link; stat /scratch -> 41777 0:0`)
 	handOver := func(from, to string) {
 		d.must(d.Kill(t.Context(), "a"))
 		d.must(d.CopyTree("a", from, "a", to))

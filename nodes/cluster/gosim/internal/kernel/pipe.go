@@ -34,15 +34,12 @@ func (s *pipeSide) add() {
 
 // These are the ends that pipe(2) returns.
 type (
-	readEnd  struct{ *pipe }
-	writeEnd struct{ *pipe }
+	readEnd  struct{ *Pipe }
+	writeEnd struct{ *Pipe }
 )
 
-// pipe lets the ends embed a Pipe and also have the method Pipe.
-type pipe = Pipe
-
-// Pipe returns the pipe of an end.
-func (p *Pipe) Pipe() *Pipe { return p }
+// Underlying returns the pipe of an end.
+func (p *Pipe) Underlying() *Pipe { return p }
 
 // connect opens the two ends of a pipe without a name.
 func (m *Machine) connect(p *Pipe) {
@@ -93,6 +90,7 @@ func openPipe(c *Call, flags int) error {
 	return nil
 }
 
+// Mode implements Typed.
 func (*Pipe) Mode() uint32 { return pipeMode }
 
 // Fcntl reports the pipe's capacity. It refuses to increase the capacity, as Linux does for a user who has reached

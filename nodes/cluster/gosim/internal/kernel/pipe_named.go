@@ -4,7 +4,7 @@ import "syscall"
 
 // A PipeEnd is an end of a pipe that was opened by a name. It may both read and write.
 type PipeEnd struct {
-	*pipe
+	*Pipe
 	reads, writes bool
 	// writersBefore is the number of writers that had come and gone before a reader of a named pipe opened it. The
 	// reader sees a hang-up only after a later writer. It is -1 for all other ends.
@@ -13,7 +13,7 @@ type PipeEnd struct {
 
 // Reopen opens another end of a pipe, with the access mode in the flags of open(2). It does not wait for the other side.
 func (p *Pipe) Reopen(flags int) *PipeEnd {
-	e := &PipeEnd{pipe: p, reads: flags&accessMode != WriteOnly, writes: flags&accessMode != ReadOnly, writersBefore: -1}
+	e := &PipeEnd{Pipe: p, reads: flags&accessMode != WriteOnly, writes: flags&accessMode != ReadOnly, writersBefore: -1}
 	if e.reads {
 		p.readers.add()
 		p.notify(&p.writers, 0)
@@ -82,10 +82,10 @@ func (e *PipeEnd) Queue() *Queue {
 // Ready implements Pollable.
 func (e *PipeEnd) Ready() (events Events) {
 	if e.reads {
-		events |= readEnd{e.pipe}.Ready()
+		events |= readEnd{e.Pipe}.Ready()
 	}
 	if e.writes {
-		events |= writeEnd{e.pipe}.Ready()
+		events |= writeEnd{e.Pipe}.Ready()
 	}
 	if e.writersBefore == e.writers.opened {
 		events &^= HangUp
@@ -98,18 +98,18 @@ func (e *PipeEnd) Read(c *Call, into []byte) (int, error) {
 	if e.Number != 0 {
 		c.Process.Machine.Refresh() // the original end may have been offered the same bytes
 	}
-	return readEnd{e.pipe}.Read(c, into)
+	return readEnd{e.Pipe}.Read(c, into)
 }
 
 // Write implements Writer.
-func (e *PipeEnd) Write(c *Call, data []byte) (int, error) { return writeEnd{e.pipe}.Write(c, data) }
+func (e *PipeEnd) Write(c *Call, data []byte) (int, error) { return writeEnd{e.Pipe}.Write(c, data) }
 
 // Close implements File.
 func (e *PipeEnd) Close() {
 	if e.reads {
-		readEnd{e.pipe}.Close()
+		readEnd{e.Pipe}.Close()
 	}
 	if e.writes {
-		writeEnd{e.pipe}.Close()
+		writeEnd{e.Pipe}.Close()
 	}
 }

@@ -46,3 +46,6 @@ func (*output) Room() (int, bool)          { return abi.OutboxSize, false }
 func (*output) Ready() Events              { return Out }
 func (*output) Mode() uint32               { return pipeMode }
 func (*output) Close()                     {}
+
+// Fcntl answers as for any other pipe.
+func (*output) Fcntl(c *Call) (int64, error) { return new(Pipe).Fcntl(c) }

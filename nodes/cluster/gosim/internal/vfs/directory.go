@@ -81,6 +81,9 @@ func (c call) getdents() (int64, error) {
 	if f.offset == 0 || f.listing == nil {
 		names := slices.Collect(maps.Keys(dir.allEntries()))
 		f.listing = c.fs.shuffled(slices.AppendSeq(names, maps.Keys(dynamic)))
+		if dynamic != nil && c.Process.Guest != nil { // ps and pgrep print processes in the order of /proc
+			slices.SortFunc(f.listing[2:], byNumber)
+		}
 	}
 	var records []byte
 	next := f.offset
@@ -118,6 +121,9 @@ func (fs *FS) shuffled(names []string) []string {
 	})
 	return append([]string{".", ".."}, names...)
 }
+
+// byNumber orders decimal numbers by their values.
+func byNumber(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b)) }
 
 // dirent encodes a struct linux_dirent64.
 func dirent(n *inode, name string, next int64) []byte {

@@ -160,6 +160,9 @@ func (fs *FS) handleTransfers() {
 		unix.SYS_PREADV2: call.pread, unix.SYS_PWRITEV2: call.pwrite,
 	} {
 		fs.handle(number, func(c call) (int64, error) {
+			if c.Int(5)&unix.RWF_NOWAIT != 0 { // as on the file systems of Linux that lack it
+				return 0, unix.EOPNOTSUPP
+			}
 			if c.Int(5) != 0 || int64(c.Args[3]) == atOffset {
 				return 0, c.Unsupported(unix.EOPNOTSUPP, "%s with flags or without an offset", abi.CallName(number))
 			}

@@ -135,6 +135,10 @@ func (f *file) Fcntl(c *kernel.Call) (int64, error) {
 		owner = f
 	case unix.F_ADD_SEALS, unix.F_GET_SEALS:
 		return f.fcntlSeals(c)
+	case unix.F_SET_RW_HINT: // RocksDB tells the disk how long its data will live
+		return 0, nil
+	case unix.F_GETPIPE_SZ, unix.F_SETPIPE_SZ:
+		return 0, unix.EBADF
 	default:
 		return 0, c.Unsupported(unix.EINVAL, "fcntl command %d", command)
 	}

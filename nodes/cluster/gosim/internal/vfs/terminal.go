@@ -250,8 +250,13 @@ func (f *terminalFile) Ioctl(c *kernel.Call) (int64, error) {
 		}
 		t.configure(next)
 		t.queue.Notify(kernel.In | kernel.Out)
-	case unix.TCSBRK: // tcdrain; the output has arrived
+	case unix.TCSBRK, unix.TCSBRKP: // the output has arrived, and a pseudo-terminal has no break
+	case unix.TCXONC:
+		return 0, c.Unsupported(unix.EINVAL, "flow control of terminals")
 	case unix.TCFLSH:
+		if uint(c.Int(2)) > unix.TCIOFLUSH {
+			return 0, unix.EINVAL
+		}
 		if c.Int(2) != unix.TCOFLUSH && f.master {
 			t.output = nil
 		} else if c.Int(2) != unix.TCOFLUSH {
