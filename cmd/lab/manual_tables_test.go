@@ -164,6 +164,7 @@ var explained = []string{
 	"page | contents",
 	"part | contents",
 	"part | job | read first",
+	"files | contents, owner and mode",
 	"you have | command | guide",
 	"tool | prefer it for | lab adds",
 	"at the prompt | in another terminal | effect",
