@@ -130,8 +130,8 @@ replay_script() {
 	cd here
 	cp -rL store/latest saved
 	expect 1 replay saved | grep 'the same bytes'
-	expect 1 shrink saved --attempts 1 --save regress/bug
-	grep -r '"\?on"\?: sim' regress
+	expect 1 shrink saved --attempts 1 --budget 0 --save regress/bug
+	grep -r "on: sim" regress
 	expect 1 regress regress
 	sed -i 's/^count=0/count=$(date +%s)000/' node.sh
 	expect 0 replay saved | tr -s ' \n' ' ' | grep 'the program changed'
