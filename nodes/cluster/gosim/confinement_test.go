@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -87,6 +88,8 @@ func TestSimulatorStopsGuestWithoutBlame(t *testing.T) {
 		"int80":             "it made a 32-bit system call",
 		"spin":              "the watchdog found it spinning in spin (/guest+0x",
 		"threads":           "it started more than 1000 processes and threads",
+		"zombies":           "it did not wait for more than 4000 children",
+		"mappings":          "it made more than 32768 mappings",
 		"grow":              memory,
 		"fill private 40 1": memory,
 		"fill shared 40 1":  memory,
@@ -169,6 +172,22 @@ func TestCancellationStopsSpinningGuest(t *testing.T) {
 	c.runFor(time.Second)
 	if c.Running("n1") {
 		t.Error("the guest still runs")
+	}
+}
+
+func TestGuestThatRealMachineKillsEndsRunWithError(t *testing.T) {
+	c := startWith(t, nodes.Spec{Seed: 1}, Options{SpinLimit: time.Minute}, guest(t, "threaded_spin"))
+	c.runFor(time.Second)
+	guests := realGuests(os.Getpid())
+	killer := time.AfterFunc(50*time.Millisecond, func() {
+		for _, pid := range guests {
+			number, _ := strconv.Atoi(pid)
+			_ = syscall.Kill(number, syscall.SIGKILL)
+		}
+	})
+	defer killer.Stop()
+	if err := c.Run(time.Hour); err == nil || errors.As(err, new(*nodes.Broken)) {
+		t.Errorf("the run returned %v", err)
 	}
 }
 

@@ -191,6 +191,12 @@ func TestSeedAndStarvationChooseOrderOfThreads(t *testing.T) {
 	}
 }
 
+func TestPollingLoopReachesItsDeadlineWithFewCalls(t *testing.T) {
+	c := start(t, 1, guest(t, "yield"))
+	c.runToExit("n1")
+	c.expect("n1", "fewer than 10000 calls: 1")
+}
+
 func TestOrdinaryCrashesFollowRulesOfGoPrograms(t *testing.T) {
 	for command, want := range map[string]string{"crash": "it received SIGSEGV in crash (/guest+0x", "abort": "it received SIGABRT in "} {
 		broken := start(t, 1, guest(t, command)).runToBreak()

@@ -20,9 +20,10 @@ const (
 
 	// Memory is sampled. A sample after a fixed number of turns stops a program at the same call in each run. A patrol
 	// follows real time, so it allows more memory, and stops only a program that grows quickly.
-	sampleEvery = 2048
-	patrolEvery = 100 * time.Millisecond
-	patrolSlack = 2
+	sampleEvery      = 1024
+	samplePerProcess = 256 // further turns, since each process makes a sample slower
+	patrolEvery      = 100 * time.Millisecond
+	patrolSlack      = 2
 )
 
 // exhausted is the error of a container that has reached a limit of the simulator.
@@ -32,23 +33,25 @@ func (e exhausted) Error() string { return string(e) }
 
 // account records a turn of one of the machine's threads.
 func (s *sandbox) account() {
-	s.turns++
-	if s.turns%sampleEvery == 0 {
+	if s.turns++; s.turns >= sampleEvery+samplePerProcess*len(s.residents) {
+		s.turns = 0
 		s.checkMemory(1)
 	}
-	s.patrolIfDue()
+	s.patrol(time.Since(s.tracer.lastTurn))
+	s.tracer.lastTurn = time.Now() // a slow patrol must not cause the next one
 }
 
-// patrolIfDue ends the running container if the run has been cancelled, or if the machine has far too much memory.
-func (s *sandbox) patrolIfDue() {
-	if time.Since(s.patrolled) < patrolEvery {
+// patrol records real time that the machine's guests have used. From time to time, it ends the running container if the
+// run has been cancelled, or if the machine has far too much memory.
+func (s *sandbox) patrol(used time.Duration) {
+	if s.unwatched += used; s.unwatched < patrolEvery {
 		return
 	}
+	s.unwatched = 0
 	if ctx := s.tracer.core.Context; ctx != nil {
 		check("run", ctx.Err())
 	}
 	s.checkMemory(patrolSlack)
-	s.patrolled = time.Now() // only now, because a measurement of many processes can take longer than patrolEvery
 }
 
 // checkMemory ends the running container if the machine uses more than a multiple of its programs' limits. As in a

@@ -41,6 +41,7 @@ func (p *process) futexKey(address uint64) futexKey {
 func (t *thread) cloneThread() *thread {
 	child := t.cloneReal(unix.CLONE_VM | unix.CLONE_THREAD)
 	t.others = append(t.others, child)
+	t.leader.leads = true
 	return t.newThread(child, t.Machine.NewID())
 }
 

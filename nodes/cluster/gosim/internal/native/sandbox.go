@@ -28,8 +28,8 @@ type sandbox struct {
 	copies     map[any]int // the number of sources for each Snapshot.Key
 	copiedSize uint64      // bytes of those files
 
-	turns     int
-	patrolled time.Time // in real time
+	turns     int           // since the last sample
+	unwatched time.Duration // real time that its guests have used since the last patrol
 }
 
 // A controlPage has the calls that the stub executes next. A guest can only read it.
@@ -61,14 +61,14 @@ func (s *sandbox) open() {
 func (s *sandbox) startZygote(files *copyCache) {
 	stub, err := stubFile()
 	check("write the stub", err)
-	pid, err := syscall.ForkExec(fmt.Sprint("/proc/self/fd/", stubFD), []string{"lab-guest"}, &syscall.ProcAttr{
+	pid, err := syscall.ForkExec(fmt.Sprint("/proc/self/fd/", stubFD), []string{guestName}, &syscall.ProcAttr{
 		Files: []uintptr{stubFD: uintptr(stub), copiesFD: uintptr(files.readOnly), storeFD: uintptr(s.store.fd)},
 		Sys:   &syscall.SysProcAttr{Ptrace: true, Setpgid: true, Pdeathsig: unix.SIGKILL},
 	})
 	check("start a process under ptrace", err)
 	z := &tracee{box: s, real: s.tracer.core.Adopt(pid), tid: pid, cpu: -1}
 	s.zygote = z
-	z.wait()
+	wait(pid, 0)
 	check("set the options of ptrace", unix.PtraceSetOptions(pid, unix.PTRACE_O_EXITKILL|unix.PTRACE_O_TRACESYSGOOD))
 	check("turn off core dumps", unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil))
 	z.ptrace(unix.PTRACE_GETREGS, 0, unsafe.Pointer(&z.regs))

@@ -30,6 +30,7 @@ type tracee struct {
 	box      *sandbox
 	real     *host.Process // to which it belongs
 	tid, cpu int
+	leads    bool            // it is the first thread of a process that has had others
 	regs     unix.PtraceRegs // with which it continues
 }
 
@@ -48,11 +49,12 @@ func (t *tracee) ptrace(request int, address uintptr, data unsafe.Pointer) {
 	}
 }
 
-// wait returns the next stop of the thread, or an exit if the thread is gone. A raw system call avoids a handoff in
+// wait returns the next stop of a thread, or an exit if the thread is gone. A raw system call avoids a handoff in
 // Go's scheduler. It delays a garbage collection by at most one tick.
-func (t *tracee) wait() (status unix.WaitStatus) {
+func wait(id, options int) (status unix.WaitStatus) {
 	for {
-		_, _, errno := unix.RawSyscall6(unix.SYS_WAIT4, uintptr(t.tid), uintptr(unsafe.Pointer(&status)), unix.WALL, 0, 0, 0)
+		_, _, errno := unix.RawSyscall6(unix.SYS_WAIT4, uintptr(id), uintptr(unsafe.Pointer(&status)),
+			uintptr(options|unix.WALL), 0, 0, 0)
 		if errno != unix.EINTR {
 			return status
 		}
@@ -61,7 +63,7 @@ func (t *tracee) wait() (status unix.WaitStatus) {
 
 // reap waits for the end of a thread that has been killed, or that is about to exit.
 func (t *tracee) reap() {
-	for t.wait().Stopped() {
+	for wait(t.tid, 0).Stopped() {
 		t.ptrace(unix.PTRACE_CONT, 0, nil)
 	}
 	t.box.tasks--
@@ -90,7 +92,16 @@ func (t *tracee) exit() {
 // the last stop, so a guest never receives a real signal.
 func (t *tracee) proceed(request int) syscall.Signal {
 	t.ptrace(request, 0, nil)
-	status := t.wait()
+	// If the real machine kills a process, Linux reports its first thread only after the others have been reaped.
+	// All other threads of the machine are stopped, so they report nothing else, unless the stub clones one.
+	awaited, options := t.tid, 0
+	if t.leads && request != unix.PTRACE_CONT {
+		awaited = -t.box.zygote.tid // the process group
+	}
+	if t.box.tracer.direct {
+		options = unix.WNOTHREAD // only shortens the search
+	}
+	status := wait(awaited, options)
 	switch {
 	case status.Signaled():
 		panic(failure{fmt.Errorf("the real process ended by the signal %s", unix.SignalName(status.Signal()))})
@@ -123,7 +134,7 @@ func (t *tracee) run() syscall.Signal {
 		case isFault(signal):
 			return signal
 		case signal == unix.SIGPROF:
-			t.box.patrolIfDue()
+			t.box.patrol(tick)
 			spent += tick
 			if limit := cmp.Or(core.SpinLimit, host.DefaultSpinLimit); spent > limit {
 				t.findLoop()
@@ -220,7 +231,7 @@ func (t *tracee) cloneReal(flags uint64) *tracee {
 	if flags&unix.CLONE_THREAD == 0 {
 		child.real = box.tracer.core.Adopt(child.tid)
 	}
-	child.wait()
+	wait(child.tid, 0)
 	return child
 }
 

@@ -154,6 +154,16 @@ static void threads(void) {
 	for (pthread_t id; !pthread_create(&id, 0, rest, 0);) {}
 }
 
+static void zombies(void) {
+	for (;;) if (!vfork()) _exit(0);
+}
+
+static void yield(void) {
+	long calls = 0;
+	for (time_t end = time(0) + 3; time(0) < end; calls++) sched_yield();
+	printf("fewer than 10000 calls: %d\n", calls < 10000);
+}
+
 static void mappings(void) {
 	for (int i = 0;; i++) mmap((char *)0x10000000 + 2L * i * PAGE, PAGE, RW, PRIVATE | MAP_FIXED, -1, 0);
 }
@@ -191,6 +201,7 @@ static void cpu(void) {
 
 static volatile int flag;
 static void spin(void) { while (!flag) {} }
+static void threaded_spin(void) { pthread_t id; pthread_create(&id, 0, rest, 0); sleep(2); spin(); }
 static void crash(void) { *(volatile int *)args[0] = 1; }
 static void unsupported(void) { show("call", syscall(SYS_acct, 0)); if (args[0]) abort(); }
 
@@ -225,7 +236,8 @@ int main(int argc, char **argv) {
 	struct { const char *name; void (*run)(void); } cases[] = {
 		CASE(outside), CASE(stub), CASE(clock_page), CASE(neighbours), CASE(overwrite), CASE(vsyscall), CASE(int80),
 		CASE(fill), CASE(grow), CASE(threads), CASE(mappings), CASE(addresses), CASE(cpu), CASE(spin), CASE(crash),
-		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls),
+		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls), CASE(zombies), CASE(yield),
+		CASE(threaded_spin),
 	};
 	setlinebuf(stdout);
 	args = argv + 2;
