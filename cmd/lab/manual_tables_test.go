@@ -237,7 +237,10 @@ var explained = []string{
 	"question | where to look",
 	"likely cause | what to do",
 	"area | contents",
-	"operation | virtual time",
+	"operation | from `lab build` | ordinary executable",
+	"a Go program from [`lab build`](go-build.md) | an ordinary executable",
+	"support | meaning",
+	"calls | support | note", // TestManualsListOfSystemCallsIsCurrent generates it
 	"the program | the verdict",
 }
 
