@@ -3,6 +3,7 @@ package cmd
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -77,5 +78,8 @@ func (a *app) initText(dir, example string, result compose.InitResult) string {
 		fmt.Fprintf(&b, "  sh %s\n", in("build.sh"))
 	}
 	fmt.Fprintf(&b, "  %s run %s\n", a.name, in(result.Compose))
+	if example == "" && !slices.Contains(result.Written, result.Compose) {
+		b.WriteString("Add --on sim to run the same services in the deterministic simulator.\n")
+	}
 	return b.String()
 }

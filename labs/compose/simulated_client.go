@@ -62,6 +62,9 @@ func isGoClient(dir, word string) bool {
 }
 
 func (s *System) planInstalledClient() error {
+	if err := needOrdinary(); err != nil {
+		return err
+	}
 	installed, digest, err := client.Installed(s.file.Settings.Client.Command, s.dir())
 	if invalid, is := errors.AsType[*ClientError](err); is {
 		invalid.Problem = s.file.Errorf(clientField, "%s", invalid.Problem).Error()

@@ -27,6 +27,9 @@ func (s *System) loadImages(ctx context.Context) error {
 		if !plan.runsImage {
 			continue
 		}
+		if err := needOrdinary(); err != nil {
+			return err
+		}
 		service := s.file.Project.Services[string(machine.ID)]
 		loaded, err := loader.Load(ctx, service)
 		if err != nil {
@@ -41,6 +44,14 @@ func (s *System) loadImages(ctx context.Context) error {
 		plan.health = docker.NewHealthCheck(healthConfigOf(loaded), loaded.Config.Shell, service.HealthCheck)
 	}
 	return s.checkAwaitedHealth()
+}
+
+// needOrdinary returns an error if this machine can simulate only programs from lab build.
+func needOrdinary() error {
+	if err := gosim.OrdinaryAvailable(); err != nil {
+		return &labs.Unsupported{Why: err.Error()}
+	}
+	return nil
 }
 
 // applyImage combines the configuration of an image with that of a service.

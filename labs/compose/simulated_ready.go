@@ -33,7 +33,7 @@ type readyWait struct {
 
 func (c *simulated) newReadyWait(s *simulatedService) *readyWait {
 	return &readyWait{
-		service: s, giveUp: c.elapsed() + firstPortWait,
+		service: s, giveUp: c.elapsed() + s.plan.delay + firstPortWait,
 		health: docker.HealthWait{Check: s.plan.health}, failure: docker.HealthUnchecked,
 	}
 }

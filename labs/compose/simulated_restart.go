@@ -107,7 +107,7 @@ func (c *simulated) Boot(_ context.Context, id nodes.ID) error {
 	if s.finished {
 		return nil
 	}
-	if s.wanted && !c.Running(id) {
+	if s.wanted && !c.Running(id) && !s.sleeping {
 		c.output.note(c.Now(), id, "lab: starting it again, because a fault has ended")
 	}
 	s.exits = docker.ExitCount{}
@@ -210,7 +210,10 @@ func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 	}
 	if e.Crashed {
 		stack := strings.FieldsFunc(e.Stack, func(r rune) bool { return r == '\n' })
-		err.Why, err.Log = "crashed during start-up: "+e.Why, stack[:min(len(stack), lastLogLines)]
+		err.Why = "crashed during start-up: " + e.Why
+		if len(stack) > 0 {
+			err.Log = stack[:min(len(stack), lastLogLines)]
+		}
 	}
 	if s.plan.runsImage {
 		return err
