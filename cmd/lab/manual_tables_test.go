@@ -157,6 +157,8 @@ var explained = []string{
 	"textbook bugs | this version | commit 147c99d2", // make bench-bugs
 	"flags | where to give them",
 	"variant | change",
+	"client | its files",
+	"command | options",
 	"system | default of `lab shrink --budget`",
 	"failure | signature | example",
 	"subject | the fingerprint covers",

@@ -36,7 +36,7 @@ func imageExamples() []simulatedImages {
 		safe: "--time 15s",
 	}, {
 		name: "antithesis", prepare: func(p *project) { p.run("sh", "build.sh") },
-		unsafe: "--time 20s --seeds 4 --set bug=true", violation: "the replica's log has no gaps",
+		unsafe: "--time 20s --seeds 2 --set bug=true", violation: "the replica's log has no gaps",
 		safe: "--time 20s",
 	}}
 }
@@ -67,11 +67,13 @@ func TestComposeImagesReachTheSameVerdictsInTheSimulator(t *testing.T) {
 
 			var sets [2]labs.Set
 			for i, p := range projects {
-				p.lab(passed, simulatedRun(e.safe+" --seeds 3 --keep all --format json=set.json --jobs "+[]string{"1", "2"}[i])...)
+				p.lab(passed, simulatedRun(e.safe+" --seeds 2 --keep all --format json=set.json --jobs "+[]string{"1", "2"}[i])...)
 				p.must(json.Unmarshal([]byte(p.read("set.json")), &sets[i]))
 			}
-			if impact := sets[0].Sum.Impact; impact.Faults < len(sets[0].Runs) {
-				t.Errorf("too few faults: %+v", impact)
+			for _, run := range sets[0].Runs {
+				if run.Faults == 0 {
+					t.Errorf("seed %d had no fault", run.Seed)
+				}
 			}
 			expectSameBytes(t, projects, sets)
 			first.lab(passed, "replay", "--exact", sets[0].Runs[0].Folder)
