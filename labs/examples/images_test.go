@@ -4,6 +4,8 @@ package examples_test
 
 import (
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -14,8 +16,9 @@ import (
 
 // A simulatedImages is an example whose services run images.
 type simulatedImages struct {
-	name    string
-	prepare func(p *project) // may be nil
+	name       string
+	inTestdata bool             // it is a folder of testdata, and not an example of lab init
+	prepare    func(p *project) // may be nil
 	// unsafe are the arguments of lab run with which the example fails on containers, and violation is part of the output.
 	unsafe, violation string
 	safe              string // the arguments with which it passes
@@ -38,13 +41,30 @@ func imageExamples() []simulatedImages {
 		name: "antithesis", prepare: func(p *project) { p.run("sh", "build.sh") },
 		unsafe: "--time 20s --seeds 2 --set bug=true", violation: "the replica's log has no gaps",
 		safe: "--time 20s",
+	}, {
+		name: "zookeeper", inTestdata: true,
+		unsafe: "--nemesis partition --time 15s --seeds 2 --set reads=local", violation: "C1 violated",
+		safe: "--time 15s",
+	}, {
+		name: "sqlite", inTestdata: true,
+		prepare: func(p *project) { p.run("sh", "build.sh") },
+		unsafe:  "--nemesis power-loss:all --time 10s --seeds 2 --set synchronous=NORMAL", violation: "W1 violated",
+		safe: "--time 15s",
 	}}
 }
 
 // newProject returns a copy of the example, whose images exist.
-func (e simulatedImages) newProject(t *testing.T) *project {
-	p := newSimulated(t, e.name)
-	p.buildImage(e.name, "standin/build.sh")
+func (e simulatedImages) newProject(t testing.TB) (p *project) {
+	if e.inTestdata {
+		p = newFolder(t)
+		p.dir = t.TempDir()
+		p.must(os.CopyFS(p.dir, os.DirFS(filepath.Join("testdata", e.name))))
+	} else {
+		p = newSimulated(t, e.name)
+	}
+	if _, err := os.Stat(filepath.Join(p.dir, "standin")); err == nil {
+		p.buildImage(e.name, "standin/build.sh")
+	}
 	if e.prepare != nil {
 		e.prepare(p)
 	}
@@ -78,5 +98,18 @@ func TestComposeImagesReachTheSameVerdictsInTheSimulator(t *testing.T) {
 			expectSameBytes(t, projects, sets)
 			first.lab(passed, "replay", "--exact", sets[0].Runs[0].Folder)
 		})
+	}
+}
+
+func TestComposeSimulatedPostgreSQLFailureBecomesRegression(t *testing.T) {
+	skipIfBrief(t)
+	needDocker(t)
+	t.Parallel()
+	p := simulatedImages{name: "postgres-replica"}.newProject(t)
+	p.lab(failed, simulatedRun("--nemesis failover,jitter --time 10s")...)
+	p.lab(failed, "shrink", "--save", "bug.yaml")
+	p.contains(p.lab(passed, "explain"), "W1")
+	if !p.catches("bug.yaml") {
+		t.Errorf("the regression file does not catch the lost writes:\n%s", p.read("bug.yaml"))
 	}
 }

@@ -66,6 +66,43 @@ func BenchmarkEtcdInTheSimulatorAndOnContainers(b *testing.B) {
 	b.ReportMetric(float64(dockerCPU)/float64(simCPU), "cpu-ratio")
 }
 
+// BenchmarkImagesInTheSimulatorAndOnContainers runs the same seeds of two examples on both runtimes, with each runtime's
+// default parallelism. It also reports the fixed cost of a simulated run: the CPU time of one more seed with the shortest
+// load and recovery phases. The machine must be idle.
+//
+//	LAB_DOCKER=1 go test -run '^$' -bench Images -benchtime 1x -timeout 1h ./labs/examples
+func BenchmarkImagesInTheSimulatorAndOnContainers(b *testing.B) {
+	if os.Getenv("LAB_DOCKER") == "" {
+		b.Skip("LAB_DOCKER is not set")
+	}
+	const seeds = 4
+	for _, e := range imageExamples()[:2] {
+		b.Run(e.name, func(b *testing.B) {
+			p := e.newProject(b)
+			run := func(args string, seeds int) (wall, cpu time.Duration) {
+				started := time.Now()
+				lab := p.start(withSeeds(seeds, strings.Fields("run compose.yaml "+args)...)...)
+				if <-lab.done; lab.ProcessState.ExitCode() != unknown { // a run of 1 s may judge nothing
+					lab.expect(passed)
+				}
+				return time.Since(started), lab.ProcessState.UserTime() + lab.ProcessState.SystemTime()
+			}
+			const shortest = "--on sim --nemesis none --time 1s --calm 1s --jobs 1"
+			run(shortest, 1) // fills the cache of images
+			for b.Loop() {
+				_, first := run(shortest, 1)
+				_, all := run(shortest, 1+seeds)
+				simulated, _ := run("--on sim "+e.safe, seeds)
+				containers, _ := run("--on docker "+e.safe, seeds)
+				b.ReportMetric((all-first).Seconds()/seeds, "fixed-cpu-s")
+				b.ReportMetric(seeds/simulated.Hours(), "sim-seeds/h")
+				b.ReportMetric(seeds/containers.Hours(), "docker-seeds/h")
+				b.ReportMetric(float64(containers)/float64(simulated), "ratio")
+			}
+		})
+	}
+}
+
 // buildEtcdForBothRuntimes builds the binaries and the image, and writes the override files sim.yaml and docker.yaml.
 func (p *project) buildEtcdForBothRuntimes(image string) {
 	p.Helper()
