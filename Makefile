@@ -4,7 +4,7 @@
 # make test-builds  the tests that compile Go programs or grade submissions
 # make test-designs the other eleven designs with their known bugs
 # make lint         gofmt, go vet and staticcheck
-# make lint-python  mypy and pyflakes on the Python client helper, labs/examples and the course
+# make lint-python  mypy and flake8 on the Python client helper, labs/examples and the course
 # make test-real    the tests that run nodes as processes in real time; keep the machine otherwise idle
 # make test-manual  every command of the manual, and the other end-to-end tests of the program
 # make test-race    the concurrent packages under the race detector; needs a C compiler
@@ -115,7 +115,7 @@ lint: format-check
 lint-python:
 	for file in labs/compose/internal/client/_helpers/*.py labs/examples/*/*.py labs/examples/*/reports/*.py \
 		labs/examples/testdata/*/*.py; do \
-		mypy --config-file labs/examples/mypy.ini --no-error-summary $$file && pyflakes3 $$file || exit 1; \
+		mypy --config-file labs/examples/mypy.ini --no-error-summary $$file && flake8 --select=E9,F,W6 $$file || exit 1; \
 	done
 	mypy --config-file labs/examples/mypy.ini --no-error-summary labs/maelstrom/start/python/node.py
 	LAB_MYPY=1 go test -vet=off -count=1 -run '^TestPythonProgramsOfTheCourse' ./labs/course
