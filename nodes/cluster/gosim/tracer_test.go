@@ -78,17 +78,16 @@ func TestOrdinaryClusterMovesBetweenThreads(t *testing.T) {
 	}
 }
 
-func TestOrdinaryProgramMayStartInsideRun(t *testing.T) {
-	s := guest(t, "cpu")
-	c := &testCluster{t: t, logs: map[nodes.ID][]string{}}
-	spec := nodes.Spec{Seed: 1, Observer: c, Topology: nodes.Topology{Members: []nodes.Member{{ID: "n1", Region: "here", Zone: "n1"}}}}
-	var err error
-	c.Cluster, err = Start(spec, []Service{s}, Options{})
-	c.must(err)
-	defer c.Close()
-	c.After(time.Second, func() { c.must(c.Boot(t.Context(), "n1")) })
+func TestFirstOrdinaryProgramMayStartInsideRun(t *testing.T) {
+	s, c := guest(t, "cpu"), start(t, 1, Service{ID: "go", Program: program(t, "core", "clock")})
+	c.After(time.Second, func() {
+		_, err := c.StartClient(ClientOptions{
+			Member: nodes.Member{ID: "c1"}, Program: s.Program, Root: s.Root, Mounts: s.Mounts, Exited: func(Exit) {},
+		})
+		c.must(err)
+	})
 	c.runFor(2 * time.Second)
-	c.expect("n1", "random")
+	c.expect("c1", "random")
 }
 
 func TestPanicOfCallbackReachesCallerOfRun(t *testing.T) {
