@@ -5,6 +5,8 @@ package compose
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -56,6 +58,27 @@ sleep 1000 & wait
 	expectText(t, logOf(run, "replaced"), "args= user=nobody")
 	if run.Verdict != history.Pass || len(notes) > 0 {
 		t.Errorf("the verdict is %s, and the notes are %q", run.Verdict, notes)
+	}
+}
+
+func TestMountedKeyStaysPrivateUnlessTheWholeProjectIs(t *testing.T) {
+	key := filepath.Join(t.TempDir(), "key")
+	if err := os.WriteFile(key, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	service := `  db: {image: IMAGE, command: "sh -c 'stat -c mode=%a /key; sleep 1h'", volumes: ["` + key + `:/key"]}`
+	text := withImage(busybox(t), service)
+	for composeMode, want := range map[os.FileMode]string{0o644: "mode=600", 0o600: "mode=644"} {
+		dir := withBinaries(t, map[string]string{"compose.yaml": text})
+		if err := os.Chmod(filepath.Join(dir, "compose.yaml"), composeMode); err != nil {
+			t.Fatal(err)
+		}
+		s, err := Load(t.Context(), []string{dir}, Options{Simulated: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		expectText(t, logOf(mustSimulate(t, s, time.Second), "db"), want)
 	}
 }
 

@@ -28,10 +28,8 @@ type sources struct {
 
 // A source is a real file or directory.
 type source struct {
-	name string
-	// public makes private files readable for all users. On a machine that has several users, the umask of a checkout
-	// would otherwise decide who may read a file.
-	public bool
+	name   string
+	public bool // all users may read the copy
 }
 
 // mounts returns the initial files of a machine.
@@ -45,7 +43,8 @@ func (m *machine) mounts() (mounts []vfs.Mount, err error) {
 				tree.Mode |= 0o111
 			}
 		} else if mount.Source != "" {
-			if tree, err = m.cluster.sources.get(source{mount.Source, m.service.Root != nil}); err != nil {
+			public := m.service.Root != nil && !mount.KeepPrivate
+			if tree, err = m.cluster.sources.get(source{mount.Source, public}); err != nil {
 				return nil, fmt.Errorf("mount %s: %w", mount.Target, err)
 			}
 		}
