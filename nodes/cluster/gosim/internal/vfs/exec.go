@@ -30,7 +30,29 @@ type flatCopy struct {
 	digest string // "" until it is needed
 }
 
-// snapshot returns the data of a regular file. It copies and hashes the data at most once between two changes.
+// flatFiles lists the files that have been given a flatCopy. Holes take no space on the disk but do in a copy, so the
+// size of the disk does not bound the copies.
+type flatFiles struct {
+	files []*contents
+	bytes int64
+}
+
+// add gives a file a copy. It first drops all other copies if together they would exceed maxSnapshot.
+func (f *flatFiles) add(file *contents) {
+	cost := max(file.size, pageSize)
+	if f.bytes+cost > maxSnapshot {
+		for _, other := range f.files {
+			other.flat = nil
+		}
+		*f = flatFiles{}
+	}
+	f.files = append(f.files, file)
+	f.bytes += cost
+	file.flat = &flatCopy{data: make([]byte, file.size)}
+	_, _ = file.ReadAt(file.flat.data, 0) // it cannot fail
+}
+
+// snapshot returns the data of a regular file. It keeps the copy and its digest for later calls.
 func (n *inode) snapshot() (Snapshot, error) {
 	if n.origin != nil {
 		data, err := n.originData()
@@ -42,9 +64,7 @@ func (n *inode) snapshot() (Snapshot, error) {
 	}
 	n.collect(0, n.data.size)
 	if n.data.flat == nil {
-		data := make([]byte, n.data.size)
-		_, _ = n.data.ReadAt(data, 0) // it cannot fail
-		n.data.flat = &flatCopy{data: data}
+		n.fs.flattened.add(&n.data)
 	}
 	flat := n.data.flat
 	if flat.digest == "" {
