@@ -19,14 +19,16 @@ const (
 	whiteoutPrefix = ".wh."         // removes the file of that name from the lower layers
 	opaqueWhiteout = ".wh..wh..opq" // removes all entries that its directory has in the lower layers
 
-	maxLinks = 40  // symbolic links in one path, as in Linux
-	maxDepth = 512 // directories in one path
+	maxLinks  = 40   // symbolic links in one path, as in Linux
+	maxTarget = 4095 // bytes in a symbolic link, as in Linux
+	maxDepth  = 512  // directories above a file
 )
 
 // A node is an entry of a tree that is still being built.
 type node struct {
 	Entry
 	parent  *node
+	depth   int
 	entries map[string]*node // nil unless it is a directory
 	layer   int              // the last layer that contains the node or a descendant
 }
@@ -84,7 +86,7 @@ func (root *node) apply(layer int, h *tar.Header, rest []byte) error {
 		return nil
 	}
 
-	n := &node{parent: dir, layer: layer}
+	n := &node{parent: dir, depth: dir.depth + 1, layer: layer}
 	n.Entry = Entry{Mode: uint32(h.Mode) & 0o7777, UID: uint32(h.Uid), GID: uint32(h.Gid), ModTime: h.ModTime.Unix()}
 	switch h.Typeflag {
 	case tar.TypeDir:
@@ -110,6 +112,9 @@ func (root *node) apply(layer int, h *tar.Header, rest []byte) error {
 		n.Size = h.Size
 		n.data = func() ([]byte, error) { return rest[:h.Size:h.Size], nil }
 	case tar.TypeSymlink:
+		if len(h.Linkname) > maxTarget {
+			return fmt.Errorf("the target of the link has more than %d bytes", maxTarget)
+		}
 		n.Mode, n.Target = Symlink|0o777, h.Linkname
 	case tar.TypeLink: // it becomes a copy that shares the data
 		targetDir, targetName := path.Split(path.Clean("/" + h.Linkname))
@@ -142,9 +147,6 @@ func isSparse(h *tar.Header) bool {
 func (root *node) makeDirectory(layer int, name string) (*node, error) {
 	dir, links := root, 0
 	parts := strings.Split(name, "/")
-	if len(parts) > maxDepth {
-		return nil, fmt.Errorf("the path has more than %d directories", maxDepth)
-	}
 	for len(parts) > 0 {
 		part := parts[0]
 		parts = parts[1:]
@@ -153,7 +155,8 @@ func (root *node) makeDirectory(layer int, name string) (*node, error) {
 		case part == "..":
 			dir = dir.parent
 		case next == nil:
-			next = &node{Entry: Entry{Name: part, Mode: Directory | 0o755}, parent: dir, entries: map[string]*node{}}
+			next = &node{parent: dir, depth: dir.depth + 1, entries: map[string]*node{}}
+			next.Name, next.Mode = part, Directory|0o755
 			dir.entries[part], dir = next, next
 		case next.entries != nil:
 			dir = next
@@ -164,6 +167,9 @@ func (root *node) makeDirectory(layer int, name string) (*node, error) {
 				dir = root
 			}
 			parts = append(strings.Split(next.Target, "/"), parts...)
+		}
+		if dir.depth > maxDepth {
+			return nil, fmt.Errorf("the path has more than %d directories", maxDepth)
 		}
 		dir.layer = layer
 	}

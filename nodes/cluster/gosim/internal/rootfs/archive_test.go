@@ -99,7 +99,11 @@ func TestLayerKeepsOwnerAndMode(t *testing.T) {
 }
 
 func TestInvalidLayersAreRefused(t *testing.T) {
-	for _, words := range []string{"a->a a/b=1", "a=1 a/b=2", "b=>absent", "d/ b=>d", ".=1"} {
+	half := strings.Repeat("d/", maxDepth/2) + "d"
+	for _, words := range []string{
+		"a->a a/b=1", "a=1 a/b=2", "b=>absent", "d/ b=>d", ".=1",
+		"a->" + half + " a/" + half + "/f=1", "a->" + strings.Repeat("x", maxTarget+1),
+	} {
 		if _, err := open(t, layerOf(t, words)); err == nil {
 			t.Errorf("%s was accepted", words)
 		}
