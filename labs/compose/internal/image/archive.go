@@ -60,7 +60,7 @@ func readArchive(ctx context.Context, c *cache, input io.Reader) (v1.Image, erro
 	if err != nil {
 		return nil, errors.New("it is not an archive of an image: it has neither manifest.json nor index.json")
 	}
-	return selectImage(index)
+	return selectImage(index, 0)
 }
 
 // extractLayout copies the regular files of an OCI archive to a new folder.
@@ -86,8 +86,12 @@ func extractLayout(file, dir string) error {
 	}
 }
 
-// selectImage returns the first image of an index that can run on this machine.
-func selectImage(index v1.ImageIndex) (v1.Image, error) {
+// selectImage returns the first image of an index that can run on this machine. depth counts the indexes above it.
+func selectImage(index v1.ImageIndex, depth int) (v1.Image, error) {
+	const maxDepth = 8 // the digests of indexes are not verified, so an index can list itself
+	if depth > maxDepth {
+		return nil, fmt.Errorf("the archive has more than %d nested indexes", maxDepth)
+	}
 	manifest, err := index.IndexManifest()
 	if err != nil {
 		return nil, err
@@ -102,7 +106,7 @@ func selectImage(index v1.ImageIndex) (v1.Image, error) {
 			if err != nil {
 				return nil, err
 			}
-			return selectImage(inner)
+			return selectImage(inner, depth+1)
 		}
 	}
 	return nil, fmt.Errorf("the archive has no image for %s", platform())

@@ -133,8 +133,12 @@ func (l *Loader) fetchArchive(ctx context.Context, c *cache, name string) (v1.Ha
 	if !info.Mode().IsRegular() {
 		return v1.Hash{}, fmt.Errorf("%s is not a tar file", file.Name())
 	}
-	key := fmt.Sprintf("archive %q %d %d", file.Name(), info.Size(), info.ModTime().UnixNano())
-	digest, err := c.remember(key, forever, func() (v1.Image, error) {
+	// The size and the time do not identify an archive: tar pads its files, and reproducible builds fix their times.
+	sum, _, err := v1.SHA256(io.NewSectionReader(file, 0, info.Size()))
+	if err != nil {
+		return v1.Hash{}, err
+	}
+	digest, err := c.remember("archive "+sum.String(), forever, func() (v1.Image, error) {
 		l.progress("reading " + name)
 		return readArchive(ctx, c, file)
 	})

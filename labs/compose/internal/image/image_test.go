@@ -104,6 +104,26 @@ func TestArchivesOfBothFormatsGiveTheSameImage(t *testing.T) {
 	expectImage(t, dir, named("docker-archive:saved.tar", ""), image)
 }
 
+func TestRebuiltArchiveWithTheSameSizeAndTimeIsReadAgain(t *testing.T) {
+	dir := isolate(t)
+	file := filepath.Join(dir, "server.tar")
+	for _, version := range []string{"v1", "v2"} {
+		save(t, file, sample(t, version))
+		must(t, os.Chtimes(file, time.Time{}, time.Unix(1, 0)))
+		expectImage(t, dir, named("docker-archive:server.tar", ""), sample(t, version))
+	}
+}
+
+func TestIndexThatListsItselfIsRefused(t *testing.T) {
+	dir, folder, hex := isolate(t), t.TempDir(), strings.Repeat("0", 64)
+	index := `{"manifests": [{"mediaType": "application/vnd.oci.image.index.v1+json", "digest": "sha256:` + hex + `"}]}`
+	for _, name := range []string{"index.json", "blobs/sha256/" + hex} {
+		must(t, writeFile(filepath.Join(folder, name), strings.NewReader(index)))
+	}
+	must(t, exec.Command("tar", "-cf", filepath.Join(dir, "loop.tar"), "-C", folder, ".").Run())
+	expectError(t, dir, named("oci-archive:loop.tar", ""), "nested indexes")
+}
+
 func TestUnusableImagesAreRefusedWithTheCause(t *testing.T) {
 	dir := isolate(t)
 	must(t, os.WriteFile(filepath.Join(dir, "text"), []byte("hello"), 0o666))
