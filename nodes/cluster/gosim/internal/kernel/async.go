@@ -12,14 +12,22 @@ func (d *Description) setAsync(m *Machine, on bool) {
 	}
 	d.Flags ^= async
 	if !on {
-		d.stopSignals()
+		d.stopAsync()
 		return
 	}
 	d.stopSignals = f.Queue().Watch(func(events Events) {
 		for _, p := range m.processes {
-			if events != 0 && d.references > 0 && (p.PID == d.owner || p.Group == -d.owner) {
+			if events != 0 && (p.PID == d.owner || p.Group == -d.owner) {
 				p.Raise(sigIO)
 			}
 		}
 	})
+}
+
+// stopAsync stops sending SIGIO. A file that got O_ASYNC from open has never sent it.
+func (d *Description) stopAsync() {
+	if d.stopSignals != nil {
+		d.stopSignals()
+		d.stopSignals = nil
+	}
 }

@@ -121,6 +121,7 @@ func (d *Description) path() string {
 // Release gives up a reference, such as that of [Process.Hold]. The last one closes the file.
 func (d *Description) Release() {
 	if d.references--; d.references == 0 {
+		d.stopAsync()
 		d.File.Close()
 		d.Closed.Notify(0)
 	}

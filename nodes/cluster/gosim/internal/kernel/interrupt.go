@@ -4,10 +4,13 @@ package kernel
 func (c *Call) Blocked() bool { return c.blocks > 0 }
 
 // Interrupt ends a blocked call because a signal has arrived, unless the call is Uninterruptible. The handler gets a
-// last attempt, in which [Call.Block] returns EINTR.
+// last attempt, in which [Call.Block] returns EINTR. If the call is still in its first attempt, that is the last one.
 func (c *Call) Interrupt() {
-	if c.Blocked() && !c.Uninterruptible {
-		c.interrupted = true
+	if c.Uninterruptible {
+		return
+	}
+	c.interrupted = true
+	if c.Blocked() {
 		c.attempt()
 	}
 }

@@ -153,6 +153,10 @@ func (t *thread) dispatchWithMask(c *kernel.Call, address, size uint64) (int64, 
 			return 0, err
 		}
 	}
+	// Unlike epoll_pwait, these calls let a pending signal in even if their timeout is zero.
+	if (c.Number == unix.SYS_PPOLL || c.Number == unix.SYS_PSELECT6) && !c.Blocked() && t.deliverable() != 0 {
+		c.Interrupt()
+	}
 	return t.Machine.Dispatch(c)
 }
 

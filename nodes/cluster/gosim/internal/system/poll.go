@@ -31,8 +31,9 @@ func await(c *kernel.Call, timeout time.Duration, poll poller) (int64, error) {
 	if timeout >= 0 {
 		left = remaining(c, timeout)
 	}
-	ready, queues, err := poll(c, left == 0)
-	if err != nil || ready > 0 || left == 0 {
+	last := left == 0 && (c.Blocked() || !c.Interrupted()) // a signal that was already pending precedes the timeout
+	ready, queues, err := poll(c, last)
+	if err != nil || ready > 0 || last {
 		return int64(ready), err
 	}
 	return 0, c.Block(left, queues...)

@@ -6,6 +6,7 @@
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <xmmintrin.h>
 
 static void default_actions(void) {
@@ -142,6 +143,30 @@ static void temporary_masks(void) {
 	SHOW(sigtimedwait(only(SIGUSR1), NULL, &(struct timespec){0, -1}));
 }
 
+static void temporary_masks_without_waiting(void) {
+	struct epoll_event event;
+	struct gate empty = new_gate();
+	fd_set reads;
+	FD_ZERO(&reads);
+	FD_SET(empty.in, &reads);
+	handle(SIGUSR1, record, SA_RESTART);
+	block(SIGUSR1);
+	for (int call = 0; call < 3; call++) {
+		raise(SIGUSR1);
+		if (call == 0) SHOW(ppoll(NULL, 0, &(struct timespec){}, only(0)));
+		if (call == 1) SHOW(pselect(empty.in + 1, &reads, NULL, NULL, &(struct timespec){}, only(0)));
+		if (call == 2) SHOW(epoll_pwait(MUST(epoll_create1(0)), &event, 1, 0, only(0)));
+		SHOW(handled);
+	}
+	SHOW(FD_ISSET(empty.in, &reads));
+}
+
+// The flag O_ASYNC of open starts no signals, so there are none to stop.
+static void async_flag_of_open(void) {
+	MUST(mkfifo("async", 0600));
+	SHOW(fcntl(MUST(open("async", O_RDWR | O_ASYNC)), F_SETFL, 0));
+}
+
 static volatile pid_t receiver;
 
 static void note_receiver(int signal, siginfo_t *info, void *context) { receiver = gettid(); }
@@ -260,5 +285,6 @@ static void signal_descriptors(void) {
 
 const struct test_case handler_cases[] = {
 	CASE(default_actions), CASE(action_flags), CASE(queueing), CASE(restarting), CASE(partial_transfers),
-	CASE(temporary_masks), CASE(choice_of_thread), CASE(faults), CASE(vector_registers), CASE(signal_descriptors), {},
+	CASE(temporary_masks), CASE(temporary_masks_without_waiting), CASE(async_flag_of_open), CASE(choice_of_thread),
+	CASE(faults), CASE(vector_registers), CASE(signal_descriptors), {},
 };
