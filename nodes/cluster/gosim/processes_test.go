@@ -47,3 +47,24 @@ func TestSocketInItsOwnMessageDoesNotOutliveTheProgram(t *testing.T) {
 		t.Errorf("the name was not free at both starts:\n%s", c.output("a"))
 	}
 }
+
+func TestUserMayRaiseLimitOfFilesUntilItLowersIt(t *testing.T) {
+	s := ordinary("n1", "sh", "-c", "ulimit -n 65536 && echo raised; ulimit -n 100; ulimit -n 101 || echo refused")
+	s.Program.User = "nobody"
+	c := start(t, 1, s)
+	c.runToExit("n1")
+	c.expect("n1", "raised")
+	c.expect("n1", "refused")
+}
+
+func TestCPUClockSleepAndTooManySemaphoresAreReported(t *testing.T) {
+	executable := ordinaryConformance(t)
+	c := start(t, 1, onRoot(t, HostRoot(executable), executable, "limits", "/tmp"))
+	c.runToExit("a")
+	for _, text := range []string{
+		"does not support clock_nanosleep on a CPU-time clock",
+		"set 0 ok", "set 1 ENOSPC", "does not support more than 32000 System V semaphores",
+	} {
+		c.expect("a", text)
+	}
+}

@@ -19,6 +19,9 @@ const (
 	operationsMax       = 500
 )
 
+// semaphoresMax bounds the semaphores of a container, since they and their undo lists are in lab's own memory.
+const semaphoresMax = semaphoresPerSetMax
+
 // The commands of semctl.
 const getLastUser, getValue, getAll, countDecrementers, countZeroWaiters, setValue, setAll = 11, 12, 13, 14, 15, 16, 17
 
@@ -71,6 +74,13 @@ func (t *thread) semget(c *kernel.Call) (int64, error) {
 	return t.semaphores.get(c, func(s *semaphoreSet) bool { return count <= len(s.values) }, func() (*semaphoreSet, error) {
 		if count == 0 {
 			return nil, unix.EINVAL
+		}
+		total := count
+		for _, s := range t.semaphores.objects {
+			total += len(s.values)
+		}
+		if total > semaphoresMax {
+			return nil, c.Unsupported(unix.ENOSPC, "more than %d System V semaphores", semaphoresMax)
 		}
 		return &semaphoreSet{values: make([]uint16, count), lastUsers: make([]int, count), undo: map[*process][]int{}}, nil
 	})

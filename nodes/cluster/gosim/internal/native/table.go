@@ -190,7 +190,7 @@ func synchronizationRows() []Row {
 		partial("shmat", (*thread).shmat, "No `SHM_EXEC`."),
 		full("shmdt", (*thread).shmdt),
 		partial("shmctl", (*thread).shmctl, "No commands that list objects or limits."),
-		full("semget", (*thread).semget),
+		partial("semget", (*thread).semget, "A service has at most 32,000 semaphores."),
 		full("semop semtimedop", (*thread).semop),
 		partial("semctl", (*thread).semctl, "No commands that list objects or limits."),
 	}

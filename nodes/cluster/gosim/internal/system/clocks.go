@@ -86,10 +86,11 @@ func sleep(c *kernel.Call, clock, flags int, address, rest uint64) error {
 	if err != nil {
 		return err
 	}
+	if clock == unix.CLOCK_PROCESS_CPUTIME_ID || clock < 0 {
+		return c.Unsupported(unix.EOPNOTSUPP, "clock_nanosleep on a CPU-time clock")
+	}
 	switch clock {
 	case unix.CLOCK_REALTIME, unix.CLOCK_TAI, unix.CLOCK_MONOTONIC, unix.CLOCK_BOOTTIME:
-	case unix.CLOCK_PROCESS_CPUTIME_ID:
-		return c.Unsupported(unix.EOPNOTSUPP, "clock_nanosleep on a CPU-time clock")
 	default:
 		return unix.EOPNOTSUPP
 	}

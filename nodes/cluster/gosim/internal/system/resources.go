@@ -58,7 +58,9 @@ func (s *system) limit(c *kernel.Call, p *kernel.Process, resource int, from, to
 		if c.Load(from, &wanted); wanted.Cur > wanted.Max {
 			return unix.EINVAL
 		}
-		if wanted.Max > old.Max && c.Process.UID != 0 {
+		// A container starts with a far higher hard limit of files, so any user may exceed the initial one.
+		initial := resource == unix.RLIMIT_NOFILE && old.Max == kernel.MaxFiles
+		if wanted.Max > old.Max && c.Process.UID != 0 && !initial {
 			return unix.EPERM
 		}
 		switch resource {

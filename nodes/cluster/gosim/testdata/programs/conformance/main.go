@@ -58,6 +58,7 @@ func topics() map[string][]func() {
 		"missing": {missingFeatures},
 		"machine": {machine},
 		"cycle":   {leaveCycle},
+		"limits":  {exceedLimits},
 		"probe":   {probeCalls},
 		"jump":    {waitAcrossJump},
 	}

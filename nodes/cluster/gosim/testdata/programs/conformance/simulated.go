@@ -32,6 +32,15 @@ func probeCalls() {
 	}
 }
 
+// exceedLimits uses features that Linux has, and that the simulator lacks or bounds.
+func exceedLimits() {
+	const processClock, largestSet = -6, 32000 // glibc passes this clock for CLOCK_PROCESS_CPUTIME_ID
+	fmt.Println("sleep:", describe(unix.ClockNanosleep(processClock, 0, &unix.Timespec{}, nil)))
+	for i := range 2 {
+		fmt.Println("set", i, describe(errorOf(raw(unix.SYS_SEMGET, unix.IPC_PRIVATE, largestSet, 0o600))))
+	}
+}
+
 // leaveCycle ends while the only reference to a socket with a name is in that socket's receive buffer.
 func leaveCycle() {
 	a, b := socketPair(unix.SOCK_STREAM)
