@@ -3,9 +3,14 @@
 package gosim
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
 // These tests cover the behaviour of processes that the conformance program cannot compare with Linux.
@@ -66,5 +71,14 @@ func TestCPUClockSleepAndTooManySemaphoresAreReported(t *testing.T) {
 		"set 0 ok", "set 1 ENOSPC", "does not support more than 32000 System V semaphores",
 	} {
 		c.expect("a", text)
+	}
+}
+
+func TestFailureOfSimulatorInChildEndsContainer(t *testing.T) {
+	c := start(t, 1, ordinary("n1", "sh", "-c", "sleep 1; echo survived"))
+	failure := errors.New("the handler failed")
+	c.services["n1"].Handle(unix.SYS_CLOCK_NANOSLEEP, func(*kernel.Call) (int64, error) { return 0, failure })
+	if err := c.Run(time.Minute); !errors.Is(err, failure) || strings.Contains(c.output("n1"), "survived") {
+		t.Errorf("the error is %v, and the output is:\n%s", err, c.output("n1"))
 	}
 }
