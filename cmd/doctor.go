@@ -158,7 +158,7 @@ func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
 			continue
 		case k.OnlyGo:
 			f.Faults = append(f.Faults,
-				support{Name: k.Name, Can: f.GoPrograms.Can, Why: "only for Go programs from lab build"})
+				support{Name: k.Name, Can: f.GoPrograms.Can, Why: "only for Go and other Linux programs"})
 			continue
 		case !k.Works(p.kind):
 			one = support{Name: k.Name, Why: "this runtime does not support it"}

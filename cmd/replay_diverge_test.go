@@ -3,6 +3,8 @@ package cmd
 import (
 	"strings"
 	"testing"
+
+	"faultlab/nodes"
 )
 
 func TestLongLinesAreShortenedAroundTheirDifference(t *testing.T) {
@@ -15,5 +17,18 @@ func TestLongLinesAreShortenedAroundTheirDifference(t *testing.T) {
 	}
 	if saved, replay := contrast("a", "", 60); saved != "a" || !strings.Contains(replay, "ended") {
 		t.Errorf("a missing line gives %q and %q", saved, replay)
+	}
+}
+
+func TestDivergenceNamesCallAndOtherCPU(t *testing.T) {
+	saved := nodes.Checkpoints{CPU: "old"}
+	if d := diverged(saved, saved, changes{}); d.found() || len(d.causes) > 0 {
+		t.Errorf("equal runs: %+v", d)
+	}
+	d := diverged(saved, nodes.Checkpoints{CPU: "new", DifferentCall: "read by thread 2"}, changes{})
+	const want = "first call that differs: read by thread 2\n" +
+		`likely cause: the saved run used the CPU "old", and the replay used "new"`
+	if notes := strings.Join(d.notes(80), "\n"); !d.found() || !strings.HasSuffix(notes, want) {
+		t.Error(notes)
 	}
 }

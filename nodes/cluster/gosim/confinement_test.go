@@ -42,7 +42,8 @@ func TestGuestReachesNoRealSocketOrFile(t *testing.T) {
 	s.Root = HostRoot(given)
 	c := start(t, 1, s)
 	c.runToExit("n1")
-	c.expect("n1", "tcp: ECONNREFUSED\nunix: -1\nhidden: ENOENT\nlink: ENOENT\nparent: ENOENT\nwrite: ok\ncreate: ok\nsignal: ESRCH")
+	c.expect("n1", "tcp: ECONNREFUSED\nunix: -1\nhidden: ENOENT\nlink: ENOENT\nparent: ENOENT\n"+
+		"write: ok\ncreate: ok\nsignal: ESRCH")
 	if data, _ := os.ReadFile(given + "/file"); string(data) != "real" {
 		t.Errorf("the real file has %q", data)
 	}
@@ -90,6 +91,7 @@ func TestSimulatorStopsGuestWithoutBlame(t *testing.T) {
 		"threads":           "it started more than 1000 processes and threads",
 		"zombies":           "it did not wait for more than 4000 children",
 		"mappings":          "it made more than 32768 mappings",
+		"objects":           "it mapped more than 4096 files and shared memory objects",
 		"grow":              memory,
 		"fill private 40 1": memory,
 		"fill shared 40 1":  memory,

@@ -21,7 +21,8 @@ import (
 
 var compileGuest = sync.OnceValues(func() (string, error) {
 	path := filepath.Join(built.dir, "guest")
-	if output, err := exec.Command("gcc", "-w", "-pthread", "-o", path, "testdata/ordinary/guest.c").CombinedOutput(); err != nil {
+	gcc := exec.Command("gcc", "-w", "-pthread", "-o", path, "testdata/ordinary/guest.c")
+	if output, err := gcc.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%w\n%s", err, output)
 	}
 	return path, nil
@@ -197,7 +198,10 @@ func TestPollingLoopReachesItsDeadlineWithFewCalls(t *testing.T) {
 }
 
 func TestOrdinaryCrashesFollowRulesOfGoPrograms(t *testing.T) {
-	for command, want := range map[string]string{"crash": "it received SIGSEGV in crash (/guest+0x", "abort": "it received SIGABRT in "} {
+	for command, want := range map[string]string{
+		"crash": "it received SIGSEGV in crash (/guest+0x",
+		"abort": "it received SIGABRT in ",
+	} {
 		broken := start(t, 1, guest(t, command)).runToBreak()
 		if broken.Excused() || !strings.HasPrefix(broken.What, want) || !strings.HasPrefix(broken.Cause, "SIG") {
 			t.Errorf("%s: %+v", command, broken)
@@ -225,7 +229,9 @@ func TestOrdinaryCrashesFollowRulesOfGoPrograms(t *testing.T) {
 func TestUnsupportedCallHasPlaceAndExcusesCrash(t *testing.T) {
 	c := start(t, 1, guest(t, "unsupported", "then abort"))
 	broken := c.runToBreak()
-	for _, want := range []string{"n1 used acct, which the simulator does not support, at 0.00", "called from unsupported (/guest+0x"} {
+	for _, want := range []string{
+		"n1 used acct, which the simulator does not support, at 0.00", "called from unsupported (/guest+0x",
+	} {
 		if !strings.Contains(c.UnsupportedUse(), want) || !strings.Contains(broken.What, want) || !broken.Excused() {
 			t.Errorf("want %q in %q and in the excused %+v", want, c.UnsupportedUse(), broken)
 		}

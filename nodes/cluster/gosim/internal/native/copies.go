@@ -4,7 +4,6 @@ package native
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"sync"
 
@@ -112,7 +111,7 @@ func (c *copyCache) discard(f *fileCopy) {
 func (s *sandbox) copyOf(file vfs.Snapshot) *source {
 	size := roundUp(uint64(len(file.Data)))
 	if s.copies[file.Key] == 0 && s.copiedSize+size > maxCopiedSize {
-		panic(failure{exhausted(fmt.Sprintf("it mapped more than %d GiB of files", maxCopiedSize>>30))})
+		panic(failure{exhausted("it mapped more than %d GiB of files", maxCopiedSize>>30)})
 	}
 	cache, _ := sharedCopies() // open has checked the error
 	f := cache.acquire(file)

@@ -4,7 +4,6 @@ package native
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -100,7 +99,7 @@ func (t *thread) startChild(c *kernel.Call, r cloneRequest) (child *thread) {
 // forkProcess returns the only thread of a new process.
 func (t *thread) forkProcess(c *kernel.Call, r cloneRequest) *thread {
 	if len(t.processes) >= maxTasks+maxZombies {
-		panic(failure{exhausted(fmt.Sprintf("it did not wait for more than %d children that had ended", maxZombies))})
+		panic(failure{exhausted("it did not wait for more than %d children that had ended", maxZombies)})
 	}
 	p := &process{container: t.container}
 	p.Process = t.Machine.Adopt(p, t.Program, t.Process)

@@ -8,6 +8,8 @@ import (
 	"os"
 	"strconv"
 	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
 // This file bounds what the guests of one machine take from the real machine.
@@ -26,10 +28,8 @@ const (
 	patrolSlack      = 2
 )
 
-// exhausted is the error of a container that has reached a limit of the simulator.
-type exhausted string
-
-func (e exhausted) Error() string { return string(e) }
+// exhausted returns the error for a limit of the simulator.
+func exhausted(format string, args ...any) error { return kernel.Limit(fmt.Sprintf(format, args...)) }
 
 // account records a turn of one of the machine's threads.
 func (s *sandbox) account() {
@@ -69,8 +69,7 @@ func (s *sandbox) checkMemory(factor int64) {
 		return
 	}
 	if s.sum("smaps_rollup", "Pss_Anon")+s.sum("status", "VmPTE") > private {
-		text := fmt.Sprintf("its memory exceeded the limit of %d MiB; unless that is a leak, raise mem_limit", limit>>20)
-		panic(failure{exhausted(text)})
+		panic(failure{exhausted("its memory exceeded the limit of %d MiB; unless that is a leak, raise mem_limit", limit>>20)})
 	}
 }
 

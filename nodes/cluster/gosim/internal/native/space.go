@@ -180,12 +180,13 @@ func (s *space) add(r region) {
 	}
 	// The real file continues with data of others. The rest of the region is therefore mapped beyond that file's end.
 	inside := min(length, from.size-min(r.offset, from.size))
-	if inside > 0 {
-		s.pending = append(s.pending, realCall{unix.SYS_MMAP, r.start, inside, r.protection, flags, from.fd, from.base + r.offset})
+	mapFile := func(start, length, offset uint64) {
+		if length > 0 {
+			s.pending = append(s.pending, realCall{unix.SYS_MMAP, start, length, r.protection, flags, from.fd, offset})
+		}
 	}
-	if inside < length {
-		s.pending = append(s.pending, realCall{unix.SYS_MMAP, r.start + inside, length - inside, r.protection, flags, from.fd, sparseSize})
-	}
+	mapFile(r.start, inside, from.base+r.offset)
+	mapFile(r.start+inside, length-inside, sparseSize)
 }
 
 // remove unmaps a range.
@@ -199,7 +200,7 @@ func (s *space) remove(start, end uint64) {
 // apply makes the real process of a thread agree with the regions.
 func (s *space) apply(t *tracee) {
 	if len(s.regions) > maxRegions {
-		panic(failure{exhausted(fmt.Sprintf("it made more than %d mappings", maxRegions))})
+		panic(failure{exhausted("it made more than %d mappings", maxRegions)})
 	}
 	t.inject(s.pending...)
 	s.pending = s.pending[:0]

@@ -50,7 +50,8 @@ func TestRegionsAgreeWithTableOfPages(t *testing.T) {
 		if live != len(sources)-1 {
 			t.Fatalf("%d sources are not released, and %d are mapped", live, len(sources)-1)
 		}
-		if start, found := s.findFree(2*pageSize, address(pageCount)); found != (highest >= 0) || found && start != address(highest) {
+		start, found := s.findFree(2*pageSize, address(pageCount))
+		if found != (highest >= 0) || found && start != address(highest) {
 			t.Fatalf("found %#x (%t), want page %d", start, found, highest)
 		}
 		for i := 1; i < len(s.regions); i++ {

@@ -60,11 +60,11 @@ func newStore() (*store, error) {
 	return &store{fd: fd, blocks: map[*block]struct{}{}}, nil
 }
 
-// allocate returns a new block, or ENOMEM.
+// allocate returns a new block.
 func (s *store) allocate() (*block, error) {
 	const maxBlocks = 1 << 12 // each view is a mapping of lab
 	if len(s.blocks) >= maxBlocks {
-		return nil, unix.ENOMEM
+		return nil, exhausted("it mapped more than %d files and shared memory objects", maxBlocks)
 	}
 	b := &block{store: s, offset: s.next}
 	if last := len(s.unused) - 1; last >= 0 {
@@ -98,7 +98,7 @@ func (b *block) View(size int64) ([]byte, error) {
 		return b.view[:size], nil
 	}
 	if size > min(blockSize, maxViewed-b.store.viewed) {
-		return nil, unix.ENOMEM
+		return nil, exhausted("it mapped more than %d GiB of its disk", maxViewed>>30)
 	}
 	view, err := unix.Mmap(b.store.fd, int64(b.offset), int(size), readWrite, unix.MAP_SHARED)
 	if err != nil {

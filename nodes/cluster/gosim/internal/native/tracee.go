@@ -220,7 +220,7 @@ func startTicks() realCall { return realCall{unix.SYS_SETITIMER, unix.ITIMER_PRO
 func (t *tracee) cloneReal(flags uint64) *tracee {
 	box := t.box
 	if box.tasks >= maxTasks {
-		panic(failure{exhausted(fmt.Sprintf("it started more than %d processes and threads", maxTasks))})
+		panic(failure{exhausted("it started more than %d processes and threads", maxTasks)})
 	}
 	if flags&unix.CLONE_THREAD != 0 {
 		flags |= unix.CLONE_SIGHAND

@@ -164,6 +164,11 @@ static void yield(void) {
 	printf("fewer than 10000 calls: %d\n", calls < 10000);
 }
 
+static void objects(void) {
+	if (fork()) pause();
+	for (;;) mmap(0, PAGE, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+}
+
 static void mappings(void) {
 	for (int i = 0;; i++) mmap((char *)0x10000000 + 2L * i * PAGE, PAGE, RW, PRIVATE | MAP_FIXED, -1, 0);
 }
@@ -237,7 +242,7 @@ int main(int argc, char **argv) {
 		CASE(outside), CASE(stub), CASE(clock_page), CASE(neighbours), CASE(overwrite), CASE(vsyscall), CASE(int80),
 		CASE(fill), CASE(grow), CASE(threads), CASE(mappings), CASE(addresses), CASE(cpu), CASE(spin), CASE(crash),
 		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls), CASE(zombies), CASE(yield),
-		CASE(threaded_spin),
+		CASE(threaded_spin), CASE(objects),
 	};
 	setlinebuf(stdout);
 	args = argv + 2;
