@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -121,6 +122,21 @@ func TestMemoryThatForksShareCountsOnce(t *testing.T) {
 	s.Program.Memory = 32 << 20
 	if exit := start(t, 1, s).runToExit("n1"); exit != (Exit{}) {
 		t.Errorf("%+v", exit)
+	}
+}
+
+func TestEqualMappingsShareMemoryOfLab(t *testing.T) {
+	heap := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	c := start(t, 1, guest(t, "remap"))
+	before := heap()
+	c.runFor(time.Second)
+	if grown := heap() - before; grown > 40<<20 || strings.Count(c.output("n1"), "map: ok") != 20 {
+		t.Errorf("20 mappings of 4 MiB took %d MiB:\n%s", grown>>20, c.output("n1"))
 	}
 }
 

@@ -107,10 +107,17 @@ func (c *copyCache) discard(f *fileCopy) {
 	punch(c.fd, f.offset, f.size)
 }
 
+// A mappedFile is a file whose copy a machine has mapped.
+type mappedFile struct {
+	data    []byte // all sources share it, so that maxCopiedSize also bounds lab's own memory
+	sources int
+}
+
 // copyOf returns the copy of a file as the source of mappings. Stores to it are always private.
 func (s *sandbox) copyOf(file vfs.Snapshot) *source {
-	size := roundUp(uint64(len(file.Data)))
-	if s.copies[file.Key] == 0 && s.copiedSize+size > maxCopiedSize {
+	key, size := file.Key, roundUp(uint64(len(file.Data)))
+	mapped := s.copies[key]
+	if mapped == nil && s.copiedSize+size > maxCopiedSize {
 		panic(failure{exhausted("it mapped more than %d GiB of files", maxCopiedSize>>30)})
 	}
 	cache, _ := sharedCopies() // open has checked the error
@@ -119,15 +126,18 @@ func (s *sandbox) copyOf(file vfs.Snapshot) *source {
 		cache.release(f)
 		check("copy "+file.Path, f.err)
 	}
-	if s.copies[f.key]++; s.copies[f.key] == 1 {
+	if mapped == nil {
+		mapped = &mappedFile{data: file.Data}
+		s.copies[key] = mapped
 		s.copiedSize += size
 	}
+	mapped.sources++
 	release := func() {
-		if s.copies[f.key]--; s.copies[f.key] == 0 {
+		if mapped.sources--; mapped.sources == 0 {
 			s.copiedSize -= size
-			delete(s.copies, f.key)
+			delete(s.copies, key)
 		}
 		cache.release(f)
 	}
-	return &source{name: file.Path, fd: copiesFD, base: f.offset, size: size, data: file.Data, object: f, release: release}
+	return &source{name: file.Path, fd: copiesFD, base: f.offset, size: size, data: mapped.data, object: f, release: release}
 }

@@ -21,6 +21,7 @@ func (t *thread) fileSource(c *kernel.Call) (*source, error) {
 		from.release = m.Release
 	} else {
 		from = t.copyOf(m.Snapshot)
+		m.Snapshot.Data = from.data // and not one more copy
 		releaseCopy := from.release
 		from.release = func() {
 			releaseCopy()

@@ -24,9 +24,9 @@ type sandbox struct {
 
 	containers []*container // that are running
 	residents  []*realProcess
-	tasks      int         // real threads, without the zygote
-	copies     map[any]int // the number of sources for each Snapshot.Key
-	copiedSize uint64      // bytes of those files
+	tasks      int                 // real threads, without the zygote
+	copies     map[any]*mappedFile // by Snapshot.Key
+	copiedSize uint64              // bytes of those files
 
 	turns     int           // since the last sample
 	unwatched time.Duration // real time that its guests have used since the last patrol
@@ -53,7 +53,7 @@ func (s *sandbox) open() {
 	pages, err := first.View(2 * pageSize)
 	check("map the control page", err)
 	s.control = (*controlPage)(unsafe.Pointer(&pages[0]))
-	s.copies = map[any]int{}
+	s.copies = map[any]*mappedFile{}
 	s.tracer.Do(func() { s.startZygote(files) })
 	s.clock = (*clockPage)(unsafe.Pointer(&pages[pageSize]))
 }

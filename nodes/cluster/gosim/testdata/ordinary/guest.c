@@ -169,6 +169,14 @@ static void objects(void) {
 	for (;;) mmap(0, PAGE, RW, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 }
 
+// remap maps the same 4 MiB as code many times, with a write before each mapping.
+static void remap(void) {
+	int fd = open("/file", O_RDWR | O_CREAT, 0700);
+	ftruncate(fd, 4 * MIB);
+	for (int i = 0; i < 20; i++) pwrite(fd, "x", 1, 0), show("map", (long)mmap(0, PAGE, PROT_EXEC, MAP_PRIVATE, fd, 0));
+	pause();
+}
+
 static void mappings(void) {
 	for (int i = 0;; i++) mmap((char *)0x10000000 + 2L * i * PAGE, PAGE, RW, PRIVATE | MAP_FIXED, -1, 0);
 }
@@ -242,7 +250,7 @@ int main(int argc, char **argv) {
 		CASE(outside), CASE(stub), CASE(clock_page), CASE(neighbours), CASE(overwrite), CASE(vsyscall), CASE(int80),
 		CASE(fill), CASE(grow), CASE(threads), CASE(mappings), CASE(addresses), CASE(cpu), CASE(spin), CASE(crash),
 		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls), CASE(zombies), CASE(yield),
-		CASE(threaded_spin), CASE(objects),
+		CASE(threaded_spin), CASE(objects), CASE(remap),
 	};
 	setlinebuf(stdout);
 	args = argv + 2;
