@@ -74,7 +74,7 @@ func (g *Grader) observe(all *overall, t *Task, s seed, run *labs.Run) {
 	}
 	for _, id := range g.Clean.guarantees() {
 		f := find(run, id)
-		if f.verdict == history.Fail && (!all.violations.lost || all.violations.seed.secret && !s.secret) {
+		if f.against() && (!all.violations.lost || all.violations.seed.secret && !s.secret) {
 			f.why = g.cleaned(f.why)
 			all.violations, all.task = tally{}, t
 			all.violations.add(f, s, run)

@@ -32,13 +32,19 @@ type finding struct {
 	kind    string // the reason in words that neither the program nor the seed chooses
 	chance  bool   // it was not judged, and the submission is not to blame
 	unmet   bool   // it held, but Task.Needs was not judged
+	// excused means that the run would have failed, had the program not made a system call that the simulator lacks. It
+	// counts against the guarantee, because otherwise one such call would hide every violation.
+	excused bool
 }
+
+// against reports whether the finding costs the points of its guarantee, whatever the other runs show.
+func (f finding) against() bool { return f.verdict == history.Fail || f.excused }
 
 // find returns the result of a guarantee in a run of a task, with a reason for students. It applies the task's
 // conditions: enough served requests, and Task.Needs.
 func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
 	f := find(run, id)
-	if why := g.starved(t, run); why != "" && f.verdict != history.Fail && len(run.Broken) == 0 {
+	if why := g.starved(t, run); why != "" && !f.against() && len(run.Broken) == 0 {
 		f = finding{id: id, verdict: history.Undetermined, why: why, kind: "too few requests were served"}
 	}
 	if t.Needs != "" && f.verdict != history.Fail {
@@ -99,6 +105,9 @@ func find(run *labs.Run, id string) finding {
 		return finding{id: id, verdict: history.Fail, why: run.Reason, kind: crashed}
 	case j.Verdict == history.Fail:
 		return finding{id: id, verdict: history.Fail, why: j.Reason, kind: cmp.Or(j.Anomaly, j.Name+" did not hold")}
+	case run.UnsupportedUse != "" && (len(run.Broken) > 0 || strings.Contains(j.Reason, run.UnsupportedUse)):
+		const kind = "the run failed after a system call that the simulator does not support"
+		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, excused: true}
 	case len(run.Broken) > 0:
 		const kind = "the machine was too busy, or a node reached a limit of the runtime"
 		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, chance: true}
@@ -129,7 +138,7 @@ func (t *tally) add(f finding, s seed, run *labs.Run) {
 	switch {
 	case f.verdict == history.Pass:
 		t.held++
-	case f.chance || t.pooled && f.verdict != history.Fail:
+	case f.chance || t.pooled && !f.against():
 		if t.open++; t.open == 1 && !t.lost {
 			t.first, t.seed, t.run = f, s, run
 		}

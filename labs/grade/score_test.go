@@ -117,3 +117,18 @@ tasks:
 		}
 	}
 }
+
+func TestUnsupportedCallDoesNotHideViolationFromPooledPoints(t *testing.T) {
+	const use = "n1 used io_uring_setup"
+	g := &Grader{Assignment: &Assignment{Clean: &Clean{Guarantees: List{"L1"}}}}
+	for reason, lost := range map[string]bool{"a write was lost, but " + use: true, "too few reads": false} {
+		run := &labs.Run{History: &history.History{}, UnsupportedUse: use, Whole: history.Undetermined}
+		run.Judged = []labs.Judged{{Guarantee: labs.Guarantee{ID: "L1"}, Result: history.Doubted("%s", reason)}}
+		task, of, all := &Task{Credit: Pooled}, tally{pooled: true}, &overall{held: map[string]bool{}}
+		of.add(g.find(task, run, "L1"), seed{}, run)
+		g.observe(all, task, seed{}, run)
+		if of.lost != lost || all.violations.lost != lost {
+			t.Errorf("%s: the task is lost: %t; the clean points are lost: %t", reason, of.lost, all.violations.lost)
+		}
+	}
+}
