@@ -1,5 +1,6 @@
 services:
   db:
+    x-lab-go: false
     build:
       context: .
       dockerfile_inline: |
