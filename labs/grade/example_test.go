@@ -27,7 +27,7 @@ func TestFeedbackShowsFaultsOnTheClockOfOperations(t *testing.T) {
 		t.Errorf("the fault starts at %s, but the feedback says %s s", want, fault[1])
 	}
 	run.Options.Plan = run.Schedule
-	g.show(loss{entry: &grade.Tasks[0].Earned[0], task: &g.Tasks[0], finding: find(run, "U1"), run: run})
+	g.show(loss{entry: &grade.Tasks[0].Earned[0], task: &g.Tasks[0], finding: g.findInRun(run, "U1"), run: run})
 	if text := told(t, grade); !strings.Contains(text, fmt.Sprintf("is %s s in the run", fault[1])) {
 		t.Errorf("the plan's clock is not explained:\n%s", text)
 	}

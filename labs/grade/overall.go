@@ -73,7 +73,7 @@ func (g *Grader) observe(all *overall, t *Task, s seed, run *labs.Run) {
 		all.held[j.ID] = all.held[j.ID] || j.Verdict == history.Pass
 	}
 	for _, id := range g.Clean.guarantees() {
-		f := find(run, id)
+		f := g.findInRun(run, id)
 		if f.against() && (!all.violations.lost || all.violations.seed.secret && !s.secret) {
 			f.why = g.cleaned(f.why)
 			all.violations, all.task = tally{}, t

@@ -32,25 +32,27 @@ type finding struct {
 	kind    string // the reason in words that neither the program nor the seed chooses
 	chance  bool   // it was not judged, and the submission is not to blame
 	unmet   bool   // it held, but Task.Needs was not judged
-	// excused means that the run would have failed, had the program not made a system call that the simulator lacks. It
-	// counts against the guarantee, because otherwise one such call would hide every violation.
-	excused bool
+	// provoked means that the verdict is unknown because the program made a system call that the simulator lacks, or
+	// reached one of its limits. That counts against the guarantee, or else a program could hide any violation this way.
+	provoked bool
 }
 
 // against reports whether the finding costs the points of its guarantee, whatever the other runs show.
-func (f finding) against() bool { return f.verdict == history.Fail || f.excused }
+func (f finding) against() bool { return f.verdict == history.Fail || f.provoked }
 
 // find returns the result of a guarantee in a run of a task, with a reason for students. It applies the task's
 // conditions: enough served requests, and Task.Needs.
 func (g *Grader) find(t *Task, run *labs.Run, id string) finding {
-	f := find(run, id)
+	f := g.findInRun(run, id)
 	if why := g.starved(t, run); why != "" && !f.against() && len(run.Broken) == 0 {
 		f = finding{id: id, verdict: history.Undetermined, why: why, kind: "too few requests were served"}
 	}
-	if t.Needs != "" && f.verdict != history.Fail {
-		n := find(run, t.Needs)
+	if t.Needs != "" && !f.against() {
+		n := g.findInRun(run, t.Needs)
 		unknown := n.verdict == history.Undetermined || n.verdict == history.NotJudged && t.Credit == Pooled
 		switch {
+		case n.provoked:
+			f = n
 		case n.verdict == history.Fail:
 			f, f.why = n, fmt.Sprintf("%s was violated, and %s earns no points without it: %s", t.Needs, id, n.why)
 			if f.kind != crashed {
@@ -92,8 +94,9 @@ func (g *Grader) cleaned(why string) string {
 	return strings.ReplaceAll(why, g.Folder+string(filepath.Separator), "")
 }
 
-// find returns the result of a guarantee in a run. A node that crashed or violated the protocol fails every guarantee.
-func find(run *labs.Run, id string) finding {
+// findInRun is like find without the conditions of a task. A node that crashed or violated the protocol fails every
+// guarantee.
+func (g *Grader) findInRun(run *labs.Run, id string) finding {
 	i := slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == id })
 	if i < 0 {
 		const why = "the guarantee was not judged"
@@ -107,7 +110,10 @@ func find(run *labs.Run, id string) finding {
 		return finding{id: id, verdict: history.Fail, why: j.Reason, kind: cmp.Or(j.Anomaly, j.Name+" did not hold")}
 	case run.UnsupportedUse != "" && (len(run.Broken) > 0 || strings.Contains(j.Reason, run.UnsupportedUse)):
 		const kind = "the run failed after a system call that the simulator does not support"
-		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, excused: true}
+		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, provoked: true}
+	case len(run.Broken) > 0 && g.Ordinary:
+		const kind = "the simulator stopped a node, as it does for a busy loop or for too much memory"
+		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, provoked: true}
 	case len(run.Broken) > 0:
 		const kind = "the machine was too busy, or a node reached a limit of the runtime"
 		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, chance: true}

@@ -132,3 +132,30 @@ func TestUnsupportedCallDoesNotHideViolationFromPooledPoints(t *testing.T) {
 		}
 	}
 }
+
+func TestUnsupportedCallDoesNotHideViolationOfNeededGuarantee(t *testing.T) {
+	const use = "n1 used io_uring_setup"
+	run := judgedRun(history.Passed("held"), history.Doubted("a write was lost, but %s", use))
+	run.UnsupportedUse, run.Whole = use, history.Undetermined
+	g, of := &Grader{Assignment: &Assignment{}}, tally{pooled: true}
+	if of.add(g.find(&Task{Credit: Pooled, Needs: "F1"}, run, "S1"), seed{}, run); !of.lost {
+		t.Errorf("the run is ignored: %+v", of.first)
+	}
+}
+
+func TestStoppedNodeCostsPointsOnlyIfProgramIsOrdinary(t *testing.T) {
+	run := judgedRun(history.Passed("held"), history.Passed("held"))
+	run.Broken, run.Whole = []*nodes.Broken{{What: "spinning", RuntimeLimit: true}}, history.Undetermined
+	for _, ordinary := range []bool{false, true} {
+		for _, credit := range []string{AllSeeds, EachSeed, Pooled} {
+			g := &Grader{Assignment: &Assignment{Clean: &Clean{Guarantees: List{"S1"}}}, Ordinary: ordinary}
+			task, of, all := &Task{Credit: credit}, tally{pooled: credit == Pooled}, &overall{held: map[string]bool{}}
+			of.add(g.find(task, run, "S1"), seed{}, run)
+			g.observe(all, task, seed{}, run)
+			if of.lost != ordinary || all.violations.lost != ordinary {
+				t.Errorf("ordinary %t, credit %s: the task is lost: %t; the clean points are lost: %t",
+					ordinary, credit, of.lost, all.violations.lost)
+			}
+		}
+	}
+}

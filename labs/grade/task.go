@@ -38,6 +38,10 @@ type Grader struct {
 	Draw    func(run *labs.Run, id string) string  // returns an SVG of a violation, or ""
 	Told    func(g *Grade) error                   // called with the partial grade after each task
 	Tick    func(task string, done, ofAll int)     // called after each run; may be nil
+
+	// Ordinary means that the program is a script or an ordinary executable in the simulator. A node that the simulator
+	// stops then costs the same points as one that crashes.
+	Ordinary bool
 }
 
 // Blank returns a grade that lists all tasks, with no points yet.
