@@ -47,6 +47,10 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 				return nil, "", fmt.Errorf("cannot build submissions: %s is not installed on this machine", tool)
 			}
 		}
+		before, err := os.Stat(root)
+		if err != nil {
+			return nil, "", err
+		}
 		ctx, cancel := context.WithTimeout(ctx, b.Time)
 		defer cancel()
 		output, err := run(ctx, root, b.Run, env)
@@ -59,6 +63,10 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 			return nil, fmt.Sprintf("the build failed: %s%s", strings.Join(b.Run, " "), colon(output)), nil
 		case err != nil:
 			return nil, "", err
+		}
+		// The grader reads the program with its own permissions, so it must not follow a link to another submission.
+		if after, err := os.Stat(root); err != nil || !os.SameFile(before, after) {
+			return nil, "the build removed or replaced the folder of the submission", nil
 		}
 	}
 	command = slices.Clone(b.Program)

@@ -358,3 +358,20 @@ func TestMissingToolIsErrorOfGrader(t *testing.T) {
 		t.Errorf("got %q, %v", why, err)
 	}
 }
+
+func TestBuildMustNotReplaceItsFolder(t *testing.T) {
+	root, other := t.TempDir(), t.TempDir()
+	if err := os.WriteFile(filepath.Join(other, "node.bin"), nil, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	replace := func(context.Context, string, []string, []string) (string, error) {
+		if err := os.Remove(root); err != nil {
+			return "", err
+		}
+		return "", os.Symlink(other, root)
+	}
+	b := Build{Run: Command{"go"}, Program: Command{"node.bin"}, Time: time.Minute}
+	if command, why, err := b.Make(t.Context(), root, nil, replace); command != nil || why == "" || err != nil {
+		t.Errorf("got %q, %q, %v", command, why, err)
+	}
+}
