@@ -53,7 +53,8 @@ type HostOptions struct {
 	// Dir is the absolute path at which relative paths in the command start. If it is "", only absolute paths name files.
 	Dir string
 	// Hidden lists files and folders that the program must not find among the installed files. For a path below /usr,
-	// the surrounding folder is hidden too: all of /usr/share/course for /usr/share/course/key.
+	// the surrounding folder is hidden too: all of /usr/share/course for /usr/share/course/key. If the program's folder holds
+	// a hidden path, the program gets only those files of the folder that the command names.
 	Hidden []string
 	// Untrusted, unless it is "", is the absolute path of a folder whose files may be hostile, although the command is not.
 	// They cannot select any file outside that folder, except for the files of the interpreters in PATH that every user may
@@ -72,16 +73,9 @@ type HostOptions struct {
 //
 // The program does not get the environment of this process. An error starts with the first word of the command.
 func FromHost(command []string, o HostOptions) (*HostProgram, error) {
-	plan, err := launch.Resolve(command, o.Dir, o.Untrusted)
+	plan, err := launch.Resolve(command, o.Dir, o.Untrusted, o.Hidden...)
 	if err != nil {
 		return nil, err
-	}
-	for _, path := range o.Hidden {
-		path = installed.Real(path)
-		plan.Host.Hidden = append(plan.Host.Hidden, path, installed.Project(path))
-	}
-	if o.Untrusted != "" {
-		plan.Host.Public, plan.Host.Given = plan.Host.Given, nil
 	}
 	program := Program{Args: plan.Args, Env: plan.Env, Dir: launch.Folder}
 	return &HostProgram{Root: hostRootOf(plan.Host), Program: program, Digest: plan.Digest()}, nil

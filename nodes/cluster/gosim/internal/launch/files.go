@@ -87,7 +87,7 @@ func (p *Plan) read(from fs.FS, name, to string) error {
 
 // addSources adds the source files in the program's folder, and everything in node_modules.
 func (p *Plan) addSources() error {
-	if p.folder == "" {
+	if p.folder == "" || p.holdsHidden() {
 		return nil
 	}
 	root, err := os.OpenRoot(p.folder)
@@ -108,6 +108,14 @@ func (p *Plan) addSources() error {
 			return p.read(files, name, path.Join(Folder, name))
 		}
 		return nil
+	})
+}
+
+// holdsHidden reports whether a hidden path lies below the program's folder, as it does for a teacher's script beside the
+// key. The other files of such a folder may be private too.
+func (p *Plan) holdsHidden() bool {
+	return slices.ContainsFunc(p.Host.Hidden, func(hidden string) bool {
+		return hidden != p.folder && installed.Within(hidden, p.folder)
 	})
 }
 
@@ -140,11 +148,12 @@ func (p *Plan) addMentioned(script []byte, shell bool) error {
 	defer root.Close()
 	words := strings.FieldsFunc(string(script), func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'`(){}[]<>;:,=|&$", r) })
 	slices.Sort(words)
+	private := p.holdsHidden()
 	for _, word := range slices.Compact(words) {
 		if shell && p.addWrapped(word) {
 			continue
 		}
-		if len(word) > 1024 || !strings.ContainsAny(word, "./") {
+		if private || len(word) > 1024 || !strings.ContainsAny(word, "./") {
 			continue
 		}
 		for name, more := word, true; more; _, name, more = strings.Cut(name, "/") {

@@ -44,12 +44,18 @@ type Plan struct {
 
 // Resolve returns the plan of a command. Relative paths start at dir. If dir is "", only absolute paths name files.
 // The files in the folder untrusted, unless it is "", can select no file outside it except for an interpreter.
-func Resolve(command []string, dir, untrusted string) (*Plan, error) {
+// If a hidden path lies below the program's folder, the program gets only the files of that folder that the command names.
+func Resolve(command []string, dir, untrusted string, hidden ...string) (*Plan, error) {
 	if len(command) == 0 {
 		return nil, errors.New("the command is empty")
 	}
 	p := &Plan{dir: dir, untrusted: untrusted}
 	p.Host.Files, p.Host.Moved = map[string]rootfs.File{}, map[string]string{}
+	p.Host.PublicOnly = untrusted != ""
+	for _, name := range hidden {
+		name = installed.Real(name)
+		p.Host.Hidden = append(p.Host.Hidden, name, installed.Project(name))
+	}
 	if err := p.resolve(command); err != nil {
 		if failed := (*fs.PathError)(nil); errors.As(err, &failed) && failed.Path == command[0] {
 			err = failed.Err

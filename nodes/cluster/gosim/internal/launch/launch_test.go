@@ -152,6 +152,9 @@ func TestUntrustedFilesSelectNothingOutsideTheirFolder(t *testing.T) {
 		if err != nil {
 			continue
 		}
+		if !p.Host.PublicOnly {
+			t.Errorf("%s gets the private files of its interpreter", name)
+		}
 		for _, given := range p.Host.Given {
 			if !strings.HasPrefix(given, dir+"/pyenv/versions/3.9.1/") {
 				t.Errorf("%s selects %s", name, given)
@@ -161,6 +164,25 @@ func TestUntrustedFilesSelectNothingOutsideTheirFolder(t *testing.T) {
 			if string(content.Data) == "secret" {
 				t.Errorf("%s gets the key as %s", name, file)
 			}
+		}
+	}
+}
+
+func TestFolderWithHiddenFileGivesOnlyNamedFiles(t *testing.T) {
+	dir := machine(t, map[string]string{
+		"course/driver.py": `open("key.txt")`, "course/key.txt": "", "course/class/bob/main.py": "",
+		"s/main.py": "", "s/node.py": "",
+	})
+	for command, want := range map[string]string{
+		"python3 course/driver.py s/main.py": "/app/driver.py /args/1/main.py",
+		"python3 s/main.py":                  "/app/main.py /app/node.py",
+	} {
+		p, err := Resolve(strings.Fields(command), dir, dir+"/s", dir+"/course/key.txt", dir+"/s")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(slices.Sorted(maps.Keys(p.Host.Files)), " "); got != want {
+			t.Errorf("%s: the files are %q, want %q", command, got, want)
 		}
 	}
 }

@@ -21,6 +21,8 @@ type Host struct {
 	Given []string
 	// Moved is like Given, but maps a path in the root to the path of its tree on this machine.
 	Moved map[string]string
+	// PublicOnly limits the trees of Given and Moved like those of Public.
+	PublicOnly bool
 	// Hidden lists files and directories that are left out of all trees, under each of their names. A tree that is itself
 	// inside a hidden directory stays.
 	Hidden []string
@@ -53,10 +55,11 @@ func (h Host) Open() *Entry {
 		root.show(name, true)
 	}
 	for _, name := range h.Given {
-		root.show(name, false)
+		root.show(name, h.PublicOnly)
 	}
 	for target, source := range h.Moved {
-		root.at(target).source = source
+		tree := root.at(target)
+		tree.source, tree.public = source, h.PublicOnly
 	}
 	for name, file := range h.Files {
 		root.at(name).file = &file

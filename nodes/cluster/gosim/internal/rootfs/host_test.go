@@ -53,6 +53,10 @@ func TestHostRootHasOnlySelectedFiles(t *testing.T) {
 			Host{Public: usr, Hidden: []string{in("usr/course")}, Given: []string{in("usr/course/jdk")}},
 			"usr/course/jdk/java usr/out usr/same usr/tool",
 		},
+		"public only": {
+			Host{Given: []string{in("usr/private")}, Moved: map[string]string{in("x"): in("usr")}, PublicOnly: true},
+			"x/course/jdk/java x/course/key x/out x/same x/tool",
+		},
 		"path through a link": {Host{Given: []string{in("link/tool"), in("loop"), in("missing")}}, "link loop usr/tool"},
 		"moved and in memory": {
 			Host{Moved: map[string]string{in("x"): in("home")}, Files: map[string]File{in("y/z"): {}}}, "x/b y/z",
