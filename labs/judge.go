@@ -114,7 +114,7 @@ func (run *Run) Judge(lab Lab) {
 		run.Chance = false
 		say(history.Undetermined, "the faults of this run exercise none of the selected guarantees")
 	}
-	if run.Verdict >= history.Undetermined && run.UnsupportedUse != "" {
+	if run.UnsupportedUse != "" && !run.passedOrUnlucky() {
 		run.Verdict, run.Whole, run.Chance = history.Undetermined, history.Undetermined, false
 		if !strings.Contains(strings.Join(reasons, ""), run.UnsupportedUse) { // the text of a crash has it
 			reasons = append(reasons, run.doubt())
@@ -122,6 +122,16 @@ func (run *Run) Judge(lab Lab) {
 	}
 	run.Reason = strings.Join(reasons, "; ")
 	run.voidIfDisputed()
+}
+
+// passedOrUnlucky reports whether the run has passed, or is unknown only by chance. Other runs of a set can make up for that.
+func (run *Run) passedOrUnlucky() bool {
+	if run.Whole > history.Pass && !run.Chance {
+		return false
+	}
+	return !slices.ContainsFunc(run.Judged, func(j Judged) bool {
+		return j.Tier != TierAdvisory && j.Verdict > history.Pass && !j.Chance
+	})
 }
 
 // doubt says why a failure of a run with an unsupported system call is no violation.

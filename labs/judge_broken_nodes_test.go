@@ -50,6 +50,34 @@ func TestUnsupportedCallTurnsFailureIntoUnknown(t *testing.T) {
 	}
 }
 
+// scarceSamples is a checker that never has enough samples.
+type scarceSamples struct{}
+
+func (scarceSamples) Check(*history.History) history.Result { return history.Scarce("too few reads") }
+
+func TestUnsupportedCallLeavesUnknownByChanceExcusable(t *testing.T) {
+	g := Guarantee{ID: "R1", Checker: scarceSamples{}}
+	run := Run{History: &history.History{Ops: []history.Op{{Outcome: history.OK}}}, UnsupportedUse: "a1 used acct"}
+	run.Judge(Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{g} }})
+	if !run.Judged[0].Chance || run.Whole != history.NotJudged || run.Reason != "" {
+		t.Errorf("R1 is %+v, and the run as a whole is %v: %s", run.Judged[0].Result, run.Whole, run.Reason)
+	}
+}
+
+// lacksCall is a cluster in which a program has made an unsupported system call.
+type lacksCall struct{ Cluster }
+
+func (lacksCall) Close() error           { return nil }
+func (lacksCall) UnsupportedUse() string { return "a1 used acct" }
+
+func TestCrashWithUnsupportedCallIsNoFindingOfSearch(t *testing.T) {
+	run := &Run{History: &history.History{}, Broken: []*nodes.Broken{{Node: "a1", What: "its reply is malformed"}}}
+	e := &engine{run: run, cluster: lacksCall{}}
+	if err := e.close(); err != nil || run.Has("") || len(run.Signatures()) > 0 {
+		t.Errorf("error %v; crashed: %t; signatures: %v", err, run.Has(""), run.Signatures())
+	}
+}
+
 func TestCheckersSeeTheEditionOfTheWorkload(t *testing.T) {
 	run := Run{Edition: 3, History: &history.History{}}
 	if got := run.checked().Edition; got != 3 {

@@ -311,5 +311,10 @@ func (e *engine) close() error {
 	if c, ok := e.cluster.(incompleteKernel); ok {
 		e.run.UnsupportedUse = c.UnsupportedUse()
 	}
+	if e.run.UnsupportedUse != "" { // the verdict is unknown, so no search may take a crash for a bug
+		for _, b := range e.run.Broken {
+			b.RuntimeLimit = true
+		}
+	}
 	return err
 }
