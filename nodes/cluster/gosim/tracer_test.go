@@ -63,7 +63,7 @@ func TestOrdinaryClusterMovesBetweenThreads(t *testing.T) {
 		}
 		call(func() { c.must(c.Close()) })
 		c.expect("n1", "tick")
-		return fmt.Sprint(c.merged, c.DigestOf("n1"))
+		return fmt.Sprint(c.merged, c.services["n1"].Digest())
 	}
 	guest(t) // may skip
 	onNewThread := func(f func()) {
@@ -252,6 +252,24 @@ func TestReplayNamesFirstCallThatDiffers(t *testing.T) {
 	}
 	if call := play("a", &saved).DifferentCall; !strings.HasPrefix(call, "read by thread 2 of sh on n1, at 1.0") {
 		t.Errorf("the first call that differs is %q", call)
+	}
+}
+
+func TestHashHasOnlyModesThatGuestSees(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "file")
+	hash := func(mode os.FileMode, keepPrivate bool) string {
+		if err := errors.Join(os.WriteFile(file, nil, mode), os.Chmod(file, mode)); err != nil {
+			t.Fatal(err)
+		}
+		var text strings.Builder
+		Service{Mounts: []Mount{{Target: "/file", Source: file, KeepPrivate: keepPrivate}}}.Hash(&text)
+		return text.String()
+	}
+	if hash(0o600, false) != hash(0o644, false) {
+		t.Error("the hash depends on the umask")
+	}
+	if hash(0o600, true) == hash(0o644, true) || hash(0o755, false) == hash(0o644, false) {
+		t.Error("the hash ignores a mode")
 	}
 }
 
