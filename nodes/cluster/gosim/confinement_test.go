@@ -75,6 +75,12 @@ func TestGuestCannotReadBeyondItsMappings(t *testing.T) {
 		"grown memory 0: 0 %[1]d %[1]d\ngrown memory 1: 0 %[1]d %[1]d", int(syscall.SIGBUS)))
 }
 
+func TestExtendedMappingKeepsItsAdviceForFork(t *testing.T) {
+	c := start(t, 1, guest(t, "advice"))
+	c.runToExit("n1")
+	c.expect("n1", fmt.Sprintf("absent: %d, wiped: 0", int(syscall.SIGSEGV)))
+}
+
 func TestGuestCannotChangeTheFilesOfAnotherRun(t *testing.T) {
 	for range 2 {
 		c := start(t, 1, guest(t, "overwrite"))

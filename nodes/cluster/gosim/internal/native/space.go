@@ -33,6 +33,7 @@ type region struct {
 	offset     uint64  // in the source
 	shared     bool
 	dontFork   bool
+	wipeOnFork bool
 }
 
 // A source is a file or shared memory that is mapped.
@@ -168,6 +169,17 @@ func (s *space) replace(start, end uint64, with ...region) {
 // add maps a region, in place of any others in its range.
 func (s *space) add(r region) {
 	s.replace(r.start, r.end, r)
+	s.mapPages(r)
+	if r.dontFork { // mremap has extended such a region
+		s.pending = append(s.pending, realCall{unix.SYS_MADVISE, r.start, r.end - r.start, unix.MADV_DONTFORK})
+	}
+	if r.wipeOnFork {
+		s.pending = append(s.pending, realCall{unix.SYS_MADVISE, r.start, r.end - r.start, unix.MADV_WIPEONFORK})
+	}
+}
+
+// mapPages queues the real mmap calls for a region.
+func (s *space) mapPages(r region) {
 	// Without MAP_NORESERVE, the size of the real machine would decide whether a call succeeds.
 	flags := uint64(unix.MAP_FIXED | unix.MAP_NORESERVE | unix.MAP_PRIVATE)
 	length, from := r.end-r.start, r.source

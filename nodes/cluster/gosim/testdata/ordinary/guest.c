@@ -112,6 +112,18 @@ static void neighbours(void) {
 	}
 }
 
+// advice extends two regions that a child must not inherit, and reads the new pages in a child.
+static void advice(void) {
+	char *absent = mmap(0, PAGE, RW, PRIVATE, -1, 0), *wiped = mmap(0, PAGE, RW, PRIVATE, -1, 0);
+	madvise(absent, PAGE, MADV_DONTFORK);
+	madvise(wiped, PAGE, MADV_WIPEONFORK);
+	absent = mremap(absent, PAGE, 2 * PAGE, MREMAP_MAYMOVE);
+	wiped = mremap(wiped, PAGE, 2 * PAGE, MREMAP_MAYMOVE);
+	wiped[PAGE] = 1;
+	if (fork()) wait(0);
+	else printf("absent: %d, wiped: %d\n", touch(absent + PAGE, 0), wiped[PAGE]);
+}
+
 static const char constant[] = "original";
 
 // overwrite prints a constant of its executable, and then changes it in every way that mappings offer.
@@ -250,7 +262,7 @@ int main(int argc, char **argv) {
 		CASE(outside), CASE(stub), CASE(clock_page), CASE(neighbours), CASE(overwrite), CASE(vsyscall), CASE(int80),
 		CASE(fill), CASE(grow), CASE(threads), CASE(mappings), CASE(addresses), CASE(cpu), CASE(spin), CASE(crash),
 		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls), CASE(zombies), CASE(yield),
-		CASE(threaded_spin), CASE(objects), CASE(remap),
+		CASE(threaded_spin), CASE(objects), CASE(remap), CASE(advice),
 	};
 	setlinebuf(stdout);
 	args = argv + 2;
