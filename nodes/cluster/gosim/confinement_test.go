@@ -103,6 +103,9 @@ func TestSimulatorStopsGuestWithoutBlame(t *testing.T) {
 		"fill private 40 1": memory,
 		"fill shared 40 1":  memory,
 		"fill private 10 4": memory,
+		"hoard mappings":    memory,
+		"hoard arguments":   memory,
+		"hoard handlers":    memory,
 	} {
 		t.Run(command, func(t *testing.T) {
 			s, o := guest(t, strings.Fields(command)...), Options{}
@@ -124,10 +127,12 @@ func TestSimulatorStopsGuestWithoutBlame(t *testing.T) {
 }
 
 func TestMemoryThatForksShareCountsOnce(t *testing.T) {
-	s := guest(t, "fill", "inherited", "20", "4")
-	s.Program.Memory = 32 << 20
-	if exit := start(t, 1, s).runToExit("n1"); exit != (Exit{}) {
-		t.Errorf("%+v", exit)
+	for _, command := range []string{"fill inherited 20 4", "hoard nothing"} {
+		s := guest(t, strings.Fields(command)...)
+		s.Program.Memory = 32 << 20
+		if exit := start(t, 1, s).runToExit("n1"); exit != (Exit{}) {
+			t.Errorf("%s: %+v", command, exit)
+		}
 	}
 }
 

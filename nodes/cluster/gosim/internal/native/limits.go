@@ -55,22 +55,48 @@ func (s *sandbox) patrol(used time.Duration) {
 }
 
 // checkMemory ends the running container if the machine uses more than a multiple of its programs' limits. As in a
-// cgroup, only pages that have been touched count.
+// cgroup, only pages that have been touched count, together with the kernel's records.
 func (s *sandbox) checkMemory(factor int64) {
-	var limit int64
+	var limit, records int64
 	for _, g := range s.containers {
-		if !g.first.Ended() {
-			limit += g.first.Program.Memory
+		if g.first.Ended() {
+			continue
+		}
+		limit += g.first.Program.Memory
+		for _, p := range g.processes {
+			records += p.recordSize()
 		}
 	}
 	// The first sum is cheap, but counts the pages that a fork has shared once for each process.
-	private := factor*limit - s.store.resident()
-	if limit == 0 || s.sum("status", "RssAnon", "VmPTE") <= private {
+	private := factor*limit - s.store.resident() - records
+	if limit == 0 || s.sum("status", "RssAnon", "VmSwap", "VmPTE") <= private {
 		return
 	}
-	if s.sum("smaps_rollup", "Pss_Anon")+s.sum("status", "VmPTE") > private {
+	if s.sum("smaps_rollup", "Pss_Anon", "SwapPss")+s.sum("status", "VmPTE") > private {
 		panic(failure{exhausted("its memory exceeded the limit of %d MiB; unless that is a leak, raise mem_limit", limit>>20)})
 	}
+}
+
+// recordSize estimates the bytes that lab and Linux keep for a process or a zombie, apart from its pages. It counts the
+// records of which a guest can make many.
+func (p *process) recordSize() int64 {
+	const perRegion, perTimer, perSignal, perString = 256, 256, 144, 16
+	size := perTimer*len(p.posixTimers) + perSignal*cap(p.sharedPending)
+	if p.space != nil {
+		size += perRegion * len(p.space.regions)
+	}
+	for _, t := range p.threads {
+		size += perSignal * cap(t.pending)
+		for _, saved := range t.savedVectors {
+			size += cap(saved.state) // its length depends on the real CPU
+		}
+	}
+	for _, list := range [][]string{p.Program.Args, p.Program.Env} {
+		for _, text := range list {
+			size += perString + len(text)
+		}
+	}
+	return int64(size)
 }
 
 // sum adds fields of a file in /proc over all address spaces, and returns bytes.

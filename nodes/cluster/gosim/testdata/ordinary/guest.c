@@ -156,6 +156,21 @@ static void fill(void) {
 	for (int i = 0; i < 2100; i++) getppid();
 }
 
+// hoard makes the kernel keep records of the kind args[0] for each of 40 children, which touch few pages.
+static void hoard(void) {
+	static char text[100000];
+	memset(text, 'x', sizeof text - 1);
+	for (int i = 0; i < 4000 && !strcmp(args[0], "mappings"); i++) mmap(0, PAGE, i % 2, PRIVATE, -1, 0);
+	for (int i = 0; i < 40; i++) {
+		if (fork()) continue;
+		if (!strcmp(args[0], "arguments")) execl("/guest", "guest", text, text, text, text, text, text, text, text, text, NULL);
+		for (int j = 1; j < 100 && !strcmp(args[0], "handlers"); j++) alloca(64), touch(0, 0);
+		pause();
+	}
+	sleep(1);
+	for (int i = 0; i < 12000; i++) getppid();
+}
+
 static void grow(void) {
 	for (volatile char *memory = mmap(0, 2000L * MIB, RW, PRIVATE, -1, 0);; memory += PAGE) *memory = 1;
 }
@@ -262,7 +277,7 @@ int main(int argc, char **argv) {
 		CASE(outside), CASE(stub), CASE(clock_page), CASE(neighbours), CASE(overwrite), CASE(vsyscall), CASE(int80),
 		CASE(fill), CASE(grow), CASE(threads), CASE(mappings), CASE(addresses), CASE(cpu), CASE(spin), CASE(crash),
 		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls), CASE(zombies), CASE(yield),
-		CASE(threaded_spin), CASE(objects), CASE(remap), CASE(advice),
+		CASE(threaded_spin), CASE(objects), CASE(remap), CASE(advice), CASE(hoard),
 	};
 	setlinebuf(stdout);
 	args = argv + 2;
