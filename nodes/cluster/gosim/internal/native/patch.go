@@ -18,6 +18,12 @@ import (
 // reach is the longest distance in bytes from a match to the start of a function without an unwind table.
 const reach = 8 << 10
 
+// These limits bound the time and the memory that a hostile file costs. Code beyond them stays unpatched.
+const (
+	maxScannedSegments = 32      // of a file, of any kind
+	maxMatches         = 1 << 16 // in a segment
+)
+
 // A codeScan examines one executable segment. Its positions are offsets in that segment.
 type codeScan struct {
 	*object
@@ -34,6 +40,7 @@ func findRevealing(data []byte) (offsets []uint64) {
 	if err != nil {
 		return nil
 	}
+	o.segments = o.segments[:min(len(o.segments), maxScannedSegments)]
 	budget := uint64(len(data)) // the segments of a hostile file may overlap
 	for segment := range o.loaded() {
 		if elf.ProgFlag(segment.Flags)&elf.PF_X == 0 || segment.Filesz == 0 || segment.Filesz > budget {
@@ -77,6 +84,9 @@ func (s *codeScan) find() (found []int) {
 		if !revealing(s.code[at+1], s.code[at+2]) {
 			continue
 		}
+		if len(found)+len(doubtful) == maxMatches {
+			break
+		}
 		start, described := s.functionAt(at)
 		if !described {
 			doubtful = append(doubtful, at)
@@ -113,7 +123,7 @@ func (s *codeScan) functionAt(at int) (start int, found bool) {
 // reachable returns the matches to which the control flow leads from a nearby function without an unwind table.
 func (s *codeScan) reachable(matches []int) (found []int) {
 	var work []int
-	seen := map[int]bool{}
+	seen := make([]bool, len(s.code))
 	visit := func(at int) {
 		i, _ := slices.BinarySearch(matches, at-reach)
 		if at < 0 || at >= len(s.code) || i == len(matches) || matches[i] > at+reach || seen[at] {

@@ -4,6 +4,8 @@ package native
 
 import (
 	"bufio"
+	"bytes"
+	"debug/elf"
 	"flag"
 	"math/rand/v2"
 	"os"
@@ -66,6 +68,15 @@ func TestPatchesAndLengthsAgreeWithObjdump(t *testing.T) {
 		if len(wrong) > 0 || len(missing) > 0 && name == linker { // objdump also decodes the data of other files
 			t.Errorf("%s: wrongly patched: %x", name, wrong)
 		}
+	}
+}
+
+func TestFileFullOfMatchesGetsBoundedPatches(t *testing.T) {
+	const size = 8 * maxMatches
+	data := bytes.Repeat([]byte{escape, opIdentify}, size/2)
+	copy(data, elfHeader(elf.ET_DYN, pageSize, codeSegment(0, size)))
+	if n := len(findRevealing(data)); n == 0 || n > maxMatches {
+		t.Errorf("%d patches", n)
 	}
 }
 
