@@ -130,9 +130,10 @@ func TestAnImageThatDoesNotStartIsExplained(t *testing.T) {
 	image := busybox(t)
 	const sleeps = "command: sleep 1h, "
 	for service, want := range map[string][]string{
-		"hostname: x":            {"services.b: the image has no entry point and no command"},
-		"command: missing":       {"service b exited with status 127", "missing"},
-		sleeps + "user: unknown": {"service b does not start", "unknown"},
+		"hostname: x":              {"services.b: the image has no entry point and no command"},
+		"command: missing":         {"service b exited with status 127", "missing"},
+		"command: unshare -n true": {"service b exited with status 1", "A possible cause: b used"},
+		sleeps + "user: unknown":   {"service b does not start", "unknown"},
 
 		sleeps + "healthcheck: {test: echo no; exit 3, interval: 20s, retries: 1}": {
 			"service b is unhealthy after 1m", "fails its health check with status 3", "health check: no",

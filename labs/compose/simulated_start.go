@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/compose-spec/compose-go/v2/types"
@@ -48,7 +49,7 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec) (labs.Clu
 		err = c.withPorts(s.awaitReady(ctx, waiting), true)
 	}
 	if err != nil {
-		return nil, errors.Join(err, c.Close())
+		return nil, errors.Join(c.withUnsupportedUse(err), c.Close())
 	}
 	c.Begin()
 	c.output.begun = true
@@ -56,6 +57,19 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec) (labs.Clu
 		c.pool.Begin(warmUp)
 	}
 	return c, nil
+}
+
+// withUnsupportedUse adds the first call that the simulator lacks to an error of start-up, because it may be the cause.
+func (c *simulated) withUnsupportedUse(err error) error {
+	if err == nil || c.UnsupportedUse() == "" {
+		return err
+	}
+	hint := "A possible cause: " + c.UnsupportedUse()
+	if problem, is := errors.AsType[*ClientError](err); is {
+		problem.Advice = strings.TrimSpace(problem.Advice + "\n" + hint)
+		return err
+	}
+	return fmt.Errorf("%w\n%s", err, hint)
 }
 
 // newSimulated creates a simulated machine for each service. Services that are not in the topology are one-shot
@@ -210,7 +224,7 @@ func (s *System) trySimulatedClient(ctx context.Context) error {
 	c.pool.Start(readySession, nodes.Member{ID: readySession})
 	err = c.runUntil(ctx, func() bool { return c.pool.Defined() != nil })
 	s.about.Config.Defined, s.simulation.client = c.pool.Defined(), c.pool.Forking()
-	return errors.Join(err, c.Close())
+	return errors.Join(c.withUnsupportedUse(err), c.Close())
 }
 
 // simulatedCalls implements [startCalls] for a simulated cluster. It reports no progress, because many runs start
