@@ -83,6 +83,16 @@ func TestAPythonClientGivesTheSameBytesInAnotherFolder(t *testing.T) {
 	}
 }
 
+func TestClientThatHangsAtStartShowsItsThreads(t *testing.T) {
+	image := imagetest.Busybox(t, v1.Config{}, nil)
+	dir := withBinaries(t, map[string]string{"compose.yaml": fmt.Sprintf(`services:
+  a: {command: server}
+  tester: {image: %q, command: sleep 1h}
+x-lab: {workload: set, client: {service: tester, command: sleep 1h}}`, image)})
+	_, err := Load(t.Context(), []string{dir}, Options{Simulated: true})
+	expectText(t, fmt.Sprint(err), "of sleep [in ", "nanosleep")
+}
+
 func TestTheExitOfAForkedClientIsNoVerdict(t *testing.T) {
 	needPython(t)
 	s, _ := loadSimulated(t, "services: {a: {command: server}}\nx-lab: {workload: set, client: client.py, set: {exit: x}}",
