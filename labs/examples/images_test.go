@@ -95,7 +95,7 @@ func TestComposeImagesReachTheSameVerdictsInTheSimulator(t *testing.T) {
 					t.Errorf("seed %d had no fault", run.Seed)
 				}
 			}
-			expectSameBytes(t, projects, sets)
+			expectSameBytes(t, projects, sets, 1)
 			first.lab(passed, "replay", "--exact", sets[0].Runs[0].Folder)
 		})
 	}

@@ -95,17 +95,18 @@ func TestServersGiveTheSameBytesTwice(t *testing.T) {
 				p, seeds := newServer(t, name)
 				projects[i], sets[i] = p, p.runSet(withSeeds(seeds, "--keep", "all"), passed, failed, unknown)
 			}
-			expectSameBytes(t, projects, sets)
+			expectSameBytes(t, projects, sets, 3)
 		})
 	}
 }
 
-// expectSameBytes checks that two sets of runs, each in its own project, saved the same histories and logs.
-func expectSameBytes(t *testing.T, projects [2]*project, sets [2]labs.Set) {
+// expectSameBytes checks that two sets of runs, each in its own project, saved the same histories and logs. Each
+// run must have at least minLogs logs.
+func expectSameBytes(t *testing.T, projects [2]*project, sets [2]labs.Set, minLogs int) {
 	t.Helper()
 	for i, first := range sets[0].Runs {
 		logs, _ := filepath.Glob(filepath.Join(projects[0].dir, first.Folder, "nodes/*/log"))
-		if len(logs) == 0 {
+		if len(logs) < minLogs {
 			t.Fatalf("seed %d has the logs %q", first.Seed, logs)
 		}
 		files := []string{"history.jsonl", "events.jsonl", "results.json"}
