@@ -5,6 +5,7 @@ package compose
 
 import (
 	"io"
+	"sync"
 	"time"
 
 	"faultlab/labs/compose/internal/client"
@@ -56,6 +57,7 @@ type System struct {
 	built       builtImages
 	simulation  *simulation // nil unless about.Simulated
 	noted       []string    // see noteOnce
+	noting      sync.Mutex  // guards noted, because simulated runs start in parallel
 	fingerprint string
 }
 

@@ -208,6 +208,35 @@ func TestAGoServiceHasTheUsualHealthChecks(t *testing.T) {
 	}
 }
 
+func TestGoServiceStartsAlthoughItsHealthCheckNeverPasses(t *testing.T) {
+	for _, limit := range []string{"", "\n  start_within: 5s"} {
+		s, _ := loadSimulated(t, `services:
+  a: {command: server, depends_on: {b: {condition: service_healthy}}}
+  b: {command: server, healthcheck: {test: curl localhost, interval: 4s, retries: 1}}`+setClient+"  nodes: a"+limit, nil)
+		var notes []string
+		s.options.Note = func(text string) { notes = append(notes, text) }
+		run := mustSimulate(t, s, time.Second, "none")
+		expectText(t, logOf(run, "b"), "connection refused", "fails its health check with status 1")
+		expectText(t, strings.Join(notes, "\n"), "services.b: the health check did not pass")
+		if run.Verdict != history.Pass {
+			t.Errorf("the verdict is %s: %s", run.Verdict, run.Reason)
+		}
+	}
+}
+
+func TestAllOmitsFaultWhoseCommandCannotRun(t *testing.T) {
+	s, _ := loadSimulated(t, "services: {a: {command: server}}"+setClient+"  faults: {foreign: [{on: a, exec: pg_ctl promote}]}", nil)
+	for seed := range uint64(3) {
+		run, err := simulate(s, seed, 10*time.Second, "all")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if log := logOf(run, "a"); strings.Contains(log, "pg_ctl") || run.Verdict != history.Pass {
+			t.Errorf("seed %d: the verdict is %s (%s), and the log is:\n%s", seed, run.Verdict, run.Reason, log)
+		}
+	}
+}
+
 func TestAGoServiceSleepsBeforeItsProgramAndRunsOnlyKnownCommands(t *testing.T) {
 	s, _ := loadSimulated(t, `services:
   a: {command: server}

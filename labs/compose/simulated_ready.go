@@ -25,7 +25,7 @@ type readyWait struct {
 	began     time.Duration // of the checks
 	checking  bool          // a check runs or is scheduled
 	healthy   bool
-	abandoned bool     // no further check starts
+	abandoned bool     // no further check starts or counts
 	failure   string   // of the last check, with the service as its subject
 	output    []string // of the last check
 	unhealthy bool     // the checks have failed for too long
@@ -45,7 +45,7 @@ func (c *simulated) isReady(w *readyWait) bool {
 	if s.finished || s.job || !s.started {
 		return s.finished
 	}
-	if s.plan.health != nil && !w.healthy {
+	if s.hasCheck() && !w.healthy {
 		if !w.checking {
 			w.checking, w.began = true, c.elapsed()
 			c.scheduleCheck(w)
@@ -57,12 +57,31 @@ func (c *simulated) isReady(w *readyWait) bool {
 	if len(missing) < len(declared) {
 		w.giveUp = min(w.giveUp, c.elapsed()+otherPortsWait)
 	}
-	listens := len(missing) == 0 && (len(open) > 0 || !s.plan.unchecked)
+	listens := len(missing) == 0 && (len(open) > 0 || !s.plan.unchecked && !s.checkDropped)
 	return c.isStable(s) && (listens || c.elapsed() > w.giveUp)
 }
 
 func (c *simulated) isStable(s *simulatedService) bool {
-	return c.Running(s.id) && (s.plan.health != nil || c.elapsed()-s.launched >= stableAfter)
+	return c.Running(s.id) && (s.hasCheck() || c.elapsed()-s.launched >= stableAfter)
+}
+
+// hasCheck reports whether lab waits for a health check of the service.
+func (s *simulatedService) hasCheck() bool { return s.plan.health != nil && !s.checkDropped }
+
+// dropCheck stops waiting for the health check of a Go service, and reports whether there was such a wait. The check was
+// written for the service's image, and may need a file or a variable that only the image has.
+func (c *simulated) dropCheck(w *readyWait) bool {
+	s := w.service
+	if s.plan.runsImage || s.checkDropped || !w.checking || w.healthy {
+		return false
+	}
+	s.checkDropped, w.abandoned, w.unhealthy = true, true, false
+	for _, line := range append(w.output, "the service "+w.failure) {
+		c.note(s.id, line)
+	}
+	c.system.noteOnce(c.system.file.Field(string(s.id), "") + ": the health check did not pass, so lab waits only for an " +
+		"open port; see the service's log, and fix or disable the check to shorten start-up")
+	return true
 }
 
 // scheduleCheck runs the health check of a service after each interval, until the check passes.
@@ -74,6 +93,9 @@ func (c *simulated) scheduleCheck(w *readyWait) {
 		}
 		var output lastBytes
 		c.exec(w.service.id, docker.Command{Args: check.Args, Stdout: &output}, check.Timeout, func(status int, err error) {
+			if w.abandoned {
+				return
+			}
 			w.failure, w.output = check.Failure(status, err), output.tail("health check: ")
 			if w.failure == "" {
 				w.healthy, w.giveUp = true, c.elapsed()+otherPortsWait
@@ -93,7 +115,7 @@ func (c *simulated) notReady(w *readyWait) *docker.StartError {
 	switch {
 	case s.job:
 		why = "has not finished"
-	case s.plan.health != nil && !w.healthy:
+	case s.hasCheck() && !w.healthy:
 		why = w.failure
 	case !c.isStable(s):
 		why = "does not keep running"

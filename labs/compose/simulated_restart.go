@@ -38,6 +38,8 @@ type simulatedService struct {
 
 	sleeping bool // its command is in the sleep that precedes the program
 	started  bool // its first process has started, and its post_start hooks have ended
+
+	checkDropped bool // see simulated.dropCheck
 }
 
 // service returns the state of the service with the given id, or nil if there is no such service.

@@ -123,6 +123,7 @@ func (c *simulated) startWithin() time.Duration {
 func (c *simulated) startServices(ctx context.Context, random *rand.Rand) error {
 	waits, ready := map[nodes.ID]*readyWait{}, map[nodes.ID]bool{} // a wait begins when the dependencies are met
 	var late *readyWait                                            // the first one that has not ended, or an unhealthy one
+	deadline := c.startWithin()
 	err := c.runUntil(ctx, func() bool {
 		all := true
 		late = nil
@@ -137,7 +138,11 @@ func (c *simulated) startServices(ctx context.Context, random *rand.Rand) error 
 				late = w
 			}
 		}
-		return all || late != nil && (late.unhealthy || c.Now() > c.startWithin())
+		failed := late != nil && (late.unhealthy || c.Now() > deadline)
+		if failed && c.dropCheck(late) {
+			failed, deadline = false, c.Now()+c.startWithin()
+		}
+		return all || failed
 	})
 	if err != nil || late == nil {
 		return err
