@@ -158,6 +158,7 @@ var explained = []string{
 	"flags | where to give them",
 	"variant | change",
 	"client | its files",
+	"cause | limit",
 	"`image` | source",
 	"command | options",
 	"system | default of `lab shrink --budget`",
