@@ -88,6 +88,8 @@ COMPILING = ./nodes/guest ./cmd/mutants ./nodes/cluster/docker
 # named TestBuild..., which compile programs.
 BUILDS = ./labs/compose ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim ./nodes/guest
 DESIGNS = $(addprefix ./labs/,analytics cdn controlplane edge graph identity lakehouse multicloud recommender rollout training)
+# make test also runs these tests of BUILDS, in which small ordinary programs and images run in the simulator.
+ORDINARY = ^Test(Ordinary|Guest|Images|AServiceRunsItsImage)
 # except lists the packages $1 without the packages $2.
 except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list $1))
 TEST = go test -vet=off -timeout 10m
@@ -127,6 +129,7 @@ quick: format-check
 test:
 	GOGC=$${GOGC:-400} $(TEST) -skip '^TestBuild' $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) ./cmd/lab)
 	$(TEST) -short ./cmd/lab
+	$(TEST) -run '$(ORDINARY)' ./nodes/cluster/gosim ./labs/compose
 
 test-builds:
 	$(TEST) $(BUILDS)

@@ -106,9 +106,9 @@ func TestComposeSimulatedPostgreSQLFailureBecomesRegression(t *testing.T) {
 	needDocker(t)
 	t.Parallel()
 	p := simulatedImages{name: "postgres-replica"}.newProject(t)
-	p.lab(failed, simulatedRun("--nemesis failover,jitter --time 10s")...)
-	p.lab(failed, "shrink", "--save", "bug.yaml")
-	p.contains(p.lab(passed, "explain"), "W1")
+	p.lab(failed, simulatedRun("--nemesis failover,slow --time 10s")...)
+	p.lab(failed, "shrink", "--attempts", "5", "--budget", "30s", "--save", "bug.yaml")
+	p.contains(p.lab(failed, "explain", "--no-shrink", "--no-certainty", "--budget", "0.1"), "custom:failover starts")
 	if !p.catches("bug.yaml") {
 		t.Errorf("the regression file does not catch the lost writes:\n%s", p.read("bug.yaml"))
 	}
