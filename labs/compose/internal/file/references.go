@@ -64,6 +64,8 @@ func (l *loading) checkService(s types.ServiceConfig, field string) {
 	case l.simulated, s.Image == "" && s.Build == nil && hasProgram:
 	case s.Image == "" && s.Build == nil && s.Provider == nil:
 		l.reject(field, "", `the service needs "image" or "build"%s`, l.unsetInImage(s.Name))
+	case IsArchive(s.Image):
+		l.reject(field+".image", "", "only the simulator reads an archive: add --on sim, or use docker load")
 	case s.Image != "" && !IsImage(s.Image):
 		l.reject(field+".image", "", "%q is not a valid image name%s", s.Image, l.unsetInImage(s.Name))
 	}
@@ -117,6 +119,11 @@ func (l *loading) unsetInImage(service string) (text string) {
 		})
 	}
 	return strings.Replace(text, ", and", ":", 1)
+}
+
+// IsArchive reports whether the name of an image is oci-archive:PATH or docker-archive:PATH, as Podman writes them.
+func IsArchive(name string) bool {
+	return strings.HasPrefix(name, "oci-archive:") || strings.HasPrefix(name, "docker-archive:")
 }
 
 // IsImage reports whether name has the syntax of an image reference.

@@ -78,6 +78,7 @@ func TestAMistakeIsReportedWithItsLine(t *testing.T) {
 			"5: services.a.depends_on.b.condition value must be one of"},
 		{service + "  b: {user: x}\n", `4: services.b: the service needs "image" or "build"`},
 		{service + "  b: {image: 'b:'}\n", `4: services.b.image: "b:" is not a valid image name`},
+		{service + "  b: {image: 'oci-archive:b.tar'}\n", "4: services.b.image: only the simulator reads an archive"},
 		{service + "    restart: sometimes\n", "4: services.a.restart: unknown policy"},
 		{service + "    volumes:\n      - /x\n      - dta:/data\nvolumes: {data: }\n",
 			`6: services.a.volumes: "dta" is not declared under the top-level key "volumes": did you mean "data"?`},

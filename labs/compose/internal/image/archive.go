@@ -19,11 +19,6 @@ import (
 
 // This file reads the archives that docker save, podman save, buildx and skopeo write.
 
-// IsArchive reports whether the name of an image is oci-archive:PATH or docker-archive:PATH, as Podman writes them.
-func IsArchive(name string) bool {
-	return strings.HasPrefix(name, "oci-archive:") || strings.HasPrefix(name, "docker-archive:")
-}
-
 func archivePath(dir, name string) string {
 	_, path, _ := strings.Cut(name, ":")
 	if filepath.IsAbs(path) {

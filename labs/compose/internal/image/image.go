@@ -12,10 +12,12 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
+	"faultlab/labs/compose/internal/file"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -56,10 +58,19 @@ func (l *Loader) Load(ctx context.Context, service types.ServiceConfig) (*Image,
 	} else if described {
 		return nil, err
 	} else if err != nil {
-		return nil, &docker.StartError{Service: service.Name, Why: "has no usable image: " + docker.PlainText([]byte(err.Error()))}
+		return nil, &docker.StartError{Service: service.Name, Why: "has no usable image: " + plainLines(err.Error())}
 	}
 	l.bySource[string(source)] = image
 	return image, nil
+}
+
+// plainLines removes terminal codes from a text that may come from an archive or a registry.
+func plainLines(text string) string {
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		lines[i] = docker.PlainText([]byte(line))
+	}
+	return strings.Join(lines, "\n")
 }
 
 func (l *Loader) load(ctx context.Context, service types.ServiceConfig) (*Image, error) {
@@ -90,7 +101,7 @@ func (l *Loader) load(ctx context.Context, service types.ServiceConfig) (*Image,
 
 // fetch puts the image of a service into the cache, unless it is there, and returns its digest.
 func (l *Loader) fetch(ctx context.Context, c *cache, service types.ServiceConfig) (v1.Hash, error) {
-	if IsArchive(service.Image) {
+	if file.IsArchive(service.Image) {
 		return l.fetchArchive(ctx, c, service.Image)
 	}
 	digest, err := l.fetchFromEngine(ctx, c, service)

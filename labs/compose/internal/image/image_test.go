@@ -155,7 +155,7 @@ func TestRegistryPullFollowsThePullPolicy(t *testing.T) {
 		must(t, err)
 		must(t, remote.Write(reference, image))
 	}
-	expectError(t, dir, named(ref, ""), "cannot be pulled")
+	expectError(t, dir, named(ref, ""), "\ncheck the name")
 	first, second := sample(t, "first"), sample(t, "second")
 	push(first)
 	expectError(t, dir, named(ref, "never"), "its pull_policy is never")
