@@ -15,7 +15,7 @@ import (
 // This file starts the processes of a simulated Python client as forks of one interpreter, on one machine. Starting an
 // interpreter for each session would take most of the CPU time of a short run.
 
-//go:embed _helpers/sessions.py
+//go:embed _helpers/lab_sessions.py
 var sessionsHelper string
 
 // sharedMemory is the memory limit of the machine that has all sessions, in bytes.
@@ -29,7 +29,7 @@ func (p *SimulatedPool) Forking() Simulated {
 	if i < 0 || !p.endsOwnCalls { // lab.py ends its calls only if it can fork
 		return c
 	}
-	helper := gosim.Mount{Target: path.Join(helperFolder, "sessions.py"), Content: []byte(sessionsHelper), ReadOnly: true}
+	helper := gosim.Mount{Target: path.Join(helperFolder, "lab_sessions.py"), Content: []byte(sessionsHelper), ReadOnly: true}
 	c.Program.Args = slices.Clone(c.Program.Args)
 	c.Program.Args[i] = helper.Target
 	c.Program.Memory = max(c.Program.Memory, sharedMemory)
@@ -38,7 +38,7 @@ func (p *SimulatedPool) Forking() Simulated {
 	return c
 }
 
-// A forkServer is the interpreter that runs sessions.py, which describes the protocol.
+// A forkServer is the interpreter that runs lab_sessions.py, which describes the protocol.
 type forkServer struct {
 	cluster *gosim.Cluster
 	machine nodes.ID
