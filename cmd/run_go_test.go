@@ -198,7 +198,7 @@ func testGoStop(t *testing.T) {
 		wantAll(t, typeGo(t, Usage, "lab replay "+flags), want)
 	}
 	typeGo(t, Held, "lab run register --nemesis none --time 3s")
-	wantAll(t, typeGo(t, Usage, "lab replay --stop-at 1s"), "only to Go programs")
+	wantAll(t, typeGo(t, Usage, "lab replay --stop-at 1s"), "only to Linux programs")
 }
 
 func testGoPanic(t *testing.T) {
