@@ -52,14 +52,13 @@ func TestTableOfCallsMatchesInstalledHandlers(t *testing.T) {
 
 func TestRefusedCallsFailQuietlyAndUnsupportedCallsAreReported(t *testing.T) {
 	executable, rows := ordinaryConformance(t), rowsByNumber(t)
-	root := HostRoot(executable)
 	// probe returns the output of a program that makes the selected calls.
 	probe := func(numbers []int) string {
 		args := []string{executable, "probe", "/tmp"}
 		for _, number := range numbers {
 			args = append(args, strconv.Itoa(number))
 		}
-		return strings.Join(runSimulated(t, 1, onRoot(t, root, args...)), "\n")
+		return strings.Join(runSimulated(t, 1, onRoot(t, args[0], args[1:]...)), "\n")
 	}
 	var refused, unsupported []int
 	for number := range kernel.CallCount {

@@ -32,13 +32,12 @@ const (
 // and as an ordinary executable. TMPDIR selects the real file system.
 func TestTheKernelAgreesWithLinux(t *testing.T) {
 	executable := ordinaryConformance(t)
-	root := HostRoot(executable)
 	for _, topic := range strings.Fields(`files directories locks mappings fifos aio terminals descriptors tcp udp unix net
 		polling time process signals sigterm sigaction sigkill exit random-files random-sockets random-epoll`) {
 		t.Run(topic, func(t *testing.T) {
 			want := runOnLinux(t, executable, topic)
 			t.Run("lab-build", func(t *testing.T) { compareRuns(t, want, conformance(t, topic), conformanceSeeds) })
-			t.Run("ordinary", func(t *testing.T) { compareRuns(t, want, onRoot(t, root, executable, topic, "/tmp"), 1) })
+			t.Run("ordinary", func(t *testing.T) { compareRuns(t, want, onRoot(t, executable, topic, "/tmp"), 1) })
 		})
 	}
 }
@@ -54,13 +53,12 @@ func TestProcessesAgreeWithLinux(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("gcc: %v\n%s", err, out)
 	}
-	root := HostRoot(executable)
 	for _, topic := range strings.Fields("children jobs handlers timers futexes ipc users permissions sharing") {
 		t.Run(topic, func(t *testing.T) {
 			if (topic == "users" || topic == "permissions") && !hasContainerCapabilities() {
 				t.Skip("*** SKIPPED: only root can change its user")
 			}
-			compareRuns(t, runOnLinux(t, executable, topic), onRoot(t, root, executable, topic, "/tmp"), conformanceSeeds)
+			compareRuns(t, runOnLinux(t, executable, topic), onRoot(t, executable, topic, "/tmp"), conformanceSeeds)
 		})
 	}
 }
@@ -92,11 +90,15 @@ func ordinaryConformance(t *testing.T) string {
 }
 
 // onRoot returns a service that runs an ordinary executable in the environment that the real run has.
-func onRoot(t *testing.T, root *Root, args ...string) Service {
+func onRoot(t *testing.T, executable string, args ...string) Service {
 	if err := OrdinaryAvailable(); err != nil {
 		t.Skip("*** SKIPPED: ", err)
 	}
-	return Service{ID: "a", Root: root, Program: Program{Args: args, Env: []string{noPreemptionSignals}}}
+	const path = "/opt/conformance" // the real path may be below /dev, which the machine replaces
+	return Service{
+		ID: "a", Root: hostRoot(), Mounts: []Mount{{Target: path, Source: executable, ReadOnly: true}},
+		Program: Program{Args: append([]string{path}, args...), Env: []string{noPreemptionSignals}},
+	}
 }
 
 func compareRuns(t *testing.T, want []string, s Service, seeds uint64) {

@@ -64,7 +64,7 @@ func TestUserMayRaiseLimitOfFilesUntilItLowersIt(t *testing.T) {
 
 func TestCPUClockSleepAndTooManySemaphoresAreReported(t *testing.T) {
 	executable := ordinaryConformance(t)
-	c := start(t, 1, onRoot(t, HostRoot(executable), executable, "limits", "/tmp"))
+	c := start(t, 1, onRoot(t, executable, "limits", "/tmp"))
 	c.runToExit("a")
 	for _, text := range []string{
 		"does not support clock_nanosleep on a CPU-time clock",
