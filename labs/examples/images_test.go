@@ -57,7 +57,7 @@ func imageExamples() []simulatedImages {
 func (e simulatedImages) newProject(t testing.TB) (p *project) {
 	if e.inTestdata {
 		p = newFolder(t)
-		p.dir = t.TempDir()
+		p.dir = filepath.Join(t.TempDir(), e.name) // results.json has the name of the folder
 		p.must(os.CopyFS(p.dir, os.DirFS(filepath.Join("testdata", e.name))))
 	} else {
 		p = newSimulated(t, e.name)
