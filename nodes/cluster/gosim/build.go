@@ -2,6 +2,7 @@ package gosim
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,7 +14,12 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
 )
+
+// Arch is the architecture of the programs that the simulator runs on this machine: arm64 on arm64, and otherwise amd64.
+const Arch = abi.Arch
 
 // BuildOptions say what to build.
 type BuildOptions struct {
@@ -22,6 +28,9 @@ type BuildOptions struct {
 	Packages   []string
 	NoCoverage bool      // leaves out the coverage counters, as -cover=false does
 	Output     io.Writer // gets warnings and what go prints; nil adds that to the error
+
+	// Arch is amd64 or arm64. The default is [Arch].
+	Arch string
 
 	// Helper is a Go file. It is added as lab.go to each main package that calls Serve without declaring it.
 	Helper []byte
@@ -60,10 +69,13 @@ type builder struct {
 	printed bytes.Buffer      // by the last go command
 }
 
-// Build runs go build with the simulator's runtime, for Linux on amd64. It changes neither the program nor the
+// Build runs go build with the simulator's runtime, for Linux. It changes neither the program nor the
 // installed Go. If ctx ends, Build stops the compiler and returns the error of ctx.
 func Build(ctx context.Context, o BuildOptions) (err error) {
 	b := &builder{BuildOptions: o, replace: map[string]string{}}
+	if b.Arch = cmp.Or(b.Arch, Arch); b.Arch != "amd64" && b.Arch != "arm64" {
+		return buildErrorf("the simulator runs programs for amd64 and arm64, not for %s", b.Arch)
+	}
 	if err := b.readArguments(); err != nil {
 		return err
 	}
@@ -84,7 +96,7 @@ func Build(ctx context.Context, o BuildOptions) (err error) {
 }
 
 func (b *builder) build(ctx context.Context) error {
-	b.env = []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64", "GOAMD64=v1"}
+	b.env = []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + b.Arch, "GOAMD64=v1", "GOARM64=v8.0"}
 	if !b.flags.enabled("work") {
 		b.env = append(b.env, "GOTMPDIR="+b.temp) // go leaves its files behind when it is interrupted
 	}

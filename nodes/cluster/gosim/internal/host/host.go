@@ -1,6 +1,6 @@
 // Package host runs a program that "lab build" compiled as a real, confined process. The process runs in turns: a turn
 // lasts from when lab resumes the process until the process returns control. The package does not interpret the
-// program's system calls. It works only on Linux on amd64.
+// program's system calls. It works only on Linux on amd64 or arm64.
 package host
 
 import (
@@ -15,7 +15,7 @@ import (
 )
 
 // ErrUnsupported is the error on a machine that cannot run the programs.
-var ErrUnsupported = errors.New("the simulator runs Go programs only on Linux on amd64")
+var ErrUnsupported = errors.New("the simulator runs Go programs only on Linux on amd64 or arm64")
 
 // DefaultSpinLimit is the default of Options.SpinLimit.
 const DefaultSpinLimit = 5 * time.Second

@@ -92,8 +92,13 @@ func NewMachine(c Config) *Machine {
 	return m
 }
 
-// Handle sets the handler of a system call.
-func (m *Machine) Handle(number int, h Handler) { m.handlers[number] = h }
+// Handle sets the handler of a system call. It ignores a negative number, which is that of a call that the
+// architecture lacks.
+func (m *Machine) Handle(number int, h Handler) {
+	if number >= 0 {
+		m.handlers[number] = h
+	}
+}
 
 // Handles reports whether a system call has a handler.
 func (m *Machine) Handles(number int) bool {

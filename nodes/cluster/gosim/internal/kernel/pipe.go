@@ -3,6 +3,8 @@ package kernel
 import (
 	"bytes"
 	"syscall"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
 const (
@@ -66,8 +68,8 @@ func (p *Pipe) closeEnd(side, other *pipeSide, events Events) {
 }
 
 func (m *Machine) handlePipes() {
-	m.Handle(sysPipe, func(c *Call) (int64, error) { return 0, openPipe(c, 0) })
-	m.Handle(sysPipe2, func(c *Call) (int64, error) { return 0, openPipe(c, c.Int(1)) })
+	m.Handle(abi.SysPipe, func(c *Call) (int64, error) { return 0, openPipe(c, 0) })
+	m.Handle(abi.SysPipe2, func(c *Call) (int64, error) { return 0, openPipe(c, c.Int(1)) })
 }
 
 func openPipe(c *Call, flags int) error {

@@ -1,5 +1,7 @@
 package kernel
 
+import "faultlab/nodes/cluster/gosim/internal/abi"
+
 // A Sync says whether a [Step] is the start of a system call that makes data durable, such as fsync. Such a call is
 // reported twice: with Sync set before it has any effect, and like any other call afterwards.
 type Sync int
@@ -13,14 +15,13 @@ const (
 // start makes the first attempt to execute a system call. A call such as fsync is first reported to Machine.OnStep, so
 // that a fault can be injected before the call takes effect.
 func (c *Call) start() {
-	const write, pwrite, writev, fsync, fdatasync, pwritev = 1, 18, 20, 74, 75, 296
 	const accessMode, dataSync = 3, 0x1000 // O_SYNC includes O_DSYNC
 	p, m := c.Process, c.Process.Machine
 	var d *Description
 	switch c.Number {
-	case fsync, fdatasync:
+	case abi.SysFsync, abi.SysFdatasync:
 		d = p.File(c.Int(0))
-	case write, pwrite, writev, pwritev:
+	case abi.SysWrite, abi.SysPwrite, abi.SysWritev, abi.SysPwritev:
 		if d = p.File(c.Int(0)); d != nil && d.Flags&dataSync == 0 {
 			d = nil
 		}

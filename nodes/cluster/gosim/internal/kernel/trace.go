@@ -39,17 +39,16 @@ func (m *Machine) trace(s Step, fd int, data []byte) {
 
 // trace describes the call, if the machine is traced. It must be called before the call releases its files.
 func (c *Call) trace(result int64) {
-	const sysClose, sysPread = 3, 17
 	m, fd := c.Process.Machine, -1
 	if m.Trace == nil || c.Number >= abi.CallWait {
 		return
 	}
-	if c.files[0] != nil || c.Number == sysClose {
+	if c.files[0] != nil || c.Number == abi.SysClose {
 		fd = c.Int(0)
 	}
 	var data []byte
 	switch c.Number {
-	case sysRead, sysWrite, sysPread, sysPwrite:
+	case abi.SysRead, abi.SysWrite, abi.SysPread, abi.SysPwrite:
 		if data = make([]byte, min(max(result, 0), traceData)); len(data) > 0 && c.Process.Real.Read(c.Args[1], data) != nil {
 			data = nil
 		}
@@ -63,6 +62,6 @@ func (m *Machine) traceSkip(f Peekable, fd, n int) {
 	if m.Trace != nil {
 		data := make([]byte, min(max(n, 0), traceData))
 		peeked, _ := f.Peek(data)
-		m.trace(Step{Number: sysRead, Result: int64(n)}, fd, data[:peeked])
+		m.trace(Step{Number: abi.SysRead, Result: int64(n)}, fd, data[:peeked])
 	}
 }

@@ -3,6 +3,8 @@ package kernel
 import (
 	"syscall"
 	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
 // TransferMax is the most that one read or write transfers. Linux may also transfer less than a program asks for.
@@ -55,10 +57,10 @@ func (c *Call) Scatter(buffers []Buffer, data []byte) {
 }
 
 func (m *Machine) handleTransfers() {
-	m.Handle(sysRead, func(c *Call) (int64, error) { return read(c, []Buffer{{c.Args[1], c.Args[2]}}) })
-	m.Handle(sysWrite, func(c *Call) (int64, error) { return write(c, []Buffer{{c.Args[1], c.Args[2]}}) })
-	m.Handle(sysReadv, func(c *Call) (int64, error) { return read(c, c.Buffers(c.Args[1], c.Args[2])) })
-	m.Handle(sysWritev, func(c *Call) (int64, error) { return write(c, c.Buffers(c.Args[1], c.Args[2])) })
+	m.Handle(abi.SysRead, func(c *Call) (int64, error) { return read(c, []Buffer{{c.Args[1], c.Args[2]}}) })
+	m.Handle(abi.SysWrite, func(c *Call) (int64, error) { return write(c, []Buffer{{c.Args[1], c.Args[2]}}) })
+	m.Handle(abi.SysReadv, func(c *Call) (int64, error) { return read(c, c.Buffers(c.Args[1], c.Args[2])) })
+	m.Handle(abi.SysWritev, func(c *Call) (int64, error) { return write(c, c.Buffers(c.Args[1], c.Args[2])) })
 }
 
 const accessMode = 3

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -26,8 +27,8 @@ const (
 // restartRuleOf follows signal(7).
 func restartRuleOf(c *kernel.Call) restartRule {
 	switch c.Number {
-	case unix.SYS_POLL, unix.SYS_PPOLL, unix.SYS_SELECT, unix.SYS_PSELECT6, unix.SYS_EPOLL_WAIT, unix.SYS_EPOLL_PWAIT,
-		unix.SYS_EPOLL_PWAIT2, unix.SYS_PAUSE, unix.SYS_RT_SIGSUSPEND, unix.SYS_RT_SIGTIMEDWAIT, unix.SYS_SEMOP,
+	case abi.SysPoll, unix.SYS_PPOLL, abi.SysSelect, unix.SYS_PSELECT6, abi.SysEpollWait, unix.SYS_EPOLL_PWAIT,
+		unix.SYS_EPOLL_PWAIT2, abi.SysPause, unix.SYS_RT_SIGSUSPEND, unix.SYS_RT_SIGTIMEDWAIT, unix.SYS_SEMOP,
 		unix.SYS_SEMTIMEDOP:
 		return restartIfNoHandler
 	case unix.SYS_FUTEX:

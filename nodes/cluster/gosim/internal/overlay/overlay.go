@@ -85,6 +85,8 @@ func addGuest(files map[string]string) error {
 	}
 	files["runtime/lab_notice.go"] = fmt.Sprintf("package runtime\n\nconst labNotice = %q\n", Notice(abi.Version))
 	files["internal/runtime/syscall/linux/lab.go"] = strings.Replace(abi.Source, "package abi", "package linux", 1)
+	files["syscall/lab_amd64.go"] = "package syscall\n\nconst labFork = SYS_FORK\n"
+	files["syscall/lab_arm64.go"] = "package syscall\n\nconst labFork = SYS_CLONE\n"
 	for name, declaration := range declarations() {
 		files[name+"/lab.go"] = fmt.Sprintf("package %s\n\nimport _ \"unsafe\"\n\n//go:linkname %s\n%s\n",
 			path.Base(name), declaration[len("func "):strings.IndexByte(declaration, '(')], declaration)

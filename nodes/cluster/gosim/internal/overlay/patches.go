@@ -58,7 +58,7 @@ func prologues() []prologue {
 		{"syscall/syscall_linux.go", "RawSyscall6", syscallBody("false", "a4, a5, a6")},
 		{"syscall/syscall_linux.go", "Syscall", syscallBody("true", "0, 0, 0")},
 		{"syscall/syscall_linux.go", "Syscall6", syscallBody("true", "a4, a5, a6")},
-		{"syscall/exec_linux.go", "forkAndExecInChild", "_, _, err = RawSyscall(SYS_FORK, 0, 0, 0); return 0, err"},
+		{"syscall/exec_linux.go", "forkAndExecInChild", "_, _, err = RawSyscall(labFork, 0, 0, 0); return 0, err"},
 
 		// Signals.
 		{signals, "sighandler", "if labSignal(sig, info, ctxt) { return }"},
@@ -93,12 +93,17 @@ func replacements() []replacement {
 		{"runtime/sys_linux_amd64.s", "TEXT runtime·usleep(", "TEXT runtime·labUnusedSleep("},
 		{"runtime/cputicks.go", "func cputicks(", "func labUnusedTicks("},
 		{"runtime/asm_amd64.s", "TEXT runtime·cputicks(", "TEXT runtime·labUnusedTicks("},
+		{"runtime/sys_linux_arm64.s", "TEXT runtime·exit(", "TEXT runtime·labUnusedExit("},
+		{"runtime/sys_linux_arm64.s", "TEXT runtime·usleep(", "TEXT runtime·labUnusedSleep("},
+		{"runtime/os_linux_arm64.go", "func cputicks(", "func labUnusedTicks("},
+		// On arm64 too, keep the heap below 1<<46, where lab's own mappings start.
+		{"runtime/malloc.go", "heapAddrBits - 1 - (goarch.IsAmd64 * 1)", "heapAddrBits - 2"},
 	}
 }
 
 // removed returns the files whose functions the files in _guest replace.
 func removed() []string {
-	return []string{"runtime/netpoll_epoll.go", "runtime/timeasm.go", "runtime/time_linux_amd64.s"}
+	return []string{"runtime/netpoll_epoll.go", "runtime/timeasm.go", "runtime/time_linux_amd64.s", "runtime/timestub.go"}
 }
 
 // declarations returns, by package, the functions that the runtime provides to it.

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package system
 
@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -34,7 +35,7 @@ func (s *system) handleClocks() {
 		c.StoreOptional(c.Args[1], [2]int32{}) // UTC
 		return 0, nil
 	})
-	s.Handle(unix.SYS_TIME, func(c *kernel.Call) (int64, error) {
+	s.Handle(abi.SysTime, func(c *kernel.Call) (int64, error) {
 		seconds := s.Clock.Wall().Unix()
 		c.StoreOptional(c.Args[0], seconds)
 		return seconds, nil

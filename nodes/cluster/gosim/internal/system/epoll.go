@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package system
 
@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -35,9 +36,10 @@ type interest struct {
 	cancels   [2]func()
 }
 
-// An epollEvent is struct epoll_event, which has no padding on amd64.
+// An epollEvent is struct epoll_event.
 type epollEvent struct {
 	Events kernel.Events
+	_      [abi.EpollPadding]byte
 	Data   uint64
 }
 
@@ -45,7 +47,7 @@ type epollEvent struct {
 const modeFlags kernel.Events = unix.EPOLLET | unix.EPOLLONESHOT | unix.EPOLLWAKEUP | unix.EPOLLEXCLUSIVE
 
 func (s *system) handleEpoll() {
-	s.Handle(unix.SYS_EPOLL_CREATE, func(c *kernel.Call) (int64, error) {
+	s.Handle(abi.SysEpollCreate, func(c *kernel.Call) (int64, error) {
 		if c.Int(0) <= 0 {
 			return 0, unix.EINVAL
 		}
@@ -54,7 +56,7 @@ func (s *system) handleEpoll() {
 	s.Handle(unix.SYS_EPOLL_CREATE1, func(c *kernel.Call) (int64, error) { return openEpoll(c, c.Int(0)) })
 	s.Handle(unix.SYS_EPOLL_CTL, func(c *kernel.Call) (int64, error) { return 0, controlEpoll(c) })
 	s.handleAll(func(c *kernel.Call) (int64, error) { return awaitEpoll(c, milliseconds(c.Int(3))) },
-		unix.SYS_EPOLL_WAIT, unix.SYS_EPOLL_PWAIT)
+		abi.SysEpollWait, unix.SYS_EPOLL_PWAIT)
 	s.Handle(unix.SYS_EPOLL_PWAIT2, func(c *kernel.Call) (int64, error) {
 		timeout, err := LoadTimeout(c, c.Args[3])
 		if err != nil {
@@ -176,7 +178,7 @@ func (e *epoll) consider(i *interest, events kernel.Events) {
 }
 
 func awaitEpoll(c *kernel.Call, timeout time.Duration) (int64, error) {
-	const eventSize = 12
+	const eventSize = 12 + abi.EpollPadding
 	e, err := fileAs[*epoll](c, 0)
 	if err != nil {
 		return 0, err
@@ -200,7 +202,7 @@ func (e *epoll) take(limit int) (events []epollEvent) {
 		if ready == 0 {
 			continue
 		}
-		events = append(events, epollEvent{ready, i.Data})
+		events = append(events, epollEvent{Events: ready, Data: i.Data})
 		if i.Events&unix.EPOLLONESHOT != 0 {
 			i.Events &= modeFlags
 		} else if i.Events&unix.EPOLLET == 0 {

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package system
 
@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -24,7 +25,7 @@ type eventCounter struct {
 }
 
 func (s *system) handleEventFD() {
-	s.Handle(unix.SYS_EVENTFD, func(c *kernel.Call) (int64, error) { return openEventCounter(c, 0) })
+	s.Handle(abi.SysEventfd, func(c *kernel.Call) (int64, error) { return openEventCounter(c, 0) })
 	s.Handle(unix.SYS_EVENTFD2, func(c *kernel.Call) (int64, error) { return openEventCounter(c, c.Int(1)) })
 }
 

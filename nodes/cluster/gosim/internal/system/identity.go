@@ -1,10 +1,11 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package system
 
 import (
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -13,7 +14,7 @@ func (s *system) handleIdentity() {
 
 	s.handleAll(func(c *kernel.Call) (int64, error) { return int64(c.Process.PID), nil }, unix.SYS_GETPID, unix.SYS_GETTID)
 	s.Handle(unix.SYS_GETPPID, func(c *kernel.Call) (int64, error) { return int64(c.Process.Parent), nil })
-	s.Handle(unix.SYS_GETPGRP, func(c *kernel.Call) (int64, error) { return int64(c.Process.Group), nil })
+	s.Handle(abi.SysGetpgrp, func(c *kernel.Call) (int64, error) { return int64(c.Process.Group), nil })
 	s.Handle(unix.SYS_GETPGID, s.withProcess(0, func(_ *kernel.Call, p *kernel.Process) (int64, error) {
 		return int64(p.Group), nil
 	}))
@@ -30,7 +31,7 @@ func (s *system) uname(c *kernel.Call) (int64, error) {
 	copy(name.Nodename[:len(name.Nodename)-1], s.Hostname)
 	copy(name.Release[:], "6.1.0")
 	copy(name.Version[:], "#1 SMP")
-	copy(name.Machine[:], "x86_64")
+	copy(name.Machine[:], abi.Machine)
 	copy(name.Domainname[:], "(none)")
 	c.Store(c.Args[0], name)
 	return 0, nil

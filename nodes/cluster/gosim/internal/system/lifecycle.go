@@ -1,10 +1,11 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package system
 
 import (
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -15,7 +16,7 @@ func (s *system) handleLifecycle() {
 	})
 	s.handleAll(func(c *kernel.Call) (int64, error) {
 		return 0, c.Unsupported(unix.ENOSYS, "child processes (fork, os/exec)")
-	}, unix.SYS_FORK, unix.SYS_VFORK, unix.SYS_CLONE, unix.SYS_CLONE3)
+	}, abi.SysFork, abi.SysVfork, unix.SYS_CLONE, unix.SYS_CLONE3)
 	s.handleAll(func(c *kernel.Call) (int64, error) {
 		return 0, c.Unsupported(unix.ENOSYS, "replacing the program (execve)")
 	}, unix.SYS_EXECVE, unix.SYS_EXECVEAT)

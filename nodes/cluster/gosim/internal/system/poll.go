@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package system
 
@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -19,10 +20,10 @@ const alwaysReported = kernel.Error | kernel.HangUp
 type poller func(c *kernel.Call, last bool) (ready int, queues []*kernel.Queue, err error)
 
 func (s *system) handlePoll() {
-	s.Handle(unix.SYS_POLL, func(c *kernel.Call) (int64, error) { return await(c, milliseconds(c.Int(2)), pollFiles) })
+	s.Handle(abi.SysPoll, func(c *kernel.Call) (int64, error) { return await(c, milliseconds(c.Int(2)), pollFiles) })
 	s.Handle(unix.SYS_PPOLL, func(c *kernel.Call) (int64, error) { return awaitTimespec(c, c.Args[2], pollFiles) })
 	s.Handle(unix.SYS_PSELECT6, func(c *kernel.Call) (int64, error) { return awaitTimespec(c, c.Args[4], selectFiles) })
-	s.Handle(unix.SYS_SELECT, func(c *kernel.Call) (int64, error) { return awaitTimeval(c, c.Args[4], selectFiles) })
+	s.Handle(abi.SysSelect, func(c *kernel.Call) (int64, error) { return awaitTimeval(c, c.Args[4], selectFiles) })
 }
 
 // await polls until a file is ready or the timeout of the call has passed. A negative timeout never passes.

@@ -1,10 +1,11 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package system
 
 import (
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -26,7 +27,7 @@ func (s *system) handleSignals() {
 		c.CopyOut(c.Args[0], make([]byte, c.Args[1]))
 		return 0, nil
 	})
-	s.Handle(unix.SYS_PAUSE, func(c *kernel.Call) (int64, error) { return 0, c.Block(kernel.NoTimeout) })
+	s.Handle(abi.SysPause, func(c *kernel.Call) (int64, error) { return 0, c.Block(kernel.NoTimeout) })
 }
 
 func (s *system) kill(c *kernel.Call) (int64, error) {

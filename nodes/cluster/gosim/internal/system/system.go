@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 // Package system has the system calls of the simulated Linux that concern neither files nor sockets.
 //

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vfs
 
@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
 // Changes to file modes, owners and timestamps are durable immediately, without an fsync.
@@ -46,17 +48,17 @@ func (fs *FS) handleAttributes() {
 		set      func(c call, n *inode, argument int) error
 		argument int // the first one that has the new values
 	}{
-		{unix.SYS_CHMOD, byPath, call.chmod, 1},
+		{abi.SysChmod, byPath, call.chmod, 1},
 		{unix.SYS_FCHMOD, byDescriptor, call.chmod, 1},
 		{unix.SYS_FCHMODAT, byPathAt, call.chmod, 2},
 		{unix.SYS_FCHMODAT2, byPathAtWithFlags(3), call.chmod, 2},
-		{unix.SYS_CHOWN, byPath, call.chown, 1},
-		{unix.SYS_LCHOWN, byLinkPath, call.chown, 1},
+		{abi.SysChown, byPath, call.chown, 1},
+		{abi.SysLchown, byLinkPath, call.chown, 1},
 		{unix.SYS_FCHOWN, byDescriptor, call.chown, 1},
 		{unix.SYS_FCHOWNAT, byPathAtWithFlags(4), call.chown, 2},
-		{unix.SYS_UTIME, byPath, call.utime, 1},
-		{unix.SYS_UTIMES, byPath, call.utimes, 1},
-		{unix.SYS_FUTIMESAT, orDescriptor(byPathAt), call.utimes, 2},
+		{abi.SysUtime, byPath, call.utime, 1},
+		{abi.SysUtimes, byPath, call.utimes, 1},
+		{abi.SysFutimesat, orDescriptor(byPathAt), call.utimes, 2},
 		{unix.SYS_UTIMENSAT, orDescriptor(byPathAtWithFlags(3)), call.utimens, 2},
 	} {
 		fs.handleVoid(h.number, func(c call) error {

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vfs
 
@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -31,7 +32,7 @@ type watch struct {
 }
 
 func (fs *FS) handleInotify() {
-	fs.handle(unix.SYS_INOTIFY_INIT, func(c call) (int64, error) { return c.Process.Open(&inotify{}, 0) })
+	fs.handle(abi.SysInotifyInit, func(c call) (int64, error) { return c.Process.Open(&inotify{}, 0) })
 	fs.handle(unix.SYS_INOTIFY_INIT1, func(c call) (int64, error) {
 		if c.Int(0)&^(unix.IN_NONBLOCK|unix.IN_CLOEXEC) != 0 {
 			return 0, unix.EINVAL

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vfs
 
@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -28,7 +29,7 @@ func (c call) createMemoryFile() (int64, error) {
 	if flags&unix.MFD_ALLOW_SEALING == 0 {
 		n.seals = unix.F_SEAL_SEAL
 	}
-	openFlags := unix.O_RDWR | largeFile
+	openFlags := unix.O_RDWR | abi.OpenLargeFile
 	if flags&unix.MFD_CLOEXEC != 0 {
 		openFlags |= unix.O_CLOEXEC
 	}

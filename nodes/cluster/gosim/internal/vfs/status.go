@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vfs
 
@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
 // diskPages is the size that statfs reports. Some programs refuse to start on a disk as small as maxPages.
@@ -14,8 +16,8 @@ const diskPages = 64 << 30 / pageSize
 func (fs *FS) handleStatus() {
 	const lookupFlags = unix.AT_SYMLINK_NOFOLLOW | unix.AT_EMPTY_PATH | unix.AT_NO_AUTOMOUNT |
 		unix.AT_STATX_FORCE_SYNC | unix.AT_STATX_DONT_SYNC
-	fs.handleVoid(unix.SYS_STAT, func(c call) error { return c.stat(cwd, 0, 0) })
-	fs.handleVoid(unix.SYS_LSTAT, func(c call) error { return c.stat(cwd, 0, unix.AT_SYMLINK_NOFOLLOW) })
+	fs.handleVoid(abi.SysStat, func(c call) error { return c.stat(cwd, 0, 0) })
+	fs.handleVoid(abi.SysLstat, func(c call) error { return c.stat(cwd, 0, unix.AT_SYMLINK_NOFOLLOW) })
 	fs.handleVoid(unix.SYS_NEWFSTATAT, func(c call) error {
 		if c.Int(3)&^lookupFlags != 0 {
 			return unix.EINVAL
@@ -53,7 +55,7 @@ func (fs *FS) handleStatus() {
 		}
 		return err
 	})
-	fs.handleVoid(unix.SYS_ACCESS, func(c call) error { return c.access(cwd, 0, 0) })
+	fs.handleVoid(abi.SysAccess, func(c call) error { return c.access(cwd, 0, 0) })
 	fs.handleVoid(unix.SYS_FACCESSAT, func(c call) error { return c.access(0, 1, 0) })
 	fs.handleVoid(unix.SYS_FACCESSAT2, func(c call) error { return c.access(0, 1, c.Int(3)) })
 }
@@ -70,23 +72,28 @@ func (n *inode) stat() *unix.Stat_t {
 	const blockSize = 512
 	timespec := func(t time.Time) unix.Timespec { return unix.Timespec{Sec: t.Unix(), Nsec: int64(t.Nanosecond())} }
 	s := &unix.Stat_t{
-		Dev: n.device, Ino: uint64(n.number), Nlink: uint64(n.links), Mode: n.mode, Uid: n.uid, Gid: n.gid, Rdev: n.rdev,
+		Dev: n.device, Ino: uint64(n.number), Mode: n.mode, Uid: n.uid, Gid: n.gid, Rdev: n.rdev,
 		Size: n.data.size, Blksize: pageSize, Blocks: n.allocated() / blockSize,
 		Atim: timespec(n.atime), Mtim: timespec(n.mtime), Ctim: timespec(n.ctime),
 	}
+	links := n.links
 	switch {
 	case n.is(unix.S_IFLNK):
 		s.Size = int64(len(n.target))
 	case n.isDir() && n.links > 0:
-		if s.Nlink = uint64(2 + n.subdirs); n.durable() {
+		if links = 2 + n.subdirs; n.durable() {
 			s.Size, s.Blocks = pageSize, pageSize/blockSize
 		}
 		if n.origin != nil { // as on overlayfs, which does not count the subdirectories of all layers either
-			s.Nlink = 1
+			links = 1
 		}
 	}
+	setUnsigned(&s.Nlink, links)
 	return s
 }
+
+// setUnsigned sets a field whose size depends on the architecture.
+func setUnsigned[T uint32 | uint64](field *T, value int) { *field = T(value) }
 
 // extended converts a result of stat to one of statx. Files have no creation time.
 func extended(s *unix.Stat_t) *unix.Statx_t {

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package vfs
 
@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -86,7 +87,7 @@ func (c call) newTerminal(multiplexer, slaves *inode) (kernel.File, error) {
 // openFlags returns the flags of a call of open, openat or creat.
 func (c call) openFlags() int {
 	switch c.Number {
-	case unix.SYS_OPEN:
+	case abi.SysOpen:
 		return c.Int(1)
 	case unix.SYS_OPENAT:
 		return c.Int(2)

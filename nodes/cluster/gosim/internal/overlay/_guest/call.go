@@ -33,12 +33,7 @@ const (
 	labCallLatency = 50_000
 )
 
-// System calls of Linux on amd64.
-const (
-	labRead, labWrite, labMmap, labPread, labPwrite, labWritev = 0, 1, 9, 17, 18, 20
-	labDup2, labPrctl, labFutex, labExitGroup, labDup3         = 33, 157, 202, 231, 292
-	labLseek, labSeekCurrent                                   = 8, 1
-)
+const labSeekCurrent = 1
 
 //go:nosplit
 func labShared() *linux.Shared { return (*linux.Shared)(unsafe.Pointer(lab.address)) }
@@ -82,15 +77,14 @@ func syscall_labSyscall(mayPark bool, number, a1, a2, a3, a4, a5, a6 uintptr) (r
 	if result < 0 && result > -4096 {
 		return ^uintptr(0), 0, uintptr(-result)
 	}
-	return uintptr(result), a3, 0 // r2 is the register of a3, which Linux preserves
+	return uintptr(result), labSecondResult(a2, a3), 0
 }
 
 // labFcntl is the fcntl that packages os and net use.
 //
 //go:nosplit
 func labFcntl(fd, command, argument int32) (result, errno int32) {
-	const fcntl = 72
-	r, _, e := syscall_labSyscall(false, fcntl, uintptr(fd), uintptr(command), uintptr(argument), 0, 0, 0)
+	r, _, e := syscall_labSyscall(false, labFcntlCall, uintptr(fd), uintptr(command), uintptr(argument), 0, 0, 0)
 	return int32(r), int32(e)
 }
 

@@ -68,28 +68,15 @@ func labSignal(signal uint32, info *siginfo, context unsafe.Pointer) bool {
 	case _SIGQUIT:
 		lab.direct = true
 	case _SIGSYS:
-		number := uintptr(c.rax())
+		number, a1, a2, a3 := labTrapped(c)
 		if number == labExitGroup {
-			exit(int32(c.rdi()))
+			exit(int32(a1))
 		}
 		if !labForwards(number) {
 			lab.exit, lab.rawCall = linux.ExitRawCall, number
 			return false
 		}
-		c.regs().rax = uint64(labSyscall(false, number, uintptr(c.rdi()), uintptr(c.rsi()), uintptr(c.rdx()), 0, 0, 0))
-		return true
-	}
-	return false
-}
-
-// labForwards reports whether a call is one that package syscall or golang.org/x/sys/unix makes in assembly.
-func labForwards(number uintptr) bool {
-	const (
-		getpid, umask, gettimeofday, getuid, getgid, geteuid, getegid = 39, 95, 96, 102, 104, 107, 108
-		getppid, getresuid, getresgid, sync, gettid, time             = 110, 118, 120, 162, 186, 201
-	)
-	switch number {
-	case getpid, umask, gettimeofday, getuid, getgid, geteuid, getegid, getppid, getresuid, getresgid, sync, gettid, time:
+		labSetResult(c, labSyscall(false, number, a1, a2, a3, 0, 0, 0))
 		return true
 	}
 	return false

@@ -1,3 +1,5 @@
+//go:build amd64 || arm64
+
 package host
 
 import (
@@ -12,7 +14,7 @@ import (
 // Probe tries the system calls that this package needs. If Linux, a sandbox or an emulator refuses a call, Probe
 // returns the reason and a remedy. Otherwise the reason is "".
 func Probe() (why, fix string) {
-	const native = "use Linux on amd64 without an emulator; see docs/reference/go-build.md"
+	const native = "use Linux on amd64 or arm64 without an emulator; see docs/reference/go-build.md"
 	fd, err := unix.MemfdCreate("lab-probe", unix.MFD_CLOEXEC)
 	if err != nil {
 		return fmt.Sprint("memfd_create: ", err), native

@@ -1,3 +1,5 @@
+//go:build amd64 || arm64
+
 package host
 
 import (
@@ -14,6 +16,14 @@ const (
 	archOffset   = 4
 	argsOffset   = 16
 )
+
+// AuditArch returns the value by which a seccomp filter recognizes the system calls of this architecture.
+func AuditArch() uint32 {
+	if abi.Arch == "arm64" {
+		return unix.AUDIT_ARCH_AARCH64
+	}
+	return unix.AUDIT_ARCH_X86_64
+}
 
 // filter returns the seccomp program of a process. It allows memory management, signal handling, and passing control to
 // and from lab. Any other system call is not executed and raises SIGSYS.
@@ -52,7 +62,7 @@ func filter() []unix.SockFilter {
 			load(argsOffset+8*rule.argument), unless(rule.test, rule.value, 1), allow)
 	}
 	program := []unix.SockFilter{
-		load(archOffset), unless(unix.BPF_JEQ, unix.AUDIT_ARCH_X86_64, uint8(1+len(body))), load(numberOffset),
+		load(archOffset), unless(unix.BPF_JEQ, AuditArch(), uint8(1+len(body))), load(numberOffset),
 	}
 	return append(append(program, body...), refuse)
 }
