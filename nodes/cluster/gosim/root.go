@@ -10,7 +10,10 @@ import (
 
 // A Root is a read-only tree of files below the disk of a machine. A machine that changes a file changes its own copy.
 // Machines and clusters may share a Root, which also shares its caches.
-type Root struct{ dir *rootfs.Entry }
+type Root struct {
+	dir     *rootfs.Entry
+	isImage bool // and not the files of this machine
+}
 
 // ArchiveRoot returns the files of a container image. The layers are uncompressed tar files, from the lowest to the
 // highest. They must not change afterwards.
@@ -19,7 +22,7 @@ func ArchiveRoot(layers ...string) (*Root, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Root{dir}, nil
+	return &Root{dir: dir, isImage: true}, nil
 }
 
 // HostRoot returns the programs and libraries that are installed on this machine, and these further absolute paths. Of the
@@ -37,7 +40,7 @@ func hostRootOf(h rootfs.Host) *Root {
 		found, _ := filepath.Glob("/etc/" + pattern) // the patterns are valid
 		h.Public = append(h.Public, found...)
 	}
-	return &Root{h.Open()}
+	return &Root{dir: h.Open()}
 }
 
 // A HostProgram is a command of this machine that [FromHost] has prepared for simulated machines. Clusters may share it.
