@@ -1,5 +1,8 @@
 // This file connects a Go client to lab. See docs/reference/clients.md in lab's manual.
 
+// This constraint allows generics in a module that names an older release of Go.
+//go:build go1.18
+
 package main
 
 import (
