@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ const (
 	defaultReadyWithin = time.Minute
 	retryEvery         = 200 * time.Millisecond
 	noteAfter          = 5 * time.Second  // of failed attempts, until the user is told why
+	scratchAfter       = 5 * time.Second  // in which no node serves the readiness request, until lab tries a write
 	stragglersWithin   = 10 * time.Second // for the other nodes, once one node has served a request
 )
 
@@ -69,6 +71,9 @@ type readiness struct {
 	within   time.Duration
 	deadline time.Duration
 	noteAt   time.Duration // zero after the note
+
+	scratchAt time.Duration // when lab starts to try the workload's scratch key
+	noValue   bool          // the readiness request fails only because nothing has been written yet
 }
 
 // awaitReady waits until the client's setup function has returned for every node, and a harmless operation has
@@ -100,6 +105,7 @@ func (s *System) awaitReady(ctx context.Context, calls startCalls) error {
 		return nil
 	}
 	r.progress("waiting for the first operation")
+	r.scratchAt = r.elapsed() + min(scratchAfter, r.within/2)
 	var served time.Duration
 	return r.await(ctx, probe, body, func(left []nodes.ID) bool {
 		if len(left) == len(config.Nodes) {
@@ -117,20 +123,23 @@ func (s *System) awaitReady(ctx context.Context, calls startCalls) error {
 // given the nodes that still fail, returns true. If body is not nil, it is the body of the request, and await also
 // validates the reply.
 func (r *readiness) await(ctx context.Context, request client.Request, body any, enough func([]nodes.ID) bool) error {
-	left := slices.Clone(r.system.about.Config.Nodes)
+	all := r.system.about.Config.Nodes
+	left := slices.Clone(all)
+	isProbe := request.Function != client.Setup && request.Function != client.Leader
 	var failed client.Request
 	var failure client.Reply
 	for {
 		for _, node := range slices.Clone(left) {
 			request.Node = string(node)
-			reply, err := r.call(ctx, request)
-			if err == nil && reply.Outcome == client.OK && body != nil {
-				_, err = r.system.replyBody(body, request, reply)
+			reply, err := r.checkedCall(ctx, request, body)
+			ready := reply.Outcome == client.OK
+			if err == nil && !ready && isProbe && (r.noValue || len(left) == len(all)) {
+				ready, err = r.lacksOnlyValue(ctx, request, body, reply)
 			}
 			if err != nil {
 				return err
 			}
-			if reply.Outcome == client.OK {
+			if ready {
 				left = slices.DeleteFunc(left, func(id nodes.ID) bool { return id == node })
 			} else if failed, failure = request, reply; r.elapsed() > r.deadline {
 				break
@@ -149,6 +158,60 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 			return err
 		}
 	}
+}
+
+// checkedCall sends a request. If body is not nil, it is the body of the request, and an invalid reply is an error.
+func (r *readiness) checkedCall(ctx context.Context, request client.Request, body any) (client.Reply, error) {
+	reply, err := r.call(ctx, request)
+	if err == nil && reply.Outcome == client.OK && body != nil {
+		_, err = r.system.replyBody(body, request, reply)
+	}
+	return reply, err
+}
+
+// absent matches the errors with which servers and drivers usually report a missing value.
+var absent = regexp.MustCompile(`(?i)not[ _]?found|\b404\b|no such (key|entry)|no (rows|value)|KeyError|NoNode|: nil$|` +
+	`key .*(not exist|missing)|(unknown|missing) key`)
+
+// lacksOnlyValue reports whether a node is ready although the readiness request has failed on it. Some clients cannot
+// read before the first write. With a scratch key, lab tests that. Without one, it goes by the text of the failure, but
+// only at the deadline, because the system may still be creating its tables.
+func (r *readiness) lacksOnlyValue(ctx context.Context, probe client.Request, body any, failure client.Reply) (bool, error) {
+	scratch := r.system.workload.Scratch
+	if scratch == nil {
+		ready := r.elapsed() > r.deadline && absent.MatchString(failure.Text)
+		if ready {
+			r.noteNoValue(probe, failure, fmt.Sprintf(" and start only after %s", r.within))
+		}
+		return ready, nil
+	}
+	if r.elapsed() < r.scratchAt {
+		return false, nil
+	}
+	for i, body := range scratch {
+		if i == 0 && r.noValue { // the value is written, and this node may be a replica
+			continue
+		}
+		request := probe
+		request.Function, request.Args = r.system.workload.Request(body)
+		if reply, err := r.checkedCall(ctx, request, body); err != nil || reply.Outcome != client.OK {
+			return false, err
+		}
+	}
+	failure, err := r.checkedCall(ctx, probe, body) // the system may have become ready just now
+	if err == nil && failure.Outcome != client.OK {
+		r.noteNoValue(probe, failure, "")
+	}
+	return err == nil, err
+}
+
+// noteNoValue records that the readiness request fails for lack of a value, and warns the user once.
+func (r *readiness) noteNoValue(probe client.Request, failure client.Reply, delay string) {
+	if !r.noValue {
+		r.system.noteOnce(fmt.Sprintf("the client's %s fails before the first write (%s), so runs cannot prove that a key "+
+			"was lost%s; return null or an empty value in that case", probe.Function, client.Shorten(failure.Text, 80), delay))
+	}
+	r.noValue = true
 }
 
 // notReady returns the error for a request that still fails on n nodes.

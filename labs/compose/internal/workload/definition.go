@@ -37,6 +37,8 @@ type definition struct {
 	refusalFails bool
 	// probe returns the request of Workload.Probe. It is nil if there is none.
 	probe func(settings) any
+	// scratch is Workload.Scratch.
+	scratch []any
 
 	generator  func(settings) generator
 	guarantees func(settings) []labs.Guarantee
@@ -96,6 +98,7 @@ func (d definition) workload() Workload {
 		Request:  d.request,
 		Reply:    d.parse,
 		Complete: d.complete,
+		Scratch:  d.scratch,
 		Probe: func(c Config) (any, bool) {
 			if d.probe == nil {
 				return nil, false

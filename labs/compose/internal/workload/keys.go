@@ -20,6 +20,9 @@ type liveKey struct {
 	value  int64 // the last value that a client saw or wrote; 0: none
 }
 
+// scratchKey is a key that no keyspace has.
+const scratchKey = 0
+
 // maxOpenWrites limits the writes per key that are in flight or have an unknown outcome. Each such write can double the
 // work of the linearizability search.
 const maxOpenWrites = 8

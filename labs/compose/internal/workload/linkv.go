@@ -67,6 +67,7 @@ func linKV() definition {
 			return "read", []any{body.(read).Key}
 		},
 		probe:     func(settings) any { return read{Key: 1} },
+		scratch:   []any{write{Key: scratchKey, Value: 1}, read{Key: scratchKey}},
 		reply:     kvReply,
 		class:     readOrWrite,
 		generator: kvGenerator,

@@ -88,6 +88,9 @@ func transactions(action string) definition {
 			return parseSteps(body.(Txn).Steps, decode(raw), registers)
 		},
 		probe: func(settings) any { return Txn{[]step{{action: stepRead, key: 1}}} },
+		scratch: []any{
+			Txn{[]step{{action: action, key: scratchKey, value: new(int64(1))}}}, Txn{[]step{{action: stepRead, key: scratchKey}}},
+		},
 		class: func(body any) class {
 			if slices.ContainsFunc(body.(Txn).Steps, func(s step) bool { return s.action != stepRead }) {
 				return writes

@@ -35,6 +35,9 @@ type Workload struct {
 	// Probe returns a request that tests whether the system is ready, and changes nothing that a checker sees. ok is
 	// false if the workload has no such request.
 	Probe func(Config) (body any, ok bool)
+	// Scratch has a write and then a read of a key that the workload never uses. They test whether the system is ready if
+	// Probe fails only because it finds no value. It is nil if the workload has no such key.
+	Scratch []any
 	// Complete sets the fields of a lab that judge a history: Outcome, Demanded, Models, Impact, Untested and AsCall. It
 	// also raises Defaults.Calm to the time that the recovery phase may need.
 	Complete func(*labs.Lab, Config)
