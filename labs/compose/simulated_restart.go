@@ -213,6 +213,9 @@ func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 	if e.Crashed {
 		stack := strings.FieldsFunc(e.Stack, func(r rune) bool { return r == '\n' })
 		err.Why = "crashed during start-up: " + e.Why
+		if e.RuntimeLimit {
+			err.Why = "was stopped by the simulator during start-up: " + e.Why
+		}
 		if len(stack) > 0 {
 			err.Log = stack[:min(len(stack), lastLogLines)]
 		}

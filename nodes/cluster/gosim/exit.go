@@ -14,6 +14,8 @@ type Exit struct {
 	Status int // as a shell shows it
 	// Crashed is true if the program panicked, or if the simulator stopped it. For a service, Run returns that as an error.
 	Crashed bool
+	// RuntimeLimit is true if the simulator stopped the program, which may be correct.
+	RuntimeLimit bool
 	// Why describes a crash in one line, and Stack is the stack of the goroutine that caused it.
 	Why, Stack string
 }
@@ -65,6 +67,7 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 		e.Cause = kernel.NoMemory
 	}
 	id, exit := m.member.ID, describeExit(m.service.Program, e)
+	exit.RuntimeLimit = exit.Crashed && e.Cause != kernel.Panicked
 	switch {
 	case e.Cause == kernel.Failed:
 		if ctx := c.core.Context; ctx == nil || ctx.Err() == nil {
@@ -82,7 +85,7 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 	case exit.Crashed:
 		c.log(id, "lab: "+exit.Why)
 		c.errors = append(c.errors, &nodes.Broken{
-			Node: id, At: c.Now(), What: exit.Why, Stack: exit.Stack, RuntimeLimit: e.Cause != kernel.Panicked,
+			Node: id, At: c.Now(), What: exit.Why, Stack: exit.Stack, RuntimeLimit: exit.RuntimeLimit,
 			Cause: crashCause(e),
 		})
 	}
