@@ -143,6 +143,9 @@ func (r *regressionRun) loadCompose(ctx context.Context, a *app, name string, ov
 	if err != nil {
 		return err
 	}
+	if flags.savedDate, err = r.SavedDate(); err != nil {
+		return err
+	}
 	flags.Files = r.ComposePaths(name)
 	flags.Workload = regression.ResolveWorkload(name, flags.Workload)
 	flags.HostAccess, flags.output.Quiet = f.hostAccess, f.output.Quiet

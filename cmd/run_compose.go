@@ -82,6 +82,7 @@ func (a *app) composeLab(ctx context.Context, f *runFlags) (labs.Lab, error) {
 	}
 	o.Clients, o.Command = max(f.Clients, 0), f.Args
 	o.PlanOnly = f.print
+	o.SavedDate = f.savedDate
 	o.Automatic = !f.Given("on")
 	o.Simulated = !o.Automatic && f.On == onSim
 	if f.compose, err = a.loadCompose(ctx, f.Files, o, f.output.Quiet); err != nil {

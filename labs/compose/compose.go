@@ -26,6 +26,9 @@ type Options struct {
 	Simulated bool
 	// Automatic sets Simulated if no service has an image or a build section that Docker could run.
 	Automatic bool
+	// SavedDate is the simulated date of the saved run or the regression that is being repeated, or nil for a new run. It
+	// points to the zero time if the run was made by a version that recorded no date.
+	SavedDate *time.Time
 
 	// AllowHostAccess permits privileged containers, host networking and mounts of the Docker socket.
 	AllowHostAccess bool
@@ -78,6 +81,8 @@ type description struct {
 	LinksSDK bool          `json:"links_sdk,omitempty"` // a Go program has assertions, although the file does not say so
 
 	Simulated bool `json:"simulated,omitempty"` // see Options
+	// Date is the time at which the clocks of a simulation start. It is zero in the runs of earlier versions.
+	Date time.Time `json:"date,omitzero"`
 	// Programs has the SHA-256 of each binary of a simulation, by the name of its service or of its field in x-lab.
 	Programs map[string]string `json:"programs,omitempty"`
 	// Images has the digest of each image of a simulation, by the name of its service.

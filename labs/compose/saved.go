@@ -87,6 +87,9 @@ func Source(lab labs.Lab) (paths []string, o Options) {
 		Workload: d.Flags.Workload, Timeout: d.Flags.Timeout, Profiles: d.Flags.Profiles, AllowHostAccess: d.Flags.HostAccess,
 		Command: d.Command, Manual: d.FaultsOnly && len(d.Command) == 0 && d.Harness == nil, Simulated: d.Simulated,
 	}
+	if d.Simulated {
+		o.SavedDate = &d.Date
+	}
 	if isModel(o.Workload) {
 		o.Workload = d.relocate(o.Workload)
 	}

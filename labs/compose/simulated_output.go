@@ -11,11 +11,42 @@ import (
 const lastLogLines = 20 // of a service's output, for errors and for the event docker.Exited
 
 // An output is the nodes.Observer of a simulated cluster. It forwards everything to the run's observer. Anything that
-// happens during start-up is reported at time zero, as it is with containers.
+// happens during start-up is reported at time zero, as it is with containers. If start-up fails, the log lines keep
+// their times, so that the merged log shows their order.
 type output struct {
 	observer nodes.Observer // may be nil
 	begun    bool
 	tails    map[nodes.ID][]string
+	held     []heldLine // until start-up ends
+}
+
+// maxHeldLines limits the memory of the log lines of start-up. Earlier lines are reported at time zero.
+const maxHeldLines = 20_000
+
+// A heldLine is a log line of start-up.
+type heldLine struct {
+	at   time.Duration
+	id   nodes.ID
+	text string
+}
+
+// begin ends a start-up that has succeeded.
+func (o *output) begin() {
+	o.release()
+	o.begun = true
+}
+
+// abort ends a start-up that has failed.
+func (o *output) abort() {
+	o.begun = true
+	o.release()
+}
+
+func (o *output) release() {
+	for _, l := range o.held {
+		o.observer.Log(o.time(l.at), l.id, l.text)
+	}
+	o.held = nil
 }
 
 func (o *output) time(at time.Duration) time.Duration {
@@ -50,7 +81,15 @@ func (o *output) Log(at time.Duration, id nodes.ID, line string) {
 
 // note adds a line to a machine's log. Unlike [output.Log], it does not keep the line among the machine's last lines.
 func (o *output) note(at time.Duration, id nodes.ID, line string) {
-	if o.observer != nil {
-		o.observer.Log(o.time(at), id, line)
+	if o.observer == nil {
+		return
 	}
+	if o.begun {
+		o.observer.Log(at, id, line)
+		return
+	}
+	if len(o.held) == maxHeldLines {
+		o.release()
+	}
+	o.held = append(o.held, heldLine{at, id, line})
 }

@@ -49,22 +49,29 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec) (labs.Clu
 		err = c.withPorts(s.awaitReady(ctx, waiting), true)
 	}
 	if err != nil {
-		return nil, errors.Join(c.withUnsupportedUse(err), c.Close())
+		err = errors.Join(c.withPossibleCause(err), c.Close())
+		c.output.abort()
+		return nil, err
 	}
 	c.Begin()
-	c.output.begun = true
+	c.output.begin()
 	if c.pool != nil {
 		c.pool.Begin(warmUp)
 	}
 	return c, nil
 }
 
-// withUnsupportedUse adds the first call that the simulator lacks to an error of start-up, because it may be the cause.
-func (c *simulated) withUnsupportedUse(err error) error {
-	if err == nil || c.UnsupportedUse() == "" {
+// withPossibleCause adds a difference from a real machine to an error of start-up, if one may be the cause: the simulated
+// date, or the first call that the simulator lacks.
+func (c *simulated) withPossibleCause(err error) error {
+	if err == nil {
+		return nil
+	}
+	cause := cmp.Or(c.dateCause(err), c.UnsupportedUse())
+	if cause == "" {
 		return err
 	}
-	hint := "A possible cause: " + c.UnsupportedUse()
+	hint := "A possible cause: " + cause
 	if problem, is := errors.AsType[*ClientError](err); is {
 		problem.Advice = strings.TrimSpace(problem.Advice + "\n" + hint)
 		return err
@@ -91,7 +98,8 @@ func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []g
 		})
 	}
 	options := gosim.Options{
-		Exited: c.exited, Preemption: s.file.Settings.Preemption, StartUp: true, Receive: c.receiver(), DurableStart: s.file.Settings.DurableStart,
+		Exited: c.exited, Preemption: s.file.Settings.Preemption, StartUp: true, Receive: c.receiver(),
+		DurableStart: s.file.Settings.DurableStart, Date: s.about.Date,
 	}
 	if c.Cluster, err = gosim.Start(spec, services, options); err != nil {
 		return nil, err
@@ -229,7 +237,7 @@ func (s *System) trySimulatedClient(ctx context.Context) error {
 	c.pool.Start(readySession, nodes.Member{ID: readySession})
 	err = c.runUntil(ctx, func() bool { return c.pool.Defined() != nil })
 	s.about.Config.Defined, s.simulation.client = c.pool.Defined(), c.pool.Forking()
-	return errors.Join(c.withUnsupportedUse(err), c.Close())
+	return errors.Join(c.withPossibleCause(err), c.Close())
 }
 
 // simulatedCalls implements [startCalls] for a simulated cluster. It reports no progress, because many runs start

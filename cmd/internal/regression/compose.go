@@ -3,9 +3,12 @@ package regression
 import (
 	"path/filepath"
 	"strings"
+	"time"
 
+	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/compose"
+	"faultlab/nodes/cluster/gosim"
 )
 
 // This file has the regressions of compose files. Their paths are relative to the regression file, so that they work in
@@ -17,6 +20,18 @@ func (r *File) ComposePaths(name string) (paths []string) {
 		paths = append(paths, resolve(name, path))
 	}
 	return paths
+}
+
+// SavedDate returns the value of compose.Options.SavedDate that repeats the regression.
+func (r *File) SavedDate() (*time.Time, error) {
+	if r.Date == "" {
+		return &time.Time{}, nil
+	}
+	date, err := gosim.ParseDate(r.Date)
+	if err != nil {
+		return nil, usage.Errorf("date: %w", err)
+	}
+	return &date, nil
 }
 
 // ResolveWorkload returns the absolute path of a workload that is a Starlark file, and any other workload unchanged.
@@ -37,8 +52,8 @@ func resolve(name, path string) string {
 
 func isModelFile(workload string) bool { return strings.EqualFold(filepath.Ext(workload), ".star") }
 
-// AddCompose records a lab's compose files and the path of its model in r. The parameter name is the path of the
-// regression file.
+// AddCompose records a lab's compose files, its date and the path of its model in r. The parameter name is the path of
+// the regression file.
 func (r *File) AddCompose(name string, lab labs.Lab) {
 	relative := func(path string) string {
 		path = filepath.Join(physical(filepath.Dir(path)), filepath.Base(path))
@@ -50,6 +65,9 @@ func (r *File) AddCompose(name string, lab labs.Lab) {
 	paths, with := compose.Source(lab)
 	for _, path := range paths {
 		r.Compose = append(r.Compose, relative(path))
+	}
+	if date := with.SavedDate; date != nil && !date.IsZero() {
+		r.Date = strings.TrimSuffix(date.Format(time.RFC3339), "T00:00:00Z")
 	}
 	if isModelFile(with.Workload) {
 		r.SetFlag("workload", relative(with.Workload))

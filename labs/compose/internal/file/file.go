@@ -90,6 +90,8 @@ type Settings struct {
 	Preemption int `json:"preemption,omitempty"`
 	// DurableStart is gosim.Options.DurableStart.
 	DurableStart bool `json:"durable_start,omitempty"`
+	// Date is gosim.Options.Date. The zero value lets lab choose.
+	Date time.Time `json:"date,omitzero"`
 }
 
 // A Client says how to start one client process.

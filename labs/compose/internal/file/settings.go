@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"faultlab/nemesis"
+	"faultlab/nodes/cluster/gosim"
 )
 
 const (
@@ -93,7 +94,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	x := r.root
 	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
 		"recover_within", "every_node", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
-		"preemption", "durable_start", "failover_within", "assertions", "tolerates")
+		"preemption", "durable_start", "failover_within", "assertions", "tolerates", "date")
 	r.readRoles(x.get("roles"))
 	s := Settings{
 		Workload:      strings.TrimSpace(x.get("workload").string()),
@@ -113,6 +114,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 		Events:        mapOf(x.get("events"), readEvent),
 		Preemption:    readPreemption(x.get("preemption")),
 		DurableStart:  x.get("durable_start").bool(),
+		Date:          readDate(x.get("date")),
 	}
 	s.FailoverWithin = x.get("failover_within").duration(time.Second)
 	s.Tolerated = readTolerated(x.get("tolerates"))
@@ -393,6 +395,15 @@ func readPreemption(v value) int {
 		v.rejectf("%q must be off, random, or a number of steps from 1 to %d", text, most)
 	}
 	return n
+}
+
+func readDate(v value) time.Time {
+	text := strings.TrimSpace(v.string())
+	date, err := gosim.ParseDate(text)
+	if err != nil && text != "" {
+		v.rejectf("%v", err)
+	}
+	return date
 }
 
 func readEvent(v value) Event {
