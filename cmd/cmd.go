@@ -21,6 +21,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -187,6 +188,7 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 		}
 		return usage.Errorf("%s (lab %s --help lists the flags)", err, c.Name())
 	})
+	root.PersistentPreRun = func(c *cobra.Command, _ []string) { chooseStore(c) }
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) { a.help(c) })
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.Version = versionText()
@@ -206,8 +208,18 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 
 // verbatim turns escaping off for a command whose output is data for another program. Its final error is still escaped.
 func (a *app) verbatim(c *cobra.Command) *cobra.Command {
-	c.PersistentPreRun = func(*cobra.Command, []string) { a.out, a.err = escape.Raw(a.out), escape.Raw(a.err) }
+	c.PersistentPreRun = func(c *cobra.Command, _ []string) {
+		chooseStore(c)
+		a.out, a.err = escape.Raw(a.out), escape.Raw(a.err)
+	}
 	return c
+}
+
+// chooseStore applies [store.Default] to a command whose flag --store was not given.
+func chooseStore(c *cobra.Command) {
+	if flag := c.Flags().Lookup("store"); flag != nil && !flag.Changed && flag.DefValue == defaultStore {
+		_ = flag.Value.Set(store.Default()) // every text is valid
+	}
 }
 
 // atMost returns a validator that accepts at most n positional arguments. Its error message is one sentence.

@@ -78,8 +78,9 @@ func disagreementError(err error, dir string, unsaved error) error {
 	return &statusError{Internal, fmt.Errorf("%v\nthe history is saved in %s; include it in a bug report", err, dir)}
 }
 
-// abortedError attaches an exit status to the error of an aborted run. If the run left logs, abortedError saves them
-// and names their folder in the error. If the checkers disagree on the run, it moves the whole run into the store.
+// abortedError attaches an exit status to the error of an aborted run. If the run left logs or is a simulation,
+// abortedError saves it and returns a *savedError. If the checkers disagree on the run, it moves the whole run into
+// the store.
 func abortedError(s store.Store, lab labs.Lab, err error) error {
 	if disputed, ok := errors.AsType[*labs.Disagreement](err); ok {
 		if dir, unsaved := s.Save(disputed.Run, lab); unsaved == nil { // otherwise the temporary copy remains
@@ -88,13 +89,33 @@ func abortedError(s store.Store, lab labs.Lab, err error) error {
 		return &statusError{Internal, disputed}
 	}
 	run := (*labs.Aborted)(nil)
-	if !errors.As(err, &run) || len(run.Logs) == 0 {
+	if !errors.As(err, &run) || len(run.Logs) == 0 && !run.Run.Traits().Deterministic {
 		return withStatus(err)
 	}
 	err = withStatus(err)
-	dir, unsaved := s.SaveAborted(lab.Name, run)
+	dir, unsaved := s.SaveAborted(run, lab)
 	if unsaved != nil {
 		return fmt.Errorf("%w\nthe logs could not be saved in %s: %v", err, s.Dir, usage.Cause(unsaved))
 	}
-	return fmt.Errorf("%w\nlogs: %s", err, dir)
+	return &savedError{err, dir}
+}
+
+// A savedError is the error of an aborted run that is saved in a folder.
+type savedError struct {
+	err error
+	dir string
+}
+
+func (e *savedError) Error() string { return e.err.Error() + "\nlogs: " + e.dir }
+
+func (e *savedError) Unwrap() error { return e.err }
+
+// abortedRun is like [abortedError], but also makes a saved run the last run, and names the command that repeats it.
+func (a *app) abortedRun(s store.Store, lab labs.Lab, err error) error {
+	err = abortedError(s, lab, err)
+	saved, ok := errors.AsType[*savedError](err)
+	if !ok {
+		return err
+	}
+	return errors.Join(fmt.Errorf("%w\nrepeat it: %s", err, a.replayLine(lab, saved.dir)), s.SetLatest(saved.dir))
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -169,7 +170,7 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	case stop != nil:
 		return r.showStop(stop, trace, out, terminal.NewPrinter(a.out, a.screen))
 	case err != nil:
-		return err
+		return r.abortedAgain(err, trace, a.screen.Width)
 	case f.debug.stops && run.Stopped:
 		return errInterrupted()
 	case f.debug.stops:
@@ -204,6 +205,28 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 		return silentExit{Failed}
 	}
 	return verdictError(run.Verdict)
+}
+
+// abortedAgain returns the error of a replay that has no verdict. If the replay was saved, the error says how it compares
+// with the original. trace is the path of the system call trace, or "".
+func (r *replay) abortedAgain(failure error, trace string, width int) error {
+	saved, isSaved := errors.AsType[*savedError](failure)
+	aborted, isAborted := errors.AsType[*labs.Aborted](failure)
+	if !isSaved || !isAborted {
+		return failure
+	}
+	notes, same, err := r.compare(aborted.Run, saved.dir, width)
+	if err != nil {
+		return errors.Join(failure, err)
+	}
+	if trace != "" {
+		notes = append(notes, "system calls: "+trace)
+	}
+	failure = fmt.Errorf("%w\n%s", failure, strings.Join(notes, "\n"))
+	if r.exact && !same {
+		return &statusError{Failed, failure}
+	}
+	return failure
 }
 
 // compare compares the run that is saved in folder with the original. It returns at least one note.

@@ -21,7 +21,7 @@ import (
 )
 
 // defaultStore is the default of --store.
-const defaultStore = "store"
+const defaultStore = store.UsualDir
 
 func (a *app) runCommand() *cobra.Command {
 	f := runFlags{Spec: runspec.Default()}
@@ -269,7 +269,7 @@ func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, 
 	bar.Clear()
 	switch {
 	case err != nil:
-		return nil, abortedError(st, lab, err)
+		return nil, a.abortedRun(st, lab, err)
 	case neverStarted(run):
 		return nil, errInterrupted()
 	}

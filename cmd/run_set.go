@@ -77,7 +77,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	}
 	hide()
 	if err != nil {
-		return abortedError(st, lab, err)
+		return a.abortedRun(st, lab, err)
 	}
 	for i := range set.Runs {
 		if first.Removed(set.Runs[i].Seed) {

@@ -15,6 +15,11 @@ import (
 // sets the fields Judged, Verdict, Whole, Reason and Chance. Of these, advisory results affect only Judged.
 func (run *Run) Judge(lab Lab) {
 	run.Judged, run.Verdict, run.Whole, run.Chance = nil, history.NotJudged, history.NotJudged, false
+	if run.abort != "" {
+		why, _, _ := strings.Cut(run.abort, "\n")
+		run.unjudgedAs(lab, "the run ended with an error: "+why, "aborted")
+		return
+	}
 	var reasons, unfit []string
 	say := func(v history.Verdict, format string, args ...any) {
 		run.Verdict, run.Whole = max(run.Verdict, v), max(run.Whole, v)

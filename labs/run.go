@@ -58,7 +58,19 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 		e.run.unjudged(lab, "the run was interrupted during start-up")
 		return e.run, nil
 	}
-	return nil, &Aborted{Err: err, Seed: o.Seed, Logs: e.keptLogs(), unstarted: e.run.Cluster == nil}
+	return nil, e.aborted(err)
+}
+
+// aborted returns the error of a run that could not start or finish.
+func (e *engine) aborted(err error) *Aborted {
+	run := newEngine(e.lab, e.o, e.run.Topology).run
+	run.Logs, run.abort = e.keptLogs(), err.Error()
+	if run.Schedule = e.run.Schedule; run.Schedule == nil {
+		run.Schedule = e.o.Plan
+	}
+	run.measure(e.lab, 0)
+	run.Judge(e.lab)
+	return &Aborted{Err: err, Seed: e.o.Seed, Logs: run.Logs, Run: run, unstarted: e.run.Cluster == nil}
 }
 
 // record starts the cluster, runs all phases, and closes the cluster.

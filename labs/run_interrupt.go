@@ -42,9 +42,12 @@ func abandonable(ctx context.Context, do func() error) error {
 
 // unjudged sets the verdict of a run, and of each of its guarantees, to unknown. The parameter why becomes the reason
 // of the whole run.
-func (run *Run) unjudged(lab Lab, why string) {
+func (run *Run) unjudged(lab Lab, why string) { run.unjudgedAs(lab, why, "interrupted") }
+
+// unjudgedAs is like unjudged. The parameter each is the reason of every guarantee.
+func (run *Run) unjudgedAs(lab Lab, why, each string) {
 	run.Verdict, run.Whole, run.Reason = history.Undetermined, history.Undetermined, why
 	for _, g := range run.guarantees(lab) {
-		run.Judged = append(run.Judged, Judged{g, history.Result{Verdict: history.Undetermined, Reason: "interrupted"}})
+		run.Judged = append(run.Judged, Judged{g, history.Result{Verdict: history.Undetermined, Reason: each}})
 	}
 }

@@ -132,6 +132,7 @@ type Run struct {
 	AsCall   func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
 	Readable func(reply any) any                                               // see Lab.Readable
 
+	abort   string            // the error that ended the run; see Aborted
 	made    bool              // this process recorded the run, so History cannot have been edited
 	undrawn map[string]string // by guarantee id: why the picture of its failure could not be rendered
 	unused  time.Duration     // part of Options.Time that the safety phase did not get

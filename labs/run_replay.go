@@ -17,9 +17,9 @@ func (run *Run) Again() Options {
 	o.Start, o.Tick, o.Steer, o.Plan, o.Requests = nil, nil, nil, run.Schedule, nil
 	o.Trace, o.Branch, o.focus, o.inSet = nil, nil, nil, false
 	o.missedFaults, o.missedCues = run.missedFaults(), run.missedCues()
-	o.Fingerprint = ""     // the programs may have changed
-	o.Knobs = KnobsDefault // Settings has all the knobs of the run
-	if o.Plan == nil {
+	o.Fingerprint = ""                    // the programs may have changed
+	o.Knobs = KnobsDefault                // Settings has all the knobs of the run
+	if o.Plan == nil && run.abort == "" { // a run that did not start has not generated its faults yet
 		o.Plan = nemesis.Schedule{}
 	}
 	return o

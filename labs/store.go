@@ -34,6 +34,9 @@ func (run *Run) OptionalFiles() (names []string) {
 	if run.Output != nil {
 		names = append(names, JobFile)
 	}
+	if run.abort != "" {
+		names = append(names, errorFile)
+	}
 	if run.hasMergedLog() {
 		names = append(names, MergedLogFile)
 	}
@@ -90,6 +93,7 @@ type runJSON struct {
 	Unfit     []string          `json:"unfit,omitempty"`
 
 	UnsupportedUse string `json:"unsupported_use,omitempty"`
+	Error          string `json:"error,omitempty"` // see Aborted
 
 	Fingerprint string          `json:"fingerprint,omitempty"` // see Subject
 	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description

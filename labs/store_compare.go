@@ -43,10 +43,10 @@ type Difference struct {
 	Saved, Replay string // "" if the file has ended
 }
 
-// FirstDifferences returns the first difference in the merged log, and then that in the history. It leaves out a file that
-// is equal in both folders, or that one of them lacks.
+// FirstDifferences returns the first difference in the merged log, in the history, and in the error of an aborted run. It
+// leaves out a file that is equal in both folders, or that one of them lacks.
 func FirstDifferences(saved, replay string) (all []Difference, err error) {
-	for _, name := range []string{MergedLogFile, historyFile} {
+	for _, name := range []string{MergedLogFile, historyFile, errorFile} {
 		d, err := firstDifference(saved, replay, name)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err

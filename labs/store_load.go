@@ -118,7 +118,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 			Check: a.Check, PorcupineAll: a.Porcupine == porcupineAll, beforePorcupine: a.Porcupine == "",
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken,
-		Reached: j.Reached, Stopped: j.Stopped, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse,
+		Reached: j.Reached, Stopped: j.Stopped, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse, abort: j.Error,
 		Logs:    map[nodes.ID][]string{},
 		History: &history.History{Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Healed: j.Healed, End: j.End},
 	}

@@ -64,6 +64,7 @@ type Aborted struct {
 	Err  error
 	Seed uint64
 	Logs map[nodes.ID][]string
+	Run  *Run // has the options and the logs, but no history; its saved folder can be replayed
 
 	unstarted bool // the system never became ready
 }

@@ -95,8 +95,8 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken,
 				Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
 				Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
-				UnsupportedUse: run.UnsupportedUse,
-				Description:    run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
+				UnsupportedUse: run.UnsupportedUse, Error: run.abort,
+				Description: run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
 				Fingerprint: run.Options.Fingerprint,
 			})
 		}},
@@ -115,6 +115,11 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 	}
 	if err := writeLogs(dir, run.Topology.IDs(), run.Logs); err != nil {
 		return err
+	}
+	if run.abort != "" {
+		if err := os.WriteFile(filepath.Join(dir, errorFile), []byte(run.abort+"\n"), 0o666); err != nil {
+			return err
+		}
 	}
 	if run.hasMergedLog() {
 		if err := writeFile(filepath.Join(dir, MergedLogFile), run.writeMergedLog); err != nil {

@@ -46,6 +46,7 @@ func (s Store) Open(lab string) error {
 		return usage.Errorf("cannot write to the store %s: %w (choose another folder with --store)",
 			s.Dir, usage.Cause(err))
 	}
+	_ = s.ignore() // runs can be saved without it
 	return nil
 }
 
@@ -56,9 +57,13 @@ func (s Store) path(lab, seed string) string {
 
 // Save saves a run, and returns its folder.
 func (s Store) Save(run *labs.Run, lab labs.Lab) (string, error) {
+	return s.save(run, lab, s.path(run.Lab, fmt.Sprint(run.Options.Seed)))
+}
+
+func (s Store) save(run *labs.Run, lab labs.Lab, path string) (string, error) {
 	origin := labs.Origin{Started: s.Started, Build: s.Build, OmitDisks: s.OmitDisks}
 	page := reportWriter(run, reportOptions(run, s.Build, s.Command(run.Options.Seed, run.Options.Vary...)))
-	dir, err := run.Save(s.path(run.Lab, fmt.Sprint(run.Options.Seed)), origin, lab.System, page)
+	dir, err := run.Save(path, origin, lab.System, page)
 	if errors.As(err, new(*fs.PathError)) || errors.As(err, new(*os.LinkError)) {
 		return "", usage.Errorf("cannot write to the store %s: %w", s.Dir, err)
 	}
@@ -68,9 +73,9 @@ func (s Store) Save(run *labs.Run, lab labs.Lab) (string, error) {
 	return dir, err
 }
 
-// SaveAborted saves the logs of a run that ended with an error, and returns their folder.
-func (s Store) SaveAborted(lab string, run *labs.Aborted) (string, error) {
-	return run.Save(s.path(lab, fmt.Sprint(run.Seed, "-error")))
+// SaveAborted saves a run that ended with an error, and returns its folder.
+func (s Store) SaveAborted(run *labs.Aborted, lab labs.Lab) (string, error) {
+	return s.save(run.Run, lab, s.path(lab.Name, fmt.Sprint(run.Seed, "-error")))
 }
 
 // SetLatest records dir as the folder of the most recent run.
