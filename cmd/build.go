@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,16 +33,21 @@ Building needs Go 1.26 or 1.27 and a program without cgo. Running needs Linux on
 				return c.Help()
 			}
 			err := gosim.Build(c.Context(), gosim.BuildOptions{Args: args, Helper: compose.GoHelper(), Output: a.err})
-			switch refused := (*gosim.BuildError)(nil); {
-			case err == nil:
-				return nil
-			case c.Context().Err() != nil:
-				fmt.Fprintln(a.err, "lab: the build was interrupted")
-				return silentExit{Unknown}
-			case errors.As(err, &refused) && !refused.Machine:
-				return &statusError{Usage, err}
-			}
-			return &statusError{Cannot, err}
+			return a.buildFailure(c.Context(), err)
 		},
 	}
+}
+
+// buildFailure gives the error of a build for the simulator its exit status. It returns nil for nil.
+func (a *app) buildFailure(ctx context.Context, err error) error {
+	switch refused := (*gosim.BuildError)(nil); {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		fmt.Fprintln(a.err, "lab: the build was interrupted")
+		return silentExit{Unknown}
+	case errors.As(err, &refused) && !refused.Machine:
+		return &statusError{Usage, err}
+	}
+	return &statusError{Cannot, err}
 }

@@ -202,7 +202,7 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 		a.upCommand(),
 	)
 	root.AddCommand(a.controlCommands()...)
-	root.AddCommand(a.explainCommand(), a.protocolCommand())
+	root.AddCommand(a.explainCommand(), a.protocolCommand(), a.goCommand())
 	return root
 }
 

@@ -16,7 +16,7 @@ type group struct {
 
 // commandGroups groups the commands by task.
 var commandGroups = []group{
-	{"Test a system", "run test list"},
+	{"Test a system", "run test go list"},
 	{"Prepare your own system", "init build image protocol"},
 	{"Investigate a run", "explain shrink replay check report serve export"},
 	{"Test in CI and on many machines", "regress summary worker nats"},

@@ -45,8 +45,8 @@ func (a *app) regressCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "regress PATH...",
 		Short: "Run saved regressions on this build",
-		Long: `regress runs the regression files that lab shrink --save wrote, and fails if a run violates a
-guarantee. PATH is a file or a folder of files. Each regression runs with several seeds, because
+		Long: `regress runs the regression files that lab shrink --save or lab go test --save wrote, and fails if a
+run violates a guarantee. PATH is a file or a folder of files. Each regression runs with several seeds, because
 another build may make different random choices. The regression of a compose file runs on fresh
 containers, or in the simulator if it says "on: sim".
 
@@ -146,7 +146,7 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	verdict, results := history.Pass, []regression.Result{}
 	bar := a.bar(f.output.Quiet)
 	for i, r := range all {
-		if f.measure {
+		if f.measure && r.goTest == nil {
 			bar.Clear()
 			if err := a.measureAgain(ctx, files[i], r, f.overridesFor(r, overrides), f); err != nil {
 				return err
@@ -156,7 +156,12 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 		if r.onContainers() { // it has a progress line of its own
 			bar.Clear()
 		}
-		found, err := a.runRegression(ctx, files[i], r, f.overridesFor(r, overrides), f.store, &f.output)
+		var found regression.Result
+		if r.goTest != nil {
+			found, err = a.runGoRegression(ctx, files[i], r, f)
+		} else {
+			found, err = a.runRegression(ctx, files[i], r, f.overridesFor(r, overrides), f.store, &f.output)
+		}
 		if err != nil {
 			bar.Clear()
 			return err
@@ -202,6 +207,13 @@ func (a *app) checkedRegression(ctx context.Context, name string, overrides map[
 	r := &regressionRun{}
 	if err := interruptible(ctx, func() (err error) { r.File, err = regression.Read(name); return err }); err != nil {
 		return nil, err
+	}
+	if r.Lab == regression.GoTestLab {
+		o, err := a.goTestOptions(name, r.File, f.hostAccess)
+		if r.goTest = &o; err != nil {
+			return nil, named(err)
+		}
+		return r, nil
 	}
 	overrides = f.overridesFor(r, overrides)
 	if len(r.Compose) > 0 {

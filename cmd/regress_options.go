@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/usage"
@@ -17,7 +18,8 @@ import (
 // A regressionRun is a regression file that is being prepared to run.
 type regressionRun struct {
 	*regression.File
-	system *composeSystem // of the file's compose files, once they are loaded
+	system *composeSystem  // of the file's compose files, once they are loaded
+	goTest *gotest.Options // nil unless it is the regression of a Go test
 
 	confirmation *confirmation // nil unless --on changes the runtime
 }

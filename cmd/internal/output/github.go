@@ -18,7 +18,7 @@ import (
 // not per seed. Passes are summarized in one log line.
 var githubFormat = format{
 	name: "github", about: "GitHub Actions annotations, one for each guarantee or check that failed or is unknown",
-	run: githubRun, set: githubSet, regress: githubRegress, campaign: githubCampaign,
+	run: githubRun, set: githubSet, regress: githubRegress, campaign: githubCampaign, goTests: githubGoTests,
 }
 
 func githubRun(w io.Writer, _ terminal.Screen, r Run) error {

@@ -15,6 +15,7 @@ var jsonFormat = format{
 	set:      func(w io.Writer, _ terminal.Screen, r Set) error { return writeJSON(w, r.Set) },
 	regress:  func(w io.Writer, _ terminal.Screen, r regressionResults) error { return writeJSON(w, r) },
 	campaign: func(w io.Writer, _ terminal.Screen, r campaignResult) error { return writeJSON(w, r.Campaign) },
+	goTests:  func(w io.Writer, _ terminal.Screen, r GoTests) error { return writeJSON(w, r.Results) },
 }
 
 // jobFormat tells lab serve where a command that it started has saved its results. The manual does not list it.

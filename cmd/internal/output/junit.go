@@ -18,7 +18,7 @@ import (
 // not judged is skipped. So is a seed of a multi-seed run that is unknown only by chance (see [labs.Line.Excused]).
 var junitFormat = format{
 	name: "junit", about: "JUnit XML with a test case for each guarantee and check", exclusive: true,
-	run: junitRun, set: junitSet, regress: junitRegress, campaign: junitCampaign,
+	run: junitRun, set: junitSet, regress: junitRegress, campaign: junitCampaign, goTests: junitGoTests,
 }
 
 // addResult adds the case of a guarantee or check. An advisory check that did not pass is skipped.

@@ -17,7 +17,7 @@ import (
 // reproduces them.
 var markdownFormat = format{
 	name: "markdown", about: "a short Markdown page, for example for a GitHub job summary", exclusive: true,
-	run: markdownRun, set: markdownSet, regress: markdownRegress, campaign: markdownCampaign,
+	run: markdownRun, set: markdownSet, regress: markdownRegress, campaign: markdownCampaign, goTests: markdownGoTests,
 }
 
 func markdownRun(w io.Writer, _ terminal.Screen, r Run) error {

@@ -32,6 +32,7 @@ type format struct {
 	// regress prints the results of saved regressions.
 	regress  func(w io.Writer, s terminal.Screen, r regressionResults) error
 	campaign func(w io.Writer, s terminal.Screen, r campaignResult) error
+	goTests  func(w io.Writer, s terminal.Screen, r GoTests) error
 	// exclusive means that the format is machine-readable, so it cannot share a file with other output.
 	exclusive bool
 }
@@ -60,6 +61,7 @@ type Writer struct {
 	Formats []string // FORMAT or FORMAT=FILE
 	Quiet   bool     // print no progress, and text results in one line
 	Verbose bool     // print every detail
+	GoTests bool     // the results will be those of lab go test
 
 	sinks  []sink
 	stdout io.Writer
@@ -87,10 +89,14 @@ func (o *Writer) Open(stdout io.Writer, s terminal.Screen) (err error) {
 	}
 	o.stdout, o.screen = stdout, s
 	var toOut []format
+	unlisted := jobFormat
+	if o.GoTests {
+		unlisted = testEventsFormat
+	}
 	for _, want := range o.Formats {
 		name, path, toFile := strings.Cut(want, "=")
 		var f format
-		for _, have := range append([]format{jobFormat}, formats...) {
+		for _, have := range append([]format{unlisted}, formats...) {
 			if have.name == name {
 				f = have
 			}

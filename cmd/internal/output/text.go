@@ -18,7 +18,7 @@ import (
 
 var textFormat = format{
 	name: "text", about: "a human-readable summary, wrapped to the terminal's width",
-	run: textRun, set: textSet, regress: textRegress, campaign: textCampaign,
+	run: textRun, set: textSet, regress: textRegress, campaign: textCampaign, goTests: textGoTests,
 }
 
 func bugNote(bug string) string {

@@ -55,23 +55,25 @@ func isModelFile(workload string) bool { return strings.EqualFold(filepath.Ext(w
 // AddCompose records a lab's compose files, its date and the path of its model in r. The parameter name is the path of
 // the regression file.
 func (r *File) AddCompose(name string, lab labs.Lab) {
-	relative := func(path string) string {
-		path = filepath.Join(physical(filepath.Dir(path)), filepath.Base(path))
-		if rel, err := filepath.Rel(physical(filepath.Dir(name)), path); err == nil {
-			path = rel
-		}
-		return filepath.ToSlash(path)
-	}
 	paths, with := compose.Source(lab)
 	for _, path := range paths {
-		r.Compose = append(r.Compose, relative(path))
+		r.Compose = append(r.Compose, relativeTo(name, path))
 	}
 	if date := with.SavedDate; date != nil && !date.IsZero() {
 		r.Date = strings.TrimSuffix(date.Format(time.RFC3339), "T00:00:00Z")
 	}
 	if isModelFile(with.Workload) {
-		r.SetFlag("workload", relative(with.Workload))
+		r.SetFlag("workload", relativeTo(name, with.Workload))
 	}
+}
+
+// relativeTo returns a path as the regression's file with that name has it.
+func relativeTo(name, path string) string {
+	path = filepath.Join(physical(filepath.Dir(path)), filepath.Base(path))
+	if rel, err := filepath.Rel(physical(filepath.Dir(name)), path); err == nil {
+		path = rel
+	}
+	return filepath.ToSlash(path)
 }
 
 // physical returns the absolute path of a folder without symbolic links, as far as the folder exists.

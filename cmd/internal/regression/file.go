@@ -44,6 +44,7 @@ type File struct {
 
 	Compose []string `yaml:"compose,omitempty,flow"` // the compose files, relative to the regression's file
 	Date    string   `yaml:"date,omitempty"`         // of a simulated compose file
+	Package string   `yaml:"package,omitempty"`      // the folder of a Go test, relative to the regression's file
 
 	Test map[string]any `yaml:"test,omitempty,flow"` // the lab's variant, if lab test made the run
 
@@ -67,6 +68,8 @@ func Fields() []nemesis.Member {
 		{Name: "compose", About: "the compose file and its overrides; " +
 			"these paths and that of a `workload` file are relative to the regression file"},
 		{Name: "date", About: "the [simulated date](compose.md#the-date) of a compose file; if it is absent, 1 January 2026"},
+		{Name: "package", About: "with `lab: go-test`, the folder of the Go package, relative to the regression file; " +
+			"`promise` is then the name of the test, and `args` has its flags"},
 		{Name: "test", About: "the settings of `lab test`, if that command made the run"},
 		{Name: "run", About: "flags of `lab run`, by name; paths are relative to the working directory of `lab regress`"},
 		{Name: "args", About: "arguments for the program that `bin` names; with `compose`, the command after `--`, " +

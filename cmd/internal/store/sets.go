@@ -38,6 +38,11 @@ func (s Store) SaveCampaign(c *campaign.Campaign) (string, error) {
 	return s.createFolder(s.rangePath(c.Lab, c.Seed, c.Seeds), c.Save)
 }
 
+// SaveFiles saves the files that fill writes in a new folder for n consecutive seeds, and returns the folder.
+func (s Store) SaveFiles(lab string, first uint64, n int, fill func(dir string) error) (string, error) {
+	return s.createFolder(s.rangePath(lab, first, n), fill)
+}
+
 // rangePath returns the folder for the results of n consecutive seeds.
 func (s Store) rangePath(lab string, first uint64, n int) string {
 	return s.path(lab, fmt.Sprintf("%d-to-%d", first, first+uint64(n)-1))

@@ -38,6 +38,8 @@ type BuildOptions struct {
 	// Native builds a static program for real Linux on this machine's architecture, without the simulator's runtime,
 	// the coverage counters and Helper.
 	Native bool
+
+	instead func(*builder, toolchain) error // replaces go build, once the toolchain and the flags are checked
 }
 
 // A BuildError means that Build refused its input, or that the program does not compile.
@@ -122,6 +124,9 @@ func (b *builder) build(ctx context.Context) error {
 	if err := b.refuseListedCgo(); err != nil {
 		return err
 	}
+	if b.instead != nil {
+		return b.instead(b, tools)
+	}
 	packages, err := b.list(ctx)
 	if err != nil {
 		return err
@@ -203,28 +208,29 @@ type listedPackage struct {
 
 // list returns the packages of the build outside the standard library. It leaves their errors to go build.
 func (b *builder) list(ctx context.Context) ([]listedPackage, error) {
+	packages, err := listAs[listedPackage](ctx, b, "", "")
+	return slices.DeleteFunc(packages, func(p listedPackage) bool { return p.Standard }), err
+}
+
+// listAs runs go list -deps with one more flag, unless that is "". T has the fields of listedPackage, and those in more.
+func listAs[T any](ctx context.Context, b *builder, flag, more string) (packages []T, err error) {
 	overlay, err := b.writeOverlay()
 	if err != nil {
 		return nil, err
 	}
-	args := []string{
-		"list", "-e", "-deps", "-buildvcs=false", overlay,
-		"-json=ImportPath,Name,Dir,Standard,DepOnly,GoFiles,IgnoredGoFiles",
-	}
-	args = slices.Concat(args, b.flags.only("tags", "mod", "modfile", "modcacherw").args(), b.Packages)
+	fields := strings.TrimSuffix("ImportPath,Name,Dir,Standard,DepOnly,GoFiles,IgnoredGoFiles,"+more, ",")
+	args := slices.Concat([]string{"list", "-e", "-deps", "-buildvcs=false", overlay, "-json=" + fields},
+		strings.Fields(flag), b.flags.only("tags", "mod", "modfile", "modcacherw").args(), b.Packages)
 	var out bytes.Buffer
 	if err := b.run(ctx, &out, args...); err != nil {
 		return nil, err
 	}
-	var packages []listedPackage
 	for decoder := json.NewDecoder(&out); decoder.More(); {
-		var p listedPackage
+		var p T
 		if err := decoder.Decode(&p); err != nil {
 			return nil, fmt.Errorf("read the output of go list: %w", err)
 		}
-		if !p.Standard {
-			packages = append(packages, p)
-		}
+		packages = append(packages, p)
 	}
 	return packages, nil
 }

@@ -29,6 +29,7 @@ func (c *Cluster) newNetwork(services []Service) network {
 	n.Network = sockets.NewNetwork(names, func(from, to netip.Addr) sockets.Route {
 		return c.Route(n.members[from], n.members[to])
 	})
+	n.Loopback = c.options.latency.loopback
 	n.Down = func(address netip.Addr) bool { return !c.Running(n.members[address].ID) }
 	n.Sent = func(source, destination netip.Addr) {
 		if c.traffic == nil {

@@ -37,6 +37,7 @@ type Config struct {
 	Rand     *rand.Rand
 	Core     *host.Core
 	Traced   *tracing.Machine // nil unless the run has a tracer
+	WakeUp   time.Duration    // the longest delay from the arrival of input until a waiting process runs; 0 means 500 µs
 
 	// Unsupported is called with the name of each call or feature that a program uses and the kernel lacks.
 	Unsupported func(what string)
@@ -59,6 +60,8 @@ type Machine struct {
 	Trace func(call string)
 	// OnGuestCall is called when a thread of an ordinary executable has started a system call. It may be nil.
 	OnGuestCall func(p *Process, thread, number int)
+	// OnOutside is called when a program tries to reach a name or a TCP address outside the network. It may be nil.
+	OnOutside func(target string)
 	// Caller is the process whose system call is being handled, or nil.
 	Caller *Process
 	// ClockChanges is notified when the clock has jumped or changed its rate.

@@ -1,6 +1,7 @@
 package rootfs
 
 import (
+	"cmp"
 	"io/fs"
 	"maps"
 	"os"
@@ -12,7 +13,7 @@ import (
 
 // A Host selects files of this machine for a root. All paths are absolute.
 //
-// The root has no special files, and root owns every file. Symbolic links keep their text. The simulated machine
+// The root has no special files, and by default root owns every file. Symbolic links keep their text. The simulated machine
 // resolves them, so they lead only to files that the root has.
 type Host struct {
 	// Public lists trees of which the root has only the files that every user may read.
@@ -28,6 +29,10 @@ type Host struct {
 	Hidden []string
 	// Files are further regular files, by their path in the root.
 	Files map[string]File
+	// Owner is the user and the group of all files but the root directory and those in /etc.
+	Owner uint32
+	// FixedTimes hides the modification times of regular files too.
+	FixedTimes bool
 }
 
 // A File is a regular file in memory.
@@ -45,6 +50,7 @@ type place struct {
 	source string // the real file or tree; "" if there is none
 	public bool   // only what every user may read
 	file   *File
+	owner  uint32 // 0 means that of the parent
 	below  map[string]*place
 }
 
@@ -64,13 +70,18 @@ func (h Host) Open() *Entry {
 	for name, file := range h.Files {
 		root.at(name).file = &file
 	}
-	var hidden hiddenFiles
+	v := view{fixedTimes: h.FixedTimes}
 	for _, name := range h.Hidden {
 		if info, err := os.Stat(name); err == nil {
-			hidden = append(hidden, info)
+			v.hidden = append(v.hidden, info)
 		}
 	}
-	return hidden.entry("/", root)
+	for name, top := range root.below {
+		if name != "etc" {
+			top.owner = h.Owner
+		}
+	}
+	return v.entry("/", root)
 }
 
 // at returns the place of a path below p, and creates it if necessary.
@@ -113,24 +124,30 @@ func (p *place) show(name string, public bool) {
 	}
 }
 
-type hiddenFiles []fs.FileInfo
+// A view turns places into entries.
+type view struct {
+	hidden     []fs.FileInfo
+	fixedTimes bool
+}
 
 // entry returns the entry of a place, or nil if the root does not have it.
-func (h hiddenFiles) entry(name string, p *place) *Entry {
-	e := &Entry{Name: name, ModTime: fixedTime}
+func (v view) entry(name string, p *place) *Entry {
+	e := &Entry{Name: name, ModTime: fixedTime, UID: p.owner, GID: p.owner}
 	if p.file != nil {
 		e.Mode, e.Size = Regular|permissions(p.file.Executable), int64(len(p.file.Data))
 		e.data = func() ([]byte, error) { return p.file.Data, nil }
 		return e
 	}
-	switch info := h.visible(p); {
+	switch info := v.visible(p); {
 	case info == nil && p.below == nil:
 		return nil
 	case info == nil:
-		p = &place{below: p.below}
+		p = &place{below: p.below, owner: p.owner}
 	case info.Mode().IsRegular():
-		// The time stays, because Python compares it with the time in its compiled files.
-		e.Mode, e.Size, e.ModTime = Regular|permissions(info.Mode()&0o100 != 0), info.Size(), info.ModTime().Unix()
+		e.Mode, e.Size = Regular|permissions(info.Mode()&0o100 != 0), info.Size()
+		if !v.fixedTimes { // Python compares the time with the time in its compiled files
+			e.ModTime = info.ModTime().Unix()
+		}
 		e.data = sync.OnceValues(func() ([]byte, error) { return mapFile(p.source) })
 		return e
 	case !info.IsDir():
@@ -142,12 +159,12 @@ func (h hiddenFiles) entry(name string, p *place) *Entry {
 		return e
 	}
 	e.Mode = Directory | 0o755
-	e.children = sync.OnceValue(func() []*Entry { return h.children(p) })
+	e.children = sync.OnceValue(func() []*Entry { return v.children(p) })
 	return e
 }
 
 // visible returns the real file of a place, or nil if it has none that the root may have.
-func (h hiddenFiles) visible(p *place) fs.FileInfo {
+func (v view) visible(p *place) fs.FileInfo {
 	info, err := os.Lstat(p.source)
 	if err != nil || info.Mode().Type()&^(fs.ModeDir|fs.ModeSymlink) != 0 {
 		return nil
@@ -159,13 +176,13 @@ func (h hiddenFiles) visible(p *place) fs.FileInfo {
 	if p.public && info.Mode()&needed != needed {
 		return nil
 	}
-	if slices.ContainsFunc(h, func(hidden fs.FileInfo) bool { return os.SameFile(hidden, info) }) {
+	if slices.ContainsFunc(v.hidden, func(hidden fs.FileInfo) bool { return os.SameFile(hidden, info) }) {
 		return nil
 	}
 	return info
 }
 
-func (h hiddenFiles) children(dir *place) (children []*Entry) {
+func (v view) children(dir *place) (children []*Entry) {
 	places := map[string]*place{}
 	maps.Copy(places, dir.below)
 	real, _ := os.ReadDir(dir.source) // an unreadable directory is empty
@@ -180,7 +197,9 @@ func (h hiddenFiles) children(dir *place) (children []*Entry) {
 		places[item.Name()] = inherited
 	}
 	for _, name := range slices.Sorted(maps.Keys(places)) {
-		if child := h.entry(name, places[name]); child != nil {
+		p := *places[name]
+		p.owner = cmp.Or(p.owner, dir.owner)
+		if child := v.entry(name, &p); child != nil {
 			children = append(children, child)
 		}
 	}

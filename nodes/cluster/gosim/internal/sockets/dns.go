@@ -74,7 +74,17 @@ func (h *Host) resolve(q dnsmessage.Question) (answers []dnsmessage.Resource, _ 
 		}
 		return answers, dnsmessage.RCodeSuccess
 	}
+	if mayBePublic(name) {
+		h.reportOutside(name)
+	}
 	return nil, dnsmessage.RCodeNameError
+}
+
+// mayBePublic reports whether the Internet's DNS could know a name. RFC 2606 and RFC 6762 reserve the excluded domains.
+func mayBePublic(name string) bool {
+	dot := strings.LastIndexByte(name, '.')
+	reserved := []string{"test", "example", "invalid", "localhost", "local", "arpa"}
+	return dot > 0 && !slices.Contains(reserved, strings.ToLower(name[dot+1:]))
 }
 
 // startResolver returns the TCP listener of the DNS server. It holds no port, so a program may still listen on port 53.

@@ -35,6 +35,8 @@ type Network struct {
 	Down func(netip.Addr) bool
 	// Sent is called when a program connects or writes to another host. It may be nil.
 	Sent func(from, to netip.Addr)
+	// Loopback is the longest delay of a packet from a host to itself. Such packets always stay in order.
+	Loopback time.Duration
 
 	names     []Name
 	route     func(from, to netip.Addr) Route
@@ -57,6 +59,7 @@ type Host struct {
 	off     bool
 	memory  int // bytes in socket buffers
 	transit transit
+	looped  time.Duration // when the last packet to the host itself arrives
 
 	tcpPorts, udpPorts portTable
 	listeners          []*tcpSocket
@@ -145,7 +148,24 @@ func (h *Host) reportSent(to *Host) {
 	}
 }
 
-// transmit sends a packet. As on Linux, a packet to the host itself arrives before the program's next call.
+// reportOutside calls the machine's OnOutside.
+func (h *Host) reportOutside(target string) {
+	if h.machine.OnOutside != nil {
+		h.machine.OnOutside(target)
+	}
+}
+
+// loopbackDelay returns the delay of the next packet to the host itself. It is 0 by default, so the packet arrives before
+// the program's next call. Linux delays such packets only when it is busy.
+func (h *Host) loopbackDelay() time.Duration {
+	if h.network.Loopback == 0 {
+		return 0
+	}
+	h.looped = max(h.looped, h.now()+time.Duration(h.rand.Int64N(int64(h.network.Loopback))))
+	return h.looped - h.now()
+}
+
+// transmit sends a packet.
 func (h *Host) transmit(to *Host, arrive func()) { h.transmitTraced(to, nil, arrive) }
 
 // transmitTraced is like [Host.transmit]. If traced is not nil, it is the trace's entry for the message, which the
@@ -154,7 +174,7 @@ func (h *Host) transmitTraced(to *Host, traced *tracing.Message, arrive func()) 
 	switch {
 	case h.off || to == nil:
 	case to == h:
-		h.machine.Loop.After(0, arrive)
+		h.machine.Loop.After(h.loopbackDelay(), arrive)
 	default:
 		route := h.routes[to]
 		if route == nil {

@@ -140,6 +140,7 @@ func (s *tcpSocket) dial(to netip.AddrPort) error {
 		return err
 	}
 	if h.find(to.Addr()) == nil {
+		h.reportOutside(to.String())
 		return unix.ENETUNREACH
 	}
 	// The port of a connection in TIME_WAIT may be reused, as with net.ipv4.tcp_tw_reuse.

@@ -1,0 +1,237 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/gotest"
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/runspec"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// goTestFlags are the flags of lab go test that go test does not have.
+type goTestFlags struct {
+	runspec.Spec // only the seeds
+	search       searchFlags
+	during       time.Duration
+	env          []string
+	date, save   string
+	store        store.Store
+	output       output.Writer
+}
+
+func (a *app) goCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "go",
+		Short: "Run the existing tests of a Go module in the simulator (lab go test)",
+		Args:  cobra.ArbitraryArgs,
+		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return c.Help()
+			}
+			return usage.Errorf("lab go: %s", usage.Unknown("command", args[0], []string{"test"}))
+		},
+	}
+	c.AddCommand(a.goTestCommand(&goTestFlags{}))
+	return c
+}
+
+func (a *app) goTestCommand(f *goTestFlags) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "test [PACKAGES] [flags of go test] [flags]",
+		Short: "Run Go tests in the simulator with many seeds",
+		Long: `Runs unmodified Go tests in virtual time. The seed chooses the order of goroutines, and the latency of
+sockets and of the disk. lab reports the failure rate of each test, and a command that repeats a failure exactly.
+
+Each top-level test runs alone on a new simulated machine, which has a copy of the module's files. A test that
+needs something that the simulator lacks, such as a child process, is unknown.
+
+These flags work as with go test: -run, -skip, -list, -v, -json, -short, -count, -parallel, -failfast, -args, -C,
+and build flags such as -tags. -timeout is the virtual time for each test (default 10m); a test that exceeds it
+prints all goroutines. See docs/guides/go-test.md.`,
+		Example: `  lab go test ./... --seeds 200
+  lab go test ./raft -run TestElection -v --seed 17
+  lab go test ./... -short --for 5m --format junit=lab.xml
+  lab go test ./... --seeds 200 --save regress/`,
+		DisableFlagParsing:    true,
+		DisableFlagsInUseLine: true,
+		RunE: func(c *cobra.Command, args []string) error {
+			o, err := f.parse(c, args)
+			if help, _ := c.Flags().GetBool("help"); help {
+				return c.Help()
+			}
+			if err != nil {
+				return err
+			}
+			return a.doGoTest(c.Context(), o, f)
+		},
+	}
+	f.Spec = runspec.Default()
+	flags := c.Flags()
+	f.Bind(flags, "seed", "seeds")
+	f.search.flags(c)
+	flags.DurationVar(&f.during, "for", 0, "run seeds for this real `time`, and let each seed finish; "+
+		"with --store and without --seed, continue as with --seed next")
+	flags.StringArrayVar(&f.env, "env", nil, "give the tests the variable `NAME=VALUE`; they do not get your environment")
+	flags.StringVar(&f.date, "date", "", "the simulated `date`, such as 2027-03-01 "+
+		"(default: 2026-01-01, or later if a certificate of the package needs that)")
+	flags.StringVar(&f.save, "save", "", "write a regression file for each failed test into this `folder`")
+	flags.StringVar(&f.store.Dir, "store", "", "save the results and the output of failed runs in this `folder`")
+	outputFlags(c, &f.output)
+	return c
+}
+
+// parse reads the arguments of the command c, and returns the options without their functions.
+func (f *goTestFlags) parse(c *cobra.Command, args []string) (o gotest.Options, err error) {
+	flags := c.Flags()
+	isOwn := func(name string) (exists, takesValue bool) {
+		own := flags.Lookup(name)
+		return own != nil || name == "h", own != nil && own.NoOptDefVal == ""
+	}
+	var own []string
+	if o.Flags, own, err = gotest.Parse(args, os.Getenv("GOFLAGS"), isOwn); err != nil {
+		return o, err
+	}
+	if slices.Contains(own, "--h=true") {
+		own = []string{"--help"}
+	}
+	if err := flags.Parse(own); err != nil {
+		return o, c.FlagErrorFunc()(c, err)
+	}
+	o.Seed, o.Seeds, o.For, o.Jobs, o.Env = f.Seed, f.Seeds, f.during, f.search.jobs, f.env
+	if flags.Changed("date") {
+		if o.Date, err = gosim.ParseDate(f.date); err != nil {
+			return o, usage.Errorf("--date %w", err)
+		}
+	}
+	wrong := slices.IndexFunc(f.env, func(variable string) bool { return strings.Index(variable, "=") < 1 })
+	switch {
+	case f.Seeds < 1 || f.Seeds > maxSeeds:
+		return o, usage.Errorf("--seeds %d: it must be from 1 to %d", f.Seeds, maxSeeds)
+	case flags.Changed("jobs") && (o.Jobs < 1 || o.Jobs > maxJobs):
+		return o, usage.Errorf("--jobs %d: it must be from 1 to %d", o.Jobs, maxJobs)
+	case flags.Changed("for") && (o.For < time.Second || f.Given("seeds")):
+		return o, usage.Errorf("--for %s: it must be at least 1s, and cannot be used with --seeds", o.For)
+	case f.Next && f.store.Dir == "":
+		return o, usage.Errorf("--seed next needs --store, which records the seeds that have run")
+	case wrong >= 0:
+		return o, usage.Errorf("--env %s: expected NAME=VALUE", f.env[wrong])
+	}
+	return o, nil
+}
+
+func (a *app) doGoTest(ctx context.Context, o gotest.Options, f *goTestFlags) (err error) {
+	if o.JSON {
+		f.output.Formats = append(f.output.Formats, output.TestEvents)
+	}
+	f.output.Verbose, f.output.GoTests = o.Verbose && !f.output.Quiet, true
+	if err := f.output.Open(a.out, a.screen); err != nil {
+		return err
+	}
+	defer f.output.Discard()
+	if o.Known, err = knownGoTests(f.search.known); err != nil {
+		return err
+	}
+	var covered store.Covered
+	if f.store.Started = time.Now(); f.store.Dir != "" {
+		if err := f.store.Open(regression.GoTestLab); err != nil {
+			return err
+		}
+		if covered, err = f.store.Covered(regression.GoTestLab); err != nil {
+			return err
+		}
+		o.Seed = runFlags{Spec: f.Spec, during: f.during}.firstSeed(covered)
+	}
+	suite, err := a.buildGoTests(ctx, o.Flags, f.output.Quiet)
+	if err != nil {
+		return err
+	}
+	defer suite.Close()
+	if o.List != "" {
+		for _, name := range suite.Names() {
+			fmt.Fprintln(a.out, name)
+		}
+		return nil
+	}
+	r := output.GoTests{}
+	if r.Results, err = a.runGoTests(ctx, suite, o, f.output.Quiet); err != nil {
+		return err
+	}
+	var unsaved error
+	r.Notes, unsaved = a.saveGoTests(r.Results, o, f, covered)
+	if err := errors.Join(f.output.PrintGoTests(r), unsaved); err != nil {
+		return err
+	}
+	return verdictError(r.Verdict)
+}
+
+// buildGoTests builds the tests, with a progress line. The caller closes the suite.
+func (a *app) buildGoTests(ctx context.Context, f *gotest.Flags, quiet bool) (*gotest.Suite, error) {
+	if err := gosim.Available(); err != nil {
+		return nil, withStatus(err)
+	}
+	progress := &startProgress{bar: a.bar(quiet)}
+	done := progress.begin("building the tests; the first build also compiles the standard library")
+	suite, err := gotest.Build(ctx, f)
+	done()
+	return suite, a.buildFailure(ctx, err)
+}
+
+// runGoTests runs the tests, with a progress line.
+func (a *app) runGoTests(ctx context.Context, suite *gotest.Suite, o gotest.Options, quiet bool) (*gotest.Results, error) {
+	bar := a.bar(quiet)
+	defer bar.Clear()
+	runs, failed := 0, map[*gotest.Test]bool{}
+	o.Command = func(args []string) string { return a.commandLine(append([]string{"go", "test"}, args...)...) }
+	o.Progress = func(r *gotest.Results, t *gotest.Test) {
+		if runs++; t.Counted() == history.Fail {
+			failed[t] = true
+		}
+		bar.Show(func() string {
+			return fmt.Sprintf("seed %d, %s, %s failed; %s", r.Seed+uint64(r.Seeds)-1, phrase.Count(runs, "run"),
+				phrase.Count(len(failed), "test"), t.Name)
+		})
+	}
+	results, err := suite.Run(ctx, o)
+	return results, withStatus(err)
+}
+
+// saveGoTests handles --store and --save, and returns a line about each saved file or folder.
+func (a *app) saveGoTests(r *gotest.Results, o gotest.Options, f *goTestFlags,
+	covered store.Covered) (notes []string, err error) {
+	if f.store.Dir != "" && r.Seeds > 0 {
+		dir, err := f.store.SaveFiles(regression.GoTestLab, r.Seed, r.Seeds, r.Save)
+		if err != nil {
+			return nil, err
+		}
+		set := &labs.Set{Lab: regression.GoTestLab, Seed: r.Seed + uint64(r.Seeds)}
+		if _, err := f.store.AddCovered(covered, set); err != nil {
+			return nil, err
+		}
+		notes = append(notes, "folder:     "+dir)
+	}
+	for p, t := range r.All() {
+		if f.save != "" && t.Counted() == history.Fail {
+			note, err := saveGoRegression(f.save, p, t, o)
+			if err != nil {
+				return notes, err
+			}
+			notes = append(notes, note)
+		}
+	}
+	return notes, nil
+}

@@ -1,0 +1,262 @@
+package gotest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// Options describe a set of runs.
+type Options struct {
+	*Flags
+	Seed  uint64
+	Seeds int
+	For   time.Duration // if it is not 0, seeds are started for this real time, and Seeds is ignored
+	Jobs  int           // 0 means the number of CPUs
+	Env   []string      // NAME=VALUE
+	Date  time.Time     // of the simulated machines; zero chooses one at which each package's certificates are valid
+
+	// Known returns the open regression that expects the failures of a test in a folder, or "". It may be nil.
+	Known func(dir, test string) string
+	// Command returns the command line of lab go test with these arguments.
+	Command func(args []string) string
+	// Progress is called after each run with the results so far. It may be nil.
+	Progress func(r *Results, t *Test)
+}
+
+const (
+	// graceTime is how long after -timeout a program may still run. It matters if TestMain or an init function hangs.
+	graceTime = time.Minute
+	// noTimeout replaces -timeout 0.
+	noTimeout = 24 * time.Hour
+	// hangBudget is the number of events after which a test whose runs hang gets no more seeds. A run that polls until
+	// its timeout costs much CPU time, but a deadlock costs almost none.
+	hangBudget = 500_000
+	// maxAhead is the number of runs that may have started after the oldest unfinished run.
+	maxAhead = 1024
+)
+
+// A Suite is the built tests of some packages.
+type Suite struct {
+	packages []*gosim.TestPackage
+	folder   string
+}
+
+// Build builds the tests that the flags select. The caller calls Close.
+func Build(ctx context.Context, f *Flags) (s *Suite, err error) {
+	s = &Suite{}
+	if s.folder, err = os.MkdirTemp(os.Getenv("GOTMPDIR"), "lab-go-test-"); err != nil {
+		return nil, err
+	}
+	if s.folder, err = filepath.Abs(s.folder); err == nil {
+		s.packages, err = gosim.BuildTests(ctx, gosim.TestBuildOptions{
+			BuildOptions: gosim.BuildOptions{Dir: f.Dir, Args: f.Build, Packages: f.Packages},
+			Folder:       s.folder, Selects: f.Selects,
+		})
+	}
+	if err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// Close removes the binaries.
+func (s *Suite) Close() error { return os.RemoveAll(s.folder) }
+
+// Names returns the names of the selected tests.
+func (s *Suite) Names() (names []string) {
+	for _, p := range s.packages {
+		names = append(names, p.Tests...)
+	}
+	return names
+}
+
+// A subject is one test during a set.
+type subject struct {
+	*Test
+	built    *gosim.TestPackage
+	of       *Package
+	hangCost uint64      // the events of its runs that hung
+	dropped  atomic.Bool // it gets no more seeds
+}
+
+// A job is one run. Its results may be read once done is closed.
+type job struct {
+	*subject
+	seed    uint64
+	done    chan struct{}
+	outcome outcome
+	err     error
+}
+
+// Run runs each test with each seed. Runs are counted in a fixed order, so the results do not depend on Options.Jobs. If
+// ctx ends, Run returns the results so far.
+func (s *Suite) Run(ctx context.Context, o Options) (*Results, error) {
+	r, subjects := s.emptyResults(o)
+	running, stop := context.WithCancel(ctx)
+	started := make(chan *job, maxAhead)
+	var all sync.WaitGroup
+	defer all.Wait()
+	defer stop()
+	all.Go(func() { o.startJobs(running, subjects, started, &all) })
+	for j := range started {
+		if <-j.done; ctx.Err() != nil {
+			break
+		}
+		if j.err != nil {
+			return nil, fmt.Errorf("run %s of %s with seed %d: %w", j.Name, j.of.ImportPath, j.seed, j.err)
+		}
+		if j.dropped.Load() {
+			continue
+		}
+		r.Seeds = int(j.seed-o.Seed) + 1
+		o.count(j)
+		if o.Progress != nil {
+			o.Progress(r, j.Test)
+		}
+		if o.FailFast && j.Counted() == history.Fail {
+			break
+		}
+	}
+	r.conclude(ctx.Err() != nil)
+	return r, nil
+}
+
+// emptyResults returns the results before the first run, and the tests to run.
+func (s *Suite) emptyResults(o Options) (r *Results, subjects []*subject) {
+	r = &Results{Format: labs.Format, Seed: o.Seed, Packages: []*Package{}}
+	for _, built := range s.packages {
+		p := &Package{ImportPath: built.ImportPath, Dir: built.Dir}
+		r.Packages = append(r.Packages, p)
+		switch err := built.Err; {
+		case err != nil && err.Cgo:
+			p.Verdict, p.Reason, p.BuildError = history.Undetermined, "it needs cgo", err.Text
+		case err != nil:
+			p.Verdict, p.Reason, p.BuildError = history.Fail, "build failed", err.Text
+		case !built.HasTests:
+			p.Reason = "no test files"
+		case len(built.Tests) == 0:
+			p.Reason = "no tests to run"
+		default:
+			if p.Date = o.Date; p.Date.IsZero() {
+				p.Date = built.ChooseDate()
+			}
+			for _, name := range built.Tests {
+				t := &Test{Name: name}
+				if o.Known != nil {
+					t.Known = o.Known(built.Dir, name)
+				}
+				p.Tests = append(p.Tests, t)
+				subjects = append(subjects, &subject{Test: t, built: built, of: p})
+			}
+		}
+	}
+	return r, subjects
+}
+
+// startJobs starts all tests with the first seed, then all with the second, and so on. It sends each job to the channel,
+// which it closes at the end.
+func (o Options) startJobs(ctx context.Context, subjects []*subject, started chan<- *job, all *sync.WaitGroup) {
+	defer close(started)
+	slots := make(chan struct{}, cmp.Or(o.Jobs, runtime.GOMAXPROCS(0)))
+	deadline := time.Now().Add(o.For)
+	for i := 0; o.For == 0 && i < o.Seeds || i == 0 || time.Now().Before(deadline); i++ {
+		if subjects = slices.DeleteFunc(subjects, func(s *subject) bool { return s.dropped.Load() }); len(subjects) == 0 {
+			return
+		}
+		for _, s := range subjects {
+			j := &job{subject: s, seed: o.Seed + uint64(i), done: make(chan struct{})}
+			slots <- struct{}{} // each run ends soon after ctx
+			select {
+			case started <- j:
+			case <-ctx.Done():
+				return
+			}
+			all.Go(func() {
+				defer func() { <-slots }()
+				defer close(j.done)
+				defer labs.Recover(&j.err)
+				j.err = o.run(ctx, j)
+			})
+		}
+	}
+}
+
+func (o Options) run(ctx context.Context, j *job) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	var output outputBuffer
+	limit := noTimeout
+	if o.timeout > 0 {
+		limit = min(o.timeout, noTimeout) + graceTime
+	}
+	exit, err := j.built.Run(ctx, gosim.TestRun{
+		Seed: j.seed, Date: j.of.Date, Args: o.binaryArgs(j.Name), Env: o.Env, Limit: limit, Output: output.write,
+	})
+	if j.outcome = judge(j.Name, output, exit); j.outcome.verdict <= history.Pass && (j.seed != o.Seed || !o.wantsOutput()) {
+		j.outcome.lines = nil
+	}
+	return err
+}
+
+// wantsOutput reports whether the output of tests that pass is printed.
+func (f *Flags) wantsOutput() bool { return f.Verbose || f.JSON }
+
+// count adds a finished run to the results of its test.
+func (o Options) count(j *job) {
+	j.add(j.seed, j.outcome, func() string {
+		return o.Command(slices.Concat(o.packageWords(j.built), o.TestWords(j.of, j.Name, "--seed", fmt.Sprint(j.seed))))
+	})
+	if j.outcome.hung {
+		j.hangCost += j.outcome.exit.Events
+	}
+	last := o.For == 0 && j.seed == o.Seed+uint64(o.Seeds)-1
+	if costly := j.outcome.exit.Stopped || j.hangCost > hangBudget; costly && !last {
+		j.Reason = "it got no further seeds, because such runs take long"
+		j.dropped.Store(true)
+	}
+}
+
+// TestWords returns the flags of lab go test that repeat the runs of one test, with further flags of lab.
+func (o Options) TestWords(p *Package, test string, more ...string) []string {
+	var own []string
+	if !o.Date.IsZero() || !p.Date.Equal(gosim.DefaultDate()) {
+		own = []string{"--date", strings.TrimSuffix(p.Date.Format(time.RFC3339), "T00:00:00Z")}
+	}
+	for _, variable := range o.Env {
+		own = append(own, "--env", variable)
+	}
+	return o.words(test, append(own, more...)...)
+}
+
+// packageWords returns the arguments of go test that name one package.
+func (f *Flags) packageWords(p *gosim.TestPackage) (words []string) {
+	if f.Dir != "" {
+		words = []string{"-C", f.Dir}
+	}
+	here, _ := filepath.Abs(f.Dir) // the build has used it
+	switch inside, err := filepath.Rel(here, p.Dir); {
+	case len(f.Packages) > 0 && strings.HasSuffix(f.Packages[0], ".go"):
+		return append(words, f.Packages...)
+	case err != nil || !filepath.IsLocal(inside):
+		return append(words, p.ImportPath)
+	case inside == ".":
+		return append(words, ".")
+	default:
+		return append(words, "./"+filepath.ToSlash(inside))
+	}
+}

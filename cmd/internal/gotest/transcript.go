@@ -1,0 +1,132 @@
+package gotest
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/nodes/cluster/gosim"
+)
+
+// This file reads the output of a test binary that runs with -test.v=test2json.
+
+// frame starts the lines with which package testing reports the progress of tests.
+const frame = "\x16"
+
+// An outputBuffer collects the output of a run. Of an endless output it keeps the start and the end.
+type outputBuffer []byte
+
+func (b *outputBuffer) write(data []byte) {
+	const kept = 4 << 20 // bytes at each end
+	if *b = append(*b, data...); len(*b) > 3*kept {
+		*b = slices.Replace(*b, kept, len(*b)-kept, []byte("\nlab: output was dropped here\n")...)
+	}
+}
+
+// A Line is one line of a run's output.
+type Line struct {
+	Text    string        // without the line end
+	Test    string        // the test or subtest that was running; "" outside of tests
+	Action  string        // run, pause, cont, pass, fail or skip, as in go test -json; "" for other output
+	Elapsed time.Duration // of a test that has ended
+}
+
+// A transcript is the output of one run.
+type transcript struct {
+	lines  []Line
+	errors []message
+	last   map[string]message // by test
+}
+
+// A message is what a test has passed to Log, Error or a similar method.
+type message struct {
+	test, place string // the place is FILE:LINE
+	lines       []string
+}
+
+func (m message) text() string { return strings.Join(m.lines, "\n") }
+
+var (
+	progressLine = regexp.MustCompile(`^\s*(?:=== (RUN|PAUSE|CONT|NAME) *(\S*)|--- (PASS|FAIL|SKIP): (\S+) \((\S+)\))$`)
+	messageStart = regexp.MustCompile(`^    (\S+\.go:\d+): `)
+)
+
+func readTranscript(output []byte) *transcript {
+	t := &transcript{last: map[string]message{}}
+	// A frame may interrupt a line. Since Go 1.27, the characters ^O and ^N enclose an error.
+	text := strings.NewReplacer("\n"+frame, "\n"+frame, frame, "\n"+frame, "\x0f", "", "\x0e", "").
+		Replace(string(bytes.ToValidUTF8(output, []byte("\uFFFD"))))
+	var test, marked string // marked is the test of the previous line, if that was a gosim.FailureMark
+	inMessage := false
+	for line := range strings.Lines(strings.TrimPrefix(text, "\n")) {
+		line = strings.TrimSuffix(line, "\n")
+		if name, failed := strings.CutPrefix(line, gosim.FailureMark); failed {
+			// A test also marks its parents, whose last messages are no errors.
+			if m, ok := t.last[name]; ok && !strings.HasPrefix(marked, name+"/") {
+				t.errors = append(t.errors, m)
+				delete(t.last, name)
+			}
+			marked = name
+			continue
+		}
+		marked = ""
+		if framed, ok := strings.CutPrefix(line, frame); ok {
+			test, inMessage = t.addProgress(framed, test), false
+			continue
+		}
+		if match := messageStart.FindStringSubmatch(line); match != nil {
+			t.last[test], inMessage = message{test, match[1], []string{line}}, true
+		} else if inMessage = inMessage && strings.HasPrefix(line, "        "); inMessage {
+			m := t.last[test]
+			m.lines = append(m.lines, line)
+			t.last[test] = m
+		}
+		t.lines = append(t.lines, Line{Text: line, Test: test})
+	}
+	return t
+}
+
+// addProgress adds a framed line, and returns the test to which the next lines belong.
+func (t *transcript) addProgress(text, test string) string {
+	match := progressLine.FindStringSubmatch(text)
+	switch {
+	case text == "PASS" || text == "FAIL": // the result of the whole binary
+		return ""
+	case match == nil:
+		t.lines = append(t.lines, Line{Text: text, Test: test})
+		return test
+	case match[1] == "NAME":
+		return match[2]
+	}
+	l := Line{Text: text, Test: match[2] + match[4], Action: strings.ToLower(match[1] + match[3])}
+	l.Elapsed, _ = time.ParseDuration(match[5]) // 0 for a test that has not ended
+	t.lines = append(t.lines, l)
+	return l.Test
+}
+
+// has reports whether a test has taken an action.
+func (t *transcript) has(test, action string) bool {
+	return slices.ContainsFunc(t.lines, func(l Line) bool { return l.Test == test && l.Action == action })
+}
+
+// from returns the text from the last line that starts with one of the prefixes, or else the last 30 lines.
+func (t *transcript) from(prefixes ...string) string {
+	start := max(0, len(t.lines)-30)
+	for i, l := range t.lines {
+		if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(l.Text, prefix) }) {
+			start = i
+		}
+	}
+	return Text(t.lines[start:])
+}
+
+// Text returns lines as go test -v prints them.
+func Text(lines []Line) string {
+	var b strings.Builder
+	for _, l := range lines {
+		b.WriteString(l.Text + "\n")
+	}
+	return b.String()
+}

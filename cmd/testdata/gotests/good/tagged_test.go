@@ -1,0 +1,7 @@
+//go:build extra
+
+package good
+
+import "testing"
+
+func TestTagged(t *testing.T) {}

@@ -1,0 +1,186 @@
+package gosim
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/cluster/gosim/internal/rootfs"
+)
+
+// This file runs a test binary from BuildTests on a machine of its own.
+
+const (
+	testMachine nodes.ID = "test"
+	// testUser owns the source files. It is not root, because tests expect that permissions apply.
+	testUser   = 1000
+	testHome   = "/home/tester"
+	testSource = "/go/src" // each module is below it, at its import path
+	// testMemory is the limit of a test's heap, in bytes. Tests have no mem_limit, and some use huge buffers.
+	testMemory = 4 << 30
+)
+
+// A TestRun describes one execution of a test binary.
+type TestRun struct {
+	Seed   uint64
+	Date   time.Time         // as in Options
+	Args   []string          // after the name of the program
+	Env    []string          // NAME=VALUE, in addition to HOME, PATH, PWD and USER
+	Limit  time.Duration     // of virtual time, after which lab ends the program
+	Output func(data []byte) // gets standard output and standard error; the data is valid only during the call
+}
+
+// A TestExit describes the end of a test binary.
+type TestExit struct {
+	Exit
+	// Stopped is true if the program reached a limit of the simulator, which Exit.Why describes.
+	Stopped bool
+	// Goroutines has all stacks if the program still ran at TestRun.Limit, and is "" otherwise.
+	Goroutines  string
+	Unsupported []string      // the calls and features that the program used and the simulator lacks
+	Elapsed     time.Duration // virtual
+	Events      uint64        // a measure of the run's cost that is the same on every machine
+}
+
+// ChooseDate is [ChooseDate] for the test binary, the package's folder and the testdata folder of its module.
+func (p *TestPackage) ChooseDate() time.Time {
+	shared := filepath.Join(cmp.Or(p.module.Dir, p.Dir), "testdata")
+	date, _ := ChooseDate(Service{Program: Program{Path: p.binary}, Mounts: []Mount{{Source: p.Dir}, {Source: shared}}})
+	return date
+}
+
+// Run runs the package's test binary once. The seed chooses the schedule of goroutines, and the latency of sockets and of
+// the disk. Run may be called concurrently. If ctx ends, Run returns its error.
+func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error) {
+	spec := nodes.Spec{Seed: r.Seed}
+	spec.Topology.Members = []nodes.Member{{ID: testMachine, Region: "here", Zone: "here"}}
+	latency, slowSync := testLatency(r.Seed)
+	c, err := Start(spec, []Service{p.service(r)}, Options{Date: r.Date, latency: latency})
+	if err != nil {
+		return e, err
+	}
+	defer c.Close()
+	c.Within(ctx)
+	m := c.services[testMachine]
+	m.disk.impair(nodes.Damage{Form: nodes.SlowFsync, Delay: slowSync}, 1)
+	m.Unsupported = func(what string) {
+		const most = 10 // the name may contain a number that the program chooses
+		if !slices.Contains(e.Unsupported, what) && len(e.Unsupported) < most {
+			e.Unsupported = append(e.Unsupported, what)
+		}
+	}
+	m.OnOutside = func(target string) { m.Unsupported("the network outside its machine (" + target + ")") }
+	process, err := m.start(m.service.Program, r.Output, r.Output, func(kernel.Exit) { e.Elapsed = c.Now() })
+	if err != nil {
+		return e, err
+	}
+	process.Credentials = kernel.NewCredentials(testUser, testUser, []uint32{testUser})
+	process.CloseInput()
+	if err := c.runUntil(ctx, r.Limit, process.Ended); err != nil {
+		return e, err
+	}
+	e.Events = c.Events()
+	if !process.Ended() {
+		e.Elapsed = r.Limit
+		e.Goroutines, err = process.Real.Goroutines()
+		return e, err
+	}
+	ending := process.Ending
+	e.Exit = describeExit(m.service.Program, ending)
+	e.Stopped = e.Crashed && ending.Cause != kernel.Panicked
+	switch ending.Cause {
+	case kernel.OutOfMemory:
+		e.Why = fmt.Sprintf("its heap exceeded the limit of %d GiB", testMemory>>30)
+	case kernel.Failed: // for example, Linux has killed it for lack of memory
+		e.Why, _, _ = strings.Cut(e.Why, "\n")
+	}
+	return e, nil
+}
+
+// runUntil handles events until done returns true, the virtual time reaches the limit, or ctx ends.
+func (c *Cluster) runUntil(ctx context.Context, limit time.Duration, done func() bool) (err error) {
+	const step, eventsPerWait = 10 * time.Millisecond, 10_000 // between two waits, the simulation may move to an idle CPU
+	over := func() bool { return done() || c.Now() >= limit || ctx.Err() != nil }
+	for err == nil && !over() {
+		enough := c.Events() + eventsPerWait
+		err = c.Wait(step, func() bool { return over() || c.Events() > enough })
+	}
+	return errors.Join(ctx.Err(), err)
+}
+
+// A latency holds the longest delays within a machine. The zero value selects the defaults.
+type latency struct {
+	loopback time.Duration // of a packet from the machine to itself
+	wakeUp   time.Duration // from the arrival of input until a waiting process runs
+}
+
+// testLatency returns the delays of a seed, and the time that each fsync takes longer. They range from an idle machine to
+// a busy one. Longer delays would fail tests whose timeouts suffice on any real machine.
+func testLatency(seed uint64) (l latency, slowSync time.Duration) {
+	random := rand.New(nodes.Generator(seed, "latency of a test"))
+	pick := func(microseconds ...time.Duration) time.Duration {
+		return microseconds[random.IntN(len(microseconds))] * time.Microsecond
+	}
+	return latency{loopback: pick(0, 20, 100, 300), wakeUp: pick(20, 50, 100, 500)}, pick(0, 0, 500, 2000)
+}
+
+func (p *TestPackage) service(r TestRun) Service {
+	dir := p.simulatedDir()
+	env := []string{"HOME=" + testHome, "PATH=/usr/local/bin:/usr/bin:/bin", "PWD=" + dir, "USER=" + path.Base(testHome)}
+	return Service{ID: testMachine, Root: p.files, Program: Program{
+		Path: p.binary, Args: append([]string{"/tmp/go-build/" + p.binaryName()}, r.Args...),
+		Env: overrideEnv(env, r.Env), Dir: dir, Memory: testMemory,
+	}}
+}
+
+// simulatedDir returns the package's folder on the simulated machine. It does not depend on the place of the checkout.
+func (p *TestPackage) simulatedDir() string {
+	inside, _ := filepath.Rel(cmp.Or(p.module.Dir, p.Dir), p.Dir) // both are absolute
+	return path.Join(testSource, cmp.Or(p.module.Path, p.ImportPath), filepath.ToSlash(inside))
+}
+
+// newRoot returns the files of a test's machine: the package's module, the Git repository around it, and the user's account.
+func (p *TestPackage) newRoot() *Root {
+	user := path.Base(testHome)
+	file := func(format string, args ...any) rootfs.File {
+		return rootfs.File{Data: fmt.Appendf(nil, format, args...)}
+	}
+	h := rootfs.Host{Owner: testUser, FixedTimes: true, Moved: map[string]string{}, Files: map[string]rootfs.File{
+		testHome + "/.profile": {},
+		"/etc/passwd": file("root:x:0:0:root:/root:/bin/sh\n%s:x:%d:%[2]d::%s:/bin/sh\n"+
+			"nobody:x:65534:65534:nobody:/nonexistent:/sbin/nologin\n", user, testUser, testHome),
+		"/etc/group": file("root:x:0:\n%s:x:%d:\nnogroup:x:65534:\n", user, testUser),
+	}}
+	module, _ := filepath.EvalSymlinks(cmp.Or(p.module.Dir, p.Dir)) // go list has read the folder
+	target := path.Join(testSource, cmp.Or(p.module.Path, p.ImportPath))
+	h.Moved[target] = module
+	for dir, top := module, repositoryOf(module); dir != top && path.Dir(target) != "/"; {
+		dir, target = filepath.Dir(dir), path.Dir(target)
+		h.Moved[target] = dir
+	}
+	// With -trimpath, runtime.Caller returns the import path as a relative file name.
+	if p.locates && p.module.Path != "" {
+		h.Moved[path.Join(p.simulatedDir(), p.module.Path)] = module
+	}
+	return &Root{dir: h.Open()}
+}
+
+// repositoryOf returns the top folder of the Git repository that contains dir, or else dir.
+func repositoryOf(dir string) string {
+	for top := dir; top != filepath.Dir(top); top = filepath.Dir(top) {
+		if _, err := os.Lstat(filepath.Join(top, ".git")); err == nil {
+			return top
+		}
+	}
+	return dir
+}
