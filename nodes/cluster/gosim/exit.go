@@ -121,7 +121,7 @@ func describeExit(p Program, e kernel.Exit) Exit {
 			"and supports only calls through the packages syscall and golang.org/x/sys/unix", e.Call, place)
 	case kernel.Spinning:
 		exit.Why = fmt.Sprintf("the watchdog found it spinning%s, with %v; "+
-			"a loop that waits for another goroutine must call runtime.Gosched", place, e.Err)
+			"a loop that waits for another goroutine must use sync/atomic or call runtime.Gosched", place, e.Err)
 	case kernel.Failed:
 		exit.Why = e.Err.Error()
 	}

@@ -67,6 +67,12 @@ func Files(src fs.FS) (map[string]string, error) {
 			return nil, err
 		}
 	}
+	for _, name := range atomicFiles() {
+		if err := edit(name, defineAtomics); err != nil {
+			return nil, err
+		}
+	}
+	addPoints(files)
 	return files, addGuest(files)
 }
 

@@ -10,6 +10,7 @@ type prologue struct {
 // prologues returns the changes to functions of the standard library.
 func prologues() []prologue {
 	const proc, signals = "runtime/proc.go", "runtime/signal_unix.go"
+	const points = "labPoint(); defer labPoint()" // before and after the operation
 	return []prologue{
 		// Run the program on a single thread.
 		{"runtime/os_linux.go", "osinit", "labAttach()"},
@@ -22,6 +23,7 @@ func prologues() []prologue {
 		{proc, "lockOSThread", "return"},
 		{proc, "unlockOSThread", "return"},
 		{"runtime/lock_futex.go", "notetsleepg", "return labAwaitNote(n, ns)"},
+		{"runtime/os_linux.go", "futexwakeup", "return"}, // no thread sleeps; see labAwaitNote
 		{"runtime/os_linux.go", "signalM", "return"},
 
 		// Seeded scheduling.
@@ -34,6 +36,15 @@ func prologues() []prologue {
 		{"runtime/select.go", "selectgo", "labStep()"},
 		{"internal/sync/mutex.go", "Mutex.Lock", "labStep()"},
 		{"sync/rwmutex.go", "RWMutex.RLock", "labStep()"},
+		{"runtime/chan.go", "closechan", points},
+		{"internal/sync/mutex.go", "Mutex.Unlock", points},
+		{"sync/rwmutex.go", "RWMutex.Unlock", "labPoint()"}, // it ends with Mutex.Unlock
+		{"sync/rwmutex.go", "RWMutex.RUnlock", points},
+		// A loop can spin on these functions, whose atomic operations are intrinsics. Context.Err uses Value.Load.
+		{"internal/sync/mutex.go", "Mutex.TryLock", "labPoint()"},
+		{"sync/rwmutex.go", "RWMutex.TryRLock", "labPoint()"},
+		{"sync/map.go", "Map.Load", "labPoint()"},
+		{"sync/atomic/value.go", "Value.Load", "labOperation()"},
 		{"runtime/stack.go", "isShrinkStackSafe", "if gp.labPinned { return false }"},
 
 		// Hide the real machine from the program.
@@ -98,12 +109,25 @@ func replacements() []replacement {
 		{"runtime/os_linux_arm64.go", "func cputicks(", "func labUnusedTicks("},
 		// On arm64 too, keep the heap below 1<<46, where lab's own mappings start.
 		{"runtime/malloc.go", "heapAddrBits - 1 - (goarch.IsAmd64 * 1)", "heapAddrBits - 2"},
+		{"time/embed.go", "//go:build timetzdata", ""}, // a machine has no zoneinfo files
+
+		// defineAtomics replaces these functions.
+		{"runtime/atomic_pointer.go", "//go:linkname sync_atomic_StorePointer ", "// "},
+		{"runtime/atomic_pointer.go", "//go:linkname sync_atomic_SwapPointer ", "// "},
+		{"runtime/atomic_pointer.go", "//go:linkname sync_atomic_CompareAndSwapPointer ", "// "},
+		// Inlined into a package with ProgramFlags, the first function would panic, and the second would be slow.
+		{"crypto/internal/constanttime/constant_time.go", `panic("unreachable; must be intrinsicified")`,
+			"if b { return 1 }; return 0"},
+		{"math/sqrt.go", "//\tSqrt(NaN) = NaN\nfunc Sqrt(", "//go:noinline\nfunc Sqrt("},
 	}
 }
 
 // removed returns the files whose functions the files in _guest replace.
 func removed() []string {
-	return []string{"runtime/netpoll_epoll.go", "runtime/timeasm.go", "runtime/time_linux_amd64.s", "runtime/timestub.go"}
+	return []string{
+		"runtime/netpoll_epoll.go", "runtime/timeasm.go", "runtime/time_linux_amd64.s", "runtime/timestub.go",
+		"sync/atomic/asm.s", // see defineAtomics
+	}
 }
 
 // declarations returns, by package, the functions that the runtime provides to it.

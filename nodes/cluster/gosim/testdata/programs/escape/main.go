@@ -6,7 +6,6 @@ import (
 	"log"
 	"os"
 	"runtime/debug"
-	"sync/atomic"
 	"syscall"
 	"time"
 	"unsafe"
@@ -41,8 +40,7 @@ func main() {
 		debug.SetCrashOutput(os.Stdout, debug.CrashOptions{})
 		panic("recorded") // recorded
 	case "spin":
-		var done atomic.Bool
-		for !done.Load() { // spin
+		for len(os.Args) > 0 { // spin
 		}
 	case "allocate":
 		var all [][]byte

@@ -1,0 +1,36 @@
+package gosim
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"faultlab/nodes/cluster/gosim/internal/overlay"
+)
+
+// pointFlags returns the -gcflags that make the program's atomic operations preemption points. They must follow the
+// user's flags. A package gets only the last -gcflags that matches it, so the result repeats those of the user. No
+// pattern means "outside the standard library", so later flags restore the user's flags for that library.
+func (f buildFlags) pointFlags(goroot string) buildFlags {
+	program, standard := buildFlags{{"gcflags", "all=" + overlay.ProgramFlags}}, buildFlags{{"gcflags", "std="}}
+	for _, flag := range f.only("gcflags") {
+		value := strings.TrimSpace(flag.value)
+		pattern, flags, _ := strings.Cut(value, "=")
+		root, _, _ := strings.Cut(pattern, "/")
+		switch {
+		case value == "" || value[0] == '-': // for the packages on the command line
+		case pattern == "all" || pattern == "std" || pattern == "...":
+			standard = append(standard, buildFlag{"gcflags", "std=" + flags})
+		case isStandardRoot(goroot, root):
+			standard = append(standard, flag)
+		}
+		program = append(program, buildFlag{"gcflags", value + " " + overlay.ProgramFlags})
+	}
+	return append(append(program, standard...), buildFlag{"gcflags", "sync/atomic=" + overlay.AtomicFlags})
+}
+
+// isStandardRoot reports whether name is the first element of an import path in the standard library.
+func isStandardRoot(goroot, name string) bool {
+	info, err := os.Stat(filepath.Join(goroot, "src", name))
+	return err == nil && info.IsDir() && !strings.Contains(name, ".")
+}
