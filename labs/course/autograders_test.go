@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"compress/gzip"
+	"debug/elf"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -100,7 +101,12 @@ func TestGradescopeHasLabGrade(t *testing.T) {
 		return path
 	}
 	key := write("key", "as long as a key has to be\n")
-	pack := exec.Command("autograders/gradescope/pack", "go/7-replicated-store", key, write("lab", "\x7fELF"))
+	header := func(class elf.Class, system elf.OSABI, machine elf.Machine) string {
+		ident := [elf.EI_NIDENT]byte{0x7f, 'E', 'L', 'F', byte(class), byte(elf.ELFDATA2LSB), 1, byte(system)}
+		return string(ident[:]) + string([]byte{byte(elf.ET_EXEC), 0, byte(machine), byte(machine >> 8)})
+	}
+	lab := write("lab", header(elf.ELFCLASS64, elf.ELFOSABI_NONE, elf.EM_X86_64))
+	pack := exec.Command("autograders/gradescope/pack", "go/7-replicated-store", key, lab)
 	pack.Dir = dir
 	if out, err := pack.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -115,10 +121,18 @@ func TestGradescopeHasLabGrade(t *testing.T) {
 			t.Errorf("autograder.zip lacks %s", name)
 		}
 	}
-	pack = exec.Command("autograders/gradescope/pack", "go/1-echo", key, write("lab", "for another system"))
-	pack.Dir = dir
-	if out, err := pack.CombinedOutput(); !failsWith(err, 2) || !strings.Contains(string(out), "is not for Linux") {
-		t.Errorf("%v\n%s", err, out)
+	for name, c := range map[string]struct{ binary, why string }{
+		"macOS":   {"\xcf\xfa\xed\xfe", "is not for Linux"},
+		"empty":   {"", "is not for Linux"},
+		"FreeBSD": {header(elf.ELFCLASS64, elf.ELFOSABI_FREEBSD, elf.EM_X86_64), "is not for Linux"},
+		"arm64":   {header(elf.ELFCLASS64, elf.ELFOSABI_NONE, elf.EM_AARCH64), "is for another architecture"},
+		"386":     {header(elf.ELFCLASS32, elf.ELFOSABI_NONE, elf.EM_386), "is for another architecture"},
+	} {
+		pack = exec.Command("autograders/gradescope/pack", "go/1-echo", key, write("lab", c.binary))
+		pack.Dir = dir
+		if out, err := pack.CombinedOutput(); !failsWith(err, 2) || !strings.Contains(string(out), c.why) {
+			t.Errorf("%s: %v\n%s", name, err, out)
+		}
 	}
 
 	there := t.TempDir() // as /autograder is
