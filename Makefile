@@ -9,7 +9,7 @@
 # make test-manual  every command of the manual, and the other end-to-end tests of the program
 # make test-race    the concurrent packages under the race detector; needs a C compiler
 # make one          the tests of one package: PKG=./nemesis RUN=SameSeed
-# make install      copy lab to DESTDIR/PREFIX/bin (default: /usr/local/bin); make uninstall removes it
+# make install      copy lab to DESTDIR/PREFIX/bin (default: /usr/local/bin), on macOS with its Linux build; also make uninstall
 # make package      write an archive for each system, a .deb and the image to dist
 # make generate     regenerate all generated files, including golden files; read the diff afterwards
 # make docs         regenerate only the tables and outputs of the manual
@@ -29,7 +29,7 @@
 # make bench-bugs   the CPU time that the search needs for each known bug; RUN=raft for some, ARGS=--help for the options
 # make mutants      mutation testing of the designs, which takes minutes; go tool mutants --help explains the options
 #                   LAB=queue NUMBER=40 SEED=1 SEEDS=3 NEMESIS=all TIME=1m AT=FILE:LINE ASSERTIONS=true
-# make cross        ./lab for other systems, as lab-OS-ARCH
+# make cross        ./lab for other systems, as lab-OS-ARCH, and go vet of all code and tests for those systems
 
 export CGO_ENABLED = 0
 # The program and the tests use the same flags, so that each package is compiled once. The program is linked without
@@ -37,6 +37,10 @@ export CGO_ENABLED = 0
 export GOFLAGS := $(shell go env GOFLAGS) -trimpath -gcflags=all=-dwarf=false
 BENCH = .
 CROSS = darwin-arm64 windows-amd64 linux-arm64
+HERE = $(shell go env GOOS)-$(shell go env GOARCH)
+# Containers need a Linux build. A lab for another system finds it in its own folder.
+INSIDE = $(if $(filter linux-%,$(HERE)),,linux-$(shell go env GOARCH))
+SYSTEMS = $(sort $(CROSS) linux-amd64 $(INSIDE))
 PREFIX = /usr/local
 VERSION = $(shell sed -n 's/^const version = "\(.*\)"/\1/p' cmd/version.go)
 COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+changes 2>/dev/null)
@@ -46,20 +50,20 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-disks test-slow test-subjects test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench bench-bugs mutants cross clean $(CROSS)
+.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-disks test-slow test-subjects test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench bench-bugs mutants cross clean $(SYSTEMS)
 
 lab:
 	$(call build,lab)
 
-install: lab
+install: lab $(INSIDE)
 	install -d "$(DESTDIR)$(PREFIX)/bin"
-	install -m 755 lab "$(DESTDIR)$(PREFIX)/bin/lab"
+	install -m 755 lab $(addprefix lab-,$(INSIDE)) "$(DESTDIR)$(PREFIX)/bin"
 
 uninstall:
-	rm -f "$(DESTDIR)$(PREFIX)/bin/lab"
+	rm -f $(foreach name,lab $(addprefix lab-,$(INSIDE)),"$(DESTDIR)$(PREFIX)/bin/$(name)")
 
-package: lab cross
-	docker/package $(VERSION) $(CROSS)
+package: lab $(filter-out $(HERE),$(SYSTEMS))
+	docker/package $(VERSION) $(SYSTEMS)
 
 # The packages whose tests compare the output of scripts with files in testdata.
 SCRIPTED = ./labs/maelstrom $(addprefix ./nodes/,controlplane multimaster nodestest queue raftlog replicated rollout settlement)
@@ -210,8 +214,9 @@ mutants:
 	go tool mutants $(foreach v,lab=$(LAB) number=$(NUMBER) seed=$(SEED) seeds=$(SEEDS) nemesis=$(NEMESIS) time=$(TIME) at=$(AT) least=$(LEAST) assertions=$(ASSERTIONS),$(if $(filter %=,$v),,--$v))
 
 cross: $(CROSS)
+	for system in $(CROSS); do GOOS=$${system%-*} GOARCH=$${system#*-} go vet ./... || exit 1; done
 
-$(CROSS):
+$(SYSTEMS):
 	export GOOS=$(word 1,$(subst -, ,$@)) GOARCH=$(word 2,$(subst -, ,$@)); $(call build,lab-$@$(if $(findstring windows,$@),.exe))
 
 clean:
