@@ -26,15 +26,20 @@ const repository = "faultlab/node"
 
 // image returns the Docker image that contains the running binary. It builds the image if the engine lacks it.
 func (e *engine) image(ctx context.Context) (string, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return "", fmt.Errorf("docker: find this program: %w", err)
-	}
-	path, err := program(self, e.arch)
+	path, err := e.ownProgram()
 	if err != nil {
 		return "", err
 	}
 	return e.imageOf(ctx, path)
+}
+
+// ownProgram returns the path of the build of this program that runs in the engine's containers.
+func (e *engine) ownProgram() (string, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return "", fmt.Errorf("docker: find this program: %w", err)
+	}
+	return program(self, e.arch)
 }
 
 // imageOf returns the Docker image that contains the binary at path.
@@ -68,6 +73,11 @@ func (e *engine) buildOnce(ctx context.Context, repository string, sum hash.Hash
 
 // build builds an image from files and a Dockerfile.
 func (e *engine) build(ctx context.Context, repository, tag string, files []packed, recipe string) error {
+	return e.buildIn(ctx, "none", repository, tag, files, recipe)
+}
+
+// buildIn is like build, but the steps of the Dockerfile have the named network.
+func (e *engine) buildIn(ctx context.Context, network, repository, tag string, files []packed, recipe string) error {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	for _, f := range append(files, packed{"Dockerfile", []byte(recipe)}) {
@@ -88,7 +98,7 @@ func (e *engine) build(ctx context.Context, repository, tag string, files []pack
 	}
 	var log strings.Builder
 	_, err := e.runBuild(ctx, &archive, &log, client.ImageBuildOptions{
-		Tags: []string{repository + ":" + tag}, Labels: map[string]string{labelImage: tag}, NetworkMode: "none",
+		Tags: []string{repository + ":" + tag}, Labels: map[string]string{labelImage: tag}, NetworkMode: network,
 	})
 	if err != nil {
 		if step := failedStep(log.String()); step != nil {

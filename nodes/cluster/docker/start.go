@@ -21,6 +21,7 @@ const (
 	serviceSidecarCommand = "node-sidecar"
 	clockCheckCommand     = "node-clock-check"
 	killTasksCommand      = "node-kill-tasks"
+	forwardCommand        = "node-forward"
 )
 
 // init serves these commands before main runs. The current program need not be lab: a test binary, for example, ignores
@@ -40,6 +41,10 @@ func init() {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		context.AfterFunc(ctx, stop)
 		err = serviceSidecar(ctx, args)
+	case command == forwardCommand:
+		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+		context.AfterFunc(ctx, stop)
+		err = forward(ctx, args)
 	case command == clockCheckCommand:
 		var why string
 		why, err = checkClock("/proc")
