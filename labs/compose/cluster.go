@@ -39,6 +39,8 @@ type cluster struct {
 	rejected error           // about the first value that the workload did not accept
 	closed   bool
 
+	clientContainer *docker.ClientContainer // nil unless the client was moved
+
 	corruption workload.Corruption
 
 	mailbox *mailbox    // nil unless assertions are collected
@@ -222,6 +224,9 @@ func (c *cluster) Close() error {
 	}
 	if c.host != nil {
 		c.host.Close()
+	}
+	if c.clientContainer != nil {
+		err = errors.Join(err, c.clientContainer.Close())
 	}
 	return errors.Join(err, c.Compose.Close())
 }

@@ -52,6 +52,7 @@ type System struct {
 	file     *file.File
 	workload workload.Workload   // the zero value if about.FaultsOnly
 	program  *client.Program     // nil unless there is a client that runs on this machine
+	moved    *movedClient        // nil unless that client runs in a container instead
 	adopted  map[nodes.ID]string // see Adopt; nil if the file's services are started
 	about    description
 	upgrades []string // the images that the words of --nemesis name

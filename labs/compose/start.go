@@ -59,6 +59,8 @@ func (s *System) Close() error {
 		s.program.Close()
 		s.program = nil
 	}
+	s.moved.close()
+	s.moved = nil
 	if s.simulation != nil && s.simulation.builder != nil {
 		s.simulation.builder.Close()
 		s.simulation.builder = nil
@@ -142,8 +144,8 @@ func (s *System) inspectClient(ctx context.Context) error {
 		return &labs.Invalid{Err: s.file.Errorf("x-lab.client", "no client is named; lab init writes one to start from")}
 	}
 	err := s.tryClient(ctx)
-	if broken := (*ClientError)(nil); s.about.FaultsOnly && errors.As(err, &broken) {
-		s.options.Note("faults cannot target the leader, because " + broken.Problem)
+	if why, optional := s.isOptional(err); s.about.FaultsOnly && optional {
+		s.options.Note("faults cannot target the leader, because " + why)
 		return nil
 	}
 	return err
@@ -155,7 +157,9 @@ func (s *System) tryClient(ctx context.Context) (err error) {
 	s.options.Progress("checking the client")
 	c := s.wrap(nil)
 	if settings.Service == "" {
-		s.program, err = client.Prepare(ctx, settings.Command, settings.Dir)
+		if s.moved, err = s.moveClient(ctx); s.moved == nil && err == nil {
+			s.program, err = client.Prepare(ctx, settings.Command, settings.Dir)
+		}
 		if invalid := (*ClientError)(nil); errors.As(err, &invalid) {
 			invalid.Problem = s.file.Errorf("x-lab.client", "%s", invalid.Problem).Error()
 		}
@@ -220,7 +224,7 @@ func (c *cluster) startClient(ctx context.Context) error {
 	for _, service := range s.about.Services {
 		hello.Ports[service] = map[string]string{}
 		for port, address := range c.Published(nodes.ID(service)) {
-			hello.Ports[service][strings.TrimSuffix(port, "/tcp")] = address.String()
+			hello.Ports[service][strings.TrimSuffix(port, "/tcp")] = c.clientPort(service, port, address)
 		}
 	}
 	processes := 0
@@ -252,6 +256,10 @@ func (c *cluster) startPool(ctx context.Context, hello client.Hello, n int) (err
 		variables := s.file.Project.Services[settings.Service].Environment.ToMapping()
 		getenv := func(name string) string { return variables[name] }
 		runner = client.InContainer(c.execIn(nodes.ID(settings.Service)), settings.Command, hello.Addresses, getenv)
+	} else if s.moved != nil {
+		if runner, err = c.startClientContainer(ctx, hello.Addresses); err != nil {
+			return err
+		}
 	} else {
 		if c.host, err = client.NewHost(hello.Addresses); err != nil {
 			return err
@@ -324,6 +332,6 @@ func dialContainer(ctx context.Context, service string, to netip.AddrPort, conne
 	return &docker.Cannot{
 		Why: fmt.Sprintf("the containers are unreachable from this machine (%s: %v), as is usual with Docker Desktop, "+
 			"rootless Docker and remote engines", service, err),
-		Fix: "run the client in a container:\n" + client.ServiceForm,
+		Fix: "set " + docker.ContainerEnv + "=always, or run the client in a service:\n" + client.ServiceForm,
 	}
 }

@@ -16,6 +16,7 @@ type dialog struct {
 	stderr      *stream
 	banner      bool   // see Runner
 	interpreter string // see Runner
+	moved       bool   // see Runner
 	alone       bool   // the services do not exist yet
 	timeouts    bool   // see Reply.timeouts
 
@@ -90,6 +91,9 @@ var connectionError = regexp.MustCompile(`(?i)connect|resolve|name or service|na
 // advice returns a hint for a programming error in a Python client.
 func (d *dialog) advice(r Reply, atStart bool) string {
 	switch {
+	case d.moved && strings.Contains(r.Text, "No module named"):
+		return "The client runs in a container, which has none of this machine's packages.\n" +
+			"List them in requirements.txt, or set LAB_CONTAINER_IMAGE to an image that has them."
 	case d.interpreter != "" && strings.Contains(r.Text, "No module named"):
 		return "The interpreter was " + d.interpreter + ".\n" +
 			"Install the module for it, activate a virtualenv, or add a #! line to the client."

@@ -39,7 +39,7 @@ func (p *Pool) startProcess(name string) (*process, error) {
 	c := &process{
 		dialog: dialog{
 			stderr: &stream{log: p.log, name: name}, banner: p.runner.banner,
-			interpreter: p.runner.interpreter, alone: len(p.hello.Addresses) == 0,
+			interpreter: p.runner.interpreter, moved: p.runner.moved, alone: len(p.hello.Addresses) == 0,
 		},
 		in: in, out: out, replies: make(chan Reply, 1), exited: make(chan struct{}),
 	}

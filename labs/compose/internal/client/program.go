@@ -47,8 +47,9 @@ func Helper(extension string) (name string, text []byte) {
 type Program struct {
 	command     []string
 	dir         string
-	interpreter string // of a Python client
-	built       bool   // from Go source
+	interpreter string   // of a Python client
+	built       bool     // from Go source
+	buildEnv    []string // is added to the environment of go build
 	guard       *launch.Guard
 }
 
@@ -69,6 +70,35 @@ func Prepare(ctx context.Context, command []string, dir string) (*Program, error
 	}
 	return p, nil
 }
+
+// PrepareForLinux builds a client that is Go source into a static executable for linux/arch; see [Program.Binary]. For any
+// other client it returns nil, or an *Error if the client's file is missing. The caller calls Close.
+func PrepareForLinux(ctx context.Context, command []string, dir, arch string) (_ *Program, err error) {
+	p := &Program{command: slices.Clone(command), dir: dir}
+	p.buildEnv = []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch}
+	name := command[0]
+	path := p.absolute(name)
+	info, err := os.Stat(path)
+	switch {
+	case err != nil && isPath(name):
+		return nil, cannotRead(path, err)
+	case err != nil || !isPath(name) && len(command) > 1 && onPath(name):
+		return nil, nil
+	case !info.IsDir() && !strings.EqualFold(filepath.Ext(name), ".go"):
+		return nil, nil
+	}
+	if p.guard, err = launch.NewGuard(); err != nil {
+		return nil, err
+	}
+	if err := p.build(ctx, path, info.IsDir()); err != nil {
+		p.Close()
+		return nil, err
+	}
+	return p, nil
+}
+
+// Binary returns the path of the executable of a client that was built from Go source.
+func (p *Program) Binary() string { return p.command[0] }
 
 // Close kills the program's processes and removes its temporary files.
 func (p *Program) Close() { p.guard.Close() }
@@ -250,7 +280,7 @@ func (p *Program) build(ctx context.Context, path string, isDir bool) error {
 	var out bytes.Buffer
 	c := exec.Command("go", append(args, files...)...)
 	c.Dir, c.Stdout, c.Stderr = dir, &out, &out
-	c.Env = append(c.Environ(), "GOTMPDIR="+p.guard.Dir)
+	c.Env = slices.Concat(c.Environ(), []string{"GOTMPDIR=" + p.guard.Dir}, p.buildEnv)
 	if err := p.guard.Start(c); err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ type Runner struct {
 	start       func(stdin, stdout *os.File, stderr io.Writer) (child, error)
 	interpreter string // of a Python client on this machine
 	unresolved  bool   // the processes cannot resolve the names of services
+	moved       bool   // see Moved
 	banner      bool   // libraries may print before the helper takes over standard output
 }
 
@@ -77,4 +78,11 @@ func InContainer(run Exec, command []string, addresses map[string]string, getenv
 		}
 		return child{wait: wait, kill: cancel, quit: func() {}}, nil
 	}}
+}
+
+// Moved is like [InContainer] for a client that the user's file places on this machine, and that lab has moved.
+func Moved(run Exec, command []string, addresses map[string]string, getenv func(string) string) Runner {
+	r := InContainer(run, command, addresses, getenv)
+	r.moved, r.banner = true, !isPython(command[0]) && pythonScript(command) == 0
+	return r
 }

@@ -32,6 +32,14 @@ type Source struct {
 	text     []byte // of the only file of a program that lab supplies
 }
 
+// Origin returns the working directory and the package arguments of go build. For a binary, it returns only its path.
+func (s Source) Origin() (path string, packages []string) {
+	if s.binary != "" {
+		return s.binary, nil
+	}
+	return filepath.Clean(s.dir), s.packages
+}
+
 // FromText returns a program that consists of one file, and imports only the standard library.
 func FromText(label string, text []byte) Source {
 	return Source{Label: label, Name: "main", packages: []string{"main.go"}, text: text}
