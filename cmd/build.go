@@ -23,7 +23,7 @@ file, or as a node for --bin.
 Flags and packages are those of go build. Coverage counters guide the search of --seeds; -coverpkg selects
 their packages, and -cover=false leaves them out.
 
-Building needs Go 1.26 or 1.27 and a program without cgo. Running needs Linux on amd64. See docs/reference/go-build.md.`,
+Building needs Go 1.26 or 1.27 and a program without cgo. See docs/reference/go-build.md.`,
 		Example: `  lab build -o bin/ ./cmd/server ./cmd/client
   lab build -o node -tags purego .`,
 		DisableFlagParsing:    true,

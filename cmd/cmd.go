@@ -71,6 +71,10 @@ func Main(labs ...labs.Lab) int {
 	if terminal.Is(os.Stdin) && terminal.Is(os.Stderr) {
 		a.keyboard = os.Stdin
 	}
+	if err := a.adoptCaller(); err != nil {
+		fmt.Fprintf(a.err, "lab: %s\n", err)
+		return exitStatus(err)
+	}
 	return a.run(ctx, os.Args[1:])
 }
 
@@ -137,6 +141,7 @@ func (a *app) execute(ctx context.Context, args []string) (err error) {
 		}
 	}()
 	root := a.root()
+	a.routeToLinux(root, args)
 	root.SetArgs(args)
 	root.SetOut(a.out)
 	root.SetErr(a.err)

@@ -25,6 +25,8 @@ type diagnosis struct {
 	Format   int              `json:"format"`
 	Runtimes []runtimeSupport `json:"runtimes"`
 	Removed  []string         `json:"removed,omitempty"` // by --clean
+	// Routes describes the commands and the clients that run in containers on this machine.
+	Routes []string `json:"routes,omitempty"`
 }
 
 // A runtimeSupport lists the capabilities of one runtime on this machine.
@@ -103,6 +105,9 @@ does not. With --on, the status refers to that runtime.`,
 					d.Runtimes = append(d.Runtimes, a.examine(c.Context(), p))
 				}
 			}
+			if err := a.examineRoutes(c.Context(), &d); err != nil {
+				return err
+			}
 			if on != "" {
 				needed = on
 			}
@@ -141,7 +146,9 @@ func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
 			f.support = unsupported(p.name, err)
 		}
 	}
-	if !p.real {
+	if routes, _, _ := routesToLinux(); !p.real && routes {
+		f.GoPrograms, f.OrdinaryPrograms = a.examineContainer(ctx)
+	} else if !p.real {
 		f.GoPrograms = &support{Name: "Go programs", Can: true}
 		if e, ok := errors.AsType[*gosim.UnavailableError](gosim.Available()); ok {
 			f.GoPrograms = &support{Name: "Go programs", Why: e.Why, Fix: e.Fix}
@@ -180,6 +187,37 @@ func (a *app) examine(ctx context.Context, p nodeRuntime) runtimeSupport {
 		f.Faults = append(f.Faults, one)
 	}
 	return f
+}
+
+// examineContainer returns whether Go programs and other Linux programs run in the container of a routed command.
+func (a *app) examineContainer(ctx context.Context) (goPrograms, others *support) {
+	inside, err := a.checkRoute(ctx)
+	if err != nil {
+		return new(unsupported("Go programs", err)), new(unsupported("other Linux programs", err))
+	}
+	return inside.GoPrograms, inside.OrdinaryPrograms
+}
+
+// examineRoutes adds the things that run in containers on this machine to a diagnosis of the runtimes.
+func (a *app) examineRoutes(ctx context.Context, d *diagnosis) error {
+	routes, always, err := routesToLinux()
+	if err != nil {
+		return err
+	}
+	_, never, _ := docker.WorkspacePolicy()
+	for _, r := range d.Runtimes {
+		switch {
+		case r.Name == onSim && routes:
+			d.Routes = append(d.Routes, "commands that simulate Go programs or other Linux programs run in a container")
+		case r.Name == onProcess && routes && (always || !r.Can):
+			d.Routes = append(d.Routes, "commands whose nodes are processes run in a container")
+		case r.Name == onDocker && r.Can && !never:
+			if engine, err := docker.FindInstallation(ctx); err == nil && (always || engine.Isolated) {
+				d.Routes = append(d.Routes, "the client of a compose file runs in a container")
+			}
+		}
+	}
+	return nil
 }
 
 // linkEffect returns the effect of a kind of fault on links between nodes. It uses the first form that affects such a
@@ -302,6 +340,9 @@ func (a *app) printDiagnosis(d diagnosis, format string, clean, verbose bool) er
 			p.Entries(problems)
 			p.Line("")
 		}
+	}
+	for _, route := range d.Routes {
+		p.Text(route)
 	}
 	text := strings.Join(summary, ", ")
 	if !verbose {

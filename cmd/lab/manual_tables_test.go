@@ -154,6 +154,8 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 // explained lists the heads of the tables that state rules in prose. The tests of each package cover the rules.
 var explained = []string{
 	"to add | read",
+	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
+	"variable | effect",
 	"textbook bugs | this version | commit 147c99d2", // make bench-bugs
 	"flags | where to give them",
 	"variant | change",

@@ -63,7 +63,8 @@ func skipIfBrief(t *testing.T) {
 type project struct {
 	testing.TB
 	dir string
-	tmp string // the TMPDIR of lab and its children
+	tmp string   // the TMPDIR of lab and its children
+	env []string // is added to their environment
 }
 
 // newProject returns an empty folder for a test on containers. The test runs in parallel with others.
@@ -137,6 +138,7 @@ func (p *project) command(name string, args ...string) *exec.Cmd {
 	c.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "TMPDIR="+p.tmp, "VIRTUAL_ENV=",
 		"POSTGRES_IMAGE=postgres-standin", "REDIS_IMAGE=redis-standin", "ETCD_IMAGE=etcd-standin", "PYTHON_IMAGE=python-standin",
 		"BASE_IMAGE=busybox-standin")
+	c.Env = append(c.Env, p.env...)
 	return c
 }
 

@@ -11,7 +11,7 @@ func (e *UnavailableError) Error() string { return e.Why + ";\n" + e.Fix }
 // *UnavailableError. It starts no program.
 func Available() error {
 	if !host.Supported {
-		return &UnavailableError{host.ErrUnsupported.Error(), "see docs/reference/go-build.md for lab's container"}
+		return &UnavailableError{host.ErrUnsupported.Error(), "see docs/start/installing.md#platforms"}
 	}
 	if why, fix := host.Probe(); why != "" {
 		return &UnavailableError{"the simulator cannot run Go programs here: " + why, fix}

@@ -1,0 +1,259 @@
+package cmd
+
+import (
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/runspec"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+	"faultlab/labs/compose"
+	"faultlab/nodes/cluster/docker"
+	"faultlab/nodes/cluster/gosim"
+	"faultlab/nodes/cluster/process"
+	"faultlab/nodes/guest"
+)
+
+// This file decides whether a command needs Linux, before the command prints or writes anything. route_container.go runs
+// such a command in a container. A command with invalid input is not routed, so it reports its own error.
+
+// linuxNeeds has the things of this machine that a command uses in its container.
+type linuxNeeds struct {
+	compose.Needs
+	folders  []string // are written, in addition to the working directory and the paths on the command line
+	goFlags  []string // of go list, to find the modules of the Go packages
+	keyboard bool     // the command may ask a question
+}
+
+// A router finds the needs of one command.
+type router struct {
+	*app
+	flags  *pflag.FlagSet
+	always bool        // see docker.ContainerEnv
+	needs  *linuxNeeds // nil if the command runs on this system
+}
+
+// routeToLinux makes the commands that may need Linux run in a container when they do. line has the arguments of the
+// process.
+func (a *app) routeToLinux(root *cobra.Command, line []string) {
+	inspectors := map[string]func(*router, context.Context, []string){
+		"run": (*router).inspectRun, "test": (*router).inspectTest, "regress": (*router).inspectRegressions,
+		"replay": (*router).inspectSavedRun, "shrink": (*router).inspectSavedRun, "explain": (*router).inspectSavedRun,
+		"go test": (*router).inspectGoTest,
+	}
+	for name, inspect := range inspectors {
+		c, _, err := root.Find(strings.Fields(name))
+		if err != nil || c == root {
+			continue
+		}
+		direct := c.RunE
+		c.RunE = func(c *cobra.Command, args []string) error {
+			routes, always, err := routesToLinux()
+			if err != nil {
+				return err
+			}
+			r := &router{app: a, flags: c.Flags(), always: always}
+			if dash := c.ArgsLenAtDash(); routes && name == "run" && dash > 0 {
+				inspect(r, c.Context(), args[:dash])
+			} else if routes {
+				inspect(r, c.Context(), args)
+			}
+			if r.needs == nil {
+				return direct(c, args)
+			}
+			return a.runInContainer(c.Context(), line, r.needs, r.value("quiet") == "true")
+		}
+	}
+}
+
+// routesToLinux reports whether the commands that need Linux run in a container, and whether the user has forced that.
+func routesToLinux() (routes, always bool, err error) {
+	always, never, err := docker.WorkspacePolicy()
+	if err != nil {
+		return false, false, usage.Errorf("%w", err)
+	}
+	return always || runtime.GOOS != "linux" && !never, always, nil
+}
+
+// value returns the value of a flag, or "" if the command has no such flag.
+func (r *router) value(name string) string {
+	if f := r.flags.Lookup(name); f != nil {
+		return f.Value.String()
+	}
+	return ""
+}
+
+// given is like value, but returns "" for a flag that has its default.
+func (r *router) given(name string) string {
+	if !r.flags.Changed(name) {
+		return ""
+	}
+	return r.value(name)
+}
+
+func (r *router) list(name string) (items runspec.List) {
+	_ = items.Set(r.value(name)) // it accepts any text
+	return items
+}
+
+// add records that the command needs Linux, and these things.
+func (r *router) add(n compose.Needs) {
+	if r.needs == nil {
+		r.needs = &linuxNeeds{Needs: compose.Needs{Go: map[string][]string{}}}
+	}
+	r.needs.Paths = append(r.needs.Paths, n.Paths...)
+	r.needs.Programs = append(r.needs.Programs, n.Programs...)
+	r.needs.Engine = r.needs.Engine || n.Engine
+	for dir, patterns := range n.Go {
+		r.needs.Go[dir] = append(r.needs.Go[dir], patterns...)
+	}
+}
+
+func (r *router) addCompose(ctx context.Context, paths []string, o compose.Options) {
+	set, err := variables(r.list("set"))
+	if err != nil {
+		return
+	}
+	o.Set = maps.Collect(maps.All(o.Set))
+	maps.Copy(o.Set, set)
+	o.AllowHostAccess = r.value(hostAccessFlag) == "true"
+	if n, err := compose.SimulationNeeds(ctx, paths, o); err == nil && n != nil {
+		r.add(*n)
+	}
+}
+
+// addProgram records the needs of a --bin program on a runtime. on is "" for the program's default runtime.
+func (r *router) addProgram(bin, on string) {
+	path := lookPath(bin)
+	if on == "" && bin != "" {
+		on = runtimeOfProgram(bin)
+	}
+	simulated := on == onSim && bin != "" && !guest.IsProgram(path)
+	if !simulated && (on != onProcess || !r.always && process.Check() == nil) {
+		return
+	}
+	if bin == "" {
+		r.add(compose.Needs{})
+		return
+	}
+	path, _ = filepath.Abs(path)
+	if _, err := os.Stat(path); err != nil {
+		return
+	}
+	var n compose.Needs
+	if !isSystemPath(path) {
+		n.Paths = []string{filepath.Dir(path)}
+	}
+	if !gosim.IsProgram(path) {
+		n.Programs = []string{path}
+	}
+	r.add(n)
+}
+
+func (r *router) inspectRun(ctx context.Context, args []string) {
+	switch on := r.given("on"); {
+	case r.given("workers") != "": // the container has no network
+	case r.isCompose(args[0]):
+		r.addCompose(ctx, args, compose.Options{Profiles: r.list("profile"), Simulated: on == onSim, Automatic: on == ""})
+	default:
+		r.addProgram(r.value("bin"), on)
+	}
+}
+
+func (r *router) inspectTest(context.Context, []string) { r.addProgram(r.value("bin"), r.given("on")) }
+
+func (r *router) inspectSavedRun(ctx context.Context, args []string) {
+	dir, err := store.Store{Dir: r.value("store")}.Find(args)
+	if err != nil || r.given("on") != "" { // --on selects containers
+		return
+	}
+	if failed, err := failedRunOfSet(dir); err == nil {
+		dir = failed
+	}
+	saved, lab, _, err := labs.Outline(dir, r.readers())
+	if err != nil {
+		return
+	}
+	switch o := saved.Options; {
+	case saved.Traits().Services:
+		paths, with := compose.Source(lab)
+		for i, path := range paths {
+			paths[i] = docker.HostPath(path)
+		}
+		with.Simulated, with.Set = with.Simulated && o.On != onDocker, o.Settings.Map()
+		r.addCompose(ctx, paths, with)
+	case len(o.Program) > 0:
+		r.addProgram(docker.HostPath(o.Program[0]), o.On)
+	default:
+		r.addProgram("", o.On)
+	}
+	if r.needs != nil {
+		r.needs.keyboard = r.keyboard != nil && !store.IsOwn(dir)
+		if dir, err := filepath.Abs(dir); err == nil {
+			r.needs.folders = append(r.needs.folders, dir)
+		}
+	}
+}
+
+func (r *router) inspectRegressions(ctx context.Context, args []string) {
+	names, err := regression.Find(args)
+	if err != nil || r.given("on") != "" {
+		return
+	}
+	overrides := map[string]string{}
+	if bin := r.value("bin"); bin != "" {
+		overrides["bin"] = bin
+	}
+	for _, name := range names {
+		file, err := regression.Read(name)
+		if err != nil {
+			continue
+		}
+		f, err := (&regressionRun{File: file}).flags(overrides)
+		if err != nil {
+			continue
+		}
+		on := ""
+		if f.Given("on") {
+			on = f.On
+		}
+		if len(file.Compose) == 0 {
+			r.addProgram(f.Bin, on)
+		} else if o, err := composeOptions(f.Spec); err == nil {
+			o.Simulated, o.Automatic = on == onSim, on == ""
+			r.addCompose(ctx, file.ComposePaths(name), o)
+		}
+	}
+}
+
+// inspectGoTest reads the unparsed arguments of lab go test. Each word that is not a flag may be a package.
+func (r *router) inspectGoTest(_ context.Context, args []string) {
+	here, err := os.Getwd()
+	if err != nil || slices.Contains(args, "--help") || slices.Contains(args, "-h") {
+		return
+	}
+	patterns, flags := []string{"."}, []string{"-test"}
+	for i, word := range args {
+		name, value, joined := strings.Cut(strings.TrimLeft(word, "-"), "=")
+		switch isFlag := strings.HasPrefix(word, "-"); {
+		case isFlag && name == "tags" && joined:
+			flags = append(flags, "-tags="+value)
+		case isFlag && name == "tags" && i+1 < len(args):
+			flags = append(flags, "-tags="+args[i+1])
+		case !isFlag && !joined && !strings.HasSuffix(word, ".go"):
+			patterns = append(patterns, word)
+		}
+	}
+	r.add(compose.Needs{Go: map[string][]string{here: patterns}})
+	r.needs.goFlags = flags
+}
