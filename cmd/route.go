@@ -6,12 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
@@ -52,10 +52,7 @@ func (a *app) routeToLinux(root *cobra.Command, line []string) {
 		"go test": (*router).inspectGoTest,
 	}
 	for name, inspect := range inspectors {
-		c, _, err := root.Find(strings.Fields(name))
-		if err != nil || c == root {
-			continue
-		}
+		c, _, _ := root.Find(strings.Fields(name))
 		direct := c.RunE
 		c.RunE = func(c *cobra.Command, args []string) error {
 			routes, always, err := routesToLinux()
@@ -219,6 +216,12 @@ func (r *router) inspectRegressions(ctx context.Context, args []string) {
 		if err != nil {
 			continue
 		}
+		if file.Lab == regression.GoTestLab {
+			if o, err := r.goTestOptions(name, file, r.value(hostAccessFlag) == "true"); err == nil {
+				r.addGoTests(o.Flags)
+			}
+			continue
+		}
 		f, err := (&regressionRun{File: file}).flags(overrides)
 		if err != nil {
 			continue
@@ -236,24 +239,26 @@ func (r *router) inspectRegressions(ctx context.Context, args []string) {
 	}
 }
 
-// inspectGoTest reads the unparsed arguments of lab go test. Each word that is not a flag may be a package.
 func (r *router) inspectGoTest(_ context.Context, args []string) {
-	here, err := os.Getwd()
-	if err != nil || slices.Contains(args, "--help") || slices.Contains(args, "-h") {
+	f := &goTestFlags{}
+	c := r.goTestCommand(f)
+	c.InitDefaultHelpFlag()
+	o, err := f.parse(c, args)
+	if r.flags = c.Flags(); err == nil && !r.flags.Changed("help") {
+		r.addGoTests(o.Flags)
+	}
+}
+
+func (r *router) addGoTests(f *gotest.Flags) {
+	dir, err := filepath.Abs(f.Dir)
+	if info, missing := os.Stat(dir); err != nil || missing != nil || !info.IsDir() {
 		return
 	}
-	patterns, flags := []string{"."}, []string{"-test"}
-	for i, word := range args {
-		name, value, joined := strings.Cut(strings.TrimLeft(word, "-"), "=")
-		switch isFlag := strings.HasPrefix(word, "-"); {
-		case isFlag && name == "tags" && joined:
-			flags = append(flags, "-tags="+value)
-		case isFlag && name == "tags" && i+1 < len(args):
-			flags = append(flags, "-tags="+args[i+1])
-		case !isFlag && !joined && !strings.HasSuffix(word, ".go"):
-			patterns = append(patterns, word)
+	r.add(compose.Needs{Paths: []string{dir}, Go: map[string][]string{dir: append([]string{"."}, f.Packages...)}})
+	r.needs.goFlags = append(r.needs.goFlags, "-test")
+	for _, flag := range f.Build {
+		if name, _, _ := strings.Cut(flag, "="); name == "-tags" || name == "-mod" || name == "-modfile" {
+			r.needs.goFlags = append(r.needs.goFlags, flag)
 		}
 	}
-	r.add(compose.Needs{Go: map[string][]string{here: patterns}})
-	r.needs.goFlags = flags
 }

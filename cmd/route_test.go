@@ -25,6 +25,7 @@ func TestOnlyCommandsThatNeedLinuxNeedDocker(t *testing.T) {
 	for name, text := range map[string]string{
 		"compose.yaml": simulated, "broken.yaml": "services: 3\n", "server/main.go": "package main\n", "node.py": "",
 		"regress/a.yaml": "format: 1\nlab: compose-a\ncompose: [../compose.yaml]\n",
+		"regress/b.yaml": "format: 1\nlab: go-test\npromise: TestA\npackage: ../server\n",
 	} {
 		if os.MkdirAll(filepath.Dir(name), 0o777) != nil || os.WriteFile(name, []byte(text), 0o777) != nil {
 			t.Fatal("cannot write ", name)
@@ -39,7 +40,8 @@ func TestOnlyCommandsThatNeedLinuxNeedDocker(t *testing.T) {
 	}
 	for line, routed := range map[string]bool{
 		"run compose.yaml": true, "run . --on sim": true, "run echo --bin node.py --on sim": true,
-		"test -w echo --bin node.py": true, "regress regress": true,
+		"test -w echo --bin node.py": true, "regress regress/a.yaml": true, "regress regress/b.yaml": true,
+		"go test ./... -v": true, "go test --seeds 0": false,
 		"run broken.yaml": false, "run echo --bin absent --on sim": false, "replay": false, "list": false,
 		"go test --help": false,
 	} {

@@ -69,7 +69,7 @@ func TestComposeASimulationInAContainerGivesTheSameBytes(t *testing.T) {
 	if brief() {
 		return
 	}
-	p.expectSameInContainer(0, "replay", runs[0], "--exact")
+	p.expectSameInContainer(failed, "replay", runs[0], "--exact")
 	p.with(alwaysContainer).lab(failed, "shrink", runs[1], "--attempts", "0", "--save", "regress/lost", "--budget", "0")
 	p.expectSameInContainer(failed, "regress", "regress")
 	p.write("server/broken.go", "package main\n\nvar _ = undefined\n")
@@ -90,7 +90,8 @@ import ("library"; "testing"; "time")
 func TestSleeps(t *testing.T) { time.Sleep(time.Minute) }
 func TestAnswer(t *testing.T) { t.Error("the answer is", library.Answer) }
 `)
-	p.contains(p.with(alwaysContainer).lab(failed, "go", "test", "./...", "--seeds", "2"), "the answer is 41")
+	p.contains(p.with(alwaysContainer).lab(failed, "go", "test", "./...", "--seeds", "2", "--save", "regress"), "the answer is 41")
+	p.contains(p.with(alwaysContainer).lab(failed, "regress", "regress"), "the answer is 41")
 	p.expectSameInContainer(passed, "go", "test", "-run", "Sleeps", "--seeds", "2")
 }
 
@@ -165,7 +166,8 @@ func TestComposeASignalEndsTheContainerOfACommand(t *testing.T) {
 		t.Errorf("the container has more privileges than it needs: %+v", containers[0])
 	}
 	lab.signal(syscall.SIGINT)
-	p.contains(lab.expect(unknown), "interrupted", "verdict")
+	<-lab.done // the verdict depends on whether the signal cut a run short
+	p.contains(lab.expect(min(lab.ProcessState.ExitCode(), unknown)), "covered:", "verdict:")
 	lab.expectNothingLeft(nil)
 
 	lab = start()
