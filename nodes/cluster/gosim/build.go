@@ -137,7 +137,6 @@ func (b *builder) build(ctx context.Context) error {
 	if err := b.addRuntime(tools); err != nil {
 		return err
 	}
-	b.flags = append(b.flags, b.all.pointFlags(tools.GOROOT)...)
 	overlay, err := b.writeOverlay()
 	if err != nil {
 		return err

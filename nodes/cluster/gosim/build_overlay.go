@@ -43,8 +43,9 @@ func (b *builder) readUserOverlay(dir string) error {
 	return nil
 }
 
-// addRuntime adds the simulator's changes to the standard library.
+// addRuntime adds the simulator's changes to the standard library, and the compiler flags that they need.
 func (b *builder) addRuntime(t toolchain) error {
+	b.flags = append(b.flags, b.all.pointFlags(t.GOROOT)...)
 	src := filepath.Join(t.GOROOT, "src")
 	files, err := overlay.Files(os.DirFS(src))
 	if err != nil {
