@@ -47,7 +47,8 @@ func (d definition) audit(s settings, h *history.History) audit {
 	}
 	all := replicas(l, h)
 	if len(all) == 0 {
-		return a.undecided("no node answered all final reads%s", lastError(h, isFinal))
+		completed := func(op *history.Op) bool { return isFinal(op) && op.Return < h.End } // the run's end cuts off the others
+		return a.undecided("no node answered all final reads%s", cmp.Or(lastError(h, completed), lastError(h, isFinal)))
 	}
 	best, unread := all[0], silent(s, h, all)
 	if best.lacks == 0 {

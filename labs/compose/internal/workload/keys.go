@@ -20,8 +20,8 @@ type liveKey struct {
 	value  int64 // the last value that a client saw or wrote; 0: none
 }
 
-// scratchKey is a key that no keyspace has.
-const scratchKey = 0
+// scratchKey is a key that no keyspace reaches. It fits in 32 bits. It is not 0, which MySQL turns into the next key.
+const scratchKey = 1_000_000_000
 
 // maxOpenWrites limits the writes per key that are in flight or have an unknown outcome. Each such write can double the
 // work of the linearizability search.
