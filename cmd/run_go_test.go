@@ -68,6 +68,7 @@ func TestBuildAndSimulateGoServices(t *testing.T) {
 		{"a run replays byte for byte", testGoReplay},
 		{"a replay that diverges says where and why", func(t *testing.T) { testGoDivergence(t, changed) }},
 		{"a replay stops and shows goroutines and calls", testGoStop},
+		{"a failed start-up is saved and replays", testGoFailedStart},
 		{"a panic is shown with its stack", testGoPanic},
 		{"a campaign loses no seed when a worker is killed", testGoCampaign},
 		{"parts of a set add up", testGoSets},
@@ -238,7 +239,7 @@ func testGoShrink(t *testing.T) {
 	out := typeGo(t, Failed, next+" --attempts 10 --save regress/lost")
 	wantAll(t, out, "faults from 5 to 1", "fresh seeds hit the bug")
 	wantAll(t, typeGo(t, Failed, lineAfter(t, out, "repeat it:")), "the same bytes as the saved run")
-	wantAll(t, contentOf(t, "regress/lost.yaml"), "on: sim", "kind: power-loss")
+	wantAll(t, contentOf(t, "regress/lost.yaml"), "on: sim", "kind: power-loss", `date: "2026-01-01"`)
 	wantAll(t, typeGo(t, Failed, "lab regress regress"), "1 breaks")
 	wantAll(t, typeGo(t, Held, "lab regress regress --set sync=yes"), "1 holds")
 

@@ -1,6 +1,10 @@
 package client
 
-import "testing"
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
 
 func TestOnlyARefusedFirstAttemptIsADefiniteFailure(t *testing.T) {
 	for line, want := range map[string]Outcome{
@@ -91,4 +95,21 @@ async def read(node, key):
 	expect(t, pool, read("raise", long), "unknown OSError: broken")
 	expect(t, pool, read(1, long), `ok "open close open"`)
 	expect(t, pool, read("down", long), "fail OSError: cannot connect")
+}
+
+func TestGoHelperCompilesInAModuleOlderThanGenerics(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"go.mod":  "module example.test/old\n\ngo 1.13\n",
+		"main.go": "package main\n\nfunc main() { Serve(Functions{}) }\n",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	program, err := Prepare(t.Context(), []string{dir}, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	program.Close()
 }
