@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -193,17 +194,25 @@ func (a *app) buildGoTests(ctx context.Context, f *gotest.Flags, quiet bool) (*g
 
 // runGoTests runs the tests, with a progress line.
 func (a *app) runGoTests(ctx context.Context, suite *gotest.Suite, o gotest.Options, quiet bool) (*gotest.Results, error) {
-	bar := a.bar(quiet)
-	defer bar.Clear()
-	runs, failed := 0, map[*gotest.Test]bool{}
+	const slow = time.Minute
+	progress := &startProgress{bar: a.bar(quiet)}
+	defer progress.begin("")()
+	var last *gotest.Test
+	failed, noted := map[*gotest.Test]bool{}, sync.Map{}
+	timer := time.NewTimer(slow)
+	defer func() { timer.Stop() }()
 	o.Command = func(args []string) string { return a.commandLine(append([]string{"go", "test"}, args...)...) }
-	o.Progress = func(r *gotest.Results, t *gotest.Test) {
-		if runs++; t.Counted() == history.Fail {
-			failed[t] = true
+	o.Progress = func(t *gotest.Test, seed uint64) {
+		if last != nil && last.Counted() == history.Fail {
+			failed[last] = true
 		}
-		bar.Show(func() string {
-			return fmt.Sprintf("seed %d, %s, %s failed; %s", r.Seed+uint64(r.Seeds)-1, phrase.Count(runs, "run"),
-				phrase.Count(len(failed), "test"), t.Name)
+		last = t
+		progress.step(fmt.Sprintf("%s failed; seed %d: %s", phrase.Count(len(failed), "test"), seed, t.Name))
+		timer.Stop()
+		timer = time.AfterFunc(slow, func() {
+			if _, again := noted.LoadOrStore(t, true); !again && !quiet {
+				progress.above(func() { fmt.Fprintf(a.err, "lab: %s is slow; -skip can leave it out\n", t.Name) })
+			}
 		})
 	}
 	results, err := suite.Run(ctx, o)

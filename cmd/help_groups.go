@@ -46,6 +46,12 @@ var flagGroups = map[string][]group{
 		{"Seeds", "seed test-count"},
 		{"Output", "log-stderr log-net-send log-net-recv store format quiet verbose"},
 	},
+	"go test": {
+		{"Seeds", "seed seeds for jobs"},
+		{"Simulated machine", "env date"},
+		{"Regressions", "save known"},
+		{"Output", "store format quiet"},
+	},
 	"check": {
 		{"Saved runs", "check store"},
 		{"History files", "model initial merge order null-read failed-cas negative-balances"},
@@ -128,7 +134,7 @@ func flagSections(c *cobra.Command) []section[*pflag.Flag] {
 			visible = append(visible, f)
 		}
 	})
-	return arrange(visible, func(f *pflag.Flag) string { return f.Name }, flagGroups[c.Name()])
+	return arrange(visible, func(f *pflag.Flag) string { return f.Name }, flagGroups[strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")])
 }
 
 // arrange returns one section for each group, and a last section with the items that no group names. It omits empty

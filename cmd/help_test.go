@@ -18,7 +18,7 @@ import (
 
 func TestHelpIsNoWiderThanItsScreen(t *testing.T) {
 	a := &app{labs: []labs.Lab{register.Lab()}, name: "./lab"}
-	names := []string{""}
+	names := []string{"", "go test"}
 	for _, c := range a.root().Commands() {
 		names = append(names, c.Name())
 	}
@@ -74,7 +74,7 @@ func TestHelpGroupsNameEveryCommandAndFlagOnce(t *testing.T) {
 	root.InitDefaultCompletionCmd()
 	checkSections(t, commandSections(root), (*cobra.Command).Name, commandGroups)
 	for name, groups := range flagGroups {
-		c, _, err := root.Find([]string{name})
+		c, _, err := root.Find(strings.Fields(name))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -171,22 +171,20 @@ func commandTable(a *app, _ string) (mdtable.Table, error) {
 
 func flagTable(a *app, name string) (mdtable.Table, error) {
 	t := mdtable.Table{Head: []string{"flag", "meaning", "default"}}
-	for _, c := range a.root().Commands() {
-		if c.Name() != name {
-			continue
-		}
-		for _, s := range flagSections(c) {
-			if s.title != "" {
-				t.AddHeading(s.title)
-			}
-			for _, f := range s.items {
-				takes, about := pflag.UnquoteUsage(f)
-				t.Add(strings.TrimSpace("--"+f.Name+" "+takes), about, defaultOf(f))
-			}
-		}
-		return t, nil
+	c, rest, _ := a.root().Find(strings.Fields(name)) // the root command accepts any words
+	if len(rest) > 0 || !c.HasParent() {
+		return t, fmt.Errorf("there is no command %q", name)
 	}
-	return t, fmt.Errorf("there is no command %q", name)
+	for _, s := range flagSections(c) {
+		if s.title != "" {
+			t.AddHeading(s.title)
+		}
+		for _, f := range s.items {
+			takes, about := pflag.UnquoteUsage(f)
+			t.Add(strings.TrimSpace("--"+f.Name+" "+takes), about, defaultOf(f))
+		}
+	}
+	return t, nil
 }
 
 func statusTable(*app, string) (mdtable.Table, error) {

@@ -32,8 +32,8 @@ type Options struct {
 	Known func(dir, test string) string
 	// Command returns the command line of lab go test with these arguments.
 	Command func(args []string) string
-	// Progress is called after each run with the results so far. It may be nil.
-	Progress func(r *Results, t *Test)
+	// Progress is called with the oldest unfinished run, before each wait for a run. It may be nil.
+	Progress func(t *Test, seed uint64)
 }
 
 const (
@@ -113,8 +113,11 @@ func (s *Suite) Run(ctx context.Context, o Options) (*Results, error) {
 	defer stop()
 	all.Go(func() { o.startJobs(running, subjects, started, &all) })
 	for j := range started {
-		if <-j.done; ctx.Err() != nil {
-			break
+		if o.Progress != nil {
+			o.Progress(j.Test, j.seed)
+		}
+		if <-j.done; j.err != nil && ctx.Err() != nil {
+			continue // later runs may have finished
 		}
 		if j.err != nil {
 			return nil, fmt.Errorf("run %s of %s with seed %d: %w", j.Name, j.of.ImportPath, j.seed, j.err)
@@ -124,9 +127,6 @@ func (s *Suite) Run(ctx context.Context, o Options) (*Results, error) {
 		}
 		r.Seeds = int(j.seed-o.Seed) + 1
 		o.count(j)
-		if o.Progress != nil {
-			o.Progress(r, j.Test)
-		}
 		if o.FailFast && j.Counted() == history.Fail {
 			break
 		}

@@ -1,0 +1,52 @@
+package gotest
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"faultlab/checker/history"
+	"faultlab/nodes/cluster/gosim"
+)
+
+func TestJudgeReadsTheOutputAndTheExit(t *testing.T) {
+	const (
+		start  = "\x16=== RUN   TestA\n"
+		passed = start + "\x16--- PASS: TestA (0.00s)\n"
+		failed = start + "    a_test.go:3: wrong\n" + gosim.FailureMark + "TestA\n    a_test.go:9: cleaning up\n\x16--- FAIL: TestA (0.00s)\n"
+	)
+	status := func(n int, unsupported ...string) gosim.TestExit {
+		return gosim.TestExit{Exit: gosim.Exit{Status: n}, Unsupported: unsupported}
+	}
+	for _, c := range []struct {
+		name, output string
+		exit         gosim.TestExit
+		verdict      history.Verdict
+		reason       string
+	}{
+		{"a pass", passed, status(0), history.Pass, ""},
+		{"a pass despite an unsupported call", passed, status(0, "mount"), history.Pass, ""},
+		{"an error", failed, status(1), history.Fail, "a_test.go:3: wrong"},
+		{"an error that TestMain ignores", failed, status(0), history.Fail, "a_test.go:3: wrong"},
+		{"an error after an unsupported call", failed, status(1, "mount"), history.Undetermined, "it needs mount"},
+		{"a leak check in TestMain", passed, status(1), history.Fail, "status 1 after the test"},
+		{"a TestMain that runs nothing", "", status(0), history.NotJudged, "TestMain did not run it"},
+		{"a test that prints a result", start + "--- PASS: TestA (0.00s)\n", status(0), history.Fail, "during the test"},
+		{"a limit", start, gosim.TestExit{Exit: gosim.Exit{Why: "spinning"}, Stopped: true}, history.Undetermined, "spinning"},
+	} {
+		if o := judge("TestA", []byte(c.output), c.exit); o.verdict != c.verdict || !strings.Contains(o.reason, c.reason) {
+			t.Errorf("%s: %s (%s), want %s (%s)", c.name, o.verdict, o.reason, c.verdict, c.reason)
+		}
+	}
+}
+
+func TestEndlessOutputKeepsItsStartAndItsEnd(t *testing.T) {
+	var b outputBuffer
+	b.write([]byte("start"))
+	for range 40 {
+		b.write(make([]byte, 1<<20))
+	}
+	if b.write([]byte("end")); len(b) > 13<<20 || !bytes.HasPrefix(b, []byte("start")) || !bytes.HasSuffix(b, []byte("end")) {
+		t.Errorf("the buffer has %d bytes, from %q to %q", len(b), b[:5], b[len(b)-3:])
+	}
+}
