@@ -76,7 +76,8 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 		"bad.Example":                    `^fail: .*got:\ngoodbye`,
 		"bad.TestExecutesItself":         `^unknown: it needs child processes`,
 		"bad.TestRunsGit":                `^unknown: it needs other programs \(git\)`,
-		"bad.TestResolvesPublicName":     `^unknown: it needs the network outside`,
+		"bad.TestResolvesPublicName":     `^unknown: it needs a server outside the test \(example.com\)`,
+		"bad.TestUsesSyslog":             `^unknown: it needs a server outside the test \(/dev/log\)`,
 		"bad.TestPassesAfterTheOthers":   `^pass`,
 		"broken":                         `^build failed: .*undefined: missing`,
 		"empty":                          `^no test files`,
@@ -106,7 +107,7 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 	if err := xml.Unmarshal([]byte(contents(t, "lab.xml")), &suite); err != nil {
 		t.Fatal(err)
 	}
-	if counts := []int{suite.Tests, suite.Failures, suite.Errors, suite.Skipped}; !slices.Equal(counts, []int{21, 8, 3, 1}) {
+	if counts := []int{suite.Tests, suite.Failures, suite.Errors, suite.Skipped}; !slices.Equal(counts, []int{22, 8, 4, 1}) {
 		t.Errorf("JUnit counts %v tests, failures, errors and skips", counts)
 	}
 
@@ -119,7 +120,11 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 	}
 	// The stacks of a hang have addresses and goroutine numbers, so they show whether the whole run is the same.
 	hang := tests["TestHangs"].Groups[0]
-	inGoModule(t)
+	moved := t.TempDir()
+	if err := os.CopyFS(moved, os.DirFS(".")); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(moved)
 	if again := goLab(t, hang.Command, Failed); !strings.Contains(again, hang.Excerpt) {
 		t.Errorf("in another folder, %s printed\n%s\nwant\n%s", hang.Command, again, hang.Excerpt)
 	}

@@ -103,8 +103,11 @@ func TestManualNamesOnlyExistingCommands(t *testing.T) {
 				if name == "COMMAND" || strings.HasPrefix(name, "-") {
 					continue
 				}
+				if name == "go" && len(command) > 2 {
+					name += " " + command[2]
+				}
 				if help[name] == "" {
-					out, err := exec.Command(program(t), name, "--help").CombinedOutput()
+					out, err := exec.Command(program(t), append(strings.Fields(name), "--help")...).CombinedOutput()
 					if err != nil || !bytes.Contains(out, []byte("lab "+name)) {
 						t.Errorf("%s: %s: there is no command %s", page, found[1], name)
 					}

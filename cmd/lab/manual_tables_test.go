@@ -158,6 +158,7 @@ var explained = []string{
 	"variable | effect",
 	"textbook bugs | this version | commit 147c99d2", // make bench-bugs
 	"flags | where to give them",
+	"flag of `go test` | in `lab go test`",
 	"variant | change",
 	"client | its files",
 	"cause | limit",

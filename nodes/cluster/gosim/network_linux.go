@@ -3,9 +3,12 @@
 package gosim
 
 import (
+	"errors"
+	"io/fs"
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
@@ -48,13 +51,24 @@ func (n *packetNetwork) attach(m *machine) link {
 		Bind: func(c *kernel.Call, path string, socket any) error {
 			return m.disk.bindSocket(c, path, socket)
 		},
-		Find: func(c *kernel.Call, path string) (any, error) { return m.disk.findSocket(c, path) },
+		Find: func(c *kernel.Call, path string) (any, error) {
+			socket, err := m.disk.findSocket(c, path)
+			if errors.Is(err, fs.ErrNotExist) && m.OnOutside != nil && belongsToDaemon(path) {
+				m.OnOutside(path)
+			}
+			return socket, err
+		},
 	}
 	l := hostLink{Host: n.Attach(m.Machine, m.generator("network"), paths)}
 	for _, name := range slices.Sorted(maps.Keys(m.service.ExtraHosts)) {
 		l.extraHosts = append(l.extraHosts, sockets.Name{Name: name, Address: m.service.ExtraHosts[name]})
 	}
 	return l
+}
+
+// belongsToDaemon reports whether a Unix socket is where a system's daemons listen, such as syslog and Docker.
+func belongsToDaemon(path string) bool {
+	return path == "/dev/log" || strings.HasPrefix(strings.TrimPrefix(path, "/var"), "/run/")
 }
 
 type hostLink struct {

@@ -79,7 +79,7 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 			e.Unsupported = append(e.Unsupported, what)
 		}
 	}
-	m.OnOutside = func(target string) { m.Unsupported("the network outside its machine (" + target + ")") }
+	m.OnOutside = func(target string) { m.Unsupported("a server outside the test (" + target + ")") }
 	process, err := m.start(m.service.Program, r.Output, r.Output, func(kernel.Exit) { e.Elapsed = c.Now() })
 	if err != nil {
 		return e, err

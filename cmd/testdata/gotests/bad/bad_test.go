@@ -59,6 +59,12 @@ func TestResolvesPublicName(t *testing.T) {
 	}
 }
 
+func TestUsesSyslog(t *testing.T) {
+	if _, err := net.Dial("unixgram", "/dev/log"); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestPassesAfterTheOthers(t *testing.T) {}
 
 func Example() {

@@ -60,7 +60,8 @@ type Machine struct {
 	Trace func(call string)
 	// OnGuestCall is called when a thread of an ordinary executable has started a system call. It may be nil.
 	OnGuestCall func(p *Process, thread, number int)
-	// OnOutside is called when a program tries to reach a name or a TCP address outside the network. It may be nil.
+	// OnOutside is called when a program tries to reach a name or a TCP address outside the network, or the socket of a
+	// daemon that the machine lacks. It may be nil.
 	OnOutside func(target string)
 	// Caller is the process whose system call is being handled, or nil.
 	Caller *Process
