@@ -88,6 +88,7 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 		"good.TestParallelSubtestsMeet":  `^pass`,
 		"good.TestSettings":              `^pass`,
 		"good.TestSkips":                 `^not-judged: .*not today`,
+		"good.TestSpinsOnAnAtomic":       `^pass`,
 		"good.TestSleeps":                `^pass`,
 		"other/good.TestSamePackageName": `^pass`,
 		"setup.TestNeverStarts":          `^fail: it hangs.*setup.waitForDatabase`,
@@ -107,7 +108,7 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 	if err := xml.Unmarshal([]byte(contents(t, "lab.xml")), &suite); err != nil {
 		t.Fatal(err)
 	}
-	if counts := []int{suite.Tests, suite.Failures, suite.Errors, suite.Skipped}; !slices.Equal(counts, []int{22, 8, 4, 1}) {
+	if counts := []int{suite.Tests, suite.Failures, suite.Errors, suite.Skipped}; !slices.Equal(counts, []int{23, 8, 4, 1}) {
 		t.Errorf("JUnit counts %v tests, failures, errors and skips", counts)
 	}
 

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -85,6 +86,13 @@ func TestParallelSubtestsMeet(t *testing.T) {
 			all.Done()
 			all.Wait()
 		})
+	}
+}
+
+func TestSpinsOnAnAtomic(t *testing.T) {
+	var ready atomic.Bool
+	go ready.Store(true)
+	for !ready.Load() {
 	}
 }
 
