@@ -133,8 +133,11 @@ func (n *inode) send(event, cookie uint32, name string) {
 	}
 }
 
-// endWatches notifies the inode's watchers that it has been deleted.
-func (n *inode) endWatches() {
+// endWatchesIfDeleted notifies the inode's watchers once it has no name, and is neither open nor mapped.
+func (n *inode) endWatchesIfDeleted() {
+	if n.links > 0 || n.users > 0 {
+		return
+	}
 	for n.notifySelf(unix.IN_DELETE_SELF); len(n.watches) > 0; {
 		n.watches[0].end()
 	}

@@ -212,4 +212,8 @@ func watching() {
 	show(unix.Unlink("g"), next())
 	show(unix.InotifyRmWatch(fd, 1))
 	show(next())
+	file = get(open("h", unix.O_CREAT|unix.O_RDONLY)) // a file is deleted only when it is closed
+	show(unix.InotifyAddWatch(fd, "h", unix.IN_ATTRIB|unix.IN_DELETE_SELF))
+	show(unix.Unlink("h"), next())
+	show(unix.Close(file), next())
 }
