@@ -189,9 +189,9 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 		if unset := (*pflag.NotExistError)(nil); errors.As(err, &unset) {
 			var names []string
 			c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-			return usage.Errorf("lab %s: %s", c.Name(), usage.Unknown("flag", unset.GetSpecifiedName(), names))
+			return usage.Errorf("lab %s: %s", commandName(c), usage.Unknown("flag", unset.GetSpecifiedName(), names))
 		}
-		return usage.Errorf("%s (lab %s --help lists the flags)", err, c.Name())
+		return usage.Errorf("%s (lab %s --help lists the flags)", err, commandName(c))
 	})
 	root.PersistentPreRun = func(c *cobra.Command, _ []string) { chooseStore(c) }
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) { a.help(c) })

@@ -129,7 +129,7 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 	if again := goLab(t, hang.Command, Failed); !strings.Contains(again, hang.Excerpt) {
 		t.Errorf("in another folder, %s printed\n%s\nwant\n%s", hang.Command, again, hang.Excerpt)
 	}
-	goLab(t, "go test ./bad -run Flaky --seeds 12 --jobs 1 --format github", Failed, flaky.Rate(), "::error title=")
+	goLab(t, "go test ./bad -run Flaky --seeds 12 --jobs 1 --format text --format github", Failed, flaky.Rate(), "::error title=")
 }
 
 func TestBuildGoTestsWithTheFlagsOfGoTest(t *testing.T) {
@@ -145,7 +145,7 @@ func TestBuildGoTestsWithTheFlagsOfGoTest(t *testing.T) {
 	goLab(t, "go test ./good -list Sk", Held, "TestSkips")
 	goLab(t, "go test ./nowhere", Usage, "nowhere")
 	goLab(t, "go test ./good -race", Usage, "-race needs cgo")
-	goLab(t, "go test ./good --seedz 3", Usage, "seeds")
+	goLab(t, "go test ./good --seedz 3", Usage, "lab go test:", "seeds")
 }
 
 func TestBuildGoTestsWhoseLatencyDependsOnTheSeed(t *testing.T) {
@@ -217,6 +217,9 @@ func TestBuildAndRunTheRegressionOfAGoTest(t *testing.T) {
 	goLab(t, "regress regress --measure", Held, "breaks still", "of 200 fresh seeds")
 	edit("FIXED=no", "FIXED=yes")
 	goLab(t, "regress regress", Held, "holds now", "power 99")
+	edit("seeds:", "seedz:")
+	goLab(t, "regress regress", Usage, "seedz")
+	edit("seedz:", "seeds:")
 	edit("args: [", "args: [-toolexec=false, ")
 	goLab(t, "regress regress", Usage, "--allow-host-access")
 }

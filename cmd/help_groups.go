@@ -134,7 +134,12 @@ func flagSections(c *cobra.Command) []section[*pflag.Flag] {
 			visible = append(visible, f)
 		}
 	})
-	return arrange(visible, func(f *pflag.Flag) string { return f.Name }, flagGroups[strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")])
+	return arrange(visible, func(f *pflag.Flag) string { return f.Name }, flagGroups[commandName(c)])
+}
+
+// commandName returns the words that select a command, such as "go test".
+func commandName(c *cobra.Command) string {
+	return strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")
 }
 
 // arrange returns one section for each group, and a last section with the items that no group names. It omits empty

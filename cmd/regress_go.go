@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
+	"faultlab/nodes/cluster/gosim"
 )
 
 // This file has the regressions of Go tests.
@@ -92,13 +94,21 @@ func (a *app) goTestOptions(name string, r *regression.File, hostAccess bool) (o
 	if r.Package == "" || r.ID() == "" {
 		return o, usage.Errorf("the regression of a Go test needs the fields package and promise")
 	}
-	args := []string{"-run", "^" + r.ID() + "$"}
+	args := []string{"-run", "^" + regexp.QuoteMeta(r.ID()) + "$"}
 	for flag, value := range r.Flags() {
+		if known := []string{"seed", "seeds"}; !slices.Contains(known, flag) {
+			return o, usage.Errorf("run: %s", usage.Unknown("flag", flag, known))
+		}
 		args = append(args, "--"+flag+"="+value)
 	}
 	f := &goTestFlags{}
 	if o, err = f.parse(a.goTestCommand(f), append(args, r.Args...)); err != nil {
-		return o, err
+		return o, usage.Errorf("%w", err)
+	}
+	if r.Date != "" {
+		if o.Date, err = gosim.ParseDate(r.Date); err != nil {
+			return o, usage.Errorf("date: %w", err)
+		}
 	}
 	// Flags such as -toolexec and -ldflags can run any program.
 	risky := slices.DeleteFunc(slices.Clone(o.Build), func(flag string) bool {

@@ -211,7 +211,7 @@ func (b *builder) compileTests(ctx context.Context, packages []*TestPackage, fol
 			if p.Err != nil {
 				p.Err.Text = strings.TrimPrefix(p.Err.Text, "go test failed:\n")
 			}
-			if p.Err != nil && strings.HasPrefix(b.printed.String(), "go: ") { // a flag is wrong, and not the package
+			if p.Err != nil && !strings.Contains("\n"+b.printed.String(), "\n# ") { // go blames no package, so a flag is wrong
 				return p.Err
 			}
 		}
