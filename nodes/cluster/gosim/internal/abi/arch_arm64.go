@@ -1,14 +1,18 @@
 package abi
 
+import "debug/elf"
+
 // Arch is the architecture of the simulated machine, as Go names it.
 const Arch = "arm64"
 
 // Properties of Linux that depend on the architecture.
 const (
 	Machine       = "aarch64" // as uname reports it
-	OpenDirect    = 0x10000   // O_DIRECT
-	OpenLargeFile = 0x20000   // O_LARGEFILE as the kernel reports it
-	EpollPadding  = 4         // bytes between the two fields of struct epoll_event
+	ELFMachine    = elf.EM_AARCH64
+	Linker        = "/lib/ld-linux-aarch64.so.1" // the dynamic linker of glibc
+	OpenDirect    = 0x10000                      // O_DIRECT
+	OpenLargeFile = 0x20000                      // O_LARGEFILE as the kernel reports it
+	EpollPadding  = 4                            // bytes between the two fields of struct epoll_event
 )
 
 // Numbers of system calls, for packages that also compile on other systems than Linux.

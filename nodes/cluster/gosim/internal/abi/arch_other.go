@@ -2,15 +2,19 @@
 
 package abi
 
+import "debug/elf"
+
 // Arch is the architecture of the simulated machine, as Go names it. It is amd64 on every host but arm64.
 const Arch = "amd64"
 
 // Properties of Linux that depend on the architecture.
 const (
 	Machine       = "x86_64" // as uname reports it
-	OpenDirect    = 0x4000   // O_DIRECT
-	OpenLargeFile = 0x8000   // O_LARGEFILE as the kernel reports it
-	EpollPadding  = 0        // bytes between the two fields of struct epoll_event
+	ELFMachine    = elf.EM_X86_64
+	Linker        = "/lib64/ld-linux-x86-64.so.2" // the dynamic linker of glibc
+	OpenDirect    = 0x4000                        // O_DIRECT
+	OpenLargeFile = 0x8000                        // O_LARGEFILE as the kernel reports it
+	EpollPadding  = 0                             // bytes between the two fields of struct epoll_event
 )
 
 // Numbers of system calls, for packages that also compile on other systems than Linux.

@@ -66,5 +66,9 @@ func CPUModel() string {
 		name, value, _ := strings.Cut(line, ":")
 		fields[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
+	if abi.Arch == "arm64" {
+		return fmt.Sprintf("arm64, implementer %s, part %s, pages of %d KiB",
+			fields["CPU implementer"], fields["CPU part"], os.Getpagesize()>>10)
+	}
 	return fmt.Sprintf("%s, family %s, model %s", fields["model name"], fields["cpu family"], fields["model"])
 }

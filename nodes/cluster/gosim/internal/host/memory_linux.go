@@ -4,6 +4,8 @@ package host
 
 import (
 	"errors"
+	"math/bits"
+	"os"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -24,6 +26,27 @@ const (
 	windowMemoryMax   = 2 << 30
 	checkWindowsEvery = 16
 )
+
+// wholePages rounds a size up to pages of the real machine.
+func wholePages(size int64) int64 {
+	page := int64(os.Getpagesize())
+	return (size + page - 1) &^ (page - 1)
+}
+
+// minAddressBits covers the fixed addresses of all programs.
+const minAddressBits = 47
+
+// AddressBits returns the size of a process's addresses. On arm64 it depends on how the kernel was configured.
+func AddressBits() int {
+	const atRandom = 25 // an address on the first stack, which is at the top
+	vector, _ := unix.Auxv()
+	for _, entry := range vector {
+		if entry[0] == atRandom && abi.Arch == "arm64" {
+			return bits.Len64(uint64(entry[1]))
+		}
+	}
+	return minAddressBits
+}
 
 // checkWindows returns an error if the process's shared mappings use more pages than their limit allows.
 func (p *Process) checkWindows() error {
@@ -65,7 +88,7 @@ func (p *Process) Map(size int64, prot uint64) (*Window, error) {
 	if size <= 0 || size > windowsMax-p.size {
 		return nil, unix.ENOMEM
 	}
-	size = (size + pageSize - 1) &^ (pageSize - 1)
+	size = wholePages(size)
 	w := &Window{Address: windowBase + uint64(p.size), offset: p.size}
 	err := unix.Ftruncate(p.memory, p.size+size)
 	if err != nil {

@@ -15,6 +15,9 @@ import (
 // returns the reason and a remedy. Otherwise the reason is "".
 func Probe() (why, fix string) {
 	const native = "use Linux on amd64 or arm64 without an emulator; see docs/reference/go-build.md"
+	if n := AddressBits(); n < minAddressBits {
+		return fmt.Sprintf("the kernel gives processes addresses of %d bits", n), "boot one with CONFIG_ARM64_VA_BITS=48"
+	}
 	fd, err := unix.MemfdCreate("lab-probe", unix.MFD_CLOEXEC)
 	if err != nil {
 		return fmt.Sprint("memfd_create: ", err), native

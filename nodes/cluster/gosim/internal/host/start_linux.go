@@ -18,8 +18,6 @@ import (
 )
 
 const (
-	pageSize    = 4096
-	sharedSize  = (int64(unsafe.Sizeof(abi.Shared{})) + pageSize - 1) &^ (pageSize - 1)
 	heapMinimum = 32 << 20 // Go collects from 4 MiB, which costs more time than the memory is worth here
 	stderrLimit = 64 << 20
 	dataSlack   = 256 << 20 // for the runtime's own tables, beyond twice the limit of the heap
@@ -27,6 +25,7 @@ const (
 
 // Start starts a process, which runs immediately. The caller must then call Await.
 func (c *Core) Start(o Options) (_ *Process, err error) {
+	sharedSize := wholePages(int64(unsafe.Sizeof(abi.Shared{})))
 	p := &Process{core: c, memory: -1, stderr: -1, size: sharedSize}
 	defer func() {
 		if err != nil {

@@ -45,14 +45,14 @@ type MappedRange struct {
 // stands for anonymous memory.
 func (fs *FS) Map(k *kernel.Call, allocate func() (Memory, error)) (*Mapping, error) {
 	c := fs.enter(k)
-	length, protection, offset := int64(roundUp(c.Args[1])), c.Args[2], int64(c.Args[5])
+	length, protection, offset := int64(roundToMemoryPage(c.Args[1])), c.Args[2], int64(c.Args[5])
 	shared := c.Int(3)&unix.MAP_TYPE != unix.MAP_PRIVATE
 	stores := shared && protection&unix.PROT_WRITE != 0
 	f, err := c.file(4, unix.ENODEV)
 	switch {
 	case err != nil:
 		return nil, err
-	case length <= 0 || offset%pageSize != 0:
+	case length <= 0 || uint64(offset)%memoryPage != 0:
 		return nil, unix.EINVAL
 	case f.device == (zeros{}):
 		return nil, nil
@@ -159,7 +159,7 @@ func (m *Mapping) Extend(end int64) error {
 	if m.Memory == nil {
 		return nil
 	}
-	w, end := m.file.node.cache, roundUp(end)
+	w, end := m.file.node.cache, roundToMemoryPage(end)
 	if end <= w.to {
 		return nil
 	}

@@ -4,6 +4,7 @@ package vfs
 
 import (
 	"math"
+	"os"
 	"slices"
 	"sort"
 
@@ -18,6 +19,15 @@ const (
 	maxRegions = 30_000 // well below vm.max_map_count of the real machine
 	anyAccess  = unix.PROT_READ | unix.PROT_WRITE | unix.PROT_EXEC
 )
+
+// memoryPage is the unit of mappings. Linux enforces their protection, so it is the page size of the real machine: 4, 16
+// or 64 KiB. The pages of files always have 4 KiB.
+var memoryPage = uint64(os.Getpagesize())
+
+// roundToMemoryPage rounds a size up to a multiple of memoryPage.
+func roundToMemoryPage[T int64 | uint64](size T) T {
+	return (size + T(memoryPage) - 1) &^ (T(memoryPage) - 1)
+}
 
 // A region is a range of addresses that the program has mapped, with one protection.
 type region struct {
@@ -47,10 +57,10 @@ func (fs *FS) handleMappings() {
 func onRange(h func(c call, start, end uint64) error) func(call) error {
 	return func(c call) error {
 		start, length := c.Args[0], c.Args[1]
-		if start%pageSize != 0 || start > addressSpace || length > addressSpace-start {
+		if start%memoryPage != 0 || start > addressSpace || length > addressSpace-start {
 			return unix.EINVAL
 		}
-		return h(c, start, start+roundUp(length))
+		return h(c, start, start+roundToMemoryPage(length))
 	}
 }
 
@@ -110,7 +120,7 @@ func ofRuntime(end uint64) bool { return end <= 1<<46 }
 func (t *task) apply(r *region, start, end uint64) error {
 	limit := end
 	if w := r.window; w != nil {
-		limit = min(max(w.address(min(max(roundUp(w.node.data.size), w.from), w.to)), start), end)
+		limit = min(max(w.address(min(max(roundToMemoryPage(w.node.data.size), w.from), w.to)), start), end)
 	}
 	for _, part := range []region{{start: start, end: limit, protection: r.protection}, {start: limit, end: end}} {
 		if part.start < part.end {
@@ -135,14 +145,14 @@ func (c call) mmap() (int64, error) {
 		}
 	}
 	switch {
-	case length == 0 || offset%pageSize != 0 || kind == 0 || kind > unix.MAP_SHARED_VALIDATE:
+	case length == 0 || uint64(offset)%memoryPage != 0 || kind == 0 || kind > unix.MAP_SHARED_VALIDATE:
 		return 0, unix.EINVAL
 	case length > anonymousEnd-anonymousBase || len(c.regions) >= maxRegions || flags&unix.MAP_HUGETLB != 0:
 		return 0, unix.ENOMEM
-	case fixed && address%pageSize != 0:
+	case fixed && address%memoryPage != 0:
 		return 0, unix.EINVAL
 	}
-	r := &region{end: roundUp(length), protection: protection, shared: shared}
+	r := &region{end: roundToMemoryPage(length), protection: protection, shared: shared}
 	if f == nil || f.device == (zeros{}) {
 		if fixed {
 			return c.mapFixed(r, address, flags&unix.MAP_FIXED_NOREPLACE == 0)
@@ -329,7 +339,7 @@ func (c call) mincore(start, end uint64) error {
 		return err
 	}
 	resident := slices.Repeat([]byte{1}, pageSize)
-	for done, pages := uint64(0), (end-start)/pageSize; done < pages; done += pageSize {
+	for done, pages := uint64(0), (end-start)/memoryPage; done < pages; done += pageSize {
 		c.CopyOut(c.Args[2]+done, resident[:min(pages-done, pageSize)])
 	}
 	return nil
@@ -370,9 +380,9 @@ func (c call) collectForMsync(files []*file, f *file, from, to int64) []*file {
 
 // mremap shrinks a mapping in place, and grows it by moving it.
 func (c call) mremap() (int64, error) {
-	start, length, wanted, flags := c.Args[0], roundUp(c.Args[1]), roundUp(c.Args[2]), c.Int(3)
+	start, length, wanted, flags := c.Args[0], roundToMemoryPage(c.Args[1]), roundToMemoryPage(c.Args[2]), c.Int(3)
 	switch {
-	case start%pageSize != 0 || wanted == 0 || max(start, length, wanted) > addressSpace:
+	case start%memoryPage != 0 || wanted == 0 || max(start, length, wanted) > addressSpace:
 		return 0, unix.EINVAL
 	case flags&^unix.MREMAP_MAYMOVE != 0 || length == 0:
 		return 0, c.Unsupported(unix.EINVAL, "mremap to a fixed address or as a copy")

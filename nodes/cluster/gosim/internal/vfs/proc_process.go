@@ -44,7 +44,7 @@ func (t *task) newProcessDir(proc *inode) *inode {
 		{"net/netstat", constant("IpExt: InOctets OutOctets\nIpExt: 0 0\n")},
 		{"oom_score_adj", constant("0\n")},
 		{"stat", t.processStat},
-		{"statm", constant(fmt.Sprintf("%d %d 0 0 0 0 0\n", p.Program.Memory/pageSize, t.resident()/pageSize))},
+		{"statm", constant(fmt.Sprintf("%d %d 0 0 0 0 0\n", p.Program.Memory/int64(memoryPage), t.resident()/int64(memoryPage)))},
 		{"status", t.processStatus},
 	})
 	if p.Guest != nil {
@@ -105,7 +105,7 @@ func (t *task) processStat(c call) string {
 	p := t.process
 	return fmt.Sprintf("%d (%s) %.1s %d %d %d 0 -1 0 0 0 0 0 %d 0 0 0 20 0 %d 0 %d %d %d 18446744073709551615%s\n",
 		p.PID, p.Name, t.state(c.Process), p.Parent, p.Group, p.Session, t.cpuTime()/tick, len(p.ThreadIDs()),
-		p.Started/tick, p.Program.Memory, t.resident()/pageSize, strings.Repeat(" 0", 27))
+		p.Started/tick, p.Program.Memory, t.resident()/int64(memoryPage), strings.Repeat(" 0", 27))
 }
 
 func (t *task) processStatus(c call) string {

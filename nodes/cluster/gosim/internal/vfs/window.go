@@ -150,18 +150,28 @@ func (w *window) store(data []byte, offset int64) {
 // mapping shows changes to the file, except in pages that the program has modified.
 func (w *window) storeUnlessCopied(data []byte, offset int64) {
 	for end := min(offset+int64(len(data)), w.to); offset < end; {
-		start := offset &^ (pageSize - 1)
-		part := data[:min(int64(len(data)), start+pageSize-offset)]
-		if bytes.Equal(w.bytes(start, start+pageSize), w.node.data.page(start/pageSize)) {
+		next := roundToMemoryPage(offset + 1)
+		part := data[:min(int64(len(data)), next-offset)]
+		if w.agreesWithFile(next-int64(memoryPage), next) {
 			w.store(part, offset)
 		}
 		data, offset = data[len(part):], offset+int64(len(part))
 	}
 }
 
+// agreesWithFile reports whether the window has the file's data in a range of whole pages.
+func (w *window) agreesWithFile(from, to int64) bool {
+	for at := from; at < to; at += pageSize {
+		if !bytes.Equal(w.bytes(at, at+pageSize), w.node.data.page(at/pageSize)) {
+			return false
+		}
+	}
+	return true
+}
+
 // zero clears a range, and frees its whole pages.
 func (w *window) zero(from, to int64) {
-	first, last := min(roundUp(from), to), max(to&^(pageSize-1), from)
+	first, last := min(roundToMemoryPage(from), to), max(to&^int64(memoryPage-1), from)
 	clear(w.bytes(from, first))
 	clear(w.bytes(last, to))
 	if whole := w.bytes(first, last); whole != nil && unix.Madvise(whole, unix.MADV_REMOVE) != nil {
@@ -196,15 +206,15 @@ func (w *window) nextUsed(offset int64) (start, end int64) {
 func (w *window) resized(before int64) {
 	size := w.node.data.size
 	if size < before {
-		w.zero(size, roundUp(before))
+		w.zero(size, roundToMemoryPage(before))
 	} else if size > before && w.stores {
-		w.zero(before, roundUp(before)) // stores beyond the end of the file do not count
+		w.zero(before, roundToMemoryPage(before)) // stores beyond the end of the file do not count
 	}
 	if w.task == nil {
 		return
 	}
-	from := min(max(roundUp(min(size, before)), w.from), w.to)
-	to := max(min(roundUp(max(size, before)), w.to), from)
+	from := min(max(roundToMemoryPage(min(size, before)), w.from), w.to)
+	to := max(min(roundToMemoryPage(max(size, before)), w.to), from)
 	for _, r := range w.task.overlapping(w.address(from), w.address(to)) {
 		// This fails only if the real process has ended, which is reported the next time that the process is due to
 		// run.
