@@ -21,7 +21,8 @@ installed Go are not changed. The binary runs only in the simulator: as a servic
 file, or as a node for --bin.
 
 Flags and packages are those of go build. Coverage counters guide the search of --seeds; -coverpkg selects
-their packages, and -cover=false leaves them out.
+their packages, and -cover=false leaves them out. -arch selects amd64 or arm64; the default is arm64 on an arm64
+machine, and otherwise amd64.
 
 Building needs Go 1.26 or 1.27 and a program without cgo. See docs/reference/go-build.md.`,
 		Example: `  lab build -o bin/ ./cmd/server ./cmd/client

@@ -2,7 +2,6 @@ package gosim
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -29,7 +28,7 @@ type BuildOptions struct {
 	NoCoverage bool      // leaves out the coverage counters, as -cover=false does
 	Output     io.Writer // gets warnings and what go prints; nil adds that to the error
 
-	// Arch is amd64 or arm64. The default is [Arch].
+	// Arch is amd64 or arm64. The flag -arch in Args overrides it. The default is [Arch].
 	Arch string
 
 	// Helper is a Go file. It is added as lab.go to each main package that calls Serve without declaring it.
@@ -75,9 +74,6 @@ type builder struct {
 // installed Go. If ctx ends, Build stops the compiler and returns the error of ctx.
 func Build(ctx context.Context, o BuildOptions) (err error) {
 	b := &builder{BuildOptions: o, replace: map[string]string{}}
-	if b.Arch = cmp.Or(b.Arch, Arch); b.Arch != "amd64" && b.Arch != "arm64" {
-		return buildErrorf("the simulator runs programs for amd64 and arm64, not for %s", b.Arch)
-	}
 	if err := b.readArguments(); err != nil {
 		return err
 	}

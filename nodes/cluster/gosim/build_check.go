@@ -52,13 +52,15 @@ func checkFile(path string) error {
 	case !info.Mode().IsRegular():
 		return errors.New("is not a regular file")
 	}
-	version, err := interfaceOf(path, info)
+	built, err := interfaceOf(path, info)
 	switch {
 	case err != nil:
 		return err
-	case version != abi.Version:
+	case built.machine != abi.ELFMachine:
+		return fmt.Errorf("was built for another architecture than %s;\nrun lab build again, with -arch %[1]s", Arch)
+	case built.version != abi.Version:
 		return fmt.Errorf("was made by another version of lab (interface %d, not %d);\nrun lab build again",
-			version, abi.Version)
+			built.version, abi.Version)
 	case runtime.GOOS != "windows" && info.Mode()&0o111 == 0:
 		return errors.New("is not executable; run chmod +x on it")
 	}
@@ -70,50 +72,56 @@ func checkFile(path string) error {
 var identified sync.Map
 
 type identity struct {
-	file    fs.FileInfo
-	version int
+	file fs.FileInfo
+	programInterface
 }
 
-// interfaceOf returns the abi.Version of a program that [Build] made. For any other file, the error says what kind of
+// A programInterface is what a program expects of the simulator.
+type programInterface struct {
+	version int // abi.Version
+	machine elf.Machine
+}
+
+// interfaceOf returns the interface of a program that [Build] made. For any other file, the error says what kind of
 // file it is.
-func interfaceOf(path string, info fs.FileInfo) (int, error) {
+func interfaceOf(path string, info fs.FileInfo) (programInterface, error) {
 	if value, ok := identified.Load(path); ok {
 		known := value.(identity)
 		if os.SameFile(known.file, info) && known.file.Size() == info.Size() && known.file.ModTime().Equal(info.ModTime()) {
-			return known.version, nil
+			return known.programInterface, nil
 		}
 	}
-	version, err := readInterface(path)
+	built, err := readInterface(path)
 	if err == nil {
-		identified.Store(path, identity{info, version})
+		identified.Store(path, identity{info, built})
 	}
-	return version, err
+	return built, err
 }
 
-func readInterface(path string) (int, error) {
+func readInterface(path string) (programInterface, error) {
 	const only = ";\nthe simulator needs a Go program that lab build made"
 	f, err := os.Open(path)
 	if err != nil {
-		return 0, err
+		return programInterface{}, err
 	}
 	defer f.Close()
 	head := make([]byte, len(elf.ELFMAG))
 	n, _ := f.Read(head) // a file that cannot be read is not a binary
 	if bytes.HasPrefix(head[:n], []byte("#!")) {
-		return 0, errors.New("is a script" + only)
+		return programInterface{}, errors.New("is a script" + only)
 	}
 	if string(head[:n]) != elf.ELFMAG {
-		return 0, errors.New("is not a Linux executable" + only)
+		return programInterface{}, errors.New("is not a Linux executable" + only)
 	}
 	if compressedNames(f) {
-		return 0, errors.New("is not a Go program" + only)
+		return programInterface{}, errors.New("is not a Go program" + only)
 	}
 	executable, err := elf.NewFile(f)
 	if err != nil {
-		return 0, errors.New("is truncated or damaged; run lab build again")
+		return programInterface{}, errors.New("is truncated or damaged; run lab build again")
 	}
 	if executable.Section(".go.buildinfo") == nil {
-		return 0, errors.New("is not a Go program" + only)
+		return programInterface{}, errors.New("is not a Go program" + only)
 	}
 	// Finding the text of overlay.Notice is not enough by itself: the text could be part of a file that an ordinary
 	// program embeds.
@@ -121,9 +129,9 @@ func readInterface(path string) (int, error) {
 	digits, _, _ := bytes.Cut(rest[:min(len(rest), 10)], []byte(")"))
 	version, err := strconv.Atoi(string(digits))
 	if err != nil || !bytes.Contains(sectionData(executable, ".gopclntab"), []byte("runtime.labAttach\x00")) {
-		return 0, errors.New("is an ordinary Go binary;\nbuild it with lab build in place of go build")
+		return programInterface{}, errors.New("is an ordinary Go binary;\nbuild it with lab build in place of go build")
 	}
-	return version, nil
+	return programInterface{version, executable.Machine}, nil
 }
 
 // compressedNames reports whether elf.NewFile might decompress the section names. The file is untrusted, and a small
@@ -137,8 +145,8 @@ func compressedNames(f io.ReaderAt) bool {
 	if !read(0, &header) {
 		return false
 	}
-	amd64 := header.Ident[elf.EI_CLASS] == byte(elf.ELFCLASS64) && header.Ident[elf.EI_DATA] == byte(elf.ELFDATA2LSB)
-	if !amd64 || header.Shnum == 0 {
+	usual := header.Ident[elf.EI_CLASS] == byte(elf.ELFCLASS64) && header.Ident[elf.EI_DATA] == byte(elf.ELFDATA2LSB)
+	if !usual || header.Shnum == 0 {
 		return true
 	}
 	return read(header.Shoff+uint64(header.Shstrndx)*uint64(header.Shentsize), &names) &&

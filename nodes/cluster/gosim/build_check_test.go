@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/abi"
@@ -59,6 +60,7 @@ func TestEachFileThatLabBuildDidNotMakeHasItsOwnRefusal(t *testing.T) {
 		{filepath.Join(t.TempDir(), "missing"), "no such file", false},
 		{os.DevNull, "is not a regular file", false},
 		{edited(t, p, 0o755, replacing(overlay.Notice(abi.Version), overlay.Notice(0))), "interface 0, not", true},
+		{edited(t, p, 0o755, markForRISCV), "with -arch " + Arch, true},
 		{edited(t, p, 0o644, bytes.Clone), "chmod +x", true},
 	} {
 		err := Check(test.path)
@@ -102,6 +104,11 @@ func TestAnotherProgramIsRefusedBeforeItStarts(t *testing.T) {
 	if _, err := os.Stat(witness); err == nil {
 		t.Error("the script ran")
 	}
+}
+
+func markForRISCV(data []byte) []byte {
+	binary.LittleEndian.PutUint16(data[unsafe.Offsetof(elf.Header64{}.Machine):], uint16(elf.EM_RISCV))
+	return data
 }
 
 // markNamesCompressed sets SHF_COMPRESSED on the section that has the names of all sections.

@@ -1,6 +1,7 @@
 package gosim
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,10 +16,10 @@ type buildFlag struct{ name, value string }
 // buildFlags are in the order in which go build reads them: a later flag overrides an earlier one.
 type buildFlags []buildFlag
 
-// takesValue reports whether a flag of go build may have its value in the next argument.
+// takesValue reports whether a flag of go build, or lab's own -arch, may have its value in the next argument.
 func takesValue(name string) bool {
 	return slices.Contains([]string{
-		"C", "o", "p", "asmflags", "buildmode", "compiler", "covermode", "coverpkg", "gccgoflags", "gcflags",
+		"C", "arch", "o", "p", "asmflags", "buildmode", "compiler", "covermode", "coverpkg", "gccgoflags", "gcflags",
 		"installsuffix", "ldflags", "mod", "modfile", "overlay", "pgo", "pkgdir", "tags", "toolexec",
 	}, name)
 }
@@ -67,7 +68,11 @@ func (b *builder) readArguments() error {
 	if err != nil {
 		return err
 	}
-	b.flags, b.Packages = flags.without("C"), append(packages, b.Packages...)
+	b.flags, b.Packages = flags.without("C", "arch"), append(packages, b.Packages...)
+	b.Arch = cmp.Or(flags.value("arch"), b.Arch, Arch)
+	if b.Arch != "amd64" && b.Arch != "arm64" {
+		return buildErrorf("-arch %s: the simulator runs programs for amd64 and arm64", b.Arch)
+	}
 	if b.Dir, err = filepath.Abs(b.Dir); err != nil {
 		return err
 	}

@@ -186,6 +186,7 @@ func TestFlagsThatCannotWorkAreRefused(t *testing.T) {
 		"-buildmode pie":        "only -buildmode=exe",
 		"-compiler=gccgo":       "the standard compiler",
 		"-trimpath=false":       "depend on the folder",
+		"-arch riscv64":         "for amd64 and arm64",
 		"-o":                    "-o needs a value",
 		"-C nowhere":            "no such folder",
 		"-overlay other.txt":    "-overlay other.txt: invalid character",
@@ -353,7 +354,7 @@ func TestAToolchainInTheModuleCacheWorks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := filepath.Join(strings.TrimSpace(string(cache)), "golang.org/toolchain@v0.0.1-"+newestRelease+".linux-amd64")
+	root := filepath.Join(strings.TrimSpace(string(cache)), "golang.org/toolchain@v0.0.1-"+newestRelease+".linux-"+Arch)
 	if _, err := os.Stat(root); err != nil {
 		t.Skipf("NOT TESTED: %[1]s is not in the module cache; GOTOOLCHAIN=%[1]s go version downloads it", newestRelease)
 	}

@@ -125,10 +125,10 @@ func inFolder(base, folder, text string) (Source, error) {
 	return s, nil
 }
 
-// mainFiles returns the Go files of a folder for Linux on amd64, or nil unless they are of package main.
+// mainFiles returns the Go files of a folder for the simulator, or nil unless they are of package main.
 func mainFiles(folder string) []string {
 	target := build.Default
-	target.GOOS, target.GOARCH = "linux", "amd64"
+	target.GOOS, target.GOARCH = "linux", gosim.Arch
 	p, _ := target.ImportDir(folder, 0) // go build reports the errors of the source
 	if p.Name != "main" {
 		return nil
