@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -108,6 +109,9 @@ func TestSimulatorStopsGuestWithoutBlame(t *testing.T) {
 		"hoard handlers":    memory,
 	} {
 		t.Run(command, func(t *testing.T) {
+			if Arch != "amd64" && slices.Contains([]string{"vsyscall", "int80", "hoard handlers"}, command) {
+				t.Skip("only amd64 has this limit")
+			}
 			s, o := guest(t, strings.Fields(command)...), Options{}
 			if why == memory {
 				s.Program.Memory = 32 << 20

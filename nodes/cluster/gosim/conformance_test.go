@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -44,15 +43,11 @@ func TestTheKernelAgreesWithLinux(t *testing.T) {
 
 // TestProcessesAgreeWithLinux runs the part of the conformance program that is written in C.
 func TestProcessesAgreeWithLinux(t *testing.T) {
-	if _, err := exec.LookPath("gcc"); err != nil {
-		t.Skip("*** SKIPPED: gcc is not installed")
-	}
-	executable := filepath.Join(t.TempDir(), "conformance")
-	build := exec.CommandContext(t.Context(), "sh", "-c", `gcc -pthread -o "$0" c/*.c -lrt`, executable)
-	build.Dir = conformanceSource
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("gcc: %v\n%s", err, out)
-	}
+	executable := buildOnce(t, "c-conformance", func(path string) error {
+		sources, _ := filepath.Glob(conformanceSource + "/c/*.c") // the pattern is valid
+		return compile(exec.Command("gcc", slices.Concat([]string{"-pthread", "-o", path,
+			"-fmacro-prefix-map=" + conformanceSource + "/="}, sources, []string{"-lrt"})...))
+	})
 	for _, topic := range strings.Fields("children jobs handlers timers futexes ipc users permissions sharing") {
 		t.Run(topic, func(t *testing.T) {
 			if (topic == "users" || topic == "permissions") && !hasContainerCapabilities() {
@@ -72,21 +67,11 @@ func hasContainerCapabilities() bool {
 // ordinaryConformance builds the conformance program once with go build, and returns its path.
 func ordinaryConformance(t *testing.T) string {
 	t.Helper()
-	const name = "ordinary-conformance"
-	build, _ := built.programs.LoadOrStore(name, sync.OnceValues(func() (string, error) {
-		path := filepath.Join(built.dir, name)
+	return buildOnce(t, "ordinary-conformance", func(path string) error {
 		cmd := exec.Command("go", "build", "-ldflags=-w", "-o", path, "./"+conformanceSource)
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("go build: %w\n%s", err, out)
-		}
-		return path, nil
-	}))
-	path, err := build.(func() (string, error))()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
+		return compile(cmd)
+	})
 }
 
 // onRoot returns a service that runs an ordinary executable in the environment that the real run has.

@@ -305,7 +305,15 @@ func TestLocksConflictAndEndWithTheirFile(t *testing.T) {
 	}
 }
 
+// requireSmallPages skips a test whose script has the boundaries of pages. The conformance program covers other sizes.
+func requireSmallPages(t *testing.T) {
+	if os.Getpagesize() != 4096 {
+		t.Skip("this test needs pages of 4 KiB")
+	}
+}
+
 func TestAReadOnlyMappingFollowsItsFile(t *testing.T) {
+	requireSmallPages(t)
 	newDiskTest(t, 1, "").play(`open f db; write f first; mmap f m 0x280000000 read; load m 0 5 -> "first"
 		load m 8192 1 -> fault; pwrite f 8190 across; load m 8190 6 -> "across"; store m 0 x -> fault
 		truncate f 2; load m 0 3 -> "fi\x00"; load m 4096 1 -> fault; truncate f 9000; load m 8190 1 -> "\x00"
@@ -329,6 +337,7 @@ func TestStoresToASharedMappingReachTheFile(t *testing.T) {
 }
 
 func TestPrivateMappingsKeepTheirStores(t *testing.T) {
+	requireSmallPages(t)
 	newDiskTest(t, 1, "").play(`anonymous m 8192; store m 4090 private; mremap m 0x100000; load m 4090 7 -> "private"
 		protect m; store m 0 x -> fault; munmap m; load m 0 1 -> fault
 		open f a; write f o*8192; mmap f p 8192 private; store p 0 mine; pwrite f 4095 NN

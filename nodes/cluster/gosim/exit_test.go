@@ -84,9 +84,9 @@ func TestTheWatchdogStopsAllServicesAtTheFirstLoop(t *testing.T) {
 
 func TestARawSystemCallDoesNotReachLinux(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "escaped")
-	for call, args := range map[string][]string{"creat": {"create", path}, "socket": {"socket"}, "futex": {"sleep"}} {
+	for call, args := range map[string][]string{"openat": {"create", path}, "socket": {"socket"}, "futex": {"sleep"}} {
 		b := crashOf(t, program(t, "escape", args...))
-		if !strings.Contains(b.What, "system call "+call+" in assembly (trap_amd64.s:") || !b.Excused() {
+		if !strings.Contains(b.What, "system call "+call+" in assembly (trap_"+Arch+".s:") || !b.Excused() {
 			t.Errorf("the error is %q, and excused is %v", b.What, b.Excused())
 		}
 	}

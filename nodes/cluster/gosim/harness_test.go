@@ -4,8 +4,10 @@ package gosim
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -18,7 +20,7 @@ import (
 // built has the programs that the tests have built, in a folder that TestMain removes.
 var built struct {
 	dir      string
-	programs sync.Map // of func() (string, error), by name
+	programs sync.Map // of func() error, by name
 }
 
 func TestMain(m *testing.M) {
@@ -30,19 +32,39 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
+// buildOnce returns the path of a program, which it builds on first use. On a machine without compilers, LAB_PROGRAMS
+// names a folder that has all programs; see .ci/arm64.
+func buildOnce(t testing.TB, name string, build func(path string) error) string {
+	t.Helper()
+	if dir := os.Getenv("LAB_PROGRAMS"); dir != "" {
+		return filepath.Join(dir, name)
+	}
+	path := filepath.Join(built.dir, name)
+	once, _ := built.programs.LoadOrStore(name, sync.OnceValue(func() error { return build(path) }))
+	if err := once.(func() error)(); errors.Is(err, exec.ErrNotFound) {
+		t.Skip("*** SKIPPED: ", err)
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// compile runs a compiler, and returns an error with its output if it fails.
+func compile(compiler *exec.Cmd) error {
+	if output, err := compiler.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", compiler.Args[0], err, output)
+	}
+	return nil
+}
+
 // program builds testdata/programs/NAME once, and returns it with these arguments.
 func program(t testing.TB, name string, args ...string) Program {
 	t.Helper()
-	build, _ := built.programs.LoadOrStore(name, sync.OnceValues(func() (string, error) {
-		path := filepath.Join(built.dir, name)
-		return path, Build(context.Background(), BuildOptions{
+	path := buildOnce(t, name, func(path string) error {
+		return Build(context.Background(), BuildOptions{
 			Args: []string{"-ldflags=-w", "-o", path}, Packages: []string{"./testdata/programs/" + name},
 		})
-	}))
-	path, err := build.(func() (string, error))()
-	if err != nil {
-		t.Fatal(err)
-	}
+	})
 	return Program{Path: path, Args: append([]string{name}, args...)}
 }
 

@@ -19,24 +19,12 @@ import (
 	"faultlab/nodes"
 )
 
-var compileGuest = sync.OnceValues(func() (string, error) {
-	path := filepath.Join(built.dir, "guest")
-	gcc := exec.Command("gcc", "-w", "-pthread", "-o", path, "testdata/ordinary/guest.c")
-	if output, err := gcc.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w\n%s", err, output)
-	}
-	return path, nil
-})
-
 // guest returns the service n1, which runs testdata/ordinary/guest.c with these arguments.
 func guest(t testing.TB, args ...string) Service {
 	t.Helper()
-	path, err := compileGuest()
-	if errors.Is(err, exec.ErrNotFound) {
-		t.Skip("this test needs gcc")
-	} else if err != nil {
-		t.Fatal(err)
-	}
+	path := buildOnce(t, "guest", func(path string) error {
+		return compile(exec.Command("gcc", "-w", "-pthread", "-o", path, "testdata/ordinary/guest.c"))
+	})
 	s := ordinary("n1", append([]string{"/guest"}, args...)...)
 	s.Mounts = []Mount{{Target: "/guest", Source: path}}
 	return s
@@ -274,11 +262,12 @@ func TestHashHasOnlyModesThatGuestSees(t *testing.T) {
 }
 
 func TestAddressesDoNotDependOnStackLimit(t *testing.T) {
+	stack := map[string]string{"amd64": "7fefff7ff000-7feffffff000", "arm64": "7fefff7f0000-7fefffff0000"}[Arch]
 	play := func() string {
 		c := start(t, 1, guest(t, "addresses"))
 		c.runToExit("n1")
 		c.expect("n1", fmt.Sprint("moved: abc0, old: ", int(syscall.SIGSEGV)))
-		c.expect("n1", "7fefff7ff000-7feffffff000 rw-p 00000000 00:00 0                          [stack]")
+		c.expect("n1", stack+" rw-p 00000000 00:00 0                          [stack]")
 		return c.output("n1")
 	}
 	usual := play()
@@ -300,12 +289,21 @@ func TestInstructionsDoNotRevealRealCPU(t *testing.T) {
 	for _, seed := range []uint64{1, 1, 2} {
 		c := start(t, seed, guest(t, "cpu"))
 		c.runToExit("n1")
-		c.expect("n1", "model 100f42, counter follows the clock 1, table f f")
+		c.expect("n1", map[string]string{
+			"amd64": "model 100f42, counter follows the clock 1, table f f",
+			"arm64": "model 410fd083, counter follows the clock 1, table d53be040\nsigned 1000,",
+		}[Arch])
 		outputs = append(outputs, c.output("n1"))
 	}
 	if outputs[0] != outputs[1] || outputs[0] == outputs[2] {
 		t.Errorf("seeds 1, 1 and 2 gave %q", outputs)
 	}
+}
+
+func TestGuestKeepsItsRegistersAcrossCalls(t *testing.T) {
+	c := start(t, 1, guest(t, "registers"))
+	c.runToExit("n1")
+	c.expect("n1", "handler: 1\nstub: 1\nchild: 1\nparent: 1")
 }
 
 // realResources describes the guests, the descriptors and the mappings of lab's files in memory.

@@ -19,6 +19,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/rootfs"
 	"faultlab/nodes/internal/installed"
 )
@@ -153,8 +154,8 @@ func (p *Plan) addProgram(file string) error {
 func checkExecutable(data []byte) error {
 	var header elf.Header64
 	_, err := binary.Decode(data, binary.LittleEndian, &header)
-	if err != nil || header.Ident[elf.EI_CLASS] != byte(elf.ELFCLASS64) || header.Machine != uint16(elf.EM_X86_64) {
-		return errors.New("it is not an executable for amd64, which the simulator needs")
+	if err != nil || header.Ident[elf.EI_CLASS] != byte(elf.ELFCLASS64) || header.Machine != uint16(abi.ELFMachine) {
+		return errors.New("it is not an executable for " + abi.Arch + ", which the simulator needs")
 	}
 	return nil
 }
@@ -195,7 +196,7 @@ func (p *Plan) Digest() string {
 		fmt.Fprintf(all, "%q %t %d:", name, file.Executable, len(file.Data))
 		all.Write(file.Data)
 	}
-	for _, name := range append([]string{"/lib64/ld-linux-x86-64.so.2", "/etc/ld.so.cache"}, p.programs...) {
+	for _, name := range append([]string{abi.Linker, "/etc/ld.so.cache"}, p.programs...) {
 		if file, err := os.Open(name); err == nil {
 			size, _ := io.Copy(all, file) // the run reports a file that cannot be read
 			fmt.Fprintf(all, ":%d", size)

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
 // write creates files in a new folder. "@" in a text stands for that folder, and a text "-> TARGET" makes a link. Only
@@ -128,7 +130,7 @@ func TestResolveRefusesProgramThatCannotRun(t *testing.T) {
 	})
 	for name, want := range map[string]string{
 		"missing": "no such file", "bin": "it is a folder", "text": "chmod +x", "bin/plain.py": "must name its interpreter",
-		"bin/junk": "not a script", "bin/arm": "not an executable for amd64", "ruby.rb": "name that program by its path",
+		"bin/junk": "not a script", "bin/arm": "not an executable for " + abi.Arch, "ruby.rb": "name that program by its path",
 		"perl.pl": "its interpreter perl: it is not installed", "old/n.py": `"2.7" is not installed`,
 	} {
 		if _, err := Resolve([]string{filepath.Join(dir, name)}, "", ""); err == nil || !strings.Contains(err.Error(), want) {

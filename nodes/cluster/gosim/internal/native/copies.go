@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package native
 
@@ -76,7 +76,7 @@ func (c *copyCache) fill(f *fileCopy, data []byte) error {
 		done += n
 	}
 	for _, at := range findRevealing(data) {
-		if _, err := unix.Pwrite(c.fd, []byte{hlt}, int64(f.offset+at)); err != nil {
+		if _, err := unix.Pwrite(c.fd, replacement(data[at:]), int64(f.offset+at)); err != nil {
 			return err
 		}
 	}

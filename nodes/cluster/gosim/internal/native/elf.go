@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package native
 
@@ -9,6 +9,8 @@ import (
 	"iter"
 
 	"golang.org/x/sys/unix"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
 // This file reads ELF files. Their bytes may be hostile, so each offset is checked. Package debug/elf does not promise
@@ -21,7 +23,7 @@ const (
 	sectionHeaderSize = 64
 )
 
-// An object is an executable or a shared library for amd64.
+// An object is an executable or a shared library for this architecture.
 type object struct {
 	elf.Header64
 	data     []byte
@@ -47,7 +49,7 @@ func parseObject(data []byte) (*object, error) {
 	}
 	_, err := binary.Decode(data, le, &o.Header64)
 	switch kind := elf.Type(o.Type); {
-	case err != nil, kind != elf.ET_EXEC && kind != elf.ET_DYN, elf.Machine(o.Machine) != elf.EM_X86_64:
+	case err != nil, kind != elf.ET_EXEC && kind != elf.ET_DYN, elf.Machine(o.Machine) != abi.ELFMachine:
 		return nil, unix.ENOEXEC
 	case o.Phentsize != segmentHeaderSize, o.Phnum > maxSegments:
 		return nil, unix.ENOEXEC
@@ -112,6 +114,15 @@ func (o *object) bytesAt(address, size uint64) []byte {
 	return nil
 }
 
+// sections returns the table of sections, or nil if it is damaged.
+func (o *object) sections() []elf.Section64 {
+	sections := make([]elf.Section64, o.Shnum)
+	if _, err := binary.Decode(within(o.data, o.Shoff, uint64(o.Shnum)*sectionHeaderSize), le, sections); err != nil {
+		return nil
+	}
+	return sections
+}
+
 // A symbol is a function. Its name ends with a zero byte.
 type symbol struct {
 	address, size uint64
@@ -121,10 +132,7 @@ type symbol struct {
 // functions returns the functions of the symbol tables.
 func (o *object) functions() iter.Seq[symbol] {
 	return func(yield func(symbol) bool) {
-		sections := make([]elf.Section64, o.Shnum)
-		if _, err := binary.Decode(within(o.data, o.Shoff, uint64(o.Shnum)*sectionHeaderSize), le, sections); err != nil {
-			return
-		}
+		sections := o.sections()
 		seen := map[elf.SectionType]bool{}
 		for _, s := range sections {
 			kind := elf.SectionType(s.Type)

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package native
 
@@ -29,8 +29,7 @@ func (t *thread) vfork(c *kernel.Call) (int64, error) {
 }
 
 func (t *thread) cloneCall(c *kernel.Call) (int64, error) {
-	a := c.Args
-	return t.spawn(c, cloneRequest{flags: a[0], stack: a[1], parentID: a[2], childID: a[3], tls: a[4]})
+	return t.spawn(c, cloneArguments(c.Args))
 }
 
 func (r cloneRequest) check(c *kernel.Call) error {
@@ -44,7 +43,7 @@ func (r cloneRequest) check(c *kernel.Call) error {
 		return unix.EINVAL
 	case r.has(unix.CLONE_PIDFD): // programs fall back to process IDs
 		return unix.EINVAL
-	case r.has(unix.CLONE_SETTLS) && r.tls >= userAddressEnd:
+	case r.has(unix.CLONE_SETTLS) && !validTLS(r.tls):
 		return unix.EPERM
 	case r.has(namespaces):
 		return c.Unsupported(unix.EPERM, "namespaces")
@@ -78,9 +77,9 @@ func (t *thread) startChild(c *kernel.Call, r cloneRequest) (child *thread) {
 		child = t.forkProcess(c, r)
 	}
 	child.mask = t.mask
-	child.regs.Rsp = cmp.Or(r.stack, t.regs.Rsp)
+	*child.regs.sp() = cmp.Or(r.stack, *t.regs.sp())
 	if r.has(unix.CLONE_SETTLS) {
-		child.regs.Fs_base = r.tls
+		child.setTLS(r.tls)
 	}
 	// Linux ignores invalid addresses here.
 	if r.has(unix.CLONE_PARENT_SETTID) {

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package native
 
@@ -41,13 +41,13 @@ func (t *thread) place() string {
 	if t.tracee == nil || t.space == nil {
 		return ""
 	}
-	text, file := t.space.describe(t.regs.Rip)
+	text, file := t.space.describe(*t.regs.pc())
 	if !strings.HasPrefix(path.Base(file), "libc.") && !strings.HasPrefix(path.Base(file), "ld-musl") {
 		return text
 	}
 	stack := make([]byte, 1024)
-	_ = t.Real.Read(t.regs.Rsp, stack) // the bytes beyond the stack stay zero
-	for ; len(stack) > 0; stack = stack[8:] {
+	_ = t.Real.Read(*t.regs.sp(), stack) // the bytes beyond the stack stay zero
+	for stack = t.regs.withLink(stack); len(stack) > 0; stack = stack[8:] {
 		address := le.Uint64(stack)
 		if r, _ := t.space.at(address); r.followsCall(address) && r.source.name != file {
 			caller, _ := t.space.describe(address)
@@ -62,9 +62,8 @@ func (r region) followsCall(address uint64) bool {
 	if r.protection&unix.PROT_EXEC == 0 || r.source == nil {
 		return false
 	}
-	const indirect = 0xff
 	code := within(r.source.data, r.offset+address-r.start-6, 6)
-	return code != nil && (code[1] == opCall || code[0] == indirect || code[3] == indirect || code[4] == indirect)
+	return code != nil && endsWithCall(code)
 }
 
 // describe returns a text such as "main (/app/server+0x1139)", and the file. addr2line understands the number.

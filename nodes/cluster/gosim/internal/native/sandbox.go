@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package native
 
@@ -19,8 +19,8 @@ type sandbox struct {
 	store     *store
 	control   *controlPage
 	clock     *clockPage
-	zygote    *tracee         // a confined process with only the stub, from which each program is forked
-	cleanRegs unix.PtraceRegs // of a new process
+	zygote    *tracee   // a confined process with only the stub, from which each program is forked
+	cleanRegs registers // of a new process
 
 	containers []*container // that are running
 	residents  []*realProcess
@@ -50,7 +50,7 @@ func (s *sandbox) open() {
 	check("create shared memory", err)
 	first, err := s.store.allocate() // at offset 0, where the stub maps it
 	check("allocate the control page", err)
-	pages, err := first.View(2 * pageSize)
+	pages, err := first.View(int64(2 * pageSize))
 	check("map the control page", err)
 	s.control = (*controlPage)(unsafe.Pointer(&pages[0]))
 	s.copies = map[any]*mappedFile{}
@@ -71,8 +71,8 @@ func (s *sandbox) startZygote(files *copyCache) {
 	wait(pid, 0)
 	check("set the options of ptrace", unix.PtraceSetOptions(pid, unix.PTRACE_O_EXITKILL|unix.PTRACE_O_TRACESYSGOOD))
 	check("turn off core dumps", unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil))
-	z.ptrace(unix.PTRACE_GETREGS, 0, unsafe.Pointer(&z.regs))
-	s.cleanRegs = unix.PtraceRegs{Cs: z.regs.Cs, Ss: z.regs.Ss, Eflags: z.regs.Eflags, Orig_rax: noCall}
+	z.getRegisters(&z.regs)
+	s.cleanRegs = z.regs.cleared()
 
 	boot := bootCalls()
 	z.enterStubAt(bootAddress, len(boot))
@@ -80,17 +80,18 @@ func (s *sandbox) startZygote(files *copyCache) {
 		check(abi.CallName(int(boot[len(boot)-left][0])), err)
 	}
 	z.trapCounter()
+	z.hideSecrets()
 	z.inject(realCall{unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, 0, filterAddress})
 	z.regs = s.cleanRegs
 }
 
-// trapCounter makes rdtsc fault if the machine can, which covers code that lab has not patched.
+// trapCounter makes a reading of the processor's counter fault if the machine can, which covers code that lab has not patched.
 func (t *tracee) trapCounter() {
 	if _, err := t.try(realCall{unix.SYS_PRCTL, unix.PR_SET_TSC, unix.PR_TSC_SIGSEGV}); err != nil {
 		return
 	}
 	t.regs = t.box.cleanRegs
-	t.regs.Rip = counterAddress
+	*t.regs.pc() = counterAddress
 	if t.run() != unix.SIGSEGV { // some hypervisors ignore the setting, which still slows each context switch
 		t.inject(realCall{unix.SYS_PRCTL, unix.PR_SET_TSC, unix.PR_TSC_ENABLE})
 	}

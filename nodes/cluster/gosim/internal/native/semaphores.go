@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package native
 
@@ -60,10 +60,13 @@ type semaphoreWait struct {
 
 // A semaphoreStatus is a struct semid64_ds.
 type semaphoreStatus struct {
-	Permissions             ipcPermissions
-	Operated, _, Changed, _ int64
-	Count                   uint64
-	_                       [2]uint64
+	Permissions ipcPermissions
+	Operated    int64
+	_           [semaphoreTimePadding]byte
+	Changed     int64
+	_           [semaphoreTimePadding]byte
+	Count       uint64
+	_           [2]uint64
 }
 
 func (t *thread) semget(c *kernel.Call) (int64, error) {

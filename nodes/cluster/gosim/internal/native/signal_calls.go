@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package native
 
@@ -79,7 +79,7 @@ func (t *thread) sigpending(c *kernel.Call) (int64, error) {
 }
 
 func (t *thread) sigaltstack(c *kernel.Call) (int64, error) {
-	const autoDisarm, sizeMin = 1 << 31, 2048
+	const autoDisarm = 1 << 31
 	old := t.describeAltStack()
 	if c.Args[0] != 0 {
 		var stack signalStack
@@ -93,7 +93,7 @@ func (t *thread) sigaltstack(c *kernel.Call) (int64, error) {
 			return 0, unix.EINVAL
 		case stack.Flags == stackDisabled:
 			t.altStack = signalStack{}
-		case stack.Size < sizeMin:
+		case stack.Size < minSignalStack:
 			return 0, unix.ENOMEM
 		default:
 			t.altStack = signalStack{Base: stack.Base, Size: stack.Size}

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package native
 
@@ -74,11 +74,9 @@ func handlersByNumber() []handler {
 	for _, topic := range Table() {
 		for _, row := range topic.Rows {
 			for name := range strings.FieldsSeq(row.Names) {
-				number, exists := abi.CallNumber(name)
-				if !exists {
-					panic("the table has the unknown system call " + name)
+				if number, exists := abi.CallNumber(name); exists { // arm64 lacks some calls
+					handlers[number] = row.handler
 				}
-				handlers[number] = row.handler
 			}
 		}
 	}

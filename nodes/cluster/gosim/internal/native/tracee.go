@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package native
 
@@ -21,8 +21,6 @@ const (
 	tick = 20 * time.Millisecond
 	// callStop is the stop signal of a thread at a system call.
 	callStop = unix.SIGTRAP | 0x80
-	// noCall, in orig_rax, keeps Linux from executing or restarting the call at which a thread has stopped.
-	noCall = ^uint64(0)
 )
 
 // A tracee is a real thread. It is stopped except during its methods.
@@ -30,8 +28,8 @@ type tracee struct {
 	box      *sandbox
 	real     *host.Process // to which it belongs
 	tid, cpu int
-	leads    bool            // it is the first thread of a process that has had others
-	regs     unix.PtraceRegs // with which it continues
+	leads    bool      // it is the first thread of a process that has had others
+	regs     registers // with which it continues
 }
 
 // A realCall is the number and the arguments of a system call that Linux executes for lab, inside a guest.
@@ -123,13 +121,13 @@ func isFault(signal syscall.Signal) bool {
 func (t *tracee) run() syscall.Signal {
 	core := t.box.tracer.core
 	t.cpu = core.Follow(t.tid, t.cpu)
-	t.regs.Orig_rax = noCall
-	t.ptrace(unix.PTRACE_SETREGS, 0, unsafe.Pointer(&t.regs))
+	t.setRegisters(&t.regs)
 	for spent := time.Duration(0); ; {
 		signal := t.proceed(unix.PTRACE_SYSEMU)
-		t.ptrace(unix.PTRACE_GETREGS, 0, unsafe.Pointer(&t.regs))
+		t.getRegisters(&t.regs)
 		switch {
 		case signal == callStop:
+			t.regs.enterCall()
 			return 0
 		case isFault(signal):
 			return signal
@@ -149,12 +147,12 @@ func (t *tracee) run() syscall.Signal {
 func (t *tracee) findLoop() {
 	const steps = 2000
 	for range steps {
-		var now unix.PtraceRegs
+		var now registers
 		if signal := t.proceed(unix.PTRACE_SYSEMU_SINGLESTEP); signal != unix.SIGTRAP && signal != unix.SIGPROF {
 			return
 		}
-		t.ptrace(unix.PTRACE_GETREGS, 0, unsafe.Pointer(&now))
-		if now.Rip < t.regs.Rip {
+		t.getRegisters(&now)
+		if *now.pc() < *t.regs.pc() {
 			t.regs = now
 		}
 	}
@@ -169,8 +167,8 @@ func (t *tracee) enterStub(calls []realCall) {
 func (t *tracee) enterStubAt(table uint64, count int) {
 	t.cpu = t.box.tracer.core.Follow(t.tid, t.cpu)
 	r := t.box.cleanRegs
-	r.Rip, r.Rbx, r.Rbp = stubEntryAddress, table, uint64(count)
-	t.ptrace(unix.PTRACE_SETREGS, 0, unsafe.Pointer(&r))
+	r.enterStub(table, count)
+	t.setRegisters(&r)
 }
 
 // runStub runs the stub until it has made its calls. It returns the result of the last call, or the error of the first
@@ -180,15 +178,16 @@ func (t *tracee) runStub() (result int64, left int, err error) {
 	for !isFault(signal) {
 		signal = t.proceed(unix.PTRACE_CONT)
 	}
-	var r unix.PtraceRegs
-	t.ptrace(unix.PTRACE_GETREGS, 0, unsafe.Pointer(&r))
+	var r registers
+	t.getRegisters(&r)
+	t.regs.completeFrom(&r)
 	if signal != unix.SIGTRAP {
 		panic(failure{fmt.Errorf("the stub received %s", unix.SignalName(signal))})
 	}
-	if int64(r.Rax) < 0 {
-		return 0, int(r.Rbp), unix.Errno(-r.Rax)
+	if result = int64(*r.result()); result < 0 {
+		return 0, r.callsLeft(), unix.Errno(-result)
 	}
-	return int64(r.Rax), 0, nil
+	return result, 0, nil
 }
 
 // try makes the thread execute one real call.
@@ -235,9 +234,9 @@ func (t *tracee) cloneReal(flags uint64) *tracee {
 	return child
 }
 
-// vectorState reads or writes the floating-point and vector registers.
-func (t *tracee) vectorState(request int, state []byte) []byte {
+// registerSet reads or writes a further set of registers.
+func (t *tracee) registerSet(request int, set uintptr, state []byte) []byte {
 	v := unix.Iovec{Base: &state[0], Len: uint64(len(state))}
-	t.ptrace(request, unix.NT_X86_XSTATE, unsafe.Pointer(&v))
+	t.ptrace(request, set, unsafe.Pointer(&v))
 	return state[:v.Len]
 }

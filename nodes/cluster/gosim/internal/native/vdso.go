@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux && (amd64 || arm64)
 
 package native
 
@@ -7,25 +7,30 @@ import (
 	"slices"
 )
 
+// A vdsoFunction is a symbol of the vDSO with its machine code.
+type vdsoFunction struct{ name, code string }
+
+// vdsoCodeOffset is where the first function starts.
+const vdsoCodeOffset = 0x400
+
 // vdso returns a shared object with the clock functions. Go requires a table of versions, and glibc then requires the
 // version of each symbol.
 func vdso() []byte {
 	const (
 		dynamicAt, hashAt, versionsAt, indexesAt = 0x100, 0x1a0, 0x1c0, 0x1f0
-		symbolsAt, namesAt, codeAt               = 0x200, 0x300, 0x400
+		symbolsAt, namesAt                       = 0x200, 0x300
 
-		objectName, versionName   = "\x00linux-vdso.so.1\x00", "LINUX_2.6\x00"
-		versionHash, versionIndex = 0x3ae75f6, 2
+		objectName, versionIndex = "\x00linux-vdso.so.1\x00", 2
 	)
-	names, code := objectName+versionName, ""
-	functions := clockFunctions()
+	names, code := objectName+vdsoVersion+"\x00", ""
+	functions := vdsoFunctions()
 	count := uint32(len(functions))
 	symbols := []elf.Sym64{{}}
 	hash := []uint32{1, count + 1, count, 0} // one bucket, whose chain leads from the last symbol to the first
 	for i, f := range functions {
 		symbols = append(symbols, elf.Sym64{
 			Name: uint32(len(names)), Info: elf.ST_INFO(elf.STB_GLOBAL, elf.STT_FUNC), Shndx: 1,
-			Value: uint64(codeAt + len(code)), Size: uint64(len(f.code)),
+			Value: uint64(vdsoCodeOffset + len(code)), Size: uint64(len(f.code)),
 		})
 		hash = append(hash, uint32(i))
 		names += f.name + "\x00"
@@ -44,11 +49,11 @@ func vdso() []byte {
 	copy(page[dynamicAt:], dynamic)
 	const definitionSize = 20 // of an Elf64_Verdef, which an Elf64_Verdaux with the name follows
 	copy(page[versionsAt:], pack([]uint16{1, 0, versionIndex, 1},
-		[]uint32{versionHash, definitionSize, 0}, []uint32{uint32(len(objectName)), 0}))
+		[]uint32{vdsoVersionHash, definitionSize, 0}, []uint32{uint32(len(objectName)), 0}))
 	copy(page[indexesAt:], pack(uint16(0), slices.Repeat([]uint16{versionIndex}, len(functions))))
 	copy(page[hashAt:], pack(hash))
 	copy(page[symbolsAt:], pack(symbols))
 	copy(page[namesAt:], names)
-	copy(page[codeAt:], code)
+	copy(page[vdsoCodeOffset:], code)
 	return page
 }

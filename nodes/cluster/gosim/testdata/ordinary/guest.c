@@ -1,7 +1,6 @@
 // A guest for the tests of the tracer. Its first argument selects a case.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
-#include <cpuid.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -20,7 +19,8 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { PAGE = 4096, MIB = 1 << 20, RW = PROT_READ | PROT_WRITE, PRIVATE = MAP_PRIVATE | MAP_ANONYMOUS };
+#define PAGE ((long)getpagesize())
+enum { MIB = 1 << 20, RW = PROT_READ | PROT_WRITE, PRIVATE = MAP_PRIVATE | MAP_ANONYMOUS };
 
 static char **args;
 
@@ -41,8 +41,15 @@ static int touch(volatile char *address, int writes) {
 	return raised;
 }
 
+#ifdef __x86_64__
+#include <cpuid.h>
+enum { LARGEST_PAGE = 4096 };
+#else
+enum { LARGEST_PAGE = 65536 };
+#endif
+
 // lab's pages are next to the vDSO.
-static char *lab_page(int before_vdso) { return (char *)getauxval(AT_SYSINFO_EHDR) - before_vdso * PAGE; }
+static char *lab_page(int before_vdso) { return (char *)getauxval(AT_SYSINFO_EHDR) - before_vdso * LARGEST_PAGE; }
 enum { STUB = 1, CLOCK, CONTROL };
 
 // outside tries the port, the Unix socket and the folder that the test has made on the real machine.
@@ -77,9 +84,14 @@ static void stub(void) {
 		printf("page %d: allowed %d, read %d, write %d\n", i, allowed, touch(page, 0), touch(page, 1));
 	}
 	// The stub would map the real file 1 in this way. In the simulation, that descriptor is standard output.
-	static long call[7] = {SYS_mmap, 0x10000000, PAGE, PROT_READ, MAP_PRIVATE | MAP_FIXED, 1, 0};
+	long call[7] = {SYS_mmap, 0x10000000, PAGE, PROT_READ, MAP_PRIVATE | MAP_FIXED, 1, 0};
 	signal(SIGTRAP, recover);
-	if (!sigsetjmp(recovery, 1)) __asm__ volatile("mov $1, %%ebp; jmp *%1" : : "b"(call), "a"(lab_page(STUB) + 0x100));
+	char *entry = lab_page(STUB) + 0x100;
+#ifdef __x86_64__
+	if (!sigsetjmp(recovery, 1)) __asm__ volatile("mov $1, %%ebp; jmp *%1" : : "b"(call), "a"(entry) : "memory");
+#else
+	if (!sigsetjmp(recovery, 1)) __asm__ volatile("mov x19, %0; mov x20, 1; br %1" : : "r"(call), "r"(entry) : "x19", "x20", "memory");
+#endif
 	printf("stub's mapping: %d\n", touch((char *)call[1], 0));
 	show("x32", syscall(0x40000000 | SYS_getpid));
 }
@@ -139,7 +151,9 @@ static void vsyscall(void) { printf("real time %ld\n", ((long (*)(long *))0xffff
 
 static void int80(void) {
 	long result = 20; // getpid
+#ifdef __x86_64__
 	__asm__ volatile("int $0x80" : "+a"(result));
+#endif
 	printf("real pid %ld\n", result);
 }
 
@@ -220,6 +234,7 @@ static void addresses(void) {
 	for (FILE *maps = fopen("/proc/self/maps", "r"); fgets(line, sizeof line, maps);) fputs(line, stdout);
 }
 
+#ifdef __x86_64__
 // This function has no unwind table. The table after it has the bytes of cpuid and rdtsc, and must not be patched.
 __asm__(".text; ret\n"
 	"counter: test %edi, %edi; jz 1f; ud2; 1: rdtsc; shl $32, %rdx; or %rdx, %rax; ret\n"
@@ -237,6 +252,55 @@ static void cpu(void) {
 	clock_gettime(CLOCK_MONOTONIC, &now);
 	printf("model %x, counter follows the clock %d, table %x %x\n", a, ticks / 2000000000 == now.tv_sec, table[0], table[2]);
 	printf("random %lx\n", random);
+}
+#else
+// The table has the bytes of an instruction that reads the counter, and must not be patched.
+static const unsigned table[] = {0xd53be040};
+
+#define READ(name) ({ unsigned long value; __asm__ volatile("mrs %0, " name : "=r"(value) : : "cc"); value; })
+
+static void cpu(void) {
+	struct timespec now;
+	sleep(3);
+	long seconds = READ("cntvct_el0") / READ("cntfrq_el0");
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	printf("model %lx, counter follows the clock %d, table %x\n", READ("midr_el1"), seconds == now.tv_sec, *(volatile unsigned *)table);
+	register long pointer __asm__("x17") = 0x1000;
+	__asm__ volatile("hint 8" : "+r"(pointer)); // pacia1716
+	printf("signed %lx, random %lx\n", pointer, READ("s3_3_c2_c4_0"));
+}
+#endif
+
+static void overwrite_registers(int signal) {
+#ifdef __x86_64__
+	__asm__ volatile("xor %%r8d, %%r8d; pxor %%xmm1, %%xmm1" : : : "r8", "xmm1");
+#else
+	__asm__ volatile("mov x7, 0; movi d1, 0" : : : "x7", "d1");
+#endif
+}
+
+// keeps_registers makes a system call, and reports whether an integer and a vector register have kept their values.
+static int keeps_registers(long number, long first, long second) {
+	long integer, vector;
+#ifdef __x86_64__
+	__asm__ volatile("mov $77, %%r8; movq %%r8, %%xmm1; xor %%edx, %%edx; syscall; mov %%r8, %1; movq %%xmm1, %2"
+		: "+a"(number), "=r"(integer), "=r"(vector) : "D"(first), "S"(second) : "rcx", "rdx", "r8", "r11", "xmm1", "memory");
+#else
+	__asm__ volatile("mov x7, 77; fmov d1, x7; mov x8, %2; mov x0, %3; mov x1, %4; mov x2, 0; svc 0; mov %0, x7; fmov %1, d1"
+		: "=r"(integer), "=r"(vector) : "r"(number), "r"(first), "r"(second) : "x0", "x1", "x2", "x7", "x8", "d1", "memory");
+#endif
+	return integer == 77 && vector == 77;
+}
+
+// registers makes the calls for which lab saves and restores registers.
+static void registers(void) {
+	int self = getpid();
+	signal(SIGUSR1, overwrite_registers);
+	printf("handler: %d\n", keeps_registers(SYS_kill, self, SIGUSR1));
+	printf("stub: %d\n", keeps_registers(SYS_munmap, (long)mmap(0, PAGE, RW, PRIVATE, -1, 0), PAGE));
+	int kept = keeps_registers(SYS_clone, SIGCHLD, 0);
+	wait(0);
+	printf("%s: %d\n", getpid() == self ? "parent" : "child", kept);
 }
 
 static volatile int flag;
@@ -277,7 +341,7 @@ int main(int argc, char **argv) {
 		CASE(outside), CASE(stub), CASE(clock_page), CASE(neighbours), CASE(overwrite), CASE(vsyscall), CASE(int80),
 		CASE(fill), CASE(grow), CASE(threads), CASE(mappings), CASE(addresses), CASE(cpu), CASE(spin), CASE(crash),
 		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls), CASE(zombies), CASE(yield),
-		CASE(threaded_spin), CASE(objects), CASE(remap), CASE(advice), CASE(hoard),
+		CASE(threaded_spin), CASE(objects), CASE(remap), CASE(advice), CASE(hoard), CASE(registers),
 	};
 	setlinebuf(stdout);
 	args = argv + 2;

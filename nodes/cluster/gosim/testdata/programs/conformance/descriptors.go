@@ -41,7 +41,6 @@ func duplicates() {
 	show(fcntl(b, unix.F_DUPFD, 500))
 	show(fcntl(b, unix.F_DUPFD_CLOEXEC, 500))
 	show(fcntl(b, unix.F_DUPFD, -1))
-	show(raw(unix.SYS_DUP2, 500, 500))
 	show(unix.Dup3(500, 500, 0))
 	show(unix.Dup3(500, 502, unix.O_NONBLOCK))
 	show(unix.Dup3(closedFD, 500, 0))

@@ -99,7 +99,7 @@ func oddPaths() {
 	show(stat(strings.Repeat("n", 256)))
 	show(stat(strings.Repeat("./", 2047) + "f"))
 	show(stat(strings.Repeat("./", 2047) + "/f"))
-	show(raw(unix.SYS_OPEN, 0))
+	show(raw(unix.SYS_OPENAT, unix.AT_FDCWD, 0))
 
 	dir, file := get(open("d", unix.O_DIRECTORY)), get(open("f", unix.O_RDONLY))
 	show(errorOf(unix.Openat(dir, "e", 0, 0)))

@@ -38,7 +38,7 @@ func topics() map[string][]func() {
 		"fifos":          fifoCases(),
 		"aio":            aioCases(),
 		"terminals":      terminalCases(),
-		"descriptors":    descriptorCases(),
+		"descriptors":    append(descriptorCases(), legacyCases()...),
 		"tcp":            tcpCases(),
 		"udp":            udpCases(),
 		"unix":           unixCases(),

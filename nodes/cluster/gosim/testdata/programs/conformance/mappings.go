@@ -16,7 +16,7 @@ const (
 func mappingCases() []func() {
 	return []func(){
 		readOnlyMapping, writableMapping, privateMapping, anonymousMapping, mappingErrors, mappingOutlivesFile,
-		reusedHeap,
+		partsOfPages, reusedHeap,
 	}
 }
 
@@ -30,6 +30,7 @@ func faults(access func()) (faulted bool) {
 
 // readOnlyMapping uses a mapping as bbolt does: it is larger than the file, which is changed by system calls.
 func readOnlyMapping() {
+	page := os.Getpagesize()
 	fd := create("f", "first")
 	get(write(fd, "F"))
 	m := get(unix.Mmap(fd, 0, 1<<20, unix.PROT_READ, unix.MAP_SHARED))
@@ -39,11 +40,11 @@ func readOnlyMapping() {
 		get(unix.Pwrite(fd, []byte(text), 0))
 		show(m[:8])
 	}
-	get(unix.Pwrite(get(open("f", unix.O_WRONLY)), []byte("far"), 3*page-1))
+	get(unix.Pwrite(get(open("f", unix.O_WRONLY)), []byte("far"), int64(3*page-1)))
 	show(m[3*page-2 : 3*page+3])
 	must(unix.Ftruncate(fd, 2))
 	show(m[:8])
-	must(unix.Ftruncate(fd, 4*page))
+	must(unix.Ftruncate(fd, int64(4*page)))
 	show(m[3*page-2 : 3*page+3])
 	show(faults(func() { m[0] = 1 }))
 	show(unix.Munmap(m))
@@ -51,12 +52,13 @@ func readOnlyMapping() {
 
 // writableMapping uses a mapping as badger does: the program stores into it and calls msync.
 func writableMapping() {
+	page := os.Getpagesize()
 	fd := create("f", "")
-	must(unix.Ftruncate(fd, 2*page+10))
+	must(unix.Ftruncate(fd, int64(2*page+10)))
 	m := get(unix.Mmap(fd, 0, 3*page, readWrite, unix.MAP_SHARED))
 	copy(m[page-2:], "stored")
-	show(pread(fd, 8, page-3))
-	get(unix.Pwrite(fd, []byte("W"), page))
+	show(pread(fd, 8, int64(page-3)))
+	get(unix.Pwrite(fd, []byte("W"), int64(page)))
 	show(m[page-3 : page+5])
 	show(unix.Msync(m, unix.MS_SYNC))
 	show(unix.Msync(m[1:], unix.MS_SYNC))
@@ -68,7 +70,7 @@ func writableMapping() {
 	m[0] = 'U'
 	show(unix.Munmap(m))
 	show(os.ReadFile("f"))
-	second := get(unix.Mmap(fd, page, page, readWrite, unix.MAP_SHARED))
+	second := get(unix.Mmap(fd, int64(page), page, readWrite, unix.MAP_SHARED))
 	second[1] = '2'
 	larger := get(unix.Mremap(second, 2*page, unix.MREMAP_MAYMOVE))
 	show(larger[:5], larger[page+8:page+10])
@@ -85,6 +87,7 @@ func privateMapping() {
 }
 
 func anonymousMapping() {
+	page := os.Getpagesize()
 	m := get(unix.Mmap(-1, 0, 4*page, readWrite, unix.MAP_PRIVATE|unix.MAP_ANON))
 	show(m)
 	m[0], m[page] = 1, 2
@@ -123,6 +126,28 @@ func mappingOutlivesFile() {
 	show(m[:8])
 	show(unix.Munmap(m))
 	show(os.ReadFile("f"))
+}
+
+// partsOfPages changes a mapped file in units of 4 KiB, which may be smaller than the pages of memory.
+func partsOfPages() {
+	const part, size = 4096, 256 << 10
+	fd := create("f", string(pattern(size)))
+	shared := get(unix.Mmap(fd, 0, size, readWrite, unix.MAP_SHARED))
+	show(errorOf(unix.Mmap(fd, part, part, unix.PROT_READ, unix.MAP_PRIVATE)))
+	must(unix.Fallocate(fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 0, part))
+	show(shared)
+	must(unix.Ftruncate(fd, part+1))
+	var last byte
+	for _, at := range []int{part, 2 * part, 4 * part, 16 * part} {
+		showAs(at)(faults(func() { last = shared[at] }), last)
+	}
+	must(unix.Munmap(shared))
+
+	must(unix.Ftruncate(fd, size))
+	private := get(unix.Mmap(fd, 0, size, readWrite, unix.MAP_PRIVATE))
+	private[0] = 'P'
+	get(unix.Pwrite(fd, bytes.Repeat([]byte("w"), size), 0))
+	show(private)
 }
 
 // reusedHeap checks that pages which the runtime has returned to the kernel are zero when it allocates them again.

@@ -89,13 +89,12 @@ func pollCalls() {
 		{Fd: int32(r), Events: unix.POLLIN, Revents: 7}, {Fd: int32(w), Events: unix.POLLOUT | unix.EPOLLWRNORM},
 		{Fd: int32(w)}, {Fd: -1, Events: unix.POLLIN}, {Fd: closedFD}, {Fd: int32(create("f", "")), Events: allEvents},
 	}
-	show(result(unix.Syscall(unix.SYS_POLL, uintptr(unsafe.Pointer(&fds[0])), uintptr(len(fds)), 0)))
+	show(unix.Poll(fds, 0))
 	for i, fd := range fds {
 		showAs(i)(eventNames(uint32(fd.Revents)))
 	}
-	show(raw(unix.SYS_POLL, 0, 0, 1))
-	show(raw(unix.SYS_POLL, 0, 1, 0))
-	show(raw(unix.SYS_POLL, 0, math.MaxInt32, 0))
+	show(raw(unix.SYS_PPOLL, 0, 1))
+	show(raw(unix.SYS_PPOLL, 0, math.MaxInt32))
 	show(unix.Ppoll(fds, &unix.Timespec{Nsec: -1}, nil))
 	show(lasts(func(timeout time.Duration) {
 		left := unix.NsecToTimespec(int64(timeout))
@@ -123,8 +122,8 @@ func selectCalls() {
 	show(unix.Select(-1, nil, nil, nil, &unix.Timeval{}))
 	show(unix.Select(0, nil, nil, nil, &unix.Timeval{Sec: -1}))
 	show(lasts(func(timeout time.Duration) {
-		left, reads := unix.NsecToTimeval(int64(timeout)), set(r)
-		show(result(unix.Syscall6(unix.SYS_SELECT, uintptr(r+1), uintptr(unsafe.Pointer(reads)), 0, 0,
+		left, reads := unix.NsecToTimespec(int64(timeout)), set(r)
+		show(result(unix.Syscall6(unix.SYS_PSELECT6, uintptr(r+1), uintptr(unsafe.Pointer(reads)), 0, 0,
 			uintptr(unsafe.Pointer(&left)), 0)))
 		show(left, reads.IsSet(r))
 	}))
@@ -166,7 +165,6 @@ func eventCounters() {
 func epollErrors() {
 	const in, exclusive = unix.EPOLLIN, unix.EPOLLEXCLUSIVE
 	show(unix.EpollCreate1(1))
-	show(raw(unix.SYS_EPOLL_CREATE, 0))
 	ep, fd := epoll(), counter(0, 0)
 	show(control(closedFD, unix.EPOLL_CTL_ADD, fd, in, 1))
 	show(control(ep, unix.EPOLL_CTL_ADD, closedFD, in, 1))

@@ -37,7 +37,7 @@ func clocks() {
 	must(unix.Gettimeofday(&day))
 	readings := []time.Time{
 		time.Unix(0, int64(clock(unix.CLOCK_REALTIME))), time.Unix(0, int64(clock(unix.CLOCK_REALTIME_COARSE))),
-		time.Unix(day.Unix()), time.Unix(int64(get(unix.Time(nil))), 0), time.Unix(int64(get(raw(unix.SYS_TIME))), 0),
+		time.Unix(day.Unix()), time.Unix(int64(get(unix.Time(nil))), 0),
 	}
 	for i, reading := range readings {
 		showAs(i)(reading.After(before), reading.Before(time.Now().Add(time.Second)))

@@ -26,7 +26,7 @@ func main() {
 		<-make(chan int) // deadlock
 	case "create":
 		name, _ := syscall.BytePtrFromString(os.Args[2])
-		trap(syscall.SYS_CREAT, uintptr(unsafe.Pointer(name)), 0o666, 0)
+		trap(syscall.SYS_OPENAT, 0, uintptr(unsafe.Pointer(name)), syscall.O_CREAT) // the path is absolute
 	case "socket":
 		trap(syscall.SYS_SOCKET, syscall.AF_INET, syscall.SOCK_STREAM, 0)
 	case "forwarded":

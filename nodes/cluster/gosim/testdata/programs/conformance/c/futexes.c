@@ -72,14 +72,14 @@ static void between_processes(void) {
 	SHOW(futex(shared, FUTEX_WAKE, 1, NULL, NULL, 0));
 	SHOW(await(child, 0));
 
-	int fd = MUST(open("futex", O_CREAT | O_RDWR, 0600));
-	MUST(ftruncate(fd, 8192));
-	int *whole = (int *)MUST(mmap(NULL, 8192, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0));
-	child = CHILD(wait_for_bit_two(mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 4096)));
-	UNTIL(waiters(whole + 1024) == 1);
+	int page = getpagesize(), fd = MUST(open("futex", O_CREAT | O_RDWR, 0600));
+	MUST(ftruncate(fd, 2 * page));
+	int *whole = (int *)MUST(mmap(NULL, 2 * page, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0));
+	child = CHILD(wait_for_bit_two(mmap(NULL, page, PROT_READ | PROT_WRITE, MAP_SHARED, fd, page)));
+	UNTIL(waiters(whole + page / sizeof *whole) == 1);
 	MUST(kill(child, SIGKILL));
 	await(child, 0);
-	SHOW(waiters(whole + 1024));
+	SHOW(waiters(whole + page / sizeof *whole));
 }
 
 static void *contend(void *word) {

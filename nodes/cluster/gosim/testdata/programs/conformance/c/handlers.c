@@ -7,7 +7,6 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <xmmintrin.h>
 
 static void default_actions(void) {
 	MUST(setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0}));
@@ -95,7 +94,11 @@ static void restarting(void) {
 	SHOW(sigwaitinfo(only(SIGUSR1), NULL));
 	SHOW(nanosleep(&(struct timespec){1000}, &rest));
 	SHOW(rest.tv_sec > 900 && rest.tv_sec <= 1000);
+#ifdef SYS_select
 	SHOW(syscall(SYS_select, 0, NULL, NULL, NULL, &timeout));
+#else
+	SHOW(select(0, NULL, NULL, NULL, &timeout));
+#endif
 	SHOW(timeout.tv_sec > 900);
 	MUST(setsockopt(sockets[0], SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout));
 	SHOW(recv(sockets[0], &c, 1, 0));
@@ -239,16 +242,25 @@ static void faults(void) {
 	SHOW(page[0]);
 }
 
+#ifdef __x86_64__
+#include <xmmintrin.h>
+#define ROUNDING() _MM_GET_ROUNDING_MODE()
+#define SET_ROUNDING(mode) _MM_SET_ROUNDING_MODE((mode) << 13)
+#else
+#define ROUNDING() __builtin_aarch64_get_fpcr()
+#define SET_ROUNDING(mode) __builtin_aarch64_set_fpcr((mode) << 22)
+#endif
+
 static void change_rounding(int signal, siginfo_t *info, void *context) {
-	SHOW(_MM_GET_ROUNDING_MODE());
-	_MM_SET_ROUNDING_MODE(_MM_ROUND_UP);
+	SHOW(ROUNDING());
+	SET_ROUNDING(2);
 }
 
 static void vector_registers(void) {
 	handle(SIGUSR1, change_rounding, 0);
-	_MM_SET_ROUNDING_MODE(_MM_ROUND_DOWN);
+	SET_ROUNDING(1);
 	raise(SIGUSR1);
-	SHOW(_MM_GET_ROUNDING_MODE());
+	SHOW(ROUNDING());
 }
 
 static void signal_descriptors(void) {

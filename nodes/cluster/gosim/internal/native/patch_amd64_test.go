@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux
 
 package native
 
@@ -15,11 +15,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
 var moreFiles = flag.String("files", "", "further ELF files to compare with objdump, separated by commas")
 
-const linker = "/lib64/ld-linux-x86-64.so.2"
+const linker = abi.Linker
 
 func TestPatchesAndLengthsAgreeWithObjdump(t *testing.T) {
 	if _, err := exec.LookPath("objdump"); err != nil {

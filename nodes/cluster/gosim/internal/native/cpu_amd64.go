@@ -1,9 +1,11 @@
-//go:build linux && amd64
+//go:build linux
 
 package native
 
+import "golang.org/x/sys/unix"
+
 // This file emulates the instructions that would reveal the real machine: cpuid, rdtsc, rdtscp, rdrand, rdseed and rdpid.
-// Many machines cannot trap them, so lab replaces their first opcode byte with hlt; see patch.go.
+// Many machines cannot trap them, so lab replaces their first opcode byte with hlt; see patch_amd64.go.
 
 const escape, hlt = 0x0f, 0xf4
 
@@ -15,6 +17,9 @@ const ticksPerNanosecond = 2
 
 // basicFeatures is edx of the first leaf of cpuid.
 const basicFeatures = 0x078bfbff
+
+// features returns AT_HWCAP.
+func features() uint64 { return basicFeatures }
 
 // revealing reports whether the two bytes after an escape are those of such an instruction.
 func revealing(opcode, next byte) bool {
@@ -28,7 +33,10 @@ func revealing(opcode, next byte) bool {
 }
 
 // emulate executes the instruction at which the thread has faulted, if it is a revealing one.
-func (t *thread) emulate() bool {
+func (t *thread) emulate(signal unix.Signal) bool {
+	if signal != unix.SIGSEGV {
+		return false
+	}
 	r, code := &t.regs, make([]byte, maxPrefixes+3)
 	_ = t.Real.Read(r.Rip, code) // the bytes beyond a mapping stay zero, which matches nothing
 	n := countPrefixes(code)

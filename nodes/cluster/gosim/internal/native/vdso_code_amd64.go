@@ -1,13 +1,13 @@
-//go:build linux && amd64
+//go:build linux
 
 package native
 
-// A vdsoFunction is a symbol of the vDSO with its machine code.
-type vdsoFunction struct{ name, code string }
+// The version of the vDSO's symbols, and its ELF hash.
+const vdsoVersion, vdsoVersionHash = "LINUX_2.6", 0x3ae75f6
 
-// clockFunctions returns the code of the guest's vDSO. Each reading advances the [clockPage] by 250 ns. At the page's
+// vdsoFunctions returns the code of the guest's vDSO. Each reading advances the [clockPage] by 250 ns. At the page's
 // limit they make the system call instead, so that a loop which polls the clock still yields.
-func clockFunctions() []vdsoFunction {
+func vdsoFunctions() []vdsoFunction {
 	loadClock := "\x48\xb9" + string(pack(uint64(clockAddress)))
 	return []vdsoFunction{
 		{"__vdso_clock_gettime", "" +

@@ -1,4 +1,4 @@
-//go:build linux && amd64
+//go:build linux
 
 package native
 
@@ -10,7 +10,7 @@ import (
 	"sort"
 )
 
-// This file finds the revealing instructions of an ELF file; see cpu.go. Their bytes also occur inside other
+// This file finds the revealing instructions of an ELF file; see cpu_amd64.go. Their bytes also occur inside other
 // instructions, and in the tables that assembly code keeps between its functions. So a match counts only if decoding
 // from the start of a function leads to it. That misses generated code, and a function that has no unwind table, no
 // symbol and no direct caller.
@@ -180,3 +180,6 @@ func (s *codeScan) looksLikeStart(at int) bool {
 	}
 	return at >= 2 && s.code[at-2] == 0xeb || at >= 5 && s.code[at-5] == opJump
 }
+
+// replacement returns the bytes that overwrite the start of a revealing instruction.
+func replacement([]byte) []byte { return []byte{hlt} }

@@ -1,0 +1,3 @@
+package main
+
+func legacyCases() []func() { return nil }
