@@ -26,6 +26,7 @@
 # make test-go-modules     the tests of five public Go modules, natively and with SEEDS=20 in lab go test; RUN=raft for one
 # make test-disks   compare the disk model with a real ext4 on SEEDS=50 random call sequences; needs root
 # make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
+# make test-arm64   the simulator on Linux for arm64, under QEMU; RUN=conformance for some parts of .ci/arm64
 # make bench        the numbers of docs/reference/benchmarks.md; BENCH=Kernel for some of them
 # make bench-bugs   the CPU time that the search needs for each known bug; RUN=raft for some, ARGS=--help for the options
 # make mutants      mutation testing of the designs, which takes minutes; go tool mutants --help explains the options
@@ -51,7 +52,11 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
+<<<<<<< HEAD
 .PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-disks test-slow test-subjects test-go-modules test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench bench-bugs mutants cross clean $(SYSTEMS)
+=======
+.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-disks test-arm64 test-slow test-subjects test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench bench-bugs mutants cross clean $(SYSTEMS)
+>>>>>>> 5eaefc6a (Test arm64 under QEMU in .ci/long)
 
 lab:
 	$(call build,lab)
@@ -167,6 +172,9 @@ test-manual:
 
 test-disks:
 	LAB_EXT4_SEEDS=$(or $(SEEDS),50) go test -vet=off -count=1 -v -timeout 1h ./nodes/internal/crashfs
+
+test-arm64:
+	.ci/arm64 $(RUN)
 
 test-subjects:
 	LAB_SUBJECTS=1 go test -vet=off -count=1 -v -timeout 1h ./cmd/lab -run 'EverySubject/$(RUN)' $(if $(REWRITE),-rewrite)
