@@ -123,7 +123,7 @@ func (c Bank) wrong(balances []Balance, currencies []string) string {
 				}
 			}
 			unit := ""
-			if currency != "" {
+			if currency != "" && !seen[currency] { // the name of an account only identifies a group of accounts
 				unit = " " + currency
 			}
 			return fmt.Sprintf("a total of %d%s instead of %d (%s)", got, unit, want, strings.Join(parts, " "))

@@ -170,6 +170,15 @@ func TestIsolationJudgesListAppendTransactions(t *testing.T) {
 	expect(t, checker.Isolation{Of: view()}.Check(lists("a ok 1-2 append x 1\nb ok 3-4 read x [1]")), history.Undetermined, "only 2 transactions committed")
 }
 
+func TestBankTotalHasCurrencyButNoAccountAsUnit(t *testing.T) {
+	for currency, want := range map[string]string{"EUR": "a total of 4 EUR instead of 5", "a": "a total of 4 instead of 5 (a=4)"} {
+		bank := checker.Bank{Totals: map[string]int64{currency: 5}, View: func(*history.Op) ([]checker.Balance, bool) {
+			return []checker.Balance{{Account: "a", Currency: currency, Amount: 4}}, true
+		}}
+		expect(t, bank.Check(&history.History{Ops: []history.Op{{Outcome: history.OK}}}), history.Fail, want, 0)
+	}
+}
+
 func TestBankChecksOnlyCurrenciesOfPartialRead(t *testing.T) {
 	read := func(amount int64) *history.History {
 		return &history.History{Ops: []history.Op{{Outcome: history.OK, Out: []checker.Balance{{Account: "a", Currency: "EUR", Amount: amount}}}}}

@@ -31,7 +31,11 @@ func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []
 			return append(lines, "and "+judging.Count(len(r.Ops)-n, "more operation"))
 		}
 		op := &run.History.Ops[at]
-		line := fmt.Sprintf("operation %d: %s to %s at %s: %s", i, op.Client, op.Node, moment(op.Call), formatBody(codec, op.In))
+		route := op.Client + " to " + op.Node
+		if name, _, _ := strings.Cut(op.Client, "."); name == op.Node { // a node may have the name of a client
+			route = "client " + op.Client + " to node " + op.Node
+		}
+		line := fmt.Sprintf("operation %d: %s at %s: %s", i, route, moment(op.Call), formatBody(codec, op.In))
 		if line += ", " + string(op.Outcome); op.Outcome != history.Unknown {
 			line += " at " + moment(op.Return)
 		}

@@ -51,6 +51,9 @@ func client(o *Op) string {
 func who(o *Op) string {
 	caller := client(o)
 	if o.node != "" {
+		if name, _, _ := strings.Cut(caller, "."); name == o.node { // a node may have the name of a client
+			caller = "client " + caller
+		}
 		caller += " via node " + o.node
 	}
 	if o.Outcome == history.Unknown {

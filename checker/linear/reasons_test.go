@@ -156,6 +156,13 @@ func TestACounterexampleInALongHistoryIsShort(t *testing.T) {
 	}
 }
 
+func TestClientWithNameOfItsNodeIsCalledClient(t *testing.T) {
+	o := From(&history.Op{Client: "c3.1", Node: "c3", Outcome: history.OK}, Read{Key: "x"}, "0")
+	if got := who(&o); !strings.HasPrefix(got, "client c3.1 via node c3") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestAStaleReadNamesItsNode(t *testing.T) {
 	from := func(i int, node string, in, out any) Op {
 		call := time.Duration(i+1) * time.Second
