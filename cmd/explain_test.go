@@ -68,6 +68,8 @@ func TestExplainFailedRun(t *testing.T) {
 	original := lastRun(t)
 	sets, _ := filepath.Glob("store/register/*-1-to-2")
 
+	wantAll(t, fileText(t, original, "report.html"), " explain "+original+"</code>")
+
 	j := explainedAsJSON(t, Failed, sets[0])
 	if j.Folder == original || j.Folder != lastRun(t) {
 		t.Errorf("the shrunk run is in %s, and the last run is %s", j.Folder, lastRun(t))

@@ -41,7 +41,7 @@ var arrows = []struct {
 	{"labs/trace", []string{"checker/history", "nodes", "nodes/wire"}},
 	{"labs/explain", []string{"labs", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/wire"}},
 	{"labs/explain/page", []string{"labs", "labs/explain", "labs/trace", "labs/report", "checker/history", "nodes"}},
-	{"labs/report", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
+	{"labs/report", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/raftlog"}},
 	{"labs/serve", []string{"labs", "labs/report", "labs/campaign", "checker/history", "nemesis", "nodes"}},
 	{"labs/course", []string{"labs", "labs/grade", "nodes/wire"}},
 	{"labs/examples", nil},

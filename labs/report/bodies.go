@@ -108,7 +108,7 @@ func next(dec *json.Decoder, field string) value {
 // words returns the text of a value. If top is true, it omits the outer brackets.
 func (v value) words(top bool, tell highlights) string {
 	if v.open == 0 || len(v.parts) == 0 {
-		text := v.text
+		text := Printable(v.text)
 		switch {
 		case v.open == '{':
 			text = "{}"

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 )
 
 // This file draws the chart of the whole run. All panels share one time axis. A drawing is 1000 units wide and is stretched to
@@ -20,13 +21,18 @@ type figure struct {
 	Shade      string // SVG path of the periods with an active fault
 	Lanes      int
 	Bars       []span // one per fault
-	Many       bool   // there are too many faults to show their names
+	Many       bool   // there are so many faults that a name is shown only if it fits in its bar
 	Crowded    string // text that replaces the bars if there are too many to draw
 	Throughput throughput
 	Latency    latency
 	Regions    []strip
+	Regional   bool // the regions have names worth showing
+	Dense      bool // there are so many nodes that their rows are low
+	NameLength int  // letters of the longest name of a region or a node
+	Legend     []legendKey
+	Operations bool   // the run has any
+	Violation  *span  // when the main violation became evident; may be nil
 	Column     string // the duration of a column
-	Parts      string // the names of the phases
 	FinalClip  bool   // the final reads exceed the throughput scale
 }
 
@@ -35,14 +41,15 @@ type mark struct{ At, Label string }
 
 // A span is a named period of time, with its position in percent.
 type span struct {
-	Left, Width   string
-	Lane          int
-	Number        int // of a fault, as in the table of faults
-	Name          string
-	Title         string
-	Fit           string // of a phase: "slim" if its name does not fit on a phone, "none" if it fits nowhere
-	End           bool   // the name is right-aligned
-	Struck, Quiet bool   // Quiet: the fault never took effect
+	Left, Width string
+	Lane        int
+	Number      int // of a fault, as in the table of faults
+	Name        string
+	Class       string // of a fault; see conditionKeys
+	Title       string
+	Fit         string // "slim" if the name does not fit on a phone, "none" if it fits nowhere
+	End         bool   // the name is right-aligned
+	Quiet       bool   // the fault never took effect
 }
 
 type throughput struct {
@@ -61,8 +68,11 @@ type latency struct {
 	Grid             string
 }
 
+// A strip shows one region: the outcomes of its clients' operations, and its nodes.
 type strip struct {
-	Name, Share, Worst      string
+	Name                    string
+	Share, Worst            string // "" if the region's clients ran no operation
+	Nodes                   []*nodeRow
 	Ground, Unknown, Failed string // SVG paths: the periods with requests, and the share of each outcome
 }
 
@@ -113,13 +123,16 @@ func percentOf(parts int) string {
 	return fmt.Sprintf("%d.%02d", parts/100, parts%100)
 }
 
-func newFigure(s *series, h *history.History) figure {
-	f := figure{Column: round(s.width), Throughput: s.drawThroughput(), Latency: s.drawLatency()}
+func newFigure(s *series, r *labs.Run) *figure {
+	h := r.History
+	f := &figure{
+		Column: round(s.width), Throughput: s.drawThroughput(), Latency: s.drawLatency(),
+		Regional: !r.Traits().Services && len(s.regions) > 1, Operations: len(h.Ops) > 0, Violation: s.violation(r),
+	}
 	for _, t := range timeTicks(s.end) {
 		f.Ticks = append(f.Ticks, mark{percentOf(s.x(t)), clock(t, timeTicks(s.end)[1])})
 	}
 	var edges, shade path
-	var parts []string
 	for i, p := range s.phases {
 		if i > 0 {
 			edges.op('M', s.x(p.start), 0)
@@ -132,7 +145,6 @@ func newFigure(s *series, h *history.History) figure {
 		case width < 220*len(p.name):
 			fit = "slim"
 		}
-		parts = append(parts, string(p.name))
 		f.Phases = append(f.Phases, span{Left: percentOf(s.x(p.start)), Width: percentOf(width), Name: string(p.name), Fit: fit})
 	}
 	for _, w := range h.Windows {
@@ -141,13 +153,13 @@ func newFigure(s *series, h *history.History) figure {
 		}
 	}
 	f.Edges, f.Shade = string(edges), string(shade)
-	f.Parts = enumerate(parts)
 	f.bars(s, h.Windows)
-	for r, name := range s.regions {
-		st := s.strip(name, s.byRegion[r])
-		st.Share, st.Worst = s.region(r)
+	for i, name := range s.regions {
+		st := s.strip(name, s.byRegion[i])
+		st.Share, st.Worst = s.region(i)
 		f.Regions = append(f.Regions, st)
 	}
+	f.addNodes(s, r)
 	top := 0
 	for c := range s.columns {
 		if time.Duration(c)*s.width < s.final {
@@ -158,6 +170,21 @@ func newFigure(s *series, h *history.History) figure {
 		f.FinalClip = f.FinalClip || time.Duration(c)*s.width >= s.final && s.columns[c].ok > top
 	}
 	return f
+}
+
+// violation returns the mark of the run's main violation, at the end of the last operation that shows it. It returns nil
+// if there is no such operation.
+func (s *series) violation(r *labs.Run) *span {
+	ops, _ := focus(r)
+	if len(ops) == 0 {
+		return nil
+	}
+	var t time.Duration
+	for _, op := range ops {
+		t = max(t, op.Return)
+	}
+	j := r.Violations()[0]
+	return &span{Left: percentOf(s.x(t)), Name: j.ID, Title: j.Name + " was violated by " + at(t), End: s.x(t) > 5000}
 }
 
 // bars assigns the faults to lanes, so that no bars or names overlap.
@@ -173,10 +200,14 @@ func (f *figure) bars(s *series, ws []history.Window) {
 		name := faultName(w.Kind, w.Form)
 		from, to := s.x(w.Start), s.x(min(w.End, s.end))
 		b := span{Left: percentOf(from), Width: percentOf(max(to-from, 20)), Number: i + 1, Name: name, Quiet: !w.Took,
+			Class: class(w),
 			Title: fmt.Sprintf("%s, %s to %s", name, at(w.Start), at(w.End))}
 		label := 450 // room for a number on a phone, and for a name on a wide page
 		if !f.Many {
 			label = max(label, 75*len(name)+250)
+		}
+		if f.Many && to-from < 75*len(name)+250 {
+			b.Fit = "none"
 		}
 		left, right := from, max(to, from+label)+60
 		if from+label > 10000 {

@@ -140,7 +140,7 @@ func evidence(m map[string]any) []fact {
 		if s, ok := v.(string); ok {
 			value = s
 		}
-		fs = append(fs, fact{Name: strings.ReplaceAll(k, "_", " "), Value: cut(value, 1200)})
+		fs = append(fs, fact{Name: strings.ReplaceAll(k, "_", " "), Value: Printable(cut(value, 1200))})
 	}
 	slices.SortFunc(fs, byName)
 	return fs

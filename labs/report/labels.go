@@ -294,7 +294,7 @@ func (v value) relevance(tell highlights) int {
 func (v value) label(tell highlights) string {
 	switch {
 	case v.word:
-		return cut(v.text, maxWord)
+		return cut(Printable(v.text), maxWord)
 	case v.text == "true" && v.field != "":
 		return v.field
 	case (v.text == "false" || v.text == "nil") && v.field != "":

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -52,20 +51,8 @@ type logRow struct {
 }
 
 func newLogRow(t time.Duration, from, text, class string) logRow {
-	return logRow{t, at(t), from, cut(printable(text), maxLogWidth), class}
+	return logRow{t, at(t), from, cut(Printable(text), maxLogWidth), class}
 }
-
-// printable removes colour codes, and replaces other control characters and those that reorder text.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if r != '\t' && unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) || r == 0xfffe || r == 0xffff {
-			return unicode.ReplacementChar
-		}
-		return r
-	}, colourCode.ReplaceAllString(text, ""))
-}
-
-var colourCode = regexp.MustCompile("\x1b\\[[0-9;]*[mK]")
 
 // A serverEvent is a row of the table of events.
 type serverEvent struct {
@@ -88,7 +75,7 @@ func eventRow(e history.Event) (logRow, bool) {
 func finalWarnings(h *history.History) (all []string) {
 	for _, e := range h.Events {
 		if w, is := e.Event.(warning); is && e.At >= h.End && len(all) < maxBroken {
-			all = append(all, printable(e.Node+" "+w.Warning()))
+			all = append(all, Printable(e.Node+" "+w.Warning()))
 		}
 	}
 	return all
@@ -111,7 +98,7 @@ func serverEvents(r *labs.Run) (events []serverEvent, more int) {
 			warnings++
 			before := slices.DeleteFunc(parseLog(r, nodes.ID(e.Node)), func(l logRow) bool { return l.at > e.At })
 			for _, l := range before[max(0, len(before)-lastLines):] {
-				event.Log = append(event.Log, at(l.at)+"  "+cut(printable(l.Text), maxLogWidth))
+				event.Log = append(event.Log, at(l.at)+"  "+cut(Printable(l.Text), maxLogWidth))
 			}
 		}
 		events = append(events, event)
@@ -347,7 +334,7 @@ func landmarks(h *history.History) (rows []logRow) {
 // citedRow returns the row of an operation that shows the failure.
 func citedRow(r *labs.Run, op *history.Op) logRow {
 	in, out := notation{run: r}.long(op)
-	text := fmt.Sprintf("%s → %s: %s: %s", op.Client, op.Node, cut(in, 120), op.Outcome)
+	text := fmt.Sprintf("client %s: %s: %s", strings.TrimSpace(op.Client+" "+via(op)), cut(in, 120), op.Outcome)
 	if op.Out != nil {
 		text += " at " + at(op.Return) + ", " + cut(out, 120)
 	}

@@ -65,7 +65,7 @@ func TestLogsAroundAFailureAreMergedBoundedAndEscaped(t *testing.T) {
 	text := section(page, "logs")
 	rest := text
 	for _, want := range []string{
-		"partition:region starts", "lost &lt;b&gt;contact&lt;/b&gt; \ufffd\ufffd", "became leader", "stepping down",
+		"partition:region starts", "lost &lt;b&gt;contact&lt;/b&gt; \\x00\\u202e", "became leader", "stepping down",
 		"truncating the log", "partition:region has ended", " later", "#2512", `href="nodes/b1/log"`,
 	} {
 		var found bool

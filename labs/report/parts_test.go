@@ -179,7 +179,7 @@ func TestColumnsCountEveryOperationOnce(t *testing.T) {
 		t.Error(got)
 	}
 	for _, end := range []time.Duration{1, time.Second, 75 * time.Second, time.Hour, 1000 * time.Hour} {
-		if n := end/columnWidth(end) + 1; n > maxColumns || end > 2*time.Second && n < maxColumns/3 {
+		if n := end/columnWidth(end, maxColumns) + 1; n > maxColumns || end > 2*time.Second && n < maxColumns/3 {
 			t.Errorf("%d columns for %s", n, end)
 		}
 	}

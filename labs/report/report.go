@@ -20,6 +20,7 @@ import (
 // Options hold the information for the page that a labs.Run lacks. An empty field is left out of the page.
 type Options struct {
 	Command  string            // the command that reproduces the run: "./lab run multi-master --seed 7"
+	Explain  string            // the command that explains the run; shown if the run failed and has no Explanation
 	Build    string            // the executable, by version or hash
 	Pictures map[string]string // a checker's own picture of a failure, by guarantee id: a path relative to the page
 	Files    []string          // other files of the run to link to, relative to the page
@@ -35,8 +36,11 @@ var CSS string
 //go:embed page.html
 var html string
 
+//go:embed chart.html
+var chartHTML string
+
 var parsed = sync.OnceValue(func() *template.Template {
-	return template.Must(template.New("page").Parse(html))
+	return template.Must(template.New("page").Parse(html + chartHTML))
 })
 
 // Write writes the page of r to w. It returns an error if writing fails or the run has no history.
@@ -60,12 +64,15 @@ type page struct {
 	Summary    string
 	Causes     []cause
 	Command    string
+	Explain    string
+	Figure     *figure
 	Facts      []fact
-	Guarantees []guarantee
+	Violations []guarantee // the most basic first
+	Undecided  []guarantee
+	Guarantees []guarantee // the others
 
-	Checks        []guarantee // implementation and advisory checks
+	Checks        []guarantee // implementation and advisory checks, that are in neither list
 	ChecksSummary string
-	ChecksOpen    bool // a check that counts has failed or is unknown
 
 	Logs       *logView
 	Events     []serverEvent
@@ -75,9 +82,7 @@ type page struct {
 	Diagnostics *labs.Diagnostics
 
 	Impact     *impact
-	Failures   []failure
 	Broken     []broken
-	Figure     figure
 	Shares     shares
 	Faults     []fault
 	Skipped    []string
@@ -112,23 +117,25 @@ type cause struct{ Link, Name, Reason string }
 // A fact is a name and a value, with an optional note.
 type fact struct{ Name, Value, Note string }
 
-// A guarantee is one row of the table of guarantees.
+// A guarantee is the result of one guarantee or check.
 type guarantee struct {
-	ID, Name, Statement, Reason string
-	Verdict                     Verdict
-	Advisory                    bool   // it does not affect the verdict
-	Ops                         string // "#12 #40"
-	Timeline                    bool   // its failure is drawn below
-	Picture, Undrawn            string
-	Under                       string
-	Evidence                    []fact
+	ID, Name, Statement string
+	Reason              reason
+	Verdict             Verdict
+	Advisory            bool     // it does not affect the verdict
+	Ops                 string   // "#12 #40"
+	Timeline            *failure // may be nil
+	Picture, Undrawn    string
+	Under               string
+	Evidence            []fact
 }
 
 // A broken describes a node that crashed by itself, violated the protocol or flooded the cluster; see nodes.Broken.
 type broken struct {
-	Node, At, What string
-	Stack          string   // of the goroutine that caused it; may be empty
-	Log            []string // the last lines that it wrote
+	Node, At string
+	What     reason
+	Stack    string   // of the goroutine that caused it; may be empty
+	Log      []string // the last lines that it wrote
 }
 
 const (
@@ -144,11 +151,17 @@ func newPage(r *labs.Run, o Options) page {
 		p.Notes = append(p.Notes, "knobs: "+strings.Join(knobs, ", "))
 	}
 	p.Regional, p.Explanation = !r.Traits().Services, o.Explanation
+	if r.Verdict == history.Fail {
+		p.Explain = o.Explain
+	}
 	_, injected := r.Injected()
 	p.draw("the table of faults", func() { p.Faults = faults(r.Schedule, r.History) })
 	p.draw("the chart of the whole run", func() {
+		if len(r.History.Ops) == 0 && len(r.History.Windows) == 0 { // nothing happened, as after a failed start-up
+			return
+		}
 		s := newSeries(r.History)
-		if p.Figure = newFigure(s, r.History); len(r.History.Ops) > 0 || !r.Traits().Services { // a job records no operations
+		if p.Figure = newFigure(s, r); p.Figure.Operations { // a job records no operations
 			p.Facts = s.facts()
 		}
 	})
@@ -174,7 +187,7 @@ func newPage(r *labs.Run, o Options) page {
 		if b.Stack != "" {
 			lines = beforeCrash(lines, b.At)
 		}
-		p.Broken = append(p.Broken, broken{string(b.Node), at(b.At), b.What, b.Stack, lines[max(0, len(lines)-lastLines):]})
+		p.Broken = append(p.Broken, broken{string(b.Node), at(b.At), newReason(b.What), b.Stack, lines[max(0, len(lines)-lastLines):]})
 	}
 	if r.Traits().Services {
 		p.Warnings = finalWarnings(r.History)
@@ -194,35 +207,41 @@ func newPage(r *labs.Run, o Options) page {
 	return p
 }
 
-// addResults fills in the tables of guarantees and checks, and draws the most basic violations.
+// addResults sorts the results into the lists of the page, and draws the most basic violations.
 func (p *page) addResults(r *labs.Run, o Options) {
-	drawn := map[string]bool{}
+	show := func(j labs.Judged) guarantee {
+		return guarantee{
+			ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: newReason(j.Reason), Verdict: NewVerdict(j.Verdict),
+			Advisory: j.Tier == labs.TierAdvisory, Ops: indices(j.Ops, 12),
+			Picture: o.Pictures[j.ID], Undrawn: r.Undrawn(j.ID), Under: list(j.Under), Evidence: evidence(j.Evidence),
+		}
+	}
+	drawn := 0
 	for _, j := range r.Violations() {
+		g := show(j)
 		p.draw("the operations around the failure of "+j.ID, func() {
-			if len(p.Failures) == maxTimelines {
+			if drawn == maxTimelines {
 				return
 			}
 			if f, ok := newFailure(r, j); ok {
-				f.Picture, f.Lead = o.Pictures[j.ID], len(p.Failures) == 0
-				f.Repeats = f.Lead && len(p.Causes) > 0 && p.Causes[0].Link == "g-"+j.ID
-				p.Failures, drawn[j.ID] = append(p.Failures, f), true
+				g.Timeline = &f
+				drawn++
 			}
 		})
+		p.Violations = append(p.Violations, g)
 	}
 	verdicts := map[history.Verdict]int{}
 	for _, j := range r.Judged {
-		g := guarantee{
-			ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: j.Reason, Verdict: NewVerdict(j.Verdict),
-			Advisory: j.Tier == labs.TierAdvisory, Ops: indices(j.Ops, 12), Timeline: drawn[j.ID],
-			Picture: o.Pictures[j.ID], Undrawn: r.Undrawn(j.ID), Under: list(j.Under), Evidence: evidence(j.Evidence),
+		switch counts := j.Tier != labs.TierAdvisory; {
+		case counts && j.Verdict == history.Fail: // a violation
+		case counts && j.Verdict == history.Undetermined:
+			p.Undecided = append(p.Undecided, show(j))
+		case j.Tier == labs.TierGuarantee:
+			p.Guarantees = append(p.Guarantees, show(j))
+		default:
+			p.Checks = append(p.Checks, show(j))
+			verdicts[j.Verdict]++
 		}
-		if j.Tier == labs.TierGuarantee {
-			p.Guarantees = append(p.Guarantees, g)
-			continue
-		}
-		p.Checks = append(p.Checks, g)
-		p.ChecksOpen = p.ChecksOpen || j.Verdict > history.Pass && !g.Advisory
-		verdicts[j.Verdict]++
 	}
 	var counts []string
 	for _, v := range []history.Verdict{history.Fail, history.Undetermined, history.Pass, history.NotJudged} {
@@ -286,7 +305,7 @@ func failed(r *labs.Run) (string, []cause) {
 	}
 	all := causes(violations)
 	for _, b := range r.Broken[:min(len(r.Broken), 3)] {
-		all = append(all, cause{"broken", "node " + string(b.Node), "failed at " + at(b.At) + ": " + b.What})
+		all = append(all, cause{"broken", "node " + string(b.Node), "failed at " + at(b.At) + ": " + newReason(b.What).Brief()})
 	}
 	if said == nil {
 		return sentence(r.Reason), all
@@ -294,12 +313,12 @@ func failed(r *labs.Run) (string, []cause) {
 	return sentence(strings.Join(said, "; ")), all
 }
 
-// causes returns a link to each of the results. Only the first link includes the reason, because the table of
-// guarantees shows all reasons.
+// causes returns a link to each of the results. Only the first link includes the reason, because the
+// sections below show all reasons.
 func causes(results []labs.Judged) (all []cause) {
 	for i, j := range results {
 		if all = append(all, cause{Link: "g-" + j.ID, Name: j.ID + " " + j.Name}); i == 0 {
-			all[0].Reason = j.Reason
+			all[0].Reason = newReason(j.Reason).Brief()
 		}
 	}
 	return all

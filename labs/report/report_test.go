@@ -24,6 +24,7 @@ var save = flag.String("save", "", "write the page of the made-up run to this fi
 
 var given = Options{
 	Command: "./lab run multi-master --seed 7 --nemesis partition,kill --bug ack-before-sync", Build: "sha256:9f2c11",
+	Explain:  "./lab explain store/multi-master/20260101T000000Z-7",
 	Pictures: map[string]string{"O5": "O5.html"}, Files: []string{"run.json", "history.jsonl", "events.jsonl", "results.json"},
 }
 
@@ -65,7 +66,8 @@ func TestPageDescribesRun(t *testing.T) {
 	text := strings.Join(strings.Fields(tags.ReplaceAllString(page, " ")), " ")
 	for what, want := range map[string]string{
 		"the verdict with its mark":               "✗ fail 1 guarantee was violated",
-		"a pass":                                  "✓ pass O1 linearizable-partition Operations on one key range are linearizable. 12 keys",
+		"a pass":                                  "✓ pass O1 linearizable-partition 12 keys",
+		"its statement":                           "Operations on one key range are linearizable.",
 		"an unknown":                              "? unknown O4 deterministic-apply",
 		"what was not judged":                     "– not judged O9 bounded-blocking",
 		"the reason of the failure":               "The append of 360 to k7 was acknowledged",
@@ -200,7 +202,7 @@ func TestHeadlineGivesReasonForVerdict(t *testing.T) {
 
 func TestImplementationChecksAreFoldedUnlessOneCounts(t *testing.T) {
 	for tier, want := range map[labs.Tier]string{
-		labs.TierImplementation: `<details open=""><summary>1 check: 1 fail`,
+		labs.TierImplementation: `<section id="g-X9" class="finding">`,
 		labs.TierAdvisory:       `<details><summary>1 check: 1 fail`,
 	} {
 		r := fake(5)
@@ -210,6 +212,20 @@ func TestImplementationChecksAreFoldedUnlessOneCounts(t *testing.T) {
 		if linked := strings.Contains(page, `href="#g-X9"`); !strings.Contains(page, want) || linked != (tier == labs.TierImplementation) {
 			t.Errorf("tier %d: the page lacks %s, or its headline is wrong", tier, want)
 		}
+	}
+}
+
+func TestFailedReportLeadsToExplanation(t *testing.T) {
+	r, explained := fake(5), given
+	explained.Explanation = &Explanation{}
+	if page := write(t, r, explained); !strings.Contains(page, `href="explain.html">See why`) || strings.Contains(page, given.Explain) {
+		t.Error("the link to the explanation should replace the command")
+	}
+	if !strings.Contains(write(t, r, given), given.Explain) {
+		t.Error("a failed run without an explanation lacks the command")
+	}
+	if r.Verdict = history.Pass; strings.Contains(write(t, r, given), given.Explain) {
+		t.Error("a run that passed has the command")
 	}
 }
 

@@ -53,13 +53,17 @@ type phase struct {
 	start, end time.Duration
 }
 
-const maxColumns = 180
+const (
+	minColumns = 40
+	maxColumns = 180
+	columnOps  = 8 // a column with fewer operations shows mostly noise
+)
 
-// columnWidth returns the smallest round width that divides the run into at most maxColumns columns.
-func columnWidth(end time.Duration) time.Duration {
+// columnWidth returns the smallest round width that divides the run into at most the given number of columns.
+func columnWidth(end time.Duration, columns int) time.Duration {
 	for unit := 10 * time.Millisecond; ; unit *= 10 {
 		for _, n := range []time.Duration{1, 2, 5} {
-			if end/(n*unit) < maxColumns {
+			if end/(n*unit) < time.Duration(columns) {
 				return n * unit
 			}
 		}
@@ -72,7 +76,7 @@ func newSeries(h *history.History) *series {
 		s.end = max(s.end, h.Ops[i].Return, h.Ops[i].Call)
 	}
 	s.end = max(s.end, time.Millisecond)
-	s.width = columnWidth(s.end)
+	s.width = columnWidth(s.end, min(max(len(h.Ops)/columnOps, minColumns), maxColumns))
 	n := int(s.end/s.width) + 1
 
 	region := map[string]int{}
@@ -192,7 +196,8 @@ func (s *series) facts() []fact {
 	return fs
 }
 
-// region returns the success rate of region r, and a description of its worst periods.
+// region returns the success rate of region r, and a description of its worst periods. Both are "" if the region
+// has no operation.
 func (s *series) region(r int) (share, worst string) {
 	var t tally
 	low, lowAt := tally{ok: 1}, 0
@@ -201,6 +206,9 @@ func (s *series) region(r int) (share, worst string) {
 		if col.n() > 0 && col.ok*low.n() < low.ok*col.n() {
 			low, lowAt = col, c
 		}
+	}
+	if t.n() == 0 {
+		return "", ""
 	}
 	share = fmt.Sprintf("%s of %s", percent(t.ok, t.n()), Number(t.n()))
 	if g := s.silence[r]; g.to > g.from {

@@ -19,7 +19,7 @@ import (
 // not to scale. The operations that show a failure may be a millisecond or a minute apart, and what matters is which ended
 // before which started.
 type failure struct {
-	ID, Name, Statement, Reason, Picture string
+	ID, Name string
 
 	Width, Height int
 	Names         []laneName
@@ -31,8 +31,6 @@ type failure struct {
 	Ops           []opRow
 	More          int  // cited operations that are not drawn
 	Around        int  // operations that are drawn only for context
-	Lead          bool // this is the first picture, which is at the top of the page
-	Repeats       bool // the headline already gives its reason
 	Told          bool // some word in Ops is highlighted
 }
 
@@ -59,8 +57,15 @@ type bar struct {
 // ViaX returns the horizontal offset of the label b.Via from the start of the label b.Tag.
 func (b bar) ViaX() int { return (letter+1)*len(b.Tag) + 6 }
 
+// Percent returns a horizontal position or length as a share of the timeline's width. The timeline thus stretches to the
+// width of the page, while its text keeps its size.
+func (f failure) Percent(x int) string { return percentOf(x*10000/f.Width) + "%" }
+
 // LanesEnd returns the y of the bottom of the last lane.
 func (f failure) LanesEnd() int { return f.Axis - rowTall }
+
+// TicksEnd returns the y of the bottom of the axis's ticks.
+func (f failure) TicksEnd() int { return f.Axis + 5 }
 
 type tick struct {
 	X     int
@@ -104,7 +109,7 @@ func newFailure(run *labs.Run, j labs.Judged) (failure, bool) {
 	}
 	indices := slices.DeleteFunc(slices.Clone(named), func(i int) bool { return requested[strconv.Itoa(i)] })
 	say := newNotation(run, j.Reason, len(named), indices...)
-	f := failure{ID: j.ID, Name: j.Name, Statement: j.Statement, Reason: j.Reason}
+	f := failure{ID: j.ID, Name: j.Name}
 	if cited := len(named); cited > maxNamed {
 		named = choose(h, named, j.Times)
 		f.More = cited - len(named)

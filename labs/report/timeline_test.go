@@ -161,17 +161,14 @@ func TestLabelsDoNotOverlap(t *testing.T) {
 	}
 }
 
-func TestTheFirstTimelineIsInTheHeaderAndNamesClientsAndNodes(t *testing.T) {
+func TestTimelineNamesClientsAndNodes(t *testing.T) {
 	r := fake(40)
-	header, rest, _ := strings.Cut(write(t, r, given), "</header>")
+	_, finding, _ := strings.Cut(write(t, r, given), `id="g-O5"`)
 	op := &r.History.Ops[r.Judged[3].Ops[0]]
-	for _, want := range []string{`id="f-O5"`, ">client " + lane(op) + "<", ">via node " + op.Node + "<"} {
-		if !strings.Contains(header, want) {
-			t.Errorf("the header lacks %s", want)
+	for _, want := range []string{">client " + lane(op) + "<", ">via node " + op.Node + "<"} {
+		if !strings.Contains(finding, want) {
+			t.Errorf("the timeline lacks %s", want)
 		}
-	}
-	if strings.Contains(rest, `id="f-O5"`) {
-		t.Error("the first timeline is drawn twice")
 	}
 }
 

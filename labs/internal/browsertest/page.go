@@ -126,6 +126,14 @@ func (b *Browser) Text(selector string) (text string) {
 	return text
 }
 
+// OnFirstScreen reports whether the first element that matches a CSS selector has an area, and is wholly in view before
+// the page is scrolled.
+func (b *Browser) OnFirstScreen(selector string) bool {
+	b.t.Helper()
+	return b.True(`(r => r?.width > 0 && r.height > 0 && r.left >= 0 && r.right <= innerWidth && r.top + scrollY >= 0 &&
+		r.bottom + scrollY <= innerHeight)(` + element(selector) + `?.getBoundingClientRect())`)
+}
+
 // element returns the JavaScript for the first element that matches a CSS selector.
 func element(selector string) string {
 	quoted, _ := json.Marshal(selector) // a string always has a JSON form
