@@ -7,6 +7,7 @@ import (
 	"html/template"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 
 	"faultlab/labs/explain"
@@ -29,7 +30,7 @@ var (
 var parsed = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
 		"clock": Clock, "fault": FaultText, "location": Location, "plural": report.Plural,
-		"faultless": Faultless, "number": func(index int) int { return index + 1 },
+		"printable": report.Printable, "faultless": Faultless, "number": func(index int) int { return index + 1 },
 	}).Parse(html))
 })
 
@@ -37,14 +38,14 @@ var parsed = sync.OnceValue(func() *template.Template {
 type view struct {
 	*explain.Explanation
 	Options
-	CSS                         template.CSS
-	Failed                      bool
-	Headline, Reason, Reduction string
-	Remarks                     []string
-	Kept, Removed               []explain.Fault
+	CSS                 template.CSS
+	Failed              bool
+	Headline, Reduction string
+	Reason, Output      string // see report.Quotation
+	Remarks             []string
+	Kept, Removed       []explain.Fault
 
 	Picture, WholePicture   template.HTML // the second is set if the first leaves out steps
-	PictureWidth            int           // in pixels
 	Plot, NearPlot, Diagram template.HTML
 
 	key []int
@@ -57,8 +58,9 @@ func (v view) IsKey(step int) bool { return slices.Contains(v.key, step) }
 func Write(w io.Writer, x *explain.Explanation, o Options) error {
 	v := view{
 		Explanation: x, Options: o, CSS: template.CSS(report.CSS + css + pictureCSS), Failed: Failed(x),
-		Headline: Headline(x), Reason: Reason(x), Reduction: Reduction(x), Remarks: Notes(x), key: KeySteps(x.Story.Steps),
+		Headline: Headline(x), Reduction: Reduction(x), Remarks: Notes(x), key: KeySteps(x.Story.Steps),
 	}
+	v.Reason, v.Output = quotedReason(x)
 	for _, f := range x.Faults {
 		if f.Kept {
 			v.Kept = append(v.Kept, f)
@@ -68,7 +70,7 @@ func Write(w io.Writer, x *explain.Explanation, o Options) error {
 	}
 	if len(x.Story.Steps) > 0 {
 		p := newPicture(x, true)
-		v.Picture, v.PictureWidth = template.HTML(p.svg("")), p.width
+		v.Picture = template.HTML(p.svg(""))
 		if p.left > 0 {
 			v.WholePicture = template.HTML(newPicture(x, false).svg(""))
 		}
@@ -81,6 +83,19 @@ func Write(w io.Writer, x *explain.Explanation, o Options) error {
 		}
 	}
 	return parsed().Execute(w, v)
+}
+
+// quotedReason returns the evidence of the failure, and the output that it quotes; see [report.Quotation].
+func quotedReason(x *explain.Explanation) (text, output string) {
+	reason := Reason(x)
+	if x.Violation.ID == "" && len(x.Run.Broken) > 0 { // the reason of a run goes on after the output of its node
+		what := x.Run.Broken[0].What
+		text, output = report.Quotation(what)
+		if before, after, found := strings.Cut(reason, what); found && output != "" {
+			return before + strings.TrimSuffix(text, ":") + " are below" + after, output
+		}
+	}
+	return report.Quotation(reason)
 }
 
 func diagramOptions(story explain.Story) diagram.Options {

@@ -14,6 +14,7 @@ import (
 	"faultlab/labs/explain"
 	"faultlab/labs/internal/browsertest"
 	"faultlab/labs/trace"
+	"faultlab/nodes"
 )
 
 const hostile = `</text></title></svg></pre></script><img src=x onerror="window.hit=1"><script>window.hit=1</script>]]>&` +
@@ -38,10 +39,10 @@ func TestSameExplanationGivesSameBytes(t *testing.T) {
 func TestSequenceShowsOutcomeOfMessagesAndWrites(t *testing.T) {
 	x := lostWrite("")
 	s := newSequence(x.Story, x.Trace, false)
-	if r := s.rows[0]; r.step != caption || r.label != "delay starts" || len(s.rows) != len(x.Story.Steps)+1 {
-		t.Fatalf("only the fault without a step should get a caption; the rows are %+v", s.rows)
+	if r := s.columns[0]; r.step != caption || r.label != "delay starts" || len(s.columns) != len(x.Story.Steps)+1 {
+		t.Fatalf("only the fault without a step should get a caption; the columns are %+v", s.columns)
 	}
-	steps := s.rows[1:]
+	steps := s.columns[1:]
 	if want := []arrow{{"n1", "n2", delayed, ms / 2}, {"n1", "c1", lost, 0}}; !slices.Equal(steps[2].arrows, want) {
 		t.Errorf("arrows: got %v, want %v", steps[2].arrows, want)
 	}
@@ -73,7 +74,7 @@ func TestOperationsWithoutMessagesHaveArrows(t *testing.T) {
 		story.Steps = append(story.Steps, explain.Step{Lanes: []string{client}, Events: []trace.ID{e.ID}})
 	}
 	want := [][]arrow{{{from: client, to: "n1"}}, {{from: "n1", to: client}}, {{from: client, to: "n2"}}, nil}
-	for i, r := range newSequence(story, tr, false).rows {
+	for i, r := range newSequence(story, tr, false).columns {
 		if !slices.Equal(r.arrows, want[i]) {
 			t.Errorf("step %d: got %v, want %v", i+1, r.arrows, want[i])
 		}
@@ -110,23 +111,32 @@ func TestPageSaysThatNoFaultIsNeeded(t *testing.T) {
 
 func TestLongStoryIsReducedToKeyAndCitedSteps(t *testing.T) {
 	x := lostWrite("")
-	for range headerEvery {
+	for range panelSteps {
 		x.Story.Steps = append(x.Story.Steps, explain.Step{At: 5003 * ms, Kind: explain.NodeStep, Lanes: []string{"c1"}, Label: "timer"})
 	}
 	x.Story.Findings[0].Steps = []int{3}
 	s := newSequence(x.Story, x.Trace, true)
 	var steps []int
-	for _, r := range s.rows {
+	for _, r := range s.columns {
 		steps = append(steps, r.step)
 	}
 	if want := []int{caption, 0, 1, 3, 4, 5, 6, 9, 10}; !slices.Equal(steps, want) {
-		t.Errorf("rows: got %v, want %v", steps, want)
+		t.Errorf("columns: got %v, want %v", steps, want)
 	}
 	if want := []string{trace.Lane("c1"), "n1", "n2", trace.Lane("c2")}; !slices.Equal(s.lanes, want) {
 		t.Errorf("lanes: got %v, want %v", s.lanes, want)
 	}
 	if last := fmt.Sprintf(`href="#step-%d"`, len(x.Story.Steps)); !strings.Contains(written(t, x), last) {
 		t.Error("the page has no picture with the last step")
+	}
+}
+
+func TestCrashedNodeKeepsItsTraceback(t *testing.T) {
+	x := lostWrite("")
+	what := "exited; its last lines on standard error: Traceback: | KeyError: 7"
+	x.Violation.ID, x.Run.Broken, x.Run.Reason = "", []*nodes.Broken{{Node: "n1", What: what}}, "n1 broke: "+what+", so the run ended"
+	if page := written(t, x); !strings.Contains(page, "Traceback:\nKeyError: 7</pre>") || !strings.Contains(page, "are below, so the run ended.") {
+		t.Error("the traceback should follow the reason, line by line")
 	}
 }
 
@@ -175,7 +185,7 @@ func TestPageInBrowser(t *testing.T) {
 		width   int
 		scripts bool
 		suffix  string
-	}{{1280, true, ""}, {390, false, ""}, {390, true, hostile}} {
+	}{{1280, true, ""}, {390, false, ""}, {1280, false, hostile}, {390, true, hostile}} {
 		t.Run(fmt.Sprintf("width %d, scripts %t", c.width, c.scripts), func(t *testing.T) {
 			b := browser.For(t)
 			b.Viewport(c.width, 800)
@@ -195,15 +205,26 @@ func TestPageInBrowser(t *testing.T) {
 			want("both sides of the contrast are shown", `/With the bug.*write entry 57.*Without the bug.*does nothing/s.test(
 				document.querySelector("#contrast").innerText)`)
 			want("text stays text", `!window.hit && !document.querySelector("img")`)
-			want("the picture starts on the first screen", `document.querySelector(".seq").getBoundingClientRect().top < 700`)
-			if c.suffix == "" {
-				want("all lanes of the picture are in view", `(e => e.scrollWidth <= e.clientWidth)(document.querySelector("#picture .scroll"))`)
+			want("labels have no replacement character", `!document.querySelector(".seq")?.textContent.includes("\ufffd")`)
+			picture := ".seq"
+			if c.scripts {
+				b.Until(`document.querySelector("#diagram[data-ready]")`)
+				picture = ".d-canvas"
+			}
+			want("the diagram is the first picture", `[...document.querySelectorAll("svg, .d-canvas")].find(e =>
+				e.checkVisibility()).matches("#space-time `+picture+`")`)
+			want("the diagram starts on the first screen", `document.querySelector("`+picture+`").getBoundingClientRect().top < 700`)
+			if !b.OnFirstScreen("#cause") || c.width > 1000 && !b.OnFirstScreen(picture) {
+				t.Error("the first finding, or the diagram on a wide page, is not wholly on the first screen")
+			}
+			if !c.scripts {
+				want("time runs to the right", `[...document.querySelectorAll("#picture .seq-number")].map(e =>
+					e.getBoundingClientRect().left).every((x, i, all) => all.length > 1 && (i == 0 || x > all[i - 1]))`)
 			}
 			want("links lead to steps", `[...document.querySelectorAll('a[href^="#"]')].every(a =>
 				document.querySelector(a.getAttribute("href")))`)
 			want("the buttons need scripts", fmt.Sprint(`document.querySelector(".x-show").checkVisibility() == `, c.scripts))
 			if c.scripts {
-				b.Until(`document.querySelector("#diagram[data-ready]")`)
 				b.Click("#step-7 .x-show")
 				b.Until(`document.querySelector("#diagram").innerText.includes("In full: entry 57 is lost")`)
 			}

@@ -10,23 +10,24 @@ import (
 	"faultlab/labs/trace"
 )
 
-// This file draws a sequence as SVG. Time runs down. Every row has a line for its label above a line for its arrows and
-// marks, so no text can overlap another text or an arrow.
+// This file draws a sequence as SVG. Time runs to the right, as in every other picture of a run. The labels form two
+// staircases: those of the left half start above their columns, and those of the right half end below theirs. So no text
+// can overlap another text or a line.
 
 //go:embed picture.css
 var pictureCSS string
 
 // Sizes of the picture, in pixels unless stated otherwise.
 const (
-	labelChars   = 56 // characters of a label; a story's own labels are shorter
-	nameChars    = 16 // characters of a lane's name
-	minPitch     = 52 // between lanes
-	headerHeight = 38
-	labelHeight  = 16
-	markHeight   = 15
-	arrowPitch   = 7 // between the arrows of one row
-	gapHeight    = 26
-	headerEvery  = 24 // rows
+	labelChars   = 56   // characters of a label; a story's own labels are shorter
+	nameChars    = 16   // characters of a lane's name
+	pictureWidth = 1040 // unless the columns need more
+	minPitch     = 24   // between columns
+	laneHeight   = 32
+	labelHeight  = 17
+	axisHeight   = 22
+	arrowPitch   = 7  // between the arrows of one column
+	panelSteps   = 24 // a longer sequence continues in another panel below
 )
 
 // Picture returns an SVG sequence diagram of the events that led to the violation, or nil if x has no story. For a long
@@ -41,14 +42,20 @@ func Picture(x *explain.Explanation) []byte {
 // A picture is a sequence diagram with its computed layout.
 type picture struct {
 	*sequence
-	gutter, pitch int // the width of numbers and times, and of each lane
+	gutter        int // the width of the lanes' names
 	width, height int
-	tops          []int // of each row
-	headers       []int // the tops of the lines of lane names
-	end           int   // of the lanes
 
 	back, front canvas
 	legend      []legendEntry
+}
+
+// A panel is the part of a picture that shows the columns from first up to, but not including, end.
+type panel struct {
+	*picture
+	first, end  int
+	xs          []int // of each column, from first
+	above       int   // the number of labels above the lanes
+	top, bottom int   // of the lanes
 }
 
 // A legendEntry explains a symbol that the picture uses. draw centres a sample on a point.
@@ -59,10 +66,23 @@ type legendEntry struct {
 
 func newPicture(x *explain.Explanation, brief bool) *picture {
 	p := &picture{sequence: newSequence(x.Story, x.Trace, brief)}
-	p.layOut()
-	p.drawLanes()
-	for i := range p.rows {
-		p.drawRow(i)
+	p.gutter = textWidth(Clock(p.columns[len(p.columns)-1].at)) + 12
+	for _, lane := range p.lanes {
+		p.gutter = max(p.gutter, textWidth(laneTitle(lane))+20)
+	}
+	p.width = pictureWidth
+	var panels []*panel
+	count := (len(p.columns) + panelSteps - 1) / panelSteps
+	for i := range count {
+		n := &panel{picture: p, first: i * len(p.columns) / count, end: (i + 1) * len(p.columns) / count}
+		p.width, panels = max(p.width, p.gutter+n.leastWidth()), append(panels, n)
+	}
+	for _, n := range panels {
+		n.layOut()
+		n.drawLanes()
+		for i := n.first; i < n.end; i++ {
+			n.drawColumn(i)
+		}
 	}
 	p.drawLegend()
 	return p
@@ -79,117 +99,115 @@ func (p *picture) svg(style string) string {
 	return c.String() + p.back.String() + p.front.String() + "</svg>\n"
 }
 
-func (p *picture) layOut() {
-	widest, name := 44*charWidth, 0
-	for _, r := range p.rows {
-		widest = max(widest, textWidth(r.text())+8)
+// laneTitle names a lane with its role, because a client and a node may have the same name.
+func laneTitle(lane string) string {
+	name, client := trace.Client(lane)
+	if client {
+		return "client " + fit(name, nameChars)
 	}
-	for _, lane := range p.lanes {
-		text, _ := trace.Client(lane)
-		name = max(name, textWidth(fit(text, nameChars))+20)
-	}
-	lanes := max(len(p.lanes), 1)
-	p.gutter = 28 + textWidth(Clock(p.rows[len(p.rows)-1].at))
-	p.pitch = max(minPitch, name, widest/lanes)
-	p.width = p.gutter + max(widest, lanes*p.pitch)
-	y := 0
-	for i, r := range p.rows {
-		if i == 0 || i%headerEvery == 0 && len(p.rows)-i > headerEvery/3 {
-			p.headers, y = append(p.headers, y), y+headerHeight
-		}
-		if p.gapBefore(i) > 0 {
-			y += gapHeight
-		}
-		p.tops, y = append(p.tops, y), y+r.height()
-	}
-	p.end = y + 4
+	return "node " + fit(name, nameChars)
 }
 
-// text returns the label of a row, with the delay of its messages.
-func (r row) text() string {
-	for _, a := range r.arrows {
+// leastWidth returns the width that the panel's columns and gaps need.
+func (p *panel) leastWidth() (width int) {
+	for i := p.first; i < p.end; i++ {
+		width += p.gapWidth(i) + p.columns[i].width()
+	}
+	return width
+}
+
+// layOut spreads the columns over the picture's width, and places the panel at the bottom of the picture.
+func (p *panel) layOut() {
+	x, spare := p.gutter, (p.width-p.gutter-p.leastWidth())/(p.end-p.first)
+	for i := p.first; i < p.end; i++ {
+		width := p.columns[i].width() + spare
+		x += p.gapWidth(i)
+		p.xs = append(p.xs, x+width/2)
+		if x+width/2 <= p.width/2 {
+			p.above++
+		}
+		x += width
+	}
+	p.top = p.height + p.above*labelHeight + 8
+	p.bottom = p.top + len(p.lanes)*laneHeight
+	p.height = p.bottom + axisHeight + (len(p.xs)-p.above+1)*labelHeight
+}
+
+// text returns the label of a column, with the delay of its messages.
+func (c column) text() string {
+	for _, a := range c.arrows {
 		if a.fate == delayed {
 			note := " (took " + report.Duration(a.took) + ")"
-			return fit(r.label, labelChars-len(note)) + note
+			return fit(c.label, labelChars-len(note)) + note
 		}
 	}
-	return fit(r.label, labelChars)
+	return fit(c.label, labelChars)
 }
 
-func (r row) height() int {
-	if r.step == caption {
-		return labelHeight + 4
-	}
-	return labelHeight + markHeight + arrowPitch*max(len(r.arrows)-1, 0)
-}
+func (c column) width() int { return minPitch + arrowPitch*max(len(c.arrows)-1, 0) }
 
-// gapBefore returns the time since the previous row if it is long for this story, and otherwise 0.
+// gapBefore returns the time since the previous column if it is long for this story, and otherwise 0.
 func (p *picture) gapBefore(i int) time.Duration {
 	if i == 0 {
 		return 0
 	}
-	gap, span := p.rows[i].at-p.rows[i-1].at, p.rows[len(p.rows)-1].at-p.rows[0].at
+	gap, span := p.columns[i].at-p.columns[i-1].at, p.columns[len(p.columns)-1].at-p.columns[0].at
 	if gap < min(max(span/8, 100*time.Millisecond), time.Second) {
 		return 0
 	}
 	return gap
 }
 
-func (p *picture) x(lane string) int {
-	margin := (p.width - p.gutter - len(p.lanes)*p.pitch) / 2
-	return p.gutter + margin + slices.Index(p.lanes, lane)*p.pitch + p.pitch/2
+// gapWidth returns the room for the label of the gap before column i.
+func (p *panel) gapWidth(i int) int {
+	if i == p.first || p.gapBefore(i) == 0 {
+		return 0
+	}
+	return textWidth("+" + report.Duration(p.gapBefore(i)))
 }
 
-// line returns the y coordinate of the symbols in row i.
-func (p *picture) line(i int) int { return p.tops[i] + min(labelHeight+6, p.rows[i].height()) }
+func (p *panel) y(lane string) int {
+	return p.top + slices.Index(p.lanes, lane)*laneHeight + laneHeight/2
+}
 
-// y returns the y coordinate of a time. If several rows have that time, a fault's row is preferred.
-func (p *picture) y(at time.Duration) int {
-	if i := slices.IndexFunc(p.rows, func(r row) bool { return r.at == at && r.kind == explain.FaultStep }); i >= 0 {
-		return p.line(i)
+// x returns the x coordinate of a time. If several columns have that time, a fault's column is preferred.
+func (p *panel) x(at time.Duration) int {
+	i := slices.IndexFunc(p.columns, func(c column) bool { return c.at == at && c.kind == explain.FaultStep })
+	if i < 0 {
+		i = slices.IndexFunc(p.columns, func(c column) bool { return c.at >= at })
 	}
-	i := slices.IndexFunc(p.rows, func(r row) bool { return r.at >= at })
 	switch {
-	case i < 0:
-		return p.end
-	case p.rows[i].at == at:
-		return p.line(i)
-	case p.gapBefore(i) > 0:
-		return p.tops[i] - int(gapHeight*(p.rows[i].at-at)/p.gapBefore(i))
+	case i < 0 || i >= p.end:
+		return p.width
+	case i >= p.first && p.columns[i].at == at:
+		return p.xs[i-p.first]
+	case i <= p.first:
+		return p.gutter
 	}
-	return p.tops[i]
+	return (p.xs[i-p.first-1] + p.xs[i-p.first]) / 2
 }
 
-func (p *picture) drawLanes() {
+func (p *panel) drawLanes() {
 	for _, b := range p.bands {
 		if b.Kind == trace.FaultBand {
 			p.drawBand(b)
 		}
 	}
 	for _, lane := range p.lanes {
-		_, client := trace.Client(lane)
-		p.back.add(`<path class="seq-lane%s" d="M%d %dV%d"/>`, flag(client, " seq-client"), p.x(lane), headerHeight-4, p.end)
+		role, radius, y := "node", 2, p.y(lane)
+		if _, client := trace.Client(lane); client {
+			role, radius = "client", 10
+		}
+		p.back.add(`<path class="seq-lane seq-%s" d="M%d %dH%d"/>`, role, p.gutter-4, y, p.width)
+		p.front.add(`<g class="seq-head seq-%s"><rect x="1" y="%d" width="%d" height="20" rx="%d"/><text x="%d" y="%d">%s</text></g>`,
+			role, y-10, p.gutter-6, radius, p.gutter/2-2, y+4, laneTitle(lane))
 	}
 	for _, b := range p.bands {
 		if b.Kind != trace.FaultBand {
 			p.drawBand(b)
 		}
 	}
-	for _, top := range p.headers {
-		p.front.add(`<rect class="seq-paper" y="%d" width="%d" height="%d"/>`, top, p.width, headerHeight-4)
-		for _, lane := range p.lanes {
-			name, client := trace.Client(lane)
-			role, radius, x := "node", 2, p.x(lane)
-			if client {
-				role, radius = "client", 10
-			}
-			name = fit(name, nameChars)
-			width := max(textWidth(name)+14, 36)
-			p.front.add(`<g class="seq-head seq-%s"><text class="seq-role" x="%d" y="%d">%[1]s</text>`+
-				`<rect x="%[4]d" y="%d" width="%d" height="20" rx="%d"/><text x="%[2]d" y="%[8]d">%s</text></g>`,
-				role, x, top+11, x-width/2, top+14, width, radius, top+28, name)
-		}
-	}
+	p.front.add(`<text class="seq-time" x="1" y="%d">%s</text>`, p.bottom+14, Clock(p.columns[p.first].at))
 }
 
 // flag returns class if on is true, and otherwise "".
@@ -200,85 +218,96 @@ func flag(on bool, class string) string {
 	return ""
 }
 
-// bandStyles gives the width and the legend text for each kind of band. A band marks an interval on a node's lane in
+// bandStyles gives the height and the legend text for each kind of band. A band marks an interval on a node's lane in
 // the diagram.
 var bandStyles = map[trace.BandKind]struct {
-	width int
-	name  string
+	height int
+	name   string
 }{
-	trace.FaultBand: {24, "fault active"}, trace.DownBand: {10, "node down"}, trace.PausedBand: {10, "node paused"},
+	trace.FaultBand: {laneHeight, "fault active"}, trace.DownBand: {10, "node down"}, trace.PausedBand: {10, "node paused"},
 	trace.SkewBand: {16, "wrong clock"}, trace.LeaderBand: {4, ""},
 }
 
-func (p *picture) drawBand(b trace.Band) {
-	style, top, bottom := bandStyles[b.Kind], p.y(b.From), p.y(b.To)
-	if bottom <= top {
+func (p *panel) drawBand(b trace.Band) {
+	style, left, right := bandStyles[b.Kind], p.x(b.From), p.x(b.To)
+	if right <= left {
 		return
 	}
 	rect := func(c *canvas, x, y, width, height int) {
 		c.add(`<rect class="seq-%s" x="%d" y="%d" width="%d" height="%d"><title>%s</title></rect>`,
-			string(b.Kind), x-width/2, y, width, height, b.Label)
+			string(b.Kind), x, y-height/2, width, height, b.Label)
 	}
 	if b.Kind == trace.FaultBand && (len(b.Nodes) == 0 || len(b.Cuts) > 0) { // it is between the lanes
-		rect(&p.back, (p.gutter+p.width)/2, top, p.width-p.gutter, bottom-top)
+		rect(&p.back, left, (p.top+p.bottom)/2, right-left, p.bottom-p.top)
 	} else {
-		width := style.width
-		if b.Kind == trace.FaultBand {
-			width = p.pitch
-		}
 		for _, lane := range b.Nodes {
 			if slices.Contains(p.lanes, lane) {
-				rect(&p.back, p.x(lane), top, width, bottom-top)
+				rect(&p.back, left, p.y(lane), right-left, style.height)
 			}
 		}
 	}
 	if style.name == "" {
 		style.name = fit(b.Label, 32)
 	}
-	p.explain(style.name, func(x, y int) { rect(&p.front, x, y-7, style.width, 14) })
+	p.explain(style.name, func(x, y int) { rect(&p.front, x-12, y, 24, min(style.height, 14)) })
 }
 
-func (p *picture) drawRow(i int) {
-	r, top, c := p.rows[i], p.tops[i], &p.front
-	if gap := p.gapBefore(i); gap > 0 {
-		c.add(`<path class="seq-gap" d="M%d %dH%d"/><text class="seq-later" x="%d" y="%d">+%s</text>`,
-			p.gutter, top-gapHeight/2, p.width, p.gutter-4, top-gapHeight/2+4, report.Duration(gap))
+func (p *panel) drawColumn(i int) {
+	c, x, out := p.columns[i], p.xs[i-p.first], &p.front
+	if p.gapWidth(i) > 0 {
+		middle := (p.xs[i-p.first-1] + x) / 2
+		out.add(`<path class="seq-gap" d="M%d %dV%d"/><text class="seq-later" x="%[1]d" y="%[4]d">+%s</text>`,
+			middle, p.top, p.bottom, p.bottom+14, report.Duration(p.gapBefore(i)))
 	}
-	class := "seq-row" + flag(r.key, " seq-key") + flag(r.kind == explain.FaultStep || r.kind == explain.LossStep, " seq-harm")
-	if r.step == caption {
-		c.add(`<g class="%s">`, class)
-		defer c.add(`</g>`)
+	class := "seq-step" + flag(c.key, " seq-key") + flag(c.kind == explain.FaultStep || c.kind == explain.LossStep, " seq-harm")
+	if c.step == caption {
+		out.add(`<g class="%s">`, class)
+		defer out.add(`</g>`)
 	} else {
-		c.add(`<a class="%s" href="#step-%d"><title>%s</title>`, class, r.step+1, r.title)
-		defer c.add(`</a>`)
-		c.add(`<text class="seq-number" x="18" y="%d">%d</text>`, top+13, r.step+1)
+		out.add(`<a class="%s" href="#step-%d"><title>%s: %s</title>`, class, c.step+1, Clock(c.at), c.title)
+		defer out.add(`</a>`)
 	}
-	c.add(`<text class="seq-time" x="%d" y="%d">%s</text>`, p.gutter-4, top+13, Clock(r.at))
-	var xs []int
-	for n, a := range r.arrows {
-		from, to := p.x(a.from), p.x(a.to)
-		xs = append(xs, from, to)
+	var ys []int
+	for n, a := range c.arrows {
+		from, to := p.y(a.from), p.y(a.to)
+		ys = append(ys, from, to)
 		if a.fate == lost {
-			to += min(max(from-to, -p.pitch/2), p.pitch/2)
+			to += min(max(from-to, -laneHeight/3), laneHeight/3)
 		}
-		p.drawArrow(from, to, p.line(i)+n*arrowPitch, a.fate)
-		p.explain(fateNames[a.fate], func(x, y int) { p.drawArrow(x-12, x+9, y, a.fate) })
+		offset := n*arrowPitch - (len(c.arrows)-1)*arrowPitch/2
+		p.drawArrow(x+offset, from, to, a.fate)
+		p.explain(fateNames[a.fate], func(x, y int) { p.drawArrow(x+6, y-8, y+6, a.fate) })
 	}
 	for _, lane := range p.lanes {
-		if m := r.marks[lane]; m != noMark {
-			xs = append(xs, p.x(lane))
-			p.drawMark(p.x(lane), p.line(i), m)
+		if m := c.marks[lane]; m != noMark {
+			ys = append(ys, p.y(lane))
+			p.drawMark(x, p.y(lane), m)
 			p.explain(markNames[m], func(x, y int) { p.drawMark(x, y, m) })
 		}
 	}
-	if len(xs) == 0 {
-		xs = []int{p.gutter, p.width}
+	if len(ys) == 0 {
+		ys = []int{p.top, p.bottom}
 	}
-	text := r.text()
-	width := textWidth(text) + 6
-	left := min(max((slices.Min(xs)+slices.Max(xs)-width)/2, p.gutter+2), p.width-width)
-	c.add(`<rect class="seq-paper" x="%d" y="%d" width="%d" height="14" rx="2"/><text class="seq-label" x="%d" y="%d">%s</text>`,
-		left, top+2, width, left+width/2, top+13, text)
+	p.drawLabel(i, slices.Min(ys), slices.Max(ys))
+}
+
+// drawLabel draws the number and the text of column i, and a line to its symbols, which reach from top to bottom.
+func (p *panel) drawLabel(i, top, bottom int) {
+	c, n := p.columns[i], i-p.first
+	x, y := p.xs[n], p.top-8-(p.above-n)*labelHeight+labelHeight/2
+	anchor, dx, from, to := "start", 15, y+7, top
+	if n >= p.above {
+		y = p.bottom + axisHeight + (n-p.above)*labelHeight + labelHeight/2
+		anchor, dx, from, to = "end", -15, y-7, bottom
+	}
+	p.back.add(`<path class="seq-pointer" d="M%d %dV%d"/>`, x, from, to)
+	if c.step == caption {
+		dx = 0
+	} else {
+		p.front.add(`<rect class="seq-badge" x="%d" y="%d" width="22" height="14" rx="7"/><text class="seq-number" x="%d" y="%d">%d</text>`,
+			x-11, y-7, x, y+4, c.step+1)
+	}
+	p.front.add(`<text class="seq-label" x="%d" y="%d" text-anchor="%s">%s</text>`, x+dx, y+4, anchor, c.text())
 }
 
 var (
@@ -288,17 +317,17 @@ var (
 	}
 )
 
-func (p *picture) drawArrow(from, to, y int, f fate) {
+func (p *picture) drawArrow(x, from, to int, f fate) {
 	back := -7 // from the tip to the base of the head
 	if to < from {
 		back = 7
 	}
 	if f == lost {
-		p.front.add(`<path class="seq-arrow seq-lost" d="M%d %dH%dm-4 -4l8 8m0 -8l-8 8"/>`, from, y, to)
+		p.front.add(`<path class="seq-arrow seq-lost" d="M%d %dV%dm-4 -4l8 8m0 -8l-8 8"/>`, x, from, to)
 		return
 	}
-	p.front.add(`<path class="seq-arrow%s" d="M%d %dH%d"/><path class="seq-tip%[1]s" d="M%[5]d %[3]dl%[6]d -3.5v7z"/>`,
-		flag(f == delayed, " seq-delayed"), from, y, to+back, to, back)
+	p.front.add(`<path class="seq-arrow%s" d="M%d %dV%d"/><path class="seq-tip%[1]s" d="M%[2]d %[5]dl-3.5 %[6]dh7z"/>`,
+		flag(f == delayed, " seq-delayed"), x, from, to+back, to, back)
 }
 
 func (p *picture) drawMark(x, y int, m mark) {
@@ -322,7 +351,7 @@ func (p *picture) explain(text string, draw func(x, y int)) {
 
 func (p *picture) drawLegend() {
 	const sample, lineHeight = 34, 20
-	x, y := 0, p.end+lineHeight
+	x, y := 0, p.height
 	for _, e := range p.legend {
 		width := sample + textWidth(e.text) + 10
 		if x+width > p.width {

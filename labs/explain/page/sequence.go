@@ -14,16 +14,16 @@ import (
 
 // This file decides what the sequence diagram of a story shows. picture.go draws it.
 
-// A sequence is the sequence diagram of a story, with a lane for each node or client and a row for each step.
+// A sequence is the sequence diagram of a story, with a lane for each node or client and a column for each step.
 type sequence struct {
-	lanes []string
-	rows  []row
-	bands []trace.Band
-	left  int // the number of steps that have no row
+	lanes   []string
+	columns []column
+	bands   []trace.Band
+	left    int // the number of steps that have no column
 }
 
-// A row is one row of the sequence diagram. It shows a story step, or the caption of a fault that has no step.
-type row struct {
+// A column is one column of the sequence diagram. It shows a story step, or the caption of a fault that has no step.
+type column struct {
 	at     time.Duration
 	step   int // index in Story.Steps, or caption
 	key    bool
@@ -35,8 +35,8 @@ type row struct {
 }
 
 const (
-	caption   = -1
-	briefRows = 18 // fit on a screen
+	caption    = -1
+	briefSteps = 18 // fit on a screen
 )
 
 // An arrow stands for the messages of one step from one lane to another.
@@ -79,19 +79,19 @@ var (
 )
 
 // newSequence returns the sequence of a story that has steps. t may be nil. If brief is set, a story of more than
-// briefRows steps is reduced to its key steps and the steps that its findings cite.
+// briefSteps steps is reduced to its key steps and the steps that its findings cite.
 func newSequence(story explain.Story, t *trace.Trace, brief bool) *sequence {
 	if t == nil {
 		t = &trace.Trace{}
 	}
 	s, key := &sequence{lanes: slices.Clone(story.Lanes)}, KeySteps(story.Steps)
 	for i, step := range story.Steps {
-		r := row{at: step.At, step: i, kind: step.Kind, label: cmp.Or(step.Label, step.Text), title: step.Text}
-		r.key, r.marks = slices.Contains(key, i), map[string]mark{}
-		s.fill(&r, step, t)
-		s.rows = append(s.rows, r)
+		c := column{at: step.At, step: i, kind: step.Kind, label: cmp.Or(step.Label, step.Text), title: step.Text}
+		c.key, c.marks = slices.Contains(key, i), map[string]mark{}
+		s.fill(&c, step, t)
+		s.columns = append(s.columns, c)
 	}
-	if brief && len(s.rows) > briefRows {
+	if brief && len(s.columns) > briefSteps {
 		s.reduce(story.Findings)
 	}
 	s.addBands(t, mainGroup(story, t))
@@ -102,20 +102,20 @@ func newSequence(story explain.Story, t *trace.Trace, brief bool) *sequence {
 // not need. A step that affects many nodes alike, such as a power loss, keeps its lanes only if none of them would
 // otherwise be shown.
 func (s *sequence) reduce(findings []explain.Finding) {
-	all := len(s.rows)
-	s.rows = slices.DeleteFunc(s.rows, func(r row) bool {
-		return !r.key && !slices.ContainsFunc(findings, func(f explain.Finding) bool { return slices.Contains(f.Steps, r.step) })
+	all := len(s.columns)
+	s.columns = slices.DeleteFunc(s.columns, func(c column) bool {
+		return !c.key && !slices.ContainsFunc(findings, func(f explain.Finding) bool { return slices.Contains(f.Steps, c.step) })
 	})
-	s.left = all - len(s.rows)
+	s.left = all - len(s.columns)
 	needed := map[string]bool{}
-	for _, r := range s.rows {
-		for _, a := range r.arrows {
+	for _, c := range s.columns {
+		for _, a := range c.arrows {
 			needed[a.from], needed[a.to] = true, true
 		}
 	}
-	for _, r := range s.rows {
-		lanes := slices.Collect(maps.Keys(r.marks))
-		if r.kind == explain.DiskStep || !slices.ContainsFunc(lanes, func(lane string) bool { return needed[lane] }) {
+	for _, c := range s.columns {
+		lanes := slices.Collect(maps.Keys(c.marks))
+		if c.kind == explain.DiskStep || !slices.ContainsFunc(lanes, func(lane string) bool { return needed[lane] }) {
 			for _, lane := range lanes {
 				needed[lane] = true
 			}
@@ -124,28 +124,28 @@ func (s *sequence) reduce(findings []explain.Finding) {
 	s.lanes = slices.DeleteFunc(s.lanes, func(lane string) bool { return !needed[lane] })
 }
 
-// fill adds the arrows and marks of a step to its row.
-func (s *sequence) fill(r *row, step explain.Step, t *trace.Trace) {
+// fill adds the arrows and marks of a step to its column.
+func (s *sequence) fill(c *column, step explain.Step, t *trace.Trace) {
 	for _, id := range step.Events {
 		e := t.Event(id)
 		if e == nil {
 			continue
 		}
 		if a, ok := arrowOf(e, t); ok && s.admit(a.from, step) && s.admit(a.to, step) {
-			r.addArrow(a)
+			c.addArrow(a)
 		} else if m := eventMarks[e.Kind]; m != noMark && s.admit(e.Node, step) {
-			r.marks[e.Node] = max(r.marks[e.Node], m)
+			c.marks[e.Node] = max(c.marks[e.Node], m)
 		}
 	}
-	if a, ok := operationArrow(step, t); ok && len(r.arrows) == 0 && s.admit(a.from, step) && s.admit(a.to, step) {
-		r.addArrow(a)
+	if a, ok := operationArrow(step, t); ok && len(c.arrows) == 0 && s.admit(a.from, step) && s.admit(a.to, step) {
+		c.addArrow(a)
 	}
-	if len(r.arrows) > 0 || len(r.marks) > 0 {
+	if len(c.arrows) > 0 || len(c.marks) > 0 {
 		return
 	}
 	for _, lane := range step.Lanes {
 		if s.admit(lane, step) {
-			r.marks[lane] = cmp.Or(stepMarks[step.Kind], eventMark)
+			c.marks[lane] = cmp.Or(stepMarks[step.Kind], eventMark)
 		}
 	}
 }
@@ -196,12 +196,12 @@ func operationArrow(step explain.Step, t *trace.Trace) (a arrow, ok bool) {
 	return a, a.from != "" && a.to != ""
 }
 
-func (r *row) addArrow(a arrow) {
-	i := slices.IndexFunc(r.arrows, func(b arrow) bool { return a.from == b.from && a.to == b.to })
+func (c *column) addArrow(a arrow) {
+	i := slices.IndexFunc(c.arrows, func(b arrow) bool { return a.from == b.from && a.to == b.to })
 	if i < 0 {
-		r.arrows = append(r.arrows, a)
-	} else if a.fate > r.arrows[i].fate {
-		r.arrows[i] = a
+		c.arrows = append(c.arrows, a)
+	} else if a.fate > c.arrows[i].fate {
+		c.arrows[i] = a
 	}
 }
 
@@ -224,7 +224,7 @@ func mainGroup(story explain.Story, t *trace.Trace) (main string) {
 // addBands adds the trace's bands (intervals, such as faults) that overlap the story in time and affect its nodes. A
 // fault that no step mentions is added, with a caption, only if a step happens during the fault.
 func (s *sequence) addBands(t *trace.Trace, group string) {
-	steps := slices.Clone(s.rows)
+	steps := slices.Clone(s.columns)
 	first, last := steps[0].at, steps[len(steps)-1].at
 	shown := func(lane string) bool { return slices.Contains(s.lanes, lane) }
 	for _, b := range t.Bands() {
@@ -232,14 +232,14 @@ func (s *sequence) addBands(t *trace.Trace, group string) {
 			len(b.Nodes) > 0 && len(b.Cuts) == 0 && !slices.ContainsFunc(b.Nodes, shown) {
 			continue
 		}
-		during := func(r row) bool { return b.From <= r.at && r.at <= b.To }
-		named := func(r row) bool { return r.kind == explain.FaultStep && during(r) }
+		during := func(c column) bool { return b.From <= c.at && c.at <= b.To }
+		named := func(c column) bool { return c.kind == explain.FaultStep && during(c) }
 		if b.Kind == trace.FaultBand && !slices.ContainsFunc(steps, named) {
 			if !slices.ContainsFunc(steps, during) {
 				continue
 			}
-			i := slices.IndexFunc(s.rows, func(r row) bool { return r.at >= b.From && r.step != caption || r.at > b.From })
-			s.rows = slices.Insert(s.rows, i, row{at: b.From, step: caption, kind: explain.FaultStep, label: b.Label + " starts"})
+			i := slices.IndexFunc(s.columns, func(c column) bool { return c.at >= b.From && c.step != caption || c.at > b.From })
+			s.columns = slices.Insert(s.columns, i, column{at: b.From, step: caption, kind: explain.FaultStep, label: b.Label + " starts"})
 		}
 		s.bands = append(s.bands, b)
 	}

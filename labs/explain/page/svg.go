@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"html/template"
 	"strings"
-	"unicode"
+
+	"faultlab/labs/report"
 )
 
 // charWidth is the width in pixels of a character of the pictures' monospace font, rounded up.
@@ -23,17 +24,11 @@ func (c *canvas) add(format string, args ...any) {
 	fmt.Fprintf(c, format+"\n", args...)
 }
 
-// printable replaces the characters that XML forbids, or that would change the direction of a text.
+var lineEnds = strings.NewReplacer("\r\n", " ", "\n", " ", "\r", " ", "\t", " ")
+
+// printable returns text as one line, with escapes for the characters that XML forbids.
 func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case unicode.IsSpace(r):
-			return ' '
-		case !unicode.IsGraphic(r):
-			return unicode.ReplacementChar
-		}
-		return r
-	}, text)
+	return report.Printable(lineEnds.Replace(text))
 }
 
 // textWidth returns an upper estimate of the width of a text in pixels.
@@ -48,7 +43,7 @@ func textWidth(text string) (width int) {
 
 // fit cuts a text to the width of n narrow characters.
 func fit(text string, n int) string {
-	if textWidth(text) <= n*charWidth {
+	if text = printable(text); textWidth(text) <= n*charWidth {
 		return text
 	}
 	runes := []rune(text)

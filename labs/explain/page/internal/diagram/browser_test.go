@@ -32,7 +32,7 @@ func TestDiagramWorksInBrowser(t *testing.T) {
 
 func checkSlice(v viewer) {
 	v.wantShown("put", "request", "request in", "write", "ack", "ack in", "put ok", "crash", "lost")
-	if lanes := v.frame().Lanes; !slices.Equal(lanes, []string{"client c1", "c1"}) {
+	if lanes := v.frame().Lanes; !slices.Equal(lanes, []string{"client c1", "node c1"}) {
 		v.t.Errorf("lanes: %q", lanes)
 	}
 	v.wantDrawn("early ack", "put: x=5", "leader of G1", "down: power loss", "power-loss", "+1 s")

@@ -25,11 +25,18 @@ function buildModel(data) {
   T.kind = new Uint8Array(T.rows);
   for (let r = 0; r < T.rows; r++) T.kind[r] = kinds[T.kindName[r]] ??= Math.max(0, KINDS.indexOf(T.string(T.kindName[r])));
   T.end = Math.max(T.end, T.at[T.rows - 1] ?? 0, 1);
+  nameLanes();
   linkRows();
   indexLanes();
   markRoutine();
   markSlice();
   for (const band of T.bands) placeBand(band);
+}
+
+// nameLanes gives each lane a title. A client's title has its role, and so has that of a node with the name of a client.
+function nameLanes() {
+  const clients = new Set(T.lanes.filter(lane => lane.client).map(lane => lane.name));
+  for (const lane of T.lanes) lane.title = (lane.client ? "client " : clients.has(lane.name) ? "node " : "") + lane.name;
 }
 
 // linkRows sets T.origin, the row that a row belongs to: the send of a receive or a drop, the write of a lost write, the

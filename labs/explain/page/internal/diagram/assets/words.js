@@ -11,7 +11,7 @@ function duration(ns) {
   return `${+(ns / unit).toPrecision(3)} ${name}`;
 }
 
-const laneName = i => i < 0 ? "" : (T.lanes[i].client ? "client " : "") + T.lanes[i].name;
+const laneName = i => i < 0 ? "" : T.lanes[i].title;
 const field = (column, r) => T.string(T[column][r]);
 
 // subject returns the type and the group of a row, and gist adds its text.
