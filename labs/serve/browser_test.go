@@ -38,6 +38,11 @@ func TestPagesInABrowser(t *testing.T) {
 			t.Errorf("%s: %q", page, logged)
 		}
 	}
+	for page, selector := range map[string]string{aSet: ".groups h3", failed: "#chart .node"} {
+		if b.Open(web.URL + page); !b.OnFirstScreen("h1") || !b.OnFirstScreen(selector) {
+			t.Errorf("the first screen of %s lacks the verdict or %s", page, selector)
+		}
+	}
 	// A search is typed, and a run opened.
 	b.Open(web.URL)
 	b.Eval(`document.querySelector("[type=search]").value = "ack-before-sync 3"; document.querySelector(".find button").click()`, nil)

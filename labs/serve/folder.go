@@ -130,10 +130,14 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request, at string) {
 	}
 }
 
-// chart serves only the chart from a run's report, for a frame in another page.
+// chart serves only the chart from a run's report, for a frame in another page. The chart keeps the style sheet
+// of its report, which another version of lab may have written.
 func (s *Server) chart(w http.ResponseWriter, at string) {
 	text, err := s.root.ReadFile(at + "/report.html")
-	_, after, found := bytes.Cut(text, []byte(`<figure class="plots">`))
+	const start = `<figure class="plots`
+	before, after, found := bytes.Cut(text, []byte(start))
+	_, style, _ := bytes.Cut(before, []byte("<style>"))
+	style, _, _ = bytes.Cut(style, []byte("</style>"))
 	figure, _, whole := bytes.Cut(after, []byte("<figcaption>"))
 	if err != nil || !found || !whole {
 		s.refuse(w, http.StatusNotFound, "The page of this run has no chart.")
@@ -142,7 +146,7 @@ func (s *Server) chart(w http.ResponseWriter, at string) {
 	w.Header().Set("Content-Security-Policy", strings.Replace(reportPolicy, "frame-ancestors 'none'", "frame-ancestors 'self'; sandbox", 1))
 	w.Header().Set("X-Frame-Options", "SAMEORIGIN")
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	io.WriteString(w, `<!DOCTYPE html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>`+template.HTMLEscapeString(at)+`</title><style>`+report.CSS+`body{padding:0;max-width:none}</style><body><figure class="plots">`)
+	io.WriteString(w, `<!DOCTYPE html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>`+template.HTMLEscapeString(at)+`</title><style>`+string(style)+`body{padding:0 .5rem 0 0;max-width:none}</style><body>`+start)
 	w.Write(figure)
 	io.WriteString(w, `</figure>`)
 }

@@ -207,7 +207,7 @@ func TestTwoRunsAreComparedSideBySide(t *testing.T) {
 		t.Errorf("of none: status %d", status)
 	}
 	_, chart := get(t, web.URL+passed+"chart")
-	has(t, "the chart", chart, "Operations per second")
+	has(t, "the chart", chart, "Operations per second", ".plots{")
 }
 
 // What stands in files of the store may have been written by anybody.
