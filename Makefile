@@ -13,7 +13,7 @@
 # make package      write an archive for each system, a .deb and the image to dist
 # make generate     regenerate all generated files, including golden files; read the diff afterwards
 # make docs         regenerate only the tables and outputs of the manual
-# make picture      regenerate only docs/explain.png; needs chromium
+# make picture      regenerate only docs/report.png and docs/explain.png; needs chromium
 # make test-docker  the designs, compose files and the manual in containers; skipped with a message without Docker
 # make test-docker-brief   the part of test-docker that fits in CI
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/setup.sh
@@ -105,11 +105,14 @@ COMPOSE = ./cmd ./labs/compose/... ./nodes/cluster/docker
 test-compose = if docker info >/dev/null 2>&1; then LAB_DOCKER=$1 go test -vet=off -count=1 -run '^TestCompose' $2; \
 	else echo '*** SKIPPED, THE TESTS OF COMPOSE FILES: no Docker engine answers'; fi
 
+headless = chromium --headless --no-sandbox --disable-gpu --disable-background-networking --log-level=3 --hide-scrollbars --virtual-time-budget=5000
+
 picture: lab
 	store=$$(mktemp -d) && trap 'rm -rf $$store' EXIT; \
-	./lab run multi-master --bug lease-on-wall-clock --store $$store --quiet; ./lab explain --store $$store --quiet; \
-	chromium --headless --no-sandbox --disable-gpu --disable-background-networking --log-level=3 --hide-scrollbars --window-size=1200,625 \
-		--screenshot=docs/explain.png file://$$store/latest/explain.html
+	./lab run multi-master --nemesis partition --store $$store --quiet && \
+	$(headless) --window-size=1120,790 --screenshot=docs/report.png file://$$store/latest/report.html && \
+	{ ./lab run multi-master --bug lease-on-wall-clock --store $$store --quiet; ./lab explain --store $$store --quiet; \
+	$(headless) --window-size=1280,700 --screenshot=docs/explain.png file://$$store/latest/explain.html; }
 
 format-check:
 	@unformatted=$$(gofmt -l .); test -z "$$unformatted" || { echo "not formatted by gofmt:" $$unformatted; exit 1; }
