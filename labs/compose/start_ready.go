@@ -128,13 +128,15 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 	isProbe := request.Function != client.Setup && request.Function != client.Leader
 	var failed client.Request
 	var failure client.Reply
+	replies := map[nodes.ID]client.Reply{} // the last of each node
 	for {
 		for _, node := range slices.Clone(left) {
 			request.Node = string(node)
 			reply, err := r.checkedCall(ctx, request, body)
+			replies[node] = reply
 			ready := reply.Outcome == client.OK
 			if err == nil && !ready && isProbe && (r.noValue || len(left) == len(all)) {
-				ready, err = r.lacksOnlyValue(ctx, request, body, reply)
+				ready, err = r.servesScratch(ctx, request, body)
 			}
 			if err != nil {
 				return err
@@ -147,6 +149,8 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 		}
 		switch now := r.elapsed(); {
 		case enough(left):
+			return nil
+		case now > r.deadline && isProbe && r.reportsNoValue(request, replies):
 			return nil
 		case now > r.deadline:
 			return r.notReady(failed, failure, len(left))
@@ -173,19 +177,23 @@ func (r *readiness) checkedCall(ctx context.Context, request client.Request, bod
 var absent = regexp.MustCompile(`(?i)not[ _]?found|\b404\b|no such (key|entry)|no (rows|value)|KeyError|NoNode|: nil$|` +
 	`key .*(not exist|missing)|(unknown|missing) key`)
 
-// lacksOnlyValue reports whether a node is ready although the readiness request has failed on it. Some clients cannot
-// read before the first write. With a scratch key, lab tests that. Without one, it goes by the text of the failure, but
-// only at the deadline, because the system may still be creating its tables.
-func (r *readiness) lacksOnlyValue(ctx context.Context, probe client.Request, body any, failure client.Reply) (bool, error) {
-	scratch := r.system.workload.Scratch
-	if scratch == nil {
-		ready := r.elapsed() > r.deadline && absent.MatchString(failure.Text)
-		if ready {
-			r.noteNoValue(probe, failure, fmt.Sprintf(" and start only after %s", r.within))
+// reportsNoValue reports whether the last reply of some node says that the workload's only value does not exist yet. Such
+// a reply counts only at the deadline, because the system may still be creating its tables.
+func (r *readiness) reportsNoValue(probe client.Request, replies map[nodes.ID]client.Reply) bool {
+	for _, node := range r.system.about.Config.Nodes {
+		if r.system.workload.StartsAbsent && absent.MatchString(replies[node].Text) {
+			r.noteNoValue(probe, replies[node], fmt.Sprintf(". Each run also waits %s before it starts", r.within))
+			return true
 		}
-		return ready, nil
 	}
-	if r.elapsed() < r.scratchAt {
+	return false
+}
+
+// servesScratch reports whether a node serves the workload's scratch key, although the readiness request has failed on
+// it. Some clients cannot read before the first write.
+func (r *readiness) servesScratch(ctx context.Context, probe client.Request, body any) (bool, error) {
+	scratch := r.system.workload.Scratch
+	if scratch == nil || r.elapsed() < r.scratchAt {
 		return false, nil
 	}
 	for i, body := range scratch {
@@ -209,7 +217,7 @@ func (r *readiness) lacksOnlyValue(ctx context.Context, probe client.Request, bo
 func (r *readiness) noteNoValue(probe client.Request, failure client.Reply, delay string) {
 	if !r.noValue {
 		r.system.noteOnce(fmt.Sprintf("the client's %s fails before the first write (%s), so runs cannot prove that a key "+
-			"was lost%s; return null or an empty value in that case", probe.Function, client.Shorten(failure.Text, 80), delay))
+			"was lost%s. Return null or an empty value instead", probe.Function, client.Shorten(failure.Text, 80), delay))
 	}
 	r.noValue = true
 }

@@ -17,26 +17,48 @@ import (
 type fakeStore struct {
 	upAt    time.Duration
 	missing string // the error for a key without a value; "" means that the read returns null
+	refusal string // if it is not empty, b refuses all requests with this error
 
 	now     time.Duration
-	written map[int]bool
+	written map[int]any
 }
 
 func (f *fakeStore) call(_ context.Context, r client.Request) (client.Reply, error) {
-	var args struct{ Key int }
+	var args struct {
+		Key   int
+		Steps [][]any
+	}
 	json.Unmarshal(r.Args, &args)
+	writes := r.Function == "write"
+	if r.Function == "txn" {
+		writes, args.Key = args.Steps[0][0] != "r", int(args.Steps[0][1].(float64))
+	}
+	ok := func(value any) (client.Reply, error) {
+		if r.Function == "txn" {
+			if step := args.Steps[0]; !writes && value != nil {
+				step[2] = f.written[args.Key]
+			}
+			value = args.Steps
+		}
+		text, err := json.Marshal(value)
+		return client.Reply{Outcome: client.OK, Value: text}, err
+	}
 	f.now += time.Millisecond
 	switch {
-	case f.now < f.upAt, r.Function == "write" && r.Node != "a":
+	case f.now < f.upAt, writes && r.Node != "a":
 		return client.Reply{Outcome: client.Failed, Text: "no leader"}, nil
-	case r.Function == "write":
-		f.written[args.Key] = true
-	case f.written[args.Key]:
-		return client.Reply{Outcome: client.OK, Value: []byte("1")}, nil
+	case f.refusal != "" && r.Node == "b":
+		return client.Reply{Outcome: client.Failed, Text: f.refusal}, nil
+	case writes && r.Function == "txn" && args.Steps[0][0] == "append":
+		f.written[args.Key] = []int{1}
+	case writes:
+		f.written[args.Key] = 1
+	case f.written[args.Key] != nil:
+		return ok(1)
 	case f.missing != "":
 		return client.Reply{Outcome: client.Unknown, Text: f.missing}, nil
 	}
-	return client.Reply{Outcome: client.OK, Value: []byte("null")}, nil
+	return ok(nil)
 }
 
 func (f *fakeStore) sleep(_ context.Context, d time.Duration) error { f.now += d; return nil }
@@ -59,6 +81,12 @@ func TestReadinessNeedsNoReadOfAnUnwrittenKey(t *testing.T) {
 		"a late leader":            {"lin-kv", fakeStore{upAt: 20 * time.Second, missing: "EOF"}, 21 * time.Second, 1, true},
 		"no leader":                {"lin-kv", fakeStore{upAt: time.Hour}, never, 0, false},
 		"an empty set is an error": {"set", fakeStore{missing: "key not found"}, 61 * time.Second, 0, true},
+		"only the leader reads":    {"set", fakeStore{missing: "key not found", refusal: "not the leader"}, 61 * time.Second, 0, true},
+		"a bank has no accounts":   {"bank", fakeStore{missing: "no rows in result set"}, never, 0, false},
+		"ids have a wrong URL":     {"unique-ids", fakeStore{missing: "404 Not Found"}, never, 0, false},
+		"a list is missing":        {"txn-list-append", fakeStore{missing: "status 500"}, 6 * time.Second, 1, true},
+		"a register is missing":    {"txn-rw-register", fakeStore{missing: "status 500"}, 6 * time.Second, 1, true},
+		"a late transaction":       {"txn-list-append", fakeStore{upAt: 20 * time.Second}, 21 * time.Second, 0, false},
 		"a set has another error":  {"set", fakeStore{missing: "status 500"}, never, 0, false},
 	} {
 		var notes []string
@@ -66,15 +94,15 @@ func TestReadinessNeedsNoReadOfAnUnwrittenKey(t *testing.T) {
 		s.workload, _ = workload.Named(test.workload)
 		s.about.Config = workload.Config{Nodes: []nodes.ID{"b", "a"}, Timeout: time.Second}
 		store := &test.store
-		store.written = map[int]bool{}
+		store.written = map[int]any{}
 		err := s.awaitReady(t.Context(), store)
 		if (err != nil) != (test.readyBy == never) || err == nil && store.now > test.readyBy {
 			t.Errorf("%s: after %s, the error is %v", name, store.now, err)
 		}
-		if len(store.written) != test.writes || store.written[0] || store.written[1] {
+		if len(store.written) != test.writes || store.written[0] != nil || store.written[1] != nil {
 			t.Errorf("%s: lab wrote the keys %v", name, store.written)
 		}
-		if strings.Contains(strings.Join(notes, "\n"), "read fails before the first write") != test.noted {
+		if strings.Contains(strings.Join(notes, "\n"), " fails before the first write") != test.noted {
 			t.Errorf("%s: the notes are %q", name, notes)
 		}
 	}

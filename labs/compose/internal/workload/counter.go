@@ -40,8 +40,9 @@ func counter() definition {
 			}
 			return found{value}, nil
 		},
-		probe: func(settings) any { return read{} },
-		class: readOrWrite,
+		probe:        func(settings) any { return read{} },
+		startsAbsent: true,
+		class:        readOrWrite,
 		generator: func(settings) generator {
 			return generator{readShare: fixedShare(0.4), next: func(_ *labs.Client, of class) any {
 				if of == reads {

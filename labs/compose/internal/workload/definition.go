@@ -39,6 +39,8 @@ type definition struct {
 	probe func(settings) any
 	// scratch is Workload.Scratch.
 	scratch []any
+	// startsAbsent is Workload.StartsAbsent.
+	startsAbsent bool
 
 	generator  func(settings) generator
 	guarantees func(settings) []labs.Guarantee
@@ -99,6 +101,8 @@ func (d definition) workload() Workload {
 		Reply:    d.parse,
 		Complete: d.complete,
 		Scratch:  d.scratch,
+
+		StartsAbsent: d.startsAbsent,
 		Probe: func(c Config) (any, bool) {
 			if d.probe == nil {
 				return nil, false

@@ -45,10 +45,11 @@ func appendLog() definition {
 			values, err := integers(decode(raw))
 			return elements{values}, err
 		},
-		probe:      func(settings) any { return read{} },
-		class:      readOrWrite,
-		generator:  func(settings) generator { return collectionGenerator(func(n int64) any { return Append{n} }) },
-		guarantees: logGuarantees,
+		probe:        func(settings) any { return read{} },
+		startsAbsent: true,
+		class:        readOrWrite,
+		generator:    func(settings) generator { return collectionGenerator(func(n int64) any { return Append{n} }) },
+		guarantees:   logGuarantees,
 		ledger: collection(func(body any) (int64, string) {
 			return body.(Append).Value, fmt.Sprint("append ", body.(Append).Value)
 		}).ledger,

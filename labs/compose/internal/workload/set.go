@@ -52,11 +52,12 @@ func set() definition {
 			slices.Sort(values)
 			return elements{values}, err
 		},
-		probe:      func(settings) any { return read{} },
-		class:      readOrWrite,
-		generator:  func(settings) generator { return collectionGenerator(func(n int64) any { return add{n} }) },
-		guarantees: setGuarantees,
-		ledger:     setLedger,
+		probe:        func(settings) any { return read{} },
+		startsAbsent: true,
+		class:        readOrWrite,
+		generator:    func(settings) generator { return collectionGenerator(func(n int64) any { return add{n} }) },
+		guarantees:   setGuarantees,
+		ledger:       setLedger,
 	}
 }
 

@@ -38,6 +38,8 @@ type Workload struct {
 	// Scratch has a write and then a read of a key that the workload never uses. They test whether the system is ready if
 	// Probe fails only because it finds no value. It is nil if the workload has no such key.
 	Scratch []any
+	// StartsAbsent is true if Probe reads the workload's only value, which may not exist before the first write.
+	StartsAbsent bool
 	// Complete sets the fields of a lab that judge a history: Outcome, Demanded, Models, Impact, Untested and AsCall. It
 	// also raises Defaults.Calm to the time that the recovery phase may need.
 	Complete func(*labs.Lab, Config)
