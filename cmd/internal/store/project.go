@@ -24,6 +24,8 @@ const (
 const ignoreRules = `# lab wrote this file. It keeps saved runs out of commits.
 /.gitignore
 /` + latest + `
+!/` + latest + `/
+/.nats/
 .unfinished-*
 /*/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]T[0-9][0-9][0-9][0-9][0-9][0-9]Z-*
 /*/` + coveredFile + `
@@ -37,15 +39,19 @@ func Default() string {
 	if err != nil {
 		return UsualDir
 	}
-	if _, err := os.Lstat(filepath.Join(UsualDir, latest)); err == nil {
-		if _, err := os.Lstat(filepath.Join(fallbackDir, latest)); err != nil {
-			return UsualDir
-		}
+	if hasLatest(UsualDir) && !hasLatest(fallbackDir) {
+		return UsualDir
 	}
 	if !info.IsDir() || hasSource(UsualDir) {
 		return fallbackDir
 	}
 	return UsualDir
+}
+
+// hasLatest reports whether a folder records a last run. A subfolder with the name of that link belongs to the user.
+func hasLatest(dir string) bool {
+	info, err := os.Lstat(filepath.Join(dir, latest))
+	return err == nil && !info.IsDir()
 }
 
 // hasSource reports whether a folder or one of its direct subfolders has source code. Run folders are deeper.
@@ -67,7 +73,8 @@ func (s Store) ignore() error {
 			return nil
 		}
 	}
-	if filepath.Clean(s.Dir) == "." {
+	dir, _ := os.Stat(s.Dir) // SameFile is false after an error
+	if working, _ := os.Stat("."); os.SameFile(dir, working) {
 		return nil
 	}
 	return atomicfile.Replace(path, []byte(ignoreRules))

@@ -28,6 +28,7 @@ func TestDefaultStoreAvoidsSourceCode(t *testing.T) {
 		"store/store.go store/latest":   "store",
 		"store":                         "lab-store",
 		"store/store.go":                "lab-store",
+		"store/latest/api.go":           "lab-store",
 		"store/memory/__init__.py":      "lab-store",
 		"store/a.go store/latest lab-store/latest": "lab-store",
 	} {
@@ -49,7 +50,7 @@ func TestGitIgnoresRunsButNotTheUsersFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := s.path("queue", "7")
-	touch(t, run+"/run.json", "store/queue/"+coveredFile, "store/store.go", "store/queue/queue.go", "store/queue/latest")
+	touch(t, run+"/run.json", "store/queue/"+coveredFile, "store/.nats/meta", "store/store.go", "store/queue/queue.go", "store/queue/latest")
 	if err := s.SetLatest(run); err != nil {
 		t.Fatal(err)
 	}
@@ -62,6 +63,17 @@ func TestGitIgnoresRunsButNotTheUsersFiles(t *testing.T) {
 	}
 	if want := "store/queue/latest\nstore/queue/queue.go\nstore/store.go\n"; string(out) != want {
 		t.Errorf("git would add:\n%swant:\n%s", out, want)
+	}
+}
+
+func TestOpenWritesNoGitignoreInTheWorkingDirectory(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	if err := (Store{Dir: dir}).Open("queue"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(".gitignore"); err == nil {
+		t.Error("the working directory has a .gitignore")
 	}
 }
 
