@@ -68,6 +68,7 @@ type job struct {
 	artifacts    map[string]string // folders by name
 	context      map[string]string // values by their name in an expression
 	path         string
+	exported     []string // the variables that steps have set for later steps
 }
 
 // shell runs a script in dir and returns its output. The script must succeed.
@@ -168,7 +169,8 @@ func (j *job) steps(steps []step) {
 		case "actions/checkout@v7":
 			j.shell(j.runner, `git clone -q "$1" work`, j.project)
 		case "actions/setup-go@v7":
-			j.path = os.Getenv("PATH")
+			j.path, j.exported = os.Getenv("PATH"), append(j.exported, "GOTOOLCHAIN=local")
+			j.context["steps."+s.ID+".outputs.go-version"] = "1.26.0"
 		case "actions/cache/restore@v6":
 			j.restore(s.ID, with)
 		case "actions/cache/save@v6":
@@ -231,6 +233,7 @@ func (j *job) script(s step) {
 		"PATH": j.path, "RUNNER_TEMP": j.runner + "/temp", "RUNNER_OS": "Linux", "RUNNER_ARCH": "X64",
 		"GITHUB_ACTION_PATH": j.runner + "/action/" + actionFolder,
 		"GITHUB_RUN_ID":      fmt.Sprint(j.jobs), "GITHUB_RUN_ATTEMPT": "1",
+		"GITHUB_ENV":    files + "/env",
 		"GITHUB_OUTPUT": files + "/output", "GITHUB_PATH": files + "/path", "GITHUB_STEP_SUMMARY": files + "/summary",
 	}
 	maps.Copy(env, j.expand(s.Env))
@@ -239,7 +242,7 @@ func (j *job) script(s step) {
 	for name, value := range env {
 		c.Env = append(c.Env, name+"="+value)
 	}
-	c.Env = append(c.Env, j.env...)
+	c.Env = slices.Concat(c.Env, j.env, j.exported)
 	out, err := c.CombinedOutput()
 	j.log += string(out)
 	j.failed = j.failed || err != nil
@@ -249,6 +252,9 @@ func (j *job) script(s step) {
 		return string(text)
 	}
 	j.summary += written("summary")
+	for line := range strings.Lines(written("env")) {
+		j.exported = append(j.exported, strings.TrimSuffix(line, "\n"))
+	}
 	for line := range strings.Lines(written("path")) {
 		j.path = strings.TrimSuffix(line, "\n") + ":" + j.path
 	}

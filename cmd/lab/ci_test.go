@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"faultlab/nodes/cluster/gosim"
 )
 
 // newForge returns a forge with an empty project. Lab's repository has the real Action, but its Makefile installs a link to
@@ -177,6 +179,41 @@ func TestActionRunsADesign(t *testing.T) {
 	}
 }
 
+func TestActionKeepsTheGoOfTheJob(t *testing.T) {
+	idle := withInputs(documentedYAML[[]step](t, "yaml github design"), "lab", "", "flags", "")[0]
+	report := step{Run: `echo "<$(go env GOVERSION)> <$GOTOOLCHAIN>"`}
+	for _, c := range []struct {
+		release, toolchain string
+		installs           bool
+	}{{"go1.22.1", "local", false}, {"go1.26.8", "", false}, {"go1.20.3", "", true}} {
+		f := newForge(t) // with an empty cache
+		// Like the shim of a version manager, this go works only in the project.
+		own := step{Run: `mkdir ../own; cd ../own; pwd >>"$GITHUB_PATH"; echo GOTOOLCHAIN=` + c.toolchain + ` >>"$GITHUB_ENV"
+			echo '[[ $PWD == */work ]] && echo ` + c.release + `' | sed '1i#!/bin/bash' >go; chmod +x go`}
+		j := f.run(own, idle, report).expect(green, "<"+c.release+"> <"+c.toolchain+">")
+		if installed := slices.Contains(j.used, "actions/setup-go@v7"); !j.compiled() || installed != c.installs {
+			t.Errorf("%+v: compiled is %v, and installed Go is %v", c, j.compiled(), installed)
+		}
+	}
+}
+
+func TestActionRunsGoTests(t *testing.T) {
+	f := newForge(t)
+	if gosim.Available() != nil {
+		t.Skip(gosim.Available())
+	}
+	const test = "package p\n\nimport \"testing\"\n\nfunc TestSum(t *testing.T) {\n\tif 1+1 != 2 {\n\t\tt.Error(`wrong sum`)\n\t}\n}\n"
+	f.commit(f.project, "go.mod", "module p\n\ngo 1.26\n", "p_test.go", test)
+	steps := append([]step{checkout()}, documentedYAML[[]step](t, "yaml github go-test")...)
+	steps = withInputs(steps, "for", "", "flags", "--seeds 2 -run Sum")
+	f.run(steps...).expect(green).uploaded("go-test.xml")
+	f.commit(f.project, "p_test.go", strings.Replace(test, "!= 2", "!= 3", 1))
+	f.run(steps...).expect(red, "\n::error ", "TestSum", "wrong sum").uploaded("go-test.xml")
+
+	noGo := step{Run: `mkdir ../none; cd ../none; echo 'exit 127' >go; chmod +x go; pwd >>"$GITHUB_PATH"`}
+	f.run(noGo, steps[len(steps)-1]).expect(red, "go-test needs Go")
+}
+
 func TestActionRunsAProgramWithItsOwnLabs(t *testing.T) {
 	f := newForge(t)
 	// The program prints its arguments and exits as Go does after a panic: with status 2, and without a report.
@@ -209,6 +246,7 @@ func TestActionNamesAnInvalidInput(t *testing.T) {
 	for _, c := range []struct{ input, value, message string }{
 		{"flags", "--nemesis 'kill", "flags has a quote that is not closed"},
 		{"lab", "", "need the input lab"},
+		{"go-test", "./...", "go-test cannot be combined with the inputs lab and bin"},
 		{"fail-on-unknown", "yes", "fail-on-unknown must be true or false"},
 		{"working-directory", "missing", "working-directory names no folder"},
 		{"program", "missing", "program names neither a folder nor an executable"},

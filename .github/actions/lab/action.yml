@@ -9,6 +9,9 @@ inputs:
   bin:
     description: The path of your node, for --bin.
     default: ""
+  go-test:
+    description: The Go packages whose tests lab go test runs with new seeds, such as ./... It replaces the input lab.
+    default: ""
   program:
     description: A program with your own labs, to run in place of lab. Name its Go main package's folder or an executable.
     default: ""
@@ -16,7 +19,7 @@ inputs:
     description: The time to spend on new seeds, for --for. If empty, --for is omitted.
     default: 5m
   flags:
-    description: More arguments for lab run. Quotes group words; nothing is expanded.
+    description: More arguments for lab run or lab go test. Quotes group words; nothing is expanded.
     default: ""
   regressions:
     description: A folder of regression files, or one file. It need not exist. If empty, no regression file runs.
@@ -46,6 +49,7 @@ runs:
       env:
         INPUT_LAB: ${{ inputs.lab }}
         INPUT_BIN: ${{ inputs.bin }}
+        INPUT_GO_TEST: ${{ inputs.go-test }}
         INPUT_PROGRAM: ${{ inputs.program }}
         INPUT_FLAGS: ${{ inputs.flags }}
         INPUT_FAIL_ON_UNKNOWN: ${{ inputs.fail-on-unknown }}
@@ -59,8 +63,9 @@ runs:
         path: ${{ steps.plan.outputs.cache }}
         key: ${{ steps.plan.outputs.cache-key }}
 
-    # setup-go changes PATH for the rest of the job, so it runs only if the job has no usable Go.
+    # setup-go changes PATH and GOTOOLCHAIN for the rest of the job, so it runs only if the job has no usable Go.
     - name: Install Go
+      id: go
       if: >-
         steps.plan.outputs.has-go != 'true' && (steps.plan.outputs.build == 'package' ||
         steps.plan.outputs.build == 'lab' && steps.restore.outputs.cache-hit != 'true')
@@ -78,6 +83,14 @@ runs:
         INPUT_WORKING_DIRECTORY: ${{ inputs.working-directory }}
         LAB_CACHE: ${{ steps.plan.outputs.cache }}
 
+    - name: Give the job its own Go back
+      if: always() && steps.go.outputs.go-version != ''
+      shell: bash
+      run: bash "$GITHUB_ACTION_PATH/lab.sh" restore-go
+      env:
+        LAB_JOB_GO: ${{ steps.plan.outputs.job-go }}
+        LAB_JOB_TOOLCHAIN: ${{ steps.plan.outputs.job-toolchain }}
+
     # The build is saved before the runs, so that a job that finds a bug fills the cache too.
     - name: Save the build
       if: steps.plan.outputs.build != 'none' && steps.restore.outputs.cache-hit != 'true'
@@ -87,7 +100,7 @@ runs:
         key: ${{ steps.plan.outputs.cache-key }}
 
     - name: Restore the next seed
-      if: inputs.lab != ''
+      if: inputs.lab != '' || inputs.go-test != ''
       uses: actions/cache/restore@v6
       with:
         path: ${{ steps.plan.outputs.reports }}/*/covered.json
@@ -101,6 +114,7 @@ runs:
       env:
         INPUT_LAB: ${{ inputs.lab }}
         INPUT_BIN: ${{ inputs.bin }}
+        INPUT_GO_TEST: ${{ inputs.go-test }}
         INPUT_FOR: ${{ inputs.for }}
         INPUT_FLAGS: ${{ inputs.flags }}
         INPUT_REGRESSIONS: ${{ inputs.regressions }}

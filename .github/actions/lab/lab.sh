@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The steps of action.yml: lab.sh plan, lab.sh install and lab.sh test. It must work in bash 3.2, which macOS has.
+# The steps of action.yml: lab.sh plan, install, restore-go and test. It must work in bash 3.2, which macOS has.
 # Messages name an input and never quote its value, because GitHub reads commands from a job's log.
 set -euo pipefail
 unset CDPATH
@@ -19,8 +19,8 @@ digest() { printf %.20s "$("${sha256[@]}")"; }
 sha256=(sha256sum)
 command -v sha256sum >/dev/null || sha256=(shasum -a 256)
 
-# words prints the words of the input flags, each followed by NUL. xargs interprets quotes and expands nothing.
-words() { [ -z "$flags" ] || tr -d '\r' <<<"$flags" | xargs printf '%s\0' 2>/dev/null; }
+# words prints the words of the input $1, each followed by NUL. xargs interprets quotes and expands nothing.
+words() { [ -z "$1" ] || tr -d '\r' <<<"$1" | xargs printf '%s\0' 2>/dev/null; }
 
 # module prints the root of the Go module that contains the input program.
 module() (
@@ -39,12 +39,16 @@ source_files() (
 
 plan() {
 	[ "$RUNNER_OS" != Windows ] || fail "This action needs a Linux or macOS runner."
-	[ -n "$lab" ] || [ -z "$bin$flags" ] || fail "The inputs bin and flags need the input lab, such as g-set."
+	[ -z "$packages" ] || [ -z "$lab$bin" ] || fail "The input go-test cannot be combined with the inputs lab and bin."
+	[ -n "$lab$packages" ] || [ -z "$bin$flags" ] || fail "The inputs bin and flags need the input lab, such as g-set."
 	[[ $strict =~ ^(true|True|TRUE|false|False|FALSE)?$ ]] || fail "The input fail-on-unknown must be true or false."
-	words >/dev/null || fail "The input flags has a quote that is not closed."
+	words "$flags" >/dev/null || fail "The input flags has a quote that is not closed."
+	words "$packages" >/dev/null || fail "The input go-test has a quote that is not closed."
 
 	local build=lab go root version
-	go=$(cd / && GOTOOLCHAIN=local go env GOVERSION GOTOOLCHAIN 2>/dev/null) || true
+	# A version manager selects Go by the working directory.
+	go=$(GOTOOLCHAIN=local go env GOVERSION 2>/dev/null) || go=
+	[ -z "$packages" ] || [ -n "$go" ] || fail "The input go-test needs Go. Run actions/setup-go before this action."
 	version=$(source_files)
 	if [ -d "$program" ]; then
 		root=$(module) || fail "The input program names a folder that is not in a Go module."
@@ -56,19 +60,22 @@ plan() {
 	output build "$build"
 	output source "$source"
 	# Go has known GOTOOLCHAIN since release 1.21, and can then download the release that go.mod requires.
-	[[ $go != *local ]] || output has-go true
+	if [[ $go =~ go1\.([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 21 ]; then output has-go true; fi
+	output job-go "$(command -v go || true)"
+	output job-toolchain "${GOTOOLCHAIN:-}"
 	version=$(digest <<<"$version")
 	output cache "$RUNNER_TEMP/faultlab/$build-$version"
 	output cache-key "faultlab-$build-$RUNNER_OS-$RUNNER_ARCH-$version"
 
 	# Each combination of inputs has its own sequence of seeds. GitHub restores a cache only to the path it was saved from.
 	local settings unique=$GITHUB_RUN_ID-$GITHUB_RUN_ATTEMPT-$RANDOM$RANDOM
-	settings=$(printf '%s\0' "$lab" "$bin" "$program" "$flags" "$directory" | digest)
+	settings=$(printf '%s\0' "$lab$packages" "$bin" "$program" "$flags" "$directory" | digest)
 	rm -rf "$RUNNER_TEMP/faultlab/$settings"
 	mkdir -p "$RUNNER_TEMP/faultlab/$settings"
 	output reports "$RUNNER_TEMP/faultlab/$settings"
 	output seeds-key "faultlab-seeds-$RUNNER_OS-$RUNNER_ARCH-$settings-"
 	output unique "$unique"
+	[ -z "$packages" ] || lab=go-test
 	output artifact "lab-$(printf %.40s "${lab:-regressions}" | LC_ALL=C tr -c 'A-Za-z0-9_-' _)-$unique"
 }
 
@@ -99,12 +106,26 @@ install() {
 	output executable "$folder/$name"
 }
 
+# restore_go undoes what setup-go has done to the later steps of the job.
+restore_go() {
+	echo "GOTOOLCHAIN=$LAB_JOB_TOOLCHAIN" >>"$GITHUB_ENV"
+	[ -n "$LAB_JOB_GO" ] || return 0
+	# The folder of the job's Go may be /usr/bin, whose other programs must not move to the front of PATH.
+	local folder tool
+	folder=$(mktemp -d "$RUNNER_TEMP/faultlab/go-XXXXXX")
+	for tool in go gofmt; do
+		[ ! -x "${LAB_JOB_GO%/*}/$tool" ] || ln -s "${LAB_JOB_GO%/*}/$tool" "$folder"
+	done
+	echo "$folder" >>"$GITHUB_PATH"
+}
+
 # judge runs the lab command $1 with the remaining arguments. It returns 0 for pass, 2 for unknown, and otherwise 1.
 judge() {
-	local command=$1 report=$LAB_REPORTS/$1 status=0
+	local command=$1 report=$LAB_REPORTS/${1// /-} status=0
 	shift
 	# exec -a keeps the runner's path out of the commands that the reports suggest.
-	(exec -a "${LAB_EXECUTABLE##*/}" "$LAB_EXECUTABLE" "$command" --store "$LAB_REPORTS" --format text --format github \
+	# shellcheck disable=SC2086 # the command may have two words
+	(exec -a "${LAB_EXECUTABLE##*/}" "$LAB_EXECUTABLE" $command --store "$LAB_REPORTS" --format text --format github \
 		--format markdown="$report.md" --format junit="$report.xml" "$@") 2>"$report.log" || status=$?
 	cat "$report.log" >&2
 	# A Go program that crashes also exits with status 2, so a status counts as a verdict only if there is a report.
@@ -144,14 +165,18 @@ run_tests() {
 	elif [ -n "$regressions" ]; then
 		printf 'No regression files were found. `lab shrink --save` writes one.\n\n' | tee -a "$GITHUB_STEP_SUMMARY"
 	fi
-	if [ -n "$lab" ]; then
-		local arguments=("$lab" --keep first)
+	if [ -n "$lab$packages" ]; then
+		local command=run arguments=("$lab" --keep first)
+		if [ -n "$packages" ]; then
+			command="go test" arguments=()
+			while IFS= read -r -d '' word; do arguments+=("$word"); done < <(words "$packages")
+		fi
 		[ -z "$duration" ] || arguments+=(--for "$duration")
 		[ -z "$bin" ] || arguments+=(--bin "$bin")
 		# After a broken file, the new seeds still run.
 		[ ! -f "$LAB_REPORTS/regress.md" ] || arguments+=(--known "$regressions")
-		while IFS= read -r -d '' word; do arguments+=("$word"); done < <(words)
-		judge run "${arguments[@]}" || status=$?
+		while IFS= read -r -d '' word; do arguments+=("$word"); done < <(words "$flags")
+		judge "$command" "${arguments[@]}" || status=$?
 		if [ "$status" = 2 ] && [[ $strict != [tT]* ]]; then
 			echo "::warning title=lab::The verdict on the new seeds is unknown. Set fail-on-unknown to fail the job."
 		elif [ "$status" != 0 ]; then
@@ -166,6 +191,7 @@ run_tests() {
 source=$(cd "$(dirname "$0")/../../.." && pwd)
 input lab INPUT_LAB
 input bin INPUT_BIN
+input packages INPUT_GO_TEST
 input program INPUT_PROGRAM
 input duration INPUT_FOR
 input flags INPUT_FLAGS
@@ -177,5 +203,6 @@ cd -- "${directory:-.}" 2>/dev/null || fail "The input working-directory names n
 case $1 in
 plan) plan ;;
 install) install ;;
+restore-go) restore_go ;;
 test) run_tests ;;
 esac
