@@ -68,6 +68,9 @@ func (a *app) routeToLinux(root *cobra.Command, line []string) {
 			if r.needs == nil {
 				return direct(c, args)
 			}
+			if dir, err := filepath.Abs(r.value("store")); err == nil { // the default may be a link
+				r.needs.folders = append(r.needs.folders, dir)
+			}
 			return a.runInContainer(c.Context(), line, r.needs, r.value("quiet") == "true")
 		}
 	}

@@ -146,7 +146,7 @@ func namedFolders(dir string, line []string) (folders []string) {
 		if !strings.HasPrefix(word, "-") && i > 0 {
 			flag = line[i-1]
 		}
-		if slices.Contains([]string{"--set", "-run", "--run", "-skip", "--skip"}, flag) { // their values are not paths
+		if slices.Contains([]string{"--set", "--env", "-run", "--run", "-skip", "--skip"}, flag) { // their values are not paths
 			continue
 		}
 		for path := range strings.FieldsFuncSeq(word, func(r rune) bool { return r == '=' || r == ',' }) {

@@ -70,7 +70,7 @@ func TestComposeASimulationInAContainerGivesTheSameBytes(t *testing.T) {
 		return
 	}
 	p.expectSameInContainer(failed, "replay", runs[0], "--exact")
-	p.with(alwaysContainer).lab(failed, "shrink", runs[1], "--attempts", "0", "--save", "regress/lost", "--budget", "0")
+	p.with(alwaysContainer).lab(0, "shrink", runs[1], "--attempts", "0", "--save", "regress/lost", "--budget", "0")
 	p.expectSameInContainer(failed, "regress", "regress")
 	p.write("server/broken.go", "package main\n\nvar _ = undefined\n")
 	p.expectSameInContainer(254, "run", "compose.yaml")
@@ -93,6 +93,15 @@ func TestAnswer(t *testing.T) { t.Error("the answer is", library.Answer) }
 	p.contains(p.with(alwaysContainer).lab(failed, "go", "test", "./...", "--seeds", "2", "--save", "regress"), "the answer is 41")
 	p.contains(p.with(alwaysContainer).lab(failed, "regress", "regress"), "the answer is 41")
 	p.expectSameInContainer(passed, "go", "test", "-run", "Sleeps", "--seeds", "2")
+}
+
+func TestComposeImagesAreSimulatedInAContainer(t *testing.T) {
+	skipIfBrief(t)
+	p := newExample(t, "http-service").withPython()
+	lab := p.start("run", "compose.yaml", "--on", "sim", "--nemesis", "partition:n1", "--time", "10s", "--set", "bug=true")
+	lab.waitFor("its container existed", func() bool { return len(lab.owned("Names", "ps", "--all")) > 0 })
+	p.contains(lab.expect(failed), "deterministic simulator", "C1")
+	lab.expectNothingLeft(nil)
 }
 
 // newEchoProject returns a project whose commands run in a container, with a Python node for the lab echo.

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"hash"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -73,11 +74,23 @@ func (e *engine) buildOnce(ctx context.Context, repository string, sum hash.Hash
 
 // build builds an image from files and a Dockerfile.
 func (e *engine) build(ctx context.Context, repository, tag string, files []packed, recipe string) error {
-	return e.buildIn(ctx, "none", repository, tag, files, recipe)
+	var log strings.Builder
+	err := e.buildIn(ctx, "none", repository, tag, files, recipe, &log)
+	if err == nil {
+		return nil
+	}
+	if step := failedStep(log.String()); step != nil {
+		return step
+	}
+	return &Cannot{
+		"cannot build the image: " + oneLine(err.Error()),
+		"check the Docker engine's disk space (docker system df) and its log",
+	}
 }
 
-// buildIn is like build, but the steps of the Dockerfile have the named network.
-func (e *engine) buildIn(ctx context.Context, network, repository, tag string, files []packed, recipe string) error {
+// buildIn is like build, but the steps of the Dockerfile have the named network, and their output goes to log.
+func (e *engine) buildIn(ctx context.Context, network, repository, tag string, files []packed, recipe string,
+	log io.Writer) error {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	for _, f := range append(files, packed{"Dockerfile", []byte(recipe)}) {
@@ -96,20 +109,10 @@ func (e *engine) buildIn(ctx context.Context, network, repository, tag string, f
 	if err := w.Close(); err != nil {
 		return fmt.Errorf("docker: pack the image: %w", err)
 	}
-	var log strings.Builder
-	_, err := e.runBuild(ctx, &archive, &log, client.ImageBuildOptions{
+	_, err := e.runBuild(ctx, &archive, log, client.ImageBuildOptions{
 		Tags: []string{repository + ":" + tag}, Labels: map[string]string{labelImage: tag}, NetworkMode: network,
 	})
-	if err != nil {
-		if step := failedStep(log.String()); step != nil {
-			return step
-		}
-		return &Cannot{
-			"cannot build the image: " + oneLine(err.Error()),
-			"check the Docker engine's disk space (docker system df) and its log",
-		}
-	}
-	return nil
+	return err
 }
 
 // program returns the path of a lab binary that can run in an empty container: this one, or one next to it that was built for

@@ -2,10 +2,10 @@ package docker
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -131,12 +131,16 @@ func (e *engine) pythonBase(ctx context.Context, w Workspace, packages []byte) (
 	ref := workspaceRepository + ":" + tag
 	if _, err := e.api.ImageInspect(ctx, ref); err != nil {
 		w.progress("installing the packages of " + requirementsFile)
-		err := e.buildIn(ctx, "default", workspaceRepository, tag, []packed{{requirementsFile, packages}}, recipe)
-		if err != nil && !errors.As(err, new(*Cannot)) {
-			err = &Cannot{"cannot install the packages of " + requirementsFile + ": " + err.Error(), instead}
-		}
-		if err != nil {
-			return "", err
+		var problem string // pip's last error
+		log := textLines(func(line string) {
+			if strings.Contains(line, "ERROR") {
+				problem = line
+			}
+		})
+		err := e.buildIn(ctx, "default", workspaceRepository, tag, []packed{{requirementsFile, packages}}, recipe, log)
+		if log.flush(); err != nil {
+			why := "cannot install the packages of " + requirementsFile + ": " + cmp.Or(problem, engineMessage(err))
+			return "", &Cannot{why, "correct the file, or " + instead}
 		}
 	}
 	seen, err = e.api.ImageInspect(ctx, ref)
