@@ -192,7 +192,7 @@ func (r *router) inspectSavedRun(ctx context.Context, args []string) {
 		}
 		with.Simulated, with.Set = with.Simulated && o.On != onDocker, o.Settings.Map()
 		r.addCompose(ctx, paths, with)
-	case len(o.Program) > 0:
+	case saved.Traits().Stdio:
 		r.addProgram(docker.HostPath(o.Program[0]), o.On)
 	default:
 		r.addProgram("", o.On)
