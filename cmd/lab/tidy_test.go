@@ -37,6 +37,7 @@ var arrows = []struct {
 	{"cmd/mutants", []string{"cmd/mutants/mutant", "labs", "labs/*", "checker/history", "nodes", "nodes/wire", "nodes/cluster/sim"}},
 	{"cmd/mutants/mutant", nil},
 	{"cmd/bugbench", nil},
+	{"internal/excerpt", nil},
 	{"cmd", []string{"labs", "labs/explain", "labs/explain/page", "labs/trace", "labs/report", "labs/serve", "labs/grade", "labs/course", "labs/campaign", "labs/compose", "labs/examples", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/host", "nodes/guest", "nodes/powerfs", "nodes/server", "nodes/cluster/*", "nodes/cluster/docker/holder"}},
 	{"labs/trace", []string{"checker/history", "nodes", "nodes/wire"}},
 	{"labs/explain", []string{"labs", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/wire"}},
@@ -205,7 +206,7 @@ func imports(tree *ast.File, folder string, say say) {
 	}
 	for _, i := range tree.Imports {
 		to, ours := strings.CutPrefix(imported(i), module)
-		if strings.Contains(to, "/internal/") {
+		if strings.Contains("/"+to, "/internal/") {
 			continue // the compiler limits who may import an internal package
 		}
 		if ours && !slices.ContainsFunc(arrows[row].may, func(pattern string) bool { return matches(pattern, to) }) {

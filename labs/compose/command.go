@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/excerpt"
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/sdk"
 	"faultlab/nodes"
@@ -91,7 +92,7 @@ func judgeCommand(h *history.History) history.Result {
 	text := fmt.Sprintf("the command %s at %.1f s", exit, exit.At.Seconds())
 	output := "; it printed nothing"
 	if len(exit.Tail) > 0 {
-		output = "; its output ends with: " + strings.Join(exit.Tail, " | ")
+		output = "; " + excerpt.Output(exit.Tail)
 	}
 	faults := slices.DeleteFunc(slices.Clone(h.Windows), func(w history.Window) bool {
 		if exit.Status == 0 { // a pass needs a fault that was fully in effect; a failure may come from its start

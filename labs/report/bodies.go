@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"faultlab/internal/excerpt"
 )
 
 // This file renders requests and replies as short text. It uses only their JSON form.
@@ -108,7 +110,7 @@ func next(dec *json.Decoder, field string) value {
 // words returns the text of a value. If top is true, it omits the outer brackets.
 func (v value) words(top bool, tell highlights) string {
 	if v.open == 0 || len(v.parts) == 0 {
-		text := Printable(v.text)
+		text := excerpt.Printable(v.text)
 		switch {
 		case v.open == '{':
 			text = "{}"

@@ -9,6 +9,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"faultlab/internal/excerpt"
 )
 
 // This file formats values as text.
@@ -140,7 +142,7 @@ func evidence(m map[string]any) []fact {
 		if s, ok := v.(string); ok {
 			value = s
 		}
-		fs = append(fs, fact{Name: strings.ReplaceAll(k, "_", " "), Value: Printable(cut(value, 1200))})
+		fs = append(fs, fact{Name: strings.ReplaceAll(k, "_", " "), Value: excerpt.Printable(cut(value, 1200))})
 	}
 	slices.SortFunc(fs, byName)
 	return fs

@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"faultlab/checker/history"
+	"faultlab/internal/excerpt"
 )
 
 // This file writes the labels of the bars of a timeline.
@@ -294,7 +295,7 @@ func (v value) relevance(tell highlights) int {
 func (v value) label(tell highlights) string {
 	switch {
 	case v.word:
-		return cut(Printable(v.text), maxWord)
+		return cut(excerpt.Printable(v.text), maxWord)
 	case v.text == "true" && v.field != "":
 		return v.field
 	case (v.text == "false" || v.text == "nil") && v.field != "":

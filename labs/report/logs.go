@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/excerpt"
 	"faultlab/labs"
 	"faultlab/labs/internal/logs"
 	"faultlab/nodes"
@@ -51,7 +52,7 @@ type logRow struct {
 }
 
 func newLogRow(t time.Duration, from, text, class string) logRow {
-	return logRow{t, at(t), from, cut(Printable(text), maxLogWidth), class}
+	return logRow{t, at(t), from, cut(excerpt.Printable(text), maxLogWidth), class}
 }
 
 // A serverEvent is a row of the table of events.
@@ -75,7 +76,7 @@ func eventRow(e history.Event) (logRow, bool) {
 func finalWarnings(h *history.History) (all []string) {
 	for _, e := range h.Events {
 		if w, is := e.Event.(warning); is && e.At >= h.End && len(all) < maxBroken {
-			all = append(all, Printable(e.Node+" "+w.Warning()))
+			all = append(all, excerpt.Printable(e.Node+" "+w.Warning()))
 		}
 	}
 	return all
@@ -98,7 +99,7 @@ func serverEvents(r *labs.Run) (events []serverEvent, more int) {
 			warnings++
 			before := slices.DeleteFunc(parseLog(r, nodes.ID(e.Node)), func(l logRow) bool { return l.at > e.At })
 			for _, l := range before[max(0, len(before)-lastLines):] {
-				event.Log = append(event.Log, at(l.at)+"  "+cut(Printable(l.Text), maxLogWidth))
+				event.Log = append(event.Log, at(l.at)+"  "+cut(excerpt.Printable(l.Text), maxLogWidth))
 			}
 		}
 		events = append(events, event)

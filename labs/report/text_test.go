@@ -8,9 +8,6 @@ import (
 )
 
 func TestControlCharactersAppearAsEscapes(t *testing.T) {
-	if got, want := Printable("\x1b[1mé\x1b[0m\x00\xff\u202e\t\n"), `é\x00\xff\u202e`+"\t\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
 	r := fake(40)
 	r.Judged[3].Reason = "k7\x00 is lost"
 	r.History.Ops[r.Judged[3].Ops[0]].In = Txn{1, []step{{Do: "scan", Key: "k7\x00"}}}
@@ -32,8 +29,5 @@ func TestQuotedTracebackKeepsItsLines(t *testing.T) {
 	page := write(t, r, given)
 	if strings.Count(page, lines) != 2 || strings.Contains(page, " | ") || !strings.Contains(page, "ends with: … KeyError: 7</li>") {
 		t.Error("the node failure and the violation should have the lines, and the header only the last one")
-	}
-	if text, output := Quotation("read a | b"); text != "read a | b" || output != "" {
-		t.Errorf("a reason without output was split into %q and %q", text, output)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"faultlab/internal/excerpt"
 	"faultlab/labs/explain"
 	"faultlab/labs/explain/page/internal/diagram"
 	"faultlab/labs/report"
@@ -30,7 +31,7 @@ var (
 var parsed = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
 		"clock": Clock, "fault": FaultText, "location": Location, "plural": report.Plural,
-		"printable": report.Printable, "faultless": Faultless, "number": func(index int) int { return index + 1 },
+		"printable": excerpt.Printable, "faultless": Faultless, "number": func(index int) int { return index + 1 },
 	}).Parse(html))
 })
 
@@ -41,7 +42,7 @@ type view struct {
 	CSS                 template.CSS
 	Failed              bool
 	Headline, Reduction string
-	Reason, Output      string // see report.Quotation
+	Reason, Output      string // see excerpt.Split
 	Remarks             []string
 	Kept, Removed       []explain.Fault
 
@@ -85,17 +86,17 @@ func Write(w io.Writer, x *explain.Explanation, o Options) error {
 	return parsed().Execute(w, v)
 }
 
-// quotedReason returns the evidence of the failure, and the output that it quotes; see [report.Quotation].
+// quotedReason returns the evidence of the failure, and the output that it quotes; see [excerpt.Split].
 func quotedReason(x *explain.Explanation) (text, output string) {
 	reason := Reason(x)
 	if x.Violation.ID == "" && len(x.Run.Broken) > 0 { // the reason of a run goes on after the output of its node
 		what := x.Run.Broken[0].What
-		text, output = report.Quotation(what)
+		text, output = excerpt.Split(what)
 		if before, after, found := strings.Cut(reason, what); found && output != "" {
 			return before + strings.TrimSuffix(text, ":") + " are below" + after, output
 		}
 	}
-	return report.Quotation(reason)
+	return excerpt.Split(reason)
 }
 
 func diagramOptions(story explain.Story) diagram.Options {

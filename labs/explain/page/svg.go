@@ -5,7 +5,7 @@ import (
 	"html/template"
 	"strings"
 
-	"faultlab/labs/report"
+	"faultlab/internal/excerpt"
 )
 
 // charWidth is the width in pixels of a character of the pictures' monospace font, rounded up.
@@ -28,7 +28,7 @@ var lineEnds = strings.NewReplacer("\r\n", " ", "\n", " ", "\r", " ", "\t", " ")
 
 // printable returns text as one line, with escapes for the characters that XML forbids.
 func printable(text string) string {
-	return report.Printable(lineEnds.Replace(text))
+	return excerpt.Printable(lineEnds.Replace(text))
 }
 
 // textWidth returns an upper estimate of the width of a text in pixels.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/excerpt"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/host"
@@ -272,7 +273,7 @@ func (m *member) lastWords() string {
 	if text == "" {
 		return "; it wrote nothing to standard error"
 	}
-	return "; its last lines on standard error: " + strings.Join(strings.Split(text, "\n"), " | ")
+	return "; " + excerpt.Stderr(strings.Split(text, "\n"))
 }
 
 // watch checks once per second that each node still reads its input. Nodes that a fault has stopped are exempt.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/excerpt"
 	"faultlab/nodes"
 	"faultlab/nodes/host"
 	"faultlab/nodes/internal/envelope"
@@ -322,7 +323,7 @@ func (t *Talker) LastWords() string {
 	if len(t.last) == 0 {
 		return "; it wrote nothing to standard error"
 	}
-	return "; its last lines on standard error: " + strings.Join(t.last, " | ")
+	return "; " + excerpt.Stderr(t.last)
 }
 
 // Ended returns the failure message for a process that has ended. The parameter how describes the exit, and detail may

@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/excerpt"
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/sdk"
 	"faultlab/nodes"
@@ -118,7 +119,7 @@ func (c Command) judge(h *history.History) history.Result {
 		default:
 			output := "it printed nothing"
 			if len(end.Tail) > 0 {
-				output = "its output ends with: " + strings.Join(end.Tail, " | ")
+				output = excerpt.Output(end.Tail)
 			}
 			return history.Refuted(nil, "the command exited with status %d in %s; %s", end.Status, sdk.When(e), output)
 		}
