@@ -68,7 +68,11 @@ func TestExplainFailedRun(t *testing.T) {
 	original := lastRun(t)
 	sets, _ := filepath.Glob("store/register/*-1-to-2")
 
-	wantAll(t, fileText(t, original, "report.html"), " explain "+original+"</code>")
+	report := fileText(t, original, "report.html")
+	wantAll(t, report, "lab explain FOLDER")
+	if strings.Contains(report, filepath.Base(original)) {
+		t.Error("the report names its folder, so two runs of one seed give different reports")
+	}
 
 	j := explainedAsJSON(t, Failed, sets[0])
 	if j.Folder == original || j.Folder != lastRun(t) {

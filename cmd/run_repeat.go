@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/labs"
 )
@@ -51,7 +50,15 @@ func (f runFlags) single(seed uint64, vary []uint64) runFlags {
 }
 
 // shellQuote returns text as one shell word, quoted if necessary.
-func shellQuote(text string) string { return escape.Shell(text) }
+func shellQuote(text string) string {
+	plain := func(r rune) bool {
+		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:,+@=", r)
+	}
+	if text != "" && strings.IndexFunc(text, func(r rune) bool { return !plain(r) }) < 0 {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
 
 // commandLine returns the command line with these arguments, quoted for a shell.
 func (a *app) commandLine(args ...string) string {

@@ -20,7 +20,6 @@ import (
 // Options hold the information for the page that a labs.Run lacks. An empty field is left out of the page.
 type Options struct {
 	Command  string            // the command that reproduces the run: "./lab run multi-master --seed 7"
-	Explain  string            // the command that explains the run; shown if the run failed and has no Explanation
 	Build    string            // the executable, by version or hash
 	Pictures map[string]string // a checker's own picture of a failure, by guarantee id: a path relative to the page
 	Files    []string          // other files of the run to link to, relative to the page
@@ -64,14 +63,13 @@ type page struct {
 	Summary    string
 	Causes     []cause
 	Command    string
-	Explain    string
 	Figure     *figure
 	Facts      []fact
 	Violations []guarantee // the most basic first
 	Undecided  []guarantee
 	Guarantees []guarantee // the others
 
-	Checks        []guarantee // implementation and advisory checks, that are in neither list
+	Checks        []guarantee // implementation and advisory checks that are in neither Violations nor Undecided
 	ChecksSummary string
 
 	Logs       *logView
@@ -151,9 +149,6 @@ func newPage(r *labs.Run, o Options) page {
 		p.Notes = append(p.Notes, "knobs: "+strings.Join(knobs, ", "))
 	}
 	p.Regional, p.Explanation = !r.Traits().Services, o.Explanation
-	if r.Verdict == history.Fail {
-		p.Explain = o.Explain
-	}
 	_, injected := r.Injected()
 	p.draw("the table of faults", func() { p.Faults = faults(r.Schedule, r.History) })
 	p.draw("the chart of the whole run", func() {
@@ -161,7 +156,8 @@ func newPage(r *labs.Run, o Options) page {
 			return
 		}
 		s := newSeries(r.History)
-		if p.Figure = newFigure(s, r); p.Figure.Operations { // a job records no operations
+		p.Figure = newFigure(s, r)
+		if p.Figure.Operations { // a job records no operations
 			p.Facts = s.facts()
 		}
 	})

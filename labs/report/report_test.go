@@ -24,7 +24,6 @@ var save = flag.String("save", "", "write the page of the made-up run to this fi
 
 var given = Options{
 	Command: "./lab run multi-master --seed 7 --nemesis partition,kill --bug ack-before-sync", Build: "sha256:9f2c11",
-	Explain:  "./lab explain store/multi-master/20260101T000000Z-7",
 	Pictures: map[string]string{"O5": "O5.html"}, Files: []string{"run.json", "history.jsonl", "events.jsonl", "results.json"},
 }
 
@@ -216,15 +215,16 @@ func TestImplementationChecksAreFoldedUnlessOneCounts(t *testing.T) {
 }
 
 func TestFailedReportLeadsToExplanation(t *testing.T) {
+	const command = "<code>lab explain FOLDER</code>"
 	r, explained := fake(5), given
 	explained.Explanation = &Explanation{}
-	if page := write(t, r, explained); !strings.Contains(page, `href="explain.html">See why`) || strings.Contains(page, given.Explain) {
+	if page := write(t, r, explained); !strings.Contains(page, `href="explain.html">See why`) || strings.Contains(page, command) {
 		t.Error("the link to the explanation should replace the command")
 	}
-	if !strings.Contains(write(t, r, given), given.Explain) {
+	if !strings.Contains(write(t, r, given), command) {
 		t.Error("a failed run without an explanation lacks the command")
 	}
-	if r.Verdict = history.Pass; strings.Contains(write(t, r, given), given.Explain) {
+	if r.Verdict = history.Pass; strings.Contains(write(t, r, given), command) {
 		t.Error("a run that passed has the command")
 	}
 }

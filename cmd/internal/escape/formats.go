@@ -27,14 +27,3 @@ var formula = regexp.MustCompile(`(^|[;\t\n])([\pZ"]*[-=+@＝＋－＠])`)
 
 // Cell returns s as a CSV field that a spreadsheet does not evaluate.
 func Cell(s string) string { return formula.ReplaceAllString(Text(s), "$1'$2") }
-
-// Shell returns text as one shell word, quoted if necessary.
-func Shell(text string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:,+@=", r)
-	}
-	if text != "" && strings.IndexFunc(text, func(r rune) bool { return !plain(r) }) < 0 {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/report"
@@ -15,7 +14,7 @@ import (
 // WriteReport replaces the report of a run that was just saved in dir. Use it if the command that reproduces the run
 // names that folder, which is not known before [Store.Save] returns.
 func (s Store) WriteReport(dir string, run *labs.Run, command string) error {
-	_, err := writeReport(dir, run, reportOptions(dir, run, s.Build, command))
+	_, err := writeReport(dir, run, reportOptions(run, s.Build, command))
 	return err
 }
 
@@ -26,7 +25,7 @@ func RegenerateReport(dir string, run *labs.Run, build, command string) (string,
 	if err := run.Draw(dir); err != nil {
 		return "", usage.Errorf("cannot write the pictures of %s: %w", dir, usage.Cause(err))
 	}
-	o := reportOptions(dir, run, build, command)
+	o := reportOptions(run, build, command)
 	o.Explanation = report.ExplanationIn(dir)
 	if _, err := os.Stat(filepath.Join(dir, labs.MergedLogFile)); err != nil { // earlier versions did not save it
 		o.Files = slices.DeleteFunc(o.Files, func(name string) bool { return name == labs.MergedLogFile })
@@ -42,12 +41,8 @@ func writeReport(dir string, run *labs.Run, o report.Options) (string, error) {
 	return path, nil
 }
 
-// reportOptions returns the options for the report of the run in dir.
-func reportOptions(dir string, run *labs.Run, build, command string) report.Options {
-	return report.Options{
-		Command: command, Explain: os.Args[0] + " explain " + escape.Shell(dir),
-		Build: build, Files: slices.Concat(labs.Files(), run.OptionalFiles()),
-	}
+func reportOptions(run *labs.Run, build, command string) report.Options {
+	return report.Options{Command: command, Build: build, Files: slices.Concat(labs.Files(), run.OptionalFiles())}
 }
 
 // reportWriter returns the function that writes report.html. The run's pictures are listed only when it is called.

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"faultlab/checker/history"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 )
@@ -63,16 +62,13 @@ func (s Store) Save(run *labs.Run, lab labs.Lab) (string, error) {
 
 func (s Store) save(run *labs.Run, lab labs.Lab, path string) (string, error) {
 	origin := labs.Origin{Started: s.Started, Build: s.Build, OmitDisks: s.OmitDisks}
-	command := s.Command(run.Options.Seed, run.Options.Vary...)
-	dir, err := run.Save(path, origin, lab.System, reportWriter(run, reportOptions(path, run, s.Build, command)))
+	page := reportWriter(run, reportOptions(run, s.Build, s.Command(run.Options.Seed, run.Options.Vary...)))
+	dir, err := run.Save(path, origin, lab.System, page)
 	if errors.As(err, new(*fs.PathError)) || errors.As(err, new(*os.LinkError)) {
 		return "", usage.Errorf("cannot write to the store %s: %w", s.Dir, err)
 	}
 	if err == nil && (run.Traits().UserCode() || run.Options.Real) {
 		markOwn(dir)
-	}
-	if err == nil && dir != path && run.Verdict == history.Fail { // the report names its folder, and that name was taken
-		err = s.WriteReport(dir, run, command)
 	}
 	return dir, err
 }
