@@ -86,17 +86,21 @@ func Write(w io.Writer, x *explain.Explanation, o Options) error {
 	return parsed().Execute(w, v)
 }
 
-// quotedReason returns the evidence of the failure, and the output that it quotes; see [excerpt.Split].
+// quotedReason returns the evidence of the failure with its final punctuation, and the output that it quotes; see [excerpt.Split].
 func quotedReason(x *explain.Explanation) (text, output string) {
 	reason := Reason(x)
 	if x.Violation.ID == "" && len(x.Run.Broken) > 0 { // the reason of a run goes on after the output of its node
 		what := x.Run.Broken[0].What
 		text, output = excerpt.Split(what)
 		if before, after, found := strings.Cut(reason, what); found && output != "" {
-			return before + strings.TrimSuffix(text, ":") + " are below" + after, output
+			return before + strings.TrimSuffix(text, ":") + " are below" + after + ".", output
 		}
 	}
-	return excerpt.Split(reason)
+	text, output = excerpt.Split(reason)
+	if output == "" {
+		text += "."
+	}
+	return text, output
 }
 
 func diagramOptions(story explain.Story) diagram.Options {

@@ -138,6 +138,11 @@ func TestCrashedNodeKeepsItsTraceback(t *testing.T) {
 	if page := written(t, x); !strings.Contains(page, "Traceback:\nKeyError: 7</pre>") || !strings.Contains(page, "are below, so the run ended.") {
 		t.Error("the traceback should follow the reason, line by line")
 	}
+	x.Run.Broken[0].What += "."
+	x.Run.Reason = "n1 broke: " + x.Run.Broken[0].What
+	if !strings.Contains(written(t, x), "on standard error:</p>") {
+		t.Error("a reason that ends with the output should end with a colon")
+	}
 }
 
 func TestPictureIsWellFormedWithHostileText(t *testing.T) {
