@@ -5,6 +5,7 @@
 format: 1
 lab: compose-nats-jetstream
 promise: R1 recovers
+signature: [R1/*, W1/lost] # a stream that is created again serves requests, but is empty
 open: NATS 2.15.3 has the bug; 2.15.4 adds most of the syncs, but requires Go 1.27
 compose: [../compose.yaml]
 run: {on: sim, seed: 1, seeds: 8, time: 3s, rate: 20, disk-model: strict, set: sync_interval=always}
