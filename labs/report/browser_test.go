@@ -16,6 +16,13 @@ func TestFirstScreenInBrowser(t *testing.T) {
 	r.History.Events = []history.Event{leads(0, "a2", "A1", 1), leads(42*time.Second, "a3", "A1", 2)}
 	r.Judged[3].Ops = r.Judged[3].Ops[:1] // a timeline that needs little room
 	page := write(t, r, given)
+	for i := range r.History.Members {
+		r.History.Members[i].Region = "A"
+	}
+	for i := range r.History.Ops {
+		r.History.Ops[i].Region = "A"
+	}
+	oneRegion := write(t, r, given)
 	for _, screen := range []struct{ width, height int }{{1280, 800}, {390, 900}} {
 		t.Run(fmt.Sprint("width ", screen.width), func(t *testing.T) {
 			b := browser.For(t)
@@ -44,6 +51,10 @@ func TestFirstScreenInBrowser(t *testing.T) {
 			b.Eval(`all("#g-O1 summary")[0].click()`, nil)
 			if !b.True(`all("#g-O1 .statement")[0].checkVisibility()`) {
 				t.Error("a click on a passed guarantee does not show its statement")
+			}
+			b.OpenHTML(oneRegion)
+			if !b.True(`(e => e.innerText == "clients" && e.scrollWidth <= e.clientWidth)(document.querySelector(".clients .name"))`) {
+				t.Error("the name of the clients' strip is cut off")
 			}
 			if logged := b.Logged(); len(logged) > 0 {
 				t.Errorf("the browser logged %q", logged)
