@@ -45,8 +45,8 @@ func (a *app) adoptCaller() error {
 	if err := json.Unmarshal([]byte(text), &c); err != nil {
 		return fmt.Errorf("read %s: %w", callerEnv, err)
 	}
-	if own := versionAndCommit(); c.Version != own {
-		return &statusError{Cannot, fmt.Errorf("lab-linux-%s is %s, but %s is %s; install both files from one build",
+	if own := versionID(); !mayBeOneBuild(own, c.Version) {
+		return &statusError{Cannot, fmt.Errorf("lab-linux-%s has version %s, but %s has %s; install both files from one build",
 			runtime.GOARCH, own, c.Name, c.Version)}
 	}
 	a.name, a.screen, a.progress = c.Name, c.Screen, c.Progress
@@ -57,6 +57,11 @@ func (a *app) adoptCaller() error {
 		a.err = a.out
 	}
 	return errors.Join(os.Unsetenv(callerEnv), os.Setenv("PATH", containerGoRoot+"/bin:"+os.Getenv("PATH")))
+}
+
+// mayBeOneBuild reports whether two results of [versionID] agree. A plain go build may not know its commit.
+func mayBeOneBuild(a, b string) bool {
+	return strings.HasPrefix(a+"+", b+"+") || strings.HasPrefix(b+"+", a+"+")
 }
 
 // runInContainer runs the command line in a container, and returns an error with its exit status.
@@ -110,7 +115,7 @@ func (a *app) furnish(ctx context.Context, w *docker.Workspace, line []string, n
 	stdout, _ := os.Stdout.Stat()
 	stderr, _ := os.Stderr.Stat()
 	self, err := json.Marshal(caller{
-		Name: a.name, Version: versionAndCommit(), Screen: a.screen, Progress: a.progress, Keyboard: needs.keyboard,
+		Name: a.name, Version: versionID(), Screen: a.screen, Progress: a.progress, Keyboard: needs.keyboard,
 		OneStream: stdout != nil && stderr != nil && os.SameFile(stdout, stderr),
 	})
 	if err != nil {

@@ -60,9 +60,12 @@ func TestOnlyCommandsThatNeedLinuxNeedDocker(t *testing.T) {
 }
 
 func TestContainerRefusesACallerOfAnotherBuild(t *testing.T) {
-	t.Setenv(callerEnv, `{"Name":"lab","Version":"lab 0.1.0, commit 1234"}`)
+	t.Setenv(callerEnv, `{"Name":"lab","Version":"0.1.0+1234"}`)
 	if err := new(app).adoptCaller(); err == nil || exitStatus(err) != Cannot || !strings.Contains(err.Error(), "0.1.0") {
 		t.Error(err)
+	}
+	if !mayBeOneBuild("1.0.0", "1.0.0+1234") || mayBeOneBuild("1.0.0+1234", "1.0.0+abcd") {
+		t.Error("only two known commits can differ")
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -104,6 +105,9 @@ func noEngine(at endpoint, err error) *Cannot {
 		}
 	case strings.Contains(text, "supported API version"):
 		return &Cannot{"the Docker engine at " + socket + " is too old: " + oneLine(text), "install engine 20.10 or later"}
+	}
+	if runtime.GOOS != "linux" {
+		return &Cannot{"no Docker engine answers at " + socket, "install and start one, such as Docker Desktop, or set DOCKER_HOST"}
 	}
 	return &Cannot{"no Docker engine answers at " + socket, "install one and start it (sudo systemctl start docker), or set DOCKER_HOST"}
 }
