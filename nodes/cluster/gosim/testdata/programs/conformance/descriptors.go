@@ -123,6 +123,9 @@ func fullPipe() {
 	show(get(unix.Write(w, pattern(capacity+1))) == capacity)
 	show(write(w, "x"))
 	show(events(w))
+	if os.Getpagesize() != page { // Linux frees a pipe by whole pages, and those of a simulated pipe always have 4 KiB
+		return
+	}
 	get(read(r, 100))
 	show(unix.Write(w, pattern(page))) // atomic
 	show(events(w))

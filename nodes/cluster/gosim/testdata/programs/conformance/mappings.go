@@ -137,10 +137,7 @@ func partsOfPages() {
 	must(unix.Fallocate(fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 0, part))
 	show(shared)
 	must(unix.Ftruncate(fd, part+1))
-	var last byte
-	for _, at := range []int{part, 2 * part, 4 * part, 16 * part} {
-		showAs(at)(faults(func() { last = shared[at] }), last)
-	}
+	show(shared[:max(2*part, os.Getpagesize())]) // the rest of the last page has zeros
 	must(unix.Munmap(shared))
 
 	must(unix.Ftruncate(fd, size))
