@@ -50,8 +50,8 @@ func measureCommand(t *testing.T, dir string, args ...string) measuredCommand {
 	return measuredCommand{out, time.Since(start), c.ProcessState.UserTime() + c.ProcessState.SystemTime()}
 }
 
-// TestPublicGoModules runs the unmodified tests of public modules with LAB_GO_MODULES seeds, and natively in a network
-// namespace that has only loopback. It logs the figures of docs/guides/go-test.md, and each failure.
+// TestPublicGoModules runs the unmodified tests of public modules with LAB_GO_MODULES seeds, and natively. It
+// logs the figures of docs/guides/go-test.md, and each failure.
 func TestPublicGoModules(t *testing.T) {
 	seeds := os.Getenv("LAB_GO_MODULES")
 	if seeds == "" {
@@ -65,27 +65,32 @@ func TestPublicGoModules(t *testing.T) {
 			if err := os.CopyFS(dir, os.DirFS(source.Dir)); err != nil {
 				t.Fatal(err)
 			}
-			native := slices.Concat([]string{"go", "test", "-vet=off", "-count=1", "-json"}, args)
 			simulated := slices.Concat([]string{lab, "go", "test", "--format", "json"}, args)
 			// These commands download the dependencies and fill the build cache. They run no test and no TestMain.
-			measureCommand(t, dir, append(slices.Clip(native), "-exec", "true")...)
+			measureCommand(t, dir, slices.Concat([]string{"go", "test", "-vet=off", "-exec", "true"}, args)...)
 			measureCommand(t, dir, append(slices.Clip(simulated), "-list", ".")...)
 
-			isolated := []string{"unshare", "--net", "--map-root-user", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}
-			real := measureCommand(t, dir, append(isolated, native...)...)
+			real := testNatively(t, dir, args...)
 			one := measureCommand(t, dir, simulated...)
 			many := measureCommand(t, dir, append(simulated, "--seed", "2", "--seeds", seeds)...)
 			t.Logf("go test: %s; one seed: %s; %s seeds: %s", real, one, seeds, many)
-			checkModule(t, dir, new(decode[gotest.Results](t, many.stdout)), failedNatively(real.stdout))
+			t.Logf("failed natively: %q", failedNatively(real.stdout))
+			checkModule(t, dir, new(decode[gotest.Results](t, many.stdout)))
 		})
 	}
 }
 
-// failedNatively returns the failed tests in the output of go test -json, as "PACKAGE TEST".
+// testNatively runs go test -json in a network namespace that has only loopback.
+func testNatively(t *testing.T, dir string, args ...string) measuredCommand {
+	const script = `ip link set lo up && exec go test -vet=off -count=1 -json "$@"`
+	return measureCommand(t, dir, append([]string{"unshare", "--net", "--map-root-user", "sh", "-c", script, "sh"}, args...)...)
+}
+
+// failedNatively returns the failed tests in the output of go test -json, as "PACKAGE TEST", and the failed packages.
 func failedNatively(output []byte) (tests []string) {
 	for line := range bytes.Lines(output) {
 		var e struct{ Action, Package, Test string }
-		if json.Unmarshal(line, &e) == nil && e.Action == "fail" && e.Test != "" {
+		if json.Unmarshal(line, &e) == nil && e.Action == "fail" {
 			tests = append(tests, e.Package+" "+e.Test)
 		}
 	}
@@ -94,8 +99,8 @@ func failedNatively(output []byte) (tests []string) {
 
 // checkModule checks that 90% of the tests run, that no test fails only because it is simulated, and that each failure
 // can be repeated.
-func checkModule(t *testing.T, dir string, r *gotest.Results, native []string) {
-	t.Logf("%s; failed natively: %q", gotest.Tally(r.Packages...), native)
+func checkModule(t *testing.T, dir string, r *gotest.Results) {
+	t.Log(gotest.Tally(r.Packages...))
 	ran, all := 0, 0
 	for _, p := range r.Packages {
 		if p.BuildError != "" {
@@ -110,7 +115,8 @@ func checkModule(t *testing.T, dir string, r *gotest.Results, native []string) {
 			ran++
 		}
 		name := p.ImportPath + " " + test.Name
-		if test.Failed == test.Runs && !slices.Contains(native, name) {
+		// In the native run of all tests, an earlier panic may have hidden this test.
+		if test.Failed == test.Runs && failedNatively(testNatively(t, dir, p.ImportPath, "-run", "^"+test.Name+"$").stdout) == nil {
 			t.Errorf("%s fails with every seed, but not natively", name)
 		}
 		for _, g := range test.Groups {

@@ -159,6 +159,7 @@ var explained = []string{
 	"textbook bugs | this version | commit 147c99d2", // make bench-bugs
 	"flags | where to give them",
 	"flag of `go test` | in `lab go test`",
+	"module | tests that run | `go test`: wall, CPU | one seed: wall, CPU | failures in 5 seeds (serf: 3)", // make test-go-modules
 	"variant | change",
 	"client | its files",
 	"cause | limit",

@@ -36,7 +36,7 @@ func judge(test string, output []byte, exit gosim.TestExit) outcome {
 	}
 	if len(missing) > 0 && (o.verdict == history.Fail || o.verdict == history.NotJudged && t.has(test, "run")) {
 		o.verdict, o.cause = history.Undetermined, missing[0]
-		o.reason = "it needs " + strings.Join(missing[:min(len(missing), 2)], " and ") + ", which the simulator does not support"
+		o.reason = "it needs " + missing[0] + ", which the simulator does not support"
 	}
 	return o
 }
