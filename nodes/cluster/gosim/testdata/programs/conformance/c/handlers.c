@@ -230,6 +230,7 @@ static void faults(void) {
 	MUST(sigaltstack(&(stack_t){alternate, 0, sizeof alternate}, NULL));
 	handle(SIGSEGV, recover, SA_ONSTACK);
 	handle(SIGILL, recover, SA_ONSTACK);
+	handle(SIGTRAP, recover, SA_ONSTACK); // __builtin_trap on arm64
 	if (!sigsetjmp(recovery, 1)) page[5] = 1;
 	SHOW(last_info.si_code);
 	SHOW((char *)last_info.si_addr - page);
