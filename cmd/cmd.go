@@ -88,6 +88,7 @@ type app struct {
 	screen   terminal.Screen
 	progress bool // err is a terminal
 	debug    bool // print the stack of an internal error
+	agreed   bool // the user has agreed to execute the programs of the saved run; see caller
 
 	fakeCompose func(nodes.Spec) (labs.Cluster, error) // in tests, replaces the containers and the client of a compose file
 

@@ -30,9 +30,10 @@ import (
 // linuxNeeds has the things of this machine that a command uses in its container.
 type linuxNeeds struct {
 	compose.Needs
-	folders  []string // are written, in addition to the working directory and the paths on the command line
-	goFlags  []string // of go list, to find the modules of the Go packages
-	keyboard bool     // the command may ask a question
+	folders []string // are written, in addition to the working directory and the paths on the command line
+	goFlags []string // of go list, to find the modules of the Go packages
+	// confirm asks for consent to the programs of a received run folder. It is nil if the command asks no question.
+	confirm func() error
 }
 
 // A router finds the needs of one command.
@@ -186,10 +187,7 @@ func (r *router) inspectSavedRun(ctx context.Context, args []string) {
 	}
 	switch o := saved.Options; {
 	case saved.Traits().Services:
-		paths, with := compose.Source(lab)
-		for i, path := range paths {
-			paths[i] = docker.HostPath(path)
-		}
+		paths, with := composeSourceHere(lab)
 		with.Simulated, with.Set = with.Simulated && o.On != onDocker, o.Settings.Map()
 		r.addCompose(ctx, paths, with)
 	case saved.Traits().Stdio:
@@ -197,12 +195,25 @@ func (r *router) inspectSavedRun(ctx context.Context, args []string) {
 	default:
 		r.addProgram("", o.On)
 	}
-	if r.needs != nil {
-		r.needs.keyboard = r.keyboard != nil && !store.IsOwn(dir)
-		if dir, err := filepath.Abs(dir); err == nil {
-			r.needs.folders = append(r.needs.folders, dir)
+	if r.needs == nil {
+		return
+	}
+	path, _ := filepath.Abs(dir) // runInContainer reports a missing working directory
+	r.needs.folders = append(r.needs.folders, path)
+	if r.keyboard != nil && !store.IsOwn(dir) && !store.IsOwnAs(dir, docker.ContainerPath(path)) {
+		r.needs.confirm = func() error {
+			return r.confirmPrograms(ctx, dir, saved, lab, r.value(hostAccessFlag) == "true", false)
 		}
 	}
+}
+
+// composeSourceHere is like [compose.Source], but translates the paths that a lab in a container has saved.
+func composeSourceHere(lab labs.Lab) ([]string, compose.Options) {
+	paths, o := compose.Source(lab)
+	for i, path := range paths {
+		paths[i] = docker.HostPath(path)
+	}
+	return paths, o
 }
 
 func (r *router) inspectRegressions(ctx context.Context, args []string) {

@@ -27,9 +27,10 @@ const containerCache = "/.lab/cache"
 
 // A caller describes the lab that has started a container, and its terminal.
 type caller struct {
-	Name, Version      string
-	Screen             terminal.Screen
-	Progress, Keyboard bool
+	Name, Version string
+	Screen        terminal.Screen
+	Progress      bool
+	Agreed        bool // the caller has listed the programs of a saved run, and the user has agreed to execute them
 	// OneStream is true if standard output and standard error are one file. Two streams of the engine would not keep the
 	// order of the lines.
 	OneStream bool
@@ -49,10 +50,7 @@ func (a *app) adoptCaller() error {
 		return &statusError{Cannot, fmt.Errorf("lab-linux-%s has version %s, but %s has %s; install both files from one build",
 			runtime.GOARCH, own, c.Name, c.Version)}
 	}
-	a.name, a.screen, a.progress = c.Name, c.Screen, c.Progress
-	if c.Keyboard {
-		a.keyboard = os.Stdin
-	}
+	a.name, a.screen, a.progress, a.agreed = c.Name, c.Screen, c.Progress, c.Agreed
 	if c.OneStream {
 		a.err = a.out
 	}
@@ -66,6 +64,11 @@ func mayBeOneBuild(a, b string) bool {
 
 // runInContainer runs the command line in a container, and returns an error with its exit status.
 func (a *app) runInContainer(ctx context.Context, line []string, needs *linuxNeeds, quiet bool) error {
+	if needs.confirm != nil { // preparing the container already downloads modules, and pip executes the code of packages
+		if err := needs.confirm(); err != nil {
+			return err
+		}
+	}
 	progress := &startProgress{bar: a.bar(quiet)}
 	done := sync.OnceFunc(progress.begin("starting a Linux container"))
 	defer done()
@@ -75,7 +78,7 @@ func (a *app) runInContainer(ctx context.Context, line []string, needs *linuxNee
 		}
 	}}
 	command := docker.Command{Args: containerWords(line), Stdout: escape.Raw(a.out), Stderr: escape.Raw(a.err)}
-	if needs.keyboard || slices.ContainsFunc(line, func(word string) bool { return strings.HasSuffix(word, "/dev/stdin") }) {
+	if slices.ContainsFunc(line, func(word string) bool { return strings.HasSuffix(word, "/dev/stdin") }) {
 		command.Stdin = os.Stdin
 	}
 	status := 0
@@ -115,7 +118,7 @@ func (a *app) furnish(ctx context.Context, w *docker.Workspace, line []string, n
 	stdout, _ := os.Stdout.Stat()
 	stderr, _ := os.Stderr.Stat()
 	self, err := json.Marshal(caller{
-		Name: a.name, Version: versionID(), Screen: a.screen, Progress: a.progress, Keyboard: needs.keyboard,
+		Name: a.name, Version: versionID(), Screen: a.screen, Progress: a.progress, Agreed: needs.confirm != nil,
 		OneStream: stdout != nil && stderr != nil && os.SameFile(stdout, stderr),
 	})
 	if err != nil {

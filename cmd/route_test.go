@@ -3,6 +3,7 @@ package cmd
 import (
 	"archive/zip"
 	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -56,6 +57,41 @@ func TestOnlyCommandsThatNeedLinuxNeedDocker(t *testing.T) {
 	t.Setenv(docker.ContainerEnv, "yes")
 	if status, out := run("run compose.yaml"); status != Usage || !strings.Contains(out, "auto, always or never") {
 		t.Errorf("exit status %d\n%s", status, out)
+	}
+}
+
+func TestConsentToAReceivedFolderPrecedesTheContainer(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the node is a shell script, and the cache is XDG_CACHE_HOME")
+	}
+	t.Chdir(t.TempDir())
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "absent"))
+	if err := os.WriteFile("node", []byte("#!/bin/sh\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	run := func(answer string, args ...string) (int, string) {
+		var stderr strings.Builder
+		a := &app{labs: maelstrom.Labs(), name: "lab", out: io.Discard, err: &stderr, keyboard: strings.NewReader(answer)}
+		return a.run(t.Context(), args), stderr.String()
+	}
+	if status, stderr := run("", "run", "echo", "--bin", "./node", "--nodes", "1"); status != Failed {
+		t.Fatal(status, stderr)
+	}
+	own := last(t)
+	if err := os.CopyFS("received", os.DirFS(own)); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(docker.ContainerEnv, "always")
+	for _, c := range []struct {
+		folder, answer string
+		asks           bool
+		status         int // Cannot means that lab has looked for the engine
+	}{{"received", "n\n", true, Usage}, {"received", "y\n", true, Cannot}, {own, "", false, Cannot}} {
+		status, stderr := run(c.answer, "replay", c.folder)
+		if status != c.status || strings.Contains(stderr, "[y/N]") != c.asks {
+			t.Errorf("%+v: exit status %d\n%s", c, status, stderr)
+		}
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 func (a *app) confirmPrograms(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
 	hostAccess, quiet bool) error {
 	own := store.IsOwn(dir)
-	if own && quiet {
+	if own && quiet || a.agreed {
 		return nil
 	}
 	programs, err := savedPrograms(ctx, dir, saved, lab, hostAccess)
@@ -59,7 +59,7 @@ func (a *app) confirmPrograms(ctx context.Context, dir string, saved *labs.Run, 
 func savedPrograms(ctx context.Context, dir string, saved *labs.Run, lab labs.Lab,
 	hostAccess bool) (programs []string, err error) {
 	if saved.Traits().Services {
-		paths, o := compose.Source(lab)
+		paths, o := composeSourceHere(lab)
 		if err := permitCommand(dir, o.Command, hostAccess); err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"os"
@@ -11,8 +12,12 @@ import (
 
 // IsOwn reports whether this user's lab saved the run in this folder. A folder that was moved, or whose run.json was
 // changed, does not count. The owner of the files proves nothing, because whoever unpacks an archive owns them.
-func IsOwn(dir string) bool {
-	path, err := ownerMark(dir)
+func IsOwn(dir string) bool { return IsOwnAs(dir, "") }
+
+// IsOwnAs is like [IsOwn] for a lab that knew the folder by another absolute path, as in a container. An empty alias stands
+// for the folder's real path.
+func IsOwnAs(dir, alias string) bool {
+	path, err := ownerMark(dir, alias)
 	if err == nil {
 		_, err = os.Stat(path)
 	}
@@ -21,13 +26,13 @@ func IsOwn(dir string) bool {
 
 // markOwn records that this user saved the run in dir. It ignores errors: without the mark, lab only asks a question.
 func markOwn(dir string) {
-	if path, err := ownerMark(dir); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+	if path, err := ownerMark(dir, ""); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
 		_ = os.WriteFile(path, nil, 0o600)
 	}
 }
 
 // ownerMark returns the path of an empty file in the user's cache that is named after a run folder and its run.json.
-func ownerMark(dir string) (string, error) {
+func ownerMark(dir, alias string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", err
@@ -39,6 +44,6 @@ func ownerMark(dir string) (string, error) {
 		return "", err
 	}
 	run, err := labs.ReadFile(filepath.Join(dir, "run.json"))
-	name := fmt.Sprintf("%x", sha256.Sum256(append([]byte(dir+"\x00"), run...)))
+	name := fmt.Sprintf("%x", sha256.Sum256(append([]byte(cmp.Or(alias, dir)+"\x00"), run...)))
 	return filepath.Join(cache, "faultlab", "runs", name), err
 }
