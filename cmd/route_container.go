@@ -115,11 +115,9 @@ func (a *app) furnish(ctx context.Context, w *docker.Workspace, line []string, n
 	for _, path := range append(repositoryOf(w.Dir), needs.Paths...) {
 		w.Folders = append(w.Folders, docker.Folder{Path: path})
 	}
-	stdout, _ := os.Stdout.Stat()
-	stderr, _ := os.Stderr.Stat()
 	self, err := json.Marshal(caller{
 		Name: a.name, Version: versionID(), Screen: a.screen, Progress: a.progress, Agreed: needs.confirm != nil,
-		OneStream: stdout != nil && stderr != nil && os.SameFile(stdout, stderr),
+		OneStream: isOneStream(os.Stdout, os.Stderr),
 	})
 	if err != nil {
 		return err
@@ -134,6 +132,19 @@ func (a *app) furnish(ctx context.Context, w *docker.Workspace, line []string, n
 		}
 	}
 	return provideGo(ctx, w, engine.Arch, needs)
+}
+
+// isOneStream reports whether two open files have one destination.
+func isOneStream(a, b *os.File) bool {
+	first, _ := a.Stat()
+	second, _ := b.Stat()
+	switch {
+	case first == nil || second == nil:
+		return false
+	case runtime.GOOS == "windows" && !first.Mode().IsRegular(): // there, os.SameFile equates all pipes and consoles
+		return terminal.Is(a) && terminal.Is(b)
+	}
+	return os.SameFile(first, second)
 }
 
 // repositoryOf returns the root of the Git repository that contains dir, or nil.

@@ -126,6 +126,22 @@ func TestContainerGetsTheFoldersThatTheCommandLineNames(t *testing.T) {
 	}
 }
 
+func TestTwoPipesAreTwoStreams(t *testing.T) {
+	var writers [2]*os.File
+	for i := range writers {
+		r, w, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Close()
+		defer w.Close()
+		writers[i] = w
+	}
+	if isOneStream(writers[0], writers[1]) {
+		t.Error("standard error would be mixed into standard output")
+	}
+}
+
 func TestOnlyWindowsPathsAreTranslated(t *testing.T) {
 	exists := func(name string) bool { return name == "out" || name == "." }
 	for word, want := range map[string]string{
