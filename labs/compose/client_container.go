@@ -51,8 +51,8 @@ func (s *System) moveClient(ctx context.Context) (*movedClient, error) {
 	}
 	program := clientFile(settings)
 	m.workspace.Programs = []string{program}
-	if filepath.IsAbs(program) {
-		m.workspace.Folders = append(m.workspace.Folders, docker.Folder{Path: filepath.Dir(program)})
+	if dir, needed := programFolder(program); needed {
+		m.workspace.Folders = append(m.workspace.Folders, docker.Folder{Path: dir})
 	}
 	for i, word := range m.command {
 		if absolute(settings.Dir, word) == program {

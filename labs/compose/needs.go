@@ -58,8 +58,8 @@ func SimulationNeeds(ctx context.Context, paths []string, o Options) (*Needs, er
 	default:
 		program := clientFile(client)
 		n.Programs = append(n.Programs, program)
-		if filepath.IsAbs(program) {
-			n.Paths = append(n.Paths, filepath.Dir(program))
+		if dir, needed := programFolder(program); needed {
+			n.Paths = append(n.Paths, dir)
 		}
 	}
 	return n, nil
@@ -116,6 +116,13 @@ func clientFile(client file.Client) string {
 		return absolute(client.Dir, word)
 	}
 	return word
+}
+
+// programFolder returns the folder of a result of [clientFile], and whether a container needs that folder. A folder of the
+// system's programs would hide those of the image.
+func programFolder(program string) (dir string, needed bool) {
+	dir = filepath.Dir(program)
+	return dir, filepath.IsAbs(program) && !slices.Contains([]string{"/bin", "/sbin", "/usr/bin", "/usr/sbin"}, dir)
 }
 
 func isPythonFile(name string) bool { return strings.EqualFold(filepath.Ext(name), ".py") }
