@@ -31,7 +31,7 @@ func newForge(t *testing.T) *forge {
 	}
 	f.commit(f.source,
 		actionFolder+"/lab.sh", read(t, actionFolder+"/lab.sh"),
-		"Makefile", "install:\n\ttouch lab && mkdir -p $(PREFIX)/bin && ln -s "+program(t)+" $(PREFIX)/bin/lab\n",
+		"Makefile", "install:\n\tgo version\n\ttouch lab && mkdir -p $(PREFIX)/bin && ln -s "+program(t)+" $(PREFIX)/bin/lab\n",
 		"go.mod", "module faultlab\n\ngo 1.26.0\n",
 		"go.sum", "",
 		"cmd/cmd.go", "package cmd\n\nconst Origin = `the checkout of the Action`\n")
@@ -189,7 +189,8 @@ func TestActionKeepsTheGoOfTheJob(t *testing.T) {
 		f := newForge(t) // with an empty cache
 		// Like the shim of a version manager, this go works only in the project.
 		own := step{Run: `mkdir ../own; cd ../own; pwd >>"$GITHUB_PATH"; echo GOTOOLCHAIN=` + c.toolchain + ` >>"$GITHUB_ENV"
-			echo '[[ $PWD == */work ]] && echo ` + c.release + `' | sed '1i#!/bin/bash' >go; chmod +x go`}
+			printf '%s\n' '#!/bin/bash' '[[ $PWD == */work ]] || exit 1' "[[ \$2 != GOROOT ]] || exec echo '$(go env GOROOT)'" \
+				'echo ` + c.release + `' >go; chmod +x go`}
 		j := f.run(own, idle, report).expect(green, "<"+c.release+"> <"+c.toolchain+">")
 		if installed := slices.Contains(j.used, "actions/setup-go@v7"); !j.compiled() || installed != c.installs {
 			t.Errorf("%+v: compiled is %v, and installed Go is %v", c, j.compiled(), installed)

@@ -81,8 +81,11 @@ plan() {
 
 install() {
 	unset GOOS GOARCH # the job may have set them to build its node
-	export GOTOOLCHAIN=auto GOWORK=off
 	local folder=$LAB_CACHE/bin name=lab root
+	# The go of a version manager may work only in the project, and lab is built in another folder.
+	root=$(GOTOOLCHAIN=local go env GOROOT 2>/dev/null) || root=
+	[ -z "$root" ] || [ ! -x "$root/bin/go" ] || PATH=$root/bin:$PATH
+	export GOTOOLCHAIN=auto GOWORK=off
 	if [ -d "$program" ]; then
 		folder=$(mktemp -d "$RUNNER_TEMP/faultlab/program-XXXXXX") root=$(module)
 		# A copy of go.mod points faultlab at this checkout, wherever the developer keeps theirs.
