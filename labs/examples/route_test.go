@@ -189,6 +189,7 @@ func TestComposeASignalEndsTheContainerOfACommand(t *testing.T) {
 }
 
 func TestComposeAPythonClientMovesIntoAContainer(t *testing.T) {
+	skipIfBrief(t)
 	p := newExample(t, "http-service").withPython()
 	p.write("ports.yaml", `services: {n1: {ports: ["47119:8000"]}}`)
 	p.write("client.py", p.read("client.py")+`
@@ -203,9 +204,6 @@ def setup(node):
 	lab := p.start("run", "compose.yaml", "ports.yaml", "--nemesis", "partition:n1", "--time", "10s", "--set", "bug=true")
 	p.contains(lab.expect(failed), "C1", "3 nodes")
 	lab.expectNothingLeft(nil)
-	if brief() {
-		return
-	}
 	p.lab(passed, "run", "compose.yaml", "ports.yaml", "--nemesis", "partition:n1", "--time", "10s")
 	p.write("client.py", "import missing_driver\n")
 	p.contains(p.lab(254, "run", "compose.yaml"), "missing_driver", "requirements.txt")
