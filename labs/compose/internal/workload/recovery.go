@@ -3,6 +3,7 @@ package workload
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker"
@@ -71,7 +72,7 @@ func (r recovery) betweenFaults(h *history.History) history.Result {
 	first, last := outage[0], outage[len(outage)-1]
 	reason := fmt.Sprintf("no %s succeeded for %s from %s on (%s), although no fault was active", r.noun,
 		judging.Seconds(length), judging.Seconds(first.Call), judging.Count(len(outage), "attempt"))
-	cause := lastError(h, func(op *history.Op) bool { return op == last })
+	cause := withOtherErrors(lastError(h, func(op *history.Op) bool { return op == last }), outage)
 	switch {
 	case length < giveUpAfter(r.within):
 		return history.Doubted("%s%s; the limit is %s: raise recover_within if the system or this machine needs longer",
@@ -86,7 +87,7 @@ func (r recovery) betweenFaults(h *history.History) history.Result {
 // not overloaded. A late recovery is unknown, because a slow machine can cause it.
 func (r recovery) afterLastHeal(h *history.History) history.Result {
 	var first *history.Op // the first success after the last heal
-	var failures []int
+	var failures []*history.Op
 	worked, lastAttempt := false, time.Duration(0)
 	var relapse time.Duration // how long requests had been failing when the recovery phase ended
 	lastServed := h.Healed
@@ -103,7 +104,7 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 		case !healed:
 			worked = worked || served(op)
 		case !served(op):
-			failures, lastAttempt = append(failures, op.Index), max(lastAttempt, op.Return)
+			failures, lastAttempt = append(failures, op), max(lastAttempt, op.Return)
 		case first == nil || op.Return < first.Return:
 			first = op
 		}
@@ -121,7 +122,7 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 		}
 		return history.Passed("a %s succeeded %s after the last heal", r.noun, judging.Seconds(took))
 	}
-	cause := lastError(h, r.matches)
+	cause := withOtherErrors(lastError(h, r.matches), failures)
 	reason := fmt.Sprintf("no %s succeeded in the %s after the last heal (%s)",
 		r.noun, judging.Seconds(max(lastAttempt-h.Healed, 0)), judging.Count(len(failures), "attempt"))
 	switch {
@@ -133,7 +134,30 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 	case running(h, h.Healed, lastAttempt) < lastAttempt-h.Healed:
 		return history.Doubted("%s, but the machine was overloaded%s", reason, cause)
 	}
-	return history.Refuted(failures[len(failures)-downAfter:], "%s%s", reason, cause)
+	var cited []int
+	for _, op := range failures[len(failures)-downAfter:] {
+		cited = append(cited, op.Index)
+	}
+	return history.Refuted(cited, "%s%s", reason, cause)
+}
+
+// withOtherErrors appends to cause the last error of each node in an outage, unless cause has that text already. Often
+// only the leader's error explains the outage, and the last request went to a follower.
+func withOtherErrors(cause string, outage []*history.Op) string {
+	const maxAdded = 4 // the other nodes in a cluster of five
+	seen, added := map[string]bool{}, 0
+	for _, op := range slices.Backward(outage) {
+		out, isError := op.Out.(wire.Error)
+		if !isError || op.Out == maskedReply || seen[op.Node] {
+			continue
+		}
+		seen[op.Node] = true
+		if text := fmt.Sprintf("%.200q", out.Text); added < maxAdded && !strings.Contains(cause, text) {
+			cause += fmt.Sprintf("; %s reported %s", op.Node, text)
+			added++
+		}
+	}
+	return cause
 }
 
 // lastError returns a clause about the last matching operation that did not succeed, or "" if all succeeded.

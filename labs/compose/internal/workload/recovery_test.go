@@ -1,0 +1,43 @@
+package workload
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nodes/wire"
+)
+
+func TestAFailedRecoveryQuotesTheLeaderWhicheverNodeRepliedLast(t *testing.T) {
+	const s = time.Second
+	replies := []string{"transfer in progress", "not the leader", "not the leader"}
+	for name, healed := range map[string]time.Duration{"after the last heal": 2 * s, "between faults": 60 * s} {
+		for shift := range replies {
+			h := &history.History{Windows: []history.Window{{Start: s, End: 2 * s, Took: true}}, Healed: healed, End: 62 * s}
+			for at := time.Duration(0); at < h.End; at += s / 2 {
+				node := (len(h.Ops) + shift) % len(replies)
+				op := history.Op{Index: len(h.Ops), Node: fmt.Sprint("n", node+1), In: add{}, Call: at, Return: at + 1,
+					Outcome: history.OK, Phase: history.Safety}
+				if at >= healed {
+					op.Phase = history.Recovery
+				}
+				switch {
+				case at == s:
+					op.Out, op.Outcome = wire.Error{Text: "during the fault"}, history.Unknown
+				case at > s && (at < 60*s || healed < 60*s):
+					op.Out, op.Outcome = wire.Error{Text: replies[node]}, history.Unknown
+				}
+				h.Ops = append(h.Ops, op)
+			}
+			d := set()
+			got := d.recovers(d.settings(Config{RecoverWithin: 10 * s})).Checker.Check(h)
+			for text, want := range map[string]int{replies[0]: 1, replies[1]: 1, "n1": 1, "during the fault": 0} {
+				if got.Verdict != history.Fail || strings.Count(got.Reason, text) != want {
+					t.Errorf("%s: %s: %s; want a failure with %d of %q", name, got.Verdict, got.Reason, want, text)
+				}
+			}
+		}
+	}
+}
