@@ -48,7 +48,7 @@ func TestPreemptionExposesCheckThenActRaces(t *testing.T) {
 }
 
 func TestPreemptionKeepsCorrectProgramsCorrect(t *testing.T) {
-	for _, scenario := range []string{"correct", "forbidden"} {
+	for _, scenario := range []string{"correct", "forbidden", "inlined"} {
 		for seed, preemption := range []int{0, 0, 0, 1, 2, 30} {
 			wrong, log := runRaces(t, scenario, uint64(seed), preemption)
 			if wrong {
@@ -57,6 +57,22 @@ func TestPreemptionKeepsCorrectProgramsCorrect(t *testing.T) {
 			if _, again := runRaces(t, scenario, uint64(seed), preemption); again != log {
 				t.Errorf("%s: seed %d gave\n%s\nand\n%s", scenario, seed, log, again)
 			}
+		}
+	}
+}
+
+func TestDebugBuildsArePreemptedOnlyWhereGoAllows(t *testing.T) {
+	path := buildOnce(t, "races-debug", func(path string) error {
+		return Build(t.Context(), BuildOptions{
+			Args: []string{"-gcflags=-N -l", "-ldflags=-w", "-o", path}, Packages: []string{"./testdata/programs/races"},
+		})
+	})
+	for scenario, want := range map[string]string{"correct": "false", "forbidden": "false", "inlined": "true"} {
+		c := startWith(t, nodes.Spec{Seed: 1}, Options{Preemption: 1},
+			Service{ID: "a", Program: Program{Path: path, Args: []string{"races", scenario}}})
+		c.runFor(time.Second)
+		if !slices.Contains(c.logs["a"], want) {
+			t.Errorf("%s printed %q, want %s", scenario, c.logs["a"], want)
 		}
 	}
 }

@@ -20,7 +20,7 @@ import (
 func main() {
 	fmt.Println(map[string]func() bool{
 		"function": function, "method": method, "value": value, "unlock": unlock, "runlock": runlock, "close": closeTwice,
-		"correct": correct, "forbidden": forbidden, "spin": spin,
+		"correct": correct, "forbidden": forbidden, "inlined": inlined, "spin": spin,
 	}[os.Args[1]]())
 }
 
@@ -173,7 +173,14 @@ func procUnpin()
 
 //go:nosplit
 //go:noinline
-func interruptedWithoutSplit(counter *atomic.Int32) bool {
+func functionsInterrupted(counter *int32) bool {
+	first := atomic.AddInt32(counter, 1)
+	return !atomic.CompareAndSwapInt32(counter, first, first+1)
+}
+
+//go:nosplit
+//go:noinline
+func methodsInterrupted(counter *atomic.Int32) bool {
 	first := counter.Add(1)
 	return !counter.CompareAndSwap(first, first+1)
 }
@@ -181,6 +188,7 @@ func interruptedWithoutSplit(counter *atomic.Int32) bool {
 // forbidden reports whether a pinned goroutine or a nosplit function was preempted.
 func forbidden() (preempted bool) {
 	var counter atomic.Int32
+	var plain int32
 	work := func() {
 		for range 500 {
 			procPin()
@@ -188,7 +196,22 @@ func forbidden() (preempted bool) {
 				preempted = true
 			}
 			procUnpin()
-			if interruptedWithoutSplit(&counter) {
+			if functionsInterrupted(&plain) {
+				preempted = true
+			}
+		}
+	}
+	together(work, work)
+	return preempted
+}
+
+// inlined reports whether a nosplit function was preempted in a method of an atomic type. The methods are not nosplit,
+// so Go itself preempts them in a build without inlining.
+func inlined() (preempted bool) {
+	var counter atomic.Int32
+	work := func() {
+		for range 500 {
+			if methodsInterrupted(&counter) {
 				preempted = true
 			}
 		}
