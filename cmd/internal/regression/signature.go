@@ -118,6 +118,9 @@ func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
 	switch {
 	case r.excuses(run):
 		f.Kind = Expected
+		if !run.Has(id) && len(all) > 0 {
+			id = all[0].ID
+		}
 	case r.Open != "" && len(unexpected) > 0:
 		id, _, _ = strings.Cut(unexpected[0], "/")
 		f.Reason = run.Reason
