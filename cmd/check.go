@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
@@ -92,6 +93,8 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 				return err
 			}
 			defer out.Discard()
+			_, stop := memory.Pace(1, memory.Generous)
+			defer stop()
 			run, lab, _, err := a.load(dir)
 			if err != nil {
 				return err

@@ -21,6 +21,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"faultlab/cmd/internal/escape"
+	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
@@ -55,10 +56,9 @@ var statuses = []struct {
 
 // Main runs the command line of this process with these labs, and returns its exit status.
 func Main(labs ...labs.Lab) int {
-	// A run allocates a lot and retains little, so less frequent garbage collection is worth some memory. Above this
-	// value, getting the memory from the OS costs as much time as it saves. There is no memory limit: a long run
-	// retains its whole history, and above a limit the collector would take most of the time.
-	debug.SetGCPercent(250)
+	if os.Getenv("GOGC") == "" { // for the commands that do not call memory.Pace
+		debug.SetGCPercent(memory.Generous)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process at once

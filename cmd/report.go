@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/store"
 )
 
@@ -24,6 +25,8 @@ that file. RUN is a run folder; the default is the last run.`,
 			if err != nil {
 				return err
 			}
+			_, stop := memory.Pace(1, memory.Generous)
+			defer stop()
 			run, lab, origin, err := a.loadInterruptibly(c.Context(), dir)
 			if err != nil {
 				return err

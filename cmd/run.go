@@ -3,14 +3,13 @@ package cmd
 import (
 	"context"
 	"fmt"
-	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
@@ -208,18 +207,21 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	if f.workers != "" {
 		return a.doCampaign(c.Context(), lab, o, f, st)
 	}
-	if lab.Traits(o).Stdio {
-		// The output of third-party nodes may be large, so collect garbage sooner than Main configures: when the heap
-		// has grown by its live size plus 32 MiB. The 32 MiB are a ballast that is never touched, so they take no
-		// physical memory.
-		defer debug.SetGCPercent(debug.SetGCPercent(100))
-		defer runtime.KeepAlive(make([]byte, 32<<20))
-	}
 	f.output.Say(subjectOf(o).about())
 	if many {
 		return a.doSet(c.Context(), lab, o, f, st, known)
 	}
+	_, stop := memory.Pace(1, heapGrowth(lab, o))
+	defer stop()
 	return a.doOne(c.Context(), lab, o, &f.output, st)
+}
+
+// heapGrowth returns how far the heap may grow between two collections during runs with these options.
+func heapGrowth(lab labs.Lab, o labs.Options) int {
+	if lab.Traits(o).Stdio {
+		return memory.Frugal
+	}
+	return memory.Generous
 }
 
 // printPlan prints the faults that a run would have.

@@ -1,15 +1,18 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"math"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/runspec"
@@ -20,12 +23,8 @@ import (
 // doSet performs a multi-seed run, saves the runs that --keep selects, and prints the results.
 func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store.Store,
 	known store.Covered) error {
-	ended := func() {}
-	if !lab.Traits(o).UserCode() {
-		var stop func()
-		ended, stop = paceGC()
-		defer stop()
-	}
+	ended, stop := memory.Pace(cmp.Or(o.Set.Jobs, runtime.GOMAXPROCS(0)), heapGrowth(lab, o))
+	defer stop()
 	bar := a.bar(f.output.Quiet)
 	var first store.KeepFirst
 	var details output.SetDetails

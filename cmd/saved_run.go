@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
@@ -65,6 +66,8 @@ func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store,
 			command += " --" + hostAccessFlag
 		}
 		st.Command = func(uint64, ...uint64) string { return command }
+		_, stop := memory.Pace(1, memory.Generous)
+		defer stop()
 		return do(c.Context(), dir)
 	}
 }
