@@ -23,13 +23,10 @@ const Arch = abi.Arch
 // BuildOptions say what to build.
 type BuildOptions struct {
 	Dir        string   // the working directory of go build
-	Args       []string // its flags, which packages may follow
+	Args       []string // its flags and -arch, which packages may follow
 	Packages   []string
 	NoCoverage bool      // leaves out the coverage counters, as -cover=false does
 	Output     io.Writer // gets warnings and what go prints; nil adds that to the error
-
-	// Arch is amd64 or arm64. The flag -arch in Args overrides it. The default is [Arch].
-	Arch string
 
 	// Helper is a Go file. It is added as lab.go to each main package that calls Serve without declaring it.
 	Helper []byte
@@ -63,6 +60,7 @@ type builder struct {
 	BuildOptions
 	flags   buildFlags        // of the command line
 	all     buildFlags        // of GOFLAGS, then of the command line
+	arch    string            // of the flag -arch, or else Arch
 	temp    string            // is removed at the end
 	goPath  string            // of the go command
 	env     []string          // added to lab's environment
@@ -94,7 +92,7 @@ func Build(ctx context.Context, o BuildOptions) (err error) {
 }
 
 func (b *builder) build(ctx context.Context) error {
-	b.env = []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + b.Arch, "GOAMD64=v1", "GOARM64=v8.0"}
+	b.env = []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + b.arch, "GOAMD64=v1", "GOARM64=v8.0"}
 	if !b.flags.enabled("work") {
 		b.env = append(b.env, "GOTMPDIR="+b.temp) // go leaves its files behind when it is interrupted
 	}

@@ -25,7 +25,7 @@ func (b *builder) cgoFiles(p listedPackage) cgoFiles {
 		return cgoFiles{}
 	}
 	context := build.Default
-	context.GOOS, context.GOARCH, context.CgoEnabled = "linux", b.Arch, true
+	context.GOOS, context.GOARCH, context.CgoEnabled = "linux", b.arch, true
 	context.BuildTags = strings.Fields(strings.ReplaceAll(b.all.value("tags"), ",", " "))
 	full, _ := context.ImportDir(p.Dir, 0) // returns the files despite an error
 	all := slices.Concat(full.CgoFiles, full.GoFiles)

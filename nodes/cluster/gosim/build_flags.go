@@ -69,9 +69,9 @@ func (b *builder) readArguments() error {
 		return err
 	}
 	b.flags, b.Packages = flags.without("C", "arch"), append(packages, b.Packages...)
-	b.Arch = cmp.Or(flags.value("arch"), b.Arch, Arch)
-	if b.Arch != "amd64" && b.Arch != "arm64" {
-		return buildErrorf("-arch %s: the simulator runs programs for amd64 and arm64", b.Arch)
+	b.arch = cmp.Or(flags.value("arch"), Arch)
+	if b.arch != "amd64" && b.arch != "arm64" {
+		return buildErrorf("-arch %s: the simulator runs programs for amd64 and arm64", b.arch)
 	}
 	if b.Dir, err = filepath.Abs(b.Dir); err != nil {
 		return err
