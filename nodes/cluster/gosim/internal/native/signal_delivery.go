@@ -51,8 +51,21 @@ type signalStack struct {
 // The flags of a signalStack.
 const stackInUse, stackDisabled = 1, 2
 
-// savedVectors are the floating-point and vector registers of the code that a handler has interrupted. On amd64 they
-// stay outside the guest's memory, because their layout depends on the real CPU.
+// topFor returns the address below which a handler's frame goes: the top of the alternate stack if the action selects
+// that stack and it is free, and otherwise current.
+func (s signalStack) topFor(a action, current uint64) uint64 {
+	if a.Flags&onStack != 0 && s.Flags == 0 {
+		return s.Base + s.Size
+	}
+	return current
+}
+
+func (f *signalFrame) bytes() []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(f)), unsafe.Sizeof(*f))
+}
+
+// savedVectors are the floating-point and vector registers of the code that a handler has interrupted. Only amd64 keeps
+// them outside the guest's memory, because their layout depends on the real CPU there.
 type savedVectors struct {
 	frame uint64 // the address
 	state []byte

@@ -27,10 +27,6 @@ type signalFrame struct {
 	FloatState                                      [512]byte
 }
 
-func (f *signalFrame) bytes() []byte {
-	return unsafe.Slice((*byte)(unsafe.Pointer(f)), unsafe.Sizeof(*f))
-}
-
 // nestedHandlersMax limits the savedVectors of a thread, since a handler that calls siglongjmp never returns.
 const nestedHandlersMax = 256
 
@@ -51,10 +47,7 @@ func (t *thread) callHandler(info signalInfo, a action, mask signalSet) bool {
 	for i, register := range t.contextRegisters() {
 		f.Registers[i] = *register
 	}
-	top := t.regs.Rsp - redZone
-	if a.Flags&onStack != 0 && f.Stack.Flags == 0 {
-		top = f.Stack.Base + f.Stack.Size
-	}
+	top := f.Stack.topFor(a, t.regs.Rsp-redZone)
 	address := (top-uint64(unsafe.Sizeof(f)))&^15 - 8 // aligned as after a call instruction
 	f.Floats = address + uint64(unsafe.Offsetof(f.FloatState))
 	if t.Real.Write(address, f.bytes()) != nil {

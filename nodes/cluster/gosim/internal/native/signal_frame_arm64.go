@@ -38,10 +38,6 @@ const (
 	floatContextSize = 16 + vectorsSize
 )
 
-func (f *signalFrame) bytes() []byte {
-	return unsafe.Slice((*byte)(unsafe.Pointer(f)), unsafe.Sizeof(*f))
-}
-
 // callHandler saves the state of the thread and a mask for sigreturn, and continues at the handler. It returns false if
 // the stack has no room.
 func (t *thread) callHandler(info signalInfo, a action, mask signalSet) bool {
@@ -59,10 +55,7 @@ func (t *thread) callHandler(info signalInfo, a action, mask signalSet) bool {
 	copy(f.Vectors[:], floats)
 	copy(f.FloatModes[:], floats[vectorsSize:])
 
-	top := r.Sp
-	if a.Flags&onStack != 0 && f.Stack.Flags == 0 {
-		top = f.Stack.Base + f.Stack.Size
-	}
+	top := f.Stack.topFor(a, r.Sp)
 	address := (top - uint64(unsafe.Sizeof(f))) &^ 15
 	if t.Real.Write(address, f.bytes()) != nil {
 		return false
