@@ -58,8 +58,9 @@ func (a *app) goTestCommand(f *goTestFlags) *cobra.Command {
 		Long: `Runs unmodified Go tests in virtual time. The seed chooses the order of goroutines, and the latency of
 sockets and of the disk. lab reports the failure rate of each test, and a command that repeats a failure exactly.
 
-Each top-level test runs alone on a new simulated machine, which has a copy of the module's files. A test that
-needs something that the simulator lacks, such as a child process, is unknown.
+Each top-level test runs alone on a new simulated machine, which has a copy of the module's files. The tests that
+pass then run in one process, as with go test: parallel tests with each seed, and all tests with seeds 1, 11, 21
+and so on. A test that needs something that the simulator lacks, such as a child process, is unknown.
 
 These flags work as with go test: -run, -skip, -list, -v, -json, -short, -count, -parallel, -failfast, -args, -C,
 and build flags such as -tags. -timeout is the virtual time for each test (default 10m); a test that exceeds it

@@ -90,6 +90,8 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 		"good.TestSkips":                 `^not-judged: .*not today`,
 		"good.TestSpinsOnAnAtomic":       `^pass`,
 		"good.TestSleeps":                `^pass`,
+		"onlymain.TestMain":              `^fail: .*status 4`,
+		"untested":                       `^build failed: .*undefined: missing`,
 		"other/good.TestSamePackageName": `^pass`,
 		"setup.TestNeverStarts":          `^fail: it hangs.*setup.waitForDatabase`,
 	}
@@ -108,7 +110,7 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 	if err := xml.Unmarshal([]byte(contents(t, "lab.xml")), &suite); err != nil {
 		t.Fatal(err)
 	}
-	if counts := []int{suite.Tests, suite.Failures, suite.Errors, suite.Skipped}; !slices.Equal(counts, []int{23, 8, 4, 1}) {
+	if counts := []int{suite.Tests, suite.Failures, suite.Errors, suite.Skipped}; !slices.Equal(counts, []int{25, 10, 4, 1}) {
 		t.Errorf("JUnit counts %v tests, failures, errors and skips", counts)
 	}
 
@@ -142,10 +144,40 @@ func TestBuildGoTestsWithTheFlagsOfGoTest(t *testing.T) {
 	}
 	goLab(t, "go test -C good -run Sleeps -timeout 1m", Failed, "still ran after 1m", "-C good . -run '^TestSleeps$' -timeout 1m")
 	goLab(t, "go test ./good -run Nothing", Unknown, "no tests to run", "nothing was tested")
+	goLab(t, "go test ./broken -run Nothing", Failed, "undefined: missing")
 	goLab(t, "go test ./good -list Sk", Held, "TestSkips")
 	goLab(t, "go test ./nowhere", Usage, "nowhere")
 	goLab(t, "go test ./good -race", Usage, "-race needs cgo")
 	goLab(t, "go test ./good --seedz 3", Usage, "lab go test:", "seeds")
+}
+
+func TestBuildGoTestsThatFailOnlyTogether(t *testing.T) {
+	inGoModule(t)
+	for _, c := range []struct{ run, want string }{
+		{"Parallel", "in one process with 1 other test: together_test.go:15: another test has taken the variable"},
+		{"Pollutes|Suffers", "TestSuffers failed with 2 of 12 seeds (16.7%) seeds 1, 11: in one process"},
+		{"Leaks|Waits", "TestWaits failed with 2 of 12 seeds (16.7%) seeds 1, 11: in one process with 2 other tests: panic: too late"},
+	} {
+		out := goLab(t, "go test ./_more/together --seeds 12 --save regress -run "+c.run, Failed, c.want)
+		command := regexp.MustCompile(`repeat it: (.*)`).FindStringSubmatch(out)[1]
+		goLab(t, command, Failed, c.want[strings.Index(c.want, "in one process"):])
+	}
+	goLab(t, "regress regress/together-TestSuffers.yaml", Failed, "an earlier test has set the variable")
+	goLab(t, "go test ./_more/together -run Parallel --seed 2", Failed, "1 failed, 1 passed")
+	goLab(t, "go test ./_more/together -run Waits", Held) // -timeout is for each test
+
+	out := goLab(t, "go test ./_more/together -run Pollutes|Suffers -json", Failed)
+	if n := strings.Count(out, `"Action":"run"`); n != 2 {
+		t.Errorf("two tests start %d times\n%s", n, out)
+	}
+}
+
+func TestBuildGoTestsWithADateAndATimeBudget(t *testing.T) {
+	inGoModule(t)
+	out := goLab(t, "go test ./_more/date --date 2031-05-06 --for 1s", Failed, "it is 2031-05-06", "; seeds 1 to ")
+	goLab(t, regexp.MustCompile(`repeat it: (.*)`).FindStringSubmatch(out)[1], Failed, "it is 2031-05-06")
+	goLab(t, "go test ./_more/date --date soon", Usage, "--date")
+	goLab(t, "go test ./_more/date --for 1s --seeds 2", Usage, "cannot be used with --seeds")
 }
 
 func TestBuildGoTestsWhoseLatencyDependsOnTheSeed(t *testing.T) {

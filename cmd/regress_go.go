@@ -32,7 +32,7 @@ const goMeasuredSeeds = 200
 func saveGoRegression(folder string, p *gotest.Package, t *gotest.Test, o gotest.Options) (string, error) {
 	first := t.Groups[0]
 	r := &regression.File{
-		Format: labs.Format, Lab: regression.GoTestLab, Guarantee: t.Name, Broke: dateAndVersion(), Args: o.TestWords(p, t.Name),
+		Format: labs.Format, Lab: regression.GoTestLab, Guarantee: t.Name, Broke: dateAndVersion(), Args: first.Args,
 	}
 	name := filepath.Join(folder, path.Base(p.ImportPath)+"-"+t.Name+".yaml")
 	if old, err := regression.Read(name); err == nil && !old.IsGoTest(name, p.Dir, t.Name) { // two packages share a name
@@ -145,6 +145,12 @@ func (a *app) runGoRegression(ctx context.Context, name string, r *regressionRun
 		}
 	}
 	o.FailFast = true
+	o.Known = func(_, test string) string { // the file may select further tests, whose failures must not end the search
+		if test == r.ID() {
+			return ""
+		}
+		return name
+	}
 	all, err := a.runGoTests(ctx, suite, o, f.output.Quiet)
 	if err != nil {
 		return result, err

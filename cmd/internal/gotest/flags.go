@@ -1,8 +1,10 @@
 // Package gotest runs the tests of Go packages in the simulator with many seeds, and judges the runs. Each top-level test
-// gets a new machine for each seed, so a run does not depend on which other tests were selected.
+// gets a new machine for each seed, so a run does not depend on which other tests were selected. Tests that pass then also
+// run together.
 package gotest
 
 import (
+	"cmp"
 	"flag"
 	"io"
 	"slices"
@@ -176,20 +178,29 @@ func (f *Flags) Selects(test string) bool {
 	return (f.run == nil || f.run.narrow(test) != nil) && !skipsAll
 }
 
-// testArgs returns the flags of go test that determine the run of one test, without their dash.
-func (f *Flags) testArgs(test string) (args []string) {
-	run := f.run.narrow(test)
-	if run == nil {
-		run = pattern{{exactly(test)}}
+// only returns flags that select no top-level tests but these, with the same subtests as f.
+func (f *Flags) only(tests ...string) *Flags {
+	narrowed := *f
+	narrowed.run, narrowed.skip = nil, nil
+	for _, test := range tests {
+		run := f.run.narrow(test)
+		if run == nil {
+			run = pattern{{exactly(test)}}
+		}
+		narrowed.run, narrowed.skip = append(narrowed.run, run...), append(narrowed.skip, f.skip.narrow(test)...)
 	}
+	return &narrowed
+}
+
+// testArgs returns the flags of go test that determine a run, without their dash.
+func (f *Flags) testArgs() (args []string) {
 	add := func(given bool, word string) {
 		if given {
 			args = append(args, word)
 		}
 	}
-	skip := f.skip.narrow(test)
-	add(true, "run="+run.String())
-	add(skip != nil, "skip="+skip.String())
+	add(true, "run="+cmp.Or(f.run.String(), "."))
+	add(f.skip != nil, "skip="+f.skip.String())
 	add(f.short, "short")
 	add(f.fullPath, "fullpath")
 	add(f.count != 1, "count="+strconv.Itoa(int(f.count)))
@@ -199,21 +210,21 @@ func (f *Flags) testArgs(test string) (args []string) {
 }
 
 // binaryArgs returns the arguments of the test binary. They do not depend on -v or -json, since those must not change a run.
-func (f *Flags) binaryArgs(test string) []string {
+func (f *Flags) binaryArgs() []string {
 	args := []string{
 		"-test.paniconexit0", "-test.v=test2json", "-test.timeout=" + defaultTimeout.String(),
 		"-test.parallel=" + strconv.Itoa(defaultParallel),
 	}
-	for _, arg := range f.testArgs(test) {
+	for _, arg := range f.testArgs() {
 		args = append(args, "-test."+arg)
 	}
 	return append(args, f.args...)
 }
 
-// words returns the flags that select one test and repeat its runs. The words in own come before -args.
-func (f *Flags) words(test string, own ...string) []string {
+// words returns the flags that repeat the runs of the selected tests. The words in own come before -args.
+func (f *Flags) words(own ...string) []string {
 	words := slices.Clone(f.Build)
-	for _, arg := range f.testArgs(test) {
+	for _, arg := range f.testArgs() {
 		words = append(words, strings.SplitN("-"+arg, "=", 2)...)
 	}
 	if words = append(words, own...); len(f.args) > 0 {

@@ -19,7 +19,7 @@ func TestParseSeparatesTheFlagsOfBuildTestsAndCaller(t *testing.T) {
 		t.Errorf("verbose %t, packages %q, the caller's flags %q", f.Verbose, f.Packages, own)
 	}
 	const want = "-tags=a,b -run ^TestA$/b -short -count 2 -timeout 1m --seed 1 -args -word w -seeds 4"
-	if got := strings.Join(f.words("TestA", "--seed", "1"), " "); got != want {
+	if got := strings.Join(f.only("TestA").words("--seed", "1"), " "); got != want {
 		t.Errorf("the words are\n%s\nwant\n%s", got, want)
 	}
 }
@@ -56,14 +56,15 @@ func TestRunAndSkipSelectAsGoTestDoes(t *testing.T) {
 		}
 		got := ""
 		if f.Selects("TestA") {
-			got = strings.Join(f.words("TestA"), " ")
+			got = strings.Join(f.only("TestA").words(), " ")
 		}
 		if got != c.want {
 			t.Errorf("%q selects %q, want %q", c.line, got, c.want)
 		}
 		// The command that repeats a run must give the binary the same arguments.
-		if again, _, _ := parse(got, ""); got != "" && !slices.Equal(again.binaryArgs("TestA"), f.binaryArgs("TestA")) {
-			t.Errorf("%q is repeated with %q", f.binaryArgs("TestA"), again.binaryArgs("TestA"))
+		again, _, _ := parse(got, "")
+		if first, second := f.only("TestA").binaryArgs(), again.only("TestA").binaryArgs(); got != "" && !slices.Equal(first, second) {
+			t.Errorf("%q is repeated with %q", first, second)
 		}
 	}
 }

@@ -15,21 +15,25 @@ import (
 
 // An outcome is the judged run of one test with one seed.
 type outcome struct {
-	verdict history.Verdict // NotJudged if the test skipped itself
-	reason  string          // one line
-	cause   string          // is the same for runs that failed in the same way
-	excerpt string          // the part of the output that shows the failure
-	lines   []Line
-	hung    bool
-	exit    gosim.TestExit
+	verdict  history.Verdict // NotJudged if the test skipped itself
+	reason   string          // one line
+	cause    string          // is the same for runs that failed in the same way
+	excerpt  string          // the part of the output that shows the failure
+	lines    []Line
+	hung     bool
+	parallel bool // the test called Parallel
+	exit     gosim.TestExit
 }
 
 // judge returns the outcome of a run. A failure proves no bug if the program has seen an error that Linux would not have
 // returned, so it is then unknown.
 func judge(test string, output []byte, exit gosim.TestExit) outcome {
-	t := readTranscript(append(output, exit.Goroutines...))
+	return judgeTranscript(test, readTranscript(append(output, exit.Goroutines...)), exit)
+}
+
+func judgeTranscript(test string, t *transcript, exit gosim.TestExit) outcome {
 	o := describe(test, t, exit)
-	o.lines, o.exit = t.lines, exit
+	o.lines, o.exit, o.parallel = t.lines, exit, t.has(test, "pause")
 	missing := exit.Unsupported
 	if i := slices.IndexFunc(t.lines, lacksProgram); i >= 0 && o.verdict == history.Fail {
 		missing = append(missing, "other programs"+programIn(t.lines[i].Text))
@@ -75,6 +79,8 @@ func describe(test string, t *transcript, exit gosim.TestExit) outcome {
 		return outcome{verdict: history.Pass}
 	case exit.Status == 0 && t.has(test, "skip"):
 		return outcome{reason: oneLine(t.last[test].text())}
+	case exit.Status == 0 && test == "TestMain": // the package has no other test
+		return outcome{reason: "it runs no test of package testing"}
 	case exit.Status == 0 && !t.has(test, "run"):
 		return outcome{reason: "TestMain did not run it"}
 	case !t.has(test, "run"):

@@ -59,15 +59,16 @@ type Group struct {
 	Command string          `json:"command"`
 	Excerpt string          `json:"excerpt,omitempty"` // the errors, the panic, or all goroutines after a hang
 
-	Lines []Line `json:"-"` // the whole output
+	Lines []Line   `json:"-"` // the whole output
+	Args  []string `json:"-"` // the flags of Command, without the package and the seed
 	cause string
 }
 
 // maxGroups limits the groups of one test and verdict. The last group also counts all further causes.
 const maxGroups = 5
 
-// add counts a run. command returns the command that repeats it.
-func (t *Test) add(seed uint64, o outcome, command func() string) {
+// add counts a run. repeat returns the command that repeats it, and the flags for Group.Args.
+func (t *Test) add(seed uint64, o outcome, repeat func() (command string, args []string)) {
 	if t.Runs++; t.Runs == 1 {
 		t.Lines = o.lines
 	}
@@ -97,7 +98,8 @@ func (t *Test) add(seed uint64, o outcome, command func() string) {
 		last.Reason = strings.TrimSuffix(last.Reason, otherCauses) + otherCauses
 		last.Seeds = append(last.Seeds, seed)
 	default:
-		t.Groups = append(t.Groups, &Group{o.verdict, o.reason, []uint64{seed}, command(), o.excerpt, o.lines, o.cause})
+		command, args := repeat()
+		t.Groups = append(t.Groups, &Group{o.verdict, o.reason, []uint64{seed}, command, o.excerpt, o.lines, args, o.cause})
 		slices.SortStableFunc(t.Groups, func(a, b *Group) int { return int(b.Verdict - a.Verdict) })
 	}
 }

@@ -97,6 +97,7 @@ type subject struct {
 type job struct {
 	*subject
 	seed    uint64
+	round   *round
 	done    chan struct{}
 	outcome outcome
 	err     error
@@ -107,26 +108,35 @@ type job struct {
 func (s *Suite) Run(ctx context.Context, o Options) (*Results, error) {
 	r, subjects := s.emptyResults(o)
 	running, stop := context.WithCancel(ctx)
-	started := make(chan *job, maxAhead)
+	started := make(chan *job, maxAhead+len(subjects)) // a job may wait for all jobs of its round
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer stop()
-	all.Go(func() { o.startJobs(running, subjects, started, &all) })
+	all.Go(func() { o.startJobs(running, slices.Clone(subjects), started, &all) })
 	for j := range started {
 		if o.Progress != nil {
 			o.Progress(j.Test, j.seed)
 		}
-		if <-j.done; j.err != nil && ctx.Err() != nil {
+		<-j.done
+		result, flags, err := j.outcome, o.only(j.Name), j.err
+		if j.joins() {
+			var failure outcome
+			var failed bool
+			if failure, failed, err = j.round.settle(ctx, o, j, subjects); failed {
+				result, flags = failure, j.round.flags
+			}
+		}
+		if j.err != nil && ctx.Err() != nil {
 			continue // later runs may have finished
 		}
-		if j.err != nil {
-			return nil, fmt.Errorf("run %s of %s with seed %d: %w", j.Name, j.of.ImportPath, j.seed, j.err)
+		if err != nil && ctx.Err() == nil {
+			return nil, fmt.Errorf("run %s of %s with seed %d: %w", j.Name, j.of.ImportPath, j.seed, err)
 		}
 		if j.dropped.Load() {
 			continue
 		}
 		r.Seeds = int(j.seed-o.Seed) + 1
-		o.count(j)
+		o.count(j, result, flags)
 		if o.FailFast && j.Counted() == history.Fail {
 			break
 		}
@@ -177,8 +187,7 @@ func (o Options) startJobs(ctx context.Context, subjects []*subject, started cha
 		if subjects = slices.DeleteFunc(subjects, func(s *subject) bool { return s.dropped.Load() }); len(subjects) == 0 {
 			return
 		}
-		for _, s := range subjects {
-			j := &job{subject: s, seed: o.Seed + uint64(i), done: make(chan struct{})}
+		for _, j := range newJobs(subjects, o.Seed+uint64(i)) {
 			slots <- struct{}{} // each run ends soon after ctx
 			select {
 			case started <- j:
@@ -187,60 +196,80 @@ func (o Options) startJobs(ctx context.Context, subjects []*subject, started cha
 			}
 			all.Go(func() {
 				defer func() { <-slots }()
-				defer close(j.done)
-				defer labs.Recover(&j.err)
-				j.err = o.run(ctx, j)
+				if o.run(ctx, j); j.round.running.Add(-1) == 0 {
+					j.round.runTogether(ctx, o)
+					close(j.round.done)
+				}
 			})
 		}
 	}
 }
 
-func (o Options) run(ctx context.Context, j *job) error {
-	if err := ctx.Err(); err != nil {
-		return err
+// newJobs returns the jobs of one seed. The subjects of a package are adjacent.
+func newJobs(subjects []*subject, seed uint64) (jobs []*job) {
+	for start, end := 0, 1; start < len(subjects); end++ {
+		if end == len(subjects) || subjects[end].of != subjects[start].of {
+			jobs, start = append(jobs, newRound(subjects[start:end], seed).jobs...), end
+		}
 	}
-	var output outputBuffer
+	return jobs
+}
+
+// run runs a job's test alone, and finishes the job.
+func (o Options) run(ctx context.Context, j *job) {
+	defer close(j.done)
+	defer labs.Recover(&j.err)
+	output, exit, err := o.execute(ctx, j, j.Name)
+	j.outcome, j.err = judge(j.Name, output, exit), err
+	if j.outcome.verdict <= history.Pass && (j.seed != o.Seed || !o.wantsOutput()) {
+		j.outcome.lines = nil
+	}
+}
+
+// execute runs tests in one process, with the package and the seed of a job.
+func (o Options) execute(ctx context.Context, j *job, tests ...string) (output outputBuffer, exit gosim.TestExit, err error) {
+	if err := ctx.Err(); err != nil {
+		return nil, exit, err
+	}
 	limit := noTimeout
 	if o.timeout > 0 {
 		limit = min(o.timeout, noTimeout) + graceTime
 	}
-	exit, err := j.built.Run(ctx, gosim.TestRun{
-		Seed: j.seed, Date: j.of.Date, Args: o.binaryArgs(j.Name), Env: o.Env, Limit: limit, Output: output.write,
+	exit, err = j.built.Run(ctx, gosim.TestRun{
+		Seed: j.seed, Date: j.of.Date, Args: o.only(tests...).binaryArgs(), Env: o.Env, Limit: limit, Output: output.write,
 	})
-	if j.outcome = judge(j.Name, output, exit); j.outcome.verdict <= history.Pass && (j.seed != o.Seed || !o.wantsOutput()) {
-		j.outcome.lines = nil
-	}
-	return err
+	return output, exit, err
 }
 
 // wantsOutput reports whether the output of tests that pass is printed.
 func (f *Flags) wantsOutput() bool { return f.Verbose || f.JSON }
 
-// count adds a finished run to the results of its test.
-func (o Options) count(j *job) {
-	j.add(j.seed, j.outcome, func() string {
-		return o.Command(slices.Concat(o.packageWords(j.built), o.TestWords(j.of, j.Name, "--seed", fmt.Sprint(j.seed))))
+// count adds a finished run to the results of its test. The flags select the tests of the run.
+func (o Options) count(j *job, result outcome, flags *Flags) {
+	j.add(j.seed, result, func() (string, []string) {
+		own := o.ownWords(j.of)
+		words := flags.words(append(slices.Clip(own), "--seed", fmt.Sprint(j.seed))...)
+		return o.Command(append(o.packageWords(j.built), words...)), flags.words(own...)
 	})
-	if j.outcome.hung {
-		j.hangCost += j.outcome.exit.Events
+	if result.hung {
+		j.hangCost += result.exit.Events
 	}
 	last := o.For == 0 && j.seed == o.Seed+uint64(o.Seeds)-1
-	if costly := j.outcome.exit.Stopped || j.hangCost > hangBudget; costly && !last {
+	if costly := result.exit.Stopped || j.hangCost > hangBudget; costly && !last {
 		j.Reason = "it got no further seeds, because such runs take long"
 		j.dropped.Store(true)
 	}
 }
 
-// TestWords returns the flags of lab go test that repeat the runs of one test, with further flags of lab.
-func (o Options) TestWords(p *Package, test string, more ...string) []string {
-	var own []string
+// ownWords returns the flags of lab that determine the runs of a package, except for the seed.
+func (o Options) ownWords(p *Package) (own []string) {
 	if !o.Date.IsZero() || !p.Date.Equal(gosim.DefaultDate()) {
 		own = []string{"--date", strings.TrimSuffix(p.Date.Format(time.RFC3339), "T00:00:00Z")}
 	}
 	for _, variable := range o.Env {
 		own = append(own, "--env", variable)
 	}
-	return o.words(test, append(own, more...)...)
+	return own
 }
 
 // packageWords returns the arguments of go test that name one package.

@@ -8,6 +8,7 @@ import (
 	"go/doc"
 	"go/parser"
 	"go/token"
+	"io"
 	"os"
 	"path"
 	"path/filepath"
@@ -28,7 +29,7 @@ type TestPackage struct {
 	Dir        string      // on the real machine
 	Tests      []string    // the tests, fuzz targets and examples with an output that were selected
 	HasTests   bool        // the package has test files
-	Err        *BuildError // why there is no binary, although there are test files
+	Err        *BuildError // why it was not built
 
 	binary  string
 	module  listedModule
@@ -53,7 +54,7 @@ type listedTest struct {
 type TestBuildOptions struct {
 	BuildOptions                        // the flags may not include -o
 	Folder       string                 // gets the binaries; an absolute path
-	Selects      func(test string) bool // a package without a selected test is not built
+	Selects      func(test string) bool // a package without a selected test is only compiled
 }
 
 // BuildTests is like [Build] for go test -c. The failure of one package does not affect the others.
@@ -93,23 +94,31 @@ func (b *builder) listTests(ctx context.Context, selects func(string) bool) (pac
 		}
 		p := &TestPackage{ImportPath: l.ImportPath, Dir: l.Dir, HasTests: len(files) > 0, module: l.Module}
 		var needed []listedPackage
-		for _, name := range byPath[l.ImportPath+".test"].Deps {
+		deps := append(l.Deps, l.ImportPath)
+		if p.HasTests {
+			deps = byPath[l.ImportPath+".test"].Deps
+		}
+		for _, name := range deps {
 			if d, ok := byPath[name]; ok && !d.Standard {
 				d.ImportPath, _, _ = strings.Cut(d.ImportPath, " ")
 				needed = append(needed, d.listedPackage)
 				p.locates = p.locates || d.Module == l.Module && b.callsCaller(d.listedPackage)
 			}
 		}
+		hasMain := false
 		for _, name := range files {
-			found, err := testsOf(b.actual(absolute(l.Dir, name)))
+			found, main, err := testsOf(b.actual(absolute(l.Dir, name)))
 			if err != nil {
 				p.Err = &BuildError{Text: err.Error()}
 			}
-			p.Tests = append(p.Tests, slices.DeleteFunc(found, func(name string) bool { return !selects(name) })...)
+			p.Tests, hasMain = append(p.Tests, found...), hasMain || main
 		}
+		if len(p.Tests) == 0 && hasMain { // it may run a suite of its own
+			p.Tests = []string{"TestMain"}
+		}
+		p.Tests, p.needed = slices.DeleteFunc(p.Tests, func(name string) bool { return !selects(name) }), needed
 		if p.Err == nil && len(p.Tests) > 0 {
 			errors.As(b.refuseCgo(needed), &p.Err)
-			p.needed = needed
 		}
 		packages = append(packages, p)
 	}
@@ -124,16 +133,18 @@ func (b *builder) callsCaller(p listedPackage) bool {
 	})
 }
 
-// testsOf returns the functions of a file that go test runs by default. It reads the source and not the output of
-// -test.list, because TestMain may print anything or fail.
-func testsOf(file string) (names []string, err error) {
+// testsOf returns the functions of a file that go test runs by default, and whether the file has TestMain. It reads the
+// source and not the output of -test.list, because TestMain may print anything or fail.
+func testsOf(file string) (names []string, hasMain bool, err error) {
 	syntax, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ParseComments)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	for _, declaration := range syntax.Decls {
-		if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv == nil && isTest(f) {
-			names = append(names, f.Name.Name)
+		if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv == nil {
+			if hasMain = hasMain || f.Name.Name == "TestMain"; isTest(f) {
+				names = append(names, f.Name.Name)
+			}
 		}
 	}
 	for _, example := range doc.Examples(syntax) {
@@ -141,7 +152,7 @@ func testsOf(file string) (names []string, err error) {
 			names = append(names, "Example"+example.Name)
 		}
 	}
-	return names, nil
+	return names, hasMain, nil
 }
 
 // isTest reports whether a function is a test or a fuzz target; see go help testfunc.
@@ -177,24 +188,17 @@ func (b *builder) compileTests(ctx context.Context, packages []*TestPackage, fol
 	if err != nil {
 		return err
 	}
-	args := []string{"test", "-c", "-vet=off", "-trimpath", "-buildvcs=false", noCoverage, overlay}
+	args := []string{"-trimpath", "-buildvcs=false", noCoverage, overlay}
 	if b.all.value("ldflags") == "" {
 		args = append(args, "-ldflags=-w") // no debugger can attach, and linking is faster
 	}
 	args = append(args, b.flags.without("overlay").args()...)
 	compile := func(batch ...*TestPackage) error {
-		var names []string
-		for _, p := range batch {
-			names = append(names, p.ImportPath)
-		}
-		if names[0] == fileListPackage {
-			names = b.Packages
-		}
 		output := batch[0].binary
 		if len(batch) > 1 {
 			output = filepath.Dir(output) + string(filepath.Separator)
 		}
-		return b.run(ctx, nil, slices.Concat(args, []string{"-o", output}, names)...)
+		return b.run(ctx, nil, slices.Concat([]string{"test", "-c", "-vet=off", "-o", output}, args, b.namesOf(batch))...)
 	}
 	for _, batch := range batches(packages, folder) {
 		failed := compile(batch...)
@@ -221,7 +225,43 @@ func (b *builder) compileTests(ctx context.Context, packages []*TestPackage, fol
 			p.files = p.newRoot()
 		}
 	}
+	return b.compileUntested(ctx, packages, args)
+}
+
+// compileUntested compiles the packages without a test to run, since go test fails if they do not compile. It does not
+// blame a package that needs cgo.
+func (b *builder) compileUntested(ctx context.Context, packages []*TestPackage, flags []string) error {
+	untested := slices.DeleteFunc(slices.Clone(packages), func(p *TestPackage) bool {
+		return p.Err != nil || len(p.Tests) > 0 || b.refuseCgo(p.needed) != nil
+	})
+	compile := func(batch ...*TestPackage) error { // unlike go test -c, this does not link
+		return b.run(ctx, io.Discard, slices.Concat([]string{"list", "-test", "-export"}, flags, b.namesOf(batch))...)
+	}
+	if len(untested) == 0 || compile(untested...) == nil {
+		return nil
+	}
+	for _, p := range untested {
+		var failed *BuildError
+		switch {
+		case !errors.As(b.blameCgo(p.needed, compile(p)), &failed) || failed.Cgo:
+		case failed.Machine:
+			return failed
+		default:
+			p.Err = &BuildError{Text: strings.TrimPrefix(failed.Text, "go list failed:\n")}
+		}
+	}
 	return nil
+}
+
+// namesOf returns the arguments of the go command that name some packages.
+func (b *builder) namesOf(packages []*TestPackage) (names []string) {
+	for _, p := range packages {
+		if p.ImportPath == fileListPackage {
+			return b.Packages
+		}
+		names = append(names, p.ImportPath)
+	}
+	return names
 }
 
 // batches names the binaries, and groups the packages that one call of go test -c can build. Their binaries must have

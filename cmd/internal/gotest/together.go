@@ -1,0 +1,137 @@
+package gotest
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/labs"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// This file runs tests in one process, as go test does, after they have passed alone. Only such a run shows a race between
+// parallel tests, or the effect of a variable or a goroutine that an earlier test has left behind.
+
+// serialPeriod is the distance between the seeds, from 1, with which tests that do not call Parallel also run together.
+// Doing so with each seed would double the cost of a set.
+const serialPeriod = 10
+
+// A round is the runs of one package's tests with one seed. The fields after done may be read once done is closed.
+type round struct {
+	jobs    []*job
+	running atomic.Int32 // the number of unfinished jobs
+	done    chan struct{}
+
+	members  []*job           // the tests that ran together
+	failures map[*job]outcome // of that run
+	err      error
+	flags    *Flags // select the round again; nil until the round is settled
+}
+
+// newRound returns the round of some tests of one package.
+func newRound(subjects []*subject, seed uint64) *round {
+	r := &round{done: make(chan struct{})}
+	for _, s := range subjects {
+		r.jobs = append(r.jobs, &job{subject: s, seed: seed, round: r, done: make(chan struct{})})
+	}
+	r.running.Store(int32(len(r.jobs)))
+	return r
+}
+
+// joins reports whether a finished job's test also runs together with others.
+func (j *job) joins() bool {
+	return j.err == nil && j.outcome.verdict == history.Pass && len(j.outcome.exit.Unsupported) == 0 &&
+		(j.outcome.parallel || j.seed%serialPeriod == 1) && !j.dropped.Load()
+}
+
+// runTogether runs the tests that join in one process, unless the same tests have already run. All jobs have finished.
+func (r *round) runTogether(ctx context.Context, o Options) {
+	defer labs.Recover(&r.err)
+	members := slices.DeleteFunc(slices.Clone(r.jobs), func(j *job) bool { return !j.joins() })
+	if slices.Equal(members, r.members) {
+		return
+	}
+	if r.members, r.failures = members, nil; len(members) < 2 {
+		return
+	}
+	var names []string
+	var alone time.Duration
+	for _, j := range members {
+		names, alone = append(names, j.Name), alone+j.outcome.exit.Elapsed
+	}
+	flags := *o.Flags
+	if o.Flags = &flags; flags.timeout > 0 { // -timeout is for one test
+		flags.timeout += 2 * alone.Truncate(time.Second)
+	}
+	output, exit, err := o.execute(ctx, members[0], names...)
+	if r.err = err; err == nil {
+		r.failures = judgeTogether(members, output, exit)
+	}
+}
+
+// settle waits for the run of all tests together, and returns a job's outcome if the test failed in that run. It is called
+// in the order in which jobs are counted. Only then is it certain which tests were dropped before this seed.
+func (r *round) settle(ctx context.Context, o Options, j *job, subjects []*subject) (_ outcome, failed bool, err error) {
+	if r.flags == nil {
+		select {
+		case <-r.done:
+		case <-ctx.Done():
+			return outcome{}, false, ctx.Err()
+		}
+		r.runTogether(ctx, o)
+		r.flags = new(*o.Flags)
+		for _, s := range subjects {
+			if s.of == j.of && s.dropped.Load() {
+				r.flags.skip = append(slices.Clip(r.flags.skip), []string{exactly(s.Name)})
+			}
+		}
+	}
+	failure, failed := r.failures[j]
+	return failure, failed, r.err
+}
+
+// judgeTogether returns the outcomes of the tests that failed in one process. If the process failed and no test did, it blames
+// the tests that were running, or else the last test.
+func judgeTogether(members []*job, output []byte, exit gosim.TestExit) map[*job]outcome {
+	t := readTranscript(append(output, exit.Goroutines...))
+	actions := map[string]string{}
+	for _, l := range t.lines {
+		if l.Action != "" && actions[l.Test] != "fail" {
+			actions[l.Test] = l.Action
+		}
+	}
+	whose := func(last ...string) []*job {
+		return slices.DeleteFunc(slices.Clone(members), func(j *job) bool { return !slices.Contains(last, actions[j.Name]) })
+	}
+	blamed := whose("fail")
+	if len(blamed) == 0 && (exit.Status != 0 || exit.Crashed || exit.Goroutines != "") {
+		if blamed = whose("run", "cont"); len(blamed) == 0 {
+			blamed = members[len(members)-1:]
+		}
+	}
+	failures := map[*job]outcome{}
+	for _, j := range blamed {
+		o := judgeTranscript(j.Name, t.only(j.Name), exit)
+		o.reason = "in one process with " + phrase.Count(len(members)-1, "other test") + ": " + o.reason
+		o.cause = "together " + o.cause
+		failures[j] = o
+	}
+	return failures
+}
+
+// only returns the transcript of one top-level test. The lines of other tests stay as plain output.
+func (t *transcript) only(test string) *transcript {
+	other := func(name string) bool { return name != test && !strings.HasPrefix(name, test+"/") }
+	part := &transcript{lines: slices.Clone(t.lines), last: t.last}
+	part.errors = slices.DeleteFunc(slices.Clone(t.errors), func(m message) bool { return other(m.test) })
+	for i, l := range part.lines {
+		if other(l.Test) {
+			part.lines[i] = Line{Text: l.Text}
+		}
+	}
+	return part
+}

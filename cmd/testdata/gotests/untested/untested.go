@@ -1,0 +1,4 @@
+// Package untested has no tests, and does not compile.
+package untested
+
+var _ = missing
