@@ -207,9 +207,13 @@ func (a *app) runGoTests(ctx context.Context, suite *gotest.Suite, o gotest.Opti
 		if last != nil && last.Counted() == history.Fail {
 			failed[last] = true
 		}
-		last = t
-		progress.step(fmt.Sprintf("%s failed; seed %d: %s", phrase.Count(len(failed), "test"), seed, t.Name))
 		timer.Stop()
+		state := fmt.Sprintf("%s failed; seed %d: ", phrase.Count(len(failed), "test"), seed)
+		if last = t; t == nil {
+			progress.step(state + "the tests in one process")
+			return
+		}
+		progress.step(state + t.Name)
 		timer = time.AfterFunc(slow, func() {
 			if _, again := noted.LoadOrStore(t, true); !again && !quiet {
 				progress.above(func() { fmt.Fprintf(a.err, "lab: %s is slow; -skip can leave it out\n", t.Name) })

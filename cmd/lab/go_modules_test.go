@@ -125,7 +125,12 @@ func checkModule(t *testing.T, dir string, r *gotest.Results) {
 				continue
 			}
 			again := decode[gotest.Results](t, measureCommand(t, dir, "sh", "-c", g.Command+" --format json").stdout)
-			groups := again.Packages[0].Tests[0].Groups
+			var groups []*gotest.Group
+			for _, repeated := range again.All() {
+				if repeated.Name == test.Name {
+					groups = repeated.Groups
+				}
+			}
 			if len(groups) != 1 || groups[0].Excerpt != g.Excerpt || !strings.HasPrefix(g.Reason, groups[0].Reason) {
 				t.Errorf("%s does not repeat the failure", g.Command)
 			}

@@ -32,7 +32,8 @@ type Options struct {
 	Known func(dir, test string) string
 	// Command returns the command line of lab go test with these arguments.
 	Command func(args []string) string
-	// Progress is called with the oldest unfinished run, before each wait for a run. It may be nil.
+	// Progress is called with the oldest unfinished run, before each wait for a run. t is nil for a run of several tests in
+	// one process. Progress may be nil.
 	Progress func(t *Test, seed uint64)
 }
 

@@ -77,10 +77,13 @@ func (r *round) runTogether(ctx context.Context, o Options) {
 // in the order in which jobs are counted. Only then is it certain which tests were dropped before this seed.
 func (r *round) settle(ctx context.Context, o Options, j *job, subjects []*subject) (_ outcome, failed bool, err error) {
 	if r.flags == nil {
-		select {
-		case <-r.done:
-		case <-ctx.Done():
-			return outcome{}, false, ctx.Err()
+		for _, other := range r.jobs {
+			if err := o.await(ctx, other.done, other.Test, j.seed); err != nil {
+				return outcome{}, false, err
+			}
+		}
+		if err := o.await(ctx, r.done, nil, j.seed); err != nil {
+			return outcome{}, false, err
 		}
 		r.runTogether(ctx, o)
 		r.flags = new(*o.Flags)
@@ -92,6 +95,19 @@ func (r *round) settle(ctx context.Context, o Options, j *job, subjects []*subje
 	}
 	failure, failed := r.failures[j]
 	return failure, failed, r.err
+}
+
+// await reports progress, and waits for the end of a run that may never start if ctx ends.
+func (o Options) await(ctx context.Context, done <-chan struct{}, t *Test, seed uint64) error {
+	if o.Progress != nil {
+		o.Progress(t, seed)
+	}
+	select {
+	case <-done:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // judgeTogether returns the outcomes of the tests that failed in one process. If the process failed and no test did, it blames
