@@ -39,8 +39,11 @@ func judgeTranscript(test string, t *transcript, exit gosim.TestExit) outcome {
 		missing = append(missing, "other programs"+programIn(t.lines[i].Text))
 	}
 	if len(missing) > 0 && (o.verdict == history.Fail || o.verdict == history.NotJudged && t.has(test, "run")) {
-		o.verdict, o.cause = history.Undetermined, missing[0]
-		o.reason = "it needs " + missing[0] + ", which the simulator does not support"
+		needs := "it needs " + missing[0] + ", which the simulator does not support"
+		if o.verdict == history.Fail { // the failure may have another cause, so the user must see it
+			needs += "; the failure: " + o.reason
+		}
+		o.verdict, o.cause, o.reason = history.Undetermined, missing[0], needs
 	}
 	return o
 }

@@ -29,6 +29,7 @@ func TestJudgeReadsTheOutputAndTheExit(t *testing.T) {
 		{"an error", failed, status(1), history.Fail, "a_test.go:3: wrong"},
 		{"an error that TestMain ignores", failed, status(0), history.Fail, "a_test.go:3: wrong"},
 		{"an error after an unsupported call", failed, status(1, "mount"), history.Undetermined, "it needs mount"},
+		{"the text of that error", failed, status(1, "mount"), history.Undetermined, "a_test.go:3: wrong"},
 		{"a leak check in TestMain", passed, status(1), history.Fail, "status 1 after the test"},
 		{"a TestMain that runs nothing", "", status(0), history.NotJudged, "TestMain did not run it"},
 		{"a test that prints a result", start + "--- PASS: TestA (0.00s)\n", status(0), history.Fail, "during the test"},
