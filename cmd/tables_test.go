@@ -40,3 +40,19 @@ func TestTablesAreRegeneratedAndKeepHandWrittenColumns(t *testing.T) {
 		}
 	}
 }
+
+func TestFlagTableHasGroupsAndDefaults(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("page.md", []byte("<!-- table flags grade -->\n<!-- /table -->\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	if status, _, err := lab(t, "tables", "page.md"); status != Held {
+		t.Fatalf("status %d: %s", status, err)
+	}
+	text := contents(t, "page.md")
+	for _, want := range []string{"\n| **Submissions** |", "\n| --to folder | ", " | grades |\n"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("there is no %q in\n%s", want, text)
+		}
+	}
+}

@@ -71,16 +71,6 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"tests | what is deterministic": func(t *testing.T, rows [][]string) {
-		for _, row := range rows {
-			folder, tests, _ := strings.Cut(strings.TrimPrefix(row[0], "`"), "`: ")
-			for _, name := range strings.Split(tests, ", ") {
-				if why := untestable([]string{"go", "test", "./" + folder, "-run", "^" + name + "$"}); why != "" {
-					t.Error(why)
-				}
-			}
-		}
-	},
 	"id | name | guarantee": func(t *testing.T, rows [][]string) { // of the design that is made in docs/develop/adding-a-design.md
 		for _, row := range rows {
 			if len(row) != 3 || row[2] == "" {
@@ -113,14 +103,6 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"flag | default | meaning": func(t *testing.T, rows [][]string) {
-		help, _ := exec.Command(program(t), "test", "--help").CombinedOutput()
-		for _, flag := range firstColumn(rows) {
-			if !regexp.MustCompile(`\s` + flag + `[\s,]`).Match(help) {
-				t.Errorf("lab test has no flag %s", flag)
-			}
-		}
-	},
 	"stage | multi-master | queue | settlement": func(t *testing.T, rows [][]string) {
 		for _, design := range designs.Labs()[:3] {
 			if len(design.Stages) != len(rows) {
@@ -128,13 +110,11 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"input | default | meaning":                              actionInputsAreListed,
-	"field | what it sets":                                   gradeMembers,
-	"what | limit":                                           countLimitsHold,
-	"anomaly | meaning":                                      logAnomaliesAreListed,
-	"model | operations | rule":                              modelsExist,
-	"model | `--initial` | default":                          modelsExist,
-	"model | duplicates | value of a failed enqueue | order": modelsExist,
+	"input | default | meaning":     actionInputsAreListed,
+	"field | what it sets":          gradeMembers,
+	"what | limit":                  countLimitsHold,
+	"anomaly | meaning":             logAnomaliesAreListed,
+	"model | `--initial` | default": modelsExist,
 	"command | what it runs | when to run it": func(t *testing.T, rows [][]string) {
 		for _, found := range regexp.MustCompile(`(?m)^step (make test(?:-real|-race|-manual)?)$`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
 			if !slices.Contains(firstColumn(rows), found[1]) {
@@ -153,19 +133,15 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 
 // explained lists the heads of the tables that state rules in prose. The tests of each package cover the rules.
 var explained = []string{
-	"to add | read",
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
-	"textbook bugs | this version | commit 147c99d2", // make bench-bugs
 	"flags | where to give them",
 	"flag of `go test` | in `lab go test`",
 	"module | tests that run | `go test`: wall, CPU | one seed: wall, CPU | failures in 5 seeds (serf: 3)", // make test-go-modules
-	"variant | change",
 	"client | its files",
 	"cause | limit",
 	"`image` | source",
 	"command | options",
-	"system | default of `lab shrink --budget`",
 	"failure | signature | example",
 	"subject | the fingerprint covers",
 	"subject | commands | result", // see TestEveryCommandOnEverySubject
@@ -176,18 +152,13 @@ var explained = []string{
 	"you have | command | guide",
 	"tool | prefer it for | lab adds",
 	"at the prompt | in another terminal | effect",
-	"case | result now",
 	"field | meaning",
 	"files | where",
-	"the built program | runs | same points each time, power loss",
 	"format | what is read",
 	"function | value",
 	"knob | effect",
-	"mode | values",
 	"need | meaning",
 	"nodes | the trace has | replayed",
-	"outcome | job",
-	"the command | verdict | exit status of lab",
 	"way | example",
 	"output | what is escaped",
 	"read | default | `initial` | `unobserved`",
@@ -195,12 +166,10 @@ var explained = []string{
 	"the history has | result",
 	"tier | what it describes | when it counts",
 	"the history has | `list-append`, `rw-register` and `long-fork`",
-	"where | what happens to knobs",
 	"what the program did | `ext4` | `strict`",
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",
 
 	// The pages about courses and Maelstrom.
-	"folder | content",
 	"`--consensus` | the starter has | note",
 	"Maelstrom | lab",
 	"id | workloads | fails if",
@@ -210,43 +179,31 @@ var explained = []string{
 	"prefix | when the command runs",
 	"guarantee | fails if | unknown if",
 	"`args` of hello | value",
-	"service | is ready when",
 	"mount | what the service gets",
-	"fault | the service's disk | its other files",
 	"target | hits",
 	"fault | default duration",
 	"option | waits for | works with",
 	"field | value",
-	"field of a step | value",
 	"keys",
 	"limit",
 	"name | meaning",
-	"the client | `step` gets",
 	"limit | beyond it",
-	"To test | use",
 	"lab expects | it accepts",
 	"id | guarantee",
 	"id | guarantee | not judged",
 	"consistency | C1 and C2 use | choose it if",
-	"function | invocation | `ok` completion",
 	"to | use",
-	"lab says | look at",
 
 	// The pages about Go programs in the simulator.
 	"`x-lab-go` | the program",
 	"scenario | faults",
 	"system | bug | versions | first found by | hits / runs | CPU time per hit",
-	"system | bug | versions | first found by | hits / runs | CPU time per hit | with 147c99d2",
 	"miss | what it would need",
-	"release | CPU time | runs | covered | result",
 	"fault | effect",
 	"flag or package | in `lab build`",
-	"host | state",
-	"question | where to look",
 	"likely cause | what to do",
 	"area | contents",
 	"operation | from `lab build` | ordinary executable",
-	"a Go program from [`lab build`](go-build.md) | an ordinary executable",
 	"support | meaning",
 	"calls | support | note", // TestManualsListOfSystemCallsIsCurrent generates it
 	"the program | the verdict",
