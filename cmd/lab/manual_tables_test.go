@@ -144,7 +144,7 @@ var explained = []string{
 	"command | options",
 	"failure | signature | example",
 	"subject | the fingerprint covers",
-	"subject | commands | result", // see TestEveryCommandOnEverySubject
+	"commands | subjects | result", // see TestEveryCommandOnEverySubject
 	"page | contents",
 	"part | contents",
 	"part | job | read first",

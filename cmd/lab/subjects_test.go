@@ -19,8 +19,9 @@ import (
 
 const (
 	subjectsPage = "docs/reference/subjects.md"
-	subjectsHead = "| subject | commands | result |\n|---|---|---|\n"
+	subjectsHead = "| commands | subjects | result |\n|---|---|---|\n"
 	works        = "work"
+	allSubjects  = "all"
 )
 
 // A subjectKind is one kind of system under test, with a bug that its run exposes.
@@ -129,6 +130,17 @@ func TestScriptInSimulatorIsRepeatedAndBecomesRegression(t *testing.T) {
 	}
 }
 
+func TestSubjectTableIsCompleteAndFormatted(t *testing.T) {
+	_, table, _ := strings.Cut(read(t, subjectsPage), subjectsHead)
+	results := parseSubjects(table)
+	if want := len(subjectKinds) * len(subjectCommands); len(results) != want {
+		t.Errorf("the table has %d results, want %d: make test-subjects REWRITE=1", len(results), want)
+	}
+	if want := formatSubjects(results); table != want {
+		t.Errorf("the table should be:\n%s", want)
+	}
+}
+
 func TestSubjectTableHasEveryCommand(t *testing.T) {
 	covered := strings.Fields("down fault heal status nats") // try_up and try_worker use them
 	covered = append(covered, strings.Fields("build completion course doctor go image init list node protocol tables version")...)
@@ -174,34 +186,50 @@ func trySubject(t *testing.T, dir, script string) string {
 
 // parseSubjects returns the result for each subject and command in the rows of the table.
 func parseSubjects(table string) map[[2]string]string {
-	results, subject := map[[2]string]string{}, ""
+	results := map[[2]string]string{}
 	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \| (.*?) \| (.*) \|$`).FindAllStringSubmatch(table, -1) {
-		subject = cmp.Or(strings.Trim(row[1], "*"), subject)
-		for _, command := range quotedWord.FindAllStringSubmatch(row[2], -1) {
-			results[[2]string{subject, command[1]}] = row[3]
+		for _, kind := range subjectKinds {
+			if row[2] != allSubjects && !slices.Contains(strings.Split(row[2], "; "), kind.name) {
+				continue
+			}
+			for _, command := range quotedWord.FindAllStringSubmatch(row[1], -1) {
+				results[[2]string{kind.name, command[1]}] = row[3]
+			}
 		}
 	}
 	return results
 }
 
-// formatSubjects is the inverse of parseSubjects. Commands with the same result share a row.
+// formatSubjects is the inverse of parseSubjects. A row has a result and all subjects on which a command has that
+// result. Commands share a row if they agree in both.
 func formatSubjects(results map[[2]string]string) string {
-	var table strings.Builder
-	for _, kind := range subjectKinds {
+	type row struct{ subjects, result string }
+	var rows []row
+	commands := map[row][]string{}
+	for _, command := range subjectCommands {
 		var order []string
-		commands := map[string][]string{}
-		for _, command := range subjectCommands {
+		subjects := map[string][]string{}
+		for _, kind := range subjectKinds {
 			result := results[[2]string{kind.name, command.name}]
-			if result != "" && commands[result] == nil {
+			if result != "" && subjects[result] == nil {
 				order = append(order, result)
 			}
-			commands[result] = append(commands[result], "`"+command.name+"`")
+			subjects[result] = append(subjects[result], kind.name)
 		}
-		name := "**" + kind.name + "**"
 		for _, result := range order {
-			fmt.Fprintf(&table, "| %s | %s | %s |\n", name, strings.Join(commands[result], ", "), result)
-			name = ""
+			r := row{strings.Join(subjects[result], "; "), result}
+			if len(subjects[result]) == len(subjectKinds) {
+				r.subjects = allSubjects
+			}
+			if commands[r] == nil {
+				rows = append(rows, r)
+			}
+			commands[r] = append(commands[r], "`"+command.name+"`")
 		}
+	}
+	var table strings.Builder
+	for _, r := range rows {
+		fmt.Fprintf(&table, "| %s | %s | %s |\n", strings.Join(commands[r], ", "), r.subjects, r.result)
 	}
 	return table.String()
 }
