@@ -35,7 +35,7 @@ func replacing(old, new string) func([]byte) []byte {
 	return func(data []byte) []byte { return bytes.ReplaceAll(data, []byte(old), []byte(new)) }
 }
 
-func TestEachFileThatLabBuildDidNotMakeHasItsOwnRefusal(t *testing.T) {
+func TestCheckExplainsEachKindOfUnusableBinary(t *testing.T) {
 	p := program(t, "core")
 	if err := Check(p.Path); err != nil || !IsProgram(p.Path) {
 		t.Fatalf("a program is refused: %v", err)
@@ -86,7 +86,7 @@ func TestAFileThatChangesIsCheckedAgain(t *testing.T) {
 	}
 }
 
-func TestAnotherProgramIsRefusedBeforeItStarts(t *testing.T) {
+func TestScriptIsRefusedAsGoProgramWithoutRunning(t *testing.T) {
 	dir := t.TempDir()
 	script, witness := Program{Path: filepath.Join(dir, "script"), Args: []string{"script"}}, filepath.Join(dir, "ran")
 	if err := os.WriteFile(script.Path, []byte("#!/bin/sh\n: >"+witness+"\n"), 0o755); err != nil {

@@ -178,7 +178,7 @@ func refused(t *testing.T, dir, args string, machine bool, want string) {
 	}
 }
 
-func TestFlagsThatCannotWorkAreRefused(t *testing.T) {
+func TestUnsupportedBuildFlagsAreRefused(t *testing.T) {
 	dir := module(t, serverAndClient)
 	for args, want := range map[string]string{
 		"-race":                 "-race needs cgo",

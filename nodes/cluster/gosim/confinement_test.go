@@ -90,7 +90,7 @@ func TestGuestCannotChangeTheFilesOfAnotherRun(t *testing.T) {
 	}
 }
 
-func TestSimulatorStopsGuestWithoutBlame(t *testing.T) {
+func TestSimulatorStopsGuestAtRuntimeLimits(t *testing.T) {
 	const memory = "its memory exceeded the limit of 32 MiB"
 	for command, why := range map[string]string{
 		"vsyscall":          "it called the vsyscall page",
@@ -140,7 +140,7 @@ func TestMemoryThatForksShareCountsOnce(t *testing.T) {
 	}
 }
 
-func TestEqualMappingsShareMemoryOfLab(t *testing.T) {
+func TestIdenticalMappingsShareSimulatorMemory(t *testing.T) {
 	heap := func() int64 {
 		var stats runtime.MemStats
 		runtime.GC()
@@ -155,7 +155,7 @@ func TestEqualMappingsShareMemoryOfLab(t *testing.T) {
 	}
 }
 
-func TestMalformedExecutablesDoNotHarmLab(t *testing.T) {
+func TestMalformedExecutablesDoNotCrashSimulator(t *testing.T) {
 	s := guest(t, "calls", "1")
 	original, err := os.ReadFile(s.Mounts[0].Source)
 	if err != nil {
@@ -208,7 +208,7 @@ func TestCancellationStopsSpinningGuest(t *testing.T) {
 	}
 }
 
-func TestGuestThatRealMachineKillsEndsRunWithError(t *testing.T) {
+func TestGuestKilledByHostEndsRunWithError(t *testing.T) {
 	c := startWith(t, nodes.Spec{Seed: 1}, Options{SpinLimit: time.Minute}, guest(t, "threaded_spin"))
 	c.runFor(time.Second)
 	guests := realGuests(os.Getpid())

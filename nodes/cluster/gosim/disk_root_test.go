@@ -61,7 +61,7 @@ func newRootTest(t *testing.T, model string, root *Root, mounts ...Mount) diskTe
 	return startDiskTest(t, nodes.Spec{Seed: 1, DiskModel: model}, s)
 }
 
-func TestImageWinsOverGeneratedFilesExceptTheHostNames(t *testing.T) {
+func TestImageOverridesGeneratedFilesExceptHostsAndHostname(t *testing.T) {
 	d := newRootTest(t, "", sampleImage(t))
 	d.play(`size /etc/passwd -> 52; stat /tmp -> 40750 0:0; stat /var/tmp -> 41777 0:0; cat /etc/hostname -> "a\n"
 		cat /etc/group -> "root:x:0:\nnogroup:x:65534:\n"; stat /data/seed -> 100600 70:70`)

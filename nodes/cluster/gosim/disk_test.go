@@ -240,7 +240,7 @@ func TestAFullDiskRefusesOnlyNewBlocksUntilEveryFaultIsHealed(t *testing.T) {
 	d.play("create b x")
 }
 
-func TestTheDiskIsBounded(t *testing.T) {
+func TestDiskReturnsENOSPCAtSizeLimit(t *testing.T) {
 	// The pages of this mount count, but are never touched, so the test needs little memory.
 	nearlyAll := make([]byte, 1<<30-16<<20)
 	d := newDiskTest(t, 1, "", Mount{Target: "/big", Content: nearlyAll})
@@ -291,7 +291,7 @@ func TestCorruptionByClassHitsSmallFiles(t *testing.T) {
 	}
 }
 
-func TestLocksConflictAndEndWithTheirFile(t *testing.T) {
+func TestFileLocksConflictAndAreReleasedOnClose(t *testing.T) {
 	const busy = " -> resource temporarily unavailable"
 	d := newDiskTest(t, 1, "")
 	d.play(`open f a; open g a; open h a
@@ -390,7 +390,7 @@ func TestACopiedTreeIsDurable(t *testing.T) {
 	d.play(`cat /to/sub/key -> "secret"`)
 }
 
-func TestProgramsFindTheUsualFilesOfAMachine(t *testing.T) {
+func TestMachineProvidesEtcProcSysAndDevFiles(t *testing.T) {
 	d := newDiskTest(t, 1, "")
 	d.play(`cat /etc/hostname -> "a\n"; cat /proc/sys/net/core/somaxconn -> "4096\n"; cat /dev/null -> ""
 		readlink /proc/self/exe -> /usr/local/bin/files; readlink /proc/self/cwd -> /work; ls /proc/self/fd -> [0 1 2 3]

@@ -41,7 +41,7 @@ func marked(t *testing.T, comment string) string {
 	return fmt.Sprintf("(main.go:%d)", 1+slices.IndexFunc(strings.Split(string(source), "\n"), ends))
 }
 
-func TestACrashNamesItsCauseAndPlace(t *testing.T) {
+func TestCrashReportNamesCauseAndSourceLocation(t *testing.T) {
 	for _, test := range []struct {
 		scenario string
 		memory   int64
@@ -70,7 +70,7 @@ func TestACrashNamesItsCauseAndPlace(t *testing.T) {
 	}
 }
 
-func TestTheWatchdogStopsAllServicesAtTheFirstLoop(t *testing.T) {
+func TestWatchdogStopsAllServicesWhenOneSpins(t *testing.T) {
 	p := program(t, "escape", "spin")
 	c := startWith(t, nodes.Spec{}, Options{SpinLimit: 200 * time.Millisecond},
 		Service{ID: "a", Program: p}, Service{ID: "b", Program: program(t, "core", "clock")})

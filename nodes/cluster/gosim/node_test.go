@@ -133,7 +133,7 @@ func TestAFaultCanKillANodeAtAStep(t *testing.T) {
 	}
 }
 
-func TestAnUnsupportedCallOfANodeIsLoggedButIsNoEvent(t *testing.T) {
+func TestUnsupportedCallOfNodeIsLoggedWithoutEvent(t *testing.T) {
 	c := startNode(t, "calls ptrace")
 	c.observed.must(c.request(1))
 	c.observed.expect("n1", "ptrace")

@@ -43,7 +43,7 @@ func TestEndOfPauseDoesNotContinueStoppedChild(t *testing.T) {
 	}
 }
 
-func TestSocketInItsOwnMessageDoesNotOutliveTheProgram(t *testing.T) {
+func TestSocketReferenceCycleIsFreedBeforeRestart(t *testing.T) {
 	c := start(t, 1, conformance(t, "cycle"))
 	c.runFor(time.Second)
 	c.must(c.Boot(t.Context(), "a"))
@@ -53,7 +53,7 @@ func TestSocketInItsOwnMessageDoesNotOutliveTheProgram(t *testing.T) {
 	}
 }
 
-func TestUserMayRaiseLimitOfFilesUntilItLowersIt(t *testing.T) {
+func TestUserCanRaiseOpenFileLimitUntilItIsLowered(t *testing.T) {
 	s := ordinary("n1", "sh", "-c", "ulimit -n 65536 && echo raised; ulimit -n 100; ulimit -n 101 || echo refused")
 	s.Program.User = "nobody"
 	c := start(t, 1, s)

@@ -16,7 +16,7 @@ func core(t testing.TB, seed uint64, scenario string) *testCluster {
 	return start(t, seed, Service{ID: "a", Program: program(t, "core", scenario)})
 }
 
-func TestTheSeedDecidesEverything(t *testing.T) {
+func TestProgramOutputIsDeterministicPerSeed(t *testing.T) {
 	for _, scenario := range []string{"chance", "churn"} {
 		run := func(seed uint64) string {
 			c := core(t, seed, scenario)
@@ -46,7 +46,7 @@ func TestPreemptionExposesALostUpdate(t *testing.T) {
 	t.Error("no seed lost an update")
 }
 
-func TestAProgramSeesPausesAndSkews(t *testing.T) {
+func TestProgramClockReflectsPauseAndSkew(t *testing.T) {
 	c := core(t, 1, "clock")
 	c.runFor(1500 * time.Millisecond)
 	c.must(c.Pause(t.Context(), "a"))

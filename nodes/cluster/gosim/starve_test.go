@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestAStarvedMachineHoldsBackGoroutinesUntilItIsRelieved(t *testing.T) {
+func TestStarvationDelaysGoroutinesUntilHealed(t *testing.T) {
 	stalls := program(t, "search", "stalls")
 	c := start(t, 1, Service{ID: "a", Program: stalls}, Service{ID: "b", Program: stalls})
 	c.runFor(1500 * time.Millisecond)
@@ -29,7 +29,7 @@ func TestAStarvedMachineHoldsBackGoroutinesUntilItIsRelieved(t *testing.T) {
 	}
 }
 
-func TestPreemptionCanBeTurnedOffAndUp(t *testing.T) {
+func TestPreemptionOptionControlsGoroutineSwitches(t *testing.T) {
 	for preemption, once := range map[int]bool{NoPreemption: true, 5: false} {
 		c := startWith(t, nodes.Spec{Seed: 1}, Options{Preemption: preemption},
 			Service{ID: "a", Program: program(t, "search", "order")})

@@ -67,7 +67,7 @@ func TestWatchingStepsDoesNotChangeARun(t *testing.T) {
 	}
 }
 
-func TestTheKindOfALineIgnoresNumbersAndMatchesTheLine(t *testing.T) {
+func TestLogLinePatternIgnoresNumbersAndMatchesItsLine(t *testing.T) {
 	for line, want := range map[string]string{
 		"2026/01/02 10:00:00 n1 became leader at term 7":                        `became leader at term`,
 		`{"level":"info","ts":1.5,"msg":"8e9e is voting for 91bc now","a":"b"}`: `is voting for \S+ now`,
@@ -83,7 +83,7 @@ func TestTheKindOfALineIgnoresNumbersAndMatchesTheLine(t *testing.T) {
 	}
 }
 
-func TestAnUnknownCallIsRefused(t *testing.T) {
+func TestAwaitRefusesUnknownSystemCall(t *testing.T) {
 	for _, name := range []string{"", "remove", "at"} {
 		if _, err := new(Cluster).Await(Trigger{Call: name}, nil); err == nil {
 			t.Errorf("%q was accepted", name)

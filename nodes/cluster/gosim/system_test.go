@@ -36,7 +36,7 @@ func TestARestartedProgramHasANewPIDOnTheSameMachine(t *testing.T) {
 	c.expect("a", "alpha pid 3 uid 0 memory 209715200")
 }
 
-func TestAClockJumpEndsOnlyWaitsForAWallTime(t *testing.T) {
+func TestClockJumpAffectsOnlyAbsoluteTimers(t *testing.T) {
 	c := start(t, 1, conformance(t, "jump"))
 	c.runFor(10 * time.Second)
 	c.must(c.Skew(t.Context(), "a", time.Hour-30*time.Second, 0))

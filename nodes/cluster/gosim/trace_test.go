@@ -138,7 +138,7 @@ func TestTraceSaysWhyAWriteIsNotRead(t *testing.T) {
 	}
 }
 
-func TestTraceHasTheLifeOfAConnection(t *testing.T) {
+func TestTraceRecordsConnectionLifecycle(t *testing.T) {
 	tracedPair(t, "watch", func(c *testCluster) {
 		c.runFor(2 * time.Second)
 		c.must(c.Pause(t.Context(), "server"))
@@ -150,7 +150,7 @@ func TestTraceHasTheLifeOfAConnection(t *testing.T) {
 		"connection client closed", "boot server restart")
 }
 
-func TestTraceHasTheFateOfEachDatagram(t *testing.T) {
+func TestTraceRecordsDeliveryOrDropOfEachDatagram(t *testing.T) {
 	all := tracedPair(t, "gossip", func(c *testCluster) {
 		c.degradeLinks(nodes.Quality{LossPerMille: 200})
 		c.runFor(6 * time.Second)

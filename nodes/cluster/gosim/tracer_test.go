@@ -214,7 +214,7 @@ func TestOrdinaryCrashesFollowRulesOfGoPrograms(t *testing.T) {
 	}
 }
 
-func TestUnsupportedCallHasPlaceAndExcusesCrash(t *testing.T) {
+func TestUnsupportedCallNamesCallerAndExcusesCrash(t *testing.T) {
 	c := start(t, 1, guest(t, "unsupported", "then abort"))
 	broken := c.runToBreak()
 	for _, want := range []string{
@@ -243,7 +243,7 @@ func TestReplayNamesFirstCallThatDiffers(t *testing.T) {
 	}
 }
 
-func TestHashHasOnlyModesThatGuestSees(t *testing.T) {
+func TestServiceHashIncludesOnlyGuestVisibleFileModes(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	hash := func(mode os.FileMode, keepPrivate bool) string {
 		if err := errors.Join(os.WriteFile(file, nil, mode), os.Chmod(file, mode)); err != nil {

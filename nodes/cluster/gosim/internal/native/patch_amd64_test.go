@@ -73,7 +73,7 @@ func TestPatchesAndLengthsAgreeWithObjdump(t *testing.T) {
 	}
 }
 
-func TestFileFullOfMatchesGetsBoundedPatches(t *testing.T) {
+func TestPatchCountPerFileIsBounded(t *testing.T) {
 	const size = 8 * maxMatches
 	data := bytes.Repeat([]byte{escape, opIdentify}, size/2)
 	copy(data, elfHeader(elf.ET_DYN, pageSize, codeSegment(0, size)))

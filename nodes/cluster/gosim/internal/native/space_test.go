@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestRegionsAgreeWithTableOfPages(t *testing.T) {
+func TestAddressSpaceMatchesPageTableModel(t *testing.T) {
 	const pageCount = 40
 	address := func(page int) uint64 { return lowestAddress + uint64(page)*pageSize }
 	random := rand.New(rand.NewPCG(1, 2))

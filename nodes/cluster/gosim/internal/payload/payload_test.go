@@ -93,7 +93,7 @@ func TestProtocolsAreRecognized(t *testing.T) {
 	}
 }
 
-func TestTheShapeIgnoresNumbersButNotTheKindOrTheStrings(t *testing.T) {
+func TestPayloadShapeIgnoresNumbersButKeepsKindAndStrings(t *testing.T) {
 	shape := func(data string) string { return Datagram([]byte(data)).Shape }
 	beat := shape("\x08\x08\x10\x01")
 	if beat != shape("\x08\x08\x10\x02") || beat == shape("\x08\x04\x10\x01") || shape(pair("a", 1, "b")) == shape(pair("a", 1, "c")) {
@@ -101,7 +101,7 @@ func TestTheShapeIgnoresNumbersButNotTheKindOrTheStrings(t *testing.T) {
 	}
 }
 
-func TestAPageShowsWhatIsNewToItsFile(t *testing.T) {
+func TestPageWriteShowsOnlyNewContent(t *testing.T) {
 	var f File
 	const counter = "\x00{}applied\x00\x00\x00\x00\x00\x00\x00"
 	for _, step := range [][2]string{

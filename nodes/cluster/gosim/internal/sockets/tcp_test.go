@@ -230,7 +230,7 @@ func TestStreamsArriveIntactUnderLinkFaults(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedStreamIsAPrefixAndEverythingEnds(t *testing.T) {
+func TestInterruptedStreamDeliversPrefixAndFreesSockets(t *testing.T) {
 	failures := 0
 	for seed := range uint64(200) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

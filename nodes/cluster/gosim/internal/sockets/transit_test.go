@@ -12,7 +12,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestACloggedLinkHoldsALimitedAmountOfUDP(t *testing.T) {
+func TestCloggedLinkBoundsQueuedUDPBytes(t *testing.T) {
 	const size = datagramMax4 + datagramOverhead
 	const fit = transitMax / size
 	n := newTestNetwork(t, 1)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestOnlyASteadyPaceIsRoutine(t *testing.T) {
+func TestOnlyPeriodicMessagesAreRoutine(t *testing.T) {
 	const beats, period = 1000, 100 * time.Millisecond
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, test := range []struct {
