@@ -83,7 +83,7 @@ func (w *wholeWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func TestOutputIsShownAlikeHoweverItIsSplit(t *testing.T) {
+func TestJobOutputDoesNotDependOnWriteBoundaries(t *testing.T) {
 	const output = "größe 😀\r\n\x1b[31;1mFAILED\x1b[0m a\n10%\r20%\n\n===== 1 failed ====="
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 200 {
@@ -107,7 +107,7 @@ func TestOutputIsShownAlikeHoweverItIsSplit(t *testing.T) {
 	}
 }
 
-func TestEndlessOutputKeepsItsStartAndItsEnd(t *testing.T) {
+func TestLongJobOutputKeepsHeadAndTail(t *testing.T) {
 	o := &jobOutput{}
 	o.Write([]byte("first\n"))
 	block := bytes.Repeat([]byte("x"), 1<<16)

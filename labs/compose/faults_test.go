@@ -73,7 +73,7 @@ func TestInvalidFaultsAreRefusedBeforeAnythingStarts(t *testing.T) {
 	}
 }
 
-func TestTheDefaultFaultsSuitTheSystem(t *testing.T) {
+func TestDefaultFaultsDependOnServiceCount(t *testing.T) {
 	for services, want := range map[string]string{
 		"a":     "power-loss kill pause slow loss",
 		"a b c": "partition:leader kill:leader partition power-loss kill pause slow loss",
@@ -86,7 +86,7 @@ func TestTheDefaultFaultsSuitTheSystem(t *testing.T) {
 	}
 }
 
-func TestToleratedFaultsExtendTheListOnce(t *testing.T) {
+func TestToleratedFaultsJoinDefaultsWithoutDuplicates(t *testing.T) {
 	settings := "  nemesis: [kill, 'disk:torn']\n  tolerates: [Clock, corruption]"
 	s, err := loadWithoutClient(t, map[string]string{"compose.yaml": threeServices + settings})
 	if err != nil {
@@ -220,7 +220,7 @@ while True:
     time.sleep(0.1)
 `
 
-func TestComposeFaultsHitAtTheEventAndRunCommands(t *testing.T) {
+func TestComposeFaultsTriggerOnEventsAndRunCommands(t *testing.T) {
 	c, log := startManual(t, nodes.Spec{}, map[string]string{"server.py": counterServer, "compose.yaml": `
 services:
   db: {image: python-standin, command: python3 -u /server.py, volumes: ["./server.py:/server.py:ro", /data]}
@@ -312,7 +312,7 @@ services:
 	}
 }
 
-func TestARunWhoseOwnFaultFailedIsUnknown(t *testing.T) {
+func TestFailedCustomFaultMakesVerdictUnknown(t *testing.T) {
 	project := threeServices + "  faults: {promote: [{on: b, exec: promote}]}"
 	s, err := loadWithoutClient(t, map[string]string{"compose.yaml": project})
 	if err != nil {
@@ -329,7 +329,7 @@ func TestARunWhoseOwnFaultFailedIsUnknown(t *testing.T) {
 	}
 }
 
-func TestEachRuntimeRefusesTheFaultsOfTheOther(t *testing.T) {
+func TestEachRuntimeRefusesUnsupportedFaults(t *testing.T) {
 	for _, c := range []struct {
 		simulated  bool
 		spec, want string // "" if the fault works

@@ -13,7 +13,7 @@ const savedSet = `{"name":"compose-a","files":["/gone/compose.yaml"],"services":
 	"settings":{"workload":"set","roles":{"r":["a"]},"quorums":[["a","b"]],"faults":{"f":[{"on":["a"],"exec":["..."]}]}},
 	"config":{"nodes":["a"],"defined":["add","read"],"timeout_ns":1000000000,"recover_within_ns":1000000000}}`
 
-func TestADamagedDescriptionIsRefused(t *testing.T) {
+func TestRestoreRefusesCorruptDescription(t *testing.T) {
 	if lab, err := restore([]byte(savedSet)); err != nil || lab.Name != "compose-a" {
 		t.Fatalf("lab %q: %v", lab.Name, err)
 	}
@@ -28,7 +28,7 @@ func TestADamagedDescriptionIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheNameOfALabIsSafeAsAFolder(t *testing.T) {
+func TestLabNameIsASafeFolderName(t *testing.T) {
 	for project, want := range map[string]string{
 		"etcd": "compose-etcd", "../My App": "compose-my-app", "": "compose-project", "日本": "compose-project",
 		strings.Repeat("x", 300): "compose-" + strings.Repeat("x", maxName),
@@ -40,7 +40,7 @@ func TestTheNameOfALabIsSafeAsAFolder(t *testing.T) {
 	}
 }
 
-func TestAServiceWhoseCompletionIsAwaitedIsNoNode(t *testing.T) {
+func TestAwaitedJobIsNotInTopology(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "compose.yaml")
 	text := `services:
   migrate: {image: 127.0.0.1:1/x}

@@ -93,7 +93,7 @@ x-lab: {workload: set, client: {service: tester, command: sleep 1h}}`, image)})
 	expectText(t, fmt.Sprint(err), "of sleep [in ", "nanosleep")
 }
 
-func TestTheExitOfAForkedClientIsNoVerdict(t *testing.T) {
+func TestForkedClientExitIsAClientError(t *testing.T) {
 	needPython(t)
 	s, _ := loadSimulated(t, "services: {a: {command: server}}\nx-lab: {workload: set, client: client.py, set: {exit: x}}",
 		map[string]string{"client.py": pythonClient, "wire.py": pythonModule})

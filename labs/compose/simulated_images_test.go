@@ -61,7 +61,7 @@ sleep 1000 & wait
 	}
 }
 
-func TestMountedKeyStaysPrivateUnlessTheWholeProjectIs(t *testing.T) {
+func TestMountKeepsPrivateModeUnlessComposeFileIsPrivate(t *testing.T) {
 	key := filepath.Join(t.TempDir(), "key")
 	if err := os.WriteFile(key, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -180,7 +180,7 @@ func TestAFaultRunsItsCommandsInAnImage(t *testing.T) {
 	}
 }
 
-func TestAGoServiceHasTheUsualHealthChecks(t *testing.T) {
+func TestGoServiceSupportsCommonHealthChecks(t *testing.T) {
 	for test, want := range map[string]int{
 		"[CMD, curl, -f, 'http://localhost:7000/']":          5,
 		"wget -qO- localhost:7000 >/dev/null 2>&1 || exit 1": 5,

@@ -39,7 +39,7 @@ func projectWith(t *testing.T, compose string) string {
 	return withBinaries(t, files)
 }
 
-func TestTheProgramAndItsArgumentsFollowFromTheService(t *testing.T) {
+func TestServiceDefinitionSelectsGoProgramAndArguments(t *testing.T) {
 	const store = "x-lab-go: ./cmd/store, "
 	for service, want := range map[string]string{
 		"x-lab-go: .":                           ".: kv",
@@ -111,7 +111,7 @@ func TestAServiceWithoutOneUsableGoProgramRunsItsImage(t *testing.T) {
 	}
 }
 
-func TestWhatTheSimulatorCannotRunIsRefusedWithItsLine(t *testing.T) {
+func TestSimulatorRefusesUnsupportedSettingsWithLineNumber(t *testing.T) {
 	service := func(keys ...string) string {
 		return "services:\n  a:\n    " + strings.Join(keys, "\n    ") + setClient
 	}
@@ -152,7 +152,7 @@ func TestWhatTheSimulatorCannotRunIsRefusedWithItsLine(t *testing.T) {
 	}
 }
 
-func TestASimulationRefusesProgramsOnThisMachine(t *testing.T) {
+func TestSimulatorRefusesOptionsThatNeedContainers(t *testing.T) {
 	dir := withBinaries(t, map[string]string{"compose.yaml": "services: {a: {x-lab-go: bin/server}}" + setClient})
 	for _, o := range []Options{{Command: []string{"true"}}, {Interactive: true}, {Manual: true}} {
 		o.Automatic = true
@@ -162,7 +162,7 @@ func TestASimulationRefusesProgramsOnThisMachine(t *testing.T) {
 	}
 }
 
-func TestAProgramThatDoesNotCompileOrAnswerEndsTheLoad(t *testing.T) {
+func TestLoadFailsOnCompileErrorOrUnresponsiveClient(t *testing.T) {
 	for _, c := range [][3]string{
 		{"./broken", "bin/client", "1: services.a.x-lab-go: cannot build ./broken:"},
 		{"bin/server", "./broken", "the client ./broken does not compile"},

@@ -127,7 +127,7 @@ func TestSimulatedServerPassesUnlessItOmitsFsync(t *testing.T) {
 	}
 }
 
-func TestASeedGivesTheSameBytesInAnotherFolderAndBesideOtherRuns(t *testing.T) {
+func TestSimulationIsDeterministicAcrossFoldersAndParallelRuns(t *testing.T) {
 	const compose = `services:
   n: {x-lab-go: bin/server, deploy: {replicas: 3}, command: ["-peers", "n-1,n-2,n-3", "-show", "/etc/hosts /etc/hostname"]}
 ` + setClient
@@ -324,7 +324,7 @@ func TestASimulatedServiceThatDoesNotStartIsExplained(t *testing.T) {
 	}
 }
 
-func TestAProblemOfASimulatedClientIsNoVerdict(t *testing.T) {
+func TestSimulatedClientFailureIsAClientError(t *testing.T) {
 	for mode, want := range map[string][]string{
 		"panic": {`the client failed in add("a", value=`, "planted panic"},
 		"crash": {"the client crashed in add(", "planted crash"},
@@ -368,7 +368,7 @@ func TestAnUpgradeSwitchesToAnotherGoProgram(t *testing.T) {
 	}
 }
 
-func TestASimulatedJobThatNothingAwaitsRunsOnce(t *testing.T) {
+func TestSimulatedJobWithoutDependentsRunsOnce(t *testing.T) {
 	s, _ := loadSimulated(t, `services:
   a: {command: server}
   job: {command: server -lifetime 100ms}

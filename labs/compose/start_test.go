@@ -63,7 +63,7 @@ def read(node):
 	}
 }
 
-func TestASystemThatIsNeverReadyIsAnErrorOfTheClient(t *testing.T) {
+func TestReadinessTimeoutIsAClientError(t *testing.T) {
 	const add, read = "def add(node, value): pass\n", "def read(node): return []\n"
 	for _, test := range []struct{ name, settings, source, want string }{
 		{"setup raises", "workload: set", "def setup(node): assert node == 'a'\n" + add + read, "line 1, in setup"},
@@ -92,7 +92,7 @@ func TestAMissingClientIsReportedWithItsLine(t *testing.T) {
 	}
 }
 
-func TestTheValueOfAWriteIsIgnored(t *testing.T) {
+func TestWriteReturnValueIsIgnored(t *testing.T) {
 	s := loadClient(t, "services: {a: {image: x}}\nx-lab: {client: client.py, workload: set}",
 		"def add(node, value): pass\ndef read(node): pass")
 	lab := s.Lab()
@@ -168,7 +168,7 @@ func runClient(t testing.TB, s *System, o labs.Options) (*labs.Run, error) {
 	return labs.Do(t.Context(), s.Lab(), o)
 }
 
-func TestComposeClientOutlastsAPausedServer(t *testing.T) {
+func TestComposeClientSurvivesServerPause(t *testing.T) {
 	needDockerImage(t, "python-standin", "python3")
 	for name, settings := range map[string]string{
 		"on this machine": "x-lab: {workload: lin-kv, concurrency: 3, timeout: 1s, client: client.py}",

@@ -140,7 +140,7 @@ faults:
 	}
 }
 
-func TestComposeAHarnessWithoutAssertionsOrWithoutSetupIsNoPass(t *testing.T) {
+func TestComposeHarnessWithoutAssertionsOrSetupDoesNotPass(t *testing.T) {
 	skipIfBrief(t)
 	p := newExample(t, "antithesis")
 	p.write("template/parallel_driver_endless", "#!/bin/sh\nsleep 1h &\nwait\n")
@@ -189,7 +189,7 @@ func TestAnAssertionInTheSimulatorFailsTheRunReplaysAndShrinks(t *testing.T) {
 	p.lab(passed, "regress", "regress", "--set", "bug=false")
 }
 
-func TestAssertionsOfASimulatedServerJoinItsWorkload(t *testing.T) {
+func TestSimulatedServerAssertionsAreJudgedWithWorkload(t *testing.T) {
 	p := newSimulated(t, "go-service")
 	p.useSDK(sdkVersions[1])
 	p.write("server/assertions.go", `package main

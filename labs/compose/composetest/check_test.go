@@ -21,7 +21,7 @@ def step(left, op, result):
     return left - op["n"] if sold else left
 `
 
-func TestRecordedOperationsAreJudgedByEachSortOfModel(t *testing.T) {
+func TestBuiltInAndStarlarkModelsJudgeRecordedOperations(t *testing.T) {
 	star := filepath.Join(t.TempDir(), "stock.star")
 	if err := os.WriteFile(star, []byte(stockModel), 0o666); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestRecordedOperationsAreJudgedByEachSortOfModel(t *testing.T) {
 	}
 }
 
-func TestAnOperationThatTheModelLacksIsAnErrorAndNoVerdict(t *testing.T) {
+func TestUnknownOperationOrModelIsAnError(t *testing.T) {
 	cluster := &Cluster{t: t}
 	cluster.Call(0, Op{F: "launch"}).OK(nil)
 	m, _ := findModel("kv")

@@ -111,7 +111,7 @@ func eventually(t *testing.T, what string, condition func() bool) {
 	}
 }
 
-func TestPythonFunctionsReturnRaiseAndFail(t *testing.T) {
+func TestPythonResultsAndExceptionsMapToOutcomes(t *testing.T) {
 	pool := mustStart(t, "client.py", python(t)+`import decimal, lab, os
 print("loading", lab.set["level"])
 def helper(): pass
@@ -203,7 +203,7 @@ read -r line; echo '{"id":0,"ok":["read"]}'; id=0
 while read -r line; do id=$((id+1)); ` + command + "\ndone\n"
 }
 
-func TestALateReplyIsNotTakenForThatOfTheNextCall(t *testing.T) {
+func TestLateReplyIsNotMatchedToNextCall(t *testing.T) {
 	pool := mustStart(t, "client.sh", shell(`case $line in *late*) sleep 1; v=1;; *) v=2;; esac
 echo "{\"id\":$id,\"ok\":$v}"`))
 	expect(t, pool, read("late", 50*time.Millisecond), "timeout no reply within 50ms")
@@ -287,7 +287,7 @@ func TestAClientThatHangsAtStartShowsItsStack(t *testing.T) {
 	expectError(t, err, "did not answer hello", "line 4 in <module>")
 }
 
-func TestPythonClientsAsPeopleSaveAndRunThem(t *testing.T) {
+func TestPythonClientStartsWithCommonEncodingsAndLaunchers(t *testing.T) {
 	const plain = "import lab\ndef read(node, key): return lab.set['level']\n"
 	interpreter := strings.TrimSpace(python(t)[2:])
 	wrapper := "#!/bin/sh\nexec " + interpreter + ` "$@"`
@@ -403,7 +403,7 @@ def read(node, key): return [node, socket.getaddrinfo("db1", 1)[0][4][0]]
 	expect(t, pool, read(1, long), `ok ["127.0.0.7", "127.0.0.7"]`)
 }
 
-func TestAProgramThatCannotBeExecutedIsAnErrorOfStart(t *testing.T) {
+func TestHostStartReportsExecFormatError(t *testing.T) {
 	host, err := NewHost(map[string]string{"db1": "127.0.0.7"})
 	if err != nil {
 		t.Fatal(err)

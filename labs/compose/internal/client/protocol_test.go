@@ -30,7 +30,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-func TestServicesReplaceTheMachinesNames(t *testing.T) {
+func TestServiceNamesOverrideHostsFileEntries(t *testing.T) {
 	got := hosts(map[string]string{"db": "10.0.0.2", "localhost": "10.0.0.3"}, "127.0.0.1 localhost DB # x\r\n::1 db\n")
 	if want := "10.0.0.2 db\n127.0.0.1 localhost\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -46,7 +46,7 @@ func TestServicesAreExemptFromProxies(t *testing.T) {
 	}
 }
 
-func TestTheLogKeepsItsStartAndItsEnd(t *testing.T) {
+func TestLongClientLogKeepsHeadAndTail(t *testing.T) {
 	s := &stream{log: &log{}, name: "c1"}
 	for i := range 5000 {
 		fmt.Fprintf(s, "line %d %s\n", i, strings.Repeat("x", 1000))

@@ -105,7 +105,7 @@ x-lab:
     crash: {kind: kill, nodes: [primary], permanent: yes}
 `
 
-func TestSettingsAreReadInFull(t *testing.T) {
+func TestLoadParsesSampleSettings(t *testing.T) {
 	f := files{"compose.yaml": sample}.load(t, Options{})
 	dir, db := filepath.Dir(f.Paths[0]), []string{"primary", "replica-1", "replica-2"}
 	equal(t, "settings", f.Settings, Settings{
@@ -283,7 +283,7 @@ x-lab:
 		[]string{"a", "b", "tests"})
 }
 
-func TestEquivalentKeysBecomeOneForm(t *testing.T) {
+func TestLoadNormalizesEquivalentKeys(t *testing.T) {
 	f := files{"compose.yaml": `services:
   db:
     image: db
@@ -306,7 +306,7 @@ volumes:
 	equal(t, "dependencies", f.Project.GetDependentsForService(f.Project.Services["db-2"]), []string{"app"})
 }
 
-func TestAClientHasSeveralForms(t *testing.T) {
+func TestClientCommandAcceptsStringListOrMapping(t *testing.T) {
 	for form, want := range map[string][]string{
 		"client.py":                 {"client.py"},
 		"my client.py":              {"my client.py"},

@@ -24,7 +24,7 @@ func (fs files) refusal(t *testing.T, options Options) string {
 // service is the start of a file. The next line is line 4, and belongs to the service if it is indented.
 const service = "services:\n  a:\n    image: a\n"
 
-func TestAMistakeIsReportedWithItsLine(t *testing.T) {
+func TestLoadErrorNamesTheLine(t *testing.T) {
 	const lab = service + "x-lab:\n  "
 	bomb := "x-0: &x0 [a, a, a, a]\n"
 	for i := range 20 {
@@ -152,7 +152,7 @@ func TestAMistakeIsReportedWithItsLine(t *testing.T) {
 	}
 }
 
-func TestAMistakeIsReportedInTheFileThatHasIt(t *testing.T) {
+func TestLoadErrorNamesTheSourceFile(t *testing.T) {
 	for want, project := range map[string]files{
 		"compose.override.yaml:3: services.a.runtime": {
 			"compose.yaml": service, "compose.override.yaml": "services:\n  a:\n    runtime: x\n",
@@ -170,7 +170,7 @@ func TestAMistakeIsReportedInTheFileThatHasIt(t *testing.T) {
 	}
 }
 
-func TestHostAccessNeedsTheOption(t *testing.T) {
+func TestHostAccessRequiresAllowHostAccess(t *testing.T) {
 	// The "socket" is a plain file in a temporary folder. Load only looks at paths.
 	engine := t.TempDir()
 	if err := os.WriteFile(engine+"/engine", nil, 0o600); err != nil {
@@ -203,8 +203,8 @@ func TestHostAccessNeedsTheOption(t *testing.T) {
 `}.load(t, Options{})
 }
 
-// TestADamagedFileLoadsOrGetsALine damages the sample at random.
-func TestADamagedFileLoadsOrGetsALine(t *testing.T) {
+// TestMutatedFileLoadsOrFailsWithLineNumber damages the sample at random.
+func TestMutatedFileLoadsOrFailsWithLineNumber(t *testing.T) {
 	files{}.write(t)
 	located := regexp.MustCompile(`^(compose\.yaml:[1-9]\d*: |further problems)`)
 	pieces := []string{

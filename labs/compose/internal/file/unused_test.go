@@ -2,7 +2,7 @@ package file
 
 import "testing"
 
-func TestANameInSetThatNothingReadsGetsAWarning(t *testing.T) {
+func TestUnusedSetVariableGetsAWarning(t *testing.T) {
 	project := files{
 		"compose.yaml": `services:
   a: {image: a, env_file: a.env, environment: {MODE: "${sync:-no}", PASSED: null}}

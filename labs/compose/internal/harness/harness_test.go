@@ -27,7 +27,7 @@ func commandsOf(names string) (all []Command) {
 	return all
 }
 
-func TestFindKeepsExecutablesWithAPrefixAndNamesTheRest(t *testing.T) {
+func TestFindSelectsPrefixedExecutablesAndReportsIgnoredFiles(t *testing.T) {
 	commands, notes := Find(map[string]map[string]fs.FileMode{
 		"a": {
 			"t/parallel_driver_x": 0o755, "t/finally_y": fs.ModeSymlink, "t/first_source.go": 0o644, "t/driver": 0o755,
@@ -200,7 +200,7 @@ func TestCommandsOverlapOnlyAsTheirPrefixesAllow(t *testing.T) {
 	}
 }
 
-func TestTheVerdictsOfCommands(t *testing.T) {
+func TestCommandVerdictDependsOnPrefixAndOutcome(t *testing.T) {
 	const skipped, pass, unknown, fail = history.NotJudged, history.Pass, history.Undetermined, history.Fail
 	for names, want := range map[string][]history.Verdict{
 		"first_failing parallel_driver_a finally_a":                 {fail, skipped, skipped},
@@ -238,7 +238,7 @@ func TestASingletonDriverRunsOnceAndEndsTheFaults(t *testing.T) {
 	}
 }
 
-func TestACommandThatCannotRunIsNoPass(t *testing.T) {
+func TestCommandThatCannotRunDoesNotPass(t *testing.T) {
 	if _, verdicts, _ := play(t, "parallel_driver_a eventually_a", true); verdicts["eventually_a"] != history.Undetermined {
 		t.Errorf("in a service that is down: %v", verdicts)
 	}

@@ -15,7 +15,7 @@ func parse(script string) (Request, error) {
 	return Parse(strings.Fields(command), strings.Fields(grep))
 }
 
-func TestParseReadsTheUsualCommands(t *testing.T) {
+func TestParseTranslatesCurlWgetAndNetcat(t *testing.T) {
 	const url = "http://localhost:80/a?b=c"
 	for script, want := range map[string]Request{
 		"curl " + url: {URL: url},
@@ -34,7 +34,7 @@ func TestParseReadsTheUsualCommands(t *testing.T) {
 	}
 }
 
-func TestParseRefusesWhatItCannotTranslate(t *testing.T) {
+func TestParseRefusesUnsupportedOptionsAndFilters(t *testing.T) {
 	for script, want := range map[string]string{
 		"curl --cacert a.pem https://a": "does not know the option --cacert",
 		"curl -f":                       "exactly one address",

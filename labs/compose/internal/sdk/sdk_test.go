@@ -41,7 +41,7 @@ func historyOf(lines ...string) *history.History {
 	return h
 }
 
-func TestTheVerdictOfEachKind(t *testing.T) {
+func TestAssertionVerdictDependsOnKindAndEvaluations(t *testing.T) {
 	const pass, unknown, fail = history.Pass, history.Undetermined, history.Fail
 	// The columns are: only declared, true, false, and false between two trues.
 	for kind, want := range map[Kind][4]history.Verdict{
@@ -69,7 +69,7 @@ func TestTheVerdictOfEachKind(t *testing.T) {
 	}
 }
 
-func TestAViolationHasItsPlaceAndDetailsAndTheEarliestComesFirst(t *testing.T) {
+func TestViolationsHaveLocationAndDetailsAndAreSortedByTime(t *testing.T) {
 	h := historyOf(line(Always, "a holds", true, true), line(Unreachable, "z isn't reached", true, false), line(Always, "b", true, false))
 	all := Assertions{}.In(h)
 	const want = `the assertion at a.go:3 (main.f) was reached in db at 2.000 s; its details: {"n":7}`
@@ -78,7 +78,7 @@ func TestAViolationHasItsPlaceAndDetailsAndTheEarliestComesFirst(t *testing.T) {
 	}
 }
 
-func TestSilenceAndUnreadableOutputDoNotPass(t *testing.T) {
+func TestMissingOrMalformedAssertionsGiveUnknown(t *testing.T) {
 	good := line(Always, "m", true, true)
 	for name, c := range map[string]struct {
 		lines []string
@@ -99,7 +99,7 @@ func TestSilenceAndUnreadableOutputDoNotPass(t *testing.T) {
 	}
 }
 
-func TestALineIsReadAsPeopleWriteIt(t *testing.T) {
+func TestParseToleratesPaddingInfinityAndMissingFields(t *testing.T) {
 	good := line(Always, "m", true, false)
 	want := Parse([]byte(good))
 	for _, text := range []string{good + "\r", "\uFEFF" + good, "  " + good + " ", "\x00\x00" + good, good + `{"event":1}`} {
@@ -128,7 +128,7 @@ func TestAViolationIsKeptBeyondTheLimitOfAssertions(t *testing.T) {
 	}
 }
 
-func TestTheScriptThatStopsFaults(t *testing.T) {
+func TestStopFaultsScriptAcceptsOnlyValidDurations(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("there is no shell")
 	}

@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-func TestAPassNamesTheNodeThatNeverCameBack(t *testing.T) {
+func TestPassNamesNodeThatMissedFinalReads(t *testing.T) {
 	for oldPrimary, want := range map[string]string{"dead": "n1 did not answer the final reads", "back": ""} {
 		behavior := failover{oldPrimary: oldPrimary}.behavior()
 		if oldPrimary == "back" {

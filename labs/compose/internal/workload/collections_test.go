@@ -58,7 +58,7 @@ func TestAnEmptyReadOfTheBankIsAllowedOnlyBeforeTheSetupArrives(t *testing.T) {
 	}
 }
 
-func TestUnknownOutcomesThatCanHideABugAreNoPass(t *testing.T) {
+func TestUnknownOutcomesThatCanHideABugDoNotPass(t *testing.T) {
 	for _, name := range []string{"counter", "bank"} {
 		for _, tc := range []struct {
 			every    int  // one in this many writes is rejected

@@ -166,7 +166,7 @@ func TestEveryNodeVerdicts(t *testing.T) {
 	}
 }
 
-func TestEveryNodeExcuses(t *testing.T) {
+func TestEveryNodeFailsOnlyForUnexplainedDowntime(t *testing.T) {
 	tr := replicaSet{fails: replies(onN3(time.Hour), connectionRefused)}.trial("lin-kv", true, 1)
 	down := tr.run(t).History
 	s := linKV().settings(Config{

@@ -55,7 +55,7 @@ func TestTheEvidenceIsTheEarliestViolation(t *testing.T) {
 	}
 }
 
-func TestAsCallShowsWhatTheClientReturned(t *testing.T) {
+func TestAsCallShowsClientReturnValue(t *testing.T) {
 	eachWorkload(t, false, func(t *testing.T, name string) {
 		w, _ := Named(name)
 		run := trial{workload: name, behavior: correct()}.run(t)

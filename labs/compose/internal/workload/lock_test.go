@@ -37,7 +37,7 @@ func TestLockThatForgetsItsHolderInARestartFails(t *testing.T) {
 	expect(t, run, "C2", history.Fail, "held it from")
 }
 
-func TestHeldLockIsNoOutageAndIsReleasedOnce(t *testing.T) {
+func TestHeldLockIsNotAnOutageAndIsReleasedOnce(t *testing.T) {
 	for _, clients := range []int{1, 2, 6} {
 		store, released := correct(), map[string]bool{}
 		tr := trial{workload: "lock", options: labs.Options{Clients: clients}, behavior: func(c testCall) any {

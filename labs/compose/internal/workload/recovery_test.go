@@ -10,7 +10,7 @@ import (
 	"faultlab/nodes/wire"
 )
 
-func TestAFailedRecoveryQuotesTheLeaderWhicheverNodeRepliedLast(t *testing.T) {
+func TestFailedRecoveryQuotesEachDistinctErrorOnce(t *testing.T) {
 	const s = time.Second
 	replies := []string{"transfer in progress", "not the leader", "not the leader"}
 	for name, healed := range map[string]time.Duration{"after the last heal": 2 * s, "between faults": 60 * s} {

@@ -53,7 +53,7 @@ func TestAnIsolatedLeaderThatServesStaleReadsIsCaught(t *testing.T) {
 	}
 }
 
-func TestRequestsThatHangDoNotKeepTheOtherClassFromAnyNode(t *testing.T) {
+func TestHungWritesDoNotStarveReadsAndViceVersa(t *testing.T) {
 	for _, clients := range []int{6, 9, 30} {
 		for _, writesHang := range []bool{true, false} {
 			store, reached := correct(), map[string]int{}
@@ -74,7 +74,7 @@ func TestRequestsThatHangDoNotKeepTheOtherClassFromAnyNode(t *testing.T) {
 	}
 }
 
-func TestReservationsDoNotLowerTheRate(t *testing.T) {
+func TestClientReservationsDoNotLowerRequestRate(t *testing.T) {
 	eachWorkload(t, false, func(t *testing.T, name string) {
 		tr := trial{workload: name, behavior: correct(), options: labs.Options{Rate: 600, Clients: 9}}
 		if name == "lock" { // with a shorter ttl, holders wait on purpose

@@ -9,7 +9,7 @@ import (
 	"faultlab/checker/history"
 )
 
-func TestAMemberThatLacksAValueIsNamedWithItsFirstSuchRead(t *testing.T) {
+func TestSetDivergenceNamesNodeAndFirstIncompleteRead(t *testing.T) {
 	h := &history.History{}
 	record := func(node string, in, out any) {
 		at := time.Duration(len(h.Ops)) * time.Second

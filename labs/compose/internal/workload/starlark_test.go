@@ -229,7 +229,7 @@ func TestAStarlarkBugIsNotBlamedOnTheSystem(t *testing.T) {
 	}
 }
 
-func TestAStarlarkStockThatStaysSoldOutHasNotFailedToRecover(t *testing.T) {
+func TestStarlarkAbortedWritesDoNotFailRecovery(t *testing.T) {
 	for code, want := range map[wire.Code]history.Verdict{wire.Abort: history.Undetermined, wire.Crash: history.Fail} {
 		calls := 0
 		run := runShop(t, starShop, func(_ string, result any, _ map[int]int) any {

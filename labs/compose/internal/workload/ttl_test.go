@@ -74,7 +74,7 @@ func withLeaseMistake(behave func(*memoryStore, testCall) any) behavior {
 	}
 }
 
-func TestTTLFindsEachMistake(t *testing.T) {
+func TestTTLCatchesEachLeaseBug(t *testing.T) {
 	for _, tc := range leaseBugs {
 		t.Run(tc.name, func(t *testing.T) {
 			for seed := range uint64(3) {
@@ -86,7 +86,7 @@ func TestTTLFindsEachMistake(t *testing.T) {
 	}
 }
 
-func TestTTLAllowsWhatItsConsistencyAllows(t *testing.T) {
+func TestTTLVerdictDependsOnConsistencyLevel(t *testing.T) {
 	expectPass(t, trial{workload: "ttl", behavior: withLeaseMistake(leaseBugs[3].behave)}.run(t))
 
 	tr := trial{workload: "ttl", behavior: withLeaseMistake(leaseBugs[0].behave), config: Config{Consistency: bestEffort}}

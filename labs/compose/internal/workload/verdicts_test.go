@@ -364,7 +364,7 @@ func TestALateRecoveryIsUnknown(t *testing.T) {
 	expect(t, trial{workload: "set", behavior: failing(late)}.run(t), "R1", history.Undetermined, "recover_within")
 }
 
-func TestARecoveryThatDoesNotLastIsNoPass(t *testing.T) {
+func TestTemporaryRecoveryDoesNotPass(t *testing.T) {
 	relapsed := func(c testCall) bool { return c.writes && c.now > healed+100*time.Millisecond }
 	tr := trial{workload: "set", behavior: failing(relapsed), options: labs.Options{Plan: marker()}}
 	expect(t, tr.run(t), "R1", history.Fail, "although no fault was active")
@@ -376,7 +376,7 @@ func TestARecoveryThatDoesNotLastIsNoPass(t *testing.T) {
 	}
 }
 
-func TestAvailabilityIsMeasuredInTime(t *testing.T) {
+func TestAvailabilityIsAFractionOfTime(t *testing.T) {
 	for share, want := range map[float64]history.Verdict{0.7: history.Pass, 0.9: history.Fail} {
 		down := func(c testCall) bool { return c.now > failsAt && c.now < promotedAt }
 		tr := trial{workload: "set", behavior: failing(down)}

@@ -74,7 +74,7 @@ func feedTrial(seed uint64, mistake feedBug) trial {
 	return tr
 }
 
-func TestEachMistakeOfAFeedViolatesItsGuarantee(t *testing.T) {
+func TestEachFeedBugViolatesItsGuarantee(t *testing.T) {
 	for _, tc := range []struct {
 		id, reason string
 		mistake    feedBug
@@ -159,7 +159,7 @@ func TestACorrectFeedPassesWithLagRetriesAndItsOwnCompactions(t *testing.T) {
 	}
 }
 
-func TestASilentReplicaAloneCannotProveThatAChangeIsUndelivered(t *testing.T) {
+func TestUndeliveredChangeIsUnknownIfOnlyReplicasAnswer(t *testing.T) {
 	f := &memoryFeed{}
 	run := trial{workload: "watch", options: labs.Options{Rate: 40}, behavior: func(c testCall) any {
 		switch late := c.now > healed+time.Second; {
@@ -194,7 +194,7 @@ func TestAFollowerKeepsItsStreamUntilItsNodeCatchesUp(t *testing.T) {
 	expect(t, tr.run(t), "C1", history.Fail, "went back")
 }
 
-func TestFeedReplies(t *testing.T) {
+func TestFeedRepliesAreParsedOrRejected(t *testing.T) {
 	for _, tc := range []struct {
 		request     any
 		value, want string // want is a part of the reply or of the error

@@ -110,7 +110,7 @@ func TestRepliesAcceptTheFormsOfRealDrivers(t *testing.T) {
 	}
 }
 
-func TestAnyValueGivesAReplyOrAnError(t *testing.T) {
+func TestRandomReturnValueGivesReplyOrError(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	var random func(depth int) any
 	random = func(depth int) any {
