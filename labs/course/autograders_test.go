@@ -48,7 +48,7 @@ func failsWith(err error, status int) bool {
 	return errors.As(err, &exit) && exit.ExitCode() == status
 }
 
-func TestClassroom50HasLabGrade(t *testing.T) {
+func TestClassroom50AutograderRunsLabGrade(t *testing.T) {
 	tools(t, "python3")
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
@@ -87,7 +87,7 @@ func TestClassroom50HasLabGrade(t *testing.T) {
 	})
 }
 
-func TestGradescopeHasLabGrade(t *testing.T) {
+func TestGradescopeAutograderRunsLabGrade(t *testing.T) {
 	tools(t, "bash", "python3")
 	dir := filepath.Join(t.TempDir(), "my course")
 	if err := course.New(dir); err != nil {
@@ -153,7 +153,7 @@ func TestGradescopeHasLabGrade(t *testing.T) {
 	}
 }
 
-func TestTheWorkflowIsOne(t *testing.T) {
+func TestGitHubWorkflowIsValidAndRunsLabGrade(t *testing.T) {
 	var w struct {
 		On   []string
 		Jobs map[string]struct {

@@ -22,7 +22,7 @@ var courseFiles = sync.OnceValue(course.Files)
 
 var assignments = []string{"1-echo", "2-unique-ids", "3-broadcast", "4-counter", "5-log", "6-store", "7-replicated-store", "8-hunt"}
 
-func TestACourseIsWrittenWholeOrNotAtAll(t *testing.T) {
+func TestNewWritesAllCourseFilesOrNone(t *testing.T) {
 	files := courseFiles()
 	holds := func(t *testing.T, dir string) {
 		t.Helper()
@@ -89,7 +89,7 @@ func TestACourseIsWrittenWholeOrNotAtAll(t *testing.T) {
 }
 
 // The helpers are those of the starting points of package maelstrom, which cannot be embedded from there.
-func TestHelpersAreThoseOfTheStartingPoints(t *testing.T) {
+func TestNodeHelpersMatchMaelstromStarters(t *testing.T) {
 	files := courseFiles()
 	if text, err := os.ReadFile("../maelstrom/start/go/node.go"); err != nil || !bytes.Equal(text, files["go/1-echo/node.go"]) {
 		t.Errorf("_files/node.go is another than labs/maelstrom/start/go/node.go (%v): copy it", err)
@@ -106,7 +106,7 @@ func TestHelpersAreThoseOfTheStartingPoints(t *testing.T) {
 }
 
 // What a handout says of points is what the assignment gives: a row for each promise of each task.
-func TestHandoutsSayWhatAssignmentsGive(t *testing.T) {
+func TestHandoutPointsMatchAssignments(t *testing.T) {
 	files := courseFiles()
 	for _, language := range []string{"go", "python"} {
 		for _, name := range assignments {
@@ -165,7 +165,7 @@ func TestStudentsGetNoSolution(t *testing.T) {
 }
 
 // A starter in Python runs, knows who it is and refuses what is yet to be written.
-func TestStartersInPythonAnswer(t *testing.T) {
+func TestPythonStartersAnswerInitAndRejectRequests(t *testing.T) {
 	python, err := exec.LookPath("python3")
 	if err != nil {
 		t.Skip("the starters in Python were NOT tried: ", err)

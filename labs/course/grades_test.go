@@ -138,7 +138,7 @@ func earned(t *testing.T, g *grade.Grader, words ...string) *grade.Grade {
 }
 
 // A starter is a program that runs, and is worth nothing yet.
-func TestStartersEarnNothing(t *testing.T) {
+func TestStartersEarnNoPoints(t *testing.T) {
 	for _, name := range assignments[:7] {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -152,7 +152,7 @@ func TestStartersEarnNothing(t *testing.T) {
 	}
 }
 
-func TestSolutionsEarnAllAndMistakesWhatTheyDeserve(t *testing.T) {
+func TestSolutionsEarnFullPointsAndMutantsLosePoints(t *testing.T) {
 	for _, name := range assignments[:7] {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -181,7 +181,7 @@ func TestSolutionsEarnAllAndMistakesWhatTheyDeserve(t *testing.T) {
 	}
 }
 
-func TestPlansOfAHuntEarnWhatTheyCatch(t *testing.T) {
+func TestHuntPlansEarnPointsForCaughtBugs(t *testing.T) {
 	solution := below("solutions/8-hunt")["plan.yaml"]
 	without := func(kind string) string {
 		lines := slices.DeleteFunc(strings.Split(solution, "\n"), func(l string) bool { return strings.Contains(l, "{kind: "+kind+",") })

@@ -35,7 +35,7 @@ var runtimes = grade.Runtimes{
 	Process:  (*process.Cluster)(nil),
 }
 
-func TestEveryStageHasAllItsParts(t *testing.T) {
+func TestEveryStageHasStartersSolutionsAndMutants(t *testing.T) {
 	count := map[string]int{}
 	for _, s := range projectStages(t, course.ConsensusLibrary) {
 		count[s.design]++

@@ -66,7 +66,7 @@ func lab(t *testing.T, name string) labs.Lab {
 	return labs.Lab{}
 }
 
-func TestAnAssignmentIsReadWhole(t *testing.T) {
+func TestReadParsesAssignmentAndItsPlans(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "broadcast.yaml")
 	plan := "format: 1\nfaults: [{kind: partition, at: 1s, for: 2s, nodes: [n0]}]\n"
@@ -122,7 +122,7 @@ func TestAnAssignmentPastedFromADocumentIsRead(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongWithAnAssignmentIsSaidWithItsPlace(t *testing.T) {
+func TestAssignmentErrorsNameCauseAndLocation(t *testing.T) {
 	for _, tc := range []struct{ old, new, want string }{
 		{example, "", "a.yaml: the file is empty; an assignment starts with format: 1"},
 		{"format: 1", "format: 2", "a.yaml: format is 2, but this version of lab reads only format 1"},

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestFeedbackShowsFaultsOnTheClockOfOperations(t *testing.T) {
+func TestFeedbackFaultTimesIncludeWarmUp(t *testing.T) {
 	g := grader(t, "unique-ids", "kill", "{U1: 1}")
 	g.Tasks, g.Key = g.Tasks[1:], nil
 	grade := graded(t, g, program("solutions", "unique-ids", "forgets-starts"))

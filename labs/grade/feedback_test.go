@@ -15,7 +15,7 @@ import (
 	"faultlab/nodes"
 )
 
-func TestFeedbackGivesEachFailureOnceAndNoTextOfASecretRun(t *testing.T) {
+func TestFeedbackDeduplicatesFailuresAndHidesSecretRuns(t *testing.T) {
 	pass, lost := history.Passed("held"), history.Refuted(nil, "TEXT").As("lost")
 	violated, both, scarce := judgedRun(lost, pass), judgedRun(lost, lost), judgedRun(history.Scarce("TEXT"), pass)
 	crash := judgedRun(pass, pass)

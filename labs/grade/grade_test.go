@@ -126,7 +126,7 @@ func told(t *testing.T, g *Grade) string {
 	return string(text)
 }
 
-func TestASolutionGetsAllPointsAndAMistakeWhatItDeserves(t *testing.T) {
+func TestSolutionsEarnFullPointsAndMutantsEarnExpectedPoints(t *testing.T) {
 	for _, tc := range []struct {
 		lab, nemesis, points, program string
 		want                          float64
@@ -219,7 +219,7 @@ func TestSecretSeedsStaySecret(t *testing.T) {
 	}
 }
 
-func TestWhatWasEarnedStaysWhenTheTimeIsOver(t *testing.T) {
+func TestEarnedPointsAreKeptWhenTimeBudgetExpires(t *testing.T) {
 	g := grader(t, "broadcast", "partition:halves", "{B1: 1, B2: 2}")
 	ctx, cancel := context.WithCancel(context.Background())
 	var seen []float64
@@ -276,7 +276,7 @@ hunt: {bugs: {read-local-no-quorum: 3, reformat-rejoins-as-voter: 2}, longest: 1
 }
 
 // Points follow from what each run said of a promise, and the reason tells a student no more than the assignment allows.
-func TestPointsFollowFromWhatRunsSaid(t *testing.T) {
+func TestScoreDerivesPointsAndReasonFromVerdicts(t *testing.T) {
 	pass, fail, unclear, luck := finding{verdict: history.Pass}, finding{verdict: history.Fail, why: "it lost 7"}, finding{verdict: history.Undetermined, why: "it answered nothing"}, finding{verdict: history.Undetermined, why: "no fault struck", chance: true}
 	for _, tc := range []struct {
 		credit, show string
@@ -316,7 +316,7 @@ func TestPointsFollowFromWhatRunsSaid(t *testing.T) {
 }
 
 // A promise that needs another one counts only where that one held too, and the reason is the other's.
-func TestAPromiseNeedsAnother(t *testing.T) {
+func TestGuaranteeFailsIfItsPrerequisiteIsViolated(t *testing.T) {
 	run := &labs.Run{
 		History: &history.History{Ops: []history.Op{{Outcome: history.OK}}},
 		Judged: []labs.Judged{
@@ -352,7 +352,7 @@ func TestProcessesGetTheFallbackFaultsAndTheNotice(t *testing.T) {
 	}
 }
 
-func TestMissingToolIsErrorOfGrader(t *testing.T) {
+func TestMissingBuildToolIsAGraderError(t *testing.T) {
 	b := Build{Run: Command{"go", "version"}, Tools: List{"no-such-compiler"}}
 	if _, why, err := b.Make(t.Context(), t.TempDir(), nil, nil); err == nil || why != "" {
 		t.Errorf("got %q, %v", why, err)

@@ -21,7 +21,7 @@ func judgedRun(s1, f1 history.Result) *labs.Run {
 	}
 }
 
-func TestCreditWithANeededGuarantee(t *testing.T) {
+func TestCreditModesAccountForPrerequisiteGuarantee(t *testing.T) {
 	pass := history.Passed("held")
 	runs := map[string]*labs.Run{
 		"good": judgedRun(pass, pass), "violated": judgedRun(history.Refuted(nil, "lost"), history.Skipped("idle")),
@@ -48,7 +48,7 @@ func TestCreditWithANeededGuarantee(t *testing.T) {
 	}
 }
 
-func TestRequiredRefusalsAreServed(t *testing.T) {
+func TestRequiredRejectionsCountAsServed(t *testing.T) {
 	run := &labs.Run{History: &history.History{Ops: []history.Op{{Outcome: history.Failed}}}}
 	for _, required := range []bool{false, true} {
 		g := &Grader{Lab: labs.Lab{Served: func(*history.Op) bool { return required }}}
@@ -74,7 +74,7 @@ func TestSameSeedsDependOnTheKeyAndNotOnTheStudent(t *testing.T) {
 	}
 }
 
-func TestCleanAndRequiresLookAtAllTasks(t *testing.T) {
+func TestCleanAndRequiresFieldsConsiderAllTasks(t *testing.T) {
 	const text = `format: 1
 name: store
 lab: lin-kv

@@ -47,7 +47,7 @@ func zipped(t *testing.T, path string, names ...string) string {
 	return path
 }
 
-func TestSubmissionsHaveTheNamesOfStudentsHoweverTheyWereSaved(t *testing.T) {
+func TestSubmissionsParsesStudentNamesFromFileNames(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{
 		"Zoë Müller_1234_assignsubmission_file/node.zip", "Ann Lee_77_assignsubmission_file_node.zip", "lovelaceada_555_999_go.mod", "lovelaceada_LATE_555_1000_main.go",
@@ -68,7 +68,7 @@ func TestSubmissionsHaveTheNamesOfStudentsHoweverTheyWereSaved(t *testing.T) {
 	}
 }
 
-func TestASubmissionIsUnpackedWithoutWhatLeadsOutOfIt(t *testing.T) {
+func TestUnpackKeepsFilesInsideSubmissionFolder(t *testing.T) {
 	dir := t.TempDir()
 	secret := put(t, filepath.Join(dir, "secret"), "the solution")
 	put(t, filepath.Join(dir, "linked/main.go"), "x")
@@ -119,7 +119,7 @@ func TestASubmissionIsUnpackedWithoutWhatLeadsOutOfIt(t *testing.T) {
 	}
 }
 
-func TestAProgramIsBuiltOrItIsSaidWhyNot(t *testing.T) {
+func TestSubmissionBuildReturnsCommandOrFailureReason(t *testing.T) {
 	dir := t.TempDir()
 	put(t, filepath.Join(dir, "node.py"), "x")
 	outside := put(t, filepath.Join(t.TempDir(), "solution.wasm"), "x")

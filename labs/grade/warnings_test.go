@@ -122,7 +122,7 @@ func TestNoGuaranteeWithAWarningPassesInARun(t *testing.T) {
 	}
 }
 
-func TestAPinAllowsOnlyItsVersions(t *testing.T) {
+func TestLabVersionPinAllowsOnlyMatchingVersions(t *testing.T) {
 	const built = "1.10.2+0123456789ab"
 	for _, c := range []struct {
 		pin, version string
