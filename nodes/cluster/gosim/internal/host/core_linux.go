@@ -86,15 +86,31 @@ func (c *Core) Enter() (leave func()) {
 	c.review()
 	runtime.LockOSThread()
 	pin(0, c.cpu)
+	restore := deferWakeUps()
 	c.entered = true
 	began, used := time.Now(), cpuTime(unix.CLOCK_THREAD_CPUTIME_ID)
 	return func() {
 		c.wall += time.Since(began)
 		c.spent += cpuTime(unix.CLOCK_THREAD_CPUTIME_ID) - used
 		c.entered = false
+		restore()
 		_ = unix.SchedSetaffinity(0, &pool().allowed)
 		runtime.UnlockOSThread()
 	}
+}
+
+// deferWakeUps keeps the calling thread from preempting a process that wakes it, until restore is called. The process
+// is about to sleep, and would need another context switch to do so.
+func deferWakeUps() (restore func()) {
+	if policy, _, _ := unix.RawSyscall(unix.SYS_SCHED_GETSCHEDULER, 0, 0, 0); policy != unix.SCHED_NORMAL {
+		return func() {}
+	}
+	set := func(policy uintptr) { // a failure only costs speed
+		var priority int32
+		unix.RawSyscall(unix.SYS_SCHED_SETSCHEDULER, 0, policy, uintptr(unsafe.Pointer(&priority)))
+	}
+	set(unix.SCHED_BATCH)
+	return func() { set(unix.SCHED_NORMAL) }
 }
 
 // review moves the simulation to a random CPU if another program competes for the current CPU.

@@ -7,6 +7,7 @@ import (
 	"math/bits"
 	"os"
 	"slices"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -60,27 +61,32 @@ func (p *Process) checkWindows() error {
 
 // Read copies memory of the process. The error is EFAULT if a part of it is not mapped.
 func (p *Process) Read(address uint64, into []byte) error {
-	return p.transfer(unix.ProcessVMReadv, address, into)
+	return p.transfer(unix.SYS_PROCESS_VM_READV, address, into)
 }
 
 // Write copies data into the process. The error is EFAULT if a part of the range is not writable.
 func (p *Process) Write(address uint64, data []byte) error {
-	return p.transfer(unix.ProcessVMWritev, address, data)
+	return p.transfer(unix.SYS_PROCESS_VM_WRITEV, address, data)
 }
 
-func (p *Process) transfer(call func(int, []unix.Iovec, []unix.RemoteIovec, uint) (int, error), address uint64, b []byte) error {
+func (p *Process) transfer(number uintptr, address uint64, b []byte) error {
 	switch {
 	case len(b) == 0:
 		return nil
 	case p.pid == 0:
 		return errEnded
 	}
-	n, err := call(p.pid, []unix.Iovec{{Base: &b[0], Len: uint64(len(b))}},
-		[]unix.RemoteIovec{{Base: uintptr(address), Len: len(b)}}, 0)
-	if err == nil && n < len(b) {
+	// A raw system call does not wake the monitor thread of Go's scheduler.
+	local, remote := unix.Iovec{Base: &b[0], Len: uint64(len(b))}, unix.RemoteIovec{Base: uintptr(address), Len: len(b)}
+	n, _, errno := unix.RawSyscall6(number, uintptr(p.pid),
+		uintptr(unsafe.Pointer(&local)), 1, uintptr(unsafe.Pointer(&remote)), 1, 0)
+	switch {
+	case errno != 0:
+		return errno
+	case int(n) < len(b):
 		return unix.EFAULT
 	}
-	return err
+	return nil
 }
 
 // Map maps zeroed memory in lab and, with the protection prot, in the process. Pages take memory only once they are used.
