@@ -125,10 +125,10 @@ func readInterface(path string) (programInterface, error) {
 	}
 	// Finding the text of overlay.Notice is not enough by itself: the text could be part of a file that an ordinary
 	// program embeds.
-	_, rest, _ := bytes.Cut(sectionData(executable, ".rodata"), []byte(overlay.NoticePrefix()))
-	digits, _, _ := bytes.Cut(rest[:min(len(rest), 10)], []byte(")"))
+	rest, _ := findInSection(executable, ".rodata", overlay.NoticePrefix(), 10)
+	digits, _, _ := bytes.Cut(rest, []byte(")"))
 	version, err := strconv.Atoi(string(digits))
-	if err != nil || !bytes.Contains(sectionData(executable, ".gopclntab"), []byte("runtime.labAttach\x00")) {
+	if _, attaches := findInSection(executable, ".gopclntab", "runtime.labAttach\x00", 0); err != nil || !attaches {
 		return programInterface{}, errors.New("is an ordinary Go binary;\nbuild it with lab build in place of go build")
 	}
 	return programInterface{version, executable.Machine}, nil
@@ -153,14 +153,18 @@ func compressedNames(f io.ReaderAt) bool {
 		elf.SectionFlag(names.Flags)&elf.SHF_COMPRESSED != 0
 }
 
-// sectionData returns nil if the section is missing, compressed or unreadable.
-func sectionData(f *elf.File, name string) []byte {
+// findInSection returns the n bytes that follow a text in a section. It does not search a compressed section.
+func findInSection(f *elf.File, name, text string, n int) (following []byte, found bool) {
 	s := f.Section(name)
-	if s == nil || s.Flags&elf.SHF_COMPRESSED != 0 {
-		return nil
+	if s == nil || s.Flags&elf.SHF_COMPRESSED != 0 || s.Type == elf.SHT_NOBITS {
+		return nil, false
 	}
-	data, _ := s.Data()
-	return data
+	for part := range overlappingParts(s.Open(), len(text)+n) {
+		if _, rest, found := bytes.Cut(part, []byte(text)); found && len(rest) >= n {
+			return rest[:n], true
+		}
+	}
+	return nil, false
 }
 
 // Use makes a service run another binary from its next boot on, with the same arguments. The path "" selects the binary

@@ -49,8 +49,7 @@ func findCertificates(services []Service) []certificate {
 		}
 		s.search("the arguments or the environment of "+id, []byte(strings.Join(slices.Concat(p.Args, p.Env), "\x00")))
 		if p.Path != "" && s.isNew(p.Path) {
-			data, _ := os.ReadFile(p.Path)
-			s.search("the binary of "+id, data)
+			s.searchBinary("the binary of "+id, p.Path)
 		}
 		if root := service.Root; root != nil && root.isImage && s.isNew(root) {
 			s.searchImage(id+":", root.dir)
@@ -63,6 +62,18 @@ func (s *certificateSearch) isNew(key any) bool {
 	seen := s.seen[key]
 	s.seen[key] = true
 	return !seen
+}
+
+func (s *certificateSearch) searchBinary(place, name string) {
+	const maxCertificate = 65 << 10 // in either form
+	f, err := os.Open(name)
+	if err != nil {
+		return
+	}
+	defer f.Close()
+	for part := range overlappingParts(f, maxCertificate) {
+		s.search(place, part) // a certificate that is found twice changes no date
+	}
 }
 
 // searchMount searches a real file or folder. As in a mount, only source itself may be a symbolic link.
