@@ -43,6 +43,7 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
   lab run LAB --nemesis swarm --print-plan > plan.yaml
   lab run LAB --nemesis all --seeds 200
   lab run LAB --seeds 200 --fail-fast
+  lab run LAB --time 1h --fail-fast
   lab run LAB --for 5m --keep first
   lab run LAB --bug BUG
   lab run LAB --set raft-heartbeat=50ms --knobs default
@@ -103,7 +104,8 @@ folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,
 	flags.BoolVar(&f.print, "print-plan", false, "print the faults as a plan in YAML, and run nothing")
 	flags.DurationVar(&f.during, "for", 0,
 		"run seeds for this `time`, and let each run finish; without --seed, continue as with --seed next")
-	flags.BoolVar(&f.failFast, "fail-fast", false, "with --seeds or --for, stop at the first seed that fails")
+	flags.BoolVar(&f.failFast, "fail-fast", false,
+		"stop a single run soon after its first safety violation, and a set at the first seed that fails")
 	f.search.flags(c)
 	flags.StringVar(&f.part, "part", "",
 		"run one `part` of the seeds, such as 3/40 for the third of 40; lab summary combines the parts")
@@ -211,6 +213,7 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 	if many {
 		return a.doSet(c.Context(), lab, o, f, st, known)
 	}
+	o.FailFast, f.endsEarly = f.failFast, f.failFast
 	_, stop := memory.Pace(1, heapGrowth(lab, o))
 	defer stop()
 	return a.doOne(c.Context(), lab, o, &f.output, st)
@@ -261,14 +264,15 @@ func (a *app) replayLine(lab labs.Lab, folder string) string {
 
 // do performs one run and shows a progress line. A returned error carries an exit status.
 func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, st store.Store) (*labs.Run, error) {
-	bar := a.bar(quiet)
+	progress := &startProgress{bar: a.runBar(quiet, o)}
 	if !lab.Traits(o).Services {
-		o.Tick = percentTick(bar)
+		o.Tick = percentTick(progress.show)
 	} else if !runsCommand(lab) {
-		o.Tick = phaseTick(lab, o, bar.Show)
+		o.Tick = phaseTick(lab, o, progress.show)
 	}
+	o.Fits, o.Journal = new(memory.Meter).Fits, a.journal(lab, o, quiet, st, progress)
 	run, err := labs.Do(ctx, lab, o)
-	bar.Clear()
+	progress.clear()
 	switch {
 	case err != nil:
 		return nil, a.abortedRun(st, lab, err)

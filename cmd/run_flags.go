@@ -24,17 +24,18 @@ import (
 // runFlags are the flags of lab run.
 type runFlags struct {
 	runspec.Spec
-	stage    int           // of the lab's course project; 0 for the lab itself
-	print    bool          // print the plan, and run nothing
-	during   time.Duration // --for: run as many seeds as fit
-	part     string        // --part: the part of the seeds to run
-	workers  string        // URL of the workers' NATS server
-	nats     campaign.Credentials
-	store    string
-	keep     string
-	failFast bool
-	search   searchFlags
-	output   output.Writer
+	stage     int           // of the lab's course project; 0 for the lab itself
+	print     bool          // print the plan, and run nothing
+	during    time.Duration // --for: run as many seeds as fit
+	part      string        // --part: the part of the seeds to run
+	workers   string        // URL of the workers' NATS server
+	nats      campaign.Credentials
+	store     string
+	keep      string
+	failFast  bool
+	endsEarly bool // --fail-fast applies to a single run, so the command that reproduces the run needs it
+	search    searchFlags
+	output    output.Writer
 
 	parsedPart *labs.Share    // nil without --part
 	compose    *composeSystem // nil unless Files have been loaded

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 )
@@ -101,10 +102,41 @@ func (a *app) bar(quiet bool) *terminal.Bar {
 	return terminal.NewBar(a.err, a.screen)
 }
 
+// isLong reports whether a run lasts longer than the default.
+func isLong(o labs.Options) bool { return o.Time > time.Minute }
+
+// runBar is like bar, but the progress of long runs is also shown if standard error is not a terminal.
+func (a *app) runBar(quiet bool, o labs.Options) *terminal.Bar {
+	if !quiet && !a.progress && isLong(o) {
+		return terminal.NewLog(a.err)
+	}
+	return a.bar(quiet)
+}
+
+// journal returns the journal of a single run. Its messages are printed above the progress line.
+func (a *app) journal(lab labs.Lab, o labs.Options, quiet bool, st store.Store, progress *startProgress) *labs.Journal {
+	say := func(text string) { progress.above(func() { fmt.Fprintln(a.err, "lab: "+text) }) }
+	j := st.Journal(lab.Name, o.Seed, func(dir string) {
+		if !quiet && isLong(o) && !runsCommand(lab) {
+			say("the history so far is in " + dir)
+		}
+	})
+	if j.After = 10 * time.Second; isLong(o) && !runsCommand(lab) {
+		j.After = time.Second
+	}
+	j.Waiting = func(dir string) {
+		say("judging the history so far; a second Ctrl-C abandons that")
+		if dir != "" {
+			say("to judge it later: " + a.commandLine("check", dir))
+		}
+	}
+	return j
+}
+
 // percentTick returns a labs.Options.Tick that shows the completed percentage of one run.
-func percentTick(b *terminal.Bar) func(now, end time.Duration, ops int) {
+func percentTick(show func(line func() string)) func(now, end time.Duration, ops int) {
 	return func(now, end time.Duration, ops int) {
-		b.Show(func() string {
+		show(func() string {
 			return fmt.Sprintf("%3d%%  %s of %s, %s",
 				now*100/end, now.Truncate(time.Second), end.Truncate(time.Second), phrase.Count(ops, "operation"))
 		})

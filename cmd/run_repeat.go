@@ -32,6 +32,9 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	omit(&f.Seeds, 1)
 	omit(&f.Time, defaultTime(lab))
 	omit(&f.Knobs, labs.KnobsAuto)
+	if f.endsEarly {
+		subject = append(slices.Clip(subject), "--fail-fast")
+	}
 	return a.commandLine(slices.Concat([]string{"run"}, subject, f.Words())...)
 }
 
@@ -82,7 +85,7 @@ func (a *app) commandOfSaved(run *labs.Run, dir string) string {
 	lab, err := a.lab(run.Lab)
 	f := runFlags{Spec: runspec.Of(lab, run.Options)}
 	f.Plan = labs.PlanFile(dir)
-	if err != nil || f.Plan == "" && (slices.Equal(f.Nemesis, []string{"plan"}) || f.Bin != "") {
+	if err != nil || run.EndedEarly != "" || f.Plan == "" && (slices.Equal(f.Nemesis, []string{"plan"}) || f.Bin != "") {
 		return a.commandLine("replay", dir)
 	}
 	f.keepKnobs(run, lab)

@@ -25,7 +25,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	known store.Covered) error {
 	ended, stop := memory.Pace(cmp.Or(o.Set.Jobs, runtime.GOMAXPROCS(0)), heapGrowth(lab, o))
 	defer stop()
-	bar := a.bar(f.output.Quiet)
+	bar := &startProgress{bar: a.runBar(f.output.Quiet, o)}
 	var first store.KeepFirst
 	var details output.SetDetails
 	st.OmitDisks = lab.Traits(o).Kernel // they may be large, and lab replay recreates them
@@ -39,6 +39,12 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	}
 	o.Brief = f.keep != "all"
 	o.Set.Cover, o.Set.FailFast = true, f.failFast
+	o.Fits = new(memory.Meter).Fits
+	o.Set.Lowered = func(jobs int) {
+		bar.above(func() {
+			fmt.Fprintf(a.err, "lab: memory is running out; continuing with %s at a time\n", phrase.Count(jobs, "run"))
+		})
+	}
 	if f.parsedPart != nil {
 		o.Set.Offset = int(o.Seed - f.parsedPart.Seed)
 	}
@@ -51,17 +57,23 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		}
 		return fmt.Sprintf("%s, %d failed, %d unknown", of, counts[history.Fail], counts[history.Undetermined])
 	}
-	show, hide := func() { bar.Show(progress) }, bar.Clear
+	show, hide := func() { bar.show(progress) }, bar.clear
 	if system := f.compose; system != nil && o.Real { // each run takes long, so its own progress is shown too
 		show, hide = func() { system.progress.label(progress()) }, system.progress.clear
+	} else if isLong(o) {
+		o.Tick = percentTick(func(run func() string) {
+			bar.show(func() string { return progress() + "; a run is at " + strings.TrimSpace(run()) })
+		})
 	}
 	if lab.Traits(o).Costly() { // the first run takes seconds
 		show()
 	}
 	done := func(l labs.Line) {
 		ended()
-		lines++
-		counts[l.Verdict]++
+		bar.locked(func() {
+			lines++
+			counts[l.Verdict]++
+		})
 		if f.keep == "first" {
 			first.Prune(l)
 		}

@@ -1,6 +1,7 @@
 package labs
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,6 +49,9 @@ func (run *Run) Judge(lab Lab) {
 		if why == "" {
 			why = g.Unexercised(run.Schedule)
 		}
+		if why == "" && (run.unfinished && !g.holdsOnPrefixes() || run.Stopped && g.WholeRun) {
+			why = "this check needs a run that has ended normally"
+		}
 		if why != "" {
 			run.record(g, history.Skipped("%s", why))
 			continue
@@ -55,6 +59,9 @@ func (run *Run) Judge(lab Lab) {
 		result, panicked := run.check(g, h)
 		if result.Verdict == history.Fail && run.UnsupportedUse != "" {
 			result = history.Doubted("%s, but %s", result.Reason, run.doubt())
+		}
+		if result.Verdict == history.Fail && run.unfinished && (panicked != "" || citesUnsettled(h, result)) {
+			result, panicked = history.Doubted("%s, but the rest of the history is missing", result.Reason), ""
 		}
 		run.record(g, result)
 		if panicked != "" {
@@ -80,8 +87,10 @@ func (run *Run) Judge(lab Lab) {
 	case run.tooManyCrashes(): // the run ended before all faults were injected
 	case failed != "":
 		say(history.Undetermined, "%s", failed)
+	case run.unfinished:
+		say(history.Undetermined, "the run was killed or is still in progress; only its first %.1f s were judged", h.End.Seconds())
 	case run.Stopped:
-		say(history.Undetermined, "the run was interrupted before recovery and the final reads")
+		say(history.Undetermined, "%s", cmp.Or(run.EndedEarly, "the run was interrupted before recovery and the final reads"))
 	default:
 		plan := slices.Equal(run.Options.Nemesis, []string{planned})
 		windows := run.History.Windows
@@ -108,6 +117,10 @@ func (run *Run) Judge(lab Lab) {
 				say(history.Undetermined, "%s", why)
 			}
 		}
+	}
+	if run.EndedEarly != "" && !run.Stopped && run.Verdict != history.Fail {
+		run.Chance = false
+		say(history.Undetermined, "%s", run.EndedEarly)
 	}
 	succeeded := func(op history.Op) bool { return op.Outcome == history.OK }
 	hasClients := lab.Workload != nil || len(run.History.Ops) > 0
@@ -164,7 +177,7 @@ func (run *Run) complete() {
 // edited, the panic propagates, unless the same checker also panicked in the original run.
 func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why string) {
 	defer func() {
-		if !run.made && !run.Options.thirdParty() && !slices.Contains(run.Unfit, g.ID) {
+		if trusted := run.made || run.unfinished || run.Options.thirdParty(); !trusted && !slices.Contains(run.Unfit, g.ID) {
 			return
 		}
 		if what := recover(); what != nil {

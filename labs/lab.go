@@ -230,6 +230,9 @@ type Guarantee struct {
 	// Recovery means that the guarantee claims only that the system serves requests again after faults. It is still
 	// judged if a stuck system may be the reason why a user-defined fault could not be undone.
 	Recovery bool
+	// WholeRun means that the checker may fail a correct system whose history ends before recovery and the final reads.
+	// The guarantee is not judged on such a history; see Options.FailFast and [Journal].
+	WholeRun bool
 
 	Checker checker.Checker // returns Undetermined if there are too few samples for a meaningful pass
 }

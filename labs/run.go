@@ -26,8 +26,8 @@ const (
 // same lab and options give the same run, byte for byte.
 //
 // When ctx ends, the load stops, faults are healed, and the history so far is judged. That is not an error; see Run.Stopped. A
-// simulation or checker that does not finish within a few seconds of that is abandoned, and the verdict is unknown. If a node
-// fails to boot, the run ends before the warm-up.
+// simulation or checker that does not finish within a few seconds of that is abandoned, and the verdict is unknown; but see
+// Journal.Waiting. If a node fails to boot, the run ends before the warm-up.
 //
 // An error means that there is no run: the options are invalid, the runtime does not support the schedule (see nemesis), or the
 // runtime failed for a reason other than its nodes. The exception is a [*Disagreement], which holds the run and
@@ -40,17 +40,18 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 	e := newEngine(lab, o, topology)
 	if o.Real { // processes and containers must be removed, however long that takes
 		err = e.record(ctx)
-	} else if err = abandonable(ctx, func() error { return e.record(ctx) }); err == errAbandoned {
+	} else if err = abandonable(ctx, nil, func() error { return e.record(ctx) }); err == errAbandoned {
 		run := newEngine(lab, o, topology).run
 		run.Stopped = true
 		run.measure(lab, 0)
 		run.unjudged(lab, "the run was interrupted, and the simulation was too slow to stop, so no history was kept")
 		return run, nil
 	}
+	e.journal.wait()
 	switch {
 	case err == nil:
 		return e.judged(ctx)
-	case !lab.Traits(o).Services:
+	case !lab.Traits(o).Services, errors.Is(err, errEvicted):
 		return nil, err
 	case ctx.Err() != nil && e.run.Cluster == nil:
 		e.run.Stopped = true
@@ -148,12 +149,18 @@ func (e *engine) record(ctx context.Context) (err error) {
 func (e *engine) judged(ctx context.Context) (*Run, error) {
 	run := e.run
 	run.made, run.Diagnostics = true, diagnosticsOf(e.diagnoser)
+	run.journal = e.journal
 	e.finishTrace()
 	// The checkers get copies of the run and the history, because a checker that is abandoned after an interrupt may
 	// keep running.
 	judged, h := *run, *run.History
 	judged.History, h.Brief = &h, e.o.Brief
-	err := abandonable(ctx, func() error {
+	e.journal.finish(run, false)
+	var patient func()
+	if j := e.journal; j != nil && j.Waiting != nil {
+		patient = func() { j.Waiting(j.finish(run, true)) }
+	}
+	err := abandonable(ctx, patient, func() error {
 		judged.Judge(e.lab)
 		if f := e.o.focus; (f == nil || !f.verdictOnly) && (!e.o.Brief || judged.Verdict != history.Pass) {
 			judged.complete()

@@ -44,10 +44,10 @@ type adminFollowUp struct {
 // amendAdminWindows corrects the fault windows of admin operations. If an operation completed late, its window lasts
 // until its undo started. A membership change may take effect without an acknowledgement, so it counts as active until
 // it is known to be undone.
-func (e *engine) amendAdminWindows() {
+func (e *engine) amendAdminWindows(windows []history.Window) {
 	for _, s := range e.adminFollowUps {
-		for i := range e.h.Windows {
-			w := &e.h.Windows[i]
+		for i := range windows {
+			w := &windows[i]
 			if w.End != s.healed || w.Kind != s.fault.Kind || w.Form != s.fault.Form || !slices.Equal(w.Nodes, names(s.fault.Nodes)) {
 				continue
 			}

@@ -40,6 +40,9 @@ type engine struct {
 	job             *jobState   // nil unless the lab has a Job
 	injector        *injector   // nil before the fault phase
 
+	watcher watcher
+	journal *journalWriter // nil unless Options.Journal is set
+
 	cued      bool          // a schedule with cues is being played
 	lastWrite time.Duration // when the last write ended during such a schedule
 
@@ -74,6 +77,9 @@ func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 
 // runPhases runs the cluster through all phases.
 func (e *engine) runPhases(ctx context.Context, p phases) error {
+	ctx, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	e.watcher.interrupt, e.journal = interrupt, newJournalWriter(e.o.Journal, e.lab)
 	end := p.calm
 	e.h.Ops = make([]history.Op, 0, min(e.o.Rate*int(p.end/time.Second), 1<<17))
 	e.phase, e.loading = history.WarmUp, true
@@ -96,9 +102,11 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	if e.o.Steer != nil {
 		e.steered(steady, faults, p.safety)
 	}
-	if err := e.runUntil(ctx, p.safety, end); err != nil {
+	p, err := e.runFaults(ctx, p)
+	if err != nil {
 		return err
 	}
+	end = p.calm
 	lasted := min(e.cluster.Now(), p.safety) - p.warm
 	if e.helm != nil {
 		p = p.shortenedBy(p.safety - e.helm.release())
@@ -107,16 +115,16 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	if ctx.Err() != nil {
 		e.closeJob()
 	}
-	var err error
 	if e.h.Windows, err = faults.heal(steady); err != nil {
 		return err
 	}
 	e.unwatch()
-	e.recordCued(ctx.Err() != nil)
+	e.recordCued(ctx.Err() != nil || e.watcher.ended)
+	e.dropUnreached(lasted)
 	if err := e.settleCalls(ctx, faults, end); err != nil {
 		return err
 	}
-	e.amendAdminWindows()
+	e.amendAdminWindows(e.h.Windows)
 	e.dropOvertaken()
 	e.h.Healed = e.cluster.Now()
 	e.phase = history.Recovery
@@ -289,7 +297,8 @@ func (e *engine) step(to, end time.Duration) error {
 		if e.o.Tick != nil {
 			e.o.Tick(e.cluster.Now(), max(end, e.cluster.Now()), len(e.h.Ops))
 		}
-		return nil
+		e.journal.poll(e)
+		return e.watchMemory()
 	}
 }
 
@@ -308,13 +317,18 @@ func (e *engine) close() error {
 	if c, ok := e.cluster.(instrumented); ok {
 		e.run.Coverage = c.Coverage()
 	}
-	if c, ok := e.cluster.(incompleteKernel); ok {
-		e.run.UnsupportedUse = c.UnsupportedUse()
+	e.run.noteUnsupportedUse(e.cluster)
+	return err
+}
+
+// noteUnsupportedUse records the first system call that failed because the cluster's simulated kernel lacks it.
+func (run *Run) noteUnsupportedUse(cluster Cluster) {
+	if c, ok := cluster.(incompleteKernel); ok {
+		run.UnsupportedUse = c.UnsupportedUse()
 	}
-	if e.run.UnsupportedUse != "" { // the verdict is unknown, so no search may take a crash for a bug
-		for _, b := range e.run.Broken {
+	if run.UnsupportedUse != "" { // the verdict is unknown, so no search may take a crash for a bug
+		for _, b := range run.Broken {
 			b.RuntimeLimit = true
 		}
 	}
-	return err
 }

@@ -36,7 +36,7 @@ func (e *engine) startFaults(ctx context.Context) *injector {
 	e.lastWrite = e.cluster.Now()
 	e.watch(&target)
 	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
-		if e.job.overtakes(i, w, e.healing) {
+		if e.watcher.ended && i >= e.watcher.unreached || e.job.overtakes(i, w, e.healing) {
 			return
 		}
 		e.run.Struck[i] = w.Strike.Nodes
@@ -47,15 +47,20 @@ func (e *engine) startFaults(ctx context.Context) *injector {
 		if w.Fault.Step != nil {
 			e.run.Taken[i] = w.Taken.Name
 		}
-		s.windows = append(s.windows, history.Window{
-			Kind: w.Fault.Kind, Form: w.Fault.Form, Start: w.Start, End: w.End,
-			Nodes: names(w.Strike.Nodes), Down: names(w.Strike.Down), Cuts: links(w.Strike.Cuts), Hurts: links(w.Strike.Hurts),
-			Role: w.Fault.Role, Step: describeStep(w.Taken), Took: w.Strike.Took, Why: e.leaders.explain(w),
-			Struck: zeroIfDefault(w.Start, w.Struck), Healing: zeroIfDefault(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
-			Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
-		})
+		s.windows = append(s.windows, e.window(w))
 	})
 	return s
+}
+
+// window returns the window of a fault as the history records it.
+func (e *engine) window(w nemesis.Window) history.Window {
+	return history.Window{
+		Kind: w.Fault.Kind, Form: w.Fault.Form, Start: w.Start, End: w.End,
+		Nodes: names(w.Strike.Nodes), Down: names(w.Strike.Down), Cuts: links(w.Strike.Cuts), Hurts: links(w.Strike.Hurts),
+		Role: w.Fault.Role, Step: describeStep(w.Taken), Took: w.Strike.Took, Why: e.leaders.explain(w),
+		Struck: zeroIfDefault(w.Start, w.Struck), Healing: zeroIfDefault(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
+		Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
+	}
 }
 
 // fsyncDelay returns the time that a fault adds to every fsync; 0 unless it is a slow disk.

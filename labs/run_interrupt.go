@@ -15,8 +15,9 @@ var errAbandoned = errors.New("abandoned after an interrupt")
 
 // abandonable calls the function do and returns its error; a panic is returned as a *Crash. If ctx has ended and the
 // function does not return within [gracePeriod], abandonable returns errAbandoned. The function then keeps running in
-// the background, so the caller must not use any data that it modifies.
-func abandonable(ctx context.Context, do func() error) error {
+// the background, so the caller must not use any data that it modifies. If patient is not nil,
+// abandonable calls it instead, and keeps waiting.
+func abandonable(ctx context.Context, patient func(), do func() error) error {
 	if ctx.Done() == nil {
 		return do()
 	}
@@ -36,8 +37,12 @@ func abandonable(ctx context.Context, do func() error) error {
 	case err := <-done:
 		return err
 	case <-time.After(gracePeriod):
+	}
+	if patient == nil {
 		return errAbandoned
 	}
+	patient()
+	return <-done
 }
 
 // unjudged sets the verdict of a run, and of each of its guarantees, to unknown. The parameter why becomes the reason

@@ -61,6 +61,17 @@ type Options struct {
 	// Branch, if not nil, makes the run diverge at a given time. It is not saved with the run.
 	Branch *Branch
 
+	// FailFast judges the safety guarantees on growing prefixes of the history. After a violation, the fault phase ends
+	// early; see Run.EndedEarly.
+	FailFast bool
+
+	// Fits, if not nil, is called often during the run. It returns an error if memory cannot hold factor times the live
+	// heap. The run then ends early, and a multi-seed run first lowers its parallelism.
+	Fits func(factor float64) error
+
+	// Journal, if not nil, has the history written to a folder while the run proceeds. It is for [Do] only.
+	Journal *Journal
+
 	Set SetOptions // used by DoSet and DoFor; Do ignores it
 
 	// Known lists expected failures. A run that has only those neither fails its set nor ends it.
@@ -112,6 +123,10 @@ type Run struct {
 	Chance   bool            // Reason says only that generated faults never took effect; see history.Result.Chance
 	Unfit    []string        // ids of the guarantees whose checkers panicked on the nodes' replies or events
 
+	// EndedEarly says why Options.FailFast or Options.Fits ended the run early, or is "". Such a run never passes. Unless it
+	// is Stopped, it had its recovery phase and final reads, and Options.Time and Schedule are cut to what took place.
+	EndedEarly string
+
 	// UnsupportedUse describes a system call that failed because the simulator lacks it. The run then proves no bug.
 	UnsupportedUse string
 
@@ -131,6 +146,9 @@ type Run struct {
 
 	AsCall   func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
 	Readable func(reply any) any                                               // see Lab.Readable
+
+	journal    *journalWriter // nil unless Options.Journal was set
+	unfinished bool           // History is a prefix of a run that continued; see Journal
 
 	abort   string            // the error that ended the run; see Aborted
 	made    bool              // this process recorded the run, so History cannot have been edited

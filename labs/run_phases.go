@@ -115,8 +115,11 @@ func (run *Run) Injected() (phase time.Duration, faults int) {
 	return run.Options.Time - run.unused, faults
 }
 
-// Shortened returns a note if a slow start-up took time from the phase with faults, and "" otherwise.
+// Shortened returns a note if the phase with faults was cut short and Run.Reason does not say so, and "" otherwise.
 func (run *Run) Shortened() string {
+	if !strings.Contains(run.Reason, run.EndedEarly) {
+		return run.EndedEarly
+	}
 	if run.cut == 0 {
 		return ""
 	}

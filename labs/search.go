@@ -56,6 +56,7 @@ type runner struct {
 	keep     func(*Run) (folder string, err error)
 	search   *guidedSearch
 	finished *progress
+	admitted *admission
 }
 
 // doSet performs the number of runs given by count. If count is 0, it keeps starting runs until the second context
@@ -166,6 +167,7 @@ func (r *runner) start(ctx, begin context.Context) <-chan runOutcome {
 	if r.o.Real {
 		parallel = 1
 	}
+	r.admitted = newAdmission(parallel)
 	var workers sync.WaitGroup
 	for range parallel {
 		workers.Go(func() {
@@ -244,7 +246,7 @@ func (r *runner) do(ctx context.Context, j pendingRun) runOutcome {
 		}
 	}
 	out := runOutcome{i: j.i}
-	run, err := doAndKeep(ctx, r.lab, o, j.planned, keep, &out.line)
+	run, err := r.doAndKeep(ctx, o, j, keep, &out.line)
 	r.search.learn(j.i, run)
 	if out.err = err; err == nil {
 		out.reached, out.covered = run.Reached, run.Coverage
@@ -253,13 +255,13 @@ func (r *runner) do(ctx context.Context, j pendingRun) runOutcome {
 }
 
 // doAndKeep performs one run, passes it to the keep callback, and summarizes it as a [Line].
-func doAndKeep(ctx context.Context, lab Lab, o Options, planned bool, keep func(*Run) (string, error), line *Line) (run *Run, err error) {
+func (r *runner) doAndKeep(ctx context.Context, o Options, j pendingRun, keep func(*Run) (string, error), line *Line) (run *Run, err error) {
 	defer Recover(&err)
-	run, err = Do(ctx, lab, o)
+	run, err = r.admitted.do(ctx, r.lab, o, j.i)
 	if err != nil {
 		return nil, err
 	}
-	*line = run.line(lab, o, planned)
+	*line = run.line(r.lab, o, j.planned)
 	if keep != nil {
 		line.Folder, err = keep(run)
 	}

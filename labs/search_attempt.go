@@ -10,14 +10,20 @@ import (
 
 // This file supports searches that perform many runs and check each run only for one particular violation.
 
-// A focus limits the judgement of a run to one guarantee.
+// A focus limits the judgement of a run to some guarantees.
 type focus struct {
 	id          string // "" for none, if only crashes matter
+	counted     bool   // in place of id: all guarantees that count towards the verdict
 	verdictOnly bool   // the evidence of a failure is not needed
 }
 
 // skips reports whether the focus excludes guarantee g from judging. A nil focus excludes nothing.
-func (f *focus) skips(g Guarantee) bool { return f != nil && g.ID != f.id }
+func (f *focus) skips(g Guarantee) bool {
+	if f != nil && f.counted {
+		return g.Tier == TierAdvisory
+	}
+	return f != nil && g.ID != f.id
+}
 
 // Has reports whether the run is complete and violated the guarantee or check with the given id. If id is "", it
 // reports whether a node crashed.

@@ -93,7 +93,9 @@ type runJSON struct {
 	Unfit     []string          `json:"unfit,omitempty"`
 
 	UnsupportedUse string `json:"unsupported_use,omitempty"`
-	Error          string `json:"error,omitempty"` // see Aborted
+	EndedEarly     string `json:"ended_early,omitempty"`
+	Unfinished     bool   `json:"unfinished,omitempty"` // see Journal; the files may have more or fewer lines than Recorded
+	Error          string `json:"error,omitempty"`      // see Aborted
 
 	Fingerprint string          `json:"fingerprint,omitempty"` // see Subject
 	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description

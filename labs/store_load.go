@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -36,11 +37,15 @@ func Load(dir string, labs []Lab) (run *Run, lab Lab, o Origin, err error) {
 	for _, m := range j.Topology.Members {
 		h.Members = append(h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
 	}
-	if h.Ops, err = readFile(filepath.Join(dir, historyFile), codec, j.Recorded.Operations, history.ReadOps); err != nil {
+	readOps := opsReader(filepath.Join(dir, historyFile), j.Recorded.Operations)
+	if h.Ops, err = readFile(filepath.Join(dir, historyFile), codec, j.Recorded.Operations, j.Unfinished, readOps); err != nil {
 		return fail("%w", err)
 	}
-	if h.Events, err = readFile(filepath.Join(dir, eventsFile), codec, j.Recorded.Events, history.ReadEvents); err != nil {
+	if h.Events, err = readFile(filepath.Join(dir, eventsFile), codec, j.Recorded.Events, j.Unfinished, history.ReadEvents); err != nil {
 		return fail("%w", err)
+	}
+	if j.Unfinished {
+		cutUnfinished(h, j.Recorded)
 	}
 	if err := run.validateTimes(dir); err != nil {
 		return fail("%w", err)
@@ -118,7 +123,8 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 			Check: a.Check, PorcupineAll: a.Porcupine == porcupineAll, beforePorcupine: a.Porcupine == "",
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken,
-		Reached: j.Reached, Stopped: j.Stopped, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse, abort: j.Error,
+		Reached: j.Reached, Stopped: j.Stopped || j.Unfinished, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse, abort: j.Error,
+		EndedEarly: j.EndedEarly, unfinished: j.Unfinished,
 		Logs:    map[nodes.ID][]string{},
 		History: &history.History{Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Healed: j.Healed, End: j.End},
 	}
@@ -177,17 +183,44 @@ func (run *Run) judgeLoaded(lab Lab) (err error) {
 	return nil
 }
 
-func readFile[T any](path string, codec history.Codec, want int, read func(io.Reader, history.Codec) ([]T, error)) ([]T, error) {
+// opsReader returns [history.ReadOps] for a file with that many operations. It allocates the slice once, unless the file
+// is too small for that number.
+func opsReader(path string, count int) func(io.Reader, history.Codec) ([]history.Op, error) {
+	const shortestLine = 64 // bytes
+	if info, err := os.Stat(path); err != nil || count <= 0 || int64(count) > info.Size()/shortestLine {
+		return history.ReadOps
+	}
+	return func(r io.Reader, codec history.Codec) ([]history.Op, error) {
+		ops := make([]history.Op, 0, count)
+		for op, err := range history.Ops(r, codec) {
+			if err != nil {
+				return nil, err
+			}
+			ops = append(ops, op)
+		}
+		return ops, nil
+	}
+}
+
+// readFile reads a file for which run.json records want lines. In an unfinished run folder, it reads at most that many.
+func readFile[T any](path string, codec history.Codec, want int, unfinished bool,
+	read func(io.Reader, history.Codec) ([]T, error)) ([]T, error) {
 	f, _, err := openRegular(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	lines, err := read(f, codec)
+	var text io.Reader = f
+	if unfinished {
+		if text, err = wholeLines(f, want); err != nil {
+			return nil, err
+		}
+	}
+	lines, err := read(text, codec)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	if len(lines) != want {
+	if len(lines) != want && !unfinished {
 		return nil, fmt.Errorf("%s: the file has %s, but %s records %d; it was truncated or edited",
 			path, judging.Count(len(lines), "line"), runFile, want)
 	}

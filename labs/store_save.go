@@ -23,7 +23,11 @@ import (
 // Save atomically creates the run folder at path or, if path exists, at path-2 and so on. It returns the path that it
 // used. The function page writes report.html, and may be nil.
 func (run *Run) Save(path string, o Origin, system nodes.System, page func(io.Writer) error) (string, error) {
-	return saveFolder(path, func(dir string) error { return run.write(dir, o, system, page) })
+	dir, err := saveFolder(path, func(dir string) error { return run.write(dir, o, system, page) })
+	if err == nil {
+		run.journal.remove()
+	}
+	return dir, err
 }
 
 // saveFolder calls the function write to fill a temporary folder, and then moves the folder to path; see [Place].
@@ -78,35 +82,14 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 		name  string
 		write func(io.Writer) error
 	}{
-		{runFile, func(w io.Writer) error {
-			a := run.Options
-			var phase *time.Duration
-			if d, _ := run.Injected(); d != a.Time {
-				phase = &d
-			}
-			return writeJSON(w, runJSON{
-				Format: Format, Lab: run.Lab, Edition: run.Edition, Seed: a.Seed,
-				Arguments: arguments{
-					a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond,
-					a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel, a.checks(),
-					a.porcupineMode(),
-				},
-				Build: o.Build, Started: o.Started.UTC().Truncate(time.Second),
-				Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken,
-				Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
-				Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
-				UnsupportedUse: run.UnsupportedUse, Error: run.abort,
-				Description: run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
-				Fingerprint: run.Options.Fingerprint,
-			})
-		}},
+		{runFile, func(w io.Writer) error { return writeJSON(w, run.runJSON(o)) }},
 		{historyFile, func(w io.Writer) error { return history.WriteOps(w, h.Ops, codec) }},
 		{eventsFile, func(w io.Writer) error { return history.WriteEvents(w, h.Events, codec) }},
 		{ResultsFile, func(w io.Writer) error { return writeJSON(w, run.Results()) }},
 		{reportFile, page},
 	}
 	for _, f := range files {
-		if f.write == nil {
+		if f.write == nil || run.journal.handOver(run, f.name, dir) {
 			continue
 		}
 		if err := writeFile(filepath.Join(dir, f.name), f.write); err != nil {
@@ -149,6 +132,30 @@ func (run *Run) write(dir string, o Origin, system nodes.System, page func(io.Wr
 		return disks.SaveDisks(filepath.Join(dir, nodesFolder))
 	}
 	return nil
+}
+
+// runJSON returns the content of run.json.
+func (run *Run) runJSON(o Origin) runJSON {
+	a, h := run.Options, run.History
+	var phase *time.Duration
+	if d, _ := run.Injected(); d != a.Time {
+		phase = &d
+	}
+	return runJSON{
+		Format: Format, Lab: run.Lab, Edition: run.Edition, Seed: a.Seed,
+		Arguments: arguments{
+			a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond,
+			a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel, a.checks(),
+			a.porcupineMode(),
+		},
+		Build: o.Build, Started: o.Started.UTC().Truncate(time.Second),
+		Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken,
+		Windows: h.Windows, Stalls: h.Stalls, Carried: h.Carried, Healed: h.Healed, End: h.End, Stopped: run.Stopped,
+		Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
+		UnsupportedUse: run.UnsupportedUse, EndedEarly: run.EndedEarly, Unfinished: run.unfinished, Error: run.abort,
+		Description: run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
+		Fingerprint: run.Options.Fingerprint,
+	}
 }
 
 // writeLogs writes the file nodes/ID/log for each node in members, and for each other log source that produced output.

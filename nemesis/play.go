@@ -97,6 +97,20 @@ func (p *Player) Struck(i int) (s Strike) {
 	return s
 }
 
+// Injected returns the windows of the faults that have been injected and not yet healed, as if they ended now.
+func (p *Player) Injected() (windows []Window) {
+	for _, a := range p.active {
+		if w := a.window; a.struck {
+			w.End = max(w.Start, p.t.Now())
+			if w.Strike.late != nil && a.fault.Kind != "clock" { // that of a clock fault resets what the cluster has seen
+				w.Strike.late(&w.Strike)
+			}
+			windows = append(windows, w)
+		}
+	}
+	return windows
+}
+
 // Heal heals the i-th fault early. It does nothing if the fault is not active.
 func (p *Player) Heal(ctx context.Context, i int) error {
 	for _, a := range p.active {

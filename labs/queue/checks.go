@@ -44,7 +44,7 @@ func (j *judge) replyChecks() []labs.Guarantee {
 					checker.PollBackIn, checker.PollSkipIn),
 			},
 		}, {
-			ID: "Q16", Name: "refused-with-cause", Since: 1,
+			ID: "Q16", Name: "refused-with-cause", Since: 1, WholeRun: true, // a later reply may show the generation
 			Statement: "A send is rejected only if its producer has already used a higher sequence number. A poll is " +
 				"rejected only if its consumer group has a newer generation.",
 			Exercised: j.outlastsExpiry,

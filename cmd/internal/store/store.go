@@ -60,6 +60,18 @@ func (s Store) Save(run *labs.Run, lab labs.Lab) (string, error) {
 	return s.save(run, lab, s.path(run.Lab, fmt.Sprint(run.Options.Seed)))
 }
 
+// Journal returns the journal of a run, whose folder is TIME-SEED-unfinished. That folder becomes the last run, and is
+// then passed to created.
+func (s Store) Journal(lab string, seed uint64, created func(dir string)) *labs.Journal {
+	return &labs.Journal{
+		Path: s.path(lab, fmt.Sprint(seed, "-unfinished")), Origin: labs.Origin{Started: s.Started, Build: s.Build},
+		Created: func(dir string) {
+			_ = s.SetLatest(dir) // the folder can be found without it
+			created(dir)
+		},
+	}
+}
+
 func (s Store) save(run *labs.Run, lab labs.Lab, path string) (string, error) {
 	origin := labs.Origin{Started: s.Started, Build: s.Build, OmitDisks: s.OmitDisks}
 	page := reportWriter(run, reportOptions(run, s.Build, s.Command(run.Options.Seed, run.Options.Vary...)))

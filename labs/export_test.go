@@ -1,0 +1,9 @@
+package labs
+
+import "time"
+
+// UpdatedWhen returns the journal with updates that due selects by cluster time, and for which the run waits.
+func (j Journal) UpdatedWhen(due func(now time.Duration) bool) *Journal {
+	j.due = due
+	return &j
+}

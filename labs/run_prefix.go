@@ -1,0 +1,102 @@
+package labs
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+)
+
+// This file makes consistent prefixes of a run in progress. They are judged as interrupted runs.
+
+// A snapshot is the state of a run at one instant. Another goroutine may read it while the run continues.
+type snapshot struct {
+	*Run              // its history has the operations that precede the oldest open one, and shares them with the engine
+	tail []history.Op // copies of the later operations; the open ones return at the time of the snapshot
+}
+
+// snapshot returns the run so far. Its cost does not depend on the number of operations and events.
+func (e *engine) snapshot() snapshot {
+	run, h, now := *e.run, *e.h, e.cluster.Now()
+	settled := len(h.Ops)
+	for _, c := range e.clients {
+		if c.busy {
+			settled = min(settled, c.index)
+		}
+	}
+	tail := slices.Clone(h.Ops[settled:])
+	for _, c := range e.clients {
+		if c.busy {
+			tail[c.index-settled].Return = now
+		}
+	}
+	h.Ops, h.Events, h.Carried = slices.Clip(h.Ops[:settled]), slices.Clip(h.Events), slices.Clip(h.Carried)
+	h.End, h.Stalls, h.Windows = now, e.stalls(), slices.Clone(h.Windows)
+	if e.phase == history.WarmUp || e.phase == history.Safety {
+		h.Healed, h.Windows = now, e.windowsSoFar()
+	}
+	run.History, run.Stopped, run.made = &h, true, true
+	run.Reached, run.Broken = maps.Clone(run.Reached), nil
+	run.Struck, run.Taken, run.Skipped = slices.Clone(run.Struck), slices.Clone(run.Taken), slices.Clip(run.Skipped)
+	for _, b := range e.run.Broken {
+		run.Broken = append(run.Broken, new(*b))
+	}
+	run.noteUnsupportedUse(e.cluster)
+	run.measure(e.lab, h.Healed-e.lab.warmUp())
+	return snapshot{&run, tail}
+}
+
+// windowsSoFar returns the windows of the faults that have started. Those of active faults end now.
+func (e *engine) windowsSoFar() []history.Window {
+	if e.injector == nil {
+		return nil
+	}
+	windows := slices.Clone(e.injector.windows)
+	for _, w := range e.injector.player.Injected() {
+		windows = append(windows, e.window(w))
+	}
+	slices.SortStableFunc(windows, func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
+	e.amendAdminWindows(windows)
+	return windows
+}
+
+// prefix returns the snapshot as a run with a history of its own, in which the open operations are unknown.
+func (s snapshot) prefix() *Run {
+	run, h := *s.Run, *s.History
+	h.Ops, h.Events = slices.Concat(h.Ops, s.tail), slices.Clone(h.Events)
+	run.History = &h
+	return &run
+}
+
+// cutHistory reduces a history to what was known at the given time. It must have all operations and events up to then.
+// An operation that returned later becomes unknown, because its result may show the effect of a later operation.
+func cutHistory(h *history.History, at time.Duration) {
+	h.Ops = slices.DeleteFunc(h.Ops, func(op history.Op) bool { return op.Call > at })
+	for i := range h.Ops {
+		if op := &h.Ops[i]; op.Return > at {
+			op.Return, op.Out, op.Outcome = at, nil, history.Unknown
+		}
+	}
+	h.Events = slices.DeleteFunc(h.Events, func(e history.Event) bool { return e.At > at })
+	h.Windows = slices.DeleteFunc(h.Windows, func(w history.Window) bool { return w.Start > at })
+	for i := range h.Windows {
+		w := &h.Windows[i]
+		w.End, w.Struck, w.Healing, w.Undone = min(w.End, at), min(w.Struck, at), min(w.Healing, at), min(w.Undone, at)
+	}
+	h.Carried = slices.DeleteFunc(h.Carried, func(c history.Carried) bool { return c.At > at })
+	h.Healed, h.End = min(h.Healed, at), at
+}
+
+// citesUnsettled reports whether a failure of a prefix cites an operation that is open at its end, or that did not
+// precede all open ones. The missing replies may explain such a failure.
+func citesUnsettled(h *history.History, r history.Result) bool {
+	open := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Outcome == history.Unknown && op.Return >= h.End })
+	return open >= 0 && slices.ContainsFunc(r.Ops, func(i int) bool {
+		return i >= 0 && i < len(h.Ops) && h.Ops[i].Return >= h.Ops[open].Call
+	})
+}
+
+// holdsOnPrefixes reports whether g is a safety property: if a prefix of a history violates it, so does the history.
+func (g Guarantee) holdsOnPrefixes() bool { return !g.concernsProgress() && !g.Recovery && !g.WholeRun }
