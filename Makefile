@@ -20,6 +20,7 @@
 # make test-servers        etcd, nats-server and hashicorp/raft in the simulator; SEEDS=50 seeds per set, RUN=Etcd for some tests
 # make track-record        the simulated entries of docs/reference/track-record.md and their controls; RUN=etcd for some
 # make test-regressions    regressions of ten bugs, after harmless edits and with the fixes; RUN=rare for some bugs
+# make test-prefixes       every design, judged on prefixes of its history; SEEDS=20 for more seeds
 # make test-projects       grade the starters, solutions and wrong solutions of the course projects; SEEDS=10 adds seeds
 # make test-glomers        every Gossip Glomers command line with a correct and a wrong node; ON=real for processes
 # make test-subjects       every command on every kind of subject; REWRITE=1 regenerates docs/reference/subjects.md
@@ -52,7 +53,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-disks test-arm64 test-slow test-subjects test-go-modules test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench bench-bugs mutants cross clean $(SYSTEMS)
+.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 test-slow test-subjects test-go-modules test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench bench-bugs mutants cross clean $(SYSTEMS)
 
 lab:
 	$(call build,lab)
@@ -208,6 +209,9 @@ track-record:
 
 test-regressions:
 	LAB_REGRESSIONS=1 go test -vet=off -count=1 -v -timeout 4h -run '^TestRegressionsSurviveEdits$$/($(RUN))' ./labs/examples
+
+test-prefixes:
+	LAB_PREFIX_SEEDS=$(or $(SEEDS),4) go test -vet=off -count=1 -timeout 3h -run '^TestStreamedAndWhole' ./labs
 
 test-projects:
 	LAB_PROJECTS=1 LAB_SEEDS=$(SEEDS) go test -vet=off -count=1 -v -timeout 3h -run '^Test(Projects.*|Kit|CourseGradesJavaAndRust)$$' ./labs/course ./cmd/lab

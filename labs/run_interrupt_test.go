@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/recommender"
 	"faultlab/nodes"
 )
 
@@ -47,5 +48,21 @@ func TestRaceInterruptEndsStuckRun(t *testing.T) {
 				t.Errorf("the saved run is %s, not %s", got, want)
 			}
 		})
+	}
+}
+
+func TestInterruptDuringRecoveryIsNoViolation(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	o := options("none")
+	o.Time, o.Rate = time.Second, 60
+	o.Tick = func(now, end time.Duration, _ int) {
+		if now > end-time.Second {
+			interrupt()
+		}
+	}
+	run, err := labs.Do(ctx, recommender.Lab(), o) // its recovery includes reports that only the final reads request
+	if err != nil || !run.Stopped || run.Verdict != history.Undetermined {
+		t.Fatalf("got %v with the violations %v", err, run.Violations())
 	}
 }

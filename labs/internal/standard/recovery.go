@@ -32,7 +32,7 @@ func (r Recovery) Guarantee() labs.Guarantee {
 		Statement: fmt.Sprintf("Within %s after the last fault ends, all clients are served again: "+
 			"writes succeed, and 99%% of %s are answered.",
 			judging.Limit(judging.Recovery), r.Requests.Name),
-		Under: labs.SafetyFaults, Checker: r,
+		Under: labs.SafetyFaults, WholeRun: true, Checker: r,
 	}
 }
 
@@ -86,7 +86,7 @@ func (r Recovery) checkFrom(h *history.History, from time.Duration) history.Resu
 func CleansUp(claim string, unfinished ...func(h *history.History) []string) labs.Guarantee {
 	return labs.Guarantee{
 		ID: "R2", Name: "cleans-up", Statement: "After recovery, " + claim,
-		Tier: labs.TierImplementation, Under: labs.SafetyFaults, Inside: true,
+		Tier: labs.TierImplementation, Under: labs.SafetyFaults, Inside: true, WholeRun: true,
 		Checker: checker.Func(func(h *history.History) history.Result {
 			if h.End < h.Healed+judging.Recovery {
 				return history.Skipped("the run ended less than %s after the faults were healed", judging.Limit(judging.Recovery))
