@@ -34,6 +34,8 @@ func Pace(runs, growth int) (ended, stop func()) {
 	}
 	if os.Getenv("GOMEMLIMIT") != "" {
 		setLimit = func(int64) int64 { return 0 }
+	} else {
+		preferHugePages(2 * uint64(runs) * ampleGrowth) // the growth, and as much live data
 	}
 	p := pacer{growth: uint64(growth), ample: uint64(runs) * ampleGrowth}
 	percent, limit := setPercent(p.percent(bytesOf("/gc/heap/live"))), setLimit(-1)
