@@ -1,5 +1,11 @@
 package txn
 
+import (
+	"math"
+	"slices"
+	"time"
+)
+
 // settled reports whether nothing stronger than serializability was requested and the lists are serializable, which means
 // that the data dependencies, without sessions and real time, are acyclic. Some order of the transactions then agrees with
 // all dependencies, so every requested model holds.
@@ -13,32 +19,28 @@ func (l *lists) settled() bool {
 			return false
 		}
 	}
-	return !f.breaks("serializable") && l.graph.acyclic()
+	if f.breaks("serializable") {
+		return false
+	}
+	order, acyclic := l.graph.sorted(maskOf(ww, wr, rw))
+	if acyclic {
+		f.latest = l.latest(order)
+	}
+	return acyclic
 }
 
-// acyclic reports whether the graph has no cycle, ignoring session edges.
-func (g *graph) acyclic() bool {
-	indegree := make([]int32, g.nodes())
-	for _, a := range g.arcs {
-		if a.edge() != so {
-			indegree[a.node()]++
+// latest computes [Report.Latest], given the nodes in an order that agrees with the data dependencies.
+func (l *lists) latest(order []int32) []time.Duration {
+	latest := slices.Repeat([]time.Duration{math.MinInt64}, len(order))
+	for _, n := range order {
+		if int(n) < len(l.txns) && l.changes(n) {
+			latest[n] = max(latest[n], l.txns[n].Call)
 		}
-	}
-	free := make([]int32, 0, g.nodes())
-	for n, d := range indegree {
-		if d == 0 {
-			free = append(free, int32(n))
-		}
-	}
-	for head := 0; head < len(free); head++ {
-		for _, a := range g.out(free[head]) {
-			if a.edge() == so {
-				continue
-			}
-			if indegree[a.node()]--; indegree[a.node()] == 0 {
-				free = append(free, a.node())
+		for _, a := range l.graph.out(n) {
+			if a.edge() != so {
+				latest[a.node()] = max(latest[a.node()], latest[n])
 			}
 		}
 	}
-	return len(free) == g.nodes()
+	return latest[:len(l.txns)]
 }

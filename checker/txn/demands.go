@@ -233,7 +233,7 @@ func (x *facts) findContradiction(demands []demand, base *edges) *contradiction 
 		r.cover(d.low, d.high, func(i int32) { es.add(at(i), node(d.then), into(i >= n)) })
 	}
 	g := es.graph(int(nodes), real)
-	if _, ok := g.sorted(); ok {
+	if _, ok := g.sorted(anyEdge); ok {
 		return nil
 	}
 	p := part{graph: g}

@@ -173,11 +173,13 @@ func (x *facts) eachSession(do func(u, v int32)) {
 	}
 }
 
-// sorted returns the nodes in topological order. ok is false if there is a cycle.
-func (g *graph) sorted() (order []int32, ok bool) {
+// sorted returns the nodes in a topological order of the edges in m. ok is false if those edges have a cycle.
+func (g *graph) sorted(m mask) (order []int32, ok bool) {
 	indegree := make([]int32, g.nodes())
 	for _, a := range g.arcs {
-		indegree[a.node()]++
+		if m.has(a.edge()) {
+			indegree[a.node()]++
+		}
 	}
 	order = make([]int32, 0, g.nodes())
 	for n, d := range indegree {
@@ -187,6 +189,9 @@ func (g *graph) sorted() (order []int32, ok bool) {
 	}
 	for head := 0; head < len(order); head++ {
 		for _, a := range g.out(order[head]) {
+			if !m.has(a.edge()) {
+				continue
+			}
 			if indegree[a.node()]--; indegree[a.node()] == 0 {
 				order = append(order, a.node())
 			}

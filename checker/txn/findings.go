@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"faultlab/checker/history"
 )
@@ -22,6 +23,8 @@ type findings struct {
 	doubts    []doubt  // the reasons, where the verdict may depend on them
 	spent     int      // steps used by searches for version orders
 	readsOnly bool     // the history omits its writes, and what was requested can be judged without them
+
+	latest []time.Duration // see Report.Latest
 }
 
 func newFindings(opts Options) *findings {
@@ -74,7 +77,7 @@ func (f *findings) sum(c *compiled) Report {
 		delete(f.anomalies, "garbage-read")
 		delete(f.counts, "garbage-read")
 	}
-	r := Report{Anomalies: f.anomalies, Counts: f.counts, Brief: f.brief}
+	r := Report{Anomalies: f.anomalies, Counts: f.counts, Brief: f.brief, Latest: f.latest}
 	names := f.names()
 	r.Holds, r.Broken, r.Not, r.Open = judge(names, f.open)
 	wanted := f.opts.wanted()

@@ -48,7 +48,7 @@ func (r *registers) timesByPosition() *timeline {
 // successors, through sessions and reads. It returns nil if those have a cycle.
 func (r *registers) timesByDepth() *timeline {
 	g := r.flow(true)
-	order, acyclic := g.sorted()
+	order, acyclic := g.sorted(anyEdge)
 	if !acyclic {
 		return nil
 	}

@@ -188,7 +188,7 @@ func (r *registers) acyclicVersions(es *edges, why map[[2]int32]string, uses []u
 		return true
 	}
 	g := small.graph(len(back), len(back))
-	if _, ok := g.sorted(); ok {
+	if _, ok := g.sorted(anyEdge); ok {
 		return true
 	}
 	p := part{graph: g}

@@ -3,6 +3,7 @@ package txn
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 )
 
@@ -16,9 +17,6 @@ func (f *findings) eachKey(c *compiled, only []bool, check func(txns []Txn, one 
 	}
 	left := f.opts.Steps
 	for k, txns := range c.byKey(only) {
-		if len(txns) == 0 {
-			continue
-		}
 		one := newFindings(Options{Steps: max(100_000, left), Examples: 1, Word: f.opts.Word})
 		one.inner = true
 		check(txns, one)
@@ -35,28 +33,37 @@ func (f *findings) eachKey(c *compiled, only []bool, check func(txns []Txn, one 
 	}
 }
 
-// byKey returns, for each key, the transactions that used it, restricted to their operations on that key. Failed transactions
-// are included, because others may have read from them.
-func (c *compiled) byKey(only []bool) [][]Txn {
-	txns := make([][]Txn, len(c.keys.name))
-	last := make([]int32, len(c.keys.name)) // by key: the last transaction + 1
-	for t := range int32(len(c.txns)) {
-		for f := c.start[t]; f < c.start[t+1]; f++ {
-			k := c.key[f]
-			if only != nil && !only[k] {
-				continue
+// byKey yields, for one key after another, the transactions that used it, restricted to their operations on that key. Failed
+// transactions are included, because others may have read from them.
+func (c *compiled) byKey(only []bool) iter.Seq2[int32, []Txn] {
+	return func(yield func(int32, []Txn) bool) {
+		var uses edges // from a key to a transaction
+		for t := range int32(len(c.txns)) {
+			for f := c.start[t]; f < c.start[t+1]; f++ {
+				if k := c.key[f]; c.prev[f] < 0 && (only == nil || only[k]) {
+					uses.add(k, t, relay)
+				}
 			}
-			if last[k] != t+1 {
-				last[k] = t + 1
-				one := c.txns[t]
-				one.Ops = nil
-				txns[k] = append(txns[k], one)
+		}
+		users := uses.graph(len(c.keys.name), 0)
+		for k := range int32(users.nodes()) {
+			txns := make([]Txn, len(users.out(k)))
+			ops := make([]Op, 0, len(txns))
+			for i, a := range users.out(k) {
+				t, from := a.node(), len(ops)
+				for f := c.start[t]; f < c.start[t+1]; f++ {
+					if c.key[f] == k {
+						ops = append(ops, *c.op(f, t))
+					}
+				}
+				txns[i] = c.txns[t]
+				txns[i].Ops = slices.Clip(ops[from:])
 			}
-			one := &txns[k][len(txns[k])-1]
-			one.Ops = append(one.Ops, *c.op(f, t))
+			if len(txns) > 0 && !yield(k, txns) {
+				return
+			}
 		}
 	}
-	return txns
 }
 
 // ofOneKey returns the worst anomaly that violates a model, among the findings for one key.

@@ -78,6 +78,8 @@ func (g *graph) cut(nodes []int32, tl *timeline, run []int32) part {
 // A mask is a set of edge types.
 type mask uint8
 
+const anyEdge = ^mask(0)
+
 func maskOf(es ...edge) mask {
 	m := mask(1) << relay
 	for _, e := range es {

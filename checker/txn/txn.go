@@ -95,6 +95,11 @@ type Report struct {
 	Assumed   []string             // the assumptions that the verdict relies on, as sentences
 	Brief     bool                 // only Verdict and Reason are complete; see Options.Brief
 
+	// Latest is set if Brief is. By position in the history, it has the latest call among the writers that a transaction
+	// depends on, directly or not, including itself; math.MinInt64 if there is none. Latest never falls along a dependency. A
+	// caller can thus prove that the reads which it omitted close no cycle: Latest must rise along each of their dependencies.
+	Latest []time.Duration
+
 	// OutOfSteps reports that the verdict is undetermined because a search exceeded Options.Steps.
 	OutOfSteps bool
 
