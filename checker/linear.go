@@ -13,7 +13,7 @@ import (
 type Linearizable[S comparable] struct {
 	Model linear.Model[S]
 	// View translates an operation for the model, using linear.From. It returns one linear.Op for each object that the
-	// operation acts on.
+	// operation acts on. It may be called several times for one operation.
 	View func(op *history.Op) []linear.Op
 	// Lists, if set, gives a list-append view of the history, which resolves appending operations with unknown
 	// outcomes. Such an operation is dropped if none of its values was ever read. Otherwise it ends no later than the
@@ -40,37 +40,43 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 			}
 		}
 	}
-	var ops []linear.Op
-	known, dropped, resolved := 0, 0, 0
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		views := c.View(op)
-		if len(views) == 0 {
-			continue
-		}
-		end, appended := ends[op.Index]
-		if appended {
-			views = slices.Clone(views) // their outcomes change below, and View may keep its result
-		}
-		switch {
-		case op.Outcome == history.OK:
-			known++
-		case appended && end.by >= 0:
-			resolved++
-			for j := range views {
-				// These are not marked as Inferred, because the proving read may be of another object.
-				views[j].Outcome, views[j].Return = history.OK, end.at
+	var known, dropped, resolved int
+	ops := func(yield func(linear.Op) bool) {
+		known, dropped, resolved = 0, 0, 0
+		for i := range h.Ops {
+			op := &h.Ops[i]
+			views := c.View(op)
+			if len(views) == 0 {
+				continue
 			}
-		case appended && (c.Effects == nil || !c.Effects(op)):
-			dropped++
+			end, appended := ends[op.Index]
+			if appended {
+				views = slices.Clone(views) // their outcomes change below, and View may keep its result
+			}
+			switch {
+			case op.Outcome == history.OK:
+				known++
+			case appended && end.by >= 0:
+				resolved++
+				for j := range views {
+					// These are not marked as Inferred, because the proving read may be of another object.
+					views[j].Outcome, views[j].Return = history.OK, end.at
+				}
+			case appended && (c.Effects == nil || !c.Effects(op)):
+				dropped++
+				for j := range views {
+					views[j].Outcome, views[j].Inferred = history.Failed, true
+				}
+			}
 			for j := range views {
-				views[j].Outcome, views[j].Inferred = history.Failed, true
+				if !yield(views[j]) {
+					return
+				}
 			}
 		}
-		ops = append(ops, views...)
 	}
 	c.Budget.Confirm = cmp.Or(c.Budget.Confirm, h.Confirm)
-	report := linear.Check(c.Model, ops, c.Budget)
+	report := linear.CheckSeq(c.Model, ops, c.Budget)
 	r := report.Result()
 	if r.Verdict == history.Fail {
 		r.Picture = report.Picture

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 
 	"faultlab/checker/history"
@@ -38,6 +39,9 @@ func (t *Transactions) read(h *history.History) {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if ops, ok := t.View(op); ok {
+			if len(t.txns) == cap(t.txns) { // extrapolate, because append would copy a long slice many times
+				t.txns = slices.Grow(t.txns, 256+len(t.txns)*(len(h.Ops)-i)/(i+1))
+			}
 			t.txns = append(t.txns, txn.Txn{Index: op.Index, Client: op.Client, Ops: ops, Call: op.Call, Return: op.Return, Outcome: op.Outcome})
 		}
 	}

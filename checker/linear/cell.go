@@ -73,12 +73,17 @@ func Cell() Model[CellState] {
 	}
 }
 
-func listText(list []int64) string {
-	var b []byte
+// isText reports whether text is the form of list in a [CellState].
+func isText(list []int64, text string) bool {
+	var buffer [24]byte
 	for _, v := range list {
-		b = append(strconv.AppendInt(b, v, 10), ' ')
+		word := append(strconv.AppendInt(buffer[:0], v, 10), ' ')
+		if len(text) < len(word) || text[:len(word)] != string(word) {
+			return false
+		}
+		text = text[len(word):]
 	}
-	return string(b)
+	return text == ""
 }
 
 func cellStep(s CellState, in, out any) (CellState, error) {
@@ -89,7 +94,7 @@ func cellStep(s CellState, in, out any) (CellState, error) {
 			r = results[i]
 		}
 		if step.readsList() {
-			if r.Known && listText(r.List) != s.List {
+			if r.Known && !isText(r.List, s.List) {
 				return s, wrongList{r.List, s.List}
 			}
 		}
