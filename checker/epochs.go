@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"iter"
 
 	"faultlab/checker/history"
 )
@@ -18,6 +19,9 @@ type Epoch struct {
 type Epochs struct {
 	View    func(op *history.Op) (e Epoch, ok bool)
 	AtLeast int // epochs, over all resources, that a pass needs; fewer means that nothing was fenced; 0: 2
+
+	// Each replaces View if an operation may act on several resources. Each of its epochs counts as one operation.
+	Each func(op *history.Op) []Epoch
 }
 
 // Check judges every operation that is OK.
@@ -26,29 +30,26 @@ func (c Epochs) Check(h *history.History) history.Result {
 		of     string
 		number int64
 	}
-	owners := map[id]int{} // position of the owner's first operation in each epoch
+	type claim struct {
+		owner string
+		op    int // position of the owner's first operation
+	}
+	owners := map[id]claim{}
 	epochs := map[id]bool{}
 	done := 0
 	w := newWatermarks(h)
-	for i := range h.Ops {
+	for i, e := range c.all(h) {
 		op := &h.Ops[i]
-		if op.Outcome != history.OK {
-			continue
-		}
-		e, ok := c.View(op)
-		if !ok {
-			continue
-		}
 		done++
 		k := id{e.Of, e.Number}
 		epochs[k] = true
 		if e.Owner != "" {
 			first, known := owners[k]
 			if !known {
-				owners[k] = i
-			} else if before, _ := c.View(&h.Ops[first]); before.Owner != e.Owner {
-				return history.Refuted(indices(h, first, i), "epoch %d of %s has two owners: %s by %s, and %s by %s",
-					e.Number, e.Of, name(&h.Ops[first]), before.Owner, name(op), e.Owner).As("two-owners")
+				owners[k] = claim{e.Owner, i}
+			} else if first.owner != e.Owner {
+				return history.Refuted(indices(h, first.op, i), "epoch %d of %s has two owners: %s by %s, and %s by %s",
+					e.Number, e.Of, name(&h.Ops[first.op]), first.owner, name(op), e.Owner).As("two-owners")
 			}
 		}
 		if high, known := w.before(e.Of, op.Call); known && e.Number < high.number {
@@ -67,4 +68,25 @@ func (c Epochs) Check(h *history.History) history.Result {
 	}
 	r.Evidence = map[string]any{"operations": done, "epochs": len(epochs)}
 	return r
+}
+
+// all yields the epochs of the operations that are OK, each with the position of its operation.
+func (c Epochs) all(h *history.History) iter.Seq2[int, Epoch] {
+	return func(yield func(int, Epoch) bool) {
+		for i := range h.Ops {
+			switch op := &h.Ops[i]; {
+			case op.Outcome != history.OK:
+			case c.Each != nil:
+				for _, e := range c.Each(op) {
+					if !yield(i, e) {
+						return
+					}
+				}
+			default:
+				if e, ok := c.View(op); ok && !yield(i, e) {
+					return
+				}
+			}
+		}
+	}
 }

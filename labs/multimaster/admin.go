@@ -160,7 +160,7 @@ func (j *judge) ownerless(h *history.History) (list []string) {
 		if t.group != "" || t.at >= h.End-j.admin {
 			continue
 		}
-		last := o.under(t.from, func(*tenure) bool { return true })
+		last := o.under(t.from, history.Endless)
 		// A range that was sealed again may have come back before its old owner released it.
 		again := slices.ContainsFunc(o.list, func(u tenure) bool { return u.group == "" && u.rng == t.rng && u.epoch > t.epoch })
 		switch {

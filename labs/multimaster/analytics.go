@@ -3,13 +3,13 @@ package multimaster
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
-	"faultlab/checker/txn"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -26,7 +26,7 @@ func (w *workload) analyse(c *labs.Client) labs.Request {
 	if c.Rand.IntN(3) == 0 {
 		body = mm.Aggregate{Spans: spansOf(w.banks[c.Rand.IntN(len(w.banks))]), After: d.seen}
 	} else {
-		s := mm.Scan{Limit: pageSize, After: d.seen}
+		s := mm.Scan{Spans: make([]mm.Span, 0, 2), Limit: pageSize, After: d.seen}
 		for range 2 {
 			name := w.layout.Ranges[c.Rand.IntN(len(w.layout.Ranges))].Name
 			p := w.lists[name]
@@ -43,15 +43,15 @@ func (w *workload) analyse(c *labs.Client) labs.Request {
 		}
 		body = s
 	}
-	regions := w.topology.Regions()
+	regions := w.regions
 	first := slices.Index(regions, c.Region)
 	if d.queried || c.Rand.IntN(8) == 0 {
 		first += 1 + c.Rand.IntN(len(regions)-1)
 	}
 	d.queried = false
-	var to []nodes.ID
+	to := make([]nodes.ID, 0, len(regions))
 	for i := range regions {
-		members := w.topology.In(regions[(first+i)%len(regions)])
+		members := w.members[regions[(first+i)%len(regions)]]
 		to = append(to, members[len(members)-1])
 	}
 	return labs.Request{Body: body, To: to, Wait: 330 * time.Millisecond, Deadline: time.Second}
@@ -102,29 +102,19 @@ func pages(op *history.Op, f func(from, to string, rows []mm.Row)) {
 
 // analytics judges O11.
 func (j *judge) analytics(h *history.History) history.Result {
-	looks := glimpses(h)
-	lists := &checker.Transactions{View: func(op *history.Op) ([]txn.Op, bool) {
-		if !isQuery(op) {
-			ops, ok := listView(op)
-			return ops, ok && slices.ContainsFunc(ops, func(o txn.Op) bool { return o.Kind == txn.Append })
-		}
-		if len(looks[op.Index]) == 0 {
-			return nil, false
-		}
-		ops := make([]txn.Op, len(looks[op.Index]))
-		for i, l := range looks[op.Index] {
-			ops[i] = txn.Op{Kind: txn.Read, Key: l.key, List: l.list}
-		}
-		return ops, true
-	}}
+	scans := newScans(h)
+	serial, looks := scans.serializable(margins{past: 5 * time.Second})
 	r := checker.All{
-		checker.Isolation{Of: lists, Options: txn.Options{Models: []string{"serializable"}}},
+		checker.Func(func(*history.History) history.Result { return serial }),
 		checker.Monotonic{AtLeast: 20, View: func(op *history.Op) (checker.Reading, bool) {
+			if !isQuery(op) {
+				return checker.Reading{}, false
+			}
 			client, _, _ := strings.Cut(op.Client, ".")
-			return checker.Reading{Of: "the watermark seen by " + client, Number: int64(watermark(op.Out))}, isQuery(op)
+			return checker.Reading{Of: "the watermark seen by " + client, Number: int64(watermark(op.Out))}, true
 		}},
 		checker.Func(bankTotals),
-		checker.Func(func(h *history.History) history.Result { return sameAtWatermark(h, looks) }),
+		checker.Func(func(*history.History) history.Result { return scans.sameAtWatermark() }),
 		checker.Func(func(h *history.History) history.Result { return j.fresh(h, looks) }),
 		checker.Func(framed),
 	}.Check(h)
@@ -164,78 +154,6 @@ func bankTotals(h *history.History) history.Result {
 	return judging.Enough(r, totals, 10, "queries returned the total of a bank")
 }
 
-// listKeys returns the sorted keys of all lists that a client appended to.
-func listKeys(h *history.History) []string {
-	var keys []string
-	for i := range h.Ops {
-		for _, step := range steps(&h.Ops[i]) {
-			if step.F == mm.Append {
-				keys = append(keys, step.Key)
-			}
-		}
-	}
-	slices.Sort(keys)
-	return slices.Compact(keys)
-}
-
-// A glimpse is the content of a list as a scan saw it. The list may be empty.
-type glimpse struct {
-	key  string
-	list []int64
-}
-
-// glimpses returns, by operation index, the content that each scan saw of the lists in listKeys.
-func glimpses(h *history.History) [][]glimpse {
-	keys, looks := listKeys(h), make([][]glimpse, len(h.Ops))
-	for i := range h.Ops {
-		pages(&h.Ops[i], func(from, to string, rows []mm.Row) {
-			at, _ := slices.BinarySearch(keys, from)
-			end, _ := slices.BinarySearch(keys, to)
-			looks[i] = slices.Grow(looks[i], max(0, end-at))
-			for ; at < end; at++ {
-				var list []int64
-				if i, found := slices.BinarySearchFunc(rows, keys[at], func(r mm.Row, k string) int { return strings.Compare(r.Key, k) }); found {
-					list = rows[i].List
-				}
-				looks[i] = append(looks[i], glimpse{keys[at], list})
-			}
-		})
-	}
-	return looks
-}
-
-// sameAtWatermark checks that all queries at one watermark saw the same content of a list.
-func sameAtWatermark(h *history.History, looks [][]glimpse) history.Result {
-	type place struct {
-		key  string
-		mark uint64
-	}
-	type sight struct {
-		list []int64
-		op   int
-	}
-	seen := map[place]sight{}
-	twice := 0
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		for _, l := range looks[i] {
-			p := place{l.key, watermark(op.Out)}
-			before, known := seen[p]
-			switch {
-			case !known:
-				seen[p] = sight{l.list, i}
-			case !slices.Equal(before.list, l.list):
-				return history.Refuted([]int{before.op, op.Index}, "%s read key %s as %v, but %s read it as %v at the same watermark, %d",
-					describe(&h.Ops[before.op]), l.key, before.list, describe(op), l.list, p.mark)
-			default:
-				twice++
-			}
-		}
-	}
-	return history.Passed("%s of a list at the same snapshot returned the same values",
-		judging.Count(twice, "repeated read"))
-}
-
 // fresh checks that a query in fault-free time shows every write that was acknowledged long enough before it.
 func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 	type write struct {
@@ -252,23 +170,23 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 		}
 	}
 	judged := 0
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		if watermark(op.Out) == 0 || !faultFree.During(h, op) {
+	for i, op := range undisturbed(h) {
+		if watermark(op.Out) == 0 {
 			continue
 		}
 		seen := looks[i]
 		q, is := op.In.(mm.Aggregate)
 		if a, _ := op.Out.(mm.Aggregated); is && a.Count == 0 {
-			seen = []glimpse{{key: q.Spans[0].From}}
+			seen = []glimpse{{Key: q.Spans[0].From}}
 		}
 		for _, l := range seen {
-			for _, w := range acks[l.key] {
-				if w.op.Return+j.stale < op.Call && !slices.Contains(l.list, w.value) {
+			for n, w := range acks[l.Key] {
+				near := l.List[min(max(n-2, 0), len(l.List)):] // appends take effect almost in call order
+				if w.op.Return+j.stale < op.Call && !slices.Contains(near, w.value) && !slices.Contains(l.List, w.value) {
 					return history.Refuted([]int{w.op.Index, op.Index},
 						"node %s answered %s without the value %d of key %s, which was acknowledged at %s. "+
 							"No fault was active, so the replica may lag by at most %s",
-						op.Node, describe(op), w.value, l.key, judging.Seconds(w.op.Return), judging.Seconds(j.stale))
+						op.Node, describe(op), w.value, l.Key, judging.Seconds(w.op.Return), judging.Seconds(j.stale))
 				}
 			}
 			judged++
@@ -276,6 +194,31 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 	}
 	return history.Passed("%s in analytics replies lagged by at most %s",
 		judging.Count(judged, "list"), judging.Limit(j.stale))
+}
+
+// undisturbed yields the operations that ran in fault-free time, with their positions.
+func undisturbed(h *history.History) iter.Seq2[int, *history.Op] {
+	const stretch = 1024 // operations that are compared with the same few windows
+	return func(yield func(int, *history.Op) bool) {
+		for first := 0; first < len(h.Ops); first += stretch {
+			ops := h.Ops[first:min(first+stretch, len(h.Ops))]
+			from, to := history.Endless, time.Duration(0)
+			for i := range ops {
+				from, to = min(from, ops[i].Call), max(to, ops[i].Return)
+			}
+			near := &history.History{Stalls: h.Stalls}
+			for i := range h.Windows {
+				if !faultFree.Between(&history.History{Windows: h.Windows[i : i+1]}, from, to) {
+					near.Windows = append(near.Windows, h.Windows[i])
+				}
+			}
+			for i := range ops {
+				if faultFree.During(near, &ops[i]) && !yield(first+i, &ops[i]) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // emptied reports whether an analytics replica may lack a copy of some range during a cut. A replica keeps nothing on disk,

@@ -146,12 +146,13 @@ type coverage = func(h *history.History, op *history.Op, region string, f checke
 func (j *judge) unlocked(covers coverage) coverage {
 	var (
 		of     *history.History
-		cut    time.Duration
+		cut    interval
 		locked map[string]time.Duration
 	)
 	return func(h *history.History, op *history.Op, region string, f checker.Faults) bool {
-		if start := theCut(f).Start; of != h || cut != start {
-			of, cut, locked = h, start, j.stranded(h, start)
+		if w := theCut(f); of != h || cut != (interval{w.Start, w.End}) {
+			of, cut = h, interval{w.Start, w.End}
+			locked = j.stranded(h, cut.from, cut.to)
 		}
 		for key, until := range locked {
 			if op.Call < until && needs(op, key) {
@@ -174,8 +175,8 @@ const prepareGrace = time.Second
 
 // stranded returns the keys that a cut may have left locked, each with the time until which it may be locked. Two-phase
 // commit blocks, so these are the keys of the cross-region transactions that may have been unresolved at the cut. A later
-// write that commits shows that a key is free. Only the clients' history is used.
-func (j *judge) stranded(h *history.History, cut time.Duration) map[string]time.Duration {
+// write that commits shows that a key is free. Only the clients' history is used, up to the time when the cut healed.
+func (j *judge) stranded(h *history.History, cut, healed time.Duration) map[string]time.Duration {
 	from := cut - j.lock
 	for _, w := range slices.Backward(labs.Harmful(h.Windows)) { // an earlier fault may have kept older locks in place
 		if w.Start < cut && w.End+j.failover > from {
@@ -183,8 +184,9 @@ func (j *judge) stranded(h *history.History, cut time.Duration) map[string]time.
 		}
 	}
 	until := map[string]time.Duration{}
-	for i := range h.Ops {
-		switch op := &h.Ops[i]; {
+	ops := j.around(h, from, max(healed, cut+prepareGrace))
+	for i := range ops {
+		switch op := &ops[i]; {
 		case op.Return < from:
 		case op.Call <= cut+prepareGrace:
 			if j.crossesRegions(h, op) {

@@ -22,8 +22,7 @@ type judge struct {
 	layout   *places
 	lists    *checker.Transactions
 	banks    [][]string
-	seen     *history.History // the history that owners was built from
-	owners   *owners
+	indexes  indexes
 }
 
 func newJudge(t nodes.Topology) *judge {
@@ -238,7 +237,7 @@ func (j *judge) cleansUp() labs.Guarantee {
 	return standard.CleansUp(
 		"no locks or records of finished transactions remain. Every key range has exactly one owner, and every Raft "+
 			"voter can vote again.",
-		leftLocked, j.unforgotten, j.ownerless, func(h *history.History) []string { return labs.Vacant(h, j.voters) })
+		j.leftLocked, j.unforgotten, j.ownerless, func(h *history.History) []string { return labs.Vacant(h, j.voters) })
 }
 
 func (j *judge) totals() map[string]int64 {

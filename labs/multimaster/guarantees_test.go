@@ -401,7 +401,7 @@ func TestAKeyIsStrandedFromACrossRegionTransactionAtTheCutToTheNextWrite(t *test
 		write(8*second, "A1/r4", "B1/r4"), // cannot have been prepared across the cut
 	}}
 	want := map[string]time.Duration{"A1/r3": h.Ops[3].Return, "B1/r3": h.End}
-	if got := newJudge(tuned(t, nil)).stranded(h, healed+5*second); !maps.Equal(got, want) {
+	if got := newJudge(tuned(t, nil)).stranded(h, healed+5*second, healed+9*second); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

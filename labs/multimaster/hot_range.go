@@ -82,7 +82,7 @@ func (j *judge) hotRangeSplit(h *history.History) history.Result {
 	if float64(finals) > began.Seconds()*float64(j.hotRate)/2 {
 		return history.Skipped("the split threshold is so low that the ordinary load may have triggered splits")
 	}
-	before := o.under(middle, func(t *tenure) bool { return t.at <= calls[0] })
+	before := o.under(middle, calls[0])
 	if before == nil || before.group == "" || slices.ContainsFunc(h.Events, func(e history.Event) bool {
 		_, leads := e.Event.(raftlog.Leads)
 		return leads && e.At > calls[0]

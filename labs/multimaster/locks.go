@@ -86,47 +86,38 @@ func names(ids []nodes.ID) []string {
 	return list
 }
 
-// lockTimes are the times in which keys were locked, by key.
-type lockTimes map[string][]lockTime
-
-// A lockTime is a lock on a key. It lasts from the first report of the lock by any member to the first report of its release.
+// A lockTime is the time for which a transaction locked keys of a range. It lasts from the first report of the locks by any
+// member to the first report of their release.
 type lockTime struct {
-	id       mm.ID
+	mm.Locked
 	from, to time.Duration
 }
 
-// locksOf returns the times of the locks for which wanted returns true.
-func locksOf(h *history.History, wanted func(mm.Locked) bool) lockTimes {
-	type lock struct{ group, txn string }
-	times := lockTimes{}
-	taken := map[lock]*history.Event{} // nil once released
-	var order []lock
-	release := func(l lock, at time.Duration) {
-		if e := taken[l]; e != nil {
-			b := e.Event.(mm.Locked)
-			for _, k := range b.Keys {
-				times[k] = append(times[k], lockTime{b.ID, e.At, at})
-			}
-		}
-		taken[l] = nil
+// lockTimes returns the times of all locks.
+func (j *judge) lockTimes(h *history.History) []lockTime {
+	x := j.indexed(h)
+	if x.locks != nil {
+		return x.locks
 	}
+	const released = -1
+	at := map[mm.Unlocked]int{} // the position in x.locks
 	for i := range h.Events {
 		e := &h.Events[i]
 		switch b := e.Event.(type) {
 		case mm.Locked:
-			l := lock{b.Range, attempt(b.ID, b.Attempt)}
-			if _, known := taken[l]; !known && wanted(b) {
-				taken[l] = e
-				order = append(order, l)
+			l := mm.Unlocked{Range: b.Range, ID: b.ID, Attempt: b.Attempt}
+			if _, known := at[l]; !known {
+				at[l] = len(x.locks)
+				x.locks = append(x.locks, lockTime{b, e.At, h.End})
 			}
 		case mm.Unlocked:
-			release(lock{b.Range, attempt(b.ID, b.Attempt)}, e.At)
+			if n, known := at[b]; known && n != released {
+				x.locks[n].to = e.At
+			}
+			at[b] = released
 		}
 	}
-	for _, l := range order {
-		release(l, h.End)
-	}
-	return times
+	return x.locks
 }
 
 // isStatus reports whether the named coordinator is a status group.
@@ -156,14 +147,13 @@ func (j *judge) brief(h *history.History) history.Result {
 		within time.Duration
 	}{{"single-region", false, heldHome}, {"cross-region", true, heldFar}} {
 		held := map[mm.ID]time.Duration{} // the keys of one transaction are not independent samples
-		for _, locks := range locksOf(h, func(l mm.Locked) bool {
+		for _, l := range j.lockTimes(h) {
+			if l.from <= h.Healed+judging.Recovery || l.from+time.Second >= h.End || len(l.Keys) == 0 {
+				continue
+			}
 			region := j.layout.Find(l.Range).Region
-			return isStatus(j.layout, l.Coordinator) == c.across && region != "" && (c.across || !scattered[region])
-		}) {
-			for _, l := range locks {
-				if l.from > h.Healed+judging.Recovery && l.from+time.Second < h.End {
-					held[l.id] = max(held[l.id], l.to-l.from)
-				}
+			if isStatus(j.layout, l.Coordinator) == c.across && region != "" && (c.across || !scattered[region]) {
+				held[l.ID] = max(held[l.ID], l.to-l.from)
 			}
 		}
 		all, long := len(held), 0
@@ -206,14 +196,16 @@ func (j *judge) unforgotten(h *history.History) (left []string) {
 }
 
 // leftLocked describes the keys that were locked well before the end of a run and never released.
-func leftLocked(h *history.History) (left []string) {
-	locks := locksOf(h, everyLock)
-	for _, key := range slices.Sorted(maps.Keys(locks)) {
-		if slices.ContainsFunc(locks[key], func(l lockTime) bool { return l.to == h.End && l.from < h.End-3*time.Second }) {
-			left = append(left, key+" was still locked")
+func (j *judge) leftLocked(h *history.History) (left []string) {
+	var keys []string
+	for _, l := range j.lockTimes(h) {
+		if l.to == h.End && l.from < h.End-3*time.Second {
+			keys = append(keys, l.Keys...)
 		}
+	}
+	slices.Sort(keys)
+	for _, key := range slices.Compact(keys) {
+		left = append(left, key+" was still locked")
 	}
 	return left
 }
-
-func everyLock(mm.Locked) bool { return true }

@@ -2,7 +2,9 @@ package multimaster
 
 import (
 	"fmt"
+	"iter"
 	"slices"
+	"sort"
 	"time"
 
 	"faultlab/checker"
@@ -16,6 +18,9 @@ type owners struct {
 	layout *places
 	list   []tenure
 	odd    string // describes a report whose owner is not a group
+
+	bounds   []string  // the sorted keys at which tenures start or end
+	segments []segment // segments[i] holds the keys from bounds[i-1] up to bounds[i]
 
 	unknownFrom time.Duration // the first move of a range by nodes that emit no events; 0 if there is none
 }
@@ -33,10 +38,59 @@ type tenure struct {
 
 func (t *tenure) holds(key string) bool { return t.from <= key && (t.to == "" || key < t.to) }
 
+// A segment is an interval of keys that no tenure divides.
+type segment struct {
+	tenures []*tenure          // those that hold its keys, in time order
+	current []*tenure          // by position in tenures: the one in force from then on
+	byEpoch map[uint64]*tenure // the one that counts for each epoch
+}
+
+// supersedes reports whether t counts instead of an earlier tenure, which may be nil. The higher epoch counts. Within an
+// epoch, an owner counts instead of a seal.
+func (t *tenure) supersedes(earlier *tenure) bool {
+	return earlier == nil || t.epoch > earlier.epoch || t.epoch == earlier.epoch && t.group != ""
+}
+
+func (s *segment) add(t *tenure) {
+	now := t
+	if n := len(s.current); n > 0 && !t.supersedes(s.current[n-1]) {
+		now = s.current[n-1]
+	}
+	s.tenures, s.current = append(s.tenures, t), append(s.current, now)
+	if t.supersedes(s.byEpoch[t.epoch]) {
+		s.byEpoch[t.epoch] = t
+	}
+}
+
+// divide builds the segments from the list of tenures.
+func (o *owners) divide() {
+	for _, t := range o.list {
+		o.bounds = append(o.bounds, t.from, t.to)
+	}
+	slices.Sort(o.bounds)
+	o.bounds = slices.Compact(o.bounds)
+	o.segments = make([]segment, 1+len(o.bounds)) // no tenure holds the keys below the first bound
+	for i, first := range o.bounds {
+		s := &o.segments[i+1]
+		s.byEpoch = map[uint64]*tenure{}
+		for k := range o.list {
+			if o.list[k].holds(first) {
+				s.add(&o.list[k])
+			}
+		}
+	}
+}
+
+// segment returns the segment that holds a key.
+func (o *owners) segment(key string) *segment {
+	return &o.segments[sort.Search(len(o.bounds), func(i int) bool { return o.bounds[i] > key })]
+}
+
 // homes returns the owners in a history.
 func (j *judge) homes(h *history.History) *owners {
-	if j.seen == h {
-		return j.owners
+	x := j.indexed(h)
+	if x.owners != nil {
+		return x.owners
 	}
 	o := &owners{layout: j.layout}
 	type name struct {
@@ -74,7 +128,8 @@ func (j *judge) homes(h *history.History) *owners {
 	if i := slices.IndexFunc(h.Windows, moved); i >= 0 && len(h.Events) == 0 {
 		o.unknownFrom = h.Windows[i].Start
 	}
-	j.seen, j.owners = h, o
+	o.divide()
+	x.owners = o
 	return o
 }
 
@@ -82,9 +137,11 @@ func (j *judge) homes(h *history.History) *owners {
 func (o *owners) spanned(op *history.Op) int {
 	var names []string
 	for _, key := range keysOf(op) {
-		name := o.layout.Find(key).Name
-		if t := o.under(key, func(t *tenure) bool { return t.at <= op.Call }); t != nil {
+		var name string
+		if t := o.under(key, op.Call); t != nil {
 			name = t.rng
+		} else {
+			name = o.layout.Find(key).Name
 		}
 		if !slices.Contains(names, name) {
 			names = append(names, name)
@@ -98,22 +155,20 @@ func (o *owners) at(key string, at time.Duration) *mm.Range {
 	if o.unknownFrom > 0 && at >= o.unknownFrom {
 		return nil
 	}
-	last := o.under(key, func(t *tenure) bool { return t.at <= at })
+	last := o.under(key, at)
 	if last == nil {
 		return o.layout.Group(o.layout.Find(key).Group)
 	}
 	return o.layout.Group(last.group)
 }
 
-// under returns the tenure of a key with the highest epoch among those that wanted accepts, or nil. Within an epoch, it prefers
-// an owner to a seal.
-func (o *owners) under(key string, wanted func(*tenure) bool) (last *tenure) {
-	for i := range o.list {
-		if t := &o.list[i]; (last == nil || t.epoch > last.epoch || t.epoch == last.epoch && t.group != "") && wanted(t) && t.holds(key) {
-			last = t
-		}
+// under returns the tenure of a key that was in force at a time, or nil if no node had reported one.
+func (o *owners) under(key string, at time.Duration) *tenure {
+	s := o.segment(key)
+	if n := sort.Search(len(s.tenures), func(i int) bool { return s.tenures[i].at > at }); n > 0 {
+		return s.current[n-1]
 	}
-	return last
+	return nil
 }
 
 // ranges returns the names of all ranges that ever existed.
@@ -142,33 +197,13 @@ func (o *owners) hosts(name string) (list []string) {
 	return list
 }
 
-// A share is the part of an operation that ran on one range or key, under one epoch.
-type share struct {
-	op *history.Op
-	checker.Epoch
-}
-
-// epochs checks shares with checker.Epochs.
-func epochs(h *history.History, shares []share) history.Result {
-	parts := *h
-	parts.Ops = make([]history.Op, len(shares))
-	for i := range shares {
-		parts.Ops[i] = *shares[i].op
-		parts.Ops[i].In = shares[i].Epoch
-	}
-	return checker.Epochs{View: func(op *history.Op) (checker.Epoch, bool) { e, ok := op.In.(checker.Epoch); return e, ok }}.Check(&parts)
-}
-
-// served calls f for each step of an acknowledged transaction, with its key and the epoch in its result. It skips the
-// operator's compare-and-set, whose retry returns the epoch of the first attempt.
-func served(h *history.History, f func(op *history.Op, key string, epoch uint64)) {
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		if seen := results(op); seen != nil {
-			for k, step := range steps(op) {
-				if step.F != mm.CAS || !byOperator(op) {
-					f(op, step.Key, seen[k].Epoch)
-				}
+// served yields the key and the epoch in the result of each step of an acknowledged transaction. It skips the operator's
+// compare-and-set, whose retry returns the epoch of the first attempt.
+func served(op *history.Op) iter.Seq2[string, uint64] {
+	return func(yield func(string, uint64) bool) {
+		for k, seen := range results(op) {
+			if step := &steps(op)[k]; (step.F != mm.CAS || !byOperator(op)) && !yield(step.Key, seen.Epoch) {
+				return
 			}
 		}
 	}
@@ -180,30 +215,25 @@ func (j *judge) fences(h *history.History) history.Result {
 	if o.odd != "" {
 		return history.Refuted(nil, "%s", o.odd)
 	}
-	var shares []share
 	granted := 0
-	served(h, func(op *history.Op, key string, epoch uint64) {
-		rng := j.layout.Find(key).Name
-		if epoch > 0 {
-			t := o.under(key, func(t *tenure) bool { return t.epoch == epoch })
-			if t == nil {
-				return
+	var epochs []checker.Epoch
+	r := checker.Epochs{Each: func(op *history.Op) []checker.Epoch {
+		epochs = epochs[:0]
+		for key, epoch := range served(op) {
+			if epoch == 0 {
+				epochs = append(epochs, checker.Epoch{Of: j.layout.Find(key).Name})
+			} else if t := o.segment(key).byEpoch[epoch]; t != nil {
+				epochs = append(epochs, checker.Epoch{Of: t.rng, Number: int64(epoch)})
 			}
-			rng = t.rng
 		}
-		e := checker.Epoch{Of: rng, Number: int64(epoch)}
-		if n := len(shares); n == 0 || shares[n-1].op != op || shares[n-1].Epoch != e {
-			shares = append(shares, share{op, e})
-		}
-	})
-	for i := range h.Ops {
-		if f, ok := h.Ops[i].Out.(mm.Fenced); ok && h.Ops[i].Outcome == history.OK {
+		epochs = slices.Compact(epochs)
+		if f, ok := op.Out.(mm.Fenced); ok {
 			granted++
-			shares = append(shares, share{&h.Ops[i], checker.Epoch{Of: f.Range, Number: int64(f.Epoch)}})
+			epochs = append(epochs, checker.Epoch{Of: f.Range, Number: int64(f.Epoch)})
 		}
-	}
-	slices.SortStableFunc(shares, func(a, b share) int { return a.op.Index - b.op.Index })
-	return judging.Enough(epochs(h, shares), granted, 3, "fences were granted")
+		return epochs
+	}}.Check(h)
+	return judging.Enough(r, granted, 3, "fences were granted")
 }
 
 // moves judges O12, key by key.
@@ -227,11 +257,14 @@ func (j *judge) moves(h *history.History) history.Result {
 		}
 		return history.Scarce("no range was moved or split")
 	}
-	var shares []share
-	served(h, func(op *history.Op, key string, epoch uint64) {
-		shares = append(shares, share{op, checker.Epoch{Of: key, Number: int64(epoch)}})
-	})
-	return epochs(h, shares)
+	var epochs []checker.Epoch
+	return checker.Epochs{Each: func(op *history.Op) []checker.Epoch {
+		epochs = epochs[:0]
+		for key, epoch := range served(op) {
+			epochs = append(epochs, checker.Epoch{Of: key, Number: int64(epoch)})
+		}
+		return epochs
+	}}.Check(h)
 }
 
 // independent judges O13. A router that has missed a split may send a transaction to another part of the same original
@@ -274,7 +307,8 @@ func (o *owners) together(keys []string) bool {
 		if key == keys[0] {
 			continue
 		}
-		if o.layout.Find(key) != o.layout.Find(keys[0]) || slices.ContainsFunc(o.list, func(t tenure) bool { return t.holds(key) != t.holds(keys[0]) }) {
+		a, b := o.segment(key), o.segment(keys[0])
+		if a != b && !slices.Equal(a.tenures, b.tenures) || o.layout.Find(key) != o.layout.Find(keys[0]) {
 			return false
 		}
 	}

@@ -1,6 +1,8 @@
 package multimaster
 
 import (
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +46,41 @@ func TestASingleRangeTransactionReachesOnlyPartsOfItsRange(t *testing.T) {
 		}
 		if r := judged(t, "O13", h); r.Verdict == history.Fail != fails {
 			t.Errorf("%s: %v: %s", asked, r.Verdict, r.Reason)
+		}
+	}
+}
+
+// The reference scans all tenures.
+func TestSegmentsAgreeWithAScanOfAllTenures(t *testing.T) {
+	keys := []string{"", "A1", "A1/l", "A1/l2", "A1/m", "A1/z"}
+	for seed := range uint64(300) {
+		r := rand.New(rand.NewPCG(seed, 66))
+		pick := func() string { return keys[r.IntN(len(keys))] }
+		o := &owners{layout: newPlaces(tuned(t, nil))}
+		for i := range r.IntN(12) {
+			o.list = append(o.list, tenure{at: time.Duration(i / 2), epoch: r.Uint64N(4), group: "A1"[:2*r.IntN(2)], from: pick(), to: pick()})
+		}
+		o.divide()
+		scan := func(key string, wanted func(*tenure) bool) (last *tenure) {
+			for i := range o.list {
+				if u := &o.list[i]; u.supersedes(last) && wanted(u) && u.holds(key) {
+					last = u
+				}
+			}
+			return last
+		}
+		for range 30 {
+			key, other, at, epoch := pick()+"0"[:r.IntN(2)], pick(), time.Duration(r.IntN(8)-1), r.Uint64N(4)
+			if got, want := o.under(key, at), scan(key, func(u *tenure) bool { return u.at <= at }); got != want {
+				t.Fatalf("seed %d: key %q at %d: got %v, want %v", seed, key, at, got, want)
+			}
+			if got, want := o.segment(key).byEpoch[epoch], scan(key, func(u *tenure) bool { return u.epoch == epoch }); got != want {
+				t.Fatalf("seed %d: key %q in epoch %d: got %v, want %v", seed, key, epoch, got, want)
+			}
+			divided := slices.ContainsFunc(o.list, func(u tenure) bool { return u.holds(key) != u.holds(other) })
+			if o.together([]string{key, other}) == divided {
+				t.Fatalf("seed %d: keys %q and %q: divided is %t", seed, key, other, divided)
+			}
 		}
 	}
 }

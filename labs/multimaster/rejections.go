@@ -15,7 +15,7 @@ const contention = 3 * time.Second
 
 // caused judges O16. An abort counts as an answer for A1 and R1, so an abort without a cause would pass for service.
 func (j *judge) caused(h *history.History) history.Result {
-	c := causes{j, h, movements(h), locksOf(h, everyLock)}
+	c := causes{j, h, movements(h)}
 	aborts := 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -35,9 +35,8 @@ func (j *judge) caused(h *history.History) history.Result {
 // causes holds the facts of a history that can explain an abort.
 type causes struct {
 	*judge
-	h         *history.History
-	moves     map[string][]movement
-	lockTimes lockTimes
+	h     *history.History
+	moves map[string][]movement
 }
 
 // missingCause returns a clause that contradicts the cause of an abort, or "" if the history supports the cause.
@@ -79,11 +78,11 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 			return "its session had submitted no later transaction"
 		}
 	case mm.CauseTimeout:
-		if !c.disturbed(op) && len(c.homes(c.h).kept(c.lockTimes, op)) == 0 {
+		if !c.disturbed(op) && len(c.homes(c.h).kept(c.lockTimes(c.h), op)) == 0 {
 			return "no lock, fault, range move or split affected it"
 		}
 	default:
-		if !c.disturbed(op) && !rivals(c.h, op) {
+		if !c.disturbed(op) && !c.rivals(op) {
 			return "no other transaction, fault, range move or split affected it"
 		}
 	}
@@ -98,16 +97,16 @@ func hasStep(ops []mm.Op, f mm.F, key string) bool {
 func (c causes) disturbed(op *history.Op) bool {
 	return !faultFree.During(c.h, op) ||
 		slices.ContainsFunc(c.homes(c.h).list, func(t tenure) bool { return t.at < op.Return && t.at+contention > op.Call }) ||
-		slices.ContainsFunc(c.h.Ops, func(o history.Op) bool {
+		slices.ContainsFunc(c.around(c.h, op.Call-contention, op.Return), func(o history.Op) bool {
 			return byOperator(&o) && !isTxn(&o) && o.Call < op.Return && o.Return+contention > op.Call
 		})
 }
 
 // rivals reports whether another operation on one of op's keys was concurrent with op, or had just ended.
-func rivals(h *history.History, op *history.Op) bool {
-	keys := keysOf(op)
-	for i := range h.Ops {
-		o := &h.Ops[i]
+func (c causes) rivals(op *history.Op) bool {
+	keys, near := keysOf(op), c.around(c.h, op.Call-contention, op.Return)
+	for i := range near {
+		o := &near[i]
 		if o != op && o.Call < op.Return && o.Return+contention > op.Call && slices.ContainsFunc(keysOf(o), func(k string) bool { return slices.Contains(keys, k) }) {
 			return true
 		}

@@ -56,7 +56,7 @@ func integer(r *rand.Rand) int64 {
 // writes that table and another region's, and reads both journals.
 func (w *workload) table(c *labs.Client) []mm.Op {
 	r := c.Rand
-	here := slices.Index(w.topology.Regions(), c.Region)
+	here := slices.Index(w.regions, c.Region)
 	tables := w.tables[here : here+1]
 	if r.IntN(3) == 0 {
 		tables = append(slices.Clip(tables), w.tables[(here+1+r.IntN(len(w.tables)-1))%len(w.tables)])

@@ -32,7 +32,10 @@ func keysOf(op *history.Op) (keys []string) {
 	if f, ok := op.In.(mm.Fence); ok {
 		return []string{f.Range}
 	}
-	for _, step := range steps(op) {
+	ops := steps(op)
+	keys = slices.Grow(keys, len(ops))
+	for i := range ops {
+		step := &ops[i]
 		keys = append(keys, step.Key)
 		if step.F == mm.Transfer {
 			keys = append(keys, step.To)
@@ -93,12 +96,15 @@ func describe(op *history.Op) string {
 	return fmt.Sprintf("the %s (client %s, %s)", what, op.Client, judging.Seconds(op.Call))
 }
 
-func isList(key string) bool { return kindOf(key) == listKind || kindOf(key) == tableKind }
+func isList(key string) bool {
+	kind := kindOf(key)
+	return kind == listKind || kind == tableKind
+}
 
 // listView returns the steps of a transaction that are on lists.
 func listView(op *history.Op) ([]txn.Op, bool) {
 	seen := results(op)
-	var ops []txn.Op
+	ops := make([]txn.Op, 0, 16)
 	for i, step := range steps(op) {
 		switch {
 		case !isList(step.Key):
@@ -110,14 +116,13 @@ func listView(op *history.Op) ([]txn.Op, bool) {
 			ops = append(ops, txn.Op{Kind: txn.Read, Key: step.Key, List: seen[i].List})
 		}
 	}
-	return ops, ops != nil
+	return append([]txn.Op(nil), ops...), len(ops) > 0 // the checkers keep the slice, so it has no spare capacity
 }
 
 // cellView splits a transaction into one operation per list, register and doctor. A failed compare-and-set counts as an
 // observation that the value differed.
 func cellView(op *history.Op) []linear.Op {
-	var parts []linear.CellIn
-	var outs [][]linear.CellResult
+	parts, outs := make([]linear.CellIn, 0, readMost), make([][]linear.CellResult, 0, readMost) // on the stack
 	seen := results(op)
 	if a, ok := op.Out.(mm.TxnAborted); ok && op.Outcome == history.Failed {
 		a = a.WithCause()

@@ -38,7 +38,7 @@ func uncovered(from, to time.Duration, intervals []interval) (left time.Duration
 
 // waits judges O19.
 func (j *judge) waits(h *history.History) history.Result {
-	o, locks := j.homes(h), locksOf(h, everyLock)
+	o, locks := j.homes(h), j.lockTimes(h)
 	home, all := 0, 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -159,14 +159,16 @@ func (j *judge) throughStatus(op *history.Op) bool {
 }
 
 // kept returns the intervals in which an operation's keys were locked by other transactions or had no owner.
-func (o *owners) kept(locks lockTimes, op *history.Op) (all []interval) {
+func (o *owners) kept(locks []lockTime, op *history.Op) (all []interval) {
 	t, _ := op.In.(mm.Txn)
 	own := mm.ID{Session: t.Session, Number: t.Number}
-	for key, list := range locks {
-		for _, l := range list {
-			if l.id != own && l.from < op.Return && l.to > op.Call && needs(op, key) {
-				all = append(all, interval{l.from, l.to})
-			}
+	for i := range locks {
+		l := &locks[i]
+		if l.from >= op.Return || l.to <= op.Call || l.ID == own {
+			continue
+		}
+		if slices.ContainsFunc(l.Keys, func(key string) bool { return needs(op, key) }) {
+			all = append(all, interval{l.from, l.to})
 		}
 	}
 	for _, key := range keysOf(op) {

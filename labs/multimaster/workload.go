@@ -1,9 +1,9 @@
 package multimaster
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -42,7 +42,7 @@ const (
 	togetherEvery = 80
 )
 
-func key(rng, kind string, n int) string { return fmt.Sprintf("%s/%s%d", rng, kind, n) }
+func key(rng, kind string, n int) string { return rng + "/" + kind + strconv.Itoa(n) }
 
 // kindOf returns the kind of a key.
 func kindOf(key string) string {
@@ -80,7 +80,10 @@ type workload struct {
 	limits
 	layout    *places
 	topology  nodes.Topology
-	lists     map[string]*pool // by range
+	regions   []string
+	byRegion  map[string][]string   // the names of ranges
+	members   map[string][]nodes.ID // by region
+	lists     map[string]*pool      // by range
 	registers map[string]*pool
 	doctors   []*pool // pairs: one in a range, the others across regions
 	tables    []*pool // journals of tables: one in each region
@@ -120,19 +123,22 @@ type debt struct {
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
 		limits: newLimits(t), layout: newPlaces(t), topology: t,
+		regions: t.Regions(), byRegion: map[string][]string{}, members: map[string][]nodes.ID{},
 		lists: map[string]*pool{}, registers: map[string]*pool{},
 		set: map[string]int64{}, visits: map[string]int{}, busy: map[string]int{}, owed: map[nodes.ID]*debt{},
 	}
 	ranges := w.layout.Ranges
 	for _, rng := range ranges {
+		w.byRegion[rng.Region] = append(w.byRegion[rng.Region], rng.Name)
 		w.lists[rng.Name] = newPool(live, func(n int) []string { return []string{key(rng.Name, listKind, n)} })
 		w.registers[rng.Name] = newPool(1, func(n int) []string { return []string{key(rng.Name, registerKind, n)} })
 	}
-	regions := t.Regions()
+	regions := w.regions
 	if r != nil && r.IntN(rushEvery) == 0 { // r is nil if the caller needs only the banks
 		w.rush.region = regions[r.IntN(len(regions))]
 	}
 	for i := range regions {
+		w.members[regions[i]] = t.In(regions[i])
 		here, next := w.homes(regions[i]), w.homes(regions[(i+1)%len(regions)])
 		w.doctors = append(w.doctors,
 			newPool(1, func(n int) []string { return []string{key(here[0], doctorKind, 2*n), key(here[0], doctorKind, 2*n+1)} }),
@@ -152,13 +158,7 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 
 // homes returns the names of a region's ranges.
 func (w *workload) homes(region string) []string {
-	var names []string
-	for _, r := range w.layout.Ranges {
-		if r.Region == region {
-			names = append(names, r.Name)
-		}
-	}
-	return names
+	return w.byRegion[region]
 }
 
 // Next generates the next request of a client.
@@ -225,7 +225,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 // They also read each list that they append to.
 func (w *workload) list(r *rand.Rand, ranges ...string) []mm.Op {
 	n := max(1+r.IntN(3), len(ranges))
-	var ops []mm.Op
+	ops := make([]mm.Op, 0, 8) // on the stack; the history keeps an exact copy
 	for i := range n {
 		p := w.lists[ranges[i%len(ranges)]]
 		k := 1 + r.IntN(contended)
@@ -245,7 +245,7 @@ func (w *workload) list(r *rand.Rand, ranges ...string) []mm.Op {
 			}
 		}
 	}
-	return ops
+	return append([]mm.Op(nil), ops...)
 }
 
 func (w *workload) append(p *pool, k int) mm.Op {
@@ -332,7 +332,7 @@ func (w *workload) fund(c *labs.Client) labs.Request {
 func (w *workload) bank(c *labs.Client) labs.Request {
 	accounts := w.banks[c.Rand.IntN(len(w.banks))]
 	if c.Rand.IntN(2) == 0 { // banks of one region are used more
-		accounts = w.banks[c.Rand.IntN(len(w.topology.Regions()))]
+		accounts = w.banks[c.Rand.IntN(len(w.regions))]
 	}
 	if c.Rand.IntN(4) == 0 {
 		return w.request(c, look(accounts))
@@ -365,7 +365,7 @@ func look(keys []string) []mm.Op {
 // request addresses a program to the routers of the client's region. It usually starts with the router that answered last;
 // initially and occasionally it starts with the nearest one.
 func (w *workload) request(c *labs.Client, ops []mm.Op) labs.Request {
-	members := w.topology.In(c.Region)
+	members := w.members[c.Region]
 	d := w.debt(c.ID)
 	last := d.router != "" && c.Rand.IntN(16) > 0
 	first := slices.IndexFunc(members, func(id nodes.ID) bool {
@@ -509,7 +509,7 @@ func (w *workload) final(c *labs.Client, d *debt) (labs.Request, bool) {
 		if w.operator.key != "" {
 			d.owe(w.layout, []string{w.operator.key})
 		}
-		if slices.Index(w.clients, c.ID) < len(w.topology.Regions()) {
+		if slices.Index(w.clients, c.ID) < len(w.regions) {
 			d.banks = append(d.banks, w.banks...)
 		}
 	}
