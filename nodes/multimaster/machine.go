@@ -292,7 +292,7 @@ func (m *machine) write(ops []Op, mark uint64) (results []Result, abort string) 
 	if abort == "" && !readOnly(ops) {
 		for _, t := range m.store.touched {
 			if c := t.cell; m.group != nil && c.mark == mark {
-				m.publish(Change{t.key, mark, c.n, c.list, c.value})
+				m.publish(Change{t.key, mark, c.n, c.values(), c.value})
 			}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// A cell is what a key holds. Cells are values: a list is never changed in place, so results may share it.
+// A cell is what a key holds. Cells are values: the elements of a list never change, so results may share them.
 type cell struct {
 	list  []int64
 	value int64
@@ -17,11 +17,19 @@ type cell struct {
 
 func (c *cell) written(mark uint64) { c.mark, c.n = mark, c.n+1 }
 
+// values returns the list without its spare capacity.
+func (c *cell) values() []int64 { return slices.Clip(c.list) }
+
+// append adds v to the list. The versions of a list share one array, in which 0 marks a free slot. A slot may have been taken
+// by a program that only voted or then aborted. The list moves to a new array if that program appended another value.
 func (c *cell) append(v int64) {
-	list := make([]int64, len(c.list)+1)
-	copy(list, c.list)
-	list[len(c.list)] = v
-	c.list = list
+	n := len(c.list)
+	if n == cap(c.list) || v == 0 || c.list[:n+1][n] != 0 && c.list[:n+1][n] != v {
+		c.list = append(make([]int64, 0, n+min(n, 32)+n/8+4), c.list...)
+	}
+	if c.list = c.list[:n+1]; c.list[n] != v { // a reply that shares the slot may be being sent
+		c.list[n] = v
+	}
 	c.chain = pack.Mix(c.chain ^ uint64(v))
 }
 
@@ -80,7 +88,7 @@ func (s *store) run(ops []Op, dry bool) (results []Result, abort string) {
 		}
 		switch op.F {
 		case Read:
-			results[i].List, results[i].Int = c.list, c.value
+			results[i].List, results[i].Int = c.values(), c.value
 		case Find:
 			results[i].Rows = s.find(op)
 		case Append:

@@ -158,3 +158,19 @@ func TestResultsShareNoMemoryWithLaterAppends(t *testing.T) {
 		}
 	}
 }
+
+func TestResultsKeepTheirListsAfterLaterAppends(t *testing.T) {
+	for seed := range uint64(200) {
+		chance, s := rand.New(rand.NewPCG(seed, 66)), newStore()
+		var got, want [][]int64
+		for range 100 {
+			results, _ := s.run(program(chance), chance.IntN(3) == 0)
+			for _, r := range results {
+				got, want = append(got, r.List), append(want, slices.Clone(r.List))
+			}
+		}
+		if !reflect.DeepEqual(got, want) {
+			t.Fatalf("seed %d: the results changed from %v to %v", seed, want, got)
+		}
+	}
+}

@@ -18,6 +18,9 @@ type replica struct {
 	copies  map[string]*held
 	order   []string // names of the ranges in copies, sorted
 	waiting []query  // queries that need a higher watermark
+
+	pages map[string][]Row // by first key: recent pages, which later replies share if they are equal
+	rows  []Row            // scratch
 }
 
 // A row holds the versions of a key, starting with the latest one at or before the watermark.
@@ -45,6 +48,7 @@ const (
 	pulling    = "pull"                  // the timer
 	queryWait  = 1250 * time.Millisecond // a query is dropped after this time, because its client has given up
 	pullSilent = 500 * time.Millisecond  // a replica pulls from another member after this time without an answer
+	pagesKept  = 256
 )
 
 // A Span is the keys from From up to To.
@@ -233,13 +237,9 @@ func (n *node) ask(env nodes.Env, q query) {
 	switch b := q.body.(type) {
 	case Scan:
 		a := Scanned{Watermark: r.mark}
+		a.Pages = slices.Grow(a.Pages, len(b.Spans))
 		for _, s := range b.Spans {
-			page := []Row{}
-			n.each(s, func(v Change) bool {
-				page = append(page, Row{v.Key, v.List, v.Int})
-				return len(page) < b.Limit
-			})
-			a.Pages = append(a.Pages, page)
+			a.Pages = append(a.Pages, n.page(s, b.Limit))
 		}
 		env.Send(q.from, a)
 	case Aggregate:
@@ -253,6 +253,29 @@ func (n *node) ask(env nodes.Env, q query) {
 		}
 		env.Send(q.from, a)
 	}
+}
+
+// page returns the first rows of a span. Most lists no longer change, so a page often equals an earlier one.
+func (n *node) page(s Span, limit int) []Row {
+	r := n.replica
+	r.rows = r.rows[:0]
+	n.each(s, func(v Change) bool {
+		r.rows = append(r.rows, Row{v.Key, v.List, v.Int})
+		return len(r.rows) < limit
+	})
+	if len(r.rows) == 0 {
+		return []Row{}
+	}
+	same := func(a, b Row) bool { return a.Key == b.Key && a.Int == b.Int && slices.Equal(a.List, b.List) }
+	page := r.pages[s.From]
+	if len(page) < len(r.rows) || !slices.EqualFunc(page[:len(r.rows)], r.rows, same) {
+		if r.pages == nil || len(r.pages) == pagesKept {
+			r.pages = map[string][]Row{}
+		}
+		page = slices.Clone(r.rows)
+		r.pages[s.From] = page
+	}
+	return slices.Clip(page[:len(r.rows)])
 }
 
 // each calls f with the version of each key in a span as of the watermark, until f returns false.

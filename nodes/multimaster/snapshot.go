@@ -103,7 +103,7 @@ func (m *machine) save() savedRange {
 	s.Cells = make([]savedCell, 0, len(m.store.cells))
 	for _, key := range slices.Sorted(maps.Keys(m.store.cells)) {
 		c := m.store.cells[key]
-		s.Cells = append(s.Cells, savedCell{Key: key, List: c.list, Value: c.value, Mark: c.mark, N: c.n})
+		s.Cells = append(s.Cells, savedCell{Key: key, List: c.values(), Value: c.value, Mark: c.mark, N: c.n})
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.sessions)) {
 		v := m.sessions[name]
@@ -128,7 +128,7 @@ func (m *machine) fill(s *savedRange) {
 		for _, v := range saved.List {
 			c.chain = pack.Mix(c.chain ^ uint64(v))
 		}
-		c.list = saved.List
+		c.list = slices.Clip(saved.List)
 		m.store.put(saved.Key, c)
 	}
 	for _, v := range s.Sessions {
