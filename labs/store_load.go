@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/compact"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
@@ -29,10 +30,11 @@ func Load(dir string, labs []Lab) (run *Run, lab Lab, o Origin, err error) {
 	if err != nil {
 		return fail("%w", err)
 	}
-	codec, err := historyCodec(lab.System)
+	bodies, err := historyCodec(lab.System)
 	if err != nil {
 		return fail("%w", err)
 	}
+	codec := compact.Codec(bodies)
 	h := run.History
 	for _, m := range j.Topology.Members {
 		h.Members = append(h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
