@@ -78,18 +78,24 @@ func spans(windows []history.Window, from, to, settle, grace time.Duration, took
 	cuts = slices.Compact(cuts)
 	list := make([]span, len(cuts)-1)
 	for i := range list {
-		s := span{from: cuts[i], to: cuts[i+1]}
-		for _, w := range windows {
+		list[i] = span{from: cuts[i], to: cuts[i+1]}
+	}
+	for _, w := range windows {
+		if !took(w) {
+			continue
+		}
+		first, _ := slices.BinarySearch(cuts, w.Start)
+		for i := first; i < len(list) && list[i].from < max(w.End+grace, w.Start+settle); i++ {
+			s := &list[i]
 			switch {
-			case !took(w) || s.from < w.Start || s.from >= w.End+grace:
+			case s.from >= w.End+grace:
 			case s.from < w.End:
 				s.faults.Active = append(s.faults.Active, w)
 			default:
 				s.faults.Recent = append(s.faults.Recent, w)
 			}
-			s.settling = s.settling || took(w) && w.Start <= s.from && s.from < w.Start+settle
+			s.settling = s.settling || s.from < w.Start+settle
 		}
-		list[i] = s
 	}
 	return list
 }

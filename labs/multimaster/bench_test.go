@@ -15,7 +15,7 @@ import (
 	mm "faultlab/nodes/multimaster"
 )
 
-var hour = flag.Bool("hour", false, "let BenchmarkLength do a run of an hour too, which takes minutes and gigabytes")
+var hour = flag.Bool("hour", false, "let BenchmarkLength do a run of an hour too, which takes a minute and over 1 GB")
 
 // BenchmarkRun measures all of lab run multi-master --nemesis partition: the run, the checkers, the report and the run
 // folder.
