@@ -20,6 +20,7 @@ type Pack struct {
 	at      int    // how much of it has been read
 	text    string // data as a string, once a string has been read; decoded strings are slices of it
 	reading bool
+	copying bool // each decoded string gets its own memory, and text is the last one
 }
 
 // Write returns the bytes that fill writes. size is an estimate of their length.
@@ -45,19 +46,24 @@ var spare = sync.Pool{New: func() any { return new(Pack) }}
 // Read calls fill to decode bytes that [Write] produced. It may panic on other input. Disks verify the data that they
 // return, so invalid input can only come from a bug in this project.
 func Read(data []byte, fill func(*Pack)) {
-	read(data, "", fill)
+	read(Pack{data: data}, fill)
 }
 
 // Share is like Read for bytes that are never modified again, such as those of a log entry or a snapshot. Decoded strings point
 // into data instead of being copied, so the replicas in one simulator share one copy of a value.
 func Share(data []byte, fill func(*Pack)) {
-	read(data, unsafe.String(unsafe.SliceData(data), len(data)), fill)
+	read(Pack{data: data, text: unsafe.String(unsafe.SliceData(data), len(data))}, fill)
 }
 
-func read(data []byte, text string, fill func(*Pack)) {
+// Copy is like Read, but copies each string separately. Use it for a large input of which a few strings may live long:
+// with Read or Share, one such string keeps the whole input in memory.
+func Copy(data []byte, fill func(*Pack)) { read(Pack{data: data, copying: true}, fill) }
+
+func read(input Pack, fill func(*Pack)) {
 	p := spare.Get().(*Pack)
 	before := *p
-	*p = Pack{data: data, text: text, reading: true}
+	input.reading = true
+	*p = input
 	fill(p)
 	if p.Left() {
 		panic("pack: unread bytes remain after decoding")
@@ -158,7 +164,7 @@ func (p *Pack) Sum(v *uint64) {
 	p.data = binary.BigEndian.AppendUint64(p.data, *v)
 }
 
-// Text writes or reads a string. A decoded string shares its memory with all others from the same input.
+// Text writes or reads a string. Except in [Copy], a decoded string shares its memory with all others from the same input.
 func (p *Pack) Text(v *string) {
 	if !p.reading {
 		p.write(uint64(len(*v)))
@@ -168,6 +174,14 @@ func (p *Pack) Text(v *string) {
 	var n uint64
 	if p.Number(&n); n == 0 {
 		*v = ""
+		return
+	}
+	if p.copying {
+		if text := p.data[p.at:len(p.data):len(p.data)][:n]; p.text != string(text) { // lists often repeat a string
+			p.text = string(text)
+		}
+		*v = p.text
+		p.at += int(n)
 		return
 	}
 	if p.text == "" {

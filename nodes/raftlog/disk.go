@@ -68,7 +68,8 @@ func (d *disk) append(g *Group, entries []raftpb.Entry) int {
 }
 
 // snapshot writes a snapshot to disk. It replaces all records except those that hold entries after the index b.tail.
-func (d *disk) snapshot(b base, machine []byte) {
+// It returns the part of the written bytes that equals machine, so that the caller need not keep a second copy.
+func (d *disk) snapshot(b base, machine []byte) (written []byte) {
 	upTo := d.last
 	for len(d.marks) > 0 && d.marks[0].index <= b.tail {
 		d.marks = d.marks[1:]
@@ -87,7 +88,9 @@ func (d *disk) snapshot(b base, machine []byte) {
 		data = binary.AppendUvarint(data, n)
 	}
 	data = append(data, conf...)
-	d.log.Snapshot(upTo, append(data, machine...))
+	data = append(data, machine...)
+	d.log.Snapshot(upTo, data)
+	return slices.Clip(data[len(data)-len(machine):])
 }
 
 // create starts a new log, discarding a damaged one if necessary. The log is durable after the next Sync. create first

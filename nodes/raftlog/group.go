@@ -223,9 +223,7 @@ func (g *Group) write(env nodes.Env) (sync bool) {
 		if last, _ := g.storage.LastIndex(); rd.Entries[0].Index <= last {
 			env.Reached("raft: conflicting suffix overwritten")
 		}
-		if err := g.storage.Append(rd.Entries); err != nil {
-			panic(fmt.Sprintf("raftlog: group %s: %v", g.cfg.Name, err))
-		}
+		g.storage.append(rd.Entries)
 	}
 	// A commit index alone needs no record, because a leader will send it again.
 	if rd.MustSync {

@@ -1,10 +1,8 @@
 package raftlog
 
 import (
-	"fmt"
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"faultlab/nodes"
@@ -30,7 +28,7 @@ func (g *Group) start(env nodes.Env) (sync bool) {
 		env.Reached("raft: rejoining without a disk")
 	}
 	g.id = b.id
-	g.storage = newStorage(g, b, entries, machine)
+	g.storage = newStorage(b, entries, machine)
 	g.growth = growth{at: b.index, size: len(machine)}
 	for i := range entries {
 		if entries[i].Index > b.index {
@@ -69,23 +67,11 @@ func (g *Group) durable() raftpb.HardState {
 }
 
 // newStorage creates raft's storage from the last snapshot and the entries after the index b.tail.
-func newStorage(g *Group, b base, entries []raftpb.Entry, machine []byte) *storage {
-	s := &storage{MemoryStorage: raft.NewMemoryStorage()}
-	check := func(err error) {
-		if err != nil {
-			panic(fmt.Sprintf("raftlog: group %s: recovering: %v", g.cfg.Name, err))
-		}
-	}
-	if b.tail > 0 {
-		check(s.ApplySnapshot(raftpb.Snapshot{Data: machine, Metadata: raftpb.SnapshotMetadata{Index: b.tail, Term: b.tailTerm, ConfState: b.conf}}))
-	}
-	check(s.Append(entries))
-	if b.index > b.tail {
-		_, err := s.CreateSnapshot(b.index, &b.conf, machine)
-		check(err)
-	}
-	b.hard.Commit = max(b.hard.Commit, b.index) // raft panics otherwise; the commit index is never synced by itself
-	check(s.SetHardState(b.hard))
+func newStorage(b base, entries []raftpb.Entry, machine []byte) *storage {
+	s := &storage{hard: b.hard}
+	s.hard.Commit = max(b.hard.Commit, b.index) // raft panics otherwise; the commit index is never synced by itself
+	s.compact(b, machine)
+	s.entries = entries
 	return s
 }
 
@@ -122,23 +108,11 @@ func (g *Group) snapshot(env nodes.Env, every uint64) {
 	if data == nil {
 		return
 	}
-	snap, err := g.storage.CreateSnapshot(g.applied, &g.conf, data)
-	if err != nil {
-		panic(fmt.Sprintf("raftlog: group %s: snapshot at %d: %v", g.cfg.Name, g.applied, err))
-	}
-	first, _ := g.storage.FirstIndex()
-	tail := first - 1
-	if keep := every / 2; g.applied > tail+keep {
-		tail = g.applied - keep
-		if err := g.storage.Compact(tail); err != nil {
-			panic(fmt.Sprintf("raftlog: group %s: compacting to %d: %v", g.cfg.Name, tail, err))
-		}
-	}
-	tailTerm, _ := g.storage.Term(tail)
-	g.disk.snapshot(base{
-		id: g.id, hard: g.durable(), index: g.applied, term: snap.Metadata.Term,
-		tail: tail, tailTerm: tailTerm, conf: g.conf,
-	}, data)
+	b := base{id: g.id, hard: g.durable(), index: g.applied, conf: g.conf}
+	b.tail = max(g.storage.tail, g.applied-min(g.applied, every/2))
+	b.term, _ = g.storage.Term(b.index)
+	b.tailTerm, _ = g.storage.Term(b.tail)
+	g.storage.compact(b, g.disk.snapshot(b, data))
 	g.growth = growth{at: g.applied, size: len(data)}
 	g.noteSnapshot()
 	env.Reached("raft: snapshot taken")
@@ -150,13 +124,11 @@ func (g *Group) SnapshotSoon() { g.changed = true }
 // install replaces all entries with a snapshot from the leader.
 func (g *Group) install(env nodes.Env) {
 	snap := g.rd.Snapshot
-	if err := g.storage.ApplySnapshot(snap); err != nil {
-		panic(fmt.Sprintf("raftlog: group %s: installing a snapshot at %d: %v", g.cfg.Name, snap.Metadata.Index, err))
-	}
 	m := snap.Metadata
-	g.disk.replace(base{
-		id: g.id, hard: g.durable(), index: m.Index, term: m.Term, tail: m.Index, tailTerm: m.Term, conf: m.ConfState,
-	}, snap.Data)
+	b := base{id: g.id, hard: g.durable(), index: m.Index, term: m.Term, tail: m.Index, tailTerm: m.Term, conf: m.ConfState}
+	g.storage.entries = nil
+	g.storage.compact(b, snap.Data)
+	g.disk.replace(b, snap.Data)
 	g.growth = growth{at: m.Index, size: len(snap.Data)}
 	g.diskDue = true
 	env.Reached("raft: snapshot installed")

@@ -2,7 +2,6 @@ package replicated
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"faultlab/nodes"
@@ -174,4 +173,14 @@ func (m *member) resume(env nodes.Env) {
 }
 
 // sortedKeys returns the keys of a map in sorted order, so that iteration is deterministic.
-func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
+	if len(m) == 0 {
+		return nil
+	}
+	keys := make([]K, 0, len(m))
+	for key := range m {
+		keys = append(keys, key)
+	}
+	slices.Sort(keys)
+	return keys
+}

@@ -14,8 +14,10 @@ import (
 // recorded durable length (see logfile.go), reveals the damage. Reading the log therefore returns an error until a
 // snapshot has replaced the whole log.
 
-// noteEvery is the interval between the states that a log can be rolled back to.
-const noteEvery = time.Second
+const (
+	noteEvery = time.Second     // the interval between the states that a log can be rolled back to
+	notedFor  = 2 * time.Minute // the minimum time for which a log that is no longer written keeps those states
+)
 
 // Damage injects a fault into a node's disk: see nodes.Damage. Stored data can be corrupted only while the node is down. The
 // corrupted data counts as synced, because the dead process's page cache has been written back by then.
@@ -98,6 +100,21 @@ func (l *log) note() {
 	if now := l.d.m.c.now; now-l.notedAt >= int64(noteEvery) {
 		l.notedAt = now
 		l.earlier, l.kept = l.kept, l.synced
+	}
+}
+
+// dropOldNotes drops the earlier states of the logs that are no longer written. They would otherwise keep every record
+// that a snapshot has replaced in memory.
+func (d *disk) dropOldNotes() {
+	now := d.m.c.now
+	if now-d.droppedAt < int64(notedFor/4) {
+		return
+	}
+	d.droppedAt = now
+	for _, l := range d.logs {
+		if now-l.notedAt > int64(notedFor) {
+			l.earlier, l.kept = version{}, version{}
+		}
 	}
 }
 

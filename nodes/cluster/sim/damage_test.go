@@ -294,3 +294,18 @@ func TestDiskFaultsAreDeterministic(t *testing.T) {
 		t.Errorf("%q\n%q", a, b)
 	}
 }
+
+func TestIdleLogDropsItsRollbackStates(t *testing.T) {
+	c := open(t, 1)
+	for range 4 {
+		c.ask(enter{5})
+	}
+	d := &c.members[0].disk
+	for _, idle := range []time.Duration{notedFor / 2, notedFor} {
+		c.must(c.Run(c.Now() + idle))
+		d.dropOldNotes()
+		if kept := d.logs[0].earlier.first > 0; kept != (idle < notedFor) {
+			t.Errorf("after %s more without a write, the log has an earlier state: %t", idle, kept)
+		}
+	}
+}

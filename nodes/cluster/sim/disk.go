@@ -35,6 +35,8 @@ type disk struct {
 
 	failing []nodes.DamageForm // the active faults that make an fsync fail; see damage.go
 	slow    time.Duration      // added to every fsync
+
+	droppedAt int64 // when dropOldNotes last visited the logs
 }
 
 // A log is one simulated log file. It keeps three versions of its content: as written, as the running fsync will leave
@@ -134,6 +136,7 @@ func (d *disk) complete(failures uint32) {
 		l.synced, l.next = l.next, version{}
 		l.note()
 	}
+	d.dropOldNotes()
 	if d.wanted {
 		d.wanted = false
 		d.begin()

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bufio"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -45,38 +46,37 @@ type LogFile struct {
 
 // WriteLog writes a log in the format of this file. A negative l.Synced means that not even the snapshot is durable.
 func WriteLog(w io.Writer, l LogFile) error {
-	body, synced := []byte(nil), uint64(headerSize)
-	if l.Snapshot != nil || l.First > 1 {
-		body = appendFrame(body, 's', l.First-1, l.Snapshot)
+	snapshot, synced := l.Snapshot != nil || l.First > 1, headerSize
+	if snapshot && l.Synced >= 0 {
+		synced += frameSize + len(l.Snapshot)
 	}
-	for i, r := range l.Records {
-		if i == l.Synced {
-			synced += uint64(len(body))
-		}
-		body = appendFrame(body, 'r', l.First+uint64(i), r)
-	}
-	if l.Synced >= len(l.Records) {
-		synced += uint64(len(body))
+	for _, r := range l.Records[:min(max(l.Synced, 0), len(l.Records))] {
+		synced += frameSize + len(r)
 	}
 	if l.Damaged {
 		synced++
 	}
-	head := binary.LittleEndian.AppendUint64([]byte(logMagic), synced)
-	head = binary.LittleEndian.AppendUint32(head, crc32.Checksum(head, castagnoli))
-	if _, err := w.Write(append(head, body...)); err != nil {
+	out := bufio.NewWriter(w) // it keeps its first error for Flush
+	head := binary.LittleEndian.AppendUint64([]byte(logMagic), uint64(synced))
+	out.Write(binary.LittleEndian.AppendUint32(head, crc32.Checksum(head, castagnoli)))
+	if snapshot {
+		writeFrame(out, 's', l.First-1, l.Snapshot)
+	}
+	for i, r := range l.Records {
+		writeFrame(out, 'r', l.First+uint64(i), r)
+	}
+	if err := out.Flush(); err != nil {
 		return fmt.Errorf("log file: write: %w", err)
 	}
 	return nil
 }
 
-func appendFrame(dst []byte, kind byte, number uint64, data []byte) []byte {
-	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(data)))
-	sum := len(dst)
-	dst = append(dst, 0, 0, 0, 0, kind)
-	dst = binary.LittleEndian.AppendUint64(dst, number)
-	dst = append(dst, data...)
-	binary.LittleEndian.PutUint32(dst[sum:], crc32.Checksum(dst[sum+4:], castagnoli))
-	return dst
+func writeFrame(out *bufio.Writer, kind byte, number uint64, data []byte) {
+	head := binary.LittleEndian.AppendUint32(out.AvailableBuffer(), uint32(len(data)))
+	head = binary.LittleEndian.AppendUint64(append(head, 0, 0, 0, 0, kind), number)
+	binary.LittleEndian.PutUint32(head[4:], crc32.Update(crc32.Checksum(head[8:], castagnoli), castagnoli, data))
+	out.Write(head)
+	out.Write(data)
 }
 
 // ReadLog parses the bytes of a file. The result shares memory with file. An empty file is an empty log. If data before the

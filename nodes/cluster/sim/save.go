@@ -1,7 +1,9 @@
 package sim
 
 import (
+	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -15,17 +17,19 @@ import (
 // written data, and its sync mark shows the part that would survive a power loss. If a snapshot is not durable, the mark is
 // at the start. Characters that a file system might reject are escaped as in a URL.
 func (c *Cluster) SaveDisks(dir string) error {
+	out := bufio.NewWriterSize(nil, 256<<10) // WriteLog uses it as its buffer, and flushes it
 	for _, m := range c.members {
 		folder := filepath.Join(dir, fileName(string(m.id)), "disk")
 		if err := os.MkdirAll(folder, 0o777); err != nil {
 			return fmt.Errorf("sim: save disks: %w", err)
 		}
 		for _, l := range m.disk.logs {
-			var b bytes.Buffer
-			if err := WriteLog(&b, l.file()); err != nil {
+			f, err := os.Create(filepath.Join(folder, fileName(l.name)))
+			if err != nil {
 				return fmt.Errorf("sim: save disks: %w", err)
 			}
-			if err := os.WriteFile(filepath.Join(folder, fileName(l.name)), b.Bytes(), 0o666); err != nil {
+			out.Reset(f)
+			if err := errors.Join(WriteLog(out, l.file()), f.Close()); err != nil {
 				return fmt.Errorf("sim: save disks: %w", err)
 			}
 		}
