@@ -123,14 +123,18 @@ func (p *planner) unjudged(known []Line) (indexes []int) {
 func (p *planner) next(known []Line) []uint64 {
 	position := len(p.fits)
 	seed := p.o.Seed + uint64(position)
-	best := p.candidate(nil, nil, p.generate(seed))
 	wanted := p.unjudged(known)
+	best := p.candidate(nil, nil, p.generate(seed), wanted)
 	hard := slices.ContainsFunc(wanted, func(g int) bool { return len(p.guarantees[g].Needs) > 0 })
 	evenToo := position >= coverEvenFrom && len(known) > 0 || position >= coverHardFrom && hard
 	if len(wanted) > 0 && (seed%2 == 1 || evenToo) {
 		best = p.search(seed, best, wanted, len(known))
 	}
-	p.fits = append(p.fits, best.fits)
+	all := make([]int, len(p.guarantees)) // a later run may want other guarantees
+	for g := range all {
+		all[g] = g
+	}
+	p.fits = append(p.fits, p.candidate(best.vary, best.base, best.schedule, all).fits)
 	for i, f := range best.schedule {
 		if isolated(best.schedule, i) {
 			p.tried[faultName(f.Kind, f.Form)]++
@@ -154,7 +158,7 @@ func (p *planner) search(seed uint64, own candidate, wanted []int, known int) ca
 			source = source/turns*turns + 1 // and most odd seeds have cues
 		}
 		base := p.generate(source)
-		candidates = append(candidates, p.candidate([]uint64{source}, base, mutate(base, seed)))
+		candidates = append(candidates, p.candidate([]uint64{source}, base, mutate(base, seed), wanted))
 	}
 	wanted = distinctNeeds(candidates, wanted)
 	best := p.best(candidates, wanted, known)
@@ -163,7 +167,7 @@ func (p *planner) search(seed uint64, own candidate, wanted []int, known int) ca
 		for range coverCandidates {
 			change := r.Uint64N(10_000)
 			base := mutate(best.base, change)
-			candidates = append(candidates, p.candidate(append(slices.Clip(best.vary), change), base, mutate(base, seed)))
+			candidates = append(candidates, p.candidate(append(slices.Clip(best.vary), change), base, mutate(base, seed), wanted))
 		}
 		best = p.best(candidates, wanted, known)
 	}
@@ -186,14 +190,15 @@ type candidate struct {
 	fits     []int // by guarantee
 }
 
-func (p *planner) candidate(vary []uint64, base, s nemesis.Schedule) candidate {
+// candidate returns a schedule with its fits for the wanted guarantees. Its other fits are 0.
+func (p *planner) candidate(vary []uint64, base, s nemesis.Schedule, wanted []int) candidate {
 	c := candidate{vary: vary, base: base, schedule: s, fits: make([]int, len(p.guarantees))}
 	weights := make([]int, len(s))
 	for i := range s {
 		weights[i] = p.weight(s, i)
 	}
-	for i, g := range p.guarantees {
-		c.fits[i] = p.fit(g, s, weights)
+	for _, g := range wanted {
+		c.fits[g] = p.fit(p.guarantees[g], s, weights)
 	}
 	return c
 }

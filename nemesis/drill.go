@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -77,6 +78,9 @@ type drill struct {
 func (d *drill) may(f Fault) bool {
 	k, ok := Find(f.Kind)
 	return ok && k.refuses(d.cluster, f) == "" && slices.ContainsFunc(d.specs, func(spec string) bool {
+		if f.Kind != Custom && !strings.Contains(spec, f.Kind) { // parsing is slow
+			return false
+		}
 		k, form, err := d.g.Parse(spec)
 		return err == nil && k.Name == f.Kind && (form == "" || form == f.Form)
 	})

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"faultlab/nodes"
 )
@@ -16,9 +17,9 @@ var Kinds = []Kind{
 
 // Find returns the kind of that name.
 func Find(name string) (Kind, bool) {
-	for _, k := range Kinds {
-		if k.Name == name {
-			return k, true
+	for i := range Kinds {
+		if Kinds[i].Name == name {
+			return Kinds[i], true
 		}
 	}
 	if name == Custom {
@@ -79,7 +80,10 @@ func names() []string {
 }
 
 // Is reports whether f matches a kind ("kill") or a kind and form ("kill:all").
-func (f Fault) Is(spec string) bool { return spec == f.Kind || spec == f.Kind+":"+f.Form }
+func (f Fault) Is(spec string) bool {
+	rest, ok := strings.CutPrefix(spec, f.Kind)
+	return ok && (rest == "" || rest[0] == ':' && rest[1:] == f.Form)
+}
 
 // A form is one variant of a kind of fault. Its draw function returns a fault without a target if the system has no
 // suitable target.

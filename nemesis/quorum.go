@@ -36,7 +36,8 @@ func fits(g Ground, a, b Fault) bool {
 
 // tolerable reports whether every group tolerates all these faults together.
 func tolerable(g Ground, faults ...Fault) bool {
-	return !slices.ContainsFunc(g.quorums(), func(group []nodes.ID) bool { return stranded(group, faults) > tolerated(len(group)) })
+	o := jointEffectOf(faults)
+	return !slices.ContainsFunc(g.quorums(), func(group []nodes.ID) bool { return o.stranded(group) > tolerated(len(group)) })
 }
 
 // within reports whether every consensus group tolerates the data loss that f alone causes. It always returns true if
@@ -80,23 +81,29 @@ func (s Schedule) withoutExcess(g Ground) (kept Schedule) {
 }
 
 func (s Schedule) excess(g Ground, reseats bool) string {
-	if !slices.ContainsFunc(s, func(f Fault) bool { return f.takes() == Promises }) {
+	loses := make([]bool, len(s))
+	for i := range s {
+		loses[i] = s[i].takes() == Promises
+	}
+	if !slices.Contains(loses, true) {
 		return ""
 	}
+	var met []Fault
 	for i, f := range s {
-		var met []Fault
+		met = met[:0]
 		lost := false
-		for j, e := range s {
+		for j := range s {
+			e := &s[j]
 			until := e.end()
-			if e.takes() == Promises || reseats && f.takes() == Promises && e.Kind == membership.Name {
+			if loses[j] || reseats && loses[i] && e.Kind == membership.Name {
 				until += replacedWithin
 			}
 			// Two faults with the same start overlap, and are checked only once.
-			if e.losslessOutage() || e.At > f.At || e.At == f.At && j > i || until <= f.At {
+			if e.At > f.At || e.At == f.At && j > i || until <= f.At || e.losslessOutage() {
 				continue
 			}
-			lost = lost || e.takes() == Promises
-			met = append(met, e)
+			lost = lost || loses[j]
+			met = append(met, *e)
 		}
 		if lost && !f.losslessOutage() && !tolerable(g, met...) {
 			return fmt.Sprintf("fault %d, %s: a consensus group may lose committed data, "+
@@ -159,32 +166,55 @@ func leavesNoMajority(g Ground, f Fault) bool {
 
 // stranded counts the members of a group that are down or cut off from its majority. A target that depends on a role or a step
 // is not known before injection, and counts as one more member.
-func stranded(group []nodes.ID, faults []Fault) int {
-	down, cut, unknown := map[nodes.ID]bool{}, map[nodes.Link]bool{}, 0
+func stranded(group []nodes.ID, faults []Fault) int { return jointEffectOf(faults).stranded(group) }
+
+// A jointEffect is the combined effect of simultaneous faults.
+type jointEffect struct {
+	down    []nodes.ID
+	cuts    [][]nodes.Link // by fault
+	unknown int            // faults whose target is chosen during the run
+}
+
+func jointEffectOf(faults []Fault) (o jointEffect) {
 	for _, f := range faults {
-		switch {
-		case (f.Role != "" || f.targetFromStep()) && (f.takesNodesDown() || f.cuts()):
-			unknown++
-		case f.takesNodesDown():
-			for _, id := range f.Nodes {
-				down[id] = true
-			}
-		case f.cuts():
-			for _, l := range f.Links {
-				cut[l] = true
+		switch down := f.takesNodesDown(); {
+		case !down && !f.cuts():
+		case f.Role != "" || f.targetFromStep():
+			o.unknown++
+		case down:
+			o.down = append(o.down, f.Nodes...)
+		default:
+			o.cuts = append(o.cuts, f.Links)
+		}
+	}
+	return o
+}
+
+func (o jointEffect) stranded(group []nodes.ID) int {
+	size := len(group)
+	cut := make([]bool, size*size) // by the positions of both ends
+	for _, links := range o.cuts {
+		for _, l := range links {
+			if a := slices.Index(group, l.From); a >= 0 {
+				if b := slices.Index(group, l.To); b >= 0 {
+					cut[a*size+b], cut[b*size+a] = true, true
+				}
 			}
 		}
 	}
-	n := unknown
-	for _, a := range group {
-		seen := len(only(group, func(b nodes.ID) bool {
-			return !down[b] && !cut[nodes.Link{From: a, To: b}] && !cut[nodes.Link{From: b, To: a}]
-		}))
-		if down[a] || seen <= len(group)/2 {
+	n := o.unknown
+	for a := range group {
+		seen := 0
+		for b := range group {
+			if !cut[a*size+b] && !slices.Contains(o.down, group[b]) {
+				seen++
+			}
+		}
+		if seen <= size/2 || slices.Contains(o.down, group[a]) {
 			n++
 		}
 	}
-	return min(n, len(group))
+	return min(n, size)
 }
 
 // takes returns the [Loss] that f causes to consensus groups: none, unavailable nodes, or lost data.
