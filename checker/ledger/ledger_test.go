@@ -272,3 +272,20 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+func TestSignatureIsVerifiedWithKnownAndUnknownKeys(t *testing.T) {
+	seed := sha256.Sum256([]byte("settlement key of l1"))
+	known, unknown := ed25519.NewKeyFromSeed(seed[:]), ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	keys := []ed25519.PublicKey{Key("l1"), unknown.Public().(ed25519.PublicKey)}
+	for signer, private := range []ed25519.PrivateKey{known, unknown} {
+		signature := ed25519.Sign(private, []byte("head"))
+		for owner, public := range keys {
+			if got := verify(public, []byte("head"), signature); got != (owner == signer) {
+				t.Errorf("the signature of key %d, checked with key %d: %t", signer, owner, got)
+			}
+			if verify(public, []byte("other head"), signature) {
+				t.Errorf("key %d accepts the signature of other data", owner)
+			}
+		}
+	}
+}

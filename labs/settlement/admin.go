@@ -153,8 +153,9 @@ func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 		if !ok {
 			continue
 		}
+		shard := ledger.Shard(out.Account)
 		for _, d := range all {
-			if d.shard == ledger.Shard(out.Account) && d.at < op.Call && out.Size <= d.index {
+			if d.at < op.Call && out.Size <= d.index && d.shard == shard {
 				return citing(byClient(op, "read a balance from before entry %d of shard %s, although that entry's admin request had "+
 					"completed at %s", d.index, d.shard, judging.Seconds(d.at)), &f.h.Ops[d.op]), true
 			}

@@ -66,6 +66,9 @@ func (f *facts) overwritten(ack *history.Op, paid s.Paid) (r history.Result, bad
 		return e.Kind == "decided" && e.Payment == paid.Payment && e.State == string(paid.State)
 	}
 	for _, index := range []uint64{accepted, paid.Index} {
+		if e := f.entry(home, index); e != nil && matches(e, index) && f.clash == nil {
+			continue // it is the only version
+		}
 		for _, version := range f.versions(home, index) {
 			if e, err := ledger.Decode(version.data); err == nil && !matches(e, index) {
 				read := &f.h.Ops[version.op]

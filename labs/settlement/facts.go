@@ -44,6 +44,7 @@ type facts struct {
 	h      *history.History
 	tuning s.Tuning
 	book   *ledger.Book
+	skewed bool // see clocksWrong
 
 	entries     map[string]map[uint64]shown // by shard and index: the first version that a client read
 	later       map[position][]shown        // other versions, which a correct system never serves
@@ -111,6 +112,7 @@ func (j *judge) gather(h *history.History) *facts {
 		bases: map[string][]*s.Entries{}, asked: map[name]*keyUse{},
 		roots: map[string]map[uint64]merkle.Hash{}, chains: map[string][]ledger.Hash{},
 	}
+	f.skewed = slices.ContainsFunc(h.Windows, func(w history.Window) bool { return judging.SkewsClocks.Has(w.Kind) })
 	f.honestHeads = sync.OnceValues(f.checkHeads)
 	f.collect()
 	f.collectEvents()
@@ -241,7 +243,8 @@ func (f *facts) show(shard string, index uint64, data []byte, op int) {
 		f.entries[shard][index] = shown{data, op}
 		return
 	}
-	if slices.ContainsFunc(f.versions(shard, index), func(v shown) bool { return bytes.Equal(v.data, data) }) {
+	same := func(v shown) bool { return bytes.Equal(v.data, data) }
+	if same(first) || slices.ContainsFunc(f.later[position{shard, index}], same) {
 		return
 	}
 	f.later[position{shard, index}] = append(f.later[position{shard, index}], shown{data, op})
@@ -263,6 +266,9 @@ func (f *facts) versions(shard string, index uint64) []shown {
 
 // entry returns the first entry that a client read at an index, or nil if there is none or it is malformed.
 func (f *facts) entry(shard string, index uint64) *ledger.Entry {
+	if log := f.book.Logs[shard]; log != nil && f.garbled == nil && log.At(index) != nil {
+		return log.At(index)
+	}
 	at, known := f.entries[shard][index]
 	if !known {
 		return nil
@@ -298,10 +304,14 @@ func (f *facts) add(l *layout) {
 			}
 			log.Entries = append(log.Entries, e)
 		}
-		for _, index := range slices.Sorted(maps.Keys(at)) { // entries beyond a gap are in no log, but must be well-formed
-			if index >= log.First && index < end {
-				continue
+		var outside []uint64 // entries beyond a gap are in no log, but must be well-formed
+		for index := range at {
+			if index < log.First || index >= end {
+				outside = append(outside, index)
 			}
+		}
+		slices.Sort(outside)
+		for _, index := range outside {
 			if _, err := ledger.Decode(at[index].data); err != nil {
 				f.garble(shard.name, index, err)
 			}
@@ -366,9 +376,11 @@ func (f *facts) grow(log *ledger.Log) {
 		return
 	}
 	wanted := map[uint64]bool{}
-	for _, h := range slices.Concat(f.heads, f.sealed) {
-		if h.Shard == log.Shard {
-			wanted[h.Size] = true
+	for _, heads := range [][]seenHead{f.heads, f.sealed} {
+		for i := range heads {
+			if heads[i].Shard == log.Shard {
+				wanted[heads[i].Size] = true
+			}
 		}
 	}
 	roots := map[uint64]merkle.Hash{0: merkle.Empty()}
@@ -436,6 +448,4 @@ func (f *facts) reportedAs(p *ledger.Payment, states ...s.State) time.Duration {
 }
 
 // clocksWrong reports whether the run has a clock fault. Ledger time that jumped ahead stays there until clocks catch up.
-func (f *facts) clocksWrong() bool {
-	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return judging.SkewsClocks.Has(w.Kind) })
-}
+func (f *facts) clocksWrong() bool { return f.skewed }

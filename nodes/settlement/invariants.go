@@ -3,6 +3,7 @@ package settlement
 import (
 	"cmp"
 	"fmt"
+	"math/bits"
 	"slices"
 
 	"faultlab/nodes"
@@ -19,11 +20,21 @@ const (
 	checkFew   = 16
 )
 
-// Holds checks the whole state every checkEvery commands.
+// Holds checks the whole state every checkEvery commands, or less often if the state is large.
 func (m *machine) Holds() {
-	if m.at%checkEvery == 0 {
+	if m.due(checkEvery, smallState/8) {
 		m.check()
 	}
+}
+
+// smallState is the number of remembered items up to which the cost of reading the whole state does not matter. A shard
+// remembers fewer after a minute of the lab's default load.
+const smallState = 4096
+
+// due reports whether work that reads the whole state is due at the current command. The interval is every commands
+// while the state has fewer than small items. It grows with a larger state, so that the cost per command stays the same.
+func (m *machine) due(every uint64, small int) bool {
+	return m.at%(every<<bits.Len(uint(len(m.retiring)/small))) == 0
 }
 
 // check panics if no valid log could have produced the state.
@@ -207,7 +218,7 @@ func (m *machine) Sum() uint64 {
 	for name, p := range m.parts {
 		sum += pack.Mix(pack.Hash(name) ^ uint64(p.Order.Out))
 	}
-	if m.at%wholeEvery == 0 {
+	if m.at%wholeEvery == 0 && (len(m.retiring) < smallState || m.due(wholeEvery, smallState/4)) {
 		sum += pack.Hash(string(m.saved().encode()))
 	}
 	return sum

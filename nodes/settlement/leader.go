@@ -2,7 +2,6 @@ package settlement
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"faultlab/nodes"
@@ -46,8 +45,14 @@ func (l *leader) Resign(nodes.Env) { l.machine.lead = nil }
 
 // unfinished returns the payments that have not ended in all shards, in the order of their acceptance.
 func (m *machine) unfinished() []*payment {
-	all := slices.Collect(maps.Values(m.payments))
-	all = slices.DeleteFunc(all, func(p *payment) bool { return p.State != Accepted && !p.Live })
+	var all []*payment
+	for id, p := range m.open {
+		if p.Live || p.State == Accepted {
+			all = append(all, p)
+		} else {
+			delete(m.open, id)
+		}
+	}
 	slices.SortFunc(all, func(a, b *payment) int { return cmp.Compare(a.Accepted, b.Accepted) })
 	return all
 }
@@ -55,7 +60,7 @@ func (m *machine) unfinished() []*payment {
 // sortedParts returns the parts that are prepared here, sorted by payment.
 func (m *machine) sortedParts() []*part {
 	all := make([]*part, 0, len(m.parts))
-	for _, name := range slices.Sorted(maps.Keys(m.parts)) {
+	for _, name := range sortedKeys(m.parts) {
 		all = append(all, m.parts[name])
 	}
 	return all

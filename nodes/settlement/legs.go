@@ -45,7 +45,7 @@ func legsOf(o *Order, shard string) []Leg {
 	}
 	from, to := ShardOf(o.From), ShardOf(o.To)
 	out, in := CurrencyOf(o.From), CurrencyOf(o.To)
-	var legs []Leg
+	legs := make([]Leg, 0, 2)
 	book := func(account string, amount int64) { legs = append(legs, Leg{account, amount}) }
 	if shard == from {
 		book(o.From, -o.Out)

@@ -2,7 +2,6 @@ package settlement
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -20,7 +19,8 @@ type machine struct {
 	now      int64 // ledger time
 	accounts map[string]*account
 	payments map[string]*payment // the payments whose home is this shard, by id
-	keys     map[string]*payment // those and the refused ones, by client and key
+	open     map[string]*payment // those that may be unfinished; see unfinished
+	keys     map[string]*payment // all payments, including refused ones, by client and key
 	parts    map[string]*part    // prepared here, by payment
 	ended    map[string]bool     // payments that were resolved here, so that a late Prepare finds them over
 	used     map[string]bool     // ids of used quotes
@@ -33,13 +33,15 @@ type machine struct {
 	settled map[uint64]settled // the region's settled windows; only in its first shard
 	orders  map[string]bool    // bug batchRerun: settlements, by the name that a scheduler gave them
 
-	items   map[string]Break // the items on accounts with other shards
+	items   []*Break // the items on accounts with other shards, sorted by name
 	planted map[string]bool
 
 	marks []mark // balances at the ends of the last segments
 
 	at   uint64 // index of the command that is being applied
 	lead *leader
+
+	writing Entry // the argument of write, which would otherwise be allocated for each entry
 }
 
 type account struct{ posted, pending int64 }
@@ -97,9 +99,9 @@ func newMachine(bug string, s *Shard) *machine {
 		Shard: s, bug: bug, tuning: &s.layout.tuning,
 		ledger:   ledger{shard: s.Name, bug: bug, blockSize: s.layout.tuning.BlockEntries},
 		accounts: map[string]*account{}, payments: map[string]*payment{}, keys: map[string]*payment{},
-		parts: map[string]*part{}, ended: map[string]bool{}, used: map[string]bool{},
+		open: map[string]*payment{}, parts: map[string]*part{}, ended: map[string]bool{}, used: map[string]bool{},
 		window: 1, closed: map[uint64][]Net{}, settled: map[uint64]settled{}, orders: map[string]bool{},
-		items: map[string]Break{}, planted: map[string]bool{},
+		planted: map[string]bool{},
 	}
 }
 
@@ -156,10 +158,12 @@ func (m *machine) apply(env nodes.Env, c *command) {
 }
 
 // write appends an entry, applies its legs to the balances, and returns its index.
-func (m *machine) write(env nodes.Env, e Entry) uint64 {
+func (m *machine) write(env nodes.Env, entry Entry) uint64 {
+	m.writing = entry
+	e := &m.writing
 	e.Shard, e.Index, e.Time = m.Name, m.tree.size, m.now
-	m.checkLegs(&e)
-	m.checkEntry(&e)
+	m.checkLegs(e)
+	m.checkEntry(e)
 	if posts(e.Kind) {
 		for _, leg := range e.Legs {
 			a := m.account(leg.Account)
@@ -167,12 +171,11 @@ func (m *machine) write(env nodes.Env, e Entry) uint64 {
 				panic(fmt.Sprintf("entry %d overdraws %s: it holds %d, and %d are reserved", e.Index, leg.Account, a.posted, a.pending))
 			}
 			if _, with, due := strings.Cut(HolderOf(leg.Account), "@due."); due && e.Kind != KindCorrected && with != "" {
-				item := e.Payment + e.Item
-				m.items[item] = Break{Shard: m.Name, Account: leg.Account, Item: item, Amount: leg.Amount}
+				m.putItem(&Break{Shard: m.Name, Account: leg.Account, Item: e.Payment + e.Item, Amount: leg.Amount})
 			}
 		}
 	}
-	m.append(env, &e)
+	m.append(env, e)
 	if m.tree.size%SegmentSize == 0 {
 		m.marks = append(m.marks, mark{m.tree.size, m.balances()})
 		m.marks = m.marks[max(0, len(m.marks)-m.keptMarks()):]
@@ -191,7 +194,7 @@ func (m *machine) account(name string) *account {
 
 // balances returns all non-zero posted balances, sorted by account.
 func (m *machine) balances() (all []SavedBalance) {
-	for _, name := range slices.Sorted(maps.Keys(m.accounts)) {
+	for _, name := range sortedKeys(m.accounts) {
 		if posted := m.accounts[name].posted; posted != 0 {
 			all = append(all, SavedBalance{name, posted})
 		}
@@ -230,7 +233,7 @@ func (m *machine) retire(env nodes.Env) {
 		case 'q':
 			delete(m.used, r.Name)
 		case 'i':
-			delete(m.items, r.Name)
+			m.dropItem(r.Name)
 		case 'k':
 			switch p := m.keys[r.Name]; {
 			case p == nil:
@@ -240,6 +243,7 @@ func (m *machine) retire(env nodes.Env) {
 				env.Reached("settlement: an idempotency key expired")
 				delete(m.keys, r.Name)
 				delete(m.payments, p.ID)
+				delete(m.open, p.ID)
 			}
 		}
 	}

@@ -3,7 +3,6 @@ package settlement
 import (
 	"cmp"
 	"crypto/ed25519"
-	"maps"
 	"slices"
 	"strings"
 
@@ -160,4 +159,14 @@ func (n *node) serve(env nodes.Env, client nodes.ID, b Service) {
 	env.Send(client, Done{})
 }
 
-func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
+	if len(m) == 0 {
+		return nil
+	}
+	keys := make([]K, 0, len(m))
+	for key := range m {
+		keys = append(keys, key)
+	}
+	slices.Sort(keys)
+	return keys
+}

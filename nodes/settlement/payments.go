@@ -39,7 +39,7 @@ func (m *machine) accept(env nodes.Env, c *command) {
 	p.Order.Payment = p.ID
 	e.Payment, e.From, e.To, e.Amount = p.ID, p.Order.From, p.Order.To, p.Order.Out
 	p.Accepted = m.write(env, e)
-	m.payments[p.ID] = p
+	m.payments[p.ID], m.open[p.ID] = p, p
 	if original := m.payments[p.Reverses]; original != nil && m.bug != revertTwice {
 		original.Reversal = p.ID
 	}

@@ -1,7 +1,6 @@
 package settlement
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -13,6 +12,38 @@ import (
 // other. A fully posted payment has an item on both, with opposite amounts. An item is a break if its payment has ended in all
 // shards and the other shard lacks it. A compensating entry against @suspense undoes it.
 
+// findItem returns the position of an item in m.items, or the position at which it belongs.
+func (m *machine) findItem(name string) (at int, found bool) {
+	return slices.BinarySearchFunc(m.items, name, func(b *Break, name string) int { return strings.Compare(b.Item, name) })
+}
+
+// putItem adds an item, or replaces the item of the same name.
+func (m *machine) putItem(b *Break) {
+	if at, found := m.findItem(b.Item); found {
+		m.items[at] = b
+	} else {
+		m.items = slices.Insert(m.items, at, b)
+	}
+}
+
+// dropItem removes an item, and reports whether it existed.
+func (m *machine) dropItem(name string) bool {
+	at, found := m.findItem(name)
+	if found {
+		m.items = slices.Delete(m.items, at, at+1)
+	}
+	return found
+}
+
+// copyItems returns a copy of all items, sorted by name.
+func (m *machine) copyItems() []Break {
+	all := slices.Grow([]Break(nil), len(m.items))
+	for _, b := range m.items {
+		all = append(all, *b)
+	}
+	return all
+}
+
 // plant books an item on one side only.
 func (m *machine) plant(env nodes.Env, c *command) {
 	if !m.planted[c.Item] {
@@ -23,9 +54,8 @@ func (m *machine) plant(env nodes.Env, c *command) {
 
 // correct undoes an open item.
 func (m *machine) correct(env nodes.Env, c *command) {
-	if _, open := m.items[c.Item]; open {
+	if m.dropItem(c.Item) {
 		m.checkCorrected(c.Item)
-		delete(m.items, c.Item)
 		if m.bug != reconcileRewrites {
 			m.write(env, Entry{Kind: KindCorrected, Item: c.Item, Legs: m.against(c.From, -c.Amount)})
 		}
@@ -40,19 +70,15 @@ func (m *machine) against(account string, amount int64) []Leg {
 // match records that items are on both sides.
 func (m *machine) match(items []string) {
 	for _, name := range items {
-		if b, there := m.items[name]; there && !b.Matched {
-			b.Matched = true
-			m.items[name] = b
+		if at, there := m.findItem(name); there && !m.items[at].Matched {
+			m.items[at].Matched = true
 			m.later(m.now+int64(outcomeRetention), 'i', name)
 		}
 	}
 }
 
 func (m *machine) allItems() Items {
-	items := Items{}
-	for _, name := range slices.Sorted(maps.Keys(m.items)) {
-		items.All = append(items.All, m.items[name])
-	}
+	items := Items{All: m.copyItems()}
 	for _, p := range m.unfinished() {
 		items.Live = append(items.Live, p.ID)
 	}
@@ -111,25 +137,24 @@ func (n *node) look(env nodes.Env, r *reconciler) {
 // compare finds the breaks, and corrects them.
 func (n *node) compare(env nodes.Env, r *reconciler) {
 	live := map[string]bool{}
-	there := map[string]bool{} // the items in the last round
-	name := func(shard, with, item string) string { return shard + " " + with + " " + item }
+	there := func(shard, with, item string) bool { // in the last round
+		all := r.looks[2][shard].All
+		at, found := slices.BinarySearchFunc(all, item, func(b Break, item string) int { return strings.Compare(b.Item, item) })
+		return found && all[at].with() == with
+	}
 	for _, s := range n.layout.Shards {
 		for _, id := range r.looks[1][s.Name].Live {
 			live[id] = true
-		}
-		for _, b := range r.looks[2][s.Name].All {
-			there[name(s.Name, b.with(), b.Item)] = true
 		}
 	}
 	for _, s := range n.layout.Shards {
 		var matched []string
 		for _, b := range r.looks[0][s.Name].All {
 			switch {
-			case there[name(b.with(), s.Name, b.Item)]:
-				if !b.Matched {
-					matched = append(matched, b.Item)
-				}
-			case !live[b.Item] && !b.Matched && there[name(s.Name, b.with(), b.Item)]: // otherwise another run has corrected it
+			case b.Matched:
+			case there(b.with(), s.Name, b.Item):
+				matched = append(matched, b.Item)
+			case !live[b.Item] && there(s.Name, b.with(), b.Item): // otherwise another run has corrected it
 				r.breaks = append(r.breaks, b)
 			}
 		}

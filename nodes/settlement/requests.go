@@ -94,8 +94,6 @@ func (m *machine) Read(request any) (answer any, reads bool) {
 		return m.status(b), true
 	case GetBalance:
 		return m.balance(b.Account), true
-	case AskItems:
-		return m.allItems(), true
 	}
 	return nil, false
 }
@@ -152,6 +150,8 @@ func (l *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 		l.price(env, a, b)
 	case CloseWindow:
 		l.closeWindow(env, a, b)
+	case AskItems:
+		l.group.Confirm(env, a, func(nodes.Env) any { return l.allItems() })
 	case Matched:
 		l.order(env, a, &command{Do: match, IDs: b.Items})
 	case Plant:

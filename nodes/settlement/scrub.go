@@ -206,7 +206,8 @@ func (l *ledger) look(env nodes.Env, s *segment) uint64 {
 	entries, leaves, err := l.read(env, s.number)
 	switch {
 	case s.bare:
-		if err != nil || !l.tree.fits(s.number, leaves) {
+		known := l.bug != compactDropsHash && l.tree.knows(s.number, leaves) // that bug also changes the tree's leaves
+		if err != nil || !known && !l.tree.fits(s.number, leaves) {
 			l.lose(env, s, "unreadable", first, SegmentSize)
 		}
 		return uint64(len(leaves))

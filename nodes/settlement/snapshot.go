@@ -67,16 +67,14 @@ func (m *machine) saved() *saved {
 	for _, w := range sortedKeys(m.settled) {
 		s.Settled = append(s.Settled, savedWindow{w, m.settled[w].Order, m.settled[w].Nets})
 	}
-	for _, name := range sortedKeys(m.items) {
-		s.Items = append(s.Items, m.items[name])
-	}
+	s.Items = m.copyItems()
 	return s
 }
 
 // Load restores the state from a snapshot, and recovers the entries from disk.
 func (m *machine) Load(env nodes.Env, snapshot []byte) []replicated.Session {
 	var s saved
-	pack.Read(snapshot, s.pack)
+	pack.Copy(snapshot, s.pack)
 	m.restore(&s)
 	if _, _, written, _ := m.blockLog(env).Read(); m.bug == syncBreaksChain && len(written) < len(m.blocks) {
 		m.blocks[len(m.blocks)-1].hash = Hash{}
@@ -95,7 +93,7 @@ func (m *machine) restore(s *saved) {
 	for _, p := range s.Payments {
 		m.keys[m.keyName(p.Client, p.Key)] = p
 		if p.ID != "" {
-			m.payments[p.ID] = p
+			m.payments[p.ID], m.open[p.ID] = p, p
 		}
 	}
 	for _, p := range s.Parts {
@@ -112,7 +110,7 @@ func (m *machine) restore(s *saved) {
 		m.settled[w.window] = settled{w.nets, w.order}
 	}
 	for _, b := range s.Items {
-		m.items[b.Item] = b
+		m.putItem(&b)
 	}
 }
 

@@ -10,9 +10,12 @@ import (
 // A tree is the RFC 6962 tree over a shard's entries. It stores the hashes of all complete subtrees, at the indices that
 // package tlog assigns. For a segment that this replica lacks, only the root hash is known, and a proof that needs more fails.
 type tree struct {
-	size   uint64
-	hashes []tlog.Hash // zero where unknown
+	size  uint64
+	pages []*[pageSize]tlog.Hash // zero where unknown
 }
+
+// pageSize is the number of hashes that are allocated together, so that a growing tree copies none.
+const pageSize = 2 * SegmentSize
 
 // segmentLevel is the level at which a full segment is one subtree.
 var segmentLevel = bits.TrailingZeros(SegmentSize)
@@ -21,20 +24,21 @@ var segmentLevel = bits.TrailingZeros(SegmentSize)
 func (t *tree) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	found := make([]tlog.Hash, len(indexes))
 	for i, at := range indexes {
-		if at >= int64(len(t.hashes)) || t.hashes[at] == (tlog.Hash{}) {
+		if at/pageSize >= int64(len(t.pages)) || t.pages[at/pageSize][at%pageSize] == (tlog.Hash{}) {
 			return nil, fmt.Errorf("settlement: hash %d is not known", at)
 		}
-		found[i] = t.hashes[at]
+		found[i] = t.pages[at/pageSize][at%pageSize]
 	}
 	return found, nil
 }
 
 func (t *tree) at(level int, n uint64) *tlog.Hash {
-	at := tlog.StoredHashIndex(level, int64(n))
-	for int64(len(t.hashes)) <= at {
-		t.hashes = append(t.hashes, tlog.Hash{})
+	last := (n+1)<<level - 1                                           // the subtree's last leaf
+	at := int64(2*last) - int64(bits.OnesCount64(last)) + int64(level) // tlog.StoredHashIndex, without its loops
+	for int64(len(t.pages)) <= at/pageSize {
+		t.pages = append(t.pages, new([pageSize]tlog.Hash))
 	}
-	return &t.hashes[at]
+	return &t.pages[at/pageSize][at%pageSize]
 }
 
 // grow adds a leaf.
@@ -88,7 +92,7 @@ func (t *tree) fits(segment uint64, leaves []tlog.Hash) bool {
 		}
 		return true
 	}
-	part := tree{hashes: make([]tlog.Hash, 0, 2*SegmentSize)}
+	var part tree
 	for _, h := range leaves {
 		part.grow(h)
 	}
