@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -80,23 +81,29 @@ func misfit(op *history.Op) string {
 
 // misplaced names a shard that is listed twice or belongs to another keyspace, or returns "".
 func misplaced(home string, shards ...q.Shard) string {
-	for i, s := range shards {
+	listed := make(map[q.Shard]bool, len(shards))
+	for _, s := range shards {
 		if homeOf(s) != home {
 			return fmt.Sprintf("returned shard %s, which is not in keyspace %s", s, home)
 		}
-		if slices.Contains(shards[:i], s) {
+		if listed[s] {
 			return fmt.Sprintf("returned shard %s twice", s)
 		}
+		listed[s] = true
 	}
 	return ""
 }
 
 func misdescribed(op *history.Op, out q.Described) string {
-	var all []q.Shard
+	all := make([]q.Shard, 0, len(out.Shards))
+	rising := slices.IsSortedFunc(out.Shards, func(a, b q.State) int { return cmp.Compare(a.Shard.Epoch, b.Shard.Epoch) })
 	for i, s := range out.Shards {
 		all = append(all, s.Shard)
-		later := out.Shards[i+1:]
-		parent := slices.IndexFunc(later, func(p q.State) bool { return slices.Contains(s.Parents, p.Shard) })
+		later, parent := out.Shards[i+1:], -1
+		// If epochs rise along the list, a parent with a lower epoch cannot follow its child.
+		if !rising || slices.ContainsFunc(s.Parents, func(p q.Shard) bool { return p.Epoch >= s.Shard.Epoch }) {
+			parent = slices.IndexFunc(later, func(p q.State) bool { return slices.Contains(s.Parents, p.Shard) })
+		}
 		switch {
 		case parent >= 0:
 			return fmt.Sprintf("listed shard %s before its parent shard %s", s.Shard, later[parent].Shard)

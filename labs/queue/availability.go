@@ -184,7 +184,7 @@ func (j *judge) whileSplitting(h *history.History) history.Result {
 	if exact := f.afterSeals(f.seals); exact.Verdict == history.Fail || len(h.Events) == 0 {
 		return exact
 	}
-	seen := &facts{h: h, promotions: map[string][]promotion{}, seals: map[q.Shard]seal{}}
+	seen := &facts{h: h, returns: f.returns, promotions: map[string][]promotion{}, seals: map[q.Shard]seal{}}
 	seen.infer()
 	return f.afterSeals(seen.seals)
 }

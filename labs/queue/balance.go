@@ -47,13 +47,17 @@ type arrival struct {
 	taken          bool // it was acknowledged, and is not a retry
 }
 
-// arrive indexes all sends by keyspace, in call order, and records the longest latency.
+// arrive indexes all sends by keyspace, in call order, and records the longest latency. It also collects
+// f.requests.
 func (f *facts) arrive() {
 	f.arrivals = map[string][]arrival{}
 	asked := make(map[id]bool, len(f.h.Ops)/2)
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		if in, ok := op.In.(q.Send); ok {
+		switch in := op.In.(type) {
+		case q.Split, q.Merge, q.Resend:
+			f.requests = append(f.requests, op)
+		case q.Send:
 			name := id{in.Producer, in.Number}
 			f.arrivals[in.Home] = append(f.arrivals[in.Home], arrival{op.Call, op.Return, q.HashOf(in.Key), len(in.Values), op.Outcome == history.OK && !asked[name]})
 			asked[name] = true
@@ -77,7 +81,7 @@ func atRate(perSecond int, d time.Duration) int {
 func (j *judge) requested(h *history.History, home string, at time.Duration) bool {
 	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
 		return reshards(w) && w.Start <= at && at <= w.End+j.doneWithin()
-	}) || slices.ContainsFunc(h.Ops, func(op history.Op) bool {
+	}) || slices.ContainsFunc(j.facts(h).requests, func(op *history.Op) bool {
 		var target string
 		switch in := op.In.(type) {
 		case q.Split:
@@ -91,9 +95,9 @@ func (j *judge) requested(h *history.History, home string, at time.Duration) boo
 
 // resending reports whether a keyspace's tail may have been resent between two times. The history does not show how much
 // load that adds.
-func resending(h *history.History, home string, from, to time.Duration) bool {
-	return slices.ContainsFunc(h.Ops, func(op history.Op) bool {
-		return op.In == any(q.Resend{Home: home}) && op.Outcome != history.OK && op.Call <= to && from <= op.Return
+func (f *facts) resending(home string, from, to time.Duration) bool {
+	return slices.ContainsFunc(f.requests, func(op *history.Op) bool {
+		return op.Call <= to && from <= op.Return && op.Outcome != history.OK && op.In == any(q.Resend{Home: home})
 	})
 }
 
@@ -134,7 +138,7 @@ func (j *judge) balanced(h *history.History) history.Result {
 func (j *judge) wasHot(h *history.History, s q.Shard, at time.Duration) history.Result {
 	span := j.SplitAfter + 2*j.LoadWindow
 	onTime := judging.FaultFree{Of: judging.Pauses | judging.Delays} // else sends arrive long after their clients gave up
-	if resending(h, homeOf(s), at-span, at) || !onTime.Between(h, at-span, at) {
+	if j.facts(h).resending(homeOf(s), at-span, at) || !onTime.Between(h, at-span, at) {
 		return history.Skipped("the load of the shard is not known")
 	}
 	if _, n := j.hashed(h, s, at-span, at); n < atRate(j.SplitRate, j.SplitAfter/2) {
@@ -181,7 +185,7 @@ func (j *judge) apart(h *history.History) (why history.Phrase, looked int) {
 		}
 		region, since := f.served(home, op.Call)
 		from := op.Call - j.mergedBy()
-		if since > from || led[region] > from || h.Healed > from || resending(h, home, from, op.Call) {
+		if since > from || led[region] > from || h.Healed > from || f.resending(home, from, op.Call) {
 			continue
 		}
 		var open []q.Shard

@@ -16,6 +16,7 @@ import (
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
+	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"
 )
 
@@ -95,6 +96,10 @@ type facts struct {
 	arrivals   map[string][]arrival           // by keyspace
 	longest    time.Duration                  // the longest latency of a send
 
+	turns    []history.Event // the events in which a leader or a shard changes
+	requests []*history.Op   // to split, merge or resend
+
+	returns func() []int              // see inOrderOfReturn; callers must not modify it
 	acks    func() map[q.Shard][]ack  // see acknowledged
 	flips   func() []*flipped         // see findFlips
 	cursors func() []cursorFact       // see cursorFacts
@@ -157,6 +162,7 @@ func newFacts(h *history.History, b *bounds) *facts {
 	}
 	f.acks, f.cursors, f.dealt = sync.OnceValue(f.acknowledged), sync.OnceValue(f.cursorFacts), sync.OnceValue(f.committed)
 	f.flips = sync.OnceValue(f.findFlips)
+	f.returns = sync.OnceValue(func() []int { return inOrderOfReturn(h) })
 	if len(f.h.Events) == 0 {
 		f.infer()
 	}
@@ -172,6 +178,10 @@ func newFacts(h *history.History, b *bounds) *facts {
 func (f *facts) events() {
 	for i := range f.h.Events {
 		e := &f.h.Events[i]
+		switch e.Event.(type) {
+		case raftlog.Leads, q.Sealed, q.Serves:
+			f.turns = append(f.turns, *e)
+		}
 		switch b := e.Event.(type) {
 		case q.Promoted:
 			list := f.promotions[b.Home]

@@ -14,7 +14,8 @@ import (
 
 // infer fills in f.promotions and f.seals from replies.
 func (f *facts) infer() {
-	for _, i := range inOrderOfReturn(f.h) {
+	last := map[view][]q.State{} // the description that sawSeals got last
+	for _, i := range f.returns() {
 		op := &f.h.Ops[i]
 		switch out := op.Out.(type) {
 		case q.SendOK:
@@ -25,7 +26,10 @@ func (f *facts) infer() {
 			if in, asked := op.In.(q.Describe); asked {
 				f.sawGeneration(op, in.Home, out.Generation)
 				f.sawLineage(in.Home, out)
-				f.sawSeals(op, out.Shards)
+				if v := (view{out.Region, in.Home}); !slices.EqualFunc(last[v], out.Shards, sameSeal) {
+					last[v] = out.Shards
+					f.sawSeals(op, out.Shards)
+				}
 			}
 		}
 	}
@@ -75,20 +79,29 @@ func (f *facts) sawLineage(home string, d q.Described) {
 	}
 }
 
+func sameSeal(a, b q.State) bool { return a.Shard == b.Shard && a.Sealed == b.Sealed }
+
 // sawSeals notes the sealed shards of a description that a split or merge has continued. It finds children by their ranges
 // and epochs, because a faulty node may not know their parents.
 func (f *facts) sawSeals(op *history.Op, shards []q.State) {
-	for _, parent := range shards {
+	all := make([]spanned, len(shards))
+	for i, s := range shards {
+		all[i] = spanOf(s.Shard)
+	}
+	var later []spanned
+	for i, parent := range shards {
 		if !parent.Sealed {
 			continue
 		}
-		end, known := f.seals[parent.Shard]
-		for _, child := range shards {
-			if !continues(child.Shard, parent.Shard) || slices.Contains(end.children, child.Shard) {
-				continue
+		later = later[:0]
+		for _, s := range all {
+			if s.continues(all[i]) {
+				later = append(later, s)
 			}
-			between := func(s q.State) bool { return continues(s.Shard, parent.Shard) && continues(child.Shard, s.Shard) }
-			if slices.ContainsFunc(shards, between) {
+		}
+		end, known := f.seals[parent.Shard]
+		for _, child := range later {
+			if slices.ContainsFunc(later, child.continues) || slices.Contains(end.children, child.Shard) {
 				continue
 			}
 			if !known {
@@ -101,12 +114,22 @@ func (f *facts) sawSeals(op *history.Op, shards []q.State) {
 	}
 }
 
-// continues reports whether a later shard of the same generation has keys of an earlier one.
-func continues(later, earlier q.Shard) bool {
-	if later.Epoch <= earlier.Epoch || generationOf(later) != generationOf(earlier) {
+// A spanned is a shard with its first and last hash. valid is false if its range is malformed.
+type spanned struct {
+	q.Shard
+	first, last uint16
+	valid       bool
+}
+
+func spanOf(s q.Shard) spanned {
+	first, last, valid := s.Span()
+	return spanned{s, first, last, valid}
+}
+
+// continues reports whether s has keys of an earlier shard of the same generation.
+func (s spanned) continues(earlier spanned) bool {
+	if s.Epoch <= earlier.Epoch || generationOf(s.Shard) != generationOf(earlier.Shard) {
 		return false
 	}
-	from, to, ok := later.Span()
-	first, last, ok2 := earlier.Span()
-	return ok && ok2 && from <= last && first <= to
+	return s.valid && earlier.valid && s.first <= earlier.last && earlier.first <= s.last
 }

@@ -9,7 +9,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
-	"faultlab/nodes/raftlog"
 )
 
 // This file judges latency and message budgets after recovery (Q17, Q27). Retries hide many bugs from clients, and these
@@ -130,7 +129,7 @@ func (j *judge) unchanged(h *history.History) func(op *history.Op) bool {
 	changes := map[group][]time.Duration{}
 	heard := map[group]map[string]time.Duration{}
 	joined := make([]time.Duration, len(h.Ops)) // by poll or commit: when its member last got an assignment
-	for _, i := range inOrderOfReturn(h) {
+	for _, i := range f.returns() {
 		op := &h.Ops[i]
 		switch in := op.In.(type) {
 		case q.Join:
@@ -232,15 +231,8 @@ func medianAbove(samples []time.Duration, limit time.Duration) (median time.Dura
 // stirred reports whether the run started, or a leader or shard changed, during op or within while before it. A mirror may then
 // not know its lag yet.
 func (f *facts) stirred(op *history.Op, while time.Duration) bool {
-	return op.Call < while || slices.ContainsFunc(f.h.Events, func(e history.Event) bool {
-		if e.At < op.Call-while || e.At > op.Return {
-			return false
-		}
-		switch e.Event.(type) {
-		case raftlog.Leads, q.Sealed, q.Serves:
-			return true
-		}
-		return false
+	return op.Call < while || slices.ContainsFunc(f.turns, func(e history.Event) bool {
+		return op.Call-while <= e.At && e.At <= op.Return
 	})
 }
 

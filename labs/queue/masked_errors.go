@@ -68,6 +68,8 @@ func (j *judge) resumed(h *history.History) history.Result {
 		home := keyspaceOf(op.In)
 		if d, is := op.In.(q.Describe); is {
 			home = d.Home
+		} else if _, joins := op.In.(q.Join); !joins {
+			continue
 		}
 		if op.Call < j.healthy || f.changed(home, op.Call-j.healthy, op.Return) || !j.steady.Between(h, op.Call-j.healthy, op.Return) {
 			continue

@@ -99,8 +99,8 @@ func (j *judge) kept(h *history.History) history.Result {
 
 // leaders returns how many leaders a group elected after the given time.
 func (f *facts) leaders(group string, since time.Duration) (n int) {
-	for i := range f.h.Events {
-		if e, ok := f.h.Events[i].Event.(raftlog.Leads); ok && e.Group == group && f.h.Events[i].At > since {
+	for _, turn := range f.turns {
+		if e, ok := turn.Event.(raftlog.Leads); ok && turn.At > since && e.Group == group {
 			n++
 		}
 	}
@@ -119,7 +119,7 @@ func (j *judge) dropped(h *history.History) history.Result {
 	}
 	kept := map[q.Shard][]first{} // by shard: its first offset, as the serving region described it
 	looked := 0
-	for _, i := range inOrderOfReturn(h) {
+	for _, i := range f.returns() {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.Described)
 		late := op.Phase == history.Final || op.Phase == history.Recovery && op.Call > h.Healed+j.droppedAfter()

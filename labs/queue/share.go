@@ -39,7 +39,7 @@ func (j *judge) shared(h *history.History) history.Result {
 	}
 	var gone []left
 	lists, alone := 0, 0
-	for _, i := range inOrderOfReturn(h) {
+	for _, i := range j.facts(h).returns() {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.Assigned)
 		if !ok {
@@ -153,8 +153,7 @@ func (j *judge) waited(h *history.History) history.Result {
 func (f *facts) handOvers(home string, from, to time.Duration) (most int) {
 	region, _ := f.served(home, from)
 	times := map[string]int{}
-	for i := range f.h.Events {
-		e := &f.h.Events[i]
+	for _, e := range f.turns {
 		if b, is := e.Event.(raftlog.Leads); is && from <= e.At && e.At <= to && b.Group != q.Directory && labs.RegionOf(e.Node) == region {
 			times[b.Group]++
 			most = max(most, times[b.Group])

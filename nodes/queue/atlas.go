@@ -46,10 +46,16 @@ func (a *atlas) declare(k *Keyspace) {
 		return
 	}
 	*a = atlas{numbers: map[Shard]int{}}
+	continued := make(map[Shard]bool, len(k.Lineage))
 	for i := range k.Lineage {
-		a.learn(k.Lineage[i].At)
-		for _, b := range k.births(&k.Lineage[i]) {
-			a.learn(b.Child)
+		for _, p := range k.Lineage[i].Parents {
+			continued[p.Shard] = true
+		}
+	}
+	for _, d := range k.Lineage {
+		a.learn(d.At)
+		if !continued[d.At.Shard] {
+			a.learn(Location{successor(d.At.Shard, k.Generation), d.At.Number})
 		}
 	}
 }

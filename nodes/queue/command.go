@@ -102,7 +102,11 @@ func isPut(request any) bool {
 
 // Decode implements replicated.Codec.
 func (commands) Decode(entry []byte) (requests []any) {
-	pack.Share(entry, func(p *pack.Pack) {
+	read := pack.Share
+	if len(entry) > 0 && kind(entry[0]) == adoptKind { // it is large, and the names of its shards are never forgotten
+		read = pack.Copy
+	}
+	read(entry, func(p *pack.Pack) {
 		for p.Left() {
 			var k byte
 			p.Octet(&k)

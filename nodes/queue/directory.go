@@ -72,12 +72,11 @@ func (k *Keyspace) cursors() []Cursor {
 
 // stretch returns the part of a shard that the last promotion declared, or nil.
 func (k *Keyspace) stretch(s Shard) *Stretch {
-	for i := range k.Lineage {
-		if k.Lineage[i].At.Shard == s {
-			return &k.Lineage[i]
-		}
+	at, found := slices.BinarySearchFunc(k.Lineage, s, func(d Stretch, s Shard) int { return d.At.Shard.compare(s) })
+	if !found {
+		return nil
 	}
-	return nil
+	return &k.Lineage[at]
 }
 
 // successor returns the shard that continues s, the last shard of its range on a declared lineage. Its epoch is

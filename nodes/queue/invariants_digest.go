@@ -68,14 +68,20 @@ func (s Shard) digest() uint64 { return pack.Hash(s.Range) ^ s.Epoch }
 
 func (s *shard) digest(whole bool) uint64 {
 	producers := uint64(len(s.base)<<32 | len(s.producers))
-	if whole {
-		producers = inAnyTurn(s.base, (*producer).digest) ^ pack.Mix(inAnyTurn(s.producers, (*producer).digest))
+	if whole && s.summarize() != nil {
+		producers = s.summary.digest
+	} else if whole {
+		producers = s.producersDigest()
 	}
 	return sumOf([]uint64{
 		s.Shard.digest(), s.First, s.end(), s.sum(), s.Copied, ends(s.Parents, (*Location).digest), ends(s.Births, func(b *birth) uint64 { return b.Child.digest() }), flag(s.Sealed), flag(s.Own), flag(s.Merging != nil),
 		ends(s.Lines, func(l *line) uint64 { return uint64(l.At) }),
 		producers, added(s.groups, (*cursor).digest),
 	})
+}
+
+func (s *shard) producersDigest() uint64 {
+	return inAnyTurn(s.base, (*producer).digest) ^ pack.Mix(inAnyTurn(s.producers, (*producer).digest))
 }
 
 func (h *handover) digest() uint64 { return h.Child.Shard.digest() ^ h.From.digest() }

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
@@ -238,8 +239,30 @@ func (c *age) apply(env nodes.Env, m *machine) any {
 		if m.regime(s.home).Region == m.Region { // a mirror drops records when its origin does
 			m.retain(s)
 		}
+		if len(s.producers) > 0 && m.superseded(s) {
+			s.base, s.producers, s.summary = map[string]*producer{}, map[string]*producer{}, nil
+		}
 	}
 	return nil
+}
+
+// youngFor is the time for which a group's state counts as small. Until then, the group reads all of it more often.
+const youngFor = 2 * time.Minute
+
+func (m *machine) young() bool { return m.clock < youngFor.Milliseconds() }
+
+// superseded reports whether nothing can change a sealed shard or inherit from it again. Its children need its
+// deduplication state, and so does its successor if a region that lacks the children is promoted. Neither can happen once
+// the children have started here and a descendant has dropped a record, because all regions then have that descendant.
+func (m *machine) superseded(s *shard) bool {
+	if m.young() || !s.Sealed || len(s.Lines) > 0 {
+		return false
+	}
+	at, _ := slices.BinarySearchFunc(m.list, s, func(a, b *shard) int { return a.compare(b.Shard) })
+	return !m.handing(s.Shard) && slices.ContainsFunc(m.list[at:], func(later *shard) bool {
+		overlaps := later.from <= s.to && s.from <= later.to && later.home == s.home
+		return overlaps && later.Epoch > s.Epoch && later.First > 1
+	})
 }
 
 // copiedTo returns the offset up to which all other regions have a shard. Later records must not be dropped: if a region that

@@ -26,8 +26,8 @@ type Pull struct {
 	Node      nodes.ID `json:"node,omitempty"` // the requesting node
 }
 
-// Wanted is a group's position in a keyspace that another region serves. Shards holds the end of each mirror. Known is the
-// index in the origin's log up to which the group has all metadata.
+// Wanted is a group's position in a keyspace that another region serves. Shards holds the end of each mirror, in the
+// order of the shards. Known is the index in the origin's log up to which the group has all metadata.
 type Wanted struct {
 	Home       string   `json:"home"`
 	Generation uint64   `json:"generation"`
@@ -283,11 +283,12 @@ func (m *machine) brought(p *Pull) (all []Brought, news bool) {
 				}
 				u := Update{Shard: s.Shard, After: s.end(), End: s.end(), Sealed: s.Sealed, Births: s.Births, First: s.First}
 				unsealed := false
-				if seq, has := placeIn(w.Shards, s.Shard); has {
+				at, has := slices.BinarySearchFunc(w.Shards, s.Shard, func(c Cursor, s Shard) int { return c.Shard.compare(s) })
+				if has {
 					// A mirror lists an empty shard only until it has sealed it. It can have missed the seal, if the shard
 					// started there while a pull was in flight, and no record will bring that news along.
 					unsealed = s.Sealed && s.end() == 0 && s.generation() == w.Generation
-					u.After = seq
+					u.After = w.Shards[at].Seq
 					u.Records = recordsOf(s.whole(u.After, room))
 					room -= len(u.Records)
 				}

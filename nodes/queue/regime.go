@@ -130,11 +130,12 @@ func (c *learnt) apply(env nodes.Env, m *machine) any {
 	env.Reached("queue: a promotion came into force")
 	r.Keyspace, r.known = k, 0
 	delete(m.frozen, k.Home)
+	affected := slices.DeleteFunc(slices.Clone(m.list), func(s *shard) bool {
+		return s.home != k.Home || k.continues(s) && m.superseded(s)
+	})
 	m.handovers = slices.DeleteFunc(m.handovers, func(h *handover) bool { return h.From.Home() == k.Home })
-	for _, s := range slices.Clone(m.list) { // parents before children
-		if s.home == k.Home {
-			m.uphold(env, s)
-		}
+	for _, s := range affected { // parents before children
+		m.uphold(env, s)
 	}
 	m.sort()
 	m.dismiss(env, k.Home)
@@ -145,6 +146,12 @@ func (c *learnt) apply(env nodes.Env, m *machine) any {
 		l.handOver(env)
 	}
 	return nil
+}
+
+// continues reports whether the declared lineage has all records and all children of a sealed shard.
+func (k *Keyspace) continues(s *shard) bool {
+	d := k.stretch(s.Shard)
+	return d != nil && d.End == s.end() && !slices.ContainsFunc(s.Children, func(c Location) bool { return k.stretch(c.Shard) == nil })
 }
 
 // uphold makes a shard conform to the declared lineage. Records beyond the lineage become a tail in the region that
@@ -225,7 +232,7 @@ func (m *machine) remove(s *shard) {
 // cut truncates a shard after the offset end. If retention has dropped that offset, it removes all remaining records.
 func (s *shard) cut(end uint64) {
 	s.Lines = slices.Clone(s.Lines[:max(end+1, s.First)-s.First])
-	s.producers = cloned(s.base)
+	s.producers, s.summary = cloned(s.base), nil
 	s.recognize(s.producers, s.Lines)
 	for _, c := range s.groups {
 		c.Seq = min(c.Seq, s.end())

@@ -3,6 +3,7 @@ package queue
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 
 	"faultlab/nodes/pack"
@@ -32,6 +33,7 @@ type shard struct {
 	Copied    uint64 // all other regions have it up to this offset, as far as the log knows
 	touched   uint64 // index of the last entry that changed anything but lines
 
+	summary *summary // of base and producers, if known; see summarize
 	shown   shown
 	Merging *merging // set while it is the left parent of a pending merge; it cannot split then
 }
@@ -97,7 +99,10 @@ func Sum(before uint64, r *Record) uint64 {
 
 // add puts a record at the end.
 func (s *shard) add(r Record, at int64) {
-	r.Seq = s.end() + 1
+	r.Seq, s.summary = s.end()+1, nil
+	if len(s.Lines) == cap(s.Lines) { // append grows a long slice by only 25%
+		s.Lines = slices.Grow(s.Lines, len(s.Lines))
+	}
 	s.Lines = append(s.Lines, line{r, Sum(s.sum(), &r), at})
 }
 
@@ -169,11 +174,40 @@ func (s *shard) remember(name string, r run, at int64) {
 // forget removes the producers that last sent before since, and reports whether there were any. A producer that has sent
 // after a promotion is kept, because its records in a tail may be resent at any time.
 func (s *shard) forget(since int64) (some bool) {
+	if summary := s.summarize(); since <= 0 || summary != nil && since <= summary.oldest {
+		return false
+	}
+	s.summary = nil
 	known := len(s.producers)
 	old := func(_ string, p *producer) bool { return p.At < since && p.Since == nil }
 	maps.DeleteFunc(s.base, old)
 	maps.DeleteFunc(s.producers, old)
 	return len(s.producers) < known
+}
+
+// A summary describes the producers of a shard that no longer changes. A group keeps all sealed shards, and cannot afford
+// to read their producers at each step of the clock and for each checksum.
+type summary struct {
+	oldest int64 // the earliest last send of a producer that can expire
+	digest uint64
+}
+
+// summarize returns the summary of a sealed shard without records, and nil for any other shard.
+func (s *shard) summarize() *summary {
+	if !s.Sealed || len(s.Lines) > 0 {
+		return nil
+	}
+	if s.summary == nil {
+		s.summary = &summary{oldest: math.MaxInt64, digest: s.producersDigest()}
+		for _, all := range []map[string]*producer{s.base, s.producers} {
+			for _, p := range all {
+				if p.Since == nil {
+					s.summary.oldest = min(s.summary.oldest, p.At)
+				}
+			}
+		}
+	}
+	return s.summary
 }
 
 func (p *producer) find(number uint64) (at int, found bool) {

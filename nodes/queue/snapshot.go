@@ -15,7 +15,7 @@ func (m *machine) Save([]replicated.Session) []byte {
 
 // Load replaces the state with a snapshot.
 func (m *machine) Load(_ nodes.Env, snapshot []byte) []replicated.Session {
-	pack.Share(snapshot, m.pack)
+	pack.Copy(snapshot, m.pack)
 	for _, s := range m.list {
 		s.touched = m.index
 	}

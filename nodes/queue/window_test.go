@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"faultlab/nodes"
 )
@@ -112,5 +113,35 @@ func TestARetryBetweenResendBatchesIsNotRefused(t *testing.T) {
 	s.recognize(s.producers, s.Lines)
 	if how, where := s.standing("p", 7, 2); how != taken || where.Seq != 2 {
 		t.Errorf("the retry is %v at offset %d, want %v at offset 2", how, where.Seq, taken)
+	}
+}
+
+func TestSealedShardKeepsProducersUntilAllRegionsHaveADescendant(t *testing.T) {
+	m := groupOf()
+	parent := m.list[0]
+	send := func(number uint64) any {
+		return m.put(silent{}, &Send{Home: "A", Key: keyOf(m), Producer: "p", Number: number, Values: []string{"v"}})
+	}
+	pass := func(d time.Duration) { (&age{Ms: d.Milliseconds()}).apply(silent{}, m) }
+	first := send(1)
+	child := Location{Shard{parent.Range, parent.Epoch + 1}, m.Number}
+	(&seal{parent.Shard, []birth{{child, []Location{{parent.Shard, m.Number}}}}}).apply(silent{}, m)
+	parent.drop(2)
+	send(2)
+	if pass(youngFor); len(parent.producers) != 1 {
+		t.Fatal("the parent dropped its producers, although a region may lack its child")
+	}
+	m.shards[child.Shard].drop(2)
+	m.handovers = []*handover{{From: parent.Shard}}
+	if pass(time.Second); len(parent.producers) != 1 {
+		t.Fatal("the parent dropped its producers during a handover")
+	}
+	m.handovers = nil
+	before := m.Sum()
+	if pass(0); len(parent.producers)+len(parent.base) != 0 || m.Sum() == before {
+		t.Fatalf("the parent still has %d producers", len(parent.producers))
+	}
+	if again := send(1); again != first {
+		t.Errorf("a retry got %v, and the first attempt %v", again, first)
 	}
 }
