@@ -54,13 +54,24 @@ type producer struct {
 	Runs  []run   // the last sends, by Number
 	Since numbers // all numbers appended since the first promotion
 	At    int64   // the machine's clock when it last sent
+
+	sharesSince bool `pack:"-"` // a clone may have the same Since; see mark
 }
 
-// clone returns a copy of p. The two share their runs until one changes, because a shard inherits all producers and most of
+// clone returns a copy of p. The two share their lists until one changes, because a shard inherits all producers and most of
 // them never send to it.
 func (p *producer) clone() *producer {
 	p.Runs = slices.Clip(p.Runs)
-	return &producer{p.Name, p.Last, p.Floor, p.Runs, slices.Clone(p.Since), p.At}
+	p.sharesSince = true
+	return new(*p)
+}
+
+// mark adds a number to p.Since.
+func (p *producer) mark(n uint64) {
+	if p.sharesSince {
+		p.Since, p.sharesSince = slices.Clone(p.Since), false
+	}
+	p.Since = p.Since.add(n)
 }
 
 // own returns the runs for modification. Runs that may be shared have no spare capacity, and are copied first.
@@ -236,7 +247,7 @@ func (p *producer) taken(r run) {
 	p.Last = max(p.Last, r.Number+r.Count-1)
 	if r.Shard.generation() > 0 {
 		for n := r.Number; n < r.Number+r.Count; n++ {
-			p.Since = p.Since.add(n)
+			p.mark(n)
 			p.Since.checkAdded(n)
 		}
 	}
@@ -275,7 +286,7 @@ func (s *shard) inherit(from *producer, at int64) {
 	p.trim(s.window)
 	for _, i := range from.Since {
 		for n := i.from; n <= i.to; n++ {
-			p.Since = p.Since.add(n)
+			p.mark(n)
 		}
 		p.Since.checkAdded(i.from)
 		p.Since.checkAdded(i.to)
