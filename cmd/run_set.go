@@ -40,7 +40,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	o.Brief = f.keep != "all"
 	o.Set.Cover, o.Set.FailFast = true, f.failFast
 	o.Fits = new(memory.Meter).Fits
-	o.Set.Lowered = func(jobs int) {
+	o.Throttled = func(jobs int) {
 		bar.above(func() {
 			fmt.Fprintf(a.err, "lab: memory is running out; continuing with %s at a time\n", phrase.Count(jobs, "run"))
 		})

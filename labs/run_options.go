@@ -68,6 +68,8 @@ type Options struct {
 	// Fits, if not nil, is called often during the run. It returns an error if memory cannot hold factor times the live
 	// heap. The run then ends early, and a multi-seed run first lowers its parallelism.
 	Fits func(factor float64) error
+	// Throttled, if not nil, is called with the new number of parallel runs each time that Fits lowers it.
+	Throttled func(jobs int)
 
 	// Journal, if not nil, has the history written to a folder while the run proceeds. It is for [Do] only.
 	Journal *Journal

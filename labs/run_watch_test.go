@@ -210,7 +210,7 @@ func TestRaceSetLowersItsParallelismWithTheSameResults(t *testing.T) {
 		return nil
 	}
 	jobs := o.Set.Jobs
-	o.Set.Lowered = func(n int) { jobs = n }
+	o.Throttled = func(n int) { jobs = n }
 	got, err := labs.DoSet(t.Context(), register.Lab(), o, 8, nil, nil)
 	if err != nil || !reflect.DeepEqual(got.Runs, want.Runs) || got.Verdict != want.Verdict {
 		t.Fatalf("got %+v, %v; want %+v", got, err, want)

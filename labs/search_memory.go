@@ -56,8 +56,8 @@ func (a *admission) attempt(ctx context.Context, lab Lab, o Options, i int) (run
 			return err
 		}
 		a.evicting, a.limit = true, len(a.running)-1
-		if o.Set.Lowered != nil {
-			o.Set.Lowered(a.limit)
+		if o.Throttled != nil {
+			o.Throttled(a.limit)
 		}
 		return errEvicted
 	}

@@ -20,8 +20,6 @@ type SetOptions struct {
 	FailFast bool
 	// Jobs is the number of simulated runs in progress at a time; 0 means GOMAXPROCS. The results do not depend on it.
 	Jobs int
-	// Lowered, if not nil, is called when lack of memory lowers that number; see Options.Fits.
-	Lowered func(jobs int)
 }
 
 // A Share identifies one of the consecutive parts into which a range of seeds is split (lab run --part). It is saved
