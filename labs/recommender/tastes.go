@@ -24,7 +24,7 @@ func newTastes() *tastes {
 	t, g := &tastes{}, rand.New(rand.NewPCG(1, 5))
 	for place, item := range g.Perm(r.Items) {
 		t.theme[item] = place % themes
-		t.appeal[item] = 0.25 + 0.35*g.Float64()
+		t.appeal[item] = 0.25 + float64(0.35*g.Float64()) // the conversion keeps arm64 from fusing the two operations
 	}
 	for i := range t.likes {
 		for _, theme := range g.Perm(themes)[:2] {
@@ -47,7 +47,7 @@ func (t *tastes) model() r.Model {
 	m := make(r.Model, r.Items*r.Width+r.Items+r.Steps)
 	for item, theme := range t.theme {
 		m[item*r.Width+theme] = 1.8
-		m[r.Items*r.Width+item] = -3 + 3*t.appeal[item]
+		m[r.Items*r.Width+item] = -3 + float64(3*t.appeal[item])
 	}
 	for step := range r.Steps {
 		m[r.Items*r.Width+r.Items+step] = 0.2 * float64(step) // for those of whom nothing is known

@@ -74,7 +74,7 @@ func (v *view) train(b Train) (m Model, err error) {
 			for i, a := range values {
 				for j, b := range values[i:] {
 					sums[i*width+i+j].Add(sums[i*width+i+j], product.Mul(x.SetInt64(a), y.SetInt64(b)))
-					floats[i*width+i+j] += raw(i) * raw(i+j)
+					floats[i*width+i+j] += float64(raw(i) * raw(i+j)) // rounded alike on every processor
 				}
 			}
 		}
