@@ -42,16 +42,26 @@ type watcher struct {
 // runFaults runs the fault phase. It returns the phases of the run, which are shorter if the fault phase ended early.
 func (e *engine) runFaults(ctx context.Context, p phases) (phases, error) {
 	watched := e.helm == nil && (e.o.FailFast || e.o.Fits != nil)
-	for to := p.warm + time.Second; watched && to < p.safety; to += time.Second {
-		if err := e.runUntil(ctx, to, p.calm); err != nil || e.cluster.Now() < to {
+	for due := time.Second; watched; {
+		// The steps are those of a run that is not watched, because a job is polled between them.
+		to := min(e.cluster.Now()+checkInterval, p.safety)
+		err := e.runUntil(ctx, to, p.calm)
+		now := e.cluster.Now()
+		if err != nil || now < to || now >= p.safety {
 			return p, err
 		}
-		lasted := to - p.warm
+		lasted := now - p.warm
+		if lasted < due {
+			continue
+		}
+		if due = lasted.Truncate(time.Second) + time.Second; e.o.Real {
+			lasted = lasted.Truncate(time.Second)
+		}
 		if e.o.FailFast && e.watcher.reason == "" {
 			e.judgePrefix(ctx, lasted)
 		}
 		if e.watcher.reason != "" && ctx.Err() == nil && e.endFaults(lasted, p.bounded) {
-			return p.shortenedBy(p.safety - to), nil
+			return p.shortenedBy(p.safety - p.warm - lasted), nil
 		}
 	}
 	return p, e.runUntil(ctx, p.safety, p.calm)
