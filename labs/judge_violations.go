@@ -54,17 +54,14 @@ func (g Guarantee) vagueness() int {
 
 func (j Judged) violated() bool { return j.Verdict == history.Fail && j.Tier != TierAdvisory }
 
-// rank returns the sort key of a violated guarantee: safety sorts before availability and recovery.
+// rank returns the sort key of a violated guarantee: safety sorts before availability and recovery. In every lab, ids
+// that start with A, D or R are about availability or recovery.
 func (g Guarantee) rank() int {
-	if g.concernsProgress() {
+	if g.Timed || strings.IndexAny(g.ID, "ADR") == 0 {
 		return 2*int(g.Tier) + 1
 	}
 	return 2 * int(g.Tier)
 }
-
-// concernsProgress reports whether g is about time limits, availability or recovery. In every lab, the ids of the
-// latter two start with A, D or R.
-func (g Guarantee) concernsProgress() bool { return g.Timed || strings.IndexAny(g.ID, "ADR") == 0 }
 
 // evidentAt returns the time at which the last operation that shows a failure ended. A failure that names no operations
 // comes after all others.

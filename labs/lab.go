@@ -230,8 +230,11 @@ type Guarantee struct {
 	// Recovery means that the guarantee claims only that the system serves requests again after faults. It is still
 	// judged if a stuck system may be the reason why a user-defined fault could not be undone.
 	Recovery bool
+	// Liveness means that the guarantee is about availability or progress. Like a Timed or Recovery guarantee, it is not
+	// judged on the history of a run that continued; see Options.FailFast and [Journal].
+	Liveness bool
 	// WholeRun means that the checker may fail a correct system whose history ends before recovery and the final reads.
-	// The guarantee is not judged on such a history; see Options.FailFast and [Journal].
+	// The guarantee is not judged on such a history, whether the run continued or was interrupted.
 	WholeRun bool
 
 	Checker checker.Checker // returns Undetermined if there are too few samples for a meaningful pass

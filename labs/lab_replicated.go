@@ -113,7 +113,7 @@ func SameStates(id, name string) Guarantee {
 // statement's noun for the requests, such as "orders". The predicate "of" selects those operations; nil selects all.
 func OneNodeDown(t nodes.Topology, what string, of func(op *history.Op) bool) Guarantee {
 	return Guarantee{
-		ID: "A1", Name: "available-one-node-down",
+		ID: "A1", Name: "available-one-node-down", Liveness: true,
 		Statement: "Starting " + judging.Limit(judging.Failover(t)) + " after one node crashes, pauses or is cut off, " +
 			"99% of " + what + " are answered, and no outage exceeds 2 s.",
 		Under: SafetyFaults, Exercised: DownsOne,
@@ -140,7 +140,7 @@ func Recovers(what string, groups []replicated.Group, of func(op *history.Op) bo
 		return nil
 	}
 	return Guarantee{
-		ID: "R1", Name: "recovers",
+		ID: "R1", Name: "recovers", Liveness: true,
 		Statement: "Within 10 s after the last fault ends, 99% of " + what + " are answered in every region, " +
 			"and every Raft group has its original members.",
 		Under: SafetyFaults,

@@ -99,4 +99,6 @@ func citesUnsettled(h *history.History, r history.Result) bool {
 }
 
 // holdsOnPrefixes reports whether g is a safety property: if a prefix of a history violates it, so does the history.
-func (g Guarantee) holdsOnPrefixes() bool { return !g.concernsProgress() && !g.Recovery && !g.WholeRun }
+func (g Guarantee) holdsOnPrefixes() bool {
+	return !g.Liveness && !g.Timed && !g.Recovery && !g.WholeRun
+}

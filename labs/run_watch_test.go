@@ -14,6 +14,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/designs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -217,5 +218,33 @@ func TestRaceSetLowersItsParallelismWithTheSameResults(t *testing.T) {
 	}
 	if jobs >= 4 || started.Load() <= 8 {
 		t.Errorf("%d runs were started, %d at a time in the end", started.Load(), jobs)
+	}
+}
+
+func TestFailFastSelectsGuaranteesByTheirFields(t *testing.T) {
+	for _, liveness := range []bool{false, true} {
+		lab := counting(200)
+		g := lab.Guarantees(nodes.Topology{})[0]
+		g.ID, g.Liveness = "D1", liveness
+		lab.Guarantees = func(nodes.Topology) []labs.Guarantee { return []labs.Guarantee{g} }
+		o := options("none")
+		o.Time, o.FailFast = 30*time.Second, true
+		if run := doLab(t, lab, o); !run.Has("D1") || (run.EndedEarly == "") != liveness {
+			t.Errorf("Liveness %t: the run is %s after %s", liveness, run.Verdict, run.Options.Time)
+		}
+	}
+}
+
+func TestAvailabilityAndRecoveryOfDesignsAreNotJudgedOnPrefixes(t *testing.T) {
+	for _, lab := range designs.Labs() {
+		topology, err := lab.Topology(0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, g := range lab.Guarantees(topology) {
+			if strings.IndexAny(g.ID, "ADR") == 0 && !g.Liveness && !g.Timed && !g.WholeRun {
+				t.Errorf("%s: %s %s lacks Liveness", lab.Name, g.ID, g.Name)
+			}
+		}
 	}
 }

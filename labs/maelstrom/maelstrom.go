@@ -235,7 +235,7 @@ func (p plan) recovers() labs.Guarantee {
 		c.Writes = writeKinds
 	}
 	return labs.Guarantee{
-		ID: "R1", Name: "recovers",
+		ID: "R1", Name: "recovers", Liveness: true,
 		Statement: "Within 9 s after the last fault heals, each node that gets requests serves them and " +
 			"acknowledges each type of write. From then on, at least 90% of requests are served.",
 		Under: under, Checker: c,
@@ -249,12 +249,12 @@ func available(share float64) []labs.Guarantee {
 	}
 	return []labs.Guarantee{
 		{
-			ID: "D1", Name: "availability",
+			ID: "D1", Name: "availability", Liveness: true,
 			Statement: fmt.Sprintf("%.4g%% of all operations in the run are served.", share*100),
 			Checker:   servesShare(share, served),
 			Under:     under,
 		}, {
-			ID: "D2", Name: "availability-in-calm",
+			ID: "D2", Name: "availability-in-calm", Liveness: true,
 			Statement: fmt.Sprintf("Once no fault has been active for 3 s, %.4g%% of operations are served "+
 				"within 1 s, and no outage lasts more than 2 s.", share*100),
 			Checker: checker.Availability{

@@ -27,8 +27,9 @@ func succeedsShare(share float64) []labs.Guarantee {
 		return nil
 	}
 	return []labs.Guarantee{{
-		ID: "D3", Name: "ok-fraction", Statement: fmt.Sprintf("%.4g%% of all operations get a reply that is not an error.", share*100),
-		Checker: servesShare(share, succeeded), Under: under,
+		ID: "D3", Name: "ok-fraction", Liveness: true,
+		Statement: fmt.Sprintf("%.4g%% of all operations get a reply that is not an error.", share*100),
+		Checker:   servesShare(share, succeeded), Under: under,
 	}}
 }
 

@@ -51,7 +51,7 @@ func (j *judge) availability() []labs.Guarantee {
 	return []labs.Guarantee{
 		oneDown.Guarantee(), unpromoted(outside), j.unlessTaken(unpromoted(inside)), unpromoted(across), mirrors.Guarantee(),
 		{
-			ID: "A6", Name: "available-while-splitting",
+			ID: "A6", Name: "available-while-splitting", Liveness: true,
 			Statement: statement("While shards are split or merged, 95%% of local sends are answered, "+
 				"and no key goes unanswered for more than %s.", splitWithin),
 			Exercised: splits, Checker: checker.Func(j.whileSplitting),

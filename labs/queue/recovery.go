@@ -31,7 +31,7 @@ func (j *judge) recovery() []labs.Guarantee {
 			Pairs:    sendPairs, Expect: allPairs(j.topology), Each: keyOf, Unfinished: j.undrained,
 		}.Guarantee(),
 		{
-			ID: "R2", Name: "takes-over", Tier: labs.TierImplementation,
+			ID: "R2", Name: "takes-over", Liveness: true, Tier: labs.TierImplementation,
 			Statement: statement("Within %s of a failover, sends succeed again from every region that can reach the "+
 				"new serving region. This applies if the only faults are partitions between regions.", takenWithin),
 			Checker: checker.Func(j.takesOver),

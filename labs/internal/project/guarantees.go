@@ -104,7 +104,7 @@ func (s Stage) served(op *history.Op) bool {
 
 func (s Stage) recovers() labs.Guarantee {
 	return labs.Guarantee{
-		ID: "R1", Name: "recovers",
+		ID: "R1", Name: "recovers", Liveness: true,
 		Statement: fmt.Sprintf("Within %s after the last fault heals, every node serves requests again. "+
 			"From then on, %s of requests are served.",
 			judging.Limit(failover), judging.Percent(servedPerMille)),

@@ -70,7 +70,8 @@ type Outage struct {
 // Guarantee returns the outage as a guarantee.
 func (o Outage) Guarantee() labs.Guarantee {
 	return labs.Guarantee{
-		ID: o.ID, Name: o.Name, Statement: o.Statement, Under: labs.SafetyFaults, Exercised: o.Exercised, Checker: o,
+		ID: o.ID, Name: o.Name, Statement: o.Statement, Under: labs.SafetyFaults, Exercised: o.Exercised,
+		Liveness: true, Checker: o,
 	}
 }
 

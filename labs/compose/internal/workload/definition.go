@@ -91,6 +91,13 @@ func guarantee(id, name, statement string, c checker.Checker) labs.Guarantee {
 	return g
 }
 
+// liveness is like guarantee, for a guarantee that needs the system to make progress.
+func liveness(id, name, statement string, c checker.Checker) labs.Guarantee {
+	g := guarantee(id, name, statement, c)
+	g.Liveness = true
+	return g
+}
+
 func (d definition) workload() Workload {
 	return Workload{
 		Name: d.name, Aliases: d.aliases, About: d.about, Functions: d.functions, Models: d.models,

@@ -132,7 +132,7 @@ func (d definition) available(share float64) labs.Guarantee {
 	statement := fmt.Sprintf("Writes are available %.4g%% of the time. "+
 		"A period of %s or more without an acknowledged write counts as unavailable.",
 		share*100, judging.Limit(noticeableGap))
-	return guarantee("D1", "availability", statement, checker.Func(func(h *history.History) history.Result {
+	return liveness("D1", "availability", statement, checker.Func(func(h *history.History) history.Result {
 		gaps := d.gaps(h)
 		if len(gaps) == 0 || gaps[len(gaps)-1].to == gaps[0].from {
 			return history.Doubted("no write was attempted")

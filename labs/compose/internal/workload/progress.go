@@ -35,7 +35,7 @@ func (w Workload) AddProgress(lab *labs.Lab, p Progress) {
 	}
 	statement := fmt.Sprintf("While only a minority of each quorum is down or cut off, the other nodes serve reads and "+
 		"writes within %s.", judging.Limit(p.FailoverWithin))
-	g := guarantee("R3", "majority-serves", statement,
+	g := liveness("R3", "majority-serves", statement,
 		checker.Func(func(h *history.History) history.Result { return p.check(h, w.definition.class) }))
 	g.Tier = tier
 	demanded := lab.Demanded

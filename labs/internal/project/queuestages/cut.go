@@ -29,6 +29,7 @@ func (s setup) cutGuarantee() labs.Guarantee {
 			judging.Limit(takeoverMost))
 	}
 	g := s.guarantee("A2", "survives-cut", statement, (*index).survivesCut)
+	g.Liveness = true
 	g.Under = []string{"partition:region"}
 	g.Exercised = func(faults nemesis.Schedule) string {
 		if len(faults) == 0 {
