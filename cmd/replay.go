@@ -161,7 +161,7 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	if err := r.debugger.attach(ctx, &o, &r.checkpoints, cancel); err != nil {
 		return err
 	}
-	run, err := a.do(ctx, lab, o, out.Quiet, st)
+	run, err := a.do(ctx, lab, o, out.Quiet, !f.debug.stops, st)
 	trace, unwritten := r.debugger.closeTrace()
 	stop := r.debugger.reached()
 	switch {

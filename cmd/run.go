@@ -262,20 +262,27 @@ func (a *app) replayLine(lab labs.Lab, folder string) string {
 	return a.name + " replay " + shellQuote(folder) + hostArgument(lab)
 }
 
-// do performs one run and shows a progress line. A returned error carries an exit status.
-func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, st store.Store) (*labs.Run, error) {
+// do performs one run and shows a progress line. A returned error carries an exit status. If saves is true, the
+// caller will save the run, and its history is written to the store while it proceeds.
+func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet, saves bool, st store.Store) (*labs.Run, error) {
 	progress := &startProgress{bar: a.runBar(quiet, o)}
 	if !lab.Traits(o).Services {
 		o.Tick = percentTick(progress.show)
 	} else if !runsCommand(lab) {
 		o.Tick = phaseTick(lab, o, progress.show)
 	}
-	o.Fits, o.Journal = new(memory.Meter).Fits, a.journal(lab, o, quiet, st, progress)
+	journal := a.journal(lab, o, quiet, st, progress)
+	if o.Fits = new(memory.Meter).Fits; saves {
+		o.Journal = &journal.Journal
+	}
 	run, err := labs.Do(ctx, lab, o)
 	progress.clear()
 	switch {
 	case err != nil:
+		journal.Discard()
 		return nil, a.abortedRun(st, lab, err)
+	case run.Stopped && run.History.End == 0 && journal.Dir() != "": // the simulation was abandoned
+		fmt.Fprintf(a.err, "lab: to judge the history so far: %s\n", a.commandLine("check", journal.Dir()))
 	case neverStarted(run):
 		return nil, errInterrupted()
 	}
@@ -284,7 +291,7 @@ func (a *app) do(ctx context.Context, lab labs.Lab, o labs.Options, quiet bool, 
 
 // doOne performs one run, saves it and prints it.
 func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *output.Writer, st store.Store) error {
-	run, err := a.do(ctx, lab, o, out.Quiet, st)
+	run, err := a.do(ctx, lab, o, out.Quiet, true, st)
 	if err != nil {
 		return err
 	}

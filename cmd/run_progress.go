@@ -114,7 +114,7 @@ func (a *app) runBar(quiet bool, o labs.Options) *terminal.Bar {
 }
 
 // journal returns the journal of a single run. Its messages are printed above the progress line.
-func (a *app) journal(lab labs.Lab, o labs.Options, quiet bool, st store.Store, progress *startProgress) *labs.Journal {
+func (a *app) journal(lab labs.Lab, o labs.Options, quiet bool, st store.Store, progress *startProgress) *store.Journal {
 	say := func(text string) { progress.above(func() { fmt.Fprintln(a.err, "lab: "+text) }) }
 	j := st.Journal(lab.Name, o.Seed, func(dir string) {
 		if !quiet && isLong(o) && !runsCommand(lab) {

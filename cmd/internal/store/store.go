@@ -60,18 +60,6 @@ func (s Store) Save(run *labs.Run, lab labs.Lab) (string, error) {
 	return s.save(run, lab, s.path(run.Lab, fmt.Sprint(run.Options.Seed)))
 }
 
-// Journal returns the journal of a run, whose folder is TIME-SEED-unfinished. That folder becomes the last run, and is
-// then passed to created.
-func (s Store) Journal(lab string, seed uint64, created func(dir string)) *labs.Journal {
-	return &labs.Journal{
-		Path: s.path(lab, fmt.Sprint(seed, "-unfinished")), Origin: labs.Origin{Started: s.Started, Build: s.Build},
-		Created: func(dir string) {
-			_ = s.SetLatest(dir) // the folder can be found without it
-			created(dir)
-		},
-	}
-}
-
 func (s Store) save(run *labs.Run, lab labs.Lab, path string) (string, error) {
 	origin := labs.Origin{Started: s.Started, Build: s.Build, OmitDisks: s.OmitDisks}
 	page := reportWriter(run, reportOptions(run, s.Build, s.Command(run.Options.Seed, run.Options.Vary...)))
@@ -132,6 +120,20 @@ func (s Store) Find(args []string) (string, error) {
 		dir = filepath.Join(s.Dir, strings.TrimSpace(string(text)))
 	}
 	return dir, nil
+}
+
+// latestTarget returns the folder that SetLatest recorded, which may no longer exist. It returns "" if there is none.
+func (s Store) latestTarget() string {
+	link := filepath.Join(s.Dir, latest)
+	to, err := os.Readlink(link)
+	if err != nil {
+		text, err := labs.ReadFile(link)
+		if err != nil {
+			return ""
+		}
+		to = strings.TrimSpace(string(text))
+	}
+	return filepath.Join(s.Dir, to)
 }
 
 func (s Store) writeError(err error) error {
