@@ -66,3 +66,34 @@ func TestInterruptDuringRecoveryIsNoViolation(t *testing.T) {
 		t.Fatalf("got %v with the violations %v", err, run.Violations())
 	}
 }
+
+func TestReplayOfInterruptedLongRunEndsSoonAfterTheInterrupt(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	lab, o := counting(500), options("slow", "pause")
+	o.Time = time.Hour
+	o.Tick = func(now, _ time.Duration, _ int) {
+		if now > 40*time.Second {
+			interrupt()
+		}
+	}
+	run, err := labs.Do(ctx, lab, o)
+	if err != nil || !run.Stopped || !run.Broke("U1") {
+		t.Fatalf("got %+v, %v", run, err)
+	}
+	early := func(run *labs.Run) (n int) {
+		for _, w := range run.History.Windows {
+			if w.Start < 40*time.Second {
+				n++
+			}
+		}
+		return n
+	}
+	for _, o := range []labs.Options{run.Again(), run.Anew()} {
+		o.Start = start
+		again := doLab(t, lab, o)
+		if !again.Has("U1") || again.History.End > 3*time.Minute || early(again) != early(run) || early(run) == 0 {
+			t.Errorf("the replay is %s after %s and %d faults", again.Verdict, again.History.End, early(again))
+		}
+	}
+}

@@ -23,6 +23,22 @@ func (run *Run) Again() Options {
 	if o.Plan == nil && run.abort == "" { // a run that did not start has not generated its faults yet
 		o.Plan = nemesis.Schedule{}
 	}
+	return run.upToStop(o)
+}
+
+// upToStop shortens the options of a stopped run, so that a replay does not continue for the hours that were planned. The
+// faults that had started get up to a minute to end. The options of other runs are returned unchanged.
+func (run *Run) upToStop(o Options) Options {
+	if !run.Stopped || run.History == nil || run.History.End == 0 {
+		return o
+	}
+	stop := run.History.End
+	end := stop.Truncate(time.Second) + time.Minute
+	if run.Options.Time <= end {
+		return o
+	}
+	o.Plan = slices.DeleteFunc(cutAt(o, end-lastPart).Plan, func(f nemesis.Fault) bool { return f.At > stop })
+	o.Time = end
 	return o
 }
 
@@ -33,7 +49,7 @@ func (run *Run) Again() Options {
 func (run *Run) Anew() Options {
 	o := run.Again()
 	o.Plan = run.Resolved()
-	return o
+	return run.upToStop(o)
 }
 
 // A script is a workload that replays the requests of another run. Under load it keeps their order. Each request goes first to
