@@ -28,13 +28,17 @@ func (m *machine) Holds() {
 }
 
 // smallState is the number of remembered items up to which the cost of reading the whole state does not matter. A shard
-// remembers fewer after a minute of the lab's default load.
+// remembers about 700 at the end of a default run.
 const smallState = 4096
 
 // due reports whether work that reads the whole state is due at the current command. The interval is every commands
-// while the state has fewer than small items. It grows with a larger state, so that the cost per command stays the same.
-func (m *machine) due(every uint64, small int) bool {
-	return m.at%(every<<bits.Len(uint(len(m.retiring)/small))) == 0
+// while the state is small. For a larger state, it is at least every commands per perItems items, so that the cost per
+// command stays the same.
+func (m *machine) due(every uint64, perItems int) bool {
+	if n := len(m.retiring); n >= smallState {
+		every <<= bits.Len(uint(n / perItems))
+	}
+	return m.at%every == 0
 }
 
 // check panics if no valid log could have produced the state.
@@ -218,7 +222,7 @@ func (m *machine) Sum() uint64 {
 	for name, p := range m.parts {
 		sum += pack.Mix(pack.Hash(name) ^ uint64(p.Order.Out))
 	}
-	if m.at%wholeEvery == 0 && (len(m.retiring) < smallState || m.due(wholeEvery, smallState/4)) {
+	if m.due(wholeEvery, smallState/4) {
 		sum += pack.Hash(string(m.saved().encode()))
 	}
 	return sum
