@@ -9,7 +9,7 @@ func (m *machine) Sum() uint64 {
 	turn := int(m.index / checkEvery)
 	shards := inTurn(m.list, func(s *shard) uint64 {
 		turn++
-		return s.digest(turn%4 == 0)
+		return s.digest(turn%4 == 0, !m.young())
 	})
 	return sumOf([]uint64{
 		uint64(m.clock), shards, inTurn(m.handovers, (*handover).digest), ends(m.tails, (*Tail).digest),
@@ -66,9 +66,11 @@ func (l *Location) digest() uint64 { return l.Shard.digest() ^ pack.Mix(uint64(l
 
 func (s Shard) digest() uint64 { return pack.Hash(s.Range) ^ s.Epoch }
 
-func (s *shard) digest(whole bool) uint64 {
+// digest covers the content of the producers if whole is set. If cached is also set, it may take that part from the
+// shard's summary, which is faster but misses a later corruption.
+func (s *shard) digest(whole, cached bool) uint64 {
 	producers := uint64(len(s.base)<<32 | len(s.producers))
-	if whole && s.summarize() != nil {
+	if whole && cached && s.summarize() != nil {
 		producers = s.summary.digest
 	} else if whole {
 		producers = s.producersDigest()
