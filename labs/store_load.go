@@ -21,7 +21,7 @@ import (
 // This file reads and validates run folders.
 
 // Load reads a run folder and judges the run. It looks up the run's lab in labs. Errors name the file, and the line if there is
-// one.
+// one. The requests, replies and events of a built-in lab share equal slices, so copy a slice before you modify it.
 func Load(dir string, labs []Lab) (run *Run, lab Lab, o Origin, err error) {
 	fail := func(format string, args ...any) (*Run, Lab, Origin, error) {
 		return nil, Lab{}, Origin{}, fmt.Errorf(format, args...)

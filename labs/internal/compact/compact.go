@@ -5,6 +5,7 @@ package compact
 import (
 	"reflect"
 	"slices"
+	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/nodes/pack"
@@ -16,7 +17,8 @@ const (
 )
 
 // Codec returns a codec that decodes the same values as c. They share short strings, equal slices and the prefixes of integer
-// lists, so the caller must not modify them.
+// lists, so the caller must not modify them. Values of another module's types share nothing, because that module's checkers
+// may sort a reply in place.
 func Codec(c history.Codec) history.Codec {
 	return &codec{Codec: c, names: map[string]string{}, lists: map[int64][]int64{}, slices: map[uint64]any{}}
 }
@@ -31,7 +33,7 @@ type codec struct {
 // Decode implements history.Codec.
 func (c *codec) Decode(data []byte) (any, error) {
 	body, err := c.Codec.Decode(data)
-	if err != nil || body == nil {
+	if err != nil || body == nil || !strings.HasPrefix(reflect.TypeOf(body).PkgPath(), "faultlab/") {
 		return body, err
 	}
 	v := reflect.New(reflect.TypeOf(body)).Elem()

@@ -1,11 +1,14 @@
 package compact
 
 import (
+	"encoding/json"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/nodes/wire"
 )
 
@@ -73,5 +76,29 @@ func TestReadsOfAListShareTheirElements(t *testing.T) {
 	}
 	if _ = append(short, 1); long[2] != 9 {
 		t.Error("an append to the short list changed the long one")
+	}
+}
+
+// A foreignCodec decodes into a type that this module does not declare.
+type foreignCodec struct{ history.JSON }
+
+func (foreignCodec) Decode(data []byte) (any, error) {
+	var body struct{ List []int64 }
+	err := json.Unmarshal(data, &body)
+	return body, err
+}
+
+func TestSortingAReplyOfAnotherModuleChangesNoOtherReply(t *testing.T) {
+	c := Codec(foreignCodec{})
+	list := func(text string) []int64 {
+		body, err := c.Decode([]byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return body.(struct{ List []int64 }).List
+	}
+	long, short := list(`{"List": [3, 1]}`), list(`{"List": [3]}`)
+	if slices.Sort(long); short[0] != 3 {
+		t.Errorf("the reply [3] changed to %v", short)
 	}
 }
