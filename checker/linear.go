@@ -13,8 +13,11 @@ import (
 type Linearizable[S comparable] struct {
 	Model linear.Model[S]
 	// View translates an operation for the model, using linear.From. It returns one linear.Op for each object that the
-	// operation acts on. It may be called several times for one operation.
+	// operation acts on.
 	View func(op *history.Op) []linear.Op
+	// Pure declares that View and Effects have no side effects, and always give the same result for an operation. A long
+	// history then needs less memory, because it is translated several times instead of stored.
+	Pure bool
 	// Lists, if set, gives a list-append view of the history, which resolves appending operations with unknown
 	// outcomes. Such an operation is dropped if none of its values was ever read. Otherwise it ends no later than the
 	// first read of one of its values.
@@ -76,7 +79,12 @@ func (c Linearizable[S]) Check(h *history.History) history.Result {
 		}
 	}
 	c.Budget.Confirm = cmp.Or(c.Budget.Confirm, h.Confirm)
-	report := linear.CheckSeq(c.Model, ops, c.Budget)
+	var report linear.Report
+	if c.Pure {
+		report = checkInBatches(c.Model, ops, c.Budget, batchOps)
+	} else {
+		report = linear.Check(c.Model, slices.Collect(ops), c.Budget)
+	}
 	r := report.Result()
 	if r.Verdict == history.Fail {
 		r.Picture = report.Picture

@@ -279,7 +279,12 @@ func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Re
 	f, m := findings[worst], model(keys[worst])
 	r := Report{Verdict: f.Verdict, Reason: f.Reason, Engine: f.engine, Steps: steps}
 	if f.Verdict == history.Pass {
-		r.Reason = passed(n, len(parts), m.Name)
+		verb := "are"
+		if n == 1 {
+			verb = "is"
+		}
+		r.Reason = fmt.Sprintf("%d %s on %d %s %s linearizable as %s",
+			n, plural(n, "operation"), len(parts), plural(len(parts), "object"), verb, m.Name)
 		return r
 	}
 	r.Key = keys[worst]
@@ -314,16 +319,6 @@ func check[S comparable](model func(key string) Model[S], ops []Op, b Budget) Re
 		r.Reason = r.Key + ": " + r.Reason
 	}
 	return r
-}
-
-// passed returns the reason of a pass.
-func passed(ops, objects int, model string) string {
-	verb := "are"
-	if ops == 1 {
-		verb = "is"
-	}
-	return fmt.Sprintf("%d %s on %d %s %s linearizable as %s",
-		ops, plural(ops, "operation"), objects, plural(objects, "object"), verb, model)
 }
 
 // verdict is a finding with the engine that produced it.

@@ -32,7 +32,7 @@ func LinKV() labs.Lab {
 			return []labs.Guarantee{{
 				ID: "L1", Name: "linearizable",
 				Statement: "Reads, writes and compare-and-sets of each key are linearizable. Error 20 counts as reading a missing key, and error 22 as a failed comparison.",
-				Checker:   checker.Linearizable[string]{Model: linear.KeyValue(string(null)), View: kvView, AtLeast: 20},
+				Checker:   checker.Linearizable[string]{Model: linear.KeyValue(string(null)), View: kvView, Pure: true, AtLeast: 20},
 				Under:     under,
 			}}
 		},

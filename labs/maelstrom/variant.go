@@ -135,7 +135,7 @@ func (p *testPlan) asLinKV() {
 	p.decide("L2", "linearizable-ok",
 		"Reads, writes and compare-and-sets of each key are linearizable. "+
 			"Operations that got a definite error are ignored.",
-		checker.Linearizable[string]{Model: linear.KeyValue(string(null)), AtLeast: 1, View: func(op *history.Op) []linear.Op {
+		checker.Linearizable[string]{Model: linear.KeyValue(string(null)), AtLeast: 1, Pure: true, View: func(op *history.Op) []linear.Op {
 			if unmet(op) {
 				return nil
 			}

@@ -60,7 +60,7 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "O1", Name: "linearizable-partition",
 			Statement: "Operations on one key range are linearizable.",
 			Checker: checker.Linearizable[linear.CellState]{
-				Model: linear.Cell(), View: cellView, Lists: j.lists, Effects: touchesRegister,
+				Model: linear.Cell(), View: cellView, Pure: true, Lists: j.lists, Effects: touchesRegister,
 			},
 		}, {
 			ID: "O2", Name: "strict-serializable",

@@ -152,7 +152,9 @@ func tableView(op *history.Op) []linear.Op {
 
 // searches judges O14.
 func (j *judge) searches(h *history.History) history.Result {
-	r := checker.Linearizable[linear.TableState]{Model: tableModel, View: tableView, Lists: j.lists, Effects: writesRow}.Check(h)
+	r := checker.Linearizable[linear.TableState]{
+		Model: tableModel, View: tableView, Pure: true, Lists: j.lists, Effects: writesRow,
+	}.Check(h)
 	pages := 0 // non-empty pages
 	for i := range h.Ops {
 		for k, result := range results(&h.Ops[i]) {

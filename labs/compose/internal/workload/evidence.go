@@ -101,7 +101,7 @@ func closedPrefix(ops []history.Op) []history.Op {
 // checkKV checks that a history of lin-kv is linearizable. If it is not, and a read missed an acknowledged write, the
 // evidence is the first such read with the last write that it missed.
 func checkKV(h *history.History) history.Result {
-	c := checker.Linearizable[string]{Model: linear.KeyValue("null"), View: kvView, AtLeast: minimumSamples}
+	c := checker.Linearizable[string]{Model: linear.KeyValue("null"), View: kvView, Pure: true, AtLeast: minimumSamples}
 	r := c.Check(h)
 	if r.Verdict != history.Fail {
 		return r
