@@ -5,32 +5,22 @@ package gosim
 import (
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"faultlab/nodes"
 )
 
-// buildOrdinaryFiles builds testdata/programs/files with go build, and returns the path of the executable.
-var buildOrdinaryFiles = sync.OnceValues(func() (string, error) {
-	name := filepath.Join(built.dir, "files-ordinary")
-	build := exec.Command("go", "build", "-ldflags=-w", "-o", name, "./testdata/programs/files")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	build.Stderr = os.Stderr
-	return name, build.Run()
-})
-
 // newOrdinaryDiskTest is like newDiskTest, but runs the scripts in an ordinary executable.
 func newOrdinaryDiskTest(t *testing.T, seed uint64, model string) diskTest {
 	t.Helper()
 	requireTools(t)
-	executable, err := buildOrdinaryFiles()
-	if err != nil {
-		t.Fatal(err)
-	}
+	executable := buildOnce(t, "ordinary-files", func(path string) error {
+		build := exec.Command("go", "build", "-ldflags=-w", "-o", path, "./testdata/programs/files")
+		build.Env = append(os.Environ(), "CGO_ENABLED=0")
+		return compile(build)
+	})
 	return startDiskTest(t, nodes.Spec{Seed: seed, DiskModel: model}, Service{
 		Program: Program{Args: []string{"files"}, Env: []string{"PATH=/bin"}},
 		Root:    sampleImage(t),
