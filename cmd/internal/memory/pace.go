@@ -14,7 +14,7 @@ const (
 	Frugal   = 100 // in place of Generous if the output of third-party nodes may be large
 
 	ampleGrowth = 160 << 20 // bytes for each run in progress; it limits Generous and Frugal
-	leastGrowth = 75        // percent of the live heap, whatever its size
+	leastGrowth = 50        // percent of the live heap, whatever its size
 )
 
 // Pace tunes the garbage collector for the given number of simultaneous runs, until stop is called. The parameter growth
