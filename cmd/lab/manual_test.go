@@ -81,7 +81,7 @@ func TestMain(m *testing.M) {
 }
 
 // program returns the path of lab, which it builds the first time.
-func program(t *testing.T) string {
+func program(t testing.TB) string {
 	t.Helper()
 	if bin == "" {
 		var err error

@@ -1,0 +1,94 @@
+//go:build linux
+
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// BenchmarkBesideOtherBuild runs this build and the build LAB_OTHER in turn, on a plan that the other build generates.
+// Each iteration is one pair. LAB_SUBJECT replaces the three headline designs with the given arguments of lab run.
+//
+//	LAB_OTHER=/path/to/lab go test ./cmd/lab -run '^$' -bench Beside//set -benchtime 3x
+func BenchmarkBesideOtherBuild(b *testing.B) {
+	other := os.Getenv("LAB_OTHER")
+	if other == "" {
+		b.Skip("LAB_OTHER is not set")
+	}
+	subjects := map[string]string{"multi-master": "multi-master", "queue": "queue", "settlement": "settlement"}
+	if args := os.Getenv("LAB_SUBJECT"); args != "" {
+		subjects = map[string]string{"subject": args}
+	}
+	cases := []struct {
+		name, length, seeds string
+		alone               bool // the other build may need more memory than the machine has
+	}{{"set", "1m", "8", false}, {"1m", "1m", "", false}, {"10m", "10m", "", false}, {"1h", "1h", "", true}}
+	for name, subject := range subjects {
+		b.Run(name, func(b *testing.B) {
+			for _, c := range cases {
+				b.Run(c.name, func(b *testing.B) {
+					args := slices.Concat([]string{"run", "--seed", "1", "--time", c.length}, strings.Fields(subject))
+					args = append(args, "--plan", partitionPlan(b, other, args), "--store", b.TempDir(), "--quiet")
+					if c.seeds != "" {
+						args = append(args, "--seeds", c.seeds)
+					}
+					this := program(b)
+					var ours, theirs cost
+					for b.Loop() {
+						if !c.alone {
+							theirs.add(b, other, args)
+						}
+						ours.add(b, this, args)
+					}
+					ours.report(b, "")
+					if !c.alone {
+						theirs.report(b, "other-")
+						b.ReportMetric(theirs.cpuSeconds/ours.cpuSeconds, "speed-ratio")
+					}
+				})
+			}
+		})
+	}
+}
+
+// partitionPlan returns the path of a plan with the partitions that lab generates for a run.
+func partitionPlan(b *testing.B, lab string, args []string) string {
+	generate := exec.Command(lab, slices.Concat(args, []string{"--nemesis", "partition", "--print-plan"})...)
+	generate.Stderr = os.Stderr
+	plan, err := generate.Output()
+	if err != nil {
+		b.Fatal(err)
+	}
+	path := filepath.Join(b.TempDir(), "plan.yaml")
+	if err := os.WriteFile(path, plan, 0o666); err != nil {
+		b.Fatal(err)
+	}
+	return path
+}
+
+// A cost is the total CPU time of some commands and their children, and the peak memory of the largest process.
+type cost struct {
+	cpuSeconds float64
+	peakKiB    int64
+}
+
+// add runs lab, which must pass.
+func (c *cost) add(b *testing.B, lab string, args []string) {
+	run := exec.Command(lab, args...)
+	if out, err := run.CombinedOutput(); err != nil {
+		b.Fatalf("%s: %v\n%s", run, err, out)
+	}
+	c.cpuSeconds += (run.ProcessState.UserTime() + run.ProcessState.SystemTime()).Seconds()
+	c.peakKiB = max(c.peakKiB, int64(run.ProcessState.SysUsage().(*syscall.Rusage).Maxrss))
+}
+
+func (c *cost) report(b *testing.B, prefix string) {
+	b.ReportMetric(c.cpuSeconds/float64(b.N), prefix+"cpu-s")
+	b.ReportMetric(float64(c.peakKiB)*1024/1e6, prefix+"peak-MB")
+}
