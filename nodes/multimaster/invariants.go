@@ -15,9 +15,8 @@ import (
 
 const (
 	checkEvery = 4 * digestEvery
-	wholeEvery = 1024 // entries between two checks of a range's whole store, for each wholeKeys keys
-	wholeKeys  = 256
-	askedMax   = 400 // ticks; long before this, a partitioned leader has stepped down and any other has replied
+	wholeEvery = 1024 // entries between two checks of a range's whole store
+	askedMax   = 400  // ticks; long before this, a partitioned leader has stepped down and any other has replied
 )
 
 // Holds periodically checks the transactions in progress and, less often, the whole store.
@@ -46,7 +45,7 @@ func (g *group) Holds() {
 		}
 		m.checkLocks()
 		m.lead.checkDrives()
-		if g.index%uint64(wholeEvery*(1+len(m.store.cells)/wholeKeys)) == 0 {
+		if g.index%wholeEvery == 0 {
 			m.checkStore()
 		}
 	}

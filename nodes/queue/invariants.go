@@ -26,9 +26,6 @@ func (m *machine) Holds() {
 	if m.directory != nil { // the directory is small and gets few entries
 		often = 4
 	}
-	if !m.young() && m.directory == nil { // encoding a large state is slow
-		often *= 64
-	}
 	if m.lead != nil && m.bug == "" && m.index%often == 0 && (m.directory != nil || len(m.handovers) > 0 || slices.ContainsFunc(m.lives, func(s *shard) bool { return s.Merging != nil })) {
 		m.checkSaved(pack.Bytes(m.pack)) // real snapshots are seldom taken in these states
 	}

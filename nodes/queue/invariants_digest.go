@@ -9,7 +9,7 @@ func (m *machine) Sum() uint64 {
 	turn := int(m.index / checkEvery)
 	shards := inTurn(m.list, func(s *shard) uint64 {
 		turn++
-		return s.digest(turn%4 == 0, !m.young())
+		return s.digest(turn%4 == 0)
 	})
 	return sumOf([]uint64{
 		uint64(m.clock), shards, inTurn(m.handovers, (*handover).digest), ends(m.tails, (*Tail).digest),
@@ -66,24 +66,16 @@ func (l *Location) digest() uint64 { return l.Shard.digest() ^ pack.Mix(uint64(l
 
 func (s Shard) digest() uint64 { return pack.Hash(s.Range) ^ s.Epoch }
 
-// digest covers the content of the producers if whole is set. If cached is also set, it may take that part from the
-// shard's summary, which is faster but misses a later corruption.
-func (s *shard) digest(whole, cached bool) uint64 {
+func (s *shard) digest(whole bool) uint64 {
 	producers := uint64(len(s.base)<<32 | len(s.producers))
-	if whole && cached && s.summarize() != nil {
-		producers = s.summary.digest
-	} else if whole {
-		producers = s.producersDigest()
+	if whole {
+		producers = inAnyTurn(s.base, (*producer).digest) ^ pack.Mix(inAnyTurn(s.producers, (*producer).digest))
 	}
 	return sumOf([]uint64{
 		s.Shard.digest(), s.First, s.end(), s.sum(), s.Copied, ends(s.Parents, (*Location).digest), ends(s.Births, func(b *birth) uint64 { return b.Child.digest() }), flag(s.Sealed), flag(s.Own), flag(s.Merging != nil),
 		ends(s.Lines, func(l *line) uint64 { return uint64(l.At) }),
 		producers, added(s.groups, (*cursor).digest),
 	})
-}
-
-func (s *shard) producersDigest() uint64 {
-	return inAnyTurn(s.base, (*producer).digest) ^ pack.Mix(inAnyTurn(s.producers, (*producer).digest))
 }
 
 func (h *handover) digest() uint64 { return h.Child.Shard.digest() ^ h.From.digest() }

@@ -42,14 +42,3 @@ func keyOf(m *machine) string {
 		}
 	}
 }
-
-func TestDigestOfAYoungGroupShowsACorruptProducerOfASealedShard(t *testing.T) {
-	m := groupOf()
-	s := m.list[0]
-	s.remember("p", run{1, 1, s.Shard, 1}, 0)
-	s.Sealed, m.index = true, 3*checkEvery // at this index, the digest covers the first shard's producers
-	before := m.Sum()
-	if s.producers["p"].Last++; m.Sum() == before {
-		t.Error("the digest has not changed")
-	}
-}

@@ -246,7 +246,7 @@ func (c *age) apply(env nodes.Env, m *machine) any {
 	return nil
 }
 
-// youngFor is the time for which a group's state counts as small. Until then, the group reads all of it more often.
+// youngFor is the time for which a group's state counts as small. Until then, the group drops no superseded state.
 const youngFor = 2 * time.Minute
 
 func (m *machine) young() bool { return m.clock < youngFor.Milliseconds() }

@@ -197,10 +197,9 @@ func (s *shard) forget(since int64) (some bool) {
 }
 
 // A summary describes the producers of a shard that no longer changes. A group keeps all sealed shards, and cannot afford
-// to read their producers at each step of the clock and for each checksum.
+// to read their producers at each step of the clock.
 type summary struct {
 	oldest int64 // the earliest last send of a producer that can expire
-	digest uint64
 }
 
 // summarize returns the summary of a sealed shard without records, and nil for any other shard.
@@ -209,7 +208,7 @@ func (s *shard) summarize() *summary {
 		return nil
 	}
 	if s.summary == nil {
-		s.summary = &summary{oldest: math.MaxInt64, digest: s.producersDigest()}
+		s.summary = &summary{oldest: math.MaxInt64}
 		for _, all := range []map[string]*producer{s.base, s.producers} {
 			for _, p := range all {
 				if p.Since == nil {

@@ -3,7 +3,6 @@ package settlement
 import (
 	"cmp"
 	"fmt"
-	"math/bits"
 	"slices"
 
 	"faultlab/nodes"
@@ -20,25 +19,11 @@ const (
 	checkFew   = 16
 )
 
-// Holds checks the whole state every checkEvery commands, or less often if the state is large.
+// Holds checks the whole state every checkEvery commands.
 func (m *machine) Holds() {
-	if m.due(checkEvery, smallState/8) {
+	if m.at%checkEvery == 0 {
 		m.check()
 	}
-}
-
-// smallState is the number of remembered items up to which the cost of reading the whole state does not matter. A shard
-// remembers about 700 at the end of a default run.
-const smallState = 4096
-
-// due reports whether work that reads the whole state is due at the current command. The interval is every commands
-// while the state is small. For a larger state, it is at least every commands per perItems items, so that the cost per
-// command stays the same.
-func (m *machine) due(every uint64, perItems int) bool {
-	if n := len(m.retiring); n >= smallState {
-		every <<= bits.Len(uint(n / perItems))
-	}
-	return m.at%every == 0
 }
 
 // check panics if no valid log could have produced the state.
@@ -222,7 +207,7 @@ func (m *machine) Sum() uint64 {
 	for name, p := range m.parts {
 		sum += pack.Mix(pack.Hash(name) ^ uint64(p.Order.Out))
 	}
-	if m.due(wholeEvery, smallState/4) {
+	if m.at%wholeEvery == 0 {
 		sum += pack.Hash(string(m.saved().encode()))
 	}
 	return sum

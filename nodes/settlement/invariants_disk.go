@@ -16,9 +16,7 @@ func (m *machine) checkCompacted(env nodes.Env) {
 	if m.bug != "" {
 		return
 	}
-	if len(m.retiring) < smallState { // a large state is checked only when a snapshot is taken
-		m.checkSaved()
-	}
+	m.checkSaved()
 	for _, s := range m.segments[:m.base/SegmentSize] {
 		if !s.bare && !s.lost {
 			panic(fmt.Sprintf("compacted segment %d of %s still has its entries", s.number, m.Name))

@@ -245,19 +245,3 @@ func TestRestoredMerkleTreeGivesSameRoots(t *testing.T) {
 		}
 	}
 }
-
-func TestInvariantsOfASmallStateAreCheckedAtEveryInterval(t *testing.T) {
-	for _, items := range []int{1, 700, smallState - 1} {
-		m := ledgerOf()
-		m.retiring = make([]retiring, items) // no key or item matches these
-		m.At(checkEvery)
-		func() {
-			defer func() {
-				if recover() == nil {
-					t.Errorf("with %d items, a wrong expiry queue was not noticed", items)
-				}
-			}()
-			m.Holds()
-		}()
-	}
-}
