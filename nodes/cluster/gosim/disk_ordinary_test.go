@@ -66,6 +66,7 @@ func TestOrdinaryStoresAreWrittenBackWithoutACall(t *testing.T) {
 }
 
 func TestOrdinaryMappingsAgreeWithEachOtherAndWithTheirFile(t *testing.T) {
+	requireSmallPages(t)
 	newOrdinaryDiskTest(t, 1, "").play(`open f db; write f first; mmap f r 0x10000000000 read; mmap f w 4096 write
 		store w 0 F; load r 0 5 -> "First"; pread f 0 2 -> "Fi"; pwrite f 8190 across; load r 8190 6 -> "across"
 		mremap w 0x3000; load w 8190 6 -> "across"; store w 8192 R; load r 8190 6 -> "acRoss"
