@@ -78,10 +78,12 @@ type cost struct {
 	peakKiB    int64
 }
 
-// add runs lab, which must pass.
+// add runs lab. The verdict may be unknown, because a planned partition of the leader may find no leader.
 func (c *cost) add(b *testing.B, lab string, args []string) {
 	run := exec.Command(lab, args...)
-	if out, err := run.CombinedOutput(); err != nil {
+	if out, err := run.CombinedOutput(); run.ProcessState.ExitCode() == 2 {
+		b.Logf("%s", out)
+	} else if err != nil {
 		b.Fatalf("%s: %v\n%s", run, err, out)
 	}
 	c.cpuSeconds += (run.ProcessState.UserTime() + run.ProcessState.SystemTime()).Seconds()
