@@ -55,7 +55,8 @@ judged() { "$@" || [ $? = 2 ]; }
 
 var (
 	labCommand = regexp.MustCompile(`(?m)^((?:\./)?lab |docker run )`)
-	timestamp  = regexp.MustCompile(`\d{8}T\d{6}Z`) // in the name of a run folder
+	timestamp  = regexp.MustCompile(`\d{8}T\d{6}Z`)           // in the name of a run folder
+	sameSecond = regexp.MustCompile(`(\d{8}T\d{6}Z-\d+)-\d+`) // the name of a further run of that seed in that second
 	endsWith   = regexp.MustCompile(`(?m)^(.*?) +# exit status (\d+)$`)
 )
 
@@ -140,7 +141,7 @@ func TestManualsCommandsBehaveAsDocumented(t *testing.T) {
 						t.Errorf("%q does not start with a command", line)
 						continue
 					}
-					out := runBlock(t, dir, home, command)
+					out := sameSecond.ReplaceAllString(runBlock(t, dir, home, command), "$1")
 					switch {
 					case *rewrite:
 						if now := newExcerpt(excerpt, out); timestamp.ReplaceAllString(now, "") != timestamp.ReplaceAllString(excerpt, "") {
