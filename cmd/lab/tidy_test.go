@@ -29,6 +29,7 @@ var arrows = []struct {
 	may    []string
 }{
 	{"cmd/lab", []string{"cmd", "labs", "labs/*"}},
+	{"labs/internal/compact", []string{"checker/history", "nodes/pack"}},
 	{"labs/internal/standard", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/replicated"}},
 	{"labs/internal/project", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
 	{"labs/internal/project/*", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
