@@ -137,7 +137,7 @@ var explained = []string{
 	"variable | effect",
 	"flags | where to give them",
 	"flag of `go test` | in `lab go test`",
-	"module | tests that run | `go test`: wall, CPU | one seed: wall, CPU | failures in 5 seeds (serf: 3)", // make test-go-modules
+	"module | tests that run | `go test`: wall, CPU | one seed: wall, CPU | failures in 5 seeds", // make test-go-modules
 	"client | its files",
 	"cause | limit",
 	"`image` | source",
