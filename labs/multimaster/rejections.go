@@ -78,7 +78,9 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 			return "its session had submitted no later transaction"
 		}
 	case mm.CauseTimeout:
-		if !c.disturbed(op) && len(c.homes(c.h).kept(c.lockTimes(c.h), op)) == 0 {
+		// The groups elect their first leaders at the start, which can outlast a transaction on a busy machine.
+		electing := op.Phase == history.WarmUp && op.Call < contention
+		if !electing && !c.disturbed(op) && len(c.homes(c.h).kept(c.lockTimes(c.h), op)) == 0 {
 			return "no lock, fault, range move or split affected it"
 		}
 	default:
