@@ -86,6 +86,9 @@ func (e *engine) record(ctx context.Context) (err error) {
 		e.diagnoser = diagnose.New()
 		spec.Tap = e.diagnoser.Tap(spec.Tap)
 	}
+	if o.LogPatterns {
+		e.run.LogPatterns = map[uint64]bool{}
+	}
 	spec.Tracer = e.startTrace()
 	e.cluster, err = o.StartCluster(ctx, spec)
 	e.clusterStarted(err)

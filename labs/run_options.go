@@ -58,6 +58,9 @@ type Options struct {
 	// Trace, if not nil, makes the run record its messages, timers and writes in Run.Trace. The history stays the same.
 	Trace *TraceOptions
 
+	// LogPatterns makes the run collect Run.LogPatterns, even if it keeps no Logs.
+	LogPatterns bool
+
 	// Branch, if not nil, makes the run diverge at a given time. It is not saved with the run.
 	Branch *Branch
 
@@ -138,6 +141,9 @@ type Run struct {
 
 	Trace    *trace.Trace // nil unless Options.Trace was set; see also [Run.TraceOrDerived]
 	recorded *recording   // nil unless the nodes were processes; nil in a run that was loaded
+
+	// LogPatterns has the [trace.Pattern] of every log line. It is nil unless Options.LogPatterns was set.
+	LogPatterns map[uint64]bool
 
 	Coverage *coverage.Profile // nil unless the nodes have coverage counters; nil in a run that was loaded
 

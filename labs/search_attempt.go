@@ -35,13 +35,19 @@ func (run *Run) Has(id string) bool {
 // Attempt performs a run and reports whether it violates the guarantee with the given id; see [Run.Has]. It is cheaper
 // than [Do], because it judges no other guarantee. If ctx ends, Attempt returns the context's error.
 func Attempt(ctx context.Context, lab Lab, o Options, id string) (has bool, err error) {
+	run, err := AttemptRun(ctx, lab, o, id)
+	return err == nil && run.Has(id), err
+}
+
+// AttemptRun is like [Attempt], but returns the run. Only the guarantee with the given id is judged in it.
+func AttemptRun(ctx context.Context, lab Lab, o Options, id string) (run *Run, err error) {
 	defer Recover(&err)
 	o.Brief, o.focus = true, &focus{id: id, verdictOnly: true}
-	run, err := Do(ctx, lab, o)
+	run, err = Do(ctx, lab, o)
 	if ctx.Err() != nil {
-		return false, ctx.Err()
+		return nil, ctx.Err()
 	}
-	return err == nil && run.Has(id), err
+	return run, err
 }
 
 // Work estimates the CPU time of a simulated run from its events and operations. Unlike a measurement, it is the same on

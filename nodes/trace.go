@@ -65,6 +65,12 @@ const (
 	SizeUnit       = "byte"       // a Description.Text that only counts these stands for unreadable data
 )
 
+// The starts of the lines that lab itself adds to a node's log.
+const (
+	LabNote       = "lab: "
+	PowerLossNote = "power loss: " // is followed by "PATH: what the file lost", or by a remark without a colon
+)
+
 // Actions in the life cycle of a node.
 const (
 	ActionTimer  ActionKind = "timer"  // the timer Name fires

@@ -119,7 +119,7 @@ func (x *Explanation) choose(check string) (failed bool, err error) {
 
 func (x *Explanation) tellStory() {
 	if x.Trace != nil {
-		x.Story = tell(x.Run, x.Trace, x.Violation)
+		x.Story = tell(x.Run, x.Trace, x.Violation, nil)
 	}
 }
 

@@ -42,6 +42,8 @@ type incident struct {
 	times  []time.Duration
 	cited  []int         // operations, by their index in the history
 	broken *nodes.Broken // the node that crashed, if no guarantee was violated
+
+	passing *passingLogs // may be nil
 }
 
 func emptySlice(t *trace.Trace) *slice {

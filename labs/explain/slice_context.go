@@ -3,9 +3,7 @@ package explain
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
-	"unicode"
 
 	"faultlab/checker/history"
 	"faultlab/labs/trace"
@@ -20,11 +18,6 @@ const (
 	// slice.
 	aftermath = 5 * time.Second
 	maxFaults = 4
-	// A log line counts as rare if one node logs at most maxRare similar lines in the run.
-	maxRare = 6
-	// maxRemarks is the maximum number of rare log lines that are added to a causal slice although its own events did
-	// not produce them.
-	maxRemarks = 10
 )
 
 // A scope holds the nodes, consensus groups and time range that the events of a causal slice involve.
@@ -239,59 +232,4 @@ func (s *slice) addRemarksOfHandlers() {
 			s.add(e)
 		}
 	}
-}
-
-// addRareLogLines adds the rarest log lines of the nodes involved in the violation. If there are many, it adds only
-// warnings and errors.
-func (s *slice) addRareLogLines() {
-	sc := s.scope()
-	counts, seen := s.remarkCounts(), map[remark]bool{}
-	var rare []*trace.Event
-	events := s.between(sc.first, s.horizon)
-	for i := range events {
-		e := &events[i]
-		if e.Kind != trace.Log || !slices.Contains(sc.nodes, e.Node) || s.events[e.ID] {
-			continue
-		}
-		if r := remarkOf(e); !seen[r] && (counts[r] <= maxRare || alarming(e.Text)) {
-			seen[r], rare = true, append(rare, e)
-		}
-	}
-	if len(rare) > maxRemarks {
-		rare = slices.DeleteFunc(rare, func(e *trace.Event) bool { return !alarming(e.Text) })
-		slices.SortStableFunc(rare, func(a, b *trace.Event) int { return counts[remarkOf(a)] - counts[remarkOf(b)] })
-	}
-	s.add(rare[:min(len(rare), maxRemarks)]...)
-}
-
-// A remark is a probe or a log line of one node, without its numbers.
-type remark struct{ node, pattern string }
-
-func remarkOf(e *trace.Event) remark {
-	const prefix = 60 // bytes; the rest of a log line is mostly values
-	pattern := strings.Map(func(r rune) rune {
-		if unicode.IsDigit(r) {
-			return -1
-		}
-		return r
-	}, e.Text)
-	return remark{e.Node, pattern[:min(len(pattern), prefix)]}
-}
-
-func (s *slice) remarkCounts() map[remark]int {
-	counts := map[remark]int{}
-	for i := range s.Events {
-		if e := &s.Events[i]; e.Kind == trace.Probe || e.Kind == trace.Log {
-			counts[remarkOf(e)]++
-		}
-	}
-	return counts
-}
-
-// alarming reports whether a log line has the words of a warning or an error.
-func alarming(line string) bool {
-	line = strings.ToLower(line)
-	return slices.ContainsFunc([]string{"warn", "error", "fatal", "panic", "traceback", "exception", "corrupt"}, func(w string) bool {
-		return strings.Contains(line, w)
-	})
 }

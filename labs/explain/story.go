@@ -53,9 +53,9 @@ const (
 	NodeStep    StepKind = "node" // a boot, a new leader, a timer, a clock read, a probe or a log line
 )
 
-// tell returns the story of a violation, or of a node's crash if the violation has no id.
-func tell(run *labs.Run, t *trace.Trace, violation labs.Judged) Story {
-	in := incident{keys: violation.Keys, times: violation.Times, cited: violation.Ops}
+// tell returns the story of a violation, or of a node's crash if the violation has no id. passing may be nil.
+func tell(run *labs.Run, t *trace.Trace, violation labs.Judged, passing *passingLogs) Story {
+	in := incident{keys: violation.Keys, times: violation.Times, cited: violation.Ops, passing: passing}
 	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }); i >= 0 && violation.ID == "" {
 		in.broken = run.Broken[i]
 	}
@@ -74,11 +74,14 @@ func tellIncident(t *trace.Trace, in incident) Story {
 			s.addStateOrigins()
 			s.addContext()
 		}
-		s.addRareLogLines()
+		if in.passing.count() == 0 {
+			s.addRareLogLines()
+		}
 	}
 	if len(observations) < 2 {
 		observations = append(observations, s.circumstances()...)
 	}
+	observations = append(observations, s.uniqueLogLines(in.passing)...)
 	for _, o := range observations {
 		s.add(o.events...)
 	}

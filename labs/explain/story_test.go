@@ -49,7 +49,7 @@ func TestStoryExplainsMissingFsync(t *testing.T) {
 	if n := len(x.Story.Steps); n > 25 {
 		t.Errorf("the story has %d steps, from a trace of %d events", n, len(x.Trace.Events))
 	}
-	if again := tell(run, run.Trace, x.Violation); !reflect.DeepEqual(again, x.Story) {
+	if again := tell(run, run.Trace, x.Violation, nil); !reflect.DeepEqual(again, x.Story) {
 		t.Error("the same trace gave two stories")
 	}
 }

@@ -1,0 +1,125 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file selects the log lines that a story shows although no event of its causal slice produced them.
+
+const (
+	maxRare    = 6  // a log line is rare if one node logs at most this many similar lines in the run
+	maxRemarks = 10 // rare log lines that are added to a causal slice
+	maxQuoted  = 5  // log lines in one finding
+)
+
+// uniqueLogLines returns a finding with the log lines whose patterns occur in no passing replay, or nothing. If there are
+// many, it prefers those that other failing replays have too, then errors, and then the latest.
+func (s *slice) uniqueLogLines(passing *passingLogs) []observation {
+	if passing.count() == 0 {
+		return nil
+	}
+	var firsts []*trace.Event
+	counts, ranks := map[uint64]int{}, map[*trace.Event]int{}
+	for i := range s.between(0, s.horizon) {
+		e := &s.Events[i]
+		if !isOutput(e) {
+			continue
+		}
+		pattern := e.Pattern()
+		unique, typical := passing.compare(pattern)
+		if counts[pattern]++; !unique || counts[pattern] > 1 {
+			continue
+		}
+		firsts = append(firsts, e)
+		if typical {
+			ranks[e] += 2
+		}
+		if alarming(e.Text) {
+			ranks[e]++
+		}
+	}
+	if len(firsts) == 0 {
+		return nil
+	}
+	slices.SortFunc(firsts, func(a, b *trace.Event) int { return cmp.Or(ranks[b]-ranks[a], byID(b, a)) })
+	shown := firsts[:min(len(firsts), maxQuoted)]
+	slices.SortFunc(shown, byID)
+	text := fmt.Sprintf("These log lines occur in this run, and in none of %d passing replays:", passing.count())
+	if passing.count() == 1 {
+		text = "These log lines occur in this run, and not in the one passing replay:"
+	}
+	for _, e := range shown {
+		line := fmt.Sprintf("%s %s: %s", moment(e.At), e.Node, clip(e.Text, maxContent))
+		if n := counts[e.Pattern()]; n > 1 {
+			line += fmt.Sprintf(" (%d such lines)", n)
+		}
+		text += quoted(line)
+	}
+	if more := len(firsts) - len(shown); more > 0 {
+		text += quoted(fmt.Sprintf("(and %d more)", more))
+	}
+	return []observation{{text, shown}}
+}
+
+// quoted returns a log line as an indented line of a finding or a step.
+func quoted(line string) string { return "\n  " + line }
+
+// isOutput reports whether an event is a log line that a node wrote itself.
+func isOutput(e *trace.Event) bool {
+	isNote := strings.HasPrefix(e.Text, nodes.LabNote) || strings.HasPrefix(e.Text, nodes.PowerLossNote)
+	return e.Kind == trace.Log && !isNote && strings.TrimSpace(e.Text) != ""
+}
+
+// addRareLogLines adds the rarest log lines of the nodes involved in the violation. If there are many, it adds only
+// warnings and errors. It is a guess for a run without passing replays.
+func (s *slice) addRareLogLines() {
+	sc := s.scope()
+	counts, seen := s.remarkCounts(), map[remark]bool{}
+	var rare []*trace.Event
+	events := s.between(sc.first, s.horizon)
+	for i := range events {
+		e := &events[i]
+		if e.Kind != trace.Log || !slices.Contains(sc.nodes, e.Node) || s.events[e.ID] {
+			continue
+		}
+		if r := remarkOf(e); !seen[r] && (counts[r] <= maxRare || alarming(e.Text)) {
+			seen[r], rare = true, append(rare, e)
+		}
+	}
+	if len(rare) > maxRemarks {
+		rare = slices.DeleteFunc(rare, func(e *trace.Event) bool { return !alarming(e.Text) })
+		slices.SortStableFunc(rare, func(a, b *trace.Event) int { return counts[remarkOf(a)] - counts[remarkOf(b)] })
+	}
+	s.add(rare[:min(len(rare), maxRemarks)]...)
+}
+
+// A remark is a probe or a log line of one node, without its numbers.
+type remark struct {
+	node    string
+	pattern uint64
+}
+
+func remarkOf(e *trace.Event) remark { return remark{e.Node, e.Pattern()} }
+
+func (s *slice) remarkCounts() map[remark]int {
+	counts := map[remark]int{}
+	for i := range s.Events {
+		if e := &s.Events[i]; e.Kind == trace.Probe || e.Kind == trace.Log {
+			counts[remarkOf(e)]++
+		}
+	}
+	return counts
+}
+
+var alarmWords = regexp.MustCompile(`(?i)warn|error|fatal|panic|traceback|exception|corrupt|invalid|unexpected|mismatch|` +
+	`\b(fail(ed|ure)|cannot|can't|could not|unable|bad|missing)\b`)
+
+// alarming reports whether a log line has the words of a warning or an error.
+func alarming(line string) bool { return alarmWords.MatchString(line) }
