@@ -255,24 +255,26 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 		}
 		judged++
 		if a.short(in) {
-			r := history.Refuted(a.unserved(in.asked), "from %s to %s, while %s, only %d of %d %s were served; %s are required",
-				seconds(in.from), seconds(in.to), list[in.first].faults, in.served, len(in.asked), a.class(), percent(a.PerMille)).As("unavailable")
+			r := history.Refuted(a.unserved(in.asked), "from %s to %s, while %s, only %d of %d %s were served; %s are required%s",
+				seconds(in.from), seconds(in.to), list[in.first].faults, in.served, len(in.asked), a.class(), percent(a.PerMille),
+				errorsOf(in.asked, a.served)).As("unavailable")
 			r.Evidence = map[string]any{"asked": len(in.asked), "served": in.served, "from_ms": in.from.Milliseconds(), "to_ms": in.to.Milliseconds()}
 			return r
 		}
 	}
 	evidence := map[string]any{"asked": asked, "served": served, "intervals": len(intervals), "longest_gap_ms": worst.length().Milliseconds()}
 	if worst.length() > a.Gap {
-		r := history.Refuted(a.unserved(worst.ops), "from %s to %s, 0 of %d %s%s were served; the longest allowed gap is %s",
-			seconds(worst.from), seconds(worst.to), len(worst.ops), a.class(), worst.about(), seconds(a.Gap)).As("unavailable")
+		r := history.Refuted(a.unserved(worst.ops), "from %s to %s, 0 of %d %s%s were served; the longest allowed gap is %s%s",
+			seconds(worst.from), seconds(worst.to), len(worst.ops), a.class(), worst.about(), seconds(a.Gap),
+			errorsOf(worst.ops, a.served)).As("unavailable")
 		r.Evidence = evidence
 		return r
 	}
 	if len(rest.asked) >= a.AtLeast {
 		judged++
 		if a.short(&rest) {
-			r := history.Refuted(a.unserved(rest.asked), "over several short intervals, only %d of %d %s were served; %s are required",
-				rest.served, len(rest.asked), a.class(), percent(a.PerMille)).As("unavailable")
+			r := history.Refuted(a.unserved(rest.asked), "over several short intervals, only %d of %d %s were served; %s are required%s",
+				rest.served, len(rest.asked), a.class(), percent(a.PerMille), errorsOf(rest.asked, a.served)).As("unavailable")
 			r.Evidence = evidence
 			return r
 		}
@@ -297,8 +299,9 @@ func (a Availability) written(list []span, intervals []interval) history.Result 
 		for _, ops := range [][]*history.Op{in.asked, a.calledDuring(list, in)} {
 			for _, k := range writeKinds(ops, a.Writes) {
 				if !k.acked && len(k.ops) >= intervalWritesLeast {
-					return history.Refuted(k.examples(), "%s: none of %s was acknowledged from %s to %s",
-						k.name, plural(len(k.ops), "write"), seconds(k.ops[0].Call), seconds(k.ops[len(k.ops)-1].Return)).As("unavailable")
+					return history.Refuted(k.examples(), "%s: none of %s was acknowledged from %s to %s%s",
+						k.name, plural(len(k.ops), "write"), seconds(k.ops[0].Call), seconds(k.ops[len(k.ops)-1].Return),
+						errorsOf(k.ops, never)).As("unavailable")
 				}
 			}
 		}
@@ -318,14 +321,7 @@ func (a Availability) class() string { return or(a.Class, "operations") }
 
 // unserved returns the first few operations that were not served.
 func (a Availability) unserved(ops []*history.Op) []int {
-	const few = 5
-	var list []int
-	for _, op := range ops {
-		if !a.served(op) && len(list) < few {
-			list = append(list, op.Index)
-		}
-	}
-	return list
+	return examples(slices.DeleteFunc(slices.Clone(ops), a.served))
 }
 
 // A gap is a period in which operations were requested and none was served.

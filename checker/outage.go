@@ -65,7 +65,7 @@ func (c Recovery) betweenFaults(h *history.History, stalls []history.Stall) (r h
 		}
 	}
 	// Most runs have too few unserved operations for any outage, and need not group their operations.
-	if _, length := LongestOutage(unserved, faults, func(*history.Op) bool { return false }); length <= c.Within {
+	if _, length := LongestOutage(unserved, faults, never); length <= c.Within {
 		return r, false
 	}
 	pairs := func(op *history.Op) []string {
@@ -80,8 +80,9 @@ func (c Recovery) betweenFaults(h *history.History, stalls []history.Stall) (r h
 		if length > c.Within {
 			first, last := series[0], series[len(series)-1]
 			return history.Refuted([]int{first.Index, last.Index},
-				"%s: none of %s was served from %s to %s, although no fault was active; the limit is %s", group.name,
-				plural(len(series), "request"), seconds(first.Call), seconds(last.Call), seconds(c.Within)), true
+				"%s: none of %s was served from %s to %s, although no fault was active; the limit is %s%s", group.name,
+				plural(len(series), "request"), seconds(first.Call), seconds(last.Call), seconds(c.Within),
+				errorsOf(series, never)), true
 		}
 	}
 	return r, false

@@ -92,8 +92,8 @@ func (c Recovery) check(h *history.History) history.Result {
 		return history.Doubted("no request was made after the last heal (%s)", seconds(h.Healed))
 	}
 
-	back := map[string]time.Duration{} // when a pair first had a success
-	asked := map[string][]int{}        // by pair, the unsuccessful operations within the time limit
+	back := map[string]time.Duration{}  // when a pair first had a success
+	asked := map[string][]*history.Op{} // by pair, the unsuccessful operations within the time limit
 	pairs := slices.Clone(c.Expect)
 	for _, op := range ops {
 		for _, p := range c.Pairs(op) {
@@ -104,7 +104,7 @@ func (c Recovery) check(h *history.History) history.Result {
 			if c.Served(op) && (!known || op.Return < at) {
 				back[p] = op.Return
 			} else if !c.Served(op) && op.Call <= h.Healed+c.Within {
-				asked[p] = append(asked[p], op.Index)
+				asked[p] = append(asked[p], op)
 			}
 		}
 	}
@@ -117,20 +117,19 @@ func (c Recovery) check(h *history.History) history.Result {
 		case known && at <= bound:
 			whole = max(whole, at)
 		case len(asked[p]) > 0 && h.End >= bound:
-			few := asked[p][:min(5, len(asked[p]))]
 			when := "none was served later"
 			if known {
 				when = "the first was served after " + seconds(at-h.Healed).Text
 			}
-			return history.Refuted(few, "%s: none of %s was served within %s of the last heal (%s); %s",
-				p, plural(len(asked[p]), "request"), seconds(c.Within), seconds(h.Healed), when)
+			return history.Refuted(examples(asked[p]), "%s: none of %s was served within %s of the last heal (%s); %s%s",
+				p, plural(len(asked[p]), "request"), seconds(c.Within), seconds(h.Healed), when, errorsOf(asked[p], never))
 		default:
 			silent = append(silent, p)
 		}
 	}
 	if name, asked, late := c.neverRecovered(ops, bound); name != "" {
-		return history.Refuted(asked[:min(5, len(asked))], "%s was never served after the last heal, despite %s, %d of them more than %s after the heal",
-			name, plural(len(asked), "request"), late, seconds(c.Within))
+		return history.Refuted(examples(asked), "%s was never served after the last heal, despite %s, %d of them more than %s after the heal%s",
+			name, plural(len(asked), "request"), late, seconds(c.Within), errorsOf(asked, never))
 	}
 	kinds := writeKinds(after(h, nil), c.Writes)
 	written := c.written(h, kinds)
@@ -142,7 +141,7 @@ func (c Recovery) check(h *history.History) history.Result {
 		whole = bound
 	}
 	total, served := 0, 0
-	var unserved []int
+	var unserved []*history.Op
 	for _, op := range ops {
 		if op.Call < whole || retries[op] || op.Call+c.Deadline > h.End && !c.Served(op) {
 			continue
@@ -150,8 +149,8 @@ func (c Recovery) check(h *history.History) history.Result {
 		total++
 		if c.Served(op) {
 			served++
-		} else if len(unserved) < 5 {
-			unserved = append(unserved, op.Index)
+		} else {
+			unserved = append(unserved, op)
 		}
 	}
 	r := c.judge(h, silent, total, served, unserved, whole)
@@ -177,15 +176,16 @@ func (c Recovery) written(h *history.History, kinds []*writeKind) history.Result
 		unservedLate := k.count(func(op *history.Op) bool { return op.Call > bound && c.unserved(op) })
 		switch {
 		case k.acked && inTime >= writesLeast:
-			return history.Refuted(k.examples(), "%s: the first write was acknowledged %s after the last heal (%s); the limit is %s",
-				k.name, seconds(k.first-h.Healed), seconds(h.Healed), seconds(c.Within))
+			return history.Refuted(k.examples(), "%s: the first write was acknowledged %s after the last heal (%s); the limit is %s%s",
+				k.name, seconds(k.first-h.Healed), seconds(h.Healed), seconds(c.Within),
+				errorsOf(k.ops, func(op *history.Op) bool { return op.Call >= k.first }))
 		case k.acked || len(k.ops) < writesLeast && unservedLate < insist:
 		case h.End >= bound:
-			return history.Refuted(k.examples(), "%s: none of %s was acknowledged after the last heal (%s)",
-				k.name, plural(len(k.ops), "write"), seconds(h.Healed))
+			return history.Refuted(k.examples(), "%s: none of %s was acknowledged after the last heal (%s)%s",
+				k.name, plural(len(k.ops), "write"), seconds(h.Healed), errorsOf(k.ops, never))
 		default:
-			r = history.Doubted("%s: none of %s was acknowledged after the last heal (%s), but the run ended less than %s after it",
-				k.name, plural(len(k.ops), "write"), seconds(h.Healed), seconds(c.Within))
+			r = history.Doubted("%s: none of %s was acknowledged after the last heal (%s), but the run ended less than %s after it%s",
+				k.name, plural(len(k.ops), "write"), seconds(h.Healed), seconds(c.Within), errorsOf(k.ops, never))
 		}
 	}
 	return r
@@ -218,12 +218,12 @@ const insist = 2
 
 // neverRecovered returns the first item named by c.Each that was never served. It also returns the operations that
 // requested the item, and how many of them started after the recovery deadline.
-func (c Recovery) neverRecovered(ops []*history.Op, bound time.Duration) (name string, asked []int, late int) {
+func (c Recovery) neverRecovered(ops []*history.Op, bound time.Duration) (name string, asked []*history.Op, late int) {
 	if c.Each == nil {
 		return "", nil, 0
 	}
 	type thing struct {
-		asked  []int
+		asked  []*history.Op
 		late   int // requests called after the recovery time
 		served bool
 	}
@@ -238,7 +238,7 @@ func (c Recovery) neverRecovered(ops []*history.Op, bound time.Duration) (name s
 				order = append(order, n)
 			}
 			t.served = t.served || c.Served(op)
-			t.asked = append(t.asked, op.Index)
+			t.asked = append(t.asked, op)
 			if op.Call >= bound {
 				t.late++
 			}
@@ -264,7 +264,7 @@ func after(h *history.History, of func(*history.Op) bool) []*history.Op {
 	return ops
 }
 
-func (c Recovery) judge(h *history.History, silent []string, total, served int, unserved []int, whole time.Duration) history.Result {
+func (c Recovery) judge(h *history.History, silent []string, total, served int, unserved []*history.Op, whole time.Duration) history.Result {
 	if c.Unfinished != nil && h.End >= h.Healed+c.Within {
 		if left := c.Unfinished(h); len(left) > 0 {
 			return history.Refuted(nil, "accepted work was still unfinished %s after the last heal: %s",
@@ -273,8 +273,8 @@ func (c Recovery) judge(h *history.History, silent []string, total, served int, 
 	}
 	switch {
 	case total >= c.AtLeast && BelowShare(served, total, c.PerMille):
-		return history.Refuted(unserved, "after service resumed at %s, only %d of %d %s were served; %s are required",
-			seconds(whole), served, total, c.Class, percent(c.PerMille))
+		return history.Refuted(examples(unserved), "after service resumed at %s, only %d of %d %s were served; %s are required%s",
+			seconds(whole), served, total, c.Class, percent(c.PerMille), errorsOf(unserved, never))
 	case len(silent) > 0:
 		return history.Scarce("too few requests within %s of the last heal to judge %s", seconds(c.Within), strings.Join(silent[:min(3, len(silent))], ", "))
 	case total < c.AtLeast:

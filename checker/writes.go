@@ -56,9 +56,4 @@ func (k *writeKind) count(is func(*history.Op) bool) (n int) {
 }
 
 // examples returns the indices of the first few writes.
-func (k *writeKind) examples() (indices []int) {
-	for _, op := range k.ops[:min(5, len(k.ops))] {
-		indices = append(indices, op.Index)
-	}
-	return indices
-}
+func (k *writeKind) examples() []int { return examples(k.ops) }

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
 	"faultlab/nemesis"
 	"faultlab/nodes"
-	"faultlab/nodes/wire"
 )
 
 // Judge judges a run by its schedule and history alone, so that a run loaded from disk gets its original verdicts. It
@@ -126,7 +126,7 @@ func (run *Run) Judge(lab Lab) {
 	hasClients := lab.Workload != nil || len(run.History.Ops) > 0
 	if hasClients && !slices.ContainsFunc(run.History.Ops, succeeded) {
 		run.Chance = false
-		say(history.Undetermined, "no operation succeeded (%d sent)%s", len(run.History.Ops), run.refusal())
+		say(history.Undetermined, "no operation succeeded (%d sent)%s", len(run.History.Ops), errorcount.Clause(run.unsuccessful()))
 	}
 	if run.Verdict == history.NotJudged {
 		run.Chance = false
@@ -198,17 +198,6 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 	return r, ""
 }
 
-// refusal returns a clause about the first error reply, to append to a reason. It returns "" if there was no error reply.
-func (run *Run) refusal() string {
-	for i := range run.History.Ops {
-		op := &run.History.Ops[i]
-		if e, refused := op.Out.(wire.Error); refused {
-			return fmt.Sprintf("; the first error was from %s, code %d: %.200q", op.Node, e.Code, e.Text)
-		}
-	}
-	return ""
-}
-
 // beyond describes how the schedule exceeds the system's fault tolerance, in which case no guarantee applies. It
 // returns "" if the schedule is within the tolerance.
 func (run *Run) beyond(lab Lab) string {
@@ -218,7 +207,7 @@ func (run *Run) beyond(lab Lab) string {
 	return ""
 }
 
-// failedFault describes the first user-defined fault that had a failing step, or returns "" if there is none.
+// failedFault describes the first user-defined fault that had a failing action, or returns "" if there is none.
 func (run *Run) failedFault() string {
 	for _, w := range run.History.Windows {
 		if w.Failed {

@@ -65,7 +65,7 @@ func TestRunVerdictCombinesGuaranteeResults(t *testing.T) {
 		{name: "a starved node does not excuse one that broke", guarantees: []Guarantee{guarantee(history.Pass)},
 			run: Run{Broken: []*nodes.Broken{starved, {Node: "a1", What: "panic"}}}, want: history.Fail, reason: "node a1 broke"},
 		{name: "an interrupted run is unknown", guarantees: []Guarantee{guarantee(history.Pass)}, run: Run{Stopped: true}, want: history.Undetermined, reason: "interrupted"},
-		{name: "a run in which nothing succeeded is unknown", guarantees: []Guarantee{guarantee(history.Pass)}, silent: true, want: history.Undetermined, reason: `no operation succeeded (1 sent); the first error was from a1, code 10: "what?"`},
+		{name: "a run in which nothing succeeded is unknown", guarantees: []Guarantee{guarantee(history.Pass)}, silent: true, want: history.Undetermined, reason: `no operation succeeded (1 sent); commonest errors on a1: "what?" (once)`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			run := test.run

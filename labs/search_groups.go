@@ -28,6 +28,8 @@ type Group struct {
 	Cheapest   *Example      `json:"cheapest,omitempty"`
 	Known      *KnownFailure `json:"known,omitempty"` // set if the runs have only known failures
 
+	Errors ErrorCounts `json:"errors,omitempty"` // the sum of Line.Errors
+
 	Command    string `json:"command,omitempty"`    // the command that reproduces the first run
 	Shrunk     string `json:"shrunk,omitempty"`     // folder of the shrunk run, relative to the results directory
 	Regression string `json:"regression,omitempty"` // the shrunk run, in the format of lab regress
@@ -152,7 +154,7 @@ func (s *Sum) group(shared symptom, members []Kind) Group {
 	first := all.finding(shared)
 	g.ID, g.Name, g.Reason = first.ID, first.Name, first.Reason
 	g.Runs, g.Seeds, g.Cheapest = all.Runs, all.Seeds, all.Cheapest
-	g.Vary, g.Command = all.Vary, all.Command
+	g.Vary, g.Command, g.Errors = all.Vary, all.Command, all.Errors
 	if at := s.Known.index(shared.name); at >= 0 && shared.excused && g.Verdict == history.Fail {
 		g.Known = &s.Known[at]
 	} else {

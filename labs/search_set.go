@@ -122,6 +122,8 @@ type Line struct {
 	Known      bool     `json:"known,omitempty"`      // the run failed, but only as Options.Known expects
 	Faults     int      `json:"faults,omitempty"`     // the length of the schedule
 
+	Errors ErrorCounts `json:"errors,omitempty"` // only if the run is unknown, or violates availability or recovery
+
 	Impact *Impact `json:"-"` // see Run.Impact; Sum.Impact has the total
 
 	First string    `json:"-"` // the id of the most basic violation, preferring new ones; see Run.Violations
@@ -149,6 +151,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 	}
 	line.leaderless = run.leaderlessFaults()
 	line.activity = run.activity()
+	line.Errors = run.errorCounts()
 	line.Known = o.Known.Covers(line.Signatures)
 	line.Knobs, line.Impact, line.asserted = run.Knobs(), run.Impact, map[string]asserted{}
 	line.First, line.stepTriggered = run.firstViolation(), stepTriggered(run.Schedule) && !planned

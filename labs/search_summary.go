@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
 )
 
 // A Sum aggregates any number of runs of one lab. Adding the sums of parts gives the sum of the whole, on any machine and in any
@@ -111,6 +112,8 @@ type Kind struct {
 
 	Signatures []string `json:"signatures,omitempty"` // sorted; see Run.Signatures
 	Cheapest   *Example `json:"cheapest,omitempty"`   // set if Signatures is
+
+	Errors ErrorCounts `json:"errors,omitempty"` // the sum of Line.Errors
 }
 
 const (
@@ -172,7 +175,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 
 // kind returns the Kind that consists of this run alone.
 func (l *Line) kind() *Kind {
-	k := &Kind{Verdict: l.Verdict, Runs: 1, Seeds: []uint64{l.Seed}, Vary: l.Vary}
+	k := &Kind{Verdict: l.Verdict, Runs: 1, Seeds: []uint64{l.Seed}, Vary: l.Vary, Errors: l.Errors}
 	onlyFindings := l.Whole != history.Undetermined && len(l.Findings) > 0
 	k.Chance = l.Verdict == history.Undetermined && (l.chance || onlyFindings)
 	for _, f := range l.Findings {
@@ -231,8 +234,9 @@ func sortKinds(kinds []Kind) {
 }
 
 // shapeOf returns the first 30 words of a reason that have no digits. That removes times, seeds and the names of clients and
-// nodes.
+// nodes. The shape ends before the quoted errors, whose order differs between runs with the same problem.
 func shapeOf(text string) string {
+	text, _, _ = strings.Cut(text, errorcount.Lead)
 	words := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ';' || r == ',' })
 	words = slices.DeleteFunc(words, func(w string) bool {
 		return strings.ContainsAny(w, "0123456789") && !strings.Contains(w, ".go:") // source positions distinguish bugs
@@ -250,6 +254,7 @@ func (k *Kind) merge(other *Kind) {
 	}
 	k.Cheapest = cheaper(k.Cheapest, other.Cheapest)
 	k.Runs += other.Runs
+	k.Errors = k.Errors.Plus(other.Errors)
 	k.Seeds = append(slices.Clone(k.Seeds), other.Seeds...)
 	slices.Sort(k.Seeds)
 	k.Seeds = k.Seeds[:min(len(k.Seeds), seedsKept)]

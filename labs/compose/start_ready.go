@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
+	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/client"
 	"faultlab/nodes"
@@ -129,6 +131,7 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 	var failed client.Request
 	var failure client.Reply
 	replies := map[nodes.ID]client.Reply{} // the last of each node
+	var failures errorcount.Counter
 	for {
 		for _, node := range slices.Clone(left) {
 			request.Node = string(node)
@@ -143,7 +146,14 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 			}
 			if ready {
 				left = slices.DeleteFunc(left, func(id nodes.ID) bool { return id == node })
-			} else if failed, failure = request, reply; r.elapsed() > r.deadline {
+				continue
+			}
+			if reply.Outcome == client.TimedOut {
+				failures.AddTimeout(request.Node)
+			} else {
+				failures.Add(request.Node, reply.Text)
+			}
+			if failed, failure = request, reply; r.elapsed() > r.deadline {
 				break
 			}
 		}
@@ -153,7 +163,7 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 		case now > r.deadline && isProbe && r.reportsNoValue(request, replies):
 			return nil
 		case now > r.deadline:
-			return r.notReady(failed, failure, len(left))
+			return r.notReady(failed, failure, left, failures.Table())
 		case r.noteAt > 0 && now > r.noteAt:
 			r.noteAt = 0
 			r.note(fmt.Sprintf("waiting for %s: %s", failed, failure.Text))
@@ -222,8 +232,9 @@ func (r *readiness) noteNoValue(probe client.Request, failure client.Reply, dela
 	r.noValue = true
 }
 
-// notReady returns the error for a request that still fails on n nodes.
-func (r *readiness) notReady(request client.Request, reply client.Reply, n int) error {
+// notReady returns the error for a request that still fails on the nodes in left. It has the details of the last
+// reply, and the commonest errors of those nodes if they gave more than one error.
+func (r *readiness) notReady(request client.Request, reply client.Reply, left []nodes.ID, failures errorcount.Table) error {
 	advice := "Fix the client, or raise x-lab.start_within if the system needs more time."
 	if reply.Outcome == client.TimedOut {
 		reply = r.lastFailure(request.Function)
@@ -231,9 +242,13 @@ func (r *readiness) notReady(request client.Request, reply client.Reply, n int) 
 			advice = "Fix the client, or raise x-lab.timeout or x-lab.start_within."
 		}
 	}
-	if request.Function == client.Setup && n < len(r.system.about.Config.Nodes) {
+	if request.Function == client.Setup && len(left) < len(r.system.about.Config.Nodes) {
 		advice += "\nsetup has returned for other nodes. It must return for every node in x-lab.nodes,\n" +
 			"including replicas, and even if its tables already exist."
+	}
+	failures = slices.DeleteFunc(failures, func(c errorcount.Count) bool { return !slices.Contains(left, nodes.ID(c.Node)) })
+	if len(failures.Overall()) > 1 {
+		advice = "The commonest errors were:\n    " + strings.Join(failures.Lines(), "\n    ") + "\n" + advice
 	}
 	return &ClientError{
 		Problem: fmt.Sprintf("the system was not ready within %s: the client's %s still fails", r.within, request),

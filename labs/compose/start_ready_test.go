@@ -107,3 +107,15 @@ func TestReadinessNeedsNoReadOfAnUnwrittenKey(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreadySystemListsErrorsOnlyIfTheyDiffer(t *testing.T) {
+	for store, listed := range map[*fakeStore]bool{{upAt: 50 * time.Second, missing: "status 500"}: true, {upAt: time.Hour}: false} {
+		s := &System{file: &file.File{}, options: Options{Note: func(string) {}}}
+		s.workload, _ = workload.Named("set")
+		s.about.Config = workload.Config{Nodes: []nodes.ID{"b", "a"}, Timeout: time.Second}
+		err := s.awaitReady(t.Context(), store)
+		if err == nil || strings.Contains(err.Error(), `a, b: "no leader" (`) != listed {
+			t.Errorf("with a leader from %s on, the error is: %v", store.upAt, err)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -289,6 +290,7 @@ func servesShare(share float64, served func(*history.Op) bool) checker.Checker {
 func servedOf(h *history.History, share float64, served, counts func(op *history.Op) bool) history.Result {
 	asked, done := 0, 0
 	var first []int
+	var unserved []*history.Op
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		if !counts(op) {
@@ -297,7 +299,9 @@ func servedOf(h *history.History, share float64, served, counts func(op *history
 		asked++
 		if served(op) {
 			done++
-		} else if len(first) < 5 {
+			continue
+		}
+		if unserved = append(unserved, op); len(first) < 5 {
 			first = append(first, op.Index)
 		}
 	}
@@ -305,14 +309,8 @@ func servedOf(h *history.History, share float64, served, counts func(op *history
 		return history.Doubted("no request was made")
 	}
 	if float64(done) < share*float64(asked) {
-		op := &h.Ops[first[0]]
-		how := "was not answered"
-		if op.Out != nil {
-			how = "was answered with " + text(op.Out)
-		}
-		return history.Refuted(first, "only %d of %d operations were served (%.2f%%); "+
-			"the first unserved one, operation %d (client %s, %.3f s), %s by %s",
-			done, asked, 100*float64(done)/float64(asked), op.Index, op.Client, op.Call.Seconds(), how, op.Node)
+		return history.Refuted(first, "only %d of %d operations were served (%.2f%%)%s",
+			done, asked, 100*float64(done)/float64(asked), errorcount.Clause(unserved))
 	}
 	return history.Passed("%d of %d operations were served (%.2f%%)", done, asked, 100*float64(done)/float64(asked))
 }

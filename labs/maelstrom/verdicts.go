@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/wire"
@@ -39,25 +40,21 @@ func eachTypeSucceeds() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "M2", Name: "each-type-ok", Statement: "Each type of request succeeds at least once.", Under: under,
 		Checker: checker.Func(func(h *history.History) history.Result {
-			last, ok := map[string]*history.Op{}, map[string]bool{}
+			byType := map[string][]*history.Op{}
 			for i := range h.Ops {
-				op := &h.Ops[i]
-				name := nameOf(op.In)
-				last[name], ok[name] = op, ok[name] || succeeded(op)
+				name := nameOf(h.Ops[i].In)
+				byType[name] = append(byType[name], &h.Ops[i])
 			}
-			for _, name := range slices.Sorted(maps.Keys(last)) {
-				switch op := last[name]; {
-				case ok[name]:
-				case op.Out == nil:
-					return history.Refuted([]int{op.Index}, "no %s request succeeded; %s did not reply to the last one", name, op.Node).As("unserved")
-				default:
-					return history.Refuted([]int{op.Index}, "no %s request succeeded; %s replied to the last one with %s", name, op.Node, text(op.Out)).As("unserved")
+			for _, name := range slices.Sorted(maps.Keys(byType)) {
+				if ops := byType[name]; !slices.ContainsFunc(ops, succeeded) {
+					last := ops[len(ops)-1]
+					return history.Refuted([]int{last.Index}, "no %s request succeeded%s", name, errorcount.Clause(ops)).As("unserved")
 				}
 			}
-			if len(last) == 0 {
+			if len(byType) == 0 {
 				return history.Doubted("no request was made")
 			}
-			return history.Passed("each type of request succeeded at least once (%s)", judging.Count(len(last), "type"))
+			return history.Passed("each type of request succeeded at least once (%s)", judging.Count(len(byType), "type"))
 		}),
 	}
 }

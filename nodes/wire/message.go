@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"faultlab/nodes"
 )
@@ -128,6 +129,14 @@ func To(src, to nodes.ID, body []byte) Message {
 type Error struct {
 	Code Code   `json:"code"`
 	Text string `json:"text,omitempty"`
+}
+
+// ErrorText returns the text of the error, or its code if it has no text.
+func (e Error) ErrorText() string {
+	if strings.TrimSpace(e.Text) == "" {
+		return fmt.Sprintf("error code %d", e.Code)
+	}
+	return e.Text
 }
 
 // A Code is the kind of an Error. The numbers are Maelstrom's.

@@ -112,6 +112,11 @@ func (p *printer) group(g labs.Group, runs int) {
 		}
 		p.Line("  cheapest run: " + describeExample(g.Cheapest))
 	}
+	label := "  errors:       "
+	for _, line := range g.Errors.Lines() {
+		p.Prefixed(label, line)
+		label = strings.Repeat(" ", len(label))
+	}
 	if g.Shrunk != "" {
 		p.Line("  smallest run: " + g.Shrunk)
 	}
@@ -134,6 +139,10 @@ func (p *markdownPage) group(g labs.Group, counts []labs.Count, runs int) {
 		p.Line("")
 		p.Line("  " + escape.Markdown(fmt.Sprintf("Signatures: %s. Cheapest run: %s.",
 			strings.Join(g.Signatures, ", "), describeExample(g.Cheapest))))
+	}
+	if lines := g.Errors.Lines(); len(lines) > 0 {
+		p.Line("")
+		p.Line("  " + escape.Markdown("Commonest errors in these runs, on "+strings.Join(lines, "; on ")+"."))
 	}
 	if command := groupCommand(g); command != "" {
 		p.Line("")

@@ -1,21 +1,18 @@
 package output
 
 import (
-	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
-	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/docker"
 	"faultlab/nodes/cluster/gosim"
-	"faultlab/nodes/wire"
 )
 
 // This file has the lines that only a run of a compose file prints.
@@ -56,39 +53,15 @@ func (p *printer) firstWarnings(lines []string, verbose bool) {
 	}
 }
 
-// An errorKind groups the operations that ended with the same error message, ignoring any numbers in the message.
-type errorKind struct {
-	text string // of the first of them
-	ops  int
-}
-
-var numbers = regexp.MustCompile(`[0-9][0-9a-fx]*`)
-
 // commonErrors returns the errors of the operations with that outcome, the most frequent first, and their total.
-func commonErrors(ops []history.Op, outcome history.Outcome) (kinds []errorKind, total int) {
-	indexes := map[string]int{}
+func commonErrors(ops []history.Op, outcome history.Outcome) (kinds errorcount.Table, total int) {
+	var failures []*history.Op
 	for i := range ops {
-		op := &ops[i]
-		e, isError := op.Out.(wire.Error)
-		if op.Outcome != outcome || !isError && op.Out != nil {
-			continue
+		if op := &ops[i]; op.Outcome == outcome && (op.Out == nil || errorcount.IsError(op)) {
+			failures = append(failures, op)
 		}
-		text := "no reply within the timeout"
-		if isError {
-			first, _, _ := strings.Cut(strings.TrimSpace(e.Text), "\n") // further lines are usually hints
-			text = cmp.Or(phrase.OneLine(first), "an error without a message")
-		}
-		key := numbers.ReplaceAllString(strings.ReplaceAll(text, op.Node, ""), "")
-		at, seen := indexes[key]
-		if !seen {
-			at, indexes[key] = len(kinds), len(kinds)
-			kinds = append(kinds, errorKind{text: text})
-		}
-		kinds[at].ops++
-		total++
 	}
-	slices.SortStableFunc(kinds, func(a, b errorKind) int { return b.ops - a.ops })
-	return kinds, total
+	return errorcount.Of(failures).Overall(), len(failures)
 }
 
 // clientErrors prints the most common causes of unknown outcomes, if there are many. If the run is inconclusive for
@@ -103,16 +76,16 @@ func (p *printer) clientErrors(run *labs.Run, verbose bool) {
 		return
 	}
 	p.Line("most common causes of " + heading + ":")
-	digits := len(fmt.Sprint(kinds[0].ops))
+	digits := len(fmt.Sprint(kinds[0].Times))
 	for _, k := range kinds[:min(len(kinds), p.limit(maxErrorKinds, 2))] {
 		room := p.Screen.Width - digits - 4
-		lines := terminal.Wrap(k.text, room)
+		lines := terminal.Wrap(k.Text, room)
 		if len(lines) > 1 && !verbose {
-			lines = []string{elided(k.text, room)}
+			lines = []string{elided(k.Text, room)}
 		}
 		for i, line := range lines {
 			if i == 0 {
-				p.Line(fmt.Sprintf("  %*d  %s", digits, k.ops, line))
+				p.Line(fmt.Sprintf("  %*d  %s", digits, k.Times, line))
 			} else {
 				p.Line(strings.Repeat(" ", digits+4) + line)
 			}

@@ -48,7 +48,8 @@ func (d definition) audit(s settings, h *history.History) audit {
 	all := replicas(l, h)
 	if len(all) == 0 {
 		completed := func(op *history.Op) bool { return isFinal(op) && op.Return < h.End } // the run's end cuts off the others
-		return a.undecided("no node answered all final reads%s", cmp.Or(lastError(h, completed), lastError(h, isFinal)))
+		cause := cmp.Or(commonErrors(h, completed).Text, commonErrors(h, isFinal).Text)
+		return a.undecided("no node answered all final reads%s", cause)
 	}
 	best, unread := all[0], silent(s, h, all)
 	if best.lacks == 0 {
@@ -212,7 +213,7 @@ func survivorNote(best *replica, all []*replica) string {
 
 func (a audit) noWrites(d definition, h *history.History) audit {
 	isWrite := func(op *history.Op) bool { return d.class(op.In) == writes }
-	a.result = history.Doubted("no write was acknowledged%s", lastError(h, isWrite))
+	a.result = history.Doubted("no write was acknowledged%s", commonErrors(h, isWrite))
 	return a
 }
 

@@ -119,7 +119,7 @@ func TestEveryNodeVerdicts(t *testing.T) {
 		{"down", replicaSet{fails: replies(always, connectionRefused)}, true,
 			want{fail, "n3 answered no call of state"}, want{unknown, "n3 without an answer"}},
 		{"hangs", replicaSet{fails: replies(always, noReply{})}, false,
-			want{fail, "to n3, timed out"}, want{unknown, "n3 did not answer"}},
+			want{fail, "on n3: no reply within the timeout"}, want{unknown, "n3 did not answer"}},
 		{"refuses reads", replicaSet{fails: replies(refusesReads, connectionRefused)}, true,
 			want{fail, "n3 answered no read"}, want{pass, ""}},
 		{"behind", replicaSet{lags: always}, true, want{fail, "n3 stayed at position"}, want{unknown, "n3 at "}},

@@ -170,9 +170,8 @@ func (v *verdicts) explain(t *trouble) (reason string, evidence []int) {
 		if isState(last) {
 			noun = "call of state"
 		}
-		cause := lastError(&history.History{Ops: []history.Op{*last}}, func(*history.Op) bool { return true })
 		return fmt.Sprintf("%s answered no %s for %s after the last heal (%s)%s", name, noun, span, judging.Count(n, "attempt"),
-			cause), []int{t.failed[0].Index, last.Index}
+			errorsOf(t.failed)), []int{t.failed[0].Index, last.Index}
 	}
 	own, other := t.node.answers[t.request], t.ahead.answers[t.request]
 	evidence = []int{own.first.Index, own.last.Index, other.last.Index}

@@ -72,7 +72,7 @@ func (p Progress) check(h *history.History, classOf func(any) class) history.Res
 						"failover_within is %s%s",
 					noun, judging.List(period.healthy), judging.Seconds(length), judging.Seconds(first.Call),
 					judging.Count(len(outage), "attempt"), describe(period.fault), judging.Limit(p.FailoverWithin),
-					lastError(h, func(op *history.Op) bool { return op == last }))
+					errorsOf(outage))
 			}
 			if slices.ContainsFunc(ops, answered) {
 				serving = true

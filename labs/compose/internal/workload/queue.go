@@ -229,7 +229,7 @@ func auditQueue(s settings, h *history.History) audit {
 	a.losses.AtLeast = t.unknown > 0
 	switch {
 	case emptied == nil || delivered != nil && delivered.Call > emptied.Call:
-		return a.undecided("%s, but the queue was not drained%s", lack, lastError(h, isFinal))
+		return a.undecided("%s, but the queue was not drained%s", lack, commonErrors(h, isFinal))
 	case len(missing) <= t.unknown:
 		return a.intact(fmt.Sprintf("%s, which %s can explain", lack, excuse), "the queue was drained")
 	case running(h, finalStart(h), emptied.Call) < s.settle()/3:

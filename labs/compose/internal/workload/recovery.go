@@ -3,14 +3,13 @@ package workload
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
-	"faultlab/nodes/wire"
 )
 
 // recovers returns the guarantee that the system serves requests when no fault is active. One node that serves them
@@ -72,11 +71,11 @@ func (r recovery) betweenFaults(h *history.History) history.Result {
 	first, last := outage[0], outage[len(outage)-1]
 	reason := fmt.Sprintf("no %s succeeded for %s from %s on (%s), although no fault was active", r.noun,
 		judging.Seconds(length), judging.Seconds(first.Call), judging.Count(len(outage), "attempt"))
-	cause := withOtherErrors(lastError(h, func(op *history.Op) bool { return op == last }), outage)
+	cause := errorsOf(outage)
 	switch {
 	case length < giveUpAfter(r.within):
-		return history.Doubted("%s%s; the limit is %s: raise recover_within if the system or this machine needs longer",
-			reason, cause, judging.Limit(r.within))
+		return history.Doubted("%s; the limit is %s: raise recover_within if the system or this machine needs longer%s",
+			reason, judging.Limit(r.within), cause)
 	case running(h, first.Call, last.Call) < length:
 		return history.Doubted("%s, but the machine was overloaded%s", reason, cause)
 	}
@@ -117,17 +116,20 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 				"raise recover_within if the system or this machine needs longer", r.noun, judging.Seconds(took), limit)
 		}
 		if first.Phase == history.Recovery && relapse > max(r.within/2, rejoinWithin) {
+			relapsed := func(op *history.Op) bool {
+				return r.matches(op) && op.Phase == history.Recovery && op.Return > lastServed
+			}
 			return history.Doubted("a %s succeeded %s after the last heal, but none in the last %s of the recovery phase%s",
-				r.noun, judging.Seconds(took), judging.Seconds(relapse), lastError(h, r.matches))
+				r.noun, judging.Seconds(took), judging.Seconds(relapse), commonErrors(h, relapsed))
 		}
 		return history.Passed("a %s succeeded %s after the last heal", r.noun, judging.Seconds(took))
 	}
-	cause := withOtherErrors(lastError(h, r.matches), failures)
+	cause := errorsOf(failures)
 	reason := fmt.Sprintf("no %s succeeded in the %s after the last heal (%s)",
 		r.noun, judging.Seconds(max(lastAttempt-h.Healed, 0)), judging.Count(len(failures), "attempt"))
 	switch {
 	case !worked:
-		return history.Doubted("no %s succeeded in the whole run%s", r.noun, cause)
+		return history.Doubted("no %s succeeded in the whole run%s", r.noun, commonErrors(h, r.matches))
 	case lastAttempt < h.Healed+giveUpAfter(r.within) || len(failures) < downAfter:
 		return history.Doubted("%s; the check fails only after %s of attempts%s",
 			reason, judging.Limit(giveUpAfter(r.within)), cause)
@@ -141,39 +143,20 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 	return history.Refuted(cited, "%s%s", reason, cause)
 }
 
-// withOtherErrors appends to cause the last error of each node in an outage, unless cause has that text already. Often
-// only the leader's error explains the outage, and the last request went to a follower.
-func withOtherErrors(cause string, outage []*history.Op) string {
-	const maxAdded = 4 // the other nodes in a cluster of five
-	seen, added := map[string]bool{}, 0
-	for _, op := range slices.Backward(outage) {
-		out, isError := op.Out.(wire.Error)
-		if !isError || op.Out == maskedReply || seen[op.Node] {
-			continue
-		}
-		seen[op.Node] = true
-		if text := fmt.Sprintf("%.200q", out.Text); added < maxAdded && !strings.Contains(cause, text) {
-			cause += fmt.Sprintf("; %s reported %s", op.Node, text)
-			added++
+// commonErrors returns a clause about the errors of the matching operations that did not succeed. The clause is empty if
+// all of them succeeded.
+func commonErrors(h *history.History, matches func(*history.Op) bool) history.Phrase {
+	var failures []*history.Op
+	for i := range h.Ops {
+		if op := &h.Ops[i]; matches(op) && !served(op) {
+			failures = append(failures, op)
 		}
 	}
-	return cause
+	return errorsOf(failures)
 }
 
-// lastError returns a clause about the last matching operation that did not succeed, or "" if all succeeded.
-func lastError(h *history.History, matches func(*history.Op) bool) string {
-	for i := range slices.Backward(h.Ops) {
-		op := &h.Ops[i]
-		if !matches(op) || served(op) || op.Out == maskedReply {
-			continue
-		}
-		switch out := op.Out.(type) {
-		case wire.Error:
-			return fmt.Sprintf("; the last error, from %s, was %.200q", op.Node, out.Text)
-		case refused:
-			return fmt.Sprintf("; %s refused the last request", op.Node)
-		}
-		return fmt.Sprintf("; the last request, to %s, timed out", op.Node)
-	}
-	return ""
+// errorsOf returns a clause about the errors of operations that did not succeed, without the masked operations.
+func errorsOf(failures []*history.Op) history.Phrase {
+	masked := func(op *history.Op) bool { return op.Out == maskedReply }
+	return errorcount.Clause(slices.DeleteFunc(slices.Clone(failures), masked))
 }

@@ -33,7 +33,7 @@ func TestFailedRecoveryQuotesEachDistinctErrorOnce(t *testing.T) {
 			}
 			d := set()
 			got := d.recovers(d.settings(Config{RecoverWithin: 10 * s})).Checker.Check(h)
-			for text, want := range map[string]int{replies[0]: 1, replies[1]: 1, "n1": 1, "during the fault": 0} {
+			for text, want := range map[string]int{replies[0]: 1, replies[1]: 1, `on n1: "transfer`: 1, "n2, n3: ": 1, "during the fault": 0} {
 				if got.Verdict != history.Fail || strings.Count(got.Reason, text) != want {
 					t.Errorf("%s: %s: %s; want a failure with %d of %q", name, got.Verdict, got.Reason, want, text)
 				}

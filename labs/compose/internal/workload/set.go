@@ -158,14 +158,15 @@ func setGuarantees(s settings) []labs.Guarantee {
 
 // validReads returns the result for a history in which a checker found no invalid read.
 func validReads(h *history.History) history.Result {
+	isRead := func(op *history.Op) bool { return readOrWrite(op.In) == reads }
 	n := 0
 	for i := range h.Ops {
-		if op := &h.Ops[i]; readOrWrite(op.In) == reads && op.Outcome == history.OK {
+		if op := &h.Ops[i]; isRead(op) && op.Outcome == history.OK {
 			n++
 		}
 	}
 	if n == 0 {
-		return history.Doubted("no read succeeded")
+		return history.Doubted("no read succeeded%s", commonErrors(h, isRead))
 	}
 	return history.Passed("%s returned only values that the writes can explain", judging.Count(n, "read"))
 }

@@ -155,10 +155,10 @@ func (m *starModel) check(h *history.History) history.Result {
 		return history.Doubted("the model cannot read the history: %v", err)
 	case j.Verdict != history.Fail && succeeded < minimumSamples:
 		return history.Scarce("only %d of the operations succeeded; the minimum is %d%s",
-			succeeded, minimumSamples, lastError(h, func(*history.Op) bool { return true }))
+			succeeded, minimumSamples, commonErrors(h, func(*history.Op) bool { return true }))
 	}
 	answered := func(op history.Op) bool { return isFinal(&op) && op.Outcome == history.OK }
-	if why := lastError(h, isFinal); j.Verdict == history.Pass && why != "" && !slices.ContainsFunc(h.Ops, answered) {
+	if why := commonErrors(h, isFinal).Text; j.Verdict == history.Pass && why != "" && !slices.ContainsFunc(h.Ops, answered) {
 		return history.Doubted("no node answered the final reads%s", why)
 	}
 	return j.Result

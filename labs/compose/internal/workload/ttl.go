@@ -186,7 +186,7 @@ func ttlGuarantees(s settings) []labs.Guarantee {
 }
 
 // withUserFaults returns the history with its user-defined faults adjusted. A fault that skews a clock becomes a clock
-// fault, and a fault with a permanent step lasts until the end of the run.
+// fault, and a fault with a permanent action lasts until the end of the run.
 func (s settings) withUserFaults(h *history.History) *history.History {
 	c := *h
 	c.Windows = slices.Clone(h.Windows)

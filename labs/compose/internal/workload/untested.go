@@ -60,8 +60,8 @@ func unknownWithoutFaults(s settings, h *history.History) string {
 		probes   = 10 // per node, the operations in which the router learns that a replica rejects writes
 	)
 	disturbed := disturbances(h)
-	total, unknown, byNode := 0, 0, map[string]int{}
-	last := map[string]*history.Op{} // by node
+	total, affected := 0, map[string]bool{} // affected has the nodes with an unknown outcome
+	var unknown []*history.Op
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		explains := func(w history.Window) bool { return w.Start <= op.Return && op.Call < w.End+s.RecoverWithin }
@@ -69,23 +69,21 @@ func unknownWithoutFaults(s settings, h *history.History) string {
 			continue
 		}
 		if total++; op.Outcome == history.Unknown {
-			unknown++
-			byNode[op.Node]++
-			last[op.Node] = op
+			unknown = append(unknown, op)
+			affected[op.Node] = true
 		}
 	}
-	if total < leastOps || 5*(unknown-probes*len(byNode)) <= total {
+	if total < leastOps || 5*(len(unknown)-probes*len(affected)) <= total {
 		return ""
 	}
-	names := slices.Sorted(maps.Keys(byNode))
-	worst := slices.MaxFunc(names, func(a, b string) int { return byNode[a] - byNode[b] })
-	return fmt.Sprintf("%d of %d operations had an unknown outcome without any fault, on %s%s; list only the services "+
-		"that serve operations in x-lab.nodes, and make the client report a rejection as a definite failure",
-		unknown, total, judging.List(names), lastError(h, func(op *history.Op) bool { return op == last[worst] }))
+	names := slices.Sorted(maps.Keys(affected))
+	return fmt.Sprintf("%d of %d operations had an unknown outcome without any fault, on %s; list only the services "+
+		"that serve operations in x-lab.nodes, and make the client report a rejection as a definite failure%s",
+		len(unknown), total, judging.List(names), errorsOf(unknown))
 }
 
 // disturbances returns the periods in which the system need not serve requests: the faults that took effect, and the
-// calls of their client functions. A fault with a permanent step lasts until the end, because only a later fault may
+// calls of their client functions. A fault with a permanent action lasts until the end, because only a later fault may
 // make up for it. An undo that fails does not prolong its fault, because a stuck system makes it fail.
 func disturbances(h *history.History) (all []history.Window) {
 	var calls []history.Window

@@ -1,0 +1,40 @@
+package labs
+
+import (
+	"slices"
+
+	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
+	"faultlab/nodes/wire"
+)
+
+// ErrorCounts lists the commonest errors that clients got from each node. Each entry has the fields Node, Text and Times,
+// and Varied if it stands for several similar texts.
+type ErrorCounts = errorcount.Table
+
+// errorCounts returns the errors of the whole run, if they may explain its verdict: the run is unknown, or it violates a
+// guarantee of availability or recovery. Timeouts alone explain nothing, so at least one reply must be an error.
+func (run *Run) errorCounts() ErrorCounts {
+	unavailable := func(j Judged) bool { return j.Liveness || j.Recovery }
+	if run.Verdict != history.Undetermined && !slices.ContainsFunc(run.Violations(), unavailable) {
+		return nil
+	}
+	failures := slices.DeleteFunc(run.unsuccessful(), func(op *history.Op) bool {
+		e, _ := op.Out.(wire.Error) // these codes report the state of a key, and not a problem of the node
+		return e.Code == wire.KeyNotFound || e.Code == wire.KeyExists || e.Code == wire.Precondition
+	})
+	if !slices.ContainsFunc(failures, errorcount.IsError) {
+		return nil
+	}
+	return ErrorCounts{}.Plus(errorcount.Of(failures))
+}
+
+// unsuccessful returns the operations that failed or have an unknown outcome.
+func (run *Run) unsuccessful() (ops []*history.Op) {
+	for i := range run.History.Ops {
+		if op := &run.History.Ops[i]; op.Outcome != history.OK {
+			ops = append(ops, op)
+		}
+	}
+	return ops
+}
