@@ -18,7 +18,7 @@ const (
 	cellWidth      = 10000 / rowCells // in tenths of a unit
 	rowHeight      = 180              // in tenths of a unit
 	leaderHeight   = 25               // of the line below the names of the groups
-	electionHeight = 130              // of the stroke with which that line starts
+	electionHeight = 130              // of the stroke that marks an election
 	cellsPerRune   = 3                // of a label on a wide page
 	phoneFactor    = 3                // a label needs that many times more cells on a phone
 	maxNodeRows    = 40               // a larger cluster gets one row per region
@@ -53,6 +53,7 @@ type nodeRow struct {
 
 	conditions [rowCells]condition
 	groups     [rowCells][]string
+	elected    [rowCells]bool // a tenure starts in the cell
 }
 
 // An area is an SVG path with its class.
@@ -99,6 +100,7 @@ func (f *figure) addNodes(s *series, r *labs.Run) {
 		if row := rows[t.node]; row != nil {
 			for i := s.cell(t.from); i < s.cell(t.to); i++ {
 				row.groups[i] = append(row.groups[i], t.group)
+				row.elected[i] = row.elected[i] || i == s.cell(t.from)
 			}
 		}
 	}
@@ -231,7 +233,6 @@ func (row *nodeRow) draw() {
 			return
 		}
 		leads.box(from*cellWidth, rowHeight-leaderHeight-10, (to-from)*cellWidth, leaderHeight)
-		leads.box(from*cellWidth, rowHeight-electionHeight-10, cellWidth, electionHeight)
 		label := span{Left: percentOf(from * cellWidth), Width: percentOf((to - from) * cellWidth), Name: name, Title: name}
 		fits := func(factor int) bool { return to-from >= factor*cellsPerRune*(runes(label.Name)+2) }
 		if n := len(row.groups[from]); n > 1 && !fits(1) {
@@ -242,6 +243,11 @@ func (row *nodeRow) draw() {
 		}
 		if fits(1) {
 			row.Labels = append(row.Labels, label)
+		}
+	})
+	eachRun(row.elected[:], func(elected bool, from, to int) {
+		if elected {
+			leads.box(from*cellWidth, rowHeight-electionHeight-10, (to-from)*cellWidth, electionHeight)
 		}
 	})
 	if len(leads) > 0 {

@@ -63,6 +63,14 @@ func TestNodeRowsShowFaultsAndLeaders(t *testing.T) {
 	if l := rows["a2"].Labels; len(l) != 2 || l[0].Name != "X Y" || l[1].Name != "Y" || l[1].Left != rows["a3"].Labels[0].Left {
 		t.Errorf("a2 should lead X and Y until a3 takes over X: %+v", l)
 	}
+	for node, want := range map[string]int{"a2": 0, "a3": s.cell(42 * time.Second)} {
+		var stroke path
+		stroke.box(want*cellWidth, rowHeight-electionHeight-10, cellWidth, electionHeight)
+		drawn := rows[node].Areas[len(rows[node].Areas)-1].Path
+		if !strings.Contains(drawn, string(stroke)) || strings.Count(drawn, fmt.Sprintf("v%dh", electionHeight/10)) != 1 {
+			t.Errorf("%s should have only the election stroke %s: %s", node, stroke, drawn)
+		}
+	}
 	if len(rows["c2"].Exits) != 1 || len(rows["c1"].Exits) != 0 {
 		t.Error("only c2 should have the mark of a node failure")
 	}
