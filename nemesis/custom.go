@@ -138,7 +138,7 @@ func (g Ground) checkCustom(f Fault) error {
 			err = fmt.Errorf("it starts after %s, but the whole fault lasts only %s", a.After, f.For)
 		}
 		if err != nil {
-			return fmt.Errorf("step %d: %w", i+1, err)
+			return fmt.Errorf("action %d: %w", i+1, err)
 		}
 	}
 	return nil
@@ -156,9 +156,9 @@ func (g Ground) checkAction(a Action) error {
 	if k, _, err := g.parse(a.spec()); err != nil {
 		return err
 	} else if k.Name == Custom {
-		return errors.New("a step cannot be another user-defined fault: repeat its steps")
+		return errors.New("an action cannot be another user-defined fault: repeat its actions")
 	} else if k.set.apply(Fault{}).Step != nil {
-		return errors.New("a step cannot wait for an event: let the whole fault wait, with the option at=EVENT")
+		return errors.New("an action cannot wait for an event: let the whole fault wait, with the option at=EVENT")
 	}
 	_, _, err := g.Parse(a.spec())
 	return err
@@ -180,7 +180,7 @@ func (g Ground) customRefused(cluster any, f Fault) string {
 			why = "this runtime cannot run commands"
 		}
 		if why != "" {
-			return fmt.Sprintf("step %d: %s", i+1, why)
+			return fmt.Sprintf("action %d: %s", i+1, why)
 		}
 	}
 	return ""
@@ -288,7 +288,7 @@ func (s *sequence) advance(ctx context.Context, block bool) {
 // fail records the first error of a step, whose number counts from 1. It does nothing if err is nil.
 func (s *sequence) fail(step int, err error) {
 	if err != nil && !s.strike.Failed {
-		s.strike.Failed, s.strike.Took, s.strike.Why = true, false, fmt.Sprintf("step %d: %v", step, err)
+		s.strike.Failed, s.strike.Took, s.strike.Why = true, false, fmt.Sprintf("action %d: %v", step, err)
 	}
 }
 

@@ -83,7 +83,7 @@ func (g Ground) parse(spec string) (Kind, string, error) {
 		var err error
 		switch isForm := g.isForm(k, word); {
 		case k.Name == Custom:
-			err = fmt.Errorf("%s takes no target: its steps in x-lab.faults name the services", name)
+			err = fmt.Errorf("%s takes no target: its actions in x-lab.faults name the services", name)
 		case isForm && form == "":
 			form = word
 		case form != "" && (k.operates() || len(g.Topology.Members) == 0):

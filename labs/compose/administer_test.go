@@ -85,7 +85,7 @@ def put_back(node): raise lab.Fail("no leader for " + node)
 func TestInvalidCallsAreRefusedWithTheirLine(t *testing.T) {
 	for step, want := range map[string]string{
 		"{call: snapshot}":                     `"call" needs "on"`,
-		"{call: snapshot, on: a, exec: ls}":    `a step with "call" cannot have`,
+		"{call: snapshot, on: a, exec: ls}":    `an action with "call" cannot have`,
 		"{call: 'ctl snapshot', on: a}":        "not the name of a function",
 		"{fault: kill, timeout: 1s}":           `"timeout" applies only`,
 		"{call: read, on: a}":                  "lab calls read for another purpose",

@@ -131,7 +131,7 @@ func (s *System) commandObstacle(fault string) string {
 			}
 			for _, id := range s.possibleTargets(step.On) {
 				if _, err := s.simulation.command(id, docker.Command{Args: words}); err != nil {
-					return fmt.Sprintf("step %d cannot run in %s: %v", i+1, id, err)
+					return fmt.Sprintf("action %d cannot run in %s: %v", i+1, id, err)
 				}
 			}
 		}

@@ -251,7 +251,7 @@ func TestAGoServiceSleepsBeforeItsProgramAndRunsOnlyKnownCommands(t *testing.T) 
 	}
 	expectText(t, logOf(run, "a"), "lab: server exited with status 0")
 	_, err := simulate(s, 1, 4*time.Second, "foreign")
-	expectText(t, fmt.Sprint(err), "step 1 cannot run in a", "not pg_ctl")
+	expectText(t, fmt.Sprint(err), "action 1 cannot run in a", "not pg_ctl")
 }
 
 func TestAHarnessRunsItsCommandsInImages(t *testing.T) {

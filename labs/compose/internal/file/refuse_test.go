@@ -137,7 +137,7 @@ func TestLoadErrorNamesTheLine(t *testing.T) {
 		{lab + "upgrade: {a: 'A B'}\n", `5: x-lab.upgrade.a: "A B" is not a valid image name`},
 		{lab + "faults: {kill: {fault: kill}}\n", "5: x-lab.faults.kill: --nemesis already has a meaning"},
 		{lab + "faults: {f: [{exec: x}]}\n", `5: x-lab.faults.f: "exec" needs "on"`},
-		{lab + "faults: {f: [{on: a}]}\n", `5: x-lab.faults.f: a step needs either "fault" or "exec"`},
+		{lab + "faults: {f: [{on: a}]}\n", `5: x-lab.faults.f: an action needs either "fault" or "exec"`},
 		{lab + "faults:\n    f:\n      - fault: kill\n        duration: 1s\n",
 			`8: x-lab.faults.f: unknown field "duration": did you mean "for"?`},
 		{lab + "events: {e: {log: '('}}\n", "5: x-lab.events.e.log: error parsing regexp"},

@@ -319,12 +319,12 @@ func (r *settingsReader) readFault(v value) (steps []Step) {
 	}
 	items := v.list()
 	if len(items) == 0 || len(items) > maxSteps {
-		v.rejectf("a fault must have from 1 to %d steps", maxSteps)
+		v.rejectf("a fault must have from 1 to %d actions", maxSteps)
 		return nil
 	}
 	for _, item := range items {
 		if item.kind != yaml.MappingNode {
-			item.rejectf("a step is a mapping, such as {fault: kill, on: db} or {exec: COMMAND, on: db}")
+			item.rejectf("an action is a mapping, such as {fault: kill, on: db} or {exec: COMMAND, on: db}")
 			continue
 		}
 		steps = append(steps, r.readStep(item))
@@ -355,20 +355,20 @@ func (r *settingsReader) readStep(v value) Step {
 	switch {
 	case len(r.problems) > before:
 	case s.Call != "" && (s.Fault != "" || s.Exec != nil || s.User != "" || s.Permanent || s.For > 0):
-		v.rejectf(`a step with "call" cannot have "fault", "exec", "user", "for" or "permanent"`)
+		v.rejectf(`an action with "call" cannot have "fault", "exec", "user", "for" or "permanent"`)
 	case s.Call != "" && s.On == nil:
 		v.rejectf(`"call" needs "on": services, leader, follower or any`)
 	case s.Call != "":
 	case s.Timeout > 0:
-		v.rejectf(`"timeout" applies only to a step with "call"`)
+		v.rejectf(`"timeout" applies only to an action with "call"`)
 	case (s.Fault == "") == (s.Exec == nil):
-		v.rejectf(`a step needs either "fault" or "exec", or else "call"`)
+		v.rejectf(`an action needs either "fault" or "exec", or else "call"`)
 	case s.Exec != nil && s.On == nil:
 		v.rejectf(`"exec" needs "on": the services in which the command runs`)
 	case s.Exec == nil && (s.Undo != nil || s.User != ""):
-		v.rejectf(`"undo" and "user" apply only to a step with "exec"`)
+		v.rejectf(`"undo" and "user" apply only to an action with "exec"`)
 	case s.Permanent && (s.Exec != nil || s.For > 0):
-		v.rejectf(`"permanent" applies only to a step with "fault" and without "for"`)
+		v.rejectf(`"permanent" applies only to an action with "fault" and without "for"`)
 	}
 	return s
 }
