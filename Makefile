@@ -88,7 +88,7 @@ docs: lab
 # These packages run programs in real time, so they must not share the cores with the simulator's tests.
 REAL = ./nodes/cluster/process ./labs/maelstrom
 # make quick leaves out the designs' own suites. The golden hashes in ./labs still run every design.
-QUICK = ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/report
+QUICK = ./internal/... ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/report
 # It also leaves out the packages that compile programs, and the tests named TestSweep..., which run many seeds.
 COMPILING = ./nodes/guest ./cmd/mutants ./nodes/cluster/docker
 # make test leaves these packages to make test-builds and make test-designs. make test-builds also runs the tests of ./cmd
