@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs/campaign"
 )
@@ -35,6 +36,9 @@ its state across restarts.`,
 			}
 			if err != nil || wrong != nil {
 				return usage.Errorf("--listen %s: expected an address such as 127.0.0.1:4222", listen)
+			}
+			if !c.Flags().Changed("dir") {
+				dir = defaultNATSDir()
 			}
 			if err := os.MkdirAll(dir, 0o777); err != nil {
 				return usage.Errorf("--dir %s: %w", dir, usage.Cause(err))
@@ -67,10 +71,23 @@ its state across restarts.`,
 		},
 	}
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:4222", "the `address` to listen on")
-	c.Flags().StringVar(&dir, "dir", filepath.Join(defaultStore, ".nats"), "the `folder` for the server's files")
+	c.Flags().StringVar(&dir, "dir", filepath.Join(defaultStore, natsFolder), "the `folder` for the server's files")
 	c.Flags().StringVar(&token, "token", "", "require clients to connect as nats://`TOKEN`@HOST:4222; "+
 		"without a token, anyone who can reach the address can use the server")
 	return c
+}
+
+// natsFolder is the folder in the results directory that has the server's files.
+const natsFolder = ".nats"
+
+// defaultNATSDir returns the server's folder in the default results directory; see [store.Default]. A folder in which an
+// earlier version has kept the server's state stays in use.
+func defaultNATSDir() string {
+	usual := filepath.Join(store.UsualDir, natsFolder)
+	if _, err := os.Stat(usual); err == nil {
+		return usual
+	}
+	return filepath.Join(store.Default(), natsFolder)
 }
 
 // credentialFlags adds the flags with which a client of a NATS server authenticates.

@@ -70,3 +70,20 @@ func TestATokenIsNeitherSavedNorPrinted(t *testing.T) {
 		}
 	}
 }
+
+func TestNATSFolderAvoidsSourceCodeUnlessItHasState(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, step := range []struct{ created, want string }{
+		{"store/notes.txt", "store/.nats"}, {"store/store.go", "lab-store/.nats"}, {"store/.nats/meta", "store/.nats"},
+	} {
+		if err := os.MkdirAll(filepath.Dir(step.created), 0o777); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(step.created, nil, 0o666); err != nil {
+			t.Fatal(err)
+		}
+		if got := filepath.ToSlash(defaultNATSDir()); got != step.want {
+			t.Errorf("with %s: got %s, want %s", step.created, got, step.want)
+		}
+	}
+}
