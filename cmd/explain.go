@@ -17,7 +17,6 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/explain"
-	"faultlab/labs/explain/page"
 	"faultlab/nodes"
 )
 
@@ -36,15 +35,15 @@ func (a *app) explainCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "explain [RUN]",
 		Short: "Show why a saved run failed",
-		Long: `explain shrinks a failed run, replays it with tracing, and prints the messages, disk writes and
-faults that led to the violation. Further replays show which faults are necessary, and when the
-failure became certain. It writes explain.html, which adds a space-time diagram and works offline.
-RUN is a run folder; the default is the last run. For a multi-seed run, explain takes the first run
-that failed.
+		Long: `explain replays a failed run with tracing, and prints the messages, disk writes and faults that
+led to the violation. It writes explain.html, which adds a space-time diagram and works offline.
+It then refines this first explanation: further replays shrink the run, and show which faults are
+necessary and when the failure became certain. Ctrl-C keeps what was found so far.
 
-The shrunk run gets a new run folder. A real-time run is not replayed: its explanation comes
-from what it recorded, and is written into RUN. A run that did not fail gets only the diagram.
-Ctrl-C keeps what was found so far.
+RUN is a run folder; the default is the last run. For a multi-seed run, explain takes the first run
+that failed. The first page is written into RUN, and the shrunk run gets a new run folder. A
+real-time run is not replayed: its explanation comes from what it recorded. A run that did not
+fail gets only the diagram.
 
 The exit status is that of the run: 1 if it failed. It is 0 if the run no longer fails, as on a
 build in which the bug is fixed.`,
@@ -114,7 +113,20 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 	}
 	out.Say("explaining " + dir)
 	bar := a.bar(out.Quiet)
-	f.Progress = func(p explain.Progress) { bar.Show(func() string { return progressLine(p) }) }
+	stage := ""
+	f.Progress = func(p explain.Progress) {
+		if p.Stage != stage { // the first replay of a stage may take long, so its line must not be skipped
+			bar.Clear()
+			stage = p.Stage
+		}
+		bar.Show(func() string { return progressLine(p) })
+	}
+	pages := explanationPages{app: a, store: st, runner: runner, folder: runFolder{dir, saved, lab, origin.Build}}
+	f.First = func(first *explain.Explanation) {
+		folder := pages.writeFirst(first)
+		bar.Clear()
+		out.PrintFirstExplanation(first, folder)
+	}
 	x, err := explain.Explain(ctx, runner, from, f.Options)
 	bar.Clear()
 	switch {
@@ -123,18 +135,7 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 	case err != nil:
 		return abortedError(st, runner, err)
 	}
-	folder := dir
-	switch {
-	case !sameHistory(saved, x.Run):
-		if page.Reduction(x) == "" {
-			x.Notes = append(x.Notes, "The replay differs from the saved run, so it has a run folder of its own.")
-		}
-		folder, err = a.saveExplained(st, x, runner)
-	case ctx.Err() != nil && hasExplanation(dir):
-		x.Notes = append(x.Notes, "The page of an earlier explanation was kept.")
-	default:
-		err = a.addExplanation(dir, x, saved, lab, origin.Build)
-	}
+	folder, err := pages.writeLast(x)
 	if err != nil {
 		if out.HumanReadable() && !out.Quiet {
 			out.PrintExplanation(x, "") // the replays may have taken minutes
@@ -174,11 +175,10 @@ func chooseViolation(run *labs.Run, lab labs.Lab, word string) (string, error) {
 	return j.ID, nil
 }
 
-// progressLine returns a line such as "[#####---------------] shrinking, 12 of about 48 runs".
+// progressLine returns a line such as "[####------------] 25% of the budget: shrinking, 12 of about 48 runs".
 func progressLine(p explain.Progress) string {
-	const cells = 20
-	total := max(p.Total, p.Done, 1)
-	full := cells * p.Done / total
-	return fmt.Sprintf("[%s%s] %s, %d of about %s",
-		strings.Repeat("#", full), strings.Repeat("-", cells-full), p.Stage, p.Done, phrase.Count(total, "run"))
+	const cells = 16
+	full := int(cells * p.Spent)
+	return fmt.Sprintf("[%s%s] %d%% of the budget: %s, %d of about %s", strings.Repeat("#", full),
+		strings.Repeat("-", cells-full), int(100*p.Spent), p.Stage, p.Done, phrase.Count(max(p.Total, 1), "run"))
 }

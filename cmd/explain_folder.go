@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -60,42 +61,120 @@ func sameHistory(a, b *labs.Run) bool {
 	})
 }
 
-// hasExplanation reports whether the run folder has the page of an explanation.
-func hasExplanation(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, report.ExplanationFile))
-	return err == nil
+// A runFolder is the folder of a saved run.
+type runFolder struct {
+	dir   string
+	run   *labs.Run
+	lab   labs.Lab
+	build string // identifies the build that produced the run
 }
 
-// saveExplained keeps the explained run in a new run folder, which becomes the last run, and returns that folder.
-func (a *app) saveExplained(st store.Store, x *explain.Explanation, lab labs.Lab) (folder string, err error) {
-	if st.Build, err = buildID(); err != nil {
-		return "", err
+// hasCompletePage reports whether the folder has the page of an explanation that was finished.
+func (f runFolder) hasCompletePage() bool {
+	path := filepath.Join(f.dir, report.ExplanationFile)
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return false
 	}
-	if folder, err = st.Save(x.Run, lab); err != nil {
-		return "", err
+	file, err := os.Open(path)
+	if err != nil {
+		return true
 	}
-	if err := a.addExplanation(folder, x, x.Run, lab, st.Build); err != nil {
-		return "", err
-	}
-	return folder, st.SetLatest(folder)
+	defer file.Close()
+	return !page.IsIncomplete(file)
 }
 
-// addExplanation writes the page and the picture of x into the folder of a saved run, and links them from the run's
-// report. Each file is replaced whole. The parameter build identifies the build that produced the run.
-func (a *app) addExplanation(dir string, x *explain.Explanation, saved *labs.Run, lab labs.Lab, build string) error {
-	var html bytes.Buffer
-	if err := page.Write(&html, x, page.Options{Command: a.replayLine(lab, dir)}); err != nil {
-		return err
+// explanationPages writes the pages of one lab explain command, each into the folder of the run that it explains.
+type explanationPages struct {
+	app    *app
+	store  store.Store
+	runner labs.Lab             // the lab of the replays
+	folder runFolder            // at first the folder that is explained, and then the last folder that was created
+	first  *explain.Explanation // nil unless its page is in folder
+}
+
+// writeFirst writes the page of the first explanation, and returns its folder. It returns "" if the folder has a complete
+// page or cannot be written. Neither is an error, because the last explanation may get a folder of its own.
+func (p *explanationPages) writeFirst(x *explain.Explanation) (dir string) {
+	if written, err := p.write(x); !written || err != nil {
+		return ""
 	}
-	err := atomicfile.Replace(filepath.Join(dir, report.ExplanationFile), html.Bytes())
-	if picture, path := page.Picture(x), filepath.Join(dir, report.SliceFile); err == nil && picture != nil {
+	p.first = x
+	return p.folder.dir
+}
+
+// writeLast writes the page of the last explanation, and returns its folder. If the first page is in another folder, it
+// gets a link to the new page.
+func (p *explanationPages) writeLast(x *explain.Explanation) (dir string, err error) {
+	before := p.folder
+	written, err := p.write(x)
+	switch {
+	case err != nil:
+		return "", err
+	case !written:
+		x.Notes = append(x.Notes, "The page of an earlier explanation was kept.")
+	case p.first != nil && before.dir != p.folder.dir:
+		p.writePage(before, p.first, pageAddress(before.dir, p.folder.dir)) // the first page is usable without the link
+	}
+	return p.folder.dir, nil
+}
+
+// write writes the page and the picture of x, and links them from the run's report. Each file is replaced whole. An
+// incomplete explanation does not replace a complete page. A run that differs from the folder's run gets a new folder,
+// which becomes the last run.
+func (p *explanationPages) write(x *explain.Explanation) (written bool, err error) {
+	if !sameHistory(x.Original, x.Run) && page.Reduction(x) == "" {
+		x.Notes = append(x.Notes, "The replay differs from the saved run, so it has a run folder of its own.")
+	}
+	if !sameHistory(p.folder.run, x.Run) {
+		if err := p.createFolder(x.Run); err != nil {
+			return false, err
+		}
+	} else if x.Incomplete && p.folder.hasCompletePage() {
+		return false, nil
+	}
+	f := p.folder
+	err = p.writePage(f, x, "")
+	if picture, path := page.Picture(x), filepath.Join(f.dir, report.SliceFile); err == nil && picture != nil {
 		err = atomicfile.Replace(path, picture)
 	} else if err == nil {
 		os.Remove(path) // an earlier explanation may have left one
 	}
 	if err != nil {
-		return usage.Errorf("cannot write the explanation into %s: %w; explain a copy of the folder", dir, usage.Cause(err))
+		return false, usage.Errorf("cannot write the explanation into %s: %w; explain a copy of the folder", f.dir, usage.Cause(err))
 	}
-	_, err = store.RegenerateReport(dir, saved, build, a.replayLine(lab, dir))
-	return err
+	_, err = store.RegenerateReport(f.dir, f.run, f.build, p.app.replayLine(f.lab, f.dir))
+	return true, err
+}
+
+// createFolder saves a replay in a new run folder, which becomes the last run.
+func (p *explanationPages) createFolder(run *labs.Run) (err error) {
+	if p.store.Build, err = buildID(); err != nil {
+		return err
+	}
+	dir, err := p.store.Save(run, p.runner)
+	if err != nil {
+		return err
+	}
+	p.folder = runFolder{dir, run, p.runner, p.store.Build}
+	return p.store.SetLatest(dir)
+}
+
+// writePage writes explain.html into a folder. refined is the address of the page that refines x, or "".
+func (p *explanationPages) writePage(f runFolder, x *explain.Explanation, refined string) error {
+	var html bytes.Buffer
+	if err := page.Write(&html, x, page.Options{Command: p.app.replayLine(f.lab, f.dir), Refined: refined}); err != nil {
+		return err
+	}
+	return atomicfile.Replace(filepath.Join(f.dir, report.ExplanationFile), html.Bytes())
+}
+
+// pageAddress returns the relative URL from one run folder to the explanation in another, or "" if there is none.
+func pageAddress(from, to string) string {
+	from, errFrom := filepath.Abs(from)
+	to, errTo := filepath.Abs(to)
+	path, err := filepath.Rel(from, filepath.Join(to, report.ExplanationFile))
+	if errors.Join(errFrom, errTo, err) != nil {
+		return ""
+	}
+	return (&url.URL{Path: filepath.ToSlash(path)}).String()
 }

@@ -82,6 +82,10 @@ func TestExplainFailedRun(t *testing.T) {
 		t.Fatalf("the explanation lacks a part: %+v", j)
 	}
 	wantAll(t, fileText(t, j.Page), `id="picture"`, `id="diagram"`, `id="known-bug"`)
+	wantAll(t, fileText(t, original, "explain.html"), `id="diagram"`, `href="../`+filepath.Base(j.Folder)+`/explain.html"`)
+	if strings.Contains(fileText(t, j.Page), `id="incomplete"`) {
+		t.Error("the last page is marked as incomplete")
+	}
 	explainTyped(t, Held, "report")
 	wantAll(t, fileText(t, j.Folder, "report.html"), `href="explain.html"`, `<img src="data:image/svg`)
 
@@ -89,6 +93,14 @@ func TestExplainFailedRun(t *testing.T) {
 	out := explainTyped(t, Failed, "explain --no-shrink --no-certainty --budget 0.1 --check "+check+" "+original)
 	wantAll(t, out, j.Violation.ID+" "+j.Violation.Name+" was violated.", "Known bug ack-before-sync", "First effect of the bug",
 		"page: "+filepath.Join(original, "explain.html"))
+	for _, once := range []string{"was violated.", "In this run,", "\nFindings", "first page: ", "\npage: ", "Ctrl-C keeps"} {
+		if n := strings.Count(out, once); n != 1 {
+			t.Errorf("%q occurs %d times in:\n%s", once, n, out)
+		}
+	}
+	if out := explainTyped(t, Failed, "explain --quiet --no-shrink --budget 0.01 "+original); strings.Count(out, "\n") != 1 {
+		t.Errorf("--quiet printed:\n%s", out)
+	}
 
 	wantAll(t, explainTyped(t, Usage, "explain --check Z9"), "no such guarantee or check", j.Violation.ID)
 	wantAll(t, explainTyped(t, Usage, "explain --budget 0"), "must be above 0")
@@ -120,38 +132,64 @@ func TestExplainPassedRun(t *testing.T) {
 	wantAll(t, explainTyped(t, Usage, "explain"), "No violation was found", "cannot write the explanation")
 }
 
-// cancelOnWrite cancels a context when the command prints its first progress line.
-type cancelOnWrite context.CancelFunc
+// A cancelOnText cancels a context when the command prints a progress line with the text.
+type cancelOnText struct {
+	text   string
+	cancel context.CancelFunc
+}
 
-func (cancel cancelOnWrite) Write(p []byte) (int, error) {
-	cancel()
+func (c cancelOnText) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte(c.text)) {
+		c.cancel()
+	}
 	return len(p), nil
+}
+
+func TestExplainIntoUnwritableFolder(t *testing.T) {
+	t.Chdir(t.TempDir())
+	explainTyped(t, Failed, lostAck+" --seed 2")
+	original := lastRun(t)
+	// A folder in the place of the page makes the write fail, also for root.
+	if err := os.MkdirAll(filepath.Join(original, "explain.html", "taken"), 0o777); err != nil {
+		t.Fatal(err)
+	}
+	out := explainTyped(t, Failed, "explain --no-certainty --budget 0.1")
+	if strings.Contains(out, "first page") || lastRun(t) == original {
+		t.Errorf("the last run is %s after:\n%s", lastRun(t), out)
+	}
+	wantAll(t, out, "was violated", "page: "+filepath.Join(lastRun(t), "explain.html"))
+	wantAll(t, explainTyped(t, Usage, "explain --no-shrink --budget 0.01 "+original), "Faults:", "cannot write the explanation")
 }
 
 func TestExplainInterrupted(t *testing.T) {
 	t.Chdir(t.TempDir())
 	explainTyped(t, Failed, lostAck+" --seed 2")
-	interrupt := func() string {
+	original := lastRun(t)
+	interrupt := func(stage string) string {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		var out bytes.Buffer
-		a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &out, err: cancelOnWrite(cancel), progress: true}
+		a := &app{labs: []labs.Lab{register.Lab()}, name: "lab", out: &out, err: cancelOnText{stage, cancel}, progress: true}
 		a.screen.Width = 80
-		if status := a.run(ctx, []string{"explain"}); status != Failed {
-			t.Fatalf("status %d\n%s", status, &out)
+		if status := a.run(ctx, []string{"explain"}); status != Failed || lastRun(t) != original {
+			t.Fatalf("status %d, last run %s\n%s", status, lastRun(t), &out)
 		}
 		return out.String()
 	}
-	wantAll(t, interrupt(), "was violated", "interrupted")
-	wantAll(t, fileText(t, lastRun(t), "explain.html"), "</html>")
+	wantAll(t, interrupt("tracing"), "was violated", "interrupted")
+	wantAll(t, fileText(t, original, "explain.html"), `id="incomplete"`, "</html>")
+	wantAll(t, interrupt("shrinking"), "Findings", "first page: ", "interrupted")
+	wantAll(t, fileText(t, original, "explain.html"), `id="incomplete"`, `id="diagram"`, `id="steps"`, "interrupted", "</html>")
 
 	const earlier = "a complete page"
-	if err := os.WriteFile(filepath.Join(lastRun(t), "explain.html"), []byte(earlier), 0o666); err != nil {
+	if err := os.WriteFile(filepath.Join(original, "explain.html"), []byte(earlier), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, interrupt(), "an earlier explanation")
-	if fileText(t, lastRun(t), "explain.html") != earlier {
-		t.Error("an incomplete page replaced the earlier one")
+	for _, stage := range []string{"tracing", "shrinking"} {
+		wantAll(t, interrupt(stage), "an earlier explanation")
+		if fileText(t, original, "explain.html") != earlier {
+			t.Errorf("%s: an incomplete page replaced the earlier one", stage)
+		}
 	}
 	inStore, _ := filepath.Glob("store/register/.unfinished*")
 	inFolders, _ := filepath.Glob("store/register/*/*.unfinished*")

@@ -23,6 +23,7 @@ type shrinkPolicy struct {
 	Jobs     int           // attempts in progress at a time; the result does not depend on it
 	Attempts int           // in total
 	Budget   time.Duration // no attempt starts after this much [Run.Work]; 0 is no limit
+	Replayed bool          // the run to shrink is a fresh replay, and counts as the first attempt
 }
 
 // shrinkPolicy returns the default policy for a subject with these traits.
@@ -50,6 +51,9 @@ func (p shrinkPolicy) shrink(ctx context.Context, lab Lab, run *Run, id string, 
 		return nil, s.err
 	}
 	s.reduce()
+	if s.least == s.replay {
+		return run, s.err
+	}
 	s.least.Options.focus, s.least.Options.Brief = nil, run.Options.Brief
 	s.least.Judge(lab)
 	return s.least, cmp.Or(s.err, s.least.saveIfDisputed(lab))
@@ -80,10 +84,14 @@ func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(node
 
 // ShrinkWithin is like [ShrinkTo], but starts no attempt once the budget is used up; see [Run.Work].
 // start must be safe for concurrent use.
+//
+// A run that this process has traced in the simulator is not replayed again. It counts as the first attempt, but is not
+// passed to tried. The result is then the run itself if no attempt is smaller.
 func ShrinkWithin(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error),
 	budget time.Duration, tried func(r *Run, smaller bool)) (*Run, error) {
 	p := run.Traits().shrinkPolicy()
 	p.Budget = budget
+	p.Replayed = run.made && run.Trace != nil && run.Has(id)
 	return p.shrink(ctx, lab, run, id, start, tried)
 }
 
@@ -116,6 +124,7 @@ type shrinker struct {
 	ground nemesis.Ground
 
 	least  *Run            // the smallest run with the violation
+	replay *Run            // the first attempt, if it is the run that was given; see shrinkPolicy.Replayed
 	missed map[string]bool // the keys of the attempts without the violation
 	runs   int
 	spent  time.Duration
@@ -139,6 +148,14 @@ func (s *shrinker) current() Options {
 		o.Tick = s.least.Options.Tick
 	}
 	return o
+}
+
+// adoptReplay makes the given run the first attempt. Like every attempt, it has only the result of one guarantee.
+func (s *shrinker) adoptReplay() {
+	first := *s.least
+	first.Judged = slices.DeleteFunc(slices.Clone(first.Judged), func(j Judged) bool { return j.ID != s.id })
+	s.least, s.replay = &first, &first
+	s.runs, s.spent = 1, first.Work()
 }
 
 // valid reports whether a candidate's faults can be injected. A wiped node, for example, needs time to rebuild.

@@ -31,7 +31,9 @@ func (s *shrinker) reproduce() bool {
 		clear(s.missed) // one miss says little
 		return found || s.try(s.Seeds+1, s.current())
 	}
-	if !s.try(1, s.current()) {
+	if s.Replayed {
+		s.adoptReplay()
+	} else if !s.try(1, s.current()) {
 		return false
 	}
 	s.cutEnd() // which makes all later attempts cheaper

@@ -215,6 +215,31 @@ func TestShrinkPresetsAgreeAndAddNoClients(t *testing.T) {
 	}
 }
 
+func TestShrinkWithinDoesNotRepeatATracedRun(t *testing.T) {
+	lab := register.Lab()
+	shrink := func(trace *labs.TraceOptions, budget time.Duration) (run, least *labs.Run, attempts int) {
+		run, err := labs.Do(t.Context(), lab, labs.Options{
+			Seed: 1, Start: simulated, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all"}, Clients: 1, Rate: 20,
+			Trace: trace,
+		})
+		if err == nil {
+			least, err = labs.ShrinkWithin(t.Context(), lab, run, "R1", simulated, budget, func(*labs.Run, bool) { attempts++ })
+		}
+		if err != nil || least == nil {
+			t.Fatalf("no shrunk run: %v", err)
+		}
+		return run, least, attempts
+	}
+	_, want, all := shrink(nil, time.Hour)
+	_, got, attempts := shrink(&labs.TraceOptions{}, time.Hour)
+	if attempts != all-1 || fmt.Sprint(got.Options.Time, got.Schedule) != fmt.Sprint(want.Options.Time, want.Schedule) {
+		t.Errorf("%d attempts left %v; without a trace, %d left %v", attempts, got.Schedule, all, want.Schedule)
+	}
+	if run, least, attempts := shrink(&labs.TraceOptions{}, 1); least != run || attempts > 0 {
+		t.Errorf("%d attempts without a budget; the result is the run itself: %t", attempts, least == run)
+	}
+}
+
 type kernelSubject struct{ simSubject }
 
 func (kernelSubject) Traits() labs.Traits { return labs.Traits{Deterministic: true, Kernel: true} }

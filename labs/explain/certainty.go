@@ -51,10 +51,13 @@ const (
 	leastJump    = 0.3                   // a smaller rise of the share may be noise
 )
 
+// measurable reports whether certainty is wanted, and the run lasted long enough to have any.
+func (r *replayer) measurable() bool { return !r.o.NoCertainty && r.x.Run.History.End > 0 }
+
 // measureCertainty continues the run from several moments, and then bisects the interval in which the share of failures
 // rises most. It uses the rest of the budget, and no more than the bisection needs.
 func (r *replayer) measureCertainty() error {
-	if r.o.NoCertainty || r.x.Run.History.End == 0 {
+	if !r.measurable() {
 		return nil
 	}
 	m := curve{replayer: r, lastFault: -1}

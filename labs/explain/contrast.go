@@ -22,10 +22,13 @@ type Contrast struct {
 	Without []Step // what it does without the bug
 }
 
+// hasKnownBug reports whether the explained run has a known bug, and so can be compared with a run without the bug.
+func (r *replayer) hasKnownBug() bool { return r.x.Run.Options.Bug != "" }
+
 // contrast replays the explained run without its known bug, and compares the traces.
 func (r *replayer) contrast() error {
 	x := r.x
-	if x.Run.Options.Bug == "" || x.Trace == nil {
+	if !r.hasKnownBug() {
 		return nil
 	}
 	r.begin("comparing", 2)
@@ -41,8 +44,7 @@ func (r *replayer) contrast() error {
 			return cmp.Or(r.ctx.Err(), err)
 		}
 		traces[i] = run.Trace
-		r.left -= run.Work()
-		r.advance(1)
+		r.advance(run.Work())
 	}
 	x.Contrast = contrast(traces[0], traces[1])
 	return nil

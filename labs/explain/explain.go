@@ -1,5 +1,6 @@
-// Package explain shows why a run failed. It shrinks the run, replays it with tracing, and tells the story of the events
-// that led to the violation. Further replays find out which faults are necessary, and when the failure became certain.
+// Package explain shows why a run failed. It replays the run with tracing, and tells the story of the events that led to
+// the violation. Further replays shrink the run, and find out which faults are necessary and when the failure became
+// certain.
 package explain
 
 import (
@@ -30,6 +31,9 @@ type Options struct {
 	NoCertainty bool
 	// Progress is called as the work proceeds, from one goroutine at a time. It may be nil.
 	Progress func(Progress)
+	// First is called with the explanation of the failed run as it is, before further replays refine it. It is not called
+	// if there is nothing to refine. The callback may keep its argument, which Explain does not change. First may be nil.
+	First func(*Explanation)
 }
 
 var (
@@ -39,10 +43,11 @@ var (
 	ErrNotViolated = errors.New("the run has no such violation")
 )
 
-// Progress says how far one stage of the work is.
+// Progress says how far the work is.
 type Progress struct {
-	Stage       string // "shrinking", "tracing", "comparing", "testing faults" or "continuing"
-	Done, Total int    // runs; Total is an estimate, and a stage may end early
+	Stage       string  // "tracing", "shrinking", "comparing", "testing faults" or "continuing"
+	Done, Total int     // runs of this stage; Total is an estimate, and a stage may end early
+	Spent       float64 // the share of the budget that all stages have used, from 0 to 1; the work may end before 1
 }
 
 // An Explanation says why a run failed. For a run that did not fail it has only Run and Trace.
@@ -59,10 +64,12 @@ type Explanation struct {
 	Certainty *Certainty // nil if it was not measured
 	Bug       *Bug       // nil unless a known bug was switched on
 	Notes     []string   // what was left out and why, a sentence each
+	// Incomplete is set in the argument of Options.First, and if the work was interrupted.
+	Incomplete bool
 }
 
-// Explain explains a run. If ctx ends, it returns what it has found so far, with a note. Trace is then nil if the traced
-// replay had not ended.
+// Explain explains a run. If ctx ends, it returns what it has found so far, with a note. Trace is then nil if the first
+// traced replay had not ended. A shrunk run replaces the original only after it has been traced.
 func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Explanation, error) {
 	x := &Explanation{Original: run, Run: run, Trace: run.Trace}
 	failed, err := x.choose(o.Check)
@@ -82,20 +89,41 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	r := newReplayer(ctx, lab, x, o)
 	stages := []func() error{r.traceOnly}
 	if failed {
-		stages = []func() error{r.shrink, r.trace, r.contrast, r.testFaults, r.measureCertainty}
+		stages = []func() error{r.traceOriginal, r.reportFirst, r.shrink, r.contrast, r.testFaults, r.measureCertainty}
 	}
 	for _, stage := range stages {
 		if err := stage(); ctx.Err() != nil {
+			x.Incomplete = true
 			x.note("The work was interrupted, so this explanation is incomplete.")
 			break
 		} else if err != nil {
 			return nil, err
 		}
 	}
-	if knobs := x.Run.Knobs(); failed && len(knobs) > 0 {
-		x.note("The run has these settings: %s.", strings.Join(knobs, ", "))
+	if failed {
+		x.noteSettings()
 	}
 	return x, nil
+}
+
+// reportFirst passes a copy of the explanation to Options.First, if a later stage has work to do.
+func (r *replayer) reportFirst() error {
+	refinable := r.shrinkable() || r.hasKnownBug() || len(r.x.Faults) > 0 || r.measurable()
+	if r.o.First == nil || !refinable {
+		return nil
+	}
+	first := *r.x
+	first.Faults, first.Notes = slices.Clone(first.Faults), slices.Clone(first.Notes)
+	first.Incomplete = true
+	first.noteSettings()
+	r.o.First(&first)
+	return nil
+}
+
+func (x *Explanation) noteSettings() {
+	if knobs := x.Run.Knobs(); len(knobs) > 0 {
+		x.note("The run has these settings: %s.", strings.Join(knobs, ", "))
+	}
 }
 
 // choose sets the violation to explain, and reports whether the run has a failure to explain.

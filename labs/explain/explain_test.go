@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -137,22 +138,65 @@ func TestPartialExplanationStatesItsReason(t *testing.T) {
 
 func TestInterruptKeepsPartialExplanation(t *testing.T) {
 	run := registerRun(t, "ack-before-sync", "pause", "power-loss")
-	for i, stage := range []string{"shrinking", "tracing", "testing faults", "continuing"} {
+	for i, stage := range []string{"tracing", "shrinking", "tracing", "comparing", "testing faults", "continuing"} {
 		ctx, cancel := context.WithCancel(t.Context())
+		begun := 0
 		x, err := Explain(ctx, register.Lab(), run, Options{Start: startSim, Progress: func(p Progress) {
-			if p.Stage == stage {
+			if p.Done > 0 {
+				return
+			}
+			if begun == i && p.Stage == stage {
 				cancel()
 			}
+			begun++
 		}})
 		if cancel(); err != nil {
 			t.Fatalf("%s: %v", stage, err)
 		}
 		wantNote(t, x, "interrupted")
-		got := []bool{!x.Faults[0].Kept, x.Trace != nil, x.Faults[1].Need == Necessary, x.Certainty != nil}
-		if want := []bool{i > 0, i > 1, i > 2, false}; !slices.Equal(got, want) || !x.Run.Has(x.Violation.ID) {
+		got := []bool{len(x.Story.Steps) > 0, !x.Faults[0].Kept, x.Faults[1].Need == Necessary, x.Certainty != nil}
+		if want := []bool{i > 0, i > 2, i > 4, false}; !slices.Equal(got, want) || !x.Run.Has(x.Violation.ID) {
 			t.Errorf("%s: the stages with results are %v, want %v", stage, got, want)
 		}
+		if x.Trace != x.Run.Trace || !x.Incomplete {
+			t.Errorf("%s: the trace is that of the run: %t; incomplete: %t", stage, x.Trace == x.Run.Trace, x.Incomplete)
+		}
 	}
+}
+
+func TestFirstExplanationNeedsOneReplayAndStaysUnchanged(t *testing.T) {
+	run := registerRun(t, "ack-before-sync", "pause", "power-loss")
+	var first *Explanation
+	var replays atomic.Int64
+	var spent []float64
+	x, err := Explain(t.Context(), register.Lab(), run, Options{
+		NoCertainty: true,
+		Start:       func(s nodes.Spec) (labs.Cluster, error) { replays.Add(1); return startSim(s) },
+		Progress:    func(p Progress) { spent = append(spent, p.Spent) },
+		First: func(x *Explanation) {
+			if first = x; replays.Load() != 1 {
+				t.Errorf("the first explanation came after %d replays", replays.Load())
+			}
+		},
+	})
+	if err != nil || first == nil {
+		t.Fatalf("the first explanation is %v: %v", first, err)
+	}
+	wantNeeds(t, first, Untested, Untested)
+	wantNeeds(t, x, Unnecessary, Necessary)
+	if len(first.Story.Findings) == 0 || len(first.Run.Schedule) != 2 || first.Trace != first.Run.Trace {
+		t.Errorf("the first explanation has the faults %v and the story %+v", first.Run.Schedule, first.Story)
+	}
+	if !first.Incomplete || x.Incomplete {
+		t.Errorf("incomplete: the first explanation %t, the last %t", first.Incomplete, x.Incomplete)
+	}
+	if last := spent[len(spent)-1]; !slices.IsSorted(spent) || spent[0] != 0 || last == 0 || last > 1 {
+		t.Errorf("the shares of the budget are %v", spent)
+	}
+}
+
+func TestNoFirstExplanationWithoutRefinement(t *testing.T) {
+	mustExplain(t, registerRun(t, "", "pause"), Options{First: func(*Explanation) { t.Error("a run that passed has one") }})
 }
 
 func TestRandomnessDoesNotMakeFaultNecessary(t *testing.T) {

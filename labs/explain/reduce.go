@@ -2,6 +2,7 @@ package explain
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -11,7 +12,7 @@ import (
 	"faultlab/labs/trace"
 )
 
-// This file makes the run that the story is about: it shrinks the original run, and replays the result with tracing.
+// This file makes the run that the story is about: first the original run, and then a shrunk one, each with a trace.
 
 const (
 	shrinkPercent = 35 // of the budget
@@ -19,38 +20,57 @@ const (
 	tracings      = 3  // at most, to get the violation into a trace of limited size
 )
 
-// shrink replaces the run being explained with a smaller run that has the same violation. Each fault of the smaller run
-// is tagged with its position in the original schedule.
-func (r *replayer) shrink() error {
-	x := r.x
-	tagged := *x.Original
+// traceOriginal explains the run as it is. It tags each fault with its position in the original schedule, and the faults
+// keep their tags during shrinking.
+func (r *replayer) traceOriginal() error {
+	tagged := *r.x.Original
 	tagged.Schedule = slices.Clone(tagged.Schedule)
 	for i := range tagged.Schedule {
 		tagged.Schedule[i].Tag = i
 	}
-	if x.Run = &tagged; r.o.NoShrink || r.minimal() {
+	run, err := r.trace(&tagged)
+	if run != nil {
+		r.originalWork = run.Work()
+		r.adopt(run)
+	}
+	return err
+}
+
+// shrink replaces the run being explained with a smaller run that has the same violation, and traces that run.
+func (r *replayer) shrink() error {
+	x := r.x
+	if !r.shrinkable() {
 		return nil
 	}
 	r.begin("shrinking", usualAttempts)
-	budget, spent := max(r.left/100*shrinkPercent, 1), time.Duration(0)
-	least, err := labs.ShrinkWithin(r.ctx, r.lab, &tagged, x.Violation.ID, r.o.Start, budget, func(run *labs.Run, _ bool) {
-		r.originalWork = cmp.Or(r.originalWork, run.Work())
+	budget, spent := max(r.budget/100*shrinkPercent, 1), r.originalWork
+	least, err := labs.ShrinkWithin(r.ctx, r.lab, x.Run, x.Violation.ID, r.o.Start, budget, func(run *labs.Run, _ bool) {
 		spent += run.Work()
-		r.advance(1)
+		r.advance(run.Work())
 	})
-	r.left -= spent
 	switch {
-	case least == nil && err != nil:
+	case least == nil || r.ctx.Err() != nil:
 		return err
-	case least == nil:
-		return r.notReproduced()
 	case err != nil:
 		x.note("Shrinking ended early, because an attempt could not be run: %v.", err)
 	case spent >= budget:
 		x.note("Shrinking used up its part of the budget, so a smaller run may have the same violation.")
 	}
-	return r.adopt(least)
+	if least == x.Run {
+		return nil
+	}
+	run, err := r.trace(least)
+	if errors.Is(err, ErrNotReproduced) {
+		x.note("A smaller run had the violation, but its replay did not, so the run is explained as it is.")
+		return nil
+	}
+	if err == nil {
+		r.adopt(run)
+	}
+	return err
 }
+
+func (r *replayer) shrinkable() bool { return !r.o.NoShrink && !r.minimal() }
 
 // minimal reports whether shrinking cannot help: the run is as small as a run can be, or a crash ended it before the first
 // fault or operation.
@@ -70,37 +90,42 @@ func (r *replayer) notReproduced() error {
 	return ErrNotReproduced
 }
 
-// adopt replaces the run being explained with the given replay.
-func (r *replayer) adopt(run *labs.Run) error {
+// adopt replaces the run being explained with a traced replay that has the violation, and tells its story.
+func (r *replayer) adopt(run *labs.Run) {
 	x := r.x
-	if !run.Has(x.Violation.ID) {
-		return r.notReproduced()
-	}
-	x.Run, x.Trace = run, run.Trace
-	if i := slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == x.Violation.ID }); i >= 0 {
-		x.Violation = run.Judged[i]
-	}
+	x.Run, x.Trace, x.Violation = run, run.Trace, resultOf(run, x.Violation.ID)
 	x.Faults = keptFaults(r.lab, x.Original, run)
-	return nil
+	x.tellStory()
 }
 
-// traced replays the explained run with tracing.
-func (r *replayer) traced(from time.Duration) (*labs.Run, error) {
-	o := r.again(r.x.Run)
+// resultOf returns the run's result for a guarantee. It returns the zero value for the empty id of a crash.
+func resultOf(run *labs.Run, id string) labs.Judged {
+	if i := slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == id }); i >= 0 {
+		return run.Judged[i]
+	}
+	return labs.Judged{}
+}
+
+// traced replays a run with a trace that starts at the given time.
+func (r *replayer) traced(run *labs.Run, from time.Duration) (*labs.Run, error) {
+	o := r.again(run)
 	o.Brief, o.Trace = false, &labs.TraceOptions{From: from}
 	run, err := labs.Do(r.ctx, r.lab, o)
 	if err != nil || r.ctx.Err() != nil {
 		return nil, cmp.Or(r.ctx.Err(), err)
 	}
-	r.left -= run.Work()
-	r.advance(1)
+	if from == 0 {
+		r.advance(run.Work())
+	} else { // the limited size of a trace must not take replays from the other stages
+		r.advance(0)
+	}
 	return run, nil
 }
 
 // traceOnly traces a run that did not fail.
 func (r *replayer) traceOnly() error {
 	r.begin("tracing", 1)
-	run, err := r.traced(0)
+	run, err := r.traced(r.x.Run, 0)
 	if err != nil {
 		return err
 	}
@@ -110,31 +135,32 @@ func (r *replayer) traceOnly() error {
 	return nil
 }
 
-// trace replays the failed run with tracing, and builds its [Story]. If the trace buffer fills up before the violation,
-// the run is replayed with a trace that starts later.
-func (r *replayer) trace() error {
+// trace replays a failed run with tracing. If the trace buffer fills up before the violation, the run is replayed with a
+// trace that starts later. After an error, trace also returns the last replay that had the violation, if there is one.
+func (r *replayer) trace(failed *labs.Run) (last *labs.Run, err error) {
 	r.begin("tracing", 1)
-	defer r.x.tellStory()
-	var from time.Duration
+	id, from := r.x.Violation.ID, time.Duration(0)
 	for range tracings {
-		run, err := r.traced(from)
+		run, err := r.traced(failed, from)
 		if err != nil {
-			return err
+			return last, err
 		}
-		if err := r.adopt(run); err != nil {
-			return err
+		if !run.Has(id) {
+			return last, r.notReproduced()
 		}
+		last = run
 		events := run.Trace.Events
 		if len(events) < trace.MaxEvents {
 			break
 		}
-		later := traceStart(r.x.evidence(), from, events[trace.MaxEvents-1].At)
+		replay := Explanation{Run: run, Violation: resultOf(run, id)}
+		later := traceStart(replay.evidence(), from, events[trace.MaxEvents-1].At)
 		if later <= from {
 			break
 		}
 		from = later
 	}
-	return nil
+	return last, nil
 }
 
 // evidence returns the operations that show the violation, in the order of their end. A crash, and a violation that

@@ -25,8 +25,8 @@ type replayer struct {
 	o   Options
 	x   *Explanation
 
-	left         time.Duration // of the budget
-	originalWork time.Duration // of one replay of the original run; 0 unless it was shrunk
+	budget, left time.Duration
+	originalWork time.Duration // of one replay of the original run
 	progress     Progress
 	outcomes     map[fork]Share // of the continuations so far
 }
@@ -39,20 +39,26 @@ func newReplayer(ctx context.Context, lab labs.Lab, x *Explanation, o Options) *
 		budget = programBudget
 	}
 	const most = 1e6 // keeps the product within a Duration
-	left := time.Duration(float64(budget) * min(cmp.Or(o.Budget, 1), most))
-	return &replayer{ctx: ctx, lab: lab, o: o, x: x, left: left, outcomes: map[fork]Share{}}
+	budget = max(time.Duration(float64(budget)*min(cmp.Or(o.Budget, 1), most)), 1)
+	return &replayer{ctx: ctx, lab: lab, o: o, x: x, budget: budget, left: budget, outcomes: map[fork]Share{}}
 }
 
 // begin reports the start of a stage that will do about that many runs.
 func (r *replayer) begin(stage string, runs int) {
 	r.progress = Progress{Stage: stage, Total: runs}
-	r.advance(0)
+	r.report()
 }
 
-// advance reports that more runs are done.
-func (r *replayer) advance(runs int) {
-	r.progress.Done += runs
+// advance charges a finished run to the budget, and reports it.
+func (r *replayer) advance(work time.Duration) {
+	r.left -= work
+	r.progress.Done++
 	r.progress.Total = max(r.progress.Total, r.progress.Done)
+	r.report()
+}
+
+func (r *replayer) report() {
+	r.progress.Spent = 1 - float64(max(r.left, 0))/float64(r.budget)
 	if r.o.Progress != nil {
 		r.o.Progress(r.progress)
 	}
@@ -71,7 +77,6 @@ func (r *replayer) again(run *labs.Run) labs.Options {
 // attempt executes the runs in parallel, and reports which of them have the violation. The parameter "work" is the cost
 // of each run to the budget.
 func (r *replayer) attempt(work time.Duration, runs ...labs.Options) ([]bool, error) {
-	r.left -= work * time.Duration(len(runs))
 	failed, errs := make([]bool, len(runs)), make([]error, len(runs))
 	var next atomic.Int64
 	var reporting sync.Mutex
@@ -81,7 +86,7 @@ func (r *replayer) attempt(work time.Duration, runs ...labs.Options) ([]bool, er
 			for i := int(next.Add(1)) - 1; i < len(runs) && r.ctx.Err() == nil; i = int(next.Add(1)) - 1 {
 				failed[i], errs[i] = labs.Attempt(r.ctx, r.lab, runs[i], r.x.Violation.ID)
 				reporting.Lock()
-				r.advance(1)
+				r.advance(work)
 				reporting.Unlock()
 			}
 		})

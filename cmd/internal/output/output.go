@@ -21,6 +21,7 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
+	"faultlab/labs/explain"
 )
 
 // A format is a way to print the results of a single or multi-seed run. Each format has its own source file.
@@ -67,6 +68,8 @@ type Writer struct {
 	stdout io.Writer
 	screen terminal.Screen
 	human  bool // standard output has a human-readable format
+
+	first *explain.Explanation // the first explanation, once it has been printed
 }
 
 // A sink is one format and its destination.

@@ -19,6 +19,7 @@ import (
 
 const (
 	explanationLines = 55 // the length that an explanation aims at without --verbose
+	firstLines       = 35 // the same for a first explanation
 	maxContrastSteps = 3  // of each side, without --verbose
 	maxFaultRows     = 4  // without --verbose, unless more faults are necessary
 )
@@ -32,7 +33,27 @@ type detail struct {
 // details lists the levels of detail for an explanation printed without --verbose, from longest to shortest.
 var details = []detail{{3, 3}, {3, 2}, {2, 2}}
 
-// PrintExplanation prints x, whose page is in folder. folder is "" if the page could not be written.
+// PrintFirstExplanation prints the story of an explanation that will be refined, unless output is quiet or
+// machine-readable. The page of x is in folder, which is "" if there is no page.
+func (o *Writer) PrintFirstExplanation(x *explain.Explanation, folder string) {
+	if !o.human || o.Quiet {
+		return
+	}
+	p := newPrinter(o.stdout, o.screen)
+	p.fitted(firstLines, o.Verbose, func(p *printer, d detail) {
+		p.story(x, d)
+		p.notes(x, nil)
+	})
+	p.Line("")
+	if folder != "" {
+		p.Line("first page: " + filepath.Join(folder, report.ExplanationFile))
+	}
+	p.Paragraph("Refining with more replays. Ctrl-C keeps this first explanation.")
+	o.first = x
+}
+
+// PrintExplanation prints x, whose page is in folder. folder is "" if the page could not be written. After
+// [Writer.PrintFirstExplanation], the text has only the parts that are new.
 func (o *Writer) PrintExplanation(x *explain.Explanation, folder string) error {
 	if !o.human {
 		return writeJSON(o.stdout, newExplanationJSON(x, folder))
@@ -44,15 +65,7 @@ func (o *Writer) PrintExplanation(x *explain.Explanation, folder string) error {
 			phrase.Aside(phrase.OneLine(verdictReason(run)))))
 		return p.Err
 	}
-	var d detail
-	if !o.Verbose {
-		for _, d = range details {
-			if p.measure(func(p *printer) { p.explanation(x, d) }) <= explanationLines {
-				break
-			}
-		}
-	}
-	p.explanation(x, d)
+	p.fitted(explanationLines, o.Verbose, func(p *printer, d detail) { p.explanation(x, o.first, d) })
 	p.Line("")
 	if folder != "" {
 		p.Line("page: " + path)
@@ -77,11 +90,44 @@ func (o *Writer) PrintNotReproduced(dir, replay string) error {
 	return p.Err
 }
 
-func (p *printer) explanation(x *explain.Explanation, d detail) {
+// fitted calls print with the most detail that fits into that many lines, or with every detail if verbose is set.
+func (p *printer) fitted(lines int, verbose bool, print func(*printer, detail)) {
+	var d detail
+	if !verbose {
+		for _, d = range details {
+			if p.measure(func(p *printer) { print(p, d) }) <= lines {
+				break
+			}
+		}
+	}
+	print(p, d)
+}
+
+// explanation prints x, without the parts that the first explanation had. first may be nil.
+func (p *printer) explanation(x, first *explain.Explanation, d detail) {
 	verbose := d == detail{}
 	if reduction := page.Reduction(x); reduction != "" {
+		p.Line("")
 		p.Text(reduction)
 	}
+	if first == nil {
+		p.story(x, d)
+	} else {
+		p.refinedStory(x, first, d)
+	}
+	p.contrast(x.Contrast, d)
+	tested := slices.ContainsFunc(x.Faults, func(f explain.Fault) bool { return f.Need != explain.Untested })
+	if tested || !x.Incomplete {
+		p.needs(x, verbose)
+	}
+	p.certainty(x.Certainty)
+	p.knownBug(x.Bug, verbose)
+	p.notes(x, first)
+}
+
+// story prints the violation, the findings and the steps.
+func (p *printer) story(x *explain.Explanation, d detail) {
+	verbose := d == detail{}
 	p.Line("")
 	if page.Failed(x) {
 		for _, l := range terminal.Wrap(page.Headline(x), p.Screen.Width) {
@@ -96,13 +142,42 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 	} else {
 		p.Paragraph(page.Headline(x))
 	}
-	p.findings(x.Story.Findings, d.findings)
-	p.steps(x, d.stepLines)
-	p.contrast(x.Contrast, d)
-	p.needs(x, verbose)
-	p.certainty(x.Certainty)
-	p.knownBug(x.Bug, verbose)
-	for i, note := range page.Notes(x) {
+	p.findings("Findings", x.Story.Findings, d.findings)
+	p.steps(x.Story.Steps, d.stepLines)
+}
+
+// refinedStory prints the findings and steps that the first story did not have. If most steps are new, as in a run that
+// shrinking has changed before the violation, it prints the whole story.
+func (p *printer) refinedStory(x, first *explain.Explanation, d detail) {
+	if page.Reason(x) != page.Reason(first) {
+		p.Paragraph("In the shrunk run, " + phrase.Sentence(page.Reason(x)))
+	}
+	was, is := first.Story, x.Story
+	shown := shownSteps(is.Steps, d.stepLines)
+	added := slices.DeleteFunc(slices.Clone(shown), func(i int) bool { return hasStep(was, is.Steps[i]) })
+	if 2*len(added) > len(shown) {
+		p.findings("Findings", is.Findings, d.findings)
+		p.steps(is.Steps, d.stepLines)
+		return
+	}
+	p.findings("New findings", slices.DeleteFunc(slices.Clone(is.Findings), func(f explain.Finding) bool {
+		return slices.ContainsFunc(was.Findings, func(old explain.Finding) bool { return old.Text == f.Text })
+	}), d.findings)
+	p.stepList("New or changed steps, numbered as on the final page:", is.Steps, added, d.stepLines)
+}
+
+// hasStep reports whether the story has a step with the same time and text.
+func hasStep(story explain.Story, step explain.Step) bool {
+	return slices.ContainsFunc(story.Steps, func(s explain.Step) bool { return s.At == step.At && s.Text == step.Text })
+}
+
+// notes prints the notes of x that the first explanation did not have. first may be nil.
+func (p *printer) notes(x, first *explain.Explanation) {
+	notes := page.Notes(x)
+	if first != nil {
+		notes = slices.DeleteFunc(notes, func(note string) bool { return slices.Contains(page.Notes(first), note) })
+	}
+	for i, note := range notes {
 		if i == 0 {
 			p.Line("")
 		}
@@ -110,33 +185,51 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 	}
 }
 
-// hanging prints text after a prefix, and indents continuation lines by the width of the prefix. It prints at most
-// limit lines; 0 means no limit.
+// hanging prints text after a prefix, and indents continuation lines by the width of the prefix. The lines of the text
+// stay apart, and keep their indentation. Each is wrapped to at most limit lines; 0 means no limit. With a limit, a text
+// of many lines keeps only its first and last lines, because a traceback has its message at one of its ends.
 func (p *printer) hanging(prefix, text string, limit int) {
 	indent := utf8.RuneCountInString(prefix)
 	width := max(p.Screen.Width-indent, 16)
-	lines := terminal.Wrap(text, width)
+	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
+	if omitted := len(lines) - 2*limit; limit > 0 && omitted > 1 {
+		lines = slices.Replace(lines, limit, limit+omitted, "... "+phrase.Count(omitted, "more line"))
+	}
+	for _, line := range lines {
+		for _, l := range wrapIndented(line, width, limit) {
+			p.Line(strings.TrimRight(prefix+l, " "))
+			prefix = strings.Repeat(" ", indent)
+		}
+	}
+}
+
+// wrapIndented wraps one line to at most limit lines, each with the indentation of the line. A limit of 0 is no limit.
+func wrapIndented(line string, width, limit int) []string {
+	line = strings.ReplaceAll(line, "\t", "  ")
+	margin := min(len(line)-len(strings.TrimLeft(line, " ")), width/2)
+	width -= margin
+	lines := terminal.Wrap(line, width)
 	if limit > 0 && len(lines) > limit {
 		last := []rune(strings.Join(lines[limit-1:], " "))
 		lines = lines[:limit]
 		lines[limit-1] = string(last[:min(len(last), width-3)]) + "..."
 	}
-	for _, l := range lines {
-		p.Line(prefix + l)
-		prefix = strings.Repeat(" ", indent)
+	for i, l := range lines {
+		lines[i] = strings.Repeat(" ", margin) + l
 	}
+	return lines
 }
 
 // findings prints at most limit findings, unless limit is 0.
-func (p *printer) findings(all []explain.Finding, limit int) {
+func (p *printer) findings(title string, all []explain.Finding, limit int) {
 	if len(all) == 0 {
 		return
 	}
 	p.Line("")
 	if limit == 0 || len(all) <= limit {
-		p.Line("Findings:")
+		p.Line(title + ":")
 	} else {
-		p.Text(fmt.Sprintf("Findings (%d of %d):", limit, len(all)))
+		p.Text(fmt.Sprintf("%s (%d of %d):", title, limit, len(all)))
 		all = all[:limit]
 	}
 	for _, f := range all {
@@ -144,38 +237,52 @@ func (p *printer) findings(all []explain.Finding, limit int) {
 		for _, i := range f.Steps {
 			numbers = append(numbers, fmt.Sprint(i+1))
 		}
+		cited := ""
 		switch len(numbers) {
 		case 0:
 		case 1:
-			f.Text += " (step " + numbers[0] + ")"
+			cited = " (step " + numbers[0] + ")"
 		default:
-			f.Text += " (steps " + strings.Join(numbers, ", ") + ")"
+			cited = " (steps " + strings.Join(numbers, ", ") + ")"
 		}
-		p.hanging("  - ", f.Text, 0)
+		if statement, quoted, multiline := strings.Cut(f.Text, "\n"); multiline { // a quoted line gets no suffix
+			p.hanging("  - ", statement+cited+"\n"+quoted, 0)
+		} else {
+			p.hanging("  - ", statement+cited, 0)
+		}
 	}
 }
 
-// steps prints the key steps of an explanation, each in at most limit lines and with its number in the full list of
-// steps. If limit is 0, it prints all steps in full.
-func (p *printer) steps(x *explain.Explanation, limit int) {
-	all := x.Story.Steps
-	if len(all) == 0 {
+// steps prints the key steps of a story, or all steps if limit is 0. See [printer.hanging] for limit.
+func (p *printer) steps(all []explain.Step, limit int) {
+	shown, title := shownSteps(all, limit), "Steps:"
+	if len(shown) < len(all) {
+		title = fmt.Sprintf("Key steps (%d of %d; --verbose prints all):", len(shown), len(all))
+	}
+	p.stepList(title, all, shown, limit)
+}
+
+// shownSteps returns the indexes of the key steps, or of all steps if limit is 0.
+func shownSteps(all []explain.Step, limit int) (indexes []int) {
+	if limit > 0 {
+		return page.KeySteps(all)
+	}
+	for i := range all {
+		indexes = append(indexes, i)
+	}
+	return indexes
+}
+
+// stepList prints the steps with the given indexes, each with its number in the full list of steps.
+func (p *printer) stepList(title string, all []explain.Step, indexes []int, limit int) {
+	if len(indexes) == 0 {
 		return
 	}
-	key, verbose := page.KeySteps(all), limit == 0
 	p.Line("")
-	if verbose || len(key) == len(all) {
-		p.Line("Steps:")
-	} else {
-		p.Text(fmt.Sprintf("Key steps (%d of %d; --verbose prints all):", len(key), len(all)))
-	}
+	p.Text(title)
 	digits, clock := len(fmt.Sprint(len(all))), len(page.Clock(all[len(all)-1].At))
-	for i, s := range all {
-		if !verbose && !slices.Contains(key, i) {
-			continue
-		}
-		prefix := fmt.Sprintf("  %*d  %*s  ", digits, i+1, clock, page.Clock(s.At))
-		p.hanging(prefix, s.Text, limit)
+	for _, i := range indexes {
+		p.hanging(fmt.Sprintf("  %*d  %*s  ", digits, i+1, clock, page.Clock(all[i].At)), all[i].Text, limit)
 	}
 }
 

@@ -50,3 +50,47 @@ func TestExplanationFitsTheScreen(t *testing.T) {
 		}
 	}
 }
+
+func TestLastExplanationPrintsOnlyNewParts(t *testing.T) {
+	run := &labs.Run{Verdict: history.Fail, Reason: "a node broke"}
+	explanation := func(findings, steps string) *explain.Explanation {
+		x := &explain.Explanation{Original: run, Run: run, Notes: []string{"a note"}}
+		for text := range strings.FieldsSeq(findings) {
+			x.Story.Findings = append(x.Story.Findings, explain.Finding{Text: "finding-" + text})
+		}
+		for text := range strings.FieldsSeq(steps) {
+			x.Story.Steps = append(x.Story.Steps, explain.Step{Text: "step-" + text})
+		}
+		return x
+	}
+	for _, c := range []struct{ findings, steps, want string }{
+		{"a", "a b c", ""},
+		{"b a", "a b d", "New findings: - finding-b New or changed steps, numbered as on the final page: 3 0.0000 s step-d "},
+		{"a", "a d e", "Findings: - finding-a Steps: 1 0.0000 s step-a 2 0.0000 s step-d 3 0.0000 s step-e "},
+	} {
+		var text bytes.Buffer
+		o := &Writer{stdout: &text, screen: terminal.Screen{Width: 80}, human: true}
+		o.PrintFirstExplanation(explanation("a", "a b c"), "run")
+		text.Reset()
+		if err := o.PrintExplanation(explanation(c.findings, c.steps), "run"); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(strings.Fields(text.String()), " "); got != c.want+"page: run/explain.html" {
+			t.Errorf("findings %s and steps %s: %s", c.findings, c.steps, got)
+		}
+	}
+}
+
+func TestTracebackKeepsItsLinesAndIndentation(t *testing.T) {
+	const traceback = "n1 logs:\nTraceback\n  File a\n\tf()\n  File b\nKeyError: \x1b\n"
+	for limit, want := range map[int]string{
+		0: "> n1 logs:\n  Traceback\n    File a\n    f()\n    File b\n  KeyError: \\x1b\n",
+		2: "> n1 logs:\n  Traceback\n  ... 2 more lines\n    File b\n  KeyError: \\x1b\n",
+	} {
+		var text bytes.Buffer
+		newPrinter(&text, terminal.Screen{Width: 80}).hanging("> ", traceback, limit)
+		if text.String() != want {
+			t.Errorf("limit %d:\n%s", limit, &text)
+		}
+	}
+}

@@ -46,5 +46,6 @@ func (b *Bar) replace(text string) { fmt.Fprint(b.w, Overwrite(text)) }
 func (b *Bar) Clear() {
 	if b != nil && b.on {
 		b.replace("")
+		b.next = time.Time{}
 	}
 }

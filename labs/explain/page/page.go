@@ -19,6 +19,7 @@ import (
 // Options hold the information for the page that is not part of the explanation.
 type Options struct {
 	Command string // repeats the explained run; may be empty
+	Refined string // the address of the page that refines this incomplete explanation; may be empty
 }
 
 var (
@@ -84,6 +85,16 @@ func Write(w io.Writer, x *explain.Explanation, o Options) error {
 		}
 	}
 	return parsed().Execute(w, v)
+}
+
+// incompleteMark is in the head of the page of an incomplete explanation, before any text from the run.
+const incompleteMark = `<meta name="explanation" content="incomplete"/>`
+
+// IsIncomplete reports whether r holds the page of an incomplete explanation. It reads only the start of the page.
+func IsIncomplete(r io.Reader) bool {
+	const headBytes = 512
+	head, _ := io.ReadAll(io.LimitReader(r, headBytes)) // a page that cannot be read has no mark
+	return strings.Contains(string(head), incompleteMark)
 }
 
 // quotedReason returns the evidence of the failure with its final punctuation, and the output that it quotes; see [excerpt.Split].
