@@ -34,7 +34,7 @@ func (r *replayer) contrast() error {
 	r.begin("comparing", 2)
 	traces := [2]*trace.Trace{x.Trace}
 	for i, bug := range []string{x.Run.Options.Bug, ""} {
-		if i == 0 && len(x.Trace.Notes) == 0 { // the trace is whole
+		if i == 0 && (len(x.Trace.Gaps) == 0 || x.Trace.Gaps[0].From > 0) { // the trace starts at time 0
 			continue
 		}
 		o := r.again(x.Run)

@@ -192,8 +192,9 @@ func (p *printer) hanging(prefix, text string, limit int) {
 	indent := utf8.RuneCountInString(prefix)
 	width := max(p.Screen.Width-indent, 16)
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
-	if omitted := len(lines) - 2*limit; limit > 0 && omitted > 1 {
-		lines = slices.Replace(lines, limit, limit+omitted, "... "+phrase.Count(omitted, "more line"))
+	if end := 2 * limit; limit > 0 && len(lines) > 2*end+1 {
+		omitted := len(lines) - 2*end
+		lines = slices.Replace(lines, end, end+omitted, "... "+phrase.Count(omitted, "more line"))
 	}
 	for _, line := range lines {
 		for _, l := range wrapIndented(line, width, limit) {

@@ -11,10 +11,11 @@ import (
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/explain"
+	"faultlab/nemesis"
 )
 
 func TestExplanationFitsTheScreen(t *testing.T) {
-	long := strings.Repeat("a node says \x1b[2J and\nmore ", 6)
+	long := strings.Repeat("a node says \x1b[2J and\rmore ", 6)
 	run := &labs.Run{Verdict: history.Fail, Reason: "a node broke"}
 	x := &explain.Explanation{Original: run, Run: run, Certainty: &explain.Certainty{
 		Points: []explain.Point{
@@ -52,7 +53,7 @@ func TestExplanationFitsTheScreen(t *testing.T) {
 }
 
 func TestLastExplanationPrintsOnlyNewParts(t *testing.T) {
-	run := &labs.Run{Verdict: history.Fail, Reason: "a node broke"}
+	run := &labs.Run{Verdict: history.Fail, Reason: "a node broke", Schedule: nemesis.Schedule{{}}}
 	explanation := func(findings, steps string) *explain.Explanation {
 		x := &explain.Explanation{Original: run, Run: run, Notes: []string{"a note"}}
 		for text := range strings.FieldsSeq(findings) {
@@ -85,7 +86,7 @@ func TestTracebackKeepsItsLinesAndIndentation(t *testing.T) {
 	const traceback = "n1 logs:\nTraceback\n  File a\n\tf()\n  File b\nKeyError: \x1b\n"
 	for limit, want := range map[int]string{
 		0: "> n1 logs:\n  Traceback\n    File a\n    f()\n    File b\n  KeyError: \\x1b\n",
-		2: "> n1 logs:\n  Traceback\n  ... 2 more lines\n    File b\n  KeyError: \\x1b\n",
+		1: "> n1 logs:\n  Traceback\n  ... 2 more lines\n    File b\n  KeyError: \\x1b\n",
 	} {
 		var text bytes.Buffer
 		newPrinter(&text, terminal.Screen{Width: 80}).hanging("> ", traceback, limit)
