@@ -70,10 +70,10 @@ func (s *slice) lostWrite(op *operation) *observation {
 	if last := moment(losses[len(losses)-1].At); last != moment(losses[0].At) {
 		when = "From " + moment(losses[0].At) + " to " + last
 	}
-	text := fmt.Sprintf("%s, %s lost the write of %s, because %s.", when, list(losers), request(op), lossReason(losses[0]))
+	text := fmt.Sprintf("%s, %s lost the write of %s, because %s.", when, s.list(losers), request(op), lossReason(losses[0]))
 	kept = slices.DeleteFunc(kept, func(w *trace.Event) bool { return w.ID > losses[0].ID || slices.Contains(losers, w.Node) })
 	if len(kept) > 0 {
-		text += " It survived on " + list(lanesOf(kept, nodeOf)) + "."
+		text += " It survived on " + s.list(lanesOf(kept, nodeOf)) + "."
 	} else if !op.inferred && !s.mayHide(op, losses[0], writeOfOthers(s.Content(losses[0]).Name, losers)) {
 		text += " No other node had written it."
 	}
@@ -112,18 +112,18 @@ func (s *slice) earlyAcknowledgement(op *operation) *observation {
 	if s.mayHide(op, s.Event(left), writeOfOthers(first.Name, lanesOf(written, nodeOf))) || s.writtenForEarlierAttempt(op) {
 		return nil
 	}
-	text := fmt.Sprintf("%s acknowledged %s at %s, ", reply.Node, request(op), moment(max(reply.At, reply.Left)))
+	text := fmt.Sprintf("%s acknowledged %s at %s, ", s.name(reply.Node), request(op), moment(max(reply.At, reply.Left)))
 	switch {
 	case len(written) == 0:
 		text += "before any node had written it to disk."
 	case len(durable) > 0:
-		text += fmt.Sprintf("when it was durable only on %s, of the %d nodes that keep %s.", list(safe), len(replicas), fileName(first.Name))
+		text += fmt.Sprintf("when it was durable only on %s, of the %d nodes that keep %s.", s.list(safe), len(replicas), fileName(first.Name))
 	case s.syncState(written[0]) == syncedInVain:
-		text += fmt.Sprintf("when it was not durable on %s: %s.", written[0].Node, lossReason(s.fate(written[0])))
+		text += fmt.Sprintf("when it was not durable on %s: %s.", s.name(written[0].Node), lossReason(s.fate(written[0])))
 	case !slices.ContainsFunc(written, func(w *trace.Event) bool { return s.syncState(w) == synced || s.syncState(w) == interrupted }):
-		text += fmt.Sprintf("when it was not durable: %s had written it without an fsync.", list(lanesOf(written, nodeOf)))
+		text += fmt.Sprintf("when it was not durable: %s had written it without an fsync.", s.list(lanesOf(written, nodeOf)))
 	default:
-		text += fmt.Sprintf("before the fsync of %s had completed.", list(lanesOf(written, nodeOf)))
+		text += fmt.Sprintf("before the fsync of %s had completed.", s.list(lanesOf(written, nodeOf)))
 	}
 	return &observation{text, append(written, reply)}
 }
@@ -179,7 +179,7 @@ func (s *slice) changedRequest(op *operation) *observation {
 			i := slices.IndexFunc(after, func(g field) bool { return g.name == f.name && g.value != "" && s.matcher.requests[g] == nil })
 			if i >= 0 {
 				return &observation{fmt.Sprintf("At %s, %s appeared again on %s with a different %s: %q instead of %q.",
-					moment(e.At), request(op), e.Node, f.name, after[i].value, f.value), []*trace.Event{first, e}}
+					moment(e.At), request(op), s.name(e.Node), f.name, after[i].value, f.value), []*trace.Event{first, e}}
 			}
 		}
 	}
@@ -201,7 +201,7 @@ func (s *slice) complaint(op *operation) *observation {
 				continue
 			}
 			return &observation{fmt.Sprintf("%s received %s in a message of type %s, and sent nothing in response. It logged: %s",
-				receive.Node, request(op), send.Type, clip(lines[len(lines)-1].Text, maxContent)), []*trace.Event{send, lines[len(lines)-1]}}
+				s.name(receive.Node), request(op), send.Type, clip(lines[len(lines)-1].Text, maxContent)), []*trace.Event{send, lines[len(lines)-1]}}
 		}
 	}
 	return nil
@@ -215,7 +215,7 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 	}
 	reply := s.reply(op)
 	o := &observation{events: []*trace.Event{reply}}
-	o.text = fmt.Sprintf("%s answered %s from its own state, without waiting for any other node.", reply.Node, request(op))
+	o.text = fmt.Sprintf("%s answered %s from its own state, without waiting for any other node.", s.name(reply.Node), request(op))
 	bare := o.text
 	for _, earlier := range s.ops {
 		if earlier != op && earlier.ok() && earlier.end.ID < op.invoke.ID && len(earlier.carriers) > 0 && s.lacked(earlier, reply.Node, reply) {
@@ -317,7 +317,7 @@ func (s *slice) repeatedRequest(op *operation) *observation {
 		}
 		again := between[max(0, slices.IndexFunc(between, func(e *trace.Event) bool { return isClient(e.Node) }))]
 		return &observation{fmt.Sprintf("%s was sent again by %s at %s. The request was written to %s twice: at %s and at %s.",
-			sentence(request(op)), name(again.Node), moment(again.At), fileName(first.Name), moment(first.At), moment(second.At)),
+			sentence(request(op)), s.name(again.Node), moment(again.At), fileName(first.Name), moment(first.At), moment(second.At)),
 			[]*trace.Event{first, again, second}}
 	}
 	return nil
@@ -360,7 +360,7 @@ func (s *slice) undelivered(op *operation) *observation {
 		return nil
 	}
 	return &observation{sentence(fmt.Sprintf("%s had not reached %s by %s: %s when %s sent it at %s.", request(op),
-		list(lanesOf(drops, nodeOf)), moment(end.At), drops[0].Detail, drops[0].Peer, moment(s.Content(drops[0]).At))), drops[:1]}
+		s.list(lanesOf(drops, nodeOf)), moment(end.At), drops[0].Detail, s.name(drops[0].Peer), moment(s.Content(drops[0]).At))), drops[:1]}
 }
 
 // unanswered notices that a running node received a request and never replied.
@@ -372,7 +372,7 @@ func (s *slice) unanswered(op *operation) *observation {
 	if i < 0 || s.band(trace.DownBand, op.own[i].Node, op.end.At) != nil || s.hasGap(op.own[i].At, s.End) {
 		return nil
 	}
-	return &observation{fmt.Sprintf("%s received %s at %s and never replied.", op.own[i].Node, request(op), moment(op.own[i].At)),
+	return &observation{fmt.Sprintf("%s received %s at %s and never replied.", s.name(op.own[i].Node), request(op), moment(op.own[i].At)),
 		[]*trace.Event{op.own[i], op.end}}
 }
 
@@ -408,7 +408,7 @@ func (s *slice) repetition(op *operation) *observation {
 		o.events = append(o.events, cause)
 	}
 	o.text = fmt.Sprintf("In the %s before the last operation ended, %s sent %s the same message %d times: %s.",
-		span(op.last().At-events[0].At), most.Node, most.Peer, counts[key(most)], content(most))
+		span(op.last().At-events[0].At), s.name(most.Node), s.name(most.Peer), counts[key(most)], content(most))
 	return o
 }
 
@@ -421,7 +421,7 @@ func (s *slice) overlap(op *operation) *observation {
 		mine, theirs := op.firstWrite(), other.firstWrite()
 		if mine.Name == theirs.Name && theirs.ID <= mine.ID && mine.ID < other.last().ID {
 			return &observation{fmt.Sprintf("Two requests were in progress at once: %s wrote %s to %s before %s had been answered.",
-				mine.Node, request(op), fileName(mine.Name), request(other)), []*trace.Event{theirs, mine}}
+				s.name(mine.Node), request(op), fileName(mine.Name), request(other)), []*trace.Event{theirs, mine}}
 		}
 	}
 	return nil
@@ -441,7 +441,8 @@ func (s *slice) restartBetween(op *operation) *observation {
 	if crash == nil || boot == nil || crash.ID < op.invoke.ID || boot.ID < crash.ID {
 		return nil
 	}
-	text := fmt.Sprintf("%s, which gave the last reply, had crashed at %s (%s) and restarted at %s.", crash.Node, moment(crash.At), crash.Detail, moment(boot.At))
+	text := fmt.Sprintf("%s, which gave the last reply, had crashed at %s (%s) and restarted at %s.",
+		s.name(crash.Node), moment(crash.At), crash.Detail, moment(boot.At))
 	write := func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite && !isSnapshot(e) }
 	signature := s.matcher.signature(op)
 	recognizable := signature.attempts > 0 && (!s.matcher.raw || slices.ContainsFunc(signature.fields, distinctive))

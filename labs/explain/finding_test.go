@@ -3,6 +3,7 @@ package explain
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -300,5 +301,42 @@ func FuzzObjects(f *testing.F) {
 				}
 			}
 		}
+	})
+}
+
+func TestEqualRepliesAtDifferentTimesAreSeparateSteps(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	reply := s.call("n1", put)
+	s.replicate("n2", put)
+	s.now += 100 * tick
+	s.replicate("n3", put)
+	reply()
+	s.safeGet("n1")
+	wantSteps(t, s.story(), "n2 and n3 write to log and fsync: key:k1,session:s1,value:v100 (the last is n3, at 0.111 s)",
+		"n2 sends append_ok", "n3 sends append_ok")
+}
+
+func TestNodeWithTheNameOfAClientIsCalledNode(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	reply := s.call("c0", put)
+	s.write("c0", "log", put, false)
+	reply()
+	s.safeGet("n1")
+	story := s.story()
+	wantSteps(t, story, "Client c0 sends node c0 a request", "Node c0 replies to client c0", "Client c1 sends n1 a request")
+	wantFinding(t, story, "Node c0 acknowledged client c0's request")
+}
+
+// wantFinding checks that one finding of the story has all these texts.
+func wantFinding(t *testing.T, story Story, want ...string) {
+	t.Helper()
+	if !hasFinding(story, want...) {
+		t.Errorf("no finding has %q: %+v", want, story.Findings)
+	}
+}
+
+func hasFinding(story Story, parts ...string) bool {
+	return slices.ContainsFunc(story.Findings, func(f Finding) bool {
+		return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(f.Text, part) })
 	})
 }

@@ -152,61 +152,6 @@ func (s *slice) addRecovery(sc scope) {
 
 func (s *slice) isDown(e *trace.Event) bool { return s.band(trace.DownBand, e.Node, e.At) != nil }
 
-// addLeaders adds the leader changes that show which node led each consensus group at each event of the causal slice.
-// It also adds the last leadership of each node that replied to a client.
-func (s *slice) addLeaders(sc scope) {
-	changes := map[string][]*trace.Event{} // by group
-	for i := range s.between(0, s.horizon) {
-		if e := &s.Events[i]; e.Kind == trace.Leader {
-			changes[e.Group] = append(changes[e.Group], e)
-		}
-	}
-	var found []*trace.Event
-	latest := func(group, node string, before trace.ID) {
-		for _, e := range slices.Backward(changes[group]) {
-			if e.ID < before && (node == "" || e.Node == node) {
-				found = append(found, e)
-				return
-			}
-		}
-	}
-	for _, e := range s.sorted() {
-		latest(e.Group, "", e.ID)
-	}
-	for _, op := range s.ops {
-		if reply := s.reply(op); reply != nil && s.alone(op) {
-			for _, group := range sc.groups {
-				latest(group, "", reply.ID)
-				latest(group, reply.Node, reply.ID)
-			}
-		}
-	}
-	for _, e := range found {
-		// Show the first leader of a group only if a later leader is shown too.
-		other := func(o *trace.Event) bool { return o.Group == e.Group && o != e }
-		if e != changes[e.Group][0] || slices.ContainsFunc(found, other) {
-			s.add(e)
-		}
-	}
-}
-
-// alone reports whether a node answered the operation in the handler of the request, without a message to another node.
-func (s *slice) alone(op *operation) bool {
-	reply := s.reply(op)
-	if reply == nil || s.Source == trace.GoPrograms {
-		return false
-	}
-	request := s.Event(reply.Cause)
-	if request == nil || request.Kind != nodes.ActionReceive || request.Op != op.invoke.Op {
-		return false
-	}
-	// In a trace of real processes, the recorded cause of a reply is always its request, even if the node waited for
-	// other messages in between.
-	return s.exactCauses() || !s.hasGap(request.At, reply.At) && !slices.ContainsFunc(s.between(request.ID, reply.ID), func(e trace.Event) bool {
-		return e.Kind == nodes.ActionReceive && e.Node == reply.Node && !isClient(e.Peer)
-	})
-}
-
 // addRemarksOfHandlers adds the log lines, uncommon probes and relevant clock reads that occurred while nodes handled
 // the events of the causal slice.
 func (s *slice) addRemarksOfHandlers() {

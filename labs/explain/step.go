@@ -19,8 +19,12 @@ type draft struct {
 
 func (d *draft) head() *trace.Event { return d.heads[0] }
 
-// foldWithin is the time within which events that say the same become one step.
-const foldWithin = 250 * time.Millisecond
+const (
+	// foldWithin is the time within which events that say the same become one step.
+	foldWithin = 250 * time.Millisecond
+	// atOnce is the time within which events count as simultaneous. Only simultaneous messages become one step.
+	atOnce = 2 * time.Millisecond
+)
 
 // drafts groups the events of the causal slice into story steps, in time order. Faults are not included.
 func (s *slice) drafts() []*draft {
@@ -89,7 +93,8 @@ func (s *slice) folds(d *draft, e *trace.Event) bool {
 	switch e.Kind {
 	case nodes.ActionSend:
 		senders, receivers := lanesOf(d.heads, nodeOf), lanesOf(d.heads, peerOf)
-		return same && (len(senders) == 1 && h.Node == e.Node || len(receivers) == 1 && h.Peer == e.Peer)
+		oneEnd := len(senders) == 1 && h.Node == e.Node || len(receivers) == 1 && h.Peer == e.Peer
+		return same && oneEnd && e.At-h.At <= atOnce
 	case nodes.ActionWrite:
 		return same && s.syncState(h) == s.syncState(e)
 	}

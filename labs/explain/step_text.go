@@ -70,10 +70,10 @@ func (s *slice) step(d *draft) Step {
 			st.Text += "; the clock is " + h.Detail
 		}
 	case trace.Leader:
-		st.Label = strings.TrimSuffix("leader of "+h.Group, " of ")
-		if st.Text = who + " becomes the " + st.Label; strings.ContainsAny(h.Text, digits) {
-			st.Text += " (" + h.Text + ")" // its term
+		if st.Label = leaderOf(h.Group); strings.ContainsAny(h.Text, digits) {
+			st.Label += " (" + h.Text + ")" // its term
 		}
+		st.Text = who + " becomes the " + st.Label
 	case trace.Probe:
 		st.Label, st.Text = h.Text, does("reports", "report")+": "+h.Text
 	case trace.Log:
@@ -82,12 +82,18 @@ func (s *slice) step(d *draft) Step {
 		st.Label = cmp.Or(content(h), h.Detail)
 		st.Text = does("reports", "report") + " " + st.Label
 	}
+	if last := d.heads[len(d.heads)-1]; last.At-h.At > atOnce {
+		st.Text += fmt.Sprintf(" (the last is %s, at %s)", s.name(last.Node), moment(last.At))
+	}
 	if n := s.repeats[h.ID]; n > 0 {
 		st.Text += fmt.Sprintf(" (left out: %d earlier like it)", n)
 	}
 	st.Label, st.Text = clip(st.Label, maxLabel), sentence(st.Text)
 	return st
 }
+
+// leaderOf returns "leader of A2", or "leader" if the group has no name.
+func leaderOf(group string) string { return strings.TrimSuffix("leader of "+group, " of ") }
 
 // inFunction returns the innermost function of an event's call stack, in the form " in machine.leased", or "".
 func inFunction(e *trace.Event) string {
@@ -108,7 +114,7 @@ func (s *slice) wordRequest(st *Step, d *draft) {
 		to = op.end.Peer
 	}
 	st.Kind, st.Label = RequestStep, content(h)
-	st.Text = name(h.Node) + " sends " + cmp.Or(to, "a node") + " a request, " + content(h) + deliveries(d)
+	st.Text = name(h.Node) + " sends " + cmp.Or(s.name(to), "a node") + " a request, " + content(h) + s.deliveries(d)
 }
 
 func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
@@ -122,7 +128,7 @@ func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
 	if h := d.head(); h != end {
 		from = h.Node
 	}
-	st.Text = fmt.Sprintf("%s replies to %s, %s", from, name(end.Node), content(end))
+	st.Text = fmt.Sprintf("%s replies to %s, %s", s.name(from), name(end.Node), content(end))
 	if end.Detail != string(history.OK) {
 		st.Text += " (outcome: " + end.Detail + ")"
 	}
@@ -131,16 +137,16 @@ func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
 func (s *slice) wordMessage(st *Step, d *draft) {
 	h := d.head()
 	st.Kind, st.Label = MessageStep, content(h)
-	to := list(lanesOf(d.heads, peerOf))
+	to := s.list(lanesOf(d.heads, peerOf))
 	if len(d.heads) == 1 && h.Peer == h.Node {
 		to = "itself"
 	}
 	if op := s.byIndex[h.Op]; op != nil && isClient(h.Node) && len(op.own) > 0 && op.own[0].Text == h.Text {
 		st.Label = "the same request again"
-		st.Text = fmt.Sprintf("%s sends the same request again, to %s%s", name(h.Node), to, deliveries(d))
+		st.Text = fmt.Sprintf("%s sends the same request again, to %s%s", name(h.Node), to, s.deliveries(d))
 		return
 	}
-	st.Text = fmt.Sprintf("%s %s %s to %s", list(st.Lanes), verb(st.Lanes, "sends", "send"), cmp.Or(h.Type, "a message"), to)
+	st.Text = fmt.Sprintf("%s %s %s to %s", s.list(st.Lanes), verb(st.Lanes, "sends", "send"), cmp.Or(h.Type, "a message"), to)
 	if h.Group != "" {
 		st.Text += " in " + h.Group
 	}
@@ -148,7 +154,7 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 	if h.Text != "" {
 		st.Text += ": " + s.excerpt(h)
 	}
-	st.Text += deliveries(d)
+	st.Text += s.deliveries(d)
 }
 
 // trigger returns " on a timer (name)" if a timer caused the event, and else "".
@@ -160,7 +166,7 @@ func (s *slice) trigger(e *trace.Event) string {
 }
 
 // deliveries describes the delivery problems of a story step's messages, as a suffix for the step's text.
-func deliveries(d *draft) string {
+func (s *slice) deliveries(d *draft) string {
 	var notes []string
 	add := func(note string) {
 		if !slices.Contains(notes, note) {
@@ -176,9 +182,9 @@ func deliveries(d *draft) string {
 		})
 		switch {
 		case e.Kind == nodes.ActionDrop:
-			add(fmt.Sprintf("It never reaches %s: %s", list(alike), e.Detail))
+			add(fmt.Sprintf("It never reaches %s: %s", s.list(alike), e.Detail))
 		case e.Kind == nodes.ActionReceive && e.Detail != "":
-			add(fmt.Sprintf("It reaches %s at %s (%s)", name(e.Node), moment(e.At), e.Detail))
+			add(fmt.Sprintf("It reaches %s at %s (%s)", s.name(e.Node), moment(e.At), e.Detail))
 		}
 	}
 	if len(notes) == 0 {

@@ -29,13 +29,21 @@ func list(lanes []string) string {
 	return strings.Join(names, "")
 }
 
-// list is like the function [list], but returns a text such as "all 9 nodes" for a long list that contains every node.
+// list is like the function [list], but returns a text such as "all 9 nodes" for a long list that contains every node. It
+// returns "node c3" or "nodes c1 and c2" if a client has the name of one of the nodes.
 func (x *index) list(lanes []string) string {
-	if len(lanes) > 3 && len(lanes) == len(x.Nodes) && !slices.ContainsFunc(lanes, isClient) {
+	switch {
+	case slices.ContainsFunc(lanes, isClient):
+	case len(lanes) > 3 && len(lanes) == len(x.Nodes):
 		return fmt.Sprintf("%s%d nodes", allWord, len(lanes))
+	case slices.ContainsFunc(lanes, func(node string) bool { return slices.Contains(x.Clients, node) }):
+		return verb(lanes, nodeWord, nodesWord) + list(lanes)
 	}
 	return list(lanes)
 }
+
+// name is [index.list] for one node or client.
+func (x *index) name(lane string) string { return x.list([]string{lane}) }
 
 // verb returns the singular form for one subject, and else the plural form.
 func verb(subjects []string, singular, plural string) string {
@@ -107,12 +115,14 @@ func request(op *operation) string {
 }
 
 // The words with which a subject starts, unless it is the name of a node.
-const clientWord, allWord = "client ", "all "
+const clientWord, nodeWord, nodesWord, allWord = "client ", "node ", "nodes ", "all "
 
 // sentence starts a text with a capital letter, unless it starts with the name of a node.
 func sentence(text string) string {
-	if strings.HasPrefix(text, clientWord) || strings.HasPrefix(text, allWord) {
-		return strings.ToUpper(text[:1]) + text[1:]
+	for _, word := range []string{clientWord, nodeWord, nodesWord, allWord} {
+		if strings.HasPrefix(text, word) {
+			return strings.ToUpper(text[:1]) + text[1:]
+		}
 	}
 	return text
 }

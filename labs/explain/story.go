@@ -136,7 +136,7 @@ func withFaultStep(steps []Step, w history.Window, step Step) []Step {
 
 // addFinding adds an observation to the story's findings, and sets Step.Key on the steps that show it.
 func (story *Story) addFinding(o observation) {
-	f := Finding{Text: o.text}
+	f := Finding{Text: sentence(o.text)}
 	for i := range story.Steps {
 		step := &story.Steps[i]
 		if slices.ContainsFunc(o.events, func(e *trace.Event) bool { return slices.Contains(step.Events, e.ID) }) {

@@ -75,7 +75,7 @@ function paintBands(frame) {
     for (const i of lanes) paint(g, x1, x2, L.y[i], L.heights[i]);
     if (band.kind === "fault") {
       paintFault(frame, band, x1, x2);
-    } else if (lanes.length && x2 - x1 > 12) {
+    } else if (lanes.length && x2 - x1 > 12 && !namedByStep(band)) {
       const y = L.y[lanes[0]], left = Math.max(x1, L.left) + 6, dy = band.kind === "skew" ? -16 : 14;
       const text = band.kind === "down" && band.label !== "down" ? "down: " + band.label : band.label;
       const spots = width => [dy, -dy].flatMap(dy => [0, 0.2, 0.4, 0.6, 0.8, 1]
@@ -86,6 +86,10 @@ function paintBands(frame) {
     }
   }
 }
+
+// namedByStep reports whether a leadership starts with a step in the window, whose label already names it.
+const namedByStep = band => band.kind === "leader" && T.kind[band.fromRow] === LEADER && T.stepOf.has(band.fromRow) &&
+  V.index[band.fromRow] >= 0 && onCanvas(xOfRow(band.fromRow));
 
 function paintFault(frame, band, x1, x2) {
   const g = frame.g, top = AXIS_HEIGHT + band.level * FAULT_HEIGHT, y = top + FAULT_HEIGHT / 2, left = Math.max(x1, L.left) + 4;
