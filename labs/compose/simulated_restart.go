@@ -178,7 +178,7 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 		return
 	}
 	delay := s.exits.Add(exit, c.elapsed()-s.launched)
-	note(fmt.Sprint("exited by itself with status ", e.Status))
+	c.output.note(c.Now(), id, fmt.Sprint(nodes.ExitNote, "status ", e.Status))
 	switch {
 	case !c.output.begun:
 		if err := s.exitAtStart(exit, e); err != nil {

@@ -50,6 +50,9 @@ func (m mount) OpenFile(name string, flag sys.Oflag, _ fs.FileMode) (sys.File, s
 	name = clean(name)
 	x := m.folder.Lookup(name)
 	writes := flag&(sys.O_RDWR|sys.O_WRONLY) != 0
+	if x == nil && flag&sys.O_CREAT == 0 || x != nil && flag&(sys.O_WRONLY|sys.O_TRUNC) == 0 {
+		m.folder.trace.recordUse(name, x)
+	}
 	switch {
 	case x == nil && flag&sys.O_CREAT == 0:
 		return nil, sys.ENOENT
@@ -87,6 +90,7 @@ func (m mount) Stat(name string) (stat.Stat_t, sys.Errno) {
 	if x := m.folder.Lookup(clean(name)); x != nil {
 		return status(x), 0
 	}
+	m.folder.trace.recordUse(clean(name), nil)
 	return stat.Stat_t{}, sys.ENOENT
 }
 

@@ -145,7 +145,7 @@ func (f *folder) losePower(seed uint64) {
 			continue
 		}
 		if listed++; listed <= lossesMax {
-			f.env.Logf("power loss: %s: %s", path.Join(name, l.Name), l.What)
+			f.env.Logf("%s%s: %s", nodes.PowerLossNote, path.Join(name, l.Name), l.What)
 		}
 	}
 	if listed > 0 {

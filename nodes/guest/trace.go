@@ -1,6 +1,10 @@
 package guest
 
-import "faultlab/nodes"
+import (
+	"time"
+
+	"faultlab/nodes"
+)
 
 // A tracer filters the simulator's actions before they reach Spec.Tracer. A program's file system is stored in a log,
 // and the tracer shows the file operations instead of that log's records. It omits timers and clock reads unless output
@@ -10,6 +14,7 @@ type tracer struct {
 	files    map[nodes.ID]*fileTrace
 	withheld []nodes.Action // of the current call of a node: its timer and its first clock read
 	internal bool           // the file system, not the program, is calling the simulator
+	now      time.Duration  // of the last action
 }
 
 func newTracer(t nodes.Tracer) *tracer {
@@ -18,6 +23,7 @@ func newTracer(t nodes.Tracer) *tracer {
 
 // Record implements [nodes.Tracer].
 func (t *tracer) Record(a nodes.Action) nodes.ActionID {
+	t.now = a.At
 	switch a.Kind {
 	case nodes.ActionTimer:
 		t.withheld = append(t.withheld[:0], a)
@@ -28,7 +34,7 @@ func (t *tracer) Record(a nodes.Action) nodes.ActionID {
 		}
 		return 0
 	case nodes.ActionWrite:
-		return t.files[a.Node].record(a)
+		return t.files[a.Node].record()
 	case nodes.ActionSync:
 		return t.files[a.Node].recordSync(a)
 	case nodes.ActionSynced:

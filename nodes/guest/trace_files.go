@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashfs"
+	"faultlab/nodes/internal/recovered"
 )
 
 // A fileTrace records the file operations of one node, across restarts.
@@ -20,7 +20,7 @@ type fileTrace struct {
 	*tracer
 	node nodes.ID
 	fs   *crashfs.Memory
-	now  time.Duration // of the last record of the log
+	used recovered.Files
 
 	current *change                           // the change whose record is being appended to the log
 	paths   map[crashfs.Inode]string          // the last name of each file
@@ -60,6 +60,7 @@ func (t *tracer) open(env nodes.Env, fs *crashfs.Memory) *fileTrace {
 		t.files[env.ID()] = f
 	}
 	f.fs = fs
+	f.used.Boot(env.Boot())
 	f.findPaths()
 	return f
 }
@@ -119,9 +120,9 @@ func (f *fileTrace) moved(from, to string, n *crashfs.Node) {
 
 // record traces the current file operation instead of the simulator's write of the corresponding log record. The
 // operation has not been applied yet.
-func (f *fileTrace) record(logged nodes.Action) nodes.ActionID {
+func (f *fileTrace) record() nodes.ActionID {
 	c := f.current
-	if f.current, f.now = nil, logged.At; c == nil {
+	if f.current = nil; c == nil {
 		return 0 // a snapshot of the log
 	}
 	a := nodes.Action{At: f.now, Kind: nodes.ActionFile, Node: f.node, Name: f.paths[c.inode]}
@@ -146,7 +147,7 @@ func (f *fileTrace) record(logged nodes.Action) nodes.ActionID {
 		a.Detail, traced.inode = "removed", f.fs.Node(c.entry.Dir).Entries[c.entry.Name]
 	case rename:
 		traced.path, traced.inode = f.path(c.to), f.fs.Node(c.entry.Dir).Entries[c.entry.Name]
-		a.Detail = "renamed to " + traced.path
+		a.Detail = nodes.RenamedTo + traced.path
 	case failedFsync:
 		a.Detail, traced = nodes.NotSynced+": fsync failed", nil
 	case fsync:
@@ -156,6 +157,7 @@ func (f *fileTrace) record(logged nodes.Action) nodes.ActionID {
 		return 0
 	}
 	f.output(f.node)
+	f.used.Changed(a.Name, a.Detail)
 	if id := f.Tracer.Record(a); id != 0 && traced != nil {
 		traced.id = id
 		f.changes[a.Name] = append(f.changes[a.Name], traced)
@@ -164,6 +166,21 @@ func (f *fileTrace) record(logged nodes.Action) nodes.ActionID {
 		}
 	}
 	return 0 // so the simulator does not follow the record
+}
+
+// recordUse traces that the program has opened a file, or has not found it if n is nil; see [nodes.Opened]. f may be nil.
+func (f *fileTrace) recordUse(name string, n *crashfs.Node) {
+	if f == nil || !f.used.FirstUse(name, n != nil && !n.Dir) {
+		return
+	}
+	detail := nodes.NotFound
+	if n != nil && n.Dir {
+		detail = nodes.OpenedDirectory
+	} else if n != nil {
+		detail = nodes.OpenedFile(int64(len(n.Data)))
+	}
+	f.output(f.node)
+	f.Tracer.Record(nodes.Action{At: f.now, Kind: nodes.ActionFile, Node: f.node, Name: name, Detail: detail})
 }
 
 // recordSync traces an fsync. The simulator reports an fsync of the whole disk, so recordSync adds the file's name.

@@ -265,7 +265,7 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 		return
 	}
 	delay := s.exits.Add(exit, time.Since(p.began))
-	c.logLocked(s, "lab: exited by itself with "+exit.status())
+	c.logLocked(s, nodes.ExitNote+exit.status())
 	if c.abort == nil {
 		c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, exit) })
 	} else if err := s.exits.AtStart(s.id, exit); err != nil {

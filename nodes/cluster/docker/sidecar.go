@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker/holder"
 	"faultlab/nodes/host"
 	"faultlab/nodes/powerfs"
@@ -47,7 +48,7 @@ func poweredDisk(f *powerfs.FS, out io.Writer) holder.Disk {
 			all, err := f.Lose(draw)
 			fmt.Fprintf(out, "power loss: changes to %d files or directory entries were lost\n", len(all))
 			for _, l := range all {
-				fmt.Fprintf(out, "power loss: %s\n", l)
+				fmt.Fprintf(out, "%s%s\n", nodes.PowerLossNote, l)
 			}
 			return err
 		},

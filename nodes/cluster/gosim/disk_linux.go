@@ -57,7 +57,7 @@ func (f *fileSystem) powerLoss() (discarded bool) {
 	losses := f.PowerLoss(random)
 	f.logf("power loss: changes to %d files or directory entries were lost", len(losses))
 	for _, l := range losses[:min(len(losses), maxLoggedLosses)] {
-		f.logf("power loss: %s", l)
+		f.logf("%s%s", nodes.PowerLossNote, l)
 	}
 	return len(losses) > 0
 }
@@ -78,7 +78,7 @@ func (f *fileSystem) corrupt(d nodes.Damage) {
 		description = "the service has written no data that could be corrupted"
 	} else if f.machine.diskFaulted = true; f.machine.Traced != nil {
 		file, what, _ := strings.Cut(description, ": ")
-		f.machine.Traced.Changed(file, fmt.Sprintf("damaged: %s: %s", d.Form, what))
+		f.machine.Traced.Changed(file, fmt.Sprintf("%s%s: %s", nodes.Damaged, d.Form, what))
 	}
 	f.logf("%s: %s", d.Form, description)
 }

@@ -15,6 +15,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"faultlab/nodes"
 )
 
 // A Mode is a set of rules for what is durable.
@@ -269,9 +271,9 @@ func (d *Disk) PowerLoss(random *rand.Rand) ([]Loss, error) {
 	}
 	links := d.durableLinks()
 	for _, l := range links {
-		what := "its removal or replacement was undone"
+		what := nodes.RemovalUndone
 		if l.Inode == 0 {
-			what = "its creation was undone"
+			what = nodes.CreationUndone
 		}
 		losses = append(losses, Loss{l.Dir, l.Name, what})
 	}

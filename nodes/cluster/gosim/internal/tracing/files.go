@@ -37,7 +37,16 @@ func (m *Machine) File(contents io.ReaderAt) *File { return &File{machine: m, co
 // Changed records a change to a file other than a write, such as "removed".
 func (m *Machine) Changed(name, what string) {
 	if !m.client {
+		m.files.Changed(name, what)
 		m.record(nodes.Action{Kind: nodes.ActionFile, Name: name, Detail: what, Cause: m.cause()})
+	}
+}
+
+// Used records that a program has opened a file, or has not found it, if that is news; see [nodes.Opened]. written says
+// that a program has written to the file, possibly under another name.
+func (m *Machine) Used(name, what string, written bool) {
+	if !m.client && m.files.FirstUse(name, written) {
+		m.record(nodes.Action{Kind: nodes.ActionFile, Name: name, Detail: what, Cause: m.input})
 	}
 }
 
@@ -62,6 +71,7 @@ func (f *File) Write(name string, data []byte, offset int64) {
 	if m.client {
 		return
 	}
+	m.files.Changed(name, "")
 	s := f.decoder.Write(data)
 	s.Type = "write"
 	w := write{name: name, offset: offset, size: int64(len(data))}

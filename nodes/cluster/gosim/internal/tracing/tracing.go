@@ -9,6 +9,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/payload"
+	"faultlab/nodes/internal/recovered"
 )
 
 // maxBodies limits the total size in bytes of the message and write bodies in one trace. Once it is reached, actions
@@ -110,6 +111,7 @@ type Machine struct {
 	boot      nodes.Boot // the kind of the next one
 	paused    bool
 	resumedAt time.Duration
+	files     recovered.Files
 }
 
 // Machine adds the machine of a service or of a client.
@@ -160,6 +162,7 @@ func (m *Machine) record(a nodes.Action) nodes.ActionID {
 // Booted records the start of a service's program.
 func (m *Machine) Booted() {
 	m.input = m.record(nodes.Action{Kind: nodes.ActionBoot, Detail: m.boot.String()})
+	m.files.Boot(m.boot)
 	m.down, m.off, m.boot = false, false, nodes.Restart
 }
 

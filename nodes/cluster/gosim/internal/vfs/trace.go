@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 
+	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
@@ -48,11 +49,29 @@ func (l location) traceRename(to location, exchange bool) {
 	if !l.dir.isTraced() {
 		return
 	}
-	verb := "renamed to "
+	verb := nodes.RenamedTo
 	if exchange {
 		verb = "exchanged with "
 	}
 	l.traceChange(verb + path.Join(to.dir.path(), to.name))
+}
+
+// traceOpen reports that a program has opened an existing inode, and may read it.
+func (n *inode) traceOpen() {
+	switch {
+	case !n.isTraced():
+	case n.isDir():
+		n.fs.machine.Traced.Used(n.path(), nodes.OpenedDirectory, false)
+	case n.hasData():
+		n.fs.machine.Traced.Used(n.path(), nodes.OpenedFile(n.data.size), n.traced != nil)
+	}
+}
+
+// traceMissing reports a lookup that ended at the location, if nothing exists there.
+func (l location) traceMissing() {
+	if l.dir != nil && l.node == nil && l.dir.isTraced() {
+		l.dir.fs.machine.Traced.Used(path.Join(l.dir.path(), l.name), nodes.NotFound, false)
+	}
 }
 
 func resizeText(before, size int64) string {
