@@ -27,6 +27,10 @@ func (d *describer) describe(e *Event, body any) {
 	if body == nil {
 		return
 	}
+	if traceback, ok := body.(*entry); ok {
+		traceback.describe(e)
+		return
+	}
 	if line, ok := body.(string); ok {
 		if e.Text = cut(readableLine(line), MaxText); e.Text != line {
 			e.Body = cut(line, MaxBody)

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"unicode"
+
+	"faultlab/nodes"
 )
 
 // patternWords is the number of words of a log line that its pattern has. The rest of a long line is mostly values.
@@ -32,8 +34,18 @@ func Pattern(line string) uint64 {
 
 // Pattern returns the [Pattern] of a log line or a probe.
 func (e *Event) Pattern() uint64 {
-	if e.Body == "" {
+	if e.Body == "" || e.Type == Traceback {
 		return Pattern(e.Text)
 	}
 	return Pattern(e.Body)
+}
+
+// IsOutput reports whether the event is a log line that a node wrote itself, and that is not blank.
+func (e *Event) IsOutput() bool {
+	return e.Kind == Log && !isNote(e.Text) && strings.TrimSpace(e.Text) != ""
+}
+
+// isNote reports whether lab has added the line to a node's log.
+func isNote(line string) bool {
+	return strings.HasPrefix(line, nodes.LabNote) || strings.HasPrefix(line, nodes.PowerLossNote)
 }

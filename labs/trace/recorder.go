@@ -12,6 +12,10 @@ import (
 // MaxEvents is the number of events after which a Recorder keeps only crashes, boots and other rare events.
 const MaxEvents = 1 << 20
 
+// maxSpared is the number of log lines and file operations after a crash or a restart that count as rare events. They
+// show why a node did not recover.
+const maxSpared = 500
+
 // A Recorder builds the trace of one run. It is a [nodes.Tracer], and is not safe for concurrent use.
 type Recorder struct {
 	// From is the time before which only rare events are kept.
@@ -26,12 +30,17 @@ type Recorder struct {
 	invoked  map[string]ID         // by client lane: the Invoke of the last operation
 	requests map[nodes.ID]int      // the operation of each request
 	sites    map[callStack][]Frame // by program counters
+	entries  map[string]*entry     // by lane: the last log entry
+	spared   map[string]int        // by lane: see maxSpared
 	fullAt   time.Duration         // when MaxEvents was reached; 0 if it was not
 }
 
 // NewRecorder returns an empty recorder.
 func NewRecorder() *Recorder {
-	return &Recorder{handling: map[string]ID{}, invoked: map[string]ID{}, requests: map[nodes.ID]int{}, sites: map[callStack][]Frame{}}
+	return &Recorder{
+		handling: map[string]ID{}, invoked: map[string]ID{}, requests: map[nodes.ID]int{}, sites: map[callStack][]Frame{},
+		entries: map[string]*entry{}, spared: map[string]int{},
+	}
 }
 
 // Record implements [nodes.Tracer].
@@ -62,7 +71,25 @@ func (r *Recorder) Record(a nodes.Action) ID {
 			e.Cause = r.handling[e.Node]
 		}
 	}
+	if line, ok := a.Body.(string); ok && a.Kind == Log {
+		return r.addLine(e, line)
+	}
 	return r.add(e, a.Body)
+}
+
+// addLine adds a log line. If the line continues a traceback, it becomes a part of that traceback's event.
+func (r *Recorder) addLine(e Event, line string) ID {
+	if last := r.entries[e.Node]; last != nil && last.extend(e.At, line) {
+		if len(last.lines) > 1 {
+			r.bodies[last.id-1] = last
+		}
+		return last.id
+	}
+	id := r.add(e, line)
+	if delete(r.entries, e.Node); id != 0 {
+		r.entries[e.Node] = newEntry(id, e.At, line)
+	}
+	return id
 }
 
 // lane returns the lane (the timeline of a node or client) for the sender or receiver of an action. If that address
@@ -108,8 +135,16 @@ func (r *Recorder) keeps(e *Event) bool {
 		return true
 	}
 	switch e.Kind {
-	case nodes.ActionBoot, nodes.ActionCrash, nodes.ActionPause, nodes.ActionResume, nodes.ActionSkew:
+	case nodes.ActionBoot, nodes.ActionCrash:
+		if e.Detail != nodes.New.String() {
+			r.spared[e.Node] = maxSpared
+		}
 		return true
+	case nodes.ActionPause, nodes.ActionResume, nodes.ActionSkew:
+		return true
+	case Log, nodes.ActionFile:
+		r.spared[e.Node]--
+		return r.spared[e.Node] >= 0
 	}
 	return false
 }
