@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"faultlab/labs/trace"
-	"faultlab/nodes"
 )
 
 // This file selects the log lines that a story shows although no event of its causal slice produced them.
@@ -29,7 +28,7 @@ func (s *slice) uniqueLogLines(passing *passingLogs) []observation {
 	counts, ranks := map[uint64]int{}, map[*trace.Event]int{}
 	for i := range s.between(0, s.horizon) {
 		e := &s.Events[i]
-		if !isOutput(e) {
+		if !e.IsOutput() {
 			continue
 		}
 		pattern := e.Pattern()
@@ -71,10 +70,24 @@ func (s *slice) uniqueLogLines(passing *passingLogs) []observation {
 // quoted returns a log line as an indented line of a finding or a step.
 func quoted(line string) string { return "\n  " + line }
 
-// isOutput reports whether an event is a log line that a node wrote itself.
-func isOutput(e *trace.Event) bool {
-	isNote := strings.HasPrefix(e.Text, nodes.LabNote) || strings.HasPrefix(e.Text, nodes.PowerLossNote)
-	return e.Kind == trace.Log && !isNote && strings.TrimSpace(e.Text) != ""
+// logText returns what a step quotes of a log line. A traceback keeps its lines, or its first and last ones if it is long.
+func logText(e *trace.Event) string {
+	const head, tail = 16, 8
+	if e.Type != trace.Traceback {
+		return " " + clip(e.Text, 2*maxContent)
+	}
+	lines := strings.Split(e.Body, "\n")
+	if n := len(lines) - head - tail; n > 1 {
+		lines = slices.Replace(lines, head, head+n, fmt.Sprintf("(%d lines are left out)", n))
+	}
+	if e.IsCut() && !strings.Contains(e.Body, e.Text) {
+		lines = append(lines, e.Text)
+	}
+	var text string
+	for _, line := range lines {
+		text += quoted(clip(line, 2*maxContent))
+	}
+	return text
 }
 
 // addRareLogLines adds the rarest log lines of the nodes involved in the violation. If there are many, it adds only

@@ -43,7 +43,9 @@ type incident struct {
 	cited  []int         // operations, by their index in the history
 	broken *nodes.Broken // the node that crashed, if no guarantee was violated
 
-	passing *passingLogs // may be nil
+	progress bool            // the guarantee is about recovery or availability
+	crashes  []*nodes.Broken // all of the run
+	passing  *passingLogs    // may be nil
 }
 
 func emptySlice(t *trace.Trace) *slice {

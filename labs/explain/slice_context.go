@@ -112,7 +112,7 @@ func (s *slice) addLifecycle(sc scope, since trace.ID) {
 				continue
 			}
 		case nodes.ActionFile:
-			if !s.exactCauses() || len(e.Site) > 0 || !s.isDown(e) {
+			if !s.exactCauses() || len(e.Site) > 0 || !s.isDown(e) || isOpen(e) {
 				continue
 			}
 		default:

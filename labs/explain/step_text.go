@@ -77,7 +77,10 @@ func (s *slice) step(d *draft) Step {
 	case trace.Probe:
 		st.Label, st.Text = h.Text, does("reports", "report")+": "+h.Text
 	case trace.Log:
-		st.Label, st.Text = h.Text, does("logs", "log")+": "+clip(h.Text, 2*maxContent)
+		st.Label, st.Text = h.Text, does("logs", "log")+":"+logText(h)
+		if !h.IsOutput() { // a note of lab
+			st.Text = "On " + who + ":" + strings.TrimPrefix(logText(h), " "+strings.TrimSpace(nodes.LabNote))
+		}
 	default:
 		st.Label = cmp.Or(content(h), h.Detail)
 		st.Text = does("reports", "report") + " " + st.Label

@@ -56,8 +56,9 @@ const (
 // tell returns the story of a violation, or of a node's crash if the violation has no id. passing may be nil.
 func tell(run *labs.Run, t *trace.Trace, violation labs.Judged, passing *passingLogs) Story {
 	in := incident{keys: violation.Keys, times: violation.Times, cited: violation.Ops, passing: passing}
-	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }); i >= 0 && violation.ID == "" {
-		in.broken = run.Broken[i]
+	in.progress = violation.Recovery || violation.Liveness || violation.Timed
+	if in.crashes = unexcused(run.Broken); len(in.crashes) > 0 && violation.ID == "" {
+		in.broken = in.crashes[0]
 	}
 	return tellIncident(t, in)
 }
@@ -78,6 +79,7 @@ func tellIncident(t *trace.Trace, in incident) Story {
 			s.addRareLogLines()
 		}
 	}
+	observations = s.withRecovery(in, observations)
 	if len(observations) < 2 {
 		observations = append(observations, s.circumstances()...)
 	}
