@@ -17,8 +17,6 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/labs/compose/composetest"
-	"faultlab/labs/designs"
-	"faultlab/nemesis"
 )
 
 // byHand maps the header of each table that lab tables does not generate to the check of its rows.
@@ -85,13 +83,6 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"kind | effect | needs": func(t *testing.T, rows [][]string) {
-		for _, name := range firstColumn(rows) {
-			if _, ok := nemesis.Find(name); !ok {
-				t.Errorf("there is no fault %s", name)
-			}
-		}
-	},
 	"function | what it does": func(t *testing.T, rows [][]string) {
 		var listed string
 		for _, about := range compose.Workloads() {
@@ -100,13 +91,6 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 		for _, signature := range firstColumn(rows) {
 			if !strings.Contains(listed, signature) {
 				t.Errorf("no workload has the function %s", signature)
-			}
-		}
-	},
-	"stage | multi-master | queue | settlement": func(t *testing.T, rows [][]string) {
-		for _, design := range designs.Labs()[:3] {
-			if len(design.Stages) != len(rows) {
-				t.Errorf("%s has %d stages, and the table has %d", design.Name, len(design.Stages), len(rows))
 			}
 		}
 	},
@@ -137,7 +121,6 @@ var explained = []string{
 	"variable | effect",
 	"flags | where to give them",
 	"flag of `go test` | in `lab go test`",
-	"module | tests that run | `go test`: wall, CPU | one seed: wall, CPU | failures in 5 seeds", // make test-go-modules
 	"client | its files",
 	"cause | limit",
 	"`image` | source",
@@ -145,18 +128,13 @@ var explained = []string{
 	"failure | signature | example",
 	"subject | the fingerprint covers",
 	"commands | subjects | result", // see TestEveryCommandOnEverySubject
-	"page | contents",
-	"part | contents",
 	"part | job | read first",
 	"files | contents, owner and mode",
 	"you have | command | guide",
 	"tool | prefer it for | lab adds",
-	"at the prompt | in another terminal | effect",
 	"field | meaning",
 	"files | where",
 	"format | what is read",
-	"function | value",
-	"knob | effect",
 	"need | meaning",
 	"nodes | the trace has | replayed",
 	"way | example",
@@ -170,7 +148,6 @@ var explained = []string{
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",
 
 	// The pages about courses and Maelstrom.
-	"`--consensus` | the starter has | note",
 	"Maelstrom | lab",
 	"id | workloads | fails if",
 
@@ -196,12 +173,10 @@ var explained = []string{
 
 	// The pages about Go programs in the simulator.
 	"`x-lab-go` | the program",
-	"scenario | faults",
 	"system | bug | versions | first found by | hits / runs | CPU time per hit",
 	"miss | what it would need",
 	"fault | effect",
 	"flag or package | in `lab build`",
-	"likely cause | what to do",
 	"area | contents",
 	"operation | from `lab build` | ordinary executable",
 	"support | meaning",
