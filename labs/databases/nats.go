@@ -15,6 +15,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/errorcount"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/maelstrom"
@@ -70,18 +71,19 @@ func readable(c checker.Checker) checker.Checker {
 		if r.Verdict == history.Pass || r.Verdict == history.Fail {
 			return r
 		}
-		asked := 0
+		var failed []*history.Op
 		for i := range h.Ops {
 			if _, polls := h.Ops[i].In.(maelstrom.Poll); !polls || h.Ops[i].Phase != history.Final {
 				continue
 			}
-			if asked++; h.Ops[i].Outcome == history.OK {
+			if h.Ops[i].Outcome == history.OK {
 				return r
 			}
+			failed = append(failed, &h.Ops[i])
 		}
-		if asked > 0 {
+		if len(failed) > 0 {
 			r.Reason = fmt.Sprintf("no final read got a reply (%d sent), "+
-				"so it is unknown whether the acknowledged messages survived", asked)
+				"so it is unknown whether the acknowledged messages survived%s", len(failed), errorcount.Clause(failed))
 		}
 		return r
 	})

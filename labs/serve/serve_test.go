@@ -492,3 +492,18 @@ func TestRequestThatStopsClusterGetsReply(t *testing.T) {
 		t.Error("it was done")
 	}
 }
+
+func TestSetPageShowsCommonestErrorsAsText(t *testing.T) {
+	dir := t.TempDir()
+	for name, errors := range map[string]labs.ErrorCounts{"1-to-1": {{Node: "n1", Text: "<b>stuck", Times: 2200}}, "2-to-2": nil} {
+		set := labs.Set{Format: 1, Lab: "register", Seeds: 1, Verdict: history.Undetermined,
+			Runs: []labs.Line{{Verdict: history.Undetermined, Reason: "no operation succeeded", Errors: errors}}}
+		write(t, filepath.Join(dir, "register", "20260104T000000Z-"+name, "summary.json"), set)
+	}
+	sets := served(t, Options{Store: dir}).URL + "/set/register/20260104T000000Z-"
+	_, page := get(t, sets+"1-to-1")
+	has(t, "the set with errors", page, "Commonest errors", "&lt;b&gt;stuck", "(2200 times)")
+	_, page = get(t, sets+"2-to-2")
+	has(t, "the set without errors", page, "no operation succeeded")
+	lacks(t, "the set without errors", page, "Commonest errors")
+}
