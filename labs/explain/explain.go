@@ -82,7 +82,7 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	if o.Start == nil {
 		if failed {
 			x.note("A real-time run cannot be replayed, so it was not shrunk and its faults were not tested.")
-			x.tellStory()
+			x.tellStory(nil)
 		}
 		return x, nil
 	}
@@ -99,6 +99,9 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 		} else if err != nil {
 			return nil, err
 		}
+	}
+	if r.passing.count() > 0 && len(x.Run.LogPatterns) > 0 { // the story can now show the log lines that only this run has
+		x.tellStory(&r.passing)
 	}
 	if failed {
 		x.noteSettings()
@@ -145,9 +148,10 @@ func (x *Explanation) choose(check string) (failed bool, err error) {
 	return slices.ContainsFunc(x.Run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }), nil
 }
 
-func (x *Explanation) tellStory() {
+// tellStory sets the story, if there is a trace. passing may be nil.
+func (x *Explanation) tellStory(passing *passingLogs) {
 	if x.Trace != nil {
-		x.Story = tell(x.Run, x.Trace, x.Violation, nil)
+		x.Story = tell(x.Run, x.Trace, x.Violation, passing)
 	}
 }
 

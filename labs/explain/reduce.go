@@ -46,6 +46,7 @@ func (r *replayer) shrink() error {
 	budget, spent := max(r.budget/100*shrinkPercent, 1), r.originalWork
 	least, err := labs.ShrinkWithin(r.ctx, r.lab, x.Run, x.Violation.ID, r.o.Start, budget, func(run *labs.Run, _ bool) {
 		spent += run.Work()
+		r.passing.add(run, x.Violation.ID)
 		r.advance(run.Work())
 	})
 	switch {
@@ -95,7 +96,7 @@ func (r *replayer) adopt(run *labs.Run) {
 	x := r.x
 	x.Run, x.Trace, x.Violation = run, run.Trace, resultOf(run, x.Violation.ID)
 	x.Faults = keptFaults(r.lab, x.Original, run)
-	x.tellStory()
+	x.tellStory(nil)
 }
 
 // resultOf returns the run's result for a guarantee. It returns the zero value for the empty id of a crash.

@@ -29,6 +29,7 @@ type replayer struct {
 	originalWork time.Duration // of one replay of the original run
 	progress     Progress
 	outcomes     map[fork]Share // of the continuations so far
+	passing      passingLogs    // of the shrinker's attempts and all later replays
 }
 
 func newReplayer(ctx context.Context, lab labs.Lab, x *Explanation, o Options) *replayer {
@@ -70,7 +71,7 @@ func (r *replayer) affordable() int { return int(max(r.left, 0) / r.x.Run.Work()
 // again returns the options that replay a run.
 func (r *replayer) again(run *labs.Run) labs.Options {
 	o := run.Again()
-	o.Start = r.o.Start
+	o.Start, o.LogPatterns = r.o.Start, true
 	return o
 }
 
@@ -84,7 +85,7 @@ func (r *replayer) attempt(work time.Duration, runs ...labs.Options) ([]bool, er
 	for range min(runtime.GOMAXPROCS(0), len(runs)) {
 		workers.Go(func() {
 			for i := int(next.Add(1)) - 1; i < len(runs) && r.ctx.Err() == nil; i = int(next.Add(1)) - 1 {
-				failed[i], errs[i] = labs.Attempt(r.ctx, r.lab, runs[i], r.x.Violation.ID)
+				failed[i], errs[i] = r.passing.attempt(r.ctx, r.lab, runs[i], r.x.Violation.ID)
 				reporting.Lock()
 				r.advance(work)
 				reporting.Unlock()
