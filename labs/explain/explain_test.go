@@ -195,6 +195,25 @@ func TestFirstExplanationNeedsOneReplayAndStaysUnchanged(t *testing.T) {
 	}
 }
 
+func TestRefinedStoryHasLogLinesThatPassingReplaysLack(t *testing.T) {
+	hasFinding := func(x *Explanation) bool {
+		return slices.ContainsFunc(x.Story.Findings, func(f Finding) bool { return strings.Contains(f.Text, "n1: boot (") })
+	}
+	// The budget pays for the traced replay, the comparison without the bug, and one replay without the fault.
+	run := registerRun(t, "ack-before-sync", "power-loss")
+	x := mustExplain(t, run, Options{
+		NoShrink: true, NoCertainty: true, Budget: 4 * run.Work().Seconds() / designBudget.Seconds(),
+		First: func(first *Explanation) {
+			if hasFinding(first) {
+				t.Errorf("the first explanation has the findings %+v", first.Story.Findings)
+			}
+		},
+	})
+	if !hasFinding(x) {
+		t.Errorf("no finding quotes the restart: %+v", x.Story.Findings)
+	}
+}
+
 func TestNoFirstExplanationWithoutRefinement(t *testing.T) {
 	mustExplain(t, registerRun(t, "", "pause"), Options{First: func(*Explanation) { t.Error("a run that passed has one") }})
 }
