@@ -39,12 +39,12 @@ func (s *slice) missingCopy(op *operation) *observation {
 	file := all[i].Name
 	others := slices.DeleteFunc(slices.Clone(all), func(w *trace.Event) bool { return w.Name != file })
 	o := &observation{events: others[:min(len(others), maxAlike*len(s.Nodes))]}
-	missing := last.Peer + " did not"
+	missing := s.name(last.Peer) + " did not"
 	if s.mayHide(op, last, func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite && e.Node == last.Peer && e.Name == file }) {
-		missing = "it is not in the readable part of the writes of " + last.Peer
+		missing = "it is not in the readable part of the writes of " + s.name(last.Peer)
 	}
 	o.text = fmt.Sprintf("%s wrote %s to %s, but %s, although that node wrote other data there",
-		list(lanesOf(others, nodeOf)), request(op), fileName(file), missing)
+		s.list(lanesOf(others, nodeOf)), request(op), fileName(file), missing)
 	if len(own) > 0 {
 		o.text += " and had the request in " + fileName(own[0].Name)
 	}

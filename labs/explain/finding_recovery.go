@@ -12,26 +12,62 @@ import (
 // This file describes a node that did not recover: how its process ended, what it logged last, and which damaged files it
 // had opened.
 
-// withRecovery adds a finding about the recovery of a node to the observations, if there is one to report. It comes
-// first if the incident is a crash or a lack of progress.
-func (s *slice) withRecovery(in incident, observations []observation) []observation {
+// A priority says where a finding about a recovery belongs among the other findings.
+type priority int
+
+const (
+	ifFew   priority = iota // damage alone is common, so it is reported only if there are few other findings
+	atEnd                   // a node did not recover, but the violation is not about that
+	leading                 // the incident is a crash or a lack of progress
+)
+
+// recovery returns the finding about the recovery of a node, or nil.
+func (s *slice) recovery(in incident) (*observation, priority) {
 	lives := make([][]*life, len(s.Nodes))
 	for i, node := range s.Nodes {
 		lives[i] = s.lives(node, in.crashes)
 	}
-	o, leads := s.failedRecovery(in, lives), in.broken != nil || in.progress
-	if o == nil {
-		if o, leads = s.damagedRestart(in, lives); o == nil || !leads && len(observations) >= 2 {
-			return observations
-		}
+	if o := s.failedRecovery(in, lives); o != nil && (in.broken != nil || in.progress) {
+		return o, leading
+	} else if o != nil {
+		return o, atEnd
+	}
+	o, stuck := s.damagedRestart(in, lives)
+	if stuck {
+		return o, leading
+	}
+	return o, ifFew
+}
+
+// withRecovery adds the result of [slice.recovery] to the observations.
+func (s *slice) withRecovery(observations []observation, o *observation, p priority) []observation {
+	if o == nil || p == ifFew && len(observations) >= fewFindings {
+		return observations
 	}
 	for _, e := range o.events {
 		s.horizon = max(s.horizon, e.ID)
 	}
-	if leads {
+	if p == leading {
 		return slices.Insert(observations, 0, *o)
 	}
 	return append(observations, *o)
+}
+
+// tellExit returns the story of a node that exited and did not recover, in a run that has no violation. The story is empty
+// if there is no such node.
+func tellExit(t *trace.Trace) Story {
+	if t == nil || len(t.Events) == 0 {
+		return Story{}
+	}
+	s := emptySlice(t)
+	s.horizon = trace.ID(len(t.Events))
+	o, p := s.recovery(incident{progress: true})
+	if o == nil || p != leading {
+		return Story{}
+	}
+	s.add(o.events...)
+	s.addFaults(s.scope())
+	return s.story([]observation{*o})
 }
 
 // failedRecovery detects that a node's process ended without a fault, and that the node did not run again. If several
@@ -67,10 +103,10 @@ func (s *slice) failedRecovery(in incident, lives [][]*life) *observation {
 	o := &observation{events: []*trace.Event{l.end}}
 	if brief {
 		o.text = fmt.Sprintf("%s could not restart. It started at %s, and %s later it %s.",
-			l.node, moment(l.start.At), span(l.length(s.End)), l.exit)
+			s.name(l.node), moment(l.start.At), span(l.length(s.End)), l.exit)
 		o.events = append(o.events, l.start)
 	} else {
-		o.text = fmt.Sprintf("At %s, %s %s, although no fault had killed it.", moment(l.end.At), l.node, l.exit)
+		o.text = fmt.Sprintf("At %s, %s %s, although no fault had killed it.", moment(l.end.At), s.name(l.node), l.exit)
 	}
 	if len(later) > 0 {
 		o.text += fmt.Sprintf(" %s failed too.", count(len(later), "later start"))
@@ -79,7 +115,7 @@ func (s *slice) failedRecovery(in incident, lives [][]*life) *observation {
 	s.describeFiles(o, suspects)
 	if len(later) > 0 && !brief { // the exit may have been right, and the failure to restart wrong
 		next, again := later[0], lastWords(later[0])
-		o.text += fmt.Sprintf("\nIt started again at %s, and %s.", moment(next.start.At), next.exit)
+		o.text += fmt.Sprintf("\nAt %s, %s started again, and %s.", moment(next.start.At), s.name(l.node), next.exit)
 		o.events = append(o.events, next.start, next.end)
 		o.quote(again)
 		s.describeFiles(o, s.suspects(next, again))
@@ -90,7 +126,7 @@ func (s *slice) failedRecovery(in incident, lives [][]*life) *observation {
 		others, later = append(others, failed[0].node), append(later, failed[1:]...)
 	}
 	if len(others) > 0 {
-		o.text += fmt.Sprintf("\n%s also ended without a fault, and did not recover.", list(others))
+		o.text += fmt.Sprintf("\nThere was also an exit without a recovery on %s.", s.list(others))
 	}
 	for _, repeated := range later {
 		s.forget(repeated)
@@ -126,7 +162,7 @@ func (s *slice) damagedRestart(in incident, lives [][]*life) (o *observation, st
 	if latest == nil {
 		return nil, false
 	}
-	o = &observation{fmt.Sprintf("%s restarted at %s with damaged files.", latest.node, moment(latest.start.At)), []*trace.Event{latest.start}}
+	o = &observation{fmt.Sprintf("%s restarted at %s with damaged files.", s.name(latest.node), moment(latest.start.At)), []*trace.Event{latest.start}}
 	succeeded := func(e *trace.Event) bool {
 		return e.Kind == trace.Return && s.byIndex[e.Op] != nil && s.byIndex[e.Op].ok()
 	}
@@ -141,10 +177,10 @@ func (s *slice) damagedRestart(in incident, lives [][]*life) (o *observation, st
 // quote adds the last log lines of a process to a finding.
 func (o *observation) quote(lines []*trace.Event) {
 	if len(lines) == 0 {
-		o.text += " It logged nothing."
+		o.text += "\nIt logged nothing."
 		return
 	}
-	o.text += " It logged:"
+	o.text += "\nIt logged:"
 	for _, e := range lines {
 		o.text += quoted(clip(strings.TrimSpace(e.Text), 2*maxContent))
 	}
@@ -158,11 +194,17 @@ func lastWords(l *life) (lines []*trace.Event) {
 		last     = 2
 		searched = 200 // lines; a crash report can be this long
 	)
-	seen := map[uint64]bool{}
+	seen, usual := map[uint64]bool{}, map[uint64]bool{}
+	if p := l.previous; p != nil && p.exit == "" {
+		for _, e := range p.output[:min(len(p.output), searched)] {
+			usual[e.Pattern()] = true // such as a warning at every start
+		}
+	}
 	for i, e := range slices.Backward(l.output[max(0, len(l.output)-searched):]) {
 		isLast := i >= min(len(l.output), searched)-last
 		recent := l.output[len(l.output)-1].At-e.At < aftermath
-		if len(lines) < maxQuoted && recent && !seen[e.Pattern()] && (isLast || alarming(e.Text) || e.Type == trace.Traceback) {
+		isError := (alarming(e.Text) || e.Type == trace.Traceback) && !usual[e.Pattern()]
+		if len(lines) < maxQuoted && recent && !seen[e.Pattern()] && (isLast || isError) {
 			seen[e.Pattern()], lines = true, append(lines, e)
 		}
 	}

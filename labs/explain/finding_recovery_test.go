@@ -103,18 +103,24 @@ func TestFailedRecoveryNamesExitDamageAndMissingFsync(t *testing.T) {
 		want []string
 	}{
 		{"file not synced before its rename", func(s server) {
+			s.log("warning: no TLS")
+			s.replace(true)
 			s.replace(false)
 			s.outage("power loss", "/data/pid: "+sizeReset, manifest+": "+sizeReset)
 			s.file(manifest, nodes.OpenedFile(0))
-			s.exit("loading", "manifest corrupted", "closing the port", "closing the files", "bye")
+			s.exit("loading", "warning: no TLS", "manifest corrupted", "closing the port", "closing the files", "bye")
 		}, []string{"n1 could not restart", "exited with status 1", "\n  manifest corrupted\n", "bye", "opened /data/MANIFEST (size 0)", sizeReset,
-			"No fsync of the file had followed", "tmp: write of 12 bytes", "tmp: renamed to", "!pid", "!loading"}},
+			"No fsync of the file had followed", "tmp: write of 12 bytes", "tmp: renamed to", "!pid", "!TLS", "!tmp: fsync", "!loading"}},
 		{"directory not synced", func(s server) {
 			s.replace(true)
 			s.outage("power loss", manifest+": "+nodes.CreationUndone)
 			s.file(manifest, nodes.NotFound)
 			s.exit()
 		}, []string{"It logged nothing", "looked for /data/MANIFEST", nodes.CreationUndone, "No fsync of the directory /data", "tmp: fsync\n"}},
+		{"written during start-up", func(s server) {
+			s.outage("power loss", manifest+": "+sizeReset)
+			s.exit("manifest corrupted")
+		}, []string{"manifest corrupted", manifest + ": " + sizeReset, "during start-up, and no fsync"}},
 		{"fsync in progress", func(s server) {
 			s.do(nodes.ActionWrite, "n1", nodes.Action{Name: manifest})
 			s.do(nodes.ActionSync, "n1", nodes.Action{Name: manifest})
@@ -194,6 +200,14 @@ func TestFailedRecoveryOfContainerComesFromItsLog(t *testing.T) {
 	}
 	story := tellIncident(trace.FromLogs(trace.Containers, nodes.System{}, h, lines), incident{progress: true})
 	wantFirstFinding(t, story, "could not restart", "status 2", "manifest corrupted", manifest+": "+sizeReset, "!late line", "!opened")
+
+	h.Windows[0].Kind, h.Windows[0].Form = "disk", "bit-flip"
+	lines[2].Text = nodes.LabNote + "bit-flip: " + manifest + ": byte 7"
+	story = tellExit(trace.FromLogs(trace.Containers, nodes.System{}, h, lines))
+	wantFirstFinding(t, story, "could not restart", "A disk fault", manifest, "byte 7")
+
+	lines = append(lines, trace.Line{At: 3100 * ms, Node: "n1", Text: "ready"})
+	wantFirstFinding(t, tellExit(trace.FromLogs(trace.Containers, nodes.System{}, h, lines)))
 }
 
 func TestTracebackIsOneStepWithItsLines(t *testing.T) {

@@ -50,9 +50,9 @@ func (s *slice) uniqueLogLines(passing *passingLogs) []observation {
 	slices.SortFunc(firsts, func(a, b *trace.Event) int { return cmp.Or(ranks[b]-ranks[a], byID(b, a)) })
 	shown := firsts[:min(len(firsts), maxQuoted)]
 	slices.SortFunc(shown, byID)
-	text := fmt.Sprintf("These log lines occur in this run, and in none of %d passing replays:", passing.count())
+	text := fmt.Sprintf("These log lines occur in this run, and in none of %d passing replays.", passing.count())
 	if passing.count() == 1 {
-		text = "These log lines occur in this run, and not in the one passing replay:"
+		text = "These log lines occur in this run, and not in the one passing replay."
 	}
 	for _, e := range shown {
 		line := fmt.Sprintf("%s %s: %s", moment(e.At), e.Node, clip(e.Text, maxContent))

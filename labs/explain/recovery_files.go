@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -69,7 +70,11 @@ func (s *slice) suspects(l *life, lines []*trace.Event) []suspect {
 	}
 	order := func(f suspect) trace.ID { return cmp.Or(f.open, l.start).ID }
 	slices.SortStableFunc(all, func(a, b suspect) int { return cmp.Or(b.rank-a.rank, cmp.Compare(order(b), order(a))) })
-	if weak := slices.IndexFunc(all, func(f suspect) bool { return f.rank < namedFile }); weak >= 0 {
+	least := namedFile
+	if len(all) > 0 && all[0].rank == namedDamage {
+		least = usedDamage
+	}
+	if weak := slices.IndexFunc(all, func(f suspect) bool { return f.rank < least }); weak >= 0 {
 		all = all[:max(weak, 1)]
 	}
 	return all
@@ -107,14 +112,12 @@ func (s *slice) describeFiles(o *observation, suspects []suspect) {
 	for _, f := range suspects[:min(len(suspects), maxSuspects)] {
 		var sentences []string
 		subject := f.file
-		switch {
-		case f.open == nil:
-		case f.open.Detail == nodes.NotFound:
-			sentences, subject = append(sentences, fmt.Sprintf("It had looked for %s, which did not exist.", f.file)), "that file"
-		default:
-			sentences, subject = append(sentences, fmt.Sprintf("It had opened %s%s.", f.file, strings.TrimPrefix(f.open.Detail, nodes.Opened))), "that file"
-		}
 		if f.open != nil {
+			use := "opened " + f.file + strings.TrimPrefix(f.open.Detail, nodes.Opened)
+			if f.open.Detail == nodes.NotFound {
+				use = "looked for " + f.file + ", which did not exist"
+			}
+			sentences, subject = []string{sentence(s.name(f.life.node) + " had " + use + ".")}, "that file"
 			o.events = append(o.events, f.open)
 		}
 		for _, d := range f.damage {
@@ -138,23 +141,23 @@ func (s *slice) describeFiles(o *observation, suspects []suspect) {
 // describeChanges adds to a finding the last changes that a node made to a file before it went down. If a power loss has
 // hit the file, it also says which fsync was missing.
 func (s *slice) describeChanges(o *observation, f suspect) {
-	i := slices.IndexFunc(f.damage, func(d damage) bool { return d.outage != nil })
-	if i < 0 && len(f.damage) > 0 {
+	if len(f.damage) > 0 && !slices.ContainsFunc(f.damage, func(d damage) bool { return d.outage != nil }) {
 		return // a disk fault does not depend on the writes
 	}
-	changes := lastChanges(f.life.previous, f.file)
-	if i >= 0 && !s.hasGap(f.damage[i].outage.At, f.damage[i].outage.At) {
-		for _, d := range f.damage[i:] {
-			if d.outage != nil {
-				o.text += " " + missingSync(f, d, changes)
-			}
+	var changes []change
+	if !s.hasGap(f.life.start.At-aftermath, f.life.start.At) {
+		changes = lastChanges(f.life.previous, f.file)
+	}
+	for _, d := range f.damage {
+		if d.outage != nil {
+			o.text += " " + s.missingSync(d, changes)
 		}
 	}
 	if len(changes) > 0 {
-		o.text += fmt.Sprintf(" The last operations of %s on the file were:", f.life.node)
+		o.text += fmt.Sprintf(" The last operations of %s on the file were:", s.name(f.life.node))
 	}
 	for _, c := range changes {
-		o.text += quoted(s.changeText(c))
+		o.text += quoted(c.text())
 		if c.Kind != nodes.ActionSynced && c.Kind != nodes.ActionSync {
 			o.events = append(o.events, c.Event)
 		}
@@ -165,6 +168,7 @@ func (s *slice) describeChanges(o *observation, f suspect) {
 type change struct {
 	*trace.Event
 	writes int
+	since  time.Duration // of the first write
 }
 
 // lastChanges returns the last operations on a file up to the end of a life, in the order of time. It follows the file
@@ -176,16 +180,19 @@ func lastChanges(l *life, file string) (changes []change) {
 		for _, e := range slices.Backward(l.files) {
 			if e.Kind == nodes.ActionFile && e.Detail == nodes.RenamedTo+file {
 				file = e.Name // earlier events with the other name are about the file that was replaced
+			} else if e.Name == file && len(changes) > 0 && strings.HasPrefix(e.Detail, nodes.RenamedTo) {
+				return changes // this was an earlier file of that name
 			}
 			last := len(changes) - 1
 			switch {
 			case e.Name != file || completed[e.ID]:
 			case e.Kind == nodes.ActionWrite && last >= 0 && changes[last].writes > 0:
 				changes[last].writes++
+				changes[last].since = e.At
 			case len(changes) == maxChanges:
 				return changes
 			case e.Kind == nodes.ActionWrite:
-				changes = append(changes, change{e, 1})
+				changes = append(changes, change{e, 1, e.At})
 			default:
 				changes = append(changes, change{Event: e})
 			}
@@ -197,8 +204,8 @@ func lastChanges(l *life, file string) (changes []change) {
 	return changes
 }
 
-// changeText returns a line about a change: "1.200 s log: truncated to 0 bytes".
-func (s *slice) changeText(c change) string {
+// text returns a line about a change: "1.200 s log: truncated to 0 bytes".
+func (c change) text() string {
 	what := c.Detail
 	switch c.Kind {
 	case nodes.ActionSynced:
@@ -207,7 +214,7 @@ func (s *slice) changeText(c change) string {
 		what = "fsync started, but not completed"
 	case nodes.ActionWrite:
 		if what = cmp.Or(c.Detail, clip(c.Text, maxLabel)); c.writes > 1 {
-			what = fmt.Sprintf("%d writes, the last of %s", c.writes, what)
+			what = fmt.Sprintf("the last of %d writes since %s, %s", c.writes, moment(c.since), what)
 		} else {
 			what = "write of " + what
 		}
@@ -216,22 +223,21 @@ func (s *slice) changeText(c change) string {
 }
 
 // missingSync returns a sentence about the fsync that would have prevented a power loss from damaging a file.
-func missingSync(f suspect, d damage, changes []change) string {
+func (s *slice) missingSync(d damage, changes []change) string {
 	if d.ofEntry() {
-		return fmt.Sprintf("No fsync of the directory %s had made the change durable.", path.Dir(f.file))
+		return fmt.Sprintf("No fsync of the directory %s had made the change durable.", path.Dir(d.file))
+	}
+	if len(changes) == 0 && !s.hasGap(0, d.outage.At) { // a trace lacks the writes of start-up
+		return "The file had been written during start-up, and no fsync had made it durable."
 	}
 	for _, c := range slices.Backward(changes) {
-		switch c.Kind {
-		case nodes.ActionSync:
+		if c.Kind == nodes.ActionSync {
 			return "The last fsync of the file had not completed."
-		case nodes.ActionWrite:
+		} else if c.Kind == nodes.ActionWrite {
 			return "No fsync of the file had followed its last write."
-		case nodes.ActionSynced:
-			return "No fsync of the file had covered its last change."
+		} else if c.Kind == nodes.ActionSynced {
+			break
 		}
-	}
-	if len(changes) == 0 { // a trace lacks the writes of start-up
-		return "No fsync had made its contents durable since start-up."
 	}
 	return "No fsync of the file had covered its last change."
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -35,16 +36,23 @@ type damage struct {
 }
 
 // damageOf returns the damage that an event reports. crash is the node's last crash.
-func damageOf(e, crash *trace.Event) (d damage, ok bool) {
+func (x *index) damageOf(e, crash *trace.Event) (d damage, ok bool) {
 	if what, ok := strings.CutPrefix(e.Detail, nodes.Damaged); ok && e.Kind == nodes.ActionFile {
 		return damage{e, e.Name, what, nil}, true
 	}
-	note, ok := strings.CutPrefix(strings.TrimPrefix(e.Text, nodes.LabNote), nodes.PowerLossNote)
-	if !ok || e.Kind != trace.Log || crash == nil {
+	if e.Kind != trace.Log || crash == nil || e.IsOutput() {
 		return d, false
 	}
-	file, what, ok := strings.Cut(note, ": ")
-	return damage{e, file, what, crash}, ok
+	note := strings.TrimPrefix(e.Text, nodes.LabNote)
+	if loss, ok := strings.CutPrefix(note, nodes.PowerLossNote); ok {
+		file, what, ok := strings.Cut(loss, ": ")
+		return damage{e, file, what, crash}, ok
+	}
+	// For a container, a disk fault is only a note of the form "FORM: PATH: what".
+	form, effect, _ := strings.Cut(note, ": ")
+	file, what, ok := strings.Cut(effect, ": ")
+	injected := slices.ContainsFunc(x.Faults, func(w history.Window) bool { return w.Kind == "disk" && w.Form == form })
+	return damage{e, file, form + ": " + what, nil}, ok && injected && x.Source == trace.Containers
 }
 
 // isOpen reports whether an event is the first use of a file after a restart, and not a change to it.
@@ -75,7 +83,7 @@ func (x *index) lives(node string, broken []*nodes.Broken) (all []*life) {
 		}
 		running := l.start != nil && l.end == nil
 		status, exited := strings.CutPrefix(e.Text, nodes.ExitNote)
-		switch d, damaged := damageOf(e, crash); {
+		switch d, damaged := x.damageOf(e, crash); {
 		case damaged && running && l.restart: // some runtimes apply a power loss at the next boot
 			l.damage = append(l.damage, d)
 		case damaged:

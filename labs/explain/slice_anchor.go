@@ -180,13 +180,17 @@ func (s *slice) addMoments(moments []time.Duration, keys []string) {
 
 // addCrash adds the input that a node handled when it broke, and the last lines of its log.
 func (s *slice) addCrash(b *nodes.Broken) {
-	const logLines = 8
+	const logLines = 5
 	input := s.previous(s.horizon+1, func(e *trace.Event) bool { return e.Node == string(b.Node) && inputRank(e) == 1 })
 	if input != nil {
 		s.addAnchor(input, nil)
 	}
 	logged := func(e *trace.Event) bool { return e.Node == string(b.Node) && e.IsOutput() }
+	boot := s.previous(s.horizon+1, func(e *trace.Event) bool { return e.Node == string(b.Node) && e.Kind == nodes.ActionBoot })
 	for n, e := 0, s.previous(s.horizon+1, logged); e != nil && n < logLines; n, e = n+1, s.previous(e.ID, logged) {
+		if boot != nil && e.ID < boot.ID {
+			break
+		}
 		s.add(e)
 	}
 }

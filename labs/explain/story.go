@@ -70,7 +70,8 @@ func tellIncident(t *trace.Trace, in incident) Story {
 	s := newSlice(t, in)
 	s.addContext()
 	observations := s.observations()
-	if len(observations) == 0 && s.horizon > 0 { // the requests alone do not show what went wrong
+	recovery, place := s.recovery(in)
+	if len(observations) == 0 && place != leading && s.horizon > 0 { // the requests alone do not show what went wrong
 		if len(s.ops) > 0 && len(s.events) < maxWithOrigins {
 			s.addStateOrigins()
 			s.addContext()
@@ -79,11 +80,18 @@ func tellIncident(t *trace.Trace, in incident) Story {
 			s.addRareLogLines()
 		}
 	}
-	observations = s.withRecovery(in, observations)
-	if len(observations) < 2 {
+	few := len(observations) < fewFindings
+	if observations = s.withRecovery(observations, recovery, place); few {
 		observations = append(observations, s.circumstances()...)
 	}
-	observations = append(observations, s.uniqueLogLines(in.passing)...)
+	return s.story(append(observations, s.uniqueLogLines(in.passing)...))
+}
+
+// fewFindings is the number of findings from which a story omits facts that are common in any run with faults.
+const fewFindings = 2
+
+// story returns the causal slice in words, with the observations as its findings.
+func (s *slice) story(observations []observation) Story {
 	for _, o := range observations {
 		s.add(o.events...)
 	}

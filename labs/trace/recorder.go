@@ -154,6 +154,10 @@ func (r *Recorder) add(e Event, body any) ID {
 		return 0
 	}
 	e.ID = ID(len(r.events) + 1)
+	if n := len(r.events); n == cap(r.events) && n < MaxEvents { // append would grow a long slice by only a quarter
+		const rareRoom = 1024
+		r.events = slices.Grow(r.events, min(n, MaxEvents-n)+rareRoom)
+	}
 	r.events, r.bodies = append(r.events, e), append(r.bodies, body)
 	return e.ID
 }

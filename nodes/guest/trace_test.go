@@ -78,6 +78,19 @@ func TestATraceShowsFileOperationsInPlaceOfLogRecords(t *testing.T) {
 	}
 }
 
+func TestTraceHasFilesThatRestartedProgramOpens(t *testing.T) {
+	all, _, _ := traceFiles(t, 1, func(w wasiFS) { crashtest.Play(t, w, "append-sync a old; fsync .") })
+	var got []string
+	for _, a := range all {
+		if a.Kind == nodes.ActionBoot || strings.HasPrefix(a.Detail, nodes.Opened) {
+			got = append(got, all.text(a))
+		}
+	}
+	if want := []string{"boot new", "boot restart", "file . opened (a directory)", "file a opened (size 3)"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // Each script is run with several seeds. What the trace calls lost must follow from the files after the power loss.
 func TestATraceShowsWhatAPowerLossUndid(t *testing.T) {
 	const old = "append-sync a old; fsync .;"

@@ -181,6 +181,20 @@ func TestTraceHasFileOperations(t *testing.T) {
 	}
 }
 
+func TestTraceHasFilesThatRestartedProgramOpens(t *testing.T) {
+	all := traced(t, 1, func(c *testCluster) {
+		c.runFor(time.Second)
+		c.must(c.Kill(t.Context(), "a"))
+		c.services["a"].service.Program.Args = []string{"files", "cat /tmp/db", "cat /tmp/db", "cat /tmp/gone", "cat /tmp/never"}
+		c.must(c.Boot(t.Context(), "a"))
+		c.runFor(time.Second)
+	}, Service{ID: "a", Program: program(t, "files", "create /tmp/db abc", "cat /tmp/db", "create /tmp/gone x", "remove /tmp/gone")})
+	all = slices.DeleteFunc(all, func(a nodes.Action) bool {
+		return a.Kind != nodes.ActionBoot && a.Detail != nodes.NotFound && !strings.HasPrefix(a.Detail, nodes.Opened)
+	})
+	all.expect(t, "boot a new", "boot a restart", "file a /tmp/db opened (size 3)", "file a /tmp/gone not found")
+}
+
 func TestTraceHasTheWritesThatAPowerLossDiscards(t *testing.T) {
 	const size = 16384
 	seen := map[string]bool{}
