@@ -248,10 +248,11 @@ func TestLogLinesOfNoPassingReplayAreReported(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			s, passing := newServer(), &passingLogs{}
 			s.log("term 1", "dropped 3 entries", "dropped 4 entries", nodes.LabNote+"a note")
+			s.do(trace.Log, "client", nodes.Action{Body: "connection refused"})
 			for _, run := range test.replays {
 				passing.add(run, "")
 			}
-			wantFirstFinding(t, s.tell(incident{passing: passing}), test.want...)
+			wantFirstFinding(t, s.tell(incident{passing: passing, members: []nodes.ID{"n1"}}), test.want...)
 		})
 	}
 }

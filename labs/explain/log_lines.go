@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"faultlab/labs/trace"
+	"faultlab/nodes"
 )
 
 // This file selects the log lines that a story shows although no event of its causal slice produced them.
@@ -19,8 +20,9 @@ const (
 )
 
 // uniqueLogLines returns a finding with the log lines whose patterns occur in no passing replay, or nothing. If there are
-// many, it prefers those that other failing replays have too, then errors, and then the latest.
-func (s *slice) uniqueLogLines(passing *passingLogs) []observation {
+// many, it prefers those that other failing replays have too, then errors, and then the latest. It omits the
+// log of the client, which has only the symptoms.
+func (s *slice) uniqueLogLines(passing *passingLogs, members []nodes.ID) []observation {
 	if passing.count() == 0 {
 		return nil
 	}
@@ -28,7 +30,7 @@ func (s *slice) uniqueLogLines(passing *passingLogs) []observation {
 	counts, ranks := map[uint64]int{}, map[*trace.Event]int{}
 	for i := range s.between(0, s.horizon) {
 		e := &s.Events[i]
-		if !e.IsOutput() {
+		if !e.IsOutput() || !slices.Contains(members, nodes.ID(e.Node)) {
 			continue
 		}
 		pattern := e.Pattern()

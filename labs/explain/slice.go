@@ -45,7 +45,8 @@ type incident struct {
 
 	progress bool            // the guarantee is about recovery or availability
 	crashes  []*nodes.Broken // all of the run
-	passing  *passingLogs    // may be nil
+	members  []nodes.ID
+	passing  *passingLogs // may be nil
 }
 
 func emptySlice(t *trace.Trace) *slice {

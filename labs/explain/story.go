@@ -56,6 +56,7 @@ const (
 // tell returns the story of a violation, or of a node's crash if the violation has no id. passing may be nil.
 func tell(run *labs.Run, t *trace.Trace, violation labs.Judged, passing *passingLogs) Story {
 	in := incident{keys: violation.Keys, times: violation.Times, cited: violation.Ops, passing: passing}
+	in.members = run.Topology.IDs()
 	in.progress = violation.Recovery || violation.Liveness || violation.Timed
 	if in.crashes = unexcused(run.Broken); len(in.crashes) > 0 && violation.ID == "" {
 		in.broken = in.crashes[0]
@@ -84,7 +85,7 @@ func tellIncident(t *trace.Trace, in incident) Story {
 	if observations = s.withRecovery(observations, recovery, place); few {
 		observations = append(observations, s.circumstances()...)
 	}
-	return s.story(append(observations, s.uniqueLogLines(in.passing)...))
+	return s.story(append(observations, s.uniqueLogLines(in.passing, in.members)...))
 }
 
 // fewFindings is the number of findings from which a story omits facts that are common in any run with faults.

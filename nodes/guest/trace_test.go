@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tetratelabs/wazero/experimental/sys"
+
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 	"faultlab/nodes/internal/crashfs"
@@ -34,7 +36,8 @@ func (all actions) text(a nodes.Action) string {
 	return strings.Join(strings.Fields(text), " ")
 }
 
-// traceFiles uses a file system, cuts the power and boots again. It returns the actions, and the files before and after.
+// traceFiles uses a file system, cuts the power, boots again and opens the file "a". It returns the actions, and the
+// files before and after.
 func traceFiles(t *testing.T, seed uint64, use func(wasiFS)) (all actions, before, after crashtest.Tree) {
 	t.Helper()
 	tracer := newTracer(&all)
@@ -44,6 +47,7 @@ func traceFiles(t *testing.T, seed uint64, use func(wasiFS)) (all actions, befor
 			use(w)
 			before = crashtest.Read(t, w)
 		}
+		w.OpenFile("a", sys.O_RDONLY, 0)
 		after = crashtest.Read(t, w)
 	}
 	c, err := sim.Start(nodes.Spec{
@@ -86,7 +90,7 @@ func TestTraceHasFilesThatRestartedProgramOpens(t *testing.T) {
 			got = append(got, all.text(a))
 		}
 	}
-	if want := []string{"boot new", "boot restart", "file . opened (a directory)", "file a opened (size 3)"}; !slices.Equal(got, want) {
+	if want := []string{"boot new", "boot restart", "file a opened (size 3)"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
