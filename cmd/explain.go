@@ -123,9 +123,9 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 	}
 	pages := explanationPages{app: a, store: st, runner: runner, folder: runFolder{dir, saved, lab, origin.Build}}
 	f.First = func(first *explain.Explanation) {
-		folder := pages.writeFirst(first)
 		bar.Clear()
-		out.PrintFirstExplanation(first, folder)
+		out.PrintFirstExplanation(first) // before the page, which may take seconds to draw
+		out.PrintRefining(pages.writeFirst(first))
 	}
 	x, err := explain.Explain(ctx, runner, from, f.Options)
 	bar.Clear()

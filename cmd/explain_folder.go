@@ -87,9 +87,9 @@ func (f runFolder) hasCompletePage() bool {
 type explanationPages struct {
 	app    *app
 	store  store.Store
-	runner labs.Lab             // the lab of the replays
-	folder runFolder            // at first the folder that is explained, and then the last folder that was created
-	first  *explain.Explanation // nil unless its page is in folder
+	runner labs.Lab  // the lab of the replays
+	folder runFolder // at first the folder that is explained, and then the last folder that was created
+	html   []byte    // the page that was last written into folder, or nil
 }
 
 // writeFirst writes the page of the first explanation, and returns its folder. It returns "" if the folder has a complete
@@ -98,22 +98,21 @@ func (p *explanationPages) writeFirst(x *explain.Explanation) (dir string) {
 	if written, err := p.write(x); !written || err != nil {
 		return ""
 	}
-	p.first = x
 	return p.folder.dir
 }
 
 // writeLast writes the page of the last explanation, and returns its folder. If the first page is in another folder, it
 // gets a link to the new page.
 func (p *explanationPages) writeLast(x *explain.Explanation) (dir string, err error) {
-	before := p.folder
+	firstDir, firstPage := p.folder.dir, p.html
 	written, err := p.write(x)
 	switch {
 	case err != nil:
 		return "", err
 	case !written:
 		x.Notes = append(x.Notes, "The page of an earlier explanation was kept.")
-	case p.first != nil && before.dir != p.folder.dir:
-		p.writePage(before, p.first, pageAddress(before.dir, p.folder.dir)) // the first page is usable without the link
+	case firstPage != nil && firstDir != p.folder.dir:
+		linkPages(firstDir, firstPage, p.folder.dir)
 	}
 	return p.folder.dir, nil
 }
@@ -133,7 +132,7 @@ func (p *explanationPages) write(x *explain.Explanation) (written bool, err erro
 		return false, nil
 	}
 	f := p.folder
-	err = p.writePage(f, x, "")
+	err = p.writePage(x)
 	if picture, path := page.Picture(x), filepath.Join(f.dir, report.SliceFile); err == nil && picture != nil {
 		err = atomicfile.Replace(path, picture)
 	} else if err == nil {
@@ -159,22 +158,26 @@ func (p *explanationPages) createFolder(run *labs.Run) (err error) {
 	return p.store.SetLatest(dir)
 }
 
-// writePage writes explain.html into a folder. refined is the address of the page that refines x, or "".
-func (p *explanationPages) writePage(f runFolder, x *explain.Explanation, refined string) error {
+// writePage writes explain.html into the current folder.
+func (p *explanationPages) writePage(x *explain.Explanation) error {
 	var html bytes.Buffer
-	if err := page.Write(&html, x, page.Options{Command: p.app.replayLine(f.lab, f.dir), Refined: refined}); err != nil {
+	if err := page.Write(&html, x, page.Options{Command: p.app.replayLine(p.folder.lab, p.folder.dir)}); err != nil {
 		return err
 	}
-	return atomicfile.Replace(filepath.Join(f.dir, report.ExplanationFile), html.Bytes())
+	if err := atomicfile.Replace(filepath.Join(p.folder.dir, report.ExplanationFile), html.Bytes()); err != nil {
+		return err
+	}
+	p.html = html.Bytes()
+	return nil
 }
 
-// pageAddress returns the relative URL from one run folder to the explanation in another, or "" if there is none.
-func pageAddress(from, to string) string {
-	from, errFrom := filepath.Abs(from)
-	to, errTo := filepath.Abs(to)
-	path, err := filepath.Rel(from, filepath.Join(to, report.ExplanationFile))
-	if errors.Join(errFrom, errTo, err) != nil {
-		return ""
+// linkPages gives the first page, which is in firstDir, a relative link to the page in refinedDir. It ignores errors,
+// because the first page is usable without the link.
+func linkPages(firstDir string, first []byte, refinedDir string) {
+	from, errFrom := filepath.Abs(firstDir)
+	to, errTo := filepath.Abs(filepath.Join(refinedDir, report.ExplanationFile))
+	if path, err := filepath.Rel(from, to); errors.Join(errFrom, errTo, err) == nil {
+		address := url.URL{Path: filepath.ToSlash(path)}
+		_ = atomicfile.Replace(filepath.Join(firstDir, report.ExplanationFile), page.LinkRefined(first, address.String()))
 	}
-	return (&url.URL{Path: filepath.ToSlash(path)}).String()
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -50,7 +51,8 @@ type Progress struct {
 	Spent       float64 // the share of the budget that all stages have used, from 0 to 1; the work may end before 1
 }
 
-// An Explanation says why a run failed. For a run that did not fail it has only Run and Trace.
+// An Explanation says why a run failed. For a run that did not fail it has only Run and Trace, and a Story if
+// the verdict is unknown and a node exited.
 type Explanation struct {
 	Original *labs.Run
 	Run      *labs.Run // the run that the story is about: the shrunk one, or Original
@@ -83,6 +85,8 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 		if failed {
 			x.note("A real-time run cannot be replayed, so it was not shrunk and its faults were not tested.")
 			x.tellStory(nil)
+		} else {
+			x.tellUnknown()
 		}
 		return x, nil
 	}
@@ -105,6 +109,8 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	}
 	if failed {
 		x.noteSettings()
+	} else {
+		x.tellUnknown()
 	}
 	return x, nil
 }
@@ -152,6 +158,13 @@ func (x *Explanation) choose(check string) (failed bool, err error) {
 func (x *Explanation) tellStory(passing *passingLogs) {
 	if x.Trace != nil {
 		x.Story = tell(x.Run, x.Trace, x.Violation, passing)
+	}
+}
+
+// tellUnknown sets the story of a run with an unknown verdict, if a node exited and stayed down.
+func (x *Explanation) tellUnknown() {
+	if x.Trace != nil && x.Run.Verdict == history.Undetermined {
+		x.Story = tellExit(x.Trace)
 	}
 }
 

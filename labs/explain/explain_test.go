@@ -14,6 +14,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
+	"faultlab/labs/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
@@ -211,6 +212,22 @@ func TestRefinedStoryHasLogLinesThatPassingReplaysLack(t *testing.T) {
 	})
 	if !hasFinding(x) {
 		t.Errorf("no finding quotes the restart: %+v", x.Story.Findings)
+	}
+}
+
+func TestUnknownVerdictGetsTheStoryOfAnExit(t *testing.T) {
+	s := newServer()
+	s.outage("power loss")
+	s.exit("fatal: manifest corrupted")
+	h := &history.History{Members: []history.Member{{ID: "n1"}}, End: s.now + 10*time.Second}
+	run := &labs.Run{History: h, Trace: s.Finish(trace.GoPrograms, nodes.System{}, h)}
+	for verdict, want := range map[history.Verdict][]string{history.Undetermined: {"manifest corrupted"}, history.Pass: nil} {
+		run.Verdict = verdict
+		x, err := Explain(t.Context(), register.Lab(), run, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantFirstFinding(t, x.Story, want...)
 	}
 }
 

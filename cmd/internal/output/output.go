@@ -21,7 +21,6 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/campaign"
-	"faultlab/labs/explain"
 )
 
 // A format is a way to print the results of a single or multi-seed run. Each format has its own source file.
@@ -69,7 +68,7 @@ type Writer struct {
 	screen terminal.Screen
 	human  bool // standard output has a human-readable format
 
-	first *explain.Explanation // the first explanation, once it has been printed
+	first *firstText // nil unless a first explanation has been printed
 }
 
 // A sink is one format and its destination.

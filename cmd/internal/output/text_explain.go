@@ -33,9 +33,16 @@ type detail struct {
 // details lists the levels of detail for an explanation printed without --verbose, from longest to shortest.
 var details = []detail{{3, 3}, {3, 2}, {2, 2}}
 
+// A firstText is the printed part of a first explanation. It does not keep the trace, which may take much memory.
+type firstText struct {
+	reason string
+	story  explain.Story
+	notes  []string
+}
+
 // PrintFirstExplanation prints the story of an explanation that will be refined, unless output is quiet or
-// machine-readable. The page of x is in folder, which is "" if there is no page.
-func (o *Writer) PrintFirstExplanation(x *explain.Explanation, folder string) {
+// machine-readable.
+func (o *Writer) PrintFirstExplanation(x *explain.Explanation) {
 	if !o.human || o.Quiet {
 		return
 	}
@@ -44,12 +51,20 @@ func (o *Writer) PrintFirstExplanation(x *explain.Explanation, folder string) {
 		p.story(x, d)
 		p.notes(x, nil)
 	})
+	o.first = &firstText{page.Reason(x), x.Story, page.Notes(x)}
+}
+
+// PrintRefining ends a first explanation, if one was printed. Its page is in folder, which is "" if there is no page.
+func (o *Writer) PrintRefining(folder string) {
+	if o.first == nil {
+		return
+	}
+	p := newPrinter(o.stdout, o.screen)
 	p.Line("")
 	if folder != "" {
 		p.Line("first page: " + filepath.Join(folder, report.ExplanationFile))
 	}
 	p.Paragraph("Refining with more replays. Ctrl-C keeps this first explanation.")
-	o.first = x
 }
 
 // PrintExplanation prints x, whose page is in folder. folder is "" if the page could not be written. After
@@ -104,7 +119,7 @@ func (p *printer) fitted(lines int, verbose bool, print func(*printer, detail)) 
 }
 
 // explanation prints x, without the parts that the first explanation had. first may be nil.
-func (p *printer) explanation(x, first *explain.Explanation, d detail) {
+func (p *printer) explanation(x *explain.Explanation, first *firstText, d detail) {
 	verbose := d == detail{}
 	if reduction := page.Reduction(x); reduction != "" {
 		p.Line("")
@@ -148,11 +163,14 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 
 // refinedStory prints the findings and steps that the first story did not have. If most steps are new, as in a run that
 // shrinking has changed before the violation, it prints the whole story.
-func (p *printer) refinedStory(x, first *explain.Explanation, d detail) {
-	if page.Reason(x) != page.Reason(first) {
+func (p *printer) refinedStory(x *explain.Explanation, first *firstText, d detail) {
+	if page.Reason(x) != first.reason {
+		if page.Reduction(x) == "" {
+			p.Line("")
+		}
 		p.Paragraph("In the shrunk run, " + phrase.Sentence(page.Reason(x)))
 	}
-	was, is := first.Story, x.Story
+	was, is := first.story, x.Story
 	shown := shownSteps(is.Steps, d.stepLines)
 	added := slices.DeleteFunc(slices.Clone(shown), func(i int) bool { return hasStep(was, is.Steps[i]) })
 	if 2*len(added) > len(shown) {
@@ -172,10 +190,10 @@ func hasStep(story explain.Story, step explain.Step) bool {
 }
 
 // notes prints the notes of x that the first explanation did not have. first may be nil.
-func (p *printer) notes(x, first *explain.Explanation) {
+func (p *printer) notes(x *explain.Explanation, first *firstText) {
 	notes := page.Notes(x)
 	if first != nil {
-		notes = slices.DeleteFunc(notes, func(note string) bool { return slices.Contains(page.Notes(first), note) })
+		notes = slices.DeleteFunc(notes, func(note string) bool { return slices.Contains(first.notes, note) })
 	}
 	for i, note := range notes {
 		if i == 0 {

@@ -71,7 +71,7 @@ func TestLastExplanationPrintsOnlyNewParts(t *testing.T) {
 	} {
 		var text bytes.Buffer
 		o := &Writer{stdout: &text, screen: terminal.Screen{Width: 80}, human: true}
-		o.PrintFirstExplanation(explanation("a", "a b c"), "run")
+		o.PrintFirstExplanation(explanation("a", "a b c"))
 		text.Reset()
 		if err := o.PrintExplanation(explanation(c.findings, c.steps), "run"); err != nil {
 			t.Fatal(err)

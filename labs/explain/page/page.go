@@ -3,6 +3,7 @@
 package page
 
 import (
+	"bytes"
 	_ "embed"
 	"html/template"
 	"io"
@@ -19,7 +20,6 @@ import (
 // Options hold the information for the page that is not part of the explanation.
 type Options struct {
 	Command string // repeats the explained run; may be empty
-	Refined string // the address of the page that refines this incomplete explanation; may be empty
 }
 
 var (
@@ -33,6 +33,8 @@ var parsed = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
 		"clock": Clock, "fault": FaultText, "location": Location, "plural": report.Plural,
 		"printable": excerpt.Printable, "faultless": Faultless, "number": func(index int) int { return index + 1 },
+		"incompleteMark":   func() template.HTML { return incompleteMark },
+		"incompleteNotice": func() template.HTML { return incompleteNotice },
 	}).Parse(html))
 })
 
@@ -87,8 +89,18 @@ func Write(w io.Writer, x *explain.Explanation, o Options) error {
 	return parsed().Execute(w, v)
 }
 
-// incompleteMark is in the head of the page of an incomplete explanation, before any text from the run.
-const incompleteMark = `<meta name="explanation" content="incomplete"/>`
+// The page of an incomplete explanation has a mark in its head, before any text from the run, and a notice at its top.
+const (
+	incompleteMark   = `<meta name="explanation" content="incomplete"/>`
+	incompleteNotice = `<b id="incomplete">incomplete: lab explain has not finished refining this page</b>`
+)
+
+// LinkRefined returns the page of a first explanation with a link to the address of the refined page. This is much
+// cheaper than drawing the page again.
+func LinkRefined(first []byte, address string) []byte {
+	link := `<b id="incomplete">first explanation; <a href="` + template.HTMLEscapeString(address) + `">open the refined one</a></b>`
+	return bytes.Replace(first, []byte(incompleteNotice), []byte(link), 1)
+}
 
 // IsIncomplete reports whether r holds the page of an incomplete explanation. It reads only the start of the page.
 func IsIncomplete(r io.Reader) bool {
