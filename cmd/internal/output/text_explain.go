@@ -161,8 +161,8 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 	p.steps(x.Story.Steps, d.stepLines)
 }
 
-// refinedStory prints the findings and steps that the first story did not have. If most steps are new, as in a run that
-// shrinking has changed before the violation, it prints the whole story.
+// refinedStory prints the findings and steps that the first story did not have. If most steps of the first story are gone,
+// as in a run that shrinking has changed before the violation, it prints the whole story.
 func (p *printer) refinedStory(x *explain.Explanation, first *firstText, d detail) {
 	if page.Reason(x) != first.reason {
 		if page.Reduction(x) == "" {
@@ -171,9 +171,9 @@ func (p *printer) refinedStory(x *explain.Explanation, first *firstText, d detai
 		p.Paragraph("In the shrunk run, " + phrase.Sentence(page.Reason(x)))
 	}
 	was, is := first.story, x.Story
-	shown := shownSteps(is.Steps, d.stepLines)
-	added := slices.DeleteFunc(slices.Clone(shown), func(i int) bool { return hasStep(was, is.Steps[i]) })
-	if 2*len(added) > len(shown) {
+	printed := shownSteps(was.Steps, d.stepLines)
+	gone := slices.DeleteFunc(slices.Clone(printed), func(i int) bool { return hasStep(is, was.Steps[i]) })
+	if 2*len(gone) > len(printed) {
 		p.findings("Findings", is.Findings, d.findings)
 		p.steps(is.Steps, d.stepLines)
 		return
@@ -181,6 +181,7 @@ func (p *printer) refinedStory(x *explain.Explanation, first *firstText, d detai
 	p.findings("New findings", slices.DeleteFunc(slices.Clone(is.Findings), func(f explain.Finding) bool {
 		return slices.ContainsFunc(was.Findings, func(old explain.Finding) bool { return old.Text == f.Text })
 	}), d.findings)
+	added := slices.DeleteFunc(shownSteps(is.Steps, d.stepLines), func(i int) bool { return hasStep(was, is.Steps[i]) })
 	p.stepList("New or changed steps, numbered as on the final page:", is.Steps, added, d.stepLines)
 }
 
@@ -222,11 +223,15 @@ func (p *printer) hanging(prefix, text string, limit int) {
 	}
 }
 
-// wrapIndented wraps one line to at most limit lines, each with the indentation of the line. A limit of 0 is no limit.
+// wrapIndented wraps one line to at most limit lines; 0 means no limit. An indented line keeps its indentation, and its
+// continuation lines get more.
 func wrapIndented(line string, width, limit int) []string {
 	line = strings.ReplaceAll(line, "\t", "  ")
-	margin := min(len(line)-len(strings.TrimLeft(line, " ")), width/2)
-	width -= margin
+	margin, hang := min(len(line)-len(strings.TrimLeft(line, " ")), width/2), 0
+	if margin > 0 {
+		hang = 2
+	}
+	width -= margin + hang
 	lines := terminal.Wrap(line, width)
 	if limit > 0 && len(lines) > limit {
 		last := []rune(strings.Join(lines[limit-1:], " "))
@@ -234,7 +239,7 @@ func wrapIndented(line string, width, limit int) []string {
 		lines[limit-1] = string(last[:min(len(last), width-3)]) + "..."
 	}
 	for i, l := range lines {
-		lines[i] = strings.Repeat(" ", margin) + l
+		lines[i] = strings.Repeat(" ", margin+min(i, 1)*hang) + l
 	}
 	return lines
 }
@@ -264,11 +269,9 @@ func (p *printer) findings(title string, all []explain.Finding, limit int) {
 		default:
 			cited = " (steps " + strings.Join(numbers, ", ") + ")"
 		}
-		if statement, quoted, multiline := strings.Cut(f.Text, "\n"); multiline { // a quoted line gets no suffix
-			p.hanging("  - ", statement+cited+"\n"+quoted, 0)
-		} else {
-			p.hanging("  - ", statement+cited, 0)
-		}
+		statement, _, _ := strings.Cut(f.Text, "\n") // the other lines are quoted
+		statement = strings.TrimSuffix(statement, ":")
+		p.hanging("  - ", statement+cited+f.Text[len(statement):], 0)
 	}
 }
 
