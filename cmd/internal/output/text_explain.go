@@ -178,12 +178,20 @@ func (p *printer) refinedStory(x *explain.Explanation, first *firstText, d detai
 		p.steps(is.Steps, d.stepLines)
 		return
 	}
-	p.findings("New findings", slices.DeleteFunc(slices.Clone(is.Findings), func(f explain.Finding) bool {
+	found := slices.DeleteFunc(slices.Clone(is.Findings), func(f explain.Finding) bool {
 		return slices.ContainsFunc(was.Findings, func(old explain.Finding) bool { return old.Text == f.Text })
-	}), d.findings)
-	added := slices.DeleteFunc(shownSteps(is.Steps, d.stepLines), func(i int) bool { return hasStep(was, is.Steps[i]) })
+	})
+	p.findings("New findings", found, d.findings)
+	added := slices.DeleteFunc(shownSteps(is.Steps, d.stepLines), func(i int) bool {
+		quotesStep := func(f explain.Finding) bool { return quotesLines(f) && slices.Contains(f.Steps, i) }
+		isQuoted := d != detail{} && is.Steps[i].Kind == explain.NodeStep && slices.ContainsFunc(found, quotesStep)
+		return isQuoted || hasStep(was, is.Steps[i])
+	})
 	p.stepList("New or changed steps, numbered as on the final page:", is.Steps, added, d.stepLines)
 }
+
+// quotesLines reports whether a finding quotes log lines below its statement.
+func quotesLines(f explain.Finding) bool { return strings.Contains(f.Text, "\n") }
 
 // hasStep reports whether the story has a step with the same time and text.
 func hasStep(story explain.Story, step explain.Step) bool {
@@ -244,19 +252,23 @@ func wrapIndented(line string, width, limit int) []string {
 	return lines
 }
 
-// findings prints at most limit findings, unless limit is 0.
+// findings prints the first limit findings, and those that quote log lines. A limit of 0 prints all.
 func (p *printer) findings(title string, all []explain.Finding, limit int) {
 	if len(all) == 0 {
 		return
 	}
 	p.Line("")
-	if limit == 0 || len(all) <= limit {
-		p.Line(title + ":")
-	} else {
-		p.Text(fmt.Sprintf("%s (%d of %d):", title, limit, len(all)))
-		all = all[:limit]
+	var shown []explain.Finding
+	for i, f := range all {
+		if limit == 0 || i < limit || quotesLines(f) {
+			shown = append(shown, f)
+		}
 	}
-	for _, f := range all {
+	if len(shown) < len(all) {
+		title += fmt.Sprintf(" (%d of %d)", len(shown), len(all))
+	}
+	p.Text(title + ":")
+	for _, f := range shown {
 		var numbers []string
 		for _, i := range f.Steps {
 			numbers = append(numbers, fmt.Sprint(i+1))

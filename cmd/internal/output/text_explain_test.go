@@ -95,3 +95,22 @@ func TestTracebackKeepsItsLinesAndIndentation(t *testing.T) {
 		}
 	}
 }
+
+func TestQuotedLogLinesArePrintedOnce(t *testing.T) {
+	run := &labs.Run{Verdict: history.Fail, Reason: "a node broke"}
+	x := &explain.Explanation{Original: run, Run: run}
+	var text bytes.Buffer
+	o := &Writer{stdout: &text, screen: terminal.Screen{Width: 80}, human: true}
+	o.PrintFirstExplanation(x)
+	x.Story = explain.Story{
+		Steps:    []explain.Step{{Kind: explain.NodeStep, Text: "n1 logs: disk full"}},
+		Findings: append(make([]explain.Finding, 4), explain.Finding{Text: "Lines:\n  n1: disk full", Steps: []int{0}}),
+	}
+	if err := o.PrintExplanation(x, "run"); err != nil {
+		t.Fatal(err)
+	}
+	got := text.String()
+	if strings.Count(got, "disk full") != 1 || !strings.Contains(got, "(4 of 5)") || !strings.Contains(got, "Lines (step 1):\n") {
+		t.Errorf("the text is:\n%s", got)
+	}
+}
