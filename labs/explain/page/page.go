@@ -33,6 +33,7 @@ var parsed = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
 		"clock": Clock, "fault": FaultText, "location": Location, "plural": report.Plural,
 		"printable": excerpt.Printable, "faultless": Faultless, "number": func(index int) int { return index + 1 },
+		"statement": statement, "quotedLines": quotedLines,
 		"incompleteMark":   func() template.HTML { return incompleteMark },
 		"incompleteNotice": func() template.HTML { return incompleteNotice },
 	}).Parse(html))
@@ -107,6 +108,17 @@ func IsIncomplete(r io.Reader) bool {
 	const headBytes = 512
 	head, _ := io.ReadAll(io.LimitReader(r, headBytes)) // a page that cannot be read has no mark
 	return strings.Contains(string(head), incompleteMark)
+}
+
+// statement returns the first line of the text of a finding or a step.
+func statement(text string) string {
+	line, _, _ := strings.Cut(excerpt.Printable(text), "\n")
+	return line
+}
+
+// quotedLines returns the other lines of such a text, such as log lines or a traceback.
+func quotedLines(text string) []string {
+	return strings.Split(strings.TrimRight(excerpt.Printable(text), "\n"), "\n")[1:]
 }
 
 // quotedReason returns the evidence of the failure with its final punctuation, and the output that it quotes; see [excerpt.Split].

@@ -145,6 +145,18 @@ func TestCrashedNodeKeepsItsTraceback(t *testing.T) {
 	}
 }
 
+func TestQuotedLinesStayApartAndEscaped(t *testing.T) {
+	x := lostWrite("")
+	if strings.Contains(written(t, x), "<samp") {
+		t.Error("a story of single lines has a quotation")
+	}
+	const text = "n1 logs:\n  Traceback\n    <f>()\n"
+	x.Story.Findings[0].Text, x.Story.Steps[0].Text = text, text
+	if n := strings.Count(written(t, x), "<span>  Traceback\n</span><span>    &lt;f&gt;()\n</span></samp>"); n != 2 {
+		t.Errorf("the page quotes the traceback %d times, want 2", n)
+	}
+}
+
 func TestPictureIsWellFormedWithHostileText(t *testing.T) {
 	d := xml.NewDecoder(bytes.NewReader(Picture(lostWrite(hostile))))
 	for {
