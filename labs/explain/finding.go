@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/labs/trace"
@@ -21,18 +20,47 @@ type observation struct {
 	events []*trace.Event
 }
 
-// maxFindings is the number of findings that a story keeps.
-const maxFindings = 5
+const (
+	maxFindings = 5 // that a story keeps of the unusual facts
+	fewFindings = 2 // from which a story omits a restart, which is common in any run with faults
+)
 
 // observations returns the unusual facts among the events that led to the violation, the most relevant first.
 func (s *slice) observations() []observation {
-	all := s.detect(s.lostWrite, s.earlyAcknowledgement, s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
-		s.missingCopy, s.unanswered, s.repetition, s.overlap)
+	all := s.detect(s.lostWrite, s.earlyAcknowledgement)
+	for _, election := range s.detect(s.leaderWithoutWrite) { // the later findings may be its effects
+		i := slices.IndexFunc(all, func(o observation) bool { return slices.MinFunc(o.events, byID).ID > election.events[0].ID })
+		if i < 0 {
+			i = len(all)
+		}
+		all = slices.Insert(all, i, election)
+	}
+	all = append(all, s.detect(s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
+		s.missingCopy, s.unanswered, s.repetition, s.overlap)...)
 	return all[:min(len(all), maxFindings)]
 }
 
-// circumstances returns facts that are common in any run with faults. They help if there are few observations.
-func (s *slice) circumstances() []observation { return s.detect(s.restartBetween, s.leaderChange) }
+// withCircumstances adds to the observations those facts that are common in any run with faults, and the relation of a bad
+// read to its writes. A partial read comes first, because the other findings are about the writes that it names. The
+// parameter "unusual" is the number of observations about the operations.
+func (s *slice) withCircumstances(all []observation, in incident, unusual int) []observation {
+	all = append(all, s.detect(s.lastHeard)...)
+	if unusual < fewFindings {
+		all = append(all, s.detect(s.restartBetween)...)
+	}
+	if unusual < maxFindings-1 {
+		all = append(all, s.detect(s.leaderChange)...)
+	}
+	switch {
+	case len(s.ops) == 0 && in.broken == nil:
+		return append(all, s.electionsAt(in)...)
+	case s.badRead == nil:
+		return all
+	case s.badRead.isPartial():
+		return slices.Insert(all, 0, *s.readOfWrites())
+	}
+	return append(all, *s.readOfWrites())
+}
 
 // detect runs each detector on the operations, and returns the first observation from each detector.
 func (s *slice) detect(detectors ...func(*operation) *observation) (all []observation) {
@@ -207,57 +235,6 @@ func (s *slice) complaint(op *operation) *observation {
 	return nil
 }
 
-// answerWithoutPeers detects that a node answered from its local state without contacting its peers, and describes the
-// data missing from that state.
-func (s *slice) answerWithoutPeers(op *operation) *observation {
-	if !s.alone(op) || !op.ok() || len(s.Nodes) < 2 || op.related || len(op.carriers) > 0 && op != s.ops[len(s.ops)-1] {
-		return nil
-	}
-	reply := s.reply(op)
-	o := &observation{events: []*trace.Event{reply}}
-	o.text = fmt.Sprintf("%s answered %s from its own state, without waiting for any other node.", s.name(reply.Node), request(op))
-	bare := o.text
-	for _, earlier := range s.ops {
-		if earlier != op && earlier.ok() && earlier.end.ID < op.invoke.ID && len(earlier.carriers) > 0 && s.lacked(earlier, reply.Node, reply) {
-			o.text += fmt.Sprintf(" It had not received %s.", request(earlier))
-			break
-		}
-	}
-	for _, e := range s.sorted() {
-		if e.Kind != trace.Leader || e.Node != reply.Node || e.ID > reply.ID {
-			continue
-		}
-		sameGroup := func(l *trace.Event) bool { return l.Kind == trace.Leader && l.Group == e.Group }
-		if now := s.previous(reply.ID, sameGroup); now.Node != reply.Node {
-			o.text += fmt.Sprintf(" It had been the %s, but %s had taken over %s earlier.",
-				strings.TrimSuffix("leader of "+e.Group, " of "), now.Node, span(reply.At-now.At))
-			o.events = append(o.events, e, now)
-			break
-		}
-	}
-	reads := s.effects(s.Event(reply.Cause), nodes.ActionClock)
-	if o.text == bare && !s.followsWrite(op) && (len(reads) == 0 || reads[0].Detail == "") {
-		return nil // many correct systems answer so, and nothing suggests that this state was stale
-	}
-	if len(reads) > 0 {
-		o.text += " Before it answered, it read its wall clock" + inFunction(reads[0])
-		if reads[0].Detail != "" {
-			o.text += ", which was " + reads[0].Detail
-		}
-		o.text, o.events = o.text+".", append(o.events, reads[0])
-	}
-	return o
-}
-
-// followsWrite reports whether op started so soon after a write cited by the checker that a replica may not have
-// applied the write yet.
-func (s *slice) followsWrite(op *operation) bool {
-	const lag = 100 * time.Millisecond
-	return slices.ContainsFunc(s.ops, func(w *operation) bool {
-		return w != op && !w.related && writes(w) && w.last().ID < op.invoke.ID && op.invoke.At-w.last().At < lag
-	})
-}
-
 // lacked reports whether the trace shows that the request of an operation had not reached a node before an event.
 func (s *slice) lacked(op *operation, node string, at *trace.Event) bool {
 	for _, e := range slices.Concat(op.own, op.carriers) {
@@ -288,6 +265,9 @@ func (s *slice) lacked(op *operation, node string, at *trace.Event) bool {
 
 // repeatedRequest detects that a request was resent and then written to the same log a second time.
 func (s *slice) repeatedRequest(op *operation) *observation {
+	if s.matcher.onlyReads(op) {
+		return nil
+	}
 	var all []*trace.Event // of all attempts
 	for _, attempt := range s.ops {
 		if attempt.invoke.Body == op.invoke.Body {
@@ -302,13 +282,13 @@ func (s *slice) repeatedRequest(op *operation) *observation {
 	}
 	// A vote or a reply that only names the request is neither a copy of it nor a retry.
 	all = slices.DeleteFunc(all, func(e *trace.Event) bool { return !isClient(e.Node) && !whole(e) })
-	type place struct{ node, name, typ string }
+	type place struct{ node, name, typ, shape string }
 	firsts, resent := map[place]*trace.Event{}, s.resends(all)
 	for _, second := range all {
 		if second.Kind != nodes.ActionWrite {
 			continue
 		}
-		at := place{second.Node, second.Name, second.Type}
+		at := place{second.Node, second.Name, second.Type, s.recordShape(second)}
 		first := cmp.Or(firsts[at], second)
 		firsts[at] = first
 		between := within(resent, first.ID, second.ID)
@@ -450,20 +430,4 @@ func (s *slice) restartBetween(op *operation) *observation {
 		text += " No disk write was found that contains " + request(op) + "."
 	}
 	return &observation{text, []*trace.Event{crash, boot}}
-}
-
-// leaderChange detects that a consensus group which wrote a request changed its leader before the violation was
-// visible.
-func (s *slice) leaderChange(op *operation) *observation {
-	events, written := s.sorted(), op.ofKind(nodes.ActionWrite, s.horizon)
-	for _, w := range written[:min(len(written), maxScanned)] {
-		before := s.previous(w.ID, func(e *trace.Event) bool { return e.Kind == trace.Leader && e.Group == w.Group })
-		for _, e := range events {
-			if before != nil && e.Kind == trace.Leader && e.Group == w.Group && e.ID > w.ID && e.Node != before.Node {
-				return &observation{fmt.Sprintf("At %s, %s replaced %s as the %s, %s after %s had written %s.", moment(e.At), e.Node, before.Node,
-					strings.TrimSuffix("leader of "+e.Group, " of "), span(e.At-w.At), w.Node, request(op)), []*trace.Event{e}}
-			}
-		}
-	}
-	return nil
 }

@@ -58,15 +58,21 @@ func (s *script) replicate(to nodes.ID, request string) {
 
 // call sends a request to a node, and returns the function that sends the reply.
 func (s *script) call(node nodes.ID, request string) (reply func()) {
+	replyWith := s.start(node, request)
+	return func() { replyWith(`{"type":"ok"}`) }
+}
+
+// start is like call, but its result takes the body of the reply.
+func (s *script) start(node nodes.ID, request string) (replyWith func(body string)) {
 	op := &history.Op{Index: len(s.ops), Call: s.now, In: json.RawMessage(request), Node: string(node)}
 	s.ops = append(s.ops, op)
 	client := "c" + strconv.Itoa(op.Index%10)
 	s.Invoked(client, op)
 	from := nodes.Request(nodes.ID(client), 1)
 	s.send(from, node, request)
-	return func() {
-		s.send(node, from, `{"type":"ok"}`)
-		op.Return, op.Outcome, op.Out = s.now, history.OK, json.RawMessage(`{"type":"ok"}`)
+	return func(body string) {
+		s.send(node, from, body)
+		op.Return, op.Outcome, op.Out = s.now, history.OK, json.RawMessage(body)
 		s.Returned(client, op)
 	}
 }
@@ -92,10 +98,14 @@ func (s *script) story() Story { return s.storyOf(func(*trace.Trace) {}) }
 
 // storyOf is like story, but first changes the trace.
 func (s *script) storyOf(change func(*trace.Trace)) Story {
-	h := &history.History{Members: []history.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}, End: s.now}
-	t := s.Finish(trace.Simulator, nodes.System{}, h)
+	t := s.trace()
 	change(t)
 	return tellIncident(t, incident{cited: []int{0, len(s.ops) - 1}})
+}
+
+func (s *script) trace() *trace.Trace {
+	h := &history.History{Members: []history.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}, End: s.now}
+	return s.Finish(trace.Simulator, nodes.System{}, h)
 }
 
 func TestFindingsNameCauseOfLostWriteOrStaleRead(t *testing.T) {
@@ -160,7 +170,7 @@ func TestFindingsNameCauseOfLostWriteOrStaleRead(t *testing.T) {
 			sent := s.do(nodes.ActionSend, "n1", nodes.Action{Peer: "n3", Body: json.RawMessage(put)})
 			s.do(nodes.ActionDrop, "n3", nodes.Action{Peer: "n1", Cause: sent, Detail: "the link was cut"})
 			s.safeGet("n3")
-		}, []string{"had not reached n3 by 0.022 s: the link was cut"}},
+		}, []string{"had not reached n3 by 0.022 s: the link was cut", "it had last heard from n2 1.0 ms earlier (confirmed)"}},
 		{"an ignored message", func(s *script) {
 			s.safePut(put)
 			s.send("n1", "n3", `{"type":"gosip","value":"v100"}`)

@@ -21,10 +21,12 @@ type slice struct {
 	ops        []*operation // in the order of their start
 	events     map[trace.ID]bool
 	repeats    map[trace.ID]int  // how many events like this one were left out
-	introduces map[trace.ID]bool // the first event that names a clue
+	introduces map[trace.ID]bool // events that are key steps, such as the first one that names a clue
 	names      []string          // the clues and other names that it follows
 	faults     []history.Window
-	horizon    trace.ID // the last event that can matter
+	badRead    *badRead           // nil if no write was found that a read saw in part or missed
+	described  map[*election]bool // the elections that a finding has
+	horizon    trace.ID           // the last event that can matter
 }
 
 const (
@@ -55,7 +57,10 @@ func emptySlice(t *trace.Trace) *slice {
 }
 
 func emptySliceOf(x *index, m *matcher) *slice {
-	return &slice{index: x, matcher: m, events: map[trace.ID]bool{}, repeats: map[trace.ID]int{}, introduces: map[trace.ID]bool{}}
+	return &slice{
+		index: x, matcher: m, events: map[trace.ID]bool{}, repeats: map[trace.ID]int{}, introduces: map[trace.ID]bool{},
+		described: map[*election]bool{},
+	}
 }
 
 // newSlice returns the causal slice of an incident: the trace events that led to it. Faults, crashes and leader changes
@@ -69,6 +74,7 @@ func newSlice(t *trace.Trace, in incident) *slice {
 	for _, op := range s.ops {
 		s.findCarriers(op)
 	}
+	s.addObserved(in.keys)
 	s.addRelated(clues)
 	slices.SortFunc(s.ops, byStart)
 	for _, op := range s.ops {
@@ -138,28 +144,6 @@ func (s *slice) followReplies(op *operation) {
 			joins = min(len(chain), maxDetour)
 		}
 		s.add(chain[:joins]...)
-	}
-}
-
-// addSources handles an operation that a node answered from its local state. It adds the last messages about the
-// operation's keys that the node had received.
-func (s *slice) addSources(op *operation) {
-	if !s.alone(op) {
-		return
-	}
-	reply := s.reply(op)
-	source := func(e *trace.Event) bool {
-		if e.Kind != nodes.ActionReceive || e.Node != reply.Node || isClient(e.Peer) {
-			return false
-		}
-		sent := s.Content(e)
-		return !sent.Routine && slices.ContainsFunc(op.invoke.Keys, func(key string) bool { return slices.Contains(sent.Keys, key) })
-	}
-	for n, e := 0, s.previous(reply.Cause, source); e != nil && n < maxSources; n, e = n+1, s.previous(e.ID, source) {
-		if reply.At-e.At > aftermath {
-			break
-		}
-		s.add(e)
 	}
 }
 

@@ -7,19 +7,95 @@ import (
 	"faultlab/nodes"
 )
 
-// alone reports whether a node answered the operation in the handler of the request, without a message to another node.
-func (s *slice) alone(op *operation) bool {
+// This file finds the node that answered an operation, and the messages that it had received by then.
+
+// maxPeers is the number of nodes whose last messages a story shows.
+const maxPeers = 4
+
+// answer returns the message in which the result of an operation first appeared, or nil. That is the reply to the client,
+// unless a gateway only passed on the request and its result.
+func (s *slice) answer(op *operation) *trace.Event {
 	reply := s.reply(op)
-	if reply == nil || s.Source == trace.GoPrograms {
+	if reply == nil || !s.exactCauses() {
+		return reply
+	}
+	chain := s.causes(reply, op.invoke.ID)
+	if len(chain) != 5 || chain[4].Op != op.invoke.Op || len(s.effects(chain[4], nodes.ActionSend)) != 1 {
+		return reply
+	}
+	result, forwarded := chain[1], slices.Concat(objects(chain[3].Body)...)
+	fields := s.matcher.fields(op)
+	if len(fields) == 0 || slices.ContainsFunc(fields, func(f field) bool { return !slices.Contains(forwarded, f) }) {
+		return reply
+	}
+	return result
+}
+
+// alone reports whether a node answered the operation as soon as it got the request, without a message from another node.
+func (s *slice) alone(op *operation) bool {
+	answer := s.answer(op)
+	if answer == nil {
 		return false
 	}
-	request := s.Event(reply.Cause)
-	if request == nil || request.Kind != nodes.ActionReceive || request.Op != op.invoke.Op {
-		return false
+	if s.exactCauses() {
+		request := s.Event(answer.Cause)
+		return request != nil && request.Kind == nodes.ActionReceive && (request.Op == op.invoke.Op || answer != s.reply(op))
 	}
-	// In a trace of real processes, the recorded cause of a reply is always its request, even if the node waited for
-	// other messages in between.
-	return s.exactCauses() || !s.hasGap(request.At, reply.At) && !slices.ContainsFunc(s.between(request.ID, reply.ID), func(e trace.Event) bool {
-		return e.Kind == nodes.ActionReceive && e.Node == reply.Node && !isClient(e.Peer)
+	// The causes in this trace are guesses, so the order of the events decides.
+	input := s.previous(answer.ID, func(e *trace.Event) bool {
+		return e.Kind == nodes.ActionReceive && e.Node == answer.Node && (e.Op == op.invoke.Op || !isClient(e.Peer))
 	})
+	return input != nil && input.Op == op.invoke.Op && !s.hasGap(input.At, answer.At)
+}
+
+// addSources handles an operation that a node answered from its local state. It adds the last messages about the
+// operation's keys that the node had received.
+func (s *slice) addSources(op *operation) {
+	if !s.alone(op) {
+		return
+	}
+	answer := s.answer(op)
+	source := func(e *trace.Event) bool {
+		if !fromPeer(e, answer.Node) {
+			return false
+		}
+		sent := s.Content(e)
+		return !sent.Routine && slices.ContainsFunc(op.invoke.Keys, func(key string) bool { return slices.Contains(sent.Keys, key) })
+	}
+	for n, e := 0, s.previous(answer.Cause, source); e != nil && n < maxSources; n, e = n+1, s.previous(e.ID, source) {
+		if answer.At-e.At > aftermath {
+			break
+		}
+		s.add(e)
+	}
+}
+
+// fromPeer reports whether e is a message that the node receives from another node.
+func fromPeer(e *trace.Event, node string) bool {
+	return e.Kind == nodes.ActionReceive && e.Node == node && e.Peer != node && !isClient(e.Peer)
+}
+
+// replicasOf returns the groups of these events, with the nodes that wrote or were sent data by a writer. It has no nodes if
+// no event is a write.
+func replicasOf(carriers []*trace.Event) scope {
+	written := slices.DeleteFunc(slices.Clone(carriers), func(e *trace.Event) bool { return e.Kind != nodes.ActionWrite })
+	writers := lanesOf(written, nodeOf)
+	byWriters := slices.DeleteFunc(slices.Clone(carriers), func(e *trace.Event) bool { return !slices.Contains(writers, e.Node) })
+	return scope{nodes: scopeOf(byWriters).nodes, groups: scopeOf(carriers).groups}
+}
+
+// lastReceived returns the last message from each node that the sender of an answer had received, the latest first.
+// Heartbeats count too. If sc has nodes or groups, only their messages count.
+func (s *slice) lastReceived(answer *trace.Event, sc scope) (last []*trace.Event) {
+	allows := func(names []string, name string) bool { return len(names) == 0 || slices.Contains(names, name) }
+	for id := answer.ID - 1; id > 0 && len(last) < maxPeers; id-- {
+		e := s.Event(id)
+		if !fromPeer(e, answer.Node) || !allows(sc.nodes, e.Peer) || !allows(sc.groups, s.Content(e).Group) {
+			continue
+		}
+		if !slices.ContainsFunc(last, func(later *trace.Event) bool { return later.Peer == e.Peer }) {
+			last = append(last, e)
+		}
+	}
+	return last
 }

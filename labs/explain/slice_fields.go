@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -11,6 +12,8 @@ type field struct {
 	name, value string
 	quoted      bool
 }
+
+func (f field) isNumber() bool { return !f.quoted && strings.ContainsAny(f.value, digits) }
 
 // objects returns the fields of each object in a JSON text, without the fields of nested objects and without "type". The
 // text may be cut off.
@@ -46,6 +49,7 @@ func objects(text string) (all [][]field) {
 				stack[len(stack)-1].name = strings.ToLower(text[start:i])
 			} else {
 				add(text[start:i], true)
+				all = append(all, embedded(text[start:i])...)
 			}
 		case c == '-' || c >= '0' && c <= '9' || c == 't' || c == 'f':
 			n := strings.IndexAny(text[i:], ",]} ")
@@ -55,6 +59,18 @@ func objects(text string) (all [][]field) {
 			add(text[i:i+n], false)
 			i += n - 1
 		}
+	}
+	return all
+}
+
+// embedded returns the objects of a JSON text that is the content of a JSON string. Logs often hold commands in that form.
+func embedded(content string) [][]field {
+	if !strings.HasPrefix(content, `{\"`) {
+		return nil
+	}
+	all := objects(strings.ReplaceAll(content, `\"`, `"`))
+	for i := range all {
+		all[i] = slices.DeleteFunc(all[i], func(f field) bool { return strings.Contains(f.value, `"`) })
 	}
 	return all
 }

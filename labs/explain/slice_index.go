@@ -21,6 +21,7 @@ type index struct {
 	bands                   []trace.Band
 	syncedBy                map[trace.ID]*trace.Event // by write: the first completed fsync that covers it
 	syncs, crashes          map[string][]*trace.Event // by node
+	electionCache           []*election               // see elections
 }
 
 // An operation is a client's operation in a trace.
@@ -33,6 +34,7 @@ type operation struct {
 	carriers []*trace.Event // messages between nodes, writes and events that contain the request
 	inferred bool           // its writes were found by cause and not by content, so some copies may be missing
 	related  bool           // the violation does not cite it
+	missed   bool           // a bad read lacks its effect, or a part of it
 }
 
 func newIndex(t *trace.Trace) *index {

@@ -28,7 +28,7 @@ func (s *slice) addLeaders(sc scope) {
 		latest(e.Group, "", e.ID)
 	}
 	for _, op := range s.ops {
-		if reply := s.reply(op); reply != nil && s.alone(op) {
+		if reply := s.answer(op); reply != nil && s.alone(op) {
 			for _, group := range sc.groups {
 				latest(group, "", reply.ID)
 				latest(group, reply.Node, reply.ID)

@@ -27,18 +27,19 @@ func (s *slice) addAttempts() {
 // addRelated adds the last operations that wrote the same data, and one operation concurrent with one of those writes.
 // It adds nothing if the explanation already has a write and an operation that observes it.
 func (s *slice) addRelated(clues []string) {
-	if len(s.ops) == 0 || len(s.ops) > 1 && slices.ContainsFunc(s.ops, writes) {
+	changes := func(op *operation) bool { return writes(op) && !s.matcher.onlyReads(op) }
+	if len(s.ops) == 0 || s.badRead != nil || len(s.ops) > 1 && slices.ContainsFunc(s.ops, changes) {
 		return
 	}
 	last := s.ops[len(s.ops)-1]
 	candidates, added := s.sharingData(last, clues), 0
 	for _, op := range candidates[:min(len(candidates), maxScanned)] {
 		concurrent := slices.ContainsFunc(s.ops, func(o *operation) bool { return o.invoke.ID < op.last().ID && op.invoke.ID < o.last().ID })
-		if slices.Contains(s.ops, op) || added > maxRelated || added == maxRelated && !concurrent {
+		if slices.Contains(s.ops, op) || added > maxRelated || added == maxRelated && !concurrent || s.matcher.onlyReads(op) {
 			continue
 		}
 		s.findCarriers(op)
-		sameLog := writes(op) && (!writes(last) || op.firstWrite().Name == last.firstWrite().Name)
+		sameLog := writes(op) && (!changes(last) || op.firstWrite().Name == last.firstWrite().Name)
 		if sameLog || !writes(last) && s.changesDisk(op) || !s.hasDisks() && op.ok() && s.matcher.signature(op).attempts == 1 { // a read is rarely unique
 			op.related = true
 			s.ops, added = append(s.ops, op), added+1
@@ -80,7 +81,7 @@ func (s *slice) findCarriers(op *operation) {
 			op.carriers = append(op.carriers, e)
 		}
 	}
-	if writes(op) || !s.exactCauses() || len(s.ops) > 1 && op == s.ops[len(s.ops)-1] || len(s.ops) == 1 && op == s.ops[0] {
+	if writes(op) || !s.exactCauses() || len(s.ops) > 1 && op == s.ops[len(s.ops)-1] && !op.missed || len(s.ops) == 1 && op == s.ops[0] {
 		return
 	}
 	var direct []*trace.Event // a node may store the effect of a request in a form of its own

@@ -19,11 +19,15 @@ const maxRetries = 6
 type matcher struct {
 	raw      bool                   // bodies are bytes on a connection or in a file, so fields have no names
 	requests map[field][]*operation // the operations whose request has the field
+	keys     map[string]bool        // the keys of all requests, as the system describes them
 }
 
 func newMatcher(x *index) *matcher {
-	m := &matcher{raw: x.Source == trace.GoPrograms, requests: map[field][]*operation{}}
+	m := &matcher{raw: x.Source == trace.GoPrograms, requests: map[field][]*operation{}, keys: map[string]bool{}}
 	for _, op := range x.ops {
+		for _, key := range op.invoke.Keys {
+			m.keys[key] = true
+		}
 		for _, f := range m.fields(op) {
 			m.requests[f] = append(m.requests[f], op)
 		}
@@ -42,6 +46,15 @@ func (m *matcher) fields(op *operation) (all []field) {
 		}
 	}
 	return all
+}
+
+// isUnique reports whether only one request has a field, though perhaps in several attempts.
+func (m *matcher) isUnique(f field) bool {
+	if m.raw {
+		f = field{value: f.value}
+	}
+	ops := m.requests[f]
+	return !slices.ContainsFunc(ops, func(op *operation) bool { return op.invoke.Body != ops[0].invoke.Body })
 }
 
 // attempts returns the operations whose request has all these fields, or nil if there are many.
@@ -96,14 +109,31 @@ func (m *matcher) carries(e *trace.Event, s signature) bool {
 	if text == "" {
 		text = e.Text
 	}
-	if m.raw || e.Kind == trace.Log || !strings.HasPrefix(text, "{") {
-		if m.raw { // outside strings, most numbers are lengths and positions
-			text = strings.Join(quotedString.FindAllString(text, -1), " ")
-		}
-		shared := slices.DeleteFunc(slices.Clone(s.fields), func(f field) bool { return !mentions(text, f.value) })
-		enough := len(shared) == len(s.fields) && (m.raw || len(shared) > 1) || slices.ContainsFunc(shared, distinctive)
-		return enough && len(m.attempts(shared)) == s.attempts
+	if m.raw { // outside strings, most numbers are lengths and positions
+		return m.inText(strings.Join(quotedString.FindAllString(text, -1), " "), s)
 	}
+	if e.Kind != trace.Log && strings.HasPrefix(text, "{") {
+		return m.inJSON(text, s)
+	}
+	for line := range strings.Lines(text) { // a write may hold a record in each line, after its checksum
+		record := line[max(0, strings.Index(line, `{"`)):]
+		renamed := slices.DeleteFunc(slices.Clone(s.fields), func(f field) bool { return strings.Contains(record, `"`+f.name) })
+		if m.inJSON(record, s) || 2*len(renamed) >= len(s.fields) && m.inText(line, s) {
+			return true
+		}
+	}
+	return false
+}
+
+// inText reports whether a text has enough values of a request to identify that request.
+func (m *matcher) inText(text string, s signature) bool {
+	shared := slices.DeleteFunc(slices.Clone(s.fields), func(f field) bool { return !mentions(text, f.value) })
+	enough := len(shared) == len(s.fields) && (m.raw || len(shared) > 1) || slices.ContainsFunc(shared, distinctive)
+	return enough && len(m.attempts(shared)) == s.attempts
+}
+
+// inJSON reports whether an object in a JSON text has enough fields of a request to identify that request.
+func (m *matcher) inJSON(text string, s signature) bool {
 	if !slices.ContainsFunc(s.fields, func(f field) bool { return strings.Contains(text, f.value) }) {
 		return false
 	}

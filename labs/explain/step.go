@@ -89,7 +89,10 @@ func (s *slice) folds(d *draft, e *trace.Event) bool {
 	if slices.ContainsFunc(d.heads, func(h *trace.Event) bool { return h.Node == e.Node && h.Peer == e.Peer }) {
 		return false
 	}
-	same := h.Type == e.Type && (h.Text == e.Text || anonymous(h) == anonymous(e)) && h.Name == e.Name && h.Group == e.Group && e.At-h.At <= foldWithin
+	if h.Type != e.Type || h.Name != e.Name || h.Group != e.Group || e.At-h.At > foldWithin {
+		return false
+	}
+	same := h.Text == e.Text || anonymous(h) == anonymous(e) || s.sameRecord(h, e)
 	switch e.Kind {
 	case nodes.ActionSend:
 		senders, receivers := lanesOf(d.heads, nodeOf), lanesOf(d.heads, peerOf)
@@ -99,6 +102,11 @@ func (s *slice) folds(d *draft, e *trace.Event) bool {
 		return same && s.syncState(h) == s.syncState(e)
 	}
 	return same
+}
+
+// sameRecord reports whether two writes have a request in the same form, although their batches may differ.
+func (s *slice) sameRecord(a, b *trace.Event) bool {
+	return a.Kind == nodes.ActionWrite && s.record(a) != "" && s.record(a) == s.record(b)
 }
 
 // anonymous returns the text of an event without the name of its node.

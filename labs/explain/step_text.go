@@ -153,7 +153,9 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 	if h.Group != "" {
 		st.Text += " in " + h.Group
 	}
-	st.Text += s.trigger(h)
+	if st.Text += s.trigger(h); s.announces(h) {
+		st.Text += ", as the new leader"
+	}
 	if h.Text != "" {
 		st.Text += ": " + s.excerpt(h)
 	}
@@ -222,20 +224,6 @@ func lossReason(loss *trace.Event) string {
 		return "it had not been synced"
 	}
 	return loss.Detail
-}
-
-// excerpt returns the text of a message or a write. For a batch, it returns only the parts that are relevant to the
-// violation.
-func (s *slice) excerpt(e *trace.Event) string {
-	parts := strings.Split(e.Text, nodes.BatchSeparator)
-	kept := slices.DeleteFunc(slices.Clone(parts), func(part string) bool {
-		has := func(name string) bool { return mentions(part, name) }
-		return !slices.ContainsFunc(s.names, has) && !slices.ContainsFunc(s.ops, func(op *operation) bool { return has(op.invoke.Text) })
-	})
-	if len(kept) == 0 || len(kept) == len(parts) || len(e.Text) <= maxContent {
-		return cmp.Or(clip(e.Text, maxContent), e.Type)
-	}
-	return clip(strings.Join(kept, nodes.BatchSeparator), maxContent) + " (in a batch)"
 }
 
 // faultSteps returns a story step for the start of a fault, and another for its end if the fault ended before the

@@ -23,7 +23,7 @@ type Story struct {
 
 // A Finding is one notable fact about the events that led to a violation.
 type Finding struct {
-	Text  string // one to three sentences
+	Text  string // a few sentences
 	Steps []int  // the steps that show it, as indexes in Story.Steps
 }
 
@@ -81,21 +81,16 @@ func tellIncident(t *trace.Trace, in incident) Story {
 			s.addRareLogLines()
 		}
 	}
-	few := len(observations) < fewFindings
-	if observations = s.withRecovery(observations, recovery, place); few {
-		observations = append(observations, s.circumstances()...)
-	}
+	observations = s.withCircumstances(s.withRecovery(observations, recovery, place), in, len(observations))
 	return s.story(append(observations, s.uniqueLogLines(in.passing, in.members)...))
 }
-
-// fewFindings is the number of findings from which a story omits facts that are common in any run with faults.
-const fewFindings = 2
 
 // story returns the causal slice in words, with the observations as its findings.
 func (s *slice) story(observations []observation) Story {
 	for _, o := range observations {
 		s.add(o.events...)
 	}
+	s.shorten(observations)
 	story := Story{Steps: s.steps()}
 	for _, o := range observations {
 		story.addFinding(o)

@@ -1,0 +1,145 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file has the findings about the state of the node that answered a read.
+
+// answerWithoutPeers detects that a node answered from its local state without contacting its peers, and describes the
+// data missing from that state.
+func (s *slice) answerWithoutPeers(op *operation) *observation {
+	if !s.alone(op) || !op.ok() || len(s.Nodes) < 2 || op.related || len(op.carriers) > 0 && op != s.ops[len(s.ops)-1] {
+		return nil
+	}
+	answer := s.answer(op)
+	o := &observation{events: []*trace.Event{answer}}
+	o.text = fmt.Sprintf("%s answered %s from its own state, without waiting for any other node.", s.name(answer.Node), request(op))
+	bare := o.text
+	if write := s.lackedWrite(op, answer); write != nil {
+		o.text += fmt.Sprintf(" It had not received %s.", request(write))
+	}
+	if own, next := s.deposal(answer); next != nil {
+		o.text += fmt.Sprintf(" It had been the %s, but %s had taken over %s earlier.",
+			leaderOf(own.group), s.name(next.candidate), span(answer.At-next.won.At))
+		o.events = append(o.events, slices.Concat(own.victory(), next.victory())...)
+	}
+	var reads []*trace.Event
+	if request := s.Event(answer.Cause); request != nil {
+		reads = s.effects(request, nodes.ActionClock)
+	}
+	if o.text == bare && !s.followsWrite(op) && (len(reads) == 0 || reads[0].Detail == "") {
+		return nil // many correct systems answer so, and nothing suggests that this state was stale
+	}
+	if o.text == bare {
+		s.describeArrival(o, answer)
+	}
+	if len(reads) > 0 {
+		o.text += " Before it answered, it read its wall clock" + inFunction(reads[0])
+		if reads[0].Detail != "" {
+			o.text += ", which was " + reads[0].Detail
+		}
+		o.text, o.events = o.text+".", append(o.events, reads[0])
+	}
+	return o
+}
+
+// describeArrival adds to a finding when the last write reached the node that answered, and which other node led its group.
+func (s *slice) describeArrival(o *observation, answer *trace.Event) {
+	for _, write := range slices.Backward(s.ops) {
+		copies := slices.DeleteFunc(write.ofKind(nodes.ActionWrite, answer.ID), func(w *trace.Event) bool { return w.Node != answer.Node })
+		if len(copies) == 0 {
+			continue
+		}
+		o.text += fmt.Sprintf(" It had written %s to %s %s earlier.", request(write), fileName(copies[0].Name), span(answer.At-copies[0].At))
+		o.events = append(o.events, copies[0])
+		for _, e := range slices.Backward(s.victories(answer.ID)) {
+			if e.group == copies[0].Group && e.involves(answer.Node) {
+				if e.candidate != answer.Node {
+					o.text += fmt.Sprintf(" The %s was %s.", leaderOf(e.group), s.name(e.candidate))
+				}
+				break
+			}
+		}
+		return
+	}
+}
+
+// lackedWrite returns an operation that had succeeded before op started, but had not reached the node that answered op.
+func (s *slice) lackedWrite(op *operation, answer *trace.Event) *operation {
+	for _, earlier := range s.ops {
+		if earlier != op && earlier.ok() && earlier.end.ID < op.invoke.ID && len(earlier.carriers) > 0 && s.lacked(earlier, answer.Node, answer) {
+			return earlier
+		}
+	}
+	return nil
+}
+
+// deposal returns the last election that the sender of an answer had won, and the last one that another node had won since.
+// Both are nil if there is none, or if the sender had heard from that leader more than a second before the answer.
+func (s *slice) deposal(answer *trace.Event) (own, next *election) {
+	groups := s.scope().groups
+	for _, e := range s.victories(answer.ID) {
+		switch {
+		case e.group != "" && !slices.Contains(groups, e.group):
+		case e.candidate == answer.Node:
+			own, next = e, nil
+		case own != nil && e.group == own.group && e.involves(answer.Node):
+			next = e
+		}
+	}
+	if next == nil {
+		return nil, nil
+	}
+	follows := func(e trace.Event) bool {
+		return fromPeer(&e, answer.Node) && e.Peer == next.candidate && e.Cause >= next.won.ID && s.Content(&e).Group == own.group
+	}
+	if slices.ContainsFunc(s.between(next.won.ID, s.lastAt(answer.At-time.Second)), follows) {
+		return nil, nil
+	}
+	return own, next
+}
+
+// followsWrite reports whether op started so soon after a write that a replica may not have applied the write yet.
+func (s *slice) followsWrite(op *operation) bool {
+	const lag = 100 * time.Millisecond
+	return slices.ContainsFunc(s.ops, func(w *operation) bool {
+		return w != op && (!w.related || w.missed) && writes(w) && w.last().ID < op.invoke.ID && op.invoke.At-w.last().At < lag
+	})
+}
+
+// lastHeard says, for a read from stale state, when the answering node had last heard from each of its peers.
+func (s *slice) lastHeard(op *operation) *observation {
+	answer := s.answer(op)
+	if answer == nil || op.related || writes(op) || s.answerWithoutPeers(op) == nil && s.lackedWrite(op, answer) == nil {
+		return nil
+	}
+	var carriers []*trace.Event
+	for _, other := range s.ops {
+		carriers = append(carriers, other.carriers...)
+	}
+	replicas := replicasOf(carriers)
+	last := s.lastReceived(answer, replicas)
+	if len(last) == 0 { // the node is no member of the group that has the write
+		last = s.lastReceived(answer, scope{nodes: replicas.nodes})
+	}
+	if len(last) == 0 || s.hasGap(last[len(last)-1].At, answer.At) {
+		return nil
+	}
+	clauses := make([]string, len(last))
+	for i, e := range last {
+		sent := s.Content(e)
+		clauses[i] = fmt.Sprintf("from %s %s earlier (%s)", s.name(e.Peer), span(answer.At-e.At), quote(sent))
+		if e.ID > op.invoke.ID && sent.ID < op.invoke.ID {
+			clauses[i] += fmt.Sprintf(", in a message that was sent %s before the request", span(op.invoke.At-sent.At))
+		}
+	}
+	text := fmt.Sprintf("When %s answered at %s, it had last heard %s.", s.name(answer.Node), moment(answer.At), strings.Join(clauses, "; "))
+	return &observation{text, last}
+}

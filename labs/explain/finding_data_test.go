@@ -1,0 +1,116 @@
+package explain
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// storyOfLast cites only the last operation. named holds the keys and numbers of the reason.
+func (s *script) storyOfLast(named ...string) Story {
+	return tellIncident(s.trace(), incident{cited: []int{len(s.ops) - 1}, keys: named})
+}
+
+func transfer(from, to, amount int) string {
+	return fmt.Sprintf(`{"type":"transfer","from":%d,"to":%d,"amount":%d}`, from, to, amount)
+}
+
+func TestWrongTotalLeadsToTheTransfersThatMakeUpTheDifference(t *testing.T) {
+	play := func(first int) Story {
+		s := &script{Recorder: trace.NewRecorder()}
+		s.safePut(transfer(1, 0, 7)) // an earlier read saw it whole
+		s.start("n1", `{"type":"read"}`)(`{"type":"balances","value":{"0":107,"1":93,"2":100}}`)
+		for _, request := range []string{transfer(0, 1, 7), transfer(0, 2, 4)} {
+			s.call("n1", request)
+			s.write("n1", "log", `{"type":"debit","of":`+request+`}`, true)
+		}
+		s.start("n1", `{"type":"read"}`)(fmt.Sprintf(`{"type":"balances","value":{"0":%d,"1":93,"2":100}}`, first))
+		return s.storyOfLast(fmt.Sprint(first+193), "300", "0", fmt.Sprint(first))
+	}
+	story := play(100)
+	wantFinding(t, story, "comes to 293, which is 7 less than 300", "amount:7,from:0,to:1), which was in progress during the read", "one side")
+	wantKeySteps(t, story, "a request, transfer: amount:7,from:0", "n1 writes to log", "a request, read")
+	wantFinding(t, play(96), "11 less than 300", "amount:7,from:0,to:1", "amount:4,from:0,to:2")
+	if story := play(57); hasFinding(story, "amount") {
+		t.Errorf("no transfer explains a difference of 50: %+v", story.Findings)
+	}
+}
+
+func TestReadOfOneValueOfATransactionIsPartial(t *testing.T) {
+	for reply, partial := range map[string]bool{`[[11,21],[12]]`: true, `[[11,21],[12,22]]`: false, `[[11],[12]]`: false} {
+		s := &script{Recorder: trace.NewRecorder()}
+		appends := `{"type":"txn","ops":[{"key":"a","value":%d},{"key":"b","value":%d}]}`
+		s.safePut(fmt.Sprintf(appends, 11, 12))
+		s.safePut(fmt.Sprintf(appends, 21, 22))
+		s.start("n1", `{"type":"txn","ops":[{"key":"a"},{"key":"b"}]}`)(`{"type":"ok","lists":` + reply + `}`)
+		if story := s.storyOfLast(); hasFinding(story, "saw only a part", "has its 21 in a, but lacks its 22 in b") != partial {
+			t.Errorf("the reply %s has the findings %+v", reply, story.Findings)
+		}
+	}
+}
+
+func TestReadOfAnOverwrittenValueLeadsToTheWriteThatItMissed(t *testing.T) {
+	play := func(value int) Story {
+		s := &script{Recorder: trace.NewRecorder()}
+		for _, v := range []int{10, 20, 30, 40} {
+			s.safePut(fmt.Sprintf(`{"type":"write","key":1,"value":%d}`, v))
+		}
+		s.safePut(`{"type":"write","key":2,"value":50}`)
+		s.start("n3", `{"type":"read","key":1}`)(fmt.Sprintf(`{"type":"ok","value":%d}`, value))
+		return s.storyOfLast("1")
+	}
+	story := play(10)
+	wantFinding(t, story, "lacks the 20 of client c1's request", "It has the older 10 of client c0's request")
+	wantFinding(t, story, "It had not received client c1's request")
+	if story := play(40); hasFinding(story, "lacks") {
+		t.Errorf("the read has the last value: %+v", story.Findings)
+	}
+}
+
+func TestReadOfACounterLacksNoValue(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.safePut(`{"type":"add","key":1,"value":10}`)
+	s.safePut(`{"type":"add","key":1,"value":20}`)
+	s.start("n1", `{"type":"read","key":1}`)(`{"type":"ok","value":31}`)
+	if story := s.storyOfLast("1"); hasFinding(story, "lacks") {
+		t.Errorf("the findings are %+v", story.Findings)
+	}
+}
+
+func TestLongStoryKeepsItsKeyStepsWithinTheLimit(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	reply := s.call("n1", put)
+	for stage := range 40 {
+		request := fmt.Sprintf(`{"type":"stage%d","request":%s}`, stage, put)
+		s.write("n1", "log", request, true)
+		s.send("n1", "n2", request)
+		s.write("n2", "log", request, true)
+	}
+	reply()
+	s.safeGet("n1")
+	story := s.story()
+	if wantKeySteps(t, story, "a request, put", "write to log", "replies", "a request, get", "replies"); len(story.Steps) > maxSteps {
+		t.Errorf("the story has %d steps", len(story.Steps))
+	}
+}
+
+func TestStepQuotesTheRequestInALongBatchOfEncodedCommands(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	entry := func(request string) string { return fmt.Sprintf(`{"term":3,"command":%q}`, request) }
+	others := strings.Repeat(entry(`{"type":"get","key":"k9"}`)+",", 12)
+	reply := s.call("n1", put)
+	s.do(nodes.ActionTimer, "n1", nodes.Action{})
+	s.send("n1", "n2", `{"type":"append","entries":[`+others+entry(put)+","+others+`{}]}`)
+	reply()
+	s.safeGet("n1")
+	wantSteps(t, s.storyOf(func(t *trace.Trace) {
+		for i := range t.Events {
+			if e := &t.Events[i]; e.Type == "append" {
+				e.Text = e.Body[:trace.MaxText]
+			}
+		}
+	}), "command:{type:put,session:s1,key:k1,value:v100}")
+}

@@ -1,0 +1,133 @@
+package explain
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"time"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// The scripts of this file use names that no Raft paper has, because lab must not depend on them.
+
+// broadcast sends a message to the other nodes. It reaches those that have an answer, which may be "".
+func (s *script) broadcast(from nodes.ID, body string, answers map[nodes.ID]string) {
+	s.do(nodes.ActionTimer, from, nodes.Action{})
+	peers, sent := []nodes.ID{"n1", "n2", "n3"}, map[nodes.ID]trace.ID{}
+	for _, to := range peers {
+		if to != from {
+			sent[to] = s.do(nodes.ActionSend, from, nodes.Action{Peer: to, Body: json.RawMessage(body)})
+		}
+	}
+	for _, to := range peers {
+		if answer, reached := answers[to]; reached {
+			s.do(nodes.ActionReceive, to, nodes.Action{Peer: from, Cause: sent[to]})
+			if answer != "" {
+				s.send(to, from, answer)
+			}
+		}
+	}
+}
+
+// elect lets a node win a round with one vote, and send a few heartbeats to that voter.
+func (s *script) elect(candidate, voter nodes.ID, round int) {
+	s.broadcast(candidate, fmt.Sprintf(`{"type":"canvass","round":%d,"length":%d}`, round, 10*round),
+		map[nodes.ID]string{voter: fmt.Sprintf(`{"type":"pledge","round":%d,"yes":true}`, round)})
+	for i := range 4 {
+		s.now += 50 * tick
+		s.broadcast(candidate, fmt.Sprintf(`{"type":"beat","round":%d,"length":%d}`, round, 10*round+i), map[nodes.ID]string{voter: ""})
+	}
+}
+
+func TestStoryHasTheVotesForALeaderThatLacksTheWrite(t *testing.T) {
+	play := func(informed bool) Story {
+		s := &script{Recorder: trace.NewRecorder()}
+		s.elect("n1", "n2", 1)
+		if s.safePut(put); informed {
+			s.replicate("n3", put)
+		}
+		s.elect("n3", "n2", 2)
+		s.safeGet("n3")
+		return s.story()
+	}
+	story := play(false)
+	wantFinding(t, story, "n3 replaced n1 as the leader (round 2), although it did not have client c0's request",
+		"(canvass: length:20,round:2)", "n2, which had received that request, answered (pledge: round:2,yes:true)", "n1 had not answered")
+	wantKeySteps(t, story, "n3 sends canvass to n1 and n2", "n2 sends pledge to n3", "n3 sends beat to n1 and n2, as the new leader")
+
+	story = play(true)
+	if wantFinding(t, story, "n3 replaced n1", "n2 answered (pledge"); hasFinding(story, "did not have") {
+		t.Errorf("the new leader had the write: %+v", story.Findings)
+	}
+}
+
+func TestRoundsOfALeaderlessProtocolAreNoElections(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	for i := range 12 {
+		node := []nodes.ID{"n1", "n2", "n3"}[i%3]
+		for _, phase := range []string{"query", "store"} {
+			s.broadcast(node, fmt.Sprintf(`{"type":%q,"stamp":%d,"version":1}`, phase, i), nil)
+		}
+	}
+	if won := newIndex(s.trace()).victories(1 << 30); len(won) > 0 {
+		t.Errorf("%s won an election", won[0].candidate)
+	}
+}
+
+func TestViolationWithoutOperationsShowsBothCandidatesOfATerm(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.elect("n1", "n2", 1)
+	s.do(nodes.ActionBoot, "n2", nodes.Action{Detail: nodes.Restart.String()})
+	s.elect("n3", "n2", 1)
+	tr := s.trace()
+	wantFinding(t, tellIncident(tr, incident{keys: []string{"n3"}, times: []time.Duration{s.now}}),
+		"n3 asked for votes", "n2, which had restarted at", "n1 asked for votes", "n1 led round 1")
+	if story := tellIncident(tr, incident{keys: []string{"n3"}, times: []time.Duration{s.now + time.Minute}}); len(story.Findings) > 0 {
+		t.Errorf("an old election is in the findings: %+v", story.Findings)
+	}
+}
+
+func TestStaleReadShowsTheLastHeartbeatAndTheNewLeader(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.elect("n3", "n2", 1)
+	s.send("n2", "n3", `{"type":"beat_ok","round":1}`)
+	s.elect("n1", "n2", 2)
+	s.safePut(put)
+	s.call("n3", get)()
+	story := s.storyOf(func(t *trace.Trace) {
+		for i := range t.Events {
+			t.Events[i].Routine = t.Events[i].Type == "beat_ok"
+		}
+	})
+	wantFinding(t, story, "from its own state", "It had been the leader, but n1 had taken over")
+	wantFinding(t, story, "it had last heard from n2 0.237 s earlier (beat_ok: round:1)")
+	wantKeySteps(t, story, "n2 sends beat_ok to n3", "n1 sends canvass", "n3 replies")
+}
+
+func TestStaleReadBehindAGatewayNamesTheNodeThatAnswered(t *testing.T) {
+	for forwarded, want := range map[string]bool{`{"type":"forward","key":"k1"}`: true, `{"type":"confirm"}`: false} {
+		s := &script{Recorder: trace.NewRecorder()}
+		s.safePut(put)
+		reply := s.call("n2", get)
+		s.send("n2", "n3", forwarded)
+		s.send("n3", "n2", `{"type":"result"}`)
+		reply()
+		if story := s.story(); hasFinding(story, "n3 answered client c1's request", "from its own state") != want {
+			t.Errorf("after %s, the findings are %+v", forwarded, story.Findings)
+		}
+	}
+}
+
+// wantKeySteps is wantSteps for the key steps.
+func wantKeySteps(t *testing.T, story Story, want ...string) {
+	t.Helper()
+	var key Story
+	for _, step := range story.Steps {
+		if step.Key {
+			key.Steps = append(key.Steps, step)
+		}
+	}
+	wantSteps(t, key, want...)
+}

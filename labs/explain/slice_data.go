@@ -1,0 +1,378 @@
+package explain
+
+import (
+	"encoding/json"
+	"slices"
+	"strconv"
+	"strings"
+
+	"faultlab/checker/history"
+)
+
+// This file finds the writes that a bad read observed or missed. It compares the values in the reply with the requests of
+// other operations, and needs no model of the system.
+
+// maxCompared is the number of earlier operations on a key that a read is compared with.
+const maxCompared = 400
+
+// An access is the part of a request that concerns one key.
+type access struct {
+	key    string
+	fields []field // the other fields of the same JSON object
+}
+
+// accesses returns the accesses of a request. A field holds a key if the system describes its value as a key, or if its name
+// says so.
+func (m *matcher) accesses(op *operation) (all []access) {
+	for _, object := range objects(op.invoke.Body) {
+		transfer := slices.ContainsFunc(object, isAmount)
+		isKey := func(f field) bool {
+			return f.quoted && m.keys[f.value] || f.name == "key" || f.name == "account" || transfer && (f.name == "from" || f.name == "to")
+		}
+		rest := slices.DeleteFunc(slices.Clone(object), isKey)
+		for _, f := range object {
+			if isKey(f) {
+				all = append(all, access{f.value, rest})
+			}
+		}
+	}
+	return all
+}
+
+func isAmount(f field) bool { return f.name == "amount" }
+
+// keysOf returns the distinct keys of a request.
+func (m *matcher) keysOf(op *operation) (keys []string) {
+	for _, a := range m.accesses(op) {
+		keys = append(keys, a.key)
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+// sharedKeys returns the keys of op that are among these.
+func (m *matcher) sharedKeys(op *operation, keys []string) []string {
+	return slices.DeleteFunc(m.keysOf(op), func(key string) bool { return !slices.Contains(keys, key) })
+}
+
+// onlyReads reports whether an operation names keys without a number to store there, and returns numbers. Such an operation
+// changes no data, even if it passes through a log.
+func (m *matcher) onlyReads(op *operation) bool {
+	all := m.accesses(op)
+	stores := func(a access) bool {
+		return slices.ContainsFunc(a.fields, func(f field) bool { return f.isNumber() || f.name == "value" })
+	}
+	return len(all) > 0 && op.ok() && !slices.ContainsFunc(all, stores) && slices.ContainsFunc(replyFields(op), field.isNumber)
+}
+
+func replyFields(op *operation) []field { return slices.Concat(objects(op.last().Body)...) }
+
+// earlier returns the last operations that started before a read ended, did not fail, and match. The latest comes first.
+func (x *index) earlier(read *operation, match func(*operation) bool) (ops []*operation) {
+	for _, op := range slices.Backward(x.ops) {
+		if op != read && op.invoke.ID < read.last().ID && op.last().Detail != string(history.Failed) && match(op) {
+			if ops = append(ops, op); len(ops) == maxCompared {
+				break
+			}
+		}
+	}
+	return ops
+}
+
+// A sighting says whether the reply to a read has the value that another operation wrote to a key.
+type sighting struct {
+	write      *operation
+	key, value string
+	seen       bool
+	lacking    bool // the value is absent, and no later write can have replaced it
+}
+
+// A use is a field in a request that may write a key.
+type use struct {
+	op *operation
+	field
+}
+
+// uses divides the earlier operations on the key of a read into those that access it as the read does, and the fields of the
+// others. The oldest come first.
+func (s *slice) uses(read *operation, own access) (readers []*operation, uses []use) {
+	onKey := func(op *operation) bool {
+		return strings.Contains(op.invoke.Body, own.key) && slices.Contains(s.matcher.keysOf(op), own.key)
+	}
+	sameName := func(a, b field) bool { return a.name == b.name }
+	for _, op := range slices.Backward(s.earlier(read, onKey)) {
+		for _, a := range s.matcher.accesses(op) {
+			switch {
+			case a.key != own.key:
+			case op.invoke.Type != read.invoke.Type || !slices.EqualFunc(a.fields, own.fields, sameName):
+				for _, f := range a.fields {
+					uses = append(uses, use{op, f})
+				}
+			case op.ok():
+				readers = append(readers, op)
+			}
+		}
+	}
+	return append(readers, read), uses
+}
+
+// owners returns the uses whose values identify a write, by value. A value belongs to the first request that has it, because a
+// later compare-and-set only expects it. If the read has several keys, the value must be unique among all keys.
+func (s *slice) owners(read *operation, uses []use) map[string]use {
+	owners, counts := map[string]use{}, map[field]int{}
+	for _, u := range uses {
+		counts[u.field]++
+	}
+	oneKey := len(s.matcher.keysOf(read)) == 1
+	for _, u := range slices.Backward(uses) {
+		if !u.isNumber() && !isValue(u.field) {
+			continue
+		}
+		if delete(owners, u.value); counts[u.field] == 1 && (oneKey || s.matcher.isUnique(u.field)) {
+			owners[u.value] = u
+		}
+	}
+	return owners
+}
+
+// sightings compares a read with the writes to one of its keys, the oldest first. It returns nil if replies to such reads do
+// not show written values, as with a counter, or if the reply may have the value of a write that cannot be identified.
+func (s *slice) sightings(read *operation, own access) (all []sighting) {
+	if slices.ContainsFunc(own.fields, isValue) {
+		return nil // it writes this key
+	}
+	readers, uses := s.uses(read, own)
+	owners := s.owners(read, uses)
+	shown, showing := map[string]bool{}, 0 // the names of the fields that replies show; the replies that show one
+	for _, op := range readers {
+		fields := slices.DeleteFunc(replyFields(op), func(f field) bool { return owners[f.value].op == nil })
+		for _, f := range fields {
+			shown[owners[f.value].name] = true
+		}
+		showing += min(len(fields), 1)
+	}
+	if 3*showing < len(readers) {
+		return nil
+	}
+	reply, anonymous := replyFields(read), false
+	for _, u := range uses {
+		seen := slices.ContainsFunc(reply, func(f field) bool { return f.value == u.value })
+		switch {
+		case !shown[u.name] && !isValue(u.field):
+		case owners[u.value] == u:
+			all = append(all, sighting{write: u.op, key: own.key, value: u.value, seen: seen})
+		case seen && owners[u.value].op == nil:
+			anonymous = true
+		}
+	}
+	if anonymous && !slices.ContainsFunc(all, func(v sighting) bool { return v.seen }) {
+		return nil
+	}
+	markLacking(all)
+	return all
+}
+
+func isValue(f field) bool { return f.name == "value" }
+
+// markLacking sets the field "lacking" in the sightings of one key. A reply with one value may come from a register, so only
+// the writes that follow that value count. A reply with more values comes from a list, which may start anywhere.
+func markLacking(all []sighting) {
+	seen := slices.DeleteFunc(slices.Clone(all), func(v sighting) bool { return !v.seen })
+	for i, v := range all {
+		switch {
+		case v.seen:
+		case len(seen) == 0:
+			all[i].lacking = true
+		case len(seen) == 1:
+			all[i].lacking = seen[0].write.ok() && seen[0].write.end.ID < v.write.invoke.ID
+		default:
+			all[i].lacking = seen[0].write.invoke.ID < v.write.invoke.ID
+		}
+	}
+}
+
+// A badRead holds the writes that explain the reply to a read. Either "lacks" or "transfers" is set.
+type badRead struct {
+	read *operation
+
+	lacks *sighting // a value that the reply lacks
+	has   *sighting // a value in the reply: another one of the same write, or the one that the write replaced; may be nil
+
+	transfers []*operation // their amounts make up the difference between the next two numbers
+	got, want int64
+}
+
+// isPartial reports whether the read saw only a part of a write.
+func (b *badRead) isPartial() bool {
+	return b.transfers != nil || b.has != nil && b.has.write == b.lacks.write
+}
+
+// writes returns the operations that the read saw in part or missed.
+func (b *badRead) writes() []*operation {
+	if b.transfers != nil {
+		return b.transfers
+	}
+	return []*operation{b.lacks.write}
+}
+
+// addObserved sets s.badRead, and adds its writes to the operations that are explained. named holds the keys and numbers in
+// the violation's reason.
+func (s *slice) addObserved(named []string) {
+	for _, read := range slices.Backward(s.ops) {
+		if read.ok() && !read.end.IsCut() && s.badRead == nil {
+			if s.badRead = s.wrongTotal(read, named); s.badRead == nil {
+				s.badRead = s.wrongValues(read, named)
+			}
+		}
+	}
+	if s.badRead == nil {
+		return
+	}
+	for _, op := range s.badRead.writes() {
+		op.missed = true
+		s.addOperation(op)
+	}
+	if first := s.badRead.writes()[0]; s.badRead.transfers != nil && first.last().ID < s.badRead.read.invoke.ID {
+		keys := s.matcher.keysOf(first)
+		rivals := s.earlier(first, func(op *operation) bool { // one of them may have overwritten a side of the transfer
+			return op.last().ID > first.invoke.ID && len(s.matcher.sharedKeys(op, keys)) > 0 && len(s.amounts(op)) > 0
+		})
+		if len(rivals) > 0 {
+			s.addOperation(rivals[0])
+		}
+	}
+}
+
+// addOperation adds an operation to those that are explained, unless it is there.
+func (s *slice) addOperation(op *operation) {
+	if !slices.Contains(s.ops, op) {
+		op.related = true
+		s.ops = append(s.ops, op)
+		s.findCarriers(op)
+	}
+}
+
+// wrongValues returns a write of which a read saw only some values. If there is none, and the violation cites no write, it
+// returns an acknowledged write that the read missed. Otherwise it returns nil.
+func (s *slice) wrongValues(read *operation, named []string) *badRead {
+	var all []sighting
+	accesses := s.matcher.accesses(read)
+	for _, a := range accesses[:min(len(accesses), maxClues)] {
+		all = append(all, s.sightings(read, a)...)
+	}
+	anyNamed := slices.ContainsFunc(all, func(v sighting) bool { return slices.Contains(named, v.key) })
+	var missed *badRead
+	for i, v := range all {
+		if !v.lacking || anyNamed && !slices.Contains(named, v.key) {
+			continue
+		}
+		if k := slices.IndexFunc(all, func(o sighting) bool { return o.seen && o.write == v.write && o.key != v.key }); k >= 0 {
+			return &badRead{read: read, lacks: &all[i], has: &all[k]}
+		}
+		better := missed == nil || slices.Contains(named, v.value) && !slices.Contains(named, missed.lacks.value)
+		if better && v.write.ok() && v.write.end.ID < read.invoke.ID {
+			missed = &badRead{read: read, lacks: &all[i]}
+		}
+	}
+	cites := func(op *operation) bool { return op != read && !s.matcher.onlyReads(op) }
+	if missed == nil || slices.ContainsFunc(s.ops, cites) {
+		return nil
+	}
+	seen := slices.DeleteFunc(slices.Clone(all), func(v sighting) bool { return !v.seen || v.key != missed.lacks.key })
+	if len(seen) == 1 {
+		missed.has = &seen[0]
+	}
+	return missed
+}
+
+// wrongTotal handles a violation that names a number or a sum in the reply, and next the number that was expected. It
+// returns the transfers whose amounts make up the difference, or nil.
+func (s *slice) wrongTotal(read *operation, named []string) *badRead {
+	var body any
+	if json.Unmarshal([]byte(read.end.Body), &body) != nil {
+		return nil
+	}
+	totals := map[int64]bool{}
+	addTotals(body, totals)
+	var got *int64
+	for _, word := range named {
+		n, err := strconv.ParseInt(word, 10, 64)
+		switch {
+		case err != nil:
+		case totals[n] && got == nil:
+			got = &n
+		case !totals[n] && got != nil:
+			if transfers := s.transfersOf(read, max(n-*got, *got-n)); transfers != nil {
+				return &badRead{read: read, transfers: transfers, got: *got, want: n}
+			}
+			got = nil
+		}
+	}
+	return nil
+}
+
+// addTotals records each number in a JSON value, and the sum of each object and array. It returns the sum of the value.
+func addTotals(value any, totals map[int64]bool) (sum int64) {
+	switch v := value.(type) {
+	case float64:
+		sum = int64(v)
+	case []any:
+		for _, element := range v {
+			sum += addTotals(element, totals)
+		}
+	case map[string]any:
+		for _, element := range v {
+			sum += addTotals(element, totals)
+		}
+	default:
+		return 0
+	}
+	totals[sum] = true
+	return sum
+}
+
+// amounts returns the numbers that a request moves between two keys.
+func (s *slice) amounts(op *operation) (all []int64) {
+	for _, a := range s.matcher.accesses(op) {
+		pairs := func(b access) bool { return b.key != a.key && slices.Equal(a.fields, b.fields) }
+		for _, f := range a.fields {
+			n, err := strconv.ParseInt(f.value, 10, 64)
+			if err == nil && (isAmount(f) || isValue(f)) && slices.ContainsFunc(s.matcher.accesses(op), pairs) {
+				all = append(all, n)
+			}
+		}
+	}
+	return slices.Compact(all)
+}
+
+// transfersOf returns one or two transfers on the keys of a read whose amounts make up a difference, or nil. It prefers the
+// transfers that ended last, and those that no earlier read of these keys can have seen whole.
+func (s *slice) transfersOf(read *operation, difference int64) []*operation {
+	keys := s.matcher.keysOf(read) // none, if it reads everything
+	all := s.earlier(read, func(op *operation) bool {
+		return (len(keys) == 0 || len(s.matcher.sharedKeys(op, keys)) > 0) && len(s.amounts(op)) > 0
+	})
+	slices.SortStableFunc(all, func(a, b *operation) int { return byID(b.last(), a.last()) })
+	all = all[:min(len(all), maxScanned)]
+	fresh := all
+	if before := s.earlier(read, func(op *operation) bool {
+		return op.ok() && op.end.ID < read.invoke.ID && op.end.Type == read.end.Type && slices.Equal(s.matcher.keysOf(op), keys)
+	}); len(before) > 0 {
+		fresh = slices.DeleteFunc(slices.Clone(all), func(op *operation) bool { return op.last().ID < before[0].invoke.ID })
+	}
+	matches := func(op *operation) bool { return slices.Contains(s.amounts(op), difference) }
+	if i := slices.IndexFunc(fresh, matches); i >= 0 {
+		return fresh[i : i+1]
+	}
+	for i, a := range fresh {
+		for _, b := range fresh[:i] {
+			if x, y := s.amounts(a)[0], s.amounts(b)[0]; x+y == difference || max(x-y, y-x) == difference {
+				return []*operation{b, a}
+			}
+		}
+	}
+	if i := slices.IndexFunc(all, matches); i >= 0 {
+		return all[i : i+1]
+	}
+	return nil
+}
