@@ -17,7 +17,7 @@ const Traceback = "traceback"
 const tracebackGap = 100 * time.Millisecond
 
 var (
-	pythonStart = regexp.MustCompile(`^(Exception Group )?Traceback \(most recent call last\):$`)
+	pythonStart = regexp.MustCompile(`\bTraceback \(most recent call last\):$`)
 	pythonFrame = regexp.MustCompile(`^File ".*", line \d+`)
 	pythonError = regexp.MustCompile(`^((\w+\.)*[A-Z]\w*[a-z]\w*(: .*)?|\w+(\.\w+)+: .*)$`)
 	pythonChain = regexp.MustCompile(`^(During handling of the above exception|The above exception was the direct cause)`)

@@ -30,6 +30,7 @@ KeyError: 'next'`
 func TestTracebackIsOneEvent(t *testing.T) {
 	for _, test := range []struct{ name, traceback, message string }{
 		{"Python", pythonTraceback, "KeyError: 'next'"},
+		{"Python after a prefix", "c9: " + pythonTraceback, "KeyError: 'next'"},
 		{"chained Python", pythonTraceback + "\n\nDuring handling of the above exception, another exception occurred:\n\n" +
 			"Traceback (most recent call last):\n  File \"node.py\", line 11, in <module>\nstruct.error: short", "struct.error: short"},
 		{"Go", "panic: bad index\n\ngoroutine 1 [running]:\nmain.(*log).load(0xc0, {0x1, 0x2})\n\t/src/log.go:12 +0x1d\n" +
