@@ -67,6 +67,8 @@ var arrows = []struct {
 	{"nodes/server", []string{"nodes", "nodes/wire", "nodes/host"}},
 	{"nodes/cluster/gosim", []string{"nodes", "nodes/wire", "nodes/host", "nodes/coverage", "nodes/cluster/sim"}},
 	{"nodes/coverage", nil},
+	{"nodes/internal/crashfs", []string{"nodes"}},
+	{"nodes/internal/recovered", []string{"nodes"}},
 	{"nodes/internal/describe", []string{"nodes", "nodes/wire"}},
 	{"nodes/internal/talk", []string{"nodes", "nodes/wire", "nodes/host"}},
 	{"nodes/cluster/live", nil},
