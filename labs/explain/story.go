@@ -81,8 +81,8 @@ func tellIncident(t *trace.Trace, in incident) Story {
 			s.addRareLogLines()
 		}
 	}
-	specific := append(s.withRecovery(observations, recovery, place), s.uniqueLogLines(in.passing, in.members)...)
-	return s.story(s.withCircumstances(specific, in, len(observations)))
+	observations = s.withCircumstances(s.withRecovery(observations, recovery, place), in, len(observations))
+	return s.story(append(observations, s.uniqueLogLines(in.passing, in.members)...))
 }
 
 // story returns the causal slice in words, with the observations as its findings.
