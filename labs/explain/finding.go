@@ -282,15 +282,19 @@ func (s *slice) repeatedRequest(op *operation) *observation {
 	}
 	// A vote or a reply that only names the request is neither a copy of it nor a retry.
 	all = slices.DeleteFunc(all, func(e *trace.Event) bool { return !isClient(e.Node) && !whole(e) })
-	type place struct{ node, name, typ, shape string }
-	firsts, resent := map[place]*trace.Event{}, s.resends(all)
+	type place struct{ node, name, typ string }
+	firsts, resent := map[place][]*trace.Event{}, s.resends(all)
 	for _, second := range all {
 		if second.Kind != nodes.ActionWrite {
 			continue
 		}
-		at := place{second.Node, second.Name, second.Type, s.recordShape(second)}
-		first := cmp.Or(firsts[at], second)
-		firsts[at] = first
+		at, stage := place{second.Node, second.Name, second.Type}, s.stage(second)
+		i := slices.IndexFunc(firsts[at], func(e *trace.Event) bool { return stage == "" || cmp.Or(s.stage(e), stage) == stage })
+		if i < 0 {
+			firsts[at] = append(firsts[at], second)
+			continue
+		}
+		first := firsts[at][i]
 		between := within(resent, first.ID, second.ID)
 		if len(between) == 0 {
 			continue

@@ -143,8 +143,8 @@ func (s *slice) stages(op *operation, before trace.ID) (all []*trace.Event) {
 		} else if slices.ContainsFunc(candidates[:i], copies) {
 			continue
 		}
-		if shape := s.recordShape(e); shape != "" { // of several attempts, the last one took effect
-			all = slices.DeleteFunc(all, func(o *trace.Event) bool { return o.Node == e.Node && s.recordShape(o) == shape })
+		if stage := s.stage(e); stage != "" { // of several attempts, the last one took effect
+			all = slices.DeleteFunc(all, func(o *trace.Event) bool { return o.Node == e.Node && o.Name == e.Name && s.stage(o) == stage })
 		}
 		all = append(all, e)
 	}

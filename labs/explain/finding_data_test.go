@@ -70,6 +70,19 @@ func TestReadOfAnOverwrittenValueLeadsToTheWriteThatItMissed(t *testing.T) {
 	}
 }
 
+func TestReadMissesACompareAndSetOnlyIfItExpectedTheValueRead(t *testing.T) {
+	for old, missed := range map[int]bool{20: true, 7: false} {
+		s := &script{Recorder: trace.NewRecorder()}
+		s.safePut(`{"type":"write","key":1,"value":10}`)
+		s.safePut(`{"type":"cas","key":1,"old":10,"new":20}`)
+		s.safePut(fmt.Sprintf(`{"type":"cas","key":1,"old":%d,"new":30}`, old))
+		s.start("n3", `{"type":"read","key":1}`)(`{"type":"ok","value":20}`)
+		if story := s.storyOfLast("1"); hasFinding(story, "lacks the 30") != missed {
+			t.Errorf("after a comparison with %d, the findings are %+v", old, story.Findings)
+		}
+	}
+}
+
 func TestReadOfACounterLacksNoValue(t *testing.T) {
 	s := &script{Recorder: trace.NewRecorder()}
 	s.safePut(`{"type":"add","key":1,"value":10}`)
@@ -83,7 +96,7 @@ func TestReadOfACounterLacksNoValue(t *testing.T) {
 func TestLongStoryKeepsItsKeyStepsWithinTheLimit(t *testing.T) {
 	s := &script{Recorder: trace.NewRecorder()}
 	reply := s.call("n1", put)
-	for stage := range 40 {
+	for stage := range 80 {
 		request := fmt.Sprintf(`{"type":"stage%d","request":%s}`, stage, put)
 		s.write("n1", "log", request, true)
 		s.send("n1", "n2", request)

@@ -148,11 +148,15 @@ func (s *slice) describeVotes(o *observation, e *election, op *operation) {
 		irrelevant := r.start().ID > s.horizon || op != nil && r.won == nil
 		return r == e || r.term != e.term || r.group != e.group || !e.involves(r.candidate) || irrelevant
 	})
-	for i, r := range append([]*election{e}, rivals[:min(len(rivals), maxElections-1)]...) {
+	all := append([]*election{e}, rivals[:min(len(rivals), maxElections-1)]...)
+	if op == nil { // otherwise the finding has already named the winner
+		slices.SortFunc(all, func(a, b *election) int { return byID(a.start(), b.start()) })
+	}
+	for _, r := range all {
 		s.described[r] = true
 		o.text += fmt.Sprintf(" %s asked for votes at %s (%s).", sentence(s.name(r.candidate)), moment(r.start().At), quote(r.start()))
 		s.describeAnswers(o, r, op)
-		if r.won != nil && r.won.ID <= s.horizon && (i > 0 || op == nil) {
+		if r.won != nil && r.won.ID <= s.horizon && (r != e || op == nil) {
 			o.text += fmt.Sprintf(" %s led %s %s from %s.", sentence(s.name(r.candidate)), r.term.name, r.term.value, moment(r.won.At))
 			o.events = append(o.events, r.victory()...)
 		}

@@ -165,6 +165,19 @@ func TestFindingsNameCauseOfLostWriteOrStaleRead(t *testing.T) {
 			reply()
 			s.safeGet("n1")
 		}, []string{"The request was written to log twice"}},
+		{"two stages of one request", func(s *script) {
+			reply := s.call("n3", put)
+			for _, stage := range []string{"prepare", "commit"} {
+				s.do(nodes.ActionTimer, "n3", nodes.Action{})
+				s.send("n3", "n1", `{"type":"forward","request":`+put+`}`)
+				for _, node := range []nodes.ID{"n1", "n2"} {
+					s.write(node, "log", fmt.Sprintf(`{"entry":{"stage":%q,"request":%s}}`, stage, put), true)
+				}
+			}
+			s.send("n1", "n3", `{"type":"done"}`)
+			reply()
+			s.safeGet("n1")
+		}, nil},
 		{"a lost message", func(s *script) {
 			s.safePut(put)
 			sent := s.do(nodes.ActionSend, "n1", nodes.Action{Peer: "n3", Body: json.RawMessage(put)})

@@ -91,22 +91,28 @@ type sighting struct {
 type use struct {
 	op *operation
 	field
+	access []field // all fields of its access
 }
 
-// uses divides the earlier operations on the key of a read into those that access it as the read does, and the fields of the
+// tookEffect reports whether a write is unconditional, or whether the values in a reply show that its condition held. A
+// compare-and-set may report a failed comparison as a success of the operation.
+func (u use) tookEffect(replied map[string]bool) bool {
+	return isValue(u.field) || len(u.access) == 1 || slices.ContainsFunc(u.access, func(f field) bool { return replied[f.value] })
+}
+
+// uses divides the earlier operations on the key of a read into reads of the same type, and the fields of the
 // others. The oldest come first.
 func (s *slice) uses(read *operation, own access) (readers []*operation, uses []use) {
 	onKey := func(op *operation) bool {
 		return strings.Contains(op.invoke.Body, own.key) && slices.Contains(s.matcher.keysOf(op), own.key)
 	}
-	sameName := func(a, b field) bool { return a.name == b.name }
 	for _, op := range slices.Backward(s.earlier(read, onKey)) {
 		for _, a := range s.matcher.accesses(op) {
 			switch {
-			case a.key != own.key:
-			case op.invoke.Type != read.invoke.Type || !slices.EqualFunc(a.fields, own.fields, sameName):
+			case a.key != own.key || len(s.amounts(op)) > 0: // an amount is added, not stored
+			case op.invoke.Type != read.invoke.Type || slices.ContainsFunc(a.fields, isValue):
 				for _, f := range a.fields {
-					uses = append(uses, use{op, f})
+					uses = append(uses, use{op, f, a.fields})
 				}
 			case op.ok():
 				readers = append(readers, op)
@@ -154,14 +160,17 @@ func (s *slice) sightings(read *operation, own access) (all []sighting) {
 	if 3*showing < len(readers) {
 		return nil
 	}
-	reply, anonymous := replyFields(read), false
+	replied, anonymous := map[string]bool{}, false
+	for _, f := range replyFields(read) {
+		replied[f.value] = true
+	}
 	for _, u := range uses {
-		seen := slices.ContainsFunc(reply, func(f field) bool { return f.value == u.value })
+		seen, owner := replied[u.value], owners[u.value]
 		switch {
-		case !shown[u.name] && !isValue(u.field):
-		case owners[u.value] == u:
+		case !shown[u.name] && !isValue(u.field) || !u.tookEffect(replied):
+		case owner.op == u.op && owner.field == u.field:
 			all = append(all, sighting{write: u.op, key: own.key, value: u.value, seen: seen})
-		case seen && owners[u.value].op == nil:
+		case seen && owner.op == nil:
 			anonymous = true
 		}
 	}

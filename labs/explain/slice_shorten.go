@@ -7,8 +7,11 @@ import (
 	"faultlab/nodes"
 )
 
-// maxSteps is the number of steps, without faults, above which a story leaves out minor steps.
-const maxSteps = 32
+// Limits on the number of steps in a story, without faults.
+const (
+	briefSteps = 32 // above this, a story leaves out the steps that add little to other steps
+	maxSteps   = 48 // above this, it leaves out its earliest minor steps, whatever they say
+)
 
 // shorten removes minor steps from a long causal slice, the least informative kind first. It keeps the key steps, the steps
 // that the observations cite, and all steps other than messages, writes and reported events.
@@ -19,36 +22,36 @@ func (s *slice) shorten(observations []observation) {
 			cited[e] = true
 		}
 	}
-	drafts := s.drafts()
-	excess := len(drafts) - maxSteps
-	drafts = slices.DeleteFunc(drafts, func(d *draft) bool {
-		kind := d.head().Kind
-		minor := kind == nodes.ActionSend || kind == nodes.ActionWrite || kind == trace.Emit
-		return !minor || s.isKey(d) || slices.ContainsFunc(slices.Concat(d.heads, d.others), func(e *trace.Event) bool { return cited[e] })
+	all := s.drafts()
+	count := len(all)
+	minor := slices.DeleteFunc(slices.Clone(all), func(d *draft) bool {
+		if kind := d.head().Kind; kind != nodes.ActionSend && kind != nodes.ActionWrite && kind != trace.Emit {
+			return true
+		}
+		return s.isKey(d) || slices.ContainsFunc(slices.Concat(d.heads, d.others), func(e *trace.Event) bool { return cited[e] })
 	})
-	remove := func(d *draft) {
-		excess--
-		for _, e := range slices.Concat(d.heads, d.others) {
-			if e.Kind != nodes.ActionSynced { // an fsync may cover other writes too
-				delete(s.events, e.ID)
+	remove := func(matches func(*draft) bool) {
+		minor = slices.DeleteFunc(minor, func(d *draft) bool {
+			if !matches(d) {
+				return false
 			}
-		}
-	}
-	// Replication goes as a whole, because a part of it would suggest that the rest did not happen.
-	for _, minor := range []func(*draft) bool{s.isReplication, func(d *draft) bool { return d.head().Kind == trace.Emit }} {
-		if excess > 0 {
-			drafts = slices.DeleteFunc(drafts, func(d *draft) bool {
-				if !minor(d) {
-					return false
+			count--
+			for _, e := range slices.Concat(d.heads, d.others) {
+				if e.Kind != nodes.ActionSynced { // an fsync may cover other writes too
+					delete(s.events, e.ID)
 				}
-				remove(d)
-				return true
-			})
+			}
+			return true
+		})
+	}
+	isReport := func(d *draft) bool { return d.head().Kind == trace.Emit }
+	// Each kind goes as a whole, because a part of the replication would suggest that the rest did not happen.
+	for _, kind := range []func(*draft) bool{s.isReplication, isReport} {
+		if count > briefSteps {
+			remove(kind)
 		}
 	}
-	for _, d := range drafts[:max(0, min(len(drafts), excess))] { // the steps nearest to the violation stay
-		remove(d)
-	}
+	remove(func(*draft) bool { return count > maxSteps })
 }
 
 // isReplication reports whether a step only delivers data that the receiver writes, or acknowledges such a delivery.

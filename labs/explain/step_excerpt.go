@@ -34,7 +34,7 @@ var withoutQuotes = strings.NewReplacer(`\"`, "", `"`, "")
 // record returns the surroundings of a request in a JSON text, without quotation marks. It returns "" if the event has
 // no such text, or no request that is being explained.
 func (s *slice) record(e *trace.Event) string {
-	if !strings.Contains(e.Text, `{"`) {
+	if !strings.Contains(e.Text, "{") || e.Group != "" { // a design describes the events of its groups in words
 		return ""
 	}
 	for _, op := range s.ops {
@@ -71,15 +71,20 @@ func (s *slice) position(text string, fields []field) int {
 	return -1
 }
 
-// recordShape returns the words of [slice.record] that have no digit. They tell the stages of a request apart, such as
-// "prepare" and "commit".
-func (s *slice) recordShape(e *trace.Event) string {
-	record := s.record(e)
-	if strings.HasPrefix(record, "…") {
-		return "" // the words depend on the neighbours in the batch
+// stage returns the words that tell the writes for one request apart, such as "prepare" and "commit". It returns "" if the
+// write has other requests too, so that their words cannot be told from these.
+func (s *slice) stage(e *trace.Event) string {
+	withoutNumbers := func(text string) []string {
+		return slices.DeleteFunc(words(text), func(w string) bool { return strings.ContainsAny(w, digits) })
 	}
-	record = record[:strings.IndexByte(record+"}", '}')]
-	return strings.Join(slices.DeleteFunc(words(record), func(w string) bool { return strings.ContainsAny(w, digits) }), " ")
+	if record := s.record(e); record != "" && !strings.HasPrefix(record, "…") {
+		return strings.Join(withoutNumbers(record[:strings.IndexByte(record+"}", '}')]), " ")
+	}
+	_, entry, _ := strings.Cut(e.Text, ": ") // after its position in the log
+	if all := withoutNumbers(entry); e.Group != "" && len(all) > 0 && !strings.Contains(e.Text, nodes.BatchSeparator) {
+		return all[0]
+	}
+	return ""
 }
 
 // around returns about maxContent bytes of a text, which surround a position and end at commas.
