@@ -141,7 +141,7 @@ func (w *Strike) Conclude(now time.Duration) (felt time.Duration) {
 		case w.Failed:
 		case c.inForce():
 			w.Failed, felt = true, now
-			w.Why = fmt.Sprintf("action %d: undo: %s(%s) never succeeded: %s",
+			w.Why = fmt.Sprintf("step %d: undo: %s(%s) never succeeded: %s",
 				c.step, c.action.UndoCall, c.node, cmp.Or(c.undoErr, "the run ended first"))
 		case r.Error != "" && w.Why == "":
 			w.Why = c.name() + ": " + r.Error

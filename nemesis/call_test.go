@@ -69,7 +69,7 @@ func TestACallIsUndoneUnlessItDefinitelyFailed(t *testing.T) {
 		{name: "refusal", result: refused, calls: "1s remove r2", why: "remove(r2): no leader"},
 		{name: "unknown", result: unknown, calls: "1s remove r2, 3s add r2, 21s add r2", why: "timeout", took: true},
 		{name: "late undo", undoFailsFor: 6 * time.Second, calls: "1s remove r2, 3s add r2, 5.5s add r2, 8s add r2", took: true},
-		{name: "no undo", undoFailsFor: time.Hour, why: "add(r2) never succeeded: no leader", failed: true},
+		{name: "no undo", undoFailsFor: time.Hour, why: "step 1: undo: add(r2) never succeeded: no leader", failed: true},
 	} {
 		plan := Schedule{{Kind: "remove", Nodes: members("r2"), At: time.Second, For: time.Second}}
 		strikes, calls := administer(t, plan, func(function string, now time.Duration) CallResult {

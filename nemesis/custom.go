@@ -285,10 +285,11 @@ func (s *sequence) advance(ctx context.Context, block bool) {
 	}
 }
 
-// fail records the first error of a step, whose number counts from 1. It does nothing if err is nil.
+// fail records the first error of an action, whose number counts from 1. It does nothing if err is nil. The text says
+// "step" because saved fault windows have that word.
 func (s *sequence) fail(step int, err error) {
 	if err != nil && !s.strike.Failed {
-		s.strike.Failed, s.strike.Took, s.strike.Why = true, false, fmt.Sprintf("action %d: %v", step, err)
+		s.strike.Failed, s.strike.Took, s.strike.Why = true, false, fmt.Sprintf("step %d: %v", step, err)
 	}
 }
 

@@ -255,7 +255,7 @@ x-lab:
 		t.Errorf("undo did not run: %v", err)
 	}
 	strike := startFault(t, c, "{kind: broken}")()
-	if !strike.Failed || !strings.Contains(strike.Why, "action 2: ls in db exited with status 2") ||
+	if !strike.Failed || !strings.Contains(strike.Why, "step 2: ls in db exited with status 2") ||
 		!strings.Contains(strike.Why, "/missing") {
 		t.Errorf("broken: %+v", strike)
 	}
@@ -321,7 +321,7 @@ func TestFailedCustomFaultMakesVerdictUnknown(t *testing.T) {
 	fault := nemesis.Fault{Kind: nemesis.Custom, Form: "promote", For: time.Second}
 	run := labs.Run{Schedule: nemesis.Schedule{fault, fault}, History: &history.History{Windows: []history.Window{
 		{Kind: fault.Kind, Form: fault.Form, Took: true},
-		{Kind: fault.Kind, Form: fault.Form, Failed: true, Why: "action 1: not in standby mode"},
+		{Kind: fault.Kind, Form: fault.Form, Failed: true, Why: "step 1: not in standby mode"},
 	}}}
 	run.Judge(s.Lab())
 	if run.Verdict != history.Undetermined || run.Chance || !strings.Contains(run.Reason, "not in standby mode") {
