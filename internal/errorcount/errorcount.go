@@ -1,10 +1,11 @@
 // Package errorcount counts the errors that clients got from each node, and describes the commonest ones. Texts that differ
-// only in numbers, addresses, ids or the names of nodes count as one error.
+// only in numbers, addresses, ids or the names of nodes count as one error. Different error codes keep texts apart.
 package errorcount
 
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -149,14 +150,29 @@ func (t Table) merged(nodes map[string]bool) Table {
 
 func commonestFirst(a, b Count) int { return cmp.Or(b.Times-a.Times, strings.Compare(a.Text, b.Text)) }
 
-// shape returns the words that similar texts share: those that are neither a node, nor hexadecimal, nor contain a digit.
+// shape returns the words that similar texts share: error codes, and the words that are neither a node, nor hexadecimal,
+// nor contain a digit.
 func shape(text string, nodes map[string]bool) string {
 	const shortestID = 4 // shorter words, such as "bad", are English
 	words := strings.FieldsFunc(text, func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' && r != '_'
 	})
-	return strings.Join(slices.DeleteFunc(words, func(word string) bool {
+	var kept []string
+	for i, word := range words {
 		hexadecimal := len(word) >= shortestID && strings.Trim(word, "abcdefABCDEF") == ""
-		return nodes[word] || hexadecimal || strings.ContainsAny(word, "0123456789")
-	}), " ")
+		varies := nodes[word] || hexadecimal || strings.ContainsAny(word, "0123456789")
+		if !varies || i > 0 && isCode(words[i-1], word) {
+			kept = append(kept, word)
+		}
+	}
+	return strings.Join(kept, " ")
+}
+
+// codeLabel matches a word that introduces an error code, as in "status 503" or "err_code=10008".
+var codeLabel = regexp.MustCompile(`(^|_)(?i:code|status|errno|http|sqlstate)$|Code$`)
+
+// isCode reports whether a word is an error code, given the word before it.
+func isCode(before, word string) bool {
+	const longestCode = 5 // as in SQLSTATE
+	return len(word) <= longestCode && unicode.IsDigit(rune(word[0])) && codeLabel.MatchString(before)
 }

@@ -44,6 +44,14 @@ func TestClauseGivesCommonestErrorsPerNode(t *testing.T) {
 			[][]*history.Op{failing("n10", 1, "read 1 failed"), failing("n2", 1, "write 1 failed")},
 			`n2: "write 1 failed" (once); on n10: "read 1 failed" (once)`,
 		},
+		"error codes are not ignored": {
+			[][]*history.Op{failing("n1", 2, "status 404"), failing("n1", 900, "status 503"), failing("n2", 1, "err_code=10008")},
+			`n1: "status 503" (900 times); on n2: "err_code=10008" (once)`,
+		},
+		"other numbers are not error codes": {
+			[][]*history.Op{failing("n1", 1, "cannot decode 10 bytes"), failing("n1", 1, "cannot decode 20 bytes")},
+			`n1: "cannot decode 10 bytes" or similar (2 times)`,
+		},
 		"failures without a message": {
 			[][]*history.Op{{{Node: "a"}, {Node: "a", Out: wire.Error{Code: 11}}, {Node: "a", Out: 1, Outcome: history.Failed}}},
 			`a: a rejection (once), "error code 11" (once), no reply within the timeout (once)`,
@@ -68,7 +76,7 @@ func TestClauseAndSavedTableAreBounded(t *testing.T) {
 		}
 	}
 	got := Clause(ops).Text
-	if len(got) > 800 || strings.Count(got, `cause"`) != maxLines || !strings.HasSuffix(got, "16 more: other errors") {
+	if len(got) > 800 || strings.Count(got, `cause"`) != maxLines || !strings.HasSuffix(got, "the other nodes (16): other errors") {
 		t.Errorf("%d bytes: %s", len(got), got)
 	}
 	if saved := (Table{}).Plus(Of(ops)); len(saved) != 20*8 || len(saved[0].Text) != 300 {

@@ -14,7 +14,7 @@ import (
 const (
 	maxErrors = 3   // of one node
 	maxLines  = 4   // the further nodes are only counted
-	maxNames  = 4   // of nodes in one line
+	maxNames  = 5   // of nodes in one line
 	maxRunes  = 140 // of one error text
 	maxBytes  = 400 // of all lines, unless they have only one error each
 	rareBelow = 20  // an error is left out if the node's commonest error is more than 20 times as frequent
@@ -47,13 +47,22 @@ func (t Table) Lines() (lines []string) {
 			}
 		}
 		if omitted > 0 {
-			lines = append(lines, fmt.Sprintf("%d more: other errors", omitted))
+			lines = append(lines, fmt.Sprintf("the other nodes (%d): other errors", omitted))
 		}
 		if len(groups) <= maxLines && len(strings.Join(lines, "")) <= maxBytes {
 			break
 		}
 	}
 	return lines
+}
+
+// Block describes the commonest errors in indented lines below a heading, for a message that quotes only the last error.
+// It returns "" unless the errors differ.
+func (t Table) Block() string {
+	if len(t.Overall()) < 2 {
+		return ""
+	}
+	return "The commonest errors were:\n    " + strings.Join(t.Lines(), "\n    ") + "\n"
 }
 
 // A group is a set of nodes that have the same commonest errors.

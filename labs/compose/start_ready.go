@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/internal/errorcount"
@@ -148,11 +147,7 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 				left = slices.DeleteFunc(left, func(id nodes.ID) bool { return id == node })
 				continue
 			}
-			if reply.Outcome == client.TimedOut {
-				failures.AddTimeout(request.Node)
-			} else {
-				failures.Add(request.Node, reply.Text)
-			}
+			reply.Count(&failures, request.Node)
 			if failed, failure = request, reply; r.elapsed() > r.deadline {
 				break
 			}
@@ -247,11 +242,8 @@ func (r *readiness) notReady(request client.Request, reply client.Reply, left []
 			"including replicas, and even if its tables already exist."
 	}
 	failures = slices.DeleteFunc(failures, func(c errorcount.Count) bool { return !slices.Contains(left, nodes.ID(c.Node)) })
-	if len(failures.Overall()) > 1 {
-		advice = "The commonest errors were:\n    " + strings.Join(failures.Lines(), "\n    ") + "\n" + advice
-	}
 	return &ClientError{
 		Problem: fmt.Sprintf("the system was not ready within %s: the client's %s still fails", r.within, request),
-		Detail:  reply.Detail(), Advice: advice,
+		Detail:  reply.Detail(), Advice: failures.Block() + advice,
 	}
 }

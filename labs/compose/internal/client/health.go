@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+
+	"faultlab/internal/errorcount"
 )
 
 // A function that has never worked is reported as a client error after these numbers of calls.
@@ -42,6 +45,7 @@ type record struct {
 	stack    string // of a call that timed out
 	sampled  bool   // a process has been asked for that stack
 	streak   streak
+	errors   errorcount.Counter // of the failures before it first worked
 }
 
 // A streak describes the failures of a function since it last worked.
@@ -101,6 +105,9 @@ func (h *health) record(now time.Time, r Request, reply Reply) (isNew bool, err 
 		f.timeouts++
 		called = now.Add(-r.Timeout)
 	}
+	if !f.worked {
+		reply.Count(&f.errors, r.Node)
+	}
 	if f.failures++; f.failures == 1 {
 		f.first = called
 	}
@@ -109,6 +116,15 @@ func (h *health) record(now time.Time, r Request, reply Reply) (isNew bool, err 
 		err = h.blame(f)
 	}
 	return isNew, err
+}
+
+// Count adds the error of a node's unsuccessful reply to c.
+func (r Reply) Count(c *errorcount.Counter, node string) {
+	if r.Outcome == TimedOut {
+		c.AddTimeout(node)
+	} else {
+		c.Add(node, r.Text)
+	}
 }
 
 func (s *streak) add(r Request, reply Reply, beforeFaults bool) {
@@ -184,7 +200,7 @@ func (h *health) blame(f *record) error {
 	return &Error{
 		Problem: fmt.Sprintf("the client's %s never worked: all %d calls %s\nThe last call was %s:",
 			f.request.Function, f.failures, how, f.request),
-		Detail: f.lastFailure().Detail(), Advice: advice,
+		Detail: f.lastFailure().Detail(), Advice: strings.TrimSpace(f.errors.Table().Block() + advice),
 	}
 }
 

@@ -100,3 +100,18 @@ func TestAFunctionIsBlamedOnlyIfFaultsDoNotExplainItsFailures(t *testing.T) {
 		}
 	}
 }
+
+func TestFunctionThatNeverWorkedListsErrorsOnlyIfTheyDiffer(t *testing.T) {
+	for last, listed := range map[string]bool{"closed": true, "no such table": false} {
+		h, began := newHealth(), time.Unix(0, 0)
+		h.begin(began, time.Minute)
+		for _, text := range []string{"no such table", "no such table", last} {
+			if _, err := h.record(began, Request{Function: "add", Node: "n1"}, Reply{Outcome: Unknown, Text: text}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := h.review(); err == nil || strings.Contains(err.Error(), `n1: "no such table" (`) != listed {
+			t.Errorf("after the last error %q: %v", last, err)
+		}
+	}
+}
