@@ -20,8 +20,10 @@ func (run *Run) errorCounts() ErrorCounts {
 		return nil
 	}
 	failures := slices.DeleteFunc(run.unsuccessful(), func(op *history.Op) bool {
-		e, _ := op.Out.(wire.Error) // these codes report the state of a key, and not a problem of the node
-		return e.Code == wire.KeyNotFound || e.Code == wire.KeyExists || e.Code == wire.Precondition
+		// These replies report the state of the data, such as an empty account, and not a problem of the node.
+		e, isError := op.Out.(wire.Error)
+		refused := op.Outcome == history.Failed && op.Out != nil && !isError
+		return refused || e.Code == wire.KeyNotFound || e.Code == wire.KeyExists || e.Code == wire.Precondition
 	})
 	if !slices.ContainsFunc(failures, errorcount.IsError) {
 		return nil

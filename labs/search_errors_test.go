@@ -62,3 +62,12 @@ func TestRunsWithDifferentErrorsShareGroupThatSumsThem(t *testing.T) {
 		t.Errorf("got %+v, want one group with %q", groups, want)
 	}
 }
+
+func TestSetDoesNotCountRefusedConditionsAsErrors(t *testing.T) {
+	run := runWithReply(Guarantee{ID: "R1", Liveness: true}, history.Fail, wire.Error{Text: "busy"})
+	refused := history.Op{Node: "n1", Out: struct{ OK bool }{}, Outcome: history.Failed}
+	run.History.Ops = append(run.History.Ops, slices.Repeat([]history.Op{refused}, 100)...)
+	if got, want := run.errorCounts().Lines(), []string{`n1: "busy" (2 times)`}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -156,7 +156,7 @@ func (d definition) available(share float64) labs.Guarantee {
 		case up(downWithoutStalls) >= share:
 			return history.Doubted("%s; the machine was overloaded, which may be the cause", reason)
 		}
-		isWrite := func(op *history.Op) bool { return d.class(op.In) == writes }
-		return history.Refuted(nil, "%s%s", reason, commonErrors(h, isWrite))
+		failedWrite := func(op *history.Op) bool { return d.class(op.In) == writes && !answered(op) }
+		return history.Refuted(nil, "%s%s", reason, commonErrors(h, failedWrite))
 	}))
 }

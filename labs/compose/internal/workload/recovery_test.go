@@ -41,3 +41,19 @@ func TestFailedRecoveryQuotesEachDistinctErrorOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestAvailabilityDoesNotQuoteRefusedWritesAsErrors(t *testing.T) {
+	h := &history.History{End: 10 * time.Second}
+	for i := range 100 {
+		at := time.Duration(i) * 100 * time.Millisecond
+		op := history.Op{Index: i, Node: "n1", In: transfer{}, Out: refused{}, Outcome: history.Failed, Call: at, Return: at + 1}
+		if i%40 == 0 {
+			op.Out = wire.Error{Text: "no leader"}
+		}
+		h.Ops = append(h.Ops, op)
+	}
+	got := bank().available(0.9).Checker.Check(h)
+	if got.Verdict != history.Fail || !strings.HasSuffix(got.Reason, `on n1: "no leader" (3 times)`) {
+		t.Errorf("%s: %s", got.Verdict, got.Reason)
+	}
+}
