@@ -145,7 +145,8 @@ func (s *slice) earlyAcknowledgement(op *operation) *observation {
 	case len(written) == 0:
 		text += "before any node had written it to disk."
 	case len(durable) > 0:
-		text += fmt.Sprintf("when it was durable only on %s, of the %d nodes that keep %s.", s.list(safe), len(replicas), fileName(first.Name))
+		text += fmt.Sprintf("when it was durable only on %s, of the %d nodes that keep %s.",
+			s.list(safe), len(replicas), fileName(first.Name))
 	case s.syncState(written[0]) == syncedInVain:
 		text += fmt.Sprintf("when it was not durable on %s: %s.", s.name(written[0].Node), lossReason(s.fate(written[0])))
 	case !slices.ContainsFunc(written, func(w *trace.Event) bool { return s.syncState(w) == synced || s.syncState(w) == interrupted }):

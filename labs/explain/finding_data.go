@@ -52,7 +52,8 @@ func (s *slice) wrongTotalText(b *badRead) string {
 	if b.got > b.want {
 		direction = "more"
 	}
-	text := fmt.Sprintf("The reply to %s comes to %d, which is %d %s than %d.", request(b.read), b.got, max(b.got-b.want, b.want-b.got), direction, b.want)
+	text := fmt.Sprintf("The reply to %s comes to %d, which is %d %s than %d.",
+		request(b.read), b.got, max(b.got-b.want, b.want-b.got), direction, b.want)
 	first := b.transfers[0]
 	if len(b.transfers) == 1 {
 		text += fmt.Sprintf(" That is the amount of %s, %s.", request(first), timing(first, b.read))

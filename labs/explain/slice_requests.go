@@ -35,7 +35,8 @@ func (s *slice) addRelated(clues []string) {
 	candidates, added := s.sharingData(last, clues), 0
 	for _, op := range candidates[:min(len(candidates), maxScanned)] {
 		concurrent := slices.ContainsFunc(s.ops, func(o *operation) bool { return o.invoke.ID < op.last().ID && op.invoke.ID < o.last().ID })
-		if slices.Contains(s.ops, op) || added > maxRelated || added == maxRelated && !concurrent || s.matcher.onlyReads(op) {
+		enough := added > maxRelated || added == maxRelated && !concurrent
+		if enough || slices.Contains(s.ops, op) || s.matcher.onlyReads(op) {
 			continue
 		}
 		s.findCarriers(op)
