@@ -43,7 +43,7 @@ func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 	}
 	t.Add(at, line)
 	if e.run.LogPatterns != nil {
-		e.run.LogPatterns[trace.Pattern(line)] = true
+		e.run.LogPatterns[logs.Pattern(line)] = true
 	}
 	if e.tracer != nil {
 		e.tracer.Record(nodes.Action{At: at, Kind: trace.Log, Node: node, Body: line})

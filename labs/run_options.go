@@ -142,7 +142,8 @@ type Run struct {
 	Trace    *trace.Trace // nil unless Options.Trace was set; see also [Run.TraceOrDerived]
 	recorded *recording   // nil unless the nodes were processes; nil in a run that was loaded
 
-	// LogPatterns has the [trace.Pattern] of every log line. It is nil unless Options.LogPatterns was set.
+	// LogPatterns has a hash of every log line, without its numbers, ids and times.
+	// It is nil unless Options.LogPatterns was set.
 	LogPatterns map[uint64]bool
 
 	Coverage *coverage.Profile // nil unless the nodes have coverage counters; nil in a run that was loaded

@@ -1,9 +1,6 @@
 package nodes
 
-import (
-	"fmt"
-	"time"
-)
+import "time"
 
 // A Tracer records the activity inside a cluster: messages, timers, disk writes and crashes. A runtime calls it from
 // the cluster's event loop, in time order. Tracing must not change a run.
@@ -66,34 +63,6 @@ const (
 	Killed         = "killed"     // the Detail of an [ActionCrash] that keeps all written data
 	BatchSeparator = "; "         // separates the entries of a batch in Description.Text
 	SizeUnit       = "byte"       // a Description.Text that only counts these stands for unreadable data
-)
-
-// The ways in which a power loss changes the entry of a file in its directory, as a [PowerLossNote] names them.
-const (
-	CreationUndone = "its creation was undone"
-	RemovalUndone  = "its removal or replacement was undone"
-)
-
-// The Details of an [ActionFile] that readers rely on.
-const (
-	RenamedTo = "renamed to " // is followed by the new path
-	Damaged   = "damaged: "   // is followed by the effect of a disk fault
-
-	// After a restart, a runtime records the first use of each file that an earlier process has changed, and of its
-	// directory. It omits files that are opened only for writing.
-	Opened          = "opened" // is followed by the size: " (size 12)"
-	OpenedDirectory = Opened + " (a directory)"
-	NotFound        = "not found"
-)
-
-// OpenedFile returns the Detail of an [ActionFile] for the first use of a file of the given size; see [Opened].
-func OpenedFile(size int64) string { return fmt.Sprintf("%s (size %d)", Opened, size) }
-
-// The starts of the lines that lab itself adds to a node's log.
-const (
-	LabNote       = "lab: "
-	ExitNote      = LabNote + "exited by itself with " // is followed by "status 1"
-	PowerLossNote = "power loss: "                     // is followed by "PATH: what the file lost", or by a remark without a colon
 )
 
 // Actions in the life cycle of a node.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"faultlab/internal/tracetext"
 	"faultlab/labs"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
@@ -169,7 +170,7 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 	exit := docker.Exited{
 		Status: e.Status, Restarts: s.exits.Restarts(s.config.Restart, e.Status), Log: slices.Clone(c.output.tails[id]),
 	}
-	note := func(text string) { c.output.note(c.Now(), id, "lab: "+text) }
+	note := func(text string) { c.output.note(c.Now(), id, tracetext.LabNote+text) }
 	remains := func(other *simulatedService) bool { return other != s && !other.job && !other.finished }
 	mayFinish := s.mayFinish || s.possibleJob && slices.ContainsFunc(c.services, remains)
 	if e.Status == 0 && (s.job || mayFinish && !exit.Restarts) {
@@ -178,7 +179,7 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 		return
 	}
 	delay := s.exits.Add(exit, c.elapsed()-s.launched)
-	c.output.note(c.Now(), id, fmt.Sprint(nodes.ExitNote, "status ", e.Status))
+	c.output.note(c.Now(), id, fmt.Sprint(tracetext.ExitNote, "status ", e.Status))
 	switch {
 	case !c.output.begun:
 		if err := s.exitAtStart(exit, e); err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -197,15 +198,15 @@ func lastWords(l *life) (lines []*trace.Event) {
 	seen, usual := map[uint64]bool{}, map[uint64]bool{}
 	if p := l.previous; p != nil && p.exit == "" {
 		for _, e := range p.output[:min(len(p.output), searched)] {
-			usual[e.Pattern()] = true // such as a warning at every start
+			usual[patternOf(e)] = true // such as a warning at every start
 		}
 	}
 	for i, e := range slices.Backward(l.output[max(0, len(l.output)-searched):]) {
 		isLast := i >= min(len(l.output), searched)-last
 		recent := l.output[len(l.output)-1].At-e.At < aftermath
-		isError := (alarming(e.Text) || e.Type == trace.Traceback) && !usual[e.Pattern()]
-		if len(lines) < maxQuoted && recent && !seen[e.Pattern()] && (isLast || isError) {
-			seen[e.Pattern()], lines = true, append(lines, e)
+		isError := (alarming(e.Text) || e.Type == tracetext.Traceback) && !usual[patternOf(e)]
+		if len(lines) < maxQuoted && recent && !seen[patternOf(e)] && (isLast || isError) {
+			seen[patternOf(e)], lines = true, append(lines, e)
 		}
 	}
 	slices.Reverse(lines)

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/tracetext"
 	"faultlab/labs"
+	"faultlab/labs/internal/logs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -43,14 +45,14 @@ func (s server) replace(sync bool) {
 		request := s.do(nodes.ActionSync, "n1", nodes.Action{Name: "/data/tmp"})
 		s.do(nodes.ActionSynced, "n1", nodes.Action{Name: "/data/tmp", Cause: request, Ref: id})
 	}
-	s.file("/data/tmp", nodes.RenamedTo+manifest)
+	s.file("/data/tmp", tracetext.RenamedTo+manifest)
 }
 
 // outage crashes the node, and restarts it after a second. Each loss has the form "PATH: what".
 func (s server) outage(how string, losses ...string) {
 	s.do(nodes.ActionCrash, "n1", nodes.Action{Detail: how})
 	for _, loss := range losses {
-		s.log(nodes.PowerLossNote + loss)
+		s.log(tracetext.PowerLossNote + loss)
 	}
 	s.boot()
 }
@@ -63,7 +65,7 @@ func (s server) boot() {
 func (s server) exit(lines ...string) {
 	s.log(lines...)
 	s.do(nodes.ActionCrash, "n1", nodes.Action{Detail: "exited with status 1"})
-	s.log(nodes.ExitNote + "status 1")
+	s.log(tracetext.ExitNote + "status 1")
 }
 
 // tell ends the run ten seconds later.
@@ -107,16 +109,16 @@ func TestFailedRecoveryNamesExitDamageAndMissingFsync(t *testing.T) {
 			s.replace(true)
 			s.replace(false)
 			s.outage("power loss", "/data/pid: "+sizeReset, manifest+": "+sizeReset)
-			s.file(manifest, nodes.OpenedFile(0))
+			s.file(manifest, tracetext.OpenedFile(0))
 			s.exit("loading", "warning: no TLS", "manifest corrupted", "closing the port", "closing the files", "bye")
 		}, []string{"n1 could not restart", "exited with status 1", "\n  manifest corrupted\n", "bye", "opened /data/MANIFEST (size 0)", sizeReset,
 			"No fsync of the file had followed", "tmp: write of 12 bytes", "tmp: renamed to", "!pid", "!TLS", "!tmp: fsync", "!loading"}},
 		{"directory not synced", func(s server) {
 			s.replace(true)
-			s.outage("power loss", manifest+": "+nodes.CreationUndone)
-			s.file(manifest, nodes.NotFound)
+			s.outage("power loss", manifest+": "+tracetext.CreationUndone)
+			s.file(manifest, tracetext.NotFound)
 			s.exit()
-		}, []string{"It logged nothing", "looked for /data/MANIFEST", nodes.CreationUndone, "No fsync of the directory /data", "tmp: fsync\n"}},
+		}, []string{"It logged nothing", "looked for /data/MANIFEST", tracetext.CreationUndone, "No fsync of the directory /data", "tmp: fsync\n"}},
 		{"written during start-up", func(s server) {
 			s.outage("power loss", manifest+": "+sizeReset)
 			s.exit("manifest corrupted")
@@ -130,15 +132,15 @@ func TestFailedRecoveryNamesExitDamageAndMissingFsync(t *testing.T) {
 		{"kill during a rewrite", func(s server) {
 			s.file(manifest, "truncated to 0 bytes")
 			s.outage(nodes.Killed)
-			s.file(manifest, nodes.OpenedFile(0))
+			s.file(manifest, tracetext.OpenedFile(0))
 			s.exit("unexpected EOF")
 		}, []string{"unexpected EOF", "(size 0)", "MANIFEST: truncated to 0 bytes", "!power loss", "!fsync"}},
 		{"disk fault", func(s server) {
 			s.replace(true)
 			s.do(nodes.ActionCrash, "n1", nodes.Action{Detail: nodes.Killed})
-			s.file(manifest, nodes.Damaged+"a bit is flipped")
+			s.file(manifest, tracetext.Damaged+"a bit is flipped")
 			s.boot()
-			s.file(manifest, nodes.OpenedFile(12))
+			s.file(manifest, tracetext.OpenedFile(12))
 			s.exit("bad checksum")
 		}, []string{"A disk fault", "a bit is flipped", "!fsync"}},
 		{"damage shows at the second restart", func(s server) {
@@ -146,14 +148,14 @@ func TestFailedRecoveryNamesExitDamageAndMissingFsync(t *testing.T) {
 			s.outage("power loss", manifest+": "+sizeReset)
 			s.do(nodes.ActionWrite, "n1", nodes.Action{Name: manifest})
 			s.outage(nodes.Killed)
-			s.file(manifest, nodes.OpenedFile(5))
+			s.file(manifest, tracetext.OpenedFile(5))
 			s.exit("no header")
 		}, []string{"no header", "The power loss at 0.004 s", sizeReset}},
 		{"earlier damage was repaired", func(s server) {
 			s.outage("power loss", manifest+": "+sizeReset)
 			s.replace(true)
 			s.outage(nodes.Killed)
-			s.file(manifest, nodes.OpenedFile(12))
+			s.file(manifest, tracetext.OpenedFile(12))
 			s.exit("port in use")
 		}, []string{"port in use", "!power loss"}},
 		{"crash loop", func(s server) {
@@ -168,7 +170,7 @@ func TestFailedRecoveryNamesExitDamageAndMissingFsync(t *testing.T) {
 		{"no exit, and no progress", func(s server) {
 			s.replace(false)
 			s.outage("power loss", manifest+": "+sizeReset)
-			s.file(manifest, nodes.OpenedFile(0))
+			s.file(manifest, tracetext.OpenedFile(0))
 			s.log("waiting for a leader")
 		}, []string{"with damaged files", "No operation succeeded", "waiting for a leader", sizeReset}},
 		{"second start succeeds", func(s server) {
@@ -192,8 +194,8 @@ func TestFailedRecoveryOfContainerComesFromItsLog(t *testing.T) {
 	h.Windows = []history.Window{{Kind: "power-loss", Start: 1000 * ms, End: 3000 * ms, Down: []string{"n1"}, Took: true}}
 	lines := []trace.Line{
 		{At: 0, Text: "ready"}, {At: 1010 * ms, Text: "a late line"},
-		{At: 1100 * ms, Text: nodes.PowerLossNote + manifest + ": " + sizeReset},
-		{At: 2900 * ms, Text: "manifest corrupted"}, {At: 2950 * ms, Text: nodes.ExitNote + "status 2"},
+		{At: 1100 * ms, Text: tracetext.PowerLossNote + manifest + ": " + sizeReset},
+		{At: 2900 * ms, Text: "manifest corrupted"}, {At: 2950 * ms, Text: tracetext.ExitNote + "status 2"},
 	}
 	for i := range lines {
 		lines[i].Node = "n1"
@@ -202,7 +204,7 @@ func TestFailedRecoveryOfContainerComesFromItsLog(t *testing.T) {
 	wantFirstFinding(t, story, "could not restart", "status 2", "manifest corrupted", manifest+": "+sizeReset, "!late line", "!opened")
 
 	h.Windows[0].Kind, h.Windows[0].Form = "disk", "bit-flip"
-	lines[2].Text = nodes.LabNote + "bit-flip: " + manifest + ": byte 7"
+	lines[2].Text = tracetext.LabNote + "bit-flip: " + manifest + ": byte 7"
 	story = tellExit(trace.FromLogs(trace.Containers, nodes.System{}, h, lines))
 	wantFirstFinding(t, story, "could not restart", "A disk fault", manifest, "byte 7")
 
@@ -228,7 +230,7 @@ func TestLogLinesOfNoPassingReplayAreReported(t *testing.T) {
 	replay := func(crashed bool, lines ...string) *labs.Run {
 		run := &labs.Run{LogPatterns: map[uint64]bool{}}
 		for _, line := range lines {
-			run.LogPatterns[trace.Pattern(line)] = true
+			run.LogPatterns[logs.Pattern(line)] = true
 		}
 		if crashed {
 			run.Broken = []*nodes.Broken{{}}
@@ -247,7 +249,7 @@ func TestLogLinesOfNoPassingReplayAreReported(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s, passing := newServer(), &passingLogs{}
-			s.log("term 1", "dropped 3 entries", "dropped 4 entries", nodes.LabNote+"a note")
+			s.log("term 1", "dropped 3 entries", "dropped 4 entries", tracetext.LabNote+"a note")
 			s.do(trace.Log, "client", nodes.Action{Body: "connection refused"})
 			for _, run := range test.replays {
 				passing.add(run, "")

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/tracetext"
+	"faultlab/labs/internal/logs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -30,10 +32,10 @@ func (s *slice) uniqueLogLines(passing *passingLogs, members []nodes.ID) []obser
 	counts, ranks := map[uint64]int{}, map[*trace.Event]int{}
 	for i := range s.between(0, s.horizon) {
 		e := &s.Events[i]
-		if !e.IsOutput() || !slices.Contains(members, nodes.ID(e.Node)) {
+		if !isOutput(e) || !slices.Contains(members, nodes.ID(e.Node)) {
 			continue
 		}
-		pattern := e.Pattern()
+		pattern := patternOf(e)
 		unique, typical := passing.compare(pattern)
 		if counts[pattern]++; !unique || counts[pattern] > 1 {
 			continue
@@ -58,7 +60,7 @@ func (s *slice) uniqueLogLines(passing *passingLogs, members []nodes.ID) []obser
 	}
 	for _, e := range shown {
 		line := fmt.Sprintf("%s %s: %s", moment(e.At), e.Node, clip(e.Text, maxContent))
-		if n := counts[e.Pattern()]; n > 1 {
+		if n := counts[patternOf(e)]; n > 1 {
 			line += fmt.Sprintf(" (%d such lines)", n)
 		}
 		text += quoted(line)
@@ -69,13 +71,21 @@ func (s *slice) uniqueLogLines(passing *passingLogs, members []nodes.ID) []obser
 	return []observation{{text, shown}}
 }
 
+// isOutput reports whether an event is a log line that is not blank, and does not have the form of a note of lab.
+func isOutput(e *trace.Event) bool {
+	return e.Kind == trace.Log && !tracetext.IsNote(e.Text) && strings.TrimSpace(e.Text) != ""
+}
+
+// patternOf returns the [logs.Pattern] of a log line or a probe.
+func patternOf(e *trace.Event) uint64 { return logs.Pattern(e.Text) }
+
 // quoted returns a log line as an indented line of a finding or a step.
 func quoted(line string) string { return "\n  " + line }
 
 // logText returns what a step quotes of a log line. A traceback keeps its lines, or its first and last ones if it is long.
 func logText(e *trace.Event) string {
 	const head, tail = 16, 8
-	if e.Type != trace.Traceback {
+	if e.Type != tracetext.Traceback {
 		return " " + clip(e.Text, 2*maxContent)
 	}
 	lines := strings.Split(e.Body, "\n")
@@ -121,7 +131,7 @@ type remark struct {
 	pattern uint64
 }
 
-func remarkOf(e *trace.Event) remark { return remark{e.Node, e.Pattern()} }
+func remarkOf(e *trace.Event) remark { return remark{e.Node, patternOf(e)} }
 
 func (s *slice) remarkCounts() map[remark]int {
 	counts := map[remark]int{}

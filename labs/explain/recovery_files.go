@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -44,7 +45,7 @@ func (s *slice) suspects(l *life, lines []*trace.Event) []suspect {
 	files := damagedFiles(l)
 	opens := map[string]*trace.Event{}
 	for _, e := range l.opened {
-		if opens[e.Name] = e; files[e.Name] == nil && e.Detail != nodes.OpenedDirectory {
+		if opens[e.Name] = e; files[e.Name] == nil && e.Detail != tracetext.OpenedDirectory {
 			files[e.Name] = &suspect{file: e.Name, life: l}
 		}
 	}
@@ -87,7 +88,7 @@ func damagedFiles(l *life) map[string]*suspect {
 	for at := l; at != nil; at = at.previous {
 		for _, e := range at.files {
 			if at != l && e.Kind == nodes.ActionFile {
-				replaced[e.Name], replaced[strings.TrimPrefix(e.Detail, nodes.RenamedTo)] = true, true
+				replaced[e.Name], replaced[strings.TrimPrefix(e.Detail, tracetext.RenamedTo)] = true, true
 			}
 		}
 		for _, d := range at.damage {
@@ -104,7 +105,7 @@ func damagedFiles(l *life) map[string]*suspect {
 
 // ofEntry reports whether the damage is to the file's entry in its directory, and not to its data.
 func (d damage) ofEntry() bool {
-	return d.what == nodes.CreationUndone || d.what == nodes.RemovalUndone
+	return d.what == tracetext.CreationUndone || d.what == tracetext.RemovalUndone
 }
 
 // describeFiles adds a paragraph about each of the first suspects to a finding.
@@ -113,8 +114,8 @@ func (s *slice) describeFiles(o *observation, suspects []suspect) {
 		var sentences []string
 		subject := f.file
 		if f.open != nil {
-			use := "opened " + f.file + strings.TrimPrefix(f.open.Detail, nodes.Opened)
-			if f.open.Detail == nodes.NotFound {
+			use := "opened " + f.file + strings.TrimPrefix(f.open.Detail, tracetext.Opened)
+			if f.open.Detail == tracetext.NotFound {
 				use = "looked for " + f.file + ", which did not exist"
 			}
 			sentences, subject = []string{sentence(s.name(f.life.node) + " had " + use + ".")}, "that file"
@@ -178,9 +179,9 @@ func lastChanges(l *life, file string) (changes []change) {
 	defer func() { slices.Reverse(changes) }()
 	for ; l != nil; l = l.previous {
 		for _, e := range slices.Backward(l.files) {
-			if e.Kind == nodes.ActionFile && e.Detail == nodes.RenamedTo+file {
+			if e.Kind == nodes.ActionFile && e.Detail == tracetext.RenamedTo+file {
 				file = e.Name // earlier events with the other name are about the file that was replaced
-			} else if e.Name == file && len(changes) > 0 && strings.HasPrefix(e.Detail, nodes.RenamedTo) {
+			} else if e.Name == file && len(changes) > 0 && strings.HasPrefix(e.Detail, tracetext.RenamedTo) {
 				return changes // this was an earlier file of that name
 			}
 			last := len(changes) - 1

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -23,7 +24,7 @@ type life struct {
 	// exit says how the process ended, if no fault ended it: "exited with status 1".
 	exit   string
 	output []*trace.Event // its log lines
-	opened []*trace.Event // its first use of each file of an earlier life; see [nodes.Opened]
+	opened []*trace.Event // its first use of each file of an earlier life; see [tracetext.Opened]
 	files  []*trace.Event // its writes, fsyncs and other changes to files
 	damage []damage       // what its files lost before it started
 }
@@ -37,14 +38,14 @@ type damage struct {
 
 // damageOf returns the damage that an event reports. crash is the node's last crash.
 func (x *index) damageOf(e, crash *trace.Event) (d damage, ok bool) {
-	if what, ok := strings.CutPrefix(e.Detail, nodes.Damaged); ok && e.Kind == nodes.ActionFile {
+	if what, ok := strings.CutPrefix(e.Detail, tracetext.Damaged); ok && e.Kind == nodes.ActionFile {
 		return damage{e, e.Name, what, nil}, true
 	}
-	if e.Kind != trace.Log || crash == nil || e.IsOutput() {
+	if e.Kind != trace.Log || crash == nil || isOutput(e) {
 		return d, false
 	}
-	note := strings.TrimPrefix(e.Text, nodes.LabNote)
-	if loss, ok := strings.CutPrefix(note, nodes.PowerLossNote); ok {
+	note := strings.TrimPrefix(e.Text, tracetext.LabNote)
+	if loss, ok := strings.CutPrefix(note, tracetext.PowerLossNote); ok {
 		file, what, ok := strings.Cut(loss, ": ")
 		return damage{e, file, what, crash}, ok
 	}
@@ -57,7 +58,7 @@ func (x *index) damageOf(e, crash *trace.Event) (d damage, ok bool) {
 
 // isOpen reports whether an event is the first use of a file after a restart, and not a change to it.
 func isOpen(e *trace.Event) bool {
-	return e.Kind == nodes.ActionFile && (strings.HasPrefix(e.Detail, nodes.Opened) || e.Detail == nodes.NotFound)
+	return e.Kind == nodes.ActionFile && (strings.HasPrefix(e.Detail, tracetext.Opened) || e.Detail == tracetext.NotFound)
 }
 
 // lives returns the lives of a node in the order of time. broken are the crashes that the runtime has reported.
@@ -82,7 +83,7 @@ func (x *index) lives(node string, broken []*nodes.Broken) (all []*life) {
 			continue
 		}
 		running := l.start != nil && l.end == nil
-		status, exited := strings.CutPrefix(e.Text, nodes.ExitNote)
+		status, exited := strings.CutPrefix(e.Text, tracetext.ExitNote)
 		switch d, damaged := x.damageOf(e, crash); {
 		case damaged && running && l.restart: // some runtimes apply a power loss at the next boot
 			l.damage = append(l.damage, d)
@@ -101,7 +102,7 @@ func (x *index) lives(node string, broken []*nodes.Broken) (all []*life) {
 			if l.exit = "exited with " + status; l.end == nil {
 				l.end = e
 			}
-		case e.IsOutput():
+		case isOutput(e):
 			if l.start == nil && l.end == nil || !running && x.startsContainer(e, l.end) {
 				begin(e)
 			}

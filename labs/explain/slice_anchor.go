@@ -185,7 +185,7 @@ func (s *slice) addCrash(b *nodes.Broken) {
 	if input != nil {
 		s.addAnchor(input, nil)
 	}
-	logged := func(e *trace.Event) bool { return e.Node == string(b.Node) && e.IsOutput() }
+	logged := func(e *trace.Event) bool { return e.Node == string(b.Node) && isOutput(e) }
 	boot := s.previous(s.horizon+1, func(e *trace.Event) bool { return e.Node == string(b.Node) && e.Kind == nodes.ActionBoot })
 	for n, e := 0, s.previous(s.horizon+1, logged); e != nil && n < logLines; n, e = n+1, s.previous(e.ID, logged) {
 		if boot != nil && e.ID < boot.ID {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -78,8 +79,8 @@ func (s *slice) step(d *draft) Step {
 		st.Label, st.Text = h.Text, does("reports", "report")+": "+h.Text
 	case trace.Log:
 		st.Label, st.Text = h.Text, does("logs", "log")+":"+logText(h)
-		if !h.IsOutput() { // a note of lab
-			st.Text = "On " + who + ":" + strings.TrimPrefix(logText(h), " "+strings.TrimSpace(nodes.LabNote))
+		if !isOutput(h) { // a note of lab
+			st.Text = "On " + who + ":" + strings.TrimPrefix(logText(h), " "+strings.TrimSpace(tracetext.LabNote))
 		}
 	default:
 		st.Label = cmp.Or(content(h), h.Detail)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"faultlab/labs/internal/logs"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
 )
@@ -32,7 +33,7 @@ func (d *describer) describe(e *Event, body any) {
 		return
 	}
 	if line, ok := body.(string); ok {
-		if e.Text = cut(readableLine(line), MaxText); e.Text != line {
+		if e.Text = cut(logs.Readable(line), MaxText); e.Text != line {
 			e.Body = cut(line, MaxBody)
 		}
 		return

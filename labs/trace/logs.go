@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 )
 
@@ -53,7 +54,7 @@ func FromLogs(source Source, system nodes.System, h *history.History, lines []Li
 // crashes maps each kind of fault that crashes nodes to the Detail text of its crash events. Pauses and membership
 // changes also list nodes as down, but are not crashes.
 var crashes = map[string]string{
-	"kill": nodes.Killed, "starve": nodes.Killed, "power-loss": "power loss", "wipe": "wiped", "disk": "disk fault",
+	"kill": nodes.Killed, "starve": nodes.Killed, "power-loss": tracetext.PowerLoss, "wipe": "wiped", "disk": "disk fault",
 	"restart-all": "restarted during this fault", "upgrade": "restarted during this fault",
 }
 

@@ -4,14 +4,13 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"faultlab/internal/tracetext"
+	"faultlab/labs/internal/logs"
 )
 
 // This file joins the log lines of a traceback into one event. It does not rely on indentation, because some runtimes
 // remove it.
-
-// Traceback is the Type of a Log event that has several lines. Its Body has the lines, and its Text is the line with the
-// error message.
-const Traceback = "traceback"
 
 // tracebackGap is the longest time between two lines of one traceback.
 const tracebackGap = 100 * time.Millisecond
@@ -71,7 +70,7 @@ func newEntry(id ID, at time.Duration, line string) *entry {
 
 // extend adds a line to the entry if the line continues a traceback, and reports whether it did.
 func (e *entry) extend(at time.Duration, line string) bool {
-	if at-e.at > tracebackGap || isNote(line) {
+	if at-e.at > tracebackGap || tracetext.IsNote(line) {
 		return false
 	}
 	text, indent := strings.TrimSpace(line), ""
@@ -108,6 +107,6 @@ const maxTracebackLines = 1000
 
 // describe fills in the event of an entry that has several lines.
 func (e *entry) describe(event *Event) {
-	event.Type, event.Text = Traceback, cut(readableLine(e.message), MaxText)
+	event.Type, event.Text = tracetext.Traceback, cut(logs.Readable(e.message), MaxText)
 	event.Body = cut(strings.Join(e.lines, "\n"), MaxBody)
 }

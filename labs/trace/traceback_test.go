@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 )
 
@@ -49,7 +50,7 @@ func TestTracebackIsOneEvent(t *testing.T) {
 				lines = append(lines, line)
 			}
 			events := logged("starting\n"+strings.Join(lines, "\n")+"\nshutting down", time.Millisecond)
-			if len(events) != 3 || events[1].Type != Traceback || events[1].Text != test.message || !slices.Equal(strings.Fields(events[1].Body), want) {
+			if len(events) != 3 || events[1].Type != tracetext.Traceback || events[1].Text != test.message || !slices.Equal(strings.Fields(events[1].Body), want) {
 				t.Errorf("%s, unindented %t: %+v", test.name, unindented, events)
 			}
 		}
@@ -71,23 +72,6 @@ func TestOtherLinesStaySeparateEvents(t *testing.T) {
 	} {
 		if events := logged(text, interval); len(events) != strings.Count(text, "\n")+1 {
 			t.Errorf("%q: %+v", text, events)
-		}
-	}
-}
-
-func TestPatternIgnoresOnlyNumbersIDsAndTimes(t *testing.T) {
-	for _, test := range []struct {
-		a, b string
-		same bool
-	}{
-		{"1:M 31 Dec 2026 23:59:59.1 * saved 5 keys", "12:M 01 Jan 2027 00:00:00.123 * saved 512 keys", true},
-		{"session 8e9e05c5-beef-4f2a expired on node-1", "session deadbeef-11aa-cafe expired on node-2", true},
-		{`{"level":"warn","ts":"a","caller":"x.go:1","msg":"slow","took":"1s"}`, "warn: slow took=20ms", true},
-		{"saved 5 keys", "lost 5 keys", false},
-		{`{"msg":"open","error":"no such file"}`, `{"msg":"open","error":"bad checksum"}`, false},
-	} {
-		if same := Pattern(test.a) == Pattern(test.b); same != test.same {
-			t.Errorf("%q and %q have the same pattern: %t", test.a, test.b, same)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"path"
 	"time"
 
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashfs"
 	"faultlab/nodes/pack"
@@ -145,14 +146,14 @@ func (f *folder) losePower(seed uint64) {
 			continue
 		}
 		if listed++; listed <= lossesMax {
-			f.env.Logf("%s%s: %s", nodes.PowerLossNote, path.Join(name, l.Name), l.What)
+			f.env.Logf("%s%s: %s", tracetext.PowerLossNote, path.Join(name, l.Name), l.What)
 		}
 	}
 	if listed > 0 {
 		f.disk.Discarded()
 	}
 	if listed > lossesMax {
-		f.env.Logf("power loss: %d more not listed", listed-lossesMax)
+		f.env.Logf("%s%d more not listed", tracetext.PowerLossNote, listed-lossesMax)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashfs"
 	"faultlab/nodes/internal/recovered"
@@ -60,7 +61,7 @@ func (t *tracer) open(env nodes.Env, fs *crashfs.Memory) *fileTrace {
 		t.files[env.ID()] = f
 	}
 	f.fs = fs
-	f.used.Boot(env.Boot())
+	f.used.Boot(env.Boot() == nodes.Restart)
 	f.findPaths()
 	return f
 }
@@ -147,9 +148,9 @@ func (f *fileTrace) record() nodes.ActionID {
 		a.Detail, traced.inode = "removed", f.fs.Node(c.entry.Dir).Entries[c.entry.Name]
 	case rename:
 		traced.path, traced.inode = f.path(c.to), f.fs.Node(c.entry.Dir).Entries[c.entry.Name]
-		a.Detail = nodes.RenamedTo + traced.path
+		a.Detail = tracetext.RenamedTo + traced.path
 	case failedFsync:
-		a.Detail, traced = nodes.NotSynced+": fsync failed", nil
+		a.Detail, traced = nodes.NotSynced+": "+tracetext.FsyncFailed, nil
 	case fsync:
 		f.synced = c.inode
 		return 0
@@ -168,16 +169,16 @@ func (f *fileTrace) record() nodes.ActionID {
 	return 0 // so the simulator does not follow the record
 }
 
-// recordUse traces that the program has opened a file, or has not found it if n is nil; see [nodes.Opened]. f may be nil.
+// recordUse traces that the program has opened a file, or has not found it if n is nil; see [tracetext.Opened]. f may be nil.
 func (f *fileTrace) recordUse(name string, n *crashfs.Node) {
 	if f == nil || !f.used.FirstUse(name, n != nil && !n.Dir) {
 		return
 	}
-	detail := nodes.NotFound
+	detail := tracetext.NotFound
 	if n != nil && n.Dir {
-		detail = nodes.OpenedDirectory
+		detail = tracetext.OpenedDirectory
 	} else if n != nil {
-		detail = nodes.OpenedFile(int64(len(n.Data)))
+		detail = tracetext.OpenedFile(int64(len(n.Data)))
 	}
 	f.output(f.node)
 	f.Tracer.Record(nodes.Action{At: f.now, Kind: nodes.ActionFile, Node: f.node, Name: name, Detail: detail})

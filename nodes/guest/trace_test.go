@@ -10,6 +10,7 @@ import (
 
 	"github.com/tetratelabs/wazero/experimental/sys"
 
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 	"faultlab/nodes/internal/crashfs"
@@ -86,7 +87,7 @@ func TestTraceHasFilesThatRestartedProgramOpens(t *testing.T) {
 	all, _, _ := traceFiles(t, 1, func(w wasiFS) { crashtest.Play(t, w, "append-sync a old; fsync .") })
 	var got []string
 	for _, a := range all {
-		if a.Kind == nodes.ActionBoot || strings.HasPrefix(a.Detail, nodes.Opened) {
+		if a.Kind == nodes.ActionBoot || strings.HasPrefix(a.Detail, tracetext.Opened) {
 			got = append(got, all.text(a))
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"unicode"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
+
+	"faultlab/internal/tracetext"
 )
 
 // This file passes the output of services to the observer.
@@ -105,7 +107,7 @@ func (c *Compose) printed(s *service, line string) {
 func (c *Compose) log(s *service, line string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.logLocked(s, "lab: "+line)
+	c.logLocked(s, tracetext.LabNote+line)
 }
 
 func (c *Compose) logLocked(s *service, line string) {

@@ -12,6 +12,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/moby/moby/client"
 
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 	"faultlab/nodes/host"
 	"faultlab/nodes/internal/postmortem"
@@ -265,7 +266,7 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 		return
 	}
 	delay := s.exits.Add(exit, time.Since(p.began))
-	c.logLocked(s, nodes.ExitNote+exit.status())
+	c.logLocked(s, tracetext.ExitNote+exit.status())
 	if c.abort == nil {
 		c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, exit) })
 	} else if err := s.exits.AtStart(s.id, exit); err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"faultlab/nodes"
+	"faultlab/internal/tracetext"
 	"faultlab/nodes/cluster/docker/holder"
 	"faultlab/nodes/host"
 	"faultlab/nodes/powerfs"
@@ -46,9 +46,9 @@ func poweredDisk(f *powerfs.FS, out io.Writer) holder.Disk {
 				draw = nil // half the time nothing unsynced has reached the disk
 			}
 			all, err := f.Lose(draw)
-			fmt.Fprintf(out, "power loss: changes to %d files or directory entries were lost\n", len(all))
+			fmt.Fprintf(out, "%schanges to %d files or directory entries were lost\n", tracetext.PowerLossNote, len(all))
 			for _, l := range all {
-				fmt.Fprintf(out, "%s%s\n", nodes.PowerLossNote, l)
+				fmt.Fprintf(out, "%s%s\n", tracetext.PowerLossNote, l)
 			}
 			return err
 		},

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/vfs"
@@ -55,9 +56,9 @@ func (f *fileSystem) powerLoss() (discarded bool) {
 		random = nil // nothing unsynced has reached the disk
 	}
 	losses := f.PowerLoss(random)
-	f.logf("power loss: changes to %d files or directory entries were lost", len(losses))
+	f.logf("%schanges to %d files or directory entries were lost", tracetext.PowerLossNote, len(losses))
 	for _, l := range losses[:min(len(losses), maxLoggedLosses)] {
-		f.logf("%s%s", nodes.PowerLossNote, l)
+		f.logf("%s%s", tracetext.PowerLossNote, l)
 	}
 	return len(losses) > 0
 }
@@ -78,7 +79,7 @@ func (f *fileSystem) corrupt(d nodes.Damage) {
 		description = "the service has written no data that could be corrupted"
 	} else if f.machine.diskFaulted = true; f.machine.Traced != nil {
 		file, what, _ := strings.Cut(description, ": ")
-		f.machine.Traced.Changed(file, fmt.Sprintf("%s%s: %s", nodes.Damaged, d.Form, what))
+		f.machine.Traced.Changed(file, fmt.Sprintf("%s%s: %s", tracetext.Damaged, d.Form, what))
 	}
 	f.logf("%s: %s", d.Form, description)
 }

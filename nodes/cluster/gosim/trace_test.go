@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 )
 
@@ -190,7 +191,7 @@ func TestTraceHasFilesThatRestartedProgramOpens(t *testing.T) {
 		c.runFor(time.Second)
 	}, Service{ID: "a", Program: program(t, "files", "create /tmp/db abc", "cat /tmp/db", "create /tmp/gone x", "remove /tmp/gone")})
 	all = slices.DeleteFunc(all, func(a nodes.Action) bool {
-		return a.Kind != nodes.ActionBoot && a.Detail != nodes.NotFound && !strings.HasPrefix(a.Detail, nodes.Opened)
+		return a.Kind != nodes.ActionBoot && a.Detail != tracetext.NotFound && !strings.HasPrefix(a.Detail, tracetext.Opened)
 	})
 	all.expect(t, "boot a new", "boot a restart", "file a /tmp/db opened (size 3)", "file a /tmp/gone not found")
 }

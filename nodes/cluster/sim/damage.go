@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 )
 
@@ -159,7 +160,7 @@ func (d *disk) corruptStored(how nodes.Damage) error {
 	}
 	l := able[draw.IntN(len(able))]
 	n := l.synced.frames()
-	d.m.c.trace(nodes.Action{Kind: nodes.ActionFile, Node: d.m.id, Name: l.name, Detail: nodes.Damaged + string(how.Form)})
+	d.m.c.trace(nodes.Action{Kind: nodes.ActionFile, Node: d.m.id, Name: l.name, Detail: tracetext.Damaged + string(how.Form)})
 	switch how.Form {
 	case nodes.BitFlip, nodes.Truncate:
 		l.spoiled(l.synced.cut(draw.IntN(n)))

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 )
 
@@ -131,7 +132,7 @@ const clientGone = "the client no longer waited"
 // The ways in which a process can end, as a trace names them.
 const (
 	killed    = nodes.Killed
-	powerLoss = "power loss"
+	powerLoss = tracetext.PowerLoss
 )
 
 // traceClock records that the member's code reads the wall clock. Of several reads in a row, only the first is recorded.

@@ -16,7 +16,7 @@ import (
 	"slices"
 	"time"
 
-	"faultlab/nodes"
+	"faultlab/internal/tracetext"
 )
 
 // A Mode is a set of rules for what is durable.
@@ -271,9 +271,9 @@ func (d *Disk) PowerLoss(random *rand.Rand) ([]Loss, error) {
 	}
 	links := d.durableLinks()
 	for _, l := range links {
-		what := nodes.RemovalUndone
+		what := tracetext.RemovalUndone
 		if l.Inode == 0 {
-			what = nodes.CreationUndone
+			what = tracetext.CreationUndone
 		}
 		losses = append(losses, Loss{l.Dir, l.Name, what})
 	}

@@ -1,12 +1,12 @@
 // Package recovered decides which uses of files a trace records: those that show what a restarted node recovers from. See
-// [nodes.Opened].
+// [tracetext.Opened].
 package recovered
 
 import (
 	"path"
 	"strings"
 
-	"faultlab/nodes"
+	"faultlab/internal/tracetext"
 )
 
 // Files follows the paths that the processes of one node change and use. The zero value is ready to use.
@@ -16,9 +16,10 @@ type Files struct {
 	restart bool
 }
 
-// Boot notes the start of a process.
-func (f *Files) Boot(kind nodes.Boot) {
-	if f.restart = kind == nodes.Restart; !f.restart {
+// Boot notes the start of a process. restart says that the process has the files of an earlier process.
+func (f *Files) Boot(restart bool) {
+	f.restart = restart
+	if !restart {
 		f.unused, f.changed = nil, nil
 	} else if f.unused == nil {
 		f.unused = map[string]bool{}
@@ -32,13 +33,13 @@ func (f *Files) Boot(kind nodes.Boot) {
 	f.changed = nil
 }
 
-// Changed notes a change to a path. detail is that of the [nodes.ActionFile], or "" for a write.
+// Changed notes a change to a path. detail is that of the file event, or "" for a write.
 func (f *Files) Changed(name, detail string) {
 	if f.changed == nil {
 		f.changed = map[string]bool{}
 	}
 	f.changed[name] = true
-	if to, renamed := strings.CutPrefix(detail, nodes.RenamedTo); renamed {
+	if to, renamed := strings.CutPrefix(detail, tracetext.RenamedTo); renamed {
 		f.changed[to] = true
 	}
 }

@@ -3,7 +3,7 @@ package recovered
 import (
 	"testing"
 
-	"faultlab/nodes"
+	"faultlab/internal/tracetext"
 )
 
 func TestOnlyFirstUseOfEarlierChangeIsRecorded(t *testing.T) {
@@ -14,11 +14,11 @@ func TestOnlyFirstUseOfEarlierChangeIsRecorded(t *testing.T) {
 			t.Errorf("the use of %s is recorded: %t", name, !recorded)
 		}
 	}
-	f.Boot(nodes.New)
-	f.Changed("/data/tmp", nodes.RenamedTo+"/data/state")
+	f.Boot(false)
+	f.Changed("/data/tmp", tracetext.RenamedTo+"/data/state")
 	want("/data/state", true, false)
 	for range 2 {
-		f.Boot(nodes.Restart)
+		f.Boot(true)
 		want("/data/state", false, true)
 		want("/data/state", true, false)
 		want("/data", false, true)
@@ -27,6 +27,6 @@ func TestOnlyFirstUseOfEarlierChangeIsRecorded(t *testing.T) {
 		f.Changed("/data/own", "")
 		want("/data/own", true, false)
 	}
-	f.Boot(nodes.Replaced)
+	f.Boot(false)
 	want("/data/state", false, false)
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/payload"
 )
@@ -42,7 +43,7 @@ func (m *Machine) Changed(name, what string) {
 	}
 }
 
-// Used records that a program has opened a file, or has not found it, if that is news; see [nodes.Opened]. written says
+// Used records that a program has opened a file, or has not found it, if that is news; see [tracetext.Opened]. written says
 // that a program has written to the file, possibly under another name.
 func (m *Machine) Used(name, what string, written bool) {
 	if !m.client && m.files.FirstUse(name, written) {
@@ -126,7 +127,7 @@ func (s *Sync) Finish(failed bool) {
 		f.unsynced = slices.DeleteFunc(f.unsynced, func(w write) bool { return w.id < s.request && !w.failed })
 	}
 	if failed {
-		s.machine.record(nodes.Action{Kind: nodes.ActionFile, Name: s.name, Cause: s.request, Detail: "fsync failed"})
+		s.machine.record(nodes.Action{Kind: nodes.ActionFile, Name: s.name, Cause: s.request, Detail: tracetext.FsyncFailed})
 		return
 	}
 	s.machine.record(done)

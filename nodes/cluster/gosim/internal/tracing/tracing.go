@@ -7,6 +7,7 @@ package tracing
 import (
 	"time"
 
+	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/payload"
 	"faultlab/nodes/internal/recovered"
@@ -162,7 +163,7 @@ func (m *Machine) record(a nodes.Action) nodes.ActionID {
 // Booted records the start of a service's program.
 func (m *Machine) Booted() {
 	m.input = m.record(nodes.Action{Kind: nodes.ActionBoot, Detail: m.boot.String()})
-	m.files.Boot(m.boot)
+	m.files.Boot(m.boot == nodes.Restart)
 	m.down, m.off, m.boot = false, false, nodes.Restart
 }
 
@@ -175,7 +176,7 @@ func (m *Machine) Ended(how string) {
 
 // LostPower records a power loss, before any of its effects.
 func (m *Machine) LostPower() {
-	m.Ended("power loss")
+	m.Ended(tracetext.PowerLoss)
 	m.off = true
 }
 

@@ -8,7 +8,7 @@ import (
 	"path"
 	"slices"
 
-	"faultlab/nodes"
+	"faultlab/internal/tracetext"
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
 
@@ -49,7 +49,7 @@ func (l location) traceRename(to location, exchange bool) {
 	if !l.dir.isTraced() {
 		return
 	}
-	verb := nodes.RenamedTo
+	verb := tracetext.RenamedTo
 	if exchange {
 		verb = "exchanged with "
 	}
@@ -61,16 +61,16 @@ func (n *inode) traceOpen() {
 	switch {
 	case !n.isTraced():
 	case n.isDir():
-		n.fs.machine.Traced.Used(n.path(), nodes.OpenedDirectory, false)
+		n.fs.machine.Traced.Used(n.path(), tracetext.OpenedDirectory, false)
 	case n.hasData():
-		n.fs.machine.Traced.Used(n.path(), nodes.OpenedFile(n.data.size), n.traced != nil)
+		n.fs.machine.Traced.Used(n.path(), tracetext.OpenedFile(n.data.size), n.traced != nil)
 	}
 }
 
 // traceMissing reports a lookup that ended at the location, if nothing exists there.
 func (l location) traceMissing() {
 	if l.dir != nil && l.node == nil && l.dir.isTraced() {
-		l.dir.fs.machine.Traced.Used(path.Join(l.dir.path(), l.name), nodes.NotFound, false)
+		l.dir.fs.machine.Traced.Used(path.Join(l.dir.path(), l.name), tracetext.NotFound, false)
 	}
 }
 

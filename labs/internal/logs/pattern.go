@@ -1,12 +1,10 @@
-package trace
+package logs
 
 import (
 	"hash/fnv"
 	"regexp"
 	"strings"
 	"unicode"
-
-	"faultlab/nodes"
 )
 
 // patternWords is the number of words of a log line that its pattern has. The rest of a long line is mostly values.
@@ -16,11 +14,12 @@ const patternWords = 16
 var variableWord = regexp.MustCompile(
 	`^(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|Mon|Tue|Wed|Thu|Fri|Sat|Sun|[AP]M|[a-f]{2,}|[A-F]{2,})$`)
 
-// Pattern returns a hash that is the same for log lines that differ only in numbers, ids and timestamps.
+// Pattern returns a hash that is the same for log lines that differ only in numbers, ids and timestamps. It is
+// coarser and slower than [Shape], and is for comparing the lines of different runs.
 func Pattern(line string) uint64 {
 	hash, words := fnv.New64a(), 0
 	separator := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' && r != '_' }
-	for word := range strings.FieldsFuncSeq(readableLine(line), separator) {
+	for word := range strings.FieldsFuncSeq(Readable(line), separator) {
 		if word = strings.Trim(word, "-_"); word == "" || strings.ContainsAny(word, "0123456789") || variableWord.MatchString(word) {
 			continue
 		}
@@ -30,22 +29,4 @@ func Pattern(line string) uint64 {
 		}
 	}
 	return hash.Sum64()
-}
-
-// Pattern returns the [Pattern] of a log line or a probe.
-func (e *Event) Pattern() uint64 {
-	if e.Body == "" || e.Type == Traceback {
-		return Pattern(e.Text)
-	}
-	return Pattern(e.Body)
-}
-
-// IsOutput reports whether the event is a log line that a node wrote itself, and that is not blank.
-func (e *Event) IsOutput() bool {
-	return e.Kind == Log && !isNote(e.Text) && strings.TrimSpace(e.Text) != ""
-}
-
-// isNote reports whether lab has added the line to a node's log.
-func isNote(line string) bool {
-	return strings.HasPrefix(line, nodes.LabNote) || strings.HasPrefix(line, nodes.PowerLossNote)
 }

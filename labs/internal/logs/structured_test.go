@@ -1,4 +1,4 @@
-package trace
+package logs
 
 import "testing"
 
@@ -10,7 +10,7 @@ func TestAStructuredLogLineIsMadeReadable(t *testing.T) {
 		`{"msg":"cut short`: `{"msg":"cut short`,
 		`plain`:             `plain`,
 	} {
-		if got := readableLine(line); got != want {
+		if got := Readable(line); got != want {
 			t.Errorf("%s became %s, want %s", line, got, want)
 		}
 	}

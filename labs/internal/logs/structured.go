@@ -1,4 +1,4 @@
-package trace
+package logs
 
 import (
 	"encoding/json"
@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// readableLine reformats a JSON log line as plain text: the level, the message, and the other fields in their original
+// Readable reformats a JSON log line as plain text: the level, the message, and the other fields in their original
 // order. It leaves out the time and the source location. A line that is not a JSON object is returned unchanged.
-func readableLine(line string) string {
+func Readable(line string) string {
 	if !strings.HasPrefix(line, `{"`) || !json.Valid([]byte(line)) {
 		return line
 	}
