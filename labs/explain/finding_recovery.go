@@ -102,12 +102,15 @@ func (s *slice) failedRecovery(in incident, lives [][]*life) *observation {
 		return nil // the verdict already says all that is known
 	}
 	o := &observation{events: []*trace.Event{l.end}}
-	if brief {
+	switch {
+	case brief && l.start != l.end: // a container's start is known only from its log lines
 		o.text = fmt.Sprintf("%s could not restart. It started at %s, and %s later it %s.",
 			s.name(l.node), moment(l.start.At), span(l.length(s.End)), l.exit)
 		o.events = append(o.events, l.start)
-	} else {
-		o.text = fmt.Sprintf("At %s, %s %s, although no fault had killed it.", moment(l.end.At), s.name(l.node), l.exit)
+	case brief:
+		o.text = fmt.Sprintf("%s could not restart. At %s it %s.", s.name(l.node), moment(l.end.At), l.exit)
+	default:
+		o.text = fmt.Sprintf("At %s, %s %s.", moment(l.end.At), s.name(l.node), l.exit)
 	}
 	if len(later) > 0 {
 		o.text += fmt.Sprintf(" %s failed too.", count(len(later), "later start"))
@@ -150,7 +153,7 @@ func (s *slice) damagedRestart(in incident, lives [][]*life) (o *observation, st
 	sc := s.scope()
 	var latest *life
 	var suspects []suspect
-	for _, l := range slices.Concat(lives...) {
+	for _, l := range slices.Backward(slices.Concat(lives...)) { // backward, so that few lives need a search
 		inScope := l.start.ID <= s.horizon && (in.progress || l.start.ID > sc.first && slices.Contains(sc.nodes, l.node))
 		if !inScope || len(l.damage) == 0 || latest != nil && latest.start.ID > l.start.ID {
 			continue
@@ -167,7 +170,7 @@ func (s *slice) damagedRestart(in incident, lives [][]*life) (o *observation, st
 	succeeded := func(e *trace.Event) bool {
 		return e.Kind == trace.Return && s.byIndex[e.Op] != nil && s.byIndex[e.Op].ok()
 	}
-	if stuck = in.progress && s.following(latest.start.ID, succeeded) == nil && !s.hasGap(s.End, s.End); stuck {
+	if stuck = in.progress && s.following(latest.start.ID, succeeded) == nil && !s.hasGap(latest.start.At, s.End); stuck {
 		o.text += " No operation succeeded after that."
 		o.quote(lastWords(latest))
 	}
@@ -178,7 +181,7 @@ func (s *slice) damagedRestart(in incident, lives [][]*life) (o *observation, st
 // quote adds the last log lines of a process to a finding.
 func (o *observation) quote(lines []*trace.Event) {
 	if len(lines) == 0 {
-		o.text += "\nIt logged nothing."
+		o.text += "\nThe trace has no log line of that process."
 		return
 	}
 	o.text += "\nIt logged:"

@@ -112,23 +112,41 @@ func TestFailedRecoveryNamesExitDamageAndMissingFsync(t *testing.T) {
 			s.file(manifest, tracetext.OpenedFile(0))
 			s.exit("loading", "warning: no TLS", "manifest corrupted", "closing the port", "closing the files", "bye")
 		}, []string{"n1 could not restart", "exited with status 1", "\n  manifest corrupted\n", "bye", "opened /data/MANIFEST (size 0)", sizeReset,
-			"No fsync of the file had followed", "tmp: write of 12 bytes", "tmp: renamed to", "!pid", "!TLS", "!tmp: fsync", "!loading"}},
+			"No fsync of the file had completed", "tmp: write of 12 bytes", "tmp: renamed to", "!pid", "!TLS", "!tmp: fsync", "!loading"}},
 		{"directory not synced", func(s server) {
 			s.replace(true)
 			s.outage("power loss", manifest+": "+tracetext.CreationUndone)
 			s.file(manifest, tracetext.NotFound)
 			s.exit()
-		}, []string{"It logged nothing", "looked for /data/MANIFEST", tracetext.CreationUndone, "No fsync of the directory /data", "tmp: fsync\n"}},
+		}, []string{"no log line", "looked for /data/MANIFEST", tracetext.CreationUndone, "No fsync of the directory /data", "tmp: fsync\n"}},
 		{"written during start-up", func(s server) {
 			s.outage("power loss", manifest+": "+sizeReset)
 			s.exit("manifest corrupted")
-		}, []string{"manifest corrupted", manifest + ": " + sizeReset, "during start-up, and no fsync"}},
+		}, []string{"manifest corrupted", manifest + ": " + sizeReset, "not in the trace, and may be from start-up"}},
 		{"fsync in progress", func(s server) {
 			s.do(nodes.ActionWrite, "n1", nodes.Action{Name: manifest})
 			s.do(nodes.ActionSync, "n1", nodes.Action{Name: manifest})
 			s.outage("power loss", manifest+": "+sizeReset)
 			s.exit("MANIFEST is short")
 		}, []string{"The last fsync of the file had not completed", "!opened"}},
+		{"fsync failed", func(s server) {
+			s.do(nodes.ActionWrite, "n1", nodes.Action{Name: manifest})
+			s.file(manifest, tracetext.FsyncFailed)
+			s.outage("power loss", manifest+": "+sizeReset)
+			s.exit("MANIFEST is short")
+		}, []string{"An fsync of the file had failed", "!No fsync"}},
+		{"server writes about a power loss after a kill", func(s server) {
+			s.outage(nodes.Killed)
+			s.exit("power loss: suspected: no clean shutdown")
+		}, []string{"It logged:\n  power loss: suspected", "!The power loss"}},
+		{"server writes about a real power loss", func(s server) {
+			s.outage("power loss")
+			s.exit("power loss: suspected: no clean shutdown")
+		}, []string{"It logged:\n  power loss: suspected", "!The power loss"}},
+		{"lab writes to the log after the exit", func(s server) {
+			s.exit("disk full")
+			s.log("bit-flip: /data/log: byte 7")
+		}, []string{"disk full", "!bit-flip"}},
 		{"kill during a rewrite", func(s server) {
 			s.file(manifest, "truncated to 0 bytes")
 			s.outage(nodes.Killed)
@@ -166,7 +184,7 @@ func TestFailedRecoveryNamesExitDamageAndMissingFsync(t *testing.T) {
 				s.exit("second error")
 			}
 		}, []string{"3 later starts failed too", "first error", "!second error"}},
-		{"exit without a restart", func(s server) { s.exit("disk full") }, []string{"although no fault had killed it", "disk full"}},
+		{"exit without a restart", func(s server) { s.exit("disk full") }, []string{"n1 exited with status 1.", "disk full"}},
 		{"no exit, and no progress", func(s server) {
 			s.replace(false)
 			s.outage("power loss", manifest+": "+sizeReset)
@@ -188,6 +206,35 @@ func TestFailedRecoveryNamesExitDamageAndMissingFsync(t *testing.T) {
 	}
 }
 
+func TestFailedRecoveryClaimsNothingAboutGapInTrace(t *testing.T) {
+	s := newServer()
+	s.From = 20 * time.Second
+	s.outage(nodes.Killed)
+	s.file(manifest, "created")
+	s.replace(true) // only the rename is recorded
+	s.now += 30 * time.Second
+	s.outage("power loss", manifest+": "+sizeReset)
+	s.exit("MANIFEST is short")
+	wantFirstFinding(t, s.tell(incident{progress: true}), "not in the trace", "!last operations")
+
+	s = newServer()
+	s.From = 5 * time.Second
+	s.outage("power loss", manifest+": "+sizeReset)
+	s.file(manifest, tracetext.OpenedFile(0))
+	wantFirstFinding(t, s.tell(incident{progress: true}), "with damaged files", "!No operation succeeded")
+}
+
+func TestPowerLossNoteOfWebAssemblyNodeComesAtItsBoot(t *testing.T) {
+	s := newServer()
+	s.outage(tracetext.PowerLoss)
+	boot := s.now
+	s.Record(nodes.Action{At: boot, Kind: trace.Log, Node: "n1", Body: tracetext.PowerLossNote + manifest + ": " + sizeReset})
+	s.exit("power loss: suspected: no clean shutdown")
+	h := &history.History{Members: []history.Member{{ID: "n1"}}, End: s.now}
+	wantFirstFinding(t, tellExit(s.Finish(trace.Simulator, nodes.System{}, h)),
+		"It logged:\n  power loss: suspected", "had changed "+manifest, "!changed suspected")
+}
+
 func TestFailedRecoveryOfContainerComesFromItsLog(t *testing.T) {
 	const ms = time.Millisecond
 	h := &history.History{Members: []history.Member{{ID: "n1"}}, End: 10 * time.Second}
@@ -202,6 +249,9 @@ func TestFailedRecoveryOfContainerComesFromItsLog(t *testing.T) {
 	}
 	story := tellIncident(trace.FromLogs(trace.Containers, nodes.System{}, h, lines), incident{progress: true})
 	wantFirstFinding(t, story, "could not restart", "status 2", "manifest corrupted", manifest+": "+sizeReset, "!late line", "!opened")
+
+	silent := trace.FromLogs(trace.Containers, nodes.System{}, h, slices.Delete(slices.Clone(lines), 3, 4))
+	wantFirstFinding(t, tellExit(silent), "could not restart. At 2.950 s it exited", "!It started")
 
 	h.Windows[0].Kind, h.Windows[0].Form = "disk", "bit-flip"
 	lines[2].Text = tracetext.LabNote + "bit-flip: " + manifest + ": byte 7"
@@ -228,7 +278,9 @@ func TestTracebackIsOneStepWithItsLines(t *testing.T) {
 
 func TestLogLinesOfNoPassingReplayAreReported(t *testing.T) {
 	replay := func(crashed bool, lines ...string) *labs.Run {
-		run := &labs.Run{LogPatterns: map[uint64]bool{}}
+		run := &labs.Run{LogPatterns: map[uint64]bool{}, History: &history.History{}}
+		run.Options.Time = time.Minute
+		run.Topology.Members = []nodes.Member{{ID: "n1"}}
 		for _, line := range lines {
 			run.LogPatterns[logs.Pattern(line)] = true
 		}
@@ -237,24 +289,30 @@ func TestLogLinesOfNoPassingReplayAreReported(t *testing.T) {
 		}
 		return run
 	}
+	short := replay(false, "term 7")
+	short.Options.Time = time.Second
+	// The trace has only the starts of these lines.
+	long := []string{`{"msg":"config","peers":"` + strings.Repeat("1,", trace.MaxBody) + `","mode":"safe"}`, strings.Repeat("2 ", trace.MaxBody) + "keys"}
+	lines := append([]string{"term 1", "dropped 3 entries", "dropped 4 entries", tracetext.LabNote + "a note"}, long...)
 	for _, test := range []struct {
 		name    string
 		replays []*labs.Run
 		want    []string
 	}{
-		{"unique line", []*labs.Run{replay(false, "term 7"), replay(false), replay(true, "dropped 9 entries")},
-			[]string{"none of 2 passing replays", "n1: dropped 3 entries (2 such lines)", "!term", "!lab:"}},
-		{"all lines occur", []*labs.Run{replay(false, "term 7"), replay(false, "dropped 9 entries")}, nil},
+		{"unique line", []*labs.Run{replay(false, "term 7"), replay(false, long...), replay(true, "dropped 9 entries")},
+			[]string{"none of 2 passing replays.", "n1: dropped 3 entries (2 such lines)", "!term", "!lab:"}},
+		{"shorter replay", []*labs.Run{short, replay(false)}, []string{"of which 1 had less time or fewer faults"}},
+		{"all lines occur", []*labs.Run{short, replay(false, "dropped 9 entries"), replay(false, long...)}, nil},
 		{"no passing replay", []*labs.Run{replay(true), {}, {Stopped: true, LogPatterns: map[uint64]bool{}}}, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s, passing := newServer(), &passingLogs{}
-			s.log("term 1", "dropped 3 entries", "dropped 4 entries", tracetext.LabNote+"a note")
+			s.log(lines...)
 			s.do(trace.Log, "client", nodes.Action{Body: "connection refused"})
 			for _, run := range test.replays {
 				passing.add(run, "")
 			}
-			wantFirstFinding(t, s.tell(incident{passing: passing, members: []nodes.ID{"n1"}}), test.want...)
+			wantFirstFinding(t, s.tell(incident{passing: passing, run: replay(true, append(lines, "connection refused")...)}), test.want...)
 		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"faultlab/internal/tracetext"
+	"faultlab/labs"
 	"faultlab/labs/internal/logs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -24,10 +25,11 @@ const (
 // uniqueLogLines returns a finding with the log lines whose patterns occur in no passing replay, or nothing. If there are
 // many, it prefers those that other failing replays have too, then errors, and then the latest. It omits the
 // log of the client, which has only the symptoms.
-func (s *slice) uniqueLogLines(passing *passingLogs, members []nodes.ID) []observation {
+func (s *slice) uniqueLogLines(passing *passingLogs, run *labs.Run) []observation {
 	if passing.count() == 0 {
 		return nil
 	}
+	members := run.Topology.IDs()
 	var firsts []*trace.Event
 	counts, ranks := map[uint64]int{}, map[*trace.Event]int{}
 	for i := range s.between(0, s.horizon) {
@@ -35,7 +37,10 @@ func (s *slice) uniqueLogLines(passing *passingLogs, members []nodes.ID) []obser
 		if !isOutput(e) || !slices.Contains(members, nodes.ID(e.Node)) {
 			continue
 		}
-		pattern := patternOf(e)
+		pattern, known := loggedPattern(e, run)
+		if !known {
+			continue
+		}
 		unique, typical := passing.compare(pattern)
 		if counts[pattern]++; !unique || counts[pattern] > 1 {
 			continue
@@ -54,14 +59,11 @@ func (s *slice) uniqueLogLines(passing *passingLogs, members []nodes.ID) []obser
 	slices.SortFunc(firsts, func(a, b *trace.Event) int { return cmp.Or(ranks[b]-ranks[a], byID(b, a)) })
 	shown := firsts[:min(len(firsts), maxQuoted)]
 	slices.SortFunc(shown, byID)
-	text := fmt.Sprintf("These log lines occur in this run, and in none of %d passing replays.", passing.count())
-	if passing.count() == 1 {
-		text = "These log lines occur in this run, and not in the one passing replay."
-	}
+	text := comparisonText(passing.count(), passing.countAtLeast(run))
 	for _, e := range shown {
 		line := fmt.Sprintf("%s %s: %s", moment(e.At), e.Node, clip(e.Text, maxContent))
-		if n := counts[patternOf(e)]; n > 1 {
-			line += fmt.Sprintf(" (%d such lines)", n)
+		if pattern, _ := loggedPattern(e, run); counts[pattern] > 1 {
+			line += fmt.Sprintf(" (%d such lines)", counts[pattern])
 		}
 		text += quoted(line)
 	}
@@ -69,6 +71,33 @@ func (s *slice) uniqueLogLines(passing *passingLogs, members []nodes.ID) []obser
 		text += quoted(fmt.Sprintf("(and %d more)", more))
 	}
 	return []observation{{text, shown}}
+}
+
+// comparisonText says with which replays the log lines were compared. Of all passing replays, "alike" were no smaller
+// than the explained run.
+func comparisonText(all, alike int) string {
+	const start = "These log lines occur in this run, and "
+	switch {
+	case all == 1 && alike == 1:
+		return start + "not in the one passing replay."
+	case all == 1:
+		return start + "not in the one passing replay, which had less time or fewer faults."
+	case alike == all:
+		return start + fmt.Sprintf("in none of %d passing replays.", all)
+	case alike == 0:
+		return start + fmt.Sprintf("in none of %d passing replays, which all had less time or fewer faults.", all)
+	}
+	return start + fmt.Sprintf("in none of %d passing replays, of which %d had less time or fewer faults.", all, all-alike)
+}
+
+// loggedPattern returns the pattern under which a run has noted a log event. A trace cuts long lines and joins tracebacks,
+// so the pattern of an event's text may be one that no run has.
+func loggedPattern(e *trace.Event, run *labs.Run) (pattern uint64, known bool) {
+	if pattern = patternOf(e); !run.LogPatterns[pattern] {
+		first, _, _ := strings.Cut(cmp.Or(e.Body, e.Text), "\n")
+		pattern = logs.Pattern(first)
+	}
+	return pattern, run.LogPatterns[pattern]
 }
 
 // isOutput reports whether an event is a log line that is not blank, and does not have the form of a note of lab.

@@ -3,6 +3,7 @@ package explain
 import (
 	"context"
 	"sync"
+	"time"
 
 	"faultlab/labs"
 )
@@ -12,6 +13,23 @@ import (
 type passingLogs struct {
 	mutex           sync.Mutex
 	passing, failed patternCounts
+	sizes           []runSize // of the passing runs
+}
+
+// A runSize has the measures in which a passing replay may fall short of the explained run.
+type runSize struct {
+	time   time.Duration
+	faults int
+}
+
+func sizeOf(run *labs.Run) runSize {
+	size := runSize{time: run.Options.Time}
+	for _, w := range run.History.Windows {
+		if w.Took {
+			size.faults++
+		}
+	}
+	return size
 }
 
 // patternCounts has the number of runs that logged each pattern.
@@ -32,6 +50,8 @@ func (p *passingLogs) add(run *labs.Run, id string) {
 		counts = &p.failed
 	case len(run.Broken) > 0 || len(run.Violations()) > 0: // it may have the same cause
 		return
+	default:
+		p.sizes = append(p.sizes, sizeOf(run))
 	}
 	if counts.runs++; counts.with == nil {
 		counts.with = map[uint64]int{}
@@ -60,6 +80,19 @@ func (p *passingLogs) count() int {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	return p.passing.runs
+}
+
+// countAtLeast returns the number of passing runs that were at least as long as a run, and had at least as many faults.
+func (p *passingLogs) countAtLeast(run *labs.Run) (n int) {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	least := sizeOf(run)
+	for _, size := range p.sizes {
+		if size.time >= least.time && size.faults >= least.faults {
+			n++
+		}
+	}
+	return n
 }
 
 // compare reports whether no passing run has logged a pattern, and whether at least half of the failing runs have.

@@ -145,13 +145,12 @@ func (s *slice) describeChanges(o *observation, f suspect) {
 	if len(f.damage) > 0 && !slices.ContainsFunc(f.damage, func(d damage) bool { return d.outage != nil }) {
 		return // a disk fault does not depend on the writes
 	}
-	var changes []change
-	if !s.hasGap(f.life.start.At-aftermath, f.life.start.At) {
-		changes = lastChanges(f.life.previous, f.file)
-	}
+	changes := slices.DeleteFunc(lastChanges(f.life.previous, f.file), func(c change) bool {
+		return s.hasGap(c.At, f.life.start.At) // later operations may be missing
+	})
 	for _, d := range f.damage {
 		if d.outage != nil {
-			o.text += " " + s.missingSync(d, changes)
+			o.text += " " + missingSync(d, changes)
 		}
 	}
 	if len(changes) > 0 {
@@ -224,21 +223,24 @@ func (c change) text() string {
 }
 
 // missingSync returns a sentence about the fsync that would have prevented a power loss from damaging a file.
-func (s *slice) missingSync(d damage, changes []change) string {
+func missingSync(d damage, changes []change) string {
 	if d.ofEntry() {
 		return fmt.Sprintf("No fsync of the directory %s had made the change durable.", path.Dir(d.file))
 	}
-	if len(changes) == 0 && !s.hasGap(0, d.outage.At) { // a trace lacks the writes of start-up
-		return "The file had been written during start-up, and no fsync had made it durable."
+	if len(changes) == 0 {
+		return "No fsync had made its last change durable. That change is not in the trace, and may be from start-up."
+	}
+	if slices.ContainsFunc(changes, func(c change) bool { return strings.HasSuffix(c.Detail, tracetext.FsyncFailed) }) {
+		return "An fsync of the file had failed."
 	}
 	for _, c := range slices.Backward(changes) {
 		if c.Kind == nodes.ActionSync {
 			return "The last fsync of the file had not completed."
 		} else if c.Kind == nodes.ActionWrite {
-			return "No fsync of the file had followed its last write."
+			return "No fsync of the file had completed after its last write."
 		} else if c.Kind == nodes.ActionSynced {
 			break
 		}
 	}
-	return "No fsync of the file had covered its last change."
+	return "No fsync had made its last change durable."
 }

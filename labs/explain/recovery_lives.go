@@ -36,16 +36,19 @@ type damage struct {
 	outage     *trace.Event // the power loss; nil for a disk fault
 }
 
-// damageOf returns the damage that an event reports. crash is the node's last crash.
-func (x *index) damageOf(e, crash *trace.Event) (d damage, ok bool) {
+// damageOf returns the damage that an event reports. l is the node's latest life, and crash is its last crash.
+func (x *index) damageOf(e *trace.Event, l *life, crash *trace.Event) (d damage, ok bool) {
 	if what, ok := strings.CutPrefix(e.Detail, tracetext.Damaged); ok && e.Kind == nodes.ActionFile {
 		return damage{e, e.Name, what, nil}, true
 	}
-	if e.Kind != trace.Log || crash == nil || isOutput(e) {
+	if !x.isNote(e, l, crash) || crash == nil {
 		return d, false
 	}
 	note := strings.TrimPrefix(e.Text, tracetext.LabNote)
 	if loss, ok := strings.CutPrefix(note, tracetext.PowerLossNote); ok {
+		if crash.Detail != tracetext.PowerLoss { // the node was already down
+			crash = e
+		}
 		file, what, ok := strings.Cut(loss, ": ")
 		return damage{e, file, what, crash}, ok
 	}
@@ -55,6 +58,25 @@ func (x *index) damageOf(e, crash *trace.Event) (d damage, ok bool) {
 	injected := slices.ContainsFunc(x.Faults, func(w history.Window) bool { return w.Kind == "disk" && w.Form == form })
 	return damage{e, file, form + ": " + what, nil}, ok && injected && x.Source == trace.Containers
 }
+
+// isNote reports whether an event is a line that lab has added to a node's log. A server may also start a line with
+// "power loss: ", so such a line counts only between a power loss and the first action of the next process. l is the
+// node's latest life, and crash is its last crash.
+func (x *index) isNote(e *trace.Event, l *life, crash *trace.Event) bool {
+	switch {
+	case e.Kind != trace.Log:
+		return false
+	case !strings.HasPrefix(e.Text, tracetext.PowerLossNote):
+		return strings.HasPrefix(e.Text, tracetext.LabNote)
+	case crash == nil || crash.Detail != tracetext.PowerLoss:
+		return false
+	}
+	// A WebAssembly node has its power loss applied at its next boot.
+	return !l.running() || x.Source == trace.Simulator && e.At == l.start.At && len(l.output)+len(l.opened) == 0
+}
+
+// running reports whether the process has started, and has not ended yet.
+func (l *life) running() bool { return l.start != nil && l.end == nil }
 
 // isOpen reports whether an event is the first use of a file after a restart, and not a change to it.
 func isOpen(e *trace.Event) bool {
@@ -82,9 +104,9 @@ func (x *index) lives(node string, broken []*nodes.Broken) (all []*life) {
 		if e.Node != node {
 			continue
 		}
-		running := l.start != nil && l.end == nil
+		running := l.running()
 		status, exited := strings.CutPrefix(e.Text, tracetext.ExitNote)
-		switch d, damaged := x.damageOf(e, crash); {
+		switch d, damaged := x.damageOf(e, l, crash); {
 		case damaged && running && l.restart: // some runtimes apply a power loss at the next boot
 			l.damage = append(l.damage, d)
 		case damaged:
@@ -102,7 +124,9 @@ func (x *index) lives(node string, broken []*nodes.Broken) (all []*life) {
 			if l.exit = "exited with " + status; l.end == nil {
 				l.end = e
 			}
-		case isOutput(e):
+		case l.end != nil && e.At > l.end.At && x.hasDisks() && !x.hasGap(e.At, e.At):
+			// The end of a simulated process is exact, so a later line is not its own.
+		case e.Kind == trace.Log && !x.isNote(e, l, crash) && strings.TrimSpace(e.Text) != "":
 			if l.start == nil && l.end == nil || !running && x.startsContainer(e, l.end) {
 				begin(e)
 			}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -47,8 +48,8 @@ type incident struct {
 
 	progress bool            // the guarantee is about recovery or availability
 	crashes  []*nodes.Broken // all of the run
-	members  []nodes.ID
-	passing  *passingLogs // may be nil
+	run      *labs.Run       // is needed only with passing
+	passing  *passingLogs    // may be nil
 }
 
 func emptySlice(t *trace.Trace) *slice {

@@ -56,7 +56,7 @@ const (
 // tell returns the story of a violation, or of a node's crash if the violation has no id. passing may be nil.
 func tell(run *labs.Run, t *trace.Trace, violation labs.Judged, passing *passingLogs) Story {
 	in := incident{keys: violation.Keys, times: violation.Times, cited: violation.Ops, passing: passing}
-	in.members = run.Topology.IDs()
+	in.run = run
 	in.progress = violation.Recovery || violation.Liveness || violation.Timed
 	if in.crashes = unexcused(run.Broken); len(in.crashes) > 0 && violation.ID == "" {
 		in.broken = in.crashes[0]
@@ -82,7 +82,7 @@ func tellIncident(t *trace.Trace, in incident) Story {
 		}
 	}
 	observations = s.withCircumstances(s.withRecovery(observations, recovery, place), in, len(observations))
-	return s.story(append(observations, s.uniqueLogLines(in.passing, in.members)...))
+	return s.story(append(observations, s.uniqueLogLines(in.passing, in.run)...))
 }
 
 // story returns the causal slice in words, with the observations as its findings.

@@ -53,6 +53,7 @@ type entry struct {
 	language language
 	message  string
 	lines    []string
+	source   int // lines of source code since the last Python frame
 }
 
 func newEntry(id ID, at time.Duration, line string) *entry {
@@ -78,10 +79,13 @@ func (e *entry) extend(at time.Duration, line string) bool {
 	case text == "" && e.language != singleLine, e.language == inPython && underline.MatchString(text):
 		return true
 	case e.language == inPython && pythonFrame.MatchString(text):
-		indent = "  "
+		indent, e.source = "  ", 0
 	case e.language == inPython && text == line && pythonError.MatchString(text):
 		e.language, e.message = afterPython, text
 	case e.language == inPython && !pythonStart.MatchString(text):
+		if e.source++; e.source > maxSourceLines { // the error message had an unknown form
+			return false
+		}
 		indent = "    "
 	case e.language == inPython, e.language == afterPython && pythonChain.MatchString(text):
 		e.language = inPython
@@ -101,6 +105,9 @@ func (e *entry) extend(at time.Duration, line string) bool {
 	}
 	return true
 }
+
+// maxSourceLines is the number of lines that may follow one frame of a Python traceback.
+const maxSourceLines = 6
 
 // maxTracebackLines bounds the memory of one entry. The body of an event has room for fewer lines.
 const maxTracebackLines = 1000

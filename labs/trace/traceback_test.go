@@ -76,6 +76,13 @@ func TestOtherLinesStaySeparateEvents(t *testing.T) {
 	}
 }
 
+func TestTracebackWithUnknownEndDoesNotHideLaterLines(t *testing.T) {
+	text := strings.Replace(pythonTraceback, "KeyError: 'next'", "socket.timeout", 1) + strings.Repeat("\nserved a request", 100)
+	if events := logged(text, time.Millisecond); len(events) < 100-maxSourceLines {
+		t.Errorf("100 later lines are in %d events", len(events))
+	}
+}
+
 func TestLateTraceKeepsLogLinesAfterRestart(t *testing.T) {
 	r := NewRecorder()
 	r.From = time.Second
