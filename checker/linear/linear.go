@@ -245,6 +245,7 @@ func CheckEach[S comparable](model func(key string) Model[S], ops []Op, b Budget
 			r = checkEntangled(model, all, b, r)
 		}
 	}
+	r.Reason += rejectedSource(r.example, ops)
 	Confirm(model, ops, r, b)
 	return r
 }

@@ -34,6 +34,31 @@ func say[S comparable](t *testing.T, m Model[S], all []one) {
 	}
 }
 
+func TestReasonNamesRejectedWriteOfReadValue(t *testing.T) {
+	failed := func(in any, call int) Op {
+		o := at(0, "1", call, call+5, in, nil)
+		o.Outcome = history.Failed
+		return o
+	}
+	for _, c := range []struct {
+		name  string
+		write Op
+		want  string // "" if the reason must name no rejected write
+	}{
+		{"failed write", failed(Write{"x", "3"}, 0), "; write x=3 (client 1, 0.005 s) was rejected"},
+		{"refused swap", at(0, "1", 0, 5, CAS{"x", "9", "3"}, false), "; compare-and-set x=9 to 3 (client 1, 0.005 s) was rejected"},
+		{"other value", failed(Write{"x", "4"}, 0), ""},
+		{"other key", failed(Write{"y", "3"}, 0), ""},
+		{"after the read", failed(Write{"x", "3"}, 30), ""},
+	} {
+		r := Check(CASRegister("0"), []Op{c.write, at(1, "2", 10, 20, Read{"x"}, "3")}, Budget{})
+		named := strings.Contains(r.Reason, "was rejected")
+		if r.Verdict != history.Fail || named != (c.want != "") || !strings.Contains(r.Reason, c.want) {
+			t.Errorf("%s: %s: %s", c.name, r.Verdict, r.Reason)
+		}
+	}
+}
+
 func TestEachModelHasMinimalFailureAndNearMiss(t *testing.T) {
 	write, read, cas := func(v string) Write { return Write{"x", v} }, Read{"x"}, func(a, b string) CAS { return CAS{"x", a, b} }
 	say(t, Register("0"), []one{
