@@ -51,7 +51,7 @@ func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
 		}
 		s, skipped := nemesis.Adversary(r, g, specs, over, c)
 		for _, spec := range nemesis.AdversaryOmits(g, o.Nemesis[1:], c) {
-			skipped = append(skipped, spec+": the adversary cannot use this fault; name it without a preset")
+			skipped = append(skipped, spec+": the adversary cannot use this fault; remove it or \"adversary\" from --nemesis")
 		}
 		return s, skipped
 	}
