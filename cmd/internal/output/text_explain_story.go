@@ -36,8 +36,8 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 	p.steps(x.Story.Steps, d.stepLines)
 }
 
-// refinedStory prints the findings and steps that the first story did not have. If most steps of the first story are gone,
-// as in a run that shrinking has changed before the violation, it prints the whole story.
+// refinedStory prints the findings and steps that the first story did not have. If a step number of the first story
+// has changed its meaning, it says so and prints the whole story.
 func (p *printer) refinedStory(x *explain.Explanation, first *firstText, d detail) {
 	if page.Reason(x) != first.reason {
 		if page.Reduction(x) == "" {
@@ -47,8 +47,9 @@ func (p *printer) refinedStory(x *explain.Explanation, first *firstText, d detai
 	}
 	was, is := first.story, x.Story
 	printed := shownSteps(was.Steps, d.stepLines)
-	gone := slices.DeleteFunc(slices.Clone(printed), func(i int) bool { return hasStep(is, was.Steps[i]) })
-	if 2*len(gone) > len(printed) {
+	if renumbered(was, is, printed) {
+		p.Line("")
+		p.Paragraph("The steps have changed. The step numbers below replace those above.")
 		p.findings("Findings", is.Findings, d.findings)
 		p.steps(is.Steps, d.stepLines)
 		return
@@ -60,18 +61,23 @@ func (p *printer) refinedStory(x *explain.Explanation, first *firstText, d detai
 	added := slices.DeleteFunc(shownSteps(is.Steps, d.stepLines), func(i int) bool {
 		quotesStep := func(f explain.Finding) bool { return quotesLines(f) && slices.Contains(f.Steps, i) }
 		isQuoted := d != detail{} && is.Steps[i].Kind == explain.NodeStep && slices.ContainsFunc(found, quotesStep)
-		return isQuoted || hasStep(was, is.Steps[i])
+		return isQuoted || slices.Contains(printed, i)
 	})
-	p.stepList("New or changed steps, numbered as on the final page:", is.Steps, added, d.stepLines)
+	p.stepList("Further steps:", is.Steps, added, d.stepLines)
+}
+
+// renumbered reports whether a step of the first story that was printed or cited has another number in the last story, or
+// is missing from it.
+func renumbered(first, last explain.Story, printed []int) bool {
+	moved := func(i int) bool {
+		return i >= len(last.Steps) || last.Steps[i].At != first.Steps[i].At || last.Steps[i].Text != first.Steps[i].Text
+	}
+	citesMoved := func(f explain.Finding) bool { return slices.ContainsFunc(f.Steps, moved) }
+	return slices.ContainsFunc(printed, moved) || slices.ContainsFunc(first.Findings, citesMoved)
 }
 
 // quotesLines reports whether a finding quotes log lines below its statement.
 func quotesLines(f explain.Finding) bool { return strings.Contains(f.Text, "\n") }
-
-// hasStep reports whether the story has a step with the same time and text.
-func hasStep(story explain.Story, step explain.Step) bool {
-	return slices.ContainsFunc(story.Steps, func(s explain.Step) bool { return s.At == step.At && s.Text == step.Text })
-}
 
 // hanging prints text after a prefix, and indents continuation lines by the width of the prefix. The lines of the text
 // stay apart, and keep their indentation. Each is wrapped to at most limit lines; 0 means no limit. With a limit, a text

@@ -64,10 +64,13 @@ func TestLastExplanationPrintsOnlyNewParts(t *testing.T) {
 		}
 		return x
 	}
+	const whole = "The steps have changed. The step numbers below replace those above. Findings: - finding-a Steps: "
 	for _, c := range []struct{ findings, steps, want string }{
 		{"a", "a b c", ""},
-		{"b a", "a b d", "New findings: - finding-b New or changed steps, numbered as on the final page: 3 0.0000 s step-d "},
-		{"a", "a d e", "Findings: - finding-a Steps: 1 0.0000 s step-a 2 0.0000 s step-d 3 0.0000 s step-e "},
+		{"b a", "a b c d", "New findings: - finding-b Further steps: 4 0.0000 s step-d "},
+		{"a", "a d b c", whole + "1 0.0000 s step-a 2 0.0000 s step-d 3 0.0000 s step-b 4 0.0000 s step-c "},
+		{"a", "b c", whole + "1 0.0000 s step-b 2 0.0000 s step-c "},
+		{"a", "a b", whole + "1 0.0000 s step-a 2 0.0000 s step-b "},
 	} {
 		var text bytes.Buffer
 		o := &Writer{stdout: &text, screen: terminal.Screen{Width: 80}, human: true}
@@ -78,6 +81,17 @@ func TestLastExplanationPrintsOnlyNewParts(t *testing.T) {
 		}
 		if got := strings.Join(strings.Fields(text.String()), " "); got != c.want+"page: run/explain.html" {
 			t.Errorf("findings %s and steps %s: %s", c.findings, c.steps, got)
+		}
+	}
+}
+
+func TestCitedStepThatWasNotPrintedCountsAsRenumbered(t *testing.T) {
+	first := explain.Story{Steps: []explain.Step{{Text: "a"}, {Text: "b"}}}
+	last := explain.Story{Steps: []explain.Step{{Text: "a"}, {Text: "c"}}}
+	for cited, want := range []bool{false, true} {
+		first.Findings = []explain.Finding{{Steps: []int{cited}}}
+		if got := renumbered(first, last, []int{0}); got != want {
+			t.Errorf("a finding cites step %d: renumbered is %t", cited+1, got)
 		}
 	}
 }
