@@ -69,10 +69,11 @@ type runFolder struct {
 	build string // identifies the build that produced the run
 }
 
-// hasCompletePage reports whether the folder has the page of an explanation that was finished.
-func (f runFolder) hasCompletePage() bool {
+// hasBetterPage reports whether x is incomplete and must not replace the folder's page. An explanation without a trace
+// replaces no page, and one with a trace replaces only an incomplete page.
+func (f runFolder) hasBetterPage(x *explain.Explanation) bool {
 	path := filepath.Join(f.dir, report.ExplanationFile)
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+	if info, err := os.Stat(path); !x.Incomplete || err != nil || !info.Mode().IsRegular() {
 		return false
 	}
 	file, err := os.Open(path)
@@ -80,7 +81,7 @@ func (f runFolder) hasCompletePage() bool {
 		return true
 	}
 	defer file.Close()
-	return !page.IsIncomplete(file)
+	return x.Trace == nil || !page.IsIncomplete(file)
 }
 
 // explanationPages writes the pages of one lab explain command, each into the folder of the run that it explains.
@@ -109,7 +110,7 @@ func (p *explanationPages) writeLast(x *explain.Explanation) (dir string, err er
 	switch {
 	case err != nil:
 		return "", err
-	case !written:
+	case !written && firstPage == nil:
 		x.Notes = append(x.Notes, "The page of an earlier explanation was kept.")
 	case firstPage != nil && firstDir != p.folder.dir:
 		linkPages(firstDir, firstPage, p.folder.dir)
@@ -117,9 +118,8 @@ func (p *explanationPages) writeLast(x *explain.Explanation) (dir string, err er
 	return p.folder.dir, nil
 }
 
-// write writes the page and the picture of x, and links them from the run's report. Each file is replaced whole. An
-// incomplete explanation does not replace a complete page. A run that differs from the folder's run gets a new folder,
-// which becomes the last run.
+// write writes the page and the picture of x, and links them from the run's report. Each file is replaced whole. A run
+// that differs from the folder's run gets a new folder, which becomes the last run.
 func (p *explanationPages) write(x *explain.Explanation) (written bool, err error) {
 	if !sameHistory(x.Original, x.Run) && page.Reduction(x) == "" {
 		x.Notes = append(x.Notes, "The replay differs from the saved run, so it has a run folder of its own.")
@@ -128,7 +128,7 @@ func (p *explanationPages) write(x *explain.Explanation) (written bool, err erro
 		if err := p.createFolder(x.Run); err != nil {
 			return false, err
 		}
-	} else if x.Incomplete && p.folder.hasCompletePage() {
+	} else if p.folder.hasBetterPage(x) {
 		return false, nil
 	}
 	f := p.folder

@@ -178,8 +178,17 @@ func TestExplainInterrupted(t *testing.T) {
 	}
 	wantAll(t, interrupt("tracing"), "was violated", "interrupted")
 	wantAll(t, fileText(t, original, "explain.html"), `id="incomplete"`, "</html>")
-	wantAll(t, interrupt("shrinking"), "Findings", "first page: ", "interrupted")
-	wantAll(t, fileText(t, original, "explain.html"), `id="incomplete"`, `id="diagram"`, `id="steps"`, "interrupted", "</html>")
+	out := interrupt("shrinking")
+	wantAll(t, out, "Findings", "first page: ", "interrupted")
+	if strings.Contains(out, "an earlier explanation") {
+		t.Errorf("the first page counts as that of an earlier explanation:\n%s", out)
+	}
+	first := fileText(t, original, "explain.html")
+	wantAll(t, first, `id="incomplete"`, `id="diagram"`, `id="steps"`, "</html>")
+	wantAll(t, interrupt("tracing"), "an earlier explanation")
+	if fileText(t, original, "explain.html") != first {
+		t.Error("a page without a story replaced the first page")
+	}
 
 	const earlier = "a complete page"
 	if err := os.WriteFile(filepath.Join(original, "explain.html"), []byte(earlier), 0o666); err != nil {
