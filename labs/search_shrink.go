@@ -91,7 +91,7 @@ func ShrinkWithin(ctx context.Context, lab Lab, run *Run, id string, start func(
 	budget time.Duration, tried func(r *Run, smaller bool)) (*Run, error) {
 	p := run.Traits().shrinkPolicy()
 	p.Budget = budget
-	p.Replayed = run.made && run.Trace != nil && run.Has(id)
+	p.Replayed = run.made && run.Options.Trace != nil && run.Has(id)
 	return p.shrink(ctx, lab, run, id, start, tried)
 }
 

@@ -71,7 +71,8 @@ type Explanation struct {
 }
 
 // Explain explains a run. If ctx ends, it returns what it has found so far, with a note. Trace is then nil if the first
-// traced replay had not ended. A shrunk run replaces the original only after it has been traced.
+// traced replay had not ended, or if a built-in design was being shrunk. A shrunk run replaces the original only after it
+// has been traced.
 func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Explanation, error) {
 	x := &Explanation{Original: run, Run: run, Trace: run.Trace}
 	failed, err := x.choose(o.Check)

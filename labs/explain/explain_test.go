@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"weak"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -193,6 +194,24 @@ func TestFirstExplanationNeedsOneReplayAndStaysUnchanged(t *testing.T) {
 	}
 	if last := spent[len(spent)-1]; !slices.IsSorted(spent) || spent[0] != 0 || last == 0 || last > 1 {
 		t.Errorf("the shares of the budget are %v", spent)
+	}
+}
+
+func TestDesignReleasesFirstTraceBeforeShrinking(t *testing.T) {
+	var first weak.Pointer[trace.Trace]
+	var kept []bool
+	x := mustExplain(t, registerRun(t, "ack-before-sync", "pause", "power-loss"), Options{
+		Budget: 1e-9, // shrinking finds no smaller run, so the original is traced again
+		First:  func(x *Explanation) { first = weak.Make(x.Trace) },
+		Progress: func(p Progress) {
+			if p.Stage == "shrinking" {
+				runtime.GC()
+				kept = append(kept, first.Value() != nil)
+			}
+		},
+	})
+	if !slices.Equal(kept, []bool{false}) || x.Trace == nil {
+		t.Errorf("the first trace is in memory while shrinking: %v; the result has a trace: %t", kept, x.Trace != nil)
 	}
 }
 

@@ -42,6 +42,9 @@ func (r *replayer) shrink() error {
 	if !r.shrinkable() {
 		return nil
 	}
+	if !x.Run.Traits().UserCode() {
+		x.releaseTrace()
+	}
 	r.begin("shrinking", usualAttempts)
 	budget, spent := max(r.budget/100*shrinkPercent, 1), r.originalWork
 	least, err := labs.ShrinkWithin(r.ctx, r.lab, x.Run, x.Violation.ID, r.o.Start, budget, func(run *labs.Run, _ bool) {
@@ -51,17 +54,17 @@ func (r *replayer) shrink() error {
 	})
 	switch {
 	case least == nil || r.ctx.Err() != nil:
-		return err
+		return cmp.Or(err, r.notReproduced())
 	case err != nil:
 		x.note("Shrinking ended early, because an attempt could not be run: %v.", err)
 	case spent >= budget:
 		x.note("Shrinking used up its part of the budget, so a smaller run may have the same violation.")
 	}
-	if least == x.Run {
+	if least == x.Run && x.Trace != nil {
 		return nil
 	}
 	run, err := r.trace(least)
-	if errors.Is(err, ErrNotReproduced) {
+	if errors.Is(err, ErrNotReproduced) && x.Trace != nil {
 		x.note("A smaller run had the violation, but its replay did not, so the run is explained as it is.")
 		return nil
 	}
@@ -69,6 +72,14 @@ func (r *replayer) shrink() error {
 		r.adopt(run)
 	}
 	return err
+}
+
+// releaseTrace frees the memory of the trace, and keeps the story. It is for a built-in design, whose trace is large and
+// quick to record again. A user's program keeps its trace, so that an interrupted explanation can still compare log lines.
+func (x *Explanation) releaseTrace() {
+	run := *x.Run                     // the first explanation shares x.Run
+	run.Trace, run.Cluster = nil, nil // the cluster refers to the recorder
+	x.Run, x.Trace = &run, nil
 }
 
 func (r *replayer) shrinkable() bool { return !r.o.NoShrink && !r.minimal() }
