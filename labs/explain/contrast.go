@@ -44,6 +44,9 @@ func (r *replayer) contrast() error {
 			return cmp.Or(r.ctx.Err(), err)
 		}
 		traces[i] = run.Trace
+		if bug == "" {
+			r.passing.add(run, x.Violation.ID)
+		}
 		r.advance(run.Work())
 	}
 	x.Contrast = contrast(traces[0], traces[1])

@@ -219,16 +219,27 @@ func TestRefinedStoryHasLogLinesThatPassingReplaysLack(t *testing.T) {
 	hasFinding := func(x *Explanation) bool {
 		return slices.ContainsFunc(x.Story.Findings, func(f Finding) bool { return strings.Contains(f.Text, "n1: boot (") })
 	}
-	// The budget pays for the traced replay, the comparison without the bug, and one replay without the fault.
-	run := registerRun(t, "ack-before-sync", "power-loss")
-	x := mustExplain(t, run, Options{
+	// The budget pays for the traced replay and at most two more.
+	const bug = "ack-before-sync"
+	run := registerRun(t, bug, "power-loss")
+	o := Options{
 		NoShrink: true, NoCertainty: true, Budget: 4 * run.Work().Seconds() / designBudget.Seconds(),
 		First: func(first *Explanation) {
 			if hasFinding(first) {
 				t.Errorf("the first explanation has the findings %+v", first.Story.Findings)
 			}
 		},
-	})
+	}
+	if x := mustExplain(t, run, o); hasFinding(x) {
+		t.Errorf("a finding quotes the restart, which the replay without the bug has too: %+v", x.Story.Findings)
+	}
+
+	run.Options.Bug = "" // the bug is unknown, so the only passing replay is the one without the fault
+	o.Start = func(s nodes.Spec) (labs.Cluster, error) { s.Bug = bug; return startSim(s) }
+	x, err := Explain(t.Context(), register.Lab(), run, o)
+	if err != nil {
+		t.Fatal(err)
+	}
 	if !hasFinding(x) {
 		t.Errorf("no finding quotes the restart: %+v", x.Story.Findings)
 	}
