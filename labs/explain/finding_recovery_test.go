@@ -191,6 +191,7 @@ func TestFailedRecoveryNamesExitDamageAndMissingFsync(t *testing.T) {
 			s.file(manifest, tracetext.OpenedFile(0))
 			s.log("waiting for a leader")
 		}, []string{"with damaged files", "No operation succeeded", "waiting for a leader", sizeReset}},
+		{"server imitates the note of an exit", func(s server) { s.log(tracetext.ExitNote + "status 1") }, nil},
 		{"second start succeeds", func(s server) {
 			s.outage(nodes.Killed)
 			s.exit("port in use")

@@ -105,6 +105,7 @@ func (x *index) lives(node string, broken []*nodes.Broken) (all []*life) {
 			continue
 		}
 		running := l.running()
+		exact := x.hasDisks() && !x.hasGap(e.At, e.At) // the trace has the end of each process
 		status, exited := strings.CutPrefix(e.Text, tracetext.ExitNote)
 		switch d, damaged := x.damageOf(e, l, crash); {
 		case damaged && running && l.restart: // some runtimes apply a power loss at the next boot
@@ -117,14 +118,14 @@ func (x *index) lives(node string, broken []*nodes.Broken) (all []*life) {
 			if crash = e; l.end == nil {
 				l.end = e
 			}
-		case e.Kind == trace.Log && exited:
+		case e.Kind == trace.Log && exited && !(running && exact):
 			if !running && x.Source == trace.Containers || l.start == nil {
 				begin(e)
 			}
 			if l.exit = "exited with " + status; l.end == nil {
 				l.end = e
 			}
-		case l.end != nil && e.At > l.end.At && x.hasDisks() && !x.hasGap(e.At, e.At):
+		case l.end != nil && e.At > l.end.At && exact:
 			// The end of a simulated process is exact, so a later line is not its own.
 		case e.Kind == trace.Log && !x.isNote(e, l, crash) && strings.TrimSpace(e.Text) != "":
 			if l.start == nil && l.end == nil || !running && x.startsContainer(e, l.end) {

@@ -66,6 +66,33 @@ func traceFiles(t *testing.T, seed uint64, use func(wasiFS)) (all actions, befor
 	return all, before, after
 }
 
+// An explanation tells the notes of lab from the program's own lines by their form, and by their place at the boot.
+func TestPowerLossIsLoggedBeforeTheProgramStarts(t *testing.T) {
+	said := &logs{}
+	var atStart []string
+	start := func(env nodes.Env) {
+		w := wasiFS{mount: mount{folder: openFolder(env, crashfs.Strict, 1, nil)}}
+		if atStart = said.lines; env.Boot() == nodes.New {
+			crashtest.Play(t, w, "append-sync a old; fsync .; append b new")
+		}
+	}
+	c, err := sim.Start(nodes.Spec{
+		System:   nodes.System{Name: "test", New: func(string) nodes.Node { return scripted{start} }},
+		Topology: nodes.Topology{Members: []nodes.Member{{ID: "n1"}}}, Seed: 1, Observer: said,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	c.After(time.Second, func() { unplugged(c, "n1"); c.Boot(t.Context(), "n1") })
+	if err := c.Run(2 * time.Second); err != nil {
+		t.Fatal(err)
+	}
+	if want := tracetext.PowerLossNote + "b: " + tracetext.CreationUndone; !slices.Contains(atStart, want) {
+		t.Errorf("the log has %q, want %q", atStart, want)
+	}
+}
+
 func TestATraceShowsFileOperationsInPlaceOfLogRecords(t *testing.T) {
 	all, _, _ := traceFiles(t, 1, func(w wasiFS) {
 		crashtest.Play(t, w, "mkdir d; append d/a \x00x; fsync d/a; rename d e; append e/a y; remove e/a")
