@@ -264,7 +264,8 @@ func (s *slice) lacked(op *operation, node string, at *trace.Event) bool {
 	return !s.mayHide(op, at, received)
 }
 
-// repeatedRequest detects that a request was resent and then written to the same log a second time.
+// repeatedRequest detects that a request was resent and then written to the same log a second time, unless replies show that
+// the second write had no effect.
 func (s *slice) repeatedRequest(op *operation) *observation {
 	if s.matcher.onlyReads(op) {
 		return nil
@@ -297,7 +298,7 @@ func (s *slice) repeatedRequest(op *operation) *observation {
 		}
 		first := firsts[at][i]
 		between := within(resent, first.ID, second.ID)
-		if len(between) == 0 {
+		if len(between) == 0 || s.listedOnce(op, second) {
 			continue
 		}
 		again := between[max(0, slices.IndexFunc(between, func(e *trace.Event) bool { return isClient(e.Node) }))]
@@ -306,6 +307,32 @@ func (s *slice) repeatedRequest(op *operation) *observation {
 			[]*trace.Event{first, again, second}}
 	}
 	return nil
+}
+
+// listedOnce reports whether the replies after an event show that a request took effect only once: a list has a value that
+// identifies the request, and no list has that value twice.
+func (s *slice) listedOnce(op *operation, after *trace.Event) (once bool) {
+	values := slices.DeleteFunc(slices.Concat(objects(op.invoke.Body)...), func(f field) bool {
+		return !isValue(f) || !s.matcher.isUnique(f)
+	})
+	for _, read := range s.ops {
+		if !read.ok() || read.end.ID < after.ID {
+			continue
+		} else if read.end.IsCut() {
+			return false
+		}
+		for _, object := range objects(read.end.Body) {
+			for i, f := range object {
+				if !slices.ContainsFunc(values, func(v field) bool { return v.value == f.value }) {
+					continue
+				} else if slices.Contains(object[:i], f) {
+					return false
+				}
+				once = once || i > 0 && object[i-1].name == f.name
+			}
+		}
+	}
+	return once
 }
 
 // resends returns the messages among the events whose sender had sent a message of that type earlier, in another handler.

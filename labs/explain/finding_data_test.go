@@ -1,10 +1,12 @@
 package explain
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 
+	"faultlab/checker/history"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -126,4 +128,77 @@ func TestStepQuotesTheRequestInALongBatchOfEncodedCommands(t *testing.T) {
 			}
 		}
 	}), "command:{type:put,session:s1,key:k1,value:v100}")
+}
+
+func TestTransferThatStartsAfterTheReplyWasSentExplainsNoTotal(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.call("n1", transfer(0, 1, 7))
+	s.start("n1", `{"type":"read"}`)
+	read, body := s.ops[1], json.RawMessage(`{"type":"balances","value":[93,100]}`)
+	client := nodes.Request("c1", 1)
+	sent := s.do(nodes.ActionSend, "n1", nodes.Action{Peer: client, Body: body})
+	s.call("n1", transfer(1, 0, 7))
+	s.do(nodes.ActionReceive, client, nodes.Action{Peer: "n1", Cause: sent})
+	read.Return, read.Outcome, read.Out = s.now, history.OK, body
+	s.Returned("c1", read)
+	wantFinding(t, tellIncident(s.trace(), incident{cited: []int{1}, keys: []string{"193", "200"}}), "amount:7,from:0,to:1")
+}
+
+func TestTransactionsInArrayFormAreComparedKeyByKey(t *testing.T) {
+	for reply, want := range map[string]string{
+		`["r",1,[1,2]],["r",2,[1]]`:   "has its 2 in 1, but lacks its 2 in 2",
+		`["r",1,[1]],["r",2,[1,2]]`:   "has its 2 in 2, but lacks its 2 in 1",
+		`["r",1,[1,2]],["r",2,[1,2]]`: "",
+	} {
+		s := &script{Recorder: trace.NewRecorder()}
+		s.safePut(`{"type":"txn","txn":[["append",1,1],["append",2,1]]}`)
+		s.safePut(`{"type":"txn","txn":[["append",1,2],["append",2,2]]}`)
+		s.start("n1", `{"type":"txn","txn":[["r",1,null],["r",2,null]]}`)(`{"type":"txn_ok","txn":[` + reply + `]}`)
+		story := s.storyOfLast("1", "2", "9") // two equal values are no transfer that explains these numbers
+		if hasFinding(story, "lacks", want) != (want != "") || hasFinding(story, "amount") {
+			t.Errorf("the reply %s has the findings %+v", reply, story.Findings)
+		}
+	}
+}
+
+func TestReadLacksNoValueThatItCouldNotShow(t *testing.T) {
+	const write = `{"type":"txn","ops":[{"key":"a","value":%d},{"key":"b","value":%d}]}`
+	for name, test := range map[string]struct {
+		a, b           int // of the second write
+		request, reply string
+	}{
+		"a scan that ends before the key": {21, 22, `{"type":"scan","spans":[{"key":"a"},{"key":"b"}],"limit":1}`,
+			`{"type":"ok","page":[{"key":"a","list":[11,21]}]}`},
+		"a read after the own write": {21, 22, `{"type":"txn","ops":[{"key":"a"},{"key":"b","value":32},{"key":"b"}]}`,
+			`{"type":"ok","values":[21,32]}`},
+		"one value in two keys": {21, 21, `{"type":"txn","ops":[{"key":"a"}]}`, `{"type":"ok","values":[21]}`},
+	} {
+		s := &script{Recorder: trace.NewRecorder()}
+		s.safePut(fmt.Sprintf(write, 11, 12))
+		s.start("n1", `{"type":"txn","ops":[{"key":"a"},{"key":"b"}]}`)(`{"type":"ok","values":[11,12]}`)
+		s.start("n1", `{"type":"scan","spans":[{"key":"b"}]}`)(`{"type":"ok","page":[{"key":"b","list":[12]}]}`)
+		s.safePut(fmt.Sprintf(write, test.a, test.b))
+		s.start("n1", test.request)(test.reply)
+		if story := s.storyOfLast(); hasFinding(story, "lacks") {
+			t.Errorf("%s: the findings are %+v", name, story.Findings)
+		}
+	}
+}
+
+func TestRetryIsNoFindingIfAListHasItsValueOnce(t *testing.T) {
+	const request = `{"type":"append","key":"k1","value":20}`
+	for value, want := range map[string]bool{`[10,20]`: false, `[10,20,20]`: true, `20`: true} {
+		s := &script{Recorder: trace.NewRecorder()}
+		reply := s.call("n3", request)
+		for range 2 {
+			s.do(nodes.ActionTimer, "n3", nodes.Action{})
+			s.send("n3", "n1", `{"type":"forward","request":`+request+`}`)
+			s.write("n1", "log", request, true)
+		}
+		reply()
+		s.start("n1", get)(`{"type":"ok","value":` + value + `}`)
+		if story := s.story(); hasFinding(story, "twice") != want {
+			t.Errorf("after a read of %s, the findings are %+v", value, story.Findings)
+		}
+	}
 }

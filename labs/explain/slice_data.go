@@ -1,10 +1,13 @@
 package explain
 
 import (
+	"cmp"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"faultlab/checker/history"
 )
@@ -15,28 +18,45 @@ import (
 // maxCompared is the number of earlier operations on a key that a read is compared with.
 const maxCompared = 400
 
-// An access is the part of a request that concerns one key.
+// An access is the part of a request or a reply that concerns one key.
 type access struct {
 	key    string
 	fields []field // the other fields of the same JSON object
 }
 
-// accesses returns the accesses of a request. A field holds a key if the system describes its value as a key, or if its name
-// says so.
-func (m *matcher) accesses(op *operation) (all []access) {
-	for _, object := range objects(op.invoke.Body) {
-		transfer := slices.ContainsFunc(object, isAmount)
-		isKey := func(f field) bool {
-			return f.quoted && m.keys[f.value] || f.name == "key" || f.name == "account" || transfer && (f.name == "from" || f.name == "to")
-		}
-		rest := slices.DeleteFunc(slices.Clone(object), isKey)
-		for _, f := range object {
-			if isKey(f) {
-				all = append(all, access{f.value, rest})
-			}
+// arrayStep matches a step of a transaction in Maelstrom's form, such as ["append",1,7] or ["r",1,[5,7]].
+var arrayStep = regexp.MustCompile(`\["(?:r|w|append)",([^][,]+),(\[[^][]*\]|[^][,]+)\]`)
+
+// accesses returns the accesses of a request.
+func (m *matcher) accesses(op *operation) []access { return m.accessesIn(op.invoke.Body) }
+
+// accessesIn returns the accesses in a JSON text.
+func (m *matcher) accessesIn(body string) (all []access) {
+	if strings.Contains(body, `[["`) {
+		body = arrayStep.ReplaceAllString(body, `{"key":$1,"value":$2}`)
+	}
+	for _, object := range objects(body) {
+		keys, rest := m.splitKeys(object)
+		for _, key := range keys {
+			all = append(all, access{key, rest})
 		}
 	}
 	return all
+}
+
+// splitKeys divides the fields of an object into keys and other fields. A field holds a key if the system describes its value
+// as a key, or if its name says so.
+func (m *matcher) splitKeys(object []field) (keys []string, rest []field) {
+	transfer := slices.ContainsFunc(object, isAmount)
+	for _, f := range object {
+		named := f.name == "key" || f.name == "account" || transfer && (f.name == "from" || f.name == "to")
+		if named || f.quoted && m.keys[f.value] {
+			keys = append(keys, f.value)
+		} else {
+			rest = append(rest, f)
+		}
+	}
+	return keys, rest
 }
 
 func isAmount(f field) bool { return f.name == "amount" }
@@ -55,22 +75,44 @@ func (m *matcher) sharedKeys(op *operation, keys []string) []string {
 	return slices.DeleteFunc(m.keysOf(op), func(key string) bool { return !slices.Contains(keys, key) })
 }
 
-// onlyReads reports whether an operation names keys without a number to store there, and returns numbers. Such an operation
-// changes no data, even if it passes through a log.
-func (m *matcher) onlyReads(op *operation) bool {
+// storesNothing reports whether a request names keys without a number or a value to store there.
+func (m *matcher) storesNothing(op *operation) bool {
 	all := m.accesses(op)
 	stores := func(a access) bool {
-		return slices.ContainsFunc(a.fields, func(f field) bool { return f.isNumber() || f.name == "value" })
+		return slices.ContainsFunc(a.fields, func(f field) bool { return f.isNumber() || isValue(f) })
 	}
-	return len(all) > 0 && op.ok() && !slices.ContainsFunc(all, stores) && slices.ContainsFunc(replyFields(op), field.isNumber)
+	return len(all) > 0 && !slices.ContainsFunc(all, stores)
+}
+
+// onlyReads reports whether an operation stores nothing and returns numbers. Such an operation changes no data, even if it
+// passes through a log.
+func (m *matcher) onlyReads(op *operation) bool {
+	return op.ok() && m.storesNothing(op) && slices.ContainsFunc(replyFields(op), field.isNumber)
 }
 
 func replyFields(op *operation) []field { return slices.Concat(objects(op.last().Body)...) }
 
-// earlier returns the last operations that started before a read ended, did not fail, and match. The latest comes first.
+// replyOn returns the fields of a reply that may show the content of a key. If the reply names keys, those are the fields
+// beside that key. covered is false if it names only other keys, as a scan does that ends before the key.
+func (m *matcher) replyOn(op *operation, key string) (fields []field, covered bool) {
+	all := m.accessesIn(op.last().Body)
+	if len(all) == 0 {
+		return replyFields(op), true
+	}
+	for _, a := range all {
+		if a.key == key {
+			fields, covered = append(fields, a.fields...), true
+		}
+	}
+	return fields, covered
+}
+
+// earlier returns the last operations that started before the reply to a read was sent, did not fail, and match. The latest
+// comes first.
 func (x *index) earlier(read *operation, match func(*operation) bool) (ops []*operation) {
+	answered := cmp.Or(x.reply(read), read.last()).ID
 	for _, op := range slices.Backward(x.ops) {
-		if op != read && op.invoke.ID < read.last().ID && op.last().Detail != string(history.Failed) && match(op) {
+		if op != read && op.invoke.ID < answered && op.last().Detail != string(history.Failed) && match(op) {
 			if ops = append(ops, op); len(ops) == maxCompared {
 				break
 			}
@@ -123,18 +165,18 @@ func (s *slice) uses(read *operation, own access) (readers []*operation, uses []
 }
 
 // owners returns the uses whose values identify a write, by value. A value belongs to the first request that has it, because a
-// later compare-and-set only expects it. If the read has several keys, the value must be unique among all keys.
+// later compare-and-set only expects it. If the reply mixes several keys, the value must be unique among all keys.
 func (s *slice) owners(read *operation, uses []use) map[string]use {
 	owners, counts := map[string]use{}, map[field]int{}
 	for _, u := range uses {
 		counts[u.field]++
 	}
-	oneKey := len(s.matcher.keysOf(read)) == 1
+	apart := len(s.matcher.keysOf(read)) == 1 || len(s.matcher.accessesIn(read.last().Body)) > 0
 	for _, u := range slices.Backward(uses) {
 		if !u.isNumber() && !isValue(u.field) {
 			continue
 		}
-		if delete(owners, u.value); counts[u.field] == 1 && (oneKey || s.matcher.isUnique(u.field)) {
+		if delete(owners, u.value); counts[u.field] == 1 && (apart || s.matcher.isUnique(u.field)) {
 			owners[u.value] = u
 		}
 	}
@@ -144,14 +186,17 @@ func (s *slice) owners(read *operation, uses []use) map[string]use {
 // sightings compares a read with the writes to one of its keys, the oldest first. It returns nil if replies to such reads do
 // not show written values, as with a counter, or if the reply may have the value of a write that cannot be identified.
 func (s *slice) sightings(read *operation, own access) (all []sighting) {
-	if slices.ContainsFunc(own.fields, isValue) {
-		return nil // it writes this key
+	reply, covered := s.matcher.replyOn(read, own.key)
+	stores := func(a access) bool { return a.key == own.key && slices.ContainsFunc(a.fields, isValue) }
+	if !covered || slices.ContainsFunc(s.matcher.accesses(read), stores) { // its own write may hide the others
+		return nil
 	}
 	readers, uses := s.uses(read, own)
 	owners := s.owners(read, uses)
 	shown, showing := map[string]bool{}, 0 // the names of the fields that replies show; the replies that show one
 	for _, op := range readers {
-		fields := slices.DeleteFunc(replyFields(op), func(f field) bool { return owners[f.value].op == nil })
+		fields, _ := s.matcher.replyOn(op, own.key)
+		fields = slices.DeleteFunc(fields, func(f field) bool { return owners[f.value].op == nil })
 		for _, f := range fields {
 			shown[owners[f.value].name] = true
 		}
@@ -161,7 +206,7 @@ func (s *slice) sightings(read *operation, own access) (all []sighting) {
 		return nil
 	}
 	replied, anonymous := map[string]bool{}, false
-	for _, f := range replyFields(read) {
+	for _, f := range reply {
 		replied[f.value] = true
 	}
 	for _, u := range uses {
@@ -304,6 +349,7 @@ func (s *slice) wrongTotal(read *operation, named []string) *badRead {
 	totals := map[int64]bool{}
 	addTotals(body, totals)
 	var got *int64
+	transfers := sync.OnceValue(func() []*operation { return s.transfersBefore(read) })
 	for _, word := range named {
 		n, err := strconv.ParseInt(word, 10, 64)
 		switch {
@@ -311,8 +357,8 @@ func (s *slice) wrongTotal(read *operation, named []string) *badRead {
 		case totals[n] && got == nil:
 			got = &n
 		case !totals[n] && got != nil:
-			if transfers := s.transfersOf(read, max(n-*got, *got-n)); transfers != nil {
-				return &badRead{read: read, transfers: transfers, got: *got, want: n}
+			if found := s.makingUp(max(n-*got, *got-n), transfers(), read); found != nil {
+				return &badRead{read: read, transfers: found, got: *got, want: n}
 			}
 			got = nil
 		}
@@ -340,30 +386,36 @@ func addTotals(value any, totals map[int64]bool) (sum int64) {
 	return sum
 }
 
-// amounts returns the numbers that a request moves between two keys.
+// amounts returns the numbers that a request moves between two keys. One object names the number and both keys.
 func (s *slice) amounts(op *operation) (all []int64) {
-	for _, a := range s.matcher.accesses(op) {
-		pairs := func(b access) bool { return b.key != a.key && slices.Equal(a.fields, b.fields) }
-		for _, f := range a.fields {
-			n, err := strconv.ParseInt(f.value, 10, 64)
-			if err == nil && (isAmount(f) || isValue(f)) && slices.ContainsFunc(s.matcher.accesses(op), pairs) {
+	for _, object := range objects(op.invoke.Body) {
+		keys, rest := s.matcher.splitKeys(object)
+		for _, f := range rest {
+			if n, err := strconv.ParseInt(f.value, 10, 64); err == nil && len(keys) > 1 && (isAmount(f) || isValue(f)) {
 				all = append(all, n)
 			}
 		}
 	}
-	return slices.Compact(all)
+	return all
 }
 
-// transfersOf returns one or two transfers on the keys of a read whose amounts make up a difference, or nil. It prefers the
-// transfers that ended last, and those that no earlier read of these keys can have seen whole.
-func (s *slice) transfersOf(read *operation, difference int64) []*operation {
+// transfersBefore returns the last transfers on the keys of a read. The one that ended last comes first.
+func (s *slice) transfersBefore(read *operation) []*operation {
 	keys := s.matcher.keysOf(read) // none, if it reads everything
 	all := s.earlier(read, func(op *operation) bool {
 		return (len(keys) == 0 || len(s.matcher.sharedKeys(op, keys)) > 0) && len(s.amounts(op)) > 0
 	})
 	slices.SortStableFunc(all, func(a, b *operation) int { return byID(b.last(), a.last()) })
-	all = all[:min(len(all), maxScanned)]
-	fresh := all
+	return all[:min(len(all), maxScanned)]
+}
+
+// makingUp returns one or two transfers whose amounts make up a difference, or nil. It prefers the first transfers in the
+// list, and those that no earlier read of the same keys can have seen whole.
+func (s *slice) makingUp(difference int64, all []*operation, read *operation) []*operation {
+	if len(all) == 0 {
+		return nil
+	}
+	keys, fresh := s.matcher.keysOf(read), all
 	if before := s.earlier(read, func(op *operation) bool {
 		return op.ok() && op.end.ID < read.invoke.ID && op.end.Type == read.end.Type && slices.Equal(s.matcher.keysOf(op), keys)
 	}); len(before) > 0 {
