@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -75,7 +76,7 @@ func (x *index) elections() []*election {
 	return x.electionCache
 }
 
-// campaigns returns the elections that the messages show.
+// campaigns returns the elections that the messages show, in the order of their start.
 func (x *index) campaigns() (all []*election) {
 	broadcasts, samples := x.broadcasts()
 	term := termName(broadcasts, samples)
@@ -102,6 +103,7 @@ func (x *index) campaigns() (all []*election) {
 			all = append(all, current[from])
 		}
 	}
+	slices.SortFunc(all, func(a, b *election) int { return byID(a.start(), b.start()) }) // a vote may come long after its pre-vote
 	return all
 }
 
@@ -185,7 +187,8 @@ func termName(broadcasts []*broadcast, samples map[string]*trace.Event) string {
 }
 
 // leaderTypes returns the types of broadcast that only leaders send: the type that nodes repeat most often within a term, and
-// each type that mostly follows it in the same term. It returns nil if terms are too short to have a leader.
+// each type that mostly follows it in the same term. It returns nil if terms are too short to have a leader, or if more than
+// two nodes would lead an average term, as in gossip.
 func leaderTypes(broadcasts []*broadcast, term string) map[string]bool {
 	counts, repeats, last, commonest := map[string]int{}, map[string]int{}, map[stream]string{}, ""
 	for _, b := range broadcasts {
@@ -201,14 +204,20 @@ func leaderTypes(broadcasts []*broadcast, term string) map[string]bool {
 		return nil
 	}
 	led, following, leading := map[member]string{}, map[string]int{}, map[string]bool{}
+	terms, reigns := map[[2]string]bool{}, 0
 	for _, b := range broadcasts {
-		if b.kind() == commonest {
+		if b.kind() == commonest && led[b.sender()] != b.numbers[term] {
 			led[b.sender()] = b.numbers[term]
+			terms[[2]string{b.sender().group, b.numbers[term]}] = true
+			reigns++
 		}
 		if led[b.sender()] == b.numbers[term] {
 			following[b.kind()]++
 			leading[b.kind()] = 2*following[b.kind()] > counts[b.kind()]
 		}
+	}
+	if reigns > 2*len(terms) && term != "term" {
+		return nil
 	}
 	return leading
 }
@@ -243,31 +252,61 @@ func (x *index) victories(before trace.ID) []*election {
 	return won
 }
 
-// predecessor returns the node that led the group before the winner of an election, or "".
+// outdatedBy reports whether another election has a higher term. A delayed vote can make a node win such an old term.
+func (e *election) outdatedBy(other *election) bool {
+	term, err := strconv.ParseFloat(e.term.value, 64)
+	otherTerm, otherErr := strconv.ParseFloat(other.term.value, 64)
+	return err == nil && otherErr == nil && term < otherTerm
+}
+
+// predecessor returns the node that the winner of an election replaced as the leader, or "".
 func (x *index) predecessor(e *election) string {
 	for _, earlier := range slices.Backward(x.victories(e.won.ID)) {
 		if earlier.group == e.group && e.involves(earlier.candidate) {
+			if e.outdatedBy(earlier) {
+				break
+			}
 			return earlier.candidate
 		}
 	}
 	return ""
 }
 
-// answerTo returns the message with which the receiver of a request answered it, or nil.
+// mayAnswer reports whether an event is a message in the opposite direction of a request for votes, and no such request itself.
+func mayAnswer(e, request *trace.Event) bool {
+	back := e.Kind == nodes.ActionSend && e.Node == request.Peer && e.Peer == request.Node
+	return back && e.Group == request.Group && e.Type != request.Type
+}
+
+// answerTo returns the message with which the receiver of a request answered it, or nil if none can be identified.
 func (x *index) answerTo(request *trace.Event) *trace.Event {
 	const patience = 100 * time.Millisecond
-	answers := func(e *trace.Event) bool {
-		return e.Kind == nodes.ActionSend && e.Node == request.Peer && e.Peer == request.Node && e.Group == request.Group
-	}
+	answers := func(e *trace.Event) bool { return mayAnswer(e, request) }
 	for _, receive := range x.effects(request, nodes.ActionReceive) {
 		if effects := x.effects(receive); slices.ContainsFunc(effects, answers) {
 			return effects[slices.IndexFunc(effects, answers)]
 		}
-		if e := x.following(receive.ID, func(e *trace.Event) bool { return answers(e) || e.At-receive.At > patience }); e != nil {
-			if answers(e) && !x.exactCauses() {
-				return e
-			}
+		e := x.following(receive.ID, func(e *trace.Event) bool { return answers(e) || e.At-receive.At > patience })
+		if e == nil || !answers(e) {
+			continue
+		}
+		// A voter may answer only when its vote is on disk.
+		if cause := x.Event(e.Cause); !x.exactCauses() || cause != nil && cause.Kind == nodes.ActionSynced {
+			return e
 		}
 	}
 	return nil
+}
+
+// mayHaveAnswered reports whether a voter received one of the requests, and then sent the candidate a possible answer
+// before an event. It is also true if the trace has a gap there.
+func (x *index) mayHaveAnswered(e *election, voter string, before *trace.Event) bool {
+	for _, request := range e.requests {
+		if received := x.effects(request, nodes.ActionReceive); request.Peer == voter && len(received) > 0 {
+			return x.hasGap(request.At, before.At) || slices.ContainsFunc(x.between(received[0].ID, before.ID), func(m trace.Event) bool {
+				return mayAnswer(&m, request)
+			})
+		}
+	}
+	return x.hasGap(e.start().At, before.At)
 }

@@ -90,7 +90,7 @@ func (s *slice) deposal(answer *trace.Event) (own, next *election) {
 		case e.group != "" && !slices.Contains(groups, e.group):
 		case e.candidate == answer.Node:
 			own, next = e, nil
-		case own != nil && e.group == own.group && e.involves(answer.Node):
+		case own != nil && e.group == own.group && e.involves(answer.Node) && !e.outdatedBy(own):
 			next = e
 		}
 	}
@@ -135,7 +135,11 @@ func (s *slice) lastHeard(op *operation) *observation {
 	clauses := make([]string, len(last))
 	for i, e := range last {
 		sent := s.Content(e)
-		clauses[i] = fmt.Sprintf("from %s %s earlier (%s)", s.name(e.Peer), span(answer.At-e.At), quote(sent))
+		from := s.name(e.Peer)
+		if sent.Group != "" { // the two nodes may have talked later in other groups
+			from += " in " + sent.Group + ","
+		}
+		clauses[i] = fmt.Sprintf("from %s %s earlier (%s)", from, span(answer.At-e.At), quote(sent))
 		if e.ID > op.invoke.ID && sent.ID < op.invoke.ID {
 			clauses[i] += fmt.Sprintf(", in a message that was sent %s before the request", span(op.invoke.At-sent.At))
 		}

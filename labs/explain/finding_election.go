@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -40,7 +41,7 @@ func (s *slice) holds(op *operation, e *election, node string, until trace.ID) b
 
 // leaderWithoutWrite detects that a node became the leader although it lacked a request that another leader acknowledged.
 func (s *slice) leaderWithoutWrite(op *operation) *observation {
-	if !op.ok() || op.inferred {
+	if !op.ok() || op.inferred || !writes(op) && s.matcher.storesNothing(op) { // a leader needs no earlier reads
 		return nil
 	}
 	for _, e := range s.victories(s.horizon) {
@@ -176,7 +177,9 @@ func (s *slice) describeAnswers(o *observation, e *election, op *operation) {
 		}
 		o.events = append(o.events, asked)
 		if answer == nil || e.won != nil && answer.ID > e.won.ID {
-			silent = append(silent, voter)
+			if !s.mayHaveAnswered(e, voter, cmp.Or(e.won, s.Event(s.horizon))) {
+				silent = append(silent, voter)
+			}
 			continue
 		}
 		answers = append(answers, answer)

@@ -3,6 +3,8 @@ package explain
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,9 +37,14 @@ func (s *script) broadcast(from nodes.ID, body string, answers map[nodes.ID]stri
 func (s *script) elect(candidate, voter nodes.ID, round int) {
 	s.broadcast(candidate, fmt.Sprintf(`{"type":"canvass","round":%d,"length":%d}`, round, 10*round),
 		map[nodes.ID]string{voter: fmt.Sprintf(`{"type":"pledge","round":%d,"yes":true}`, round)})
+	s.lead(candidate, voter, round)
+}
+
+// lead sends a few heartbeats, which reach one follower.
+func (s *script) lead(leader, follower nodes.ID, round int) {
 	for i := range 4 {
 		s.now += 50 * tick
-		s.broadcast(candidate, fmt.Sprintf(`{"type":"beat","round":%d,"length":%d}`, round, 10*round+i), map[nodes.ID]string{voter: ""})
+		s.broadcast(leader, fmt.Sprintf(`{"type":"beat","round":%d,"length":%d}`, round, 10*round+i), map[nodes.ID]string{follower: ""})
 	}
 }
 
@@ -130,4 +137,92 @@ func wantKeySteps(t *testing.T, story Story, want ...string) {
 		}
 	}
 	wantSteps(t, key, want...)
+}
+
+func TestGossipWithAConstantNumberHasNoElections(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	for _, kind := range []string{"hello", "gossip", "gossip", "gossip", "gossip"} {
+		for _, node := range []nodes.ID{"n1", "n2", "n3"} {
+			s.broadcast(node, fmt.Sprintf(`{"type":%q,"version":1}`, kind), nil)
+		}
+	}
+	if won := newIndex(s.trace()).victories(1 << 30); len(won) > 0 {
+		t.Errorf("%s won an election", won[0].candidate)
+	}
+}
+
+func TestVoterThatAnswersLateIsNotCalledSilent(t *testing.T) {
+	for cause, quoted := range map[trace.Kind]bool{nodes.ActionSynced: true, nodes.ActionTimer: false} {
+		s := &script{Recorder: trace.NewRecorder()}
+		s.elect("n1", "n2", 1)
+		s.broadcast("n3", `{"type":"canvass","round":2}`, map[nodes.ID]string{"n2": ""})
+		s.do(cause, "n2", nodes.Action{})
+		s.send("n2", "n3", `{"type":"pledge","round":2}`)
+		s.lead("n3", "n2", 2)
+		story := tellIncident(s.trace(), incident{keys: []string{"n3"}, times: []time.Duration{s.now}})
+		if wantFinding(t, story, ". n1 had not answered"); hasFinding(story, "n2 answered (pledge") != quoted {
+			t.Errorf("after the event %s, the findings are %+v", cause, story.Findings)
+		}
+	}
+}
+
+func TestWinnerOfAnOutdatedTermReplacesNoLeader(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.elect("n1", "n2", 2)
+	s.elect("n3", "n2", 1)
+	s.elect("n2", "n1", 3)
+	x := newIndex(s.trace())
+	won := x.victories(1 << 30)
+	if len(won) != 3 || x.predecessor(won[1]) != "" || x.predecessor(won[2]) == "" {
+		t.Errorf("the %d victories have wrong predecessors", len(won))
+	}
+}
+
+func TestLongPreVoteDoesNotHideTheVotesOfAnotherLeader(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.broadcast("n3", `{"type":"sound","round":2}`, nil)
+	s.elect("n1", "n2", 1)
+	s.do(trace.Leader, "n1", nodes.Action{})
+	s.broadcast("n3", `{"type":"canvass","round":2}`, nil)
+	if won := newIndex(s.trace()).victories(1 << 30); len(won) != 1 || won[0].requests == nil {
+		t.Errorf("the trace has %d victories, want one with its votes", len(won))
+	}
+}
+
+func TestLogLinesStandInForUnreadableVotes(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.do(trace.Leader, "n1", nodes.Action{})
+	s.safePut(put)
+	s.do(trace.Log, "n2", nodes.Action{Detail: "cast Vote for n3"})
+	s.do(trace.Log, "n2", nodes.Action{Detail: "compacted the log"})
+	s.do(trace.Leader, "n3", nodes.Action{})
+	s.safeGet("n3")
+	story := s.storyOf(func(t *trace.Trace) {
+		for i := range t.Events {
+			if e := &t.Events[i]; e.Kind == trace.Log {
+				e.Text = e.Detail
+			}
+		}
+	})
+	wantFinding(t, story, "n3 replaced n1 as the leader, although it did not have")
+	wantKeySteps(t, story, "cast Vote for n3", "n3 becomes the leader")
+	if slices.ContainsFunc(story.Steps, func(st Step) bool { return st.Key && strings.Contains(st.Text, "compacted") }) {
+		t.Errorf("a line without a vote is a key step: %+v", story.Steps)
+	}
+}
+
+func TestNewLeaderLacksNoForwardedRead(t *testing.T) {
+	for request, want := range map[string]bool{`{"type":"get","key":"k7"}`: false, `{"type":"put","key":"k7","value":70}`: true} {
+		s := &script{Recorder: trace.NewRecorder()}
+		s.elect("n1", "n2", 1)
+		reply := s.call("n2", request)
+		s.send("n2", "n1", request)
+		s.send("n1", "n2", `{"type":"done"}`)
+		reply()
+		s.elect("n3", "n2", 2)
+		s.safeGet("n3")
+		if story := s.story(); hasFinding(story, "did not have") != want {
+			t.Errorf("after %s, the findings are %+v", request, story.Findings)
+		}
+	}
 }
