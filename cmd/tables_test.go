@@ -41,18 +41,26 @@ func TestTablesAreRegeneratedAndKeepHandWrittenColumns(t *testing.T) {
 	}
 }
 
-func TestFlagTableHasGroupsAndDefaults(t *testing.T) {
+// No page of the manual has these tables, so its tests do not cover them.
+func TestTablesOfFlagsCommandsCheckersAndModels(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := os.WriteFile("page.md", []byte("<!-- table flags grade -->\n<!-- /table -->\n"), 0o666); err != nil {
-		t.Fatal(err)
-	}
-	if status, _, err := lab(t, "tables", "page.md"); status != Held {
-		t.Fatalf("status %d: %s", status, err)
-	}
-	text := contents(t, "page.md")
-	for _, want := range []string{"\n| **Submissions** |", "\n| --to folder | ", " | grades |\n"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("there is no %q in\n%s", want, text)
+	for table, rows := range map[string][]string{
+		"flags grade": {"\n| **Submissions** |", "\n| --to folder | ", " | grades |\n"},
+		"commands":    {"\n| **Investigate a run** |", "\n| lab replay | Repeat a saved run |\n"},
+		"checkers":    {"\n| unique | no id is issued twice |\n"},
+		"models":      {"\n| register | a register is linearizable | `read v, write v` |\n"},
+	} {
+		if err := os.WriteFile("page.md", []byte("<!-- table "+table+" -->\n<!-- /table -->\n"), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		if status, _, err := lab(t, "tables", "page.md"); status != Held {
+			t.Fatalf("%s: status %d: %s", table, status, err)
+		}
+		text := contents(t, "page.md")
+		for _, want := range rows {
+			if !strings.Contains(text, want) {
+				t.Errorf("%s: there is no %q in\n%s", table, want, text)
+			}
 		}
 	}
 }

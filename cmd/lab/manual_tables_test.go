@@ -204,6 +204,22 @@ func modelsExist(t *testing.T, rows [][]string) {
 	}
 }
 
+func TestManualsListOfModelsIsCurrent(t *testing.T) {
+	introduction, _, _ := strings.Cut(read(t, "docs/reference/models.md"), "\n## ")
+	_, list, _ := strings.Cut(introduction, "\n- ")
+	list, _, _ = strings.Cut(list, "\n\n")
+	got := firstColumn([][]string{{list}})
+	var want []string
+	for _, model := range checker.Models {
+		want = append(want, model.Name)
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("models.md lists the models %v; lab has %v", got, want)
+	}
+}
+
 func logAnomaliesAreListed(t *testing.T, rows [][]string) {
 	log, _ := checker.ModelNamed("log")
 	got, want := slices.Sorted(slices.Values(firstColumn(rows))), slices.Sorted(slices.Values(log.Anomalies))
