@@ -3,6 +3,7 @@ package explain
 import (
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -199,6 +200,39 @@ func TestRetryIsNoFindingIfAListHasItsValueOnce(t *testing.T) {
 		s.start("n1", get)(`{"type":"ok","value":` + value + `}`)
 		if story := s.story(); hasFinding(story, "twice") != want {
 			t.Errorf("after a read of %s, the findings are %+v", value, story.Findings)
+		}
+	}
+}
+
+func TestSerialTransactionsHaveNoBadRead(t *testing.T) {
+	for _, write := range []string{"append", "w"} {
+		s, random := &script{Recorder: trace.NewRecorder()}, rand.New(rand.NewPCG(1, 1))
+		stored := map[int][]int{}
+		for range 150 {
+			var asked, done [][]any
+			for range 1 + random.IntN(4) {
+				key := random.IntN(6)
+				step, list := []any{"r", key, nil}, stored[key]
+				switch {
+				case random.IntN(2) == 0:
+					step, stored[key] = []any{write, key, len(list) + 1}, append(list, len(list)+1)
+					done = append(done, step)
+				case write == "w" && list != nil:
+					done = append(done, []any{"r", key, len(list)})
+				default:
+					done = append(done, []any{"r", key, list})
+				}
+				asked = append(asked, step)
+			}
+			request, _ := json.Marshal(map[string]any{"type": "txn", "txn": asked})
+			reply, _ := json.Marshal(map[string]any{"type": "txn_ok", "txn": done})
+			s.start("n1", string(request))(string(reply))
+		}
+		slice := emptySlice(s.trace())
+		for _, op := range slice.index.ops {
+			if slice.badRead = slice.wrongValues(op, nil); slice.badRead != nil {
+				t.Fatal(slice.readOfWrites().text)
+			}
 		}
 	}
 }
