@@ -35,6 +35,9 @@ func (s *slice) drafts() []*draft {
 		if e.Kind == nodes.ActionTimer || e.Kind == nodes.ActionSynced {
 			continue // the steps of its effects name a timer, and the step of a write has its fsync
 		}
+		for open < len(all) && e.At-all[open].head().At > foldWithin {
+			open++
+		}
 		d := of[s.parent(e)]
 		if d != nil {
 			d.others = append(d.others, e)
