@@ -157,7 +157,7 @@ func (r *replayer) compare(faults []*Fault, n int) (open []*Fault, err error) {
 	for i, f := range faults {
 		with, without := r.outcomes[forks[2*i]], r.outcomes[forks[2*i+1]]
 		f.Runs, f.Failed, f.Need = 1+without.Runs, without.Failed, need(with, without)
-		f.Reason = fmt.Sprintf("%d of %d replays fail without it, and %d of %d with it", f.Failed, f.Runs, with.Failed, with.Runs)
+		f.Reason = fmt.Sprintf("from its start, %d of %d replays fail without it, and %d of %d with it", f.Failed, f.Runs, with.Failed, with.Runs)
 		if f.Need == Unclear {
 			f.Reason += ", so the violation is too rare to tell"
 			open = append(open, f)

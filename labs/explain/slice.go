@@ -76,6 +76,7 @@ func newSlice(t *trace.Trace, in incident) *slice {
 		s.findCarriers(op)
 	}
 	s.addObserved(in.keys)
+	s.addDivergent()
 	s.addRelated(clues)
 	slices.SortFunc(s.ops, byStart)
 	for _, op := range s.ops {
@@ -83,15 +84,19 @@ func newSlice(t *trace.Trace, in incident) *slice {
 	}
 	s.dropSideEffects()
 	for _, op := range s.ops {
-		s.addCarriers(op.carriers)
+		if next := s.replacement(op); next != nil { // only a late copy can have undone the next write
+			s.addCarriers(within(op.carriers, next.invoke.ID, s.horizon))
+		} else {
+			s.addCarriers(op.carriers)
+		}
 	}
 	for _, op := range s.ops {
 		s.followReplies(op)
 		s.addSources(op)
+		s.addAfterDrops(op)
 	}
-	if len(s.ops) == 0 {
-		s.addMoments(in.times, in.keys)
-	}
+	s.addPendingTraffic()
+	s.addMoments(in.times, in.keys)
 	s.addMentions(clues)
 	if in.broken != nil {
 		s.addCrash(in.broken)
@@ -212,6 +217,14 @@ func (s *slice) add(events ...*trace.Event) {
 				}
 			}
 		}
+	}
+}
+
+// addKey adds an event, which may be nil, as a key step.
+func (s *slice) addKey(e *trace.Event) {
+	if e != nil {
+		s.add(e)
+		s.introduces[s.Content(e).ID] = true
 	}
 }
 

@@ -161,21 +161,54 @@ func (s *slice) citesWrite() bool {
 	return slices.ContainsFunc(s.ops, func(op *operation) bool { return !op.related && writes(op) })
 }
 
-// addMoments takes the nodes and times that a violation names, and adds the events of those nodes at those
-// times. It is for violations that cite no operation.
+// addMoments takes the nodes and times that a violation names, and adds the reports of those nodes at those times. If the
+// violation cites operations, the time must be exact, because most of its times are those of the operations.
 func (s *slice) addMoments(moments []time.Duration, keys []string) {
+	tolerance := time.Millisecond
+	if len(s.ops) > 0 {
+		tolerance = 0
+	}
 	for _, at := range moments[:min(len(moments), maxMoments)] {
-		events := s.between(s.lastAt(at-time.Millisecond), s.lastAt(at+time.Millisecond))
+		var nearest *trace.Event
+		events := s.between(s.lastAt(at-tolerance-1), s.lastAt(at+tolerance))
 		for i := range events {
 			e := &events[i]
-			if input := s.Event(e.Cause); input != nil && (e.Kind == trace.Emit || e.Kind == trace.Leader) && slices.Contains(keys, e.Node) {
-				s.add(e)
-				s.introduces[e.ID] = true
-				s.addAnchor(input, []*trace.Event{e})
-				break
+			named := e.Cause != 0 && (e.Kind == trace.Emit || e.Kind == trace.Leader) && slices.Contains(keys, e.Node)
+			if named && (nearest == nil || (e.At-at).Abs() < (nearest.At-at).Abs()) {
+				nearest = e
 			}
 		}
+		if nearest == nil {
+			continue
+		}
+		s.addKey(nearest)
+		if input := s.Event(nearest.Cause); len(s.ops) == 0 {
+			s.addAnchor(input, []*trace.Event{nearest})
+			s.addBeforeReport(s.Content(input))
+		} else if s.isReport(s.Content(input)) {
+			s.add(input)
+		}
 	}
+}
+
+// isReport reports whether e is a message that its receiver, such as a monitor, only records for the checkers.
+func (x *index) isReport(e *trace.Event) bool {
+	return e.Kind == nodes.ActionSend && slices.ContainsFunc(x.effects(e, nodes.ActionReceive), func(receive *trace.Event) bool {
+		return len(x.effects(receive, trace.Emit)) > 0 && len(x.effects(receive, nodes.ActionSend, nodes.ActionWrite)) == 0
+	})
+}
+
+// addBeforeReport adds what changed the state in a node's report: the node's last input, and the writes that followed it.
+// It also adds the node's previous report of that type.
+func (s *slice) addBeforeReport(report *trace.Event) {
+	if !s.isReport(report) {
+		return
+	}
+	if input := s.Event(report.Cause); input != nil {
+		s.addKey(input)
+		s.add(s.effects(input, nodes.ActionWrite)...)
+	}
+	s.addKey(s.previous(report.ID, func(e *trace.Event) bool { return e.Node == report.Node && e.Type == report.Type && s.isReport(e) }))
 }
 
 // addCrash adds the input that a node handled when it broke, and the last lines of its log.

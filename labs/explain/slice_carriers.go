@@ -50,7 +50,7 @@ func (s *slice) answersClient(send *trace.Event) bool {
 // addCarriers adds events that contain a request, or an id or key from the violation's reason. If many events are
 // similar, it adds only the first few and the last.
 func (s *slice) addCarriers(carriers []*trace.Event) {
-	type likeness struct{ kind, typ, node, peer, name string }
+	type likeness struct{ kind, typ, node, peer, name, stage string }
 	carriers = s.withoutCatchUp(carriers)
 	caused := map[trace.ID]int{} // the number of carriers with each cause
 	for _, e := range carriers {
@@ -58,9 +58,12 @@ func (s *slice) addCarriers(carriers []*trace.Event) {
 	}
 	total, seen, like := map[likeness]int{}, map[likeness]int{}, map[*trace.Event]likeness{}
 	for _, e := range carriers {
-		l := likeness{string(e.Kind), e.Type, e.Node, e.Peer, e.Name}
+		l := likeness{string(e.Kind), e.Type, e.Node, e.Peer, e.Name, ""}
+		if e.Kind == nodes.ActionWrite { // an abort is not like a commit
+			l.stage = s.stage(e)
+		}
 		if e.Kind == nodes.ActionSend && s.fruitless(e, caused) { // a search for the leader, or a retransmission
-			l = likeness{"", e.Type, e.Node, "", ""}
+			l = likeness{"", e.Type, e.Node, "", "", ""}
 		}
 		total[l], like[e] = total[l]+1, l
 	}
@@ -77,6 +80,26 @@ func (s *slice) addCarriers(carriers []*trace.Event) {
 		s.addWithOutcome(e)
 		s.addTrigger(e)
 	}
+}
+
+// replacement returns the write that replaced the value of op, if the last operation read that value all the same. It
+// returns nil otherwise.
+func (s *slice) replacement(op *operation) *operation {
+	read, keys := s.ops[len(s.ops)-1], s.matcher.keysOf(op)
+	if !op.ok() || len(keys) != 1 || !s.matcher.onlyReads(read) {
+		return nil
+	}
+	replied := func(f field) bool {
+		return isValue(f) && slices.ContainsFunc(replyFields(read), func(g field) bool { return g.value == f.value })
+	}
+	seen := func(w *operation) bool { return slices.ContainsFunc(s.matcher.accesses(w)[0].fields, replied) }
+	for _, next := range s.ops {
+		between := next.ok() && op.end.ID < next.invoke.ID && next.end.ID < read.invoke.ID
+		if between && slices.Equal(s.matcher.keysOf(next), keys) && !s.matcher.storesNothing(next) && seen(op) && !seen(next) {
+			return next
+		}
+	}
+	return nil
 }
 
 // withoutCatchUp omits the messages with which a node later resends data to a lagging replica, and that replica's

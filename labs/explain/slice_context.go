@@ -100,8 +100,14 @@ func hits(w history.Window, names []string) bool {
 }
 
 // addLifecycle adds to the causal slice the crashes, restarts, pauses, clock changes and disk damage of the nodes in
-// sc.
+// sc. If a fault took down a few nodes together with one of those, they count too.
 func (s *slice) addLifecycle(sc scope, since trace.ID) {
+	shown := slices.Clone(sc.nodes)
+	for _, w := range s.faults {
+		if len(w.Down) <= maxPeers+1 && hits(w, sc.nodes) {
+			shown = append(shown, w.Down...)
+		}
+	}
 	events := s.between(since-1, s.horizon)
 	for i := range events {
 		e := &events[i]
@@ -118,7 +124,7 @@ func (s *slice) addLifecycle(sc scope, since trace.ID) {
 		default:
 			continue
 		}
-		if slices.Contains(sc.nodes, e.Node) {
+		if slices.Contains(shown, e.Node) {
 			s.add(e)
 		}
 	}

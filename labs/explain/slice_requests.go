@@ -48,6 +48,56 @@ func (s *slice) addRelated(clues []string) {
 	}
 }
 
+// addDivergent handles two nodes that gave different replies to the same request. It adds the writes of the values that only
+// one reply has. If the replies show no such value, as with digests, it adds a write that only one of the nodes has stored.
+func (s *slice) addDivergent() {
+	if len(s.ops) != 2 || s.badRead != nil {
+		return
+	}
+	a, b := s.ops[0], s.ops[1]
+	if !a.ok() || !b.ok() || a.invoke.Body != b.invoke.Body || a.end.Peer == b.end.Peer || a.end.Body == b.end.Body || writes(a) || writes(b) {
+		return
+	}
+	replies := map[string]int{} // for each value, a bit for each reply that has it
+	for i, op := range s.ops {
+		for _, f := range replyFields(op) {
+			replies[f.value] |= 1 << i
+		}
+	}
+	differs := func(f field) bool {
+		return isValue(f) && (replies[f.value] == 1 || replies[f.value] == 2) && s.matcher.isUnique(f)
+	}
+	found := s.earlier(b, func(op *operation) bool {
+		return slices.ContainsFunc(slices.Concat(objects(op.invoke.Body)...), differs)
+	})
+	if a.end.IsCut() || b.end.IsCut() || len(found) == 0 {
+		found = s.storedByOne(a.end.Peer, b)
+	}
+	for _, op := range found[:min(len(found), maxRelated)] {
+		s.addOperation(op)
+	}
+}
+
+// storedByOne returns at most one operation: the last write with an unknown outcome that was stored either by the given
+// node or by the node that answered the read, but not by both.
+func (s *slice) storedByOne(node string, read *operation) []*operation {
+	unknown := s.earlier(read, func(op *operation) bool {
+		return !op.ok() && len(s.matcher.keysOf(op)) > 0 && !s.matcher.storesNothing(op)
+	})
+	for _, op := range unknown[:min(len(unknown), maxScanned)] {
+		signature := s.matcher.signature(op)
+		stored := func(node string) bool {
+			return slices.ContainsFunc(s.between(op.invoke.ID, s.horizon), func(e trace.Event) bool {
+				return e.Kind == nodes.ActionWrite && e.Node == node && s.matcher.carries(&e, signature)
+			})
+		}
+		if stored(node) != stored(read.end.Peer) {
+			return []*operation{op}
+		}
+	}
+	return nil
+}
+
 // changesDisk reports whether a node wrote to disk on the way to the reply, though perhaps not the request itself.
 func (s *slice) changesDisk(op *operation) bool {
 	reply := s.reply(op)

@@ -109,6 +109,9 @@ func (m *matcher) carries(e *trace.Event, s signature) bool {
 	if text == "" {
 		text = e.Text
 	}
+	if m.inList(text, e, s) {
+		return true
+	}
 	if m.raw { // outside strings, most numbers are lengths and positions
 		return m.inText(strings.Join(quotedString.FindAllString(text, -1), " "), s)
 	}
@@ -118,7 +121,36 @@ func (m *matcher) carries(e *trace.Event, s signature) bool {
 	for line := range strings.Lines(text) { // a write may hold a record in each line, after its checksum
 		record := line[max(0, strings.Index(line, `{"`)):]
 		renamed := slices.DeleteFunc(slices.Clone(s.fields), func(f field) bool { return strings.Contains(record, `"`+f.name) })
-		if m.inJSON(record, s) || 2*len(renamed) >= len(s.fields) && m.inText(line, s) {
+		if m.inJSON(record, s) || 2*len(renamed) >= len(s.fields) && m.inText(line, s) && !m.hasOtherKey(record, s) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasOtherKey reports whether a request and a JSON text both name keys, but no key is in both.
+func (m *matcher) hasOtherKey(text string, s signature) bool {
+	own, _ := m.splitKeys(s.fields)
+	keys, _ := m.splitKeys(slices.Concat(objects(text)...))
+	return len(own) > 0 && len(keys) > 0 && !slices.ContainsFunc(keys, func(key string) bool { return slices.Contains(own, key) })
+}
+
+var flatList = regexp.MustCompile(`: ?\[([^][{}]+)\]`)
+
+// inList reports whether the text of an event has a batch of values with the only value of a request. A small number can be
+// anything, so each element of the list must be the value of an earlier request of the same type.
+func (m *matcher) inList(text string, e *trace.Event, s signature) bool {
+	if len(s.fields) != 1 || e.Kind == trace.Emit || !strings.Contains(text, s.fields[0].value) {
+		return false
+	}
+	own := s.fields[0]
+	foreign := func(value string) bool {
+		return !slices.ContainsFunc(m.requests[field{own.name, value, own.quoted}], func(op *operation) bool {
+			return op.invoke.Type == m.requests[own][0].invoke.Type && op.invoke.ID < e.ID
+		})
+	}
+	for _, list := range flatList.FindAllStringSubmatch(text, -1) {
+		if values := words(list[1]); slices.Contains(values, own.value) && !slices.ContainsFunc(values, foreign) {
 			return true
 		}
 	}

@@ -70,6 +70,7 @@ func tellIncident(t *trace.Trace, in incident) Story {
 	}
 	s := newSlice(t, in)
 	s.addContext()
+	s.addRestarts(in)
 	observations := s.observations()
 	recovery, place := s.recovery(in)
 	if len(observations) == 0 && place != leading && s.horizon > 0 { // the requests alone do not show what went wrong
