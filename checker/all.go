@@ -25,7 +25,9 @@ func (all All) Check(h *history.History) history.Result {
 	for i, one := range results {
 		r.Brief = r.Brief || one.Brief
 		if one.Verdict == worst {
-			reasons = append(reasons, one.Reason)
+			if !slices.Contains(reasons, one.Reason) {
+				reasons = append(reasons, one.Reason)
+			}
 			r.Chance = r.Chance && one.Chance
 			r.Ops = append(r.Ops, one.Ops...)
 			if worst == history.Fail {

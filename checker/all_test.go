@@ -16,3 +16,13 @@ func TestAllKeepsTheAnomalyOfEachFailedChecker(t *testing.T) {
 		t.Errorf("the anomalies are %q", got)
 	}
 }
+
+func TestAllGivesEqualReasonsOnce(t *testing.T) {
+	var all checker.All
+	for _, reason := range []string{"no split", "no merge", "no split"} {
+		all = append(all, checker.Func(func(*history.History) history.Result { return history.Skipped("%s", reason) }))
+	}
+	if got, want := all.Check(&history.History{}).Reason, "no split; no merge"; got != want {
+		t.Errorf("the reason is %q, want %q", got, want)
+	}
+}
