@@ -28,11 +28,10 @@ func (l *loading) warnUnusedSet(client Client, declared []string) {
 	}
 	known := slices.Concat(declared, l.inEnv, l.variableNames())
 	source := clientSource(client)
-	candidates := slices.Clone(known)
+	candidates := slices.Sorted(slices.Values(known)) // of equally near names, the first is suggested
 	for _, m := range quotedName.FindAllStringSubmatch(source, -1) {
 		candidates = append(candidates, m[1])
 	}
-	slices.Sort(candidates)
 	for _, name := range slices.Sorted(maps.Keys(l.options.Set)) {
 		word, err := regexp.Compile(`(^|\W)` + regexp.QuoteMeta(name) + `(\W|$)`)
 		if slices.Contains(known, name) || strings.HasPrefix(name, "COMPOSE_") || err == nil && word.MatchString(source) {

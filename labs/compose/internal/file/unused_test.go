@@ -11,7 +11,7 @@ x-lab: {client: client.py, set: {declared: 1}}
 `,
 		"a.env":     "A=${in_env:-}\n",
 		"client.py": "import lab, util\nlevel = lab.set.get('isolation')\n",
-		"util.py":   "import lab\nn = lab.set['retries']\n",
+		"util.py":   "import lab\nn = lab.set['retries']\nmode = 'SYNC'\n",
 	}
 	const warning = `: neither the compose file nor the client's source has this name`
 	for name, want := range map[string][]string{
