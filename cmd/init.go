@@ -43,7 +43,7 @@ settings go into an override file, or are printed for you to add.`,
 	c.Flags().StringVar(&o.Workload, "workload", "",
 		"the operations of the client: a `NAME` such as set, bank or queue, or a .star file (default lin-kv)")
 	c.Flags().StringVar(&o.Client, "client", "",
-		"the `LANGUAGE` of the client: python or go (default python; go in a Go module)")
+		"the `LANGUAGE` of the client: python or go (default python; go if init writes the compose file for a Go server)")
 	c.Flags().StringVar(&o.Example, "example", "", "copy the example `NAME`: "+strings.Join(examples.Names(), ", "))
 	return c
 }

@@ -33,7 +33,7 @@ and checks the recorded history against the lab's guarantees.
 To test your own system, name its compose file and any override files, or a folder that has one.
 The file's x-lab section names the workload and your client; lab init writes a template. --time
 counts from when all services are ready. A command after -- runs in place of the client.
-With --on sim, the services are Go programs that x-lab-go names, and no Docker is needed.
+With --on sim, the services run in the simulator. Go programs that x-lab-go names need no Docker.
 
 In the simulator, the same seed gives the same run, byte for byte. Each run is saved in a run
 folder, STORE/LAB/TIME-SEED; STORE/latest points to the last one.`,

@@ -138,7 +138,8 @@ func (t *testFlags) parse(a *app, c *cobra.Command, args []string) (lab labs.Lab
 	case !slices.Contains(a.workloads(), t.workload):
 		return lab, f, usage.Errorf("%s", usage.Unknown("workload", t.workload, a.workloads()))
 	case f.Bin == "":
-		return lab, f, usage.Errorf("--bin is missing: name the program to test, as in --bin ./node")
+		return lab, f, usage.Errorf("--bin is missing: name the program to test, as in --bin ./node; " +
+			"for the tests of a Go module, use lab go test")
 	}
 	err = cmp.Or(
 		between("time-limit", t.timeLimit, 1, maxTestSeconds), between("rate", t.rate, 0, maxTestRate),

@@ -275,7 +275,7 @@ func (o Options) ownWords(p *Package) (own []string) {
 
 // packageWords returns the arguments of go test that name one package.
 func (f *Flags) packageWords(p *gosim.TestPackage) (words []string) {
-	if f.Dir != "" {
+	if filepath.Clean(f.Dir) != "." {
 		words = []string{"-C", f.Dir}
 	}
 	here, _ := filepath.Abs(f.Dir) // the build has used it
