@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -96,6 +97,7 @@ func newSlice(t *trace.Trace, in incident) *slice {
 		s.addAfterDrops(op)
 	}
 	s.addPendingTraffic()
+	s.addAssignment(clues)
 	s.addMoments(in.times, in.keys)
 	s.addMentions(clues)
 	if in.broken != nil {
@@ -187,6 +189,7 @@ func (s *slice) addMentions(clues []string) {
 		found := s.mentioning(name, 0, s.horizon)
 		switch n := len(distinctTexts(found)); {
 		case n > maxMentions/2 && len(s.events) > 0:
+			s.addRecords(found)
 			continue
 		case n > maxMentions/2: // there is nothing else to start from
 			found = found[len(found)-maxMentions/3:]
@@ -197,6 +200,23 @@ func (s *slice) addMentions(clues []string) {
 		if s.addCarriers(found); len(found) > 0 {
 			s.introduces[found[0].ID], s.names = true, append(s.names, name)
 		}
+	}
+}
+
+// addRecords adds the writes among these events, unless they are many. For each file of the causal slice, it takes the
+// writes of the node that wrote there first, and their copies.
+func (s *slice) addRecords(events []*trace.Event) {
+	sc, writer := s.scope(), map[string]string{} // by file
+	var all, chosen []*trace.Event
+	for _, e := range events {
+		if e.Kind == nodes.ActionWrite && sc.covers(e) {
+			if all, writer[e.Name] = append(all, e), cmp.Or(writer[e.Name], e.Node); writer[e.Name] == e.Node {
+				chosen = append(chosen, e)
+			}
+		}
+	}
+	if len(chosen) <= maxMentions/3 {
+		s.addCopies(chosen, all)
 	}
 }
 

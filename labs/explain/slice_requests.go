@@ -98,6 +98,33 @@ func (s *slice) storedByOne(node string, read *operation) []*operation {
 	return nil
 }
 
+// addAssignment adds the reply from which the client of the last operation first learned of a clue in its request, if
+// that reply also has a number of the request. An example is the assignment of a shard with a position in it.
+func (s *slice) addAssignment(clues []string) {
+	if len(s.ops) == 0 {
+		return
+	}
+	last := s.ops[len(s.ops)-1]
+	passedOn := func(f field) bool {
+		return f.isNumber() && slices.ContainsFunc(s.matcher.fields(last), func(g field) bool { return g.value == f.value })
+	}
+	for _, name := range slices.DeleteFunc(slices.Clone(clues), func(name string) bool { return !last.names(name) }) {
+		for _, op := range s.index.ops {
+			if op.invoke.Node != last.invoke.Node {
+				continue
+			}
+			if op.names(name) {
+				break
+			}
+			if op.ok() && mentions(op.end.Text, name) && slices.ContainsFunc(replyFields(op), passedOn) {
+				s.add(op.invoke, op.end)
+				s.add(op.own...)
+				return
+			}
+		}
+	}
+}
+
 // changesDisk reports whether a node wrote to disk on the way to the reply, though perhaps not the request itself.
 func (s *slice) changesDisk(op *operation) bool {
 	reply := s.reply(op)

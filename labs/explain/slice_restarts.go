@@ -15,15 +15,26 @@ import (
 // maxRestored is the number of files that a story shows for one restart.
 const maxRestored = 2
 
-// addRestarts handles the last restart of each node that the incident names, if that restart is in the causal slice. It adds
-// the node's reports on both sides of the restart, and the files that the node opened.
+// addRestarts handles the last restart of each node that the incident names, and of the first node that broke. If that
+// restart is in the causal slice, it adds the node's reports on both sides of it, and the files that the node opened.
 func (s *slice) addRestarts(in incident) {
+	if s.horizon == 0 {
+		return
+	}
+	first := in.broken
+	if len(in.crashes) > 0 {
+		first = in.crashes[0]
+	}
 	for _, node := range s.Nodes {
-		broke := in.broken != nil && string(in.broken.Node) == node
-		if s.horizon == 0 || !broke && !slices.Contains(in.keys, node) {
+		broke := first != nil && string(first.Node) == node && first.At <= s.Event(s.horizon).At
+		if !broke && !slices.Contains(in.keys, node) {
 			continue
 		}
-		l := lifeAt(s.lives(node, in.crashes), s.Event(s.horizon).At)
+		at := s.Event(s.horizon).At
+		if broke {
+			at = first.At
+		}
+		l := lifeAt(s.lives(node, in.crashes), at)
 		if l == nil || l.previous == nil || l.previous.end == nil || !s.events[l.start.ID] {
 			continue
 		}
@@ -31,11 +42,34 @@ func (s *slice) addRestarts(in incident) {
 		s.addKey(crash)
 		s.addKey(l.start)
 		report := func(e *trace.Event) bool { return e.Node == node && s.isReport(e) }
-		if first := s.following(l.start.ID, report); first != nil && first.ID <= s.horizon {
-			s.addKey(first)
-			s.addKey(s.previous(crash.ID, func(e *trace.Event) bool { return report(e) && e.Type == first.Type }))
+		if after := s.following(l.start.ID, report); after != nil && after.ID <= s.horizon {
+			s.addKey(after)
+			s.addKey(s.previous(crash.ID, func(e *trace.Event) bool { return report(e) && e.Type == after.Type }))
 		}
-		s.addRestored(l)
+		if s.addRestored(l); broke && l.end != nil && s.exactCauses() {
+			s.addLastPromise(l)
+		}
+	}
+}
+
+// addLastPromise handles a process that broke on a message soon after its restart. It adds that message, and the node's last
+// write in the same group before the restart, with the messages that the node sent together with that write.
+func (s *slice) addLastPromise(l *life) {
+	input := s.previous(l.end.ID, func(e *trace.Event) bool { return e.Node == l.node && inputRank(e) == 1 })
+	if input == nil || input.Kind != nodes.ActionReceive || input.ID < l.start.ID || l.length(s.End) > aftermath {
+		return
+	}
+	s.addKey(input)
+	for _, e := range slices.Backward(l.previous.files) {
+		if e.Kind != nodes.ActionWrite || e.Routine || e.Group != s.Content(input).Group || s.syncState(e) != synced {
+			continue
+		}
+		if s.addKey(e); e.Cause != 0 {
+			for _, acknowledgement := range s.effects(s.Event(e.Cause), nodes.ActionSend) {
+				s.addKey(acknowledgement)
+			}
+		}
+		return
 	}
 }
 

@@ -45,8 +45,10 @@ func (s *slice) shorten(observations []observation) {
 		})
 	}
 	isReport := func(d *draft) bool { return d.head().Kind == trace.Emit }
+	isPrompt := func(d *draft) bool { return s.isReplication(d, false) }
+	isLate := func(d *draft) bool { return s.isReplication(d, true) }
 	// Each kind goes as a whole, because a part of the replication would suggest that the rest did not happen.
-	for _, kind := range []func(*draft) bool{s.isReplication, isReport} {
+	for _, kind := range []func(*draft) bool{isPrompt, isReport, isLate} {
 		if count > briefSteps {
 			remove(kind)
 		}
@@ -54,10 +56,12 @@ func (s *slice) shorten(observations []observation) {
 	remove(func(*draft) bool { return count > maxSteps })
 }
 
-// isReplication reports whether a step only delivers data that the receiver writes, or acknowledges such a delivery.
-func (s *slice) isReplication(d *draft) bool {
+// isReplication reports whether a step only delivers data that the receiver writes, or acknowledges such a delivery. A
+// late delivery counts only with orLate.
+func (s *slice) isReplication(d *draft, orLate bool) bool {
 	h := d.head()
-	if h.Kind != nodes.ActionSend || slices.ContainsFunc(d.others, func(e *trace.Event) bool { return e.Detail != "" }) {
+	irregular := func(e *trace.Event) bool { return e.Detail != "" && (!orLate || e.Kind == nodes.ActionDrop) }
+	if h.Kind != nodes.ActionSend || slices.ContainsFunc(d.others, irregular) {
 		return false // a message that was lost or late is no routine
 	}
 	stores := func(e *trace.Event) bool {

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"encoding/json"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -157,4 +158,46 @@ func TestStoryOfDifferentReplicasFollowsDifferingWrite(t *testing.T) {
 		wantSteps(t, story, "a request, put: key:k2", "n1 writes to log")
 		wantNoStep(t, story, "a request, put: key:k1")
 	}
+}
+
+func TestStoryShowsReplyThatGaveClientItsPosition(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.start("n1", `{"type":"join"}`)(`{"type":"assigned","shard":"shard-a","seq":3}`)
+	for range 9 { // until the first client has its turn again
+		s.call("n2", get)()
+	}
+	s.call("n1", `{"type":"poll","shard":"shard-a","after":3}`)()
+	tr := s.trace()
+	wantSteps(t, tellIncident(tr, incident{cited: []int{10}, keys: []string{"shard-a"}}), "join", "assigned", "poll")
+	wantNoStep(t, tellIncident(tr, incident{cited: []int{10}}), "join")
+}
+
+func TestStoryShowsWritesOfOftenMentionedName(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.safePut(put)
+	s.do(nodes.ActionTimer, "n1", nodes.Action{})
+	s.write("n1", "ledger", `{"resolved":"pay-7"}`, true)
+	for i := range maxMentions {
+		s.send("n1", "n2", `{"type":"chatter","about":"pay-7","round":`+strconv.Itoa(i)+`}`)
+	}
+	s.safeGet("n1")
+	story := tellIncident(s.trace(), incident{cited: []int{0, 1}, keys: []string{"pay-7"}})
+	wantSteps(t, story, "resolved")
+	wantNoStep(t, story, "chatter")
+}
+
+func TestStoryShowsLastWriteOfNodeThatBrokeAfterRestart(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	s.do(nodes.ActionBoot, "n2", nodes.Action{Detail: nodes.New.String()})
+	s.call("n1", get)()
+	s.replicate("n2", `{"index":7}`)
+	s.do(nodes.ActionCrash, "n2", nodes.Action{Detail: "killed"})
+	s.do(nodes.ActionBoot, "n2", nodes.Action{Detail: nodes.Restart.String()})
+	s.send("n1", "n2", `{"type":"heartbeat","commit":7}`)
+	s.do(nodes.ActionCrash, "n2", nodes.Action{Detail: "panicked"})
+	crashes := []*nodes.Broken{{Node: "n2", At: s.now, What: "panic"}}
+	s.safeGet("n1")
+	tr := s.trace()
+	wantSteps(t, tellIncident(tr, incident{cited: []int{0, 1}, crashes: crashes}), "n2 writes to log", "n2 restarts", "heartbeat")
+	wantNoStep(t, tellIncident(tr, incident{cited: []int{0, 1}}), "heartbeat")
 }
