@@ -94,7 +94,7 @@ func setGuarantees(t nodes.Topology, letter, noun string, view view) []labs.Guar
 						return view(op)
 					}}.Check(h)
 					if r.Verdict != history.Pass {
-						r.Reason = fmt.Sprintf("node %s: %s", id, r.Reason)
+						r.Reason = fmt.Sprintf("%s; the node that was checked is %s", r.Reason, id)
 					}
 					if i == 0 || r.Verdict > worst.Verdict {
 						worst = r

@@ -270,7 +270,7 @@ func TestEachBugFailsWithReason(t *testing.T) {
 		{"echo", "echo another", "E1", `is "what?", but should be "please echo`},
 		{"unique-ids", "the id of before", "U1", "both received"},
 		{"broadcast", "drop a message", "B1", "was acknowledged, but is missing from operation"},
-		{"broadcast", "drop a message", "B2", "node n0: operation"},
+		{"broadcast", "drop a message", "B2", "; the node that was checked is n0"},
 		{"g-set", "drop an element", "S1", "was acknowledged, but is missing from operation"},
 		{"g-set", "one twice", "S1", "twice"},
 		{"g-counter", "count twice", "C1", "but the requests until then allow only"},

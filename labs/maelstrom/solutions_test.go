@@ -4,7 +4,7 @@ package maelstrom
 var mistakes = []struct{ lab, name, about, nemesis, caught, reason string }{
 	{"echo", "one-behind", "it returns the payload of the previous request", "none", "E1", `the payload that n3 echoed to client c9 (operation 2) is "please echo 14", but should be "please echo 15"`},
 	{"unique-ids", "forgets-starts", "it counts from 1 again after a kill", "kill", "U1", `operation 8 (client c7, 0.138 s) and operation 312 (client c2.2, 4.992 s) both received "n1-0-1"`},
-	{"broadcast", "tells-once", "it sends each message to its peers once, without retries", "partition", "B2", "node n0: operation 292 (client c2, 2.992 s) added 132 and was acknowledged, but the last read, operation 2255 (client c6, 22.657 s), does not have it (and 139 other elements)"},
+	{"broadcast", "tells-once", "it sends each message to its peers once, without retries", "partition", "B2", "operation 292 (client c2, 2.992 s) added 132 and was acknowledged, but the last read, operation 2255 (client c6, 22.657 s), does not have it (and 139 other elements); the node that was checked is n0"},
 	{"broadcast", "keeps-twice", "it stores a message again each time it receives it", "partition", "B1", "operation 1363 (client c10, 13.700 s) read 1 twice"},
 	{"g-set", "memory-only", "it writes nothing to disk", "restart-all", "S1", "element 1 was read by operation 309 (client c10, 3.142 s), but is missing from operation 2232 (client c10, 22.558 s) and every later read"},
 	{"g-counter", "tells-once", "it sends each add to its peers once, without retries", "partition", "C1", "operation 2254 (client c1, 22.565 s) read 2404 from n0 after the system had settled; the acknowledged changes add up to 3033"},

@@ -2,6 +2,7 @@ package raftstages
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -49,9 +50,8 @@ func electionSafety() labs.Guarantee {
 						s.Term, other.body.Node, other.body.Leader, other.when(), s.Node, s.Leader, r.when())
 				}
 				if got := votes[candidacy{s.Leader, s.Term}]; !isMajority(h, got) {
-					return history.Refuted(nil,
-						"at %s, %s reported %s as the leader of term %d, but only %d of %d nodes reported that vote",
-						r.when(), s.Node, s.Leader, s.Term, len(got), len(h.Members))
+					return history.Refuted(nil, "at %s, %s reported %s as the leader of term %d, but %s reported that vote",
+						r.when(), s.Node, s.Leader, s.Term, tooFew(len(got), len(h.Members)))
 				}
 			}
 			if len(first) == 0 {
@@ -133,4 +133,12 @@ func electedReplies(h *history.History) (n int) {
 		}
 	}
 	return n
+}
+
+// tooFew returns "only 1 of 3 nodes", or "no node".
+func tooFew(n, all int) string {
+	if n == 0 {
+		return "no node"
+	}
+	return fmt.Sprintf("only %d of %d nodes", n, all)
 }
