@@ -23,7 +23,10 @@ func carve(data []byte) (parts []part) {
 		return []part{p}
 	}
 	for len(data) > 0 {
-		p, n := framedRecord(data)
+		p, n := packedField(data)
+		if n == 0 {
+			p, n = framedRecord(data)
+		}
 		if n == 0 {
 			p, n = bareRecord(data)
 		}
@@ -35,6 +38,42 @@ func carve(data []byte) (parts []part) {
 		data = data[max(n, 1):]
 	}
 	return parts
+}
+
+// packedField reads a MessagePack string that looks like a field name, and the boolean or small integer after it. It returns
+// the number of bytes consumed, or 0 if there is no such pair.
+func packedField(data []byte) (part, int) {
+	const shortest, fixstr, isFalse, isTrue = 4, 0xa0, 0xc2, 0xc3
+	end := 1 + int(data[0]&0x1f)
+	if data[0]&0xe0 != fixstr || end <= shortest || end >= len(data) {
+		return part{}, 0
+	}
+	other := func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && r != '_' }
+	if bytes.ContainsFunc(data[1:end], other) {
+		return part{}, 0
+	}
+	name, tag, rest := string(data[1:end]), data[end], data[end+1:]
+	size, number := 0, uint64(0)
+	switch {
+	case tag == isFalse || tag == isTrue:
+		text := fmt.Sprintf("%s=%t", name, tag == isTrue)
+		return part{text: text, shape: text}, end + 1
+	case tag < 0x80:
+		number = uint64(tag)
+	case 0xcc <= tag && tag <= 0xce: // unsigned, in 1, 2 or 4 bytes
+		size = 1 << (tag - 0xcc)
+	case 0xd0 <= tag && tag <= 0xd2 && len(rest) > 0 && rest[0] < 0x80: // signed, and not negative
+		size = 1 << (tag - 0xd0)
+	default:
+		return part{}, 0
+	}
+	if size > len(rest) {
+		return part{}, 0
+	}
+	for _, b := range rest[:size] {
+		number = number<<8 | uint64(b)
+	}
+	return part{text: fmt.Sprintf("%s=%d", name, number), shape: name}, end + 1 + size
 }
 
 // framedRecord reads a protobuf message with a length prefix of 4 or 8 bytes. It returns the number of bytes consumed,

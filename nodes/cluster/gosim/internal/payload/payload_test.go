@@ -77,6 +77,10 @@ func conversations() map[string][]step {
 			{true, "\x01\xffuser/7\x00q$Z~\x80", `TCP port 7000: "user/7"`},
 			{true, "\x00\x01\x02", "TCP port 7000: 3 bytes"},
 		},
+		"MessagePack": {
+			{true, "\x84\xa7LastLog\xcd\x01\x07\xa7Success\xc2\xa4Term\x32\xa4Addr\xa7n1:7000", `TCP port 7000: LastLog=263 Success=false Term=50 "Addr" "n1:7000"`},
+			{true, "\x82\xa5Delta\xd0\xff\xa4Term\xcd\x01", `TCP port 7000: "Delta" "Term"`},
+		},
 		"TLS": {{true, "\x16\x03\x01 random text", "TLS port 7000: 15 bytes, encrypted"}},
 	}
 }
@@ -96,6 +100,9 @@ func TestProtocolsAreRecognized(t *testing.T) {
 func TestPayloadShapeIgnoresNumbersButKeepsKindAndStrings(t *testing.T) {
 	shape := func(data string) string { return Datagram([]byte(data)).Shape }
 	beat := shape("\x08\x08\x10\x01")
+	if shape("\x81\xa4Term\x01") != shape("\x81\xa4Term\x02") {
+		t.Error("the shape of a MessagePack map has its number")
+	}
 	if beat != shape("\x08\x08\x10\x02") || beat == shape("\x08\x04\x10\x01") || shape(pair("a", 1, "b")) == shape(pair("a", 1, "c")) {
 		t.Errorf("the shape of a heartbeat is %q", beat)
 	}
