@@ -100,7 +100,7 @@ func (x *Explanation) happenings(from, to time.Duration) (clauses []string) {
 		}
 	}
 	for _, b := range bands {
-		if b.Kind == trace.LeaderBand && b.From > 0 && slices.Contains(x.Story.Lanes, b.Nodes[0]) {
+		if b.Kind == trace.LeaderBand && b.From > 0 && x.Trace.Source == trace.Simulator && slices.Contains(x.Story.Lanes, b.Nodes[0]) {
 			add(b.From, "%s becomes the %s", b.Nodes[0], b.Label)
 		}
 	}

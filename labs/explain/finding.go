@@ -36,7 +36,7 @@ func (s *slice) observations() []observation {
 		all = slices.Insert(all, i, election)
 	}
 	all = append(all, s.detect(s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
-		s.missingCopy, s.unanswered, s.repetition, s.overlap)...)
+		s.missingCopy, s.unanswered, s.repetition)...)
 	return all[:min(len(all), maxFindings)]
 }
 
@@ -230,7 +230,7 @@ func (s *slice) complaint(op *operation) *observation {
 				continue
 			}
 			return &observation{fmt.Sprintf("%s received %s in a message of type %s, and sent nothing in response. It logged: %s",
-				s.name(receive.Node), request(op), send.Type, clip(lines[len(lines)-1].Text, maxContent)), []*trace.Event{send, lines[len(lines)-1]}}
+				s.name(receive.Node), request(op), send.Type, clip(logMessage(lines[len(lines)-1]), maxContent)), []*trace.Event{send, lines[len(lines)-1]}}
 		}
 	}
 	return nil
@@ -424,21 +424,6 @@ func (s *slice) repetition(op *operation) *observation {
 	return o
 }
 
-// overlap detects that a node wrote a request to a log while an earlier request in that log was still unanswered.
-func (s *slice) overlap(op *operation) *observation {
-	for _, other := range s.ops {
-		if other == op || !writes(op) || !writes(other) || other.invoke.Body == op.invoke.Body {
-			continue
-		}
-		mine, theirs := op.firstWrite(), other.firstWrite()
-		if mine.Name == theirs.Name && theirs.ID <= mine.ID && mine.ID < other.last().ID {
-			return &observation{fmt.Sprintf("Two requests were in progress at once: %s wrote %s to %s before %s had been answered.",
-				s.name(mine.Node), request(op), fileName(mine.Name), request(other)), []*trace.Event{theirs, mine}}
-		}
-	}
-	return nil
-}
-
 // restartBetween detects that the node which answered the last operation had restarted since an earlier operation
 // started.
 func (s *slice) restartBetween(op *operation) *observation {
@@ -458,7 +443,9 @@ func (s *slice) restartBetween(op *operation) *observation {
 	write := func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite && !isSnapshot(e) }
 	signature := s.matcher.signature(op)
 	recognizable := signature.attempts > 0 && (!s.matcher.raw || slices.ContainsFunc(signature.fields, distinctive))
-	if s.hasDisks() && recognizable && op.ok() && !writes(op) && !s.mayHide(op, last.end, write) {
+	if unsaved := s.unsavedText(op, crash, boot, last.end); unsaved != "" {
+		text += unsaved
+	} else if s.hasDisks() && recognizable && op.ok() && !writes(op) && !s.mayHide(op, last.end, write) {
 		text += " No disk write was found that contains " + request(op) + "."
 	}
 	return &observation{text, []*trace.Event{crash, boot}}

@@ -18,6 +18,9 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 	if !s.alone(op) || !op.ok() || len(s.Nodes) < 2 || op.related || len(op.carriers) > 0 && op != s.ops[len(s.ops)-1] {
 		return nil
 	}
+	if s.comparesReplicas() {
+		return nil
+	}
 	answer := s.answer(op)
 	o := &observation{events: []*trace.Event{answer}}
 	o.text = fmt.Sprintf("%s answered %s from its own state, without waiting for any other node.", s.name(answer.Node), request(op))
@@ -26,8 +29,11 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 		o.text += fmt.Sprintf(" It had not received %s.", request(write))
 	}
 	if own, next := s.deposal(answer); next != nil {
-		o.text += fmt.Sprintf(" It had been the %s, but %s had taken over %s earlier.",
-			leaderOf(own.group), s.name(next.candidate), span(answer.At-next.won.At))
+		since := span(answer.At - next.won.At)
+		if s.isPolled(next.won) {
+			since = "at least " + since
+		}
+		o.text += fmt.Sprintf(" It had been the %s, but %s had taken over %s earlier.", leaderOf(own.group), s.name(next.candidate), since)
 		o.events = append(o.events, slices.Concat(own.victory(), next.victory())...)
 	}
 	var reads []*trace.Event
@@ -48,6 +54,19 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 		o.text, o.events = o.text+".", append(o.events, reads[0])
 	}
 	return o
+}
+
+// comparesReplicas reports whether the operations only ask several nodes the same question, which each answers by itself. Such
+// a request is local by design.
+func (s *slice) comparesReplicas() bool {
+	var answers []*trace.Event
+	for _, op := range s.ops {
+		if op.invoke.Body != s.ops[0].invoke.Body || writes(op) || !s.alone(op) {
+			return false
+		}
+		answers = append(answers, s.answer(op))
+	}
+	return len(lanesOf(answers, nodeOf)) > 1
 }
 
 // describeArrival adds to a finding when the last write reached the node that answered, and which other node led its group.
@@ -82,7 +101,8 @@ func (s *slice) lackedWrite(op *operation, answer *trace.Event) *operation {
 }
 
 // deposal returns the last election that the sender of an answer had won, and the last one that another node had won since.
-// Both are nil if there is none, or if the sender had heard from that leader more than a second before the answer.
+// Both are nil if there is none, if the sender had crashed since its victory, or if it had heard from that leader more than a
+// second before the answer.
 func (s *slice) deposal(answer *trace.Event) (own, next *election) {
 	groups := s.scope().groups
 	for _, e := range s.victories(answer.ID) {
@@ -94,7 +114,7 @@ func (s *slice) deposal(answer *trace.Event) (own, next *election) {
 			next = e
 		}
 	}
-	if next == nil {
+	if next == nil || len(within(s.crashes[answer.Node], own.won.ID, answer.ID)) > 0 {
 		return nil, nil
 	}
 	follows := func(e trace.Event) bool {

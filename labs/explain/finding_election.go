@@ -126,12 +126,19 @@ func (s *slice) electionsAt(in incident) (all []observation) {
 	return all
 }
 
+// isPolled reports whether an event may only show when lab noticed a new leader, and not when that node took over.
+func (x *index) isPolled(e *trace.Event) bool { return e.Kind == trace.Leader && !x.exactCauses() }
+
 // takeover starts the finding about an election that was won. Its text lacks the end of the sentence.
 func (s *slice) takeover(e *election) *observation {
-	text := fmt.Sprintf("At %s, %s became the %s", moment(e.won.At), s.name(e.candidate), leaderOf(e.group))
-	if former := s.predecessor(e); former != "" && former != e.candidate {
-		text = fmt.Sprintf("At %s, %s replaced %s as the %s", moment(e.won.At), s.name(e.candidate), s.name(former), leaderOf(e.group))
+	change, replaced := "became", "replaced "
+	if s.isPolled(e.won) {
+		change, replaced = "was found to be", "was found to have replaced "
 	}
+	if former := s.predecessor(e); former != "" && former != e.candidate {
+		change = replaced + s.name(former) + " as"
+	}
+	text := fmt.Sprintf("At %s, %s %s the %s", moment(e.won.At), s.name(e.candidate), change, leaderOf(e.group))
 	if e.term.name != "" {
 		text += fmt.Sprintf(" (%s %s)", e.term.name, e.term.value)
 	}

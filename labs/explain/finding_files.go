@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -25,8 +26,10 @@ func (s *slice) missingCopy(op *operation) *observation {
 	all := op.ofKind(nodes.ActionWrite, last.ID)
 	own := slices.DeleteFunc(slices.Clone(all), func(w *trace.Event) bool { return w.Node != last.Peer })
 	examined := map[string]bool{} // files
-	for _, w := range own {
-		examined[w.Name] = true
+	for _, w := range op.ofKind(nodes.ActionWrite, s.horizon+1) {
+		if w.Node == last.Peer { // a copy that comes after the reply is only late
+			examined[w.Name] = true
+		}
 	}
 	i := slices.IndexFunc(all, func(w *trace.Event) bool {
 		isNew := !examined[w.Name]
@@ -39,7 +42,7 @@ func (s *slice) missingCopy(op *operation) *observation {
 	file := all[i].Name
 	others := slices.DeleteFunc(slices.Clone(all), func(w *trace.Event) bool { return w.Name != file })
 	o := &observation{events: others[:min(len(others), maxAlike*len(s.Nodes))]}
-	missing := s.name(last.Peer) + " did not"
+	missing := s.name(last.Peer) + " had not by " + moment(last.At)
 	if s.mayHide(op, last, func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite && e.Node == last.Peer && e.Name == file }) {
 		missing = "it is not in the readable part of the writes of " + s.name(last.Peer)
 	}
@@ -60,6 +63,33 @@ func (s *slice) missingCopy(op *operation) *observation {
 	}
 	o.events = slices.Concat(o.events, before, []*trace.Event{crash}, s.firstBatch(last.Peer, file, crash.ID, last.ID))
 	return o
+}
+
+// unsavedText returns sentences about a node that took a request and wrote to no file until it crashed. They also say which
+// files it opened from its restart until an event. The result is "" if the node may have written.
+func (s *slice) unsavedText(op *operation, crash, boot, until *trace.Event) string {
+	wrote := func(e trace.Event) bool { return e.Kind == nodes.ActionWrite && e.Node == crash.Node }
+	if !s.hasDisks() || !op.ok() || op.end.Peer != crash.Node || op.end.ID > crash.ID || s.hasGap(op.invoke.At, crash.At) ||
+		slices.ContainsFunc(s.between(op.invoke.ID, crash.ID), wrote) {
+		return ""
+	}
+	text := fmt.Sprintf(" It had written to no file from %s until the crash.", request(op))
+	if s.Source != trace.GoPrograms || s.hasGap(boot.At, until.At) { // only that runtime reports every opened file
+		return text
+	}
+	var opened []string
+	for _, e := range s.between(boot.ID, until.ID) {
+		if e.Node == crash.Node && isOpen(&e) && e.Detail != tracetext.NotFound && e.Detail != tracetext.OpenedDirectory {
+			opened = append(opened, fileName(e.Name))
+		}
+	}
+	switch opened = slices.Compact(slices.Sorted(slices.Values(opened))); {
+	case len(opened) == 0:
+		text += " After the restart, it read no file that it had written earlier."
+	case len(opened) <= maxBatch:
+		text += " Of the files that it had written earlier, it then opened only " + list(opened) + " for reading."
+	}
+	return text
 }
 
 // readableWrites returns a node's writes to a file between two events. It omits writes for which the trace has only the

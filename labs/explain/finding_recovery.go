@@ -102,7 +102,12 @@ func (s *slice) failedRecovery(in incident, lives [][]*life) *observation {
 		return nil // the verdict already says all that is known
 	}
 	o := &observation{events: []*trace.Event{l.end}}
+	sent := func(e trace.Event) bool { return e.Kind == nodes.ActionSend && e.Node == l.node }
 	switch {
+	case brief && slices.ContainsFunc(s.between(l.start.ID, l.end.ID), sent):
+		o.text = fmt.Sprintf("%s restarted at %s and sent messages, but %s after the restart it %s.",
+			s.name(l.node), moment(l.start.At), span(l.length(s.End)), l.exit)
+		o.events = append(o.events, l.start)
 	case brief && l.start != l.end: // a container's start is known only from its log lines
 		o.text = fmt.Sprintf("%s could not restart. It started at %s, and %s later it %s.",
 			s.name(l.node), moment(l.start.At), span(l.length(s.End)), l.exit)
@@ -186,7 +191,7 @@ func (o *observation) quote(lines []*trace.Event) {
 	}
 	o.text += "\nIt logged:"
 	for _, e := range lines {
-		o.text += quoted(clip(strings.TrimSpace(e.Text), 2*maxContent))
+		o.text += quoted(clip(strings.TrimSpace(logMessage(e)), 2*maxContent))
 	}
 	o.events = append(o.events, lines...)
 }

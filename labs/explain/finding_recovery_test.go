@@ -184,6 +184,11 @@ func TestFailedRecoveryNamesExitDamageAndMissingFsync(t *testing.T) {
 				s.exit("second error")
 			}
 		}, []string{"3 later starts failed too", "first error", "!second error"}},
+		{"exit after a message", func(s server) {
+			s.outage(nodes.Killed)
+			s.send("n1", "n2", `{"type":"hello"}`)
+			s.exit("out of range")
+		}, []string{"and sent messages, but", "out of range", "!could not restart"}},
 		{"exit without a restart", func(s server) { s.exit("disk full") }, []string{"n1 exited with status 1.", "disk full"}},
 		{"no exit, and no progress", func(s server) {
 			s.replace(false)
@@ -295,15 +300,18 @@ func TestLogLinesOfNoPassingReplayAreReported(t *testing.T) {
 	// The trace has only the starts of these lines.
 	long := []string{`{"msg":"config","peers":"` + strings.Repeat("1,", trace.MaxBody) + `","mode":"safe"}`, strings.Repeat("2 ", trace.MaxBody) + "keys"}
 	lines := append([]string{"term 1", "dropped 3 entries", "dropped 4 entries", tracetext.LabNote + "a note"}, long...)
+	common := []string{"loading", "voting", "leading", "serving"}
+	lines = append(lines, common...)
 	for _, test := range []struct {
 		name    string
 		replays []*labs.Run
 		want    []string
 	}{
-		{"unique line", []*labs.Run{replay(false, "term 7"), replay(false, long...), replay(true, "dropped 9 entries")},
+		{"unique line", []*labs.Run{replay(false, "term 7"), replay(false, append(common, long...)...), replay(true, "dropped 9 entries")},
 			[]string{"none of 2 passing replays.", "n1: dropped 3 entries (2 such lines)", "!term", "!lab:"}},
+		{"many lines", []*labs.Run{replay(false)}, []string{"not in the one", furtherLines + "\n  ", "n1: term 1", "!more)"}},
 		{"shorter replay", []*labs.Run{short, replay(false)}, []string{"of which 1 had less time or fewer faults"}},
-		{"all lines occur", []*labs.Run{short, replay(false, "dropped 9 entries"), replay(false, long...)}, nil},
+		{"all lines occur", []*labs.Run{short, replay(false, "dropped 9 entries"), replay(false, append(common, long...)...)}, nil},
 		{"no passing replay", []*labs.Run{replay(true), {}, {Stopped: true, LogPatterns: map[uint64]bool{}}}, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -315,5 +323,13 @@ func TestLogLinesOfNoPassingReplayAreReported(t *testing.T) {
 			}
 			wantFirstFinding(t, s.tell(incident{passing: passing, run: replay(true, append(lines, "connection refused")...)}), test.want...)
 		})
+	}
+}
+
+func TestBriefFindingOmitsFurtherLogLines(t *testing.T) {
+	const first = "These:\n  one"
+	if short, long := (Finding{Text: first}).Brief(), (Finding{Text: first + furtherLines + "\n  two"}).Brief(); short != first ||
+		long != first+"\n  (the page has more)" {
+		t.Errorf("got %q and %q", short, long)
 	}
 }

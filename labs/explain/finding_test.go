@@ -202,7 +202,7 @@ func TestFindingsNameCauseOfLostWriteOrStaleRead(t *testing.T) {
 			s.write("n2", "db", `{"value":"v100"}`, true)
 			s.write("n1", "db", `{"applied":true}`, true)
 			s.safeGet("n1")
-		}, []string{"to db, but n1 did not, although that node wrote other data there and had the request in log"}},
+		}, []string{"to db, but n1 had not by 0.024 s, although that node wrote other data there and had the request in log"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := &script{Recorder: trace.NewRecorder()}

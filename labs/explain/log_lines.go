@@ -19,7 +19,8 @@ import (
 const (
 	maxRare    = 6  // a log line is rare if one node logs at most this many similar lines in the run
 	maxRemarks = 10 // rare log lines that are added to a causal slice
-	maxQuoted  = 5  // log lines in one finding
+	maxQuoted  = 5  // log lines of one finding that become steps
+	maxListed  = 40 // log lines in one finding
 )
 
 // uniqueLogLines returns a finding with the log lines whose patterns occur in no passing replay, or nothing. If there are
@@ -57,20 +58,36 @@ func (s *slice) uniqueLogLines(passing *passingLogs, run *labs.Run) []observatio
 		return nil
 	}
 	slices.SortFunc(firsts, func(a, b *trace.Event) int { return cmp.Or(ranks[b]-ranks[a], byID(b, a)) })
-	shown := firsts[:min(len(firsts), maxQuoted)]
-	slices.SortFunc(shown, byID)
 	text := comparisonText(passing.count(), passing.countAtLeast(run))
-	for _, e := range shown {
-		line := fmt.Sprintf("%s %s: %s", moment(e.At), e.Node, clip(e.Text, maxContent))
-		if pattern, _ := loggedPattern(e, run); counts[pattern] > 1 {
-			line += fmt.Sprintf(" (%d such lines)", counts[pattern])
+	add := func(lines []*trace.Event) {
+		slices.SortFunc(lines, byID)
+		for _, e := range lines {
+			text += quoted(fmt.Sprintf("%s %s: %s", moment(e.At), e.Node, clip(logMessage(e), maxContent)))
+			if pattern, _ := loggedPattern(e, run); counts[pattern] > 1 {
+				text += fmt.Sprintf(" (%d such lines)", counts[pattern])
+			}
 		}
-		text += quoted(line)
 	}
-	if more := len(firsts) - len(shown); more > 0 {
+	shown := firsts[:min(len(firsts), maxQuoted)]
+	if add(shown); len(firsts) > maxQuoted {
+		text += furtherLines
+		add(firsts[maxQuoted:min(len(firsts), maxListed)])
+	}
+	if more := len(firsts) - maxListed; more > 0 {
 		text += quoted(fmt.Sprintf("(and %d more)", more))
 	}
 	return []observation{{text, shown}}
+}
+
+// furtherLines precedes the log lines that [Finding.Brief] omits.
+const furtherLines = "\nFurther such lines:"
+
+// Brief returns the text of a finding without its less relevant log lines.
+func (f Finding) Brief() string {
+	if text, _, cut := strings.Cut(f.Text, furtherLines); cut {
+		return text + quoted("(the page has more)")
+	}
+	return f.Text
 }
 
 // comparisonText says with which replays the log lines were compared. Of all passing replays, "alike" were no smaller
@@ -108,6 +125,9 @@ func isOutput(e *trace.Event) bool {
 // patternOf returns the [logs.Pattern] of a log line or a probe.
 func patternOf(e *trace.Event) uint64 { return logs.Pattern(e.Text) }
 
+// logMessage returns a log line without its own timestamp, because a story gives the time of the run.
+func logMessage(e *trace.Event) string { return logs.WithoutTimestamp(e.Text) }
+
 // quoted returns a log line as an indented line of a finding or a step.
 func quoted(line string) string { return "\n  " + line }
 
@@ -115,7 +135,7 @@ func quoted(line string) string { return "\n  " + line }
 func logText(e *trace.Event) string {
 	const head, tail = 16, 8
 	if e.Type != tracetext.Traceback {
-		return " " + clip(e.Text, 2*maxContent)
+		return " " + clip(logMessage(e), 2*maxContent)
 	}
 	lines := strings.Split(e.Body, "\n")
 	if n := len(lines) - head - tail; n > 1 {

@@ -101,6 +101,8 @@ func (s *slice) folds(d *draft, e *trace.Event) bool {
 		senders, receivers := lanesOf(d.heads, nodeOf), lanesOf(d.heads, peerOf)
 		oneEnd := len(senders) == 1 && h.Node == e.Node || len(receivers) == 1 && h.Peer == e.Peer
 		return same && oneEnd && e.At-h.At <= atOnce
+	case nodes.ActionCrash, nodes.ActionBoot: // a rolling restart must not read as a simultaneous one
+		return same && e.At-h.At <= atOnce
 	case nodes.ActionWrite:
 		return same && s.syncState(h) == s.syncState(e)
 	}

@@ -15,8 +15,15 @@ import (
 // excerpt returns the text of a message or a write. For a batch, it returns only the parts that are relevant to the
 // violation.
 func (s *slice) excerpt(e *trace.Event) string {
-	if record := s.record(e); record != "" && len(e.Text) > maxContent {
-		return strings.TrimSpace(clip(e.Text[:strings.IndexAny(e.Text, "[{")], maxQuote) + record)
+	if record, later := s.findRecord(e); record != "" && len(e.Text) > maxContent {
+		prefix := e.Text[:strings.IndexAny(e.Text, "[{")]
+		if later || strings.HasPrefix(e.Body, "{") { // what follows the size is a part of the first record, such as its checksum
+			prefix = prefix[:strings.LastIndex(prefix, ": ")+1] + " "
+		}
+		if later && !strings.HasPrefix(record, "…") {
+			record = "… " + record
+		}
+		return strings.TrimSpace(clip(prefix, maxQuote) + record)
 	}
 	parts := strings.Split(e.Text, nodes.BatchSeparator)
 	kept := slices.DeleteFunc(slices.Clone(parts), func(part string) bool {
@@ -34,26 +41,35 @@ var withoutQuotes = strings.NewReplacer(`\"`, "", `"`, "")
 // record returns the surroundings of a request in a JSON text, without quotation marks. It returns "" if the event has
 // no such text, or no request that is being explained.
 func (s *slice) record(e *trace.Event) string {
+	record, _ := s.findRecord(e)
+	return record
+}
+
+// findRecord is like [slice.record], and also reports whether other records precede that one.
+func (s *slice) findRecord(e *trace.Event) (record string, later bool) {
 	if !strings.Contains(e.Text, "{") || e.Group != "" { // a design describes the events of its groups in words
-		return ""
+		return "", false
 	}
 	for _, op := range s.ops {
 		if !slices.Contains(op.carriers, e) {
 			continue
 		}
-		signature := s.matcher.signature(op)
+		signature, records := s.matcher.signature(op), 0
 		for line := range strings.Lines(e.Body) {
 			start := strings.IndexByte(line, '{')
-			if start < 0 || !s.matcher.carries(&trace.Event{Text: line, Body: line}, signature) {
+			if start < 0 {
+				continue
+			}
+			if records++; !s.matcher.carries(&trace.Event{Text: line, Body: line}, signature) {
 				continue
 			}
 			text := withoutQuotes.Replace(strings.TrimSpace(line[start:]))
 			if at := s.position(text, signature.fields); at >= 0 {
-				return around(text, at)
+				return around(text, at), records > 1
 			}
 		}
 	}
-	return ""
+	return "", false
 }
 
 // position returns the index of the rarest of a request's fields in a JSON text without quotation marks, or -1.

@@ -74,11 +74,13 @@ func (s *slice) step(d *draft) Step {
 		if st.Label = leaderOf(h.Group); strings.ContainsAny(h.Text, digits) {
 			st.Label += " (" + h.Text + ")" // its term
 		}
-		st.Text = who + " becomes the " + st.Label
+		if st.Text = who + " becomes the " + st.Label; s.isPolled(h) {
+			st.Text = who + " is found to be the " + st.Label + "; it may have taken over earlier"
+		}
 	case trace.Probe:
 		st.Label, st.Text = h.Text, does("reports", "report")+": "+h.Text
 	case trace.Log:
-		st.Label, st.Text = h.Text, does("logs", "log")+":"+logText(h)
+		st.Label, st.Text = logMessage(h), does("logs", "log")+":"+logText(h)
 		if !isOutput(h) { // a note of lab
 			st.Text = "On " + who + ":" + strings.TrimPrefix(logText(h), " "+strings.TrimSpace(tracetext.LabNote))
 		}
@@ -90,7 +92,11 @@ func (s *slice) step(d *draft) Step {
 		st.Text += fmt.Sprintf(" (the last is %s, at %s)", s.name(last.Node), moment(last.At))
 	}
 	if n := s.repeats[h.ID]; n > 0 {
-		st.Text += fmt.Sprintf(" (left out: %d earlier like it)", n)
+		noun := "earlier message"
+		if h.Kind != nodes.ActionSend {
+			noun = "earlier " + string(h.Kind)
+		}
+		st.Text += " (left out: " + count(n, noun) + " with this request)"
 	}
 	st.Label, st.Text = clip(st.Label, maxLabel), sentence(st.Text)
 	return st
@@ -154,7 +160,7 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 	if h.Group != "" {
 		st.Text += " in " + h.Group
 	}
-	if st.Text += s.trigger(h); s.announces(h) {
+	if st.Text += s.trigger(d); s.announces(h) {
 		st.Text += ", as the new leader"
 	}
 	if h.Text != "" {
@@ -163,12 +169,20 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 	st.Text += s.deliveries(d)
 }
 
-// trigger returns " on a timer (name)" if a timer caused the event, and else "".
-func (s *slice) trigger(e *trace.Event) string {
-	if cause := s.Event(e.Cause); cause != nil && cause.Kind == nodes.ActionTimer && s.events[cause.ID] {
-		return strings.Replace(" on a timer ("+cause.Name+")", " ()", "", 1)
+// trigger returns " on a timer (name)" if a timer caused the events of a step, and "" if it caused none. If it caused only
+// some, the result names their nodes.
+func (s *slice) trigger(d *draft) string {
+	timed := slices.DeleteFunc(slices.Clone(d.heads), func(e *trace.Event) bool {
+		cause := s.Event(e.Cause)
+		return cause == nil || cause.Kind != nodes.ActionTimer
+	})
+	i := slices.IndexFunc(timed, func(e *trace.Event) bool { return s.events[e.Cause] })
+	if i < 0 {
+		return ""
+	} else if lanes := lanesOf(timed, nodeOf); len(lanes) < len(lanesOf(d.heads, nodeOf)) {
+		return " (" + s.list(lanes) + " on a timer)"
 	}
-	return ""
+	return strings.Replace(" on a timer ("+s.Event(timed[i].Cause).Name+")", " ()", "", 1)
 }
 
 // deliveries describes the delivery problems of a story step's messages, as a suffix for the step's text.
@@ -205,7 +219,7 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 	var outcome string
 	switch s.syncState(h) {
 	case synced:
-		st.Label, outcome = "write and fsync", " and "+verb(st.Lanes, "fsyncs", "fsync")
+		st.Label, outcome = "write and fsync", " and "+verb(st.Lanes, "fsyncs", "fsync")+s.lateFsync(d)
 	case syncedLater:
 		st.Label, outcome = "write, synced later", " (not synced until "+moment(s.fate(h).At)+")"
 	case interrupted:
@@ -216,7 +230,20 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 		st.Label, outcome = "write, no fsync", " without an fsync"
 	}
 	st.Label += ": " + s.excerpt(h)
-	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), fileName(h.Name), s.trigger(h), outcome, s.excerpt(h))
+	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), fileName(h.Name), s.trigger(d), outcome, s.excerpt(h))
+}
+
+// lateFsync returns a remark if a reply to a client left between a write of a step and the end of its fsync, and else "".
+func (s *slice) lateFsync(d *draft) string {
+	for _, write := range d.heads {
+		done := s.fate(write)
+		for _, op := range s.ops {
+			if reply := s.reply(op); reply != nil && write.ID < reply.ID && max(reply.At, reply.Left) < done.At {
+				return fmt.Sprintf(" (the fsync of %s ends at %s, after the reply to %s)", s.name(write.Node), moment(done.At), name(op.invoke.Node))
+			}
+		}
+	}
+	return ""
 }
 
 // lossReason returns why a write was lost, as a clause.
@@ -240,12 +267,25 @@ func (s *slice) faultSteps(w history.Window) []Step {
 	}
 	if cuts := cutText(w.Cuts); cuts != "" {
 		start.Text += "; " + cuts
+	} else if links := linkText(w.Hurts); links != "" {
+		start.Text += "; it affects " + links
 	}
 	if w.End >= s.Event(s.horizon).At || w.End == w.Start || len(w.Down) > 0 { // restarts have their own steps
 		return []Step{start}
 	}
 	end := Step{At: w.End, Kind: FaultStep, Lanes: w.Nodes, Label: clip(kind+" ends", maxLabel), Text: "The fault " + kind + " ends"}
 	return []Step{start, end}
+}
+
+// linkText names one link, in one direction or both. It returns "" for any other set of links.
+func linkText(links []history.Link) string {
+	switch {
+	case len(links) == 1:
+		return "the link from " + links[0].From + " to " + links[0].To
+	case len(links) == 2 && links[0].From == links[1].To && links[0].To == links[1].From:
+		return "the link between " + links[0].From + " and " + links[0].To
+	}
+	return ""
 }
 
 // cutText describes a partition as "X cannot reach Y". X is the node with the most cut links, together with the nodes

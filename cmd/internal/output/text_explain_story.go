@@ -148,6 +148,9 @@ func (p *printer) findings(title string, all []explain.Finding, limit int) {
 		default:
 			cited = " (steps " + strings.Join(numbers, ", ") + ")"
 		}
+		if limit > 0 {
+			f.Text = f.Brief()
+		}
 		statement, _, _ := strings.Cut(f.Text, "\n") // the other lines are quoted
 		statement = strings.TrimSuffix(statement, ":")
 		p.hanging("  - ", statement+cited+f.Text[len(statement):], 0)

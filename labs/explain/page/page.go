@@ -110,6 +110,11 @@ func IsIncomplete(r io.Reader) bool {
 	return strings.Contains(string(head), incompleteMark)
 }
 
+// Branched reports whether the evidence for a fault includes replays that branch at its start.
+func (v view) Branched() bool {
+	return slices.ContainsFunc(v.Kept, func(f explain.Fault) bool { return f.Runs > 1 })
+}
+
 // statement returns the first line of the text of a finding or a step.
 func statement(text string) string {
 	line, _, _ := strings.Cut(excerpt.Printable(text), "\n")

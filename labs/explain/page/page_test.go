@@ -36,6 +36,20 @@ func TestSameExplanationGivesSameBytes(t *testing.T) {
 	}
 }
 
+func TestFaultTableSaysWhereReplaysBranch(t *testing.T) {
+	const remark = "until that fault starts"
+	x := lostWrite("")
+	if !strings.Contains(written(t, x), remark) {
+		t.Error("the page lacks the remark")
+	}
+	for i := range x.Faults {
+		x.Faults[i].Runs = 1
+	}
+	if strings.Contains(written(t, x), remark) {
+		t.Error("the page has the remark, although no replay branched")
+	}
+}
+
 func TestSequenceShowsOutcomeOfMessagesAndWrites(t *testing.T) {
 	x := lostWrite("")
 	s := newSequence(x.Story, x.Trace, false)

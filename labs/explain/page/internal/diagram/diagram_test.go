@@ -40,6 +40,14 @@ func TestAFaultListsItsLinksBySets(t *testing.T) {
 	}
 }
 
+func TestALogLineKeepsItsTimestampOnlyInItsBody(t *testing.T) {
+	const line = "2026-01-01T00:00:20Z no vote"
+	e := &trace.Event{Kind: trace.Log, Text: line}
+	if got := withoutTimestamp(e); got.Text != "no vote" || got.Body != line || e.Text != line {
+		t.Errorf("got %+v from %+v", got, e)
+	}
+}
+
 // The scripts are inside a script element, which these strings would end or change.
 func TestScriptsCanBeInlined(t *testing.T) {
 	for _, name := range scripts {

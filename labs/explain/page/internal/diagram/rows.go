@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/logs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -37,10 +38,23 @@ func rowsOf(t *trace.Trace, o Options, x extent) []row {
 			rows, moments = append(rows, moments[0]), moments[1:]
 		}
 		if x.pinned[i] || x.events.has(i) {
+			e = withoutTimestamp(e)
 			rows = append(rows, row{e, e.Body != "" && !x.pinned[i] && !x.bodies.has(i)})
 		}
 	}
 	return append(rows, moments...)
+}
+
+// withoutTimestamp returns a log line whose label starts with its message. Its body has the whole line.
+func withoutTimestamp(e *trace.Event) *trace.Event {
+	if e.Kind != trace.Log {
+		return e
+	}
+	short := *e
+	if short.Text = logs.WithoutTimestamp(e.Text); short.Text != e.Text {
+		short.Body = cmp.Or(e.Body, e.Text)
+	}
+	return &short
 }
 
 func momentsOf(t *trace.Trace, o Options) (moments []row) {

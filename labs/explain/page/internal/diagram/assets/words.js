@@ -44,7 +44,7 @@ function headline(r) {
   case LOG: return `${node} logs`;
   case PROBE: return `${node} reaches a probe`;
   case EMIT: return join(node, "emits", field("type", r) || "an event");
-  case LEADER: return join(node, "becomes the leader", T.group[r] && "of " + field("group", r));
+  case LEADER: return join(node, "is now the leader", T.group[r] && "of " + field("group", r));
   case FAULT: return `the fault ${name} starts`;
   case HEALED: return `the fault ${name} ends`;
   case STEP: return "step";

@@ -1,0 +1,113 @@
+package explain
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"faultlab/checker/history"
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// stepTexts returns the steps for all events of a script that have one of these kinds, one on each line.
+func (s *script) stepTexts(kinds ...trace.Kind) (all string) {
+	sl := emptySlice(s.trace())
+	sl.ops = sl.index.ops
+	for i := range sl.Events {
+		for _, kind := range kinds {
+			if e := &sl.Events[i]; e.Kind == kind {
+				sl.events[e.ID] = true
+			}
+		}
+	}
+	for _, d := range sl.drafts() {
+		all += sl.step(d).Text + "\n"
+	}
+	return all
+}
+
+func wantText(t *testing.T, got, want string) {
+	t.Helper()
+	if !strings.Contains(got, want) {
+		t.Errorf("want %q in:\n%s", want, got)
+	}
+}
+
+func TestStepNamesTheOnlyNodeThatWroteOnATimer(t *testing.T) {
+	for want, timed := range map[string]map[nodes.ID]bool{
+		"n1 and n2 write to log (n1 on a timer) and fsync":   {"n1": true},
+		"n1 and n2 write to log on a timer (poll) and fsync": {"n1": true, "n2": true},
+		"n1 and n2 write to log and fsync":                   nil,
+	} {
+		s := &script{Recorder: trace.NewRecorder()}
+		for _, node := range []nodes.ID{"n1", "n2"} {
+			if timed[node] {
+				s.do(nodes.ActionTimer, node, nodes.Action{Name: "poll"})
+			}
+			s.write(node, "log", put, true)
+		}
+		wantText(t, s.stepTexts(nodes.ActionTimer, nodes.ActionWrite), want)
+	}
+}
+
+func TestStepSaysThatAnFsyncEndedAfterAReply(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	reply := s.call("n1", put)
+	s.write("n1", "early", put, true)
+	id := s.write("n1", "late", put, false)
+	s.now -= tick
+	s.do(nodes.ActionSync, "n1", nodes.Action{})
+	reply()
+	s.do(nodes.ActionSynced, "n1", nodes.Action{Ref: id})
+	got := s.stepTexts(nodes.ActionWrite)
+	wantText(t, got, "to early and fsyncs: ")
+	wantText(t, got, "to late and fsyncs (the fsync of n1 ends at 0.008 s, after the reply to client c0): ")
+}
+
+func TestRollingRestartHasAStepForEachNode(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	for _, node := range []nodes.ID{"n1", "n2"} {
+		s.do(nodes.ActionCrash, node, nodes.Action{Detail: nodes.Killed})
+		s.now += 50 * tick
+		s.do(nodes.ActionBoot, node, nodes.Action{})
+	}
+	s.do(nodes.ActionCrash, "n1", nodes.Action{Detail: "power loss"})
+	s.do(nodes.ActionCrash, "n2", nodes.Action{Detail: "power loss"})
+	wantText(t, s.stepTexts(nodes.ActionCrash, nodes.ActionBoot),
+		"n1 goes down (killed)\nn1 restarts\nn2 goes down (killed)\nn2 restarts\nn1 and n2 go down (power loss)\n")
+}
+
+func TestExcerptOfABatchHasNoChecksumOfAnotherRecord(t *testing.T) {
+	other := fmt.Sprintf("aaaa {\"padding\":%q}\n", strings.Repeat("x", maxContent))
+	for body, want := range map[string]string{other + "bbbb " + put: "9 bytes: … {type:put", "bbbb " + put + "\n" + other: "9 bytes: bbbb {type:put"} {
+		s := &script{Recorder: trace.NewRecorder()}
+		reply := s.call("n1", put)
+		id := s.do(nodes.ActionWrite, "n1", nodes.Action{Name: "log", Body: json.RawMessage(put)})
+		reply()
+		sl := emptySlice(s.trace())
+		e := sl.Event(id)
+		e.Text, e.Body = "9 bytes: "+body, body
+		sl.ops = sl.index.ops
+		sl.ops[0].carriers = []*trace.Event{e}
+		wantText(t, sl.excerpt(e), want)
+	}
+}
+
+func TestStepOfAFaultNamesItsOnlyLink(t *testing.T) {
+	there, back, other := history.Link{From: "n1", To: "n2"}, history.Link{From: "n2", To: "n1"}, history.Link{From: "n1", To: "n3"}
+	for want, links := range map[string][]history.Link{
+		"the link from n1 to n2": {there}, "the link between n1 and n2": {there, back}, "": {there, other},
+	} {
+		if got := linkText(links); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestStepOfALogLineOmitsItsTimestamp(t *testing.T) {
+	s := newServer()
+	s.log("2026-01-01T00:00:20.427Z no vote")
+	wantText(t, s.stepTexts(trace.Log), "n1 logs: no vote")
+}
