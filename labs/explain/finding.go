@@ -432,7 +432,7 @@ func (s *slice) restartBetween(op *operation) *observation {
 		return nil
 	}
 	on := func(kind trace.Kind) func(*trace.Event) bool {
-		return func(e *trace.Event) bool { return e.Kind == kind && e.Node == last.end.Peer }
+		return func(e *trace.Event) bool { return e.Kind == kind && e.Node == s.replier(last) }
 	}
 	crash, boot := s.previous(last.end.ID, on(nodes.ActionCrash)), s.previous(last.end.ID, on(nodes.ActionBoot))
 	if crash == nil || boot == nil || crash.ID < op.invoke.ID || boot.ID < crash.ID {
@@ -449,4 +449,13 @@ func (s *slice) restartBetween(op *operation) *observation {
 		text += " No disk write was found that contains " + request(op) + "."
 	}
 	return &observation{text, []*trace.Event{crash, boot}}
+}
+
+// replier returns the node that replied to an operation. A client may get its reply from another node than the one that lab
+// gave it.
+func (s *slice) replier(op *operation) string {
+	if reply := s.reply(op); reply != nil {
+		return reply.Node
+	}
+	return op.last().Peer
 }

@@ -77,7 +77,12 @@ func TestRestartFindingSaysThatNothingWasSaved(t *testing.T) {
 			s.file(opened, tracetext.OpenedFile(3))
 		}
 		s.safeGet("n1")
-		return s.storyOf(asGoPrograms)
+		return s.storyOf(func(t *trace.Trace) {
+			asGoPrograms(t)
+			for _, op := range newIndex(t).ops {
+				op.end.Peer = "n3" // the client chose another node than this one
+			}
+		})
 	}
 	wantFinding(t, play(false, ""), "had written to no file", "read no file")
 	wantFinding(t, play(false, "pid"), "had written to no file", "opened only pid")

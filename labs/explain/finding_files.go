@@ -19,22 +19,22 @@ const maxBatch = 4
 // missingCopy detects that other nodes wrote a request to a file, but the node that gave the last reply did not. The
 // finding shows that node's last writes to the file before it crashed, and its first writes after it restarted.
 func (s *slice) missingCopy(op *operation) *observation {
-	last := s.ops[len(s.ops)-1].last()
+	last, node := s.ops[len(s.ops)-1].last(), s.replier(s.ops[len(s.ops)-1])
 	if last.Op == op.invoke.Op || !op.ok() || op.inferred || s.hasGap(op.invoke.At, last.At) {
 		return nil
 	}
 	all := op.ofKind(nodes.ActionWrite, last.ID)
-	own := slices.DeleteFunc(slices.Clone(all), func(w *trace.Event) bool { return w.Node != last.Peer })
+	own := slices.DeleteFunc(slices.Clone(all), func(w *trace.Event) bool { return w.Node != node })
 	examined := map[string]bool{} // files
 	for _, w := range op.ofKind(nodes.ActionWrite, s.horizon+1) {
-		if w.Node == last.Peer { // a copy that comes after the reply is only late
+		if w.Node == node { // a copy that comes after the reply is only late
 			examined[w.Name] = true
 		}
 	}
 	i := slices.IndexFunc(all, func(w *trace.Event) bool {
 		isNew := !examined[w.Name]
 		examined[w.Name] = true
-		return isNew && s.lastBatch(last.Peer, w.Name, op.invoke.ID, last.ID) != nil
+		return isNew && s.lastBatch(node, w.Name, op.invoke.ID, last.ID) != nil
 	})
 	if i < 0 {
 		return nil
@@ -42,9 +42,9 @@ func (s *slice) missingCopy(op *operation) *observation {
 	file := all[i].Name
 	others := slices.DeleteFunc(slices.Clone(all), func(w *trace.Event) bool { return w.Name != file })
 	o := &observation{events: others[:min(len(others), maxAlike*len(s.Nodes))]}
-	missing := s.name(last.Peer) + " had not by " + moment(last.At)
-	if s.mayHide(op, last, func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite && e.Node == last.Peer && e.Name == file }) {
-		missing = "it is not in the readable part of the writes of " + s.name(last.Peer)
+	missing := s.name(node) + " had not by " + moment(last.At)
+	if s.mayHide(op, last, func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite && e.Node == node && e.Name == file }) {
+		missing = "it is not in the readable part of the writes of " + s.name(node)
 	}
 	o.text = fmt.Sprintf("%s wrote %s to %s, but %s, although that node wrote other data there",
 		s.list(lanesOf(others, nodeOf)), request(op), fileName(file), missing)
@@ -52,16 +52,16 @@ func (s *slice) missingCopy(op *operation) *observation {
 		o.text += " and had the request in " + fileName(own[0].Name)
 	}
 	o.text += "."
-	crash := s.previous(last.ID, func(e *trace.Event) bool { return e.Kind == nodes.ActionCrash && e.Node == last.Peer })
+	crash := s.previous(last.ID, func(e *trace.Event) bool { return e.Kind == nodes.ActionCrash && e.Node == node })
 	if crash == nil || crash.ID < op.invoke.ID {
 		return o
 	}
-	before := s.lastBatch(last.Peer, file, op.invoke.ID, crash.ID)
+	before := s.lastBatch(node, file, op.invoke.ID, crash.ID)
 	if setting, number := sharedNumber(before, own, op); setting != "" {
 		o.text += fmt.Sprintf(" Just before it went down, it stored %s in %s. Its record of the request has the same number, %s.",
 			setting, fileName(file), number)
 	}
-	o.events = slices.Concat(o.events, before, []*trace.Event{crash}, s.firstBatch(last.Peer, file, crash.ID, last.ID))
+	o.events = slices.Concat(o.events, before, []*trace.Event{crash}, s.firstBatch(node, file, crash.ID, last.ID))
 	return o
 }
 
@@ -69,7 +69,7 @@ func (s *slice) missingCopy(op *operation) *observation {
 // files it opened from its restart until an event. The result is "" if the node may have written.
 func (s *slice) unsavedText(op *operation, crash, boot, until *trace.Event) string {
 	wrote := func(e trace.Event) bool { return e.Kind == nodes.ActionWrite && e.Node == crash.Node }
-	if !s.hasDisks() || !op.ok() || op.end.Peer != crash.Node || op.end.ID > crash.ID || s.hasGap(op.invoke.At, crash.At) ||
+	if !s.hasDisks() || !op.ok() || s.replier(op) != crash.Node || op.end.ID > crash.ID || s.hasGap(op.invoke.At, crash.At) ||
 		slices.ContainsFunc(s.between(op.invoke.ID, crash.ID), wrote) {
 		return ""
 	}
