@@ -35,8 +35,8 @@ func (s *slice) observations() []observation {
 		}
 		all = slices.Insert(all, i, election)
 	}
-	all = append(all, s.detect(s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest, s.undelivered,
-		s.missingCopy, s.unanswered, s.repetition)...)
+	all = append(all, s.detect(s.divergentWrite, s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest,
+		s.undelivered, s.missingCopy, s.unanswered, s.repetition)...)
 	return all[:min(len(all), maxFindings)]
 }
 

@@ -18,7 +18,7 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 	if !s.alone(op) || !op.ok() || len(s.Nodes) < 2 || op.related || len(op.carriers) > 0 && op != s.ops[len(s.ops)-1] {
 		return nil
 	}
-	if s.comparesReplicas() {
+	if s.comparedReplicas() != nil {
 		return nil
 	}
 	answer := s.answer(op)
@@ -56,17 +56,36 @@ func (s *slice) answerWithoutPeers(op *operation) *observation {
 	return o
 }
 
-// comparesReplicas reports whether the operations only ask several nodes the same question, which each answers by itself. Such
-// a request is local by design.
-func (s *slice) comparesReplicas() bool {
+// comparedReplicas returns the nodes of a violation that only asks several nodes the same question about no particular key,
+// which each answers by itself. Such a request is local by design. It returns nil for other violations.
+func (s *slice) comparedReplicas() []string {
+	cited := slices.DeleteFunc(slices.Clone(s.ops), func(op *operation) bool { return op.related })
 	var answers []*trace.Event
-	for _, op := range s.ops {
-		if op.invoke.Body != s.ops[0].invoke.Body || writes(op) || !s.alone(op) {
-			return false
+	for _, op := range cited {
+		if op.invoke.Body != cited[0].invoke.Body || len(s.matcher.keysOf(op)) > 0 || writes(op) || !s.alone(op) {
+			return nil
 		}
 		answers = append(answers, s.answer(op))
 	}
-	return len(lanesOf(answers, nodeOf)) > 1
+	if replicas := lanesOf(answers, nodeOf); len(replicas) > 1 {
+		return replicas
+	}
+	return nil
+}
+
+// divergentWrite detects that only some of the compared replicas wrote a request.
+func (s *slice) divergentWrite(op *operation) *observation {
+	replicas := s.comparedReplicas()
+	copies := slices.DeleteFunc(op.ofKind(nodes.ActionWrite, s.horizon), func(w *trace.Event) bool { return !slices.Contains(replicas, w.Node) })
+	writers := lanesOf(copies, nodeOf)
+	if len(writers) == 0 || len(writers) == len(replicas) || op.inferred {
+		return nil
+	}
+	text := fmt.Sprintf("Of the compared nodes %s, the trace has a write of %s only on %s.", list(replicas), request(op), s.list(writers))
+	if !op.ok() {
+		text += " That request was not acknowledged."
+	}
+	return &observation{text, copies[:1]}
 }
 
 // describeArrival adds to a finding when the last write reached the node that answered, and which other node led its group.

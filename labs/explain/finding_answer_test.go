@@ -48,6 +48,22 @@ func TestComparisonOfReplicasIsLocalByDesign(t *testing.T) {
 	}
 }
 
+func TestFindingNamesWriteThatOneComparedReplicaLacks(t *testing.T) {
+	for _, both := range []bool{false, true} {
+		s := leaders()
+		s.call("n1", put)
+		if s.write("n1", "log", put, true); both {
+			s.replicate("n2", put)
+		}
+		s.start("n1", `{"type":"state"}`)(`{"digest":11}`)
+		s.start("n2", `{"type":"state"}`)(`{"digest":12}`)
+		story := tellIncident(s.trace(), incident{cited: []int{1, 2}})
+		if hasFinding(story, "compared nodes n1 and n2", "only on n1", "not acknowledged") == both || hasFinding(story, "from its own state") {
+			t.Errorf("both have it: %t; the findings are %+v", both, story.Findings)
+		}
+	}
+}
+
 func TestLateCopyIsNotMissing(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		s := &script{Recorder: trace.NewRecorder()}
