@@ -36,7 +36,7 @@ func (s *slice) observations() []observation {
 		all = slices.Insert(all, i, election)
 	}
 	all = append(all, s.detect(s.divergentWrite, s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest,
-		s.undelivered, s.missingCopy, s.unanswered, s.repetition)...)
+		s.undelivered, s.missingCopy, s.unanswered, s.repetition, s.overlap)...)
 	return all[:min(len(all), maxFindings)]
 }
 
@@ -422,6 +422,27 @@ func (s *slice) repetition(op *operation) *observation {
 	o.text = fmt.Sprintf("In the %s before the last operation ended, %s sent %s the same message %d times: %s.",
 		span(op.last().At-events[0].At), s.name(most.Node), s.name(most.Peer), counts[key(most)], content(most))
 	return o
+}
+
+// overlap detects that a node wrote a request to a log while an earlier request in that log was still unanswered, and that
+// both succeeded. It ignores reads and plain writes, because they check no condition that the other request could change.
+func (s *slice) overlap(op *operation) *observation {
+	mayRace := func(op *operation) bool {
+		all := s.matcher.accesses(op)
+		plain := len(all) == 1 && slices.ContainsFunc(all[0].fields, isValue)
+		return op.ok() && writes(op) && !plain && !s.matcher.storesNothing(op)
+	}
+	for _, other := range s.ops {
+		if other.invoke.Body == op.invoke.Body || !mayRace(op) || !mayRace(other) {
+			continue
+		}
+		mine, theirs := op.firstWrite(), other.firstWrite()
+		if mine.Name == theirs.Name && theirs.ID <= mine.ID && mine.ID < cmp.Or(s.reply(other), other.end).ID {
+			return &observation{fmt.Sprintf("Two concurrent requests both succeeded: %s wrote %s to %s before %s had been answered.",
+				s.name(mine.Node), request(op), fileName(mine.Name), request(other)), []*trace.Event{theirs, mine}}
+		}
+	}
+	return nil
 }
 
 // restartBetween detects that the node which answered the last operation had restarted since an earlier operation

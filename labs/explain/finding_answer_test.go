@@ -57,7 +57,11 @@ func TestFindingNamesWriteThatOneComparedReplicaLacks(t *testing.T) {
 		}
 		s.start("n1", `{"type":"state"}`)(`{"digest":11}`)
 		s.start("n2", `{"type":"state"}`)(`{"digest":12}`)
-		story := tellIncident(s.trace(), incident{cited: []int{1, 2}})
+		tr := s.trace()
+		for _, op := range newIndex(tr).ops {
+			op.last().Peer = "n3" // the clients chose other nodes than this one
+		}
+		story := tellIncident(tr, incident{cited: []int{1, 2}})
 		if hasFinding(story, "compared nodes n1 and n2", "only on n1", "not acknowledged") == both || hasFinding(story, "from its own state") {
 			t.Errorf("both have it: %t; the findings are %+v", both, story.Findings)
 		}
@@ -104,5 +108,32 @@ func TestRestartFindingSaysThatNothingWasSaved(t *testing.T) {
 	wantFinding(t, play(false, "pid"), "had written to no file", "opened only pid")
 	if story := play(true, ""); hasFinding(story, "no file") {
 		t.Errorf("the findings are %+v", story.Findings)
+	}
+}
+
+func TestOnlyConcurrentConditionalRequestsAreAFinding(t *testing.T) {
+	const debit, other = `{"type":"debit","account":"a","amount":70}`, `{"type":"debit","account":"a","amount":80}`
+	for _, test := range []struct {
+		name, first, second string
+		concurrent, want    bool
+	}{
+		{"debits", debit, other, true, true},
+		{"debits in sequence", debit, other, false, false},
+		{"plain writes", put, `{"type":"put","key":"k1","value":"v200"}`, true, false},
+		{"a read in the log", debit, `{"type":"balance","account":"a","session":"s2"}`, true, false},
+	} {
+		s := &script{Recorder: trace.NewRecorder()}
+		reply := s.call("n1", test.first)
+		if s.write("n1", "log", test.first, true); !test.concurrent {
+			reply()
+		}
+		second := s.call("n1", test.second)
+		if s.write("n1", "log", test.second, true); test.concurrent {
+			reply()
+		}
+		second()
+		if story := s.story(); hasFinding(story, "Two concurrent requests") != test.want {
+			t.Errorf("%s: the findings are %+v", test.name, story.Findings)
+		}
 	}
 }

@@ -173,7 +173,7 @@ func (s *slice) addMoments(moments []time.Duration, keys []string) {
 		events := s.between(s.lastAt(at-tolerance-1), s.lastAt(at+tolerance))
 		for i := range events {
 			e := &events[i]
-			named := e.Cause != 0 && (e.Kind == trace.Emit || e.Kind == trace.Leader) && slices.Contains(keys, e.Node)
+			named := s.Event(e.Cause) != nil && (e.Kind == trace.Emit || e.Kind == trace.Leader) && slices.Contains(keys, e.Node)
 			if named && (nearest == nil || (e.At-at).Abs() < (nearest.At-at).Abs()) {
 				nearest = e
 			}

@@ -20,7 +20,7 @@ func (s *slice) addAfterDrops(op *operation) {
 	}
 	var dropped *trace.Event
 	for _, e := range op.carriers {
-		if e.Kind != nodes.ActionSend || e.Peer != read.end.Peer {
+		if e.Kind != nodes.ActionSend || e.Peer != s.replier(read) {
 			continue
 		}
 		if len(s.effects(e, nodes.ActionReceive)) > 0 {

@@ -55,7 +55,8 @@ func (s *slice) addDivergent() {
 		return
 	}
 	a, b := s.ops[0], s.ops[1]
-	if !a.ok() || !b.ok() || a.invoke.Body != b.invoke.Body || a.end.Peer == b.end.Peer || a.end.Body == b.end.Body || writes(a) || writes(b) {
+	differ := a.ok() && b.ok() && a.invoke.Body == b.invoke.Body && a.end.Body != b.end.Body
+	if !differ || s.replier(a) == s.replier(b) || writes(a) || writes(b) {
 		return
 	}
 	replies := map[string]int{} // for each value, a bit for each reply that has it
@@ -71,7 +72,7 @@ func (s *slice) addDivergent() {
 		return slices.ContainsFunc(slices.Concat(objects(op.invoke.Body)...), differs)
 	})
 	if a.end.IsCut() || b.end.IsCut() || len(found) == 0 {
-		found = s.storedByOne(a.end.Peer, b)
+		found = s.storedByOne(s.replier(a), b)
 	}
 	for _, op := range found[:min(len(found), maxRelated)] {
 		s.addOperation(op)
@@ -91,7 +92,7 @@ func (s *slice) storedByOne(node string, read *operation) []*operation {
 				return e.Kind == nodes.ActionWrite && e.Node == node && s.matcher.carries(&e, signature)
 			})
 		}
-		if stored(node) != stored(read.end.Peer) {
+		if stored(node) != stored(s.replier(read)) {
 			return []*operation{op}
 		}
 	}

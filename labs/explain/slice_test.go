@@ -2,6 +2,7 @@ package explain
 
 import (
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -200,4 +201,52 @@ func TestStoryShowsLastWriteOfNodeThatBrokeAfterRestart(t *testing.T) {
 	tr := s.trace()
 	wantSteps(t, tellIncident(tr, incident{cited: []int{0, 1}, crashes: crashes}), "n2 writes to log", "n2 restarts", "heartbeat")
 	wantNoStep(t, tellIncident(tr, incident{cited: []int{0, 1}}), "heartbeat")
+}
+
+func TestStoryKeepsAbortAmongRepeatedCommits(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	reply := s.call("n1", put)
+	stages := slices.Repeat([]string{"commit"}, maxAlike+3)
+	stages[maxAlike] = "abort"
+	texts := map[trace.ID]string{}
+	for _, stage := range stages {
+		body := `{"stage":"` + stage + `","key":"k1","value":"v100"}`
+		texts[s.write("n1", "log", body, true)] = body
+	}
+	reply()
+	s.safeGet("n1")
+	story := s.storyOf(func(tr *trace.Trace) {
+		for id, text := range texts {
+			tr.Event(id).Text = text
+		}
+	})
+	wantSteps(t, story, "commit", "abort", "(left out: 1 earlier write with this request)")
+}
+
+func TestOnlyLongStoryOmitsLateReplication(t *testing.T) {
+	for _, rounds := range []int{1, briefSteps / 2} {
+		s := &script{Recorder: trace.NewRecorder()}
+		for i := range rounds {
+			body := json.RawMessage(`{"type":"append","term":1,"index":` + strconv.Itoa(i) + `}`)
+			sent := s.do(nodes.ActionSend, "n1", nodes.Action{Peer: "n2", Body: body})
+			s.do(nodes.ActionReceive, "n2", nodes.Action{Peer: "n1", Cause: sent, Detail: "held"})
+			s.write("n2", "log", string(body), true)
+		}
+		sent := s.do(nodes.ActionSend, "n1", nodes.Action{Peer: "n3", Body: json.RawMessage(`{"type":"append","term":1}`)})
+		s.do(nodes.ActionDrop, "n3", nodes.Action{Peer: "n1", Cause: sent, Detail: "the link was cut"})
+		sl := emptySlice(s.trace())
+		sl.ops = []*operation{{}} // without an operation, every step is a key step
+		for i := range sl.Events {
+			e := &sl.Events[i]
+			e.Group, sl.events[e.ID] = "g", true
+		}
+		sl.shorten(nil)
+		kept := map[trace.Kind]int{}
+		for _, e := range sl.sorted() {
+			kept[e.Kind]++
+		}
+		if late := kept[nodes.ActionReceive] > 0; late != (rounds == 1) || kept[nodes.ActionWrite] != rounds || kept[nodes.ActionDrop] != 1 {
+			t.Errorf("of %d rounds, the story keeps %v", rounds, kept)
+		}
+	}
 }

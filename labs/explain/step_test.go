@@ -100,8 +100,13 @@ func TestStepOfAFaultNamesItsOnlyLink(t *testing.T) {
 	for want, links := range map[string][]history.Link{
 		"the link from n1 to n2": {there}, "the link between n1 and n2": {there, back}, "": {there, other},
 	} {
-		if got := linkText(links); got != want {
-			t.Errorf("got %q, want %q", got, want)
+		s := newServer()
+		s.log("ready")
+		sl := emptySlice(s.trace())
+		sl.horizon = 1
+		text := sl.faultSteps(history.Window{Kind: "clog", Hurts: links})[0].Text
+		if _, got, _ := strings.Cut(text, "; it affects "); got != want {
+			t.Errorf("got %q, want %q", text, want)
 		}
 	}
 }
@@ -110,4 +115,12 @@ func TestStepOfALogLineOmitsItsTimestamp(t *testing.T) {
 	s := newServer()
 	s.log("2026-01-01T00:00:20.427Z no vote")
 	wantText(t, s.stepTexts(trace.Log), "n1 logs: no vote")
+}
+
+func TestOmittedLogLinesWithoutARequest(t *testing.T) {
+	s := newServer()
+	s.log("no vote")
+	if got := emptySlice(s.trace()).omitted(2, &trace.Event{Kind: trace.Log}); got != "2 earlier log lines" {
+		t.Errorf("got %q", got)
+	}
 }

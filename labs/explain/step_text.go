@@ -92,11 +92,7 @@ func (s *slice) step(d *draft) Step {
 		st.Text += fmt.Sprintf(" (the last is %s, at %s)", s.name(last.Node), moment(last.At))
 	}
 	if n := s.repeats[h.ID]; n > 0 {
-		noun := "earlier message"
-		if h.Kind != nodes.ActionSend {
-			noun = "earlier " + string(h.Kind)
-		}
-		st.Text += " (left out: " + count(n, noun) + " with this request)"
+		st.Text += " (left out: " + s.omitted(n, h) + ")"
 	}
 	st.Label, st.Text = clip(st.Label, maxLabel), sentence(st.Text)
 	return st
@@ -167,6 +163,16 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 		st.Text += ": " + s.excerpt(h)
 	}
 	st.Text += s.deliveries(d)
+}
+
+// omitted describes n earlier events that are similar to e, and have no steps.
+func (s *slice) omitted(n int, e *trace.Event) string {
+	nouns := map[trace.Kind]string{nodes.ActionSend: "message", nodes.ActionWrite: "write", trace.Log: "log line"}
+	text := count(n, "earlier "+cmp.Or(nouns[e.Kind], "event"))
+	if slices.ContainsFunc(s.ops, func(op *operation) bool { return slices.Contains(op.carriers, e) }) {
+		text += " with this request"
+	}
+	return text
 }
 
 // trigger returns " on a timer (name)" if a timer caused the events of a step, and "" if it caused none. If it caused only

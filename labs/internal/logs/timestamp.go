@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// timestamp matches a date with a time of day at the start of a line, or after one short word such as a level or a process id.
-var timestamp = regexp.MustCompile(`^(\S{1,12} +)??\[?(?:(?:time|ts)="?)?` +
+// timestamp matches a date with a time of day at the start of a line, or after a level or a process id. After an ordinary
+// word, a time is a part of the message.
+var timestamp = regexp.MustCompile(`^((?:[^\sa-z]{1,12}|\[\w{1,10}\]) +)??\[?(?:(?:time|ts)="?)?` +
 	`(?:\d{4}[-/]\d\d[-/]\d\d[T ]|\d\d? [A-Z][a-z]{2} \d{4} |[A-Z][a-z]{2} +\d\d? )` +
 	`\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[-+]\d\d:?\d\d| UTC)?"?\]?:?\s+`)
 

@@ -14,6 +14,8 @@ func TestOnlyALeadingTimestampIsRemoved(t *testing.T) {
 		`time="2026-01-01T00:00:20+01:00" level=info`:     "level=info",
 		"the lease ends at 2026-01-01T00:00:20Z, or 1 s.": "",
 		"2026-01-01T00:00:20Z ":                           "",
+		"expires 2026-01-01T00:00:20Z on n1":              "",
+		"[info] 2026-01-01T00:00:20Z ready":               "[info] ready",
 		"12 keys":                                         "",
 	} {
 		if got := WithoutTimestamp(line); got != cmp.Or(want, line) {

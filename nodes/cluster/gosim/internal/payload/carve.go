@@ -59,6 +59,9 @@ func packedField(data []byte) (part, int) {
 		text := fmt.Sprintf("%s=%t", name, tag == isTrue)
 		return part{text: text, shape: text}, end + 1
 	case tag < 0x80:
+		if ' ' <= tag && len(rest) > 0 && ' ' <= rest[0] && rest[0] <= '~' { // text that follows a byte of a checksum
+			return part{}, 0
+		}
 		number = uint64(tag)
 	case 0xcc <= tag && tag <= 0xce: // unsigned, in 1, 2 or 4 bytes
 		size = 1 << (tag - 0xcc)

@@ -80,6 +80,7 @@ func conversations() map[string][]step {
 		"MessagePack": {
 			{true, "\x84\xa7LastLog\xcd\x01\x07\xa7Success\xc2\xa4Term\x32\xa4Addr\xa7n1:7000", `TCP port 7000: LastLog=263 Success=false Term=50 "Addr" "n1:7000"`},
 			{true, "\x82\xa5Delta\xd0\xff\xa4Term\xcd\x01", `TCP port 7000: "Delta" "Term"`},
+			{true, "\x01\xa4value-17\x00", `TCP port 7000: "value-17"`},
 		},
 		"TLS": {{true, "\x16\x03\x01 random text", "TLS port 7000: 15 bytes, encrypted"}},
 	}
