@@ -39,17 +39,18 @@ type (
 	}
 )
 
-// takes sends one Take in four to a random group, and the others to the group of the client's node. It ends with a Status.
+// takes sends one Take in four to a random group, and the others to the group of the client's node. It ends with two
+// Status requests, a second apart, because a member may apply the last command after another member has replied to it.
 type takes struct {
 	cluster  project.Cluster
 	tokens   int
-	finished map[nodes.ID]bool
+	statuses map[nodes.ID]int // replies to Status, by client
 }
 
 func (w *takes) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	home := project.Home(c)
 	if phase == history.Final {
-		return labs.Request{Body: Status{}, To: []nodes.ID{home}, Rest: time.Second}, !w.finished[c.ID]
+		return labs.Request{Body: Status{}, To: []nodes.ID{home}, Rest: time.Second}, w.statuses[c.ID] < 2
 	}
 	group := w.cluster.GroupOf(home)
 	if c.Rand.IntN(4) == 0 {
@@ -60,7 +61,9 @@ func (w *takes) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 }
 
 func (w *takes) Done(c *labs.Client, op *history.Op) {
-	_, w.finished[c.ID] = op.Out.(StatusOK)
+	if _, ok := op.Out.(StatusOK); ok {
+		w.statuses[c.ID]++
+	}
 }
 
 // numbersAreLinearizable checks that each group's numbers form one chain in real-time order, without refused tokens.
@@ -130,7 +133,7 @@ func kitLab(sizes ...int) labs.Lab {
 	return project.Project{Design: "kit", Stages: []project.Stage{{
 		Cluster:  cluster,
 		Protocol: []labs.Endpoint{{Request: Take{}, Replies: []any{TakeOK{}}}, {Request: Status{}, Replies: []any{StatusOK{}}}},
-		Workload: func(*rand.Rand) labs.Workload { return &takes{cluster: cluster, finished: map[nodes.ID]bool{}} },
+		Workload: func(*rand.Rand) labs.Workload { return &takes{cluster: cluster, statuses: map[nodes.ID]int{}} },
 		Rejected: func(_, out any) bool { e, ok := out.(wire.Error); return ok && e.Code == wire.Abort },
 		Writes:   func(*history.Op) []string { return []string{"take"} },
 		Guarantees: []labs.Guarantee{
