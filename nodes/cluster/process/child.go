@@ -170,7 +170,7 @@ func (k *child) reap(stderr *os.File, read, heard <-chan struct{}) {
 	}
 	signalGroup(k.cmd.Process.Pid, kill)
 	k.c.cell.clear(k.m.dir) // first, since it kills all at once; a fork bomb outruns sweep
-	sweep(k.mark + "\x00")
+	sweep(k.mark+"\x00", k.m.dir)
 	limit := time.Now().Add(leftTime)
 	k.out.SetReadDeadline(limit)
 	stderr.SetReadDeadline(limit)

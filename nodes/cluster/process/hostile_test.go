@@ -55,10 +55,10 @@ func be(character string, args []string) {
 		os.Exit(7)
 	case "silent":
 		time.Sleep(time.Hour)
-	case "daemon":
+	case "daemon", "daemon in a process group":
 		child := exec.Command(os.Args[0], "be", "lingering", filepath.Join(args[0], "pid"))
 		child.Env = []string{}
-		child.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+		child.SysProcAttr = &syscall.SysProcAttr{Setsid: character == "daemon", Setpgid: character != "daemon"}
 		child.Start()
 	case "daemons": // also one whose parent is no more
 		child := exec.Command(os.Args[0], "be", "fork", args[0])
@@ -166,6 +166,7 @@ func TestAHostileNodeGetsAVerdictAndLeavesNothing(t *testing.T) {
 		{"asks first", cmdHeld, nil},
 		{"daemon", cmdHeld, nil},
 		{"daemons", cmdHeld, nil},
+		{"daemon in a process group", cmdHeld, nil},
 		{"exits", cmdFailed, []string{"exited unexpectedly with status 7 before it answered init", "Traceback: no module named maelstrom"}},
 		{"crashes", cmdFailed, []string{"exited unexpectedly with status 2", "a node is expected to run until it is killed", "index out of cheese"}},
 		{"garbage", cmdFailed, []string{broke, "wrote a line that is not a message", "hello from a print statement", "all other output on standard error"}},

@@ -326,7 +326,7 @@ func (c *Cluster) Close() error {
 			<-m.busy
 		}
 	}
-	sweep(c.run + "/")
+	sweep(c.run+"/", c.dir)
 	c.keepDisks()
 	errs = append(errs, os.RemoveAll(c.dir))
 	c.claim.Close()

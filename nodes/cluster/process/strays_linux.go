@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,9 +44,9 @@ func shrinkPipe(pipe *os.File) {
 
 // A proc holds the status of a process.
 type proc struct {
-	pid, parent, group int
-	state              byte
-	began              string // its start time since the machine booted, in clock ticks
+	pid, parent, group, session int
+	state                       byte
+	began                       string // its start time since the machine booted, in clock ticks
 }
 
 // look reads the status of a process from /proc. It returns false if the process is gone.
@@ -61,7 +62,8 @@ func look(pid int) (proc, bool) {
 	}
 	parent, _ := strconv.Atoi(fields[1])
 	group, _ := strconv.Atoi(fields[2])
-	return proc{pid, parent, group, fields[0][0], fields[19]}, true
+	session, _ := strconv.Atoi(fields[3])
+	return proc{pid, parent, group, session, fields[0][0], fields[19]}, true
 }
 
 // processes returns the ids of all processes except this one.
@@ -91,21 +93,34 @@ func marked(prefix string) (pids []int) {
 }
 
 // orphans returns the processes without a LAB_RUN variable that the lab adopted when their parents exited. It also
-// reaps adopted zombies, which nothing else waits for. It does not reap process group leaders, which other code in this
-// process may have started.
-func orphans() (pids []int) {
-	self, mine := os.Getpid(), syscall.Getpgrp()
+// reaps adopted zombies, which nothing else waits for.
+//
+// Other code in this process, such as the simulator, also starts children in new process groups, and Linux does not tell
+// those from adopted ones. A child in the lab's session is therefore an orphan only if it works in the folder dir. A
+// zombie is reaped only if it is not the leader of its process group, and that leader has exited.
+func orphans(dir string) (pids []int) {
+	self, _ := look(os.Getpid())
 	for _, pid := range processes() {
 		p, ok := look(pid)
 		switch {
-		case !ok || p.parent != self || p.group == mine:
-		case p.state != 'Z' && markOf(pid) == "" && !environUnreadable(pid):
+		case !ok || p.parent != self.pid || p.group == self.group:
+		case p.state == 'Z':
+			if leader, exists := look(p.group); p.group != pid && (!exists || leader.state == 'Z') {
+				syscall.Wait4(pid, nil, syscall.WNOHANG, nil)
+			}
+		case markOf(pid) == "" && !environUnreadable(pid) && (p.session != self.session || worksIn(pid, dir)):
 			pids = append(pids, pid)
-		case p.state == 'Z' && p.group != pid:
-			syscall.Wait4(pid, nil, syscall.WNOHANG, nil)
 		}
 	}
 	return pids
+}
+
+// worksIn reports whether the working directory of a process is dir or a folder below it.
+func worksIn(pid int, dir string) bool {
+	current, err1 := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid))
+	dir, _ = filepath.Abs(dir)
+	dir, err2 := filepath.EvalSymlinks(dir)
+	return err1 == nil && err2 == nil && strings.HasPrefix(current+"/", dir+"/")
 }
 
 // markOf returns the LAB_RUN variable of a process followed by a NUL, or "" if the variable is missing or unreadable.
@@ -141,17 +156,17 @@ func halted(pid int) bool {
 	})
 }
 
-// sweep kills all orphans, and all processes whose LAB_RUN variable starts with prefix. It repeats until none is left,
-// since they may be forking. An orphan is killed only when it is seen twice, because a starting process briefly looks
-// like an orphan.
-func sweep(prefix string) {
+// sweep kills the [orphans] of the node or run whose folder is dir, and all processes whose LAB_RUN variable starts with
+// prefix. It repeats until none is left, since they may be forking. An orphan is killed only when it is seen twice,
+// because a starting process briefly looks like an orphan.
+func sweep(prefix, dir string) {
 	var seen []int
 	for range 50 {
 		left := marked(prefix)
 		for _, pid := range left {
 			syscall.Kill(pid, syscall.SIGKILL)
 		}
-		now := orphans()
+		now := orphans(dir)
 		for _, pid := range now {
 			if slices.Contains(seen, pid) {
 				syscall.Kill(pid, syscall.SIGKILL)

@@ -15,7 +15,7 @@ func newRun() string { return fmt.Sprintf("%d", os.Getpid()) }
 
 func shrinkPipe(*os.File)              {}
 func inherit()                         {}
-func sweep(string)                     {}
+func sweep(string, string)             {}
 func sweepAbandoned() []string         { return nil }
 func signalStrays(string, int, signal) {}
 func halted(int) bool                  { return true }
