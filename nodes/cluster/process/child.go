@@ -159,7 +159,7 @@ func explainStartError(err error) error {
 // leftTime is how long to keep reading the output of a process after it has exited.
 const leftTime = time.Second
 
-// reap waits for the process to exit, and then kills all its descendants.
+// reap waits for the process to exit, and then kills its descendants; [sweep] says which it finds.
 func (k *child) reap(stderr *os.File, read, heard <-chan struct{}) {
 	state, err := k.cmd.Process.Wait()
 	switch {

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A process that starts its own session leaves its node's process group. Such a process is found by its mark, the
+// A process may leave its node's process group, for a new group or session. Such a process is found by its mark, the
 // inherited environment variable LAB_RUN. If it has also removed the mark, it is recognized by its parent: the lab
 // process adopts it once the processes in between have exited.
 
@@ -96,10 +96,14 @@ func marked(prefix string) (pids []int) {
 // reaps adopted zombies, which nothing else waits for.
 //
 // Other code in this process, such as the simulator, also starts children in new process groups, and Linux does not tell
-// those from adopted ones. A child in the lab's session is therefore an orphan only if it works in the folder dir. A
-// zombie is reaped only if it is not the leader of its process group, and that leader has exited.
+// those from adopted ones. A child in the lab's session is therefore an orphan only if it works in the folder dir. An
+// unmarked child in another session always is, even if other code started it. A zombie is reaped only after the leader
+// of its process group has exited, and the leader itself is never reaped.
 func orphans(dir string) (pids []int) {
-	self, _ := look(os.Getpid())
+	self, ok := look(os.Getpid())
+	if !ok {
+		return nil
+	}
 	for _, pid := range processes() {
 		p, ok := look(pid)
 		switch {
@@ -156,9 +160,9 @@ func halted(pid int) bool {
 	})
 }
 
-// sweep kills the [orphans] of the node or run whose folder is dir, and all processes whose LAB_RUN variable starts with
-// prefix. It repeats until none is left, since they may be forking. An orphan is killed only when it is seen twice,
-// because a starting process briefly looks like an orphan.
+// sweep kills the processes that [orphans] returns for dir, and all processes whose LAB_RUN variable starts with prefix.
+// It repeats until none is left, since they may be forking. An orphan is killed only when it is seen twice, because a
+// starting process briefly looks like an orphan.
 func sweep(prefix, dir string) {
 	var seen []int
 	for range 50 {
