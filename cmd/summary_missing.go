@@ -59,9 +59,10 @@ func missingSeeds(sets []savedSet, all seedRange) (missing []string) {
 	}
 	for _, s := range sets {
 		gap(s.Seed)
-		if next = s.seeds().end; s.Sum.Runs < s.Seeds {
+		next = s.seeds().end
+		if done := s.Sum.Runs - s.Sum.Interrupted; done < s.Seeds {
 			missing = append(missing, fmt.Sprintf("incomplete: %s has %d of %s in %s",
-				withParts(sets, s.seeds()), s.Sum.Runs, phrase.Count(s.Seeds, "run"), filepath.Dir(s.path)))
+				withParts(sets, s.seeds()), done, phrase.Count(s.Seeds, "run"), filepath.Dir(s.path)))
 		}
 	}
 	gap(all.end)

@@ -35,6 +35,7 @@ func TestAMissingOrIncompletePartIsNamed(t *testing.T) {
 		rewrite(part, fmt.Sprint("old/", part), func(s *labs.Set) { s.Share = nil })
 	}
 	rewrite(3, "cut", func(s *labs.Set) { s.Sum.Runs, s.Sum.Passed = 1, 1 })
+	rewrite(3, "interrupted", func(s *labs.Set) { s.Sum.Interrupted = 1 })
 	rewrite(3, "damaged", func(s *labs.Set) { s.Share.Of = 0 })
 	rewrite(1, "killed/1", func(s *labs.Set) { s.Share = nil })
 	os.MkdirAll("killed/2/register", 0o777)
@@ -51,6 +52,7 @@ func TestAMissingOrIncompletePartIsNamed(t *testing.T) {
 		{"new/1 new/2", Unknown, "missing: part 3/3 (seeds 15 to 17)"},
 		{"new/1", Unknown, "missing: parts 2/3 to 3/3 (seeds 13 to 17)"},
 		{"new/1 new/2 cut", Unknown, "incomplete: part 3/3 (seeds 15 to 17) has 1 of 3 runs in cut"},
+		{"new/1 new/2 interrupted", Unknown, "6 of 7 runs were done (1 interrupted); incomplete: part 3/3 (seeds 15 to 17) has 2 of 3 runs"},
 		{"new/2 new/3 --quiet", Unknown, "part 1/3"},
 		{"new/2 new/3 --format junit", Unknown, `part 1/3 (seeds 11 to 12)</error>`},
 		{"new/2 new/3 --format github", Unknown, "::5 of 7 runs were done; missing: part 1/3"},

@@ -2,6 +2,7 @@ package labs_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -64,6 +65,25 @@ func TestInterruptDuringRecoveryIsNoViolation(t *testing.T) {
 	run, err := labs.Do(ctx, recommender.Lab(), o) // its recovery includes reports that only the final reads request
 	if err != nil || !run.Stopped || run.Verdict != history.Undetermined {
 		t.Fatalf("got %v with the violations %v", err, run.Violations())
+	}
+}
+
+func TestSetDoesNotCountInterruptedRunAsDone(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	lab, o := bounded(), options("none")
+	lab.Guarantees = func(nodes.Topology) []labs.Guarantee { // an undecided guarantee replaces the reason of the whole run
+		return []labs.Guarantee{{ID: "X1", Checker: checker.Func(func(*history.History) history.Result {
+			return history.Result{Verdict: history.Undetermined, Reason: "no final read"}
+		})}}
+	}
+	o.Tick = func(time.Duration, time.Duration, int) { interrupt() }
+	set, err := labs.DoSet(ctx, lab, o, 1, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := "0 of 1 runs were done (1 interrupted)"; set.Verdict != history.Undetermined || !strings.Contains(set.Reason, want) {
+		t.Errorf("the set is %s (%s), want unknown (%s)", set.Verdict, set.Reason, want)
 	}
 }
 

@@ -30,7 +30,7 @@ type Sum struct {
 	Stopped  bool  `json:"stopped,omitempty"`   // a set ended early; see SetOptions.FailFast
 	Known    Known `json:"known,omitempty"`     // see Options
 
-	Interrupted int `json:"interrupted,omitempty"` // runs with only known failures that were interrupted
+	Interrupted int `json:"interrupted,omitempty"` // the part of Runs that was interrupted; see Run.Stopped
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
@@ -144,7 +144,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.Operations.add(l.Operations)
 		sum.Activity = sum.Activity.plus(&l.activity)
 		sum.Impact = sum.Impact.plus(l.Impact.sum(l.Seed))
-		if l.Known && l.interrupted {
+		if l.interrupted {
 			sum.Interrupted++
 		}
 		hit := false

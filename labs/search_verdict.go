@@ -76,7 +76,11 @@ func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
 	failures := s.causes(history.Fail)
 	reasons := append(failures, s.causes(history.Undetermined)...)
 	if done := s.Runs - s.Interrupted; done < seeds {
-		reasons = append(reasons, fmt.Sprintf("%d of %d runs were done", done, seeds))
+		progress := fmt.Sprintf("%d of %d runs were done", done, seeds)
+		if s.Interrupted > 0 {
+			progress += fmt.Sprintf(" (%d interrupted)", s.Interrupted)
+		}
+		reasons = append(reasons, progress)
 	}
 	if s.Stopped { // coverage gaps are expected
 		reasons = append(reasons, "stopped at the first failure")
