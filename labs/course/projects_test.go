@@ -194,8 +194,13 @@ func wantExpectedLosses(t *testing.T, g *grade.Grader, dir string) {
 	points, lost := losses(t, g, goProgram(t, dir))
 	t.Logf("%v points; it loses %q", points, slices.Sorted(maps.Keys(lost)))
 	missed := strings.Fields(lost["all runs: clean"] + " -")[:1] // the reason starts with the guarantee
-	for name := range lost {
+	// A required guarantee may have no points of its own.
+	required := regexp.MustCompile(`the task requires (.+), which held in no run`)
+	for name, reason := range lost {
 		missed = append(missed, name[strings.LastIndex(name, " ")+1:])
+		if m := required.FindStringSubmatch(reason); m != nil {
+			missed = append(missed, strings.Split(m[1], " and ")...)
+		}
 	}
 	listed := func(id string) bool { return slices.Contains(strings.Split(expected[3], " or "), id) }
 	if points < least || points > most || !slices.ContainsFunc(missed, listed) {
