@@ -46,7 +46,8 @@ func savedBugs() []savedBug {
 		raft("nonvoter-term", "nonvoter.yaml --time 20s --set raft=1.3.10", "raft=1.3.11"),
 		etcd("single-member", "one-member.yaml"),
 		etcd("watch", "watch.yaml"),
-		etcd("leases", "ttl.yaml"),
+		// With all faults, the search first finds the paused leader that revokes leases, which 3.7.5 does not fix.
+		etcd("leases", "ttl.yaml --nemesis disk:leader:delay=8s"),
 	}
 }
 
