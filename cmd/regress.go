@@ -50,8 +50,8 @@ run violates a guarantee. PATH is a file or a folder of files. Each regression r
 another build may make different random choices. The regression of a compose file runs on fresh
 containers, or in the simulator if it says "on: sim".
 
-regress also reports regressions that no longer test anything, because a fault never took effect
-or the guarantee was not judged.
+A regression tests nothing if most of its runs were undecided, as when a fault never took effect
+or the guarantee was not judged, or if its power is below 5%.
 
 Each "holds" comes with its power: the probability that its runs would have caught the bug. The
 power follows from the hit rate in the file. --measure renews that rate, on a build with the bug.
@@ -146,6 +146,13 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	verdict, results := history.Pass, []regression.Result{}
 	bar := a.bar(f.output.Quiet)
 	for i, r := range all {
+		if ctx.Err() != nil {
+			skipped := regression.Result{File: files[i], Lab: r.Lab, Guarantee: r.Guarantee, Since: r.Holds}
+			skipped.Command = a.commandLine("regress", files[i])
+			r.Judge(&skipped, regression.Runs{Interrupted: true})
+			verdict, results = max(verdict, skipped.Verdict), append(results, skipped)
+			continue
+		}
 		if f.measure && r.goTest == nil {
 			bar.Clear()
 			if err := a.measureAgain(ctx, files[i], r, f.overridesFor(r, overrides), f); err != nil {
@@ -176,10 +183,6 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 		}
 		verdict = max(verdict, found.Verdict)
 		results = append(results, found)
-		if ctx.Err() != nil {
-			verdict = max(verdict, history.Undetermined)
-			break
-		}
 	}
 	bar.Clear()
 	if err := f.output.PrintRegressions(results, verdict, time.Since(f.store.Started)); err != nil {
@@ -270,7 +273,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	t = regression.Result{File: name, Lab: lab.Name, Guarantee: r.Guarantee, Since: r.Holds, Command: again}
 	var mu sync.Mutex
 	var first store.KeepFirst
-	failures, unjudged := map[uint64]regression.Failure{}, ""
+	failures, unjudged := map[uint64]regression.Failure{}, map[uint64]string{}
 	keep := func(run *labs.Run) (string, error) {
 		mu.Lock()
 		if run.Verdict == history.Fail {
@@ -278,7 +281,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		}
 		for _, j := range run.Judged {
 			if j.ID == r.ID() && j.Verdict != history.Pass {
-				unjudged = j.Reason
+				unjudged[run.Options.Seed] = j.Reason
 			}
 		}
 		mu.Unlock()
@@ -295,55 +298,20 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	if err != nil {
 		return t, abortedError(st, lab, fmt.Errorf("%s: %w", name, err))
 	}
-	t.Runs, t.Took = len(set.Runs), time.Since(started)
-	if broke := slices.DeleteFunc(slices.Clone(set.Runs), func(l labs.Line) bool { return l.Verdict != history.Fail }); len(broke) > 0 {
-		l := slices.MinFunc(broke, func(a, b labs.Line) int { return cmp.Compare(failures[a.Seed].Kind, failures[b.Seed].Kind) })
-		failure := failures[l.Seed]
-		t.Verdict, t.Outcome, t.Seed = history.Fail, regression.Breaks, l.Seed
-		t.Guarantee, t.Reason, t.Operations = failure.Guarantee, cmp.Or(failure.Reason, l.Why())+failure.Note, failure.Operations
-		if !first.Removed(l.Seed) {
-			t.Folder = l.Folder
+	runs := countRuns(r.File, lab, set, unjudged)
+	runs.Interrupted, runs.Overridden = ctx.Err() != nil, overrides["on"] != "" || overrides["check"] != ""
+	for _, l := range set.Runs {
+		failure, failed := failures[l.Seed]
+		if !failed || runs.Failure != nil && runs.Failure.Kind <= failure.Kind {
+			continue
 		}
-		switch {
-		case failure.Kind == regression.Expected:
-			t.Verdict, t.Outcome = history.Pass, regression.BreaksStill
-		case r.Holds != "":
-			t.Outcome = regression.BreaksAnew
-		}
-		return t, nil
-	}
-	upheld := set.Upheld(r.ID())
-	if g, ok := lab.Assertion(r.ID()); ok && !g.Once { // a program does not report an assertion that it never reaches
-		upheld = len(set.With(history.Pass))
-	}
-	if upheld > 0 {
-		t.Verdict, t.Outcome = history.Pass, regression.Holds
-		t.Power, t.Reason = r.Power(upheld)
-		if overrides["on"] != "" || overrides["check"] != "" {
-			t.Power, t.Reason = nil, "power unknown: the hit rate does not apply with --on or --check"
-		}
-		if r.Open != "" {
-			t.Outcome = regression.HoldsNow
-		}
-		return t, nil
-	}
-	t.Verdict, t.Outcome = history.Undetermined, regression.TestsNothing
-	known := r.ID() == "" || slices.ContainsFunc(set.Guarantees, func(c labs.Count) bool { return c.ID == r.ID() })
-	switch {
-	case ctx.Err() != nil:
-		t.Reason = "the run was interrupted"
-	case !known && lab.Assertions != nil:
-		t.Reason = fmt.Sprintf("no run reached %s; an assertion gets another id when its message changes", r.ID())
-	case !known:
-		t.Reason = fmt.Sprintf("lab %s has no guarantee or check %s", lab.Name, r.ID())
-	case unjudged != "":
-		t.Reason = unjudged
-	default:
-		for _, l := range set.Runs {
-			if l.Reason != "" {
-				t.Reason = l.Reason
-			}
+		failure.Reason = cmp.Or(failure.Reason, l.Why())
+		runs.Failure, t.Folder = &failure, l.Folder
+		if first.Removed(l.Seed) {
+			t.Folder = ""
 		}
 	}
+	r.Judge(&t, runs)
+	t.Took = time.Since(started)
 	return t, nil
 }

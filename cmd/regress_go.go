@@ -171,27 +171,21 @@ func (a *app) runGoRegression(ctx context.Context, name string, r *regressionRun
 
 // judgeGoRegression fills in the result of a regression from the runs of its test.
 func judgeGoRegression(result *regression.Result, r *regression.File, t *gotest.Test, interrupted bool) {
-	result.Runs, result.Reason = t.Runs, t.Rate()
+	runs := regression.Runs{Done: t.Runs, Why: t.Rate(), Interrupted: interrupted}
+	if t.Unknown == 0 { // an unknown run may be the bug itself
+		runs.Decided = t.Runs - t.Skipped
+	}
 	if len(t.Groups) > 0 {
 		first := t.Groups[0]
-		result.Seed, result.Reason, result.Command = first.Seeds[0], first.Reason, first.Command
-	}
-	switch {
-	case t.Verdict == history.Fail && r.Open != "":
-		result.Verdict, result.Outcome = history.Pass, regression.BreaksStill
-	case t.Verdict == history.Fail && r.Holds != "":
-		result.Verdict, result.Outcome = history.Fail, regression.BreaksAnew
-	case t.Verdict == history.Fail:
-		result.Verdict, result.Outcome = history.Fail, regression.Breaks
-	case interrupted:
-		result.Reason = "the run was interrupted"
-	case t.Verdict == history.Pass:
-		result.Verdict, result.Outcome = history.Pass, regression.Holds
-		result.Power, result.Reason = r.Power(t.Runs - t.Skipped)
-		if r.Open != "" {
-			result.Outcome = regression.HoldsNow
+		runs.Why, result.Command = first.Reason, first.Command
+		if first.Verdict == history.Fail {
+			runs.Failure = &regression.Failure{Seed: first.Seeds[0], Guarantee: r.Guarantee, Reason: first.Reason}
 		}
 	}
+	if runs.Failure != nil && r.Open != "" {
+		runs.Failure.Kind = regression.Expected
+	}
+	r.Judge(result, runs)
 }
 
 // measureGoRegression measures the failure rate of a test with the seeds after the file's first, and updates the file. It

@@ -68,15 +68,15 @@ func (a *app) measure(ctx context.Context, m *hitrate.Meter, lab labs.Lab, o lab
 func chooseSeeds(r *regression.File, s hitrate.Sample, budget time.Duration, fewest int) (int, string) {
 	needed := blindSeeds
 	if s.Hits > 0 {
-		needed = s.Needed()
+		needed = s.NeededSeeds()
 	}
 	seeds := max(min(needed, s.Affordable(budget)), fewest)
 	r.SetRate(s.Rate, seeds)
 	_, text := r.Power(seeds)
 	short := fmt.Sprintf("%s; --budget %s does not allow %g%%", text, phrase.Duration(budget), 100*hitrate.Goal)
 	switch {
-	case s.Hits == 0:
-		return seeds, short + ", so the file may miss the bug after any change"
+	case r.Weak(seeds):
+		return seeds, short + ", so the file may miss the bug after any change, and is unknown unless it fails"
 	case seeds < needed:
 		return seeds, fmt.Sprintf("%s, which needs %d runs", short, needed)
 	}

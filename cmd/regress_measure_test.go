@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/hitrate"
 	"faultlab/cmd/internal/regression"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
@@ -189,4 +191,73 @@ faults:
 	typeShop(t, Failed, "lab regress r.yaml")
 	put(t, "r.yaml", strings.Replace(text, "30 acks", "30000 acks", 1))
 	wantAll(t, typeShop(t, Unknown, "lab regress r.yaml"), "cues")
+}
+
+// undecidedLab has one guarantee. It passes in the first run of each period, and has the given result in the others.
+func undecidedLab(period int64, others history.Result) labs.Lab {
+	var runs atomic.Int64
+	l := register.Lab()
+	l.Defaults.Calm = time.Second
+	l.Guarantees = func(nodes.Topology) []labs.Guarantee {
+		check := func(*history.History) history.Result {
+			if runs.Add(1)%period == 0 {
+				return history.Passed("fine")
+			}
+			return others
+		}
+		return []labs.Guarantee{{ID: "C1", Name: "planted", Checker: checker.Func(check)}}
+	}
+	return l
+}
+
+func TestRegressionWithTooFewDecidedRunsIsUnknown(t *testing.T) {
+	t.Chdir(t.TempDir())
+	budget, scarce := history.Doubted("no budget left"), history.Scarce("only 2 reads")
+	write := func(fields string, rate hitrate.Rate) {
+		r, err := regression.Parse("r.yaml", []byte("format: 1\nlab: register\n"+fields+
+			"\nrun: {seed: 1, seeds: 10, time: 1s, rate: 10}\nfaults: []\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if rate.Runs > 0 {
+			r.SetRate(rate, 10)
+		}
+		text, err := r.Encode(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		put(t, "r.yaml", string(text))
+	}
+	for _, test := range []struct {
+		fields string
+		rate   hitrate.Rate
+		period int64
+		others history.Result
+		status int
+		want   string
+	}{
+		{"promise: C1", hitrate.Rate{}, 5, budget, Unknown, "2 of 10 runs decided: no budget left; correct that cause"},
+		{"promise: C1\nopen: later", hitrate.Rate{}, 5, budget, Unknown, "2 of 10 runs decided"},
+		{"", hitrate.Rate{}, 5, budget, Unknown, "2 of 10 runs decided"},
+		{"promise: C1", hitrate.Rate{}, 2, budget, Held, "5 of 10 runs undecided: no budget left"},
+		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 40}, 5, budget, Unknown, "2 of 10 runs decided"},
+		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 20}, 5, budget, Held, "power 98% with 2 runs"},
+		{"promise: C1", hitrate.Rate{Hits: 0, Runs: 40}, 1, budget, Unknown, "is too low; raise seeds"},
+		{"promise: C1", hitrate.Rate{Hits: 1, Runs: 400}, 1, budget, Unknown, "is too low; raise seeds"},
+		{"promise: C1", hitrate.Rate{}, 99, scarce, Unknown, "0 of 10 runs decided: only 2 reads"},
+		{"promise: C1\nbroke: once", hitrate.Rate{}, 99, scarce, Held, "1 holds"},
+		{"promise: C1", hitrate.Rate{Hits: 20, Runs: 40}, 99, scarce, Held, "with 10 runs"},
+	} {
+		write(test.fields, test.rate)
+		expect(t, undecidedLab(test.period, test.others), "regress r.yaml", test.status, test.want)
+	}
+	write("promise: C1", hitrate.Rate{})
+	for format, verdict := range map[string]string{
+		"json": `"verdict": "unknown"`, "markdown": "Regressions: unknown", "github": "::warning", "junit": `errors="1"`,
+	} {
+		expect(t, undecidedLab(5, budget), "regress r.yaml --note --format "+format, Unknown, verdict, "2 of 10 runs decided")
+	}
+	if text := contents(t, "r.yaml"); strings.Contains(text, "holds") {
+		t.Errorf("--note has recorded a pass:\n%s", text)
+	}
 }

@@ -81,6 +81,14 @@ func (s *Sample) add(other Sample) {
 	}
 }
 
+// NeededSeeds is like [Rate.Needed], but adds seeds if many runs were unknown, since those do not count for the power.
+func (s *Sample) NeededSeeds() int {
+	if 4*s.ineffective <= s.Runs {
+		return s.Needed()
+	}
+	return s.Needed() * s.Runs / max(s.Runs-s.ineffective, s.Hits)
+}
+
 // Affordable returns how many runs like those of the sample fit into a budget, from 1 to MaxRuns.
 func (s *Sample) Affordable(budget time.Duration) int {
 	each := s.cost / time.Duration(max(s.Runs, 1))

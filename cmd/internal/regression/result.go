@@ -13,7 +13,7 @@ const (
 	Breaks       = "breaks"        // it fails, and was not known to pass
 	BreaksStill  = "breaks still"  // it fails, as its file says
 	HoldsNow     = "holds now"     // it passes, although its file says that it fails
-	TestsNothing = "tests nothing" // a fault never took effect, or the guarantee was not judged
+	TestsNothing = "tests nothing" // too few runs were decided, or their power is too low
 )
 
 // A Result is the result of one regression, as --format json prints it.

@@ -104,6 +104,7 @@ const (
 // A Failure describes a failed run of a regression.
 type Failure struct {
 	Kind       FailureKind
+	Seed       uint64
 	Guarantee  string // its id and name; "" for a crash
 	Reason     string // "" if the run's own summary serves
 	Note       string // a clause that says why an open file does not excuse the failure
@@ -113,6 +114,7 @@ type Failure struct {
 // Failure describes the failure of a run that matters most: one that an open file does not excuse, or else that of the
 // file's guarantee, or else the most basic one.
 func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
+	f.Seed = run.Options.Seed
 	id, all := r.ID(), run.Violations()
 	unexpected := r.Known("").New(run.Signatures())
 	switch {
