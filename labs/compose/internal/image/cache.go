@@ -1,8 +1,11 @@
 package image
 
 import (
+	"archive/tar"
+	"bufio"
 	"bytes"
-	"crypto/rand"
+	"cmp"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -31,19 +34,26 @@ const (
 type cache struct {
 	dir     string
 	scratch string // inside dir, or equal to it if the user has no cache
+	limit   size
+}
+
+// A source is an image that is not in the cache yet.
+type source struct {
+	config []byte
+	layers []func() (io.ReadCloser, error) // each opens an uncompressed layer
 }
 
 // openCache opens the user's cache. Without one, it returns a cache that lasts until close. The caller calls close.
-func openCache() (*cache, error) {
+func openCache(limit size) (*cache, error) {
 	if dir, err := os.UserCacheDir(); err == nil {
 		dir = filepath.Join(dir, "lab", "images")
 		_ = os.MkdirAll(dir, 0o700) // MkdirTemp notices a failure
 		if scratch, err := os.MkdirTemp(dir, scratchPrefix); err == nil {
-			return &cache{dir: dir, scratch: scratch}, nil
+			return &cache{dir: dir, scratch: scratch, limit: limit}, nil
 		}
 	}
 	dir, err := os.MkdirTemp("", "lab-images-")
-	return &cache{dir: dir, scratch: dir}, err
+	return &cache{dir: dir, scratch: dir, limit: limit}, err
 }
 
 // close removes the temporary files. Layers that are mapped stay readable.
@@ -51,7 +61,8 @@ func (c *cache) close() { _ = os.RemoveAll(c.scratch) }
 
 // remember returns the digest of the image with this key. It calls get and stores the result, unless the whole image was
 // stored less than maxAge ago.
-func (c *cache) remember(key string, maxAge time.Duration, get func() (v1.Image, error)) (v1.Hash, error) {
+func (c *cache) remember(ctx context.Context, key string, maxAge time.Duration,
+	get func() (source, error)) (v1.Hash, error) {
 	name := filepath.Join(c.dir, fmt.Sprintf("%s%x", namePrefix, sha256.Sum256([]byte(key))))
 	if info, err := os.Stat(name); err == nil && time.Since(info.ModTime()) < maxAge {
 		text, _ := os.ReadFile(name) // an unreadable file is no digest
@@ -65,7 +76,7 @@ func (c *cache) remember(key string, maxAge time.Duration, get func() (v1.Image,
 	if err != nil {
 		return v1.Hash{}, err
 	}
-	digest, err := c.store(image)
+	digest, err := c.store(ctx, image)
 	if err != nil {
 		return digest, err
 	}
@@ -77,54 +88,67 @@ func (c *cache) remember(key string, maxAge time.Duration, get func() (v1.Image,
 	return digest, os.Rename(file, name)
 }
 
-// store adds the layers and the configuration of an image.
-func (c *cache) store(image v1.Image) (digest v1.Hash, err error) {
-	text, err := image.RawConfigFile()
+// store adds the layers and the configuration of an image. It adds no file unless it has read the whole image.
+func (c *cache) store(ctx context.Context, image source) (digest v1.Hash, err error) {
+	config, err := v1.ParseConfigFile(bytes.NewReader(image.config))
 	if err != nil {
 		return digest, err
 	}
-	config, err := v1.ParseConfigFile(bytes.NewReader(text))
-	if err != nil {
-		return digest, err
-	}
-	layers, err := image.Layers()
-	if err != nil {
-		return digest, err
-	}
-	if len(layers) != len(config.RootFS.DiffIDs) {
+	if len(image.layers) != len(config.RootFS.DiffIDs) {
 		return digest, errors.New("the manifest and the configuration of the image list different layers")
 	}
-	for i, layer := range layers {
-		if err := c.add(config.RootFS.DiffIDs[i], layer.Uncompressed); err != nil {
+	total, staged := &meter{limit: c.limit}, map[v1.Hash]string{}
+	for i, layer := range config.RootFS.DiffIDs {
+		cached, _ := c.use(layer) // Stat notices a missing file
+		info, err := os.Stat(cmp.Or(staged[layer], cached))
+		if err == nil {
+			total.used.bytes += info.Size()
+		} else {
+			staged[layer], err = c.unpack(ctx, layer, image.layers[i], total)
+		}
+		if err := cmp.Or(err, total.check(0)); err != nil {
 			return digest, fmt.Errorf("layer %d: %w", i+1, err)
 		}
 	}
-	digest, _, _ = v1.SHA256(bytes.NewReader(text)) // reading from memory cannot fail
-	return digest, c.add(digest, func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(text)), nil })
+	digest, _, _ = v1.SHA256(bytes.NewReader(image.config)) // reading from memory cannot fail
+	if staged[digest], err = c.spool(bytes.NewReader(image.config)); err != nil {
+		return digest, err
+	}
+	for _, file := range staged {
+		if err := cmp.Or(syncFile(file), ctx.Err()); err != nil {
+			return digest, err
+		}
+	}
+	for name, file := range staged {
+		if err := os.Rename(file, filepath.Join(c.dir, name.Hex)); err != nil {
+			return digest, err
+		}
+	}
+	return digest, nil
 }
 
-// add stores the data of a digest, unless the cache has it.
-func (c *cache) add(digest v1.Hash, open func() (io.ReadCloser, error)) error {
-	if _, err := c.use(digest); err == nil {
-		return nil
-	}
+// unpack copies a layer to a new temporary file, verifies its digest, and returns the file's path.
+func (c *cache) unpack(ctx context.Context, digest v1.Hash, open func() (io.ReadCloser, error),
+	total *meter) (string, error) {
 	input, err := open()
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer input.Close()
-	hash := sha256.New()
-	file, err := c.spool(io.TeeReader(input, hash))
+	file, err := os.CreateTemp(c.scratch, "")
 	if err != nil {
-		return err
+		return "", err
+	}
+	hash, output := sha256.New(), bufio.NewWriterSize(file, 1<<20)
+	copied := io.TeeReader(interruptibleReader{ctx, input}, io.MultiWriter(hash, output))
+	err = total.scan(copied, func(*tar.Header, io.Reader) error { return nil })
+	if err := cmp.Or(err, output.Flush(), file.Close()); err != nil {
+		return "", err
 	}
 	if actual := fmt.Sprintf("sha256:%x", hash.Sum(nil)); actual != digest.String() {
-		return fmt.Errorf("the data is damaged: its digest is %s instead of %s", actual, digest)
+		return "", fmt.Errorf("the data is damaged: its digest is %s instead of %s", actual, digest)
 	}
-	if err := syncFile(file); err != nil {
-		return err
-	}
-	return os.Rename(file, filepath.Join(c.dir, digest.Hex))
+	return file.Name(), nil
 }
 
 // use returns the file of a digest, and protects it from trim.
@@ -173,20 +197,12 @@ func (c *cache) trim() {
 
 // spool copies data to a new temporary file, and returns its path.
 func (c *cache) spool(data io.Reader) (string, error) {
-	file := filepath.Join(c.scratch, rand.Text())
-	return file, writeFile(file, data)
-}
-
-func writeFile(name string, data io.Reader) error {
-	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-		return err
-	}
-	file, err := os.Create(name)
+	file, err := os.CreateTemp(c.scratch, "")
 	if err != nil {
-		return err
+		return "", err
 	}
 	_, err = io.Copy(file, data)
-	return errors.Join(err, file.Close())
+	return file.Name(), errors.Join(err, file.Close())
 }
 
 func syncFile(name string) error {

@@ -33,6 +33,7 @@ type Image struct {
 type Loader struct {
 	project  *types.Project
 	progress func(step string)
+	limit    size
 
 	bySource map[string]*Image
 	byDigest map[v1.Hash]*Image
@@ -43,13 +44,16 @@ func NewLoader(project *types.Project, progress func(step string)) *Loader {
 	if progress == nil {
 		progress = func(string) {}
 	}
-	return &Loader{project: project, progress: progress, bySource: map[string]*Image{}, byDigest: map[v1.Hash]*Image{}}
+	return &Loader{
+		project: project, progress: progress, limit: size{maxBytes, maxFiles},
+		bySource: map[string]*Image{}, byDigest: map[v1.Hash]*Image{},
+	}
 }
 
 // Load returns the image of a service. The error is a *docker.StartError unless ctx is done.
 func (l *Loader) Load(ctx context.Context, service types.ServiceConfig) (*Image, error) {
-	source, _ := json.Marshal([]any{service.Image, service.Build, service.Platform, service.PullPolicy})
-	if image := l.bySource[string(source)]; image != nil {
+	key, _ := json.Marshal([]any{service.Image, service.Build, service.Platform, service.PullPolicy})
+	if image := l.bySource[string(key)]; image != nil {
 		return image, nil
 	}
 	image, err := l.load(ctx, service)
@@ -60,7 +64,7 @@ func (l *Loader) Load(ctx context.Context, service types.ServiceConfig) (*Image,
 	} else if err != nil {
 		return nil, &docker.StartError{Service: service.Name, Why: "has no usable image: " + plainLines(err.Error())}
 	}
-	l.bySource[string(source)] = image
+	l.bySource[string(key)] = image
 	return image, nil
 }
 
@@ -74,7 +78,7 @@ func plainLines(text string) string {
 }
 
 func (l *Loader) load(ctx context.Context, service types.ServiceConfig) (*Image, error) {
-	c, err := openCache()
+	c, err := openCache(l.limit)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +106,7 @@ func (l *Loader) load(ctx context.Context, service types.ServiceConfig) (*Image,
 // fetch puts the image of a service into the cache, unless it is there, and returns its digest.
 func (l *Loader) fetch(ctx context.Context, c *cache, service types.ServiceConfig) (v1.Hash, error) {
 	if file.IsArchive(service.Image) {
-		return l.fetchArchive(ctx, c, service.Image)
+		return l.fetchArchive(ctx, c, service.Image, variantOf(service.Platform))
 	}
 	digest, err := l.fetchFromEngine(ctx, c, service)
 	noEngine, is := errors.AsType[*docker.Cannot](err)
@@ -117,21 +121,21 @@ func (l *Loader) fetch(ctx context.Context, c *cache, service types.ServiceConfi
 
 func (l *Loader) fetchFromEngine(ctx context.Context, c *cache, service types.ServiceConfig) (digest v1.Hash, err error) {
 	err = docker.ExportImage(ctx, l.project, service, l.progress, func(id string, save func() (io.ReadCloser, error)) error {
-		digest, err = c.remember("engine "+id, forever, func() (v1.Image, error) {
+		digest, err = c.remember(ctx, "engine "+id, forever, func() (source, error) {
 			l.progress("copying the image of " + service.Name + " from Docker")
 			archive, err := save()
 			if err != nil {
-				return nil, err
+				return source{}, err
 			}
 			defer archive.Close()
-			return readArchive(ctx, c, archive)
+			return readArchive(ctx, c, archive, variantOf(service.Platform))
 		})
 		return err
 	})
 	return digest, err
 }
 
-func (l *Loader) fetchArchive(ctx context.Context, c *cache, name string) (v1.Hash, error) {
+func (l *Loader) fetchArchive(ctx context.Context, c *cache, name, variant string) (v1.Hash, error) {
 	file, err := os.Open(archivePath(l.project.WorkingDir, name))
 	if err != nil {
 		return v1.Hash{}, err
@@ -144,15 +148,17 @@ func (l *Loader) fetchArchive(ctx context.Context, c *cache, name string) (v1.Ha
 	if !info.Mode().IsRegular() {
 		return v1.Hash{}, fmt.Errorf("%s is not a tar file", file.Name())
 	}
+	if err := (&meter{limit: c.limit}).check(info.Size()); err != nil {
+		return v1.Hash{}, fmt.Errorf("read %s: %w", file.Name(), err)
+	}
+	l.progress("reading " + name)
 	// The size and the time do not identify an archive: tar pads its files, and reproducible builds fix their times.
-	sum, _, err := v1.SHA256(io.NewSectionReader(file, 0, info.Size()))
+	sum, _, err := v1.SHA256(interruptibleReader{ctx, io.NewSectionReader(file, 0, info.Size())})
 	if err != nil {
 		return v1.Hash{}, err
 	}
-	digest, err := c.remember("archive "+sum.String(), forever, func() (v1.Image, error) {
-		l.progress("reading " + name)
-		return readArchive(ctx, c, file)
-	})
+	key := fmt.Sprintf("archive %s for %s/%s", sum, platform(), variant)
+	digest, err := c.remember(ctx, key, forever, func() (source, error) { return readArchive(ctx, c, file, variant) })
 	if err != nil {
 		err = fmt.Errorf("read %s: %w", file.Name(), err)
 	}

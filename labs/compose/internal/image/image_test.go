@@ -118,7 +118,8 @@ func TestIndexThatListsItselfIsRefused(t *testing.T) {
 	dir, folder, hex := isolate(t), t.TempDir(), strings.Repeat("0", 64)
 	index := `{"manifests": [{"mediaType": "application/vnd.oci.image.index.v1+json", "digest": "sha256:` + hex + `"}]}`
 	for _, name := range []string{"index.json", "blobs/sha256/" + hex} {
-		must(t, writeFile(filepath.Join(folder, name), strings.NewReader(index)))
+		must(t, os.MkdirAll(filepath.Dir(filepath.Join(folder, name)), 0o777))
+		must(t, os.WriteFile(filepath.Join(folder, name), []byte(index), 0o666))
 	}
 	must(t, exec.Command("tar", "-cf", filepath.Join(dir, "loop.tar"), "-C", folder, ".").Run())
 	expectError(t, dir, named("oci-archive:loop.tar", ""), "nested indexes")

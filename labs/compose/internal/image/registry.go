@@ -25,18 +25,34 @@ func (l *Loader) fetchFromRegistry(ctx context.Context, c *cache, service types.
 	if policy != types.PullPolicyAlways && policy != types.PullPolicyRefresh {
 		maxAge = forever
 	}
-	digest, err := c.remember("registry "+reference.Name(), maxAge, func() (v1.Image, error) {
+	digest, err := c.remember(ctx, "registry "+reference.Name(), maxAge, func() (source, error) {
 		if policy == types.PullPolicyNever {
-			return nil, fmt.Errorf("its pull_policy is %s", policy)
+			return source{}, fmt.Errorf("its pull_policy is %s", policy)
 		}
 		l.progress("pulling " + service.Image)
-		return remote.Image(reference, remote.WithContext(ctx), remote.WithPlatform(platform()),
-			remote.WithAuthFromKeychain(authn.DefaultKeychain),
-			remote.WithRetryBackoff(remote.Backoff{Duration: 200 * time.Millisecond, Factor: 3, Steps: 3}))
+		return pull(ctx, reference)
 	})
 	if err != nil {
 		err = fmt.Errorf("no Docker engine answers, and %s cannot be pulled: %w\n"+
 			"check the name, start Docker, or name an archive, as in image: oci-archive:./server.tar", service.Image, err)
 	}
 	return digest, err
+}
+
+// pull reads the configuration of an image. The layers are downloaded when they are opened.
+func pull(ctx context.Context, reference name.Reference) (pulled source, err error) {
+	image, err := remote.Image(reference, remote.WithContext(ctx), remote.WithPlatform(platform()),
+		remote.WithAuthFromKeychain(authn.DefaultKeychain),
+		remote.WithRetryBackoff(remote.Backoff{Duration: 200 * time.Millisecond, Factor: 3, Steps: 3}))
+	if err != nil {
+		return pulled, err
+	}
+	if pulled.config, err = image.RawConfigFile(); err != nil {
+		return pulled, err
+	}
+	layers, err := image.Layers()
+	for _, layer := range layers {
+		pulled.layers = append(pulled.layers, layer.Uncompressed)
+	}
+	return pulled, err
 }
