@@ -82,3 +82,14 @@ func TestFailureOfSimulatorInChildEndsContainer(t *testing.T) {
 		t.Errorf("the error is %v, and the output is:\n%s", err, c.output("n1"))
 	}
 }
+
+func TestUlimitsApplyToChildrenAndRootCannotRaiseThem(t *testing.T) {
+	s := ordinary("n1", "bash", "-c", `sh -c 'echo files $(ulimit -Sn) $(ulimit -Hn)'; ulimit -n 41 || echo refused
+		grep locked /proc/self/limits | tr -s ' '; echo 30>/dev/null || echo beyond`)
+	s.Program.Ulimits = map[string]Ulimit{"nofile": {30, 40}, "memlock": {4096, -1}}
+	c := start(t, 1, s)
+	c.runToExit("n1")
+	for _, text := range []string{"files 30 40", "refused", "Max locked memory 4096 unlimited", "beyond"} {
+		c.expect("n1", text)
+	}
+}

@@ -116,7 +116,7 @@ func (l *loading) readArguments(value any, field string) []string {
 var simulatedAlike = strings.Fields(`image build platform pull_policy pull_refresh_after command entrypoint environment
 	env_file working_dir hostname domainname container_name networks network_mode links extra_hosts ports volumes tmpfs
 	configs secrets depends_on healthcheck restart profiles scale deploy init tty stdin_open stop_signal stop_grace_period
-	mem_limit mem_reservation annotations attach develop expose labels label_file logging`)
+	mem_limit mem_reservation ulimits annotations attach develop expose labels label_file logging`)
 
 // IgnoredKeys returns the keys of a service that the simulator does not apply, in no particular order.
 func IgnoredKeys(s types.ServiceConfig, runsImage bool) (ignored []string) {

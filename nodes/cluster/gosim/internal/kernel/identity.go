@@ -16,7 +16,7 @@ func (m *Machine) newProcess(program Program) *Process {
 	p := &Process{
 		Machine: m, Program: program, PID: m.NewID(), Started: m.Monotonic(),
 		Parent: ParentPID, Group: ParentPID, Session: ParentPID, Credentials: NewCredentials(0, 0, []uint32{0}),
-		FileLimit: MaxFiles, FileLimitMax: MaxFiles, stdin: &Pipe{},
+		Ulimits: initialUlimits(program), stdin: &Pipe{},
 	}
 	if len(program.Args) > 0 {
 		p.NameAfter(program.Args[0])
@@ -45,7 +45,7 @@ func (m *Machine) OnFork(f func(parent, child *Process)) { m.onFork = append(m.o
 func (p *Process) inherit(parent *Process) {
 	p.Parent, p.Group, p.Session = parent.PID, parent.Group, parent.Session
 	p.Name, p.Credentials = parent.Name, parent.Credentials
-	p.FileLimit, p.FileLimitMax = parent.FileLimit, parent.FileLimitMax
+	p.Ulimits = parent.Ulimits
 	p.Program.Exited = func(Exit) {}
 	for fd, d := range parent.files {
 		if d != nil {

@@ -107,7 +107,7 @@ func readiness(d *kernel.Description, queues []*kernel.Queue) (kernel.Events, []
 // pollFiles is the poller of poll and ppoll.
 func pollFiles(c *kernel.Call, last bool) (ready int, queues []*kernel.Queue, err error) {
 	count := uint32(c.Args[1])
-	if count > uint32(c.Process.FileLimit) {
+	if count > uint32(c.Process.FileLimit()) {
 		return 0, nil, unix.EINVAL
 	}
 	entries := make([]unix.PollFd, count)

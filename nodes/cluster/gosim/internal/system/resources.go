@@ -10,13 +10,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
-const (
-	limitCount = 16
-	// openFilesMax is the sysctl fs.nr_open. A process may raise its open-file limit to this value, but never gets more
-	// than kernel.MaxFiles descriptors.
-	openFilesMax = 1 << 20
-	clockTick    = 10 * time.Millisecond
-)
+const clockTick = 10 * time.Millisecond
 
 func (s *system) handleResources() {
 	s.Handle(unix.SYS_GETRLIMIT, func(c *kernel.Call) (int64, error) {
@@ -36,41 +30,28 @@ func (s *system) handleResources() {
 	s.Handle(unix.SYS_SYSINFO, s.information)
 }
 
-func defaultLimits() (limits [limitCount]unix.Rlimit) {
-	for i := range limits {
-		limits[i] = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
-	}
-	limits[unix.RLIMIT_STACK].Cur = 8 << 20
-	limits[unix.RLIMIT_CORE].Cur = 0
-	limits[unix.RLIMIT_NOFILE] = unix.Rlimit{Cur: kernel.MaxFiles, Max: kernel.MaxFiles}
-	return limits
-}
-
 // limit reads a new limit from one address and writes the old limit to another. Either address may be NULL.
 func (s *system) limit(c *kernel.Call, p *kernel.Process, resource int, from, to uint64) error {
-	if resource < 0 || resource >= limitCount {
+	if resource < 0 || resource >= len(p.Ulimits) {
 		return unix.EINVAL
 	}
-	limit := &s.of(p).limits[resource]
+	limit := &p.Ulimits[resource]
 	old := *limit
 	if from != 0 {
-		var wanted unix.Rlimit
-		if c.Load(from, &wanted); wanted.Cur > wanted.Max {
+		var wanted kernel.Ulimit
+		if c.Load(from, &wanted); wanted.Soft > wanted.Hard {
 			return unix.EINVAL
 		}
-		// A container starts with a far higher hard limit of files, so any user may exceed the initial one.
-		initial := resource == unix.RLIMIT_NOFILE && old.Max == kernel.MaxFiles
-		if wanted.Max > old.Max && c.Process.UID != 0 && !initial {
+		if wanted.Hard > old.Hard && !c.Process.MayRaise(resource) {
 			return unix.EPERM
 		}
 		switch resource {
 		case unix.RLIMIT_NOFILE:
-			if wanted.Max > openFilesMax {
+			if wanted.Hard > kernel.OpenFilesMax {
 				return unix.EPERM
 			}
-			p.FileLimit, p.FileLimitMax = int(min(wanted.Cur, kernel.MaxFiles)), wanted.Max
 		case unix.RLIMIT_CPU, unix.RLIMIT_FSIZE, unix.RLIMIT_DATA, unix.RLIMIT_AS:
-			if wanted.Cur != unix.RLIM_INFINITY {
+			if wanted.Soft != kernel.Unlimited {
 				s.Unsupported("the enforcement of resource limits other than RLIMIT_NOFILE")
 			}
 		}

@@ -23,7 +23,6 @@ type system struct {
 
 // settings are the attributes of a process that it can change and read back.
 type settings struct {
-	limits         [limitCount]unix.Rlimit
 	policy         int // of sched_setscheduler
 	nice           int
 	ioPriority     int
@@ -54,7 +53,7 @@ func Install(m *kernel.Machine) {
 
 func (s *system) of(p *kernel.Process) *settings {
 	if s.settings[p] == nil {
-		s.settings[p] = &settings{limits: defaultLimits(), options: defaultOptions()}
+		s.settings[p] = &settings{options: defaultOptions()}
 	}
 	return s.settings[p]
 }

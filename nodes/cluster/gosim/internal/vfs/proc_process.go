@@ -129,22 +129,22 @@ func (t *task) processStatus(c call) string {
 }
 
 func (t *task) limits(call) string {
-	const none = "unlimited"
-	var text strings.Builder
-	for _, row := range [][]any{
-		{"Limit", "Soft Limit", "Hard Limit", "Units"},
-		{"Max cpu time", none, none, "seconds"},
-		{"Max file size", none, none, "bytes"},
-		{"Max data size", none, none, "bytes"},
-		{"Max stack size", 8 << 20, none, "bytes"},
-		{"Max core file size", 0, none, "bytes"},
-		{"Max resident set", none, none, "bytes"},
-		{"Max processes", none, none, "processes"},
-		{"Max open files", t.process.FileLimit, t.process.FileLimitMax, "files"},
-		{"Max locked memory", none, none, "bytes"},
-		{"Max address space", none, none, "bytes"},
-	} {
-		fmt.Fprintf(&text, "%-25v %-20v %-20v %-10v\n", row...)
+	const row = "%-25s %-20s %-20s %-10s\n"
+	format := func(value uint64) string {
+		if value == kernel.Unlimited {
+			return "unlimited"
+		}
+		return strconv.FormatUint(value, 10)
 	}
-	return text.String()
+	text := fmt.Sprintf(row, "Limit", "Soft Limit", "Hard Limit", "Units")
+	for i, resource := range []struct{ name, unit string }{
+		{"cpu time", "seconds"}, {"file size", "bytes"}, {"data size", "bytes"}, {"stack size", "bytes"},
+		{"core file size", "bytes"}, {"resident set", "bytes"}, {"processes", "processes"}, {"open files", "files"},
+		{"locked memory", "bytes"}, {"address space", "bytes"}, {"file locks", "locks"}, {"pending signals", "signals"},
+		{"msgqueue size", "bytes"}, {"nice priority", ""}, {"realtime priority", ""}, {"realtime timeout", "us"},
+	} {
+		limit := t.process.Ulimits[i]
+		text += fmt.Sprintf(row, "Max "+resource.name, format(limit.Soft), format(limit.Hard), resource.unit)
+	}
+	return text
 }
