@@ -34,6 +34,12 @@ type interruptible interface {
 	Within(ctx context.Context)
 }
 
+// A poster is a real-time cluster, on which it takes time to inject or heal a fault. The timers of After wait meanwhile.
+type poster interface {
+	// Post calls f at the given cluster time, even while a fault is being injected or healed.
+	Post(at time.Duration, f func())
+}
+
 // A stallReporter is a real-time cluster that detects when the machine is too busy for its event loop or a node.
 type stallReporter interface {
 	// Stalls returns the start and end of each period in which the machine was too busy, sorted by time.

@@ -75,9 +75,9 @@ func (e *engine) createClients() {
 func (c *client) start() {
 	switch {
 	case !c.scripted:
-		c.e.cluster.After(time.Duration(c.gaps.Int64N(2*int64(c.mean)+1)), c.arrive)
+		c.e.sendAfter(time.Duration(c.gaps.Int64N(2*int64(c.mean)+1)), c.arrive)
 	case len(c.script) > 0:
-		c.e.cluster.After(max(0, c.script[0]-c.e.cluster.Now()), c.arrive)
+		c.e.sendAfter(max(0, c.script[0]-c.e.cluster.Now()), c.arrive)
 		c.script = c.script[1:]
 	}
 }
@@ -106,7 +106,7 @@ func (c *client) proceed() {
 	switch {
 	case c.busy, !c.reading && !c.behind():
 	case c.e.cluster.Now() <= c.returned:
-		c.e.cluster.After(c.returned+time.Nanosecond-c.e.cluster.Now(), c.next)
+		c.e.sendAfter(c.returned+time.Nanosecond-c.e.cluster.Now(), c.next)
 	case c.reading:
 		c.reading = c.invoke()
 	default:
@@ -223,11 +223,11 @@ func (c *client) answered(reply any, ok bool) {
 	}
 	c.finish(now, reply, outcome)
 	if c.reading && outcome != history.OK {
-		c.e.cluster.After(finalReadDelay, c.next)
+		c.e.sendAfter(finalReadDelay, c.next)
 		return
 	}
 	if c.reading && c.request.Rest > 0 {
-		c.e.cluster.After(c.request.Rest, c.next)
+		c.e.sendAfter(c.request.Rest, c.next)
 		return
 	}
 	c.proceed()

@@ -77,7 +77,7 @@ func (p *leaderPoll) poll(m nodes.Member) {
 	e.cluster.Call(admin, m.ID, IsLeader{}, leaderWait, func(reply any, _ bool) {
 		if !e.closed {
 			p.note(m.ID, reply)
-			e.cluster.After(leaderEvery, func() { p.poll(m) })
+			e.sendAfter(leaderEvery, func() { p.poll(m) })
 		}
 	})
 }

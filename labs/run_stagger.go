@@ -17,7 +17,7 @@ type stagger struct {
 
 // schedule sets the timer of the next request.
 func (s *stagger) schedule() {
-	s.e.cluster.After(max(0, s.next-s.e.cluster.Now()), s.due)
+	s.e.sendAfter(max(0, s.next-s.e.cluster.Now()), s.due)
 }
 
 // due assigns the next request to a random idle client.

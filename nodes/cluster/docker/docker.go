@@ -195,10 +195,10 @@ func (c *Cluster) answer(id nodes.ID, reply any, ok bool) {
 	}
 }
 
-// replied passes a node's reply over the client link. It drops the reply if the node has lost power.
+// replied passes a node's reply over the client link.
 func (c *Cluster) replied(m *member, id nodes.ID, reply any) {
 	k := c.calls[id]
-	if k == nil || m.dark {
+	if k == nil {
 		return
 	}
 	c.containers.CarryReply(k.from, m.id, func() { c.answer(id, reply, true) })

@@ -296,6 +296,39 @@ func TestHighPacketLossDelaysRequests(t *testing.T) {
 	}
 }
 
+func TestSmokeNodesGetRequestsUntilAFaultKillsThem(t *testing.T) {
+	w, ctx := newWorld(t), t.Context()
+	for name, fault := range map[string]func() error{
+		"kill":       func() error { return w.Kill(ctx, "a1") },
+		"power loss": func() error { return w.PowerLoss(ctx, []nodes.ID{"a1"}) },
+		"wipe":       func() error { return w.Wipe(ctx, "a1") },
+	} {
+		answered, over := 0, false
+		var send func()
+		send = func() {
+			if over {
+				return
+			}
+			w.Call(client, "a1", ask{}, time.Minute, func(_ any, ok bool) {
+				if ok {
+					answered++
+				}
+			})
+			w.Post(w.Now()+time.Millisecond, send)
+		}
+		w.Post(w.Now(), send) // the loop handles it only after the fault has started
+		w.must(fault())
+		over = true
+		if answered == 0 {
+			t.Errorf("%s: the node answered no request that was sent during the injection", name)
+		}
+		w.must(w.Boot(ctx, "a1"))
+		if !w.answers("a1", ask{}) {
+			t.Errorf("%s: the node does not answer after its boot", name)
+		}
+	}
+}
+
 // brief is the lab with short phases.
 func brief() labs.Lab {
 	l := multimaster.Lab()

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,20 @@ func (c *Cluster) each(doing string, ids []nodes.ID, f func(*member)) error {
 	return nil
 }
 
+// takeDown calls kill, which ends the processes of the nodes, unless one of them does not exist. The engine needs tens of
+// milliseconds to deliver the signal. The nodes get requests until then, so that they die under load.
+func (c *Cluster) takeDown(doing string, ids []nodes.ID, kill func() error) error {
+	err := c.each(doing, ids, func(m *member) {
+		m.dying = cmp.Or(m.line, m.dying)
+		m.markDown()
+	})
+	if err != nil {
+		return err
+	}
+	defer c.each(doing, ids, func(m *member) { m.dying = nil })
+	return kill()
+}
+
 // Kill kills the process of a node. Its writes survive. Messages that were waiting for an fsync are never sent.
 func (c *Cluster) Kill(ctx context.Context, id nodes.ID) error {
 	return c.KillAll(ctx, []nodes.ID{id})
@@ -42,10 +57,7 @@ func (c *Cluster) Kill(ctx context.Context, id nodes.ID) error {
 
 // KillAll kills the nodes concurrently; see Kill.
 func (c *Cluster) KillAll(ctx context.Context, ids []nodes.ID) error {
-	if err := c.each("kill", ids, (*member).markDown); err != nil {
-		return err
-	}
-	return c.containers.KillAll(ctx, ids)
+	return c.takeDown("kill", ids, func() error { return c.containers.KillAll(ctx, ids) })
 }
 
 // Boot starts a node that is down, and returns when it has answered. It is a no-op if the node runs.
@@ -58,48 +70,45 @@ func (c *Cluster) BootAll(_ context.Context, ids []nodes.ID) error {
 	type attempt struct {
 		boot nodes.Boot
 		ctl  host.Ctl
-		line *line
-		own  *fault
 	}
-	attempts := map[nodes.ID]*attempt{}
+	attempts := map[nodes.ID]attempt{}
 	err := c.each("boot", ids, func(m *member) {
 		for m.up && !m.paused && (m.line == nil || isClosed(m.line.dead)) && !c.closed {
 			c.Slowly(callTimeout, func(ctx context.Context) error { return sleep(ctx, greetAgain) }) // until lost has decided
 		}
 		if !m.up {
-			attempts[m.id] = &attempt{boot: m.boot, ctl: m.wanted()}
+			attempts[m.id] = attempt{boot: m.boot, ctl: m.wanted()}
 		}
 	})
 	if err != nil {
 		return err
 	}
 	down := slices.Sorted(maps.Keys(attempts))
-	err = c.containers.operate("boot", down, func(ctx context.Context, s *service) (err error) {
-		a, prepare := attempts[s.id], c.containers.kill // a broken node may still be running
+	return c.containers.operate("boot", down, func(ctx context.Context, s *service) error {
+		m, a := c.index[s.id], attempts[s.id]
+		prepare := c.containers.kill // a broken node may still be running
 		if a.boot == nodes.Replaced {
 			prepare = c.containers.wipe
 		}
-		if err = prepare(ctx, s); err == nil {
-			err = c.containers.launch(ctx, s)
+		if err := prepare(ctx, s); err != nil {
+			return err
+		}
+		if err := c.containers.launch(ctx, s); err != nil {
+			return err
+		}
+		l, err := m.connect(ctx, a.boot, a.ctl)
+		if own, is := errors.AsType[*fault](err); is {
+			c.Post(c.Elapsed(), func() { m.broke(*own) })
+			return nil
 		}
 		if err == nil {
-			a.line, err = c.index[s.id].connect(ctx, a.boot, a.ctl)
-		}
-		if errors.As(err, &a.own) {
-			return nil
+			c.Post(c.Elapsed(), func() { // the node gets requests at once, even if others are still booting
+				m.up, m.booted = true, c.Now()
+				m.use(l)
+			})
 		}
 		return err
 	})
-	for _, id := range down {
-		if m, a := c.index[id], attempts[id]; a.own != nil {
-			m.broke(*a.own)
-		} else if a.line != nil {
-			m.up, m.dark = true, false
-			m.booted = c.Now()
-			m.use(a.line)
-		}
-	}
-	return err
 }
 
 // Pause freezes a running node. Until Resume, the node handles and sends nothing. A crash ends the pause.
@@ -132,21 +141,15 @@ func (c *Cluster) Resume(ctx context.Context, id nodes.ID) error {
 // them, and then drops or tears the data that no completed fsync covers. If a node does not exist, it returns an error and does
 // nothing.
 func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
-	if err := c.each("power loss of", ids, func(m *member) { m.markDown(); m.dark = true }); err != nil {
-		return err
-	}
-	return c.containers.cutPower(ids)
+	return c.takeDown("power loss of", ids, func() error { return c.containers.cutPower(ids) })
 }
 
 // Wipe kills a node and erases its disk. The node boots as a new member with the old name.
 func (c *Cluster) Wipe(ctx context.Context, id nodes.ID) error {
-	m, err := c.member("wipe", id)
-	if err != nil {
-		return err
-	}
-	m.markDown()
-	m.boot = nodes.Replaced
-	return c.containers.Wipe(ctx, id)
+	return c.takeDown("wipe", []nodes.ID{id}, func() error {
+		c.index[id].boot = nodes.Replaced
+		return c.containers.Wipe(ctx, id)
+	})
 }
 
 // Damage injects a disk fault into a node. The sidecar corrupts stored data, which requires the node to be down. The

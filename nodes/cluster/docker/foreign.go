@@ -96,6 +96,9 @@ func (f *Foreign) Now() time.Duration { return f.c.Now() }
 // After schedules one call of the function do on the cluster's event loop, d from now.
 func (f *Foreign) After(d time.Duration, do func()) { f.c.After(d, do) }
 
+// Post schedules one call of the function do at the given time, as Cluster.Post does.
+func (f *Foreign) Post(at time.Duration, do func()) { f.c.Post(at, do) }
+
 // Call sends a client's request, as Cluster.Call does.
 func (f *Foreign) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	f.c.Call(from, to, body, wait, done)

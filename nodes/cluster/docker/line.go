@@ -50,11 +50,12 @@ func (l *line) close() {
 
 // send queues one message for the node. It drops the message if the node is down or the queue is full.
 func (m *member) send(text []byte) {
-	if m.line == nil {
+	l := cmp.Or(m.line, m.dying)
+	if l == nil {
 		return
 	}
 	select {
-	case m.line.out <- text:
+	case l.out <- text:
 	default:
 	}
 }

@@ -32,8 +32,8 @@ type member struct {
 
 	up     bool // it is supposed to be running
 	paused bool
-	dark   bool       // it lost power and has not booted; its replies are dropped
 	line   *line      // to the node; nil when it is down
+	dying  *line      // takes the place of line for requests while a fault takes the node down
 	boot   nodes.Boot // of the next boot
 	booted time.Duration
 

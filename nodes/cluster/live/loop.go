@@ -58,7 +58,8 @@ func (l *Loop) Elapsed() time.Duration {
 // Now returns the time of the current event, since the start of the cluster.
 func (l *Loop) Now() time.Duration { return l.now }
 
-// After calls f once, d from now (now, if d is negative), in the cluster's loop.
+// After calls f once, d from now (now, if d is negative), in the cluster's loop. The call waits while [Loop.Slowly] runs, so
+// that one fault does not start in the middle of another.
 func (l *Loop) After(d time.Duration, f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -66,7 +67,7 @@ func (l *Loop) After(d time.Duration, f func()) {
 	heap.Push(&l.timers, event{l.now + max(d, 0), l.seq, f})
 }
 
-// Post adds f to the inbox, to run at the given time.
+// Post adds f to the inbox, to run at the given time, even while [Loop.Slowly] runs.
 func (l *Loop) Post(at time.Duration, f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -134,7 +135,8 @@ func (l *Loop) Step(until time.Duration, timers bool, ended <-chan struct{}) boo
 }
 
 // Slowly runs f on another goroutine with a timeout, and returns its error. Meanwhile the loop handles its inbox but not the
-// timers of After, so that replies keep their true times.
+// timers of After, so that clients keep sending and replies keep their true times. Now is at most the real time at which f
+// starts, and afterwards at least the real time at which f returned. The two readings thus bound every effect of f.
 func (l *Loop) Slowly(patience time.Duration, f func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -152,7 +154,8 @@ func (l *Loop) Slowly(patience time.Duration, f func(context.Context) error) err
 			l.Step(forever, false, finished)
 		}
 	}
-	l.now = max(l.now, l.Elapsed())
+	for end := l.Elapsed(); l.Step(end, false, nil); {
+	}
 	l.freed = l.now
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
-	"slices"
 	"time"
 
 	"faultlab/nodes"
@@ -83,6 +82,7 @@ func (k *child) parseControl(msg wire.Message) (func(), error) {
 			}
 		}, nil
 	case host.CtlOK:
+		k.applied.Store(msg.InReplyTo)
 		return nil, nil
 	case wire.Error:
 		return nil, odd("rejected a control message from lab: "+w.Text, "an acknowledgement")
@@ -100,12 +100,18 @@ func (k *child) parseControl(msg wire.Message) (func(), error) {
 	return nil, odd(fmt.Sprintf("sent %q to lab", msg.Type), "an event, a probe or a log line")
 }
 
-// tell sends a node a control message that sets its faults. A node that is down receives its faults when it boots, and
-// a paused node when it resumes.
+// tell sends a node a control message that sets its faults, and waits for the confirmation. A node that is down receives its
+// faults when it boots, and a paused node when it resumes.
 func (m *member) tell(ctl host.Ctl) {
-	if m.child != nil {
-		m.child.n++
-		m.child.say(labName, m.child.n, ctl)
+	k := m.child
+	if k == nil {
+		return
+	}
+	k.n++
+	n := k.n
+	k.say(labName, n, ctl)
+	if !m.paused {
+		m.c.confirm(func() bool { return k.applied.Load() >= n || isClosed(k.dead) })
 	}
 }
 
@@ -144,15 +150,9 @@ func tearSeed(seed uint64, id nodes.ID, n uint64) uint64 {
 // and output that the lab has not handled yet is discarded. If one of the nodes does not exist, PowerLoss returns an error
 // and has no effect.
 func (o *Own) PowerLoss(_ context.Context, ids []nodes.ID) error {
-	var all []*member
-	for _, id := range ids {
-		m, err := o.member("power loss of", id)
-		if err != nil {
-			return err
-		}
-		if !slices.Contains(all, m) {
-			all = append(all, m)
-		}
+	all, err := o.lookUp("power loss of", ids)
+	if err != nil {
+		return err
 	}
 	type victim struct {
 		m    *member
@@ -257,12 +257,8 @@ func (m *member) save() {
 	if !m.ready || m.paused {
 		return
 	}
-	if m.busy != nil {
-		select {
-		case <-m.busy:
-		default:
-			return
-		}
+	if m.busy != nil && !isClosed(m.busy) {
+		return
 	}
 	busy := make(chan struct{})
 	m.busy = busy

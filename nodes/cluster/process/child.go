@@ -62,6 +62,8 @@ type child struct {
 	news   chan struct{}
 	taken  atomic.Uint64 // completed writes to its input
 
+	applied atomic.Uint64 // the number of the last control message that it has confirmed
+
 	behind atomic.Bool   // it may be blocked until the lab reads its output, and so not read its input
 	slots  chan struct{} // one for each line that is read and not handled
 

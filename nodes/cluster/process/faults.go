@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"faultlab/nodes"
@@ -17,21 +18,79 @@ func (c *Cluster) member(doing string, id nodes.ID) (*member, error) {
 	return nil, fmt.Errorf("process: %s %s: no such node", doing, id)
 }
 
-// Kill sends SIGKILL to a node's process and all its descendants. The files in its folder survive.
-func (c *Cluster) Kill(_ context.Context, id nodes.ID) error {
-	m, err := c.member("kill", id)
-	if err == nil && m.up {
-		m.goDown(killed, nil)
+// lookUp returns the nodes with these names, each once.
+func (c *Cluster) lookUp(doing string, ids []nodes.ID) (all []*member, err error) {
+	for _, id := range ids {
+		m, err := c.member(doing, id)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(all, m) {
+			all = append(all, m)
+		}
+	}
+	return all, nil
+}
+
+// effectTimeout is how long a fault waits for a process to exit, start, stop or confirm a control message.
+const effectTimeout = time.Second
+
+// confirm waits until a fault has taken effect, for at most effectTimeout, so that the fault's window includes that moment.
+// Clients keep sending meanwhile. The function effective is called outside the loop.
+func (c *Cluster) confirm(effective func() bool) {
+	c.Slowly(effectTimeout, func(ctx context.Context) error {
+		for !effective() && ctx.Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
+		return nil
+	})
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// Kill sends SIGKILL to a node's process and all its descendants, and waits for their exit. The files in its folder survive.
+func (c *Cluster) Kill(ctx context.Context, id nodes.ID) error { return c.KillAll(ctx, []nodes.ID{id}) }
+
+// KillAll kills the nodes at once; see Kill.
+func (c *Cluster) KillAll(_ context.Context, ids []nodes.ID) error {
+	all, err := c.lookUp("kill", ids)
+	var dying []*child
+	for _, m := range all {
+		if m.child != nil {
+			dying = append(dying, m.child)
+		}
+		if m.up {
+			m.goDown(killed, nil)
+		}
+	}
+	for _, k := range dying {
+		c.confirm(func() bool { return isClosed(k.dead) })
 	}
 	return err
 }
 
-// Boot starts a node that is down. It is a no-op if the node is running. It does not wait for the node, which counts as
-// broken if it does not reply to init in time.
-func (c *Cluster) Boot(_ context.Context, id nodes.ID) error {
-	m, err := c.member("boot", id)
-	if err == nil && !m.up {
-		m.start()
+// Boot starts a node that is down, and waits until its process exists. It is a no-op if the node is running. It does not wait
+// for the reply to init: a node that does not reply in time counts as broken.
+func (c *Cluster) Boot(ctx context.Context, id nodes.ID) error { return c.BootAll(ctx, []nodes.ID{id}) }
+
+// BootAll boots the nodes concurrently; see Boot.
+func (c *Cluster) BootAll(_ context.Context, ids []nodes.ID) error {
+	all, err := c.lookUp("boot", ids)
+	var starts []<-chan struct{}
+	for _, m := range all {
+		if !m.up {
+			starts = append(starts, m.start())
+		}
+	}
+	for _, spawned := range starts {
+		c.confirm(func() bool { return isClosed(spawned) })
 	}
 	return err
 }
@@ -46,13 +105,10 @@ func (c *Cluster) Pause(_ context.Context, id nodes.ID) error {
 	m.paused = true
 	c.trace(nodes.Action{Kind: nodes.ActionPause, Node: id})
 	m.child.signal(stop)
-	for began := time.Now(); !halted(m.child.cmd.Process.Pid) && time.Since(began) < stopTimeout; {
-		time.Sleep(time.Millisecond) // a process on another processor could still reply before it stops
-	}
+	pid := m.child.cmd.Process.Pid
+	c.confirm(func() bool { return halted(pid) }) // a process on another processor could still reply before it stops
 	return nil
 }
-
-const stopTimeout = time.Second // timeout for a process to stop
 
 // Resume continues a paused node.
 func (c *Cluster) Resume(_ context.Context, id nodes.ID) error {
@@ -63,6 +119,7 @@ func (c *Cluster) Resume(_ context.Context, id nodes.ID) error {
 	m.paused = false
 	m.traceResume()
 	m.child.signal(goOn)
+	c.confirm(func() bool { return true }) // the signal has made the process runnable
 	return nil
 }
 

@@ -68,16 +68,19 @@ const (
 	quoteMax   = 200
 )
 
-// start boots the node. Its process starts outside the loop, and then receives init.
-func (m *member) start() {
+// start boots the node. Its process starts outside the loop, and then receives init. The channel is closed when
+// the process exists or could not be started.
+func (m *member) start() <-chan struct{} {
 	c := m.c
 	m.up, m.ready, m.booted, m.life, m.slow = true, false, c.Now(), m.life+1, 0
 	m.meter = nil
 	m.traceBoot()
 	life, old, busy, wipe, program, mark := m.life, m.last, m.busy, m.own.gone, m.program, fmt.Sprintf("%s/%s/%d", c.run, m.id, m.life)
+	spawned := make(chan struct{})
 	c.booting.Add(1)
 	go func() {
 		defer c.booting.Done()
+		defer close(spawned)
 		if old != nil {
 			<-old.dead // and all its descendants, so the folder is free
 		}
@@ -106,6 +109,7 @@ func (m *member) start() {
 		})
 	}()
 	c.Post(c.Now()+bootTimeout, func() { m.overdue(life) })
+	return spawned
 }
 
 // overdue is called when the timeout for a node's reply to "init" expires. Time that the node lost to a busy machine

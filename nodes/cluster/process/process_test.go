@@ -101,6 +101,27 @@ func TestAnUpgradeRunsTheOtherProgram(t *testing.T) {
 	labstest.Upgrade(t, own, other, "second")
 }
 
+// The loop's clock lags behind real time while the loop is busy. A fault must not be recorded as over before it began.
+func TestClockPassesTheRealMomentOfEachFault(t *testing.T) {
+	t.Parallel()
+	c, err := process.StartOwn(nodes.Spec{System: labstest.System(), Seed: 1, Observer: deaf{}, Topology: three})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	skew := func(ctx context.Context, id nodes.ID) error { return c.Skew(ctx, id, time.Second, 0) }
+	for i, fault := range []func(context.Context, nodes.ID) error{skew, c.Pause, c.Resume, c.Kill, c.Boot} {
+		time.Sleep(time.Millisecond)
+		began := c.Elapsed()
+		if err := fault(t.Context(), "n2"); err != nil {
+			t.Fatal(err)
+		}
+		if c.Now() < began {
+			t.Errorf("fault %d began at %s, but the clock then showed %s", i, began, c.Now())
+		}
+	}
+}
+
 // What a run leaves of its nodes' folders are the files that lab node itself would boot from.
 func TestRaceNodeFoldersAreInRunFolder(t *testing.T) {
 	t.Parallel()
