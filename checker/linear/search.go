@@ -21,6 +21,8 @@ import (
 //   - Among equal pending operations, only the first to return is tried. Among equal unknown operations, only the first
 //     called is tried. Swapping two such operations keeps an order valid.
 //   - An unknown operation that nothing depends on (see Model.Binds) is dropped, because any order is as valid without it.
+//   - An unknown operation is never followed directly by an operation that leads to the same state without it. Such an
+//     order stays valid without the unknown operation. Otherwise n unknown writes would be tried in all 2^n combinations.
 //   - The search backtracks immediately if the due operation is impossible, and would stay impossible even if the pending
 //     operations could be repeated any number of times.
 //   - The due operation is tried first, then operations that make it possible, then the others by deadline, and then the
@@ -381,6 +383,7 @@ func (s *searcher[S]) expand() {
 		return
 	}
 	helpers := 0 // how many of the choices make the due operation possible
+	before, unobserved := s.beforeUnobserved()
 	for _, group := range [2][]int32{s.pending, s.open} {
 		for _, x := range group {
 			c := s.class[x]
@@ -390,6 +393,9 @@ func (s *searcher[S]) expand() {
 			s.tried[c] = s.node
 			t := s.after(s.state, c)
 			if t == refused || s.pure[c] || (t == s.state && s.rank[x] == math.MaxInt32) {
+				continue
+			}
+			if unobserved && t >= 0 && s.after(before, c) == t {
 				continue
 			}
 			one := [1]int32{t}
@@ -411,6 +417,16 @@ func (s *searcher[S]) expand() {
 	}
 	slices.Reverse(s.choices[from:])
 	s.frames = append(s.frames, frame{state: s.state, trail: int32(len(s.trail)), first: int32(from), next: int32(len(s.choices))})
+}
+
+// beforeUnobserved reports whether the last placed operation is an unknown one, and returns the state before it. The
+// result is false in a joint model, where the focus may have excluded a choice in that state.
+func (s *searcher[S]) beforeUnobserved() (state int32, unobserved bool) {
+	if len(s.frames) == 0 || s.focus != nil {
+		return 0, false
+	}
+	last := &s.frames[len(s.frames)-1]
+	return last.state, s.rank[last.chosen] == math.MaxInt32 && len(s.trail) == int(last.trail)+1
 }
 
 // within reports whether the next operation to return may still become possible: whether the available operations, each

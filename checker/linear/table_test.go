@@ -90,3 +90,22 @@ func TestTableModelJudgesSmallHistories(t *testing.T) {
 		})
 	}
 }
+
+// A search that backtracks has 60 unknown writes to choose from, and so 2^60 combinations.
+func TestSearchDoesNotCombineOverwrittenUnknownWrites(t *testing.T) {
+	write := func(v int64) TableIn { return TableIn{"k", []TableStep{{Value: v}}} }
+	read := TableIn{"k", []TableStep{{Do: ReadRow}}}
+	done := [][]TableRow{nil}
+	for value, want := range map[int64]history.Verdict{101: history.Pass, 7: history.Pass, 100: history.Fail} {
+		var ops []Op
+		for i := range 60 {
+			ops = append(ops, at(i, fmt.Sprint("u", i), i, -1, write(int64(i+1)), nil))
+		}
+		ops = append(ops, at(60, "c1", 70, 80, write(100), done),
+			at(61, "c1", 100, 110, write(101), done), at(62, "c2", 101, 111, write(102), done),
+			at(63, "c1", 120, 130, read, [][]TableRow{{{"a", value}}}))
+		if r := Check(threeRows, ops, Budget{Steps: 200_000}); r.Verdict != want {
+			t.Errorf("a read of %d: %s, want %s: %s", value, r.Verdict, want, r.Reason)
+		}
+	}
+}
