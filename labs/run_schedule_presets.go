@@ -125,7 +125,7 @@ func presetSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesi
 			return nil, nil, &Unsupported{strings.Join(skipped, "; ")}
 		case len(s) == 0 && preset == stepped && g.Simulated():
 			return nil, nil, &Unsupported{stepped + ": no kill, power-loss, pause, partition or starve can be injected; " +
-				"check x-lab.nemesis, x-lab.quorums and --time"}
+				"check x-lab.nemesis and --time"}
 		case len(s) > 0 || !inTurn:
 			return s, append(omitted, skipped...), nil
 		}

@@ -15,8 +15,8 @@ import (
 // few kinds of fault, because a fault often repairs the damage of another. The schedule has more faults than a run is
 // likely to reach.
 //
-// It uses the specs that leave the target and the duration open, and administrative faults. The quorums of a compose
-// file keep their majorities. The schedule is nil if the specs allow no tactic. skipped is as for Draw.
+// It uses the specs that leave the target and the duration open, and administrative faults. It destroys no synced
+// data, and may take a majority. The schedule is nil if the specs allow no tactic. skipped is as for Draw.
 func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
 	d := &deck{seed: seedOf(r), g: g, cluster: cluster}
 	specs, skipped = d.supported(specs)
@@ -101,7 +101,7 @@ func (a *adversary) kind(kinds ...string) string {
 func (a *adversary) cast() {
 	first := oneOf(a.r, a.g.Topology.IDs())
 	a.group = a.g.Topology.IDs()
-	if groups := only(a.g.Groups, func(group []nodes.ID) bool { return slices.Contains(group, first) }); len(groups) > 0 {
+	if groups := only(a.g.scopes(), func(group []nodes.ID) bool { return slices.Contains(group, first) }); len(groups) > 0 {
 		if group := a.g.union(oneOf(a.r, groups), nil); len(group) > 1 {
 			a.group = group
 		}
@@ -142,16 +142,9 @@ func (a *adversary) wait(cue string) {
 	a.cued = true
 }
 
-// start starts f now, and returns its index. It returns -1 if f is empty or would cost a declared quorum its majority.
+// start starts f now, and returns its index. It returns -1 if f is empty.
 func (a *adversary) start(f Fault) int {
 	if f.Kind == "" {
-		return -1
-	}
-	together := []Fault{f.asOutage()}
-	for _, i := range a.active {
-		together = append(together, a.s[i].asOutage())
-	}
-	if a.g.Services != nil && !a.g.Beyond && !tolerable(a.g, together...) {
 		return -1
 	}
 	f.At, f.Assume = a.now, a.assumes

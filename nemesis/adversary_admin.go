@@ -61,7 +61,7 @@ func (a *adversary) call(operations []*source, id nodes.ID) {
 func (a *adversary) operateOnAbsent(operations []*source) {
 	leader, absent := a.group[0], a.group[1]
 	a.assume(Leader)
-	outage := a.hit(a.kind(partition.Name, a.kind(outages...)), absent)
+	a.hit(a.kind(partition.Name, a.kind(outages...)), absent)
 	a.sleep(a.duration(time.Second, 6*time.Second))
 	for range within(a.r, 2, 4) {
 		a.sleep(a.duration(600*time.Millisecond, 2*time.Second))
@@ -70,11 +70,7 @@ func (a *adversary) operateOnAbsent(operations []*source) {
 	}
 	a.sleep(a.short() / 2)
 	if a.chance(60) {
-		kind := a.kind(partition.Name, clog.Name)
-		if a.hit(kind, leader) < 0 { // a quorum must keep its majority
-			a.stop(outage)
-			a.hit(kind, leader)
-		}
+		a.hit(a.kind(partition.Name, clog.Name), leader)
 		a.sleep(a.duration(time.Second, 3*time.Second))
 		a.stop(a.active...)
 		a.wait(upTo(a.count(4), cueAck, 0))

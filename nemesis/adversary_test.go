@@ -27,10 +27,6 @@ func TestAdversaryWritesValidPlansFromItsSpecs(t *testing.T) {
 				if !slices.ContainsFunc(some, func(spec string) bool { return strings.HasPrefix(spec, f.Kind) }) {
 					t.Fatalf("system %d, seed %d: %s is not among %v", i, seed, f, some)
 				}
-				active := only(outagesOf(s), func(e Fault) bool { return e.At <= f.At && f.At < e.end() })
-				if g.Services != nil && !tolerable(g, active...) {
-					t.Fatalf("system %d, seed %d: %v take a majority", i, seed, active)
-				}
 			}
 		}
 	}

@@ -80,6 +80,9 @@ var disk = Kind{
 // damaged returns a generator of faults that damage the disk of one group member, or the disks of a minority.
 func damaged(how nodes.DamageForm) func(*rand.Rand, Ground) Fault {
 	return func(r *rand.Rand, g Ground) Fault {
+		if how == nodes.SlowFsync && g.Services != nil { // a service outside the quorums may have a slow disk too
+			g.Groups = nil
+		}
 		f := storageNode(r, g)
 		if few := minority(r, g); len(few.Nodes) > 0 && r.IntN(4) == 0 {
 			f = few

@@ -16,27 +16,26 @@ func simulated() (Ground, []string) {
 	return g, strings.Fields("kill:leader partition power-loss kill pause slow starve kill:graceful=true disk:slow")
 }
 
-// checkQuorum fails the test if s is invalid, or takes a majority at any time.
-func checkQuorum(t *testing.T, g Ground, s Schedule) {
+// checkValid fails the test if s is invalid, or outlasts the fault phase.
+func checkValid(t *testing.T, g Ground, s Schedule) {
 	t.Helper()
 	if err := s.Validate(g, time.Minute); err != nil {
 		t.Fatal(err)
 	}
 	for _, f := range s {
-		active := only(s, func(e Fault) bool { return e.At <= f.At && f.At < e.end() })
-		if !tolerable(g, active...) || f.end() > time.Minute {
-			t.Fatalf("%v take a majority, or outlast the phase", active)
+		if f.end() > time.Minute {
+			t.Fatalf("%v outlasts the phase", f)
 		}
 	}
 }
 
-func TestSimulatedServicesGetADenseScheduleThatKeepsTheirQuorum(t *testing.T) {
+func TestSimulatedServicesGetADenseSchedule(t *testing.T) {
 	g, specs := simulated()
 	const seeds = 20
 	faults, long := 0, 0
 	for seed := range uint64(seeds) {
 		s, skipped := Draw(rand.New(rand.NewPCG(seed, 0)), g, specs, time.Minute, newComposed())
-		if checkQuorum(t, g, s); len(skipped) > 0 {
+		if checkValid(t, g, s); len(skipped) > 0 {
 			t.Fatal(skipped)
 		}
 		faults += len(only(s, func(f Fault) bool { return !f.mild() }))
@@ -47,7 +46,7 @@ func TestSimulatedServicesGetADenseScheduleThatKeepsTheirQuorum(t *testing.T) {
 	}
 }
 
-func TestExplorationAndItsVariationsKeepTheQuorum(t *testing.T) {
+func TestExplorationAndItsVariationsAreValid(t *testing.T) {
 	g, specs := simulated()
 	kinds := map[string]bool{}
 	for seed := range uint64(20) {
@@ -56,13 +55,13 @@ func TestExplorationAndItsVariationsKeepTheQuorum(t *testing.T) {
 			return s
 		}
 		s := draw()
-		if checkQuorum(t, g, s); !reflect.DeepEqual(s, draw()) {
+		if checkValid(t, g, s); !reflect.DeepEqual(s, draw()) {
 			t.Fatal("one seed gave two schedules")
 		}
 		for _, f := range only(s, func(f Fault) bool { return f.Step.Explores() }) {
 			kinds[f.Kind] = true
 		}
-		checkQuorum(t, g, Vary(rand.New(rand.NewPCG(seed, 1)), g, specs, time.Minute, newComposed(), s))
+		checkValid(t, g, Vary(rand.New(rand.NewPCG(seed, 1)), g, specs, time.Minute, newComposed(), s))
 	}
 	if len(kinds) != 5 {
 		t.Errorf("faults at rare steps: %v; want kill, power-loss, pause, partition and starve", kinds)

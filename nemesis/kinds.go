@@ -138,11 +138,28 @@ func has[T any](cluster any) bool {
 func messages(cluster any) bool { return has[Links](cluster) && !has[Opaque](cluster) }
 
 // groups returns the consensus groups. If the lab names none, all nodes form one group.
-func (g Ground) groups() [][]nodes.ID {
-	if len(g.Groups) == 0 {
+func (g Ground) groups() [][]nodes.ID { return g.orCluster(g.Groups) }
+
+// orCluster returns the groups, or one group of all nodes if there are none.
+func (g Ground) orCluster(groups [][]nodes.ID) [][]nodes.ID {
+	if len(groups) == 0 {
 		return [][]nodes.ID{g.Topology.IDs()}
 	}
-	return g.Groups
+	return groups
+}
+
+// scopes returns the sets of nodes on which a pattern of faults may focus, or nil if that is always the whole cluster. For
+// a compose file they include the whole cluster, so that declaring a quorum removes no pattern.
+func (g Ground) scopes() [][]nodes.ID {
+	if g.Services == nil {
+		return g.Groups
+	}
+	all := g.Topology.IDs()
+	parts := only(g.Groups, func(group []nodes.ID) bool { return len(g.union(group, nil)) < len(all) })
+	if len(parts) == 0 {
+		return nil
+	}
+	return append(parts, all)
 }
 
 // quorums returns the groups in which faults must leave a majority intact. A system defined by a compose file has only

@@ -84,7 +84,7 @@ type Ground struct {
 // other grounds in these ways:
 //
 //   - A spec may name the roles, events and faults that the file defines; see [Ground.Parse].
-//   - Only Ground.Groups are quorums. Without groups, no majority is protected.
+//   - Only Ground.Groups are quorums. They keep a majority only around faults that destroy synced data.
 //   - Faults are drawn one after another, and last long enough for real failure detectors.
 type Services struct {
 	Roles    map[string][]nodes.ID // named lists of services

@@ -34,8 +34,12 @@ func fits(g Ground, a, b Fault) bool {
 	return tolerable(g, a, b)
 }
 
-// tolerable reports whether every group tolerates all these faults together.
+// tolerable reports whether every group tolerates all these faults together. The quorums of a compose file limit faults
+// only while synced data is destroyed, because a system must stay safe when it has no majority.
 func tolerable(g Ground, faults ...Fault) bool {
+	if g.Services != nil && !slices.ContainsFunc(faults, func(f Fault) bool { return f.takes() == Promises }) {
+		return true
+	}
 	o := jointEffectOf(faults)
 	return !slices.ContainsFunc(g.quorums(), func(group []nodes.ID) bool { return o.stranded(group) > tolerated(len(group)) })
 }

@@ -17,8 +17,8 @@ import (
 // scenarios, so that it repeats them.
 //
 // All faults are of the specs. A scenario chooses the target and the duration of a fault, so it uses only the specs that
-// leave both open. The other specs get turns between the scenarios, unless they wait for an event or happen once. No group of
-// g.Groups loses its majority.
+// leave both open. The other specs get turns between the scenarios, unless they wait for an event or happen once. The faults
+// stay within the tolerance of g.Groups.
 //
 // The schedule is nil if the specs allow no scenario. skipped is as for Draw.
 func Scenarios(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
@@ -38,7 +38,7 @@ func Scenarios(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 	}
 	// The first scenario starts early, because a young cluster has not yet saved all of its state.
 	for at := b.duration(time.Millisecond, max(time.Millisecond, min(lead, over/5))); at < over; {
-		b.group = oneOf(b.r, g.groups())
+		b.group = oneOf(b.r, g.orCluster(g.scopes()))
 		if len(d.sources) > 0 && b.r.IntN(5) == 0 {
 			b.ordinary(at)
 		} else {
@@ -131,7 +131,7 @@ func (b *builder) fault(kinds []string, target string, at, lasts time.Duration) 
 }
 
 // add adds f to the schedule, and reports whether it did. It rejects f if f is invalid, ends too late, or together with
-// overlapping faults would leave a consensus group without a majority.
+// overlapping faults would exceed the tolerance of a consensus group.
 func (b *builder) add(f Fault) bool {
 	if f.Kind == "" || f.For <= 0 || f.end() > b.over {
 		return false

@@ -139,7 +139,7 @@ func (b *builder) movingQuorum(at time.Duration) {
 		b.inject(cutoffs, first, at, lasts)
 		at += lasts
 		if down := b.short(); b.r.IntN(3) > 0 && !b.inject(crashes, shared, at-min(down, lasts), min(down, lasts)) {
-			// A quorum must keep its majority, so the crash comes between the two cuts.
+			// A lab's group must keep its majority, so the crash comes between the two cuts.
 			if b.inject(crashes, shared, at, down) {
 				at += down
 			}

@@ -13,15 +13,7 @@ func scenariosOf(g Ground, seed uint64, specs ...string) Schedule {
 	return s
 }
 
-// outagesOf returns s with pauses in place of stalled disks.
-func outagesOf(s Schedule) (outages Schedule) {
-	for _, f := range s {
-		outages = append(outages, f.asOutage())
-	}
-	return outages
-}
-
-func TestScenariosAndTheirVariationsKeepTheQuorum(t *testing.T) {
+func TestScenariosAndTheirVariationsAreValid(t *testing.T) {
 	g, specs := simulated()
 	for seed := range uint64(40) {
 		s := scenariosOf(g, seed, specs...)
@@ -29,13 +21,7 @@ func TestScenariosAndTheirVariationsKeepTheQuorum(t *testing.T) {
 			t.Fatalf("seed %d gave no schedule, or two different ones", seed)
 		}
 		for _, s := range []Schedule{s, Vary(rand.New(rand.NewPCG(seed, 1)), g, specs, time.Minute, newComposed(), s)} {
-			checkQuorum(t, g, s)
-			for _, f := range s {
-				active := only(outagesOf(s), func(e Fault) bool { return e.At <= f.At && f.At < e.end() })
-				if !tolerable(g, active...) {
-					t.Fatalf("seed %d: with a stalled disk, %v take a majority", seed, active)
-				}
-			}
+			checkValid(t, g, s)
 		}
 	}
 }

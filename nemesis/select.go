@@ -116,7 +116,7 @@ func roleOf(r *rand.Rand, roles []string) Fault {
 
 // pair returns two members of one group, in random order because a link has a direction. ok is false if no group has two.
 func pair(r *rand.Rand, g Ground) (a, b nodes.ID, ok bool) {
-	groups := only(g.groups(), func(group []nodes.ID) bool { return len(group) > 1 })
+	groups := only(g.orCluster(g.scopes()), func(group []nodes.ID) bool { return len(group) > 1 })
 	if len(groups) == 0 {
 		return "", "", false
 	}

@@ -221,9 +221,8 @@ func (g Ground) usualDuration(r *rand.Rand, f Fault) time.Duration {
 	return uniform(r, least, least+3*time.Second).Truncate(time.Millisecond)
 }
 
-// pick generates a fault that this cluster can inject, and prefers a fault that leaves every consensus group a
-// majority. Only a spec that names a form or a target may break a majority. If there is no suitable fault, the result
-// why gives the reason.
+// pick generates a fault that this cluster can inject, and prefers a fault that every consensus group tolerates. Only a
+// spec that names a form or a target may exceed that. If there is no suitable fault, the result why gives the reason.
 func (d *deck) pick(r *rand.Rand, k Kind, form string) (f Fault, why string) {
 	g, explicit := d.g, form != "" || k.targeted || k.Name == restartAll.Name
 	var fallback Fault
@@ -240,7 +239,7 @@ func (d *deck) pick(r *rand.Rand, k Kind, form string) (f Fault, why string) {
 		case explicit:
 			fallback = f
 		default:
-			why = "every choice of services takes the majority of a group in x-lab.quorums; name a target or a form"
+			why = "every choice of nodes takes a majority, or destroys data without a replica; name a target or a form"
 		}
 	}
 	if fallback.Kind != "" {

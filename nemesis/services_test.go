@@ -270,8 +270,8 @@ func TestEveryKindCanBeDrawnForAnyNumberOfServices(t *testing.T) {
 					t.Fatalf("%s: a plan changes\n%v to\n%v", spec, s, again)
 				}
 				for _, f := range s {
-					if k.Name != "restart-all" && !tolerable(g, f) || !g.expendable(f) {
-						t.Errorf("%v takes a majority or data without replicas", f)
+					if !tolerable(g, f) || !g.expendable(f) {
+						t.Errorf("%v destroys data of a majority, or data without replicas", f)
 					}
 				}
 			}

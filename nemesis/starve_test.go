@@ -45,8 +45,8 @@ func TestAStarvedServiceIsKilledAfterTwoThirdsOfTheFault(t *testing.T) {
 func TestAStarvationCountsAgainstAQuorum(t *testing.T) {
 	g := sentinel()
 	f := Fault{Kind: "starve", Nodes: members("s1"), Starvation: &nodes.Starvation{Steps: 1, Delay: time.Millisecond}}
-	if !tolerable(g, f) || fits(g, f, Fault{Kind: "pause", Nodes: members("s2")}) {
-		t.Error("a starved member and a paused one must exceed a group of three")
+	if !tolerable(g, f) || fits(g, f, Fault{Kind: "wipe", Nodes: members("s2")}) {
+		t.Error("a starved member and a wiped one must exceed a group of three")
 	}
 }
 

@@ -168,8 +168,7 @@ func (d description) listedFaults() []string {
 	}
 	g := d.ground()
 	var specs []string
-	fragile := slices.ContainsFunc(g.Groups, func(group []nodes.ID) bool { return len(group) < 3 })
-	if d.definesLeader() && len(g.Topology.Members) > 1 && !fragile {
+	if d.definesLeader() && len(g.Topology.Members) > 1 {
 		for _, kind := range []string{"partition", "kill"} {
 			if len(d.Settings.Exempt[kind]) == 0 {
 				specs = append(specs, kind+":leader")
