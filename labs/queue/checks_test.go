@@ -357,6 +357,8 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 
 		{"Q37", "a promotion has all there was", history.Pass, func(s *story) { takeover(s, 300*time.Millisecond, 9) }},
 		{"Q37", "it has not waited for all", history.Fail, func(s *story) { takeover(s, 300*time.Millisecond, 8) }},
+		{"Q37", "an expired request does not excuse a loss", history.Fail, func(s *story) { requestedTwice(s, 8*time.Second) }},
+		{"Q37", "a fault delays the first request's takeover", history.NotJudged, func(s *story) { requestedTwice(s, 14*time.Second) }},
 		{"Q37", "it has waited in vain", history.Undetermined, func(s *story) { takeover(s, 2*time.Second, 8) }},
 		{"Q37", "a region that is cut off is replaced", history.Pass, func(s *story) { s.isolated(); takeover(s, 2*time.Second, 8) }},
 		{"Q37", "a region that there is not does not replace it", history.NotJudged, func(s *story) {
@@ -420,6 +422,16 @@ func takeover(s *story, late time.Duration, end uint64) {
 	s.promoted(end)
 	s.h.Events[len(s.h.Events)-1].At = 5*time.Second + late
 	s.h.End = 20 * time.Second
+}
+
+// requestedTwice requests a promotion at 5 s, and again at 15 s. The promotion completes at once after the second request,
+// and loses a record. A member of the directory is down from 6 s until the given time.
+func requestedTwice(s *story, downUntil time.Duration) {
+	takeover(s, 10300*time.Millisecond, 8)
+	at(s.op("B", q.Promote{Home: "A", To: "B"}, q.NotYet{}), 15*time.Second, history.Safety)
+	s.h.Windows = append(s.h.Windows, history.Window{
+		Kind: "kill", Start: 6 * time.Second, End: downUntil, Took: true, Nodes: []string{"c1"}, Down: []string{"c1"},
+	})
 }
 
 // isolated cuts region A off.

@@ -28,6 +28,20 @@ func (b *bounds) waitsMost() time.Duration {
 // movesFor returns the time for which a region keeps trying after the last request for a promotion.
 func (b *bounds) movesFor() time.Duration { return 2*b.PromotionTimeout + time.Second }
 
+// expiry returns the time after which a request that ended at the given time can no longer cause a promotion. A region
+// stops trying after movesFor. But its last Takeover may still be in the directory's log, which decides it only once the
+// directory has a stable leader.
+func (b *bounds) expiry(h *history.History, ended time.Duration) time.Duration {
+	at := ended + b.movesFor()
+	for {
+		i := slices.IndexFunc(h.Windows, func(w history.Window) bool { return w.Start < at && at < w.End+b.failover })
+		if i < 0 {
+			return at
+		}
+		at = h.Windows[i].End + b.failover
+	}
+}
+
 // A request is a request for a promotion. home is "" if the nemesis sent it, because the keyspace is then unknown.
 type request struct {
 	home, to    string
@@ -77,7 +91,7 @@ func (j *judge) promotionWaits(h *history.History) history.Result {
 			}
 			asked, now := time.Duration(-1), false
 			for _, r := range all {
-				if r.may(home, p.Region) && r.from < p.at && r.until > max(begin, p.at-j.movesFor()) {
+				if r.may(home, p.Region) && r.from < p.at && r.until > begin && p.at < j.expiry(h, r.until) {
 					if at := max(r.from, begin); asked < 0 || at < asked {
 						asked = at
 					}
