@@ -129,7 +129,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	set.known = o.Known
 	set.addAssertions()
 	set.judge(guarantees, faults, stopped)
-	set.Sum.Activity.Untried = untriedFaults(lab, o, set.Struck)
+	set.Sum.Activity.Untried = set.untriedFaults(lab, o)
 	if set.profile != nil {
 		set.Coverage = new(set.profile.Count())
 	}

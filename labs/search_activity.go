@@ -21,8 +21,11 @@ type Activity struct {
 
 	DuringFaults Operations `json:"during_faults,omitzero"` // the operations that started and ended within one fault
 
-	// Untried lists the kinds of fault that apply to the system and never took effect, as values of --nemesis.
+	// Untried lists the kinds of fault that apply to the system and never took effect, as values of --nemesis. It has
+	// kill:all or power-loss:all if that kind took effect, but never on the whole cluster at once.
 	Untried []string `json:"untried,omitempty"`
+
+	mostDown map[string]int // of one run, by kind of fault: the most nodes that one fault took down
 }
 
 // plus returns the activity of both groups of runs. It returns nil if either is unknown.
@@ -61,6 +64,10 @@ func (run *Run) activity() Activity {
 		LeaderChanges: countLeaderChanges(h.Events),
 		Restarts:      countRestarts(faults),
 		DuringFaults:  countDuringFaults(h.Ops, faults),
+		mostDown:      map[string]int{},
+	}
+	for _, w := range faults {
+		a.mostDown[w.Kind] = max(a.mostDown[w.Kind], len(w.Down))
 	}
 	if c, ok := run.Cluster.(powerLossCounter); ok {
 		a.DiscardedData = new(0)
@@ -136,17 +143,18 @@ func countDuringFaults(ops []history.Op, faults []history.Window) (count Operati
 	return count
 }
 
-// untriedFaults returns Activity.Untried, given the faults that took effect, by kind and form. A fault applies if
-// --nemesis accepts it for the subject, and a guarantee must hold under it.
-func untriedFaults(lab Lab, o Options, struck []string) (untried []string) {
+// untriedFaults returns Activity.Untried. A fault applies if --nemesis accepts it for the subject, and a guarantee must
+// hold under it.
+func (s *Set) untriedFaults(lab Lab, o Options) (untried []string) {
 	o.Seed, o.Vary, o.Plan = 1, nil, nil // all parts of a set must get the same result
 	o, topology, err := o.resolved(lab)
 	if err != nil || o.Subject == nil {
 		return nil
 	}
 	var candidates []string
-	if services := lab.ground(topology, o).Services; services != nil {
-		for _, name := range slices.Sorted(maps.Keys(services.Faults)) {
+	ground := lab.ground(topology, o)
+	if ground.Services != nil {
+		for _, name := range slices.Sorted(maps.Keys(ground.Services.Faults)) {
 			candidates = append(candidates, faultName(nemesis.Custom, name))
 		}
 	}
@@ -155,18 +163,29 @@ func untriedFaults(lab Lab, o Options, struck []string) (untried []string) {
 	}
 	guarantees, cluster := lab.Promises(topology, o.Demands), o.Subject.Unstarted()
 	for _, name := range candidates {
-		if slices.ContainsFunc(struck, func(spec string) bool { return strings.HasPrefix(spec+":", name+":") }) {
-			continue
+		if slices.ContainsFunc(s.Struck, func(spec string) bool { return strings.HasPrefix(spec+":", name+":") }) {
+			if name != "kill" && name != "power-loss" || s.mostDown(name) >= len(ground.Topology.Members) {
+				continue
+			}
+			name += ":all"
 		}
 		if lab.Workload == nil && slices.Contains([]string{"client-crash", "duplicate-submit", "lost-reply"}, name) {
 			continue // the run has no clients, which a cluster that has not started cannot tell
 		}
 		o.Nemesis = []string{name}
-		s, _, err := schedule(lab, o, lab.ground(topology, o), cluster)
-		judges := func(g Guarantee) bool { return o.requires(g) && slices.ContainsFunc(s, g.appliesUnder) }
-		if err == nil && len(s) > 0 && (lab.Assertions != nil || slices.ContainsFunc(guarantees, judges)) {
+		faults, _, err := schedule(lab, o, ground, cluster)
+		judges := func(g Guarantee) bool { return o.requires(g) && slices.ContainsFunc(faults, g.appliesUnder) }
+		if err == nil && len(faults) > 0 && (lab.Assertions != nil || slices.ContainsFunc(guarantees, judges)) {
 			untried = append(untried, name)
 		}
 	}
 	return untried
+}
+
+// mostDown returns the most nodes that one fault of a kind took down in any run.
+func (s *Set) mostDown(kind string) (most int) {
+	for i := range s.Runs {
+		most = max(most, s.Runs[i].activity.mostDown[kind])
+	}
+	return most
 }

@@ -38,7 +38,9 @@ func TestASimulatedSetReportsItsActivity(t *testing.T) {
 	if *a.LeaderChanges == 0 {
 		t.Error("no leader changed")
 	}
-	for name, want := range map[string]bool{"partition": true, "power-loss": false, "starve": false} {
+	for name, want := range map[string]bool{
+		"partition": true, "power-loss": false, "power-loss:all": true, "kill": true, "kill:all": false, "starve": false,
+	} {
 		if slices.Contains(a.Untried, name) != want {
 			t.Errorf("untried faults %q: want %s listed: %t", a.Untried, name, want)
 		}

@@ -25,6 +25,7 @@ func TestActivityCountsOnlyEffects(t *testing.T) {
 		},
 	}
 	want := Activity{Restarts: 2, PowerLosses: 2, DuringFaults: Operations{Asked: 2, OK: 1, Failed: 1}}
+	want.mostDown = map[string]int{"kill": 1, "pause": 1, "power-loss": 2}
 	if got := (&Run{History: h}).activity(); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
