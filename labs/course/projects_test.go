@@ -244,21 +244,26 @@ func TestProjects(t *testing.T) {
 }
 
 func TestProjectsOfTheReleasedCourseKeepTheirPoints(t *testing.T) {
-	const archive = "../../../shared/released/147c99d2/projects.tar.gz"
-	if _, err := os.Stat(archive); err != nil || os.Getenv("LAB_PROJECTS") == "" {
+	const released = "../../../shared/released"
+	if _, err := os.Stat(released); err != nil || os.Getenv("LAB_PROJECTS") == "" {
 		t.Skip("make test-projects runs this test, if ../shared is beside the repository")
 	}
-	dir := t.TempDir()
-	if out, err := exec.Command("tar", "-xzf", archive, "-C", dir).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	stages := stagesIn(filepath.Join(dir, "course"))
-	if len(stages) != 15 {
-		t.Fatalf("the archive has %d stages, want 15", len(stages))
-	}
-	for _, s := range stages {
-		t.Run(path.Join(s.design, s.number()), func(t *testing.T) {
-			wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go")))
-		})
+	for _, course := range []struct {
+		commit, archive string
+		stages          int
+	}{{"147c99d2", "projects.tar.gz", 15}, {"ff7e1c87", "projects.tar.xz", 4}} {
+		dir, archive := t.TempDir(), filepath.Join(released, course.commit, course.archive)
+		if out, err := exec.Command("tar", "-xf", archive, "-C", dir).CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		stages := stagesIn(filepath.Join(dir, "course"))
+		if len(stages) != course.stages {
+			t.Fatalf("%s has %d stages, want %d", archive, len(stages), course.stages)
+		}
+		for _, s := range stages {
+			t.Run(path.Join(course.commit, s.design, s.number()), func(t *testing.T) {
+				wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go")))
+			})
+		}
 	}
 }
