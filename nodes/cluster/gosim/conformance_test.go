@@ -48,7 +48,7 @@ func TestProcessesAgreeWithLinux(t *testing.T) {
 		return compile(exec.Command("gcc", slices.Concat([]string{"-pthread", "-o", path,
 			"-fmacro-prefix-map=" + conformanceSource + "/="}, sources, []string{"-lrt"})...))
 	})
-	for _, topic := range strings.Fields("children jobs handlers timers futexes ipc users permissions sharing") {
+	for _, topic := range strings.Fields("children jobs handlers timers futexes ipc users permissions sharing sockets") {
 		t.Run(topic, func(t *testing.T) {
 			if (topic == "users" || topic == "permissions") && !hasContainerCapabilities() {
 				t.Skip("*** SKIPPED: only root can change its user")

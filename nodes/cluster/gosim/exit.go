@@ -122,7 +122,7 @@ func describeExit(p Program, e kernel.Exit) Exit {
 	case kernel.Spinning:
 		exit.Why = fmt.Sprintf("the watchdog found it spinning%s, with %v; "+
 			"a loop that waits for another goroutine must use sync/atomic or call runtime.Gosched", place, e.Err)
-	case kernel.Failed:
+	case kernel.Failed, kernel.Exhausted:
 		exit.Why = e.Err.Error()
 	}
 	return exit

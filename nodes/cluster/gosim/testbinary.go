@@ -65,7 +65,7 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 	spec := nodes.Spec{Seed: r.Seed}
 	spec.Topology.Members = []nodes.Member{{ID: testMachine, Region: "here", Zone: "here"}}
 	latency, slowSync := testLatency(r.Seed)
-	c, err := Start(spec, []Service{p.service(r)}, Options{Date: r.Date, latency: latency})
+	c, err := Start(spec, []Service{p.service(r)}, Options{Date: r.Date, latency: latency, callLimit: noCallLimit})
 	if err != nil {
 		return e, err
 	}

@@ -52,6 +52,10 @@ type Bounded interface {
 	WriteLimit() int
 }
 
+// A Connection is a Writer that can break during a blocked write. That write then returns the number of bytes that it
+// has transferred, and leaves the error and SIGPIPE to the next call.
+type Connection interface{ Broken() bool }
+
 // A Positioned file is a Buffered file whose offset the program can read without a context switch to lab.
 type Positioned interface{ Offset() int64 }
 
@@ -70,6 +74,9 @@ type Named interface{ Path() string }
 
 // A Typed file has a type other than that of an anonymous inode. Mode returns st_mode.
 type Typed interface{ Mode() uint32 }
+
+// A Numbered file is a socket. Inode returns the number under which /proc lists it.
+type Numbered interface{ Inode() uint64 }
 
 // A Controller handles the commands of fcntl that do not concern descriptors or status flags, such as locks.
 type Controller interface {

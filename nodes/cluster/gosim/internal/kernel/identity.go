@@ -1,6 +1,9 @@
 package kernel
 
-import "path"
+import (
+	"path"
+	"time"
+)
 
 // NameMax is the longest name of a process, in bytes.
 const NameMax = 15
@@ -9,7 +12,13 @@ const NameMax = 15
 type Threaded interface {
 	// ThreadIDs returns the IDs of the live threads, oldest first.
 	ThreadIDs() []int
+	// CPUClock returns the clock of the virtual time that a thread has run, or nil if the process has no such thread.
+	// The ID 0 names the thread that is making a call, and AllThreads names the process.
+	CPUClock(thread int) func() time.Duration
 }
+
+// AllThreads selects the CPU clock of a whole process.
+const AllThreads = -1
 
 // newProcess returns a process of root without descriptors.
 func (m *Machine) newProcess(program Program) *Process {
@@ -37,6 +46,20 @@ func (p *Process) ThreadIDs() []int {
 	}
 	return []int{p.PID}
 }
+
+// CPUClock is [Threaded.CPUClock] for any process. A program from lab build appears to use 1% of its age.
+func (p *Process) CPUClock(thread int) func() time.Duration {
+	if g, ok := p.Guest.(Threaded); ok {
+		return g.CPUClock(thread)
+	}
+	if thread > 0 && thread != p.PID {
+		return nil
+	}
+	return func() time.Duration { return (p.Machine.Monotonic() - p.Started) / 100 }
+}
+
+// CPUTime returns the CPU time of all threads of the process.
+func (p *Process) CPUTime() time.Duration { return p.CPUClock(AllThreads)() }
 
 // OnFork registers a function that is called when a process has inherited the attributes of its parent.
 func (m *Machine) OnFork(f func(parent, child *Process)) { m.onFork = append(m.onFork, f) }

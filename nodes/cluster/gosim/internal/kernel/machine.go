@@ -65,6 +65,11 @@ type Machine struct {
 	OnOutside func(target string)
 	// Caller is the process whose system call is being handled, or nil.
 	Caller *Process
+	// CallLimit, if it is positive, is the number of system calls that the machine may make beyond its allowance; see
+	// [Process.CountCall].
+	CallLimit int64
+	// NetworkTables are the files of /proc/net. The network stack sets them before the file system is made.
+	NetworkTables []Table
 	// ClockChanges is notified when the clock has jumped or changed its rate.
 	ClockChanges Queue
 
@@ -76,7 +81,14 @@ type Machine struct {
 	onFork    []func(parent, child *Process)
 	booted    time.Duration // Clock.Elapsed at the last boot
 	digest    digest
+	budget    callBudget
 	scratch   []byte
+}
+
+// A Table is a file of /proc whose text is made when a program reads it.
+type Table struct {
+	Name string
+	Text func() string
 }
 
 // A Step describes a completed system call, or the start of a call such as fsync.

@@ -19,6 +19,7 @@ func (p *Process) openStandardFiles() {
 // Input appends data to the standard input of the process.
 func (p *Process) Input(data []byte) {
 	if p.inputOpen && p.stdin.readers.open > 0 {
+		p.Machine.NoteInput()
 		p.stdin.data.Write(data)
 		p.stdin.notify(&p.stdin.readers, In)
 	}

@@ -95,6 +95,9 @@ func write(c *Call, buffers []Buffer) (int64, error) {
 	if !ok {
 		return 0, syscall.EINVAL
 	}
+	if f, ok := file.File.(Connection); ok && c.written > 0 && f.Broken() {
+		return int64(c.written), nil
+	}
 	if f, ok := file.File.(Bounded); ok && file.Nonblocking() && c.blocks == 0 {
 		left := uint64(f.WriteLimit()) + 1 // the extra byte tells the file that the write did not fit
 		for i := range buffers {

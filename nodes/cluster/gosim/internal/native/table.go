@@ -145,16 +145,15 @@ func signalRows() []Row {
 }
 
 func timeRows() []Row {
-	const noCPUClocks = "No timers on CPU time."
 	return []Row{
 		full("clock_gettime clock_getres gettimeofday time nanosleep timerfd_create timerfd_gettime", nil),
-		partial("clock_nanosleep", nil, noCPUClocks),
+		partial("clock_nanosleep", nil, "No sleeping on a CPU-time clock."),
 		partial("timerfd_settime", nil, "No `TFD_TIMER_CANCEL_ON_SET`."),
 		partial("adjtimex", nil, "It only reads the state of the clock, which is always synchronized."),
 		full("alarm", (*thread).alarm),
-		partial("getitimer", (*thread).getitimer, noCPUClocks),
-		partial("setitimer", (*thread).setitimer, noCPUClocks),
-		partial("timer_create", (*thread).timerCreate, noCPUClocks),
+		full("getitimer", (*thread).getitimer),
+		full("setitimer", (*thread).setitimer),
+		partial("timer_create", (*thread).timerCreate, "No timers on the CPU time of another process."),
 		full("timer_settime", withTimer((*thread).timerSettime)),
 		full("timer_gettime", withTimer((*thread).timerGettime)),
 		full("timer_getoverrun", withTimer((*thread).timerGetoverrun)),
@@ -217,7 +216,7 @@ func fileRows() []Row {
 		full("unlink unlinkat rename renameat renameat2", nil),
 		full("chmod fchmod fchmodat fchmodat2 chown lchown fchown fchownat utime utimes futimesat utimensat", nil),
 		full("fsync fdatasync sync syncfs inotify_init inotify_init1 inotify_add_watch inotify_rm_watch", nil),
-		partial("chroot", nil, "Only to `/`."),
+		full("chroot", nil),
 		partial("mknod mknodat", nil, "No devices."),
 		partial("preadv2 pwritev2 fallocate", nil, "Not all flags."),
 		ignored("sync_file_range fadvise64 readahead", nil),
@@ -234,7 +233,7 @@ func fileRows() []Row {
 
 func socketRows() []Row {
 	return []Row{
-		partial("socket", nil, "TCP, UDP, Unix sockets and netlink routing dumps."),
+		partial("socket", nil, "TCP, UDP, Unix sockets and netlink queries for interfaces, addresses and routes."),
 		full("socketpair bind listen accept accept4 connect shutdown getsockname getpeername", nil),
 		partial("sendto recvfrom sendmsg recvmsg sendmmsg recvmmsg", nil, "No urgent data, TCP Fast Open or `SCM_CREDENTIALS`."),
 		partial("getsockopt setsockopt", nil, "Options that only tune performance have no effect."),

@@ -17,9 +17,12 @@ import (
 const timersMax = 4096
 
 type processTimers struct {
-	alarmTimer  *signalTimer // of alarm and setitimer; nil until its first use
-	posixTimers []*signalTimer
-	nextTimerID int32
+	intervalTimers [unix.ITIMER_PROF + 1]*signalTimer // of alarm and setitimer; each is nil until its first use
+	posixTimers    []*signalTimer
+	nextTimerID    int32
+
+	processTime time.Duration  // the CPU time of all threads
+	cpuTimers   []*signalTimer // those of the timers above that measure CPU time
 }
 
 // A signalTimer sends a signal when it expires. A periodic timer only counts its expirations until that signal is taken.
@@ -31,14 +34,49 @@ type signalTimer struct {
 }
 
 // newTimer returns a timer that signals a thread, or any thread if to is nil.
-func (p *process) newTimer(realTime bool, info signalInfo, to *thread) *signalTimer {
-	timer := &signalTimer{Timer: system.NewTimer(p.Machine, realTime), info: info}
+func (p *process) newTimer(base *system.Timer, info signalInfo, to *thread) *signalTimer {
+	timer := &signalTimer{Timer: base, info: info}
 	timer.Queue().Watch(func(kernel.Events) {
 		if (to == nil || !to.gone) && !p.hasSignalOf(timer) {
 			p.post(pendingSignal{info, timer}, to)
 		}
 	})
 	return timer
+}
+
+// newCPUTimer is newTimer for a CPU-time clock.
+func (p *process) newCPUTimer(clock func() time.Duration, info signalInfo, to *thread) *signalTimer {
+	timer := p.newTimer(system.NewCPUTimer(clock), info, to)
+	p.cpuTimers = append(p.cpuTimers, timer)
+	return timer
+}
+
+// CPUClock implements kernel.Threaded.
+func (p *process) CPUClock(id int) func() time.Duration {
+	t := p.findThread(id)
+	switch id {
+	case kernel.AllThreads:
+		return func() time.Duration { return p.processTime }
+	case 0:
+		t = p.caller
+	}
+	if t == nil {
+		return nil
+	}
+	return func() time.Duration { return t.threadTime }
+}
+
+// charge adds virtual time to the CPU time of the thread.
+func (t *thread) charge(d time.Duration) {
+	t.threadTime += d
+	t.processTime += d
+}
+
+// checkCPUTimers sends the signals of the timers on CPU time that are due.
+func (p *process) checkCPUTimers() {
+	for _, timer := range p.cpuTimers {
+		timer.Check()
+	}
 }
 
 func (timer *signalTimer) sent(s pendingSignal) bool { return s.timer == timer }
@@ -63,41 +101,52 @@ func (timer *signalTimer) taken(info *signalInfo) {
 
 // resumeTimers lets the timers continue whose signal was discarded because the process ignored it.
 func (p *process) resumeTimers(signal int32) {
-	for _, timer := range append(slices.Clip(p.posixTimers), p.alarmTimer) {
+	for _, timer := range slices.Concat(p.posixTimers, p.intervalTimers[:]) {
 		if timer != nil && timer.info.Signal == signal && !p.hasSignalOf(timer) {
 			timer.Take()
 		}
 	}
 }
 
+// closeTimer stops a timer, and discards its pending signal.
+func (p *process) closeTimer(timer *signalTimer) {
+	timer.Close()
+	p.discardSignalOf(timer)
+	p.cpuTimers = slices.DeleteFunc(p.cpuTimers, func(other *signalTimer) bool { return other == timer })
+}
+
 func (p *process) deletePOSIXTimers() {
 	for _, timer := range p.posixTimers {
-		timer.Close()
-		p.discardSignalOf(timer)
+		p.closeTimer(timer)
 	}
 	p.posixTimers = nil
 }
 
 func (p *process) closeTimers() {
 	p.deletePOSIXTimers()
-	if p.alarmTimer != nil {
-		p.alarmTimer.Close()
+	for _, timer := range p.intervalTimers {
+		if timer != nil {
+			timer.Close()
+		}
 	}
 }
 
-// intervalTimer returns the timer that the first argument of setitimer or getitimer names.
-func (p *process) intervalTimer(c *kernel.Call, which int) (*signalTimer, error) {
-	switch which {
-	case unix.ITIMER_REAL:
-	case unix.ITIMER_VIRTUAL, unix.ITIMER_PROF:
-		return nil, c.Unsupported(unix.EINVAL, "timers on CPU time")
-	default:
+// intervalTimer returns the timer that the first argument of setitimer or getitimer names. All CPU time counts as user
+// time, so ITIMER_VIRTUAL and ITIMER_PROF have the same clock.
+func (p *process) intervalTimer(which int) (*signalTimer, error) {
+	if which < 0 || which >= len(p.intervalTimers) {
 		return nil, unix.EINVAL
 	}
-	if p.alarmTimer == nil {
-		p.alarmTimer = p.newTimer(false, signalInfo{Signal: int32(unix.SIGALRM), Code: fromKernel}, nil)
+	signals := [...]unix.Signal{unix.SIGALRM, unix.SIGVTALRM, unix.SIGPROF}
+	timer, info := &p.intervalTimers[which], signalInfo{Signal: int32(signals[which]), Code: fromKernel}
+	switch {
+	case *timer != nil:
+	case which == unix.ITIMER_REAL:
+		*timer = p.newTimer(system.NewTimer(p.Machine, false), info, nil)
+	default:
+		*timer = p.newCPUTimer(p.CPUTime, info, nil)
 	}
-	return p.alarmTimer, nil
+	return *timer, nil
 }
 
 func (timer *signalTimer) intervalSetting() unix.Itimerval {
@@ -106,7 +155,7 @@ func (timer *signalTimer) intervalSetting() unix.Itimerval {
 }
 
 func (t *thread) alarm(c *kernel.Call) (int64, error) {
-	timer, err := t.intervalTimer(c, unix.ITIMER_REAL)
+	timer, err := t.intervalTimer(unix.ITIMER_REAL)
 	if err != nil {
 		return 0, err
 	}
@@ -119,7 +168,7 @@ func (t *thread) alarm(c *kernel.Call) (int64, error) {
 }
 
 func (t *thread) getitimer(c *kernel.Call) (int64, error) {
-	timer, err := t.intervalTimer(c, c.Int(0))
+	timer, err := t.intervalTimer(c.Int(0))
 	if err == nil {
 		c.Store(c.Args[1], timer.intervalSetting())
 	}
@@ -139,11 +188,7 @@ func (t *thread) setitimer(c *kernel.Call) (int64, error) {
 	if next == 0 {
 		interval = 0
 	}
-	if which := c.Int(0); next == 0 && (which == unix.ITIMER_VIRTUAL || which == unix.ITIMER_PROF) {
-		c.StoreOptional(c.Args[2], unix.Itimerval{}) // these timers are never armed
-		return 0, nil
-	}
-	timer, err := t.intervalTimer(c, c.Int(0))
+	timer, err := t.intervalTimer(c.Int(0))
 	if err != nil {
 		return 0, err
 	}
@@ -164,11 +209,8 @@ const notifyProcess, notifyNone, notifyThreadID = 0, 1, 4
 
 func (t *thread) timerCreate(c *kernel.Call) (int64, error) {
 	clock, id := c.Int(0), t.nextTimerID
-	switch {
-	case clock == unix.CLOCK_REALTIME, clock == unix.CLOCK_TAI, clock == unix.CLOCK_MONOTONIC, clock == unix.CLOCK_BOOTTIME:
-	case clock == unix.CLOCK_PROCESS_CPUTIME_ID, clock == unix.CLOCK_THREAD_CPUTIME_ID, clock < 0:
-		return 0, c.Unsupported(unix.EINVAL, "timers on CPU time")
-	default:
+	realTime, cpu := clock == unix.CLOCK_REALTIME || clock == unix.CLOCK_TAI, system.CPUClock(t.Process, clock)
+	if !realTime && cpu == nil && clock != unix.CLOCK_MONOTONIC && clock != unix.CLOCK_BOOTTIME {
 		return 0, unix.EINVAL
 	}
 	if len(t.posixTimers) == timersMax {
@@ -190,7 +232,12 @@ func (t *thread) timerCreate(c *kernel.Call) (int64, error) {
 	}
 	c.Store(c.Args[2], id)
 	info := signalInfo{Signal: event.Signal, Code: fromTimer, PID: id, Value: event.Value}
-	timer := t.newTimer(clock == unix.CLOCK_REALTIME || clock == unix.CLOCK_TAI, info, to)
+	var timer *signalTimer
+	if cpu != nil {
+		timer = t.newCPUTimer(cpu, info, to)
+	} else {
+		timer = t.newTimer(system.NewTimer(t.Machine, realTime), info, to)
+	}
 	timer.id = id
 	t.posixTimers = append(t.posixTimers, timer)
 	t.nextTimerID++
@@ -234,8 +281,7 @@ func (*thread) timerGetoverrun(_ *kernel.Call, timer *signalTimer) (int64, error
 }
 
 func (t *thread) timerDelete(_ *kernel.Call, timer *signalTimer) (int64, error) {
-	timer.Close()
-	t.discardSignalOf(timer)
+	t.closeTimer(timer)
 	t.posixTimers = slices.DeleteFunc(t.posixTimers, func(other *signalTimer) bool { return other == timer })
 	return 0, nil
 }

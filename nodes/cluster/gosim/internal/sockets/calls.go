@@ -114,7 +114,7 @@ func (h *Host) newSocket(c *kernel.Call) (socket, error) {
 		switch {
 		case kind != unix.SOCK_RAW && kind != unix.SOCK_DGRAM:
 			return nil, unix.ESOCKTNOSUPPORT
-		case protocol == unix.NETLINK_ROUTE:
+		case protocol == unix.NETLINK_ROUTE, protocol == unix.NETLINK_SOCK_DIAG:
 			return &netlinkSocket{common: h.newCommon(family, kind, protocol)}, nil
 		case protocol == unix.NETLINK_AUDIT: // su and useradd work on a Linux without auditing
 			return nil, unix.EPROTONOSUPPORT
@@ -145,6 +145,9 @@ func connect(c call) (int64, error) {
 func accept(c call, flags int) (int64, error) {
 	if flags&^openFlags != 0 {
 		return 0, unix.EINVAL
+	}
+	if !c.Process.HasFreeDescriptor() { // the connection stays in the queue
+		return 0, unix.EMFILE
 	}
 	s, peer, err := c.socket.accept()
 	if err == unix.EAGAIN {

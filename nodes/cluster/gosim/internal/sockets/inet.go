@@ -66,9 +66,13 @@ func (s *inetSocket) encode(a netip.AddrPort) []byte {
 
 func (s *inetSocket) name() []byte { return s.encode(s.local) }
 
+func (s *inetSocket) peerAddress() netip.Addr { return s.remote.Addr() }
+
 // covers reports whether the socket's local address matches a destination.
 func (s *inetSocket) covers(a netip.Addr) bool {
 	switch own := s.local.Addr(); {
+	case s.options.device != "" && !a.IsUnspecified() && a.IsLoopback() != (s.options.device == loopbackName):
+		return false
 	case !own.IsUnspecified():
 		return own == a
 	case own.Is4():
@@ -122,6 +126,9 @@ func (s *inetSocket) path(to netip.AddrPort) (netip.Addr, netip.AddrPort, error)
 
 // subnet returns the network of eth0.
 func (h *Host) subnet() netip.Prefix { return netip.PrefixFrom(h.machine.Address, 16) }
+
+// gateway returns the first address of the subnet, which the default route names.
+func (h *Host) gateway() netip.Addr { return h.subnet().Masked().Addr().Next() }
 
 // broadcastAddress returns the last address of the subnet.
 func (h *Host) broadcastAddress() netip.Addr {

@@ -15,6 +15,8 @@ import (
 // The indexes of the interfaces.
 const loopbackIndex, ethernetIndex = 1, 2
 
+const loopbackName = "lo"
+
 // A device is a network interface.
 type device struct {
 	name     string
@@ -29,7 +31,7 @@ type device struct {
 func (h *Host) devices() []device {
 	const up, loopbackMTU = unix.IFF_UP | unix.IFF_RUNNING | unix.IFF_LOWER_UP, 65536
 	return []device{{
-		name: "lo", index: loopbackIndex, kind: unix.ARPHRD_LOOPBACK, flags: up | unix.IFF_LOOPBACK,
+		name: loopbackName, index: loopbackIndex, kind: unix.ARPHRD_LOOPBACK, flags: up | unix.IFF_LOOPBACK,
 		mtu: loopbackMTU, hardware: make([]byte, 6), address: netip.PrefixFrom(loopback4(), 8),
 	}, {
 		name: "eth0", index: ethernetIndex, kind: unix.ARPHRD_ETHER, flags: up | unix.IFF_BROADCAST | unix.IFF_MULTICAST,

@@ -112,6 +112,9 @@ func (c call) send(head header, buffers []kernel.Buffer, flags int) (_ int64, er
 		}
 	}
 	sent, _ := c.State.(int)
+	if sent > 0 && s.broken() { // see kernel.Connection
+		return int64(sent), nil
+	}
 	if sent > 0 {
 		m.control = nil // it went with the first bytes
 	}

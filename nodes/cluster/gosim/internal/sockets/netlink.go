@@ -4,7 +4,6 @@ package sockets
 
 import (
 	"encoding/binary"
-	"net/netip"
 
 	"golang.org/x/sys/unix"
 
@@ -12,6 +11,7 @@ import (
 )
 
 // A netlinkSocket lists the interfaces, addresses and routes. They never change, so it has no notifications.
+// It answers NETLINK_SOCK_DIAG as a Linux without the diagnostic modules does, so that ss reads /proc/net instead.
 type netlinkSocket struct {
 	common
 	port, groups uint32
@@ -76,24 +76,55 @@ func (s *netlinkSocket) send(c *kernel.Call, m message) (int, error) {
 		return 0, unix.ENOBUFS
 	}
 	s.autobind(c)
-	var bodies [][]byte
-	reply := unix.NlMsghdr{Flags: unix.NLM_F_MULTI, Seq: request.Seq, Pid: s.port}
+	body := m.data[unix.SizeofNlMsghdr:]
+	body = body[:min(len(body), max(int(request.Len)-unix.SizeofNlMsghdr, 1))]
+	view := routeView{s.host, c.Process.Guest != nil}
 	switch dump := request.Flags&unix.NLM_F_DUMP != 0; {
+	case s.protocol == unix.NETLINK_SOCK_DIAG:
+		s.acknowledge(request, unix.ENOENT)
 	case dump && request.Type == unix.RTM_GETLINK:
-		reply.Type, bodies = unix.RTM_NEWLINK, s.host.describeLinks()
+		s.dump(request, unix.RTM_NEWLINK, view.links())
 	case dump && request.Type == unix.RTM_GETADDR:
-		reply.Type, bodies = unix.RTM_NEWADDR, s.host.describeAddresses(m.data[unix.SizeofNlMsghdr])
+		s.dump(request, unix.RTM_NEWADDR, view.addresses(body[0]))
 	case dump && request.Type == unix.RTM_GETROUTE:
-		reply.Type, bodies = unix.RTM_NEWROUTE, s.host.describeRoutes(m.data[unix.SizeofNlMsghdr])
+		s.dump(request, unix.RTM_NEWROUTE, view.routes(body[0]))
+	case dump && request.Type == unix.RTM_GETNEIGH: // the network needs no ARP
+		s.dump(request, unix.RTM_NEWNEIGH, nil)
+	case request.Type == unix.RTM_GETLINK:
+		s.lookUp(request, unix.RTM_NEWLINK, body, view.findLink)
+	case request.Type == unix.RTM_GETROUTE:
+		s.lookUp(request, unix.RTM_NEWROUTE, body, view.findRoute)
 	default:
 		return 0, c.Unsupported(unix.EOPNOTSUPP, "netlink request %d with flags %#x", request.Type, request.Flags)
 	}
+	return len(m.data), nil
+}
+
+// dump answers a request for all objects of a kind.
+func (s *netlinkSocket) dump(request unix.NlMsghdr, kind uint16, bodies [][]byte) {
+	reply := unix.NlMsghdr{Type: kind, Flags: unix.NLM_F_MULTI, Seq: request.Seq, Pid: s.port}
 	if len(bodies) > 0 {
 		s.reply(reply, bodies...)
 	}
 	reply.Type = unix.NLMSG_DONE
 	s.reply(reply, pack(int32(0)))
-	return len(m.data), nil
+}
+
+// lookUp answers a request for one object.
+func (s *netlinkSocket) lookUp(request unix.NlMsghdr, kind uint16, body []byte, find func([]byte) ([]byte, unix.Errno)) {
+	found, errno := find(body)
+	if errno == 0 {
+		s.reply(unix.NlMsghdr{Type: kind, Seq: request.Seq, Pid: s.port}, found)
+	}
+	if errno != 0 || request.Flags&unix.NLM_F_ACK != 0 {
+		s.acknowledge(request, errno)
+	}
+}
+
+// acknowledge reports the result of a request, which is 0 for success.
+func (s *netlinkSocket) acknowledge(request unix.NlMsghdr, errno unix.Errno) {
+	header := unix.NlMsghdr{Type: unix.NLMSG_ERROR, Flags: unix.NLM_F_CAPPED, Seq: request.Seq, Pid: s.port}
+	s.reply(header, pack(-int32(errno), request))
 }
 
 // reply queues a datagram with a message for each body.
@@ -105,60 +136,4 @@ func (s *netlinkSocket) reply(header unix.NlMsghdr, bodies ...[]byte) {
 	}
 	s.replies.push(s.host, m)
 	s.queue.Notify(kernel.In)
-}
-
-func attribute(kind uint16, value any) []byte {
-	data := pack(value)
-	return pack(unix.RtAttr{Len: uint16(unix.SizeofRtAttr + len(data)), Type: kind}, data, make([]byte, -len(data)&3))
-}
-
-func (h *Host) describeLinks() (bodies [][]byte) {
-	for _, d := range h.devices() {
-		bodies = append(bodies, pack(unix.IfInfomsg{Type: d.kind, Index: d.index, Flags: d.flags},
-			attribute(unix.IFLA_IFNAME, []byte(d.name+"\x00")), attribute(unix.IFLA_MTU, d.mtu),
-			attribute(unix.IFLA_ADDRESS, d.hardware)))
-	}
-	return bodies
-}
-
-// describeAddresses returns the addresses of a family, or all of them.
-func (h *Host) describeAddresses(family uint8) (bodies [][]byte) {
-	add := func(family uint8, p netip.Prefix, index uint32, scope uint8) {
-		info := unix.IfAddrmsg{
-			Family: family, Prefixlen: uint8(p.Bits()), Flags: unix.IFA_F_PERMANENT, Scope: scope, Index: index,
-		}
-		body := pack(info, attribute(unix.IFA_ADDRESS, p.Addr().AsSlice()))
-		if family == unix.AF_INET {
-			body = pack(body, attribute(unix.IFA_LOCAL, p.Addr().AsSlice()))
-		}
-		bodies = append(bodies, body)
-	}
-	if family != unix.AF_INET6 {
-		add(unix.AF_INET, netip.PrefixFrom(loopback4(), 8), loopbackIndex, unix.RT_SCOPE_HOST)
-		add(unix.AF_INET, h.subnet(), ethernetIndex, unix.RT_SCOPE_UNIVERSE)
-	}
-	if family != unix.AF_INET {
-		add(unix.AF_INET6, netip.PrefixFrom(netip.IPv6Loopback(), 128), loopbackIndex, unix.RT_SCOPE_HOST)
-	}
-	return bodies
-}
-
-// describeRoutes returns the main table: the default route and the route to the subnet. IPv6 has no routes.
-func (h *Host) describeRoutes(family uint8) [][]byte {
-	if family == unix.AF_INET6 {
-		return nil
-	}
-	subnet := h.subnet().Masked()
-	toGateway := unix.RtMsg{
-		Family: unix.AF_INET, Table: unix.RT_TABLE_MAIN, Protocol: unix.RTPROT_BOOT, Type: unix.RTN_UNICAST,
-	}
-	toSubnet := toGateway
-	toSubnet.Dst_len, toSubnet.Protocol, toSubnet.Scope = uint8(subnet.Bits()), unix.RTPROT_KERNEL, unix.RT_SCOPE_LINK
-	table := attribute(unix.RTA_TABLE, uint32(unix.RT_TABLE_MAIN))
-	device := attribute(unix.RTA_OIF, uint32(ethernetIndex))
-	return [][]byte{
-		pack(toGateway, table, attribute(unix.RTA_GATEWAY, subnet.Addr().Next().As4()), device),
-		pack(toSubnet, table, attribute(unix.RTA_DST, subnet.Addr().As4()),
-			attribute(unix.RTA_PREFSRC, h.machine.Address.As4()), device),
-	}
 }

@@ -67,6 +67,8 @@ type Host struct {
 	resolver           *tcpSocket
 	abstractNames      map[abstractName]*unixSocket
 	rightsInFlight     []*rights
+	unixSockets        map[uint64]*unixSocket // by inode
+	lastInode          uint64
 }
 
 // A flow identifies a TCP connection on a host.
@@ -77,8 +79,10 @@ func (n *Network) Attach(m *kernel.Machine, random *rand.Rand, paths Paths) *Hos
 	h := &Host{
 		network: n, machine: m, rand: random, routes: map[*Host]Route{},
 		tcpPorts: portTable{}, udpPorts: portTable{}, connections: map[flow]*tcpSocket{},
-		paths: paths, abstractNames: map[abstractName]*unixSocket{},
+		paths: paths, abstractNames: map[abstractName]*unixSocket{}, unixSockets: map[uint64]*unixSocket{},
+		lastInode: firstInode,
 	}
+	m.NetworkTables = h.tables()
 	h.resolver = h.startResolver()
 	n.hosts = append(n.hosts, h)
 	n.byAddress[m.Address] = h
@@ -93,10 +97,14 @@ func (n *Network) Attach(m *kernel.Machine, random *rand.Rand, paths Paths) *Hos
 // The caller must end the machine's processes.
 func (h *Host) PowerOff() {
 	h.off = true
-	inOrder := func(a, b *tcpSocket) int { return cmp.Or(a.local.Compare(b.local), a.remote.Compare(b.remote)) }
-	for _, s := range slices.SortedFunc(maps.Values(h.connections), inOrder) {
+	for _, s := range h.sortedConnections() {
 		s.end(0)
 	}
+}
+
+func (h *Host) sortedConnections() []*tcpSocket {
+	inOrder := func(a, b *tcpSocket) int { return cmp.Or(a.local.Compare(b.local), a.remote.Compare(b.remote)) }
+	return slices.SortedFunc(maps.Values(h.connections), inOrder)
 }
 
 // PowerOn undoes PowerOff.
@@ -141,9 +149,13 @@ func (h *Host) find(a netip.Addr) *Host {
 	return h.network.byAddress[a]
 }
 
-// reportSent calls Network.Sent.
+// reportSent tells the receiver's kernel and Network.Sent that a program has connected or written to a host.
 func (h *Host) reportSent(to *Host) {
-	if h.network.Sent != nil && to != nil && to != h {
+	if to == nil || to == h {
+		return
+	}
+	to.machine.NoteInput()
+	if h.network.Sent != nil {
 		h.network.Sent(h.machine.Address, to.machine.Address)
 	}
 }

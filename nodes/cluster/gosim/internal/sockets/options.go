@@ -21,6 +21,9 @@ const (
 	receiveBufferMin = 2304
 )
 
+// hopsMax is net.ipv4.ip_default_ttl. The network has no routers, so packets also arrive with this value.
+const hopsMax = 64
+
 // options are the values of setsockopt. An accepted socket gets a copy, so the slices are never changed in place.
 type options struct {
 	reuseAddress, reusePort, broadcast, onlyIPv6 bool
@@ -34,6 +37,10 @@ type options struct {
 	keepCount, synRetries, userTimeoutMS int
 
 	packetInfo, packetInfo6, trafficClass, trafficClass6 bool // control messages that recvmsg returns
+	timeToLive, hopLimit, timestamp, timestampNS         bool // likewise
+
+	device     string // of SO_BINDTODEVICE; "" means all interfaces
+	congestion string // the name of TCP's algorithm, which has no effect
 
 	segmentSize int // UDP splits a longer message into datagrams of this size; 0 means never
 
@@ -53,7 +60,7 @@ type hint struct {
 
 func defaultOptions(protocol int) options {
 	o := options{
-		sendBuffer: defaultBuffer, receiveBuffer: defaultBuffer, multicastOwn: true,
+		sendBuffer: defaultBuffer, receiveBuffer: defaultBuffer, multicastOwn: true, congestion: "cubic",
 		keepIdleSeconds: 7200, keepIntervalSeconds: 75, keepCount: 9, synRetries: 6,
 	}
 	if protocol == unix.IPPROTO_TCP {
@@ -83,6 +90,14 @@ func (o *options) flag(which option) *bool {
 		return &o.trafficClass
 	case option{unix.SOL_IPV6, unix.IPV6_RECVTCLASS}:
 		return &o.trafficClass6
+	case option{unix.SOL_IP, unix.IP_RECVTTL}:
+		return &o.timeToLive
+	case option{unix.SOL_IPV6, unix.IPV6_RECVHOPLIMIT}:
+		return &o.hopLimit
+	case option{unix.SOL_SOCKET, unix.SO_TIMESTAMP}:
+		return &o.timestamp
+	case option{unix.SOL_SOCKET, unix.SO_TIMESTAMPNS}:
+		return &o.timestampNS
 	case option{unix.SOL_IP, unix.IP_MULTICAST_LOOP}:
 		return &o.multicastOwn
 	case option{unix.SOL_IPV6, unix.IPV6_RECVPKTINFO}:
@@ -131,13 +146,19 @@ func (o *options) hint(which option) (value int, ok bool) {
 	switch which.level {
 	case unix.SOL_SOCKET:
 		switch which.name {
-		case unix.SO_PRIORITY, unix.SO_MARK, unix.SO_BUSY_POLL, unix.SO_OOBINLINE:
+		case unix.SO_PRIORITY, unix.SO_MARK, unix.SO_BUSY_POLL, unix.SO_OOBINLINE, unix.SO_DEBUG, unix.SO_DONTROUTE,
+			unix.SO_NO_CHECK, unix.SO_RXQ_OVFL, unix.SO_INCOMING_CPU:
 			return 0, true
+		case unix.SO_MAX_PACING_RATE:
+			return -1, true
 		}
 	case unix.SOL_TCP:
 		switch which.name {
-		case unix.TCP_NODELAY, unix.TCP_CORK, unix.TCP_DEFER_ACCEPT, unix.TCP_FASTOPEN, unix.TCP_NOTSENT_LOWAT:
+		case unix.TCP_NODELAY, unix.TCP_CORK, unix.TCP_DEFER_ACCEPT, unix.TCP_FASTOPEN, unix.TCP_NOTSENT_LOWAT,
+			unix.TCP_WINDOW_CLAMP, unix.TCP_THIN_LINEAR_TIMEOUTS, unix.TCP_THIN_DUPACK, unix.TCP_SAVE_SYN:
 			return 0, true
+		case unix.TCP_LINGER2:
+			return int(lingerTime / time.Second), true
 		case unix.TCP_QUICKACK:
 			return 1, true
 		case unix.TCP_MAXSEG:
@@ -147,24 +168,43 @@ func (o *options) hint(which option) (value int, ok bool) {
 		return 0, which.name == unix.UDP_GRO // Linux may merge datagrams, but need not
 	case unix.SOL_IP:
 		switch which.name {
-		case unix.IP_TOS, unix.IP_MULTICAST_IF, unix.IP_BIND_ADDRESS_NO_PORT, unix.IP_FREEBIND:
+		case unix.IP_TOS, unix.IP_MULTICAST_IF, unix.IP_BIND_ADDRESS_NO_PORT, unix.IP_FREEBIND, unix.IP_MINTTL:
+			return 0, true
+		case unix.IP_RECVOPTS, unix.IP_RETOPTS: // no packet has IP options
 			return 0, true
 		case unix.IP_RECVERR: // the resolver of glibc needs it; only a connected socket gets errors, as without it
 			return 0, true
 		case unix.IP_MULTICAST_TTL, unix.IP_MTU_DISCOVER:
 			return 1, true
 		case unix.IP_TTL:
-			return 64, true
+			return hopsMax, true
 		}
 	case unix.SOL_IPV6:
 		switch which.name {
-		case unix.IPV6_TCLASS, unix.IPV6_MULTICAST_IF, unix.IPV6_DONTFRAG, unix.IPV6_RECVERR:
+		case unix.IPV6_TCLASS, unix.IPV6_MULTICAST_IF, unix.IPV6_DONTFRAG, unix.IPV6_RECVERR, unix.IPV6_FREEBIND,
+			unix.IPV6_MINHOPCOUNT, unix.IPV6_ADDR_PREFERENCES:
 			return 0, true
 		case unix.IPV6_MULTICAST_HOPS, unix.IPV6_MULTICAST_LOOP, unix.IPV6_MTU_DISCOVER:
 			return 1, true
 		case unix.IPV6_UNICAST_HOPS:
-			return 64, true
+			return hopsMax, true
 		}
+	case unix.SOL_NETLINK:
+		return 0, slices.Contains([]int{unix.NETLINK_EXT_ACK, unix.NETLINK_CAP_ACK, unix.NETLINK_NO_ENOBUFS}, which.name)
+	}
+	return 0, false
+}
+
+// fixed returns the value of an option that the simulator supports only with its default. ok is false for other options.
+func fixed(which option) (value int, ok bool) {
+	switch which {
+	case option{unix.SOL_SOCKET, unix.SO_RCVLOWAT}:
+		return 1, true
+	case option{unix.SOL_SOCKET, unix.SO_PASSCRED}, option{unix.SOL_SOCKET, unix.SO_PASSSEC},
+		option{unix.SOL_SOCKET, unix.SO_TIMESTAMPING}, option{unix.SOL_IP, unix.IP_TRANSPARENT},
+		option{unix.SOL_IP, unix.IP_RECVORIGDSTADDR}, option{unix.SOL_IPV6, unix.IPV6_TRANSPARENT},
+		option{unix.SOL_UDP, unix.UDP_CORK}:
+		return 0, true
 	}
 	return 0, false
 }
@@ -197,6 +237,11 @@ func (h *Host) handleOptions() {
 			return 0, err
 		}
 		value := c.option(which)
+		if which == (option{unix.SOL_IP, unix.IP_MTU}) || which == (option{unix.SOL_IPV6, unix.IPV6_MTU}) {
+			if value = pathMTU(c.socket); value == nil {
+				return 0, unix.ENOTCONN
+			}
+		}
 		if value == nil {
 			return 0, c.unsupportedOption(which)
 		}
@@ -230,6 +275,8 @@ func isOptional(which option) bool {
 		{unix.SOL_SOCKET, unix.SO_PEERGROUPS}, {unix.SOL_SOCKET, unix.SO_PEERPIDFD},
 		{unix.SOL_TCP, unix.TCP_INQ}, {unix.SOL_TCP, unix.TCP_ULP}, {unix.SOL_TCP, unix.TCP_FASTOPEN_CONNECT},
 		{unix.SOL_IP, unix.IP_MULTICAST_ALL}, {unix.SOL_IPV6, unix.IPV6_MULTICAST_ALL},
+		{unix.SOL_IP, unix.SO_ORIGINAL_DST}, {unix.SOL_IPV6, unix.SO_ORIGINAL_DST}, // only with connection tracking
+		{unix.SOL_NETLINK, unix.NETLINK_GET_STRICT_CHK},
 	}, which)
 }
 
@@ -244,6 +291,16 @@ func (c call) unsupportedOption(which option) error {
 func (c call) setOption(which option, value []byte) error {
 	s := c.socket.base()
 	o := &s.options
+	switch which {
+	case option{unix.SOL_SOCKET, unix.SO_BINDTODEVICE}:
+		return s.bindToDevice(unix.ByteSliceToString(value))
+	case option{unix.SOL_TCP, unix.TCP_CONGESTION}:
+		return o.setCongestion(unix.ByteSliceToString(value))
+	case option{unix.SOL_IP, unix.IP_OPTIONS}:
+		if len(value) == 0 { // it removes the options
+			return nil
+		}
+	}
 	if which.level == unix.SOL_IP && len(value) > 0 && len(value) < 4 {
 		value = []byte{value[0], 0, 0, 0}
 	}
@@ -276,6 +333,9 @@ func (c call) setOption(which option, value []byte) error {
 		o.hints = append(others, hint{which, n})
 		return nil
 	}
+	if only, ok := fixed(which); ok && n == only {
+		return nil
+	}
 	switch size := 2 * int(min(uint32(n), requestedMax)); which {
 	case option{unix.SOL_SOCKET, unix.SO_SNDBUF}, option{unix.SOL_SOCKET, unix.SO_SNDBUFFORCE}:
 		o.sendBuffer, o.sendBufferSet = max(size, sendBufferMin), true
@@ -297,6 +357,22 @@ func (c call) setOption(which option, value []byte) error {
 	default:
 		return c.unsupportedOption(which)
 	}
+	return nil
+}
+
+func (s *common) bindToDevice(name string) error {
+	if name != "" && !slices.ContainsFunc(s.host.devices(), func(d device) bool { return d.name == name }) {
+		return unix.ENODEV
+	}
+	s.options.device = name
+	return nil
+}
+
+func (o *options) setCongestion(name string) error {
+	if !slices.Contains([]string{"reno", "cubic", "bbr"}, name) {
+		return unix.ENOENT
+	}
+	o.congestion = name
 	return nil
 }
 
@@ -358,8 +434,28 @@ func (c call) option(which option) []byte {
 		return pack(cmp.Or(s.peerCredentials, &unix.Ucred{Uid: math.MaxUint32, Gid: math.MaxUint32}))
 	case which == option{unix.SOL_TCP, unix.TCP_INFO} && tcp != nil:
 		return pack(tcp.info())
+	case which == option{unix.SOL_TCP, unix.TCP_CONGESTION}:
+		const size = 16 // TCP_CA_NAME_MAX
+		return append([]byte(o.congestion), make([]byte, size-len(o.congestion))...)
+	case which == option{unix.SOL_SOCKET, unix.SO_BINDTODEVICE} && o.device != "":
+		return []byte(o.device + "\x00")
+	case which == option{unix.SOL_SOCKET, unix.SO_BINDTODEVICE}, which == option{unix.SOL_IP, unix.IP_OPTIONS},
+		which == option{unix.SOL_IP, unix.IP_PKTOPTIONS}:
+		return []byte{}
 	}
 	return nil
+}
+
+// pathMTU returns the value of IP_MTU, or nil if the socket is not connected.
+func pathMTU(s socket) []byte {
+	inet, ok := s.(interface{ peerAddress() netip.Addr })
+	switch {
+	case !ok || !inet.peerAddress().IsValid():
+		return nil
+	case s.base().host.owns(inet.peerAddress()):
+		return pack(int32(math.MaxUint16))
+	}
+	return pack(int32(ethernetMTU))
 }
 
 func (c call) integerOption(which option) (value int, ok bool) {
@@ -370,6 +466,9 @@ func (c call) integerOption(which option) (value int, ok bool) {
 	}
 	if field, _, _ := o.number(which); field != nil {
 		return *field, true
+	}
+	if only, ok := fixed(which); ok {
+		return only, true
 	}
 	if which.level != unix.SOL_SOCKET {
 		return o.hint(which)
@@ -388,9 +487,9 @@ func (c call) integerOption(which option) (value int, ok bool) {
 		return o.sendBuffer, true
 	case unix.SO_RCVBUF:
 		return o.receiveBuffer, true
-	case unix.SO_RCVLOWAT, unix.SO_SNDLOWAT:
+	case unix.SO_SNDLOWAT:
 		return 1, true
-	case unix.SO_INCOMING_NAPI_ID, unix.SO_INCOMING_CPU:
+	case unix.SO_INCOMING_NAPI_ID:
 		return 0, true
 	case unix.SO_ACCEPTCONN:
 		return oneIf(s.listening), true

@@ -54,6 +54,8 @@ type common struct {
 	readShut, writeShut    bool
 	wantsRoom              bool        // a writer found no room, and has not been notified since
 	peerCredentials        *unix.Ucred // of a Unix socket; a listener has those that its clients will see
+	inode                  uint64      // 0 until the socket gets a descriptor
+	owner                  uint32      // the user who opened it
 }
 
 func (h *Host) newCommon(family, kind, protocol int) common {
@@ -74,6 +76,9 @@ func (s *common) takeError() error {
 	}
 	return err
 }
+
+// broken reports whether a stream accepts no more data.
+func (s *common) broken() bool { return s.err != 0 || s.writeShut }
 
 // conditions returns the events that follow from a pending error and from shutdown.
 func (s *common) conditions() (events kernel.Events) {
@@ -152,6 +157,12 @@ func (f tcpFile) WriteLimit() int {
 
 // open gives a socket a descriptor. flags may have SOCK_NONBLOCK and SOCK_CLOEXEC.
 func open(c *kernel.Call, s socket, flags int) (int64, error) {
+	h := s.base().host
+	h.lastInode++
+	s.base().inode, s.base().owner = h.lastInode, c.Process.UID
+	if local, ok := s.(interface{ register() }); ok {
+		local.register()
+	}
 	if tcp, ok := s.(*tcpSocket); ok {
 		return c.Process.Open(tcpFile{file{s}, tcp, tcp}, flags|kernel.ReadWrite)
 	}
@@ -159,6 +170,9 @@ func open(c *kernel.Call, s socket, flags int) (int64, error) {
 }
 
 func (file) Mode() uint32 { return unix.S_IFSOCK | 0o777 }
+
+func (f file) Inode() uint64 { return f.base().inode }
+func (f file) Broken() bool  { return f.base().broken() }
 
 func (f file) Read(_ *kernel.Call, into []byte) (int, error) {
 	if len(into) == 0 {

@@ -293,14 +293,25 @@ func (s *udpSocket) controlMessages(to netip.Addr) (control []byte) {
 		own, index = to, loopbackIndex
 	}
 	add := func(level, kind int32, value any) { control = append(control, controlMessage(level, kind, value)...) }
+	if now := s.host.machine.Clock.Wall().UnixNano(); s.options.timestampNS {
+		add(unix.SOL_SOCKET, unix.SCM_TIMESTAMPNS, unix.NsecToTimespec(now))
+	} else if s.options.timestamp {
+		add(unix.SOL_SOCKET, unix.SCM_TIMESTAMP, unix.NsecToTimeval(now-now%1000))
+	}
 	if s.options.packetInfo6 {
 		add(unix.SOL_IPV6, unix.IPV6_PKTINFO, unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(index)})
+	}
+	if s.options.hopLimit && to.Is6() {
+		add(unix.SOL_IPV6, unix.IPV6_HOPLIMIT, int32(hopsMax))
 	}
 	if s.options.trafficClass6 && to.Is6() {
 		add(unix.SOL_IPV6, unix.IPV6_TCLASS, int32(0))
 	}
 	if s.options.packetInfo && to.Is4() {
 		add(unix.SOL_IP, unix.IP_PKTINFO, unix.Inet4Pktinfo{Ifindex: int32(index), Spec_dst: own.As4(), Addr: to.As4()})
+	}
+	if s.options.timeToLive && to.Is4() {
+		add(unix.SOL_IP, unix.IP_TTL, int32(hopsMax))
 	}
 	if s.options.trafficClass && to.Is4() {
 		add(unix.SOL_IP, unix.IP_TOS, uint8(0))

@@ -59,6 +59,9 @@ func (s *unixSocket) asSocket() socket {
 	return s
 }
 
+// register lists the socket in /proc/net/unix until it is closed.
+func (s *unixSocket) register() { s.host.unixSockets[s.inode] = s }
+
 func (h *Host) socketpair(c *kernel.Call) (int64, error) {
 	s, err := h.newSocket(c)
 	if err != nil {
@@ -269,6 +272,7 @@ func (s *unixSocket) Close() {
 	}
 	s.host.memory -= len(s.accepted) * queuedSocketSize
 	s.closed, s.accepted = true, nil
+	delete(s.host.unixSockets, s.inode)
 	if name := (abstractName{s.kind, s.path}); s.host.abstractNames[name] == s {
 		delete(s.host.abstractNames, name)
 	}

@@ -70,15 +70,30 @@ func readClock(p *kernel.Process, clock int) (time.Duration, error) {
 		return wall(p.Machine), nil
 	case unix.CLOCK_MONOTONIC, unix.CLOCK_MONOTONIC_COARSE, unix.CLOCK_MONOTONIC_RAW, unix.CLOCK_BOOTTIME:
 		return p.Machine.Monotonic(), nil
-	case unix.CLOCK_PROCESS_CPUTIME_ID, unix.CLOCK_THREAD_CPUTIME_ID:
-		return cpuTime(p), nil
 	}
-	// The functions pthread_getcpuclockid and clock_getcpuclockid encode an ID in a negative number.
-	const kindBits = 3
-	if id := ^(clock >> kindBits); clock < 0 && (id == 0 || hasThread(p, id)) {
-		return cpuTime(p), nil
+	if cpu := CPUClock(p, clock); cpu != nil {
+		return cpu(), nil
 	}
 	return 0, unix.EINVAL
+}
+
+// CPUClock returns the CPU-time clock of a process that a clock ID names, or nil.
+func CPUClock(p *kernel.Process, clock int) func() time.Duration {
+	// The functions pthread_getcpuclockid and clock_getcpuclockid encode an ID in a negative number.
+	const kindBits, perThread = 3, 4
+	switch id := ^(clock >> kindBits); {
+	case clock == unix.CLOCK_PROCESS_CPUTIME_ID:
+		return p.CPUTime
+	case clock == unix.CLOCK_THREAD_CPUTIME_ID:
+		return p.CPUClock(0)
+	case clock >= 0:
+		return nil
+	case clock&perThread != 0:
+		return p.CPUClock(id)
+	case id == 0 || hasThread(p, id):
+		return p.CPUTime
+	}
+	return nil
 }
 
 // sleep reads its duration or its end from address. If a signal interrupts it, it writes the time that is left to rest.

@@ -24,7 +24,7 @@ func (s *system) handleResources() {
 	}))
 	s.Handle(unix.SYS_GETRUSAGE, getUsage)
 	s.Handle(unix.SYS_TIMES, func(c *kernel.Call) (int64, error) {
-		c.StoreOptional(c.Args[0], unix.Tms{Utime: int64(cpuTime(c.Process) / clockTick)})
+		c.StoreOptional(c.Args[0], unix.Tms{Utime: int64(c.Process.CPUTime() / clockTick)})
 		return int64(s.Monotonic() / clockTick), nil
 	})
 	s.Handle(unix.SYS_SYSINFO, s.information)
@@ -61,14 +61,14 @@ func (s *system) limit(c *kernel.Call, p *kernel.Process, resource int, from, to
 	return nil
 }
 
-// cpuTime returns the CPU time of a process, which is 1% of its age. The real figure would differ between runs.
-func cpuTime(p *kernel.Process) time.Duration { return (p.Machine.Monotonic() - p.Started) / 100 }
-
 func getUsage(c *kernel.Call) (int64, error) {
 	var usage unix.Rusage
 	switch c.Int(0) {
 	case unix.RUSAGE_SELF, unix.RUSAGE_THREAD:
-		usage.Utime = timeval(cpuTime(c.Process))
+		usage.Utime = timeval(c.Process.CPUTime())
+		if c.Int(0) == unix.RUSAGE_THREAD {
+			usage.Utime = timeval(c.Process.CPUClock(0)())
+		}
 		usage.Maxrss = c.Process.Program.Memory / 16 / 1024
 	case unix.RUSAGE_CHILDREN:
 	default:

@@ -14,7 +14,8 @@ import (
 // periodic timer causes no further events until its expirations have been taken.
 type Timer struct {
 	machine  *kernel.Machine
-	realTime bool // it was created with CLOCK_REALTIME
+	realTime bool                 // it was created with CLOCK_REALTIME
+	cpu      func() time.Duration // its clock, if that measures CPU time
 
 	armed    bool
 	absolute bool          // next is a time of the wall clock, and not of the monotonic clock
@@ -33,6 +34,12 @@ func NewTimer(m *kernel.Machine, realTime bool) *Timer {
 	t.unwatch = m.ClockChanges.Watch(func(kernel.Events) { t.schedule() })
 	return t
 }
+
+// NewCPUTimer returns a disarmed timer on a CPU-time clock. The caller must call Check when the clock has advanced.
+func NewCPUTimer(clock func() time.Duration) *Timer { return &Timer{cpu: clock, unwatch: func() {}} }
+
+// Check lets a timer on a CPU-time clock expire if it is due.
+func (t *Timer) Check() { t.schedule() }
 
 // Set arms the timer, or disarms it if next is 0. next is a time on the timer's clock if absolute is true, and a delay
 // otherwise.
@@ -77,6 +84,9 @@ func (t *Timer) Close() {
 }
 
 func (t *Timer) now() time.Duration {
+	if t.cpu != nil {
+		return t.cpu()
+	}
 	if t.absolute {
 		return wall(t.machine)
 	}
@@ -93,6 +103,9 @@ func (t *Timer) schedule() {
 	if left <= 0 {
 		t.expired = true
 		t.queue.Notify(kernel.In)
+		return
+	}
+	if t.cpu != nil {
 		return
 	}
 	t.machine.After(left, func() {

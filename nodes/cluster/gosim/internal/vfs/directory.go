@@ -22,19 +22,9 @@ func (fs *FS) handleDirectories() {
 		}
 		return c.chdir(c.start(0))
 	})
-	fs.handleVoid(unix.SYS_CHROOT, func(c call) error { // scripts change their user with chroot --userspec=USER /
-		switch n, err := c.find(cwd, 0, 0); {
-		case err != nil:
-			return err
-		case !c.Process.Capable(unix.CAP_SYS_CHROOT):
-			return unix.EPERM
-		case n != fs.root:
-			return c.Unsupported(unix.EPERM, "chroot to a directory other than /")
-		}
-		return nil
-	})
+	fs.handleVoid(unix.SYS_CHROOT, call.chroot)
 	fs.handle(unix.SYS_GETCWD, func(c call) (int64, error) {
-		name := c.cwd.path() + "\x00"
+		name := c.workingDirectory() + "\x00"
 		switch {
 		case c.cwd.links == 0:
 			return 0, unix.ENOENT

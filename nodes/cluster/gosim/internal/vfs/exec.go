@@ -103,8 +103,8 @@ func (fs *FS) Executed(c *kernel.Call, path string) {
 	t.executable, t.contexts = path, nil
 }
 
-// fork gives a child the working directory, the umask and the executable of its parent.
+// fork gives a child the working and root directories, the umask and the executable of its parent.
 func (fs *FS) fork(parent, child *kernel.Process) {
 	t := fs.taskOf(parent)
-	fs.tasks[child] = &task{process: child, cwd: t.cwd, umask: t.umask, executable: t.executable}
+	fs.tasks[child] = &task{process: child, cwd: t.cwd, jail: t.jail, umask: t.umask, executable: t.executable}
 }

@@ -3,10 +3,10 @@
 package vfs
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -40,18 +40,21 @@ func (t *task) newProcessDir(proc *inode) *inode {
 		{"limits", t.limits},
 		{"mountinfo", call.mountInfo},
 		{"mounts", call.mountTable},
-		{"net/dev", constant(networkDevices)},
 		{"net/netstat", constant("IpExt: InOctets OutOctets\nIpExt: 0 0\n")},
 		{"oom_score_adj", constant("0\n")},
 		{"stat", t.processStat},
 		{"statm", constant(fmt.Sprintf("%d %d 0 0 0 0 0\n", p.Program.Memory/int64(memoryPage), t.resident()/int64(memoryPage)))},
 		{"status", t.processStatus},
 	})
+	dir.putTexts(networkTables(p.Machine))
 	if p.Guest != nil {
 		dir.putTexts([]textFile{{"maps", t.maps}})
 	}
 	dir.put("exe", unix.S_IFLNK|0o777).link = func(call) (string, *inode) { return t.executable, nil }
-	dir.put("root", unix.S_IFLNK|0o777).target = "/"
+	dir.put("root", unix.S_IFLNK|0o777).link = func(c call) (string, *inode) {
+		root := cmp.Or(t.jail, c.fs.root)
+		return root.path(), root
+	}
 	dir.put("cwd", unix.S_IFLNK|0o777).link = func(call) (string, *inode) { return t.cwd.describe(), t.cwd }
 	dir.put("task", unix.S_IFDIR|0o555).dynamic = func(call) map[string]*inode {
 		threads := map[string]*inode{}
@@ -82,10 +85,6 @@ func (t *task) descriptorLinks(dir *inode) map[string]*inode {
 
 func (t *task) resident() int64 { return t.process.Program.Memory / 16 }
 
-func (t *task) cpuTime() time.Duration {
-	return (t.process.Machine.Monotonic() - t.process.Started) / 100
-}
-
 func (t *task) maps(call) string {
 	if t.process.Ended() {
 		return ""
@@ -104,7 +103,7 @@ func (t *task) state(reader *kernel.Process) string {
 func (t *task) processStat(c call) string {
 	p := t.process
 	return fmt.Sprintf("%d (%s) %.1s %d %d %d 0 -1 0 0 0 0 0 %d 0 0 0 20 0 %d 0 %d %d %d 18446744073709551615%s\n",
-		p.PID, p.Name, t.state(c.Process), p.Parent, p.Group, p.Session, t.cpuTime()/tick, len(p.ThreadIDs()),
+		p.PID, p.Name, t.state(c.Process), p.Parent, p.Group, p.Session, p.CPUTime()/tick, len(p.ThreadIDs()),
 		p.Started/tick, p.Program.Memory, t.resident()/int64(memoryPage), strings.Repeat(" 0", 27))
 }
 

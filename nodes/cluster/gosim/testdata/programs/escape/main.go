@@ -62,6 +62,10 @@ func main() {
 				return
 			}
 		}
+	case "calls":
+		for {
+			syscall.Access("/ready", 0)
+		}
 	case "unsupported":
 		for range 3 {
 			_, _, err := syscall.Syscall(syscall.SYS_SWAPOFF, 0, 0, 0)

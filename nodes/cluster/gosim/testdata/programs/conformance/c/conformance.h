@@ -24,7 +24,7 @@ struct test_case {
 #define CASE(f) {#f, f}
 
 extern const struct test_case child_cases[], job_cases[], handler_cases[], timer_cases[], futex_cases[], ipc_cases[],
-	user_cases[], permission_cases[], sharing_cases[];
+	user_cases[], permission_cases[], sharing_cases[], socket_cases[];
 
 // SHOW prints a value, or the name of errno if the value is -1.
 #define SHOW(value) show(__FILE__, __LINE__, (long)(value))

@@ -7,7 +7,7 @@ static const struct {
 } topics[] = {
 	{"children", child_cases}, {"jobs", job_cases}, {"handlers", handler_cases}, {"timers", timer_cases},
 	{"futexes", futex_cases},  {"ipc", ipc_cases},  {"users", user_cases},
-	{"permissions", permission_cases}, {"sharing", sharing_cases},
+	{"permissions", permission_cases}, {"sharing", sharing_cases}, {"sockets", socket_cases},
 };
 
 static const struct test_case after_exec[] = {CASE(report_after_exec), CASE(report_user_after_exec), {}};

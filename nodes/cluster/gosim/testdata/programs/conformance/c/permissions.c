@@ -63,4 +63,38 @@ static void random_users(void) {
 	}
 }
 
-const struct test_case permission_cases[] = {CASE(random_users), {}};
+static int directory_starts_with(const char *prefix, int whole) {
+	char name[4096];
+	MUST(syscall(SYS_getcwd, name, sizeof name));
+	return strncmp(name, prefix, strlen(prefix) + whole) == 0;
+}
+
+static void changed_root(void) {
+	umask(0);
+	MUST(mkdir("jail", 0755));
+	MUST(mkdir("jail/inner", 0751));
+	MUST(try_open("jail/file", O_CREAT, 0640));
+	MUST(try_open("outside", O_CREAT, 0600));
+	MUST(symlink("/file", "jail/inner/link"));
+	int outer = MUST(open(".", O_RDONLY));
+	SHOW(chroot("absent"));
+	SHOW(chroot("outside"));
+	await(CHILD(MUST(chmod(".", 0755)); become(1, 1, 1); SHOW(chroot("jail"))), 0);
+	SHOW(chroot("jail"));
+	SHOW(directory_starts_with("(unreachable)/", 0));
+	SHOW(attributes("outside"));
+	SHOW(attributes("/outside"));
+	SHOW(attributes("/proc/self"));
+	MUST(chdir("/inner"));
+	SHOW(directory_starts_with("/inner", 1));
+	SHOW(attributes("link"));
+	SHOW(attributes("../../../file"));
+	SHOW(attributes("/../outside"));
+	SHOW(faccessat(outer, "outside", F_OK, 0));
+	SHOW(execl("/bin/sh", "sh", NULL));
+	await(CHILD(SHOW(attributes("/file")); SHOW(chroot(".")); SHOW(directory_starts_with("/", 1))), 0);
+	SHOW(try_open("/new", O_CREAT, 0600));
+	SHOW(faccessat(outer, "jail/new", F_OK, 0));
+}
+
+const struct test_case permission_cases[] = {CASE(random_users), CASE(changed_root), {}};

@@ -93,7 +93,66 @@ static void thread_clock(void) {
 	SHOW(clock_gettime(clock, &now));
 }
 
+static long nanoseconds(clockid_t clock) {
+	struct timespec now;
+	MUST(clock_gettime(clock, &now));
+	return now.tv_sec * 1000000000 + now.tv_nsec;
+}
+
+// work uses CPU time until a blocked signal is pending.
+static void work(int signal) {
+	while (!is_pending(signal)) {
+		for (volatile int i = 0; i < 1000; i++) {}
+	}
+}
+
+static void cpu_timers_expire_by_work_and_not_by_sleep(void) {
+	const clockid_t clocks[] = {CLOCK_PROCESS_CPUTIME_ID, CLOCK_THREAD_CPUTIME_ID};
+	block(SIGUSR1);
+	for (int i = 0; i < 2; i++) {
+		timer_t timer = new_timer(clocks[i], (struct sigevent){.sigev_signo = SIGUSR1});
+		long start = nanoseconds(clocks[i]);
+		arm(timer, 0, 20000000, 0);
+		usleep(50000);
+		SHOW(is_pending(SIGUSR1));
+		work(SIGUSR1);
+		SHOW(take(SIGUSR1).si_code);
+		SHOW(nanoseconds(clocks[i]) - start >= 20000000);
+		SHOW(timer_delete(timer));
+	}
+}
+
+static void cpu_interval_timers(void) {
+	const int timers[] = {ITIMER_VIRTUAL, ITIMER_PROF}, signals[] = {SIGVTALRM, SIGPROF};
+	for (int i = 0; i < 2; i++) {
+		struct itimerval old;
+		block(signals[i]);
+		SHOW(setitimer(timers[i], &(struct itimerval){{0, 2000}, {0, 2000}}, NULL));
+		for (int round = 0; round < 2; round++) {
+			work(signals[i]);
+			SHOW(take(signals[i]).si_code);
+		}
+		SHOW(await(CHILD(MUST(getitimer(timers[i], &old)); _exit(old.it_interval.tv_usec != 0)), 0));
+		MUST(setitimer(timers[i], &(struct itimerval){}, &old));
+		SHOW(old.it_interval.tv_usec);
+	}
+}
+
+static void *work_for_20_ms(void *unused) {
+	while (nanoseconds(CLOCK_THREAD_CPUTIME_ID) < 20000000) {}
+	return NULL;
+}
+
+static void thread_timer_ignores_other_threads(void) {
+	block(SIGUSR1);
+	arm(new_timer(CLOCK_THREAD_CPUTIME_ID, (struct sigevent){.sigev_signo = SIGUSR1}), 0, 15000000, 0);
+	join(start_thread(work_for_20_ms, NULL));
+	SHOW(is_pending(SIGUSR1));
+	SHOW(nanoseconds(CLOCK_PROCESS_CPUTIME_ID) >= 20000000);
+}
+
 const struct test_case timer_cases[] = {
 	CASE(interval_timer), CASE(posix_timers), CASE(overruns), CASE(ignored_timer_continues), CASE(timer_notifications),
-	CASE(thread_clock), {},
+	CASE(thread_clock), CASE(cpu_timers_expire_by_work_and_not_by_sleep), CASE(cpu_interval_timers),
+	CASE(thread_timer_ignores_other_threads), {},
 };

@@ -1,0 +1,37 @@
+package kernel
+
+import (
+	"fmt"
+	"time"
+
+	"faultlab/nodes/cluster/gosim/internal/abi"
+)
+
+// This file stops a machine that loops on system calls. A call takes microseconds of virtual time and ten times as much
+// real time, so a limit on virtual time would end such a loop only after many minutes.
+
+// Each virtual second allows 20,000 calls, and each message from outside the machine allows 1,000.
+const timePerCall, callsPerInput = 50 * time.Microsecond, 1000
+
+// A callBudget is a leaky bucket of system calls.
+type callBudget struct {
+	excess  int64         // the calls that neither time nor input accounts for
+	drained time.Duration // the time up to which the allowance has been deducted
+}
+
+// NoteInput records that another machine or lab has sent the machine a message, which may cause work.
+func (m *Machine) NoteInput() { m.budget.excess = max(m.budget.excess-callsPerInput, 0) }
+
+// CountCall records a system call of the process. It ends the process with a [Limit] if the machine has made too many.
+// It must not be called from a handler.
+func (p *Process) CountCall(number int) {
+	m, b := p.Machine, &p.Machine.budget
+	allowed := (m.Loop.Now() - b.drained) / timePerCall
+	b.drained += allowed * timePerCall
+	b.excess = max(b.excess-int64(allowed), 0) + 1
+	if m.CallLimit > 0 && b.excess > m.CallLimit && !p.ended {
+		b.excess = 0
+		p.Fail(Limit(fmt.Sprintf("it reached the limit of %d system calls without a pause or input: %s seems to loop on %s",
+			m.CallLimit, p.Name, abi.CallName(number))))
+	}
+}
