@@ -170,6 +170,9 @@ func (a *app) loadCompose(ctx context.Context, paths []string, o compose.Options
 	o.Note = func(text string) {
 		progress.above(func() { fmt.Fprintln(a.err, strings.Join(terminal.Wrap("lab: "+text, a.screen.Width), "\n")) })
 	}
+	if !quiet {
+		o.Slow = o.Note
+	}
 	done := progress.begin("reading " + relativePath(paths[0]))
 	s, err := compose.Load(ctx, paths, o)
 	done()
@@ -265,7 +268,8 @@ func hostArgument(lab labs.Lab) string {
 	return ""
 }
 
-// neverStarted reports whether a run of a compose file was interrupted during start-up, so that it has nothing to save.
+// neverStarted reports whether a run of a compose file was interrupted before any service had written a log line,
+// so that it has nothing to save.
 func neverStarted(run *labs.Run) bool {
-	return run.Traits().Services && run.Stopped && run.Cluster == nil
+	return run.Traits().Services && run.Stopped && run.Cluster == nil && len(run.Logs) == 0
 }

@@ -354,6 +354,23 @@ func TestAnInterruptDuringStartUpKeepsOnlyEarlierSeeds(t *testing.T) {
 	}
 }
 
+func TestAnInterruptDuringStartUpSavesTheLogs(t *testing.T) {
+	for _, flags := range []string{"", " --seeds 5"} {
+		shop(t)
+		ctx, stop := context.WithCancel(t.Context())
+		out := typeWith(t, ctx, func(spec nodes.Spec) (labs.Cluster, error) {
+			spec.Observer.Log(0, "db2", "waiting for a peer")
+			stop()
+			return nil, ctx.Err()
+		}, Unknown, "lab run app --nemesis none"+flags)
+		log, err := os.ReadFile("store/latest/nodes/db2/log")
+		if stop(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		wantAll(t, out+string(log), "interrupted", "store/", "waiting for a peer")
+	}
+}
+
 func TestComposeCommandIsShrunkAndRunAsARegression(t *testing.T) {
 	inWebProject(t, false)
 	const script = `while fetch web:8080; do sleep 0.1; done; exit 3`

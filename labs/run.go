@@ -55,6 +55,7 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 		return nil, err
 	case ctx.Err() != nil && e.run.Cluster == nil:
 		e.run.Stopped = true
+		e.run.Logs = e.keptLogs()
 		e.run.measure(lab, 0)
 		e.run.unjudged(lab, "the run was interrupted during start-up")
 		return e.run, nil

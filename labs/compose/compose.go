@@ -45,6 +45,8 @@ type Options struct {
 
 	Progress func(step string) // is called with each step of start-up, from any goroutine; may be nil
 	Note     func(text string) // is called with one-line notices for the user; may be nil
+	// Slow is called from another goroutine with a line that says what a slow start-up waits for. It may be nil.
+	Slow func(text string)
 }
 
 // A System is a compose project that is ready to run.
@@ -63,6 +65,9 @@ type System struct {
 	noted       []string    // see noteOnce
 	noting      sync.Mutex  // guards noted, because simulated runs start in parallel
 	fingerprint string
+
+	step currentStep // the last one that options.Progress has received
+	slow slowStarts
 }
 
 // A description has all that is needed to judge a saved run, without the compose file and the client.

@@ -118,7 +118,7 @@ func (c *cluster) awaitSetup(ctx context.Context) error {
 	s := c.system
 	s.options.Progress("waiting for " + setupSignal)
 	within := cmp.Or(s.file.Settings.StartWithin, servicesWithin)
-	late, note := time.After(within), time.After(4*noteAfter)
+	late, note := time.After(within), time.After(4*slowAfter)
 	for tick := time.Tick(time.Second); ; {
 		select {
 		case <-c.mailbox.setUp:

@@ -48,9 +48,14 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 	if f.Simulated {
 		s.simulation = &simulation{upgrades: map[string]string{}}
 	}
-	if o.Progress == nil {
-		s.options.Progress = func(string) {}
+	s.options.Progress = func(step string) {
+		s.step.set(step)
+		if o.Progress != nil {
+			o.Progress(step)
+		}
 	}
+	s.step.set("preparing the services")
+	defer new(slowStarts).watch(&s.step, o.Slow)() // a long build must not delay the reports of the runs
 	if o.Note == nil {
 		s.options.Note = func(string) {}
 	}

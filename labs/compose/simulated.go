@@ -20,6 +20,7 @@ type simulated struct {
 	*gosim.Cluster
 	system *System // nil if the cluster is not started
 	output *output
+	step   currentStep
 
 	services []*simulatedService // sorted by name
 	pool     *client.SimulatedPool

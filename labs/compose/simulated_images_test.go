@@ -3,6 +3,7 @@
 package compose
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -285,4 +286,25 @@ send '{"antithesis_assert":{"assert_type":"always","must_hit":true,"hit":true,"c
 			t.Error("the same seed gave other events")
 		}
 	}
+}
+
+func TestImagesThatHangAtStartAreReportedAndKeepTheirLogs(t *testing.T) {
+	const service = `  b:
+    image: IMAGE
+    command: sh -c 'echo no quorum; while usleep 20; do true; done'
+    healthcheck: {test: [CMD, "false"], interval: 1m}`
+	s, _ := loadSimulated(t, withImage(busybox(t), service)+"  start_within: 1h\n", nil)
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	s.slow.longest = -slowAfter // the first look reports
+	s.options.Slow = func(text string) {
+		if strings.Contains(text, "waiting for b, which") && strings.HasSuffix(text, "its last line: no quorum") {
+			interrupt()
+		}
+	}
+	run, err := labs.Do(ctx, s.Lab(), labs.Options{Time: time.Second, Nemesis: []string{"none"}, On: "sim"}.With(s))
+	if err != nil || !run.Stopped || run.Verdict != history.Undetermined {
+		t.Fatalf("got %+v, %v", run, err)
+	}
+	expectText(t, logOf(run, "b"), "no quorum")
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/labs/compose/internal/client"
 	"faultlab/nodes/cluster/docker"
 )
 
@@ -108,18 +109,35 @@ func (c *simulated) scheduleCheck(w *readyWait) {
 	})
 }
 
+// whyNotReady says what a service lacks, with the service as its subject.
+func (c *simulated) whyNotReady(w *readyWait) string {
+	switch s := w.service; {
+	case s.job:
+		return "has not finished"
+	case !s.started && c.Running(s.id):
+		return "has not finished its post_start hooks"
+	case s.hasCheck() && !w.healthy:
+		return w.failure
+	case !c.isStable(s) && s.lives <= 1:
+		return "has not run for " + stableAfter.String() + " yet"
+	case !c.isStable(s):
+		return "does not keep running"
+	}
+	return "does not listen on its ports"
+}
+
+// describeWait returns the step of start-up in which lab waits for a service.
+func (c *simulated) describeWait(w *readyWait) string {
+	text := fmt.Sprintf("waiting for %s, which %s", w.service.id, c.whyNotReady(w))
+	if tail := c.output.tails[w.service.id]; len(tail) > 0 {
+		text += "; its last line: " + client.Shorten(tail[len(tail)-1], maxStepDetail)
+	}
+	return text
+}
+
 // notReady returns the error for a service that is unhealthy, or is not ready after the time limit of start-up.
 func (c *simulated) notReady(w *readyWait) *docker.StartError {
-	s := w.service
-	why := "does not listen on its ports"
-	switch {
-	case s.job:
-		why = "has not finished"
-	case s.hasCheck() && !w.healthy:
-		why = w.failure
-	case !c.isStable(s):
-		why = "does not keep running"
-	}
+	s, why := w.service, c.whyNotReady(w)
 	if !w.unhealthy {
 		why = fmt.Sprintf("was not ready within %s (x-lab.start_within): it %s", c.startWithin(), why)
 	}

@@ -34,14 +34,18 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec) (labs.Clu
 	if err != nil {
 		return nil, err
 	}
+	c.step.set("starting the services")
+	defer s.slow.watch(&c.step, s.options.Slow)()
 	err = c.mailbox.withViolation(c.startServices(ctx, rand.New(nodes.Generator(spec.Seed, "start-up"))))
 	if err == nil && c.mailbox != nil {
 		c.checkVendorLibrary()
 	}
 	if err == nil && s.about.runsTestCommands() {
+		c.step.set("waiting for the set-up of the test harness")
 		err = c.prepareHarness(ctx, spec.Seed)
 	}
 	if err == nil && s.simulation.hasClient() {
+		c.step.set("starting the client")
 		c.startPool(c.hello())
 		waiting := simulatedCalls{c, c.clientMachine(nodes.Member{
 			ID: readySession, Region: spec.Topology.Members[0].Region, Zone: spec.Topology.Members[0].Zone,
@@ -146,6 +150,9 @@ func (c *simulated) startServices(ctx context.Context, random *rand.Rand) error 
 				late = w
 			}
 		}
+		if late != nil {
+			c.step.set(c.describeWait(late))
+		}
 		failed := late != nil && (late.unhealthy || c.Now() > deadline)
 		if failed && c.dropCheck(late) {
 			failed, deadline = false, c.Now()+c.startWithin()
@@ -240,8 +247,8 @@ func (s *System) trySimulatedClient(ctx context.Context) error {
 	return errors.Join(c.withPossibleCause(err), c.Close())
 }
 
-// simulatedCalls implements [startCalls] for a simulated cluster. It reports no progress, because many runs start
-// concurrently.
+// simulatedCalls implements [startCalls] for a simulated cluster. It does not call Options.Progress, because many runs
+// start concurrently.
 type simulatedCalls struct {
 	*simulated
 	machine nodes.Member
@@ -261,5 +268,4 @@ func (c simulatedCalls) sleep(ctx context.Context, d time.Duration) error {
 func (c simulatedCalls) lastFailure(function string) client.Reply {
 	return c.pool.LastFailure(function)
 }
-func (simulatedCalls) progress(string) {}
-func (simulatedCalls) note(string)     {}
+func (c simulatedCalls) progress(step string) { c.step.set(step) }

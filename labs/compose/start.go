@@ -31,6 +31,8 @@ func (s *System) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, erro
 	if s.Simulated() {
 		return s.startSimulation(ctx, spec)
 	}
+	s.step.set("starting the services")
+	defer s.slow.watch(&s.step, s.options.Slow)()
 	c, err := s.startServices(ctx, spec)
 	if err != nil {
 		return nil, err

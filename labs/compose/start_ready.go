@@ -17,7 +17,6 @@ import (
 const (
 	defaultReadyWithin = time.Minute
 	retryEvery         = 200 * time.Millisecond
-	noteAfter          = 5 * time.Second  // of failed attempts, until the user is told why
 	scratchAfter       = 5 * time.Second  // in which no node serves the readiness request, until lab tries a write
 	stragglersWithin   = 10 * time.Second // for the other nodes, once one node has served a request
 )
@@ -34,7 +33,6 @@ type startCalls interface {
 	elapsed() time.Duration
 	sleep(context.Context, time.Duration) error
 	progress(step string)
-	note(text string)
 }
 
 // realCalls implements [startCalls] for containers.
@@ -63,7 +61,6 @@ func (c realCalls) lastFailure(function string) client.Reply {
 }
 func (c realCalls) elapsed() time.Duration { return time.Since(c.began) }
 func (c realCalls) progress(step string)   { c.system.options.Progress(step) }
-func (c realCalls) note(text string)       { c.system.options.Note(text) }
 
 // A readiness holds the state of waiting for a newly started system to become ready.
 type readiness struct {
@@ -71,7 +68,6 @@ type readiness struct {
 	system   *System
 	within   time.Duration
 	deadline time.Duration
-	noteAt   time.Duration // zero after the note
 
 	scratchAt time.Duration // when lab starts to try the workload's scratch key
 	noValue   bool          // the readiness request fails only because nothing has been written yet
@@ -81,7 +77,7 @@ type readiness struct {
 // succeeded.
 func (s *System) awaitReady(ctx context.Context, calls startCalls) error {
 	r := &readiness{startCalls: calls, system: s, within: cmp.Or(s.file.Settings.StartWithin, defaultReadyWithin)}
-	r.deadline, r.noteAt = r.elapsed()+r.within, r.elapsed()+noteAfter
+	r.deadline = r.elapsed() + r.within
 	config := s.about.Config
 	hasSetup := slices.Contains(config.Defined, client.Setup)
 	if hasSetup {
@@ -159,10 +155,8 @@ func (r *readiness) await(ctx context.Context, request client.Request, body any,
 			return nil
 		case now > r.deadline:
 			return r.notReady(failed, failure, left, failures.Table())
-		case r.noteAt > 0 && now > r.noteAt:
-			r.noteAt = 0
-			r.note(fmt.Sprintf("waiting for %s: %s", failed, failure.Text))
 		}
+		r.progress(fmt.Sprintf("waiting for the client's %s: %s", failed, client.Shorten(failure.Text, maxStepDetail)))
 		if err := r.sleep(ctx, retryEvery); err != nil {
 			return err
 		}

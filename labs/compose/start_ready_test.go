@@ -65,7 +65,6 @@ func (f *fakeStore) sleep(_ context.Context, d time.Duration) error { f.now += d
 func (f *fakeStore) elapsed() time.Duration                         { return f.now }
 func (*fakeStore) lastFailure(string) client.Reply                  { return client.Reply{} }
 func (*fakeStore) progress(string)                                  {}
-func (*fakeStore) note(string)                                      {}
 
 func TestReadinessNeedsNoReadOfAnUnwrittenKey(t *testing.T) {
 	const never = 0

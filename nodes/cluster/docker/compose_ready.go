@@ -44,6 +44,7 @@ func (c *Compose) startServices(ctx context.Context) error {
 		if err := c.firstLaunch(ctx, s); err != nil {
 			return err
 		}
+		c.reportWaiting()
 		ctx, cancel := context.WithDeadline(ctx, deadline)
 		defer cancel()
 		if err := c.runPostStart(ctx, s); err != nil {
@@ -117,8 +118,16 @@ var engineSteps = regexp.MustCompile(`Error response from daemon: |failed to cre
 func (c *Compose) reportWaiting() {
 	var waiting []string
 	for _, s := range c.services {
-		if !isClosed(s.ready) {
-			waiting = append(waiting, string(s.id))
+		switch {
+		case isClosed(s.ready):
+		case !isClosed(s.started):
+			waiting = append(waiting, string(s.id)+" to start")
+		case s.job:
+			waiting = append(waiting, string(s.id)+" to finish")
+		case s.health != nil:
+			waiting = append(waiting, string(s.id)+" to pass its health check")
+		default:
+			waiting = append(waiting, string(s.id)+" to keep running and open its ports")
 		}
 	}
 	if len(waiting) > 0 {
