@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"faultlab/checker/history"
 	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/store"
@@ -120,7 +119,7 @@ linearizable as FILE.html, which is Porcupine's view of it.`,
 			if err != nil {
 				return err
 			}
-			shrinkable := run.Verdict == history.Fail // shrinking does not audit disks
+			shrinkable := run.Failed() // shrinking does not audit disks
 			run.Audit(lab, disks)
 			out.Say("judged from the files of " + dir)
 			result := runResult(run, lab, dir, a.replayLine(lab, dir)+checkArgument(check), note)

@@ -18,7 +18,7 @@ import (
 	"faultlab/nemesis"
 )
 
-// This file implements --on docker of replay and regress, which confirms a failure on a real kernel.
+// This file implements --on of replay and regress, which confirms a failure on a real kernel.
 
 // confirmSeeds limits the runs of a regression on containers. Its own number of seeds suits the simulator's speed.
 const confirmSeeds = 5
@@ -35,14 +35,30 @@ func checkConfirmFlag(on string) error {
 	return nil
 }
 
-// A confirmation is a run or a regression that has moved from another runtime to containers.
+// realRuntime returns the runtime that runs the subject of o on a real kernel. It returns "" for a program that runs only
+// in the simulator.
+func realRuntime(o labs.Options) string {
+	switch {
+	case len(o.Program) == 0:
+		return onDocker
+	case isOrdinary(o.Program[0]):
+		return onProcess
+	}
+	return ""
+}
+
+// A confirmation is a run or a regression that has moved from another runtime to containers, or to processes.
 type confirmation struct {
+	hosts   string   // "containers" or "processes"
 	dropped []string // each fault that has no real counterpart, with the reason
 }
 
-// dropFaults removes the faults that containers cannot inject from the plan of o, whose subject is on containers.
+// dropFaults removes from the plan of o the faults that its new runtime cannot inject.
 func dropFaults(lab labs.Lab, o *labs.Options) *confirmation {
-	c := &confirmation{}
+	c := &confirmation{hosts: "containers"}
+	if o.On == onProcess {
+		c.hosts = "processes"
+	}
 	o.Plan = slices.Clone(o.Plan)
 	for i := range o.Plan { // containers do not show their messages, so the recorded times replace the cues
 		f := &o.Plan[i]
@@ -75,10 +91,17 @@ func noCounterpart(lab labs.Lab, o labs.Options, f nemesis.Fault) string {
 	return ""
 }
 
-// prepareConfirmation prepares r to run on containers. Faults keep their roles, because other nodes may have them there.
+// prepareConfirmation prepares r to run on a real kernel. Faults keep their roles, because other nodes may have them.
 func (a *app) prepareConfirmation(ctx context.Context, r *replay, lab labs.Lab, quiet bool) error {
+	switch real := realRuntime(r.saved.Options); {
+	case real == "":
+		return usage.Errorf("--on %s: the program of %s was built for the simulator; "+
+			"build a native program, and use lab run --on process", r.on, r.dir)
+	case r.on != real:
+		return usage.Errorf("--on %s: use --on %s to replay %s on a real kernel", r.on, real, r.dir)
+	}
 	moved := *r.saved
-	moved.Options.On = onDocker
+	moved.Options.On = r.on
 	moved.Schedule = slices.DeleteFunc(r.saved.Named(), func(f nemesis.Fault) bool {
 		return f.Bin == "" && f.Image == "" // the others run programs, which need the user's consent
 	})
@@ -93,16 +116,16 @@ func (a *app) prepareConfirmation(ctx context.Context, r *replay, lab labs.Lab, 
 	return err
 }
 
-// judgeReplay returns a note that compares a run on containers with the saved run. If a fault was dropped, it changes
+// judgeReplay returns a note that compares a run on a real kernel with the saved run. If a fault was dropped, it changes
 // the verdict pass to unknown.
 func (c *confirmation) judgeReplay(saved, run *labs.Run) string {
 	if run.Verdict == history.Pass && len(c.dropped) > 0 {
 		run.Verdict, run.Whole = history.Undetermined, history.Undetermined
-		run.Reason = "nothing failed, but containers could not inject " + phrase.Count(len(c.dropped), "saved fault")
+		run.Reason = "nothing failed, but " + c.hosts + " could not inject " + phrase.Count(len(c.dropped), "saved fault")
 		return run.Reason
 	}
 	switch {
-	case saved.Verdict != history.Fail:
+	case !saved.Failed():
 		return "the saved run did not fail, so there is no failure to confirm"
 	case run.Verdict != history.Fail:
 		return "not confirmed; real timing differs, so this run does not show that the bug is absent"
@@ -110,11 +133,11 @@ func (c *confirmation) judgeReplay(saved, run *labs.Run) string {
 	before, now := saved.Signatures(), run.Signatures()
 	for _, signature := range before {
 		if slices.Contains(now, signature) {
-			return "confirmed on containers: " + signature
+			return "confirmed on " + c.hosts + ": " + signature
 		}
 	}
-	return fmt.Sprintf("the failure differs: containers show %s, and the saved run has %s",
-		strings.Join(now, ", "), strings.Join(before, ", "))
+	return fmt.Sprintf("the failure differs: %s show %s, and the saved run has %s",
+		c.hosts, strings.Join(now, ", "), strings.Join(before, ", "))
 }
 
 // savedOnContainers reports whether the regression runs on containers even without --on.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"faultlab/checker/history"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
@@ -167,7 +166,7 @@ func chooseViolation(run *labs.Run, lab labs.Lab, word string) (string, error) {
 	}
 	j := run.Judged[i]
 	switch {
-	case j.Verdict != history.Fail:
+	case !j.Failed():
 		return "", usage.Errorf("--check %s: %s %s did not fail; %s", word, j.ID, j.Name, violated)
 	case j.Tier == labs.TierAdvisory:
 		return j.ID, reselect(run, lab, []string{j.ID})

@@ -37,7 +37,7 @@ func failedRunOfSet(dir string) (string, error) {
 	if err != nil {
 		return "", usage.Errorf("%s: %w", path, usage.Cause(err))
 	}
-	failed := slices.DeleteFunc(set.Runs, func(l labs.Line) bool { return l.Verdict != history.Fail })
+	failed := slices.DeleteFunc(set.Runs, func(l labs.Line) bool { return !l.Failed() })
 	if len(failed) == 0 {
 		return "", usage.Errorf("no run in %s failed; name the folder of one run to get its diagram", dir)
 	}

@@ -276,7 +276,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	failures, unjudged := map[uint64]regression.Failure{}, map[uint64]string{}
 	keep := func(run *labs.Run) (string, error) {
 		mu.Lock()
-		if run.Verdict == history.Fail {
+		if run.Failed() {
 			failures[run.Options.Seed] = r.Failure(run, lab)
 		}
 		for _, j := range run.Judged {
@@ -288,7 +288,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		if r.onContainers() && !run.Stopped {
 			r.system.progress.above(func() { out.Say(fmt.Sprintf("%s: seed %d: %s", name, run.Options.Seed, run.Verdict)) })
 		}
-		if run.Verdict != history.Fail || !first.Wants(run) {
+		if !run.Failed() || !first.Wants(run) {
 			return "", nil
 		}
 		return st.Save(run, lab)

@@ -53,7 +53,8 @@ changed, replay says where the run diverges. --stop-at shows all goroutines at a
 --trace lists the system calls; both write their files into RUN.
 
 --on docker injects the faults into containers, to confirm a simulated failure on a real kernel. It
-names the faults that have no real counterpart; without them, the replay cannot pass.
+names the faults that have no real counterpart; without them, the replay cannot pass. For
+the script or executable of --bin, use --on process.
 
 The exit status is that of lab run; with --exact it is 1 unless the bytes are the same. With
 --stop-at it is 0 if the replay reaches that time.`,
@@ -78,6 +79,9 @@ The exit status is that of lab run; with --exact it is 1 unless the bytes are th
 				if f.on != "" && c.Flags().Changed(name) {
 					return usage.Errorf("--%s needs the simulator; omit --on", name)
 				}
+			}
+			if f.on == onProcess {
+				return nil
 			}
 			return checkConfirmFlag(f.on)
 		},
@@ -127,7 +131,7 @@ func (a *app) prepareReplay(ctx context.Context, dir, build string, f replayFlag
 	if r.debugger, err = f.debug.debugger(dir, saved, slices.Sorted(maps.Keys(r.checkpoints.Digests))); err != nil {
 		return nil, err
 	}
-	if f.on != "" && saved.Options.On != onDocker {
+	if f.on != "" && saved.Options.On != f.on {
 		return r, a.prepareConfirmation(ctx, r, lab, quiet)
 	}
 	from, runner, err := a.restartable(ctx, dir, saved, lab, f.hostAccess, quiet)

@@ -114,11 +114,10 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		return err
 	}
 	last := dir
-	for _, v := range []history.Verdict{history.Pass, history.Undetermined, history.Fail} {
-		for i := len(set.Runs) - 1; i >= 0; i-- {
-			if l := set.Runs[i]; l.Verdict == v && l.Folder != "" {
-				last = l.Folder // ends as the first saved run with the worst verdict
-			}
+	var worst labs.Line
+	for _, l := range set.Runs { // last ends as the first saved run with the worst verdict
+		if l.Folder != "" && (l.Verdict > worst.Verdict || l.Failed() && !worst.Failed()) {
+			worst, last = l, l.Folder
 		}
 	}
 	if err := st.SetLatest(last); err != nil {

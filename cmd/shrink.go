@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"faultlab/checker/history"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
@@ -100,7 +99,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 	if err != nil {
 		return err
 	}
-	if saved.Verdict != history.Fail {
+	if !saved.Failed() {
 		return usage.Errorf("nothing failed in %s, so there is nothing to shrink", dir)
 	}
 	exact := saved.Traits().Deterministic
@@ -258,6 +257,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	if save == "" {
 		result.Next = output.FollowUp{Next: a.name + " shrink " + shellQuote(folder) + " --save regress/NAME --attempts 0"}
 	}
+	result.Next.Confirm = a.afterFailure(lab, run.Options, folder).Confirm
 	if err := out.PrintRun(result); err != nil {
 		return err
 	}

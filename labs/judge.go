@@ -57,18 +57,16 @@ func (run *Run) Judge(lab Lab) {
 			continue
 		}
 		result, panicked := run.check(g, h)
-		if result.Verdict == history.Fail && run.UnsupportedUse != "" {
-			result = history.Doubted("%s, but %s", result.Reason, run.doubt())
-		}
 		if result.Verdict == history.Fail && run.unfinished && (panicked != "" || citesUnsettled(h, result)) {
 			result, panicked = history.Doubted("%s, but the rest of the history is missing", result.Reason), ""
 		}
+		result = run.withDoubt(g, result)
 		run.record(g, result)
 		if panicked != "" {
 			unfit = append(unfit, g.ID)
 		}
 		if panicked != "" && g.Tier != TierAdvisory {
-			say(history.Fail, "the checker of %s %s cannot read the nodes' replies: %s", g.ID, g.Name, panicked)
+			say(result.Verdict, "the checker of %s %s cannot read the nodes' replies: %s", g.ID, g.Name, panicked)
 		}
 	}
 	run.Unfit, run.Impact = unfit, nil
@@ -132,28 +130,9 @@ func (run *Run) Judge(lab Lab) {
 		run.Chance = false
 		say(history.Undetermined, "the faults of this run exercise none of the selected guarantees")
 	}
-	if run.UnsupportedUse != "" && !run.passedOrUnlucky() {
-		run.Verdict, run.Whole, run.Chance = history.Undetermined, history.Undetermined, false
-		if !strings.Contains(strings.Join(reasons, ""), run.UnsupportedUse) { // the text of a crash has it
-			reasons = append(reasons, run.doubt())
-		}
-	}
 	run.Reason = strings.Join(reasons, "; ")
 	run.voidIfDisputed()
 }
-
-// passedOrUnlucky reports whether the run has passed, or is unknown only by chance. Other runs of a set can make up for that.
-func (run *Run) passedOrUnlucky() bool {
-	if run.Whole > history.Pass && !run.Chance {
-		return false
-	}
-	return !slices.ContainsFunc(run.Judged, func(j Judged) bool {
-		return j.Tier != TierAdvisory && j.Verdict > history.Pass && !j.Chance
-	})
-}
-
-// doubt says why a failure of a run with an unsupported system call is no violation.
-func (run *Run) doubt() string { return "this run proves no bug, because " + run.UnsupportedUse }
 
 // complete reruns the checkers that returned abbreviated results, to add the evidence that they omitted.
 func (run *Run) complete() {
@@ -167,7 +146,8 @@ func (run *Run) complete() {
 		if h == nil {
 			h = run.confirming(run.checked())
 		}
-		j.Result, _ = run.check(j.Guarantee, h)
+		result, _ := run.check(j.Guarantee, h)
+		j.Result = run.withDoubt(j.Guarantee, result)
 	}
 	run.voidIfDisputed()
 }

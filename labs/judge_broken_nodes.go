@@ -10,11 +10,17 @@ import (
 )
 
 // breakage returns the verdict and the reason for a run with node failures (see nodes.Broken). The verdict is unknown
-// if all those failures are excused.
+// if all those failures are excused or doubted.
 func (run *Run) breakage() (history.Verdict, string) {
 	verdict, b, how := history.Undetermined, run.Broken[0], "was stopped"
-	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }); i >= 0 {
+	blamed := func(b *nodes.Broken) bool { return !b.Excused() }
+	certain := func(b *nodes.Broken) bool { return blamed(b) && run.doubtOfCrash(b) == "" }
+	doubt := ""
+	if i := slices.IndexFunc(run.Broken, certain); i >= 0 {
 		verdict, b, how = history.Fail, run.Broken[i], "broke"
+	} else if i := slices.IndexFunc(run.Broken, blamed); i >= 0 {
+		b, how = run.Broken[i], "broke"
+		doubt = run.doubtOfCrash(b)
 	}
 	text := fmt.Sprintf("node %s %s at %d.%03d s: %s", b.Node, how, b.At/time.Second, b.At%time.Second/time.Millisecond, b.What)
 	if n := len(run.Broken); n > 1 {
@@ -23,7 +29,7 @@ func (run *Run) breakage() (history.Verdict, string) {
 	if run.tooManyCrashes() && !b.RuntimeLimit { // "was stopped" says so already
 		text += ", so the run ended early"
 	}
-	return verdict, text
+	return verdict, text + doubt
 }
 
 // checked returns the history that the checkers read. A starved node stays down, so the rest of the run counts as a stall.

@@ -1,7 +1,6 @@
 package labs
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -32,24 +31,6 @@ func (v fixedVerdict) Check(*history.History) history.Result {
 	return history.Result{Verdict: history.Verdict(v)}
 }
 
-func TestUnsupportedCallTurnsFailureIntoUnknown(t *testing.T) {
-	const use = "a1 used ptrace, which the simulator does not support, at 1.000000 s in main (/app+0x10)"
-	for _, test := range []struct {
-		checked, want history.Verdict
-		use           string
-	}{{history.Fail, history.Fail, ""}, {history.Fail, history.Undetermined, use}, {history.Pass, history.Pass, use}} {
-		g := Guarantee{ID: "R1", Checker: fixedVerdict(test.checked)}
-		run := Run{History: &history.History{Ops: []history.Op{{Outcome: history.OK}}}, UnsupportedUse: test.use}
-		run.Judge(Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{g} }})
-		if run.Judged[0].Verdict != test.want || run.Verdict != test.want {
-			t.Errorf("%+v: R1 is %v and the run is %v", test, run.Judged[0].Verdict, run.Verdict)
-		}
-		if named := strings.Contains(run.Reason, use); named != (test.want == history.Undetermined) {
-			t.Errorf("%+v: the reason is %q", test, run.Reason)
-		}
-	}
-}
-
 // scarceSamples is a checker that never has enough samples.
 type scarceSamples struct{}
 
@@ -61,20 +42,6 @@ func TestUnsupportedCallLeavesUnknownByChanceExcusable(t *testing.T) {
 	run.Judge(Lab{Guarantees: func(nodes.Topology) []Guarantee { return []Guarantee{g} }})
 	if !run.Judged[0].Chance || run.Whole != history.NotJudged || run.Reason != "" {
 		t.Errorf("R1 is %+v, and the run as a whole is %v: %s", run.Judged[0].Result, run.Whole, run.Reason)
-	}
-}
-
-// lacksCall is a cluster in which a program has made an unsupported system call.
-type lacksCall struct{ Cluster }
-
-func (lacksCall) Close() error           { return nil }
-func (lacksCall) UnsupportedUse() string { return "a1 used acct" }
-
-func TestCrashWithUnsupportedCallIsNoFindingOfSearch(t *testing.T) {
-	run := &Run{History: &history.History{}, Broken: []*nodes.Broken{{Node: "a1", What: "its reply is malformed"}}}
-	e := &engine{run: run, cluster: lacksCall{}}
-	if err := e.close(); err != nil || run.Has("") || len(run.Signatures()) > 0 {
-		t.Errorf("error %v; crashed: %t; signatures: %v", err, run.Has(""), run.Signatures())
 	}
 }
 

@@ -6,17 +6,16 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"faultlab/checker/history"
 )
 
 // Violations returns the failures that count towards the run's verdict, the most basic first: guarantees before
-// implementation checks, then safety before availability and recovery, then in the order of time.
+// implementation checks, then safety before availability and recovery, then in the order of time. Doubted
+// violations come last; see [Run.Doubted].
 func (run *Run) Violations() []Judged {
 	failed := slices.DeleteFunc(slices.Clone(run.Judged), func(j Judged) bool { return !j.violated() })
 	slices.SortStableFunc(failed, func(a, b Judged) int {
-		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(run.evidentAt(a), run.evidentAt(b)),
-			cmp.Compare(a.vagueness(), b.vagueness()))
+		return cmp.Or(cmp.Compare(b.Verdict, a.Verdict), cmp.Compare(a.rank(), b.rank()),
+			cmp.Compare(run.evidentAt(a), run.evidentAt(b)), cmp.Compare(a.vagueness(), b.vagueness()))
 	})
 	return failed
 }
@@ -52,7 +51,7 @@ func (g Guarantee) vagueness() int {
 	return 1
 }
 
-func (j Judged) violated() bool { return j.Verdict == history.Fail && j.Tier != TierAdvisory }
+func (j Judged) violated() bool { return j.Failed() && j.Tier != TierAdvisory }
 
 // rank returns the sort key of a violated guarantee: safety sorts before availability and recovery. In every lab, ids
 // that start with A, D or R are about availability or recovery.

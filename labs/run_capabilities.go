@@ -75,8 +75,9 @@ type checkpointer interface{ Checkpoints() nodes.Checkpoints }
 
 // An incompleteKernel is a cluster whose simulated kernel lacks some system calls.
 type incompleteKernel interface {
-	// UnsupportedUse describes the first call that failed for that reason, or returns "". It may be called after Close.
+	// UnsupportedUse and UnsupportedCalls return the fields of [Run] with those names. They may be called after Close.
 	UnsupportedUse() string
+	UnsupportedCalls() []nodes.UnsupportedCall
 }
 
 // A traceSourcer is a cluster that names its [trace.Source].

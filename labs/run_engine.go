@@ -331,14 +331,9 @@ func (e *engine) close() error {
 	return err
 }
 
-// noteUnsupportedUse records the first system call that failed because the cluster's simulated kernel lacks it.
+// noteUnsupportedUse records the system calls that the cluster's simulated kernel lacks.
 func (run *Run) noteUnsupportedUse(cluster Cluster) {
 	if c, ok := cluster.(incompleteKernel); ok {
-		run.UnsupportedUse = c.UnsupportedUse()
-	}
-	if run.UnsupportedUse != "" { // the verdict is unknown, so no search may take a crash for a bug
-		for _, b := range run.Broken {
-			b.RuntimeLimit = true
-		}
+		run.UnsupportedUse, run.UnsupportedCalls = c.UnsupportedUse(), c.UnsupportedCalls()
 	}
 }

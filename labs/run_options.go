@@ -132,7 +132,10 @@ type Run struct {
 	// is Stopped, it had its recovery phase and final reads, and Options.Time and Schedule are cut to what took place.
 	EndedEarly string
 
-	// UnsupportedUse describes a system call that failed because the simulator lacks it. The run then proves no bug.
+	// UnsupportedCalls lists the system calls that the nodes used and the simulator lacks; see [Run.Doubted].
+	UnsupportedCalls []nodes.UnsupportedCall
+	// UnsupportedUse describes the first such call of an ordinary executable. If UnsupportedCalls is nil, as in the runs
+	// of earlier versions, it makes every failure doubted.
 	UnsupportedUse string
 
 	Impact  *Impact    // from Lab.Impact; nil if the lab has none or the run was not judged

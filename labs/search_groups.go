@@ -3,6 +3,7 @@ package labs
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -21,6 +22,7 @@ type Group struct {
 	Seeds   []uint64        `json:"seeds"` // the lowest seeds
 	Vary    []uint64        `json:"vary,omitempty"`
 	Excused bool            `json:"excused,omitempty"` // see Line.Excused
+	Doubted bool            `json:"doubted,omitempty"` // see [Run.Doubted]
 
 	// Signatures has the signature that all the runs share, and then those that some of them have; see Run.Signatures.
 	// A group of new failures omits the known signatures.
@@ -63,6 +65,7 @@ func (s *Sum) Groups() []Group {
 // A symptom is the property that all runs of a [Group] share.
 type symptom struct {
 	verdict history.Verdict
+	failed  bool   // see [Run.Failed]
 	excused bool   // by chance, or as a known failure
 	name    string // a signature; without one, the id of a guarantee, or else the shape of the run's reason
 }
@@ -82,7 +85,7 @@ func (s *Sum) symptoms(k *Kind) (all []symptom) {
 		}
 	}
 	for _, name := range names {
-		all = append(all, symptom{k.Verdict, excused, name})
+		all = append(all, symptom{k.Verdict, k.Verdict == history.Fail || k.Doubted, excused, name})
 	}
 	return all
 }
@@ -104,7 +107,9 @@ func (s *Sum) precedence(t symptom, runs int) []int {
 		excused = 1
 	}
 	at := slices.IndexFunc(s.Guarantees, func(p Part) bool { return p.ID == id })
-	if at >= 0 && t.verdict == history.Fail {
+	if !t.failed {
+		rank = math.MaxInt
+	} else if at >= 0 {
 		rank = 1 + Guarantee{ID: id, Tier: s.Guarantees[at].Tier}.rank()
 	}
 	return []int{-int(t.verdict), excused, rank, -runs, at}
@@ -137,7 +142,7 @@ func (s *Sum) groups() (groups []Group, by []symptom) {
 
 // group returns the group of the kinds that share a symptom.
 func (s *Sum) group(shared symptom, members []Kind) Group {
-	g := Group{Verdict: shared.verdict}
+	g := Group{Verdict: shared.verdict, Doubted: shared.failed && shared.verdict != history.Fail}
 	var all Kind
 	for _, k := range members {
 		all.merge(&k)
@@ -155,7 +160,7 @@ func (s *Sum) group(shared symptom, members []Kind) Group {
 	g.ID, g.Name, g.Reason = first.ID, first.Name, first.Reason
 	g.Runs, g.Seeds, g.Cheapest = all.Runs, all.Seeds, all.Cheapest
 	g.Vary, g.Command, g.Errors = all.Vary, all.Command, all.Errors
-	if at := s.Known.index(shared.name); at >= 0 && shared.excused && g.Verdict == history.Fail {
+	if at := s.Known.index(shared.name); at >= 0 && shared.excused && shared.failed {
 		g.Known = &s.Known[at]
 	} else {
 		g.Excused = shared.excused

@@ -54,6 +54,8 @@ type Set struct {
 	Struck     []string        `json:"struck,omitempty"`    // faults that took effect, by kind and form
 	Sum        *Sum            `json:"sum,omitempty"`       // the form in which sets are added up
 
+	Doubted int `json:"doubted,omitempty"` // see [Sum.Doubted]
+
 	Grouped []Group `json:"groups,omitempty"` // Sum.Groups, for the readers of summary.json
 
 	Coverage *coverage.Count `json:"coverage,omitempty"` // of all runs together; see Run.Coverage
@@ -120,6 +122,7 @@ type Line struct {
 
 	Signatures []string `json:"signatures,omitempty"` // see Run.Signatures
 	Known      bool     `json:"known,omitempty"`      // the run failed, but only as Options.Known expects
+	Doubted    bool     `json:"doubted,omitempty"`    // see [Run.Doubted]
 	Faults     int      `json:"faults,omitempty"`     // the length of the schedule
 
 	Errors ErrorCounts `json:"errors,omitempty"` // only if the run is unknown, or violates availability or recovery
@@ -131,6 +134,7 @@ type Line struct {
 
 	Whole         history.Verdict `json:"-"` // the verdict that belongs to Reason
 	activity      Activity
+	unsupported   []string            // see [Run.Unsupported]
 	interrupted   bool                // see Run.Stopped
 	chance        bool                // Reason says only that generated faults never took effect
 	faults        map[string]bool     // by scheduled kind and form: whether such a fault took effect
@@ -148,6 +152,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason,
 		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
 		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
+		Doubted: run.Doubted(), unsupported: run.Unsupported(),
 	}
 	line.leaderless = run.leaderlessFaults()
 	line.activity = run.activity()
@@ -167,10 +172,10 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 			line.verdicts = append(line.verdicts, j.Verdict)
 			line.could = append(line.could, within && scheduled && o.whyUnjudgeable(j.Guarantee) == "")
 		}
-		switch f := (Finding{j.ID, j.Name, j.Verdict, j.Reason, j.Chance}); {
+		switch f := (Finding{j.ID, j.Name, j.Verdict, j.Reason, j.Chance, j.Doubt}); {
 		case j.Tier != TierAdvisory && j.Verdict > history.Pass:
 			line.Findings = append(line.Findings, f)
-		case j.Verdict == history.Fail:
+		case j.Failed():
 			line.Notes = append(line.Notes, f)
 		}
 	}
@@ -187,6 +192,7 @@ type Finding struct {
 	Verdict history.Verdict `json:"verdict"`
 	Reason  string          `json:"reason"`
 	Chance  bool            `json:"by_chance,omitempty"` // see history.Result.Chance
+	Doubted bool            `json:"doubted,omitempty"`   // see history.Result.Doubt
 }
 
 // Of returns the reason of the finding with that guarantee id and verdict, or "" if the run has no such finding.

@@ -188,6 +188,9 @@ func (s *shrinker) untried(seeds int, candidates []Options) (all []*shrinkAttemp
 // same reports whether an attempt has the violation, with the signature that it has in the smallest run. The first
 // replay of a deterministic run may have any signature, because an earlier version may have saved the run without one.
 func (s *shrinker) same(run *Run) bool {
+	if run.Doubted() && !s.least.Doubted() && s.runs > 1 { // a certain failure must not shrink to a doubted one
+		return false
+	}
 	all := s.least.Signatures()
 	i := slices.IndexFunc(all, func(signature string) bool { return signatureID(signature) == cmp.Or(s.id, crashID) })
 	unknown := i < 0 || all[i] == crashID+"/other" || s.runs == 1 && !s.real

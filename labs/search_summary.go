@@ -31,6 +31,8 @@ type Sum struct {
 	Known    Known `json:"known,omitempty"`     // see Options
 
 	Interrupted int `json:"interrupted,omitempty"` // the part of Runs that was interrupted; see Run.Stopped
+
+	Unsupported []string `json:"unsupported,omitempty"` // of all runs; see [Run.Unsupported]
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
@@ -112,6 +114,7 @@ type Kind struct {
 
 	Signatures []string `json:"signatures,omitempty"` // sorted; see Run.Signatures
 	Cheapest   *Example `json:"cheapest,omitempty"`   // set if Signatures is
+	Doubted bool `json:"doubted,omitempty"` // see [Run.Doubted]
 
 	Errors ErrorCounts `json:"errors,omitempty"` // the sum of Line.Errors
 }
@@ -123,7 +126,7 @@ const (
 
 // key returns a string that is equal for runs of the same kind.
 func (k *Kind) key() string {
-	flags := fmt.Sprint(k.Chance, k.MissedSteps, k.NoLeader)
+	flags := fmt.Sprint(k.Chance, k.MissedSteps, k.NoLeader, k.Doubted)
 	words := []string{k.Verdict.String(), k.Shape, flags, strings.Join(k.Missed, ",")}
 	for _, f := range k.Found {
 		words = append(words, f.ID)
@@ -144,6 +147,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.Operations.add(l.Operations)
 		sum.Activity = sum.Activity.plus(&l.activity)
 		sum.Impact = sum.Impact.plus(l.Impact.sum(l.Seed))
+		sum.Unsupported = union(sum.Unsupported, l.unsupported)
 		if l.interrupted {
 			sum.Interrupted++
 		}
@@ -175,11 +179,11 @@ func (s *Set) sum(should, could []bool) *Sum {
 
 // kind returns the Kind that consists of this run alone.
 func (l *Line) kind() *Kind {
-	k := &Kind{Verdict: l.Verdict, Runs: 1, Seeds: []uint64{l.Seed}, Vary: l.Vary, Errors: l.Errors}
+	k := &Kind{Verdict: l.Verdict, Runs: 1, Seeds: []uint64{l.Seed}, Vary: l.Vary, Errors: l.Errors, Doubted: l.Doubted}
 	onlyFindings := l.Whole != history.Undetermined && len(l.Findings) > 0
 	k.Chance = l.Verdict == history.Undetermined && (l.chance || onlyFindings)
 	for _, f := range l.Findings {
-		if f.Verdict == l.Verdict {
+		if f.Verdict == l.Verdict || f.Doubted {
 			k.Found = append(k.Found, f)
 		}
 		k.Chance = k.Chance && f.Chance
@@ -288,6 +292,7 @@ func (s *Sum) Add(other *Sum) error {
 	s.Runs, s.Passed, s.Drilled = s.Runs+other.Runs, s.Passed+other.Passed, s.Drilled+other.Drilled
 	s.Known = appendNew(slices.Clip(s.Known), other.Known...)
 	s.Interrupted += other.Interrupted
+	s.Unsupported = union(s.Unsupported, other.Unsupported)
 	s.StepsHit += other.StepsHit
 	s.Stopped = s.Stopped || other.Stopped
 	s.Operations.add(other.Operations)

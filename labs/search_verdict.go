@@ -57,6 +57,7 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 	s.Sum = s.sum(should, could)
 	s.Sum.Stopped = stopped
 	s.Sum.Known = s.known
+	s.Doubted = s.Sum.Doubted()
 	s.Verdict, s.Reason = s.Sum.Judge(s.Seeds)
 	for i := range s.Runs {
 		s.Runs[i].Excused = s.Sum.excuses(s.Runs[i].kind())
@@ -73,8 +74,8 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 // The verdict is that of the worst run that is neither excused nor a known failure. It is at best unknown if runs are
 // missing, or if a guarantee that the runs should exercise was judged in under 5% of them.
 func (s *Sum) Judge(seeds int) (v history.Verdict, reason string) {
-	failures := s.causes(history.Fail)
-	reasons := append(failures, s.causes(history.Undetermined)...)
+	failures := s.causes(history.Fail, false)
+	reasons := slices.Concat(failures, s.causes(history.Undetermined, true), s.causes(history.Undetermined, false))
 	if done := s.Runs - s.Interrupted; done < seeds {
 		progress := fmt.Sprintf("%d of %d runs were done", done, seeds)
 		if s.Interrupted > 0 {
@@ -164,13 +165,13 @@ func (run *Run) leaderlessFaults() (specs []string) {
 	return slices.DeleteFunc(specs, func(spec string) bool { return slices.Contains(others, spec) })
 }
 
-// causes returns clauses that name the guarantees and seeds of the runs with verdict v. It leaves out excused runs and
-// known failures.
-func (s *Sum) causes(v history.Verdict) (clauses []string) {
+// causes returns clauses that name the guarantees and seeds of the runs with verdict v that have, or do not have,
+// only doubted failures. It leaves out excused runs and known failures.
+func (s *Sum) causes(v history.Verdict, doubted bool) (clauses []string) {
 	var ids []string
 	var named, whole Kind // runs in which a guarantee has the verdict, and in which only the run as a whole has it
 	for _, k := range s.Kinds {
-		if k.Verdict != v || s.excuses(&k) || s.Known.Covers(k.Signatures) {
+		if k.Verdict != v || k.Doubted != doubted || s.excuses(&k) || s.Known.Covers(k.Signatures) {
 			continue
 		}
 		found, symptoms := false, s.symptoms(&k)
@@ -189,12 +190,14 @@ func (s *Sum) causes(v history.Verdict) (clauses []string) {
 	outcome, reason := "undecided", whole.Whole
 	if v == history.Fail {
 		outcome, reason = "violated", "a node broke"
+	} else if doubted {
+		outcome, reason = "violated but doubted", "a node broke, but that failure is doubted"
 	}
 	if named.Runs > 0 {
 		clauses = append(clauses, fmt.Sprintf("%s %s in %s", strings.Join(ids, ", "), outcome, named.seedList()))
 	}
 	switch {
-	case whole.Runs == 1 || whole.Runs > 1 && v == history.Fail:
+	case whole.Runs == 1 || whole.Runs > 1 && (v == history.Fail || doubted):
 		clauses = append(clauses, fmt.Sprintf("in %s, %s", whole.seedList(), reason))
 	case whole.Runs > 1:
 		clauses = append(clauses, fmt.Sprintf("%s are inconclusive (in the first, %s)", whole.seedList(), reason))

@@ -92,6 +92,8 @@ type runJSON struct {
 	Broken    []Break           `json:"broken,omitempty"`
 	Unfit     []string          `json:"unfit,omitempty"`
 
+	UnsupportedCalls []nodes.UnsupportedCall `json:"unsupported_calls,omitempty"`
+
 	UnsupportedUse string `json:"unsupported_use,omitempty"`
 	EndedEarly     string `json:"ended_early,omitempty"`
 	Unfinished     bool   `json:"unfinished,omitempty"` // see Journal; the files may have more or fewer lines than Recorded

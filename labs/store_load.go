@@ -126,7 +126,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken,
 		Reached: j.Reached, Stopped: j.Stopped || j.Unfinished, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse, abort: j.Error,
-		EndedEarly: j.EndedEarly, unfinished: j.Unfinished,
+		EndedEarly: j.EndedEarly, unfinished: j.Unfinished, UnsupportedCalls: j.UnsupportedCalls,
 		Logs:    map[nodes.ID][]string{},
 		History: &history.History{Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Healed: j.Healed, End: j.End},
 	}

@@ -38,6 +38,9 @@ type Results struct {
 	Stalls       []history.Stall   `json:"stalls,omitempty"` // times in which the machine was too busy
 
 	Porcupine *history.Confirmation `json:"porcupine,omitempty"` // the sum over the guarantees
+
+	Doubted          bool                    `json:"doubted,omitempty"` // see [Run.Doubted]
+	UnsupportedCalls []nodes.UnsupportedCall `json:"unsupported_calls,omitempty"`
 }
 
 // A GuaranteeResult is one guarantee with its verdict.
@@ -77,6 +80,7 @@ func (run *Run) Results() Results {
 		Knobs: run.Knobs(), Impact: run.Impact, Statistics: run.Statistics,
 		Verdict: run.Verdict, Reason: run.Reason, Guarantees: []GuaranteeResult{},
 		Availability: Available(run.History), Reached: run.Reached, Broken: run.breaks(), Stalls: run.History.Stalls, Operations: run.operations(),
+		Doubted: run.Doubted(), UnsupportedCalls: run.UnsupportedCalls,
 	}
 	for i := range r.Broken {
 		r.Broken[i].Cause = "" // so that the replay of an older run has the same results

@@ -249,6 +249,7 @@ func TestActionNamesAnInvalidInput(t *testing.T) {
 		{"lab", "", "need the input lab"},
 		{"go-test", "./...", "go-test cannot be combined with the inputs lab and bin"},
 		{"fail-on-unknown", "yes", "fail-on-unknown must be true or false"},
+		{"fail-on-doubt", "yes", "fail-on-doubt must be true or false"},
 		{"working-directory", "missing", "working-directory names no folder"},
 		{"program", "missing", "program names neither a folder nor an executable"},
 		{"program", ".", "program names a folder that is not in a Go module"},

@@ -70,6 +70,9 @@ type Campaign struct {
 	Fingerprint string          `json:"fingerprint,omitempty"` // of the user's system, which the workers must have too
 	Coverage    *coverage.Count `json:"coverage,omitempty"`    // of all runs together, once they are done
 	Activity    *labs.Activity  `json:"activity,omitempty"`
+
+	Doubted     int      `json:"doubted,omitempty"`     // the part of Unknown with new failures; see labs.Run.Doubted
+	Unsupported []string `json:"unsupported,omitempty"` // see labs.Sum
 }
 
 // A Worker records how many runs one worker has contributed.
@@ -85,6 +88,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	c.Runs, c.Passed, c.Failed, c.Unknown, c.ByChance = sum.Runs, sum.Passed, 0, 0, 0
 	c.Operations, c.Guarantees, c.Reached, c.Unreached = sum.Operations, sum.Counts(guarantees), sum.Reached, nil
 	c.Activity = sum.Activity
+	c.Doubted, c.Unsupported = sum.Doubted(), sum.Unsupported
 	known := c.Groups
 	c.Groups = []labs.Group{}
 	for _, g := range sum.Groups() {
@@ -434,7 +438,7 @@ func (l *Leader) needsShrinking(g labs.Group) bool {
 			return false
 		}
 	}
-	return g.Verdict == history.Fail && g.Known == nil && !l.Campaign.realTime()
+	return g.Failed() && g.Known == nil && !l.Campaign.realTime()
 }
 
 // task returns the task with that number. It returns false for a shrink task whose group no longer exists.
@@ -477,7 +481,7 @@ func (l *Leader) smallest(ctx context.Context, r *Result) error {
 	}
 	for i := range l.Campaign.Groups {
 		g := &l.Campaign.Groups[i]
-		if !shows(*g, r.Signature) || g.Verdict != history.Fail || g.Shrunk != "" || r.Regression == "" {
+		if !shows(*g, r.Signature) || !g.Failed() || g.Shrunk != "" || r.Regression == "" {
 			continue
 		}
 		folder, err := l.Smallest(ctx, r.Regression)

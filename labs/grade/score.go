@@ -108,7 +108,7 @@ func (g *Grader) findInRun(run *labs.Run, id string) finding {
 		return finding{id: id, verdict: history.Fail, why: run.Reason, kind: crashed}
 	case j.Verdict == history.Fail:
 		return finding{id: id, verdict: history.Fail, why: j.Reason, kind: cmp.Or(j.Anomaly, j.Name+" did not hold")}
-	case run.UnsupportedUse != "" && (len(run.Broken) > 0 || strings.Contains(j.Reason, run.UnsupportedUse)):
+	case j.Doubt || run.Has(""): // a crash that does not fail the run is doubted
 		const kind = "the run failed after a system call that the simulator does not support"
 		return finding{id: id, verdict: history.Undetermined, why: run.Reason, kind: kind, provoked: true}
 	case len(run.Broken) > 0 && g.Ordinary:

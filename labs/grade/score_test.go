@@ -122,8 +122,9 @@ func TestUnsupportedCallDoesNotHideViolationFromPooledPoints(t *testing.T) {
 	const use = "n1 used io_uring_setup"
 	g := &Grader{Assignment: &Assignment{Clean: &Clean{Guarantees: List{"L1"}}}}
 	for reason, lost := range map[string]bool{"a write was lost, but " + use: true, "too few reads": false} {
-		run := &labs.Run{History: &history.History{}, UnsupportedUse: use, Whole: history.Undetermined}
+		run := &labs.Run{History: &history.History{}, UnsupportedUse: use}
 		run.Judged = []labs.Judged{{Guarantee: labs.Guarantee{ID: "L1"}, Result: history.Doubted("%s", reason)}}
+		run.Judged[0].Doubt = lost
 		task, of, all := &Task{Credit: Pooled}, tally{pooled: true}, &overall{held: map[string]bool{}}
 		of.add(g.find(task, run, "L1"), seed{}, run)
 		g.observe(all, task, seed{}, run)
@@ -136,7 +137,7 @@ func TestUnsupportedCallDoesNotHideViolationFromPooledPoints(t *testing.T) {
 func TestUnsupportedCallDoesNotHideViolationOfNeededGuarantee(t *testing.T) {
 	const use = "n1 used io_uring_setup"
 	run := judgedRun(history.Passed("held"), history.Doubted("a write was lost, but %s", use))
-	run.UnsupportedUse, run.Whole = use, history.Undetermined
+	run.Judged[1].Doubt = true
 	g, of := &Grader{Assignment: &Assignment{}}, tally{pooled: true}
 	if of.add(g.find(&Task{Credit: Pooled, Needs: "F1"}, run, "S1"), seed{}, run); !of.lost {
 		t.Errorf("the run is ignored: %+v", of.first)

@@ -204,7 +204,7 @@ func newLogView(r *labs.Run) *logView {
 		return nil
 	}
 	v := &logView{Title: "Server logs around the failure"}
-	if r.Verdict != history.Fail {
+	if !r.Failed() {
 		v.Title = "Server logs"
 	}
 	ops, periods := focus(r)

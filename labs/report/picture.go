@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 
-	"faultlab/checker/history"
 	"faultlab/labs"
 )
 
@@ -23,7 +22,7 @@ var drawing = sync.OnceValue(func() *template.Template {
 // Picture returns a standalone SVG of a guarantee's violation: the operations that show it, and those around them. It returns ""
 // if there are no operations to draw.
 func Picture(r *labs.Run, id string) string {
-	i := slices.IndexFunc(r.Judged, func(j labs.Judged) bool { return j.ID == id && j.Verdict == history.Fail })
+	i := slices.IndexFunc(r.Judged, func(j labs.Judged) bool { return j.ID == id && j.Failed() })
 	if i < 0 {
 		return ""
 	}

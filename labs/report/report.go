@@ -229,7 +229,7 @@ func (p *page) addResults(r *labs.Run, o Options) {
 	verdicts := map[history.Verdict]int{}
 	for _, j := range r.Judged {
 		switch counts := j.Tier != labs.TierAdvisory; {
-		case counts && j.Verdict == history.Fail: // a violation
+		case counts && j.Failed(): // a violation
 		case counts && j.Verdict == history.Undetermined:
 			p.Undecided = append(p.Undecided, show(j))
 		case j.Tier == labs.TierGuarantee:
@@ -274,6 +274,9 @@ func headline(r *labs.Run, ops, faults int) (string, []cause) {
 	switch unknown, held := with(history.Undetermined), with(history.Pass); {
 	case r.Verdict == history.Fail:
 		return failed(r)
+	case r.Doubted():
+		said, causes := failed(r)
+		return said + " The verdict is unknown, because a call that the simulator lacks could be the cause.", causes
 	case r.Verdict == history.Undetermined && len(unknown) > 0:
 		return "No violation was found, but " + byTier(unknown) + " could not be decided.", append(causes(unknown), whole(r)...)
 	case r.Verdict == history.Undetermined:

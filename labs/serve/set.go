@@ -69,7 +69,7 @@ func (s *set) Why() string {
 // Broke returns the first three groups of failed runs; see [labs.Group].
 func (s *set) Broke() (some []group) {
 	for _, g := range s.Groups {
-		if g.Verdict == history.Fail && len(some) < 3 {
+		if g.Failed() && len(some) < 3 {
 			some = append(some, g)
 		}
 	}
@@ -256,7 +256,7 @@ func (s *Server) describe(v *view, set *set) setBody {
 				shown.More = append(shown.More, r)
 			}
 		}
-		if g.Verdict == history.Fail {
+		if g.Failed() {
 			b.Failures = append(b.Failures, shown)
 		} else {
 			b.Undecided = append(b.Undecided, shown)

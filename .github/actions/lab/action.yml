@@ -27,6 +27,9 @@ inputs:
   fail-on-unknown:
     description: Whether the job fails if the verdict on the new seeds is unknown.
     default: "false"
+  fail-on-doubt:
+    description: Whether the job fails on a violation that a system call which the simulator lacks could have caused.
+    default: "true"
   working-directory:
     description: The folder in which lab runs. All other paths are relative to it.
     default: .
@@ -53,6 +56,7 @@ runs:
         INPUT_PROGRAM: ${{ inputs.program }}
         INPUT_FLAGS: ${{ inputs.flags }}
         INPUT_FAIL_ON_UNKNOWN: ${{ inputs.fail-on-unknown }}
+        INPUT_FAIL_ON_DOUBT: ${{ inputs.fail-on-doubt }}
         INPUT_WORKING_DIRECTORY: ${{ inputs.working-directory }}
 
     - name: Restore the build
@@ -119,6 +123,7 @@ runs:
         INPUT_FLAGS: ${{ inputs.flags }}
         INPUT_REGRESSIONS: ${{ inputs.regressions }}
         INPUT_FAIL_ON_UNKNOWN: ${{ inputs.fail-on-unknown }}
+        INPUT_FAIL_ON_DOUBT: ${{ inputs.fail-on-doubt }}
         INPUT_WORKING_DIRECTORY: ${{ inputs.working-directory }}
         LAB_EXECUTABLE: ${{ steps.install.outputs.executable }}
         LAB_REPORTS: ${{ steps.plan.outputs.reports }}

@@ -42,6 +42,7 @@ plan() {
 	[ -z "$packages" ] || [ -z "$lab$bin" ] || fail "The input go-test cannot be combined with the inputs lab and bin."
 	[ -n "$lab$packages" ] || [ -z "$bin$flags" ] || fail "The inputs bin and flags need the input lab, such as g-set."
 	[[ $strict =~ ^(true|True|TRUE|false|False|FALSE)?$ ]] || fail "The input fail-on-unknown must be true or false."
+	[[ $doubt =~ ^(true|True|TRUE|false|False|FALSE)?$ ]] || fail "The input fail-on-doubt must be true or false."
 	words "$flags" >/dev/null || fail "The input flags has a quote that is not closed."
 	words "$packages" >/dev/null || fail "The input go-test has a quote that is not closed."
 
@@ -129,7 +130,8 @@ judge() {
 	# exec -a keeps the runner's path out of the commands that the reports suggest.
 	# shellcheck disable=SC2086 # the command may have two words
 	(exec -a "${LAB_EXECUTABLE##*/}" "$LAB_EXECUTABLE" $command --store "$LAB_REPORTS" --format text --format github \
-		--format markdown="$report.md" --format junit="$report.xml" "$@") 2>"$report.log" || status=$?
+		--format markdown="$report.md" --format junit="$report.xml" --format json="$report.json" \
+		"$@") 2>"$report.log" || status=$?
 	cat "$report.log" >&2
 	# A Go program that crashes also exits with status 2, so a status counts as a verdict only if there is a report.
 	if [ "$status" -le 2 ] && [ -f "$report.md" ]; then
@@ -144,6 +146,9 @@ judge() {
 	} >>"$GITHUB_STEP_SUMMARY"
 	return 1
 }
+
+# has_doubted succeeds if the JSON report of the command $1 has a doubted failure. Only top-level keys have this indent.
+has_doubted() { grep -q '^  "doubted": [t1-9]' "$LAB_REPORTS/${1// /-}.json"; }
 
 # has_regressions succeeds if $1 is a file, or a folder that contains a YAML file.
 has_regressions() {
@@ -180,7 +185,10 @@ run_tests() {
 		[ ! -f "$LAB_REPORTS/regress.md" ] || arguments+=(--known "$regressions")
 		while IFS= read -r -d '' word; do arguments+=("$word"); done < <(words "$flags")
 		judge "$command" "${arguments[@]}" || status=$?
-		if [ "$status" = 2 ] && [[ $strict != [tT]* ]]; then
+		if [ "$status" = 2 ] && [[ $doubt != [fF]* ]] && has_doubted "$command"; then
+			echo "::error title=lab::The new seeds have a doubted failure. Confirm it on a real kernel, or set fail-on-doubt to false."
+			failed=1
+		elif [ "$status" = 2 ] && [[ $strict != [tT]* ]]; then
 			echo "::warning title=lab::The verdict on the new seeds is unknown. Set fail-on-unknown to fail the job."
 		elif [ "$status" != 0 ]; then
 			failed=1
@@ -200,6 +208,7 @@ input duration INPUT_FOR
 input flags INPUT_FLAGS
 input regressions INPUT_REGRESSIONS
 input strict INPUT_FAIL_ON_UNKNOWN
+input doubt INPUT_FAIL_ON_DOUBT
 input directory INPUT_WORKING_DIRECTORY
 cd -- "${directory:-.}" 2>/dev/null || fail "The input working-directory names no folder."
 

@@ -33,6 +33,7 @@ func githubRun(w io.Writer, _ terminal.Screen, r Run) error {
 	for _, note := range advisoriesOfRun(r.Run) {
 		p.Line(where + ": note: " + escape.Line(note.String()))
 	}
+	p.caveat(unsupportedOf(r.Run), false)
 	if held := heldSummary(runRows(r.Run)); held != "" {
 		p.Line(where + ": " + held)
 	}
@@ -65,6 +66,7 @@ func githubSet(w io.Writer, _ terminal.Screen, r Set) error {
 	for _, note := range r.Notes {
 		p.Line(set.Lab + ": " + note)
 	}
+	p.caveat(r.unsupported(), false)
 	if held := heldSummary(countedRows(set.Guarantees, len(set.Runs))); held != "" {
 		p.Line(fmt.Sprintf("%s: %s in seeds %d to %d", set.Lab, held, set.Seed, set.Seed+uint64(set.Seeds)-1))
 	}

@@ -53,6 +53,9 @@ func groupVerdict(g labs.Group) string {
 	if g.Known != nil {
 		return "known failure (" + g.Known.Source + ")"
 	}
+	if g.Doubted {
+		return "doubted failure"
+	}
 	return g.Verdict.String() + excuse(g.Excused)
 }
 
@@ -73,7 +76,7 @@ func describeExample(e *labs.Example) string {
 func knownRuns(groups []labs.Group) string {
 	runs := 0
 	for _, g := range groups {
-		if g.Known != nil {
+		if g.Known != nil && !g.Doubted {
 			runs += g.Runs
 		}
 	}
@@ -86,7 +89,8 @@ func knownRuns(groups []labs.Group) string {
 // newVerdict returns the verdict of a guarantee for CI systems: not-judged if only known failures keep it from passing.
 func newVerdict(c labs.Count, runs int, groups []labs.Group) history.Verdict {
 	v := c.Verdict(runs)
-	if v <= history.Pass || c.Unmet() || knownRuns(groups) == "" {
+	isKnown := func(g labs.Group) bool { return g.Known != nil }
+	if v <= history.Pass || c.Unmet() || !slices.ContainsFunc(groups, isKnown) {
 		return v
 	}
 	v = history.NotJudged
@@ -120,7 +124,7 @@ func (p *printer) group(g labs.Group, runs int) {
 	if g.Shrunk != "" {
 		p.Line("  smallest run: " + g.Shrunk)
 	}
-	if command := groupCommand(g); g.Verdict == history.Fail && command != "" {
+	if command := groupCommand(g); g.Failed() && command != "" {
 		p.Line("  repeat it:    " + command)
 	}
 }

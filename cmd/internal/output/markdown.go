@@ -29,7 +29,8 @@ func markdownRun(w io.Writer, _ terminal.Screen, r Run) error {
 	if r.Run.Reason != "" {
 		p.item(r.Run.Whole, "the run as a whole", r.Run.Reason)
 	}
-	p.end(runRows(r.Run), advisoriesOfRun(r.Run), r.Command, r.Run.Verdict)
+	p.caveat(unsupportedOf(r.Run), r.Run.Failed())
+	p.end(runRows(r.Run), advisoriesOfRun(r.Run), r.Command, r.Run.Failed())
 	return p.Err
 }
 
@@ -63,7 +64,8 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 	if i := firstFailure(set); i >= 0 {
 		command = r.Command(set.Runs[i].Seed)
 	}
-	p.end(rows, advisoriesOf(set), command, set.Verdict)
+	p.caveat(r.unsupported(), command != "")
+	p.end(rows, advisoriesOf(set), command, command != "")
 	return p.Err
 }
 
@@ -88,7 +90,7 @@ func title(id, name string, tier labs.Tier) string {
 	return id + " " + name
 }
 
-func (p *markdownPage) end(rows []row, notes []advisoryNote, command string, v history.Verdict) {
+func (p *markdownPage) end(rows []row, notes []advisoryNote, command string, failed bool) {
 	if held := heldSummary(rows); held != "" {
 		p.Line("")
 		p.Line(held + ".")
@@ -97,7 +99,7 @@ func (p *markdownPage) end(rows []row, notes []advisoryNote, command string, v h
 		p.Line("")
 		p.Line("Note: " + escape.Markdown(note.String()))
 	}
-	if v == history.Fail && command != "" {
+	if failed && command != "" {
 		p.Line("")
 		p.Line("Repeat it:")
 		p.Line("")
@@ -115,6 +117,7 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 		}
 	}
 	p.activity(r.Verdict, r.Activity)
+	p.caveat(r.Unsupported, r.Failed+r.Doubted > 0)
 	if why := r.unknownReason(); why != "" {
 		p.item(history.Undetermined, "the campaign as a whole", why)
 	}

@@ -2,7 +2,6 @@ package output
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -35,8 +34,11 @@ func (r Run) Text() string {
 	return b.String()
 }
 
-// A FollowUp has the commands to type after a failure. Either may be empty.
-type FollowUp struct{ Explain, Next string }
+// A FollowUp has the commands to type after a failure. Any may be empty.
+type FollowUp struct {
+	Explain, Next string
+	Confirm       string // replays the run on a real kernel; printed only if the run has unsupported calls
+}
 
 // A Set is a multi-seed run to be printed, with its notes and follow-up commands.
 type Set struct {
@@ -86,30 +88,23 @@ type regressionResults struct {
 	quiet bool
 }
 
-// SetDetails collects the details of a multi-seed run that labs.Set does not hold: unsupported system calls, and the
-// stack and diagnostics of the first failure. It is safe for concurrent use.
+// SetDetails collects the details of a multi-seed run that labs.Set does not hold: the stack and diagnostics of the
+// first failure. It is safe for concurrent use.
 type SetDetails struct {
-	mu          sync.Mutex
-	unsupported []string
-	failed      bool   // a run has failed
-	seed        uint64 // the lowest that failed
-	stack       string // of that run's crash, if any
+	mu      sync.Mutex
+	verdict history.Verdict // the worst of the runs with a new failure
+	seed    uint64          // the lowest of those with that verdict
+	stack   string          // of that run's crash, if any
 
 	diagnostics *labs.Diagnostics // of that run; may be nil
 }
 
 // Add records the details of a finished run.
 func (f *SetDetails) Add(run *labs.Run) {
-	names := unsupportedOf(run.History)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, name := range names {
-		if !slices.Contains(f.unsupported, name) {
-			f.unsupported = append(f.unsupported, name)
-		}
-	}
-	isNew := run.Verdict == history.Fail && !run.Options.Known.Covers(run.Signatures())
-	if seed := run.Options.Seed; isNew && (!f.failed || seed < f.seed) {
-		f.failed, f.seed, f.stack, f.diagnostics = true, seed, stackOf(run), run.Diagnostics
+	isNew := run.Failed() && !run.Options.Known.Covers(run.Signatures())
+	if seed := run.Options.Seed; isNew && (run.Verdict > f.verdict || run.Verdict == f.verdict && seed < f.seed) {
+		f.verdict, f.seed, f.stack, f.diagnostics = run.Verdict, seed, stackOf(run), run.Diagnostics
 	}
 }

@@ -13,7 +13,8 @@ import (
 func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	p := newPrinter(w, s)
 	head := fmt.Sprintf("%s: %s, %d passed, %d failed%s, %d unknown%s",
-		r.title(), phrase.Count(r.Runs, "run"), r.Passed, r.Failed, knownRuns(r.Groups), r.Unknown, byChance(r.ByChance))
+		r.title(), phrase.Count(r.Runs, "run"), r.Passed, r.Failed, knownRuns(r.Groups), r.Unknown,
+		byChance(r.ByChance)+doubtedRuns(r.Doubted))
 	if r.quiet {
 		p.Line(s.Paint(r.Verdict, r.Verdict.String()) + "  " + head + "  " + r.folder +
 			phrase.Aside(phrase.OneLine(r.Reason)))
@@ -42,6 +43,10 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	}
 	for _, by := range r.Workers {
 		p.Text(fmt.Sprintf("worker %s completed %s", by.Name, phrase.Count(by.Runs, "run")))
+	}
+	p.caveat(r.Unsupported, r.verbose)
+	if len(r.Unsupported) > 0 && r.Failed+r.Doubted > 0 {
+		p.Text(confirmAdvice)
 	}
 	p.verdict(r.Verdict, r.Reason)
 	p.Line("campaign:   " + r.folder)

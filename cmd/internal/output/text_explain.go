@@ -100,7 +100,7 @@ func (o *Writer) PrintNotReproduced(dir, replay string) error {
 		return p.Err
 	}
 	p.Paragraph(note)
-	p.commands("", FollowUp{Next: replay})
+	p.commands("", FollowUp{Next: replay}, nil)
 	return p.Err
 }
 

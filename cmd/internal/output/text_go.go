@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"faultlab/checker/history"
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
@@ -20,7 +19,6 @@ import (
 const (
 	maxStackFrames = 6 // of a crash, without --verbose
 	maxStackGroups = 8 // of one machine, without --verbose
-	maxUnsupported = 8 // names in a line
 )
 
 // stackOf returns the stack trace of the node failure named in the run's verdict reason, or "" if there is none.
@@ -106,26 +104,5 @@ func (p *printer) goroutines(dump gosim.Dump, verbose bool) {
 	}
 	if total > 0 {
 		p.Line(fmt.Sprintf("%5d  others; --verbose shows all stacks", total))
-	}
-}
-
-// unsupportedOf returns the calls and features that the programs of a run used and that the simulator lacks.
-func unsupportedOf(h *history.History) (names []string) {
-	for _, e := range h.Events {
-		if u, is := e.Event.(gosim.Unsupported); is {
-			names = append(names, u.What)
-		}
-	}
-	return names
-}
-
-// unsupported prints the names of unsupported calls, if there are any.
-func (p *printer) unsupported(names []string, verbose bool) {
-	names, more := slices.Compact(slices.Sorted(slices.Values(names))), ""
-	if n := len(names) - maxUnsupported; n > 0 && !verbose {
-		names, more = names[:maxUnsupported], fmt.Sprintf("; and %d more, see --verbose", n)
-	}
-	if len(names) > 0 {
-		p.Text("warning: the simulator does not support these calls, so they failed: " + strings.Join(names, "; ") + more)
 	}
 }

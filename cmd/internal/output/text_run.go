@@ -82,19 +82,19 @@ func (p *printer) ending(r Run) {
 	if c := run.Porcupine(); c != nil {
 		p.Text(c.String())
 	}
-	p.unsupported(unsupportedOf(run.History), r.verbose)
+	p.caveat(unsupportedOf(run), r.verbose)
 	p.remarks(r)
 	p.verdict(run.Verdict, verdictReason(run))
 	if r.Folder != "" {
 		p.Line("run folder: " + r.Folder)
 	}
 	p.reportPath(r.Folder)
-	switch run.Verdict {
-	case history.Fail:
+	switch {
+	case run.Failed():
 		p.Line("")
 		p.failure(run, r.verbose)
-		p.commands(r.Command, r.Next)
-	case history.Undetermined:
+		p.commands(r.Command, r.Next, unsupportedOf(run))
+	case run.Verdict == history.Undetermined:
 		if stack := stackOf(run); stack != "" {
 			p.gap()
 			p.Line(fmt.Sprintf("The simulator stopped %s here:", run.Broken[0].Node))
@@ -170,7 +170,7 @@ func runRows(run *labs.Run) (rows []row) {
 // advisoriesOfRun returns a note for each advisory check that failed in a run.
 func advisoriesOfRun(run *labs.Run) (notes []advisoryNote) {
 	for _, j := range run.Judged {
-		if j.Tier == labs.TierAdvisory && j.Verdict == history.Fail {
+		if j.Tier == labs.TierAdvisory && j.Failed() {
 			notes = append(notes, advisoryNote{j.ID, j.Name, "", j.Reason})
 		}
 	}
@@ -179,7 +179,7 @@ func advisoriesOfRun(run *labs.Run) (notes []advisoryNote) {
 
 // failure explains why a run failed.
 func (p *printer) failure(run *labs.Run, verbose bool) {
-	if run.Whole == history.Fail {
+	if run.Whole == history.Fail || run.Doubted() && run.Has("") {
 		p.Paragraph("The run failed because " + phrase.Sentence(run.Reason))
 		p.stack(stackOf(run), verbose)
 	}
@@ -202,11 +202,14 @@ func (p *printer) violation(what, statement, where, reason string, others []stri
 }
 
 // commands prints the command that reproduces a failure, and the suggested follow-up commands. Any of the commands may
-// be empty.
-func (p *printer) commands(repeat string, f FollowUp) {
+// be empty. unsupported has the names of the unsupported calls.
+func (p *printer) commands(repeat string, f FollowUp, unsupported []string) {
 	if repeat != "" {
 		p.gap()
 		p.Line("repeat it:  " + repeat)
+	}
+	if f.Confirm != "" && len(unsupported) > 0 {
+		p.Line("confirm it: " + f.Confirm)
 	}
 	if f.Explain != "" {
 		p.Line("see why:    " + f.Explain)
@@ -238,13 +241,13 @@ func (p *printer) undecided(run *labs.Run) {
 	}
 }
 
-// undecided returns the unknown results that count towards the verdict.
+// undecided returns the unknown results that count towards the verdict, except for doubted violations.
 func undecided(run *labs.Run) []labs.Judged {
 	if slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return b.RuntimeLimit }) {
 		return nil // the run ended there, which is the only reason worth printing
 	}
 	return slices.DeleteFunc(slices.Clone(run.Judged), func(j labs.Judged) bool {
-		return j.Verdict != history.Undetermined || j.Tier == labs.TierAdvisory
+		return j.Verdict != history.Undetermined || j.Doubt || j.Tier == labs.TierAdvisory
 	})
 }
 
@@ -265,7 +268,10 @@ func verdictReason(run *labs.Run) string {
 	if all := run.Violations(); len(all) > 0 {
 		clauses = append(clauses, strings.Join(ids(all), ", ")+" violated")
 	}
-	if run.Whole == history.Undetermined {
+	if run.Doubted() {
+		clauses = []string{strings.Join(clauses, "; ") + ", but the failure is doubted"}
+	}
+	if run.Whole == history.Undetermined && (broke < 0 || !run.Doubted()) {
 		clauses = append(clauses, run.Reason)
 	}
 	if all := undecided(run); len(all) > 0 && run.Verdict == history.Undetermined {

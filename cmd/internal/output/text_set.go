@@ -1,6 +1,7 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -21,7 +22,7 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	failed, unknown := set.With(history.Fail), set.With(history.Undetermined)
 	groups, of := r.groups()
 	counts := fmt.Sprintf("%d passed, %d failed%s, %d unknown%s", len(set.Runs)-len(failed)-len(unknown),
-		len(failed), knownRuns(groups), len(unknown), byChance(len(set.Excused())))
+		len(failed), knownRuns(groups), len(unknown), byChance(len(set.Excused()))+doubtedRuns(set.Doubted))
 	last := set.Seed + uint64(set.Seeds) - 1
 	if r.quiet {
 		_, err := fmt.Fprintf(w, "%s  %s seeds %d to %d: %s  %s%s\n", s.Paint(set.Verdict, set.Verdict.String()),
@@ -56,7 +57,7 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	if n := len(set.Unreached); n > 0 && r.verbose {
 		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(set.Unreached, "; ")))
 	}
-	p.unsupported(r.Details.unsupported, r.verbose)
+	p.caveat(r.unsupported(), r.verbose)
 	for _, note := range r.Notes {
 		p.Text(note)
 	}
@@ -68,9 +69,13 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	return p.Err
 }
 
-// firstFailure returns the index of the first run with a new failure, or -1.
+// firstFailure returns the index of the first run with a new failure, or -1. It prefers one that is not doubted.
 func firstFailure(set *labs.Set) int {
-	return slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == history.Fail && !l.Known })
+	certain := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == history.Fail && !l.Known })
+	if certain >= 0 {
+		return certain
+	}
+	return slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Doubted && !l.Known })
 }
 
 // eachRun prints the verdict reason for each of the first few runs that did not pass.
@@ -92,7 +97,7 @@ func (p *printer) eachRun(set *labs.Set) {
 func (p *printer) groups(groups []labs.Group, runs int, listed bool) {
 	unknown := 0
 	for _, g := range groups {
-		if g.Verdict == history.Fail {
+		if g.Failed() {
 			p.group(g, runs)
 		} else if !g.Excused && !listed {
 			if unknown++; unknown <= maxExplained {
@@ -129,19 +134,20 @@ func (p *printer) failedRun(r Set, l labs.Line) {
 	p.reportPath(l.Folder)
 	p.Line("")
 	seed := fmt.Sprint("seed ", l.Seed)
-	if l.Whole == history.Fail {
+	if l.Whole == history.Fail || l.Doubted && l.First == "" {
 		p.Paragraph("The run with " + seed + " failed because " + phrase.Sentence(l.Reason))
 		p.stack(r.Details.stack, r.verbose)
 	}
 	var others []string
 	for _, f := range l.Findings {
-		if f.Verdict == history.Fail && f.ID != l.First {
+		if (f.Verdict == history.Fail || f.Doubted) && f.ID != l.First {
 			others = append(others, f.ID)
 		}
 	}
 	for _, c := range r.Set.Guarantees {
 		if c.ID == l.First {
-			p.violation(c.ID+" "+c.Name, c.Statement, seed, l.Of(c.ID, history.Fail), others)
+			reason := cmp.Or(l.Of(c.ID, history.Fail), l.Of(c.ID, history.Undetermined))
+			p.violation(c.ID+" "+c.Name, c.Statement, seed, reason, others)
 		}
 	}
 	if r.Details.diagnostics != nil {
@@ -159,7 +165,7 @@ func (p *printer) failedRun(r Set, l labs.Line) {
 	if l.Folder != "" && r.Next != nil {
 		next = r.Next(l.Folder)
 	}
-	p.commands(r.Command(l.Seed), next)
+	p.commands(r.Command(l.Seed), next, r.unsupported())
 }
 
 // advisoriesOf returns a note for each advisory check that failed in a multi-seed run, with the reason from the first

@@ -36,7 +36,7 @@ func (f *KeepFirst) Wants(run *labs.Run) bool {
 		}
 	}
 	for _, signature := range run.Signatures() {
-		found = append(found, outcome{history.Fail, signature})
+		found = append(found, outcome{run.Verdict, signature})
 	}
 	if run.Reason != "" && run.Whole == run.Verdict {
 		found = append(found, outcome{run.Verdict, ""})

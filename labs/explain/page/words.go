@@ -20,14 +20,14 @@ func Clock(d time.Duration) string {
 }
 
 // Failed reports whether x explains a failure. The replay of a run that passed may fail on another build.
-func Failed(x *explain.Explanation) bool { return x.Original.Verdict == history.Fail }
+func Failed(x *explain.Explanation) bool { return x.Original.Failed() }
 
 // Headline says in one sentence how the run ended.
 func Headline(x *explain.Explanation) string {
 	switch v := x.Violation; {
 	case v.ID != "":
 		return v.ID + " " + v.Name + " was violated."
-	case !Failed(x) && x.Run.Verdict == history.Fail:
+	case !Failed(x) && x.Run.Failed():
 		return "The saved run did not fail, but its replay on this build fails."
 	case !Failed(x) && x.Run.Verdict == history.Undetermined:
 		return "No violation was found, but the verdict is unknown."

@@ -20,39 +20,6 @@ type Exit struct {
 	Why, Stack string
 }
 
-// Unsupported is the event of the first use of a system call or feature that the simulator lacks.
-type Unsupported struct {
-	What string `json:"what"`
-}
-
-// Warning describes the event in one line for the run's report.
-func (u Unsupported) Warning() string {
-	return "used " + u.What + ", which the simulator does not support"
-}
-
-// reportUnsupported reports a system call or feature that the simulated kernel lacks, the first time that any program
-// in the cluster uses it.
-func (m *machine) reportUnsupported(what string) {
-	c, id := m.cluster, m.member.ID
-	if p := m.Caller; p != nil && p.Guest != nil && c.firstUnsupported == "" {
-		c.firstUnsupported = fmt.Sprintf("%s used %s, which the simulator does not support, %s%s",
-			id, what, c.moment(), inPlace(p.Guest.Place()))
-	}
-	const most = 100 // the name may contain a number that the program chooses
-	if c.unsupported[what] || len(c.unsupported) >= most {
-		return
-	}
-	c.unsupported[what] = true
-	c.log(id, "lab: the simulator does not support "+what)
-	if c.spec.Observer != nil {
-		c.spec.Observer.Event(c.Now(), id, Unsupported{what})
-	}
-}
-
-// UnsupportedUse describes the first use of an unsupported call or feature by an ordinary executable, or returns "". The
-// program has then seen an error that Linux would not have returned, so a later failure proves no bug.
-func (c *Cluster) UnsupportedUse() string { return c.firstUnsupported }
-
 // moment returns the current time as a phrase.
 func (c *Cluster) moment() string {
 	if c.options.StartUp && !c.begun {
@@ -68,6 +35,9 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 	}
 	id, exit := m.member.ID, describeExit(m.service.Program, e)
 	exit.RuntimeLimit = exit.Crashed && e.Cause != kernel.Panicked
+	if exit.Status != 0 {
+		m.markFatalCalls()
+	}
 	switch {
 	case e.Cause == kernel.Failed:
 		if ctx := c.core.Context; ctx == nil || ctx.Err() == nil {
@@ -77,11 +47,6 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 		// Many servers panic on purpose when their disk fails, because they cannot continue safely.
 		exit.Crashed = false
 		c.log(id, "lab: this panic is not a failure, because a fault has damaged the disk")
-	case e.Cause == kernel.Panicked && c.firstUnsupported != "":
-		c.log(id, "lab: "+exit.Why)
-		c.errors = append(c.errors, &nodes.Broken{
-			Node: id, At: c.Now(), What: exit.Why + ", after " + c.firstUnsupported, Stack: exit.Stack, RuntimeLimit: true,
-		})
 	case exit.Crashed:
 		c.log(id, "lab: "+exit.Why)
 		c.errors = append(c.errors, &nodes.Broken{

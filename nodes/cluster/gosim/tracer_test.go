@@ -214,14 +214,43 @@ func TestOrdinaryCrashesFollowRulesOfGoPrograms(t *testing.T) {
 	}
 }
 
-func TestUnsupportedCallNamesCallerAndExcusesCrash(t *testing.T) {
-	c := start(t, 1, guest(t, "unsupported", "then abort"))
-	broken := c.runToBreak()
+func TestUnsupportedCallNamesCaller(t *testing.T) {
+	c := start(t, 1, guest(t, "unsupported"))
+	c.runToExit("n1")
 	for _, want := range []string{
 		"n1 used acct, which the simulator does not support, at 0.00", "called from unsupported (/guest+0x",
 	} {
-		if !strings.Contains(c.UnsupportedUse(), want) || !strings.Contains(broken.What, want) || !broken.Excused() {
-			t.Errorf("want %q in %q and in the excused %+v", want, c.UnsupportedUse(), broken)
+		if !strings.Contains(c.UnsupportedUse(), want) {
+			t.Errorf("want %q in %q", want, c.UnsupportedUse())
+		}
+	}
+}
+
+func TestUnsupportedCallIsClassifiedByItsEffect(t *testing.T) {
+	for name, test := range map[string]struct {
+		service Service
+		crashes bool
+		want    nodes.UnsupportedCall
+	}{
+		"succeeded": {ordinary("n1", "sh", "-c", "ulimit -t 1000; exit 1"), false, nodes.UnsupportedCall{}},
+		"ignored":   {guest(t, "unsupported"), false, nodes.UnsupportedCall{Failed: true}},
+		"fatal":     {guest(t, "unsupported", "then abort"), true, nodes.UnsupportedCall{Failed: true, Fatal: true}},
+		"survived":  {guest(t, "outlive"), true, nodes.UnsupportedCall{Failed: true}},
+		"lock":      {guest(t, "lease"), false, nodes.UnsupportedCall{Failed: true, Critical: true}},
+	} {
+		c := start(t, 1, test.service)
+		if !test.crashes {
+			c.runToExit("n1")
+		} else if broken := c.runToBreak(); broken.Excused() {
+			t.Errorf("%s: the crash is excused: %+v", name, broken)
+		}
+		calls := c.UnsupportedCalls()
+		if len(calls) != 1 {
+			t.Fatalf("%s: the calls are %v", name, calls)
+		}
+		test.want.Node, test.want.What, test.want.At = "n1", calls[0].What, calls[0].At
+		if calls[0] != test.want {
+			t.Errorf("%s: got %#v, want %#v", name, calls[0], test.want)
 		}
 	}
 }

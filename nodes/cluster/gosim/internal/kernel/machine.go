@@ -70,6 +70,8 @@ type Machine struct {
 	CallLimit int64
 	// NetworkTables are the files of /proc/net. The network stack sets them before the file system is made.
 	NetworkTables []Table
+	// Call is the system call that is being handled, or nil.
+	Call *Call
 	// ClockChanges is notified when the clock has jumped or changed its rate.
 	ClockChanges Queue
 

@@ -308,6 +308,8 @@ static void spin(void) { while (!flag) {} }
 static void threaded_spin(void) { pthread_t id; pthread_create(&id, 0, rest, 0); sleep(2); spin(); }
 static void crash(void) { *(volatile int *)args[0] = 1; }
 static void unsupported(void) { show("call", syscall(SYS_acct, 0)); if (args[0]) abort(); }
+static void outlive(void) { syscall(SYS_acct, 0); sleep(1); syscall(SYS_acct, 0); abort(); }
+static void lease(void) { show("call", syscall(SYS_fcntl, 1, 1024, 0)); }
 
 static void *take_turns(void *name) {
 	for (int i = 0; i < 2000; i++) {
@@ -342,6 +344,7 @@ int main(int argc, char **argv) {
 		CASE(fill), CASE(grow), CASE(threads), CASE(mappings), CASE(addresses), CASE(cpu), CASE(spin), CASE(crash),
 		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls), CASE(zombies), CASE(yield),
 		CASE(threaded_spin), CASE(objects), CASE(remap), CASE(advice), CASE(hoard), CASE(registers),
+		CASE(outlive), CASE(lease),
 	};
 	setlinebuf(stdout);
 	args = argv + 2;

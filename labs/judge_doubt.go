@@ -1,0 +1,94 @@
+package labs
+
+import (
+	"slices"
+
+	"faultlab/checker/history"
+	"faultlab/nodes"
+)
+
+// This file decides whether a system call that the simulator lacks could have caused a failure. Such a failure is
+// doubted: its verdict is unknown, but it keeps its evidence and its signature.
+
+// Doubted reports whether the run has failures, and all of them are doubted. Its verdict is then unknown.
+func (run *Run) Doubted() bool {
+	violation := func(j Judged) bool { return j.Doubt && j.violated() }
+	crash := func(b *nodes.Broken) bool { return !b.Excused() && run.doubtOfCrash(b) != "" }
+	found := slices.ContainsFunc(run.Judged, violation) || slices.ContainsFunc(run.Broken, crash)
+	return found && run.Verdict == history.Undetermined
+}
+
+// Failed reports whether the run has a failure, doubted or not. Such a run can be shrunk and explained.
+func (run *Run) Failed() bool { return run.Verdict == history.Fail || run.Doubted() }
+
+// Failed reports whether the check has found a violation, doubted or not.
+func (j Judged) Failed() bool { return j.Verdict == history.Fail || j.Doubt }
+
+// Failed is like [Run.Failed].
+func (l Line) Failed() bool { return l.Verdict == history.Fail || l.Doubted }
+
+// Failed reports whether the runs of the group have a failure, doubted or not.
+func (g Group) Failed() bool { return g.Verdict == history.Fail || g.Doubted }
+
+// Doubted returns the number of runs whose failures are all doubted, and not all known.
+func (s *Sum) Doubted() (runs int) {
+	for _, k := range s.Kinds {
+		if k.Doubted && !s.Known.Covers(k.Signatures) {
+			runs += k.Runs
+		}
+	}
+	return runs
+}
+
+// withDoubt returns the result of a guarantee, changed to a doubted violation if a call could have caused it. A critical
+// call can cause any later violation. A fatal call only takes a node down, which safety guarantees must tolerate.
+func (run *Run) withDoubt(g Guarantee, r history.Result) history.Result {
+	if r.Verdict != history.Fail {
+		return r
+	}
+	safety := g.holdsOnPrefixes()
+	doubt := run.doubt(func(c nodes.UnsupportedCall) bool {
+		if safety {
+			return c.Critical && c.At <= run.evidentAt(Judged{g, r})
+		}
+		return c.Critical || c.Fatal
+	})
+	if doubt != "" {
+		r.Verdict, r.Doubt = history.Undetermined, true
+		r.Reason += doubt
+	}
+	return r
+}
+
+// doubtOfCrash is like [Run.doubt] for a node that broke.
+func (run *Run) doubtOfCrash(b *nodes.Broken) string {
+	return run.doubt(func(c nodes.UnsupportedCall) bool {
+		return c.At <= b.At && (c.Critical || c.Fatal && c.Node == b.Node)
+	})
+}
+
+// doubt returns the clause to append to the reason of a failure if one of the run's unsupported calls could have caused
+// it, and otherwise "".
+func (run *Run) doubt(couldCause func(nodes.UnsupportedCall) bool) string {
+	const lead = "; this failure is doubted, because "
+	if i := slices.IndexFunc(run.UnsupportedCalls, couldCause); i >= 0 {
+		return lead + run.UnsupportedCalls[i].String()
+	}
+	if run.UnsupportedCalls == nil && run.UnsupportedUse != "" { // an earlier version did not record what the call did
+		return lead + run.UnsupportedUse
+	}
+	return ""
+}
+
+// Unsupported returns the sorted names of the run's unsupported calls.
+func (run *Run) Unsupported() (names []string) {
+	for _, c := range run.UnsupportedCalls {
+		names = append(names, c.What)
+	}
+	return union(names, nil)
+}
+
+// union returns the sorted names of both lists, without duplicates.
+func union(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
