@@ -21,6 +21,7 @@ func main() {
 		},
 		"register":        {"read": c.unary("read", "Key"), "write": c.binary("write", "Key", "Value")},
 		"log":             {"read": c.nullary("read"), "append": c.unary("append", "Value")},
+		"set":             {"read": c.nullary("read"), "add": c.unary("add", "Value")},
 		"txn-list-append": {"txn": c.unary("txn", "Steps")},
 		"lock": {
 			"acquire": c.binary("acquire", "Owner", "TTL"),

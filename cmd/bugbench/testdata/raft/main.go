@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"textbook/internal/bug"
+	"textbook/internal/disk"
 	"textbook/internal/raft"
 )
 
@@ -41,6 +42,7 @@ type reply struct {
 
 func main() {
 	os.Setenv("BUG", os.Args[1])
+	disk.Dir = "." // each node has its own working directory, also as a process
 	var node *raft.Node[txn, reply]
 	for in := json.NewDecoder(os.Stdin); in.More(); {
 		var m envelope[request]

@@ -14,10 +14,9 @@ import (
 	"textbook/internal/rpc"
 )
 
-const (
-	snapshotFile  = disk.Dir + "/snapshot"
-	snapshotEvery = 100 // records
-)
+const snapshotEvery = 100 // records
+
+var snapshotFile = disk.Dir + "/snapshot"
 
 type record struct{ Index, Value int }
 

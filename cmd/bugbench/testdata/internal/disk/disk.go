@@ -13,8 +13,8 @@ import (
 	"textbook/internal/bug"
 )
 
-// Dir is the data directory.
-const Dir = "/data"
+// Dir is the data directory. A program may change it before it calls Open.
+var Dir = "/data"
 
 // A Log is a file with one record per line.
 type Log[T any] struct{ file *os.File }
