@@ -24,6 +24,7 @@
 # make test-projects       grade the starters, solutions and wrong solutions of the course projects; SEEDS=10 adds seeds
 # make test-glomers        every Gossip Glomers command line with a correct and a wrong node; ON=real for processes
 # make test-subjects       every command on every kind of subject; REWRITE=1 regenerates docs/reference/subjects.md
+# make test-paths          twelve bugs and their controls on every runtime and through every command; RUN=wasm for some cells
 # make test-go-modules     the tests of five public Go modules, natively and with SEEDS=20 in lab go test; RUN=raft for one
 # make test-disks   compare the disk model with a real ext4 on SEEDS=50 random call sequences; needs root
 # make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
@@ -53,7 +54,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 test-slow test-subjects test-go-modules test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench bench-bugs mutants cross clean $(SYSTEMS)
+.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench bench-bugs mutants cross clean $(SYSTEMS)
 
 lab:
 	$(call build,lab)
@@ -178,6 +179,10 @@ test-arm64:
 
 test-subjects:
 	LAB_SUBJECTS=1 go test -vet=off -count=1 -v -timeout 1h ./cmd/lab -run 'EverySubject/$(RUN)' $(if $(REWRITE),-rewrite)
+
+# Cells in real time mostly wait, so more cells than cores run at a time.
+test-paths:
+	LAB_PATHS=1 go test -vet=off -count=1 -v -parallel 4 -timeout 1h ./cmd/paths -run 'EveryPath//$(RUN)'
 
 test-go-modules:
 	LAB_GO_MODULES=$(or $(SEEDS),20) go test -vet=off -count=1 -v -timeout 2h ./cmd/lab -run 'PublicGoModules/$(RUN)'

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package changes
+
+func makeHarmlessCalls() { panic("the harmless calls need Linux") }
