@@ -59,8 +59,9 @@ func (a *app) goTestCommand(f *goTestFlags) *cobra.Command {
 sockets and of the disk. lab reports the failure rate of each test, and a command that repeats a failure exactly.
 
 Each top-level test runs alone on a new simulated machine, which has a copy of the module's files. The tests that
-pass then run in one process, as with go test: parallel tests with each seed, and all tests with seeds 1, 11, 21
-and so on. A test that needs something that the simulator lacks, such as a child process, is unknown.
+pass then run in one process, as with go test: parallel tests with each seed, and all tests with the first seed
+and with seeds 11, 21 and so on. A failure is doubted, and its verdict is unknown, if something that the simulator
+lacks could have caused it, such as a child process.
 
 These flags work as with go test: -run, -skip, -list, -v, -json, -short, -count, -parallel, -failfast, -args, -C,
 and build flags such as -tags. -timeout is the virtual time for each test (default 10m); a test that exceeds it
@@ -91,7 +92,7 @@ prints all goroutines. See docs/guides/go-test.md.`,
 	flags.StringArrayVar(&f.env, "env", nil, "give the tests the variable `NAME=VALUE`; they do not get your environment")
 	flags.StringVar(&f.date, "date", "", "the simulated `date`, such as 2027-03-01 "+
 		"(default: 2026-01-01, or later if a certificate of the package needs that)")
-	flags.StringVar(&f.save, "save", "", "write a regression file for each failed test into this `folder`")
+	flags.StringVar(&f.save, "save", "", "write a regression file for each failure into this `folder`")
 	flags.StringVar(&f.store.Dir, "store", "", "save the results and the output of failed runs in this `folder`")
 	outputFlags(c, &f.output)
 	return c
@@ -145,7 +146,10 @@ func (a *app) doGoTest(ctx context.Context, o gotest.Options, f *goTestFlags) (e
 		return err
 	}
 	defer f.output.Discard()
-	if o.Known, err = knownGoTests(f.search.known); err != nil {
+	for _, sentence := range o.Ignored() {
+		a.warn(sentence)
+	}
+	if o.Known, err = a.knownGoTests(f.search.known); err != nil {
 		return err
 	}
 	var covered store.Covered
@@ -239,8 +243,11 @@ func (a *app) saveGoTests(r *gotest.Results, o gotest.Options, f *goTestFlags,
 		notes = append(notes, "folder:     "+dir)
 	}
 	for p, t := range r.All() {
-		if f.save != "" && t.Counted() == history.Fail {
-			note, err := saveGoRegression(f.save, p, t, o)
+		for _, g := range t.Groups {
+			if f.save == "" || !g.Failed() || g.Known != "" {
+				continue
+			}
+			note, err := saveGoRegression(f.save, p, t, g, o)
 			if err != nil {
 				return notes, err
 			}

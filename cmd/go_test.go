@@ -74,10 +74,10 @@ func TestBuildAndRunGoTestsOfAModule(t *testing.T) {
 		"bad.TestHangs":                  `^fail: it hangs at bad_test.go:\d+ \(chan receive\).* 10m of virtual time.*bad.bystander`,
 		"bad.TestExits":                  `^fail: .*status 3 during the test`,
 		"bad.Example":                    `^fail: .*got:\ngoodbye`,
-		"bad.TestExecutesItself":         `^unknown: it needs child processes`,
-		"bad.TestRunsGit":                `^unknown: it needs other programs \(git\)`,
-		"bad.TestResolvesPublicName":     `^unknown: it needs a server outside the test \(example.com\)`,
-		"bad.TestUsesSyslog":             `^unknown: it needs a server outside the test \(/dev/log\)`,
+		"bad.TestExecutesItself":         `^unknown: .*doubted, because the test used child processes`,
+		"bad.TestRunsGit":                `^unknown: .*used other programs \(git\)`,
+		"bad.TestResolvesPublicName":     `^unknown: .*used a server outside the test \(example.com\)`,
+		"bad.TestUsesSyslog":             `^unknown: .*used a server outside the test \(/dev/log\)`,
 		"bad.TestPassesAfterTheOthers":   `^pass`,
 		"broken":                         `^build failed: .*undefined: missing`,
 		"empty":                          `^no test files`,
@@ -164,6 +164,7 @@ func TestBuildGoTestsThatFailOnlyTogether(t *testing.T) {
 	}
 	goLab(t, "regress regress/together-TestSuffers.yaml", Failed, "an earlier test has set the variable")
 	goLab(t, "go test ./_more/together -run Parallel --seed 2", Failed, "1 failed, 1 passed")
+	goLab(t, "go test ./_more/together -run Pollutes|Suffers --seed 2 --seeds 9", Failed, "seed 2: in one process")
 	goLab(t, "go test ./_more/together -run Waits", Held) // -timeout is for each test
 
 	out := goLab(t, "go test ./_more/together -run Pollutes|Suffers -json", Failed)
@@ -227,7 +228,7 @@ func TestBuildGoTestsAndPrintEvents(t *testing.T) {
 		}
 	}
 	const want = "start ,run TestSubtests,run TestSubtests/passes,pass TestSubtests/passes,run TestSubtests/fails," +
-		"fail TestSubtests/fails,fail TestSubtests,run TestPanics,fail TestPanics,run TestRunsGit,skip TestRunsGit,fail "
+		"fail TestSubtests/fails,fail TestSubtests,run TestPanics,fail TestPanics,run TestRunsGit,fail TestRunsGit,fail "
 	if strings.Join(got, ",") != want {
 		t.Errorf("the events are %q", got)
 	}
@@ -254,6 +255,63 @@ func TestBuildAndRunTheRegressionOfAGoTest(t *testing.T) {
 	edit("seedz:", "seeds:")
 	edit("args: [", "args: [-toolexec=false, ")
 	goLab(t, "regress regress", Usage, "--allow-host-access")
+}
+
+func TestBuildGoTestWhoseOpenRegressionExcusesOnlyItsSignature(t *testing.T) {
+	inGoModule(t)
+	const file, source = "regress/known-TestOrder.yaml", "_more/known/known_test.go"
+	const search = "go test ./_more/known --seeds 12 --jobs 1 --known regress"
+	goLab(t, "go test ./_more/known --seeds 12 --jobs 1 --save regress", Failed, "saved: "+file)
+	open := contents(t, file) + "open: not fixed yet\n"
+	put(t, file, open)
+	put(t, source, "// The lines have moved.\n\n"+contents(t, source))
+	goLab(t, search+" -shuffle on", Held, "1 known to fail", "-shuffle is ignored")
+	goLab(t, "regress regress --on docker --bug b --bin ./n", Held, "breaks still", "--on is ignored", "--bug is ignored")
+	for failure, signature := range map[string]string{
+		"error": `TestOrder/error: got want, at t.Errorf("got %d, want %d", first, 0) #2`,
+		"panic": "TestOrder/crash: known.TestOrder: the database is gone",
+		"hang":  "TestOrder/hang in known.TestOrder, at select {}",
+		"exit":  "TestOrder/exit 3",
+	} {
+		goLab(t, search+" --env BREAK="+failure, Failed, "new signature: "+signature)
+	}
+	goLab(t, search+" --env BREAK=panic --save regress", Failed, "saved: regress/known-TestOrder-2.yaml")
+	goLab(t, search+" --env BREAK=panic --save regress", Failed, "exists: regress/known-TestOrder-2.yaml")
+
+	panics := strings.Replace(open, "args: [", "args: [--env, BREAK=panic, ", 1)
+	put(t, file, panics)
+	goLab(t, "regress "+file, Failed, "not open for the signature TestOrder/crash", "run folder: store/go-test/")
+	put(t, file, regexp.MustCompile(`(?m)^signature: .*\n`).ReplaceAllString(panics, "")) // as earlier versions wrote it
+	goLab(t, "regress "+file, Held, "breaks still", "the file has no signature")
+	goLab(t, search+" --env BREAK=panic", Held, "the file has no signature")
+}
+
+func TestBuildGoTestsWhoseFailuresAreDoubtedOnlyForACause(t *testing.T) {
+	inGoModule(t)
+	var r gotest.Results
+	if err := json.Unmarshal([]byte(goLab(t, "go test ./_more/gaps --seeds 8 --format json", Failed)), &r); err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range r.All() {
+		want := history.Fail
+		if strings.HasPrefix(test.Name, "TestDoubted") {
+			want = history.Undetermined
+		}
+		if test.Verdict != want || !test.HasNewFailure() {
+			t.Errorf("%s %s, want the verdict %s", test.Name, test.Rate(), want)
+		}
+	}
+	goLab(t, "go test ./_more/gaps -run Logs", Failed, "caveat: ", "other programs (git)")
+
+	const file, doubted = "regress/gaps-TestDoubtedQuotesFailedCall.yaml", "go test ./_more/gaps -run DoubtedQuotes "
+	goLab(t, doubted+"--seeds 4 --save regress --format json=lab.json", Unknown, "is doubted", "saved: "+file)
+	if text := contents(t, "lab.json"); !strings.Contains(text, "\n  \"doubted\": 4") {
+		t.Errorf("the line that the GitHub Action looks for is missing:\n%s", text)
+	}
+	goLab(t, "regress regress", Unknown, "1 breaks", "is doubted")
+	put(t, file, contents(t, file)+"open: the simulator lacks acct\n")
+	goLab(t, "regress regress", Held, "breaks still")
+	goLab(t, doubted+"--known regress", Held, "1 known to fail")
 }
 
 func TestBuildGoTestsAndInterruptThem(t *testing.T) {

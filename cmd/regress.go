@@ -56,8 +56,9 @@ or the guarantee was not judged, or if its power is below 5%.
 Each "holds" comes with its power: the probability that its runs would have caught the bug. The
 power follows from the hit rate in the file. --measure renews that rate, on a build with the bug.
 
-The exit status is 1 if a regression fails, and 2 if one tests nothing. A file with the field
-"open: REASON" is expected to fail, so its own failure does not count. Any other failure does.`,
+The exit status is 1 if a regression fails, and 2 if one tests nothing or its failure is doubted.
+A file with the field "open: REASON" is expected to fail, so the failures that it lists under
+"signature" do not count. Any other failure does.`,
 		Example: `  lab shrink --save regress/lost-ack
   lab regress regress/
   lab regress regress/ --set sync=yes
@@ -135,6 +136,11 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	if len(f.set) > 0 && !slices.ContainsFunc(all, func(r *regressionRun) bool { return r.system != nil }) {
 		return usage.Errorf("--set applies only to the regressions of compose files")
 	}
+	for i, r := range all {
+		for _, warning := range r.warnings {
+			a.warn(files[i] + ": " + warning)
+		}
+	}
 	if err := f.output.Open(a.out, a.screen); err != nil {
 		return err
 	}
@@ -147,8 +153,7 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	bar := a.bar(f.output.Quiet)
 	for i, r := range all {
 		if ctx.Err() != nil {
-			skipped := regression.Result{File: files[i], Lab: r.Lab, Guarantee: r.Guarantee, Since: r.Holds}
-			skipped.Command = a.commandLine("regress", files[i])
+			skipped := r.newResult(files[i], a.commandLine("regress", files[i]))
 			r.Judge(&skipped, regression.Runs{Interrupted: true})
 			verdict, results = max(verdict, skipped.Verdict), append(results, skipped)
 			continue
@@ -175,6 +180,9 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 		}
 		if r.confirmation != nil {
 			r.confirmation.judgeRegression(&found)
+		}
+		for _, warning := range r.warnings {
+			found.AddNote(warning)
 		}
 		if f.note && r.Holds == "" && found.Held() {
 			if err := regression.NoteHolds(files[i], dateAndVersion()); err != nil {
@@ -212,12 +220,18 @@ func (a *app) checkedRegression(ctx context.Context, name string, overrides map[
 		return nil, err
 	}
 	if r.Lab == regression.GoTestLab {
-		o, err := a.goTestOptions(name, r.File, f.hostAccess)
+		o, err := a.goTestOptions(name, r, f.hostAccess)
 		if r.goTest = &o; err != nil {
 			return nil, named(err)
 		}
+		r.warnings = append(r.warnings, goTestWarnings(r, f)...)
 		return r, nil
 	}
+	r.warnings = ignored("it applies only to another kind of regression", map[string]bool{
+		"--set":             len(f.set) > 0 && len(r.Compose) == 0,
+		"the field date":    r.Date != "" && len(r.Compose) == 0,
+		"the field package": r.Package != "",
+	})
 	overrides = f.overridesFor(r, overrides)
 	if len(r.Compose) > 0 {
 		if err := r.loadCompose(ctx, a, name, overrides, f); err != nil {
@@ -270,7 +284,8 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	}
 	st.OmitDisks = lab.Traits(o).Kernel
 	st.Command = func(uint64, ...uint64) string { return again }
-	t = regression.Result{File: name, Lab: lab.Name, Guarantee: r.Guarantee, Since: r.Holds, Command: again}
+	t = r.newResult(name, again)
+	t.Lab = lab.Name
 	var mu sync.Mutex
 	var first store.KeepFirst
 	failures, unjudged := map[uint64]regression.Failure{}, map[uint64]string{}
@@ -302,7 +317,7 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	runs.Interrupted, runs.Overridden = ctx.Err() != nil, overrides["on"] != "" || overrides["check"] != ""
 	for _, l := range set.Runs {
 		failure, failed := failures[l.Seed]
-		if !failed || runs.Failure != nil && runs.Failure.Kind <= failure.Kind {
+		if !failed || !failure.Before(runs.Failure) {
 			continue
 		}
 		failure.Reason = cmp.Or(failure.Reason, l.Why())
@@ -311,7 +326,13 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 			t.Folder = ""
 		}
 	}
+	if r.measured != nil && (runs.Failure == nil || r.measured.Kind < runs.Failure.Kind) {
+		runs.Failure, t.Folder = r.measured, ""
+	}
 	r.Judge(&t, runs)
+	if n := advisoryFailures(set, r.ID()); n > 0 {
+		t.AddNote(fmt.Sprintf("%s failed in %s, but it is advisory here", r.ID(), phrase.Count(n, "run")))
+	}
 	t.Took = time.Since(started)
 	return t, nil
 }

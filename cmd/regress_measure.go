@@ -1,9 +1,11 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"faultlab/cmd/internal/hitrate"
@@ -84,13 +86,26 @@ func chooseSeeds(r *regression.File, s hitrate.Sample, budget time.Duration, few
 }
 
 // measureAgain measures a regression on this build, and updates its file. It keeps the faults and all earlier seeds.
+// A failure of the measurement counts like one of the file's own seeds.
 func (a *app) measureAgain(ctx context.Context, name string, r *regressionRun, overrides map[string]string,
 	f *regressFlags) error {
 	lab, o, flags, err := r.options(a, name, overrides)
 	if err != nil {
 		return err
 	}
-	m := &hitrate.Meter{Hit: r.Hit, Seed: o.Seed, Budget: f.budget.orDefault(lab.Traits(o))}
+	m := &hitrate.Meter{Seed: o.Seed, Budget: f.budget.orDefault(lab.Traits(o))}
+	m.Hit = func(run *labs.Run) bool {
+		if !run.Failed() {
+			return false
+		}
+		failure := r.Failure(run, lab)
+		failure.Reason = cmp.Or(failure.Reason, run.Reason, strings.Join(run.Signatures(), ", "))
+		failure.Note += "; --measure has run this seed, but the file does not"
+		if failure.Before(r.measured) {
+			r.measured = &failure
+		}
+		return r.Hit(run)
+	}
 	sample, err := a.measure(ctx, m, lab, o, f.output.Quiet)
 	switch {
 	case ctx.Err() != nil:

@@ -261,3 +261,21 @@ func TestRegressionWithTooFewDecidedRunsIsUnknown(t *testing.T) {
 		t.Errorf("--note has recorded a pass:\n%s", text)
 	}
 }
+
+func TestFailureOfMeasurementFailsRegression(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := register.Lab()
+	l.Defaults.Calm = time.Second
+	var runs atomic.Int64
+	l.Guarantees = func(nodes.Topology) []labs.Guarantee {
+		firstFails := func(*history.History) history.Result {
+			if runs.Add(1) == 1 {
+				return history.Refuted(nil, "data was lost")
+			}
+			return history.Passed("fine")
+		}
+		return []labs.Guarantee{{ID: "C1", Name: "planted", Checker: checker.Func(firstFails)}}
+	}
+	put(t, "r.yaml", "format: 1\nlab: register\npromise: C1\nrun: {seed: 1, time: 1s, rate: 10}\nfaults: []\n")
+	expect(t, l, "regress r.yaml --measure --budget 1ms", Failed, "data was lost", "--measure has run this seed")
+}

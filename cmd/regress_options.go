@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"go.yaml.in/yaml/v3"
 
+	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/runspec"
@@ -22,7 +24,28 @@ type regressionRun struct {
 	goTest *gotest.Options // nil unless it is the regression of a Go test
 
 	confirmation *confirmation // nil unless --on changes the runtime
+
+	warnings []string            // about the file and the flags; they do not change the verdict
+	measured *regression.Failure // of the runs of --measure; nil if none failed
 }
+
+// newResult returns the result of the regression before its first run. name is the path of its file.
+func (r *regressionRun) newResult(name, command string) regression.Result {
+	return regression.Result{File: name, Lab: r.Lab, Guarantee: r.Guarantee, Since: r.Holds, Command: command}
+}
+
+// ignored returns a sentence for each flag or field that was given, and has no effect for this reason.
+func ignored(reason string, given map[string]bool) (sentences []string) {
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		if given[name] {
+			sentences = append(sentences, name+" is ignored: "+reason)
+		}
+	}
+	return sentences
+}
+
+// warn prints a warning on standard error.
+func (a *app) warn(sentence string) { fmt.Fprintln(a.err, "lab: "+escape.Line(sentence)) }
 
 // newRegression returns the regression that reproduces a failed run.
 func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {

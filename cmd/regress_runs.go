@@ -47,3 +47,13 @@ func countRuns(r *regression.File, lab labs.Lab, set *labs.Set, unjudged map[uin
 	}
 	return runs
 }
+
+// advisoryFailures returns the number of runs in which a check failed, but did not count.
+func advisoryFailures(set *labs.Set, id string) (runs int) {
+	for _, l := range set.Runs {
+		if slices.ContainsFunc(l.Notes, func(f labs.Finding) bool { return f.ID == id }) {
+			runs++
+		}
+	}
+	return runs
+}

@@ -231,7 +231,7 @@ func (r *router) inspectRegressions(ctx context.Context, args []string) {
 			continue
 		}
 		if file.Lab == regression.GoTestLab {
-			if o, err := r.goTestOptions(name, file, r.value(hostAccessFlag) == "true"); err == nil {
+			if o, err := r.goTestOptions(name, &regressionRun{File: file}, r.value(hostAccessFlag) == "true"); err == nil {
 				r.addGoTests(o.Flags)
 			}
 			continue

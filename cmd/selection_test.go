@@ -113,7 +113,7 @@ func TestTheSelectionIsSavedReplayedAndRepeated(t *testing.T) {
 		t.Errorf("the regression is\n%s", text)
 	}
 	expect(t, l, "regress r.yaml", Failed)
-	expect(t, l, "regress r.yaml --check guarantees", Held)
+	expect(t, l, "regress r.yaml --check guarantees", Held, "but it is advisory here")
 }
 
 func TestARunOfAVersionWithoutTiersKeepsItsVerdict(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -100,12 +101,19 @@ func (a *app) measureDraft(ctx context.Context, f shrinkFlags, d *draft, m *hitr
 		return "", err
 	}
 	var mu sync.Mutex
-	var seen regression.Signatures
-	defer func() { d.Signature.Add(slices.Sorted(slices.Values(seen))) }()
+	var seen, failed regression.Signatures
+	defer func() {
+		d.Signature.Add(slices.Sorted(slices.Values(seen)))
+		others := slices.DeleteFunc(slices.Sorted(slices.Values(failed)), d.Describes)
+		if len(others) > 0 {
+			out.Say("the faults also caused other failures, which the file does not list: " + strings.Join(others, ", "))
+		}
+	}()
 	collect := func(run *labs.Run) {
 		mu.Lock()
 		defer mu.Unlock()
 		seen.Add(d.Companions(run))
+		failed.Add(run.Signatures())
 	}
 	m.Hit = func(run *labs.Run) bool { collect(run); return d.Hit(run) }
 	sample, err := a.measure(ctx, m, lab, o, out.Quiet)

@@ -210,6 +210,9 @@ func TestActionRunsGoTests(t *testing.T) {
 	f.run(steps...).expect(green).uploaded("go-test.xml")
 	f.commit(f.project, "p_test.go", strings.Replace(test, "!= 2", "!= 3", 1))
 	f.run(steps...).expect(red, "\n::error ", "TestSum", "wrong sum").uploaded("go-test.xml")
+	doubted := strings.NewReplacer("!= 2", "!= 3", "`wrong sum`", "syscall.Acct(``)", "import ", "import \"syscall\"\nimport ")
+	f.commit(f.project, "p_test.go", doubted.Replace(test))
+	f.run(steps...).expect(red, "### Go tests: unknown", "fail-on-doubt")
 
 	noGo := step{Run: `mkdir ../none; cd ../none; echo 'exit 127' >go; chmod +x go; pwd >>"$GITHUB_PATH"`}
 	f.run(noGo, steps[len(steps)-1]).expect(red, "go-test needs Go")

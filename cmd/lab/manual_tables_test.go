@@ -127,6 +127,9 @@ var explained = []string{
 	"command | options",
 	"failure | signature | example",
 	"subject | the fingerprint covers",
+	"situation | result",
+	"failure | example",
+	"case | remedy",
 	"commands | subjects | result", // see TestEveryCommandOnEverySubject
 	"part | job | read first",
 	"files | contents, owner and mode",

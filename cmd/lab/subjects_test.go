@@ -22,6 +22,7 @@ const (
 	subjectsHead = "| commands | subjects | result |\n|---|---|---|\n"
 	works        = "work"
 	allSubjects  = "all"
+	allExcept    = "all except " // one subject
 )
 
 // A subjectKind is one kind of system under test, with a bug that its run exposes.
@@ -46,6 +47,7 @@ var subjectKinds = []subjectKind{
 	{"harness, simulated", true, "harness sim"},
 	{"harness, containers", true, "harness docker"},
 	{"command after `--`", true, "own_command"},
+	{"Go test", false, "go_test"},
 }
 
 // subjectCommands are tried in this order. Each script is a function of testdata/subjects/commands.sh.
@@ -189,7 +191,9 @@ func parseSubjects(table string) map[[2]string]string {
 	results := map[[2]string]string{}
 	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \| (.*?) \| (.*) \|$`).FindAllStringSubmatch(table, -1) {
 		for _, kind := range subjectKinds {
-			if row[2] != allSubjects && !slices.Contains(strings.Split(row[2], "; "), kind.name) {
+			other, excepts := strings.CutPrefix(row[2], allExcept)
+			listed := slices.Contains(strings.Split(row[2], "; "), kind.name)
+			if included := row[2] == allSubjects || listed || excepts && other != kind.name; !included {
 				continue
 			}
 			for _, command := range quotedWord.FindAllStringSubmatch(row[1], -1) {
@@ -218,8 +222,12 @@ func formatSubjects(results map[[2]string]string) string {
 		}
 		for _, result := range order {
 			r := row{strings.Join(subjects[result], "; "), result}
-			if len(subjects[result]) == len(subjectKinds) {
+			switch len(subjectKinds) - len(subjects[result]) {
+			case 0:
 				r.subjects = allSubjects
+			case 1:
+				lacks := func(kind subjectKind) bool { return !slices.Contains(subjects[result], kind.name) }
+				r.subjects = allExcept + subjectKinds[slices.IndexFunc(subjectKinds, lacks)].name
 			}
 			if commands[r] == nil {
 				rows = append(rows, r)

@@ -35,6 +35,7 @@ type Flags struct {
 
 	run, skip       pattern
 	short, fullPath bool
+	shuffle, vet    string
 	count, parallel uint
 	timeout         time.Duration
 	args            []string // for the test binary
@@ -56,9 +57,20 @@ func (f *Flags) testFlags() *flag.FlagSet {
 	set.UintVar(&f.count, "count", 1, usage.Expected("int"))
 	set.UintVar(&f.parallel, "parallel", defaultParallel, usage.Expected("int"))
 	set.DurationVar(&f.timeout, "timeout", defaultTimeout, usage.Expected("duration"))
-	set.String("shuffle", "", "") // each test runs alone
-	set.String("vet", "", "")     // go vet is not run
+	set.StringVar(&f.shuffle, "shuffle", "off", "")
+	set.StringVar(&f.vet, "vet", "off", "")
 	return set
+}
+
+// Ignored returns a sentence about each flag that has no effect.
+func (f *Flags) Ignored() (sentences []string) {
+	if f.shuffle != "off" {
+		sentences = append(sentences, "-shuffle is ignored: tests run alone, and then in the order of their source")
+	}
+	if f.vet != "off" {
+		sentences = append(sentences, "-vet is ignored: run go vet separately")
+	}
+	return sentences
 }
 
 // buildFlag reports whether go build has a flag, and whether the flag takes a value.

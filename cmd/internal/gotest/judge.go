@@ -3,7 +3,8 @@ package gotest
 import (
 	"cmp"
 	"fmt"
-	"os/exec"
+	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,68 +16,70 @@ import (
 
 // An outcome is the judged run of one test with one seed.
 type outcome struct {
-	verdict  history.Verdict // NotJudged if the test skipped itself
+	verdict  history.Verdict // NotJudged if the test skipped itself; Fail also for a failure that will be doubted
 	reason   string          // one line
 	cause    string          // is the same for runs that failed in the same way
 	excerpt  string          // the part of the output that shows the failure
+	message  string          // the program's own words about its first failure
+	symptoms []symptom       // all failures, the main one first
 	lines    []Line
 	hung     bool
 	parallel bool // the test called Parallel
+	together bool // the test shared its process
 	exit     gosim.TestExit
+
+	unsupported []string // see gapsOf
+	failedCalls []gosim.FailedCall
 }
 
-// judge returns the outcome of a run. A failure proves no bug if the program has seen an error that Linux would not have
-// returned, so it is then unknown.
+// judge returns the outcome of a run.
 func judge(test string, output []byte, exit gosim.TestExit) outcome {
 	return judgeTranscript(test, readTranscript(append(output, exit.Goroutines...)), exit)
 }
 
 func judgeTranscript(test string, t *transcript, exit gosim.TestExit) outcome {
+	unsupported, failed := gapsOf(t, exit)
+	t.errors = certainFirst(t.errors, failed)
 	o := describe(test, t, exit)
 	o.lines, o.exit, o.parallel = t.lines, exit, t.has(test, "pause")
-	missing := exit.Unsupported
-	if i := slices.IndexFunc(t.lines, lacksProgram); i >= 0 && o.verdict == history.Fail {
-		missing = append(missing, "other programs"+programIn(t.lines[i].Text))
+	o.unsupported, o.failedCalls = unsupported, failed
+	if o.verdict == history.Fail {
+		o.addErrors(test, t.errors)
 	}
-	if len(missing) > 0 && (o.verdict == history.Fail || o.verdict == history.NotJudged && t.has(test, "run")) {
-		needs := "it needs " + missing[0] + ", which the simulator does not support"
-		if o.verdict == history.Fail { // the failure may have another cause, so the user must see it
-			needs += "; the failure: " + o.reason
-		}
-		o.verdict, o.cause, o.reason = history.Undetermined, missing[0], needs
+	if o.verdict == history.NotJudged && t.has(test, "run") && len(exit.Unsupported) > 0 {
+		o.verdict, o.cause = history.Undetermined, exit.Unsupported[0]
+		o.reason = "it skipped itself after it used " + exit.Unsupported[0] + ", which the simulator does not support"
 	}
 	return o
 }
 
-func lacksProgram(l Line) bool { return strings.Contains(l.Text, exec.ErrNotFound.Error()) }
-
-// programIn returns the name in the text of an [exec.Error], in parentheses after a space, or "".
-func programIn(text string) string {
-	before, _, _ := strings.Cut(text, `": `+exec.ErrNotFound.Error())
-	if _, name, found := strings.Cut(before, `exec: "`); found {
-		return " (" + name + ")"
-	}
-	return ""
-}
-
+// describe returns the verdict of a run, and describes its end. The symptoms lack the errors that the test reported.
 func describe(test string, t *transcript, exit gosim.TestExit) outcome {
 	o := outcome{verdict: history.Fail, excerpt: t.from()}
 	crash := t.from("panic: ", "fatal error: ")
 	switch {
-	case exit.Stopped:
+	case exit.Stopped && len(t.errors) > 0:
+		o.describeErrors(test, t.errors)
+	case exit.Stopped && !t.has(test, "fail"):
 		o.verdict, o.reason, o.cause, o.excerpt = history.Undetermined, exit.Why, "limit", exit.Stack
 	case exit.Goroutines != "":
-		o.hung, o.excerpt = true, exit.Goroutines
+		o.describeHang(test, exit.Goroutines, exit.Elapsed)
 	case exit.Crashed && strings.Contains(exit.Stack, "testing.(*M).startAlarm"):
-		o.hung, o.excerpt = true, crash
-	case exit.Crashed:
-		o.reason, o.cause, o.excerpt = exit.Why, "crash\n"+exit.Stack, crash
-	case len(t.errors) > 0 && (exit.Status != 0 || t.has(test, "fail")):
+		o.describeHang(test, crash, exit.Elapsed)
+	case exit.Crashed && !exit.Stopped:
+		o.reason, o.cause, o.excerpt, o.message = exit.Why, "crash\n"+exit.Stack, crash, exit.Why
+		o.symptoms = []symptom{{test: test, text: "crash" + phrase.Colon(exit.Cause)}}
+	case len(t.errors) > 0 && t.has(test, "fail"):
 		o.describeErrors(test, t.errors)
+	case len(t.errors) > 0 && exit.Status != 0:
+		o.describeErrors(test, t.errors)
+		o.symptoms = []symptom{exitSymptom(test, t, exit)}
 	case t.has(test, "fail"):
 		o.reason, o.excerpt = "it failed without an error message", t.from("--- FAIL: Example")
+		o.symptoms = []symptom{{test: test, text: "error"}}
 		if strings.HasPrefix(test, "Example") {
-			o.reason = "its output differs from its Output comment"
+			o.reason, o.message = "its output differs from its Output comment", o.excerpt
+			o.symptoms = []symptom{newSymptom(test, "output", afterLine(o.excerpt), "")}
 		}
 	case exit.Status == 0 && t.has(test, "pass"):
 		return outcome{verdict: history.Pass}
@@ -86,23 +89,72 @@ func describe(test string, t *transcript, exit gosim.TestExit) outcome {
 		return outcome{reason: "it runs no test of package testing"}
 	case exit.Status == 0 && !t.has(test, "run"):
 		return outcome{reason: "TestMain did not run it"}
+	default:
+		o.describeExit(test, t, exit)
+	}
+	o.cause = cmp.Or(o.cause, o.reason)
+	return o
+}
+
+func afterLine(text string) string {
+	_, rest, _ := strings.Cut(text, "\n")
+	return rest
+}
+
+// describeExit describes a program that ended without a result of the test, or with a status that contradicts it.
+func (o *outcome) describeExit(test string, t *transcript, exit gosim.TestExit) {
+	when := "during the test"
+	switch {
 	case !t.has(test, "run"):
-		o.reason = fmt.Sprintf("the program exited with status %d before the test started", exit.Status)
+		when = "before the test started"
 		if i := slices.IndexFunc(t.lines, func(l Line) bool { return strings.HasPrefix(l.Text, "Usage of ") }); i > 0 {
 			o.excerpt = Text(t.lines[:i]) // a flag is wrong, and the list of all flags would hide that
 		}
 	case t.has(test, "pass") || t.has(test, "skip"):
-		o.reason = fmt.Sprintf("the program exited with status %d after the test", exit.Status)
-	default:
-		o.reason = fmt.Sprintf("the program exited with status %d during the test", exit.Status)
+		when = "after the test"
 	}
-	if o.hung {
-		o.cause = "hang" + blockedAt(o.excerpt)
-		o.reason = fmt.Sprintf("it hangs%s: it still ran after %s of virtual time",
-			blockedAt(o.excerpt), phrase.Duration(exit.Elapsed.Truncate(10*time.Millisecond)))
+	o.reason = fmt.Sprintf("the program exited with status %d %s", exit.Status, when)
+	o.symptoms = []symptom{exitSymptom(test, t, exit)}
+	if last := t.lastOutput(); !messageStart.MatchString(last) { // log.Fatal explains an exit, and t.Log does not
+		o.message = last
 	}
-	o.cause = cmp.Or(o.cause, o.reason)
-	return o
+}
+
+func exitSymptom(test string, t *transcript, exit gosim.TestExit) symptom {
+	return newSymptom(test, fmt.Sprint("exit ", exit.Status), t.lastOutput(), "")
+}
+
+// describeHang describes a run by the place at which the goroutine of its test waits.
+func (o *outcome) describeHang(test, goroutines string, elapsed time.Duration) {
+	hang, at := symptom{test: test, text: "hang"}, ""
+	for _, g := range (gosim.Dump{Text: goroutines}).Groups() {
+		waitsForSubtest := strings.HasPrefix(g.Stack, "testing.")
+		if strings.Contains(g.Stack, "testing.tRunner") && !waitsForSubtest {
+			hang.place, at = g.Line, " at "+g.Line+" ("+g.State+")"
+			hang.text += " in " + closure.ReplaceAllString(path.Base(g.Function), "")
+			break
+		}
+	}
+	o.hung, o.excerpt, o.cause, o.symptoms = true, goroutines, "hang"+at, []symptom{hang}
+	o.reason = fmt.Sprintf("it hangs%s: it still ran after %s of virtual time",
+		at, phrase.Duration(elapsed.Truncate(10*time.Millisecond)))
+}
+
+// closure matches the compiler's suffix for an anonymous function. Its number changes when another is added.
+var closure = regexp.MustCompile(`(\.func|-range)\d.*`)
+
+// addErrors adds the errors that a failed test reported to its symptoms.
+func (o *outcome) addErrors(test string, errors []message) {
+	for _, m := range errors {
+		name := m.test
+		if !strings.HasPrefix(name, test+"/") {
+			name = test
+		}
+		o.symptoms = append(o.symptoms, newSymptom(name, "error", m.text(), m.place))
+	}
+	if len(errors) > 0 {
+		o.message = errors[0].text()
+	}
 }
 
 // describeErrors describes a run by its first error. The excerpt has a few more.
@@ -122,17 +174,6 @@ func (o *outcome) describeErrors(test string, errors []message) {
 	if more := len(errors) - most; more > 0 {
 		o.excerpt += "    and " + phrase.Count(more, "more error") + "\n"
 	}
-}
-
-// blockedAt returns where a test's goroutine waits, as " at FILE:LINE (STATE)", or "" if the stacks show no test.
-func blockedAt(goroutines string) (place string) {
-	for _, g := range (gosim.Dump{Text: goroutines}).Groups() {
-		waitsForSubtest := strings.HasPrefix(g.Stack, "testing.")
-		if strings.Contains(g.Stack, "testing.tRunner") && !waitsForSubtest {
-			return " at " + g.Line + " (" + g.State + ")"
-		}
-	}
-	return ""
 }
 
 // maxReason is the length, in characters, at which the message of a test is cut in a reason.

@@ -28,8 +28,8 @@ type Options struct {
 	Env   []string      // NAME=VALUE
 	Date  time.Time     // of the simulated machines; zero chooses one at which each package's certificates are valid
 
-	// Known returns the open regression that expects the failures of a test in a folder, or "". It may be nil.
-	Known func(dir, test string) string
+	// Known returns the failures that open regressions expect of a test in a folder. It may be nil.
+	Known func(dir, test string) labs.Known
 	// Command returns the command line of lab go test with these arguments.
 	Command func(args []string) string
 	// Progress is called with the oldest unfinished run, before each wait for a run. t is nil for a run of several tests in
@@ -166,9 +166,9 @@ func (s *Suite) emptyResults(o Options) (r *Results, subjects []*subject) {
 				p.Date = built.ChooseDate()
 			}
 			for _, name := range built.Tests {
-				t := &Test{Name: name}
+				t := &Test{Name: name, dir: built.Dir}
 				if o.Known != nil {
-					t.Known = o.Known(built.Dir, name)
+					t.expected = o.Known(built.Dir, name)
 				}
 				p.Tests = append(p.Tests, t)
 				subjects = append(subjects, &subject{Test: t, built: built, of: p})
@@ -188,7 +188,7 @@ func (o Options) startJobs(ctx context.Context, subjects []*subject, started cha
 		if subjects = slices.DeleteFunc(subjects, func(s *subject) bool { return s.dropped.Load() }); len(subjects) == 0 {
 			return
 		}
-		for _, j := range newJobs(subjects, o.Seed+uint64(i)) {
+		for _, j := range newJobs(subjects, o.Seed+uint64(i), i == 0) {
 			slots <- struct{}{} // each run ends soon after ctx
 			select {
 			case started <- j:
@@ -206,11 +206,11 @@ func (o Options) startJobs(ctx context.Context, subjects []*subject, started cha
 	}
 }
 
-// newJobs returns the jobs of one seed. The subjects of a package are adjacent.
-func newJobs(subjects []*subject, seed uint64) (jobs []*job) {
+// newJobs returns the jobs of one seed, which may be the first of its set. The subjects of a package are adjacent.
+func newJobs(subjects []*subject, seed uint64, first bool) (jobs []*job) {
 	for start, end := 0, 1; start < len(subjects); end++ {
 		if end == len(subjects) || subjects[end].of != subjects[start].of {
-			jobs, start = append(jobs, newRound(subjects[start:end], seed).jobs...), end
+			jobs, start = append(jobs, newRound(subjects[start:end], seed, first).jobs...), end
 		}
 	}
 	return jobs

@@ -2,6 +2,7 @@ package gotest
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -17,12 +18,13 @@ import (
 // parallel tests, or the effect of a variable or a goroutine that an earlier test has left behind.
 
 // serialPeriod is the distance between the seeds, from 1, with which tests that do not call Parallel also run together.
-// Doing so with each seed would double the cost of a set.
+// They also do so with the first seed of a set. Doing so with each seed would double the cost of a set.
 const serialPeriod = 10
 
 // A round is the runs of one package's tests with one seed. The fields after done may be read once done is closed.
 type round struct {
 	jobs    []*job
+	first   bool         // its seed is the first of the set
 	running atomic.Int32 // the number of unfinished jobs
 	done    chan struct{}
 
@@ -33,8 +35,8 @@ type round struct {
 }
 
 // newRound returns the round of some tests of one package.
-func newRound(subjects []*subject, seed uint64) *round {
-	r := &round{done: make(chan struct{})}
+func newRound(subjects []*subject, seed uint64, first bool) *round {
+	r := &round{first: first, done: make(chan struct{})}
 	for _, s := range subjects {
 		r.jobs = append(r.jobs, &job{subject: s, seed: seed, round: r, done: make(chan struct{})})
 	}
@@ -44,19 +46,31 @@ func newRound(subjects []*subject, seed uint64) *round {
 
 // joins reports whether a finished job's test also runs together with others.
 func (j *job) joins() bool {
-	return j.err == nil && j.outcome.verdict == history.Pass && len(j.outcome.exit.Unsupported) == 0 &&
-		(j.outcome.parallel || j.seed%serialPeriod == 1) && !j.dropped.Load()
+	return j.err == nil && j.outcome.verdict == history.Pass && (j.round.first || j.joinsInAnySet()) && !j.dropped.Load()
 }
 
+func (j *job) joinsInAnySet() bool { return j.outcome.parallel || j.seed%serialPeriod == 1 }
+
 // runTogether runs the tests that join in one process, unless the same tests have already run. All jobs have finished.
+// The first seed of a set also has the run that it would have in any other set, so that it repeats that run's failures.
 func (r *round) runTogether(ctx context.Context, o Options) {
 	defer labs.Recover(&r.err)
 	members := slices.DeleteFunc(slices.Clone(r.jobs), func(j *job) bool { return !j.joins() })
 	if slices.Equal(members, r.members) {
 		return
 	}
-	if r.members, r.failures = members, nil; len(members) < 2 {
-		return
+	r.members, r.failures = members, map[*job]outcome{}
+	r.err = r.runProcess(ctx, o, members)
+	usual := slices.DeleteFunc(slices.Clone(members), func(j *job) bool { return !j.joinsInAnySet() })
+	if r.err == nil && len(usual) < len(members) {
+		r.err = r.runProcess(ctx, o, usual)
+	}
+}
+
+// runProcess runs some tests in one process, and records their failures.
+func (r *round) runProcess(ctx context.Context, o Options, members []*job) error {
+	if len(members) < 2 {
+		return nil
 	}
 	var names []string
 	var alone time.Duration
@@ -68,9 +82,10 @@ func (r *round) runTogether(ctx context.Context, o Options) {
 		flags.timeout += 2 * alone.Truncate(time.Second)
 	}
 	output, exit, err := o.execute(ctx, members[0], names...)
-	if r.err = err; err == nil {
-		r.failures = judgeTogether(members, output, exit)
+	if err == nil {
+		maps.Copy(r.failures, judgeTogether(members, output, exit))
 	}
+	return err
 }
 
 // settle waits for the run of all tests together, and returns a job's outcome if the test failed in that run. It is called
@@ -133,7 +148,7 @@ func judgeTogether(members []*job, output []byte, exit gosim.TestExit) map[*job]
 	for _, j := range blamed {
 		o := judgeTranscript(j.Name, t.only(j.Name), exit)
 		o.reason = "in one process with " + phrase.Count(len(members)-1, "other test") + ": " + o.reason
-		o.cause = "together " + o.cause
+		o.cause, o.together = "together "+o.cause, true
 		failures[j] = o
 	}
 	return failures
@@ -142,7 +157,7 @@ func judgeTogether(members []*job, output []byte, exit gosim.TestExit) map[*job]
 // only returns the transcript of one top-level test. The lines of other tests stay as plain output.
 func (t *transcript) only(test string) *transcript {
 	other := func(name string) bool { return name != test && !strings.HasPrefix(name, test+"/") }
-	part := &transcript{lines: slices.Clone(t.lines), last: t.last}
+	part := &transcript{lines: slices.Clone(t.lines), last: t.last, missing: t.missing}
 	part.errors = slices.DeleteFunc(slices.Clone(t.errors), func(m message) bool { return other(m.test) })
 	for i, l := range part.lines {
 		if other(l.Test) {

@@ -35,9 +35,10 @@ type Line struct {
 
 // A transcript is the output of one run.
 type transcript struct {
-	lines  []Line
-	errors []message
-	last   map[string]message // by test
+	lines   []Line
+	errors  []message
+	last    map[string]message // by test
+	missing []string           // the first programs that package os/exec did not find
 }
 
 // A message is what a test has passed to Log, Error or a similar method.
@@ -62,6 +63,10 @@ func readTranscript(output []byte) *transcript {
 	inMessage := false
 	for line := range strings.Lines(strings.TrimPrefix(text, "\n")) {
 		line = strings.TrimSuffix(line, "\n")
+		if program, missing := strings.CutPrefix(line, gosim.MissingMark); missing {
+			t.addMissing(program)
+			continue
+		}
 		if name, failed := strings.CutPrefix(line, gosim.FailureMark); failed {
 			// A test also marks its parents, whose last messages are no errors.
 			if m, ok := t.last[name]; ok && !strings.HasPrefix(marked, name+"/") {
@@ -86,6 +91,13 @@ func readTranscript(output []byte) *transcript {
 		t.lines = append(t.lines, Line{Text: line, Test: test})
 	}
 	return t
+}
+
+func (t *transcript) addMissing(program string) {
+	const most = 100
+	if !slices.Contains(t.missing, program) && len(t.missing) < most {
+		t.missing = append(t.missing, program)
+	}
 }
 
 // addProgress adds a framed line, and returns the test to which the next lines belong.
@@ -120,6 +132,16 @@ func (t *transcript) from(prefixes ...string) string {
 		}
 	}
 	return Text(t.lines[start:])
+}
+
+// lastOutput returns the last line that the program itself has printed, or "".
+func (t *transcript) lastOutput() string {
+	for _, l := range slices.Backward(t.lines) {
+		if l.Action == "" && strings.TrimSpace(l.Text) != "" {
+			return l.Text
+		}
+	}
+	return ""
 }
 
 // Text returns lines as go test -v prints them.

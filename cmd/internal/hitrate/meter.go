@@ -23,7 +23,7 @@ const (
 // A Meter runs fault plans within a budget. It uses no seed twice, so the luck that selected a plan does not enter its
 // measurement. On a deterministic subject, the results do not depend on the machine.
 type Meter struct {
-	Hit      func(*labs.Run) bool         // reports whether a run shows the bug
+	Hit      func(*labs.Run) bool         // reports whether a run shows the bug; calls do not overlap
 	Seed     uint64                       // is known to fail; the meter uses distant seeds
 	Budget   time.Duration                // for all runs of the meter; see cost
 	Progress func(stage string, runs int) // may be nil

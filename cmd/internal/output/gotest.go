@@ -56,11 +56,31 @@ func describeTestGroup(g *gotest.Group) string {
 	return "seeds " + labs.Seeds(g.Seeds) + ": " + g.Reason
 }
 
+// testGroupNotes returns the caveat of a failure, and says whether open regressions expect it.
+func testGroupNotes(t *gotest.Test, g *gotest.Group) (notes []string) {
+	if g.Verdict == history.Fail && len(g.Unsupported) > 0 {
+		notes = append(notes, "caveat: "+describeCalls(g.Unsupported, false)+"; confirm the failure with go test")
+	}
+	switch {
+	case t.OnlyKnown():
+	case g.Known != "":
+		notes = append(notes, "known from "+g.Known)
+	case t.HasOpenRegression():
+		for _, signature := range t.New(g) {
+			notes = append(notes, "new signature: "+signature)
+		}
+	}
+	return notes
+}
+
 // testDetails returns the reason and the command of each group of a test, and optionally its excerpt.
 func testDetails(t *gotest.Test, excerpts bool) (text string) {
 	for _, g := range t.Groups {
 		if text += describeTestGroup(g) + "\n"; excerpts {
 			text += g.Excerpt
+		}
+		for _, note := range testGroupNotes(t, g) {
+			text += note + "\n"
 		}
 		text += "repeat it: " + g.Command + "\n"
 	}
@@ -103,8 +123,11 @@ func (p *printer) testPackage(pkg *gotest.Package, r GoTests) {
 			switch alone := r.Seeds == 1 && len(r.Packages) == 1 && len(pkg.Tests) == 1; {
 			case r.verbose || alone:
 				p.verbatim(gotest.Text(g.Lines))
-			case g.Verdict == history.Fail && t.Known == "":
+			case g.Failed() && g.Known == "":
 				p.verbatim(g.Excerpt)
+			}
+			for _, note := range testGroupNotes(t, g) {
+				p.Prefixed("  ", note)
 			}
 			p.Line("  repeat it: " + g.Command)
 		}
@@ -140,8 +163,8 @@ func junitGoTests(w io.Writer, _ terminal.Screen, r GoTests) error {
 		}
 		for _, t := range pkg.Tests {
 			v := t.Counted()
-			if v == history.Pass && t.Failed > 0 {
-				v = history.NotJudged // a known failure
+			if t.OnlyKnown() {
+				v = history.NotJudged
 			}
 			s.Add(pkg.ImportPath, t.Name, v, t.Rate(), testDetails(t, true))
 			mean := t.Elapsed / time.Duration(max(t.Runs, 1))
@@ -182,7 +205,8 @@ func markdownGoTests(w io.Writer, _ terminal.Screen, r GoTests) error {
 				p.item(t.Verdict, pkg.ImportPath+" "+t.Name, t.Rate())
 			}
 			for _, g := range t.Groups {
-				p.Line("  - " + escape.Markdown(describeTestGroup(g)))
+				about := append([]string{describeTestGroup(g)}, testGroupNotes(t, g)...)
+				p.Line("  - " + escape.Markdown(strings.Join(about, "; ")))
 				p.verbatim("\n        " + escape.Line(g.Command) + "\n\n")
 			}
 		}
@@ -208,7 +232,7 @@ type testEvent struct {
 }
 
 // testEvents prints one run of each test: its first failure, or else its first run. The format has no action for an
-// unknown result or a known failure, so such a test is skipped.
+// unknown result or a known failure, so such a test is skipped. A doubted failure fails.
 func testEvents(w io.Writer, _ terminal.Screen, r GoTests) error {
 	p := newPrinter(w, terminal.Screen{})
 	for _, pkg := range r.Packages {
@@ -232,6 +256,9 @@ func testEvents(w io.Writer, _ terminal.Screen, r GoTests) error {
 			if t.Runs > 0 {
 				*end.Elapsed += emitTest(t, emit)
 			}
+			if t.HasNewFailure() {
+				end.Action = "fail"
+			}
 		}
 		about := cmp.Or(pkg.Reason, gotest.Tally(pkg))
 		emit(testEvent{Action: "output", Output: testWord(pkg.Verdict) + "\t" + pkg.ImportPath + "\t" + about + "\n"})
@@ -246,7 +273,9 @@ func endAction(v history.Verdict) string { return [...]string{"skip", "pass", "s
 // has started, also after a panic or a hang.
 func emitTest(t *gotest.Test, emit func(testEvent)) float64 {
 	result := endAction(t.Verdict)
-	if t.Counted() != t.Verdict {
+	if t.HasNewFailure() {
+		result = "fail"
+	} else if len(t.Groups) > 0 {
 		result = "skip"
 	}
 	emit(testEvent{Action: "run", Test: t.Name})

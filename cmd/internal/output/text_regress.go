@@ -19,7 +19,9 @@ func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 	for _, t := range r.Regressions {
 		counts[t.Outcome]++
 		about := t.Guarantee
-		if t.Verdict == history.Undetermined {
+		if t.Doubted {
+			about = strings.TrimPrefix(about+"; the failure is doubted", "; ")
+		} else if t.Verdict == history.Undetermined {
 			about = t.Reason
 		} else if t.Held() {
 			about = strings.TrimPrefix(about+"; "+t.Reason, "; ")
@@ -30,7 +32,7 @@ func textRegress(w io.Writer, s terminal.Screen, r regressionResults) error {
 		p.rows(rows, false)
 		p.Line("")
 		for _, t := range r.Regressions {
-			if t.Verdict == history.Fail {
+			if t.Verdict == history.Fail || t.Doubted {
 				p.failedRegression(t)
 			}
 		}

@@ -24,6 +24,7 @@ type Runs struct {
 	Why     string   // why the other runs were undecided
 	Failure *Failure // the one of the lowest kind; nil if no run failed
 
+	Suspect     string // describes an undecided run that may show the bug, so that no other run makes up for it
 	Interrupted bool
 	Overridden  bool // --on or --check has changed the runs, so the file's hit rate does not apply
 }
@@ -63,6 +64,9 @@ func (r *File) judgeFailure(t *Result, f *Failure) {
 	default:
 		t.Verdict, t.Outcome = history.Fail, Breaks
 	}
+	if f.Kind == Doubted {
+		t.Verdict, t.Doubted = history.Undetermined, true
+	}
 }
 
 // whyUntested returns why runs without a failure do not show that the bug is absent, with the remedy. It returns "" if
@@ -71,6 +75,8 @@ func (runs Runs) whyUntested(power *float64, text string) string {
 	switch {
 	case runs.Interrupted:
 		return "the run was interrupted"
+	case runs.Suspect != "":
+		return runs.Suspect
 	case runs.Done == 0:
 		return runs.Why
 	case 2*runs.Decided < runs.Done && (power == nil || *power < amplePower):

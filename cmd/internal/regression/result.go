@@ -31,6 +31,8 @@ type Result struct {
 	Folder     string          `json:"folder,omitempty"`
 	Command    string          `json:"command,omitempty"`
 
+	Doubted bool `json:"doubted,omitempty"` // it breaks, but a gap in the simulator could have caused the failure
+
 	// Power is the probability that the runs of a regression that holds would have caught its bug; nil if unknown.
 	// Reason then has it in words.
 	Power *float64 `json:"power,omitempty"`

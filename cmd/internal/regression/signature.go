@@ -76,6 +76,9 @@ func (r *File) Known(name string) labs.Known {
 	return r.symptoms(name)
 }
 
+// Describes reports whether a signature belongs to the file's bug.
+func (r *File) Describes(signature string) bool { return r.symptoms("").Covers([]string{signature}) }
+
 // Hit reports whether a run has the main signature of the file's bug.
 func (r *File) Hit(run *labs.Run) bool {
 	all := run.Signatures()
@@ -98,6 +101,7 @@ type FailureKind int
 const (
 	Own      FailureKind = iota - 1 // of the file's guarantee, and not expected
 	Other                           // of another guarantee, or a crash
+	Doubted                         // not expected, but a gap in the simulator could have caused it
 	Expected                        // the file is open for it
 )
 
@@ -107,8 +111,26 @@ type Failure struct {
 	Seed       uint64
 	Guarantee  string // its id and name; "" for a crash
 	Reason     string // "" if the run's own summary serves
-	Note       string // a clause that says why an open file does not excuse the failure
+	Note       string // further clauses; see NotOpenFor and Caveat
 	Operations []string
+}
+
+// Before reports whether f is reported rather than other, which may be nil.
+func (f Failure) Before(other *Failure) bool {
+	return other == nil || cmp.Or(cmp.Compare(f.Kind, other.Kind), cmp.Compare(f.Seed, other.Seed)) < 0
+}
+
+// NotOpenFor returns the clause that says why an open file does not excuse a failure.
+func NotOpenFor(signatures []string) string {
+	return "; the file is not open for the signature " + strings.Join(signatures, ", ")
+}
+
+// Caveat returns a clause with the unsupported calls of a failed run, or "" if it has none.
+func Caveat(calls []string) string {
+	if len(calls) == 0 {
+		return ""
+	}
+	return "; caveat: the run used " + strings.Join(calls, "; ") + ", which the simulator does not support"
 }
 
 // Failure describes the failure of a run that matters most: one that an open file does not excuse, or else that of the
@@ -126,7 +148,7 @@ func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
 	case r.Open != "" && len(unexpected) > 0:
 		id, _, _ = strings.Cut(unexpected[0], "/")
 		f.Reason = run.Reason
-		f.Note = "; the file is not open for the signature " + strings.Join(unexpected, ", ")
+		f.Note = NotOpenFor(unexpected)
 	case run.Broke(id):
 		f.Kind = Own
 	case len(all) > 0:
@@ -139,6 +161,11 @@ func (r *File) Failure(run *labs.Run, lab labs.Lab) (f Failure) {
 				f.Reason = j.Reason
 			}
 		}
+	}
+	if !run.Doubted() {
+		f.Note += Caveat(run.Unsupported())
+	} else if f.Kind != Expected {
+		f.Kind = Doubted
 	}
 	return f
 }

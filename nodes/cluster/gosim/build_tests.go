@@ -23,6 +23,9 @@ import (
 // Package testing prints errors and logs alike, so only this line shows which message was an error.
 const FailureMark = "\x16=== ERROR "
 
+// MissingMark starts the line that such a binary prints if package os/exec does not find a program. Its name follows.
+const MissingMark = "\x16=== MISSING "
+
 // A TestPackage is a package whose tests were built for the simulator.
 type TestPackage struct {
 	ImportPath string
@@ -63,7 +66,7 @@ func BuildTests(ctx context.Context, o TestBuildOptions) (packages []*TestPackag
 		if packages, err = b.listTests(ctx, o.Selects); err != nil {
 			return err
 		}
-		if err := errors.Join(b.addRuntime(tools), b.markFailures(tools)); err != nil {
+		if err := errors.Join(b.addRuntime(tools), b.markFailures(tools), b.markMissingPrograms(tools)); err != nil {
 			return err
 		}
 		return b.compileTests(ctx, packages, o.Folder)
@@ -180,6 +183,18 @@ func (b *builder) markFailures(t toolchain) error {
 	}
 	marked := function + " print(" + strconv.Quote(FailureMark) + `, c.name, "\n");`
 	return b.overlay(file, bytes.Replace(text, []byte(function), []byte(marked), 1))
+}
+
+// markMissingPrograms makes package os/exec print [MissingMark].
+func (b *builder) markMissingPrograms(t toolchain) error {
+	const statement = `return "", &Error{file, ErrNotFound}`
+	file := filepath.Join(t.GOROOT, "src", "os", "exec", "lp_unix.go")
+	text, err := os.ReadFile(b.actual(file))
+	if err != nil || !bytes.Contains(text, []byte(statement)) {
+		return t.unsupported("lab's changes do not fit its package os/exec")
+	}
+	marked := "print(" + strconv.Quote(MissingMark) + `, file, "\n"); ` + statement
+	return b.overlay(file, bytes.ReplaceAll(text, []byte(statement), []byte(marked)))
 }
 
 // compileTests links a binary for each package that has tests to run.

@@ -11,9 +11,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/rootfs"
 )
@@ -48,8 +50,52 @@ type TestExit struct {
 	// Goroutines has all stacks if the program still ran at TestRun.Limit, and is "" otherwise.
 	Goroutines  string
 	Unsupported []string      // the calls and features that the program used and the simulator lacks
+	FailedCalls []FailedCall  // those of them that returned an error
+	Cause       string        // of a panic, as in nodes.Broken
 	Elapsed     time.Duration // virtual
 	Events      uint64        // a measure of the run's cost that is the same on every machine
+}
+
+// A FailedCall is an unsupported call or feature that returned an error to a test.
+type FailedCall struct {
+	What  string
+	Error string // a part of the error's text in Go
+	// Critical is true for the calls of nodes.UnsupportedCall.Critical, and for the start of a program. The test then
+	// lacks data or work, and may fail without quoting the error.
+	Critical bool
+}
+
+// recordGaps makes the machine report to e everything that the program uses and the machine lacks.
+func (e *TestExit) recordGaps(m *machine) {
+	const most = 10 // the name may contain a number that the program chooses
+	used := func(what string) {
+		if !slices.Contains(e.Unsupported, what) && len(e.Unsupported) < most {
+			e.Unsupported = append(e.Unsupported, what)
+		}
+	}
+	failed := func(call FailedCall) {
+		if !slices.Contains(e.FailedCalls, call) && len(e.FailedCalls) < maxUnsupported {
+			e.FailedCalls = append(e.FailedCalls, call)
+		}
+	}
+	m.Unsupported = func(what string) {
+		used(what)
+		if call := m.Call; call != nil {
+			call.OnFailure = func(errno syscall.Errno) {
+				starts := slices.Contains([]string{"fork", "vfork", "clone", "clone3", "execve", "execveat"},
+					abi.CallName(call.Number))
+				failed(FailedCall{what, errno.Error(), starts || isCritical(call.Number, call.Args, errno)})
+			}
+		}
+	}
+	m.OnOutside = func(target string) {
+		what := "a server outside the test (" + target + ")"
+		used(what)
+		failed(FailedCall{What: what, Error: target})
+		if target == "/dev/log" { // the error of package log/syslog has no address
+			failed(FailedCall{What: what, Error: "syslog"})
+		}
+	}
 }
 
 // ChooseDate is [ChooseDate] for the test binary, the package's folder and the testdata folder of its module.
@@ -73,13 +119,7 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 	c.Within(ctx)
 	m := c.services[testMachine]
 	m.disk.impair(nodes.Damage{Form: nodes.SlowFsync, Delay: slowSync}, 1)
-	m.Unsupported = func(what string) {
-		const most = 10 // the name may contain a number that the program chooses
-		if !slices.Contains(e.Unsupported, what) && len(e.Unsupported) < most {
-			e.Unsupported = append(e.Unsupported, what)
-		}
-	}
-	m.OnOutside = func(target string) { m.Unsupported("a server outside the test (" + target + ")") }
+	e.recordGaps(m)
 	process, err := m.start(m.service.Program, r.Output, r.Output, func(kernel.Exit) { e.Elapsed = c.Now() })
 	if err != nil {
 		return e, err
@@ -99,6 +139,8 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 	e.Exit = describeExit(m.service.Program, ending)
 	e.Stopped = e.Crashed && ending.Cause != kernel.Panicked
 	switch ending.Cause {
+	case kernel.Panicked:
+		e.Cause = crashCause(ending)
 	case kernel.OutOfMemory:
 		e.Why = fmt.Sprintf("its heap exceeded the limit of %d GiB", testMemory>>30)
 	case kernel.Failed: // for example, Linux has killed it for lack of memory

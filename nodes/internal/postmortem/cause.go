@@ -5,7 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
+
+	"faultlab/internal/excerpt"
 )
 
 // Lines is the number of a program's last lines that a runtime should keep for [Cause].
@@ -22,9 +23,6 @@ var (
 	trailer = regexp.MustCompile(`^\s*($|at |note: run with|Node\.js v|\.\.\. \d+ more|exit status \d)`)
 	// logMessage matches the message of a log line in JSON or logfmt.
 	logMessage = regexp.MustCompile(`\b(?:msg|message)(?:": ?|=)"((?:[^"\\]|\\.)*)"`)
-	// variable matches quoted and bracketed values, colour codes, and the names in a date.
-	variable = regexp.MustCompile(`\x1b\[[0-9;]*m|"[^"]*"|\B'[^']*'|\[.*?\]+|\{.*\}|\(.*?\)+|` +
-		`\b(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|Mon|Tue|Wed|Thu|Fri|Sat|Sun)\b`)
 )
 
 // Cause returns nodes.Broken.Cause for a program that ended after this output. For a Go panic or a Python exception, that
@@ -66,13 +64,5 @@ func (c Crash) Cause() string {
 
 // describe joins a place with the first words of a message, without the values that differ between runs.
 func describe(place, message string) string {
-	var words []string
-	for _, word := range strings.Fields(variable.ReplaceAllString(message, " ")) {
-		word = strings.Trim(word, ".,:;!")
-		isValue := strings.ContainsAny(word, "0123456789/=") || !strings.ContainsFunc(word, unicode.IsLetter)
-		if !isValue && len(words) < maxWords {
-			words = append(words, strings.ToValidUTF8(word, ""))
-		}
-	}
-	return strings.TrimSuffix(place+": "+strings.Join(words, " "), ": ")
+	return strings.TrimSuffix(place+": "+excerpt.Gist(message, maxWords), ": ")
 }

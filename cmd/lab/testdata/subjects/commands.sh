@@ -68,6 +68,12 @@ own_command() {
 	save
 }
 
+go_test() {
+	cp -r "$ROOT/cmd/testdata/gotests/." .
+	subject='go test ./bad -run Flaky'
+	save
+}
+
 # expect runs lab, which must exit with the status $1.
 expect() {
 	local status=0
@@ -184,3 +190,13 @@ try_up() {
 	lab up $compose --workload none >up.log 2>&1 &
 	lab status --wait 2m && lab fault pause:$node && lab heal && lab down || { cat up.log; exit 1; }
 }
+
+# lab go test takes the place of lab run.
+if [[ $subject == 'go test'* ]]; then
+	for script in $(compgen -A function try_); do
+		eval "$script() { needs '' 'a Go test has no history and no faults; \`lab go test\` prints the command that repeats a failure'; }"
+	done
+	try_run() { expect 1 go test ./bad -run Panics; }
+	try_set() { expect 1 $subject --seeds 20 --save regress; }
+	try_regress() { expect 1 regress regress; }
+fi
