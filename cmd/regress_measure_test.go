@@ -279,3 +279,41 @@ func TestFailureOfMeasurementFailsRegression(t *testing.T) {
 	put(t, "r.yaml", "format: 1\nlab: register\npromise: C1\nrun: {seed: 1, time: 1s, rate: 10}\nfaults: []\n")
 	expect(t, l, "regress r.yaml --measure --budget 1ms", Failed, "data was lost", "--measure has run this seed")
 }
+
+func TestShrinkFailsIfRunNowHasAnotherViolation(t *testing.T) {
+	t.Chdir(t.TempDir())
+	// The checker's first result is that of the saved history, and the others are those of new runs.
+	changing := func() labs.Lab {
+		var checks atomic.Int64
+		l := register.Lab()
+		l.Guarantees = func(nodes.Topology) []labs.Guarantee {
+			always := func(*history.History) history.Result { return history.Refuted(nil, "planted") }
+			once := func(h *history.History) history.Result {
+				if checks.Add(1) > 1 {
+					return history.Passed("fine")
+				}
+				return always(h)
+			}
+			return []labs.Guarantee{{ID: "C1", Checker: checker.Func(once)}, {ID: "C2", Checker: checker.Func(always)}}
+		}
+		return l
+	}
+	expect(t, changing(), "run register --nemesis none --time 1s", Failed)
+	expect(t, changing(), "shrink --save r", Failed, "but the run fails with C2", "saved: r.yaml")
+	if text := contents(t, "r.yaml"); strings.Contains(text, "holds:") {
+		t.Errorf("the file claims a pass:\n%s", text)
+	}
+}
+
+func TestShrinkSavesSmallestRunAfterError(t *testing.T) {
+	shop(t)
+	typeShop(t, Failed, losingRun)
+	starts := 0
+	typeWith(t, t.Context(), func(spec nodes.Spec) (labs.Cluster, error) {
+		if starts++; starts > 1 {
+			return nil, &labs.Unsupported{Why: "the engine has stopped"}
+		}
+		return startShop(spec)
+	}, Cannot, "lab shrink --save r")
+	typeShop(t, Failed, "lab regress r.yaml")
+}

@@ -146,11 +146,28 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		out.Say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing",
 			phrase.Count(s.runs, "attempt")))
 	}
+	var failure error
+	if exact {
+		failure = otherFailure(ctx, lab, saved, out)
+	}
 	if f.save != "" {
 		f.budget = budgetFlag{given: true}
-		return a.saveRegression(ctx, f, saved, saved, lab, out, exact)
+		err = a.saveRegression(ctx, f, saved, saved, lab, out, exact && failure == nil)
 	}
-	return nil
+	return cmp.Or(err, failure)
+}
+
+// otherFailure repeats a run with all checks, of which the attempts have only one. If the run fails, it prints the
+// signatures and returns the exit status.
+func otherFailure(ctx context.Context, lab labs.Lab, saved *labs.Run, out *output.Writer) error {
+	o := saved.Again()
+	o.Start = saved.Options.Start
+	run, err := labs.Do(ctx, lab, o)
+	if err != nil || !run.Failed() {
+		return withStatus(err)
+	}
+	out.Say("but the run fails with " + strings.Join(run.Signatures(), ", "))
+	return verdictError(run.Verdict)
 }
 
 // progressOf returns the progress line for the runs of a subject.
@@ -261,13 +278,11 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	if err := out.PrintRun(result); err != nil {
 		return err
 	}
-	if ended != nil {
-		return ended
+	if ended != nil { // a measurement would meet the same error
+		f.budget = budgetFlag{given: true}
 	}
 	if save != "" {
-		if err := a.saveRegression(ctx, f, run, saved, lab, out, false); err != nil {
-			return err
-		}
+		err = a.saveRegression(ctx, f, run, saved, lab, out, false)
 	}
-	return verdictError(run.Verdict)
+	return cmp.Or(ended, err, verdictError(run.Verdict))
 }
