@@ -24,6 +24,7 @@ type simulated struct {
 
 	services []*simulatedService // sorted by name
 	pool     *client.SimulatedPool
+	startUp  context.Context // ends when start-up is interrupted
 	run      context.Context // ends when the run is interrupted; nil until the run has started
 	err      error           // the first one that ends the run
 	closed   bool

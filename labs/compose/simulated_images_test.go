@@ -291,14 +291,14 @@ send '{"antithesis_assert":{"assert_type":"always","must_hit":true,"hit":true,"c
 func TestImagesThatHangAtStartAreReportedAndKeepTheirLogs(t *testing.T) {
 	const service = `  b:
     image: IMAGE
-    command: sh -c 'echo no quorum; while usleep 20; do true; done'
+    command: sh -c 'echo no quorum; while sleep 0.01; do true; done'
     healthcheck: {test: [CMD, "false"], interval: 1m}`
 	s, _ := loadSimulated(t, withImage(busybox(t), service)+"  start_within: 1h\n", nil)
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	s.slow.longest = -slowAfter // the first look reports
 	s.options.Slow = func(text string) {
-		if strings.Contains(text, "waiting for b, which") && strings.HasSuffix(text, "its last line: no quorum") {
+		if strings.Contains(text, "for b, which") && strings.Contains(text, "its last line: no quorum") {
 			interrupt()
 		}
 	}

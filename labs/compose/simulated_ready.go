@@ -3,6 +3,7 @@ package compose
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/labs/compose/internal/client"
@@ -126,13 +127,21 @@ func (c *simulated) whyNotReady(w *readyWait) string {
 	return "does not listen on its ports"
 }
 
-// describeWait returns the step of start-up in which lab waits for a service.
-func (c *simulated) describeWait(w *readyWait) string {
-	text := fmt.Sprintf("waiting for %s, which %s", w.service.id, c.whyNotReady(w))
-	if tail := c.output.tails[w.service.id]; len(tail) > 0 {
-		text += "; its last line: " + client.Shorten(tail[len(tail)-1], maxStepDetail)
+// describeWaits returns the step of start-up in which lab waits for these services.
+func (c *simulated) describeWaits(waits []*readyWait) string {
+	const most = 3
+	var parts []string
+	for _, w := range waits[:min(len(waits), most)] {
+		text := string(w.service.id) + ", which " + c.whyNotReady(w)
+		if tail := c.output.tails[w.service.id]; len(tail) > 0 {
+			text += " (its last line: " + client.Shorten(tail[len(tail)-1], maxStepDetail) + ")"
+		}
+		parts = append(parts, text)
 	}
-	return text
+	if len(waits) > most {
+		parts = append(parts, fmt.Sprint(len(waits)-most, " more"))
+	}
+	return "waiting for " + strings.Join(parts, "; for ")
 }
 
 // notReady returns the error for a service that is unhealthy, or is not ready after the time limit of start-up.

@@ -166,6 +166,9 @@ func (c *simulated) Exited() (ids []nodes.ID) {
 
 // exited handles the end of a process that no fault has killed.
 func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
+	if !c.output.begun && c.startUp.Err() != nil { // the interrupt has killed the process
+		return
+	}
 	s := c.service(id)
 	exit := docker.Exited{
 		Status: e.Status, Restarts: s.exits.Restarts(s.config.Restart, e.Status), Log: slices.Clone(c.output.tails[id]),

@@ -108,6 +108,7 @@ func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []g
 	if c.Cluster, err = gosim.Start(spec, services, options); err != nil {
 		return nil, err
 	}
+	c.startUp = ctx
 	c.Cluster.Within(ctx)
 	return c, nil
 }
@@ -139,6 +140,7 @@ func (c *simulated) startServices(ctx context.Context, random *rand.Rand) error 
 	err := c.runUntil(ctx, func() bool {
 		all := true
 		late = nil
+		var pending []*readyWait
 		for _, s := range c.services {
 			if waits[s.id] == nil && c.dependenciesMet(s, ready) {
 				waits[s.id] = c.newStartWait(s)
@@ -146,12 +148,15 @@ func (c *simulated) startServices(ctx context.Context, random *rand.Rand) error 
 			}
 			w := waits[s.id]
 			ready[s.id] = ready[s.id] || w != nil && c.isReady(w)
+			if w != nil && !ready[s.id] {
+				pending = append(pending, w)
+			}
 			if all = all && ready[s.id]; w != nil && !ready[s.id] && (late == nil || w.unhealthy) {
 				late = w
 			}
 		}
 		if late != nil {
-			c.step.set(c.describeWait(late))
+			c.step.set(c.describeWaits(pending))
 		}
 		failed := late != nil && (late.unhealthy || c.Now() > deadline)
 		if failed && c.dropCheck(late) {

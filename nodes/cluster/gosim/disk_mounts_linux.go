@@ -38,9 +38,12 @@ type source struct {
 func (m *machine) mounts() (mounts []vfs.Mount, err error) {
 	configuration := m.link.files()
 	for i, mount := range slices.Concat(configuration, m.service.Mounts) {
-		tree := &vfs.Tree{Mode: unix.S_IFDIR | 0o755}
+		tree := &vfs.Tree{Mode: unix.S_IFDIR | 0o755, UID: mount.UID, GID: mount.GID}
 		if mount.Content != nil {
-			tree = &vfs.Tree{Mode: unix.S_IFREG | 0o644, Data: mount.Content}
+			tree.Mode, tree.Data = unix.S_IFREG|0o644, mount.Content
+			if mount.ReadOnly {
+				tree.Mode &^= 0o222
+			}
 			if mount.Executable {
 				tree.Mode |= 0o111
 			}
@@ -50,9 +53,11 @@ func (m *machine) mounts() (mounts []vfs.Mount, err error) {
 				return nil, fmt.Errorf("mount %s: %w", mount.Target, err)
 			}
 		}
+		copied := mount.Source != "" || mount.EmptySource
 		mounts = append(mounts, vfs.Mount{
 			Target: mount.Target, Tree: tree, ReadOnly: mount.ReadOnly, Volatile: mount.Volatile,
-			Plain: i < len(configuration), Seeded: mount.Content == nil && mount.Source == "", Owned: mount.Source != "",
+			Plain: i < len(configuration), Seeded: mount.Content == nil && !copied && !mount.NoCopy, Owned: copied,
+			Mode: mount.Mode, NoExec: mount.Volatile && !mount.Executable, Volume: mount.Volume,
 		})
 	}
 	return mounts, nil

@@ -200,6 +200,7 @@ func (l *loading) loadProject(
 	}
 	project = project.WithoutUnnecessaryResources()
 	l.checkSupport(project)
+	l.warnWithoutEffect(project)
 	l.simplify(project)
 	if l.simulated {
 		l.checkSimulation(project)

@@ -1,7 +1,6 @@
 package file
 
 import (
-	"encoding/json"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -110,26 +109,6 @@ func (l *loading) readArguments(value any, field string) []string {
 		l.reject(field, "", `the value must be a list of strings, such as ["--port", "80"]`)
 	}
 	return append([]string{}, words...)
-}
-
-// simulatedAlike are the keys of a service that the simulator applies, or that make no difference there.
-var simulatedAlike = strings.Fields(`image build platform pull_policy pull_refresh_after command entrypoint environment
-	env_file working_dir hostname domainname container_name networks network_mode links extra_hosts ports volumes tmpfs
-	configs secrets depends_on healthcheck restart profiles scale deploy init tty stdin_open stop_signal stop_grace_period
-	mem_limit mem_reservation ulimits annotations attach develop expose labels label_file logging`)
-
-// IgnoredKeys returns the keys of a service that the simulator does not apply, in no particular order.
-func IgnoredKeys(s types.ServiceConfig, runsImage bool) (ignored []string) {
-	var keys map[string]any
-	text, _ := json.Marshal(s) // checkKeys has reported any error
-	_ = json.Unmarshal(text, &keys)
-	for key, value := range keys {
-		applied := slices.Contains(simulatedAlike, key) || runsImage && (key == "user" || key == "post_start")
-		if value != nil && value != false && !applied {
-			ignored = append(ignored, key)
-		}
-	}
-	return ignored
 }
 
 // checkSimulation records the values that the simulator cannot apply.

@@ -85,7 +85,9 @@ func (l *loading) checkSupport(p *types.Project) {
 
 // checkKeys records a problem for each unsupported key that is set in a compose-go struct.
 func (l *loading) checkKeys(config any, pattern, field string) {
-	l.checkTree(l.plain(config, field), pattern, field)
+	eachUnlisted(accepted, l.plain(config, field), pattern, field, func(pattern, field, key string) {
+		l.refuseKey(field, key, strings.Contains(pattern, "volumes.*") || strings.Contains(pattern, "config.*"))
+	})
 }
 
 // plain returns the JSON form of a struct of compose-go. It has the keys of the file, without those that have zero values.
@@ -100,22 +102,24 @@ func (l *loading) plain(config any, field string) (value any) {
 	return value
 }
 
-func (l *loading) checkTree(value any, pattern, field string) {
+// eachUnlisted calls visit for each key that is set in a value and that a table such as [accepted] does not list. pattern
+// and field name the key's parent.
+func eachUnlisted(table map[string]string, value any, pattern, field string, visit func(pattern, field, key string)) {
 	switch value := value.(type) {
 	case []any:
 		for _, item := range value {
-			l.checkTree(item, pattern+".*", field)
+			eachUnlisted(table, item, pattern+".*", field, visit)
 		}
 	case map[string]any:
-		keys, limited := accepted[pattern]
+		keys, limited := table[pattern]
 		for _, key := range slices.Sorted(maps.Keys(value)) {
 			switch {
 			case pattern == "services.*.networks":
-				l.checkTree(value[key], pattern+".*", field+"."+key)
+				eachUnlisted(table, value[key], pattern+".*", field+"."+key, visit)
 			case !limited || slices.Contains(strings.Fields(keys), key):
-				l.checkTree(value[key], pattern+"."+key, field+"."+key)
+				eachUnlisted(table, value[key], pattern+"."+key, field+"."+key, visit)
 			case value[key] != nil && value[key] != false:
-				l.refuseKey(field, key, strings.Contains(pattern, "volumes.*") || strings.Contains(pattern, "config.*"))
+				visit(pattern, field, key)
 			}
 		}
 	}

@@ -58,7 +58,9 @@ func New(t testing.TB, config v1.Config, files, links map[string]string) v1.Imag
 	w := tar.NewWriter(&layer)
 	must(t, w.WriteHeader(&tar.Header{Name: "tmp", Typeflag: tar.TypeDir, Mode: 0o1777}))
 	for _, path := range slices.Sorted(maps.Keys(links)) {
-		must(t, w.WriteHeader(&tar.Header{Name: path, Typeflag: tar.TypeSymlink, Linkname: links[path]}))
+		if _, replaced := files[path]; !replaced { // Docker refuses a layer that has a path twice
+			must(t, w.WriteHeader(&tar.Header{Name: path, Typeflag: tar.TypeSymlink, Linkname: links[path]}))
+		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		must(t, w.WriteHeader(&tar.Header{Name: path, Mode: 0o755, Size: int64(len(files[path]))}))

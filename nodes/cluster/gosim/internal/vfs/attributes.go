@@ -66,7 +66,7 @@ func (fs *FS) handleAttributes() {
 			if err != nil {
 				return err
 			}
-			if n.readOnly {
+			if fs.mountOf(n).readOnly {
 				return unix.EROFS
 			}
 			if err = h.set(c, n, h.argument); err == nil {

@@ -56,6 +56,8 @@ func (fs *FS) Map(k *kernel.Call, allocate func() (Memory, error)) (*Mapping, er
 		return nil, unix.EINVAL
 	case f.device == (zeros{}):
 		return nil, nil
+	case protection&unix.PROT_EXEC != 0 && f.node.noExec:
+		return nil, unix.EPERM
 	}
 	if err := f.checkMapping(offset, length, stores); err != nil {
 		return nil, err

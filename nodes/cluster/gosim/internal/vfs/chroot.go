@@ -38,7 +38,7 @@ func (c call) chroot() error {
 func (c call) workingDirectory() string {
 	switch root := c.rootDir(); {
 	case root == c.fs.root:
-		return c.cwd.path()
+		return c.cwd.pathVia(c.cwdVia)
 	case root.contains(c.cwd):
 		return path.Join("/", strings.TrimPrefix(c.cwd.path(), root.path()))
 	}

@@ -143,7 +143,7 @@ func (fs *FS) handleSizes() {
 			return err
 		case n.isDir():
 			return unix.EISDIR
-		case n.is(unix.S_IFREG) && n.readOnly:
+		case n.is(unix.S_IFREG) && fs.mountOf(n).readOnly:
 			return unix.EROFS
 		case n.is(unix.S_IFREG) && c.may(n, unix.W_OK) != nil:
 			return unix.EACCES

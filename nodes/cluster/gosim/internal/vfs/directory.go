@@ -46,7 +46,7 @@ func (c call) chdir(n *inode, err error) error {
 		err = c.may(n, unix.X_OK)
 	}
 	if err == nil {
-		c.cwd = n
+		c.cwd, c.cwdVia = n, c.fs.via
 	}
 	return err
 }

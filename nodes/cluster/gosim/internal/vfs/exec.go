@@ -91,7 +91,7 @@ func (fs *FS) Executable(k *kernel.Call, name string) (Snapshot, error) {
 	if err != nil {
 		return Snapshot{}, err
 	}
-	if !n.hasData() || c.may(n, unix.X_OK) != nil {
+	if !n.hasData() || n.noExec || c.may(n, unix.X_OK) != nil {
 		return Snapshot{}, unix.EACCES
 	}
 	return n.snapshot()
@@ -106,5 +106,7 @@ func (fs *FS) Executed(c *kernel.Call, path string) {
 // fork gives a child the working and root directories, the umask and the executable of its parent.
 func (fs *FS) fork(parent, child *kernel.Process) {
 	t := fs.taskOf(parent)
-	fs.tasks[child] = &task{process: child, cwd: t.cwd, jail: t.jail, umask: t.umask, executable: t.executable}
+	fs.tasks[child] = &task{
+		process: child, cwd: t.cwd, cwdVia: t.cwdVia, jail: t.jail, umask: t.umask, executable: t.executable,
+	}
 }

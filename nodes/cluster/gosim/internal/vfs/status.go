@@ -44,14 +44,14 @@ func (fs *FS) handleStatus() {
 	fs.handleVoid(unix.SYS_STATFS, func(c call) error {
 		n, err := c.find(cwd, 0, 0)
 		if err == nil {
-			c.Store(c.Args[1], n.statfs())
+			c.Store(c.Args[1], fs.mountOf(n).statfs())
 		}
 		return err
 	})
 	fs.handleVoid(unix.SYS_FSTATFS, func(c call) error {
 		d, err := c.File(0)
 		if err == nil {
-			c.Store(c.Args[1], c.inodeOf(d.File).statfs())
+			c.Store(c.Args[1], fs.mountOf(c.inodeOf(d.File)).statfs())
 		}
 		return err
 	})
@@ -149,8 +149,10 @@ func (c call) access(dirArgument, pathArgument, flags int) error {
 		return err
 	case c.may(n, uint32(mode)) != nil:
 		return unix.EACCES
-	case mode&unix.W_OK != 0 && n.readOnly:
+	case mode&unix.W_OK != 0 && c.fs.mountOf(n).readOnly:
 		return unix.EROFS
+	case mode&unix.X_OK != 0 && n.noExec && n.hasData():
+		return unix.EACCES
 	}
 	return nil
 }
