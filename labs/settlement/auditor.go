@@ -53,6 +53,11 @@ func (r *reading) next(c *labs.Client, phase history.Phase, busy bool) (any, []n
 		if r.calls[c.ID]++; r.calls[c.ID] > finalMax {
 			return nil, nil
 		}
+		// Each read takes one turn for its shard and one for its node. Reads that never overlap, as after a rest, would
+		// therefore visit only every second shard.
+		if restAfter(r.calls[c.ID]) > 0 {
+			r.turn += c.Rand.IntN(len(r.shards))
+		}
 	}
 	if !final {
 		shard := r.shards[c.Rand.IntN(len(r.shards))]
@@ -123,6 +128,18 @@ func (r *reading) done(op *history.Op) {
 	}
 	if ok && r.under[id] == in.Shard {
 		delete(r.under, id)
+	}
+}
+
+// follow takes a payer's operation of the final phase, and the sizes of the logs that the payer has seen. The auditors must
+// read that far. After a write, they must find the end of each log again.
+func (r *reading) follow(op *history.Op, sizes map[string]uint64) {
+	for shard, size := range sizes {
+		r.longest[shard] = max(r.longest[shard], size)
+	}
+	switch op.In.(type) {
+	case s.Pay, s.CloseWindow, s.Plant, s.Reconcile, s.Compact:
+		clear(r.ends)
 	}
 }
 

@@ -8,8 +8,38 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/settlement"
+	"faultlab/nodes"
 	s "faultlab/nodes/settlement"
 )
+
+// Containers on one machine answer a hundred times faster than regions do, so the final phase needs more polls.
+func TestFinalPhaseFinishesOnAFastNetwork(t *testing.T) {
+	near := trial
+	near.Lab.Topology = func(n int) (nodes.Topology, error) {
+		topology, err := trial.Lab.Topology(n)
+		for i := range topology.RoundTrips {
+			topology.RoundTrips[i].Time = time.Millisecond
+		}
+		return topology, err
+	}
+	for seed := range uint64(3) {
+		run := near.Do(t, labs.Options{Seed: seed + 1, Nemesis: []string{"none"}, Time: 5 * time.Second})
+		for _, j := range run.Judged {
+			if (j.ID == "L7" || j.ID == "L13") && j.Verdict == history.Undetermined && !j.Chance {
+				t.Errorf("seed %d: %s is unknown: %s", seed+1, j.ID, j.Reason)
+			}
+		}
+		var last s.Service
+		for _, op := range run.History.Ops {
+			if in, is := op.In.(s.Service); is {
+				last = in
+			}
+		}
+		if last.Be != "up" {
+			t.Errorf("seed %d: the last request left the source of rates %q", seed+1, last.Be)
+		}
+	}
+}
 
 // If the auditors cannot read a log to its end, a correct run does not fail. It is judged by the entries that were
 // read.

@@ -16,10 +16,26 @@ import (
 )
 
 const (
-	page     = 256 // entries
-	recent   = 8   // payments that a payer may repeat
-	finalMax = 300 // the most requests of one client in the final phase
+	page   = 256 // entries
+	recent = 8   // payments that a payer may repeat
 )
+
+// In the final phase, clients poll for changes that take time, such as the end of a payment or of another client's work. A
+// fast network would use up any number of requests before that. The later requests of a client are therefore spaced, so
+// that they last for 30 s on every runtime.
+const (
+	finalMax    = 600 // the most requests of one client
+	finalPrompt = 300 // the requests that it sends without a rest
+	finalRest   = 100 * time.Millisecond
+)
+
+// restAfter returns how long a client waits after its nth request of the final phase.
+func restAfter(n int) time.Duration {
+	if n > finalPrompt {
+		return finalRest
+	}
+	return 0
+}
 
 // A workload generates the clients' requests. Of every six clients of a region, the fifth is also an operator, which closes
 // windows, plants breaks and reconciles. The sixth is an auditor, which reads the logs of all shards as they grow, from every
@@ -77,7 +93,9 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		if body == nil {
 			return labs.Request{}, false
 		}
-		return labs.Request{Body: body, To: to, Wait: 500 * time.Millisecond, Deadline: clientDeadline(w.tuning)}, true
+		r := labs.Request{Body: body, To: to, Wait: 500 * time.Millisecond, Deadline: clientDeadline(w.tuning)}
+		r.Rest = restAfter(w.read.calls[c.ID])
+		return r, true
 	case phase == history.Final:
 		body, to := p.finish(w, c)
 		if body == nil {
@@ -85,6 +103,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 			return labs.Request{}, false
 		}
 		r := w.request(body, to)
+		r.Rest = restAfter(p.asked)
 		if _, waits := p.owed.(mended); waits {
 			r.Rest = scrubAgain
 		}
@@ -188,7 +207,11 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if out, ok := op.Out.(s.Balance); ok {
 		w.read.longest[ledger.Shard(out.Account)] = max(w.read.longest[ledger.Shard(out.Account)], out.Size)
 	}
-	w.payer(c).done(w, op)
+	p := w.payer(c)
+	p.done(w, op)
+	if op.Phase == history.Final {
+		w.read.follow(op, p.sizes)
+	}
 }
 
 // An owner is a client name under which payments are made.
