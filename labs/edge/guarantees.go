@@ -55,7 +55,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 				"The key-value store converges. %s reflects every write that was acknowledged over %s ago.",
 				unaffected, judging.Limit(shownWithin)),
 		}, {
-			ID: "E7", Name: "safe-deploy", Checker: known.InTime(safeDeploy),
+			ID: "E7", Name: "safe-deploy", Checker: safeDeploy(known),
 			Statement: fmt.Sprintf("A release that fails its test request is never served. "+
 				"%s serves a new release within %s of its deployment.", unaffected, judging.Limit(servedWithin)),
 		}, {
@@ -368,12 +368,24 @@ func (f *facts) releases() map[string][]change {
 	return all
 }
 
-func safeDeploy(f *facts) history.Result {
-	deployed, n := f.releases(), 0
-	for _, all := range deployed {
-		n += len(all)
-	}
-	broken, tries := map[uint64]bool{}, 0 // versions that fail their test, and deployments of such modules
+// safeDeploy returns the checker of E7. A busy machine can excuse a late release, but not a broken one.
+func safeDeploy(known *labs.Facts[*facts]) checker.Checker {
+	return checker.Func(func(h *history.History) history.Result {
+		f := known.In(h)
+		broken, _ := f.brokenReleases()
+		for i := range h.Ops {
+			if out, ok := h.Ops[i].Out.(p.Returned); ok && (broken[out.Version] || f.failed[out.Version] != "") {
+				return history.Refuted([]int{i}, "%s was served by release %d, which fails its test request and must never be served",
+					describe(&h.Ops[i]), out.Version)
+			}
+		}
+		return known.InTime(switchesInTime).Check(h)
+	})
+}
+
+// brokenReleases returns the versions that fail their test, and the number of deployments of such modules.
+func (f *facts) brokenReleases() (broken map[uint64]bool, tries int) {
+	broken = map[uint64]bool{}
 	for i := range f.h.Ops {
 		if in, deploys := f.h.Ops[i].In.(p.Deploy); deploys && due(in) == trap && f.h.Ops[i].Out != nil {
 			tries++
@@ -382,6 +394,14 @@ func safeDeploy(f *facts) history.Result {
 			}
 		}
 	}
+	return broken, tries
+}
+
+func switchesInTime(f *facts) history.Result {
+	deployed, n := f.releases(), 0
+	for _, all := range deployed {
+		n += len(all)
+	}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		in, _ := op.In.(p.Invoke)
@@ -389,14 +409,12 @@ func safeDeploy(f *facts) history.Result {
 		if !returned {
 			continue
 		}
-		if broken[out.Version] || f.failed[out.Version] != "" {
-			return history.Refuted([]int{i}, "%s was served by release %d, which fails its test request and must never be served", describe(op), out.Version)
-		}
 		if c := newest(deployed[in.Tenant], op.Call-servedWithin); c.number > out.Version && f.unaffected(out.Pop, op.Return) {
 			return history.Refuted([]int{c.op, i}, "%s was served by release %d, but a later release had been acknowledged at %s",
 				describe(op), out.Version, judging.Seconds(c.at))
 		}
 	}
+	_, tries := f.brokenReleases()
 	r := history.Passed(
 		"edge servers switched to each of %d releases in time, and never served a release that failed its test", n)
 	return judging.Enough(judging.Enough(r, n, 5, "releases were deployed"), max(tries, len(f.failed)), 1, "releases failed their test")

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/edge"
 	"faultlab/labs/labstest"
@@ -18,6 +19,20 @@ var trial = labstest.Trial{
 }
 
 func TestEveryKnownBugIsCaught(t *testing.T) { trial.Bugs(t) }
+
+func TestBusyMachineDoesNotExcuseABrokenRelease(t *testing.T) {
+	run := trial.Do(t, labs.Options{Seed: 1, Time: 20 * time.Second, Nemesis: []string{"none"}, Bug: "deploy-untested"})
+	h := *run.History
+	h.Stalls = []history.Stall{{End: h.End}}
+	for _, g := range trial.Lab.Guarantees(run.Topology) {
+		if g.ID != "E7" {
+			continue
+		}
+		if r := g.Checker.Check(&h); r.Verdict != history.Fail {
+			t.Errorf("E7 is %s: %s", r.Verdict, r.Reason)
+		}
+	}
+}
 
 func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
