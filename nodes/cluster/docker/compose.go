@@ -17,6 +17,7 @@ import (
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker/holder"
 	"faultlab/nodes/cluster/internal/silent"
+	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/cluster/live"
 	"faultlab/nodes/internal/crashfs"
 )
@@ -46,6 +47,7 @@ type Compose struct {
 	sidecarImage string
 	can          holder.Abilities
 	clients      *clientLinks
+	waits        starve.Monitor // of the services, and of the sidecars that serve their files
 
 	lifetime   context.Context // ends at Close
 	end        context.CancelFunc
@@ -304,10 +306,12 @@ func (c *Compose) begin(durable bool) error {
 		if !s.powered() {
 			return nil
 		}
+		c.waits.Add(c.engine.localPid(ctx, s.sidecar.container))
 		_, err := s.sidecar.Do(ctx, holder.Request{Save: durable || mode == crashfs.Ext4, Ail: ptr(powerfsFaults(s.disk, c.forgets()))})
 		return err
 	})
 	c.Loop.Begin()
+	c.background.Go(func() { c.waits.Run(c.Elapsed, c.lifetime.Done()) })
 	c.mu.Lock()
 	c.begun = true
 	c.mu.Unlock()
@@ -316,6 +320,10 @@ func (c *Compose) begin(durable bool) error {
 	}
 	return nil
 }
+
+// Stalls returns the intervals in which the machine was overloaded, in time order: lab was suspended, or a container waited
+// for a CPU. Containers are measured only if lab can see their processes, which excludes an engine in a virtual machine.
+func (c *Compose) Stalls() [][2]time.Duration { return c.waits.Stalls(c.Loop.Stalls()) }
 
 // forgets reports whether the disks should acknowledge an fsync without making the data durable.
 func (c *Compose) forgets() bool { return c.spec.Settings[nodes.Fsync] == nodes.Ignored }

@@ -221,6 +221,10 @@ func (c *Compose) follow(s *service, output client.HijackedResponse) {
 	c.mu.Lock()
 	s.process, s.wanted, s.paused = p, true, false
 	c.mu.Unlock()
+	c.background.Go(func() {
+		defer c.waits.Add(c.engine.localPid(c.lifetime, id))()
+		<-p.over
+	})
 	drained := make(chan struct{})
 	c.background.Go(func() {
 		defer close(drained)

@@ -406,6 +406,16 @@ networks: {default: {name: same, ipam: {config: [{subnet: 10.213.8.0/24}]}}}
 	}
 }
 
+// The quota lets a child of the first process run for 10% of the time.
+func TestComposeThrottledServiceCausesStalls(t *testing.T) {
+	needShell(t, true)
+	s := up(t, t.TempDir(), `
+services:
+  slow: {image: shell-standin, cpus: 0.1, command: [sh, -c, "(while :; do :; done) & wait"]}
+`, docker.ComposeOptions{})
+	s.until("a stall that is not lab's own", func() bool { return !slices.Equal(s.Stalls(), s.Loop.Stalls()) })
+}
+
 func TestComposeRunEndsWithAnErrorIfASidecarDies(t *testing.T) {
 	needShell(t, false)
 	s := up(t, t.TempDir(), `services: {a: {<<: *idle, volumes: ["/data"]}}`, docker.ComposeOptions{})

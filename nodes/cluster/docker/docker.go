@@ -214,6 +214,9 @@ func (c *Cluster) Run(until time.Duration) error {
 	return err
 }
 
+// Stalls returns the intervals in which the machine was overloaded; see [Compose.Stalls].
+func (c *Cluster) Stalls() [][2]time.Duration { return c.containers.Stalls() }
+
 // Close stops all nodes, saves their disks (see SaveDisks), and removes everything that the cluster started. It is idempotent.
 func (c *Cluster) Close() error {
 	if c == nil || c.closed {

@@ -115,7 +115,7 @@ func (f *Foreign) Close() error {
 	return f.c.Close()
 }
 
-// Stalls returns the intervals in which the event loop was stalled, as Cluster.Stalls does.
+// Stalls returns the intervals in which the machine was overloaded, as Cluster.Stalls does.
 func (f *Foreign) Stalls() [][2]time.Duration { return f.c.Stalls() }
 
 // Opaque marks the cluster as one in which faults cannot target individual messages between nodes.

@@ -45,6 +45,7 @@ type child struct {
 	c    *Cluster
 	m    *member
 	cmd  *exec.Cmd
+	pid  int
 	mark string // in the environment of all its descendants
 	in   *os.File
 	out  *os.File
@@ -120,6 +121,7 @@ func (c *Cluster) spawn(m *member, program []string, mark string) (*child, error
 	if err := k.cmd.Start(); err != nil {
 		return fail(explainStartError(cause(err)))
 	}
+	k.pid = k.cmd.Process.Pid
 	for _, f := range theirs {
 		f.Close()
 	}
@@ -163,14 +165,16 @@ const leftTime = time.Second
 
 // reap waits for the process to exit, and then kills its descendants; [sweep] says which it finds.
 func (k *child) reap(stderr *os.File, read, heard <-chan struct{}) {
+	unmonitor := k.c.waits.Add(k.pid)
 	state, err := k.cmd.Process.Wait()
+	unmonitor()
 	switch {
 	case err != nil:
 		k.exit, k.code = err.Error(), -1
 	default:
 		k.exit, k.code = strings.Replace(state.String(), "exit status", "status", 1), state.ExitCode()
 	}
-	signalGroup(k.cmd.Process.Pid, kill)
+	signalGroup(k.pid, kill)
 	k.c.cell.clear(k.m.dir) // first, since it kills all at once; a fork bomb outruns sweep
 	sweep(k.mark+"\x00", k.m.dir)
 	limit := time.Now().Add(leftTime)
@@ -187,7 +191,7 @@ func (k *child) reap(stderr *os.File, read, heard <-chan struct{}) {
 }
 
 // kill kills the process and its group immediately. Descendants that left the group are killed soon afterwards.
-func (k *child) kill() { signalGroup(k.cmd.Process.Pid, kill) }
+func (k *child) kill() { signalGroup(k.pid, kill) }
 
 // stop prevents further writes to the process.
 func (k *child) stop() {

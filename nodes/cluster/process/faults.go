@@ -105,7 +105,7 @@ func (c *Cluster) Pause(_ context.Context, id nodes.ID) error {
 	m.paused = true
 	c.trace(nodes.Action{Kind: nodes.ActionPause, Node: id})
 	m.child.signal(stop)
-	pid := m.child.cmd.Process.Pid
+	pid := m.child.pid
 	c.confirm(func() bool { return halted(pid) }) // a process on another processor could still reply before it stops
 	return nil
 }
@@ -125,7 +125,7 @@ func (c *Cluster) Resume(_ context.Context, id nodes.ID) error {
 
 // signal signals the process, its group, and its descendants that left the group.
 func (k *child) signal(s signal) {
-	pid := k.cmd.Process.Pid
+	pid := k.pid
 	signalGroup(pid, s)
 	signalStrays(k.mark+"\x00", pid, s)
 }

@@ -37,9 +37,6 @@ type member struct {
 	slow   int           // seconds in which it read nothing although lines were queued
 	taken  uint64        // completed writes to it, as of one second ago
 
-	waited  wait // its time spent waiting for a processor
-	starved bool // it waited too long in the last second
-
 	unread []*tracedMessage // messages written to its input while it was paused
 
 	kept []stored // the files of its folder, once the cluster is closed
@@ -145,7 +142,7 @@ func (m *member) startFailed(life uint64, err error) {
 // sendInit sends init. A built-in node first receives its active faults.
 func (m *member) sendInit(k *child) {
 	topology := m.c.spec.Topology
-	m.meter = starve.Watch(k.cmd.Process.Pid)
+	m.meter = starve.Watch(k.pid)
 	if m.c.own {
 		k.say(labName, 1, host.Ctl{Skew: &m.own.skew, Disk: &m.own.disk})
 		k.say(labName, 2, host.Init{
@@ -283,12 +280,11 @@ func (m *member) lastWords() string {
 // watch checks once per second that each node still reads its input. Nodes that a fault has stopped are exempt.
 func (c *Cluster) watch() {
 	c.After(watchEvery, c.watch)
-	c.lookAtWaits()
 	if c.Elapsed()-c.Now() > watchEvery/2 {
 		return // a loop that is catching up calls watch in quick succession, and nodes have no time to read in between
 	}
 	for _, m := range c.members {
-		if m.child == nil || m.paused || m.starved || m.child.behind.Load() {
+		if m.child == nil || m.paused || m.child.behind.Load() || c.waits.Starved(m.child.pid) {
 			m.slow = 0
 			continue
 		}

@@ -84,13 +84,15 @@ type Cluster struct {
 	closed  bool
 	gone    chan struct{} // closed by Close
 
-	looking bool               // a measurement of processor waits is running
-	looked  time.Duration      // the time of the last such measurement
-	starved [][2]time.Duration // the intervals in which a node waited too long for a processor
+	waits starve.Monitor
 }
 
 // Carried returns how many messages members have sent to other members.
 func (c *Cluster) Carried() uint64 { return c.carried }
+
+// Stalls returns the intervals in which the machine was overloaded, in time order: the lab was suspended, or a node waited
+// for a processor.
+func (c *Cluster) Stalls() [][2]time.Duration { return c.waits.Stalls(c.Loop.Stalls()) }
 
 // A call is a request that waits for its first reply or its timeout.
 type call struct {
@@ -208,6 +210,7 @@ func (c *Cluster) bringUp() error {
 		b.At = 0
 	}
 	c.After(watchEvery, c.watch)
+	go c.waits.Run(c.Elapsed, c.gone)
 	return nil
 }
 
@@ -281,7 +284,7 @@ func (c *Cluster) end() {
 	late := time.After(endTimeout)
 	for _, m := range c.members {
 		if m.child != nil {
-			signalGroup(m.child.cmd.Process.Pid, end)
+			signalGroup(m.child.pid, end)
 		}
 	}
 	for _, m := range c.members {

@@ -15,13 +15,20 @@ const (
 // A usage is the time that one thread has spent on a CPU, and waiting for one.
 type usage struct{ ran, waited time.Duration }
 
-// Waited returns the total time that the threads of a process have waited for a CPU, or 0 if the kernel does not report it.
-func Waited(pid int) (sum time.Duration) {
-	for _, u := range threads(pid, false) {
-		sum += u.waited
+// since returns the total usage of the threads between two samples, and the longest wait of one thread.
+func since(before, after map[int]usage) (total usage, longest time.Duration) {
+	for id, u := range after {
+		waited := max(0, u.waited-before[id].waited)
+		total.ran += max(0, u.ran-before[id].ran)
+		total.waited += waited
+		longest = max(longest, waited)
 	}
-	return sum
+	return total, longest
 }
+
+// lost returns how much of the elapsed time threads with this total usage lost. CPU time is never lost, so a process whose
+// own threads compete for the CPUs is not starved.
+func (u usage) lost(elapsed time.Duration) time.Duration { return max(0, min(u.waited, elapsed-u.ran)) }
 
 // A Meter measures the time available to a process and its descendants, excluding time lost to a busy machine.
 type Meter struct {
@@ -64,7 +71,7 @@ func (m *Meter) Stop() {
 func (m *Meter) Had() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	now, current := time.Now(), threads(m.pid, true)
+	now, current := time.Now(), threads(m.pid)
 	m.had += usable(now.Sub(m.sampled), m.seen, current)
 	m.sampled, m.seen = now, current
 	return m.had
@@ -76,17 +83,11 @@ func Reason(timeout, had time.Duration) string {
 	return fmt.Sprintf("did not answer init within %s, but the machine was too busy and left it only %.1f s", timeout, had.Seconds())
 }
 
-// usable returns how much of the time between two samples the threads could use. CPU time always counts, so a process
-// whose own threads compete for the CPUs is not starved.
+// usable returns how much of the time between two samples the threads could use.
 func usable(elapsed time.Duration, before, after map[int]usage) time.Duration {
-	var ran, waited time.Duration
-	for id, u := range after {
-		ran += max(0, u.ran-before[id].ran)
-		waited += max(0, u.waited-before[id].waited)
-	}
-	lost := waited
+	total, _ := since(before, after)
 	if late := elapsed - interval; late > stall {
-		lost = max(lost, late)
+		total.waited = max(total.waited, late)
 	}
-	return min(elapsed, max(ran, elapsed-lost))
+	return elapsed - total.lost(elapsed)
 }

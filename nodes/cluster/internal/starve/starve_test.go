@@ -28,7 +28,7 @@ func TestOnlyTimeLostToTheMachineIsDeducted(t *testing.T) {
 }
 
 func TestThreadsOfChildProcessesAreMeasured(t *testing.T) {
-	if _, err := os.Stat("/proc/thread-self/children"); err != nil || Waited(os.Getpid()) == 0 {
+	if _, err := os.Stat("/proc/thread-self/children"); err != nil || len(threads(os.Getpid())) == 0 {
 		t.Skip("this kernel does not report children or waiting times")
 	}
 	child := exec.Command("sleep", "60")
@@ -37,9 +37,7 @@ func TestThreadsOfChildProcessesAreMeasured(t *testing.T) {
 	}
 	defer child.Wait()
 	defer child.Process.Kill()
-	for _, descendants := range []bool{false, true} {
-		if _, found := threads(os.Getpid(), descendants)[child.Process.Pid]; found != descendants {
-			t.Errorf("with descendants %t, the child was found: %t", descendants, found)
-		}
+	if _, found := threads(os.Getpid())[child.Process.Pid]; !found {
+		t.Error("the child was not found")
 	}
 }

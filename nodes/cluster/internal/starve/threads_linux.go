@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// threads returns the usage of each thread of a process by thread id, and optionally that of its descendants' threads.
-func threads(pid int, descendants bool) map[int]usage {
+// threads returns the usage of each thread of a process and of its descendants, by thread id.
+func threads(pid int) map[int]usage {
 	all := map[int]usage{}
 	for queue := []string{strconv.Itoa(pid)}; len(queue) > 0; queue = queue[1:] {
 		tasks := "/proc/" + queue[0] + "/task/"
@@ -19,11 +19,9 @@ func threads(pid int, descendants bool) map[int]usage {
 				id, _ := strconv.Atoi(task.Name())
 				all[id] = usage{ran: nanoseconds(fields[0]), waited: nanoseconds(fields[1])}
 			}
-			if descendants {
-				text, _ = os.ReadFile(tasks + task.Name() + "/children")
-				for _, child := range bytes.Fields(text) {
-					queue = append(queue, string(child))
-				}
+			text, _ = os.ReadFile(tasks + task.Name() + "/children")
+			for _, child := range bytes.Fields(text) {
+				queue = append(queue, string(child))
 			}
 		}
 	}

@@ -3,4 +3,4 @@
 package starve
 
 // threads returns nil: only Linux reports how long a thread waited for a CPU.
-func threads(int, bool) map[int]usage { return nil }
+func threads(int) map[int]usage { return nil }
