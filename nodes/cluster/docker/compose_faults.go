@@ -212,7 +212,7 @@ func (c *Compose) cutPower(ids []nodes.ID) error {
 	if err != nil {
 		return err
 	}
-	// The links are cut first, so that the services vanish at once, and no peer sees their connections close.
+	// The links are cut before the kill, so that the services vanish at once, and no peer sees their connections close.
 	cut := &harm{quality: nodes.Quality{Cut: true}}
 	for _, s := range all {
 		s.diskHit = true
@@ -223,7 +223,10 @@ func (c *Compose) cutPower(ids []nodes.ID) error {
 			}
 		}
 	}
-	return errors.Join(c.addHarm(cut), c.operate("power loss of", ids, func(ctx context.Context, s *service) error {
+	if len(cut.links) > 0 {
+		err = c.freeze(all) // the kill must follow even after an error, or a service would stay paused
+	}
+	return errors.Join(err, c.addHarm(cut), c.operate("power loss of", ids, func(ctx context.Context, s *service) error {
 		if err := c.kill(ctx, s); err != nil {
 			return err
 		}
@@ -238,6 +241,23 @@ func (c *Compose) cutPower(ids []nodes.ID) error {
 		}
 		return c.tear(ctx, s)
 	}), c.removeHarm(cut))
+}
+
+// freeze pauses services before a power loss cuts their links. Otherwise they would idle between the cut and the kill, and
+// sync the writes that they acknowledged too early. A pause lets a blocked fsync finish, so freeze skips the services whose
+// fsyncs a fault may be holding back.
+func (c *Compose) freeze(all []*service) error {
+	var ids []nodes.ID
+	c.mu.Lock()
+	for _, s := range all {
+		if !s.watch.gated && s.disk.Slow == 0 {
+			ids = append(ids, s.id)
+		}
+	}
+	c.mu.Unlock()
+	return c.operate("power loss of", ids, func(ctx context.Context, s *service) error {
+		return c.setPaused(ctx, s, true)
+	})
 }
 
 // tear drops or tears the unsynced data of a service that is down. The caller holds s.operation.

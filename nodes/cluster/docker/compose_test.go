@@ -307,6 +307,27 @@ volumes: {data: {}, common: {}}
 	}
 }
 
+// A service that ran on after the cut of its links would be idle, and have time to sync.
+func TestComposeServiceIsFrozenBeforeAPowerLossCutsItsLinks(t *testing.T) {
+	needShell(t, true)
+	s := up(t, t.TempDir(), "services: {a: *idle, b: *idle}", docker.ComposeOptions{})
+	began := time.Now().Format(time.RFC3339Nano)
+	must(t, s.PowerLoss(t.Context(), []nodes.ID{"a"}))
+	events := dockerCLI(t, "events", "--since", began, "--until", time.Now().Format(time.RFC3339Nano),
+		"--filter", "event=pause", "--filter", "event=kill", "--format", `{{index .Actor.Attributes "faultlab.run"}} {{.Action}}`)
+	var actions []string
+	for line := range strings.Lines(events) {
+		if _, action, ours := strings.Cut(line, fmt.Sprint("-", os.Getpid(), " ")); ours {
+			actions = append(actions, strings.TrimSpace(action))
+		}
+	}
+	if !slices.Equal(actions, []string{"pause", "kill"}) {
+		t.Errorf("the engine's actions were %q", actions)
+	}
+	must(t, s.Boot(t.Context(), "a"))
+	s.want("a", "echo runs", "runs")
+}
+
 func TestComposeSettingsReachTheContainer(t *testing.T) {
 	needShell(t, false)
 	dir := t.TempDir()

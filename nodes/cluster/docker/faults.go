@@ -137,9 +137,9 @@ func (c *Cluster) Resume(ctx context.Context, id nodes.ID) error {
 	return c.tell("resume "+string(id), map[*member]host.Ctl{m: {}})
 }
 
-// PowerLoss cuts the power of the nodes at one instant, whether or not they run. It first blocks their traffic, then kills
-// them, and then drops or tears the data that no completed fsync covers. If a node does not exist, it returns an error and does
-// nothing.
+// PowerLoss cuts the power of the nodes at one instant, whether or not they run. It freezes them, blocks their traffic,
+// kills them, and then drops or tears the data that no completed fsync covers. If a node does not exist, it returns an error and
+// does nothing.
 func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 	return c.takeDown("power loss of", ids, func() error { return c.containers.cutPower(ids) })
 }
