@@ -79,3 +79,11 @@ func TestClientsKeepSendingWhileAFaultIsInjectedAndHealed(t *testing.T) {
 		})
 	}
 }
+
+func TestFinalReadsGetTheirTimeAfterASlowHeal(t *testing.T) {
+	p := Lab{}.phases(Options{Time: time.Minute, Real: true}, 0)
+	e := &engine{o: Options{Real: true}, cluster: &fake{now: p.end + time.Second}}
+	if got := e.finalTime(p); got != finalMax {
+		t.Errorf("the final reads get %s, want %s", got, finalMax)
+	}
+}

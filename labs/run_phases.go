@@ -80,6 +80,9 @@ func (p phases) recoveryEnd(healed, lost time.Duration) time.Duration {
 // finalTime returns the time limit of the final reads, which start now.
 func (e *engine) finalTime(p phases) time.Duration {
 	limit := min(finalMax, p.end-e.cluster.Now())
+	if e.o.Real && !p.bounded { // slow restarts on a busy machine must not use up the time of the reads
+		limit = finalMax
+	}
 	if r, slow := e.work.(SlowReader); slow && !p.bounded {
 		limit += max(0, r.FinalTime()-finalMax)
 	}
