@@ -96,6 +96,11 @@ func (o Outage) Check(h *history.History) history.Result {
 	if !o.Refuse {
 		a.Served, a.Writes = o.Requests.served(), o.Requests.Writes
 	}
+	if o.Refuse && o.Settle == 0 && len(h.Stalls) > 0 { // no time limit is involved, so no stall can explain a success
+		unstalled := *h
+		unstalled.Stalls = nil
+		return a.Check(&unstalled)
+	}
 	return a.Check(h)
 }
 

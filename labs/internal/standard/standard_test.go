@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nodes"
@@ -79,6 +80,17 @@ func TestStandardGuaranteesJudgeTheirOwnTimeAndClients(t *testing.T) {
 	} {
 		if r := c.guarantee.Checker.Check(served(usual, c.fault, c.fails)); r.Verdict != c.want {
 			t.Errorf("%s: %v, want %v: %s", c.name, r.Verdict, c.want, r.Reason)
+		}
+	}
+}
+
+func TestStallExcusesAForbiddenSuccessOnlyIfNodesGetTimeToNoticeTheFault(t *testing.T) {
+	h := served(nodes.Topology{}, history.Window{Kind: "partition"}, func(string, time.Duration) bool { return false })
+	h.Stalls = []history.Stall{{End: h.End}}
+	during := func(_ *history.History, f checker.Faults) (string, bool) { return "", len(f.Active) > 0 }
+	for settle, want := range map[time.Duration]history.Verdict{0: history.Fail, s: history.Undetermined} {
+		if r := (Outage{Scope: during, Refuse: true, Settle: settle}).Check(h); r.Verdict != want {
+			t.Errorf("with %s to notice the fault: %s (%s), want %s", settle, r.Verdict, r.Reason, want)
 		}
 	}
 }
