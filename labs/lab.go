@@ -286,7 +286,7 @@ type Client struct {
 // A Cluster is a running system: one event loop, on a simulated or real clock. It may have these optional methods:
 //   - Stalls() [][2]time.Duration, on real time, returns the start and end of each period in which the machine was too busy for
 //     the loop or a node, sorted by time.
-//   - Post(at time.Duration, f func()), on real time, is a timer that also fires while a fault is being injected or healed.
+//   - Post(at time.Duration, f func()), on real time, is a timer that also fires while a fault is injected or healed.
 //   - SaveDisks(dir string) error saves the nodes' disks. It is called after Close.
 //
 // The file run_capabilities.go declares these and the other optional methods.

@@ -34,7 +34,8 @@ type interruptible interface {
 	Within(ctx context.Context)
 }
 
-// A poster is a real-time cluster, on which it takes time to inject or heal a fault. The timers of After wait meanwhile.
+// A poster is a real-time cluster, on which it takes time to inject or heal a fault. The timers of After wait
+// meanwhile.
 type poster interface {
 	// Post calls f at the given cluster time, even while a fault is being injected or healed.
 	Post(at time.Duration, f func())

@@ -181,8 +181,9 @@ func (e *engine) startLoad() {
 	}
 }
 
-// sendAfter calls send, which starts a request, d from now. Unlike Cluster.After, it does not wait for a fault that is being
-// injected or healed, because that fault would then always hit an idle system. The function send must not inject faults.
+// sendAfter calls send, which starts a request, d from now. Unlike Cluster.After, it does not wait for a fault that is
+// being injected or healed, because that fault would then always hit an idle system. The function send must not inject
+// faults.
 func (e *engine) sendAfter(d time.Duration, send func()) {
 	if c, ok := e.cluster.(poster); ok {
 		c.Post(e.cluster.Now()+d, send)

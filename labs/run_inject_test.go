@@ -67,7 +67,8 @@ func TestClientsKeepSendingWhileAFaultIsInjectedAndHealed(t *testing.T) {
 				t.Fatal(err)
 			}
 			w := run.History.Windows[0]
-			if times := []time.Duration{w.Start, c.effects[0], w.Struck, w.Healing, c.effects[1], w.End}; !slices.IsSorted(times) {
+			times := []time.Duration{w.Start, c.effects[0], w.Struck, w.Healing, c.effects[1], w.End}
+			if !slices.IsSorted(times) {
 				t.Errorf("staggered %t: the window does not bound the kill and the boot: %v", staggered, times)
 			}
 			for at := w.Start; at < w.End; at += 100 * time.Millisecond {

@@ -375,7 +375,8 @@ func safeDeploy(known *labs.Facts[*facts]) checker.Checker {
 		broken, _ := f.brokenReleases()
 		for i := range h.Ops {
 			if out, ok := h.Ops[i].Out.(p.Returned); ok && (broken[out.Version] || f.failed[out.Version] != "") {
-				return history.Refuted([]int{i}, "%s was served by release %d, which fails its test request and must never be served",
+				return history.Refuted([]int{i},
+					"%s was served by release %d, which fails its test request and must never be served",
 					describe(&h.Ops[i]), out.Version)
 			}
 		}

@@ -131,8 +131,8 @@ func (r *reading) done(op *history.Op) {
 	}
 }
 
-// follow takes a payer's operation of the final phase, and the sizes of the logs that the payer has seen. The auditors must
-// read that far. After a write, they must find the end of each log again.
+// follow takes a payer's operation of the final phase, and the sizes of the logs that the payer has seen. The auditors
+// must read that far. After a write, they must find the end of each log again.
 func (r *reading) follow(op *history.Op, sizes map[string]uint64) {
 	for shard, size := range sizes {
 		r.longest[shard] = max(r.longest[shard], size)

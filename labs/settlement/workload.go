@@ -20,9 +20,9 @@ const (
 	recent = 8   // payments that a payer may repeat
 )
 
-// In the final phase, clients poll for changes that take time, such as the end of a payment or of another client's work. A
-// fast network would use up any number of requests before that. The later requests of a client are therefore spaced, so
-// that they last for 30 s on every runtime.
+// In the final phase, clients poll for changes that take time, such as the end of a payment or of another client's
+// work. A fast network would use up any number of requests before that. The later requests of a client are therefore
+// spaced, so that they last for 30 s on every runtime.
 const (
 	finalMax    = 600 // the most requests of one client
 	finalPrompt = 300 // the requests that it sends without a rest

@@ -321,8 +321,9 @@ func (c *Compose) begin(durable bool) error {
 	return nil
 }
 
-// Stalls returns the intervals in which the machine was overloaded, in time order: lab was suspended, or a container waited
-// for a CPU. Containers are measured only if lab can see their processes, which excludes an engine in a virtual machine.
+// Stalls returns the intervals in which the machine was overloaded, in time order: lab was suspended, or a container
+// waited for a CPU. Containers are measured only if lab can see their processes, which excludes an engine in a virtual
+// machine.
 func (c *Compose) Stalls() [][2]time.Duration { return c.waits.Stalls(c.Loop.Stalls()) }
 
 // forgets reports whether the disks should acknowledge an fsync without making the data durable.

@@ -243,9 +243,9 @@ func (c *Compose) cutPower(ids []nodes.ID) error {
 	}), c.removeHarm(cut))
 }
 
-// freeze pauses services before a power loss cuts their links. Otherwise they would idle between the cut and the kill, and
-// sync the writes that they acknowledged too early. A pause lets a blocked fsync finish, so freeze skips the services whose
-// fsyncs a fault may be holding back.
+// freeze pauses services before a power loss cuts their links. Otherwise they would idle between the cut and the kill,
+// and sync the writes that they acknowledged too early. A pause lets a blocked fsync finish, so freeze skips the
+// services whose fsyncs a fault may be holding back.
 func (c *Compose) freeze(all []*service) error {
 	var ids []nodes.ID
 	c.mu.Lock()

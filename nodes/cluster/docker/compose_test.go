@@ -314,7 +314,8 @@ func TestComposeServiceIsFrozenBeforeAPowerLossCutsItsLinks(t *testing.T) {
 	began := time.Now().Format(time.RFC3339Nano)
 	must(t, s.PowerLoss(t.Context(), []nodes.ID{"a"}))
 	events := dockerCLI(t, "events", "--since", began, "--until", time.Now().Format(time.RFC3339Nano),
-		"--filter", "event=pause", "--filter", "event=kill", "--format", `{{index .Actor.Attributes "faultlab.run"}} {{.Action}}`)
+		"--filter", "event=pause", "--filter", "event=kill",
+		"--format", `{{index .Actor.Attributes "faultlab.run"}} {{.Action}}`)
 	var actions []string
 	for line := range strings.Lines(events) {
 		if _, action, ours := strings.Cut(line, fmt.Sprint("-", os.Getpid(), " ")); ours {

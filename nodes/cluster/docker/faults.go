@@ -36,8 +36,8 @@ func (c *Cluster) each(doing string, ids []nodes.ID, f func(*member)) error {
 	return nil
 }
 
-// takeDown calls kill, which ends the processes of the nodes, unless one of them does not exist. The engine needs tens of
-// milliseconds to deliver the signal. The nodes get requests until then, so that they die under load.
+// takeDown calls kill, which ends the processes of the nodes, unless one of them does not exist. The engine needs tens
+// of milliseconds to deliver the signal. The nodes get requests until then, so that they die under load.
 func (c *Cluster) takeDown(doing string, ids []nodes.ID, kill func() error) error {
 	err := c.each(doing, ids, func(m *member) {
 		m.dying = cmp.Or(m.line, m.dying)
@@ -138,8 +138,8 @@ func (c *Cluster) Resume(ctx context.Context, id nodes.ID) error {
 }
 
 // PowerLoss cuts the power of the nodes at one instant, whether or not they run. It freezes them, blocks their traffic,
-// kills them, and then drops or tears the data that no completed fsync covers. If a node does not exist, it returns an error and
-// does nothing.
+// kills them, and then drops or tears the data that no completed fsync covers. If a node does not exist, it returns an
+// error and does nothing.
 func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 	return c.takeDown("power loss of", ids, func() error { return c.containers.cutPower(ids) })
 }

@@ -58,8 +58,8 @@ func (l *Loop) Elapsed() time.Duration {
 // Now returns the time of the current event, since the start of the cluster.
 func (l *Loop) Now() time.Duration { return l.now }
 
-// After calls f once, d from now (now, if d is negative), in the cluster's loop. The call waits while [Loop.Slowly] runs, so
-// that one fault does not start in the middle of another.
+// After calls f once, d from now (now, if d is negative), in the cluster's loop. The call waits while [Loop.Slowly]
+// runs, so that one fault does not start in the middle of another.
 func (l *Loop) After(d time.Duration, f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -135,8 +135,9 @@ func (l *Loop) Step(until time.Duration, timers bool, ended <-chan struct{}) boo
 }
 
 // Slowly runs f on another goroutine with a timeout, and returns its error. Meanwhile the loop handles its inbox but not the
-// timers of After, so that clients keep sending and replies keep their true times. Now is at most the real time at which f
-// starts, and afterwards at least the real time at which f returned. The two readings thus bound every effect of f.
+// timers of After, so that clients keep sending and replies keep their true times. Now is at most the real time at
+// which f starts, and afterwards at least the real time at which f returned. The two readings thus bound every effect
+// of f.
 func (l *Loop) Slowly(patience time.Duration, f func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()

@@ -100,8 +100,8 @@ func (k *child) parseControl(msg wire.Message) (func(), error) {
 	return nil, odd(fmt.Sprintf("sent %q to lab", msg.Type), "an event, a probe or a log line")
 }
 
-// tell sends a node a control message that sets its faults, and waits for the confirmation. A node that is down receives its
-// faults when it boots, and a paused node when it resumes.
+// tell sends a node a control message that sets its faults, and waits for the confirmation. A node that is down
+// receives its faults when it boots, and a paused node when it resumes.
 func (m *member) tell(ctl host.Ctl) {
 	k := m.child
 	if k == nil {

@@ -35,8 +35,8 @@ func (c *Cluster) lookUp(doing string, ids []nodes.ID) (all []*member, err error
 // effectTimeout is how long a fault waits for a process to exit, start, stop or confirm a control message.
 const effectTimeout = time.Second
 
-// confirm waits until a fault has taken effect, for at most effectTimeout, so that the fault's window includes that moment.
-// Clients keep sending meanwhile. The function effective is called outside the loop.
+// confirm waits until a fault has taken effect, for at most effectTimeout, so that the fault's window includes that
+// moment. Clients keep sending meanwhile. The function effective is called outside the loop.
 func (c *Cluster) confirm(effective func() bool) {
 	c.Slowly(effectTimeout, func(ctx context.Context) error {
 		for !effective() && ctx.Err() == nil {
@@ -55,7 +55,8 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// Kill sends SIGKILL to a node's process and all its descendants, and waits for their exit. The files in its folder survive.
+// Kill sends SIGKILL to a node's process and all its descendants, and waits for their exit. The files in its folder
+// survive.
 func (c *Cluster) Kill(ctx context.Context, id nodes.ID) error { return c.KillAll(ctx, []nodes.ID{id}) }
 
 // KillAll kills the nodes at once; see Kill.
@@ -76,8 +77,8 @@ func (c *Cluster) KillAll(_ context.Context, ids []nodes.ID) error {
 	return err
 }
 
-// Boot starts a node that is down, and waits until its process exists. It is a no-op if the node is running. It does not wait
-// for the reply to init: a node that does not reply in time counts as broken.
+// Boot starts a node that is down, and waits until its process exists. It is a no-op if the node is running. It does
+// not wait for the reply to init: a node that does not reply in time counts as broken.
 func (c *Cluster) Boot(ctx context.Context, id nodes.ID) error { return c.BootAll(ctx, []nodes.ID{id}) }
 
 // BootAll boots the nodes concurrently; see Boot.

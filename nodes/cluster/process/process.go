@@ -90,8 +90,8 @@ type Cluster struct {
 // Carried returns how many messages members have sent to other members.
 func (c *Cluster) Carried() uint64 { return c.carried }
 
-// Stalls returns the intervals in which the machine was overloaded, in time order: the lab was suspended, or a node waited
-// for a processor.
+// Stalls returns the intervals in which the machine was overloaded, in time order: the lab was suspended, or a node
+// waited for a processor.
 func (c *Cluster) Stalls() [][2]time.Duration { return c.waits.Stalls(c.Loop.Stalls()) }
 
 // A call is a request that waits for its first reply or its timeout.

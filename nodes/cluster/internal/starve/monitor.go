@@ -13,9 +13,9 @@ const (
 	starvedShare = 5 // a process is starved if it lost more than 1/starvedShare of the time between two samples
 )
 
-// A Monitor records when the nodes of a run were starved. A node that waits for a CPU is late through no fault of its own.
-// Linux counts that time for each thread, including the time in which a CPU quota throttles the thread's cgroup. The
-// Monitor therefore works for processes and containers alike, with any cgroup version.
+// A Monitor records when the nodes of a run were starved. A node that waits for a CPU is late through no fault of its
+// own. Linux counts that time for each thread, including the time in which a CPU quota throttles the thread's cgroup.
+// The Monitor therefore works for processes and containers alike, with any cgroup version.
 //
 // The zero Monitor is ready for use, and its methods may be called from any goroutine.
 type Monitor struct {
@@ -30,7 +30,8 @@ type process struct {
 	starved bool
 }
 
-// Add monitors a process and its descendants until remove is called. The pid 0 stands for a process that is not visible.
+// Add monitors a process and its descendants until remove is called. The pid 0 stands for a process that is not
+// visible.
 func (m *Monitor) Add(pid int) (remove func()) {
 	p := &process{threads: threads(pid)}
 	m.mu.Lock()
@@ -67,8 +68,8 @@ func (m *Monitor) Run(now func() time.Duration, stop <-chan struct{}) {
 	}
 }
 
-// record takes the usage of each process's threads at the time to. The previous sample was taken at the time from, which is
-// negative if there was none. A stall ends at the time to, and is as long as the greatest loss of a process.
+// record takes the usage of each process's threads at the time to. The previous sample was taken at the time from,
+// which is negative if there was none. A stall ends at the time to, and is as long as the greatest loss of a process.
 func (m *Monitor) record(from, to time.Duration, sample map[int]map[int]usage) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -26,8 +26,8 @@ func since(before, after map[int]usage) (total usage, longest time.Duration) {
 	return total, longest
 }
 
-// lost returns how much of the elapsed time threads with this total usage lost. CPU time is never lost, so a process whose
-// own threads compete for the CPUs is not starved.
+// lost returns how much of the elapsed time threads with this total usage lost. CPU time is never lost, so a process
+// whose own threads compete for the CPUs is not starved.
 func (u usage) lost(elapsed time.Duration) time.Duration { return max(0, min(u.waited, elapsed-u.ran)) }
 
 // A Meter measures the time available to a process and its descendants, excluding time lost to a busy machine.
