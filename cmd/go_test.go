@@ -266,7 +266,7 @@ func TestBuildGoTestWhoseOpenRegressionExcusesOnlyItsSignature(t *testing.T) {
 	put(t, file, open)
 	put(t, source, "// The lines have moved.\n\n"+contents(t, source))
 	goLab(t, search+" -shuffle on", Held, "1 known to fail", "-shuffle is ignored")
-	goLab(t, "regress regress --on docker --bug b --bin ./n", Held, "breaks still", "--on is ignored", "--bug is ignored")
+	goLab(t, "regress regress --on docker --bug b --bin ./n", Held, "breaks still", "ignored --bin, --bug, --on")
 	for failure, signature := range map[string]string{
 		"error": `TestOrder/error: got want, at t.Errorf("got %d, want %d", first, 0) #2`,
 		"panic": "TestOrder/crash: known.TestOrder: the database is gone",

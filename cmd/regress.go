@@ -227,7 +227,7 @@ func (a *app) checkedRegression(ctx context.Context, name string, overrides map[
 		r.warnings = append(r.warnings, goTestWarnings(r, f)...)
 		return r, nil
 	}
-	r.warnings = ignored("it applies only to another kind of regression", map[string]bool{
+	r.warnings = ignored("not applicable to this kind of regression", map[string]bool{
 		"--set":             len(f.set) > 0 && len(r.Compose) == 0,
 		"the field date":    r.Date != "" && len(r.Compose) == 0,
 		"the field package": r.Package != "",

@@ -126,7 +126,7 @@ func (a *app) knownGoTests(paths []string) (func(dir, test string) labs.Known, e
 // goTestWarnings returns sentences about the flags and fields that the regression of a Go test does not use.
 func goTestWarnings(r *regressionRun, f *regressFlags) []string {
 	warnings := r.goTest.Ignored()
-	warnings = append(warnings, ignored("it does not apply to a Go test, which runs in the simulator", map[string]bool{
+	warnings = append(warnings, ignored("not applicable to a Go test, which runs in the simulator", map[string]bool{
 		"--on": f.on != "", "--bug": f.bug != "", "--bin": f.bin != "", "--check": f.check != nil, "--set": len(f.set) > 0,
 		"the field faults": r.Faults != nil, "the field compose": r.Compose != nil, "the field test": r.Test != nil,
 	})...)
@@ -152,7 +152,7 @@ func (a *app) goTestOptions(name string, r *regressionRun, hostAccess bool) (o g
 	if o, err = f.parse(a.goTestCommand(f), append(args, r.Args...)); err != nil {
 		return o, usage.Errorf("%w", err)
 	}
-	r.warnings = ignored("it cannot be in the field args", map[string]bool{
+	r.warnings = ignored("not applicable in the field args", map[string]bool{
 		"--save": f.save != "", "--store": f.store.Dir != "", "--known": f.search.known != nil,
 		"--format": f.output.Formats != nil, "-C": o.Dir != "", "a package": o.Packages != nil,
 	})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -34,14 +35,14 @@ func (r *regressionRun) newResult(name, command string) regression.Result {
 	return regression.Result{File: name, Lab: r.Lab, Guarantee: r.Guarantee, Since: r.Holds, Command: command}
 }
 
-// ignored returns a sentence for each flag or field that was given, and has no effect for this reason.
-func ignored(reason string, given map[string]bool) (sentences []string) {
-	for _, name := range slices.Sorted(maps.Keys(given)) {
-		if given[name] {
-			sentences = append(sentences, name+" is ignored: "+reason)
-		}
+// ignored returns a warning that names the given flags and fields, which have no effect for this reason. It returns
+// nil if none was given.
+func ignored(reason string, given map[string]bool) []string {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(given)), func(name string) bool { return !given[name] })
+	if len(names) == 0 {
+		return nil
 	}
-	return sentences
+	return []string{"ignored " + strings.Join(names, ", ") + ": " + reason}
 }
 
 // warn prints a warning on standard error.
