@@ -29,17 +29,18 @@ func TestLoopOfSystemCallsReachesALimit(t *testing.T) {
 	}
 }
 
-func TestPausesAndInputAllowMoreSystemCalls(t *testing.T) {
+func TestPausesInputAndNewFilesAllowMoreSystemCalls(t *testing.T) {
 	const work = `-e "/ready" for 1..500;`
 	perl := func(id nodes.ID, script string) Service { return ordinary(id, "perl", "-MSocket", "-e", script) }
 	c := startWith(t, nodes.Spec{Seed: 1}, Options{callLimit: smallCallLimit},
 		perl("pauses", `for (1..20) {`+work+` sleep 1 }`),
+		perl("loader", `for $name ((glob "/usr/bin/*")[1..20]) { open F, $name;`+work+`}`),
 		perl("server", `socket S, AF_INET, SOCK_DGRAM, 0; bind S, sockaddr_in(7, INADDR_ANY);
 			for (1..20) { recv S, $m, 1, 0;`+work+`}`),
 		perl("client", `sleep 1; socket S, AF_INET, SOCK_DGRAM, 0; connect S, sockaddr_in(7, inet_aton("server"));
 			for (1..40) { send S, "x", 0; select undef, undef, undef, 0.001 }`))
 	c.runFor(time.Minute)
-	for _, id := range []nodes.ID{"pauses", "server"} {
+	for _, id := range []nodes.ID{"pauses", "loader", "server"} {
 		if exit := c.runToExit(id); exit.Status != 0 {
 			t.Errorf("%s: %+v\n%s", id, exit, c.output(id))
 		}

@@ -22,6 +22,10 @@ type callBudget struct {
 // NoteInput records that another machine or lab has sent the machine a message, which may cause work.
 func (m *Machine) NoteInput() { m.budget.excess = max(m.budget.excess-callsPerInput, 0) }
 
+// NoteProgress records that a program has done something that no loop can repeat, such as loading another file of its
+// image. Erlang makes 500,000 calls without a pause while it loads a server.
+func (m *Machine) NoteProgress() { m.budget.excess = 0 }
+
 // CountCall records a system call of the process. It ends the process with a [Limit] if the machine has made too many.
 // It must not be called from a handler.
 func (p *Process) CountCall(number int) {
