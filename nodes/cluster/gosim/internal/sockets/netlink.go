@@ -3,6 +3,7 @@
 package sockets
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"golang.org/x/sys/unix"
@@ -94,6 +95,8 @@ func (s *netlinkSocket) send(c *kernel.Call, m message) (int, error) {
 		s.lookUp(request, unix.RTM_NEWLINK, body, view.findLink)
 	case request.Type == unix.RTM_GETROUTE:
 		s.lookUp(request, unix.RTM_NEWROUTE, body, view.findRoute)
+	case request.Type == unix.RTM_NEWLINK && bytes.Equal(body, make([]byte, unix.SizeofIfInfomsg)):
+		s.acknowledge(request, unix.EPERM) // ip link starts with this empty change, which a container refuses
 	default:
 		return 0, c.Unsupported(unix.EOPNOTSUPP, "netlink request %d with flags %#x", request.Type, request.Flags)
 	}

@@ -42,6 +42,9 @@ func (h *Host) tables() []kernel.Table {
 		{Name: "dev", Text: func() string { return deviceTable }},
 		{Name: "route", Text: h.routeTable},
 		{Name: "unix", Text: h.unixTable},
+		{Name: "snmp", Text: h.tcpCounters},
+		{Name: "sockstat", Text: func() string { return h.socketCounts(unix.AF_INET) }},
+		{Name: "sockstat6", Text: func() string { return h.socketCounts(unix.AF_INET6) }},
 		inet("tcp", unix.AF_INET, h.tcpRows), inet("tcp6", unix.AF_INET6, h.tcpRows),
 		inet("udp", unix.AF_INET, h.udpRows), inet("udp6", unix.AF_INET6, h.udpRows),
 		inet("raw", unix.AF_INET, none), inet("raw6", unix.AF_INET6, none),
@@ -125,6 +128,34 @@ func hexWords(address []byte) (text string) {
 		text += fmt.Sprintf("%08X", binary.LittleEndian.Uint32(word))
 	}
 	return text
+}
+
+func countRows(rows []inetRow, counts func(inetRow) bool) (n int) {
+	for _, r := range rows {
+		n += oneIf(counts(r))
+	}
+	return n
+}
+
+// socketCounts returns the text of sockstat or sockstat6, which ss -s reads.
+func (h *Host) socketCounts(family int) string {
+	tcp, udp := h.tcpRows(), h.udpRows()
+	inUse := func(r inetRow) bool { return r.family == family && r.state != unix.BPF_TCP_TIME_WAIT }
+	if family == unix.AF_INET6 {
+		return fmt.Sprintf("TCP6: inuse %d\nUDP6: inuse %d\n", countRows(tcp, inUse), countRows(udp, inUse))
+	}
+	waiting := countRows(tcp, func(r inetRow) bool { return r.state == unix.BPF_TCP_TIME_WAIT })
+	opened := countRows(tcp, func(r inetRow) bool { return r.number != 0 })
+	return fmt.Sprintf("sockets: used %d\nTCP: inuse %d orphan %d tw %d alloc %d mem 0\nUDP: inuse %d mem 0\n",
+		opened+len(udp)+len(h.unixSockets), countRows(tcp, inUse), len(tcp)-waiting-opened, waiting, len(tcp)-waiting,
+		countRows(udp, inUse))
+}
+
+// tcpCounters returns the one counter of /proc/net/snmp that ss -s reads.
+func (h *Host) tcpCounters() string {
+	return fmt.Sprintf("Tcp: CurrEstab\nTcp: %d\n", countRows(h.tcpRows(), func(r inetRow) bool {
+		return r.state == unix.BPF_TCP_ESTABLISHED || r.state == unix.BPF_TCP_CLOSE_WAIT
+	}))
 }
 
 func (h *Host) unixTable() string {
