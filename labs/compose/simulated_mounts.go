@@ -109,13 +109,14 @@ func (s *System) noteNestedMounts(mounts []gosim.Mount) {
 	for _, outer := range mounts {
 		for _, inner := range mounts {
 			if outer.Volume != "" && inner.Volume != outer.Volume && strings.HasPrefix(inner.Target, outer.Target+"/") {
-				s.noteOnce("the simulator shows the mount " + inner.Target + " at each path of the volume at " + outer.Target)
+				s.noteOnce(fmt.Sprintf("the simulator shows the mount %s at each path of the volume at %s",
+					inner.Target, outer.Target))
 			}
 		}
 	}
 }
 
-// tmpfsMount translates an entry of a service's key tmpfs. It also returns the options that the simulator does not apply.
+// tmpfsMount translates an entry of a service's key tmpfs. It also returns the options that are not applied.
 func tmpfsMount(entry string) (m gosim.Mount, ignored []string, err error) {
 	target, options, _ := strings.Cut(entry, ":")
 	m = gosim.Mount{Target: path.Join("/", target), Volatile: true}

@@ -53,7 +53,7 @@ func (f *File) IgnoredKeys(service string, runsImage bool) (ignored []string) {
 	return ignored
 }
 
-// warnWithoutEffect adds a warning for each key that would change what a service sees, but that neither runtime applies.
+// warnWithoutEffect warns of each key that would change what a service sees, but that neither runtime applies.
 func (l *loading) warnWithoutEffect(p *types.Project) {
 	warn := func(set bool, field string) {
 		if set {
@@ -92,7 +92,7 @@ func (l *loading) warnWithoutEffect(p *types.Project) {
 // warnFileAccess warns if a service sets the mode or the owner of a config or secret that is a file of the host.
 func (l *loading) warnFileAccess(ref types.FileReferenceConfig, file, field string) {
 	if file != "" && (ref.Mode != nil || ref.UID != "" || ref.GID != "") {
-		l.warn(l.documents.locate(field, ref.Source), "%s: as in Docker Compose, mode, uid and gid do not apply to %s, "+
-			"which comes from a file", field, ref.Source)
+		l.warn(l.documents.locate(field, ref.Source),
+			"%s: as in Docker Compose, mode, uid and gid do not apply to %s, which comes from a file", field, ref.Source)
 	}
 }

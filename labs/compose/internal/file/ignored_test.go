@@ -16,7 +16,8 @@ import (
 // Package compose runs compared.yaml on both runtimes.
 const fieldsFolder = "../../testdata/fields/"
 
-// unseen has the accepted fields whose effect no starting service can see, by the reason. A field covers those below it.
+// unseen has the accepted fields whose effect no starting service can see, by the reason. A field covers those
+// below it.
 var unseen = map[string]string{
 	"both runtimes get their images from the same code": "services.*.build services.*.pull_refresh_after",
 	"it describes the project to other tools": `services.*.annotations services.*.attach services.*.develop
@@ -26,10 +27,11 @@ var unseen = map[string]string{
 	"only Swarm or a command of docker compose uses it": `services.*.deploy.mode services.*.deploy.labels
 		services.*.deploy.placement services.*.deploy.update_config services.*.deploy.rollback_config
 		services.*.deploy.endpoint_mode services.*.ports.*.mode services.*.depends_on.*.restart networks.*.attachable`,
-	"each run has its own networks, volumes and copies": `networks.*.name networks.*.driver volumes.*.name configs.*.name
-		secrets.*.name services.*.volumes.*.consistency services.*.volumes.*.bind.selinux
+	"each run has its own networks, volumes and copies": `networks.*.name networks.*.driver volumes.*.name
+		configs.*.name secrets.*.name services.*.volumes.*.consistency services.*.volumes.*.bind.selinux
 		services.*.volumes.*.bind.propagation services.*.volumes.*.bind.recursive`,
-	"it concerns traffic with the outside":  "services.*.ports.*.host_ip services.*.ports.*.published networks.*.internal",
+	"it concerns traffic with the outside": `services.*.ports.*.host_ip services.*.ports.*.published
+		networks.*.internal`,
 	"only the simulator stops gracefully":   "services.*.stop_signal services.*.stop_grace_period",
 	"several networks get a warning":        "services.*.networks.*.priority",
 	"the simulator refuses it":              "volumes.*.external",
@@ -66,7 +68,8 @@ func sets(value any, pattern string) bool {
 	key, rest, _ := strings.Cut(pattern, ".")
 	switch value := value.(type) {
 	case []any:
-		return pattern == "" || key == "*" && slices.ContainsFunc(value, func(item any) bool { return sets(item, rest) })
+		inItem := func(item any) bool { return sets(item, rest) }
+		return pattern == "" || key == "*" && slices.ContainsFunc(value, inItem)
 	case map[string]any:
 		for name, child := range value {
 			if (key == "*" || key == name) && sets(child, rest) {
@@ -86,7 +89,8 @@ func loadFields(t *testing.T, name string) (tree any, notes []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := Load(t.Context(), []string{fieldsFolder + name}, Options{Simulated: true, Set: map[string]string{"image": "x"}})
+	options := Options{Simulated: true, Set: map[string]string{"image": "x"}}
+	f, err := Load(t.Context(), []string{fieldsFolder + name}, options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +126,8 @@ func TestEachAcceptedFieldIsComparedOnBothRuntimesOrHasANote(t *testing.T) {
 	for _, patterns := range unseen {
 		for pattern := range strings.FieldsSeq(patterns) {
 			before := len(fields)
-			fields = slices.DeleteFunc(fields, func(field string) bool { return strings.HasPrefix(field+".", pattern+".") })
+			covered := func(field string) bool { return strings.HasPrefix(field+".", pattern+".") }
+			fields = slices.DeleteFunc(fields, covered)
 			if len(fields) == before {
 				t.Errorf("%s is not an accepted field", pattern)
 			}

@@ -102,8 +102,8 @@ func (l *loading) plain(config any, field string) (value any) {
 	return value
 }
 
-// eachUnlisted calls visit for each key that is set in a value and that a table such as [accepted] does not list. pattern
-// and field name the key's parent.
+// eachUnlisted calls visit for each key that is set in a value and that a table such as [accepted] does not list.
+// pattern and field name the key's parent.
 func eachUnlisted(table map[string]string, value any, pattern, field string, visit func(pattern, field, key string)) {
 	switch value := value.(type) {
 	case []any:

@@ -45,8 +45,8 @@ type archive struct {
 	images    []candidate
 }
 
-// readArchive returns the image for this machine from an archive of either format, which may be compressed. The image is
-// valid until the cache is closed.
+// readArchive returns the image for this machine from an archive of either format, which may be compressed. The
+// image is valid until the cache is closed.
 func readArchive(ctx context.Context, c *cache, input io.Reader, variant string) (source, error) {
 	a, err := extract(ctx, c, input)
 	if errors.Is(err, tar.ErrHeader) || errors.Is(err, io.ErrUnexpectedEOF) {

@@ -73,7 +73,8 @@ func (fs *FS) mountAgain(m Mount, first *mounted) {
 	alias := fs.newVolume(top.magic, m.ReadOnly).newInode(top.mode)
 	alias.shows, alias.device = top, top.device
 	again := mounted{Mount: m, root: alias}
-	if top.readOnly && !m.ReadOnly && !strings.HasPrefix(m.Target, first.Target+"/") { // name files where they are written
+	// The inodes belong at a writable path, so that logs name a file as its writer does.
+	if top.readOnly && !m.ReadOnly && !strings.HasPrefix(m.Target, first.Target+"/") {
 		top.readOnly, alias.readOnly = false, true
 		first.root, again.root = alias, top
 		fs.attach(*first)
