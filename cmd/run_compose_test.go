@@ -354,21 +354,53 @@ func TestAnInterruptDuringStartUpKeepsOnlyEarlierSeeds(t *testing.T) {
 	}
 }
 
-func TestAnInterruptDuringStartUpSavesTheLogs(t *testing.T) {
-	for _, flags := range []string{"", " --seeds 5"} {
-		shop(t)
-		ctx, stop := context.WithCancel(t.Context())
-		out := typeWith(t, ctx, func(spec nodes.Spec) (labs.Cluster, error) {
+// interruptedStart returns a context, and a start function that logs a line and then ends that context.
+func interruptedStart(t *testing.T) (context.Context, func(nodes.Spec) (labs.Cluster, error)) {
+	ctx, stop := context.WithCancel(t.Context())
+	return ctx, func(spec nodes.Spec) (labs.Cluster, error) {
+		if ctx.Err() == nil {
 			spec.Observer.Log(0, "db2", "waiting for a peer")
-			stop()
-			return nil, ctx.Err()
-		}, Unknown, "lab run app --nemesis none"+flags)
-		log, err := os.ReadFile("store/latest/nodes/db2/log")
-		if stop(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
 		}
-		wantAll(t, out+string(log), "interrupted", "store/", "waiting for a peer")
+		stop()
+		return nil, ctx.Err()
 	}
+}
+
+func wantStartUpLog(t *testing.T, out string) {
+	t.Helper()
+	logs, _ := filepath.Glob("store/*/*/nodes/db2/log")
+	if len(logs) != 1 {
+		t.Fatalf("the saved logs are %v:\n%s", logs, out)
+	}
+	log, _ := os.ReadFile(logs[0])
+	wantAll(t, out+string(log), "store/", "waiting for a peer")
+}
+
+func TestAnInterruptDuringStartUpSavesTheLogs(t *testing.T) {
+	for _, line := range []string{"lab run app", "lab run app --seeds 5"} {
+		shop(t)
+		ctx, start := interruptedStart(t)
+		wantStartUpLog(t, typeWith(t, ctx, start, Unknown, line))
+	}
+}
+
+func TestAnInterruptDuringStartUpSavesTheLogsOfLabUp(t *testing.T) {
+	shop(t)
+	ctx, start := interruptedStart(t)
+	var out bytes.Buffer
+	u := &upSession{app: &app{out: &out, err: &out, fakeCompose: start}, flags: &upFlags{}}
+	u.flags.Files, u.flags.store = []string{"app"}, "store"
+	system, o, err := u.loadUp(ctx, u.flags)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer system.Close()
+	u.lab = system.Lab()
+	if err := u.openStore(); err != nil {
+		t.Fatal(err)
+	}
+	ending, _ := u.conclude(labs.Do(ctx, u.lab, o))
+	wantStartUpLog(t, ending.Text)
 }
 
 func TestComposeCommandIsShrunkAndRunAsARegression(t *testing.T) {

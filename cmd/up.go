@@ -257,7 +257,7 @@ func (u *upSession) conclude(run *labs.Run, failed error) (e serve.Ending, err e
 	case failed != nil:
 		err = abortedError(u.store, u.lab, failed)
 	case u.lab.Workload == nil || run.Stopped:
-		e.Text = u.lab.Name + " has been removed\n"
+		e.Text = u.lab.Name + " has been removed\n" + u.saveStartUpLogs(run)
 		if u.print(e.Text); u.lab.Workload != nil {
 			err = silentExit{Unknown} // it was ended before the workload began
 		}
@@ -280,6 +280,19 @@ func (u *upSession) conclude(run *labs.Run, failed error) (e serve.Ending, err e
 		e.Status, e.Text = exitStatus(err), e.Text+err.Error()+"\n"
 	}
 	return e, err
+}
+
+// saveStartUpLogs saves a run that was interrupted during start-up, if it has logs.
+// It returns a line for the user, or "".
+func (u *upSession) saveStartUpLogs(run *labs.Run) string {
+	if run.Cluster != nil || neverStarted(run) {
+		return ""
+	}
+	folder, err := u.store.Save(run, u.lab)
+	if err != nil {
+		return fmt.Sprintf("the logs could not be saved in %s: %v\n", u.store.Dir, usage.Cause(err))
+	}
+	return "logs: " + folder + "\n"
 }
 
 // report saves a judged run with its plan, prints it, and returns it as text.
