@@ -5,6 +5,7 @@ package examples_test
 import (
 	"encoding/json"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,7 +13,8 @@ import (
 	"faultlab/labs"
 )
 
-// The tests of this file run ordinary images in the simulator: make test-examples. Docker only builds the images.
+// The tests of this file run ordinary images in the simulator: make test-examples and make test-servers. Docker only
+// builds the images.
 
 // A simulatedImages is an example whose services run images.
 type simulatedImages struct {
@@ -111,5 +113,48 @@ func TestComposeSimulatedPostgreSQLFailureBecomesRegression(t *testing.T) {
 	p.contains(p.lab(failed, "explain", "--no-shrink", "--no-certainty", "--budget", "0.1"), "custom:failover starts")
 	if !p.catches("bug.yaml") {
 		t.Errorf("the regression file does not catch the lost writes:\n%s", p.read("bug.yaml"))
+	}
+}
+
+// slowDisksLosePower is a plan for Galera. The slow disks keep a periodic flush from saving the last commits by chance.
+const slowDisksLosePower = `
+format: 1
+faults:
+  - {kind: disk, form: slow, nodes: [db1, db2, db3], at: 2s, for: 3s, damage: {form: slow, delay: 3s}}
+  - {kind: power-loss, form: all, nodes: [db1, db2, db3], at: 4s, for: 2s}
+`
+
+// These systems need ss, /proc/net, chroot, timers on CPU time or rare socket options. Each runs one seed, whatever
+// LAB_SERVERS says, because a start of Galera or RabbitMQ takes about a minute.
+func TestServersInImagesFailOnlyWithAnUnsafeSetting(t *testing.T) {
+	if os.Getenv("LAB_SERVERS") == "" {
+		t.Skip("LAB_SERVERS is not set: make test-servers")
+	}
+	if exec.Command("docker", "info").Run() != nil {
+		t.Skip("*** SKIPPED: no Docker engine answers, so the images cannot be built")
+	}
+	const powerLoss = "--nemesis power-loss:all --time 6s --set "
+	const flush = "--plan plan.yaml --time 8s --set innodb_flush_log_at_trx_commit="
+	for _, e := range []simulatedImages{{
+		name: "haproxy", inTestdata: true,
+		unsafe: powerLoss + "sync=false", safe: powerLoss + "sync=true",
+	}, {
+		name: "mariadb-galera", prepare: func(p *project) { p.write("plan.yaml", slowDisksLosePower) },
+		unsafe: flush + "0", safe: flush + "1",
+	}, {
+		name: "rabbitmq", inTestdata: true,
+		unsafe: powerLoss + "queue=classic", safe: powerLoss + "queue=quorum",
+	}} {
+		t.Run(e.name, func(t *testing.T) {
+			skipWithoutPackagesOf(t, e.name)
+			t.Parallel()
+			p := e.newProject(t)
+			p.contains(p.lab(failed, simulatedRun(e.unsafe)...), "W1 violated")
+			output := p.lab(passed, simulatedRun(e.safe)...)
+			p.contains(output, "after power-loss of")
+			if strings.Contains(output, "does not support") {
+				t.Errorf("the system used a call that the simulator lacks:\n%s", output)
+			}
+		})
 	}
 }

@@ -137,7 +137,7 @@ func (p *project) command(name string, args ...string) *exec.Cmd {
 	c.Dir, c.WaitDelay = p.dir, time.Minute
 	c.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "TMPDIR="+p.tmp, "VIRTUAL_ENV=",
 		"POSTGRES_IMAGE=postgres-standin", "REDIS_IMAGE=redis-standin", "ETCD_IMAGE=etcd-standin", "PYTHON_IMAGE=python-standin",
-		"BASE_IMAGE=busybox-standin")
+		"BASE_IMAGE=busybox-standin", "MARIADB_IMAGE=mariadb-standin")
 	c.Env = append(c.Env, p.env...)
 	return c
 }

@@ -15,9 +15,11 @@ import (
 	"faultlab/labs/examples"
 )
 
-// containerPackages has, for each example on containers with regression files, the Debian packages of its stand-in image
-// and of its client's driver.
+// containerPackages has, for each example on containers with regression files and for some systems in testdata, the
+// Debian packages of its stand-in image and of its client's driver.
 var containerPackages = map[string][]string{
+	"haproxy":          {"haproxy", "iproute2", "python3"},
+	"rabbitmq":         {"rabbitmq-server", "python3-pika"},
 	"mariadb-galera":   {"mariadb-server", "python3-pymysql"},
 	"postgres-patroni": {"patroni", "python3-etcd", "postgresql", "etcd-server", "python3-psycopg"},
 	"postgres-replica": {"postgresql", "gosu", "python3-psycopg"},
@@ -38,7 +40,6 @@ func TestComposeTheTrackRecord(t *testing.T) {
 			t.Run(name+"/"+strings.TrimSuffix(path.Base(file), ".yaml"), func(t *testing.T) {
 				skipWithoutPackagesOf(t, name)
 				p := newExample(t, name)
-				p.write(".env", "MARIADB_IMAGE=mariadb-standin\n")
 				symptom, control := p.commentValue(file, "symptom"), p.commentValue(file, "control")
 
 				p.lab(failed, "regress", file, "--format", "json=broken.json")
@@ -67,7 +68,7 @@ func skipWithoutPackagesOf(t *testing.T, example string) {
 		}
 	}
 	if len(missing) > 0 {
-		t.Skipf("*** SKIPPED, THE TRACK RECORD OF %s: apt-get install %s", example, strings.Join(missing, " "))
+		t.Skipf("*** SKIPPED, THE TEST OF %s: apt-get install %s", example, strings.Join(missing, " "))
 	}
 }
 
