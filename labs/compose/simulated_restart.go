@@ -210,6 +210,7 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 // exitAtStart returns the error for a service that exited before the cluster was ready, or nil if start-up can
 // continue. For a Go service, the error includes the command line, because lab may have misread the first word of the command.
 func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
+	exit.Restarts = exit.Restarts && !e.RuntimeLimit // each restart would take as long to reach the limit again
 	err, ends := errors.AsType[*docker.StartError](s.exits.AtStart(s.id, exit))
 	if !ends {
 		return nil

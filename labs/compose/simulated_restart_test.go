@@ -19,3 +19,13 @@ func TestServerThatSpinsDuringStartUpHasNotCrashed(t *testing.T) {
 		}
 	}
 }
+
+func TestLimitOfTheSimulatorEndsStartUpDespiteARestartPolicy(t *testing.T) {
+	for _, limit := range []bool{true, false} {
+		s := &simulatedService{id: "db", plan: &servicePlan{}}
+		err := s.exitAtStart(docker.Exited{Status: 137, Restarts: true}, gosim.Exit{Crashed: true, RuntimeLimit: limit})
+		if (err != nil) != limit {
+			t.Errorf("at a limit: %t; the error is %v", limit, err)
+		}
+	}
+}

@@ -125,7 +125,7 @@ faults:
 `
 
 // These systems need ss, /proc/net, chroot, timers on CPU time or rare socket options. Each runs one seed, whatever
-// LAB_SERVERS says, because a start of Galera or RabbitMQ takes about a minute.
+// LAB_SERVERS says, because a run of Galera or RabbitMQ takes one or two minutes.
 func TestServersInImagesFailOnlyWithAnUnsafeSetting(t *testing.T) {
 	if os.Getenv("LAB_SERVERS") == "" {
 		t.Skip("LAB_SERVERS is not set: make test-servers")

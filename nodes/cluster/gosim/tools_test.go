@@ -15,7 +15,8 @@ func TestIPAndSSDescribeTheMachine(t *testing.T) {
 	c := start(t, 1, ordinary("n1", "sh", "-ec", `
 		perl -MIO::Socket -e '$s = IO::Socket::INET->new(LocalPort => 7000, Listen => 1); sleep' &
 		sleep 1
-		{ ip addr show eth0; ip link show lo; ip route; ip route get 192.0.2.1; ip neigh; ss -ltnp; ss -as; } | tr -s ' '`))
+		{ ip addr show eth0; ip link show lo; ip route; ip route get 192.0.2.1; ip neigh
+		ss -ltnp; ss -as; } | tr -s ' '`))
 	c.runToExit("n1")
 	for _, text := range []string{
 		"state UP", "inet 10.0.0.2/16 brd 10.0.255.255 scope global eth0", "default via 10.0.0.1 dev eth0",

@@ -2,8 +2,8 @@
 # It needs: apt-get install rabbitmq-server python3-pika
 set -eu
 lab image --package rabbitmq-server --tag rabbitmq-packages
-# Erlang searches the folders of all plugins for each module and each plugin, which takes most of a simulated start. The
-# image therefore lacks the plugins that the test does not use, and /beams, which compose.yaml puts first, has all modules.
+# Erlang searches the folders of all plugins for each module and each plugin, which takes most of a simulated start.
+# The image therefore lacks the unused plugins, and has all modules in /beams, which compose.yaml puts first.
 docker build --quiet --tag rabbitmq-standin - <<'END'
 FROM rabbitmq-packages
 RUN ln -s /usr/lib/rabbitmq/lib/*/plugins /plugins && cd /plugins && \

@@ -35,7 +35,7 @@ func (p *Process) CountCall(number int) {
 	b.excess = max(b.excess-int64(allowed), 0) + 1
 	if m.CallLimit > 0 && b.excess > m.CallLimit && !p.ended {
 		b.excess = 0
-		p.Fail(Limit(fmt.Sprintf("it reached the limit of %d system calls without a pause or input: %s seems to loop on %s",
-			m.CallLimit, p.Name, abi.CallName(number))))
+		const why = "it reached the limit of %d system calls without a pause or input: %s seems to loop on %s"
+		p.Fail(Limit(fmt.Sprintf(why, m.CallLimit, p.Name, abi.CallName(number))))
 	}
 }

@@ -113,8 +113,11 @@ func (s *netlinkSocket) dump(request unix.NlMsghdr, kind uint16, bodies [][]byte
 	s.reply(reply, pack(int32(0)))
 }
 
+// A finder returns the body of the reply to the body of a request.
+type finder func(request []byte) ([]byte, unix.Errno)
+
 // lookUp answers a request for one object.
-func (s *netlinkSocket) lookUp(request unix.NlMsghdr, kind uint16, body []byte, find func([]byte) ([]byte, unix.Errno)) {
+func (s *netlinkSocket) lookUp(request unix.NlMsghdr, kind uint16, body []byte, find finder) {
 	found, errno := find(body)
 	if errno == 0 {
 		s.reply(unix.NlMsghdr{Type: kind, Seq: request.Seq, Pid: s.port}, found)

@@ -48,8 +48,8 @@ func (v routeView) links() (bodies [][]byte) {
 
 func (v routeView) link(d device) []byte {
 	const stateUnknown, stateUp = 0, 6 // of RFC 2863
-	body := pack(unix.IfInfomsg{Type: d.kind, Index: d.index, Flags: d.flags},
-		textAttribute(unix.IFLA_IFNAME, d.name), attribute(unix.IFLA_MTU, d.mtu), attribute(unix.IFLA_ADDRESS, d.hardware))
+	body := pack(unix.IfInfomsg{Type: d.kind, Index: d.index, Flags: d.flags}, textAttribute(unix.IFLA_IFNAME, d.name),
+		attribute(unix.IFLA_MTU, d.mtu), attribute(unix.IFLA_ADDRESS, d.hardware))
 	if !v.detailed {
 		return body
 	}
@@ -81,7 +81,9 @@ func (v routeView) findLink(request []byte) ([]byte, unix.Errno) {
 // addresses returns the addresses of a family, or all of them.
 func (v routeView) addresses(family uint8) (bodies [][]byte) {
 	describe := func(family uint8, p netip.Prefix, index int32) []byte {
-		info := unix.IfAddrmsg{Family: family, Prefixlen: uint8(p.Bits()), Flags: unix.IFA_F_PERMANENT, Index: uint32(index)}
+		info := unix.IfAddrmsg{
+			Family: family, Prefixlen: uint8(p.Bits()), Flags: unix.IFA_F_PERMANENT, Index: uint32(index),
+		}
 		if index == loopbackIndex {
 			info.Scope = unix.RT_SCOPE_HOST
 		}

@@ -195,7 +195,8 @@ func (o *options) hint(which option) (value int, ok bool) {
 	return 0, false
 }
 
-// fixed returns the value of an option that the simulator supports only with its default. ok is false for other options.
+// fixed returns the value of an option that the simulator supports only with its default. ok is false for other
+// options.
 func fixed(which option) (value int, ok bool) {
 	switch which {
 	case option{unix.SOL_SOCKET, unix.SO_RCVLOWAT}:
