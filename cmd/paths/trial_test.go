@@ -77,7 +77,7 @@ func (tr *trial) command(bugName string, flags ...string) []string {
 	return slices.Concat(args, flags, tr.system(bugName))
 }
 
-// system returns the arguments that name a service or a node with a bug, for lab run and lab worker. They must come last.
+// system returns the last arguments of lab run and lab worker, which name a service or a node with a bug.
 func (tr *trial) system(bugName string) []string {
 	on := map[host]string{built: "sim", image: "sim", wasm: "sim", containers: "docker", processes: "process"}[tr.on]
 	switch {

@@ -77,8 +77,8 @@ func (w *workshop) executable(t *testing.T, program string, on host) string {
 	return path
 }
 
-// imageArchive writes an image in the format of docker save, and returns the path of the archive. The image has only the
-// program, which it starts with the given arguments.
+// imageArchive writes an image in the format of docker save, and returns the path of the archive. The image has only
+// the program, which it starts with the given arguments.
 func (w *workshop) imageArchive(t *testing.T, program, tag string, args ...string) string {
 	server, err := os.ReadFile(w.executable(t, program, image))
 	must(t, err)
