@@ -28,6 +28,9 @@ type Activity struct {
 	mostDown map[string]int // of one run, by kind of fault: the most nodes that one fault took down
 }
 
+// onAllNodes follows the kind of a fault that takes down the whole cluster. It is untried whenever its kind is.
+const onAllNodes = ":all"
+
 // plus returns the activity of both groups of runs. It returns nil if either is unknown.
 func (a *Activity) plus(b *Activity) *Activity {
 	if a == nil || b == nil {
@@ -42,8 +45,11 @@ func (a *Activity) plus(b *Activity) *Activity {
 	}
 	sum.DuringFaults.add(b.DuringFaults)
 	for _, name := range a.Untried {
-		if slices.Contains(b.Untried, name) {
+		switch {
+		case slices.Contains(b.Untried, name), slices.Contains(b.Untried, strings.TrimSuffix(name, onAllNodes)):
 			sum.Untried = append(sum.Untried, name)
+		case slices.Contains(b.Untried, name+onAllNodes):
+			sum.Untried = append(sum.Untried, name+onAllNodes)
 		}
 	}
 	return sum
@@ -163,17 +169,22 @@ func (s *Set) untriedFaults(lab Lab, o Options) (untried []string) {
 	}
 	guarantees, cluster := lab.Promises(topology, o.Demands), o.Subject.Unstarted()
 	for _, name := range candidates {
-		if slices.ContainsFunc(s.Struck, func(spec string) bool { return strings.HasPrefix(spec+":", name+":") }) {
-			if name != "kill" && name != "power-loss" || s.mostDown(name) >= len(ground.Topology.Members) {
-				continue
-			}
-			name += ":all"
+		struck := slices.ContainsFunc(s.Struck, func(spec string) bool { return strings.HasPrefix(spec+":", name+":") })
+		if struck && name != "kill" && name != "power-loss" {
+			continue
+		}
+		if struck {
+			name += onAllNodes
 		}
 		if lab.Workload == nil && slices.Contains([]string{"client-crash", "duplicate-submit", "lost-reply"}, name) {
 			continue // the run has no clients, which a cluster that has not started cannot tell
 		}
 		o.Nemesis = []string{name}
 		faults, _, err := schedule(lab, o, ground, cluster)
+		// The whole cluster does not include the services that are exempt from the fault.
+		if struck && len(faults) > 0 && s.mostDown(faults[0].Kind) >= len(faults[0].Nodes) {
+			continue
+		}
 		judges := func(g Guarantee) bool { return o.requires(g) && slices.ContainsFunc(faults, g.appliesUnder) }
 		if err == nil && len(faults) > 0 && (lab.Assertions != nil || slices.ContainsFunc(guarantees, judges)) {
 			untried = append(untried, name)

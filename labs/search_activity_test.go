@@ -40,6 +40,14 @@ func TestActivityCountsOnlyEffects(t *testing.T) {
 	}
 }
 
+func TestACrashOfAllNodesStaysUntriedIfNoPartTriedIt(t *testing.T) {
+	a := &Activity{Untried: []string{"kill", "power-loss:all"}}
+	b := &Activity{Untried: []string{"kill:all", "power-loss"}}
+	if got := a.plus(b).Untried; !reflect.DeepEqual(got, []string{"kill:all", "power-loss:all"}) {
+		t.Errorf("untried faults: %q", got)
+	}
+}
+
 func TestActivityOfPartsAddsUp(t *testing.T) {
 	var sum Sum
 	for _, part := range []Sum{
