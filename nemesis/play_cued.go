@@ -153,7 +153,7 @@ func (c *cuePlayer) leader() nodes.ID {
 }
 
 // assumed returns f with two nodes exchanged, so that its assumption holds. In a compose file, it exchanges only members
-// of the same quorums, so that the faults stay within each quorum's tolerance.
+// of the same quorums, so that a plan for one quorum stays in that quorum.
 func (c *cuePlayer) assumed(f Fault, leader nodes.ID) Fault {
 	g := c.t.Ground
 	if role, name, binds := strings.Cut(f.Assume, "="); binds {

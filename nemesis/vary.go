@@ -10,7 +10,7 @@ import (
 
 // Vary returns s with one to three mutations. A mutation changes the trigger, start or duration of a fault, removes or
 // repeats a fault, or adds an admin operation with its accompanying faults. New faults match the specs, can be injected
-// into the cluster, and take down no more nodes than their replica group tolerates.
+// into the cluster, and stay within the tolerance of g.Groups; see [Services] for a compose file.
 func Vary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, s Schedule) Schedule {
 	d := drill{seed: seedOf(r), g: g, specs: specs, cluster: cluster, over: over}
 	return d.vary(s)

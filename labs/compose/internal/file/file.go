@@ -76,7 +76,7 @@ type Settings struct {
 	Roles   map[string][]string `json:"roles,omitempty"`   // named lists of services, including those of replicas
 	Spare   []string            `json:"spare,omitempty"`   // no fault targets them; includes one-shot services
 	Exempt  map[string][]string `json:"exempt,omitempty"`  // by kind of fault, further services that it spares
-	Quorums [][]string          `json:"quorums,omitempty"` // groups of services of which faults leave a majority intact
+	Quorums [][]string          `json:"quorums,omitempty"` // groups of services of which the system needs a majority
 
 	Tolerated []string `json:"tolerated,omitempty"` // the faults that x-lab.tolerates adds to --nemesis all
 
