@@ -114,7 +114,7 @@ type Kind struct {
 
 	Signatures []string `json:"signatures,omitempty"` // sorted; see Run.Signatures
 	Cheapest   *Example `json:"cheapest,omitempty"`   // set if Signatures is
-	Doubted bool `json:"doubted,omitempty"` // see [Run.Doubted]
+	Doubted    bool     `json:"doubted,omitempty"`    // see [Run.Doubted]
 
 	Errors ErrorCounts `json:"errors,omitempty"` // the sum of Line.Errors
 }
