@@ -509,7 +509,7 @@ func (w *workload) final(c *labs.Client, d *debt) (labs.Request, bool) {
 		if w.operator.key != "" {
 			d.owe(w.layout, []string{w.operator.key})
 		}
-		if slices.Index(w.clients, c.ID) < len(w.regions) {
+		if w.funded && slices.Index(w.clients, c.ID) < len(w.regions) {
 			d.banks = append(d.banks, w.banks...)
 		}
 	}
