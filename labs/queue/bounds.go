@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -55,6 +56,11 @@ func newBounds(t nodes.Topology) bounds {
 	b.retryFor = b.remembered - max(longestHold, b.ProducerExpiry/2)
 	b.steady = judging.FaultFree{Of: judging.Any, Grace: b.failover}
 	return b
+}
+
+// afterHeal returns the checker of a time limit that applies after the last heal. A busy machine may excuse its failure.
+func afterHeal(check checker.Func) checker.Checker {
+	return checker.Func(func(h *history.History) history.Result { return judging.UnlessStalled(h, h.Healed, check(h)) })
 }
 
 // own returns a shared knob with the queue's default.

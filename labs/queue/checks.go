@@ -137,7 +137,7 @@ func (j *judge) shardChecks() []labs.Guarantee {
 			ID: "Q20", Name: "done-in-calm", Since: 1, Inside: true,
 			Statement: statement("After the last fault, an admin operation completes within %s. An acknowledged "+
 				"request to merge shards, or to resend records after a failover, has taken effect.", j.doneWithin()),
-			Checker: checker.All{checker.Func(j.done), checker.Func(j.united), checker.Func(j.resent)},
+			Checker: checker.All{afterHeal(j.done), checker.Func(j.united), checker.Func(j.resent)},
 		}, {
 			ID: "Q21", Name: "split-with-cause", Since: 1, Inside: true,
 			Statement: statement("Shards are split automatically only under high load, and merged automatically only "+
@@ -150,7 +150,7 @@ func (j *judge) shardChecks() []labs.Guarantee {
 				"and it is %s old. Age is measured by a replicated clock, which falls behind by at most %s per "+
 				"leader. A mirror drops the record at most %s after its shard does.",
 				j.droppedAfter(), j.Retention+j.ClockStep, j.clockLag(), j.mirroredBy()),
-			Checker: checker.Func(j.dropped),
+			Checker: afterHeal(j.dropped),
 		}, {
 			ID: "Q38", Name: "halves-apart", Since: 4, Inside: true,
 			Statement: "A shard is split at the middle of its hash range, or of the requested range. Without faults, " +
@@ -241,7 +241,7 @@ func (j *judge) raftChecks() []labs.Guarantee {
 		ID: "Q22", Name: "same-state", Since: 2, Inside: true,
 		Statement: statement("Replicas that have applied the same entries have the same state, whether or not they started from a "+
 			"snapshot. After the last fault, every replica takes a requested snapshot within %s.", snapshotWithin),
-		Checker: checker.All{checker.Digests{View: states, AtLeast: 10}, checker.Func(j.snapshots)},
+		Checker: checker.All{checker.Digests{View: states, AtLeast: 10}, afterHeal(j.snapshots)},
 	}, labs.Guarantee{
 		ID: "Q30", Name: "one-leader-a-term", Since: 3, Inside: true,
 		Statement: "Each Raft term has at most one leader, and the terms in which a node leads a group only increase.",

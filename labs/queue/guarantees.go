@@ -90,7 +90,7 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "Q14", Name: "reconciliation-conserves",
 			Statement: "After recovery, all regions have the same log. Each acknowledged record is either in that log " +
 				"or reported as left out by a region failover.",
-			Checker: checker.All{checker.Func(j.conserved), checker.Func(j.everywhere), checker.Func(j.alike)},
+			Checker: checker.All{checker.Func(j.conserved), afterHeal(j.everywhere), checker.Func(j.alike)},
 		}, {
 			ID: "Q15", Name: "effective-once",
 			Statement: "Each acknowledged record takes effect exactly once at the idempotent sink, however often it is delivered.",

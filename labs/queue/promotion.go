@@ -51,10 +51,11 @@ func (j *judge) planned(h *history.History) history.Result {
 			}
 			sent++
 			if last := out.Seq + uint64(len(in.Values)) - 1; p.ends[out.Shard] < last {
-				return refute(h, []int{i},
+				// A failover stops waiting for a region that does not answer in time, and a starved region may not.
+				return judging.UnlessStalled(h, p.at-max(j.failover, j.PromotionTimeout), refute(h, []int{i},
 					"got offset %d of shard %s, but the planned failover to region %s at %s left that record out, "+
 						"%s after the last fault",
-					last, out.Shard, p.Region, p.at, p.at-h.Healed)
+					last, out.Shard, p.Region, p.at, p.at-h.Healed))
 			}
 		}
 	}

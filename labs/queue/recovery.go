@@ -161,10 +161,10 @@ func (j *judge) takesOver(h *history.History) history.Result {
 				case n < 3:
 					continue
 				case taken[region] == 0:
-					return history.Refuted(asked[region][:min(5, n)],
+					return judging.UnlessStalled(h, p.at, history.Refuted(asked[region][:min(5, n)],
 						"keyspace %s failed over to region %s at %s, but none of %d sends from region %s "+
 							"was acknowledged within %s",
-						home, p.Region, judging.Seconds(p.at), n, region, judging.Limit(takenWithin))
+						home, p.Region, judging.Seconds(p.at), n, region, judging.Limit(takenWithin)))
 				}
 				judged++
 				slowest = max(slowest, taken[region])

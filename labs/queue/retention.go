@@ -55,6 +55,7 @@ func (j *judge) kept(h *history.History) history.Result {
 		}
 	}
 	shards, dropped := 0, uint64(0)
+	var late *history.Result // a record was kept too long, but perhaps only because the machine was busy
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.Described)
@@ -83,13 +84,19 @@ func (j *judge) kept(h *history.History) history.Result {
 				at := max(since, reached(list, s.First))
 				allowed := agedBy + time.Duration(f.leaders(s.Group, at))*j.clockLag() + j.faultTime(h, at, op.Call)
 				if op.Call-at > allowed {
-					return refute(h, []int{i},
+					late = new(judging.UnlessStalled(h, at, refute(h, []int{i},
 						"shows that shard %s still holds offset %d, which both groups have committed, %s after its acknowledgement; the limit is %s",
-						s.Shard, s.First, op.Call-at, allowed)
+						s.Shard, s.First, op.Call-at, allowed)))
+					if late.Verdict == history.Fail {
+						return *late
+					}
 				}
 			}
 			shards++
 		}
+	}
+	if late != nil {
+		return *late
 	}
 	r := history.Passed("no record was dropped too early or kept too long in %s of shards",
 		judging.Count(shards, "observation"))

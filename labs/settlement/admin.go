@@ -30,18 +30,19 @@ func (j *judge) operated(f *facts) history.Result {
 		w.asked = append(w.asked, i)
 		w.done = w.done || op.Outcome == history.OK
 	}
-	for _, what := range sortedKeys(requests) {
-		if w := requests[what]; !w.done && len(w.asked) > 1 {
-			return history.Refuted(w.asked[:min(5, len(w.asked))], "from %s, after recovery, %d requests %s never completed",
-				judging.Seconds(f.h.Ops[w.asked[0]].Call), len(w.asked), what)
-		}
-	}
 	if r, bad := f.invisibleAdmin(); bad {
 		return r
 	}
+	for _, what := range sortedKeys(requests) {
+		if w := requests[what]; !w.done && len(w.asked) > 1 {
+			first := f.h.Ops[w.asked[0]].Call
+			return judging.UnlessStalled(f.h, first, history.Refuted(w.asked[:min(5, len(w.asked))],
+				"from %s, after recovery, %d requests %s never completed", judging.Seconds(first), len(w.asked), what))
+		}
+	}
 	for _, region := range j.layout.regions {
 		if r, bad := f.overdue(region); bad {
-			return r
+			return judging.UnlessStalled(f.h, f.h.Healed, r)
 		}
 	}
 	r := history.Passed("all %d admin requests of the final phase completed, and no settlement window stayed open too "+

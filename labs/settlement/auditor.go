@@ -137,6 +137,10 @@ func (r *reading) follow(op *history.Op, sizes map[string]uint64) {
 	for shard, size := range sizes {
 		r.longest[shard] = max(r.longest[shard], size)
 	}
+	if paid, ok := op.Out.(s.Paid); ok {
+		home := ledger.Home(paid.Payment)
+		r.longest[home] = max(r.longest[home], paid.Index+1)
+	}
 	switch op.In.(type) {
 	case s.Pay, s.CloseWindow, s.Plant, s.Reconcile, s.Compact:
 		clear(r.ends)

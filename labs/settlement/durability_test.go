@@ -30,6 +30,8 @@ func TestAnAcknowledgedPaymentStaysInTheLog(t *testing.T) {
 		return op
 	}
 	whole, end := read(accepted, decided), final(s.Entries{Shard: "EU1", First: 1})
+	early := end
+	early.Call = 0
 	for _, c := range []struct {
 		name string
 		ops  []history.Op
@@ -41,6 +43,7 @@ func TestAnAcknowledgedPaymentStaysInTheLog(t *testing.T) {
 		{"its decision changes", []history.Op{read(accepted, expired)}, "payment EU1-0 is expired"},
 		{"it is read, and then cut off", []history.Op{whole, final(s.Balance{Account: "EU1/anna/EUR", Size: 1})}, "ended before entry 1"},
 		{"the log ends before it", []history.Op{read(accepted), end, end, end}, "ends before entry 1"},
+		{"the end was read before the payment", []history.Op{read(accepted), early, early, early}, ""},
 		{"the auditors stop before it", []history.Op{read(accepted)}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -2,6 +2,7 @@ package settlement
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/ed25519"
 	"fmt"
 	"maps"
@@ -344,7 +345,8 @@ func gapless(at map[uint64]shown, first uint64) (end uint64) {
 const endings = 3 // empty final reads that show the end of a log
 
 // ended marks the logs that may continue beyond the entries that were read. A log counts as read to its end if several final
-// reads found no further entry, and no client ever saw a larger size.
+// reads found no further entry, and no client ever saw a larger size. If a payment was acknowledged beyond that end, only
+// later reads count.
 func (f *facts) ended(logs []*ledger.Log) {
 	ends, longest, end := map[string]int{}, map[string]uint64{}, map[string]uint64{}
 	for _, log := range logs {
@@ -353,11 +355,20 @@ func (f *facts) ended(logs []*ledger.Log) {
 	for i := range f.heads {
 		longest[f.heads[i].Shard] = max(longest[f.heads[i].Shard], f.heads[i].Size)
 	}
+	grown := map[string]time.Duration{} // when an acknowledgement first named an entry beyond the end
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		paid, ok := op.Out.(s.Paid)
+		if home := ledger.Home(paid.Payment); ok && paid.Index >= end[home] {
+			grown[home] = min(cmp.Or(grown[home], op.Return), op.Return)
+		}
+	}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		switch out := op.Out.(type) {
 		case s.Entries:
-			if op.Phase == history.Final && len(out.Entries) == 0 && out.First == end[out.Shard] {
+			empty := len(out.Entries) == 0 && out.First == end[out.Shard]
+			if op.Phase == history.Final && empty && op.Call >= grown[out.Shard] {
 				ends[out.Shard]++
 			}
 		case s.Balance:
