@@ -103,6 +103,9 @@ func (a *app) doCampaign(ctx context.Context, lab labs.Lab, o labs.Options, f ru
 	err = l.Lead(ctx, conn)
 	bar.Clear()
 	if err != nil {
+		if now.Failed+now.Doubted > 0 { // the error must not hide them
+			err = errors.Join(err, f.output.PrintCampaign(now, dir))
+		}
 		return serverError(err)
 	}
 	if err := st.SetLatest(dir); err != nil {

@@ -37,9 +37,9 @@ func checkConfirmFlag(on string) error {
 
 // realRuntime returns the runtime that runs the subject of o on a real kernel. It returns "" for a program that runs only
 // in the simulator.
-func realRuntime(o labs.Options) string {
+func realRuntime(lab labs.Lab, o labs.Options) string {
 	switch {
-	case len(o.Program) == 0:
+	case !lab.Traits(o).Stdio:
 		return onDocker
 	case isOrdinary(o.Program[0]):
 		return onProcess
@@ -93,7 +93,7 @@ func noCounterpart(lab labs.Lab, o labs.Options, f nemesis.Fault) string {
 
 // prepareConfirmation prepares r to run on a real kernel. Faults keep their roles, because other nodes may have them.
 func (a *app) prepareConfirmation(ctx context.Context, r *replay, lab labs.Lab, quiet bool) error {
-	switch real := realRuntime(r.saved.Options); {
+	switch real := realRuntime(lab, r.saved.Options); {
 	case real == "":
 		return usage.Errorf("--on %s: the program of %s was built for the simulator; "+
 			"build a native program, and use lab run --on process", r.on, r.dir)
@@ -116,14 +116,16 @@ func (a *app) prepareConfirmation(ctx context.Context, r *replay, lab labs.Lab, 
 	return err
 }
 
-// judgeReplay returns a note that compares a run on a real kernel with the saved run. If a fault was dropped, it changes
-// the verdict pass to unknown.
-func (c *confirmation) judgeReplay(saved, run *labs.Run) string {
+// judge changes the verdict pass to unknown if a fault was dropped.
+func (c *confirmation) judge(run *labs.Run) {
 	if run.Verdict == history.Pass && len(c.dropped) > 0 {
 		run.Verdict, run.Whole = history.Undetermined, history.Undetermined
 		run.Reason = "nothing failed, but " + c.hosts + " could not inject " + phrase.Count(len(c.dropped), "saved fault")
-		return run.Reason
 	}
+}
+
+// compare returns a note that compares a run on a real kernel with the saved run.
+func (c *confirmation) compare(saved, run *labs.Run) string {
 	switch {
 	case !saved.Failed():
 		return "the saved run did not fail, so there is no failure to confirm"

@@ -184,6 +184,7 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	}
 	if r.confirmation != nil {
 		run.Skipped = append(run.Skipped, r.confirmation.dropped...)
+		r.confirmation.judge(run)
 	}
 	folder, err := st.Save(run, lab)
 	if err != nil {
@@ -236,7 +237,7 @@ func (r *replay) abortedAgain(failure error, trace string, width int) error {
 // compare compares the run that is saved in folder with the original. It returns at least one note.
 func (r *replay) compare(run *labs.Run, folder string, width int) (notes []string, same bool, err error) {
 	if r.confirmation != nil {
-		return []string{r.confirmation.judgeReplay(r.saved, run)}, false, nil
+		return []string{r.confirmation.compare(r.saved, run)}, false, nil
 	}
 	differ, err := compare(r.dir, folder)
 	if err != nil {

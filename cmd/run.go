@@ -254,7 +254,7 @@ func (a *app) afterFailure(lab labs.Lab, o labs.Options, folder string) output.F
 	if lab.Traits(o).Deterministic { // only then does explain start the system again
 		f.Explain += hostArgument(lab)
 	}
-	if on := realRuntime(o); on != "" {
+	if on := realRuntime(lab, o); on != "" {
 		f.Confirm = a.replayLine(lab, folder) + " --on " + on
 	}
 	return f

@@ -87,8 +87,12 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		set, err = labs.DoSet(ctx, lab, o, f.Seeds, keep, done)
 	}
 	hide()
+	var aborted error // of a run after the first failure
 	if err != nil {
-		return a.abortedRun(st, lab, err)
+		aborted = a.abortedRun(st, lab, err)
+	}
+	if set == nil {
+		return aborted
 	}
 	for i := range set.Runs {
 		if first.Removed(set.Runs[i].Seed) {
@@ -135,7 +139,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	if err := f.output.PrintSet(result); err != nil {
 		return err
 	}
-	return verdictError(set.Verdict)
+	return cmp.Or(aborted, verdictError(set.Verdict))
 }
 
 // fingerprint identifies the user's code: the subject, and the command that runs against a compose file.

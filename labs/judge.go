@@ -28,6 +28,7 @@ func (run *Run) Judge(lab Lab) {
 	}
 	excess, failed := run.beyond(lab), run.failedFault()
 	judgesRecovery := excess == "" && failed != "" && undoStuck(run.History)
+	judgesSafety := excess == "" && failed != ""
 	if failed != "" {
 		excess = "a user-defined fault failed, so the system may not be in the state that the test intended"
 	}
@@ -37,7 +38,8 @@ func (run *Run) Judge(lab Lab) {
 			continue
 		}
 		why := excess
-		if judgesRecovery && g.Recovery {
+		afterFailedFault := judgesSafety && g.Safety()
+		if judgesRecovery && g.Recovery || afterFailedFault {
 			why = ""
 		}
 		if why == "" && run.Edition < g.Since {
@@ -61,6 +63,9 @@ func (run *Run) Judge(lab Lab) {
 			result, panicked = history.Doubted("%s, but the rest of the history is missing", result.Reason), ""
 		}
 		result = run.withDoubt(g, result)
+		if afterFailedFault && result.Verdict != history.Fail && !result.Doubt {
+			result = history.Skipped("%s", excess)
+		}
 		run.record(g, result)
 		if panicked != "" {
 			unfit = append(unfit, g.ID)
@@ -85,6 +90,8 @@ func (run *Run) Judge(lab Lab) {
 	case run.tooManyCrashes(): // the run ended before all faults were injected
 	case failed != "":
 		say(history.Undetermined, "%s", failed)
+	case run.unfinished && run.EndedEarly != "":
+		say(history.Undetermined, "%s", run.EndedEarly)
 	case run.unfinished:
 		say(history.Undetermined, "the run was killed or is still in progress; only its first %.1f s were judged", h.End.Seconds())
 	case run.Stopped:
@@ -116,7 +123,7 @@ func (run *Run) Judge(lab Lab) {
 			}
 		}
 	}
-	if run.EndedEarly != "" && !run.Stopped && run.Verdict != history.Fail {
+	if run.EndedEarly != "" && !run.Stopped && !run.unfinished && run.Verdict != history.Fail {
 		run.Chance = false
 		say(history.Undetermined, "%s", run.EndedEarly)
 	}

@@ -7,8 +7,11 @@ import (
 	"faultlab/nodes"
 )
 
-// This file decides whether a system call that the simulator lacks could have caused a failure. Such a failure is
-// doubted: its verdict is unknown, but it keeps its evidence and its signature.
+// This file decides whether a system call that the simulator lacks, or a user-defined fault that failed, could have caused
+// a failure. Such a failure is doubted: its verdict is unknown, but it keeps its evidence and its signature.
+
+// doubtLead starts the clause that says why a failure is doubted.
+const doubtLead = "; this failure is doubted, because "
 
 // Doubted reports whether the run has failures, and all of them are doubted. Its verdict is then unknown.
 func (run *Run) Doubted() bool {
@@ -40,19 +43,24 @@ func (s *Sum) Doubted() (runs int) {
 	return runs
 }
 
-// withDoubt returns the result of a guarantee, changed to a doubted violation if a call could have caused it. A critical
-// call can cause any later violation. A fatal call only takes a node down, which safety guarantees must tolerate.
+// withDoubt returns the result of a guarantee, changed to a doubted violation if the test itself could have caused it.
+// A critical call or a failed fault can cause any later violation. A fatal call only takes a node down, which safety
+// guarantees must tolerate.
 func (run *Run) withDoubt(g Guarantee, r history.Result) history.Result {
 	if r.Verdict != history.Fail {
 		return r
 	}
-	safety := g.holdsOnPrefixes()
+	safety, evident := g.Safety(), run.evidentAt(Judged{g, r})
 	doubt := run.doubt(func(c nodes.UnsupportedCall) bool {
 		if safety {
-			return c.Critical && c.At <= run.evidentAt(Judged{g, r})
+			return c.Critical && c.At <= evident
 		}
 		return c.Critical || c.Fatal
 	})
+	failedBefore := func(w history.Window) bool { return w.Failed && w.Start <= evident }
+	if doubt == "" && safety && slices.ContainsFunc(run.History.Windows, failedBefore) {
+		doubt = doubtLead + "a user-defined fault had failed, and may have left the system in an unintended state"
+	}
 	if doubt != "" {
 		r.Verdict, r.Doubt = history.Undetermined, true
 		r.Reason += doubt
@@ -70,12 +78,11 @@ func (run *Run) doubtOfCrash(b *nodes.Broken) string {
 // doubt returns the clause to append to the reason of a failure if one of the run's unsupported calls could have caused
 // it, and otherwise "".
 func (run *Run) doubt(couldCause func(nodes.UnsupportedCall) bool) string {
-	const lead = "; this failure is doubted, because "
 	if i := slices.IndexFunc(run.UnsupportedCalls, couldCause); i >= 0 {
-		return lead + run.UnsupportedCalls[i].String()
+		return doubtLead + run.UnsupportedCalls[i].String()
 	}
 	if run.UnsupportedCalls == nil && run.UnsupportedUse != "" { // an earlier version did not record what the call did
-		return lead + run.UnsupportedUse
+		return doubtLead + run.UnsupportedUse
 	}
 	return ""
 }

@@ -76,6 +76,18 @@ func TestCrashIsDoubtedOnlyAfterFatalOrCriticalCall(t *testing.T) {
 	}
 }
 
+func TestFailedUserFaultDoubtsOnlyLaterViolation(t *testing.T) {
+	lab := labOf(Guarantee{ID: "S1", Checker: citesFirstOp{}}, Guarantee{ID: "S2", Checker: fixedVerdict(history.Pass)})
+	for start, doubted := range map[time.Duration]bool{time.Second: true, 3 * time.Second: false} {
+		run := runWithCalls()
+		run.History.Windows = []history.Window{{Form: "promote", Start: start, Failed: true}}
+		run.Judge(lab)
+		if !run.Has("S1") || run.Doubted() != doubted || run.Judged[1].Verdict != history.NotJudged {
+			t.Errorf("fault at %s: the run is %v, with %+v", start, run.Verdict, run.Judged)
+		}
+	}
+}
+
 func TestFailureOfEarlierVersionWithUnsupportedCallStaysUnknown(t *testing.T) {
 	run := runWithCalls()
 	run.UnsupportedUse = "a1 used acct"

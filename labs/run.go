@@ -31,7 +31,8 @@ const (
 //
 // An error means that there is no run: the options are invalid, the runtime does not support the schedule (see nemesis), or the
 // runtime failed for a reason other than its nodes. The exception is a [*Disagreement], which holds the run and
-// names the folder in which Do saved it.
+// names the folder in which Do saved it. An error that follows a safety violation or a crash does not replace that failure:
+// Do returns the run so far, and Run.EndedEarly has the error.
 func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 	o, topology, err := o.resolved(lab)
 	if err != nil {
@@ -141,10 +142,10 @@ func (e *engine) record(ctx context.Context) (err error) {
 	}
 	o.Plan = e.run.Schedule
 	if err := e.runPhases(ctx, lab.phases(o, spent)); err != nil {
-		return err
+		return e.unlessFailed(err)
 	}
 	if err := e.close(); err != nil {
-		return fmt.Errorf("close the cluster: %w", err)
+		return e.unlessFailed(fmt.Errorf("close the cluster: %w", err))
 	}
 	return nil
 }

@@ -2,8 +2,10 @@ package labs
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -68,6 +70,26 @@ func (s snapshot) prefix() *Run {
 	h.Ops, h.Events = slices.Concat(h.Ops, s.tail), slices.Clone(h.Events)
 	run.History = &h
 	return &run
+}
+
+// unlessFailed returns the error that has ended a run, unless the history so far has a safety violation or a crash. It
+// then makes that prefix the run, and returns nil. The failure often causes the error, as when a client crashes on
+// data that it should never have received.
+func (e *engine) unlessFailed(err error) error {
+	if errors.Is(err, errEvicted) {
+		return err
+	}
+	s := e.snapshot()
+	if s.prefix().safetyFailure(e.lab) == "" {
+		return err
+	}
+	run := s.prefix()
+	*e.h = *run.History
+	run.History, run.Stopped, run.unfinished = e.h, false, true
+	why, _, _ := strings.Cut(err.Error(), "\n")
+	run.EndedEarly = "the run ended with an error after its failure: " + why
+	*e.run = *run
+	return nil
 }
 
 // cutHistory reduces a history to what was known at the given time. It must have all operations and events up to then.

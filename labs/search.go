@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -17,6 +18,7 @@ import (
 // DoSet performs count runs with consecutive seeds from o.Seed, up to o.Set.Jobs at a time. It passes each finished run to
 // keep, from several goroutines, and does not retain the run. keep returns the folder in which it saved the run, if any.
 // DoSet passes each run's summary, a [Line], to done, sequentially and in seed order. An error in one run ends the set.
+// If an earlier run has a new failure, DoSet returns the set of the earlier runs with the error.
 //
 // When ctx ends, the runs in progress are judged by their history so far, and no more runs start.
 func DoSet(ctx context.Context, lab Lab, o Options, count int, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {
@@ -114,11 +116,11 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 			cancel()
 		}
 	}
-	if failed != nil {
+	if failed != nil && !slices.ContainsFunc(set.Runs, func(l Line) bool { return l.Failed() && !l.Known }) {
 		return nil, failed
 	}
 	r.search.finish(o.usesGuidedSearch(lab))
-	stopped = stopped && len(set.Runs) != count
+	stopped = stopped && failed == nil && len(set.Runs) != count
 	if count == 0 || stopped {
 		set.Seeds = len(set.Runs)
 	}
@@ -139,7 +141,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 			set.Sum.Reached[probe] = 1
 		}
 	}
-	return set, nil
+	return set, failed
 }
 
 // describe fills in the fields of s that are the same for all seeds, and returns the guarantees.

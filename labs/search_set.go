@@ -134,6 +134,7 @@ type Line struct {
 
 	Whole         history.Verdict `json:"-"` // the verdict that belongs to Reason
 	activity      Activity
+	skipped       []string            // see Run.Skipped
 	unsupported   []string            // see [Run.Unsupported]
 	interrupted   bool                // see Run.Stopped
 	chance        bool                // Reason says only that generated faults never took effect
@@ -152,7 +153,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		Seed: o.Seed, Vary: o.Vary, Verdict: run.Verdict, Whole: run.Whole, Reason: run.Reason,
 		Operations: run.operations(), chance: run.Chance, faults: run.faultEffects(),
 		Signatures: run.Signatures(), Faults: len(run.Schedule), interrupted: run.Stopped,
-		Doubted: run.Doubted(), unsupported: run.Unsupported(),
+		Doubted: run.Doubted(), unsupported: run.Unsupported(), skipped: run.Skipped,
 	}
 	line.leaderless = run.leaderlessFaults()
 	line.activity = run.activity()

@@ -33,6 +33,7 @@ type Sum struct {
 	Interrupted int `json:"interrupted,omitempty"` // the part of Runs that was interrupted; see Run.Stopped
 
 	Unsupported []string `json:"unsupported,omitempty"` // of all runs; see [Run.Unsupported]
+	Skipped     []string `json:"skipped,omitempty"`     // of all runs, sorted; see Run.Skipped
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
@@ -120,8 +121,9 @@ type Kind struct {
 }
 
 const (
-	seedsKept = 20   // per Kind
-	kindsKept = 2000 // per Sum; further kinds are merged into one with the same verdict and signatures
+	seedsKept   = 20   // per Kind
+	skippedKept = 20   // per Sum
+	kindsKept   = 2000 // per Sum; further kinds are merged into one with the same verdict and signatures
 )
 
 // key returns a string that is equal for runs of the same kind.
@@ -148,6 +150,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.Activity = sum.Activity.plus(&l.activity)
 		sum.Impact = sum.Impact.plus(l.Impact.sum(l.Seed))
 		sum.Unsupported = union(sum.Unsupported, l.unsupported)
+		sum.addSkipped(l.skipped)
 		if l.interrupted {
 			sum.Interrupted++
 		}
@@ -175,6 +178,12 @@ func (s *Set) sum(should, could []bool) *Sum {
 	}
 	sum.Kinds = kinds.all()
 	return sum
+}
+
+// addSkipped adds entries of Run.Skipped. It keeps the first in sorted order, so the order of the runs does not matter.
+func (s *Sum) addSkipped(more []string) {
+	all := union(s.Skipped, more)
+	s.Skipped = all[:min(len(all), skippedKept)]
 }
 
 // kind returns the Kind that consists of this run alone.
@@ -293,6 +302,7 @@ func (s *Sum) Add(other *Sum) error {
 	s.Known = appendNew(slices.Clip(s.Known), other.Known...)
 	s.Interrupted += other.Interrupted
 	s.Unsupported = union(s.Unsupported, other.Unsupported)
+	s.addSkipped(other.Skipped)
 	s.StepsHit += other.StepsHit
 	s.Stopped = s.Stopped || other.Stopped
 	s.Operations.add(other.Operations)

@@ -125,7 +125,8 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 			Check: a.Check, PorcupineAll: a.Porcupine == porcupineAll, beforePorcupine: a.Porcupine == "",
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken,
-		Reached: j.Reached, Stopped: j.Stopped || j.Unfinished, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse, abort: j.Error,
+		Reached: j.Reached, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse, abort: j.Error,
+		Stopped:    j.Stopped || j.Unfinished && j.EndedEarly == "", // a run that an error ended can be repeated
 		EndedEarly: j.EndedEarly, unfinished: j.Unfinished, UnsupportedCalls: j.UnsupportedCalls,
 		Logs:    map[nodes.ID][]string{},
 		History: &history.History{Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Healed: j.Healed, End: j.End},

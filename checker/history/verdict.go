@@ -51,8 +51,8 @@ type Result struct {
 	// late, so another seed may reach a verdict. It is false if a budget ran out or if something was not examined.
 	Chance bool `json:"by_chance,omitempty"`
 
-	// Doubt means that an Undetermined result is a violation that a gap in the simulator could have caused. The other
-	// fields describe that violation.
+	// Doubt means that an Undetermined result is a violation that the test itself could have caused, as by a gap in the
+	// simulator. The other fields describe that violation.
 	Doubt bool `json:"doubted,omitempty"`
 
 	// Porcupine is what the second checker of linearizability confirmed. Whoever sets History.Confirm also sets this.

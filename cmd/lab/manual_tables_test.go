@@ -146,6 +146,8 @@ var explained = []string{
 	"situation | verdict",
 	"the history has | result",
 	"tier | what it describes | when it counts",
+	"the call that failed | what is doubted",
+	"where | situation | result | reason",
 	"the history has | `list-append`, `rw-register` and `long-fork`",
 	"what the program did | `ext4` | `strict`",
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",

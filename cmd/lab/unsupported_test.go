@@ -21,7 +21,7 @@ func TestActionFailsOnViolationAfterUnsupportedCall(t *testing.T) {
 		expect 2 summary store
 		expect 2 explain "$run"
 		expect 2 shrink "$run" --attempts 3 --save doubted.yaml --budget 0
-		expect 1 regress doubted.yaml
+		expect 2 regress doubted.yaml
 		expect 254 replay "$run" --on docker
 		expect 1 replay "$run" --on process`}
 	f.run(append(withInputs(job, "fail-on-doubt", "false"), followUp)...).

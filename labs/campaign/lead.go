@@ -73,6 +73,7 @@ type Campaign struct {
 
 	Doubted     int      `json:"doubted,omitempty"`     // the part of Unknown with new failures; see labs.Run.Doubted
 	Unsupported []string `json:"unsupported,omitempty"` // see labs.Sum
+	Skipped     []string `json:"skipped,omitempty"`     // see labs.Sum
 }
 
 // A Worker records how many runs one worker has contributed.
@@ -89,6 +90,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	c.Operations, c.Guarantees, c.Reached, c.Unreached = sum.Operations, sum.Counts(guarantees), sum.Reached, nil
 	c.Activity = sum.Activity
 	c.Doubted, c.Unsupported = sum.Doubted(), sum.Unsupported
+	c.Skipped = sum.Skipped
 	known := c.Groups
 	c.Groups = []labs.Group{}
 	for _, g := range sum.Groups() {

@@ -160,3 +160,14 @@ func TestStoppedNodeCostsPointsOnlyIfProgramIsOrdinary(t *testing.T) {
 		}
 	}
 }
+
+func TestStallDoesNotRetrySafetyViolation(t *testing.T) {
+	for id, want := range map[string]bool{"S1": false, "R1": true} {
+		run := judgedRun(history.Refuted(nil, "violated"), history.Passed("held"))
+		run.Judged[0].ID, run.Verdict = id, history.Fail
+		run.History.Stalls = []history.Stall{{End: 1}}
+		if disturbed(run) != want {
+			t.Errorf("a violation of %s is retried: %t", id, !want)
+		}
+	}
+}

@@ -236,8 +236,11 @@ func (g *Grader) run(ctx context.Context, p Program, t *Task, s seed) (run *labs
 	return run, err
 }
 
-// disturbed reports whether a busy machine may have kept the run from passing.
+// disturbed reports whether a busy machine may have kept the run from passing. It cannot explain a safety violation.
 func disturbed(run *labs.Run) bool {
+	if slices.ContainsFunc(run.Violations(), labs.Judged.Safety) {
+		return false
+	}
 	starved := len(run.Broken) > 0 && run.Verdict != history.Fail
 	return run.Verdict != history.Pass && (starved || len(run.History.Stalls) > 0)
 }

@@ -276,7 +276,7 @@ func headline(r *labs.Run, ops, faults int) (string, []cause) {
 		return failed(r)
 	case r.Doubted():
 		said, causes := failed(r)
-		return said + " The verdict is unknown, because a call that the simulator lacks could be the cause.", causes
+		return said + " The verdict is unknown, because the failure is doubted.", causes
 	case r.Verdict == history.Undetermined && len(unknown) > 0:
 		return "No violation was found, but " + byTier(unknown) + " could not be decided.", append(causes(unknown), whole(r)...)
 	case r.Verdict == history.Undetermined:

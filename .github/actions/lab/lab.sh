@@ -134,9 +134,9 @@ judge() {
 		"$@") 2>"$report.log" || status=$?
 	cat "$report.log" >&2
 	# A Go program that crashes also exits with status 2, so a status counts as a verdict only if there is a report.
-	if [ "$status" -le 2 ] && [ -f "$report.md" ]; then
+	if [ -f "$report.md" ]; then
 		cat "$report.md" >>"$GITHUB_STEP_SUMMARY"
-		return "$status"
+		[ "$status" -gt 2 ] || return "$status"
 	fi
 	echo "::error title=lab::lab $command ended without a verdict (exit status $status). The log has the cause."
 	{
@@ -186,7 +186,7 @@ run_tests() {
 		while IFS= read -r -d '' word; do arguments+=("$word"); done < <(words "$flags")
 		judge "$command" "${arguments[@]}" || status=$?
 		if [ "$status" = 2 ] && [[ $doubt != [fF]* ]] && has_doubted "$command"; then
-			echo "::error title=lab::The new seeds have a doubted failure. Confirm it on a real kernel, or set fail-on-doubt to false."
+			echo "::error title=lab::The new seeds have a doubted failure. See the summary, or set fail-on-doubt to false."
 			failed=1
 		elif [ "$status" = 2 ] && [[ $strict != [tT]* ]]; then
 			echo "::warning title=lab::The verdict on the new seeds is unknown. Set fail-on-unknown to fail the job."

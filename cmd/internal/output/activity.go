@@ -57,3 +57,26 @@ func (p *markdownPage) activity(v history.Verdict, a *labs.Activity) {
 		p.Line("- " + escape.Markdown(line))
 	}
 }
+
+// skippedLines returns the lines about the faults and options that runs of a set or a campaign left out.
+func skippedLines(skipped []string, all bool) (lines []string) {
+	for i, why := range skipped {
+		if i == maxExplained && !all {
+			return append(lines, fmt.Sprintf("and %d more, see --verbose", len(skipped)-i))
+		}
+		lines = append(lines, "skipped in some runs: "+why)
+	}
+	return lines
+}
+
+func (p *printer) skipped(skipped []string, verbose bool) {
+	for _, line := range skippedLines(skipped, verbose) {
+		p.Text(line)
+	}
+}
+
+func (p *markdownPage) skipped(skipped []string) {
+	for _, line := range skippedLines(skipped, false) {
+		p.Line("- " + escape.Markdown(line))
+	}
+}

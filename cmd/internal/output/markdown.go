@@ -51,6 +51,7 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 	}
 	if set.Sum != nil {
 		p.activity(set.Verdict, set.Sum.Activity)
+		p.skipped(set.Sum.Skipped)
 	}
 	if set.Reason != "" {
 		p.Line("")
@@ -117,6 +118,7 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 		}
 	}
 	p.activity(r.Verdict, r.Activity)
+	p.skipped(r.Skipped)
 	p.caveat(r.Unsupported, r.Failed+r.Doubted > 0)
 	if why := r.unknownReason(); why != "" {
 		p.item(history.Undetermined, "the campaign as a whole", why)

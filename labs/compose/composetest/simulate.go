@@ -58,8 +58,10 @@ func Simulate(t testing.TB, path string, o *SimulateOptions) {
 func runSet(t testing.TB, lab labs.Lab, o labs.Options, seeds int, store string) {
 	t.Helper()
 	set, err := labs.DoSet(t.Context(), lab, o, seeds, nil, nil)
-	if err != nil {
+	if set == nil {
 		t.Fatalf("composetest: %v", err)
+	} else if err != nil {
+		t.Errorf("composetest: %v", err)
 	}
 	at := slices.IndexFunc(set.Runs, func(l labs.Line) bool { return l.Verdict == set.Verdict && !l.Excused })
 	switch {

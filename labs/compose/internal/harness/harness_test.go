@@ -266,3 +266,13 @@ func TestACrashFailsUnlessTheServiceRestartsOrItsDiskWasDamaged(t *testing.T) {
 		}
 	}
 }
+
+func TestLateCommandDoesNotHideItsLaterFailure(t *testing.T) {
+	late := history.Event{Event: CommandEnd{Command: "a", Stopped: "it took too long", Late: true}}
+	for status, want := range map[int]history.Verdict{0: history.Undetermined, 1: history.Fail} {
+		h := &history.History{Events: []history.Event{late, {Event: CommandEnd{Command: "a", Status: status}}}}
+		if r := (Command{Name: "a"}).judge(h); r.Verdict != want {
+			t.Errorf("after status %d: %v: %s", status, r.Verdict, r.Reason)
+		}
+	}
+}

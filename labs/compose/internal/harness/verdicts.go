@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -103,6 +104,7 @@ func (a Assertions) In(h *history.History) []labs.Guarantee {
 
 func (c Command) judge(h *history.History) history.Result {
 	successes, result := 0, history.Skipped("this run did not use the command")
+	late := ""
 	for _, e := range h.Events {
 		if skipped, is := e.Event.(CommandSkipped); is && skipped.Command == c.Name {
 			result = history.Doubted("the command could not run, because %s", skipped.Why)
@@ -113,7 +115,7 @@ func (c Command) judge(h *history.History) history.Result {
 		case end.succeeded():
 			successes++
 		case end.Late: // the system may be stuck
-			return history.Doubted("the command was stopped: %s", end.Stopped)
+			late = cmp.Or(late, "the command was stopped: "+end.Stopped)
 		case end.Stopped != "":
 			result = history.Scarce("the command was stopped: %s", end.Stopped)
 		default:
@@ -123,6 +125,9 @@ func (c Command) judge(h *history.History) history.Result {
 			}
 			return history.Refuted(nil, "the command exited with status %d in %s; %s", end.Status, sdk.When(e), output)
 		}
+	}
+	if late != "" {
+		return history.Doubted("%s", late)
 	}
 	if successes == 1 {
 		return history.Passed("the command succeeded once")
