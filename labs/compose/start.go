@@ -89,7 +89,7 @@ func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *typ
 	options := docker.ComposeOptions{
 		FilePorts:   s.publishesFilePorts(),
 		StartWithin: settings.StartWithin, Progress: s.options.Progress,
-		PossibleJobs: s.possibleJobs(),
+		PossibleJobs: s.possibleJobs(), ReportCrashes: true,
 	}
 	for _, text := range s.upgradeImages() {
 		options.Images = append(options.Images, cmp.Or(s.built.upgrades[text], text))

@@ -58,6 +58,8 @@ type Compose struct {
 	linking   sync.Mutex // held while packet rules are sent
 	probes    uint64     // guarded by linking
 
+	crashes []*nodes.Broken // that Run has not returned yet; only the event loop uses this
+
 	probingImage sync.Mutex
 	preloads     map[string]preload // by image id; guarded by probingImage
 
@@ -93,6 +95,9 @@ type ComposeOptions struct {
 	// services that mount it are in Spare and mount it read-only, which suits a service that validates the server's
 	// files.
 	Harness bool
+	// ReportCrashes makes [Compose.Run] return a *nodes.Broken for each Go panic, and each signal such as SIGSEGV, that
+	// ends a service after Begin.
+	ReportCrashes bool
 	// Progress receives a short description of each step of the start. It may be nil.
 	Progress func(string)
 
@@ -330,9 +335,15 @@ func (c *Compose) Stalls() [][2]time.Duration { return c.waits.Stalls(c.Loop.Sta
 func (c *Compose) forgets() bool { return c.spec.Settings[nodes.Fsync] == nodes.Ignored }
 
 // Run handles all events up to and including the given time. It returns an error if the Docker engine or a sidecar has
-// failed. A service that exits is not an error: the observer receives an [Exited].
+// failed. A service that exits is not an error: the observer receives an [Exited]. After a crash that
+// ComposeOptions.ReportCrashes reports, Run may be called again to continue.
 func (c *Compose) Run(until time.Duration) error {
-	return c.runWhile(until, func() bool { return true })
+	if err := c.runWhile(until, func() bool { return len(c.crashes) == 0 }); err != nil || len(c.crashes) == 0 {
+		return err
+	}
+	crash := c.crashes[0]
+	c.crashes = c.crashes[1:]
+	return crash
 }
 
 // runWhile is like Run, but also returns as soon as the condition is false.

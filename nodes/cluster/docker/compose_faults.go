@@ -173,6 +173,7 @@ func (c *Compose) wipe(ctx context.Context, s *service) error {
 	if c.project == nil {
 		return errAdopted
 	}
+	s.damaged.Store(true)
 	if err := c.kill(ctx, s); err != nil {
 		return err
 	}
@@ -305,6 +306,9 @@ func (c *Compose) damage(s *service, d nodes.Damage, apply func() error) (heal f
 	if len(s.volumes) == 0 {
 		c.log(s, string(d.Form)+": the service has no volume of its own, so the fault has no effect")
 		return nothing, nil
+	}
+	if d.Form != nodes.SlowFsync {
+		s.damaged.Store(true)
 	}
 	if d.Form.Stored() {
 		return nothing, c.operate(doing, []nodes.ID{id}, func(ctx context.Context, s *service) error {

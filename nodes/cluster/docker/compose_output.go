@@ -99,6 +99,7 @@ func (c *Compose) printed(s *service, line string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.tail = appendTail(s.tail, line)
+	s.process.keepPanic(line)
 	c.logLocked(s, line)
 	c.matchLine(s, line)
 }

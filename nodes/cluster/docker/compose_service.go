@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/compose-spec/compose-go/v2/types"
@@ -75,6 +76,8 @@ type service struct {
 	output, sidecarOutput []outputLine // only of a node
 
 	diskHit bool // a power loss or disk fault has hit the service; only the event loop uses this
+
+	damaged atomic.Bool // a fault has wiped or damaged its disk, or may have failed a write
 }
 
 func newService(id nodes.ID) *service {
@@ -89,6 +92,8 @@ type process struct {
 	killed bool          // by a fault; guarded by Compose.mu
 
 	bootUntil time.Time // an exit before this time is followed by a boot; guarded by Compose.mu
+
+	panicLines []string // guarded by Compose.mu
 }
 
 func (p *process) running() bool { return p != nil && !isClosed(p.over) }
@@ -273,6 +278,7 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 	c.logLocked(s, tracetext.ExitNote+exit.status())
 	if c.abort == nil {
 		c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, exit) })
+		c.reportCrash(s, p, exit)
 	} else if err := s.exits.AtStart(s.id, exit); err != nil {
 		c.abort(err)
 		return

@@ -8,12 +8,13 @@ import (
 	"faultlab/nodes/internal/postmortem"
 )
 
-// This file applies the rules for the end of a Go program to an ordinary executable. An exit status or a signal from
-// outside is no crash. A fault such as SIGSEGV is one, like a panic. A stop by the simulator is not the program's fault.
+// This file applies the rules for the end of a Go program to an ordinary executable. An ordinary exit status or a
+// signal from outside is no crash. A fault such as SIGSEGV is one, like a panic. A stop by the simulator is not the
+// program's fault.
 
 const (
-	goPanicStatus = 2
-	signalStatus  = 128      // plus the signal
+	goPanicStatus = postmortem.PanicStatus
+	signalStatus  = postmortem.SignalStatus
 	lastOutput    = 64 << 10 // bytes of standard error in which a Go panic is looked for
 )
 
@@ -29,11 +30,12 @@ func (m *machine) watchCrash(p kernel.Program) kernel.Program {
 		stderr(data)
 	}
 	p.Exited = func(e kernel.Exit) {
+		ended := e.Cause == kernel.Signaled || e.Cause == kernel.Exited // a script passes on its child's status
 		switch signal := e.Status - signalStatus; {
-		case e.Cause == kernel.Signaled && kernel.IsFault(signal) && signal != m.signal:
+		case ended && kernel.IsFault(signal) && signal != m.signal:
 			e.Cause, e.Output = kernel.Panicked, string(recent)
 		case e.Cause == kernel.Exited && e.Status == goPanicStatus:
-			if output := goPanicIn(string(recent)); output != "" {
+			if output := postmortem.LastPanic(string(recent)); output != "" {
 				e.Cause, e.Output = kernel.Panicked, output
 			}
 		}
@@ -42,23 +44,13 @@ func (m *machine) watchCrash(p kernel.Program) kernel.Program {
 	return p
 }
 
-// goPanicIn returns the end of a program's output from the last Go panic, or "" if it has none.
-func goPanicIn(output string) string {
-	output = "\n" + output
-	start := max(strings.LastIndex(output, "\npanic: "), strings.LastIndex(output, "\nfatal error: "))
-	if start < 0 || len(postmortem.Parse(output[start+1:]).Frames) == 0 {
-		return ""
-	}
-	return output[start+1:]
-}
-
 // describeOrdinaryExit is describeExit for an ordinary executable, unless a Go panic has ended it.
 func describeOrdinaryExit(e kernel.Exit) Exit {
 	exit := Exit{Status: e.Status, Crashed: e.Cause != kernel.Exited && e.Cause != kernel.Signaled}
 	place := inPlace(e.Place)
 	switch e.Cause {
 	case kernel.Panicked:
-		exit.Why = "it received " + faultName(e.Status-signalStatus) + place
+		exit.Why = "it received " + postmortem.FaultName(e.Status) + place
 	case kernel.Spinning:
 		exit.Why = "the watchdog found it spinning" + place + "; threads switch only at system calls, " +
 			"so a loop that waits for another thread must make one, such as sched_yield"
@@ -80,11 +72,6 @@ func inPlace(place string) string {
 	return " in " + place
 }
 
-// faultName returns the name of a signal of Linux for which kernel.IsFault is true.
-func faultName(signal int) string {
-	return map[int]string{4: "SIGILL", 5: "SIGTRAP", 6: "SIGABRT", 7: "SIGBUS", 8: "SIGFPE", 11: "SIGSEGV"}[signal]
-}
-
 // crashCause returns nodes.Broken.Cause for a program that has crashed.
 func crashCause(e kernel.Exit) string {
 	switch {
@@ -95,7 +82,7 @@ func crashCause(e kernel.Exit) string {
 		if e.Status == signalStatus+sigAbort || !named {
 			function = postmortem.Cause(e.Output)
 		}
-		return faultName(e.Status-signalStatus) + ": " + function
+		return postmortem.FaultName(e.Status) + ": " + function
 	case e.Place != "":
 		return ""
 	}

@@ -30,7 +30,7 @@ var (
 func Cause(output string) string {
 	lines := strings.Split(output, "\n")
 	for i, line := range slices.Backward(lines) { // earlier stacks may be those of recovered panics
-		if i > 0 && !startsCrash(line) {
+		if i > 0 && !StartsCrash(line) {
 			continue
 		}
 		if c := Parse(strings.Join(lines[i:], "\n")); len(c.Frames) > 0 {

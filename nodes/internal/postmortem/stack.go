@@ -31,7 +31,7 @@ func Parse(output string) (c Crash) {
 	inGoroutine := false
 	for i, line := range lines {
 		switch {
-		case c.Message == "" && startsCrash(line):
+		case c.Message == "" && StartsCrash(line):
 			c.Message = line
 		case strings.HasPrefix(line, "goroutine ") && strings.HasSuffix(line, ":"):
 			inGoroutine = !strings.HasPrefix(line, "goroutine 0 ") // that is the scheduler's stack
@@ -50,7 +50,8 @@ func Parse(output string) (c Crash) {
 	return c.shortened()
 }
 
-func startsCrash(line string) bool {
+// StartsCrash reports whether a line is the first of a Go panic or fatal error.
+func StartsCrash(line string) bool {
 	return strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")
 }
 
