@@ -129,6 +129,10 @@ var explained = []string{
 	"subject | the fingerprint covers",
 	"situation | result",
 	"failure | example",
+	"runtime | the program",
+	"change | what must not matter",
+	"follow-up | what must hold",
+	"a check that | uses",
 	"case | remedy",
 	"commands | subjects | result", // see TestEveryCommandOnEverySubject
 	"part | job | read first",
