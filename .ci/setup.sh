@@ -38,5 +38,5 @@ install_packages() (
 
 # The tests of compose files make their images from these packages, and their clients use these drivers.
 # The tests of the HTML pages use Chromium, and the race detector needs a C compiler.
-step install_packages busybox-static chromium curl etcd-server gcc gosu libc6-dev libfaketime postgresql redis-server \
-	flake8 mypy python3 python3-psycopg python3-redis
+step install_packages busybox-static chromium curl etcd-server gcc gosu iproute2 libc6-dev libfaketime postgresql \
+	flake8 mypy python3 python3-psycopg python3-redis redis-server
