@@ -3,6 +3,7 @@ package cmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -151,6 +152,13 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	}
 	verdict, results := history.Pass, []regression.Result{}
 	bar := a.bar(f.output.Quiet)
+	abort := func(err error) error { // an error must not hide the failures before it
+		bar.Clear()
+		if !slices.ContainsFunc(results, regression.Result.Failed) {
+			return err
+		}
+		return errors.Join(err, f.output.PrintRegressions(results, verdict, time.Since(f.store.Started)))
+	}
 	for i, r := range all {
 		if ctx.Err() != nil {
 			skipped := r.newResult(files[i], a.commandLine("regress", files[i]))
@@ -161,7 +169,7 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 		if f.measure && r.goTest == nil {
 			bar.Clear()
 			if err := a.measureAgain(ctx, files[i], r, f.overridesFor(r, overrides), f); err != nil {
-				return err
+				return abort(err)
 			}
 		}
 		bar.Show(func() string { return fmt.Sprintf("%d of %d, %s", i, len(all), files[i]) })
@@ -175,8 +183,10 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 			found, err = a.runRegression(ctx, files[i], r, f.overridesFor(r, overrides), f.store, &f.output)
 		}
 		if err != nil {
-			bar.Clear()
-			return err
+			if found.Failed() {
+				verdict, results = max(verdict, found.Verdict), append(results, found)
+			}
+			return abort(err)
 		}
 		if r.confirmation != nil {
 			r.confirmation.judgeRegression(&found)
@@ -250,7 +260,8 @@ func (a *app) checkedRegression(ctx context.Context, name string, overrides map[
 	})
 }
 
-// runRegression runs a regression with each of its seeds.
+// runRegression runs a regression with each of its seeds. If a run ends with an error, the result still has the failure
+// of an earlier seed.
 func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, overrides map[string]string, st store.Store,
 	out *output.Writer) (t regression.Result, err error) {
 	started := time.Now()
@@ -311,7 +322,10 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 	o.Brief = true
 	set, err := labs.DoSet(ctx, lab, o, f.Seeds, keep, first.Prune)
 	if err != nil {
-		return t, abortedError(st, lab, fmt.Errorf("%s: %w", name, err))
+		err = abortedError(st, lab, fmt.Errorf("%s: %w", name, err))
+	}
+	if set == nil {
+		return t, err
 	}
 	runs := countRuns(r.File, lab, set, unjudged)
 	runs.Interrupted, runs.Overridden = ctx.Err() != nil, overrides["on"] != "" || overrides["check"] != ""
@@ -334,5 +348,5 @@ func (a *app) runRegression(ctx context.Context, name string, r *regressionRun, 
 		t.AddNote(fmt.Sprintf("%s failed in %s, but it is advisory here", r.ID(), phrase.Count(n, "run")))
 	}
 	t.Took = time.Since(started)
-	return t, nil
+	return t, err
 }

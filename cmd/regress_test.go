@@ -7,8 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/checker"
+	"faultlab/checker/history"
 	"faultlab/cmd/internal/junit"
 	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
@@ -72,6 +75,36 @@ func TestFailedRunIsSavedAsShortRegressionAndRerun(t *testing.T) {
 	change("kind: power-loss", "kind: power")
 	if status, _, err := lab(t, "regress", "regress"); status != Usage || !strings.Contains(err, "regress/lost-ack.yaml") {
 		t.Errorf("a fault that does not exist: %d, %s", status, err)
+	}
+}
+
+func TestErrorDoesNotHideEarlierFailureOfRegression(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := register.Lab()
+	l.Guarantees = func(nodes.Topology) []labs.Guarantee {
+		fails := func(*history.History) history.Result { return history.Refuted(nil, "a write was lost") }
+		return []labs.Guarantee{{ID: "S1", Name: "keeps", Checker: checker.Func(fails)}}
+	}
+	l.Untested = func(run *labs.Run) string {
+		if run.Options.Seed == 2 {
+			panic("out of cheese")
+		}
+		return ""
+	}
+	for name, seeds := range map[string]string{
+		"first.yaml": "seed: 1, seeds: 1", "second.yaml": "seed: 2, seeds: 1", "both.yaml": "seed: 1, seeds: 2",
+	} {
+		text := "format: 1\nlab: register\npromise: S1\nrun: {nemesis: none, time: 1s, " + seeds + "}\n"
+		if err := os.WriteFile(name, []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, command := range []string{"regress both.yaml", "regress first.yaml second.yaml"} {
+		status, out, err := labOf(t, t.Context(), l, terminal.Screen{Width: 80}, strings.Fields(command)...)
+		hasBoth := strings.Contains(out, "breaks with seed 1") && strings.Contains(err, "out of cheese")
+		if status != Internal || !hasBoth {
+			t.Errorf("%s: status %d:\n%s%s", command, status, out, err)
+		}
 	}
 }
 

@@ -40,5 +40,8 @@ type Result struct {
 	Took time.Duration `json:"-"`
 }
 
+// Failed reports whether the regression has a failure, doubted or not, that its file does not expect.
+func (r Result) Failed() bool { return r.Verdict == history.Fail || r.Doubted }
+
 // Held reports whether the regression was tested, and no run failed.
 func (r Result) Held() bool { return r.Outcome == Holds || r.Outcome == HoldsNow }
