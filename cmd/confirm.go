@@ -30,7 +30,7 @@ func confirmFlag(c *cobra.Command, on *string) {
 
 func checkConfirmFlag(on string) error {
 	if on != "" && on != onDocker {
-		return usage.Errorf("--on %s: only docker can replace the saved runtime", on)
+		return usage.Errorf("--on %s: only docker can replace the saved runtime, or process in lab replay", on)
 	}
 	return nil
 }
@@ -118,9 +118,9 @@ func (a *app) prepareConfirmation(ctx context.Context, r *replay, lab labs.Lab, 
 
 // judge changes the verdict pass to unknown if a fault was dropped.
 func (c *confirmation) judge(run *labs.Run) {
-	if run.Verdict == history.Pass && len(c.dropped) > 0 {
-		run.Verdict, run.Whole = history.Undetermined, history.Undetermined
-		run.Reason = "nothing failed, but " + c.hosts + " could not inject " + phrase.Count(len(c.dropped), "saved fault")
+	if len(c.dropped) > 0 {
+		faults := phrase.Count(len(c.dropped), "saved fault")
+		run.RuleOutPass("nothing failed, but " + c.hosts + " could not inject " + faults)
 	}
 }
 

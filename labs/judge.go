@@ -138,7 +138,17 @@ func (run *Run) Judge(lab Lab) {
 		say(history.Undetermined, "the faults of this run exercise none of the selected guarantees")
 	}
 	run.Reason = strings.Join(reasons, "; ")
+	run.RuleOutPass(run.noPass)
 	run.voidIfDisputed()
+}
+
+// RuleOutPass changes the verdict pass to unknown with the given reason, unless the reason is empty. The rule is saved
+// with the run, and applies whenever the run is judged again.
+func (run *Run) RuleOutPass(reason string) {
+	run.noPass = reason
+	if reason != "" && run.Verdict == history.Pass {
+		run.Verdict, run.Whole, run.Reason = history.Undetermined, history.Undetermined, reason
+	}
 }
 
 // complete reruns the checkers that returned abbreviated results, to add the evidence that they omitted.

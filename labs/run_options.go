@@ -128,8 +128,9 @@ type Run struct {
 	Chance   bool            // Reason says only that generated faults never took effect; see history.Result.Chance
 	Unfit    []string        // ids of the guarantees whose checkers panicked on the nodes' replies or events
 
-	// EndedEarly says why Options.FailFast or Options.Fits ended the run early, or is "". Such a run never passes. Unless it
-	// is Stopped, it had its recovery phase and final reads, and Options.Time and Schedule are cut to what took place.
+	// EndedEarly says why Options.FailFast, Options.Fits or an error after a failure ended the run early, or is "". Such
+	// a run never passes. Unless it is Stopped or had an error, it had its recovery phase and final reads, and
+	// Options.Time and Schedule are cut to what took place.
 	EndedEarly string
 
 	// UnsupportedCalls lists the system calls that the nodes used and the simulator lacks; see [Run.Doubted].
@@ -163,6 +164,7 @@ type Run struct {
 	unfinished bool           // History is a prefix of a run that continued; see Journal
 
 	abort   string            // the error that ended the run; see Aborted
+	noPass  string            // see [Run.RuleOutPass]
 	made    bool              // this process recorded the run, so History cannot have been edited
 	undrawn map[string]string // by guarantee id: why the picture of its failure could not be rendered
 	unused  time.Duration     // part of Options.Time that the safety phase did not get

@@ -62,6 +62,20 @@ func TestErrorDoesNotReplaceEarlierViolationOfSet(t *testing.T) {
 	}
 }
 
+func TestSavedRunKeepsRuleAgainstPass(t *testing.T) {
+	const why = "a fault was dropped"
+	for repeatAt, want := range map[uint64]history.Verdict{0: history.Undetermined, 50: history.Fail} {
+		lab := counting(repeatAt)
+		run := doLab(t, lab, options("none"))
+		run.RuleOutPass(why)
+		for _, r := range []*labs.Run{run, reloaded(t, run, lab)} {
+			if r.Verdict != want || (r.Reason == why) != (want == history.Undetermined) {
+				t.Errorf("the run is %v, not %v: %s", r.Verdict, want, r.Reason)
+			}
+		}
+	}
+}
+
 func TestSetNamesFaultsThatItsPresetLeftOut(t *testing.T) {
 	lab, o := counting(0), options("timed")
 	lab.Faults = []string{"kill", "pause"}

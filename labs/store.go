@@ -98,6 +98,7 @@ type runJSON struct {
 	EndedEarly     string `json:"ended_early,omitempty"`
 	Unfinished     bool   `json:"unfinished,omitempty"` // see Journal; the files may have more or fewer lines than Recorded
 	Error          string `json:"error,omitempty"`      // see Aborted
+	NoPass         string `json:"no_pass,omitempty"`    // see Run.RuleOutPass
 
 	Fingerprint string          `json:"fingerprint,omitempty"` // see Subject
 	Description json.RawMessage `json:"description,omitempty"` // see Lab.Description

@@ -127,7 +127,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken,
 		Reached: j.Reached, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse, abort: j.Error,
 		Stopped:    j.Stopped || j.Unfinished && j.EndedEarly == "", // a run that an error ended can be repeated
-		EndedEarly: j.EndedEarly, unfinished: j.Unfinished, UnsupportedCalls: j.UnsupportedCalls,
+		EndedEarly: j.EndedEarly, unfinished: j.Unfinished, UnsupportedCalls: j.UnsupportedCalls, noPass: j.NoPass,
 		Logs:    map[nodes.ID][]string{},
 		History: &history.History{Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Healed: j.Healed, End: j.End},
 	}

@@ -154,7 +154,7 @@ func (run *Run) runJSON(o Origin) runJSON {
 		Phase: phase, Recorded: recorded{len(h.Ops), len(h.Events)}, Reached: run.Reached, Broken: run.breaks(), Unfit: run.Unfit,
 		UnsupportedUse: run.UnsupportedUse, EndedEarly: run.EndedEarly, Unfinished: run.unfinished, Error: run.abort,
 		Description: run.Description, Variant: run.Variant, Diagnostics: run.Diagnostics,
-		Fingerprint: run.Options.Fingerprint, UnsupportedCalls: run.UnsupportedCalls,
+		Fingerprint: run.Options.Fingerprint, UnsupportedCalls: run.UnsupportedCalls, NoPass: run.noPass,
 	}
 }
 
