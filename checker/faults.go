@@ -67,7 +67,7 @@ func spans(windows []history.Window, from, to, settle, grace time.Duration, took
 	cuts := []time.Duration{from, to}
 	for _, w := range windows {
 		if took(w) {
-			for _, at := range [...]time.Duration{w.Start, w.Start + settle, w.End, w.End + grace} {
+			for _, at := range [...]time.Duration{w.Start, w.Surely().Start + settle, w.End, w.End + grace} {
 				if from < at && at < to {
 					cuts = append(cuts, at)
 				}
@@ -85,7 +85,7 @@ func spans(windows []history.Window, from, to, settle, grace time.Duration, took
 			continue
 		}
 		first, _ := slices.BinarySearch(cuts, w.Start)
-		for i := first; i < len(list) && list[i].from < max(w.End+grace, w.Start+settle); i++ {
+		for i := first; i < len(list) && list[i].from < max(w.End+grace, w.Surely().Start+settle); i++ {
 			s := &list[i]
 			switch {
 			case s.from >= w.End+grace:
@@ -94,7 +94,7 @@ func spans(windows []history.Window, from, to, settle, grace time.Duration, took
 			default:
 				s.faults.Recent = append(s.faults.Recent, w)
 			}
-			s.settling = s.settling || s.from < w.Start+settle
+			s.settling = s.settling || s.from < w.Surely().Start+settle
 		}
 	}
 	return list

@@ -205,21 +205,22 @@ func Succeeded(h *history.History, within time.Duration) history.Result {
 	const back = 10 * time.Second // for a wiped or removed node to become a voter again
 	judged := 0
 	for i, w := range h.Windows {
-		alone := slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind) && len(w.Down) == 1 && w.Took && w.Start+within < h.End && len(h.Stalls) == 0
+		deadline := w.Surely().Start + within
+		alone := slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind) && len(w.Down) == 1 && w.Took && deadline < h.End && len(h.Stalls) == 0
 		for k, o := range h.Windows {
 			end := o.End
 			if judging.Unseats.Has(o.Kind) {
 				end += back
 			}
 			harmless := !o.Took || !(judging.Any &^ (judging.Administers | judging.Repeats | judging.HitsClients)).Has(o.Kind)
-			alone = alone && (k == i || harmless || o.Start > w.Start+within || end < w.Start)
+			alone = alone && (k == i || harmless || o.Start > deadline || end < w.Start)
 		}
 		if !alone {
 			continue
 		}
 		before, after := map[string]raftlog.Leads{}, map[string]bool{}
 		for _, e := range h.Events {
-			if b, is := e.Event.(raftlog.Leads); is && e.At >= w.Start && e.At <= w.Start+within {
+			if b, is := e.Event.(raftlog.Leads); is && e.At >= w.Start && e.At <= deadline {
 				after[b.Group] = true
 			} else if is && e.At < w.Start && b.Term > before[b.Group].Term {
 				before[b.Group] = b
