@@ -4,6 +4,7 @@ package gosim
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +27,23 @@ func TestLoopOfSystemCallsReachesALimit(t *testing.T) {
 				t.Errorf("got %+v, want %q", broken, want)
 			}
 		})
+	}
+}
+
+func TestHealthChecksDoNotAddUpToALoop(t *testing.T) {
+	c := startWith(t, nodes.Spec{Seed: 1}, Options{callLimit: smallCallLimit}, ordinary("n1", "sleep", "60"))
+	var statuses []int
+	for range 10 {
+		c.runFor(20 * time.Millisecond) // it allows 400 calls
+		_, err := c.Exec("n1", Command{
+			Args:   []string{"perl", "-e", `-e "/ready" for 1..1500`},
+			Exited: func(e Exit) { statuses = append(statuses, e.Status) },
+		})
+		c.must(err)
+	}
+	c.runFor(time.Second)
+	if !slices.Equal(statuses, make([]int, 10)) {
+		t.Errorf("the statuses are %v\n%s", statuses, c.output("n1"))
 	}
 }
 

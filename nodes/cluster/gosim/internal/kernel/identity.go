@@ -25,7 +25,7 @@ func (m *Machine) newProcess(program Program) *Process {
 	p := &Process{
 		Machine: m, Program: program, PID: m.NewID(), Started: m.Monotonic(),
 		Parent: ParentPID, Group: ParentPID, Session: ParentPID, Credentials: NewCredentials(0, 0, []uint32{0}),
-		Ulimits: initialUlimits(program), stdin: &Pipe{},
+		Ulimits: initialUlimits(program), stdin: &Pipe{}, budget: &callBudget{},
 	}
 	if len(program.Args) > 0 {
 		p.NameAfter(program.Args[0])
@@ -68,7 +68,7 @@ func (m *Machine) OnFork(f func(parent, child *Process)) { m.onFork = append(m.o
 func (p *Process) inherit(parent *Process) {
 	p.Parent, p.Group, p.Session = parent.PID, parent.Group, parent.Session
 	p.Name, p.Credentials = parent.Name, parent.Credentials
-	p.Ulimits = parent.Ulimits
+	p.Ulimits, p.budget = parent.Ulimits, parent.budget
 	p.Program.Exited = func(Exit) {}
 	for fd, d := range parent.files {
 		if d != nil {

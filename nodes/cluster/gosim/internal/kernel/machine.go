@@ -65,7 +65,7 @@ type Machine struct {
 	OnOutside func(target string)
 	// Caller is the process whose system call is being handled, or nil.
 	Caller *Process
-	// CallLimit, if it is positive, is the number of system calls that the machine may make beyond its allowance; see
+	// CallLimit, if it is positive, is the number of system calls that a program may make beyond its allowance; see
 	// [Process.CountCall].
 	CallLimit int64
 	// NetworkTables are the files of /proc/net. The network stack sets them before the file system is made.
@@ -83,7 +83,7 @@ type Machine struct {
 	onFork    []func(parent, child *Process)
 	booted    time.Duration // Clock.Elapsed at the last boot
 	digest    digest
-	budget    callBudget
+	granted   int64 // the system calls that input and progress have allowed so far
 	scratch   []byte
 }
 
