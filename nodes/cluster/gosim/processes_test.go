@@ -93,3 +93,13 @@ func TestUlimitsApplyToChildrenAndRootCannotRaiseThem(t *testing.T) {
 		c.expect("n1", text)
 	}
 }
+
+func TestChrootKeepsTheMountThroughWhichAVolumeWasReached(t *testing.T) {
+	s := ordinary("n1", "perl", "-MCwd", "-le", `
+		chroot "/jail" and chdir "/inner" or die; print "cwd ", Cwd::getcwd();
+		chroot "." or die; print "mkdir ", mkdir("/new") ? "succeeded" : $!`)
+	s.Mounts = []Mount{{Target: "/data", Volume: "v"}, {Target: "/jail/inner", Volume: "v", ReadOnly: true}}
+	c := start(t, 1, s)
+	c.runToExit("n1")
+	c.expect("n1", "cwd /inner\nmkdir Read-only file system")
+}

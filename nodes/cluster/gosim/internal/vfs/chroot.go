@@ -9,12 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// rootDir returns the directory at which the caller's absolute paths start.
-func (c call) rootDir() *inode {
+// rootDir returns the directory at which the caller's absolute paths start, and the alias through which it was reached.
+func (c call) rootDir() (dir, via *inode) {
 	if c.task != nil && c.jail != nil {
-		return c.jail
+		return c.jail, c.jailVia
 	}
-	return c.fs.root
+	return c.fs.root, nil
 }
 
 // chroot changes the caller's root directory. Faults, traces and logs still name a file by its path on the machine.
@@ -30,17 +30,19 @@ func (c call) chroot() error {
 	case !c.Process.Capable(unix.CAP_SYS_CHROOT):
 		return unix.EPERM
 	}
-	c.jail = n
+	c.jail, c.jailVia = n, c.fs.via
 	return nil
 }
 
 // workingDirectory returns the result of getcwd. chroot may have left the working directory outside the root.
 func (c call) workingDirectory() string {
-	switch root := c.rootDir(); {
-	case root == c.fs.root:
-		return c.cwd.pathVia(c.cwdVia)
-	case root.contains(c.cwd):
-		return path.Join("/", strings.TrimPrefix(c.cwd.path(), root.path()))
+	root, via := c.rootDir()
+	name := c.cwd.pathVia(c.cwdVia)
+	if root == c.fs.root {
+		return name
 	}
-	return "(unreachable)" + c.cwd.path()
+	if rest, inside := strings.CutPrefix(name+"/", root.pathVia(via)+"/"); inside {
+		return path.Join("/", rest)
+	}
+	return "(unreachable)" + name
 }

@@ -107,6 +107,7 @@ func (fs *FS) Executed(c *kernel.Call, path string) {
 func (fs *FS) fork(parent, child *kernel.Process) {
 	t := fs.taskOf(parent)
 	fs.tasks[child] = &task{
-		process: child, cwd: t.cwd, cwdVia: t.cwdVia, jail: t.jail, umask: t.umask, executable: t.executable,
+		process: child, cwd: t.cwd, cwdVia: t.cwdVia, jail: t.jail, jailVia: t.jailVia,
+		umask: t.umask, executable: t.executable,
 	}
 }
