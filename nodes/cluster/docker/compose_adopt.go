@@ -20,13 +20,14 @@ import (
 // Kill, pause, link faults and Exec work. Disk faults, wipe and upgrade return an error. A container that boots gets a new
 // network from the engine: its address and its random published ports may change, and its link faults apply again only a
 // moment after its start. A container that exits by itself counts as down until Boot, even if the engine restarts it.
-// Close heals the containers and leaves them running.
+// [Compose.Run] reports crashes; see ComposeOptions.ReportCrashes. Close heals the containers and leaves them running.
 func Adopt(ctx context.Context, spec nodes.Spec, containers map[nodes.ID]string) (*Compose, error) {
 	var services []*service
 	for _, id := range slices.Sorted(maps.Keys(containers)) {
 		services = append(services, newService(id))
 	}
 	return launchCompose(ctx, spec, services, func(ctx context.Context, c *Compose) (err error) {
+		c.options.ReportCrashes = true
 		if c.sidecarImage, err = c.engine.image(ctx); err != nil {
 			return err
 		}
