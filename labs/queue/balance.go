@@ -122,7 +122,7 @@ func (j *judge) balanced(h *history.History) history.Result {
 	}
 	apart, looked := j.apart(h)
 	if apart.Text != "" {
-		return judging.UnlessStalled(h, h.Healed, history.Refuted(nil, "%s", apart))
+		return judging.UnlessStalled(h, h.Healed, h.End, history.Refuted(nil, "%s", apart))
 	}
 	if automatic+looked == 0 {
 		return history.Skipped("no shard was split or merged automatically, and no adjacent shards could have been " +

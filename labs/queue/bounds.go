@@ -60,7 +60,9 @@ func newBounds(t nodes.Topology) bounds {
 
 // afterHeal returns the checker of a time limit that applies after the last heal. A busy machine may excuse its failure.
 func afterHeal(check checker.Func) checker.Checker {
-	return checker.Func(func(h *history.History) history.Result { return judging.UnlessStalled(h, h.Healed, check(h)) })
+	return checker.Func(func(h *history.History) history.Result {
+		return judging.UnlessStalled(h, h.Healed, h.End, check(h))
+	})
 }
 
 // own returns a shared knob with the queue's default.

@@ -291,6 +291,16 @@ func TestReplicaAndConsumerGroupChecksJudgeSmallHistories(t *testing.T) {
 			s.send(first, 1, 1, 5)
 			promotion(s, 1, 8*time.Second, q.Cursor{Shard: first, Seq: 4})
 		}},
+		{"Q26", "a promotion during a stall leaves a tail", history.Undetermined, func(s *story) {
+			s.send(first, 1, 1, 5)
+			promotion(s, 1, 8*time.Second, q.Cursor{Shard: first, Seq: 4})
+			s.h.Stalls = []history.Stall{{Start: 7 * time.Second, End: 8 * time.Second}}
+		}},
+		{"Q26", "a promotion long before a stall leaves a tail", history.Fail, func(s *story) {
+			s.send(first, 1, 1, 5)
+			promotion(s, 1, 8*time.Second, q.Cursor{Shard: first, Seq: 4})
+			s.h.Stalls = []history.Stall{{Start: 15 * time.Second, End: 16 * time.Second}}
+		}},
 		{"Q26", "a promotion goes on from the one before the last", history.Fail, func(s *story) {
 			promotion(s, 1, time.Second, q.Cursor{Shard: first, Seq: 5})
 			promotion(s, 2, 2*time.Second, q.Cursor{Shard: first, Seq: 5})

@@ -38,6 +38,7 @@ func (j *judge) planned(h *history.History) history.Result {
 		}
 	}
 	sent := 0
+	var lost *history.Result // a record was left out, but perhaps only because the machine was busy
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.SendOK)
@@ -52,12 +53,18 @@ func (j *judge) planned(h *history.History) history.Result {
 			sent++
 			if last := out.Seq + uint64(len(in.Values)) - 1; p.ends[out.Shard] < last {
 				// A failover stops waiting for a region that does not answer in time, and a starved region may not.
-				return judging.UnlessStalled(h, p.at-max(j.failover, j.PromotionTimeout), refute(h, []int{i},
+				lost = new(judging.UnlessStalled(h, p.at-max(j.failover, j.PromotionTimeout), p.at, refute(h, []int{i},
 					"got offset %d of shard %s, but the planned failover to region %s at %s left that record out, "+
 						"%s after the last fault",
-					last, out.Shard, p.Region, p.at, p.at-h.Healed))
+					last, out.Shard, p.Region, p.at, p.at-h.Healed)))
+				if lost.Verdict == history.Fail {
+					return *lost
+				}
 			}
 		}
+	}
+	if lost != nil {
+		return *lost
 	}
 	if followed+sent == 0 {
 		return judging.Missing(h, "no keyspace failed over to another region after recovery, and none failed over "+

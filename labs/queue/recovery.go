@@ -125,6 +125,7 @@ func (j *judge) undrained(h *history.History) (left []string) {
 func (j *judge) takesOver(h *history.History) history.Result {
 	f := j.facts(h)
 	judged, slowest := 0, time.Duration(0)
+	var late *history.Result // no send succeeded in time, but perhaps only because the machine was busy
 	for _, home := range j.regions {
 		for _, p := range f.promotions[home] {
 			cut := map[history.Link]bool{}
@@ -161,15 +162,21 @@ func (j *judge) takesOver(h *history.History) history.Result {
 				case n < 3:
 					continue
 				case taken[region] == 0:
-					return judging.UnlessStalled(h, p.at, history.Refuted(asked[region][:min(5, n)],
+					late = new(judging.UnlessStalled(h, p.at, p.at+takenWithin, history.Refuted(asked[region][:min(5, n)],
 						"keyspace %s failed over to region %s at %s, but none of %d sends from region %s "+
 							"was acknowledged within %s",
-						home, p.Region, judging.Seconds(p.at), n, region, judging.Limit(takenWithin)))
+						home, p.Region, judging.Seconds(p.at), n, region, judging.Limit(takenWithin))))
+					if late.Verdict == history.Fail {
+						return *late
+					}
 				}
 				judged++
 				slowest = max(slowest, taken[region])
 			}
 		}
+	}
+	if late != nil {
+		return *late
 	}
 	if judged == 0 {
 		return judging.Missing(h, "no region failover was both free of other faults and followed by enough sends")

@@ -84,7 +84,7 @@ func (j *judge) kept(h *history.History) history.Result {
 				at := max(since, reached(list, s.First))
 				allowed := agedBy + time.Duration(f.leaders(s.Group, at))*j.clockLag() + j.faultTime(h, at, op.Call)
 				if op.Call-at > allowed {
-					late = new(judging.UnlessStalled(h, at, refute(h, []int{i},
+					late = new(judging.UnlessStalled(h, at, op.Return, refute(h, []int{i},
 						"shows that shard %s still holds offset %d, which both groups have committed, %s after its acknowledgement; the limit is %s",
 						s.Shard, s.First, op.Call-at, allowed)))
 					if late.Verdict == history.Fail {

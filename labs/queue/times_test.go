@@ -210,6 +210,16 @@ func TestTimingGuaranteesHavePassingAndFailingHistories(t *testing.T) {
 		{"R2", "sends are taken by who takes over", history.Pass, func(d *day) { d.cut(); d.promoted(); d.restore("B", "A"); d.restore("C", "A") }},
 		{"R2", "those of a region that reaches it are not", history.Fail, func(d *day) { d.cut(); d.promoted(); d.restore("B", "A") }},
 		{"R2", "none is", history.Fail, func(d *day) { d.cut(); d.promoted() }},
+		{"R2", "none is, during a stall", history.Undetermined, func(d *day) {
+			d.cut()
+			d.promoted()
+			d.Stalls = []history.Stall{{Start: 12 * time.Second, End: 13 * time.Second}}
+		}},
+		{"R2", "none is, long before a stall", history.Fail, func(d *day) {
+			d.cut()
+			d.promoted()
+			d.Stalls = []history.Stall{{Start: 40 * time.Second, End: 41 * time.Second}}
+		}},
 		{"R2", "nobody took over", history.NotJudged, func(d *day) { d.cut() }},
 	} {
 		t.Run(c.id+" "+c.name, func(t *testing.T) {

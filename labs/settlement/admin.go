@@ -36,13 +36,13 @@ func (j *judge) operated(f *facts) history.Result {
 	for _, what := range sortedKeys(requests) {
 		if w := requests[what]; !w.done && len(w.asked) > 1 {
 			first := f.h.Ops[w.asked[0]].Call
-			return judging.UnlessStalled(f.h, first, history.Refuted(w.asked[:min(5, len(w.asked))],
+			return judging.UnlessStalled(f.h, first, f.h.End, history.Refuted(w.asked[:min(5, len(w.asked))],
 				"from %s, after recovery, %d requests %s never completed", judging.Seconds(first), len(w.asked), what))
 		}
 	}
 	for _, region := range j.layout.regions {
 		if r, bad := f.overdue(region); bad {
-			return judging.UnlessStalled(f.h, f.h.Healed, r)
+			return judging.UnlessStalled(f.h, f.h.Healed, f.h.End, r)
 		}
 	}
 	r := history.Passed("all %d admin requests of the final phase completed, and no settlement window stayed open too "+
