@@ -38,7 +38,7 @@ func safety(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Statement: "No machine repair starts while the machine's circuit breaker is open, " +
 				"or while its region has another repair running, automation frozen, or at least half its machines " +
 				"unresponsive.",
-			Checker: known.InTime(guardrails),
+			Checker: safetyFirst(known, oneRepairAtATime, guardrails),
 		}, {
 			ID: "H4", Name: "converges-no-leak", Inside: true,
 			Statement: "After recovery, each machine has exactly the replicas and volumes that the newest placement " +
@@ -84,6 +84,16 @@ func safety(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	}
 }
 
+// safetyFirst returns the checker of a guarantee with two parts. A busy machine can excuse only a failure of timed.
+func safetyFirst(known *labs.Facts[*facts], safety, timed func(*facts) history.Result) checker.Checker {
+	return checker.Func(func(h *history.History) history.Result {
+		if r := safety(known.In(h)); r.Verdict == history.Fail {
+			return r
+		}
+		return known.InTime(timed).Check(h)
+	})
+}
+
 // checks returns the implementation checks.
 func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	all := []labs.Guarantee{
@@ -114,7 +124,7 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Statement: fmt.Sprintf("A machine stops a ready replica only with the controllers' permission, "+
 				"requested at most %s earlier. For each service, only one such permission is valid at a time.",
 				judging.Limit(grantLongest)),
-			Checker: known.InTime(stopsAreGranted),
+			Checker: safetyFirst(known, stopsHavePermission, stopsAreGranted),
 		}, {
 			ID: "H21", Name: "repairs-are-real", Inside: true, Exercised: hasFault,
 			Statement: "A machine repair is reported as successful only if it succeeded. " +

@@ -230,6 +230,19 @@ func TestEachCheckFailsOnItsSmallestViolation(t *testing.T) {
 	}
 }
 
+func TestBusyMachineExcusesNoOverlappingRepairsOrUnpermittedStop(t *testing.T) {
+	repair := func(n uint64) p.Repairs { return p.Repairs{Region: "A", Repair: p.Repair{Number: n, Machine: "am1"}} }
+	for id, events := range map[string][]history.Event{
+		"H3":  {event(1, repair(1)), event(2, repair(2))},
+		"H20": {event(1, p.Stopped{Service: "A/s1"})},
+	} {
+		h := history.History{End: time.Minute, Events: events, Stalls: []history.Stall{{End: time.Minute}}}
+		if r := judge(id, h); r.Verdict != history.Fail {
+			t.Errorf("%s is %v: %s", id, r.Verdict, r.Reason)
+		}
+	}
+}
+
 func TestAFlappingPartitionIsNoOutage(t *testing.T) {
 	top, _ := topology(0)
 	w := history.Window{Kind: "partition", Nodes: []string{"am3"}, Start: 10 * s, End: 20 * s, Took: true}

@@ -20,15 +20,13 @@ const (
 )
 
 func guardrails(f *facts) history.Result {
-	under, failed, started := map[string]string{}, map[string][]time.Duration{}, 0
+	failed, started := map[string][]time.Duration{}, 0
 	for _, e := range f.log {
 		switch b := e.event.(type) {
 		case p.Repairs:
 			started++
 			id, why := string(b.Repair.Machine), ""
 			switch silent := f.silent(b.Region, e.at); {
-			case under[b.Region] != "":
-				why = under[b.Region] + ", a machine in the same region, was still under repair"
 			case b.Repair.Symptom != "asked" && breakerOpen(failed[id], e.at):
 				why = "its circuit breaker was open after three failed repairs"
 			case 2*silent >= len(f.layout.Machines[b.Region]):
@@ -36,12 +34,10 @@ func guardrails(f *facts) history.Result {
 			case f.isOn("freeze", b.Region, 0, e.at):
 				why = "automation in region " + b.Region + " was frozen"
 			default:
-				under[b.Region] = id
 				continue
 			}
 			return history.Refuted(nil, "a repair of machine %s started at %s, while %s", id, seconds(e.at), why)
 		case p.Repaired:
-			delete(under, b.Region)
 			if id := string(b.Repair.Machine); !b.OK {
 				failed[id] = append(failed[id], e.at)
 			}
@@ -187,4 +183,22 @@ func (f *facts) undrained(r p.Repair) time.Duration {
 		}
 	}
 	return f.h.End
+}
+
+// oneRepairAtATime judges the part of H3 that depends only on the order of the controllers' log.
+func oneRepairAtATime(f *facts) history.Result {
+	under := map[string]string{} // by region
+	for _, e := range f.log {
+		switch b := e.event.(type) {
+		case p.Repairs:
+			if other := under[b.Region]; other != "" {
+				return history.Refuted(nil, "a repair of machine %s started at %s, while %s, a machine in the same region, "+
+					"was still under repair", b.Repair.Machine, seconds(e.at), other)
+			}
+			under[b.Region] = string(b.Repair.Machine)
+		case p.Repaired:
+			delete(under, b.Region)
+		}
+	}
+	return history.Passed("no two repairs overlapped in a region")
 }

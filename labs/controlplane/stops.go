@@ -91,8 +91,8 @@ func stopsAreGranted(f *facts) history.Result {
 		requested, known := f.asks[ask{e.Node, b.Service, b.Number}]
 		why := ""
 		switch g := f.grant(b.Service, e.Node, b.Number); {
-		case g == nil:
-			why = "without the controllers' permission"
+		case g == nil: // see stopsHavePermission
+			continue
 		case e.At > g.at+readyWithin:
 			why = "with an expired permission from " + seconds(g.at).Text
 		case known && e.At > requested+grantLongest && clocks.Between(f.h, requested, e.At):
@@ -105,4 +105,16 @@ func stopsAreGranted(f *facts) history.Result {
 	r := history.Passed("%s were stopped, each with valid permission from the controllers",
 		judging.Count(stopped, "replica"))
 	return judging.Enough(r, stopped, stopsLeast, "replicas were stopped")
+}
+
+// stopsHavePermission judges the part of H20 that depends on no time.
+func stopsHavePermission(f *facts) history.Result {
+	for i := range f.h.Events {
+		e := &f.h.Events[i]
+		if b, stops := e.Event.(p.Stopped); stops && f.grant(b.Service, e.Node, b.Number) == nil {
+			return history.Refuted(nil, "machine %s stopped its replica of service %s at %s without the controllers' permission",
+				e.Node, b.Service, seconds(e.At))
+		}
+	}
+	return history.Passed("each stop had a permission")
 }
