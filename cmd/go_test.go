@@ -268,10 +268,11 @@ func TestBuildGoTestWhoseOpenRegressionExcusesOnlyItsSignature(t *testing.T) {
 	goLab(t, search+" -shuffle on", Held, "1 known to fail", "-shuffle is ignored")
 	goLab(t, "regress regress --on docker --bug b --bin ./n", Held, "breaks still", "ignored --bin, --bug, --on")
 	for failure, signature := range map[string]string{
-		"error": `TestOrder/error: got want, at t.Errorf("got %d, want %d", first, 0) #2`,
-		"panic": "TestOrder/crash: known.TestOrder: the database is gone",
-		"hang":  "TestOrder/hang in known.TestOrder, at select {}",
-		"exit":  "TestOrder/exit 3",
+		"error":  `TestOrder/error: got want, at t.Errorf("got %d, want %d", first, 0) #2`,
+		"panic":  "TestOrder/crash: known.TestOrder: the database is gone",
+		"hang":   "TestOrder/hang in known.TestOrder, at select {}",
+		"exit":   "TestOrder/exit 3",
+		"silent": "TestOrder/outer/inner/error",
 	} {
 		goLab(t, search+" --env BREAK="+failure, Failed, "new signature: "+signature)
 	}

@@ -45,6 +45,13 @@ func judgeTranscript(test string, t *transcript, exit gosim.TestExit) outcome {
 	o.unsupported, o.failedCalls = unsupported, failed
 	if o.verdict == history.Fail {
 		o.addErrors(test, t.errors)
+		if !exit.Crashed || exit.Stopped { // a panic marks its test and the parents as failed
+			o.addSilentFailures(test, t)
+		}
+		if exit.Stopped { // an open regression for the errors must not excuse the limit
+			o.symptoms = append(o.symptoms, symptom{test: test, text: "limit"})
+			o.reason += "; it then reached a limit" + phrase.Colon(exit.Why)
+		}
 	}
 	if o.verdict == history.NotJudged && t.has(test, "run") && len(exit.Unsupported) > 0 {
 		o.verdict, o.cause = history.Undetermined, exit.Unsupported[0]
@@ -53,7 +60,7 @@ func judgeTranscript(test string, t *transcript, exit gosim.TestExit) outcome {
 	return o
 }
 
-// describe returns the verdict of a run, and describes its end. The symptoms lack the errors that the test reported.
+// describe returns the verdict of a run, and describes its end. The symptoms lack the failures that the test reported.
 func describe(test string, t *transcript, exit gosim.TestExit) outcome {
 	o := outcome{verdict: history.Fail, excerpt: t.from()}
 	crash := t.from("panic: ", "fatal error: ")
@@ -76,7 +83,6 @@ func describe(test string, t *transcript, exit gosim.TestExit) outcome {
 		o.symptoms = []symptom{exitSymptom(test, t, exit)}
 	case t.has(test, "fail"):
 		o.reason, o.excerpt = "it failed without an error message", t.from("--- FAIL: Example")
-		o.symptoms = []symptom{{test: test, text: "error"}}
 		if strings.HasPrefix(test, "Example") {
 			o.reason, o.message = "its output differs from its Output comment", o.excerpt
 			o.symptoms = []symptom{newSymptom(test, "output", afterLine(o.excerpt), "")}
@@ -154,6 +160,28 @@ func (o *outcome) addErrors(test string, errors []message) {
 	}
 	if len(errors) > 0 {
 		o.message = errors[0].text()
+	}
+}
+
+// addSilentFailures adds a symptom for each test or subtest that failed without a message, as with t.Fail.
+func (o *outcome) addSilentFailures(test string, t *transcript) {
+	explained := map[string]bool{}
+	explain := func(name string) { // the failure of a subtest also explains those of its parents
+		for i, c := range name + "/" {
+			if c == '/' {
+				explained[name[:i]] = true
+			}
+		}
+	}
+	for _, s := range o.symptoms {
+		explain(s.test)
+	}
+	for _, l := range t.lines { // a subtest ends before its parent
+		own := l.Test == test || strings.HasPrefix(l.Test, test+"/")
+		if l.Action == "fail" && own && !explained[l.Test] {
+			o.symptoms = append(o.symptoms, symptom{test: l.Test, text: "error"})
+			explain(l.Test)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package gotest
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,6 +38,36 @@ func TestJudgeReadsTheOutputAndTheExit(t *testing.T) {
 	} {
 		if o := judge("TestA", []byte(c.output), c.exit); o.verdict != c.verdict || !strings.Contains(o.reason, c.reason) {
 			t.Errorf("%s: %s (%s), want %s (%s)", c.name, o.verdict, o.reason, c.verdict, c.reason)
+		}
+	}
+}
+
+func TestErrorDoesNotHideAnotherFailureOfItsRun(t *testing.T) {
+	const (
+		start  = "\x16=== RUN   TestA\n"
+		parent = gosim.FailureMark + "TestA\n"
+		loud   = "\x16=== RUN   TestA/loud\n    a_test.go:3: wrong\n" + gosim.FailureMark + "TestA/loud\n" + parent +
+			"\x16--- FAIL: TestA/loud (0.00s)\n"
+		silent = "\x16=== RUN   TestA/silent\n" + gosim.FailureMark + "TestA/silent\n" + parent +
+			"\x16--- FAIL: TestA/silent (0.00s)\n"
+		end = "\x16--- FAIL: TestA (0.00s)\n"
+	)
+	failed := gosim.TestExit{Exit: gosim.Exit{Status: 1}}
+	stopped := gosim.TestExit{Exit: gosim.Exit{Crashed: true}, Stopped: true}
+	for _, c := range []struct {
+		output string
+		exit   gosim.TestExit
+		want   []string
+	}{
+		{start + loud + end, failed, []string{"TestA/loud/error: wrong"}},
+		{start + parent + end, failed, []string{"TestA/error"}},
+		{start + silent + end, failed, []string{"TestA/silent/error"}},
+		{start + loud + silent + end, failed, []string{"TestA/loud/error: wrong", "TestA/silent/error"}},
+		{start + loud, stopped, []string{"TestA/loud/error: wrong", "TestA/limit"}},
+	} {
+		got := signatures(judge("TestA", []byte(c.output), c.exit).symptoms, t.TempDir())
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%q has the signatures %q, want %q", c.output, got, c.want)
 		}
 	}
 }

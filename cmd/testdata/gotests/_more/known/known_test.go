@@ -22,6 +22,8 @@ func TestOrder(t *testing.T) {
 		panic("the database is gone")
 	case "hang":
 		select {}
+	case "silent":
+		t.Run("outer", func(t *testing.T) { t.Run("inner", (*testing.T).Fail) })
 	case "exit":
 		os.Exit(3)
 	}
