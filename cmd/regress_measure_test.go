@@ -3,6 +3,7 @@ package cmd
 import (
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/hitrate"
 	"faultlab/cmd/internal/regression"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
@@ -302,6 +304,38 @@ func TestShrinkFailsIfRunNowHasAnotherViolation(t *testing.T) {
 	expect(t, changing(), "shrink --save r", Failed, "but the run fails with C2", "saved: r.yaml")
 	if text := contents(t, "r.yaml"); strings.Contains(text, "holds:") {
 		t.Errorf("the file claims a pass:\n%s", text)
+	}
+}
+
+func TestInterruptedShrinkDoesNotClaimPass(t *testing.T) {
+	t.Chdir(t.TempDir())
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	// Only the saved history violates C1. The attempts do not judge C2, so its second check is that of the last run.
+	fixed := func() labs.Lab {
+		var first, second atomic.Int64
+		l := register.Lab()
+		l.Guarantees = func(nodes.Topology) []labs.Guarantee {
+			once := func(*history.History) history.Result {
+				if first.Add(1) == 1 {
+					return history.Refuted(nil, "planted")
+				}
+				return history.Passed("fine")
+			}
+			interrupts := func(*history.History) history.Result {
+				if second.Add(1) > 1 {
+					interrupt()
+				}
+				return history.Passed("fine")
+			}
+			return []labs.Guarantee{{ID: "C1", Checker: checker.Func(once)}, {ID: "C2", Checker: checker.Func(interrupts)}}
+		}
+		return l
+	}
+	expect(t, fixed(), "run register --nemesis none --time 1s", Failed)
+	status, out, errs := labOf(t, ctx, fixed(), terminal.Screen{Width: 80}, "shrink", "--save", "r")
+	if _, err := os.Stat("r.yaml"); status != Unknown || err == nil || !strings.Contains(out, "does not occur") {
+		t.Errorf("status %d, r.yaml: %v\n%s%s", status, err, out, errs)
 	}
 }
 

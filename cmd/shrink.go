@@ -150,6 +150,9 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 	if exact {
 		failure = otherFailure(ctx, lab, saved, out)
 	}
+	if failure == nil && ctx.Err() != nil { // a stopped run does not show that the build passes
+		return errInterrupted()
+	}
 	if f.save != "" {
 		f.budget = budgetFlag{given: true}
 		err = a.saveRegression(ctx, f, saved, saved, lab, out, exact && failure == nil)
