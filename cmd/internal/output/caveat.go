@@ -22,6 +22,9 @@ const (
 // unsupportedOf returns the sorted names of a run's unsupported calls.
 func unsupportedOf(run *labs.Run) []string {
 	names := run.Unsupported()
+	if run.History == nil {
+		return names
+	}
 	for _, e := range run.History.Events { // earlier versions saved only these events
 		if u, is := e.Event.(gosim.Unsupported); is {
 			names = append(names, u.What)
