@@ -293,10 +293,10 @@ func (s *udpSocket) controlMessages(to netip.Addr) (control []byte) {
 		own, index = to, loopbackIndex
 	}
 	add := func(level, kind int32, value any) { control = append(control, controlMessage(level, kind, value)...) }
-	if now := s.host.machine.Clock.Wall().UnixNano(); s.options.timestampNS {
-		add(unix.SOL_SOCKET, unix.SCM_TIMESTAMPNS, unix.NsecToTimespec(now))
+	if clock := s.host.machine.Clock; s.options.timestampNS {
+		add(unix.SOL_SOCKET, unix.SCM_TIMESTAMPNS, unix.NsecToTimespec(clock.Wall().UnixNano()))
 	} else if s.options.timestamp {
-		add(unix.SOL_SOCKET, unix.SCM_TIMESTAMP, unix.NsecToTimeval(now-now%1000))
+		add(unix.SOL_SOCKET, unix.SCM_TIMESTAMP, unix.NsecToTimeval(clock.Wall().UnixMicro()*1000))
 	}
 	if s.options.packetInfo6 {
 		add(unix.SOL_IPV6, unix.IPV6_PKTINFO, unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(index)})
