@@ -56,7 +56,8 @@ func TestSmokeRedisLosesPower(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, j := range run.Judged {
-			if lost := fsync == nodes.Ignored; j.ID == "V1" && (j.Verdict == history.Fail) != lost {
+			excused := fsync == nodes.Ignored && j.Verdict == history.Undetermined && len(run.History.Stalls) > 0
+			if lost := fsync == nodes.Ignored; j.ID == "V1" && !excused && (j.Verdict == history.Fail) != lost {
 				t.Errorf("%s, fsync %s: %s: %s", sync, fsync, j.Verdict, j.Reason)
 			}
 		}

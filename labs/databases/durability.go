@@ -54,8 +54,22 @@ func (b flushBound) guarantee(faults ...string) labs.Guarantee {
 	return g
 }
 
-// check checks durability, with a separate limit for each crash on the age of the writes that may be lost.
+// check checks durability. A loss that only a busy machine can excuse is unknown.
 func (b flushBound) check(h *history.History) history.Result {
+	r := b.checkLimits(h)
+	if r.Verdict != history.Pass || len(h.Stalls) == 0 {
+		return r
+	}
+	unstalled := *h
+	unstalled.Stalls = nil
+	if strict := b.checkLimits(&unstalled); strict.Verdict == history.Fail {
+		return history.Doubted("%s; the machine was overloaded, which may have delayed the flush", strict.Reason)
+	}
+	return r
+}
+
+// checkLimits checks durability, with a separate limit for each crash on the age of the writes that may be lost.
+func (b flushBound) checkLimits(h *history.History) history.Result {
 	limits, longest := map[int]time.Duration{}, b(0)
 	for i, w := range h.Windows {
 		if w.Took && isCrash(w.Kind) {

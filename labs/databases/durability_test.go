@@ -65,7 +65,11 @@ func TestTheLossLimitGrowsOnlyByWhatDelaysTheFlush(t *testing.T) {
 				if setting == "appendfsync=everysec" {
 					l = Redis()
 				}
-				for age, want := range map[time.Duration]history.Verdict{limit: history.Pass, limit + ms: history.Fail} {
+				atLimit := history.Pass
+				if len(c.stalls) > 0 && len(c.windows) == 0 { // only the stall excuses the loss
+					atLimit = history.Undetermined
+				}
+				for age, want := range map[time.Duration]history.Verdict{limit: atLimit, limit + ms: history.Fail} {
 					h := lostAt(crash - age)
 					h.Windows, h.Stalls = append(windows{fault("power-loss", crash, crash+s, 0)}, c.windows...), c.stalls
 					if r := guarantee(t, l, "V1", setting).Checker.Check(h); r.Verdict != want {
