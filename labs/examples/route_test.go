@@ -43,7 +43,10 @@ func (p *project) expectSameInContainer(status int, args ...string) {
 	routed.waitFor("its container existed", func() bool { return len(routed.owned("Names", "ps", "--all")) > 0 })
 	routed.expect(status)
 	routed.expectNothingLeft(nil)
-	want, got := wallTime.ReplaceAllString(direct.output.String(), ""), wallTime.ReplaceAllString(routed.output.String(), "")
+	timeless := func(output string) string {
+		return wallTime.ReplaceAllString(slowStartUp.ReplaceAllString(output, ""), "")
+	}
+	want, got := timeless(direct.output.String()), timeless(routed.output.String())
 	if got != want {
 		p.Errorf("lab %s printed\n%s\nand in a container\n%s", strings.Join(args, " "), want, got)
 	}
@@ -226,3 +229,6 @@ func TestComposeAClientWithADriverMovesIntoANamedImage(t *testing.T) {
 	p.buildImage("python-redis", "-c", "lab image --package python3,python3-redis --tag python-redis-standin")
 	p.expectLostWrites(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition:leader", "--time", "20s"))
 }
+
+// slowStartUp matches a line that lab prints only if the machine is slow.
+var slowStartUp = regexp.MustCompile(`(?m)^lab: start-up has taken .*\n`)
