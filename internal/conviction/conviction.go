@@ -1,0 +1,80 @@
+// Package conviction lets a test of a known bug repeat one stored failing run instead of searching for it.
+//
+// A file has one line for each bug: its name, a tab, and a description of the run, such as a seed. A stored run is only a
+// hint. The test executes and judges the run, and searches again if the run no longer shows the bug.
+package conviction
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// With this variable set, Find stores the runs that its searches find.
+const renewVariable = "LAB_RENEW_CONVICTIONS"
+
+// files serializes the parallel tests of a package that share a file.
+var files sync.Mutex
+
+// Find reports whether some run shows the named bug. It first passes the run that is stored in the file to repeat, which
+// reports whether that run shows the bug. Otherwise it calls search, which returns a run that does, or false.
+func Find(t testing.TB, path, bug string, repeat func(run string) bool, search func() (run string, found bool)) bool {
+	t.Helper()
+	files.Lock()
+	runs, err := read(path)
+	files.Unlock()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if run, stored := runs[bug]; stored && repeat(run) {
+		return true
+	}
+	run, found := search()
+	if !found {
+		return false
+	}
+	if os.Getenv(renewVariable) == "" {
+		t.Logf("searched for %s, because %s has no run that shows it; %s=1 stores %q", bug, path, renewVariable, run)
+	} else if err := store(path, bug, run); err != nil {
+		t.Fatal(err)
+	}
+	return true
+}
+
+// read returns the runs of a file by bug. A missing file has no runs.
+func read(path string) (map[string]string, error) {
+	content, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	runs := map[string]string{}
+	for line := range strings.Lines(string(content)) {
+		bug, run, ok := strings.Cut(strings.TrimRight(line, "\r\n"), "\t")
+		if !ok {
+			return nil, fmt.Errorf("read %s: the line %q has no tab", path, line)
+		}
+		runs[bug] = run
+	}
+	return runs, nil
+}
+
+func store(path, bug, run string) error {
+	files.Lock()
+	defer files.Unlock()
+	runs, err := read(path)
+	if err != nil {
+		return err
+	}
+	runs[bug] = run
+	var content []byte
+	for _, name := range slices.Sorted(maps.Keys(runs)) {
+		content = fmt.Appendf(content, "%s\t%s\n", name, runs[name])
+	}
+	return os.WriteFile(path, content, 0o644)
+}

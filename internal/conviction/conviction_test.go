@@ -1,0 +1,44 @@
+package conviction
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestFindSearchesOnlyIfTheStoredRunPasses(t *testing.T) {
+	const before = "lost-write\t7\nstale-read\t3\n"
+	for _, test := range []struct {
+		name, bug string
+		failing   string // the only run that shows the bug
+		renew     string
+		searches  int
+		after     string
+	}{
+		{"stored run fails", "lost-write", "7", "1", 0, before},
+		{"seeds moved", "lost-write", "9", "", 1, before},
+		{"seeds moved, renewed", "lost-write", "9", "1", 1, "lost-write\t9\nstale-read\t3\n"},
+		{"new bug, renewed", "split-brain", "2", "1", 1, "lost-write\t7\nsplit-brain\t2\nstale-read\t3\n"},
+		{"no run fails", "lost-write", "", "1", 1, before},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Setenv(renewVariable, test.renew)
+			path := filepath.Join(t.TempDir(), "convictions.txt")
+			if err := os.WriteFile(path, []byte(before), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			searches := 0
+			repeat := func(run string) bool { return run == test.failing }
+			found := Find(t, path, test.bug, repeat, func() (string, bool) {
+				searches++
+				return test.failing, test.failing != ""
+			})
+			if found != (test.failing != "") || searches != test.searches {
+				t.Errorf("found is %v after %d searches, want %d searches", found, searches, test.searches)
+			}
+			if after, _ := os.ReadFile(path); string(after) != test.after {
+				t.Errorf("the file has %q, want %q", after, test.after)
+			}
+		})
+	}
+}
