@@ -164,6 +164,7 @@ var explained = []string{
 	"a function | the outcome",
 	"prefix | when the command runs",
 	"guarantee | fails if | unknown if",
+	"guarantee | workload | unknown if",
 	"`args` of hello | value",
 	"mount | what the service gets",
 	"target | hits",
