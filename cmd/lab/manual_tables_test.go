@@ -94,6 +94,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
+	"packages | use them to":        userPackagesAreListed,
 	"input | default | meaning":     actionInputsAreListed,
 	"field | what it sets":          gradeMembers,
 	"what | limit":                  countLimitsHold,
@@ -134,7 +135,6 @@ var explained = []string{
 	"follow-up | what must hold",
 	"a check that | uses",
 	"case | remedy",
-	"commands | subjects | result", // see TestEveryCommandOnEverySubject
 	"part | job | read first",
 	"files | contents, owner and mode",
 	"you have | command | guide",
@@ -155,6 +155,11 @@ var explained = []string{
 	"the history has | `list-append`, `rw-register` and `long-fork`",
 	"what the program did | `ext4` | `strict`",
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",
+
+	// TestEveryCommandOnEverySubject generates these.
+	"subject | `run` | `run --seeds` | `summary` | `worker` | `grade` | `test` | `up`",
+	"subject | `check` | `report` | `export` | `replay` | `shrink` | `regress` | `explain` | `serve`",
+	"subject | `replay --stop-at` | `replay --on docker` | `kill:NODE` | `at=fsync` | `steps`",
 
 	// The pages about courses and Maelstrom.
 	"Maelstrom | lab",
@@ -195,6 +200,15 @@ var explained = []string{
 }
 
 var quotedWord = regexp.MustCompile("`([^`]+)`")
+
+// tableCells returns the cells of a row of a table, without padding.
+func tableCells(line string) []string {
+	cells := strings.Split(strings.Trim(line, "| "), " | ")
+	for i, text := range cells {
+		cells[i] = strings.TrimSpace(text)
+	}
+	return cells
+}
 
 // firstColumn returns the words in backquotes in the first cell of each row.
 func firstColumn(rows [][]string) (words []string) {
@@ -279,7 +293,7 @@ func TestManualsTablesMatchProgram(t *testing.T) {
 			case strings.HasPrefix(lines[i], "| "):
 				var rows [][]string
 				for ; i < len(lines) && strings.HasPrefix(lines[i], "|"); i++ {
-					rows = append(rows, strings.Split(strings.Trim(lines[i], "| "), " | "))
+					rows = append(rows, tableCells(lines[i]))
 					if strings.HasSuffix(rows[0][len(rows[0])-1], "README") && len(rows[len(rows)-1]) < len(rows[0]) && len(rows) > 2 {
 						t.Errorf("%s:%d: name the README of this lab", page, i+1)
 					}

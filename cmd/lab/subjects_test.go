@@ -4,8 +4,8 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,16 +13,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/cmd"
-)
-
-const (
-	subjectsPage = "docs/reference/subjects.md"
-	subjectsHead = "| commands | subjects | result |\n|---|---|---|\n"
-	works        = "work"
-	allSubjects  = "all"
-	allExcept    = "all except " // one subject
+	"faultlab/internal/rotation"
 )
 
 // A subjectKind is one kind of system under test, with a bug that its run exposes.
@@ -30,88 +24,133 @@ type subjectKind struct {
 	name  string
 	real  bool   // it takes real time, or is slow
 	setup string // shell commands that build the subject and set the variables of testdata/subjects/commands.sh
+	// turn is the rotation that tries the first half of the commands. The second half follows half a cycle later. The
+	// five slowest kinds have the turns 0 to 4, so that each rotation has one half of one of them.
+	turn int
 }
 
 var subjectKinds = []subjectKind{
-	{"design, simulated", false, "design sim"},
-	{"design, processes", true, "design process"},
-	{"design, containers", true, "design docker"},
-	{"WebAssembly node", false, "program env GOOS=wasip1 GOARCH=wasm go build"},
-	{"`lab build` node", false, "program lab build"},
-	{"native node", true, "program go build"},
-	{"native node, simulated", true, "ordinary"},
-	{"image", true, "image"},
-	{"database", true, "database"},
-	{"compose file, simulated", false, "services sim"},
-	{"compose file, containers", true, "services docker"},
-	{"harness, simulated", true, "harness sim"},
-	{"harness, containers", true, "harness docker"},
-	{"command after `--`", true, "own_command"},
-	{"Go test", false, "go_test"},
+	{"design, simulated", false, "design sim", 4},
+	{"design, processes", true, "design process", 9},
+	{"design, containers", true, "design docker", 0},
+	{"WebAssembly node", false, "program env GOOS=wasip1 GOARCH=wasm go build", 1},
+	{"`lab build` node", false, "program lab build", 2},
+	{"native node", true, "program go build", 6},
+	{"native node, simulated", true, "ordinary", 5},
+	{"image", true, "image", 8},
+	{"database", true, "database", 1},
+	{"compose file, simulated", false, "services sim", 3},
+	{"compose file, containers", true, "services docker", 2},
+	{"harness, simulated", true, "harness sim", 7},
+	{"harness, containers", true, "harness docker", 3},
+	{"command after `--`", true, "own_command", 4},
+	{"Go test", false, "go_test", 0},
 }
 
-// subjectCommands are tried in this order. Each script is a function of testdata/subjects/commands.sh.
-var subjectCommands = []struct {
-	name, script string
-	real         bool // it takes real time with any subject
-}{
-	{"run", "try_run", false},
-	{"run --seeds", "try_set", false},
-	{"summary", "try_summary", false},
-	{"worker", "try_worker", false},
-	{"check", "try_check", false},
-	{"report", "try_report", false},
-	{"export", "try_export", false},
-	{"replay", "try_replay", false},
-	{"replay --stop-at", "try_stop", false},
-	{"replay --on docker", "try_containers", true},
-	{"shrink", "try_shrink", false},
-	{"regress", "try_regress", false},
-	{"explain", "try_explain", false},
-	{"serve", "try_serve", false},
-	{"grade", "try_grade", false},
-	{"test", "try_test", false},
-	{"up", "try_up", true},
-	{"kill:NODE", "try_target", false},
-	{"at=fsync", "try_event", false},
-	{"steps", "try_steps", false},
+type subjectCommand struct {
+	name   string
+	script string // a function of testdata/subjects/commands.sh
+	table  string // the heading of its table in the manual
+	real   bool   // it takes real time with any subject
+	second bool   // it is in the second half of a rotation; regress reads the files that the others of that half save
 }
 
-// TestEveryCommandOnEverySubject compares the results with the manual's table, or rewrites that table. It leaves out
+// subjectCommands are tried in this order. The first saves the run that most others use.
+var subjectCommands = []subjectCommand{
+	{name: "run", script: "try_run", table: newRuns},
+	{name: "run --seeds", script: "try_set", table: newRuns, second: true},
+	{name: "summary", script: "try_summary", table: newRuns},
+	{name: "worker", script: "try_worker", table: newRuns},
+	{name: "check", script: "try_check", table: savedRuns},
+	{name: "report", script: "try_report", table: savedRuns},
+	{name: "export", script: "try_export", table: savedRuns},
+	{name: "replay", script: "try_replay", table: savedRuns},
+	{name: "replay --stop-at", script: "try_stop", table: flagsAndFaults},
+	{name: "replay --on docker", script: "try_containers", table: flagsAndFaults, real: true},
+	{name: "shrink", script: "try_shrink", table: savedRuns, second: true},
+	{name: "regress", script: "try_regress", table: savedRuns, second: true},
+	{name: "explain", script: "try_explain", table: savedRuns, second: true},
+	{name: "serve", script: "try_serve", table: savedRuns},
+	{name: "grade", script: "try_grade", table: newRuns},
+	{name: "test", script: "try_test", table: newRuns},
+	{name: "up", script: "try_up", table: newRuns, real: true},
+	{name: "kill:NODE", script: "try_target", table: flagsAndFaults},
+	{name: "at=fsync", script: "try_event", table: flagsAndFaults},
+	{name: "steps", script: "try_steps", table: flagsAndFaults},
+}
+
+// dueCommands returns the commands that this rotation tries on a subject. It omits those in real time unless real is set.
+func (k subjectKind) dueCommands(real bool) (due []subjectCommand) {
+	for _, command := range subjectCommands[1:] {
+		turn := k.turn
+		if command.second {
+			turn += rotation.Cycle / 2
+		}
+		if rotation.Due(turn, rotation.Cycle) && (real || !command.real) {
+			due = append(due, command)
+		}
+	}
+	if len(due) == 0 {
+		return nil
+	}
+	return slices.Insert(due, 0, subjectCommands[0])
+}
+
+// TestEveryCommandOnEverySubject compares the results with the manual's matrix, or rewrites that matrix. It leaves out
 // the real-time cells unless LAB_SUBJECTS is set.
 func TestEveryCommandOnEverySubject(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it compiles programs")
 	}
-	all := os.Getenv("LAB_SUBJECTS") != ""
-	intro, table, _ := strings.Cut(read(t, subjectsPage), subjectsHead)
-	results := parseSubjects(table)
+	real := os.Getenv("LAB_SUBJECTS") != ""
+	intro, results := readMatrix(t)
 	for _, kind := range subjectKinds {
 		t.Run(kind.name, func(t *testing.T) {
-			if kind.real && !all {
+			if kind.real && !real {
 				t.Skip("it needs Docker or real time: make test-subjects")
 			}
+			rotation.SkipUnlessDue(t, kind.turn, rotation.Cycle/2)
 			dir := t.TempDir()
 			if result := trySubject(t, dir, kind.setup); result != works {
 				t.Fatalf("set-up: %s", result)
 			}
-			for _, command := range subjectCommands {
-				if command.real && !all {
-					continue
+			for _, command := range kind.dueCommands(real) {
+				began := time.Now()
+				err := results.update(cell{kind.name, command.name}, trySubject(t, dir, command.script))
+				if err != nil && !*rewrite {
+					t.Error(err)
 				}
-				cell := [2]string{kind.name, command.name}
-				result := trySubject(t, dir, command.script)
-				if result != results[cell] && !*rewrite {
-					t.Errorf("%s: %q, but the manual says %q", command.name, result, results[cell])
-				}
-				results[cell] = cmp.Or(result, results[cell])
+				t.Logf("%s took %s", command.name, time.Since(began).Round(time.Second))
 			}
 		})
 	}
 	if *rewrite {
-		page := intro + subjectsHead + formatSubjects(results)
-		if err := os.WriteFile(filepath.Join(root, subjectsPage), []byte(page), 0o666); err != nil {
-			t.Fatal(err)
+		updatePage(t, subjectsPage, intro+results.String())
+	}
+}
+
+func TestACycleOfRotationsTriesEveryCommandOnEverySubject(t *testing.T) {
+	for _, kind := range subjectKinds {
+		tried := map[string]bool{}
+		for number := range rotation.Cycle {
+			t.Setenv("LAB_ROTATION", fmt.Sprint(math.MaxInt32-number))
+			var names []string
+			for _, command := range kind.dueCommands(true) {
+				names = append(names, command.name)
+				tried[command.name] = true
+			}
+			if due := rotation.Due(kind.turn, rotation.Cycle/2); due != (len(names) > 0) || due && names[0] != "run" {
+				t.Errorf("%s: due is %v, and the commands are %q", kind.name, due, names)
+			}
+			for _, saves := range []string{"run --seeds", "shrink"} {
+				if slices.Contains(names, "regress") && !slices.Contains(names, saves) {
+					t.Errorf("%s: regress runs without %s, which saves its file", kind.name, saves)
+				}
+			}
+		}
+		t.Setenv("LAB_ROTATION", "")
+		if full := kind.dueCommands(true); len(tried) != len(subjectCommands) || !slices.Equal(full, subjectCommands) {
+			t.Errorf("%s: a cycle tries %d commands, and the full suite %d", kind.name, len(tried), len(full))
 		}
 	}
 }
@@ -129,17 +168,6 @@ func TestScriptInSimulatorIsRepeatedAndBecomesRegression(t *testing.T) {
 	needOrdinary(t)
 	if result := trySubject(t, t.TempDir(), "replay_script"); result != works {
 		t.Errorf("the result is %q", result)
-	}
-}
-
-func TestSubjectTableIsCompleteAndFormatted(t *testing.T) {
-	_, table, _ := strings.Cut(read(t, subjectsPage), subjectsHead)
-	results := parseSubjects(table)
-	if want := len(subjectKinds) * len(subjectCommands); len(results) != want {
-		t.Errorf("the table has %d results, want %d: make test-subjects REWRITE=1", len(results), want)
-	}
-	if want := formatSubjects(results); table != want {
-		t.Errorf("the table should be:\n%s", want)
 	}
 }
 
@@ -177,67 +205,11 @@ func trySubject(t *testing.T, dir, script string) string {
 	case err == nil:
 		return works
 	case status == 3:
-		return "not applicable: " + strings.TrimSpace(string(out))
+		return notApplicable + strings.TrimSpace(string(out))
 	case (status == cmd.Usage || status == cmd.Cannot) && at >= 0:
 		reason := strings.Join(strings.Fields(string(out[at+len("lab: "):])), " ")
-		return "refused: " + regexp.MustCompile(`\S*first/\S+\w`).ReplaceAllString(reason, "RUN")
+		return refused + regexp.MustCompile(`\S*first/\S+\w`).ReplaceAllString(reason, "RUN")
 	}
 	t.Errorf("%s: %v\n%s", script, err, out)
 	return ""
-}
-
-// parseSubjects returns the result for each subject and command in the rows of the table.
-func parseSubjects(table string) map[[2]string]string {
-	results := map[[2]string]string{}
-	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \| (.*?) \| (.*) \|$`).FindAllStringSubmatch(table, -1) {
-		for _, kind := range subjectKinds {
-			other, excepts := strings.CutPrefix(row[2], allExcept)
-			listed := slices.Contains(strings.Split(row[2], "; "), kind.name)
-			if included := row[2] == allSubjects || listed || excepts && other != kind.name; !included {
-				continue
-			}
-			for _, command := range quotedWord.FindAllStringSubmatch(row[1], -1) {
-				results[[2]string{kind.name, command[1]}] = row[3]
-			}
-		}
-	}
-	return results
-}
-
-// formatSubjects is the inverse of parseSubjects. A row has a result and all subjects on which a command has that
-// result. Commands share a row if they agree in both.
-func formatSubjects(results map[[2]string]string) string {
-	type row struct{ subjects, result string }
-	var rows []row
-	commands := map[row][]string{}
-	for _, command := range subjectCommands {
-		var order []string
-		subjects := map[string][]string{}
-		for _, kind := range subjectKinds {
-			result := results[[2]string{kind.name, command.name}]
-			if result != "" && subjects[result] == nil {
-				order = append(order, result)
-			}
-			subjects[result] = append(subjects[result], kind.name)
-		}
-		for _, result := range order {
-			r := row{strings.Join(subjects[result], "; "), result}
-			switch len(subjectKinds) - len(subjects[result]) {
-			case 0:
-				r.subjects = allSubjects
-			case 1:
-				lacks := func(kind subjectKind) bool { return !slices.Contains(subjects[result], kind.name) }
-				r.subjects = allExcept + subjectKinds[slices.IndexFunc(subjectKinds, lacks)].name
-			}
-			if commands[r] == nil {
-				rows = append(rows, r)
-			}
-			commands[r] = append(commands[r], "`"+command.name+"`")
-		}
-	}
-	var table strings.Builder
-	for _, r := range rows {
-		fmt.Fprintf(&table, "| %s | %s | %s |\n", strings.Join(commands[r], ", "), r.subjects, r.result)
-	}
-	return table.String()
 }
