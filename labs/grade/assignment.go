@@ -29,7 +29,7 @@ type Assignment struct {
 	// Stage selects a stage of the lab's course project; 0 selects the whole design. The caller passes the stage's lab
 	// (see [labs.Lab.Stage]) to [Assignment.Fits] and [Grader].
 	Stage int `yaml:"stage"`
-	// LabVersion pins the version of lab that may grade the assignment: 1, 1.0, 1.0.0, or 1.0.0+COMMIT. If it is empty,
+	// LabVersion pins the version of lab that may grade the assignment: 1, 1.1, 1.1.0, or 1.1.0+COMMIT. If it is empty,
 	// any version may. See [Assignment.Allows].
 	LabVersion string `yaml:"lab-version"`
 
@@ -382,7 +382,8 @@ func (a *Assignment) fill() error {
 		return errors.New("lab is missing: name the lab to run, such as lab: echo")
 	}
 	if a.LabVersion != "" && !versionPin.MatchString(a.LabVersion) {
-		return fmt.Errorf("lab-version: %s: use a version such as 1.0 or 1.0.0, or 1.0.0+COMMIT with at least 7 digits of the commit", a.LabVersion)
+		return fmt.Errorf("lab-version: %s: use a version such as 1.1 or 1.1.0, "+
+			"or 1.1.0+COMMIT with at least 7 digits of the commit", a.LabVersion)
 	}
 	if a.Services != "" && a.Services != NoServices {
 		return fmt.Errorf("services: %s: use none, or omit the field", a.Services)

@@ -8,7 +8,7 @@ import (
 // versionPin matches the values of Assignment.LabVersion.
 var versionPin = regexp.MustCompile(`^v?(\d+(\.\d+){0,2}|\d+\.\d+\.\d+\+[0-9a-f]{7,40}(\+changes)?)$`)
 
-// Allows reports whether the assignment may be graded by a version of lab, such as 1.0.0 or 1.0.0+4f1c2ab90d3e.
+// Allows reports whether the assignment may be graded by a version of lab, such as 1.1.0 or 1.1.0+4f1c2ab90d3e.
 func (a *Assignment) Allows(version string) bool {
 	if a.LabVersion == "" {
 		return true
