@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/pool"
 	"faultlab/labs/internal/diagnose"
 	"faultlab/nodes"
 )
@@ -34,6 +35,10 @@ const (
 // names the folder in which Do saved it. An error that follows a safety violation or a crash does not replace that failure:
 // Do returns the run so far, and Run.EndedEarly has the error.
 func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
+	return pool.Guard(ctx, func(ctx context.Context) (*Run, error) { return recordAndJudge(ctx, lab, o) })
+}
+
+func recordAndJudge(ctx context.Context, lab Lab, o Options) (*Run, error) {
 	o, topology, err := o.resolved(lab)
 	if err != nil {
 		return nil, err
@@ -50,9 +55,11 @@ func Do(ctx context.Context, lab Lab, o Options) (*Run, error) {
 	}
 	e.journal.wait()
 	switch {
+	case context.Cause(ctx) == pool.ErrEvicted: // judging would need even more memory
+		return nil, pool.ErrEvicted
 	case err == nil:
 		return e.judged(ctx)
-	case !lab.Traits(o).Services, errors.Is(err, errEvicted):
+	case !lab.Traits(o).Services:
 		return nil, err
 	case ctx.Err() != nil && e.run.Cluster == nil:
 		e.run.Stopped = true

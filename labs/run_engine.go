@@ -309,7 +309,8 @@ func (e *engine) step(to, end time.Duration) error {
 			e.o.Tick(e.cluster.Now(), max(end, e.cluster.Now()), len(e.h.Ops))
 		}
 		e.journal.poll(e)
-		return e.watchMemory()
+		e.watchMemory()
+		return nil
 	}
 }
 

@@ -2,7 +2,6 @@ package labs
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -76,9 +75,6 @@ func (s snapshot) prefix() *Run {
 // then makes that prefix the run, and returns nil. The failure often causes the error, as when a client crashes on
 // data that it should never have received.
 func (e *engine) unlessFailed(err error) error {
-	if errors.Is(err, errEvicted) {
-		return err
-	}
 	s := e.snapshot()
 	if s.prefix().safetyFailure(e.lab) == "" {
 		return err

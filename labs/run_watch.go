@@ -3,12 +3,12 @@ package labs
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/pool"
 	"faultlab/nemesis"
 )
 
@@ -23,8 +23,8 @@ const (
 	quietWait = 20 * time.Second // of cluster time; how long an early end waits for a moment without faults
 
 	// Multiples of the live heap that must fit into memory. Checkers need about as much again as the history.
-	roomToContinue = 3.0 // otherwise the fault phase ends
-	roomToRecover  = 2.0 // otherwise the run is interrupted
+	roomToContinue = pool.Room // otherwise the fault phase ends
+	roomToRecover  = 2.0       // otherwise the run is interrupted
 )
 
 // A watcher holds the state of [Options.FailFast] and [Options.Fits].
@@ -136,19 +136,18 @@ func (e *engine) dropUnreached(lasted time.Duration) {
 }
 
 // watchMemory notes a lack of memory as the reason to end the fault phase early. It interrupts the run if even the
-// rest of the run does not fit. It returns errEvicted if the run must give way to the other runs of its set.
-func (e *engine) watchMemory() error {
+// rest of the run does not fit.
+func (e *engine) watchMemory() {
 	w := &e.watcher
 	if e.o.Fits == nil || w.interrupt == nil {
-		return nil
+		return
 	}
 	room := roomToRecover
 	if w.reason == "" && !e.healing {
 		room = roomToContinue
 	}
 	switch err := e.o.Fits(room); {
-	case err == nil, errors.Is(err, errEvicted):
-		return err
+	case err == nil:
 	case room == roomToContinue:
 		w.reason = "memory was running out: " + err.Error()
 	default:
@@ -157,5 +156,4 @@ func (e *engine) watchMemory() error {
 		w.interrupt()
 		w.interrupt = nil
 	}
-	return nil
 }

@@ -3,13 +3,14 @@ package labs
 import (
 	"context"
 	"fmt"
-	"runtime"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/pool"
 	"faultlab/nodes/coverage"
 )
 
@@ -33,22 +34,23 @@ func DoFor(ctx context.Context, lab Lab, o Options, d time.Duration, keep func(*
 	return doSet(ctx, begin, lab, o, 0, keep, done)
 }
 
-// A pendingRun is a run that has yet to start, and a runOutcome is its result. In both, the field i is the run's index
-// in the multi-seed run.
-type (
-	pendingRun struct {
-		i       int
-		vary    []uint64
-		planned bool // the planner chose vary
-	}
-	runOutcome struct {
-		i       int
-		line    Line
-		reached map[string]int
-		covered *coverage.Profile
-		err     error
-	}
-)
+// maxAhead is the number of finished runs whose summaries may wait for an earlier run.
+const maxAhead = 1024
+
+// A pendingRun is a run that has yet to start.
+type pendingRun struct {
+	i       int // its index in the multi-seed run
+	vary    []uint64
+	planned bool  // the planner chose vary
+	err     error // of the planner, in place of a run
+}
+
+// A runOutcome is the part of a run that its set retains.
+type runOutcome struct {
+	line    Line
+	reached map[string]int
+	covered *coverage.Profile
+}
 
 // A runner executes the individual runs of a multi-seed run.
 type runner struct {
@@ -58,14 +60,21 @@ type runner struct {
 	keep     func(*Run) (folder string, err error)
 	search   *guidedSearch
 	finished *progress
-	admitted *admission
 }
 
 // doSet performs the number of runs given by count. If count is 0, it keeps starting runs until the second context
 // (begin) ends, and always starts at least one.
 func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(*Run) (folder string, err error), done func(Line)) (*Set, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	own, ahead := &pool.Pool{Jobs: o.Set.Jobs, Fits: o.Fits, Throttled: o.Throttled}, maxAhead
+	if o.Real { // no more processes or containers start once the set has stopped
+		own.Jobs, ahead = 1, 0
+	}
+	if o.Fits != nil {
+		o.Fits = own.Relieve
+	}
+	if own.Jobs > 0 || own.Fits != nil {
+		ctx = pool.With(ctx, own)
+	}
 	r := &runner{lab: lab, o: o, count: count, keep: keep, search: newGuidedSearch(ctx, o), finished: newProgress()}
 	set := &Set{Format: Format, Lab: lab.Name, On: o.On, Bug: o.Bug, Image: o.Image, Seed: o.Seed, Seeds: count, Runs: []Line{}}
 	shared, err := o.shared(lab)
@@ -82,38 +91,33 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	var failed error
 	var guarantees []Guarantee
 	stopped := false
-	early := map[int]runOutcome{} // outcomes that wait for those of lower seeds
-	for out := range r.start(ctx, begin) {
-		early[out.i] = out
-		for !stopped {
-			next, ok := early[len(set.Runs)]
-			if !ok {
-				break
-			}
-			delete(early, next.i)
-			// If the simulated system started with an earlier seed, a failure to start now is due to a race in the
-			// system, and not to the user's setup.
-			if line, unstarted := unstartedLine(next.err, len(guarantees)); unstarted && next.i > 0 && !o.Real {
-				next.line, next.err = line, nil
-			}
-			if next.err != nil {
-				failed = fmt.Errorf("seed %d: %w", o.Seed+uint64(next.i), next.err)
-			} else {
-				if next.i == 0 {
-					guarantees = set.describe(lab, shared)
-				}
-				set.Runs = append(set.Runs, next.line)
-				r.search.reach(next.reached)
-				set.cover(next.covered)
-				if done != nil {
-					done(next.line)
-				}
-			}
-			stopped = failed != nil || o.Set.FailFast && next.line.failsSet()
-			r.finished.update(set.Runs, stopped)
+	add := func(i int, out runOutcome, err error) {
+		stopped = true // also after a panic, or the runs that wait for this one would never end
+		defer func() { r.finished.update(set.Runs, stopped) }()
+		// If the simulated system started with an earlier seed, a failure to start now is due to a race in the
+		// system, and not to the user's setup.
+		if line, unstarted := unstartedLine(err, len(guarantees)); unstarted && i > 0 && !o.Real {
+			out.line = line
+		} else if err != nil {
+			failed = fmt.Errorf("seed %d: %w", o.Seed+uint64(i), err)
+			return
 		}
+		if i == 0 {
+			guarantees = set.describe(lab, shared)
+		}
+		set.Runs = append(set.Runs, out.line)
+		r.search.reach(out.reached)
+		set.cover(out.covered)
+		if done != nil {
+			done(out.line)
+		}
+		stopped = o.Set.FailFast && out.line.failsSet()
+	}
+	for j, wait := range pool.Start(ctx, ahead, r.pending(ctx, begin), r.do) {
+		out, err := wait()
+		add(j.i, out, err)
 		if stopped {
-			cancel()
+			break
 		}
 	}
 	if failed != nil && !slices.ContainsFunc(set.Runs, func(l Line) bool { return l.Failed() && !l.Known }) {
@@ -156,42 +160,23 @@ func (s *Set) describe(lab Lab, run *Run) []Guarantee {
 	return guarantees
 }
 
-// start starts the runs and returns their outcomes, in any order. The channel is closed after the last outcome.
-func (r *runner) start(ctx, begin context.Context) <-chan runOutcome {
-	jobs, outcomes := make(chan pendingRun), make(chan runOutcome)
-	parallel := runtime.GOMAXPROCS(0)
-	if r.o.Set.Jobs > 0 {
-		parallel = r.o.Set.Jobs
-	}
-	if r.count > 0 {
-		parallel = min(parallel, r.count)
-	}
-	if r.o.Real {
-		parallel = 1
-	}
-	r.admitted = newAdmission(parallel)
-	var workers sync.WaitGroup
-	for range parallel {
-		workers.Go(func() {
-			for j := range jobs {
-				outcomes <- r.do(ctx, j)
-			}
-		})
-	}
-	go func() {
-		defer close(outcomes)
-		defer workers.Wait()
-		defer close(jobs)
+// pending yields the runs in order. It ends when the set has stopped or, after the first run, when begin has ended.
+func (r *runner) pending(ctx, begin context.Context) iter.Seq[pendingRun] {
+	return func(yield func(pendingRun) bool) {
 		started, open := 0, true
 		send := func(vary []uint64, planned bool) bool {
-			if open = r.mayStart(begin, started) && r.send(ctx, begin, jobs, pendingRun{started, vary, planned}); open {
+			_, open = r.finished.await(0)
+			open = open && (started == 0 || begin.Err() == nil)
+			if open {
+				r.search.begin(vary)
+				open = yield(pendingRun{i: started, vary: vary, planned: planned})
 				started++
 			}
 			return open
 		}
 		first := func(vary []uint64) bool { return send(vary, vary != nil) }
-		if err := planFirst(r.lab, r.o, r.count, r.finished, first); err != nil {
-			outcomes <- runOutcome{i: started, err: err}
+		if err := planFirst(r.lab, r.o, r.count, r.finished, first); err != nil && open {
+			yield(pendingRun{i: started, err: err})
 			return
 		}
 		for open && (r.count == 0 || started < r.count) {
@@ -201,73 +186,32 @@ func (r *runner) start(ctx, begin context.Context) <-chan runOutcome {
 			}
 			send(vary, false)
 		}
-	}()
-	return outcomes
+	}
 }
 
-// mayStart reports whether run i may still start. On a real-time runtime it first waits for the earlier runs, so that
-// no more processes or containers start once the multi-seed run has stopped.
-func (r *runner) mayStart(begin context.Context, i int) bool {
-	earlier := 0
-	if r.o.Real {
-		earlier = i
+// do performs a pending run, passes it to the keep callback, and summarizes it.
+func (r *runner) do(ctx context.Context, j pendingRun) (out runOutcome, err error) {
+	if j.err != nil {
+		return out, j.err
 	}
-	_, ok := r.finished.await(earlier)
-	return ok && (i == 0 || begin.Err() == nil)
-}
-
-// send hands a run to a worker. It returns false if ctx ends first. Except for the first run, it also returns false if
-// the second context (begin) ends first.
-func (r *runner) send(ctx, begin context.Context, jobs chan<- pendingRun, j pendingRun) bool {
-	r.search.begin(j.vary)
-	late := begin.Done()
-	if j.i == 0 {
-		late = nil
-	}
-	select {
-	case jobs <- j:
-		return true
-	case <-late:
-	case <-ctx.Done():
-	}
-	return false
-}
-
-// do performs a pending run.
-func (r *runner) do(ctx context.Context, j pendingRun) runOutcome {
-	o, keep := r.o, r.keep
-	o.Seed, o.Vary, o.inSet = o.Seed+uint64(j.i), j.vary, true
-	if o.Set.FailFast && keep != nil {
-		keep = func(run *Run) (string, error) {
-			if run.Verdict != history.Pass || !o.Brief { // the run may leave a folder, so no earlier run may have failed
-				if _, ok := r.finished.await(j.i); !ok {
-					return "", nil
-				}
-			}
-			return r.keep(run)
-		}
-	}
-	out := runOutcome{i: j.i}
-	run, err := r.doAndKeep(ctx, o, j, keep, &out.line)
-	r.search.learn(j.i, run)
-	if out.err = err; err == nil {
-		out.reached, out.covered = run.Reached, run.Coverage
-	}
-	return out
-}
-
-// doAndKeep performs one run, passes it to the keep callback, and summarizes it as a [Line].
-func (r *runner) doAndKeep(ctx context.Context, o Options, j pendingRun, keep func(*Run) (string, error), line *Line) (run *Run, err error) {
+	var run *Run
+	defer func() { r.search.learn(j.i, run) }()
 	defer Recover(&err)
-	run, err = r.admitted.do(ctx, r.lab, o, j.i)
+	o := r.o
+	o.Seed, o.Vary, o.inSet = o.Seed+uint64(j.i), j.vary, true
+	run, err = Do(ctx, r.lab, o)
 	if err != nil {
-		return nil, err
+		return out, err
 	}
-	*line = run.line(r.lab, o, j.planned)
-	if keep != nil {
-		line.Folder, err = keep(run)
+	out = runOutcome{line: run.line(r.lab, o, j.planned), reached: run.Reached, covered: run.Coverage}
+	keeps := r.keep != nil
+	if keeps && o.Set.FailFast && (run.Verdict != history.Pass || !o.Brief) {
+		_, keeps = r.finished.await(j.i) // the run may leave a folder, so no earlier run may have failed
 	}
-	return run, err
+	if keeps {
+		out.line.Folder, err = r.keep(run)
+	}
+	return out, err
 }
 
 // A progress holds the results so far of a multi-seed run, in seed order. Goroutines wait on it for the first n runs,

@@ -5,11 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"runtime"
 	"slices"
-	"sync"
 	"time"
 
+	"faultlab/internal/pool"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -20,7 +19,7 @@ const ShrinkRuns = 300
 // A shrinkPolicy limits the effort of shrinking.
 type shrinkPolicy struct {
 	Seeds    int           // per candidate; a smaller run takes another course, so it may miss the violation by chance
-	Jobs     int           // attempts in progress at a time; the result does not depend on it
+	Serial   bool          // one attempt at a time; the result does not depend on it
 	Attempts int           // in total
 	Budget   time.Duration // no attempt starts after this much [Run.Work]; 0 is no limit
 	Replayed bool          // the run to shrink is a fresh replay, and counts as the first attempt
@@ -30,11 +29,11 @@ type shrinkPolicy struct {
 func (t Traits) shrinkPolicy() shrinkPolicy {
 	switch {
 	case !t.Deterministic:
-		return shrinkPolicy{Seeds: 2, Jobs: 1, Attempts: 12}
+		return shrinkPolicy{Seeds: 2, Serial: true, Attempts: 12}
 	case t.Costly():
-		return shrinkPolicy{Seeds: 3, Jobs: runtime.GOMAXPROCS(0), Attempts: 100}
+		return shrinkPolicy{Seeds: 3, Attempts: 100}
 	}
-	return shrinkPolicy{Seeds: 3, Jobs: runtime.GOMAXPROCS(0), Attempts: ShrinkRuns}
+	return shrinkPolicy{Seeds: 3, Attempts: ShrinkRuns}
 }
 
 // ShrinkAttempts returns the default limit on the runs with which a failure of such a subject is shrunk.
@@ -43,6 +42,9 @@ func (t Traits) ShrinkAttempts() int { return t.shrinkPolicy().Attempts }
 // shrink does the work of [ShrinkTo] and of the other presets.
 func (p shrinkPolicy) shrink(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error),
 	tried func(r *Run, smaller bool)) (*Run, error) {
+	if p.Serial {
+		ctx = pool.WithJobs(ctx, 1)
+	}
 	s := &shrinker{
 		shrinkPolicy: p, ctx: ctx, lab: lab, id: id, start: start, tried: tried, real: run.Options.Real,
 		ground: lab.ground(run.Topology, run.Options), least: run, missed: map[string]bool{},
@@ -78,7 +80,7 @@ func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Clus
 func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error),
 	tried func(r *Run, smaller bool)) (*Run, error) {
 	p := run.Traits().shrinkPolicy()
-	p.Jobs = 1
+	p.Serial = true
 	return p.shrink(ctx, lab, run, id, start, tried)
 }
 
@@ -133,11 +135,8 @@ type shrinker struct {
 
 // A shrinkAttempt is one run of a candidate.
 type shrinkAttempt struct {
-	o    Options
-	key  string
-	done sync.WaitGroup
-	run  *Run
-	err  error
+	o   Options
+	key string
 }
 
 // current returns the options that replay the smallest run so far.
@@ -165,7 +164,7 @@ func (s *shrinker) valid(o Options) bool {
 
 // untried returns the attempts of all candidates with their own seeds, followed by those with further seeds. It omits
 // invalid candidates, except for the first replay, whose error the caller must see.
-func (s *shrinker) untried(seeds int, candidates []Options) (all []*shrinkAttempt) {
+func (s *shrinker) untried(seeds int, candidates []Options) (all []shrinkAttempt) {
 	for further := range uint64(seeds) {
 		for _, o := range candidates {
 			if s.lab.Job == nil { // the seed of a job selects its commands, and real time varies the run anyway
@@ -178,7 +177,7 @@ func (s *shrinker) untried(seeds int, candidates []Options) (all []*shrinkAttemp
 			plan, _ := json.Marshal(o.Plan) // a schedule has only plain data
 			key := fmt.Sprint(variant, o.Time, o.Clients, o.Settings.Map(), string(plan))
 			if s.runs+len(all) < s.Attempts && !s.missed[key] && (s.valid(o) || s.runs == 0 && !s.real) {
-				all = append(all, &shrinkAttempt{o: o, key: key})
+				all = append(all, shrinkAttempt{o: o, key: key})
 			}
 		}
 	}
@@ -200,45 +199,39 @@ func (s *shrinker) same(run *Run) bool {
 // try runs each candidate with that many seeds, until an attempt has the violation and becomes the smallest run. It
 // reports whether there was one. Later attempts may have started in parallel; they are cancelled, and do not count.
 func (s *shrinker) try(seeds int, candidates ...Options) bool {
-	attempts, started := s.untried(seeds, candidates), 0
-	ctx, cancel := context.WithCancel(s.ctx)
-	defer func() {
-		cancel()
-		for _, a := range attempts {
-			a.done.Wait()
-		}
-	}()
-	for n, a := range attempts {
-		if s.err != nil || ctx.Err() != nil || s.Budget > 0 && s.spent >= s.Budget {
+	if s.exhausted() {
+		return false
+	}
+	do := func(ctx context.Context, a shrinkAttempt) (run *Run, err error) {
+		defer Recover(&err)
+		return Do(ctx, s.lab, a.o)
+	}
+	for a, wait := range pool.Start(s.ctx, 0, slices.Values(s.untried(seeds, candidates)), do) {
+		run, err := wait()
+		if s.ctx.Err() != nil {
 			return false
 		}
-		for ; started < min(n+max(s.Jobs, 1), len(attempts)); started++ {
-			next := attempts[started]
-			next.done.Go(func() {
-				defer Recover(&next.err)
-				next.run, next.err = Do(ctx, s.lab, next.o)
-			})
-		}
-		a.done.Wait()
-		if ctx.Err() != nil {
-			return false
-		}
-		if a.err != nil {
-			s.err = a.err
+		if err != nil {
+			s.err = err
 			return false
 		}
 		s.runs++
-		s.spent += a.run.Work()
-		same := s.same(a.run)
+		s.spent += run.Work()
+		same := s.same(run)
 		if s.tried != nil {
-			s.tried(a.run, same)
+			s.tried(run, same)
 		}
 		if same {
-			s.least = a.run
+			s.least = run
 			return true
 		}
 		s.missed[a.key] = true
-		a.run = nil // frees its history
+		if s.exhausted() {
+			break
+		}
 	}
 	return false
 }
+
+// exhausted reports whether no further attempt may count.
+func (s *shrinker) exhausted() bool { return s.err != nil || s.Budget > 0 && s.spent >= s.Budget }

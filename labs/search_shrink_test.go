@@ -12,6 +12,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/pool"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
 	"faultlab/nemesis"
@@ -100,9 +101,10 @@ func TestRaceShrinkCostlyCutsEndFirstOnAnyNumberOfProcessors(t *testing.T) {
 	if err != nil || !run.Broke("R1") || len(run.Schedule) < 5 {
 		t.Fatalf("%v, under %v: %v", run.Verdict, run.Schedule, err)
 	}
+	start := simulated
 	shrink := func(ctx context.Context, processors, attempts int, each func()) (least *labs.Run, tried []string) {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(processors))
-		least, err := labs.ShrinkCostly(ctx, lab, run, simulated, attempts, func(r *labs.Run, smaller bool) {
+		least, err := labs.ShrinkCostly(ctx, lab, run, start, attempts, func(r *labs.Run, smaller bool) {
 			tried = append(tried, fmt.Sprint(r.Options.Seed, r.Options.Time, r.Schedule, smaller))
 			each()
 		})
@@ -118,6 +120,19 @@ func TestRaceShrinkCostlyCutsEndFirstOnAnyNumberOfProcessors(t *testing.T) {
 	}
 	if _, parallel := shrink(t.Context(), 4, 40, func() {}); !slices.Equal(alone, parallel) {
 		t.Errorf("one processor tried\n%q\nand four tried\n%q", alone, parallel)
+	}
+	throttled, note := context.WithCancel(t.Context())
+	defer note()
+	start = func(s nodes.Spec) (labs.Cluster, error) { // attempts last until the pool has checked the memory
+		select {
+		case <-throttled.Done():
+		case <-time.After(300 * time.Millisecond):
+		}
+		return simulated(s)
+	}
+	full := &pool.Pool{Fits: func(float64) error { return errFull }, Throttled: func(int) { note() }}
+	if _, short := shrink(pool.With(t.Context(), full), 4, 40, func() {}); !slices.Equal(alone, short) || throttled.Err() == nil {
+		t.Errorf("with little memory (noticed: %t) it tried\n%q\nand not\n%q", throttled.Err() != nil, short, alone)
 	}
 	if least, _ := shrink(t.Context(), 2, 3, func() {}); least.Options.Time >= time.Minute {
 		t.Errorf("3 attempts left %v of load", least.Options.Time)
