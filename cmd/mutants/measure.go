@@ -10,9 +10,9 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 
 	"faultlab/cmd/mutants/mutant"
+	"faultlab/internal/pool"
 )
 
 // A subject is a lab, and the folders of the code whose mutants it should catch.
@@ -213,52 +213,40 @@ func begins(text, start string) bool {
 // tryAll runs each mutant with successive seeds until one catches it, with one mutant per processor at a time. A mutant that is
 // marked as harmless gets one seed, to check the mark.
 func (m *measure) tryAll(ctx context.Context, program string, s subject, from sample, marked map[*place][]*mark) ([]*mutantResult, error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
 	tried := make([]*mutantResult, len(from.drawn))
 	for i, p := range from.drawn {
 		tried[i] = &mutantResult{place: p, mark: applicableMark(marked[p], s)}
 	}
-	next := make(chan int)
-	var workers sync.WaitGroup
-	var lock sync.Mutex
-	done, survived := 0, 0
-	for range m.processors {
-		workers.Go(func() {
-			for i := range next {
-				one, t := tried[i], m.trial
-				t.Lab, t.Mutant = s.lab, from.first+i
-				if one.mark != nil {
-					t.Seeds = 1
-				}
-				results, err := try(ctx, program, 1, t)
-				if err != nil {
-					cancel(err)
-					continue
-				}
-				one.sum(results, from.usual)
-				lock.Lock()
-				done++
-				if !one.last.Caught() {
-					survived++
-				}
-				m.progress(fmt.Sprintf("%s: %d of %d mutants, %d survived", s.lab, done, len(tried), survived))
-				lock.Unlock()
-			}
-		})
-	}
-	for i := range tried {
-		select {
-		case next <- i:
-		case <-ctx.Done():
+	do := func(ctx context.Context, one *mutantResult) (*mutantResult, error) {
+		t := m.trial
+		t.Lab, t.Mutant = s.lab, from.first+slices.Index(tried, one)
+		if one.mark != nil {
+			t.Seeds = 1
 		}
+		results, err := try(ctx, program, 1, t)
+		if err == nil {
+			one.sum(results, from.usual)
+		}
+		return one, err
 	}
-	close(next)
-	workers.Wait()
+	var failed error
+	done, survived := 0, 0
+	for _, wait := range pool.Start(pool.WithJobs(ctx, m.processors), len(tried), slices.Values(tried), do) {
+		one, err := wait()
+		if err != nil {
+			failed = err
+			break
+		}
+		done++
+		if !one.last.Caught() {
+			survived++
+		}
+		m.progress(fmt.Sprintf("%s: %d of %d mutants, %d survived", s.lab, done, len(tried), survived))
+	}
 	slices.SortStableFunc(tried, func(a, b *mutantResult) int {
 		return cmp.Or(strings.Compare(a.file.name, b.file.name), a.line-b.line)
 	})
-	return tried, context.Cause(ctx)
+	return tried, cmp.Or(context.Cause(ctx), failed)
 }
 
 // sum records the results of the mutant's seeds.

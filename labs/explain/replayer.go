@@ -3,11 +3,10 @@ package explain
 import (
 	"cmp"
 	"context"
-	"runtime"
-	"sync"
-	"sync/atomic"
+	"slices"
 	"time"
 
+	"faultlab/internal/pool"
 	"faultlab/labs"
 )
 
@@ -78,22 +77,18 @@ func (r *replayer) again(run *labs.Run) labs.Options {
 // attempt executes the runs in parallel, and reports which of them have the violation. The parameter "work" is the cost
 // of each run to the budget.
 func (r *replayer) attempt(work time.Duration, runs ...labs.Options) ([]bool, error) {
-	failed, errs := make([]bool, len(runs)), make([]error, len(runs))
-	var next atomic.Int64
-	var reporting sync.Mutex
-	var workers sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), len(runs)) {
-		workers.Go(func() {
-			for i := int(next.Add(1)) - 1; i < len(runs) && r.ctx.Err() == nil; i = int(next.Add(1)) - 1 {
-				failed[i], errs[i] = r.passing.attempt(r.ctx, r.lab, runs[i], r.x.Violation.ID)
-				reporting.Lock()
-				r.advance(work)
-				reporting.Unlock()
-			}
-		})
+	do := func(ctx context.Context, o labs.Options) (bool, error) {
+		return r.passing.attempt(ctx, r.lab, o, r.x.Violation.ID)
 	}
-	workers.Wait()
-	return failed, cmp.Or(r.ctx.Err(), cmp.Or(errs...))
+	var failed []bool
+	var first error // later runs still count, so that r.passing does not depend on their timing
+	for _, wait := range pool.Start(r.ctx, len(runs), slices.Values(runs), do) {
+		has, err := wait()
+		failed = append(failed, has)
+		first = cmp.Or(first, err)
+		r.advance(work)
+	}
+	return failed, cmp.Or(r.ctx.Err(), first)
 }
 
 // A fork is a way to continue the explained run with fresh randomness.

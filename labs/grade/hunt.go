@@ -79,7 +79,7 @@ func (t bugTally) conclusive(credit string) bool {
 // runBug runs the design with a bug, or without one if bug is "". It stops after the last seed, when the tally is
 // conclusive, or when ctx ends.
 func (h huntGrader) runBug(ctx context.Context, bug, credit string) (bugTally, error) {
-	runSeed := func(_ context.Context, s seed) (*labs.Run, error) {
+	runSeed := func(ctx context.Context, s seed) (*labs.Run, error) {
 		c := h.Hunt.Conditions
 		o := labs.Options{
 			Seed: s.number, Time: c.Time, Calm: c.Calm, Rate: c.Rate, Clients: c.Clients, Nodes: c.Nodes, Bug: bug,

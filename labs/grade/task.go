@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/pool"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -251,65 +249,52 @@ func runOnce(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.Run, 
 	return labs.Do(ctx, lab, o)
 }
 
-// runEach performs a run for each seed, up to GOMAXPROCS at a time, or one at a time if alone is true. It hands the
-// runs to the callback take in seed order, until the callback returns true or ctx ends. It returns the number of runs
-// handed over, which is the same on every machine that does not run out of time.
-func runEach(ctx context.Context, alone bool, seeds []seed, do func(context.Context, seed) (*labs.Run, error), take func(int, *labs.Run) (enough bool)) (int, error) {
-	type result struct {
-		i   int
-		run *labs.Run
-		err error
-	}
-	parallel := min(runtime.GOMAXPROCS(0), len(seeds))
+// runEach performs a run for each seed, in parallel unless alone is true. It hands the runs to the callback take in seed
+// order, until the callback returns true or ctx ends. It returns the number of runs handed over, which is the same on
+// every machine that does not run out of time.
+func runEach(ctx context.Context, alone bool, seeds []seed, do runFunc, take func(int, *labs.Run) (enough bool)) (int, error) {
+	ahead, handed := len(seeds), 0
 	if alone {
-		parallel = 1
+		ctx, ahead = pool.WithJobs(ctx, 1), 0
 	}
-	within, stop := context.WithCancel(ctx)
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	results := make(chan result, len(seeds)) // buffered, so that an abandoned run does not block its worker
-	for range parallel {
-		workers.Go(func() {
-			for i := int(next.Add(1)) - 1; i < len(seeds) && within.Err() == nil; i = int(next.Add(1)) - 1 {
-				run, err := do(within, seeds[i])
-				results <- result{i, run, err}
-			}
-		})
-	}
-	ended := make(chan struct{})
-	go func() { workers.Wait(); close(ended) }()
-	defer func() {
-		stop()
-		select {
-		case <-ended:
-		case <-time.After(cancelGrace): // abandon the runs that have not ended
+	for _, wait := range pool.Start(ctx, ahead, slices.Values(seeds), do.orAbandon) {
+		run, err := wait()
+		if ctx.Err() != nil {
+			break
 		}
-	}()
-	early := map[int]result{}
-	for handed := 0; handed < len(seeds); {
-		r, there := early[handed]
-		if !there {
-			select {
-			case r := <-results:
-				early[r.i] = r
-			case <-ctx.Done():
-				return handed, nil
-			}
-			continue
-		}
-		delete(early, handed)
-		switch {
-		case r.err != nil && ctx.Err() == nil:
-			return handed, r.err
-		case r.err != nil || r.run.Stopped:
-			return handed, nil
+		if err != nil || run.Stopped {
+			return handed, err
 		}
 		handed++
-		if take(handed-1, r.run) {
-			return handed, nil
+		if take(handed-1, run) {
+			break
 		}
 	}
-	return len(seeds), nil
+	return handed, nil
+}
+
+// A runFunc performs the run of one seed.
+type runFunc func(context.Context, seed) (*labs.Run, error)
+
+// orAbandon calls do, but stops waiting for it [cancelGrace] after ctx has ended. A submission may cause that.
+func (do runFunc) orAbandon(ctx context.Context, s seed) (*labs.Run, error) {
+	var run *labs.Run
+	var err error
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		run, err = do(ctx, s)
+	}()
+	select {
+	case <-ended:
+	case <-ctx.Done():
+	}
+	select {
+	case <-ended:
+		return run, err
+	case <-time.After(cancelGrace):
+		return nil, ctx.Err()
+	}
 }
 
 // optionsError reports whether the error of a run is due to invalid or unsupported options, and returns its message if so.

@@ -1,19 +1,18 @@
 package gotest
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/pool"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -108,13 +107,9 @@ type job struct {
 // ctx ends, Run returns the results so far.
 func (s *Suite) Run(ctx context.Context, o Options) (*Results, error) {
 	r, subjects := s.emptyResults(o)
-	running, stop := context.WithCancel(ctx)
-	started := make(chan *job, maxAhead+len(subjects)) // a job may wait for all jobs of its round
-	var all sync.WaitGroup
-	defer all.Wait()
-	defer stop()
-	all.Go(func() { o.startJobs(running, slices.Clone(subjects), started, &all) })
-	for j := range started {
+	ctx = pool.WithJobs(ctx, o.Jobs)
+	ahead := maxAhead + len(subjects) // a job may wait for all jobs of its round
+	for j := range pool.Start(ctx, ahead, o.jobs(slices.Clone(subjects)), o.runInRound) {
 		if o.Progress != nil {
 			o.Progress(j.Test, j.seed)
 		}
@@ -178,32 +173,32 @@ func (s *Suite) emptyResults(o Options) (r *Results, subjects []*subject) {
 	return r, subjects
 }
 
-// startJobs starts all tests with the first seed, then all with the second, and so on. It sends each job to the channel,
-// which it closes at the end.
-func (o Options) startJobs(ctx context.Context, subjects []*subject, started chan<- *job, all *sync.WaitGroup) {
-	defer close(started)
-	slots := make(chan struct{}, cmp.Or(o.Jobs, runtime.GOMAXPROCS(0)))
-	deadline := time.Now().Add(o.For)
-	for i := 0; o.For == 0 && i < o.Seeds || i == 0 || time.Now().Before(deadline); i++ {
-		if subjects = slices.DeleteFunc(subjects, func(s *subject) bool { return s.dropped.Load() }); len(subjects) == 0 {
-			return
-		}
-		for _, j := range newJobs(subjects, o.Seed+uint64(i), i == 0) {
-			slots <- struct{}{} // each run ends soon after ctx
-			select {
-			case started <- j:
-			case <-ctx.Done():
+// jobs yields all tests with the first seed, then all with the second, and so on.
+func (o Options) jobs(subjects []*subject) iter.Seq[*job] {
+	return func(yield func(*job) bool) {
+		deadline := time.Now().Add(o.For)
+		for i := 0; o.For == 0 && i < o.Seeds || i == 0 || time.Now().Before(deadline); i++ {
+			subjects = slices.DeleteFunc(subjects, func(s *subject) bool { return s.dropped.Load() })
+			if len(subjects) == 0 {
 				return
 			}
-			all.Go(func() {
-				defer func() { <-slots }()
-				if o.run(ctx, j); j.round.running.Add(-1) == 0 {
-					j.round.runTogether(ctx, o)
-					close(j.round.done)
+			for _, j := range newJobs(subjects, o.Seed+uint64(i), i == 0) {
+				if !yield(j) {
+					return
 				}
-			})
+			}
 		}
 	}
+}
+
+// runInRound runs a job, which keeps its own results. The last job of a round to finish also runs the tests together.
+func (o Options) runInRound(ctx context.Context, j *job) (struct{}, error) {
+	o.run(ctx, j)
+	if j.round.running.Add(-1) == 0 {
+		j.round.runTogether(ctx, o)
+		close(j.round.done)
+	}
+	return struct{}{}, nil
 }
 
 // newJobs returns the jobs of one seed, which may be the first of its set. The subjects of a package are adjacent.
@@ -236,8 +231,11 @@ func (o Options) execute(ctx context.Context, j *job, tests ...string) (output o
 	if o.timeout > 0 {
 		limit = min(o.timeout, noTimeout) + graceTime
 	}
-	exit, err = j.built.Run(ctx, gosim.TestRun{
-		Seed: j.seed, Date: j.of.Date, Args: o.only(tests...).binaryArgs(), Env: o.Env, Limit: limit, Output: output.write,
+	exit, err = pool.Guard(ctx, func(ctx context.Context) (gosim.TestExit, error) {
+		output = nil // of an evicted run
+		return j.built.Run(ctx, gosim.TestRun{
+			Seed: j.seed, Date: j.of.Date, Args: o.only(tests...).binaryArgs(), Env: o.Env, Limit: limit, Output: output.write,
+		})
 	})
 	return output, exit, err
 }

@@ -14,7 +14,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/text/cases"
@@ -24,6 +23,7 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/usage"
+	"faultlab/internal/pool"
 	"faultlab/labs"
 	"faultlab/labs/grade"
 )
@@ -136,57 +136,41 @@ func (c *Class) Grade(ctx context.Context) error {
 }
 
 // gradeAll returns a record for each submission. Some are missing if there is an error or ctx ends.
-func (c *Class) gradeAll(ctx context.Context, all []grade.Submission) (_ []*record, err error) {
-	var mu sync.Mutex // guards records and workerErr
-	var workerErr error
-	records := make([]*record, len(all))
-	finished := func(i int, r *record) error {
-		mu.Lock()
-		defer mu.Unlock()
-		records[i] = r
-		fmt.Fprintf(c.Progress, "%s: %s\n", escape.Line(r.submission.Student), r.summary())
-		return c.writeGradebook(records)
-	}
-	todo := make(chan int)
-	var workers sync.WaitGroup
-	for range min(c.Jobs, len(all)) {
-		workers.Go(func() {
-			for i := range todo {
-				r, err := c.gradeInChild(ctx, all[i], records[i])
-				if err == nil && r != nil {
-					err = finished(i, r)
-				}
-				mu.Lock()
-				workerErr = cmp.Or(workerErr, err)
-				mu.Unlock()
+func (c *Class) gradeAll(ctx context.Context, all []grade.Submission) ([]*record, error) {
+	var unreadable, failed error
+	pending := func(yield func(*record) bool) {
+		taken := map[string]bool{}
+		for _, s := range all {
+			hash, err := c.hash(s)
+			if err != nil {
+				unreadable = usage.Errorf("cannot read the submission of %s: %w", s.Student, err)
+				return
 			}
-		})
-	}
-	taken := map[string]bool{}
-	for i, s := range all {
-		if err != nil || ctx.Err() != nil {
-			break
-		}
-		r := &record{submission: s, file: fileName(s.Student, taken)}
-		if r.Of, err = c.hash(s); err != nil {
-			err = usage.Errorf("cannot read the submission of %s: %w", s.Student, err)
-			break
-		}
-		if r.Grade = c.savedGrade(r); r.Grade != nil {
-			err = finished(i, r)
-			continue
-		}
-		mu.Lock()
-		records[i] = r
-		mu.Unlock()
-		select {
-		case todo <- i:
-		case <-ctx.Done():
+			r := &record{Of: hash, submission: s, file: fileName(s.Student, taken)}
+			r.Grade = c.savedGrade(r)
+			if !yield(r) {
+				return
+			}
 		}
 	}
-	close(todo)
-	workers.Wait()
-	return records, cmp.Or(err, workerErr)
+	do := func(ctx context.Context, r *record) (*record, error) {
+		if r.Grade != nil {
+			return r, nil
+		}
+		return c.gradeInChild(ctx, r.submission, r)
+	}
+	records, i := make([]*record, len(all)), 0
+	for _, wait := range pool.Start(pool.WithJobs(ctx, c.Jobs), len(all), pending, do) {
+		r, err := wait()
+		if err == nil && r != nil {
+			records[i] = r
+			fmt.Fprintf(c.Progress, "%s: %s\n", escape.Line(r.submission.Student), r.summary())
+			err = c.writeGradebook(records)
+		}
+		failed = cmp.Or(failed, err)
+		i++
+	}
+	return records, cmp.Or(unreadable, failed)
 }
 
 // savedGrade returns the grade that an earlier call saved for the same inputs, or nil.
