@@ -24,7 +24,8 @@ Flags and packages are those of go build. Coverage counters guide the search of 
 their packages, and -cover=false leaves them out. -arch selects amd64 or arm64; the default is arm64 on an arm64
 machine, and otherwise amd64.
 
-Building needs Go 1.26 or 1.27 and a program without cgo. See docs/reference/go-build.md.`,
+Building needs Go 1.26 or 1.27 and a program without cgo. LAB_UNTESTED_GO=1 allows another release of Go if it
+passes a self-test. See docs/reference/go-build.md.`,
 		Example: `  lab build -o bin/ ./cmd/server ./cmd/client
   lab build -o node -tags purego .`,
 		DisableFlagParsing:    true,

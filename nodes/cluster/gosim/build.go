@@ -118,9 +118,19 @@ func (b *builder) build(ctx context.Context) error {
 	if err := b.refuseListedCgo(); err != nil {
 		return err
 	}
+	if !tools.supported() {
+		if err := b.requireSelfTest(ctx, tools); err != nil {
+			return err
+		}
+	}
 	if b.instead != nil {
 		return b.instead(b, tools)
 	}
+	return b.compile(ctx, tools)
+}
+
+// compile runs go build with the overlay.
+func (b *builder) compile(ctx context.Context, tools toolchain) error {
 	packages, err := b.list(ctx)
 	if err != nil {
 		return err

@@ -47,7 +47,7 @@ func (b *builder) readUserOverlay(dir string) error {
 func (b *builder) addRuntime(t toolchain) error {
 	b.flags = append(b.flags, b.all.pointFlags(t.GOROOT)...)
 	src := filepath.Join(t.GOROOT, "src")
-	files, err := overlay.Files(os.DirFS(src))
+	files, err := overlay.Files(os.DirFS(src), t.specializesAllocators())
 	if err != nil {
 		return t.unsupported("lab's changes do not fit its source\n(" + err.Error() + ")")
 	}

@@ -9,9 +9,7 @@ import (
 	"debug/buildinfo"
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -44,6 +42,9 @@ func mustBuild(t *testing.T, dir string, args ...string) string {
 	}
 	return out.String()
 }
+
+// addGoFlags extends GOFLAGS. Without the flags that it already has, go would compile the standard library again.
+func addGoFlags(t *testing.T, flags string) { t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" "+flags) }
 
 // printedBy runs a program in the simulator.
 func printedBy(t *testing.T, path ...string) string {
@@ -122,7 +123,7 @@ func TestBuildTakesTheFlagsOfGoBuildAndDoesNoWorkTwice(t *testing.T) {
 
 func TestAnOverlayInGOFLAGSIsMerged(t *testing.T) {
 	dir := module(t, serverAndClient)
-	t.Setenv("GOFLAGS", `-overlay=overlay.json '-ldflags=-w -X main.version=v2'`)
+	addGoFlags(t, `-overlay=overlay.json '-ldflags=-w -X main.version=v2'`)
 	mustBuild(t, dir, "-coverpkg", "all", "./cmd/server")
 	if got := printedBy(t, dir, "server"); got != "overlaid v2" {
 		t.Errorf("got %q", got)
@@ -267,20 +268,6 @@ func script(t *testing.T, name, text string) (path string) {
 	return path
 }
 
-func TestAnUnsupportedGoIsRefusedWithTheFix(t *testing.T) {
-	for release, want := range map[string]string{
-		"go1.19.8":               "Install go1.26.8",
-		"go1.25.3 X:greenteagc":  "Set GOTOOLCHAIN=go1.26.8",
-		"go1.28rc1":              "Set GOTOOLCHAIN=go1.27.3",
-		"devel go1.28-0123abc X": "Set GOTOOLCHAIN=go1.27.3",
-	} {
-		t.Setenv("PATH", filepath.Dir(script(t, "go", `echo '{"GOVERSION": "`+release+`"}'`)))
-		refused(t, "", "", true, "needs Go 1.26 or 1.27.\n"+want)
-	}
-	t.Setenv("PATH", t.TempDir())
-	refused(t, "", "", true, "there is no go command")
-}
-
 func TestAnInterruptedBuildLeavesNothingBehind(t *testing.T) {
 	dir, temp, fifo := module(t, serverAndClient), t.TempDir(), filepath.Join(t.TempDir(), "fifo")
 	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
@@ -322,10 +309,11 @@ module example.com/tool
 	writeZip(t, filepath.Join(proxy, "example.com/tool/@v/v1.0.0.zip"),
 		"example.com/tool@v1.0.0/main.go", `package main; func main() { println("released") }`)
 	for name, value := range map[string]string{
-		"GOPROXY": "file://" + proxy, "GOSUMDB": "off", "GOMODCACHE": t.TempDir(), "GOFLAGS": "-modcacherw",
+		"GOPROXY": "file://" + proxy, "GOSUMDB": "off", "GOMODCACHE": t.TempDir(),
 	} {
 		t.Setenv(name, value)
 	}
+	addGoFlags(t, "-modcacherw")
 	mustBuild(t, dir, "-ldflags=-w", "example.com/tool@v1.0.0")
 	if got := printedBy(t, dir, "tool"); got != "released" {
 		t.Errorf("got %q", got)
@@ -342,34 +330,5 @@ func writeZip(t *testing.T, path, name, text string) {
 	}
 	if err := errors.Join(err, archive.Close(), os.WriteFile(path, data.Bytes(), 0o666)); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// This test compiles the runtime of another release, so it runs only with LAB_TEST_TOOLCHAINS=1.
-func TestAToolchainInTheModuleCacheWorks(t *testing.T) {
-	if os.Getenv("LAB_TEST_TOOLCHAINS") == "" {
-		t.Skip("set LAB_TEST_TOOLCHAINS=1 to build with " + newestRelease)
-	}
-	cache, err := exec.Command("go", "env", "GOMODCACHE").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	root := filepath.Join(strings.TrimSpace(string(cache)), "golang.org/toolchain@v0.0.1-"+newestRelease+".linux-"+Arch)
-	if _, err := os.Stat(root); err != nil {
-		t.Skipf("NOT TESTED: %[1]s is not in the module cache; GOTOOLCHAIN=%[1]s go version downloads it", newestRelease)
-	}
-	t.Setenv("GOTOOLCHAIN", newestRelease)
-	dir := module(t, serverAndClient)
-	mustBuild(t, dir, "./cmd/server")
-	if got := printedBy(t, dir, "server"); got != "hello none" {
-		t.Errorf("got %q", got)
-	}
-	info, err := buildinfo.ReadFile(filepath.Join(dir, "server"))
-	if err != nil || !slices.Contains(strings.Fields(info.String()), "GOEXPERIMENT=nosizespecializedmalloc") ||
-		!strings.HasPrefix(info.GoVersion, newestRelease) {
-		t.Errorf("%v\n%v", err, info)
-	}
-	if out := mustBuild(t, dir, "-x", "./cmd/server"); strings.Contains(out, "/compile ") {
-		t.Errorf("the second build did work:\n%s", out)
 	}
 }

@@ -31,14 +31,9 @@ func (b *builder) selectToolchain(ctx context.Context) (t toolchain, err error) 
 	if err := json.Unmarshal(out.Bytes(), &t); err != nil {
 		return t, machineErrorf("read the output of go env: %v", err)
 	}
-	if version.Compare(t.language(), version.Lang(oldestRelease)) < 0 ||
-		version.Compare(t.language(), version.Lang(newestRelease)) > 0 {
-		return t, t.unsupported("the simulator needs " + supportedReleases)
-	}
-	// With this experiment, the default since Go 1.27, small allocations bypass the function that preempts goroutines.
-	const experiment = "sizespecializedmalloc"
-	if t.language() != "go1.26" || strings.Contains(t.GOEXPERIMENT, experiment) {
-		b.env = append(b.env, "GOEXPERIMENT="+strings.TrimPrefix(t.GOEXPERIMENT+",no"+experiment, ","))
+	if !t.supported() && !allowsUntestedGo() {
+		return t, machineErrorf("%v\nTo try your release after a self-test, set %s=1.",
+			t.unsupported("the simulator needs "+supportedReleases), untestedGoVariable)
 	}
 	if inside, err := filepath.Rel(t.GOMODCACHE, t.GOROOT); err != nil || !filepath.IsLocal(inside) {
 		return t, nil
@@ -51,15 +46,30 @@ func (b *builder) selectToolchain(ctx context.Context) (t toolchain, err error) 
 			return t, fmt.Errorf("copy the Go toolchain out of the module cache: %w", err)
 		}
 	}
-	t.GOROOT, b.goPath = alias, filepath.Join(alias, "bin", "go")
+	t.GOROOT = alias
+	b.goPath = t.command()
 	b.env = append(b.env, "GOROOT="+alias, "GOTOOLCHAIN=local")
 	return t, nil
 }
+
+// command returns the path of the toolchain's own go command. The one on PATH may select a release for each module.
+func (t toolchain) command() string { return filepath.Join(t.GOROOT, "bin", "go") }
 
 // language returns a version such as "go1.26", or "" if GOVERSION has none.
 func (t toolchain) language() string {
 	release, _, _ := strings.Cut(strings.TrimPrefix(t.GOVERSION, "devel "), " ")
 	return version.Lang(release)
+}
+
+// supported reports whether lab's tests cover the toolchain's release.
+func (t toolchain) supported() bool {
+	return version.Compare(t.language(), version.Lang(oldestRelease)) >= 0 &&
+		version.Compare(t.language(), version.Lang(newestRelease)) <= 0
+}
+
+// specializesAllocators reports whether small allocations may bypass mallocgc. Before Go 1.27, that is an experiment.
+func (t toolchain) specializesAllocators() bool {
+	return version.Compare(t.language(), "go1.27") >= 0 || strings.Contains(t.GOEXPERIMENT, "sizespecializedmalloc")
 }
 
 // unsupported returns the error for a toolchain that lab cannot use. It names the nearest tested release.

@@ -33,8 +33,9 @@ func NoticePrefix() string {
 }
 
 // Files returns the overlay for a standard library: the new text of each file by its path below GOROOT/src, or "" for a
-// file that is removed. An error means that the overlay does not fit this release of Go.
-func Files(src fs.FS) (map[string]string, error) {
+// file that is removed. An error means that the overlay does not fit this release of Go. The parameter specialized says
+// whether the toolchain may use allocators that are specialized by size.
+func Files(src fs.FS, specialized bool) (map[string]string, error) {
 	files := map[string]string{}
 	edit := func(name string, change func(string) (string, error)) error {
 		text, edited := files[name]
@@ -52,8 +53,13 @@ func Files(src fs.FS) (map[string]string, error) {
 		files[name] = text
 		return nil
 	}
-	for _, p := range prologues() {
+	for _, p := range append(prologues(), mallocPrologue(specialized)) {
 		if err := edit(p.file, p.apply); err != nil {
+			return nil, err
+		}
+	}
+	if specialized {
+		if err := edit(allocatorFile, hookAllocators); err != nil {
 			return nil, err
 		}
 	}

@@ -26,11 +26,10 @@ func prologues() []prologue {
 		{"runtime/os_linux.go", "futexwakeup", "return"}, // no thread sleeps; see labAwaitNote
 		{"runtime/os_linux.go", "signalM", "return"},
 
-		// Seeded scheduling.
+		// Seeded scheduling. allocators.go has the changes to allocations.
 		{"runtime/rand.go", "randinit", "startupRand = labShared().Seed[:]"},
 		{proc, "findRunnable", "labSchedule()"},
 		{proc, "runqget", "labShuffle(pp)"},
-		{"runtime/malloc.go", "mallocgc", "labStep()"},
 		{"runtime/chan.go", "chansend", "labStep()"},
 		{"runtime/chan.go", "chanrecv", "labStep()"},
 		{"runtime/select.go", "selectgo", "labStep()"},

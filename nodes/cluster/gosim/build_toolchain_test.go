@@ -1,0 +1,185 @@
+//go:build linux && (amd64 || arm64)
+
+package gosim
+
+import (
+	"debug/buildinfo"
+	"fmt"
+	"go/version"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestAnUnsupportedGoIsRefusedWithTheFix(t *testing.T) {
+	t.Setenv(untestedGoVariable, "0")
+	for release, want := range map[string]string{
+		"go1.19.8":               "Install go1.26.8",
+		"go1.25.3 X:greenteagc":  "Set GOTOOLCHAIN=go1.26.8",
+		"go1.28rc1":              "Set GOTOOLCHAIN=go1.27.3",
+		"devel go1.28-0123abc X": "Set GOTOOLCHAIN=go1.27.3",
+	} {
+		t.Setenv("PATH", filepath.Dir(script(t, "go", `echo '{"GOVERSION": "`+release+`"}'`)))
+		refused(t, "", "", true, "needs Go 1.26 or 1.27.\n"+want)
+		refused(t, "", "", true, "set LAB_UNTESTED_GO=1")
+	}
+	t.Setenv("PATH", t.TempDir())
+	refused(t, "", "", true, "there is no go command")
+}
+
+// goEnv returns a setting of the toolchain that the environment selects.
+func goEnv(t *testing.T, name string) string {
+	t.Helper()
+	c := exec.Command("go", "env", name)
+	c.Stderr = os.Stderr
+	out, err := c.Output()
+	if err != nil {
+		t.Fatalf("go env %s: %v", name, err)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+func selectedToolchain(t *testing.T) toolchain {
+	return toolchain{GOVERSION: goEnv(t, "GOVERSION"), GOEXPERIMENT: goEnv(t, "GOEXPERIMENT")}
+}
+
+// disguiseGo makes the selected toolchain report another release, and opts in to that release. The go command drops the
+// arguments that match the shell pattern ignored. lab starts without a record of any self-test.
+func disguiseGo(t *testing.T, release, ignored string) {
+	t.Helper()
+	actual, root := goEnv(t, "GOROOT"), t.TempDir()
+	command := script(t, "go", fmt.Sprintf(`
+		for argument; do shift; case $argument in %s) ;; *) set -- "$@" "$argument" ;; esac; done
+		export GOROOT=%q GOTOOLCHAIN=local
+		[ "$1" = env ] || exec %[3]q "$@"
+		%[3]q "$@" | sed 's/"GOVERSION": "[^"]*"/"GOVERSION": "%s"/'`,
+		ignored, root, filepath.Join(actual, "bin", "go"), release))
+	links := map[string]string{"bin": filepath.Dir(command)}
+	for _, name := range []string{"VERSION", "go.env", "lib", "pkg", "src"} {
+		links[name] = filepath.Join(actual, name)
+	}
+	for name, target := range links {
+		if err := os.Symlink(target, filepath.Join(root, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("GOCACHE", goEnv(t, "GOCACHE")) // its default is below XDG_CACHE_HOME
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	t.Setenv("PATH", links["bin"]+":"+os.Getenv("PATH"))
+	t.Setenv(untestedGoVariable, "1")
+}
+
+// untestedTwin returns an unsupported release that gets the same overlay as the selected one.
+func untestedTwin(t *testing.T) string {
+	if selectedToolchain(t).specializesAllocators() {
+		return "go1.99.0"
+	}
+	return "go1.25.0"
+}
+
+func TestAnUntestedGoBuildsAfterOneSelfTest(t *testing.T) {
+	disguiseGo(t, untestedTwin(t), "nothing")
+	dir := module(t, serverAndClient)
+	selfTests := func() bool { return strings.Contains(mustBuild(t, dir, "-ldflags=-w", "./cmd/server"), "self-test") }
+	if !selfTests() {
+		t.Error("the first build ran no self-test")
+	}
+	if got := printedBy(t, dir, "server"); got != "hello none" {
+		t.Errorf("got %q", got)
+	}
+	if selfTests() {
+		t.Error("the second build repeated the self-test")
+	}
+	if err := os.Chtimes(filepath.Join(goEnv(t, "GOROOT"), "bin", "go"), time.Time{}, time.Unix(1, 0)); err != nil {
+		t.Fatal(err)
+	}
+	if !selfTests() {
+		t.Error("another go command ran no self-test")
+	}
+	t.Setenv(untestedGoVariable, "")
+	refused(t, dir, "./cmd/server", true, "set LAB_UNTESTED_GO=1")
+}
+
+func TestAnUntestedGoIsRefusedIfAtomicOperationsBypassTheOverlay(t *testing.T) {
+	disguiseGo(t, untestedTwin(t), "-gcflags=all=*intrinsics/off")
+	dir := module(t, serverAndClient)
+	const cause = "fails lab's self-test\n(the scheduling points of atomic.LoadPointer take 0s instead of 50ns;"
+	refused(t, dir, "./cmd/server", true, cause)
+	// A failure is not recorded as a pass.
+	_, err := BuildTests(t.Context(), TestBuildOptions{BuildOptions: BuildOptions{Dir: dir}})
+	if err == nil || !strings.Contains(err.Error(), cause) {
+		t.Errorf("BuildTests returned %v", err)
+	}
+}
+
+// The toolchain claims to precede the specialized allocators, so lab hooks only mallocgc.
+func TestAnUntestedGoIsRefusedIfAllocationsBypassTheOverlay(t *testing.T) {
+	if version.Compare(selectedToolchain(t).language(), "go1.27") < 0 {
+		t.Skip("this release has no specialized allocators; make test-toolchains runs the test with " + newestRelease)
+	}
+	disguiseGo(t, "go1.25.0", "nothing")
+	refused(t, module(t, serverAndClient), "./cmd/server", true, "of new([1]byte) take 0s instead of 100ns")
+}
+
+func TestABuildUsesTheSelectedToolchainUnchanged(t *testing.T) {
+	tools := selectedToolchain(t)
+	info, err := buildinfo.ReadFile(program(t, "races").Path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.GoVersion != tools.GOVERSION || tools.GOEXPERIMENT == "" && strings.Contains(info.String(), "GOEXPERIMENT") {
+		t.Errorf("the toolchain is %+v, but the program has\n%v", tools, info)
+	}
+}
+
+// overlayTests returns the tests whose result depends most on the release of Go.
+func overlayTests() []string {
+	return []string{
+		"TestTheToolchainPassesTheSelfTest",
+		"TestPreemptionExposesCheckThenActRaces", "TestPreemptionKeepsCorrectProgramsCorrect", "TestSpinLoopsEnd",
+		"TestPreemptionExposesALostUpdate", "TestProgramOutputIsDeterministicPerSeed", "TestBusyWaitingEnds",
+		"TestABlockingCallParksOnlyItsGoroutine", "TestDumpingGoroutinesDoesNotChangeTheRun",
+		"TestTheKernelAgreesWithLinux",
+		"TestATestBinaryMarksFailuresAndMissingPrograms",
+		"TestABuildUsesTheSelectedToolchainUnchanged", "TestBuildTakesTheFlagsOfGoBuildAndDoesNoWorkTwice",
+		"TestAnUntestedGoBuildsAfterOneSelfTest", "TestAnUntestedGoIsRefusedIfAllocationsBypassTheOverlay",
+	}
+}
+
+// This test downloads each supported release that is not the selected one, and compiles its standard library.
+func TestTheOtherSupportedReleasesWork(t *testing.T) {
+	if os.Getenv("LAB_TEST_TOOLCHAINS") == "" {
+		t.Skip("set LAB_TEST_TOOLCHAINS=1 to test all of " + supportedReleases)
+	}
+	selected := selectedToolchain(t).language()
+	for _, release := range []string{oldestRelease, newestRelease} {
+		if version.Lang(release) == selected {
+			continue
+		}
+		t.Run(release, func(t *testing.T) {
+			t.Setenv("GOTOOLCHAIN", release)
+			if got := goEnv(t, "GOVERSION"); got != release {
+				t.Fatalf("GOTOOLCHAIN selects %s", got)
+			}
+			tests := "-test.run=^(" + strings.Join(overlayTests(), "|") + ")$"
+			out, err := exec.CommandContext(t.Context(), os.Args[0], "-test.v", tests).CombinedOutput()
+			if err != nil {
+				t.Fatalf("%v; to repeat a test: GOTOOLCHAIN=%s make one PKG=./nodes/cluster/gosim RUN=NAME\n%s",
+					err, release, out)
+			}
+			for _, name := range overlayTests() {
+				if !strings.Contains(string(out), "=== RUN   "+name+"\n") {
+					t.Errorf("there is no test %s", name)
+				}
+			}
+			for line := range strings.Lines(string(out)) {
+				if strings.HasPrefix(line, "--- ") || strings.Contains(line, "--- SKIP") {
+					t.Log(strings.Trim(line, "- \n"))
+				}
+			}
+		})
+	}
+}
