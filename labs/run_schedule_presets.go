@@ -1,11 +1,10 @@
 package labs
 
 import (
-	"math/rand/v2"
 	"slices"
 	"strings"
-	"time"
 
+	"faultlab/internal/turns"
 	"faultlab/nemesis"
 )
 
@@ -14,53 +13,64 @@ import (
 // stepped is the preset whose faults start when a node performs a certain action, instead of at a fixed time.
 const stepped = "steps"
 
-// turns is the number of seeds after which "all" repeats its choice of schedulers. Turn 1 always has timed faults.
-const turns = 12
-
-// drillTurns is the number of even turns in which a design gets steps. The adversary has the later even turns.
-const drillTurns = 3
-
-// A scheduler is one generator of schedules.
-type scheduler struct {
-	preset string // that selects it; also names its stream of random numbers
-	able   bool   // the subject meets its requirements
-	inAll  bool   // the preset "all" uses it for this seed, unless an earlier scheduler has taken the seed
-	draw   func(*rand.Rand, nemesis.Ground, []string, time.Duration, any) (nemesis.Schedule, []string)
+// hasProtocolSteps reports whether the cluster shows the protocol steps of a design.
+func hasProtocolSteps(lab Lab, g nemesis.Ground, cluster any) bool {
+	_, watched := cluster.(nemesis.Watched)
+	return watched && lab.System.New != nil && !g.Simulated()
 }
 
-// schedulers returns the generators in order of preference.
-func schedulers(lab Lab, o Options, g nemesis.Ground, cluster any) []scheduler {
-	_, watched := cluster.(nemesis.Watched)
-	protocol := watched && lab.System.New != nil && !g.Simulated()
-	attacked := g.Simulated() || g.Stdio
-	if protocol { // the adversary would change the grades of third-party nodes
-		attacked = lab.Writes != nil && !o.thirdParty()
+// turnsOf returns the subject's row in the table of turns.
+func turnsOf(lab Lab, o Options, g nemesis.Ground, cluster any) turns.Row {
+	design, onlySteps := hasProtocolSteps(lab, g, cluster), slices.Contains(o.Nemesis, stepped)
+	// A required share of served requests assumes sparser faults than those of the adversary.
+	attacked := o.Demands.Availability == 0 && lab.takesCues(o) && !onlySteps
+	switch {
+	case design && attacked && lab.Writes != nil && !o.thirdParty(): // the adversary would change the grades of others
+		return turns.Design
+	case design:
+		return turns.PlainDesign
+	case g.Stdio && attacked:
+		return turns.Program
+	case !g.Simulated():
+		return turns.Other
+	case onlySteps:
+		return turns.ComposeSteps
+	case !attacked:
+		return turns.PlainCompose
 	}
-	// A required share of served requests assumes sparser faults.
-	attacked = attacked && o.Demands.Availability == 0 && lab.takesCues(o)
-	turn, drills := o.Seed%turns, o.Seed/2
-	if attacked && o.Nemesis[0] == "all" { // only consecutive drills go through all combinations
-		drills = o.Seed/turns*drillTurns + turn/2
+	switch omitted := len(nemesis.AdversaryOmits(g, lab.Faults, cluster)); {
+	case 2*omitted >= len(lab.Faults):
+		return turns.MostOmitted
+	case omitted > 0:
+		return turns.SomeOmitted
 	}
-	drill := func(r *rand.Rand, g nemesis.Ground, specs []string, over time.Duration, c any) (nemesis.Schedule, []string) {
-		return nemesis.Drill(r, g, specs, over, c, drills), nil
-	}
-	adversary := func(r *rand.Rand, g nemesis.Ground, specs []string, over time.Duration, c any) (nemesis.Schedule, []string) {
+	return turns.Compose
+}
+
+// drawPreset generates the faults of "adversary", "scenarios" or "steps". able is false for any other preset, and if the
+// subject does not meet the preset's requirements.
+func drawPreset(preset string, lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, able bool) {
+	r, over := generator(o.Seed, preset), lab.faultPhase(o)
+	specs, _ := o.presetFaults(lab.Faults)
+	switch _, watched := cluster.(nemesis.Watched); {
+	case preset == "adversary" && watched && lab.takesCues(o):
 		if g.Services == nil && len(o.Nemesis) == 1 {
 			specs = withImpliedFaults(specs)
 		}
-		s, skipped := nemesis.Adversary(r, g, specs, over, c)
-		for _, spec := range nemesis.AdversaryOmits(g, o.Nemesis[1:], c) {
+		s, skipped = nemesis.Adversary(r, g, specs, over, cluster)
+		for _, spec := range nemesis.AdversaryOmits(g, o.Nemesis[1:], cluster) {
 			skipped = append(skipped, spec+": the adversary cannot use this fault; remove it or \"adversary\" from --nemesis")
 		}
-		return s, skipped
+	case preset == "scenarios" && (watched || g.Simulated() || g.Stdio):
+		s, skipped = nemesis.Scenarios(r, g, specs, over, cluster)
+	case preset == stepped && hasProtocolSteps(lab, g, cluster) && len(o.Nemesis) == 1: // it would ignore targets and options
+		s = nemesis.Drill(r, g, specs, over, cluster, turnsOf(lab, o, g, cluster).Drill(o.Seed))
+	case preset == stepped && (watched || g.Simulated()):
+		s, skipped = nemesis.Explore(r, g, specs, over, cluster)
+	default:
+		return nil, nil, false
 	}
-	return []scheduler{
-		{"adversary", watched && lab.takesCues(o), attacked && !leavesTurn(lab, g, cluster, turn), adversary},
-		{"scenarios", watched || g.Simulated() || g.Stdio, g.Simulated() && turn%3 == 0, nemesis.Scenarios},
-		{stepped, protocol && len(o.Nemesis) == 1, turn%2 == 0, drill}, // it would ignore the targets and options of a list
-		{stepped, watched || g.Simulated(), g.Simulated() && turn%2 == 0, nemesis.Explore},
-	}
+	return s, skipped, true
 }
 
 // withImpliedFaults extends a lab's own list by faults that it must tolerate too, for the adversary. The durations in
@@ -82,51 +92,35 @@ func withImpliedFaults(specs []string) []string {
 	return all
 }
 
-// leavesTurn reports whether the adversary leaves a turn of "all" to the other schedulers. It leaves more
-// turns if a compose file lists faults that only the others can use.
-func leavesTurn(lab Lab, g nemesis.Ground, cluster any, turn uint64) bool {
-	if g.Stdio {
-		return turn%6 == 1
-	}
-	if !g.Simulated() { // a design, whose availability guarantees need the timed faults of the odd turns
-		return turn%2 == 1 || turn/2 < drillTurns
-	}
-	switch omitted := len(nemesis.AdversaryOmits(g, lab.Faults, cluster)); turn {
-	case 0, 5, 6:
-		return omitted > 0
-	case 2, 7:
-		return 2*omitted >= len(lab.Faults)
-	}
-	return slices.Contains([]uint64{1, 3, 8, 9}, turn)
-}
-
-// presetNeeds says, by preset, why none of its schedulers may be able to run.
+// presetNeeds says, by preset, what a subject may lack for it.
 var presetNeeds = map[string]string{
 	"scenarios": "scenarios: their short faults need the simulator, or nodes from --bin",
 	"adversary": "adversary: it needs the simulator and a workload",
 	stepped:     "steps: this runtime cannot observe protocol steps",
 }
 
-// presetSchedule generates the faults of a preset. The seeds of "all" that no scheduler takes get timed faults.
+// presetSchedule generates the faults of a preset. The preset "all" uses those of the seed's turn.
 func presetSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
 	preset, over := o.Nemesis[0], lab.faultPhase(o)
 	if preset == "swarm" {
 		lab.Faults = nemesis.Swarm(generator(o.Seed, preset), lab.Faults)
 	}
 	specs, omitted := o.presetFaults(lab.Faults)
-	for _, x := range schedulers(lab, o, g, cluster) {
-		inTurn := preset == "all" && x.inAll
-		if !x.able || !inTurn && preset != x.preset {
-			continue
+	choices := []string{preset}
+	if preset == "all" {
+		for _, letter := range turnsOf(lab, o, g, cluster).Turn(o.Seed) {
+			choices = append(choices, turns.Presets[letter])
 		}
-		s, skipped = x.draw(generator(o.Seed, x.preset), g, specs, over, cluster)
-		switch {
+	}
+	for _, choice := range choices {
+		switch s, skipped, able := drawPreset(choice, lab, o, g, cluster); {
+		case !able:
 		case len(o.Nemesis) > 1 && len(skipped) > 0:
 			return nil, nil, &Unsupported{strings.Join(skipped, "; ")}
 		case len(s) == 0 && preset == stepped && g.Simulated():
 			return nil, nil, &Unsupported{stepped + ": no kill, power-loss, pause, partition or starve can be injected; " +
 				"check x-lab.nemesis and --time"}
-		case len(s) > 0 || !inTurn:
+		case len(s) > 0 || preset != "all":
 			return s, append(omitted, skipped...), nil
 		}
 	}

@@ -1,10 +1,12 @@
 package labs
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
 
+	"faultlab/internal/turns"
 	"faultlab/labs/internal/guidance"
 )
 
@@ -16,7 +18,7 @@ import (
 type guidedSearch struct {
 	first  uint64          // first seed of the set
 	offset int             // see SetOptions
-	batch  *guidance.Batch // nil unless the set is a batch of a campaign
+	batch  *guidance.Batch // its fields Parents and Turns come from a campaign, if the set is part of one
 
 	mu      sync.Mutex
 	runs    []guidance.Run  // the runs that have started
@@ -29,10 +31,7 @@ type guidedSearch struct {
 	corpus   guidance.Corpus
 }
 
-const (
-	searchBlock = 16
-	varyEvery   = 4 // one run in this many is a mutation; it replaces a run with timed faults
-)
+const searchBlock = 16
 
 // A probeTrail records the pairs of probes that were reached consecutively. Each probe is also recorded alone, paired with "".
 type probeTrail struct {
@@ -61,7 +60,8 @@ func (o Options) usesGuidedSearch(lab Lab) bool {
 }
 
 func newGuidedSearch(ctx context.Context, o Options) *guidedSearch {
-	return &guidedSearch{first: o.Seed, offset: o.Set.Offset, batch: guidance.BatchOf(ctx), reached: map[string]bool{}}
+	batch := cmp.Or(guidance.BatchOf(ctx), &guidance.Batch{})
+	return &guidedSearch{first: o.Seed, offset: o.Set.Offset, batch: batch, reached: map[string]bool{}}
 }
 
 // begin records the next run and its Options.Vary, before the run starts.
@@ -78,11 +78,13 @@ func (s *guidedSearch) begin(vary []uint64) {
 // the runs that run i depends on.
 func (s *guidedSearch) vary(ctx context.Context, i int) []uint64 {
 	seed := s.first + uint64(i)
-	if seed%varyEvery != varyEvery-1 || s.offset+i < 2*searchBlock {
+	if s.offset+i < 2*searchBlock {
 		return nil
 	}
 	parents := s.parents(ctx, i/searchBlock-1)
-	if len(parents) == 0 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(parents) == 0 || !s.batch.Turns.Has(seed, turns.Mutation) { // the run of any parent has shown the row
 		return nil
 	}
 	return slices.Clone(parents[generator(seed, "parent").IntN(len(parents))])
@@ -90,7 +92,7 @@ func (s *guidedSearch) vary(ctx context.Context, i int) []uint64 {
 
 // parents returns the runs to mutate: those that a campaign selected, or else those from the known first blocks.
 func (s *guidedSearch) parents(ctx context.Context, known int) []guidance.Lineage {
-	if s.batch != nil && len(s.batch.Parents) > 0 {
+	if len(s.batch.Parents) > 0 {
 		return s.batch.Parents
 	}
 	for block := s.absorbed / searchBlock; block < known; block++ {
@@ -114,9 +116,7 @@ func (s *guidedSearch) parents(ctx context.Context, known int) []guidance.Lineag
 // absorb moves the features of the next run to the corpus.
 func (s *guidedSearch) absorb() {
 	run := s.runs[s.absorbed]
-	if s.batch != nil {
-		s.batch.Found = append(s.batch.Found, s.corpus.Unseen(run)...)
-	}
+	s.batch.Found = append(s.batch.Found, s.corpus.Unseen(run)...)
 	s.corpus.Add(run)
 	s.runs[s.absorbed] = guidance.Run{}
 	s.absorbed++
@@ -124,9 +124,6 @@ func (s *guidedSearch) absorb() {
 
 // finish completes the report to the campaign, if there is one, after all runs have ended.
 func (s *guidedSearch) finish(guided bool) {
-	if s.batch == nil {
-		return
-	}
 	s.batch.Guided = guided
 	for s.absorbed < len(s.runs) {
 		s.absorb()
@@ -138,6 +135,7 @@ func (s *guidedSearch) learn(i int, run *Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if run != nil {
+		s.batch.Turns = cmp.Or(run.turns, s.batch.Turns)
 		for pair := range run.trail.pairs {
 			s.runs[i].Pairs = append(s.runs[i].Pairs, guidance.Pair(pair[0], pair[1]))
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/turns"
 	"faultlab/labs/internal/guidance"
 	"faultlab/nemesis"
 )
@@ -22,8 +23,8 @@ const (
 	coverRuns = guidance.Planned // only the first runs of a set are planned
 
 	coverLag        = 4   // a run is planned without the verdicts of the 3 runs before it, so 4 can run in parallel
-	coverEvenFrom   = 6   // before this position, even seeds keep their step-triggered faults
-	coverHardFrom   = 2   // replaces coverEvenFrom while a guarantee with Needs is unjudged
+	coverAnyFrom    = 6   // before this position, only the planner's own turns are planned
+	coverHardFrom   = 2   // replaces coverAnyFrom while a guarantee with Needs is unjudged
 	coverCandidates = 100 // schedules that are compared in one round
 	coverRounds     = 5   // rounds of mutation after the first choice
 
@@ -42,6 +43,7 @@ type planner struct {
 	cluster    Cluster // never run: it only shows which faults the runtime supports
 	release    func()  // releases cluster
 	guarantees []Guarantee
+	turns      turns.Row
 
 	oneNodeDown nemesis.Schedule // a sample, to find the guarantees that the loss of one node exercises
 
@@ -75,6 +77,7 @@ func newPlanner(lab Lab, o Options) *planner {
 	if p.cluster, p.release, err = o.unstarted(lab, topology); err != nil {
 		return nil
 	}
+	p.turns = turnsOf(lab, o, p.ground, p.cluster)
 	return p
 }
 
@@ -126,8 +129,8 @@ func (p *planner) next(known []Line) []uint64 {
 	wanted := p.unjudged(known)
 	best := p.candidate(nil, nil, p.generate(seed), wanted)
 	hard := slices.ContainsFunc(wanted, func(g int) bool { return len(p.guarantees[g].Needs) > 0 })
-	evenToo := position >= coverEvenFrom && len(known) > 0 || position >= coverHardFrom && hard
-	if len(wanted) > 0 && (seed%2 == 1 || evenToo) {
+	anyTurn := position >= coverAnyFrom && len(known) > 0 || position >= coverHardFrom && hard
+	if len(wanted) > 0 && (p.turns.Has(seed, turns.Planner) || anyTurn) {
 		best = p.search(seed, best, wanted, len(known))
 	}
 	all := make([]int, len(p.guarantees)) // a later run may want other guarantees
@@ -153,10 +156,7 @@ func (p *planner) search(seed uint64, own candidate, wanted []int, known int) ca
 	}
 	candidates := []candidate{own}
 	for range coverCandidates {
-		source := r.Uint64N(100_000) | 1 // even seeds have step-triggered faults
-		if p.lab.System.New == nil {
-			source = source/turns*turns + 1 // and most odd seeds have cues
-		}
+		source := r.Uint64N(100_000)/p.turns.TimedEvery*p.turns.TimedEvery + 1
 		base := p.generate(source)
 		candidates = append(candidates, p.candidate([]uint64{source}, base, mutate(base, seed), wanted))
 	}

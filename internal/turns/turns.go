@@ -1,0 +1,54 @@
+// Package turns has the table that says where the faults of each seed come from under the preset "all".
+package turns
+
+import "strings"
+
+// Period is the number of turns in a row. The turn of a seed is its remainder.
+const Period = 12
+
+// A Row has one word for each turn. The capitals of a word are [Presets], of which the first that yields faults is used.
+// The last resort is always "timed". The small letters apply only in a set of seeds.
+type Row struct {
+	Subject    string `json:"-"`
+	Turns      string `json:"turns"`
+	TimedEvery uint64 `json:"-"` // the planner takes its candidates from seed 1 and then at this distance
+}
+
+// Presets maps the capitals to the names of the presets.
+var Presets = map[rune]string{'T': "timed", 'S': "steps", 'C': "scenarios", 'A': "adversary"}
+
+// The small letters.
+const (
+	Planner  = 'p' // the planner may choose the faults of this turn at once, and those of other turns only later
+	Mutation = 'm' // guidance replaces the faults with a mutation of an earlier run
+)
+
+// The table. A design has timed faults in all odd turns, because its availability guarantees need them. The adversary
+// leaves more turns if a compose file lists faults that it omits.
+var (
+	Design       = Row{"design", "S Tp S Tpm S Tp AS Tpm AS Tp AS Tpm", 2}
+	PlainDesign  = Row{"design, no adversary", "S Tp S Tpm S Tp S Tpm S Tp S Tpm", 2}
+	Compose      = Row{"compose file", "ACS Tp AS Cpm AS Ap ACS Apm S Cp AS Apm", Period}
+	SomeOmitted  = Row{"compose file, some faults omitted", "CS Tp AS Cpm AS Tp CS Apm S Cp AS Apm", Period}
+	MostOmitted  = Row{"compose file, half or more omitted", "CS Tp S Cpm AS Tp CS Tpm S Cp AS Apm", Period}
+	PlainCompose = Row{"compose file, no adversary", "CS Tp S Cpm S Tp CS Tpm S Cp S Tpm", Period}
+	ComposeSteps = Row{"compose file, under `steps`", "S S S Sm S S S Sm S S S Sm", Period}
+	Program      = Row{"`--bin` node of a workload or a stage", "A Tp A Apm A Ap A Tpm A Ap A Apm", Period}
+	Other        = Row{"any other", "T Tp T Tpm T Tp T Tpm T Tp T Tpm", Period}
+
+	Rows = []Row{Design, PlainDesign, Compose, SomeOmitted, MostOmitted, PlainCompose, ComposeSteps, Program, Other}
+)
+
+// Turn returns the word for a seed.
+func (r Row) Turn(seed uint64) string { return strings.Fields(r.Turns)[seed%Period] }
+
+// Has reports whether the turn of a seed has a letter. It is false for the zero Row.
+func (r Row) Has(seed uint64, letter rune) bool {
+	return r.Turns != "" && strings.ContainsRune(r.Turn(seed), letter)
+}
+
+// Drill returns the number of a design's step-triggered schedule. The seeds that prefer steps have consecutive
+// numbers, because only those go through all combinations; see nemesis.Drill.
+func (r Row) Drill(seed uint64) uint64 {
+	return seed/Period*uint64(strings.Count(" "+r.Turns, " S")) + seed%Period/2
+}
