@@ -11,6 +11,7 @@ import (
 	"faultlab/checker"
 	"faultlab/cmd/internal/mdtable"
 	"faultlab/cmd/internal/output"
+	"faultlab/internal/turns"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -146,6 +147,20 @@ func optionTable(*app, string) (mdtable.Table, error) {
 		for _, o := range k.Options {
 			add(o, k.Name)
 		}
+	}
+	return t, nil
+}
+
+func turnTable(*app, string) (mdtable.Table, error) {
+	t := mdtable.Table{Head: []string{"subject", "timed", "steps", "scenarios", "adversary", "planner", "mutation", "half"}}
+	for _, row := range turns.Rows {
+		var cells [7]string
+		for turn, word := range strings.Fields(row.Turns) {
+			for _, letter := range word[:1] + strings.TrimLeft(word, "TSCA") { // the first preset, and the small letters
+				cells[strings.IndexRune("TSCApmh", letter)] += fmt.Sprint(turn, " ")
+			}
+		}
+		t.Add(append([]string{row.Subject}, cells[:]...)...)
 	}
 	return t, nil
 }

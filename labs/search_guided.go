@@ -6,7 +6,6 @@ import (
 	"slices"
 	"sync"
 
-	"faultlab/internal/turns"
 	"faultlab/labs/internal/guidance"
 )
 
@@ -84,7 +83,7 @@ func (s *guidedSearch) vary(ctx context.Context, i int) []uint64 {
 	parents := s.parents(ctx, i/searchBlock-1)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(parents) == 0 || !s.batch.Turns.Has(seed, turns.Mutation) { // the run of any parent has shown the row
+	if len(parents) == 0 || !s.batch.Turns.Mutates(seed) { // the run of any parent has shown the row
 		return nil
 	}
 	return slices.Clone(parents[generator(seed, "parent").IntN(len(parents))])

@@ -65,3 +65,34 @@ func TestRaceGuidedSetIsTheSameOnOneProcessor(t *testing.T) {
 		t.Errorf("%d runs varied others", varied)
 	}
 }
+
+func TestGuidanceLeavesTheAdversaryAndScenariosTheirSeeds(t *testing.T) {
+	services := func(t nodes.Topology) nemesis.Ground {
+		return nemesis.Ground{Topology: t, Services: &nemesis.Services{Simulated: true}}
+	}
+	for _, c := range []struct {
+		faults []string
+		want   []uint64
+	}{
+		{[]string{"kill", "partition", "pause"}, []uint64{37, 61}},
+		{[]string{"kill", "partition", "pause:one"}, []uint64{41, 53}}, // the adversary omits a fault with a form
+		{[]string{"kill", "pause:one"}, []uint64{43, 55}},
+	} {
+		lab := register.Lab()
+		lab.Ground, lab.Faults = services, c.faults
+		o := labs.Options{Seed: 1, Time: 3 * time.Second, Rate: 5, Start: simulated}
+		set, err := labs.DoSet(t.Context(), lab, o, 61, nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var mutated []uint64
+		for _, line := range set.Runs {
+			if len(line.Vary) > 0 {
+				mutated = append(mutated, line.Seed)
+			}
+		}
+		if !slices.Equal(mutated, c.want) {
+			t.Errorf("%v: the seeds %v are mutations, want %v", c.faults, mutated, c.want)
+		}
+	}
+}
