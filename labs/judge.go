@@ -99,7 +99,7 @@ func (run *Run) Judge(lab Lab) {
 	default:
 		plan := slices.Equal(run.Options.Nemesis, []string{planned})
 		windows := run.History.Windows
-		if run.Traits().Services {
+		if run.Traits().policy().OwnFaults {
 			windows = excused(lab.ground(run.Topology, run.Options), windows, plan)
 		}
 		why := ineffectiveFaults(run.Schedule, windows, plan, run.drawsSteps())

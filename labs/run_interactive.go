@@ -185,7 +185,7 @@ func (h *Helm) Draw(spec string) (nemesis.Fault, error) {
 		return nemesis.Fault{}, err
 	}
 	r := generator(h.e.o.Seed+uint64(len(h.e.run.Schedule)), "by hand")
-	if h.ground.Services != nil {
+	if policyOf(h.ground).Sequential {
 		return nemesis.DrawOne(r, h.ground, spec, h.e.cluster)
 	}
 	f := k.Draw(r, h.ground, form)

@@ -157,7 +157,7 @@ func (o Options) withLeader(g nemesis.Ground) nemesis.Ground {
 	}
 	switch {
 	case g.Stdio:
-	case g.Services != nil || o.Steer != nil || slices.ContainsFunc(o.Nemesis, named):
+	case policyOf(g).NamesFirst || o.Steer != nil || slices.ContainsFunc(o.Nemesis, named):
 		g.Roles = []string{nemesis.Leader}
 	default:
 		g.Moments = []string{nemesis.Leader}

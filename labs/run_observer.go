@@ -36,7 +36,7 @@ func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 	t := e.logs[node]
 	if t == nil {
 		t = &logs.Tail{}
-		if e.run.Traits().Services { // a user's server may write far more than a tail holds
+		if e.run.Traits().policy().ServerLogs { // a user's server may write far more than a tail holds
 			t = &logs.Log{}
 		}
 		e.logs[node] = t
@@ -58,7 +58,7 @@ func (e *engine) Log(at time.Duration, node nodes.ID, line string) {
 func (e *engine) keptLogs() map[nodes.ID][]string {
 	all := map[nodes.ID][]string{}
 	for id, log := range e.logs {
-		if _, member := e.run.Topology.Member(id); member || e.run.Traits().Services {
+		if _, member := e.run.Topology.Member(id); member || e.run.Traits().policy().ServerLogs {
 			all[id] = log.Lines()
 		}
 	}

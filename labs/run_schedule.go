@@ -126,7 +126,7 @@ func mutated(lab Lab, o Options, g nemesis.Ground, cluster any, s nemesis.Schedu
 // triggers never occur.
 func (run *Run) drawsSteps() bool {
 	o := run.Options
-	if run.Traits().Services {
+	if run.Traits().policy().Events {
 		return !o.named() && exploring(run.Schedule)
 	}
 	return !o.named() || len(o.Vary) > 0 || len(o.Nemesis) == 0 || o.Nemesis[0] == planned

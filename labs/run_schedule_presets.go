@@ -54,7 +54,7 @@ func drawPreset(preset string, lab Lab, o Options, g nemesis.Ground, cluster any
 	specs, _ := o.presetFaults(lab.Faults)
 	switch _, watched := cluster.(nemesis.Watched); {
 	case preset == "adversary" && watched && lab.takesCues(o):
-		if g.Services == nil && len(o.Nemesis) == 1 {
+		if !policyOf(g).OwnFaults && len(o.Nemesis) == 1 {
 			specs = withImpliedFaults(specs)
 		}
 		s, skipped = nemesis.Adversary(r, g, specs, over, cluster)

@@ -7,6 +7,8 @@ import (
 	"io"
 	"path/filepath"
 
+	"faultlab/internal/policy"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -54,6 +56,13 @@ func (run *Run) Traits() Traits { return Lab{Description: run.Description}.Trait
 
 // Traits returns the traits that the results of a set show: those of its lab and runtime.
 func (s *Set) Traits() Traits { return Lab{Description: s.Description}.Traits(Options{On: s.On}) }
+
+func (t Traits) policy() policy.Rules { return policy.Of(t) }
+
+// policyOf returns the rules for the faults of g. A user's lab may set g.Services without being a compose file.
+func policyOf(g nemesis.Ground) policy.Rules {
+	return Traits{Services: g.Services != nil, Kernel: g.Simulated()}.policy()
+}
 
 // thirdParty reports whether the nodes are third-party, so that their internal events and leaders are unknown.
 func (o Options) thirdParty() bool { return o.Image != "" || len(o.Program) > 0 }

@@ -159,7 +159,7 @@ func (s *Set) untriedFaults(lab Lab, o Options) (untried []string) {
 	}
 	var candidates []string
 	ground := lab.ground(topology, o)
-	if ground.Services != nil {
+	if policyOf(ground).OwnFaults {
 		for _, name := range slices.Sorted(maps.Keys(ground.Services.Faults)) {
 			candidates = append(candidates, faultName(nemesis.Custom, name))
 		}

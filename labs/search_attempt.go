@@ -54,7 +54,7 @@ func AttemptRun(ctx context.Context, lab Lab, o Options, id string) (run *Run, e
 // every machine. For a run that was loaded, it counts only the operations.
 func (run *Run) Work() time.Duration {
 	perEvent := builtInEvent
-	if t := run.Traits(); t.Services || t.Kernel {
+	if run.Traits().policy().SystemCalls {
 		perEvent = kernelEvent
 	} else if run.Options.thirdParty() {
 		perEvent = programEvent

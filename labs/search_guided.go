@@ -54,7 +54,7 @@ func (t *probeTrail) add(probe string) {
 // That requires a deterministic runtime, and faults that the lab chooses rather than the user.
 func (o Options) usesGuidedSearch(lab Lab) bool {
 	all := len(o.Nemesis) == 0 || slices.Equal(o.Nemesis, []string{"all"})
-	explored := lab.Traits(o).Services && slices.Equal(o.Nemesis, []string{stepped})
+	explored := lab.Traits(o).policy().Events && slices.Equal(o.Nemesis, []string{stepped})
 	return !o.Real && o.Plan == nil && len(o.Vary) == 0 && (all || explored)
 }
 

@@ -27,7 +27,7 @@ type mergedLine struct {
 // hasMergedLog reports whether Save writes MergedLogFile for the run.
 func (run *Run) hasMergedLog() bool {
 	_, simulatesGo := run.Cluster.(checkpointer)
-	return run.Traits().Services || simulatesGo
+	return run.Traits().policy().ServerLogs || simulatesGo
 }
 
 // writeMergedLog writes MergedLogFile. Within one microsecond, faults come first, and then the nodes by name.

@@ -26,7 +26,7 @@ func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 		return !g.hasTimetable(Fault{Kind: Custom, Form: x.form})
 	})
 	a.patience = a.duration(2*time.Second, 8*time.Second)
-	a.waitsForAll = g.Services != nil && a.chance(50)
+	a.waitsForAll = g.policy().Servers && a.chance(50)
 	rounds := a.pickTactics()
 	if len(rounds) == 0 {
 		return nil, skipped
@@ -35,7 +35,7 @@ func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 	if a.chance(30) {
 		noise = a.kind(slow.Name, loss.Name, reorder.Name, duplicate.Name, clock.Name)
 	}
-	if g.Services != nil && a.kind(clock.Name) != "" && a.chance(50) { // a compose file has it only on request
+	if g.policy().OwnFaults && a.kind(clock.Name) != "" && a.chance(50) {
 		noise = clock.Name
 	}
 	a.wait(upTo(a.count(8), cueAck, min(time.Second, over/5)))
@@ -229,7 +229,7 @@ func (a *adversary) disturb(kind string) {
 
 // failover returns the longest wait for a new leader. It is generous if the system is known to have leaders.
 func (a *adversary) failover() time.Duration {
-	if a.g.Services != nil && slices.Contains(a.g.Roles, Leader) {
+	if a.g.policy().Servers && slices.Contains(a.g.Roles, Leader) {
 		return a.patience + 8*time.Second
 	}
 	return a.patience

@@ -58,9 +58,9 @@ func (g Ground) check(f Fault) error {
 		}
 	}
 	switch {
-	case g.Services == nil && f.Image != "":
+	case !g.policy().Images && f.Image != "":
 		return errors.New(`"image" is only for the services of a compose file: use "bin"`)
-	case g.Services != nil && f.Kind == upgrade.Name && f.Image == "":
+	case g.policy().Images && f.Kind == upgrade.Name && f.Image == "":
 		lacksImage := func(id nodes.ID) bool { return g.Services.Upgrades[id] == "" }
 		if len(g.Services.Upgrades) == 0 || slices.ContainsFunc(f.Nodes, lacksImage) {
 			return errors.New(noImage)
@@ -89,7 +89,7 @@ func (g Ground) isRole(word string) bool {
 
 // isName reports whether a compose file defines word. Such a name takes precedence over a form and over "leader".
 func (g Ground) isName(word string) bool {
-	if g.Services == nil {
+	if !g.policy().NamesFirst {
 		return false
 	}
 	_, member := g.Topology.Member(nodes.ID(word))
@@ -119,14 +119,14 @@ func (g Ground) target(word string) (target, error) {
 			t.role = name
 		case g.isRole(name):
 			return t, fmt.Errorf("the role %s cannot be joined with other targets", name)
-		case name == Leader && g.Services != nil:
+		case name == Leader && g.policy().NamesFirst:
 			return t, errors.New("the target leader needs a client that defines leader(node), " +
 				"which returns whether that node is the leader; or name a service")
 		case name == formMinority && strings.Trim(strings.ReplaceAll(word, name, ""), "+") != "":
 			t.minority = true
 		default:
 			noun, roles := "node", slices.Concat(g.Roles, g.Moments)
-			if g.Services != nil {
+			if g.policy().NamesFirst {
 				noun, roles = "service", slices.Sorted(maps.Keys(g.Services.Roles))
 			}
 			known := strings.Join(append(strings.Fields(join(g.Topology.IDs())), roles...), ", ")
@@ -223,7 +223,7 @@ func (k Kind) aimedAt(t target, form string) (Kind, error) {
 func (k Kind) drawAny(r *rand.Rand, g Ground, form string) Fault {
 	atEvent := k.waits() && k.Name != restartAll.Name && k.Name != upgrade.Name && !k.operates()
 	switch ids := g.Topology.IDs(); {
-	case g.Services == nil:
+	case !g.policy().Servers:
 	case len(ids) == 0 || g.lacksForm(form), len(ids) == 1 && k.Name == partition.Name:
 		return Fault{}
 	case k.Name == upgrade.Name && !k.set.has(optionImage.Name):
@@ -265,7 +265,7 @@ func (k Kind) drawAt(r *rand.Rand, g Ground, form string, t target) Fault {
 		return f
 	}
 	f.Nodes, f.Links, f.Aim = nil, nil, ""
-	switch fixed := g.Services == nil && t.role == "" && !t.minority; { // the guarantees of a lab depend on forms
+	switch fixed := g.policy().FormsJudged && t.role == "" && !t.minority; {
 	case form != "":
 		f.Form = form
 	case fixed && everything && slices.Contains(k.Forms, formAll):
@@ -308,7 +308,7 @@ func (f Fault) impliedLinks(g Ground) []nodes.Link {
 	switch links := k.Links(g, f); {
 	case len(links) > 0 || len(f.Nodes) < len(ids) || k.Name == partition.Name:
 		return links
-	case len(ids) == 1 && g.Services != nil: // a single service has links only to the clients
+	case len(ids) == 1 && g.policy().Servers: // a single service has links only to the clients
 		return both(ids, []nodes.ID{nodes.Clients})
 	}
 	return mesh(g)
@@ -337,7 +337,7 @@ func (g Ground) expanded(f Fault) Fault {
 	word := targetOf(f.Nodes)
 	foreign := func(id nodes.ID) bool { _, member := g.Topology.Member(id); return !member }
 	resolved := !slices.ContainsFunc(f.Nodes, foreign)
-	if g.Services != nil { // a service that is listed twice is hit once
+	if g.policy().NamesFirst { // a service that is listed twice is hit once
 		resolved = len(g.union(f.Nodes, nil)) == len(f.Nodes)
 	}
 	switch {

@@ -66,7 +66,7 @@ func custom() Kind {
 func drawCustom(r *rand.Rand, g Ground, name string) Fault {
 	f := Fault{Kind: Custom, Form: name}
 	switch {
-	case g.Services == nil:
+	case !g.policy().OwnFaults:
 		return Fault{}
 	case g.needsLeader(name):
 		f.Role = Leader

@@ -80,7 +80,7 @@ var disk = Kind{
 // damaged returns a generator of faults that damage the disk of one group member, or the disks of a minority.
 func damaged(how nodes.DamageForm) func(*rand.Rand, Ground) Fault {
 	return func(r *rand.Rand, g Ground) Fault {
-		if how == nodes.SlowFsync && g.Services != nil { // a service outside the quorums may have a slow disk too
+		if how == nodes.SlowFsync && g.policy().DeclaredQuorums { // a node outside them may be slow too
 			g.Groups = nil
 		}
 		f := storageNode(r, g)
@@ -88,7 +88,7 @@ func damaged(how nodes.DamageForm) func(*rand.Rand, Ground) Fault {
 			f = few
 		}
 		f.Damage = &nodes.Damage{Form: how, Seed: r.Uint64() >> 16}
-		f.Damage.ByClass = g.Simulated() && how.Stored() && how != nodes.Rollback
+		f.Damage.ByClass = g.policy().Files && how.Stored() && how != nodes.Rollback
 		if how == nodes.SlowFsync {
 			f.Damage = &nodes.Damage{Form: how, Delay: uniform(r, 2*time.Millisecond, 100*time.Millisecond)}
 		}

@@ -40,7 +40,7 @@ func (d *deck) schedule(specs []string, over time.Duration) (s Schedule, skipped
 		return nil, skipped, nil
 	}
 	draw := d.drawOverlapping
-	if d.g.Services != nil {
+	if d.g.policy().Sequential {
 		draw = d.drawSourced
 	}
 	s, unfit, err := draw(specs, over)
@@ -146,7 +146,7 @@ func (d *deck) supported(specs []string) (can, cannot []string) {
 // whyUnsupported returns why no fault of a kind and form can be injected; "" if one can.
 func (d *deck) whyUnsupported(k Kind, form string) (why string) {
 	trial := d.seed.stream("trial")
-	if d.g.Services != nil {
+	if d.g.policy().Sequential {
 		_, why = d.pick(trial, k, form)
 		return why
 	}

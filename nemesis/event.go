@@ -84,7 +84,7 @@ func (g Ground) awaitsEvent(f Fault) bool {
 		return false
 	}
 	name := f.Step.Name
-	return g.Services != nil || name == "" || describesEvent(name) || slices.Contains(plainEvents, name)
+	return g.policy().Events || name == "" || describesEvent(name) || slices.Contains(plainEvents, name)
 }
 
 var eventOptions = []Option{
@@ -137,13 +137,13 @@ func (g Ground) event(name string) (e Event, err error) {
 			return e, errors.New("message= needs nodes from --bin; for a built-in design, write at=TYPE")
 		}
 		return Event{watched: name}, nil
-	case (name == RareStep || name == RareFile || name == rareEvent) && (g.Simulated() || g.Services == nil):
+	case (name == RareStep || name == RareFile || name == rareEvent) && g.policy().RareSteps:
 		e.watched = name
 	case name == "":
 		return e, errors.New("no event is named: add at=EVENT, log=REGEX, fsync=GLOB or rename=GLOB")
 	default:
 		known := append(slices.Sorted(maps.Keys(g.services().Events)), "fsync", "rename")
-		if g.Simulated() {
+		if g.policy().Files {
 			known = append(known, RareStep, RareFile)
 		}
 		return e, fmt.Errorf("there is no event %q: use one of %s, or define it in x-lab.events",

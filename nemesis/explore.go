@@ -80,7 +80,7 @@ func (d *deck) stepFault(r *rand.Rand, x *source) Fault {
 	f := d.slot(x).fault
 	f.For = cmp.Or(f.For, uniform(r, 100*time.Millisecond, 1500*time.Millisecond).Truncate(time.Millisecond))
 	scale := 7
-	if d.g.Services == nil { // nodes have far fewer types of step than servers have log lines
+	if !d.g.policy().Events { // nodes have far fewer types of step than servers have log lines
 		scale = 3
 	}
 	f.Step = &Step{Name: d.g.anyRare(), Nth: 1 + r.IntN(1<<r.IntN(scale)), Within: 2 * time.Second}
@@ -102,7 +102,7 @@ func (g Ground) anyRare() string {
 }
 
 // seesFiles reports whether a fault can wait for RareFile.
-func (d *deck) seesFiles() bool { return d.g.Simulated() || has[kernel](d.cluster) }
+func (d *deck) seesFiles() bool { return d.g.policy().Files || has[kernel](d.cluster) }
 
 // plus returns s with one more fault, or nil if that is not a valid schedule.
 func (s Schedule) plus(g Ground, f Fault, over time.Duration) Schedule {

@@ -151,7 +151,7 @@ func (g Ground) orCluster(groups [][]nodes.ID) [][]nodes.ID {
 // scopes returns the sets of nodes on which a pattern of faults may focus, or nil if that is always the whole cluster. For
 // a compose file they include the whole cluster, so that declaring a quorum removes no pattern.
 func (g Ground) scopes() [][]nodes.ID {
-	if g.Services == nil {
+	if !g.policy().DeclaredQuorums {
 		return g.Groups
 	}
 	all := g.Topology.IDs()
@@ -165,7 +165,7 @@ func (g Ground) scopes() [][]nodes.ID {
 // quorums returns the groups in which faults must leave a majority intact. A system defined by a compose file has only
 // the groups that it declares.
 func (g Ground) quorums() [][]nodes.ID {
-	if g.Services != nil {
+	if g.policy().DeclaredQuorums {
 		return g.Groups
 	}
 	return g.groups()

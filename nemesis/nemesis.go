@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"faultlab/internal/policy"
 	"faultlab/nodes"
 )
 
@@ -80,12 +81,8 @@ type Ground struct {
 	Services *Services // nil unless the members are the services of a compose file
 }
 
-// Services describes a system whose members are the services of a compose file. A Ground that has Services differs from
-// other grounds in these ways:
-//
-//   - A spec may name the roles, events and faults that the file defines; see [Ground.Parse].
-//   - Only Ground.Groups are quorums. They keep a majority only around faults that destroy synced data.
-//   - Faults are drawn one after another, and last long enough for real failure detectors.
+// Services describes a system whose members are the services of a compose file. A spec may then name the roles, events and
+// faults that the file defines. Only Ground.Groups are quorums, and faults are drawn one after another.
 type Services struct {
 	Roles    map[string][]nodes.ID // named lists of services
 	Spared   []nodes.ID            // services that no fault targets; Ground.Topology omits them
@@ -106,6 +103,11 @@ type Services struct {
 
 // Simulated reports whether the members are the services of a compose file, and run in the simulator.
 func (g Ground) Simulated() bool { return g.Services != nil && g.Services.Simulated }
+
+// policy returns the rules for the faults of g. Other code reads these instead of testing g.Services.
+func (g Ground) policy() policy.Rules {
+	return policy.Of(policy.Traits{Services: g.Services != nil, Kernel: g.Simulated()})
+}
 
 // services returns g.Services, or the zero value if that is nil.
 func (g Ground) services() Services { return *cmp.Or(g.Services, &Services{}) }

@@ -47,7 +47,7 @@ func Parse(spec string) (Kind, string, error) { return Ground{}.parse(spec) }
 // error is one sentence that names the accepted values.
 func (g Ground) Parse(spec string) (Kind, string, error) {
 	k, form, err := g.parse(spec)
-	if err != nil || g.Services == nil && !k.targeted && !k.waits() { // Draw skips what a lab's topology cannot have
+	if err != nil || !g.policy().OwnFaults && !k.targeted && !k.waits() { // Draw skips the faults without a target
 		return k, form, err
 	}
 	f := k.Draw(seed{}.stream(spec), g, form)
@@ -74,7 +74,7 @@ func (g Ground) parse(spec string) (Kind, string, error) {
 	} else if !known || name == Custom {
 		all := slices.Concat(slices.Sorted(maps.Keys(own)), names())
 		return Kind{}, "", fmt.Errorf("%q is not a fault: use one of %s", name, strings.Join(all, ", "))
-	} else if k.operates() && g.Services != nil {
+	} else if k.operates() && g.policy().OwnFaults {
 		return Kind{}, "", fmt.Errorf("%s is only for built-in designs: define the operation in x-lab.faults", name)
 	}
 	var aim target
@@ -103,7 +103,7 @@ func (g Ground) parse(spec string) (Kind, string, error) {
 			return Kind{}, "", fmt.Errorf("%s: %w", spec, err)
 		}
 	}
-	if k.Name == upgrade.Name && g.Services != nil {
+	if k.Name == upgrade.Name && g.policy().Images {
 		k.Options = []Option{optionImage}
 	}
 	set, err := k.settings(rest)
@@ -123,7 +123,7 @@ func (g Ground) parse(spec string) (Kind, string, error) {
 
 // isForm reports whether word selects a form of k. In a compose file, "leader" is a target.
 func (g Ground) isForm(k Kind, word string) bool {
-	if g.isName(word) || g.Services != nil && word == Leader {
+	if g.isName(word) || g.policy().NamesFirst && word == Leader {
 		return false
 	}
 	return slices.Contains(k.Forms, word) || k.Open && word != ""
@@ -139,7 +139,7 @@ func (g Ground) forms(k Kind) string {
 
 // lacksForm reports whether a form needs the regions, zones or roles of a built-in lab, and g is a compose file.
 func (g Ground) lacksForm(form string) bool {
-	return g.Services != nil && (form == "region" || form == "zone" || form == "role")
+	return !g.policy().Regions && (form == "region" || form == "zone" || form == "role")
 }
 
 // operates reports whether the forms of k are admin operations of a lab.
@@ -170,7 +170,7 @@ func (g Ground) whyNoTarget(k Kind, form string) string {
 		return k.Lacks(g)
 	case k.Open:
 		return fmt.Sprintf("there is no such operation: use one of [%s]", strings.Join(g.operations(k.Name), ", "))
-	case g.Services == nil:
+	case !g.policy().OwnFaults:
 		return "this topology has no suitable target for the fault"
 	case n == 0:
 		return "x-lab.spare lists every service, so no fault has a target"

@@ -163,7 +163,7 @@ func (c *cuePlayer) assumed(f Fault, leader nodes.ID) Fault {
 		}
 		separates := func(group []nodes.ID) bool { return slices.Contains(group, written) != slices.Contains(group, actual) }
 		_, member := g.Topology.Member(actual)
-		if !member || g.Services != nil && slices.ContainsFunc(g.Groups, separates) {
+		if !member || g.policy().DeclaredQuorums && slices.ContainsFunc(g.Groups, separates) {
 			actual = written
 		}
 		c.swapped = [2]nodes.ID{written, actual}

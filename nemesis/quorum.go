@@ -16,10 +16,10 @@ func fits(g Ground, a, b Fault) bool {
 	if g.Beyond {
 		return true
 	}
-	if g.Services == nil && strings.Contains(a.Role+b.Role, "+") { // stranded counts a role as one node
+	if !g.policy().DeclaredQuorums && strings.Contains(a.Role+b.Role, "+") { // stranded counts a role as one node
 		return false
 	}
-	if g.Simulated() {
+	if g.policy().SideBySide {
 		a, b = a.asOutage(), b.asOutage()
 	}
 	if a.takesNodesDown() && b.takesNodesDown() {
@@ -37,7 +37,7 @@ func fits(g Ground, a, b Fault) bool {
 // tolerable reports whether every group tolerates all these faults together. The quorums of a compose file limit faults
 // only while synced data is destroyed, because a system must stay safe when it has no majority.
 func tolerable(g Ground, faults ...Fault) bool {
-	if g.Services != nil && !slices.ContainsFunc(faults, func(f Fault) bool { return f.takes() == Promises }) {
+	if g.policy().DeclaredQuorums && !slices.ContainsFunc(faults, func(f Fault) bool { return f.takes() == Promises }) {
 		return true
 	}
 	o := jointEffectOf(faults)

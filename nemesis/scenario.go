@@ -142,7 +142,7 @@ func (b *builder) add(f Fault) bool {
 			together = append(together, e.asOutage())
 		}
 	}
-	exempt := b.g.Beyond || b.g.Services == nil && f.losslessOutage() // as in the lab's other schedules
+	exempt := b.g.Beyond || !b.g.policy().DeclaredQuorums && f.losslessOutage() // as in the lab's other schedules
 	if !exempt && !tolerable(b.g, together...) {
 		return false
 	}

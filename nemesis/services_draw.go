@@ -42,7 +42,7 @@ func (d *deck) drawSourced(specs []string, over time.Duration) (s Schedule, skip
 	if some := only(specs, d.administrative); 0 < len(some) && len(some) < len(specs) {
 		return d.drawAdministered(only(specs, func(spec string) bool { return !d.administrative(spec) }), some, over)
 	}
-	if mild := only(specs, d.mild); d.g.Simulated() && 0 < len(mild) && len(mild) < len(specs) {
+	if mild := only(specs, d.mild); d.g.policy().SideBySide && 0 < len(mild) && len(mild) < len(specs) {
 		return d.drawSideBySide(only(specs, func(spec string) bool { return !d.mild(spec) }), mild, over)
 	}
 	var first, last []slot
@@ -185,7 +185,7 @@ func (d *deck) slot(x *source) slot {
 	f.from = x
 	s := slot{fault: f, lasts: d.g.usualDuration(x.faults, f), least: shortestHarm, leastGap: shortestGap}
 	s.gap = uniform(x.faults, 3500*time.Millisecond, 5500*time.Millisecond).Truncate(time.Millisecond)
-	dense := d.g.Services == nil || d.g.Simulated() && !d.g.Services.Images
+	dense := d.g.policy().Dense && !d.g.services().Images
 	if dense && (f.Kind != Custom || d.g.Administrative(f)) && f.Kind != upgrade.Name {
 		s.lasts, s.gap = denseTimes(x.faults, f)
 		s.lasts = max(s.lasts, d.g.takes(f))

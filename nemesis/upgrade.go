@@ -26,8 +26,8 @@ var upgrade = Kind{
 		gap := f.For / time.Duration(max(1, len(f.Nodes)))
 		return restart(ctx, t, f, gap, func(ctx context.Context, id nodes.ID) error {
 			build := f.Bin
-			if s := t.Ground.Services; s != nil {
-				build = cmp.Or(f.Image, s.Upgrades[id])
+			if t.Ground.policy().Images {
+				build = cmp.Or(f.Image, t.Ground.Services.Upgrades[id])
 			}
 			if build == "" {
 				return nil

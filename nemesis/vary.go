@@ -48,7 +48,8 @@ func (d *drill) keepsOptions(s Schedule) bool {
 	if slices.ContainsFunc(optioned, func(x *source) bool { return !slices.ContainsFunc(s, x.describes) }) {
 		return false
 	}
-	return len(optioned) == 0 && d.g.Services == nil && !slices.ContainsFunc(s, d.g.awaitsEvent) || s.Validate(d.g, d.over) == nil
+	unchecked := len(optioned) == 0 && !d.g.policy().OwnFaults && !slices.ContainsFunc(s, d.g.awaitsEvent)
+	return unchecked || s.Validate(d.g, d.over) == nil
 }
 
 // place returns the index of a random fault for which keep returns true, or -1 if there is none.
@@ -124,7 +125,7 @@ func (d *drill) repeated(s Schedule) Schedule {
 // further returns s with one more admin operation and the faults that accompany it. Simulated compose services have no
 // admin operations, so for them it adds a fault instead.
 func (d *drill) further(s Schedule) Schedule {
-	if d.g.Simulated() {
+	if d.g.policy().SideBySide {
 		return d.sequel(s)
 	}
 	wide := d.operations(false)

@@ -160,17 +160,32 @@ func untidy(files []file) []string {
 
 type say func(at token.Pos, format string, args ...any)
 
-// subjectTest matches an expression that infers the kind of subject from a field of a lab, a run or its options.
-var subjectTest = regexp.MustCompile(`^(\S+\.Description [!=]= nil|(len\()?(\S*\.)?(o|Options)\.(Program\)|Image) [!=>]=? (0|""))$`)
+// subjectTests lists expressions that infer the kind of subject, with the package in which each is forbidden ("" for all)
+// and its replacement.
+var subjectTests = []struct {
+	folder, instead string
+	pattern         *regexp.Regexp
+}{
+	{"", "labs.Traits", regexp.MustCompile(`^\S+\.Description [!=]= nil$`)},
+	{"", "labs.Traits", regexp.MustCompile(`^(len\()?(\S*\.)?(o|Options)\.(Program\)|Image) [!=>]=? (0|"")$`)},
+	{"nemesis", "a policy", regexp.MustCompile(`^\S+\.(Services [!=]= nil|Simulated\(\))$`)},
+	{"labs", "a policy", regexp.MustCompile(`^\S+\.Services [!=]= nil$`)},
+}
 
-// readsTraits reports each such expression, except in the files that define the traits.
+// readsTraits reports each such expression, except in the files that define the traits and derive the policies.
 func readsTraits(tree *ast.File, name string, say say) {
-	if name == "labs/run_subject.go" || name == "cmd/subject.go" {
+	if slices.Contains([]string{"labs/run_subject.go", "cmd/subject.go", "nemesis/nemesis.go"}, name) {
 		return
 	}
 	for n := range ast.Preorder(tree) {
-		if e, ok := n.(*ast.BinaryExpr); ok && subjectTest.MatchString(types.ExprString(e)) {
-			say(e.Pos(), "read labs.Traits instead of %s", types.ExprString(e))
+		switch n.(type) {
+		case *ast.BinaryExpr, *ast.CallExpr:
+			text := types.ExprString(n.(ast.Expr))
+			for _, test := range subjectTests {
+				if (test.folder == "" || test.folder == path.Dir(name)) && test.pattern.MatchString(text) {
+					say(n.Pos(), "read %s instead of %s", test.instead, text)
+				}
+			}
 		}
 	}
 }
@@ -410,6 +425,13 @@ func TestRepositoryRuleViolationsAreDetected(t *testing.T) {
 		{"commands that know a lab", "cmd/c.go", `import "faultlab/labs/queue"`, "cmd/c.go:3: cmd may not import labs/queue"},
 		{"a command that tests for a compose file", "cmd/c.go", `var b = l.Description != nil`, "cmd/c.go:3: read labs.Traits instead of l.Description != nil"},
 		{"a command that tests for a program", "cmd/c.go", `var b = len(o.Program) > 0`, "cmd/c.go:3: read labs.Traits instead of len(o.Program) > 0"},
+		{"a nemesis that tests for services", "nemesis/n.go", `var b = d.g.Services == nil`,
+			"nemesis/n.go:3: read a policy instead of d.g.Services == nil"},
+		{"a nemesis that tests for the simulator", "nemesis/n.go", `var b = !g.Simulated()`,
+			"nemesis/n.go:3: read a policy instead of g.Simulated()"},
+		{"an engine that tests for services", "labs/l.go", `var b = g.Services != nil`,
+			"labs/l.go:3: read a policy instead of g.Services != nil"},
+		{"a nemesis that reads a policy", "nemesis/n.go", `var b = g.policy().Dense && !g.services().Images`, ""},
 		{"code where none belongs", "docker/d.go", ``, "docker/d.go:2: no Go code has its place in docker"},
 
 		{"something that runs unasked", "checker/c.go", `func init() {}`, "checker/c.go:3: no init: what runs unasked is not seen"},

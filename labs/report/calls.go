@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/policy"
 	"faultlab/labs"
 	"faultlab/nodes/wire"
 )
@@ -70,7 +71,7 @@ func (n notation) aside(op *history.Op) string {
 
 // region returns the region of an operation's client, or "" for a user's system, which has no regions.
 func (n notation) region(op *history.Op) string {
-	if n.run.Traits().Services {
+	if !policy.Of(n.run.Traits()).Regions {
 		return ""
 	}
 	return op.Region

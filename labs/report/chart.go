@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/policy"
 	"faultlab/labs"
 )
 
@@ -127,7 +128,7 @@ func newFigure(s *series, r *labs.Run) *figure {
 	h := r.History
 	f := &figure{
 		Column: round(s.width), Throughput: s.drawThroughput(), Latency: s.drawLatency(),
-		Regional: !r.Traits().Services && len(s.regions) > 1, Operations: len(h.Ops) > 0, Violation: s.violation(r),
+		Regional: policy.Of(r.Traits()).Regions && len(s.regions) > 1, Operations: len(h.Ops) > 0, Violation: s.violation(r),
 	}
 	for _, t := range timeTicks(s.end) {
 		f.Ticks = append(f.Ticks, mark{percentOf(s.x(t)), clock(t, timeTicks(s.end)[1])})

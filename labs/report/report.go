@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"faultlab/checker/history"
+	"faultlab/internal/policy"
 	"faultlab/labs"
 )
 
@@ -148,7 +149,7 @@ func newPage(r *labs.Run, o Options) page {
 	if knobs := r.Knobs(); len(knobs) > 0 {
 		p.Notes = append(p.Notes, "knobs: "+strings.Join(knobs, ", "))
 	}
-	p.Regional, p.Explanation = !r.Traits().Services, o.Explanation
+	p.Regional, p.Explanation = policy.Of(r.Traits()).Regions, o.Explanation
 	_, injected := r.Injected()
 	p.draw("the table of faults", func() { p.Faults = faults(r.Schedule, r.History) })
 	p.draw("the chart of the whole run", func() {
@@ -185,7 +186,7 @@ func newPage(r *labs.Run, o Options) page {
 		}
 		p.Broken = append(p.Broken, broken{string(b.Node), at(b.At), newReason(b.What), b.Stack, lines[max(0, len(lines)-lastLines):]})
 	}
-	if r.Traits().Services {
+	if policy.Of(r.Traits()).ServerLogs {
 		p.Warnings = finalWarnings(r.History)
 		p.draw("the server logs", func() { p.Logs = newLogView(r) })
 		p.draw("the table of server events", func() { p.Events, p.MoreEvents = serverEvents(r) })

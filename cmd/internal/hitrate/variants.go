@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/policy"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -119,7 +120,7 @@ func stretched(o labs.Options) labs.Options {
 // events returns the triggers at which a crash is most dangerous. They name no file or log line, which an edit could
 // change.
 func events(t labs.Traits) (all []nemesis.Step) {
-	if t.Services || t.Kernel {
+	if policy.Of(t).SystemCalls {
 		return []nemesis.Step{{Name: "call=write"}, {Name: "fsync"}, {Name: "rename"}}
 	}
 	for _, write := range nodes.Writes {

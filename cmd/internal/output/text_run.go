@@ -12,6 +12,7 @@ import (
 	"faultlab/cmd/internal/escape"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/policy"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -72,7 +73,7 @@ func (p *printer) ending(r Run) {
 	if run.Verdict != history.Pass || r.verbose {
 		p.diagnostics(run.Diagnostics)
 	}
-	if run.Traits().Services {
+	if policy.Of(run.Traits()).ServerLogs {
 		p.clientErrors(run, r.verbose)
 		p.warnings(run.History, r.verbose)
 	}
@@ -329,7 +330,7 @@ func (p *printer) settings(lab labs.Lab, o labs.Options) {
 			p.Text("settings: " + strings.Join(words, ", "))
 		}
 	}
-	if lab.Traits(o).Services && len(values) > 0 {
+	if policy.Of(lab.Traits(o)).Variables && len(values) > 0 {
 		p.Text("settings: " + strings.Join(o.Settings.Words(), ", "))
 	}
 	var knobs []string

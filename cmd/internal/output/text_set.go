@@ -11,6 +11,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/policy"
 	"faultlab/labs"
 )
 
@@ -159,7 +160,7 @@ func (p *printer) failedRun(r Set, l labs.Line) {
 		p.Line("")
 		p.losses(*l.Impact.Losses, r.verbose)
 	}
-	if !slices.Equal(l.Knobs, r.Set.Pinned) && !r.Set.Traits().Services {
+	if !slices.Equal(l.Knobs, r.Set.Pinned) && !policy.Of(r.Set.Traits()).Variables {
 		p.Text("knobs of " + seed + ": " + strings.Join(l.Knobs, ", "))
 	}
 	var next FollowUp
