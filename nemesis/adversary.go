@@ -90,11 +90,7 @@ func (a *adversary) count(most int) int {
 
 // kind returns one of the kinds that the specs allow, or "".
 func (a *adversary) kind(kinds ...string) string {
-	kinds = only(kinds, func(kind string) bool { return len(a.ofKinds([]string{kind})) > 0 })
-	if len(kinds) == 0 {
-		return ""
-	}
-	return oneOf(a.r, kinds)
+	return oneOrZero(a.r, only(kinds, func(kind string) bool { return len(a.ofKinds([]string{kind})) > 0 }))
 }
 
 // cast picks the nodes of a round, in random order. The first is the round's main target.

@@ -1,33 +1,23 @@
 package nemesis
 
 import (
-	"errors"
 	"math/rand/v2"
 
 	"faultlab/nodes"
 )
 
 var clog = Kind{
-	Name:  "clog",
-	Code:  "N1",
-	About: "links between nodes hold all messages, and deliver them in one burst when the fault ends",
-	Works: has[Links],
-	Check: func(f Fault) error {
-		if f.Quality == nil || !f.Quality.Hold {
-			return errors.New(`the fault holds no messages: set "hold" in "quality"`)
-		}
-		return needLinks(f)
-	},
+	Name:   "clog",
+	Code:   "N1",
+	About:  "links between nodes hold all messages, and deliver them in one burst when the fault ends",
+	Works:  has[Links],
+	Check:  needQuality(`holds no messages: set "hold"`, func(q nodes.Quality) bool { return q.Hold }),
 	Links:  defaultLinks,
 	Inject: degrade,
 }.with(
 	form{"one", linkFault(one, around, stalled)},
 	form{"region", linkFault(region, around, stalled)},
-	form{"link", func(r *rand.Rand, g Ground) Fault {
-		f := oneLink(r, g)
-		f.Quality = stalled(r)
-		return f
-	}},
+	form{"link", linkFault(oneLink, inside, stalled)},
 	form{"one-way", func(r *rand.Rand, g Ground) Fault {
 		f := one(r, g)
 		f.Links = between(f.Nodes, others(g, f.Nodes))

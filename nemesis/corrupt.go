@@ -1,7 +1,6 @@
 package nemesis
 
 import (
-	"errors"
 	"math/rand/v2"
 
 	"faultlab/nodes"
@@ -12,12 +11,8 @@ var corrupt = Kind{
 	Code:  "N2",
 	About: "bits flip in messages between nodes; the message framing detects this and drops those messages",
 	Works: messages,
-	Check: func(f Fault) error {
-		if f.Quality == nil || f.Quality.CorruptPerMille == 0 {
-			return errors.New(`the fault corrupts nothing: set "corrupt_per_mille" in "quality"`)
-		}
-		return needLinks(f)
-	},
+	Check: needQuality(`corrupts nothing: set "corrupt_per_mille"`,
+		func(q nodes.Quality) bool { return q.CorruptPerMille != 0 }),
 	Options: []Option{perMille("per-mille", func(q *nodes.Quality) *int { return &q.CorruptPerMille })},
 	Links:   defaultLinks,
 	Inject:  degrade,

@@ -45,11 +45,7 @@ func (g Ground) pickable() []nodes.ID {
 // pickService picks a service other than the leader for the keyword [Any] or [Follower]. The parameter leader may be
 // "".
 func (g Ground) pickService(r *rand.Rand, leader nodes.ID) nodes.ID {
-	ids := only(g.pickable(), func(id nodes.ID) bool { return id != leader })
-	if len(ids) == 0 {
-		return ""
-	}
-	return ids[r.IntN(len(ids))]
+	return oneOrZero(r, only(g.pickable(), func(id nodes.ID) bool { return id != leader }))
 }
 
 // checkPick returns an error if a user-defined fault needs an automatically picked service and none can be picked.

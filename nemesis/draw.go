@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
@@ -92,7 +93,7 @@ func (d *deck) draw(specs []string, over time.Duration) (s Schedule) {
 		}
 		at += span
 	}
-	slices.SortStableFunc(s, func(a, b Fault) int { return int(a.At - b.At) })
+	s.sort()
 	return s.withoutExcess(d.g)
 }
 
@@ -272,12 +273,7 @@ func (d *deck) next() *source {
 		for _, s := range d.sources {
 			s.turn = s.turns.Uint64()
 		}
-		d.round = slices.SortedFunc(slices.Values(d.sources), func(a, b *source) int {
-			if a.turn < b.turn {
-				return -1
-			}
-			return 1
-		})
+		d.round = slices.SortedFunc(slices.Values(d.sources), func(a, b *source) int { return cmp.Compare(a.turn, b.turn) })
 		if len(d.round) > 1 && d.round[0] == d.last {
 			d.round[0], d.round[1] = d.round[1], d.round[0]
 		}

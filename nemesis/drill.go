@@ -134,7 +134,7 @@ func (d *drill) during(op Fault, others ...Fault) Schedule {
 	}
 	op.For = end - op.At
 	s := append(Schedule(others), op)
-	slices.SortStableFunc(s, func(a, b Fault) int { return int(a.At - b.At) })
+	s.sort()
 	return s
 }
 
@@ -142,7 +142,7 @@ func (d *drill) during(op Fault, others ...Fault) Schedule {
 // the groups tolerate.
 func (d *drill) with(s Schedule, f Fault) Schedule {
 	next := append(slices.Clip(s), f)
-	slices.SortStableFunc(next, func(a, b Fault) int { return int(a.At - b.At) })
+	next.sort()
 	if f.Kind == "" || !d.may(f) || f.end() > d.over || next.overdrawn(d.g) {
 		return s
 	}

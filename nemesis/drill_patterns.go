@@ -106,12 +106,8 @@ func (d *drill) pick(some ...stepFault) Fault { return d.strike(some[d.r.IntN(le
 // at returns f with a trigger: the nth message, event or probe with the given name. The parameter after is the delay
 // from the trigger to the injection.
 func (d *drill) at(name string, nth int, after time.Duration, f Fault) Fault {
-	step := Step{}
-	if f.Step != nil {
-		step = *f.Step
-	}
+	step := f.step()
 	step.Name, step.Nth, step.After, step.Within = name, nth, after, stepWait
-	f.Step = &step
 	return f
 }
 

@@ -40,11 +40,8 @@ var duplicate = Kind{
 			}
 			return &q.DuplicatePerMille
 		}),
-		{nameWithin, "a duration of 1s or more", func(f *Fault, text string) bool {
-			d, err := time.ParseDuration(text)
-			f.quality().LateWithin = d
-			return err == nil && d >= nodes.LateLeast
-		}},
+		durationOption(nameWithin, "a duration of 1s or more", nodes.LateLeast,
+			func(f *Fault) *time.Duration { return &f.quality().LateWithin }),
 	},
 	implies: func(set settings) (string, bool) {
 		if set.has(nameWithin) {

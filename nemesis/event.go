@@ -99,7 +99,7 @@ var eventOptions = []Option{
 		f.step().Nth, ok = number(text, 1, 1<<30)
 		return ok
 	}},
-	{"after", takesDuration, durationOf(func(f *Fault) *time.Duration { return &f.step().After })},
+	durationOption("after", takesDuration, time.Nanosecond, func(f *Fault) *time.Duration { return &f.step().After }),
 }
 
 func eventOption(name, takes string) Option {

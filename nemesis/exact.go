@@ -130,9 +130,7 @@ func (d *deck) place(s Schedule, f Fault, over, gap time.Duration) Schedule {
 			if len(met) > 0 && !(overlap && d.mayOverlap(f, met)) {
 				continue
 			}
-			next := append(slices.Clone(s), f)
-			slices.SortStableFunc(next, func(a, b Fault) int { return cmp.Compare(a.At, b.At) })
-			if next.Validate(d.g, over) == nil && !next.overdrawn(d.g) {
+			if next := s.plus(d.g, f, over); next != nil {
 				return next
 			}
 		}

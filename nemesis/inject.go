@@ -97,17 +97,22 @@ func takeDown(ctx context.Context, t Target, f Fault, strike func(ids []nodes.ID
 	return heal, w, err
 }
 
+// forEach calls do for one node after another, until it returns an error.
+func forEach(ctx context.Context, ids []nodes.ID, do func(context.Context, nodes.ID) error) error {
+	for _, id := range ids {
+		if err := do(ctx, id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // kill kills the nodes, concurrently if the runtime supports that.
 func (t Target) kill(ctx context.Context, ids []nodes.ID) error {
 	if c, ok := t.Cluster.(Together); ok {
 		return c.KillAll(ctx, ids)
 	}
-	for _, id := range ids {
-		if err := t.Cluster.(Processes).Kill(ctx, id); err != nil {
-			return err
-		}
-	}
-	return nil
+	return forEach(ctx, ids, t.Cluster.(Processes).Kill)
 }
 
 // boot boots the nodes, concurrently if the runtime supports that, and pauses again those with an active pause.

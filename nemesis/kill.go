@@ -31,14 +31,7 @@ var kill = Kind{
 
 // stop sends the targets of f their stop signals. A target that still runs when f ends is killed, so that it can boot.
 func stop(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
-	boot, w, err := takeDown(ctx, t, f, func(ids []nodes.ID) error {
-		for _, id := range ids {
-			if err := t.Cluster.(Stops).Stop(ctx, id); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	boot, w, err := takeDown(ctx, t, f, func(ids []nodes.ID) error { return forEach(ctx, ids, t.Cluster.(Stops).Stop) })
 	stopping := w.Down
 	w.Why = cmp.Or(w.Why, "stopped gracefully")
 	return func(ctx context.Context) error {

@@ -1,23 +1,17 @@
 package nemesis
 
 import (
-	"errors"
 	"math/rand/v2"
 
 	"faultlab/nodes"
 )
 
 var loss = Kind{
-	Name:  "loss",
-	Code:  "N2",
-	About: "messages between nodes and requests from clients are dropped at random",
-	Works: has[Links],
-	Check: func(f Fault) error {
-		if f.Quality == nil || f.Quality.LossPerMille == 0 {
-			return errors.New(`the fault drops nothing: set "loss_per_mille" in "quality"`)
-		}
-		return needLinks(f)
-	},
+	Name:    "loss",
+	Code:    "N2",
+	About:   "messages between nodes and requests from clients are dropped at random",
+	Works:   has[Links],
+	Check:   needQuality(`drops nothing: set "loss_per_mille"`, func(q nodes.Quality) bool { return q.LossPerMille != 0 }),
 	Options: []Option{perMille("per-mille", func(q *nodes.Quality) *int { return &q.LossPerMille })},
 	Links: func(g Ground, f Fault) []nodes.Link {
 		switch f.Form {

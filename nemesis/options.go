@@ -40,7 +40,7 @@ const (
 
 // common lists the options that every kind of fault accepts.
 var common = []Option{
-	{nameFor, takesDuration, durationOf(func(f *Fault) *time.Duration { return &f.For })},
+	durationOption(nameFor, takesDuration, time.Nanosecond, func(f *Fault) *time.Duration { return &f.For }),
 	{nameHard, takesPercent, func(f *Fault, text string) bool {
 		n, ok := number(text, 1, 1000)
 		if ok {
@@ -60,22 +60,16 @@ var (
 		q.Delay, q.Jitter = d, 0 // the random jitter belongs to the random delay
 		return err == nil && d > 0
 	}}
-	optionEvery = Option{"every", "a duration of 10ms or more", func(f *Fault, text string) bool {
-		d, err := time.ParseDuration(text)
-		f.Every = d
-		return err == nil && d >= leastEvery
-	}}
+	optionEvery = durationOption("every", "a duration of 10ms or more", leastEvery,
+		func(f *Fault) *time.Duration { return &f.Every })
 	// The "spread" option selects a delay distribution, which replaces the random jitter.
 	optionSpread = Option{"spread", "a distribution, of which delay is the mean: uniform, normal, exponential or pareto", func(f *Fault, text string) bool {
 		q := f.quality()
 		q.Spread, q.Jitter = nodes.Spread(text), 0
 		return slices.Contains(nodes.Spreads, q.Spread)
 	}}
-	optionJitter = Option{"jitter", "a duration, such as 20ms, or 0", func(f *Fault, text string) bool {
-		d, err := time.ParseDuration(text)
-		f.quality().Jitter = d
-		return err == nil && d >= 0
-	}}
+	optionJitter = durationOption("jitter", "a duration, such as 20ms, or 0", 0,
+		func(f *Fault) *time.Duration { return &f.quality().Jitter })
 )
 
 // perMille returns an option that sets the share of affected messages, in thousandths.
@@ -87,12 +81,13 @@ func perMille(name string, part func(q *nodes.Quality) *int) Option {
 	}}
 }
 
-func durationOf(part func(f *Fault) *time.Duration) func(*Fault, string) bool {
-	return func(f *Fault, text string) bool {
+// durationOption returns an option that takes a duration of least or more.
+func durationOption(name, takes string, least time.Duration, part func(f *Fault) *time.Duration) Option {
+	return Option{name, takes, func(f *Fault, text string) bool {
 		d, err := time.ParseDuration(text)
 		*part(f) = d
-		return err == nil && d > 0
-	}
+		return err == nil && d >= least
+	}}
 }
 
 func number(text string, lo, hi int) (int, bool) {
@@ -102,11 +97,7 @@ func number(text string, lo, hi int) (int, bool) {
 
 // quality replaces the link quality of f with a copy that is safe to modify, and returns the copy.
 func (f *Fault) quality() *nodes.Quality {
-	q := nodes.Quality{}
-	if f.Quality != nil {
-		q = *f.Quality
-	}
-	f.Quality = &q
+	f.Quality = new(*cmp.Or(f.Quality, &nodes.Quality{}))
 	return f.Quality
 }
 

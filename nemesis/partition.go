@@ -41,14 +41,7 @@ var partition = Kind{
 
 // cutOff returns a generator of faults that cut the chosen nodes, as a group, from all others in both directions.
 func cutOff(choose func(*rand.Rand, Ground) Fault) func(*rand.Rand, Ground) Fault {
-	return func(r *rand.Rand, g Ground) Fault {
-		f := choose(r, g)
-		f.Links = around(g, f.Nodes)
-		if len(f.Links) == 0 {
-			return Fault{}
-		}
-		return f
-	}
+	return linkFault(choose, around, func(*rand.Rand) *nodes.Quality { return nil })
 }
 
 // halves splits the nodes into two random halves.

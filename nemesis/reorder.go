@@ -1,7 +1,6 @@
 package nemesis
 
 import (
-	"errors"
 	"math/rand/v2"
 	"time"
 
@@ -13,12 +12,8 @@ var reorder = Kind{
 	Code:  "N1",
 	About: "messages between nodes arrive out of order, and some arrive twice",
 	Works: messages,
-	Check: func(f Fault) error {
-		if f.Quality == nil || f.Quality.ReorderPerMille+f.Quality.DuplicatePerMille == 0 {
-			return errors.New(`the fault reorders nothing: set "reorder_per_mille" or "duplicate_per_mille" in "quality"`)
-		}
-		return needLinks(f)
-	},
+	Check: needQuality(`reorders nothing: set "reorder_per_mille" or "duplicate_per_mille"`,
+		func(q nodes.Quality) bool { return q.ReorderPerMille+q.DuplicatePerMille != 0 }),
 	Options: []Option{perMille("per-mille", func(q *nodes.Quality) *int { return &q.ReorderPerMille }), {"duplicate", "a number of messages per thousand, 0 to 1000", func(f *Fault, text string) bool {
 		n, ok := number(text, 0, 1000)
 		f.quality().DuplicatePerMille = n

@@ -117,11 +117,7 @@ func (b *builder) otherThan(id nodes.ID) string {
 	if slices.Contains(b.g.Roles, Leader) {
 		return Leader
 	}
-	rest := only(b.group, func(other nodes.ID) bool { return other != id })
-	if len(rest) == 0 {
-		return ""
-	}
-	return string(oneOf(b.r, rest))
+	return string(oneOrZero(b.r, only(b.group, func(other nodes.ID) bool { return other != id })))
 }
 
 // movingQuorum cuts off one minority, and then another minority in its place. The two majorities share a single service,

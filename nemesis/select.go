@@ -13,6 +13,14 @@ import (
 // This file chooses the nodes and links for the forms of each kind. The choices keep the order of the topology, so that a fault
 // prints the same however its nodes were chosen.
 
+// oneOrZero returns a random element, or the zero value if there is none.
+func oneOrZero[T any](r *rand.Rand, all []T) (chosen T) {
+	if len(all) > 0 {
+		chosen = oneOf(r, all)
+	}
+	return chosen
+}
+
 // one returns a fault that targets one random node.
 func one(r *rand.Rand, g Ground) Fault {
 	ids := g.Topology.IDs()
@@ -24,13 +32,7 @@ func one(r *rand.Rand, g Ground) Fault {
 
 // storageNode targets a random member of a consensus group, which is a node that stores data.
 func storageNode(r *rand.Rand, g Ground) Fault {
-	ids := only(g.Topology.IDs(), func(id nodes.ID) bool {
-		return slices.ContainsFunc(g.groups(), func(group []nodes.ID) bool { return slices.Contains(group, id) })
-	})
-	if len(ids) == 0 {
-		return Fault{}
-	}
-	return Fault{Nodes: []nodes.ID{ids[r.IntN(len(ids))]}}
+	return one(r, g.among(slices.Concat(g.groups()...)))
 }
 
 // minority targets as many random nodes as possible, such that no group loses more than it tolerates.
@@ -100,19 +102,13 @@ func zone(r *rand.Rand, g Ground) Fault {
 
 // leader targets the node that leads a random group when the fault is injected.
 func leader(r *rand.Rand, g Ground) Fault {
-	return roleOf(r, only(g.Roles, func(role string) bool { return strings.HasPrefix(role, "leader") }))
+	leads := func(role string) bool { return strings.HasPrefix(role, "leader") }
+	return Fault{Role: oneOrZero(r, only(g.Roles, leads))}
 }
 
 // role returns a fault that targets a randomly chosen role. The nodes with that role are determined when the fault is
 // injected.
-func role(r *rand.Rand, g Ground) Fault { return roleOf(r, g.Roles) }
-
-func roleOf(r *rand.Rand, roles []string) Fault {
-	if len(roles) == 0 {
-		return Fault{}
-	}
-	return Fault{Role: roles[r.IntN(len(roles))]}
-}
+func role(r *rand.Rand, g Ground) Fault { return Fault{Role: oneOrZero(r, g.Roles)} }
 
 // pair returns two members of one group, in random order because a link has a direction. ok is false if no group has two.
 func pair(r *rand.Rand, g Ground) (a, b nodes.ID, ok bool) {
@@ -219,4 +215,14 @@ func needLinks(f Fault) error {
 		return errors.New(`the fault affects no link: set "links", such as [a1>b1], or "nodes" and a "form" that selects links`)
 	}
 	return nil
+}
+
+// needQuality returns a Kind.Check for a fault whose link quality must have an effect. advice describes one that has none.
+func needQuality(advice string, effective func(nodes.Quality) bool) func(Fault) error {
+	return func(f Fault) error {
+		if f.Quality == nil || !effective(*f.Quality) {
+			return errors.New("the fault " + advice + ` in "quality"`)
+		}
+		return needLinks(f)
+	}
 }

@@ -1,7 +1,6 @@
 package nemesis
 
 import (
-	"errors"
 	"math/rand/v2"
 	"time"
 
@@ -9,16 +8,11 @@ import (
 )
 
 var slow = Kind{
-	Name:  "slow",
-	Code:  "N1",
-	About: "links get tens to hundreds of milliseconds of extra latency",
-	Works: has[Links],
-	Check: func(f Fault) error {
-		if f.Quality == nil || f.Quality.Delay <= 0 && f.Quality.Jitter <= 0 {
-			return errors.New(`the fault slows nothing: set "delay" in "quality"`)
-		}
-		return needLinks(f)
-	},
+	Name:    "slow",
+	Code:    "N1",
+	About:   "links get tens to hundreds of milliseconds of extra latency",
+	Works:   has[Links],
+	Check:   needQuality(`slows nothing: set "delay"`, func(q nodes.Quality) bool { return q.Delay > 0 || q.Jitter > 0 }),
 	Options: []Option{optionDelay, optionJitter, optionSpread},
 	Links:   defaultLinks,
 	Inject:  degrade,

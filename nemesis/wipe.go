@@ -14,13 +14,6 @@ var wipe = Kind{
 	Check: needNodes,
 	Takes: func(Fault) Loss { return Promises },
 	Inject: func(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
-		return takeDown(ctx, t, f, func(ids []nodes.ID) error {
-			for _, id := range ids {
-				if err := t.Cluster.(Wipes).Wipe(ctx, id); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
+		return takeDown(ctx, t, f, func(ids []nodes.ID) error { return forEach(ctx, ids, t.Cluster.(Wipes).Wipe) })
 	},
 }.with(form{"one", one}, form{"minority", minority}, form{"leader", leader}, form{"region", region}, form{"all", allNodes}).named(form{"zone", zone})
