@@ -35,7 +35,7 @@ burn() ( until read -r stat </proc/self/stat; set -- $stat; [ $((${14} + ${15}))
 runs() {
 	for verdict; do
 		field="\"verdict\": \"$verdict\""
-		list="$list,{\"seed\": $seed, $field, \"findings\": [{\"id\": \"C1\", $field}]}"
+		list="$list,{\"seed\": $seed, $field, \"findings\": [{\"id\": \"C1\", \"reason\": \"lost\", $field}]}"
 		seed=$((seed + 1))
 	done
 	echo "{\"runs\": [${list#,}]}"
@@ -97,9 +97,13 @@ func TestErrorOfLabIsNotAHit(t *testing.T) {
 }
 
 func TestBadArgumentsAreRejected(t *testing.T) {
-	for _, arg := range []string{"raft", "--hits=0", "--budget=0s", "--controls=1", "--run=(", "--run=absent", "--x"} {
-		if status, err := run(t.Context(), []string{"--root", root, arg}, io.Discard); status != usage || err == nil {
-			t.Errorf("%s: status %d, error %v", arg, status, err)
+	for _, line := range []string{
+		"raft", "--hits=0", "--budget=0s", "--controls=1", "--run=(", "--run=absent", "--x",
+		"--record --run=etcd", "--record --seed=1", "--record --nemesis=kill", "--record --controls=2",
+	} {
+		args := append([]string{"--root", root}, strings.Fields(line)...)
+		if status, err := run(t.Context(), args, io.Discard); status != usage || err == nil {
+			t.Errorf("%s: status %d, error %v", line, status, err)
 		}
 	}
 }

@@ -30,7 +30,7 @@ type options struct {
 	hits, controls                int
 	budget                        time.Duration
 	setAside, trackRecord         bool
-	plans, list                   bool
+	plans, list, record           bool
 }
 
 func main() {
@@ -81,6 +81,7 @@ func parse(args []string, out io.Writer) (o options, err error) {
 	f.IntVar(&o.controls, "controls", 0, "run `N` seeds of each correct version instead of the bugs")
 	f.BoolVar(&o.setAside, "set-aside", false, "include the textbook bugs that are set aside")
 	f.BoolVar(&o.trackRecord, "track-record", false, "use the track record's bugs instead of the textbook bugs")
+	f.BoolVar(&o.record, "record", false, "measure the whole track record, and rewrite its figures in the manual")
 	f.BoolVar(&o.plans, "plans", false, "select the textbook bugs that have a plan, and inject its faults")
 	f.BoolVar(&o.list, "list", false, "print the selected bugs, and run nothing")
 	if err := f.Parse(args); err != nil {
@@ -93,6 +94,9 @@ func parse(args []string, out io.Writer) (o options, err error) {
 		return o, errors.New("--hits and --budget must be positive")
 	case f.Changed("controls") && o.controls < 2:
 		return o, errors.New("--controls must be at least 2")
+	case o.record && (o.run != "" || slices.ContainsFunc([]string{"seed", "nemesis", "controls", "plans"}, f.Changed)):
+		return o, errors.New("--record searches for every bug on fresh seeds: omit --run, --seed, --nemesis, " +
+			"--controls and --plans")
 	}
 	if !f.Changed("seed") {
 		o.seed = 1 + rand.Uint64N(1e9)
@@ -107,7 +111,7 @@ func (o options) selection() ([]bug, error) {
 		return nil, fmt.Errorf("--run: %w", err)
 	}
 	load := textbookBugs
-	if o.trackRecord {
+	if o.trackRecord || o.record {
 		load = trackRecordBugs
 	}
 	bugs, err := load(o.root)

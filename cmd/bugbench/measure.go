@@ -23,7 +23,7 @@ const seedStride = 1_000_003
 type result struct {
 	Name     string         `json:"name"`
 	Group    string         `json:"group"`
-	Args     []string       `json:"args"`
+	Args     []string       `json:"args,omitempty"`
 	Hits     int            `json:"hits"`
 	Runs     int            `json:"runs"`
 	Unknown  int            `json:"unknown"`
@@ -53,7 +53,12 @@ func measureAll(ctx context.Context, o options, bugs []bug, out io.Writer) (err 
 		return err
 	}
 	defer os.RemoveAll(l.scratch)
-	rep := report{Lab: o.lab, Nemesis: o.nemesis, Seed: o.seed, Budget: o.budget.Seconds()}
+	rep := report{Lab: o.lab, Nemesis: o.nemesis, Seed: o.seed, Budget: o.budget.Seconds(), Hits: o.hits}
+	if o.record {
+		if rep.Commit, err = l.commit(ctx); err != nil {
+			return err
+		}
+	}
 	if o.plans {
 		rep.Nemesis = "plans"
 	}
@@ -81,7 +86,10 @@ func measureAll(ctx context.Context, o options, bugs []bug, out io.Writer) (err 
 		problems = append(problems, rep.save(o.json))
 	}
 	rep.printSummaries(out)
-	return errors.Join(problems...)
+	if err := errors.Join(problems...); err != nil || !o.record {
+		return err
+	}
+	return rep.record(o.root)
 }
 
 // measure runs a control as one set. For a bug, it starts a new set after each failure, so that no hit profits from

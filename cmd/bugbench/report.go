@@ -13,12 +13,14 @@ import (
 
 // A report is the content of the JSON file.
 type report struct {
-	Lab       string    `json:"lab"`
+	Lab       string    `json:"lab,omitempty"`
+	Commit    string    `json:"commit,omitempty"` // only with --record
 	Nemesis   string    `json:"nemesis"`
 	Seed      uint64    `json:"seed"`
 	Budget    float64   `json:"budget_seconds"`
+	Hits      int       `json:"hits_per_search"`
 	Results   []result  `json:"results"`
-	Summaries []summary `json:"summaries"`
+	Summaries []summary `json:"summaries,omitempty"`
 
 	width int // of the column of names
 }

@@ -16,13 +16,23 @@ import (
 const searchTime = "20s"
 
 var (
-	entryRow = regexp.MustCompile(`^\|.*\(\.\./\.\./(labs/examples/([^/]+)/regress/([^/)]+)\.yaml)\)`)
+	entryRow = regexp.MustCompile(`^\|.*\((?:\.\./)*(labs/examples/([^/]+)/regress/([^/)]+)\.yaml)\)`)
 	nodeName = regexp.MustCompile(`\b([a-z]+)[1-9]\b`)
 )
 
+// linkedEntry returns the name and the path of the regression file that a row of a table links to. It returns empty
+// strings for any other line.
+func linkedEntry(line string) (name, path string) {
+	link := entryRow.FindStringSubmatch(line)
+	if link == nil {
+		return "", ""
+	}
+	return link[2] + "/" + link[3], link[1]
+}
+
 // trackRecordBugs reads the simulated regression files that the tables of the track record link to.
 func trackRecordBugs(root string) (bugs []bug, err error) {
-	page, err := os.ReadFile(filepath.Join(root, "docs/reference/track-record.md"))
+	page, err := os.ReadFile(filepath.Join(root, trackRecordPage))
 	if err != nil {
 		return nil, err
 	}
@@ -31,15 +41,15 @@ func trackRecordBugs(root string) (bugs []bug, err error) {
 		if heading, ok := strings.CutPrefix(line, "## "); ok {
 			section = strings.ToLower(strings.TrimSpace(heading))
 		}
-		link := entryRow.FindStringSubmatch(line)
-		if link == nil {
+		name, path := linkedEntry(line)
+		if name == "" {
 			continue
 		}
-		b, simulated, err := readEntry(filepath.Join(root, link[1]))
+		b, simulated, err := readEntry(filepath.Join(root, path))
 		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", link[1], err)
+			return nil, fmt.Errorf("read %s: %w", path, err)
 		}
-		b.name = link[2] + "/" + link[3]
+		b.name = name
 		b.group = section
 		if simulated {
 			bugs = append(bugs, b)

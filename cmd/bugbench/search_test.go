@@ -1,0 +1,60 @@
+//go:build linux
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/internal/rotation"
+)
+
+// TestSearchFindsTheTextbookBugs runs the benchmark on this build: the search must find each bug that is not set aside,
+// and no violation in its correct version. A search ends at its first hit, so the large budget costs nothing. It is
+// many times the mean cost of the hardest bug, so a miss means that the search has become worse.
+func TestSearchFindsTheTextbookBugs(t *testing.T) {
+	if os.Getenv("LAB_BUGBENCH") == "" {
+		t.Skip("LAB_BUGBENCH is not set: make test-bugs")
+	}
+	const turns = 5
+	l := lab{path: filepath.Join(t.TempDir(), "lab"), scratch: t.TempDir()}
+	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w",
+		"-o", l.path, "faultlab/cmd/lab")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build lab: %v\n%s", err, out)
+	}
+	o := options{root: root, nemesis: "all", hits: 1, budget: 10 * time.Minute}
+	bugs, err := o.selection()
+	must(t, err)
+	o.controls = rotation.Size(12, 2)
+	var due []bug
+	for i, b := range bugs {
+		if rotation.Due(i, turns) {
+			due = append(due, b)
+		}
+	}
+	t.Logf("%d of %d bugs are in this rotation", len(due), len(bugs))
+	for i, b := range append(due, controlsOf(due, false)...) {
+		t.Run(b.name, func(t *testing.T) {
+			o.seed = rotation.FirstSeed(setSize+1) + uint64(i)*seedStride
+			r, err := measure(t.Context(), l, o, b)
+			must(t, err)
+			command := func(flags string) string {
+				return fmt.Sprintf("in %s: lab run %s %s", b.dir, flags, strings.Join(b.args, " "))
+			}
+			switch {
+			case b.group == controls && r.Hits > 0:
+				t.Errorf("%v; %s", r.Failures[0].Reasons, command(r.Failures[0].flags()))
+			case b.group != controls && r.Hits == 0:
+				t.Errorf("no hit; %s", command(fmt.Sprintf("--seed %d --seeds %d", o.seed, r.Runs)))
+			}
+			t.Logf("%d of %d runs from seed %d failed and %d were unknown, in %.1f CPU-s",
+				r.Hits, r.Runs, o.seed, r.Unknown, r.CPU)
+		})
+	}
+}
