@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 )
 
@@ -127,14 +128,13 @@ faults:
 // These systems need ss, /proc/net, chroot, timers on CPU time or rare socket options. Each runs one seed, whatever
 // LAB_SERVERS says, because a run of Galera or RabbitMQ takes one or two minutes.
 func TestServersInImagesFailOnlyWithAnUnsafeSetting(t *testing.T) {
-	if os.Getenv("LAB_SERVERS") == "" {
-		t.Skip("LAB_SERVERS is not set: make test-servers")
-	}
+	serverSeeds(t)
 	if exec.Command("docker", "info").Run() != nil {
 		t.Skip("*** SKIPPED: no Docker engine answers, so the images cannot be built")
 	}
 	const powerLoss = "--nemesis power-loss:all --time 6s --set "
 	const flush = "--plan plan.yaml --time 8s --set innodb_flush_log_at_trx_commit="
+	turns := map[string]int{"haproxy": haproxyTurn, "mariadb-galera": galeraTurn, "rabbitmq": rabbitMQTurn}
 	for _, e := range []simulatedImages{{
 		name: "haproxy", inTestdata: true,
 		unsafe: powerLoss + "sync=false", safe: powerLoss + "sync=true",
@@ -146,6 +146,7 @@ func TestServersInImagesFailOnlyWithAnUnsafeSetting(t *testing.T) {
 		unsafe: powerLoss + "queue=classic", safe: powerLoss + "queue=quorum",
 	}} {
 		t.Run(e.name, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turns[e.name], serverTurns)
 			skipWithoutPackagesOf(t, e.name)
 			t.Parallel()
 			p := e.newProject(t)

@@ -9,12 +9,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 )
 
@@ -75,10 +78,14 @@ func newProject(t *testing.T) *project {
 	return newFolder(t)
 }
 
+// needDocker skips a test that needs Docker, unless LAB_DOCKER is set and the test is due.
 func needDocker(t *testing.T) {
 	t.Helper()
 	if os.Getenv("LAB_DOCKER") == "" {
 		t.Skip("LAB_DOCKER is not set: make test-examples")
+	}
+	if !brief() {
+		skipUnlessItsTurn(t)
 	}
 }
 
@@ -175,6 +182,15 @@ func (lab *process) expect(status int) string {
 	return strings.Join(strings.Fields(lab.output.String()), " ")
 }
 
+// expectOneOf is like expect for several exit statuses. It returns the status.
+func (lab *process) expectOneOf(statuses ...int) int {
+	lab.project.Helper()
+	<-lab.done
+	status := statuses[max(0, slices.Index(statuses, lab.ProcessState.ExitCode()))]
+	lab.expect(status)
+	return status
+}
+
 // lab runs lab and checks its exit status.
 func (p *project) lab(status int, args ...string) string {
 	p.Helper()
@@ -186,6 +202,40 @@ func (p *project) results() (r labs.Results) {
 	p.Helper()
 	p.must(json.Unmarshal([]byte(p.read("store/latest/results.json")), &r))
 	return r
+}
+
+// set runs a set of seeds of compose.yaml, checks that its exit status is one of those given, and returns its summary.
+func (p *project) set(args []string, statuses ...int) (set labs.Set) {
+	p.Helper()
+	p.start(slices.Concat([]string{"run", "compose.yaml"}, args, []string{"--format=json=set.json"})...).
+		expectOneOf(statuses...)
+	p.must(json.Unmarshal([]byte(p.read("set.json")), &set))
+	return set
+}
+
+// passingSet checks that n seeds pass, and returns their summary. No set of [freshSeeds] may have a violation.
+func (p *project) passingSet(n int, args ...string) (set labs.Set) {
+	p.Helper()
+	for _, first := range freshSeeds(n) {
+		set = p.set(withSeedsFrom(first, n, args...), passed, unknown)
+		if set.Verdict == history.Pass || set.Doubted > 0 {
+			break
+		}
+	}
+	if set.Verdict != history.Pass {
+		p.Fatalf("%d seeds from seed %d did not pass: %s", n, set.Seed, set.Reason)
+	}
+	return set
+}
+
+// withSeeds returns the arguments of a set of n seeds.
+func withSeeds(n int, args ...string) []string {
+	return append(slices.Clip(args), "--seeds", strconv.Itoa(n))
+}
+
+// withSeedsFrom is like withSeeds for a set that starts at the given seed.
+func withSeedsFrom(first uint64, n int, args ...string) []string {
+	return append(withSeeds(n, args...), "--seed", strconv.FormatUint(first, 10))
 }
 
 // logs returns the output of some services in the latest run.

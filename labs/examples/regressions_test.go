@@ -12,6 +12,9 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"faultlab/internal/rotation"
+	"faultlab/labs"
 )
 
 // A savedBug is a bug that a search finds, and for which TestRegressionsSurviveEdits saves a regression.
@@ -69,8 +72,9 @@ func TestRegressionsSurviveEdits(t *testing.T) {
 		t.Skip("LAB_REGRESSIONS is not set: make test-regressions")
 	}
 	cases, caught := 0, 0
-	for _, bug := range savedBugs() {
+	for turn, bug := range savedBugs() {
 		t.Run(bug.name, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turn, rotation.Cycle)
 			cases += len(harmlessEdits())
 			p := bug.save(t)
 			for i, edit := range harmlessEdits() {
@@ -94,9 +98,9 @@ func TestRegressionsSurviveEdits(t *testing.T) {
 	}
 }
 
-// save copies the bug's example, searches for a failure, and saves it as bug.yaml.
-func (bug savedBug) save(t *testing.T) *project {
-	p := newFolder(t)
+// find copies the bug's example, and returns the copy with the folder of a failed run.
+func (bug savedBug) find(t *testing.T) (p *project, folder string) {
+	p = newFolder(t)
 	p.must(os.CopyFS(p.dir, os.DirFS(bug.example)))
 	if bug.example == "etcd-releases" { // the module cache is read-only, so the edits need a main package here
 		p.write("compose.yaml", strings.Replace(p.read("compose.yaml"), "go.etcd.io/etcd/server/v3", "./etcd", 1))
@@ -105,8 +109,15 @@ func (bug savedBug) save(t *testing.T) *project {
 				`package main; import ("os"; "go.etcd.io/etcd/server/v3/etcdmain"); func main() { etcdmain.Main(os.Args) }`)
 		}
 	}
-	p.lab(failed, strings.Fields("run compose.yaml "+bug.search+" --on sim --seeds 2000 --fail-fast --quiet")...)
-	p.lab(failed, "shrink", "--save", "bug.yaml")
+	return p, p.failedRun("regressions/"+bug.name, "", strings.Fields(bug.search), func() labs.Set {
+		return p.set(strings.Fields(bug.search+" --on sim --seeds 2000 --fail-fast --quiet"), failed)
+	})
+}
+
+// save finds a failure, and saves it as bug.yaml.
+func (bug savedBug) save(t *testing.T) *project {
+	p, folder := bug.find(t)
+	p.lab(failed, "shrink", "--save", "bug.yaml", folder)
 	t.Logf("bug.yaml:\n%s", p.read("bug.yaml"))
 	if bug.rare {
 		p.lab(passed, "shrink", "--attempts", "0", "--budget", "0", "--save", "plain.yaml")
@@ -132,9 +143,7 @@ func (p *project) regression(name string) (r savedRegression) {
 // catches reports whether lab regress fails with a violation of the file's own guarantee.
 func (p *project) catches(name string) bool {
 	lab := p.start("regress", name, "--format", "json=regress.json")
-	<-lab.done
-	if lab.ProcessState.ExitCode() != failed {
-		lab.expect(passed)
+	if lab.expectOneOf(passed, failed) == passed {
 		return false
 	}
 	var result struct {

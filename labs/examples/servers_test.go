@@ -8,13 +8,24 @@ import (
 	"strconv"
 	"testing"
 
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 )
 
 // The tests of this file download and compile real servers, and run many seeds: make test-servers.
 
-// newServer returns a copy of an example with a real server, and the number of seeds in LAB_SERVERS.
-func newServer(t testing.TB, name string) (p *project, seeds int) {
+// In a rotation, the longest tests take turns.
+const (
+	shrinkTurn = iota
+	galeraTurn
+	haproxyTurn
+	rabbitMQTurn
+	vetTurn
+	serverTurns
+)
+
+// serverSeeds returns the number of seeds of a set: that in LAB_SERVERS, or 3 in a rotation.
+func serverSeeds(t testing.TB) int {
 	t.Helper()
 	if os.Getenv("LAB_SERVERS") == "" {
 		t.Skip("LAB_SERVERS is not set: make test-servers")
@@ -23,77 +34,113 @@ func newServer(t testing.TB, name string) (p *project, seeds int) {
 	if err != nil || seeds < 2 {
 		t.Fatalf("LAB_SERVERS is %q: it must be a number of seeds, at least 2", os.Getenv("LAB_SERVERS"))
 	}
+	return rotation.Size(seeds, 3)
+}
+
+// newServer returns a copy of an example with a real server, and the number of seeds of a set.
+func newServer(t testing.TB, name string) (p *project, seeds int) {
+	t.Helper()
+	seeds = serverSeeds(t)
 	return newSimulated(t, name), seeds
 }
 
-// withSeeds returns the arguments of a set of n seeds.
-func withSeeds(n int, args ...string) []string { return append(args, "--seeds", strconv.Itoa(n)) }
+// expectSimulatedSeedsToPass checks that n seeds pass in the simulator, with writes and faults.
+func (p *project) expectSimulatedSeedsToPass(n int, args ...string) {
+	p.Helper()
+	p.expectLoad(p.passingSet(n, append(args, "--on=sim")...))
+}
 
 func TestServersExamplesPassVet(t *testing.T) {
+	rotation.SkipUnlessDue(t, vetTurn, serverTurns)
 	for _, name := range moduleExamples() {
 		p, _ := newServer(t, name)
 		p.vet(name)
 	}
 }
 
-// The search always gets 50 seeds, because it stops at its first failure.
+// The seeds of the search do not depend on LAB_SERVERS, because it stops at its first failure.
 func TestServersEtcd352LosesAWriteAndTheFailureReplaysAndShrinks(t *testing.T) {
 	p, _ := newServer(t, "etcd-releases")
-	set := p.runSet(withSeeds(50, "--set", "etcd=3.5.2", "--fail-fast"), failed)
-	if violations(set, "C1") == 0 {
-		t.Fatalf("no member lacked a write: %+v", set.Guarantees)
-	}
-	folder := set.Runs[len(set.Runs)-1].Folder
+	args := []string{"--set", "etcd=3.5.2"}
+	folder := p.failedRun("servers/etcd-3.5.2", "C1", args, func() labs.Set {
+		return p.runSet(append(withSeeds(rotation.Size(50, 200), args...), "--fail-fast"), failed)
+	})
 	p.lab(failed, "replay", "--exact", folder)
 	operations := p.results().Operations.Asked
-	p.lab(failed, "shrink", "--check", "C1", folder)
-	if shrunk := p.results().Operations.Asked; shrunk >= operations {
-		t.Errorf("the shrunk run has %d operations, and the original has %d", shrunk, operations)
-	}
+	t.Run("shrink", func(t *testing.T) {
+		rotation.SkipUnlessDue(t, shrinkTurn, serverTurns)
+		p := &project{TB: t, dir: p.dir, tmp: p.tmp}
+		shrink := []string{"shrink", "--check", "C1", folder}
+		p.lab(failed, rotation.Size(shrink, append(shrink, "--attempts", "20"))...)
+		if shrunk := p.results().Operations.Asked; shrunk >= operations {
+			t.Errorf("the shrunk run has %d operations, and the original has %d", shrunk, operations)
+		}
+	})
 }
 
+// Other bugs of this release can fail a run, and leave its reads and writes unjudged.
 func TestServersEtcd353LosesNoWrite(t *testing.T) {
 	p, seeds := newServer(t, "etcd-releases")
-	set := p.runSet(withSeeds(seeds, "--set", "etcd=3.5.3"), passed, failed)
-	for _, count := range set.Guarantees {
-		if (count.ID == "C1" || count.ID == "W1") && (count.Fail > 0 || count.Pass <= seeds/2) {
-			t.Errorf("%+v", count)
+	var undecided []labs.Count
+	for _, first := range freshSeeds(seeds) {
+		statuses := rotation.Size([]int{passed, failed}, []int{passed, failed, unknown})
+		set := p.runSet(withSeedsFrom(first, seeds, "--set", "etcd=3.5.3"), statuses...)
+		undecided = nil
+		for _, count := range set.Guarantees {
+			switch {
+			case count.ID != "C1" && count.ID != "W1":
+			case count.Fail > 0:
+				t.Fatalf("%+v: %s", count, set.Reason)
+			case count.Pass <= seeds/2:
+				undecided = append(undecided, count)
+			}
+		}
+		if undecided == nil {
+			return
 		}
 	}
+	t.Errorf("too few runs passed: %+v", undecided)
 }
 
 func TestServersTheCurrentEtcdPasses(t *testing.T) {
 	p, seeds := newServer(t, "etcd-releases")
-	p.runSet(withSeeds(2*seeds), passed)
-	p.runSet(withSeeds(max(2, seeds/5), "lin-kv.yaml"), passed)
+	p.expectSimulatedSeedsToPass(rotation.Size(2*seeds, seeds))
+	p.expectSimulatedSeedsToPass(max(2, seeds/5), "lin-kv.yaml")
 }
 
 func TestServersJetStreamKeepsWritesOnlyIfItSyncsAlways(t *testing.T) {
 	p, seeds := newServer(t, "nats-jetstream")
-	p.runSet(withSeeds(seeds, "--set", "sync_interval=always"), passed)
-	set := p.runSet(withSeeds(10, "--nemesis", "power-loss:all"), failed)
-	if set.Sum.Impact.LosingRuns == 0 {
-		t.Errorf("no run lost a write: %+v", set.Guarantees)
-	}
+	p.expectSimulatedSeedsToPass(seeds, "--set", "sync_interval=always")
+	args := []string{"--nemesis", "power-loss:all"}
+	p.failedRun("servers/nats-power-loss", "W1", args, func() labs.Set {
+		set := p.runSet(withSeeds(10, args...), failed)
+		if set.Sum.Impact.LosingRuns == 0 {
+			t.Errorf("no run lost a write: %+v", set.Guarantees)
+		}
+		return set
+	})
 }
 
 func TestServersTheRaftStoreIsLinearizableOnlyIfReadsUseTheLog(t *testing.T) {
 	p, seeds := newServer(t, "hashicorp-raft")
-	p.runSet(withSeeds(seeds), passed)
+	p.expectSimulatedSeedsToPass(seeds)
 	p.lab(passed, "run", "compose.yaml", "--nemesis", "kill:one")
 	p.contains(p.logs("n1", "n2", "n3"), "snapshot complete", "Installed remote snapshot")
 	p.contains(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition", "--set", "reads=local"), "C1 violated")
 }
 
 func TestServersGiveTheSameBytesTwice(t *testing.T) {
-	for _, name := range []string{"etcd-releases", "nats-jetstream", "hashicorp-raft", "dragonboat"} {
+	for turn, name := range []string{"etcd-releases", "nats-jetstream", "hashicorp-raft", "dragonboat"} {
 		t.Run(name, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turn, 2)
+			seeds := rotation.Size(serverSeeds(t), 2)
+			args := withSeedsFrom(freshSeeds(seeds)[0], seeds, "--keep", "all")
 			var projects [2]*project
 			var sets [2]labs.Set
 			for i, processors := range []string{"2", "3"} {
 				t.Setenv("GOMAXPROCS", processors)
-				p, seeds := newServer(t, name)
-				projects[i], sets[i] = p, p.runSet(withSeeds(seeds, "--keep", "all"), passed, failed, unknown)
+				projects[i] = newSimulated(t, name)
+				sets[i] = projects[i].runSet(args, passed, failed, unknown)
 			}
 			expectSameBytes(t, projects, sets, 3)
 		})

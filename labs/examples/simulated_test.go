@@ -3,13 +3,15 @@
 package examples_test
 
 import (
-	"encoding/json"
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/examples"
 )
@@ -40,19 +42,66 @@ func (p *project) vet(example string) {
 	}
 }
 
-// runSet runs a set of seeds in the simulator, checks that its exit status is one of those given, and returns its
-// summary. The set must have had writes and faults, without which a pass would mean nothing.
-func (p *project) runSet(args []string, statuses ...int) (set labs.Set) {
+// runSet is like [project.set] in the simulator, for a set that must have had writes and faults.
+func (p *project) runSet(args []string, statuses ...int) labs.Set {
 	p.Helper()
-	lab := p.start(slices.Concat([]string{"run", "compose.yaml"}, args, []string{"--on=sim", "--format=json=set.json"})...)
-	<-lab.done
-	lab.expect(statuses[max(0, slices.Index(statuses, lab.ProcessState.ExitCode()))])
-	p.must(json.Unmarshal([]byte(p.read("set.json")), &set))
+	set := p.set(append(slices.Clip(args), "--on=sim"), statuses...)
+	p.expectLoad(set)
+	return set
+}
+
+// expectLoad checks that a set had writes and faults, without which a pass would mean nothing.
+func (p *project) expectLoad(set labs.Set) {
+	p.Helper()
 	impact := set.Sum.Impact
 	if impact.Faults < len(set.Runs) || impact.Losses == nil || impact.Losses.Acknowledged < 20*len(set.Runs) {
-		p.Errorf("too few faults or writes: %+v", impact)
+		p.Errorf("the set from seed %d had too few faults or writes: %+v", set.Seed, impact)
 	}
-	return set
+}
+
+// failedRun returns the folder of a simulated run with these arguments that violates the guarantee with that id. With
+// an empty id, any failure counts. The run is the one that is stored for the bug, or else the first one of the search.
+func (p *project) failedRun(bug, id string, args []string, search func() labs.Set) (folder string) {
+	p.Helper()
+	repeat := func(run string) bool {
+		lab := p.start(slices.Concat([]string{"run", "compose.yaml", "--on=sim"}, args, strings.Fields(run))...)
+		if lab.expectOneOf(failed, passed, unknown) != failed {
+			return false
+		}
+		var err error
+		folder, err = filepath.EvalSymlinks(filepath.Join(p.dir, "store/latest"))
+		p.must(err)
+		for _, g := range p.results().Guarantees {
+			if g.ID == id {
+				return g.Verdict == history.Fail
+			}
+		}
+		return id == ""
+	}
+	found := convict(p, bug, repeat, func() (string, bool) {
+		for _, run := range search().Runs {
+			if run.Verdict == history.Fail && (id == "" || run.Of(id, history.Fail) != "") {
+				folder = run.Folder
+				return seedFlags(run), true
+			}
+		}
+		return "", false
+	})
+	if !found {
+		p.Fatalf("no run of the search shows the bug %s", bug)
+	}
+	return folder
+}
+
+// seedFlags returns the flags of lab run that repeat one run of a set.
+func seedFlags(run labs.Line) string {
+	flags := fmt.Sprint("--seed ", run.Seed)
+	separator := " --vary "
+	for _, seed := range run.Vary {
+		flags += fmt.Sprint(separator, seed)
+		separator = ","
+	}
+	return flags
 }
 
 // violations returns the number of runs of a set that violated a guarantee.

@@ -3,11 +3,10 @@
 package examples_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"testing"
 
-	"faultlab/labs"
+	"faultlab/internal/rotation"
 )
 
 // The exit statuses of lab.
@@ -33,16 +32,14 @@ func (p *project) expectLostWrites(output string) {
 	}
 }
 
-// expectSeedsToPass runs ten seeds. It checks that they had writes and faults, without which a pass would mean nothing.
+// expectSeedsToPass runs ten seeds, or two in a rotation. It checks that they had writes and faults, without which a
+// pass would mean nothing.
 func (p *project) expectSeedsToPass(args ...string) {
 	p.Helper()
-	p.lab(passed, append([]string{"run", "compose.yaml", "--seeds", "10", "--format", "json=summary.json"}, args...)...)
-	var summary struct {
-		Sum struct{ Impact labs.ImpactSum }
-	}
-	p.must(json.Unmarshal([]byte(p.read("summary.json")), &summary))
-	if impact := summary.Sum.Impact; impact.Faults < 10 || impact.Losses == nil || impact.Losses.Acknowledged < 1000 {
-		p.Errorf("too few faults or writes:\n%s", p.read("summary.json"))
+	seeds := rotation.Size(10, 2)
+	impact := p.passingSet(seeds, args...).Sum.Impact
+	if impact.Faults < seeds || impact.Losses == nil || impact.Losses.Acknowledged < 100*seeds {
+		p.Errorf("too few faults or writes:\n%s", p.read("set.json"))
 	}
 }
 

@@ -3,6 +3,7 @@
 # snapshot of its own state, which has no stream.
 # symptom: no write succeeded .*no response from stream
 # control: nats=2.10.23
+# control for fresh seeds: nats=2.15.3
 format: 1
 lab: compose-nats-jetstream
 promise: R1 recovers

@@ -3,6 +3,7 @@
 # messages. The replicas diverge, although no server crashes.
 # symptom: has \d+ at offset \d+ of the log, but .* has \d+ there
 # control: nats=2.10.23
+# control for fresh seeds: nats=2.15.3
 format: 1
 lab: compose-nats-jetstream
 promise: C1 one-order

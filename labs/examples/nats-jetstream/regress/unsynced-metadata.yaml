@@ -3,6 +3,7 @@
 # When such a server becomes the metadata leader, the cluster deletes the stream.
 # symptom: no write succeeded .*no response from stream
 # control: nats=2.10.23
+# control for fresh seeds: nats=2.15.3
 format: 1
 lab: compose-nats-jetstream
 promise: R1 recovers
