@@ -38,7 +38,7 @@ func (run *Run) Judge(lab Lab) {
 			continue
 		}
 		why := excess
-		afterFailedFault := judgesSafety && g.Safety()
+		afterFailedFault := judgesSafety && g.isSafety()
 		if judgesRecovery && g.Recovery || afterFailedFault {
 			why = ""
 		}
