@@ -34,7 +34,8 @@ func (l lab) commit(ctx context.Context) (string, error) {
 	}
 	match := cleanCommit.FindSubmatch(out)
 	if match == nil {
-		return "", fmt.Errorf("%q is not the build of a commit: commit your changes, and run make", strings.TrimSpace(string(out)))
+		version := strings.TrimSpace(string(out))
+		return "", fmt.Errorf("%q is not the build of a commit: commit your changes, and run make", version)
 	}
 	return string(match[1]), nil
 }
@@ -127,15 +128,18 @@ func (rep *report) cells(name string) string {
 			return fmt.Sprintf("| %d / %d | %.0f s |\n", r.Hits, r.Runs, max(r.PerHit, 1))
 		}
 	}
-	return "| not measured | |\n"
+	return "| not measured | - |\n"
 }
 
 // describe returns a paragraph with the commit, the limits and the totals of the measurement.
 func (rep *report) describe() string {
+	if len(rep.Results) == 0 {
+		return "The benchmark has no recorded run.\n"
+	}
 	var found []string
 	for _, s := range rep.Summaries {
 		found = append(found, fmt.Sprintf("%d of %d %s", s.Found, s.Bugs, s.Group))
 	}
-	return fmt.Sprintf("At commit %s, each search ran for %g CPU-seconds or until hit number %d. The searches found\n%s.\n",
-		rep.Commit, rep.Budget, rep.Hits, strings.Join(found, ", "))
+	return fmt.Sprintf("The figures are from commit %s. Each search ended after %g CPU-seconds, or at hit number %d.\n"+
+		"The searches found %s.\n", rep.Commit, rep.Budget, rep.Hits, strings.Join(found, ", "))
 }

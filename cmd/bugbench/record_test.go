@@ -3,12 +3,26 @@
 package main
 
 import (
+	"flag"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 )
+
+var rewrite = flag.Bool("rewrite", false, "regenerate the figures of the pages from the record")
+
+func TestPagesHaveTheRecordedFigures(t *testing.T) {
+	if *rewrite {
+		must(t, writePages(root))
+	}
+	pages, err := outdatedPages(root)
+	must(t, err)
+	for path := range pages {
+		t.Errorf("the figures of %s differ from %s: make docs regenerates them", path, recordFile)
+	}
+}
 
 const recordedRow = "| [a bug](labs/examples/e/regress/bug.yaml) | 2 / 6 | 1 s |\n"
 
@@ -32,7 +46,8 @@ func newRepository(t *testing.T, version, script string) (dir string) {
 }
 
 func record(t *testing.T, dir string) (status int) {
-	status, _ = run(t.Context(), []string{"--root", dir, "--lab", filepath.Join(dir, "lab"), "--record", "--hits=2"}, io.Discard)
+	args := []string{"--root", dir, "--lab", filepath.Join(dir, "lab"), "--record", "--hits=2"}
+	status, _ = run(t.Context(), args, io.Discard)
 	return status
 }
 
@@ -50,7 +65,7 @@ func TestRecordWritesTheFiguresOfBothPages(t *testing.T) {
 	}
 	for path, parts := range map[string][]string{
 		readmePage:      {"commit 0123456789ab", "1 of 1 old bugs", recordedRow},
-		trackRecordPage: {"commit 0123456789ab", "bug.yaml) | 2 / 6 |", "real.yaml) | not measured | |"},
+		trackRecordPage: {"commit 0123456789ab", "bug.yaml) | 2 / 6 |", "real.yaml) | not measured | - |"},
 	} {
 		for _, part := range parts {
 			if page := read(t, dir, path); !strings.Contains(page, part) {

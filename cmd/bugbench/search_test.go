@@ -19,7 +19,7 @@ import (
 // many times the mean cost of the hardest bug, so a miss means that the search has become worse.
 func TestSearchFindsTheTextbookBugs(t *testing.T) {
 	if os.Getenv("LAB_BUGBENCH") == "" {
-		t.Skip("LAB_BUGBENCH is not set: make test-bugs")
+		t.Skip("LAB_BUGBENCH is not set: make test-bugbench")
 	}
 	const turns = 5
 	l := lab{path: filepath.Join(t.TempDir(), "lab"), scratch: t.TempDir()}
