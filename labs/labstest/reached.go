@@ -2,14 +2,18 @@ package labstest
 
 import (
 	"flag"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
+	"faultlab/internal/conviction"
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 )
 
@@ -21,9 +25,18 @@ var refusals = regexp.MustCompile(`(?:Refused|NotNow|NotYet)\{"([^"]+)"`)
 // run reached, because no guarantee is tested on that code path. The map guards lists the probes that a correct system
 // does not reach, each with the reason. Reached also scans the source code in the given folder for rejection replies,
 // and logs those that no client received. It matches rejections by their Why field.
+//
+// If the environment variable LAB_ROTATION is set, Reached only checks the probes, and stops when all are reached. It
+// then tries stored seeds first, as [Trial.Bugs] does.
 func (x Trial) Reached(t *testing.T, folder string, guards map[string]string) {
 	if *reached == 0 {
 		t.Skip("this test is slow; run it with -reached 30")
+	}
+	if !rotation.Full() {
+		for _, probe := range x.unreached(t, *reached, guards) {
+			t.Errorf("none of %d runs reached: %s", *reached, probe)
+		}
+		return
 	}
 	told := map[string]int{}
 	files, err := filepath.Glob(filepath.Join(folder, "*.go"))
@@ -76,6 +89,54 @@ func (x Trial) Reached(t *testing.T, folder string, guards map[string]string) {
 	}
 	slices.Sort(untold)
 	t.Logf("rejections that no client received:\n\t%s", strings.Join(untold, "\n\t"))
+}
+
+// unreached returns the unguarded probes that none of the seeds from 1 to last reaches.
+func (x Trial) unreached(t *testing.T, last int, guards map[string]string) []string {
+	probes := map[int]map[string]int{} // of each run so far, by seed
+	missing := func() []string {
+		return slices.DeleteFunc(slices.Clone(x.Lab.System.Probes), func(probe string) bool {
+			for _, counts := range probes {
+				if counts[probe] > 0 {
+					return true
+				}
+			}
+			return guards[probe] != ""
+		})
+	}
+	try := func(seed int) {
+		if _, tried := probes[seed]; !tried && 1 <= seed && seed <= last && len(missing()) > 0 {
+			probes[seed] = x.Do(t, labs.Options{Seed: uint64(seed)}).Reached
+		}
+	}
+	repeat := func(stored string) bool {
+		for word := range strings.FieldsSeq(stored) {
+			if seed, err := strconv.Atoi(word); err == nil {
+				try(seed)
+			}
+		}
+		return len(missing()) == 0
+	}
+	search := func() (string, bool) {
+		for seed := 1; seed <= last; seed++ {
+			try(seed)
+		}
+		if len(missing()) > 0 {
+			return "", false
+		}
+		var needed []string
+		for _, seed := range slices.Sorted(maps.Keys(probes)) {
+			counts := probes[seed]
+			delete(probes, seed)
+			if len(missing()) > 0 {
+				probes[seed] = counts
+				needed = append(needed, strconv.Itoa(seed))
+			}
+		}
+		return strings.Join(needed, " "), true
+	}
+	conviction.Find(t, storedSeeds, "every probe", repeat, search)
+	return missing()
 }
 
 // reason returns the field Why of a reply, or "" if it has none.

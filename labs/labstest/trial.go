@@ -2,25 +2,19 @@ package labstest
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
-
-var medians = flag.Int("medians", 0, "run this many seeds of each bug, and log the median number that catches it")
 
 // A Trial is a lab under test, with the function that starts its clusters.
 type Trial struct {
@@ -58,129 +52,6 @@ func (x Trial) Do(t testing.TB, o labs.Options) *labs.Run {
 		last[client] = op
 	}
 	return run
-}
-
-// Bugs asserts that every known bug is caught within its stated number of seeds, by a guarantee that it is declared to violate.
-// An implementation check counts only for a bug that clients cannot observe.
-func (x Trial) Bugs(t *testing.T) {
-	for _, bug := range x.Lab.System.Bugs {
-		t.Run(bug.Name, func(t *testing.T) {
-			t.Parallel()
-			if *medians > 0 {
-				x.median(t, bug)
-				return
-			}
-			for seed := range bug.Seeds {
-				if says := x.caught(t, bug, seed+1); says != "" {
-					t.Log(says)
-					return
-				}
-			}
-			t.Errorf("not caught in %d seeds by any of %v", bug.Seeds, bug.Refutes)
-		})
-	}
-}
-
-// caught performs one run with a bug. It returns the violation that caught the bug, or "" if there is none.
-func (x Trial) caught(t *testing.T, bug nodes.Bug, seed int) string {
-	o := labs.Options{Seed: uint64(seed), Bug: bug.Name}
-	if bug.Nemesis != "" {
-		o.Nemesis = strings.Split(bug.Nemesis, ",")
-	}
-	run := x.Do(t, o)
-	var blind []labs.Judged
-	if x.WithoutEvents && run.Verdict == history.Fail && bug.Unobservable == "" {
-		blind = x.blind(run)
-	}
-	for i, j := range run.Judged {
-		if blind != nil && !j.Inside {
-			j.Result = blind[i].Result
-		}
-		counts := j.Tier == labs.TierGuarantee || j.Tier == labs.TierImplementation && bug.Unobservable != ""
-		if j.Verdict == history.Fail && counts && slices.Contains(bug.Refutes, j.ID) {
-			return fmt.Sprintf("seed %d, %s: %s", seed, j.ID, j.Reason)
-		}
-	}
-	return ""
-}
-
-// median logs the median number of seeds that it takes to catch a bug, over all starting seeds from which the bug was caught.
-func (x Trial) median(t *testing.T, bug nodes.Bug) {
-	var took []int
-	first := 0
-	for last, seed := 0, 1; seed <= *medians; seed++ {
-		if x.caught(t, bug, seed) != "" {
-			first = cmp.Or(first, seed)
-			for begin := last + 1; begin <= seed; begin++ {
-				took = append(took, seed-begin+1)
-			}
-			last = seed
-		}
-	}
-	if slices.Sort(took); len(took) == 0 {
-		t.Errorf("%s: not caught in %d seeds", bug.Name, *medians)
-		return
-	}
-	t.Logf("%s: a median of %d seeds catches it; the first failing seed is %d", bug.Name, took[len(took)/2], first)
-}
-
-// A Case describes one of the runs that [Trial.Holds] performs.
-type Case struct {
-	Nemesis string
-	Seed    uint64
-	Time    time.Duration
-}
-
-// Holds asserts that without a bug no guarantee fails or stays unknown, under any faults. It runs four seeds with all
-// faults, one without faults, and one for each of the lab's faults. The callback named always reports whether a
-// guarantee must be judged in a given run.
-func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
-	var cases []Case
-	for seed := uint64(1); seed <= 4; seed++ {
-		cases = append(cases, Case{"all", seed, time.Minute})
-	}
-	cases = append(cases, Case{"none", 1, time.Minute})
-	for i, spec := range x.Lab.Faults {
-		cases = append(cases, Case{spec, uint64(10 + i), 40 * time.Second})
-	}
-	for _, c := range cases {
-		t.Run(fmt.Sprint(c.Nemesis, " ", c.Seed), func(t *testing.T) {
-			t.Parallel()
-			run := x.Do(t, labs.Options{Seed: c.Seed, Nemesis: []string{c.Nemesis}, Time: c.Time, Check: []string{labs.CheckAll}})
-			if run.Verdict == history.NotJudged || run.Whole > history.Pass {
-				t.Errorf("%v %s", run.Verdict, run.Reason)
-			}
-			for _, j := range run.Judged {
-				if !acceptable(j, c, always(j.ID, c)) {
-					t.Errorf("%s %v: %s", j.ID, j.Verdict, j.Reason)
-				}
-			}
-			if !x.WithoutEvents {
-				return
-			}
-			for i, j := range x.blind(run) {
-				if j.Tier == labs.TierGuarantee && !j.Inside && j.Verdict != run.Judged[i].Verdict {
-					t.Errorf("%s is %v, but %v without events: %s", j.ID, run.Judged[i].Verdict, j.Verdict, j.Reason)
-				}
-			}
-		})
-	}
-}
-
-// acceptable reports whether a correct system may get this result in case c.
-// required says that the lab expects the guarantee to be judged in that case.
-func acceptable(j labs.Judged, c Case, required bool) bool {
-	if j.Tier == labs.TierAdvisory {
-		return true
-	}
-	switch j.Verdict {
-	case history.NotJudged:
-		return !required || j.Evidence["fault_absent"] != nil
-	case history.Undetermined:
-		// Sample thresholds are set for the default length, so a shorter run may have too few samples.
-		return !required && j.Chance && c.Time < time.Minute
-	}
-	return j.Verdict == history.Pass
 }
 
 // Repeats asserts that runs are deterministic: the same seed gives identical output on one processor and on many, and

@@ -1,0 +1,129 @@
+package labstest
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"faultlab/checker/history"
+	"faultlab/internal/conviction"
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+var medians = flag.Int("medians", 0, "run this many seeds of each bug, and log the median number that catches it")
+
+// storedSeeds is the optional file with the seeds that caught the bugs of the package under test and reached its probes.
+const storedSeeds = "testdata/convictions.txt"
+
+// Bugs asserts that every known bug is caught within its stated number of seeds, by a guarantee that it is declared to violate.
+// An implementation check counts only for a bug that clients cannot observe.
+//
+// If the package has a file testdata/convictions.txt, the seed that the file gives for a bug is tried first. Bugs writes
+// that file only if the environment variable LAB_RENEW_CONVICTIONS is set.
+func (x Trial) Bugs(t *testing.T) {
+	for _, bug := range x.Lab.System.Bugs {
+		t.Run(bug.Name, func(t *testing.T) {
+			t.Parallel()
+			if *medians > 0 {
+				x.median(t, bug)
+				return
+			}
+			if !x.convicted(t, bug) {
+				t.Errorf("not caught in %d seeds by any of %v; repeat with: lab run %s --bug %s --nemesis %s --seeds %[1]d",
+					bug.Seeds, bug.Refutes, x.Lab.Name, bug.Name, cmp.Or(bug.Nemesis, "all"))
+			}
+		})
+	}
+}
+
+// convicted reports whether one of the seeds from 1 to bug.Seeds catches the bug. A stored seed outside that range is
+// ignored, so one run proves as much as the whole search.
+func (x Trial) convicted(t *testing.T, bug nodes.Bug) bool {
+	tried := map[int]bool{}
+	catches := func(seed int) bool {
+		if seed < 1 || seed > bug.Seeds || tried[seed] {
+			return false
+		}
+		tried[seed] = true
+		violation := x.caught(t, bug, seed)
+		if violation != "" {
+			t.Log(violation)
+		}
+		return violation != ""
+	}
+	repeat := func(stored string) bool {
+		seed, err := strconv.Atoi(stored)
+		return err == nil && catches(seed)
+	}
+	search := func() (string, bool) {
+		for seed := 1; seed <= bug.Seeds; seed++ {
+			if catches(seed) {
+				return strconv.Itoa(seed), true
+			}
+		}
+		return "", false
+	}
+	return conviction.Find(t, storedSeeds, bug.Name, repeat, search)
+}
+
+// caught performs one run with a bug. It returns the violation that caught the bug, or "" if there is none.
+func (x Trial) caught(t *testing.T, bug nodes.Bug, seed int) string {
+	o := labs.Options{Seed: uint64(seed), Bug: bug.Name}
+	if bug.Nemesis != "" {
+		o.Nemesis = strings.Split(bug.Nemesis, ",")
+	}
+	run := x.Do(t, o)
+	blind := map[string]history.Result{}
+	if x.WithoutEvents && run.Verdict == history.Fail && bug.Unobservable == "" {
+		for _, j := range x.only(bug.Refutes).blind(run) {
+			blind[j.ID] = j.Result
+		}
+	}
+	for _, j := range run.Judged {
+		if result, judged := blind[j.ID]; judged && !j.Inside {
+			j.Result = result
+		}
+		counts := j.Tier == labs.TierGuarantee || j.Tier == labs.TierImplementation && bug.Unobservable != ""
+		if j.Verdict == history.Fail && counts && slices.Contains(bug.Refutes, j.ID) {
+			return fmt.Sprintf("seed %d, %s: %s", seed, j.ID, j.Reason)
+		}
+	}
+	return ""
+}
+
+// only returns a trial whose lab has only the guarantees with the given ids.
+func (x Trial) only(ids []string) Trial {
+	all := x.Lab.Guarantees
+	if all == nil {
+		return x
+	}
+	x.Lab.Guarantees = func(t nodes.Topology) []labs.Guarantee {
+		return slices.DeleteFunc(slices.Clone(all(t)), func(g labs.Guarantee) bool { return !slices.Contains(ids, g.ID) })
+	}
+	return x
+}
+
+// median logs the median number of seeds that it takes to catch a bug, over all starting seeds from which the bug was caught.
+func (x Trial) median(t *testing.T, bug nodes.Bug) {
+	var took []int
+	first := 0
+	for last, seed := 0, 1; seed <= *medians; seed++ {
+		if x.caught(t, bug, seed) != "" {
+			first = cmp.Or(first, seed)
+			for begin := last + 1; begin <= seed; begin++ {
+				took = append(took, seed-begin+1)
+			}
+			last = seed
+		}
+	}
+	if slices.Sort(took); len(took) == 0 {
+		t.Errorf("%s: not caught in %d seeds", bug.Name, *medians)
+		return
+	}
+	t.Logf("%s: a median of %d seeds catches it; the first failing seed is %d", bug.Name, took[len(took)/2], first)
+}
