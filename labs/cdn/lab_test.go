@@ -57,6 +57,7 @@ func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/cdn", map[string]string{
 		"replicated: a duplicate was answered from the session":   "publishes and purges have ids, and no sessions",
 		"replicated: a straggler was refused":                     "publishes and purges have ids, and no sessions",
+		"replicated: requests shared an entry":                    "it takes more concurrent writes than raft-entries-in-flight",
 		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
