@@ -16,7 +16,7 @@ import (
 	"faultlab/nodes"
 )
 
-var everyDesign = flag.Bool("every-design", false, "test branches and tracing with all designs, not with three")
+var everyDesign = flag.Bool("every-design", false, "test branches, tracing and other loads with all designs, not with three")
 
 // eachDesign calls f with a short run of some designs under all faults. Even seeds have faults at steps.
 func eachDesign(t *testing.T, f func(t *testing.T, lab labs.Lab, o labs.Options, run *labs.Run)) {

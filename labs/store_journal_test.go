@@ -16,6 +16,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 	"faultlab/labs/designs"
 	"faultlab/labs/testdata/register"
@@ -186,21 +187,24 @@ func TestStreamedHistoryShowsAnomalyThatSpansTheRun(t *testing.T) {
 	}
 }
 
-// LAB_PREFIX_SEEDS=N tests every design with N seeds and longer runs.
+// LAB_PREFIX_SEEDS=N tests every design with N seeds and longer runs. A rotation tests half of the designs, with one seed.
 func TestStreamedAndWholeHistoriesOfDesignsAgree(t *testing.T) {
 	all, length, rate, cuts := designs.Labs(), time.Minute, 0, 12
 	seeds, _ := strconv.Atoi(os.Getenv("LAB_PREFIX_SEEDS"))
 	if seeds == 0 {
 		all, length, rate, cuts, seeds = all[:3], 12*time.Second, 60, 3, 1
 	}
-	for _, lab := range all {
-		for seed := 1; seed <= seeds; seed++ {
+	for i, lab := range all {
+		for seed := range uint64(rotation.Size(seeds, 1)) {
+			seed += rotation.FirstSeed(len(all)) + uint64(rotation.Size(0, i))
 			t.Run(fmt.Sprintf("%s/%d", lab.Name, seed), func(t *testing.T) {
+				rotation.SkipUnlessDue(t, i, 2)
 				t.Parallel()
 				o := options("all")
-				o.Seed, o.Time, o.Rate = uint64(seed), length, rate
+				o.Seed, o.Time, o.Rate = seed, length, rate
 				if whole, _ := streamed(t, lab, o, cuts); whole.Verdict == history.Fail {
-					t.Errorf("the correct design fails: %v %s", whole.Violations(), whole.Reason)
+					t.Errorf("the correct design fails: %v %s\nrepeat with: lab run %s --seed %d --time %s --rate %d",
+						whole.Violations(), whole.Reason, lab.Name, seed, length, whole.Options.Rate)
 				}
 			})
 		}

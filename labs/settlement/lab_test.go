@@ -67,6 +67,10 @@ func TestGuaranteesHoldUnderEveryPlan(t *testing.T) {
 	if err != nil || len(plans) < 10 {
 		t.Fatal(plans, err)
 	}
+	seeds := uint64(2)
+	if testing.Short() {
+		seeds = 1
+	}
 	for _, path := range plans {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".yaml"), func(t *testing.T) {
 			t.Parallel()
@@ -78,7 +82,7 @@ func TestGuaranteesHoldUnderEveryPlan(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for seed := uint64(1); seed <= 2; seed++ {
+			for seed := uint64(1); seed <= seeds; seed++ {
 				run := trial.Do(t, labs.Options{Seed: seed, Plan: plan, Time: 35 * time.Second})
 				if run.Verdict != history.Pass { // so every fault took effect
 					t.Errorf("seed %d: %v %s", seed, run.Verdict, run.Reason)

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"faultlab/internal/rotation"
 )
 
 // This file compares the model with the kernel's ext4. A copy of a mounted image is the disk after a power loss.
@@ -396,6 +398,7 @@ func TestTheModelCanProduceEveryStateThatExt4Leaves(t *testing.T) {
 	}
 	x := mountExt4(t)
 	for seed := range uint64(seeds) {
+		seed += rotation.FirstSeed(seeds) - 1
 		calls := randomCalls(seed, 32)
 		// A sync call elsewhere on the machine can change the image while it is copied, so a mismatch must repeat.
 		if first := x.mismatch(calls); first != "" {
