@@ -171,7 +171,8 @@ func (p selfTestProgram) checkCrashes(ctx context.Context) error {
 	if r.ending.Cause != kernel.Panicked || !described {
 		return errors.New("lab does not get the message and the stack of a panic")
 	}
-	if r, err = p.run(ctx, "leak", 1, NoPreemption); err != nil {
+	r, err = p.run(ctx, "leak", 1, NoPreemption)
+	if err != nil {
 		return err
 	}
 	if r.ending.Cause != kernel.OutOfMemory {
