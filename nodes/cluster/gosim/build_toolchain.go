@@ -8,6 +8,7 @@ import (
 	"go/version"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 )
 
@@ -17,6 +18,9 @@ const (
 	newestRelease     = "go1.27.3"
 	supportedReleases = "Go 1.26 or 1.27"
 )
+
+// untestedGoVariable allows another release, if that release passes the self-test.
+const untestedGoVariable = "LAB_UNTESTED_GO"
 
 // A toolchain is the output of go env.
 type toolchain struct{ GOROOT, GOVERSION, GOMODCACHE, GOFLAGS, GOEXPERIMENT string }
@@ -31,7 +35,7 @@ func (b *builder) selectToolchain(ctx context.Context) (t toolchain, err error) 
 	if err := json.Unmarshal(out.Bytes(), &t); err != nil {
 		return t, machineErrorf("read the output of go env: %v", err)
 	}
-	if !t.supported() && !allowsUntestedGo() {
+	if allowed, _ := strconv.ParseBool(os.Getenv(untestedGoVariable)); !allowed && !t.supported() {
 		return t, machineErrorf("%v\nTo try your release after a self-test, set %s=1.",
 			t.unsupported("the simulator needs "+supportedReleases), untestedGoVariable)
 	}

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestAnUnsupportedGoIsRefusedWithTheFix(t *testing.T) {
@@ -47,7 +46,7 @@ func selectedToolchain(t *testing.T) toolchain {
 }
 
 // disguiseGo makes the selected toolchain report another release, and opts in to that release. The go command drops the
-// arguments that match the shell pattern ignored. lab starts without a record of any self-test.
+// arguments that match the shell pattern ignored.
 func disguiseGo(t *testing.T, release, ignored string) {
 	t.Helper()
 	actual, root := goEnv(t, "GOROOT"), t.TempDir()
@@ -66,8 +65,6 @@ func disguiseGo(t *testing.T, release, ignored string) {
 			t.Fatal(err)
 		}
 	}
-	t.Setenv("GOCACHE", goEnv(t, "GOCACHE")) // its default is below XDG_CACHE_HOME
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Setenv("PATH", links["bin"]+":"+os.Getenv("PATH"))
 	t.Setenv(untestedGoVariable, "1")
 }
@@ -80,24 +77,14 @@ func untestedTwin(t *testing.T) string {
 	return "go1.25.0"
 }
 
-func TestAnUntestedGoBuildsAfterOneSelfTest(t *testing.T) {
+func TestAnUntestedGoBuildsAfterTheSelfTest(t *testing.T) {
 	disguiseGo(t, untestedTwin(t), "nothing")
 	dir := module(t, serverAndClient)
-	selfTests := func() bool { return strings.Contains(mustBuild(t, dir, "-ldflags=-w", "./cmd/server"), "self-test") }
-	if !selfTests() {
-		t.Error("the first build ran no self-test")
+	if out := mustBuild(t, dir, "-ldflags=-w", "./cmd/server"); !strings.Contains(out, "self-test") {
+		t.Errorf("the build does not mention the self-test:\n%s", out)
 	}
 	if got := printedBy(t, dir, "server"); got != "hello none" {
 		t.Errorf("got %q", got)
-	}
-	if selfTests() {
-		t.Error("the second build repeated the self-test")
-	}
-	if err := os.Chtimes(filepath.Join(goEnv(t, "GOROOT"), "bin", "go"), time.Time{}, time.Unix(1, 0)); err != nil {
-		t.Fatal(err)
-	}
-	if !selfTests() {
-		t.Error("another go command ran no self-test")
 	}
 	t.Setenv(untestedGoVariable, "")
 	refused(t, dir, "./cmd/server", true, "set LAB_UNTESTED_GO=1")
@@ -108,7 +95,6 @@ func TestAnUntestedGoIsRefusedIfAtomicOperationsBypassTheOverlay(t *testing.T) {
 	dir := module(t, serverAndClient)
 	const cause = "fails lab's self-test\n(the scheduling points of atomic.LoadPointer take 0s instead of 50ns;"
 	refused(t, dir, "./cmd/server", true, cause)
-	// A failure is not recorded as a pass.
 	_, err := BuildTests(t.Context(), TestBuildOptions{BuildOptions: BuildOptions{Dir: dir}})
 	if err == nil || !strings.Contains(err.Error(), cause) {
 		t.Errorf("BuildTests returned %v", err)
@@ -145,7 +131,7 @@ func overlayTests() []string {
 		"TestTheKernelAgreesWithLinux",
 		"TestATestBinaryMarksFailuresAndMissingPrograms",
 		"TestABuildUsesTheSelectedToolchainUnchanged", "TestBuildTakesTheFlagsOfGoBuildAndDoesNoWorkTwice",
-		"TestAnUntestedGoBuildsAfterOneSelfTest", "TestAnUntestedGoIsRefusedIfAllocationsBypassTheOverlay",
+		"TestAnUntestedGoBuildsAfterTheSelfTest", "TestAnUntestedGoIsRefusedIfAllocationsBypassTheOverlay",
 	}
 }
 

@@ -18,6 +18,18 @@ import (
 // This file checks that the overlay works with a toolchain. A patch that fits the source has no effect if Go bypasses the
 // patched function, so the self-test runs a program and observes the effects.
 
+// requireSelfTest returns an error unless an untested toolchain passes the self-test.
+func (b *builder) requireSelfTest(ctx context.Context, t toolchain) error {
+	if err := Available(); err != nil {
+		return t.unsupported("the self-test for an untested release cannot run here\n(" + err.Error() + ")")
+	}
+	b.warn(t.GOVERSION + " is untested, so lab runs a self-test first")
+	if err := b.selfTest(ctx, t); err != nil {
+		return t.unsupported("it fails lab's self-test\n(" + err.Error() + ")")
+	}
+	return nil
+}
+
 // selfTest builds the program of package selftest with a toolchain, and runs it. The error describes the failed check.
 func (b *builder) selfTest(ctx context.Context, t toolchain) error {
 	path, err := b.buildSelfTest(ctx, t)
