@@ -101,6 +101,20 @@ func TestAnUntestedGoIsRefusedIfAtomicOperationsBypassTheOverlay(t *testing.T) {
 	}
 }
 
+func TestAnUntestedGoThatThePatchesDoNotFitGetsOneRefusal(t *testing.T) {
+	root := t.TempDir()
+	command := script(t, "go", `[ "$1" != env ] || echo '{"GOVERSION": "go1.99.0", "GOROOT": "`+root+`"}'`)
+	if err := os.Symlink(filepath.Dir(command), filepath.Join(root, "bin")); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", filepath.Dir(command))
+	t.Setenv(untestedGoVariable, "1")
+	err := Build(t.Context(), BuildOptions{})
+	if text := fmt.Sprint(err); !strings.Contains(text, "do not fit") || strings.Count(text, "Set GOTOOLCHAIN") != 1 {
+		t.Errorf("got %v", err)
+	}
+}
+
 // The toolchain claims to precede the specialized allocators, so lab hooks only mallocgc.
 func TestAnUntestedGoIsRefusedIfAllocationsBypassTheOverlay(t *testing.T) {
 	if version.Compare(selectedToolchain(t).language(), "go1.27") < 0 {

@@ -24,10 +24,11 @@ func (b *builder) requireSelfTest(ctx context.Context, t toolchain) error {
 		return t.unsupported("the self-test for an untested release cannot run here\n(" + err.Error() + ")")
 	}
 	b.warn(t.GOVERSION + " is untested, so lab runs a self-test first")
-	if err := b.selfTest(ctx, t); err != nil {
-		return t.unsupported("it fails lab's self-test\n(" + err.Error() + ")")
+	err := b.selfTest(ctx, t)
+	if failed, is := errors.AsType[*BuildError](err); err == nil || is && failed.Machine { // it already names the fix
+		return err
 	}
-	return nil
+	return t.unsupported("it fails lab's self-test\n(" + err.Error() + ")")
 }
 
 // selfTest builds the program of package selftest with a toolchain, and runs it. The error describes the failed check.
