@@ -38,7 +38,7 @@ func (run *Run) Judge(lab Lab) {
 			continue
 		}
 		why := excess
-		afterFailedFault := judgesSafety && g.isSafety()
+		afterFailedFault := judgesSafety && g.Safety()
 		if judgesRecovery && g.Recovery || afterFailedFault {
 			why = ""
 		}

@@ -50,7 +50,7 @@ func (run *Run) withDoubt(g Guarantee, r history.Result) history.Result {
 	if r.Verdict != history.Fail {
 		return r
 	}
-	safety, evident := g.isSafety(), run.evidentAt(Judged{g, r})
+	safety, evident := g.Safety(), run.evidentAt(Judged{g, r})
 	doubt := run.doubt(func(c nodes.UnsupportedCall) bool {
 		if safety {
 			return c.Critical && c.At <= evident

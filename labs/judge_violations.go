@@ -53,8 +53,8 @@ func (g Guarantee) vagueness() int {
 
 func (j Judged) violated() bool { return j.Failed() && j.Tier != TierAdvisory }
 
-// isSafety reports whether the guarantee is about safety, which a slow machine cannot violate.
-func (g Guarantee) isSafety() bool { return g.rank()%2 == 0 && !g.Liveness && !g.Recovery }
+// Safety reports whether the guarantee is about safety, which a slow machine cannot violate.
+func (g Guarantee) Safety() bool { return g.rank()%2 == 0 && !g.Liveness && !g.Recovery }
 
 // rank returns the sort key of a violated guarantee: safety sorts before availability and recovery. In every lab, ids
 // that start with A, D or R are about availability or recovery.
