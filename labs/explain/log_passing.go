@@ -1,17 +1,14 @@
 package explain
 
 import (
-	"context"
-	"sync"
 	"time"
 
 	"faultlab/labs"
 )
 
 // passingLogs collects the patterns of the log lines of replays, to find the lines that only failing runs have. The zero
-// value is empty. It is safe for concurrent use, and the order of the runs has no effect.
+// value is empty.
 type passingLogs struct {
-	mutex           sync.Mutex
 	passing, failed patternCounts
 	sizes           []runSize // of the passing runs
 }
@@ -40,8 +37,6 @@ type patternCounts struct {
 
 // add notes the log lines of a replay that was made with Options.LogPatterns. id is that of the explained violation.
 func (p *passingLogs) add(run *labs.Run, id string) {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
 	counts := &p.passing
 	switch {
 	case run.LogPatterns == nil || run.Stopped:
@@ -61,31 +56,16 @@ func (p *passingLogs) add(run *labs.Run, id string) {
 	}
 }
 
-// attempt is [labs.Attempt], and adds the run.
-func (p *passingLogs) attempt(ctx context.Context, lab labs.Lab, o labs.Options, id string) (has bool, err error) {
-	o.LogPatterns = true
-	run, err := labs.AttemptRun(ctx, lab, o, id)
-	if err != nil {
-		return false, err
-	}
-	p.add(run, id)
-	return run.Has(id), nil
-}
-
 // count returns the number of passing runs. p may be nil.
 func (p *passingLogs) count() int {
 	if p == nil {
 		return 0
 	}
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
 	return p.passing.runs
 }
 
 // countAtLeast returns the number of passing runs that were at least as long as a run, and had at least as many faults.
 func (p *passingLogs) countAtLeast(run *labs.Run) (n int) {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
 	least := sizeOf(run)
 	for _, size := range p.sizes {
 		if size.time >= least.time && size.faults >= least.faults {
@@ -97,7 +77,5 @@ func (p *passingLogs) countAtLeast(run *labs.Run) (n int) {
 
 // compare reports whether no passing run has logged a pattern, and whether at least half of the failing runs have.
 func (p *passingLogs) compare(pattern uint64) (unique, typical bool) {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
 	return p.passing.with[pattern] == 0, 2*p.failed.with[pattern] >= p.failed.runs
 }

@@ -77,18 +77,21 @@ func (r *replayer) again(run *labs.Run) labs.Options {
 // attempt executes the runs in parallel, and reports which of them have the violation. The parameter "work" is the cost
 // of each run to the budget.
 func (r *replayer) attempt(work time.Duration, runs ...labs.Options) ([]bool, error) {
-	do := func(ctx context.Context, o labs.Options) (bool, error) {
-		return r.passing.attempt(ctx, r.lab, o, r.x.Violation.ID)
+	id := r.x.Violation.ID
+	do := func(ctx context.Context, o labs.Options) (*labs.Run, error) {
+		return labs.AttemptRun(ctx, r.lab, o, id)
 	}
 	var failed []bool
-	var first error // later runs still count, so that r.passing does not depend on their timing
-	for _, wait := range pool.Start(r.ctx, len(runs), slices.Values(runs), do) {
-		has, err := wait()
-		failed = append(failed, has)
-		first = cmp.Or(first, err)
+	for _, wait := range pool.Start(r.ctx, pool.Jobs(r.ctx)-1, slices.Values(runs), do) {
+		run, err := wait()
+		if err != nil {
+			return nil, err
+		}
+		r.passing.add(run, id)
+		failed = append(failed, run.Has(id))
 		r.advance(work)
 	}
-	return failed, cmp.Or(r.ctx.Err(), first)
+	return failed, r.ctx.Err()
 }
 
 // A fork is a way to continue the explained run with fresh randomness.
