@@ -144,7 +144,7 @@ func (c *confirmation) compare(saved, run *labs.Run) string {
 
 // savedOnContainers reports whether the regression runs on containers even without --on.
 func (r *regressionRun) savedOnContainers(lab labs.Lab) bool {
-	own, _ := r.flags(nil) // options reports the error
+	own, _ := r.flags("", nil) // options reports the error
 	if own.Given("on") {
 		return own.On == onDocker
 	}

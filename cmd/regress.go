@@ -96,18 +96,9 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	if err != nil {
 		return err
 	}
-	overrides := map[string]string{}
-	if f.bug != "" {
-		overrides["bug"] = f.bug
-	}
-	if f.bin != "" {
-		overrides["bin"] = f.bin
-	}
+	overrides := withoutEmpty(map[string]string{"bug": f.bug, "bin": f.bin, "on": f.on})
 	if err := checkConfirmFlag(f.on); err != nil {
 		return err
-	}
-	if f.on != "" {
-		overrides["on"] = onDocker
 	}
 	if f.note && f.on != "" {
 		return usage.Errorf("--note cannot be combined with --on: a file records the result of its own runtime")
@@ -210,6 +201,12 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 		return silentExit{skipCommit}
 	}
 	return verdictError(verdict)
+}
+
+// withoutEmpty removes the flags that have no value, and returns the map.
+func withoutEmpty(flags map[string]string) map[string]string {
+	maps.DeleteFunc(flags, func(_, value string) bool { return value == "" })
+	return flags
 }
 
 // overridesFor returns the flag overrides for r: those common to all regressions, plus --set if r uses a compose file.

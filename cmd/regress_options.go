@@ -94,8 +94,8 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
 	return r, nil
 }
 
-// flags returns the flags of lab run that the file gives. The flags in overrides take precedence.
-func (r *regressionRun) flags(overrides map[string]string) (f runFlags, err error) {
+// flags returns the flags of lab run that the file at the path name gives. The flags in overrides take precedence.
+func (r *regressionRun) flags(name string, overrides map[string]string) (f runFlags, err error) {
 	f = runFlags{Spec: runspec.Default(), compose: r.system}
 	f.Args = r.Args
 	f.Knobs = labs.KnobsDefault // a file names all of its knobs, and files from before there were knobs have none
@@ -113,6 +113,7 @@ func (r *regressionRun) flags(overrides map[string]string) (f runFlags, err erro
 	if err != nil {
 		return f, usage.Errorf("run: %w", err)
 	}
+	f.Files, f.Workload = r.ComposePaths(name), regression.ResolveWorkload(name, f.Workload)
 	return f, nil
 }
 
@@ -133,7 +134,7 @@ func (r *regressionRun) options(a *app, name string,
 			return fail(err)
 		}
 	}
-	if f, err = r.flags(overrides); err != nil {
+	if f, err = r.flags(name, overrides); err != nil {
 		return fail(err)
 	}
 	if !f.Given("time") {
@@ -165,15 +166,13 @@ func (r *regressionRun) loadCompose(ctx context.Context, a *app, name string, ov
 	if err := permitCommand("the regression", r.Args, f.hostAccess); err != nil {
 		return err
 	}
-	flags, err := r.flags(overrides)
+	flags, err := r.flags(name, overrides)
 	if err != nil {
 		return err
 	}
 	if flags.savedDate, err = r.SavedDate(); err != nil {
 		return err
 	}
-	flags.Files = r.ComposePaths(name)
-	flags.Workload = regression.ResolveWorkload(name, flags.Workload)
 	flags.HostAccess, flags.output.Quiet = f.hostAccess, f.output.Quiet
 	_, err = a.composeLab(ctx, &flags)
 	r.system = flags.compose

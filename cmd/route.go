@@ -1,8 +1,8 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
-	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -39,9 +39,10 @@ type linuxNeeds struct {
 // A router finds the needs of one command.
 type router struct {
 	*app
-	flags  *pflag.FlagSet
-	always bool        // see docker.ContainerEnv
-	needs  *linuxNeeds // nil if the command runs on this system
+	flags      *pflag.FlagSet
+	hostAccess bool
+	always     bool        // see docker.ContainerEnv
+	needs      *linuxNeeds // nil if the command runs on this system
 }
 
 // routeToLinux makes the commands that may need Linux run in a container when they do. line has the arguments of the
@@ -61,9 +62,8 @@ func (a *app) routeToLinux(root *cobra.Command, line []string) {
 				return err
 			}
 			r := &router{app: a, flags: c.Flags(), always: always}
-			if dash := c.ArgsLenAtDash(); routes && name == "run" && dash > 0 {
-				inspect(r, c.Context(), args[:dash])
-			} else if routes {
+			r.hostAccess = r.value(hostAccessFlag) == "true"
+			if routes {
 				inspect(r, c.Context(), args)
 			}
 			if r.needs == nil {
@@ -94,19 +94,6 @@ func (r *router) value(name string) string {
 	return ""
 }
 
-// given is like value, but returns "" for a flag that has its default.
-func (r *router) given(name string) string {
-	if !r.flags.Changed(name) {
-		return ""
-	}
-	return r.value(name)
-}
-
-func (r *router) list(name string) (items runspec.List) {
-	_ = items.Set(r.value(name)) // it accepts any text
-	return items
-}
-
 // add records that the command needs Linux, and these things.
 func (r *router) add(n compose.Needs) {
 	if r.needs == nil {
@@ -120,16 +107,17 @@ func (r *router) add(n compose.Needs) {
 	}
 }
 
-func (r *router) addCompose(ctx context.Context, paths []string, o compose.Options) {
-	set, err := variables(r.list("set"))
-	if err != nil {
+// addSubject records the needs of the system under test that a Spec describes.
+func (r *router) addSubject(ctx context.Context, s runspec.Spec) {
+	if len(s.Files) == 0 {
+		r.addProgram(s.Bin, s.On)
 		return
 	}
-	o.Set = maps.Collect(maps.All(o.Set))
-	maps.Copy(o.Set, set)
-	o.AllowHostAccess = r.value(hostAccessFlag) == "true"
-	if n, err := compose.SimulationNeeds(ctx, paths, o); err == nil && n != nil {
-		r.add(*n)
+	s.HostAccess = r.hostAccess
+	if o, err := (&runFlags{Spec: s}).composeOptions(); err == nil {
+		if n, err := compose.SimulationNeeds(ctx, s.Files, o); err == nil && n != nil {
+			r.add(*n)
+		}
 	}
 }
 
@@ -162,20 +150,22 @@ func (r *router) addProgram(bin, on string) {
 }
 
 func (r *router) inspectRun(ctx context.Context, args []string) {
-	switch on := r.given("on"); {
-	case r.given("workers") != "": // the container has no network
-	case r.isCompose(args[0]):
-		r.addCompose(ctx, args, compose.Options{Profiles: r.list("profile"), Simulated: on == onSim, Automatic: on == ""})
-	default:
-		r.addProgram(r.value("bin"), on)
+	s := runspec.Bound(r.flags)
+	if r.isCompose(args[0]) {
+		s.Files, s.Args = splitAtDash(r.flags, args)
+	}
+	if r.value("workers") == "" { // the container has no network
+		r.addSubject(ctx, s)
 	}
 }
 
-func (r *router) inspectTest(context.Context, []string) { r.addProgram(r.value("bin"), r.given("on")) }
+func (r *router) inspectTest(ctx context.Context, _ []string) {
+	r.addSubject(ctx, runspec.Bound(r.flags))
+}
 
 func (r *router) inspectSavedRun(ctx context.Context, args []string) {
 	dir, err := store.Store{Dir: r.value("store")}.Find(args)
-	if err != nil || r.given("on") != "" { // --on selects containers
+	if err != nil || r.value("on") != "" { // --on selects containers
 		return
 	}
 	if failed, err := failedRunOfSet(dir); err == nil {
@@ -185,25 +175,19 @@ func (r *router) inspectSavedRun(ctx context.Context, args []string) {
 	if err != nil {
 		return
 	}
-	switch o := saved.Options; {
-	case saved.Traits().Services:
-		paths, with := composeSourceHere(lab)
-		with.Simulated, with.Set = with.Simulated && o.On != onDocker, o.Settings.Map()
-		r.addCompose(ctx, paths, with)
-	case saved.Traits().Stdio:
-		r.addProgram(docker.HostPath(o.Program[0]), o.On)
-	default:
-		r.addProgram("", o.On)
-	}
+	s := runspec.Of(lab, saved.Options)
+	s.Files, _ = composeSourceHere(lab)
+	s.Bin = docker.HostPath(s.Bin)
+	_ = s.Parse("on", cmp.Or(s.On, onSim))          // the saved runtime counts as given
+	_ = (*runspec.List)(&s.Set).Set(r.value("set")) // both accept any text
+	r.addSubject(ctx, s)
 	if r.needs == nil {
 		return
 	}
 	path, _ := filepath.Abs(dir) // runInContainer reports a missing working directory
 	r.needs.folders = append(r.needs.folders, path)
 	if r.keyboard != nil && !store.IsOwn(dir) && !store.IsOwnAs(dir, docker.ContainerPath(path)) {
-		r.needs.confirm = func() error {
-			return r.confirmPrograms(ctx, dir, saved, lab, r.value(hostAccessFlag) == "true", false)
-		}
+		r.needs.confirm = func() error { return r.confirmPrograms(ctx, dir, saved, lab, r.hostAccess, false) }
 	}
 }
 
@@ -218,37 +202,21 @@ func composeSourceHere(lab labs.Lab) ([]string, compose.Options) {
 
 func (r *router) inspectRegressions(ctx context.Context, args []string) {
 	names, err := regression.Find(args)
-	if err != nil || r.given("on") != "" {
+	if err != nil || r.value("on") != "" {
 		return
 	}
-	overrides := map[string]string{}
-	if bin := r.value("bin"); bin != "" {
-		overrides["bin"] = bin
-	}
+	overrides := withoutEmpty(map[string]string{"bin": r.value("bin"), "set": r.value("set")})
 	for _, name := range names {
 		file, err := regression.Read(name)
 		if err != nil {
 			continue
 		}
 		if file.Lab == regression.GoTestLab {
-			if o, err := r.goTestOptions(name, &regressionRun{File: file}, r.value(hostAccessFlag) == "true"); err == nil {
+			if o, err := r.goTestOptions(name, &regressionRun{File: file}, r.hostAccess); err == nil {
 				r.addGoTests(o.Flags)
 			}
-			continue
-		}
-		f, err := (&regressionRun{File: file}).flags(overrides)
-		if err != nil {
-			continue
-		}
-		on := ""
-		if f.Given("on") {
-			on = f.On
-		}
-		if len(file.Compose) == 0 {
-			r.addProgram(f.Bin, on)
-		} else if o, err := composeOptions(f.Spec); err == nil {
-			o.Simulated, o.Automatic = on == onSim, on == ""
-			r.addCompose(ctx, file.ComposePaths(name), o)
+		} else if f, err := (&regressionRun{File: file}).flags(name, overrides); err == nil {
+			r.addSubject(ctx, f.Spec)
 		}
 	}
 }

@@ -26,6 +26,8 @@ func TestOnlyCommandsThatNeedLinuxNeedDocker(t *testing.T) {
 	for name, text := range map[string]string{
 		"compose.yaml": simulated, "broken.yaml": "services: 3\n", "server/main.go": "package main\n", "node.py": "",
 		"regress/a.yaml": "format: 1\nlab: compose-a\ncompose: [../compose.yaml]\n",
+		"regress/c.yaml": "format: 1\nlab: compose-a\ncompose: [../variable.yaml]\n",
+		"variable.yaml":  strings.Replace(simulated, "./server", `"${SERVER:?}"`, 1),
 		"regress/b.yaml": "format: 1\nlab: go-test\npromise: TestA\npackage: ../server\n",
 	} {
 		if os.MkdirAll(filepath.Dir(name), 0o777) != nil || os.WriteFile(name, []byte(text), 0o777) != nil {
@@ -44,7 +46,10 @@ func TestOnlyCommandsThatNeedLinuxNeedDocker(t *testing.T) {
 		"test -w echo --bin node.py": true, "regress regress/a.yaml": true, "regress regress/b.yaml": true,
 		"go test ./... -v": true, "go test --seeds 0": false,
 		"run broken.yaml": false, "run echo --bin absent --on sim": false, "replay": false, "list": false,
-		"go test --help": false,
+		"go test --help": false, "run compose.yaml -- true": true, "run compose.yaml --on docker": false,
+		"run compose.yaml --timeout 0s": false,
+		"regress regress/c.yaml":        false, "regress regress/c.yaml --set SERVER=./server": true,
+		"run variable.yaml": false, "run variable.yaml --set SERVER=./server": true,
 	} {
 		status, out := run(line)
 		if strings.HasPrefix(out, refusal) != routed || routed && status != Cannot {

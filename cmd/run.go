@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/output"
@@ -126,12 +127,10 @@ func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, 
 		if c.Flags().Changed("stage") {
 			return labs.Lab{}, usage.Errorf("--stage is for the course projects; a compose file has no stages")
 		}
-		f.Files = args
-		if dash := c.ArgsLenAtDash(); dash == len(args) {
+		if c.ArgsLenAtDash() == len(args) {
 			return labs.Lab{}, usage.Errorf("no command follows --")
-		} else if dash > 0 {
-			f.Files, f.Args = args[:dash], args[dash:]
 		}
+		f.Files, f.Args = splitAtDash(c.Flags(), args)
 		if why := splitListHint(c); why != "" && len(f.Files) > 1 {
 			return labs.Lab{}, usage.Errorf("%q is one argument too many%s", f.Files[1], why)
 		}
@@ -152,6 +151,14 @@ func (a *app) labToRun(c *cobra.Command, args []string, f *runFlags) (labs.Lab, 
 	}
 	f.Args = args[1:]
 	return lab, nil
+}
+
+// splitAtDash returns the arguments before and after "--".
+func splitAtDash(flags *pflag.FlagSet, args []string) (before, after []string) {
+	if dash := flags.ArgsLenAtDash(); dash > 0 {
+		return args[:dash], args[dash:]
+	}
+	return args, nil
 }
 
 func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {

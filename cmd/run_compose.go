@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -12,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/cmd/internal/phrase"
-	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
@@ -65,26 +65,10 @@ func composeFolders() (folders []string) {
 
 // composeLab checks the flags of a run of compose files, loads the files, and returns their lab.
 func (a *app) composeLab(ctx context.Context, f *runFlags) (labs.Lab, error) {
-	for _, not := range notForCompose {
-		if f.Given(not.flag) {
-			return labs.Lab{}, usage.Errorf("--%s does not apply to a compose file: %s", not.flag, not.why)
-		}
-	}
-	if f.Given("on") && f.On != onDocker && f.On != onSim {
-		return labs.Lab{}, usage.Errorf("--on %s: a compose file runs on docker or on sim", f.On)
-	}
-	o, err := composeOptions(f.Spec)
+	o, err := f.composeOptions()
 	if err != nil {
 		return labs.Lab{}, err
 	}
-	if err := f.forCommand(); err != nil {
-		return labs.Lab{}, err
-	}
-	o.Clients, o.Command = max(f.Clients, 0), f.Args
-	o.PlanOnly = f.print
-	o.SavedDate = f.savedDate
-	o.Automatic = !f.Given("on")
-	o.Simulated = !o.Automatic && f.On == onSim
 	if f.compose, err = a.loadCompose(ctx, f.Files, o, f.output.Quiet); err != nil {
 		return labs.Lab{}, err
 	}
@@ -92,13 +76,25 @@ func (a *app) composeLab(ctx context.Context, f *runFlags) (labs.Lab, error) {
 }
 
 // composeOptions validates the flags, and returns the options for loading a compose file.
-func composeOptions(f runspec.Spec) (o compose.Options, err error) {
+func (f *runFlags) composeOptions() (o compose.Options, err error) {
+	for _, not := range notForCompose {
+		if f.Given(not.flag) {
+			return o, usage.Errorf("--%s does not apply to a compose file: %s", not.flag, not.why)
+		}
+	}
+	if f.Given("on") && f.On != onDocker && f.On != onSim {
+		return o, usage.Errorf("--on %s: a compose file runs on docker or on sim", f.On)
+	}
 	if t := f.Timeout; f.Given("timeout") && (t < time.Millisecond || t > maxTimeout) {
 		return o, usage.Errorf("--timeout %s: it must be between 1ms and %s", t, phrase.Duration(maxTimeout))
 	}
-	o = compose.Options{Workload: f.Workload, Timeout: f.Timeout, Profiles: f.Profiles, AllowHostAccess: f.HostAccess}
+	o = compose.Options{
+		Workload: f.Workload, Timeout: f.Timeout, Profiles: f.Profiles, AllowHostAccess: f.HostAccess,
+		Clients: max(f.Clients, 0), Command: f.Args, PlanOnly: f.print, SavedDate: f.savedDate,
+		Automatic: !f.Given("on"), Simulated: f.Given("on") && f.On == onSim,
+	}
 	o.Set, err = variables(f.Set)
-	return o, err
+	return o, cmp.Or(err, f.forCommand())
 }
 
 // forCommand validates the flags and fills in defaults for a run whose workload is a command given after "--". Without

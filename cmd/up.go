@@ -150,11 +150,12 @@ func (a *app) loadUp(ctx context.Context, f *upFlags) (*composeSystem, labs.Opti
 	if err := o.Validate(); err != nil {
 		return nil, o, usage.Errorf("--%w", err)
 	}
-	with, err := composeOptions(f.Spec)
+	with, err := (&runFlags{Spec: f.Spec}).composeOptions()
 	if err != nil {
 		return nil, o, err
 	}
-	if with.Interactive = true; with.Workload == "none" {
+	with.Interactive, with.Automatic = true, false
+	if with.Workload == "none" {
 		with.Workload, with.Manual = "", true
 	}
 	system, err := a.loadCompose(ctx, f.Files, with, f.output.Quiet)

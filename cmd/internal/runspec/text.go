@@ -43,6 +43,9 @@ func (s *Spec) Bind(flags *pflag.FlagSet, names ...string) {
 	}
 }
 
+// Bound returns the Spec that [Spec.Bind] has bound to the flag --on, as it was parsed.
+func Bound(flags *pflag.FlagSet) Spec { return *flags.Lookup("on").Value.(flag).spec }
+
 // Given reports whether a flag or [Spec.Parse] has set the named field.
 func (s Spec) Given(name string) bool { return slices.Contains(s.given, name) }
 
