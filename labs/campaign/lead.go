@@ -381,7 +381,11 @@ func (l *Leader) count(ctx context.Context, msg jetstream.Msg) error {
 	switch {
 	case r.Error != "":
 		msg.Ack()
-		return fmt.Errorf("worker %s: %s", r.Worker, r.Error)
+		err := fmt.Errorf("worker %s: %s", r.Worker, r.Error)
+		if r.Sum != nil { // its failures are reported but not recorded, so a resumed campaign repeats the batch
+			err = errors.Join(err, l.add(&r))
+		}
+		return err
 	case r.Number < 0:
 		if err := l.smallest(ctx, &r); err != nil {
 			return err

@@ -80,14 +80,15 @@ func (s *search) add(n int, b *guidance.Batch) {
 // ready reports whether the results that guide batch n have arrived.
 func (s *search) ready(n int) bool { return !s.guided || guidedBy(n) < len(s.parents) }
 
-// Do runs the seeds of a batch with the options that all runs share. keep is as in [labs.DoSet].
+// Do runs the seeds of a batch with the options that all runs share. keep is as in [labs.DoSet]. If an error
+// follows a failed run, the result has the runs before the error.
 func (t Task) Do(ctx context.Context, lab labs.Lab, o labs.Options, keep func(*labs.Run) (string, error)) (Result, error) {
 	batch := &guidance.Batch{Parents: t.Parents, Turns: t.Turns}
 	o.Seed, o.Brief = t.Seed, true
 	o.Set.Cover = true
 	o.Set.Offset = t.Offset
 	set, err := labs.DoSet(guidance.WithBatch(ctx, batch), lab, o, t.Seeds, keep, nil)
-	if err != nil {
+	if set == nil {
 		return Result{}, err
 	}
 	batch.Parents = nil
@@ -96,7 +97,7 @@ func (t Task) Do(ctx context.Context, lab labs.Lab, o labs.Options, keep func(*l
 		batch.Found[i].Pairs = run.Pairs[:min(len(run.Pairs), room)]
 		room -= len(batch.Found[i].Pairs)
 	}
-	return Result{Sum: set.Sum, Search: batch}, nil
+	return Result{Sum: set.Sum, Search: batch}, err
 }
 
 // cover saves the code coverage of all runs. Workers send one bit per block. The positions of the blocks could exceed

@@ -2,11 +2,14 @@ package campaign
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -82,5 +85,37 @@ func TestParentsDoNotDependOnArrivalOrder(t *testing.T) {
 		if got := fmt.Sprint(s.parents); got != "[[] [[0]] [[0]] [[0] [2]]]" {
 			t.Errorf("order %v: parents %s", order, got)
 		}
+	}
+}
+
+func TestBatchWithAnErrorReportsItsEarlierFailuresAndIsRepeated(t *testing.T) {
+	url, lab := serve(t, &server.Options{}).ClientURL(), register.Lab()
+	var repaired atomic.Bool
+	o := labs.Options{Time: 3 * time.Second, Nemesis: []string{"none"}}
+	o.Start = func(s nodes.Spec) (labs.Cluster, error) {
+		if s.Seed == 3 && !repaired.Load() {
+			return nil, errors.New("the disk is full")
+		}
+		if s.Seed == 2 {
+			return nil, &nodes.Broken{Node: s.Topology.Members[0].ID, What: "it crashed"}
+		}
+		return sim.Start(s)
+	}
+	do := func(ctx context.Context, task Task) (Result, error) {
+		if task.Number < 0 {
+			return Result{}, nil
+		}
+		return task.Do(ctx, lab, o, nil)
+	}
+	go Work(t.Context(), connect(t, url), "w", "", do, func(string) {})
+	c, dir := &Campaign{ID: "c", Nemesis: "none", Seed: 1, Seeds: 4, Portion: 4}, t.TempDir()
+	err := (&Leader{Dir: dir, Campaign: c}).Lead(t.Context(), connect(t, url))
+	if err == nil || !strings.Contains(err.Error(), "the disk is full") || c.Runs != 2 || c.Failed != 1 {
+		t.Errorf("%d of %d runs failed; error %v", c.Failed, c.Runs, err)
+	}
+	repaired.Store(true)
+	err = (&Leader{Dir: dir, Campaign: c}).Lead(t.Context(), connect(t, url))
+	if err != nil || c.Runs != 4 || c.Failed != 1 {
+		t.Errorf("after resuming, %d of %d runs failed; error %v", c.Failed, c.Runs, err)
 	}
 }
