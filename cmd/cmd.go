@@ -194,7 +194,10 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 		}
 		return usage.Errorf("%s (lab %s --help lists the flags)", err, commandName(c))
 	})
-	root.PersistentPreRun = func(c *cobra.Command, _ []string) { chooseStore(c) }
+	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
+		chooseStore(c)
+		return a.providePool(c)
+	}
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) { a.help(c) })
 	root.CompletionOptions.HiddenDefaultCmd = false
 	root.Version = versionText()

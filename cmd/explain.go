@@ -74,6 +74,7 @@ build in which the bug is fixed.`,
 	flags.BoolVar(&out.Quiet, "quiet", false, "print no progress, and the result in one line")
 	flags.BoolVar(&f.json, "json", false, "print the explanation as one JSON object")
 	flags.StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
+	jobsFlag(c, new(int))
 	addHostAccessFlag(c, &f.hostAccess)
 	return c
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -27,7 +26,6 @@ type gradeFlags struct {
 	submission []string
 	all        string
 	to         string
-	jobs       int
 	student    string
 	key        string
 	public     bool
@@ -54,6 +52,8 @@ Isolation needs Linux and root, as in a container; --trust turns it off. Secret 
 from a key and, unless the assignment has same-seeds, the student's name.
 The key is in the file that --key names, or in ` + gradeKeyEnv + `.
 
+With --all, --jobs is the number of submissions that are graded at a time; they share the CPUs.
+
 The exit status is 0 whatever the points are. Any other status means that the grader failed and
 gave no grade. With --check, the status is 1 if the assignment has a warning or the solution misses
 a point.`,
@@ -75,7 +75,7 @@ a point.`,
 	flags.StringVar(&f.all, "all", "",
 		"grade every submission in this `folder`, or in a zip file from Moodle, Canvas or Gradescope")
 	flags.StringVar(&f.to, "to", "grades", "with --all, the `folder` for the gradebook and a page for each student")
-	flags.IntVar(&f.jobs, "jobs", max(1, runtime.NumCPU()), "with --all, how many submissions are graded at a time")
+	jobsFlag(c, new(int))
 	flags.StringVar(&f.student, "student", "",
 		"the `name` from which secret seeds are derived, or Gradescope's submission_metadata.json")
 	flags.StringVar(&f.key, "key", "", "the `file` with the key of secret seeds")
@@ -145,9 +145,6 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 		return usage.Errorf("%s: %w", path, err)
 	}
 	m.lab = m.assignment.Restricted(m.lab)
-	if f.jobs < 1 {
-		return usage.Errorf("--jobs %d: it must be at least 1", f.jobs)
-	}
 	if f.check {
 		for _, name := range []string{"all", "format", "key", "public", "student", "warm"} {
 			if c.Flags().Changed(name) {

@@ -13,6 +13,7 @@ import (
 	"runtime"
 
 	"faultlab/cmd/internal/grading"
+	"faultlab/internal/pool"
 	"faultlab/labs/grade"
 )
 
@@ -23,7 +24,7 @@ func (m *grader) gradeClass(ctx context.Context) error {
 		return err
 	}
 	class := &grading.Class{
-		Assignment: m.assignment, Lab: m.lab, Source: m.all, Dir: m.to, Jobs: m.jobs, Version: versionID(),
+		Assignment: m.assignment, Lab: m.lab, Source: m.all, Dir: m.to, Version: versionID(),
 		Rules: rules, Command: m.childCommand, InterruptedStatus: Unknown, Progress: m.out, Warnings: m.err,
 	}
 	if m.quiet {
@@ -77,7 +78,7 @@ func (m *grader) childCommand(ctx context.Context, s grade.Submission, jsonPath,
 		args = append(args, "--trust")
 	}
 	c := exec.CommandContext(ctx, self, args...)
-	processors := max(1, runtime.GOMAXPROCS(0)/m.jobs)
+	processors := max(1, runtime.GOMAXPROCS(0)/pool.Jobs(ctx))
 	c.Env = append(os.Environ(), gradeKeyEnv+"="+string(m.secret), fmt.Sprint("GOMAXPROCS=", processors))
 	return c, nil
 }

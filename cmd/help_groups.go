@@ -60,12 +60,12 @@ var flagGroups = map[string][]group{
 		{"Output", "pictures format quiet verbose"},
 	},
 	"explain": {
-		{"Analysis", "check budget no-shrink no-certainty"},
+		{"Analysis", "check budget no-shrink no-certainty jobs"},
 		{"Compose files", "allow-host-access"},
 		{"Output", "store json quiet verbose"},
 	},
 	"shrink": {
-		{"Shrinking", "check attempts"},
+		{"Shrinking", "check attempts jobs"},
 		{"Saving a regression", "save budget"},
 		{"Compose files", "allow-host-access"},
 		{"Output", "store format quiet verbose"},
@@ -78,7 +78,7 @@ var flagGroups = map[string][]group{
 	},
 	"regress": {
 		{"System under test", "on bin bug set allow-host-access"},
-		{"Checks", "check bisect"},
+		{"Running", "check bisect jobs"},
 		{"Updating the files", "measure budget note"},
 		{"Output", "store format quiet"},
 	},

@@ -33,6 +33,7 @@ type regressFlags struct {
 	note     bool
 	bisect   bool
 	measure  bool
+	jobs     int
 	budget   budgetFlag
 	store    store.Store
 	output   output.Writer
@@ -84,6 +85,7 @@ A file with the field "open: REASON" is expected to fail, so the failures that i
 		"run of a file (default: 10m on real time and for simulated Go programs, otherwise 2m)")
 	flags.BoolVar(&f.bisect, "bisect", false, "for git bisect run: exit with 125 (skip this commit) instead of 2")
 	flags.StringVar(&f.store.Dir, "store", defaultStore, "the `folder` for saved runs")
+	jobsFlag(c, &f.jobs)
 	confirmFlag(c, &f.on)
 	overrideSettingsFlag(c, &f.set)
 	addHostAccessFlag(c, &f.hostAccess)
@@ -250,6 +252,8 @@ func (a *app) checkedRegression(ctx context.Context, name string, overrides map[
 		if err != nil {
 			return err
 		}
+		serial := map[string]bool{"--jobs": o.Real && f.jobs > 1}
+		r.warnings = append(r.warnings, ignored("runs in real time would disturb each other", serial)...)
 		if _, err := preflight(lab, o); err != nil {
 			return named(err)
 		}

@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -176,6 +177,7 @@ func (a *app) goTestOptions(name string, r *regressionRun, hostAccess bool) (o g
 func (a *app) runGoRegression(ctx context.Context, name string, r *regressionRun,
 	f *regressFlags) (result regression.Result, err error) {
 	started, o := time.Now(), *r.goTest
+	o.Jobs = cmp.Or(f.jobs, o.Jobs)
 	result = r.newResult(name, a.commandLine("regress", name))
 	defer func() { result.Took = time.Since(started) }()
 	if _, err := os.Stat(o.Dir); err != nil {

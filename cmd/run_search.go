@@ -18,12 +18,8 @@ type searchFlags struct {
 	known []string // regression files and their folders
 }
 
-// maxJobs is the limit of --jobs.
-const maxJobs = 1024
-
 func (f *searchFlags) flags(c *cobra.Command) {
-	c.Flags().IntVar(&f.jobs, "jobs", 0,
-		"simulate `N` seeds at a time; the results do not depend on it (default: the number of CPUs)")
+	jobsFlag(c, &f.jobs)
 	c.Flags().StringArrayVar(&f.known, "known", nil,
 		"list the failures of the open regressions in this file or `folder` as known, and fail only on new ones")
 }
@@ -31,13 +27,10 @@ func (f *searchFlags) flags(c *cobra.Command) {
 // apply validates the flags, and stores them in o.
 func (f searchFlags) apply(c *cobra.Command, lab labs.Lab, o *labs.Options) error {
 	switch {
-	case !c.Flags().Changed("jobs"):
-	case f.jobs < 1 || f.jobs > maxJobs:
-		return usage.Errorf("--jobs %d: it must be from 1 to %d", f.jobs, maxJobs)
-	case c.Flags().Changed("workers"):
+	case f.jobs > 0 && c.Flags().Changed("workers"):
 		return usage.Errorf("--jobs cannot be used with --workers: each worker uses its own CPUs")
 	case f.jobs > 1 && o.Real:
-		return usage.Errorf("--jobs %d needs the simulator: runs in real time would disturb each other", f.jobs)
+		return errRealTimeJobs(f.jobs)
 	}
 	o.Set.Jobs = f.jobs
 	return interruptible(c.Context(), func() (err error) {

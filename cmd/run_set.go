@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -17,13 +16,14 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/runspec"
 	"faultlab/cmd/internal/store"
+	"faultlab/internal/pool"
 	"faultlab/labs"
 )
 
 // doSet performs a multi-seed run, saves the runs that --keep selects, and prints the results.
 func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlags, st store.Store,
 	known store.Covered) error {
-	ended, stop := memory.Pace(cmp.Or(o.Set.Jobs, runtime.GOMAXPROCS(0)), heapGrowth(lab, o))
+	ended, stop := memory.Pace(pool.Jobs(ctx), heapGrowth(lab, o))
 	defer stop()
 	bar := &startProgress{bar: a.runBar(f.output.Quiet, o)}
 	var first store.KeepFirst
@@ -39,12 +39,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 	}
 	o.Brief = f.keep != "all"
 	o.Set.Cover, o.Set.FailFast = true, f.failFast
-	o.Fits = new(memory.Meter).Fits
-	o.Throttled = func(jobs int) {
-		bar.above(func() {
-			fmt.Fprintf(a.err, "lab: memory is running out; continuing with %s at a time\n", phrase.Count(jobs, "run"))
-		})
-	}
+	o.Fits, o.Throttled = new(memory.Meter).Fits, a.throttled
 	if f.parsedPart != nil {
 		o.Set.Offset = int(o.Seed - f.parsedPart.Seed)
 	}

@@ -23,6 +23,7 @@ type shrinkFlags struct {
 	save       string
 	check      []string
 	attempts   int
+	jobs       int
 	limited    bool // --attempts was given
 	budget     budgetFlag
 	hostAccess bool
@@ -40,7 +41,7 @@ long as its most basic violation remains; --check ID picks another violation. Th
 run folder. RUN is a run folder; the default is the last run.
 
 shrink ends when no single fault can be removed, or after --attempts runs with the smallest so far.
-In the simulator it tries candidates on all processors. On processes and containers each attempt
+In the simulator it tries --jobs candidates at a time. On processes and containers each attempt
 starts fresh nodes and takes real time.
 
 --save also writes a regression file for lab regress. If few seeds hit the bug, it first searches
@@ -70,6 +71,7 @@ in which the bug is fixed.`,
 			labs.Traits{}.ShrinkAttempts(), simulatedGo.ShrinkAttempts(), labs.ShrinkRuns))
 	c.Flags().Var(&f.budget, "budget", "with --save: the estimated CPU `time` for raising and measuring the hit rate, "+
 		"and for each later run of the file; 0 skips both (default: 0 on real time, 10m for simulated Go programs, otherwise 2m)")
+	jobsFlag(c, &f.jobs)
 	addHostAccessFlag(c, &f.hostAccess)
 	verboseOutputFlags(c, &out)
 	checkFlag(c, &f.check, "as in the saved run")
@@ -103,6 +105,9 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 		return usage.Errorf("nothing failed in %s, so there is nothing to shrink", dir)
 	}
 	exact := saved.Traits().Deterministic
+	if !exact && f.jobs > 1 {
+		return errRealTimeJobs(f.jobs)
+	}
 	if !exact && !saved.Traits().Services && f.save != "" && !f.limited {
 		out.Say("the run used real time, so it is saved without shrinking; give --attempts to shrink it first")
 		unshrunk = true

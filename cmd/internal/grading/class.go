@@ -35,7 +35,6 @@ type Class struct {
 	Lab        labs.Lab
 	Source     string // the folder or zip file with the submissions
 	Dir        string // the folder for the gradebook and the students' pages
-	Jobs       int    // how many submissions are graded at a time; at least 1
 	Version    string // of lab
 
 	// Rules is a hash of all inputs of a grade other than the submission. A grade that is saved in Dir is reused if the
@@ -160,7 +159,7 @@ func (c *Class) gradeAll(ctx context.Context, all []grade.Submission) ([]*record
 		return c.gradeInChild(ctx, r.submission, r)
 	}
 	records, i := make([]*record, len(all)), 0
-	for _, wait := range pool.Start(pool.WithJobs(ctx, c.Jobs), len(all), pending, do) {
+	for _, wait := range pool.Start(ctx, len(all), pending, do) {
 		r, err := wait()
 		if err == nil && r != nil {
 			records[i] = r

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"testing"
 
+	"faultlab/internal/pool"
 	"faultlab/labs/grade"
 	"faultlab/labs/testdata/register"
 )
@@ -28,7 +29,7 @@ func TestAClassGradesAgainOnlyWhatChangedOrFailed(t *testing.T) {
 	}
 	var graded []string
 	c := &Class{
-		Assignment: &grade.Assignment{}, Lab: register.Lab(), Source: "class", Dir: "grades", Jobs: 1,
+		Assignment: &grade.Assignment{}, Lab: register.Lab(), Source: "class", Dir: "grades",
 		Progress: io.Discard, Warnings: io.Discard,
 		Command: func(ctx context.Context, s grade.Submission, jsonPath, _ string) (*exec.Cmd, error) {
 			graded = append(graded, s.Student)
@@ -38,7 +39,7 @@ func TestAClassGradesAgainOnlyWhatChangedOrFailed(t *testing.T) {
 	expect := func(ok bool, students ...string) {
 		t.Helper()
 		graded = nil
-		if err := c.Grade(t.Context()); (err == nil) != ok || !slices.Equal(graded, students) {
+		if err := c.Grade(pool.WithJobs(t.Context(), 1)); (err == nil) != ok || !slices.Equal(graded, students) {
 			t.Fatalf("graded %v, want %v; error %v", graded, students, err)
 		}
 	}
