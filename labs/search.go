@@ -59,7 +59,7 @@ type runner struct {
 	count    int // 0: until the time is over
 	keep     func(*Run) (folder string, err error)
 	search   *guidedSearch
-	finished *progress
+	finished progress
 }
 
 // doSet performs the number of runs given by count. If count is 0, it keeps starting runs until the second context
@@ -75,7 +75,8 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if own.Jobs > 0 || own.Fits != nil {
 		ctx = pool.With(ctx, own)
 	}
-	r := &runner{lab: lab, o: o, count: count, keep: keep, search: newGuidedSearch(ctx, o), finished: newProgress()}
+	r := &runner{lab: lab, o: o, count: count, keep: keep, search: newGuidedSearch(ctx, o)}
+	r.finished.changed.L = &r.finished.mu
 	set := &Set{Format: Format, Lab: lab.Name, On: o.On, Bug: o.Bug, Image: o.Image, Seed: o.Seed, Seeds: count, Runs: []Line{}}
 	shared, err := o.shared(lab)
 	if err != nil {
@@ -160,13 +161,12 @@ func (s *Set) describe(lab Lab, run *Run) []Guarantee {
 	return guarantees
 }
 
-// pending yields the runs in order. It ends when the set has stopped or, after the first run, when begin has ended.
+// pending yields the runs in order. After the first run, it ends once begin has ended.
 func (r *runner) pending(ctx, begin context.Context) iter.Seq[pendingRun] {
 	return func(yield func(pendingRun) bool) {
 		started, open := 0, true
 		send := func(vary []uint64, planned bool) bool {
-			_, open = r.finished.await(0)
-			open = open && (started == 0 || begin.Err() == nil)
+			open = started == 0 || begin.Err() == nil
 			if open {
 				r.search.begin(vary)
 				open = yield(pendingRun{i: started, vary: vary, planned: planned})
@@ -175,7 +175,7 @@ func (r *runner) pending(ctx, begin context.Context) iter.Seq[pendingRun] {
 			return open
 		}
 		first := func(vary []uint64) bool { return send(vary, vary != nil) }
-		if err := planFirst(r.lab, r.o, r.count, r.finished, first); err != nil && open {
+		if err := planFirst(r.lab, r.o, r.count, &r.finished, first); err != nil && open {
 			yield(pendingRun{i: started, err: err})
 			return
 		}
@@ -221,12 +221,6 @@ type progress struct {
 	changed sync.Cond
 	lines   []Line
 	stopped bool
-}
-
-func newProgress() *progress {
-	p := &progress{}
-	p.changed.L = &p.mu
-	return p
 }
 
 // update publishes the summaries of the runs that have finished so far. If stopped is true, no more will follow.

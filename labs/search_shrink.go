@@ -19,7 +19,6 @@ const ShrinkRuns = 300
 // A shrinkPolicy limits the effort of shrinking.
 type shrinkPolicy struct {
 	Seeds    int           // per candidate; a smaller run takes another course, so it may miss the violation by chance
-	Serial   bool          // one attempt at a time; the result does not depend on it
 	Attempts int           // in total
 	Budget   time.Duration // no attempt starts after this much [Run.Work]; 0 is no limit
 	Replayed bool          // the run to shrink is a fresh replay, and counts as the first attempt
@@ -29,7 +28,7 @@ type shrinkPolicy struct {
 func (t Traits) shrinkPolicy() shrinkPolicy {
 	switch {
 	case !t.Deterministic:
-		return shrinkPolicy{Seeds: 2, Serial: true, Attempts: 12}
+		return shrinkPolicy{Seeds: 2, Attempts: 12}
 	case t.Costly():
 		return shrinkPolicy{Seeds: 3, Attempts: 100}
 	}
@@ -42,7 +41,7 @@ func (t Traits) ShrinkAttempts() int { return t.shrinkPolicy().Attempts }
 // shrink does the work of [ShrinkTo] and of the other presets.
 func (p shrinkPolicy) shrink(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error),
 	tried func(r *Run, smaller bool)) (*Run, error) {
-	if p.Serial {
+	if !run.Traits().Deterministic { // the attempts would disturb each other
 		ctx = pool.WithJobs(ctx, 1)
 	}
 	s := &shrinker{
@@ -79,9 +78,7 @@ func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Clus
 // run so far.
 func ShrinkTo(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error),
 	tried func(r *Run, smaller bool)) (*Run, error) {
-	p := run.Traits().shrinkPolicy()
-	p.Serial = true
-	return p.shrink(ctx, lab, run, id, start, tried)
+	return run.Traits().shrinkPolicy().shrink(pool.WithJobs(ctx, 1), lab, run, id, start, tried)
 }
 
 // ShrinkWithin is like [ShrinkTo], but starts no attempt once the budget is used up; see [Run.Work].

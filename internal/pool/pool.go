@@ -9,7 +9,6 @@ import (
 	"iter"
 	"runtime"
 	"sync"
-	"sync/atomic"
 )
 
 // A Pool limits the tasks in progress. Its exported fields must not change once it is in use.
@@ -21,18 +20,23 @@ type Pool struct {
 	// Throttled, if not nil, is called with the new number of parallel runs each time that Fits lowers it.
 	Throttled func(jobs int)
 
-	tasks atomic.Int64 // the index of the latest task, from 1
-	admission
+	slots   chan struct{} // has an element for each tenant, and for each slot that lack of memory has closed
+	mu      sync.Mutex
+	tenants []*tenant // in the order of their starts
 }
 
-// The keys of a context's *Pool, and of the index of its task.
+// A context has its *Pool under poolKey. The context of a task also has it under taskKey.
 type (
 	poolKey struct{}
 	taskKey struct{}
 )
 
-// With returns a context in which [Start] uses p.
-func With(ctx context.Context, p *Pool) context.Context { return context.WithValue(ctx, poolKey{}, p) }
+// With returns a context in which [Start] uses p, which must be new.
+func With(ctx context.Context, p *Pool) context.Context {
+	ctx = context.WithValue(ctx, poolKey{}, p)
+	p.slots = make(chan struct{}, Jobs(ctx))
+	return ctx
+}
 
 // WithJobs returns a context with the same memory guard and that number of jobs. For 0 it returns ctx.
 func WithJobs(ctx context.Context, jobs int) context.Context {
@@ -61,13 +65,17 @@ func of(ctx context.Context) *Pool {
 func Start[T, R any](ctx context.Context, ahead int, tasks iter.Seq[T],
 	do func(context.Context, T) (R, error)) iter.Seq2[T, func() (R, error)] {
 	return func(yield func(T, func() (R, error)) bool) {
-		ctx, cancel := context.WithCancel(ctx)
+		ctx, cancel := context.WithCancel(context.WithValue(ctx, taskKey{}, of(ctx)))
 		var all sync.WaitGroup
 		defer all.Wait()
 		defer cancel()
-		running, unread := make(semaphore, Jobs(ctx)), make(semaphore, Jobs(ctx)+ahead)
-		reserve := func() bool { return unread.acquire(ctx) && running.acquire(ctx) }
-		started := make(chan *call[T, R], cap(unread))
+		running, unread := make(chan struct{}, Jobs(ctx)), make(chan struct{}, Jobs(ctx)+ahead)
+		reserve := func() bool { return acquire(ctx, unread) && acquire(ctx, running) }
+		type call struct {
+			task T
+			wait func() (R, error)
+		}
+		started := make(chan call, cap(unread))
 		all.Go(func() { of(ctx).watch(ctx) })
 		all.Go(func() {
 			defer close(started)
@@ -78,14 +86,14 @@ func Start[T, R any](ctx context.Context, ahead int, tasks iter.Seq[T],
 				if ctx.Err() != nil {
 					return
 				}
-				c := &call[T, R]{task: task, done: make(chan struct{})}
-				own := context.WithValue(ctx, taskKey{}, of(ctx).tasks.Add(1))
+				var result R
+				var err error
+				done := make(chan struct{})
 				all.Go(func() {
-					defer running.release()
-					defer close(c.done)
-					c.result, c.err = do(own, task)
+					defer func() { close(done); <-running }()
+					result, err = do(ctx, task)
 				})
-				started <- c
+				started <- call{task, func() (R, error) { <-done; return result, err }}
 				if !reserve() {
 					return
 				}
@@ -95,33 +103,16 @@ func Start[T, R any](ctx context.Context, ahead int, tasks iter.Seq[T],
 			if !yield(c.task, c.wait) {
 				return
 			}
-			unread.release()
+			<-unread
 		}
 	}
 }
 
-// A call is a task that has started.
-type call[T, R any] struct {
-	task   T
-	done   chan struct{}
-	result R
-	err    error
-}
-
-func (c *call[T, R]) wait() (R, error) {
-	<-c.done
-	return c.result, c.err
-}
-
-type semaphore chan struct{}
-
-// acquire waits for a free slot. It returns false if ctx has ended.
-func (s semaphore) acquire(ctx context.Context) bool {
+// acquire waits for a free slot of a semaphore. It returns false if ctx has ended.
+func acquire(ctx context.Context, semaphore chan<- struct{}) bool {
 	select {
-	case s <- struct{}{}:
+	case semaphore <- struct{}{}:
 	case <-ctx.Done():
 	}
 	return ctx.Err() == nil
 }
-
-func (s semaphore) release() { <-s }

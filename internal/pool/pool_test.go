@@ -169,6 +169,7 @@ func TestOnlyARunThatIsAloneLearnsOfTheLackOfMemory(t *testing.T) {
 		p := &Pool{Jobs: 2, Fits: func(float64) error { return full }}
 		var got []error
 		do := func(ctx context.Context, i int) (int, error) {
+			time.Sleep(time.Duration(i) * time.Millisecond) // the second run starts last
 			return Guard(ctx, func(ctx context.Context) (int, error) {
 				if i == 1 {
 					return i, new(gauge).hold(ctx, time.Second)

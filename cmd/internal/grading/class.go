@@ -152,14 +152,8 @@ func (c *Class) gradeAll(ctx context.Context, all []grade.Submission) ([]*record
 			}
 		}
 	}
-	do := func(ctx context.Context, r *record) (*record, error) {
-		if r.Grade != nil {
-			return r, nil
-		}
-		return c.gradeInChild(ctx, r.submission, r)
-	}
 	records, i := make([]*record, len(all)), 0
-	for _, wait := range pool.Start(ctx, len(all), pending, do) {
+	for _, wait := range pool.Start(ctx, len(all), pending, c.gradeInChild) {
 		r, err := wait()
 		if err == nil && r != nil {
 			records[i] = r
@@ -256,8 +250,11 @@ func (c *Class) hash(s grade.Submission) (string, error) {
 
 // gradeInChild grades one submission in a child process. Points earned so far count even if the process has to be
 // killed. gradeInChild returns nil if ctx ends first.
-func (c *Class) gradeInChild(ctx context.Context, s grade.Submission, blank *record) (*record, error) {
-	r := &record{Of: blank.Of, submission: s, file: blank.file}
+func (c *Class) gradeInChild(ctx context.Context, r *record) (*record, error) {
+	if r.Grade != nil { // an earlier call has saved it
+		return r, nil
+	}
+	s := r.submission
 	result := c.path(r, ".part")
 	defer os.Remove(result)
 	limit := c.Assignment.Budget + time.Minute
