@@ -129,8 +129,6 @@ const (
 	// program uses.
 	stepsPerSecond = 20_000_000
 	maxReplyBytes  = 128 << 20
-	// cancelGrace is how long a cancelled run may take to end.
-	cancelGrace = 15 * time.Second
 	// tries is the number of attempts for a run of real processes, if the machine is too busy for them.
 	tries = 3
 )
@@ -252,12 +250,13 @@ func runOnce(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.Run, 
 // runEach performs a run for each seed, in parallel unless alone is true. It hands the runs to the callback take in seed
 // order, until the callback returns true or ctx ends. It returns the number of runs handed over, which is the same on
 // every machine that does not run out of time.
-func runEach(ctx context.Context, alone bool, seeds []seed, do runFunc, take func(int, *labs.Run) (enough bool)) (int, error) {
+func runEach(ctx context.Context, alone bool, seeds []seed, do func(context.Context, seed) (*labs.Run, error),
+	take func(int, *labs.Run) (enough bool)) (int, error) {
 	ahead, handed := len(seeds), 0
 	if alone {
 		ctx, ahead = pool.WithJobs(ctx, 1), 0
 	}
-	for _, wait := range pool.Start(ctx, ahead, slices.Values(seeds), do.orAbandon) {
+	for _, wait := range pool.Start(ctx, ahead, slices.Values(seeds), do) {
 		run, err := wait()
 		if ctx.Err() != nil {
 			break
@@ -271,30 +270,6 @@ func runEach(ctx context.Context, alone bool, seeds []seed, do runFunc, take fun
 		}
 	}
 	return handed, nil
-}
-
-// A runFunc performs the run of one seed.
-type runFunc func(context.Context, seed) (*labs.Run, error)
-
-// orAbandon calls do, but stops waiting for it [cancelGrace] after ctx has ended. A submission may cause that.
-func (do runFunc) orAbandon(ctx context.Context, s seed) (*labs.Run, error) {
-	var run *labs.Run
-	var err error
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		run, err = do(ctx, s)
-	}()
-	select {
-	case <-ended:
-	case <-ctx.Done():
-	}
-	select {
-	case <-ended:
-		return run, err
-	case <-time.After(cancelGrace):
-		return nil, ctx.Err()
-	}
 }
 
 // optionsError reports whether the error of a run is due to invalid or unsupported options, and returns its message if so.
