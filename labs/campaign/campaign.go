@@ -146,6 +146,7 @@ func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every 
 			msg.InProgress()
 		}
 	}()
+	subject, id := resultPrefix+t.Campaign, fmt.Sprintf("%s/%d", t.Campaign, t.Number)
 	var r Result
 	if meta, err := msg.Metadata(); err == nil && meta.NumDelivered > deathsMax {
 		r.Error = fmt.Sprintf("seeds %d to %d: %d workers in a row died on this task; they may have run out of memory",
@@ -163,6 +164,7 @@ func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every 
 		switch {
 		case r.Error != "":
 			say(t.Campaign + ": " + r.Error)
+			id += fmt.Sprint("/", began.UnixNano()) // or the server would drop the result of a resumed campaign
 		case t.Number < 0:
 			say(fmt.Sprintf("%s: shrank seed %d in %s", t.Campaign, t.Seed, time.Since(began).Round(time.Millisecond)))
 		default:
@@ -171,7 +173,6 @@ func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every 
 	}
 	r.Number, r.Promise, r.Worker = t.Number, t.Promise, name
 	r.Signature = t.Signature
-	subject, id := resultPrefix+t.Campaign, fmt.Sprintf("%s/%d", t.Campaign, t.Number)
 	err := publish(ctx, js, subject, id, r)
 	if permanent(err) { // such as a result above the stream's size limit, which the leader would await forever
 		say(t.Campaign + ": " + err.Error())

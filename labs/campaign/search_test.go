@@ -109,12 +109,16 @@ func TestBatchWithAnErrorReportsItsEarlierFailuresAndIsRepeated(t *testing.T) {
 	}
 	go Work(t.Context(), connect(t, url), "w", "", do, func(string) {})
 	c, dir := &Campaign{ID: "c", Nemesis: "none", Seed: 1, Seeds: 4, Portion: 4}, t.TempDir()
-	err := (&Leader{Dir: dir, Campaign: c}).Lead(t.Context(), connect(t, url))
+	conn := connect(t, url)
+	err := (&Leader{Dir: dir, Campaign: c}).Lead(t.Context(), conn)
+	conn.Close()
 	if err == nil || !strings.Contains(err.Error(), "the disk is full") || c.Runs != 2 || c.Failed != 1 {
 		t.Errorf("%d of %d runs failed; error %v", c.Failed, c.Runs, err)
 	}
 	repaired.Store(true)
-	err = (&Leader{Dir: dir, Campaign: c}).Lead(t.Context(), connect(t, url))
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Second) // less than the server's window for duplicates
+	defer cancel()
+	err = (&Leader{Dir: dir, Campaign: c}).Lead(ctx, connect(t, url))
 	if err != nil || c.Runs != 4 || c.Failed != 1 {
 		t.Errorf("after resuming, %d of %d runs failed; error %v", c.Failed, c.Runs, err)
 	}
