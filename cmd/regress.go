@@ -60,7 +60,9 @@ power follows from the hit rate in the file. --measure renews that rate, on a bu
 
 The exit status is 1 if a regression fails, and 2 if one tests nothing or its failure is doubted.
 A file with the field "open: REASON" is expected to fail, so the failures that it lists under
-"signature" do not count. Any other failure does.`,
+"signature" do not count. Any other failure does. Without "signature", an open file of a Go test
+excuses every failure of that test. Any other open file then excuses a run that violates its
+"promise", or crashes if it has none, unless the run has a graver violation.`,
 		Example: `  lab shrink --save regress/lost-ack
   lab regress regress/
   lab regress regress/ --set sync=yes
