@@ -15,8 +15,8 @@ import (
 )
 
 // TestSearchFindsTheTextbookBugs runs the benchmark on this build: the search must find each bug that is not set aside,
-// and no violation in its correct version. A search ends at its first hit, so the large budget costs nothing. It is
-// many times the mean cost of the hardest bug, so a miss means that the search has become worse.
+// and no violation in its correct version. A search ends at its first hit, so the large budget costs nothing. Each
+// bug normally needs less than a tenth of it, so a miss means that the search has become worse.
 func TestSearchFindsTheTextbookBugs(t *testing.T) {
 	if os.Getenv("LAB_BUGBENCH") == "" {
 		t.Skip("LAB_BUGBENCH is not set: make test-bugbench")

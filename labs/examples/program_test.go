@@ -178,7 +178,8 @@ func (lab *process) expect(status int) string {
 	if got := lab.ProcessState.ExitCode(); got != status {
 		lab.project.Fatalf("%s: exit status %d, want %d\n%s", strings.Join(lab.Args, " "), got, status, &lab.output)
 	}
-	lab.project.Logf("lab %s\n%s", strings.Join(lab.Args[1:], " "), &lab.output)
+	cpu := lab.ProcessState.UserTime() + lab.ProcessState.SystemTime()
+	lab.project.Logf("lab %s (%.1f CPU-s)\n%s", strings.Join(lab.Args[1:], " "), cpu.Seconds(), &lab.output)
 	return strings.Join(strings.Fields(lab.output.String()), " ")
 }
 
