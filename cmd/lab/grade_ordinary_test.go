@@ -6,14 +6,17 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"faultlab/cmd"
+	"faultlab/internal/rotation"
 	"faultlab/labs/course"
 	"faultlab/labs/grade"
 	"faultlab/nodes/cluster/gosim"
@@ -101,14 +104,16 @@ func TestCourseGradesJavaAndRust(t *testing.T) {
 	}
 	java, rust := read(t, "cmd/lab/testdata/languages/Main.java"), read(t, "cmd/lab/testdata/languages/main.rs")
 	const manifest = "[package]\nname = \"ids\"\nversion = \"0.1.0\"\nedition = \"2021\"\n"
-	for tool, files := range map[string]map[string]string{
+	submissions := map[string]map[string]string{
 		"javac": {"s/Main.java": java},
 		"rustc": {"s/main.rs": rust},
 		"cargo": {"s/src/main.rs": rust, "s/Cargo.toml": manifest},
-	} {
+	}
+	for turn, tool := range slices.Sorted(maps.Keys(submissions)) {
 		t.Run(tool, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turn, len(submissions))
 			needOrdinary(t, tool)
-			x := newTeacher(t, files)
+			x := newTeacher(t, submissions[tool])
 			x.write("a.yaml", courseAssignment("lab: unique-ids\ndisk-model: strict\ntime: 5s\n"+
 				"tasks: [{name: power, nemesis: power-loss, points: {U1: 1}}]"))
 			if g, text := x.gradeOf("s"); g.Points != 1 {

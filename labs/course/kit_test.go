@@ -1,6 +1,7 @@
 package course_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -13,6 +14,8 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/conviction"
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 	"faultlab/labs/course"
 	"faultlab/labs/grade"
@@ -251,32 +254,36 @@ func TestTheGoKitReplicatesAndExplainsFailures(t *testing.T) {
 }
 
 // TestKit runs both consensus variants under all faults, and checks that it would find bugs in them. It takes minutes.
+// In a rotation, the Go kit gets two fresh seeds, and the runs of the Python kit in real time take turns.
 func TestKit(t *testing.T) {
 	if os.Getenv("LAB_PROJECTS") == "" {
 		t.Skip("make test-projects runs this test")
 	}
 	more, _ := strconv.Atoi(os.Getenv("LAB_SEEDS"))
-	seeds := uint64(24 + more)
+	fixedSeeds := uint64(24 + more)
+	first, seeds := rotation.Size(0, rotation.FirstSeed(2)), rotation.Size(fixedSeeds, 2)
 	runOf := func(seed uint64) kitRun {
 		sizes := [][]int{{3}, {3, 3}, {3}, {5, 1}}
 		faults := []string{"all", "partition,power-loss", "partition,kill,pause,loss,duplicate,reorder,slow,clock"}
 		return kitRun{sizes: sizes[seed%4], nemesis: faults[seed%3], seconds: 30, seed: seed}
 	}
-	for _, consensus := range []string{course.ConsensusLibrary, course.ConsensusService} {
+	for turn, consensus := range []string{course.ConsensusLibrary, course.ConsensusService} {
 		t.Run("go/"+consensus, func(t *testing.T) {
 			t.Parallel()
 			p := kitProgram(t, ".go", consensus)
-			for seed := range seeds {
-				runOf(seed).wantPass(t, p)
+			for i := range seeds {
+				runOf(first+i).wantPass(t, p)
 			}
 		})
 		t.Run("python/"+consensus, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turn, rotation.Cycle)
 			p := kitProgram(t, ".py", consensus)
 			kitRun{sizes: []int{3, 3}, nemesis: "partition,kill", seconds: 20, seed: 1}.wantPass(t, p)
 			kitRun{sizes: []int{5, 1}, nemesis: "pause,restart-all,loss,duplicate,reorder", seconds: 20, seed: 2}.wantPass(t, p)
 		})
 	}
 	t.Run("python/failures", func(t *testing.T) {
+		rotation.SkipUnlessDue(t, 2, rotation.Cycle)
 		p := kitProgram(t, ".py", course.ConsensusLibrary)
 		for bug, want := range map[string]string{"panics": "raised ValueError('applied twice')", "blocks": "has been blocked for 5 s"} {
 			kitRun{sizes: []int{1}, nemesis: "none", seconds: 10, bug: bug}.wantFailure(t, p, want)
@@ -300,14 +307,15 @@ func TestKit(t *testing.T) {
 		return k
 	}
 	t.Run("python/unstable", func(t *testing.T) {
+		rotation.SkipUnlessDue(t, 3, rotation.Cycle)
 		k := kitRun{sizes: []int{3}, nemesis: "partition,kill,loss,reorder", seconds: 20, seed: 3, only: "K1"}
 		k.wantPass(t, kitProgram(t, ".py", course.ConsensusLibrary, unstable[".py"]...))
 	})
 	t.Run("go/unstable", func(t *testing.T) {
 		t.Parallel()
 		p := kitProgram(t, ".go", course.ConsensusLibrary, unstable[".go"]...)
-		for seed := range seeds {
-			unstableRunOf(seed).wantPass(t, p)
+		for i := range seeds {
+			unstableRunOf(first+i).wantPass(t, p)
 		}
 	})
 	for name, c := range map[string]change{
@@ -321,13 +329,26 @@ func TestKit(t *testing.T) {
 		t.Run("mutant/"+name, func(t *testing.T) {
 			t.Parallel()
 			p := kitProgram(t, ".go", course.ConsensusLibrary, append(slices.Clone(unstable[".go"]), c)...)
-			for seed := range seeds {
-				if got := unstableRunOf(seed).failures(t, p); got != "" {
-					t.Logf("seed %d: %s", seed, got)
-					return
-				}
+			shows := func(seed uint64) bool {
+				got := unstableRunOf(seed).failures(t, p)
+				t.Logf("seed %d: %s", seed, cmp.Or(got, "no failure"))
+				return got != ""
 			}
-			t.Error("no run found the bug")
+			repeat := func(stored string) bool {
+				seed, err := strconv.ParseUint(stored, 10, 64)
+				return err == nil && shows(seed)
+			}
+			search := func() (string, bool) {
+				for seed := range fixedSeeds {
+					if shows(seed) {
+						return fmt.Sprint(seed), true
+					}
+				}
+				return "", false
+			}
+			if !conviction.Find(t, convictions, "kit/"+name, repeat, search) {
+				t.Error("no run found the bug")
+			}
 		})
 	}
 }

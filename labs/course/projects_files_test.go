@@ -19,6 +19,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 	"faultlab/labs/course"
 	"faultlab/labs/designs"
@@ -167,13 +168,19 @@ func TestStudentsGetNoRaftUnlessTheTeacherSuppliesIt(t *testing.T) {
 	}
 }
 
-// The long test grades all stages. This one keeps the path from a course to a grade working in every CI run.
-func TestLastStagesEarnFullPointsWithOneSeed(t *testing.T) {
+// The case of multi-master keeps the path from a course to a grade working in every CI run.
+func TestProjectsLastStagesEarnFullPointsWithOneSeed(t *testing.T) {
+	turns := 0
 	for _, s := range projectStages(t, course.ConsensusLibrary) {
 		if s.number() != "5" && s.name != "4-snapshots" {
 			continue
 		}
+		turns++
 		t.Run(s.design, func(t *testing.T) {
+			if s.design != "multi-master" && os.Getenv("LAB_PROJECTS") == "" {
+				t.Skip("make test-projects runs this test")
+			}
+			rotation.SkipUnlessDue(t, turns, 4)
 			t.Parallel()
 			g := s.grader(t, "go")
 			for i := range g.Tasks {

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 	"faultlab/labs/course"
 	"faultlab/labs/designs"
@@ -180,16 +181,28 @@ func wantFullPoints(t *testing.T, g *grade.Grader, p grade.Program) {
 	}
 }
 
-// wantExpectedLosses checks that a wrong solution earns and misses what its README says.
-func wantExpectedLosses(t *testing.T, g *grade.Grader, dir string) {
+// An expectation is the grade that the README of a wrong solution announces.
+type expectation struct {
+	least, most float64  // points
+	misses      []string // guarantees, of which it misses at least one
+}
+
+func expectationOf(t *testing.T, dir string) expectation {
 	t.Helper()
 	readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	expected := regexp.MustCompile(`earn (\d+) to (\d+) points, and miss (.*)\.`).FindStringSubmatch(string(readme))
-	least, _ := strconv.ParseFloat(expected[1], 64)
-	most, _ := strconv.ParseFloat(expected[2], 64)
+	match := regexp.MustCompile(`earn (\d+) to (\d+) points, and miss (.*)\.`).FindStringSubmatch(string(readme))
+	least, _ := strconv.ParseFloat(match[1], 64)
+	most, _ := strconv.ParseFloat(match[2], 64)
+	return expectation{least, most, strings.Split(match[3], " or ")}
+}
+
+// wantExpectedLosses checks that a wrong solution earns and misses what its README says.
+func wantExpectedLosses(t *testing.T, g *grade.Grader, dir string) {
+	t.Helper()
+	want := expectationOf(t, dir)
 	g.Show.Secret = grade.ShowPoints
 	points, lost := losses(t, g, goProgram(t, dir))
 	t.Logf("%v points; it loses %q", points, slices.Sorted(maps.Keys(lost)))
@@ -202,44 +215,77 @@ func wantExpectedLosses(t *testing.T, g *grade.Grader, dir string) {
 			missed = append(missed, strings.Split(m[1], " and ")...)
 		}
 	}
-	listed := func(id string) bool { return slices.Contains(strings.Split(expected[3], " or "), id) }
-	if points < least || points > most || !slices.ContainsFunc(missed, listed) {
-		t.Errorf("it earns %v points and misses %v, but should %s", points, missed, expected[0])
+	listed := func(id string) bool { return slices.Contains(want.misses, id) }
+	if points < want.least || points > want.most || !slices.ContainsFunc(missed, listed) {
+		t.Errorf("it earns %v points and misses %v, want %+v", points, missed, want)
 	}
 }
 
 // TestProjects grades the starters, reference solutions and wrong solutions of all projects. It takes about an hour.
-// LAB_KEY selects other secret seeds.
+// LAB_KEY selects other secret seeds. A rotation grades a tenth of the programs, and tests the others with single runs.
 func TestProjects(t *testing.T) {
 	if os.Getenv("LAB_PROJECTS") == "" {
 		t.Skip("make test-projects runs this test")
 	}
-	withService := projectStages(t, course.ConsensusService)
-	for i, s := range projectStages(t, course.ConsensusLibrary) {
-		run := func(kind string, f func(t *testing.T)) {
-			t.Run(path.Join(s.design, s.number(), kind), func(t *testing.T) {
-				t.Parallel()
-				f(t)
+	// Programs of one kind get consecutive turns, so that each rotation grades about as many of each kind.
+	turns := 0
+	run := func(s projectStage, kind string, f func(t *testing.T, turn int)) {
+		turn := turns
+		turns++
+		t.Run(path.Join(s.design, s.number(), kind), func(t *testing.T) {
+			t.Parallel()
+			f(t, turn)
+		})
+	}
+	solution := func(s projectStage, kind, language string, program func(*testing.T, string) grade.Program) {
+		run(s, kind, func(t *testing.T, turn int) {
+			g, p := s.grader(t, language), program(t, s.solution(language))
+			if rotation.Due(turn, rotation.Cycle) {
+				wantFullPoints(t, g, p)
+			} else {
+				wantNoViolation(t, g, p, turn)
+			}
+		})
+	}
+	stages := projectStages(t, course.ConsensusLibrary)
+	withPython := slices.DeleteFunc(slices.Clone(stages), func(s projectStage) bool {
+		_, err := os.Stat(s.solution("python"))
+		return err != nil
+	})
+	for _, s := range withPython {
+		run(s, "fallback", func(t *testing.T, turn int) {
+			rotation.SkipUnlessDue(t, turn, rotation.Cycle)
+			wantFullPoints(t, s.grader(t, "python"), pythonProgram(t, s.solution("python")))
+		})
+	}
+	for _, s := range withPython {
+		solution(s, "python", "python", simulatedPython)
+	}
+	for _, s := range stages {
+		solution(s, "solution", "go", goProgram)
+	}
+	for _, s := range projectStages(t, course.ConsensusService) {
+		if s.grader(t, "go").Lab.System.Services["consensus"] != nil {
+			solution(s, "service", "go", goProgram)
+		}
+	}
+	for _, s := range stages {
+		for _, dir := range s.wrongSolutions() {
+			run(s, "wrong/"+filepath.Base(dir)[2:], func(t *testing.T, turn int) {
+				rotation.SkipUnlessDue(t, turn, rotation.Cycle)
+				wantExpectedLosses(t, s.grader(t, "go"), dir)
 			})
 		}
-		run("solution", func(t *testing.T) { wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go"))) })
-		if s := withService[i]; s.grader(t, "go").Lab.System.Services["consensus"] != nil {
-			run("service", func(t *testing.T) { wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go"))) })
-		}
-		run("starter", func(t *testing.T) {
+	}
+	for _, s := range stages {
+		run(s, "starter", func(t *testing.T, turn int) {
+			rotation.SkipUnlessDue(t, turn, rotation.Cycle)
 			g := s.grader(t, "go")
 			g.Show.Public, g.Key = grade.ShowPoints, nil
 			if points, _ := losses(t, g, goProgram(t, s.folder("go"))); points != 0 {
 				t.Errorf("the starter earns %v points", points)
 			}
 		})
-		for _, dir := range s.wrongSolutions() {
-			run("wrong/"+filepath.Base(dir)[2:], func(t *testing.T) { wantExpectedLosses(t, s.grader(t, "go"), dir) })
-		}
-		if _, err := os.Stat(s.solution("python")); err == nil {
-			run("python", func(t *testing.T) { wantFullPoints(t, s.grader(t, "python"), simulatedPython(t, s.solution("python"))) })
-			run("fallback", func(t *testing.T) { wantFullPoints(t, s.grader(t, "python"), pythonProgram(t, s.solution("python"))) })
-		}
 	}
 }
 
@@ -248,6 +294,7 @@ func TestProjectsOfTheReleasedCourseKeepTheirPoints(t *testing.T) {
 	if _, err := os.Stat(released); err != nil || os.Getenv("LAB_PROJECTS") == "" {
 		t.Skip("make test-projects runs this test, if ../shared is beside the repository")
 	}
+	turns := 0
 	for _, course := range []struct {
 		commit, archive string
 		stages          int
@@ -261,7 +308,9 @@ func TestProjectsOfTheReleasedCourseKeepTheirPoints(t *testing.T) {
 			t.Fatalf("%s has %d stages, want %d", archive, len(stages), course.stages)
 		}
 		for _, s := range stages {
+			turns++
 			t.Run(path.Join(course.commit, s.design, s.number()), func(t *testing.T) {
+				rotation.SkipUnlessDue(t, turns, rotation.Cycle)
 				wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go")))
 			})
 		}

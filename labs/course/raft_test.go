@@ -6,15 +6,17 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/internal/rotation"
 	"faultlab/labs/course"
 )
 
-// wantFullPointsWith grades the Go solution of a stage with another consensus file.
-func wantFullPointsWith(t *testing.T, s projectStage, consensus []byte) {
+// wantFullPointsWith grades the Go solution of a stage with another consensus file, in the rotation of that turn.
+func wantFullPointsWith(t *testing.T, s projectStage, consensus []byte, turn int) {
 	t.Run(s.design+"/"+s.number(), func(t *testing.T) {
 		if os.Getenv("LAB_PROJECTS") == "" {
 			t.Skip("make test-projects runs this test")
 		}
+		rotation.SkipUnlessDue(t, turn, rotation.Cycle)
 		t.Parallel()
 		if err := os.WriteFile(filepath.Join(s.solution("go"), "consensus.go"), consensus, 0o666); err != nil {
 			t.Fatal(err)
@@ -25,9 +27,9 @@ func wantFullPointsWith(t *testing.T, s projectStage, consensus []byte) {
 
 func TestProjectsAcceptTheSolutionOfTheRaftProject(t *testing.T) {
 	raft := courseFiles()["solutions/raft/go/4-snapshots/consensus.go"]
-	for _, s := range projectStages(t, course.ConsensusNone) {
+	for i, s := range projectStages(t, course.ConsensusNone) {
 		if s.number() == "5" {
-			wantFullPointsWith(t, s, raft)
+			wantFullPointsWith(t, s, raft, i)
 		}
 	}
 }
@@ -41,9 +43,9 @@ func TestProjectsAcceptTheLibraryAsAStudentsRaft(t *testing.T) {
 		"type raftNode struct {", "type raftNode struct {\nsettled int // commit, once commitTo has returned",
 		"commitTo(index int) {", "commitTo(index int) {\ndefer func() { n.settled = n.commit }()",
 	).Replace(raft)
-	for _, s := range projectStages(t, course.ConsensusNone) {
+	for i, s := range projectStages(t, course.ConsensusNone) {
 		if s.design == "raft" && s.number() <= "3" {
-			wantFullPointsWith(t, s, []byte(raft))
+			wantFullPointsWith(t, s, []byte(raft), i)
 		}
 	}
 }
