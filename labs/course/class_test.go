@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"reflect"
 	"runtime"
@@ -17,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/internal/rotation"
 	"faultlab/labs/course"
 	"faultlab/labs/grade"
 )
@@ -98,11 +100,14 @@ func with(assignment, mistake string, number int) map[string]string {
 	return files
 }
 
-// TestPointsDoNotDependOnTheMachine is slow: two assignments, a solution and a wrong program of each, are graded ten times on one
-// processor that has eight others to serve, unless it has as much to do already.
+// TestPointsDoNotDependOnTheMachine grades four programs ten times each, on one processor and beside eight busy processes.
+// It starts those processes unless the machine is that busy already. A rotation grades one of the programs twice.
 func TestPointsDoNotDependOnTheMachine(t *testing.T) {
 	if !thorough {
-		t.Skip("LAB_SLOW=1 grades the same programs ten times on a busy machine, which takes minutes")
+		t.Skip("make test-slow runs this test")
+	}
+	if _, err := everything(); err != nil { // while the machine is idle
+		t.Fatal(err)
 	}
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	if text, _ := os.ReadFile("/proc/loadavg"); !busy(string(text)) {
@@ -115,22 +120,26 @@ func TestPointsDoNotDependOnTheMachine(t *testing.T) {
 			defer c.Process.Kill()
 		}
 	}
-	for name, mistake := range map[string]string{"5-log": "skips-one", "6-store": "never-syncs"} {
-		for _, words := range [][]string{{"solutions/" + name}, {"solutions/" + name, mistake}} {
+	programs := [][]string{
+		{"solutions/5-log"}, {"solutions/5-log", "skips-one"}, {"solutions/6-store"}, {"solutions/6-store", "never-syncs"},
+	}
+	for turn, words := range programs {
+		t.Run(strings.Join(words, " "), func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turn, len(programs))
 			var first *grade.Grade
-			for i := range 10 {
-				g := assignment(t, name)
+			for i := range rotation.Size(10, 2) {
+				g := assignment(t, path.Base(words[0]))
 				g.Seeds.Public = g.Seeds.Public[:1]
 				got := earned(t, g, words...)
 				if first == nil {
-					t.Logf("%s: %v points", strings.Join(words, " "), got.Points)
+					t.Logf("%v points", got.Points)
 					first = got
 				}
 				if !reflect.DeepEqual(got, first) {
-					t.Errorf("%s, time %d: %v points, and not %v: %+v", strings.Join(words, " "), i+1, got.Points, first.Points, got.Tasks)
+					t.Errorf("grade %d has %v points, and not %v: %+v", i+1, got.Points, first.Points, got.Tasks)
 				}
 			}
-		}
+		})
 	}
 }
 

@@ -4,11 +4,12 @@ import (
 	"slices"
 	"testing"
 
+	"faultlab/internal/rotation"
 	"faultlab/labs/grade"
 )
 
 func TestTheDiskModelDecidesWhichMissingFsyncsCostPoints(t *testing.T) {
-	for _, c := range []struct {
+	for turn, c := range []struct {
 		program, model, task string
 		passes               bool
 	}{
@@ -23,6 +24,7 @@ func TestTheDiskModelDecidesWhichMissingFsyncsCostPoints(t *testing.T) {
 		{"syncs-another-file", "strict", "power loss", false},
 	} {
 		t.Run(c.program+" "+c.model+" "+c.task, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turn, rotation.Cycle)
 			t.Parallel()
 			g := assignment(t, "6-store")
 			if g.DiskModel != "strict" {

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 	"faultlab/labs/grade"
 	"faultlab/labs/maelstrom"
@@ -22,7 +23,7 @@ import (
 )
 
 // thorough says that mistakes are graded in all tasks with all public seeds, which takes minutes, and not in the first that
-// finds them.
+// finds them. make test-slow sets it.
 var thorough = os.Getenv("LAB_SLOW") != ""
 
 // assignment is one of the course with its lab. What students would be shown is left out, and in short tests all seeds but one.
@@ -56,6 +57,9 @@ func assignment(t *testing.T, name string) *grade.Grader {
 	return nil
 }
 
+// everythingDir is the folder of [everything], or "" if no test has needed that program.
+var everythingDir string
+
 // everything is one program that is each starter and each solution, and can be told to make mistakes: it is compiled once,
 // and takes the name of a starter or solution and that of a mistake.
 var everything = sync.OnceValues(func() (string, error) {
@@ -63,6 +67,7 @@ var everything = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
+	everythingDir = dir
 	files := below("solutions/1-echo")
 	delete(files, "main.go")
 	mains := ""
@@ -101,9 +106,7 @@ var everything = sync.OnceValues(func() (string, error) {
 
 func TestMain(m *testing.M) {
 	status := m.Run()
-	if program, err := everything(); err == nil {
-		os.RemoveAll(filepath.Dir(program))
-	}
+	os.RemoveAll(everythingDir)
 	os.Exit(status)
 }
 
@@ -153,16 +156,26 @@ func TestStartersEarnNoPoints(t *testing.T) {
 }
 
 func TestSolutionsEarnFullPointsAndMutantsLosePoints(t *testing.T) {
-	for _, name := range assignments[:7] {
+	turns := 0
+	run := func(name string, f func(t *testing.T)) {
+		turns++
 		t.Run(name, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turns, rotation.Cycle)
 			t.Parallel()
+			f(t)
+		})
+	}
+	for _, name := range assignments[:7] {
+		run(name+"/solution", func(t *testing.T) {
 			if got := earned(t, assignment(t, name), "solutions/"+name); got.Points != 100 {
 				t.Errorf("the solution earns %v of 100 points: %+v", got.Points, got.Tasks)
 			}
-			if len(mistakes[name]) != 5 {
-				t.Errorf("there are %d wrong programs, and not five", len(mistakes[name]))
-			}
-			for _, m := range mistakes[name] {
+		})
+		if len(mistakes[name]) != 5 {
+			t.Errorf("%s has %d wrong programs, and not five", name, len(mistakes[name]))
+		}
+		for _, m := range mistakes[name] {
+			run(name+"/"+m.name, func(t *testing.T) {
 				g := assignment(t, name)
 				if !thorough {
 					g.Tasks = slices.DeleteFunc(g.Tasks, func(task grade.Task) bool { return task.Name != m.fails })
@@ -170,14 +183,14 @@ func TestSolutionsEarnFullPointsAndMutantsLosePoints(t *testing.T) {
 				got := earned(t, g, "solutions/"+name, m.name)
 				for _, r := range got.Tasks {
 					if r.Name == m.fails && r.Points == float64(r.Most) {
-						t.Errorf("%s is not found in the task %q: %+v", m.name, m.fails, r.Earned)
+						t.Errorf("it is not found in the task %q: %+v", m.fails, r.Earned)
 					}
 				}
 				if thorough && got.Points != m.earns {
-					t.Errorf("%s earns %v points, and not %v: %+v", m.name, got.Points, m.earns, got.Tasks)
+					t.Errorf("it earns %v points, and not %v: %+v", got.Points, m.earns, got.Tasks)
 				}
-			}
-		})
+			})
+		}
 	}
 }
 
@@ -188,7 +201,7 @@ func TestHuntPlansEarnPointsForCaughtBugs(t *testing.T) {
 		return strings.Join(lines, "\n")
 	}
 	one := "  - {kind: kill, form: one, at: 2s, for: 2s, nodes: [a1]}\n"
-	for _, c := range []struct {
+	for turn, c := range []struct {
 		title, plan string
 		earns       float64
 		lacks       string // a bug that is not caught; only this is tried in short tests
@@ -201,6 +214,7 @@ func TestHuntPlansEarnPointsForCaughtBugs(t *testing.T) {
 		{"nothing comes twice", without("duplicate"), 50, "mirror-skips"},
 	} {
 		t.Run(c.title, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, turn, rotation.Cycle)
 			t.Parallel()
 			plan, err := nemesis.ReadPlan(strings.NewReader(c.plan))
 			if err != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 	"faultlab/labs/designs"
 	"faultlab/labs/maelstrom"
@@ -91,11 +92,13 @@ func TestFaultThatWaitsForACueGetsNoWarning(t *testing.T) {
 // Each design's own nodes stand in for a correct submission.
 func TestNoGuaranteeWithAWarningPassesInARun(t *testing.T) {
 	if os.Getenv("LAB_SLOW") == "" {
-		t.Skip("set LAB_SLOW=1 to run every design")
+		t.Skip("make test-slow runs this test")
 	}
-	for _, lab := range designs.Labs() {
-		for _, fault := range []string{"none", "kill", "partition"} {
+	faults := []string{"none", "kill", "partition"}
+	for i, lab := range designs.Labs() {
+		for k, fault := range faults {
 			t.Run(lab.Name+"/"+fault, func(t *testing.T) {
+				rotation.SkipUnlessDue(t, i*len(faults)+k, rotation.Cycle)
 				task := Task{Nemesis: List{fault}, Conditions: Conditions{Time: 15 * time.Second, Calm: 12 * time.Second}, Seeds: &Seeds{Public: []uint64{1}}}
 				o := task.options(lab, 1)
 				o.Program, o.On = []string{"submission"}, "sim"

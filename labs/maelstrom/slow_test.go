@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 )
 
 // Nodes that take 8 s to answer init, that tell each other what they know every 5 s, or of which there are 25, do nothing
 // wrong, and a machine that has no time for them proves nothing. One run of each kind is tried. LAB_SLOW says how many runs
-// to try instead, beside eight processes that do nothing but keep the machine busy: make test-slow.
+// to try instead, beside eight processes that do nothing but keep the machine busy: make test-slow. A rotation tries
+// only as many as run side by side, with fresh seeds.
 func TestNoSlowNodeIsConvicted(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes real time")
@@ -28,17 +30,18 @@ func TestNoSlowNodeIsConvicted(t *testing.T) {
 	if python := python(t); python != "" {
 		kinds[3].program = []string{python, absolute(t, "testdata/solutions/broadcast.py")}
 	}
-	runs := len(kinds)
+	first, runs := 0, len(kinds)
 	if text := os.Getenv("LAB_SLOW"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
 			t.Fatalf("LAB_SLOW is a number of runs, not %q", text)
 		}
-		runs = n
+		number, _ := rotation.Number()
+		first, runs = number*abreast, rotation.Size(n, abreast)
 		burden(t, program, 8)
 	}
 	var trials []*trial
-	for i := range runs {
+	for i := first; i < first+runs; i++ {
 		x := kinds[i%len(kinds)]
 		x.seed, x.nemesis = uint64(1+i/len(kinds)), "partition"
 		x.came = func(*labs.Run) bool { return true } // none is tried again
