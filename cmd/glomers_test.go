@@ -16,6 +16,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
 )
@@ -32,6 +33,9 @@ type challenge struct {
 	naive []string          // nodes that pass but miss the goal
 	quick bool              // runs without LAB_GLOMERS
 }
+
+// glomersPeriod is the number of rotations that run all challenges.
+const glomersPeriod = 2
 
 // efficiency is messages between servers per operation, and stable latencies in milliseconds.
 type efficiency struct{ messages, median, max float64 }
@@ -111,21 +115,27 @@ func challenges() []challenge {
 }
 
 // TestGossipGlomers runs two challenges in the simulator. With LAB_GLOMERS=1 it runs all of them, and with LAB_GLOMERS=real
-// it runs all of them as processes in real time.
+// it runs all of them as processes in real time. In a rotation, the challenges take turns, and correct nodes get a fresh seed.
 func TestGossipGlomers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it compiles a node")
 	}
 	mode := os.Getenv("LAB_GLOMERS")
 	program := buildGlomers(t, mode == "real")
-	for _, c := range challenges() {
+	for turn, c := range challenges() {
 		if mode == "" && !c.quick {
 			continue
 		}
 		for _, node := range slices.Concat(c.pass, c.naive) {
 			t.Run(c.name+"/passes/"+node, func(t *testing.T) {
+				rotation.SkipUnlessDue(t, turn, glomersPeriod)
 				t.Parallel()
-				status, out, results := c.run(t, program, node)
+				seed := rotation.FirstSeed(1)
+				status, out, results := c.run(t, program, node, seed)
+				if seed != 1 && results.Verdict == history.Undetermined { // the faults of a fresh seed may be too short
+					t.Logf("seed %d has no verdict, so seed 1 must pass:\n%s", seed, out)
+					status, out, results = c.run(t, program, node, 1)
+				}
 				if status != Held {
 					t.Fatalf("exit status %d:\n%s", status, out)
 				}
@@ -145,11 +155,12 @@ func TestGossipGlomers(t *testing.T) {
 		}
 		for node, guarantee := range c.fail {
 			t.Run(c.name+"/fails/"+node, func(t *testing.T) {
+				rotation.SkipUnlessDue(t, turn, glomersPeriod)
 				t.Parallel()
-				status, out, results := c.run(t, program, node)
-				for seed := 2; node == c.lucky && status == Held && seed <= 10; seed++ {
+				status, out, results := c.run(t, program, node, 1)
+				for seed := uint64(2); node == c.lucky && status == Held && seed <= 10; seed++ {
 					t.Logf("the node passed; trying seed %d", seed)
-					status, out, results = c.run(t, program, node, "--seed", strconv.Itoa(seed))
+					status, out, results = c.run(t, program, node, seed)
 				}
 				violated := slices.ContainsFunc(results.Guarantees, func(g labs.GuaranteeResult) bool {
 					return g.ID == guarantee && g.Verdict == history.Fail
@@ -173,7 +184,7 @@ func buildGlomers(t *testing.T, native bool) string {
 		write(t, filepath.Join(dir, name), contents(t, "../labs/maelstrom/start/go/"+name))
 	}
 	program := filepath.Join(dir, "glomers")
-	env := append(os.Environ(), "GOFLAGS=", "GOWORK=off", "GOPROXY=off")
+	env := append(os.Environ(), "GOWORK=off", "GOPROXY=off")
 	if !native {
 		program, env = program+".wasm", append(env, "GOOS=wasip1", "GOARCH=wasm")
 	}
@@ -187,10 +198,13 @@ func buildGlomers(t *testing.T, native bool) string {
 
 // run installs a node where the command line expects it, and runs that line. A native node is a wrapper script without
 // a #! line. A WebAssembly node gets its name as an argument. The test is skipped if load left the verdict unknown.
-func (c challenge) run(t *testing.T, program, node string, flags ...string) (status int, out string, results labs.Results) {
+func (c challenge) run(t *testing.T, program, node string, seed uint64) (status int, out string, results labs.Results) {
 	t.Helper()
 	home := t.TempDir()
-	args := slices.Concat(strings.Fields(c.line), flags, []string{"--store", filepath.Join(home, "store")})
+	args := append(strings.Fields(c.line), "--store", filepath.Join(home, "store"))
+	if seed != 1 { // the default
+		args = append(args, "--seed", fmt.Sprint(seed))
+	}
 	bin := &args[slices.Index(args, "--bin")+1]
 	*bin = filepath.Join(home, strings.TrimPrefix(*bin, "~"))
 	err := os.MkdirAll(filepath.Dir(*bin), 0o777)
