@@ -191,7 +191,7 @@ func TestBuildWasmNodeAndKeepTestSettings(t *testing.T) {
 	}
 	t.Chdir(dir)
 	build := exec.Command("go", "build", "-o", "node.wasm", ".")
-	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=", "GOWORK=off", "GOPROXY=off")
+	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOWORK=off", "GOPROXY=off")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

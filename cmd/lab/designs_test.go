@@ -35,7 +35,7 @@ func TestDesignsTakeProgramsInWebAssembly(t *testing.T) {
 		}
 	}
 	build := exec.Command("go", "build", "-o", "node.wasm", ".")
-	build.Dir, build.Env = dir, append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=", "GOWORK=off", "GOPROXY=off")
+	build.Dir, build.Env = dir, append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOWORK=off", "GOPROXY=off")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -55,7 +55,7 @@ func TestMain(m *testing.M) {
 				}
 			}
 			cmd := exec.Command("go", "build", "-o", "../"+name+".wasm", ".")
-			cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=", "GOWORK=off", "GOPROXY=off")
+			cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "GOWORK=off", "GOPROXY=off")
 			if out, err := cmd.CombinedOutput(); err != nil {
 				fmt.Printf("%v\n%s", err, out)
 				return 1

@@ -42,7 +42,7 @@ func builtFor(t testing.TB, system []string, patterns ...string) string {
 		}
 	}
 	cmd := exec.Command("go", "build", "-o", "program", ".")
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOFLAGS=", "GOWORK=off", "GOPROXY=off")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off", "GOPROXY=off")
 	cmd.Env = append(cmd.Env, system...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
