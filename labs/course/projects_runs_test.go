@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/internal/conviction"
@@ -36,6 +37,7 @@ func (r taskRun) score(t *testing.T, g *grade.Grader, p grade.Program, ids []str
 	i := slices.IndexFunc(g.Tasks, func(task grade.Task) bool { return task.Name == r.task })
 	task := g.Tasks[i]
 	task.Seeds = &grade.Seeds{Public: []uint64{r.seed}}
+	task.Budget = time.Hour // a busy machine must not change the result
 	task.Points, task.Needs, task.Requires = nil, "", nil
 	for _, id := range ids {
 		task.Points = append(task.Points, grade.Point{Name: id, Most: 1})
