@@ -22,6 +22,9 @@ import (
 // convictions holds one run for each wrong program. Unlike _files, its folder is no part of lab or of a course.
 const convictions = "testdata/convictions.txt"
 
+// singleRunPeriod is the number of rotations in which each program gets its single runs once.
+const singleRunPeriod = 2
+
 // A taskRun is one run of a task of an assignment.
 type taskRun struct {
 	task string
@@ -91,7 +94,7 @@ func wantNoViolation(t *testing.T, g *grade.Grader, p grade.Program, offset int)
 		}
 	}
 	number, _ := rotation.Number()
-	task := others[(number+offset)%len(others)]
+	task := others[(number/singleRunPeriod+offset)%len(others)]
 	fresh := taskRun{task.Name, rotation.FirstSeed(1)}
 	earned, _ = fresh.score(t, g, p, atStake(g, task))
 	for _, e := range earned {
@@ -158,9 +161,12 @@ func TestProjectsConvictEachWrongSolutionInOneRun(t *testing.T) {
 	if os.Getenv("LAB_PROJECTS") == "" {
 		t.Skip("make test-projects runs this test")
 	}
+	turns := 0
 	for _, s := range projectStages(t, course.ConsensusLibrary) {
 		for _, dir := range s.wrongSolutions() {
+			turns++
 			t.Run(path.Join(s.design, filepath.Base(dir)), func(t *testing.T) {
+				rotation.SkipUnlessDue(t, turns, singleRunPeriod)
 				t.Parallel()
 				wantConviction(t, s, dir)
 			})

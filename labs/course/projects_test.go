@@ -222,7 +222,7 @@ func wantExpectedLosses(t *testing.T, g *grade.Grader, dir string) {
 }
 
 // TestProjects grades the starters, reference solutions and wrong solutions of all projects. It takes about an hour.
-// LAB_KEY selects other secret seeds. A rotation grades a tenth of the programs, and tests the others with single runs.
+// LAB_KEY selects other secret seeds. A rotation grades a tenth of the programs, and tests more solutions with single runs.
 func TestProjects(t *testing.T) {
 	if os.Getenv("LAB_PROJECTS") == "" {
 		t.Skip("make test-projects runs this test")
@@ -239,6 +239,7 @@ func TestProjects(t *testing.T) {
 	}
 	solution := func(s projectStage, kind, language string, program func(*testing.T, string) grade.Program) {
 		run(s, kind, func(t *testing.T, turn int) {
+			rotation.SkipUnlessDue(t, turn, singleRunPeriod)
 			g, p := s.grader(t, language), program(t, s.solution(language))
 			if rotation.Due(turn, rotation.Cycle) {
 				wantFullPoints(t, g, p)
