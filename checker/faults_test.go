@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 // The reference compares each span with each window.
 func TestEachSpanHasTheWindowsThatCoverIt(t *testing.T) {
 	for seed := range uint64(500) {
+		seed += rotation.FirstSeed(500) - 1
 		r := rand.New(rand.NewPCG(seed, 66))
 		random := func(n int) time.Duration { return time.Duration(r.IntN(n)) }
 		windows := make([]history.Window, r.IntN(8))

@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 var leaseTerms = checker.LeaseOp{Lease: "a", TTL: 3 * time.Second, Tolerance: time.Second, Grace: 10 * time.Second}
@@ -101,6 +102,7 @@ func TestLeasesFindEachViolationAndAcceptEachExcuse(t *testing.T) {
 // The server applies each request at a random time. A request with an unknown outcome may arrive long after its timeout.
 func TestLeasesAcceptACorrectServerUnderAnyDelays(t *testing.T) {
 	for seed := range uint64(2000) {
+		seed += rotation.FirstSeed(2000) - 1
 		r := rand.New(rand.NewPCG(seed, 0))
 		upTo := func(seconds int64) time.Duration { return time.Duration(r.Int64N(seconds * 1e9)) }
 		h, arrivals, now := leaseHistory("0 0.1 grant"), []time.Duration{0}, time.Duration(0)

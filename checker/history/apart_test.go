@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 // meeting is operations of clients that have one at a time, on a clock that ticks so seldom that many meet.
@@ -54,6 +55,7 @@ func moved(ops []history.Op, whole bool) (all []history.Op, spans []history.Span
 func TestSeparatedTimestampsPreserveOperationOrder(t *testing.T) {
 	seen := map[string]int{}
 	for seed := range uint64(5000) {
+		seed += rotation.FirstSeed(5000) - 1
 		ops := meeting(rand.New(rand.NewPCG(seed, 1)))
 		times := func(a, b *history.Op) bool { return a.Outcome != history.Unknown && a.Return < b.Call }
 		one, _, tangled := moved(ops, true)
@@ -75,7 +77,7 @@ func TestSeparatedTimestampsPreserveOperationOrder(t *testing.T) {
 		}
 		seen[fmt.Sprint(spans != nil, tangled)]++
 	}
-	if len(seen) != 3 {
+	if rotation.Full() && len(seen) != 3 {
 		t.Errorf("the histories are too much alike: %v", seen)
 	}
 }
@@ -92,6 +94,7 @@ var exported = regexp.MustCompile(`type[": ]+([a-z]+).*process[": ]+([0-9]+)`)
 
 func TestAnExportedProcessCompletesBeforeItInvokesAgain(t *testing.T) {
 	for seed := range uint64(2000) {
+		seed += rotation.FirstSeed(2000) - 1
 		r := rand.New(rand.NewPCG(seed, 2))
 		ops := meeting(r)
 		odd := r.IntN(4) == 0 // clients that go on after an unknown outcome, and before a return

@@ -10,6 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 var (
@@ -73,6 +74,7 @@ func agree[S comparable](t *testing.T, s subject[S]) {
 	verdicts := map[history.Verdict]int{}
 	engines := map[string]int{}
 	for seed := range uint64(*histories) {
+		seed += rotation.FirstSeed(*histories) - 1
 		r := rand.New(rand.NewPCG(seed, 1))
 		ops := record(r, *longest, s.fresh(r))
 		want := true
@@ -103,7 +105,7 @@ func agree[S comparable](t *testing.T, s subject[S]) {
 			smallest(t, seed, m, ops, got)
 		}
 	}
-	if *histories >= 1000 && (verdicts[history.Fail] < *histories/50 || verdicts[history.Pass] < *histories/50) {
+	if rotation.Full() && *histories >= 1000 && (verdicts[history.Fail] < *histories/50 || verdicts[history.Pass] < *histories/50) {
 		t.Errorf("the histories are too much alike: %v", verdicts)
 	}
 	t.Logf("%v by %v", verdicts, engines)

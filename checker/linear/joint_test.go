@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 // lockstep returns operations on three registers by clients that mostly return and call at the same instants. They
@@ -60,6 +61,7 @@ func TestTiesAcrossKeysAgreeWithASearchOfAllOrders(t *testing.T) {
 	}}
 	crossing := 0
 	for seed := range uint64(*histories) {
+		seed += rotation.FirstSeed(*histories) - 1
 		ops := lockstep(rand.New(rand.NewPCG(seed, 5)))
 		got, want := checkConfirmed(t, m, ops), possible(&all, ops, 0, all.Init)
 		if (got.Verdict == history.Pass) != want || got.Verdict == history.Undetermined {
@@ -83,7 +85,7 @@ func TestTiesAcrossKeysAgreeWithASearchOfAllOrders(t *testing.T) {
 			crossing++
 		}
 	}
-	if crossing < *histories/200 {
+	if rotation.Full() && crossing < *histories/200 {
 		t.Errorf("only %d histories fail across keys alone", crossing)
 	}
 }

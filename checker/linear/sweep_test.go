@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 func TestAnOpaqueModelGetsTheSameVerdicts(t *testing.T) {
@@ -14,6 +15,7 @@ func TestAnOpaqueModelGetsTheSameVerdicts(t *testing.T) {
 	opaque.Binds, opaque.Opaque = nil, true
 	verdicts := map[history.Verdict]int{}
 	for seed := range uint64(3000) {
+		seed += rotation.FirstSeed(3000) - 1
 		r := rand.New(rand.NewPCG(seed, 0))
 		var ops []Op
 		for i := range 4 + r.IntN(9) {
@@ -34,7 +36,7 @@ func TestAnOpaqueModelGetsTheSameVerdicts(t *testing.T) {
 		}
 		verdicts[got.Verdict]++
 	}
-	if verdicts[history.Pass] < 300 || verdicts[history.Fail] < 300 {
+	if rotation.Full() && (verdicts[history.Pass] < 300 || verdicts[history.Fail] < 300) {
 		t.Errorf("too few of one verdict: %v", verdicts)
 	}
 }

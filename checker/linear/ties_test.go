@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 // before is what a history with a coarse clock says: operations that meet overlap, unless they are of one client.
@@ -100,6 +101,7 @@ func ordered[S comparable](t *testing.T, s subject[S]) {
 	verdicts := map[history.Verdict]int{}
 	tangles, strict := 0, 0
 	for seed := range uint64(*histories) {
+		seed += rotation.FirstSeed(*histories) - 1
 		r := rand.New(rand.NewPCG(seed, 3))
 		ops := coarse(r, s.fresh(r))
 		want := history.Pass
@@ -130,7 +132,7 @@ func ordered[S comparable](t *testing.T, s subject[S]) {
 			}
 		}
 	}
-	if *histories >= 1000 && (verdicts[history.Fail] < *histories/50 || tangles < *histories/50 || strict == 0) {
+	if rotation.Full() && *histories >= 1000 && (verdicts[history.Fail] < *histories/50 || tangles < *histories/50 || strict == 0) {
 		t.Errorf("the histories are too much alike: %v, %d tangled, of which %d fail", verdicts, tangles, strict)
 	}
 }

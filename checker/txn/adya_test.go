@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 // A sight is a version that a transaction saw of a key, which others wrote: by a write of theirs, or the initial one.
@@ -208,6 +209,7 @@ func TestEveryReadOfATransactionCountsForAdyasLevels(t *testing.T) {
 	for _, kind := range []Kind{Append, Write} {
 		counts := map[string][2]int{}
 		for seed := range *seeds {
+			seed += rotation.FirstSeed(int(*seeds)) - 1
 			r := rand.New(rand.NewPCG(seed, 9))
 			txns := dice(r, kind)
 			rereads(r, txns, kind)

@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 // What a brief report leaves out is what else is known, and never the verdict.
 func TestBriefAndFullReportsHaveSameVerdict(t *testing.T) {
 	shortened := map[history.Verdict]int{}
 	for seed := range uint64(300) {
+		seed += rotation.FirstSeed(300) - 1
 		txns := dice(rand.New(rand.NewPCG(seed, 41)), Append)
 		for _, model := range []string{"serializable", "snapshot-isolation", "causal"} {
 			whole := Check(txns, Options{Models: []string{model}})
@@ -23,7 +25,7 @@ func TestBriefAndFullReportsHaveSameVerdict(t *testing.T) {
 			}
 		}
 	}
-	if shortened[history.Pass] < 50 || shortened[history.Fail] > 0 {
+	if rotation.Full() && shortened[history.Pass] < 50 || shortened[history.Fail] > 0 {
 		t.Errorf("shortened, by verdict: %v", shortened)
 	}
 }

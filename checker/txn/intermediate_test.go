@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 // lying are the models that lie between others and are judged only if they are asked for.
@@ -223,6 +224,7 @@ func TestIntermediateModelsAgreeWithBruteForce(t *testing.T) {
 	for kind, name := range map[Kind]string{Append: "lists", Write: "registers"} {
 		counts := map[string][3]int{}        // that hold, that do not, that are open
 		for seed := range (*seeds + 3) / 4 { // each tries more than the others do
+			seed += rotation.FirstSeed(int(*seeds)) - 1
 			txns := dice(rand.New(rand.NewPCG(seed, 21)), kind)
 			if slices.ContainsFunc(torn, func(a string) bool { return Check(txns, Options{Registers: kind == Write}).Counts[a] > 0 }) {
 				continue

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 )
 
 var seeds = flag.Uint64("seeds", 500, "how many small random histories of each kind to hold against trying everything")
@@ -671,6 +672,7 @@ func TestRegisterVerdictsAgreeWithBruteForce(t *testing.T) {
 func tryEverything(t *testing.T, kind Kind, stream uint64) {
 	counts := map[string][2]int{}
 	for seed := range *seeds {
+		seed += rotation.FirstSeed(int(*seeds)) - 1
 		txns := dice(rand.New(rand.NewPCG(seed, stream)), kind)
 		if seed%4 == 3 {
 			completions(txns)

@@ -13,6 +13,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 	"faultlab/labs"
 	"faultlab/labs/designs"
 	"faultlab/labs/multimaster"
@@ -119,7 +120,7 @@ func TestAProtocolDeclaresEveryRequestAndReplyOfItsDesign(t *testing.T) {
 			plan, end := everyOperation(lab, topology)
 			runs := []labs.Options{{Seed: 1, Plan: plan, Time: end, Rate: lab.Defaults.Rate / 2, Calm: 8 * time.Second}}
 			for seed := range uint64(seeds) {
-				runs = append(runs, labs.Options{Seed: seed + 1})
+				runs = append(runs, labs.Options{Seed: rotation.FirstSeed(seeds) + seed})
 			}
 			codec, replies := wire.Must(lab.System.Bodies...), 0
 			for _, o := range runs {

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 
 	"faultlab/checker/history"
+	"faultlab/internal/rotation"
 	"faultlab/labs"
-	"faultlab/labs/queue"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -112,9 +112,7 @@ func TestADamagedTraceHasAWellFormedStory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the queue")
 	}
-	o := labs.Options{Seed: 1, Start: startSim, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all"}, Time: 3 * time.Second, Clients: 6}
-	o.Trace, o.Brief = &labs.TraceOptions{}, true
-	run, err := labs.Do(t.Context(), queue.Lab(), o)
+	run, err := missingFsync()
 	if err != nil || run.Verdict != history.Fail {
 		t.Fatalf("the run did not fail: %v", err)
 	}
@@ -130,6 +128,7 @@ func TestADamagedTraceHasAWellFormedStory(t *testing.T) {
 		cited = append(cited, op.invoke.Op)
 	}
 	for seed := range uint64(*damagedTraces) {
+		seed += rotation.FirstSeed(*damagedTraces) - 1
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			d, in := damaged(whole, r), randomIncident(whole, violation, cited, r)

@@ -1,9 +1,11 @@
 package explain
 
 import (
+	"context"
 	"flag"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -30,14 +32,20 @@ func wantSteps(t *testing.T, story Story, want ...string) {
 	}
 }
 
+// missingFsync returns a traced run of a queue that loses an acknowledged record. Tests share the run and only read it.
+var missingFsync = sync.OnceValues(func() (*labs.Run, error) {
+	return labs.Do(context.Background(), queue.Lab(), labs.Options{
+		Seed: 1, Start: startSim, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all"}, Time: 3 * time.Second,
+		Clients: 6, Trace: &labs.TraceOptions{}, Brief: true,
+	})
+})
+
 func TestStoryExplainsMissingFsync(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the queue twice")
 	}
 	lab := queue.Lab()
-	o := labs.Options{Seed: 1, Start: startSim, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all"}, Time: 3 * time.Second, Clients: 6}
-	o.Trace, o.Brief = &labs.TraceOptions{}, true
-	run, err := labs.Do(t.Context(), lab, o)
+	run, err := missingFsync()
 	if err != nil {
 		t.Fatal(err)
 	}

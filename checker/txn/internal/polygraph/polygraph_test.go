@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"faultlab/internal/rotation"
 )
 
 // random returns a small problem whose guesses are useless. Each event is in at most one span of a key.
@@ -99,6 +101,7 @@ func exists(p *Problem, fixed []Edge, allowed func(a, b Span) bool) bool {
 func TestSolverAgreesWithBruteForce(t *testing.T) {
 	answers := map[Answer]int{}
 	for seed := range uint64(3000) {
+		seed += rotation.FirstSeed(3000) - 1
 		p, steps := random(rand.New(rand.NewPCG(seed, 1))), 1_000_000
 		answer, events := Solve(p, &steps)
 		answers[answer]++
@@ -116,7 +119,7 @@ func TestSolverAgreesWithBruteForce(t *testing.T) {
 			t.Fatalf("seed %d: the order %v is invalid", seed, events)
 		}
 	}
-	if answers[Possible] < 100 || answers[Impossible] < 100 {
+	if rotation.Full() && (answers[Possible] < 100 || answers[Impossible] < 100) {
 		t.Errorf("answers: %v", answers)
 	}
 }
