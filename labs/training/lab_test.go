@@ -5,11 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/labstest"
 	"faultlab/labs/training"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
+	design "faultlab/nodes/training"
 )
 
 var trial = labstest.Trial{
@@ -31,8 +34,43 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 30 * time.Second, Nemesis: faults}, "training: a generation ended since a worker was gone")
 }
 
+// Generated faults seldom damage the checkpoints of a store, or leave a store without checkpoints while clients use it.
+func TestStoresRecoverFromDamagedAndLostDisks(t *testing.T) {
+	top, err := trial.Lab.Topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	store := design.PerRack(top, 1)[:1]
+	leader := design.Groups(top)[0].Voters[:1] // the first voter leads a new group
+	const at = 15 * time.Second
+	for probe, plan := range map[string]nemesis.Schedule{
+		lostChunks: {
+			{Kind: "disk", Form: "bit-flip", Nodes: store, At: at, For: time.Second, Damage: &nodes.Damage{Form: nodes.BitFlip}},
+		},
+		leftClient: { // the empty store starts during an election, so no leader tells it which jobs exist
+			{Kind: "wipe", Form: "one", Nodes: store, At: at, For: time.Second},
+			{Kind: "kill", Form: "one", Nodes: leader, At: at + 900*time.Millisecond, For: time.Second},
+		},
+	} {
+		run := trial.Do(t, labs.Options{Seed: 1, Plan: plan, Time: 40 * time.Second})
+		if run.Verdict != history.Pass {
+			t.Errorf("the run for %q is %v: %s %v", probe, run.Verdict, run.Reason, run.Violations())
+		}
+		if run.Reached[probe] == 0 {
+			t.Errorf("the run did not reach %q", probe)
+		}
+	}
+}
+
+const (
+	lostChunks = "training: a store lost chunks, and has them copied again"
+	leftClient = "training: a store left a client to the others"
+)
+
 func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/training", map[string]string{
+		lostChunks: "TestStoresRecoverFromDamagedAndLostDisks reaches it",
+		leftClient: "TestStoresRecoverFromDamagedAndLostDisks reaches it",
 		"replicated: a duplicate was answered from the session":   "jobs have ids, and no sessions",
 		"replicated: a straggler was refused":                     "jobs have ids, and no sessions",
 		"replicated: a member that is gone was left out":          "the simulator has no gossip",
