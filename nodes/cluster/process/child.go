@@ -191,7 +191,10 @@ func (k *child) reap(stderr *os.File, read, heard <-chan struct{}) {
 }
 
 // kill kills the process and its group immediately. Descendants that left the group are killed soon afterwards.
-func (k *child) kill() { signalGroup(k.pid, kill) }
+func (k *child) kill() {
+	signalGroup(k.pid, kill)
+	k.cmd.Process.Kill() // it may have joined another group
+}
 
 // stop prevents further writes to the process.
 func (k *child) stop() {

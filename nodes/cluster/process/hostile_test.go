@@ -53,6 +53,11 @@ func be(character string, args []string) {
 	case "exits":
 		fmt.Fprintln(os.Stderr, "Traceback: no module named maelstrom")
 		os.Exit(7)
+	case "changes its process group":
+		group, _ := syscall.Getpgid(os.Getppid())
+		if syscall.Setpgid(0, group) != nil {
+			os.Exit(1)
+		}
 	case "silent":
 		time.Sleep(time.Hour)
 	case "daemon", "daemon in a process group":
@@ -166,6 +171,7 @@ func TestAHostileNodeGetsAVerdictAndLeavesNothing(t *testing.T) {
 		{"asks first", cmdHeld, nil},
 		{"daemon", cmdHeld, nil},
 		{"daemons", cmdHeld, nil},
+		{"changes its process group", cmdHeld, nil},
 		{"daemon in a process group", cmdHeld, nil},
 		{"exits", cmdFailed, []string{"exited unexpectedly with status 7 before it answered init", "Traceback: no module named maelstrom"}},
 		{"crashes", cmdFailed, []string{"exited unexpectedly with status 2", "a node is expected to run until it is killed", "index out of cheese"}},
