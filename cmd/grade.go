@@ -52,8 +52,6 @@ Isolation needs Linux and root, as in a container; --trust turns it off. Secret 
 from a key and, unless the assignment has same-seeds, the student's name.
 The key is in the file that --key names, or in ` + gradeKeyEnv + `.
 
-With --all, --jobs is the number of submissions that are graded at a time; they share the CPUs.
-
 The exit status is 0 whatever the points are. Any other status means that the grader failed and
 gave no grade. With --check, the status is 1 if the assignment has a warning or the solution misses
 a point.`,
@@ -75,7 +73,7 @@ a point.`,
 	flags.StringVar(&f.all, "all", "",
 		"grade every submission in this `folder`, or in a zip file from Moodle, Canvas or Gradescope")
 	flags.StringVar(&f.to, "to", "grades", "with --all, the `folder` for the gradebook and a page for each student")
-	jobsFlag(c, new(int))
+	flags.Int("jobs", 0, "with --all, grade `N` submissions at a time (default: the number of CPUs)")
 	flags.StringVar(&f.student, "student", "",
 		"the `name` from which secret seeds are derived, or Gradescope's submission_metadata.json")
 	flags.StringVar(&f.key, "key", "", "the `file` with the key of secret seeds")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -129,6 +130,8 @@ const (
 	// program uses.
 	stepsPerSecond = 20_000_000
 	maxReplyBytes  = 128 << 20
+	// cancelGrace is how long a cancelled run may take to end.
+	cancelGrace = 15 * time.Second
 	// tries is the number of attempts for a run of real processes, if the machine is too busy for them.
 	tries = 3
 )
@@ -241,10 +244,23 @@ func disturbed(run *labs.Run) bool {
 	return run.Verdict != history.Pass && (starved || len(run.History.Stalls) > 0)
 }
 
-// runOnce is like labs.Do, but converts a panic into an error.
-func runOnce(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.Run, err error) {
-	defer labs.Recover(&err)
-	return labs.Do(ctx, lab, o)
+// runOnce is like labs.Do, but converts a panic into an error. It abandons a run that has not ended [cancelGrace] after
+// ctx, because labs.Do waits for a submission's processes however long that takes.
+func runOnce(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Run, error) {
+	var run *labs.Run
+	ended := make(chan error, 2) // the run and the timer may both send
+	go func() {
+		var err error
+		defer func() { ended <- err }()
+		defer labs.Recover(&err)
+		run, err = labs.Do(ctx, lab, o)
+	}()
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(cancelGrace, func() { ended <- ctx.Err() }) })
+	defer stop()
+	if err := <-ended; err != nil {
+		return nil, err
+	}
+	return run, nil
 }
 
 // runEach performs a run for each seed, in parallel unless alone is true. It hands the runs to the callback take in seed
@@ -252,11 +268,11 @@ func runOnce(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.Run, 
 // every machine that does not run out of time.
 func runEach(ctx context.Context, alone bool, seeds []seed, do func(context.Context, seed) (*labs.Run, error),
 	take func(int, *labs.Run) (enough bool)) (int, error) {
-	ahead, handed := len(seeds), 0
+	jobs, ahead, handed := runtime.GOMAXPROCS(0), len(seeds), 0 // the jobs of ctx would change what fits into a budget
 	if alone {
-		ctx, ahead = pool.WithJobs(ctx, 1), 0
+		jobs, ahead = 1, 0
 	}
-	for _, wait := range pool.Start(ctx, ahead, slices.Values(seeds), do) {
+	for _, wait := range pool.Start(pool.WithJobs(ctx, jobs), ahead, slices.Values(seeds), do) {
 		run, err := wait()
 		if ctx.Err() != nil {
 			break
