@@ -114,7 +114,6 @@ func (e *engine) record(ctx context.Context) (err error) {
 		c.Within(ctx)
 	}
 	e.ground = lab.ground(topology, o)
-	e.run.turns = turnsOf(lab, o, e.ground, e.cluster)
 	if e.run.Schedule, e.run.Skipped, err = schedule(lab, o, e.ground, e.cluster); err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/internal/turns"
 	"faultlab/labs/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -142,7 +141,6 @@ type Run struct {
 
 	Impact  *Impact    // from Lab.Impact; nil if the lab has none or the run was not judged
 	trail   probeTrail // the probes that the run reached
-	turns   turns.Row  // of its subject, for guidance; zero if no cluster started
 	Cluster Cluster    // closed; a runtime may still be able to save its disks; nil in a run that was loaded
 
 	Trace    *trace.Trace // nil unless Options.Trace was set; see also [Run.TraceOrDerived]

@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/pool"
+	"faultlab/labs/internal/guidance"
 	"faultlab/nodes/coverage"
 )
 
@@ -41,22 +42,24 @@ const maxAhead = 1024
 type pendingRun struct {
 	i       int // its index in the multi-seed run
 	vary    []uint64
-	planned bool  // the planner chose vary
+	planned bool  // the planner chose vary, which may be nil
 	err     error // of the planner, in place of a run
 }
 
 // A runOutcome is the part of a run that its set retains.
 type runOutcome struct {
-	line    Line
-	reached map[string]int
-	covered *coverage.Profile
+	line     Line
+	reached  map[string]int
+	covered  *coverage.Profile
+	features guidance.Run
 }
 
 // A runner executes the individual runs of a multi-seed run.
 type runner struct {
 	lab      Lab
 	o        Options
-	count    int // 0: until the time is over
+	shared   *Run // see Options.shared
+	count    int  // 0: until the time is over
 	keep     func(*Run) (folder string, err error)
 	search   *guidedSearch
 	finished progress
@@ -75,18 +78,18 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if own.Jobs > 0 || own.Fits != nil {
 		ctx = pool.With(ctx, own)
 	}
-	r := &runner{lab: lab, o: o, count: count, keep: keep, search: newGuidedSearch(ctx, o)}
-	r.finished.changed.L = &r.finished.mu
 	set := &Set{Format: Format, Lab: lab.Name, On: o.On, Bug: o.Bug, Image: o.Image, Seed: o.Seed, Seeds: count, Runs: []Line{}}
 	shared, err := o.shared(lab)
 	if err != nil {
 		return nil, fmt.Errorf("seed %d: %w", o.Seed, err)
 	}
+	r := &runner{lab: lab, o: o, shared: shared, count: count, keep: keep, search: newGuidedSearch(ctx, lab, o, shared)}
+	r.finished.changed.L = &r.finished.mu
 	if set.Pinned = shared.Knobs(); o.Knobs != KnobsAuto {
 		set.Knobs = o.Knobs
 	}
 	set.Description = lab.Description
-	if lab.Traits(o).Services {
+	if lab.Traits(o).policy().Variables {
 		set.Pinned = o.Settings.Words()
 	}
 	var failed error
@@ -107,14 +110,14 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 			guarantees = set.describe(lab, shared)
 		}
 		set.Runs = append(set.Runs, out.line)
-		r.search.reach(out.reached)
+		r.search.learn(i, out)
 		set.cover(out.covered)
 		if done != nil {
 			done(out.line)
 		}
 		stopped = o.Set.FailFast && out.line.failsSet()
 	}
-	for j, wait := range pool.Start(ctx, ahead, r.pending(ctx, begin), r.do) {
+	for j, wait := range pool.Start(ctx, ahead, r.pending(begin), r.do) {
 		out, err := wait()
 		add(j.i, out, err)
 		if stopped {
@@ -124,7 +127,6 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if failed != nil && !slices.ContainsFunc(set.Runs, func(l Line) bool { return l.Failed() && !l.Known }) {
 		return nil, failed
 	}
-	r.search.finish(o.usesGuidedSearch(lab))
 	stopped = stopped && failed == nil && len(set.Runs) != count
 	if count == 0 || stopped {
 		set.Seeds = len(set.Runs)
@@ -162,29 +164,20 @@ func (s *Set) describe(lab Lab, run *Run) []Guarantee {
 }
 
 // pending yields the runs in order. After the first run, it ends once begin has ended.
-func (r *runner) pending(ctx, begin context.Context) iter.Seq[pendingRun] {
+func (r *runner) pending(begin context.Context) iter.Seq[pendingRun] {
 	return func(yield func(pendingRun) bool) {
 		started, open := 0, true
-		send := func(vary []uint64, planned bool) bool {
-			open = started == 0 || begin.Err() == nil
-			if open {
-				r.search.begin(vary)
-				open = yield(pendingRun{i: started, vary: vary, planned: planned})
-				started++
-			}
+		send := func(j pendingRun) bool {
+			j.i = started
+			started++
+			open = open && (j.i == 0 || begin.Err() == nil) && yield(j) && j.err == nil
 			return open
 		}
-		first := func(vary []uint64) bool { return send(vary, vary != nil) }
-		if err := planFirst(r.lab, r.o, r.count, &r.finished, first); err != nil && open {
-			yield(pendingRun{i: started, err: err})
-			return
+		if err := r.planFirst(send); err != nil {
+			send(pendingRun{err: err})
 		}
 		for open && (r.count == 0 || started < r.count) {
-			vary := r.o.Vary
-			if r.o.usesGuidedSearch(r.lab) {
-				vary = r.search.vary(ctx, started)
-			}
-			send(vary, false)
+			send(pendingRun{vary: r.vary(started)})
 		}
 	}
 }
@@ -194,16 +187,15 @@ func (r *runner) do(ctx context.Context, j pendingRun) (out runOutcome, err erro
 	if j.err != nil {
 		return out, j.err
 	}
-	var run *Run
-	defer func() { r.search.learn(j.i, run) }()
 	defer Recover(&err)
 	o := r.o
 	o.Seed, o.Vary, o.inSet = o.Seed+uint64(j.i), j.vary, true
-	run, err = Do(ctx, r.lab, o)
+	run, err := Do(ctx, r.lab, o)
 	if err != nil {
 		return out, err
 	}
-	out = runOutcome{line: run.line(r.lab, o, j.planned), reached: run.Reached, covered: run.Coverage}
+	out = runOutcome{reached: run.Reached, covered: run.Coverage, features: run.features(o)}
+	out.line = run.line(r.lab, o, j.planned && j.vary != nil)
 	keeps := r.keep != nil
 	if keeps && o.Set.FailFast && (run.Verdict != history.Pass || !o.Brief) {
 		_, keeps = r.finished.await(j.i) // the run may leave a folder, so no earlier run may have failed

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"faultlab/internal/turns"
 	"faultlab/labs/internal/guidance"
 )
 
@@ -15,19 +16,13 @@ import (
 // Runs are grouped into blocks of searchBlock. A run depends only on earlier blocks, excluding the one just before its own. A set
 // is therefore the same at any degree of parallelism, and no run waits long.
 type guidedSearch struct {
-	first  uint64          // first seed of the set
-	offset int             // see SetOptions
-	batch  *guidance.Batch // its fields Parents and Turns come from a campaign, if the set is part of one
-
-	mu      sync.Mutex
-	runs    []guidance.Run  // the runs that have started
-	done    []chan struct{} // by block: closed when all its runs have ended
-	over    []int           // by block: the number of runs that have ended
+	batch   *guidance.Batch  // its field Parents comes from a campaign, if the set is part of one
+	turns   func() turns.Row // of the subject
+	corpus  guidance.Corpus
 	reached map[string]bool
 
-	// The state of the search, which [guidedSearch.vary] updates in run order.
-	absorbed int
-	corpus   guidance.Corpus
+	mu      sync.Mutex
+	parents [][]guidance.Lineage // by finished block: the runs to mutate after it
 }
 
 const searchBlock = 16
@@ -58,116 +53,78 @@ func (o Options) usesGuidedSearch(lab Lab) bool {
 	return !o.Real && o.Plan == nil && len(o.Vary) == 0 && (all || explored)
 }
 
-func newGuidedSearch(ctx context.Context, o Options) *guidedSearch {
-	batch := cmp.Or(guidance.BatchOf(ctx), &guidance.Batch{})
-	return &guidedSearch{first: o.Seed, offset: o.Set.Offset, batch: batch, reached: map[string]bool{}}
+// newGuidedSearch returns the search of a set whose runs share the options and the topology of shared.
+func newGuidedSearch(ctx context.Context, lab Lab, o Options, shared *Run) *guidedSearch {
+	s := &guidedSearch{batch: cmp.Or(guidance.BatchOf(ctx), &guidance.Batch{}), reached: map[string]bool{}}
+	s.batch.Guided = o.usesGuidedSearch(lab)
+	s.turns = sync.OnceValue(func() (row turns.Row) {
+		row = turns.Other // if no cluster starts; the runs report why
+		defer Recover(new(error))
+		if cluster, release, err := shared.Options.unstarted(lab, shared.Topology); err == nil {
+			defer release()
+			row = turnsOf(lab, shared.Options, lab.ground(shared.Topology, shared.Options), cluster)
+		}
+		return row
+	})
+	return s
 }
 
-// begin records the next run and its Options.Vary, before the run starts.
-func (s *guidedSearch) begin(vary []uint64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.runs)%searchBlock == 0 {
-		s.done, s.over = append(s.done, make(chan struct{})), append(s.over, 0)
+// vary returns Options.Vary for run i. It mutates the runs that a campaign selected, or else waits for the blocks that
+// run i depends on.
+func (r *runner) vary(i int) []uint64 {
+	s, seed := r.search, r.o.Seed+uint64(i)
+	if !s.batch.Guided || r.o.Set.Offset+i < 2*searchBlock {
+		return r.o.Vary
 	}
-	s.runs = append(s.runs, guidance.Run{Lineage: append(slices.Clip(vary), s.first+uint64(len(s.runs)))})
-}
-
-// vary returns Options.Vary for run i, or nil if the run generates its own faults. It must be called in run order. It waits for
-// the runs that run i depends on.
-func (s *guidedSearch) vary(ctx context.Context, i int) []uint64 {
-	seed := s.first + uint64(i)
-	if s.offset+i < 2*searchBlock {
-		return nil
+	parents := s.batch.Parents
+	if known := i/searchBlock - 1; len(parents) == 0 && known > 0 {
+		if _, ok := r.finished.await(known * searchBlock); ok {
+			s.mu.Lock()
+			parents = s.parents[known-1]
+			s.mu.Unlock()
+		}
 	}
-	parents := s.parents(ctx, i/searchBlock-1)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(parents) == 0 || !s.batch.Turns.Mutates(seed) { // the run of any parent has shown the row
+	if len(parents) == 0 || !s.turns().Mutates(seed) {
 		return nil
 	}
 	return slices.Clone(parents[generator(seed, "parent").IntN(len(parents))])
 }
 
-// parents returns the runs to mutate: those that a campaign selected, or else those from the known first blocks.
-func (s *guidedSearch) parents(ctx context.Context, known int) []guidance.Lineage {
-	if len(s.batch.Parents) > 0 {
-		return s.batch.Parents
+// features returns what a run with the options o has reached.
+func (run *Run) features(o Options) guidance.Run {
+	found := guidance.Run{Lineage: append(slices.Clip(o.Vary), o.Seed)}
+	for pair := range run.trail.pairs {
+		found.Pairs = append(found.Pairs, guidance.Pair(pair[0], pair[1]))
 	}
-	for block := s.absorbed / searchBlock; block < known; block++ {
-		s.mu.Lock()
-		done := s.done[block]
-		s.mu.Unlock()
-		select {
-		case <-done:
-		case <-ctx.Done():
-			return nil
-		}
-		s.mu.Lock()
-		for range searchBlock {
-			s.absorb()
-		}
-		s.mu.Unlock()
+	slices.Sort(found.Pairs)
+	if run.Coverage != nil {
+		found.Blocks = run.Coverage.Reached
 	}
-	return s.corpus.Parents()
+	return found
 }
 
-// absorb moves the features of the next run to the corpus.
-func (s *guidedSearch) absorb() {
-	run := s.runs[s.absorbed]
-	s.batch.Found = append(s.batch.Found, s.corpus.Unseen(run)...)
-	s.corpus.Add(run)
-	s.runs[s.absorbed] = guidance.Run{}
-	s.absorbed++
-}
-
-// finish completes the report to the campaign, if there is one, after all runs have ended.
-func (s *guidedSearch) finish(guided bool) {
-	s.batch.Guided = guided
-	for s.absorbed < len(s.runs) {
-		s.absorb()
-	}
-}
-
-// learn records the coverage of run i when it has ended. run is nil after an error.
-func (s *guidedSearch) learn(i int, run *Run) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if run != nil {
-		s.batch.Turns = cmp.Or(run.turns, s.batch.Turns)
-		for pair := range run.trail.pairs {
-			s.runs[i].Pairs = append(s.runs[i].Pairs, guidance.Pair(pair[0], pair[1]))
-		}
-		slices.Sort(s.runs[i].Pairs)
-		if run.Coverage != nil {
-			s.runs[i].Blocks = run.Coverage.Reached
-		}
-	}
-	block := i / searchBlock
-	if s.over[block]++; s.over[block] == searchBlock {
-		close(s.done[block])
-	}
-}
-
-// reach records the probes that one run reached, for a run that is included in the reported results.
-func (s *guidedSearch) reach(probes map[string]int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for probe := range probes {
+// learn adds run i to the corpus, and to the report to the campaign. It must be called in run order.
+func (s *guidedSearch) learn(i int, out runOutcome) {
+	for probe := range out.reached {
 		s.reached[probe] = true
+	}
+	s.batch.Found = append(s.batch.Found, s.corpus.Unseen(out.features)...)
+	s.corpus.Add(out.features)
+	if (i+1)%searchBlock == 0 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.parents = append(s.parents, s.corpus.Parents())
 	}
 }
 
 // splitProbes splits the probes into those that some run reached and those that none did. Both lists are sorted.
 func (s *guidedSearch) splitProbes(probes []string) (reached, unreached []string) {
-	for _, p := range probes {
+	for _, p := range slices.Sorted(slices.Values(probes)) {
 		if s.reached[p] {
 			reached = append(reached, p)
 		} else {
 			unreached = append(unreached, p)
 		}
 	}
-	slices.Sort(reached)
-	slices.Sort(unreached)
 	return reached, unreached
 }

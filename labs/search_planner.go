@@ -59,45 +59,39 @@ func (o Options) covers() bool {
 	return o.Set.Cover && o.Set.Offset < coverRuns && o.Bug == "" && random && repeatable
 }
 
-// newPlanner returns the planner of a multi-seed run; the caller must close it. It returns nil if planning does not
-// apply. It also returns nil if no cluster starts, in which case the first run reports the error.
-func newPlanner(lab Lab, o Options) *planner {
-	if !o.covers() {
-		return nil
-	}
-	shared, err := o.shared(lab)
-	if err != nil {
-		return nil
-	}
+// newPlanner returns the planner of a multi-seed run; the caller must release it.
+func newPlanner(lab Lab, shared *Run) (p *planner, err error) {
 	o, topology := shared.Options, shared.Topology
 	o.Seed -= uint64(o.Set.Offset)
-	p := &planner{lab: lab, o: o, ground: lab.ground(topology, o), tried: map[string]int{}}
+	p = &planner{lab: lab, o: o, ground: lab.ground(topology, o), tried: map[string]int{}}
 	p.guarantees = lab.Promises(topology, o.Demands)
 	p.oneNodeDown = nemesis.Schedule{{Kind: "pause", Form: "one", For: longEnough, Nodes: topology.IDs()[:1]}}
 	if p.cluster, p.release, err = o.unstarted(lab, topology); err != nil {
-		return nil
+		return nil, err
 	}
 	p.turns = turnsOf(lab, o, p.ground, p.cluster)
-	return p
+	return p, nil
 }
 
-// planFirst chooses the faults for the first seeds of a multi-seed run. The parameter count is the total number of
-// runs, or 0 if that is open-ended. planFirst passes each run's Options.Vary to the function start, until that function
-// returns false or the multi-seed run stops.
-func planFirst(lab Lab, o Options, count int, finished *progress, start func(vary []uint64) bool) (err error) {
+// planFirst chooses the faults for the first seeds of a multi-seed run, if planning applies. It passes each run to the
+// function start, until that function returns false or the multi-seed run stops.
+func (r *runner) planFirst(start func(pendingRun) bool) (err error) {
+	if !r.o.covers() {
+		return nil
+	}
 	defer Recover(&err)
-	p := newPlanner(lab, o)
-	if p == nil {
+	p, unstarted := newPlanner(r.lab, r.shared)
+	if unstarted != nil { // the first run reports the error
 		return nil
 	}
 	defer p.release()
-	for range o.Set.Offset { // the verdicts of other parts are not available here
+	for range r.o.Set.Offset { // the verdicts of other parts are not available here
 		p.next(nil)
 	}
-	for i := 0; o.Set.Offset+i < coverRuns && (count == 0 || i < count); i++ {
-		known, ok := finished.await(max(0, i+1-coverLag))
+	for i := 0; r.o.Set.Offset+i < coverRuns && (r.count == 0 || i < r.count); i++ {
+		known, ok := r.finished.await(max(0, i+1-coverLag))
 		allJudged := len(known) > 0 && len(p.unjudged(known)) == 0
-		if !ok || allJudged || !start(p.next(known)) {
+		if !ok || allJudged || !start(pendingRun{vary: p.next(known), planned: true}) {
 			break
 		}
 	}

@@ -237,7 +237,7 @@ func (s *shrinker) resetKnobs() (done bool) {
 // rate per client stays the same. On real time, fewer clients would save nothing.
 func (s *shrinker) halveClients() (done bool) {
 	fewest := len(s.least.Topology.Regions())
-	if s.least.Traits().Services {
+	if !s.least.Traits().policy().Regions {
 		fewest = 2 * len(s.least.Topology.Members)
 	}
 	for ; ; done = true {

@@ -9,9 +9,9 @@ const Period = 12
 // A Row has one word for each turn. The capitals of a word are [Presets], of which the first that yields faults is used.
 // The last resort is always "timed". The small letters apply only in a set of seeds.
 type Row struct {
-	Subject    string `json:"-"`
-	Turns      string `json:"turns"`
-	TimedEvery uint64 `json:"-"` // the planner takes its candidates from seed 1 and then at this distance
+	Subject    string
+	Turns      string
+	TimedEvery uint64 // the planner takes its candidates from seed 1 and then at this distance
 }
 
 // Presets maps the capitals to the names of the presets.
@@ -46,9 +46,9 @@ func (r Row) Turn(seed uint64) string { return strings.Fields(r.Turns)[seed%Peri
 // Has reports whether the turn of a seed has a letter.
 func (r Row) Has(seed uint64, letter rune) bool { return strings.ContainsRune(r.Turn(seed), letter) }
 
-// Mutates reports whether guidance replaces the faults of a seed. It is false for the zero Row.
+// Mutates reports whether guidance replaces the faults of a seed.
 func (r Row) Mutates(seed uint64) bool {
-	return r.Turns != "" && (r.Has(seed, Mutation) || r.Has(seed, Halved) && seed/Period%2 == 1)
+	return r.Has(seed, Mutation) || r.Has(seed, Halved) && seed/Period%2 == 1
 }
 
 // Drill returns the number of a design's step-triggered schedule. The seeds that prefer steps have consecutive

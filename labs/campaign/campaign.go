@@ -17,7 +17,6 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"faultlab/internal/turns"
 	"faultlab/labs"
 	"faultlab/labs/internal/guidance"
 )
@@ -35,7 +34,6 @@ type Task struct {
 
 	Signature string             `json:"signature,omitempty"` // of the group of the run to shrink
 	Parents   []guidance.Lineage `json:"parents,omitempty"`   // the runs whose faults some of the seeds mutate
-	Turns     turns.Row          `json:"row,omitzero"`        // says which seeds those are
 }
 
 // A Result is the outcome of a Task.
@@ -164,7 +162,6 @@ func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every 
 		switch {
 		case r.Error != "":
 			say(t.Campaign + ": " + r.Error)
-			id += fmt.Sprint("/", began.UnixNano()) // or the server would drop the result of a resumed campaign
 		case t.Number < 0:
 			say(fmt.Sprintf("%s: shrank seed %d in %s", t.Campaign, t.Seed, time.Since(began).Round(time.Millisecond)))
 		default:
@@ -173,10 +170,14 @@ func work(ctx context.Context, js jetstream.JetStream, msg jetstream.Msg, every 
 	}
 	r.Number, r.Promise, r.Worker = t.Number, t.Promise, name
 	r.Signature = t.Signature
+	errorID := fmt.Sprint(id, "/", time.Now().UnixNano()) // or the server would drop the result of a resumed campaign
+	if r.Error != "" {
+		id = errorID
+	}
 	err := publish(ctx, js, subject, id, r)
 	if permanent(err) { // such as a result above the stream's size limit, which the leader would await forever
 		say(t.Campaign + ": " + err.Error())
-		err = publish(ctx, js, subject, id+"/error", Result{Number: t.Number, Worker: name, Error: err.Error()})
+		err = publish(ctx, js, subject, errorID, Result{Number: t.Number, Worker: name, Error: err.Error()})
 	}
 	if err != nil {
 		return err

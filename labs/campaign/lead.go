@@ -455,7 +455,7 @@ func (l *Leader) task(number int) (Task, bool) {
 		t.Offset = c.offset(number)
 		t.Seed, t.Seeds = c.Seed+uint64(t.Offset), c.offset(number+1)-t.Offset
 		if l.search.guided && l.search.ready(number) {
-			t.Parents, t.Turns = l.search.parents[guidedBy(number)], l.search.turns
+			t.Parents = l.search.parents[guidedBy(number)]
 		}
 		return t, true
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 
-	"faultlab/internal/turns"
 	"faultlab/labs"
 	"faultlab/labs/internal/coverfiles"
 	"faultlab/labs/internal/guidance"
@@ -50,7 +49,6 @@ func (c *Campaign) realTime() bool { return !labs.Lab{}.Traits(labs.Options{On: 
 type search struct {
 	corpus  guidance.Corpus
 	guided  bool                   // see guidance.Batch
-	turns   turns.Row              // see guidance.Batch
 	early   map[int][]guidance.Run // by batch: results that wait for those of earlier batches
 	parents [][]guidance.Lineage   // parents[n] are the parents after the first n batches
 }
@@ -62,7 +60,6 @@ func newSearch() *search {
 func (s *search) add(n int, b *guidance.Batch) {
 	b = cmp.Or(b, &guidance.Batch{})
 	s.guided = s.guided || b.Guided
-	s.turns = cmp.Or(s.turns, b.Turns)
 	s.early[n] = b.Found
 	for next := len(s.parents) - 1; ; next++ {
 		found, arrived := s.early[next]
@@ -83,7 +80,7 @@ func (s *search) ready(n int) bool { return !s.guided || guidedBy(n) < len(s.par
 // Do runs the seeds of a batch with the options that all runs share. keep is as in [labs.DoSet]. If an error
 // follows a failed run, the result has the runs before the error.
 func (t Task) Do(ctx context.Context, lab labs.Lab, o labs.Options, keep func(*labs.Run) (string, error)) (Result, error) {
-	batch := &guidance.Batch{Parents: t.Parents, Turns: t.Turns}
+	batch := &guidance.Batch{Parents: t.Parents}
 	o.Seed, o.Brief = t.Seed, true
 	o.Set.Cover = true
 	o.Set.Offset = t.Offset

@@ -9,7 +9,6 @@ import (
 	"math/big"
 	"slices"
 
-	"faultlab/internal/turns"
 	"faultlab/nodes/coverage"
 )
 
@@ -90,7 +89,6 @@ func (c *Corpus) Parents() []Lineage { return c.parents[max(0, len(c.parents)-pa
 // A Batch connects consecutive seeds to the corpus of their campaign.
 type Batch struct {
 	Parents []Lineage `json:"parents,omitempty"` // from the campaign; without any, the batch finds its own
-	Turns   turns.Row `json:"row,omitzero"`      // to and from the campaign: it says which seeds are mutations
 
 	Guided bool  `json:"guided,omitempty"` // to the campaign: the options of the runs permit mutations
 	Found  []Run `json:"found,omitempty"`  // to the campaign: the features of each run that were new in the batch
