@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -77,7 +78,7 @@ prints all goroutines. See docs/guides/go-test.md.`,
 			if help, _ := c.Flags().GetBool("help"); help {
 				return c.Help()
 			}
-			if err != nil {
+			if err := cmp.Or(err, a.providePool(c)); err != nil { // only now is --jobs parsed
 				return err
 			}
 			return a.doGoTest(c.Context(), o, f)
@@ -115,7 +116,7 @@ func (f *goTestFlags) parse(c *cobra.Command, args []string) (o gotest.Options, 
 	if err := flags.Parse(own); err != nil {
 		return o, c.FlagErrorFunc()(c, err)
 	}
-	o.Seed, o.Seeds, o.For, o.Jobs, o.Env = f.Seed, f.Seeds, f.during, f.search.jobs, f.env
+	o.Seed, o.Seeds, o.For, o.Env = f.Seed, f.Seeds, f.during, f.env
 	if flags.Changed("date") {
 		if o.Date, err = gosim.ParseDate(f.date); err != nil {
 			return o, usage.Errorf("--date %w", err)
@@ -125,8 +126,6 @@ func (f *goTestFlags) parse(c *cobra.Command, args []string) (o gotest.Options, 
 	switch {
 	case f.Seeds < 1 || f.Seeds > maxSeeds:
 		return o, usage.Errorf("--seeds %d: it must be from 1 to %d", f.Seeds, maxSeeds)
-	case flags.Changed("jobs") && (o.Jobs < 1 || o.Jobs > maxJobs):
-		return o, usage.Errorf("--jobs %d: it must be from 1 to %d", o.Jobs, maxJobs)
 	case flags.Changed("for") && (o.For < time.Second || f.Given("seeds")):
 		return o, usage.Errorf("--for %s: it must be at least 1s, and cannot be used with --seeds", o.For)
 	case f.Next && f.store.Dir == "":

@@ -1,7 +1,6 @@
 package cmd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -155,7 +154,7 @@ func (a *app) goTestOptions(name string, r *regressionRun, hostAccess bool) (o g
 	}
 	r.warnings = ignored("not applicable in the field args", map[string]bool{
 		"--save": f.save != "", "--store": f.store.Dir != "", "--known": f.search.known != nil,
-		"--format": f.output.Formats != nil, "-C": o.Dir != "", "a package": o.Packages != nil,
+		"--format": f.output.Formats != nil, "-C": o.Dir != "", "a package": o.Packages != nil, "--jobs": f.search.jobs != 0,
 	})
 	if r.Date != "" {
 		if o.Date, err = gosim.ParseDate(r.Date); err != nil {
@@ -177,7 +176,6 @@ func (a *app) goTestOptions(name string, r *regressionRun, hostAccess bool) (o g
 func (a *app) runGoRegression(ctx context.Context, name string, r *regressionRun,
 	f *regressFlags) (result regression.Result, err error) {
 	started, o := time.Now(), *r.goTest
-	o.Jobs = cmp.Or(f.jobs, o.Jobs)
 	result = r.newResult(name, a.commandLine("regress", name))
 	defer func() { result.Took = time.Since(started) }()
 	if _, err := os.Stat(o.Dir); err != nil {

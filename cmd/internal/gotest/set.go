@@ -23,7 +23,6 @@ type Options struct {
 	Seed  uint64
 	Seeds int
 	For   time.Duration // if it is not 0, seeds are started for this real time, and Seeds is ignored
-	Jobs  int           // 0 means the number of CPUs
 	Env   []string      // NAME=VALUE
 	Date  time.Time     // of the simulated machines; zero chooses one at which each package's certificates are valid
 
@@ -103,11 +102,10 @@ type job struct {
 	err     error
 }
 
-// Run runs each test with each seed. Runs are counted in a fixed order, so the results do not depend on Options.Jobs. If
+// Run runs each test with each seed. Runs are counted in a fixed order, so the results do not depend on [pool.Jobs]. If
 // ctx ends, Run returns the results so far.
 func (s *Suite) Run(ctx context.Context, o Options) (*Results, error) {
 	r, subjects := s.emptyResults(o)
-	ctx = pool.WithJobs(ctx, o.Jobs)
 	ahead := maxAhead + len(subjects) // a job may wait for all jobs of its round
 	for j := range pool.Start(ctx, ahead, o.jobs(slices.Clone(subjects)), o.runInRound) {
 		if o.Progress != nil {
