@@ -55,7 +55,8 @@ func measureAll(ctx context.Context, o options, bugs []bug, out io.Writer) (err 
 	defer os.RemoveAll(l.scratch)
 	rep := report{Lab: o.lab, Nemesis: o.nemesis, Seed: o.seed, Budget: o.budget.Seconds(), Hits: o.hits}
 	if o.record {
-		if rep.Commit, err = l.commit(ctx); err != nil {
+		rep.Commit, err = l.commit(ctx)
+		if err != nil {
 			return err
 		}
 	}
