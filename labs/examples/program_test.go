@@ -157,12 +157,13 @@ type process struct {
 	done    chan struct{}
 }
 
-// start starts lab in a process group of its own, as a shell does.
+// start starts lab in a process group of its own, as a shell does. Ctrl-C does not reach that group, so lab is interrupted
+// when the test program ends.
 func (p *project) start(args ...string) *process {
 	p.Helper()
 	lab := &process{Cmd: p.command(filepath.Join(bin, "lab"), args...), project: p, done: make(chan struct{})}
 	lab.Stdout, lab.Stderr = &lab.output, &lab.output
-	lab.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	lab.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGINT}
 	p.must(lab.Start())
 	go func() {
 		defer close(lab.done)
@@ -214,19 +215,35 @@ func (p *project) set(args []string, statuses ...int) (set labs.Set) {
 	return set
 }
 
-// passingSet checks that n seeds pass, and returns their summary. No set of [freshSeeds] may have a violation.
-func (p *project) passingSet(n int, args ...string) (set labs.Set) {
+// expectSetToPass checks that n seeds pass with the load that [hasLoad] requires. No set of [freshSeeds] may have a
+// violation.
+func (p *project) expectSetToPass(n, writes int, args ...string) {
 	p.Helper()
+	var set labs.Set
 	for _, first := range freshSeeds(n) {
 		set = p.set(withSeedsFrom(first, n, args...), passed, unknown)
-		if set.Verdict == history.Pass || set.Doubted > 0 {
+		if set.Verdict == history.Pass && hasLoad(set, writes) || set.Doubted > 0 {
 			break
 		}
 	}
 	if set.Verdict != history.Pass {
 		p.Fatalf("%d seeds from seed %d did not pass: %s", n, set.Seed, set.Reason)
 	}
-	return set
+	p.expectLoad(set, writes)
+}
+
+// hasLoad reports whether the runs of a set had, on average, a fault and that many acknowledged writes. Otherwise a pass
+// would mean nothing.
+func hasLoad(set labs.Set, writes int) bool {
+	impact := set.Sum.Impact
+	return impact.Faults >= len(set.Runs) && impact.Losses != nil && impact.Losses.Acknowledged >= writes*len(set.Runs)
+}
+
+func (p *project) expectLoad(set labs.Set, writes int) {
+	p.Helper()
+	if !hasLoad(set, writes) {
+		p.Errorf("the set from seed %d had too few faults or writes: %+v", set.Seed, set.Sum.Impact)
+	}
 }
 
 // withSeeds returns the arguments of a set of n seeds.

@@ -47,7 +47,7 @@ func newServer(t testing.TB, name string) (p *project, seeds int) {
 // expectSimulatedSeedsToPass checks that n seeds pass in the simulator, with writes and faults.
 func (p *project) expectSimulatedSeedsToPass(n int, args ...string) {
 	p.Helper()
-	p.expectLoad(p.passingSet(n, append(args, "--on=sim")...))
+	p.expectSetToPass(n, simulatedWrites, append(args, "--on=sim")...)
 }
 
 func TestServersExamplesPassVet(t *testing.T) {

@@ -42,21 +42,15 @@ func (p *project) vet(example string) {
 	}
 }
 
+// simulatedWrites is the number of writes that an average simulated run must have.
+const simulatedWrites = 20
+
 // runSet is like [project.set] in the simulator, for a set that must have had writes and faults.
 func (p *project) runSet(args []string, statuses ...int) labs.Set {
 	p.Helper()
 	set := p.set(append(slices.Clip(args), "--on=sim"), statuses...)
-	p.expectLoad(set)
+	p.expectLoad(set, simulatedWrites)
 	return set
-}
-
-// expectLoad checks that a set had writes and faults, without which a pass would mean nothing.
-func (p *project) expectLoad(set labs.Set) {
-	p.Helper()
-	impact := set.Sum.Impact
-	if impact.Faults < len(set.Runs) || impact.Losses == nil || impact.Losses.Acknowledged < 20*len(set.Runs) {
-		p.Errorf("the set from seed %d had too few faults or writes: %+v", set.Seed, impact)
-	}
 }
 
 // failedRun returns the folder of a simulated run with these arguments that violates the guarantee with that id. With

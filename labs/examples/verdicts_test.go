@@ -32,15 +32,10 @@ func (p *project) expectLostWrites(output string) {
 	}
 }
 
-// expectSeedsToPass runs ten seeds, or two in a rotation. It checks that they had writes and faults, without which a
-// pass would mean nothing.
+// expectSeedsToPass runs ten seeds, or two in a rotation. An average run must have a fault and 100 writes.
 func (p *project) expectSeedsToPass(args ...string) {
 	p.Helper()
-	seeds := rotation.Size(10, 2)
-	impact := p.passingSet(seeds, args...).Sum.Impact
-	if impact.Faults < seeds || impact.Losses == nil || impact.Losses.Acknowledged < 100*seeds {
-		p.Errorf("too few faults or writes:\n%s", p.read("set.json"))
-	}
+	p.expectSetToPass(rotation.Size(10, 2), 100, args...)
 }
 
 func TestComposeAsynchronousPostgresLosesWritesInAFailover(t *testing.T) {
