@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -75,6 +76,9 @@ func store(path, bug, run string) error {
 	var content []byte
 	for _, name := range slices.Sorted(maps.Keys(runs)) {
 		content = fmt.Appendf(content, "%s\t%s\n", name, runs[name])
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
 	}
 	return os.WriteFile(path, content, 0o644)
 }

@@ -42,3 +42,16 @@ func TestFindSearchesOnlyIfTheStoredRunPasses(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyRenewalCreatesTheFolder(t *testing.T) {
+	for renew, want := range map[string]string{"": "", "1": "lost-write\t7\n"} {
+		t.Setenv(renewVariable, renew)
+		folder := filepath.Join(t.TempDir(), "testdata")
+		path := filepath.Join(folder, "convictions.txt")
+		Find(t, path, "lost-write", func(string) bool { return false }, func() (string, bool) { return "7", true })
+		_, err := os.Stat(folder)
+		if got, _ := os.ReadFile(path); string(got) != want || (err == nil) != (want != "") {
+			t.Errorf("with %s=%q, the file has %q, want %q; the folder: %v", renewVariable, renew, got, want, err)
+		}
+	}
+}
