@@ -9,7 +9,9 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/cdn"
 	"faultlab/labs/labstest"
+	"faultlab/nemesis"
 	"faultlab/nodes"
+	design "faultlab/nodes/cdn"
 	"faultlab/nodes/cluster/sim"
 )
 
@@ -53,11 +55,34 @@ func TestEdgesServeWithoutTheCore(t *testing.T) {
 	}
 }
 
+// Few clients write, so their requests share a log entry only if the log is slow and allows few entries in flight.
+func TestGuaranteesHoldWhenWritesShareAnEntry(t *testing.T) {
+	top, err := trial.Lab.Topology(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := labs.Options{Seed: 1, Time: 15 * time.Second, Rate: 1500}
+	o.Settings = labs.NewSettings(map[string]string{"raft-entries-in-flight": "4"})
+	o.Plan = nemesis.Schedule{{
+		Kind: "disk", Form: "slow", Nodes: design.Groups(top)[0].Voters, At: 2 * time.Second, For: 12 * time.Second,
+		Damage: &nodes.Damage{Form: nodes.SlowFsync, Delay: 300 * time.Millisecond},
+	}}
+	run := trial.Do(t, o)
+	if run.Verdict != history.Pass {
+		t.Errorf("the run is %v: %s %v", run.Verdict, run.Reason, run.Violations())
+	}
+	if run.Reached[sharedEntry] == 0 {
+		t.Errorf("the run did not reach %q", sharedEntry)
+	}
+}
+
+const sharedEntry = "replicated: requests shared an entry"
+
 func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/cdn", map[string]string{
+		sharedEntry: "TestGuaranteesHoldWhenWritesShareAnEntry reaches it",
 		"replicated: a duplicate was answered from the session":   "publishes and purges have ids, and no sessions",
 		"replicated: a straggler was refused":                     "publishes and purges have ids, and no sessions",
-		"replicated: requests shared an entry":                    "it takes more concurrent writes than raft-entries-in-flight",
 		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
