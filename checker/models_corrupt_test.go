@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"faultlab/checker"
@@ -267,6 +268,17 @@ func corrupt(r *rand.Rand, op *simOp, ops []simOp) {
 	}
 }
 
+// failsOnlyByNullReads reports whether the judgement j says that it ignored reads of null, and the history fails if they
+// are checked. The oracle checks them, and a corrupted value may contradict nothing but such a read.
+func failsOnlyByNullReads(t *testing.T, model string, ops []simOp, j checker.Judgement) bool {
+	ignoresNull := func(assumption string) bool { return strings.Contains(assumption, "a read of null observed nothing") }
+	if !slices.ContainsFunc(j.Assumptions, ignoresNull) {
+		return false
+	}
+	strict, err := judge(t, model, simText(t, ops), checker.Question{NullRead: "initial"})
+	return err == nil && strict.Verdict == history.Fail
+}
+
 func TestLinearizableModelsNeverPassACorruptedCompletionSilently(t *testing.T) {
 	for _, s := range sequentials() {
 		t.Run(s.name, func(t *testing.T) {
@@ -298,7 +310,8 @@ func TestLinearizableModelsNeverPassACorruptedCompletionSilently(t *testing.T) {
 				valid := s.linearizable(ops, 0, nil)
 				j, err := judge(t, s.name, simText(t, ops), checker.Question{})
 				silent := !slices.ContainsFunc(j.Assumptions, func(a string) bool { return !slices.Contains(clean.Assumptions, a) })
-				if valid && (err != nil || j.Verdict == history.Fail) || !valid && j.Verdict == history.Pass && silent {
+				missed := !valid && j.Verdict == history.Pass && silent && !failsOnlyByNullReads(t, s.name, ops, j)
+				if valid && (err != nil || j.Verdict == history.Fail) || missed {
 					t.Fatalf("seed %d: %s %s (%v), oracle: %t\n%s", seed, j.Verdict, j.Reason, err, valid, simText(t, ops))
 				}
 				if j.Verdict == history.Fail {
