@@ -9,12 +9,14 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/gotest"
+	"faultlab/internal/rotation"
 )
 
 // publicModules are modules whose tests use time and sockets, with the flags that both go test and lab go test get.
@@ -37,7 +39,7 @@ func (m measuredCommand) String() string {
 }
 
 // measureCommand runs a command. It accepts the exit statuses of tests that fail.
-func measureCommand(t *testing.T, dir string, args ...string) measuredCommand {
+func measureCommand(t testing.TB, dir string, args ...string) measuredCommand {
 	t.Helper()
 	var stderr bytes.Buffer
 	c := exec.CommandContext(t.Context(), args[0], args[1:]...)
@@ -50,38 +52,68 @@ func measureCommand(t *testing.T, dir string, args ...string) measuredCommand {
 	return measuredCommand{out, time.Since(start), c.ProcessState.UserTime() + c.ProcessState.SystemTime()}
 }
 
-// TestPublicGoModules runs the unmodified tests of public modules with LAB_GO_MODULES seeds, and natively. It
-// logs the figures of docs/guides/go-test.md, and each failure.
+// A publicModule is a copy of one of publicModules.
+type publicModule struct {
+	dir       string
+	args      []string // for go test
+	simulated []string // the command that runs the tests with one seed
+}
+
+func copyModule(t testing.TB, module, flags string) publicModule {
+	dir, args := t.TempDir(), append([]string{"./..."}, strings.Fields(flags)...)
+	source := decode[struct{ Dir string }](t, measureCommand(t, dir, "go", "mod", "download", "-json", module).stdout)
+	if err := os.CopyFS(dir, os.DirFS(source.Dir)); err != nil {
+		t.Fatal(err)
+	}
+	return publicModule{dir, args, slices.Concat([]string{program(t), "go", "test", "--format", "json"}, args)}
+}
+
+// TestPublicGoModules runs the unmodified tests of public modules with LAB_GO_MODULES seeds, and logs each failure.
 func TestPublicGoModules(t *testing.T) {
-	seeds := os.Getenv("LAB_GO_MODULES")
-	if seeds == "" {
+	if os.Getenv("LAB_GO_MODULES") == "" {
 		t.Skip("make test-go-modules runs this test")
 	}
-	lab := program(t)
-	for _, m := range publicModules {
-		t.Run(m.name, func(t *testing.T) {
-			dir, args := t.TempDir(), append([]string{"./..."}, strings.Fields(m.flags)...)
-			source := decode[struct{ Dir string }](t, measureCommand(t, dir, "go", "mod", "download", "-json", m.module).stdout)
-			if err := os.CopyFS(dir, os.DirFS(source.Dir)); err != nil {
-				t.Fatal(err)
-			}
-			simulated := slices.Concat([]string{lab, "go", "test", "--format", "json"}, args)
-			// These commands download the dependencies and fill the build cache. They run no test and no TestMain.
-			measureCommand(t, dir, slices.Concat([]string{"go", "test", "-vet=off", "-exec", "true"}, args)...)
-			measureCommand(t, dir, append(slices.Clip(simulated), "-list", ".")...)
+	seeds, err := strconv.Atoi(os.Getenv("LAB_GO_MODULES"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	count := rotation.Size(seeds, 2)
+	for i, source := range publicModules {
+		t.Run(source.name, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, i, 2)
+			m := copyModule(t, source.module, source.flags)
+			first := fmt.Sprint(rotation.FirstSeed(count))
+			result := measureCommand(t, m.dir, append(m.simulated, "--seed", first, "--seeds", fmt.Sprint(count))...)
+			t.Logf("%d seeds from %s: %s", count, first, result)
+			checkModule(t, m.dir, new(decode[gotest.Results](t, result.stdout)))
+		})
+	}
+}
 
-			real := testNatively(t, dir, args...)
-			one := measureCommand(t, dir, simulated...)
-			many := measureCommand(t, dir, append(simulated, "--seed", "2", "--seeds", seeds)...)
-			t.Logf("go test: %s; one seed: %s; %s seeds: %s", real, one, seeds, many)
-			t.Logf("failed natively: %q", failedNatively(real.stdout))
-			checkModule(t, dir, new(decode[gotest.Results](t, many.stdout)))
+// BenchmarkPublicGoModules compares one simulated seed of each module's tests with go test, for docs/guides/go-test.md.
+func BenchmarkPublicGoModules(b *testing.B) {
+	if os.Getenv("LAB_GO_MODULES") == "" {
+		b.Skip("it takes ten minutes: LAB_GO_MODULES=1 make bench BENCH=PublicGoModules")
+	}
+	for _, source := range publicModules {
+		b.Run(source.name, func(b *testing.B) {
+			m := copyModule(b, source.module, source.flags)
+			// These commands download the dependencies and fill the build cache. They run no test and no TestMain.
+			measureCommand(b, m.dir, slices.Concat([]string{"go", "test", "-vet=off", "-exec", "true"}, m.args)...)
+			measureCommand(b, m.dir, append(slices.Clip(m.simulated), "-list", ".")...)
+			for b.Loop() {
+				native := testNatively(b, m.dir, m.args...)
+				simulated := measureCommand(b, m.dir, m.simulated...)
+				b.Logf("go test: %s; one seed: %s; failed natively: %q", native, simulated, failedNatively(native.stdout))
+				b.ReportMetric(simulated.wall.Seconds()/native.wall.Seconds(), "time/native")
+				b.ReportMetric(simulated.cpu.Seconds()/native.cpu.Seconds(), "CPU/native")
+			}
 		})
 	}
 }
 
 // testNatively runs go test -json in a network namespace that has only loopback.
-func testNatively(t *testing.T, dir string, args ...string) measuredCommand {
+func testNatively(t testing.TB, dir string, args ...string) measuredCommand {
 	const script = `ip link set lo up && exec go test -vet=off -count=1 -json "$@"`
 	return measureCommand(t, dir, append([]string{"unshare", "--net", "--map-root-user", "sh", "-c", script, "sh"}, args...)...)
 }
@@ -95,6 +127,20 @@ func failedNatively(output []byte) (tests []string) {
 		}
 	}
 	return tests
+}
+
+// failsWithTwentySeeds reports whether a test fails with each of twenty seeds. A flaky test can fail with all the few
+// seeds of a rotation.
+func failsWithTwentySeeds(t *testing.T, dir, name string, args []string) bool {
+	command := slices.Concat([]string{program(t), "go", "test", "--format", "json", "--seeds", "20"}, args)
+	results := decode[gotest.Results](t, measureCommand(t, dir, command...).stdout)
+	for _, test := range results.All() {
+		if test.Name == name {
+			return test.Failed == test.Runs
+		}
+	}
+	t.Fatalf("%s did not run %s", command, name)
+	return false
 }
 
 // checkModule checks that 90% of the tests run, that no test fails only because it is simulated, and that each failure
@@ -116,7 +162,9 @@ func checkModule(t *testing.T, dir string, r *gotest.Results) {
 		}
 		name := p.ImportPath + " " + test.Name
 		// In the native run of all tests, an earlier panic may have hidden this test.
-		if test.Failed == test.Runs && failedNatively(testNatively(t, dir, p.ImportPath, "-run", "^"+test.Name+"$").stdout) == nil {
+		alone := []string{p.ImportPath, "-run", "^" + test.Name + "$"}
+		if test.Failed == test.Runs && failedNatively(testNatively(t, dir, alone...).stdout) == nil &&
+			(rotation.Full() || failsWithTwentySeeds(t, dir, test.Name, alone)) {
 			t.Errorf("%s fails with every seed, but not natively", name)
 		}
 		for _, g := range test.Groups {

@@ -135,7 +135,7 @@ func runLab(t *testing.T, want []int, args ...string) []byte {
 // anyVerdict lists the exit statuses of a command that read its input and judged it.
 var anyVerdict = []int{0, cmd.Failed, cmd.Unknown}
 
-func decode[T any](t *testing.T, text []byte) (v T) {
+func decode[T any](t testing.TB, text []byte) (v T) {
 	t.Helper()
 	if err := json.Unmarshal(text, &v); err != nil {
 		t.Fatal(err)

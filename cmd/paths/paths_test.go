@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+
+	"faultlab/internal/rotation"
 )
 
 const root = "../.."
@@ -27,6 +29,9 @@ const (
 // simulatedControls is the number of runs of a control in the simulator. In real time, a control has one run.
 const simulatedControls = 3
 
+// period is the number of rotations that together run every cell.
+const period = 4
+
 func TestEveryPath(t *testing.T) {
 	if os.Getenv(switchVariable) == "" {
 		t.Skip("it takes ten minutes: make test-paths")
@@ -35,9 +40,10 @@ func TestEveryPath(t *testing.T) {
 	must(t, err)
 	w := newWorkshop(t)
 	runCells := func(t *testing.T, onBusyMachine bool) {
-		for _, c := range table {
+		for i, c := range table {
 			if c.has(busyMachine) == onBusyMachine {
 				t.Run(c.name(), func(t *testing.T) {
+					rotation.SkipUnlessDue(t, i, period)
 					t.Parallel()
 					newTrial(t, w, c).run(firstSeed)
 				})
