@@ -2,7 +2,7 @@
 # make quick        gofmt, go vet and the fast tests: run it after each change
 # make test         the tests of the simulator, the checkers and the three main designs: run it before a commit
 # make test-builds  the tests that compile Go programs or grade submissions
-# make test-designs the other eleven designs with their known bugs
+# make test-designs all designs under every fault, with their known bugs and probes
 # make lint         gofmt, go vet and staticcheck
 # make lint-python  mypy and flake8 on the Python client helper, labs/examples and the course
 # make test-real    the tests that run nodes as processes in real time; keep the machine otherwise idle
@@ -13,6 +13,7 @@
 # make package      write an archive for each system, a .deb and the image to dist
 # make generate     regenerate all generated files, including golden files; read the diff afterwards
 # make docs         regenerate only the tables and outputs of the manual
+# make cpu-times    the CPU seconds of each test of TARGET=test, the longest last
 # make picture      regenerate only docs/report.png and docs/explain.png; needs chromium
 # make test-docker  the designs, compose files and the manual in containers; skipped with a message without Docker
 # make test-docker-brief   the part of test-docker that fits in CI
@@ -26,9 +27,13 @@
 # make test-glomers        every Gossip Glomers command line with a correct and a wrong node; ON=real for processes
 # make test-subjects       every command on every kind of subject; REWRITE=1 regenerates docs/reference/subjects.md
 # make test-paths          twelve bugs and their controls on every runtime and through every command; RUN=wasm for some cells
-# make test-go-modules     the tests of five public Go modules, natively and with SEEDS=20 in lab go test; RUN=raft for one
+# make test-go-modules     the tests of five public Go modules with SEEDS=20 in lab go test; RUN=raft for one
+# make test-sweeps         the property tests of the checkers and of explain, with more cases and all designs
+# make test-bugbench       the search finds the bugs of the benchmark, and their controls pass
+# make test-toolchains     the simulator's self-test, races and conformance program with the other supported Go release
+# make test-cross          type-check all code and tests for other systems, then make cross
 # make test-disks   compare the disk model with a real ext4 on SEEDS=50 random call sequences; needs root
-# make test-slow    100 runs of correct nodes that are slow, on a machine that is kept busy
+# make test-slow    100 runs of correct nodes that are slow, and the course's grades, on a machine that is kept busy
 # make test-arm64   the simulator on Linux for arm64, under QEMU; RUN=conformance for some parts of .ci/arm64
 # make bench        the numbers of docs/reference/benchmarks.md; BENCH=Kernel for some of them
 # make bench-bugs   the CPU time that the search needs for each known bug; RUN=raft for some, ARGS=--help for the options
@@ -55,7 +60,7 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers bench bench-bugs mutants cross clean $(SYSTEMS)
+.PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers test-sweeps test-bugbench test-toolchains test-cross test-track-record cpu-times bench bench-bugs mutants cross clean $(SYSTEMS)
 
 lab:
 	$(call build,lab)
@@ -79,11 +84,13 @@ generate:
 	go generate ./labs/examples ./labs/explain/internal/places
 	$(TEST) $(SCRIPTED) -run Script -rewrite
 	$(TEST) ./labs -v -run SameAsBefore -renew
+	$(TEST) ./cmd/lab -run IfHeaders -rewrite
 	$(MAKE) docs picture
 
 docs: lab
 	$(TEST) ./labs/maelstrom -run Guide -rewrite
 	$(TEST) ./nodes/cluster/gosim -run ListOfSystemCalls -rewrite
+	$(TEST) ./cmd/bugbench -run PagesHave -rewrite
 	./lab tables README.md docs/*/*.md labs/*/*.md
 	$(TEST) ./cmd/lab -run Manual -rewrite
 
@@ -97,15 +104,22 @@ COMPILING = ./nodes/guest ./cmd/mutants ./nodes/cluster/docker
 # named TestBuild..., which compile programs.
 BUILDS = ./labs/compose ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim ./nodes/guest
 DESIGNS = $(addprefix ./labs/,analytics cdn controlplane edge graph identity lakehouse multicloud recommender rollout training)
+# make test runs only a fifth of the single faults of these designs.
+MAIN = ./labs/multimaster ./labs/queue ./labs/settlement
 # make test also runs these tests of BUILDS, in which small ordinary programs and images run in the simulator.
 ORDINARY = ^Test(Ordinary|Guest|Images|AServiceRunsItsImage)
 # except lists the packages $1 without the packages $2.
 except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list $1))
-TEST = go test -vet=off -timeout 10m
+TEST = go test -vet=off -timeout 10m $(EXEC)
+# LONG runs the tests of .ci/long, which may get only the CPU time that other suites leave.
+LONG = go test -vet=off -count=1 -v -timeout 6h $(EXEC)
+# due returns every tenth word of $1 in a rotation, and otherwise all words. It follows rotation.Due.
+due = $(if $(LAB_ROTATION),$(shell printf '%s\n' $1 | awk '(NR - 1) % 10 == $(LAB_ROTATION) % 10'),$1)
+alternatives = $(subst $() ,|,$(strip $1))
 # The tests named TestCompose... in these packages start compose files, with images made from Debian's packages.
 COMPOSE = ./cmd ./labs/compose/... ./nodes/cluster/docker
-# test-compose runs those tests with LAB_DOCKER=$1 and the arguments $2.
-test-compose = if docker info >/dev/null 2>&1; then LAB_DOCKER=$1 go test -vet=off -count=1 -run '^TestCompose' $2; \
+# test-compose runs those tests with LAB_DOCKER=$1 and the arguments $2. The expression $3 may choose some of them.
+test-compose = if docker info >/dev/null 2>&1; then LAB_DOCKER=$1 go test -vet=off -count=1 -run '$(or $3,^TestCompose)' $2; \
 	else echo '*** SKIPPED, THE TESTS OF COMPOSE FILES: no Docker engine answers'; fi
 
 headless = chromium --headless --no-sandbox --disable-gpu --disable-background-networking --log-level=3 --hide-scrollbars --virtual-time-budget=5000
@@ -139,8 +153,8 @@ quick: format-check
 	$(TEST) -short -skip '^TestSweep' $(call except,$(QUICK),$(REAL) $(COMPILING))
 
 test:
-	GOGC=$${GOGC:-400} $(TEST) -skip '^TestBuild' $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) ./cmd/lab)
-	$(TEST) -short ./cmd/lab
+	GOGC=$${GOGC:-400} $(TEST) -skip '^TestBuild' $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) $(MAIN) ./cmd/lab)
+	GOGC=$${GOGC:-400} $(TEST) -short $(MAIN) ./cmd/lab
 	$(TEST) -run '$(ORDINARY)' ./nodes/cluster/gosim ./labs/compose
 
 test-builds:
@@ -148,13 +162,13 @@ test-builds:
 	$(TEST) -run '^TestBuild' ./cmd
 
 test-designs:
-	$(TEST) $(DESIGNS)
+	$(LONG) $(DESIGNS) $(MAIN) -reached 30
 
 test-real:
 	$(TEST) $(REAL)
 
 # These packages share memory between goroutines.
-CONCURRENT = ./checker/history ./checker/linear ./labs/campaign ./labs/serve ./labs/compose/internal/client \
+CONCURRENT = ./internal/pool ./checker/history ./checker/linear ./labs/campaign ./labs/serve ./labs/compose/internal/client \
 	./labs/compose/internal/harness ./nodes/host ./nodes/server ./nodes/powerfs ./nodes/cluster/live \
 	./nodes/cluster/docker/holder ./nodes/cluster/docker/internal/linesink ./cmd/internal/...
 # Only the race detector needs cgo, not the programs that tests build. By default, it delays the exit of each process by 1 s.
@@ -173,31 +187,38 @@ test-manual:
 	$(TEST) -timeout 20m ./cmd/lab
 
 test-disks:
-	LAB_EXT4_SEEDS=$(or $(SEEDS),50) go test -vet=off -count=1 -v -timeout 1h ./nodes/internal/crashfs
+	LAB_EXT4_SEEDS=$(or $(SEEDS),50) $(LONG) ./nodes/internal/crashfs
 
 test-arm64:
 	.ci/arm64 $(RUN)
 
 test-subjects:
-	LAB_SUBJECTS=1 go test -vet=off -count=1 -v -timeout 1h ./cmd/lab -run 'EverySubject/$(RUN)' $(if $(REWRITE),-rewrite)
+	LAB_SUBJECTS=1 $(LONG) ./cmd/lab -run 'EverySubject/$(RUN)' $(if $(REWRITE),-rewrite)
 
 # Cells in real time mostly wait, so more cells than cores run at a time.
 test-paths:
-	LAB_PATHS=1 go test -vet=off -count=1 -v -parallel 4 -timeout 1h ./cmd/paths -run 'EveryPath//$(RUN)'
+	LAB_PATHS=1 $(LONG) -parallel 4 ./cmd/paths -run 'EveryPath//$(RUN)'
 
 test-go-modules:
-	LAB_GO_MODULES=$(or $(SEEDS),20) go test -vet=off -count=1 -v -timeout 2h ./cmd/lab -run 'PublicGoModules/$(RUN)'
+	LAB_GO_MODULES=$(or $(SEEDS),20) $(LONG) ./cmd/lab -run 'PublicGoModules/$(RUN)'
 
 test-slow:
-	LAB_SLOW=100 go test -count=1 -v -timeout 40m -run NoSlowNode ./labs/maelstrom
+	LAB_SLOW=100 $(LONG) -run NoSlowNode ./labs/maelstrom
+	LAB_SLOW=1 $(LONG) -p 1 ./labs/course ./labs/grade \
+		-run 'PointsDoNotDepend|MutantsLosePoints|HuntPlans|DiskModelDecides|StartersEarn|NoGuaranteeWithAWarning'
 
 # These packages run designs, images and databases in containers. CI runs their tests named TestSmoke...
 CONTAINERS = ./nodes/cluster/docker ./nodes/cluster/internal/plaintest ./labs/databases
 
+# due-tests is a regular expression for the tests in the packages $2 whose names match $1, or for a tenth of them in a rotation.
+due-tests = ^($(call alternatives,$(call due,$(shell git grep -hoE '^func $1[A-Za-z0-9_]*' -- $(patsubst %,':(glob)%/*_test.go',$(2:/...=/**)) | cut -c 6-))))$$
+DOCKER_PAGES = $(shell git grep -l '^```sh docker' -- '*.md')
+
 test-docker:
-	LAB_DOCKER=1 go test -vet=off -count=1 -parallel 4 -timeout 40m -skip '^TestCompose' $(CONTAINERS)
-	LAB_DOCKER=1 go test -vet=off -count=1 -timeout 40m -run '^TestManualsCommands' ./cmd/lab
-	$(call test-compose,1,-parallel 2 -timeout 30m $(COMPOSE))
+	@test -n '$(DOCKER_PAGES)' || { echo 'git lists no tests: this target needs a clone'; exit 1; }
+	LAB_DOCKER=1 $(LONG) -parallel 4 -run '$(call due-tests,Test,$(CONTAINERS))' -skip '^TestCompose' $(CONTAINERS)
+	LAB_DOCKER=1 $(LONG) -run '$(call alternatives,$(addprefix ^TestManualsCommands/,$(call due,$(DOCKER_PAGES))) ^$$)' ./cmd/lab
+	$(call test-compose,1,-v -parallel 2 -timeout 1h $(COMPOSE),$(call due-tests,TestCompose,$(COMPOSE)))
 
 test-docker-brief:
 	LAB_DOCKER=brief go test -vet=off -count=1 -parallel 4 -timeout 7m -run '^TestSmoke' $(CONTAINERS)
@@ -208,22 +229,43 @@ test-examples:
 	$(call test-compose,1,-v -parallel 2 -timeout 60m ./labs/examples)
 
 test-servers:
-	LAB_SERVERS=$(or $(SEEDS),50) go test -vet=off -count=1 -v -timeout 6h -run '^TestServers.*$(RUN)' ./labs/examples
+	LAB_SERVERS=$(or $(SEEDS),50) $(LONG) -run '^TestServers.*$(RUN)' ./labs/examples
 
-track-record:
-	LAB_TRACK_RECORD=1 go test -vet=off -count=1 -v -timeout 2h -run '^TestTrackRecord$$/$(RUN)' ./labs/examples
+track-record test-track-record:
+	LAB_TRACK_RECORD=1 $(LONG) -run '^TestTrackRecord$$/$(RUN)' ./labs/examples
 
 test-regressions:
-	LAB_REGRESSIONS=1 go test -vet=off -count=1 -v -timeout 4h -run '^TestRegressionsSurviveEdits$$/($(RUN))' ./labs/examples
+	LAB_REGRESSIONS=1 $(LONG) -run '^TestRegressionsSurviveEdits$$/($(RUN))' ./labs/examples
 
 test-prefixes:
-	LAB_PREFIX_SEEDS=$(or $(SEEDS),4) go test -vet=off -count=1 -timeout 3h -run '^TestStreamedAndWhole' ./labs
+	LAB_PREFIX_SEEDS=$(or $(SEEDS),4) $(LONG) -run '^TestStreamedAndWhole' ./labs
 
 test-projects:
-	LAB_PROJECTS=1 LAB_SEEDS=$(SEEDS) go test -vet=off -count=1 -v -timeout 3h -run '^Test(Projects.*|Kit|CourseGradesJavaAndRust)$$' ./labs/course ./cmd/lab
+	LAB_PROJECTS=1 LAB_SEEDS=$(SEEDS) $(LONG) -run '^Test(Projects.*|Kit|CourseGradesJavaAndRust)$$' ./labs/course ./cmd/lab
 
 test-glomers:
-	LAB_GLOMERS=$(or $(ON),1) go test -vet=off -count=1 -v -timeout 1h -run '^TestGossipGlomers' ./cmd
+	LAB_GLOMERS=$(or $(ON),1) $(LONG) -run '^TestGossipGlomers' ./cmd
+
+test-toolchains:
+	LAB_TEST_TOOLCHAINS=1 $(LONG) -run '^TestTheOtherSupportedReleasesWork$$' ./nodes/cluster/gosim
+
+test-sweeps:
+	$(LONG) ./labs -run 'ABranchRepeats|TracingChanges|OtherLoads' -every-design
+	$(LONG) ./labs/explain -run 'NoAlarming|DamagedTrace' -every-design -damaged-traces 100
+	LAB_SEEDS=1 $(LONG) ./labs/designs -run AProtocolDeclares
+	$(LONG) ./checker/linear -run 'Agree|SessionOrder|Opaque' -histories 2500 -longest 12
+	$(LONG) ./checker/txn -run 'BruteForce|Adyas|BriefAndFull' -seeds 1000
+	$(LONG) ./checker ./checker/history ./checker/txn/internal/polygraph \
+		-run 'Corrupted|OnAnyClock|BatchesAgree|LeasesAccept|EachSpan|Separated|ExportedProcess|BruteForce'
+	if [ $(HERE) = linux-amd64 ]; then \
+		$(LONG) ./nodes/cluster/gosim/internal/native -run Objdump -files /lib/x86_64-linux-gnu/libc.so.6; fi
+
+test-bugbench:
+	LAB_BUGBENCH=1 $(LONG) -run '^TestSearchFinds' ./cmd/bugbench
+
+cpu-times:
+	@export LAB_CPU_TIMES=$$(mktemp) && trap 'rm -f $$LAB_CPU_TIMES' EXIT; \
+	$(MAKE) $(or $(TARGET),test) EXEC='-exec $(CURDIR)/.ci/cpu-time -timeout 6h'; status=$$?; sort -n $$LAB_CPU_TIMES; exit $$status
 
 bench:
 	go test -timeout 60m -run '^$$' -bench '$(BENCH)' -benchmem ./...
@@ -236,6 +278,10 @@ mutants:
 
 cross: $(CROSS)
 	for system in $(CROSS); do GOOS=$${system%-*} GOARCH=$${system#*-} go vet ./... || exit 1; done
+
+test-cross:
+	LAB_CROSS='$(CROSS)' $(LONG) -run TypeChecks ./internal/ci
+	$(MAKE) cross CROSS='$(call due,$(CROSS))'
 
 $(SYSTEMS):
 	export GOOS=$(word 1,$(subst -, ,$@)) GOARCH=$(word 2,$(subst -, ,$@)); $(call build,lab-$@$(if $(findstring windows,$@),.exe))

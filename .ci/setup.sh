@@ -1,10 +1,42 @@
-# Sourced by .ci/run and .ci/long. Defines step, and installs the Debian packages that are missing.
+# Sourced by .ci/run and .ci/long. Defines the functions below, and installs the Debian packages that are missing.
 
 step() {
 	echo "== $*"
 	local began=$SECONDS
 	"$@"
 	echo "== done in $((SECONDS - began)) s"
+}
+
+# start runs a command in the background, as a process group that stop_jobs can interrupt.
+start() {
+	set -m
+	"$@" &
+	set +m
+}
+
+# stop_jobs interrupts the commands that start ran, as Ctrl-C would, and waits until their processes have ended.
+stop_jobs() {
+	local group groups
+	groups=$(jobs -pr)
+	for group in $groups; do kill -INT -- "-$group" 2>/dev/null || true; done
+	wait
+	for group in $groups; do
+		for _ in {1..300}; do
+			kill -0 -- "-$group" 2>/dev/null || continue 2
+			sleep 0.1
+		done
+		kill -KILL -- "-$group" 2>/dev/null || true
+	done
+}
+
+trap 'stop_jobs; exit 130' INT TERM HUP
+
+# idle runs a program with the lowest priority, in a job of start. Linux may divide the CPU among sessions and containers
+# before it looks at niceness, so the program gets a session with a niceness of its own.
+idle() {
+	trap 'stop_jobs; exit 130' INT
+	setsid env --default-signal=INT,QUIT bash -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"' idle "$@" &
+	wait $!
 }
 
 command -v go >/dev/null || PATH=$PATH:/usr/local/go/bin

@@ -103,7 +103,7 @@ func TestManualsCommandsBehaveAsDocumented(t *testing.T) {
 		before := images(t)
 		t.Cleanup(func() {
 			for _, name := range images(t) {
-				if manualsImage.MatchString(name) && !slices.Contains(before, name) {
+				if manualsImage.MatchString(name) && !serversImage.MatchString(name) && !slices.Contains(before, name) {
 					if out, err := exec.Command("docker", "image", "rm", "--force", name).CombinedOutput(); err != nil {
 						t.Errorf("%s stays: %v: %s", name, err, out)
 					}
@@ -166,6 +166,9 @@ func TestManualsCommandsBehaveAsDocumented(t *testing.T) {
 
 // manualsImage matches the images that the manual's commands build.
 var manualsImage = regexp.MustCompile(`^(keeper:|[a-z-]+-(local|standin):|faultlab/compose:|faultlab/lab:|faultlab/node:latest$)`)
+
+// serversImage matches the images of make test-servers, which .ci/long runs at the same time.
+var serversImage = regexp.MustCompile(`^(haproxy|mariadb|rabbitmq)-standin:`)
 
 // images returns the names of all images on the engine.
 func images(t *testing.T) []string {

@@ -120,6 +120,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 var explained = []string{
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
+	"suite | in every rotation | in turns | period",
 	"flags | where to give them",
 	"flag of `go test` | in `lab go test`",
 	"client | its files",

@@ -1,0 +1,172 @@
+//go:build linux
+
+package ci
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// A sandbox is a repository with the real .ci/long. Its suites only record their rotation in the file ran. A suite fails if
+// the file NAME.fails exists, and waits for a signal if NAME.hangs exists.
+type sandbox struct {
+	*testing.T
+	dir string
+}
+
+const sandboxMakefile = `test-%:
+	@: ./$*
+	@echo "$* $$LAB_ROTATION" >>ran
+	@test ! -e $*.hangs || sh -c 'echo $$$$ >pid.new; mv pid.new pid; exec sleep 600'
+	@test ! -e $*.fails || { echo '--- FAIL: TestOf$*'; exit 1; }
+`
+
+func newSandbox(t *testing.T) sandbox {
+	t.Parallel()
+	s := sandbox{t, t.TempDir()}
+	definitions, _, found := strings.Cut(read(t, ".ci/setup.sh"), "\ncommand -v go")
+	if !found {
+		t.Fatal("cannot tell the definitions of .ci/setup.sh from its installations")
+	}
+	definitions = strings.ReplaceAll(definitions, " 19 ", " 0 ") // other tests would starve a sandbox with a low priority
+	s.write(".ci/setup.sh", definitions+"\ninstall_packages() { :; }\ndocker() { test ! -e docker.fails; }\n")
+	s.write(".ci/long", read(t, ".ci/long"))
+	s.write("Makefile", sandboxMakefile)
+	s.write(".gitignore", "ran\npid\n*.fails\n*.hangs\n")
+	s.write("docs/reference/subjects.md", "Prose.\n\n| a | b |\n")
+	s.write("docs/reference/track-record.md", "Prose.\n")
+	s.write("docs/guide.md", "```sh docker\nlab\n```\n")
+	output(t, s.dir, "git", "init")
+	s.commit()
+	return s
+}
+
+func (s sandbox) write(name, content string) {
+	path := filepath.Join(s.dir, name)
+	must(s.T, os.MkdirAll(filepath.Dir(path), 0o755))
+	must(s.T, os.WriteFile(path, []byte(content), 0o644))
+}
+
+// commit commits all files, and returns the rotation of the commit.
+func (s sandbox) commit() uint64 {
+	output(s.T, s.dir, "git", "add", "--all")
+	output(s.T, s.dir, "git", "-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false",
+		"commit", "--allow-empty", "-m", "test")
+	number, err := strconv.ParseUint(output(s.T, s.dir, "git", "rev-parse", "HEAD")[:6], 16, 32)
+	must(s.T, err)
+	return number
+}
+
+// expect runs .ci/long, and checks its exit status and the lines that its suites recorded. It returns the output.
+func (s sandbox) expect(args string, status int, ran ...string) string {
+	s.Helper()
+	s.write("ran", "")
+	c := command(s.T, s.dir, append([]string{"bash", ".ci/long"}, strings.Fields(args)...)...)
+	out, _ := c.CombinedOutput()
+	recorded, err := os.ReadFile(filepath.Join(s.dir, "ran"))
+	must(s.T, err)
+	got := strings.FieldsFunc(string(recorded), func(r rune) bool { return r == '\n' })
+	slices.Sort(got)
+	if c.ProcessState.ExitCode() != status || !slices.Equal(got, slices.Sorted(slices.Values(ran))) {
+		s.Fatalf(".ci/long %s: status %d after %q, want %d after %q\n%s", args, c.ProcessState.ExitCode(), got, status, ran, out)
+	}
+	return string(out)
+}
+
+func TestCommitChoosesTheRotationOfEverySuite(t *testing.T) {
+	s := newSandbox(t)
+	number := s.commit()
+	var all []string
+	for _, name := range longSuites(t) {
+		all = append(all, fmt.Sprint(name, " ", number))
+	}
+	s.expect("", 0, all...)
+	s.expect("--rotation 7 disks", 0, "disks 7")
+	s.expect("--full disks", 0, "disks ")
+	for _, args := range []string{"disk", "--rotation", "--rotation 07", "--rotation -1", "--full --rotation 1"} {
+		s.expect(args, 2)
+	}
+}
+
+func TestFailurePrintsTheCommandThatRepeatsIt(t *testing.T) {
+	s := newSandbox(t)
+	number := s.commit()
+	failing := fmt.Sprint("disks ", number)
+	s.write("disks.fails", "")
+	out := s.expect("disks cross", 1, failing, fmt.Sprint("cross ", number))
+	if !strings.Contains(out, "--- FAIL: TestOfdisks") {
+		t.Errorf("the output does not name the test:\n%s", out)
+	}
+	s.expect("disks cross", 1, failing)
+	s.commit()
+	s.expect(strings.TrimPrefix(out[strings.LastIndex(out, ".ci/long"):], ".ci/long"), 1, failing)
+}
+
+func TestPassIsDiscardedOnlyByAChangeThatCanAffectIt(t *testing.T) {
+	s := newSandbox(t)
+	s.expect("--rotation 1 disks subjects", 0, "disks 1", "subjects 1")
+	for _, change := range []struct {
+		file, content string
+		ran           []string
+	}{
+		{"README.md", "Corrected.\n", nil},
+		{"labs/queue/README.md", "Corrected.\n", nil},
+		{"docs/reference/subjects.md", "Corrected.\n\n| a | b |\n", nil},
+		{"docs/reference/subjects.md", "Corrected.\n\n| a | c |\n", []string{"subjects 1"}},
+		{"other/other_test.go", "package other\n", nil},
+		{"disks/disks_test.go", "package disks\n", []string{"disks 1"}},
+		{"other/other.go", "package other\n", []string{"disks 1", "subjects 1"}},
+	} {
+		s.write(change.file, change.content)
+		s.expect("--rotation 1 disks subjects", 0, change.ran...)
+	}
+	s.expect("--rotation 1 --again disks", 0, "disks 1")
+
+	s.expect("disks", 0, fmt.Sprint("disks ", s.commit()))
+	s.write("README.md", "Corrected in another commit.\n")
+	s.commit()
+	s.expect("disks", 0)
+}
+
+func TestSuiteThatNeedsDockerFailsWithoutItIfNamed(t *testing.T) {
+	s := newSandbox(t)
+	s.write("docker.fails", "")
+	if out := s.expect("docker", 1); !strings.Contains(out, "SKIPPED") {
+		t.Errorf("the output does not say that the suite was skipped:\n%s", out)
+	}
+}
+
+func TestInterruptEndsRunningSuitesAndStartsNoOthers(t *testing.T) {
+	t.Run("normal priority", func(t *testing.T) { newSandbox(t).interrupt("paths", "slow") })
+	t.Run("low priority", func(t *testing.T) { newSandbox(t).interrupt("disks") })
+}
+
+// interrupt sends SIGTERM to .ci/long during the first of the suites.
+func (s sandbox) interrupt(suites ...string) {
+	s.write(suites[0]+".hangs", "")
+	// A script that starts .ci/long in the background makes it ignore SIGINT.
+	c := command(s.T, s.dir, append([]string{"env", "--ignore-signal=INT", "bash", ".ci/long", "--rotation", "1"}, suites...)...)
+	must(s.T, c.Start())
+	var pid int
+	for deadline := time.Now().Add(5 * time.Minute); pid == 0 && time.Now().Before(deadline); {
+		time.Sleep(20 * time.Millisecond)
+		text, _ := os.ReadFile(filepath.Join(s.dir, "pid"))
+		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
+	}
+	must(s.T, c.Process.Signal(syscall.SIGTERM))
+	_ = c.Wait()
+	ran, _ := os.ReadFile(filepath.Join(s.dir, "ran"))
+	if c.ProcessState.ExitCode() != 130 || string(ran) != suites[0]+" 1\n" {
+		s.Errorf("the status is %d after %q, want 130 after the first suite", c.ProcessState.ExitCode(), ran)
+	}
+	if stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)); err == nil && !strings.Contains(string(stat), ") Z") {
+		s.Errorf("the suite still runs: %s", stat)
+	}
+}
