@@ -33,12 +33,15 @@ type taskRun struct {
 
 func (r taskRun) String() string { return fmt.Sprintf("seed %d of %q", r.seed, r.task) }
 
+func (r taskRun) taskOf(g *grade.Grader) grade.Task {
+	return g.Tasks[slices.IndexFunc(g.Tasks, func(task grade.Task) bool { return task.Name == r.task })]
+}
+
 // score grades a program by this run alone, with a point for each of the guarantees, and without prerequisites. The
 // result crashed is true if a crash, which fails every guarantee, is the only reason for a failure.
 func (r taskRun) score(t *testing.T, g *grade.Grader, p grade.Program, ids []string) (_ []grade.Earned, crashed bool) {
 	t.Helper()
-	i := slices.IndexFunc(g.Tasks, func(task grade.Task) bool { return task.Name == r.task })
-	task := g.Tasks[i]
+	task := r.taskOf(g)
 	task.Seeds = &grade.Seeds{Public: []uint64{r.seed}}
 	task.Budget = time.Hour // a busy machine must not change the result
 	task.Points, task.Needs, task.Requires = nil, "", nil
@@ -70,7 +73,7 @@ func scored(task grade.Task) (ids []string) {
 	return ids
 }
 
-// atStake returns the guarantees whose violation in a run of the task costs points.
+// atStake returns the guarantees that count in a run of the task.
 func atStake(g *grade.Grader, task grade.Task) []string {
 	ids := slices.Concat(scored(task), g.Clean.Guarantees, task.Requires)
 	if task.Needs != "" {
@@ -125,13 +128,18 @@ func runsThatMayShow(g *grade.Grader, ids []string) []taskRun {
 	return all
 }
 
-// wantConviction checks that a wrong solution misses, in one run, a guarantee that its README names.
+// wantConviction checks that a wrong solution misses, in one run, a guarantee that its README names and that counts
+// in the run's task. One violation costs points. A lack of F1 or F2 does so only if most runs have it, which only the
+// whole grades of [TestProjects] check.
 func wantConviction(t *testing.T, s projectStage, dir string) {
 	t.Helper()
 	g, p, ids := s.grader(t, "go"), goProgram(t, dir), expectationOf(t, dir).misses
 	convicts := func(r taskRun) bool {
 		earned, crashed := r.score(t, g, p, ids)
 		return !crashed && slices.ContainsFunc(earned, func(e grade.Earned) bool {
+			if !slices.Contains(atStake(g, r.taskOf(g)), e.ID) {
+				return false
+			}
 			// F1 and F2 count useful work, and cannot be violated. The control shows that the faults allow the work.
 			if (e.ID == "F1" || e.ID == "F2") && e.Verdict != history.Pass {
 				control, _ := r.score(t, g, goProgram(t, s.solution("go")), []string{e.ID})
