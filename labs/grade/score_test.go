@@ -95,6 +95,10 @@ tasks:
 		{name: "correct", want: 23},
 		{name: "violation of an unscored guarantee", mistake: "never-syncs", want: 3},
 		{"requirement that a later task meets", "time: 3s", "time: 3s, requires: [F9]", "", 23},
+		{
+			"requirement that only an earlier task meets",
+			"{M1: 2}}", "{M1: 2}}\n  - {name: last, nemesis: none, time: 3s, requires: [F9], points: {L1: 4}}", "", 27,
+		},
 		{"unmet requirement", "time: 3s", "time: 3s, requires: [F8]", "", 2},
 	} {
 		a, err := Parse("test.yaml", []byte(strings.Replace(text, c.from, c.to, 1)))

@@ -200,6 +200,10 @@ networks: {front: {}, back: {}}
 	s.awaitReach("a", "bee")
 	heal, err := s.Degrade(ctx, cutAB, nodes.Quality{Cut: true})
 	must(t, err)
+	// The cut outlasts an overlapping cut and a restart.
+	healOverlap, err := s.Degrade(ctx, cutAB, nodes.Quality{Cut: true})
+	must(t, err)
+	must(t, healOverlap(ctx))
 	must(t, s.Kill(ctx, "b"))
 	must(t, s.Boot(ctx, "b"))
 	must(t, s.Ready(ctx, "b"))
