@@ -95,6 +95,34 @@ func possible[S comparable](m *Model[S], ops []Op, done int, s S) bool {
 	return all
 }
 
+// possibleTogether is possible for at most eight keys as one object. The order of a client's operations at one timestamp
+// can make a history impossible although each key alone is possible.
+func possibleTogether[S comparable](m *Model[S], ops []Op) bool {
+	keys, _ := partition(m.Key, ops)
+	var all Model[[8]S]
+	for i := range keys {
+		all.Init[i] = m.Init
+	}
+	all.Branch = func(states [8]S, in, out any) (next [][8]S, err error) {
+		i := 0
+		if m.Key != nil {
+			i = slices.Index(keys, m.Key(in))
+		}
+		var own []S
+		if m.Branch != nil {
+			own, _ = m.Branch(states[i], in, out)
+		} else if one, err := m.Step(states[i], in, out); err == nil {
+			own = []S{one}
+		}
+		for _, state := range own {
+			states[i] = state
+			next = append(next, states)
+		}
+		return next, nil
+	}
+	return possible(&all, ops, 0, all.Init)
+}
+
 func ordered[S comparable](t *testing.T, s subject[S]) {
 	t.Helper()
 	m := s.model
@@ -105,11 +133,8 @@ func ordered[S comparable](t *testing.T, s subject[S]) {
 		r := rand.New(rand.NewPCG(seed, 3))
 		ops := coarse(r, s.fresh(r))
 		want := history.Pass
-		_, parts := partition(m.Key, ops)
-		for _, part := range parts {
-			if !possible(&m, part, 0, m.Init) {
-				want = history.Fail
-			}
+		if !possibleTogether(&m, ops) {
+			want = history.Fail
 		}
 		got := checkConfirmed(t, m, ops)
 		if got.Verdict != want {
@@ -120,7 +145,7 @@ func ordered[S comparable](t *testing.T, s subject[S]) {
 			for _, i := range got.Ops {
 				named = append(named, ops[i])
 			}
-			if possible(&m, named, 0, m.Init) {
+			if possibleTogether(&m, named) {
 				t.Fatalf("seed %d: %v is no counterexample (%s) in %s", seed, got.Ops, got.Reason, inFull(&m, ops))
 			}
 		}
