@@ -31,13 +31,15 @@ stop_jobs() {
 
 trap 'stop_jobs; exit 130' INT TERM HUP
 
-# idle runs a program with the lowest priority, in a job of start. Linux may divide the CPU among sessions and containers
+# with_niceness runs a program with the niceness $1, in a job of start. Linux may divide the CPU among sessions and containers
 # before it looks at niceness, so the program gets a session with a niceness of its own.
-idle() {
+with_niceness() {
 	trap 'stop_jobs; exit 130' INT
-	setsid env --default-signal=INT,QUIT bash -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"' idle "$@" &
+	setsid env --default-signal=INT,QUIT bash -c '{ echo "$0" >/proc/self/autogroup; } 2>/dev/null; exec nice -n "$0" "$@"' "$@" &
 	wait $!
 }
+
+idle() { with_niceness 19 "$@"; }
 
 command -v go >/dev/null || PATH=$PATH:/usr/local/go/bin
 command -v go >/dev/null || { echo "no go: install the release that go.mod names, from https://go.dev/dl" >&2; exit 1; }

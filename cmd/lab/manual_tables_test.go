@@ -101,9 +101,9 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 	"anomaly | meaning":             logAnomaliesAreListed,
 	"model | `--initial` | default": modelsExist,
 	"command | what it runs | when to run it": func(t *testing.T, rows [][]string) {
-		for _, found := range regexp.MustCompile(`(?m)^step (make test(?:-real|-race|-manual)?)$`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
-			if !slices.Contains(firstColumn(rows), found[1]) {
-				t.Errorf("no row describes %s, which CI runs", found[1])
+		for _, found := range regexp.MustCompile(`(?m) (test(?:-builds|-real|-race|-manual)?)(?: |$)`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
+			if !slices.Contains(firstColumn(rows), "make "+found[1]) {
+				t.Errorf("no row describes make %s, which CI runs", found[1])
 			}
 		}
 	},
