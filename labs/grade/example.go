@@ -120,18 +120,23 @@ func evidence(l loss) (ops []*history.Op, evident time.Duration) {
 		return nil, l.run.Broken[0].At
 	}
 	h := l.run.History
+	var times []time.Duration
 	for _, j := range l.run.Judged {
+		if j.ID != l.id {
+			continue
+		}
+		times = append(times, j.Times...)
 		for _, i := range j.Ops {
-			if j.ID == l.id && i >= 0 && i < len(h.Ops) {
+			if i >= 0 && i < len(h.Ops) {
 				ops = append(ops, &h.Ops[i])
-				evident = max(evident, h.Ops[i].Call, h.Ops[i].Return)
+				times = append(times, h.Ops[i].Call, h.Ops[i].Return)
 			}
 		}
 	}
-	if len(ops) == 0 {
+	if len(times) == 0 {
 		return nil, h.Healed
 	}
-	return ops, evident
+	return ops, slices.Max(times)
 }
 
 // faultsBefore describes the last faults that started by a time.

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"faultlab/checker/history"
 )
 
 func TestFeedbackFaultTimesIncludeWarmUp(t *testing.T) {
@@ -57,5 +59,17 @@ func TestFeedbackShowsDiagnosticsOnlyWhereShowAllows(t *testing.T) {
 		if strings.Contains(text, tc.want) != tc.shown || strings.Contains(text, "messages sent by the nodes") != tc.shown {
 			t.Errorf("%+v:\n%s", tc, text)
 		}
+	}
+}
+
+func TestFeedbackListsOnlyFaultsBeforeAViolationThatCitesNoOperation(t *testing.T) {
+	run := judgedRun(history.Refuted(nil, "at %s, the vote changed", history.Seconds(3*time.Second)), history.Passed("held"))
+	run.History.Healed = 9 * time.Second
+	run.History.Windows = []history.Window{
+		{Kind: "kill", Start: time.Second, Took: true}, {Kind: "pause", Start: 5 * time.Second, Took: true},
+	}
+	_, evident := evidence(loss{finding: finding{id: "S1"}, run: run})
+	if faults := faultsBefore(run, evident); len(faults) != 1 || !strings.Contains(faults[0], "kill") {
+		t.Errorf("the faults are %q", faults)
 	}
 }
