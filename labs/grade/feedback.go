@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -18,8 +19,9 @@ type loss struct {
 	result *Result // has the entry
 	task   *Task   // of the run
 	finding
-	seed seed
-	run  *labs.Run
+	seed     seed
+	run      *labs.Run
+	referral bool // the entry shows another run
 }
 
 // feedback holds the failures of one grade.
@@ -71,7 +73,7 @@ func (fb *feedback) explain(t *Task, r *Result, tallies []tally) {
 	var losses []loss
 	for i, of := range tallies {
 		if e := &r.Earned[i]; of.lost || r.Done && of.open > 0 && e.Verdict != history.Pass {
-			losses = append(losses, loss{e, r, t, of.first, of.seed, of.run})
+			losses = append(losses, loss{entry: e, result: r, task: t, finding: of.first, seed: of.seed, run: of.run})
 		}
 	}
 	slices.SortStableFunc(losses, byRank)
@@ -100,23 +102,49 @@ func (fb *feedback) explain(t *Task, r *Result, tallies []tally) {
 	}
 }
 
-// firstLike returns an earlier loss with the same failure, or with a violation that came together with l in one of
-// their runs. It may return nil.
+// firstLike returns an earlier loss to which l may refer, or nil.
 func (fb *feedback) firstLike(l loss) *loss {
 	for _, first := range fb.shown {
-		together := first.run == l.run || first.run.Broke(l.failure()) || l.run.Gravest(first.failure())
-		sameRun := together && first.verdict == history.Fail && l.kind != crashed
-		if l.mayCite(first.result.Visibility) && (sameRun || first.failure() == l.failure()) {
+		if l.mayCite(first.result.Visibility) && first.explains(l) {
 			return &first
 		}
 	}
 	return nil
 }
 
+// explains reports whether l has the failure of a later loss, or a violation that came together with that failure in
+// one of their runs. A student cannot inspect a secret run, so its violation needs an example with the same signature.
+func (l loss) explains(later loss) bool {
+	violations := l.verdict == history.Fail && later.kind != crashed
+	same := l.failure() == later.failure()
+	switch {
+	case violations && l.run == later.run:
+		return true
+	case later.seed.secret && later.verdict == history.Fail:
+		return !l.referral && (same || !l.seed.secret) && later.recursIn(l.run)
+	}
+	return same || violations && (l.run.Broke(later.failure()) || later.run.Gravest(l.failure()))
+}
+
+// recursIn reports whether a run has the violation of l with the same kind of anomaly, or its crash with the same cause.
+// It returns true if l is neither a violation nor a crash.
+func (l loss) recursIn(run *labs.Run) bool {
+	others := run.Signatures()
+	return l.verdict != history.Fail || slices.ContainsFunc(l.run.Signatures(), func(signature string) bool {
+		id, _, _ := strings.Cut(signature, "/")
+		own := id == l.id
+		if l.kind == crashed {
+			own = !l.run.Broke(id)
+		}
+		return own && slices.Contains(others, signature)
+	})
+}
+
 // refer points from l to the entry that shows its failure. Later losses like l then point there too.
 func (fb *feedback) refer(l, first loss) {
 	l.entry.Why += fmt.Sprintf("; see %s in %q", first.entry.ID, first.result.Name)
 	l.entry, l.result = first.entry, first.result
+	l.referral = true
 	fb.shown = append(fb.shown, l)
 }
 

@@ -20,6 +20,8 @@ func TestFeedbackDeduplicatesFailuresAndHidesSecretRuns(t *testing.T) {
 	violated, both, scarce := judgedRun(lost, pass), judgedRun(lost, lost), judgedRun(history.Scarce("TEXT"), pass)
 	crash := judgedRun(pass, pass)
 	crash.Broken, crash.Whole, crash.Reason = []*nodes.Broken{{Cause: "TEXT"}}, history.Fail, "TEXT"
+	otherCrash := judgedRun(pass, pass)
+	otherCrash.Broken, otherCrash.Whole = []*nodes.Broken{{Cause: "another cause"}}, history.Fail
 	g := grader(t, "echo", "kill", "{E1: 1}")
 	fb := &feedback{Grader: g, program: program("solutions", "echo")}
 	for _, c := range []struct {
@@ -34,6 +36,9 @@ func TestFeedbackDeduplicatesFailuresAndHidesSecretRuns(t *testing.T) {
 		{"c", "visible", "F1", false, both, `seed 7: lost; see S1 in "b"`, false},
 		{"d", "after_due_date", "S1", true, judgedRun(lost, pass), `secret seed: lost; see S1 in "b"`, false},
 		{"e", "visible", "S1", true, crash, "secret seed: " + crashed, true},
+		{"another anomaly", "visible", "S1", true, judgedRun(lost.As("stale"), pass), "secret seed: stale", true},
+		{"not in the run of b", "visible", "F1", true, judgedRun(lost, lost), "secret seed: lost", true},
+		{"another crash", "visible", "S1", true, otherCrash, "secret seed: " + crashed, true},
 		{"f", "visible", "S1", true, scarce, "too few operations or faults exercised S1", true},
 		{"g", "visible", "S1", false, scarce, "could not be judged in 1 of 1 run: TEXT", false},
 	} {
@@ -68,7 +73,7 @@ func TestSearchIsBoundedAndHidesCuedFaults(t *testing.T) {
 	for _, id := range []string{"E1", "M1"} {
 		var e Earned
 		violation := finding{id: id, verdict: history.Fail}
-		fb.findExample(t.Context(), loss{&e, nil, &g.Tasks[0], violation, seed{7, true}, run})
+		fb.findExample(t.Context(), loss{entry: &e, task: &g.Tasks[0], finding: violation, seed: seed{7, true}, run: run})
 		if runs.Load() != 3 || e.Example.Plan != "" || e.Repeat != "--seed 1 with 0 faults" {
 			t.Errorf("after %d runs: %q, %+v", runs.Load(), e.Repeat, e.Example)
 		}

@@ -25,7 +25,7 @@ const (
 // reduce, and their durations could reveal the seed. With SameSeeds it reuses no faults.
 func (fb *feedback) findExample(ctx context.Context, l loss) {
 	for _, other := range fb.public {
-		if other.failure() == l.failure() && l.mayCite(other.task.Visibility) {
+		if other.failure() == l.failure() && l.recursIn(other.run) && l.mayCite(other.task.Visibility) {
 			other.entry = l.entry
 			fb.show(other)
 			return
@@ -86,7 +86,8 @@ func (fb *feedback) reproduce(ctx context.Context, l *loss, o labs.Options, seed
 	// An error costs only the example.
 	ran, _ := runEach(ctx, false, fb.seeds(allowed, ""), do, func(_ int, run *labs.Run) bool {
 		f := fb.find(l.task, run, l.id)
-		if found = f.verdict != history.Pass && f.failure() == l.failure(); found {
+		found = f.verdict != history.Pass && f.failure() == l.failure() && l.recursIn(run)
+		if found {
 			l.finding, l.run = f, run
 		}
 		return found
