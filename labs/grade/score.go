@@ -157,13 +157,28 @@ func (t *tally) add(f finding, s seed, run *labs.Run) {
 	}
 }
 
-// decided reports whether the task's remaining seeds are skipped. That is so if all its guarantees are lost. After one
-// violation, a pooled task is content with two runs for its other guarantees, because the runs of a broken program can
-// cost ten times the usual CPU time.
-func (t *Task) decided(tallies []tally) bool {
-	lost := func(of tally) bool { return of.lost }
-	open := func(of tally) bool { return !of.lost && (t.Credit != Pooled || of.held+of.open < 2) }
-	return t.Credit != EachSeed && slices.ContainsFunc(tallies, lost) && !slices.ContainsFunc(tallies, open)
+// decided reports whether the task skips the rest of its planned runs. That is so if none of its guarantees can earn
+// points any more. After one violation, a pooled task is content with two runs for its other guarantees, because the runs
+// of a broken program can cost ten times the usual CPU time.
+func (t *Task) decided(tallies []tally, planned int) bool {
+	violated := slices.ContainsFunc(tallies, func(of tally) bool { return of.lost })
+	return !slices.ContainsFunc(tallies, func(of tally) bool {
+		if !t.judgedEnough(&of, planned) {
+			return false
+		}
+		content := t.Credit == Pooled && violated && of.held+of.open >= 2
+		return t.Credit == EachSeed || !of.lost && !content
+	})
+}
+
+// judgedEnough reports whether enough of the runs judge a guarantee. It assumes that those not in the tally do.
+func (t *Task) judgedEnough(of *tally, runs int) bool {
+	judged := runs - of.open
+	if t.Credit == Pooled {
+		return judged >= t.quorum(runs)
+	}
+	// With few seeds, one run without samples for Task.Needs must not cost the whole task.
+	return judged > 0 && judged+of.unmet >= t.quorum(runs)
 }
 
 // quorum returns how many of the task's runs must judge a guarantee.
@@ -178,10 +193,7 @@ func (t *Task) quorum(runs int) int {
 // completes the reason.
 func (g *Grader) score(t *Task, e *Earned, of *tally, all int, r *Result) {
 	judged := all - of.open
-	enough := judged >= t.quorum(all)
-	if t.Credit != Pooled { // with few seeds, one run without samples for Task.Needs must not cost the whole task
-		enough = judged > 0 && judged+of.unmet >= t.quorum(all)
-	}
+	enough := t.judgedEnough(of, all)
 	against := ""
 	if of.lost {
 		e.Verdict = of.first.verdict

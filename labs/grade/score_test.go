@@ -175,3 +175,28 @@ func TestStallDoesNotRetrySafetyViolation(t *testing.T) {
 		}
 	}
 }
+
+func TestATaskStopsOnceItsPointsAreDecided(t *testing.T) {
+	findings := map[rune]finding{
+		'p': {verdict: history.Pass}, 'f': {verdict: history.Fail}, '?': {verdict: history.Undetermined, chance: true},
+	}
+	for _, c := range []struct {
+		credit, runs string
+		ran          int
+		points       float64
+	}{
+		{Pooled, "pppppp", 6, 6}, {Pooled, "pfpppp", 2, 0}, {Pooled, "????pp", 6, 6}, {Pooled, "?????p", 5, 0},
+		{AllSeeds, "??pppp", 6, 6}, {AllSeeds, "???ppp", 3, 0}, {EachSeed, "ffpppp", 6, 4}, {EachSeed, "p???pp", 4, 0},
+	} {
+		g, task := &Grader{Assignment: &Assignment{}}, &Task{Credit: c.credit}
+		tallies, ran := []tally{{pooled: c.credit == Pooled}}, 0
+		for ; ran < len(c.runs) && !task.decided(tallies, len(c.runs)); ran++ {
+			tallies[0].add(findings[rune(c.runs[ran])], seed{}, nil)
+		}
+		e := Earned{Most: 6}
+		g.score(task, &e, &tallies[0], ran, &Result{Done: true})
+		if ran != c.ran || e.Points != c.points {
+			t.Errorf("%+v: %d runs and %v points", c, ran, e.Points)
+		}
+	}
+}

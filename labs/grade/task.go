@@ -192,7 +192,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 		for k := range tallies {
 			tallies[k].add(g.find(t, run, r.Earned[k].ID), seeds[i], run)
 		}
-		return t.decided(tallies)
+		return t.decided(tallies, len(seeds))
 	})
 	if why, rejected := optionsError(err); rejected && p.Real { // a fault that only the simulator supports, such as power-loss
 		advice := "compile the program to WebAssembly"
@@ -208,7 +208,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	if err != nil {
 		return err
 	}
-	r.Done = ran == len(seeds) || t.decided(tallies)
+	r.Done = ran == len(seeds) || t.decided(tallies, len(seeds))
 	planned := len(seeds)
 	if r.Done {
 		planned = ran
