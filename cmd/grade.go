@@ -52,9 +52,9 @@ Isolation needs Linux and root, as in a container; --trust turns it off. Secret 
 from a key and, unless the assignment has same-seeds, the student's name.
 The key is in the file that --key names, or in ` + gradeKeyEnv + `.
 
-The exit status is 0 whatever the points are. Any other status means that the grader failed and
-gave no grade. With --check, the status is 1 if the assignment has a warning or the solution misses
-a point.`,
+The exit status is 0 whatever the points are. Any other status means that there is no grade,
+because the grader failed, ran out of time or was on too busy a machine. With --check, the status
+is 1 if the assignment has a warning or the solution misses a point.`,
 		Example: `  lab grade broadcast.yaml --public --trust
   lab grade broadcast.yaml --check --submission solution --trust
   lab grade broadcast.yaml --submission ada.zip --student ada --key key

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 
 	"faultlab/cmd/internal/grading"
 	"faultlab/internal/pool"
@@ -25,7 +26,7 @@ func (m *grader) gradeClass(ctx context.Context) error {
 	}
 	class := &grading.Class{
 		Assignment: m.assignment, Lab: m.lab, Source: m.all, Dir: m.to, Version: versionID(),
-		Rules: rules, Command: m.childCommand, InterruptedStatus: Unknown, Progress: m.out, Warnings: m.err,
+		Rules: rules, Command: m.childCommand, Progress: m.out, Warnings: m.err,
 	}
 	if m.quiet {
 		class.Progress = io.Discard
@@ -48,8 +49,14 @@ func (m *grader) rulesHash() ([]byte, error) {
 	}
 	key := hmac.New(sha256.New, m.secret)
 	key.Write([]byte("which key it is"))
+	// A budget decides no points, so raising it must not discard the finished grades.
+	a := *m.assignment
+	a.Budget, a.Tasks = 0, slices.Clone(a.Tasks)
+	for i := range a.Tasks {
+		a.Tasks[i].Budget = 0
+	}
 	h := sha256.New()
-	err = json.NewEncoder(h).Encode([]any{m.assignment, build, m.public, m.trust, key.Sum(nil)})
+	err = json.NewEncoder(h).Encode([]any{a, build, m.public, m.trust, key.Sum(nil)})
 	return h.Sum(nil), err
 }
 

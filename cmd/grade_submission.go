@@ -23,8 +23,22 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// gradeOne grades one submission. onTask is called with the partial grade after each task. It is nil for --check.
+// gradeOne grades one submission. onTask is called with the partial grade after each task. It is nil for --check. If
+// the budget runs out, gradeOne returns an error, because the speed of the machine must not decide points.
 func (m *grader) gradeOne(ctx context.Context, s grade.Submission, onTask func(*grade.Grade) error) (*grade.Grade, error) {
+	limited, cancel := context.WithTimeout(ctx, m.assignment.Budget)
+	defer cancel()
+	g, err := m.buildAndRun(limited, s, onTask)
+	unfinished := err == nil && slices.ContainsFunc(g.Tasks, func(t grade.Result) bool { return !t.Done })
+	if ctx.Err() == nil && (unfinished || err != nil && limited.Err() != nil) {
+		return nil, &statusError{Cannot, fmt.Errorf("the budget of real time ran out, so there is no grade; "+
+			"try again on an idle machine, or raise budget in %s", m.path)}
+	}
+	return g, err
+}
+
+// buildAndRun is gradeOne without the budget.
+func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask func(*grade.Grade) error) (*grade.Grade, error) {
 	bar := m.bar(m.quiet)
 	defer bar.Clear()
 	g := &grade.Grader{
@@ -34,8 +48,6 @@ func (m *grader) gradeOne(ctx context.Context, s grade.Submission, onTask func(*
 			bar.Show(func() string { return fmt.Sprintf("%s: %d of %d runs", task, done, all) })
 		},
 	}
-	ctx, cancel := context.WithTimeout(ctx, m.assignment.Budget)
-	defer cancel()
 	work, err := os.MkdirTemp("", "lab-grade-")
 	if err != nil {
 		return nil, err
@@ -70,6 +82,9 @@ func (m *grader) gradeOne(ctx context.Context, s grade.Submission, onTask func(*
 	}
 	defer setEnv("PATH", os.Getenv("PATH"))() // the sandbox narrows PATH
 	p, why, err := m.build(ctx, b, box, root)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // the build is not to blame
+		err = ctx.Err()
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -107,4 +108,24 @@ func TestAClassIsGradedFromItsExportAndResumed(t *testing.T) {
 	x.grade(command, 0, "ada_5: 3 of 5") // so the saved grade was used
 	x.write(saved, strings.Replace(x.read(saved), version, "0.9.0", 1))
 	x.grade(command, 0, "grades from lab 0.9.0", "ada_5: 0 of 5")
+}
+
+func TestAnExpiredBudgetGivesNoGradeAndIsRetried(t *testing.T) {
+	const assignment = "format: 1\nname: a\nlab: echo\n" + fairTasks +
+		"build: [{when: slow, run: [sleep, 600], program: [x]}, {when: main.py, program: [python3, main.py]}]\n"
+	x := newTeacher(t, map[string]string{
+		"a.yaml": assignment + "budget: 100ms\n", "class/ada/slow": "", "class/bob/notes.txt": "",
+	})
+	x.grade("a.yaml --submission class/ada --trust --format json=grade.json", cmd.Cannot, "no grade", "raise budget in a.yaml")
+	if exists(filepath.Join(x.dir, "grade.json")) {
+		t.Error("a grade was written")
+	}
+	const command, saved = "a.yaml --all class --trust", "grades/students/bob.json"
+	x.grade(command, cmd.Internal, "failed on 1 submission: ada")
+	if book := x.read("grades/grades.csv"); !regexp.MustCompile(`\nada,,5,.*budget`).MatchString(book) {
+		t.Errorf("the gradebook is:\n%s", book)
+	}
+	x.write(saved, strings.Replace(x.read(saved), `"points": 0`, `"points": 3`, 1))
+	x.write("a.yaml", assignment+"budget: 200ms\n")
+	x.grade(command, cmd.Internal, "ada: the grader failed: the budget", "bob: 3 of 5") // so bob's grade was kept
 }

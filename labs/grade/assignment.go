@@ -37,7 +37,7 @@ type Assignment struct {
 	DiskModel  string        `yaml:"disk-model"` // "ext4" (also if empty) or "strict", as in lab run
 	Build      []Build       `yaml:"build"`      // the first build that fits the submission is used
 	Seeds      Seeds         `yaml:"seeds"`
-	Budget     time.Duration `yaml:"budget"` // time for the build and all tasks together; default 10m
+	Budget     time.Duration `yaml:"budget"` // real time for the build and all tasks together; default 10m
 	Show       Show          `yaml:"show"`
 	Conditions `yaml:",inline"`
 	Tasks      []Task `yaml:"tasks"`

@@ -64,6 +64,7 @@ type overall struct {
 	held       map[string]bool // the guarantees that held in some run
 	violations tally           // of the guarantees of Clean
 	task       *Task           // of violations.first
+	busy       bool            // a busy machine disturbed every attempt of some run
 }
 
 // observe adds a run of task t.

@@ -24,6 +24,8 @@ const (
 // crashed is the kind of a finding in a run in which a node broke.
 const crashed = "a node crashed or violated the protocol"
 
+func hasCrash(run *labs.Run) bool { return len(run.Broken) > 0 && run.Whole == history.Fail }
+
 // A finding is the result of one guarantee in one run.
 type finding struct {
 	id      string // the guarantee that is scored, or the one in Task.Needs
@@ -104,7 +106,7 @@ func (g *Grader) findInRun(run *labs.Run, id string) finding {
 	}
 	j := run.Judged[i]
 	switch {
-	case len(run.Broken) > 0 && run.Whole == history.Fail:
+	case hasCrash(run):
 		return finding{id: id, verdict: history.Fail, why: run.Reason, kind: crashed}
 	case j.Verdict == history.Fail:
 		return finding{id: id, verdict: history.Fail, why: j.Reason, kind: cmp.Or(j.Anomaly, j.Name+" did not hold")}

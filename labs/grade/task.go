@@ -91,8 +91,12 @@ func (g *Grader) Nothing(why string) *Grade {
 	return grade
 }
 
-// Grade runs all tasks, until ctx ends or the budget is used up. Points earned by then are kept. An error is a failure of the
-// grader, never of the submission.
+// errBusy means that a program on real time missed points, and that a busy machine may be the cause.
+var errBusy = errors.New("the machine was too busy for nodes that run in real time, so there is no grade; " +
+	"try again when it is idle")
+
+// Grade runs all tasks, until ctx ends or the budget is used up. A task that has not finished by then is not Done, and the
+// grade is not final. An error is a failure of the grader, never of the submission.
 func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 	grade, all := g.Blank(), &overall{held: map[string]bool{}}
 	grade.Notice = p.Notice
@@ -118,6 +122,9 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 		if err := report(); err != nil {
 			return nil, err
 		}
+	}
+	if all.busy && g.withholding(grade, all).Points < float64(grade.Most) {
+		return nil, errBusy
 	}
 	if err := fb.finish(ctx, report); err != nil {
 		return nil, err
@@ -188,6 +195,9 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 			g.Tick(t.Name, i+1, len(seeds))
 		}
 		g.observe(all, t, seeds[i], run)
+		if p.Real && disturbed(run) && !hasCrash(run) { // a crash in every attempt is not due to the machine
+			all.busy = true
+		}
 		fb.remember(t, seeds[i], run)
 		for k := range tallies {
 			tallies[k].add(g.find(t, run, r.Earned[k].ID), seeds[i], run)

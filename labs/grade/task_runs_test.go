@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"runtime"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -48,4 +49,38 @@ func TestARunOfProcessesThatDoesNotEndIsAbandoned(t *testing.T) {
 			t.Errorf("the run ended after %s with the error %v", took, err)
 		}
 	})
+}
+
+// A stalledCluster reports that the machine was busy during the whole run.
+type stalledCluster struct{ labs.Cluster }
+
+func (c stalledCluster) Stalls() [][2]time.Duration { return [][2]time.Duration{{0, c.Now()}} }
+
+func TestProcessesThatMissPointsOnABusyMachineGetNoGrade(t *testing.T) {
+	for _, c := range []struct {
+		program string
+		busy    bool
+		want    error
+	}{
+		{"wrong refuses", false, nil}, {"wrong refuses", true, errBusy},
+		{"solutions broadcast", true, nil}, {"wrong answers anything", true, nil},
+	} {
+		g := grader(t, "broadcast", "none", "{B2: 1}")
+		g.Key, g.Tasks = nil, g.Tasks[:1]
+		p := program(strings.SplitN(c.program, " ", 2)...)
+		start := p.Start
+		p.Real = true
+		p.Start = func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error) {
+			return func(s nodes.Spec) (labs.Cluster, error) {
+				cluster, err := start(ctx, o)(s)
+				if c.busy {
+					cluster = stalledCluster{cluster}
+				}
+				return cluster, err
+			}
+		}
+		if _, err := g.Grade(t.Context(), p); !errors.Is(err, c.want) {
+			t.Errorf("%s, busy %t: the error is %v, want %v", c.program, c.busy, err, c.want)
+		}
+	}
 }

@@ -45,9 +45,8 @@ type Class struct {
 	Prepare func(context.Context) error
 
 	// Command returns the process that grades one submission into a JSON file and an HTML file. It must use
-	// [exec.CommandContext] with ctx. If the process exits with InterruptedStatus, its points so far count.
-	Command           func(ctx context.Context, s grade.Submission, jsonPath, htmlPath string) (*exec.Cmd, error)
-	InterruptedStatus int
+	// [exec.CommandContext] with ctx. The grade counts only if the process exits with status 0.
+	Command func(ctx context.Context, s grade.Submission, jsonPath, htmlPath string) (*exec.Cmd, error)
 
 	Progress io.Writer // gets a line for each student
 	Warnings io.Writer
@@ -248,8 +247,7 @@ func (c *Class) hash(s grade.Submission) (string, error) {
 	return fmt.Sprintf("%x", h.Sum(nil)), nil
 }
 
-// gradeInChild grades one submission in a child process. Points earned so far count even if the process has to be
-// killed. gradeInChild returns nil if ctx ends first.
+// gradeInChild grades one submission in a child process. It returns nil if ctx ends first.
 func (c *Class) gradeInChild(ctx context.Context, r *record) (*record, error) {
 	if r.Grade != nil { // an earlier call has saved it
 		return r, nil
@@ -279,24 +277,22 @@ func (c *Class) gradeInChild(ctx context.Context, r *record) (*record, error) {
 	if unread == nil {
 		unread = json.Unmarshal(text, g)
 	}
-	exit := (*exec.ExitError)(nil)
-	switch ended := errors.As(err, &exit) && (!exit.Exited() || exit.ExitCode() == c.InterruptedStatus); {
-	case err != nil && !ended, unread != nil:
-		r.Error = "the grader failed: " + cmp.Or(strings.TrimSpace(stderr.String()), fmt.Sprint(err))
+	switch err := cmp.Or(err, unread); {
+	case err != nil:
+		r.Error = "the grader failed: " + cmp.Or(strings.TrimPrefix(strings.TrimSpace(stderr.String()), "lab: "), err.Error())
 		if c.unpacked != "" {
 			r.Error = strings.ReplaceAll(r.Error, filepath.Dir(s.Paths[0]), c.Source)
 		}
 		if within.Err() != nil {
-			r.Error = fmt.Sprintf("the grader timed out after %s, before any points were earned", limit)
+			r.Error = fmt.Sprintf("the grader timed out after %s", limit)
 		}
 	case g.LabVersion != c.Version:
 		r.Error = fmt.Sprintf("lab %s was replaced by lab %s while the class was graded", c.Version, g.LabVersion)
-	case ended:
-		g.Note = strings.TrimSpace(g.Note + "\nunfinished: the grader was stopped early; " +
-			"the points earned until then count")
-		fallthrough
 	default:
 		g.Student, g.StudentID, r.Grade = s.Student, s.ID, g
+	}
+	if r.Grade == nil {
+		os.Remove(c.path(r, ".html")) // it may show a part of the grade, or an earlier one
 	}
 	return r, atomicfile.Write(c.path(r, ".json"), func(w io.Writer) error { return writeJSON(w, r) })
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"faultlab/internal/pool"
@@ -52,6 +53,14 @@ func TestAClassGradesAgainOnlyWhatChangedOrFailed(t *testing.T) {
 	submit("ada", `{"points": 8}`)
 	expect(true, "ada")
 	c.Rules = []byte("changed")
+	copying := c.Command
+	c.Command = func(ctx context.Context, s grade.Submission, jsonPath, htmlPath string) (*exec.Cmd, error) {
+		child, err := copying(ctx, s, jsonPath, htmlPath)
+		killed := strings.Join(child.Args, " ") + "; kill -KILL $$" // after it has written a partial grade
+		return exec.CommandContext(ctx, "sh", "-c", killed), err
+	}
+	expect(false, "ada", "bob")
+	c.Command = copying
 	expect(true, "ada", "bob")
 	if book, _ := os.ReadFile("grades/grades.csv"); !regexp.MustCompile(`\nada,8,.*\nbob,2\.5,`).Match(book) {
 		t.Errorf("the gradebook is:\n%s", book)
