@@ -72,6 +72,10 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask fun
 	if why != "" {
 		return g.Nothing("nothing was graded: " + why), nil
 	}
+	ignored, err := b.Assemble(root)
+	if err != nil {
+		return nil, fmt.Errorf("add the kit to the submission: %w", err)
+	}
 	resembles := ""
 	if !m.check {
 		resembles = grading.Resemblance(m.assignment, os.DirFS(filepath.Dir(m.path)), os.DirFS(root))
@@ -89,8 +93,11 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask fun
 		return nil, err
 	}
 	if why != "" {
-		return g.Nothing("nothing was graded: " + why), nil
+		zero := g.Nothing("nothing was graded: " + why)
+		zero.Notice = ignored
+		return zero, nil
 	}
+	p.Notice = strings.TrimSpace(p.Notice + "\n" + ignored)
 	g.Folder, g.Typed = root, func(o labs.Options, seeds int) string { return m.repeatCommand(b, o, seeds) }
 	g.Ordinary = !p.Real && isOrdinary(p.Command[0])
 	// Programs are compiled again for this machine. No other submission can use the result, so the cache is temporary.

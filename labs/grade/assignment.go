@@ -63,6 +63,13 @@ type Build struct {
 	// On is OnSim if a script or an ordinary executable runs in the simulator, where the machine supports that. If On is
 	// "", such a program runs as processes.
 	On string `yaml:"on"`
+	// Files lists the student's files and folders, or patterns of them. The submission's other files are ignored. If Files
+	// is empty, all are used.
+	Files List `yaml:"files"`
+	// Kit lists files beside the assignment. The grader supplies each of them, unless Files takes the student's.
+	Kit List `yaml:"kit"`
+
+	Supplied map[string][]byte `yaml:"-"` // read from Kit
 }
 
 // OnSim is the only value of Build.On other than "".
@@ -252,7 +259,7 @@ func at(n *yaml.Node, format string, args ...any) error {
 	return &lineError{n.Line, fmt.Sprintf(format, args...)}
 }
 
-// Read reads the assignment in a file, and the plans that it names.
+// Read reads the assignment in a file, and the plans and kits that it names.
 func Read(path string) (*Assignment, error) {
 	source, err := os.Open(path)
 	if err != nil {
@@ -262,6 +269,11 @@ func Read(path string) (*Assignment, error) {
 	a, err := decode(path, source)
 	if err != nil {
 		return nil, err
+	}
+	for i := range a.Build {
+		if err := a.Build[i].readKit(filepath.Dir(path)); err != nil {
+			return nil, fmt.Errorf("%s: build %d: kit: %w", path, i+1, err)
+		}
 	}
 	for i := range a.Tasks {
 		t := &a.Tasks[i]
@@ -447,6 +459,9 @@ func (a *Assignment) fill() error {
 		}
 		if _, err := filepath.Match(b.When, ""); err != nil {
 			return fmt.Errorf("build %d: when: %s is not a valid file name pattern", i+1, b.When)
+		}
+		if err := b.checkFileNames(); err != nil {
+			return fmt.Errorf("build %d: %w", i+1, err)
 		}
 	}
 	sum := 0

@@ -23,7 +23,8 @@ type Grade struct {
 	StudentID  string `json:"student_id,omitempty"`  // see Submission.ID
 	LabVersion string `json:"lab_version,omitempty"` // see Grader.Version
 
-	// Notice says that the submission ran as processes, although the assignment selects the simulator.
+	// Notice says that files of the submission were ignored, or that it ran as processes although the assignment selects
+	// the simulator.
 	Notice string `json:"notice,omitempty"`
 
 	// Resembles says which public solution the submission seems to copy. It is for the teacher, and changes no points.

@@ -35,7 +35,7 @@ type Submission struct {
 // archive.
 func (a *Assignment) Unpack(s Submission, to string) (root, why string, err error) {
 	for _, b := range a.Build {
-		for _, word := range slices.Concat([]string{b.When}, b.Run, b.Program) {
+		for _, word := range slices.Concat[[]string]([]string{b.When}, b.Run, b.Program, b.Files) {
 			s.expected = append(s.expected, filepath.Base(word))
 		}
 	}
