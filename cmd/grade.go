@@ -26,6 +26,7 @@ type gradeFlags struct {
 	submission []string
 	all        string
 	to         string
+	part       string
 	student    string
 	key        string
 	public     bool
@@ -73,6 +74,7 @@ is 1 if the assignment has a warning or the solution misses a point.`,
 	flags.StringVar(&f.all, "all", "",
 		"grade every submission in this `folder`, or in a zip file from Moodle, Canvas or Gradescope")
 	flags.StringVar(&f.to, "to", "grades", "with --all, the `folder` for the gradebook and a page for each student")
+	flags.StringVar(&f.part, "part", "", "with --all, grade one `part` of the class, such as 3/8 for the third of 8")
 	flags.Int("jobs", 0, "with --all, grade `N` submissions at a time (default: the number of CPUs)")
 	flags.StringVar(&f.student, "student", "",
 		"the `name` from which secret seeds are derived, or Gradescope's submission_metadata.json")
@@ -143,6 +145,9 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 		return usage.Errorf("%s: %w", path, err)
 	}
 	m.lab = m.assignment.Restricted(m.lab)
+	if f.part != "" && f.all == "" {
+		return usage.Errorf("--part needs --all: it selects some of the submissions of a class")
+	}
 	if f.check {
 		for _, name := range []string{"all", "format", "key", "public", "student", "warm"} {
 			if c.Flags().Changed(name) {

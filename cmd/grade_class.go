@@ -27,6 +27,13 @@ func (m *grader) gradeClass(ctx context.Context) error {
 	class := &grading.Class{
 		Assignment: m.assignment, Lab: m.lab, Source: m.all, Dir: m.to, Version: versionID(),
 		Rules: rules, Command: m.childCommand, Progress: m.out, Warnings: m.err,
+		SameSeeds: m.secret == nil || m.assignment.SameSeeds,
+	}
+	if m.part != "" {
+		class.Part, class.Parts, err = parsePart(m.part)
+		if err != nil {
+			return err
+		}
 	}
 	if m.quiet {
 		class.Progress = io.Discard

@@ -95,7 +95,7 @@ var flagGroups = map[string][]group{
 		{"Output", "listen store format quiet verbose"},
 	},
 	"grade": {
-		{"Submissions", "submission all jobs trust"},
+		{"Submissions", "submission all part jobs trust"},
 		{"Seeds", "public key student"},
 		{"Assignment", "check warm any-version"},
 		{"Output", "to format quiet"},

@@ -11,19 +11,11 @@ import (
 	"faultlab/labs"
 )
 
-// selectPart narrows the flags' seeds to the part that --part names, such as 3/40. With index/40, the number comes from
-// Kubernetes' JOB_COMPLETION_INDEX.
-func (f *runFlags) selectPart() error {
-	which, all, ok := strings.Cut(f.part, "/")
-	of, err := strconv.Atoi(strings.TrimSpace(all))
-	wrong := func() error {
-		return usage.Errorf("--part %s: expected a part such as 3/40, the third of 40; "+
-			"in an indexed Kubernetes job, index/40 takes the number from JOB_COMPLETION_INDEX", f.part)
-	}
-	if !ok || err != nil || of < 1 {
-		return wrong()
-	}
-	n := 0
+// parsePart parses the value of --part, such as 3/40. With index/40, the number comes from Kubernetes'
+// JOB_COMPLETION_INDEX.
+func parsePart(part string) (n, of int, err error) {
+	which, all, _ := strings.Cut(part, "/")
+	of, _ = strconv.Atoi(strings.TrimSpace(all))
 	if which = strings.TrimSpace(which); which == "index" {
 		n, err = strconv.Atoi(os.Getenv("JOB_COMPLETION_INDEX"))
 		n++
@@ -31,7 +23,17 @@ func (f *runFlags) selectPart() error {
 		n, err = strconv.Atoi(which)
 	}
 	if err != nil || n < 1 || n > of {
-		return wrong()
+		return 0, 0, usage.Errorf("--part %s: expected a part such as 3/40, the third of 40; "+
+			"in an indexed Kubernetes job, index/40 takes the number from JOB_COMPLETION_INDEX", part)
+	}
+	return n, of, nil
+}
+
+// selectPart narrows the flags' seeds to the part that --part names.
+func (f *runFlags) selectPart() error {
+	n, of, err := parsePart(f.part)
+	if err != nil {
+		return err
 	}
 	if f.Seeds < of {
 		return usage.Errorf("--part %s: cannot split %s into %d parts", f.part, phrase.Count(f.Seeds, "seed"), of)

@@ -129,3 +129,25 @@ func TestAnExpiredBudgetGivesNoGradeAndIsRetried(t *testing.T) {
 	x.write("a.yaml", assignment+"budget: 200ms\n")
 	x.grade(command, cmd.Internal, "ada: the grader failed: the budget", "bob: 3 of 5") // so bob's grade was kept
 }
+
+func TestThePartsOfAClassCombineWithoutGradingAgain(t *testing.T) {
+	x := newTeacher(t, map[string]string{"a.yaml": echoAssignment + fairTasks})
+	for _, machine := range []string{"1", "2", "all"} {
+		for _, student := range []string{"ada", "bob", "eve"} {
+			x.write(filepath.Join("class-"+machine, student, "notes.txt"), student)
+		}
+	}
+	for part, want := range map[string]string{"1": "ada eve", "2": "bob"} {
+		out, _ := x.grade("a.yaml --trust --all class-"+part+" --part "+part+"/2 --to part-"+part, 0)
+		if got := regexp.MustCompile(`(?m)^[a-z]{3}\b`).FindAllString(out, -1); strings.Join(got, " ") != want {
+			t.Errorf("part %s:\n%s", part, out)
+		}
+		for _, student := range strings.Fields(want) {
+			saved := "/students/" + student + ".json"
+			x.write("grades"+saved, strings.Replace(x.read("part-"+part+saved), `"points": 0`, `"points": `+part, 1))
+		}
+	}
+	x.grade("a.yaml --trust --all class-all", 0, "ada: 1 of 5", "bob: 2 of 5", "eve: 1 of 5")
+	x.grade("a.yaml --trust --all class-all --part 3/2", cmd.Usage, "expected a part")
+	x.grade("a.yaml --trust --part 1/2", cmd.Usage, "--part needs --all")
+}

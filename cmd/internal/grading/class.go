@@ -14,6 +14,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/text/cases"
@@ -41,6 +42,12 @@ type Class struct {
 	// rules, the version and the submission are unchanged.
 	Rules []byte
 
+	// SameSeeds means that all students get the same seeds, so that identical submissions are graded once.
+	SameSeeds bool
+
+	// Part, if Parts is not 0, selects one share of the submissions. It counts from 1.
+	Part, Parts int
+
 	// Prepare is called once, before any submission is graded. It may be nil.
 	Prepare func(context.Context) error
 
@@ -51,8 +58,9 @@ type Class struct {
 	Progress io.Writer // gets a line for each student
 	Warnings io.Writer
 
-	unpacked string          // the temporary folder with the contents of a zip file
-	warned   map[string]bool // the warnings that were printed
+	unpacked  string          // the temporary folder with the contents of a zip file
+	warned    map[string]bool // the warnings that were printed
+	originals sync.Map        // from the result of contentHash to an original
 }
 
 // ErrInterrupted means that the context of [Class.Grade] ended. Another call continues with the remaining submissions.
@@ -66,6 +74,7 @@ type record struct {
 
 	submission grade.Submission
 	file       string // the name of the student's files, without an extension
+	sameAs     string // the student whose grade was reused, or ""
 }
 
 // submissions returns the submissions that --all names. It unpacks a zip file into c.unpacked, which the caller
@@ -100,8 +109,19 @@ func (c *Class) Grade(ctx context.Context) error {
 		return usage.Errorf("--all %s: it contains no submission", c.Source)
 	}
 	c.warned = map[string]bool{}
-	for _, s := range all {
-		c.warn(s.Warning)
+	c.originals.Clear()
+	var selected []*record
+	taken := map[string]bool{}
+	for i, s := range all {
+		file := fileName(s.Student, taken) // also for other parts, so that all parts agree on the names
+		if c.Parts == 0 || i%c.Parts == c.Part-1 {
+			c.warn(s.Warning)
+			selected = append(selected, &record{submission: s, file: file})
+		}
+	}
+	if len(selected) == 0 {
+		fmt.Fprintf(c.Progress, "this part is empty: the class has %s\n", phrase.Count(len(all), "submission"))
+		return nil
 	}
 	if err := os.MkdirAll(filepath.Join(c.Dir, "students"), 0o755); err != nil {
 		return usage.Errorf("--to %s: %w", c.Dir, usage.Cause(err))
@@ -111,7 +131,7 @@ func (c *Class) Grade(ctx context.Context) error {
 			return err
 		}
 	}
-	records, err := c.gradeAll(ctx, all)
+	records, err := c.gradeAll(ctx, selected)
 	if err != nil {
 		return err
 	}
@@ -133,18 +153,17 @@ func (c *Class) Grade(ctx context.Context) error {
 	return nil
 }
 
-// gradeAll returns a record for each submission. Some are missing if there is an error or ctx ends.
-func (c *Class) gradeAll(ctx context.Context, all []grade.Submission) ([]*record, error) {
+// gradeAll completes the records, and returns them. Some are nil if there is an error or ctx ends.
+func (c *Class) gradeAll(ctx context.Context, all []*record) ([]*record, error) {
 	var unreadable, failed error
 	pending := func(yield func(*record) bool) {
-		taken := map[string]bool{}
-		for _, s := range all {
-			hash, err := c.hash(s)
+		for _, r := range all {
+			hash, err := c.hash(r.submission)
 			if err != nil {
-				unreadable = usage.Errorf("cannot read the submission of %s: %w", s.Student, err)
+				unreadable = usage.Errorf("cannot read the submission of %s: %w", r.submission.Student, err)
 				return
 			}
-			r := &record{Of: hash, submission: s, file: fileName(s.Student, taken)}
+			r.Of = hash
 			r.Grade = c.savedGrade(r)
 			if !yield(r) {
 				return
@@ -152,7 +171,7 @@ func (c *Class) gradeAll(ctx context.Context, all []grade.Submission) ([]*record
 		}
 	}
 	records, i := make([]*record, len(all)), 0
-	for _, wait := range pool.Start(ctx, len(all), pending, c.gradeInChild) {
+	for _, wait := range pool.Start(ctx, len(all), pending, c.gradeOnce) {
 		r, err := wait()
 		if err == nil && r != nil {
 			records[i] = r
@@ -197,6 +216,9 @@ func (r *record) summary() string {
 		return r.Error
 	}
 	note, _, _ := strings.Cut(r.Grade.Note, "\n")
+	if r.sameAs != "" {
+		note = "the same files as " + escape.Line(r.sameAs)
+	}
 	return fmt.Sprintf("%s of %d points%s", points(r.Grade.Points), r.Grade.Most, phrase.Aside(note))
 }
 
@@ -227,7 +249,7 @@ func fileName(student string, taken map[string]bool) string {
 	}
 }
 
-// hash returns the hash of the rules and a submission.
+// hash returns the hash of the rules and a submission. It does not depend on where the class is stored.
 func (c *Class) hash(s grade.Submission) (string, error) {
 	h := sha256.New()
 	fmt.Fprintf(h, "%x %q %q\n", c.Rules, s.Student, s.ID)
@@ -237,7 +259,7 @@ func (c *Class) hash(s grade.Submission) (string, error) {
 				return err
 			}
 			sum, err := hashFile(name)
-			fmt.Fprintf(h, "%q %s\n", strings.TrimPrefix(name, c.unpacked), sum)
+			fmt.Fprintf(h, "%q %s\n", filepath.ToSlash(filepath.Base(path)+strings.TrimPrefix(name, path)), sum)
 			return err
 		})
 		if err != nil {
@@ -249,9 +271,6 @@ func (c *Class) hash(s grade.Submission) (string, error) {
 
 // gradeInChild grades one submission in a child process. It returns nil if ctx ends first.
 func (c *Class) gradeInChild(ctx context.Context, r *record) (*record, error) {
-	if r.Grade != nil { // an earlier call has saved it
-		return r, nil
-	}
 	s := r.submission
 	result := c.path(r, ".part")
 	defer os.Remove(result)
@@ -294,7 +313,11 @@ func (c *Class) gradeInChild(ctx context.Context, r *record) (*record, error) {
 	if r.Grade == nil {
 		os.Remove(c.path(r, ".html")) // it may show a part of the grade, or an earlier one
 	}
-	return r, atomicfile.Write(c.path(r, ".json"), func(w io.Writer) error { return writeJSON(w, r) })
+	return r, c.save(r)
+}
+
+func (c *Class) save(r *record) error {
+	return atomicfile.Write(c.path(r, ".json"), func(w io.Writer) error { return writeJSON(w, r) })
 }
 
 func hashFile(path string) (string, error) {

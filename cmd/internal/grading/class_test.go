@@ -10,7 +10,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/fstest"
 
 	"faultlab/internal/pool"
 	"faultlab/labs/grade"
@@ -64,5 +66,44 @@ func TestAClassGradesAgainOnlyWhatChangedOrFailed(t *testing.T) {
 	expect(true, "ada", "bob")
 	if book, _ := os.ReadFile("grades/grades.csv"); !regexp.MustCompile(`\nada,8,.*\nbob,2\.5,`).Match(book) {
 		t.Errorf("the gradebook is:\n%s", book)
+	}
+}
+
+func TestIdenticalSubmissionsAreGradedOnceIfTheyShareTheirSeeds(t *testing.T) {
+	if _, err := exec.LookPath("cp"); err != nil {
+		t.Skip("this test uses cp as the grader")
+	}
+	const seven = `{"points": 7}`
+	source := t.TempDir()
+	err := os.CopyFS(source, fstest.MapFS{
+		"ada/result": {Data: []byte(seven)}, "ada/notes.txt": {}, "bob/result": {Data: []byte(seven)},
+		"eve/result": {Data: []byte(`{"points": 1}`)},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for same, want := range map[bool]int64{true: 2, false: 3} {
+		var graded atomic.Int64
+		c := &Class{
+			Assignment: &grade.Assignment{Build: []grade.Build{{Files: grade.List{"result"}}}}, Lab: register.Lab(),
+			Source: source, Dir: t.TempDir(), SameSeeds: same, Progress: io.Discard, Warnings: io.Discard,
+			Command: func(ctx context.Context, s grade.Submission, jsonPath, _ string) (*exec.Cmd, error) {
+				graded.Add(1)
+				return exec.CommandContext(ctx, "cp", filepath.Join(s.Paths[0], "result"), jsonPath), nil
+			},
+		}
+		if err := c.Grade(pool.WithJobs(t.Context(), 3)); err != nil || graded.Load() != want {
+			t.Errorf("same seeds %t: %d submissions were graded, want %d; error %v", same, graded.Load(), want, err)
+		}
+		book, _ := os.ReadFile(filepath.Join(c.Dir, "grades.csv"))
+		if !regexp.MustCompile(`\nada,7,.*\nbob,7,.*\neve,1,`).Match(book) {
+			t.Errorf("the gradebook is:\n%s", book)
+		}
+		for name, other := range map[string]string{"ada": "bob", "bob": "ada"} {
+			saved, _ := os.ReadFile(filepath.Join(c.Dir, "students", name+".json"))
+			if !strings.Contains(string(saved), name) || strings.Contains(string(saved), other) {
+				t.Errorf("the grade of %s is %s", name, saved)
+			}
+		}
 	}
 }
