@@ -39,10 +39,12 @@ func needOrdinary(t *testing.T, tools ...string) {
 	}
 }
 
-// courseAssignment returns a small assignment with the builds of the course.
-func courseAssignment(head string) string {
-	_, builds, _ := strings.Cut(string(course.Files()["python/6-store/assignment.yaml"]), "\nbuild:")
-	return "format: 1\nname: a\nnodes: 1\nrate: 20\ncalm: 2s\nseeds: {public: [1]}\n" + head + "\nbuild:" + builds
+// writeCourseAssignment writes a.yaml, a small assignment with the builds of the course, and its kit.
+func (x teacher) writeCourseAssignment(head string) {
+	files := course.Files()
+	_, builds, _ := strings.Cut(string(files["python/6-store/assignment.yaml"]), "\nbuild:")
+	x.write("a.yaml", "format: 1\nname: a\nnodes: 1\nrate: 20\ncalm: 2s\nseeds: {public: [1]}\n"+head+"\nbuild:"+builds)
+	x.write("node.py", string(files["python/6-store/node.py"]))
 }
 
 // gradeOf returns the grade of a submission under a.yaml, and its JSON.
@@ -79,13 +81,11 @@ node.run()
 
 func TestPythonGetsSameGradeTwiceAndNeedsFsync(t *testing.T) {
 	needOrdinary(t, "python3")
-	kit := string(course.Files()["python/6-store/node.py"])
 	x := newTeacher(t, map[string]string{
-		"a.yaml": courseAssignment("lab: lin-kv\ndisk-model: strict\ntime: 5s\nshow: {public: points}\n" +
-			"tasks: [{name: kills, nemesis: kill, points: {L1: 1}}, {name: power, nemesis: power-loss, points: {L1: 2}}]"),
-		"safe/main.py": pythonStore, "safe/node.py": kit,
-		"unsafe/main.py": "import os\nos.fsync = lambda fd: None\n" + pythonStore, "unsafe/node.py": kit,
+		"safe/main.py": pythonStore, "unsafe/main.py": "import os\nos.fsync = lambda fd: None\n" + pythonStore,
 	})
+	x.writeCourseAssignment("lab: lin-kv\ndisk-model: strict\ntime: 5s\nshow: {public: points}\n" +
+		"tasks: [{name: kills, nemesis: kill, points: {L1: 1}}, {name: power, nemesis: power-loss, points: {L1: 2}}]")
 	if g, text := x.gradeOf("safe"); g.Points != 3 {
 		t.Errorf("with fsync: %s", text)
 	}
@@ -114,8 +114,8 @@ func TestCourseGradesJavaAndRust(t *testing.T) {
 			rotation.SkipUnlessDue(t, turn, len(submissions))
 			needOrdinary(t, tool)
 			x := newTeacher(t, submissions[tool])
-			x.write("a.yaml", courseAssignment("lab: unique-ids\ndisk-model: strict\ntime: 5s\n"+
-				"tasks: [{name: power, nemesis: power-loss, points: {U1: 1}}]"))
+			x.writeCourseAssignment("lab: unique-ids\ndisk-model: strict\ntime: 5s\n" +
+				"tasks: [{name: power, nemesis: power-loss, points: {U1: 1}}]")
 			if g, text := x.gradeOf("s"); g.Points != 1 {
 				t.Error(text)
 			}

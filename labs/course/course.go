@@ -44,11 +44,6 @@ func goHelpers() map[string][]byte {
 	return map[string][]byte{"node.go": text("node.go"), "go.mod": []byte(goMod)}
 }
 
-// builds holds the data for the build.yaml template.
-type builds struct {
-	Ordinary bool // the assignment accepts Python, Java and Rust, which run as ordinary Linux programs
-}
-
 // Options select a variant of the course.
 type Options struct {
 	Consensus string // how students get consensus in the projects; "" means ConsensusLibrary
@@ -83,47 +78,39 @@ func (o Options) Files() (map[string][]byte, error) {
 }
 
 // assignmentFiles returns the eight assignments, their solutions and the autograders.
-func assignmentFiles() map[string][]byte {
-	all := map[string][]byte{}
-	beside := func(name string, helpers map[string][]byte) {
-		for helper, text := range helpers {
-			all[path.Join(path.Dir(name), helper)] = text
-		}
-	}
+func assignmentFiles() folder {
+	all := folder{}
 	for _, name := range slices.Concat(below("autograders"), below("solutions")) {
 		all[name] = text(name)
 		if path.Base(name) == "main.go" {
-			beside(name, goHelpers())
+			all.add(path.Dir(name), goHelpers())
 		}
 	}
 	for _, l := range languages() {
-		for _, from := range below("assignments") {
-			name := l.folder + strings.TrimPrefix(from, "assignments")
-			switch path.Base(from) {
-			case l.starter:
-				all[name] = text(from)
-				beside(name, l.helpers)
-				beside(name, map[string][]byte{"guide.md": render("guide.md", l)})
-			case "main.go", "main.py": // another language's
-			case "README.md":
-				all[name] = render(from, l)
-			case "assignment.yaml":
-				all[name] = text(from)
-				if programmed(from) {
-					all[name] = slices.Concat(text(from), render("build.yaml", builds{Ordinary: true}))
-				}
-			default:
-				all[name] = text(from)
-			}
+		for _, dir := range glob("assignments/*") {
+			all.add(path.Join(l.folder, path.Base(dir)), assignmentHandout(dir, l))
 		}
 	}
 	return all
 }
 
-// programmed reports whether the assignment that contains this file requires a program rather than a fault plan.
-func programmed(name string) bool {
-	_, err := fs.Stat(source, path.Join("_files", path.Dir(name), "main.go"))
-	return err == nil
+// assignmentHandout returns the folder that students get for the assignment whose sources are in dir.
+func assignmentHandout(dir string, l language) folder {
+	files := folder{}
+	for _, from := range below(dir) {
+		switch name := path.Base(from); {
+		case name == "README.md":
+			files[name] = render(from, l)
+		case name == l.starter || !strings.HasPrefix(name, "main."):
+			files[name] = text(from)
+		}
+	}
+	if files[l.starter] != nil { // otherwise students submit a fault plan
+		maps.Copy(files, l.helpers)
+		files["guide.md"] = render("guide.md", l)
+		builds{language: l, Ordinary: true, Own: l.starter}.addTo(files)
+	}
+	return files
 }
 
 // text returns the contents of an embedded file.

@@ -116,9 +116,10 @@ func (s stage) handout(l language, consensus string) folder {
 	if data.Replicated && consensus != ConsensusService && !s.isRaft() {
 		yaml = append(yaml, "services: none # nodes cannot use lab's consensus service\n"...)
 	}
-	files["assignment.yaml"] = append(yaml, render("build.yaml", builds{Ordinary: !l.Go})...)
+	files["assignment.yaml"] = yaml
+	b := builds{language: l, Ordinary: !l.Go, Own: l.starter, Only: s.isRaft()}
 	var err error
-	if data.assignment, err = grade.Parse(s.dir()+"/assignment.yaml", files["assignment.yaml"]); err != nil {
+	if data.assignment, err = grade.Parse(s.dir()+"/assignment.yaml", slices.Concat(yaml, render("build.yaml", b))); err != nil {
 		panic(err)
 	}
 	for _, t := range data.assignment.Tasks {
@@ -134,11 +135,13 @@ func (s stage) handout(l language, consensus string) folder {
 	files["protocol.md"] = fmt.Appendf(nil, "# Protocol of %s, stage %d\n\n%s", s.design, s.number, s.lab.ProtocolReference())
 	files["protocol.schema.json"] = s.lab.ProtocolSchema()
 	if s.isRaft() {
-		files["consensus"+l.ext] = text("projects/raft/starter/consensus" + l.ext)
+		b.Own = "consensus" + l.ext
+		files[b.Own] = text("projects/raft/starter/" + b.Own)
 		files["raft.md"] = render("projects/raft/raft.md", data)
 	} else {
 		files[l.starter] = render("projects/starter"+l.ext+".tmpl", data)
 	}
+	b.addTo(files)
 	return files
 }
 

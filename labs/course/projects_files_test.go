@@ -218,3 +218,44 @@ func TestPythonProgramsOfTheCourseAreWellTyped(t *testing.T) {
 		}
 	}
 }
+
+// The grader must arrive at the whole reference solution from the files that the handout asks for.
+func TestTheKitCompletesWhatAStudentHandsIn(t *testing.T) {
+	for _, s := range projectStages(t, course.ConsensusLibrary) {
+		for language, ext := range map[string]string{"go": ".go", "python": ".py"} {
+			solution, _ := os.ReadDir(s.solution(language))
+			if len(solution) == 0 {
+				continue
+			}
+			root := t.TempDir()
+			contents := func(dir, name string) []byte {
+				text, _ := os.ReadFile(filepath.Join(dir, name))
+				return text
+			}
+			for _, file := range solution {
+				text := contents(s.solution(language), file.Name())
+				unchanged := bytes.Equal(text, contents(s.folder(language), file.Name()))
+				if s.design == "raft" && file.Name() == "main"+ext {
+					text = []byte("an edit, which must not count")
+				} else if unchanged {
+					continue
+				}
+				if err := os.WriteFile(filepath.Join(root, file.Name()), text, 0o666); err != nil {
+					t.Fatal(err)
+				}
+			}
+			b, why := s.grader(t, language).Choose(root)
+			if b == nil {
+				t.Fatalf("%s: %s", s.solution(language), why)
+			}
+			if _, err := b.Assemble(root); err != nil {
+				t.Fatal(err)
+			}
+			for _, file := range solution {
+				if !bytes.Equal(contents(root, file.Name()), contents(s.solution(language), file.Name())) {
+					t.Errorf("%s: the grader has another %s", s.solution(language), file.Name())
+				}
+			}
+		}
+	}
+}

@@ -1,19 +1,17 @@
 
 # How lab builds a submission. It uses the first entry whose file the submission has.
 build:
-  - when: go.mod
+  - {{.When ".go" "go.mod"}}
     run: [go, build, -o, node.wasm, .]
     env: {GOOS: wasip1, GOARCH: wasm}
     program: [node.wasm]
     warm: [go, build, bufio, bytes, encoding/json, errors, fmt, hash/crc32, log, maps, math/rand, math/rand/v2, os, slices, sort, strconv, strings, sync, time]
 {{- if .Ordinary}}
-  - when: main.py
+  - {{.When ".py" "main.py"}}
     program: [python3, main.py]
     on: sim
-{{- end}}
   - when: node.wasm # compiled by the student, from any language
     program: [node.wasm]
-{{- if .Ordinary}}
   - when: Main.java # the class Main, in no package; libraries are in lib/*.jar
     run:
       - sh
