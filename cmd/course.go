@@ -14,7 +14,7 @@ import (
 )
 
 func (a *app) courseCommand() *cobra.Command {
-	var o course.Options
+	o := course.Options{LabVersion: version[:strings.LastIndex(version, ".")]} // a patch release changes no grade
 	c := &cobra.Command{
 		Use:   "course new DIR",
 		Short: "Create a course with handouts, starter code, solutions and autograders",

@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"faultlab/labs/grade"
 )
 
 func TestCourseNewWritesOnceAndPrintsNextSteps(t *testing.T) {
@@ -18,6 +20,12 @@ func TestCourseNewWritesOnceAndPrintsNextSteps(t *testing.T) {
 		}
 		if _, err := os.Stat("my course/" + name); err != nil {
 			t.Error(err)
+		}
+	}
+	for _, name := range []string{"go/1-echo", "python/8-hunt", "go/raft/4-snapshots"} {
+		a, err := grade.Read("my course/" + name + "/assignment.yaml")
+		if err != nil || !a.Allows(versionID()) || a.Allows("1.0.0") {
+			t.Errorf("%s does not pin this version: %v", name, err)
 		}
 	}
 	for _, c := range []struct{ args, err string }{

@@ -47,6 +47,8 @@ func goHelpers() map[string][]byte {
 // Options select a variant of the course.
 type Options struct {
 	Consensus string // how students get consensus in the projects; "" means ConsensusLibrary
+	// LabVersion is the version of lab that the assignments pin, such as 1.1. If it is empty, they accept any version.
+	LabVersion string
 }
 
 // Values of Options.Consensus.
@@ -74,6 +76,12 @@ func (o Options) Files() (map[string][]byte, error) {
 	all := assignmentFiles()
 	maps.Copy(all, o.projectFiles())
 	all["README.md"] = render("README.md", o)
+	for name, text := range all {
+		if path.Base(name) == "assignment.yaml" && o.LabVersion != "" {
+			const first = "format: 1\n"
+			all[name] = bytes.Replace(text, []byte(first), []byte(first+"lab-version: "+o.LabVersion+"\n"), 1)
+		}
+	}
 	return all, nil
 }
 
