@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -61,6 +62,8 @@ func checkFile(path string) error {
 	case built.version != abi.Version:
 		return fmt.Errorf("was made by another version of lab (interface %d, not %d);\nrun lab build again",
 			built.version, abi.Version)
+	case !built.static:
+		return errors.New("is not a static executable as Go's linker writes it; run lab build again")
 	case runtime.GOOS != "windows" && info.Mode()&0o111 == 0:
 		return errors.New("is not executable; run chmod +x on it")
 	}
@@ -80,6 +83,7 @@ type identity struct {
 type programInterface struct {
 	version int // abi.Version
 	machine elf.Machine
+	static  bool // see isStatic
 }
 
 // interfaceOf returns the interface of a program that [Build] made. For any other file, the error says what kind of
@@ -131,7 +135,21 @@ func readInterface(path string) (programInterface, error) {
 	if _, attaches := findInSection(executable, ".gopclntab", "runtime.labAttach\x00", 0); err != nil || !attaches {
 		return programInterface{}, errors.New("is an ordinary Go binary;\nbuild it with lab build in place of go build")
 	}
-	return programInterface{version, executable.Machine}, nil
+	return programInterface{version, executable.Machine, isStatic(executable, f)}, nil
+}
+
+// isStatic reports whether Linux accepts the headers of an executable, and loads no other file for it. Linux would map
+// a program interpreter with lab's permissions, so a program could read any other executable by naming it as such.
+func isStatic(executable *elf.File, f io.ReaderAt) bool {
+	const maxSegments = 32
+	var header elf.Header64
+	if binary.Read(io.NewSectionReader(f, 0, 1<<10), binary.LittleEndian, &header) != nil {
+		return false
+	}
+	usual := int(header.Phentsize) == binary.Size(elf.Prog64{}) && header.Phnum > 0 && header.Phnum <= maxSegments
+	return usual && executable.Type == elf.ET_EXEC && !slices.ContainsFunc(executable.Progs, func(p *elf.Prog) bool {
+		return p.Type == elf.PT_INTERP || p.Type == elf.PT_GNU_PROPERTY
+	})
 }
 
 // compressedNames reports whether elf.NewFile might decompress the section names. The file is untrusted, and a small

@@ -3,6 +3,8 @@ package gosim
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
@@ -70,6 +72,9 @@ func describeExit(p Program, e kernel.Exit) Exit {
 		return describeOrdinaryExit(e)
 	}
 	exit := Exit{Status: e.Status, Crashed: e.Cause != kernel.Exited && e.Cause != kernel.Signaled}
+	if e.Cause == kernel.Exhausted {
+		e.Output = busyGoroutine(e.Output)
+	}
 	crash := postmortem.Parse(e.Output)
 	exit.Stack = crash.Stack()
 	switch place := crash.Place(); e.Cause {
@@ -88,7 +93,17 @@ func describeExit(p Program, e kernel.Exit) Exit {
 		exit.Why = fmt.Sprintf("the watchdog found it spinning%s, with %v; "+
 			"a loop that waits for another goroutine must use sync/atomic or call runtime.Gosched", place, e.Err)
 	case kernel.Failed, kernel.Exhausted:
-		exit.Why = e.Err.Error()
+		exit.Why = e.Err.Error() + place
 	}
 	return exit
+}
+
+// busyGoroutine returns the stack of the first goroutine in a dump that is not blocked, or "".
+func busyGoroutine(dump string) string {
+	for stack := range strings.SplitSeq(dump, "\n\n") {
+		if g, _ := parseGoroutine(stack); slices.Contains([]string{"running", "runnable", "preempted"}, g.State) {
+			return stack
+		}
+	}
+	return ""
 }

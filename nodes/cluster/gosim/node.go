@@ -29,15 +29,21 @@ type NodeCluster struct {
 
 // StartNodes starts spec.Program, which [Build] made, as each member of the topology. The caller calls Close.
 func StartNodes(spec nodes.Spec) (*NodeCluster, error) {
-	return startNodes(spec, Program{Path: spec.Program[0], Args: append([]string{"node"}, spec.Program[1:]...)}, nil)
+	return StartNodesWithin(context.Background(), spec)
+}
+
+// StartNodesWithin is like [StartNodes] followed by [Cluster.Within], but ctx also ends the start of the programs.
+func StartNodesWithin(ctx context.Context, spec nodes.Spec) (*NodeCluster, error) {
+	program := Program{Path: spec.Program[0], Args: append([]string{"node"}, spec.Program[1:]...)}
+	return startNodes(ctx, spec, program, nil)
 }
 
 // StartNodes is like the function [StartNodes], but starts p in place of spec.Program.
 func (p *HostProgram) StartNodes(spec nodes.Spec) (*NodeCluster, error) {
-	return startNodes(spec, p.Program, p.Root)
+	return startNodes(context.Background(), spec, p.Program, p.Root)
 }
 
-func startNodes(spec nodes.Spec, program Program, root *Root) (*NodeCluster, error) {
+func startNodes(ctx context.Context, spec nodes.Spec, program Program, root *Root) (*NodeCluster, error) {
 	c := &NodeCluster{nodes: map[nodes.ID]*node{}}
 	system, err := talk.System(spec.System, spec.Tap, func(t *talk.Talker) nodes.Node { return &node{cluster: c, talker: t} })
 	if err != nil {
@@ -54,8 +60,10 @@ func startNodes(spec nodes.Spec, program Program, root *Root) (*NodeCluster, err
 	if c.Cluster, err = newCluster(spec, system, services, Options{Exited: c.exitedByItself}); err != nil {
 		return nil, err
 	}
+	c.Within(ctx)
 	for _, m := range c.machines {
 		id := m.member.ID
+		m.LimitWork = true
 		m.OnExit(func(p *kernel.Process) {
 			if p == m.process { // and not one of its children
 				_ = c.Cluster.Cluster.Kill(context.Background(), id) // id is a member

@@ -17,6 +17,9 @@ const (
 	watchInterval = time.Second
 )
 
+// workPerLogLine is what a line of standard error adds to the work of a node; see kernel.Machine.LimitWork.
+const workPerLogLine = time.Microsecond
+
 // A node relays messages between the network of package sim and the standard input and output of one process.
 type node struct {
 	cluster *NodeCluster
@@ -36,6 +39,7 @@ func (n *node) Start(env nodes.Env) {
 	n.cluster.nodes[id], n.machine = n, n.cluster.services[id]
 	n.process = n.machine.process
 	n.log = lines{max: maxLine, take: func(line []byte) {
+		n.machine.Charge(workPerLogLine)
 		n.talker.Remember(line)
 		n.cluster.log(id, string(line))
 		if !n.process.Ended() { // a kill flushes the log, perhaps from within a watcher

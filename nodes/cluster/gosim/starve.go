@@ -43,7 +43,7 @@ func (s *scheduler) current() kernel.Preemption {
 	}
 	last := s.starvations[len(s.starvations)-1]
 	every := max(1, last.Steps/preemptionsPerDelay)
-	return kernel.Preemption{Every: every, DelayOneIn: max(1, last.Steps/every), Delay: last.Delay}
+	return kernel.Preemption{Every: every, DelayOneIn: max(1, last.Steps/every), Delay: last.Delay, Starved: true}
 }
 
 // Starve holds back goroutines on the machines of these services until relieve is called, also in programs that start

@@ -143,7 +143,7 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 		e.Cause = crashCause(ending)
 	case kernel.OutOfMemory:
 		e.Why = fmt.Sprintf("its heap exceeded the limit of %d GiB", testMemory>>30)
-	case kernel.Failed: // for example, Linux has killed it for lack of memory
+	case kernel.Failed, kernel.Exhausted: // for example, Linux has killed it for lack of memory
 		e.Why, _, _ = strings.Cut(e.Why, "\n")
 	}
 	return e, nil

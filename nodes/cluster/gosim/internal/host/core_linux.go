@@ -32,6 +32,7 @@ type Core struct {
 	spent     time.Duration // the CPU time of the driving thread, and of the processes that have ended
 
 	wall, reviewed time.Duration // real time since the last review, and CPUTime at that review
+	patrolled      time.Time     // see Process.patrol
 }
 
 // A cpuPool counts how many simulations ([Core] values) of this process are pinned to each CPU.

@@ -1,6 +1,6 @@
-// Package host runs a program that "lab build" compiled as a real, confined process. The process runs in turns: a turn
-// lasts from when lab resumes the process until the process returns control. The package does not interpret the
-// program's system calls. It works only on Linux on amd64 or arm64.
+// Package host runs a program that "lab build" compiled as a real, confined process. The program may be hostile. The
+// process runs in turns: a turn lasts from when lab resumes the process until the process returns control. The package
+// does not interpret the program's system calls. It works only on Linux on amd64 or arm64.
 package host
 
 import (
@@ -46,6 +46,12 @@ type Spinning struct {
 func (s *Spinning) Error() string {
 	return "no allocation, lock or system call in " + s.Limit.String() + " of CPU time"
 }
+
+// A Limit is the error for a limit of the simulator that a program has reached. It is a clause such as "it made too many
+// mappings".
+type Limit string
+
+func (l Limit) Error() string { return string(l) }
 
 // A Window is memory that both lab and a process have mapped.
 type Window struct {

@@ -3,7 +3,6 @@
 package host
 
 import (
-	"errors"
 	"math/bits"
 	"os"
 	"slices"
@@ -53,8 +52,8 @@ func AddressBits() int {
 func (p *Process) checkWindows() error {
 	const blockSize = 512
 	var stat unix.Stat_t
-	if len(p.windows) > 0 && unix.Fstat(p.memory, &stat) == nil && stat.Blocks*blockSize > windowMemoryMax {
-		return errors.New("the program has accessed more than 2 GiB of mapped files; use smaller files")
+	if p.size > windowMemoryMax && unix.Fstat(p.memory, &stat) == nil && stat.Blocks*blockSize > windowMemoryMax {
+		return Limit("it accessed more than 2 GiB of mapped files; use smaller files")
 	}
 	return nil
 }

@@ -56,5 +56,8 @@ func (*Process) Map(int64, uint64) (*Window, error) { return nil, ErrUnsupported
 // Unmap returns ErrUnsupported.
 func (*Process) Unmap(*Window) error { return ErrUnsupported }
 
+// RecentCPUTime returns 0.
+func (*Process) RecentCPUTime() time.Duration { return 0 }
+
 // Kill does nothing.
 func (*Process) Kill() {}

@@ -5,7 +5,6 @@ package host
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -17,12 +16,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
-const (
-	futexWait, futexWake = 0, 1
-
-	checkEvery = 50 * time.Millisecond // whether a process in a long turn still lives
-	stackWait  = 5 * time.Second       // for a spinning process to print its stack
-)
+const futexWait, futexWake = 0, 1
 
 var errEnded = errors.New("the process has ended")
 
@@ -39,6 +33,10 @@ type Process struct {
 	windows        []*Window
 	turns          int
 	printed        int64 // bytes of stderr that have been read
+
+	dataLimit int64         // RLIMIT_DATA
+	measured  time.Duration // the CPU time at the last measurement of its memory
+	failure   error         // why it must not run any more
 }
 
 // NoProcess returns a process that has ended.
@@ -56,12 +54,14 @@ func (p *Process) Continue() error { return p.order(abi.OrderContinue) }
 
 func (p *Process) order(order uint32) error {
 	if p.pid == 0 || p.Shared == nil {
-		return errEnded
+		return cmp.Or(p.failure, errEnded)
 	}
-	if p.turns++; p.turns%checkWindowsEvery == 0 {
-		if err := p.checkWindows(); err != nil {
-			return err
-		}
+	p.turns++
+	if p.failure == nil && p.turns%checkWindowsEvery == 0 {
+		p.failure = p.checkWindows()
+	}
+	if err := p.patrol(); err != nil {
+		return err
 	}
 	p.Shared.Order = order
 	atomic.StoreUint32(&p.Shared.Turn, abi.ProgramsTurn)
@@ -69,62 +69,27 @@ func (p *Process) order(order uint32) error {
 	return p.Await()
 }
 
-// Await waits until the process returns control to lab. The error is a *Spinning if the process ran for too long.
+// Await waits until the process returns control to lab. The error is a *Spinning if the process ran for too long, and a
+// [Limit] if the program caused it in another way.
 func (p *Process) Await() error {
-	var began time.Duration // CPU time at the first check
+	var turn longTurn
 	timeout := unix.NsecToTimespec(int64(checkEvery))
-	for interruptions := 0; atomic.LoadUint32(&p.Shared.Turn) == abi.ProgramsTurn; {
+	for wakeUps := 1; p.failure == nil && atomic.LoadUint32(&p.Shared.Turn) == abi.ProgramsTurn; wakeUps++ {
 		// A raw system call avoids a handoff in Go's scheduler. Go's preemption signal still interrupts the call.
 		_, _, errno := unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&p.Shared.Turn)), futexWait,
 			abi.ProgramsTurn, uintptr(unsafe.Pointer(&timeout)), 0, 0)
-		if errno == unix.EINTR {
-			interruptions++
-		}
-		if errno != unix.ETIMEDOUT && interruptions < 4 {
-			continue
-		}
-		if status, exited := p.reap(unix.WNOHANG); exited {
-			return p.vanished(status)
-		}
-		if ctx := p.core.Context; ctx != nil && ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if err := p.checkWindows(); err != nil {
-			return err
-		}
-		began = cmp.Or(began, p.cpuTime())
-		if limit := cmp.Or(p.core.SpinLimit, DefaultSpinLimit); p.cpuTime()-began > limit {
-			return &Spinning{Limit: limit, Stack: p.quit()}
+		if errno == unix.ETIMEDOUT || wakeUps >= 4 {
+			p.failure = turn.check(p)
 		}
 	}
-	return nil
+	return p.failure
 }
 
-// vanished returns the error of a process that ended without telling lab.
-func (p *Process) vanished(status unix.WaitStatus) error {
-	how := fmt.Sprint("with status ", status.ExitStatus())
-	if status.Signaled() {
-		how = "by the signal " + unix.SignalName(status.Signal())
-	}
-	return errors.New(strings.TrimSpace("the real process ended " + how + "\n" + p.output()))
-}
-
-// quit makes a process print its stacks and exit.
-func (p *Process) quit() string {
-	_ = unix.Kill(p.pid, unix.SIGQUIT)
-	for deadline := time.Now().Add(stackWait); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-		if _, exited := p.reap(unix.WNOHANG); exited {
-			break
-		}
-	}
-	return p.output()
-}
-
-// output returns what the process has written to its real standard error since the last call.
-func (p *Process) output() string {
+// output returns up to limit bytes that the process has written to its real standard error since the last call.
+func (p *Process) output(limit int) string {
 	var text strings.Builder
 	for chunk := make([]byte, 64<<10); ; {
-		n, _ := unix.Pread(p.stderr, chunk, p.printed)
+		n, _ := unix.Pread(p.stderr, chunk[:min(len(chunk), limit-text.Len())], p.printed)
 		if n <= 0 {
 			return text.String()
 		}
@@ -136,13 +101,13 @@ func (p *Process) output() string {
 // Goroutines returns the stacks of all goroutines. It does not change what the program does next.
 func (p *Process) Goroutines() (string, error) {
 	err := p.order(abi.OrderDump)
-	return strings.TrimLeft(p.output(), "\n"), err
+	return strings.TrimLeft(p.output(stderrLimit), "\n"), err
 }
 
 // Syscall makes the process execute a real system call that its filter allows. The error may be a syscall.Errno.
 func (p *Process) Syscall(number uint64, args ...uint64) (int64, error) {
 	if p.pid == 0 {
-		return 0, errEnded
+		return 0, cmp.Or(p.failure, errEnded)
 	}
 	p.Shared.Real = [7]uint64{number}
 	copy(p.Shared.Real[1:], args)

@@ -21,7 +21,10 @@ type callBudget struct {
 }
 
 // NoteInput records that another machine or lab has sent the machine a message, which may cause work.
-func (m *Machine) NoteInput() { m.granted += callsPerInput }
+func (m *Machine) NoteInput() {
+	m.granted += callsPerInput
+	m.work.granted += workPerInput
+}
 
 // NoteProgress records that a program has done something that no loop can repeat, such as loading another file of its
 // image. Erlang makes 500,000 calls without a pause while it loads a server.

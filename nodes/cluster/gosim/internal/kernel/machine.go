@@ -68,6 +68,8 @@ type Machine struct {
 	// CallLimit, if it is positive, is the number of system calls that a program may make beyond its allowance; see
 	// [Process.CountCall].
 	CallLimit int64
+	// LimitWork makes the machine stop a program from lab build that computes too much; see work.go.
+	LimitWork bool
 	// NetworkTables are the files of /proc/net. The network stack sets them before the file system is made.
 	NetworkTables []Table
 	// Call is the system call that is being handled, or nil.
@@ -84,6 +86,7 @@ type Machine struct {
 	booted    time.Duration // Clock.Elapsed at the last boot
 	digest    digest
 	granted   int64 // the system calls that input and progress have allowed so far
+	work      workBudget
 	scratch   []byte
 }
 

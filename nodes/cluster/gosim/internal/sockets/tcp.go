@@ -328,7 +328,8 @@ func (s *tcpSocket) Room() (int, bool) {
 }
 
 func (s *tcpSocket) Put(data []byte, _ int64) {
-	if s.state == established && !s.writeShut {
+	flooded := s.host.memory > 4*memoryMax && s.room() == 0 // the program has ignored Room
+	if s.state == established && !s.writeShut && !flooded {
 		if s.traced != nil {
 			s.traced.Wrote(data)
 		}

@@ -101,7 +101,7 @@ func (f *file) write(c call, data []byte, offset int64) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	f.Put(data[:n], offset)
+	f.put(data[:n], offset)
 	if f.has(unix.O_DSYNC) {
 		return c.await(c.beginSync(n, !f.has(unix.O_SYNC&^unix.O_DSYNC), f))
 	}
@@ -119,10 +119,12 @@ func (f *file) position(offset int64) int64 {
 	return offset
 }
 
+// margin is an amount of space that the writes of one turn cannot exhaust, in bytes.
+const margin = 4 * abi.OutboxSize
+
 // Room implements kernel.Buffered. It lets the program write without waiting for a result only if the writes cannot
 // fail, and no memory mapping could reveal that they are applied late.
 func (f *file) Room() (bytes int, seekable bool) {
-	const margin = 4 * abi.OutboxSize // of space that the writes of one turn cannot exhaust
 	n, fs := f.node, f.node.fs
 	switch {
 	case !n.hasData() || !f.writable() || f.has(unix.O_DSYNC) || n.seals != 0:
@@ -136,9 +138,18 @@ func (f *file) Room() (bytes int, seekable bool) {
 }
 
 func (f *file) Put(data []byte, offset int64) {
-	if !f.node.hasData() || offset > maxFileSize { // only a program that has overwritten the shared memory gets here
+	switch fs := f.node.fs; { // the program may have ignored Room
+	case !f.node.hasData() || !f.writable() || offset > maxFileSize:
+		return
+	case fs.pages > maxPages+margin/pageSize:
+		_ = fs.exhausted() // the write has already returned
 		return
 	}
+	f.put(data, offset)
+}
+
+// put writes data for which the disk has space.
+func (f *file) put(data []byte, offset int64) {
 	offset = max(offset, atOffset)
 	at := f.position(offset)
 	f.node.fs.advance()

@@ -251,11 +251,11 @@ func (w *window) collect(from, to int64) {
 				n.syncErrors++ // the next fsync or msync reports the lost page
 				return
 			}
-			first, last := 0, len(current)-1
-			for current[first] == stored[first] {
+			first, last := 0, len(current)-1 // a hostile program can undo its change meanwhile
+			for first < last && current[first] == stored[first] {
 				first++
 			}
-			for current[last] == stored[last] {
+			for last > first && current[last] == stored[last] {
 				last--
 			}
 			n.write(current[first:last+1], at+int64(first), w)

@@ -3,8 +3,10 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"log"
 	"os"
 	"syscall"
@@ -41,6 +43,12 @@ func main() {
 	}
 }
 
+func poll() {
+	for {
+		time.Now()
+	}
+}
+
 func handle(scenario string, m message) {
 	switch scenario {
 	case "writes garbage":
@@ -55,6 +63,19 @@ func handle(scenario string, m message) {
 	case "panics":
 		var counts map[string]int
 		counts["x"]++
+	case "polls":
+		go poll()
+	case "hashes":
+		for data := make([]byte, 1<<20); ; os.Getwd() { // the call ends the turn
+			data[0] = byte(crc32.ChecksumIEEE(data))
+		}
+	case "logs":
+		for lines := bytes.Repeat([]byte("\n"), 1000); ; {
+			os.Stderr.Write(lines)
+		}
+	case "works": // for a twentieth of the time between two requests
+		for began := time.Now(); time.Since(began) < 50*time.Millisecond; {
+		}
 	case "reads no more":
 		time.Sleep(time.Hour)
 	case "calls ptrace":
