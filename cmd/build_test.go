@@ -41,12 +41,10 @@ func TestBuildMakesSimulatorNode(t *testing.T) {
 	typed(Usage, "lab build made it for the simulator", run+"--on process")
 	typed(Usage, "is an ordinary Go binary", run+"--nemesis upgrade:bin="+os.Args[0])
 
-	if p, why, err := chooseRuntime([]string{node}, nil); err != nil || why != "" || p.On != "sim" {
-		t.Errorf("grading with --trust: on %q, %q, %v", p.On, why, err)
-	}
-	p, why, _ := chooseRuntime([]string{node}, &process.Cell{})
-	if p.Start != nil || !strings.Contains(why, "only with --trust") {
-		t.Errorf("grading without --trust: %q", why)
+	for _, cell := range []*process.Cell{nil, {}} {
+		if p, why, err := chooseRuntime([]string{node}, cell); err != nil || why != "" || p.On != "sim" {
+			t.Errorf("grading in the cell %v: on %q, %q, %v", cell, p.On, why, err)
+		}
 	}
 
 	t.Setenv("PATH", dir)

@@ -40,7 +40,7 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p
 		env = slices.Concat(buildEnv, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + home, "TMPDIR=" + home})
 		cell.Lend(root)
 	}
-	command, why, err := b.Make(ctx, root, env, cell.Run)
+	command, why, err := b.Make(ctx, root, env, buildRunner(b, cell))
 	if err != nil || why != "" {
 		return p, why, err
 	}
@@ -108,16 +108,12 @@ func chooseRuntime(command []string, cell *process.Cell) (p grade.Program, why s
 		return p, "", nil
 	}
 	if gosim.IsProgram(command[0]) {
-		if cell != nil { // such a program confines itself, and a forged one would not
-			return p,
-				"a program from lab build is graded only with --trust; build it with go build, or for WebAssembly", nil
-		}
 		if err := gosim.Check(command[0]); err != nil {
 			return p, strings.ReplaceAll(err.Error(), command[0], filepath.Base(command[0])), nil
 		}
 		p.On = "sim"
-		p.Start = func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) {
-			return starter(gosim.StartNodes)
+		p.Start = func(ctx context.Context, _ labs.Options) func(nodes.Spec) (labs.Cluster, error) {
+			return starter(func(s nodes.Spec) (*gosim.NodeCluster, error) { return gosim.StartNodesWithin(ctx, s) })
 		}
 		return p, "", nil
 	}

@@ -9,15 +9,21 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 
 	"faultlab/labs/grade"
-	"faultlab/nodes/cluster/process"
 )
 
-// warmCaches fills the tool caches for every build of the assignment.
-func (m *grader) warmCaches(ctx context.Context) error {
+// warmCaches fills the tool caches for every build of the assignment. With --trust, builds use the user's own caches.
+func (m *grader) warmCaches(ctx context.Context) (err error) {
 	for i := range m.assignment.Build {
-		if _, err := m.warmCache(ctx, &m.assignment.Build[i]); err != nil {
+		b := &m.assignment.Build[i]
+		if m.trust && len(b.Warm) > 0 {
+			err = runWarm(ctx, b, nil)
+		} else {
+			_, err = m.warmCache(ctx, b)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -35,19 +41,11 @@ func (m *grader) warmCache(ctx context.Context, b *grade.Build) (string, error) 
 	if err != nil {
 		caches = os.TempDir()
 	}
-	tool, err := exec.LookPath(b.Warm[0])
-	if err != nil {
-		return "", &statusError{Cannot, fmt.Errorf("cannot fill the build cache: %s is not installed", b.Warm[0])}
-	}
-	info, err := os.Stat(tool)
+	name, err := warmName(b)
 	if err != nil {
 		return "", err
 	}
-	of, err := json.Marshal([]any{tool, info.Size(), info.ModTime(), b.Warm, b.Env})
-	if err != nil {
-		return "", err
-	}
-	dir := filepath.Join(caches, "faultlab", "warm", fmt.Sprintf("%x", sha256.Sum256(of))[:16])
+	dir := filepath.Join(caches, "faultlab", "warm", name)
 	if _, err := os.Stat(dir); err == nil {
 		return dir, nil
 	}
@@ -59,20 +57,12 @@ func (m *grader) warmCache(ctx context.Context, b *grade.Build) (string, error) 
 		return "", err
 	}
 	defer os.RemoveAll(tmp)
-	empty, err := os.MkdirTemp("", "lab-warm-")
-	if err != nil {
+	env := []string{"HOME=" + tmp, "XDG_CACHE_HOME=", "GOCACHE=", "GOMODCACHE=", "GOPATH=", "GOFLAGS=-buildvcs=false"}
+	if isLab(b.Warm) { // another release of Go would fill the cache in vain
+		env = append(env, "GOTOOLCHAIN=local")
+	}
+	if err := runWarm(ctx, b, env); err != nil {
 		return "", err
-	}
-	defer os.RemoveAll(empty)
-	env := []string{
-		"HOME=" + tmp, "TMPDIR=" + empty, "XDG_CACHE_HOME=", "GOCACHE=", "GOMODCACHE=", "GOPATH=",
-		"GOFLAGS=-buildvcs=false",
-	}
-	for name, value := range b.Env {
-		env = append(env, name+"="+value)
-	}
-	if said, err := (*process.Cell)(nil).Run(ctx, empty, b.Warm, env); err != nil {
-		return "", &statusError{Usage, fmt.Errorf("the assignment's warm command %v failed: %w\n%s", b.Warm, err, said)}
 	}
 	if err := os.Rename(tmp, dir); err != nil && !errors.Is(err, os.ErrExist) {
 		if _, there := os.Stat(dir); there != nil { // and no other process created it first
@@ -80,4 +70,47 @@ func (m *grader) warmCache(ctx context.Context, b *grade.Build) (string, error) 
 		}
 	}
 	return dir, nil
+}
+
+// warmName returns a hash of the warm command and of its tools. Those of lab build are this build of lab, and Go.
+func warmName(b *grade.Build) (_ string, err error) {
+	name, lab := b.Warm[0], ""
+	if isLab(b.Warm) {
+		name = "go"
+		lab, err = buildID()
+		if err != nil {
+			return "", err
+		}
+	}
+	tool, err := exec.LookPath(name)
+	if err != nil {
+		return "", &statusError{Cannot, fmt.Errorf("cannot fill the build cache: %s is not installed", name)}
+	}
+	info, err := os.Stat(tool)
+	if err != nil {
+		return "", err
+	}
+	of, err := json.Marshal([]any{tool, info.Size(), info.ModTime(), lab, b.Warm, b.Env})
+	return fmt.Sprintf("%x", sha256.Sum256(of))[:16], err
+}
+
+// runWarm runs the warm command of a build in an empty folder. env is added to the grader's environment.
+func runWarm(ctx context.Context, b *grade.Build, env []string) error {
+	empty, err := os.MkdirTemp("", "lab-warm-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(empty)
+	output, err := runTrusted(ctx, empty, b.Warm, slices.Concat(env, []string{"TMPDIR=" + empty}, envOf(b)))
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return fmt.Errorf("fill the build cache: %w", ctx.Err())
+	}
+	status := Usage
+	if labCannot(b.Warm, err) {
+		status = Cannot
+	}
+	return &statusError{status, fmt.Errorf("the assignment's warm command %v failed: %w\n%s", b.Warm, err, output)}
 }

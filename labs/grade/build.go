@@ -12,7 +12,15 @@ import (
 )
 
 // A Run runs a command in a folder, and returns its output. The error is an *exec.ExitError if the command itself failed.
+// The command's first word may be "lab", which means the grader's own executable. If ctx ends the command, the error may
+// have a method Starved() bool, which reports whether a busy machine delayed the command.
 type Run func(ctx context.Context, folder string, command, env []string) (output string, err error)
+
+// A starvation is an error of a [Run] that knows whether the machine was too busy.
+type starvation interface {
+	error
+	Starved() bool
+}
 
 // Choose returns the first build that fits the files in root. If none fits, it returns nil and the reason.
 func (a *Assignment) Choose(root string) (b *Build, why string) {
@@ -42,7 +50,11 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 	}
 	slices.Sort(env)
 	if len(b.Run) > 0 {
-		for _, tool := range slices.Concat([]string{b.Run[0]}, b.Tools) {
+		tools := slices.Concat([]string{b.Run[0]}, b.Tools)
+		if tools[0] == "lab" {
+			tools[0] = "go" // which lab build starts
+		}
+		for _, tool := range tools {
 			if _, err := exec.LookPath(tool); err != nil {
 				return nil, "", fmt.Errorf("cannot build submissions: %s is not installed on this machine", tool)
 			}
@@ -51,13 +63,18 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 		if err != nil {
 			return nil, "", err
 		}
-		ctx, cancel := context.WithTimeout(ctx, b.Time)
+		limited, cancel := context.WithTimeout(ctx, b.Time)
 		defer cancel()
-		output, err := run(ctx, root, b.Run, env)
+		output, err := run(limited, root, b.Run, env)
 		output = strings.ReplaceAll(strings.ReplaceAll(output, root+string(filepath.Separator), ""), root, ".")
 		failed := (*exec.ExitError)(nil)
+		late, measured := errors.AsType[starvation](err)
 		switch {
 		case ctx.Err() != nil:
+			return nil, "", fmt.Errorf("build the submission: %w", ctx.Err())
+		case measured && late.Starved():
+			return nil, "", fmt.Errorf("the build did not finish within %s: %w", b.Time, err)
+		case err != nil && limited.Err() != nil:
 			return nil, fmt.Sprintf("the build did not finish within %s%s", b.Time, colon(output)), nil
 		case errors.As(err, &failed):
 			return nil, fmt.Sprintf("the build failed: %s%s", strings.Join(b.Run, " "), colon(output)), nil

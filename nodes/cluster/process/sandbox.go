@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/internal/starve"
 )
 
 // A Cell is a sandbox for untrusted programs. They get a minimal environment and no network. They can access only this
@@ -32,6 +34,7 @@ func StartIn(spec nodes.Spec, cell *Cell) (*Cluster, error) {
 }
 
 // Lend lets all programs in the sandbox read a folder, which must be inside a folder that was passed to [Cell.Give].
+// It may also name a file or folder that all users may read.
 func (c *Cell) Lend(folder string) {
 	if c != nil {
 		c.lent = append(c.lent, folder)
@@ -70,11 +73,26 @@ func (m *headAndTail) String() string {
 	return string(bytes.Join([][]byte{m.first, last}, nil))
 }
 
+// A starvedError is the error of a command that was stopped after it had lost much of its time to a busy machine.
+type starvedError struct {
+	had time.Duration
+	err error
+}
+
+func (e *starvedError) Error() string {
+	return fmt.Sprintf("the machine was too busy, and left the command only %.1f s", e.had.Seconds())
+}
+func (e *starvedError) Unwrap() error { return e.err }
+func (e *starvedError) Starved() bool { return true }
+
 // Run runs a command in a folder until it exits or ctx is done, and then kills all processes that it started. It returns the
 // command's output. In a cell, the folder must have been passed to Give, and env is the whole environment. With a nil Cell,
 // env is added to the lab's environment.
+//
+// If ctx ends a command that has lost over a tenth of its time to a busy machine, the error has a method Starved, which
+// returns true.
 func (c *Cell) Run(ctx context.Context, folder string, command, env []string) (said string, err error) {
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Dir, cmd.Env = folder, append(os.Environ(), env...)
 	group(cmd)
 	if c != nil {
@@ -85,16 +103,37 @@ func (c *Cell) Run(ctx context.Context, folder string, command, env []string) (s
 	}
 	out := &headAndTail{}
 	cmd.Stdout, cmd.Stderr = out, out
-	cmd.Cancel = func() error { signalGroup(cmd.Process.Pid, kill); return nil }
 	cmd.WaitDelay = time.Second
 	if err := cmd.Start(); err != nil {
 		return "", &Unrunnable{command[0], explainStartError(cause(err))}
 	}
-	err = cmd.Wait()
+	err = wait(ctx, cmd)
 	signalGroup(cmd.Process.Pid, kill)
 	c.clear(folder)
 	if errors.Is(err, exec.ErrWaitDelay) { // the command exited, but one of its children was still running
 		err = nil
 	}
 	return strings.TrimSpace(out.String()), err
+}
+
+// wait waits for a command that has started, and stops it when ctx ends.
+func wait(ctx context.Context, cmd *exec.Cmd) error {
+	began, meter := time.Now(), starve.Watch(cmd.Process.Pid)
+	defer meter.Stop()
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+	select {
+	case err := <-ended:
+		return err
+	case <-ctx.Done():
+	}
+	had, elapsed := meter.Had(), time.Since(began)
+	signalGroup(cmd.Process.Pid, end) // lab build then stops its compilers, which are in another process group
+	force := time.AfterFunc(time.Second, func() { _ = cmd.Process.Kill() })
+	defer force.Stop()
+	<-ended
+	if had < elapsed-elapsed/10 {
+		return &starvedError{had, ctx.Err()}
+	}
+	return ctx.Err()
 }

@@ -121,8 +121,8 @@ func (c *Cell) Give(folder string) error {
 	return c.give(folder, c.first, 0o750)
 }
 
-// Share creates a folder at the path "to" for the sandbox's build user, with read-only copies of all files in the
-// folder "from". If "from" is empty, so is the new folder.
+// Share creates a folder at the path "to" for the sandbox's build user, with copies of all files in the folder "from".
+// That user cannot change the originals. If "from" is empty, so is the new folder.
 func (c *Cell) Share(from, to string) error {
 	if c == nil {
 		return nil
@@ -145,15 +145,26 @@ func (c *Cell) Share(from, to string) error {
 		case !d.Type().IsRegular():
 			return nil
 		}
-		if os.Link(path, name) == nil { // a hard link takes no space
-			return nil
-		}
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		return os.WriteFile(name, text, 0o644)
+		return c.shareFile(path, name)
 	})
+}
+
+// shareFile gives the build user a file. A hard link takes no space, but the user must be able to read the original, and
+// unable to write it. A small file is always copied, because tools rewrite their own records.
+func (c *Cell) shareFile(from, to string) error {
+	const small = 64
+	info, err := os.Lstat(from)
+	if err != nil {
+		return err
+	}
+	if info.Size() > small && info.Mode()&0o006 == 0o004 && os.Link(from, to) == nil {
+		return nil
+	}
+	text, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.WriteFile(to, text, info.Mode().Perm()), os.Lchown(to, c.first, c.first))
 }
 
 // makePrivate makes a folder private to the nth node.

@@ -1,0 +1,114 @@
+package cmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"faultlab/labs/grade"
+	"faultlab/nodes/cluster/process"
+)
+
+// This file runs the commands of an assignment's builds. In them, the word lab means the grader's own executable.
+
+// isLab reports whether a command starts the grader's own executable.
+func isLab(command []string) bool { return len(command) > 0 && command[0] == "lab" }
+
+// runTrusted runs a command with the grader's permissions. env is added to the grader's environment.
+func runTrusted(ctx context.Context, folder string, command, env []string) (output string, err error) {
+	if isLab(command) {
+		self, err := executable()
+		if err != nil {
+			return "", err
+		}
+		command = append([]string{self}, command[1:]...)
+	}
+	return (*process.Cell)(nil).Run(ctx, folder, command, env)
+}
+
+// runIn runs a command in a cell. The cell gets a copy of lab, because its user may be unable to reach the original.
+func runIn(ctx context.Context, cell *process.Cell, folder string, command, env []string) (output string, err error) {
+	if !isLab(command) {
+		return cell.Run(ctx, folder, command, env)
+	}
+	dir, err := os.MkdirTemp("", "lab-tool-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(dir)
+	lab := filepath.Join(dir, "lab")
+	if err := errors.Join(copyExecutable(lab), os.Chmod(dir, 0o755)); err != nil {
+		return "", fmt.Errorf("copy lab for the build: %w", err)
+	}
+	cell.Lend(lab)
+	return cell.Run(ctx, folder, append([]string{lab}, command[1:]...), env)
+}
+
+// copyExecutable writes a copy of this program that all users may execute.
+func copyExecutable(path string) error {
+	self, err := executable()
+	if err != nil {
+		return err
+	}
+	from, err := os.Open(self)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	to, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(to, from)
+	return errors.Join(err, to.Chmod(0o755), to.Close())
+}
+
+// buildRunner returns the function that runs the command of a build. cell is nil with --trust.
+func buildRunner(b *grade.Build, cell *process.Cell) grade.Run {
+	return func(ctx context.Context, folder string, command, env []string) (output string, err error) {
+		if cell == nil {
+			output, err = runTrusted(ctx, folder, command, env)
+		} else {
+			output, err = runIn(ctx, cell, folder, command, env)
+		}
+		if labCannot(command, err) { // the submission's go.mod can cause that too
+			if err := checkToolchain(ctx, b); err != nil {
+				return "", err
+			}
+		}
+		return output, err
+	}
+}
+
+// labCannot reports whether a command of lab has failed with the exit status that blames the machine.
+func labCannot(command []string, err error) bool {
+	exit, exited := errors.AsType[*exec.ExitError](err)
+	return isLab(command) && exited && exit.ExitCode() == Cannot
+}
+
+// checkToolchain returns an error if lab build fails even without a submission.
+func checkToolchain(ctx context.Context, b *grade.Build) error {
+	empty, err := os.MkdirTemp("", "lab-check-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(empty)
+	output, err := runTrusted(ctx, empty, []string{"lab", "build", "-n", "unsafe"}, slices.Concat(buildEnv, envOf(b)))
+	if err != nil {
+		return &statusError{Cannot, fmt.Errorf("cannot build submissions: lab build failed: %v\n%s", err, output)}
+	}
+	return nil
+}
+
+// envOf returns the environment that the assignment gives a build.
+func envOf(b *grade.Build) (env []string) {
+	for name, value := range b.Env {
+		env = append(env, name+"="+value)
+	}
+	return env
+}
