@@ -68,6 +68,8 @@ type Lab struct {
 	// Traffic returns the event that reports how many messages the nodes sent each other in the whole run. The event is recorded
 	// at the end of a run on a [Carrier]. Traffic is nil if no guarantee needs the count.
 	Traffic func(messages uint64) any
+	// MeasuresDisks makes a run record the size of the files of each node program in History.Disks.
+	MeasuresDisks bool
 	// Resolve returns the nodes that have a role now, according to the events so far, or nil if they are unknown.
 	Resolve func(h *history.History, role string) []nodes.ID
 	// PollsLeader means that the engine finds the node with the role nemesis.Leader by sending [IsLeader] requests to

@@ -53,6 +53,12 @@ type diskSaver interface {
 	SaveDisks(dir string) error
 }
 
+// A diskMeasurer is a cluster that can measure the files of its node programs; see [Lab.MeasuresDisks].
+type diskMeasurer interface {
+	// DiskSize returns the total size of a node's files, in bytes. ok is false if they cannot be measured.
+	DiskSize(id nodes.ID) (bytes int64, ok bool)
+}
+
 // A linkRefuser is a cluster that cannot inject every network fault, for example for lack of a kernel feature.
 type linkRefuser interface {
 	// Refuses returns why q cannot be applied to the links, or "" if it can.

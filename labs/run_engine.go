@@ -158,6 +158,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		c.abandon()
 	}
 	e.h.End = e.cluster.Now()
+	e.sampleDisks(e.h.End)
 	e.warnOfCalls()
 	if c, counts := e.cluster.(Carrier); counts && e.lab.Traffic != nil {
 		e.h.Events = append(e.h.Events, history.Event{At: e.h.End, Event: e.lab.Traffic(c.Carried())})
@@ -228,12 +229,17 @@ func (e *engine) runRecovery(ctx context.Context, p phases, end time.Duration) e
 	s, settles := e.work.(Settler)
 	settled := func() bool { return settles && (len(e.run.Broken) > 0 || s.Settled()) }
 	loaded := func() bool { return e.work != nil || e.lab.Assertions != nil || e.job != nil && !e.job.Ended() }
+	var disksDue time.Duration
 	for ctx.Err() == nil && loaded() && !e.tooManyCrashes() && !settled() {
 		now, to := e.cluster.Now(), p.recoveryEnd(e.h.Healed, e.stalledSince(e.h.Healed))
 		if now >= to {
 			break
 		}
 		e.sampleTraffic(now)
+		if now >= disksDue {
+			e.sampleDisks(now)
+			disksDue = now + time.Second
+		}
 		if err := e.step(min(now+checkInterval, to), end); err != nil {
 			return err
 		}
@@ -246,6 +252,19 @@ func (e *engine) sampleTraffic(now time.Duration) {
 	c, counts := e.cluster.(Carrier)
 	if n := len(e.h.Carried); counts && (n == 0 || now-e.h.Carried[n-1].At >= time.Second) {
 		e.h.Carried = append(e.h.Carried, history.Carried{At: now, Messages: c.Carried()})
+	}
+}
+
+// sampleDisks records the size of each node's files, if the lab needs it.
+func (e *engine) sampleDisks(now time.Duration) {
+	c, measures := e.cluster.(diskMeasurer)
+	if !measures || !e.lab.MeasuresDisks {
+		return
+	}
+	for _, id := range e.run.Topology.IDs() {
+		if bytes, ok := c.DiskSize(id); ok {
+			e.h.Disks = append(e.h.Disks, history.DiskSize{At: now, Node: string(id), Bytes: bytes})
+		}
 	}
 }
 

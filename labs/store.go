@@ -68,29 +68,30 @@ type Origin struct {
 
 // runJSON is the format of run.json.
 type runJSON struct {
-	Format    int               `json:"format"`
-	Lab       string            `json:"lab"`
-	Edition   int               `json:"edition,omitempty"`
-	Seed      uint64            `json:"seed"`
-	Arguments arguments         `json:"arguments"`
-	Build     string            `json:"executable"`
-	Started   time.Time         `json:"started"`
-	Topology  nodes.Topology    `json:"topology"`
-	Schedule  nemesis.Schedule  `json:"schedule"`
-	Skipped   []string          `json:"skipped,omitempty"`
-	Struck    [][]nodes.ID      `json:"struck"`          // by index in the schedule: the nodes that a role resolved to
-	Taken     []string          `json:"taken,omitempty"` // by index in the schedule: the step that triggered the fault
-	Windows   []history.Window  `json:"windows"`         // what each fault really did
-	Stalls    []history.Stall   `json:"stalls,omitempty"`
-	Carried   []history.Carried `json:"carried,omitempty"`
-	Phase     *time.Duration    `json:"fault_phase_ns,omitempty"` // real length, if it differs from arguments.time_ns
-	Healed    time.Duration     `json:"healed_ns"`
-	End       time.Duration     `json:"end_ns"`
-	Stopped   bool              `json:"stopped,omitempty"`
-	Recorded  recorded          `json:"recorded"`
-	Reached   map[string]int    `json:"reached"`
-	Broken    []Break           `json:"broken,omitempty"`
-	Unfit     []string          `json:"unfit,omitempty"`
+	Format    int                `json:"format"`
+	Lab       string             `json:"lab"`
+	Edition   int                `json:"edition,omitempty"`
+	Seed      uint64             `json:"seed"`
+	Arguments arguments          `json:"arguments"`
+	Build     string             `json:"executable"`
+	Started   time.Time          `json:"started"`
+	Topology  nodes.Topology     `json:"topology"`
+	Schedule  nemesis.Schedule   `json:"schedule"`
+	Skipped   []string           `json:"skipped,omitempty"`
+	Struck    [][]nodes.ID       `json:"struck"`          // by index in the schedule: the nodes that a role resolved to
+	Taken     []string           `json:"taken,omitempty"` // by index in the schedule: the step that triggered the fault
+	Windows   []history.Window   `json:"windows"`         // what each fault really did
+	Stalls    []history.Stall    `json:"stalls,omitempty"`
+	Carried   []history.Carried  `json:"carried,omitempty"`
+	Disks     []history.DiskSize `json:"disks,omitempty"`
+	Phase     *time.Duration     `json:"fault_phase_ns,omitempty"` // real length, if it differs from arguments.time_ns
+	Healed    time.Duration      `json:"healed_ns"`
+	End       time.Duration      `json:"end_ns"`
+	Stopped   bool               `json:"stopped,omitempty"`
+	Recorded  recorded           `json:"recorded"`
+	Reached   map[string]int     `json:"reached"`
+	Broken    []Break            `json:"broken,omitempty"`
+	Unfit     []string           `json:"unfit,omitempty"`
 
 	UnsupportedCalls []nodes.UnsupportedCall `json:"unsupported_calls,omitempty"`
 

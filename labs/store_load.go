@@ -128,8 +128,10 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 		Reached: j.Reached, Unfit: j.Unfit, UnsupportedUse: j.UnsupportedUse, abort: j.Error,
 		Stopped:    j.Stopped || j.Unfinished && j.EndedEarly == "", // a run that an error ended can be repeated
 		EndedEarly: j.EndedEarly, unfinished: j.Unfinished, UnsupportedCalls: j.UnsupportedCalls, noPass: j.NoPass,
-		Logs:    map[nodes.ID][]string{},
-		History: &history.History{Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Healed: j.Healed, End: j.End},
+		Logs: map[nodes.ID][]string{},
+		History: &history.History{
+			Windows: j.Windows, Stalls: j.Stalls, Carried: j.Carried, Disks: j.Disks, Healed: j.Healed, End: j.End,
+		},
 	}
 	if err := run.validate(); err != nil {
 		return fail("%s: %w", path, err)

@@ -132,6 +132,13 @@ type Carried struct {
 	Messages uint64        `json:"messages"`
 }
 
+// A DiskSize is the total size of a node's files at one time, as the runtime measured it.
+type DiskSize struct {
+	At    time.Duration `json:"at_ns"` // since the start of the cluster
+	Node  string        `json:"node"`
+	Bytes int64         `json:"bytes"`
+}
+
 // A Member is a node and its location.
 type Member struct {
 	ID     string `json:"id"`
@@ -147,6 +154,7 @@ type History struct {
 	Windows []Window
 	Stalls  []Stall       // in time order, without overlaps
 	Carried []Carried     // once per second in the recovery phase, if the cluster counts messages
+	Disks   []DiskSize    // once per second in the recovery phase and at the end, if the lab measures disks
 	Healed  time.Duration // when the last fault was healed and the recovery phase started
 	End     time.Duration // when the run ended
 

@@ -63,17 +63,25 @@ func Runnable(path string) error {
 	return err
 }
 
+// files returns a copy of the file system of a node.
+func (c *Cluster) files(id nodes.ID) *folder {
+	var stored nodes.StoredLog
+	for _, l := range c.Stored(id) {
+		if l.Name == logName {
+			stored = l
+		}
+	}
+	return replay(c.world.mode, stored.Snapshot, stored.Records)
+}
+
+// DiskSize returns the total size of a node's files, in bytes. ok is always true.
+func (c *Cluster) DiskSize(id nodes.ID) (bytes int64, ok bool) { return c.files(id).Used(), true }
+
 // SaveDisks writes the files that each program has to DIR/<node>/disk.
 func (c *Cluster) SaveDisks(dir string) error {
 	for _, id := range c.members {
-		var stored nodes.StoredLog
-		for _, l := range c.Stored(id) {
-			if l.Name == logName {
-				stored = l
-			}
-		}
 		saved := map[crashfs.Inode]string{}
-		for name, n := range replay(c.world.mode, stored.Snapshot, stored.Records).All() {
+		for name, n := range c.files(id).All() {
 			to := filepath.Join(dir, string(id), "disk", filepath.FromSlash(name))
 			var err error
 			switch {

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 
+	"faultlab/nodes"
 	"faultlab/nodes/host"
 )
 
@@ -67,6 +69,34 @@ func keep(dir string, own bool) (all []stored, err error) {
 		return err
 	})
 	return all, err
+}
+
+// DiskSize returns the total size of the files in a node's folder, in bytes. It skips a file that the node removes in
+// the meantime. ok is false if the folder cannot be read, or has more entries than a saved disk may have files.
+func (c *Cluster) DiskSize(id nodes.ID) (bytes int64, ok bool) {
+	m := c.index[id]
+	if m == nil {
+		return 0, false
+	}
+	entries := 0
+	err := filepath.WalkDir(m.dir, func(_ string, d fs.DirEntry, err error) error {
+		entries++
+		if entries > filesMax {
+			return fs.SkipAll
+		}
+		if err == nil && d.Type().IsRegular() {
+			var info fs.FileInfo
+			info, err = d.Info()
+			if err == nil {
+				bytes += min(info.Size(), math.MaxInt64/filesMax) // sparse files must not overflow the sum
+			}
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+	return bytes, err == nil && entries <= filesMax
 }
 
 // SaveDisks writes the files that each node had in its folder when the cluster was closed to DIR/<node>/disk.
