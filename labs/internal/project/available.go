@@ -3,6 +3,7 @@ package project
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker"
@@ -34,20 +35,27 @@ func (s Stage) faults() []string {
 // available returns A1, which requires service wherever the groups that a request needs have a majority.
 func (s Stage) available() labs.Guarantee {
 	a := checker.Availability{
-		Class:  s.Covered + " at nodes that reach a majority",
-		When:   func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isUnsteady) },
-		Of:     func(op *history.Op, f checker.Faults) bool { return s.Cluster.Reaches(f, op.Node, s.Available(op)) },
+		Class: s.Covered + " at nodes that reach a majority",
+		When:  func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isUnsteady) },
+		Of: func(op *history.Op, f checker.Faults) bool {
+			return !ClientIsCutOff(f, op) && s.Cluster.Reaches(f, op.Node, s.Available(op))
+		},
 		Served: s.served, Writes: s.Writes,
 		PerMille: servedPerMille, Settle: failover, Grace: failover, AtLeast: 20, Least: observed,
 	}
 	return labs.Guarantee{
 		ID: "A1", Name: "available", Liveness: true,
 		Statement: fmt.Sprintf("Starting %s after a crash or partition begins, %s of %s are served. "+
-			"A request counts only if its node can reach a majority of each replica group that the request needs.",
+			"A request counts only if its client can reach its node, "+
+			"and that node can reach a majority of each replica group that the request needs.",
 			judging.Limit(failover), judging.Percent(servedPerMille), s.Covered),
 		Exercised: labs.Lacks("no crash or steady partition of this run lasts at least "+judging.Limit(shortestOutage),
 			func(f nemesis.Fault) bool { return isSteady(f.Kind, f.Form) && f.For >= shortestOutage }),
 		Checker: derived.Checker{From: a, Func: func(h *history.History) history.Result {
+			a := a
+			if slices.ContainsFunc(h.Windows, s.Cluster.cutsClients) { // then perhaps no request can count
+				a.During = s.Cluster.canServe
+			}
 			// Clients that wait for timeouts make few requests. To catch a short outage, the check must be able to fail
 			// with fewer samples than it needs to pass.
 			few := a
@@ -77,6 +85,31 @@ func isSteady(kind, form string) bool {
 }
 
 func isUnsteady(w history.Window) bool { return !isSteady(w.Kind, w.Form) }
+
+// ClientIsCutOff reports whether a fault cuts a link between the client of an operation and its node.
+func ClientIsCutOff(f checker.Faults, op *history.Op) bool {
+	client, _, _ := strings.Cut(op.Client, ".") // c3.1 is a later identity of c3
+	isClient := func(id string) bool { return id == string(nodes.Clients) || id == client }
+	return slices.ContainsFunc(f.All(), func(w history.Window) bool {
+		return slices.ContainsFunc(w.Cuts, func(l history.Link) bool {
+			return l.To == op.Node && isClient(l.From) || l.From == op.Node && isClient(l.To)
+		})
+	})
+}
+
+// cutsClients reports whether a fault cuts a link between a node and all of its clients.
+func (c Cluster) cutsClients(w history.Window) bool {
+	return slices.ContainsFunc(c.topology().IDs(), func(id nodes.ID) bool {
+		return ClientIsCutOff(checker.Faults{Active: []history.Window{w}}, &history.Op{Node: string(id)})
+	})
+}
+
+// canServe reports whether some node is connected to its clients and to a majority of its group.
+func (c Cluster) canServe(f checker.Faults) bool {
+	return slices.ContainsFunc(c.topology().IDs(), func(id nodes.ID) bool {
+		return !ClientIsCutOff(f, &history.Op{Node: string(id)}) && c.Reaches(f, string(id), []string{c.GroupOf(id).Name})
+	})
+}
 
 // Reaches reports whether a node is up and connected to a majority of each of the groups. It returns false for no groups.
 //

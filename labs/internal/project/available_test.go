@@ -1,6 +1,8 @@
 package project
 
 import (
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -25,6 +27,40 @@ func TestAnOutageWithFewRequestsViolatesA1(t *testing.T) {
 		}
 		if r := s.available().Checker.Check(h); r.Verdict != want {
 			t.Errorf("%s: %v (%s), want %v", outcome, r.Verdict, r.Reason, want)
+		}
+	}
+}
+
+func TestA1IgnoresRequestsThatCannotReachTheirNode(t *testing.T) {
+	s := Stage{Cluster: Groups("east"), Available: func(*history.Op) []string { return []string{"A"} }}
+	for name, c := range map[string]struct {
+		cuts     []history.Link
+		unserved string // the nodes whose requests time out
+		want     history.Verdict
+	}{
+		"requests":       {[]history.Link{{From: "clients", To: "n2"}}, "n2", history.Pass},
+		"replies":        {[]history.Link{{From: "n2", To: "clients"}}, "n2", history.Pass},
+		"one client":     {[]history.Link{{From: "c2", To: "n2"}}, "n2", history.Pass},
+		"another client": {[]history.Link{{From: "c3", To: "n2"}}, "n2", history.Fail},
+		"another node":   {cut("clients", "n3"), "n2 n3", history.Fail},
+		"whole majority": {cut("clients", "n2 n3"), "n2 n3", history.NotJudged},
+	} {
+		h := &history.History{Healed: 20 * time.Second, End: 20 * time.Second, Windows: []history.Window{
+			{Kind: "partition", Cuts: append(cut("n1", "n2 n3"), c.cuts...), End: 20 * time.Second, Took: true},
+		}}
+		for i := range 200 {
+			at, number := time.Duration(i)*100*time.Millisecond, strconv.Itoa(2+i%2)
+			op := history.Op{
+				Index: i, Client: "c" + number + ".1", Node: "n" + number, Call: at, Return: at + time.Millisecond,
+				Outcome: history.OK, Phase: history.Safety,
+			}
+			if strings.Contains(c.unserved, op.Node) {
+				op.Outcome = history.Unknown
+			}
+			h.Ops = append(h.Ops, op)
+		}
+		if r := s.available().Checker.Check(h); r.Verdict != c.want {
+			t.Errorf("%s: %v (%s), want %v", name, r.Verdict, r.Reason, c.want)
 		}
 	}
 }

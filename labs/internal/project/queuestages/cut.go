@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/project"
 	"faultlab/labs/internal/project/queuestages/msg"
 	"faultlab/nemesis"
 )
@@ -53,9 +54,9 @@ func (x *index) survivesCut() history.Result {
 	}
 	reads := sends
 	reads.Served = func(op *history.Op) bool { return op.Outcome == history.OK } // a read cannot be refused
-	reads.Class, reads.Of = "reads of a mirror", func(op *history.Op, _ checker.Faults) bool {
+	reads.Class, reads.Of = "reads of a mirror", func(op *history.Op, f checker.Faults) bool {
 		read, isRead := op.In.(msg.Read)
-		return isRead && x.groupAt(op) != homeOf(read.Shard)
+		return isRead && x.groupAt(op) != homeOf(read.Shard) && !project.ClientIsCutOff(f, op)
 	}
 	return checker.All{sends, reads}.Check(x.h)
 }
@@ -64,7 +65,7 @@ func (x *index) survivesCut() history.Result {
 func (x *index) isLocalSend(op *history.Op, f checker.Faults) bool {
 	send, isSend := op.In.(msg.Send)
 	switch atHome := x.groupAt(op) == homeOf(send.Shard); {
-	case !isSend:
+	case !isSend, project.ClientIsCutOff(f, op):
 		return false
 	case !x.promoting(send.Shard):
 		return atHome
