@@ -3,10 +3,14 @@ package course_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"faultlab/checker/history"
 	"faultlab/internal/rotation"
+	"faultlab/labs"
 	"faultlab/labs/course"
 )
 
@@ -46,6 +50,39 @@ func TestProjectsAcceptTheLibraryAsAStudentsRaft(t *testing.T) {
 	for i, s := range projectStages(t, course.ConsensusNone) {
 		if s.design == "raft" && s.number() <= "3" {
 			wantFullPointsWith(t, s, []byte(raft), i)
+		}
+	}
+}
+
+func TestFalseReportsOfSnapshotsAreRefutedAlsoInASavedRun(t *testing.T) {
+	stages := projectStages(t, course.ConsensusNone)
+	s := stages[slices.IndexFunc(stages, func(s projectStage) bool { return s.name == "4-snapshots" })]
+	lab := s.grader(t, "go").Lab
+	p := goProgram(t, filepath.Join(s.root, "solutions", "raft", "wrong", "4-false-reports"))
+	o := labs.Options{
+		Seed: 1, Time: 2 * time.Second, Calm: 6 * time.Second, Nemesis: []string{"none"}, Rate: 20, Program: p.Command, On: p.On,
+	}
+	o.Start = p.Start(t.Context(), o)
+	run, err := labs.Do(t.Context(), lab, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, err := run.Save(filepath.Join(t.TempDir(), "run"), labs.Origin{}, lab.System, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	saved, _, _, err := labs.Load(dir, []labs.Lab{lab})
+	if err != nil {
+		t.Fatal(err)
+	}
+	differs := map[string]history.Verdict{"B1": history.Fail, "F2": history.NotJudged, "A1": history.NotJudged}
+	for i, j := range run.Judged {
+		want, listed := differs[j.ID]
+		if !listed {
+			want = history.Pass
+		}
+		if again := saved.Judged[i]; j.Verdict != want || again.Verdict != want || again.Reason != j.Reason {
+			t.Errorf("%s is %v (%s), and %v when saved (%s); want %v", j.ID, j.Verdict, j.Reason, again.Verdict, again.Reason, want)
 		}
 	}
 }

@@ -58,17 +58,18 @@ func countSuccesses(h *history.History, is func(*history.Op) bool) (n int) {
 	return n
 }
 
-// WithoutEachNode returns the feature that the writes of a one-group cluster depend on no single node.
-func (c Cluster) WithoutEachNode(what string, isWrite func(*history.Op) bool) []Feature {
+// WithoutEachNode returns the feature that the writes of a one-group cluster depend on no single node. The
+// function counts selects the writes, given the absent node.
+func (c Cluster) WithoutEachNode(what string, counts func(op *history.Op, absent nodes.ID) bool) []Feature {
 	name := what + " during the absence of each node"
 	return []Feature{{name, 15, func(h *history.History) int {
-		var counts []int
+		var writes []int
 		for _, id := range c[0].Members {
-			counts = append(counts, countSuccesses(h, func(op *history.Op) bool {
-				return op.Node != string(id) && isWrite(op) && c.absent(h, op, id)
+			writes = append(writes, countSuccesses(h, func(op *history.Op) bool {
+				return op.Node != string(id) && counts(op, id) && c.absent(h, op, id)
 			}))
 		}
-		return slices.Min(counts)
+		return slices.Min(writes)
 	}}}
 }
 
@@ -134,7 +135,8 @@ func (v Values) Replicated(c Cluster, isWrite func(*history.Op) bool) []Feature 
 	caughtUp := v.readBack(name, func(h *history.History, write, read *history.Op) bool {
 		return write.Node != read.Node && c.absent(h, write, nodes.ID(read.Node))
 	})
-	return append(c.WithoutEachNode("acknowledged writes", isWrite), caughtUp)
+	counts := func(op *history.Op, _ nodes.ID) bool { return isWrite(op) }
+	return append(c.WithoutEachNode("acknowledged writes", counts), caughtUp)
 }
 
 // Durable returns the topic of a stage with one node: values outlive its process.

@@ -3,6 +3,7 @@ package raftstages
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -19,13 +20,20 @@ type candidacy struct {
 	term int
 }
 
-// voters returns the nodes that reported a vote for each candidacy.
-func voters(h *history.History) map[candidacy][]string {
-	all := map[candidacy][]string{}
+// A tally holds the nodes that reported a vote for each candidacy.
+type tally map[candidacy][]string
+
+func (t tally) add(s State) {
+	if c := (candidacy{s.Vote, s.Term}); c.node != "" && !slices.Contains(t[c], s.Node) {
+		t[c] = append(t[c], s.Node)
+	}
+}
+
+// voters returns the tally of a whole run.
+func voters(h *history.History) tally {
+	all := tally{}
 	for _, r := range reports[State](h) {
-		if c := (candidacy{r.body.Vote, r.body.Term}); c.node != "" && !slices.Contains(all[c], r.body.Node) {
-			all[c] = append(all[c], r.body.Node)
-		}
+		all.add(r.body)
 	}
 	return all
 }
@@ -35,11 +43,13 @@ func isMajority(h *history.History, nodes []string) bool { return 2*len(nodes) >
 func electionSafety() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S1", Name: "election-safety",
-		Statement: "All nodes that report a leader of a term name the same node. A majority voted for it in that term.",
+		Statement: "All reports and replies that name a leader of a term name the same node. " +
+			"Before it led, a majority voted for it in that term, and it heard from a majority.",
 		Checker: checker.Func(func(h *history.History) history.Result {
-			votes, first := voters(h), map[int]report[State]{}
+			votes, first := tally{}, map[int]report[State]{}
 			for _, r := range reports[State](h) {
 				s := r.body
+				votes.add(s)
 				if s.Leader == "" {
 					continue
 				}
@@ -50,16 +60,43 @@ func electionSafety() labs.Guarantee {
 						s.Term, other.body.Node, other.body.Leader, other.when(), s.Node, s.Leader, r.when())
 				}
 				if got := votes[candidacy{s.Leader, s.Term}]; !isMajority(h, got) {
-					return history.Refuted(nil, "at %s, %s reported %s as the leader of term %d, but %s reported that vote",
+					return history.Refuted(nil,
+						"at %s, %s reported %s as the leader of term %d, but %s had reported that vote by then",
 						r.when(), s.Node, s.Leader, s.Term, tooFew(len(got), len(h.Members)))
 				}
 			}
 			if len(first) == 0 {
 				return history.Doubted("no node reported a leader")
 			}
-			return history.Passed("%s had one elected leader", judging.Count(len(first), "term"))
+			return confirmLeaders(h, first)
 		}),
 	}
+}
+
+// confirmLeaders compares the first report of each term's leader with the measured messages and with the replies.
+func confirmLeaders(h *history.History, first map[int]report[State]) history.Result {
+	if t, measured := trafficOf(h); measured {
+		heard := map[candidacy]int{}
+		for _, e := range t.Elections {
+			c := candidacy{e.Node, e.Term}
+			heard[c] = max(heard[c], e.Heard)
+		}
+		for _, term := range slices.Sorted(maps.Keys(first)) {
+			r := first[term]
+			if n := heard[candidacy{r.body.Leader, term}]; n < len(h.Members)/2 {
+				return history.Refuted(nil, "at %s, %s reported %s as the leader of term %d, but %s received messages "+
+					"from %s between its own reports as the candidate and as the leader; a majority needs %d",
+					r.when(), r.body.Node, r.body.Leader, term, r.body.Leader, judging.Count(n, "other node"), len(h.Members)/2)
+			}
+		}
+	}
+	for _, op := range settled(h) {
+		if out, ok := op.Out.(FindLeaderOK); ok && first[out.Term].body.Leader != out.Leader {
+			return history.Refuted([]int{op.Index}, "%s answered that %s leads term %d, but no node reported that leader",
+				op.Node, out.Leader, out.Term)
+		}
+	}
+	return history.Passed("%s had one elected leader", judging.Count(len(first), "term"))
 }
 
 func termsAndVotes() labs.Guarantee {
@@ -85,17 +122,20 @@ func termsAndVotes() labs.Guarantee {
 	}
 }
 
+// withoutFaults is the labs.Guarantee.Exercised of a guarantee about runs without faults.
+func withoutFaults(s nemesis.Schedule) string {
+	if len(s) > 0 {
+		return "this run has faults"
+	}
+	return ""
+}
+
 func stableLeader() labs.Guarantee {
 	const settle, observed = 4 * time.Second, 4 * time.Second
 	return labs.Guarantee{
 		ID: "L1", Name: "stable-leader",
 		Statement: "In a run without faults, at most one leader is elected after the first " + judging.Limit(settle) + ".",
-		Exercised: func(s nemesis.Schedule) string {
-			if len(s) > 0 {
-				return "this run has faults"
-			}
-			return ""
-		},
+		Exercised: withoutFaults,
 		Checker: checker.Func(func(h *history.History) history.Result {
 			if len(h.Windows) > 0 {
 				return history.Skipped("this run has faults")

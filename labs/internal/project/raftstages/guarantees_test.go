@@ -9,9 +9,10 @@ import (
 	"faultlab/labs"
 )
 
-// historyOf returns a history of three nodes with one report, operation or fault per second. nil is an idle second.
+// historyOf returns a history of three nodes with one report, operation, fault or measurement per second. nil is an
+// idle second.
 func historyOf(items ...any) *history.History {
-	h := &history.History{Members: []history.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
+	h := &history.History{Members: []history.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}, Edition: 1}
 	for _, item := range items {
 		h.End += time.Second
 		switch v := item.(type) {
@@ -22,6 +23,9 @@ func historyOf(items ...any) *history.History {
 		case history.Window:
 			v.Start, v.End, v.Took = h.End, h.End, true
 			h.Windows, h.Healed = append(h.Windows, v), h.End
+		case history.DiskSize:
+			v.At = h.End
+			h.Disks = append(h.Disks, v)
 		default:
 			h.Events = append(h.Events, history.Event{At: h.End, Event: v})
 		}
@@ -57,6 +61,14 @@ func appended(value, position int) history.Op {
 
 func read(length int) history.Op { return succeeded(ListRead{}, ListReadOK{length}) }
 
+func disk(node string, bytes int64) history.DiskSize {
+	return history.DiskSize{Node: node, Bytes: bytes}
+}
+
+func found(leader string, term int) history.Op {
+	return succeeded(FindLeader{}, FindLeaderOK{leader, term})
+}
+
 func applied(node string, first int, values ...int) Applied { return Applied{node, first, values} }
 
 func TestGuaranteesJudgeSmallHistories(t *testing.T) {
@@ -72,7 +84,11 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 	for i := 1; i <= storedBytes/paddingBytes+1; i++ {
 		many = append(many, appended(i, i), applied("n2", i, i))
 	}
-	sizes := func(n3 int) []any { return []any{Stored{"n1", 1}, Stored{"n2", 1}, Stored{"n3", n3}} }
+	sizes := func(n3 int64) []any { return []any{disk("n1", 1), disk("n2", 1), disk("n3", n3)} }
+	heard := func(node string, n int) Traffic { return Traffic{Elections: []Election{{node, 2, n}}} }
+	commit := []any{leader.ending(2, 2), follower.ending(2, 2), leader.ending(2, 2).committed(2, 2)}
+	waits := appended(7, 1)
+	waits.Return = 2 * time.Second
 
 	guarantees := Project().Stages[3].Guarantees
 	for _, c := range []struct {
@@ -84,6 +100,14 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"S1", "two leaders", fail, then(elected, votes("n3", 2, "n3"), votes("n2", 2, "n3"), follows("n3", 2, "n3"))},
 		{"S1", "old vote", fail, []any{votes("n2", 1, "n1"), votes("n1", 2, "n1"), votes("n1", 2, "n1"), leader}},
 		{"S1", "no reports", unknown, nil},
+		{"S1", "late vote", fail, []any{votes("n1", 2, "n1"), leader, votes("n2", 2, "n1")}},
+		{"S1", "heard a voter", pass, then(elected, heard("n1", 1))},
+		{"S1", "heard no voter", fail, then(elected, heard("n1", 0))},
+		{"S1", "only another node campaigned", fail, then(elected, heard("n2", 2))},
+		{"S1", "reply of the leader", pass, then(elected, found("n1", 2), nil)},
+		{"S1", "reply of another leader", fail, then(elected, found("n2", 2), nil)},
+		{"S1", "reply of an unreported term", fail, then(elected, found("n1", 3), nil)},
+		{"S1", "reply whose report is under way", pass, then(elected, found("n1", 3))},
 		{"S2", "new term", pass, []any{voter, votes("n2", 4, ""), votes("n2", 4, "n3")}},
 		{"S2", "second vote", fail, []any{voter, votes("n2", 3, "n3")}},
 		{"S2", "forgotten vote", fail, []any{voter, votes("n2", 3, "")}},
@@ -109,6 +133,13 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"S7", "own term", pass, []any{leader.ending(2, 2), follower.ending(2, 2), leader.committed(2, 2)}},
 		{"S7", "old term", fail, []any{leader.ending(2, 2), follower.ending(2, 2), leader.committed(1, 1)}},
 		{"S7", "minority", fail, []any{leader.ending(2, 2), follower.ending(2, 1), leader.committed(2, 2)}},
+		{"S7", "late copy", fail, []any{leader.ending(2, 2), leader.committed(2, 2), follower.ending(2, 2)}},
+		{"S7", "copy in a later term", fail, []any{leader.ending(2, 2), voter.ending(2, 2), leader.committed(2, 2)}},
+		{"S7", "reported append", pass, then(commit, waits, leader.ending(3, 2), follower.ending(3, 2), nil)},
+		{"S7", "silence", fail, then(commit, waits, nil, nil, nil)},
+		{"S7", "silent followers", fail, then(commit, waits, leader.ending(3, 2), follower.ending(2, 2), nil)},
+		{"S7", "silent leader", fail, then(commit, waits, follower.ending(3, 2), voter.ending(3, 2), nil)},
+		{"S7", "late reports", fail, then(commit, waits, nil, nil, leader.ending(3, 2), follower.ending(3, 2))},
 		{"S7", "follower", unknown, []any{follower, follower.committed(1, 1)}},
 		{"L1", "one election", pass, then(quiet, follows("n2", 3, "n2"), follows("n1", 3, "n2"))},
 		{"L1", "two elections", fail, then(quiet, follows("n2", 3, "n2"), follows("n1", 4, "n1"))},
@@ -117,6 +148,14 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"B1", "large", fail, slices.Concat(sizes(1), many, sizes(storedBytes+1))},
 		{"B1", "no files", unknown, then(many, sizes(0)...)},
 		{"B1", "few appends", skipped, sizes(1)},
+		{"B1", "false report", fail, then(sizes(storedBytes+1), Stored{"n3", 1})},
+		{"B1", "only reports", unknown, []any{Stored{"n1", 1}, Stored{"n2", 1}, Stored{"n3", 1}}},
+		{"E1", "at the limit", pass, []any{read(0), Traffic{Messages: 2 * (2*messagesPerSecond + messagesPerCommand)}}},
+		{"E1", "above it", fail, []any{read(0), Traffic{Messages: 2*(2*messagesPerSecond+messagesPerCommand) + 1}}},
+		{"E1", "no work", skipped, []any{lost, Traffic{}}},
+		{"E1", "not measured", skipped, []any{read(0)}},
+		{"E2", "at the limit", pass, []any{read(0), Traffic{Payload: 2 * payloadPerCommand}}},
+		{"E2", "above it", fail, []any{read(0), Traffic{Payload: 2*payloadPerCommand + 1}}},
 	} {
 		g := guarantees[slices.IndexFunc(guarantees, func(g labs.Guarantee) bool { return g.ID == c.id })]
 		if got := g.Checker.Check(historyOf(c.items...)); got.Verdict != c.want {
@@ -127,15 +166,13 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 
 // Each history has one case that counts, and others that do not.
 func TestFeaturesCountOnlyRealWork(t *testing.T) {
-	found := func(term int) history.Op { return succeeded(FindLeader{}, FindLeaderOK{"n1", term}) }
 	kill := func(down ...string) history.Window { return history.Window{Kind: "kill", Down: down} }
 	for name, got := range map[string]int{
-		"replies": electedReplies(historyOf(votes("n1", 1, "n1"), votes("n2", 1, "n1"), found(1), found(2))),
+		"replies": electedReplies(historyOf(votes("n1", 1, "n1"), votes("n2", 1, "n1"), found("n1", 1), found("n1", 2))),
 		"appends": replicatedAppends(historyOf(State{}.committed(1, 1), appended(7, 1), appended(8, 2),
 			applied("n1", 1, 7, 8), applied("n2", 1, 7))),
-		"snapshots": installedSnapshots(historyOf(Restored{"n1", 0, 9}, Restored{"n1", 9, 9}, Restored{"n1", 9, 20})),
-		"values": recoveredValues(historyOf(applied("n1", 1, 7, 8), kill("n1"), applied("n1", 1, 7, 8),
-			kill("n1", "n2", "n3"), applied("n1", 1, 7, 9), applied("n2", 1, 7))),
+		"values": recoveredValues(historyOf(appended(7, 1), appended(8, 2), applied("n1", 3, 6), kill("n1"),
+			applied("n1", 1, 7, 8), kill("n1", "n2", "n3"), applied("n1", 1, 7, 9, 6, 8), applied("n2", 1, 7))),
 	} {
 		if got != 1 {
 			t.Errorf("%s: %d, want 1", name, got)
@@ -143,5 +180,41 @@ func TestFeaturesCountOnlyRealWork(t *testing.T) {
 	}
 	if got := replicatedAppends(historyOf(appended(7, 1), applied("n2", 1, 7))); got != 0 {
 		t.Errorf("appends without a commit: %d, want 0", got)
+	}
+}
+
+func TestARestoreCountsOnlyIfTheNodeNeededIt(t *testing.T) {
+	restored := Restored{"n2", 1, 2}
+	for name, c := range map[string]struct {
+		items []any
+		want  int
+	}{
+		"needed":                 {[]any{restored, Traffic{Values: map[string][]int{"n2": {7}, "n3": {8}}}}, 1},
+		"reported twice":         {[]any{restored, restored}, 1},
+		"after a restart":        {[]any{Restored{"n2", 0, 2}}, 0},
+		"no progress":            {[]any{Restored{"n2", 2, 2}}, 0},
+		"beyond the list":        {[]any{Restored{"n2", 2, 20}}, 0},
+		"the node applied it":    {[]any{restored, applied("n2", 2, 8)}, 0},
+		"the node answered it":   {[]any{Restored{"n1", 1, 2}}, 0},
+		"the network carried it": {[]any{restored, Traffic{Values: map[string][]int{"n2": {8}}}}, 0},
+	} {
+		h := historyOf(append([]any{appended(7, 1), appended(8, 2)}, c.items...)...)
+		if got := installedSnapshots(h); got != c.want {
+			t.Errorf("%s: %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestARunWithoutMeasurementsIsJudgedByItsReports(t *testing.T) {
+	h := historyOf(Restored{"n2", 1, 2}, Stored{"n1", 1}, Stored{"n2", 1}, Stored{"n3", storedBytes + 1})
+	h.Edition = 0
+	if got := boundedLog().Checker.Check(h); got.Verdict != history.Fail || installedSnapshots(h) != 1 {
+		t.Errorf("B1 is %v (%s), and %d snapshots count", got.Verdict, got.Reason, installedSnapshots(h))
+	}
+}
+
+func TestAFixedLeaderDoesNotShowFailover(t *testing.T) {
+	if op := found("n1", 1); servedWithout(&op, "n1") || !servedWithout(&op, "n2") {
+		t.Error("a reply must count only if it names a leader that is present")
 	}
 }

@@ -28,12 +28,19 @@ func placements(h *history.History) []report[placement] {
 			all = append(all, report[placement]{r.at, placement{r.body.Node, r.body.First + i, value}})
 		}
 	}
+	all = append(all, acknowledged(h)...)
+	slices.SortStableFunc(all, func(a, b report[placement]) int { return cmp.Compare(a.at, b.at) })
+	return all
+}
+
+// acknowledged returns the placements in replies, in call order.
+func acknowledged(h *history.History) []report[placement] {
+	var all []report[placement]
 	for _, op := range answered(h) {
 		if in, ok := op.In.(ListAppend); ok {
 			all = append(all, report[placement]{op.Return, placement{op.Node, lengthAfter(op), in.Value}})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b report[placement]) int { return cmp.Compare(a.at, b.at) })
 	return all
 }
 
@@ -164,19 +171,23 @@ func replicatedAppends(h *history.History) (n int) {
 	return n
 }
 
-// recoveredValues counts, for each crash of all nodes, the earlier values that a node applied again after it.
+// recoveredValues counts, for each crash of all nodes, the earlier acknowledged values that a node applied again after
+// it, at the same position.
 func recoveredValues(h *history.History) (n int) {
 	const inFlight = 50 * time.Millisecond // the last reports of a process arrive after its crash
-	all := placements(h)
+	acked, all := acknowledged(h), placements(h)
 	for _, w := range h.Windows {
 		if !w.Took || w.Kind == "pause" || len(w.Down) < len(h.Members) {
 			continue
 		}
-		before := map[int]bool{} // by value
-		for _, r := range all {
+		before := map[int]int{} // positions by value
+		for _, r := range acked {
 			if r.at < w.Start {
-				before[r.body.value] = true
-			} else if r.at > w.End+inFlight && before[r.body.value] {
+				before[r.body.value] = r.body.position
+			}
+		}
+		for _, r := range all {
+			if position, ok := before[r.body.value]; ok && position == r.body.position && r.at > w.End+inFlight {
 				n++
 				delete(before, r.body.value)
 			}

@@ -3,10 +3,12 @@ package raftstages
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 )
 
 // This file checks Raft's rules for logs against the State reports.
@@ -70,19 +72,19 @@ func keepsEntries() labs.Guarantee {
 func commitRule() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S7", Name: "commit-rule",
-		Statement: "A leader advances its commit index only to an entry of its own term that a majority has reported.",
+		Statement: "A leader advances its commit index only to an entry of its own term that a majority has already " +
+			"reported in that term. An append succeeds only if a leader and a majority report a new entry.",
 		Checker: checker.Func(func(h *history.History) history.Result {
-			ends := map[int]map[string]int{} // by term and node, the highest index of an entry of that term
-			for _, r := range reports[State](h) {
-				s := r.body
-				if ends[s.LastTerm] == nil {
-					ends[s.LastTerm] = map[string]int{}
-				}
-				ends[s.LastTerm][s.Node] = max(ends[s.LastTerm][s.Node], s.LastIndex)
-			}
+			ends := map[int]map[string]int{} // by term and node, the highest index so far of an entry of that term
 			commits := 0
 			for _, c := range changes(h) {
 				s := c.body
+				if ends[s.Term] == nil {
+					ends[s.Term] = map[string]int{}
+				}
+				if s.LastTerm == s.Term { // a node that gets the entry in a later term does not acknowledge it to this leader
+					ends[s.Term][s.Node] = max(ends[s.Term][s.Node], s.LastIndex)
+				}
 				if s.Leader != s.Node || s.Term != c.old.Term || s.CommitIndex <= c.old.CommitIndex {
 					continue
 				}
@@ -97,15 +99,55 @@ func commitRule() labs.Guarantee {
 					}
 				}
 				if !isMajority(h, holders) {
-					return history.Refuted(nil, "at %s, %s committed entry %d of term %d, which only %d of %d nodes reported",
-						c.when(), s.Node, s.CommitIndex, s.Term, len(holders), len(h.Members))
+					return history.Refuted(nil, "at %s, %s committed entry %d of term %d, which %s had reported by then",
+						c.when(), s.Node, s.CommitIndex, s.Term, tooFew(len(holders), len(h.Members)))
 				}
 				commits++
 			}
 			if commits == 0 {
 				return history.Doubted("no leader reported a new commit index")
 			}
+			if op := unreportedAppend(h); op != nil {
+				return history.Refuted([]int{op.Index}, "%s acknowledged an append at %s, but no majority that includes "+
+					"a leader reported a new entry for it", op.Node, judging.Seconds(op.Return))
+			}
 			return history.Passed("every commit was of a replicated entry of the leader's term")
 		}),
 	}
+}
+
+// unreportedAppend returns the first acknowledged append that the reports do not explain, or nil. Without this check, a
+// node could avoid every violation by no longer reporting its log. It does not assume that an entry has only one command.
+func unreportedAppend(h *history.History) *history.Op {
+	grown := slices.DeleteFunc(changes(h), func(c change) bool {
+		return c.body.LastIndex == c.old.LastIndex && c.body.LastTerm == c.old.LastTerm
+	})
+	for _, op := range settled(h) {
+		for len(grown) > 0 && grown[0].at < op.Call {
+			grown = grown[1:]
+		}
+		if _, appends := op.In.(ListAppend); appends && !replicatedBy(h, grown, op.Return+reportDelay) {
+			return op
+		}
+	}
+	return nil
+}
+
+// replicatedBy reports whether the changes up to the deadline come from a majority that includes a leader.
+func replicatedBy(h *history.History, grown []change, deadline time.Duration) bool {
+	var holders []string
+	led := false
+	for _, c := range grown {
+		if c.at > deadline {
+			break
+		}
+		if !slices.Contains(holders, c.body.Node) {
+			holders = append(holders, c.body.Node)
+		}
+		led = led || c.body.Leader == c.body.Node
+		if led && isMajority(h, holders) {
+			return true
+		}
+	}
+	return false
 }

@@ -1,6 +1,7 @@
 package raftstages
 
 import (
+	"slices"
 	"time"
 
 	"faultlab/checker/history"
@@ -14,6 +15,7 @@ const monitorProtocol = `## Reports
 
 Nodes send reports to the address "monitor". The supplied code does this, so you need this section only for a node in
 another language. A report gets no reply, and no fault affects it. Its msg_id is any number, and "node" is its sender.
+lab compares the reports with the replies to clients and with the messages between the nodes.
 
 The saved Raft state, after each change and before any message that depends on the change:
 
@@ -28,7 +30,8 @@ In stage 4, the length of the list before and after the node restored a snapshot
 
     {"type":"restored","msg_id":1,"node":"n1","from":4,"to":31}
 
-In stage 4, once per second, the total size of the node's files:
+In stage 4, once per second, the total size of the node's files. This report is optional and only helps with debugging,
+because lab measures the files itself:
 
     {"type":"stored","msg_id":1,"node":"n1","bytes":2048}
 `
@@ -72,11 +75,28 @@ type monitor struct{}
 func (monitor) Start(nodes.Env)        {}
 func (monitor) Wake(nodes.Env, string) {}
 
+// Receive records a report under the name of its sender, so that no node can report for another.
 func (monitor) Receive(env nodes.Env, m nodes.Message) {
-	switch m.Body.(type) {
-	case State, Applied, Restored, Stored:
-		env.Emit(m.Body)
+	sender, _, _ := m.From.Request()
+	switch r := m.Body.(type) {
+	case State:
+		r.Node = string(sender)
+		env.Emit(r)
+	case Applied:
+		env.Emit(Applied{string(sender), r.First, r.Values})
+	case Restored:
+		env.Emit(Restored{string(sender), r.From, r.To})
+	case Stored:
+		env.Emit(Stored{string(sender), r.Bytes})
 	}
+}
+
+// reportDelay is how much later than a reply to a client the reports that explain the reply may arrive.
+const reportDelay = time.Second
+
+// settled returns the successful operations whose reports had time to arrive before the end of the run, in call order.
+func settled(h *history.History) []*history.Op {
+	return slices.DeleteFunc(answered(h), func(op *history.Op) bool { return op.Return+reportDelay > h.End })
 }
 
 // A report is a message to the monitor, with its time of arrival.

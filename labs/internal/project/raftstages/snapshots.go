@@ -23,15 +23,15 @@ func boundedLog() labs.Guarantee {
 		Statement: fmt.Sprintf("At some time in the last %d s of a run, the files of each node total at most %d bytes.",
 			lastSeconds, storedBytes),
 		Checker: checker.Func(func(h *history.History) history.Result {
-			sizes := map[string][]int{}
-			for _, r := range reports[Stored](h) {
-				if r.at >= max(h.Healed, h.End-lastSeconds*time.Second) {
-					sizes[r.body.Node] = append(sizes[r.body.Node], r.body.Bytes)
+			sizes := map[string][]int64{}
+			for _, d := range diskSizes(h) {
+				if d.At >= max(h.Healed, h.End-lastSeconds*time.Second) {
+					sizes[d.Node] = append(sizes[d.Node], d.Bytes)
 				}
 			}
 			for _, m := range h.Members {
 				if len(sizes[m.ID]) == 0 || slices.Max(sizes[m.ID]) == 0 {
-					return history.Doubted("%s reported no files at the end of the run", m.ID)
+					return history.Doubted("lab measured no files of %s at the end of the run", m.ID)
 				}
 				if least := slices.Min(sizes[m.ID]); least > storedBytes {
 					return history.Refuted(nil, "the files of %s still had %d bytes at the end; the limit is %d",
@@ -47,11 +47,51 @@ func boundedLog() labs.Guarantee {
 	}
 }
 
+// diskSizes returns the measured sizes of the nodes' files. A saved run of edition 0 has only the nodes' reports.
+func diskSizes(h *history.History) []history.DiskSize {
+	if h.Edition > 0 {
+		return h.Disks
+	}
+	var all []history.DiskSize
+	for _, r := range reports[Stored](h) {
+		all = append(all, history.DiskSize{At: r.at, Node: r.body.Node, Bytes: int64(r.body.Bytes)})
+	}
+	return all
+}
+
 // installedSnapshots counts the snapshots that moved a running node forward. A node that restores its own snapshot
 // after a restart starts from length 0.
+//
+// A report counts only if the snapshot covers an acknowledged append that the node did not get in another way: no
+// message brought it the append, it never applied the value, and no earlier snapshot covered it.
 func installedSnapshots(h *history.History) (n int) {
+	type holding struct {
+		node  string
+		value int
+	}
+	has := map[holding]bool{}
+	t, _ := trafficOf(h)
+	for node, values := range t.Values {
+		for _, value := range values {
+			has[holding{node, value}] = true
+		}
+	}
+	for _, r := range placements(h) {
+		has[holding{r.body.node, r.body.value}] = true
+	}
+	acked := acknowledged(h)
 	for _, r := range reports[Restored](h) {
-		if 0 < r.body.From && r.body.From < r.body.To {
+		s := r.body
+		if s.From <= 0 || s.To <= s.From {
+			continue
+		}
+		needed := h.Edition == 0 // such a run keeps its verdict
+		for _, a := range acked {
+			if key := (holding{s.Node, a.body.value}); s.From < a.body.position && a.body.position <= s.To && !has[key] {
+				needed, has[key] = true, true
+			}
+		}
+		if needed {
 			n++
 		}
 	}

@@ -1,7 +1,8 @@
 // Package raftstages has the stages of the course project in which students implement Raft.
 //
 // Nodes report their state to a monitor, so most guarantees check a rule of Raft directly. A broken rule shows in the
-// reports long before a client can observe it.
+// reports long before a client can observe it. A student's code can omit or invent any report, so the checks compare
+// the reports with each other, with the replies to clients, and with lab's measurements of messages and disks.
 package raftstages
 
 import (
@@ -31,7 +32,9 @@ func Lab() labs.Lab {
 	for i := range lab.Stages {
 		stage := &lab.Stages[i]
 		stage.ProtocolIntro = monitorProtocol
-		stage.System.Bodies = append(stage.System.Bodies, State{}, Applied{}, Restored{}, Stored{})
+		stage.Edition = 1 // in 0, lab measured neither messages nor disks
+		stage.Tap, stage.MeasuresDisks = newMeter, i == len(lab.Stages)-1
+		stage.System.Bodies = append(stage.System.Bodies, State{}, Applied{}, Restored{}, Stored{}, Traffic{})
 		stage.System.Services = map[string]func() nodes.Node{monitorName: func() nodes.Node { return monitor{} }}
 	}
 	return lab
@@ -49,9 +52,9 @@ func election(c project.Cluster) project.Stage {
 			}
 			return nil
 		},
-		Guarantees: []labs.Guarantee{electionSafety(), termsAndVotes(), stableLeader()},
+		Guarantees: []labs.Guarantee{electionSafety(), termsAndVotes(), stableLeader(), fewMessages(messagesPerQuery)},
 		Work:       []project.Feature{{Name: "replies of an elected leader", Least: 20, Count: electedReplies}},
-		Topic:      c.WithoutEachNode("requests that a leader serves", isWrite),
+		Topic:      c.WithoutEachNode("requests that a leader serves", servedWithout),
 		Available:  func(*history.Op) []string { return []string{c[0].Name} },
 		Covered:    "requests",
 		Faults:     []string{"partition", "slow", "reorder", "pause", "loss", "duplicate", "clog"},
@@ -64,10 +67,11 @@ func replication(c project.Cluster) project.Stage {
 	s.About = "The leader replicates a log, and all nodes apply the same commands."
 	s.WithCluster = replication
 	s.Protocol = listEndpoints()
-	s.Workload = func(*rand.Rand) labs.Workload { return newListRequests(0) }
+	s.Workload = func(r *rand.Rand) labs.Workload { return newListRequests(r, false) }
 	s.Guarantees = []labs.Guarantee{
 		electionSafety(), termsAndVotes(), logAgreement(), realTimeOrder(),
 		electionRestriction(), keepsEntries(), commitRule(), stableLeader(),
+		fewMessages(messagesPerCommand), fewBytes(),
 	}
 	s.Work = []project.Feature{{Name: "committed appends that a majority applied", Least: 15, Count: replicatedAppends}}
 	s.Rate = 12
@@ -87,7 +91,7 @@ func snapshots(c project.Cluster) project.Stage {
 	s := persistence(c)
 	s.About = "Snapshots bound the log, and bring a lagging follower up to date."
 	s.WithCluster = snapshots
-	s.Workload = func(*rand.Rand) labs.Workload { return newListRequests(paddingBytes) }
+	s.Workload = func(r *rand.Rand) labs.Workload { return newListRequests(r, true) }
 	s.Guarantees = append(s.Guarantees, boundedLog())
 	s.Topic = []project.Feature{{Name: "snapshots that a lagging node installed", Least: 2, Count: installedSnapshots}}
 	return s
@@ -98,4 +102,11 @@ func snapshots(c project.Cluster) project.Stage {
 func isWrite(op *history.Op) bool {
 	_, reads := op.In.(ListRead)
 	return !reads
+}
+
+// servedWithout reports whether a successful operation shows progress without a node. A reply that names that node as
+// the leader does not.
+func servedWithout(op *history.Op, absent nodes.ID) bool {
+	out, _ := op.Out.(FindLeaderOK)
+	return isWrite(op) && out.Leader != string(absent)
 }

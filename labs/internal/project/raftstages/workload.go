@@ -1,6 +1,8 @@
 package raftstages
 
 import (
+	"math/rand/v2"
+	"strconv"
 	"strings"
 
 	"faultlab/checker/history"
@@ -22,23 +24,43 @@ func (leaderQueries) Next(c *labs.Client, phase history.Phase) (labs.Request, bo
 
 func (leaderQueries) Done(*labs.Client, *history.Op) {}
 
+// paddingMark ends the filler in the padding of an append. The value follows it, so that the meter recognizes the
+// append in any message.
+const paddingMark = "xxxx-value-"
+
 // listRequests is a workload of 75% appends and 25% reads. Each client ends with one read.
 type listRequests struct {
-	padding  string
-	values   int
+	rand     *rand.Rand
+	padded   bool
+	used     map[int]bool      // by value
 	finished map[nodes.ID]bool // by client
 }
 
-func newListRequests(padding int) *listRequests {
-	return &listRequests{padding: strings.Repeat("x", padding), finished: map[nodes.ID]bool{}}
+func newListRequests(r *rand.Rand, padded bool) *listRequests {
+	return &listRequests{rand: r, padded: padded, used: map[int]bool{}, finished: map[nodes.ID]bool{}}
+}
+
+// newValue returns an unused value. It is random, so that a node can neither report a value that it never received,
+// nor derive a position from the value.
+func (w *listRequests) newValue() int {
+	for {
+		if value := 100_000 + w.rand.IntN(max(900_000, 2*len(w.used))); !w.used[value] {
+			w.used[value] = true
+			return value
+		}
+	}
 }
 
 func (w *listRequests) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final || c.Rand.IntN(4) == 0 {
 		return toHome(c, ListRead{}), !w.finished[c.ID]
 	}
-	w.values++
-	return toHome(c, ListAppend{w.values, w.padding}), true
+	request := ListAppend{Value: w.newValue()}
+	if w.padded {
+		marked := paddingMark + strconv.Itoa(request.Value)
+		request.Padding = strings.Repeat("x", paddingBytes-len(marked)) + marked
+	}
+	return toHome(c, request), true
 }
 
 func (w *listRequests) Done(c *labs.Client, op *history.Op) {

@@ -15,7 +15,8 @@ tasks:
   - name: no faults
     nemesis: none
     time: 4s
-    points: {F1: 10, L1: 5}
+    needs: F1
+    points: {F1: 7, L1: 3, E1: 5}
   - name: each node cut off
     plan: each-node.yaml
     time: 24s

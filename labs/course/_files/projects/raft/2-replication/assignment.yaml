@@ -15,13 +15,14 @@ tasks:
   - name: no faults
     nemesis: none
     time: 4s
-    points: {F1: 12, L1: 3}
+    needs: F1
+    points: {F1: 9, L1: 2, E1: 2, E2: 5}
   - name: each node cut off
     plan: each-node.yaml
     time: 24s
     needs: F1
     requires: [F2]
-    points: {F2: 10, A1: 9, S4: 4}
+    points: {F2: 8, A1: 8, S4: 4}
   - name: unreliable network
     plan: unreliable.yaml
     time: 12s
