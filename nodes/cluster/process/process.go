@@ -66,6 +66,7 @@ type Cluster struct {
 	cell     *Cell  // the sandbox of the nodes, or nil
 	dir      string // holds a folder for each node
 	claim    *os.File
+	begun    bool   // all nodes have booted, and the clock has started
 	run      string // the mark of all processes of this run
 	members  []*member
 	index    map[nodes.ID]*member
@@ -206,6 +207,7 @@ func (c *Cluster) bringUp() error {
 		}
 	}
 	c.Begin()
+	c.begun = true
 	for _, b := range c.broken {
 		b.At = 0
 	}

@@ -135,9 +135,14 @@ func (s *service) Disk() nodes.Disk { panic(fmt.Sprintf("process: service %s has
 // Boot returns nodes.New.
 func (s *service) Boot() nodes.Boot { return nodes.New }
 
-// Emit passes an event to the observer.
+// Emit passes an event to the observer. The event has the time of the loop, as operations do, so that checkers can compare
+// the two. An event during the start of the cluster has the time 0.
 func (s *service) Emit(event any) {
-	s.c.Tell(time.Now().UnixNano(), func(at time.Duration) { s.c.spec.Observer.Event(at, s.id, event) })
+	var at time.Duration
+	if s.c.begun {
+		at = s.c.Now()
+	}
+	s.c.spec.Observer.Event(at, s.id, event)
 }
 
 // Reached passes a probe to the observer.
