@@ -203,6 +203,11 @@ func (a *adversary) block(kind string, links []nodes.Link) int {
 	return a.start(f)
 }
 
+// holdRequests holds the requests of clients to some nodes.
+func (a *adversary) holdRequests(ids []nodes.ID) int {
+	return a.block(clog.Name, between([]nodes.ID{nodes.Clients}, ids))
+}
+
 // restart crashes some nodes, and boots them again before their peers notice.
 func (a *adversary) restart(kind string, ids ...nodes.ID) {
 	if crash := a.hit(kind, ids...); crash >= 0 {

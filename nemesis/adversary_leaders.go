@@ -29,7 +29,7 @@ func (a *adversary) depose() func() {
 			side := a.minority()
 			faults := []int{a.hit(a.kind(kinds...), side...)}
 			if quiet {
-				faults = append(faults, a.block(clog.Name, between([]nodes.ID{nodes.Clients}, a.group[len(side):])))
+				faults = append(faults, a.holdRequests(a.group[len(side):]))
 			}
 			if !quiet && a.chance(50) {
 				a.restart(crash, oneOf(a.r, a.group[1:]))
@@ -106,7 +106,7 @@ func (a *adversary) swing() func() {
 			a.wait(upTo(len(rivals)+1, cueCandidate, a.patience))
 			a.sleep(a.short())
 		case 1:
-			first = append(first, a.block(clog.Name, between([]nodes.ID{nodes.Clients}, a.group[half:])))
+			first = append(first, a.holdRequests(a.group[half:]))
 			a.wait(upTo(1, cueNewLeader, a.patience))
 		default:
 			a.wait(upTo(a.count(8), cueAck, a.failover()))

@@ -192,7 +192,7 @@ func (a *adversary) shuffleLinks() func() {
 // idle holds the requests of all clients until idle timeouts expire. The requests then arrive in a burst.
 func (a *adversary) idle() func() {
 	return func() {
-		a.block(clog.Name, between([]nodes.ID{nodes.Clients}, a.g.Topology.IDs()))
+		a.holdRequests(a.g.Topology.IDs())
 		lasts := a.duration(500*time.Millisecond, 8*time.Second)
 		a.sleep(lasts)
 		a.recover(8)
