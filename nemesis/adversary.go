@@ -39,7 +39,12 @@ func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 		noise = clock.Name
 	}
 	a.wait(upTo(a.count(8), cueAck, min(time.Second, over/5)))
+	revisits, due := a.revisitsPast(), a.now
 	for a.now < over {
+		if revisits && a.now >= due {
+			a.revisitPast()
+			due = a.now + pastEvery
+		}
 		a.cast()
 		if a.chance(70) {
 			a.disturb(noise)
@@ -206,6 +211,14 @@ func (a *adversary) block(kind string, links []nodes.Link) int {
 // holdRequests holds the requests of clients to some nodes.
 func (a *adversary) holdRequests(ids []nodes.ID) int {
 	return a.block(clog.Name, between([]nodes.ID{nodes.Clients}, ids))
+}
+
+// blockOneWay is like block, but the fault also names the nodes at one end of its links. Cues count them as its targets,
+// and as cut off.
+func (a *adversary) blockOneWay(kind string, ids []nodes.ID, links []nodes.Link) int {
+	f := a.on(kind, ids...)
+	f.Form, f.Links = formOneWay, links
+	return a.start(f)
 }
 
 // restart crashes some nodes, and boots them again before their peers notice.

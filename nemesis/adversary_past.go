@@ -1,0 +1,135 @@
+package nemesis
+
+import (
+	"cmp"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// This file has the adversary's tactics against state and messages that remain from an earlier term. They crash no
+// node, because a restart clears that state.
+
+// pastEvery is the planned time from one use of these tactics to the next. A shorter run does not use them, because
+// their elections would leave too little of it to the other tactics.
+const pastEvery = 15 * time.Second
+
+// revisitsPast reports whether a run uses the tactics of this file. The choice has its own generator, so that it does
+// not affect the schedules of the other runs.
+func (a *adversary) revisitsPast() bool {
+	size := 0
+	for _, group := range a.g.orCluster(a.g.scopes()) {
+		size = max(size, len(a.g.union(group, nil)))
+	}
+	if size < 3 || a.over < pastEvery || len(a.ofKinds([]string{clog.Name})) == 0 {
+		return false
+	}
+	percent := 15
+	if tolerated(size) > 1 { // only then can a follower acknowledge an entry that is overwritten later
+		percent = 30
+	}
+	return a.seed.stream("past").IntN(100) < percent
+}
+
+// revisitPast adds one round of these tactics for a random group.
+func (a *adversary) revisitPast() {
+	a.cast()
+	if len(a.group) < 3 {
+		return
+	}
+	cut := cmp.Or(a.kind(partition.Name), clog.Name) // the kind of fault that separates nodes
+	a.reelect(cut)
+	for _, round := range []func(string){a.delayVotes, a.orphanRequests} {
+		if tolerated(len(a.group)) == 1 || a.chance(50) { // larger groups get more runs
+			round(cut)
+		}
+	}
+}
+
+// roundTrip returns the time to allow for a message, an fsync and the reply.
+func (a *adversary) roundTrip() time.Duration {
+	return a.duration(10*time.Millisecond, 40*time.Millisecond)
+}
+
+// provoke holds the messages to a node until the node campaigns, and returns that fault, which is still active. The
+// next fault that starts or ends must name the node. The caller must hold all requests, because a node that has missed
+// a write gets no votes.
+func (a *adversary) provoke(id nodes.ID) (deaf int) {
+	ids := []nodes.ID{id}
+	deaf = a.blockOneWay(clog.Name, ids, between(a.group, ids))
+	a.awaitCampaign()
+	return deaf
+}
+
+// awaitCampaign waits until a node of the next fault that starts or ends is a candidate.
+func (a *adversary) awaitCampaign() { a.wait(cueCandidate + atTarget + " or " + a.failover().String()) }
+
+// reelect lets the leader lead again after a successor has replaced its last entries with fewer ones. The leader then
+// reaches too few nodes for a majority, but old acknowledgements from other nodes seem to complete one. It received
+// some of them in its earlier term, and receives the others now.
+func (a *adversary) reelect(cut string) {
+	size := tolerated(len(a.group))
+	leader, witnesses, minority, rest := a.group[:1], a.group[1:size], a.group[:size], a.group[size:]
+
+	// Requests pile up, and then become entries that only the witnesses receive. Their last replies are held.
+	a.assume(Leader)
+	first, last := a.holdRequests(a.group[1:]), a.holdRequests(leader)
+	a.sleep(a.duration(time.Second, 2*time.Second))
+	a.stop(first)
+	apart := a.blockOneWay(cut, minority, between(minority, others(a.g, minority)))
+	a.sleep(a.duration(50*time.Millisecond, 200*time.Millisecond))
+	a.stop(last)
+	late := a.block(clog.Name, between(witnesses, leader))
+
+	// A successor commits one write, and repairs the logs.
+	a.wait(upTo(1, cueAck, a.failover()))
+	a.stop(apart)
+	quiet := a.holdRequests(a.group)
+	a.sleep(a.duration(300*time.Millisecond, 600*time.Millisecond))
+
+	// Only the old leader has a majority. Voters that ignore candidates while they have a leader thus lose theirs.
+	a.stop(a.provoke(leader[0]))
+	a.block(cut, between(leader, witnesses))
+	star := a.block(cut, inside(a.g, a.group[1:]))
+	a.wait(upTo(1, cueNewLeader, a.failover()))
+	a.sleep(a.roundTrip()) // after a pre-vote, the cue comes one round trip early
+
+	// The others replace it again, so that its new entries are lost.
+	a.stop(star, late, quiet)
+	a.block(cut, between(leader, rest[len(witnesses):]))
+	a.wait(upTo(1, cueNewLeader, a.failover()))
+	a.recover(32)
+}
+
+// delayVotes holds the votes for a follower until it campaigns again, and keeps its second campaign from the voters.
+func (a *adversary) delayVotes(cut string) {
+	candidate := a.group[1]
+	a.assume(Leader)
+	a.holdRequests(a.group)
+	a.sleep(a.duration(50*time.Millisecond, 200*time.Millisecond))
+	votes := a.provoke(candidate)
+	a.sleep(a.roundTrip())
+	a.hit(cut, candidate)
+	a.awaitCampaign()
+	a.stop(votes)
+	a.sleep(a.duration(20*time.Millisecond, 200*time.Millisecond))
+	a.recover(32)
+}
+
+// orphanRequests deposes the leader just after it has sent new entries, and before it hears the replies. The nodes
+// meet its successor while they still have the requests of those entries.
+func (a *adversary) orphanRequests(cut string) {
+	leader, rest := a.group[:1], a.group[1:]
+	a.assume(Leader)
+	requests := a.holdRequests(a.group)
+	a.sleep(a.duration(400*time.Millisecond, 800*time.Millisecond))
+	a.stop(requests)
+	forwarded := a.block(clog.Name, between(rest, leader)) // these messages pass the cut, and later replies do not
+	a.sleep(a.roundTrip())
+	a.stop(forwarded)
+	a.block(cut, between(rest, leader))
+	a.sleep(a.roundTrip())
+	a.block(cut, between(leader, rest))
+	a.wait(upTo(1, cueCandidate, a.failover()))
+	a.recover(32)
+}
