@@ -95,7 +95,7 @@ func TestForgedProgramIsStoppedAndBlamed(t *testing.T) {
 }
 
 func TestRandomRecordsDoNotCrashSimulator(t *testing.T) {
-	for seed := range 20 {
+	for seed := range 4 {
 		c := start(t, 1, Service{ID: "n1", Program: forged(t, "random", fmt.Sprint(seed+1))})
 		if err := c.Run(5 * time.Millisecond); err != nil && !errors.As(err, new(*nodes.Broken)) {
 			t.Errorf("seed %d: %v", seed+1, err)

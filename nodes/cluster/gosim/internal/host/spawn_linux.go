@@ -26,7 +26,8 @@ type childCall struct {
 	result int // an error is a negative errno
 }
 
-// The assembly code reads these constants.
+//lint:file-ignore U1000 only the assembly code reads these constants
+
 const (
 	vforkFlags              = unix.CLONE_VM | unix.CLONE_VFORK | int(unix.SIGCHLD)
 	sysClone, sysExitGroup  = unix.SYS_CLONE, unix.SYS_EXIT_GROUP
