@@ -77,12 +77,14 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask fun
 		return nil, fmt.Errorf("add the kit to the submission: %w", err)
 	}
 	resembles := ""
+	annotate := func(result *grade.Grade) *grade.Grade {
+		result.Resembles = resembles
+		result.Notice = strings.TrimSpace(result.Notice + "\n" + ignored)
+		return result
+	}
 	if !m.check {
 		resembles = grading.Resemblance(m.assignment, os.DirFS(filepath.Dir(m.path)), os.DirFS(root))
-		g.Told = func(partial *grade.Grade) error {
-			partial.Resembles = resembles
-			return onTask(partial)
-		}
+		g.Told = func(partial *grade.Grade) error { return onTask(annotate(partial)) }
 	}
 	defer setEnv("PATH", os.Getenv("PATH"))() // the sandbox narrows PATH
 	p, why, err := m.build(ctx, b, box, root)
@@ -93,21 +95,18 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask fun
 		return nil, err
 	}
 	if why != "" {
-		zero := g.Nothing("nothing was graded: " + why)
-		zero.Notice = ignored
-		return zero, nil
+		return annotate(g.Nothing("nothing was graded: " + why)), nil
 	}
-	p.Notice = strings.TrimSpace(p.Notice + "\n" + ignored)
 	g.Folder, g.Typed = root, func(o labs.Options, seeds int) string { return m.repeatCommand(b, o, seeds) }
 	g.Ordinary = !p.Real && isOrdinary(p.Command[0])
 	// Programs are compiled again for this machine. No other submission can use the result, so the cache is temporary.
 	defer setEnv("XDG_CACHE_HOME", filepath.Join(work, "cache"))()
 	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the output of third-party nodes may be large
 	result, err := g.Grade(ctx, p)
-	if err == nil {
-		result.Resembles = resembles
+	if err != nil {
+		return nil, err
 	}
-	return result, err
+	return annotate(result), nil
 }
 
 // setEnv sets an environment variable, and returns a function that restores it.

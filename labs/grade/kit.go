@@ -51,28 +51,27 @@ func (b *Build) readKit(folder string) error {
 }
 
 // Assemble removes the files that the build does not take from the submission in root, and adds the kit. The notice
-// names the removed files that the student may have expected to count.
+// names the removed files that the student may have expected to count. root comes from Unpack, so it has no links.
 func (b *Build) Assemble(root string) (notice string, err error) {
-	r, err := os.OpenRoot(root)
-	if err != nil {
-		return "", err
-	}
-	defer r.Close()
 	var ignored []string
-	err = fs.WalkDir(r.FS(), ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || b.takes(name) {
+	err = filepath.WalkDir(root, func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
 			return err
 		}
-		if b.isOwnCode(r, name) {
+		name, err := filepath.Rel(root, file)
+		if err != nil || b.takes(filepath.ToSlash(name)) {
+			return err
+		}
+		if name == d.Name() && b.isOwnCode(file) {
 			ignored = append(ignored, name)
 		}
-		return r.Remove(name)
+		return os.Remove(file)
 	})
 	if err != nil {
 		return "", err
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.Supplied)) {
-		if err := b.supply(r, name); err != nil {
+		if err := supply(filepath.Join(root, filepath.FromSlash(name)), b.Supplied[name]); err != nil {
 			return "", err
 		}
 	}
@@ -99,27 +98,28 @@ func (b *Build) takes(name string) bool {
 }
 
 // isOwnCode reports whether a file has the extension of one of Files, and is no unchanged copy from the kit.
-func (b *Build) isOwnCode(r *os.Root, name string) bool {
+func (b *Build) isOwnCode(file string) bool {
+	name := filepath.Base(file)
 	sameKind := func(pattern string) bool { return path.Ext(pattern) == path.Ext(name) }
-	if path.Dir(name) != "." || strings.HasPrefix(name, ".") || !slices.ContainsFunc(b.Files, sameKind) {
+	if strings.HasPrefix(name, ".") || !slices.ContainsFunc(b.Files, sameKind) {
 		return false
 	}
 	supplied, inKit := b.Supplied[name]
 	if !inKit {
 		return true
 	}
-	text, _ := r.ReadFile(name)
+	text, _ := os.ReadFile(file)
 	return !slices.EqualFunc(bytes.Fields(text), bytes.Fields(supplied), bytes.Equal)
 }
 
 // supply writes a file of the kit, unless the student's version is used.
-func (b *Build) supply(r *os.Root, name string) error {
-	if info, err := r.Stat(name); err == nil && !info.IsDir() {
+func supply(file string, text []byte) error {
+	if info, err := os.Stat(file); err == nil && !info.IsDir() {
 		return nil
 	}
-	text, mode := b.Supplied[name], fs.FileMode(0o644)
+	mode := fs.FileMode(0o644)
 	if bytes.HasPrefix(text, []byte("#!")) {
 		mode = 0o755
 	}
-	return errors.Join(r.RemoveAll(name), r.MkdirAll(path.Dir(name), 0o755), r.WriteFile(name, text, mode))
+	return errors.Join(os.RemoveAll(file), os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, text, mode))
 }

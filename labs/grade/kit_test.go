@@ -88,3 +88,25 @@ func TestInvalidFilesAndKitsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestALoneFolderStaysIfTheBuildListsIt(t *testing.T) {
+	a, err := assignmentWithBuild(t, "when: src/raft.go, files: [src]")
+	if err != nil {
+		t.Fatal(err)
+	}
+	submitted := folderOf(t, map[string]string{"ada/src/raft.go": "own"})
+	root, _, err := a.Unpack(Submission{Paths: []string{submitted}}, t.TempDir())
+	if _, why := a.Choose(root); why != "" || err != nil {
+		t.Errorf("%s; error %v", why, err)
+	}
+}
+
+func TestAFolderWhoseNameIsNotUTF8DoesNotStopTheGrader(t *testing.T) {
+	root := t.TempDir()
+	if err := os.Mkdir(filepath.Join(root, "\xdcbung"), 0o777); err != nil {
+		t.Skip("the file system refuses the name: ", err)
+	}
+	if _, err := (&Build{Files: List{"main.go"}}).Assemble(root); err != nil {
+		t.Error(err)
+	}
+}

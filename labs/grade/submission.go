@@ -28,6 +28,7 @@ type Submission struct {
 	Late    bool   // from Submissions: Canvas marked a file as late
 
 	expected []string // file names that the assignment mentions
+	folders  []string // the folders at the top of a submission that the assignment mentions
 }
 
 // Unpack is like [Submission.Unpack], but uses the assignment's build rules. It does not rename files that a rule
@@ -37,6 +38,10 @@ func (a *Assignment) Unpack(s Submission, to string) (root, why string, err erro
 	for _, b := range a.Build {
 		for _, word := range slices.Concat[[]string]([]string{b.When}, b.Run, b.Program, b.Files) {
 			s.expected = append(s.expected, filepath.Base(word))
+		}
+		for _, name := range b.Files {
+			top, _, _ := strings.Cut(name, "/")
+			s.folders = append(s.folders, top)
 		}
 	}
 	if root, why, err = s.Unpack(to); why != "" || err != nil || a.Hunt != nil {
@@ -54,7 +59,7 @@ func (a *Assignment) Unpack(s Submission, to string) (root, why string, err erro
 	if err := os.Mkdir(archive+" unpacked", 0o755); err != nil {
 		return "", "", err
 	}
-	return Submission{Paths: []string{archive}}.Unpack(archive + " unpacked")
+	return Submission{Paths: []string{archive}, folders: s.folders}.Unpack(archive + " unpacked")
 }
 
 // resubmitted matches the suffix that Canvas adds to a file name that the student has used before: main-1.go.
@@ -150,7 +155,7 @@ func (s Submission) Unpack(to string) (root, why string, err error) {
 			break
 		}
 		only := filepath.Join(root, entries[0].Name())
-		if entries[0].IsDir() {
+		if entries[0].IsDir() && !slices.Contains(s.folders, entries[0].Name()) {
 			root = only
 			continue
 		}
@@ -300,6 +305,7 @@ func (c *copier) unpack(path string) error {
 			return err
 		}
 	}
+	from = io.LimitReader(from, 2*maxBytes) // entries that are skipped count against no other limit
 	for t := tar.NewReader(from); ; {
 		h, err := t.Next()
 		if err == io.EOF {

@@ -21,7 +21,7 @@ type Program struct {
 	Command []string // nil for the lab's own nodes
 	On      string
 	Real    bool   // it runs on real time, so runs are not reproducible
-	Notice  string // see Grade.Notice
+	Notice  string // why it runs as processes, although the assignment selects the simulator; see Grade.Notice
 	Start   func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error)
 }
 

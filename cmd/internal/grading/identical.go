@@ -74,7 +74,7 @@ func (c *Class) contentHash(s grade.Submission) string {
 		}
 		fmt.Fprintf(h, "%q %q\n", b.When, notice)
 	}
-	err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
@@ -83,7 +83,8 @@ func (c *Class) contentHash(s grade.Submission) string {
 			return err
 		}
 		sum, err := hashFile(path)
-		fmt.Fprintf(h, "%q %s %s\n", path[len(root):], info.Mode(), sum)
+		name, _ := filepath.Rel(root, path) // a file above root, such as go.work, can change the build
+		fmt.Fprintf(h, "%q %s %s\n", name, info.Mode(), sum)
 		return err
 	})
 	if err != nil {
