@@ -121,7 +121,7 @@ func (l loss) explains(later loss) bool {
 	case violations && l.run == later.run:
 		return true
 	case later.seed.secret && later.verdict == history.Fail:
-		return !l.referral && (same || !l.seed.secret) && later.recursIn(l.run)
+		return !l.referral && (same || violations && !l.seed.secret) && later.recursIn(l.run)
 	}
 	return same || violations && (l.run.Broke(later.failure()) || later.run.Gravest(l.failure()))
 }
