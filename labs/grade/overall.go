@@ -64,7 +64,6 @@ type overall struct {
 	held       map[string]bool // the guarantees that held in some run
 	violations tally           // of the guarantees of Clean
 	task       *Task           // of violations.first
-	busy       bool            // a busy machine disturbed every attempt of some run
 }
 
 // observe adds a run of task t.
@@ -81,6 +80,14 @@ func (g *Grader) observe(all *overall, t *Task, s seed, run *labs.Run) {
 			all.violations.add(f, s, run)
 		}
 	}
+}
+
+// settled reports whether further runs can change only the points of their own task.
+func (g *Grader) settled(all *overall) bool {
+	unmet := func(t Task) bool {
+		return slices.ContainsFunc(t.Requires, func(id string) bool { return !all.held[id] })
+	}
+	return (g.Clean == nil || all.violations.lost) && !slices.ContainsFunc(g.Tasks, unmet)
 }
 
 // withholding returns a copy of a grade without the points of the tasks whose required guarantees have not held.

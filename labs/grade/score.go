@@ -161,11 +161,12 @@ func (t *tally) add(f finding, s seed, run *labs.Run) {
 
 // decided reports whether the task skips the rest of its planned runs. That is so if none of its guarantees can earn
 // points any more. After one violation, a pooled task is content with two runs for its other guarantees, because the runs
-// of a broken program can cost ten times the usual CPU time.
-func (t *Task) decided(tallies []tally, planned int) bool {
+// of a broken program can cost ten times the usual CPU time. A lack of judged runs ends the task only if settled is true;
+// see [Grader.settled].
+func (t *Task) decided(tallies []tally, planned int, settled bool) bool {
 	violated := slices.ContainsFunc(tallies, func(of tally) bool { return of.lost })
 	return !slices.ContainsFunc(tallies, func(of tally) bool {
-		if !t.judgedEnough(&of, planned) {
+		if settled && !t.judgedEnough(&of, planned) {
 			return false
 		}
 		content := t.Credit == Pooled && violated && of.held+of.open >= 2

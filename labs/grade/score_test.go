@@ -190,13 +190,25 @@ func TestATaskStopsOnceItsPointsAreDecided(t *testing.T) {
 	} {
 		g, task := &Grader{Assignment: &Assignment{}}, &Task{Credit: c.credit}
 		tallies, ran := []tally{{pooled: c.credit == Pooled}}, 0
-		for ; ran < len(c.runs) && !task.decided(tallies, len(c.runs)); ran++ {
+		for ; ran < len(c.runs) && !task.decided(tallies, len(c.runs), true); ran++ {
 			tallies[0].add(findings[rune(c.runs[ran])], seed{}, nil)
 		}
 		e := Earned{Most: 6}
 		g.score(task, &e, &tallies[0], ran, &Result{Done: true})
 		if ran != c.ran || e.Points != c.points {
 			t.Errorf("%+v: %d runs and %v points", c, ran, e.Points)
+		}
+	}
+}
+
+func TestUnjudgedRunsContinueWhileTheyCanChangeOtherPoints(t *testing.T) {
+	g := &Grader{Assignment: &Assignment{Clean: &Clean{}, Tasks: []Task{{Credit: Pooled}, {Requires: List{"F2"}}}}}
+	for _, lost := range []bool{false, true} {
+		for _, held := range []bool{false, true} {
+			all := &overall{held: map[string]bool{"F2": held}, violations: tally{lost: lost}}
+			if stops := g.Tasks[0].decided([]tally{{pooled: true, open: 5}}, 6, g.settled(all)); stops != (lost && held) {
+				t.Errorf("clean points lost %t, F2 held %t: the task stops: %t", lost, held, stops)
+			}
 		}
 	}
 }

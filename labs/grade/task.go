@@ -202,7 +202,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 		for k := range tallies {
 			tallies[k].add(g.find(t, run, r.Earned[k].ID), seeds[i], run)
 		}
-		return t.decided(tallies, len(seeds))
+		return t.decided(tallies, len(seeds), g.settled(all))
 	})
 	if why, rejected := optionsError(err); rejected && p.Real { // a fault that only the simulator supports, such as power-loss
 		advice := "compile the program to WebAssembly"
@@ -218,7 +218,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	if err != nil {
 		return err
 	}
-	r.Done = ran == len(seeds) || t.decided(tallies, len(seeds))
+	r.Done = ran == len(seeds) || t.decided(tallies, len(seeds), g.settled(all))
 	planned := len(seeds)
 	if r.Done {
 		planned = ran
