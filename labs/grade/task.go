@@ -123,9 +123,6 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 			return nil, err
 		}
 	}
-	if all.busy && g.withholding(grade, all).Points < float64(grade.Most) {
-		return nil, errBusy
-	}
 	if err := fb.finish(ctx, report); err != nil {
 		return nil, err
 	}
@@ -189,14 +186,15 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 		return nil
 	}
 	tallies := slices.Repeat([]tally{{pooled: t.Credit == Pooled}}, len(r.Earned))
+	var busy []*labs.Run
 	do := func(ctx context.Context, s seed) (*labs.Run, error) { return g.run(ctx, p, t, s) }
 	ran, err := runEach(ctx, p.Real, seeds, do, func(i int, run *labs.Run) (enough bool) {
 		if g.Tick != nil {
 			g.Tick(t.Name, i+1, len(seeds))
 		}
 		g.observe(all, t, seeds[i], run)
-		if p.Real && disturbed(run) && !hasCrash(run) { // a crash in every attempt is not due to the machine
-			all.busy = true
+		if p.Real && g.disturbedTask(t, run) && !hasCrash(run) { // a crash in every attempt is not due to the machine
+			busy = append(busy, run)
 		}
 		fb.remember(t, seeds[i], run)
 		for k := range tallies {
@@ -230,6 +228,10 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	for k := range tallies {
 		g.score(t, &r.Earned[k], &tallies[k], planned, r)
 	}
+	missed := slices.ContainsFunc(r.Earned, func(e Earned) bool { return e.Verdict != history.Pass })
+	if len(busy) > 0 && missed || slices.Contains(busy, all.violations.run) {
+		return errBusy
+	}
 	fb.explain(t, r, tallies)
 	return nil
 }
@@ -238,7 +240,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 func (g *Grader) run(ctx context.Context, p Program, t *Task, s seed) (run *labs.Run, err error) {
 	for range tries {
 		run, err = runOnce(ctx, g.Lab, g.options(ctx, p, t, s.number))
-		if err != nil || !p.Real || ctx.Err() != nil || !disturbed(run) {
+		if err != nil || !p.Real || ctx.Err() != nil || !g.disturbedTask(t, run) {
 			break
 		}
 	}
@@ -252,6 +254,14 @@ func disturbed(run *labs.Run) bool {
 	}
 	starved := len(run.Broken) > 0 && run.Verdict != history.Fail
 	return run.Verdict != history.Pass && (starved || len(run.History.Stalls) > 0)
+}
+
+// disturbedTask is like disturbed, but also counts a stall in a run that passes without judging one of the task's
+// guarantees.
+func (g *Grader) disturbedTask(t *Task, run *labs.Run) bool {
+	unjudged := func(p Point) bool { return g.find(t, run, p.Name).verdict != history.Pass }
+	stalled := run.Verdict == history.Pass && len(run.History.Stalls) > 0
+	return disturbed(run) || stalled && slices.ContainsFunc(t.Points, unjudged)
 }
 
 // runOnce is like labs.Do, but converts a panic into an error. It abandons a run that has not ended [cancelGrace] after
