@@ -101,9 +101,12 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 	"anomaly | meaning":             logAnomaliesAreListed,
 	"model | `--initial` | default": modelsExist,
 	"command | what it runs | when to run it": func(t *testing.T, rows [][]string) {
-		for _, found := range regexp.MustCompile(`(?m) (test(?:-builds|-real|-race|-manual)?)(?: |$)`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
-			if !slices.Contains(firstColumn(rows), "make "+found[1]) {
-				t.Errorf("no row describes make %s, which CI runs", found[1])
+		for _, line := range regexp.MustCompile(`(?m)^(?:step|start) .*\bmake ([a-z -]+)`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
+			for target := range strings.FieldsSeq(line[1]) {
+				row := "make " + strings.TrimSuffix(target, "-brief")
+				if strings.HasPrefix(target, "test") && !slices.Contains(firstColumn(rows), row) {
+					t.Errorf("no row describes make %s, which CI runs", target)
+				}
 			}
 		}
 	},
