@@ -189,6 +189,9 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	}
 	if err != nil {
 		out.Withdraw() // partial output could be mistaken for a grade
+		if c.Context().Err() != nil {
+			return errInterrupted()
+		}
 		return withStatus(err)
 	}
 	if c.Context().Err() != nil {

@@ -54,7 +54,7 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask fun
 	}
 	defer os.RemoveAll(work)
 	box := filepath.Join(work, "submission")
-	if err := errors.Join(os.Chmod(work, 0o711), os.Mkdir(box, 0o755)); err != nil {
+	if err := errors.Join(os.Chmod(work, 0o711), os.Mkdir(box, 0o700)); err != nil {
 		return nil, err
 	}
 	root, why, err := m.assignment.Unpack(s, box)
