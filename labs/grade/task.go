@@ -38,8 +38,8 @@ type Grader struct {
 	Told    func(g *Grade) error                   // called with the partial grade after each task
 	Tick    func(task string, done, ofAll int)     // called after each run; may be nil
 
-	// Ordinary means that the program is a script or an ordinary executable in the simulator. A node that the simulator
-	// stops then costs the same points as one that crashes.
+	// Ordinary means that the program is a script, an ordinary executable or the output of lab build, in the simulator. A
+	// node that the simulator stops then costs the same points as one that crashes.
 	Ordinary bool
 }
 
