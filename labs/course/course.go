@@ -35,7 +35,7 @@ type language struct {
 
 func languages() []language {
 	return []language{
-		{folder: "go", ext: ".go", starter: "main.go", helpers: goHelpers(), Go: true, Bin: "--bin node.wasm", Build: "GOOS=wasip1 GOARCH=wasm go build -o node.wasm ."},
+		{folder: "go", ext: ".go", starter: "main.go", helpers: goHelpers(), Go: true, Bin: "--bin node.bin", Build: "lab build -o node.bin ."},
 		{folder: "python", ext: ".py", starter: "main.py", helpers: map[string][]byte{"node.py": text("node.py")}, Bin: "--on sim --bin ./main.py"},
 	}
 }

@@ -183,7 +183,7 @@ func kitProgram(t *testing.T, ext, consensus string, changes ...change) grade.Pr
 	if ext == ".py" {
 		return pythonProgram(t, dir)
 	}
-	return goProgram(t, dir)
+	return wasmProgram(t, dir)
 }
 
 // A kitRun describes one run of a kitProgram.

@@ -108,8 +108,25 @@ func withMoreSeeds(g *grade.Grader) *grade.Grader {
 	return g
 }
 
-// goProgram compiles a folder to WebAssembly.
+// goProgram builds a folder as lab build does.
 func goProgram(t *testing.T, dir string) grade.Program {
+	t.Helper()
+	if err := gosim.Available(); err != nil {
+		t.Skip("the Go program was NOT simulated: ", err)
+	}
+	program := filepath.Join(t.TempDir(), "node.bin")
+	if err := gosim.Build(t.Context(), gosim.BuildOptions{Dir: dir, Args: []string{"-o", program, "."}}); err != nil {
+		t.Fatal(err)
+	}
+	start := func(s nodes.Spec) (labs.Cluster, error) { return gosim.StartNodes(s) }
+	return grade.Program{
+		Command: []string{program}, On: "sim",
+		Start: func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) { return start },
+	}
+}
+
+// wasmProgram compiles a folder to WebAssembly, as the released courses do.
+func wasmProgram(t *testing.T, dir string) grade.Program {
 	t.Helper()
 	wasm := filepath.Join(t.TempDir(), "node.wasm")
 	build := exec.Command("go", "build", "-o", wasm, ".")
@@ -312,7 +329,7 @@ func TestProjectsOfTheReleasedCourseKeepTheirPoints(t *testing.T) {
 			turns++
 			t.Run(path.Join(course.commit, s.design, s.number()), func(t *testing.T) {
 				rotation.SkipUnlessDue(t, turns, rotation.Cycle)
-				wantFullPoints(t, s.grader(t, "go"), goProgram(t, s.solution("go")))
+				wantFullPoints(t, s.grader(t, "go"), wasmProgram(t, s.solution("go")))
 			})
 		}
 	}

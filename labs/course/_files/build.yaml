@@ -2,10 +2,9 @@
 # How lab builds a submission. It uses the first entry whose file the submission has.
 build:
   - {{.When ".go" "go.mod"}}
-    run: [go, build, -o, node.wasm, .]
-    env: {GOOS: wasip1, GOARCH: wasm}
-    program: [node.wasm]
-    warm: [go, build, bufio, bytes, encoding/json, errors, fmt, hash/crc32, log, maps, math/rand, math/rand/v2, os, slices, sort, strconv, strings, sync, time]
+    run: [lab, build, -o, node.bin, .]
+    program: [node.bin]
+    warm: [lab, build, context, encoding/json, hash/crc32, log, maps, math/rand, math/rand/v2, path/filepath, runtime/coverage, sort]
 {{- if .Ordinary}}
   - {{.When ".py" "main.py"}}
     program: [python3, main.py]

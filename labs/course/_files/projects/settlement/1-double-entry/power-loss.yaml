@@ -1,5 +1,5 @@
 # The node loses power six times, three of them as it writes to a file. Writes that it has not synced may be lost.
-# This plan needs a node in WebAssembly.
+# This plan needs the simulator.
 format: 1
 faults:
   - {kind: power-loss, form: one, at: 500ms, for: 300ms, nodes: [n1]}

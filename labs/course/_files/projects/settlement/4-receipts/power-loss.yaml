@@ -1,4 +1,4 @@
-# All nodes lose power at once, three times. This plan needs nodes in WebAssembly.
+# All nodes lose power at once, three times. This plan needs the simulator.
 format: 1
 faults:
   - {kind: power-loss, form: all, at: 1s, for: 500ms, nodes: [n1, n2, n3]}
