@@ -49,7 +49,7 @@ func (a *app) gradeCommand() *cobra.Command {
 guarantee that was judged and held. ASSIGNMENT is a YAML file; docs/reference/grading.md describes it.
 
 Builds and programs are isolated from the files, the environment and the network of this machine.
-Isolation needs Linux and root, as in a container; --trust turns it off. Secret seeds are derived
+Isolation needs root on Linux, and Docker elsewhere; --trust turns it off. Secret seeds are derived
 from a key and, unless the assignment has same-seeds, the student's name.
 The key is in the file that --key names, or in ` + gradeKeyEnv + `.
 
