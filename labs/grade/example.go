@@ -43,7 +43,10 @@ func (g *Grader) show(l loss) {
 		if note := g.Lab.PlanNote(run.Schedule); note != "" && e.Example.Plan != "" {
 			words = append(words, note)
 		}
-		e.Example.Picture, e.Explain = g.Draw(run, l.id), explainCommand(l)
+		e.Example.Picture = g.Draw(run, l.id)
+	}
+	if l.failsRun() {
+		e.Explain = explainCommand(l)
 	}
 	for _, problem := range run.Diagnostics.Problems() {
 		words = append(words, clipped(g.cleaned(problem), maxReasonChars))

@@ -48,9 +48,14 @@ func (l loss) mayCite(visibility string) bool {
 	return visibility == Visibilities[0] || visibility == l.result.Visibility
 }
 
+// failsRun reports whether l is a violation or a crash. An advisory check costs points in a run that passes.
+func (l loss) failsRun() bool {
+	return l.verdict == history.Fail && (l.kind == crashed || l.run.Broke(l.id))
+}
+
 // rank orders the losses of a task: violations come first, and among them the most basic one of its run.
 func (l loss) rank() int {
-	if l.verdict != history.Fail {
+	if !l.failsRun() {
 		return len(l.run.Judged)
 	}
 	return slices.IndexFunc(l.run.Violations(), func(j labs.Judged) bool { return j.ID == l.id })
@@ -115,12 +120,12 @@ func (fb *feedback) firstLike(l loss) *loss {
 // explains reports whether l has the failure of a later loss, or a violation that came together with that failure in
 // one of their runs. A student cannot inspect a secret run, so its violation needs an example with the same signature.
 func (l loss) explains(later loss) bool {
-	violations := l.verdict == history.Fail && later.kind != crashed
+	violations := l.failsRun() && later.kind != crashed
 	same := l.failure() == later.failure()
 	switch {
 	case violations && l.run == later.run:
 		return true
-	case later.seed.secret && later.verdict == history.Fail:
+	case later.seed.secret && later.failsRun():
 		return !l.referral && (same || violations && !l.seed.secret) && later.recursIn(l.run)
 	}
 	return same || violations && (l.run.Broke(later.failure()) || later.run.Gravest(l.failure()))
@@ -130,7 +135,7 @@ func (l loss) explains(later loss) bool {
 // It returns true if l is neither a violation nor a crash.
 func (l loss) recursIn(run *labs.Run) bool {
 	others := run.Signatures()
-	return l.verdict != history.Fail || slices.ContainsFunc(l.run.Signatures(), func(signature string) bool {
+	return !l.failsRun() || slices.ContainsFunc(l.run.Signatures(), func(signature string) bool {
 		id, _, _ := strings.Cut(signature, "/")
 		own := id == l.id
 		if l.kind == crashed {

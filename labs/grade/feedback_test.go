@@ -107,3 +107,18 @@ func TestSearchReproducesASecretFailureWithoutFaults(t *testing.T) {
 		t.Errorf("the command is %q, and the example is %+v", e.Repeat, e.Example)
 	}
 }
+
+func TestAnAdvisoryFailureExplainsNoViolation(t *testing.T) {
+	run := judgedRun(history.Refuted(nil, "lost"), history.Refuted(nil, "too many messages"))
+	run.Judged[1].Tier = labs.TierAdvisory
+	g := grader(t, "echo", "kill", "{E1: 1}")
+	r := Result{Done: true, Earned: []Earned{{ID: "F1", Most: 1}, {ID: "S1", Most: 1}}}
+	tallies := make([]tally, 2)
+	for i, e := range r.Earned {
+		tallies[i].add(g.find(&g.Tasks[0], run, e.ID), seed{number: 7}, run)
+	}
+	(&feedback{Grader: g}).explain(&g.Tasks[0], &r, tallies)
+	if advisory, violation := r.Earned[0], r.Earned[1]; advisory.Explain != "" || violation.Explain == "" {
+		t.Errorf("got %+v", r.Earned)
+	}
+}
