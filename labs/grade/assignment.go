@@ -117,6 +117,7 @@ type Task struct {
 type Fallback struct {
 	Nemesis List   `yaml:"nemesis"`
 	Plan    string `yaml:"plan"`
+	Seeds   *Seeds `yaml:"seeds"` // overrides the task's seeds, since a run of processes takes real time
 
 	Faults nemesis.Schedule `yaml:"-"` // read from Plan
 }
@@ -128,6 +129,7 @@ func (t *Task) forProcesses() *Task {
 	}
 	replaced := *t
 	replaced.Nemesis, replaced.Plan, replaced.Faults = t.Fallback.Nemesis, t.Fallback.Plan, t.Fallback.Faults
+	replaced.Seeds = cmp.Or(t.Fallback.Seeds, t.Seeds)
 	return &replaced
 }
 
@@ -548,7 +550,7 @@ func (t *Task) fill(a *Assignment, i int) (err error) {
 	if t.Seeds == nil {
 		t.Seeds = &a.Seeds
 	}
-	if err := t.Seeds.check(); err != nil {
+	if err := cmp.Or(t.Seeds.check(), t.forProcesses().Seeds.check()); err != nil {
 		return err
 	}
 	if t.Budget == 0 || t.Budget > a.Budget {
@@ -613,7 +615,8 @@ func (a *Assignment) Restricted(lab labs.Lab) labs.Lab {
 
 // Secret reports whether the assignment has secret seeds.
 func (a *Assignment) Secret() bool {
-	return a.Hunt != nil && a.Seeds.Secret > 0 || slices.ContainsFunc(a.Tasks, func(t Task) bool { return t.Seeds.Secret > 0 })
+	secret := func(t Task) bool { return t.Seeds.Secret > 0 || t.forProcesses().Seeds.Secret > 0 }
+	return a.Hunt != nil && a.Seeds.Secret > 0 || slices.ContainsFunc(a.Tasks, secret)
 }
 
 // Fits returns an error if the assignment needs something that the lab lacks: a guarantee, a bug, a fault, or a number of nodes.

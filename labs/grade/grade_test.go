@@ -337,13 +337,13 @@ func TestGuaranteeFailsIfItsPrerequisiteIsViolated(t *testing.T) {
 func TestProcessesGetTheFallbackFaultsAndTheNotice(t *testing.T) {
 	g := grader(t, "echo", "power-loss", "{E1: 1}")
 	g.Key, g.Tasks = nil, g.Tasks[1:]
-	g.Tasks[0].Fallback = &Fallback{Nemesis: List{"kill"}}
-	for real, want := range map[bool]string{false: "power-loss", true: "kill"} {
+	g.Tasks[0].Fallback = &Fallback{Nemesis: List{"kill"}, Seeds: &Seeds{Public: []uint64{2}}}
+	for real, want := range map[bool]string{false: "power-loss 1", true: "kill 2"} {
 		p := program("solutions", "echo")
 		start, faults := p.Start, ""
 		p.Real, p.Notice = real, "a notice"
 		p.Start = func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error) {
-			faults = o.Nemesis[0]
+			faults = fmt.Sprint(o.Nemesis[0], " ", o.Seed)
 			return start(ctx, o)
 		}
 		if got := graded(t, g, p); faults != want || got.Notice != p.Notice {

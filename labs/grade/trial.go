@@ -18,6 +18,11 @@ func (a *Assignment) Trial() *Assignment {
 	for _, t := range a.Tasks {
 		runs += len(t.Seeds.Public) + t.Seeds.Secret
 		added += max(minTrialSeeds-t.Seeds.Secret, 0)
+		if t.Fallback != nil { // its own seeds may be secret
+			fallback := *t.Fallback
+			fallback.Seeds = nil
+			t.Fallback = &fallback
+		}
 		public, other := t, t
 		public.Name, public.Seeds = t.Name+", public seeds", &Seeds{Public: t.Seeds.Public}
 		other.Name, other.Seeds = t.Name+", other seeds", &Seeds{Public: t.Seeds.others(max(t.Seeds.Secret, minTrialSeeds))}

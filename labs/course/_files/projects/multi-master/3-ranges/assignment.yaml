@@ -56,10 +56,11 @@ tasks:
     requires: F2
     points: {S1: 2, S4: 2, R1: 2}
 {{- else}}
-  - name: random faults
-    nemesis: scenarios,partition,kill,pause
-    time: 12s
-    seeds: {public: [1], secret: 2}
+  - name: adversary
+    nemesis: adversary
+{{- .Fallback "nemesis: [scenarios, partition, kill, pause], seeds: {public: [1], secret: 1}"}}
+    time: 20s
+    seeds: {public: [1], secret: 5}
     needs: F1
     requires: F2
     points: {S1: 4, S4: 4, R1: 4}

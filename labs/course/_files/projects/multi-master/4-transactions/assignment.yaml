@@ -59,10 +59,12 @@ tasks:
     requires: F2
     points: {S1: 2, S3: 2, R1: 2}
 {{- else}}
-  - name: random faults
-    nemesis: scenarios,partition,kill,pause
-    time: 12s
-    seeds: {public: [1], secret: 2}
+  - name: adversary
+    nemesis: adversary
+{{- .Fallback "nemesis: [scenarios, partition, kill, pause], seeds: {public: [1], secret: 1}"}}
+    time: 20s
+    rate: 24
+    seeds: {public: [1], secret: 5}
     needs: F1
     requires: F2
     points: {S1: 4, S3: 4, R1: 4}

@@ -76,11 +76,13 @@ tasks:
     requires: F2
     points: {Q1: 2, R1: 2}
 {{- else}}
-  - name: random faults
-    nemesis: scenarios,partition,kill,pause
+  - name: adversary
+    nemesis: adversary,partition,clog,slow,power-loss
+{{- .Fallback "nemesis: [scenarios, partition, kill, pause], seeds: {public: [1], secret: 1}"}}
     nodes: 5
-    time: 12s
-    seeds: {public: [1], secret: 2}
+    time: 20s
+    rate: 20
+    seeds: {public: [1], secret: 5}
     needs: F1
     requires: F2
     points: {Q1: 8, R1: 8}

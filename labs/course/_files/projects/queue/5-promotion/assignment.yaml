@@ -47,10 +47,11 @@ tasks:
     needs: F1
     points: {P1: 2, P3: 2, R1: 2}
 {{- else}}
-  - name: random faults
-    nemesis: scenarios,partition,kill,pause
-    time: 12s
-    seeds: {public: [1], secret: 2}
+  - name: adversary
+    nemesis: adversary
+{{- .Fallback "nemesis: [scenarios, partition, kill, pause], seeds: {public: [1], secret: 1}"}}
+    time: 20s
+    seeds: {public: [1], secret: 5}
     needs: F1
     points: {P1: 4, P3: 4, R1: 4}
 {{- end}}

@@ -52,11 +52,9 @@ tasks:
     points: {S1: 2, S3: 2, S4: 2, S5: 2, S7: 2, R1: 3}
   - name: churn on five nodes
     nemesis: adversary,partition,clog,slow
-{{- .Fallback "nemesis: [scenarios, partition, clog, slow]"}}
+{{- .Fallback "nemesis: [scenarios, partition, clog, slow], seeds: {public: [1], secret: 1}"}}
     nodes: 5
-{{- if .Go}}
-    seeds: {public: [1, 2], secret: 20}
-{{- end}}
+    seeds: {{if .Go}}{public: [1, 4], secret: 20}{{else}}{public: [4], secret: 10}{{end}}
     needs: F1
     requires: [F2]
     points: {S1: 2, S3: 2, S4: 2, S5: 2, S7: 2, R1: 3}

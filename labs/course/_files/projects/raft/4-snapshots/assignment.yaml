@@ -41,11 +41,9 @@ tasks:
     points: {S2: 3, S3: 3, S4: 2, S6: 3, R1: 3}
   - name: churn on five nodes
     nemesis: adversary,power-loss,kill,partition,clog,slow
-{{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow]"}}
+{{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow], seeds: {public: [1], secret: 1}"}}
     nodes: 5
-{{- if .Go}}
-    seeds: {public: [1, 2], secret: 10}
-{{- end}}
+    seeds: {{if .Go}}{public: [1, 4], secret: 10}{{else}}{public: [4], secret: 10}{{end}}
     needs: F1
     requires: [F2]
     points: {S2: 3, S3: 3, S4: 2, S6: 3, R1: 3}
