@@ -38,9 +38,12 @@ func (a *adversary) revisitPast() {
 		return
 	}
 	cut := cmp.Or(a.kind(partition.Name), clog.Name) // the kind of fault that separates nodes
-	a.reelect(cut)
+	large := tolerated(len(a.group)) > 1
+	if large {
+		a.reelect(cut)
+	}
 	for _, round := range []func(string){a.delayVotes, a.orphanRequests} {
-		if tolerated(len(a.group)) == 1 || a.chance(50) { // larger groups get more runs
+		if !large || a.chance(50) { // larger groups get more runs
 			round(cut)
 		}
 	}
@@ -49,6 +52,15 @@ func (a *adversary) revisitPast() {
 // roundTrip returns the time to allow for a message, an fsync and the reply.
 func (a *adversary) roundTrip() time.Duration {
 	return a.duration(10*time.Millisecond, 40*time.Millisecond)
+}
+
+// election returns the longest wait for a step of an election while all requests are held. It is short if the system
+// has no known role such as a leader, because it may have no elections, and would serve nothing until the timeout.
+func (a *adversary) election() time.Duration {
+	if len(a.g.Roles) == 0 {
+		return 2 * time.Second
+	}
+	return a.failover()
 }
 
 // provoke holds the messages to a node until the node campaigns, and returns that fault, which is still active. The
@@ -62,11 +74,12 @@ func (a *adversary) provoke(id nodes.ID) (deaf int) {
 }
 
 // awaitCampaign waits until a node of the next fault that starts or ends is a candidate.
-func (a *adversary) awaitCampaign() { a.wait(cueCandidate + atTarget + " or " + a.failover().String()) }
+func (a *adversary) awaitCampaign() { a.wait(cueCandidate + atTarget + " or " + a.election().String()) }
 
 // reelect lets the leader lead again after a successor has replaced its last entries with fewer ones. The leader then
 // reaches too few nodes for a majority, but old acknowledgements from other nodes seem to complete one. It received
-// some of them in its earlier term, and receives the others now.
+// some of them in its earlier term, and receives the others now. The group must tolerate two failures. In a
+// smaller one, each acknowledged entry is committed, and the old leader's vote would give any node a majority.
 func (a *adversary) reelect(cut string) {
 	size := tolerated(len(a.group))
 	leader, witnesses, minority, rest := a.group[:1], a.group[1:size], a.group[:size], a.group[size:]
@@ -91,7 +104,7 @@ func (a *adversary) reelect(cut string) {
 	a.stop(a.provoke(leader[0]))
 	a.block(cut, between(leader, witnesses))
 	star := a.block(cut, inside(a.g, a.group[1:]))
-	a.wait(upTo(1, cueNewLeader, a.failover()))
+	a.wait(upTo(1, cueNewLeader, a.election()))
 	a.sleep(a.roundTrip()) // after a pre-vote, the cue comes one round trip early
 
 	// The others replace it again, so that its new entries are lost.

@@ -67,14 +67,14 @@ func TestAdversaryRevisitsThePastInSomeLongRuns(t *testing.T) {
 }
 
 func TestAdversaryReelectsALeaderThatLacksAMajorityWithoutOldReplies(t *testing.T) {
-	checked := 0
+	checked := map[int]int{} // by size
 	for seed := range uint64(48) {
-		size := []int{3, 5, 7}[seed%3]
+		size := []int{5, 7}[seed/2%2]
 		g, s := pastOf(t, size, seed, []string{"clog kill", "partition clog kill"}[seed%2], pastEvery)
 		if s == nil {
 			continue
 		}
-		checked++
+		checked[size]++
 		deaf := s[slices.IndexFunc(s, provokes)]
 		leader, campaigns := deaf.Nodes[0], deaf.end()
 		leads := only(s, func(f Fault) bool { return f.At > campaigns })[0].At
@@ -94,15 +94,15 @@ func TestAdversaryReelectsALeaderThatLacksAMajorityWithoutOldReplies(t *testing.
 			})
 		})
 		reached := reachedAt(g, s, leads, leader)
-		if 2*len(reached) > size || size > 3 && 2*len(g.union(reached, witnesses)) <= size {
+		if 2*len(reached) > size || 2*len(g.union(reached, witnesses)) <= size {
 			t.Errorf("seed %d: of %d nodes, the leader reaches %v, and has the witnesses %v", seed, size, reached, witnesses)
 		}
 		if slices.ContainsFunc(s, func(f Fault) bool { return f.Kind == kill.Name && f.At <= leads }) {
 			t.Errorf("seed %d: a node restarts between the two terms", seed)
 		}
 	}
-	if checked < 4 {
-		t.Errorf("only %d schedules reelect a leader", checked)
+	if checked[5] < 2 || checked[7] < 2 {
+		t.Errorf("too few schedules reelect a leader, by size: %v", checked)
 	}
 }
 
@@ -114,8 +114,11 @@ func TestAdversaryCarriesVotesAndRequestsIntoALaterTerm(t *testing.T) {
 			continue
 		}
 		checked++
-		votes := only(s, provokes)[1]
+		votes := only(s, provokes)[0]
 		candidate := votes.Nodes[0]
+		if s[0].Assume == Leader+"="+string(candidate) {
+			t.Errorf("seed %d: the old leader %s campaigns in a group of three", seed, candidate)
+		}
 		first, second := reachedAt(g, s, votes.At, candidate), reachedAt(g, s, votes.end(), candidate)
 		if votes.Kind != clog.Name || len(first) != 3 || len(second) != 1 {
 			t.Errorf("seed %d: under %s, the first campaign reaches %v, and the second %v", seed, votes, first, second)
@@ -131,5 +134,31 @@ func TestAdversaryCarriesVotesAndRequestsIntoALaterTerm(t *testing.T) {
 	}
 	if checked == 0 {
 		t.Error("no schedule delays votes")
+	}
+}
+
+func TestAdversaryWaitsBrieflyForElectionsThatMayNotExist(t *testing.T) {
+	longestWait := func(roles ...string) (longest time.Duration) {
+		g := nine().among(nine().Topology.IDs()[:5])
+		g.Roles = roles
+		for seed := range uint64(24) {
+			s, _ := Adversary(rand.New(rand.NewPCG(seed, 0)), g, []string{"partition", "clog"}, pastEvery, newFake())
+			for _, deaf := range only(s, provokes) {
+				held := blockedAt(s, deaf.At, nodes.Clients, deaf.Nodes[0])[0]
+				for _, m := range only(s.moments(), func(m *moment) bool { return held.At < m.at && m.at <= held.end() }) {
+					for _, text := range m.cues {
+						c, _ := parseCue(text)
+						longest = max(longest, c.timeout)
+					}
+				}
+			}
+		}
+		return longest
+	}
+	if got := longestWait(); got != 2*time.Second {
+		t.Errorf("without a known leader, requests are held during a wait of up to %s, want 2s", got)
+	}
+	if got := longestWait(Leader); got <= 2*time.Second {
+		t.Errorf("with a known leader, an election gets only %s", got)
 	}
 }
