@@ -40,7 +40,7 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p
 		env = slices.Concat(buildEnv, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + home, "TMPDIR=" + home})
 		cell.Lend(root)
 	}
-	command, why, err := b.Make(ctx, root, env, buildRunner(b, cell))
+	command, why, err := b.Make(ctx, root, env, buildRunner(cell))
 	if err != nil || why != "" {
 		return p, why, err
 	}

@@ -31,8 +31,12 @@ func runTrusted(ctx context.Context, folder string, command, env []string) (outp
 	return (*process.Cell)(nil).Run(ctx, folder, command, env)
 }
 
-// runIn runs a command in a cell. The cell gets a copy of lab, because its user may be unable to reach the original.
+// runIn runs a command in a cell, which is nil with --trust. The cell gets a copy of lab, because its user may be unable
+// to reach the original.
 func runIn(ctx context.Context, cell *process.Cell, folder string, command, env []string) (output string, err error) {
+	if cell == nil {
+		return runTrusted(ctx, folder, command, env)
+	}
 	if !isLab(command) {
 		return cell.Run(ctx, folder, command, env)
 	}
@@ -69,15 +73,11 @@ func copyExecutable(path string) error {
 }
 
 // buildRunner returns the function that runs the command of a build. cell is nil with --trust.
-func buildRunner(b *grade.Build, cell *process.Cell) grade.Run {
+func buildRunner(cell *process.Cell) grade.Run {
 	return func(ctx context.Context, folder string, command, env []string) (output string, err error) {
-		if cell == nil {
-			output, err = runTrusted(ctx, folder, command, env)
-		} else {
-			output, err = runIn(ctx, cell, folder, command, env)
-		}
+		output, err = runIn(ctx, cell, folder, command, env)
 		if labCannot(command, err) { // the submission's go.mod can cause that too
-			if err := checkToolchain(ctx, b); err != nil {
+			if err := checkToolchain(ctx, cell, env); err != nil {
 				return "", err
 			}
 		}
@@ -91,18 +91,25 @@ func labCannot(command []string, err error) bool {
 	return isLab(command) && exited && exit.ExitCode() == Cannot
 }
 
-// checkToolchain returns an error if lab build fails even without a submission.
-func checkToolchain(ctx context.Context, b *grade.Build) error {
+// checkToolchain returns an error if lab build fails even without a submission, in the cell and the environment of a build.
+func checkToolchain(ctx context.Context, cell *process.Cell, env []string) error {
 	empty, err := os.MkdirTemp("", "lab-check-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(empty)
-	output, err := runTrusted(ctx, empty, []string{"lab", "build", "-n", "unsafe"}, slices.Concat(buildEnv, envOf(b)))
-	if err != nil {
-		return &statusError{Cannot, fmt.Errorf("cannot build submissions: lab build failed: %v\n%s", err, output)}
+	if cell != nil {
+		home := filepath.Join(empty, ".home") // the build's home is inside the submission
+		if err := errors.Join(cell.Give(empty), cell.Share("", home)); err != nil {
+			return err
+		}
+		env = slices.Concat(env, []string{"HOME=" + home, "TMPDIR=" + home})
 	}
-	return nil
+	output, err := runIn(ctx, cell, empty, []string{"lab", "build", "-n", "unsafe"}, env)
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	return &statusError{Cannot, fmt.Errorf("cannot build submissions: lab build failed: %v\n%s", err, output)}
 }
 
 // envOf returns the environment that the assignment gives a build.

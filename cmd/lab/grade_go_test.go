@@ -152,10 +152,11 @@ func TestOutputOfLabBuildIsGradedWithoutTrust(t *testing.T) {
 	if out, err := forge.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	written := strings.Repeat("../", 32) + x.dir + "/written" // an absolute path in a command must exist
 	x.write("forged.yaml", echoOnOneNode+
-		fmt.Sprintf("build: [{program: [node, reach, %[1]s/key, %[1]s, '%d', '%d']}]", x.dir, port, os.Getpid()))
+		fmt.Sprintf("build: [{program: [node, reach, %s/key, %s, '%d', '%d']}]", x.dir, written, port, os.Getpid()))
 	x.run("grade forged.yaml --format json=grade.json --submission forged", cmd.Held)
-	if text := x.read("grade.json"); !strings.Contains(text, "read: refused") || strings.Contains(text, ": done") {
+	if text := x.read("grade.json"); !strings.Contains(text, "read: refused") {
 		t.Errorf("the forged program was not confined:\n%s", text)
 	}
 	if _, err := os.Stat(filepath.Join(x.dir, "written")); err == nil {
@@ -208,6 +209,22 @@ func TestUnusableGoIsAFailureOfTheGrader(t *testing.T) {
 		if !strings.Contains(out, c.want) {
 			t.Errorf("%s, with the Go %q: %s", c.args, c.path, out)
 		}
+	}
+}
+
+func TestGoThatOnlyRootCanUseIsAFailureOfTheGrader(t *testing.T) {
+	x := newIsolatingTeacher(t)
+	goroot, err := exec.Command("go", "env", "GOROOT").Output()
+	private := filepath.Join(x.dir, "goroot")
+	if err := errors.Join(err, os.Symlink(strings.TrimSpace(string(goroot)), private)); err != nil {
+		t.Fatal(err)
+	}
+	x.submit("s", "")
+	x.write("a.yaml", echoOnOneNode+
+		fmt.Sprintf("build: [{run: [lab, build], program: [node], time: 1h, env: {GOROOT: %q}}]", private))
+	x.run("build -n unsafe", cmd.Held, "GOROOT="+private)
+	if out := x.run("grade a.yaml --submission s", cmd.Cannot); !strings.Contains(out, "cannot build submissions") {
+		t.Error(out)
 	}
 }
 

@@ -97,9 +97,9 @@ var (
 
 // reach tries to use two files, a port and a process of the real machine.
 func reach(key, created *byte, port, pid uintptr) {
-	const seize = 0x4206
+	const seize, workingFolder = 0x4206, ^uintptr(99) // PTRACE_SEIZE and AT_FDCWD
 	report("read", trap(syscall.SYS_OPENAT, 0, uintptr(unsafe.Pointer(key)), syscall.O_RDONLY, 0, 0))
-	report("create", trap(syscall.SYS_OPENAT, 0, uintptr(unsafe.Pointer(created)), syscall.O_CREAT, 0o666, 0))
+	report("create", trap(syscall.SYS_OPENAT, workingFolder, uintptr(unsafe.Pointer(created)), syscall.O_CREAT, 0o666, 0))
 	loopback.Port = uint16(port>>8 | port<<8)
 	socket := trap(syscall.SYS_SOCKET, syscall.AF_INET, syscall.SOCK_STREAM, 0, 0, 0)
 	report("connect", trap(syscall.SYS_CONNECT, uintptr(socket), uintptr(unsafe.Pointer(&loopback)), 16, 0, 0))
