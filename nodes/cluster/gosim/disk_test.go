@@ -251,6 +251,13 @@ func TestDiskReturnsENOSPCAtSizeLimit(t *testing.T) {
 	d.expect("a", "create b x*100000 -> ok")
 }
 
+func TestIdleFileRefusesWritesAfterAnotherFillsTheDisk(t *testing.T) {
+	d := newDiskTest(t, 1, "", Mount{Target: "/big", Content: make([]byte, 1<<30-16<<20)})
+	d.boot("open idle a; write idle x; open f b; fill f; pwrite idle 4096 x")
+	d.runFor(time.Second)
+	d.expect("a", "pwrite idle 4096 x -> no space left on device")
+}
+
 func TestEachCorruptionChangesOnlyDataThatTheProgramWrote(t *testing.T) {
 	for _, form := range []nodes.DamageForm{nodes.BitFlip, nodes.Torn, nodes.Truncate, nodes.Misdirect, nodes.Rollback} {
 		d := newDiskTest(t, 1, "", Mount{Target: "/config", Content: []byte("settings")})

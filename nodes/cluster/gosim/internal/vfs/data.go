@@ -58,8 +58,11 @@ func (n *inode) write(data []byte, offset int64, source *window) {
 			w.storeUnlessCopied(data, offset)
 		}
 	}
-	before := n.data.size
+	before, hadRoom := n.data.size, !n.fs.nearlyFull()
 	_, _ = n.data.WriteAt(data, offset) // it cannot fail
+	if hadRoom && n.fs.nearlyFull() {
+		n.fs.machine.Refresh() // no file has Room any more
+	}
 	for _, w := range n.windows {
 		if w.resized(before); w != source && w.shared {
 			w.store(data, offset)

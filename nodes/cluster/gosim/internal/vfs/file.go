@@ -122,6 +122,9 @@ func (f *file) position(offset int64) int64 {
 // margin is an amount of space that the writes of one turn cannot exhaust, in bytes.
 const margin = 4 * abi.OutboxSize
 
+// nearlyFull reports whether the writes of one turn could exhaust the disk.
+func (fs *FS) nearlyFull() bool { return fs.pages > maxPages-margin/pageSize }
+
 // Room implements kernel.Buffered. It lets the program write without waiting for a result only if the writes cannot
 // fail, and no memory mapping could reveal that they are applied late.
 func (f *file) Room() (bytes int, seekable bool) {
@@ -129,7 +132,7 @@ func (f *file) Room() (bytes int, seekable bool) {
 	switch {
 	case !n.hasData() || !f.writable() || f.has(unix.O_DSYNC) || n.seals != 0:
 	case len(n.windows) > 0 || f.task.storesToFiles():
-	case fs.faults != Faults{} || fs.pages > maxPages-margin/pageSize:
+	case fs.faults != Faults{} || fs.nearlyFull():
 	case f.position(atOffset) > maxFileSize-margin:
 	default:
 		return abi.OutboxSize, true
