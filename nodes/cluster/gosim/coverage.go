@@ -74,7 +74,7 @@ func (c *covered) read(p *kernel.Process) {
 }
 
 // list returns the instrumented packages that a process has initialized. address points to a []rtcov.CovMetaBlob in the
-// process's memory.
+// process's memory. A package that is invalid or repeated is nil.
 func (c *covered) list(p *kernel.Process, address uint64) (packages []*coveredPackage) {
 	const sliceSize, entrySize, lengthAt, hashAt, hashSize = 16, 64, 8, 12, 16
 	le := binary.LittleEndian
@@ -86,6 +86,7 @@ func (c *covered) list(p *kernel.Process, address uint64) (packages []*coveredPa
 		c.packages = map[string]*coveredPackage{}
 	}
 	entries := readMemory(p, le.Uint64(slice), le.Uint64(slice[lengthAt:])*entrySize)
+	listed := map[string]bool{}
 	for ; len(entries) > 0; entries = entries[entrySize:] {
 		hash, size := string(entries[hashAt:hashAt+hashSize]), le.Uint32(entries[lengthAt:])
 		pkg, known := c.packages[hash]
@@ -93,6 +94,10 @@ func (c *covered) list(p *kernel.Process, address uint64) (packages []*coveredPa
 			pkg = decodePackage(hash, readMemory(p, le.Uint64(entries), uint64(size)))
 			c.packages[hash], c.decoded = pkg, c.decoded+int(size)+entrySize
 		}
+		if listed[hash] { // read would allocate its blocks again
+			pkg = nil
+		}
+		listed[hash] = true
 		packages = append(packages, pkg)
 	}
 	return packages

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -45,6 +46,20 @@ func TestCoverageAddsUpOverProcessesAndGoToolCoverReadsIt(t *testing.T) {
 	}
 	if !regexp.MustCompile(total + ` .* faultlab/.*/search\n`).Match(table.Bytes()) {
 		t.Errorf("the table lacks the package:\n%s", &table)
+	}
+}
+
+func TestRepeatedCoveragePackageIsListedOnce(t *testing.T) {
+	c := start(t, 1, Service{ID: "a", Program: program(t, "search", "stop", "exit")})
+	c.runFor(time.Second)
+	p, le := c.services["a"].process, binary.LittleEndian
+	// The counters make room for a list that has the program's first package twice.
+	const entrySize = 64
+	at := p.Real.Shared.Counters
+	entry := readMemory(p, le.Uint64(readMemory(p, p.Real.Shared.CoverageMeta, 8)), entrySize)
+	c.must(p.Real.Write(at, slices.Concat(le.AppendUint64(le.AppendUint64(nil, at+16), 2), entry, entry)))
+	if got := new(covered).list(p, at); len(got) != 2 || got[0] == nil || got[1] != nil {
+		t.Errorf("got %v", got)
 	}
 }
 
