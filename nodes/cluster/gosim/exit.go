@@ -2,11 +2,13 @@ package gosim
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/host"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/internal/postmortem"
 )
@@ -72,6 +74,10 @@ func describeExit(p Program, e kernel.Exit) Exit {
 		return describeOrdinaryExit(e)
 	}
 	exit := Exit{Status: e.Status, Crashed: e.Cause != kernel.Exited && e.Cause != kernel.Signaled}
+	if vanished, is := errors.AsType[*host.Vanished](e.Err); is {
+		exit.Why, exit.Stack = vanished.Error(), vanished.Output
+		return exit
+	}
 	if e.Cause == kernel.Exhausted {
 		e.Output = busyGoroutine(e.Output)
 	}

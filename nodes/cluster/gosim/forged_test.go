@@ -51,7 +51,11 @@ func TestForgedProgramReachesNothingReal(t *testing.T) {
 	port, pid := fmt.Sprint(listener.Addr().(*net.TCPAddr).Port), fmt.Sprint(bystander.Process.Pid)
 	p := forged(t, "reach", key, created, port, pid)
 
-	confined := crashOf(t, p).What
+	broken := crashOf(t, p)
+	if !strings.HasSuffix(broken.What, `status 3, after it printed "read: refused"`) {
+		t.Errorf("the reason is %q", broken.What)
+	}
+	confined := broken.Stack
 	if _, err := os.Stat(created); err == nil {
 		t.Error("the program created a real file")
 	}

@@ -39,11 +39,11 @@ func TestNodeMayWorkWithinItsAllowanceForAnyTime(t *testing.T) {
 	c.observed.must(c.request(50))
 }
 
-func TestComputationBetweenSchedulingPointsIsLimitedByCPUTime(t *testing.T) {
+func TestLimitOfCPUTimeGivesAnErrorAndNoVerdict(t *testing.T) {
 	c := startNode(t, "hashes")
 	c.core.SpinLimit = 500 * time.Millisecond
-	broken, ok := errors.AsType[*nodes.Broken](c.request(1))
-	if !ok || !broken.RuntimeLimit || !strings.Contains(broken.What, "the limit of CPU time") {
-		t.Errorf("got %v", broken)
+	err := c.request(1)
+	if err == nil || errors.As(err, new(*nodes.Broken)) || !strings.Contains(err.Error(), "the limit of CPU time") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -47,6 +47,21 @@ func (s *Spinning) Error() string {
 	return "no allocation, lock or system call in " + s.Limit.String() + " of CPU time"
 }
 
+// A Vanished is the error for a process that ended itself without telling lab.
+type Vanished struct {
+	How    string // a clause such as "the real process ended with status 3"
+	Output string // what it wrote to its real standard error
+}
+
+// Error returns one line, which quotes the start of the output.
+func (v *Vanished) Error() string {
+	first, _, _ := strings.Cut(strings.TrimSpace(v.Output), "\n")
+	if first == "" {
+		return v.How
+	}
+	return fmt.Sprintf("%s, after it printed %.200q", v.How, first)
+}
+
 // A Limit is the error for a limit of the simulator that a program has reached. It is a clause such as "it made too many
 // mappings".
 type Limit string

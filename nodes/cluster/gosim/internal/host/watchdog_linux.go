@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -129,11 +128,10 @@ func (p *Process) vanished(status unix.WaitStatus) error {
 	if status.Signaled() {
 		text = "the real process ended by the signal " + unix.SignalName(status.Signal())
 	}
-	text = strings.TrimSpace(text + "\n" + p.output(maxOutput))
 	if status.Signaled() && status.Signal() == unix.SIGKILL {
 		return errors.New(text)
 	}
-	return Limit(text)
+	return &Vanished{How: text, Output: p.output(maxOutput)}
 }
 
 // quit makes a process print its stacks and exit.

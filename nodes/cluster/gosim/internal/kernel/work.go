@@ -2,6 +2,7 @@ package kernel
 
 import (
 	"cmp"
+	"errors"
 	"time"
 
 	"faultlab/nodes/cluster/gosim/internal/host"
@@ -11,7 +12,8 @@ import (
 // time then passes, but at a high cost in real time.
 //
 // Work is the virtual time in which a program is not idle, plus a charge for the bytes that lab transfers for it. Work
-// depends only on the seed. It omits computation between scheduling points, so real CPU time has a limit too.
+// depends only on the seed. It omits computation between scheduling points, so real CPU time has a limit too. That
+// limit depends on the real machine, so it ends the run with an error, and gives no verdict.
 
 const (
 	workShare    = 10                     // a program may work for one in so many virtual seconds
@@ -33,8 +35,8 @@ type workBudget struct {
 // Charge adds the cost of something that lab does for a program to the work of the machine.
 func (m *Machine) Charge(cost time.Duration) { m.work.work += cost }
 
-// countWork records that the process has been busy for some virtual time. It ends the process with a [Limit] if the
-// machine has exceeded its budget. It must not be called from a handler.
+// countWork records that the process has been busy for some virtual time. It ends the process if the machine has
+// exceeded its budget. It must not be called from a handler.
 func (p *Process) countWork(busy time.Duration) {
 	b, t := &p.Machine.work, &p.turn
 	if p.Program.Preemption.Starved { // the runtime spends short delays within its turn, where they look like work
@@ -46,15 +48,12 @@ func (p *Process) countWork(busy time.Duration) {
 	b.cpu = max(b.cpu-cpuPerWork*added, 0) + cpu - t.cpu
 	b.allowance, t.cpu = allowance, cpu
 
-	var reached Limit
 	switch {
 	case b.work > workReserve:
-		reached = "it reached the limit of simulated work, as in a loop that never blocks"
+		const reached = Limit("it reached the limit of simulated work, as in a loop that never blocks")
+		stacks, _ := p.Real.Goroutines() // they only add the location
+		p.end(Exit{Cause: Exhausted, Status: 128 + sigKill, Err: reached, Output: stacks})
 	case b.cpu > spinsInReserve*cmp.Or(p.Machine.Core.SpinLimit, host.DefaultSpinLimit):
-		reached = "it reached the limit of CPU time, as in a long computation that repeats"
-	default:
-		return
+		p.Fail(errors.New("it reached the limit of CPU time, as in a long computation that repeats"))
 	}
-	stacks, _ := p.Real.Goroutines() // they only add the location
-	p.end(Exit{Cause: Exhausted, Status: 128 + sigKill, Err: reached, Output: stacks})
 }
