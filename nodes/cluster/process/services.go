@@ -43,19 +43,15 @@ func (c *Cluster) serviceNames() (names []string) {
 }
 
 // parseLine parses a line from a node to the service. An unknown request is rejected with the protocol's error.
+// As in the simulator, the sender is the node that wrote the line, even if src names another node.
 func (s *service) parseLine(k *child, e wire.Envelope) (func(), error) {
 	msg, err := e.Message()
 	if err != nil {
 		return nil, odd(fmt.Sprintf("sent an invalid request to %s", s.id), `a body with a "type" and an integer "msg_id"`)
 	}
 	body, err := s.c.codec.Decode(e.Body)
-	from, n := e.Src, msg.ID
-	if s.c.index[from] == nil {
-		from = k.m.id
-	}
 	return func() {
-		m := s.c.index[from]
-		id, life := nodes.Request(from, n), m.life
+		id, life := nodes.Request(k.m.id, msg.ID), k.m.life
 		traced := k.traceSend(s.id, wire.RawBody(e.Body))
 		s.c.Post(s.c.Now()+serviceLatency+s.c.network.latency(), func() {
 			traced.receive("")
