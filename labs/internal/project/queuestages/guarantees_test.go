@@ -261,6 +261,20 @@ func TestPromotionGuaranteesJudgeSmallHistories(t *testing.T) {
 			}
 		}
 	}
+	// cutClient is like cut, but also cuts the link from a client to a node. Half of the node's requests come
+	// from c2, and only those requests fail.
+	cutClient := func(node, client string) func(*script) {
+		return func(s *script) {
+			first := len(s.Ops)
+			cut("")(s)
+			s.Windows[0].Cuts = []history.Link{{From: client, To: node}}
+			for i := first; i < len(s.Ops); i += 2 {
+				if op := &s.Ops[i]; op.Node == node {
+					op.Client, op.Out, op.Outcome = "c2", nil, history.Unknown
+				}
+			}
+		}
+	}
 	judge(t, 5, start, []scenario{
 		{"Q1", "epoch 2 reuses a position of the tail", "", func(s *script) { s.ack("n4", 41, 19) }},
 		{"Q1", "epoch 2 replaces an inherited record", "position 18", func(s *script) { s.ack("n4", 41, 18) }},
@@ -286,6 +300,10 @@ func TestPromotionGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"A2", "the promoted region does not serve", "were served", cut("n4")},
 		{"A2", "the old home stops serving", "were served", cut("n1")},
 		{"A2", "the mirror cannot be read", "reads of a mirror", cut("n5")},
+		{"A2", "a sender is cut off", "", cutClient("n4", "c2")},
+		{"A2", "a reader is cut off", "", cutClient("n5", "c2")},
+		{"A2", "another sender is cut off", "were served", cutClient("n4", "c3")},
+		{"A2", "another reader is cut off", "reads of a mirror", cutClient("n5", "c3")},
 		{"A2", "reads of the mirror are refused", "reads of a mirror", func(s *script) {
 			cut("n5")(s)
 			for i := range s.Ops {
