@@ -23,6 +23,8 @@ func historyOf(items ...any) *history.History {
 		case history.Window:
 			v.Start, v.End, v.Took = h.End, h.End, true
 			h.Windows, h.Healed = append(h.Windows, v), h.End
+		case history.Stall:
+			h.Stalls = append(h.Stalls, history.Stall{Start: h.End, End: h.End})
 		case history.DiskSize:
 			v.At = h.End
 			h.Disks = append(h.Disks, v)
@@ -89,6 +91,7 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 	commit := []any{leader.ending(2, 2), follower.ending(2, 2), leader.ending(2, 2).committed(2, 2)}
 	waits := appended(7, 1)
 	waits.Return = 2 * time.Second
+	copied := then(commit, waits, leader.ending(3, 2).committed(2, 2), follower.ending(3, 2))
 
 	guarantees := Project().Stages[3].Guarantees
 	for _, c := range []struct {
@@ -135,7 +138,14 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"S7", "minority", fail, []any{leader.ending(2, 2), follower.ending(2, 1), leader.committed(2, 2)}},
 		{"S7", "late copy", fail, []any{leader.ending(2, 2), leader.committed(2, 2), follower.ending(2, 2)}},
 		{"S7", "copy in a later term", fail, []any{leader.ending(2, 2), voter.ending(2, 2), leader.committed(2, 2)}},
-		{"S7", "reported append", pass, then(commit, waits, leader.ending(3, 2), follower.ending(3, 2), nil)},
+		{"S7", "reported append", pass, then(copied, leader.ending(3, 2).committed(3, 2))},
+		{"S7", "only a follower reports the commit", pass, then(copied, follower.ending(3, 2).committed(3, 2))},
+		{"S7", "frozen commit index", fail, then(copied, leader.ending(4, 2).committed(2, 2))},
+		{"S7", "late commit", fail, then(copied, nil, leader.ending(3, 2).committed(3, 2))},
+		{"S7", "crash before the report of the commit", pass, then(copied, history.Window{Kind: "kill"})},
+		{"S7", "stall before the report of the commit", pass, then(copied, history.Stall{})},
+		{"S7", "frozen long before a fault", fail, then(copied, nil, history.Window{Kind: "kill"})},
+		{"S7", "frozen after a fault", fail, then([]any{history.Window{Kind: "kill"}}, then(copied, nil)...)},
 		{"S7", "silence", fail, then(commit, waits, nil, nil, nil)},
 		{"S7", "silent followers", fail, then(commit, waits, leader.ending(3, 2), follower.ending(2, 2), nil)},
 		{"S7", "silent leader", fail, then(commit, waits, follower.ending(3, 2), voter.ending(3, 2), nil)},

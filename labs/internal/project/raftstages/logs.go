@@ -73,7 +73,8 @@ func commitRule() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S7", Name: "commit-rule",
 		Statement: "A leader advances its commit index only to an entry of its own term that a majority has already " +
-			"reported in that term. An append succeeds only if a leader and a majority report a new entry.",
+			"reported in that term. An append succeeds only if a leader and a majority report a new entry. " +
+			"While no fault is active, some node also reports a higher commit index for the append.",
 		Checker: checker.Func(func(h *history.History) history.Result {
 			ends := map[int]map[string]int{} // by term and node, the highest index so far of an entry of that term
 			commits := 0
@@ -111,6 +112,10 @@ func commitRule() labs.Guarantee {
 				return history.Refuted([]int{op.Index}, "%s acknowledged an append at %s, but no majority that includes "+
 					"a leader reported a new entry for it", op.Node, judging.Seconds(op.Return))
 			}
+			if op := uncommittedAppend(h); op != nil {
+				return history.Refuted([]int{op.Index}, "%s acknowledged an append at %s, but no node reported "+
+					"a higher commit index for it", op.Node, judging.Seconds(op.Return))
+			}
 			return history.Passed("every commit was of a replicated entry of the leader's term")
 		}),
 	}
@@ -131,6 +136,31 @@ func unreportedAppend(h *history.History) *history.Op {
 		}
 	}
 	return nil
+}
+
+// uncommittedAppend returns the first acknowledged append during which no reported commit index advanced, or nil. Without
+// this check, a node could avoid the commit rule by no longer reporting its commits.
+//
+// It skips an append near a fault or a stall, because a correct node may crash or pause between its reply and its report.
+func uncommittedAppend(h *history.History) *history.Op {
+	commits := slices.DeleteFunc(changes(h), func(c change) bool { return c.body.CommitIndex <= c.old.CommitIndex })
+	for _, op := range settled(h) {
+		for len(commits) > 0 && commits[0].at < op.Call {
+			commits = commits[1:]
+		}
+		deadline := op.Return + reportDelay
+		reported := len(commits) > 0 && commits[0].at <= deadline
+		if _, appends := op.In.(ListAppend); appends && !reported && !disturbed(h, op.Call, deadline) {
+			return op
+		}
+	}
+	return nil
+}
+
+// disturbed reports whether a fault or a stall overlaps the time from..to.
+func disturbed(h *history.History, from, to time.Duration) bool {
+	return slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Start <= to && from <= w.End }) ||
+		slices.ContainsFunc(h.Stalls, func(s history.Stall) bool { return s.Start <= to && from <= s.End })
 }
 
 // replicatedBy reports whether the changes up to the deadline come from a majority that includes a leader.

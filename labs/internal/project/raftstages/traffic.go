@@ -2,6 +2,7 @@ package raftstages
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -47,6 +48,13 @@ func trafficOf(h *history.History) (t Traffic, ok bool) {
 type meter struct {
 	traffic Traffic
 	members map[nodes.ID]*metered
+	senders map[message]nodes.ID // the real sender of each message whose src names another node
+}
+
+// A message identifies a line between two nodes by the fields that its sender wrote.
+type message struct {
+	src, dest nodes.ID
+	body      string
 }
 
 // metered is the meter's record of one node.
@@ -59,7 +67,7 @@ type metered struct {
 
 // newMeter is the labs.Lab.Tap of all stages.
 func newMeter(t nodes.Topology) (nodes.Tap, func() any) {
-	m := &meter{members: map[nodes.ID]*metered{}}
+	m := &meter{members: map[nodes.ID]*metered{}, senders: map[message]nodes.ID{}}
 	for _, id := range t.IDs() {
 		m.members[id] = &metered{heard: map[nodes.ID]bool{}, values: map[int]bool{}}
 	}
@@ -78,6 +86,9 @@ func (m *meter) sent(from nodes.ID, line []byte) {
 	if m.members[e.Dest] != nil && e.Dest != from {
 		m.traffic.Messages++
 		m.traffic.Payload += max(0, len(line)-headerBytes)
+	}
+	if m.members[e.Dest] != nil && m.members[e.Src] != nil && e.Src != from {
+		m.senders[message{e.Src, e.Dest, string(e.Body)}] = from
 	}
 	var report struct {
 		Type string
@@ -100,8 +111,10 @@ func (m *meter) sent(from nodes.ID, line []byte) {
 func (m *meter) received(to nodes.ID, line []byte) {
 	n := m.members[to]
 	if n.state.Vote == string(to) && n.state.Leader == "" {
-		if e, _ := wire.ReadEnvelope(line); m.members[e.Src] != nil && e.Src != to {
-			n.heard[e.Src] = true
+		e, _ := wire.ReadEnvelope(line)
+		from := cmp.Or(m.senders[message{e.Src, to, string(e.Body)}], e.Src)
+		if m.members[from] != nil && from != to {
+			n.heard[from] = true
 		}
 	}
 	for {

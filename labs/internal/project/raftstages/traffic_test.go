@@ -61,6 +61,32 @@ func TestMeterMeasuresMessagesElectionsAndValues(t *testing.T) {
 	}
 }
 
+func TestACandidateHearsTheRealSenderOfAMessage(t *testing.T) {
+	type vote struct{ sender, src nodes.ID }
+	for name, c := range map[string]struct {
+		votes []vote
+		want  int
+	}{
+		"two voters":            {[]vote{{"n2", "n2"}, {"n3", "n3"}}, 2},
+		"sent by the candidate": {[]vote{{"n1", "n2"}, {"n1", "n3"}}, 0},
+		"one voter, two names":  {[]vote{{"n2", "n2"}, {"n2", "n3"}}, 1},
+		"relayed":               {[]vote{{"n2", "n3"}, {"n3", "n3"}}, 2},
+	} {
+		tap, summary := newMeter(nodes.Topology{Members: []nodes.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}})
+		const state = `{"src":"n1","dest":"monitor","body":{"type":"state","term":1,"vote":"n1","leader":%q}}`
+		tap("n1", true, fmt.Appendf(nil, state, ""))
+		for i, v := range c.votes {
+			fields := fmt.Sprintf(`"src":%q,"dest":"n1","body":{"type":"raft_voted","msg_id":%d}`, v.src, i)
+			tap(v.sender, true, fmt.Appendf(nil, `{%s}`, fields))
+			tap("n1", false, fmt.Appendf(nil, `{"id":%d,%s}`, i, fields))
+		}
+		tap("n1", true, fmt.Appendf(nil, state, "n1"))
+		if got := summary().(Traffic).Elections[0].Heard; got != c.want {
+			t.Errorf("%s: n1 heard %d nodes, want %d", name, got, c.want)
+		}
+	}
+}
+
 // emitted is an environment that only records events.
 type emitted struct {
 	nodes.Env
