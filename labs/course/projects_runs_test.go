@@ -52,7 +52,7 @@ func (r taskRun) score(t *testing.T, g *grade.Grader, p grade.Program, ids []str
 	a.Tasks, a.Clean = []grade.Task{task}, nil
 	single.Assignment = &a
 	single.Draw = func(run *labs.Run, _ string) string {
-		crashed = !slices.ContainsFunc(ids, run.Broke)
+		crashed = !slices.ContainsFunc(run.Judged, func(j labs.Judged) bool { return j.Failed() && slices.Contains(ids, j.ID) })
 		return ""
 	}
 	got, err := single.Grade(t.Context(), p)
