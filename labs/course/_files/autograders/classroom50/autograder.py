@@ -1,10 +1,11 @@
-"""Grades a submission in Classroom 50. Put this file and assignment.yaml (with the plans beside it, if there are any) into
-CLASSROOM/autograders/ASSIGNMENT/ of your classroom50 repository, and give the assignment this runtime:
+"""Grades a submission in Classroom 50. Put this file and all files of a handout folder, such as go/3-broadcast, into
+CLASSROOM/autograders/ASSIGNMENT/ of your classroom50 repository. lab takes the assignment, its plans and its kit from
+there, and not from the student's repository. Give the assignment this runtime; lab build needs Go 1.26 or 1.27:
 
     {"runs-on": "ubuntu-latest", "python": "3.14", "go": "1.26"}
 
 Set LAB to the URL of a Linux lab binary, optionally gzipped, such as a release asset of a public repository. The
-binary is too large for an assignment's bundle.
+binary is too large for an assignment's bundle. Its version must match lab-version in assignment.yaml.
 
 Anyone who finds the URL of the autograder's folder can read it. This script therefore has no key, and runs only the
 public seeds. For the final grades, run lab grade --all with your key.

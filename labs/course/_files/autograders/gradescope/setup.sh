@@ -1,19 +1,24 @@
 #!/usr/bin/env bash
 # Gradescope runs this once, when it builds the image in which submissions are graded.
 set -euo pipefail
-go=1.26.8 # 1.24 or later
+go=1.26.8 # lab build needs 1.26 or 1.27
 here=$(cd "$(dirname "$0")" && pwd)
+mentions() { grep -Eq "$1" "$here/assignment/assignment.yaml"; }
 
-if grep -q 'when: go.mod' "$here/assignment/assignment.yaml"; then
-	apt-get install -y --no-install-recommends ca-certificates curl python3
+if mentions 'go\.mod|\.go\b|lab,? build\b'; then
+	apt-get install -y --no-install-recommends ca-certificates curl
 	curl -fsSL "https://go.dev/dl/go$go.linux-$(dpkg --print-architecture).tar.gz" | tar -xz -C /usr/local
 	export PATH=$PATH:/usr/local/go/bin
 fi
-if grep -q 'when: Main.java' "$here/assignment/assignment.yaml"; then
+if mentions python3; then
+	apt-get install -y --no-install-recommends python3
+fi
+if mentions javac; then
 	apt-get install -y --no-install-recommends default-jdk-headless
 fi
-if grep -q 'when: Cargo.toml' "$here/assignment/assignment.yaml"; then
+if mentions 'cargo|rustc'; then
 	apt-get install -y --no-install-recommends cargo
 fi
 chmod +x "$here/lab"
-"$here/lab" grade "$here/assignment/assignment.yaml" --warm # compiles Go's standard library once for all submissions
+# This compiles Go's standard library once for all submissions. It fails if the assignment requires another version of lab.
+"$here/lab" grade "$here/assignment/assignment.yaml" --warm
