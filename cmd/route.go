@@ -3,9 +3,12 @@ package cmd
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -34,6 +37,12 @@ type linuxNeeds struct {
 	goFlags []string // of go list, to find the modules of the Go packages
 	// confirm asks for consent to the programs of a received run folder. It is nil if the command asks no question.
 	confirm func() error
+
+	tools    []string               // see [docker.Workspace.Tools]
+	optional bool                   // without a container, the command runs on this system
+	sandbox  bool                   // the command isolates programs; see route_sandbox.go
+	outputs  []string               // with sandbox, the files and folders that the command writes
+	key      func() ([]byte, error) // returns the key of secret seeds, if that replaces --key; may be nil
 }
 
 // A router finds the needs of one command.
@@ -51,7 +60,7 @@ func (a *app) routeToLinux(root *cobra.Command, line []string) {
 	inspectors := map[string]func(*router, context.Context, []string){
 		"run": (*router).inspectRun, "test": (*router).inspectTest, "regress": (*router).inspectRegressions,
 		"replay": (*router).inspectSavedRun, "shrink": (*router).inspectSavedRun, "explain": (*router).inspectSavedRun,
-		"go test": (*router).inspectGoTest,
+		"go test": (*router).inspectGoTest, "grade": (*router).inspectGrade,
 	}
 	for name, inspect := range inspectors {
 		c, _, _ := root.Find(strings.Fields(name))
@@ -62,19 +71,29 @@ func (a *app) routeToLinux(root *cobra.Command, line []string) {
 				return err
 			}
 			r := &router{app: a, flags: c.Flags(), always: always}
-			r.hostAccess = r.value(hostAccessFlag) == "true"
+			r.hostAccess = r.isSet(hostAccessFlag)
 			if routes {
 				inspect(r, c.Context(), args)
 			}
-			if r.needs == nil {
-				return direct(c, args)
-			}
-			if dir, err := filepath.Abs(r.value("store")); err == nil { // the default may be a link
-				r.needs.folders = append(r.needs.folders, dir)
-			}
-			return a.runInContainer(c.Context(), line, r.needs, r.value("quiet") == "true")
+			return r.dispatch(c.Context(), line, func() error { return direct(c, args) })
 		}
 	}
+}
+
+// dispatch runs an inspected command line in a container, or calls direct to run it on this system.
+func (r *router) dispatch(ctx context.Context, line []string, direct func() error) error {
+	if r.needs == nil {
+		return direct()
+	}
+	if dir, err := filepath.Abs(r.value("store")); err == nil { // the default may be a link
+		r.needs.folders = append(r.needs.folders, dir)
+	}
+	err := r.runInContainer(ctx, line, r.needs, r.isSet("quiet"))
+	if cannot, ok := errors.AsType[*docker.Cannot](err); ok && r.needs.optional && !r.always {
+		fmt.Fprintf(r.err, "lab: warning: this command runs without its Linux container, because %s\n", cannot)
+		return direct()
+	}
+	return err
 }
 
 // routesToLinux reports whether the commands that need Linux run in a container, and whether the user has forced that.
@@ -93,6 +112,8 @@ func (r *router) value(name string) string {
 	}
 	return ""
 }
+
+func (r *router) isSet(flag string) bool { return r.value(flag) == "true" }
 
 // add records that the command needs Linux, and these things.
 func (r *router) add(n compose.Needs) {
@@ -133,6 +154,10 @@ func (r *router) addProgram(bin, on string) {
 	}
 	if bin == "" {
 		r.add(compose.Needs{})
+		return
+	}
+	if name := filepath.Base(bin); slices.Contains([]string{"python", "python3", "java"}, name) && !isRegularFile(bin) {
+		r.add(compose.Needs{Programs: []string{name}}) // the image has it, even if this machine does not
 		return
 	}
 	path, _ = filepath.Abs(path)

@@ -1,10 +1,12 @@
 package cmd
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -34,6 +36,8 @@ type caller struct {
 	// OneStream is true if standard output and standard error are one file. Two streams of the engine would not keep the
 	// order of the lines.
 	OneStream bool
+	Key       bool         // standard input has the key of secret seeds
+	Sandbox   *sandboxHost // nil unless the command isolates programs
 }
 
 // adoptCaller makes a lab in a container act for the lab that has started the container. Elsewhere it does nothing.
@@ -54,6 +58,21 @@ func (a *app) adoptCaller() error {
 	if c.OneStream {
 		a.err = a.out
 	}
+	if c.Key {
+		key, err := io.ReadAll(os.Stdin)
+		if err == nil {
+			err = os.Setenv(gradeKeyEnv, string(key))
+		}
+		if err != nil {
+			return fmt.Errorf("receive the key: %w", err)
+		}
+	}
+	if c.Sandbox != nil {
+		if err := c.Sandbox.open(); err != nil {
+			return err
+		}
+		a.closers = append(a.closers, c.Sandbox)
+	}
 	return errors.Join(os.Unsetenv(callerEnv), os.Setenv("PATH", containerGoRoot+"/bin:"+os.Getenv("PATH")))
 }
 
@@ -72,7 +91,7 @@ func (a *app) runInContainer(ctx context.Context, line []string, needs *linuxNee
 	progress := &startProgress{bar: a.bar(quiet)}
 	done := sync.OnceFunc(progress.begin("starting a Linux container"))
 	defer done()
-	w := docker.Workspace{Programs: needs.Programs, Progress: func(step string) {
+	w := docker.Workspace{Programs: needs.Programs, Tools: needs.tools, Progress: func(step string) {
 		if progress.step(step); step == "" {
 			done()
 		}
@@ -83,6 +102,11 @@ func (a *app) runInContainer(ctx context.Context, line []string, needs *linuxNee
 	}
 	status := 0
 	err := a.furnish(ctx, &w, line, needs)
+	if err == nil && needs.key != nil {
+		var key []byte
+		key, err = needs.key()
+		command.Args, command.Stdin = withoutKeyFlag(command.Args), bytes.NewReader(key)
+	}
 	if err == nil {
 		status, err = w.RunLab(ctx, command, needs.Engine)
 	}
@@ -100,6 +124,19 @@ func (a *app) runInContainer(ctx context.Context, line []string, needs *linuxNee
 	return silentExit{status}
 }
 
+// withoutKeyFlag returns a command line without --key and its value.
+func withoutKeyFlag(line []string) (rest []string) {
+	for i := 0; i < len(line); i++ {
+		switch {
+		case line[i] == "--key":
+			i++
+		case !strings.HasPrefix(line[i], "--key="):
+			rest = append(rest, line[i])
+		}
+	}
+	return rest
+}
+
 // furnish gives a workspace the folders, the Go toolchain and the environment of a command.
 func (a *app) furnish(ctx context.Context, w *docker.Workspace, line []string, needs *linuxNeeds) error {
 	engine, err := docker.FindInstallation(ctx)
@@ -112,17 +149,14 @@ func (a *app) furnish(ctx context.Context, w *docker.Workspace, line []string, n
 	for _, path := range slices.Concat([]string{w.Dir}, needs.folders, namedFolders(w.Dir, line)) {
 		w.Folders = append(w.Folders, docker.Folder{Path: path, Writable: true})
 	}
-	for _, path := range append(repositoryOf(w.Dir), needs.Paths...) {
+	read := needs.Paths
+	if !needs.sandbox {
+		read = append(repositoryOf(w.Dir), read...)
+	}
+	for _, path := range read {
 		w.Folders = append(w.Folders, docker.Folder{Path: path})
 	}
-	self, err := json.Marshal(caller{
-		Name: a.name, Version: versionID(), Screen: a.screen, Progress: a.progress, Agreed: needs.confirm != nil,
-		OneStream: isOneStream(os.Stdout, os.Stderr),
-	})
-	if err != nil {
-		return err
-	}
-	w.Env = map[string]string{callerEnv: string(self), docker.ContainerEnv: "never"}
+	w.Env = map[string]string{docker.ContainerEnv: "never", gradeKeyEnv: ""}
 	if cache, err := os.UserCacheDir(); err == nil { // without it, the container works as a machine without a cache does
 		w.Env["XDG_CACHE_HOME"] = containerCache
 		for _, name := range []string{"lab", "faultlab"} {
@@ -131,7 +165,22 @@ func (a *app) furnish(ctx context.Context, w *docker.Workspace, line []string, n
 			w.Folders = append(w.Folders, docker.Folder{Path: path, Target: containerCache + "/" + name, Writable: true})
 		}
 	}
-	return provideGo(ctx, w, engine.Arch, needs)
+	if err := provideGo(ctx, w, engine.Arch, needs); err != nil {
+		return err
+	}
+	self := caller{
+		Name: a.name, Version: versionID(), Screen: a.screen, Progress: a.progress, Agreed: needs.confirm != nil,
+		OneStream: isOneStream(os.Stdout, os.Stderr), Key: needs.key != nil,
+	}
+	if needs.sandbox {
+		self.Sandbox, err = hostSandbox(w, engine.User, needs.outputs)
+		if err != nil {
+			return err
+		}
+	}
+	text, err := json.Marshal(self)
+	w.Env[callerEnv] = string(text)
+	return err
 }
 
 // isOneStream reports whether two open files have one destination.
@@ -205,6 +254,9 @@ func containerWords(line []string) []string {
 // translatePaths translates the Windows paths in a word such as junit=out\lab.xml. A text with a backslash is a path if
 // its first element is a drive or exists, so the backslashes of a regular expression stay.
 func translatePaths(word string, exists func(string) bool, translate func(string) string) string {
+	if strings.Contains(word, `\`) && exists(word) { // the name of a folder may have a comma
+		return translate(word)
+	}
 	var translated strings.Builder
 	for word != "" {
 		end := strings.IndexAny(word+"=", "=,")

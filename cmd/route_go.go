@@ -26,7 +26,7 @@ import (
 
 // The folders of Go in the container.
 const (
-	containerGoRoot    = "/.lab/go"
+	containerGoRoot    = "/usr/.lab/go" // an isolated build finds tools only in the system's folders
 	containerGoCache   = "/.lab/go-build"
 	containerGoModules = "/.lab/go-modules"
 )

@@ -44,6 +44,7 @@ func TestOnlyCommandsThatNeedLinuxNeedDocker(t *testing.T) {
 	for line, routed := range map[string]bool{
 		"run compose.yaml": true, "run . --on sim": true, "run echo --bin node.py --on sim": true,
 		"test -w echo --bin node.py": true, "regress regress/a.yaml": true, "regress regress/b.yaml": true,
+		"run echo --bin /absent/python3 --on sim -- node.py": true, // as a container has saved it
 		"go test ./... -v": true, "go test --seeds 0": false,
 		"run broken.yaml": false, "run echo --bin absent --on sim": false, "replay": false, "list": false,
 		"go test --help": false, "run compose.yaml -- true": true, "run compose.yaml --on docker": false,
@@ -148,11 +149,12 @@ func TestTwoPipesAreTwoStreams(t *testing.T) {
 }
 
 func TestOnlyWindowsPathsAreTranslated(t *testing.T) {
-	exists := func(name string) bool { return name == "out" || name == "." }
+	exists := func(name string) bool { return name == "out" || name == "." || name == `out\Lee, Ann\a.zip` }
 	for word, want := range map[string]string{
 		`C:\work\a.yaml`:              `<C:\work\a.yaml>`,
 		`--format=junit=out\lab.xml`:  `--format=junit=<out\lab.xml>`,
 		`d:/runs,.\...`:               `<d:/runs>,<.\...>`,
+		`out\Lee, Ann\a.zip`:          `<out\Lee, Ann\a.zip>`,
 		`-run=Test\d+,`:               `-run=Test\d+,`,
 		`partition:region:delay=20ms`: `partition:region:delay=20ms`,
 	} {

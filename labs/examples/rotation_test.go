@@ -47,6 +47,7 @@ func containerTurns() [][]string {
 		"ImagesReachTheSameVerdictsInTheSimulator/etcd",
 		"EtcdPassesTenSeeds",
 		"GoTestsRunInAContainer",
+		"AGradeInAContainerIsTheSame",
 		"CtrlCDuringAFaultLeavesNothing",
 	}, {
 		"TheTrackRecord/postgres-replica/long-fork",
@@ -62,6 +63,7 @@ func containerTurns() [][]string {
 		"HarnessWithoutAssertionsOrSetupDoesNotPass",
 		"TheHTTPServiceFailsWithItsBug",
 		"FilesFromAContainerBelongToTheUser",
+		"AClassIsIsolatedInAContainer",
 	}, {
 		"TheHarnessFailsOnlyWithItsBug/v0.7.0",
 		"ImagesReachTheSameVerdictsInTheSimulator/antithesis",
@@ -73,6 +75,7 @@ func containerTurns() [][]string {
 		"ImagesReachTheSameVerdictsInTheSimulator/zookeeper",
 		"TheHTTPServicePassesWithoutItsBug",
 		"AClientWithADriverMovesIntoANamedImage",
+		"GoIsGradedInAContainer",
 		"ABrokenFileLeavesNothing",
 		"NoAssertionIsLostToAKillAPowerLossOrAParallelProcess/v0.9.0",
 	}, {

@@ -107,23 +107,26 @@ func TestComposeImagesAreSimulatedInAContainer(t *testing.T) {
 	lab.expectNothingLeft(nil)
 }
 
-// newEchoProject returns a project whose commands run in a container, with a Python node for the lab echo.
-func newEchoProject(t *testing.T) (p *project, run []string) {
-	p = newProject(t).withPython()
-	p.write("node.py", `#!/usr/bin/env python3
+// pythonEcho is a node for the lab echo, with the line ends of Windows.
+var pythonEcho = strings.ReplaceAll(`#!/usr/bin/env python3
 import json, sys
 for line in sys.stdin:
     m = json.loads(line)
     body = dict(m["body"], type=m["body"]["type"] + "_ok", in_reply_to=m["body"]["msg_id"])
     print(json.dumps({"src": m["dest"], "dest": m["src"], "body": body}), flush=True)
-`)
+`, "\n", "\r\n")
+
+// newEchoProject returns a project whose commands run in a container, with a Python node for the lab echo.
+func newEchoProject(t *testing.T) (p *project, run []string) {
+	p = newProject(t).withPython()
+	p.write("node.py", pythonEcho)
 	p.must(os.Chmod(filepath.Join(p.dir, "node.py"), 0o755))
 	return p, []string{"run", "echo", "--bin", "./node.py", "--on", "sim", "--nemesis", "none", "--nodes", "1"}
 }
 
-func TestComposeFilesFromAContainerBelongToTheUser(t *testing.T) {
-	skipIfBrief(t)
-	p, run := newEchoProject(t)
+// labAsUser runs lab as a user other than root, and checks that this user owns the files that it has written to a folder.
+func (p *project) labAsUser(folder string, args ...string) {
+	p.Helper()
 	user := &syscall.Credential{Uid: uint32(os.Getuid()), Gid: uint32(os.Getgid()), NoSetGroups: true}
 	if user.Uid == 0 { // root would own the files anyway
 		socket, err := os.Stat("/var/run/docker.sock")
@@ -135,18 +138,24 @@ func TestComposeFilesFromAContainerBelongToTheUser(t *testing.T) {
 		p.must(os.Chown(p.dir, 54321, 54321))
 		p.must(os.Chown(p.tmp, 54321, 54321))
 	}
-	c := p.with("HOME="+p.tmp, "XDG_CACHE_HOME=").command(filepath.Join(bin, "lab"), append(run, "--time", "2s")...)
+	c := p.with("HOME="+p.tmp, "XDG_CACHE_HOME=").command(filepath.Join(bin, "lab"), args...)
 	c.SysProcAttr = &syscall.SysProcAttr{Credential: user}
 	if out, err := c.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		p.Fatalf("%v\n%s", err, out)
 	}
-	p.contains(p.read("store/latest/history.jsonl"), "echo_ok")
-	p.must(filepath.Walk(filepath.Join(p.dir, "store"), func(path string, info fs.FileInfo, err error) error {
+	p.must(filepath.Walk(filepath.Join(p.dir, folder), func(path string, info fs.FileInfo, err error) error {
 		if err == nil && info.Sys().(*syscall.Stat_t).Uid != user.Uid {
-			t.Errorf("%s belongs to another user", path)
+			p.Errorf("%s belongs to another user", path)
 		}
 		return err
 	}))
+}
+
+func TestComposeFilesFromAContainerBelongToTheUser(t *testing.T) {
+	skipIfBrief(t)
+	p, run := newEchoProject(t)
+	p.labAsUser("store", append(run, "--time", "2s")...)
+	p.contains(p.read("store/latest/history.jsonl"), "echo_ok")
 }
 
 func TestComposeASignalEndsTheContainerOfACommand(t *testing.T) {

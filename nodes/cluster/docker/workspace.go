@@ -41,6 +41,12 @@ type Workspace struct {
 	Env     map[string]string // is added to the environment
 	// Programs are the scripts and executables of the user that the image must be able to run; see workspaceImage.
 	Programs []string
+	// Tools are the names of the installed commands that the image must have, such as javac.
+	Tools []string
+	// Private lists top-level folders that start as empty file systems, with only the Folders below them. If there are any,
+	// [Workspace.RunLab] runs lab as root, so that it can close these folders and start programs as other users. The files
+	// that it writes may then belong to root.
+	Private []string
 	// Progress receives a short description of each slow step, and "" when the container starts. It may be nil.
 	Progress func(step string)
 }
@@ -57,8 +63,8 @@ type Installation struct {
 	// Isolated is true if this machine usually has no route to the containers, because the engine is rootless or runs
 	// in a virtual machine.
 	Isolated bool
-
-	user string // in a container, the user whose files belong to the user of this process
+	// User is the user in a container, as UID:GID, whose files belong to the user of this process.
+	User string
 }
 
 // FindInstallation describes the engine. The error is a *Cannot if there is no usable engine.
@@ -85,17 +91,18 @@ func (e *engine) installation(ctx context.Context) (Installation, error) {
 func classifyEngine(goos, system string, security []string) Installation {
 	desktop := strings.HasPrefix(system, "Docker Desktop")
 	rootless := slices.Contains(security, "name=rootless")
-	found := Installation{user: fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid())}
+	found := Installation{User: fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid())}
 	found.Isolated = desktop || rootless || goos != "linux" && system != "OrbStack" // OrbStack routes to its containers
 	// Under WSL, Docker Desktop keeps the ids of users. Elsewhere these engines map root to the user.
 	if rootless || goos == "windows" || desktop && os.Getenv("WSL_DISTRO_NAME") == "" {
-		found.user = "0:0"
+		found.User = "0:0"
 	}
 	return found
 }
 
-// workspaceTemp is the folder for the temporary files of a workspace. /tmp may be one of the user's folders.
-const workspaceTemp = "/.lab/tmp"
+// workspaceTemp is the folder for the temporary files of a workspace. /tmp may be one of the user's folders, and /.lab
+// may be private.
+const workspaceTemp = "/.lab-tmp"
 
 // workspaceOptions returns the configuration of a workspace without a network, in which lab runs with args.
 func (e *engine) workspaceOptions(ctx context.Context, w Workspace, run string, args []string) (
@@ -113,7 +120,7 @@ func (e *engine) workspaceOptions(ctx context.Context, w Workspace, run string, 
 		return o, err
 	}
 	o.Config = &container.Config{
-		Image: image, Entrypoint: []string{"/lab"}, Cmd: args, Labels: labels(run, ""), User: installed.user,
+		Image: image, Entrypoint: []string{"/lab"}, Cmd: args, Labels: labels(run, ""), User: installed.User,
 		WorkingDir: ContainerPath(w.Dir), Env: w.environment(os.Environ()),
 		Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
 	}

@@ -23,7 +23,7 @@ const (
 )
 
 // workspaceImage returns an image that has lab as /lab. Its base is the image that [ContainerImageEnv] names. Without
-// that variable, the base is [pythonImage] if a program of the workspace needs Python, and otherwise empty.
+// that variable, the base is [pythonImage] if the workspace needs Python or a tool, and otherwise empty.
 func (e *engine) workspaceImage(ctx context.Context, w Workspace) (string, error) {
 	w.progress("preparing the image")
 	base, err := e.workspaceBase(ctx, w)
@@ -64,20 +64,47 @@ func (e *engine) workspaceBase(ctx context.Context, w Workspace) (string, error)
 		return seen.ID, nil
 	}
 	var scripts []string
+	tools := slices.Clone(w.Tools)
 	for _, program := range w.Programs {
-		if needsPython(program) {
+		switch {
+		case needsPython(program):
 			scripts = append(scripts, program)
-		} else if fits(program, e.arch) != nil {
+		case fits(program, e.arch) == nil:
+		case filepath.Base(program) == "java":
+			tools = append(tools, "java")
+		default:
 			return "", &Cannot{
 				program + " must run in a container, but is neither Python nor a static executable for linux/" + e.arch,
 				"set " + ContainerImageEnv + " to an image that can run it",
 			}
 		}
 	}
-	if len(scripts) == 0 {
+	if len(scripts)+len(tools) == 0 {
 		return "", nil
 	}
-	return e.pythonBase(ctx, w, requirements(scripts, w.Dir))
+	packages, err := debianPackages(tools)
+	if err != nil {
+		return "", err
+	}
+	return e.pythonBase(ctx, w, packages, requirements(scripts, w.Dir))
+}
+
+// debianPackages returns the packages that add the tools to [pythonImage].
+func debianPackages(tools []string) (packages []string, err error) {
+	for _, tool := range tools {
+		switch tool {
+		case "python", "python3":
+		case "java", "javac", "jar":
+			packages = append(packages, "default-jdk-headless")
+		case "cargo", "rustc":
+			packages = append(packages, "cargo")
+		default:
+			return nil, &Cannot{
+				"lab has no image for the command " + tool, "set " + ContainerImageEnv + " to an image that has its tools",
+			}
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(packages))), nil
 }
 
 // needsPython reports whether a program is a Python script, or the name of a Python interpreter.
@@ -108,9 +135,9 @@ func requirements(scripts []string, dir string) []byte {
 	return []byte(strings.TrimSpace(strings.Join(slices.Compact(texts), "\n")))
 }
 
-// pythonBase returns [pythonImage] with the packages of a requirements file.
-func (e *engine) pythonBase(ctx context.Context, w Workspace, packages []byte) (string, error) {
-	const instead = "set " + ContainerImageEnv + " to an image that has Python and the program's packages"
+// pythonBase returns [pythonImage] with some Debian packages, and with the packages of a requirements file.
+func (e *engine) pythonBase(ctx context.Context, w Workspace, debian []string, required []byte) (string, error) {
+	const instead = "set " + ContainerImageEnv + " to an image that has the program's tools and packages"
 	seen, err := e.api.ImageInspect(ctx, pythonImage)
 	if errdefs.IsNotFound(err) {
 		w.progress("pulling " + pythonImage)
@@ -121,28 +148,46 @@ func (e *engine) pythonBase(ctx context.Context, w Workspace, packages []byte) (
 	if err != nil {
 		return "", &Cannot{"cannot pull " + pythonImage + ": " + engineMessage(err), instead}
 	}
-	if len(packages) == 0 {
-		return seen.ID, nil
+	image := seen.ID
+	if names := strings.Join(debian, " "); names != "" {
+		// The installation of Java needs the folder of manual pages, which a slim image lacks.
+		steps := "RUN mkdir -p /usr/share/man/man1 && apt-get update && apt-get install -y --no-install-recommends " + names
+		image, err = e.install(ctx, w, image, names, steps+"\n", nil)
+		if err != nil {
+			return "", &Cannot{err.Error(), instead}
+		}
 	}
-	recipe := "FROM " + seen.ID + "\nCOPY " + requirementsFile + " /\n" +
-		"RUN python3 -m pip install --no-cache-dir -r /" + requirementsFile + "\n"
-	sum := sha256.Sum256(append([]byte(recipe), packages...))
+	if len(required) > 0 {
+		steps := "COPY " + requirementsFile + " /\nRUN python3 -m pip install --no-cache-dir -r /" + requirementsFile + "\n"
+		image, err = e.install(ctx, w, image, "the packages of "+requirementsFile, steps, required)
+		if err != nil {
+			return "", &Cannot{err.Error(), "correct the file, or " + instead}
+		}
+	}
+	return image, nil
+}
+
+// install returns the id of the image that the steps of a Dockerfile make of base. The steps have the network and a
+// requirements file, and run only once. what names the software for the user.
+func (e *engine) install(ctx context.Context, w Workspace, base, what, steps string, required []byte) (string, error) {
+	recipe := "FROM " + base + "\n" + steps
+	sum := sha256.Sum256(append([]byte(recipe), required...))
 	tag := hex.EncodeToString(sum[:8])
 	ref := workspaceRepository + ":" + tag
 	if _, err := e.api.ImageInspect(ctx, ref); err != nil {
-		w.progress("installing the packages of " + requirementsFile)
-		var problem string // pip's last error
+		w.progress("installing " + what)
+		var problem string // the last error of pip or apt-get
 		log := textLines(func(line string) {
-			if strings.Contains(line, "ERROR") {
+			if strings.Contains(line, "ERROR") || strings.Contains(line, "E: ") {
 				problem = line
 			}
 		})
-		err := e.buildIn(ctx, "default", workspaceRepository, tag, []packed{{requirementsFile, packages}}, recipe, log)
-		if log.flush(); err != nil {
-			why := "cannot install the packages of " + requirementsFile + ": " + cmp.Or(problem, engineMessage(err))
-			return "", &Cannot{why, "correct the file, or " + instead}
+		err := e.buildIn(ctx, "default", workspaceRepository, tag, []packed{{requirementsFile, required}}, recipe, log)
+		log.flush()
+		if err != nil {
+			return "", fmt.Errorf("cannot install %s: %s", what, cmp.Or(problem, engineMessage(err)))
 		}
 	}
-	seen, err = e.api.ImageInspect(ctx, ref)
+	seen, err := e.api.ImageInspect(ctx, ref)
 	return seen.ID, err
 }

@@ -36,6 +36,13 @@ func (w Workspace) RunLab(ctx context.Context, command Command, withEngine bool)
 	o.HostConfig.CapAdd = []string{"SYS_PTRACE"}
 	o.HostConfig.ReadonlyRootfs = true // a file outside the user's folders would be lost without notice
 	o.Config.OpenStdin, o.Config.StdinOnce = command.Stdin != nil, command.Stdin != nil
+	if len(w.Private) > 0 {
+		o.Config.User = "0:0"
+		o.HostConfig.CapAdd = append(o.HostConfig.CapAdd, "CHOWN", "DAC_OVERRIDE", "FOWNER", "KILL", "SETGID", "SETUID")
+	}
+	for _, folder := range w.Private {
+		o.HostConfig.Tmpfs[folder] = "mode=700"
+	}
 	if withEngine {
 		e.shareSocket(&o)
 	}

@@ -17,12 +17,12 @@ func TestEnginesWithoutARouteToTheirContainersAreIsolated(t *testing.T) {
 		goos, system, security string
 		want                   Installation
 	}{
-		{"linux", "Debian GNU/Linux 12", "name=seccomp,profile=default", Installation{user: own}},
-		{"linux", "Debian GNU/Linux 12", "name=rootless", Installation{Isolated: true, user: "0:0"}},
-		{"linux", "Docker Desktop", "", Installation{Isolated: true, user: "0:0"}},
-		{"windows", "Docker Desktop", "", Installation{Isolated: true, user: "0:0"}},
-		{"darwin", "Ubuntu 24.04 LTS", "", Installation{Isolated: true, user: own}},
-		{"darwin", "OrbStack", "", Installation{user: own}},
+		{"linux", "Debian GNU/Linux 12", "name=seccomp,profile=default", Installation{User: own}},
+		{"linux", "Debian GNU/Linux 12", "name=rootless", Installation{Isolated: true, User: "0:0"}},
+		{"linux", "Docker Desktop", "", Installation{Isolated: true, User: "0:0"}},
+		{"windows", "Docker Desktop", "", Installation{Isolated: true, User: "0:0"}},
+		{"darwin", "Ubuntu 24.04 LTS", "", Installation{Isolated: true, User: own}},
+		{"darwin", "OrbStack", "", Installation{User: own}},
 	} {
 		if got := classifyEngine(c.goos, c.system, []string{c.security}); got != c.want {
 			t.Errorf("%+v: got %+v", c, got)
@@ -75,5 +75,15 @@ func TestWorkspaceInheritsOnlyPortableVariables(t *testing.T) {
 	env = slices.DeleteFunc(env, func(entry string) bool { return strings.HasPrefix(entry, "HOME=") })
 	if want := []string{"GOCACHE=/cache", "PWD=/p", "REPLICAS=a=3", "TMPDIR=" + workspaceTemp}; !slices.Equal(env, want) {
 		t.Errorf("got %q, want %q", env, want)
+	}
+}
+
+func TestToolsSelectTheirDebianPackages(t *testing.T) {
+	got, err := debianPackages([]string{"rustc", "javac", "python3", "java", "cargo"})
+	if want := []string{"cargo", "default-jdk-headless"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+	if _, err := debianPackages([]string{"python3", "ghc"}); err == nil || !strings.Contains(err.Error(), ContainerImageEnv) {
+		t.Errorf("an unknown tool gave %v", err)
 	}
 }
