@@ -29,7 +29,7 @@ import (
 func TestAClassIsGradedInAnHour(t *testing.T) {
 	students, _ := strconv.Atoi(os.Getenv("LAB_CLASS"))
 	if students < 1 {
-		t.Skip("LAB_CLASS=200 grades so many submissions, which takes some 17 minutes on two cores")
+		t.Skip("LAB_CLASS=200 grades so many submissions")
 	}
 	const name = "7-replicated-store"
 	dir := t.TempDir()
