@@ -111,7 +111,7 @@ func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
 
 // scoreClean scores the last entry of a grade whose tasks have all run. The absence of violations counts
 // only if the guarantees have earned most of their points in the tasks.
-func (g *Grader) scoreClean(grade *Grade, all *overall) {
+func (g *Grader) scoreClean(grade *Grade, all *overall, p Program) {
 	r := &grade.Tasks[len(g.Tasks)]
 	e := &r.Earned[0]
 	r.Done = true
@@ -122,7 +122,7 @@ func (g *Grader) scoreClean(grade *Grade, all *overall) {
 	}
 	scored, earned, finished := 0, 0, true
 	for i, result := range g.withholding(grade, all).Tasks[:len(g.Tasks)] {
-		t := &g.Tasks[i]
+		t := g.Tasks[i].of(p)
 		finished = finished && result.Done
 		for _, entry := range result.Earned {
 			if !slices.Contains(g.Clean.Guarantees, entry.ID) || len(g.seeds(*t.Seeds, t.Name)) == 0 {

@@ -108,15 +108,12 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 	}
 	fb := &feedback{Grader: g, program: p, runsLeft: searchRuns}
 	for i := range g.Tasks {
-		t, r := &g.Tasks[i], &grade.Tasks[i]
-		if p.Real {
-			t = t.forProcesses()
-		}
+		t, r := g.Tasks[i].of(p), &grade.Tasks[i]
 		if err := g.task(ctx, p, t, r, all, fb); err != nil {
 			return nil, fmt.Errorf("%s: %w", t.where(), err)
 		}
 		if i == len(g.Tasks)-1 && g.Clean != nil {
-			g.scoreClean(grade, all)
+			g.scoreClean(grade, all, p)
 			fb.explain(all.task, &grade.Tasks[i+1], []tally{all.violations})
 		}
 		if err := report(); err != nil {
@@ -144,6 +141,14 @@ const (
 // replies in bytes. These limits ensure that a run ends whatever the program does.
 func Steps(o labs.Options) (steps uint64, replies int) {
 	return stepsPerSecond * uint64(max(o.Nodes, 1)) * uint64((o.Time+o.Calm)/time.Second+30), maxReplyBytes
+}
+
+// of returns the task as it applies to a program.
+func (t *Task) of(p Program) *Task {
+	if p.Real {
+		return t.forProcesses()
+	}
+	return t
 }
 
 // options returns the options of a run of the task, without those that depend on the program.

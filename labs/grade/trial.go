@@ -14,27 +14,38 @@ func (a *Assignment) Trial() *Assignment {
 	trial := *a
 	trial.Show.Public, trial.Tasks = ShowAll, nil
 	trial.Seeds = Seeds{Public: slices.Concat(a.Seeds.Public, a.Seeds.others(a.Seeds.Secret))} // those of a hunt
-	runs, added := 0, 0                                                                        // the budget grows with the added runs
 	for _, t := range a.Tasks {
-		runs += len(t.Seeds.Public) + t.Seeds.Secret
-		added += max(minTrialSeeds-t.Seeds.Secret, 0)
-		if t.Fallback != nil { // its own seeds may be secret
-			fallback := *t.Fallback
-			fallback.Seeds = nil
-			t.Fallback = &fallback
-		}
-		public, other := t, t
-		public.Name, public.Seeds = t.Name+", public seeds", &Seeds{Public: t.Seeds.Public}
-		other.Name, other.Seeds = t.Name+", other seeds", &Seeds{Public: t.Seeds.others(max(t.Seeds.Secret, minTrialSeeds))}
 		if len(t.Seeds.Public) > 0 {
-			trial.Tasks = append(trial.Tasks, public)
+			trial.Tasks = append(trial.Tasks, t.withSeeds(", public seeds", func(s *Seeds) []uint64 { return s.Public }))
 		}
-		trial.Tasks = append(trial.Tasks, other)
+		others := func(s *Seeds) []uint64 { return s.others(max(s.Secret, minTrialSeeds)) }
+		trial.Tasks = append(trial.Tasks, t.withSeeds(", other seeds", others))
 	}
-	if runs > 0 {
-		trial.Budget += a.Budget / time.Duration(runs) * time.Duration(added)
-	}
+	trial.Budget += max(a.addedBudget(func(t *Task) *Task { return t }), a.addedBudget((*Task).forProcesses))
 	return &trial
+}
+
+// withSeeds returns a copy of the task, with a suffix to its name, that has only the chosen seeds. They are public.
+func (t Task) withSeeds(suffix string, choose func(*Seeds) []uint64) Task {
+	t.Name += suffix
+	t.Seeds = &Seeds{Public: choose(t.Seeds)}
+	if t.Fallback != nil && t.Fallback.Seeds != nil {
+		fallback := *t.Fallback
+		fallback.Seeds = &Seeds{Public: choose(fallback.Seeds)}
+		t.Fallback = &fallback
+	}
+	return t
+}
+
+// addedBudget returns the time for the runs that a trial adds to one variant of the tasks.
+func (a *Assignment) addedBudget(variant func(*Task) *Task) time.Duration {
+	runs, added := 0, 0
+	for i := range a.Tasks {
+		seeds := variant(&a.Tasks[i]).Seeds
+		runs += len(seeds.Public) + seeds.Secret
+		added += max(minTrialSeeds-seeds.Secret, 0)
+	}
+	return a.Budget / time.Duration(max(runs, 1)) * time.Duration(added)
 }
 
 // others returns n fixed seeds that are not public.
