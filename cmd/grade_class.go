@@ -39,7 +39,11 @@ func (m *grader) gradeClass(ctx context.Context) error {
 		class.Progress = io.Discard
 	}
 	if !m.trust { // warm the caches once, and not in every process at the same time
-		class.Prepare = m.warmCaches
+		class.Prepare = func(ctx context.Context) {
+			for i := range m.assignment.Build {
+				m.warmCache(ctx, &m.assignment.Build[i]) // only a submission that selects this build reports an error
+			}
+		}
 	}
 	if err = class.Grade(ctx); errors.Is(err, grading.ErrInterrupted) {
 		fmt.Fprintln(m.out, "interrupted: run the same command again to continue")

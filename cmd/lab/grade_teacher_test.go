@@ -15,6 +15,7 @@ import (
 
 	"faultlab/cmd"
 	"faultlab/labs/grade"
+	"faultlab/nodes/cluster/process"
 )
 
 // A teacher runs lab grade in a folder with some files.
@@ -150,4 +151,15 @@ func TestThePartsOfAClassCombineWithoutGradingAgain(t *testing.T) {
 	x.grade("a.yaml --trust --all class-all", 0, "ada: 1 of 5", "bob: 2 of 5", "eve: 1 of 5")
 	x.grade("a.yaml --trust --all class-all --part 3/2", cmd.Usage, "expected a part")
 	x.grade("a.yaml --trust --part 1/2", cmd.Usage, "--part needs --all")
+}
+
+func TestAClassNeedsNoToolOfABuildThatNoSubmissionSelects(t *testing.T) {
+	if _, err := process.NewCell(); err != nil {
+		t.Skip("NOT tried without --trust: ", err)
+	}
+	x := newTeacher(t, map[string]string{
+		"a.yaml":              "format: 1\nname: a\nlab: echo\nbuild: [{when: go.mod, warm: [no-such-tool], program: [x]}]\n" + fairTasks,
+		"class/ada/notes.txt": "",
+	})
+	x.grade("a.yaml --all class", cmd.Held, "ada: 0 of 5")
 }

@@ -49,7 +49,7 @@ type Class struct {
 	Part, Parts int
 
 	// Prepare is called once, before any submission is graded. It may be nil.
-	Prepare func(context.Context) error
+	Prepare func(context.Context)
 
 	// Command returns the process that grades one submission into a JSON file and an HTML file. It must use
 	// [exec.CommandContext] with ctx. The grade counts only if the process exits with status 0.
@@ -127,9 +127,7 @@ func (c *Class) Grade(ctx context.Context) error {
 		return usage.Errorf("--to %s: %w", c.Dir, usage.Cause(err))
 	}
 	if c.Prepare != nil {
-		if err := c.Prepare(ctx); err != nil {
-			return err
-		}
+		c.Prepare(ctx)
 	}
 	records, err := c.gradeAll(ctx, selected)
 	if err != nil {
