@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nodes"
 )
 
 // historyOf returns a history of three nodes with one report, operation, fault or measurement per second. nil is an
@@ -71,7 +72,17 @@ func found(leader string, term int) history.Op {
 	return succeeded(FindLeader{}, FindLeaderOK{leader, term})
 }
 
-func applied(node string, first int, values ...int) Applied { return Applied{node, first, values} }
+func applied(node string, first int, values ...int) Applied {
+	return Applied{Node: node, First: first, Values: values}
+}
+
+// padded returns the report as the monitor records it if the node adds these paddings.
+func (a Applied) padded(paddings ...string) any {
+	a.Paddings = paddings
+	env := &emitted{}
+	monitor{}.Receive(env, nodes.Message{From: nodes.Request(nodes.ID(a.Node), 1), Body: a})
+	return env.events[0]
+}
 
 func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 	const pass, fail, unknown, skipped = history.Pass, history.Fail, history.Undetermined, history.NotJudged
@@ -89,6 +100,7 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 	sizes := func(n3 int64) []any { return []any{disk("n1", 1), disk("n2", 1), disk("n3", n3)} }
 	heard := func(node string, n int) Traffic { return Traffic{Elections: []Election{{node, 2, n}}} }
 	commit := []any{leader.ending(2, 2), follower.ending(2, 2), leader.ending(2, 2).committed(2, 2)}
+	withPadding := succeeded(ListAppend{Value: 7, Padding: "abc"}, ListAppendOK{1})
 	waits := appended(7, 1)
 	waits.Return = 2 * time.Second
 	copied := then(commit, waits, leader.ending(3, 2).committed(2, 2), follower.ending(3, 2))
@@ -118,6 +130,10 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"S3", "replay", pass, []any{applied("n1", 1, 7, 8), applied("n1", 1, 7), applied("n2", 2, 8), appended(8, 2)}},
 		{"S3", "two values", fail, []any{applied("n2", 1, 7, 8), appended(9, 2)}},
 		{"S3", "two positions", fail, []any{applied("n1", 1, 7, 7)}},
+		{"S3", "same padding", pass, []any{withPadding, applied("n2", 1, 7).padded("abc")}},
+		{"S3", "padding not reported", pass, []any{withPadding, applied("n2", 1, 7)}},
+		{"S3", "padding dropped", fail, []any{withPadding, applied("n2", 1, 7).padded("")}},
+		{"S3", "more paddings than values", pass, []any{withPadding, applied("n2", 1, 7).padded("abc", "")}},
 		{"S4", "concurrent", pass, []any{slow, read(0), read(1), appended(8, 2)}},
 		{"S4", "late append", pass, []any{lost, read(0), read(1)}},
 		{"S4", "stale read", fail, []any{appended(7, 1), read(0)}},

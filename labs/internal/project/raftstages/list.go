@@ -84,7 +84,8 @@ func appendsOf(h *history.History, values ...int) (ops []int) {
 func logAgreement() labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S3", Name: "log-agreement",
-		Statement: "All nodes apply the same value at each position of the list, and no value has two positions.",
+		Statement: "All nodes apply the same value at each position of the list, and no value has two positions. " +
+			"A command is applied unchanged.",
 		Checker: checker.Func(func(h *history.History) history.Result {
 			byPosition, byValue := map[int]report[placement]{}, map[int]report[placement]{}
 			for _, r := range placements(h) {
@@ -100,6 +101,11 @@ func logAgreement() labs.Guarantee {
 						"%s had applied value %d at position %d by %s, but %s had applied value %d at position %d by %s",
 						o.node, o.value, o.position, other.when(), p.node, p.value, p.position, r.when())
 				}
+			}
+			if r, found := changedPadding(h); found {
+				return history.Refuted(appendsOf(h, r.body.value),
+					"%s had applied value %d by %s, but with another padding than the client sent",
+					r.body.node, r.body.value, r.when())
 			}
 			if len(byPosition) == 0 {
 				return history.Doubted("no node applied a value")

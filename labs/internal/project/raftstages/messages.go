@@ -14,7 +14,7 @@ type FindLeaderOK struct {
 // ListAppend adds a value to the replicated list.
 type ListAppend struct {
 	Value   int    `json:"value" doc:"A number that no other request has."`
-	Padding string `json:"padding,omitempty" doc:"Text that belongs to the command and has no effect. Stage 4 sends it."`
+	Padding string `json:"padding,omitempty" doc:"Random text that belongs to the command. Stage 4 sends it."`
 }
 
 // ListAppendOK answers a ListAppend.

@@ -1,6 +1,7 @@
 package raftstages
 
 import (
+	"hash/crc32"
 	"slices"
 	"time"
 
@@ -25,6 +26,8 @@ The saved Raft state, after each change and before any message that depends on t
 The values that the node has applied since its last such report, and the position of the first one:
 
     {"type":"applied","msg_id":1,"node":"n1","first":3,"values":[7,5]}
+
+In stage 4, that report may also have the list "paddings", with the padding of each value.
 
 In stage 4, the length of the list before and after the node restored a snapshot:
 
@@ -53,7 +56,12 @@ type Applied struct {
 	Node   string `json:"node"`
 	First  int    `json:"first"` // the position of Values[0]
 	Values []int  `json:"values"`
+	// A node may report the padding of each value. The monitor records only their checksums.
+	Paddings  []string `json:"paddings,omitempty"`
+	Checksums []uint32 `json:"checksums,omitempty"`
 }
+
+func checksum(padding string) uint32 { return crc32.ChecksumIEEE([]byte(padding)) }
 
 // Restored reports that a snapshot changed the length of a node's list.
 type Restored struct {
@@ -83,7 +91,11 @@ func (monitor) Receive(env nodes.Env, m nodes.Message) {
 		r.Node = string(sender)
 		env.Emit(r)
 	case Applied:
-		env.Emit(Applied{string(sender), r.First, r.Values})
+		event := Applied{Node: string(sender), First: r.First, Values: r.Values}
+		for _, padding := range r.Paddings {
+			event.Checksums = append(event.Checksums, checksum(padding))
+		}
+		env.Emit(event)
 	case Restored:
 		env.Emit(Restored{string(sender), r.From, r.To})
 	case Stored:

@@ -59,6 +59,26 @@ func diskSizes(h *history.History) []history.DiskSize {
 	return all
 }
 
+// changedPadding returns the first value that a node applied with another padding than its client sent. Without this
+// check, a node could satisfy B1 by storing only the values.
+func changedPadding(h *history.History) (first report[placement], found bool) {
+	sent := map[int]uint32{} // by value
+	for i := range h.Ops {
+		if in, ok := h.Ops[i].In.(ListAppend); ok {
+			sent[in.Value] = checksum(in.Padding)
+		}
+	}
+	for _, r := range reports[Applied](h) {
+		a := r.body
+		for i, value := range a.Values[:min(len(a.Values), len(a.Checksums))] {
+			if want, ok := sent[value]; ok && a.Checksums[i] != want {
+				return report[placement]{r.at, placement{a.Node, a.First + i, value}}, true
+			}
+		}
+	}
+	return first, false
+}
+
 // installedSnapshots counts the snapshots that moved a running node forward. A node that restores its own snapshot
 // after a restart starts from length 0.
 //

@@ -1,6 +1,8 @@
 package raftstages
 
 import (
+	"bytes"
+	"compress/flate"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -58,6 +60,18 @@ func TestMeterMeasuresMessagesElectionsAndValues(t *testing.T) {
 	}
 	if got := summary(); !reflect.DeepEqual(got, want) || len(a.Padding) != paddingBytes {
 		t.Errorf("got %+v, want %+v; the padding has %d bytes", got, want, len(a.Padding))
+	}
+}
+
+func TestTheCompressedPaddingsOfARunExceedTheLimitOfADisk(t *testing.T) {
+	w := newListRequests(rand.New(rand.NewPCG(1, 1)), true)
+	var file bytes.Buffer
+	compressor, _ := flate.NewWriter(&file, flate.BestCompression)
+	for range 2 * storedBytes / paddingBytes {
+		compressor.Write([]byte(w.padding(w.newValue())))
+	}
+	if compressor.Close(); file.Len() <= storedBytes {
+		t.Errorf("the paddings take %d bytes, and the limit is %d", file.Len(), storedBytes)
 	}
 }
 

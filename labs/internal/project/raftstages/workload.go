@@ -3,7 +3,6 @@ package raftstages
 import (
 	"math/rand/v2"
 	"strconv"
-	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -26,7 +25,7 @@ func (leaderQueries) Done(*labs.Client, *history.Op) {}
 
 // paddingMark ends the filler in the padding of an append. The value follows it, so that the meter recognizes the
 // append in any message.
-const paddingMark = "xxxx-value-"
+const paddingMark = "-value-"
 
 // listRequests is a workload of 75% appends and 25% reads. Each client ends with one read.
 type listRequests struct {
@@ -57,10 +56,20 @@ func (w *listRequests) Next(c *labs.Client, phase history.Phase) (labs.Request, 
 	}
 	request := ListAppend{Value: w.newValue()}
 	if w.padded {
-		marked := paddingMark + strconv.Itoa(request.Value)
-		request.Padding = strings.Repeat("x", paddingBytes-len(marked)) + marked
+		request.Padding = w.padding(request.Value)
 	}
 	return toHome(c, request), true
+}
+
+// padding returns the padding of an append. Its filler is random, so that a node can neither compress nor derive it.
+func (w *listRequests) padding(value int) string {
+	const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+	marked := paddingMark + strconv.Itoa(value)
+	filler := make([]byte, paddingBytes-len(marked))
+	for i := range filler {
+		filler[i] = alphabet[w.rand.IntN(len(alphabet))]
+	}
+	return string(filler) + marked
 }
 
 func (w *listRequests) Done(c *labs.Client, op *history.Op) {
