@@ -251,6 +251,16 @@ func TestDiskReturnsENOSPCAtSizeLimit(t *testing.T) {
 	d.expect("a", "create b x*100000 -> ok")
 }
 
+func TestAStoreThatTheSizeLimitLosesIsNotADiskFault(t *testing.T) {
+	d := newDiskTest(t, 1, "", Mount{Target: "/big", Content: make([]byte, 1<<30-16<<20)})
+	d.boot("open m mapped; truncate m 4096; mmap m w 4096 write; open f a; fill f; store w 0 x; fsync m")
+	d.runFor(time.Second)
+	d.expect("a", "fsync m -> input/output error")
+	if d.machine.diskFaulted {
+		t.Error("the machine counts as faulted")
+	}
+}
+
 func TestIdleFileRefusesWritesAfterAnotherFillsTheDisk(t *testing.T) {
 	d := newDiskTest(t, 1, "", Mount{Target: "/big", Content: make([]byte, 1<<30-16<<20)})
 	d.boot("open idle a; write idle x; open f b; fill f; pwrite idle 4096 x")

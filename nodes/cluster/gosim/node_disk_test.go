@@ -3,10 +3,14 @@
 package gosim
 
 import (
+	"errors"
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/vfs"
 )
 
 func TestDiskSizeCountsTheWorkingDirectoryAndSyncedFiles(t *testing.T) {
@@ -30,5 +34,26 @@ read -r line; echo '{"src":"n1","dest":"c0","body":{"type":"init_ok","in_reply_t
 	}
 	if bytes, ok := c.DiskSize("n1"); bytes != 3 || !ok {
 		t.Errorf("%d bytes, measured: %v; want 3", bytes, ok)
+	}
+}
+
+func TestAFullDiskExcusesTheCrashOfANodeOnlyIfItWasInjected(t *testing.T) {
+	// These pages count, but are never touched, so the test needs little memory.
+	nearlyAll := &vfs.Tree{Name: "big", Mode: unix.S_IFREG | 0o644, Data: make([]byte, 1<<30-16<<20)}
+	folder := &vfs.Tree{Mode: unix.S_IFDIR | 0o755, Children: []*vfs.Tree{nearlyAll}}
+	for _, scenario := range []string{"fills and exits", "fills and panics"} {
+		for _, injected := range []bool{false, true} {
+			c := startNode(t, scenario)
+			c.observed.must(c.services["n1"].disk.(*fileSystem).Import("/other", folder))
+			if injected {
+				_, err := c.Damage(t.Context(), "n1", nodes.Damage{Form: nodes.Full})
+				c.observed.must(err)
+			}
+			err := c.request(2)
+			broken, ok := errors.AsType[*nodes.Broken](err)
+			if counts := ok && !broken.Excused(); counts == injected || c.Running("n1") {
+				t.Errorf("%s, injected %t: the error is %v; running: %t", scenario, injected, err, c.Running("n1"))
+			}
+		}
 	}
 }

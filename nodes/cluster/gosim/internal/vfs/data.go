@@ -39,10 +39,11 @@ func (n *inode) fits(offset int64, length int) (int, error) {
 	return int(end - offset), nil
 }
 
-// exhausted reports that the files have reached the limits of the simulated disk.
+// exhausted reports that the files have reached the limits of the simulated disk. That is not a fault, or else a program
+// could fill its disk to have its crashes excused.
 func (fs *FS) exhausted() error {
 	fs.machine.Unsupported("more than 1 GiB of data or 100,000 files on one machine")
-	return fs.injected(unix.ENOSPC)
+	return unix.ENOSPC
 }
 
 // write stores data. source is the mapping that the data comes from, or nil.

@@ -154,7 +154,10 @@ func (c call) await(pending *pendingSync) (result int, err error) {
 		// As on Linux, each open file reports a failed write-back once.
 		if f.syncErrors != n.syncErrors {
 			f.syncErrors, n.unreported = n.syncErrors, false
-			err = fs.injected(unix.EIO)
+			err = unix.EIO
+			if n.syncFaulted { // otherwise the size limit has lost a store to a mapping
+				fs.Faulted()
+			}
 		}
 	}
 	switch {
@@ -177,5 +180,6 @@ func (c call) await(pending *pendingSync) (result int, err error) {
 func (n *inode) failSync() {
 	must(n.fs.disk.FailSync(n.number))
 	n.syncErrors++
+	n.syncFaulted = true
 	n.unreported = true
 }

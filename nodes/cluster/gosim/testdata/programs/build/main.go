@@ -63,6 +63,13 @@ func handle(scenario string, m message) {
 	case "panics":
 		var counts map[string]int
 		counts["x"]++
+	case "fills and exits", "fills and panics":
+		f, _ := os.Create("filler")
+		for block := make([]byte, 1<<20); ; {
+			if _, err := f.Write(block); err != nil {
+				handle(scenario[len("fills and "):], m)
+			}
+		}
 	case "polls":
 		go poll()
 	case "hashes":
