@@ -67,7 +67,8 @@ func (m *grader) rulesHash() ([]byte, error) {
 		a.Tasks[i].Budget = 0
 	}
 	h := sha256.New()
-	err = json.NewEncoder(h).Encode([]any{a, build, m.public, m.trust, key.Sum(nil)})
+	kits := fmt.Sprint(a.Build) // JSON omits their contents
+	err = json.NewEncoder(h).Encode([]any{a, kits, build, m.public, m.trust, key.Sum(nil)})
 	return h.Sum(nil), err
 }
 

@@ -28,3 +28,24 @@ func TestTheCommandThatRepeatsAGradedRunNamesItsDiskModel(t *testing.T) {
 		t.Errorf("the command is %q", command)
 	}
 }
+
+func TestAChangedKitChangesTheRulesOfAClass(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const text = "format: 1\nname: a\nlab: echo\ntasks: [{nemesis: none, points: {E1: 1}}]\nbuild: [{program: [x], kit: [k]}]"
+	hashes := map[string]bool{}
+	for _, kit := range []string{"old", "new", "old"} {
+		unwritten := errors.Join(os.WriteFile("a.yaml", []byte(text), 0o666), os.WriteFile("k", []byte(kit), 0o666))
+		a, err := grade.Read("a.yaml")
+		if err != nil {
+			t.Fatal(unwritten, err)
+		}
+		hash, err := (&grader{assignment: a}).rulesHash()
+		if err != nil {
+			t.Fatal(err)
+		}
+		hashes[string(hash)] = true
+	}
+	if len(hashes) != 2 {
+		t.Errorf("two kits have %d hashes", len(hashes))
+	}
+}

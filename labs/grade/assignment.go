@@ -69,7 +69,7 @@ type Build struct {
 	// Kit lists files beside the assignment. The grader supplies each of them, unless Files takes the student's.
 	Kit List `yaml:"kit"`
 
-	Supplied map[string][]byte `yaml:"-"` // read from Kit
+	supplied map[string][]byte // read from Kit
 }
 
 // OnSim is the only value of Build.On other than "".

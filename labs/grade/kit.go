@@ -42,10 +42,10 @@ func (b *Build) readKit(folder string) error {
 		if err != nil {
 			return err
 		}
-		if b.Supplied == nil {
-			b.Supplied = map[string][]byte{}
+		if b.supplied == nil {
+			b.supplied = map[string][]byte{}
 		}
-		b.Supplied[name] = text
+		b.supplied[name] = text
 	}
 	return nil
 }
@@ -70,8 +70,8 @@ func (b *Build) Assemble(root string) (notice string, err error) {
 	if err != nil {
 		return "", err
 	}
-	for _, name := range slices.Sorted(maps.Keys(b.Supplied)) {
-		if err := supply(filepath.Join(root, filepath.FromSlash(name)), b.Supplied[name]); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(b.supplied)) {
+		if err := supply(filepath.Join(root, filepath.FromSlash(name)), b.supplied[name]); err != nil {
 			return "", err
 		}
 	}
@@ -104,7 +104,7 @@ func (b *Build) isOwnCode(file string) bool {
 	if strings.HasPrefix(name, ".") || !slices.ContainsFunc(b.Files, sameKind) {
 		return false
 	}
-	supplied, inKit := b.Supplied[name]
+	supplied, inKit := b.supplied[name]
 	if !inKit {
 		return true
 	}
