@@ -20,7 +20,6 @@ import (
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
-	"faultlab/nodes/guest"
 	"faultlab/nodes/wire"
 )
 
@@ -99,7 +98,6 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask fun
 		return annotate(g.Nothing("nothing was graded: " + why)), nil
 	}
 	g.Folder, g.Typed = root, func(o labs.Options, seeds int) string { return m.repeatCommand(b, o, seeds) }
-	g.Ordinary = !p.Real && !guest.IsProgram(p.Command[0])
 	// Programs are compiled again for this machine. No other submission can use the result, so the cache is temporary.
 	defer setEnv("XDG_CACHE_HOME", filepath.Join(work, "cache"))()
 	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the output of third-party nodes may be large

@@ -55,7 +55,7 @@ func (r taskRun) score(t *testing.T, g *grade.Grader, p grade.Program, ids []str
 		crashed = !slices.ContainsFunc(run.Judged, func(j labs.Judged) bool { return j.Failed() && slices.Contains(ids, j.ID) })
 		return ""
 	}
-	got, err := gradeLikeTheCommand(t, single, p)
+	got, err := single.Grade(t.Context(), p)
 	if err != nil {
 		t.Fatalf("%v: %v", r, err)
 	}

@@ -169,16 +169,10 @@ func simulatedPython(t *testing.T, dir string) grade.Program {
 	}
 }
 
-// gradeLikeTheCommand grades a program by the rules of lab grade, where a node that the simulator stops costs points.
-func gradeLikeTheCommand(t *testing.T, g grade.Grader, p grade.Program) (*grade.Grade, error) {
-	g.Ordinary = !p.Real && !guest.IsProgram(p.Command[0])
-	return g.Grade(t.Context(), p)
-}
-
 // losses grades a program. It returns the points, and the reason for each "TASK: GUARANTEE" that earned less than all.
 func losses(t *testing.T, g *grade.Grader, p grade.Program) (float64, map[string]string) {
 	t.Helper()
-	got, err := gradeLikeTheCommand(t, *g, p)
+	got, err := g.Grade(t.Context(), p)
 	if err != nil {
 		t.Fatal(err)
 	}

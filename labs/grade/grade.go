@@ -1,6 +1,6 @@
 // Package grade scores student submissions. An assignment says which guarantees of a lab count, under which faults and seeds. A
 // guarantee earns its points only if it was judged and held. The package computes the points and their reasons, in a form that
-// does not reveal the secret seeds. It imports no runtime and writes no output format; package cmd does.
+// does not reveal the secret seeds. It starts no runtime and writes no output format; package cmd does.
 package grade
 
 import (

@@ -3,6 +3,7 @@ package grade
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -163,6 +164,33 @@ func TestSolutionsEarnFullPointsAndMutantsEarnExpectedPoints(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A stoppedCluster is one whose first node has reached a limit of the runtime.
+type stoppedCluster struct{ *guest.Cluster }
+
+func (c stoppedCluster) Run(until time.Duration) error {
+	return errors.Join(c.Cluster.Run(until), &nodes.Broken{Node: "n1", What: "spinning", RuntimeLimit: true})
+}
+
+func TestTheProgramDecidesWhetherAStoppedNodeIsToBlame(t *testing.T) {
+	g := grader(t, "broadcast", "none", "{B1: 1}")
+	g.Tasks = g.Tasks[:1]
+	g.Tasks[0].Seeds = &Seeds{Secret: 1}
+	wasm := program("solutions", "broadcast").Command
+	stopped := func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) {
+		return func(s nodes.Spec) (labs.Cluster, error) {
+			s.Program = wasm
+			c, err := guest.Start(s)
+			return stoppedCluster{c}, err
+		}
+	}
+	for _, file := range []string{"main.py", wasm[0]} {
+		text := told(t, graded(t, g, Program{Command: []string{file}, On: "sim", Start: stopped}))
+		if strings.Contains(text, "the simulator stopped a node") != (file == "main.py") {
+			t.Errorf("%s: %s", file, text)
+		}
 	}
 }
 

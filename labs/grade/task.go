@@ -14,6 +14,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
+	"faultlab/nodes/guest"
 )
 
 // A Program describes the node program and how to start its clusters.
@@ -23,6 +24,11 @@ type Program struct {
 	Real    bool   // it runs on real time, so runs are not reproducible
 	Notice  string // why it runs as processes, although the assignment selects the simulator; see Grade.Notice
 	Start   func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error)
+}
+
+// isOrdinary reports whether the program is a script, an ordinary executable or the output of lab build, in the simulator.
+func (p Program) isOrdinary() bool {
+	return !p.Real && len(p.Command) > 0 && !guest.IsProgram(p.Command[0])
 }
 
 // A Grader grades one student's submission.
@@ -38,8 +44,8 @@ type Grader struct {
 	Told    func(g *Grade) error                   // called with the partial grade after each task
 	Tick    func(task string, done, ofAll int)     // called after each run; may be nil
 
-	// Ordinary means that the program is a script, an ordinary executable or the output of lab build, in the simulator. A
-	// node that the simulator stops then costs the same points as one that crashes.
+	// Ordinary means that a node that the simulator stops costs the same points as one that crashes. [Grader.Grade] applies
+	// that rule to every simulated program other than WebAssembly, even if Ordinary is false.
 	Ordinary bool
 }
 
@@ -98,6 +104,8 @@ var errBusy = errors.New("the machine was too busy for nodes that run in real ti
 // Grade runs all tasks, until ctx ends or the budget is used up. A task that has not finished by then is not Done, and the
 // grade is not final. An error is a failure of the grader, never of the submission.
 func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
+	g = new(*g) // the caller may use its grader for other programs
+	g.Ordinary = g.Ordinary || p.isOrdinary()
 	grade, all := g.Blank(), &overall{held: map[string]bool{}}
 	grade.Notice = p.Notice
 	report := func() error {
