@@ -39,6 +39,10 @@ func (b *Build) checkFileNames() error {
 func (b *Build) readKit(folder string) error {
 	for _, name := range b.Kit {
 		text, err := labs.ReadFile(filepath.Join(folder, filepath.FromSlash(name)))
+		if errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("%s is missing beside the assignment; as a student, restore it from the handout; "+
+				"as a teacher, restore it, or write the course again into a new folder with lab course new", name)
+		}
 		if err != nil {
 			return err
 		}

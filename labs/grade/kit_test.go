@@ -80,8 +80,9 @@ func TestTheStudentsFilesAreLaidOverTheKit(t *testing.T) {
 
 func TestInvalidFilesAndKitsAreRefused(t *testing.T) {
 	for fields, want := range map[string]string{
-		"kit: [../key]": "kit: ../key: use", "kit: [/etc/passwd]": "kit: /etc/passwd: use", "kit: [missing.go]": "missing.go",
-		"kit: [.]": "not a regular file", "files: ['[']": "files: [: use", "files: [./main.go]": "files: ./main.go: use",
+		"kit: [../key]": "kit: ../key: use", "kit: [/etc/passwd]": "kit: /etc/passwd: use",
+		"kit: [lost.go]": "lost.go is missing beside the assignment; as a student, restore it from the handout; as a teacher",
+		"kit: [.]":       "not a regular file", "files: ['[']": "files: [: use", "files: [./main.go]": "files: ./main.go: use",
 	} {
 		if _, err := assignmentWithBuild(t, fields); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", fields, err, want)
