@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/cmd/internal/grading"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/labs"
 	"faultlab/labs/grade"
@@ -50,8 +51,7 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p
 		if unavailable == nil {
 			return m.simulate(command, root)
 		}
-		notice = "the submission ran as processes, in real time and without power loss: " +
-			phrase.OneLine(unavailable.Error())
+		notice = grading.ProcessesNotice + phrase.OneLine(unavailable.Error())
 	}
 	p, why, err = chooseRuntime(command, cell)
 	p.Notice = notice

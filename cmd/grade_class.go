@@ -16,6 +16,7 @@ import (
 	"faultlab/cmd/internal/grading"
 	"faultlab/internal/pool"
 	"faultlab/labs/grade"
+	"faultlab/nodes/cluster/gosim"
 )
 
 // gradeClass implements "lab grade --all", which grades every submission of a class.
@@ -27,7 +28,8 @@ func (m *grader) gradeClass(ctx context.Context) error {
 	class := &grading.Class{
 		Assignment: m.assignment, Lab: m.lab, Source: m.all, Dir: m.to, Version: versionID(),
 		Rules: rules, Command: m.childCommand, Progress: m.out, Warnings: m.err,
-		SameSeeds: m.secret == nil || m.assignment.SameSeeds,
+		SameSeeds:   m.secret == nil || m.assignment.SameSeeds,
+		CanSimulate: func() bool { return gosim.OrdinaryAvailable() == nil },
 	}
 	if m.part != "" {
 		class.Part, class.Parts, err = parsePart(m.part)

@@ -48,6 +48,10 @@ type Class struct {
 	// Part, if Parts is not 0, selects one share of the submissions. It counts from 1.
 	Part, Parts int
 
+	// CanSimulate reports whether this machine can simulate ordinary programs. If so, a saved grade with [ProcessesNotice]
+	// is not reused.
+	CanSimulate func() bool
+
 	// Prepare is called once, before any submission is graded. It may be nil.
 	Prepare func(context.Context)
 
@@ -62,6 +66,9 @@ type Class struct {
 	warned    map[string]bool // the warnings that were printed
 	originals sync.Map        // from the result of contentHash to an original
 }
+
+// ProcessesNotice starts the notice of a grade for which the simulator was selected, but not available.
+const ProcessesNotice = "the submission ran as processes, in real time and without power loss: "
 
 // ErrInterrupted means that the context of [Class.Grade] ended. Another call continues with the remaining submissions.
 var ErrInterrupted = errors.New("interrupted")
@@ -195,6 +202,10 @@ func (c *Class) savedGrade(r *record) *grade.Grade {
 		return nil
 	}
 	if old.Of != r.Of {
+		return nil
+	}
+	if strings.HasPrefix(old.Grade.Notice, ProcessesNotice) && c.CanSimulate() {
+		c.warn(c.Dir + " has grades of programs that ran as processes; lab grades them again in the simulator")
 		return nil
 	}
 	return old.Grade

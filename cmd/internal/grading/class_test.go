@@ -67,6 +67,14 @@ func TestAClassGradesAgainOnlyWhatChangedOrFailed(t *testing.T) {
 	if book, _ := os.ReadFile("grades/grades.csv"); !regexp.MustCompile(`\nada,8,.*\nbob,2\.5,`).Match(book) {
 		t.Errorf("the gradebook is:\n%s", book)
 	}
+
+	submit("ada", `{"notice": "`+ProcessesNotice+`no ptrace"}`)
+	submit("bob", `{"notice": "the grader ignored a file"}`)
+	c.CanSimulate = func() bool { return false }
+	expect(true, "ada", "bob")
+	expect(true)
+	c.CanSimulate = func() bool { return true }
+	expect(true, "ada")
 }
 
 func TestIdenticalSubmissionsAreGradedOnceIfTheyShareTheirSeeds(t *testing.T) {
