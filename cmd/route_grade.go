@@ -45,9 +45,6 @@ func (r *router) inspectGrade(ctx context.Context, args []string) {
 	r.add(compose.Needs{Paths: append(teacherFiles(a, folder), absolutePaths(r.value("all"))...)})
 	r.needs.optional = !required || r.isSet("warm")
 	r.needs.sandbox = !trust && !r.isSet("warm")
-	if !trust && r.value("all") != "" { // a class starts by filling the caches of all builds
-		builds = append(builds, warmedBuilds(a)...)
-	}
 	for _, b := range builds {
 		r.addTools(toolsOf(b, !trust || r.isSet("warm")), folder)
 	}

@@ -76,7 +76,7 @@ func TestGradeNeedsLinuxOnlyForTheBuildsOfItsSubmissions(t *testing.T) {
 		"a/a.yaml --trust --all class":                      "required go java javac python3",
 		"a/a.yaml --trust --all export.zip":                 "optional go python3",
 		"a/a.yaml --submission class/wasm":                  "required sandbox go",
-		"a/a.yaml --all pythons":                            "required sandbox go python3",
+		"a/a.yaml --all pythons":                            "required sandbox python3",
 		"a/a.yaml --trust --in-class --submission class/go": "",
 		"a/a.yaml --submission class/none":                  "",
 		"a/a.yaml --submission absent":                      "",
