@@ -14,14 +14,27 @@ func (a *Assignment) Trial() *Assignment {
 	trial := *a
 	trial.Show.Public, trial.Tasks = ShowAll, nil
 	trial.Seeds = Seeds{Public: slices.Concat(a.Seeds.Public, a.Seeds.others(a.Seeds.Secret))} // those of a hunt
-	for _, t := range a.Tasks {
-		if len(t.Seeds.Public) > 0 {
-			trial.Tasks = append(trial.Tasks, t.withSeeds(", public seeds", func(s *Seeds) []uint64 { return s.Public }))
+	public := func(s *Seeds) []uint64 {
+		if len(s.Public) == 0 { // of a task and its fallback, only the other has public seeds
+			return s.others(1)
 		}
-		others := func(s *Seeds) []uint64 { return s.others(max(s.Secret, minTrialSeeds)) }
+		return s.Public
+	}
+	others := func(s *Seeds) []uint64 { return s.others(max(s.Secret, minTrialSeeds)) }
+	for _, t := range a.Tasks {
+		if len(t.Seeds.Public)+len(t.forProcesses().Seeds.Public) > 0 {
+			trial.Tasks = append(trial.Tasks, t.withSeeds(", public seeds", public))
+		}
 		trial.Tasks = append(trial.Tasks, t.withSeeds(", other seeds", others))
 	}
-	trial.Budget += max(a.addedBudget(func(t *Task) *Task { return t }), a.addedBudget((*Task).forProcesses))
+	var added time.Duration
+	for _, p := range []Program{{}, {Real: true}} {
+		added = max(added, a.Budget/time.Duration(max(a.runs(p), 1))*time.Duration(trial.runs(p)-a.runs(p)))
+	}
+	trial.Budget += added
+	for i := range trial.Tasks {
+		trial.Tasks[i].Budget += added
+	}
 	return &trial
 }
 
@@ -37,15 +50,13 @@ func (t Task) withSeeds(suffix string, choose func(*Seeds) []uint64) Task {
 	return t
 }
 
-// addedBudget returns the time for the runs that a trial adds to one variant of the tasks.
-func (a *Assignment) addedBudget(variant func(*Task) *Task) time.Duration {
-	runs, added := 0, 0
+// runs returns the number of seeds that all tasks together have for a program.
+func (a *Assignment) runs(p Program) (n int) {
 	for i := range a.Tasks {
-		seeds := variant(&a.Tasks[i]).Seeds
-		runs += len(seeds.Public) + seeds.Secret
-		added += max(minTrialSeeds-seeds.Secret, 0)
+		seeds := a.Tasks[i].of(p).Seeds
+		n += len(seeds.Public) + seeds.Secret
 	}
-	return a.Budget / time.Duration(max(runs, 1)) * time.Duration(added)
+	return n
 }
 
 // others returns n fixed seeds that are not public.
