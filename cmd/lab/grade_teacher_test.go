@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"faultlab/cmd"
+	"faultlab/labs/course"
 	"faultlab/labs/grade"
 	"faultlab/nodes/cluster/process"
 )
@@ -162,4 +163,28 @@ func TestAClassNeedsNoToolOfABuildThatNoSubmissionSelects(t *testing.T) {
 		"class/ada/notes.txt": "",
 	})
 	x.grade("a.yaml --all class", cmd.Held, "ada: 0 of 5")
+}
+
+// The build is that of the released courses.
+func TestAnAssignmentThatBuildsWebAssemblyStillGrades(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it compiles a program")
+	}
+	const assignment = `format: 1
+name: a
+lab: echo
+seeds: {public: [1]}
+nodes: 1
+time: 2s
+build:
+  - when: go.mod
+    run: [go, build, -o, node.wasm, .]
+    env: {GOOS: wasip1, GOARCH: wasm}
+    program: [node.wasm]
+`
+	x, files := newTeacher(t, map[string]string{"a.yaml": assignment + fairTasks}), course.Files()
+	for _, name := range []string{"go.mod", "main.go", "node.go"} {
+		x.write("s/"+name, string(files["solutions/1-echo/"+name]))
+	}
+	x.grade("a.yaml --submission s --trust", cmd.Held, "5 of 5")
 }

@@ -106,6 +106,7 @@ func TestPointsDoNotDependOnTheMachine(t *testing.T) {
 	if !thorough {
 		t.Skip("make test-slow runs this test")
 	}
+	needSimulator(t)
 	if _, err := everything(); err != nil { // while the machine is idle
 		t.Fatal(err)
 	}

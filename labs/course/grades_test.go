@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,8 +17,8 @@ import (
 	"faultlab/labs/queue"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim"
 	"faultlab/nodes/cluster/sim"
-	"faultlab/nodes/guest"
 )
 
 // thorough says that mistakes are graded in all tasks with all public seeds, which takes minutes, and not in the first that
@@ -96,12 +95,8 @@ var everything = sync.OnceValues(func() (string, error) {
 			return "", err
 		}
 	}
-	build := exec.Command("go", "build", "-o", "node.wasm", ".")
-	build.Dir, build.Env = dir, append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w\n%s", err, out)
-	}
-	return filepath.Join(dir, "node.wasm"), nil
+	program := filepath.Join(dir, "node.bin")
+	return program, gosim.Build(context.Background(), gosim.BuildOptions{Dir: dir, Args: []string{"-o", program, "."}})
 })
 
 func TestMain(m *testing.M) {
@@ -124,16 +119,12 @@ func below(folder string) map[string]string {
 // earned is what a starter or solution earns, with a mistake if one is named.
 func earned(t *testing.T, g *grade.Grader, words ...string) *grade.Grade {
 	t.Helper()
+	needSimulator(t)
 	program, err := everything()
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := g.Grade(context.Background(), grade.Program{Command: append([]string{program}, words...), On: "sim", Start: func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error) {
-		steps, replies := grade.Steps(o)
-		return func(s nodes.Spec) (labs.Cluster, error) {
-			return guest.StartWithin(s, guest.Allowance{Context: ctx, Steps: steps, Replies: replies})
-		}
-	}})
+	got, err := g.Grade(t.Context(), builtProgram(append([]string{program}, words...)...))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -183,7 +183,7 @@ func kitProgram(t *testing.T, ext, consensus string, changes ...change) grade.Pr
 	if ext == ".py" {
 		return pythonProgram(t, dir)
 	}
-	return wasmProgram(t, dir)
+	return goProgram(t, dir)
 }
 
 // A kitRun describes one run of a kitProgram.
@@ -207,7 +207,7 @@ func (k kitRun) failures(t *testing.T, p grade.Program) string {
 	if !p.Real {
 		o.DiskModel = "strict"
 	}
-	o.Start = p.Start(t.Context(), o) // all nodes together get the steps that grading allows one node
+	o.Start = p.Start(t.Context(), o)
 	run, err := labs.Do(t.Context(), lab, o)
 	if err != nil {
 		t.Fatal(err)

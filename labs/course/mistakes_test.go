@@ -275,6 +275,8 @@ var mistakes = map[string][]mistake{
 		{"memory-only", "kills", 20}, {"never-syncs", "power loss", 50}, {"syncs-now-and-then", "power loss", 50}, {"ignores-from", "no faults", 0}, {"keeps-the-first", "kills", 20},
 	},
 	"7-replicated-store": {
-		{"one-is-enough", "partitions", 0}, {"first-decides", "one node down", 75}, {"trusts-itself", "no faults", 0}, {"reads-its-own", "partitions", 35}, {"memory-only", "kills", 35},
+		// Without faults, one-is-enough needs two requests for a key at once, which about 70% of the seeds have.
+		{"one-is-enough", "partitions", 15}, {"first-decides", "one node down", 75}, {"trusts-itself", "no faults", 0},
+		{"reads-its-own", "partitions", 35}, {"memory-only", "kills", 35},
 	},
 }

@@ -108,19 +108,29 @@ func withMoreSeeds(g *grade.Grader) *grade.Grader {
 	return g
 }
 
-// goProgram builds a folder as lab build does.
-func goProgram(t *testing.T, dir string) grade.Program {
+func needSimulator(t *testing.T) {
 	t.Helper()
 	if err := gosim.Available(); err != nil {
 		t.Skip("the Go program was NOT simulated: ", err)
 	}
+}
+
+// goProgram builds a folder as lab build does.
+func goProgram(t *testing.T, dir string) grade.Program {
+	t.Helper()
+	needSimulator(t)
 	program := filepath.Join(t.TempDir(), "node.bin")
 	if err := gosim.Build(t.Context(), gosim.BuildOptions{Dir: dir, Args: []string{"-o", program, "."}}); err != nil {
 		t.Fatal(err)
 	}
+	return builtProgram(program)
+}
+
+// builtProgram runs the output of lab build, with arguments.
+func builtProgram(command ...string) grade.Program {
 	start := func(s nodes.Spec) (labs.Cluster, error) { return gosim.StartNodes(s) }
 	return grade.Program{
-		Command: []string{program}, On: "sim",
+		Command: command, On: "sim",
 		Start: func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) { return start },
 	}
 }
