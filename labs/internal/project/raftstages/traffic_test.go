@@ -70,7 +70,8 @@ func TestTheCompressedPaddingsOfARunExceedTheLimitOfADisk(t *testing.T) {
 	for range 2 * storedBytes / paddingBytes {
 		compressor.Write([]byte(w.padding(w.newValue())))
 	}
-	if compressor.Close(); file.Len() <= storedBytes {
+	compressor.Close()
+	if file.Len() <= storedBytes {
 		t.Errorf("the paddings take %d bytes, and the limit is %d", file.Len(), storedBytes)
 	}
 }
