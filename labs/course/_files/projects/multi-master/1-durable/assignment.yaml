@@ -14,6 +14,9 @@ clean: {points: 20, guarantees: [S1, S2, S3, S4, S5, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
+{{- if .Go}}
+    seeds: {public: [1], secret: 2}
+{{- end}}
     points: {F1: 12, R1: 4, S1: 2, S3: 2, S4: 2, S5: 2}
   - name: lost replies
     nemesis: lost-reply
@@ -31,3 +34,13 @@ tasks:
     needs: F1
     requires: F2
     points: {R1: 4, S1: 4, S2: 8}
+  - name: bursts
+    plan: {{if .Go}}starved{{else}}bursts{{end}}-1.yaml
+{{- .Fallback "nemesis: [pause, kill]"}}
+    time: 15s
+{{- if .Go}}
+    rate: 80
+{{- end}}
+    clients: 30
+    seeds: {public: [1], secret: {{if .Go}}7{{else}}0{{end}}}
+    points: {R1: 0} # its runs count for clean

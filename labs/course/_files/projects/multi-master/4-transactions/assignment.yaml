@@ -69,3 +69,13 @@ tasks:
     requires: F2
     points: {S1: 4, S3: 4, R1: 4}
 {{- end}}
+  - name: lost majority
+    plan: lost-majority.yaml
+    time: 16s
+    seeds: {public: [1], secret: {{if .Go}}1{{else}}0{{end}}}
+    points: {R1: 0} # its runs count for clean
+  - name: bursts
+    plan: {{if .Go}}starved{{else}}bursts{{end}}-6.yaml
+    time: 15s
+    seeds: {public: [1], secret: {{if .Go}}2{{else}}1{{end}}}
+    points: {R1: 0} # its runs count for clean

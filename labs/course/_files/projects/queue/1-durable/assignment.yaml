@@ -17,6 +17,9 @@ clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
+{{- if .Go}}
+    seeds: {public: [1], secret: 2}
+{{- end}}
     points: {F1: 12, R1: 4, Q1: 2, Q2: 2, Q3: 2, Q4: 2}
   - name: lost replies
     plan: lost-replies.yaml
@@ -34,3 +37,13 @@ tasks:
     needs: F1
     requires: F2
     points: {R1: 4, Q2: 8, Q3: 4}
+  - name: bursts
+    plan: {{if .Go}}starved{{else}}bursts{{end}}-1.yaml
+{{- .Fallback "nemesis: [pause, kill]"}}
+    time: 15s
+{{- if .Go}}
+    rate: 80
+{{- end}}
+    clients: 30
+    seeds: {public: [1], secret: {{if .Go}}7{{else}}0{{end}}}
+    points: {R1: 0} # its runs count for clean

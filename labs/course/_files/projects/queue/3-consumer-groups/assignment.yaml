@@ -13,7 +13,7 @@ budget: 8m
 time: 10s
 same-seeds: true
 credit: pooled
-clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, G1, G2, G3, M1, R1]}
+clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, G1, G2, G3, G4, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
@@ -62,3 +62,11 @@ tasks:
     requires: F2
     points: {G1: 4, G2: 4, R1: 4}
 {{- end}}
+  - name: bursts
+    plan: {{if .Go}}starved{{else}}bursts{{end}}-3.yaml
+    time: 15s
+{{- if .Go}}
+    rate: 90
+{{- end}}
+    seeds: {public: [1], secret: {{if .Go}}7{{else}}1{{end}}}
+    points: {R1: 0} # its runs count for clean

@@ -13,7 +13,7 @@ budget: 8m
 time: 10s
 same-seeds: true
 credit: pooled
-clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, M1, R1]}
+clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, C1, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
@@ -66,3 +66,14 @@ tasks:
     requires: F2
     points: {Q1: 4, Q2: 4, R1: 4}
 {{- end}}
+  - name: lost majority
+    plan: lost-majority.yaml
+    time: 16s
+    seeds: {public: [1], secret: {{if .Go}}2{{else}}0{{end}}}
+    points: {R1: 0} # its runs count for clean
+  - name: bursts
+    plan: {{if .Go}}starved{{else}}bursts{{end}}-6.yaml
+    time: 15s
+    clients: 24
+    seeds: {public: [1], secret: {{if .Go}}4{{else}}1{{end}}}
+    points: {R1: 0} # its runs count for clean

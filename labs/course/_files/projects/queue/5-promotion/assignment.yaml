@@ -13,7 +13,7 @@ budget: 8m
 time: 10s
 same-seeds: true
 credit: pooled
-clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, P1, P2, P3, M1, R1]}
+clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, P1, P2, P3, C1, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
@@ -55,3 +55,14 @@ tasks:
     needs: F1
     points: {P1: 4, P3: 4, R1: 4}
 {{- end}}
+  - name: lost majority
+    plan: lost-majority.yaml
+    time: 16s
+    seeds: {public: [1], secret: {{if .Go}}2{{else}}0{{end}}}
+    points: {R1: 0} # its runs count for clean
+  - name: bursts
+    plan: {{if .Go}}starved{{else}}bursts{{end}}-6.yaml
+    time: 15s
+    clients: 24
+    seeds: {public: [1], secret: {{if .Go}}4{{else}}1{{end}}}
+    points: {R1: 0} # its runs count for clean

@@ -15,6 +15,9 @@ clean: {points: 20, guarantees: [L1, L3, L7, L8, L9, M1, R1]}
 tasks:
   - name: no faults
     nemesis: none
+{{- if .Go}}
+    seeds: {public: [1], secret: 2}
+{{- end}}
     points: {F1: 12, R1: 4, L1: 2, L3: 2, L8: 2, L9: 2}
   - name: lost replies
     nemesis: lost-reply
@@ -32,3 +35,13 @@ tasks:
     needs: F1
     requires: F2
     points: {R1: 4, L3: 4, L7: 8}
+  - name: bursts
+    plan: {{if .Go}}starved{{else}}bursts{{end}}-1.yaml
+{{- .Fallback "nemesis: [pause, kill]"}}
+    time: 15s
+{{- if .Go}}
+    rate: 80
+{{- end}}
+    clients: 30
+    seeds: {public: [1], secret: {{if .Go}}7{{else}}0{{end}}}
+    points: {R1: 0} # its runs count for clean

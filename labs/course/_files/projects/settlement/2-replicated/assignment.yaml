@@ -80,3 +80,12 @@ tasks:
     requires: F2
     points: {L7: 8, R1: 8}
 {{- end}}
+  - name: bursts
+    plan: {{if .Go}}starved{{else}}bursts{{end}}-3.yaml
+    time: 15s
+{{- if .Go}}
+    rate: 60
+{{- end}}
+    clients: 30
+    seeds: {public: [1], secret: {{if .Go}}9{{else}}1{{end}}}
+    points: {R1: 0} # its runs count for clean

@@ -54,3 +54,12 @@ tasks:
     needs: F1
     points: {L4: 4, L5: 4, R1: 4}
 {{- end}}
+  - name: bursts
+    plan: {{if .Go}}starved{{else}}bursts{{end}}-3.yaml
+    time: 15s
+{{- if .Go}}
+    rate: 60
+{{- end}}
+    clients: 30
+    seeds: {public: [1], secret: {{if .Go}}5{{else}}1{{end}}}
+    points: {R1: 0} # its runs count for clean

@@ -52,3 +52,14 @@ tasks:
     needs: F1
     points: {L2: 4, L12: 4, R1: 4}
 {{- end}}
+  - name: lost majority
+    plan: lost-majority.yaml
+    time: 16s
+    seeds: {public: [1], secret: {{if .Go}}2{{else}}0{{end}}}
+    points: {R1: 0} # its runs count for clean
+  - name: bursts
+    plan: {{if .Go}}starved{{else}}bursts{{end}}-6.yaml
+    time: 15s
+    clients: 24
+    seeds: {public: [1], secret: {{if .Go}}3{{else}}1{{end}}}
+    points: {R1: 0} # its runs count for clean

@@ -1,0 +1,49 @@
+# Requests are held back and then arrive together. Messages between nodes are delayed, and some arrive again much later.
+format: 1
+faults:
+  - {kind: slow, form: all, at: 0s, for: 15s, nodes: [n1, n2, n3, n4, n5, n6], quality: {jitter: 20ms}}
+  - {kind: duplicate, form: late, at: 0s, for: 15s, nodes: [n1, n2, n3, n4, n5, n6],
+     quality: {late_per_mille: 100, late_within: 8s}}
+  - {kind: clog, at: 0s, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 600ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 1200ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 1800ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 2400ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 3s, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 3600ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 4200ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 4800ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 5400ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 6s, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 6600ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 7200ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 7800ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 8400ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 9s, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 9600ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 10200ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 10800ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  - {kind: clog, at: 11400ms, for: 450ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
+  # Clients time out, so that a retry arrives together with its original.
+  - {kind: clog, at: 12s, for: 2500ms, quality: {hold: true},
+     links: [clients>n1, clients>n2, clients>n3, clients>n4, clients>n5, clients>n6]}
