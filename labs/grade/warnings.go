@@ -12,6 +12,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -43,6 +44,9 @@ func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
 	hasSimulated := slices.ContainsFunc(a.Build, func(b Build) bool { return b.On == OnSim || !b.runsAsProcess() })
 	for i := range a.Tasks {
 		t := &a.Tasks[i]
+		if t.starves() && slices.ContainsFunc(a.Build, Build.runsLab) {
+			continue // the fault works on such a program, but not on the idle nodes of a rehearsal
+		}
 		simulated, asProcesses := rehearsal{lab, t, r, false}, rehearsal{lab, t.forProcesses(), r, true}
 		usual := simulated
 		if !hasSimulated {
@@ -72,10 +76,19 @@ func (b Build) runsAsProcess() bool {
 		return false
 	}
 	if len(b.Run) > 0 {
-		return filepath.Base(b.Run[0]) != "lab"
+		return !b.runsLab()
 	}
 	isScript := func(word string) bool { return filepath.Ext(word) != "" && filepath.Ext(word) != ".bin" }
 	return slices.ContainsFunc(b.Program, isScript)
+}
+
+func (b Build) runsLab() bool { return len(b.Run) > 0 && filepath.Base(b.Run[0]) == "lab" }
+
+// starves reports whether the task has the fault starve.
+func (t *Task) starves() bool {
+	const kind = "starve"
+	return slices.ContainsFunc(t.Faults, func(f nemesis.Fault) bool { return f.Kind == kind }) ||
+		slices.ContainsFunc(t.Nemesis, func(spec string) bool { return strings.Contains(spec, kind) })
 }
 
 // A rehearsal plays the fault schedules of a task on one runtime, without a submission.
