@@ -1,9 +1,11 @@
 package course
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"faultlab/labs/grade"
 	"faultlab/labs/internal/project"
@@ -31,6 +33,31 @@ func (p page) Fallback(faults string) string {
 	return "\n    fallback: {" + faults + "} # on a machine that cannot simulate the program"
 }
 
+// Regions reports whether the stage has more than one group.
+func (p page) Regions() bool { return len(p.stage.Cluster) > 1 }
+
+// Members returns a YAML list of the stage's nodes, each with the prefix.
+func (p page) Members(prefix string) string {
+	var names []string
+	for _, group := range p.stage.Cluster {
+		for _, id := range group.Members {
+			names = append(names, prefix+string(id))
+		}
+	}
+	return "[" + strings.Join(names, ", ") + "]"
+}
+
+// Times returns n evenly spaced times, for the faults of a plan.
+func (page) Times(first, interval string, n int) ([]time.Duration, error) {
+	start, badStart := time.ParseDuration(first)
+	step, badStep := time.ParseDuration(interval)
+	times := make([]time.Duration, n)
+	for i := range times {
+		times[i] = start + time.Duration(i)*step
+	}
+	return times, errors.Join(badStart, badStep)
+}
+
 // Points returns a table of the points of each task, and a table of the guarantees that earn them.
 func (p page) Points() string {
 	var b strings.Builder
@@ -39,8 +66,13 @@ func (p page) Points() string {
 	for _, t := range p.assignment.Tasks {
 		var points []string
 		for _, x := range t.Points {
-			points = append(points, fmt.Sprintf("%s: %d", x.Name, x.Most))
-			graded[x.Name] = true
+			if x.Most > 0 {
+				points = append(points, fmt.Sprintf("%s: %d", x.Name, x.Most))
+				graded[x.Name] = true
+			}
+		}
+		if len(points) == 0 {
+			points = []string{`counts only for "all runs"`}
 		}
 		condition := ""
 		if t.Needs != "" {

@@ -124,10 +124,10 @@ func (s stage) handout(l language, consensus string) folder {
 	}
 	for _, t := range data.assignment.Tasks {
 		if t.Plan != "" {
-			files[t.Plan] = s.plan(t.Plan)
+			files[t.Plan] = render(s.plan(t.Plan), data)
 		}
 		if t.Fallback != nil && t.Fallback.Plan != "" {
-			files[t.Fallback.Plan] = s.plan(t.Fallback.Plan)
+			files[t.Fallback.Plan] = render(s.plan(t.Fallback.Plan), data)
 		}
 	}
 	files["README.md"] = render(s.dir()+"/README.md", data)
@@ -145,14 +145,14 @@ func (s stage) handout(l language, consensus string) folder {
 	return files
 }
 
-// plan returns the fault plan of this name, from the latest stage so far that has it, or else from the kit.
-func (s stage) plan(name string) []byte {
+// plan returns the path of the template of a fault plan, from the latest stage so far that has it, or else from the kit.
+func (s stage) plan(name string) string {
 	for _, dir := range slices.Backward(s.dirs) {
 		if len(glob(path.Join(dir, name))) > 0 {
-			return text(path.Join(dir, name))
+			return path.Join(dir, name)
 		}
 	}
-	return text("projects/kit/" + name)
+	return "projects/kit/" + name
 }
 
 // solution returns the reference solution, or nil if the stage has none in this language. It consists of the solution

@@ -35,7 +35,7 @@ tasks:
     requires: F2
     points: {R1: 4, S1: 4, S2: 8}
   - name: bursts
-    plan: {{if .Go}}starved{{else}}bursts{{end}}-1.yaml
+    plan: bursts.yaml
 {{- .Fallback "nemesis: [pause, kill]"}}
     time: 15s
 {{- if .Go}}

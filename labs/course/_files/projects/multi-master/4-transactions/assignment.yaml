@@ -75,7 +75,7 @@ tasks:
     seeds: {public: [1], secret: {{if .Go}}1{{else}}0{{end}}}
     points: {R1: 0} # its runs count for clean
   - name: bursts
-    plan: {{if .Go}}starved{{else}}bursts{{end}}-6.yaml
+    plan: bursts.yaml
     time: 15s
     seeds: {public: [1], secret: {{if .Go}}2{{else}}1{{end}}}
     points: {R1: 0} # its runs count for clean

@@ -38,7 +38,7 @@ tasks:
     requires: F2
     points: {R1: 4, Q2: 8, Q3: 4}
   - name: bursts
-    plan: {{if .Go}}starved{{else}}bursts{{end}}-1.yaml
+    plan: bursts.yaml
 {{- .Fallback "nemesis: [pause, kill]"}}
     time: 15s
 {{- if .Go}}

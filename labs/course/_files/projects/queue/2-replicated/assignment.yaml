@@ -88,7 +88,7 @@ tasks:
     points: {Q1: 8, R1: 8}
 {{- end}}
   - name: bursts
-    plan: {{if .Go}}starved{{else}}bursts{{end}}-3.yaml
+    plan: bursts.yaml
     time: 15s
 {{- if .Go}}
     rate: 60

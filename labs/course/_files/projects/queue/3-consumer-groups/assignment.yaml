@@ -63,7 +63,7 @@ tasks:
     points: {G1: 4, G2: 4, R1: 4}
 {{- end}}
   - name: bursts
-    plan: {{if .Go}}starved{{else}}bursts{{end}}-3.yaml
+    plan: bursts.yaml
     time: 15s
 {{- if .Go}}
     rate: 90

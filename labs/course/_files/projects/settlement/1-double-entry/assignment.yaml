@@ -36,7 +36,7 @@ tasks:
     requires: F2
     points: {R1: 4, L3: 4, L7: 8}
   - name: bursts
-    plan: {{if .Go}}starved{{else}}bursts{{end}}-1.yaml
+    plan: bursts.yaml
 {{- .Fallback "nemesis: [pause, kill]"}}
     time: 15s
 {{- if .Go}}

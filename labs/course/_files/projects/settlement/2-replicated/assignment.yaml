@@ -81,7 +81,7 @@ tasks:
     points: {L7: 8, R1: 8}
 {{- end}}
   - name: bursts
-    plan: {{if .Go}}starved{{else}}bursts{{end}}-3.yaml
+    plan: bursts.yaml
     time: 15s
 {{- if .Go}}
     rate: 60

@@ -55,7 +55,7 @@ tasks:
     points: {L4: 4, L5: 4, R1: 4}
 {{- end}}
   - name: bursts
-    plan: {{if .Go}}starved{{else}}bursts{{end}}-3.yaml
+    plan: bursts.yaml
     time: 15s
 {{- if .Go}}
     rate: 60
