@@ -31,21 +31,42 @@ tasks:
 {{- end}}
     needs: F1
     requires: [F2]
-    points: {S1: 5, S2: 5}
+    points: {S1: 4, S2: 4}
+  - name: duplicates on five nodes
+    plan: minorities.yaml
+    nodes: 5
+    time: 10s
+{{- if .Go}}
+    seeds: {public: [1], secret: 3}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S1: 4, R1: 2}
+  - name: starved nodes
+    plan: starved.yaml
+{{- .Fallback "nemesis: [duplicate, pause, clog]"}}
+    time: 24s
+    clients: 3
+{{- if .Go}}
+    seeds: {public: [1, 2, 3, 4], secret: 24}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S1: 3, S2: 3}
   - name: churn
     nemesis: adversary,partition,clog,slow
 {{- .Fallback "nemesis: [scenarios, partition, clog, slow]"}}
 {{- if .Go}}
-    seeds: {public: [1, 2, 3, 4, 5, 6], secret: 36}
+    seeds: {public: [1, 2, 3, 4], secret: 14}
 {{- end}}
     needs: F1
     requires: [F2]
-    points: {S1: 6, S2: 6, R1: 3}
+    points: {S1: 4, S2: 4, R1: 2}
   - name: churn on five nodes
     nemesis: adversary,partition,clog,slow
 {{- .Fallback "nemesis: [scenarios, partition, clog, slow], seeds: {public: [1], secret: 1}"}}
     nodes: 5
-    seeds: {{if .Go}}{public: [1, 2, 3, 4], secret: 20}{{else}}{public: [4], secret: 10}{{end}}
+    seeds: {{if .Go}}{public: [1, 2, 3, 4], secret: 12}{{else}}{public: [4], secret: 10}{{end}}
     needs: F1
     requires: [F2]
-    points: {S1: 6, S2: 6, R1: 3}
+    points: {S1: 4, S2: 4, R1: 2}

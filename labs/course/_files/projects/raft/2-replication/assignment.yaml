@@ -41,15 +41,38 @@ tasks:
     needs: F1
     requires: [F2]
     points: {S3: 3, S5: 3, S7: 3}
+  - name: duplicates on five nodes
+    plan: minorities.yaml
+    nodes: 5
+    time: 10s
+{{- if .Go}}
+    seeds: {public: [1], secret: 3}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S7: 2, R1: 2}
+  - name: bursts under load
+    plan: bursts.yaml
+{{- .Fallback "nemesis: [duplicate, reorder, clog]"}}
+    time: 7s
+    calm: 2s
+    clients: 12
+    rate: {{if .Go}}50{{else}}25{{end}}
+{{- if .Go}}
+    seeds: {public: [1, 2, 3], secret: 12}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S3: 2, S4: 2, S6: 2}
   - name: churn
     nemesis: adversary,partition,clog,slow
 {{- .Fallback "nemesis: [scenarios, partition, clog, slow]"}}
 {{- if .Go}}
-    seeds: {public: [1, 2, 3, 4], secret: 32}
+    seeds: {public: [1, 2, 3], secret: 13}
 {{- end}}
     needs: F1
     requires: [F2]
-    points: {S1: 2, S3: 2, S4: 2, S5: 2, S7: 2, R1: 3}
+    points: {S1: 1, S3: 1, S4: 1, S5: 1, S7: 2, R1: 2}
   - name: churn on five nodes
     nemesis: adversary,partition,clog,slow
 {{- .Fallback "nemesis: [scenarios, partition, clog, slow], seeds: {public: [1], secret: 1}"}}
@@ -57,4 +80,4 @@ tasks:
     seeds: {{if .Go}}{public: [1, 4], secret: 20}{{else}}{public: [4], secret: 10}{{end}}
     needs: F1
     requires: [F2]
-    points: {S1: 2, S3: 2, S4: 2, S5: 2, S7: 2, R1: 3}
+    points: {S1: 1, S3: 1, S4: 1, S5: 1, S7: 2, R1: 2}

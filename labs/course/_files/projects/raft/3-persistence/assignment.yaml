@@ -35,20 +35,65 @@ tasks:
     requires: [F2]
     points: {S2: 2}
 {{- end}}
+  - name: crash during an fsync
+    plan: fsyncs.yaml
+{{- .Fallback "nemesis: [duplicate, kill]"}}
+    time: 7s
+    calm: 2s
+    clients: 12
+    rate: {{if .Go}}40{{else}}25{{end}}
+{{- if .Go}}
+    seeds: {public: [1, 2], secret: 8}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S2: 3, S3: 2, S6: 3}
+{{- if .Go}}
+  - name: diverging logs
+    plan: diverging.yaml
+    time: 30s
+    seeds: {public: [1], secret: 2}
+    needs: F1
+    requires: [F2]
+    points: {S5: 1, S7: 1}
+{{- end}}
+  - name: duplicates on five nodes
+    plan: minorities.yaml
+    nodes: 5
+    time: 10s
+{{- if .Go}}
+    seeds: {public: [1], secret: 2}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S7: 1, R1: 1}
+  - name: bursts under load
+    plan: bursts.yaml
+{{- .Fallback "nemesis: [duplicate, reorder, clog]"}}
+    time: 7s
+    calm: 2s
+    clients: 12
+    rate: {{if .Go}}50{{else}}25{{end}}
+{{- if .Go}}
+    seeds: {public: [1], secret: 8}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S3: {{if .Go}}1{{else}}3{{end}}, S4: 1}
   - name: churn
     nemesis: adversary,power-loss,kill,partition,clog,slow
 {{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow]"}}
 {{- if .Go}}
-    seeds: {public: [1, 2, 3, 4], secret: 32}
+    seeds: {public: [1, 2], secret: 12}
 {{- end}}
     needs: F1
     requires: [F2]
-    points: {S1: 2, S2: 3, S3: 3, S4: 2, S6: 2, S7: 2, R1: 3}
+    points: {S1: 1, S2: 2, S3: 2, S4: 1, S6: 1, S7: 1, R1: 2}
   - name: churn on five nodes
     nemesis: adversary,power-loss,kill,partition,clog,slow
 {{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow], seeds: {public: [1], secret: 1}"}}
     nodes: 5
-    seeds: {{if .Go}}{public: [1, 4], secret: 20}{{else}}{public: [4], secret: 10}{{end}}
+    seeds: {{if .Go}}{public: [1, 4], secret: 14}{{else}}{public: [4], secret: 10}{{end}}
     needs: F1
     requires: [F2]
-    points: {S1: 2, S2: 3, S3: 3, S4: 2, S6: 2, S7: 2, R1: 3}
+    points: {S1: 1, S2: 2, S3: 2, S4: 1, S6: 1, S7: 1, R1: 2}

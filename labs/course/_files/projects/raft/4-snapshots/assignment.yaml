@@ -30,20 +30,75 @@ tasks:
     needs: F1
     requires: [F2]
     points: {S2: 4, S3: 4, S6: 4}
+  - name: slow follower
+    plan: lagging.yaml
+{{- .Fallback "nemesis: [duplicate, reorder, clog]"}}
+    time: 6500ms
+    calm: 2s
+    clients: 18
+    rate: {{if .Go}}50{{else}}25{{end}}
+{{- if .Go}}
+    seeds: {public: [1, 2], secret: 10}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S3: 2, S6: 2}
+  - name: crash during an fsync
+    plan: fsyncs.yaml
+{{- .Fallback "nemesis: [duplicate, kill]"}}
+    time: 6s
+    calm: 2s
+    clients: 24
+    rate: {{if .Go}}60{{else}}25{{end}}
+{{- if .Go}}
+    seeds: {public: [1], secret: 9}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S2: 1, S3: 1, S6: 2}
+{{- if .Go}}
+  - name: diverging logs
+    plan: diverging.yaml
+    time: 30s
+    seeds: {public: [1], secret: 1}
+    needs: F1
+    requires: [F2]
+    points: {S5: 1, S7: 1}
+{{- end}}
+  - name: duplicates on five nodes
+    plan: minorities.yaml
+    nodes: 5
+    time: 10s
+    needs: F1
+    requires: [F2]
+    points: {S7: 1, R1: 1}
+  - name: bursts under load
+    plan: bursts.yaml
+{{- .Fallback "nemesis: [duplicate, reorder, clog]"}}
+    time: 7s
+    calm: 2s
+    clients: 12
+    rate: {{if .Go}}50{{else}}25{{end}}
+{{- if .Go}}
+    seeds: {public: [1], secret: 4}
+{{- end}}
+    needs: F1
+    requires: [F2]
+    points: {S3: {{if .Go}}1{{else}}3{{end}}, S4: 1}
   - name: churn
     nemesis: adversary,power-loss,kill,partition,clog,slow
 {{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow]"}}
 {{- if .Go}}
-    seeds: {public: [1, 2, 3, 4], secret: 20}
+    seeds: {public: [1, 2], secret: 10}
 {{- end}}
     needs: F1
     requires: [F2]
-    points: {S2: 3, S3: 3, S4: 2, S6: 3, R1: 3}
+    points: {S2: 1, S3: 2, S4: 1, S6: 1, R1: 2}
   - name: churn on five nodes
     nemesis: adversary,power-loss,kill,partition,clog,slow
 {{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow], seeds: {public: [1], secret: 1}"}}
     nodes: 5
-    seeds: {{if .Go}}{public: [1, 4], secret: 10}{{else}}{public: [4], secret: 10}{{end}}
+    seeds: {{if .Go}}{public: [4], secret: 9}{{else}}{public: [4], secret: 10}{{end}}
     needs: F1
     requires: [F2]
-    points: {S2: 3, S3: 3, S4: 2, S6: 3, R1: 3}
+    points: {S2: 1, S3: 2, S4: 1, S6: 1, R1: 2}
