@@ -48,7 +48,7 @@ tasks:
     time: 24s
     clients: 3
 {{- if .Go}}
-    seeds: {public: [1, 2, 3, 4], secret: 24}
+    seeds: {public: [1, 2, 3, 4], secret: 32}
 {{- end}}
     needs: F1
     requires: [F2]
