@@ -1,8 +1,8 @@
 # Nodes lose power during an fsync, while duplicates of the message that caused it arrive.
+# There are no late duplicates, because they would bring entries back to nodes that save nothing.
 format: 1
 faults:
-  - {kind: duplicate, nodes: [n1, n2, n3], at: 0s, for: 3010ms, assume: leader=n1,
-     quality: {duplicate_per_mille: 500, late_per_mille: 100, late_within: 3s}}
+  - {kind: duplicate, nodes: [n1, n2, n3], at: 0s, for: 3010ms, assume: leader=n1, quality: {duplicate_per_mille: 500}}
   - {kind: starve, nodes: [n1, n2, n3], at: 0s, for: 3010ms, starvation: {steps: 8, delay: 50us}}
   # The followers save entries.
   - {kind: power-loss, nodes: [n2, n3], at: 100ms, for: 10ms, assume: same, when: [fsync at target or 200ms, 150us]}
