@@ -44,7 +44,6 @@ tasks:
     points: {S1: 4, R1: 2}
   - name: starved nodes
     plan: starved.yaml
-{{- .Fallback "nemesis: [duplicate, pause, clog]"}}
     time: 24s
     clients: 3
 {{- if .Go}}

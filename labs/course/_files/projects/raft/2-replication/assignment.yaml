@@ -53,7 +53,6 @@ tasks:
     points: {S7: 2, R1: 2}
   - name: bursts under load
     plan: bursts.yaml
-{{- .Fallback "nemesis: [duplicate, clog]"}}
     time: 7s
     calm: 2s
     clients: 12

@@ -69,7 +69,6 @@ tasks:
     points: {S7: 1, R1: 1}
   - name: bursts under load
     plan: bursts.yaml
-{{- .Fallback "nemesis: [duplicate, clog]"}}
     time: 7s
     calm: 2s
     clients: 12

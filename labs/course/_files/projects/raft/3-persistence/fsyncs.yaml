@@ -3,7 +3,9 @@
 format: 1
 faults:
   - {kind: duplicate, nodes: [n1, n2, n3], at: 0s, for: 3010ms, assume: leader=n1, quality: {duplicate_per_mille: 500}}
+{{- if .Go}}
   - {kind: starve, nodes: [n1, n2, n3], at: 0s, for: 3010ms, starvation: {steps: 8, delay: 50us}}
+{{- end}}
   # The followers save entries.
   - {kind: power-loss, nodes: [n2, n3], at: 100ms, for: 10ms, assume: same, when: [fsync at target or 200ms, 150us]}
   - {kind: power-loss, nodes: [n2, n3], at: 200ms, for: 10ms, assume: same, when: [150ms, fsync at target or 200ms, 150us]}

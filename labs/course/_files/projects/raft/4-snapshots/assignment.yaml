@@ -32,7 +32,6 @@ tasks:
     points: {S2: 4, S3: 4, S6: 4}
   - name: slow follower
     plan: lagging.yaml
-{{- .Fallback "nemesis: [duplicate, clog]"}}
     time: 6500ms
     calm: 2s
     clients: 18
@@ -74,7 +73,6 @@ tasks:
     points: {S7: 1, R1: 1}
   - name: bursts under load
     plan: bursts.yaml
-{{- .Fallback "nemesis: [duplicate, clog]"}}
     time: 7s
     calm: 2s
     clients: 12

@@ -3,7 +3,9 @@ format: 1
 faults:
   - {kind: duplicate, nodes: [n1, n2, n3], at: 0s, for: 4010ms, assume: leader=n1,
      quality: {duplicate_per_mille: 500, late_per_mille: 100, late_within: 3s}}
+{{- if .Go}}
   - {kind: starve, nodes: [n1, n2, n3], at: 0s, for: 4010ms, starvation: {steps: 8, delay: 50us}}
+{{- end}}
   # A follower falls behind. It crashes while it saves the leader's snapshot, or just afterwards.
   - {kind: partition, links: [n1>n2], at: 0s, for: 350ms, assume: same}
   - {kind: power-loss, nodes: [n2], at: 400ms, for: 10ms, assume: same, when: [fsync at target or 300ms, 150us]}
