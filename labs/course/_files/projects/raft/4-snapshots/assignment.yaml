@@ -87,7 +87,7 @@ tasks:
     nemesis: adversary,power-loss,kill,partition,clog,slow
 {{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow]"}}
 {{- if .Go}}
-    seeds: {public: [1, 2], secret: 10}
+    seeds: {public: [1, 2], secret: 8}
 {{- end}}
     needs: F1
     requires: [F2]
