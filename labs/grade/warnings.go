@@ -42,18 +42,18 @@ const sampledSeeds = 32
 func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
 	hasProcesses := slices.ContainsFunc(a.Build, Build.runsAsProcess)
 	hasSimulated := slices.ContainsFunc(a.Build, func(b Build) bool { return b.On == OnSim || !b.runsAsProcess() })
-	canStarve := slices.ContainsFunc(a.Build, func(b Build) bool { return b.On == OnSim || b.runsLab() })
+	canStarve := !slices.ContainsFunc(a.Build, func(b Build) bool { return b.On != OnSim && !b.runsLab() })
 	for i := range a.Tasks {
 		t := &a.Tasks[i]
-		if t.starves() && canStarve {
-			continue // the fault works on such a program, but not on the idle nodes of a rehearsal
-		}
 		simulated, asProcesses := rehearsal{lab, t, r, false}, rehearsal{lab, t.forProcesses(), r, true}
 		usual := simulated
 		if !hasSimulated {
 			usual = asProcesses
 		}
-		first := usual.warnings()
+		var first []Warning
+		if !t.starves() || !canStarve { // unlike the programs, the idle nodes of a rehearsal cannot be starved
+			first = usual.warnings()
+		}
 		all = append(all, first...)
 		if !hasProcesses || !hasSimulated {
 			continue
