@@ -34,6 +34,7 @@ tasks:
     points: {S1: 4, S2: 4}
   - name: duplicates on five nodes
     plan: minorities.yaml
+{{- .Fallback "plan: minorities.yaml, seeds: {public: [1]}"}}
     nodes: 5
     time: 10s
 {{- if .Go}}
@@ -44,6 +45,7 @@ tasks:
     points: {S1: 4, R1: 2}
   - name: starved nodes
     plan: starved.yaml
+{{- .Fallback "plan: starved.yaml, seeds: {public: [1]}"}}
     time: 24s
     clients: 3
 {{- if .Go}}

@@ -43,6 +43,7 @@ tasks:
     points: {S3: 3, S5: 3, S7: 3}
   - name: duplicates on five nodes
     plan: minorities.yaml
+{{- .Fallback "plan: minorities.yaml, seeds: {public: [1]}"}}
     nodes: 5
     time: 10s
 {{- if .Go}}
@@ -53,6 +54,7 @@ tasks:
     points: {S7: 2, R1: 2}
   - name: bursts under load
     plan: bursts.yaml
+{{- .Fallback "plan: bursts.yaml, seeds: {public: [1]}"}}
     time: 7s
     calm: 2s
     clients: 12

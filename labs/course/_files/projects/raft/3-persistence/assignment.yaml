@@ -59,6 +59,7 @@ tasks:
 {{- end}}
   - name: duplicates on five nodes
     plan: minorities.yaml
+{{- .Fallback "plan: minorities.yaml, seeds: {public: [1]}"}}
     nodes: 5
     time: 10s
 {{- if .Go}}
@@ -69,6 +70,7 @@ tasks:
     points: {S7: 1, R1: 1}
   - name: bursts under load
     plan: bursts.yaml
+{{- .Fallback "plan: bursts.yaml, seeds: {public: [1]}"}}
     time: 7s
     calm: 2s
     clients: 12

@@ -32,6 +32,7 @@ tasks:
     points: {S2: 4, S3: 4, S6: 4}
   - name: slow follower
     plan: lagging.yaml
+{{- .Fallback "plan: lagging.yaml, seeds: {public: [1]}"}}
     time: 6500ms
     calm: 2s
     clients: 18
@@ -66,6 +67,7 @@ tasks:
 {{- end}}
   - name: duplicates on five nodes
     plan: minorities.yaml
+{{- .Fallback "plan: minorities.yaml, seeds: {public: [1]}"}}
     nodes: 5
     time: 10s
     needs: F1
@@ -73,6 +75,7 @@ tasks:
     points: {S7: 1, R1: 1}
   - name: bursts under load
     plan: bursts.yaml
+{{- .Fallback "plan: bursts.yaml, seeds: {public: [1]}"}}
     time: 7s
     calm: 2s
     clients: 12
