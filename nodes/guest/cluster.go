@@ -74,8 +74,15 @@ func (c *Cluster) files(id nodes.ID) *folder {
 	return replay(c.world.mode, stored.Snapshot, stored.Records)
 }
 
-// DiskSize returns the total size of a node's files, in bytes. ok is always true.
-func (c *Cluster) DiskSize(id nodes.ID) (bytes int64, ok bool) { return c.files(id).Used(), true }
+// DiskSize returns the total size of a node's files and of their names, in bytes. ok is always true.
+func (c *Cluster) DiskSize(id nodes.ID) (bytes int64, ok bool) {
+	for _, n := range c.files(id).All() {
+		for name := range n.Entries {
+			bytes += int64(len(name))
+		}
+	}
+	return bytes + c.files(id).Used(), true
+}
 
 // SaveDisks writes the files that each program has to DIR/<node>/disk.
 func (c *Cluster) SaveDisks(dir string) error {

@@ -14,8 +14,9 @@ import (
 )
 
 func TestDiskSizeCountsTheWorkingDirectoryAndSyncedFiles(t *testing.T) {
-	requireTools(t, "bash", "sync", "ln")
+	requireTools(t, "bash", "sync", "ln", "mkdir")
 	const script = `printf a > own; ln own link; printf bc > /tmp/synced; sync /tmp/synced; printf cache > /tmp/cache
+mkdir sub; ln -s target sub/l
 read -r line; echo '{"src":"n1","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}'; read -r line`
 	p, err := FromHost([]string{"bash", "-c", script}, HostOptions{})
 	if err != nil {
@@ -32,8 +33,9 @@ read -r line; echo '{"src":"n1","dest":"c0","body":{"type":"init_ok","in_reply_t
 	if err := c.Run(time.Second); err != nil {
 		t.Fatal(err)
 	}
-	if bytes, ok := c.DiskSize("n1"); bytes != 3 || !ok {
-		t.Errorf("%d bytes, measured: %v; want 3", bytes, ok)
+	const want = len("own" + "a" + "link" + "synced" + "bc" + "sub" + "l" + "target")
+	if bytes, ok := c.DiskSize("n1"); bytes != int64(want) || !ok {
+		t.Errorf("%d bytes, measured: %v; want %d", bytes, ok, want)
 	}
 }
 

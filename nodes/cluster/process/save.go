@@ -71,20 +71,23 @@ func keep(dir string, own bool) (all []stored, err error) {
 	return all, err
 }
 
-// DiskSize returns the total size of the files in a node's folder, in bytes. It skips a file that the node removes in
-// the meantime. ok is false if the folder cannot be read, or has more entries than a saved disk may have files.
+// DiskSize returns the total size of the files in a node's folder and of their names, in bytes. It skips a file that the
+// node removes in the meantime. ok is false if the folder cannot be read, or has more entries than a saved disk may have files.
 func (c *Cluster) DiskSize(id nodes.ID) (bytes int64, ok bool) {
 	m := c.index[id]
 	if m == nil {
 		return 0, false
 	}
 	entries := 0
-	err := filepath.WalkDir(m.dir, func(_ string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(m.dir, func(name string, d fs.DirEntry, err error) error {
 		entries++
 		if entries > filesMax {
 			return fs.SkipAll
 		}
-		if err == nil && d.Type().IsRegular() {
+		if err == nil && name != m.dir {
+			bytes += int64(len(d.Name()))
+		}
+		if err == nil && !d.IsDir() { // the size of a symbolic link is that of its text
 			var info fs.FileInfo
 			info, err = d.Info()
 			if err == nil {

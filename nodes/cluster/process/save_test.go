@@ -19,7 +19,8 @@ read -r line
 		if err != nil {
 			t.Fatal(err)
 		}
-		if bytes, ok := c.DiskSize("n1"); ok != measurable || ok && bytes != 5 {
+		const want = len("sub" + "a" + "abc" + "b" + "de" + "link" + "a" + "empty0")
+		if bytes, ok := c.DiskSize("n1"); ok != measurable || ok && bytes != int64(want) {
 			t.Errorf("with %s empty files: %d bytes, measured: %v", empty, bytes, ok)
 		}
 	}

@@ -2,15 +2,21 @@
 
 package vfs
 
+import "path"
+
 // Size returns the total size, in bytes, of the files in which programs keep their data. These are the files below the
 // directory dir, and the files elsewhere on the disk that a program has synced. The caches of an interpreter are neither.
+// Names and the targets of links count too, because they can hold data.
 func (fs *FS) Size(dir string) (bytes int64) {
 	top, seen := fs.directoryAt(dir), map[*inode]bool{}
-	fs.root.walk("/", func(_ string, n *inode) {
-		if !n.durable() || !n.touched || !n.hasData() || seen[n] {
+	fs.root.walk("/", func(name string, n *inode) {
+		synced := n.hasData() && n.past.newer != nil
+		below := top != nil && n != top && top.contains(n)
+		if !n.durable() || !n.touched || !synced && !below {
 			return
 		}
-		if synced := n.past.newer != nil; synced || top != nil && top.contains(n) {
+		bytes += int64(len(path.Base(name)) + len(n.target))
+		if n.hasData() && !seen[n] {
 			seen[n] = true
 			bytes += n.data.size
 		}
