@@ -42,7 +42,8 @@ const sampledSeeds = 32
 func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
 	hasProcesses := slices.ContainsFunc(a.Build, Build.runsAsProcess)
 	hasSimulated := slices.ContainsFunc(a.Build, func(b Build) bool { return b.On == OnSim || !b.runsAsProcess() })
-	canStarve := !slices.ContainsFunc(a.Build, func(b Build) bool { return b.On != OnSim && !b.runsLab() })
+	mayBeWasm := func(b Build) bool { return b.On != OnSim && !b.runsLab() && !b.runsAsProcess() }
+	canStarve := hasSimulated && !slices.ContainsFunc(a.Build, mayBeWasm)
 	for i := range a.Tasks {
 		t := &a.Tasks[i]
 		simulated, asProcesses := rehearsal{lab, t, r, false}, rehearsal{lab, t.forProcesses(), r, true}

@@ -56,6 +56,7 @@ func TestPointsThatCannotBeEarnedGetAWarning(t *testing.T) {
 		{"starvation of WebAssembly", "lin-kv", wasmBuild, "nemesis: starve, points: {L1: 1}", "L1", "cannot be injected"},
 		{"starvation with lab build", "lin-kv", "{run: [lab, build], program: [node.bin]}", "nemesis: starve, points: {L1: 1}", "", ""},
 		{"starvation of either", "lin-kv", wasmBuild + ", " + simBuild, "nemesis: starve, points: {L1: 1}", "L1", "cannot be injected"},
+		{"starvation with a fallback", "lin-kv", simBuild + ", " + pythonBuild, "nemesis: starve, fallback: {nemesis: kill}, points: {L1: 1}", "", ""},
 		{"starvation with on: sim", "lin-kv", simBuild, "nemesis: starve, points: {L1: 1}", "(L1)", "into processes"},
 		{"power loss with a fallback", "lin-kv", simBuild, "nemesis: power-loss, fallback: {nemesis: kill}, points: {L1: 1}", "", ""},
 	} {
