@@ -55,7 +55,8 @@ type diskSaver interface {
 
 // A diskMeasurer is a cluster that can measure the files of its node programs; see [Lab.MeasuresDisks].
 type diskMeasurer interface {
-	// DiskSize returns the total size of a node's files, in bytes. ok is false if they cannot be measured.
+	// DiskSize returns the total size of a node's files and of their names, in bytes, or 0 if no file has data.
+	// ok is false if the files cannot be measured.
 	DiskSize(id nodes.ID) (bytes int64, ok bool)
 }
 

@@ -132,7 +132,7 @@ type Carried struct {
 	Messages uint64        `json:"messages"`
 }
 
-// A DiskSize is the total size of a node's files at one time, as the runtime measured it.
+// A DiskSize is the total size of a node's files and of their names at one time, as the runtime measured it.
 type DiskSize struct {
 	At    time.Duration `json:"at_ns"` // since the start of the cluster
 	Node  string        `json:"node"`

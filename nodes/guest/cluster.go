@@ -74,14 +74,18 @@ func (c *Cluster) files(id nodes.ID) *folder {
 	return replay(c.world.mode, stored.Snapshot, stored.Records)
 }
 
-// DiskSize returns the total size of a node's files and of their names, in bytes. ok is always true.
+// DiskSize returns the total size of a node's files and of their names, in bytes, or 0 if no file has data. ok is always true.
 func (c *Cluster) DiskSize(id nodes.ID) (bytes int64, ok bool) {
-	for _, n := range c.files(id).All() {
+	files := c.files(id)
+	if files.Used() == 0 {
+		return 0, true
+	}
+	for _, n := range files.All() {
 		for name := range n.Entries {
 			bytes += int64(len(name))
 		}
 	}
-	return bytes + c.files(id).Used(), true
+	return bytes + files.Used(), true
 }
 
 // SaveDisks writes the files that each program has to DIR/<node>/disk.

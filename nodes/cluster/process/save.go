@@ -71,14 +71,15 @@ func keep(dir string, own bool) (all []stored, err error) {
 	return all, err
 }
 
-// DiskSize returns the total size of the files in a node's folder and of their names, in bytes. It skips a file that the
-// node removes in the meantime. ok is false if the folder cannot be read, or has more entries than a saved disk may have files.
+// DiskSize returns the total size of the files in a node's folder and of their names, in bytes, or 0 if no file has data.
+// It skips a file that the node removes in the meantime. ok is false if the folder cannot be read, or has more entries than
+// a saved disk may have files.
 func (c *Cluster) DiskSize(id nodes.ID) (bytes int64, ok bool) {
 	m := c.index[id]
 	if m == nil {
 		return 0, false
 	}
-	entries := 0
+	entries, hasData := 0, false
 	err := filepath.WalkDir(m.dir, func(name string, d fs.DirEntry, err error) error {
 		entries++
 		if entries > filesMax {
@@ -92,6 +93,7 @@ func (c *Cluster) DiskSize(id nodes.ID) (bytes int64, ok bool) {
 			info, err = d.Info()
 			if err == nil {
 				bytes += min(info.Size(), math.MaxInt64/filesMax) // sparse files must not overflow the sum
+				hasData = hasData || d.Type().IsRegular() && info.Size() > 0
 			}
 		}
 		if errors.Is(err, fs.ErrNotExist) {
@@ -99,6 +101,9 @@ func (c *Cluster) DiskSize(id nodes.ID) (bytes int64, ok bool) {
 		}
 		return err
 	})
+	if !hasData {
+		bytes = 0
+	}
 	return bytes, err == nil && entries <= filesMax
 }
 
