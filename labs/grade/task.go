@@ -241,7 +241,7 @@ func (g *Grader) task(ctx context.Context, p Program, t *Task, r *Result, all *o
 	for k := range tallies {
 		g.score(t, &r.Earned[k], &tallies[k], planned, r)
 	}
-	missed := slices.ContainsFunc(r.Earned, func(e Earned) bool { return e.Most > 0 && e.Verdict != history.Pass })
+	missed := slices.ContainsFunc(r.Earned, func(e Earned) bool { return e.Verdict != history.Pass })
 	if len(busy) > 0 && missed || slices.Contains(busy, all.violations.run) {
 		return errBusy
 	}

@@ -59,16 +59,13 @@ func (c stalledCluster) Stalls() [][2]time.Duration { return [][2]time.Duration{
 func TestProcessesThatMissPointsOnABusyMachineGetNoGrade(t *testing.T) {
 	for _, c := range []struct {
 		program string
-		points  int
 		busy    bool
 		want    error
 	}{
-		{"wrong refuses", 1, false, nil}, {"wrong refuses", 1, true, errBusy},
-		{"wrong refuses", 0, true, nil},
-		{"solutions broadcast", 1, true, nil}, {"wrong answers anything", 1, true, nil},
+		{"wrong refuses", false, nil}, {"wrong refuses", true, errBusy},
+		{"solutions broadcast", true, nil}, {"wrong answers anything", true, nil},
 	} {
 		g := grader(t, "broadcast", "none", "{B2: 1}")
-		g.Tasks[0].Points[0].Most = c.points
 		g.Key, g.Tasks = nil, g.Tasks[:1]
 		p := program(strings.SplitN(c.program, " ", 2)...)
 		start := p.Start
