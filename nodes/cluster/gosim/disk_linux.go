@@ -14,6 +14,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/vfs"
 	"faultlab/nodes/internal/crashfs"
+	"faultlab/nodes/internal/words"
 )
 
 // maxLoggedLosses is the number of files and directory entries that the log lists for one power loss.
@@ -71,7 +72,7 @@ func (f *fileSystem) corrupt(d nodes.Damage) {
 	} else {
 		classOf := func(string) string { return "" }
 		if d.ByClass {
-			classOf = pathPattern
+			classOf = words.PathPattern
 		}
 		description = f.Corrupt(crashfs.CorruptionNamed(string(d.Form)), classOf, random)
 	}

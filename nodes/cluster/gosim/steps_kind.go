@@ -8,6 +8,7 @@ import (
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
+	"faultlab/nodes/internal/words"
 )
 
 // A StepKind describes a class of log lines or system calls that differ only in numbers and ids. A [Trigger] with the
@@ -65,25 +66,8 @@ func callKind(s kernel.Step) (kind StepKind, notable bool) {
 		}
 		kind.Call = FirstFsync
 	}
-	kind.Path = pathPattern(s.Path)
+	kind.Path = words.PathPattern(s.Path)
 	return kind, kind.Path != ""
-}
-
-// pathPattern returns a glob for the last two elements of a path, with a star for each word that has a digit.
-func pathPattern(file string) string {
-	elements := strings.Split(strings.TrimPrefix(file, "/"), "/")
-	rest := []byte(strings.Join(elements[max(0, len(elements)-2):], "/"))
-	var glob strings.Builder
-	for len(rest) > 0 {
-		var word []byte
-		switch word, rest = nextWord(rest, "/.-_"); {
-		case variable(word) || bytes.ContainsAny(word, `*?[\`):
-			glob.WriteByte('*')
-		default:
-			glob.Write(word)
-		}
-	}
-	return glob.String()
 }
 
 // linePattern returns a regular expression for the first words of a line's message, with a wildcard for each word that
@@ -91,20 +75,20 @@ func pathPattern(file string) string {
 func linePattern(line []byte) string {
 	const delimiters, maxWords = " \t\"=,()[]{}", 12
 	var pattern []byte
-	end, words := 0, 0 // of the pattern, up to its last constant word
-	for rest := message(line); len(rest) > 0 && words < maxWords; {
+	end, count := 0, 0 // of the pattern, up to its last constant word
+	for rest := message(line); len(rest) > 0 && count < maxWords; {
 		var word []byte
-		word, rest = nextWord(rest, delimiters)
+		word, rest = words.Next(rest, delimiters)
 		isWord := strings.IndexByte(delimiters, word[0]) < 0
 		switch {
-		case isWord && !variable(word):
+		case isWord && !words.Variable(word):
 			pattern = append(pattern, regexp.QuoteMeta(string(word))...)
 			end = len(pattern)
-			words++
-		case words == 0: // a timestamp, and its punctuation
+			count++
+		case count == 0: // a timestamp, and its punctuation
 		case isWord:
 			pattern = append(pattern, `\S+`...)
-			words++
+			count++
 		case word[0] == '\t':
 			pattern = append(pattern, `\t`...)
 		case len(pattern) < end+maxWords:
@@ -130,20 +114,4 @@ func message(line []byte) []byte {
 		}
 	}
 	return line
-}
-
-// nextWord splits a text that is not empty after its first word. Each delimiter is a word of its own.
-func nextWord(text []byte, delimiters string) (word, rest []byte) {
-	n := bytes.IndexAny(text, delimiters)
-	if n < 0 {
-		return text, nil
-	}
-	return text[:max(n, 1)], text[max(n, 1):]
-}
-
-// variable reports whether a word is probably a number, an id or data.
-func variable(word []byte) bool {
-	const longestWord = 32
-	digitOrBinary := func(r rune) bool { return r < ' ' || r > '~' || '0' <= r && r <= '9' }
-	return len(word) > longestWord || bytes.ContainsFunc(word, digitOrBinary)
 }

@@ -1,0 +1,41 @@
+// Package words finds the numbers and ids in paths and log lines.
+package words
+
+import (
+	"bytes"
+	"strings"
+)
+
+// PathPattern returns a glob for the last two elements of a path, with a star for each word that has a digit. Saved
+// plans depend on the result, because it defines the classes of files that a corruption picks from.
+func PathPattern(file string) string {
+	elements := strings.Split(strings.TrimPrefix(file, "/"), "/")
+	rest := []byte(strings.Join(elements[max(0, len(elements)-2):], "/"))
+	var glob strings.Builder
+	for len(rest) > 0 {
+		var word []byte
+		switch word, rest = Next(rest, "/.-_"); {
+		case Variable(word) || bytes.ContainsAny(word, `*?[\`):
+			glob.WriteByte('*')
+		default:
+			glob.Write(word)
+		}
+	}
+	return glob.String()
+}
+
+// Next splits a text that is not empty after its first word. Each delimiter is a word of its own.
+func Next(text []byte, delimiters string) (word, rest []byte) {
+	n := bytes.IndexAny(text, delimiters)
+	if n < 0 {
+		return text, nil
+	}
+	return text[:max(n, 1)], text[max(n, 1):]
+}
+
+// Variable reports whether a word is probably a number, an id or data.
+func Variable(word []byte) bool {
+	const longestWord = 32
+	digitOrBinary := func(r rune) bool { return r < ' ' || r > '~' || '0' <= r && r <= '9' }
+	return len(word) > longestWord || bytes.ContainsFunc(word, digitOrBinary)
+}
