@@ -115,3 +115,40 @@ func TestGoHelperCompilesInAModuleOlderThanGenerics(t *testing.T) {
 	}
 	program.Close()
 }
+
+func TestHelpersReportTheClientsConsent(t *testing.T) {
+	dir := writeFiles(t, map[string]string{
+		"client.py": python(t) + `import lab
+lab.consent(value_bytes=4096, boundaries=True)
+def read(node, key): return str(key)
+`,
+		"client/go.mod": "module client\ngo 1.21\n",
+		"client/client.go": `package main
+func main() { Serve(Functions{"read": read}, Consent{ValueBytes: 4096, Boundaries: true}) }
+func read(node, key string) (string, error) { return key, nil }
+`,
+	})
+	for _, command := range []string{"client.py", "./client"} {
+		pool, err := start(t, dir, testHello, command)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := pool.Consent(); got != (Consent{ValueBytes: 4096, Boundaries: true}) {
+			t.Errorf("%s: the consent is %+v", command, got)
+		}
+		expect(t, pool, read("007", long), `ok "007"`)
+		expect(t, pool, read(1<<53-1, long), `ok "9007199254740991"`)
+	}
+}
+
+func TestAnInvalidConsentIsAnError(t *testing.T) {
+	for arguments, want := range map[string]string{
+		"value_bytes=-1":      "value_bytes -1, but it must be from 0 to 1048576",
+		"value_bytes=2**21":   "value_bytes 2097152, but",
+		`value_bytes="large"`: `"consent" has the wrong type`,
+	} {
+		dir := writeFiles(t, map[string]string{"client.py": python(t) + "import lab\nlab.consent(" + arguments + ")\n"})
+		_, err := start(t, dir, testHello, "client.py")
+		expectError(t, err, want)
+	}
+}

@@ -37,6 +37,7 @@ type Pool struct {
 	surplus   int // processes that are ready or ordered, minus the calls that wait for one
 	spares    int // the least surplus
 	defined   []string
+	consent   Consent
 }
 
 // NewPool returns a pool without processes. A process must answer hello within helloWithin; 0 means 30 s.
@@ -70,6 +71,13 @@ func (p *Pool) Defined() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.defined)
+}
+
+// Consent returns the consent in the client's reply to hello. It is valid after Start.
+func (p *Pool) Consent() Consent {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.consent
 }
 
 // Begin waits until the processes that were requested have started, and marks the start of the run. Earlier exceptions
@@ -279,7 +287,7 @@ func (p *Pool) greet() (*process, error) {
 		c.timeouts = reply.timeouts
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.defined = defined
+		p.defined, p.consent = defined, reply.consent
 		return c, err
 	case <-time.After(p.helloWithin):
 		return nil, p.noHello(c.stack())

@@ -32,6 +32,15 @@ type Hello struct {
 	Timeout   float64                      `json:"timeout"`   // of an operation, in seconds
 }
 
+// A Consent lists the requests that a client accepts beyond the contract of its workload.
+type Consent struct {
+	ValueBytes int  `json:"value_bytes,omitempty"` // the length up to which a value may be padded with leading zeros
+	Boundaries bool `json:"boundaries,omitempty"`
+}
+
+// maxValueBytes is low enough for a reply to hold all padded values of a collection.
+const maxValueBytes = 1 << 20
+
 // A Request is one call of a function.
 type Request struct {
 	Function string
@@ -98,6 +107,8 @@ type Reply struct {
 	id       uint64
 	suspect  bool // the exception is probably a programming error
 	timeouts bool // in the reply to hello: the process ends a call that passes its timeout, and stays usable
+
+	consent Consent // in the reply to hello
 }
 
 const maxText = 300 // bytes of an exception's text that are kept in a history
@@ -135,7 +146,7 @@ func decode(line []byte) (Reply, error) {
 	var refusedAttempt int // the number of the attempt whose connection was refused, from 1
 	optional := map[string]any{
 		"traceback": &r.Traceback, "unencodable": &r.Unencodable, "void": &r.Void,
-		"suspect": &r.suspect, "timeouts": &r.timeouts, "refused_attempt": &refusedAttempt,
+		"suspect": &r.suspect, "timeouts": &r.timeouts, "refused_attempt": &refusedAttempt, "consent": &r.consent,
 	}
 	for name, to := range optional {
 		if value, present := fields[name]; present && json.Unmarshal(value, to) != nil {
@@ -155,6 +166,11 @@ func (h Hello) defined(r Reply) ([]string, error) {
 		return nil, &Error{
 			Problem: `the client must answer hello with the names of its functions, as in {"id":0,"ok":["read","write"]}`,
 			Detail:  r.Detail() + Shorten(string(r.Value), maxText),
+		}
+	}
+	if n := r.consent.ValueBytes; n < 0 || n > maxValueBytes {
+		return nil, &Error{
+			Problem: fmt.Sprintf("the client's consent has value_bytes %d, but it must be from 0 to %d", n, maxValueBytes),
 		}
 	}
 	wanted := slices.Sorted(maps.Keys(h.Functions))

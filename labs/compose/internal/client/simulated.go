@@ -18,6 +18,7 @@ type SimulatedPool struct {
 	client   Simulated
 	sessions map[string]*session
 	defined  []string
+	consent  Consent
 	err      error
 
 	endsOwnCalls bool        // see Reply.timeouts
@@ -73,6 +74,9 @@ func (p *SimulatedPool) Start(name string, machine nodes.Member) {
 // Defined returns the functions of Hello.Functions that the client defines, sorted. It returns nil until a process has
 // answered hello.
 func (p *SimulatedPool) Defined() []string { return p.defined }
+
+// Consent returns the consent in the client's reply to hello. It is valid once Defined is.
+func (p *SimulatedPool) Consent() Consent { return p.consent }
 
 // Begin marks the start of the run, right after the cluster's Begin. The run starts with a period without faults.
 func (p *SimulatedPool) Begin(faultFree time.Duration) { p.health.begin(p.now(), faultFree) }
@@ -156,6 +160,7 @@ func (p *SimulatedPool) greet(s *session) error {
 		p.fail(err)
 		p.defined, c.timeouts = append([]string{}, defined...), reply.timeouts
 		p.endsOwnCalls = reply.timeouts
+		p.consent = reply.consent
 		p.release(s)
 	})
 }

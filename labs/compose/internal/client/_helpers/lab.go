@@ -28,6 +28,14 @@ import (
 // unless it comes from Fail. The context ends shortly before the operation's timeout.
 type Functions map[string]any
 
+// A Consent lets lab send requests that the contract of a workload does not allow by default. Pass it to Serve.
+type Consent struct {
+	// ValueBytes lets lab pad a value with leading zeros up to this length. Parameters for values must then be strings.
+	ValueBytes int `json:"value_bytes"`
+	// Boundaries lets lab send the boundary values that docs/reference/workloads.md lists.
+	Boundaries bool `json:"boundaries"`
+}
+
 // Serve sets these variables before it calls a function.
 var (
 	Set       map[string]string            // the values of x-lab.set and --set
@@ -91,8 +99,8 @@ func PerNode[T any](connect func(node string) (T, error)) func(node string) (T, 
 	}
 }
 
-// Serve answers lab's requests, and exits when lab closes standard input.
-func Serve(functions Functions) {
+// Serve answers lab's requests, and exits when lab closes standard input. It takes at most one Consent.
+func Serve(functions Functions, consent ...Consent) {
 	lines := make(chan []byte)
 	go func() { // reads ahead, so that the process also exits while a call is blocked
 		for in := bufio.NewReader(os.Stdin); ; {
@@ -112,6 +120,9 @@ func Serve(functions Functions) {
 		}
 		reply := request.answer(functions)
 		reply["id"] = request.ID
+		if request.ID == 0 && len(consent) > 0 {
+			reply["consent"] = consent[0]
+		}
 		if out.Encode(reply) != nil {
 			os.Exit(0)
 		}
@@ -136,6 +147,17 @@ func (f labFailure) Unwrap() error { return f.error }
 type labUnsent struct{ error }
 
 func (u labUnsent) Unwrap() error { return u.error }
+
+// A labText is a JSON string, or the text of a JSON number.
+type labText string
+
+func (t *labText) UnmarshalJSON(data []byte) error {
+	if data[0] == '-' || '0' <= data[0] && data[0] <= '9' {
+		*t = labText(data)
+		return nil
+	}
+	return json.Unmarshal(data, (*string)(t))
+}
 
 // labAttempts describes the attempts of the current operation.
 var labAttempts struct {
@@ -227,7 +249,8 @@ func labAccepts(t reflect.Type, params int) bool {
 		t.Out(t.NumOut()-1) == reflect.TypeOf(new(error)).Elem()
 }
 
-// arguments decodes the fields of Args, in order, into the types of the function's parameters.
+// arguments decodes the fields of Args, in order, into the types of the function's parameters. A string parameter also
+// accepts a number.
 func (r labRequest) arguments(ctx context.Context, t reflect.Type) ([]reflect.Value, error) {
 	args := []reflect.Value{reflect.ValueOf(r.Node)}
 	if t.In(0).Kind() != reflect.String {
@@ -243,7 +266,11 @@ func (r labRequest) arguments(ctx context.Context, t reflect.Type) ([]reflect.Va
 			return nil, err
 		}
 		arg := reflect.New(t.In(len(args)))
-		if err := fields.Decode(arg.Interface()); err != nil {
+		to := arg.Interface()
+		if text, isString := to.(*string); isString {
+			to = (*labText)(text)
+		}
+		if err := fields.Decode(to); err != nil {
 			return nil, fmt.Errorf("the parameter %v has the wrong type: %w", name, err)
 		}
 		args = append(args, arg.Elem())

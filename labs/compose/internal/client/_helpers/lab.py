@@ -27,7 +27,7 @@ import traceback
 import types
 from typing import Any, Callable, Dict, Iterator, NoReturn, TypeVar, cast
 
-__all__ = ["Fail", "addresses", "fails_if_unsent", "fails_on", "nodes", "per_node", "ports", "set", "timeout"]
+__all__ = ["Fail", "addresses", "consent", "fails_if_unsent", "fails_on", "nodes", "per_node", "ports", "set", "timeout"]
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
 _Connection = TypeVar("_Connection")
@@ -66,6 +66,15 @@ ports: dict[str, dict[str, str]] = {}
 
 timeout: float = 0.0
 """The timeout of one operation, in seconds. lab enforces it, so the driver does not have to."""
+
+
+def consent(*, value_bytes: int = 0, boundaries: bool = False) -> None:
+    """Lets lab send requests that the contract of a workload does not allow by default. Call it at the top level.
+
+    With value_bytes, a value may be a string of up to that length: its digits with leading zeros. With boundaries, lab
+    sends the boundary values that docs/reference/workloads.md lists.
+    """
+    _consent["consent"] = {"value_bytes": value_bytes, "boundaries": boundaries}
 
 
 def fails_on(*errors: type[BaseException]) -> Callable[[_Function], _Function]:
@@ -123,6 +132,7 @@ def per_node(connect: Callable[[str], _Connection]) -> Callable[[str], _Connecti
 # The rest of this file serves the protocol.
 
 _BUGS = (NameError, ImportError, SyntaxError, NotImplementedError, _Bug)
+_consent: _Message = {}  # further fields of the reply to hello
 _used: list[tuple[dict[str, Any], str]] = []  # the cached connections of the current operation
 
 
@@ -385,7 +395,7 @@ class _Server:
             reply = {"bug": str(error)} if type(error) is _Bug else _report("bug", error)
             self.send(json.dumps({"id": owed["id"] if owed else 0, **reply}))
             os._exit(1)
-        self.send(json.dumps(owed or {"id": 0, "ok": list(functions), "timeouts": self.forks}))
+        self.send(json.dumps(owed or {"id": 0, "ok": list(functions), "timeouts": self.forks, **_consent}))
         for line in self.requests:
             request = json.loads(line)
             if self.forks:
