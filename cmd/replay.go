@@ -327,6 +327,9 @@ func changeSettings(saved *labs.Run, words []string) error {
 	maps.Copy(all, saved.Options.Settings.Map())
 	maps.Copy(all, set)
 	saved.Options.Settings = labs.NewSettings(all)
+	for name := range set { // a variable that --set names is not a knob
+		delete(saved.Topology.Knobs, name)
+	}
 	return nil
 }
 

@@ -33,7 +33,6 @@ var notForCompose = []struct{ flag, why string }{
 	{"bug", "only the built-in designs have known bugs"},
 	{"bin", "each service names its own image and command"},
 	{"image", "each service names its own image; write image: ${IMAGE} and give --set IMAGE=NAME"},
-	{"knobs", "only the built-in designs have knobs; --set gives values to the file's variables"},
 }
 
 // isCompose reports whether the first argument of lab run is a path, even a mistyped one. A lab's name or a URL is not.
@@ -246,6 +245,9 @@ func (a *app) reloadCompose(ctx context.Context, dir string, saved *labs.Run, la
 	o := saved.Again()
 	with.Simulated = with.Simulated && o.On != onDocker
 	with.Set, with.Clients, with.AllowHostAccess = o.Settings.Map(), o.Clients, allowed
+	for name := range saved.Topology.Knobs { // they stay knobs, so that a shrink can reset them
+		delete(with.Set, name)
+	}
 	s, err := a.loadCompose(ctx, paths, with, quiet)
 	if err != nil {
 		return nil, o, &statusError{exitStatus(err), fmt.Errorf("%s: %w", dir, err)}

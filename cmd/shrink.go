@@ -205,10 +205,13 @@ func (s *shrunk) search(ctx context.Context, lab labs.Lab, progress *startProgre
 	s.least, err = labs.ShrinkCostly(ctx, lab, s.saved, nil, s.limit, func(r *labs.Run, smaller bool) {
 		s.runs++
 		what, outcome := output.FaultPhase(r)+faultNames(r.Schedule), "the violation did not occur"
+		if knobs := len(r.Knobs()); knobs > 0 {
+			what += ", " + phrase.Count(knobs, "changed knob")
+		}
 		if smaller {
 			faults, outcome = len(r.Schedule), "the same violation"
 		}
-		candidate := fmt.Sprint(r.Options.Time, r.Schedule)
+		candidate := fmt.Sprint(r.Options.Time, r.Schedule, r.Knobs())
 		tries[candidate]++
 		if traits.Deterministic {
 			what += ", " + phrase.Count(r.Options.Clients, "client")

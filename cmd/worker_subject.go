@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -12,6 +13,7 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nemesis"
+	"faultlab/nodes"
 )
 
 // This file decides which options of a run cross the network. Anyone who can reach the NATS server can send a task or a
@@ -42,6 +44,23 @@ func (s localSubject) isLocal(flag string) bool {
 	return slices.Contains(runspec.Names(runspec.Local), flag) || flag == "set" && s.flags.compose != nil
 }
 
+// splitKnobs returns the items of --set that give a knob of the compose file one of its declared values, and whether
+// there are no other items. The operator's own file permits those values, so they may cross the network.
+func (s localSubject) splitKnobs(text string) (knobs []string, only bool) {
+	var words runspec.List
+	if s.flags.compose == nil || words.Set(text) != nil {
+		return nil, false
+	}
+	system := s.flags.compose.Lab().System
+	for _, word := range words {
+		name, value, isPair := strings.Cut(word, "=")
+		if _, err := system.Tuned(nodes.Topology{}, map[string]string{name: value}); err == nil && isPair {
+			knobs = append(knobs, word)
+		}
+	}
+	return knobs, len(knobs) == len(words)
+}
+
 // encode returns the text of a run for another machine, without the subject.
 func (s localSubject) encode(r *regression.File, comment []string) (string, error) {
 	sent := *r
@@ -49,6 +68,8 @@ func (s localSubject) encode(r *regression.File, comment []string) (string, erro
 	for flag, value := range r.Flags() {
 		if !s.isLocal(flag) {
 			sent.AddFlag(flag, value)
+		} else if knobs, _ := s.splitKnobs(value); flag == "set" && knobs != nil {
+			sent.AddFlag(flag, runspec.Join(knobs))
 		}
 	}
 	text, err := sent.Encode(comment)
@@ -62,6 +83,9 @@ var buildOption = regexp.MustCompile(`(?i):\W*(bin|image)\W*=`)
 func (s localSubject) codeIn(r *regression.File) string {
 	const upgrade = "the program or image of an upgrade"
 	for flag, value := range r.Flags() {
+		if _, onlyKnobs := s.splitKnobs(value); flag == "set" && onlyKnobs {
+			continue
+		}
 		if s.isLocal(flag) {
 			return "--" + flag
 		}
@@ -98,6 +122,9 @@ func (s localSubject) decode(name, text string) (lab labs.Lab, o labs.Options, f
 	r.Args = s.flags.Args
 	lab, o, f, err = (&regressionRun{File: r, system: s.flags.compose}).options(s.app, name, nil)
 	f.Files, f.HostAccess = s.flags.Files, s.flags.HostAccess
+	if f.compose != nil {
+		f.Set = s.flags.Set // without the values of knobs, which are no part of the fingerprint
+	}
 	switch {
 	case err != nil:
 	case o.Real && s.fingerprint == "":

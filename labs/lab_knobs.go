@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -15,7 +16,8 @@ import (
 // does not name them.
 const (
 	// KnobsAuto sets the knobs that the run's known bug needs. With --nemesis "all" or "swarm", a third of the seeds
-	// also pick the other knobs at random, if Lab.RandomKnobs is set and the nodes are the built-in ones.
+	// also pick the other knobs at random, if Lab.RandomKnobs is set and the nodes are the built-in ones. For a compose
+	// file, three quarters of the seeds do so, under every preset but "none".
 	KnobsAuto = "auto"
 	// KnobsDefault leaves the knobs at their default values.
 	KnobsDefault = "default"
@@ -26,6 +28,10 @@ const (
 // knobShare sets how often KnobsAuto picks random knob values: for one in knobShare seeds.
 const knobShare = 3
 
+// defaultShare sets how often KnobsAuto leaves the knobs of a compose file at their defaults: for one in defaultShare
+// seeds. A user declares a range in order to have it tried.
+const defaultShare = 4
+
 // Tuned returns a copy of o with the run's knob values fixed: Settings lists them all, and Knobs is KnobsDefault. The
 // values then stay the same if the seed or the faults change.
 func (o Options) Tuned(lab Lab) Options {
@@ -34,9 +40,11 @@ func (o Options) Tuned(lab Lab) Options {
 	}
 	values := map[string]string{}
 	if o.withDefaults(lab).picksKnobs(lab) {
+		// A server's rare paths often need several small limits at once, which independent values seldom give.
+		small := lab.hasVariables() && generator(o.Seed, "small knobs").IntN(2) == 0
 		for _, k := range lab.System.Knobs {
 			// Each knob has its own generator, so a new knob does not change the values of the others.
-			if v := randomValue(generator(o.Seed, "knob "+k.Name), k); v != k.Default {
+			if v := pickValue(generator(o.Seed, "knob "+k.Name), k, small); v != k.Default {
 				values[k.Name] = k.Format(v)
 			}
 		}
@@ -53,12 +61,19 @@ func (o Options) Tuned(lab Lab) Options {
 }
 
 // Knobs returns the knobs that were set in the run, as "name=value" in the order of names. The others had their defaults.
-func (run *Run) Knobs() []string {
-	if len(run.Topology.Knobs) == 0 {
-		return nil
+// A variable of a compose file that --set names is not a knob.
+func (run *Run) Knobs() (words []string) {
+	values := run.Options.Settings.Map()
+	for _, name := range slices.Sorted(maps.Keys(run.Topology.Knobs)) {
+		if value, set := values[name]; set {
+			words = append(words, name+"="+value)
+		}
 	}
-	return run.Options.Settings.Words()
+	return words
 }
+
+// hasVariables reports whether the lab's settings are the variables of a compose file, of which only some are knobs.
+func (lab Lab) hasVariables() bool { return lab.Traits(Options{}).policy().Variables }
 
 // knobSettings returns the settings with these values, or the zero Settings if there are none.
 func knobSettings(values map[string]string) Settings {
@@ -76,13 +91,20 @@ func (o Options) checkKnobs() error {
 	return &Invalid{fmt.Errorf("knobs %q: use %s, %s or %s", o.Knobs, KnobsAuto, KnobsDefault, KnobsRandom)}
 }
 
-// tuned returns topology t with the knob values in s applied. The settings of a third-party server are not knobs, and
-// leave t unchanged.
+// tuned returns topology t with the knob values in s applied. Settings that are not knobs leave t unchanged: those of
+// a third-party server, and the other variables of a compose file.
 func (lab Lab) tuned(t nodes.Topology, s Settings) (nodes.Topology, error) {
 	if len(lab.System.Knobs) == 0 {
 		return t, nil
 	}
-	return lab.System.Tuned(t, s.Map())
+	values := s.Map()
+	if lab.hasVariables() {
+		maps.DeleteFunc(values, func(name, value string) bool {
+			_, err := lab.System.Tuned(t, map[string]string{name: value})
+			return err != nil
+		})
+	}
+	return lab.System.Tuned(t, values)
 }
 
 // shared returns a Run that holds only the configuration common to all seeds, with no history and no random knob
@@ -103,12 +125,31 @@ func (o Options) picksKnobs(lab Lab) bool {
 	if o.Knobs == KnobsRandom {
 		return true
 	}
-	anyFault := slices.Contains(o.Nemesis, "all") || slices.Contains(o.Nemesis, "swarm")
 	scripted := o.Plan != nil || o.Requests != nil || o.Steer != nil
-	if !lab.RandomKnobs || !anyFault || scripted || o.thirdParty() {
+	if !lab.RandomKnobs || scripted || o.thirdParty() {
 		return false
 	}
-	return generator(o.Seed, "knobs").IntN(knobShare) == 0
+	r := generator(o.Seed, "knobs")
+	if lab.hasVariables() {
+		preset, _, _ := nemesis.SplitPreset(o.Nemesis) // the schedule reports an error
+		return preset != "" && preset != "none" && r.IntN(defaultShare) > 0
+	}
+	anyFault := slices.Contains(o.Nemesis, "all") || slices.Contains(o.Nemesis, "swarm")
+	return anyFault && r.IntN(knobShare) == 0
+}
+
+// pickValue picks a value for knob k. All values of a list are equally likely. If small is true, a range gets its
+// minimum with probability 1/2, and otherwise at most four times the minimum, in the lowest quarter of the range.
+func pickValue(r *rand.Rand, k nodes.Knob, small bool) int64 {
+	switch {
+	case k.Choices() != nil:
+		return r.Int64N(k.Max + 1)
+	case !small:
+		return randomValue(r, k)
+	case r.IntN(2) == 0:
+		return k.Min
+	}
+	return k.Min + r.Int64N(min(3*max(k.Min, 1), (k.Max-k.Min)/4)+1)
 }
 
 // randomValue picks a value for knob k: the default with probability 1/3, and the minimum and the maximum with

@@ -215,20 +215,21 @@ func (s *shrinker) compacted(whole Options) Options {
 // resetKnobs returns knobs to their defaults: all at once, and if the failure needs some of them, one by one.
 func (s *shrinker) resetKnobs() (done bool) {
 	knobs := s.least.Knobs()
-	if len(knobs) > 1 {
-		o := s.current()
-		o.Settings = Settings{}
-		if s.try(s.Seeds, o) {
-			return true
-		}
-	}
-	for _, word := range knobs {
-		name, _, _ := strings.Cut(word, "=")
+	reset := func(words ...string) bool {
 		o := s.current()
 		values := o.Settings.Map()
-		delete(values, name)
+		for _, word := range words {
+			name, _, _ := strings.Cut(word, "=")
+			delete(values, name)
+		}
 		o.Settings = knobSettings(values)
-		done = s.try(s.Seeds, o) || done
+		return s.try(s.Seeds, o)
+	}
+	if len(knobs) > 1 && reset(knobs...) {
+		return true
+	}
+	for _, word := range knobs {
+		done = reset(word) || done
 	}
 	return done
 }

@@ -19,6 +19,23 @@ type Knob struct {
 
 	Default, Min, Max int64 // a count, or nanoseconds if IsDuration
 	IsDuration        bool
+	Unit              string // follows a count in its text, as in "4KiB"; usually ""
+
+	choices string // the values of a ChoiceKnob, each followed by a newline
+}
+
+// ChoiceKnob returns a knob whose value is an index in a list of texts, of which the first is the default. The list must
+// not be empty, and no text may contain a newline.
+func ChoiceKnob(name string, values []string, about string) Knob {
+	return Knob{Name: name, About: about, Max: int64(len(values) - 1), choices: strings.Join(values, "\n") + "\n"}
+}
+
+// Choices returns the texts of a [ChoiceKnob], or nil for any other knob.
+func (k Knob) Choices() (values []string) {
+	for line := range strings.Lines(k.choices) {
+		values = append(values, strings.TrimSuffix(line, "\n"))
+	}
+	return values
 }
 
 // IntKnob returns a knob whose value is a count.
@@ -49,20 +66,30 @@ func (k Knob) Format(v int64) string {
 	if k.IsDuration {
 		return time.Duration(v).String()
 	}
-	return strconv.FormatInt(v, 10)
+	if choices := k.Choices(); v >= 0 && v < int64(len(choices)) {
+		return choices[v]
+	}
+	return strconv.FormatInt(v, 10) + k.Unit
 }
 
 // Parse reads a value and checks that it is within the knob's range.
 func (k Knob) Parse(text string) (int64, error) {
+	if choices := k.Choices(); choices != nil {
+		if i := slices.Index(choices, text); i >= 0 {
+			return int64(i), nil
+		}
+		return 0, fmt.Errorf("%s must be one of %s, not %q", k.Name, strings.Join(choices, ", "), text)
+	}
 	kind := "a whole number"
-	plain := strings.ToLower(strings.ReplaceAll(text, " ", ""))
+	number, hasUnit := strings.CutSuffix(text, k.Unit)
+	plain := strings.ToLower(strings.ReplaceAll(number, " ", ""))
 	v, err := strconv.ParseInt(strings.ReplaceAll(plain, "_", ""), 10, 64)
 	if k.IsDuration {
 		var d time.Duration
 		d, err = time.ParseDuration(plain)
 		kind, v = "a duration", int64(d)
 	}
-	if err != nil || v < k.Min || v > k.Max {
+	if err != nil || !hasUnit || v < k.Min || v > k.Max {
 		return 0, fmt.Errorf("%s must be %s from %s to %s, not %q", k.Name, kind, k.Format(k.Min), k.Format(k.Max), text)
 	}
 	return v, nil

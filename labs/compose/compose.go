@@ -16,7 +16,7 @@ import (
 
 // Options override or complete the settings of a compose file. The zero value uses the file as it is.
 type Options struct {
-	Set      map[string]string // the values of --set; they override x-lab.set and are variables for interpolation
+	Set      map[string]string // the values of --set; they override x-lab.set and x-lab.knobs, and are interpolated
 	Workload string            // a built-in name or the path of a Starlark file; it overrides x-lab.workload
 	Timeout  time.Duration     // of one operation; it overrides x-lab.timeout
 	Profiles []string          // enabled in addition to x-lab.profiles
@@ -79,6 +79,7 @@ type description struct {
 	Settings file.Settings   `json:"settings"`
 	Config   workload.Config `json:"config"`
 	Model    string          `json:"model,omitempty"` // the text of the Starlark file, if that is the workload
+	Knobs    []file.Knob     `json:"knobs,omitempty"` // those that Options.Set does not name
 
 	Command    []string `json:"command,omitempty"`     // see Options
 	FaultsOnly bool     `json:"faults_only,omitempty"` // there is no client and no workload

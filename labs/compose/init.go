@@ -213,7 +213,8 @@ const optionalSettings = `  failover_within: 10s # with quorums, a healthy major
   # tolerates: [clock, corruption] # further faults for --nemesis all
   # nodes: [n1, n2]  # the services that receive operations; default: all
   # timeout: 2s      # of one operation
-  # set: {k: v}      # values for the client; --set overrides them
+  # set: {snapshot_count: 10000} # variables for the services, as in ${snapshot_count}, and for the client
+  # knobs: {snapshot_count: {min: 10, max: 10000}} # the seeds vary them: declare snapshot, segment, batch and cache sizes
 `
 
 // overrideFile returns the first lines of a compose override file. docker-compose 1.x requires it to have the version

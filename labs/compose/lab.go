@@ -34,8 +34,8 @@ func (s *System) Lab() labs.Lab { return s.about.lab(s.workload) }
 func (d description) lab(w workload.Workload) labs.Lab {
 	lab := labs.Lab{
 		Name: d.Name, About: "A system that a compose file describes.", Description: d.saved(),
-		System:   nodes.System{Name: d.Name, Bodies: slices.Clone(w.Bodies)},
-		Topology: d.topology,
+		System:   nodes.System{Name: d.Name, Bodies: slices.Clone(w.Bodies), Knobs: d.knobs()},
+		Topology: d.topology, RandomKnobs: true,
 		Defaults: labs.Defaults{
 			Clients: d.clients(), Rate: d.rate(),
 			WarmUp: warmUp, Calm: d.Config.RecoverWithin, // a workload raises it

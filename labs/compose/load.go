@@ -134,7 +134,7 @@ func (s *System) describe(h *harnessSetup, hint string) error {
 	*d = description{
 		Name: labName(s.file.Project.Name), Files: s.file.Paths, Services: longRunning(s.file.Project), Settings: settings,
 		Command: o.Command, FaultsOnly: o.Manual || len(o.Command) > 0 || h != nil, Harness: h, Simulated: s.file.Simulated,
-		LinksSDK: s.built.linksSDK && settings.Assertions == nil,
+		LinksSDK: s.built.linksSDK && settings.Assertions == nil, Knobs: s.file.Knobs,
 		Flags: flags{
 			Workload: strings.TrimSpace(o.Workload), Timeout: o.Timeout, Profiles: o.Profiles, HostAccess: o.AllowHostAccess,
 		},

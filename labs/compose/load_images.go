@@ -79,14 +79,11 @@ func (s *System) buildImages(ctx context.Context) error {
 			return &labs.Invalid{Err: err}
 		}
 		n := plan.program
-		service := project.Services[name]
-		if service.Image, err = s.buildImage(ctx, builder, n); err != nil {
+		image, err := s.buildImage(ctx, builder, n)
+		if err != nil {
 			return err
 		}
-		service.Entrypoint, service.Command = nil, machine.Program.Args[1:]
-		service.Hostname, service.PullPolicy = machine.Hostname, types.PullPolicyNever
-		project.Services[name] = service
-		s.dropHealthCheck(name)
+		s.useImage(image, machine)
 
 		if text := s.file.Settings.Upgrade[name]; text != "" && goprogram.Exists(s.dir(), text) {
 			n.field = "x-lab.upgrade"
@@ -99,6 +96,17 @@ func (s *System) buildImages(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// useImage makes a Go service run the image that was built for it, with the arguments of its simulated machine.
+func (s *System) useImage(image string, machine gosim.Service) {
+	name := string(machine.ID)
+	service := s.file.Project.Services[name]
+	service.Image, service.PullPolicy = image, types.PullPolicyNever
+	service.Entrypoint, service.Command = nil, machine.Program.Args[1:]
+	service.Hostname = machine.Hostname
+	s.file.Project.Services[name] = service
+	s.dropHealthCheck(name)
 }
 
 func (s *System) buildImage(ctx context.Context, builder *goprogram.Builder, n need) (string, error) {

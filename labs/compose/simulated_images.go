@@ -40,6 +40,7 @@ func (s *System) loadImages(ctx context.Context) error {
 			return &labs.Invalid{Err: s.file.Errorf(s.file.Field(service.Name, ""),
 				"the image has no entry point and no command: give the service a command")}
 		}
+		plan.image = loaded
 		plan.digest, plan.stopSignal = loaded.Digest, loaded.Config.StopSignal
 		plan.health = docker.NewHealthCheck(healthConfigOf(loaded), loaded.Config.Shell, service.HealthCheck)
 	}

@@ -35,7 +35,9 @@ func (s *System) mountsOf(service types.ServiceConfig) (mounts []gosim.Mount, er
 	}
 	for _, entry := range service.Tmpfs {
 		m, ignored, err := tmpfsMount(entry)
-		s.simulation.ignored = append(s.simulation.ignored, ignored...)
+		if s.simulation != nil { // a Go service on containers is planned too
+			s.simulation.ignored = append(s.simulation.ignored, ignored...)
+		}
 		add("tmpfs", m, err)
 	}
 	for _, ref := range service.Configs {

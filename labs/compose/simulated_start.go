@@ -29,13 +29,13 @@ const (
 )
 
 // startSimulation is Start for a simulated System.
-func (s *System) startSimulation(ctx context.Context, spec nodes.Spec) (labs.Cluster, error) {
+func (s *System) startSimulation(ctx context.Context, spec nodes.Spec, slow *slowStarts) (labs.Cluster, error) {
 	c, err := s.newSimulated(ctx, spec, s.simulation.services)
 	if err != nil {
 		return nil, err
 	}
 	c.step.set("starting the services")
-	defer s.slow.watch(&c.step, s.options.Slow)()
+	defer slow.watch(&c.step, s.options.Slow)()
 	err = c.mailbox.withViolation(c.startServices(ctx, rand.New(nodes.Generator(spec.Seed, "start-up"))))
 	if err == nil && c.mailbox != nil {
 		c.checkVendorLibrary()

@@ -26,13 +26,22 @@ const reachWithin = 10 * time.Second
 // Start starts the services and the client, and waits until the system is ready. That moment is time zero of the
 // cluster. After an error, nothing is left running. The error is a *ClientError or a *labs.Invalid if the cause is in
 // the user's files, and a *docker.Cannot if the cause is this machine. A simulated System may run several clusters
-// concurrently.
+// concurrently. spec.Settings has the values of the knobs.
 func (s *System) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, error) {
+	tuned, err := s.tuned(ctx, spec.Settings)
+	if err != nil {
+		return nil, err
+	}
 	if s.Simulated() {
-		return s.startSimulation(ctx, spec)
+		return tuned.startSimulation(ctx, spec, &s.slow)
 	}
 	s.step.set("starting the services")
 	defer s.slow.watch(&s.step, s.options.Slow)()
+	return tuned.startContainers(ctx, spec)
+}
+
+// startContainers is Start for a System on containers.
+func (s *System) startContainers(ctx context.Context, spec nodes.Spec) (labs.Cluster, error) {
 	c, err := s.startServices(ctx, spec)
 	if err != nil {
 		return nil, err

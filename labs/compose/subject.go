@@ -30,7 +30,7 @@ func (s *System) Unstarted() labs.Cluster {
 // Fingerprint identifies the System as [Load] found it. For a simulation it covers the programs and images, their arguments,
 // environment and mounted files, how they start and stop, and the x-lab settings. For containers it covers the compose
 // files, the model and the files that the client's command names, but not the content of images, which differs between
-// two builds of one source.
+// two builds of one source. It covers the ranges of the knobs, and not the values that a run has drawn from them.
 func (s *System) Fingerprint() string { return s.fingerprint }
 
 func (s *System) computeFingerprint() string {
@@ -49,6 +49,9 @@ func (s *System) computeFingerprint() string {
 			}
 		}
 		fmt.Fprintf(h, "%q %q %q %s", s.about.Programs, s.simulation.client.Program.Args, settings.Set, s.about.portable())
+		for _, knob := range s.about.Knobs {
+			fmt.Fprintf(h, "%q", fmt.Sprint(knob))
+		}
 		return labs.Fingerprint(fmt.Sprintf("%x", h.Sum(nil)))
 	}
 	words := slices.Concat(s.file.Sources, []string{s.about.Model}, s.built.all)

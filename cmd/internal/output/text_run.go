@@ -330,10 +330,7 @@ func (p *printer) settings(lab labs.Lab, o labs.Options) {
 			p.Text("settings: " + strings.Join(words, ", "))
 		}
 	}
-	if policy.Of(lab.Traits(o)).Variables && len(values) > 0 {
-		p.Text("settings: " + strings.Join(o.Settings.Words(), ", "))
-	}
-	var knobs []string
+	var knobs, variables []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		changed := func(k nodes.Knob) bool {
 			v, err := k.Parse(values[name])
@@ -341,7 +338,12 @@ func (p *printer) settings(lab labs.Lab, o labs.Options) {
 		}
 		if slices.ContainsFunc(lab.System.Knobs, changed) {
 			knobs = append(knobs, name+"="+values[name])
+		} else if policy.Of(lab.Traits(o)).Variables {
+			variables = append(variables, name+"="+values[name])
 		}
+	}
+	if len(variables) > 0 {
+		p.Text("settings: " + strings.Join(variables, ", "))
 	}
 	if len(knobs) > 0 {
 		p.Text("knobs: " + strings.Join(knobs, ", "))

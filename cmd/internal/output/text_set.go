@@ -11,7 +11,6 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
-	"faultlab/internal/policy"
 	"faultlab/labs"
 )
 
@@ -160,7 +159,7 @@ func (p *printer) failedRun(r Set, l labs.Line) {
 		p.Line("")
 		p.losses(*l.Impact.Losses, r.verbose)
 	}
-	if !slices.Equal(l.Knobs, r.Set.Pinned) && !policy.Of(r.Set.Traits()).Variables {
+	if len(l.Knobs) > 0 && !slices.Equal(l.Knobs, r.Set.Pinned) {
 		p.Text("knobs of " + seed + ": " + strings.Join(l.Knobs, ", "))
 	}
 	var next FollowUp

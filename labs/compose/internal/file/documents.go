@@ -221,7 +221,7 @@ func (l *loading) read(path string) (string, []*node, error) {
 	if l.files = append(l.files, path); len(l.files) > maxFiles {
 		return "", nil, position{path: path}.errorf("the project reads more than the limit of %d files", maxFiles)
 	}
-	text, err := ReadText(path)
+	text, err := l.readText(path)
 	if err != nil {
 		return "", nil, err
 	}

@@ -17,7 +17,7 @@ import (
 // readEnv adds the variables of an env file to the mapping "into". Variable references in values are looked up first in
 // the mapping "outer", and then in "into".
 func (l *loading) readEnv(path string, into, outer types.Mapping) error {
-	text, err := ReadText(path)
+	text, err := l.readText(path)
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,8 @@ type File struct {
 	// have moved to the keys of the service.
 	Project  *types.Project
 	Settings Settings
+	// Knobs has the entries of x-lab.knobs that Options.Set does not name, sorted by name.
+	Knobs []Knob
 	// SparesNone is true if x-lab.spare, which lists the services that are exempt from faults, is an empty list.
 	SparesNone bool
 	// Warnings are for the user, one line each: an unset variable, an override file that was found automatically.
@@ -30,6 +32,9 @@ type File struct {
 
 	documents documents
 	replicas  map[string][]string // the names of the replicas of each service that has several
+
+	options Options           // for With
+	texts   map[string]string // for With: the compose files and env files, by path
 }
 
 // Errorf returns an error that starts with the file, the line and the name of a field, such as "x-lab.client",

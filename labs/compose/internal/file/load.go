@@ -32,17 +32,42 @@ type loading struct {
 	problems  []error
 	simulated bool
 	programs  map[string]Program // by service
+
+	texts        map[string]string // the compose files and env files that were read, by path
+	inProjectEnv []string          // the part of inEnv that is from .env and from the env files of included projects
+	repeated     bool              // the files have been loaded before, with other values; see File.With
+}
+
+func newLoading(options Options) *loading {
+	return &loading{options: options, bases: map[string]bool{}, unset: map[string]bool{}, texts: map[string]string{}}
+}
+
+// readText is like [ReadText], but reads each file only once.
+func (l *loading) readText(path string) (string, error) {
+	if text, read := l.texts[path]; read {
+		return text, nil
+	}
+	text, err := ReadText(path)
+	if err == nil {
+		l.texts[path] = text
+	}
+	return text, err
 }
 
 // Load reads a compose file and its overrides. A folder stands for the compose file in it. A single file with a
 // standard name also gets the standard override file. Each line of the error names a file and a line.
 func Load(ctx context.Context, paths []string, options Options) (*File, error) {
-	defer silenceLogrus()()
-	l := &loading{options: options, bases: map[string]bool{}, unset: map[string]bool{}}
+	l := newLoading(options)
 	paths, err := l.findFiles(paths)
 	if err != nil {
 		return nil, err
 	}
+	return l.load(ctx, paths)
+}
+
+// load reads the compose files at these absolute paths.
+func (l *loading) load(ctx context.Context, paths []string) (_ *File, err error) {
+	defer silenceLogrus()()
 	l.dir = filepath.Dir(paths[0])
 	details := types.ConfigDetails{WorkingDir: l.dir}
 	var roots []*node
@@ -74,6 +99,7 @@ func Load(ctx context.Context, paths []string, options Options) (*File, error) {
 			return nil, err
 		}
 	}
+	l.inProjectEnv = slices.Clone(l.inEnv)
 	project, err := l.loadProject(ctx, details, settings)
 	if err != nil {
 		return nil, err
@@ -84,9 +110,16 @@ func Load(ctx context.Context, paths []string, options Options) (*File, error) {
 	}
 	f := &File{
 		Paths: paths, Sources: l.files, Project: project, Simulated: l.simulated, Programs: l.programs,
-		documents: l.documents, replicas: maps.Clone(replicas),
+		documents: l.documents, replicas: maps.Clone(replicas), options: l.options, texts: l.texts,
 	}
 	f.Settings, f.SparesNone = settings.read(project, replicas), settings.sparesNone()
+	if len(l.problems) > 0 {
+		return nil, l.err()
+	}
+	if l.repeated {
+		return f, nil
+	}
+	f.Knobs = settings.readKnobs(f.Settings.Client)
 	if len(l.problems) > 0 {
 		return nil, l.err()
 	}
@@ -177,6 +210,7 @@ func (l *loading) loadProject(
 	project, err := compile(ctx, details, func(o *loader.Options) {
 		o.SetProjectName(cmp.Or(name, loader.NormalizeProjectName(filepath.Base(l.dir)), "compose"), name != "")
 		o.Profiles = settings.profiles()
+		o.SkipValidation = l.repeated // which takes most of the time, and does not depend on the values of knobs
 	})
 	if err != nil {
 		l.diagnose(ctx, err)

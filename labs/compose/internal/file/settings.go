@@ -94,7 +94,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	x := r.root
 	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
 		"recover_within", "every_node", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
-		"preemption", "durable_start", "failover_within", "assertions", "tolerates", "date")
+		"preemption", "durable_start", "failover_within", "assertions", "tolerates", "date", "knobs")
 	r.readRoles(x.get("roles"))
 	s := Settings{
 		Workload:      strings.TrimSpace(x.get("workload").string()),

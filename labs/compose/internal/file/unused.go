@@ -33,8 +33,7 @@ func (l *loading) warnUnusedSet(client Client, declared []string) {
 		candidates = append(candidates, m[1])
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.options.Set)) {
-		word, err := regexp.Compile(`(^|\W)` + regexp.QuoteMeta(name) + `(\W|$)`)
-		if slices.Contains(known, name) || strings.HasPrefix(name, "COMPOSE_") || err == nil && word.MatchString(source) {
+		if slices.Contains(known, name) || strings.HasPrefix(name, "COMPOSE_") || hasWord(source, name) {
 			continue
 		}
 		switch hint := didYouMean(name, candidates); {
@@ -47,13 +46,25 @@ func (l *loading) warnUnusedSet(client Client, declared []string) {
 	}
 }
 
+// hasWord reports whether a text has the name as a whole word.
+func hasWord(text, name string) bool {
+	word, err := regexp.Compile(`(^|\W)` + regexp.QuoteMeta(name) + `(\W|$)`)
+	return err == nil && word.MatchString(text)
+}
+
+// references returns the variables that the key and the text of a node interpolate.
+func references(n *node) (names []string) {
+	for _, m := range referenced.FindAllStringSubmatch(strings.ReplaceAll(n.key+" "+n.text, "$$", ""), -1) {
+		names = append(names, m[1])
+	}
+	return names
+}
+
 // variableNames returns the variables that the compose files interpolate or pass on.
 func (l *loading) variableNames() (names []string) {
 	for _, d := range l.documents {
 		d.root.walk(func(n *node) {
-			for _, m := range referenced.FindAllStringSubmatch(strings.ReplaceAll(n.key+" "+n.text, "$$", ""), -1) {
-				names = append(names, m[1])
-			}
+			names = append(names, references(n)...)
 			if n.key != "environment" && n.key != "args" {
 				return
 			}
