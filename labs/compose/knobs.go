@@ -9,6 +9,7 @@ import (
 
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/client"
+	"faultlab/labs/compose/internal/file"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -29,8 +30,9 @@ func (s *System) tuned(ctx context.Context, settings map[string]string) (*System
 	set, changed := map[string]string{}, false
 	maps.Copy(set, s.options.Set)
 	for name, value := range settings {
-		// A saved run keeps the value of a variable that is no longer a knob.
-		if loaded, declared := s.file.Settings.Set[name]; declared && loaded != value {
+		loaded, declared := s.file.Settings.Set[name] // a saved run keeps the value of a variable that is no longer a knob
+		isKnob := slices.ContainsFunc(s.about.Knobs, func(k file.Knob) bool { return k.Name == name })
+		if (isKnob || declared) && loaded != value {
 			set[name], changed = value, true
 		}
 	}

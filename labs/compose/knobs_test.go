@@ -3,6 +3,7 @@
 package compose
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -157,6 +158,24 @@ x-lab:
 			t.Errorf("size %s: the client is %+v", size, client)
 		}
 	}
+}
+
+func TestKnobWithEmptyDefaultChangesNothingUntilItIsDrawn(t *testing.T) {
+	const service = `services: {a: {command: "server${size:+ -size $size}", environment: ["SIZE${size:+=$size}"]}}`
+	plain, _ := loadSimulated(t, "services: {a: {command: server}}"+setClient, nil)
+	s, _ := loadSimulated(t, service+setClient+"  set: {size: ''}\n  knobs: {size: {min: 1, max: 9}}", nil)
+	tuned, err := s.tuned(t.Context(), map[string]string{"size": "2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	inputs := func(s *System) string {
+		program := s.simulation.machine("a").Program
+		return fmt.Sprint(program.Args, program.Env, s.hello().Set)
+	}
+	if inputs(s) != inputs(plain) {
+		t.Errorf("with the knob: %s\nwithout it: %s", inputs(s), inputs(plain))
+	}
+	expectText(t, inputs(tuned), "-size 2", "SIZE=2", "size:2")
 }
 
 func TestSetFindsBugThatNeedsSmallLimitAndShrinkKeepsOnlyThatKnob(t *testing.T) {
