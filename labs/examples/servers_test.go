@@ -61,7 +61,7 @@ func TestServersExamplesPassVet(t *testing.T) {
 // The seeds of the search do not depend on LAB_SERVERS, because it stops at its first failure.
 func TestServersEtcd352LosesAWriteAndTheFailureReplaysAndShrinks(t *testing.T) {
 	p, _ := newServer(t, "etcd-releases")
-	args := []string{"--set", "etcd=3.5.2"}
+	args := []string{"--set", "etcd=3.5.2", "--knobs=default"}
 	folder := p.failedRun("servers/etcd-3.5.2", "C1", args, func() labs.Set {
 		return p.runSet(append(withSeeds(rotation.Size(50, 200), args...), "--fail-fast"), failed)
 	})
@@ -84,7 +84,7 @@ func TestServersEtcd353LosesNoWrite(t *testing.T) {
 	var undecided []labs.Count
 	for _, first := range freshSeeds(seeds) {
 		statuses := rotation.Size([]int{passed, failed}, []int{passed, failed, unknown})
-		set := p.runSet(withSeedsFrom(first, seeds, "--set", "etcd=3.5.3"), statuses...)
+		set := p.runSet(withSeedsFrom(first, seeds, "--set", "etcd=3.5.3", "--knobs=default"), statuses...)
 		undecided = nil
 		for _, count := range set.Guarantees {
 			switch {
@@ -102,10 +102,11 @@ func TestServersEtcd353LosesNoWrite(t *testing.T) {
 	t.Errorf("too few runs passed: %+v", undecided)
 }
 
+// The release has open bugs that need small limits.
 func TestServersTheCurrentEtcdPasses(t *testing.T) {
 	p, seeds := newServer(t, "etcd-releases")
-	p.expectSimulatedSeedsToPass(rotation.Size(2*seeds, seeds))
-	p.expectSimulatedSeedsToPass(max(2, seeds/5), "lin-kv.yaml")
+	p.expectSimulatedSeedsToPass(rotation.Size(2*seeds, seeds), "--knobs=default")
+	p.expectSimulatedSeedsToPass(max(2, seeds/5), "lin-kv.yaml", "--knobs=default")
 }
 
 func TestServersJetStreamKeepsWritesOnlyIfItSyncsAlways(t *testing.T) {
@@ -123,7 +124,7 @@ func TestServersJetStreamKeepsWritesOnlyIfItSyncsAlways(t *testing.T) {
 
 func TestServersTheRaftStoreIsLinearizableOnlyIfReadsUseTheLog(t *testing.T) {
 	p, seeds := newServer(t, "hashicorp-raft")
-	p.expectSimulatedSeedsToPass(seeds)
+	p.expectSimulatedSeedsToPass(seeds, "--knobs=default") // the release has open bugs that need other limits
 	p.lab(passed, "run", "compose.yaml", "--nemesis", "kill:one")
 	p.contains(p.logs("n1", "n2", "n3"), "snapshot complete", "Installed remote snapshot")
 	p.contains(p.lab(failed, "run", "compose.yaml", "--nemesis", "partition", "--set", "reads=local"), "C1 violated")

@@ -36,3 +36,6 @@ x-lab:
     # With these values, every run takes snapshots, and a node that was away for seconds must install one.
     snapshot_entries: 50
     compaction_overhead: 20
+  knobs:
+    snapshot_entries: {min: 10, max: 10000}
+    compaction_overhead: {min: 5, max: 5000}

@@ -2,8 +2,10 @@ x-mariadb: &mariadb
   image: ${MARIADB_IMAGE:-mariadb:10.11}
   user: mysql
   entrypoint: [sh, /start.sh]
-  command:
-    - --innodb-flush-log-at-trx-commit=${innodb_flush_log_at_trx_commit:-0}
+  command: >
+    --innodb-flush-log-at-trx-commit=${innodb_flush_log_at_trx_commit:-0}
+    ${buffer_pool:+--innodb-buffer-pool-size=$buffer_pool}
+    ${gcache:+--wsrep-provider-options=gcache.size=$gcache}
   init: true
   restart: on-failure # a node exits if it finds no cluster, or if its state transfer fails
   volumes: [/var/lib/mysql, "./start.sh:/start.sh:ro", "./galera.cnf:/etc/galera.cnf:ro"]
@@ -21,6 +23,9 @@ x-lab:
   workload: set
   client: client.py
   rate: 50
-  set: {innodb_flush_log_at_trx_commit: "0"}
+  set: {innodb_flush_log_at_trx_commit: "0", buffer_pool: "", gcache: ""} # an empty knob adds no argument
+  knobs:
+    buffer_pool: {min: 8M, max: 128M}
+    gcache: {min: 1M, max: 8M} # a node that has missed more needs a full state transfer
   start_within: 10m # the state transfers are slow on a busy machine
   recover_within: 1m

@@ -17,7 +17,7 @@ configs:
       http_port: 8222
       jetstream {
         store_dir: /data
-        sync_interval: "${sync_interval:-2m}"
+        sync_interval: "${sync_interval:-2m}"${max_catchup:+, max_outstanding_catchup: $max_catchup}
       }
       cluster {
         name: lab
@@ -36,3 +36,6 @@ x-lab:
     nats: 2.15.3      # or 2.10.22, or 2.10.23: the folder of the release's module
     sync_interval: 2m # the server's default; always: fsync before each acknowledgement
     debug: "false"    # true: the servers also log the steps of Raft
+    max_catchup: ""   # empty: the server's default, 64 MB
+  knobs:
+    max_catchup: {min: 1KB, max: 65536KB} # unacknowledged bytes that a leader sends to replicas that catch up

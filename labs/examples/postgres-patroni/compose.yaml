@@ -41,7 +41,12 @@ configs:
         listen: 0.0.0.0:5432
         data_dir: /var/lib/postgresql/data
         basebackup: {checkpoint: fast}
-        parameters: {unix_socket_directories: /tmp}
+        parameters:
+          unix_socket_directories: /tmp
+          shared_buffers: ${shared_buffers:-128MB}
+          wal_buffers: ${wal_buffers:-1MB}
+          checkpoint_timeout: ${checkpoint_timeout:-300s}
+          max_wal_size: ${max_wal_size:-64MB}
         pg_hba: [local all all trust, host all all samenet trust, host replication all samenet trust]
         authentication:
           superuser: {username: postgres}
@@ -51,7 +56,12 @@ x-lab:
   workload: set
   client: client.py
   rate: 50
-  set: {synchronous_mode: "false"}
+  set: {synchronous_mode: "false", shared_buffers: "", wal_buffers: "", checkpoint_timeout: "", max_wal_size: ""}
+  knobs: # an empty knob gives the value that initdb chooses for segments of 1 MB
+    shared_buffers: {min: 1MB, max: 128MB}
+    wal_buffers: {min: 32kB, max: 1024kB}
+    checkpoint_timeout: {min: 30s, max: 300s}
+    max_wal_size: {min: 2MB, max: 64MB}
   nodes: [pg1, pg2, pg3]
   start_within: 10m # initdb and the base backups are slow on a busy machine
   recover_within: 1m

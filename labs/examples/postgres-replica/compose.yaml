@@ -2,7 +2,10 @@ services:
   primary:
     image: ${POSTGRES_IMAGE:-postgres:15}
     # With "local", a commit does not wait for the replica. With "on", it does.
-    command: postgres -c synchronous_standby_names=* -c synchronous_commit=${synchronous_commit:-local}
+    command: >
+      postgres -c synchronous_standby_names=* -c synchronous_commit=${synchronous_commit:-local}
+      ${shared_buffers:+-c shared_buffers=$shared_buffers} ${wal_buffers:+-c wal_buffers=$wal_buffers}
+      ${checkpoint_timeout:+-c checkpoint_timeout=$checkpoint_timeout}
     environment:
       POSTGRES_HOST_AUTH_METHOD: trust
       PGDATA: &data /var/lib/postgresql/pgdata # the default changed in version 18
@@ -24,7 +27,7 @@ services:
       - |
         [ -s $$PGDATA/PG_VERSION ] || pg_basebackup --host primary --write-recovery-conf --checkpoint fast -D $$PGDATA
         chmod 700 $$PGDATA
-        exec postgres
+        exec postgres${shared_buffers:+ -c shared_buffers=$shared_buffers}
     volumes:
       - replica:/var/lib/postgresql
     healthcheck: *ready
@@ -36,7 +39,12 @@ volumes: {primary: {}, replica: {}}
 x-lab:
   workload: set
   client: client.py
-  set: {synchronous_commit: local}
+  # An empty knob leaves PostgreSQL's default. The size of the WAL does not vary, because the replica has no slot.
+  set: {synchronous_commit: local, shared_buffers: "", wal_buffers: "", checkpoint_timeout: ""}
+  knobs:
+    shared_buffers: {min: 1MB, max: 128MB}
+    wal_buffers: {min: 32kB, max: 4096kB}
+    checkpoint_timeout: {min: 30s, max: 300s}
   start_within: 10m # initdb and the base backup are slow on a busy machine
   faults:
     # The primary loses its link to the replica and then dies. An operator promotes the replica.

@@ -6,7 +6,7 @@ x-redis: &redis
     - -c
     - |
       [ -f redis.conf ] || { cat /etc/redis.conf; echo "$$ROLE"; } >redis.conf
-      exec docker-entrypoint.sh redis-server redis.conf
+      exec docker-entrypoint.sh redis-server redis.conf${backlog:+ --repl-backlog-size $backlog}${aof_size:+ --auto-aof-rewrite-min-size $aof_size}
   volumes: ["./redis.conf:/etc/redis.conf:ro"]
 
 x-replica: &replica
@@ -39,7 +39,13 @@ x-lab:
   workload: set
   client: client.py
   rate: 50
-  set: {wait: "0"} # the number of replicas that must have a write before it counts as acknowledged
+  set:
+    wait: "0" # the number of replicas that must have a write before it counts as acknowledged
+    backlog: "" # an empty knob leaves Redis's default
+    aof_size: ""
+  knobs:
+    backlog: {min: 16kb, max: 1024kb} # a replica that has missed more needs a full resynchronization
+    aof_size: {min: 4kb, max: 65536kb} # Redis rewrites no smaller append-only file
   nodes: [redis1, redis2, redis3]
   roles:
     sentinels: [sentinel1, sentinel2, sentinel3]
