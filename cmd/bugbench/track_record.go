@@ -77,6 +77,9 @@ func readEntry(path string) (b bug, simulated bool, err error) {
 		value, _, _ := strings.Cut(rest, "\n")
 		return strings.TrimSpace(value)
 	}
+	if comment("needs") != "" { // an image, which the benchmark does not build
+		return b, false, nil
+	}
 	// A symptom may name the node that the plan targets, but a search can show the bug on any node.
 	b.symptom, err = regexp.Compile(nodeName.ReplaceAllString(comment("symptom"), `${1}\d`))
 	if err != nil || b.symptom.MatchString("") {

@@ -18,7 +18,9 @@ var rewrite = flag.Bool("rewrite", false, "write modules.zip from the example fo
 
 // moduleExamples returns the examples that have a go.mod, and therefore reach lab init through modules.zip.
 func moduleExamples() []string {
-	return []string{"antithesis", "dragonboat", "etcd-releases", "go-service", "hashicorp-raft", "nats-jetstream"}
+	return []string{
+		"antithesis", "dragonboat", "etcd-releases", "go-libraries", "go-service", "hashicorp-raft", "nats-jetstream",
+	}
 }
 
 // sourceFiles returns the files of an example's folder, without the files that a run in that folder leaves.

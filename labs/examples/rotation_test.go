@@ -37,6 +37,7 @@ func convict(t testing.TB, bug string, repeat func(run string) bool, search func
 func containerTurns() [][]string {
 	return [][]string{{
 		"TheTrackRecord/mariadb-galera/unflushed-commits",
+		"TheTrackRecordOfSimulatedImages/go-libraries/go-redis-late-reply",
 		"ImagesReachTheSameVerdictsInTheSimulator/redis-sentinel",
 		"APythonClientMovesIntoAContainer",
 		"AsynchronousPostgresLosesWritesInAFailover",
@@ -51,6 +52,7 @@ func containerTurns() [][]string {
 		"CtrlCDuringAFaultLeavesNothing",
 	}, {
 		"TheTrackRecord/postgres-replica/long-fork",
+		"TheTrackRecordOfSimulatedImages/postgres-patroni/stale-primary",
 		"ImagesReachTheSameVerdictsInTheSimulator/sqlite",
 		"ASimulationInAContainerGivesTheSameBytes",
 		"SentinelLosesWritesInAPartition",

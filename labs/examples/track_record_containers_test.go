@@ -15,9 +15,10 @@ import (
 	"faultlab/labs/examples"
 )
 
-// containerPackages has, for each example on containers with regression files and for some systems in testdata, the
+// containerPackages has, for each example with images and regression files and for some systems in testdata, the
 // Debian packages of its stand-in image and of its client's driver.
 var containerPackages = map[string][]string{
+	"go-libraries":     {"valkey-server"},
 	"haproxy":          {"haproxy", "iproute2", "python3"},
 	"rabbitmq":         {"rabbitmq-server", "python3-pika"},
 	"mariadb-galera":   {"mariadb-server", "python3-pymysql"},
@@ -34,7 +35,7 @@ func TestComposeTheTrackRecord(t *testing.T) {
 			continue
 		}
 		for _, file := range slices.Sorted(maps.Keys(examples.Files(name))) {
-			if path.Dir(file) != "regress" {
+			if path.Dir(file) != "regress" || strings.Contains(string(examples.Files(name)[file]), "on: sim") {
 				continue
 			}
 			t.Run(name+"/"+strings.TrimSuffix(path.Base(file), ".yaml"), func(t *testing.T) {

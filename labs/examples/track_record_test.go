@@ -21,6 +21,7 @@ import (
 type entry struct {
 	path      string // relative to this package
 	simulated bool
+	standIn   bool           // the simulated run needs the example's stand-in image, from the comment "# needs:"
 	open      bool           // the newest release has the bug, so lab regress exits with status 0
 	symptom   *regexp.Regexp // of the reason, from the comment "# symptom:"
 	control   string         // the value of --set with which the file holds, from "# control:"; "" if there is no fix
@@ -51,6 +52,7 @@ func entries(t *testing.T) (all []entry) {
 		all = append(all, entry{
 			path: path, simulated: regexp.MustCompile(`\bon: sim\b`).Match(text), open: field("open") != "",
 			symptom: symptom, control: field("# control"), freshControl: field("# control for fresh seeds"),
+			standIn: field("# needs") != "",
 		})
 	}
 	return all
@@ -160,7 +162,7 @@ func TestTrackRecord(t *testing.T) {
 	const controlTurns = 4
 	controls := 0
 	for _, e := range entries(t) {
-		if !e.simulated {
+		if !e.simulated || e.standIn {
 			continue
 		}
 		if e.control != "" {
@@ -173,6 +175,25 @@ func TestTrackRecord(t *testing.T) {
 					rotation.SkipUnlessDue(t, controls, controlTurns)
 					e.expectControlToHold(t)
 				})
+			}
+		})
+	}
+}
+
+// TestComposeTheTrackRecordOfSimulatedImages is like TestTrackRecord, for the entries whose images Docker must build.
+func TestComposeTheTrackRecordOfSimulatedImages(t *testing.T) {
+	skipIfBrief(t)
+	for _, e := range entries(t) {
+		if !e.standIn {
+			continue
+		}
+		t.Run(e.name(), func(t *testing.T) {
+			example, _, _ := strings.Cut(e.name(), "/")
+			skipWithoutPackagesOf(t, example)
+			newExample(t, example)
+			e.expectBug(t)
+			if e.control != "" {
+				e.expectControlToHold(t)
 			}
 		})
 	}
