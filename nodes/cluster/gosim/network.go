@@ -17,6 +17,7 @@ type network interface {
 type link interface {
 	powerOff() // forgets all sockets without telling their peers, and drops packets from now on
 	powerOn()
+	reset() // breaks the TCP connections to other machines
 	// files returns the files that configure name resolution, such as /etc/hosts.
 	files() []Mount
 	// listening returns the TCP ports on which other machines can connect, in order.
@@ -29,6 +30,15 @@ func (c *Cluster) Listening(id nodes.ID) []uint16 {
 		return m.link.listening()
 	}
 	return nil
+}
+
+// ResetConnections breaks the TCP connections of a service to other machines. Both ends get ECONNRESET.
+func (c *Cluster) ResetConnections(id nodes.ID) error {
+	m, err := c.service("reset the connections of", id)
+	if err == nil {
+		m.link.reset()
+	}
+	return err
 }
 
 // Addresses returns the address for each ID, host name and alias of the services. An ID always resolves to its own

@@ -77,6 +77,7 @@ type hostLink struct {
 }
 
 func (l hostLink) powerOff()           { l.PowerOff() }
+func (l hostLink) reset()              { l.Reset() }
 func (l hostLink) powerOn()            { l.PowerOn() }
 func (l hostLink) listening() []uint16 { return l.Listening() }
 

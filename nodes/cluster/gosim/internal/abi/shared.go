@@ -23,6 +23,7 @@ const (
 	MaxFilter  = 1 << 7
 	OutboxSize = 1 << 20
 	InboxSize  = 1 << 18
+	MaxFrames  = 48
 )
 
 // Values of Shared.Turn.
@@ -36,6 +37,7 @@ const (
 	OrderContinue = iota // return Shared.Result from the last record
 	OrderSyscall         // make the real system call Shared.Real, and store its result in Shared.Result
 	OrderDump            // write the stacks of all goroutines to the real standard error
+	OrderDescribe        // resolve Shared.Described into Shared.Frames, and store their number in Shared.Result
 )
 
 // Pseudo system calls that exist only in the simulator. The comments list their arguments.
@@ -100,6 +102,7 @@ type Shared struct {
 	MemoryLimit  uint64
 	HeapMinimum  uint64 // a smaller heap is not collected
 	HugePages    bool
+	HasStacks    bool // the memory extends to the fields after Outbox
 	FilterLength uint64
 	Filter       [MaxFilter]uint64 // a seccomp program
 
@@ -112,6 +115,21 @@ type Shared struct {
 	Files   [MaxFiles]Descriptor
 	Inbox   [InboxSize]byte
 	Outbox  [OutboxSize]byte
+
+	// A program from an earlier lab build leaves these fields zero.
+	Stacks    [MaxRecords]Stack // by record
+	Described Stack
+	Frames    [MaxFrames]Frame
+}
+
+// A Stack has the return addresses of a system call, innermost first, followed by zeros.
+type Stack [24]uint32
+
+// A Frame is one function of a Stack. Its texts end with a zero byte, unless they fill their arrays.
+type Frame struct {
+	Function [256]byte
+	File     [124]byte // the end of the path
+	Line     uint32
 }
 
 // A Record describes one system call that the program has made.

@@ -44,6 +44,9 @@ func (*Process) Syscall(uint64, ...uint64) (int64, error) { return 0, ErrUnsuppo
 // Goroutines returns ErrUnsupported.
 func (*Process) Goroutines() (string, error) { return "", ErrUnsupported }
 
+// Describe returns nil.
+func (*Process) Describe(abi.Stack) []abi.Frame { return nil }
+
 // Read returns ErrUnsupported.
 func (*Process) Read(uint64, []byte) error { return ErrUnsupported }
 

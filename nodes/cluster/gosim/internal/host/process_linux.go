@@ -104,6 +104,19 @@ func (p *Process) Goroutines() (string, error) {
 	return strings.TrimLeft(p.output(stderrLimit), "\n"), err
 }
 
+// Describe returns the functions of a stack of the process, or nil if the process has failed. It does not change what the
+// program does next.
+func (p *Process) Describe(stack abi.Stack) []abi.Frame {
+	if p.pid == 0 || p.Shared == nil {
+		return nil
+	}
+	p.Shared.Described = stack
+	if p.order(abi.OrderDescribe) != nil {
+		return nil // the next order returns the error too
+	}
+	return slices.Clone(p.Shared.Frames[:min(max(p.Shared.Result, 0), abi.MaxFrames)])
+}
+
 // Syscall makes the process execute a real system call that its filter allows. The error may be a syscall.Errno.
 func (p *Process) Syscall(number uint64, args ...uint64) (int64, error) {
 	if p.pid == 0 {

@@ -47,6 +47,7 @@ func (c *Core) Start(o Options) (_ *Process, err error) {
 	p.Shared.Magic, p.Shared.MemoryLimit = abi.Magic, uint64(o.Memory)
 	storeFilter(p.Shared)
 	p.Shared.HeapMinimum, p.Shared.HugePages = min(heapMinimum, uint64(o.Memory)/4), true
+	p.Shared.HasStacks = true
 	o.Prepare(p.Shared)
 	if err := p.spawn(o); err != nil {
 		return nil, err

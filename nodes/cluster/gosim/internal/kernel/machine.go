@@ -56,6 +56,8 @@ type Machine struct {
 	// OnStep is called when a system call has taken effect, before the program sees the result. It may be nil. It must
 	// not inject a fault directly, but a function that it schedules without a delay runs before the program continues.
 	OnStep func(Step)
+	// Effects is told of the calls that have a lasting effect. It may be nil.
+	Effects EffectObserver
 	// Trace is called with a description of each completed system call, in the style of strace. It may be nil.
 	Trace func(call string)
 	// OnGuestCall is called when a thread of an ordinary executable has started a system call. It may be nil.
@@ -88,6 +90,7 @@ type Machine struct {
 	granted   int64 // the system calls that input and progress have allowed so far
 	work      workBudget
 	scratch   []byte
+	stalls    []*stall // that wait for a call
 }
 
 // A Table is a file of /proc whose text is made when a program reads it.

@@ -132,6 +132,9 @@ func connect(c call) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+	if err := c.announceConnect(address); err != nil {
+		return 0, err
+	}
 	err = c.socket.connect(c.Call, address)
 	if err == unix.EINPROGRESS || err == unix.EALREADY || err == unix.EAGAIN {
 		if c.State == nil {

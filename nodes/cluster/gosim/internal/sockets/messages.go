@@ -104,6 +104,9 @@ func (c call) send(head header, buffers []kernel.Buffer, flags int) (_ int64, er
 	case head.ControlLength > controlMax:
 		return 0, unix.ENOBUFS
 	}
+	if err := c.AnnounceOn(c.file.File, ""); err != nil {
+		return 0, err
+	}
 	m := message{control: make([]byte, head.ControlLength)}
 	c.CopyIn(head.Control, m.control)
 	if head.Name != 0 {

@@ -184,9 +184,13 @@ func (fs *FS) Msync(k *kernel.Call, ranges []MappedRange) error {
 	if !blocked {
 		var files []*file
 		for _, r := range ranges {
-			if r.Mapping.shared {
-				files = c.collectForMsync(files, r.Mapping.file, r.From, r.To)
+			if !r.Mapping.shared {
+				continue
 			}
+			if err := c.announceMsync(r.Mapping.file); err != nil {
+				return err
+			}
+			files = c.collectForMsync(files, r.Mapping.file, r.From, r.To)
 		}
 		pending = c.beginSync(0, true, files...)
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"golang.org/x/sys/unix"
+
+	"faultlab/internal/sites"
 )
 
 // This file implements changes to the data of a regular file. Each change is also passed to the crash-consistency model
@@ -152,7 +154,7 @@ func (fs *FS) handleSizes() {
 		case n.is(unix.S_IFREG) && c.may(n, unix.W_OK) != nil:
 			return unix.EACCES
 		default:
-			return n.resize(int64(c.Args[1]))
+			return c.resize(n)
 		}
 	})
 	fs.handleVoid(unix.SYS_FTRUNCATE, func(c call) error {
@@ -164,7 +166,7 @@ func (fs *FS) handleSizes() {
 		case f.isSink():
 			return nil
 		default:
-			return f.node.resize(int64(c.Args[1]))
+			return c.resize(f.node)
 		}
 	})
 	fs.handleVoid(unix.SYS_FALLOCATE, call.fallocate)
@@ -184,6 +186,14 @@ func (n *inode) resize(size int64) error {
 	}
 	n.truncate(size)
 	return nil
+}
+
+// resize executes truncate or ftruncate.
+func (c call) resize(n *inode) error {
+	if err := c.Announce(sites.Truncate, n.lastingPath()); err != nil {
+		return err
+	}
+	return n.resize(int64(c.Args[1]))
 }
 
 func (c call) fallocate() error {
@@ -207,6 +217,9 @@ func (c call) fallocate() error {
 	n, to := f.node, from+length
 	if mode&(punch|zero) != 0 && n.sealedAgainstWrites() || mode&keepSize == 0 && n.sealedAgainstSize(max(to, n.data.size)) {
 		return unix.EPERM
+	}
+	if err := c.Announce(sites.Truncate, n.lastingPath()); err != nil {
+		return err
 	}
 	if mode&punch == 0 && to > n.reserved {
 		start := max(from, n.reserved)

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/internal/sites"
 	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
@@ -241,6 +242,9 @@ func (c call) sendfile() (int64, error) {
 	case !writes || !in.node.hasData() || out.Flags&unix.O_APPEND != 0 || offset < 0:
 		return 0, unix.EINVAL
 	}
+	if err := c.AnnounceOn(out.File, ""); err != nil {
+		return 0, err
+	}
 	length := min(c.Args[3], uint64(max(in.node.data.size-offset, 0)))
 	if f, ok := writer.(kernel.Bounded); ok {
 		length = min(length, uint64(f.WriteLimit())+1) // the extra byte tells the file that the write did not fit
@@ -285,6 +289,9 @@ func (c call) copyFileRange() (int64, error) {
 	length := int64(min(c.Args[4], uint64(max(in.node.data.size-from, 0))))
 	if in.node == out.node && from-to < length && to-from < length {
 		return 0, unix.EINVAL
+	}
+	if err := c.Announce(sites.Write, out.node.lastingPath()); err != nil {
+		return 0, err
 	}
 	c.Path = out.Path()
 	data := c.Scratch([]kernel.Buffer{{Length: uint64(length)}})

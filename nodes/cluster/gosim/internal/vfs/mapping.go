@@ -358,6 +358,9 @@ func (c call) msync(start, end uint64) error {
 		var files []*file
 		for _, r := range c.overlapping(start, end) {
 			if w := r.window; w != nil && w.shared {
+				if err := c.announceMsync(w.file); err != nil {
+					return err
+				}
 				files = c.collectForMsync(files, w.file, w.offset(max(r.start, start)), w.offset(min(r.end, end)))
 			}
 		}

@@ -20,6 +20,8 @@ var lab struct {
 	delayed guintptr // linked by schedlink, in the order of labWake
 	exit    uintptr  // the reason for CallExit, if it is not a panic
 	rawCall uintptr
+	frame   uintptr // the frame pointer of the system call in progress
+	stack   stack   // that contains the frame
 	polled  [linux.MaxFiles]*pollDesc
 }
 
@@ -45,6 +47,7 @@ func labShared() *linux.Shared { return (*linux.Shared)(unsafe.Pointer(lab.addre
 func labSyscall(mayPark bool, number, a1, a2, a3, a4, a5, a6 uintptr) (result int64) {
 	gp := getg()
 	park := mayPark && lab.started && gp == gp.m.curg && gp.m.locks == 0 && gp.m.preemptoff == "" && gp.m.dying == 0
+	lab.frame, lab.stack = getfp(), gp.stack
 	systemstack(func() {
 		var answered bool
 		if result, answered = labAnswer(number, a1, a2, a3, a4); answered {
@@ -175,6 +178,9 @@ func labRecord(number, bytes uintptr) *linux.Record {
 	lab.now += labCallCost
 	shared := labShared()
 	r := &shared.Records[shared.RecordCount]
+	if shared.HasStacks && (number < linux.CallWait || number == linux.CallPut) {
+		labSaveStack(&shared.Stacks[shared.RecordCount])
+	}
 	shared.RecordCount++
 	*r = linux.Record{At: lab.now, Number: uint64(number)}
 	return r
@@ -222,7 +228,8 @@ func labStartTurn(shared *linux.Shared) {
 
 // labObey executes an order of lab. The program's clock and its random numbers stay as they were.
 func labObey(shared *linux.Shared) {
-	now := lab.now
+	now, mp := lab.now, getg().m
+	random, cache := mp.cheaprand, mp.pcvalueCache // a miss in this cache draws a random number
 	switch a := &shared.Real; shared.Order {
 	case linux.OrderSyscall:
 		result, _, errno := linux.Syscall6(uintptr(a[0]),
@@ -231,13 +238,13 @@ func labObey(shared *linux.Shared) {
 			shared.Result = -int64(errno)
 		}
 	case linux.OrderDump:
-		mp := getg().m
-		random, cache := mp.cheaprand, mp.pcvalueCache // a miss in this cache draws a random number
 		lab.direct = true
 		tracebackothers(getg())
-		lab.direct, mp.cheaprand, mp.pcvalueCache = false, random, cache
+		lab.direct = false
+	case linux.OrderDescribe:
+		shared.Result = labDescribe(shared)
 	}
-	lab.now = now
+	lab.now, mp.cheaprand, mp.pcvalueCache = now, random, cache
 }
 
 // labPrint sends output of the runtime to the simulated standard error, or to the file of debug.SetCrashOutput.
