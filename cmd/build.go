@@ -20,7 +20,7 @@ func (a *app) buildCommand() *cobra.Command {
 installed Go are not changed. The binary runs only in the simulator: as a service or the client of a compose
 file, or as a node for --bin.
 
-Flags and packages are those of go build. Coverage counters guide the search of --seeds; -coverpkg selects
+Flags and packages are those of go build. Coverage counters show which code ran; -coverpkg selects
 their packages, and -cover=false leaves them out. -arch selects amd64 or arm64; the default is arm64 on an arm64
 machine, and otherwise amd64.
 

@@ -152,12 +152,12 @@ func optionTable(*app, string) (mdtable.Table, error) {
 }
 
 func turnTable(*app, string) (mdtable.Table, error) {
-	t := mdtable.Table{Head: []string{"subject", "timed", "steps", "scenarios", "adversary", "planner", "mutation", "half"}}
+	t := mdtable.Table{Head: []string{"subject", "timed", "steps", "scenarios", "adversary", "sweep", "planner", "mutation"}}
 	for _, row := range turns.Rows {
 		var cells [7]string
 		for turn, word := range strings.Fields(row.Turns) {
-			for _, letter := range word[:1] + strings.TrimLeft(word, "TSCA") { // the first preset, and the small letters
-				cells[strings.IndexRune("TSCApmh", letter)] += fmt.Sprint(turn, " ")
+			for _, letter := range word[:1] + strings.TrimLeft(word, "TSCAW") { // the first preset, and the small letters
+				cells[strings.IndexRune("TSCAWpm", letter)] += fmt.Sprint(turn, " ")
 			}
 		}
 		t.Add(append([]string{row.Subject}, cells[:]...)...)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/sites"
 	"faultlab/labs/internal/diagnose"
 	"faultlab/labs/trace"
 	"faultlab/nemesis"
@@ -43,6 +44,7 @@ type engine struct {
 	watcher watcher
 	journal *journalWriter // nil unless Options.Journal is set
 
+	sweep     *sites.Sweep  // nil before the fault phase
 	cued      bool          // a schedule with cues is being played
 	lastWrite time.Duration // when the last write ended during such a schedule
 
@@ -119,6 +121,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		return err
 	}
 	e.unwatch()
+	e.endSweep()
 	e.recordCued(ctx.Err() != nil || e.watcher.ended)
 	e.dropUnreached(lasted)
 	if err := e.settleCalls(ctx, faults, end); err != nil {

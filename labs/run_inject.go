@@ -32,6 +32,7 @@ func (e *engine) startFaults(ctx context.Context) *injector {
 	target.Operate, target.Clients, target.Ground = e.operate, clientFaults{e}, e.ground
 	target.Omits, target.Call = e.omits, e.administer
 	target.Phase = e.o.Time
+	target.Sweep = e.startSweep()
 	e.cued = e.run.Schedule.Cued()
 	e.lastWrite = e.cluster.Now()
 	e.watch(&target)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/sites"
 	"faultlab/labs/trace"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -22,7 +23,7 @@ type Options struct {
 	Bug      string
 	Image    string           // if not "", the nodes are containers of this third-party image; see Guarantee.Inside
 	Nemesis  []string         // kinds, "all", "swarm" or "none"
-	Vary     []uint64         // if not empty, the faults are those of Vary[0], mutated with each further seed and then with Seed
+	Vary     []uint64         // the faults are those of Vary[0], mutated with each further seed and then with Seed; or see picksOf
 	Beyond   bool             // faults may exceed what a consensus group tolerates; no guarantee is judged if they do
 	Plan     nemesis.Schedule // if not nil, the exact schedule; no faults are generated
 	Requests []history.Op     // if not nil, clients replay these requests at their times, in place of the workload
@@ -82,8 +83,9 @@ type Options struct {
 	// Known lists expected failures. A run that has only those neither fails its set nor ends it.
 	Known Known
 
-	focus *focus // nil unless only one guarantee is judged
-	inSet bool   // the run is one of a set; see Guarantee.Once
+	tried sites.Table // of the earlier runs of the set, if they guide the run's sweep
+	focus *focus      // nil unless only one guarantee is judged
+	inSet bool        // the run is one of a set; see Guarantee.Once
 
 	missedFaults bool // the run repeats one that requested faults and got none
 	missedCues   bool // the run repeats one that did not get to the end of its plan
@@ -160,6 +162,7 @@ type Run struct {
 	AsCall   func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
 	Readable func(reply any) any                                               // see Lab.Readable
 
+	sites      sites.Table    // nil unless the nodes are Linux programs in the simulator
 	journal    *journalWriter // nil unless Options.Journal was set
 	unfinished bool           // History is a prefix of a run that continued; see Journal
 

@@ -13,6 +13,9 @@ import (
 // schedule returns the faults of a run: Options.Plan if it is set, and otherwise generated ones. skipped describes the faults of
 // the lab's list that cannot be injected here.
 func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
+	if _, swept := picksOf(o.Vary); swept {
+		o.Vary = nil // the picks change no schedule
+	}
 	if o.Plan != nil {
 		plan := o.Plan.Linked(g)
 		if err := plan.Validate(g, lab.faultPhase(o)); err != nil {

@@ -47,8 +47,8 @@ func turnsOf(lab Lab, o Options, g nemesis.Ground, cluster any) turns.Row {
 	return turns.Compose
 }
 
-// drawPreset generates the faults of "adversary", "scenarios" or "steps". able is false for any other preset, and if the
-// subject does not meet the preset's requirements.
+// drawPreset generates the faults of "adversary", "sweep", "scenarios" or "steps". able is false for any other preset, and
+// if the subject does not meet the preset's requirements.
 func drawPreset(preset string, lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, able bool) {
 	r, over := generator(o.Seed, preset), lab.faultPhase(o)
 	specs, _ := o.presetFaults(lab.Faults)
@@ -61,6 +61,8 @@ func drawPreset(preset string, lab Lab, o Options, g nemesis.Ground, cluster any
 		for _, spec := range nemesis.AdversaryOmits(g, o.Nemesis[1:], cluster) {
 			skipped = append(skipped, spec+": the adversary cannot use this fault; remove it or \"adversary\" from --nemesis")
 		}
+	case preset == swept && hasSites(cluster) && lab.takesCues(o):
+		s, skipped = nemesis.Sweep(r, g, specs, over, cluster)
 	case preset == "scenarios" && (watched || g.Simulated() || g.Stdio):
 		s, skipped = nemesis.Scenarios(r, g, specs, over, cluster)
 	case preset == stepped && hasProtocolSteps(lab, g, cluster) && len(o.Nemesis) == 1: // it would ignore targets and options
@@ -96,6 +98,7 @@ func withImpliedFaults(specs []string) []string {
 var presetNeeds = map[string]string{
 	"scenarios": "scenarios: their short faults need the simulator, or nodes from --bin",
 	"adversary": "adversary: it needs the simulator and a workload",
+	swept:       "sweep: it needs a workload, and a compose file or a Linux program in the simulator",
 	stepped:     "steps: this runtime cannot observe protocol steps",
 }
 
@@ -120,6 +123,8 @@ func presetSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesi
 		case len(s) == 0 && preset == stepped && g.Simulated():
 			return nil, nil, &Unsupported{stepped + ": no kill, power-loss, pause, partition or starve can be injected; " +
 				"check x-lab.nemesis and --time"}
+		case len(s) == 0 && preset == swept:
+			return nil, nil, &Unsupported{swept + ": it needs kill, power-loss, pause, reset or a disk error, without a target"}
 		case len(s) > 0 || preset != "all":
 			return s, append(omitted, skipped...), nil
 		}

@@ -11,6 +11,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/pool"
+	"faultlab/internal/sites"
 	"faultlab/labs/internal/guidance"
 	"faultlab/nodes/coverage"
 )
@@ -42,8 +43,9 @@ const maxAhead = 1024
 type pendingRun struct {
 	i       int // its index in the multi-seed run
 	vary    []uint64
-	planned bool  // the planner chose vary, which may be nil
-	err     error // of the planner, in place of a run
+	tried   sites.Table // see Options
+	planned bool        // the planner chose vary, which may be nil
+	err     error       // of the planner, in place of a run
 }
 
 // A runOutcome is the part of a run that its set retains.
@@ -52,6 +54,7 @@ type runOutcome struct {
 	reached  map[string]int
 	covered  *coverage.Profile
 	features guidance.Run
+	sites    sites.Table
 }
 
 // A runner executes the individual runs of a multi-seed run.
@@ -62,6 +65,7 @@ type runner struct {
 	count    int  // 0: until the time is over
 	keep     func(*Run) (folder string, err error)
 	search   *guidedSearch
+	sweep    setSweep
 	finished progress
 }
 
@@ -111,6 +115,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 		}
 		set.Runs = append(set.Runs, out.line)
 		r.search.learn(i, out)
+		r.sweep.add(out.sites)
 		set.cover(out.covered)
 		if done != nil {
 			done(out.line)
@@ -139,6 +144,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	set.addAssertions()
 	set.judge(guarantees, faults, stopped)
 	set.Sum.Activity.Untried = set.untriedFaults(lab, o)
+	set.Sum.Activity.Sites = r.sweep.all
 	if set.profile != nil {
 		set.Coverage = new(set.profile.Count())
 	}
@@ -170,6 +176,9 @@ func (r *runner) pending(begin context.Context) iter.Seq[pendingRun] {
 		send := func(j pendingRun) bool {
 			j.i = started
 			started++
+			if j.vary == nil && j.err == nil {
+				j.tried = r.tried(j.i)
+			}
 			open = open && (j.i == 0 || begin.Err() == nil) && yield(j) && j.err == nil
 			return open
 		}
@@ -190,11 +199,13 @@ func (r *runner) do(ctx context.Context, j pendingRun) (out runOutcome, err erro
 	defer Recover(&err)
 	o := r.o
 	o.Seed, o.Vary, o.inSet = o.Seed+uint64(j.i), j.vary, true
+	o.tried = j.tried
 	run, err := Do(ctx, r.lab, o)
 	if err != nil {
 		return out, err
 	}
-	out = runOutcome{reached: run.Reached, covered: run.Coverage, features: run.features(o)}
+	out = runOutcome{reached: run.Reached, covered: run.Coverage, features: run.features(o), sites: run.sites}
+	o.Vary = run.Options.Vary // with the picks of its sweep
 	out.line = run.line(r.lab, o, j.planned && j.vary != nil)
 	keeps := r.keep != nil
 	if keeps && o.Set.FailFast && (run.Verdict != history.Pass || !o.Brief) {
@@ -235,4 +246,11 @@ func (p *progress) await(n int) (lines []Line, ok bool) {
 		return nil, false
 	}
 	return p.lines[:n], true
+}
+
+// count returns the number of runs that have finished.
+func (p *progress) count() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.lines)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/sites"
 	"faultlab/nemesis"
 	"faultlab/nodes/raftlog"
 )
@@ -24,6 +25,9 @@ type Activity struct {
 	// Untried lists the kinds of fault that apply to the system and never took effect, as values of --nemesis. It has
 	// kill:all or power-loss:all if that kind took effect, but never on the whole cluster at once.
 	Untried []string `json:"untried,omitempty"`
+
+	// Sites has the call sites that the runs reached, and the faults at each. It needs Linux programs in the simulator.
+	Sites sites.Table `json:"sites,omitempty"`
 
 	mostDown map[string]int // of one run, by kind of fault: the most nodes that one fault took down
 }
@@ -42,6 +46,7 @@ func (a *Activity) plus(b *Activity) *Activity {
 		PowerLosses:   a.PowerLosses + b.PowerLosses,
 		DiscardedData: addObserved(a.DiscardedData, b.DiscardedData),
 		DuringFaults:  a.DuringFaults,
+		Sites:         a.Sites.Plus(b.Sites),
 	}
 	sum.DuringFaults.add(b.DuringFaults)
 	for _, name := range a.Untried {

@@ -18,6 +18,7 @@ import (
 type guidedSearch struct {
 	batch   *guidance.Batch  // its field Parents comes from a campaign, if the set is part of one
 	turns   func() turns.Row // of the subject
+	mutates bool
 	corpus  guidance.Corpus
 	reached map[string]bool
 
@@ -56,7 +57,8 @@ func (o Options) usesGuidedSearch(lab Lab) bool {
 // newGuidedSearch returns the search of a set whose runs share the options and the topology of shared.
 func newGuidedSearch(ctx context.Context, lab Lab, o Options, shared *Run) *guidedSearch {
 	s := &guidedSearch{batch: cmp.Or(guidance.BatchOf(ctx), &guidance.Batch{}), reached: map[string]bool{}}
-	s.batch.Guided = o.usesGuidedSearch(lab)
+	s.mutates = o.usesGuidedSearch(lab)
+	s.batch.Guided = s.mutates || slices.Contains(o.Nemesis, swept)
 	s.turns = sync.OnceValue(func() (row turns.Row) {
 		row = turns.Other // if no cluster starts; the runs report why
 		defer Recover(new(error))
@@ -73,7 +75,7 @@ func newGuidedSearch(ctx context.Context, lab Lab, o Options, shared *Run) *guid
 // run i depends on.
 func (r *runner) vary(i int) []uint64 {
 	s, seed := r.search, r.o.Seed+uint64(i)
-	if !s.batch.Guided || r.o.Set.Offset+i < 2*searchBlock {
+	if !s.mutates || r.o.Set.Offset+i < 2*searchBlock || !s.turns().Mutates(seed) {
 		return r.o.Vary
 	}
 	parents := s.batch.Parents
@@ -84,7 +86,7 @@ func (r *runner) vary(i int) []uint64 {
 			s.mu.Unlock()
 		}
 	}
-	if len(parents) == 0 || !s.turns().Mutates(seed) {
+	if len(parents) == 0 {
 		return nil
 	}
 	return slices.Clone(parents[generator(seed, "parent").IntN(len(parents))])

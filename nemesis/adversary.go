@@ -18,6 +18,12 @@ import (
 // It uses the specs that leave the target and the duration open, and administrative faults. It destroys no synced
 // data, and may take a majority. The schedule is nil if the specs allow no tactic. skipped is as for Draw.
 func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
+	return attack(r, g, specs, over, cluster, (*adversary).pickTactics)
+}
+
+// attack generates a schedule from the rounds that a function picks.
+func attack(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, pick func(*adversary) []func()) (
+	s Schedule, skipped []string) {
 	d := &deck{seed: seedOf(r), g: g, cluster: cluster}
 	specs, skipped = d.supported(specs)
 	a := &adversary{builder: builder{deck: d, r: d.seed.stream("adversary"), over: over}}
@@ -25,9 +31,10 @@ func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 	a.calls = only(sources(g, d.seed, only(specs, d.administrative)), func(x *source) bool {
 		return !g.hasTimetable(Fault{Kind: Custom, Form: x.form})
 	})
+	a.diskErrors = only(d.repeatable(specs), g.isDiskError)
 	a.patience = a.duration(2*time.Second, 8*time.Second)
 	a.waitsForAll = g.policy().Servers && a.chance(50)
-	rounds := a.pickTactics()
+	rounds := pick(a)
 	if len(rounds) == 0 {
 		return nil, skipped
 	}
@@ -71,6 +78,7 @@ const plannedWait = 50 * time.Millisecond
 // An adversary appends faults to a schedule in the order of time.
 type adversary struct {
 	builder
+	diskErrors  []*source
 	patience    time.Duration // the longest wait for an event that need not occur
 	waitsForAll bool          // a recovery includes the nodes that lag
 

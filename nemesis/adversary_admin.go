@@ -105,21 +105,27 @@ func (a *adversary) operateWithLateReplies(operations []*source) {
 	a.sleep(time.Second)
 }
 
-// operateAndCrash calls one operation at a time, and crashes its node at an unusual file operation or soon after the call.
+// operateAndCrash calls one operation at a time, and crashes its node at a call site or soon after the call.
 func (a *adversary) operateAndCrash(operations []*source) {
 	for i, x := range slices.Repeat(operations, 2) {
 		if i > 0 {
 			a.recover(16)
 		}
-		a.assume(Leader)
-		id := oneOf(a.r, a.group)
-		if a.g.needsLeader(x.form) {
-			id = a.group[0]
-		} else if a.g.names(x.form, Follower) {
-			id = a.group[len(a.group)-1]
-		}
-		a.call([]*source{x}, id)
-		a.wait(upTo(within(a.r, 1, 4), RareFile, a.duration(8*time.Millisecond, 256*time.Millisecond)))
+		id := a.callOne(x)
+		a.wait(upTo(1, cueSite+atTarget, a.duration(8*time.Millisecond, 256*time.Millisecond)))
 		a.restart(a.crashKind(100), id)
 	}
+}
+
+// callOne calls an operation for a node that suits it, and returns that node.
+func (a *adversary) callOne(x *source) nodes.ID {
+	a.assume(Leader)
+	id := oneOf(a.r, a.group)
+	if a.g.needsLeader(x.form) {
+		id = a.group[0]
+	} else if a.g.names(x.form, Follower) {
+		id = a.group[len(a.group)-1]
+	}
+	a.call([]*source{x}, id)
+	return id
 }

@@ -8,11 +8,11 @@ func AdversaryOmits(g Ground, specs []string, cluster any) []string {
 	d := &deck{g: g, cluster: cluster}
 	specs, _ = d.supported(specs)
 	kinds := slices.Concat(crashes, stalls, outages,
-		[]string{starve.Name, slow.Name, loss.Name, reorder.Name, duplicate.Name, clock.Name})
+		[]string{starve.Name, slow.Name, loss.Name, reorder.Name, duplicate.Name, clock.Name, reset.Name})
 	var used []string
 	for _, x := range d.repeatable(specs) {
 		call := d.administrative(x.spec) && !g.hasTimetable(Fault{Kind: Custom, Form: x.form})
-		if call || g.open(x) && slices.Contains(kinds, x.kind.Name) {
+		if call || g.isDiskError(x) || g.open(x) && slices.Contains(kinds, x.kind.Name) {
 			used = append(used, x.spec, x.kind.Name+":"+Leader)
 		}
 	}

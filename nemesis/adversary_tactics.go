@@ -59,14 +59,18 @@ func (a *adversary) awaitActor() {
 	if len(a.g.Topology.Members) > 1 {
 		events = append(events, cueMessage, cueMessage)
 	}
-	if a.seesFiles() {
-		events = append(events, RareFile, RareFile)
+	if has[sited](a.cluster) {
+		events = append(events, cueSite, cueSite)
 	}
 	timeout := time.Second
 	if a.chance(20) {
 		timeout = a.patience
 	}
-	a.wait(upTo(a.count(8), oneOf(a.r, events), timeout))
+	count, event := a.count(8), oneOf(a.r, events)
+	if event == cueSite {
+		count = 1
+	}
+	a.wait(upTo(count, event, timeout))
 	if a.chance(25) {
 		a.sleep(uniform(a.r, time.Microsecond, 20*time.Millisecond>>a.r.IntN(8)))
 	}

@@ -3,10 +3,12 @@ package nemesis
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"faultlab/internal/sites"
 	"faultlab/nodes"
 )
 
@@ -21,13 +23,14 @@ const (
 	cueCandidate = "candidate"  // one more node other than the leader broadcasts
 	cueNewLeader = "new-leader" // see [traffic]
 	cueFsync     = "fsync"      // an fsync is about to start
+	cueSite      = "site"       // a call at one of the least tried sites; also the event of a sites.Pattern
 )
 
 // atTarget follows an event that counts only at the nodes of the faults that it starts or ends.
 const atTarget = " at target"
 
 func cueEvents() []string {
-	return []string{cueAck, cueRead, cueCaughtUp, cueMessage, cueCandidate, cueNewLeader, cueFsync, rareEvent, RareFile}
+	return []string{cueAck, cueRead, cueCaughtUp, cueMessage, cueCandidate, cueNewLeader, cueFsync, cueSite, rareEvent, RareFile}
 }
 
 // The values of [Fault.Assume], besides [Leader].
@@ -40,33 +43,59 @@ const (
 type cue struct {
 	left    map[string]int // by event, how many more of them complete the cue
 	timeout time.Duration  // 0: none
+
+	site   *sites.Pattern // selects the events that count as cueSite; nil if the sweep does
+	others []string       // the choices besides that of cueSite
 }
+
+var cueSeparator = regexp.MustCompile(`(?i) or `)
 
 func parseCue(text string) (cue, error) {
 	c := cue{left: map[string]int{}}
-	for choice := range strings.SplitSeq(strings.Join(strings.Fields(strings.ToLower(text)), " "), " or ") {
-		if d, err := time.ParseDuration(choice); err == nil && 0 < d && d <= 24*time.Hour {
-			c.timeout = d
-			continue
+	choices := cueSeparator.Split(strings.Join(strings.Fields(text), " "), -1)
+	for _, choice := range choices {
+		if err := c.addChoice(choice); err != nil {
+			return c, fmt.Errorf("%q is not a cue: %w", brief(text), err)
 		}
-		choice, targeted := strings.CutSuffix(choice, atTarget)
-		count, event, counted := strings.Cut(choice, " ")
-		if !counted {
-			count, event = "1", choice
-		}
-		n, ok := number(count, 1, 1<<30)
-		if event = strings.TrimSuffix(event, "s"); !ok || !slices.Contains(cueEvents(), event) {
-			return c, fmt.Errorf(`%q is not a cue: write "3 acks or 2s", with the events %s`,
-				brief(text), strings.Join(cueEvents(), ", "))
-		}
-		if targeted && event == cueCaughtUp {
-			return c, fmt.Errorf("%q is not a cue: %s always waits for all nodes", brief(text), event)
-		} else if targeted {
-			event += atTarget
-		}
-		c.left[event] = n
+	}
+	if len(choices) > len(c.others)+1 {
+		return c, fmt.Errorf("%q is not a cue: it may wait for only one call site", brief(text))
 	}
 	return c, nil
+}
+
+// addChoice adds a duration or an event, whose words are separated by single spaces.
+func (c *cue) addChoice(choice string) error {
+	if d, err := time.ParseDuration(strings.ToLower(choice)); err == nil && 0 < d && d <= 24*time.Hour {
+		c.timeout, c.others = d, append(c.others, choice)
+		return nil
+	}
+	text, where := choice, ""
+	if end := len(text) - len(atTarget); end > 0 && strings.EqualFold(text[end:], atTarget) {
+		text, where = text[:end], atTarget
+	}
+	count, event, counted := strings.Cut(text, " ")
+	if !counted || sites.StartsPattern(count) {
+		count, event = "1", text
+	}
+	n, ok := number(count, 1, 1<<30)
+	if first, _, _ := strings.Cut(event, " "); ok && sites.StartsPattern(first) {
+		pattern, err := sites.ParsePattern(event)
+		c.site, c.left[cueSite+where] = &pattern, n
+		return err
+	}
+	switch event = strings.TrimSuffix(strings.ToLower(event), "s"); {
+	case !ok || !slices.Contains(cueEvents(), event):
+		return fmt.Errorf(`write "3 acks or 2s", with the events %s`, strings.Join(cueEvents(), ", "))
+	case event == cueCaughtUp && where != "":
+		return fmt.Errorf("%s always waits for all nodes", event)
+	case event == cueSite && n > 1:
+		return fmt.Errorf("%s takes no count", event)
+	case event != cueSite:
+		c.others = append(c.others, choice)
+	}
+	c.left[event+where] = n
+	return nil
 }
 
 // Cued reports whether the times or the targets of s depend on the course of the run; see [Fault.When].
@@ -83,6 +112,14 @@ func (f Fault) needsTraffic() bool {
 			delete(c.left, event+atTarget)
 		}
 		return len(c.left) > 0
+	})
+}
+
+// needsSites reports whether f has a cue that waits for a call site.
+func (f Fault) needsSites() bool {
+	return slices.ContainsFunc(slices.Concat(f.When, f.Until), func(text string) bool {
+		c, _ := parseCue(text)
+		return c.left[cueSite]+c.left[cueSite+atTarget] > 0
 	})
 }
 

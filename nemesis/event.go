@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/sites"
 	"faultlab/nodes"
 )
 
@@ -25,7 +26,8 @@ type Event struct {
 	Call   string     // the name of a system call, which only the simulator reports
 	Path   string     // with Call: a glob for its file; "" for any
 
-	watched string // in place of all others: a wildcard or a name in Target.Steps
+	site    *sites.Pattern // in place of all others
+	watched string         // in place of all others: a wildcard or a name in Target.Steps
 }
 
 // String returns the name with which a Step waits for e: "rename=*.snap".
@@ -67,10 +69,10 @@ type kernel interface {
 }
 
 // eventTypes are the options that describe an event. A step may have such an option as its name: "rename=*.snap".
-var eventTypes = []string{"log", "fsync", "rename", "call", "assertion", "message"}
+var eventTypes = []string{"log", "fsync", "rename", "call", "assertion", "message", "site"}
 
 // plainEvents are the names of events that need no pattern.
-var plainEvents = []string{"fsync", "rename", RareFile, rareEvent}
+var plainEvents = []string{"fsync", "rename", RareFile, rareSite, rareEvent}
 
 // describesEvent reports whether the name of a step has the form TYPE=PATTERN.
 func describesEvent(name string) bool {
@@ -93,6 +95,7 @@ var eventOptions = []Option{
 	eventOption("fsync", "a file name or a glob"),
 	eventOption("rename", "a file name or a glob"),
 	eventOption("call", "the name of a system call, or NAME:GLOB"),
+	eventOption("site", "before or after, a space, and CALL or CALL:GLOB"),
 	eventOption("assertion", "a part of the message of a Sometimes or Reachable assertion"),
 	eventOption("message", "the type of a message between nodes"),
 	{"nth", "a number, 1 or more", func(f *Fault, text string) (ok bool) {
@@ -132,19 +135,22 @@ func (g Ground) event(name string) (e Event, err error) {
 	case kind == "call" && pattern != "":
 		e.Call, e.Path, _ = strings.Cut(pattern, ":")
 		pattern = e.Path
+	case kind == "site":
+		site, err := sites.ParsePattern(pattern)
+		return Event{site: &site}, err
 	case kind == "message" && pattern != "":
 		if !g.Stdio {
 			return e, errors.New("message= needs nodes from --bin; for a built-in design, write at=TYPE")
 		}
 		return Event{watched: name}, nil
-	case (name == RareStep || name == RareFile || name == rareEvent) && g.policy().RareSteps:
+	case (name == RareStep || name == RareFile || name == rareSite || name == rareEvent) && g.policy().RareSteps:
 		e.watched = name
 	case name == "":
 		return e, errors.New("no event is named: add at=EVENT, log=REGEX, fsync=GLOB or rename=GLOB")
 	default:
 		known := append(slices.Sorted(maps.Keys(g.services().Events)), "fsync", "rename")
 		if g.policy().Files {
-			known = append(known, RareStep, RareFile)
+			known = append(known, RareStep, RareFile, rareSite)
 		}
 		return e, fmt.Errorf("there is no event %q: use one of %s, or define it in x-lab.events",
 			name, strings.Join(known, ", "))
@@ -185,6 +191,11 @@ func (g Ground) eventRefused(cluster any, f Fault) string {
 	switch e, err := g.awaited(f); {
 	case err != nil:
 		return err.Error()
+	case e.site != nil || e.watched == rareSite:
+		if !has[sited](cluster) {
+			return noSites
+		}
+		return ""
 	case e.watched != "":
 		if watched && (simulated || reports || g.Stdio && e.watched != RareFile) {
 			return ""
@@ -276,6 +287,9 @@ const learning = 500 * time.Millisecond
 // at the same moment.
 func (p *Player) listen(e Event, start time.Duration, found func(name string, id nodes.ID) bool) (func(), error) {
 	foundAt := func(id nodes.ID) bool { return found("", id) }
+	if c, ok := p.t.Cluster.(sited); ok && (e.site != nil || e.watched == rareSite) {
+		return p.listenAtSites(c, e, start, found), nil
+	}
 	if c, ok := p.t.Cluster.(Events); ok && e.watched == "" {
 		return c.Await(e, foundAt)
 	}

@@ -84,8 +84,8 @@ func (d *deck) stepFault(r *rand.Rand, x *source) Fault {
 		scale = 3
 	}
 	f.Step = &Step{Name: d.g.anyRare(), Nth: 1 + r.IntN(1<<r.IntN(scale)), Within: 2 * time.Second}
-	if r.IntN(2) == 0 && d.seesFiles() { // log lines far outnumber the steps on files
-		f.Step.Name, f.Step.Nth = RareFile, 1+r.IntN(1<<r.IntN(3))
+	if r.IntN(2) == 0 && has[sited](d.cluster) { // log lines far outnumber the call sites
+		f.Step.Name, f.Step.Nth = rareSite, 1+r.IntN(1<<r.IntN(6))
 	}
 	if r.IntN(3) == 0 {
 		f.Step.After = uniform(r, 0, 50*time.Millisecond>>r.IntN(8))
@@ -100,9 +100,6 @@ func (g Ground) anyRare() string {
 	}
 	return RareStep
 }
-
-// seesFiles reports whether a fault can wait for RareFile.
-func (d *deck) seesFiles() bool { return d.g.policy().Files || has[kernel](d.cluster) }
 
 // plus returns s with one more fault, or nil if that is not a valid schedule.
 func (s Schedule) plus(g Ground, f Fault, over time.Duration) Schedule {

@@ -122,6 +122,10 @@ func (c *fake) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (func(cont
 	}, nil
 }
 
+func (*fake) StallCall(nodes.ID) (func() bool, error) { return func() bool { return true }, nil }
+
+func (c *fake) ResetConnections(id nodes.ID) error { return c.does("reset %s", id) }
+
 func (c *fake) Starve(ids []nodes.ID, s nodes.Starvation) (func(), error) {
 	c.ailing++
 	relieved := false

@@ -13,6 +13,7 @@ import (
 var Kinds = []Kind{
 	partition, kill, powerLoss, pause, slow, reorder, loss, lostReply, clock,
 	duplicate, corrupt, clog, restartAll, wipe, disk, ops, membership, upgrade, clientCrash, duplicateSubmit, starve,
+	reset,
 }
 
 // Find returns the kind of that name.
@@ -65,6 +66,8 @@ func (f Fault) Refused(cluster any, g Ground) string {
 		return "this runtime cannot observe protocol steps"
 	case !has[Watched](cluster) && f.needsTraffic():
 		return "this runtime observes only the cues ack, read and caught-up: use the simulator"
+	case !has[sited](cluster) && f.needsSites():
+		return noSites
 	case k.Lacks != nil:
 		return k.Lacks(g)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/internal/policy"
+	"faultlab/internal/sites"
 	"faultlab/nodes"
 )
 
@@ -37,6 +38,7 @@ type Fault struct {
 
 	Starvation *nodes.Starvation `json:"starvation,omitempty"` // starve: its intensity
 	Graceful   bool              `json:"graceful,omitempty"`   // kill: the service gets its stop signal first
+	Thread     bool              `json:"thread,omitempty"`     // pause: only the thread of the next call at a call site stops
 
 	Step *Step `json:"step,omitempty"` // it waits for this step from At on; For counts from the injection
 
@@ -155,6 +157,9 @@ type Target struct {
 	Omits func(place int) bool
 
 	Phase time.Duration // the length of the fault phase, after which a schedule with cues makes no progress; 0: a day
+
+	// Sweep selects the events of the cue "site". If it is nil, the selection knows no other run and no seed.
+	Sweep *sites.Sweep
 
 	held *holds // state shared by overlapping faults; set by Play
 }

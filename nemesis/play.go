@@ -176,6 +176,7 @@ func (p *Player) inject(ctx context.Context, a *activeFault) (lasts bool) {
 	default:
 		heal, strike, err := k.Inject(ctx, p.t, f)
 		w.Strike, w.Struck = strike, p.t.Now()
+		p.t.countTry(f, strike)
 		if heal != nil {
 			a.heal = heal
 		}

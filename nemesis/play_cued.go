@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/sites"
 	"faultlab/nodes"
 )
 
@@ -19,6 +20,15 @@ type moment struct {
 	at           time.Duration // as planned
 	ends, starts []int         // indexes in the schedule
 	cues         []string      // if there are any, they replace the time since the previous moment
+	played       []string      // the cues, with the sites that the sweep has selected
+}
+
+// record returns the cues of a fault of m as the run saves them.
+func (m *moment) record(cues []string) []string {
+	if len(cues) > 0 && slices.Equal(cues, m.cues) {
+		return m.played
+	}
+	return cues
 }
 
 // moments returns the moments of s in order. A moment has the cues of the first fault that gives it any.
@@ -28,7 +38,7 @@ func (s Schedule) moments() []*moment {
 		m := cmp.Or(byTime[t], &moment{at: t})
 		byTime[t] = m
 		if len(m.cues) == 0 {
-			m.cues = cues
+			m.cues, m.played = cues, slices.Clone(cues)
 		}
 		return m
 	}
@@ -64,6 +74,7 @@ type wait struct {
 	position   int64 // the highest of all nodes at that time
 	candidates []nodes.ID
 	rest       []string // the cues that follow it
+	cancel     func()   // ends the wait for a call site; may be nil
 }
 
 func (p *Player) playCued(ctx context.Context, s Schedule, start time.Duration) {
@@ -71,6 +82,9 @@ func (p *Player) playCued(ctx context.Context, s Schedule, start time.Duration) 
 	c.traffic = traffic{last: map[nodes.ID]sending{}, heard: map[nodes.ID]time.Duration{}}
 	c.applied = map[nodes.ID]int64{}
 	p.cued = c
+	if p.t.Sweep == nil {
+		p.t.Sweep = sites.NewSweep(0, nil, nil)
+	}
 	if p.t.Steps != nil {
 		p.t.Steps(c.observe)
 	}
@@ -90,6 +104,9 @@ func (c *cuePlayer) approach(previous time.Duration) {
 
 // awaitCues waits for one cue after another, and then arrives at the next moment.
 func (c *cuePlayer) awaitCues(cues []string) {
+	if c.waiting != nil && c.waiting.cancel != nil {
+		c.waiting.cancel()
+	}
 	if len(cues) == 0 {
 		c.waiting = nil
 		c.t.After(max(0, c.reached+time.Nanosecond-c.t.Now()), c.arrive) // recorded moments must stay distinct
@@ -98,6 +115,7 @@ func (c *cuePlayer) awaitCues(cues []string) {
 	parsed, _ := parseCue(cues[0]) // see Schedule.Validate
 	w := &wait{cue: parsed, since: c.t.Now(), rest: cues[1:]}
 	c.waiting = w
+	c.awaitSite(w)
 	if w.timeout > 0 {
 		c.t.After(w.timeout, func() {
 			if c.waiting == w {
@@ -124,7 +142,7 @@ func (c *cuePlayer) arrive() {
 	c.ahead = c.ahead[1:]
 	for _, i := range m.ends {
 		a := c.started[i]
-		a.fault.For, a.fault.Until = at-a.fault.At, c.schedule[i].Until
+		a.fault.For, a.fault.Until = at-a.fault.At, m.record(c.schedule[i].Until)
 		if c.Active(i) {
 			c.finish(c.ctx, a)
 		}
@@ -132,7 +150,7 @@ func (c *cuePlayer) arrive() {
 	for _, i := range m.starts {
 		f := c.assumed(c.schedule[i], leader)
 		f.At, f.For = at, phase-at // unless its end is reached
-		f.Until, f.Wait = nil, 0
+		f.When, f.Until, f.Wait = m.record(f.When), nil, 0
 		a := c.add(i, f, c.start)
 		c.started = append(c.started, a)
 		if !c.inject(c.ctx, a) {

@@ -99,11 +99,11 @@ func (b *builder) laggard(at time.Duration) {
 		b.inject(upsets, b.otherThan(id), max(back, b.end)+b.short(), b.long()/2)
 	case 1:
 		crash := b.fault(crashes, string(id), back, b.short())
-		crash.Step = &Step{Name: RareFile, Nth: 1 + b.r.IntN(1<<b.r.IntN(4)), Within: 3 * time.Second}
+		crash.Step = &Step{Name: rareSite, Nth: 1 + b.r.IntN(1<<b.r.IntN(7)), Within: 3 * time.Second}
 		if b.r.IntN(2) == 0 {
 			crash.Step.After = b.duration(time.Millisecond, 200*time.Millisecond)
 		}
-		if !b.seesFiles() {
+		if !has[sited](b.cluster) {
 			crash.Step = nil
 			crash.At += b.short()
 		}

@@ -28,7 +28,8 @@ func (f Fault) mild() bool {
 	if f.Kind == disk.Name {
 		return !f.takesNodesDown()
 	}
-	return slices.Contains([]string{slow.Name, loss.Name, reorder.Name, duplicate.Name, corrupt.Name, clock.Name}, f.Kind)
+	return slices.Contains(
+		[]string{slow.Name, loss.Name, reorder.Name, duplicate.Name, corrupt.Name, clock.Name, reset.Name}, f.Kind)
 }
 
 // mild reports whether all faults of a valid spec only degrade links, clocks or disks, and are not triggered by an

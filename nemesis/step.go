@@ -40,7 +40,7 @@ func wildcardSteps() []string { return []string{AnyStep, RareStep, RareMessage} 
 
 // Explores reports whether s matches many types of step rather than a single named one.
 func (s *Step) Explores() bool {
-	return s != nil && (s.Name == RareFile || s.Name == rareEvent || slices.Contains(wildcardSteps(), s.Name))
+	return s != nil && slices.Contains(append(wildcardSteps(), RareFile, rareSite, rareEvent), s.Name)
 }
 
 // Rarely is how long a type of step must not have occurred for its next occurrence to count as rare.

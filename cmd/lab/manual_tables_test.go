@@ -128,6 +128,7 @@ var explained = []string{
 	"flag of `go test` | in `lab go test`",
 	"client | its files",
 	"cause | limit",
+	"fault | moment",
 	"`image` | source",
 	"command | options",
 	"failure | signature | example",

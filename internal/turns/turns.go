@@ -15,13 +15,12 @@ type Row struct {
 }
 
 // Presets maps the capitals to the names of the presets.
-var Presets = map[rune]string{'T': "timed", 'S': "steps", 'C': "scenarios", 'A': "adversary"}
+var Presets = map[rune]string{'T': "timed", 'S': "steps", 'C': "scenarios", 'A': "adversary", 'W': "sweep"}
 
 // The small letters.
 const (
 	Planner  = 'p' // the planner may choose the faults of this turn at once, and those of other turns only later
 	Mutation = 'm' // guidance replaces the faults with a mutation of an earlier run
-	Halved   = 'h' // like Mutation, but only in every second period, because the row has no other timed turn
 )
 
 // The table. A design has timed faults in all odd turns, because its availability guarantees need them. The adversary
@@ -29,12 +28,12 @@ const (
 var (
 	Design       = Row{"design", "S Tp S Tpm S Tp AS Tpm AS Tp AS Tpm", 2}
 	PlainDesign  = Row{"design, no adversary", "S Tp S Tpm S Tp S Tpm S Tp S Tpm", 2}
-	Compose      = Row{"compose file", "ACS Tph AS Cp AS Ap ACS Ap S Cp AS Ap", Period}
-	SomeOmitted  = Row{"compose file, some faults omitted", "CS Tp AS Cp AS Tpm CS Ap S Cp AS Ap", Period}
-	MostOmitted  = Row{"compose file, half or more omitted", "CS Tp S Cp AS Tp CS Tpm S Cp AS Ap", Period}
+	Compose      = Row{"compose file", "WACS Tp AS Cp WAS Ap ACS Ap WS Cp AS Ap", Period}
+	SomeOmitted  = Row{"compose file, some faults omitted", "WCS Tp AS Cp WAS Tp CS Ap WS Cp AS Ap", Period}
+	MostOmitted  = Row{"compose file, half or more omitted", "WCS Tp S Cp WAS Tp CS Tp WS Cp AS Ap", Period}
 	PlainCompose = Row{"compose file, no adversary", "CS Tp S Cp S Tp CS Tpm S Cp S Tpm", Period}
 	ComposeSteps = Row{"compose file, under `steps`", "S S S Sm S S S Sm S S S Sm", Period}
-	Program      = Row{"`--bin` node of a workload or a stage", "A Tp A Ap A Ap A Tpm A Ap A Ap", Period}
+	Program      = Row{"`--bin` node of a workload or a stage", "WA Tp A Ap A Ap WA Tp A Ap A Ap", Period}
 	Other        = Row{"any other", "T Tp T Tpm T Tp T Tpm T Tp T Tpm", Period}
 
 	Rows = []Row{Design, PlainDesign, Compose, SomeOmitted, MostOmitted, PlainCompose, ComposeSteps, Program, Other}
@@ -47,9 +46,7 @@ func (r Row) Turn(seed uint64) string { return strings.Fields(r.Turns)[seed%Peri
 func (r Row) Has(seed uint64, letter rune) bool { return strings.ContainsRune(r.Turn(seed), letter) }
 
 // Mutates reports whether guidance replaces the faults of a seed.
-func (r Row) Mutates(seed uint64) bool {
-	return r.Has(seed, Mutation) || r.Has(seed, Halved) && seed/Period%2 == 1
-}
+func (r Row) Mutates(seed uint64) bool { return r.Has(seed, Mutation) }
 
 // Drill returns the number of a design's step-triggered schedule. The seeds that prefer steps have consecutive
 // numbers, because only those go through all combinations; see nemesis.Drill.

@@ -7,7 +7,7 @@ import (
 )
 
 func TestEveryRowHasOneValidWordPerTurn(t *testing.T) {
-	valid := regexp.MustCompile(`^((T|A|A?C?S|C)p?[mh]? ){12}$`)
+	valid := regexp.MustCompile(`^((T|W?(A|A?C?S)|C)p?m? ){12}$`)
 	for _, row := range Rows {
 		if !valid.MatchString(row.Turns + " ") {
 			t.Errorf("%s: invalid turns %q", row.Subject, row.Turns)
@@ -33,7 +33,7 @@ func TestMutationsReplaceOnlyTimedTurnsAndAtMostHalfOfThem(t *testing.T) {
 				t.Errorf("%s: a mutation replaces turn %d, %s", row.Subject, seed%Period, row.Turn(seed))
 			}
 		}
-		if mutated == 0 || 2*mutated > timed {
+		if sweeps := strings.Contains(row.Turns, "W"); (mutated == 0) != sweeps || 2*mutated > timed {
 			t.Errorf("%s: %d mutations in %d timed turns", row.Subject, mutated, timed)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"faultlab/internal/sites"
 	"faultlab/labs"
 	"faultlab/labs/internal/guidance"
 )
@@ -34,6 +35,7 @@ type Task struct {
 
 	Signature string             `json:"signature,omitempty"` // of the group of the run to shrink
 	Parents   []guidance.Lineage `json:"parents,omitempty"`   // the runs whose faults some of the seeds mutate
+	Sites     sites.Table        `json:"sites,omitempty"`     // of earlier batches, for the seeds that sweep
 }
 
 // A Result is the outcome of a Task.

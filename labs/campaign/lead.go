@@ -365,7 +365,7 @@ func (l *Leader) add(r *Result) error {
 	workers[at].Runs += r.Sum.Runs
 	workers[at].Seen = time.Now().UTC().Truncate(time.Second)
 	l.Campaign.Workers = workers
-	l.search.add(r.Number, r.Search)
+	l.search.add(r)
 	if l.Annotate != nil {
 		l.Annotate(r.Sum)
 	}
@@ -456,6 +456,7 @@ func (l *Leader) task(number int) (Task, bool) {
 		t.Seed, t.Seeds = c.Seed+uint64(t.Offset), c.offset(number+1)-t.Offset
 		if l.search.guided && l.search.ready(number) {
 			t.Parents = l.search.parents[guidedBy(number)]
+			t.Sites = l.search.tables[guidedBy(number)]
 		}
 		return t, true
 	}

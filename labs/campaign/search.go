@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"faultlab/internal/sites"
 	"faultlab/labs"
 	"faultlab/labs/internal/coverfiles"
 	"faultlab/labs/internal/guidance"
@@ -17,6 +18,7 @@ import (
 const (
 	unguidedBatches = 8      // the first batches wait for no results
 	lagMax          = 1024   // the most batches that can be in progress under guidance
+	tableEvery      = 64     // batches between two tables of sites that the leader keeps, after as many first ones
 	pairsMax        = 20_000 // in one result, so that it stays below the server's default limit of 1 MiB
 )
 
@@ -49,28 +51,37 @@ func (c *Campaign) realTime() bool { return !labs.Lab{}.Traits(labs.Options{On: 
 type search struct {
 	corpus  guidance.Corpus
 	guided  bool                   // see guidance.Batch
-	early   map[int][]guidance.Run // by batch: results that wait for those of earlier batches
+	early   map[int]guidance.Batch // by batch: results that wait for those of earlier batches
 	parents [][]guidance.Lineage   // parents[n] are the parents after the first n batches
+	sites   sites.Table            // of the batches in parents
+	tables  []sites.Table          // tables[n] has the sites of the first n batches, or of fewer if n is large
 }
 
 func newSearch() *search {
-	return &search{early: map[int][]guidance.Run{}, parents: make([][]guidance.Lineage, 1)}
+	return &search{early: map[int]guidance.Batch{}, parents: make([][]guidance.Lineage, 1), tables: make([]sites.Table, 1)}
 }
 
-func (s *search) add(n int, b *guidance.Batch) {
-	b = cmp.Or(b, &guidance.Batch{})
+func (s *search) add(r *Result) {
+	b := *cmp.Or(r.Search, &guidance.Batch{})
+	b.Sites = cmp.Or(r.Sum.Activity, &labs.Activity{}).Sites
 	s.guided = s.guided || b.Guided
-	s.early[n] = b.Found
+	s.early[r.Number] = b
 	for next := len(s.parents) - 1; ; next++ {
-		found, arrived := s.early[next]
+		batch, arrived := s.early[next]
 		if !arrived {
 			return
 		}
 		delete(s.early, next)
-		for _, run := range found {
+		for _, run := range batch.Found {
 			s.corpus.Add(run)
 		}
 		s.parents = append(s.parents, s.corpus.Parents())
+		s.sites = s.sites.Plus(batch.Sites)
+		if next < tableEvery || next%tableEvery == 0 {
+			s.tables = append(s.tables, s.sites)
+		} else {
+			s.tables = append(s.tables, s.tables[next])
+		}
 	}
 }
 
@@ -80,7 +91,7 @@ func (s *search) ready(n int) bool { return !s.guided || guidedBy(n) < len(s.par
 // Do runs the seeds of a batch with the options that all runs share. keep is as in [labs.DoSet]. If an error
 // follows a failed run, the result has the runs before the error.
 func (t Task) Do(ctx context.Context, lab labs.Lab, o labs.Options, keep func(*labs.Run) (string, error)) (Result, error) {
-	batch := &guidance.Batch{Parents: t.Parents}
+	batch := &guidance.Batch{Parents: t.Parents, Sites: t.Sites}
 	o.Seed, o.Brief = t.Seed, true
 	o.Set.Cover = true
 	o.Set.Offset = t.Offset
@@ -88,7 +99,7 @@ func (t Task) Do(ctx context.Context, lab labs.Lab, o labs.Options, keep func(*l
 	if set == nil {
 		return Result{}, err
 	}
-	batch.Parents = nil
+	batch.Parents, batch.Sites = nil, nil
 	room := pairsMax
 	for i, run := range batch.Found {
 		batch.Found[i].Pairs = run.Pairs[:min(len(run.Pairs), room)]

@@ -177,7 +177,7 @@ func (d description) listedFaults() []string {
 	}
 	specs = append(specs, "partition", "power-loss", "kill", "pause", "slow", "loss", "upgrade")
 	if d.Simulated {
-		specs = append(specs, "starve", "kill:graceful=true", "clog", "reorder", "disk:slow")
+		specs = append(specs, "starve", "kill:graceful=true", "clog", "reorder", "disk:slow", "reset")
 	}
 	specs = slices.DeleteFunc(specs, func(spec string) bool { // such as a partition of a single service
 		_, _, err := g.Parse(spec)

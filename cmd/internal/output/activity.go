@@ -53,8 +53,38 @@ func (p *printer) activity(v history.Verdict, a *labs.Activity) {
 }
 
 func (p *markdownPage) activity(v history.Verdict, a *labs.Activity) {
-	for _, line := range activityLines(v, a) {
+	places := siteLines(v, a, false)
+	for _, line := range append(activityLines(v, a), places[:min(len(places), 1)]...) {
 		p.Line("- " + escape.Markdown(line))
+	}
+}
+
+// siteLines says at how many of the places that write to disk a set or a campaign crashed a node, and lists the others.
+func siteLines(v history.Verdict, a *labs.Activity, all bool) []string {
+	if a == nil || v != history.Pass && !all {
+		return nil
+	}
+	crashed, others := a.Sites.Crashed()
+	if crashed == 0 {
+		return nil
+	}
+	lines := []string{fmt.Sprintf("crashed at %d of %d places that write to disk", crashed, crashed+len(others))}
+	for i, site := range others {
+		if i == maxExplained && !all {
+			return append(lines, fmt.Sprintf("and %d more, see --verbose", len(others)-i))
+		}
+		line := "not crashed at " + site.String()
+		if site.Calls == 0 {
+			line += " (only before the faults)"
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func (p *printer) sites(v history.Verdict, a *labs.Activity, verbose bool) {
+	for _, line := range siteLines(v, a, verbose) {
+		p.Text(line)
 	}
 }
 

@@ -38,6 +38,7 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(r.Unreached, "; ")))
 	}
 	p.activity(r.Verdict, r.Activity)
+	p.sites(r.Verdict, r.Activity, r.verbose)
 	p.skipped(r.Skipped, r.verbose)
 	if r.Coverage != nil {
 		p.Text("code coverage: " + r.Coverage.String())

@@ -39,6 +39,7 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	p.impactSum(set.Sum)
 	if set.Sum != nil {
 		p.activity(set.Verdict, set.Sum.Activity)
+		p.sites(set.Verdict, set.Sum.Activity, r.verbose)
 		p.skipped(set.Sum.Skipped, r.verbose)
 	}
 	if set.Coverage != nil {

@@ -9,6 +9,7 @@ import (
 	"math/big"
 	"slices"
 
+	"faultlab/internal/sites"
 	"faultlab/nodes/coverage"
 )
 
@@ -88,7 +89,8 @@ func (c *Corpus) Parents() []Lineage { return c.parents[max(0, len(c.parents)-pa
 
 // A Batch connects consecutive seeds to the corpus of their campaign.
 type Batch struct {
-	Parents []Lineage `json:"parents,omitempty"` // from the campaign; without any, the batch finds its own
+	Parents []Lineage   `json:"parents,omitempty"` // from the campaign; without any, the batch finds its own
+	Sites   sites.Table `json:"sites,omitempty"`   // from the campaign: the sites of earlier batches
 
 	Guided bool  `json:"guided,omitempty"` // to the campaign: the options of the runs permit mutations
 	Found  []Run `json:"found,omitempty"`  // to the campaign: the features of each run that were new in the batch

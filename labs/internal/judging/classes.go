@@ -51,6 +51,7 @@ var classes = map[string]Class{
 	"pause":            Pauses,
 	"starve":           Crashes | Pauses,
 	"loss":             Drops,
+	"reset":            Drops | HitsClients,
 	"corrupt":          Drops,
 	"slow":             Delays,
 	"clog":             Delays,

@@ -1,0 +1,102 @@
+package labs
+
+import (
+	"slices"
+	"sync"
+
+	"faultlab/internal/sites"
+	"faultlab/internal/turns"
+)
+
+// This file keeps the table of call sites of a set, and connects it to the runs that sweep them; see nemesis.Sweep.
+
+// swept is the preset that injects faults at the least tried call sites.
+const swept = "sweep"
+
+// sweepLag limits how many of the preceding runs a sweep does not know. Up to that number, it knows the first half.
+const sweepLag = 64
+
+// A siteReporter is a cluster of Linux programs in the simulator.
+type siteReporter interface{ Sites() []*sites.Site }
+
+func hasSites(cluster any) bool {
+	_, reports := cluster.(siteReporter)
+	return reports
+}
+
+// picksMark starts an Options.Vary whose other numbers are sites.Sweep.Picks. No series of mutations starts like this, so
+// seed and Vary identify every run of a set.
+func picksMark() []uint64 { return []uint64{0, 0} }
+
+// picksOf returns the picks in an Options.Vary, and whether it has the mark.
+func picksOf(vary []uint64) (picks []uint64, marked bool) {
+	n := len(picksMark())
+	if len(vary) <= n || !slices.Equal(vary[:n], picksMark()) {
+		return nil, false
+	}
+	return vary[n:], true
+}
+
+// startSweep returns the sweep of a run whose fault phase starts now.
+func (e *engine) startSweep() *sites.Sweep {
+	picks, _ := picksOf(e.o.Vary)
+	e.sweep = sites.NewSweep(e.o.Seed, e.o.tried, picks)
+	if c, reports := e.cluster.(siteReporter); reports {
+		e.run.sites = sites.TableOf(c.Sites(), nil)
+	}
+	return e.sweep
+}
+
+// endSweep records the sites of the fault phase, and the picks that repeat the run.
+func (e *engine) endSweep() {
+	if c, reports := e.cluster.(siteReporter); reports {
+		e.run.sites = sites.TableOf(c.Sites(), e.run.sites)
+	}
+	if o := &e.run.Options; o.tried != nil && len(e.sweep.Picks) > 0 {
+		o.Vary = append(picksMark(), e.sweep.Picks...)
+	}
+	e.run.Options.tried = nil
+}
+
+// A setSweep adds up the sites of a set's runs, in seed order.
+type setSweep struct {
+	mu     sync.Mutex
+	all    sites.Table
+	known  sites.Table   // of the first runs
+	counts int           // the runs in known
+	later  []sites.Table // by run, after those
+}
+
+func (s *setSweep) add(run sites.Table) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.all, s.later = s.all.Plus(run), append(s.later, run)
+}
+
+// first returns the table of the first n runs, which must have been added. n may not decrease.
+func (s *setSweep) first(n int) sites.Table {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for ; s.counts < n; s.counts++ {
+		s.known, s.later = s.known.Plus(s.later[0]), s.later[1:]
+	}
+	return s.known
+}
+
+// tried returns the table that guides run i, or nil if that run does not sweep. It waits for the runs in the table. These
+// depend only on i, so a set is the same at any degree of parallelism.
+func (r *runner) tried(i int) sites.Table {
+	o, preset := r.shared.Options, r.shared.Options.Nemesis[0]
+	if !o.Real && o.Plan == nil && preset == "all" && r.lab.Traits(o).Kernel {
+		preset = turns.Presets[rune(r.search.turns().Turn(r.o.Seed + uint64(i))[0])]
+	}
+	if o.Plan != nil || preset != swept {
+		r.sweep.first(min(max(i/2, i-sweepLag), r.finished.count())) // frees the tables of single runs
+		return nil
+	}
+	known := max(i/2, i-sweepLag)
+	if _, ok := r.finished.await(known); !ok {
+		return nil
+	}
+	return r.search.batch.Sites.Plus(r.sweep.first(known))
+}

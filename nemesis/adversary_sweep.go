@@ -1,0 +1,164 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"faultlab/nodes"
+)
+
+// This file has the adversary's tactic for call sites.
+
+// Sweep is like [Adversary], but each round injects a fault at one of the least tried call sites: a crash, a stall of
+// the call, a reset of connections, or a disk error. Most rounds first inject a fault that makes further sites reachable.
+//
+// The schedule is nil if the cluster reports no call sites, or if the specs have none of these faults.
+func Sweep(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
+	return attack(r, g, specs, over, cluster, (*adversary).sweep)
+}
+
+// A siteFault injects a fault into the main target, which stands at a call site, and ends that fault.
+type siteFault func()
+
+// sweep returns the round of [Sweep].
+func (a *adversary) sweep() []func() {
+	faults := a.siteFaults()
+	if !has[sited](a.cluster) || len(faults) == 0 {
+		return nil
+	}
+	causes := a.siteCauses()
+	return []func(){func() {
+		oneOf(a.r, causes)()
+		oneOf(a.r, faults)()
+		a.stop(a.active...)
+		if a.chance(30) { // otherwise the next fault may hit the recovery
+			a.recover(8)
+		}
+	}}
+}
+
+// siteFaults returns the faults that the specs allow at a site, each as often as its weight in this run.
+func (a *adversary) siteFaults() (faults []siteFault) {
+	add := func(allowed bool, weight int, f siteFault) {
+		if allowed {
+			faults = append(faults, slices.Repeat([]siteFault{f}, within(a.r, (weight+1)/2, weight))...)
+		}
+	}
+	all := oneOf(a.r, []int{0, 0, 25, 75})
+	for _, kind := range crashes {
+		add(a.crashOf(kind, false, a.g.Topology.IDs()[0]).Kind != "", 6, func() { a.crashAtSite(kind, all) })
+	}
+	add(a.kind(pause.Name) != "", 6, a.stallAtSite)
+	add(a.kind(reset.Name) != "", 1, func() {
+		a.hit(reset.Name, a.group[0])
+		a.sleep(time.Millisecond)
+	})
+	for _, x := range a.diskErrors {
+		add(true, 2, func() {
+			f := a.slot(x).fault
+			f.Nodes, f.Aim = []nodes.ID{a.group[0]}, ""
+			a.start(f)
+			a.sleep(a.short())
+		})
+	}
+	return faults
+}
+
+// isDiskError reports whether x makes the disk of any node return an error.
+func (g Ground) isDiskError(x *source) bool {
+	failing := x.form == string(nodes.Full) || x.form == string(nodes.FailedFsync)
+	return x.kind.Name == disk.Name && failing && !x.kind.targeted && len(g.services().Exempt[disk.Name]) == 0
+}
+
+// crashOf returns a crash of a kind that is graceful or not. Its Kind is "" if the specs allow no such fault.
+func (a *adversary) crashOf(kind string, graceful bool, ids ...nodes.ID) Fault {
+	other := func(x *source) bool { return x.kind.Draw(a.seed.stream("trial"), a.g, x.form).Graceful != graceful }
+	defer func(open []*source) { a.open = open }(a.open)
+	a.open = slices.DeleteFunc(a.ofKinds([]string{kind}), other)
+	return a.on(kind, ids...)
+}
+
+// crashAtSite crashes the main target, or in a share of the rounds its whole group.
+func (a *adversary) crashAtSite(kind string, percentAll int) {
+	if !a.chance(percentAll) || a.start(a.crashOf(kind, false, a.group...)) < 0 {
+		a.start(a.crashOf(kind, false, a.group[0]))
+	}
+	if len(a.group) > 1 && a.chance(15) { // the others take over
+		a.wait(upTo(a.count(4), cueAck, a.patience/2))
+	}
+	a.sleep(a.duration(time.Millisecond, 64*time.Millisecond))
+}
+
+// stallAtSite holds the call while the other threads run ahead. The node may then get administrative operations, or crash
+// before the call has happened.
+func (a *adversary) stallAtSite() {
+	f := a.on(pause.Name, a.group[0])
+	f.Thread = true
+	a.start(f)
+	if len(a.calls) > 0 && a.chance(40) {
+		a.sleep(time.Millisecond)
+		a.call(a.pickOperations(), a.group[0])
+	}
+	if a.chance(25) { // timeouts and leases expire
+		a.sleep(min(a.long(), a.over/3))
+	} else {
+		a.sleep(a.short())
+	}
+	if kind := a.crashKind(35); kind != "" {
+		a.crashAtSite(kind, 25)
+	}
+}
+
+// siteCauses returns the beginnings of a round, each as often as its weight in this run. Each ends with a wait for a site.
+func (a *adversary) siteCauses() (causes []func()) {
+	add := func(possible bool, weight int, cause func()) {
+		if possible {
+			causes = append(causes, slices.Repeat([]func(){cause}, within(a.r, 1, weight))...)
+		}
+	}
+	peers := len(a.g.Topology.Members) - 1
+	add(true, 6, func() { a.awaitAnySite(a.duration(200*time.Millisecond, 3*time.Second)) })
+	add(a.kind(crashes...) != "", 3, func() {
+		a.awaitWrite()
+		a.assume(Leader)
+		a.restart(a.crashKind(100), oneOf(a.r, a.group))
+		a.awaitAnySite(a.duration(200*time.Millisecond, 2*time.Second))
+	})
+	add(a.crashOf(kill.Name, true, a.g.Topology.IDs()[0]).Kind != "", 1, func() {
+		a.awaitWrite()
+		a.start(a.crashOf(kill.Name, true, a.group[0]))
+		a.wait(upTo(1, cueSite+atTarget, a.short()))
+	})
+	add(peers > 0 && a.kind(outages...) != "", 3, func() {
+		a.awaitWrite()
+		a.stop(a.lag(a.crashKind(20), oneOf(a.r, []int{16, 64, 128})))
+		a.group[0], a.group[1] = a.group[1], a.group[0]
+		a.wait(upTo(1, cueSite+atTarget, a.patience/2))
+	})
+	add(peers > 1 && a.kind(upsets...) != "", 2, func() {
+		a.awaitWrite()
+		a.assume(Leader)
+		a.hit(a.kind(upsets...), a.group[0])
+		a.awaitAnySite(a.patience)
+	})
+	add(len(a.calls) > 0, 6, func() {
+		a.awaitWrite()
+		a.callOne(oneOf(a.r, a.pickOperations()))
+		a.awaitAnySite(a.duration(32*time.Millisecond, time.Second))
+	})
+	return causes
+}
+
+// awaitWrite lets the system recover from a fault that has just ended, so that the next fault cannot hide its effect.
+func (a *adversary) awaitWrite() {
+	if a.healed {
+		a.wait(cueAck)
+	}
+}
+
+// awaitAnySite waits for a call site, and makes its node the main target.
+func (a *adversary) awaitAnySite(timeout time.Duration) {
+	a.wait(upTo(1, cueSite, timeout))
+	a.assume(assumeActor)
+}

@@ -1,0 +1,34 @@
+package nemesis
+
+import (
+	"context"
+	"errors"
+
+	"faultlab/nodes"
+)
+
+var reset = Kind{
+	Name:   "reset",
+	Code:   "N3",
+	About:  "the TCP connections of simulated services break once; data that was already sent still arrives",
+	OnlyGo: true,
+	Works:  has[resets],
+	Check:  needNodes,
+	Lacks: func(g Ground) string {
+		if g.Stdio {
+			return "these nodes have no TCP connections: use a compose file with --on sim"
+		}
+		return ""
+	},
+	Inject: func(_ context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
+		ids, why := t.aim(f)
+		var errs []error
+		for _, id := range ids {
+			errs = append(errs, t.Cluster.(resets).ResetConnections(id))
+		}
+		return noHeal, Strike{Nodes: ids, Took: len(ids) > 0, Why: why}, errors.Join(errs...)
+	},
+}.with(form{"one", one}, form{"all", allNodes}, form{"leader", leader})
+
+// resets is a cluster that can break the connections of a node.
+type resets interface{ ResetConnections(id nodes.ID) error }

@@ -1,0 +1,139 @@
+package nemesis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/internal/sites"
+	"faultlab/nodes"
+)
+
+// This file makes cues and steps wait for calls at call sites; see package sites.
+
+// sited is a cluster that reports the call sites of its programs. Package gosim documents the methods.
+type sited interface {
+	Sites() []*sites.Site
+	AwaitSites(found func(nodes.ID, sites.Event) (enough bool)) (cancel func())
+	CountTry(id nodes.ID, f sites.Fault)
+}
+
+const (
+	sitePrefix = "site="     // of the name of a Step that waits for a sites.Pattern
+	rareSite   = "rare-site" // the wildcard for calls at a site that has had none for Rarely
+
+	noSites = "only Linux programs in the simulator report call sites: use a compose file, or a program from lab build"
+)
+
+// siteClass returns the class under which f counts as a try of a site, or "".
+func (f Fault) siteClass() sites.Fault {
+	switch {
+	case f.Kind == kill.Name && !f.Graceful:
+		return sites.Kill
+	case f.Kind == powerLoss.Name:
+		return sites.PowerLoss
+	case f.Kind == pause.Name && f.Thread:
+		return sites.Stall
+	case f.Kind == reset.Name:
+		return sites.Reset
+	case f.Damage != nil && f.Damage.Form == nodes.Full:
+		return sites.FullDisk
+	case f.Damage != nil && f.Damage.Form == nodes.FailedFsync:
+		return sites.FailedSync
+	}
+	return ""
+}
+
+// countTry records an injected fault in the cluster's table of sites.
+func (t Target) countTry(f Fault, w Strike) {
+	c, able := t.Cluster.(sited)
+	if class := f.siteClass(); able && class != "" {
+		for _, id := range w.Nodes {
+			c.CountTry(id, class)
+		}
+	}
+}
+
+// awaitSite makes a wait count the events of its site. For the cue "site", it lets the sweep select an event, and records
+// a cue that names that event. The record therefore replays without the sweep.
+func (c *cuePlayer) awaitSite(w *wait) {
+	cluster, able := c.t.Cluster.(sited)
+	event := cueSite
+	if w.left[event] == 0 {
+		event += atTarget
+	}
+	if !able || w.left[event] == 0 {
+		return
+	}
+	m := c.ahead[0]
+	record := &m.played[len(m.played)-len(w.rest)-1]
+	var sweep *sites.Wait
+	if w.site == nil {
+		var class sites.Fault
+		if len(w.rest) == 0 && len(m.starts) > 0 {
+			class = c.schedule[m.starts[0]].siteClass()
+		}
+		sweep = c.t.Sweep.Wait(class, cluster.Sites(), w.since, cmp.Or(w.timeout, Rarely))
+		*record = strings.Join(w.others, " or ") // unless an event is selected
+	}
+	seen := map[sites.Event]int{}
+	w.cancel = cluster.AwaitSites(func(id nodes.ID, e sites.Event) bool {
+		// No fault can start in the instant of the previous moment.
+		if c.closed || c.t.Now() == c.reached || event != cueSite && !c.targets(id) {
+			return false
+		}
+		e.Rare = false
+		if sweep == nil {
+			if w.site.Matches(e) {
+				c.count(w, cueSite, id)
+			}
+			return c.waiting != w
+		}
+		seen[e]++
+		if !sweep.Takes(e, c.t.Now()) {
+			return false
+		}
+		named := siteCue(sites.PatternOf(e, cluster.Sites()), seen) + strings.TrimPrefix(event, cueSite)
+		*record = strings.Join(append([]string{named}, w.others...), " or ")
+		c.count(w, cueSite, id)
+		return true
+	})
+}
+
+// siteCue returns the cue that is complete after those of the events that match p.
+func siteCue(p sites.Pattern, events map[sites.Event]int) string {
+	count := 0
+	for e, n := range events {
+		if p.Matches(e) {
+			count += n
+		}
+	}
+	if count > 1 {
+		return fmt.Sprint(count, " ", p)
+	}
+	return p.String()
+}
+
+// listenAtSites implements [Player.listen] for a pattern, or for rareSite. The wildcard skips an event whose name would
+// also match an earlier event.
+func (p *Player) listenAtSites(c sited, e Event, start time.Duration, found func(string, nodes.ID) bool) (cancel func()) {
+	seen := map[sites.Event]int{}
+	return c.AwaitSites(func(id nodes.ID, event sites.Event) bool {
+		switch {
+		case !slices.Contains(e.On, id):
+			return false
+		case e.site != nil:
+			return e.site.Matches(event) && found("", id)
+		}
+		rare := event.Rare && p.t.Now() >= start+learning
+		event.Rare = false
+		seen[event]++
+		if !rare {
+			return false
+		}
+		pattern := sites.PatternOf(event, c.Sites())
+		return siteCue(pattern, seen) == pattern.String() && found(sitePrefix+pattern.String(), id)
+	})
+}
