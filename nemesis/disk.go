@@ -88,7 +88,7 @@ func damaged(how nodes.DamageForm) func(*rand.Rand, Ground) Fault {
 			f = few
 		}
 		f.Damage = &nodes.Damage{Form: how, Seed: r.Uint64() >> 16}
-		f.Damage.ByClass = g.policy().Files && how.Stored() && how != nodes.Rollback
+		f.Damage.ByFile = g.policy().Servers && how.Stored() && how != nodes.Rollback
 		if how == nodes.SlowFsync {
 			f.Damage = &nodes.Damage{Form: how, Delay: uniform(r, 2*time.Millisecond, 100*time.Millisecond)}
 		}

@@ -131,6 +131,7 @@ var damageFields = []field[nodes.Damage]{
 	}},
 	duration("delay", func(d *nodes.Damage) *time.Duration { return &d.Delay }),
 	flag("by_class", func(d *nodes.Damage) *bool { return &d.ByClass }),
+	flag("by_file", func(d *nodes.Damage) *bool { return &d.ByFile }),
 }
 
 var starvationFields = []field[nodes.Starvation]{

@@ -162,6 +162,9 @@ type Damage struct {
 	// ByClass makes the simulated kernel pick a class of files before it picks a page. The names of a class differ only
 	// in their numbers. Small files, such as metadata, are otherwise seldom hit.
 	ByClass bool `json:"by_class,omitempty"`
+	// ByFile replaces ByClass, and also works on containers. It picks a class, a file of the class, and then a position
+	// in that file's data. Half of the positions are near the start or the end of the data.
+	ByFile bool `json:"by_file,omitempty"`
 }
 
 // DamageForm is a way in which a disk fails.

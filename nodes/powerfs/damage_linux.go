@@ -1,6 +1,7 @@
 package powerfs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,17 +16,14 @@ import (
 const places = 64 // offsets to try, because a file may have unused preallocated space
 
 // damage corrupts a file below dir at an offset that the seed chooses, and describes the damage. It skips files that
-// were last modified before the given time.
-func damage(dir, kind string, seed uint64, since time.Time) (did string, err error) {
+// were last modified before the given time. Each byte is equally likely, unless byFile is true.
+func damage(dir, kind string, seed uint64, since time.Time, byFile bool) (did string, err error) {
 	corruption := crashfs.CorruptionNamed(kind)
 	if corruption == nil {
 		return "", fmt.Errorf("powerfs: the disk fault %q is not supported", kind)
 	}
-	type found struct {
-		path string
-		size int64
-	}
-	var all []found
+	var names []string
+	var sizes []int64
 	sum := int64(0)
 	err = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || !e.Type().IsRegular() {
@@ -33,39 +31,45 @@ func damage(dir, kind string, seed uint64, since time.Time) (did string, err err
 		}
 		info, err := e.Info()
 		if err == nil && info.Size() > 0 && !info.ModTime().Before(since) {
-			all, sum = append(all, found{path, info.Size()}), sum+info.Size()
+			name, _ := filepath.Rel(dir, path)
+			names, sizes = append(names, name), append(sizes, info.Size())
+			sum += info.Size()
 		}
 		return err
 	})
 	if err != nil {
 		return "", fmt.Errorf("powerfs: %w", err)
 	}
-	draw := rand.New(rand.NewPCG(seed, 0xd15c))
-	for range places {
-		if sum == 0 {
-			break
+	visit := func(name string, use func(crashfs.Contents) error) error {
+		f, err := os.OpenFile(filepath.Join(dir, name), os.O_RDWR, 0)
+		if err != nil {
+			return err
 		}
+		return cmp.Or(use(&file{File: f}), f.Close())
+	}
+	draw := rand.New(rand.NewPCG(seed, 0xd15c))
+	err = crashfs.ErrUnsuitable
+	if byFile {
+		did, err = corruption.ApplyToOneOf(names, visit, draw)
+	}
+	for n := 0; !byFile && n < places && sum > 0 && errors.Is(err, crashfs.ErrUnsuitable); n++ {
 		at := draw.Int64N(sum)
 		i := 0
-		for at >= all[i].size {
-			at -= all[i].size
+		for at >= sizes[i] {
+			at -= sizes[i]
 			i++
 		}
-		f, err := os.OpenFile(all[i].path, os.O_RDWR, 0)
-		if err != nil {
-			return "", fmt.Errorf("powerfs: %w", err)
-		}
-		did, err = corruption.Apply(&file{File: f}, at, draw)
-		if bad := f.Close(); err == nil {
-			err = bad
-		}
-		if err == nil {
-			name, _ := filepath.Rel(dir, all[i].path)
-			return name + ": " + did, nil
-		}
-		if !errors.Is(err, crashfs.ErrUnsuitable) {
-			return "", fmt.Errorf("powerfs: %s: %w", kind, err)
-		}
+		err = visit(names[i], func(f crashfs.Contents) (err error) {
+			did, err = corruption.Apply(f, at, draw)
+			return err
+		})
+		did = names[i] + ": " + did
 	}
-	return "", ErrNothingStored
+	switch {
+	case errors.Is(err, crashfs.ErrUnsuitable):
+		return "", ErrNothingStored
+	case err != nil:
+		return "", fmt.Errorf("powerfs: %s: %w", kind, err)
+	}
+	return did, nil
 }

@@ -152,7 +152,13 @@ func (f *FS) Dir() string { return f.disk.store.files }
 
 // Damage corrupts stored data in a way that the seed chooses, and describes the damage. No program may be using a file.
 func (f *FS) Damage(kind string, seed uint64) (did string, err error) {
-	err = f.renewed(func() (err error) { did, err = damage(f.disk.store.files, kind, seed, f.filled); return err })
+	err = f.renewed(func() (err error) { did, err = damage(f.disk.store.files, kind, seed, f.filled, false); return err })
+	return did, err
+}
+
+// DamageByFile is like Damage, but follows the rule of nodes.Damage.ByFile.
+func (f *FS) DamageByFile(kind string, seed uint64) (did string, err error) {
+	err = f.renewed(func() (err error) { did, err = damage(f.disk.store.files, kind, seed, f.filled, true); return err })
 	return did, err
 }
 

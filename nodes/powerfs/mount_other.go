@@ -42,6 +42,9 @@ func (*FS) Dir() string { return "" }
 // Damage returns an error.
 func (*FS) Damage(string, uint64) (string, error) { return "", errSystem }
 
+// DamageByFile returns an error.
+func (*FS) DamageByFile(string, uint64) (string, error) { return "", errSystem }
+
 // Settle returns an error.
 func (*FS) Settle() error { return errSystem }
 

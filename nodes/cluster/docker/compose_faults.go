@@ -315,7 +315,8 @@ func (c *Compose) damage(s *service, d nodes.Damage, apply func() error) (heal f
 			if c.Running(id) {
 				return errors.New("the service is running; kill it first")
 			}
-			_, err := s.sidecar.Do(ctx, holder.Request{Damage: &holder.Damage{Kind: string(d.Form), Seed: d.Seed}})
+			damage := holder.Damage{Kind: string(d.Form), Seed: d.Seed, ByFile: d.ByFile}
+			_, err := s.sidecar.Do(ctx, holder.Request{Damage: &damage})
 			return err
 		})
 	}

@@ -111,7 +111,7 @@ func serviceSidecar(ctx context.Context, args []string) error {
 			defer d.fs.Close()
 			disk = poweredDisk(d.fs, os.Stderr)
 			if *node == "" {
-				disk.Damage = ignoreEmptyDisk(disk.Damage)
+				disk.Damage, disk.DamageByFile = ignoreEmptyDisk(disk.Damage), ignoreEmptyDisk(disk.DamageByFile)
 			}
 		}
 	}

@@ -39,6 +39,15 @@ var plainDisk = holder.Disk{Tear: host.Tear, Wipe: host.Wipe, Damage: host.Spoil
 // poweredDisk returns the disk operations that a sidecar applies to the files of an external program. Each operation is
 // logged to out.
 func poweredDisk(f *powerfs.FS, out io.Writer) holder.Disk {
+	logged := func(damage func(string, uint64) (string, error)) func(string, string, uint64) error {
+		return func(_, kind string, seed uint64) error {
+			did, err := damage(kind, seed)
+			if err == nil {
+				fmt.Fprintf(out, "%s: %s\n", kind, did)
+			}
+			return err
+		}
+	}
 	return holder.Disk{
 		Tear: func(_ string, seed uint64) error {
 			draw := rand.New(rand.NewPCG(seed, 1))
@@ -52,15 +61,10 @@ func poweredDisk(f *powerfs.FS, out io.Writer) holder.Disk {
 			}
 			return err
 		},
-		Damage: func(_, kind string, seed uint64) error {
-			did, err := f.Damage(kind, seed)
-			if err == nil {
-				fmt.Fprintf(out, "%s: %s\n", kind, did)
-			}
-			return err
-		},
-		Save: func(string) error { return f.Settle() },
-		Ail:  f.Ail,
+		Damage:       logged(f.Damage),
+		DamageByFile: logged(f.DamageByFile),
+		Save:         func(string) error { return f.Settle() },
+		Ail:          f.Ail,
 
 		NoSyncfs: !f.SeesSyncfs(),
 	}

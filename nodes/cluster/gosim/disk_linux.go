@@ -67,14 +67,17 @@ func (f *fileSystem) powerLoss() (discarded bool) {
 func (f *fileSystem) corrupt(d nodes.Damage) {
 	random := rand.New(nodes.Generator(d.Seed, "damage to "+string(f.machine.member.ID)))
 	var description string
-	if d.Form == nodes.Rollback {
+	switch how := crashfs.CorruptionNamed(string(d.Form)); {
+	case d.Form == nodes.Rollback:
 		description = f.Rollback(random)
-	} else {
+	case d.ByFile:
+		description = f.CorruptFile(how, random)
+	default:
 		classOf := func(string) string { return "" }
 		if d.ByClass {
 			classOf = words.PathPattern
 		}
-		description = f.Corrupt(crashfs.CorruptionNamed(string(d.Form)), classOf, random)
+		description = f.Corrupt(how, classOf, random)
 	}
 	if description == "" {
 		description = "the service has written no data that could be corrupted"

@@ -294,16 +294,18 @@ func TestEachCorruptionChangesOnlyDataThatTheProgramWrote(t *testing.T) {
 }
 
 func TestCorruptionByClassHitsSmallFiles(t *testing.T) {
-	for _, byClass := range []bool{false, true} {
+	for _, damage := range []nodes.Damage{{}, {ByClass: true}, {ByFile: true}} {
+		byClass := damage.ByClass || damage.ByFile
 		d := newDiskTest(t, 1, "")
 		d.play("create meta m*100; create log-1 x*200000; create log-2 x*200000; create log-3 x*200000")
 		d.must(d.Kill(t.Context(), "a"))
 		for seed := range uint64(100) {
-			d.damage(nodes.Damage{Form: nodes.BitFlip, Seed: seed, ByClass: byClass})
+			damage.Form, damage.Seed = nodes.BitFlip, seed
+			d.damage(damage)
 		}
 		hits := strings.Count(d.output("a"), "bit-flip: /work/meta: ")
 		if byClass && (hits < 35 || hits > 65) || !byClass && hits > 5 {
-			t.Errorf("by class %t: %d of 100 faults hit the small file", byClass, hits)
+			t.Errorf("%+v: %d of 100 faults hit the small file", damage, hits)
 		}
 	}
 }

@@ -60,6 +60,8 @@ type Out struct {
 type Damage struct {
 	Kind string `json:"kind"`
 	Seed uint64 `json:"seed"`
+
+	ByFile bool `json:"by_file,omitempty"` // use Disk.DamageByFile, if the disk has it
 }
 
 // A Probe is a request to test links: the sidecar repeatedly sends a datagram that carries Number to other sidecars,
@@ -107,6 +109,8 @@ type Disk struct {
 	Wipe   func(dir string) error
 	Damage func(dir, kind string, seed uint64) error
 	Save   func(dir string) error // saves the current state for a Damage of the kind "rollback"
+
+	DamageByFile func(dir, kind string, seed uint64) error // optional; see nodes.Damage.ByFile
 
 	// Ail sets the disk faults of a running node, which may be any program. If Ail was requested but is not available, NoPower
 	// gives the reason.
@@ -260,6 +264,10 @@ func (h *server) do(ctx context.Context, r Request, a *Answer) error {
 			return fmt.Errorf("delay: %w", err)
 		}
 	}
+	damage := h.disk.Damage
+	if r.Damage != nil && r.Damage.ByFile && h.disk.DamageByFile != nil {
+		damage = h.disk.DamageByFile
+	}
 	for _, d := range []struct {
 		wanted, can bool
 		do          func() error
@@ -267,7 +275,7 @@ func (h *server) do(ctx context.Context, r Request, a *Answer) error {
 		{r.Tear != nil, h.disk.Tear != nil, func() error { return h.disk.Tear(h.dir, *r.Tear) }},
 		{r.Wipe, h.disk.Wipe != nil, func() error { return h.disk.Wipe(h.dir) }},
 		{r.Save, h.disk.Save != nil, func() error { return h.disk.Save(h.dir) }},
-		{r.Damage != nil, h.disk.Damage != nil, func() error { return h.disk.Damage(h.dir, r.Damage.Kind, r.Damage.Seed) }},
+		{r.Damage != nil, damage != nil, func() error { return damage(h.dir, r.Damage.Kind, r.Damage.Seed) }},
 	} {
 		if d.wanted && !d.can {
 			return errDisk

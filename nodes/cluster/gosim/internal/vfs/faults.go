@@ -180,6 +180,21 @@ func (fs *FS) Corrupt(how crashfs.Corruption, classOf func(path string) string, 
 	return ""
 }
 
+// CorruptFile is like Corrupt, but lets [crashfs.Corruption.ApplyToOneOf] choose the file and the offset.
+func (fs *FS) CorruptFile(how crashfs.Corruption, random *rand.Rand) string {
+	fs.Sync()
+	files := map[string]*inode{}
+	for _, n := range fs.written() {
+		files[n.path()] = n
+	}
+	visit := func(path string, use func(crashfs.Contents) error) error { return use(&files[path].data) }
+	description, err := how.ApplyToOneOf(slices.Sorted(maps.Keys(files)), visit, random)
+	if !errors.Is(err, crashfs.ErrUnsuitable) {
+		must(err)
+	}
+	return description
+}
+
 // Rollback is like Corrupt, but reverts a file to its snapshot from an earlier fsync. If no file has such a snapshot,
 // Rollback empties a file.
 func (fs *FS) Rollback(random *rand.Rand) string {
