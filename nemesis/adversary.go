@@ -15,10 +15,19 @@ import (
 // few kinds of fault, because a fault often repairs the damage of another. The schedule has more faults than a run is
 // likely to reach.
 //
-// It uses the specs that leave the target and the duration open, and administrative faults. It destroys no synced
-// data, and may take a majority. The schedule is nil if the specs allow no tactic. skipped is as for Draw.
+// It uses the specs that leave the target and the duration open, and administrative faults. It may take a majority.
+// It destroys synced data only if the specs of a compose file corrupt disks, and then of one node at a time. The
+// schedule is nil if the specs allow no tactic. skipped is as for Draw.
 func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
-	return attack(r, g, specs, over, cluster, (*adversary).pickTactics)
+	return attack(r, g, specs, over, cluster, func(a *adversary) []func() {
+		supported, _ := a.supported(specs)
+		a.sources = a.corruptions(supported)
+		rounds := a.pickTactics()
+		if len(rounds) == 0 && len(a.sources) > 0 {
+			return []func(){a.corrupt}
+		}
+		return rounds
+	})
 }
 
 // attack generates a schedule from the rounds that a function picks.
@@ -47,7 +56,12 @@ func attack(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster 
 	}
 	a.wait(upTo(a.count(8), cueAck, min(time.Second, over/5)))
 	revisits, due := a.revisitsPast(), a.now
+	corruptAt := a.firstCorruption()
 	for a.now < over {
+		if a.now >= corruptAt {
+			a.corrupt()
+			corruptAt = a.now + corruptEvery
+		}
 		if revisits && a.now >= due {
 			a.revisitPast()
 			due = a.now + pastEvery

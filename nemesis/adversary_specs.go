@@ -16,5 +16,8 @@ func AdversaryOmits(g Ground, specs []string, cluster any) []string {
 			used = append(used, x.spec, x.kind.Name+":"+Leader)
 		}
 	}
+	for _, x := range d.corruptions(specs) {
+		used = append(used, x.spec)
+	}
 	return only(specs, func(spec string) bool { return !slices.Contains(used, spec) })
 }

@@ -123,7 +123,8 @@ func (f Fault) needsSites() bool {
 	})
 }
 
-// validateCued returns an error if f cannot be part of a schedule with cues.
+// validateCued returns an error if f cannot be part of a schedule with cues. A fault that destroys synced data can:
+// [Schedule.Excess] checks the time for its rebuild, first as planned and then as played.
 func (f Fault) validateCued(g Ground) error {
 	for _, text := range slices.Concat(f.When, f.Until) {
 		if _, err := parseCue(text); err != nil {
@@ -138,8 +139,6 @@ func (f Fault) validateCued(g Ground) error {
 		return fmt.Errorf(`cannot assume %q: use leader=NODE, actor=NODE or same`, brief(f.Assume))
 	case f.Step != nil:
 		return errors.New(`a plan with cues cannot have a "step": use "when"`)
-	case f.takes() == Promises:
-		return errors.New("a plan with cues cannot destroy synced data, because it reserves no time to rebuild the data")
 	case g.hasTimetable(f):
 		return errors.New("a plan with cues cannot have this fault, because its parts need a fixed duration")
 	}

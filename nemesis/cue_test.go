@@ -131,7 +131,6 @@ func TestValidateRejectsInvalidCues(t *testing.T) {
 		"kind: kill, assume: leader=z9":               "cannot assume",
 		"kind: kill, assume: follower=a1":             "cannot assume",
 		"kind: kill, when: ack, step: any":            `cannot have a "step"`,
-		"kind: wipe, when: ack":                       "cannot destroy synced data",
 		"kind: restart-all, form: in-turn, when: ack": "fixed duration",
 	} {
 		err := cuedPlan(t, "{nodes: [a1], at: 1s, for: 5s, "+fields+"}").Validate(nine(), time.Minute)

@@ -69,6 +69,17 @@ func (s Schedule) Excess(g Ground) string { return s.excess(g, false) }
 // The group might then never regain a majority.
 func (s Schedule) overdrawn(g Ground) bool { return !g.Beyond && s.excess(g, true) != "" }
 
+// rushesRebuild applies [Schedule.overdrawn] to a schedule that corrupts disks in a compose file without quorums. It
+// takes all services as one group.
+func (s Schedule) rushesRebuild(g Ground) bool {
+	corrupts := func(f Fault) bool { return f.Damage != nil && f.Damage.Form.Stored() }
+	if len(g.quorums()) > 0 || tolerated(len(g.Topology.Members)) == 0 || !slices.ContainsFunc(s, corrupts) {
+		return false
+	}
+	g.Groups = g.groups()
+	return s.overdrawn(g)
+}
+
 // withoutExcess returns s without the faults that cost a group more members than it tolerates; see [Schedule.Excess].
 // The generator checks each of two overlapping faults separately against a lost disk, and in about 0.1% of schedules
 // the three faults together exceed the limit.

@@ -36,6 +36,7 @@ func Scenarios(r *rand.Rand, g Ground, specs []string, over time.Duration, clust
 	if len(chosen) == 0 {
 		chosen = possible
 	}
+	b.corruptLate(d.corruptions(specs))
 	// The first scenario starts early, because a young cluster has not yet saved all of its state.
 	for at := b.duration(time.Millisecond, max(time.Millisecond, min(lead, over/5))); at < over; {
 		b.group = oneOf(b.r, g.orCluster(g.scopes()))
@@ -147,10 +148,11 @@ func (b *builder) add(f Fault) bool {
 		return false
 	}
 	more := b.s.plus(b.g, f, b.over)
-	if more != nil {
-		b.s, b.end = more, max(b.end, f.end())
+	if more == nil || more.rushesRebuild(b.g) {
+		return false
 	}
-	return more != nil
+	b.s, b.end = more, max(b.end, f.end())
+	return true
 }
 
 // inject adds a fault of one of the kinds, and reports whether it did.
@@ -163,6 +165,18 @@ func (b *builder) ordinary(at time.Duration) {
 	next := b.slot(b.next())
 	next.fault.At, next.fault.For = at, next.lasts
 	b.add(next.fault)
+}
+
+// corruptLate adds a fault from one of the sources to 80% of the schedules, before their other faults. The fault is
+// near the end of the phase, where the time for its rebuild displaces few other faults.
+func (b *builder) corruptLate(sources []*source) {
+	if len(sources) == 0 || b.r.IntN(5) == 0 {
+		return
+	}
+	f := b.slot(oneOf(b.r, sources)).fault
+	last := min(5*time.Second, b.over/4)
+	f.At, f.For = (b.over - last).Truncate(time.Millisecond), uniform(b.r, last/8, last/2).Truncate(time.Millisecond)
+	b.s = b.s.plus(b.g, f, b.over)
 }
 
 // retry schedules one administrative operation several times, like an operator who retries a failed request. The

@@ -1,5 +1,5 @@
 // The server is a set of numbers that every node stores. Its further flags make it misbehave for the tests of package
-// compose. A request is a line: "add N", "store N" or "read". So is a reply.
+// compose. A request is a line: "add N", "store N", "list" or "read". So is a reply.
 package main
 
 import (
@@ -56,17 +56,18 @@ func main() {
 	})
 	time.Sleep(*delay)
 	must(os.MkdirAll("/data", 0o777))
-	file, err := os.OpenFile("/data/set", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o666)
-	must(err)
-	folder, err := os.Open("/data")
-	must(err)
-	must(folder.Sync())
+	var set storage
+	if *repair {
+		set = openCheckedLog()
+	} else {
+		set = openPlainLog()
+	}
 	listener, err := net.Listen("tcp", ":7000")
 	must(err)
 	for {
 		conn, err := listener.Accept()
 		must(err)
-		go serve(conn, file)
+		go serve(conn, set)
 	}
 }
 
@@ -76,7 +77,36 @@ func must(err error) {
 	}
 }
 
-func serve(conn net.Conn, file *os.File) {
+type storage interface {
+	add(value string)
+	read() string
+}
+
+type plainLog struct{ file *os.File }
+
+func openPlainLog() plainLog {
+	file, err := os.OpenFile("/data/set", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o666)
+	must(err)
+	folder, err := os.Open("/data")
+	must(err)
+	must(folder.Sync())
+	return plainLog{file}
+}
+
+func (l plainLog) add(value string) {
+	_, err := fmt.Fprintf(l.file, " <%s> ", value) // the brackets reveal a torn record
+	if must(err); *fsync {
+		must(l.file.Sync())
+	}
+}
+
+func (l plainLog) read() string {
+	text, err := os.ReadFile(l.file.Name())
+	must(err)
+	return string(text)
+}
+
+func serve(conn net.Conn, set storage) {
 	defer conn.Close()
 	for lines := bufio.NewScanner(conn); lines.Scan(); {
 		reply := "ok"
@@ -88,33 +118,38 @@ func serve(conn net.Conn, file *os.File) {
 			}
 			reply = fmt.Sprintf("HTTP/1.0 %d\r\nContent-Length: 4\r\n\r\n%[1]d", status)
 		case "add":
-			for peer := range strings.SplitSeq(*peers, ",") {
-				if store(peer, value) != nil {
+			targets := strings.Split(*peers, ",")
+			if *repair { // a repair during the first pass may drop the value
+				targets = append(targets, targets...)
+			}
+			for _, peer := range targets {
+				if _, err := call(peer, "store "+value); err != nil {
 					return
 				}
 			}
 		case "store":
-			_, err := fmt.Fprintf(file, " <%s> ", value) // the brackets reveal a torn record
-			if must(err); *fsync {
-				must(file.Sync())
-			}
+			set.add(value)
+		case "list":
+			reply = set.read()
 		case "read":
-			text, err := os.ReadFile(file.Name())
-			must(err)
-			reply = string(text)
+			var err error
+			if !*repair {
+				reply = set.read()
+			} else if reply, err = readCommon(); err != nil {
+				return
+			}
 		}
 		fmt.Fprintln(conn, reply)
 	}
 }
 
-func store(peer, value string) error {
+func call(peer, request string) (reply string, err error) {
 	conn, err := net.DialTimeout("tcp", peer+":7000", time.Second)
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer conn.Close()
 	conn.SetDeadline(time.Now().Add(time.Second))
-	fmt.Fprintln(conn, "store", value)
-	_, err = bufio.NewReader(conn).ReadString('\n')
-	return err
+	fmt.Fprintln(conn, request)
+	return bufio.NewReader(conn).ReadString('\n')
 }

@@ -1,0 +1,112 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/nodes"
+)
+
+var corruptionSpecs = strings.Fields("disk:bit-flip disk:torn disk:truncate disk:misdirect")
+
+func corrupts(f Fault) bool { return f.takes() == Promises }
+
+// hurried returns s with the times that it has if every event of a cue occurs at once.
+func hurried(s Schedule) Schedule {
+	fast := slices.Clone(s)
+	var now, planned time.Duration
+	for _, m := range s.moments() {
+		if len(m.cues) == 0 {
+			now += m.at - planned
+		}
+		for _, text := range m.cues {
+			if c, _ := parseCue(text); len(c.left) == 0 {
+				now += c.timeout
+			}
+		}
+		now++
+		planned = m.at
+		for _, i := range m.starts {
+			fast[i].At = now
+		}
+		for _, i := range m.ends {
+			fast[i].For = now - fast[i].At
+		}
+	}
+	return fast
+}
+
+func TestGeneratedCorruptionIsFrequentAndLeavesTimeToRebuild(t *testing.T) {
+	declared, specs := simulated()
+	undeclared := declared
+	undeclared.Groups = nil
+	specs = slices.Concat(specs, []string{"clog"}, corruptionSpecs)
+	type generator func(*rand.Rand, Ground, []string, time.Duration, any) (Schedule, []string)
+	const seeds, over = 40, 30 * time.Second
+	for name, generate := range map[string]generator{"adversary": Adversary, "scenarios": Scenarios} {
+		for _, g := range []Ground{declared, undeclared} {
+			runs, forms := 0, map[nodes.DamageForm]bool{}
+			for seed := range uint64(seeds) {
+				s, _ := generate(rand.New(rand.NewPCG(seed, 0)), g, specs, over, newComposed())
+				if err := s.Validate(declared, over); err != nil {
+					t.Fatalf("%s, seed %d: %v", name, seed, err)
+				}
+				if why := hurried(s).Excess(declared); s.Cued() && why != "" {
+					t.Fatalf("%s, seed %d, with fast cues: %s", name, seed, why)
+				}
+				for _, f := range only(s, corrupts) {
+					forms[f.Damage.Form] = f.Damage.ByFile
+				}
+				runs += min(1, len(only(s, corrupts)))
+			}
+			if runs < seeds*2/5 || runs == seeds || len(forms) != 4 || !forms[nodes.BitFlip] {
+				t.Errorf("%s, quorums %v: %d of %d runs have a corruption, of %v", name, g.Groups, runs, seeds, forms)
+			}
+		}
+	}
+}
+
+func TestAdversaryCorruptsOnlyMembersOfQuorums(t *testing.T) {
+	g := sentinel()
+	g.Services.Simulated = true
+	for seed := range uint64(20) {
+		s, _ := Adversary(rand.New(rand.NewPCG(seed, 0)), g, corruptionSpecs, time.Minute, newComposed())
+		if err := s.Validate(g, time.Minute); err != nil || len(s) == 0 {
+			t.Fatalf("seed %d: %d faults: %v", seed, len(s), err)
+		}
+		for _, f := range s {
+			if len(f.Nodes) != 1 || !slices.Contains(g.Groups[0], f.Nodes[0]) {
+				t.Fatalf("seed %d: %s", seed, f)
+			}
+		}
+	}
+}
+
+func TestAdversaryOmitsCorruptionOfDesignsAndOfNamedTargets(t *testing.T) {
+	g, _ := simulated()
+	fixed := []string{"disk:a:torn", "disk:torn:for=2s"}
+	if got := AdversaryOmits(g, slices.Concat(corruptionSpecs, fixed), newComposed()); !slices.Equal(got, fixed) {
+		t.Errorf("for a compose file, it omits %v", got)
+	}
+	if got := AdversaryOmits(nine(), corruptionSpecs, newFake()); !slices.Equal(got, corruptionSpecs) {
+		t.Errorf("for a design, it omits %v", got)
+	}
+}
+
+func TestCueThatCutsARebuildShortExceedsTheTolerance(t *testing.T) {
+	s := cuedPlan(t, "{kind: disk, damage: {form: torn}, nodes: [a1], at: 1s, for: 1s}, "+
+		"{kind: kill, nodes: [a2], at: 13s, for: 1s, when: ack}")
+	if err := s.Validate(nine(), time.Minute); err != nil {
+		t.Fatal(err)
+	}
+	if hurried(s).Excess(nine()) == "" {
+		t.Error("a kill just after the corruption is within the tolerance")
+	}
+	s[1].When = []string{"10s", "ack"}
+	if why := hurried(s).Excess(nine()); why != "" {
+		t.Error(why)
+	}
+}
