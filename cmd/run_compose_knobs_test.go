@@ -33,7 +33,8 @@ func TestDrawnVariablesAreShownRepeatedAndPinned(t *testing.T) {
 	wantAll(t, typeShop(t, Failed, "lab replay "+folder), "knobs: "+knobs+" C1")
 	typeShop(t, Held, "lab replay "+folder+" --set durable=yes")
 
-	wantAll(t, typeShop(t, Failed, "lab shrink "+folder+" --attempts 40 --save lost.yaml"), "without --set durable=no verdict")
+	out = typeShop(t, Failed, "lab shrink "+folder+" --attempts 40 --save lost.yaml")
+	wantAll(t, out, "without --set durable=no verdict")
 	if text, err := os.ReadFile("lost.yaml"); err != nil || !strings.Contains(string(text), "'durable=no,password=x'") {
 		t.Errorf("%v:\n%s", err, text)
 	}

@@ -214,7 +214,8 @@ const optionalSettings = `  failover_within: 10s # with quorums, a healthy major
   # nodes: [n1, n2]  # the services that receive operations; default: all
   # timeout: 2s      # of one operation
   # set: {snapshot_count: 10000} # variables for the services, as in ${snapshot_count}, and for the client
-  # knobs: {snapshot_count: {min: 10, max: 10000}} # the seeds vary them: declare snapshot, segment, batch and cache sizes
+  # knobs:           # the seeds vary these variables: declare the server's snapshot, segment, batch and cache sizes
+  #   snapshot_count: {min: 10, max: 10000}
 `
 
 // overrideFile returns the first lines of a compose override file. docker-compose 1.x requires it to have the version

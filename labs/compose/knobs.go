@@ -30,7 +30,8 @@ func (s *System) tuned(ctx context.Context, settings map[string]string) (*System
 	set, changed := map[string]string{}, false
 	maps.Copy(set, s.options.Set)
 	for name, value := range settings {
-		loaded, declared := s.file.Settings.Set[name] // a saved run keeps the value of a variable that is no longer a knob
+		// A saved run keeps the value of a variable that is no longer a knob.
+		loaded, declared := s.file.Settings.Set[name]
 		isKnob := slices.ContainsFunc(s.about.Knobs, func(k file.Knob) bool { return k.Name == name })
 		if (isKnob || declared) && loaded != value {
 			set[name], changed = value, true

@@ -107,7 +107,8 @@ func TestContainersGetTheValuesOfKnobs(t *testing.T) {
 		db.Image, strings.Join(db.Command, " "), *db.Environment["CACHE"], tuned.file.Project.Configs["db"].Content,
 		tuned.hello().Set["batch"], s.hello().Set["batch"],
 	}
-	if want := []string{"built-once", "-segment 5 -bug=false", "8KiB", "compression snappy", "8", "1"}; !slices.Equal(got, want) {
+	want := []string{"built-once", "-segment 5 -bug=false", "8KiB", "compression snappy", "8", "1"}
+	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

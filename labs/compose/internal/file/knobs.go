@@ -77,7 +77,8 @@ func (r *settingsReader) readKnobs(client Client) (knobs []Knob) {
 		}
 		hidden := source == "" && client.Command != nil // a client without source may read any name
 		if !slices.Contains(used, e.key) && !hidden && !hasWord(source, e.key) {
-			e.rejectf("neither the compose file nor the client's source uses this variable: write ${%s} in a service", e.key)
+			e.rejectf("neither the compose file nor the client's source uses this variable: "+
+				"write ${%s} in a service", e.key)
 		}
 		if _, pinned := r.options.Set[e.key]; pinned {
 			continue
@@ -100,7 +101,8 @@ func (v value) knobValues() (values []string) {
 	}
 	for _, item := range v.list() {
 		text := item.string()
-		if text != strings.TrimSpace(text) || strings.Contains(text, ",") || strings.ContainsFunc(text, unicode.IsControl) {
+		padded := text != strings.TrimSpace(text)
+		if padded || strings.Contains(text, ",") || strings.ContainsFunc(text, unicode.IsControl) {
 			item.rejectf("%q: a value cannot have a comma, a control character, or a space at its start or end", text)
 		} else if slices.Contains(values, text) && item.kind == yaml.ScalarNode {
 			item.rejectf("the list has %q twice", text)

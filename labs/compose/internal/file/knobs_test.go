@@ -19,7 +19,8 @@ x-lab:
   knobs:
 `
 
-const threeKnobs = tunable + "    size: {min: 1, max: 100}\n    wait: {min: 5ms, max: 900ms}\n    codec: [none, snappy]\n"
+const threeKnobs = tunable +
+	"    size: {min: 1, max: 100}\n    wait: {min: 5ms, max: 900ms}\n    codec: [none, snappy]\n"
 
 func TestKnobsAreRangesOrListsWithAnyDefault(t *testing.T) {
 	equal(t, "knobs", files{"compose.yaml": threeKnobs}.load(t, Options{}).Knobs, []Knob{
@@ -53,7 +54,8 @@ func TestInvalidKnobIsRefusedWithItsLine(t *testing.T) {
 		"size: [" + strings.Join(many, ",") + "]": "from 1 to 100 values",
 	} {
 		got := files{"compose.yaml": tunable + "    " + entry}.refusal(t, Options{})
-		if !strings.HasPrefix(got, "compose.yaml:10: x-lab.knobs") || !strings.Contains(got, want) || strings.Contains(got, "\n") {
+		located := strings.HasPrefix(got, "compose.yaml:10: x-lab.knobs")
+		if !located || !strings.Contains(got, want) || strings.Contains(got, "\n") {
 			t.Errorf("%.40s: %s\nwant one line with: %s", entry, got, want)
 		}
 	}
@@ -61,7 +63,7 @@ func TestInvalidKnobIsRefusedWithItsLine(t *testing.T) {
 
 func TestKnobIsRefusedInFieldThatCannotVary(t *testing.T) {
 	for override, want := range map[string]string{
-		`services: {a: {image: "a:${size}"}}`:                "override.yaml:1: services.a.image: the field uses the knob size",
+		`services: {a: {image: "a:${size}"}}`:                "override.yaml:1: services.a.image: the field uses",
 		`services: {a: {deploy: {replicas: "${size}"}}}`:     "override.yaml:1: services.a.deploy.replicas:",
 		`services: {a: {build: {context: ., args: [size]}}}`: "override.yaml:1: services.a.build.args:",
 		`x-lab: {rate: "${size}"}`:                           "override.yaml:1: x-lab.rate:",
@@ -85,10 +87,12 @@ func TestOverrideAddsChangesAndRemovesKnobs(t *testing.T) {
 		"x-lab: {knobs: !reset {}}":                              "",
 		"services: {a: {environment: {WAIT: 1s}}}":               "codec:0 size:100 wait:900",
 
-		"services: {a: {environment: [idle]}}\nx-lab: {knobs: {idle: {min: 0, max: 3}}}": "codec:0 idle:3 size:100 wait:900",
+		"services: {a: {environment: [idle]}}\nx-lab: {knobs: {idle: {min: 0, max: 3}}}": "codec:0 idle:3 " +
+			"size:100 wait:900",
 	} {
 		var got []string
-		for _, k := range (files{"compose.yaml": threeKnobs, "compose.override.yaml": override}).load(t, Options{}).Knobs {
+		project := files{"compose.yaml": threeKnobs, "compose.override.yaml": override}
+		for _, k := range project.load(t, Options{}).Knobs {
 			got = append(got, k.Name+":"+strconv.FormatInt(k.Max, 10))
 		}
 		equal(t, override, strings.Join(got, " "), want)

@@ -54,7 +54,8 @@ func newSettingsReader(l *loading, roots []*node, variables types.Mapping) *sett
 	maps.Copy(r.set, l.options.Set)
 	maps.Copy(variables, r.set)
 	// An empty knob is not set, so a new knob with an empty default changes no byte that the client receives.
-	maps.DeleteFunc(r.set, func(name, value string) bool { return value == "" && !r.root.get("knobs").get(name).isNull() })
+	knobs := r.root.get("knobs")
+	maps.DeleteFunc(r.set, func(name, value string) bool { return value == "" && !knobs.get(name).isNull() })
 	return r
 }
 
