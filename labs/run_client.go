@@ -71,11 +71,23 @@ func (e *engine) createClients() {
 	}
 }
 
-// start schedules the next request: at its scripted time, or after a delay that is uniform between 0 and twice the mean.
+// A pacer is a Workload that varies the rate of requests over time.
+type pacer interface {
+	// Pace returns the delay until a client's next request, given the delay at a steady rate. It is called whenever a
+	// request becomes due, before Next.
+	Pace(now, gap time.Duration) time.Duration
+}
+
+// start schedules the next request: at its scripted time, or after a delay that is uniform between 0 and twice the mean,
+// unless the workload is a [pacer].
 func (c *client) start() {
 	switch {
 	case !c.scripted:
-		c.e.sendAfter(time.Duration(c.gaps.Int64N(2*int64(c.mean)+1)), c.arrive)
+		gap := time.Duration(c.gaps.Int64N(2*int64(c.mean) + 1))
+		if p, paces := c.e.work.(pacer); paces {
+			gap = p.Pace(c.e.cluster.Now(), gap)
+		}
+		c.e.sendAfter(gap, c.arrive)
 	case len(c.script) > 0:
 		c.e.sendAfter(max(0, c.script[0]-c.e.cluster.Now()), c.arrive)
 		c.script = c.script[1:]

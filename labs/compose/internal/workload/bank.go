@@ -41,6 +41,7 @@ func bank() definition {
 			{"accounts", number, 5, 2, 1000}, {"balance", number, 100, 0, 1_000_000_000}, {"overdraft", boolean, 0, 0, 1},
 			settleOption(),
 		},
+		varies: variation{mix: true, idleWriters: true, boundaries: always},
 		call: func(body any) (string, []any) {
 			if in, ok := body.(transfer); ok {
 				return "transfer", []any{in.Source, in.Target, in.Amount}
@@ -132,20 +133,51 @@ func showsSetup(s settings, op *history.Op) bool {
 // initial balances.
 func bankGenerator(s settings) generator {
 	accounts, ready := s.values["accounts"], false
+	var seen balances // those of the last complete read, with the transfers that were acknowledged since
 	return generator{
-		readShare: fixedShare(0.5),
-		done:      func(_ *labs.Client, op *history.Op) { ready = ready || showsSetup(s, op) },
+		readShare: s.profile.cautiousShare(0.5),
+		done: func(_ *labs.Client, op *history.Op) {
+			ready = ready || showsSetup(s, op)
+			if b, ok := op.Out.(balances); ok && b.complete(s) {
+				seen.Values = maps.Clone(b.Values)
+			} else if in, ok := op.In.(transfer); ok && served(op) {
+				seen.Values[in.Source] -= in.Amount
+				seen.Values[in.Target] += in.Amount
+			}
+		},
 		next: func(c *labs.Client, of class) any {
 			switch {
 			case of == reads:
 				return read{Accounts: accounts}
 			case !ready:
 				return nil
+			case s.profile.boundary():
+				return seen.boundaryTransfer(s.profile)
 			}
 			source := c.Rand.Int64N(accounts)
 			return transfer{source, (source + 1 + c.Rand.Int64N(accounts-1)) % accounts, 1 + c.Rand.Int64N(maxTransfer)}
 		},
 	}
+}
+
+// boundaryTransfer returns a transfer from the poorest account. It moves the whole balance or one unit more, once earlier
+// transfers have reduced that balance to maxTransfer. A larger amount with an unknown outcome would hide lost transfers.
+func (b balances) boundaryTransfer(p *profile) transfer {
+	accounts, source := int64(len(b.Values)), int64(0)
+	for account := range accounts {
+		if b.Values[account] < b.Values[source] {
+			source = account
+		}
+	}
+	target := (source + 1 + p.rand.Int64N(accounts-1)) % accounts
+	amount := min(max(b.Values[source]+p.rand.Int64N(2), 1), maxTransfer)
+	switch kind := p.rand.IntN(6); {
+	case p.consent && kind == 0:
+		amount = 0
+	case p.consent && kind == 1:
+		target = source
+	}
+	return transfer{source, target, amount}
 }
 
 // readsBeforeSetup returns the indices of the reads that may lack accounts because a replica had not received all of

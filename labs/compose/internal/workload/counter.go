@@ -10,8 +10,8 @@ import (
 	"faultlab/labs"
 )
 
-// counter returns the counter workload. Every write adds 1, so a shortfall in the final value is a number of lost
-// writes.
+// counter returns the counter workload. Every write adds 1 or nothing, so a shortfall in the final value is a number
+// of lost writes.
 func counter() definition {
 	return definition{
 		name:    "counter",
@@ -24,6 +24,7 @@ func counter() definition {
 		bodies:  []any{add{}, read{}, found{}},
 		models:  []string{eventual, strong},
 		options: []option{settleOption()},
+		varies:  variation{mix: true, idleWriters: true, boundaries: withConsent},
 		call: func(body any) (string, []any) {
 			if in, ok := body.(add); ok {
 				return "add", []any{in.Value}
@@ -43,10 +44,13 @@ func counter() definition {
 		probe:        func(settings) any { return read{} },
 		startsAbsent: true,
 		class:        readOrWrite,
-		generator: func(settings) generator {
-			return generator{readShare: fixedShare(0.4), next: func(_ *labs.Client, of class) any {
+		generator: func(s settings) generator {
+			return generator{readShare: s.profile.cautiousShare(0.4), next: func(_ *labs.Client, of class) any {
 				if of == reads {
 					return read{}
+				}
+				if s.profile.consentedBoundary() {
+					return add{0}
 				}
 				return add{1}
 			}}
@@ -97,7 +101,7 @@ func counterLedger(_ settings, ops []history.Op) ledger {
 	unknown := 0
 	for i := range ops {
 		switch op := &ops[i]; {
-		case readOrWrite(op.In) == reads:
+		case readOrWrite(op.In) == reads, op.In == add{0}:
 		case op.Outcome == history.OK:
 			l.acknowledged++
 		case op.Outcome == history.Unknown:

@@ -25,6 +25,7 @@ type definition struct {
 	bodies      []any    // without acknowledged and refused
 	models      []string // the default first
 	options     []option
+	varies      variation
 
 	// call returns the function of a request, and its arguments in the order of Function.Params.
 	call func(body any) (function string, args []any)
@@ -103,7 +104,7 @@ func (d definition) workload() Workload {
 		Name: d.name, Aliases: d.aliases, About: d.about, Functions: d.functions, Models: d.models,
 		Bodies:   append(slices.Clip(d.bodies), acknowledged{}, refused{}),
 		Validate: d.validate,
-		New:      func(c Config, _ *rand.Rand) labs.Workload { return newDriver(d, d.settings(c)) },
+		New:      func(c Config, r *rand.Rand) labs.Workload { return newDriver(d, d.settings(c), r) },
 		Request:  d.request,
 		Reply:    d.parse,
 		Complete: d.complete,
@@ -151,12 +152,17 @@ func (f Function) Signature() string {
 
 func (d definition) request(body any) (string, json.RawMessage) {
 	name, args := d.call(body)
+	return name, d.arguments(name, args)
+}
+
+// arguments returns the arguments of a function as a JSON object.
+func (d definition) arguments(name string, args []any) json.RawMessage {
 	f := d.functions[slices.IndexFunc(d.functions, func(f Function) bool { return f.Name == name })]
 	fields := make([]string, len(args))
 	for i, arg := range args {
 		fields[i] = encode(f.Params[i]) + ":" + encode(arg)
 	}
-	return name, json.RawMessage("{" + strings.Join(fields, ",") + "}")
+	return json.RawMessage("{" + strings.Join(fields, ",") + "}")
 }
 
 // encode returns the JSON of a value that this package made.

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -15,7 +16,8 @@ type generator struct {
 	readShare func() float64
 	// next returns a request that reads or writes, or nil if the client should send nothing now.
 	next func(c *labs.Client, of class) any
-	// followUp returns a request that the client must send to the node of its last request, or nil.
+	// followUp returns a request that the client must send to the node of its last request, or nil. The driver
+	// drops the request if its class is idle.
 	followUp func(c *labs.Client) any
 	// done receives every completed operation.
 	done func(c *labs.Client, op *history.Op)
@@ -51,6 +53,9 @@ type driver struct {
 	recoveryStart    time.Duration // when the first operation of the recovery phase started
 	lastWrite        time.Duration // when a write was last acknowledged
 	now              time.Duration // when the last operation ended
+
+	clock time.Duration // when a request last became due
+	idle  [others]idleness
 }
 
 type clientState struct {
@@ -59,7 +64,8 @@ type clientState struct {
 	probe bool    // its last request was a probe
 }
 
-func newDriver(d definition, s settings) *driver {
+func newDriver(d definition, s settings, r *rand.Rand) *driver {
+	s.profile = &profile{knobs: s.Knobs, consent: s.Consent.Boundaries, rand: r}
 	return &driver{
 		definition: d, settings: s, generator: d.generator(s), router: newRouter(s.Nodes, d.drains),
 		clients: map[nodes.ID]*clientState{},
@@ -68,6 +74,7 @@ func newDriver(d definition, s settings) *driver {
 
 // Next implements labs.Workload.
 func (d *driver) Next(c *labs.Client, phase history.Phase) (r labs.Request, ok bool) {
+	d.settings.profile.phase = phase
 	state := d.clients[c.ID]
 	if state == nil {
 		state = &clientState{index: len(d.clients)}
@@ -86,12 +93,15 @@ func (d *driver) nextUnderLoad(c *labs.Client, state *clientState, phase history
 	d.router.turn++
 	if d.generator.followUp != nil {
 		if body := d.generator.followUp(c); body != nil {
+			if d.isIdle(d.definition.class(body)) {
+				return nil
+			}
 			state.probe = d.router.begin(state.node, d.definition.class(body))
 			return body
 		}
 	}
 	of, node := d.route(c, state, phase)
-	if node == nil {
+	if node == nil || d.isIdle(of) {
 		return nil
 	}
 	body := d.generator.next(c, of)
@@ -165,11 +175,17 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 			d.recovered[of]++
 		}
 	}
+	if of == writes && op.Outcome == history.Unknown {
+		d.settings.profile.unknown++
+	}
 	if d.generator.done != nil {
 		d.generator.done(c, op)
 	}
 	if d.router.end(state.node, of, state.probe, op) && d.generator.interrupted != nil {
 		d.generator.interrupted()
+	}
+	if served(op) && of != others {
+		d.considerIdling(of, op.Return)
 	}
 }
 

@@ -199,6 +199,11 @@ func (s *surveyor) Settled() bool {
 	return ok && w.Settled()
 }
 
+// Pace implements the pacer of package labs.
+func (s *surveyor) Pace(now, gap time.Duration) time.Duration {
+	return s.Workload.(*driver).Pace(now, gap)
+}
+
 // FinalTime implements labs.SlowReader. The result includes a margin for the last round of polling the nodes.
 func (s *surveyor) FinalTime() time.Duration {
 	return s.readingTime() + s.roundsTimeout() + 30*time.Second

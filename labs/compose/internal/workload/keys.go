@@ -10,7 +10,8 @@ import (
 // lost write stays visible until the final reads.
 type keyspace struct {
 	live []*liveKey
-	last int64 // the highest key so far
+	used func() int64 // how many of the first keys in live receive requests now
+	last int64        // the highest key so far
 }
 
 type liveKey struct {
@@ -28,7 +29,7 @@ const scratchKey = 1_000_000_000
 const maxOpenWrites = 8
 
 func newKeyspace(s settings) *keyspace {
-	k := &keyspace{live: make([]*liveKey, s.values["keys"])}
+	k := &keyspace{live: make([]*liveKey, max(s.values["keys"], s.Knobs[keysKnob])), used: s.keys}
 	k.retireAll()
 	return k
 }
@@ -50,14 +51,14 @@ func (k *keyspace) retireAll() {
 // forRead returns a key in use or, less often, one that was recently retired.
 func (k *keyspace) forRead(r *rand.Rand) int64 {
 	if r.IntN(5) == 0 {
-		return k.last - r.Int64N(min(k.last, 3*int64(len(k.live))))
+		return k.last - r.Int64N(min(k.last, 3*k.used()))
 	}
-	return k.live[r.IntN(len(k.live))].id
+	return k.live[r.IntN(int(k.used()))].id
 }
 
 // forWrite returns a key for one write. It retires the key after maxWrites writes.
 func (k *keyspace) forWrite(r *rand.Rand, maxWrites int) *liveKey {
-	i := r.IntN(len(k.live))
+	i := r.IntN(int(k.used()))
 	key := k.live[i]
 	key.writes++
 	key.open++

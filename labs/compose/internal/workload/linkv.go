@@ -57,12 +57,13 @@ func linKV() definition {
 		bodies:  []any{read{}, found{}, write{}, cas{}},
 		models:  []string{"linearizable"},
 		options: []option{keysOption(), settleOption()},
+		varies:  variation{mix: true, idleWriters: true, optional: "cas", values: true, boundaries: withConsent},
 		call: func(body any) (string, []any) {
 			switch in := body.(type) {
 			case write:
-				return "write", []any{in.Key, in.Value}
+				return "write", []any{in.Key, stored(in.Value)}
 			case cas:
-				return "cas", []any{in.Key, in.Old, in.New}
+				return "cas", []any{in.Key, stored(in.Old), stored(in.New)}
 			}
 			return "read", []any{body.(read).Key}
 		},
@@ -114,9 +115,9 @@ func kvReply(body any, raw json.RawMessage) (any, error) {
 }
 
 func kvGenerator(s settings) generator {
-	keys, value := newKeyspace(s), int64(0)
+	keys, p, last := newKeyspace(s), s.profile, int64(0)
 	return generator{
-		readShare:   fixedShare(0.45),
+		readShare:   p.share(0.45),
 		interrupted: keys.retireAll,
 		next: func(c *labs.Client, of class) any {
 			if of == reads {
@@ -124,8 +125,16 @@ func kvGenerator(s settings) generator {
 			}
 			// Keys live longer as the run goes on, so that a long run does not need too many final reads.
 			key := keys.forWrite(c.Rand, max(30, int(keys.last/4)))
-			value++
-			if !s.defines("cas") || key.value == 0 || c.Rand.IntN(2) == 0 {
+			last++
+			compares := s.defines("cas") && p.optional()
+			if compares && p.consentedBoundary() {
+				if key.value == 0 {
+					return cas{key.id, last, last} // it should be refused, because no key has that value
+				}
+				return cas{key.id, key.value, key.value}
+			}
+			value := p.value(last)
+			if !compares || key.value == 0 || c.Rand.IntN(2) == 0 {
 				return write{key.id, value}
 			}
 			if c.Rand.IntN(5) == 0 && key.value > 1 {
@@ -158,7 +167,7 @@ func kvAccesses(op *history.Op) []access {
 	case write:
 		return []access{{key: in.Key, value: in.Value, write: fmt.Sprintf("write key %d=%d", in.Key, in.Value)}}
 	case cas:
-		if _, no := op.Out.(refused); !no {
+		if _, no := op.Out.(refused); !no && in.Old != in.New {
 			return []access{{key: in.Key, value: in.New, write: fmt.Sprintf("cas key %d=%d", in.Key, in.New)}}
 		}
 	case read:

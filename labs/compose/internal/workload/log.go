@@ -32,9 +32,10 @@ func appendLog() definition {
 		bodies:  []any{Append{}, read{}, elements{}},
 		models:  []string{atLeastOnce, exactlyOnce},
 		options: []option{settleOption()},
+		varies:  collectionVariation(),
 		call: func(body any) (string, []any) {
 			if in, ok := body.(Append); ok {
-				return "append", []any{in.Value}
+				return "append", []any{stored(in.Value)}
 			}
 			return "read", nil
 		},
@@ -48,7 +49,7 @@ func appendLog() definition {
 		probe:        func(settings) any { return read{} },
 		startsAbsent: true,
 		class:        readOrWrite,
-		generator:    func(settings) generator { return collectionGenerator(func(n int64) any { return Append{n} }) },
+		generator:    func(s settings) generator { return collectionGenerator(s, func(n int64) any { return Append{n} }) },
 		guarantees:   logGuarantees,
 		ledger: collection(func(body any) (int64, string) {
 			return body.(Append).Value, fmt.Sprint("append ", body.(Append).Value)

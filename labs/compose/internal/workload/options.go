@@ -38,9 +38,14 @@ func keysOption() option { return option{"keys", number, 5, 1, 1000} }
 type settings struct {
 	Config
 	values map[string]int64 // by option
+
+	profile *profile // nil outside a driver
 }
 
 func (s settings) settle() time.Duration { return time.Duration(s.values["settle"]) * time.Second }
+
+// keys returns the number of keys that are in use now.
+func (s settings) keys() int64 { return s.profile.knob(keysKnob, s.values["keys"]) }
 
 func (s settings) defines(function string) bool { return slices.Contains(s.Defined, function) }
 
@@ -52,7 +57,7 @@ func (d definition) settings(c Config) settings {
 		c.Consistency = d.models[0]
 	}
 	values, _ := d.parseOptions(c.Options)
-	return settings{c, values}
+	return settings{Config: c, values: values}
 }
 
 // parseOptions returns the value of every option of the workload, even if it returns an error.

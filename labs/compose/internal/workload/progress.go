@@ -35,11 +35,13 @@ func (w Workload) AddProgress(lab *labs.Lab, p Progress) {
 	}
 	statement := fmt.Sprintf("While only a minority of each quorum is down or cut off, the other nodes serve reads and "+
 		"writes within %s.", judging.Limit(p.FailoverWithin))
-	g := liveness("R3", "majority-serves", statement,
-		checker.Func(func(h *history.History) history.Result { return p.check(h, w.definition.class) }))
-	g.Tier = tier
 	demanded := lab.Demanded
-	lab.Demanded = func(t nodes.Topology, d labs.Demands) []labs.Guarantee { return append(demanded(t, d), g) }
+	lab.Demanded = func(t nodes.Topology, d labs.Demands) []labs.Guarantee {
+		g := liveness("R3", "majority-serves", statement,
+			checker.Func(func(h *history.History) history.Result { return p.check(h, t, w.definition.class) }))
+		g.Tier = tier
+		return append(demanded(t, d), g)
+	}
 }
 
 // answered reports whether the system processed an operation, even if the operation's condition did not hold.
@@ -48,7 +50,7 @@ func answered(op *history.Op) bool {
 	return no || op.Outcome == history.OK
 }
 
-func (p Progress) check(h *history.History, classOf func(any) class) history.Result {
+func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) class) history.Result {
 	var stalls []history.Window
 	for _, s := range h.Stalls {
 		stalls = append(stalls, history.Window{Start: s.Start, End: s.End, Took: true})
@@ -65,7 +67,9 @@ func (p Progress) check(h *history.History, classOf func(any) class) history.Res
 		serving, silent := false, false
 		for of, noun := range []string{reads: "read", writes: "write"} {
 			ops := p.sentToMajority(period, byClass[of])
-			if outage, length := checker.LongestOutage(ops, stalls, answered); length > p.FailoverWithin {
+			// A node of the minority may have served the request that started an idle period.
+			excused := slices.Concat(stalls, idlePeriods(t, class(of), byClass[of]))
+			if outage, length := checker.LongestOutage(ops, excused, answered); length > p.FailoverWithin {
 				first, last := outage[0], outage[len(outage)-1]
 				return history.Refuted([]int{first.Index, last.Index},
 					"no %s succeeded on %s for %s from %s on (%s), although %s left a majority up and connected; "+

@@ -12,12 +12,16 @@ import (
 
 // progressCheck returns R3 for the quorum of a, b and c.
 func progressCheck(failoverWithin time.Duration) labs.Guarantee {
+	return progressCheckIn(nodes.Topology{}, failoverWithin)
+}
+
+func progressCheckIn(topology nodes.Topology, failoverWithin time.Duration) labs.Guarantee {
 	lab := labs.Lab{Demanded: func(nodes.Topology, labs.Demands) []labs.Guarantee { return nil }}
 	lock().workload().AddProgress(&lab, Progress{
 		Quorums: [][]string{{"a", "b", "c"}}, FailoverWithin: failoverWithin, RecoverWithin: 30 * time.Second,
 		Exited: func(history.Event) bool { return true },
 	})
-	return lab.Promises(nodes.Topology{}, labs.Demands{})[0]
+	return lab.Promises(topology, labs.Demands{})[0]
 }
 
 func TestProgressIsAdvisoryWithoutALimit(t *testing.T) {
@@ -80,6 +84,33 @@ func TestProgressIsRequiredOnlyOfAHealthyMajority(t *testing.T) {
 		}
 		if got := progressCheck(10 * s).Checker.Check(h); got.Verdict != c.want {
 			t.Errorf("%s: %s (%s), want %s", name, got.Verdict, got.Reason, c.want)
+		}
+	}
+}
+
+func TestProgressExcusesAnIdlePeriodThatTheMinorityStarted(t *testing.T) {
+	const s = time.Second
+	cuts := []history.Link{{From: "a", To: "b"}, {From: "b", To: "a"}, {From: "a", To: "c"}, {From: "c", To: "a"}}
+	h := &history.History{
+		Members: []history.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}, End: 40 * s,
+		Windows: []history.Window{{Kind: "partition", Cuts: cuts, Start: 10 * s, End: 30 * s, Took: true}},
+	}
+	for at := time.Duration(0); at < h.End; at += s / 2 {
+		op := history.Op{Node: "b", In: acquire{}, Call: at, Return: at + 1, Outcome: history.OK}
+		switch {
+		case at == 17*s:
+			op.Node = "a"
+		case 17*s < at && at <= 21*s:
+			continue
+		case 10*s <= at && at < 22*s:
+			op.Outcome = history.Failed
+		}
+		h.Ops = append(h.Ops, op)
+	}
+	for idle, want := range map[int64]history.Verdict{0: history.Fail, 4: history.Pass} {
+		topology := nodes.Topology{Knobs: map[string]int64{idleWritersKnob: idle}}
+		if got := progressCheckIn(topology, 10*s).Checker.Check(h); got.Verdict != want {
+			t.Errorf("idle for %d s: %s (%s), want %s", idle, got.Verdict, got.Reason, want)
 		}
 	}
 }

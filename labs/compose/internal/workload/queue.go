@@ -35,9 +35,10 @@ func queue() definition {
 		models: []string{atLeastOnce, exactlyOnce, fifo},
 		// Brokers commonly redeliver an unacknowledged value after 30 s. Until then it only seems to be lost.
 		options: []option{{"settle", wholeSeconds, 45, 1, 600}},
+		varies:  variation{mix: true, idleWriters: true, values: true, boundaries: withConsent},
 		call: func(body any) (string, []any) {
 			if in, ok := body.(enqueue); ok {
-				return "enqueue", []any{in.Value}
+				return "enqueue", []any{stored(in.Value)}
 			}
 			return "dequeue", nil
 		},
@@ -64,7 +65,7 @@ func queue() definition {
 }
 
 // queueGenerator keeps a backlog, so that a fault finds values in the queue. The backlog is small enough to drain.
-func queueGenerator(settings) generator {
+func queueGenerator(s settings) generator {
 	const backlog = 100
 	var last, queued int64
 	return generator{
@@ -72,14 +73,14 @@ func queueGenerator(settings) generator {
 			if queued > backlog {
 				return 0.7
 			}
-			return 0.3
+			return s.profile.readShare(0.3)
 		},
 		next: func(_ *labs.Client, of class) any {
 			if of == reads {
 				return dequeue{}
 			}
 			last++
-			return enqueue{last}
+			return enqueue{s.profile.value(last)}
 		},
 		done: func(_ *labs.Client, op *history.Op) {
 			switch out := op.Out.(type) {

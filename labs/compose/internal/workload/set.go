@@ -38,9 +38,10 @@ func set() definition {
 		bodies:  []any{add{}, read{}, elements{}},
 		models:  []string{eventual, strong, exactlyOnce},
 		options: []option{settleOption()},
+		varies:  collectionVariation(),
 		call: func(body any) (string, []any) {
 			if in, ok := body.(add); ok {
-				return "add", []any{in.Value}
+				return "add", []any{stored(in.Value)}
 			}
 			return "read", nil
 		},
@@ -55,7 +56,7 @@ func set() definition {
 		probe:        func(settings) any { return read{} },
 		startsAbsent: true,
 		class:        readOrWrite,
-		generator:    func(settings) generator { return collectionGenerator(func(n int64) any { return add{n} }) },
+		generator:    func(s settings) generator { return collectionGenerator(s, func(n int64) any { return add{n} }) },
 		guarantees:   setGuarantees,
 		ledger:       setLedger,
 	}
@@ -70,19 +71,23 @@ func setLedger(s settings, ops []history.Op) ledger {
 	return l
 }
 
+func collectionVariation() variation {
+	return variation{mix: true, idleWriters: true, values: true, grows: true, boundaries: withConsent}
+}
+
 // collectionGenerator inserts 1, 2, 3 and so on into one collection. A read returns the whole collection, so reads
 // become rarer as it grows.
-func collectionGenerator(insert func(value int64) any) generator {
+func collectionGenerator(s settings, insert func(value int64) any) generator {
 	const valuesPerOperation = 50 // the mean number of values that reads add to the history
 	var last int64
 	return generator{
-		readShare: func() float64 { return min(0.25, valuesPerOperation/float64(last+1)) },
+		readShare: func() float64 { return min(s.profile.readShare(0.25), valuesPerOperation/float64(last+1)) },
 		next: func(_ *labs.Client, of class) any {
 			if of == reads {
 				return read{}
 			}
 			last++
-			return insert(last)
+			return insert(s.profile.value(last))
 		},
 	}
 }

@@ -37,7 +37,7 @@ func (m *starModel) newDriver(d definition, s settings, r *rand.Rand) *starDrive
 			},
 		}
 	}
-	return &starDriver{newDriver(d, s), m, final}
+	return &starDriver{newDriver(d, s, r), m, final}
 }
 
 // body returns the request of a generated operation, or nil if the client does not define it or the generator failed.

@@ -1,11 +1,13 @@
 package workload
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -154,6 +156,7 @@ type testCall struct {
 	invocation
 	node   nodes.ID
 	writes bool // the request may change the store
+	bytes  int  // the length of its longest padded value
 }
 
 // A behavior is a system under test. It returns a value, a wire.Error, or noReply.
@@ -183,9 +186,15 @@ func (n *testNode) Start(env nodes.Env) {
 
 func (n *testNode) Wake(nodes.Env, string) {}
 
+var paddedValue = regexp.MustCompile(`"0\d+"`)
+
 func (n *testNode) Receive(env nodes.Env, m nodes.Message) {
-	name, args := n.workload.Request(m.Body)
+	name, args := n.workload.RequestIn(env.Topology(), m.Body)
 	c := testCall{node: n.id, writes: name != "read" && name != "watch" && name != "alive"}
+	args = paddedValue.ReplaceAllFunc(args, func(quoted []byte) []byte {
+		c.bytes = max(c.bytes, len(quoted)-2)
+		return bytes.Trim(bytes.TrimLeft(quoted, `"0`), `"`)
+	})
 	if err := json.Unmarshal(args, &c.invocation); err != nil {
 		panic(err)
 	}
@@ -238,7 +247,7 @@ func (tr trial) lab(t *testing.T) labs.Lab {
 	var start time.Time
 	lab := labs.Lab{
 		Name: w.Name,
-		System: nodes.System{Name: w.Name, Bodies: w.Bodies, New: func(string) nodes.Node {
+		System: nodes.System{Name: w.Name, Bodies: w.Bodies, Knobs: w.Knobs(c), New: func(string) nodes.Node {
 			return &testNode{workload: w, behavior: tr.behavior, start: &start}
 		}},
 		Topology: func(int) (topology nodes.Topology, _ error) {
@@ -247,8 +256,12 @@ func (tr trial) lab(t *testing.T) labs.Lab {
 			}
 			return topology, nil
 		},
-		Ground:   func(topology nodes.Topology) nemesis.Ground { return nemesis.Ground{Topology: topology} },
-		Workload: func(_ nodes.Topology, r *rand.Rand) labs.Workload { return w.New(c, r) },
+		Ground: func(topology nodes.Topology) nemesis.Ground { return nemesis.Ground{Topology: topology} },
+		Workload: func(topology nodes.Topology, r *rand.Rand) labs.Workload {
+			c := c
+			c.Knobs = topology.Knobs
+			return w.New(c, r)
+		},
 		Defaults: labs.Defaults{Clients: 6, Rate: 100, WarmUp: time.Second, Calm: 15 * time.Second},
 	}
 	w.Complete(&lab, c)

@@ -70,6 +70,7 @@ func ttl() definition {
 			{"ttl", wholeSeconds, 3, 2, 3600}, {"tolerance", wholeSeconds, 1, 0, 3600}, {"grace", wholeSeconds, 10, 1, 3600},
 			{"leases", number, 8, 1, 1000},
 		},
+		varies: variation{mix: true, optional: "revoke"}, // C3 finds elections by the writes that fail
 		call: func(body any) (string, []any) {
 			switch in := body.(type) {
 			case grant:

@@ -42,7 +42,7 @@ const (
 func ttlGenerator(s settings) generator {
 	t := &tenants{settings: s}
 	return generator{
-		readShare: fixedShare(0.4),
+		readShare: s.profile.share(0.4),
 		next: func(c *labs.Client, of class) any {
 			if of == reads {
 				return t.query(c.Rand)
@@ -104,7 +104,7 @@ func (t *tenants) done(c *labs.Client, op *history.Op) {
 			l := &tenancy{key: in.Key, id: out.ID, renewed: op.Call, until: t.now}
 			longest := []time.Duration{8, 0, 1, 4, 8}[in.Key%5] * t.seconds("ttl")
 			l.until += time.Duration(c.Rand.Int64N(int64(longest) + 1))
-			l.revoke = in.Key%3 == 0 && t.defines("revoke")
+			l.revoke = in.Key%3 == 0 && t.defines("revoke") && t.profile.optional()
 			t.kept = append(t.kept, l)
 		}
 	case renew:

@@ -83,6 +83,7 @@ func transactions(action string) definition {
 		// The default is not strict-serializable, because a correct database may serve stale reads from a replica.
 		models:  defaultFirst(txn.Models(), "serializable"),
 		options: []option{keysOption(), {"steps", number, 4, 1, 100}, settleOption()},
+		varies:  variation{mix: true, idleWriters: true, values: true, boundaries: withConsent},
 		call:    func(body any) (string, []any) { return "txn", []any{body.(Txn).Steps} },
 		reply: func(body any, raw json.RawMessage) (any, error) {
 			return parseSteps(body.(Txn).Steps, decode(raw), registers)
@@ -169,7 +170,7 @@ func txnGenerator(s settings, action string) generator {
 	const writesPerKey = 32
 	keys, value := newKeyspace(s), int64(0)
 	return generator{
-		readShare:   fixedShare(0.25),
+		readShare:   s.profile.share(0.25),
 		interrupted: keys.retireAll,
 		next: func(c *labs.Client, of class) any {
 			steps := make([]step, 1+c.Rand.Int64N(s.values["steps"]))
@@ -180,7 +181,8 @@ func txnGenerator(s settings, action string) generator {
 					continue
 				}
 				value++
-				steps[i] = step{action: action, key: keys.forWrite(c.Rand, writesPerKey).id, value: new(value)}
+				key := keys.forWrite(c.Rand, writesPerKey)
+				steps[i] = step{action: action, key: key.id, value: new(s.profile.value(value))}
 			}
 			return Txn{steps}
 		},

@@ -39,18 +39,22 @@ func flaky(b behavior, seed uint64) behavior {
 	}
 }
 
-func TestACorrectSystemPassesUnderFaults(t *testing.T) {
-	strongest := map[string]string{
+// strongestModel returns the strongest consistency model of a workload, or "" if that is its default.
+func strongestModel(workload string) string {
+	return map[string]string{
 		"set": strong, "counter": strong, "queue": fifo, "log": exactlyOnce, "lock": lease, "ttl": strong,
 		"txn-list-append": "strict-serializable", "txn-rw-register": "strict-serializable",
-	}
+	}[workload]
+}
+
+func TestACorrectSystemPassesUnderFaults(t *testing.T) {
 	eachWorkload(t, false, func(t *testing.T, name string) {
 		for seed := range uint64(10) {
 			tr := trial{workload: name, behavior: flaky(correct(), seed)}
 			tr.options = labs.Options{Seed: seed, Nemesis: []string{[]string{"kill", "pause", "lost-reply"}[seed%3]}}
 			tr.options.Clients = []int{6, 2, 12, 6, 30}[seed%5]
 			if seed%2 == 1 {
-				tr.options.Consistency = strongest[name]
+				tr.options.Consistency = strongestModel(name)
 			}
 			run := tr.run(t)
 			expectPass(t, run)

@@ -84,10 +84,13 @@ func changeFeed() definition {
 		options: []option{
 			keysOption(), {"compact_every", wholeSeconds, 5, 1, 86400}, {"retries", boolean, 1, 0, 1}, settleOption(),
 		},
+		varies: variation{
+			mix: true, idleWriters: true, optional: "delete compact", values: true, grows: true, boundaries: always,
+		},
 		call: func(body any) (string, []any) {
 			switch in := body.(type) {
 			case write:
-				return "write", []any{in.Key, in.Value}
+				return "write", []any{in.Key, stored(in.Value)}
 			case Delete:
 				return "delete", []any{in.Key}
 			case compact:

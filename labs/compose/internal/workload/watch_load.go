@@ -39,7 +39,7 @@ type follower struct {
 
 func feedGenerator(s settings) generator {
 	l := &feedLoad{settings: s, numbers: map[nodes.ID]int{}, cursors: map[nodes.ID]int64{}, followers: map[nodes.ID]follower{}}
-	return generator{readShare: fixedShare(0.2), next: l.next, followUp: l.followUp, done: l.done}
+	return generator{readShare: s.profile.share(0.2), next: l.next, followUp: l.followUp, done: l.done}
 }
 
 func (l *feedLoad) resume(c *labs.Client) watch {
@@ -60,21 +60,61 @@ func (l *feedLoad) followUp(c *labs.Client) any {
 
 func (l *feedLoad) next(c *labs.Client, of class) any {
 	if of == reads {
+		if l.profile.boundary() {
+			return l.boundaryWatch(c)
+		}
 		l.rewind(c)
 		return l.resume(c)
 	}
 	if l.defines("compact") && l.now >= l.nextCompact && len(l.recent) >= minimumSamples {
-		if revision := l.pickRecent(c.Rand); revision > l.floor {
-			l.floor, l.nextCompact = revision, l.now+time.Duration(l.values["compact_every"])*time.Second
-			return compact{revision}
+		if request := l.compaction(c); request != nil {
+			return request
 		}
 	}
-	key := 1 + l.written/writesPerKey + c.Rand.Int64N(l.values["keys"])
-	if l.defines("delete") && c.Rand.IntN(3) == 0 {
+	key := 1 + l.written/writesPerKey + c.Rand.Int64N(l.keys())
+	if l.defines("delete") && c.Rand.IntN(3) == 0 && l.profile.optional() {
 		return Delete{key}
 	}
 	l.written++
-	return write{key, l.written}
+	return write{key, l.profile.value(l.written)}
+}
+
+// compaction returns the compaction that is due, or nil. Its boundary values are the newest revision and the revision of
+// the last compaction.
+func (l *feedLoad) compaction(c *labs.Client) any {
+	revision := l.pickRecent(c.Rand)
+	switch {
+	case l.floor > 0 && l.profile.consentedBoundary():
+		return compact{l.floor}
+	case l.profile.boundary():
+		revision = l.top
+	}
+	if revision <= l.floor {
+		return nil
+	}
+	l.nextCompact = l.now + time.Duration(l.values["compact_every"])*time.Second
+	if !l.profile.optional() {
+		return nil
+	}
+	l.floor = revision
+	return compact{revision}
+}
+
+// boundaryWatch returns a watch from the oldest, the newest or a future revision, or a watch that does not wait. A watch
+// from the oldest revision may return the whole feed, so it becomes rarer as the feed grows.
+func (l *feedLoad) boundaryWatch(c *labs.Client) watch {
+	w, p := l.resume(c), l.profile
+	switch kind := p.rand.IntN(4); {
+	case kind == 0 && p.rand.Int64N(l.written+1) < 10*recentDepth:
+		w.After = 0
+	case kind == 1 && p.consent:
+		w.After = l.top + 1 + p.rand.Int64N(recentDepth)
+	case kind == 2 && p.consent:
+		w.WaitMillis = 0
+	default:
+		w.After = l.top
+	}
+	return w
 }
 
 func (l *feedLoad) pickRecent(r *rand.Rand) int64 { return l.recent[r.IntN(len(l.recent))] }

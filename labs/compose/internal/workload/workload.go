@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker/txn"
 	"faultlab/labs"
+	"faultlab/labs/compose/internal/client"
 	"faultlab/nodes"
 )
 
@@ -64,6 +65,10 @@ type Config struct {
 	RecoverWithin time.Duration              `json:"recover_within_ns"`
 	Consistency   string                     `json:"consistency,omitempty"` // applies unless --consistency is given
 	Options       map[string]json.RawMessage `json:"options,omitempty"`
+
+	Consent client.Consent `json:"consent,omitzero"`
+	// Knobs has the values of [Workload.Knobs] in one run, as nodes.Topology does. Only Workload.New reads it.
+	Knobs map[string]int64 `json:"-"`
 
 	// EveryNode selects [Workload.OnEveryNode]. Destructive then names the user's faults that wipe or damage a disk.
 	EveryNode   bool     `json:"every_node,omitempty"`

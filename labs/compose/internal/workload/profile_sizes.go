@@ -1,0 +1,70 @@
+package workload
+
+import (
+	"encoding/json"
+	"math/bits"
+	"math/rand/v2"
+	"strings"
+
+	"faultlab/nodes"
+)
+
+// This file varies the sizes of values. Only the client sees the padding: histories and checkers have plain integers.
+
+// A stored is an argument that the system stores as a value, or compares with one.
+type stored int64
+
+// RequestIn is like Workload.Request, but pads some values as the knobs of a run's topology demand.
+func (w Workload) RequestIn(t nodes.Topology, body any) (function string, args json.RawMessage) {
+	longest := int(t.Knobs[valueBytesKnob])
+	if longest == 0 || body == (localState{}) {
+		return w.Request(body)
+	}
+	d := w.definition
+	function, plain := d.call(body)
+	return function, d.arguments(function, padded(plain, longest, d.varies.grows).([]any))
+}
+
+// padded returns an argument with some of its values replaced by their digits with leading zeros.
+func padded(arg any, longest int, grows bool) any {
+	switch arg := arg.(type) {
+	case []any:
+		all := make([]any, len(arg))
+		for i := range arg {
+			all[i] = padded(arg[i], longest, grows)
+		}
+		return all
+	case []step:
+		all := make([]any, len(arg))
+		for i, s := range arg {
+			if all[i] = s; s.action != stepRead {
+				all[i] = []any{s.action, s.key, padded(stored(*s.value), longest, grows)}
+			}
+		}
+		return all
+	case stored:
+		digits := decimal(int64(arg))
+		if zeros := paddedLength(int64(arg), longest, grows) - len(digits); zeros > 0 {
+			return strings.Repeat("0", zeros) + digits
+		}
+	}
+	return arg
+}
+
+// paddedLength returns the length of a value in bytes, or 0 if the value is not padded. It depends only on its
+// arguments, so a cas finds the text that was written. One in 8 values is padded. If one reply may have all values,
+// padding becomes rarer, so that their total size grows only logarithmically.
+func paddedLength(value int64, longest int, grows bool) int {
+	r := rand.New(rand.NewPCG(uint64(value), uint64(longest)))
+	oneIn := int64(8)
+	if grows {
+		oneIn = max(oneIn, value/8)
+	}
+	switch {
+	case r.Int64N(oneIn) > 0:
+		return 0
+	case r.IntN(4) == 0:
+		return longest
+	}
+	return 1 + r.IntN(longest>>r.IntN(bits.Len(uint(longest))))
+}
