@@ -28,9 +28,9 @@ func TestDrawnVariablesAreShownRepeatedAndPinned(t *testing.T) {
 	knobs := lineAfter(t, out, `knobs of seed \d+:`)
 	wantAll(t, knobs, "cache=", "durable=no")
 	again := typeShop(t, Failed, lineAfter(t, out, "repeat it:"))
-	wantAll(t, again, "settings: password=x knobs: "+knobs+" C1")
+	wantAll(t, again, "settings: password=x knobs: "+knobs)
 	folder := lineAfter(t, again, "run folder:")
-	wantAll(t, typeShop(t, Failed, "lab replay "+folder), "knobs: "+knobs+" C1")
+	wantAll(t, typeShop(t, Failed, "lab replay "+folder), "knobs: "+knobs)
 	typeShop(t, Held, "lab replay "+folder+" --set durable=yes")
 
 	out = typeShop(t, Failed, "lab shrink "+folder+" --attempts 40 --save lost.yaml")
@@ -46,7 +46,7 @@ func TestDrawnVariablesAreShownRepeatedAndPinned(t *testing.T) {
 
 func TestRandomKnobsNeedADeclaredKnob(t *testing.T) {
 	shop(t)
-	wantAll(t, typeShop(t, Usage, "lab run app --knobs random"), "x-lab.knobs declares no variable")
+	wantAll(t, typeShop(t, Usage, "lab run app --knobs random -- true"), "x-lab.knobs declares no variable")
 }
 
 func TestWorkersDrawVariables(t *testing.T) {

@@ -46,7 +46,8 @@ func (f runFlags) knobMode(lab labs.Lab) (string, error) {
 	case !slices.Contains(knobModes, mode):
 		return "", usage.Errorf("--knobs: %s", usage.Unknown("mode", f.Knobs, knobModes))
 	case mode == labs.KnobsRandom && len(lab.System.Knobs) == 0 && f.compose != nil:
-		return "", usage.Errorf("--knobs random: x-lab.knobs declares no variable, or --set names all of them")
+		return "", usage.Errorf("--knobs random: the run has no workload, and x-lab.knobs declares no variable " +
+			"that --set does not name")
 	case mode == labs.KnobsRandom && len(lab.System.Knobs) == 0:
 		return "", usage.Errorf("--knobs random: lab %s has no knobs", lab.Name)
 	case mode == labs.KnobsRandom && f.Bin != "":

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/policy"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -17,7 +18,7 @@ import (
 const (
 	// KnobsAuto sets the knobs that the run's known bug needs. With --nemesis "all" or "swarm", a third of the seeds
 	// also pick the other knobs at random, if Lab.RandomKnobs is set and the nodes are the built-in ones. For a compose
-	// file, three quarters of the seeds do so, under every preset but "none".
+	// file, three quarters of the seeds do so, under every preset but "none", and half of the seeds vary the requests.
 	KnobsAuto = "auto"
 	// KnobsDefault leaves the knobs at their default values.
 	KnobsDefault = "default"
@@ -32,6 +33,10 @@ const knobShare = 3
 // seeds. A user declares a range in order to have it tried.
 const defaultShare = 4
 
+// usualRequestsShare sets how often a seed that picks the knobs of a compose file keeps the usual requests: for one in
+// usualRequestsShare such seeds.
+const usualRequestsShare = 3
+
 // Tuned returns a copy of o with the run's knob values fixed: Settings lists them all, and Knobs is KnobsDefault. The
 // values then stay the same if the seed or the faults change.
 func (o Options) Tuned(lab Lab) Options {
@@ -42,9 +47,14 @@ func (o Options) Tuned(lab Lab) Options {
 	if o.withDefaults(lab).picksKnobs(lab) {
 		// A server's rare paths often need several small limits at once, which independent values seldom give.
 		small := lab.hasVariables() && generator(o.Seed, "small knobs").IntN(2) == 0
+		usualRequests := o.Knobs != KnobsRandom && generator(o.Seed, "request knobs").IntN(usualRequestsShare) == 0
 		for _, k := range lab.System.Knobs {
+			ofRequests := lab.hasVariables() && strings.HasPrefix(k.Name, policy.RequestKnobPrefix)
+			if ofRequests && usualRequests {
+				continue
+			}
 			// Each knob has its own generator, so a new knob does not change the values of the others.
-			if v := pickValue(generator(o.Seed, "knob "+k.Name), k, small); v != k.Default {
+			if v := pickValue(generator(o.Seed, "knob "+k.Name), k, small && !ofRequests); v != k.Default {
 				values[k.Name] = k.Format(v)
 			}
 		}

@@ -1,6 +1,9 @@
 // Package policy names the rules in which the kinds of subject differ, and says which kind follows which rules.
 package policy
 
+// RequestKnobPrefix starts the names of the knobs that vary the requests of a compose file's workload.
+const RequestKnobPrefix = "requests-"
+
 // Rules are the policies of one kind of subject.
 type Rules struct {
 	DeclaredQuorums bool // only declared groups are quorums, and they limit only faults that destroy synced data

@@ -71,7 +71,7 @@ def put_back(node): raise lab.Fail("no leader for " + node)
 		"take-out": labs.AdministerOK{}, "put_back": wire.Error{Code: wire.Abort, Text: "no leader for b"},
 	} {
 		body := labs.Administer{Function: function}
-		session, request := s.request("admin", "b", body, time.Minute)
+		session, request := s.request(c.topology, "admin", "b", body, time.Minute)
 		reply, err := c.pool.Call(t.Context(), session, request)
 		if err != nil || reply.Outcome == client.TimedOut {
 			t.Fatal(reply, err)

@@ -41,6 +41,7 @@ type cluster struct {
 
 	clientContainer *docker.ClientContainer // nil unless the client was moved
 
+	topology   nodes.Topology // has the knobs of the run
 	corruption workload.Corruption
 
 	mailbox *mailbox    // nil unless assertions are collected
@@ -66,7 +67,7 @@ func (c *cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 		c.Post(deadline, func() { done(nil, false) })
 		return
 	}
-	session, request := c.system.request(from.ID, to, body, wait)
+	session, request := c.system.request(c.topology, from.ID, to, body, wait)
 	finished, inClient := false, false
 	finish := func(reply any, ok bool) {
 		if !finished {
@@ -111,7 +112,9 @@ func (c *cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 
 // request converts a workload's request body into a call of a client function. It also returns the name of the client
 // session that makes the call.
-func (s *System) request(from, to nodes.ID, body any, wait time.Duration) (session string, r client.Request) {
+func (s *System) request(t nodes.Topology, from, to nodes.ID, body any, wait time.Duration) (
+	session string, r client.Request,
+) {
 	r = client.Request{Node: string(to), Timeout: wait}
 	if _, poll := body.(labs.IsLeader); poll { // a blocked poll must not delay those of other nodes
 		r.Function = client.Leader
@@ -121,7 +124,7 @@ func (s *System) request(from, to nodes.ID, body any, wait time.Duration) (sessi
 		r.Function, r.Administrative = call.Function, true
 		return "admin-" + string(to), r
 	}
-	r.Function, r.Args = s.workload.Request(body)
+	r.Function, r.Args = s.workload.RequestIn(t, body)
 	return string(from), r
 }
 

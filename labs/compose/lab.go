@@ -42,7 +42,12 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		},
 	}
 	if !d.FaultsOnly {
-		lab.Workload = func(_ nodes.Topology, r *rand.Rand) labs.Workload { return w.New(d.Config, r) }
+		lab.System.Knobs = append(lab.System.Knobs, w.Knobs(d.Config)...)
+		lab.Workload = func(t nodes.Topology, r *rand.Rand) labs.Workload {
+			tuned := d.Config
+			tuned.Knobs = t.Knobs
+			return w.New(tuned, r)
+		}
 		config := d.Config
 		config.ClockFaults = d.clockFaults()
 		config.PermanentFaults = d.faultsWith(func(a nemesis.Action) bool { return a.Permanent })

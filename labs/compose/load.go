@@ -35,6 +35,8 @@ func (o Options) fileOptions() file.Options {
 // has a compose file. Load starts no service, but it builds the programs of a simulation. An error in the user's files is a
 // *labs.Invalid or a *ClientError. The caller must close the System.
 func Load(ctx context.Context, paths []string, o Options) (*System, error) {
+	var profile map[string]string
+	o.Set, profile = splitProfile(o.Set)
 	f, err := file.Load(ctx, paths, o.fileOptions())
 	if err != nil {
 		return nil, &labs.Invalid{Err: err}
@@ -75,6 +77,9 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 	s.options.Clients = cmp.Or(o.Clients, s.about.clients())
 	if err := s.check(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
+	}
+	if err := s.checkProfile(profile); err != nil {
+		return nil, errors.Join(&labs.Invalid{Err: err}, s.Close())
 	}
 	s.fingerprint = s.computeFingerprint()
 	return s, nil

@@ -35,6 +35,7 @@ type simulated struct {
 	mailbox *mailbox          // nil unless assertions are collected
 	harness *simulatedHarness // nil unless test commands run
 
+	topology   nodes.Topology // has the knobs of the run
 	corruption workload.Corruption
 }
 
@@ -54,7 +55,7 @@ func (c *simulated) fail(err error) { c.err = cmp.Or(c.err, err) }
 
 // Call calls a function in the process of a client. Faults of the client's links affect the connections of that process.
 func (c *simulated) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
-	session, request := c.system.request(from.ID, to, body, wait)
+	session, request := c.system.request(c.topology, from.ID, to, body, wait)
 	machine := c.clientMachine(from)
 	if !c.system.simulation.client.SharesMachine { // otherwise the pool knows the process
 		c.TraceCall(machine.ID, from.ID, request.Function == client.Leader)

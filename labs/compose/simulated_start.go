@@ -87,6 +87,7 @@ func (c *simulated) withPossibleCause(err error) error {
 // services, which run to completion during start-up.
 func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []gosim.Service) (_ *simulated, err error) {
 	c := &simulated{system: s, output: &output{observer: spec.Observer, tails: map[nodes.ID][]string{}}}
+	c.topology = spec.Topology
 	spec.Observer, spec.Topology.Members = c.output, slices.Clone(spec.Topology.Members)
 	for _, service := range services {
 		name := string(service.ID)
@@ -249,6 +250,7 @@ func (s *System) trySimulatedClient(ctx context.Context) error {
 	c.pool.Start(readySession, nodes.Member{ID: readySession})
 	err = c.runUntil(ctx, func() bool { return c.pool.Defined() != nil })
 	s.about.Config.Defined, s.simulation.client = c.pool.Defined(), c.pool.Forking()
+	s.about.Config.Consent = c.pool.Consent()
 	return errors.Join(c.withPossibleCause(err), c.Close())
 }
 

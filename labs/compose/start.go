@@ -87,7 +87,7 @@ func (s *System) startServices(ctx context.Context, spec nodes.Spec) (*cluster, 
 			return nil, err
 		}
 		c := s.wrap(containers)
-		c.observer = spec.Observer
+		c.observer, c.topology = spec.Observer, spec.Topology
 		return c, nil
 	}
 	return s.startProject(ctx, spec, s.file.Project)
@@ -122,7 +122,7 @@ func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *typ
 		return nil, mailbox.withViolation(invalidStart(err))
 	}
 	c := s.wrap(containers)
-	c.observer, c.mailbox = spec.Observer, mailbox
+	c.observer, c.topology, c.mailbox = spec.Observer, spec.Topology, mailbox
 	return c, nil
 }
 
@@ -184,7 +184,7 @@ func (s *System) tryClient(ctx context.Context) (err error) {
 	if err := c.startPool(ctx, s.hello(), 1); err != nil {
 		return err
 	}
-	s.about.Config.Defined = c.pool.Defined()
+	s.about.Config.Defined, s.about.Config.Consent = c.pool.Defined(), c.pool.Consent()
 	return nil
 }
 

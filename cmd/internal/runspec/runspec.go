@@ -96,7 +96,7 @@ func (s *Spec) fields(o *labs.Options) []field {
 		{"set", &s.Set, nil, 0, "`NAME=VALUE` pairs: knobs of a design, such as raft-heartbeat=50ms (see lab list LAB); " +
 			"settings of a database, such as sync_interval=always; or variables of a compose file and its client"},
 		{"knobs", &s.Knobs, nil, 0, "the `mode` for knobs that --set does not name: " +
-			"auto (random in a third of the seeds under all and swarm; for x-lab.knobs, in three quarters under " +
+			"auto (random in a third of the seeds under all and swarm; for a compose file, in three quarters under " +
 			"any preset), default, or random (in every seed)"},
 		{"disk-model", &s.DiskModel, &o.DiskModel, 0, "the `model` of what survives a power loss, for simulated " +
 			"programs, images, servers and compose files: ext4 (default), or strict (anything that POSIX allows)"},

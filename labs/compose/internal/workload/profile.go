@@ -6,23 +6,29 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/policy"
 	"faultlab/nodes"
 )
 
 // The knobs that vary the requests. Their values in one run are its profile. With every knob at its default, a workload
 // draws no random number for the profile.
 const (
-	KnobPrefix = "requests-"
-
-	readWeightKnob  = KnobPrefix + "read-weight"
-	optionalKnob    = KnobPrefix + "optional"
-	keysKnob        = KnobPrefix + "keys"
-	valueBytesKnob  = KnobPrefix + "value-bytes"
-	boundariesKnob  = KnobPrefix + "boundaries"
-	burstsKnob      = KnobPrefix + "bursts"
-	idleWritersKnob = KnobPrefix + "idle-writers"
-	idleReadersKnob = KnobPrefix + "idle-readers"
+	readWeightKnob  = policy.RequestKnobPrefix + "read-weight"
+	optionalKnob    = policy.RequestKnobPrefix + "optional"
+	keysKnob        = policy.RequestKnobPrefix + "keys"
+	valueBytesKnob  = policy.RequestKnobPrefix + "value-bytes"
+	boundariesKnob  = policy.RequestKnobPrefix + "boundaries"
+	burstsKnob      = policy.RequestKnobPrefix + "bursts"
+	idleWritersKnob = policy.RequestKnobPrefix + "idle-writers"
+	idleReadersKnob = policy.RequestKnobPrefix + "idle-readers"
 )
+
+// IsKnob reports whether some workload has a knob of that name.
+func IsKnob(name string) bool {
+	return slices.Contains([]string{
+		readWeightKnob, optionalKnob, keysKnob, valueBytesKnob, boundariesKnob, burstsKnob, idleWritersKnob, idleReadersKnob,
+	}, name)
+}
 
 // A variation describes the knobs that apply to a workload. Every workload has bursts, and a workload with the option
 // "keys" has a knob for it.

@@ -118,7 +118,7 @@ func TestAWorkloadHasOnlyTheKnobsThatItsClientAndOptionsAllow(t *testing.T) {
 		w, _ := Named(tc.workload)
 		var names []string
 		for _, k := range w.Knobs(tc.config) {
-			names = append(names, strings.TrimPrefix(k.Name, KnobPrefix))
+			names = append(names, strings.TrimPrefix(k.Name, "requests-"))
 		}
 		if got := strings.Join(names, " "); got != tc.want {
 			t.Errorf("%s has the knobs %s, want %s", tc.workload, got, tc.want)

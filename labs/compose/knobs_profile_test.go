@@ -1,0 +1,84 @@
+//go:build linux && (amd64 || arm64)
+
+package compose
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/labs"
+	"faultlab/nemesis"
+)
+
+// loadLongValues loads a project whose only client keeps the set itself, and forgets the values of over 1,000 bytes.
+func loadLongValues(t *testing.T) *System {
+	s, _ := loadSimulated(t, `services: {a: {command: server}}
+x-lab: {workload: set, client: ./own, rate: 50, concurrency: 1, nemesis: [pause], options: {settle: 1s}}
+`, map[string]string{"own/go.mod": "module own\ngo 1.21\n", "own/main.go": `package main
+var values []string
+func add(_, value string) error {
+	if len(value) <= 1000 { values = append(values, value) }
+	return nil
+}
+func read(string) ([]string, error) { return values, nil }
+func main() { Serve(Functions{"add": add, "read": read}, Consent{ValueBytes: 4096}) }
+`})
+	return s
+}
+
+func TestProfilesOfRequests(t *testing.T) {
+	s := loadLongValues(t)
+	lab := s.Lab()
+
+	t.Run("half of the seeds of a preset draw one", func(t *testing.T) {
+		if n := len(drawn(lab, labs.Options{})); n < 170 || n > 230 {
+			t.Errorf("%d of 400 seeds drew a profile", n)
+		}
+		for _, o := range []labs.Options{{Nemesis: []string{"kill"}}, {Plan: nemesis.Schedule{}}, {Knobs: labs.KnobsDefault}} {
+			if all := drawn(lab, o); len(all) > 0 {
+				t.Errorf("%+v drew %v", o, all[0])
+			}
+		}
+	})
+
+	t.Run("a shrink keeps the knob that matters", func(t *testing.T) {
+		o := labs.Options{Seed: 1, Time: 3 * time.Second, On: "sim", Subject: s, Nemesis: []string{"none"}}
+		run := func(o labs.Options) *labs.Run {
+			run, err := labs.Do(t.Context(), lab, o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return run
+		}
+		if run(o).Failed() {
+			t.Fatal("the usual requests fail")
+		}
+		o.Settings = labs.NewSettings(map[string]string{"requests-value-bytes": "4096", "requests-bursts": "8"})
+		failed := run(o)
+		if !failed.Failed() || !run(failed.Again()).Failed() {
+			t.Fatal("the run or its replay has no violation")
+		}
+		least, err := labs.Shrink(t.Context(), lab, failed, nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := least.Knobs(); !slices.Equal(got, []string{"requests-value-bytes=4096"}) {
+			t.Errorf("the knobs shrank to %v", got)
+		}
+	})
+
+	t.Run("a wrong item of --set is refused", func(t *testing.T) {
+		for word, want := range map[string]string{
+			"requests-value-bytes=5000": "requests-value-bytes must be a whole number from 0 to 4096",
+			"requests-boundaries=5":     "--set requests-boundaries: this knob does not apply",
+		} {
+			name, value, _ := strings.Cut(word, "=")
+			_, err := Load(t.Context(), s.file.Paths, Options{Simulated: true, Set: map[string]string{name: value}})
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: %v", word, err)
+			}
+		}
+	})
+}
