@@ -10,28 +10,40 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strconv"
+	"strings"
 )
 
 func main() {
-	Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader, "state": state}))
+	functions := Functions{"read": read, "write": write, "cas": cas, "leader": leader, "state": state}
+	Serve(withAdmin(functions), Consent{ValueBytes: 64 << 10, Boundaries: true}) // an entry may be any bytes
 }
 
 type command struct {
 	Op              string
 	Key, Old, Value int
+	Padding         string `json:",omitempty"`
+}
+
+// update returns a write or a cas. The leading zeros of the value become padding, which enlarges the entry in the log.
+func update(op string, key int, old, value string) command {
+	c := command{Op: op, Key: key, Padding: strings.TrimSuffix(value, strings.TrimLeft(value, "0"))}
+	c.Old, _ = strconv.Atoi(old)
+	c.Value, _ = strconv.Atoi(value)
+	return c
 }
 
 func read(ctx context.Context, node string, key int) (int, error) {
 	return send[int](ctx, "POST", node, "/command", command{Op: "read", Key: key})
 }
 
-func write(ctx context.Context, node string, key, value int) error {
-	_, err := send[any](ctx, "POST", node, "/command", command{Op: "write", Key: key, Value: value})
+func write(ctx context.Context, node string, key int, value string) error {
+	_, err := send[any](ctx, "POST", node, "/command", update("write", key, "0", value))
 	return err
 }
 
-func cas(ctx context.Context, node string, key, old, new int) (bool, error) {
-	return send[bool](ctx, "POST", node, "/command", command{Op: "cas", Key: key, Old: old, Value: new})
+func cas(ctx context.Context, node string, key int, old, new string) (bool, error) {
+	return send[bool](ctx, "POST", node, "/command", update("cas", key, old, new))
 }
 
 func leader(ctx context.Context, node string) (bool, error) {

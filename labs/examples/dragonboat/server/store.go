@@ -16,6 +16,7 @@ import (
 type command struct {
 	Op              string // read, write or cas
 	Key, Old, Value int
+	Padding         string `json:",omitempty"` // only enlarges the entry
 }
 
 // contents is the replicated state. A key without a value reads as 0.

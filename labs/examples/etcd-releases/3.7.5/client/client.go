@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	etcd "go.etcd.io/etcd/client/v3"
@@ -15,15 +16,19 @@ import (
 	"google.golang.org/grpc/connectivity"
 )
 
+// consent stays far below etcd's limit of 1.5 MiB for a request. A value may be any bytes, and a watch may start at a
+// future revision.
+var consent = Consent{ValueBytes: 64 << 10, Boundaries: true}
+
 func main() {
 	if slices.Contains(os.Args[1:], "lin-kv") {
-		Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader, "state": state}))
+		Serve(withAdmin(Functions{"read": read, "write": write, "cas": cas, "leader": leader, "state": state}), consent)
 	} else if slices.Contains(os.Args[1:], "watch") {
-		Serve(withAdmin(watchFunctions))
+		Serve(withAdmin(watchFunctions), consent)
 	} else if slices.Contains(os.Args[1:], "ttl") {
 		Serve(withAdmin(ttlFunctions))
 	} else {
-		Serve(withAdmin(Functions{"add": add, "read": readSet, "leader": leader, "state": state}))
+		Serve(withAdmin(Functions{"add": add, "read": readSet, "leader": leader, "state": state}), consent)
 	}
 }
 
@@ -61,8 +66,8 @@ func do(ctx context.Context, node string, op etcd.Op) (etcd.OpResponse, error) {
 }
 
 // add stores each value of the set under its own key.
-func add(ctx context.Context, node string, value int) error {
-	_, err := do(ctx, node, etcd.OpPut(fmt.Sprint("set/", value), fmt.Sprint(value)))
+func add(ctx context.Context, node, value string) error {
+	_, err := do(ctx, node, etcd.OpPut("set/"+strings.TrimLeft(value, "0"), value))
 	return err
 }
 
@@ -85,14 +90,14 @@ func read(ctx context.Context, node string, key int) (string, error) {
 	return string(reply.Get().Kvs[0].Value), nil
 }
 
-func write(ctx context.Context, node string, key, value int) error {
-	_, err := do(ctx, node, etcd.OpPut(fmt.Sprint(key), fmt.Sprint(value)))
+func write(ctx context.Context, node string, key int, value string) error {
+	_, err := do(ctx, node, etcd.OpPut(fmt.Sprint(key), value))
 	return err
 }
 
-func cas(ctx context.Context, node string, key, old, new int) (bool, error) {
-	unchanged := etcd.Compare(etcd.Value(fmt.Sprint(key)), "=", fmt.Sprint(old))
-	put := etcd.OpPut(fmt.Sprint(key), fmt.Sprint(new))
+func cas(ctx context.Context, node string, key int, old, new string) (bool, error) {
+	unchanged := etcd.Compare(etcd.Value(fmt.Sprint(key)), "=", old)
+	put := etcd.OpPut(fmt.Sprint(key), new)
 	reply, err := do(ctx, node, etcd.OpTxn([]etcd.Cmp{unchanged}, []etcd.Op{put}, nil))
 	return err == nil && reply.Txn().Succeeded, err
 }

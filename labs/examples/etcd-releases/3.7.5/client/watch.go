@@ -19,8 +19,8 @@ var watchFunctions = Functions{"write": feedWrite, "delete": feedDelete, "compac
 
 const feedPrefix = "feed/"
 
-func feedWrite(ctx context.Context, node string, key, value int) (int64, error) {
-	reply, err := do(ctx, node, etcd.OpPut(fmt.Sprint(feedPrefix, key), fmt.Sprint(value)))
+func feedWrite(ctx context.Context, node string, key int, value string) (int64, error) {
+	reply, err := do(ctx, node, etcd.OpPut(fmt.Sprint(feedPrefix, key), value))
 	if err != nil {
 		return 0, err
 	}

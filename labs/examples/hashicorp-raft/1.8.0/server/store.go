@@ -15,6 +15,7 @@ import (
 type command struct {
 	Op              string // read, write or cas
 	Key, Old, Value int
+	Padding         string `json:",omitempty"` // only enlarges the entry
 }
 
 // A store is the replicated state machine. A key without a value reads as 0.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -32,7 +33,7 @@ func main() {
 		stream = "KV_" + bucket
 		functions["setup"], functions["read"], functions["write"], functions["cas"] = createBucket, get, put, cas
 	}
-	Serve(functions)
+	Serve(functions, Consent{ValueBytes: 64 << 10, Boundaries: true}) // a message may be any bytes, up to 1 MiB
 }
 
 // replicas returns the value of --set replicas, or 3.
@@ -69,16 +70,16 @@ func setup(ctx context.Context, node string) error {
 	return err
 }
 
-func add(ctx context.Context, node string, value int) error {
+func add(ctx context.Context, node, value string) error {
 	js, err := db(node)
 	if err != nil {
 		return err
 	}
 	options := []jetstream.PublishOpt{jetstream.WithRetryAttempts(0)}
 	if Set["message_ids"] == "true" {
-		options = append(options, jetstream.WithMsgID(strconv.Itoa(value)))
+		options = append(options, jetstream.WithMsgID(strings.TrimLeft(value, "0")))
 	}
-	_, err = js.Publish(ctx, stream, fmt.Append(nil, value), options...)
+	_, err = js.Publish(ctx, stream, []byte(value), options...)
 	if errors.Is(err, jetstream.ErrNoStreamResponse) {
 		return Fail(err) // the server knew no leader of the stream, and dropped the message
 	}

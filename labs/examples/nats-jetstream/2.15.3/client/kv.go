@@ -28,10 +28,10 @@ func openBucket(ctx context.Context, node string) (jetstream.KeyValue, error) {
 	return kv, Fail(err)
 }
 
-func put(ctx context.Context, node string, key, value int) error {
+func put(ctx context.Context, node string, key int, value string) error {
 	kv, err := openBucket(ctx, node)
 	if err == nil {
-		_, err = kv.PutString(ctx, strconv.Itoa(key), strconv.Itoa(value))
+		_, err = kv.PutString(ctx, strconv.Itoa(key), value)
 	}
 	return err
 }
@@ -61,12 +61,12 @@ func get(ctx context.Context, node string, key int) (string, error) {
 	return update(ctx, node, key, func(value string) string { return value })
 }
 
-func cas(ctx context.Context, node string, key, from, to int) (bool, error) {
+func cas(ctx context.Context, node string, key int, from, to string) (bool, error) {
 	found, err := update(ctx, node, key, func(value string) string {
-		if value == strconv.Itoa(from) {
-			return strconv.Itoa(to)
+		if value == from {
+			return to
 		}
 		return value
 	})
-	return found == strconv.Itoa(from), err
+	return found == from, err
 }
