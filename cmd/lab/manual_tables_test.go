@@ -123,6 +123,9 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 var explained = []string{
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
+	"client | consent",
+	"`requests-` | default, range | meaning",
+	"workload | boundary values | with the consent `boundaries` also",
 	"suite | in every rotation | in turns | period",
 	"flags | where to give them",
 	"flag of `go test` | in `lab go test`",

@@ -37,7 +37,8 @@ func padded(arg any, longest int, grows bool) any {
 	case []step:
 		all := make([]any, len(arg))
 		for i, s := range arg {
-			if all[i] = s; s.action != stepRead {
+			all[i] = s
+			if s.action != stepRead {
 				all[i] = []any{s.action, s.key, padded(stored(*s.value), longest, grows)}
 			}
 		}

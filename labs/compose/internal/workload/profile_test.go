@@ -150,7 +150,8 @@ func TestAProfileFindsBugsThatTheUsualRequestsMiss(t *testing.T) {
 				return m.apply(c.invocation)
 			}
 			silent := c.now-last[m] >= time.Second && c.now < healed
-			if last[m] = c.now; silent {
+			last[m] = c.now
+			if silent {
 				return lose(m, c)
 			}
 			return m.apply(c.invocation)
