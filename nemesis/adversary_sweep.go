@@ -118,7 +118,13 @@ func (a *adversary) siteCauses() (causes []func()) {
 		}
 	}
 	peers := len(a.g.Topology.Members) - 1
-	add(true, 6, func() { a.awaitAnySite(a.duration(200*time.Millisecond, 3*time.Second)) })
+	add(true, 6, func() {
+		if a.healed { // no fault may cure a system that did not come back
+			a.awaitAnySite(0)
+		} else {
+			a.awaitAnySite(a.duration(200*time.Millisecond, 3*time.Second))
+		}
+	})
 	add(a.kind(crashes...) != "", 3, func() {
 		a.awaitWrite()
 		a.assume(Leader)
@@ -157,7 +163,7 @@ func (a *adversary) awaitWrite() {
 	}
 }
 
-// awaitAnySite waits for a call site, and makes its node the main target.
+// awaitAnySite waits for a call site, up to the timeout if that is not 0, and makes its node the main target.
 func (a *adversary) awaitAnySite(timeout time.Duration) {
 	a.wait(upTo(1, cueSite, timeout))
 	a.assume(assumeActor)
