@@ -236,10 +236,11 @@ func (o Options) whyUnjudgeable(g Guarantee) string {
 	return ""
 }
 
-// appliesUnder reports whether the guarantee must hold under fault f. Resource starvation only delays or kills a
-// program, so a guarantee that applies under all forms of the "pause" and "kill" faults also applies under starvation.
+// appliesUnder reports whether the guarantee must hold under fault f. Starvation and a stalled call only delay or
+// kill a program, so a guarantee that applies under all forms of "pause" and "kill" also applies under those faults.
 func (g Guarantee) appliesUnder(f nemesis.Fault) bool {
-	return covers(g.Under, f) || f.Starvation != nil && slices.Contains(g.Under, "pause") && slices.Contains(g.Under, "kill")
+	delays := f.Starvation != nil || f.Is("stall")
+	return covers(g.Under, f) || delays && slices.Contains(g.Under, "pause") && slices.Contains(g.Under, "kill")
 }
 
 // Unexercised returns why a run with this schedule does not judge the guarantee, or "" if it does.

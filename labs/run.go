@@ -149,7 +149,7 @@ func (e *engine) record(ctx context.Context) (err error) {
 	}
 	o.Plan = e.run.Schedule
 	if err := e.runPhases(ctx, lab.phases(o, spent)); err != nil {
-		return e.unlessFailed(err)
+		return e.unlessFailed(e.withPicks(err))
 	}
 	if err := e.close(); err != nil {
 		return e.unlessFailed(fmt.Errorf("close the cluster: %w", err))

@@ -38,7 +38,7 @@ func turnsOf(lab Lab, o Options, g nemesis.Ground, cluster any) turns.Row {
 	case !attacked:
 		return turns.PlainCompose
 	}
-	switch omitted := len(nemesis.AdversaryOmits(g, lab.Faults, cluster)); {
+	switch omitted := len(nemesis.SweepOmits(g, nemesis.AdversaryOmits(g, lab.Faults, cluster), cluster)); {
 	case 2*omitted >= len(lab.Faults):
 		return turns.MostOmitted
 	case omitted > 0:
@@ -63,6 +63,9 @@ func drawPreset(preset string, lab Lab, o Options, g nemesis.Ground, cluster any
 		}
 	case preset == swept && hasSites(cluster) && lab.takesCues(o):
 		s, skipped = nemesis.Sweep(r, g, specs, over, cluster)
+		for _, spec := range nemesis.SweepOmits(g, o.Nemesis[1:], cluster) {
+			skipped = append(skipped, spec+": the sweep cannot use this fault; remove it or \"sweep\" from --nemesis")
+		}
 	case preset == "scenarios" && (watched || g.Simulated() || g.Stdio):
 		s, skipped = nemesis.Scenarios(r, g, specs, over, cluster)
 	case preset == stepped && hasProtocolSteps(lab, g, cluster) && len(o.Nemesis) == 1: // it would ignore targets and options
@@ -124,7 +127,7 @@ func presetSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesi
 			return nil, nil, &Unsupported{stepped + ": no kill, power-loss, pause, partition or starve can be injected; " +
 				"check x-lab.nemesis and --time"}
 		case len(s) == 0 && preset == swept:
-			return nil, nil, &Unsupported{swept + ": it needs kill, power-loss, pause, reset or a disk error, without a target"}
+			return nil, nil, &Unsupported{swept + ": it needs kill, power-loss, stall, reset or a disk error, without a target"}
 		case len(s) > 0 || preset != "all":
 			return s, append(omitted, skipped...), nil
 		}

@@ -176,9 +176,7 @@ func (r *runner) pending(begin context.Context) iter.Seq[pendingRun] {
 		send := func(j pendingRun) bool {
 			j.i = started
 			started++
-			if j.vary == nil && j.err == nil {
-				j.tried = r.tried(j.i)
-			}
+			j.tried = r.tried(j)
 			open = open && (j.i == 0 || begin.Err() == nil) && yield(j) && j.err == nil
 			return open
 		}

@@ -1,7 +1,9 @@
 package labs
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"faultlab/internal/sites"
@@ -52,10 +54,26 @@ func (e *engine) endSweep() {
 	if c, reports := e.cluster.(siteReporter); reports {
 		e.run.sites = sites.TableOf(c.Sites(), e.run.sites)
 	}
-	if o := &e.run.Options; o.tried != nil && len(e.sweep.Picks) > 0 {
-		o.Vary = append(picksMark(), e.sweep.Picks...)
+	e.recordPicks()
+}
+
+// recordPicks replaces the table that has guided the run with the picks that repeat it. It reports whether there are any.
+func (e *engine) recordPicks() bool {
+	guided := e.o.tried != nil && e.sweep != nil && len(e.sweep.Picks) > 0
+	if guided {
+		e.run.Options.Vary = append(picksMark(), e.sweep.Picks...)
 	}
 	e.run.Options.tried = nil
+	return guided
+}
+
+// withPicks adds the flag that repeats a guided run to the error that has ended it.
+func (e *engine) withPicks(err error) error {
+	if !e.recordPicks() {
+		return err
+	}
+	list := strings.ReplaceAll(strings.Trim(fmt.Sprint(e.run.Options.Vary), "[]"), " ", ",")
+	return fmt.Errorf("%w (with --vary %s)", err, list)
 }
 
 // A setSweep adds up the sites of a set's runs, in seed order.
@@ -83,18 +101,18 @@ func (s *setSweep) first(n int) sites.Table {
 	return s.known
 }
 
-// tried returns the table that guides run i, or nil if that run does not sweep. It waits for the runs in the table. These
-// depend only on i, so a set is the same at any degree of parallelism.
-func (r *runner) tried(i int) sites.Table {
+// tried returns the table that guides a run, or nil if that run does not sweep. It waits for the runs in the table. These
+// depend only on the run's position, so a set is the same at any degree of parallelism.
+func (r *runner) tried(j pendingRun) sites.Table {
 	o, preset := r.shared.Options, r.shared.Options.Nemesis[0]
-	if !o.Real && o.Plan == nil && preset == "all" && r.lab.Traits(o).Kernel {
-		preset = turns.Presets[rune(r.search.turns().Turn(r.o.Seed + uint64(i))[0])]
+	if preset == "all" && r.lab.Traits(o).Kernel {
+		preset = turns.Presets[rune(r.search.turns().Turn(r.o.Seed + uint64(j.i))[0])]
 	}
-	if o.Plan != nil || preset != swept {
-		r.sweep.first(min(max(i/2, i-sweepLag), r.finished.count())) // frees the tables of single runs
+	known := max(j.i/2, j.i-sweepLag)
+	if preset != swept || o.Plan != nil || j.vary != nil || j.err != nil {
+		r.sweep.first(min(known, r.finished.count())) // frees the tables of single runs
 		return nil
 	}
-	known := max(i/2, i-sweepLag)
 	if _, ok := r.finished.await(known); !ok {
 		return nil
 	}

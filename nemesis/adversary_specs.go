@@ -7,16 +7,27 @@ import "slices"
 func AdversaryOmits(g Ground, specs []string, cluster any) []string {
 	d := &deck{g: g, cluster: cluster}
 	specs, _ = d.supported(specs)
-	kinds := slices.Concat(crashes, stalls, outages,
-		[]string{starve.Name, slow.Name, loss.Name, reorder.Name, duplicate.Name, clock.Name, reset.Name})
+	return d.omitted(specs, slices.Concat(stalls, []string{starve.Name}), d.corruptions(specs))
+}
+
+// SweepOmits is like [AdversaryOmits] for [Sweep].
+func SweepOmits(g Ground, specs []string, cluster any) []string {
+	d := &deck{g: g, cluster: cluster}
+	specs, _ = d.supported(specs)
+	return d.omitted(specs, []string{stall.Name, reset.Name}, only(d.repeatable(specs), g.isDiskError))
+}
+
+// omitted returns the specs that a schedule from attack lacks, if its rounds also use the given kinds and sources.
+func (d *deck) omitted(specs, kinds []string, sources []*source) []string {
+	kinds = slices.Concat(kinds, crashes, upsets, []string{slow.Name, loss.Name, reorder.Name, duplicate.Name, clock.Name})
 	var used []string
 	for _, x := range d.repeatable(specs) {
-		call := d.administrative(x.spec) && !g.hasTimetable(Fault{Kind: Custom, Form: x.form})
-		if call || g.isDiskError(x) || g.open(x) && slices.Contains(kinds, x.kind.Name) {
+		call := d.administrative(x.spec) && !d.g.hasTimetable(Fault{Kind: Custom, Form: x.form})
+		if call || d.g.open(x) && slices.Contains(kinds, x.kind.Name) {
 			used = append(used, x.spec, x.kind.Name+":"+Leader)
 		}
 	}
-	for _, x := range d.corruptions(specs) {
+	for _, x := range sources {
 		used = append(used, x.spec)
 	}
 	return only(specs, func(spec string) bool { return !slices.Contains(used, spec) })

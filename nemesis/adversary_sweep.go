@@ -49,7 +49,7 @@ func (a *adversary) siteFaults() (faults []siteFault) {
 	for _, kind := range crashes {
 		add(a.crashOf(kind, false, a.g.Topology.IDs()[0]).Kind != "", 6, func() { a.crashAtSite(kind, all) })
 	}
-	add(a.kind(pause.Name) != "", 6, a.stallAtSite)
+	add(a.kind(stall.Name) != "", 6, a.stallAtSite)
 	add(a.kind(reset.Name) != "", 1, func() {
 		a.hit(reset.Name, a.group[0])
 		a.sleep(time.Millisecond)
@@ -93,9 +93,7 @@ func (a *adversary) crashAtSite(kind string, percentAll int) {
 // stallAtSite holds the call while the other threads run ahead. The node may then get administrative operations, or crash
 // before the call has happened.
 func (a *adversary) stallAtSite() {
-	f := a.on(pause.Name, a.group[0])
-	f.Thread = true
-	a.start(f)
+	a.hit(stall.Name, a.group[0])
 	if len(a.calls) > 0 && a.chance(40) {
 		a.sleep(time.Millisecond)
 		a.call(a.pickOperations(), a.group[0])

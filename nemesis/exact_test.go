@@ -51,7 +51,6 @@ func TestScheduleHonoursEveryOptionOfEveryKind(t *testing.T) {
 		"starve:steps":         {"77", func(f Fault) bool { return f.Starvation.Steps == 77 }},
 		"starve:delay":         {"9ms", func(f Fault) bool { return f.Starvation.Delay == 9*ms }},
 		"kill:graceful":        {"true", func(f Fault) bool { return f.Graceful }},
-		"pause:thread":         {"true", func(f Fault) bool { return f.Thread }},
 		"starve:kill":          {"false", func(f Fault) bool { return !f.Starvation.Kill }},
 		"upgrade:bin":          {"/bin/other", func(f Fault) bool { return f.Bin == "/bin/other" }},
 	}

@@ -38,7 +38,6 @@ type Fault struct {
 
 	Starvation *nodes.Starvation `json:"starvation,omitempty"` // starve: its intensity
 	Graceful   bool              `json:"graceful,omitempty"`   // kill: the service gets its stop signal first
-	Thread     bool              `json:"thread,omitempty"`     // pause: only the thread of the next call at a call site stops
 
 	Step *Step `json:"step,omitempty"` // it waits for this step from At on; For counts from the injection
 

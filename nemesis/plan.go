@@ -59,9 +59,6 @@ func (f Fault) Onset() string {
 	if f.Graceful {
 		words = append(words, "gracefully")
 	}
-	if f.Thread {
-		words = append(words, "in one thread")
-	}
 	if build := cmp.Or(f.Bin, f.Image); build != "" {
 		words = append(words, "as "+build)
 	}

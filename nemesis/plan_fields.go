@@ -31,7 +31,6 @@ var faultAbout = map[string]string{
 	"image":      "for upgrade in a compose system: the image that the services run after their restart",
 	"starvation": "for starve, the intensity: " + strings.Join(namesOf(starvationFields), ", "),
 	"graceful":   "for kill in a simulated compose system: send the services their stop signal first",
-	"thread":     "for pause of a simulated program: stop only the thread of the next call at a call site",
 	"step":       "the protocol step that triggers the fault: a step name, or a mapping of step fields",
 	"when":       "the cues that start the fault, such as [3 acks, fsync or 1s]",
 	"until":      "the cues that end the fault",

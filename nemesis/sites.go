@@ -34,7 +34,7 @@ func (f Fault) siteClass() sites.Fault {
 		return sites.Kill
 	case f.Kind == powerLoss.Name:
 		return sites.PowerLoss
-	case f.Kind == pause.Name && f.Thread:
+	case f.Kind == stall.Name:
 		return sites.Stall
 	case f.Kind == reset.Name:
 		return sites.Reset
@@ -69,10 +69,11 @@ func (c *cuePlayer) awaitSite(w *wait) {
 	}
 	m := c.ahead[0]
 	record := &m.played[len(m.played)-len(w.rest)-1]
+	triggers := len(w.rest) == 0 // otherwise the record may lack the cue, so its event must leave no trace
 	var sweep *sites.Wait
 	if w.site == nil {
 		var class sites.Fault
-		if len(w.rest) == 0 && len(m.starts) > 0 {
+		if triggers && len(m.starts) > 0 {
 			class = c.schedule[m.starts[0]].siteClass()
 		}
 		sweep = c.t.Sweep.Wait(class, cluster.Sites(), w.since, cmp.Or(w.timeout, Rarely))
@@ -89,7 +90,7 @@ func (c *cuePlayer) awaitSite(w *wait) {
 			if w.site.Matches(e) {
 				c.count(w, cueSite, id)
 			}
-			return c.waiting != w
+			return c.waiting != w && triggers
 		}
 		seen[e]++
 		if !sweep.Takes(e, c.t.Now()) {
@@ -101,7 +102,7 @@ func (c *cuePlayer) awaitSite(w *wait) {
 			*record += " or " + (2*(c.t.Now()-w.since) + Rarely).Round(time.Second).String()
 		}
 		c.count(w, cueSite, id)
-		return true
+		return triggers
 	})
 }
 

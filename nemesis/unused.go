@@ -63,7 +63,6 @@ func (f Fault) unusedFields() (names []string) {
 		{"damage", f.Damage != nil, f.Kind == disk.Name},
 		{"starvation", f.Starvation != nil, f.Kind == starve.Name},
 		{"graceful", f.Graceful, f.Kind == kill.Name},
-		{"thread", f.Thread, f.Kind == pause.Name},
 		{"bin", f.Bin != "", f.Kind == upgrade.Name},
 		{"image", f.Image != "", f.Kind == upgrade.Name},
 	} {

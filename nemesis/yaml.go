@@ -79,7 +79,6 @@ var faultFields = []field[Fault]{
 		return readFields(f.starvation(), n, "a starvation", starvationFields)
 	}, func(f *Fault) any { return writeFields(f.Starvation, starvationFields) }},
 	flag("graceful", func(f *Fault) *bool { return &f.Graceful }),
-	flag("thread", func(f *Fault) *bool { return &f.Thread }),
 	{"step", func(f *Fault, n *yaml.Node) error {
 		f.Step = &Step{}
 		if n.Kind == yaml.ScalarNode { // its name alone

@@ -109,8 +109,8 @@ func (f Fault) Applies(e Event) bool {
 // A Table has the sites of any number of runs, sorted by key.
 type Table []Site
 
-// maxSites limits a Table, because a program can derive the names of its files from random letters.
-const maxSites = 1000
+// MaxPerCall limits the sites with one call, because a program can derive the names of its files from random letters.
+const MaxPerCall = 200
 
 // Plus returns the sum of two tables, and changes neither. The order in which tables are added does not matter.
 func (t Table) Plus(other Table) Table {
@@ -130,8 +130,13 @@ func (t Table) Plus(other Table) Table {
 }
 
 func tableOf(byKey map[string]Site) (t Table) {
-	for _, key := range slices.Sorted(maps.Keys(byKey))[:min(len(byKey), maxSites)] {
-		t = append(t, byKey[key])
+	counts := map[string]int{}
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+		s := byKey[key]
+		counts[s.Call]++
+		if counts[s.Call] <= MaxPerCall {
+			t = append(t, s)
+		}
 	}
 	return t
 }

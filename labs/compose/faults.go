@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"faultlab/labs"
+	"faultlab/labs/compose/internal/file"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
@@ -177,7 +178,12 @@ func (d description) listedFaults() []string {
 	}
 	specs = append(specs, "partition", "power-loss", "kill", "pause", "slow", "loss", "upgrade")
 	if d.Simulated {
-		specs = append(specs, "starve", "kill:graceful=true", "clog", "reorder", "disk:slow", "reset")
+		specs = append(specs, "starve", "kill:graceful=true", "clog", "reorder", "disk:slow")
+		for _, kind := range file.RedefinableFaults() {
+			if d.Settings.Faults[kind] == nil {
+				specs = append(specs, kind)
+			}
+		}
 	}
 	specs = slices.DeleteFunc(specs, func(spec string) bool { // such as a partition of a single service
 		_, _, err := g.Parse(spec)

@@ -147,11 +147,11 @@ func TestFaultAtASiteComesBeforeOrAfterItsCall(t *testing.T) {
 	}
 }
 
-func TestKillDuringAPauseOfOneThreadPrecedesItsCall(t *testing.T) {
+func TestKillDuringAStallPrecedesItsCall(t *testing.T) {
 	lab, o := loadSwept(t, "manifest.yaml", map[string]string{"bug": "true"})
 	for site, want := range map[string]history.Verdict{"truncate": history.Pass, "write": history.Fail} {
 		o.Plan = nemesis.Schedule{
-			{Kind: "pause", Thread: true, Nodes: []nodes.ID{"db"}, For: time.Second, When: []string{"before " + site + ":manifest"}},
+			{Kind: "stall", Nodes: []nodes.ID{"db"}, For: time.Second, When: []string{"before " + site + ":manifest"}},
 			{Kind: "kill", Nodes: []nodes.ID{"db"}, At: 500 * time.Millisecond, For: time.Second},
 		}
 		if run := mustDo(t, lab, o); run.Verdict != want {

@@ -134,9 +134,6 @@ func how(f nemesis.Fault) string {
 			ws = append(ws, "then killed")
 		}
 	}
-	if f.Thread {
-		ws = append(ws, "one thread")
-	}
 	if f.Graceful {
 		ws = append(ws, "stop signal first")
 	}

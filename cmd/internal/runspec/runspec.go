@@ -66,7 +66,7 @@ func (s *Spec) fields(o *labs.Options) []field {
 		{"nemesis", &s.Nemesis, &o.Nemesis, 0, "the `faults` to inject, such as " +
 			"kill:n1,partition:region,slow:delay=200ms; or one of: all, swarm (a random subset with random intensities), " +
 			"steps (faults timed at steps of the system's own operations), scenarios (combinations of faults), " +
-			"adversary (faults that react to the run), timed (faults at random times), none"},
+			"adversary (faults that react to the run), sweep (faults at call sites), timed (faults at random times), none"},
 		{"beyond", &s.Beyond, &o.Beyond, 0,
 			"permit more damage than a consensus group tolerates; guarantees that depend on that limit are then not judged"},
 		{"on", &s.On, &o.On, Local, "the `runtime` for the nodes: sim, process or docker (default: process for a " +
@@ -75,8 +75,9 @@ func (s *Spec) fields(o *labs.Options) []field {
 			"WebAssembly and output of lab build run in the simulator, and other programs run as processes unless --on is sim"},
 		{"seed", &s.Seed, &o.Seed, Range, "the `seed` of all random choices: a number, a commit hash, " +
 			"or next (continue after the seeds recorded in the store)"},
-		{"vary", &s.Vary, &o.Vary, 0, "start from the fault schedule of the first of these `seeds`, " +
-			"then mutate it once per further seed and once with --seed (reproduces a mutated run of --seeds)"},
+		{"vary", &s.Vary, &o.Vary, 0, "reproduce a run whose faults --seeds has chosen: start from the faults of the " +
+			"first of these `seeds`, then mutate them once per further seed and once with --seed; " +
+			"after 0,0 the numbers select call sites"},
 		{"seeds", &s.Seeds, nil, Range, "run `N` consecutive seeds, starting at --seed"},
 		{"time", &s.Time, &o.Time, 0, "length of the fault phase; " +
 			"with a Maelstrom workload, the run ends at most 15s after that, not counting container start-up"},

@@ -49,6 +49,7 @@ var classes = map[string]Class{
 	"wipe":             Crashes | LosesData,
 	"disk":             Crashes | LosesData,
 	"pause":            Pauses,
+	"stall":            Pauses | Delays,
 	"starve":           Crashes | Pauses,
 	"loss":             Drops,
 	"reset":            Drops | HitsClients,

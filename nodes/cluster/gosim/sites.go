@@ -20,7 +20,6 @@ import (
 
 const (
 	siteDepth  = 4               // functions of a Go program's stack that identify a site
-	maxSites   = 1000            // of a run; calls at further sites are not reported
 	maxStacks  = 10_000          // that are resolved in a run
 	maxEffects = 1 << 15         // in the cache
 	rareAfter  = 2 * time.Second // without a call at a site
@@ -29,6 +28,7 @@ const (
 // A siteRegistry holds the call sites of all services. Services that run the same code share their sites.
 type siteRegistry struct {
 	all      []*sites.Site
+	counts   map[string]int // by call
 	byKey    map[string]*sites.Site
 	byEffect map[effectKey]*sites.Site
 	stacks   map[stackKey][]sites.Frame
@@ -136,7 +136,7 @@ func (r *siteRegistry) find(e kernel.Effect) *sites.Site {
 	}
 	if r.byKey == nil {
 		r.byKey, r.stacks = map[string]*sites.Site{}, map[stackKey][]sites.Frame{}
-		r.lastCall = map[*sites.Site]time.Duration{}
+		r.lastCall, r.counts = map[*sites.Site]time.Duration{}, map[string]int{}
 	}
 	if r.byEffect == nil || len(r.byEffect) >= maxEffects {
 		r.byEffect = map[effectKey]*sites.Site{}
@@ -148,7 +148,8 @@ func (r *siteRegistry) find(e kernel.Effect) *sites.Site {
 	switch name := site.Key(); {
 	case r.byKey[name] != nil:
 		site = r.byKey[name]
-	case len(r.all) < maxSites:
+	case r.counts[e.Call] < sites.MaxPerCall:
+		r.counts[e.Call]++
 		r.all, r.byKey[name] = append(r.all, site), site
 	default:
 		site = nil

@@ -297,6 +297,9 @@ func (r *settingsReader) readUpgrade(v value, spare []string) map[string]string 
 	return images
 }
 
+// RedefinableFaults returns the built-in faults that are younger than x-lab.faults, which may therefore use their names.
+func RedefinableFaults() []string { return []string{"reset", "stall"} }
+
 // readTolerated returns the faults that the words of x-lab.tolerates stand for.
 func readTolerated(v value) (specs []string) {
 	for _, word := range v.words() {
@@ -317,7 +320,8 @@ var reserved = []string{"all", "none", "swarm", "steps", "plan"}
 
 func (r *settingsReader) readFault(v value) (steps []Step) {
 	v.checkName()
-	if _, builtIn := nemesis.Find(v.key); builtIn || slices.Contains(reserved, v.key) {
+	_, builtIn := nemesis.Find(v.key)
+	if builtIn && !slices.Contains(RedefinableFaults(), v.key) || slices.Contains(reserved, v.key) {
 		v.rejectf("--nemesis already has a meaning for this name: rename the fault")
 	}
 	items := v.list()

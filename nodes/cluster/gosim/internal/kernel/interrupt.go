@@ -3,6 +3,9 @@ package kernel
 // Blocked reports whether the call has waited.
 func (c *Call) Blocked() bool { return c.blocks > 0 }
 
+// Ended reports whether the call has returned or has been abandoned.
+func (c *Call) Ended() bool { return c.released }
+
 // Interrupt ends a blocked call because a signal has arrived, unless the call is Uninterruptible. The handler gets a
 // last attempt, in which [Call.Block] returns EINTR. If the call is still in its first attempt, that is the last one.
 func (c *Call) Interrupt() {
