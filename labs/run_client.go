@@ -78,8 +78,8 @@ type pacer interface {
 	Pace(now, gap time.Duration) time.Duration
 }
 
-// start schedules the next request: at its scripted time, or after a delay that is uniform between 0 and twice the mean,
-// unless the workload is a [pacer].
+// start schedules the next request: at its scripted time, or after a delay that is uniform between 0 and twice the
+// mean, unless the workload is a [pacer].
 func (c *client) start() {
 	switch {
 	case !c.scripted:

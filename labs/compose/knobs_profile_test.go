@@ -36,7 +36,8 @@ func TestProfilesOfRequests(t *testing.T) {
 		if n := len(drawn(lab, labs.Options{})); n < 170 || n > 230 {
 			t.Errorf("%d of 400 seeds drew a profile", n)
 		}
-		for _, o := range []labs.Options{{Nemesis: []string{"kill"}}, {Plan: nemesis.Schedule{}}, {Knobs: labs.KnobsDefault}} {
+		fixed := []labs.Options{{Nemesis: []string{"kill"}}, {Plan: nemesis.Schedule{}}, {Knobs: labs.KnobsDefault}}
+		for _, o := range fixed {
 			if all := drawn(lab, o); len(all) > 0 {
 				t.Errorf("%+v drew %v", o, all[0])
 			}

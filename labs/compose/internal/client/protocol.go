@@ -170,7 +170,8 @@ func (h Hello) defined(r Reply) ([]string, error) {
 	}
 	if n := r.consent.ValueBytes; n < 0 || n > maxValueBytes {
 		return nil, &Error{
-			Problem: fmt.Sprintf("the client's consent has value_bytes %d, but it must be from 0 to %d", n, maxValueBytes),
+			Problem: fmt.Sprintf("the client's consent has value_bytes %d, but it must be from 0 to %d",
+				n, maxValueBytes),
 		}
 	}
 	wanted := slices.Sorted(maps.Keys(h.Functions))

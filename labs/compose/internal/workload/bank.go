@@ -160,8 +160,9 @@ func bankGenerator(s settings) generator {
 	}
 }
 
-// boundaryTransfer returns a transfer from the poorest account. It moves the whole balance or one unit more, once earlier
-// transfers have reduced that balance to maxTransfer. A larger amount with an unknown outcome would hide lost transfers.
+// boundaryTransfer returns a transfer from the poorest account. It moves the whole balance or one unit more, once
+// earlier transfers have reduced that balance to maxTransfer. A larger amount with an unknown outcome would hide lost
+// transfers.
 func (b balances) boundaryTransfer(p *profile) transfer {
 	accounts, source := int64(len(b.Values)), int64(0)
 	for account := range accounts {

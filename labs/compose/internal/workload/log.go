@@ -49,8 +49,10 @@ func appendLog() definition {
 		probe:        func(settings) any { return read{} },
 		startsAbsent: true,
 		class:        readOrWrite,
-		generator:    func(s settings) generator { return collectionGenerator(s, func(n int64) any { return Append{n} }) },
-		guarantees:   logGuarantees,
+		generator: func(s settings) generator {
+			return collectionGenerator(s, func(n int64) any { return Append{n} })
+		},
+		guarantees: logGuarantees,
 		ledger: collection(func(body any) (int64, string) {
 			return body.(Append).Value, fmt.Sprint("append ", body.(Append).Value)
 		}).ledger,

@@ -26,7 +26,8 @@ const (
 // IsKnob reports whether some workload has a knob of that name.
 func IsKnob(name string) bool {
 	return slices.Contains([]string{
-		readWeightKnob, optionalKnob, keysKnob, valueBytesKnob, boundariesKnob, burstsKnob, idleWritersKnob, idleReadersKnob,
+		readWeightKnob, optionalKnob, keysKnob, valueBytesKnob, boundariesKnob,
+		burstsKnob, idleWritersKnob, idleReadersKnob,
 	}, name)
 }
 
@@ -65,7 +66,8 @@ func (w Workload) Knobs(c Config) (all []nodes.Knob) {
 	add(slices.ContainsFunc(strings.Fields(v.optional), s.defines), optionalKnob, 100, 0, 100,
 		"calls of optional functions, in percent of the usual number")
 	add(keys > 0 && !keysAreSet, keysKnob, keys, 1, 32, "keys in use at one time")
-	add(v.values && c.Consent.ValueBytes > 0, valueBytesKnob, 0, 0, c.Consent.ValueBytes, "length of the longest values")
+	add(v.values && c.Consent.ValueBytes > 0, valueBytesKnob, 0, 0, c.Consent.ValueBytes,
+		"length of the longest values")
 	add(v.boundaries == always || v.boundaries == withConsent && c.Consent.Boundaries, boundariesKnob, 0, 0, 20,
 		"percentage of requests with a boundary value")
 	add(true, burstsKnob, 1, 1, 16, "rate of requests in a burst, as a multiple of the mean rate")

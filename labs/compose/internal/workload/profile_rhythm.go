@@ -59,8 +59,8 @@ func (d *driver) isIdle(of class) bool {
 	return of != others && d.settings.profile.phase == history.Safety && d.clock < d.idle[of].until
 }
 
-// considerIdling is called when a request has been served. An idle period starts only then, and only if no other request
-// of the class is in flight. No outage therefore contains an idle period, which would make the outage seem longer.
+// considerIdling is called when a request has been served. An idle period starts only then, and only if no other
+// request of the class is in flight. No outage therefore contains an idle period, which would make it seem longer.
 func (d *driver) considerIdling(of class, now time.Duration) {
 	p, idle := d.settings.profile, &d.idle[of]
 	length := time.Duration(p.knob(idleKnob(of), 0)) * time.Second

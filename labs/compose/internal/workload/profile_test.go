@@ -93,7 +93,8 @@ func TestEachKnobChangesTheRequests(t *testing.T) {
 		calls := sentUnder(t, "lin-kv", tc.knob, tc.value)
 		within := func(n int) bool { return tc.least <= n && n <= tc.most }
 		if got, before := tc.measure(calls), tc.measure(usual); !within(got) || within(before) {
-			t.Errorf("%s=%d: measured %d, and %d by default; want %d to %d", tc.knob, tc.value, got, before, tc.least, tc.most)
+			t.Errorf("%s=%d: measured %d, and %d by default; want %d to %d",
+				tc.knob, tc.value, got, before, tc.least, tc.most)
 		}
 		if percent := 100 * len(calls) / len(usual); percent < 80 || percent > 110 {
 			t.Errorf("%s=%d: %d%% of the usual number of requests", tc.knob, tc.value, percent)
@@ -130,8 +131,9 @@ func TestBoundariesWithoutConsentStayWithinTheContract(t *testing.T) {
 	for _, name := range []string{"bank", "watch"} {
 		m := newMemoryStore()
 		tr := withProfile(name, boundariesKnob, 20, func(c testCall) any {
-			if c.After > m.feed.last() || c.Value > 1e6 || c.function == "watch compact" && c.Revision == m.feed.floor ||
-				c.function == "bank transfer" && (c.Amount < 1 || c.Source == c.Target) {
+			repeated := c.function == "watch compact" && c.Revision == m.feed.floor
+			empty := c.function == "bank transfer" && (c.Amount < 1 || c.Source == c.Target)
+			if c.After > m.feed.last() || c.Value > 1e6 || repeated || empty {
 				t.Errorf("the client received %+v", c)
 			}
 			return m.apply(c.invocation)
@@ -168,7 +170,7 @@ func TestAProfileFindsBugsThatTheUsualRequestsMiss(t *testing.T) {
 			}
 			return m.apply(c.invocation)
 		}},
-		"a large value in a transaction is cut": {"txn-list-append", valueBytesKnob, 4096, func(m *memoryStore, c testCall) any {
+		"a large append is dropped": {"txn-list-append", valueBytesKnob, 4096, func(m *memoryStore, c testCall) any {
 			if c.bytes > 4000 {
 				return m.clone().apply(c.invocation)
 			}
@@ -189,7 +191,7 @@ func TestAProfileFindsBugsThatTheUsualRequestsMiss(t *testing.T) {
 			c.Delta = 1
 			return m.apply(c.invocation)
 		}},
-		"a transfer to the same account creates money": {"bank", boundariesKnob, 20, func(m *memoryStore, c testCall) any {
+		"a self-transfer creates money": {"bank", boundariesKnob, 20, func(m *memoryStore, c testCall) any {
 			if c.writes && c.Source == c.Target {
 				m.balances[c.Target] += c.Amount
 			}
@@ -215,7 +217,8 @@ func TestAProfileFindsBugsThatTheUsualRequestsMiss(t *testing.T) {
 			if run.Verdict != history.Fail {
 				t.Errorf("the verdict is %s with %s=%d", run.Verdict, tc.knob, tc.value)
 			}
-			expectPass(t, withProfile(tc.workload, burstsKnob, 1, func(c testCall) any { return tc.bug(usual, c) }).run(t))
+			steady := withProfile(tc.workload, burstsKnob, 1, func(c testCall) any { return tc.bug(usual, c) })
+			expectPass(t, steady.run(t))
 		})
 	}
 }

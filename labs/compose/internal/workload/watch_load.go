@@ -79,8 +79,8 @@ func (l *feedLoad) next(c *labs.Client, of class) any {
 	return write{key, l.profile.value(l.written)}
 }
 
-// compaction returns the compaction that is due, or nil. Its boundary values are the newest revision and the revision of
-// the last compaction.
+// compaction returns the compaction that is due, or nil. Its boundary values are the newest revision and the revision
+// of the last compaction.
 func (l *feedLoad) compaction(c *labs.Client) any {
 	revision := l.pickRecent(c.Rand)
 	switch {
@@ -100,8 +100,8 @@ func (l *feedLoad) compaction(c *labs.Client) any {
 	return compact{revision}
 }
 
-// boundaryWatch returns a watch from the oldest, the newest or a future revision, or a watch that does not wait. A watch
-// from the oldest revision may return the whole feed, so it becomes rarer as the feed grows.
+// boundaryWatch returns a watch from the oldest, the newest or a future revision, or a watch that does not wait. A
+// watch from the oldest revision may return the whole feed, so it becomes rarer as the feed grows.
 func (l *feedLoad) boundaryWatch(c *labs.Client) watch {
 	w, p := l.resume(c), l.profile
 	switch kind := p.rand.IntN(4); {
