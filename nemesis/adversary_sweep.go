@@ -49,7 +49,8 @@ func (a *adversary) siteFaults() (faults []siteFault) {
 	for _, kind := range crashes {
 		add(a.crashOf(kind, false, a.g.Topology.IDs()[0]).Kind != "", 6, func() { a.crashAtSite(kind, all) })
 	}
-	add(a.kind(stall.Name) != "", 6, a.stallAtSite)
+	long := oneOf(a.r, []int{0, 10, 30})
+	add(a.kind(stall.Name) != "", 6, func() { a.stallAtSite(long) })
 	add(a.kind(reset.Name) != "", 1, func() {
 		a.hit(reset.Name, a.group[0])
 		a.sleep(time.Millisecond)
@@ -92,13 +93,13 @@ func (a *adversary) crashAtSite(kind string, percentAll int) {
 
 // stallAtSite holds the call while the other threads run ahead. The node may then get administrative operations, or crash
 // before the call has happened.
-func (a *adversary) stallAtSite() {
+func (a *adversary) stallAtSite(percentLong int) {
 	a.hit(stall.Name, a.group[0])
 	if len(a.calls) > 0 && a.chance(40) {
 		a.sleep(time.Millisecond)
 		a.call(a.pickOperations(), a.group[0])
 	}
-	if a.chance(25) { // timeouts and leases expire
+	if a.chance(percentLong) { // timeouts and leases expire
 		a.sleep(min(a.long(), a.over/3))
 	} else {
 		a.sleep(a.short())
