@@ -8,16 +8,21 @@ import (
 
 // Words that stand for several kinds in [KindsOf].
 const (
-	NetworkFaults = "network" // the kinds that act on links
+	NetworkFaults = "network" // the kinds that act on links or connections
 	NodeFaults    = "node"    // the kinds that act on the process, the disk or the clock of a service
 )
 
-// KindsOf returns the kinds that a word stands for in Services.Exempt: the name of a kind, NetworkFaults or NodeFaults. It
-// returns nil for any other word.
+// KindsOf returns the kinds that a word stands for in Services.Exempt: the name of a kind, NetworkFaults or NodeFaults.
+// The word "pause" includes stall, which pauses one thread. KindsOf returns nil for any other word.
 func KindsOf(word string) (kinds []string) {
 	for _, k := range Kinds {
 		ofServices := !k.Open && !slices.Contains([]string{membership.Name, clientCrash.Name, duplicateSubmit.Name}, k.Name)
-		if ofServices && (word == k.Name || word == NetworkFaults && k.Links != nil || word == NodeFaults && k.Links == nil) {
+		class := NodeFaults
+		if k.Links != nil || k.Name == reset.Name {
+			class = NetworkFaults
+		}
+		named := word == k.Name || word == pause.Name && k.Name == stall.Name
+		if ofServices && (named || word == class) {
 			kinds = append(kinds, k.Name)
 		}
 	}

@@ -53,7 +53,7 @@ func TestAServiceIsExemptOnlyFromItsKindsOfFault(t *testing.T) {
 
 func TestEveryFaultOfServicesIsANetworkOrANodeFault(t *testing.T) {
 	network, node := KindsOf(NetworkFaults), KindsOf(NodeFaults)
-	for _, kind := range []string{"partition", "slow", "loss", "clog", "lost-reply", "reorder"} {
+	for _, kind := range []string{"partition", "slow", "loss", "clog", "lost-reply", "reorder", "reset"} {
 		if !slices.Contains(network, kind) || slices.Contains(node, kind) {
 			t.Errorf("%s is not only a network fault", kind)
 		}
@@ -65,5 +65,29 @@ func TestEveryFaultOfServicesIsANetworkOrANodeFault(t *testing.T) {
 	}
 	if kinds := KindsOf("ops"); kinds != nil {
 		t.Errorf("ops stands for %v", kinds)
+	}
+}
+
+func TestExemptionFromPauseIncludesStall(t *testing.T) {
+	for word, want := range map[string][]string{"pause": {"pause", "stall"}, "stall": {"stall"}} {
+		if kinds := KindsOf(word); !slices.Equal(kinds, want) {
+			t.Errorf("%s stands for %v", word, kinds)
+		}
+	}
+}
+
+func TestResetSkipsSparedPeers(t *testing.T) {
+	for targets, want := range map[string]string{
+		"r1":    "0s reset r1 except [proxy r2]",
+		"r1 r2": "0s reset r1 except [proxy]",
+	} {
+		c := newFake()
+		target := c.target()
+		target.Ground = sentinel()
+		target.Ground.Services.Exempt = map[string][]nodes.ID{reset.Name: members("r2")}
+		_, _, err := reset.Inject(t.Context(), target, Fault{Kind: reset.Name, Nodes: members(targets)})
+		if err != nil || c.lines[0] != want {
+			t.Errorf("a reset of %s did %q: %v", targets, c.lines, err)
+		}
 	}
 }

@@ -122,9 +122,21 @@ func (c *fake) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (func(cont
 	}, nil
 }
 
-func (*fake) StallCall(nodes.ID) (func() bool, error) { return func() bool { return true }, nil }
+func (c *fake) StallCall(id nodes.ID) (func() bool, error) {
+	c.ailing++
+	released := false
+	return func() bool {
+		if !released {
+			released = true
+			c.ailing--
+		}
+		return true
+	}, c.does("stall %s", id)
+}
 
-func (c *fake) ResetConnections(id nodes.ID) error { return c.does("reset %s", id) }
+func (c *fake) ResetConnections(id nodes.ID, spared ...nodes.ID) error {
+	return c.does("reset %s except %v", id, spared)
+}
 
 func (c *fake) Starve(ids []nodes.ID, s nodes.Starvation) (func(), error) {
 	c.ailing++

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"faultlab/nodes"
 )
@@ -22,13 +23,18 @@ var reset = Kind{
 	},
 	Inject: func(_ context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
 		ids, why := t.aim(f)
+		services := t.Ground.services()
+		exempt := only(services.Exempt[f.Kind], func(id nodes.ID) bool { return !slices.Contains(ids, id) })
+		spared := slices.Concat(services.Spared, exempt)
 		var errs []error
 		for _, id := range ids {
-			errs = append(errs, t.Cluster.(resets).ResetConnections(id))
+			errs = append(errs, t.Cluster.(resets).ResetConnections(id, spared...))
 		}
 		return noHeal, Strike{Nodes: ids, Took: len(ids) > 0, Why: why}, errors.Join(errs...)
 	},
 }.with(form{"one", one}, form{"all", allNodes}, form{"leader", leader})
 
-// resets is a cluster that can break the connections of a node.
-type resets interface{ ResetConnections(id nodes.ID) error }
+// resets is a cluster that can break the connections of a node, except those to the spared nodes.
+type resets interface {
+	ResetConnections(id nodes.ID, spared ...nodes.ID) error
+}

@@ -17,7 +17,7 @@ type network interface {
 type link interface {
 	powerOff() // forgets all sockets without telling their peers, and drops packets from now on
 	powerOn()
-	reset() // breaks the TCP connections to other machines
+	reset(spared []netip.Addr) // breaks the TCP connections to other machines, except the spared ones
 	// files returns the files that configure name resolution, such as /etc/hosts.
 	files() []Mount
 	// listening returns the TCP ports on which other machines can connect, in order.
@@ -32,13 +32,21 @@ func (c *Cluster) Listening(id nodes.ID) []uint16 {
 	return nil
 }
 
-// ResetConnections breaks the TCP connections of a service to other machines. Both ends get ECONNRESET.
-func (c *Cluster) ResetConnections(id nodes.ID) error {
+// ResetConnections breaks the TCP connections of a service to other machines, except those to the spared services.
+// Both ends get ECONNRESET.
+func (c *Cluster) ResetConnections(id nodes.ID, spared ...nodes.ID) error {
 	m, err := c.service("reset the connections of", id)
-	if err == nil {
-		m.link.reset()
+	if err != nil {
+		return err
 	}
-	return err
+	var addresses []netip.Addr
+	for _, name := range spared {
+		if peer := c.services[name]; peer != nil {
+			addresses = append(addresses, peer.Address)
+		}
+	}
+	m.link.reset(addresses)
+	return nil
 }
 
 // Addresses returns the address for each ID, host name and alias of the services. An ID always resolves to its own

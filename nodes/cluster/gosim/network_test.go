@@ -62,6 +62,11 @@ func TestAClientSeesHowItsServerFailed(t *testing.T) {
 			powerLoss(c)
 			c.must(c.Boot(t.Context(), "server"))
 		}, "after 15s read: connection reset by peer", "dial: <nil>"},
+		"reset": {func(c *testCluster) {
+			c.must(c.ResetConnections("server", "client")) // the client is spared
+			c.runFor(2 * time.Second)
+			c.must(c.ResetConnections("server"))
+		}, "after 3s read: connection reset by peer", "dial: <nil>"},
 		"pause": {func(c *testCluster) { // its kernel answers the keep-alive probes
 			c.must(c.Pause(t.Context(), "server"))
 			c.runFor(5 * time.Minute)

@@ -3,6 +3,8 @@
 package sockets
 
 import (
+	"net/netip"
+	"slices"
 	"strconv"
 
 	"golang.org/x/sys/unix"
@@ -51,10 +53,10 @@ func (c call) announceConnect(address []byte) error {
 	return c.Announce(sites.Connect, portName("to-", to.Port()))
 }
 
-// Reset breaks the established TCP connections to other hosts.
-func (h *Host) Reset() {
+// Reset breaks the established TCP connections to other hosts, except those to the spared addresses.
+func (h *Host) Reset(spared []netip.Addr) {
 	for _, s := range h.sortedConnections() {
-		if s.state == established && s.peer != h {
+		if s.state == established && s.peer != h && !slices.Contains(spared, s.remote.Addr().Unmap()) {
 			s.abort(unix.ECONNRESET)
 		}
 	}
