@@ -48,6 +48,7 @@ func (p shrinkPolicy) shrink(ctx context.Context, lab Lab, run *Run, id string, 
 		shrinkPolicy: p, ctx: ctx, lab: lab, id: id, start: start, tried: tried, real: run.Options.Real,
 		ground: lab.ground(run.Topology, run.Options), least: run, missed: map[string]bool{},
 	}
+	s.rushed = run.Schedule.RushesRebuild(s.ground)
 	if !s.reproduce() {
 		return nil, s.err
 	}
@@ -121,6 +122,7 @@ type shrinker struct {
 	tried  func(*Run, bool)
 	real   bool
 	ground nemesis.Ground
+	rushed bool // the original run already rushes a rebuild, so candidates may too
 
 	least  *Run            // the smallest run with the violation
 	replay *Run            // the first attempt, if it is the run that was given; see shrinkPolicy.Replayed
@@ -156,7 +158,8 @@ func (s *shrinker) adoptReplay() {
 
 // valid reports whether a candidate's faults can be injected. A wiped node, for example, needs time to rebuild.
 func (s *shrinker) valid(o Options) bool {
-	return o.Plan.Linked(s.ground).Validate(s.ground, o.Time) == nil
+	plan := o.Plan.Linked(s.ground)
+	return plan.Validate(s.ground, o.Time) == nil && (s.rushed || !plan.RushesRebuild(s.ground))
 }
 
 // untried returns the attempts of all candidates with their own seeds, followed by those with further seeds. It omits

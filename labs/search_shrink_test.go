@@ -268,3 +268,42 @@ func TestNativeNodeCostsLessWorkThanWebAssembly(t *testing.T) {
 		t.Errorf("estimated %s, and %s for WebAssembly", native, wasm)
 	}
 }
+
+func TestShrinkingKeepsTheTimeToRebuildWithoutQuorums(t *testing.T) {
+	lab := register.Lab()
+	lab.Ground = func(t nodes.Topology) nemesis.Ground {
+		return nemesis.Ground{Topology: t, Services: &nemesis.Services{}}
+	}
+	lab.Faults = []string{"disk", "pause"}
+	twoCorruptions := checker.Func(func(h *history.History) history.Result {
+		if len(slices.DeleteFunc(slices.Clone(h.Windows), func(w history.Window) bool { return w.Kind != "disk" })) < 2 {
+			return history.Passed("at most one corruption")
+		}
+		return history.Refuted(nil, "planted")
+	})
+	lab.Guarantees = func(nodes.Topology) []labs.Guarantee {
+		return []labs.Guarantee{{ID: "C1", Under: lab.Faults, Checker: twoCorruptions}}
+	}
+	torn := &nodes.Damage{Form: nodes.Torn}
+	for wait, faults := range map[string]int{"10s": 3, "1s": 2} {
+		run, err := labs.Do(t.Context(), lab, labs.Options{
+			Seed: 1, Start: simulated, Rate: 10, Time: 20 * time.Second, Plan: nemesis.Schedule{
+				{Kind: "disk", Nodes: []nodes.ID{"n1"}, Damage: torn, For: time.Second},
+				{Kind: "pause", Nodes: []nodes.ID{"n3"}, At: 12 * time.Second, For: time.Millisecond,
+					When: []string{wait}},
+				{Kind: "disk", Nodes: []nodes.ID{"n2"}, Damage: torn, At: 13 * time.Second, For: time.Second,
+					When: []string{"1s"}},
+			},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		least, err := labs.ShrinkTo(t.Context(), lab, run, "C1", simulated, nil)
+		if err != nil || least == nil {
+			t.Fatal(least, err)
+		}
+		if len(least.Schedule) != faults {
+			t.Errorf("with a wait of %s, shrinking left %v", wait, least.Schedule)
+		}
+	}
+}

@@ -12,6 +12,9 @@ import (
 // corruptEvery is the planned time for the other tactics between two rounds of corruption.
 const corruptEvery = 10 * time.Second
 
+// shortPhase is the length of a fault phase below which the wait for a rebuild would take over 25% of it.
+const shortPhase = 4 * replacedWithin
+
 // corruptions returns the sources that corrupt a service's stored data, and leave its choice and the duration open. A
 // design has none.
 func (d *deck) corruptions(specs []string) []*source {
@@ -24,13 +27,17 @@ func (d *deck) corruptions(specs []string) []*source {
 	})
 }
 
-// firstCorruption returns the planned time of the first round of corruption, or the end of the phase if the run has
-// none. It is mostly the first round, because the waits of another round may use up the phase.
+// firstCorruption returns the planned time of the first round of corruption. In half of the runs it returns the end of
+// the phase, so that the other tactics have all of the time.
 func (a *adversary) firstCorruption() time.Duration {
-	if len(a.sources) == 0 || a.chance(15) {
+	switch {
+	case len(a.sources) == 0 || a.chance(50):
 		return a.over
-	}
-	if a.chance(15) {
+	case a.over < shortPhase:
+		// The other tactics come first, and the end of the phase cuts off the wait for the rebuild. Cues take several
+		// times as long as planned, so a run might not reach a later time.
+		return a.now + uniform(a.r, a.over/16, a.over/8)
+	case a.chance(15):
 		return a.now + time.Millisecond
 	}
 	return a.now

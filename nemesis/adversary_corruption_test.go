@@ -14,38 +14,13 @@ var corruptionSpecs = strings.Fields("disk:bit-flip disk:torn disk:truncate disk
 
 func corrupts(f Fault) bool { return f.takes() == Promises }
 
-// hurried returns s with the times that it has if every event of a cue occurs at once.
-func hurried(s Schedule) Schedule {
-	fast := slices.Clone(s)
-	var now, planned time.Duration
-	for _, m := range s.moments() {
-		if len(m.cues) == 0 {
-			now += m.at - planned
-		}
-		for _, text := range m.cues {
-			if c, _ := parseCue(text); len(c.left) == 0 {
-				now += c.timeout
-			}
-		}
-		now++
-		planned = m.at
-		for _, i := range m.starts {
-			fast[i].At = now
-		}
-		for _, i := range m.ends {
-			fast[i].For = now - fast[i].At
-		}
-	}
-	return fast
-}
-
 func TestGeneratedCorruptionIsFrequentAndLeavesTimeToRebuild(t *testing.T) {
 	declared, specs := simulated()
 	undeclared := declared
 	undeclared.Groups = nil
 	specs = slices.Concat(specs, []string{"clog"}, corruptionSpecs)
 	type generator func(*rand.Rand, Ground, []string, time.Duration, any) (Schedule, []string)
-	const seeds, over = 40, 30 * time.Second
+	const seeds, over = 100, 30 * time.Second
 	for name, generate := range map[string]generator{"adversary": Adversary, "scenarios": Scenarios} {
 		for _, g := range []Ground{declared, undeclared} {
 			runs, forms := 0, map[nodes.DamageForm]bool{}
@@ -54,7 +29,7 @@ func TestGeneratedCorruptionIsFrequentAndLeavesTimeToRebuild(t *testing.T) {
 				if err := s.Validate(declared, over); err != nil {
 					t.Fatalf("%s, seed %d: %v", name, seed, err)
 				}
-				if why := hurried(s).Excess(declared); s.Cued() && why != "" {
+				if why := s.hurried().Excess(declared); s.Cued() && why != "" {
 					t.Fatalf("%s, seed %d, with fast cues: %s", name, seed, why)
 				}
 				for _, f := range only(s, corrupts) {
@@ -102,11 +77,32 @@ func TestCueThatCutsARebuildShortExceedsTheTolerance(t *testing.T) {
 	if err := s.Validate(nine(), time.Minute); err != nil {
 		t.Fatal(err)
 	}
-	if hurried(s).Excess(nine()) == "" {
+	if s.hurried().Excess(nine()) == "" {
 		t.Error("a kill just after the corruption is within the tolerance")
 	}
 	s[1].When = []string{"10s", "ack"}
-	if why := hurried(s).Excess(nine()); why != "" {
+	if why := s.hurried().Excess(nine()); why != "" {
 		t.Error(why)
+	}
+}
+
+func TestAdversaryCorruptsInHalfOfTheRunsAndLateInShortOnes(t *testing.T) {
+	g, specs := simulated()
+	specs = append(specs, corruptionSpecs...)
+	const seeds = 100
+	for over, late := range map[time.Duration]bool{20 * time.Second: true, time.Minute: false} {
+		runs, first := 0, 0
+		for seed := range uint64(seeds) {
+			s, _ := Adversary(rand.New(rand.NewPCG(seed, 0)), g, specs, over, newComposed())
+			if i := slices.IndexFunc(s, corrupts); i >= 0 {
+				runs++
+				if s[i].At == s[0].At {
+					first++
+				}
+			}
+		}
+		if runs < 35 || runs > 65 || late != (first == 0) {
+			t.Errorf("in %s, %d of %d runs have a corruption, and %d start with it", over, runs, seeds, first)
+		}
 	}
 }

@@ -84,7 +84,8 @@ func damaged(how nodes.DamageForm) func(*rand.Rand, Ground) Fault {
 			g.Groups = nil
 		}
 		f := storageNode(r, g)
-		if few := minority(r, g); len(few.Nodes) > 0 && r.IntN(4) == 0 {
+		single := how.Stored() && len(g.quorums()) == 0 && !g.Beyond // two services may have the only replicas
+		if few := minority(r, g); len(few.Nodes) > 0 && r.IntN(4) == 0 && !single {
 			f = few
 		}
 		f.Damage = &nodes.Damage{Form: how, Seed: r.Uint64() >> 16}

@@ -20,6 +20,7 @@ const (
 // fault. These faults run one after another if the phase is long enough, and overlap otherwise. DrawExact returns an
 // error if they still do not fit.
 func DrawExact(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string, err error) {
+	g.mayRush = true
 	d := deck{seed: seedOf(r), g: g, cluster: cluster, exact: true}
 	return d.schedule(specs, over)
 }

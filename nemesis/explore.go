@@ -34,7 +34,7 @@ func Explore(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster
 			cause := next.fault
 			cause.At, cause.For = at, next.lasts
 			excluded := g.Administrative(cause) && slices.ContainsFunc(s, g.excludes(cause))
-			if more := s.plus(g, cause, over); more != nil && !excluded && !more.rushesRebuild(g) {
+			if more := s.plus(g, cause, over); more != nil && !excluded {
 				s, at = more, cause.end()
 				if r.IntN(2) == 0 && tolerable(g, cause, blow) {
 					blow.Step.Within = cause.For
@@ -44,7 +44,7 @@ func Explore(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster
 			}
 		}
 		blow.Step.Within = min(blow.Step.Within, over-blow.At-blow.Step.After-blow.For)
-		if more := s.plus(g, blow, over); more != nil && blow.Step.Within > 0 && !more.rushesRebuild(g) {
+		if more := s.plus(g, blow, over); more != nil && blow.Step.Within > 0 {
 			s, at = more, max(at, blow.end())
 		}
 		at += uniform(r, shortestGap, time.Second).Truncate(time.Millisecond)

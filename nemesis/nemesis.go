@@ -80,6 +80,8 @@ type Ground struct {
 	Beyond     bool        // faults may take more from a group than it tolerates
 
 	Services *Services // nil unless the members are the services of a compose file
+
+	mayRush bool // generated faults may cut a rebuild short, as the user's own do; see [Schedule.RushesRebuild]
 }
 
 // Services describes a system whose members are the services of a compose file. A spec may then name the roles, events and

@@ -67,17 +67,9 @@ func (s Schedule) Excess(g Ground) string { return s.excess(g, false) }
 // overdrawn is a stricter form of [Schedule.Excess], for a schedule that is being generated. It also counts a node as
 // lost if a membership change removed it, and it may not yet have rejoined as a voter when another node loses its data.
 // The group might then never regain a majority.
-func (s Schedule) overdrawn(g Ground) bool { return !g.Beyond && s.excess(g, true) != "" }
-
-// rushesRebuild applies [Schedule.overdrawn] to a schedule that corrupts disks in a compose file without quorums. It
-// takes all services as one group.
-func (s Schedule) rushesRebuild(g Ground) bool {
-	corrupts := func(f Fault) bool { return f.Damage != nil && f.Damage.Form.Stored() }
-	if len(g.quorums()) > 0 || tolerated(len(g.Topology.Members)) == 0 || !slices.ContainsFunc(s, corrupts) {
-		return false
-	}
-	g.Groups = g.groups()
-	return s.overdrawn(g)
+// In a compose file without quorums, it applies [Schedule.RushesRebuild].
+func (s Schedule) overdrawn(g Ground) bool {
+	return !g.Beyond && s.excess(g, true) != "" || !g.mayRush && s.RushesRebuild(g)
 }
 
 // withoutExcess returns s without the faults that cost a group more members than it tolerates; see [Schedule.Excess].

@@ -148,7 +148,7 @@ func (b *builder) add(f Fault) bool {
 		return false
 	}
 	more := b.s.plus(b.g, f, b.over)
-	if more == nil || more.rushesRebuild(b.g) {
+	if more == nil {
 		return false
 	}
 	b.s, b.end = more, max(b.end, f.end())

@@ -176,3 +176,23 @@ func TestOneHitBeatsOnlyAPlanWithoutHits(t *testing.T) {
 		}
 	}
 }
+
+func TestVariantsLeaveTimeToRebuildUnlessThePlanDoesNot(t *testing.T) {
+	lab := register.Lab()
+	lab.Ground = func(t nodes.Topology) nemesis.Ground {
+		return nemesis.Ground{Topology: t, Services: &nemesis.Services{Simulated: true}}
+	}
+	example := &labs.Run{History: &history.History{}}
+	example.Topology.Members = []nodes.Member{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}
+	torn := func(id nodes.ID, at time.Duration) nemesis.Fault {
+		damage := &nodes.Damage{Form: nodes.Torn}
+		return nemesis.Fault{Kind: "disk", Nodes: []nodes.ID{id}, At: at, For: time.Second, Damage: damage}
+	}
+	for second, want := range map[time.Duration]bool{12 * time.Second: false, 3 * time.Second: true} {
+		o := labs.Options{Time: 14 * time.Second, Plan: nemesis.Schedule{torn("n1", 0), torn("n2", second)}}
+		repeatsBoth := func(v labs.Options) bool { return len(v.Plan) == 2*repeats }
+		if got := slices.ContainsFunc(variants(lab, o, example, o), repeatsBoth); got != want {
+			t.Errorf("with the second corruption at %s, the plan is repeated: %t", second, got)
+		}
+	}
+}

@@ -37,10 +37,23 @@ func variants(lab labs.Lab, o labs.Options, example *labs.Run, original labs.Opt
 	if o.Plan.Cued() {
 		most = maxCued
 	}
+	rushed := rushesRebuild(lab, o, example.Topology)
 	all = slices.DeleteFunc(all, func(v labs.Options) bool {
-		return len(v.Plan) > max(most, len(o.Plan)) || v.Time > max(maxTime, o.Time)
+		tooLong := len(v.Plan) > max(most, len(o.Plan)) || v.Time > max(maxTime, o.Time)
+		return tooLong || !rushed && rushesRebuild(lab, v, example.Topology)
 	})
 	return append(all, WithSpareTime(original))
+}
+
+// rushesRebuild reports whether the plan of o leaves too little time after a corruption, so that it may also fail once
+// the bug is fixed.
+func rushesRebuild(lab labs.Lab, o labs.Options, t nodes.Topology) bool {
+	if lab.Ground == nil {
+		return false
+	}
+	g := lab.Ground(t)
+	g.Beyond = o.Beyond
+	return o.Plan.Linked(g).RushesRebuild(g)
 }
 
 // WithSpareTime lengthens the fault phase of a plan with cues. The cues may take longer under another seed or after a
