@@ -3,6 +3,7 @@ package cmd
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/store"
@@ -56,6 +57,9 @@ func exitStatus(err error) int {
 // withStatus gives an error of package labs its exit status.
 func withStatus(err error) error {
 	if client, ok := errors.AsType[*compose.ClientError](err); ok { // the steps that led to it are ours, not the user's
+		if aborted, ok := errors.AsType[*labs.Aborted](err); ok && aborted.Run.Knobs() != nil {
+			return &statusError{Usage, fmt.Errorf("%w\nknobs: %s", client, strings.Join(aborted.Run.Knobs(), " "))}
+		}
 		return &statusError{Usage, client}
 	}
 	switch {

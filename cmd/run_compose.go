@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -210,6 +211,17 @@ func (s *composeSystem) Start(ctx context.Context, spec nodes.Spec) (labs.Cluste
 	return s.System.Start(ctx, spec)
 }
 
+// notKnobs removes from settings the items that a knob of the system accepts, unless given has them, and returns it.
+func (s *composeSystem) notKnobs(settings, given map[string]string) map[string]string {
+	system := s.Lab().System
+	maps.DeleteFunc(settings, func(name, value string) bool {
+		_, isGiven := given[name]
+		_, err := system.Tuned(nodes.Topology{}, map[string]string{name: value})
+		return err == nil && !isGiven
+	})
+	return settings
+}
+
 // use makes the system the subject of o.
 func (s *composeSystem) use(o *labs.Options) {
 	*o = o.With(s)
@@ -249,6 +261,13 @@ func (a *app) reloadCompose(ctx context.Context, dir string, saved *labs.Run, la
 		delete(with.Set, name)
 	}
 	s, err := a.loadCompose(ctx, paths, with, quiet)
+	if err == nil {
+		// A value that no knob accepts any more is treated like an item of --set, which applies or is refused.
+		if set := s.notKnobs(o.Settings.Map(), with.Set); len(set) > len(with.Set) {
+			with.Set = set
+			s, err = a.loadCompose(ctx, paths, with, quiet)
+		}
+	}
 	if err != nil {
 		return nil, o, &statusError{exitStatus(err), fmt.Errorf("%s: %w", dir, err)}
 	}

@@ -1,11 +1,15 @@
 package cmd
 
 import (
+	"errors"
 	"os"
 	"strings"
 	"testing"
 
 	"faultlab/cmd/internal/regression"
+	"faultlab/labs"
+	"faultlab/labs/compose"
+	"faultlab/nodes"
 )
 
 // tunableShop is like shop, with two knobs. A kill loses data only with durable=no.
@@ -76,10 +80,32 @@ func TestOnlyDeclaredValuesOfKnobsCrossTheNetwork(t *testing.T) {
 	if got := strings.Join(o.Settings.Words(), ","); err != nil || got != "cache=3,password=x" {
 		t.Errorf("%v: %s", err, got)
 	}
-	for _, set := range []string{"cache=10", "durable=maybe", "cache=3,SECRET=x"} {
+	for _, set := range []string{"cache=10", "durable=maybe", "cache=3,SECRET=x", "cache=+3", "cache=0 3", "cache=0_3"} {
 		_, _, _, err := w.decode("the run", strings.Replace(text, "cache=3", "'"+set+"'", 1))
 		if err == nil || !strings.Contains(err.Error(), "cannot name --set") {
 			t.Errorf("%s: %v", set, err)
+		}
+	}
+}
+
+func TestReplayAppliesOrRefusesAValueThatNoKnobAccepts(t *testing.T) {
+	tunableShop(t)
+	out := typeShop(t, Failed, "lab run app --time 20s --seeds 8 --set requests-bursts=2")
+	folder := lineAfter(t, typeShop(t, Failed, lineAfter(t, out, "repeat it:")), "run folder:")
+	wantAll(t, typeShop(t, Usage, "lab replay "+folder+" --set requests-bursts=99"), "from 1 to 16")
+
+	// The variable has left x-lab, and only its saved value makes the file invalid.
+	put(t, "app/compose.override.yaml", `services: {db1: {mem_limit: "${cache:+invalid}${cache:-64m}"}}`)
+	wantAll(t, typeShop(t, Usage, "lab replay "+folder), "mem_limit")
+}
+
+func TestStartUpFailureNamesTheDrawnValues(t *testing.T) {
+	tunableShop(t)
+	for _, failure := range []error{errors.New("db1 exited"), &compose.ClientError{Problem: "db1 is not ready"}} {
+		start := func(nodes.Spec) (labs.Cluster, error) { return nil, &labs.Invalid{Err: failure} }
+		out := typeWith(t, t.Context(), start, Usage, "lab run app --knobs random --set password=hunter3")
+		if knobs := lineAfter(t, out, " *knobs:"); !strings.Contains(knobs, "=") || strings.Contains(knobs, "hunter3") {
+			t.Errorf("%v: the knobs are %q", failure, knobs)
 		}
 	}
 }

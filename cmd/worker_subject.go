@@ -45,16 +45,21 @@ func (s localSubject) isLocal(flag string) bool {
 }
 
 // splitKnobs returns the items of --set that give a knob of the compose file one of its declared values, and whether
-// there are no other items. The operator's own file permits those values, so they may cross the network.
+// there are no other items. The operator's own file permits those values, so they may cross the network. A value
+// must have the knob's own spelling, because its text is substituted into the file.
 func (s localSubject) splitKnobs(text string) (knobs []string, only bool) {
 	var words runspec.List
 	if s.flags.compose == nil || words.Set(text) != nil {
 		return nil, false
 	}
-	system := s.flags.compose.Lab().System
+	declared := s.flags.compose.Lab().System.Knobs
 	for _, word := range words {
-		name, value, isPair := strings.Cut(word, "=")
-		if _, err := system.Tuned(nodes.Topology{}, map[string]string{name: value}); err == nil && isPair {
+		_, text, _ := strings.Cut(word, "=")
+		spells := func(k nodes.Knob) bool {
+			value, err := k.Parse(text)
+			return err == nil && word == k.Name+"="+k.Format(value)
+		}
+		if slices.ContainsFunc(declared, spells) {
 			knobs = append(knobs, word)
 		}
 	}

@@ -77,12 +77,23 @@ func unstartedLine(err error, guarantees int) (line Line, ok bool) {
 		return line, false
 	}
 	why, _, _ := strings.Cut(run.Error(), "\n")
+	knobs := run.Run.Knobs()
+	if knobs != nil {
+		why += " (knobs: " + strings.Join(knobs, " ") + ")"
+	}
 	return Line{
-		Seed: run.Seed, Verdict: history.Undetermined, Whole: history.Undetermined,
+		Seed: run.Seed, Verdict: history.Undetermined, Whole: history.Undetermined, Knobs: knobs,
 		Reason:   "the system did not start (run this seed alone to see the logs): " + why,
 		verdicts: make([]history.Verdict, guarantees), could: make([]bool, guarantees),
 	}, true
 }
 
-func (a *Aborted) Error() string { return a.Err.Error() }
+// Error returns the text of Err, and a line with the knobs that the run has set, because their values may be the cause.
+func (a *Aborted) Error() string {
+	if a.Run == nil || a.Run.Knobs() == nil {
+		return a.Err.Error()
+	}
+	return a.Err.Error() + "\nknobs: " + strings.Join(a.Run.Knobs(), " ")
+}
+
 func (a *Aborted) Unwrap() error { return a.Err }

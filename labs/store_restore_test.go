@@ -91,3 +91,23 @@ func TestASimulatedSetGoesOnAfterALaterSeedDoesNotStart(t *testing.T) {
 		t.Error("a set whose first seed does not start has a verdict")
 	}
 }
+
+func TestASeedThatDoesNotStartNamesItsKnobs(t *testing.T) {
+	lab, o := tunable(), options("none")
+	start := o.Start
+	o.Start = func(s nodes.Spec) (labs.Cluster, error) {
+		if s.Seed == 2 {
+			return nil, errors.New("service n1 exited")
+		}
+		return start(s)
+	}
+	lab.Description = described().Description
+	o.Seed, o.Settings = 1, labs.NewSettings(map[string]string{"size": "3"})
+	set, err := labs.DoSet(t.Context(), lab, o, 2, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if line := set.Runs[1]; strings.Join(line.Knobs, " ") != "size=3" || !strings.Contains(line.Reason, "size=3") {
+		t.Errorf("%+v", line)
+	}
+}

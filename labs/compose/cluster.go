@@ -84,8 +84,8 @@ func (c *cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	returned := func(reply client.Reply) {
 		inClient = false
 		if reply.Outcome != client.TimedOut {
-			out, err := c.system.replyBody(body, request, reply)
-			if out, err = c.corruption.Screen(request.Function, reply.Value, out, err); err != nil {
+			out, err := c.system.screenedReply(c.topology, &c.corruption, body, request, reply)
+			if err != nil {
 				if c.rejected == nil {
 					c.rejected = err
 				}
@@ -126,6 +126,14 @@ func (s *System) request(t nodes.Topology, from, to nodes.ID, body any, wait tim
 	}
 	r.Function, r.Args = s.workload.RequestIn(t, body)
 	return string(from), r
+}
+
+// screenedReply is like replyBody, but turns corrupt data into a reply that violates a guarantee.
+func (s *System) screenedReply(t nodes.Topology, corruption *workload.Corruption, body any, request client.Request,
+	reply client.Reply) (any, error) {
+	out, err := s.replyBody(body, request, reply)
+	out, err = corruption.Screen(request.Function, reply.Value, out, err)
+	return s.workload.ScreenPadding(t, request.Function, reply.Value, out), err
 }
 
 // replyBody returns the body that the history records for a reply. It returns an error if the client's value has the

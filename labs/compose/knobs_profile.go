@@ -1,41 +1,91 @@
 package compose
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
 
+	"faultlab/labs/compose/internal/file"
 	"faultlab/labs/compose/internal/workload"
 	"faultlab/nodes"
 )
 
-// This file handles the items of --set that fix the knobs of the workload.
+// This file handles the items of --set and of x-lab.set that fix the knobs of the workload.
 
-// splitProfile separates the knobs of the workload from the variables. Neither the compose file nor the client sees
-// those knobs, so a run is the same whether it drew their values or got them from --set.
-func splitProfile(set map[string]string) (variables, profile map[string]string) {
-	variables, profile = maps.Clone(set), map[string]string{}
-	for name, value := range set {
-		if workload.IsKnob(name) {
-			profile[name] = value
-			delete(variables, name)
+// loadFile reads the compose files, and moves the knobs of the workload from o.Set to profile. Neither the compose file
+// nor the client sees those knobs, so a run is the same whether it drew their values or got them from --set. A name in
+// x-lab.set is an exception: it stays a variable.
+func loadFile(ctx context.Context, paths []string, o *Options) (f *file.File, profile map[string]string, err error) {
+	given := o.Set
+	o.Set, profile = maps.Clone(given), maps.Clone(given)
+	maps.DeleteFunc(o.Set, func(name, _ string) bool { return workload.IsKnob(name) })
+	if f, err = file.Load(ctx, paths, o.fileOptions()); err != nil {
+		return nil, nil, err
+	}
+	for _, k := range f.Knobs {
+		if workload.IsKnob(k.Name) {
+			return nil, nil, f.Errorf("x-lab.knobs."+k.Name, "a built-in knob has this name: rename the variable")
 		}
 	}
-	return variables, profile
+	before := len(o.Set)
+	for name, value := range given {
+		if _, declared := f.Settings.Set[name]; declared || !workload.IsKnob(name) {
+			o.Set[name] = value
+			delete(profile, name)
+		}
+	}
+	if len(o.Set) > before {
+		f, err = file.Load(ctx, paths, o.fileOptions())
+	}
+	return f, profile, err
 }
 
-// checkProfile returns an error unless the workload has each of the knobs, and each value is within its range.
-func (s *System) checkProfile(profile map[string]string) error {
-	for _, name := range slices.Sorted(maps.Keys(profile)) {
-		knobs := s.Lab().System.Knobs
+// fixProfile fixes the knobs of the workload that x-lab.set names. It returns an error unless the workload accepts each
+// item of profile.
+func (s *System) fixProfile(profile map[string]string) error {
+	knobs, set := s.Lab().System.Knobs, s.file.Settings.Set
+	parse := func(name, text string) (int64, error) {
 		i := slices.IndexFunc(knobs, func(k nodes.Knob) bool { return k.Name == name })
 		if i < 0 {
-			return fmt.Errorf("--set %s: this knob does not apply to the workload, or x-lab.options or the client's "+
+			return 0, fmt.Errorf("%s: this knob does not apply to the workload, or x-lab.options or the client's "+
 				"functions and consent exclude it", name)
 		}
-		if _, err := knobs[i].Parse(profile[name]); err != nil {
-			return fmt.Errorf("--set: %w", err)
+		return knobs[i].Parse(text)
+	}
+	for _, name := range slices.Sorted(maps.Keys(profile)) {
+		if _, err := parse(name, profile[name]); err != nil {
+			return fmt.Errorf("--set %w", err)
+		}
+	}
+	s.about.Profile = map[string]*int64{}
+	for _, name := range slices.Sorted(maps.Keys(set)) {
+		if !workload.IsKnob(name) {
+			continue
+		}
+		value, err := parse(name, set[name])
+		s.about.Profile[name] = &value
+		if err != nil {
+			s.about.Profile[name] = nil
+			s.options.Note(fmt.Sprintf("x-lab.set: %s; it is only a variable, and does not change the requests", err))
 		}
 	}
 	return nil
+}
+
+// drawnKnobs returns the knobs of the workload that x-lab.set does not name.
+func (d description) drawnKnobs(w workload.Workload) []nodes.Knob {
+	return slices.DeleteFunc(w.Knobs(d.Config), func(k nodes.Knob) bool { _, fixed := d.Profile[k.Name]; return fixed })
+}
+
+// withProfile returns the topology of a run with the values that x-lab.set gives to the knobs of the workload.
+func (d description) withProfile(t nodes.Topology) nodes.Topology {
+	for name, value := range d.Profile {
+		if value != nil {
+			knobs := map[string]int64{name: *value}
+			maps.Copy(knobs, t.Knobs)
+			t.Knobs = knobs
+		}
+	}
+	return t
 }

@@ -13,23 +13,49 @@ import (
 )
 
 // loadLongValues loads a project whose only client keeps the set itself, and forgets the values of over 1,000 bytes.
-func loadLongValues(t *testing.T) *System {
-	s, _ := loadSimulated(t, `services: {a: {command: server}}
-x-lab: {workload: set, client: ./own, rate: 50, concurrency: 1, nemesis: [pause], options: {settle: 1s}}
+// With the variable "clip", it also drops one byte of each padded value. set is the text of x-lab.set.
+func loadLongValues(t *testing.T, set string) (*System, []string) {
+	return loadSimulated(t, `services: {a: {command: server}}
+x-lab: {workload: set, client: ./own, rate: 50, concurrency: 1, nemesis: [pause], options: {settle: 1s}, set: `+set+`}
 `, map[string]string{"own/go.mod": "module own\ngo 1.21\n", "own/main.go": `package main
 var values []string
 func add(_, value string) error {
+	if Set["clip"] != "" && value[0] == '0' { value = value[1:] }
 	if len(value) <= 1000 { values = append(values, value) }
 	return nil
 }
 func read(string) ([]string, error) { return values, nil }
 func main() { Serve(Functions{"add": add, "read": read}, Consent{ValueBytes: 4096}) }
 `})
-	return s
+}
+
+func TestVariablesOfTheFileFixTheKnobsOfTheirNames(t *testing.T) {
+	s, notes := loadLongValues(t, "{requests-value-bytes: 500, requests-bursts: often, clip: 1}")
+	expectText(t, strings.Join(notes, "\n"), "requests-bursts must be a whole number")
+	for _, values := range drawn(s.Lab(), labs.Options{}) {
+		if values["requests-value-bytes"]+values["requests-bursts"] != "" {
+			t.Fatalf("a seed drew %v", values)
+		}
+	}
+	run := mustSimulate(t, s, 3*time.Second, "none")
+	expectText(t, run.Judged[0].Reason, "corrupt data: read returned the value", "bytes instead of")
+
+	set := map[string]string{"requests-value-bytes": "0", "requests-bursts": "rarely"}
+	overridden, err := Load(t.Context(), s.file.Paths, Options{Simulated: true, Set: set})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer overridden.Close()
+	if got := overridden.hello().Set["requests-bursts"]; got != "rarely" {
+		t.Errorf("the client gets %q", got)
+	}
+	if run := mustSimulate(t, overridden, 3*time.Second, "none"); run.Failed() {
+		t.Errorf("without padding: %s", run.Judged[0].Reason)
+	}
 }
 
 func TestProfilesOfRequests(t *testing.T) {
-	s := loadLongValues(t)
+	s, _ := loadLongValues(t, "{}")
 	lab := s.Lab()
 
 	t.Run("half of the seeds of a preset draw one", func(t *testing.T) {

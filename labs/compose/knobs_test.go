@@ -176,6 +176,10 @@ func TestKnobWithEmptyDefaultChangesNothingUntilItIsDrawn(t *testing.T) {
 	if inputs(s) != inputs(plain) {
 		t.Errorf("with the knob: %s\nwithout it: %s", inputs(s), inputs(plain))
 	}
+	removed, _ := loadSimulated(t, service+setClient+"  set: {size: ''}\n  knobs: {size: null}", nil)
+	if inputs(removed) != inputs(plain) {
+		t.Errorf("with the knob removed: %s\nwithout it: %s", inputs(removed), inputs(plain))
+	}
 	expectText(t, inputs(tuned), "-size 2", "SIZE=2", "size:2")
 }
 

@@ -42,10 +42,10 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		},
 	}
 	if !d.FaultsOnly {
-		lab.System.Knobs = append(lab.System.Knobs, w.Knobs(d.Config)...)
+		lab.System.Knobs = append(lab.System.Knobs, d.drawnKnobs(w)...)
 		lab.Workload = func(t nodes.Topology, r *rand.Rand) labs.Workload {
 			tuned := d.Config
-			tuned.Knobs = t.Knobs
+			tuned.Knobs = d.withProfile(t).Knobs
 			return w.New(tuned, r)
 		}
 		config := d.Config
@@ -56,6 +56,10 @@ func (d description) lab(w workload.Workload) labs.Lab {
 			Quorums: d.Settings.Quorums, FailoverWithin: d.Settings.FailoverWithin, RecoverWithin: config.RecoverWithin,
 			Exited: func(e history.Event) bool { _, is := e.Event.(docker.Exited); return is },
 		})
+		demanded := lab.Demanded
+		lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
+			return demanded(d.withProfile(t), demands)
+		}
 	}
 	d.addFaults(&lab)
 	d.addCommand(&lab)

@@ -35,9 +35,7 @@ func (o Options) fileOptions() file.Options {
 // has a compose file. Load starts no service, but it builds the programs of a simulation. An error in the user's files is a
 // *labs.Invalid or a *ClientError. The caller must close the System.
 func Load(ctx context.Context, paths []string, o Options) (*System, error) {
-	var profile map[string]string
-	o.Set, profile = splitProfile(o.Set)
-	f, err := file.Load(ctx, paths, o.fileOptions())
+	f, profile, err := loadFile(ctx, paths, &o)
 	if err != nil {
 		return nil, &labs.Invalid{Err: err}
 	}
@@ -78,7 +76,7 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 	if err := s.check(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
-	if err := s.checkProfile(profile); err != nil {
+	if err := s.fixProfile(profile); err != nil {
 		return nil, errors.Join(&labs.Invalid{Err: err}, s.Close())
 	}
 	s.fingerprint = s.computeFingerprint()

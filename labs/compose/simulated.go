@@ -65,8 +65,7 @@ func (c *simulated) Call(from nodes.Member, to nodes.ID, body any, wait time.Dur
 			done(nil, false)
 			return
 		}
-		out, err := c.system.replyBody(body, request, reply)
-		out, err = c.corruption.Screen(request.Function, reply.Value, out, err)
+		out, err := c.system.screenedReply(c.topology, &c.corruption, body, request, reply)
 		if c.fail(err); err == nil {
 			done(out, true)
 		}

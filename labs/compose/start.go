@@ -32,6 +32,7 @@ func (s *System) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, erro
 	if err != nil {
 		return nil, err
 	}
+	spec.Topology = s.about.withProfile(spec.Topology)
 	if s.Simulated() {
 		return tuned.startSimulation(ctx, spec, &s.slow)
 	}

@@ -19,6 +19,7 @@ type SimulateOptions struct {
 	Seeds   int           // the number of runs; 0 means 1
 	Time    time.Duration // of the phase with faults, in virtual time; 0 means 1 minute
 	Nemesis []string      // the words of --nemesis; nil means all
+	Knobs   string        // the value of --knobs: "default" keeps the usual settings and requests; "" means "auto"
 }
 
 // Simulate runs a compose file of Go services in the simulator, with the file's workload and client, as lab run --on sim
@@ -37,7 +38,7 @@ func Simulate(t testing.TB, path string, o *SimulateOptions) {
 		t.Fatalf("composetest: %v", err)
 	}
 	defer system.Close()
-	options := labs.Options{On: "sim", Time: o.Time, Subject: system}
+	options := labs.Options{On: "sim", Time: o.Time, Knobs: o.Knobs, Subject: system}
 	if len(o.Nemesis) > 0 {
 		if options.Nemesis, err = system.Faults(o.Nemesis); err != nil {
 			t.Fatalf("composetest: %v", err)

@@ -23,3 +23,16 @@ func TestSimulateFailsTheTestOnlyIfTheServerLosesWrites(t *testing.T) {
 		}
 	}
 }
+
+func TestSimulateVariesKnobsUnlessTheyAreTurnedOff(t *testing.T) {
+	for knobs, fails := range map[string]bool{"": true, "default": false} {
+		s := &spy{TB: t}
+		composetest.Simulate(s, "../testdata/segments", &composetest.SimulateOptions{
+			Options: composetest.Options{Set: map[string]string{"bug": "true"}, Store: t.TempDir()},
+			Seeds:   6, Time: 8 * time.Second, Knobs: knobs,
+		})
+		if strings.Contains(s.errors, "fail with seed") != fails {
+			t.Errorf("Knobs %q: the errors are %q", knobs, s.errors)
+		}
+	}
+}

@@ -5,3 +5,6 @@ x-snapshots: &snapshots
   environment: {ETCD_SNAPSHOT_COUNT: 50, ETCD_SNAPSHOT_CATCHUP_ENTRIES: 10}
 
 services: {etcd1: *snapshots, etcd2: *snapshots, etcd3: *snapshots}
+
+x-lab:
+  knobs: {snapshot_count: null, catchup_entries: null} # the environment above replaces them

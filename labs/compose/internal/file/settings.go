@@ -54,8 +54,9 @@ func newSettingsReader(l *loading, roots []*node, variables types.Mapping) *sett
 	maps.Copy(r.set, l.options.Set)
 	maps.Copy(variables, r.set)
 	// An empty knob is not set, so a new knob with an empty default changes no byte that the client receives.
+	// Neither does an override that removes the knob with null.
 	knobs := r.root.get("knobs")
-	maps.DeleteFunc(r.set, func(name, value string) bool { return value == "" && !knobs.get(name).isNull() })
+	maps.DeleteFunc(r.set, func(name, value string) bool { return value == "" && knobs.child(name) != nil })
 	return r
 }
 

@@ -48,7 +48,7 @@ func TestEnvFileMayHaveALongQuotedValue(t *testing.T) {
 		t.Fatal(err)
 	}
 	variables := map[string]string{}
-	if err := new(loading).readEnv(path, variables, nil); err != nil || variables["B"] != value {
+	if err := newLoading(Options{}).readEnv(path, variables, nil); err != nil || variables["B"] != value {
 		t.Errorf("B has %d bytes, want %d; error %v", len(variables["B"]), len(value), err)
 	}
 }

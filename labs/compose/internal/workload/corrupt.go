@@ -15,6 +15,9 @@ import (
 // Saved runs contain the number.
 const corruptCode wire.Code = 1000
 
+// paddingCode is like corruptCode, for a value whose padding has changed.
+const paddingCode wire.Code = 1001
+
 // A Corruption tells corrupt data from a mistake of the client, in one run. A function that has returned valid data
 // converts data correctly, so the system is the source of a later invalid value. The zero value is ready for use.
 type Corruption struct {
@@ -62,13 +65,16 @@ func uncorrupted(c checker.Checker) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		for i := range h.Ops {
 			op := &h.Ops[i]
-			if e, ok := op.Out.(wire.Error); ok && e.Code == corruptCode {
+			if e, ok := op.Out.(wire.Error); ok && (e.Code == corruptCode || e.Code == paddingCode) {
+				if e.Code == corruptCode {
+					e.Text += ", although its earlier values were valid"
+				}
 				when := judging.Seconds(op.Return)
 				if fault := precedingFault(h, op.Return); fault != "" {
 					when.Text += ", " + fault
 				}
-				return history.Refuted([]int{op.Index}, "corrupt data: %s, although its earlier values were valid; "+
-					"%s answered (#%d) at %s", e.Text, op.Node, op.Index, when).As("corrupt")
+				return history.Refuted([]int{op.Index}, "corrupt data: %s; %s answered (#%d) at %s",
+					e.Text, op.Node, op.Index, when).As("corrupt")
 			}
 		}
 		return c.Check(h)

@@ -255,7 +255,7 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 	}
 	lab.Models = defaultFirst(d.models, s.Consistency)
 	lab.Defaults.Calm = max(lab.Defaults.Calm, giveUpAfter(s.RecoverWithin)+s.Timeout)
-	lab.Demanded = func(_ nodes.Topology, demands labs.Demands) []labs.Guarantee {
+	lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
 		s := s
 		s.Consistency = cmp.Or(demands.Consistency, s.Consistency)
 		all := d.guarantees(s)
@@ -269,7 +269,7 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 		}
 		all = append(all, d.recovers(s))
 		if demands.Availability > 0 {
-			all = append(all, d.available(demands.Availability))
+			all = append(all, d.available(t, demands.Availability))
 		}
 		return all
 	}

@@ -12,6 +12,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
+	"faultlab/nodes"
 )
 
 // A gap is an interval in which clients tried to write and no node acknowledged a write.
@@ -127,8 +128,8 @@ func nearestFault(h *history.History, at time.Duration) (text string) {
 const noticeableGap = time.Second
 
 // available returns the guarantee for --availability. It measures the share of time instead of the share of requests,
-// because the [router] sends few requests during an outage.
-func (d definition) available(share float64) labs.Guarantee {
+// because the [router] sends few requests during an outage. Periods with idle writers are not part of the total.
+func (d definition) available(t nodes.Topology, share float64) labs.Guarantee {
 	statement := fmt.Sprintf("Writes are available %.4g%% of the time. "+
 		"A period of %s or more without an acknowledged write counts as unavailable.",
 		share*100, judging.Limit(noticeableGap))
@@ -146,7 +147,13 @@ func (d definition) available(share float64) labs.Guarantee {
 				}
 			}
 		}
-		total := gaps[len(gaps)-1].to - gaps[0].from
+		var written []*history.Op
+		for i := range h.Ops {
+			if op := &h.Ops[i]; d.class(op.In) == writes {
+				written = append(written, op)
+			}
+		}
+		total := findIdlePeriods(t, writes, written).busy(gaps[0].from, gaps[len(gaps)-1].to)
 		up := func(down time.Duration) float64 { return 1 - down.Seconds()/total.Seconds() }
 		reason := fmt.Sprintf("writes were available %.2f%% of the time (unavailable for %s of %s)",
 			100*up(down), judging.Seconds(down), judging.Seconds(total))

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/nodes"
 )
@@ -74,17 +75,49 @@ func (d *driver) considerIdling(of class, now time.Duration) {
 	idle.next = max(now, idle.until) + time.Duration(p.rand.Int64N(int64(2*busyPerIdle*length)))
 }
 
-// idlePeriods returns the idle periods between the operations of one class, which are in the order of their starts.
-func idlePeriods(t nodes.Topology, of class, ops []*history.Op) (all []history.Window) {
+// idlePeriods lists intervals in which clients sent no requests of one class.
+type idlePeriods []history.Window
+
+// findIdlePeriods returns the idle periods between the operations of one class, which are in the order of their starts.
+func findIdlePeriods(t nodes.Topology, of class, ops []*history.Op) (all idlePeriods) {
 	length := time.Duration(t.Knobs[idleKnob(of)]) * time.Second
 	var last *history.Op // the last to return so far
 	for _, op := range ops {
 		if length > 0 && last != nil && served(last) && op.Call-last.Return >= length {
-			all = append(all, history.Window{Start: last.Return, End: op.Call, Took: true})
+			all = append(all, history.Window{Start: last.Return, End: op.Call})
 		}
 		if last == nil || op.Return > last.Return {
 			last = op
 		}
 	}
 	return all
+}
+
+// busy returns the time between two moments that is outside the idle periods.
+func (all idlePeriods) busy(from, to time.Duration) time.Duration {
+	length := to - from
+	for _, w := range all {
+		length -= max(0, min(w.End, to)-max(w.Start, from))
+	}
+	return length
+}
+
+// longestOutage is like checker.LongestOutage, on a clock that stops in the idle periods. An idle period thus neither
+// ends an outage nor adds to its length. The returned operations have their real times.
+func (all idlePeriods) longestOutage(ops []*history.Op, stalls []history.Stall) ([]*history.Op, time.Duration) {
+	var excused []history.Window
+	for _, s := range stalls {
+		excused = append(excused, history.Window{Start: all.busy(0, s.Start), End: all.busy(0, s.End), Took: true})
+	}
+	shifted, original := make([]*history.Op, len(ops)), map[*history.Op]*history.Op{}
+	for i, op := range ops {
+		early := *op
+		early.Call, early.Return = all.busy(0, op.Call), all.busy(0, op.Return)
+		shifted[i], original[&early] = &early, op
+	}
+	outage, length := checker.LongestOutage(shifted, excused, answered)
+	for i, op := range outage {
+		outage[i] = original[op]
+	}
+	return outage, length
 }

@@ -2,11 +2,13 @@ package workload
 
 import (
 	"encoding/json"
+	"fmt"
 	"math/bits"
 	"math/rand/v2"
 	"strings"
 
 	"faultlab/nodes"
+	"faultlab/nodes/wire"
 )
 
 // This file varies the sizes of values. Only the client sees the padding: histories and checkers have plain integers.
@@ -68,4 +70,50 @@ func paddedLength(value int64, longest int, grows bool) int {
 		return longest
 	}
 	return 1 + r.IntN(longest>>r.IntN(bits.Len(uint(longest))))
+}
+
+// ScreenPadding takes the value that a function returned, and the reply for it. It returns the same reply, unless a
+// stored value has leading zeros and not the length with which it was written. It then returns a reply that violates
+// the workload's first guarantee. A value without leading zeros is accepted, because a client may have converted it.
+func (w Workload) ScreenPadding(t nodes.Topology, function string, value json.RawMessage, reply any) any {
+	longest := int(t.Knobs[valueBytesKnob])
+	if longest == 0 {
+		return reply
+	}
+	var texts []string
+	switch reply.(type) {
+	case found, elements:
+		texts = wordsIn(decode(value))
+	case committed, delivered: // the value is the last of the three parts of a step or an event
+		rows, _ := decode(value).([]any)
+		for _, row := range rows {
+			if parts, _ := row.([]any); len(parts) == 3 {
+				texts = append(texts, wordsIn(parts[2])...)
+			}
+		}
+	}
+	for _, text := range texts {
+		n, isInteger := integer(text)
+		if !isInteger || text[0] != '0' || text == "0" || strings.Contains(text, ".") {
+			continue
+		}
+		if want := max(paddedLength(n, longest, w.definition.varies.grows), len(decimal(n))); len(text) != want {
+			return wire.Error{Code: paddingCode,
+				Text: fmt.Sprintf("%s returned the value %d with %d bytes instead of %d", function, n, len(text), want)}
+		}
+	}
+	return reply
+}
+
+// wordsIn returns the words of all strings in a decoded value.
+func wordsIn(v any) (words []string) {
+	switch v := v.(type) {
+	case string:
+		return strings.FieldsFunc(v, separates)
+	case []any:
+		for _, item := range v {
+			words = append(words, wordsIn(item)...)
+		}
+	}
+	return words
 }

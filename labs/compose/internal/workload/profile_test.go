@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/client"
@@ -316,5 +317,60 @@ func TestTheMixOfACounterReturnsToUsualAfterUnknownWrites(t *testing.T) {
 	}).run(t))
 	if 2*late[false] < late[true] {
 		t.Errorf("%d reads and %d writes", late[false], late[true])
+	}
+}
+
+func TestIdleWritersDoNotRaiseTheAvailability(t *testing.T) {
+	const s = time.Second
+	h := &history.History{End: 10 * s} // 4 s of writes, 4 s without requests, and an outage of 2 s
+	for at := time.Duration(0); at <= h.End; at += s / 2 {
+		op := history.Op{In: write{}, Call: at, Return: at + 1, Outcome: history.OK}
+		if 8*s <= at && at < h.End {
+			op.Outcome = history.Failed
+		}
+		if at < 4*s || at >= 8*s {
+			h.Ops = append(h.Ops, op)
+		}
+	}
+	for idle, want := range map[int64]history.Verdict{0: history.Pass, 4: history.Fail} {
+		topology := nodes.Topology{Knobs: map[string]int64{idleWritersKnob: idle}}
+		if got := linKV().available(topology, 0.75).Checker.Check(h); got.Verdict != want {
+			t.Errorf("idle for %d s: %s (%s), want %s", idle, got.Verdict, got.Reason, want)
+		}
+	}
+}
+
+func TestAValueWithOtherPaddingIsCorrupt(t *testing.T) {
+	topology := nodes.Topology{Knobs: map[string]int64{valueBytesKnob: 100}}
+	for _, tc := range []struct {
+		workload string
+		request  any
+		format   string // of the reply, with V for the value
+	}{
+		{"lin-kv", read{Key: 1}, `"V"`}, {"queue", dequeue{}, `["V"]`},
+		{"set", read{}, `[1, "V"]`}, {"log", read{}, `"{1,V}"`},
+		{"watch", watch{}, `[["007", "001", "V"]]`},
+		{"txn-list-append", Txn{[]step{{action: stepRead, key: 1}}}, `[["r", 1, ["V"]]]`},
+	} {
+		w, value := named(t, tc.workload), stored(2)
+		for paddedLength(int64(value), 100, w.definition.varies.grows) < 10 {
+			value++
+		}
+		text := padded(value, 100, w.definition.varies.grows).(string)
+		for returned, want := range map[string]history.Verdict{
+			text: history.Pass, decimal(int64(value)): history.Pass,
+			text[1:]: history.Fail, "0" + text: history.Fail, text[:5]: history.Fail,
+		} {
+			raw := json.RawMessage(strings.ReplaceAll(tc.format, "V", returned))
+			reply, err := w.Reply(tc.request, raw)
+			if err != nil {
+				t.Fatal(err)
+			}
+			h := &history.History{Ops: []history.Op{{Out: w.ScreenPadding(topology, "read", raw, reply)}}}
+			passes := checker.Func(func(*history.History) history.Result { return history.Passed("") })
+			if got := uncorrupted(passes).Check(h); got.Verdict != want {
+				t.Errorf("%s returned %s: %s (%s), want %s", tc.workload, raw, got.Verdict, got.Reason, want)
+			}
+		}
 	}
 }

@@ -51,10 +51,6 @@ func answered(op *history.Op) bool {
 }
 
 func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) class) history.Result {
-	var stalls []history.Window
-	for _, s := range h.Stalls {
-		stalls = append(stalls, history.Window{Start: s.Start, End: s.End, Took: true})
-	}
 	var byClass [others + 1][]*history.Op
 	for i := range h.Ops {
 		if op := &h.Ops[i]; op.Phase != history.Final && !isState(op) {
@@ -68,8 +64,8 @@ func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) 
 		for of, noun := range []string{reads: "read", writes: "write"} {
 			ops := p.sentToMajority(period, byClass[of])
 			// A node of the minority may have served the request that started an idle period.
-			excused := slices.Concat(stalls, idlePeriods(t, class(of), byClass[of]))
-			if outage, length := checker.LongestOutage(ops, excused, answered); length > p.FailoverWithin {
+			idle := findIdlePeriods(t, class(of), byClass[of])
+			if outage, length := idle.longestOutage(ops, h.Stalls); length > p.FailoverWithin {
 				first, last := outage[0], outage[len(outage)-1]
 				return history.Refuted([]int{first.Index, last.Index},
 					"no %s succeeded on %s for %s from %s on (%s), although %s left a majority up and connected; "+

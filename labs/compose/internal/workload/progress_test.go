@@ -114,3 +114,30 @@ func TestProgressExcusesAnIdlePeriodThatTheMinorityStarted(t *testing.T) {
 		}
 	}
 }
+
+func TestIdlePeriodsDoNotSplitAnOutage(t *testing.T) {
+	const s = time.Second
+	cuts := []history.Link{{From: "a", To: "b"}, {From: "b", To: "a"}, {From: "a", To: "c"}, {From: "c", To: "a"}}
+	h := &history.History{
+		Members: []history.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}, End: 50 * s,
+		Windows: []history.Window{{Kind: "partition", Cuts: cuts, Start: 10 * s, End: 40 * s, Took: true}},
+	}
+	for at := time.Duration(0); at < h.End; at += s / 2 {
+		op := history.Op{Node: "b", In: acquire{}, Call: at, Return: at + 1, Outcome: history.OK}
+		switch offset := at % (5 * s); {
+		case at < 10*s || at >= 40*s:
+		case offset == 0:
+			op.Node = "a"
+		case offset <= s:
+			continue
+		default:
+			op.Outcome = history.Failed
+		}
+		h.Ops = append(h.Ops, op)
+	}
+	topology := nodes.Topology{Knobs: map[string]int64{idleWritersKnob: 1}}
+	got := progressCheckIn(topology, 10*s).Checker.Check(h)
+	if got.Verdict != history.Fail || !strings.Contains(got.Reason, "for 20.500 s from 11.500 s on") {
+		t.Errorf("%s (%s)", got.Verdict, got.Reason)
+	}
+}

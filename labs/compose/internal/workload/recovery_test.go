@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/nodes"
 	"faultlab/nodes/wire"
 )
 
@@ -52,7 +53,7 @@ func TestAvailabilityDoesNotQuoteRefusedWritesAsErrors(t *testing.T) {
 		}
 		h.Ops = append(h.Ops, op)
 	}
-	got := bank().available(0.9).Checker.Check(h)
+	got := bank().available(nodes.Topology{}, 0.9).Checker.Check(h)
 	if got.Verdict != history.Fail || !strings.HasSuffix(got.Reason, `on n1: "no leader" (3 times)`) {
 		t.Errorf("%s: %s", got.Verdict, got.Reason)
 	}

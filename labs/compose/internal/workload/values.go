@@ -123,7 +123,6 @@ func integers(v any) ([]int64, error) {
 	case []any:
 		items = v
 	case string:
-		separates := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`,[]{}"`, r) }
 		for _, word := range strings.FieldsFunc(v, separates) {
 			items = append(items, word)
 		}
@@ -139,6 +138,9 @@ func integers(v any) ([]int64, error) {
 	}
 	return list, nil
 }
+
+// separates reports whether a character separates the items of a list that is given as text.
+func separates(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`,[]{}"`, r) }
 
 // abbreviate shortens a client's value for a message.
 func abbreviate(text string) string {
