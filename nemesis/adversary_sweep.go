@@ -49,6 +49,11 @@ func (a *adversary) siteFaults() (faults []siteFault) {
 	for _, kind := range crashes {
 		add(a.crashOf(kind, false, a.g.Topology.IDs()[0]).Kind != "", 6, func() { a.crashAtSite(kind, all) })
 	}
+	// A missing sync does damage only once later calls rely on it, and those are at frequent sites.
+	add(a.crashOf(powerLoss.Name, false, a.g.Topology.IDs()[0]).Kind != "", 4, func() {
+		a.sleep(a.duration(2*time.Millisecond, time.Second))
+		a.crashAtSite(powerLoss.Name, all)
+	})
 	long := oneOf(a.r, []int{0, 10, 30})
 	add(a.kind(stall.Name) != "", 6, func() { a.stallAtSite(long) })
 	add(a.kind(reset.Name) != "", 1, func() {
@@ -95,7 +100,7 @@ func (a *adversary) crashAtSite(kind string, percentAll int) {
 // before the call has happened.
 func (a *adversary) stallAtSite(percentLong int) {
 	a.hit(stall.Name, a.group[0])
-	if len(a.calls) > 0 && a.chance(40) {
+	if len(a.calls) > 0 && a.chance(60) {
 		a.sleep(time.Millisecond)
 		a.call(a.pickOperations(), a.group[0])
 	}
@@ -119,7 +124,8 @@ func (a *adversary) siteCauses() (causes []func()) {
 	peers := len(a.g.Topology.Members) - 1
 	add(true, 6, func() {
 		if a.healed { // no fault may cure a system that did not come back
-			a.awaitAnySite(0)
+			a.wait(cueSite + " or " + upTo(100, cueAck, 0))
+			a.assume(assumeActor)
 		} else {
 			a.awaitAnySite(a.duration(200*time.Millisecond, 3*time.Second))
 		}
@@ -162,7 +168,7 @@ func (a *adversary) awaitWrite() {
 	}
 }
 
-// awaitAnySite waits for a call site, up to the timeout if that is not 0, and makes its node the main target.
+// awaitAnySite waits for a call site, and makes its node the main target.
 func (a *adversary) awaitAnySite(timeout time.Duration) {
 	a.wait(upTo(1, cueSite, timeout))
 	a.assume(assumeActor)

@@ -98,9 +98,6 @@ func (c *cuePlayer) awaitSite(w *wait) {
 		}
 		named := siteCue(sites.PatternOf(e, cluster.Sites()), seen) + strings.TrimPrefix(event, cueSite)
 		*record = strings.Join(append([]string{named}, w.others...), " or ")
-		if w.timeout == 0 { // a fix of the program may remove the site
-			*record += " or " + (2*(c.t.Now()-w.since) + Rarely).Round(time.Second).String()
-		}
 		c.count(w, cueSite, id)
 		return triggers
 	})

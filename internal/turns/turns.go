@@ -33,7 +33,7 @@ var (
 	MostOmitted  = Row{"compose file, half or more omitted", "WCS Tp S Cp WAS Tp CS Tp WS Cp AS Ap", Period}
 	PlainCompose = Row{"compose file, no adversary", "CS Tp S Cp S Tp CS Tpm S Cp S Tpm", Period}
 	ComposeSteps = Row{"compose file, under `steps`", "S S S Sm S S S Sm S S S Sm", Period}
-	Program      = Row{"`--bin` node of a workload or a stage", "WA Tp A Ap A Ap WA Tp A Ap A Ap", Period}
+	Program      = Row{"`--bin` node of a workload or a stage", "A Tp A Ap A Ap WA Tp A Ap A Ap", Period}
 	Other        = Row{"any other", "T Tp T Tpm T Tp T Tpm T Tp T Tpm", Period}
 
 	Rows = []Row{Design, PlainDesign, Compose, SomeOmitted, MostOmitted, PlainCompose, ComposeSteps, Program, Other}
