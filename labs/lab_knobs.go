@@ -18,7 +18,7 @@ import (
 const (
 	// KnobsAuto sets the knobs that the run's known bug needs. With --nemesis "all" or "swarm", a third of the seeds
 	// also pick the other knobs at random, if Lab.RandomKnobs is set and the nodes are the built-in ones. For a compose
-	// file, three quarters of the seeds do so, under every preset but "none", and half of the seeds vary the requests.
+	// file, two thirds of the seeds do so, under every preset but "none", and two thirds of those vary the requests.
 	KnobsAuto = "auto"
 	// KnobsDefault leaves the knobs at their default values.
 	KnobsDefault = "default"
@@ -30,8 +30,8 @@ const (
 const knobShare = 3
 
 // defaultShare sets how often KnobsAuto leaves the knobs of a compose file at their defaults: for one in defaultShare
-// seeds. A user declares a range in order to have it tried.
-const defaultShare = 4
+// seeds. A user declares a range in order to have it tried, but runs the defaults.
+const defaultShare = 3
 
 // usualRequestsShare sets how often a seed that picks the knobs of a compose file keeps the usual requests: for one in
 // usualRequestsShare such seeds.
@@ -149,13 +149,16 @@ func (o Options) picksKnobs(lab Lab) bool {
 }
 
 // pickValue picks a value for knob k. All values of a list are equally likely. If small is true, a range gets its
-// minimum with probability 1/2, and otherwise at most four times the minimum, in the lowest quarter of the range.
+// minimum, or at most four times the minimum, in the lowest quarter of the range. With probability 1/4 it keeps its default
+// even then, because one small limit can hide the bug that another exposes.
 func pickValue(r *rand.Rand, k nodes.Knob, small bool) int64 {
 	switch {
 	case k.Choices() != nil:
 		return r.Int64N(k.Max + 1)
 	case !small:
 		return randomValue(r, k)
+	case r.IntN(4) == 0:
+		return k.Default
 	case r.IntN(2) == 0:
 		return k.Min
 	}

@@ -66,21 +66,18 @@ func TestRaceGuidedSetIsTheSameOnOneProcessor(t *testing.T) {
 	}
 }
 
-func TestGuidanceLeavesTheAdversaryAndScenariosTheirSeeds(t *testing.T) {
+func TestGuidanceMutatesAComposeFileOnlyWithoutTheAdversary(t *testing.T) {
 	services := func(t nodes.Topology) nemesis.Ground {
 		return nemesis.Ground{Topology: t, Services: &nemesis.Services{Simulated: true}}
 	}
 	for _, c := range []struct {
-		faults []string
-		want   []uint64
-	}{
-		{[]string{"kill", "partition", "pause"}, []uint64{37, 61}},
-		{[]string{"kill", "partition", "pause:one"}, []uint64{41, 53}}, // the adversary omits a fault with a form
-		{[]string{"kill", "pause:one"}, []uint64{43, 55}},
-	} {
+		availability float64
+		want         []uint64
+	}{{0, nil}, {0.01, []uint64{35, 43, 47, 55, 59}}} {
 		lab := register.Lab()
-		lab.Ground, lab.Faults = services, c.faults
+		lab.Ground, lab.Faults = services, []string{"kill", "partition", "pause"}
 		o := labs.Options{Seed: 1, Time: 3 * time.Second, Rate: 5, Start: simulated}
+		o.Availability = c.availability
 		set, err := labs.DoSet(t.Context(), lab, o, 61, nil, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -92,7 +89,7 @@ func TestGuidanceLeavesTheAdversaryAndScenariosTheirSeeds(t *testing.T) {
 			}
 		}
 		if !slices.Equal(mutated, c.want) {
-			t.Errorf("%v: the seeds %v are mutations, want %v", c.faults, mutated, c.want)
+			t.Errorf("availability %v: the seeds %v are mutations, want %v", c.availability, mutated, c.want)
 		}
 	}
 }

@@ -58,8 +58,8 @@ func TestProfilesOfRequests(t *testing.T) {
 	s, _ := loadLongValues(t, "{}")
 	lab := s.Lab()
 
-	t.Run("half of the seeds of a preset draw one", func(t *testing.T) {
-		if n := len(drawn(lab, labs.Options{})); n < 170 || n > 230 {
+	t.Run("many seeds of a preset draw one", func(t *testing.T) {
+		if n := len(drawn(lab, labs.Options{})); n < 130 || n > 220 {
 			t.Errorf("%d of 400 seeds drew a profile", n)
 		}
 		fixed := []labs.Options{{Nemesis: []string{"kill"}}, {Plan: nemesis.Schedule{}}, {Knobs: labs.KnobsDefault}}

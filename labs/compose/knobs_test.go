@@ -48,9 +48,9 @@ func TestMostSeedsDrawKnobsUnderThePresets(t *testing.T) {
 		o           labs.Options
 		least, most int
 	}{
-		"all":          {labs.Options{}, 270, 325},
-		"containers":   {labs.Options{On: "docker", Real: true}, 270, 325},
-		"adversary":    {labs.Options{Nemesis: []string{"adversary", "kill"}}, 270, 325},
+		"all":          {labs.Options{}, 235, 295},
+		"containers":   {labs.Options{On: "docker", Real: true}, 235, 295},
+		"adversary":    {labs.Options{Nemesis: []string{"adversary", "kill"}}, 235, 295},
 		"no faults":    {labs.Options{Nemesis: []string{"none"}}, 0, 0},
 		"named faults": {labs.Options{Nemesis: []string{"kill"}}, 0, 0},
 		"a plan":       {labs.Options{Plan: nemesis.Schedule{}}, 0, 0},
@@ -76,7 +76,7 @@ func TestManySeedsMakeAllRangesSmall(t *testing.T) {
 			largest++
 		}
 	}
-	if small < 130 || largest < 12 {
+	if small < 60 || largest < 12 {
 		t.Errorf("of 400 seeds, %d have only small limits and %d have the largest cache", small, largest)
 	}
 }
