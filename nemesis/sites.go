@@ -70,12 +70,9 @@ func (c *cuePlayer) awaitSite(w *wait) {
 	m := c.ahead[0]
 	record := &m.played[len(m.played)-len(w.rest)-1]
 	triggers := len(w.rest) == 0 // otherwise the record may lack the cue, so its event must leave no trace
+	class := c.nextClass(triggers)
 	var sweep *sites.Wait
 	if w.site == nil {
-		var class sites.Fault
-		if triggers && len(m.starts) > 0 {
-			class = c.schedule[m.starts[0]].siteClass()
-		}
 		sweep = c.t.Sweep.Wait(class, cluster.Sites(), w.since, cmp.Or(w.timeout, Rarely))
 		*record = strings.Join(w.others, " or ") // unless an event is selected
 	}
@@ -98,9 +95,27 @@ func (c *cuePlayer) awaitSite(w *wait) {
 		}
 		named := siteCue(sites.PatternOf(e, cluster.Sites()), seen) + strings.TrimPrefix(event, cueSite)
 		*record = strings.Join(append([]string{named}, w.others...), " or ")
+		if class == sites.Aftermath {
+			cluster.CountTry(id, class)
+		}
 		c.count(w, cueSite, id)
 		return triggers
 	})
+}
+
+// nextClass returns the class of the fault that follows the current wait, at once or after further cues.
+func (c *cuePlayer) nextClass(atOnce bool) sites.Fault {
+	starts := c.ahead[0].starts
+	if len(starts) == 0 {
+		return ""
+	}
+	switch class := c.schedule[starts[0]].siteClass(); {
+	case atOnce:
+		return class
+	case class == sites.PowerLoss:
+		return sites.Aftermath
+	}
+	return ""
 }
 
 // siteCue returns the cue that is complete after those of the events that match p.

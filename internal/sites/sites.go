@@ -71,6 +71,7 @@ type Fault string
 const (
 	Kill       Fault = "kill"
 	PowerLoss  Fault = "power-loss"
+	Aftermath  Fault = "later-power-loss"
 	Stall      Fault = "stall"
 	Reset      Fault = "reset"
 	FullDisk   Fault = "full"
@@ -94,6 +95,8 @@ func Side(before bool) string {
 // Applies reports whether f can change the course of the call of e. Faults of any other class apply to all events.
 func (f Fault) Applies(e Event) bool {
 	switch call := e.Site.Call; f {
+	case Aftermath:
+		return !e.Before && e.Site.OnDisk() && call != Sync
 	case Stall:
 		return e.Before
 	case Reset:
