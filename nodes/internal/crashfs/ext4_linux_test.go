@@ -313,6 +313,7 @@ func (x ext4Image) mismatch(calls []call) string {
 var exactCases = []struct{ name, script, want string }{
 	{"a size from ftruncate is journaled", "create b; truncate b 9000 0; rename b c; syncdir a", "a: O*1 c: 0*9000"},
 	{"a size from fallocate is journaled", "create b; allocate b 0 9000; rename b c; syncdir a", "a: O*1 c: 0*9000"},
+	{"a truncation to the same size writes the last page", "write a 1 16; truncate a 17 0; syncdir a", "a: O*1 A*16"},
 	{"an append does not tear inside a sector", "write a 1 16", "a: O*1 | a: O*1 0*16 | a: O*1 A*16"},
 	{
 		"an append tears between sectors", "create b; syncdir a; write b 0 600",

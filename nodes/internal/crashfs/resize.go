@@ -35,7 +35,11 @@ func (d *Disk) Truncate(ino Inode, size int64) error {
 	if size > old && d.mode == Strict {
 		return nil
 	}
-	next, err := d.split(ino, e, old, size, size, max(size, old))
+	end := max(size, old)
+	if size == old && size%PageSize != 0 { // ext4 still clears the rest of the last page, and writes that page
+		end++
+	}
+	next, err := d.split(ino, e, old, size, size, end)
 	if err != nil {
 		return err
 	}
