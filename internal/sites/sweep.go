@@ -82,12 +82,12 @@ func (s *Sweep) Wait(f Fault, known []*Site, now, timeout time.Duration) *Wait {
 	// Some of the least tried pairs are out of reach, so the others must get their turn at start-up too.
 	w.first = w.random.Float64() * w.random.Float64() * 0.75
 	ties, _ := slices.BinarySearch(w.costs, w.level()+1)
-	w.oneIn = 1 << w.random.IntN(max(1, min(bits.Len(uint(ties))-1, 6)))
+	w.oneIn = 1 << w.random.IntN(max(1, min(bits.Len(uint(ties))-2, 6)))
 	return w
 }
 
-// cost ranks an event by the tries of its pair. Among equals, a site without a crash comes first, and then a site that
-// faults at random times seldom reach.
+// cost ranks an event by the tries of its pair. It prefers a site that faults at random times seldom reach, and a site
+// without a crash.
 func (w *Wait) cost(e Event) int {
 	s, outcome := w.sweep, w.fault.At(e.Before)
 	var earlier Site
@@ -99,10 +99,13 @@ func (w *Wait) cost(e Event) int {
 	}
 	cost := 4 * (e.Site.Tries[outcome] + earlier.Tries[outcome])
 	if e.Site.Crashed() || earlier.Crashed() {
-		cost += 2
+		cost++
+	}
+	if e.Before && (w.fault == Kill || w.fault == PowerLoss) { // often the same as a crash after the previous call
+		cost += 3
 	}
 	if e.Site.Calls > frequentRate*(2+int(w.start/time.Second)) {
-		cost++
+		cost += 2
 	}
 	return cost
 }
