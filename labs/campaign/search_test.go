@@ -15,6 +15,7 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 
+	"faultlab/internal/sites"
 	"faultlab/labs"
 	"faultlab/labs/internal/guidance"
 	"faultlab/labs/testdata/register"
@@ -80,10 +81,15 @@ func TestParentsDoNotDependOnArrivalOrder(t *testing.T) {
 	for _, order := range [][]int{{0, 1, 2}, {2, 1, 0}, {1, 0, 2}} {
 		s := newSearch()
 		for _, n := range order {
-			s.add(n, &guidance.Batch{Found: []guidance.Run{{Lineage: guidance.Lineage{uint64(n)}, Pairs: pairs[n]}}})
+			found := []guidance.Run{{Lineage: guidance.Lineage{uint64(n)}, Pairs: pairs[n]}}
+			sum := &labs.Sum{Activity: &labs.Activity{Sites: sites.Table{{Call: sites.Write, Calls: 1 << n}}}}
+			s.add(&Result{Number: n, Sum: sum, Search: &guidance.Batch{Found: found}})
 		}
 		if got := fmt.Sprint(s.parents); got != "[[] [[0]] [[0]] [[0] [2]]]" {
 			t.Errorf("order %v: parents %s", order, got)
+		}
+		if calls := s.tables[2][0].Calls; calls != 3 {
+			t.Errorf("order %v: the table of the first two batches has %d calls", order, calls)
 		}
 	}
 }

@@ -68,7 +68,7 @@ func mustDo(t *testing.T, lab labs.Lab, o labs.Options) *labs.Run {
 	return run
 }
 
-func TestSearchCrashesBetweenTwoAdjacentCalls(t *testing.T) {
+func TestSweepCrashesBetweenTwoAdjacentCalls(t *testing.T) {
 	for _, file := range []string{"manifest.yaml", "sized.yaml"} {
 		t.Run(file, func(t *testing.T) {
 			set := map[string]string{"bug": "true"}
@@ -76,7 +76,7 @@ func TestSearchCrashesBetweenTwoAdjacentCalls(t *testing.T) {
 				set["image"] = imageOfC(t)
 			}
 			lab, o := loadSwept(t, file, set)
-			o.Set.FailFast = true
+			o.Nemesis, o.Set.FailFast = []string{"sweep"}, true
 			if found := mustDoSet(t, lab, o, 36, nil); found.Verdict != history.Fail {
 				t.Errorf("the bug has the verdict %s", found.Verdict)
 			}

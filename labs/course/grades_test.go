@@ -28,6 +28,16 @@ var thorough = os.Getenv("LAB_SLOW") != ""
 // assignment is one of the course with its lab. What students would be shown is left out, and in short tests all seeds but one.
 func assignment(t *testing.T, name string) *grade.Grader {
 	t.Helper()
+	g := wholeAssignment(t, name)
+	if !thorough {
+		g.Seeds.Public = g.Seeds.Public[:1]
+	}
+	return g
+}
+
+// wholeAssignment is like [assignment], but keeps all public seeds.
+func wholeAssignment(t *testing.T, name string) *grade.Grader {
+	t.Helper()
 	dir := t.TempDir()
 	for path, text := range courseFiles() {
 		if file, ours := strings.CutPrefix(path, "go/"+name+"/"); ours {
@@ -41,9 +51,6 @@ func assignment(t *testing.T, name string) *grade.Grader {
 		t.Fatal(err)
 	}
 	a.Show = grade.Show{Public: grade.ShowPoints, Secret: grade.ShowPoints}
-	if !thorough {
-		a.Seeds.Public = a.Seeds.Public[:1]
-	}
 	for _, l := range append(maelstrom.Labs(), queue.Lab()) {
 		if l.Name == a.Lab {
 			if err := a.Fits(l); err != nil {
@@ -172,6 +179,10 @@ func TestSolutionsEarnFullPointsAndMutantsLosePoints(t *testing.T) {
 					g.Tasks = slices.DeleteFunc(g.Tasks, func(task grade.Task) bool { return task.Name != m.fails })
 				}
 				got := earned(t, g, "solutions/"+name, m.name)
+				if !thorough && got.Tasks[0].Points == float64(got.Tasks[0].Most) { // one seed can miss a race
+					g.Seeds = wholeAssignment(t, name).Seeds
+					got = earned(t, g, "solutions/"+name, m.name)
+				}
 				for _, r := range got.Tasks {
 					if r.Name == m.fails && r.Points == float64(r.Most) {
 						t.Errorf("it is not found in the task %q: %+v", m.fails, r.Earned)
