@@ -95,6 +95,9 @@ func (c *cuePlayer) awaitSite(w *wait) {
 		}
 		named := siteCue(sites.PatternOf(e, cluster.Sites()), seen) + strings.TrimPrefix(event, cueSite)
 		*record = strings.Join(append([]string{named}, w.others...), " or ")
+		if len(w.others) == 0 { // a fix of the program may remove the site
+			*record += " or " + (2*(c.t.Now()-w.since) + Rarely).Round(time.Second).String()
+		}
 		if class == sites.Aftermath {
 			cluster.CountTry(id, class)
 		}

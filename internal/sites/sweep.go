@@ -125,7 +125,6 @@ func (w *Wait) Takes(e Event, now time.Duration) bool {
 		w.epoch = epoch
 		clear(w.met)
 	}
-	e.Rare = false
 	if !w.fault.Applies(e) || w.met[e] {
 		return false
 	}
