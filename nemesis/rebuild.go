@@ -7,22 +7,22 @@ import (
 	"faultlab/nodes"
 )
 
-// This file protects the rebuild after a corruption in a compose file without quorums.
+// This file protects the rebuild after a wipe or a corruption in a compose file without quorums.
 
-// RushesRebuild reports whether s corrupts a disk, and may hit a second service before a service has had 10 s to
-// rebuild its data. A correct system may then lose committed data. It assumes that the events of cues occur at once.
+// RushesRebuild reports whether s destroys synced data, and may hit a second service before a service has had 10 s to
+// rebuild that data. A correct system may then lose committed data. It assumes that the events of cues occur at once.
 //
 // The result is false if g has quorums, to which [Schedule.Excess] applies, or if g.Beyond is set.
 func (s Schedule) RushesRebuild(g Ground) bool {
-	corrupts := func(f Fault) bool { return f.Damage != nil && f.Damage.Form.Stored() }
-	if g.Beyond || !slices.ContainsFunc(s, corrupts) || len(g.quorums()) > 0 || len(g.Topology.Members) < 2 {
+	destroys := func(f Fault) bool { return f.takes() == Promises }
+	if g.Beyond || !slices.ContainsFunc(s, destroys) || len(g.quorums()) > 0 || len(g.Topology.Members) < 2 {
 		return false
 	}
 	if s.Cued() {
 		s = s.hurried()
 	}
 	for i, lost := range s {
-		if lost.takes() != Promises {
+		if !destroys(lost) {
 			continue
 		}
 		if len(lost.Nodes) > 1 {

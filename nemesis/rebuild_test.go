@@ -26,14 +26,16 @@ func TestRebuildWithoutQuorumsToleratesOneAffectedService(t *testing.T) {
 		"kind: partition, links: [b>c], at: 3s":        true,
 	} {
 		plan := "format: 1\nfaults: [{" + torn + "nodes: [a], for: 1s}, {" + second + ", for: 1s}]"
-		s, err := ReadPlan(strings.NewReader(plan))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, names := range []string{"a b", "a b c", "a b c d e"} {
-			g := services(names)
-			if got := s.Linked(g).RushesRebuild(g); got != want {
-				t.Errorf("%s, among %s: got %t", second, names, got)
+		for _, plan := range []string{plan, strings.ReplaceAll(plan, torn, "kind: wipe, ")} {
+			s, err := ReadPlan(strings.NewReader(plan))
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, names := range []string{"a b", "a b c", "a b c d e"} {
+				g := services(names)
+				if got := s.Linked(g).RushesRebuild(g); got != want {
+					t.Errorf("%s, among %s: got %t", plan, names, got)
+				}
 			}
 		}
 	}
