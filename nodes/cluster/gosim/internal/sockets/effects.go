@@ -54,10 +54,13 @@ func (c call) announceConnect(address []byte) error {
 }
 
 // Reset breaks the established TCP connections to other hosts, except those to the spared addresses.
-func (h *Host) Reset(spared []netip.Addr) {
+// It reports whether there were any.
+func (h *Host) Reset(spared []netip.Addr) (broken bool) {
 	for _, s := range h.sortedConnections() {
 		if s.state == established && s.peer != h && !slices.Contains(spared, s.remote.Addr().Unmap()) {
 			s.abort(unix.ECONNRESET)
+			broken = true
 		}
 	}
+	return broken
 }
