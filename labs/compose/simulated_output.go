@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -8,7 +9,11 @@ import (
 	"faultlab/nodes/cluster/docker"
 )
 
-const lastLogLines = 20 // of a service's output, for errors and for the event docker.Exited
+const (
+	lastLogLines = 20 // of a service's output, for errors and for the event docker.Exited
+	// firstLogLines of them are the first lines during start-up, because a long usage text may follow an error.
+	firstLogLines = 3
+)
 
 // An output is the nodes.Observer of a simulated cluster. It forwards everything to the run's observer. Anything that
 // happens during start-up is reported at time zero, as it is with containers. If start-up fails, the log lines keep
@@ -73,8 +78,12 @@ func (o *output) Reached(id nodes.ID, probe string) {
 // Log implements nodes.Observer. It keeps the last lines of each machine.
 func (o *output) Log(at time.Duration, id nodes.ID, line string) {
 	line = docker.PlainText([]byte(line))
-	if tail := o.tails[id]; strings.TrimSpace(line) != "" {
+	switch tail := o.tails[id]; {
+	case strings.TrimSpace(line) == "":
+	case o.begun || len(tail) < lastLogLines:
 		o.tails[id] = append(tail[max(0, len(tail)+1-lastLogLines):], line)
+	default:
+		o.tails[id] = slices.Concat(tail[:firstLogLines], []string{"..."}, tail[firstLogLines+2:], []string{line})
 	}
 	o.note(at, id, line)
 }

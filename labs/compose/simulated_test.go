@@ -309,7 +309,7 @@ func TestASimulatedServiceThatDoesNotStartIsExplained(t *testing.T) {
 	for service, want := range map[string][]string{
 		"command: server -lifetime 0 -status 4":  {"service a exited with status 4\n", "    giving up"},
 		"command: server -lifetime 0 -status -1": {"service a crashed during start-up: panic: planted panic", "main.go:"},
-		"command: -wrong, x-lab-go: bin/server":  {"a file to create", "command line was: server -wrong"},
+		"command: -wrong, x-lab-go: bin/server":  {"flag provided but not defined", "command line was: server -wrong"},
 
 		"command: server -lifetime 0, restart: always": {"keeps exiting (8 times"},
 		"command: server -delay 1h, expose: [7000]":    {"not ready within 20s", "does not listen"},
