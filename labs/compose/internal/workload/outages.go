@@ -153,7 +153,11 @@ func (d definition) available(t nodes.Topology, share float64) labs.Guarantee {
 				written = append(written, op)
 			}
 		}
-		total := findIdlePeriods(t, writes, written).busy(gaps[0].from, gaps[len(gaps)-1].to)
+		idle := findIdlePeriods(t, writes, written)
+		for i := range idle { // the rest of a longer pause is the clients' usual pace
+			idle[i].End = idle[i].Start + idleLength(t, writes)
+		}
+		total := idle.busy(gaps[0].from, gaps[len(gaps)-1].to)
 		up := func(down time.Duration) float64 { return 1 - down.Seconds()/total.Seconds() }
 		reason := fmt.Sprintf("writes were available %.2f%% of the time (unavailable for %s of %s)",
 			100*up(down), judging.Seconds(down), judging.Seconds(total))

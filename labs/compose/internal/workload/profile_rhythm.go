@@ -78,9 +78,14 @@ func (d *driver) considerIdling(of class, now time.Duration) {
 // idlePeriods lists intervals in which clients sent no requests of one class.
 type idlePeriods []history.Window
 
+// idleLength returns the length of a run's idle periods of one class, or 0.
+func idleLength(t nodes.Topology, of class) time.Duration {
+	return time.Duration(t.Knobs[idleKnob(of)]) * time.Second
+}
+
 // findIdlePeriods returns the idle periods between the operations of one class, which are in the order of their starts.
 func findIdlePeriods(t nodes.Topology, of class, ops []*history.Op) (all idlePeriods) {
-	length := time.Duration(t.Knobs[idleKnob(of)]) * time.Second
+	length := idleLength(t, of)
 	var last *history.Op // the last to return so far
 	for _, op := range ops {
 		if length > 0 && last != nil && served(last) && op.Call-last.Return >= length {

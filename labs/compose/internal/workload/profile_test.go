@@ -332,7 +332,7 @@ func TestIdleWritersDoNotRaiseTheAvailability(t *testing.T) {
 			h.Ops = append(h.Ops, op)
 		}
 	}
-	for idle, want := range map[int64]history.Verdict{0: history.Pass, 4: history.Fail} {
+	for idle, want := range map[int64]history.Verdict{0: history.Pass, 1: history.Pass, 4: history.Fail} {
 		topology := nodes.Topology{Knobs: map[string]int64{idleWritersKnob: idle}}
 		if got := linKV().available(topology, 0.75).Checker.Check(h); got.Verdict != want {
 			t.Errorf("idle for %d s: %s (%s), want %s", idle, got.Verdict, got.Reason, want)
