@@ -134,8 +134,8 @@ func (c *fake) StallCall(id nodes.ID) (func() bool, error) {
 	}, c.does("stall %s", id)
 }
 
-func (c *fake) ResetConnections(id nodes.ID, spared ...nodes.ID) (bool, error) {
-	return true, c.does("reset %s except %v", id, spared)
+func (c *fake) ResetConnections(id nodes.ID, spared ...nodes.ID) error {
+	return c.does("reset %s except %v", id, spared)
 }
 
 func (c *fake) Starve(ids []nodes.ID, s nodes.Starvation) (func(), error) {

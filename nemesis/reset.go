@@ -26,21 +26,15 @@ var reset = Kind{
 		services := t.Ground.services()
 		exempt := only(services.Exempt[f.Kind], func(id nodes.ID) bool { return !slices.Contains(ids, id) })
 		spared := slices.Concat(services.Spared, exempt)
-		w := Strike{Nodes: ids, Why: why}
 		var errs []error
 		for _, id := range ids {
-			broken, err := t.Cluster.(resets).ResetConnections(id, spared...)
-			w.Took = w.Took || broken
-			errs = append(errs, err)
+			errs = append(errs, t.Cluster.(resets).ResetConnections(id, spared...))
 		}
-		if len(ids) > 0 && !w.Took {
-			w.Why = join(ids) + " had no connection"
-		}
-		return noHeal, w, errors.Join(errs...)
+		return noHeal, Strike{Nodes: ids, Took: len(ids) > 0, Why: why}, errors.Join(errs...)
 	},
 }.with(form{"one", one}, form{"all", allNodes}, form{"leader", leader})
 
 // resets is a cluster that can break the connections of a node, except those to the spared nodes.
 type resets interface {
-	ResetConnections(id nodes.ID, spared ...nodes.ID) (broken bool, err error)
+	ResetConnections(id nodes.ID, spared ...nodes.ID) error
 }

@@ -17,7 +17,7 @@ type network interface {
 type link interface {
 	powerOff() // forgets all sockets without telling their peers, and drops packets from now on
 	powerOn()
-	reset(spared []netip.Addr) bool // breaks the TCP connections to other machines, except the spared ones
+	reset(spared []netip.Addr) // breaks the TCP connections to other machines, except the spared ones
 	// files returns the files that configure name resolution, such as /etc/hosts.
 	files() []Mount
 	// listening returns the TCP ports on which other machines can connect, in order.
@@ -33,11 +33,11 @@ func (c *Cluster) Listening(id nodes.ID) []uint16 {
 }
 
 // ResetConnections breaks the TCP connections of a service to other machines, except those to the spared services.
-// Both ends get ECONNRESET. It reports whether there were any such connections.
-func (c *Cluster) ResetConnections(id nodes.ID, spared ...nodes.ID) (broken bool, err error) {
+// Both ends get ECONNRESET.
+func (c *Cluster) ResetConnections(id nodes.ID, spared ...nodes.ID) error {
 	m, err := c.service("reset the connections of", id)
 	if err != nil {
-		return false, err
+		return err
 	}
 	var addresses []netip.Addr
 	for _, name := range spared {
@@ -45,7 +45,8 @@ func (c *Cluster) ResetConnections(id nodes.ID, spared ...nodes.ID) (broken bool
 			addresses = append(addresses, peer.Address)
 		}
 	}
-	return m.link.reset(addresses), nil
+	m.link.reset(addresses)
+	return nil
 }
 
 // Addresses returns the address for each ID, host name and alias of the services. An ID always resolves to its own

@@ -76,10 +76,10 @@ type hostLink struct {
 	extraHosts []sockets.Name
 }
 
-func (l hostLink) powerOff()                      { l.PowerOff() }
-func (l hostLink) reset(spared []netip.Addr) bool { return l.Reset(spared) }
-func (l hostLink) powerOn()                       { l.PowerOn() }
-func (l hostLink) listening() []uint16            { return l.Listening() }
+func (l hostLink) powerOff()                 { l.PowerOff() }
+func (l hostLink) reset(spared []netip.Addr) { l.Reset(spared) }
+func (l hostLink) powerOn()                  { l.PowerOn() }
+func (l hostLink) listening() []uint16       { return l.Listening() }
 
 func (l hostLink) files() []Mount {
 	return []Mount{

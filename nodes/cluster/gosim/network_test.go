@@ -63,14 +63,9 @@ func TestAClientSeesHowItsServerFailed(t *testing.T) {
 			c.must(c.Boot(t.Context(), "server"))
 		}, "after 15s read: connection reset by peer", "dial: <nil>"},
 		"reset": {func(c *testCluster) {
-			brokeSpared, err := c.ResetConnections("server", "client")
-			c.must(err)
+			c.must(c.ResetConnections("server", "client")) // the client is spared
 			c.runFor(2 * time.Second)
-			broke, err := c.ResetConnections("server")
-			c.must(err)
-			if brokeSpared || !broke {
-				c.t.Errorf("a connection broke: %t while the client was spared, and %t afterwards", brokeSpared, broke)
-			}
+			c.must(c.ResetConnections("server"))
 		}, "after 3s read: connection reset by peer", "dial: <nil>"},
 		"pause": {func(c *testCluster) { // its kernel answers the keep-alive probes
 			c.must(c.Pause(t.Context(), "server"))

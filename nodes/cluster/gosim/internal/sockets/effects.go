@@ -54,13 +54,10 @@ func (c call) announceConnect(address []byte) error {
 }
 
 // Reset breaks the established TCP connections to other hosts, except those to the spared addresses.
-// It reports whether there were any.
-func (h *Host) Reset(spared []netip.Addr) (broken bool) {
+func (h *Host) Reset(spared []netip.Addr) {
 	for _, s := range h.sortedConnections() {
 		if s.state == established && s.peer != h && !slices.Contains(spared, s.remote.Addr().Unmap()) {
 			s.abort(unix.ECONNRESET)
-			broken = true
 		}
 	}
-	return broken
 }
