@@ -67,9 +67,9 @@ func (s Schedule) Excess(g Ground) string { return s.excess(g, false) }
 // overdrawn is a stricter form of [Schedule.Excess], for a schedule that is being generated. It also counts a node as
 // lost if a membership change removed it, and it may not yet have rejoined as a voter when another node loses its data.
 // The group might then never regain a majority.
-// In a compose file without quorums, it applies [Schedule.RushesRebuild].
+// In a compose file without quorums, it applies [Schedule.rushesAfterCorruption].
 func (s Schedule) overdrawn(g Ground) bool {
-	return !g.Beyond && s.excess(g, true) != "" || !g.mayRush && s.RushesRebuild(g)
+	return !g.Beyond && s.excess(g, true) != "" || !g.mayRush && s.rushesAfterCorruption(g)
 }
 
 // withoutExcess returns s without the faults that cost a group more members than it tolerates; see [Schedule.Excess].

@@ -42,6 +42,12 @@ func (s Schedule) RushesRebuild(g Ground) bool {
 	return false
 }
 
+// rushesAfterCorruption is the rule for generated schedules. It allows any wipes, because a list of faults may have wipe:all.
+func (s Schedule) rushesAfterCorruption(g Ground) bool {
+	corrupts := func(f Fault) bool { return f.Damage != nil && f.Damage.Form.Stored() }
+	return slices.ContainsFunc(s, corrupts) && s.RushesRebuild(g)
+}
+
 // hindersRebuild reports whether f takes services down or cuts their links. A lossless outage of all does not count.
 func (f Fault) hindersRebuild() bool {
 	cutsRole := f.Role != "" && (f.Kind == partition.Name || f.Kind == clog.Name) // its links are not known yet

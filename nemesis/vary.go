@@ -28,7 +28,7 @@ func (d *drill) vary(s Schedule) Schedule {
 	if s.Cued() { // it takes another course with every seed
 		return s
 	}
-	d.g.mayRush = s.RushesRebuild(d.g)
+	d.g.mayRush = s.rushesAfterCorruption(d.g)
 	d.r = d.seed.stream("vary")
 	changes := []func(Schedule) Schedule{d.otherStep, d.otherStep, d.otherTime, d.without, d.repeated, d.further, d.further}
 	for range within(d.r, 1, 3) {

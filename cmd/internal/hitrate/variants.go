@@ -45,8 +45,8 @@ func variants(lab labs.Lab, o labs.Options, example *labs.Run, original labs.Opt
 	return append(all, WithSpareTime(original))
 }
 
-// rushesRebuild reports whether the plan of o leaves too little time after a corruption, so that it may also fail once
-// the bug is fixed.
+// rushesRebuild reports whether the plan of o leaves too little time after a wipe or a corruption, so that it may also
+// fail once the bug is fixed.
 func rushesRebuild(lab labs.Lab, o labs.Options, t nodes.Topology) bool {
 	if lab.Ground == nil {
 		return false
