@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"faultlab/internal/policy"
+	"faultlab/internal/turns"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -44,10 +45,11 @@ func (o Options) Tuned(lab Lab) Options {
 		return o
 	}
 	values := map[string]string{}
-	if o.withDefaults(lab).picksKnobs(lab) {
+	if resolved := o.withDefaults(lab); resolved.picksKnobs(lab) {
 		// A server's rare paths often need several small limits at once, which independent values seldom give.
-		small := lab.hasVariables() && generator(o.Seed, "small knobs").IntN(2) == 0
-		usualRequests := o.Knobs != KnobsRandom && generator(o.Seed, "request knobs").IntN(usualRequestsShare) == 0
+		sweeps := resolved.sweepsSmallKnobs()
+		small := lab.hasVariables() && (sweeps || generator(o.Seed, "small knobs").IntN(2) == 0)
+		usualRequests := o.Knobs != KnobsRandom && (sweeps || generator(o.Seed, "request knobs").IntN(usualRequestsShare) == 0)
 		for _, k := range lab.System.Knobs {
 			ofRequests := lab.hasVariables() && strings.HasPrefix(k.Name, policy.RequestKnobPrefix)
 			if ofRequests && usualRequests {
@@ -142,10 +144,18 @@ func (o Options) picksKnobs(lab Lab) bool {
 	r := generator(o.Seed, "knobs")
 	if lab.hasVariables() {
 		preset, _, _ := nemesis.SplitPreset(o.Nemesis) // the schedule reports an error
-		return preset != "" && preset != "none" && r.IntN(defaultShare) > 0
+		return preset != "" && preset != "none" && (r.IntN(defaultShare) > 0 || o.sweepsSmallKnobs())
 	}
 	anyFault := slices.Contains(o.Nemesis, "all") || slices.Contains(o.Nemesis, "swarm")
 	return anyFault && r.IntN(knobShare) == 0
+}
+
+// sweepsSmallKnobs reports whether this run is in the half of a compose file's sweeps that always get small limits and
+// the usual requests. Under the defaults, a short run seldom reaches the sites of a snapshot or a compaction. A seed has
+// the same knobs on containers, where its turn has no sweep.
+func (o Options) sweepsSmallKnobs() bool {
+	sweeps := slices.Contains(o.Nemesis, swept) || slices.Contains(o.Nemesis, "all") && turns.Compose.Has(o.Seed, 'W')
+	return sweeps && generator(o.Seed, "sweep knobs").IntN(2) == 0
 }
 
 // pickValue picks a value for knob k. All values of a list are equally likely. If small is true, a range gets its
