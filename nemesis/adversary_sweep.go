@@ -55,7 +55,11 @@ func (a *adversary) siteFaults() (faults []siteFault) {
 		a.crashAtSite(powerLoss.Name, all)
 	})
 	long := oneOf(a.r, []int{0, 10, 30})
-	add(a.kind(stall.Name) != "", 6, func() { a.stallAtSite(long) })
+	stallWeight := 6
+	if len(a.g.Topology.Members) == 1 && len(a.calls) == 0 { // only the node's own threads can overtake the call
+		stallWeight = 2
+	}
+	add(a.kind(stall.Name) != "", stallWeight, func() { a.stallAtSite(long) })
 	add(a.kind(reset.Name) != "", 1, func() {
 		a.hit(reset.Name, a.group[0])
 		a.sleep(time.Millisecond)
@@ -96,13 +100,29 @@ func (a *adversary) crashAtSite(kind string, percentAll int) {
 	a.sleep(a.duration(time.Millisecond, 64*time.Millisecond))
 }
 
-// stallAtSite holds the call while the other threads run ahead. The node may then get administrative operations, or crash
-// before the call has happened.
+// stallAtSite holds the call while the other threads run ahead. A stall does not end the procedure that made the call, so
+// the next sites of that procedure may follow. The node may crash before the last call has happened.
 func (a *adversary) stallAtSite(percentLong int) {
-	a.hit(stall.Name, a.group[0])
-	if len(a.calls) > 0 && a.chance(60) {
-		a.sleep(time.Millisecond)
-		a.call(a.pickOperations(), a.group[0])
+	var operations []*source
+	if len(a.calls) > 0 && a.chance(75) {
+		operations = a.pickOperations()
+	}
+	changes := func(i int) bool { return a.s[i].Kind == Custom && a.g.hasUndo(a.s[i].Form) }
+	for left := within(a.r, 1, 6); ; left-- {
+		held := a.hit(stall.Name, a.group[0])
+		if slices.ContainsFunc(a.active, changes) { // the player refuses a second change
+			operations = only(operations, func(x *source) bool { return !a.g.hasUndo(x.form) })
+		}
+		if len(operations) > 0 {
+			a.sleep(time.Millisecond)
+			a.call(operations, a.group[0])
+		}
+		if left == 1 {
+			break
+		}
+		a.sleep(a.duration(16*time.Millisecond, 128*time.Millisecond))
+		a.stop(held)
+		a.wait(upTo(1, cueSite+atTarget, 100*time.Millisecond))
 	}
 	if a.chance(percentLong) { // timeouts and leases expire
 		a.sleep(min(a.long(), a.over/3))
@@ -141,11 +161,11 @@ func (a *adversary) siteCauses() (causes []func()) {
 		a.start(a.crashOf(kill.Name, true, a.group[0]))
 		a.wait(upTo(1, cueSite+atTarget, a.short()))
 	})
-	add(peers > 0 && a.kind(outages...) != "", 3, func() {
+	add(peers > 0 && a.kind(outages...) != "", 6, func() {
 		a.awaitWrite()
 		a.stop(a.lag(a.crashKind(20), oneOf(a.r, []int{16, 64, 128})))
 		a.group[0], a.group[1] = a.group[1], a.group[0]
-		a.wait(upTo(1, cueSite+atTarget, a.patience/2))
+		a.wait(upTo(1, cueSite+atTarget, a.patience))
 	})
 	add(peers > 1 && a.kind(upsets...) != "", 2, func() {
 		a.awaitWrite()

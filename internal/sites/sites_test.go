@@ -69,7 +69,9 @@ func TestSweepPrefersTheSitesThatEarlierRunsDidNotTry(t *testing.T) {
 	for i := range 20 {
 		known = append(known, siteIn(Write, fmt.Sprint(i)))
 		if i < 15 {
-			earlier = append(earlier, Site{Call: Write, Target: fmt.Sprint(i), Tries: map[Outcome]int{Kill.At(false): 1, Kill.At(true): 1}})
+			earlier = append(earlier, Site{Call: Write, Target: fmt.Sprint(i), Calls: 1, Tries: map[Outcome]int{Kill.At(false): 1, Kill.At(true): 1}})
+		} else {
+			earlier = append(earlier, Site{Call: Write, Target: fmt.Sprint(i), Calls: 1})
 		}
 	}
 	untried := map[bool]int{}
@@ -87,5 +89,21 @@ func TestSweepPrefersTheSitesThatEarlierRunsDidNotTry(t *testing.T) {
 	}
 	if untried[true] < 50 || untried[false] > 25 {
 		t.Errorf("of 100 waits, %d took an untried site with the table, and %d without", untried[true], untried[false])
+	}
+}
+
+func TestSweepWaitsForARareSiteThatOnlyEarlierRunsReached(t *testing.T) {
+	frequent, rare := siteIn(Write, "log"), siteIn(Rename, "snapshot")
+	earlier := Table{{Call: Write, Target: "log", Calls: 10_000}, {Call: Rename, Target: "snapshot", Calls: 3}}
+	taken := 0
+	for seed := range uint64(100) {
+		w := NewSweep(seed, earlier, nil).Wait(Stall, []*Site{frequent}, 0, time.Second)
+		early := w.Takes(Event{Site: frequent, Before: true}, time.Millisecond)
+		if !early && w.Takes(Event{Site: rare, Before: true}, 100*time.Millisecond) {
+			taken++
+		}
+	}
+	if taken < 80 {
+		t.Errorf("of 100 waits, %d took the rare site", taken)
 	}
 }

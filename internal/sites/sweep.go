@@ -1,6 +1,8 @@
 package sites
 
 import (
+	"cmp"
+	"math"
 	"math/bits"
 	"math/rand/v2"
 	"slices"
@@ -27,8 +29,8 @@ const (
 	maxPicks = 48
 	// epochs is the number of parts of a wait. In each part, the first event of each site and side is a candidate.
 	epochs = 8
-	// frequentRate is the number of calls per second from which faults at random times reach a site too.
-	frequentRate = 5
+	// fewCalls is the number of calls below which all sites count as equally rare.
+	fewCalls = 16
 )
 
 // NewSweep returns the sweep of a run. At most one of the earlier table and the picks of an earlier sweep may be given.
@@ -52,7 +54,7 @@ type Wait struct {
 	index          int // in Sweep.Picks, or -1
 
 	random *rand.Rand
-	costs  []int   // of the known events to which the fault applies, sorted
+	costs  []int   // of the expected events to which the fault applies, sorted
 	first  float64 // the share of costs that is acceptable from the start
 	oneIn  int     // spreads the waits of parallel runs over equally good events
 
@@ -71,13 +73,7 @@ func (s *Sweep) Wait(f Fault, known []*Site, now, timeout time.Duration) *Wait {
 		s.Picks = append(s.Picks, 0)
 	}
 	s.waits++
-	for _, site := range known {
-		for _, e := range []Event{{Site: site, Before: true}, {Site: site}} {
-			if f.Applies(e) {
-				w.costs = append(w.costs, w.cost(e))
-			}
-		}
-	}
+	w.expect(known)
 	slices.Sort(w.costs)
 	// Some of the least tried pairs are out of reach, so the others must get their turn at start-up too.
 	w.first = w.random.Float64() * w.random.Float64() * 0.75
@@ -86,33 +82,64 @@ func (s *Sweep) Wait(f Fault, known []*Site, now, timeout time.Duration) *Wait {
 	return w
 }
 
-// cost ranks an event by the tries of its pair. It prefers a site that faults at random times seldom reach, and a site
-// without a crash.
-func (w *Wait) cost(e Event) int {
-	s, outcome := w.sweep, w.fault.At(e.Before)
-	var earlier Site
-	if w.index >= 0 && s.earlier != nil {
-		if s.keys[e.Site] == "" {
-			s.keys[e.Site] = e.Site.Key()
+// guided reports whether the wait uses the table of the earlier runs.
+func (w *Wait) guided() bool { return w.index >= 0 && w.sweep.earlier != nil }
+
+// expect collects the costs of the events that may come. A guided wait expects the sites that an earlier fault phase has
+// reached, so it also waits for those that this run has not reached yet.
+func (w *Wait) expect(known []*Site) {
+	add := func(site *Site, earlier Site) {
+		for _, e := range []Event{{Site: site, Before: true}, {Site: site}} {
+			if w.fault.Applies(e) {
+				w.costs = append(w.costs, w.cost(e, earlier))
+			}
 		}
-		earlier = s.earlier[s.keys[e.Site]]
 	}
-	cost := 4 * (e.Site.Tries[outcome] + earlier.Tries[outcome])
+	if !w.guided() {
+		for _, site := range known {
+			add(site, Site{})
+		}
+		return
+	}
+	byKey := map[string]*Site{}
+	for _, site := range known {
+		byKey[w.sweep.key(site)] = site
+	}
+	for key, earlier := range w.sweep.earlier {
+		if earlier.Calls > 0 {
+			add(cmp.Or(byKey[key], &Site{Call: earlier.Call}), earlier)
+		}
+	}
+}
+
+// key is like [Site.Key], with a cache.
+func (s *Sweep) key(site *Site) string {
+	if s.keys[site] == "" {
+		s.keys[site] = site.Key()
+	}
+	return s.keys[site]
+}
+
+// cost ranks an event by the tries of its pair, in this run and in the earlier ones. One try weighs as much as 16 times
+// the calls, because a rare site offers few chances, and faults at random times reach a frequent site too.
+func (w *Wait) cost(e Event, earlier Site) int {
+	outcome := w.fault.At(e.Before)
+	cost := 4*(e.Site.Tries[outcome]+earlier.Tries[outcome]) + bits.Len(uint(e.Site.Calls+earlier.Calls)/fewCalls)
 	if e.Site.Crashed() || earlier.Crashed() {
 		cost++
 	}
 	if e.Before && (w.fault == Kill || w.fault == PowerLoss) { // often the same as a crash after the previous call
 		cost += 3
 	}
-	if e.Site.Calls > frequentRate*(2+int(w.start/time.Second)) {
-		cost += 2
-	}
 	return cost
 }
 
 // level returns the highest cost that is acceptable in the current epoch.
 func (w *Wait) level() int {
-	if len(w.costs) == 0 {
+	switch {
+	case w.epoch == epochs-1: // costs have risen with the calls since the start
+		return math.MaxInt32
+	case len(w.costs) == 0:
 		return 0
 	}
 	share := w.first + (1-w.first)*float64(w.epoch)/(epochs-1)
@@ -130,7 +157,15 @@ func (w *Wait) Takes(e Event, now time.Duration) bool {
 	}
 	w.met[e] = true
 	w.candidates++
-	takes := w.cost(e) <= w.level() && w.random.IntN(max(1, w.oneIn>>(w.epoch/2))) == 0
+	var earlier Site
+	if w.guided() {
+		earlier = w.sweep.earlier[w.sweep.key(e.Site)]
+	}
+	oneIn := max(1, w.oneIn>>(w.epoch/2))
+	if e.Site.Calls < fewCalls { // the site may not come again
+		oneIn = min(oneIn, 3)
+	}
+	takes := w.cost(e, earlier) <= w.level() && w.random.IntN(oneIn) == 0
 	if given := w.sweep.given; 0 <= w.index && w.index < len(given) {
 		takes = w.candidates == given[w.index]
 	}

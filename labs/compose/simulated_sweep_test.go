@@ -69,14 +69,14 @@ func mustDo(t *testing.T, lab labs.Lab, o labs.Options) *labs.Run {
 }
 
 func TestSweepCrashesBetweenTwoAdjacentCalls(t *testing.T) {
-	for _, file := range []string{"manifest.yaml", "sized.yaml"} {
+	for file, preset := range map[string]string{"manifest.yaml": "sweep", "sized.yaml": "all"} {
 		t.Run(file, func(t *testing.T) {
 			set := map[string]string{"bug": "true"}
 			if file == "sized.yaml" {
 				set["image"] = imageOfC(t)
 			}
 			lab, o := loadSwept(t, file, set)
-			o.Nemesis, o.Set.FailFast = []string{"sweep"}, true
+			o.Nemesis, o.Set.FailFast = []string{preset}, true
 			if found := mustDoSet(t, lab, o, 36, nil); found.Verdict != history.Fail {
 				t.Errorf("the bug has the verdict %s", found.Verdict)
 			}
