@@ -59,8 +59,11 @@ func TestProfilesOfRequests(t *testing.T) {
 	lab := s.Lab()
 
 	t.Run("many seeds of a preset draw one", func(t *testing.T) {
-		if n := len(drawn(lab, labs.Options{})); n < 130 || n > 220 {
-			t.Errorf("%d of 400 seeds drew a profile", n)
+		// 44% of the seeds pick a profile, and 22% of the sweeps. Some of these profiles have only default values.
+		for preset, want := range map[string]int{"adversary": 150, "all": 130, "sweep": 75} {
+			if n := len(drawn(lab, labs.Options{Nemesis: []string{preset}})); n < want*3/4 || n > want*5/4 {
+				t.Errorf("%s: %d of 400 seeds drew a profile, want about %d", preset, n, want)
+			}
 		}
 		fixed := []labs.Options{{Nemesis: []string{"kill"}}, {Plan: nemesis.Schedule{}}, {Knobs: labs.KnobsDefault}}
 		for _, o := range fixed {
