@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -35,6 +36,9 @@ func state(ctx context.Context, node string) ([]any, error) {
 	for _, account := range report.Accounts {
 		for _, replica := range account.Streams {
 			if s := replica.State; replica.Name == stream {
+				if s.LastSeq == 0 { // an empty replica has no last time, or that of its creation
+					s.LastTime = time.Time{}
+				}
 				return []any{s.LastSeq, fmt.Sprintf("%d messages, %d bytes, last %s", s.Msgs, s.Bytes, s.LastTime.Format("04:05.000000"))}, nil
 			}
 		}
