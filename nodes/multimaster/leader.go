@@ -21,8 +21,8 @@ type leader struct {
 	splitAt   string // the split key
 	spreading int    // remaining ticks in which to move the range to the group spreadTo, after it was split off a hot range
 	spreadTo  string
-	offered   bool // the range was offered to another group, which has not replied yet
-	heat      heat
+	offered   bool   // the range was offered to another group, which has not replied yet
+	heat      heat   `inspect:"-"`
 	raising   uint64 // the mark that was proposed last
 	voted     int    // votes that this leader gave
 }

@@ -39,7 +39,7 @@ type machine struct {
 	queue    []waiter // in the order of the log
 	records  map[ID]*record
 
-	feed    feed // its last changes, for analytics replicas; not part of the state
+	feed    feed `inspect:"-"` // its last changes, for analytics replicas; not part of the state
 	group   *group
 	lead    *leader // nil on a follower
 	handing bool    // an Adopt request to the next owner is in flight

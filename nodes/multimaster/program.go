@@ -49,7 +49,7 @@ type store struct {
 	mark    uint64                // the mark of the next write
 	sum     uint64
 	index   index
-	touched []touched // scratch
+	touched []touched `inspect:"-"` // scratch
 }
 
 type touched struct {

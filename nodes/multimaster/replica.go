@@ -13,14 +13,14 @@ import (
 // query is answered as of one watermark across all ranges. Each region has one analytics replica.
 type replica struct {
 	mark    uint64          // the watermark; 0 until all ranges have been copied
-	keys    []string        // sorted
+	keys    []string        `inspect:"-"` // sorted
 	has     map[string]*row // by key
 	copies  map[string]*held
 	order   []string // names of the ranges in copies, sorted
 	waiting []query  // queries that need a higher watermark
 
-	pages map[string][]Row // by first key: recent pages, which later replies share if they are equal
-	rows  []Row            // scratch
+	pages map[string][]Row `inspect:"-"` // by first key: recent pages, which later replies share if they are equal
+	rows  []Row            `inspect:"-"` // scratch
 }
 
 // A row holds the versions of a key, starting with the latest one at or before the watermark.

@@ -45,13 +45,13 @@ type disk struct {
 // A mark pairs the number of a disk record with the highest Raft index in that record.
 type mark struct{ record, index uint64 }
 
-// append writes one record and returns its size.
-func (d *disk) append(g *Group, entries []raftpb.Entry) int {
+// encode returns one record of the log.
+func (g *Group) encode(hard raftpb.HardState, entries []raftpb.Entry) []byte {
 	size := 16
 	for i := range entries {
 		size += 4 + entries[i].Size()
 	}
-	rec := appendHard(make([]byte, 0, size), g.durable())
+	rec := appendHard(make([]byte, 0, size), hard)
 	for i := range entries {
 		n := entries[i].Size()
 		rec = binary.AppendUvarint(rec, uint64(n))
@@ -60,6 +60,12 @@ func (d *disk) append(g *Group, entries []raftpb.Entry) int {
 			panic(fmt.Sprintf("raftlog: group %s: entry %d: %v", g.cfg.Name, entries[i].Index, err))
 		}
 	}
+	return rec
+}
+
+// append writes one record and returns its size.
+func (d *disk) append(g *Group, entries []raftpb.Entry) int {
+	rec := g.encode(g.durable(), entries)
 	d.last, d.owes = d.log.Append(rec), true
 	if len(entries) > 0 {
 		d.marks = append(d.marks, mark{d.last, entries[len(entries)-1].Index})

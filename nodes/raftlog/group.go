@@ -18,15 +18,15 @@ const (
 
 // A Group is this node's replica of one Raft group.
 type Group struct {
-	cfg     Config
-	machine Machine
-	logs    *Logs
-	timer   string
+	cfg     Config  `inspect:"-"`
+	machine Machine `inspect:"-"`
+	logs    *Logs   `inspect:"-"`
+	timer   string  `inspect:"-"`
 
-	id      uint64 // this member's Raft id; see peers
-	rn      *raft.RawNode
+	id      uint64        // this member's Raft id; see peers
+	rn      *raft.RawNode `inspect:"-"`
 	storage *storage
-	disk    disk
+	disk    disk             `inspect:"-"`
 	conf    raftpb.ConfState // as of applied
 	seated  uint64           // see Seated
 	applied uint64
@@ -37,7 +37,7 @@ type Group struct {
 	leading bool             // ... and has applied its own first entry
 	dirty   bool             // in logs.dirty
 	ready   bool             // rd is between write and publish
-	rd      raft.Ready
+	rd      raft.Ready       `inspect:"-"`
 
 	proposals []raftpb.Entry          // from this host call, plus those that raft has not accepted yet
 	asking    []func(nodes.Env, bool) // reads requested in this host call
@@ -47,17 +47,17 @@ type Group struct {
 	followers []follower // tracked since this member won the election
 	ticks     int        // since it won the election
 
-	lastSent uint64 // the last [Raft.Seq] that this member used
-	newest   stamp  // of the messages that leaders have sent to this member in this boot
+	lastSent uint64 `inspect:"-"` // the last [Raft.Seq] that this member used
+	newest   stamp  `inspect:"-"` // of the messages that leaders have sent to this member in this boot
 
-	armed time.Duration // the duration that the timer was set to; 0 once it has fired
-	pulse any           // the last reply to a heartbeat; see beat
+	armed time.Duration `inspect:"-"` // the duration that the timer was set to; 0 once it has fired
+	pulse any           `inspect:"-"` // the last reply to a heartbeat; see beat
 
 	refused bool // an append was rejected since the timer last fired; see pretend
 
-	watch  // when to campaign
-	growth // when to take a snapshot
-	shadow
+	watch  `inspect:"-"` // when to campaign
+	growth `inspect:"-"` // when to take a snapshot
+	shadow `inspect:"-"`
 }
 
 // A follower is a leader's record of another member.

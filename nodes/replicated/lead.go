@@ -34,7 +34,7 @@ type Lead struct {
 	m       *member
 	own     Leader               // nil if the design has none
 	queue   []proposal           // not yet proposed
-	flying  [][]proposal         // proposed, by entry; a leader's entries are applied in the order of their proposal
+	flying  [][]proposal         `inspect:"-"` // proposed, by entry; a leader's entries are applied in the order of their proposal
 	polls   []*Waiter            // reads that wait for a result
 	waiting map[string][]*Waiter // by the name that they wait for
 	memory  Sessions[[]byte]     // the sessions, under the bug DedupInMemory

@@ -7,7 +7,7 @@ import (
 
 // A member is this node's replica of one Raft group, including the replicated state.
 type member struct {
-	Group
+	Group    `inspect:"-"`
 	n        *Node
 	log      *raftlog.Group
 	state    State
@@ -17,8 +17,8 @@ type member struct {
 	lead     *Lead
 	firstLed uint64 // the first term that this member led since a restart; 0 in the first boot
 
-	compared [comparisons]comparison
-	stopped  *stopped // set while this replica is stopped because its state diverged
+	compared [comparisons]comparison `inspect:"-"`
+	stopped  *stopped                // set while this replica is stopped because its state diverged
 }
 
 // clear resets the state to its initial value.

@@ -15,24 +15,24 @@ const (
 
 // A Node is one member of a system: a gateway for clients, and a member of some groups.
 type Node struct {
-	d       *Design
-	words   *vocabulary
+	d       *Design     `inspect:"-"`
+	words   *vocabulary `inspect:"-"`
 	bug     string
-	logs    *raftlog.Logs
-	places  []*place
-	members []*member // for the groups in which this node is a voter or a spare
+	logs    *raftlog.Logs `inspect:"-"`
+	places  []*place      `inspect:"-"`
+	members []*member     // for the groups in which this node is a voter or a spare
 	beside  nodes.Node
-	nodes   map[nodes.ID]bool // all nodes of the topology
+	nodes   map[nodes.ID]bool `inspect:"-"` // all nodes of the topology
 	env     nodes.Env         // of the current call, for Machine methods that get no Env
-	awake   bool              // the tick timer is set
+	awake   bool              `inspect:"-"` // the tick timer is set
 	queued  bool              // a leader may have unproposed requests; after most calls none has
 	asking  []Asker           // requests that a Leader is handling and has not yet accounted for
 	doubts  int
-	relays  relaysSeen
+	relays  relaysSeen `inspect:"-"`
 
 	batch, inFlight int // the knobs batchRequests and entriesInFlight
 
-	gateway
+	gateway `inspect:"-"`
 }
 
 func newNode(d *Design, words *vocabulary, bug string) *Node {

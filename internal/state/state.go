@@ -1,0 +1,246 @@
+// Package state presents the memory of a node as lines of paths and values. It uses reflection, so a design needs no
+// code for it. It leaves out functions, locks, random generators and the node's Env. A field with the tag inspect:"-",
+// such as a cache, appears only if [Filter.Path] names it.
+package state
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"unsafe"
+)
+
+// An Entry is one value of a node's state.
+type Entry struct {
+	// Path has the fields and the elements that lead to the value: "members[A1].log.hard". An element of a slice is
+	// named by its field Name, ID or Index, or else by its position, as in [#3].
+	Path  string `json:"path"`
+	Value string `json:"value"` // a small struct or a list is one value; zero fields are left out
+}
+
+// A Filter selects entries. The zero value selects all.
+type Filter struct {
+	Key  string // the path or the value mentions it; see [Words]
+	Path string // the path starts with it
+}
+
+// A Reader reads states. It is not safe for concurrent use.
+type Reader struct {
+	filter  Filter
+	key     Words
+	numeric bool // the key is a number, so a value without text may mention it
+	shapes  shapes
+
+	seen    map[pointer]string // the path of each object that was reached
+	next    []reference        // the objects that are one pointer further from the root
+	path    []byte
+	text    []byte
+	entries []Entry
+	found   func(reflect.Value) // if not nil, it gets each pointer to a struct, and no entries are made
+}
+
+type pointer struct {
+	address unsafe.Pointer
+	to      reflect.Type
+}
+
+// A reference is a pointer that the reader has met.
+type reference struct {
+	to       reflect.Value
+	path     string
+	selected bool // the path mentions the key
+}
+
+// NewReader returns a reader of the entries that f selects.
+func NewReader(f Filter) *Reader {
+	_, err := strconv.Atoi(f.Key)
+	return &Reader{filter: f, key: WordsOf(f.Key), numeric: err == nil, shapes: shapes{}, seen: map[pointer]string{}}
+}
+
+// Read returns the entries of the state at root, sorted by path. An object that several pointers share appears once,
+// under its shortest path.
+func (r *Reader) Read(root any) []Entry {
+	r.entries, r.path = nil, r.path[:0]
+	clear(r.seen)
+	if root != nil {
+		r.walk(reflect.ValueOf(root), len(r.key) == 0)
+	}
+	for len(r.next) > 0 {
+		level := r.next
+		r.next = nil
+		slices.SortFunc(level, func(a, b reference) int {
+			return cmp.Or(cmp.Compare(len(a.path), len(b.path)), strings.Compare(a.path, b.path))
+		})
+		for _, ref := range level {
+			r.follow(ref)
+		}
+	}
+	slices.SortStableFunc(r.entries, func(a, b Entry) int {
+		return cmp.Or(comparePaths(a.Path, b.Path), strings.Compare(a.Value, b.Value))
+	})
+	return r.entries
+}
+
+// Find returns the values of type T that the state at root points to.
+func Find[T any](root any) (all []*T) {
+	r := NewReader(Filter{})
+	r.found = func(v reflect.Value) {
+		if v.Type() == reflect.TypeFor[*T]() {
+			all = append(all, (*T)(v.UnsafePointer()))
+		}
+	}
+	r.Read(root)
+	return all
+}
+
+func (r *Reader) follow(ref reference) {
+	p := pointer{ref.to.UnsafePointer(), ref.to.Type()}
+	r.path = append(r.path[:0], ref.path...)
+	if owner, seen := r.seen[p]; seen {
+		if ref.selected && strings.HasSuffix(ref.path, "]") { // an element counts even if its value is shown elsewhere
+			r.add("-> " + owner)
+		}
+		return
+	}
+	r.seen[p] = ref.path
+	switch {
+	case !r.leadsToPath():
+	case ref.to.Kind() == reflect.Map:
+		r.walkMap(ref.to, ref.selected)
+	default:
+		if r.found != nil {
+			r.found(ref.to)
+		}
+		r.walk(ref.to.Elem(), ref.selected)
+	}
+}
+
+// leadsToPath reports whether the current path and that of the filter agree as far as both go.
+func (r *Reader) leadsToPath() bool {
+	n := min(len(r.path), len(r.filter.Path))
+	return string(r.path[:n]) == r.filter.Path[:n]
+}
+
+func (r *Reader) mayMention(s *shape) bool { return s.hasText || r.numeric }
+
+func (r *Reader) add(value string) {
+	if r.found == nil && len(r.path) >= len(r.filter.Path) && r.leadsToPath() {
+		r.entries = append(r.entries, Entry{string(r.path), value})
+	}
+}
+
+// walk adds the entries of v. If selected is false, it adds only those that mention the key.
+func (r *Reader) walk(v reflect.Value, selected bool) {
+	s := r.shapes.of(v.Type())
+	switch kind := v.Kind(); {
+	case s.hidden || !selected && !r.mayMention(s):
+	case s.isValue && (len(r.path) > 0 || kind != reflect.Struct):
+		r.addValue(v, selected, false)
+	case kind == reflect.Interface:
+		if !v.IsNil() {
+			r.walk(v.Elem(), selected)
+		}
+	case kind == reflect.Pointer || kind == reflect.Map:
+		if !v.IsNil() {
+			r.next = append(r.next, reference{v, string(r.path), selected})
+		}
+	case kind == reflect.Struct:
+		r.walkFields(v, s, selected)
+	case r.leadsToPath():
+		r.walkList(v, selected)
+	}
+}
+
+func (r *Reader) walkFields(v reflect.Value, s *shape, selected bool) {
+	for _, f := range s.fields {
+		r.walkField(v, f, selected, false)
+	}
+	for _, f := range s.optional {
+		r.walkField(v, f, selected, true)
+	}
+}
+
+func (r *Reader) walkField(v reflect.Value, f field, selected, optional bool) {
+	if !selected && !r.mayMention(f.shape) {
+		return
+	}
+	parent := len(r.path)
+	if parent > 0 {
+		r.path = append(r.path, '.')
+	}
+	r.path = append(r.path, f.name...)
+	if !optional || len(r.path) <= len(r.filter.Path) && r.leadsToPath() {
+		r.walk(v.Field(f.index), selected)
+	}
+	r.path = r.path[:parent]
+}
+
+func (r *Reader) walkMap(v reflect.Value, selected bool) {
+	for elements := v.MapRange(); elements.Next(); {
+		r.walkElement(elements.Key(), 0, elements.Value(), selected)
+	}
+}
+
+func (r *Reader) walkList(v reflect.Value, selected bool) {
+	for i := range v.Len() {
+		element := v.Index(i)
+		r.walkElement(r.shapes.label(element), i, element, selected)
+	}
+}
+
+// walkElement adds the entries of an element of a map or a slice. If label is the zero Value, the position names it.
+func (r *Reader) walkElement(label reflect.Value, position int, v reflect.Value, selected bool) {
+	parent := len(r.path)
+	r.path = append(r.path, '[')
+	if label.IsValid() {
+		r.path = r.shapes.appendLabel(r.path, label)
+		selected = selected || r.key.In(string(r.path[parent:]))
+	} else {
+		r.path = strconv.AppendInt(append(r.path, '#'), int64(position), 10)
+	}
+	r.path = append(r.path, ']')
+	switch s := r.shapes.of(v.Type()); {
+	case !s.isRecord || s.hidden:
+		r.walk(v, selected)
+	case s.isValue || r.shapes.size(v) <= maxRecord:
+		r.addValue(v, selected, true)
+	default:
+		r.walk(v, selected)
+	}
+	r.path = r.path[:parent]
+}
+
+// maxRecord is the most structs and lists that an element may have to be shown as one value.
+const maxRecord = 24
+
+// addValue adds v as one entry. A zero value counts only as an element.
+func (r *Reader) addValue(v reflect.Value, selected, element bool) {
+	if r.found != nil || !r.leadsToPath() || !element && isEmpty(v) {
+		return
+	}
+	if !selected {
+		r.text = r.shapes.append(r.text[:0], v, !r.numeric)
+		if !r.key.In(unsafe.String(unsafe.SliceData(r.text), len(r.text))) {
+			return
+		}
+	}
+	r.text = r.shapes.append(r.text[:0], v, false)
+	r.add(string(r.text))
+}
+
+// comparePaths compares two paths as texts, but numbers by their values.
+func comparePaths(a, b string) int {
+	i := 0
+	for i < len(a) && i < len(b) && a[i] == b[i] {
+		i++
+	}
+	digits := func(s string) (n int) {
+		for n < len(s) && '0' <= s[n] && s[n] <= '9' {
+			n++
+		}
+		return n
+	}
+	return cmp.Or(cmp.Compare(digits(a[i:]), digits(b[i:])), strings.Compare(a[i:], b[i:]))
+}

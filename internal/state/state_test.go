@@ -1,0 +1,122 @@
+package state
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+type (
+	ID struct {
+		Session string
+		Number  int
+	}
+	lock struct {
+		owner ID
+		keys  []string
+	}
+	shard struct {
+		name   string
+		parent *node
+		values map[string][]int
+		locks  map[ID]*lock
+	}
+	node struct {
+		mu      sync.Mutex
+		random  *rand.Rand
+		handler func()
+		term    uint64
+		idle    bool
+		timeout time.Duration
+		since   time.Time
+		data    []byte
+		shards  []*shard
+		byName  map[string]*shard
+		recent  []lock
+		extra   any
+		cache   map[string]int `inspect:"-"`
+	}
+)
+
+func example() *node {
+	n := &node{
+		random: rand.New(rand.NewPCG(1, 2)), handler: func() {}, term: 3, timeout: time.Second, since: time.Unix(1e9, 5).UTC(),
+		data: []byte{0, 1}, extra: ID{"a b", 0}, cache: map[string]int{"k1": 1},
+	}
+	s := &shard{"A", n, map[string][]int{"k1": {1, 2}, "k10": nil, "k2": {7}}, map[ID]*lock{{"c3", 17}: {ID{"c3", 17}, []string{"k1"}}}}
+	n.shards, n.byName = []*shard{s}, map[string]*shard{"A": s}
+	n.mu.Lock()
+	return n
+}
+
+func text(entries []Entry) string {
+	var b strings.Builder
+	for _, e := range entries {
+		fmt.Fprintf(&b, "%s = %s\n", e.Path, e.Value)
+	}
+	return b.String()
+}
+
+func TestReadSelectsByKeyAndPath(t *testing.T) {
+	const held, k1 = "shards[A].locks[c3/17] = {owner:c3/17 keys:[k1]}\n", "shards[A].values[k1] = [1 2]\n"
+	const values = k1 + "shards[A].values[k2] = [7]\nshards[A].values[k10] = []\n"
+	for filter, want := range map[Filter]string{
+		{}: "byName[A] = -> shards[A]\ndata = <2 bytes, crc 36de2269>\nextra = \"a b\"/0\n" + held + "shards[A].name = A\n" +
+			values + "since = 2001-09-09T01:46:40.000000005Z\nterm = 3\ntimeout = 1s\n",
+		{Key: "k1"}:                           held + k1,
+		{Key: "c3 #17"}:                       held,
+		{Key: "7"}:                            "shards[A].values[k2] = [7]\n",
+		{Key: "c3/1"}:                         "",
+		{Path: "shards[A].values"}:            values,
+		{Path: "shards[A].values", Key: "k1"}: k1,
+		{Path: "cache"}:                       "cache[k1] = 1\n",
+	} {
+		if got := text(NewReader(filter).Read(example())); got != want {
+			t.Errorf("%+v:\n%swant:\n%s", filter, got, want)
+		}
+	}
+}
+
+func TestDiffIgnoresMovedElements(t *testing.T) {
+	n, r := example(), NewReader(Filter{})
+	n.recent = []lock{{owner: ID{"c1", 1}}, {owner: ID{"c1", 2}}, {owner: ID{"c1", 3}}}
+	before := r.Read(n)
+	n.recent, n.term, n.idle = n.recent[1:], 4, true
+	want := []string{"idle = true", "recent[#0] is cleared; it was {owner:c1/1}", "term: 3 -> 4"}
+	if got := Diff(before, r.Read(n)); fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestChangeOfLongValueShowsItsEnd(t *testing.T) {
+	list := "[" + strings.Repeat("1 ", 50)
+	if got := (Change{"l", list + "2]", list + "2 3]"}).String(); got != "l: … 1 2] -> … 1 2 3]" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestOutlineFoldsLargeParts(t *testing.T) {
+	n := example()
+	for i := range 100 {
+		n.shards[0].values[fmt.Sprint("x.", i)] = nil
+	}
+	entries := NewReader(Filter{}).Read(n)
+	for limit := 1; limit < 20; limit++ {
+		if got := Outline(entries, limit); len(got) > limit {
+			t.Errorf("limit %d:\n%s", limit, text(got))
+		}
+	}
+	if got := Outline(entries, 12); !slices.Contains(got, Entry{"shards[A].values", "<103 values>"}) {
+		t.Errorf("got:\n%s", text(got))
+	}
+}
+
+func TestFindReturnsSharedObjectOnce(t *testing.T) {
+	if n := example(); !slices.Equal(Find[shard](n), n.shards) {
+		t.Errorf("got %v", Find[shard](n))
+	}
+}
