@@ -237,8 +237,17 @@ func (o Options) whyUnjudgeable(g Guarantee) string {
 }
 
 // appliesUnder reports whether the guarantee must hold under fault f. Starvation and a stalled call only delay or
-// kill a program, so a guarantee that applies under all forms of "pause" and "kill" also applies under those faults.
+// kill a program, so a guarantee that applies under all forms of "pause" and "kill" also applies under those faults. A
+// request by hand is no fault, and an idle period matters only for availability.
 func (g Guarantee) appliesUnder(f nemesis.Fault) bool {
+	switch {
+	case f.Is(nemesis.ManualRequest), f.Is(nemesis.ManualIdle) && g.Safety():
+		return true
+	case f.Is(nemesis.ManualDrop):
+		f = nemesis.Fault{Kind: "loss"}
+	case f.Is(nemesis.ManualHold):
+		f = nemesis.Fault{Kind: "slow"}
+	}
 	delays := f.Starvation != nil || f.Is("stall")
 	return covers(g.Under, f) || delays && slices.Contains(g.Under, "pause") && slices.Contains(g.Under, "kill")
 }

@@ -43,6 +43,8 @@ type Lab struct {
 
 	// Workload returns the generator of client requests for one run. If the field is nil, runs have no clients.
 	Workload func(nodes.Topology, *rand.Rand) Workload
+	// ManualRequests are examples of the requests that a person can type in the playground; see [ManualWorkload].
+	ManualRequests []string
 	// Job, if not nil, starts the external program that loads the cluster. The program reports its result to the observer.
 	Job func(Cluster, nodes.Observer) (Job, error)
 	// Edition is the version of the workload. It is incremented when clients start to send requests that a new guarantee needs.

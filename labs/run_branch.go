@@ -45,8 +45,11 @@ func (e *engine) generator(concern string) *rand.Rand {
 	return e.generators[concern]
 }
 
-// omits reports whether Options.Branch or a StagedJob keeps a fault of the schedule from starting now.
+// omits reports whether Options.Branch, [Helm.Freeze] or a StagedJob keeps a fault of the schedule from starting now.
 func (e *engine) omits(place int) bool {
+	if e.pauses != nil && e.pauses.frozen {
+		return true
+	}
 	b := e.o.Branch
 	return b != nil && e.cluster.Now() >= b.At && slices.Contains(b.Omit, place) || e.job.suppresses(place, e.cluster.Now())
 }

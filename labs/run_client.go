@@ -101,7 +101,7 @@ func (c *client) due() {
 	}
 	c.start()
 	switch {
-	case c.crashed > 0:
+	case c.crashed > 0 || c.e.idle > 0:
 		return
 	case c.scripted:
 		c.overdue++ // every scripted request is sent, even if late
@@ -144,6 +144,13 @@ func (c *client) invoke() bool {
 		c.Number--
 		return false
 	}
+	c.send(r)
+	return true
+}
+
+// send starts an operation with a request of the workload.
+func (c *client) send(r Request) {
+	e := c.e
 	if len(r.To) == 0 {
 		panic(fmt.Sprintf("lab %s: the workload returned the request %+v with an empty To", e.lab.Name, r.Body))
 	}
@@ -160,7 +167,6 @@ func (c *client) invoke() bool {
 	}
 	c.try(now)
 	e.cueRequest(&e.h.Ops[c.index])
-	return true
 }
 
 // try sends the request to the next node. All attempts count as one operation.

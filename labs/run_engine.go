@@ -37,6 +37,8 @@ type engine struct {
 	adminFollowUps  []*adminFollowUp
 	steps           *steps      // nil unless the schedule has step-triggered faults
 	helm            *Helm       // nil unless the run is steered
+	pauses          *pauses     // nil unless Options.Pause is set
+	idle            int         // the number of active faults that stop the load
 	leaders         *leaderPoll // nil unless the leader is polled
 	job             *jobState   // nil unless the lab has a Job
 	injector        *injector   // nil before the fault phase
@@ -85,11 +87,14 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	end := p.calm
 	e.h.Ops = make([]history.Op, 0, min(e.o.Rate*int(p.end/time.Second), 1<<17))
 	e.phase, e.loading = history.WarmUp, true
+	e.startPauses(context.WithoutCancel(ctx), p)
+	resumeLoad := e.idleInWarmUp()
 	e.startLoad()
 	e.pollLeader()
 	if err := e.runUntil(ctx, p.warm, end); err != nil {
 		return err
 	}
+	resumeLoad()
 	e.phase = history.Safety
 	if err := e.startJob(ctx); err != nil {
 		return err
@@ -102,7 +107,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		e.cueEvent(e.h.Events[i].Event)
 	}
 	if e.o.Steer != nil {
-		e.steered(steady, faults, p.safety)
+		e.steered(steady, p.safety)
 	}
 	p, err := e.runFaults(ctx, p)
 	if err != nil {
@@ -154,6 +159,9 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		if err := e.drain(ctx, e.finalTime(p), end); err != nil {
 			return err
 		}
+	}
+	if err := e.pauseAtEnd(); err != nil {
+		return err
 	}
 	e.run.Stopped = ctx.Err() != nil
 	e.run.measure(e.lab, lasted)
@@ -314,6 +322,14 @@ func (e *engine) drain(ctx context.Context, atMost, end time.Duration) error {
 // step runs the cluster until its clock reaches the parameter to. It records each node failure (nodes.Broken), and
 // keeps the other nodes running.
 func (e *engine) step(to, end time.Duration) error {
+	if e.pauses != nil {
+		return e.stepWithPauses(to, end)
+	}
+	return e.advance(to, end)
+}
+
+// advance is like [engine.step], without pauses.
+func (e *engine) advance(to, end time.Duration) error {
 	for {
 		err := e.cluster.Run(to)
 		if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {

@@ -32,6 +32,12 @@ func (e *engine) startFaults(ctx context.Context) *injector {
 	target.Operate, target.Clients, target.Ground = e.operate, clientFaults{e}, e.ground
 	target.Omits, target.Call = e.omits, e.administer
 	target.Phase = e.o.Time
+	if e.work != nil {
+		target.Request, target.Idle = e.requestByHand, e.startIdling
+	}
+	if e.pauses != nil {
+		target.After = e.afterUnlessFrozen
+	}
 	target.Sweep = e.startSweep()
 	e.cued = e.run.Schedule.Cued()
 	e.lastWrite = e.cluster.Now()

@@ -18,22 +18,23 @@ const Beat = 100 * time.Millisecond
 // per [Beat] of the fault phase, and is valid only during that call. The fault phase lasts until [Helm.End] is called,
 // and at most for Options.Time. On the simulator Steer may block, because the clock stands still during the call. The
 // injected faults become the run's schedule, so the run can be replayed like any other.
+//
+// Options.Pause also gets a Helm, in every phase. It can inject and heal faults only during the fault phase.
 type Helm struct {
-	e        *engine
-	ctx      context.Context // for healing faults, even if the run is interrupted
-	injector *injector
-	ground   nemesis.Ground
-	began    time.Duration
-	limit    time.Duration // maximum length of the fault phase
-	over     bool
-	thinned  int // how often the clients' rate has been halved
+	e       *engine
+	ctx     context.Context // for healing faults, even if the run is interrupted
+	ground  nemesis.Ground
+	began   time.Duration
+	limit   time.Duration // maximum length of the fault phase
+	over    bool
+	thinned int // how often the clients' rate has been halved
 }
 
 // steered schedules a call of Options.Steer once per [Beat] from now on. Like the faults of a plan, the calls are
 // queued before any later event of the nodes, so that a replay injects each fault at the same point.
-func (e *engine) steered(ctx context.Context, s *injector, until time.Duration) {
+func (e *engine) steered(ctx context.Context, until time.Duration) {
 	now := e.cluster.Now()
-	e.helm = &Helm{e: e, ctx: ctx, injector: s, ground: e.ground, began: now, limit: until - now}
+	e.helm = &Helm{e: e, ctx: ctx, ground: e.ground, began: now, limit: until - now}
 	if e.o.Real { // such a run may last for hours, so its beats are not scheduled in advance
 		e.cluster.After(Beat, e.helm.beat)
 		return
@@ -87,7 +88,11 @@ func (h *Helm) lasted(i int, w nemesis.Window) {
 		return
 	}
 	f := &h.e.run.Schedule[i]
-	f.For = max(time.Millisecond, min(f.For, w.Healing-h.began-f.At))
+	least := time.Millisecond
+	if h.e.pauses != nil { // a person may heal a fault without running the clock
+		least = time.Nanosecond
+	}
+	f.For = max(least, min(f.For, w.Healing-h.began-f.At))
 	if f.Kind == nemesis.Custom { // all of its steps have run, even if it was healed before their time
 		for _, a := range h.ground.Services.Faults[f.Form] {
 			f.For = max(f.For, a.After+time.Millisecond)
@@ -130,22 +135,40 @@ func (h *Helm) Leads() map[string][]nodes.ID {
 	return who
 }
 
-// Faults returns the faults injected so far, in order, and whether each is still active.
+// Faults returns the faults injected so far, in order, and whether each is still active. In a run with
+// a plan, the faults that have yet to start are included, and count as active from the start of the fault phase.
 func (h *Helm) Faults() (all nemesis.Schedule, active []bool) {
 	for i, f := range h.e.run.Schedule {
-		all, active = append(all, f), append(active, h.injector.player.Active(i))
+		all, active = append(all, f), append(active, h.e.injector != nil && h.e.injector.player.Active(i))
 	}
 	return all, active
 }
 
 // Struck returns the effect of the fault at index i of [Helm.Faults], if that fault is active.
-func (h *Helm) Struck(i int) nemesis.Strike { return h.injector.player.Struck(i) }
+func (h *Helm) Struck(i int) nemesis.Strike {
+	if h.e.injector == nil {
+		return nemesis.Strike{}
+	}
+	return h.e.injector.player.Struck(i)
+}
+
+// takeControl makes the actions of a pause a part of the run. It returns an error outside the fault phase.
+func (h *Helm) takeControl() error {
+	if h.e.phase != history.Safety || h.e.healing {
+		return errors.New("faults and requests are possible only in the fault phase")
+	}
+	h.e.helm = h
+	return nil
+}
 
 // Strike injects a fault now. The fault lasts for f.For or, if that is 0, until it is healed. The error is a sentence that says
 // why the fault cannot be injected.
 func (h *Helm) Strike(f nemesis.Fault) error {
 	if f.Step != nil {
 		return errors.New("a manual fault is injected immediately, so it cannot wait for a step or an event")
+	}
+	if err := h.takeControl(); err != nil {
+		return err
 	}
 	f.At = h.Now()
 	if f.For <= 0 {
@@ -168,13 +191,13 @@ func (h *Helm) Strike(f nemesis.Fault) error {
 	}
 	h.e.run.Schedule, h.e.run.Struck = all, append(h.e.run.Struck, nil)
 	i := len(all) - 1
-	h.injector.player.Strike(h.ctx, i, f, h.began)
-	windows := h.injector.windows
-	if h.injector.player.Active(i) || windows[len(windows)-1].Took {
+	h.e.injector.player.Strike(h.ctx, i, f, h.began)
+	windows := h.e.injector.windows
+	if h.e.injector.player.Active(i) || windows[len(windows)-1].Took {
 		return nil
 	}
 	// The fault has already ended without any effect, so remove it from the record of the run.
-	h.e.run.Schedule, h.e.run.Struck, h.injector.windows = all[:i], h.e.run.Struck[:i], windows[:len(windows)-1]
+	h.e.run.Schedule, h.e.run.Struck, h.e.injector.windows = all[:i], h.e.run.Struck[:i], windows[:len(windows)-1]
 	return errors.New(faultName(f.Kind, f.Form) + " had no effect: " + windows[len(windows)-1].Why)
 }
 
@@ -196,10 +219,18 @@ func (h *Helm) Draw(spec string) (nemesis.Fault, error) {
 }
 
 // Heal ends the fault at index i of Faults, if it is active.
-func (h *Helm) Heal(i int) error { return h.injector.player.Heal(h.ctx, i) }
+func (h *Helm) Heal(i int) error {
+	if err := h.takeControl(); err != nil {
+		return err
+	}
+	return h.e.injector.player.Heal(h.ctx, i)
+}
 
 // End ends the fault phase. Active faults are healed, and the run continues with its remaining phases.
 func (h *Helm) End() error {
+	if err := h.takeControl(); err != nil {
+		return err
+	}
 	var errs []error
 	for i := range h.e.run.Schedule {
 		errs = append(errs, h.Heal(i))

@@ -2,6 +2,7 @@ package labs
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -40,6 +41,7 @@ func (e *engine) snapshot() snapshot {
 		h.Healed, h.Windows = now, e.windowsSoFar()
 	}
 	run.History, run.Stopped, run.made = &h, true, true
+	run.Schedule = slices.Clone(run.Schedule) // a Helm changes the length of a fault when it is healed
 	run.Reached, run.Broken = maps.Clone(run.Reached), nil
 	run.Struck, run.Taken, run.Skipped = slices.Clone(run.Struck), slices.Clone(run.Taken), slices.Clip(run.Skipped)
 	for _, b := range e.run.Broken {
@@ -76,6 +78,9 @@ func (s snapshot) prefix() *Run {
 // then makes that prefix the run, and returns nil. The failure often causes the error, as when a client crashes on
 // data that it should never have received.
 func (e *engine) unlessFailed(err error) error {
+	if errors.Is(err, ErrDiscarded) {
+		return err
+	}
 	s := e.snapshot()
 	if s.prefix().safetyFailure(e.lab) == "" {
 		return err

@@ -10,7 +10,8 @@ import (
 
 // TraceOptions say what a traced run records.
 type TraceOptions struct {
-	From time.Duration // a simulation records only faults, crashes and leader changes before this time
+	From  time.Duration // a simulation records only faults, crashes and leader changes before this time
+	Limit int           // it also does so after this many events; 0 means trace.MaxEvents
 }
 
 // A recording is the trace of a run on processes. The trace is built on first use, because most runs never need it.
@@ -24,6 +25,7 @@ func (e *engine) startTrace() nodes.Tracer {
 	case o.Trace != nil:
 		e.recorder = trace.NewRecorder()
 		e.recorder.From, e.recorder.Sites = o.Trace.From, !e.run.Traits().UserCode()
+		e.recorder.Limit = o.Trace.Limit
 		e.tracer = e.recorder
 	}
 	return e.tracer

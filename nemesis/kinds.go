@@ -23,8 +23,11 @@ func Find(name string) (Kind, bool) {
 			return Kinds[i], true
 		}
 	}
-	if name == Custom {
+	switch name {
+	case Custom:
 		return custom(), true
+	case Manual:
+		return manual, true
 	}
 	return Kind{}, false
 }

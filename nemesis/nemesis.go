@@ -39,6 +39,9 @@ type Fault struct {
 	Starvation *nodes.Starvation `json:"starvation,omitempty"` // starve: its intensity
 	Graceful   bool              `json:"graceful,omitempty"`   // kill: the service gets its stop signal first
 
+	Request string `json:"request,omitempty"` // manual:request: the request in words, such as "read A1/l1"
+	Message int    `json:"message,omitempty"` // manual:drop and manual:hold: which message in flight on the link, from 1
+
 	Step *Step `json:"step,omitempty"` // it waits for this step from At on; For counts from the injection
 
 	// When and Until list cues, such as "3 acks or 2s", that start and end the fault. The cues are awaited in turn, from
@@ -142,6 +145,11 @@ type Target struct {
 	// calls done once, with "" or the reason why the operation did not complete.
 	Operate func(f Fault, undo bool, done func(why string))
 	Clients Clients // of the workload; nil if the run has no clients that faults can target
+
+	// Request makes a client send one request, given in words, to a node. It returns why that is impossible, or "".
+	// Idle stops all other requests until resume is called. Both are nil if the run has no clients.
+	Request func(to nodes.ID, words string) (why string)
+	Idle    func() (resume func())
 
 	// Call calls a function of the user's client for a service, and later passes the result to the callback done on the
 	// event loop. Call may be nil.

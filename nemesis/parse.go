@@ -47,6 +47,9 @@ func Parse(spec string) (Kind, string, error) { return Ground{}.parse(spec) }
 // error is one sentence that names the accepted values.
 func (g Ground) Parse(spec string) (Kind, string, error) {
 	k, form, err := g.parse(spec)
+	if k.Name == Manual {
+		return Kind{}, "", fmt.Errorf("%s is only for plans, and for the playground of lab up", spec)
+	}
 	if err != nil || !g.policy().OwnFaults && !k.targeted && !k.waits() { // Draw skips the faults without a target
 		return k, form, err
 	}

@@ -56,6 +56,9 @@ func (f Fault) Onset() string {
 			words = append(words, "and kill")
 		}
 	}
+	if f.Request != "" {
+		words = append(words, "("+f.Request+")")
+	}
 	if f.Graceful {
 		words = append(words, "gracefully")
 	}

@@ -55,7 +55,9 @@ func (f Fault) unusedFields() (names []string) {
 		name      string
 		set, used bool
 	}{
-		{"links", len(f.Links) > 0, onLinks},
+		{"links", len(f.Links) > 0, onLinks || f.Kind == Manual},
+		{"request", f.Request != "", f.Is(ManualRequest)},
+		{"message", f.Message != 0, f.Is(ManualDrop) || f.Is(ManualHold)},
 		{"quality", f.Quality != nil, onLinks},
 		{"every", f.Every != 0, onLinks || onClocks},
 		{"offset", f.Offset != 0, onClocks},

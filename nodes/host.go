@@ -111,6 +111,17 @@ type Link struct {
 	To   ID `json:"to"`
 }
 
+// LinkOf returns the link of a message. The ID of a client's request becomes [Clients].
+func LinkOf(from, to ID) Link {
+	end := func(id ID) ID {
+		if _, _, isRequest := id.Request(); isRequest {
+			return Clients
+		}
+		return id
+	}
+	return Link{end(from), end(to)}
+}
+
 // A Quality describes a fault on a link, in addition to the link's normal latency. Concurrent faults combine: the link is cut
 // if any of them cuts it, probabilities are applied one after another, and delays are summed.
 type Quality struct {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"time"
 
 	"faultlab/nodes"
@@ -87,6 +88,17 @@ func (c *simulated) Command(id nodes.ID, user string, argv []string) func(block 
 		}
 		return ended, result
 	}
+}
+
+// Inspect starts a command of a person who looks into a paused run. user may be "". done is called in a later event.
+func (c *simulated) Inspect(id nodes.ID, user string, argv []string, output io.Writer, done func(status int, err error)) {
+	if s := c.service(id); !s.plan.runsImage && s.plan.needsProbe(argv) && c.system.simulation.probe == "" {
+		if err := c.system.buildProbe(c.run); err != nil {
+			done(0, err)
+			return
+		}
+	}
+	c.exec(id, docker.Command{Args: argv, User: user, Stdout: output}, 0, done)
 }
 
 // block runs the machines until done returns true. As on containers, replies reach the run meanwhile, but its timers wait.

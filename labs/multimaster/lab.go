@@ -51,7 +51,8 @@ func Lab() labs.Lab {
 		},
 		Defaults: labs.Defaults{Clients: 18, Rate: 200, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
-		RandomKnobs: true,
+		RandomKnobs:    true,
+		ManualRequests: manualRequests,
 	})
 }
 

@@ -42,7 +42,8 @@ func Lab() labs.Lab {
 		Faults:     drawn,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 120, WarmUp: 5 * time.Second, Calm: 15 * time.Second},
 
-		RandomKnobs: true,
+		RandomKnobs:    true,
+		ManualRequests: manualRequests,
 	})
 }
 

@@ -47,7 +47,8 @@ func Lab() labs.Lab {
 		Faults:     faults,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 90, WarmUp: 6 * time.Second, Calm: 15 * time.Second},
 
-		RandomKnobs: true,
+		RandomKnobs:    true,
+		ManualRequests: manualRequests,
 	})
 }
 

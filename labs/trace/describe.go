@@ -23,6 +23,23 @@ func newDescriber(system nodes.System) *describer {
 	return &describer{system, codec}
 }
 
+// Describer returns a function that presents an action of a system as an event outside a trace. The event has no id and
+// no cause.
+func Describer(system nodes.System) func(nodes.Action) Event {
+	d := newDescriber(system)
+	lane := func(id nodes.ID) string {
+		if client, _, isRequest := id.Request(); isRequest {
+			return Lane(string(client))
+		}
+		return string(id)
+	}
+	return func(a nodes.Action) Event {
+		e := Event{At: a.At, Kind: a.Kind, Node: lane(a.Node), Peer: lane(a.Peer), Op: NoOp, Name: a.Name, Detail: a.Detail}
+		d.describe(&e, a.Body)
+		return e
+	}
+}
+
 // describe fills in the fields of e that come from its body.
 func (d *describer) describe(e *Event, body any) {
 	if body == nil {

@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -20,6 +21,8 @@ const maxSpared = 500
 type Recorder struct {
 	// From is the time before which only rare events are kept.
 	From time.Duration
+	// Limit, if not 0, replaces MaxEvents.
+	Limit int
 	// Sites makes the recorder note the call stack of each send, write and clock read. It is for nodes that are Go code
 	// in this process.
 	Sites bool
@@ -126,12 +129,14 @@ func (r *Recorder) Returned(client string, op *history.Op) {
 	r.add(e, op.Out)
 }
 
+func (r *Recorder) limit() int { return cmp.Or(r.Limit, MaxEvents) }
+
 // keeps reports whether the event is within the recorder's bounds.
 func (r *Recorder) keeps(e *Event) bool {
-	if len(r.events) >= MaxEvents && r.fullAt == 0 {
+	if len(r.events) >= r.limit() && r.fullAt == 0 {
 		r.fullAt = e.At
 	}
-	if e.At >= r.From && len(r.events) < MaxEvents {
+	if e.At >= r.From && len(r.events) < r.limit() {
 		return true
 	}
 	switch e.Kind {
@@ -154,9 +159,9 @@ func (r *Recorder) add(e Event, body any) ID {
 		return 0
 	}
 	e.ID = ID(len(r.events) + 1)
-	if n := len(r.events); n == cap(r.events) && n < MaxEvents { // append would grow a long slice by only a quarter
+	if n := len(r.events); n == cap(r.events) && n < r.limit() { // append would grow a long slice by only a quarter
 		const rareRoom = 1024
-		r.events = slices.Grow(r.events, min(n, MaxEvents-n)+rareRoom)
+		r.events = slices.Grow(r.events, min(n, r.limit()-n)+rareRoom)
 	}
 	r.events, r.bodies = append(r.events, e), append(r.bodies, body)
 	return e.ID
@@ -188,7 +193,7 @@ func (r *Recorder) Finish(source Source, system nodes.System, h *history.History
 	if r.fullAt > 0 {
 		t.Gaps = append(t.Gaps, Gap{r.fullAt, t.End})
 		t.Notes = append(t.Notes, fmt.Sprintf("The trace reached its limit of %d events at %.3f s. "+
-			"After that it has only faults, crashes and leader changes.", MaxEvents, r.fullAt.Seconds()))
+			"After that it has only faults, crashes and leader changes.", r.limit(), r.fullAt.Seconds()))
 	}
 	return t
 }

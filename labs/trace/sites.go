@@ -18,14 +18,15 @@ func (r *Recorder) site() []Frame {
 	n := runtime.Callers(3, stack[:])
 	frames, known := r.sites[stack]
 	if !known {
-		frames = nodeFrames(append([]uintptr(nil), stack[:n]...))
+		frames = Site(append([]uintptr(nil), stack[:n]...))
 		r.sites[stack] = frames
 	}
 	return frames
 }
 
-// nodeFrames returns the frames between the simulator's call of a node and the node's call of its Env.
-func nodeFrames(counters []uintptr) (site []Frame) {
+// Site returns the frames between the simulator's call of a node and the node's call of its Env. counters is the stack of
+// the simulator's call of a [nodes.Tracer], as from [runtime.Callers].
+func Site(counters []uintptr) (site []Frame) {
 	frames := runtime.CallersFrames(counters)
 	for more := true; more && len(site) < maxFrames; {
 		var f runtime.Frame

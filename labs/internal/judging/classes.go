@@ -39,7 +39,7 @@ const (
 	Unseats = LosesData | Reconfigures
 )
 
-// classes holds the effects of every kind in nemesis.Kinds.
+// classes holds the effects of every kind in nemesis.Kinds, and of nemesis.Manual.
 var classes = map[string]Class{
 	"partition":        Cuts,
 	"kill":             Crashes,
@@ -62,6 +62,7 @@ var classes = map[string]Class{
 	"clock":            SkewsClocks,
 	"lost-reply":       HitsClients,
 	"client-crash":     HitsClients,
+	"manual":           HitsClients | Drops | Delays,
 	"ops":              Administers,
 	"membership":       Reconfigures,
 }

@@ -1,6 +1,7 @@
 package judging
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -11,13 +12,14 @@ import (
 )
 
 func TestEveryKindOfFaultHasAClass(t *testing.T) {
-	for _, k := range nemesis.Kinds {
+	kinds := append(slices.Clip(nemesis.Kinds), nemesis.Kind{Name: nemesis.Manual})
+	for _, k := range kinds {
 		if classes[k.Name] == 0 {
 			t.Errorf("%s has no class", k.Name)
 		}
 	}
-	if len(classes) != len(nemesis.Kinds) {
-		t.Errorf("%d kinds have a class, but there are %d", len(classes), len(nemesis.Kinds))
+	if len(classes) != len(kinds) {
+		t.Errorf("%d kinds have a class, but there are %d", len(classes), len(kinds))
 	}
 	if !Harmful.Has("a-user's-own") || Harmful.Has("clock") || !Harmful.Has("wipe") {
 		t.Error("an unknown kind and wipe must be harmful, and clock must not")

@@ -66,6 +66,10 @@ func (m *member) start(life uint32) {
 	m.c.handled++
 	m.c.cur, m.acts = m, 0
 	m.node = m.c.spec.System.New(m.c.spec.Bug)
+	if m.c.onStep != nil {
+		m.inspected(nodes.Action{Kind: nodes.ActionBoot, Detail: m.boot.String()}, func() { m.node.Start(m) })
+		return
+	}
 	m.node.Start(m)
 	m.c.cur = nil
 }
@@ -87,6 +91,10 @@ func (m *member) handle(top entry) {
 		c.queue.release(top.slot)
 		c.handled++
 		c.cur, m.acts = m, 0
+		if c.onStep != nil {
+			m.inspected(nodes.Action{Kind: nodes.ActionTimer, Name: name}, func() { m.node.Wake(m, name) })
+			return
+		}
 		m.node.Wake(m, name)
 		c.cur = nil
 		return
@@ -98,7 +106,12 @@ func (m *member) handle(top entry) {
 	c.queue.release(top.slot)
 	c.handled++
 	c.cur, m.acts = m, 0
-	m.node.Receive(m, nodes.Message{From: from, To: m.id, Body: body})
+	message := nodes.Message{From: from, To: m.id, Body: body}
+	if c.onStep != nil {
+		m.inspected(nodes.Action{Kind: nodes.ActionReceive, Peer: from, Body: body}, func() { m.node.Receive(m, message) })
+		return
+	}
+	m.node.Receive(m, message)
 	c.cur = nil
 }
 

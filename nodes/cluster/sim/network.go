@@ -151,7 +151,8 @@ func (c *Cluster) send(from *member, to nodes.ID, body any, sent nodes.ActionID)
 	if len(n.named) > 0 {
 		harms = n.and(harms, nodes.Link{From: from.id, To: k.client.member.ID})
 	}
-	c.carry(n.ways[from.place][k.client.place], harms, event{kind: replyEvent, index: i, gen: k.gen, body: body, sent: sent})
+	e := event{kind: replyEvent, index: i, gen: k.gen, from: from.id, body: body, sent: sent}
+	c.carry(n.ways[from.place][k.client.place], harms, e)
 }
 
 // latency returns the delay that Spec.Latency adds to one message.

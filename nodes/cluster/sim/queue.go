@@ -17,6 +17,7 @@ const (
 	fsyncEvent               // the fsync of node completes
 	bootEvent
 	resumeEvent
+	interceptedEvent // remains of a message that Cluster.Intercept has taken
 )
 
 // An event is something that happens at a scheduled time. gen shows whether its subject still exists.

@@ -53,6 +53,7 @@ type Cluster struct {
 	killed  bool        // a fault has killed cur during the current event
 	network network
 	watch   func(from, to nodes.ID, what any) // see Watch; may be nil
+	onStep  func(nodes.Action) func()         // see OnStep; may be nil
 	tracer  *tracer                           // nil unless the spec has one
 	clients map[nodes.ID]*client
 	served  map[nodes.ID]*service
@@ -358,6 +359,8 @@ func (c *Cluster) dispatch(top entry) {
 		m := c.members[e.node]
 		c.queue.release(top.slot)
 		m.thaw()
+	case interceptedEvent:
+		c.queue.release(top.slot)
 	}
 }
 

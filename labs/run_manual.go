@@ -1,0 +1,85 @@
+package labs
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// This file sends the requests that a person types in the playground; see nemesis.Manual.
+
+// AnyRequest is the request in words that every workload accepts: the one that it would generate next.
+const AnyRequest = "any"
+
+// A ManualWorkload is a Workload that makes requests from a person's words, such as "read A1/l1". It adds what the
+// checkers rely on, such as a unique value. Done is called for these requests too.
+type ManualWorkload interface {
+	// Manual returns the request, of which only Body and Deadline are used. words has at least one word. If the error
+	// and the Body are both nil, another client must send the request.
+	Manual(c *Client, words []string) (Request, error)
+}
+
+// requestByHand makes a free client of a node's region send one request to that node, without retries. It returns why
+// that is impossible, or "".
+func (e *engine) requestByHand(to nodes.ID, text string) (why string) {
+	node, _ := e.run.Topology.Member(to)
+	for _, c := range e.clients {
+		if c.Region != node.Region || c.busy || c.crashed > 0 || e.cluster.Now() <= c.returned {
+			continue
+		}
+		c.Number++
+		r, err := e.manualRequest(c, strings.Fields(text))
+		if err == nil && r.Body != nil {
+			c.send(Request{Body: r.Body, To: []nodes.ID{to}, Deadline: r.Deadline})
+			return ""
+		}
+		if c.Number--; err != nil {
+			return err.Error()
+		}
+	}
+	return fmt.Sprintf("no client near %s is free to send it", to)
+}
+
+func (e *engine) manualRequest(c *client, words []string) (r Request, err error) {
+	w, understands := e.work.(ManualWorkload)
+	switch {
+	case len(words) == 1 && strings.EqualFold(words[0], AnyRequest):
+		c.callWorkload(func() {
+			if next, ok := e.work.Next(&c.Client, e.phase); ok {
+				r = next
+			}
+		})
+		return r, nil
+	case !understands || len(words) == 0:
+		return r, fmt.Errorf("the only request of this lab is %q", AnyRequest)
+	}
+	words[0] = strings.ToLower(words[0])
+	return w.Manual(&c.Client, words)
+}
+
+// idleInWarmUp stops the load until resume is called, if the fault phase starts without load. Otherwise the warm-up could
+// trigger the bug that a person wants to cause by hand.
+func (e *engine) idleInWarmUp() (resume func()) {
+	if slices.ContainsFunc(e.run.Schedule, func(f nemesis.Fault) bool { return f.At == 0 && f.Is(nemesis.ManualIdle) }) {
+		return e.startIdling()
+	}
+	return func() {}
+}
+
+// startIdling keeps the clients from starting operations until resume is called. resume may be called twice.
+func (e *engine) startIdling() (resume func()) {
+	e.idle++
+	for _, c := range e.clients {
+		c.overdue = 0
+	}
+	resumed := false
+	return func() {
+		if !resumed {
+			resumed = true
+			e.idle--
+		}
+	}
+}

@@ -1,0 +1,106 @@
+package labs
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file pauses a simulation for Options.Pause, and has the methods of [Helm] that look into a paused run.
+
+// ErrDiscarded is the cause of the error of a run that Options.Pause has ended.
+var ErrDiscarded = errors.New("the run was discarded")
+
+// pauses holds the state of Options.Pause.
+type pauses struct {
+	helm   *Helm
+	next   time.Duration
+	frozen bool // see Helm.Freeze
+}
+
+func (e *engine) startPauses(ctx context.Context, p phases) {
+	if e.o.Pause != nil && !e.o.Real {
+		e.pauses = &pauses{helm: &Helm{e: e, ctx: ctx, ground: e.ground, began: p.warm, limit: p.safety - p.warm}}
+	}
+}
+
+// stepWithPauses is [engine.step] for a run with Options.Pause. A pause comes after all events of its instant.
+func (e *engine) stepWithPauses(to, end time.Duration) error {
+	for p := e.pauses; p.next <= to; {
+		if err := e.advance(max(p.next, e.cluster.Now()), end); err != nil || e.tooManyCrashes() {
+			return err
+		}
+		next := e.o.Pause(p.helm)
+		if next < 0 {
+			return ErrDiscarded
+		}
+		p.next = max(next, e.cluster.Now())
+		if e.helm.left() {
+			return e.advance(e.cluster.Now(), end) // a replay also handles the effects of the last heal in the fault phase
+		}
+	}
+	return e.advance(to, end)
+}
+
+// pauseAtEnd makes the pauses that are still due when the run ends, as after a crash that ends it early.
+func (e *engine) pauseAtEnd() error {
+	for p := e.pauses; p != nil && p.next <= e.cluster.Now(); {
+		p.next = e.o.Pause(p.helm)
+		if p.next < 0 {
+			return ErrDiscarded
+		}
+	}
+	return nil
+}
+
+// afterUnlessFrozen is Cluster.After for the timers of faults.
+func (e *engine) afterUnlessFrozen(d time.Duration, f func()) {
+	e.cluster.After(d, func() {
+		if !e.pauses.frozen {
+			f()
+		}
+	})
+}
+
+// Cluster returns the cluster of the run.
+func (h *Helm) Cluster() Cluster { return h.e.cluster }
+
+// Phase returns the phase of the run. [history.Safety] is the fault phase.
+func (h *Helm) Phase() history.Phase { return h.e.phase }
+
+// Log returns the retained log lines of a node.
+func (h *Helm) Log(id nodes.ID) []string {
+	if log := h.e.logs[id]; log != nil {
+		return log.Lines()
+	}
+	return nil
+}
+
+// Freeze stops the load, and keeps the faults as they are. The caller of Options.Pause may then run the cluster itself,
+// and must discard the run.
+func (h *Helm) Freeze() {
+	h.e.pauses.frozen, h.e.loading = true, false
+	for _, c := range h.e.clients {
+		c.reading, c.overdue = false, 0
+	}
+}
+
+// Trace returns the trace so far of a run with Options.Trace. The caller of Options.Pause must then discard the run.
+func (h *Helm) Trace() *trace.Trace {
+	return h.e.recorder.Finish(h.e.traceSource, h.e.lab.System, h.e.snapshot().History)
+}
+
+// Prefix returns a function that judges the run so far by its safety guarantees. The function may be called on another
+// goroutine while the run continues. It returns the violations, the most basic first.
+func (h *Helm) Prefix() (judge func() []Judged) {
+	s, lab := h.e.snapshot(), h.e.lab
+	return func() []Judged {
+		run := s.prefix()
+		run.safetyFailure(lab)
+		return run.Violations()
+	}
+}
