@@ -16,26 +16,23 @@ import (
 )
 
 // Cited returns one line for each operation that a result names: its client, node, request, times and outcome. The
-// parameter most limits the number of such lines; a last line counts the omitted operations.
+// lines have the order of [Run.Evidence]. The parameter most limits their number; a last line counts the omitted
+// operations.
 func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []string) {
 	codec, err := historyCodec(system)
 	if err != nil {
 		return nil
 	}
-	for n, i := range r.Ops {
-		at := slices.IndexFunc(run.History.Ops, func(op history.Op) bool { return op.Index == i })
-		if at < 0 {
-			continue
-		}
+	ops := run.Evidence(r)
+	for n, op := range ops {
 		if n == most {
-			return append(lines, "and "+judging.Count(len(r.Ops)-n, "more operation"))
+			return append(lines, "and "+judging.Count(len(ops)-n, "more operation"))
 		}
-		op := &run.History.Ops[at]
 		route := op.Client + " to " + op.Node
 		if name, _, _ := strings.Cut(op.Client, "."); name == op.Node { // a node may have the name of a client
 			route = "client " + op.Client + " to node " + op.Node
 		}
-		line := fmt.Sprintf("operation %d: %s at %s: %s", i, route, moment(op.Call), formatBody(codec, op.In))
+		line := fmt.Sprintf("operation %d: %s at %s: %s", op.Index, route, moment(op.Call), formatBody(codec, op.In))
 		if line += ", " + string(op.Outcome); op.Outcome != history.Unknown {
 			line += " at " + moment(op.Return)
 		}
@@ -45,6 +42,30 @@ func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []
 		lines = append(lines, line)
 	}
 	return lines
+}
+
+// Evidence returns the operations that a result names, those that violate the guarantee first: the operation whose
+// result is impossible, and then those whose times the reason gives. The others follow, the last to end first, because
+// a violation becomes evident with its last operation.
+func (run *Run) Evidence(r history.Result) (ops []history.Op) {
+	for _, i := range r.Ops {
+		if at := slices.IndexFunc(run.History.Ops, func(op history.Op) bool { return op.Index == i }); at >= 0 {
+			ops = append(ops, run.History.Ops[at])
+		}
+	}
+	rank := func(op history.Op) int {
+		switch {
+		case r.Offender != nil && *r.Offender == op.Index:
+			return 0
+		case slices.Contains(r.Times, op.Call) || slices.Contains(r.Times, op.Return):
+			return 1
+		}
+		return 2
+	}
+	slices.SortStableFunc(ops, func(a, b history.Op) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Return, a.Return))
+	})
+	return ops
 }
 
 func moment(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nodes"
 )
 
 // Violations returns the failures that count towards the run's verdict, the most basic first: guarantees before
@@ -33,6 +36,42 @@ func (run *Run) Gravest(id string) bool {
 		rank = all[i].rank()
 	}
 	return run.Has(id) && (len(all) == 0 || all[0].rank() >= rank)
+}
+
+// Earliest returns the id of the failure that came first, which is the likeliest cause of the others. That is "" for a
+// crash that precedes the evidence of all safety violations. Otherwise it is the safety violation with the earliest
+// evidence, or else the first of [Run.Violations].
+func (run *Run) Earliest() (id string) {
+	id, _ = run.earliest()
+	return id
+}
+
+// FailedAt returns when the failure of [Run.Earliest] became evident. That is the end of the run if the failure has no
+// time, or if there is none.
+func (run *Run) FailedAt() time.Duration {
+	_, at := run.earliest()
+	return min(at, run.History.End)
+}
+
+func (run *Run) earliest() (id string, at time.Duration) {
+	at = math.MaxInt64
+	for i, j := range run.Violations() {
+		if evident := run.evidentAt(j); i == 0 || j.Safety() && j.Verdict == history.Fail && evident < at {
+			id, at = j.ID, evident
+		}
+	}
+	if crash := run.firstCrash(); crash != nil && crash.At < at {
+		return "", crash.At
+	}
+	return id, at
+}
+
+// firstCrash returns the first failure of a node that is not excused, or nil.
+func (run *Run) firstCrash() *nodes.Broken {
+	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }); i >= 0 {
+		return run.Broken[i]
+	}
+	return nil
 }
 
 // firstViolation returns the id of the first entry of [Run.Violations], or "" if the run has no violation.

@@ -190,9 +190,15 @@ func (s *shrinker) same(run *Run) bool {
 	if run.Doubted() && !s.least.Doubted() && s.runs > 1 { // a certain failure must not shrink to a doubted one
 		return false
 	}
+	if (s.runs > 1 || s.real) && s.id != "" && run.Earliest() == "" && s.least.Earliest() != "" {
+		return false // the violation may now be only an effect of the crash
+	}
 	all := s.least.Signatures()
 	i := slices.IndexFunc(all, func(signature string) bool { return signatureID(signature) == cmp.Or(s.id, crashID) })
 	unknown := i < 0 || all[i] == crashID+"/other" || s.runs == 1 && !s.real
+	if s.id == "" && !unknown && run.Has("") { // a later crash may have another cause
+		return run.Signatures()[0] == all[i]
+	}
 	return run.Has(s.id) && (unknown || slices.Contains(run.Signatures(), all[i]))
 }
 
