@@ -211,7 +211,7 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 		a.upCommand(),
 	)
 	root.AddCommand(a.controlCommands()...)
-	root.AddCommand(a.explainCommand(), a.protocolCommand(), a.goCommand())
+	root.AddCommand(a.explainCommand(), a.inspectCommand(), a.protocolCommand(), a.goCommand())
 	return root
 }
 

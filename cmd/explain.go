@@ -1,12 +1,15 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,6 +19,7 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/explain"
+	"faultlab/labs/explain/page"
 	"faultlab/nodes"
 )
 
@@ -34,10 +38,10 @@ func (a *app) explainCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "explain [RUN]",
 		Short: "Show why a saved run failed",
-		Long: `explain replays a failed run with tracing, and prints the messages, disk writes and faults that
-led to the violation. It writes explain.html, which adds a space-time diagram and works offline.
-It then refines this first explanation: further replays shrink the run, and show which faults are
-necessary and when the failure became certain. Ctrl-C keeps what was found so far.
+		Long: `explain shrinks a failed run, and prints the messages, disk writes and faults that led to its
+earliest failure, in at most 40 lines. lab inspect answers further questions. explain.html adds a
+space-time diagram, the changes of each node's state, and when the failure became certain. A first
+page is written after one replay. Ctrl-C prints and keeps what was found so far.
 
 RUN is a run folder; the default is the last run. For a multi-seed run, explain takes the first run
 that failed. The first page is written into RUN, and the shrunk run gets a new run folder. A
@@ -66,11 +70,11 @@ build in which the bug is fixed.`,
 		}),
 	}
 	flags := c.Flags()
-	flags.StringVar(&f.Check, "check", "", "explain the violation with this `id` (default: the most basic one)")
+	flags.StringVar(&f.Check, "check", "", "explain the violation with this `id` (default: the earliest failure)")
 	flags.Float64Var(&f.Budget, "budget", 1, "scale the number of replays by this `factor`; more replays give a finer plot")
 	flags.BoolVar(&f.NoShrink, "no-shrink", false, "explain the run without shrinking it")
 	flags.BoolVar(&f.NoCertainty, "no-certainty", false, "do not measure when the failure became certain")
-	flags.BoolVar(&out.Verbose, "verbose", false, "print all steps, findings and faults, and the code of a known bug")
+	flags.BoolVar(&out.Verbose, "verbose", false, "print all steps with their state changes, and all other parts of the page")
 	flags.BoolVar(&out.Quiet, "quiet", false, "print no progress, and the result in one line")
 	flags.BoolVar(&f.json, "json", false, "print the explanation as one JSON object")
 	flags.StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
@@ -124,7 +128,6 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 	pages := explanationPages{app: a, store: st, runner: runner, folder: runFolder{dir, saved, lab, origin.Build}}
 	f.First = func(first *explain.Explanation) {
 		bar.Clear()
-		out.PrintFirstExplanation(first) // before the page, which may take seconds to draw
 		out.PrintRefining(pages.writeFirst(first))
 	}
 	x, err := explain.Explain(ctx, runner, from, f.Options)
@@ -138,14 +141,60 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 	folder, err := pages.writeLast(x)
 	if err != nil {
 		if out.HumanReadable() && !out.Quiet {
-			out.PrintExplanation(x, "") // the replays may have taken minutes
+			out.PrintExplanation(x, "", nil) // the replays may have taken minutes
 		}
 		return err
 	}
-	if err := out.PrintExplanation(x, folder); err != nil {
+	if err := out.PrintExplanation(x, folder, a.nextQuestions(x, lab, st, folder)); err != nil {
 		return err
 	}
 	return verdictError(run.Verdict)
+}
+
+// nextQuestions returns the commands that look further into an explained run, which is saved in folder.
+func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store, folder string) (commands []string) {
+	steps, traits := x.Story.Steps, x.Run.Traits()
+	if len(steps) == 0 {
+		return nil
+	}
+	run := []string{folder}
+	if last, err := st.Find(nil); err == nil && st.Dir == store.Default() && sameFile(last, folder) {
+		run = nil
+	}
+	add := func(question string, flags ...string) {
+		command := a.commandLine(slices.Concat([]string{"inspect", question}, run, flags)...)
+		if traits.Deterministic {
+			command += hostArgument(lab)
+		}
+		commands = append(commands, command)
+	}
+	const before = 100 * time.Millisecond // of the failure, for a question about all events of a node
+	end := steps[len(steps)-1].At.Truncate(time.Millisecond) + time.Millisecond
+	period := func(from time.Duration) []string {
+		return []string{"--from", max(0, from).Truncate(time.Millisecond).String(), "--to", end.String()}
+	}
+	start := steps[page.KeySteps(steps)[0]].At
+	key, node := x.Story.Key, cmp.Or(x.Story.Node, string(x.Run.Topology.IDs()[0]))
+	switch design := traits.Deterministic && !traits.UserCode(); {
+	case key != "" && design:
+		add("changes", append([]string{"--key", key}, period(start)...)...)
+	case design:
+		add("state", "--node", node, "--at", (end - 2*time.Millisecond).String())
+	case traits.Deterministic && len(x.Violation.Ops) > 0:
+		add("read", "--at", end.String())
+	}
+	if key != "" {
+		add("events", append([]string{"--key", key}, period(start)...)...)
+	}
+	add("events", append([]string{"--node", node}, period(end-before)...)...)
+	return commands
+}
+
+// sameFile reports whether two paths name the same file or folder.
+func sameFile(a, b string) bool {
+	first, errFirst := os.Stat(a)
+	second, errSecond := os.Stat(b)
+	return errFirst == nil && errSecond == nil && os.SameFile(first, second)
 }
 
 // chooseViolation returns the id of the violation that --check names by id or name. If that failure does not count

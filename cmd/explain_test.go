@@ -91,13 +91,25 @@ func TestExplainFailedRun(t *testing.T) {
 
 	check := strings.ToLower(j.Violation.ID)
 	out := explainTyped(t, Failed, "explain --no-shrink --no-certainty --budget 0.1 --check "+check+" "+original)
-	wantAll(t, out, j.Violation.ID+" "+j.Violation.Name+" was violated.", "Known bug ack-before-sync", "First effect of the bug",
+	wantAll(t, out, j.Violation.ID+" "+j.Violation.Name+" was violated.", "Known bug ack-before-sync", "\nnext: ./lab inspect ",
 		"page: "+filepath.Join(original, "explain.html"))
-	for _, once := range []string{"was violated.", "In this run,", "\nFindings", "first page: ", "\npage: ", "Ctrl-C keeps"} {
+	for _, once := range []string{"was violated.", "In this run,", "\nKey steps", "first page: ", "\npage: ", "Ctrl-C prints"} {
 		if n := strings.Count(out, once); n != 1 {
 			t.Errorf("%q occurs %d times in:\n%s", once, n, out)
 		}
 	}
+	if n := strings.Count(out, "\n"); n > 40 {
+		t.Errorf("%d lines:\n%s", n, out)
+	}
+	for line := range strings.Lines(out) {
+		if _, question, found := strings.Cut(strings.TrimSpace(line), "lab inspect "); found {
+			if answer := explainTyped(t, Held, "inspect "+question); strings.HasPrefix(answer, "No ") {
+				t.Errorf("%s: %s", question, answer)
+			}
+		}
+	}
+	wantAll(t, explainTyped(t, Failed, "explain --verbose --no-shrink --no-certainty --budget 0.1 "+original),
+		"First effect of the bug", ": in register.")
 	if out := explainTyped(t, Failed, "explain --quiet --no-shrink --budget 0.01 "+original); strings.Count(out, "\n") != 1 {
 		t.Errorf("--quiet printed:\n%s", out)
 	}

@@ -123,6 +123,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 var explained = []string{
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
+	"question | command | for",
 	"client | consent",
 	"`requests-` | default, range | meaning",
 	"workload | boundary values | with the consent `boundaries` also",

@@ -7,9 +7,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"faultlab/checker/history"
+	"faultlab/internal/inspect"
 	"faultlab/internal/rotation"
 	"faultlab/labs"
 )
@@ -114,6 +118,30 @@ func TestComposeSimulatedPostgreSQLFailureBecomesRegression(t *testing.T) {
 	p.contains(p.lab(failed, "explain", "--no-shrink", "--no-certainty", "--budget", "0.1"), "custom:failover starts")
 	if !p.catches("bug.yaml") {
 		t.Errorf("the regression file does not catch the lost writes:\n%s", p.read("bug.yaml"))
+	}
+}
+
+func TestComposeInspectFindsWhenARowReachedTheReplica(t *testing.T) {
+	skipIfBrief(t)
+	needDocker(t)
+	t.Parallel()
+	p := simulatedImages{name: "postgres-replica"}.newProject(t)
+	p.write("plan.yaml", "format: 1\nfaults: [{kind: clog, links: [primary>replica], quality: {hold: true}, at: 0s, for: 2s}]\n")
+	p.lab(passed, simulatedRun("--plan plan.yaml --time 3s")...)
+	var window struct{ Windows []history.Window }
+	p.must(json.Unmarshal([]byte(p.read("store/latest/run.json")), &window))
+	healed := window.Windows[0].End
+	before := healed - 100*time.Millisecond
+	ask := func(question, node string, flags ...string) string {
+		query := []string{"--node", node, "--format", "json", "--", "psql", "-U", "postgres", "-Atc", "SELECT max(value) > 100 FROM items"}
+		return p.lab(passed, slices.Concat([]string{"inspect", question}, flags, query)...)
+	}
+	p.contains(ask("exec", "primary", "--at", before.String()), `"output": "t\n"`, `"alone": true`)
+	var found struct{ Before, After inspect.Answer }
+	answer := ask("when", "replica", "--from", before.String(), "--to", (healed + 100*time.Millisecond).String(), "--within", "50ms")
+	p.must(json.NewDecoder(strings.NewReader(answer[strings.Index(answer, "{"):])).Decode(&found))
+	if found.Before.Text == "t\n" || found.After.Text != "t\n" || (found.After.At-healed).Abs() > 50*time.Millisecond {
+		t.Errorf("the link was healed at %s, and the bisection found %+v", healed, found)
 	}
 }
 

@@ -68,6 +68,7 @@ func containerTurns() [][]string {
 		"AClassIsIsolatedInAContainer",
 	}, {
 		"TheHarnessFailsOnlyWithItsBug/v0.7.0",
+		"InspectFindsWhenARowReachedTheReplica",
 		"ImagesReachTheSameVerdictsInTheSimulator/antithesis",
 		"SynchronousPostgresPassesTenSeeds",
 		"EtcdWithSerializableReadsIsNotLinearizable",

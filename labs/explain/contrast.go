@@ -32,24 +32,30 @@ func (r *replayer) contrast() error {
 		return nil
 	}
 	r.begin("comparing", 2)
-	traces := [2]*trace.Trace{x.Trace}
-	for i, bug := range []string{x.Run.Options.Bug, ""} {
-		if i == 0 && (len(x.Trace.Gaps) == 0 || x.Trace.Gaps[0].From > 0) { // the trace starts at time 0
-			continue
+	for _, limit := range slices.Compact([]int{r.briefLimit(briefEvents / 2), trace.MaxEvents}) { // most bugs show early
+		traces := [2]*trace.Trace{x.Trace}
+		for i, bug := range []string{x.Run.Options.Bug, ""} {
+			if i == 0 && (len(x.Trace.Gaps) == 0 || x.Trace.Gaps[0].From > 0) { // the trace starts at time 0
+				continue
+			}
+			o := r.again(x.Run)
+			o.Bug, o.Brief, o.Trace = bug, true, &labs.TraceOptions{Limit: limit}
+			run, err := labs.Do(r.ctx, r.lab, o)
+			if err != nil || r.ctx.Err() != nil {
+				return cmp.Or(r.ctx.Err(), err)
+			}
+			traces[i] = run.Trace
+			run.Trace.Events = run.Trace.Events[:min(len(run.Trace.Events), limit)] // the later ones have gaps
+			if bug == "" {
+				r.passing.add(run, x.Violation.ID)
+			}
+			r.advance(run.Work())
 		}
-		o := r.again(x.Run)
-		o.Bug, o.Brief, o.Trace = bug, true, &labs.TraceOptions{}
-		run, err := labs.Do(r.ctx, r.lab, o)
-		if err != nil || r.ctx.Err() != nil {
-			return cmp.Or(r.ctx.Err(), err)
+		x.Contrast = contrast(traces[0], traces[1])
+		if x.Contrast != nil || len(traces[1].Events) < limit {
+			break
 		}
-		traces[i] = run.Trace
-		if bug == "" {
-			r.passing.add(run, x.Violation.ID)
-		}
-		r.advance(run.Work())
 	}
-	x.Contrast = contrast(traces[0], traces[1])
 	return nil
 }
 

@@ -21,7 +21,7 @@ type Options struct {
 	// Start starts a cluster of a deterministic runtime, and must be safe for concurrent use. If it is nil, nothing is
 	// replayed, and the explanation comes from the run's own Trace.
 	Start func(nodes.Spec) (labs.Cluster, error)
-	// Check is the id of the violation to explain. "" means the most basic one.
+	// Check is the id of the violation to explain. "" means the earliest failure; see [labs.Run.Earliest].
 	Check string
 	// Budget scales the number of replays: 2 allows twice the default work, and 0.5 half of it. 0 means 1. Work is counted
 	// in simulated events and operations, so the explanation does not depend on the machine.
@@ -46,7 +46,7 @@ var (
 
 // Progress says how far the work is.
 type Progress struct {
-	Stage       string  // "tracing", "shrinking", "comparing", "testing faults" or "continuing"
+	Stage       string  // "tracing", "shrinking", "comparing", "testing faults", "continuing" or "reading states"
 	Done, Total int     // runs of this stage; Total is an estimate, and a stage may end early
 	Spent       float64 // the share of the budget that all stages have used, from 0 to 1; the work may end before 1
 }
@@ -58,7 +58,7 @@ type Explanation struct {
 	Run      *labs.Run // the run that the story is about: the shrunk one, or Original
 	Trace    *trace.Trace
 
-	// Violation is the result that is explained. Its ID is "" if a node crashed and no guarantee was violated.
+	// Violation is the result that is explained. Its ID is "" if the crash of a node is explained.
 	Violation labs.Judged
 	Story     Story
 	Contrast  *Contrast  // nil unless a known bug was switched on, and its first effect is in the trace
@@ -94,7 +94,8 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	r := newReplayer(ctx, lab, x, o)
 	stages := []func() error{r.traceOnly}
 	if failed {
-		stages = []func() error{r.traceOriginal, r.reportFirst, r.shrink, r.contrast, r.testFaults, r.measureCertainty}
+		stages = []func() error{r.traceOriginal, r.reportFirst, r.shrink, r.contrast, r.testFaults, r.measureCertainty,
+			r.compareFindings, r.readStates}
 	}
 	for _, stage := range stages {
 		if err := stage(); ctx.Err() != nil {
@@ -108,6 +109,8 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	if r.passing.count() > 0 && len(x.Run.LogPatterns) > 0 { // the story can now show the log lines that only this run has
 		x.tellStory(&r.passing)
 	}
+	x.Story.demote(r.common)
+	x.Story.addChanges(x.Trace, r.steps)
 	if failed {
 		x.noteSettings()
 	} else {
@@ -139,7 +142,12 @@ func (x *Explanation) noteSettings() {
 // choose sets the violation to explain, and reports whether the run has a failure to explain.
 func (x *Explanation) choose(check string) (failed bool, err error) {
 	all := x.Run.Violations()
-	if check == "" && len(all) > 0 {
+	switch earliest := x.Run.Earliest(); {
+	case check != "" || len(all) == 0:
+	case earliest != all[0].ID:
+		check = earliest
+		x.note("This came before the violation of %s, which may be its effect; --check %[1]s explains that.", all[0].ID)
+	default:
 		if check = clearest(x.Run, all).ID; check != all[0].ID {
 			x.note("This explains %s, which has simpler evidence than %s, the run's first violation.", check, all[0].ID)
 		}

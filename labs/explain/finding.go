@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"faultlab/labs/trace"
 	"faultlab/nodes"
@@ -35,8 +34,8 @@ func (s *slice) observations() []observation {
 		}
 		all = slices.Insert(all, i, election)
 	}
-	all = append(all, s.detect(s.divergentWrite, s.changedRequest, s.complaint, s.answerWithoutPeers, s.repeatedRequest,
-		s.undelivered, s.missingCopy, s.unanswered, s.repetition, s.overlap)...)
+	all = append(all, s.detect(s.divergentWrite, s.complaint, s.answerWithoutPeers, s.repeatedRequest,
+		s.undelivered, s.missingCopy, s.unanswered, s.overlap)...)
 	return all[:min(len(all), maxFindings)]
 }
 
@@ -44,7 +43,6 @@ func (s *slice) observations() []observation {
 // read to its writes. A partial read comes first, because the other findings are about the writes that it names. The
 // parameter "unusual" is the number of observations about the operations.
 func (s *slice) withCircumstances(all []observation, in incident, unusual int) []observation {
-	all = append(all, s.detect(s.lastHeard)...)
 	if unusual < fewFindings {
 		all = append(all, s.detect(s.restartBetween)...)
 	}
@@ -67,6 +65,7 @@ func (s *slice) detect(detectors ...func(*operation) *observation) (all []observ
 	for _, detector := range detectors {
 		for _, op := range s.ops {
 			if o := detector(op); o != nil {
+				s.classify(o, detector)
 				all = append(all, *o)
 				break
 			}
@@ -180,39 +179,6 @@ func (s *slice) writersOf(name string) (lanes []string) {
 		}
 	}
 	return lanes
-}
-
-// changedRequest detects that a node forwarded a request with a changed field, after it had first forwarded that field
-// unchanged.
-func (s *slice) changedRequest(op *operation) *observation {
-	if s.matcher.raw {
-		return nil
-	}
-	fields, intact := s.matcher.fields(op), map[[2]string]*trace.Event{} // the first carrier of each type and group
-	for _, e := range op.carriers {
-		first := intact[[2]string{e.Type, e.Group}]
-		if first == nil {
-			intact[[2]string{e.Type, e.Group}] = e
-			continue
-		}
-		if e.IsCut() || s.hasGap(op.invoke.At-aftermath, e.At) {
-			continue // the field, or the request that has the other value, may be in the missing part
-		}
-		before, after := slices.Concat(objects(first.Body)...), slices.Concat(objects(e.Body)...)
-		for _, f := range fields {
-			if !f.quoted || !slices.Contains(before, f) || slices.Contains(after, f) {
-				continue
-			}
-			// The new value must be one that no client sent. A value that a client did send belongs to another request
-			// in the same batch.
-			i := slices.IndexFunc(after, func(g field) bool { return g.name == f.name && g.value != "" && s.matcher.requests[g] == nil })
-			if i >= 0 {
-				return &observation{fmt.Sprintf("At %s, %s appeared again on %s with a different %s: %q instead of %q.",
-					moment(e.At), request(op), s.name(e.Node), f.name, after[i].value, f.value), []*trace.Event{first, e}}
-			}
-		}
-	}
-	return nil
 }
 
 // complaint notices that a node did nothing with a message that contained a request, except to write to its log.
@@ -386,42 +352,6 @@ func (s *slice) unanswered(op *operation) *observation {
 	}
 	return &observation{fmt.Sprintf("%s received %s at %s and never replied.", s.name(op.own[i].Node), request(op), moment(op.own[i].At)),
 		[]*trace.Event{op.own[i], op.end}}
-}
-
-// repetition notices that, while an operation failed, one of its nodes kept sending the same message to another.
-func (s *slice) repetition(op *operation) *observation {
-	const (
-		often  = 20
-		window = time.Second // before the operation
-	)
-	if op.ok() || op != s.ops[len(s.ops)-1] {
-		return nil
-	}
-	type message struct{ from, to, typ, text string }
-	sc, counts := s.scope(), map[message]int{}
-	var most *trace.Event
-	key := func(e *trace.Event) message { return message{e.Node, e.Peer, e.Type, e.Text} }
-	since := s.lastAt(op.invoke.At - window)
-	events := s.between(since, op.last().ID)
-	for i := range events {
-		e := &events[i]
-		if e.Kind != nodes.ActionSend || !mayCarry(e) || !sc.covers(e) || !slices.Contains(sc.nodes, e.Node) || !slices.Contains(sc.nodes, e.Peer) {
-			continue
-		}
-		if counts[key(e)]++; most == nil || counts[key(e)] >= counts[key(most)] {
-			most = e
-		}
-	}
-	if most == nil || counts[key(most)] < often {
-		return nil
-	}
-	o := &observation{events: []*trace.Event{most}}
-	if cause := s.Event(most.Cause); cause != nil && cause.Kind == nodes.ActionReceive && s.exactCauses() {
-		o.events = append(o.events, cause)
-	}
-	o.text = fmt.Sprintf("In the %s before the last operation ended, %s sent %s the same message %d times: %s.",
-		span(op.last().At-events[0].At), s.name(most.Node), s.name(most.Peer), counts[key(most)], content(most))
-	return o
 }
 
 // overlap detects that a node wrote a request to a log while an earlier request in that log was still unanswered, and that

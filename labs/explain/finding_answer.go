@@ -3,7 +3,6 @@ package explain
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/labs/trace"
@@ -151,38 +150,4 @@ func (s *slice) followsWrite(op *operation) bool {
 	return slices.ContainsFunc(s.ops, func(w *operation) bool {
 		return w != op && (!w.related || w.missed) && writes(w) && w.last().ID < op.invoke.ID && op.invoke.At-w.last().At < lag
 	})
-}
-
-// lastHeard says, for a read from stale state, when the answering node had last heard from each of its peers.
-func (s *slice) lastHeard(op *operation) *observation {
-	answer := s.answer(op)
-	if answer == nil || op.related || writes(op) || s.answerWithoutPeers(op) == nil && s.lackedWrite(op, answer) == nil {
-		return nil
-	}
-	var carriers []*trace.Event
-	for _, other := range s.ops {
-		carriers = append(carriers, other.carriers...)
-	}
-	replicas := replicasOf(carriers)
-	last := s.lastReceived(answer, replicas)
-	if len(last) == 0 { // the node is no member of the group that has the write
-		last = s.lastReceived(answer, scope{nodes: replicas.nodes})
-	}
-	if len(last) == 0 || s.hasGap(last[len(last)-1].At, answer.At) {
-		return nil
-	}
-	clauses := make([]string, len(last))
-	for i, e := range last {
-		sent := s.Content(e)
-		from := s.name(e.Peer)
-		if sent.Group != "" { // the two nodes may have talked later in other groups
-			from += " in " + sent.Group + ","
-		}
-		clauses[i] = fmt.Sprintf("from %s %s earlier (%s)", from, span(answer.At-e.At), quote(sent))
-		if e.ID > op.invoke.ID && sent.ID < op.invoke.ID {
-			clauses[i] += fmt.Sprintf(", in a message that was sent %s before the request", span(op.invoke.At-sent.At))
-		}
-	}
-	text := fmt.Sprintf("When %s answered at %s, it had last heard %s.", s.name(answer.Node), moment(answer.At), strings.Join(clauses, "; "))
-	return &observation{text, last}
 }

@@ -43,7 +43,7 @@ func TestComparisonOfReplicasIsLocalByDesign(t *testing.T) {
 	s.send("n2", "n1", `{"type":"beat"}`)
 	s.call("n1", `{"type":"digest"}`)()
 	s.call("n2", `{"type":"digest"}`)()
-	if story := s.story(); hasFinding(story, "from its own state") || hasFinding(story, "last heard") {
+	if story := s.story(); hasFinding(story, "from its own state") {
 		t.Errorf("the findings are %+v", story.Findings)
 	}
 }

@@ -34,6 +34,9 @@ func (s *slice) recovery(in incident) (*observation, priority) {
 		return o, atEnd
 	}
 	o, stuck := s.damagedRestart(in, lives)
+	if o != nil {
+		s.classify(o, s.damagedRestart)
+	}
 	if stuck {
 		return o, leading
 	}

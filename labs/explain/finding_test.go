@@ -148,11 +148,6 @@ func TestFindingsNameCauseOfLostWriteOrStaleRead(t *testing.T) {
 			reply()
 		}, []string{"It had not received client c0's request (put: key:k1,session:s1,value:v100). " +
 			"Before it answered, it read its wall clock, which was 2.000 s behind."}},
-		{"a retry under another name", func(s *script) {
-			s.safePut(put)
-			s.replicate("n2", strings.Replace(put, "s1", "s2", 1))
-			s.safeGet("n1")
-		}, []string{`with a different session: "s2" instead of "s1"`}},
 		{"a retry that is applied twice", func(s *script) {
 			reply := s.call("n3", put)
 			for range 2 {
@@ -183,20 +178,13 @@ func TestFindingsNameCauseOfLostWriteOrStaleRead(t *testing.T) {
 			sent := s.do(nodes.ActionSend, "n1", nodes.Action{Peer: "n3", Body: json.RawMessage(put)})
 			s.do(nodes.ActionDrop, "n3", nodes.Action{Peer: "n1", Cause: sent, Detail: "the link was cut"})
 			s.safeGet("n3")
-		}, []string{"had not reached n3 by 0.022 s: the link was cut", "it had last heard from n2 1.0 ms earlier (confirmed)"}},
+		}, []string{"had not reached n3 by 0.022 s: the link was cut"}},
 		{"an ignored message", func(s *script) {
 			s.safePut(put)
 			s.send("n1", "n3", `{"type":"gosip","value":"v100"}`)
 			s.do(trace.Log, "n3", nodes.Action{Body: "unknown type"})
 			s.safeGet("n3")
 		}, []string{"in a message of type gosip, and sent nothing in response. It logged: unknown type"}},
-		{"a stuck exchange", func(s *script) {
-			s.safePut(put)
-			for range 30 {
-				s.send("n2", "n1", `{"type":"rejected","index":7}`)
-			}
-			s.call("n1", get)
-		}, []string{"n2 sent n1 the same message 30 times: rejected: index:7"}},
 		{"a skipped entry", func(s *script) {
 			s.safePut(`{"type":"put","key":"k1","value":"v100"}`)
 			s.write("n2", "db", `{"value":"v100"}`, true)

@@ -10,7 +10,8 @@ import (
 // value is empty.
 type passingLogs struct {
 	passing, failed patternCounts
-	sizes           []runSize // of the passing runs
+	sizes           []runSize      // of the passing runs
+	options         []labs.Options // likewise
 }
 
 // A runSize has the measures in which a passing replay may fall short of the explained run.
@@ -46,7 +47,7 @@ func (p *passingLogs) add(run *labs.Run, id string) {
 	case len(run.Broken) > 0 || len(run.Violations()) > 0: // it may have the same cause
 		return
 	default:
-		p.sizes = append(p.sizes, sizeOf(run))
+		p.sizes, p.options = append(p.sizes, sizeOf(run)), append(p.options, run.Options)
 	}
 	if counts.runs++; counts.with == nil {
 		counts.with = map[uint64]int{}

@@ -17,7 +17,9 @@ import (
 const (
 	shrinkPercent = 35 // of the budget
 	usualAttempts = 30 // of the shrinker, for the progress report
-	tracings      = 3  // at most, to get the violation into a trace of limited size
+	// briefEvents limits the traces of a design that serve only for a while. Each event takes about 1 KB.
+	briefEvents = 1 << 16
+	tracings    = 3 // at most, to get the violation into a trace of limited size
 )
 
 // traceOriginal explains the run as it is. It tags each fault with its position in the original schedule, and the faults
@@ -28,7 +30,11 @@ func (r *replayer) traceOriginal() error {
 	for i := range tagged.Schedule {
 		tagged.Schedule[i].Tag = i
 	}
-	run, err := r.trace(&tagged)
+	limit := trace.MaxEvents
+	if r.shrinkable() {
+		limit = r.briefLimit(briefEvents)
+	}
+	run, err := r.trace(&tagged, limit)
 	if run != nil {
 		r.originalWork = run.Work()
 		r.adopt(run)
@@ -63,7 +69,7 @@ func (r *replayer) shrink() error {
 	if least == x.Run && x.Trace != nil {
 		return nil
 	}
-	run, err := r.trace(least)
+	run, err := r.trace(least, trace.MaxEvents)
 	if errors.Is(err, ErrNotReproduced) && x.Trace != nil {
 		x.note("A smaller run had the violation, but its replay did not, so the run is explained as it is.")
 		return nil
@@ -72,6 +78,15 @@ func (r *replayer) shrink() error {
 		r.adopt(run)
 	}
 	return err
+}
+
+// briefLimit returns the limit on the events of a trace that is not the last one. A user's program gets a whole trace,
+// because its replays are too slow to move a short trace to the violation.
+func (r *replayer) briefLimit(forDesign int) int {
+	if r.x.Run.Traits().UserCode() {
+		return trace.MaxEvents
+	}
+	return forDesign
 }
 
 // releaseTrace frees the memory of the trace, and keeps the story. It is for a built-in design, whose trace is large and
@@ -118,15 +133,15 @@ func resultOf(run *labs.Run, id string) labs.Judged {
 	return labs.Judged{}
 }
 
-// traced replays a run with a trace that starts at the given time.
-func (r *replayer) traced(run *labs.Run, from time.Duration) (*labs.Run, error) {
+// traced replays a run with a trace.
+func (r *replayer) traced(run *labs.Run, part labs.TraceOptions) (*labs.Run, error) {
 	o := r.again(run)
-	o.Brief, o.Trace = false, &labs.TraceOptions{From: from}
+	o.Brief, o.Trace = false, &part
 	run, err := labs.Do(r.ctx, r.lab, o)
 	if err != nil || r.ctx.Err() != nil {
 		return nil, cmp.Or(r.ctx.Err(), err)
 	}
-	if from == 0 {
+	if part.From == 0 {
 		r.advance(run.Work())
 	} else { // the limited size of a trace must not take replays from the other stages
 		r.advance(0)
@@ -137,7 +152,7 @@ func (r *replayer) traced(run *labs.Run, from time.Duration) (*labs.Run, error) 
 // traceOnly traces a run that did not fail.
 func (r *replayer) traceOnly() error {
 	r.begin("tracing", 1)
-	run, err := r.traced(r.x.Run, 0)
+	run, err := r.traced(r.x.Run, labs.TraceOptions{})
 	if err != nil {
 		return err
 	}
@@ -149,11 +164,11 @@ func (r *replayer) traceOnly() error {
 
 // trace replays a failed run with tracing. If the trace buffer fills up before the violation, the run is replayed with a
 // trace that starts later. After an error, trace also returns the last replay that had the violation, if there is one.
-func (r *replayer) trace(failed *labs.Run) (last *labs.Run, err error) {
+func (r *replayer) trace(failed *labs.Run, limit int) (last *labs.Run, err error) {
 	r.begin("tracing", 1)
 	id, from := r.x.Violation.ID, time.Duration(0)
 	for range tracings {
-		run, err := r.traced(failed, from)
+		run, err := r.traced(failed, labs.TraceOptions{From: from, Limit: limit})
 		if err != nil {
 			return last, err
 		}
@@ -162,11 +177,11 @@ func (r *replayer) trace(failed *labs.Run) (last *labs.Run, err error) {
 		}
 		last = run
 		events := run.Trace.Events
-		if len(events) < trace.MaxEvents {
+		if len(events) < limit {
 			break
 		}
 		replay := Explanation{Run: run, Violation: resultOf(run, id)}
-		later := traceStart(replay.evidence(), from, events[trace.MaxEvents-1].At)
+		later := traceStart(replay.evidence(), from, events[limit-1].At)
 		if later <= from {
 			break
 		}

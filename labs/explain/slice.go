@@ -29,6 +29,8 @@ type slice struct {
 	badRead    *badRead           // nil if no write was found that a read saw in part or missed
 	described  map[*election]bool // the elections that a finding has
 	horizon    trace.ID           // the last event that can matter
+
+	kinds map[string]string // by the text of an observation; see Finding.kind
 }
 
 const (
@@ -61,7 +63,7 @@ func emptySlice(t *trace.Trace) *slice {
 func emptySliceOf(x *index, m *matcher) *slice {
 	return &slice{
 		index: x, matcher: m, events: map[trace.ID]bool{}, repeats: map[trace.ID]int{}, introduces: map[trace.ID]bool{},
-		described: map[*election]bool{},
+		described: map[*election]bool{}, kinds: map[string]string{},
 	}
 }
 

@@ -74,28 +74,3 @@ func (s *slice) addSources(op *operation) {
 func fromPeer(e *trace.Event, node string) bool {
 	return e.Kind == nodes.ActionReceive && e.Node == node && e.Peer != node && !isClient(e.Peer)
 }
-
-// replicasOf returns the groups of these events, with the nodes that wrote or were sent data by a writer. It has no nodes if
-// no event is a write.
-func replicasOf(carriers []*trace.Event) scope {
-	written := slices.DeleteFunc(slices.Clone(carriers), func(e *trace.Event) bool { return e.Kind != nodes.ActionWrite })
-	writers := lanesOf(written, nodeOf)
-	byWriters := slices.DeleteFunc(slices.Clone(carriers), func(e *trace.Event) bool { return !slices.Contains(writers, e.Node) })
-	return scope{nodes: scopeOf(byWriters).nodes, groups: scopeOf(carriers).groups}
-}
-
-// lastReceived returns the last message from each node that the sender of an answer had received, the latest first.
-// Heartbeats count too. If sc has nodes or groups, only their messages count.
-func (s *slice) lastReceived(answer *trace.Event, sc scope) (last []*trace.Event) {
-	allows := func(names []string, name string) bool { return len(names) == 0 || slices.Contains(names, name) }
-	for id := answer.ID - 1; id > 0 && len(last) < maxPeers; id-- {
-		e := s.Event(id)
-		if !fromPeer(e, answer.Node) || !allows(sc.nodes, e.Peer) || !allows(sc.groups, s.Content(e).Group) {
-			continue
-		}
-		if !slices.ContainsFunc(last, func(later *trace.Event) bool { return later.Peer == e.Peer }) {
-			last = append(last, e)
-		}
-	}
-	return last
-}

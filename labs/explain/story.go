@@ -19,12 +19,20 @@ type Story struct {
 	Steps    []Step     // in the order of time
 	Slice    []trace.ID // all events of the slice, in order; a step may stand for several
 	Lanes    []string   // the lanes that the slice touches, in the order for a picture
+
+	// Key and Node are the key or other name that the violation is about, and the node whose state was wrong or that
+	// crashed. Each is "" if it is not known. Forwarder is the node that only passed the result of Node on, or "".
+	Key, Node, Forwarder string
 }
 
 // A Finding is one notable fact about the events that led to a violation.
 type Finding struct {
 	Text  string // a few sentences
 	Steps []int  // the steps that show it, as indexes in Story.Steps
+	// Common means that most passing replays have such a fact too. These findings come last.
+	Common bool
+
+	kind string // the same for findings of one detector that have the same form; "" if passing runs cannot have it
 }
 
 // A Step is one line of a story.
@@ -36,6 +44,8 @@ type Step struct {
 	Text   string     // a full statement: "a2 sends MsgApp to a1 and a3: entry 57, append 5202"
 	Events []trace.ID // what it stands for; a fault may have none. A message has its sends, receives and drops.
 	Site   []trace.Frame
+	// Changes has the handler of a design's node, and what the step changed in that node's state.
+	Changes []string
 	// Key marks the few steps that tell the story by themselves. The terminal shows only these by default.
 	Key bool
 }
@@ -83,7 +93,9 @@ func tellIncident(t *trace.Trace, in incident) Story {
 		}
 	}
 	observations = s.withCircumstances(s.withRecovery(observations, recovery, place), in, len(observations))
-	return s.story(append(observations, s.uniqueLogLines(in.passing, in.run)...))
+	story := s.story(append(observations, s.uniqueLogLines(in.passing, in.run)...))
+	story.Key, story.Node, story.Forwarder = s.suspect(in)
+	return story
 }
 
 // story returns the causal slice in words, with the observations as its findings.
@@ -94,7 +106,7 @@ func (s *slice) story(observations []observation) Story {
 	s.shorten(observations)
 	story := Story{Steps: s.steps()}
 	for _, o := range observations {
-		story.addFinding(o)
+		story.addFinding(o, s.kinds[o.text])
 	}
 	events := s.sorted()
 	for _, e := range events {
@@ -142,8 +154,8 @@ func withFaultStep(steps []Step, w history.Window, step Step) []Step {
 }
 
 // addFinding adds an observation to the story's findings, and sets Step.Key on the steps that show it.
-func (story *Story) addFinding(o observation) {
-	f := Finding{Text: sentence(o.text)}
+func (story *Story) addFinding(o observation, kind string) {
+	f := Finding{Text: sentence(o.text), kind: kind}
 	for i := range story.Steps {
 		step := &story.Steps[i]
 		if slices.ContainsFunc(o.events, func(e *trace.Event) bool { return slices.Contains(step.Events, e.ID) }) {

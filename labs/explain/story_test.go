@@ -87,7 +87,7 @@ func TestACorrectDesignHasNoAlarmingFindings(t *testing.T) {
 			if s.findCarriers(op); len(op.carriers) > 0 {
 				followed++
 			}
-			for _, o := range s.detect(s.lostWrite, s.earlyAcknowledgement, s.changedRequest) {
+			for _, o := range s.detect(s.lostWrite, s.earlyAcknowledgement) {
 				t.Errorf("%s: %s", lab.Name, o.text)
 			}
 		}

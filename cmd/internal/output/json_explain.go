@@ -24,10 +24,11 @@ type explanationJSON struct {
 	Certainty *certaintyJSON  `json:"certainty,omitempty"`
 	Bug       *bugJSON        `json:"bug,omitempty"`
 	Notes     []string        `json:"notes,omitempty"`
+	Next      []string        `json:"next,omitempty"` // commands to try
 }
 
 type violationJSON struct {
-	ID        string `json:"id,omitempty"` // absent if a node crashed and no guarantee was violated
+	ID        string `json:"id,omitempty"` // absent if a crash is explained
 	Name      string `json:"name,omitempty"`
 	Statement string `json:"statement,omitempty"`
 	Reason    string `json:"reason"`
@@ -35,18 +36,20 @@ type violationJSON struct {
 }
 
 type findingJSON struct {
-	Text  string `json:"text"`
-	Steps []int  `json:"steps,omitempty"`
+	Text   string `json:"text"`
+	Steps  []int  `json:"steps,omitempty"`
+	Common bool   `json:"common,omitempty"`
 }
 
 type stepJSON struct {
-	Number int              `json:"number"`
-	At     time.Duration    `json:"at_ns"`
-	Kind   explain.StepKind `json:"kind"`
-	Lanes  []string         `json:"lanes,omitempty"`
-	Text   string           `json:"text"`
-	Key    bool             `json:"key"`
-	Site   []trace.Frame    `json:"site,omitempty"`
+	Number  int              `json:"number"`
+	At      time.Duration    `json:"at_ns"`
+	Kind    explain.StepKind `json:"kind"`
+	Lanes   []string         `json:"lanes,omitempty"`
+	Text    string           `json:"text"`
+	Key     bool             `json:"key"`
+	Site    []trace.Frame    `json:"site,omitempty"`
+	Changes []string         `json:"changes,omitempty"`
 }
 
 // A contrastJSON numbers the steps of each list from 1.
@@ -107,7 +110,7 @@ func newExplanationJSON(x *explain.Explanation, folder string) explanationJSON {
 		for _, i := range f.Steps {
 			numbers = append(numbers, i+1)
 		}
-		j.Findings = append(j.Findings, findingJSON{f.Text, numbers})
+		j.Findings = append(j.Findings, findingJSON{f.Text, numbers, f.Common})
 	}
 	j.Steps = stepsJSON(x.Story.Steps)
 	if c := x.Contrast; c != nil {
@@ -133,7 +136,7 @@ func newExplanationJSON(x *explain.Explanation, folder string) explanationJSON {
 
 func stepsJSON(steps []explain.Step) (all []stepJSON) {
 	for i, s := range steps {
-		all = append(all, stepJSON{i + 1, s.At, s.Kind, s.Lanes, s.Text, s.Key, s.Site})
+		all = append(all, stepJSON{i + 1, s.At, s.Kind, s.Lanes, s.Text, s.Key, s.Site, s.Changes})
 	}
 	return all
 }

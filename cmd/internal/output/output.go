@@ -68,7 +68,6 @@ type Writer struct {
 	screen terminal.Screen
 	human  bool // standard output has a human-readable format
 
-	first *firstText // nil unless a first explanation has been printed
 }
 
 // A sink is one format and its destination.

@@ -17,60 +17,44 @@ import (
 )
 
 const (
-	explanationLines = 55 // the length that an explanation aims at without --verbose
-	firstLines       = 35 // the same for a first explanation
-	maxContrastSteps = 3  // of each side, without --verbose
-	maxFaultRows     = 4  // without --verbose, unless more faults are necessary
+	explanationLines = 40 // the most lines of lab explain without --verbose, on a screen of 80 columns
+	maxFaultRows     = 2  // without --verbose
 )
 
 // A detail says how much of an explanation is printed. The zero value prints everything.
 type detail struct {
 	findings  int // the most findings
+	steps     int // the most steps
 	stepLines int // the most lines for the text of one step
+	textLines int // the most lines for the reason, a finding, a fault or a note
 }
 
 // details lists the levels of detail for an explanation printed without --verbose, from longest to shortest.
-var details = []detail{{3, 3}, {3, 2}, {2, 2}}
-
-// A firstText is the printed part of a first explanation. It does not keep the trace, which may take much memory.
-type firstText struct {
-	reason string
-	story  explain.Story
-	notes  []string
+var details = []detail{
+	{2, 14, 2, 8}, {2, 11, 2, 7}, {1, 11, 2, 7}, {1, 9, 2, 6}, {1, 7, 2, 6}, {1, 6, 2, 5}, {1, 5, 2, 4}, {1, 5, 1, 4},
+	{1, 3, 1, 3}, {1, 2, 1, 1},
 }
 
-// PrintFirstExplanation prints the story of an explanation that will be refined, unless output is quiet or
-// machine-readable.
-func (o *Writer) PrintFirstExplanation(x *explain.Explanation) {
+// PrintRefining names the page of a first explanation, unless output is quiet or machine-readable. The page is in
+// folder, which is "" if there is no page.
+func (o *Writer) PrintRefining(folder string) {
 	if !o.human || o.Quiet {
 		return
 	}
 	p := newPrinter(o.stdout, o.screen)
-	p.fitted(firstLines, o.Verbose, func(p *printer, d detail) {
-		p.story(x, d)
-		p.notes(x, nil)
-	})
-	o.first = &firstText{page.Reason(x), x.Story, page.Notes(x)}
-}
-
-// PrintRefining ends a first explanation, if one was printed. Its page is in folder, which is "" if there is no page.
-func (o *Writer) PrintRefining(folder string) {
-	if o.first == nil {
-		return
-	}
-	p := newPrinter(o.stdout, o.screen)
-	p.Line("")
 	if folder != "" {
 		p.Line("first page: " + filepath.Join(folder, report.ExplanationFile))
 	}
-	p.Paragraph("Refining with more replays. Ctrl-C keeps this first explanation.")
+	p.Paragraph("Refining with more replays. Ctrl-C prints what is known so far.")
 }
 
-// PrintExplanation prints x, whose page is in folder. folder is "" if the page could not be written. After
-// [Writer.PrintFirstExplanation], the text has only the parts that are new.
-func (o *Writer) PrintExplanation(x *explain.Explanation, folder string) error {
+// PrintExplanation prints x, whose page is in folder. folder is "" if the page could not be written. next has the
+// commands to try next.
+func (o *Writer) PrintExplanation(x *explain.Explanation, folder string, next []string) error {
 	if !o.human {
-		return writeJSON(o.stdout, newExplanationJSON(x, folder))
+		j := newExplanationJSON(x, folder)
+		j.Next = next
+		return writeJSON(o.stdout, j)
 	}
 	p, path := newPrinter(o.stdout, o.screen), filepath.Join(folder, report.ExplanationFile)
 	if run := x.Original; o.Quiet {
@@ -79,11 +63,17 @@ func (o *Writer) PrintExplanation(x *explain.Explanation, folder string) error {
 			phrase.Aside(phrase.OneLine(verdictReason(run)))))
 		return p.Err
 	}
-	p.fitted(explanationLines, o.Verbose, func(p *printer, d detail) { p.explanation(x, o.first, d) })
-	p.Line("")
-	if folder != "" {
-		p.Line("page: " + path)
-	}
+	const above = 3 // the lines that name the run and the first page
+	p.fitted(explanationLines-above, o.Verbose, func(p *printer, d detail) {
+		p.explanation(x, d)
+		p.Line("")
+		if folder != "" {
+			p.Line("page: " + path)
+		}
+		for i, command := range next {
+			p.Line([]string{"next: ", "      "}[min(i, 1)] + command)
+		}
+	})
 	return p.Err
 }
 
@@ -117,108 +107,82 @@ func (p *printer) fitted(lines int, verbose bool, print func(*printer, detail)) 
 	print(p, d)
 }
 
-// explanation prints x, without the parts that the first explanation had. first may be nil.
-func (p *printer) explanation(x *explain.Explanation, first *firstText, d detail) {
+// explanation prints x. The contrast and the certainty are printed only with every detail.
+func (p *printer) explanation(x *explain.Explanation, d detail) {
 	verbose := d == detail{}
 	if reduction := page.Reduction(x); reduction != "" {
-		p.Line("")
 		p.Text(reduction)
 	}
-	if first == nil {
-		p.story(x, d)
-	} else {
-		p.refinedStory(x, first, d)
+	p.story(x, d)
+	p.Line("")
+	if verbose {
+		p.contrast(x.Contrast)
 	}
-	p.contrast(x.Contrast, d)
 	tested := slices.ContainsFunc(x.Faults, func(f explain.Fault) bool { return f.Need != explain.Untested })
 	if tested || !x.Incomplete {
-		p.needs(x, verbose)
+		p.needs(x, d)
 	}
-	p.certainty(x.Certainty)
-	p.knownBug(x.Bug, verbose)
-	p.notes(x, first)
-}
-
-// notes prints the notes of x that the first explanation did not have. first may be nil.
-func (p *printer) notes(x *explain.Explanation, first *firstText) {
+	if verbose {
+		p.certainty(x.Certainty)
+	}
+	p.knownBug(x.Bug, d)
 	notes := page.Notes(x)
-	if first != nil {
-		notes = slices.DeleteFunc(notes, func(note string) bool { return slices.Contains(first.notes, note) })
-	}
-	for i, note := range notes {
-		if i == 0 {
-			p.Line("")
+	if verbose {
+		for _, note := range notes {
+			p.Text("note: " + note)
 		}
-		p.Text("note: " + note)
+	} else if len(notes) > 0 {
+		p.hanging("note: ", strings.Join(notes, " "), d.textLines)
 	}
 }
 
-// contrast prints the first difference between a node's behavior with and without a known bug. Steps that are the same
-// in both runs are printed only with --verbose.
-func (p *printer) contrast(c *explain.Contrast, d detail) {
+// contrast prints the first difference between a node's behavior with and without a known bug.
+func (p *printer) contrast(c *explain.Contrast) {
 	if c == nil {
 		return
 	}
-	verbose := d == detail{}
-	side := func(name string, all []explain.Step) {
-		prefix, steps := terminal.Pad("  "+name, len("  without:  ")), all
-		if !verbose {
-			steps = slices.DeleteFunc(slices.Clone(all), func(s explain.Step) bool { return !s.Key })
-			steps = steps[:min(len(steps), maxContrastSteps)]
-		}
-		if len(all) == 0 {
+	side := func(name string, steps []explain.Step) {
+		prefix := terminal.Pad("  "+name, len("  without:  "))
+		if len(steps) == 0 {
 			p.hanging(prefix, c.Node+" does nothing", 0)
-		} else if len(steps) == 0 {
-			p.hanging(prefix, "no step that the other run lacks", 0)
 		}
 		for _, s := range steps {
-			if verbose {
-				p.hanging(prefix+page.Clock(s.At)+"  ", s.Text, 0)
-			} else {
-				p.hanging(prefix, s.Text, max(d.stepLines, 2)) // the difference may be at the end of the text
-			}
+			p.hanging(prefix+page.Clock(s.At)+"  ", s.Text, 0)
 			prefix = strings.Repeat(" ", len(prefix))
 		}
 	}
-	p.Line("")
 	p.Text("First effect of the bug, at " + page.Clock(c.At) + " on " + c.Node + " (it may be harmless):")
-	if verbose && len(c.Before) > 0 {
+	if len(c.Before) > 0 {
 		side("before:", c.Before)
 	}
 	side("with:", c.With)
 	side("without:", c.Without)
+	p.Line("")
 }
 
-// needs prints whether each fault is necessary to reproduce the failure. Unless verbose is set, the faults that
-// shrinking removed share one line.
-func (p *printer) needs(x *explain.Explanation, verbose bool) {
+// needs prints whether each fault is necessary to reproduce the failure. Without every detail, it prints only the first
+// faults that the explained run has, the necessary ones first.
+func (p *printer) needs(x *explain.Explanation, d detail) {
 	all, faultless := x.Faults, page.Faultless(x)
+	if d != (detail{}) {
+		all = slices.DeleteFunc(slices.Clone(all), func(f explain.Fault) bool { return !f.Kept })
+		order := []explain.Need{explain.Necessary, explain.Unclear, explain.Untested, explain.Unnecessary}
+		slices.SortStableFunc(all, func(a, b explain.Fault) int { return slices.Index(order, a.Need) - slices.Index(order, b.Need) })
+	}
 	if len(all) == 0 && faultless == "" {
 		return
 	}
-	p.Line("")
-	p.Text("Faults: " + faultless)
-	if faultless != "" && !verbose {
-		return
+	title := "Faults: " + faultless
+	if d != (detail{}) && len(all) > maxFaultRows {
+		title, all = fmt.Sprintf("Faults (%d of %d):", maxFaultRows, len(all)), all[:maxFaultRows]
 	}
-	rows, others := 0, map[explain.Need]int{}
+	p.Text(title)
 	for _, f := range all {
-		if !verbose && (!f.Kept || f.Need != explain.Necessary && rows >= maxFaultRows) {
-			others[f.Need]++
-			continue
+		text := page.FaultText(f.Window) + " at " + page.Clock(f.Window.Start)
+		if d == (detail{}) {
+			text += phrase.Colon(f.Reason)
 		}
-		rows++
-		text := page.FaultText(f.Window) + " at " + page.Clock(f.Window.Start) + phrase.Colon(f.Reason)
-		p.hanging("  "+terminal.Pad(string(f.Need), len(explain.Unnecessary))+"  ", text, 0)
-	}
-	for _, need := range []explain.Need{explain.Necessary, explain.Unclear, explain.Unnecessary, explain.Untested} {
-		noun := "other fault"
-		if rows == 0 {
-			noun = "fault"
-		}
-		if others[need] > 0 {
-			p.hanging("  "+terminal.Pad(string(need), len(explain.Unnecessary))+"  ", phrase.Count(others[need], noun), 0)
-		}
+		p.hanging("  "+terminal.Pad(string(f.Need), len(explain.Unnecessary))+"  ", text, d.stepLines)
 	}
 }
 
@@ -227,7 +191,6 @@ func (p *printer) certainty(c *explain.Certainty) {
 	if c == nil {
 		return
 	}
-	p.Line("")
 	p.Text("Certainty: " + c.Summary)
 	if len(c.Points) < 2 {
 		return
@@ -268,15 +231,14 @@ func shareBar(s explain.Share) string {
 	return string(bars[len(bars)*s.Failed/s.Runs])
 }
 
-func (p *printer) knownBug(b *explain.Bug, verbose bool) {
+func (p *printer) knownBug(b *explain.Bug, d detail) {
 	if b == nil {
 		return
 	}
-	p.Line("")
-	p.Text("Known bug " + b.Name + ": " + phrase.Sentence(b.About))
+	p.hanging("", "Known bug "+b.Name+": "+phrase.Sentence(b.About), d.textLines)
 	for _, place := range b.Places {
 		p.hanging("  in ", page.Location(place), 0)
-		if !verbose {
+		if d != (detail{}) {
 			return
 		}
 		for line := range strings.Lines(place.Code) {

@@ -1,6 +1,7 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,58 +27,21 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 		if verbose && x.Violation.Statement != "" {
 			p.Paragraph("It states: " + x.Violation.Statement)
 		}
-		p.Paragraph("In this run, " + phrase.Sentence(page.Reason(x)))
+		p.hanging("", "In this run, "+phrase.Sentence(page.Reason(x)), d.textLines)
+		if forwarding := page.Forwarding(x.Story); forwarding != "" {
+			p.Paragraph(forwarding)
+		}
 	} else if x.Trace != nil {
 		p.Paragraph(page.Headline(x) + " The page has the space-time diagram of the run.")
 	} else {
 		p.Paragraph(page.Headline(x))
 	}
-	p.findings("Findings", x.Story.Findings, d.findings)
-	p.steps(x.Story.Steps, d.stepLines)
-}
-
-// refinedStory prints the findings and steps that the first story did not have. If a step number of the first story
-// has changed its meaning, it says so and prints the whole story.
-func (p *printer) refinedStory(x *explain.Explanation, first *firstText, d detail) {
-	if page.Reason(x) != first.reason {
-		if page.Reduction(x) == "" {
-			p.Line("")
-		}
-		p.Paragraph("In the shrunk run, " + phrase.Sentence(page.Reason(x)))
+	findings := x.Story.Findings
+	if !verbose {
+		findings = slices.DeleteFunc(slices.Clone(findings), func(f explain.Finding) bool { return f.Common })
 	}
-	was, is := first.story, x.Story
-	printed := shownSteps(was.Steps, d.stepLines)
-	if renumbered(was, is, printed) {
-		p.Line("")
-		p.Paragraph("The steps have changed. The step numbers below replace those above.")
-		p.findings("Findings", is.Findings, d.findings)
-		p.steps(is.Steps, d.stepLines)
-		return
-	}
-	found := slices.DeleteFunc(slices.Clone(is.Findings), func(f explain.Finding) bool {
-		return slices.ContainsFunc(was.Findings, func(old explain.Finding) bool { return old.Text == f.Text })
-	})
-	p.findings("New findings", found, d.findings)
-	added := slices.DeleteFunc(shownSteps(is.Steps, d.stepLines), func(i int) bool {
-		quotesStep := func(f explain.Finding) bool { return quotesLines(f) && slices.Contains(f.Steps, i) }
-		isQuoted := d != detail{} && is.Steps[i].Kind == explain.NodeStep && slices.ContainsFunc(found, quotesStep)
-		return isQuoted || slices.Contains(printed, i)
-	})
-	p.stepList("Further steps:", is.Steps, added, d.stepLines)
+	p.steps(x.Story.Steps, p.findings(findings, d), d)
 }
-
-// renumbered reports whether a step of the first story that was printed or cited has another number in the last story, or
-// is missing from it.
-func renumbered(first, last explain.Story, printed []int) bool {
-	moved := func(i int) bool {
-		return i >= len(last.Steps) || last.Steps[i].At != first.Steps[i].At || last.Steps[i].Text != first.Steps[i].Text
-	}
-	citesMoved := func(f explain.Finding) bool { return slices.ContainsFunc(f.Steps, moved) }
-	return slices.ContainsFunc(printed, moved) || slices.ContainsFunc(first.Findings, citesMoved)
-}
-
-// quotesLines reports whether a finding quotes log lines below its statement.
-func quotesLines(f explain.Finding) bool { return strings.Contains(f.Text, "\n") }
 
 // hanging prints text after a prefix, and indents continuation lines by the width of the prefix. The lines of the text
 // stay apart, and keep their indentation. Each is wrapped to at most limit lines; 0 means no limit. With a limit, a text
@@ -119,73 +83,80 @@ func wrapIndented(line string, width, limit int) []string {
 	return lines
 }
 
-// findings prints the first limit findings, and those that quote log lines. A limit of 0 prints all.
-func (p *printer) findings(title string, all []explain.Finding, limit int) {
+// findings prints the first findings. It returns the indexes of the steps that they cite.
+func (p *printer) findings(all []explain.Finding, d detail) (cited []int) {
 	if len(all) == 0 {
-		return
+		return nil
 	}
 	p.Line("")
-	var shown []explain.Finding
-	for i, f := range all {
-		if limit == 0 || i < limit || quotesLines(f) {
-			shown = append(shown, f)
-		}
+	if d.findings > 0 && len(all) > d.findings {
+		p.Text(fmt.Sprintf("Findings (%d of %d):", d.findings, len(all)))
+		all = all[:d.findings]
+	} else {
+		p.Text("Findings:")
 	}
-	if len(shown) < len(all) {
-		title += fmt.Sprintf(" (%d of %d)", len(shown), len(all))
-	}
-	p.Text(title + ":")
-	for _, f := range shown {
+	for _, f := range all {
 		var numbers []string
 		for _, i := range f.Steps {
-			numbers = append(numbers, fmt.Sprint(i+1))
+			numbers, cited = append(numbers, fmt.Sprint(i+1)), append(cited, i)
 		}
-		cited := ""
+		remark := ""
 		switch len(numbers) {
 		case 0:
 		case 1:
-			cited = " (step " + numbers[0] + ")"
+			remark = " (step " + numbers[0] + ")"
 		default:
-			cited = " (steps " + strings.Join(numbers, ", ") + ")"
+			remark = " (steps " + strings.Join(numbers, ", ") + ")"
 		}
-		if limit > 0 {
+		if f.Common {
+			remark += " (most passing replays have this too)"
+		}
+		if d.findings > 0 {
 			f.Text = f.Brief()
 		}
 		statement, _, _ := strings.Cut(f.Text, "\n") // the other lines are quoted
 		statement = strings.TrimSuffix(statement, ":")
-		p.hanging("  - ", statement+cited+f.Text[len(statement):], 0)
+		p.hanging("  - ", statement+remark+f.Text[len(statement):], d.textLines)
 	}
+	return cited
 }
 
-// steps prints the key steps of a story, or all steps if limit is 0. See [printer.hanging] for limit.
-func (p *printer) steps(all []explain.Step, limit int) {
-	shown, title := shownSteps(all, limit), "Steps:"
-	if len(shown) < len(all) {
-		title = fmt.Sprintf("Key steps (%d of %d; --verbose prints all):", len(shown), len(all))
-	}
-	p.stepList(title, all, shown, limit)
-}
-
-// shownSteps returns the indexes of the key steps, or of all steps if limit is 0.
-func shownSteps(all []explain.Step, limit int) (indexes []int) {
-	if limit > 0 {
-		return page.KeySteps(all)
-	}
+// steps prints the key steps of a story, or all steps with every detail. If there are too many, it keeps the requests,
+// faults and cited steps, and of each sort the latest.
+func (p *printer) steps(all []explain.Step, cited []int, d detail) {
+	var shown []int
 	for i := range all {
-		indexes = append(indexes, i)
+		shown = append(shown, i)
 	}
-	return indexes
-}
-
-// stepList prints the steps with the given indexes, each with its number in the full list of steps.
-func (p *printer) stepList(title string, all []explain.Step, indexes []int, limit int) {
-	if len(indexes) == 0 {
+	if d.steps > 0 {
+		rank := func(i int) int {
+			switch kind := all[i].Kind; {
+			case i == len(all)-1 || slices.Contains(cited, i):
+				return 0
+			case kind == explain.FaultStep || kind == explain.LossStep || kind == explain.RequestStep:
+				return 1
+			}
+			return 2
+		}
+		shown = page.KeySteps(all)
+		slices.SortFunc(shown, func(a, b int) int { return cmp.Or(rank(a)-rank(b), b-a) })
+		shown = slices.Sorted(slices.Values(shown[:min(len(shown), d.steps)]))
+	}
+	if len(shown) == 0 {
 		return
 	}
 	p.Line("")
-	p.Text(title)
+	if len(shown) < len(all) {
+		p.Text(fmt.Sprintf("Key steps (%d of %d; --verbose prints all):", len(shown), len(all)))
+	} else {
+		p.Text("Steps:")
+	}
 	digits, clock := len(fmt.Sprint(len(all))), len(page.Clock(all[len(all)-1].At))
-	for _, i := range indexes {
-		p.hanging(fmt.Sprintf("  %*d  %*s  ", digits, i+1, clock, page.Clock(all[i].At)), all[i].Text, limit)
+	for _, i := range shown {
+		prefix := fmt.Sprintf("  %*d  %*s  ", digits, i+1, clock, page.Clock(all[i].At))
+		p.hanging(prefix, all[i].Text, d.stepLines)
+		if d.steps == 0 && len(all[i].Changes) > 0 {
+			p.hanging(strings.Repeat(" ", len(prefix)), "  "+strings.Join(all[i].Changes, "\n  "), 0)
+		}
 	}
 }

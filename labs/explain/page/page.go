@@ -33,7 +33,7 @@ var parsed = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
 		"clock": Clock, "fault": FaultText, "location": Location, "plural": report.Plural,
 		"printable": excerpt.Printable, "faultless": Faultless, "number": func(index int) int { return index + 1 },
-		"statement": statement, "quotedLines": quotedLines,
+		"statement": statement, "forwarding": Forwarding, "quotedLines": quotedLines,
 		"incompleteMark":   func() template.HTML { return incompleteMark },
 		"incompleteNotice": func() template.HTML { return incompleteNotice },
 	}).Parse(html))
@@ -48,6 +48,8 @@ type view struct {
 	Headline, Reduction string
 	Reason, Output      string // see excerpt.Split
 	Remarks             []string
+	Lead                *explain.Finding // nil if all findings are common
+	Further             []explain.Finding
 	Kept, Removed       []explain.Fault
 
 	Picture, WholePicture   template.HTML // the second is set if the first leaves out steps
@@ -66,6 +68,10 @@ func Write(w io.Writer, x *explain.Explanation, o Options) error {
 		Headline: Headline(x), Reduction: Reduction(x), Remarks: Notes(x), key: KeySteps(x.Story.Steps),
 	}
 	v.Reason, v.Output = quotedReason(x)
+	v.Further = x.Story.Findings
+	if len(v.Further) > 0 && !v.Further[0].Common {
+		v.Lead, v.Further = &v.Further[0], v.Further[1:]
+	}
 	for _, f := range x.Faults {
 		if f.Kept {
 			v.Kept = append(v.Kept, f)

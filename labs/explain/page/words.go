@@ -47,6 +47,14 @@ func Reason(x *explain.Explanation) string {
 	return strings.TrimRight(x.Run.Reason, ". \n")
 }
 
+// Forwarding returns a sentence if the node that gave the wrong reply had it from another node, and otherwise "".
+func Forwarding(s explain.Story) string {
+	if s.Forwarder == "" {
+		return ""
+	}
+	return fmt.Sprintf("The reply came from the state of %s; %s only passed it on.", s.Node, s.Forwarder)
+}
+
 // Reduction says how much smaller the explained run is than the original. It returns "" if the run was not shrunk.
 func Reduction(x *explain.Explanation) string {
 	var parts []string
