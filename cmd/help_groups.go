@@ -18,7 +18,7 @@ type group struct {
 var commandGroups = []group{
 	{"Test a system", "run test go list"},
 	{"Prepare your own system", "init build image protocol"},
-	{"Investigate a run", "explain shrink replay check report serve export"},
+	{"Investigate a run", "explain inspect shrink replay check report serve export"},
 	{"Test in CI and on many machines", "regress summary worker nats"},
 	{"Inject faults by hand", "up fault heal status down"},
 	{"Teach a course", "course grade"},
@@ -89,6 +89,7 @@ var flagGroups = map[string][]group{
 		{"Output", "store quiet"},
 	},
 	"up": {
+		{"Playground", "bug bin stage nodes at"},
 		{"System under test", "set profile allow-host-access"},
 		{"Load", "workload rate timeout seed"},
 		{"Faults", "allow beyond"},

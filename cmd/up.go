@@ -38,24 +38,32 @@ type upFlags struct {
 	store  string
 	listen string
 	allow  []string
+	stage  int
+	at     moment
 	output output.Writer
 }
 
 func (a *app) upCommand() *cobra.Command {
 	var f upFlags
 	c := &cobra.Command{
-		Use:   "up [FILE...]",
-		Short: "Keep the services of a compose file running, and inject faults by hand",
-		Long: `up starts the services of a compose file, publishes the file's ports, and keeps them running
-until Ctrl-C, quit or lab down, for 24 hours at most. It takes faults at its prompt or on
+		Use:   "up [LAB | RUN | FILE...]",
+		Short: "Operate a design or the services of a compose file by hand",
+		Long: `up keeps a cluster running until Ctrl-C, quit or lab down. It takes faults at its prompt or on
 standard input, from lab fault and lab heal in another terminal, and from a page in the browser.
 
-If x-lab names a workload, its clients run continuously, and the run is judged at the end, with
-the exit status of lab run. Otherwise, or with --workload none, up only injects faults.
+A LAB starts in the simulator, frozen and without load. Its page is a playground: send requests,
+step through messages, hold or drop one, look at each replica, and go back in time. A simulated RUN
+opens there at its failure. At the end, the run is judged and saved with your steps as its plan.
+
+The services of a compose FILE start in containers, with the file's ports, for 24 hours at most. If
+x-lab names a workload, its clients run continuously, and the run is judged at the end, with the
+exit status of lab run. Otherwise, or with --workload none, up only injects faults.
 
 If standard input is a file or a pipe, an invalid line stops the cluster with status 254.
 The cluster keeps running after the end of that input.`,
-		Example: `  lab up compose.yaml
+		Example: `  lab up LAB --bug BUG
+  lab up store/latest --at 16.3s
+  lab up compose.yaml
   lab up compose.yaml --workload none
   lab up compose.yaml < faults.txt`,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -70,6 +78,9 @@ The cluster keeps running after the end of that input.`,
 	}
 	flags := c.Flags()
 	f.Bind(flags, runspec.Names(runspec.Compose)...)
+	f.Bind(flags, "bug", "bin", "nodes")
+	stageFlag(c, &f.stage)
+	flags.Var(&f.at, "at", "for a RUN: open it at this virtual `time` (default: when its failure became evident)")
 	flags.Lookup("workload").Usage = "the `name` of a workload, a .star file, or none (default: x-lab.workload)"
 	flags.Var((*runspec.List)(&f.Set), "set", "`NAME=VALUE`, for the variables of the file and for the client")
 	flags.Uint64Var(&f.Seed, "seed", 1, "the seed of the workload, and of the targets of faults that name no service")
@@ -91,7 +102,8 @@ type upSession struct {
 	lab         labs.Lab
 	store       store.Store
 	page        string // the address of the page, with its token
-	interactive bool   // standard input is a terminal
+	simulated   bool
+	interactive bool // standard input is a terminal
 	invalid     chan error
 }
 
@@ -101,7 +113,7 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 	ctx, abort := context.WithCancel(context.WithoutCancel(c.Context()))
 	defer abort()
 	loading := context.AfterFunc(c.Context(), abort)
-	system, o, err := a.loadUp(ctx, f)
+	options, err := a.loadConsole(ctx, c, f)
 	if loading(); err != nil {
 		return err
 	}
@@ -109,7 +121,7 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 		return err
 	}
 	defer f.output.Discard()
-	u := &upSession{app: a, flags: f, lab: system.Lab(), invalid: make(chan error, 1)}
+	u := &upSession{app: a, flags: f, lab: options.Lab, simulated: options.Run.On == onSim, invalid: make(chan error, 1)}
 	if err := u.openStore(); err != nil {
 		return err
 	}
@@ -120,11 +132,10 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 	defer l.Close()
 	token, address := rand.Text(), l.Addr().(*net.TCPAddr)
 	u.page = "http://" + publicAddress(address) + "/?token=" + token
-	o.Beyond = f.Beyond || u.lab.Workload == nil
-	u.console = serve.NewConsole(serve.ConsoleOptions{
-		Lab: u.lab, Run: o, Token: token, Allow: f.allow,
-		Ready: func() { u.greet(ctx, c.InOrStdin()) }, Say: u.say, Abort: abort,
-	})
+	options.Run.Beyond = options.Run.Beyond || f.Beyond || u.lab.Workload == nil
+	options.Token, options.Allow, options.Say, options.Abort = token, f.allow, u.say, abort
+	options.Ready = func() { u.greet(ctx, c.InOrStdin()) }
+	u.console = serve.NewConsole(options)
 	server := newHTTPServer(u.console)
 	go server.Serve(l)
 	defer shutDown(server)
@@ -184,6 +195,9 @@ func (u *upSession) openStore() (err error) {
 func (u *upSession) greet(ctx context.Context, in io.Reader) {
 	text, _, _ := u.console.Command(ctx, "status")
 	_, table, _ := strings.Cut(text, "\n")
+	if u.simulated { // the page shows the cluster
+		table = ""
+	}
 	u.print(u.lab.Name + " is up\n" + table + "page: " + u.page + "\n")
 	if file, ok := in.(*os.File); ok && terminal.Is(file) {
 		u.interactive, in = true, foreground(file)
@@ -309,6 +323,9 @@ func (u *upSession) report(run *labs.Run) (string, error) {
 		return "", err
 	}
 	result := runResult(run, u.lab, folder, u.replayLine(u.lab, folder))
+	if u.simulated {
+		result.Next = u.afterFailure(u.lab, run.Options, folder)
+	}
 	return result.Text(), u.flags.output.PrintRun(result)
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/nemesis"
 )
 
 // This file has the text commands of a Console.
@@ -124,7 +125,7 @@ func (c *Console) heal(ctx context.Context, args []string) (string, error) {
 			chosen[n-1] = true
 		}
 		for i, f := range all {
-			if !active[i] || !everything && !chosen[i] {
+			if !active[i] || !chosen[i] && (!everything || f.Is(nemesis.ManualIdle)) {
 				continue
 			}
 			text := describe(helm, i, f, true)
@@ -161,7 +162,9 @@ func (c *Console) status() (text string, status int) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s has been up for %s\n", c.hand.Lab, state.Now.Truncate(time.Second))
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "SERVICE\tSTATE\tADDRESS\tPORTS")
+	if state.Inside == nil {
+		fmt.Fprintln(table, "SERVICE\tSTATE\tADDRESS\tPORTS")
+	}
 	for _, s := range state.Services {
 		row := s.Name + "\t" + s.State + "\t" + s.Address + "\t"
 		if len(s.Ports) == 0 {

@@ -20,7 +20,8 @@ import (
 // ConsoleOptions describe the cluster of a [Console].
 type ConsoleOptions struct {
 	Lab   labs.Lab
-	Run   labs.Options // of a run on real time; the console sets Steer and Tick
+	Run   labs.Options // the console sets Steer, Pause and Tick
+	Start Start        // for a run in the simulator
 	Token string       // see Options.Token
 	Allow []string     // see Options.Allow
 
@@ -75,13 +76,20 @@ type serviceState struct {
 	Ports                []string // "127.0.0.1:8080->80/tcp"
 }
 
+// simulator is the name of the runtime on which a console is a playground.
+const simulator = "sim"
+
 // NewConsole returns a console whose cluster has not started. The caller must call Do, and then Finish.
 func NewConsole(o ConsoleOptions) *Console {
 	c := &Console{o: o, ready: make(chan struct{}), finished: make(chan struct{}), failed: map[int]bool{}}
 	c.hand = &hand{
-		Number: 1, Lab: o.Lab.Name, Seed: o.Run.Seed, Place: Place{Name: o.Run.On, Real: true},
+		Number: 1, Lab: o.Lab.Name, Seed: o.Run.Seed, Place: Place{Name: o.Run.On, Real: o.Run.On != simulator},
 		Up: true, Judged: o.Lab.Workload != nil, Examples: o.Lab.Faults, console: c,
 		orders: make(chan order), gone: make(chan struct{}), state: handState{Phase: "begins"},
+	}
+	if !c.hand.Place.Real {
+		c.hand.start = o.Start
+		c.hand.offer(o.Lab)
 	}
 	s := &Server{o: Options{Token: o.Token, Allow: o.Allow}, hands: []*hand{c.hand}, ctx: context.Background()}
 	mux := http.NewServeMux()
@@ -102,7 +110,9 @@ func (c *Console) Do(ctx context.Context) (*labs.Run, error) {
 	o := c.o.Run
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
 		cluster, err := c.o.Run.StartCluster(ctx, spec)
-		c.containers, _ = cluster.(containers)
+		if c.hand.Place.Real {
+			c.containers, _ = cluster.(containers)
+		}
 		return cluster, err
 	}
 	return c.hand.do(ctx, c.o.Lab, o)
@@ -141,6 +151,9 @@ func (c *Console) beat(helm *labs.Helm) {
 		c.o.Ready()
 	}
 	events := helm.History().Events
+	if c.hand.playground != nil { // its page has the events, and its history may start again
+		c.events = len(events)
+	}
 	for _, e := range events[c.events:] {
 		switch event := e.Event.(type) {
 		case interface{ Warning() string }:
@@ -160,6 +173,7 @@ func (c *Console) beat(helm *labs.Helm) {
 	}
 	if c.ending.Load() && !c.hand.over {
 		c.hand.end(helm) // the engine retries a healing that failed, and reports it
+		c.hand.over = true
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/inspect"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -29,24 +30,36 @@ type hand struct {
 	Examples []string // faults that the page suggests
 	console  *Console
 
+	// These fields are set only for a simulation.
+	Requests []string // examples of the requests that a person can type
+	start    Start
+
 	orders chan order
 	gone   chan struct{} // closed when orders are no longer received
 	stop   context.CancelFunc
 
 	// These fields are accessed only from the cluster's event loop.
-	speed int       // in percent of real time, for the simulator only; 0 means paused
-	steps int       // beats to advance while paused
-	next  time.Time // when the next beat is due
-	over  bool      // the fault phase has ended
+	playground *playground // nil on real time
+	speed      int         // in percent of real time, for the simulator only; 0 means paused
+	over       bool        // the fault phase has ended
 
 	mu    sync.Mutex
 	state handState
+}
+
+// A Start says how an interactive simulation starts.
+type Start struct {
+	Idle bool   // the background load is off
+	Key  string // whose replicas the page shows
+	// SavedEnd, if not 0, is the end of the saved run that the options replay. The page then opens it at the time At.
+	SavedEnd, At time.Duration
 }
 
 // An order is a user's command, to be run on the cluster's event loop. The channel answer receives the command's error,
 // or nil.
 type order struct {
 	do     func(h *labs.Helm) error
+	acts   bool // it injects or heals faults
 	answer chan error
 }
 
@@ -70,6 +83,8 @@ type handState struct {
 	Regions  []regionState
 	Broken   []string
 	Asked    int
+
+	Inside *inside // nil on real time
 }
 
 // A nodeState is one node's row in the page's connectivity matrix.
@@ -110,6 +125,8 @@ type faultState struct {
 	Number int // from 1
 	Text   string
 	Active bool
+	Later  bool          // it starts after the moment that is shown
+	Before time.Duration // the moment just before it started
 }
 
 // A regionState holds the recent success rate of a region's clients.
@@ -135,49 +152,17 @@ func (h *hand) State() handState {
 	return h.state
 }
 
-// steer controls an interactive run. It is called once per [labs.Beat] of cluster time.
-func (h *hand) steer(ctx context.Context, helm *labs.Helm) {
-	real := h.Place.Real
-	if h.next.IsZero() {
-		h.next = time.Now()
-	}
-	if h.speed > 0 {
-		h.next = h.next.Add(labs.Beat * 100 / time.Duration(h.speed))
-		h.next = latest(h.next, time.Now().Add(-labs.Beat)) // do not catch up on lost time
-	}
+// steer controls an interactive run on real time. It is called once per [labs.Beat].
+func (h *hand) steer(helm *labs.Helm) {
 	h.updateState(helm)
 	if h.console != nil {
 		h.console.beat(helm)
 	}
 	for !h.over {
-		wait := time.Until(h.next)
-		switch {
-		case real:
-			wait = 0
-		case h.speed == 0 && h.steps > 0:
-			h.steps--
-			return
-		case h.speed == 0:
-			wait = time.Hour
-		}
-		timer := time.NewTimer(max(0, wait))
-		select {
-		case o := <-h.orders:
-			timer.Stop()
-			h.execute(helm, o)
-			continue
-		case <-ctx.Done():
-			timer.Stop()
-			return
-		case <-timer.C:
-		}
-		// Also execute a user's command that arrived just as the timer fired.
 		select {
 		case o := <-h.orders:
 			h.execute(helm, o)
 		default:
-		}
-		if real || h.speed > 0 {
 			return
 		}
 	}
@@ -193,9 +178,17 @@ func (h *hand) execute(helm *labs.Helm, o order) {
 
 // end ends the fault phase.
 func (h *hand) end(helm *labs.Helm) error {
-	h.over, h.speed = true, 100
+	if h.playground != nil {
+		if err := h.playground.finish(); err != nil {
+			return err
+		}
+	}
+	h.over = true
 	if h.console != nil && h.Judged {
 		h.console.o.Say("healing all faults; the system recovers, and then the run is judged")
+	}
+	if h.playground != nil {
+		return nil
 	}
 	return helm.End()
 }
@@ -232,8 +225,12 @@ func describe(helm *labs.Helm, i int, f nemesis.Fault, active bool) string {
 	if active && f.Role != "" {
 		f.Nodes = struck.Nodes
 	}
+	lasts := active && f.At+f.For >= helm.Limit() || f.Is(nemesis.ManualRequest) || f.Is(nemesis.ManualDrop)
+	if _, simulated := helm.Cluster().(inspect.Simulator); simulated { // its page has the clock of the history
+		f.At += helm.Began()
+	}
 	text := f.String()
-	if active && f.At+f.For >= helm.Limit() {
+	if lasts {
 		text = f.Onset()
 	}
 	if struck.Failed {
@@ -255,10 +252,12 @@ func (h *hand) updateState(helm *labs.Helm) {
 	faults, active := helm.Faults()
 	down, paused, cut, hurt := map[nodes.ID]int{}, map[nodes.ID]int{}, map[nodes.Link]int{}, map[nodes.Link]int{}
 	for i, f := range faults {
+		later := f.At > helm.Now()
+		active[i] = active[i] && !later
 		if active[i] || i >= len(faults)-faultsShown {
-			s.Faults = append(s.Faults, faultState{i + 1, describe(helm, i, f, active[i]), active[i]})
+			s.Faults = append(s.Faults, faultState{i + 1, describe(helm, i, f, active[i]), active[i], later, helm.Began() + f.At - 1})
 		}
-		if !active[i] {
+		if !active[i] || f.Is(nemesis.ManualIdle) {
 			continue
 		}
 		s.Active++
@@ -315,10 +314,12 @@ func (h *hand) updateState(helm *labs.Helm) {
 		}
 		s.Nodes = append(s.Nodes, n)
 	}
-	if h.console != nil {
+	if h.playground != nil {
+		s.Inside = h.playground.inside(s.Nodes)
+	} else if h.console != nil {
 		s.Services = h.console.services(helm.Topology(), s.Nodes)
 	}
-	if !h.Up || h.Judged {
+	if (!h.Up || h.Judged) && (s.Inside == nil || s.Inside.Idle == 0) {
 		s.Regions = regionStats(helm.Topology().Regions(), helm.History(), helm.Began(), helm.Now())
 	}
 	h.mu.Lock()

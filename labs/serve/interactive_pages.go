@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -88,11 +89,7 @@ func (s *Server) start(lab, on, seed, bug string, beyond bool) (*hand, error) {
 	}
 	ctx, stop := context.WithCancel(s.ctx)
 	h := &hand{Number: len(s.hands) + 1, Lab: lab, Seed: number, Place: s.o.Places[p], orders: make(chan order), gone: make(chan struct{}), stop: stop, speed: 100}
-	for _, k := range nemesis.Kinds {
-		if k.Works(h.Place.Kind) {
-			h.Kinds = append(h.Kinds, k)
-		}
-	}
+	h.offer(l)
 	h.state = handState{Phase: "begins", Limit: handLimit}
 	s.hands = append(s.hands, h)
 	s.work.Go(func() {
@@ -116,6 +113,16 @@ func (s *Server) start(lab, on, seed, bug string, beyond bool) (*hand, error) {
 	return h, nil
 }
 
+// offer sets the faults and the requests that the page suggests.
+func (h *hand) offer(lab labs.Lab) {
+	for _, k := range nemesis.Kinds {
+		if h.Place.Kind != nil && k.Works(h.Place.Kind) {
+			h.Kinds = append(h.Kinds, k)
+		}
+	}
+	h.Requests = append(slices.Clip(lab.ManualRequests), labs.AnyRequest)
+}
+
 func lastPart(dir string) string {
 	return dir[strings.LastIndexAny(dir, `/\`)+1:]
 }
@@ -124,23 +131,32 @@ func lastPart(dir string) string {
 func (h *hand) do(ctx context.Context, lab labs.Lab, o labs.Options) (run *labs.Run, err error) {
 	defer close(h.gone)
 	defer labs.Recover(&err)
-	o.Steer = func(helm *labs.Helm) { h.steer(ctx, helm) }
 	o.Tick = func(now, end time.Duration, ops int) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		if h.over || h.state.Phase == "running" && now >= h.state.Until {
+		if h.over || h.Place.Real && h.state.Phase == "running" && now >= h.state.Until {
 			h.state.Phase, h.state.Percent, h.state.Asked = "ending", int(now*100/end), ops
 		}
 	}
+	if !h.Place.Real {
+		return h.play(ctx, lab, o)
+	}
+	o.Steer = h.steer
 	return labs.Do(ctx, lab, o)
 }
 
 // command runs the given function on the cluster's event loop, waits for the function, and returns its error.
+// The function may inject and heal faults.
 func (h *hand) command(ctx context.Context, do func(*labs.Helm) error) error {
+	return h.send(ctx, order{do: do, acts: true})
+}
+
+// send is like command for any order.
+func (h *hand) send(ctx context.Context, o order) error {
 	if phase := h.State().Phase; phase != "running" {
 		return errors.New("the cluster is not running, so it cannot accept commands")
 	}
-	o := order{do, make(chan error, 1)}
+	o.answer = make(chan error, 1)
 	wait := 5 * time.Second
 	if h.Up {
 		wait = consoleWait
@@ -179,6 +195,12 @@ func (s *Server) handNamed(r *http.Request) *hand {
 	return s.hands[n-1]
 }
 
+// handParts are the templates of an interactive run's page that change.
+var handParts = []string{
+	"clock", "pace", "clients", "services", "matrix", "done", "verdict", "cluster", "flights", "senders", "operations", "steps",
+	"replicas",
+}
+
 // A handBody is the data of an interactive run's page.
 type handBody struct {
 	*hand
@@ -193,7 +215,7 @@ func (s *Server) handPage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	p := page{Title: fmt.Sprintf("%s by hand, seed %d", h.Lab, h.Seed), Here: "hand"}
-	s.live(w, r, "hand", p, 250*time.Millisecond, []string{"clock", "pace", "clients", "services", "matrix", "done"}, func() (any, bool) {
+	s.live(w, r, "hand", p, 50*time.Millisecond, handParts, func() (any, bool) {
 		state := h.State()
 		if state.Folder != "" {
 			v, _ := s.index.now()
@@ -204,7 +226,7 @@ func (s *Server) handPage(w http.ResponseWriter, r *http.Request) {
 }
 
 // order executes the command of a button: "kill a1", "pause a1", "power-loss a1", "cut a1 b1", "isolate a1", "heal 3", "heal
-// all", "speed 100", "step", "end", or "fault", which takes its spec from the form field of that name.
+// all", "end", "fault", which takes its spec from the form field of that name, or one of [hand.parseForPlayground].
 func (s *Server) order(w http.ResponseWriter, r *http.Request) {
 	h := s.handNamed(r)
 	if h == nil {
@@ -212,9 +234,9 @@ func (s *Server) order(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	words := strings.Fields(r.PostFormValue("do"))
-	do, err := h.parse(words, strings.TrimSpace(r.PostFormValue("fault")), s.o.Allow)
+	o, err := h.parseOrder(words, r.PostForm, s.o.Allow)
 	if err == nil {
-		err = h.command(r.Context(), do)
+		err = h.send(r.Context(), o)
 	}
 	if r.Header.Get("Accept") == "text/plain" { // the page's script shows the reply itself
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -229,6 +251,18 @@ func (s *Server) order(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	http.Redirect(w, r, r.URL.Path, http.StatusSeeOther)
+}
+
+// parseOrder returns the order of a button. form has the text fields of the page.
+func (h *hand) parseOrder(words []string, form url.Values, allowed allowList) (o order, err error) {
+	if !h.Place.Real && len(words) > 0 {
+		o, err = h.parseForPlayground(words[0], words[1:], form)
+	}
+	if o.do == nil && err == nil {
+		o.acts = true
+		o.do, err = h.parse(words, strings.TrimSpace(form.Get("fault")), allowed)
+	}
+	return o, err
 }
 
 func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs.Helm) error, error) {
@@ -254,8 +288,8 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 		return func(helm *labs.Helm) error {
 			var errs []error
 			all, _ := helm.Faults()
-			for i := range all {
-				if args[0] == "all" || i == n-1 {
+			for i, f := range all {
+				if args[0] == "all" && !f.Is(nemesis.ManualIdle) || i == n-1 {
 					errs = append(errs, helm.Heal(i))
 				}
 			}
@@ -269,14 +303,8 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 		return func(helm *labs.Helm) error { return h.inject(helm, spec, allowed) }, nil
 	case name == "fault":
 		return nil, errors.New("name a fault, as in slow:region:delay=200ms")
-	case name == "speed" && len(args) == 1:
-		percent, err := strconv.Atoi(args[0])
-		if err != nil || percent < 0 || percent > 5000 || h.Place.Real {
-			return nil, errors.New("only the simulator can change its speed, from 0 to 5000 percent of real time")
-		}
-		return func(*labs.Helm) error { h.speed, h.steps, h.next = percent, 0, time.Now(); return nil }, nil
-	case name == "step" && !h.Place.Real:
-		return func(*labs.Helm) error { h.speed, h.steps = 0, int(time.Second/labs.Beat); return nil }, nil
+	case name == "speed":
+		return nil, errors.New("only the simulator can change its speed")
 	case name == "end":
 		return h.end, nil
 	}

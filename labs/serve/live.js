@@ -35,6 +35,14 @@ document.addEventListener("submit", event => {
   });
 });
 
+// Enter in a text field presses the button that the field names, or none.
+document.addEventListener("keydown", event => {
+  const name = event.target.dataset?.presses;
+  if (event.key !== "Enter" || name === undefined) return;
+  event.preventDefault();
+  Array.from(event.target.form.querySelectorAll("button")).find(b => b.value === name)?.click();
+});
+
 function addCopyButtons(within) {
   for (const code of within.querySelectorAll(".repeat code")) {
     if (!navigator.clipboard || code.nextElementSibling) continue;

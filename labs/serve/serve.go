@@ -167,6 +167,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"share": share, "cut": cut, "join": strings.Join, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b }, "kilo": func(n int64) int { return int((n + 999) / 1000) },
 		"advisory": func(t labs.Tier) bool { return t == labs.TierAdvisory },
 		"asset":    func(name string) string { return "/" + name + "?v=" + sum(name) },
+		"clock":    func(d time.Duration) string { return fmt.Sprintf("%.4f", d.Seconds()) },
 		"seconds":  func(d time.Duration) string { return fmt.Sprintf("%.1f", d.Seconds()) },
 	}
 	base := template.Must(template.New("base").Funcs(words).ParseFS(pages, "pages/base.html"))

@@ -476,7 +476,7 @@ func TestManualFaultsAreInjectedAndSaved(t *testing.T) {
 	time.Sleep(200 * time.Millisecond)
 	order("end", "", "")
 	waitUntil(t, page, "Open the report")
-	if len(kept.Schedule) != 2 || kept.Schedule[0].For != time.Second || kept.Schedule[1].Kind != "slow" {
+	if len(kept.Schedule) != 2 || kept.Schedule[0].For.Truncate(time.Microsecond) != time.Second || kept.Schedule[1].Kind != "slow" {
 		t.Errorf("what was done is %v", kept.Schedule)
 	}
 	order("kill n1", "", "The cluster is not running")

@@ -1,0 +1,112 @@
+package cmd
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/cmd/internal/runspec"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+	"faultlab/labs/serve"
+)
+
+// This file starts a lab or a saved run in the playground of lab up.
+
+// playgroundLimit is the longest fault phase of a playground, in virtual time.
+const playgroundLimit = 10 * time.Minute
+
+// loadConsole returns the lab, the options and the start of the cluster that the arguments name.
+func (a *app) loadConsole(ctx context.Context, c *cobra.Command, f *upFlags) (o serve.ConsoleOptions, err error) {
+	name, subject, foreign := f.Files[0], "a compose file", "bug bin stage nodes at"
+	load := func() (err error) {
+		system, options, err := a.loadUp(ctx, f)
+		if err == nil {
+			o.Lab, o.Run = system.Lab(), options
+		}
+		return err
+	}
+	switch {
+	case isRunFolder(name):
+		subject, foreign = "a saved run", "bug bin stage nodes set seed rate workload timeout profile"
+		load = func() (err error) { o, err = a.openSaved(ctx, name, f); return err }
+	case !a.isCompose(name):
+		subject, foreign = "a lab", "at workload timeout profile"
+		load = func() (err error) { o, err = a.openLab(c, name, f); return err }
+	}
+	for flag := range strings.FieldsSeq(foreign) {
+		if c.Flags().Changed(flag) {
+			return o, usage.Errorf("--%s does not apply to %s", flag, subject)
+		}
+	}
+	if len(f.Files) > 1 && !a.isCompose(name) {
+		return o, usage.Errorf("lab up takes one lab or run: %q is one argument too many", f.Files[1])
+	}
+	err = load()
+	return o, err
+}
+
+// isRunFolder reports whether a folder holds a saved run or a multi-seed run.
+func isRunFolder(dir string) bool {
+	_, noRun := os.Stat(filepath.Join(dir, "run.json"))
+	_, noSet := os.Stat(filepath.Join(dir, store.SummaryFile))
+	return noRun == nil || noSet == nil
+}
+
+// openLab prepares a new run of a lab in the simulator.
+func (a *app) openLab(c *cobra.Command, name string, f *upFlags) (o serve.ConsoleOptions, err error) {
+	spec := runspec.Default()
+	spec.On, spec.Time, spec.Seed, spec.Rate, spec.Set = onSim, playgroundLimit, f.Seed, f.Rate, f.Set
+	spec.Bug, spec.Bin, spec.Nodes, spec.Nemesis = f.Bug, f.Bin, f.Nodes, []string{"none"}
+	if err := spec.Parse("on", onSim); err != nil { // a program must not choose another runtime
+		return o, err
+	}
+	flags := runFlags{Spec: spec, stage: f.stage}
+	if o.Lab, err = a.labToRun(c, []string{name}, &flags); err != nil {
+		return o, err
+	}
+	if o.Run, err = flags.options(o.Lab); err != nil {
+		return o, err
+	}
+	o.Run.Seed, o.Run.Nemesis = f.Seed, nil
+	o.Start = serve.Start{Idle: true, Key: exampleKey(o.Lab)}
+	return o, nil
+}
+
+// exampleKey returns the key of a lab's first example of a request, or "".
+func exampleKey(lab labs.Lab) string {
+	for _, request := range lab.ManualRequests {
+		if words := strings.Fields(request); len(words) == 2 {
+			return words[1]
+		}
+	}
+	return ""
+}
+
+// openSaved prepares the replay of a saved run.
+func (a *app) openSaved(ctx context.Context, dir string, f *upFlags) (o serve.ConsoleOptions, err error) {
+	flags := &inspectFlags{at: f.at, quiet: true, hostAccess: f.HostAccess}
+	in, err := a.loadInspection(ctx, flags, []string{dir})
+	if err != nil {
+		return o, err
+	}
+	if t := in.saved.Traits(); t.Services || !t.Deterministic {
+		return o, usage.Errorf("the playground opens only the simulated runs of a lab; for this run, use lab inspect")
+	}
+	if err := in.prepareReplay(ctx); err != nil {
+		return o, err
+	}
+	o.Lab, o.Run = in.replay.Lab, in.replay.Options
+	o.Start = serve.Start{SavedEnd: in.saved.History.End, At: flags.at.time}
+	for _, j := range in.saved.Violations() {
+		if len(j.Keys) > 0 && o.Start.Key == "" {
+			o.Start.Key = j.Keys[0]
+		}
+	}
+	return o, nil
+}

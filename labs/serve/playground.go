@@ -1,0 +1,310 @@
+package serve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/internal/inspect"
+	"faultlab/internal/state"
+	"faultlab/labs"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// This file drives an interactive run in the simulator. Every action becomes a fault of the run's schedule, so going back
+// is a replay of that schedule.
+
+// A playground is the part of a [hand] that only a simulation has. Only the goroutine of [hand.play] accesses it.
+type playground struct {
+	ctx     context.Context
+	lab     labs.Lab
+	options labs.Options
+	cursor  *inspect.Cursor
+
+	savedEnd time.Duration // the end of the saved run that is shown; 0 once the person has changed the run
+	open     map[int]bool  // by index in the schedule, the faults that were injected without a duration
+
+	key, group string         // whose replicas the page shows
+	steps      []inspect.Step // the last ones that were taken one by one
+	stepping   bool
+	everyStep  bool // heartbeats and timers count as steps too
+	stepped    bool // a step has been taken since stepping was set
+
+	violations []labs.Judged
+	judgedOps  int                // the operations that had ended in the last prefix that was judged
+	judgedAt   time.Time          // when the next prefix may be judged
+	verdict    chan []labs.Judged // nil unless a prefix is being judged
+}
+
+const (
+	stepsShown  = 6
+	stepHorizon = 250 * time.Millisecond // of virtual time that one step may skip
+)
+
+// play performs an interactive run in the simulator.
+func (h *hand) play(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Run, error) {
+	p := &playground{ctx: ctx, lab: lab, options: o, open: map[int]bool{}, savedEnd: h.start.SavedEnd}
+	h.playground, p.key = p, h.start.Key
+	if o.Plan == nil {
+		p.options.Plan = nemesis.Schedule{}
+	}
+	if err := p.begin(h.start); p.cursor == nil {
+		return nil, err
+	}
+	for due := time.Now(); !h.over && !p.cursor.Done(); {
+		h.updateState(p.cursor.Helm)
+		if h.console != nil {
+			h.console.beat(p.cursor.Helm)
+		}
+		if h.over {
+			break
+		}
+		select {
+		case <-ctx.Done():
+			h.over = true
+		case order := <-h.orders:
+			h.executeInPlayground(order)
+			due = latest(due, time.Now())
+		case p.violations = <-p.verdict:
+			p.verdict = nil
+		case <-time.After(time.Until(due)):
+			// A slow machine does not catch up on lost time, and still takes orders.
+			due = latest(due.Add(labs.Beat), time.Now().Add(labs.Beat/10))
+			if h.speed > 0 && !h.over {
+				_ = p.seek(p.cursor.Time() + labs.Beat*time.Duration(h.speed)/100) // an error ends the run
+			}
+		}
+		if p.cursor.Done() {
+			break
+		}
+		if !h.over && p.cursor.Time() >= p.end() && p.savedEnd == 0 {
+			h.over = true
+		}
+		p.judge()
+	}
+	return p.cursor.Finish()
+}
+
+// begin starts the run, and takes it to the first moment that is shown.
+func (p *playground) begin(s Start) error {
+	if s.SavedEnd > 0 {
+		return p.restart(min(s.At, s.SavedEnd))
+	}
+	if s.Idle {
+		idle := idleLoad
+		idle.For, p.open[0] = p.options.Time, true
+		p.options.Plan = nemesis.Schedule{idle}
+		p.options.Calm = cmp.Or(p.options.Calm, time.Minute) // the checkers get all their samples from the recovery phase
+	}
+	if err := p.restart(0); err != nil {
+		return err
+	}
+	return p.seek(p.cursor.Began() + labs.Beat)
+}
+
+// idleLoad is the fault that stops the background load.
+var idleLoad = nemesis.Fault{Kind: nemesis.Manual, Form: "idle"}
+
+// executeInPlayground runs a user's command, and answers it.
+func (h *hand) executeInPlayground(o order) {
+	p := h.playground
+	var err error
+	if o.acts {
+		err = p.act(o.do)
+	} else {
+		err = o.do(p.cursor.Helm)
+	}
+	if !p.cursor.Done() {
+		h.updateState(p.cursor.Helm)
+	}
+	o.answer <- err
+}
+
+// end returns the latest time that the page can show.
+func (p *playground) end() time.Duration {
+	if p.savedEnd > 0 {
+		return p.savedEnd
+	}
+	return p.cursor.Began() + p.cursor.Limit()
+}
+
+// restart replaces the cursor with a new run of p.options, which is paused at the given time.
+func (p *playground) restart(at time.Duration) error {
+	cursor, err := inspect.Open(p.ctx, p.lab, p.options)
+	if err != nil {
+		return err
+	}
+	if p.cursor != nil {
+		p.cursor.Close()
+	}
+	p.cursor, p.steps, p.violations, p.verdict, p.judgedOps = cursor, nil, nil, nil, -1
+	if err := cursor.RunTo(at); err != nil {
+		return err
+	}
+	cursor.Watch(state.Filter{}, p.counts, func(_ bool, step func() inspect.Step) {
+		p.steps, p.stepped = append(p.steps[max(0, len(p.steps)-stepsShown+1):], step()), true
+	})
+	return nil
+}
+
+// counts reports whether a call of a node is a step that the person has asked for.
+func (p *playground) counts(a nodes.Action) bool {
+	return p.stepping && (p.everyStep || a.Kind != nodes.ActionTimer && !p.cursor.Describe(a).Routine)
+}
+
+// seek moves to a time. The faults after that time stay in the schedule until the person acts.
+func (p *playground) seek(at time.Duration) error {
+	at = min(max(at, 0), p.end())
+	if at < p.cursor.Time() {
+		p.keepSchedule()
+		return p.restart(at)
+	}
+	p.steps = nil
+	return p.cursor.RunTo(at)
+}
+
+// keepSchedule makes the person's actions so far the plan of the next restart.
+func (p *playground) keepSchedule() {
+	if p.savedEnd == 0 {
+		all, _ := p.cursor.Faults()
+		p.options.Plan = append(nemesis.Schedule{}, all...)
+	}
+}
+
+// switchBug repeats the run so far with another known bug, or with none.
+func (p *playground) switchBug(bug string) error {
+	if _, known := p.lab.System.Bug(bug); bug != "" && (!known || p.lab.Traits(p.options).UserCode()) {
+		return fmt.Errorf("these nodes have no bug %q", bug)
+	}
+	p.keepSchedule()
+	p.options.Bug = bug
+	return p.restart(p.cursor.Time())
+}
+
+// step runs until a node has handled a message, or until a message is in flight or a request has ended. Heartbeats and
+// timers count only if every is true.
+func (p *playground) step(every bool) error {
+	p.stepping, p.everyStep, p.stepped = true, every, false
+	defer func() { p.stepping = false }()
+	sim, to := p.cursor.Simulator(), min(p.cursor.Time()+stepHorizon, p.end())
+	sent, ended := len(p.flights()), p.endedOps()
+	for !p.stepped && p.cursor.Time() < to {
+		next, pending := sim.NextEvent()
+		if !pending || next > to {
+			next = to
+		}
+		carried := sim.Carried()
+		if err := p.cursor.RunTo(next); err != nil {
+			return err
+		}
+		p.stepped = p.stepped || p.endedOps() != ended || sim.Carried() != carried && len(p.flights()) > sent
+	}
+	return nil
+}
+
+// flights returns the messages in flight, except for heartbeats.
+func (p *playground) flights() []nodes.Action {
+	return slices.DeleteFunc(p.cursor.Simulator().InFlight(), func(a nodes.Action) bool { return p.cursor.Describe(a).Routine })
+}
+
+// endedOps returns the number of operations that have ended. It takes all but the latest as ended.
+func (p *playground) endedOps() int {
+	const latest = 256
+	ops := p.cursor.History().Ops
+	n := len(ops)
+	for _, op := range ops[max(0, n-latest):] {
+		if op.Return == 0 {
+			n--
+		}
+	}
+	return n
+}
+
+// act runs a command that injects or heals faults. It first drops the later faults, and moves to an instant without any
+// event, so that a replay has the same order of events.
+func (p *playground) act(do func(*labs.Helm) error) error {
+	if p.cursor.Phase() != history.Safety {
+		return fmt.Errorf("go to the fault phase to act: it lasts from %.1f s to %.1f s", p.cursor.Began().Seconds(),
+			(p.cursor.Began() + p.cursor.Limit()).Seconds())
+	}
+	p.keepSchedule()
+	options, savedEnd := p.options, p.savedEnd
+	if err := p.dropFuture(); err != nil {
+		return err
+	}
+	for quiet := false; !quiet; {
+		at := p.cursor.Time() + time.Nanosecond
+		next, pending := p.cursor.Simulator().NextEvent()
+		quiet = !pending || next > at
+		if err := p.cursor.RunTo(at); err != nil {
+			return err
+		}
+	}
+	before, _ := p.cursor.Faults()
+	err := do(p.cursor.Helm)
+	after, _ := p.cursor.Faults()
+	for i := len(before); i < len(after); i++ {
+		p.open[i] = after[i].At+after[i].For == p.cursor.Limit()
+	}
+	if err != nil && len(after) == len(before) { // a rejected command must leave no trace, and must keep the future
+		p.options, p.savedEnd = options, savedEnd
+		return errors.Join(err, p.restart(p.cursor.Time()))
+	}
+	return err
+}
+
+// dropFuture restarts the run without the faults that have yet to start, and without the person's later heals.
+func (p *playground) dropFuture() error {
+	now := p.cursor.Now()
+	all, _ := p.cursor.Faults()
+	limit, changed := max(p.options.Time, handLimit), p.savedEnd > 0
+	plan := nemesis.Schedule{}
+	for i, f := range all {
+		if f.At > now {
+			changed = true
+			break
+		}
+		if end := f.At + f.For; p.open[i] && now < end && end < limit {
+			f.For, changed = limit-f.At, true
+		}
+		f.When, f.Until = nil, nil // the saved run has the times at which the cues came
+		plan = append(plan, f)
+	}
+	if !changed {
+		return nil
+	}
+	p.options.Time, p.options.Plan, p.options.Nemesis, p.options.Vary = limit, plan, nil, nil
+	p.savedEnd = 0
+	return p.restart(p.cursor.Time())
+}
+
+// judge starts to judge the history so far, if operations have ended since the last time. A long history is judged
+// less often.
+func (p *playground) judge() {
+	ended := p.endedOps()
+	if p.verdict != nil || ended == p.judgedOps || len(p.violations) > 0 || time.Now().Before(p.judgedAt) {
+		return
+	}
+	const perOperation = 100 * time.Microsecond // a few times what the checkers need
+	verdict, judge := make(chan []labs.Judged, 1), p.cursor.Prefix()
+	p.verdict, p.judgedOps, p.judgedAt = verdict, ended, time.Now().Add(time.Duration(ended)*perOperation)
+	go func() { verdict <- judge() }()
+}
+
+// finish ends the run. A saved run that is shown outside its fault phase ends as it did before.
+func (p *playground) finish() error {
+	if p.cursor.Phase() != history.Safety {
+		if p.savedEnd > 0 {
+			return nil
+		}
+		if err := p.seek(p.cursor.Began() + labs.Beat); err != nil {
+			return err
+		}
+	}
+	return p.act((*labs.Helm).End)
+}

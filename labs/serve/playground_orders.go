@@ -1,0 +1,93 @@
+package serve
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"faultlab/labs"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// parseForPlayground returns the order of a button that only a simulation has. Its field do is nil for other buttons.
+// form has the text fields of the page.
+func (h *hand) parseForPlayground(name string, args []string, form url.Values) (order, error) {
+	pausing := func(do func(*playground) error) (order, error) {
+		return order{do: func(*labs.Helm) error { h.speed = 0; return do(h.playground) }}, nil
+	}
+	inject := func(f nemesis.Fault) (order, error) {
+		f.Kind = nemesis.Manual
+		return order{acts: true, do: func(helm *labs.Helm) error { return helm.Strike(f) }}, nil
+	}
+	arg := strings.Join(args, " ")
+	switch name {
+	case "speed":
+		percent, err := strconv.Atoi(arg)
+		if err != nil || percent < 0 || percent > 5000 {
+			return order{}, errors.New("the speed must be from 0 to 5000 percent of real time")
+		}
+		return order{do: func(*labs.Helm) error { h.speed = percent; return nil }}, nil
+	case "next":
+		return pausing(func(p *playground) error { return p.step(arg == "event") })
+	case "step":
+		by, err := parseSeconds(arg, time.Second)
+		if err != nil {
+			return order{}, err
+		}
+		return pausing(func(p *playground) error { return p.seek(p.cursor.Time() + by) })
+	case "go":
+		at, err := parseSeconds(cmp.Or(arg, strings.TrimSpace(form.Get("time"))), -1)
+		if err != nil || at < 0 {
+			return order{}, errors.New("name a time since the start of the cluster, such as 6.5")
+		}
+		return pausing(func(p *playground) error { return p.seek(at) })
+	case "bug":
+		return pausing(func(p *playground) error { return p.switchBug(arg) })
+	case "key":
+		key := strings.TrimSpace(form.Get("key"))
+		return order{do: func(*labs.Helm) error { h.playground.key, h.playground.group = key, ""; return nil }}, nil
+	case "group":
+		return order{do: func(*labs.Helm) error { h.playground.group = arg; return nil }}, nil
+	case "idle":
+		return inject(idleLoad)
+	case "request":
+		words := strings.Join(strings.Fields(form.Get("request")), " ")
+		if words == "" {
+			return order{}, fmt.Errorf("type a request, such as %s", h.Requests[0])
+		}
+		return inject(nemesis.Fault{Form: name, For: time.Millisecond, Nodes: []nodes.ID{nodes.ID(arg)}, Request: words})
+	case "drop", "hold":
+		f := nemesis.Fault{Form: name, Links: make([]nodes.Link, 1)}
+		if _, err := fmt.Sscan(arg, &f.Links[0].From, &f.Links[0].To, &f.Message); err != nil {
+			return order{}, fmt.Errorf("%s takes a sender, a receiver and the number of the message", name)
+		}
+		if name == "drop" {
+			f.For = time.Millisecond
+		}
+		return inject(f)
+	case "end":
+		return order{do: h.end}, nil
+	}
+	return order{}, nil
+}
+
+// parseSeconds parses a duration or a number of seconds. An empty text gives byDefault.
+func parseSeconds(text string, byDefault time.Duration) (time.Duration, error) {
+	if text == "" {
+		return byDefault, nil
+	}
+	text = strings.ToLower(strings.ReplaceAll(text, " ", ""))
+	d, err := time.ParseDuration(text)
+	if err != nil {
+		d, err = time.ParseDuration(text + "s")
+	}
+	if err != nil {
+		return 0, fmt.Errorf("%q is not a time", text)
+	}
+	return d, nil
+}

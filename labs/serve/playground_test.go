@@ -1,0 +1,248 @@
+package serve
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"net/url"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/browsertest"
+	"faultlab/labs/multimaster"
+	"faultlab/labs/queue"
+	"faultlab/labs/settlement"
+)
+
+// A session is a playground under test.
+type session struct {
+	*Console
+	t    testing.TB
+	lab  labs.Lab
+	runs chan *labs.Run
+}
+
+func startPlayground(t testing.TB, lab labs.Lab, o labs.Options, start Start) *session {
+	o.On, o.Start = simulator, simulated
+	if o.Time == 0 {
+		o.Time = handLimit
+	}
+	ready := make(chan struct{})
+	s := &session{t: t, lab: lab, runs: make(chan *labs.Run, 1)}
+	s.Console = NewConsole(ConsoleOptions{Lab: lab, Run: o, Start: start, Ready: func() { close(ready) }, Say: func(string) {}})
+	go func() {
+		defer close(s.runs)
+		run, err := s.Do(t.Context())
+		if err != nil && t.Context().Err() == nil {
+			t.Error(err)
+		}
+		s.runs <- run
+	}()
+	t.Cleanup(func() { <-s.hand.gone })
+	select {
+	case <-ready:
+	case <-s.hand.gone:
+		t.Fatal("the playground did not start")
+	}
+	return s
+}
+
+// try presses a button. Its text may end with the request to type, as in "request a1: read A1/l0".
+func (s *session) try(button string) error {
+	button, request, _ := strings.Cut(button, ": ")
+	o, err := s.hand.parseOrder(strings.Fields(button), url.Values{"request": {request}}, nil)
+	if err != nil {
+		return err
+	}
+	return s.hand.send(s.t.Context(), o)
+}
+
+func (s *session) press(buttons ...string) *inside {
+	s.t.Helper()
+	for _, button := range buttons {
+		if err := s.try(button); err != nil {
+			s.t.Fatalf("%s: %v", button, err)
+		}
+	}
+	return s.hand.State().Inside
+}
+
+// judged returns the run after it has ended, and checks that its replay has the same history.
+func (s *session) judged() *labs.Run {
+	s.t.Helper()
+	run := <-s.runs
+	o := run.Again()
+	o.Start = simulated
+	again, err := labs.Do(s.t.Context(), s.lab, o)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	if !reflect.DeepEqual(run.History.Ops, again.History.Ops) || run.Verdict != again.Verdict {
+		s.t.Errorf("the replay of %v differs", run.Schedule)
+	}
+	return run
+}
+
+// The steps are those of docs/guides/playground.md.
+func TestExercisesCauseTheBugOnlyIfItIsOn(t *testing.T) {
+	b := browsertest.Start(t)
+	for _, c := range []struct {
+		lab           labs.Lab
+		bug, violated string
+		steps         []string
+	}{
+		{multimaster.Lab(), "read-local-no-quorum", "O1", []string{
+			"isolate a3", "request a1: append A1/l0", "step", "request a3: read A1/l0", "step",
+		}},
+		{queue.Lab(), "ack-before-quorum", "Q2", []string{
+			"isolate a1", "request a1: send A/mine", "step", "step", "request a2: send A/mine", "step",
+		}},
+		{settlement.Lab(), "balance-from-replica", "L9", []string{
+			"isolate l2", "request l1: pay EU1/@issue/EUR EU1/me/EUR 100", "step", "request l1: balance EU1/me/EUR", "step",
+			"request l2: balance EU1/me/EUR", "step",
+		}},
+	} {
+		t.Run(c.lab.Name, func(t *testing.T) {
+			b := b.For(t)
+			s := startPlayground(t, c.lab, labs.Options{Seed: 1, Bug: c.bug}, Start{Idle: true})
+			web := httptest.NewServer(s)
+			defer web.Close()
+			defer web.CloseClientConnections()
+			b.Viewport(390, 800)
+			b.Open(web.URL)
+			click := func(button string) {
+				before := s.hand.State()
+				b.Click(fmt.Sprintf("button[value=%q]", button))
+				for deadline := time.Now().Add(30 * time.Second); reflect.DeepEqual(before, s.hand.State()) ||
+					button != "end" && before.Now == s.hand.State().Now && before.Inside.Bug == s.hand.State().Inside.Bug; {
+					if time.Sleep(10 * time.Millisecond); time.Now().After(deadline) {
+						t.Fatalf("%s had no effect: %s", button, b.Text("[data-said]"))
+					}
+				}
+			}
+			for _, step := range c.steps {
+				b.Until(`document.querySelector(".holds")?.innerText.startsWith("No safety")`)
+				button, request, types := strings.Cut(step, ": ")
+				if types {
+					b.Eval(`document.querySelector("[name=request]").value = ""`, nil)
+					b.Click("[name=request]")
+					b.Type(request)
+				}
+				click(button)
+			}
+			b.Until(fmt.Sprintf(`Array.from(document.querySelectorAll(".violated")).some(e => e.innerText.startsWith(%q))`, c.violated+" "))
+			if b.True("document.documentElement.scrollWidth > 390") {
+				t.Error("the page is wider than a phone")
+			}
+			click("bug")
+			b.Until(`document.querySelector(".holds")?.innerText.startsWith("No safety")`)
+			click("end")
+			if run := s.judged(); run.Verdict != history.Pass || run.Options.Bug != "" {
+				t.Errorf("without the bug: %s %s, violations %v", run.Verdict, run.Reason, run.Signatures())
+			}
+			if logged := b.Logged(); len(logged) > 0 {
+				t.Errorf("the browser logged %q", logged)
+			}
+		})
+	}
+}
+
+func TestHeldMessageArrivesOnReleaseAndDroppedMessageNever(t *testing.T) {
+	s := startPlayground(t, multimaster.Lab(), labs.Options{Seed: 1}, Start{Idle: true, Key: "A1/l0"})
+	in := s.press("request a1: append A1/l0", "hold clients a1 1", "step 100ms")
+	if in.Operations[0].Out != nil {
+		t.Fatalf("the held request got the reply %s", in.Operations[0].Reply)
+	}
+	in = s.press("heal 3", "next")
+	if step := in.Steps[0]; !strings.Contains(step.Text, "a1 receives from client") || !strings.Contains(strings.Join(step.Lines, ""), "log.storage") {
+		t.Fatalf("the step after the release is %+v", step)
+	}
+	in = s.press("step 100ms", "request a1: read A1/l0", "drop clients a1 1", "step", "step")
+	if read, write := in.Operations[0], in.Operations[1]; read.Outcome != history.Unknown || write.Outcome != history.OK {
+		t.Errorf("the dropped read is %s, and the released append is %s", read.Outcome, write.Outcome)
+	}
+	if r := in.Replicas[0]; in.Group != "A1" || r.Term == 0 || !strings.Contains(strings.Join(r.Values, ""), "cells[A1/l0]") {
+		t.Errorf("group %s, replica %+v", in.Group, r)
+	}
+	for _, wrong := range []string{"drop a1 a2 9", "request a1: dance", "request a1: read Z9/l0", "request x9: any", "go soon"} {
+		if s.try(wrong) == nil {
+			t.Errorf("%s was accepted", wrong)
+		}
+	}
+	s.press("end")
+	if run := s.judged(); run.Verdict != history.Pass {
+		t.Errorf("%s: %s", run.Verdict, run.Reason)
+	}
+}
+
+func TestGoingBackKeepsTheFutureUntilAnAction(t *testing.T) {
+	s := startPlayground(t, multimaster.Lab(), labs.Options{Seed: 2}, Start{})
+	first := s.press("kill a1", "step", "heal 1", "kill b1", "step")
+	again := s.press("go 5.5", fmt.Sprint("go ", first.Time))
+	if !reflect.DeepEqual(first.Operations, again.Operations) || !reflect.DeepEqual(first.Replicas, again.Replicas) {
+		t.Errorf("the moment differs after going back and forth")
+	}
+	if s.press("go 2"); s.try("kill c1") == nil {
+		t.Error("a fault was injected in the warm-up")
+	}
+	if s.press("go 5.5"); s.try("kill x9") == nil || len(s.hand.State().Faults) != 2 {
+		t.Errorf("after a rejected action, the faults are %v", s.hand.State().Faults)
+	}
+	s.press("pause c1", "step", "step", "end")
+	all := s.judged().Schedule
+	if len(all) != 2 || all[0].Nodes[0] != "a1" || all[0].For < 2*time.Second || all[1].Kind != "pause" {
+		t.Errorf("the schedule is %v", all)
+	}
+}
+
+func TestSavedRunOpensAtItsFailureAndContinuesDifferently(t *testing.T) {
+	lab := multimaster.Lab()
+	saved, err := labs.Do(t.Context(), lab, labs.Options{
+		Seed: 1, Time: 8 * time.Second, Bug: "read-local-no-quorum", Nemesis: []string{"kill"}, Start: simulated,
+	})
+	if err != nil || !saved.Failed() {
+		t.Fatal("the run does not fail: ", err)
+	}
+	s := startPlayground(t, lab, saved.Again(), Start{SavedEnd: saved.History.End, At: saved.FailedAt()})
+	if in := s.press(); in.Time != saved.FailedAt() {
+		t.Errorf("it opened at %s, and failed at %s", in.Time, saved.FailedAt())
+	}
+	s.press("go 1000", "next", "go 7", "isolate b1", "step 20", "end")
+	run := s.judged()
+	for i, op := range saved.History.Ops {
+		if op.Return < 7*time.Second && !reflect.DeepEqual(op, run.History.Ops[i]) {
+			t.Fatalf("operation %d before the new fault has changed", i)
+		}
+	}
+	if last := run.Schedule[len(run.Schedule)-1]; last.Kind != "partition" || run.Options.Time < 20*time.Second {
+		t.Errorf("%s of %v", run.Options.Time, run.Schedule)
+	}
+}
+
+func BenchmarkPlayground(b *testing.B) {
+	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} {
+		for name, buttons := range map[string][]string{
+			"step":        {"next"},
+			"request":     {"request " + string(must(lab.Topology(0)).IDs()[0]) + ": " + lab.ManualRequests[0], "step"},
+			"back-minute": {"go 64.9", "go 65"},
+		} {
+			b.Run(lab.Name+"/"+name, func(b *testing.B) {
+				s := startPlayground(b, lab, labs.Options{Seed: 1}, Start{Idle: name != "back-minute"})
+				s.press("go 65")
+				for b.Loop() {
+					s.press(buttons...)
+				}
+			})
+		}
+	}
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
