@@ -59,7 +59,8 @@ func (m *moment) Set(text string) (err error) {
 		text += "s"
 	}
 	m.time, err = time.ParseDuration(text)
-	if m.set = true; err != nil || m.time < 0 {
+	m.set = true
+	if err != nil || m.time < 0 {
 		return errors.New("use a time since the start of the run, such as 12.5s")
 	}
 	return nil

@@ -215,7 +215,8 @@ func (in *inspection) when(ctx context.Context) error {
 	if found.Step != nil {
 		q.Nodes = []string{found.Step.Cause.Node}
 	}
-	if found.EventList, err = in.findEvents(ctx, q); err == nil {
+	found.EventList, err = in.findEvents(ctx, q)
+	if err == nil {
 		in.print.Moment(found)
 	}
 	return err

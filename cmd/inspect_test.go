@@ -61,7 +61,7 @@ func TestInspectAnswersAgreeAndLeaveTheRunUnchanged(t *testing.T) {
 	}
 
 	for question, cause := range map[string]string{
-		"logs": "use one of events", "state --at 1h": "the run lasted", "state --at soon": "such as 12.5s",
+		"logs": "use one of events", "state --at 1h": "the run lasted", "state --at soon": "expected a duration",
 		"events --node x9": "use one of n1", "events --kind sned": "use one of boot", "events --from 2 --to 1": "is after",
 		"changes": "name a --key", "exec --node n1 -- ls": "compose file", "read": "use lab inspect state",
 		"when": "--key or --path", "events --format xml": "text or json",

@@ -67,10 +67,12 @@ func (a *app) openLab(c *cobra.Command, name string, f *upFlags) (o serve.Consol
 		return o, err
 	}
 	flags := runFlags{Spec: spec, stage: f.stage}
-	if o.Lab, err = a.labToRun(c, []string{name}, &flags); err != nil {
+	o.Lab, err = a.labToRun(c, []string{name}, &flags)
+	if err != nil {
 		return o, err
 	}
-	if o.Run, err = flags.options(o.Lab); err != nil {
+	o.Run, err = flags.options(o.Lab)
+	if err != nil {
 		return o, err
 	}
 	o.Run.Seed, o.Run.Nemesis = f.Seed, nil

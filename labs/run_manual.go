@@ -36,7 +36,8 @@ func (e *engine) requestByHand(to nodes.ID, text string) (why string) {
 			c.send(Request{Body: r.Body, To: []nodes.ID{to}, Deadline: r.Deadline})
 			return ""
 		}
-		if c.Number--; err != nil {
+		c.Number--
+		if err != nil {
 			return err.Error()
 		}
 	}

@@ -22,7 +22,8 @@ const (
 const (
 	newRuns        = "### New runs"
 	savedRuns      = "### Saved runs"
-	flagsAndFaults = "### Flags of replay, and faults"
+	lookingIn      = "### Looking into a run"
+	faultForms     = "### Faults"
 	reasonsHeading = "### Reasons"
 )
 
@@ -67,7 +68,7 @@ func (m matrix) String() string {
 		}
 		return fmt.Sprintf("%s (%d)", word, slices.Index(reasons, result)+1)
 	}
-	for _, heading := range []string{newRuns, savedRuns, flagsAndFaults} {
+	for _, heading := range []string{newRuns, savedRuns, lookingIn, faultForms} {
 		columns := [][]string{{"subject"}}
 		for _, kind := range subjectKinds {
 			columns[0] = append(columns[0], kind.name)

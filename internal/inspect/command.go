@@ -173,7 +173,7 @@ func (r *Replay) CopyDisks(ctx context.Context, at time.Duration, ids []nodes.ID
 			err = errors.Join(err, os.RemoveAll(filepath.Join(tmp, filepath.Base(string(id)))))
 		}
 	}
-	if err = errors.Join(err, os.Chmod(tmp, 0o755)); err != nil {
+	if err := errors.Join(err, os.Chmod(tmp, 0o755)); err != nil {
 		return "", err
 	}
 	return labs.Place(tmp, path)

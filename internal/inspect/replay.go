@@ -130,10 +130,12 @@ var ErrNoChange = errors.New("the answer is the same at both ends of the period"
 // second has another. If the answer changes several times, Bisect may miss a change that is undone again.
 func Bisect(from, to, within time.Duration, ask func(time.Duration) (string, error)) (before, after Answer, err error) {
 	before.At, after.At = from, to
-	if before.Text, err = ask(from); err != nil {
+	before.Text, err = ask(from)
+	if err != nil {
 		return before, after, err
 	}
-	if after.Text, err = ask(to); err != nil {
+	after.Text, err = ask(to)
+	if err != nil {
 		return before, after, err
 	}
 	if before.Text == after.Text {
@@ -141,7 +143,8 @@ func Bisect(from, to, within time.Duration, ask func(time.Duration) (string, err
 	}
 	for after.At-before.At > within {
 		middle := Answer{At: before.At + max(within, ((after.At-before.At)/2).Truncate(within))}
-		if middle.Text, err = ask(middle.At); err != nil {
+		middle.Text, err = ask(middle.At)
+		if err != nil {
 			return before, after, err
 		}
 		if middle.Text == before.Text {

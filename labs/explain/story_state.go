@@ -106,12 +106,14 @@ func (s *slice) suspect(in incident) (key, node, forwarder string) {
 		}
 		keys = append(keys, op.invoke.Keys...)
 		if reply := s.reply(op); node == "" && reply != nil {
-			if node = s.origin(reply).Node; node != reply.Node {
+			node = s.origin(reply).Node
+			if node != reply.Node {
 				forwarder = reply.Node
 			}
 		}
 	}
-	if keys = slices.DeleteFunc(keys, isName); len(keys) > 0 {
+	keys = slices.DeleteFunc(keys, isName)
+	if len(keys) > 0 {
 		key = keys[0]
 	}
 	return key, node, forwarder

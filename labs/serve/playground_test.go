@@ -118,7 +118,8 @@ func TestExercisesCauseTheBugOnlyIfItIsOn(t *testing.T) {
 				b.Click(fmt.Sprintf("button[value=%q]", button))
 				for deadline := time.Now().Add(30 * time.Second); reflect.DeepEqual(before, s.hand.State()) ||
 					button != "end" && before.Now == s.hand.State().Now && before.Inside.Bug == s.hand.State().Inside.Bug; {
-					if time.Sleep(10 * time.Millisecond); time.Now().After(deadline) {
+					time.Sleep(10 * time.Millisecond)
+					if time.Now().After(deadline) {
 						t.Fatalf("%s had no effect: %s", button, b.Text("[data-said]"))
 					}
 				}
@@ -185,10 +186,12 @@ func TestGoingBackKeepsTheFutureUntilAnAction(t *testing.T) {
 	if !reflect.DeepEqual(first.Operations, again.Operations) || !reflect.DeepEqual(first.Replicas, again.Replicas) {
 		t.Errorf("the moment differs after going back and forth")
 	}
-	if s.press("go 2"); s.try("kill c1") == nil {
+	s.press("go 2")
+	if s.try("kill c1") == nil {
 		t.Error("a fault was injected in the warm-up")
 	}
-	if s.press("go 5.5"); s.try("kill x9") == nil || len(s.hand.State().Faults) != 2 {
+	s.press("go 5.5")
+	if s.try("kill x9") == nil || len(s.hand.State().Faults) != 2 {
 		t.Errorf("after a rejected action, the faults are %v", s.hand.State().Faults)
 	}
 	s.press("pause c1", "step", "step", "end")

@@ -113,6 +113,7 @@ try_containers() { expect 1 replay first/latest --on docker $consent; }
 try_shrink() { expect 1 shrink first/latest --attempts 2 --save regress/bug $consent; }
 try_regress() { expect 1 regress regress $consent; }
 try_explain() { expect 1 explain first/latest --budget 0.05 $consent; }
+try_inspect() { expect 0 inspect events first/latest --limit 5 $consent; }
 try_target() { plans kill:$node "nodes: \[$node\]"; }
 try_event() { plans kill:at=fsync fsync; }
 try_steps() { plans steps step; }
@@ -185,8 +186,13 @@ try_test() {
 }
 
 try_up() {
+	if [ -z "${compose-}" ] && grep -q '"on": "sim"' first/latest/run.json; then
+		lab up first/latest >up.log 2>&1 &
+		lab status --wait 2m && expect 1 down || { cat up.log; exit 1; }
+		return
+	fi
 	[[ $subject != *'--on sim'* ]] || compose=
-	needs "$compose" 'it starts the containers of a compose file'
+	needs "$compose" 'it takes a simulated lab, or the containers of a compose file'
 	lab up $compose --workload none >up.log 2>&1 &
 	lab status --wait 2m && lab fault pause:$node && lab heal && lab down || { cat up.log; exit 1; }
 }
