@@ -47,7 +47,7 @@ func example() *node {
 		random: rand.New(rand.NewPCG(1, 2)), handler: func() {}, term: 3, timeout: time.Second, since: time.Unix(1e9, 5).UTC(),
 		data: []byte{0, 1}, extra: ID{"a b", 0}, cache: map[string]int{"k1": 1},
 	}
-	s := &shard{"A", n, map[string][]int{"k1": {1, 2}, "k10": nil, "k2": {7}}, map[ID]*lock{{"c3", 17}: {ID{"c3", 17}, []string{"k1"}}}}
+	s := &shard{"A", n, map[string][]int{"k1": {1, 2}, "k10": nil, "k2": {7}}, map[ID]*lock{{"c3", 17}: {owner: ID{"c3", 17}, keys: []string{"k1"}}}}
 	n.shards, n.byName = []*shard{s}, map[string]*shard{"A": s}
 	n.mu.Lock()
 	return n
