@@ -168,7 +168,8 @@ var explained = []string{
 	// TestEveryCommandOnEverySubject generates these.
 	"subject | `run` | `run --seeds` | `summary` | `worker` | `grade` | `test` | `up`",
 	"subject | `check` | `report` | `export` | `replay` | `shrink` | `regress` | `explain` | `serve`",
-	"subject | `replay --stop-at` | `replay --on docker` | `kill:NODE` | `at=fsync` | `steps`",
+	"subject | `replay --stop-at` | `replay --on docker` | `inspect`",
+	"subject | `kill:NODE` | `at=fsync` | `steps`",
 
 	// The pages about courses and Maelstrom.
 	"Maelstrom | lab",
