@@ -94,13 +94,9 @@ func (h *Helm) Trace() *trace.Trace {
 	return h.e.recorder.Finish(h.e.traceSource, h.e.lab.System, h.e.snapshot().History)
 }
 
-// Prefix returns a function that judges the run so far by its safety guarantees. The function may be called on another
-// goroutine while the run continues. It returns the violations, the most basic first.
-func (h *Helm) Prefix() (judge func() []Judged) {
-	s, lab := h.e.snapshot(), h.e.lab
-	return func() []Judged {
-		run := s.prefix()
-		run.safetyFailure(lab)
-		return run.Violations()
-	}
+// Violations judges the run so far by its safety guarantees. It returns the violations, the most basic first.
+func (h *Helm) Violations() []Judged {
+	run := h.e.snapshot().prefix()
+	run.safetyFailure(h.e.lab)
+	return run.Violations()
 }

@@ -41,7 +41,6 @@ func (e *engine) snapshot() snapshot {
 		h.Healed, h.Windows = now, e.windowsSoFar()
 	}
 	run.History, run.Stopped, run.made = &h, true, true
-	run.Schedule = slices.Clone(run.Schedule) // a Helm changes the length of a fault when it is healed
 	run.Reached, run.Broken = maps.Clone(run.Reached), nil
 	run.Struck, run.Taken, run.Skipped = slices.Clone(run.Struck), slices.Clone(run.Taken), slices.Clip(run.Skipped)
 	for _, b := range e.run.Broken {

@@ -36,9 +36,8 @@ type playground struct {
 	stepped    bool // a step has been taken since stepping was set
 
 	violations []labs.Judged
-	judgedOps  int                // the operations that had ended in the last prefix that was judged
-	judgedAt   time.Time          // when the next prefix may be judged
-	verdict    chan []labs.Judged // nil unless a prefix is being judged
+	judgedOps  int       // the operations that had ended in the last prefix that was judged
+	judgedAt   time.Time // when the next prefix may be judged
 }
 
 const (
@@ -70,8 +69,6 @@ func (h *hand) play(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Ru
 		case order := <-h.orders:
 			h.executeInPlayground(order)
 			due = latest(due, time.Now())
-		case p.violations = <-p.verdict:
-			p.verdict = nil
 		case <-time.After(time.Until(due)):
 			// A slow machine does not catch up on lost time, and still takes orders.
 			due = latest(due.Add(labs.Beat), time.Now().Add(labs.Beat/10))
@@ -142,7 +139,7 @@ func (p *playground) restart(at time.Duration) error {
 	if p.cursor != nil {
 		p.cursor.Close()
 	}
-	p.cursor, p.steps, p.violations, p.verdict, p.judgedOps = cursor, nil, nil, nil, -1
+	p.cursor, p.steps, p.violations, p.judgedOps = cursor, nil, nil, -1
 	if err := cursor.RunTo(at); err != nil {
 		return err
 	}
@@ -283,17 +280,16 @@ func (p *playground) dropFuture() error {
 	return p.restart(p.cursor.Time())
 }
 
-// judge starts to judge the history so far, if operations have ended since the last time. A long history is judged
+// judge judges the history so far, if operations have ended since the last time. A long history is judged
 // less often.
 func (p *playground) judge() {
 	ended := p.endedOps()
-	if p.verdict != nil || ended == p.judgedOps || len(p.violations) > 0 || time.Now().Before(p.judgedAt) {
+	if ended == p.judgedOps || len(p.violations) > 0 || time.Now().Before(p.judgedAt) {
 		return
 	}
 	const perOperation = 100 * time.Microsecond // a few times what the checkers need
-	verdict, judge := make(chan []labs.Judged, 1), p.cursor.Prefix()
-	p.verdict, p.judgedOps, p.judgedAt = verdict, ended, time.Now().Add(time.Duration(ended)*perOperation)
-	go func() { verdict <- judge() }()
+	p.violations, p.judgedOps = p.cursor.Violations(), ended
+	p.judgedAt = time.Now().Add(time.Duration(ended) * perOperation)
 }
 
 // finish ends the run. A saved run that is shown outside its fault phase ends as it did before.

@@ -99,7 +99,7 @@ func (p *playground) inside(targets []nodeState) *inside {
 	c := p.cursor
 	in := &inside{Time: c.Time(), Phase: phaseNames[c.Phase()], Bug: p.options.Bug, Key: p.key}
 	in.Violations = p.violations[:min(len(p.violations), 2)]
-	in.Judging = p.verdict != nil || p.endedOps() != p.judgedOps
+	in.Judging = p.endedOps() != p.judgedOps
 	since := time.Duration(0)
 	faults, active := c.Faults()
 	for i, f := range faults {
