@@ -7,7 +7,8 @@ import (
 )
 
 // Outline returns at most limit entries that stand for all entries, which must be sorted. It folds each large part of the
-// state into one entry, whose value counts the values in that part. Parts with few children are unfolded first.
+// state into one entry, whose value counts the values in that part. Parts with few children are unfolded first. If
+// there are still too many parts, the last entry has the path "…" and counts the rest. limit must be positive.
 func Outline(entries []Entry, limit int) []Entry {
 	if len(entries) <= limit {
 		return entries
@@ -28,8 +29,15 @@ func Outline(entries []Entry, limit int) []Entry {
 		}
 		parts = slices.Replace(parts, best, best+1, children...)
 	}
+	if len(parts) > limit {
+		rest := part{path: "…"}
+		for _, p := range parts[limit-1:] {
+			rest.entries = append(rest.entries, p.entries...)
+		}
+		parts = append(parts[:limit-1], rest)
+	}
 	var outline []Entry
-	for _, p := range parts[:min(len(parts), limit)] {
+	for _, p := range parts {
 		if len(p.entries) == 1 {
 			outline = append(outline, p.entries[0])
 		} else {

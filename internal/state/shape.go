@@ -17,10 +17,11 @@ import (
 // A shape holds what a reader must know about a type.
 type shape struct {
 	hidden   bool
-	isValue  bool // it is always one entry: a scalar, a list of scalars, or a small struct of those
-	isRecord bool // it has no map, interface or cycle, so an element of this type can be one entry
-	hasText  bool // it may hold a string
-	isID     bool // it is a struct that identifies something, and is shown as "c3/17"
+	isValue  bool         // it is always one entry: a scalar, a list of scalars, or a small struct of those
+	isRecord bool         // it has no map, interface or cycle, so an element of this type can be one entry
+	hasText  bool         // it may hold a string
+	isID     bool         // it is a struct that identifies something, and is shown as "c3/17"
+	target   reflect.Type // T, if the type is atomic.Pointer[T]
 	fields   []field
 	optional []field // they have the tag inspect:"-"
 	label    []int   // the field that names an element of a slice; nil if there is none
@@ -49,7 +50,12 @@ func (all shapes) of(t reflect.Type) *shape {
 	s := &shape{hasText: true} // these values hold while a recursive type is classified
 	all[t] = s
 	inPackage := func(p string) bool { return t.PkgPath() == p || strings.HasPrefix(t.PkgPath(), p+"/") }
+	isAtomic := t.PkgPath() == "sync/atomic"
 	switch kind := t.Kind(); {
+	case isAtomic && strings.HasPrefix(t.Name(), "Pointer["):
+		s.target = t.Field(0).Type.Elem().Elem() // the field has the type [0]*T
+	case isAtomic && kind == reflect.Struct:
+		all.classifyStruct(t, s)
 	case kind == reflect.Func || kind == reflect.Chan || kind == reflect.UnsafePointer ||
 		slices.ContainsFunc(hiddenPackages, inPackage):
 		*s = shape{hidden: true, isRecord: true}
@@ -64,8 +70,10 @@ func (all shapes) of(t reflect.Type) *shape {
 		element := all.of(t.Elem())
 		*s = shape{hidden: element.hidden, isRecord: element.isRecord, hasText: element.hasText}
 		s.isValue = element.isValue && isScalar(t.Elem()) || element.isID
+		s.hasText = s.hasText || kind != reflect.Pointer && t.Elem().Kind() == reflect.Uint8
 	default:
-		*s = shape{isValue: true, isRecord: true, hasText: kind == reflect.String}
+		hasName := t.Implements(reflect.TypeFor[fmt.Stringer]()) && t != reflect.TypeFor[time.Duration]()
+		*s = shape{isValue: true, isRecord: true, hasText: kind == reflect.String || hasName}
 	}
 	return s
 }
@@ -89,7 +97,7 @@ func (all shapes) classifyStruct(t reflect.Type, s *shape) {
 		result.hasText, scalars = result.hasText || inner.hasText, scalars && isScalar(f.Type)
 	}
 	result.isValue = result.isValue && len(result.fields) <= maxValueFields
-	result.isID = scalars && result.isValue && strings.EqualFold(t.Name(), "ID")
+	result.isID = scalars && result.isValue && len(result.fields) > 0 && strings.EqualFold(t.Name(), "ID")
 	for _, name := range []string{"Index", "id", "ID", "name", "Name"} { // the last one wins
 		f, has := t.FieldByName(name)
 		if has && (f.Type.Kind() == reflect.String || all.of(f.Type).isID || name == "Index" && isScalar(f.Type)) {
@@ -177,6 +185,8 @@ func (all shapes) append(text []byte, v reflect.Value, onlyText bool) []byte {
 		return all.appendFields(text, v, s, onlyText)
 	case kind != reflect.Slice && kind != reflect.Array:
 		return appendScalar(text, v)
+	case v.Type().Elem().Kind() == reflect.Uint8 && onlyText && v.Len() > longestText:
+		return text
 	case v.Type().Elem().Kind() == reflect.Uint8:
 		return appendBytes(text, v)
 	}
@@ -231,6 +241,9 @@ func appendScalar(text []byte, v reflect.Value) []byte {
 	return fmt.Append(text, v)
 }
 
+// longestText is the most bytes that are shown as text.
+const longestText = 200
+
 // appendBytes appends short text as a string, and other data as its length and checksum.
 func appendBytes(text []byte, v reflect.Value) []byte {
 	var data []byte
@@ -240,8 +253,7 @@ func appendBytes(text []byte, v reflect.Value) []byte {
 	for i := len(data); i < v.Len(); i++ { // an array
 		data = append(data, byte(v.Index(i).Uint()))
 	}
-	const longest = 200
-	if len(data) <= longest && utf8.Valid(data) && !strings.ContainsFunc(string(data), unicode.IsControl) {
+	if len(data) <= longestText && utf8.Valid(data) && !strings.ContainsFunc(string(data), unicode.IsControl) {
 		return strconv.AppendQuote(text, string(data))
 	}
 	return fmt.Appendf(text, "<%d bytes, crc %08x>", len(data), crc32.ChecksumIEEE(data))

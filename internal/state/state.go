@@ -36,6 +36,7 @@ type Reader struct {
 	seen    map[pointer]string // the path of each object that was reached
 	next    []reference        // the objects that are one pointer further from the root
 	path    []byte
+	depth   int // of the value at path
 	text    []byte
 	entries []Entry
 	found   func(reflect.Value) // if not nil, it gets each pointer to a struct, and no entries are made
@@ -50,6 +51,7 @@ type pointer struct {
 type reference struct {
 	to       reflect.Value
 	path     string
+	depth    int
 	selected bool // the path mentions the key
 }
 
@@ -62,7 +64,7 @@ func NewReader(f Filter) *Reader {
 // Read returns the entries of the state at root, sorted by path. An object that several pointers share appears once,
 // under its shortest path.
 func (r *Reader) Read(root any) []Entry {
-	r.entries, r.path = nil, r.path[:0]
+	r.entries, r.path, r.depth = nil, r.path[:0], 0
 	clear(r.seen)
 	if root != nil {
 		r.walk(reflect.ValueOf(root), len(r.key) == 0)
@@ -97,7 +99,7 @@ func Find[T any](root any) (all []*T) {
 
 func (r *Reader) follow(ref reference) {
 	p := pointer{ref.to.UnsafePointer(), ref.to.Type()}
-	r.path = append(r.path[:0], ref.path...)
+	r.path, r.depth = append(r.path[:0], ref.path...), ref.depth
 	if owner, seen := r.seen[p]; seen {
 		if ref.selected && strings.HasSuffix(ref.path, "]") { // an element counts even if its value is shown elsewhere
 			r.add("-> " + owner)
@@ -131,26 +133,38 @@ func (r *Reader) add(value string) {
 	}
 }
 
+// maxDepth limits the nesting of values, each pointer and each struct being one level. The paths in a linked list would
+// otherwise take quadratic memory.
+const maxDepth = 200
+
 // walk adds the entries of v. If selected is false, it adds only those that mention the key.
 func (r *Reader) walk(v reflect.Value, selected bool) {
 	s := r.shapes.of(v.Type())
+	r.depth++
 	switch kind := v.Kind(); {
 	case s.hidden || !selected && !r.mayMention(s):
 	case s.isValue && (len(r.path) > 0 || kind != reflect.Struct):
 		r.addValue(v, selected, false)
+	case r.depth > maxDepth:
+		if !isEmpty(v) {
+			r.add("<nested too deeply>")
+		}
+	case s.target != nil:
+		r.walk(reflect.NewAt(s.target, v.FieldByName("v").UnsafePointer()), selected)
 	case kind == reflect.Interface:
 		if !v.IsNil() {
 			r.walk(v.Elem(), selected)
 		}
 	case kind == reflect.Pointer || kind == reflect.Map:
 		if !v.IsNil() {
-			r.next = append(r.next, reference{v, string(r.path), selected})
+			r.next = append(r.next, reference{v, string(r.path), r.depth, selected})
 		}
 	case kind == reflect.Struct:
 		r.walkFields(v, s, selected)
 	case r.leadsToPath():
 		r.walkList(v, selected)
 	}
+	r.depth--
 }
 
 func (r *Reader) walkFields(v reflect.Value, s *shape, selected bool) {
@@ -201,6 +215,9 @@ func (r *Reader) walkElement(label reflect.Value, position int, v reflect.Value,
 		r.path = strconv.AppendInt(append(r.path, '#'), int64(position), 10)
 	}
 	r.path = append(r.path, ']')
+	if v.Kind() == reflect.Interface && !v.IsNil() && r.shapes.of(v.Elem().Type()).isValue {
+		v = v.Elem() // so that a zero value counts
+	}
 	switch s := r.shapes.of(v.Type()); {
 	case !s.isRecord || s.hidden:
 		r.walk(v, selected)

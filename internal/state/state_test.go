@@ -1,11 +1,13 @@
 package state
 
 import (
+	"container/list"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -81,6 +83,43 @@ func TestReadSelectsByKeyAndPath(t *testing.T) {
 	}
 }
 
+func TestReadShowsUnusualTypes(t *testing.T) {
+	type id struct{ _ func() }
+	var atomics struct {
+		n atomic.Int64
+		p atomic.Pointer[lock]
+	}
+	atomics.n.Store(5)
+	atomics.p.Store(&lock{keys: []string{"k1"}})
+	for _, test := range []struct {
+		root      any
+		key, want string
+	}{
+		{struct{ data []byte }{[]byte("put k1")}, "k1", "data = \"put k1\"\n"},
+		{struct{ month time.Month }{time.May}, "May", "month = May\n"},
+		{map[string]any{"x": 0}, "", "[x] = 0\n"},
+		{&atomics, "", "n = {v:5}\np = {keys:[k1]}\n"},
+		{[]id{{}}, "", "[#0] = {}\n"},
+	} {
+		if got := text(NewReader(Filter{Key: test.key}).Read(test.root)); got != test.want {
+			t.Errorf("%T:\n%swant:\n%s", test.root, got, test.want)
+		}
+	}
+}
+
+func TestReadCutsDeepNesting(t *testing.T) {
+	long, cyclic := list.New(), []any{nil}
+	for i := range 20000 {
+		long.PushBack(i)
+	}
+	cyclic[0] = cyclic
+	for _, root := range []any{long, cyclic} {
+		if got := text(NewReader(Filter{}).Read(root)); len(got) > 1e6 || !strings.Contains(got, "<nested too deeply>") {
+			t.Errorf("%T: %d bytes", root, len(got))
+		}
+	}
+}
+
 func TestDiffIgnoresMovedElements(t *testing.T) {
 	n, r := example(), NewReader(Filter{})
 	n.recent = []lock{{owner: ID{"c1", 1}}, {owner: ID{"c1", 2}}, {owner: ID{"c1", 3}}}
@@ -109,6 +148,9 @@ func TestOutlineFoldsLargeParts(t *testing.T) {
 		if got := Outline(entries, limit); len(got) > limit {
 			t.Errorf("limit %d:\n%s", limit, text(got))
 		}
+	}
+	if got := Outline(entries, 2); got[1] != (Entry{"…", fmt.Sprintf("<%d values>", len(entries)-1)}) {
+		t.Errorf("got:\n%s", text(got))
 	}
 	if got := Outline(entries, 12); !slices.Contains(got, Entry{"shards[A].values", "<103 values>"}) {
 		t.Errorf("got:\n%s", text(got))
