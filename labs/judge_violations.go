@@ -40,7 +40,9 @@ func (run *Run) Gravest(id string) bool {
 
 // Earliest returns the id of the failure that came first, which is the likeliest cause of the others. That is "" for a
 // crash that precedes the evidence of all safety violations. Otherwise it is the safety violation with the earliest
-// evidence, or else the first of [Run.Violations].
+// evidence, or else the first of [Run.Violations]. A doubted crash does not count in a run that certainly failed.
+// A violation that cites no operation has the last time that its reason names. That time can put it before a crash, but
+// otherwise a violation that clients saw is the better explanation.
 func (run *Run) Earliest() (id string) {
 	id, _ = run.earliest()
 	return id
@@ -54,24 +56,39 @@ func (run *Run) FailedAt() time.Duration {
 }
 
 func (run *Run) earliest() (id string, at time.Duration) {
+	crashAt := time.Duration(math.MaxInt64)
+	if crash := run.FirstCrash(); crash != nil && (run.Verdict != history.Fail || run.doubtOfCrash(crash) == "") {
+		crashAt = crash.At
+	}
 	at = math.MaxInt64
 	for i, j := range run.Violations() {
-		if evident := run.evidentAt(j); i == 0 || j.Safety() && j.Verdict == history.Fail && evident < at {
+		evident := run.evidentAt(j)
+		if len(j.Ops) == 0 && len(j.Times) > 0 && (i == 0 || crashAt < at) {
+			evident = slices.Max(j.Times)
+		}
+		if i == 0 || j.Safety() && j.Verdict == history.Fail && evident < at {
 			id, at = j.ID, evident
 		}
 	}
-	if crash := run.firstCrash(); crash != nil && crash.At < at {
-		return "", crash.At
+	if crashAt < at {
+		return "", crashAt
 	}
 	return id, at
 }
 
-// firstCrash returns the first failure of a node that is not excused, or nil.
-func (run *Run) firstCrash() *nodes.Broken {
-	if i := slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }); i >= 0 {
-		return run.Broken[i]
+// FirstCrash returns the first failure of a node that is neither excused nor doubted, or else the first doubted one. It
+// returns nil if all are excused.
+func (run *Run) FirstCrash() (first *nodes.Broken) {
+	for _, b := range run.Broken {
+		switch {
+		case b.Excused():
+		case run.doubtOfCrash(b) == "":
+			return b
+		case first == nil:
+			first = b
+		}
 	}
-	return nil
+	return first
 }
 
 // firstViolation returns the id of the first entry of [Run.Violations], or "" if the run has no violation.

@@ -2,10 +2,7 @@ package labs
 
 import (
 	"context"
-	"slices"
 	"time"
-
-	"faultlab/nodes"
 )
 
 // This file supports searches that perform many runs and check each run only for one particular violation.
@@ -28,8 +25,7 @@ func (f *focus) skips(g Guarantee) bool {
 // Has reports whether the run is complete and violated the guarantee or check with the given id. If id is "", it
 // reports whether a node crashed.
 func (run *Run) Has(id string) bool {
-	crashed := slices.ContainsFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() })
-	return !run.Stopped && (id == "" && crashed || run.Broke(id))
+	return !run.Stopped && (id == "" && run.FirstCrash() != nil || run.Broke(id))
 }
 
 // Attempt performs a run and reports whether it violates the guarantee with the given id; see [Run.Has]. It is cheaper

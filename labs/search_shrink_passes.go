@@ -94,8 +94,8 @@ func cutAt(o Options, end time.Duration) Options {
 // end of the run if that is unknown.
 func (run *Run) evidenceTime() (last time.Duration) {
 	all, ops := run.Violations(), run.History.Ops
-	if len(all) == 0 && len(run.Broken) > 0 {
-		return run.Broken[0].At
+	if crash := run.FirstCrash(); len(all) == 0 && crash != nil {
+		return crash.At
 	}
 	for _, j := range all[:min(len(all), 1)] {
 		for _, i := range j.Ops {

@@ -79,8 +79,8 @@ func (x *Explanation) happenings(from, to time.Duration) (clauses []string) {
 			add(w.End, "the fault %s ends", trace.FaultName(w))
 		}
 	}
-	if x.Violation.ID == "" && len(x.Run.Broken) > 0 {
-		add(x.Run.Broken[0].At, "%s crashes", x.Run.Broken[0].Node)
+	if crash := x.Run.FirstCrash(); x.Violation.ID == "" && crash != nil {
+		add(crash.At, "%s crashes", crash.Node)
 	}
 	bands := x.Trace.Bands()
 	for _, b := range bands {

@@ -201,8 +201,8 @@ func (x *Explanation) evidence() (ops []history.Op) {
 	}
 	if len(ops) == 0 {
 		at := h.End
-		if x.Violation.ID == "" && len(x.Run.Broken) > 0 {
-			at = x.Run.Broken[0].At
+		if crash := x.Run.FirstCrash(); x.Violation.ID == "" && crash != nil {
+			at = crash.At
 		}
 		return []history.Op{{Index: trace.NoOp, Call: at, Return: at}}
 	}

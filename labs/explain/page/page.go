@@ -135,8 +135,8 @@ func quotedLines(text string) []string {
 // quotedReason returns the evidence of the failure with its final punctuation, and the output that it quotes; see [excerpt.Split].
 func quotedReason(x *explain.Explanation) (text, output string) {
 	reason := Reason(x)
-	if x.Violation.ID == "" && len(x.Run.Broken) > 0 { // the reason of a run goes on after the output of its node
-		what := x.Run.Broken[0].What
+	if crash := x.Run.FirstCrash(); x.Violation.ID == "" && crash != nil {
+		what := crash.What // the reason of a run goes on after the output of its node
 		text, output = excerpt.Split(what)
 		if before, after, found := strings.Cut(reason, what); found && output != "" {
 			return before + strings.TrimSuffix(text, ":") + " are below" + after + ".", output

@@ -33,8 +33,8 @@ func Headline(x *explain.Explanation) string {
 		return "No violation was found, but the verdict is unknown."
 	case !Failed(x):
 		return "No violation was found."
-	case len(x.Run.Broken) > 0:
-		return "Node " + string(x.Run.Broken[0].Node) + " broke."
+	case x.Run.FirstCrash() != nil:
+		return "Node " + string(x.Run.FirstCrash().Node) + " broke."
 	}
 	return "The run failed."
 }
