@@ -49,6 +49,7 @@ type incident struct {
 	cited  []int         // operations, by their index in the history
 	broken *nodes.Broken // the node that crashed, if no guarantee was violated
 
+	evidence []history.Op    // the cited operations in the order of [labs.Run.Evidence]; may be nil
 	progress bool            // the guarantee is about recovery or availability
 	crashes  []*nodes.Broken // all of the run
 	run      *labs.Run       // is needed only with passing

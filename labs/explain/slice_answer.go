@@ -9,9 +9,6 @@ import (
 
 // This file finds the node that answered an operation, and the messages that it had received by then.
 
-// maxPeers is the number of nodes whose last messages a story shows.
-const maxPeers = 4
-
 // answer returns the message in which the result of an operation first appeared, or nil. That is the reply to the client,
 // unless a gateway only passed on the request and its result.
 func (s *slice) answer(op *operation) *trace.Event {
@@ -23,12 +20,16 @@ func (s *slice) answer(op *operation) *trace.Event {
 	if len(chain) != 5 || chain[4].Op != op.invoke.Op || len(s.effects(chain[4], nodes.ActionSend)) != 1 {
 		return reply
 	}
-	result, forwarded := chain[1], slices.Concat(objects(chain[3].Body)...)
-	fields := s.matcher.fields(op)
-	if len(fields) == 0 || slices.ContainsFunc(fields, func(f field) bool { return !slices.Contains(forwarded, f) }) {
+	if !hasFields(chain[3], s.matcher.fields(op)) {
 		return reply
 	}
-	return result
+	return chain[1]
+}
+
+// hasFields reports whether the body of an event has all the fields. It returns false if there are no fields.
+func hasFields(e *trace.Event, fields []field) bool {
+	has := slices.Concat(objects(e.Body)...)
+	return len(fields) > 0 && !slices.ContainsFunc(fields, func(f field) bool { return !slices.Contains(has, f) })
 }
 
 // alone reports whether a node answered the operation as soon as it got the request, without a message from another node.

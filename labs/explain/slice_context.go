@@ -102,9 +102,10 @@ func hits(w history.Window, names []string) bool {
 // addLifecycle adds to the causal slice the crashes, restarts, pauses, clock changes and disk damage of the nodes in
 // sc. If a fault took down a few nodes together with one of those, they count too.
 func (s *slice) addLifecycle(sc scope, since trace.ID) {
+	const few = 5
 	shown := slices.Clone(sc.nodes)
 	for _, w := range s.faults {
-		if len(w.Down) <= maxPeers+1 && hits(w, sc.nodes) {
+		if len(w.Down) <= few && hits(w, sc.nodes) {
 			shown = append(shown, w.Down...)
 		}
 	}

@@ -32,7 +32,7 @@ type Finding struct {
 	// Common means that most passing replays have such a fact too. These findings come last.
 	Common bool
 
-	kind string // the same for findings of one detector that have the same form; "" if passing runs cannot have it
+	kind string // the same for findings of one detector that have the same form; "" unless it is a circumstance
 }
 
 // A Step is one line of a story.
@@ -66,10 +66,11 @@ const (
 // tell returns the story of a violation, or of a node's crash if the violation has no id. passing may be nil.
 func tell(run *labs.Run, t *trace.Trace, violation labs.Judged, passing *passingLogs) Story {
 	in := incident{keys: violation.Keys, times: violation.Times, cited: violation.Ops, passing: passing}
-	in.run = run
+	in.run, in.crashes = run, unexcused(run.Broken)
 	in.progress = violation.Recovery || violation.Liveness || violation.Timed
-	if in.crashes = unexcused(run.Broken); len(in.crashes) > 0 && violation.ID == "" {
-		in.broken = in.crashes[0]
+	in.evidence = run.Evidence(violation.Result)
+	if violation.ID == "" {
+		in.broken = run.FirstCrash()
 	}
 	return tellIncident(t, in)
 }

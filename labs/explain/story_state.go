@@ -2,7 +2,6 @@ package explain
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -48,7 +47,10 @@ func (r *replayer) readStates() error {
 	}
 	cursor, err := inspect.Open(r.ctx, r.lab, r.again(x.Run))
 	if err != nil {
-		return err
+		if r.ctx.Err() == nil {
+			x.note("The steps lack the changes of state, because the run could not be replayed again: %v.", err)
+		}
+		return nil
 	}
 	defer cursor.Close()
 	selects := func(a nodes.Action) bool { return a.Kind != nodes.ActionBoot && wanted[call{string(a.Node), a.At}] }
@@ -58,7 +60,7 @@ func (r *replayer) readStates() error {
 		}
 	})
 	_ = cursor.RunTo(last) // a run that a crash has ended keeps the steps before it
-	r.advance(0)
+	r.advance(x.Run.Work())
 	return nil
 }
 
@@ -92,48 +94,59 @@ func (s *slice) suspect(in incident) (key, node, forwarder string) {
 		client, _, _ := strings.Cut(word, ".")
 		return slices.Contains(s.Nodes, word) || slices.Contains(s.Clients, client)
 	}
-	isOperation := func(word string) bool {
-		index, err := strconv.Atoi(word)
-		return err == nil && slices.Contains(in.cited, index)
-	}
-	keys := slices.DeleteFunc(slices.Clone(in.keys), isOperation)
 	if in.broken != nil {
 		node = string(in.broken.Node)
 	}
-	for _, op := range slices.Backward(s.ops) {
-		if op.related {
-			continue
-		}
+	ops := slices.DeleteFunc(slices.Clone(s.ops), func(op *operation) bool { return op.related })
+	if len(in.evidence) > 0 && s.byIndex[in.evidence[0].Index] != nil {
+		ops = append(ops, s.byIndex[in.evidence[0].Index])
+	}
+	var keys []string
+	for _, op := range slices.Backward(ops) {
 		keys = append(keys, op.invoke.Keys...)
 		if reply := s.reply(op); node == "" && reply != nil {
-			node = s.origin(reply).Node
+			node = s.origin(op, reply).Node
 			if node != reply.Node {
 				forwarder = reply.Node
 			}
 		}
 	}
-	keys = slices.DeleteFunc(keys, isName)
+	named := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !slices.Contains(in.keys, key) })
+	keys = slices.DeleteFunc(slices.Concat(s.clues(in.keys), named, keys), isName)
 	if len(keys) > 0 {
 		key = keys[0]
 	}
 	return key, node, forwarder
 }
 
-// origin returns the message in which the content of a reply first appeared. It follows the messages that had all
-// values of the reply, and that a node passed on as soon as it got them.
-func (s *slice) origin(reply *trace.Event) *trace.Event {
+// origin returns the message in which the content of an operation's reply first appeared. It follows the messages that
+// had all values of the reply, and that a node passed on from the peer to which it had forwarded the request. Unlike
+// [slice.answer], it allows that peer to consult other nodes.
+func (s *slice) origin(op *operation, reply *trace.Event) *trace.Event {
 	isEnvelope := func(f field) bool { return slices.Contains([]string{"type", "msg_id", "in_reply_to"}, f.name) }
 	values := slices.DeleteFunc(slices.Concat(objects(reply.Body)...), isEnvelope)
-	for len(values) > 0 {
+	for s.exactCauses() {
 		received := s.Event(reply.Cause)
 		if received == nil || !fromPeer(received, reply.Node) {
 			break
 		}
-		has := slices.Concat(objects(s.Content(received).Body)...)
-		if slices.ContainsFunc(values, func(f field) bool { return !slices.Contains(has, f) }) {
+		if !hasFields(s.Content(received), values) || !s.forwarded(op, received) {
 			break
 		}
 		reply = s.Content(received)
 	}
 	return reply
+}
+
+// forwarded reports whether the receiver of a message had sent an operation's request to the sender, and had done nothing
+// else in that step. A leader that replicates a request also writes it, or sends it to several nodes.
+func (s *slice) forwarded(op *operation, received *trace.Event) bool {
+	fields := s.matcher.fields(op)
+	return slices.ContainsFunc(s.between(op.invoke.ID, received.ID), func(e trace.Event) bool {
+		if e.Kind != nodes.ActionSend || e.Node != received.Node || e.Peer != received.Peer {
+			return false
+		}
+		cause := s.Event(e.Cause)
+		return cause != nil && len(s.effects(cause, nodes.ActionSend, nodes.ActionWrite)) == 1 && hasFields(&e, fields)
+	})
 }
