@@ -32,7 +32,7 @@ func (r *replayer) contrast() error {
 		return nil
 	}
 	r.begin("comparing", 2)
-	for _, limit := range slices.Compact([]int{r.briefLimit(briefEvents / 2), trace.MaxEvents}) { // most bugs show early
+	for pass, limit := range slices.Compact([]int{r.briefLimit(briefEvents / 2), trace.MaxEvents}) { // most bugs show early
 		traces := [2]*trace.Trace{x.Trace}
 		for i, bug := range []string{x.Run.Options.Bug, ""} {
 			if i == 0 && (len(x.Trace.Gaps) == 0 || x.Trace.Gaps[0].From > 0) { // the trace starts at time 0
@@ -46,7 +46,7 @@ func (r *replayer) contrast() error {
 			}
 			traces[i] = run.Trace
 			run.Trace.Events = run.Trace.Events[:min(len(run.Trace.Events), limit)] // the later ones have gaps
-			if bug == "" {
+			if bug == "" && pass == 0 {                                             // the second pass repeats this run
 				r.passing.add(run, x.Violation.ID)
 			}
 			r.advance(run.Work())

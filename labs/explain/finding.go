@@ -34,8 +34,9 @@ func (s *slice) observations() []observation {
 		}
 		all = slices.Insert(all, i, election)
 	}
-	all = append(all, s.detect(s.divergentWrite, s.complaint, s.answerWithoutPeers, s.repeatedRequest,
-		s.undelivered, s.missingCopy, s.unanswered, s.overlap)...)
+	all = append(all, s.detect(s.divergentWrite, s.complaint, s.answerWithoutPeers, s.repeatedRequest)...)
+	all = append(all, s.circumstance("drop", s.detect(s.undelivered)...)...)
+	all = append(all, s.detect(s.missingCopy, s.unanswered, s.overlap)...)
 	return all[:min(len(all), maxFindings)]
 }
 
@@ -44,10 +45,10 @@ func (s *slice) observations() []observation {
 // parameter "unusual" is the number of observations about the operations.
 func (s *slice) withCircumstances(all []observation, in incident, unusual int) []observation {
 	if unusual < fewFindings {
-		all = append(all, s.detect(s.restartBetween)...)
+		all = append(all, s.circumstance("restart", s.detect(s.restartBetween)...)...)
 	}
 	if unusual < maxFindings-1 {
-		all = append(all, s.detect(s.leaderChange)...)
+		all = append(all, s.circumstance("election", s.detect(s.leaderChange)...)...)
 	}
 	switch {
 	case len(s.ops) == 0 && in.broken == nil:
@@ -65,7 +66,6 @@ func (s *slice) detect(detectors ...func(*operation) *observation) (all []observ
 	for _, detector := range detectors {
 		for _, op := range s.ops {
 			if o := detector(op); o != nil {
-				s.classify(o, detector)
 				all = append(all, *o)
 				break
 			}

@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -17,47 +16,75 @@ import (
 // maxControls is the number of passing replays that are traced.
 const maxControls = 3
 
-// classify notes the kind of an observation: its detector, and its number of sentences. A detector adds a sentence for
-// each further fact.
-func (s *slice) classify(o *observation, detector any) {
-	statement, _, _ := strings.Cut(o.text, "\n")
-	s.kinds[o.text] = fmt.Sprint(reflect.ValueOf(detector).Pointer(), "/", strings.Count(statement, ". "))
+// circumstance notes the kind of observations about the effect of a fault, and returns them. The kind is the name and the
+// number of sentences, because a detector adds a sentence for each further fact. An observation about the behaviour of a
+// node gets no kind: the passing replays have the same bug, so they may show the true cause too.
+func (s *slice) circumstance(name string, all ...observation) []observation {
+	for _, o := range all {
+		statement, _, _ := strings.Cut(o.text, "\n")
+		s.kinds[o.text] = fmt.Sprint(name, "/", strings.Count(statement, ". "))
+	}
+	return all
 }
 
 // compareFindings tells the stories of similar operations in passing replays, and notes the kinds of finding that at
 // least half of those stories have.
 func (r *replayer) compareFindings() error {
-	x, controls := r.x, r.passing.controls(r.x.Run)
-	if !slices.ContainsFunc(x.Story.Findings, func(f Finding) bool { return f.kind != "" }) || len(x.Story.Steps) == 0 {
+	x, controls := r.x, r.passing.controls(r.x.Run, min(maxControls, r.affordable()))
+	hasCircumstance := slices.ContainsFunc(x.Story.Findings, func(f Finding) bool { return f.kind != "" })
+	if !hasCircumstance || len(controls) == 0 || len(x.Story.Steps) == 0 {
 		return nil
 	}
 	r.begin("comparing", len(controls))
-	counts := map[string]int{}
+	var stories []Story
 	for _, o := range controls {
 		o.Trace = &labs.TraceOptions{From: max(0, x.Story.Steps[0].At-time.Second), Limit: r.briefLimit(briefEvents)}
 		run, err := labs.Do(r.ctx, r.lab, o)
-		if err != nil || r.ctx.Err() != nil {
-			return cmp.Or(r.ctx.Err(), err)
+		if r.ctx.Err() != nil {
+			return r.ctx.Err()
+		} else if err != nil {
+			x.note("A passing replay could not be traced, so a finding may be common in passing runs: %v.", err)
+			break
 		}
 		r.advance(run.Work())
-		similar := x.Violation
-		similar.Result = history.Result{Ops: similarOperations(x.Run.Evidence(x.Violation.Result), run.History.Ops)}
-		for _, f := range tell(run, run.Trace, similar, nil).Findings {
-			counts[f.kind]++
+		if similar, traced := x.counterpart(run); traced {
+			stories = append(stories, tell(run, run.Trace, similar, nil))
 		}
 	}
-	r.common = map[string]bool{}
-	for kind, n := range counts {
-		r.common[kind] = kind != "" && 2*n >= len(controls)
-	}
+	r.common = commonKinds(stories)
 	return nil
 }
 
-// controls returns the options of the last passing replays that have the system and at least the faults of a run.
-func (p *passingLogs) controls(run *labs.Run) (all []labs.Options) {
-	for i, o := range slices.Backward(p.options) {
-		if o.Bug == run.Options.Bug && p.sizes[i].faults >= sizeOf(run).faults && len(all) < maxControls {
-			all = append(all, o)
+// counterpart returns the violation with similar operations of a passing replay. traced is false if the replay has no
+// such operations, or if its trace has a gap during them.
+func (x *Explanation) counterpart(control *labs.Run) (similar labs.Judged, traced bool) {
+	steps, ops, hasGap := x.Story.Steps, control.History.Ops, (&index{Trace: control.Trace}).hasGap
+	cited := slices.DeleteFunc(x.Run.Evidence(x.Violation.Result), func(op history.Op) bool { return op.Call < steps[0].At })
+	similar = x.Violation
+	similar.Result = history.Result{Ops: similarOperations(cited, ops)}
+	if len(similar.Ops) == 0 {
+		return similar, len(cited) == 0 && !hasGap(steps[0].At, steps[len(steps)-1].At)
+	}
+	return similar, !slices.ContainsFunc(similar.Ops, func(i int) bool { return hasGap(ops[i].Call, ops[i].Return) })
+}
+
+// commonKinds returns the kinds of finding that at least half of the stories have.
+func commonKinds(stories []Story) map[string]bool {
+	counts, common := map[string]int{}, map[string]bool{}
+	for _, story := range stories {
+		for _, f := range story.Findings {
+			counts[f.kind]++
+			common[f.kind] = f.kind != "" && 2*counts[f.kind] >= len(stories)
+		}
+	}
+	return common
+}
+
+// controls returns the options of the last n passing replays that have the system and at least the faults of a run.
+func (p *passingLogs) controls(run *labs.Run, n int) (all []labs.Options) {
+	for _, replay := range slices.Backward(p.replays) {
+		if replay.options.Bug == run.Options.Bug && replay.faults >= faultsOf(run) && len(all) < n {
+			all = append(all, replay.options)
 		}
 	}
 	return all

@@ -35,7 +35,7 @@ func (s *slice) recovery(in incident) (*observation, priority) {
 	}
 	o, stuck := s.damagedRestart(in, lives)
 	if o != nil {
-		s.classify(o, s.damagedRestart)
+		s.circumstance("damage", *o)
 	}
 	if stuck {
 		return o, leading

@@ -1,8 +1,6 @@
 package explain
 
 import (
-	"time"
-
 	"faultlab/labs"
 )
 
@@ -10,24 +8,22 @@ import (
 // value is empty.
 type passingLogs struct {
 	passing, failed patternCounts
-	sizes           []runSize      // of the passing runs
-	options         []labs.Options // likewise
+	replays         []passingReplay
 }
 
-// A runSize has the measures in which a passing replay may fall short of the explained run.
-type runSize struct {
-	time   time.Duration
-	faults int
+type passingReplay struct {
+	options labs.Options
+	faults  int
 }
 
-func sizeOf(run *labs.Run) runSize {
-	size := runSize{time: run.Options.Time}
+// faultsOf returns the number of faults that took effect.
+func faultsOf(run *labs.Run) (n int) {
 	for _, w := range run.History.Windows {
 		if w.Took {
-			size.faults++
+			n++
 		}
 	}
-	return size
+	return n
 }
 
 // patternCounts has the number of runs that logged each pattern.
@@ -47,7 +43,7 @@ func (p *passingLogs) add(run *labs.Run, id string) {
 	case len(run.Broken) > 0 || len(run.Violations()) > 0: // it may have the same cause
 		return
 	default:
-		p.sizes, p.options = append(p.sizes, sizeOf(run)), append(p.options, run.Options)
+		p.replays = append(p.replays, passingReplay{run.Options, faultsOf(run)})
 	}
 	if counts.runs++; counts.with == nil {
 		counts.with = map[uint64]int{}
@@ -67,9 +63,8 @@ func (p *passingLogs) count() int {
 
 // countAtLeast returns the number of passing runs that were at least as long as a run, and had at least as many faults.
 func (p *passingLogs) countAtLeast(run *labs.Run) (n int) {
-	least := sizeOf(run)
-	for _, size := range p.sizes {
-		if size.time >= least.time && size.faults >= least.faults {
+	for _, replay := range p.replays {
+		if replay.options.Time >= run.Options.Time && replay.faults >= faultsOf(run) {
 			n++
 		}
 	}

@@ -36,11 +36,7 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 	} else {
 		p.Paragraph(page.Headline(x))
 	}
-	findings := x.Story.Findings
-	if !verbose {
-		findings = slices.DeleteFunc(slices.Clone(findings), func(f explain.Finding) bool { return f.Common })
-	}
-	p.steps(x.Story.Steps, p.findings(findings, d), d)
+	p.steps(x.Story.Steps, p.findings(x.Story.Findings, d), d)
 }
 
 // hanging prints text after a prefix, and indents continuation lines by the width of the prefix. The lines of the text
@@ -83,15 +79,22 @@ func wrapIndented(line string, width, limit int) []string {
 	return lines
 }
 
-// findings prints the first findings. It returns the indexes of the steps that they cite.
+// findings prints the first findings, and common ones only with every detail. It
+// returns the indexes of the steps that they cite.
 func (p *printer) findings(all []explain.Finding, d detail) (cited []int) {
+	total := len(all)
+	if d != (detail{}) {
+		all = slices.DeleteFunc(slices.Clone(all), func(f explain.Finding) bool { return f.Common })
+	}
+	if d.findings > 0 {
+		all = all[:min(len(all), d.findings)]
+	}
 	if len(all) == 0 {
 		return nil
 	}
 	p.Line("")
-	if d.findings > 0 && len(all) > d.findings {
-		p.Text(fmt.Sprintf("Findings (%d of %d):", d.findings, len(all)))
-		all = all[:d.findings]
+	if len(all) < total {
+		p.Text(fmt.Sprintf("Findings (%d of %d):", len(all), total))
 	} else {
 		p.Text("Findings:")
 	}
