@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"faultlab/checker/history"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
@@ -101,6 +102,7 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 			return err
 		}
 	}
+	f.Command = a.commandLine("explain", dir)
 	from, runner := &run, lab
 	if !run.Traits().Deterministic {
 		if run.Trace, err = labs.LoadTrace(dir, &run, lab); err != nil {
@@ -113,6 +115,7 @@ func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st 
 		if err := st.Open(lab.Name); err != nil {
 			return err
 		}
+		f.Command += hostArgument(lab)
 		f.Start = func(spec nodes.Spec) (labs.Cluster, error) { return from.Options.Subject.Start(ctx, spec) }
 	}
 	out.Say("explaining " + dir)
@@ -175,13 +178,14 @@ func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store
 	}
 	start := steps[page.KeySteps(steps)[0]].At
 	key, node := x.Story.Key, cmp.Or(x.Story.Node, string(x.Run.Topology.IDs()[0]))
+	isRead := func(op history.Op) bool { return lab.Writes == nil || !lab.Writes(&op) }
 	switch design := traits.Deterministic && !traits.UserCode(); {
 	case key != "" && design:
 		add("changes", append([]string{"--key", key}, period(start)...)...)
 	case design:
-		add("state", "--node", node, "--at", (end - 2*time.Millisecond).String())
-	case traits.Deterministic && len(x.Violation.Ops) > 0:
-		add("read", "--at", end.String())
+		add("state", "--node", node, "--at", max(0, end-2*time.Millisecond).String())
+	case traits.Deterministic && slices.ContainsFunc(x.Run.Evidence(x.Violation.Result), isRead):
+		add("read", "--at", min(end, x.Run.History.End).String())
 	}
 	if key != "" {
 		add("events", append([]string{"--key", key}, period(start)...)...)

@@ -4,6 +4,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,8 @@ type Options struct {
 	Start func(nodes.Spec) (labs.Cluster, error)
 	// Check is the id of the violation to explain. "" means the earliest failure; see [labs.Run.Earliest].
 	Check string
+	// Command is the command line that explains the original run, for notes that suggest a flag. "" means "lab explain".
+	Command string
 	// Budget scales the number of replays: 2 allows twice the default work, and 0.5 half of it. 0 means 1. Work is counted
 	// in simulated events and operations, so the explanation does not depend on the machine.
 	Budget float64
@@ -75,7 +78,7 @@ type Explanation struct {
 // has been traced.
 func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Explanation, error) {
 	x := &Explanation{Original: run, Run: run, Trace: run.Trace}
-	failed, err := x.choose(o.Check)
+	failed, err := x.choose(o.Check, cmp.Or(o.Command, "lab explain"))
 	if err != nil {
 		return nil, err
 	}
@@ -94,8 +97,8 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	r := newReplayer(ctx, lab, x, o)
 	stages := []func() error{r.traceOnly}
 	if failed {
-		stages = []func() error{r.traceOriginal, r.reportFirst, r.shrink, r.contrast, r.testFaults, r.measureCertainty,
-			r.compareFindings, r.readStates}
+		stages = []func() error{r.traceOriginal, r.reportFirst, r.shrink, r.contrast, r.testFaults, r.compareFindings,
+			r.measureCertainty, r.readStates} // measureCertainty may use up the budget
 	}
 	for _, stage := range stages {
 		if err := stage(); ctx.Err() != nil {
@@ -127,6 +130,7 @@ func (r *replayer) reportFirst() error {
 	}
 	first := *r.x
 	first.Faults, first.Notes = slices.Clone(first.Faults), slices.Clone(first.Notes)
+	first.Story.Steps = slices.Clone(first.Story.Steps)
 	first.Incomplete = true
 	first.noteSettings()
 	r.o.First(&first)
@@ -140,16 +144,16 @@ func (x *Explanation) noteSettings() {
 }
 
 // choose sets the violation to explain, and reports whether the run has a failure to explain.
-func (x *Explanation) choose(check string) (failed bool, err error) {
+func (x *Explanation) choose(check, command string) (failed bool, err error) {
 	all := x.Run.Violations()
-	switch earliest := x.Run.Earliest(); {
-	case check != "" || len(all) == 0:
-	case earliest != all[0].ID:
-		check = earliest
-		x.note("This came before the violation of %s, which may be its effect; --check %[1]s explains that.", all[0].ID)
-	default:
-		if check = clearest(x.Run, all).ID; check != all[0].ID {
-			x.note("This explains %s, which has simpler evidence than %s, the run's first violation.", check, all[0].ID)
+	if check == "" && len(all) > 0 {
+		check = x.Run.Earliest()
+		if other := all[0]; other.ID != check {
+			relation := "also violated %s"
+			if len(other.Ops) > 0 || len(other.Times) > 0 {
+				relation = "later violated %s, which may be an effect"
+			}
+			x.note("The original run "+relation+". To explain that: %s --check %[1]s", other.ID, command)
 		}
 	}
 	i := slices.IndexFunc(all, func(j labs.Judged) bool { return j.ID == check })
@@ -160,7 +164,7 @@ func (x *Explanation) choose(check string) (failed bool, err error) {
 	if check != "" {
 		return false, fmt.Errorf("%s: %w", check, ErrNotViolated)
 	}
-	return slices.ContainsFunc(x.Run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }), nil
+	return x.Run.FirstCrash() != nil, nil
 }
 
 // tellStory sets the story, if there is a trace. passing may be nil.

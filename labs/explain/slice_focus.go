@@ -1,12 +1,10 @@
 package explain
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"time"
 
-	"faultlab/labs"
 	"faultlab/labs/trace"
 )
 
@@ -98,30 +96,6 @@ func (x *index) sharingData(op *operation, clues []string) (best []*operation) {
 		}
 	}
 	return best
-}
-
-// clearest returns the violation whose story is easiest to follow. That is the most basic one, unless another of the same
-// kind cites just two operations of different types, such as a write and the read that lacks it.
-func clearest(run *labs.Run, violations []labs.Judged) labs.Judged {
-	first := violations[0]
-	types := func(j labs.Judged) (all []reflect.Type) {
-		for _, i := range j.Ops {
-			if i >= 0 && i < len(run.History.Ops) && !slices.Contains(all, reflect.TypeOf(run.History.Ops[i].In)) {
-				all = append(all, reflect.TypeOf(run.History.Ops[i].In))
-			}
-		}
-		return all
-	}
-	if len(types(first)) > 1 {
-		return first
-	}
-	for _, j := range run.Judged { // a lab lists its main guarantees first
-		sameKind := j.Tier == first.Tier && j.Timed == first.Timed && strings.TrimRight(j.ID, digits) == strings.TrimRight(first.ID, digits)
-		if sameKind && run.Broke(j.ID) && len(j.Ops) == 2 && len(types(j)) == 2 {
-			return j
-		}
-	}
-	return first
 }
 
 const digits = "0123456789"

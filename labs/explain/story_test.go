@@ -49,7 +49,7 @@ func TestStoryExplainsMissingFsync(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x, err := Explain(t.Context(), lab, run, Options{})
+	x, err := Explain(t.Context(), lab, run, Options{Check: "Q1"})
 	if err != nil {
 		t.Fatal(err)
 	}
