@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -54,11 +53,7 @@ func (m *moment) String() string {
 }
 
 func (m *moment) Set(text string) (err error) {
-	text = strings.ToLower(strings.ReplaceAll(text, " ", ""))
-	if _, err := strconv.ParseFloat(text, 64); err == nil {
-		text += "s"
-	}
-	m.time, err = time.ParseDuration(text)
+	m.time, err = inspect.ParseTime(text)
 	m.set = true
 	if err != nil || m.time < 0 {
 		return errors.New("use a time since the start of the run, such as 12.5s")

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,9 +16,6 @@ import (
 )
 
 // This file starts a lab or a saved run in the playground of lab up.
-
-// playgroundLimit is the longest fault phase of a playground, in virtual time.
-const playgroundLimit = 10 * time.Minute
 
 // loadConsole returns the lab, the options and the start of the cluster that the arguments name.
 func (a *app) loadConsole(ctx context.Context, c *cobra.Command, f *upFlags) (o serve.ConsoleOptions, err error) {
@@ -61,7 +57,7 @@ func isRunFolder(dir string) bool {
 // openLab prepares a new run of a lab in the simulator.
 func (a *app) openLab(c *cobra.Command, name string, f *upFlags) (o serve.ConsoleOptions, err error) {
 	spec := runspec.Default()
-	spec.On, spec.Time, spec.Seed, spec.Rate, spec.Set = onSim, playgroundLimit, f.Seed, f.Rate, f.Set
+	spec.On, spec.Seed, spec.Rate, spec.Set = onSim, f.Seed, f.Rate, f.Set
 	spec.Bug, spec.Bin, spec.Nodes, spec.Nemesis = f.Bug, f.Bin, f.Nodes, []string{"none"}
 	if err := spec.Parse("on", onSim); err != nil { // a program must not choose another runtime
 		return o, err
@@ -76,6 +72,7 @@ func (a *app) openLab(c *cobra.Command, name string, f *upFlags) (o serve.Consol
 		return o, err
 	}
 	o.Run.Seed, o.Run.Nemesis = f.Seed, nil
+	o.Run.Time = 0 // the playground has its own limit
 	o.Start = serve.Start{Idle: true, Key: exampleKey(o.Lab)}
 	return o, nil
 }

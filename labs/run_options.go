@@ -38,7 +38,7 @@ type Options struct {
 	Tick    func(now, end time.Duration, ops int) // called periodically, for a progress line; may be nil
 
 	// Pause, if not nil, is called between two events of a simulation: first at time 0, and then at the time that it
-	// returned. A negative time ends the run with [ErrDiscarded]. The pauses alone do not change the run.
+	// returned. A negative time ends the run with an error. The pauses alone do not change the run.
 	Pause func(*Helm) (next time.Duration)
 
 	// Subject is the system under test. It determines Real and Fingerprint. Start is then optional, and replaces the

@@ -12,8 +12,8 @@ import (
 
 // This file pauses a simulation for Options.Pause, and has the methods of [Helm] that look into a paused run.
 
-// ErrDiscarded is the cause of the error of a run that Options.Pause has ended.
-var ErrDiscarded = errors.New("the run was discarded")
+// errDiscarded is the cause of the error of a run that Options.Pause has ended.
+var errDiscarded = errors.New("the run was discarded")
 
 // pauses holds the state of Options.Pause.
 type pauses struct {
@@ -36,7 +36,7 @@ func (e *engine) stepWithPauses(to, end time.Duration) error {
 		}
 		next := e.o.Pause(p.helm)
 		if next < 0 {
-			return ErrDiscarded
+			return errDiscarded
 		}
 		p.next = max(next, e.cluster.Now())
 		if e.helm.left() {
@@ -51,7 +51,7 @@ func (e *engine) pauseAtEnd() error {
 	for p := e.pauses; p != nil && p.next <= e.cluster.Now(); {
 		p.next = e.o.Pause(p.helm)
 		if p.next < 0 {
-			return ErrDiscarded
+			return errDiscarded
 		}
 	}
 	return nil
@@ -81,8 +81,11 @@ func (h *Helm) Log(id nodes.ID) []string {
 }
 
 // Freeze stops the load, and keeps the faults as they are. The caller of Options.Pause may then run the cluster itself,
-// and must discard the run.
+// and must discard the run. Freeze does nothing in a run without Options.Pause.
 func (h *Helm) Freeze() {
+	if h.e.pauses == nil {
+		return
+	}
 	h.e.pauses.frozen, h.e.loading = true, false
 	for _, c := range h.e.clients {
 		c.reading, c.overdue = false, 0

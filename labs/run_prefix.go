@@ -77,7 +77,7 @@ func (s snapshot) prefix() *Run {
 // then makes that prefix the run, and returns nil. The failure often causes the error, as when a client crashes on
 // data that it should never have received.
 func (e *engine) unlessFailed(err error) error {
-	if errors.Is(err, ErrDiscarded) {
+	if errors.Is(err, errDiscarded) {
 		return err
 	}
 	s := e.snapshot()

@@ -68,7 +68,7 @@ func (r *Replay) Exec(ctx context.Context, at time.Duration, command Command) (C
 
 func (r *Replay) exec(ctx context.Context, at time.Duration, command Command, alone bool) (result CommandResult, err error) {
 	err = r.At(ctx, at, func(c *Cursor) (err error) {
-		if slices.Contains(c.Down(), command.Node) {
+		if slices.Contains(c.down(), command.Node) {
 			return ErrDown
 		}
 		c.Freeze()
@@ -97,8 +97,8 @@ func (b *limitedBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Down returns the nodes that active faults have killed or paused.
-func (c *Cursor) Down() (ids []nodes.ID) {
+// down returns the nodes that active faults have killed or paused.
+func (c *Cursor) down() (ids []nodes.ID) {
 	faults, _ := c.Faults()
 	for i := range faults {
 		ids = append(ids, c.Struck(i).Down...)

@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 
 	"faultlab/labs"
@@ -83,6 +85,15 @@ func (c *Cursor) wait() error {
 		return context.Canceled
 	}
 	return fmt.Errorf("%w at %.3f s", ErrEnded, c.run.History.End.Seconds())
+}
+
+// ParseTime parses a duration, or a number of seconds as lab prints times.
+func ParseTime(text string) (time.Duration, error) {
+	text = strings.ToLower(strings.ReplaceAll(text, " ", ""))
+	if _, err := strconv.ParseFloat(text, 64); err == nil {
+		text += "s"
+	}
+	return time.ParseDuration(text)
 }
 
 // Time returns the time since the start of the cluster. The history has the same clock.

@@ -17,8 +17,8 @@ import (
 
 // The kinds of the events that stand for the start and the end of a fault.
 const (
-	Fault trace.Kind = "fault"
-	Heal  trace.Kind = "heal"
+	faultStart trace.Kind = "fault"
+	faultEnd   trace.Kind = "heal"
 )
 
 // A Query selects events. Each field that is set must match.
@@ -45,7 +45,7 @@ func (q Query) Select(t *trace.Trace) (all []trace.Event) {
 		case text != "" && !strings.Contains(strings.ToLower(content()), text):
 			return false
 		}
-		return len(key) == 0 || e.Kind == Fault || e.Kind == Heal || key.In(content())
+		return len(key) == 0 || e.Kind == faultStart || e.Kind == faultEnd || key.In(content())
 	}
 	for i := range t.Events {
 		e, sent := t.Events[i], t.Content(&t.Events[i])
@@ -59,9 +59,9 @@ func (q Query) Select(t *trace.Trace) (all []trace.Event) {
 		if len(w.Nodes) > 0 {
 			name += " on " + strings.Join(w.Nodes, ", ")
 		}
-		for _, e := range []trace.Event{{At: w.Start, Kind: Fault}, {At: w.End, Kind: Heal}} {
+		for _, e := range []trace.Event{{At: w.Start, Kind: faultStart}, {At: w.End, Kind: faultEnd}} {
 			e.Op, e.Text = trace.NoOp, name
-			if (e.Kind == Fault || w.End > w.Start && w.End < t.End) && matches(&e) {
+			if (e.Kind == faultStart || w.End > w.Start && w.End < t.End) && matches(&e) {
 				all = append(all, e)
 			}
 		}
@@ -84,8 +84,8 @@ func (q Query) hides(e *trace.Event) bool {
 	return e.Routine || e.Kind == nodes.ActionTimer || e.Kind == nodes.ActionSync || e.Kind == nodes.ActionClock
 }
 
-// Name returns a lane as people read it: "a1" or "client c3".
-func Name(lane string) string {
+// laneName returns a lane as people read it: "a1" or "client c3".
+func laneName(lane string) string {
 	if name, isClient := trace.Client(lane); isClient {
 		return "client " + name
 	}
@@ -113,7 +113,7 @@ var verbs = map[trace.Kind]string{
 	nodes.ActionPause: "is paused", nodes.ActionResume: "resumes", nodes.ActionSkew: "has its clock set",
 	nodes.ActionClock: "reads its clock", trace.Invoke: "starts operation", trace.Return: "ends operation",
 	trace.Log: "logs", trace.Probe: "reaches", trace.Emit: "reports", trace.Leader: "becomes the leader",
-	Fault: "a fault starts", Heal: "a fault ends",
+	faultStart: "a fault starts", faultEnd: "a fault ends",
 }
 
 // Kinds returns the kinds of event that a query can select, sorted.
@@ -126,11 +126,11 @@ func Sentence(e trace.Event) string {
 	case e.Kind == trace.Invoke || e.Kind == trace.Return:
 		verb += " " + strconv.Itoa(e.Op)
 	case e.Peer != "":
-		verb += " " + Name(e.Peer)
+		verb += " " + laneName(e.Peer)
 	case e.Name != "":
 		verb += " " + e.Name
 	}
-	text := strings.TrimSpace(Name(e.Node) + " " + verb)
+	text := strings.TrimSpace(laneName(e.Node) + " " + verb)
 	if e.Detail != "" {
 		text += " (" + e.Detail + ")"
 	}

@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"faultlab/internal/inspect"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -65,10 +66,7 @@ func (c *Console) Command(ctx context.Context, line string) (text string, status
 
 // sleep waits for a duration, or for a number of seconds, after the cluster is ready.
 func (c *Console) sleep(ctx context.Context, text string) error {
-	d, err := time.ParseDuration(text)
-	if err != nil {
-		d, err = time.ParseDuration(text + "s")
-	}
+	d, err := inspect.ParseTime(text)
 	if err != nil || d < 0 {
 		return errors.New("sleep takes a duration, as in sleep 5s")
 	}

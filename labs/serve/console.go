@@ -20,7 +20,7 @@ import (
 // ConsoleOptions describe the cluster of a [Console].
 type ConsoleOptions struct {
 	Lab   labs.Lab
-	Run   labs.Options // the console sets Steer, Pause and Tick
+	Run   labs.Options // the console sets Steer, Pause and Tick; in the simulator, Time defaults to 10 minutes
 	Start Start        // for a run in the simulator
 	Token string       // see Options.Token
 	Allow []string     // see Options.Allow

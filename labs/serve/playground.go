@@ -49,6 +49,7 @@ const (
 func (h *hand) play(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Run, error) {
 	p := &playground{ctx: ctx, lab: lab, options: o, open: map[int]bool{}, savedEnd: h.start.SavedEnd}
 	h.playground, p.key = p, h.start.Key
+	p.options.Time = cmp.Or(o.Time, handLimit)
 	if o.Plan == nil {
 		p.options.Plan = nemesis.Schedule{}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/internal/inspect"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -35,13 +36,13 @@ func (h *hand) parseForPlayground(name string, args []string, form url.Values) (
 	case "next":
 		return pausing(func(p *playground) error { return p.step(arg == "event") })
 	case "step":
-		by, err := parseSeconds(arg, time.Second)
+		by, err := inspect.ParseTime(cmp.Or(arg, "1s"))
 		if err != nil {
-			return order{}, err
+			return order{}, fmt.Errorf("%q is not a time", arg)
 		}
 		return pausing(func(p *playground) error { return p.seek(p.cursor.Time() + by) })
 	case "go":
-		at, err := parseSeconds(cmp.Or(arg, strings.TrimSpace(form.Get("time"))), -1)
+		at, err := inspect.ParseTime(cmp.Or(arg, form.Get("time")))
 		if err != nil || at < 0 {
 			return order{}, errors.New("name a time since the start of the cluster, such as 6.5")
 		}
@@ -74,20 +75,4 @@ func (h *hand) parseForPlayground(name string, args []string, form url.Values) (
 		return order{do: h.end}, nil
 	}
 	return order{}, nil
-}
-
-// parseSeconds parses a duration or a number of seconds. An empty text gives byDefault.
-func parseSeconds(text string, byDefault time.Duration) (time.Duration, error) {
-	if text == "" {
-		return byDefault, nil
-	}
-	text = strings.ToLower(strings.ReplaceAll(text, " ", ""))
-	d, err := time.ParseDuration(text)
-	if err != nil {
-		d, err = time.ParseDuration(text + "s")
-	}
-	if err != nil {
-		return 0, fmt.Errorf("%q is not a time", text)
-	}
-	return d, nil
 }

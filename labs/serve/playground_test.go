@@ -27,9 +27,6 @@ type session struct {
 
 func startPlayground(t testing.TB, lab labs.Lab, o labs.Options, start Start) *session {
 	o.On, o.Start = simulator, simulated
-	if o.Time == 0 {
-		o.Time = handLimit
-	}
 	ready := make(chan struct{})
 	s := &session{t: t, lab: lab, runs: make(chan *labs.Run, 1)}
 	s.Console = NewConsole(ConsoleOptions{Lab: lab, Run: o, Start: start, Ready: func() { close(ready) }, Say: func(string) {}})
