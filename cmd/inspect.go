@@ -309,8 +309,7 @@ func (in *inspection) prepareReplay(ctx context.Context) error {
 func (in *inspection) conclude(ctx context.Context, err error) error {
 	in.print.EndProgress()
 	if in.replay != nil && in.replay.DivergedAt > 0 {
-		in.print.Note(fmt.Sprintf("From %.3f s on, the replay differs from the saved run, so lab or a program has "+
-			"changed. The answer is about the replay; lab replay saves it as a run.", in.replay.DivergedAt.Seconds()))
+		in.print.Note(inspect.DivergenceNote(in.replay.DivergedAt))
 	}
 	switch {
 	case ctx.Err() != nil:

@@ -191,8 +191,10 @@ func (in *inspection) disk(ctx context.Context) error {
 		return err
 	}
 	folder, err := in.replay.CopyDisks(ctx, in.at.time, in.members(), in.folder)
-	if err != nil {
+	if errors.As(err, &inspect.FolderError{}) {
 		return usage.Errorf("--into %s: %w", in.folder, usage.Cause(err))
+	} else if err != nil {
+		return err
 	}
 	in.print.Folder(in.at.time, folder)
 	return nil

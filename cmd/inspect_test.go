@@ -55,7 +55,7 @@ func TestInspectAnswersAgreeAndLeaveTheRunUnchanged(t *testing.T) {
 	wantAll(t, explainTyped(t, Held, "inspect state --at "+events[1].At.String()), "down: n1")
 	wantAll(t, explainTyped(t, Held, "inspect events --text no-such-text"), "No event matches")
 	wantAll(t, explainTyped(t, Unknown, "inspect when --key no-such-key --to 1s"), "is the same")
-	explainTyped(t, Held, "inspect disk --at 2 --node n2 --into copy")
+	explainTyped(t, Held, "inspect disk --at 2 --node n2 --into copy/")
 	if files, _ := filepath.Glob("copy/*/disk/*"); len(files) == 0 || !strings.HasPrefix(files[0], filepath.Join("copy", "n2")) {
 		t.Errorf("the copy has %v", files)
 	}
@@ -65,6 +65,7 @@ func TestInspectAnswersAgreeAndLeaveTheRunUnchanged(t *testing.T) {
 		"events --node x9": "use one of n1", "events --kind sned": "use one of boot", "events --from 2 --to 1": "is after",
 		"changes": "name a --key", "exec --node n1 -- ls": "compose file", "read": "use lab inspect state",
 		"when": "--key or --path", "events --format xml": "text or json",
+		"disk --into no/such": "--into no/such", "disk --into .": "name a new folder",
 	} {
 		wantAll(t, explainTyped(t, Usage, "inspect "+question), cause)
 	}

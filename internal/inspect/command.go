@@ -153,12 +153,21 @@ func (r *Replay) Read(ctx context.Context, at time.Duration, op history.Op, to [
 // A diskSaver is a cluster that can write the files of each node to DIR/NODE/disk.
 type diskSaver interface{ SaveDisks(dir string) error }
 
+// A FolderError means that the folder for a copy could not be created.
+type FolderError struct{ error }
+
+func (e FolderError) Unwrap() error { return e.error }
+
 // CopyDisks writes the files of the nodes at a moment into a new folder, as a run folder has them. It returns the folder,
 // which has a suffix if path exists; see [labs.Place].
 func (r *Replay) CopyDisks(ctx context.Context, at time.Duration, ids []nodes.ID, path string) (folder string, err error) {
+	path = filepath.Clean(path)
+	if name := filepath.Base(path); name == "." || name == ".." {
+		return "", FolderError{errors.New("name a new folder")}
+	}
 	tmp, err := os.MkdirTemp(filepath.Dir(path), ".unfinished-")
 	if err != nil {
-		return "", err
+		return "", FolderError{err}
 	}
 	defer os.RemoveAll(tmp)
 	err = r.At(ctx, at, func(c *Cursor) error {
@@ -176,5 +185,9 @@ func (r *Replay) CopyDisks(ctx context.Context, at time.Duration, ids []nodes.ID
 	if err := errors.Join(err, os.Chmod(tmp, 0o755)); err != nil {
 		return "", err
 	}
-	return labs.Place(tmp, path)
+	folder, err = labs.Place(tmp, path)
+	if err != nil {
+		return "", FolderError{err}
+	}
+	return folder, nil
 }

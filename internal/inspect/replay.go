@@ -1,12 +1,16 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/internal/state"
 	"faultlab/labs"
 	"faultlab/labs/trace"
@@ -34,14 +38,37 @@ func (r *Replay) runTo(c *Cursor, at time.Duration) error {
 	if err := c.RunTo(min(at, r.Saved.History.End)); err != nil {
 		return err
 	}
-	saved := r.Saved.History.Ops
-	for i, op := range c.History().Ops {
-		if i >= len(saved) || op.Call != saved[i].Call || op.Return != 0 && op.Return != saved[i].Return {
-			r.DivergedAt = max(op.Call, 1)
-			break
+	r.DivergedAt = cmp.Or(Divergence(r.Saved.History.Ops, c.History().Ops), r.DivergedAt)
+	return nil
+}
+
+// Divergence returns the start of the first operation of a replay that differs from the saved one, or 0. Of an operation
+// in progress, it compares only the start.
+func Divergence(saved, replayed []history.Op) time.Duration {
+	for i, op := range replayed {
+		if i >= len(saved) || op.Call != saved[i].Call || op.Return != 0 && !sameEnd(op, saved[i]) {
+			return max(op.Call, 1)
 		}
 	}
-	return nil
+	return 0
+}
+
+func sameEnd(a, b history.Op) bool {
+	return a.Return == b.Return && a.Outcome == b.Outcome &&
+		(reflect.DeepEqual(a.Out, b.Out) || reflect.DeepEqual(asSaved(a.Out), asSaved(b.Out)))
+}
+
+// asSaved returns the part of a reply that a run folder keeps, or nil if JSON cannot hold the reply.
+func asSaved(reply any) (saved any) {
+	data, _ := json.Marshal(reply)
+	_ = json.Unmarshal(data, &saved)
+	return saved
+}
+
+// DivergenceNote returns the note for the user about a replay that differs from the given time on.
+func DivergenceNote(at time.Duration) string {
+	return fmt.Sprintf("From %.3f s on, the replay differs from the saved run, so lab or a program has changed. "+
+		"You see the replay; lab replay saves it as a run.", at.Seconds())
 }
 
 // At calls look with a replay that is paused at the given time.
@@ -61,39 +88,75 @@ func (r *Replay) At(ctx context.Context, at time.Duration, look func(*Cursor) er
 // replays, because the size of a trace is limited.
 func (r *Replay) Events(ctx context.Context, q Query, found func(trace.Event) bool) error {
 	q.To = min(q.To, r.Saved.History.End)
-	for margin := nodes.LateUsual; q.From <= q.To; { // a message may arrive long after its send
-		t, err := r.trace(ctx, max(0, q.From-margin), q.To)
+	for q.From <= q.To {
+		events, to, err := r.firstEvents(ctx, q)
 		if err != nil {
 			return err
 		}
-		part := q
-		if len(t.Events) >= trace.MaxEvents {
-			part.To = t.Events[trace.MaxEvents-1].At - 1
-		}
-		if part.To < q.From && margin == 0 {
-			return fmt.Errorf("the run has more than %d events at %.3f s", trace.MaxEvents, q.From.Seconds())
-		} else if part.To < q.From {
-			margin = (margin / 8).Truncate(100 * time.Millisecond)
-			continue
-		}
-		if slices.ContainsFunc(part.Select(t), func(e trace.Event) bool { return !found(e) }) {
+		if slices.ContainsFunc(events, func(e trace.Event) bool { return !found(e) }) {
 			break
 		}
-		q.From = part.To + 1
+		q.From = to + 1
 	}
 	return nil
 }
 
-func (r *Replay) trace(ctx context.Context, from, to time.Duration) (*trace.Trace, error) {
-	c, err := r.open(ctx, &labs.TraceOptions{From: from})
+// firstEvents returns the events that match q up to a time that is at least q.From. It takes at most three replays: the
+// margin shrinks if it leaves less than about a quarter of the trace for the period.
+func (r *Replay) firstEvents(ctx context.Context, q Query) (events []trace.Event, to time.Duration, err error) {
+	wide := min(r.margin(q), nodes.LateUsual, q.From)
+	for _, margin := range slices.Compact([]time.Duration{wide, wide / 8, 0}) {
+		events, to, err = r.traced(ctx, q, margin)
+		if err != nil || to >= min(q.To, q.From+margin/3) {
+			return events, to, err
+		}
+	}
+	return nil, 0, fmt.Errorf("the run has more than %d events at %.3f s", trace.MaxEvents, q.From.Seconds())
+}
+
+// margin returns how long before q.From a trace must start. A trace has the arrival of a message only if it has the send,
+// and the loss of a write only if it has the write.
+func (r *Replay) margin(q Query) time.Duration {
+	transit, first := time.Second, q.From // the longest time from a send to its arrival, and the earliest cause
+	for _, f := range r.Saved.Schedule {
+		if link := f.Quality; link != nil && link.LatePerMille > 0 {
+			transit = max(transit, nodes.LateUsual)
+		} else if link != nil {
+			transit = max(transit, 10*(link.Delay+link.Jitter)) // a delay may be a mean
+		}
+	}
+	for _, w := range r.Saved.History.Windows {
+		switch {
+		case w.Start > q.To || w.End+transit < q.From, w.Kind == "partition":
+		case len(w.Down) > 0 && w.Kind != "pause" && w.Start >= q.From: // an unsynced write may be old
+			return nodes.LateUsual
+		default: // the fault may hold messages back
+			first = min(first, w.Start)
+		}
+	}
+	for _, op := range r.Saved.History.Ops {
+		if op.Return >= q.From {
+			first = min(first, op.Call)
+		}
+	}
+	return q.From - first + time.Second
+}
+
+// traced selects the events of a trace that starts a margin before q.From. The trace is complete up to the returned time.
+func (r *Replay) traced(ctx context.Context, q Query, margin time.Duration) ([]trace.Event, time.Duration, error) {
+	c, err := r.open(ctx, &labs.TraceOptions{From: max(0, q.From-margin)})
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	defer c.Close()
-	if err := r.runTo(c, to); err != nil {
-		return nil, err
+	if err := r.runTo(c, q.To); err != nil {
+		return nil, 0, err
 	}
-	return c.Trace(), nil
+	t := c.Trace()
+	if len(t.Events) >= trace.MaxEvents {
+		q.To = t.Events[trace.MaxEvents-1].At - 1
+	}
+	return q.Select(t), q.To, nil
 }
 
 // Changes calls found with the steps of a design that change the part of a state that f selects, until found returns
