@@ -74,6 +74,9 @@ func (e *engine) recordCued(interrupted bool) {
 		return
 	}
 	e.cued = false
+	if e.helm != nil { // the schedule is a record of a run already, and only it has the actions of the person
+		return
+	}
 	run, played := e.run, e.injector.player.Played()
 	switch n := len(played); {
 	case interrupted || e.tooManyCrashes(): // more time would not have helped

@@ -18,12 +18,13 @@ type injector struct {
 	cluster Cluster
 	player  *nemesis.Player
 	windows []history.Window
+	missed  map[int]int      // the index in windows of each fault whose step or role never came, by its index in the schedule
 	calling []nemesis.Window // of the faults that called functions of the client
 }
 
 // startFaults starts to inject the schedule, whose times count from now.
 func (e *engine) startFaults(ctx context.Context) *injector {
-	s := &injector{cluster: e.cluster}
+	s := &injector{cluster: e.cluster, missed: map[int]int{}}
 	e.run.Struck = make([][]nodes.ID, len(e.run.Schedule))
 	if stepTriggered(e.run.Schedule) {
 		e.run.Taken = make([]string, len(e.run.Schedule))
@@ -53,6 +54,10 @@ func (e *engine) startFaults(ctx context.Context) *injector {
 		}
 		if w.Fault.Step != nil {
 			e.run.Taken[i] = w.Taken.Name
+		}
+		waited := w.Fault.Step != nil || w.Fault.Role != ""
+		if waited && !w.Strike.Took && len(w.Strike.Nodes)+len(w.Strike.Cuts)+len(w.Strike.Hurts) == 0 {
+			s.missed[i] = len(s.windows)
 		}
 		s.windows = append(s.windows, e.window(w))
 	})

@@ -236,5 +236,9 @@ func (h *Helm) End() error {
 		errs = append(errs, h.Heal(i))
 	}
 	h.over = true
-	return errors.Join(errs...)
+	err := errors.Join(errs...)
+	if err == nil && h.e.pauses != nil && !h.e.cued { // cues count from the earlier faults
+		h.e.dropMissed()
+	}
+	return err
 }

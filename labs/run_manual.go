@@ -18,7 +18,8 @@ const AnyRequest = "any"
 // checkers rely on, such as a unique value. Done is called for these requests too.
 type ManualWorkload interface {
 	// Manual returns the request, of which only Body and Deadline are used. words has at least one word. If the error
-	// and the Body are both nil, another client must send the request.
+	// and the Body are both nil, another client must send the request. Unless it returns a Body, Manual must
+	// change nothing.
 	Manual(c *Client, words []string) (Request, error)
 }
 

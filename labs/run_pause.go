@@ -3,6 +3,8 @@ package labs
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"faultlab/checker/history"
@@ -31,8 +33,11 @@ func (e *engine) startPauses(ctx context.Context, p phases) {
 // stepWithPauses is [engine.step] for a run with Options.Pause. A pause comes after all events of its instant.
 func (e *engine) stepWithPauses(to, end time.Duration) error {
 	for p := e.pauses; p.next <= to; {
-		if err := e.advance(max(p.next, e.cluster.Now()), end); err != nil || e.tooManyCrashes() {
+		if err := e.advance(max(p.next, e.cluster.Now()), end); err != nil {
 			return err
+		}
+		if e.tooManyCrashes() { // the pause must come before the faults are healed
+			return e.pauseAtEnd()
 		}
 		next := e.o.Pause(p.helm)
 		if next < 0 {
@@ -55,6 +60,27 @@ func (e *engine) pauseAtEnd() error {
 		}
 	}
 	return nil
+}
+
+// dropMissed removes the faults whose step or role never came from a run that a person has continued, because a planned
+// fault without effect makes the verdict unknown. All faults must have ended.
+func (e *engine) dropMissed() {
+	run, faults := e.run, e.injector
+	missed := slices.Collect(maps.Keys(faults.missed))
+	run.Schedule, run.Struck = withoutIndexes(run.Schedule, missed), withoutIndexes(run.Struck, missed)
+	run.Taken = withoutIndexes(run.Taken, missed)
+	faults.windows = withoutIndexes(faults.windows, slices.Collect(maps.Values(faults.missed)))
+	clear(faults.missed)
+}
+
+func withoutIndexes[T any](all []T, indexes []int) []T {
+	rest := all[:0:0]
+	for i, item := range all {
+		if !slices.Contains(indexes, i) {
+			rest = append(rest, item)
+		}
+	}
+	return rest
 }
 
 // afterUnlessFrozen is Cluster.After for the timers of faults.
