@@ -67,10 +67,11 @@ The cluster keeps running after the end of that input.`,
   lab up compose.yaml --workload none
   lab up compose.yaml < faults.txt`,
 		RunE: func(c *cobra.Command, args []string) error {
-			if c.ArgsLenAtDash() >= 0 {
+			if dash := c.ArgsLenAtDash(); dash == 0 || dash > 0 && f.Bin == "" {
 				return usage.Errorf("lab up takes no command; to run one under faults, use lab run FILE -- COMMAND")
 			}
-			if f.Files = args; len(args) == 0 {
+			f.Files, f.Args = splitAtDash(c.Flags(), args)
+			if len(args) == 0 {
 				f.Files = []string{"."}
 			}
 			return a.doUp(c, &f)
@@ -100,6 +101,7 @@ type upSession struct {
 	flags       *upFlags
 	console     *serve.Console
 	lab         labs.Lab
+	opened      *labs.Run // the saved run that the playground shows, or nil
 	store       store.Store
 	page        string // the address of the page, with its token
 	simulated   bool
@@ -122,6 +124,7 @@ func (a *app) doUp(c *cobra.Command, f *upFlags) error {
 	}
 	defer f.output.Discard()
 	u := &upSession{app: a, flags: f, lab: options.Lab, simulated: options.Run.On == onSim, invalid: make(chan error, 1)}
+	u.opened = options.Start.Saved
 	if err := u.openStore(); err != nil {
 		return err
 	}
@@ -271,6 +274,9 @@ func (u *upSession) conclude(run *labs.Run, failed error) (e serve.Ending, err e
 	switch {
 	case failed != nil:
 		err = abortedError(u.store, u.lab, failed)
+	case run == u.opened:
+		e.Text = "the run has not been changed, so nothing was saved\n"
+		u.print(e.Text)
 	case u.lab.Workload == nil || run.Stopped:
 		e.Text = u.lab.Name + " has been removed\n" + u.saveStartUpLogs(run)
 		if u.print(e.Text); u.lab.Workload != nil {

@@ -63,7 +63,7 @@ func (a *app) openLab(c *cobra.Command, name string, f *upFlags) (o serve.Consol
 		return o, err
 	}
 	flags := runFlags{Spec: spec, stage: f.stage}
-	o.Lab, err = a.labToRun(c, []string{name}, &flags)
+	o.Lab, err = a.labToRun(c, append([]string{name}, f.Args...), &flags)
 	if err != nil {
 		return o, err
 	}
@@ -101,7 +101,7 @@ func (a *app) openSaved(ctx context.Context, dir string, f *upFlags) (o serve.Co
 		return o, err
 	}
 	o.Lab, o.Run = in.replay.Lab, in.replay.Options
-	o.Start = serve.Start{SavedEnd: in.saved.History.End, At: flags.at.time}
+	o.Start = serve.Start{Saved: in.saved, At: flags.at.time}
 	for _, j := range in.saved.Violations() {
 		if len(j.Keys) > 0 && o.Start.Key == "" {
 			o.Start.Key = j.Keys[0]

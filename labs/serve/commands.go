@@ -64,7 +64,8 @@ func (c *Console) Command(ctx context.Context, line string) (text string, status
 	return text, status, err
 }
 
-// sleep waits for a duration, or for a number of seconds, after the cluster is ready.
+// sleep waits for a duration, or for a number of seconds, after the cluster is ready. In the simulator, it advances
+// virtual time instead.
 func (c *Console) sleep(ctx context.Context, text string) error {
 	d, err := inspect.ParseTime(text)
 	if err != nil || d < 0 {
@@ -72,6 +73,13 @@ func (c *Console) sleep(ctx context.Context, text string) error {
 	}
 	if err := c.await(ctx); err != nil {
 		return err
+	}
+	if !c.hand.Place.Real {
+		return c.hand.send(ctx, order{do: func(*labs.Helm) error {
+			p := c.hand.playground
+			_ = p.seek(p.cursor.Time() + min(d, p.end())) // an error ends the run, and Do returns it
+			return nil
+		}})
 	}
 	select {
 	case <-time.After(d):

@@ -105,7 +105,8 @@ func NewConsole(o ConsoleOptions) *Console {
 // ServeHTTP serves a request, with the same access checks as a [Server].
 func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) { c.server.ServeHTTP(w, r) }
 
-// Do starts the cluster, runs it until End is called or its time is over, and returns the run.
+// Do starts the cluster, runs it until End is called or its time is over, and returns the run. That is Start.Saved
+// itself if End is called before the person has changed the saved run.
 func (c *Console) Do(ctx context.Context) (*labs.Run, error) {
 	o := c.o.Run
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
@@ -172,7 +173,9 @@ func (c *Console) beat(helm *labs.Helm) {
 		}
 	}
 	if c.ending.Load() && !c.hand.over {
-		c.hand.end(helm) // the engine retries a healing that failed, and reports it
+		if p := c.hand.playground; p == nil || !p.unchanged() {
+			c.hand.end(helm) // the engine retries a healing that failed, and reports it
+		}
 		c.hand.over = true
 	}
 }

@@ -51,8 +51,9 @@ type hand struct {
 type Start struct {
 	Idle bool   // the background load is off
 	Key  string // whose replicas the page shows
-	// SavedEnd, if not 0, is the end of the saved run that the options replay. The page then opens it at the time At.
-	SavedEnd, At time.Duration
+	// Saved, if not nil, is the run that the options replay. The page then opens it at the time At.
+	Saved *labs.Run
+	At    time.Duration
 }
 
 // An order is a user's command, to be run on the cluster's event loop. The channel answer receives the command's error,

@@ -26,7 +26,11 @@ type playground struct {
 	options labs.Options
 	cursor  *inspect.Cursor
 
-	savedEnd time.Duration // the end of the saved run that is shown; 0 once the person has changed the run
+	saved    *labs.Run     // nil unless a saved run was opened
+	savedEnd time.Duration // the end of the saved run that is shown; 0 once the person has acted
+	compared int           // the number of operations that have been compared with the saved run
+	diverged bool          // one of them differs
+	tainted  bool          // the current action may change the workload even if it is rejected
 	open     map[int]bool  // by index in the schedule, the faults that were injected without a duration
 
 	key, group string         // whose replicas the page shows
@@ -42,12 +46,13 @@ type playground struct {
 
 const (
 	stepsShown  = 6
+	latestOps   = 256                    // the earlier operations are taken as ended
 	stepHorizon = 250 * time.Millisecond // of virtual time that one step may skip
 )
 
-// play performs an interactive run in the simulator.
+// play performs an interactive run in the simulator. It returns Start.Saved itself if a console ends without a change.
 func (h *hand) play(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Run, error) {
-	p := &playground{ctx: ctx, lab: lab, options: o, open: map[int]bool{}, savedEnd: h.start.SavedEnd}
+	p := &playground{ctx: ctx, lab: lab, options: o, open: map[int]bool{}, saved: h.start.Saved}
 	h.playground, p.key = p, h.start.Key
 	p.options.Time = cmp.Or(o.Time, handLimit)
 	if o.Plan == nil {
@@ -56,10 +61,20 @@ func (h *hand) play(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Ru
 	if err := p.begin(h.start); p.cursor == nil {
 		return nil, err
 	}
-	for due := time.Now(); !h.over && !p.cursor.Done(); {
-		h.updateState(p.cursor.Helm)
+	for due, moved := time.Now(), true; !h.over && !p.cursor.Done(); {
+		if at := p.compare(); at > 0 && h.console != nil {
+			h.console.o.Say(inspect.DivergenceNote(at))
+		}
+		if p.judge() || moved {
+			h.updateState(p.cursor.Helm)
+		}
+		moved = false
 		if h.console != nil {
 			h.console.beat(p.cursor.Helm)
+		}
+		if h.over && p.unchanged() {
+			p.cursor.Close()
+			return p.saved, nil
 		}
 		if h.over {
 			break
@@ -75,6 +90,7 @@ func (h *hand) play(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Ru
 			due = latest(due.Add(labs.Beat), time.Now().Add(labs.Beat/10))
 			if h.speed > 0 && !h.over {
 				_ = p.seek(p.cursor.Time() + labs.Beat*time.Duration(h.speed)/100) // an error ends the run
+				moved = true
 			}
 		}
 		if p.cursor.Done() {
@@ -83,15 +99,15 @@ func (h *hand) play(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Ru
 		if !h.over && p.cursor.Time() >= p.end() && p.savedEnd == 0 {
 			h.over = true
 		}
-		p.judge()
 	}
 	return p.cursor.Finish()
 }
 
 // begin starts the run, and takes it to the first moment that is shown.
 func (p *playground) begin(s Start) error {
-	if s.SavedEnd > 0 {
-		return p.restart(min(s.At, s.SavedEnd))
+	if s.Saved != nil {
+		p.savedEnd = endOf(s.Saved)
+		return p.restart(min(s.At, p.savedEnd))
 	}
 	if s.Idle {
 		idle := idleLoad
@@ -104,6 +120,9 @@ func (p *playground) begin(s Start) error {
 	}
 	return p.seek(p.cursor.Began() + labs.Beat)
 }
+
+// endOf returns the end of a run. It is never 0, even if a node crashed at its start.
+func endOf(run *labs.Run) time.Duration { return max(run.History.End, time.Nanosecond) }
 
 // idleLoad is the fault that stops the background load.
 var idleLoad = nemesis.Fault{Kind: nemesis.Manual, Form: "idle"}
@@ -131,14 +150,52 @@ func (p *playground) end() time.Duration {
 	return p.cursor.Began() + p.cursor.Limit()
 }
 
-// restart replaces the cursor with a new run of p.options, which is paused at the given time.
+// unchanged reports whether the page shows a saved run that the person has only looked at.
+func (p *playground) unchanged() bool {
+	return p.savedEnd > 0 && p.options.Bug == p.saved.Options.Bug
+}
+
+// compare returns the time from which the replay differs from the saved run when it first finds that, and otherwise 0.
+func (p *playground) compare() time.Duration {
+	ops := p.cursor.History().Ops
+	if !p.unchanged() || p.diverged || len(ops) <= p.compared {
+		return 0
+	}
+	from := max(0, p.compared-latestOps)
+	at := inspect.Divergence(p.saved.History.Ops[from:], ops[from:])
+	p.compared, p.diverged = len(ops), at > 0
+	return at
+}
+
+// restart replaces the cursor with a new run of p.options. That run is paused at the given time, or at its end if it
+// ends earlier.
 func (p *playground) restart(at time.Duration) error {
+	old := p.cursor
+	err := p.fork(at)
+	if old == p.cursor { // the new run did not start
+		return err
+	}
+	if old != nil {
+		old.Close()
+	}
+	return p.reopenIfEnded(err)
+}
+
+// reopenIfEnded returns the error of Cursor.RunTo, unless the run has ended. It then repeats the run up to its end.
+func (p *playground) reopenIfEnded(err error) error {
+	if !errors.Is(err, inspect.ErrEnded) {
+		return err
+	}
+	run, _ := p.cursor.Finish()
+	p.savedEnd = min(p.savedEnd, endOf(run))
+	return p.fork(run.History.End)
+}
+
+// fork makes a new run of p.options the cursor, and runs it to the given time. The old cursor stays open.
+func (p *playground) fork(at time.Duration) error {
 	cursor, err := inspect.Open(p.ctx, p.lab, p.options)
 	if err != nil {
 		return err
-	}
-	if p.cursor != nil {
-		p.cursor.Close()
 	}
 	p.cursor, p.steps, p.violations, p.judgedOps = cursor, nil, nil, -1
 	if err := cursor.RunTo(at); err != nil {
@@ -163,6 +220,14 @@ func (p *playground) seek(at time.Duration) error {
 		return p.restart(at)
 	}
 	p.steps = nil
+	return p.runTo(at)
+}
+
+// runTo moves forward. A saved run stays open if its replay ends earlier than it did.
+func (p *playground) runTo(at time.Duration) error {
+	if p.savedEnd > 0 {
+		return p.reopenIfEnded(p.cursor.RunTo(at))
+	}
 	return p.cursor.RunTo(at)
 }
 
@@ -181,6 +246,9 @@ func (p *playground) switchBug(bug string) error {
 	}
 	p.keepSchedule()
 	p.options.Bug = bug
+	if p.savedEnd > 0 {
+		p.savedEnd = endOf(p.saved)
+	}
 	return p.restart(p.cursor.Time())
 }
 
@@ -191,13 +259,13 @@ func (p *playground) step(every bool) error {
 	defer func() { p.stepping = false }()
 	sim, to := p.cursor.Simulator(), min(p.cursor.Time()+stepHorizon, p.end())
 	sent, ended := len(p.flights()), p.endedOps()
-	for !p.stepped && p.cursor.Time() < to {
+	for !p.stepped && p.cursor.Time() < min(to, p.end()) {
 		next, pending := sim.NextEvent()
 		if !pending || next > to {
 			next = to
 		}
 		carried := sim.Carried()
-		if err := p.cursor.RunTo(next); err != nil {
+		if err := p.runTo(next); err != nil {
 			return err
 		}
 		p.stepped = p.stepped || p.endedOps() != ended || sim.Carried() != carried && len(p.flights()) > sent
@@ -212,10 +280,9 @@ func (p *playground) flights() []nodes.Action {
 
 // endedOps returns the number of operations that have ended. It takes all but the latest as ended.
 func (p *playground) endedOps() int {
-	const latest = 256
 	ops := p.cursor.History().Ops
 	n := len(ops)
-	for _, op := range ops[max(0, n-latest):] {
+	for _, op := range ops[max(0, n-latestOps):] {
 		if op.Return == 0 {
 			n--
 		}
@@ -231,34 +298,47 @@ func (p *playground) act(do func(*labs.Helm) error) error {
 			(p.cursor.Began() + p.cursor.Limit()).Seconds())
 	}
 	p.keepSchedule()
-	options, savedEnd := p.options, p.savedEnd
+	old := *p
+	changed, err := p.attempt(do)
+	switch forked := p.cursor != old.cursor; {
+	case forked && changed:
+		old.cursor.Close()
+	case forked: // a rejected command must leave no trace, and must keep the future
+		p.cursor.Close()
+		*p = old
+	case !changed && (p.tainted || p.cursor.Done()):
+		err = errors.Join(err, p.restart(p.cursor.Time()))
+	}
+	p.tainted = false
+	return err
+}
+
+// attempt is the part of [playground.act] that may replace the cursor. changed is false if the command was rejected.
+func (p *playground) attempt(do func(*labs.Helm) error) (changed bool, err error) {
 	if err := p.dropFuture(); err != nil {
-		return err
+		return false, err
 	}
 	for quiet := false; !quiet; {
 		at := p.cursor.Time() + time.Nanosecond
 		next, pending := p.cursor.Simulator().NextEvent()
 		quiet = !pending || next > at
 		if err := p.cursor.RunTo(at); err != nil {
-			return err
+			return false, fmt.Errorf("go back to act: %w", err)
 		}
 	}
 	before, _ := p.cursor.Faults()
-	err := do(p.cursor.Helm)
+	err = do(p.cursor.Helm)
 	after, _ := p.cursor.Faults()
 	for i := len(before); i < len(after); i++ {
 		p.open[i] = after[i].At+after[i].For == p.cursor.Limit()
 	}
-	if err != nil && len(after) == len(before) { // a rejected command must leave no trace, and must keep the future
-		p.options, p.savedEnd = options, savedEnd
-		return errors.Join(err, p.restart(p.cursor.Time()))
-	}
-	return err
+	return err == nil || len(after) > len(before), err
 }
 
-// dropFuture restarts the run without the faults that have yet to start, and without the person's later heals.
+// dropFuture forks the run without the faults that have yet to start, and without the person's later heals. It fails if
+// that changes the past.
 func (p *playground) dropFuture() error {
-	now := p.cursor.Now()
+	now, past := p.cursor.Now(), p.cursor.History().Ops
 	all, _ := p.cursor.Faults()
 	limit, changed := max(p.options.Time, handLimit), p.savedEnd > 0
 	plan := nemesis.Schedule{}
@@ -270,27 +350,49 @@ func (p *playground) dropFuture() error {
 		if end := f.At + f.For; p.open[i] && now < end && end < limit {
 			f.For, changed = limit-f.At, true
 		}
-		f.When, f.Until = nil, nil // the saved run has the times at which the cues came
+		if now < f.At+f.For && f.Until != nil { // only past cues stay, because they order the events of their instant
+			f.Until, changed = nil, true
+		}
 		plan = append(plan, f)
 	}
 	if !changed {
 		return nil
 	}
+	if len(plan) > 0 && all.Cued() && !plan.Cued() {
+		plan[0].Assume = "same" // see nemesis.Player.Played
+	}
 	p.options.Time, p.options.Plan, p.options.Nemesis, p.options.Vary = limit, plan, nil, nil
 	p.savedEnd = 0
-	return p.restart(p.cursor.Time())
+	if err := p.fork(p.cursor.Time()); err != nil {
+		return err
+	}
+	if ops := p.cursor.History().Ops; len(ops) != len(past) || inspect.Divergence(past, ops) > 0 {
+		return errors.New("this run cannot be continued by hand here, because its past changes without the later faults")
+	}
+	return nil
 }
 
-// judge judges the history so far, if operations have ended since the last time. A long history is judged
-// less often.
-func (p *playground) judge() {
+// judge judges the history so far, if operations have ended since the last time, and reports whether it did. A long
+// history is judged less often.
+func (p *playground) judge() bool {
+	if len(p.violations) > 0 {
+		return false
+	}
 	ended := p.endedOps()
-	if ended == p.judgedOps || len(p.violations) > 0 || time.Now().Before(p.judgedAt) {
-		return
+	if p.unchanged() && !p.diverged && p.cursor.Time() >= p.saved.FailedAt() {
+		// The saved run has the replies that a prefix lacks. Its other violations may come later.
+		p.violations = slices.DeleteFunc(p.saved.Violations(), func(j labs.Judged) bool { return j.ID != p.saved.Earliest() })
+		if len(p.violations) > 0 {
+			return true
+		}
+	}
+	if ended == p.judgedOps || time.Now().Before(p.judgedAt) {
+		return false
 	}
 	const perOperation = 100 * time.Microsecond // a few times what the checkers need
 	p.violations, p.judgedOps = p.cursor.Violations(), ended
 	p.judgedAt = time.Now().Add(time.Duration(ended) * perOperation)
+	return true
 }
 
 // finish ends the run. A saved run that is shown outside its fault phase ends as it did before.
@@ -303,5 +405,8 @@ func (p *playground) finish() error {
 			return err
 		}
 	}
-	return p.act((*labs.Helm).End)
+	if err := p.act((*labs.Helm).End); !errors.Is(err, inspect.ErrEnded) {
+		return err
+	}
+	return nil
 }

@@ -61,7 +61,11 @@ func (h *hand) parseForPlayground(name string, args []string, form url.Values) (
 		if words == "" {
 			return order{}, fmt.Errorf("type a request, such as %s", h.Requests[0])
 		}
-		return inject(nemesis.Fault{Form: name, For: time.Millisecond, Nodes: []nodes.ID{nodes.ID(arg)}, Request: words})
+		f := nemesis.Fault{Kind: nemesis.Manual, Form: name, For: time.Millisecond, Nodes: []nodes.ID{nodes.ID(arg)}, Request: words}
+		return order{acts: true, do: func(helm *labs.Helm) error {
+			h.playground.tainted = strings.EqualFold(words, labs.AnyRequest) // it uses the workload's random numbers
+			return helm.Strike(f)
+		}}, nil
 	case "drop", "hold":
 		f := nemesis.Fault{Form: name, Links: make([]nodes.Link, 1)}
 		if _, err := fmt.Sscan(arg, &f.Links[0].From, &f.Links[0].To, &f.Message); err != nil {

@@ -15,6 +15,7 @@ import (
 	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
 	"faultlab/labs/settlement"
+	"faultlab/labs/testdata/register"
 )
 
 // A session is a playground under test.
@@ -23,13 +24,16 @@ type session struct {
 	t    testing.TB
 	lab  labs.Lab
 	runs chan *labs.Run
+	said chan string
 }
 
 func startPlayground(t testing.TB, lab labs.Lab, o labs.Options, start Start) *session {
 	o.On, o.Start = simulator, simulated
 	ready := make(chan struct{})
-	s := &session{t: t, lab: lab, runs: make(chan *labs.Run, 1)}
-	s.Console = NewConsole(ConsoleOptions{Lab: lab, Run: o, Start: start, Ready: func() { close(ready) }, Say: func(string) {}})
+	s := &session{t: t, lab: lab, runs: make(chan *labs.Run, 1), said: make(chan string, 10)}
+	s.Console = NewConsole(ConsoleOptions{
+		Lab: lab, Run: o, Start: start, Ready: func() { close(ready) }, Say: func(line string) { s.said <- line },
+	})
 	go func() {
 		defer close(s.runs)
 		run, err := s.Do(t.Context())
@@ -198,27 +202,81 @@ func TestGoingBackKeepsTheFutureUntilAnAction(t *testing.T) {
 	}
 }
 
-func TestSavedRunOpensAtItsFailureAndContinuesDifferently(t *testing.T) {
-	lab := multimaster.Lab()
-	saved, err := labs.Do(t.Context(), lab, labs.Options{
-		Seed: 1, Time: 8 * time.Second, Bug: "read-local-no-quorum", Nemesis: []string{"kill"}, Start: simulated,
-	})
-	if err != nil || !saved.Failed() {
-		t.Fatal("the run does not fail: ", err)
-	}
-	s := startPlayground(t, lab, saved.Again(), Start{SavedEnd: saved.History.End, At: saved.FailedAt()})
-	if in := s.press(); in.Time != saved.FailedAt() {
-		t.Errorf("it opened at %s, and failed at %s", in.Time, saved.FailedAt())
-	}
-	s.press("go 1000", "next", "go 7", "isolate b1", "step 20", "end")
-	run := s.judged()
+func savedRun(t *testing.T, lab labs.Lab, o labs.Options) *labs.Run {
+	t.Helper()
+	o.Start = simulated
+	return must(labs.Do(t.Context(), lab, o))
+}
+
+func wantSamePast(t *testing.T, saved, run *labs.Run, until time.Duration) {
+	t.Helper()
 	for i, op := range saved.History.Ops {
-		if op.Return < 7*time.Second && !reflect.DeepEqual(op, run.History.Ops[i]) {
+		if op.Return < until && !reflect.DeepEqual(op, run.History.Ops[i]) {
 			t.Fatalf("operation %d before the new fault has changed", i)
 		}
 	}
+}
+
+func TestSavedRunOpensAtItsFailureAndContinuesDifferently(t *testing.T) {
+	lab := multimaster.Lab()
+	saved := savedRun(t, lab, labs.Options{Seed: 1, Time: 8 * time.Second, Bug: "read-local-no-quorum", Nemesis: []string{"kill"}})
+	s := startPlayground(t, lab, saved.Again(), Start{Saved: saved, At: saved.FailedAt()})
+	if in := s.press(); in.Time != saved.FailedAt() || len(in.Violations) == 0 {
+		t.Errorf("it opened at %s with %v, and failed at %s", in.Time, in.Violations, saved.FailedAt())
+	}
+	s.press("go 1000", "next", "go 7", "isolate b1", "step 20", "end")
+	run := s.judged()
+	wantSamePast(t, saved, run, 7*time.Second)
 	if last := run.Schedule[len(run.Schedule)-1]; last.Kind != "partition" || run.Options.Time < 20*time.Second {
 		t.Errorf("%s of %v", run.Options.Time, run.Schedule)
+	}
+}
+
+func TestSavedRunKeepsItsPastAndTheActionsOfThePerson(t *testing.T) {
+	lab := register.Lab()
+	for _, faults := range []string{"adversary", "steps"} {
+		for seed := range uint64(2) {
+			saved := savedRun(t, lab, labs.Options{Seed: seed, Time: 20 * time.Second, Nemesis: []string{faults}})
+			s := startPlayground(t, lab, saved.Again(), Start{Saved: saved, At: 17 * time.Second})
+			s.press("heal all", "pause n1", "step 2", "go 18", "isolate n2", "step", "end")
+			run := s.judged()
+			wantSamePast(t, saved, run, 17*time.Second)
+			if last := run.Schedule[len(run.Schedule)-1]; last.Kind != "partition" || run.Verdict != history.Pass {
+				t.Errorf("%s, seed %d: %s %s with %v", faults, seed, run.Verdict, run.Reason, run.Schedule)
+			}
+		}
+	}
+}
+
+func TestSavedRunThatIsOnlyLookedAtIsReturnedUnchanged(t *testing.T) {
+	lab := register.Lab()
+	saved := savedRun(t, lab, labs.Options{Seed: 1, Time: 5 * time.Second, Nemesis: []string{"kill"}})
+	o := saved.Again()
+	o.Seed, o.Calm = 2, time.Second // as after a change of the design, the replay differs and ends earlier
+	s := startPlayground(t, lab, o, Start{Saved: saved, At: saved.History.End})
+	if in := s.press("step"); in.Time >= saved.History.End || len(s.said) != 1 {
+		t.Errorf("it shows %s of %s, after %d notes", in.Time, saved.History.End, len(s.said))
+	}
+	steps := s.press("go 3", "next event", "next event", "next event").Steps
+	if s.try("kill x9") == nil || len(steps) == 0 || !reflect.DeepEqual(steps, s.press().Steps) {
+		t.Errorf("a rejected action left the steps %v of %v", s.press().Steps, steps)
+	}
+	s.End()
+	if <-s.runs != saved {
+		t.Error("a new run was made")
+	}
+}
+
+func TestSleepAdvancesAFrozenPlayground(t *testing.T) {
+	s := startPlayground(t, register.Lab(), labs.Options{Seed: 1}, Start{Idle: true})
+	for _, line := range []string{"kill:n1", "sleep 90", "heal"} {
+		if _, _, err := s.Command(t.Context(), line); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.End()
+	if kill := s.judged().Schedule[1]; kill.For.Round(time.Second) != 90*time.Second {
+		t.Errorf("the fault is %s", kill)
 	}
 }
 

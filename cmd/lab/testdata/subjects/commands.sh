@@ -188,7 +188,7 @@ try_test() {
 try_up() {
 	if [ -z "${compose-}" ] && grep -q '"on": "sim"' first/latest/run.json; then
 		lab up first/latest >up.log 2>&1 &
-		lab status --wait 2m && expect 1 down || { cat up.log; exit 1; }
+		lab status --wait 2m && lab down | grep "nothing was saved" || { cat up.log; exit 1; }
 		return
 	fi
 	[[ $subject != *'--on sim'* ]] || compose=
