@@ -36,6 +36,12 @@ func Diff(before, after []Entry) (changes []Change) {
 		}
 	}
 	slices.SortStableFunc(changes, func(a, b Change) int { return comparePaths(a.Path, b.Path) })
+	for i, c := range changes[:max(0, len(changes)-1)] {
+		part, isBelow := strings.CutPrefix(changes[i+1].Path, c.Path)
+		if c.After == "" && isBelow && strings.IndexAny(part, ".[") == 0 { // it has become too large for one entry
+			changes[i].After = "<the values below>"
+		}
+	}
 	return changes
 }
 

@@ -239,12 +239,15 @@ func (r *Reader) addValue(v reflect.Value, selected, element bool) {
 	}
 	if !selected {
 		r.text = r.shapes.append(r.text[:0], v, !r.numeric)
-		if !r.key.In(unsafe.String(unsafe.SliceData(r.text), len(r.text))) {
+		text := unsafe.String(unsafe.SliceData(r.text), len(r.text))
+		if !r.key[:1].In(text) { // the other words may be numbers, which that text lacks
 			return
 		}
 	}
 	r.text = r.shapes.append(r.text[:0], v, false)
-	r.add(string(r.text))
+	if text := unsafe.String(unsafe.SliceData(r.text), len(r.text)); selected || r.key.In(text) {
+		r.add(string(r.text))
+	}
 }
 
 // comparePaths compares two paths as texts, but numbers by their values.

@@ -162,3 +162,24 @@ func TestFindReturnsSharedObjectOnce(t *testing.T) {
 		t.Errorf("got %v", Find[shard](n))
 	}
 }
+
+func TestAKeyMatchesAcrossFieldNames(t *testing.T) {
+	type record struct {
+		Producer string
+		Number   int
+	}
+	root := &struct{ log []record }{[]record{{"c3", 17}}}
+	if got := NewReader(Filter{Key: "c3/17"}).Read(root); len(got) != 1 {
+		t.Errorf("c3/17 selects %v", got)
+	}
+	if got := NewReader(Filter{Key: "c3/1"}).Read(root); len(got) != 0 {
+		t.Errorf("c3/1 selects %v", got)
+	}
+}
+
+func TestAValueThatBecomesSeveralEntriesIsNotCleared(t *testing.T) {
+	changes := Diff([]Entry{{"a[x]", "{N:1}"}}, []Entry{{"a[x].N", "2"}})
+	if len(changes) != 2 || changes[0].After == "" {
+		t.Errorf("the changes are %v", changes)
+	}
+}

@@ -2,11 +2,13 @@ package state
 
 import (
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
 // Words are the parts of a key that consist of letters and digits. A text mentions the key if it has these words in a
-// row, with any short separators. "c3/17" is mentioned in "(c3 #17)", but not in "c3/170".
+// row, with any short separators or field names. "c3/17" is mentioned in "(c3 #17)" and in "{Client:c3 Number:17}", but
+// not in "c3/170".
 type Words []string
 
 // WordsOf splits a key into its words.
@@ -37,9 +39,12 @@ func (w Words) In(text string) bool {
 // start reports whether a text starts with the words.
 func (w Words) start(text string) bool {
 	const longestSeparator = 2
-	for _, word := range w {
+	for i, word := range w {
 		for n := 0; n < longestSeparator && text != "" && !isWordByte(text[0]); n++ {
 			text = text[1:]
+		}
+		if name := text[:len(text)-len(strings.TrimLeftFunc(text, unicode.IsLetter))]; i > 0 && name != word {
+			text = strings.TrimPrefix(text, name+":")
 		}
 		rest, found := strings.CutPrefix(text, word)
 		if !found || rest != "" && isWordByte(rest[0]) {

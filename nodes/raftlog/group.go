@@ -36,7 +36,7 @@ type Group struct {
 	leader  bool             // this member won the election of this term
 	leading bool             // ... and has applied its own first entry
 	dirty   bool             // in logs.dirty
-	ready   bool             // rd is between write and publish
+	ready   bool             `inspect:"-"` // rd is between write and publish
 	rd      raft.Ready       `inspect:"-"`
 
 	proposals []raftpb.Entry          // from this host call, plus those that raft has not accepted yet

@@ -11,7 +11,7 @@ import (
 // package tlog assigns. For a segment that this replica lacks, only the root hash is known, and a proof that needs more fails.
 type tree struct {
 	size  uint64
-	pages []*[pageSize]tlog.Hash // zero where unknown
+	pages []*[pageSize]tlog.Hash `inspect:"-"` // zero where unknown
 }
 
 // pageSize is the number of hashes that are allocated together, so that a growing tree copies none.
