@@ -171,7 +171,6 @@ func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store
 		}
 		commands = append(commands, command)
 	}
-	const before = 100 * time.Millisecond // of the failure, for a question about all events of a node
 	end := steps[len(steps)-1].At.Truncate(time.Millisecond) + time.Millisecond
 	period := func(from time.Duration) []string {
 		return []string{"--from", max(0, from).Truncate(time.Millisecond).String(), "--to", end.String()}
@@ -190,7 +189,8 @@ func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store
 	if key != "" {
 		add("events", append([]string{"--key", key}, period(start)...)...)
 	}
-	add("events", append([]string{"--node", node}, period(end-before)...)...)
+	const longest = 2 * time.Second // for a question about all events of a node
+	add("events", append([]string{"--node", node}, period(max(start, end-longest))...)...)
 	return commands
 }
 

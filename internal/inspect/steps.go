@@ -81,6 +81,11 @@ func (c *Cursor) Watch(f state.Filter, selects func(nodes.Action) bool, found fu
 			}
 			w.read(reader, c.Memory(a.Node))
 			changes := state.Diff(before, w.entries)
+			for i, c := range changes {
+				if c.After == "" && !state.WordsOf(f.Key).In(c.Path) {
+					changes[i].After = "<nothing, or a value without the key>"
+				}
+			}
 			found(len(changes) > 0, func() Step {
 				s := Step{Cause: c.Describe(a), Changes: changes}
 				c.addApplied(&s, w, applied)

@@ -97,8 +97,8 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	r := newReplayer(ctx, lab, x, o)
 	stages := []func() error{r.traceOnly}
 	if failed {
-		stages = []func() error{r.traceOriginal, r.reportFirst, r.shrink, r.contrast, r.testFaults, r.compareFindings,
-			r.measureCertainty, r.readStates} // measureCertainty may use up the budget
+		stages = []func() error{r.traceOriginal, r.reportFirst, r.shrink, r.contrast, r.testFaults, r.measureCertainty,
+			r.readStates}
 	}
 	for _, stage := range stages {
 		if err := stage(); ctx.Err() != nil {
@@ -112,7 +112,6 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 	if r.passing.count() > 0 && len(x.Run.LogPatterns) > 0 { // the story can now show the log lines that only this run has
 		x.tellStory(&r.passing)
 	}
-	x.Story.demote(r.common)
 	x.Story.addChanges(x.Trace, r.steps)
 	if failed {
 		x.noteSettings()

@@ -34,8 +34,8 @@ func (s *slice) observations() []observation {
 		}
 		all = slices.Insert(all, i, election)
 	}
-	all = append(all, s.detect(s.divergentWrite, s.complaint, s.answerWithoutPeers, s.repeatedRequest)...)
-	all = append(all, s.circumstance("drop", s.detect(s.undelivered)...)...)
+	all = append(all, s.detect(s.divergentWrite, s.complaint, s.answerWithoutPeers)...)
+	all = append(all, s.circumstances(s.detect(s.repeatedRequest, s.undelivered)...)...)
 	all = append(all, s.detect(s.missingCopy, s.unanswered, s.overlap)...)
 	return all[:min(len(all), maxFindings)]
 }
@@ -45,10 +45,10 @@ func (s *slice) observations() []observation {
 // parameter "unusual" is the number of observations about the operations.
 func (s *slice) withCircumstances(all []observation, in incident, unusual int) []observation {
 	if unusual < fewFindings {
-		all = append(all, s.circumstance("restart", s.detect(s.restartBetween)...)...)
+		all = append(all, s.circumstances(s.detect(s.restartBetween)...)...)
 	}
 	if unusual < maxFindings-1 {
-		all = append(all, s.circumstance("election", s.detect(s.leaderChange)...)...)
+		all = append(all, s.circumstances(s.detect(s.leaderChange)...)...)
 	}
 	switch {
 	case len(s.ops) == 0 && in.broken == nil:
@@ -59,6 +59,14 @@ func (s *slice) withCircumstances(all []observation, in incident, unusual int) [
 		return slices.Insert(all, 0, *s.readOfWrites())
 	}
 	return append(all, *s.readOfWrites())
+}
+
+// circumstances marks observations that correct systems have too; see [Finding.Circumstance]. It returns them.
+func (s *slice) circumstances(all ...observation) []observation {
+	for _, o := range all {
+		s.circumstantial[o.text] = true
+	}
+	return all
 }
 
 // detect runs each detector on the operations, and returns the first observation from each detector.

@@ -48,6 +48,9 @@ func (s *slice) leaderWithoutWrite(op *operation) *observation {
 		if len(op.copies(e, e.won.ID)) == 0 || s.holds(op, e, e.candidate, max(e.won.ID, op.end.ID)) {
 			continue
 		}
+		if s.predecessor(e) == "" && e.won.ID < op.end.ID { // the first leader need not have a request that is under way
+			continue
+		}
 		stores := func(w *trace.Event) bool {
 			return w.Kind == nodes.ActionWrite && w.Node == e.candidate && w.Group == e.group
 		}

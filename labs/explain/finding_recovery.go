@@ -34,11 +34,11 @@ func (s *slice) recovery(in incident) (*observation, priority) {
 		return o, atEnd
 	}
 	o, stuck := s.damagedRestart(in, lives)
-	if o != nil {
-		s.circumstance("damage", *o)
-	}
 	if stuck {
 		return o, leading
+	}
+	if o != nil {
+		s.circumstances(*o)
 	}
 	return o, ifFew
 }

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"faultlab/labs"
+	"time"
 )
 
 // passingLogs collects the patterns of the log lines of replays, to find the lines that only failing runs have. The zero
@@ -12,8 +13,8 @@ type passingLogs struct {
 }
 
 type passingReplay struct {
-	options labs.Options
-	faults  int
+	time   time.Duration
+	faults int
 }
 
 // faultsOf returns the number of faults that took effect.
@@ -43,7 +44,7 @@ func (p *passingLogs) add(run *labs.Run, id string) {
 	case len(run.Broken) > 0 || len(run.Violations()) > 0: // it may have the same cause
 		return
 	default:
-		p.replays = append(p.replays, passingReplay{run.Options, faultsOf(run)})
+		p.replays = append(p.replays, passingReplay{run.Options.Time, faultsOf(run)})
 	}
 	if counts.runs++; counts.with == nil {
 		counts.with = map[uint64]int{}
@@ -64,7 +65,7 @@ func (p *passingLogs) count() int {
 // countAtLeast returns the number of passing runs that were at least as long as a run, and had at least as many faults.
 func (p *passingLogs) countAtLeast(run *labs.Run) (n int) {
 	for _, replay := range p.replays {
-		if replay.options.Time >= run.Options.Time && replay.faults >= faultsOf(run) {
+		if replay.time >= run.Options.Time && replay.faults >= faultsOf(run) {
 			n++
 		}
 	}

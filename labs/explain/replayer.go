@@ -28,10 +28,9 @@ type replayer struct {
 	budget, left time.Duration
 	originalWork time.Duration // of one replay of the original run
 	progress     Progress
-	outcomes     map[fork]Share  // of the continuations so far
-	passing      passingLogs     // of the shrinker's attempts and all later replays
-	common       map[string]bool // the kinds of finding that most passing replays have too
-	steps        []inspect.Step  // of a design, at the moments of the story
+	outcomes     map[fork]Share // of the continuations so far
+	passing      passingLogs    // of the shrinker's attempts and all later replays
+	steps        []inspect.Step // of a design, at the moments of the story
 }
 
 func newReplayer(ctx context.Context, lab labs.Lab, x *Explanation, o Options) *replayer {

@@ -30,7 +30,7 @@ type slice struct {
 	described  map[*election]bool // the elections that a finding has
 	horizon    trace.ID           // the last event that can matter
 
-	kinds map[string]string // by the text of an observation; see Finding.kind
+	circumstantial map[string]bool // by the text of an observation
 }
 
 const (
@@ -64,7 +64,7 @@ func emptySlice(t *trace.Trace) *slice {
 func emptySliceOf(x *index, m *matcher) *slice {
 	return &slice{
 		index: x, matcher: m, events: map[trace.ID]bool{}, repeats: map[trace.ID]int{}, introduces: map[trace.ID]bool{},
-		described: map[*election]bool{}, kinds: map[string]string{},
+		described: map[*election]bool{}, circumstantial: map[string]bool{},
 	}
 }
 

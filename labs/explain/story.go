@@ -29,10 +29,9 @@ type Story struct {
 type Finding struct {
 	Text  string // a few sentences
 	Steps []int  // the steps that show it, as indexes in Story.Steps
-	// Common means that most passing replays have such a fact too. These findings come last.
-	Common bool
-
-	kind string // the same for findings of one detector that have the same form; "" unless it is a circumstance
+	// Circumstance means that correct systems have such facts too, as with a change of leader, a retry or a torn write
+	// from which the node recovered. These findings come last.
+	Circumstance bool
 }
 
 // A Step is one line of a story.
@@ -106,8 +105,12 @@ func (s *slice) story(observations []observation) Story {
 	}
 	s.shorten(observations)
 	story := Story{Steps: s.steps()}
-	for _, o := range observations {
-		story.addFinding(o, s.kinds[o.text])
+	for _, circumstance := range []bool{false, true} {
+		for _, o := range observations {
+			if s.circumstantial[o.text] == circumstance {
+				story.addFinding(o, circumstance)
+			}
+		}
 	}
 	events := s.sorted()
 	for _, e := range events {
@@ -155,8 +158,8 @@ func withFaultStep(steps []Step, w history.Window, step Step) []Step {
 }
 
 // addFinding adds an observation to the story's findings, and sets Step.Key on the steps that show it.
-func (story *Story) addFinding(o observation, kind string) {
-	f := Finding{Text: sentence(o.text), kind: kind}
+func (story *Story) addFinding(o observation, circumstance bool) {
+	f := Finding{Text: sentence(o.text), Circumstance: circumstance}
 	for i := range story.Steps {
 		step := &story.Steps[i]
 		if slices.ContainsFunc(o.events, func(e *trace.Event) bool { return slices.Contains(step.Events, e.ID) }) {

@@ -112,7 +112,9 @@ func (s *slice) suspect(in incident) (key, node, forwarder string) {
 		}
 	}
 	named := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !slices.Contains(in.keys, key) })
-	keys = slices.DeleteFunc(slices.Concat(s.clues(in.keys), named, keys), isName)
+	clues := s.clues(in.keys) // the longest names the least, as a payment does beside its shard
+	slices.SortStableFunc(clues, func(a, b string) int { return len(b) - len(a) })
+	keys = slices.DeleteFunc(slices.Concat(clues, named, keys), isName)
 	if len(keys) > 0 {
 		key = keys[0]
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"time"
 
@@ -25,7 +26,11 @@ type Inspection struct {
 
 // NewInspection returns a printer of answers. bar may be nil.
 func NewInspection(stdout, stderr io.Writer, s terminal.Screen, bar *terminal.Bar, json bool) Inspection {
-	return Inspection{newPrinter(stdout, s), newPrinter(stderr, s), stdout, bar, json}
+	answers := s
+	if s.Piped { // grep needs each event in one line
+		answers.Width = math.MaxInt32
+	}
+	return Inspection{newPrinter(stdout, answers), newPrinter(stderr, s), stdout, bar, json}
 }
 
 // Progress shows how far a replay is.

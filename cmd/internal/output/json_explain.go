@@ -36,9 +36,9 @@ type violationJSON struct {
 }
 
 type findingJSON struct {
-	Text   string `json:"text"`
-	Steps  []int  `json:"steps,omitempty"`
-	Common bool   `json:"common,omitempty"`
+	Text         string `json:"text"`
+	Steps        []int  `json:"steps,omitempty"`
+	Circumstance bool   `json:"circumstance,omitempty"`
 }
 
 type stepJSON struct {
@@ -110,7 +110,7 @@ func newExplanationJSON(x *explain.Explanation, folder string) explanationJSON {
 		for _, i := range f.Steps {
 			numbers = append(numbers, i+1)
 		}
-		j.Findings = append(j.Findings, findingJSON{f.Text, numbers, f.Common})
+		j.Findings = append(j.Findings, findingJSON{f.Text, numbers, f.Circumstance})
 	}
 	j.Steps = stepsJSON(x.Story.Steps)
 	if c := x.Contrast; c != nil {

@@ -79,12 +79,12 @@ func wrapIndented(line string, width, limit int) []string {
 	return lines
 }
 
-// findings prints the first findings, and common ones only with every detail. It
-// returns the indexes of the steps that they cite.
+// findings prints the first findings, and circumstances only with every detail. It returns
+// the indexes of the steps that they cite.
 func (p *printer) findings(all []explain.Finding, d detail) (cited []int) {
 	total := len(all)
 	if d != (detail{}) {
-		all = slices.DeleteFunc(slices.Clone(all), func(f explain.Finding) bool { return f.Common })
+		all = slices.DeleteFunc(slices.Clone(all), func(f explain.Finding) bool { return f.Circumstance })
 	}
 	if d.findings > 0 {
 		all = all[:min(len(all), d.findings)]
@@ -111,8 +111,8 @@ func (p *printer) findings(all []explain.Finding, d detail) (cited []int) {
 		default:
 			remark = " (steps " + strings.Join(numbers, ", ") + ")"
 		}
-		if f.Common {
-			remark += " (most passing replays have this too)"
+		if f.Circumstance {
+			remark += " (this also happens in correct systems)"
 		}
 		if d.findings > 0 {
 			f.Text = f.Brief()
@@ -150,7 +150,7 @@ func (p *printer) steps(all []explain.Step, cited []int, d detail) {
 	}
 	p.Line("")
 	if len(shown) < len(all) {
-		p.Text(fmt.Sprintf("Key steps (%d of %d; --verbose prints all):", len(shown), len(all)))
+		p.Text(fmt.Sprintf("Key steps (%d of %d; the page has all):", len(shown), len(all)))
 	} else {
 		p.Text("Steps:")
 	}

@@ -69,10 +69,10 @@ func TestTracebackKeepsItsLinesAndIndentation(t *testing.T) {
 	}
 }
 
-func TestFindingThatPassingRunsShareNeedsVerbose(t *testing.T) {
+func TestACircumstanceNeedsVerbose(t *testing.T) {
 	run := &labs.Run{Verdict: history.Fail, Reason: "a node broke"}
 	x := &explain.Explanation{Original: run, Run: run}
-	x.Story.Findings = []explain.Finding{{Text: "a torn tail", Common: true}}
+	x.Story.Findings = []explain.Finding{{Text: "a torn tail", Circumstance: true}}
 	for _, verbose := range []bool{false, true} {
 		var text bytes.Buffer
 		o := &Writer{stdout: &text, screen: terminal.Screen{Width: 80}, human: true, Verbose: verbose}

@@ -17,11 +17,12 @@ import (
 type Screen struct {
 	Width  int // in columns
 	Colour bool
+	Piped  bool // the output goes to a file or to another program
 }
 
 // ScreenOf returns the screen of f: the terminal's, or 80 columns without colour if f is not a terminal.
 func ScreenOf(f *os.File) Screen {
-	s := Screen{Width: 80}
+	s := Screen{Width: 80, Piped: !Is(f)}
 	if w, _, err := term.GetSize(int(f.Fd())); err == nil && w > 0 {
 		s.Width = max(w, 24)
 	}

@@ -69,7 +69,7 @@ func Write(w io.Writer, x *explain.Explanation, o Options) error {
 	}
 	v.Reason, v.Output = quotedReason(x)
 	v.Further = x.Story.Findings
-	if len(v.Further) > 0 && !v.Further[0].Common {
+	if len(v.Further) > 0 && !v.Further[0].Circumstance {
 		v.Lead, v.Further = &v.Further[0], v.Further[1:]
 	}
 	for _, f := range x.Faults {
