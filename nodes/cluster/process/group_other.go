@@ -2,10 +2,7 @@
 
 package process
 
-import (
-	"os"
-	"os/exec"
-)
+import "os/exec"
 
 const supported = false
 
@@ -20,4 +17,3 @@ const (
 
 func group(*exec.Cmd)         {}
 func signalGroup(int, signal) {}
-func lock(*os.File) bool      { return false }

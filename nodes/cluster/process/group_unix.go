@@ -3,7 +3,6 @@
 package process
 
 import (
-	"os"
 	"os/exec"
 	"syscall"
 )
@@ -25,6 +24,3 @@ func group(c *exec.Cmd) { c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
 
 // signalGroup signals the process group of pid. It does nothing if the group is gone.
 func signalGroup(pid int, s signal) { syscall.Kill(-pid, s) }
-
-// lock locks a file until it is closed or the process ends. It returns false if the file is already locked.
-func lock(f *os.File) bool { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil }

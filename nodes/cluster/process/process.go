@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"faultlab/internal/scratch"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/internal/silent"
 	"faultlab/nodes/cluster/internal/starve"
@@ -62,10 +63,9 @@ type Cluster struct {
 	spec     nodes.Spec
 	codec    *wire.Codec
 	program  []string
-	own      bool   // the program is lab node
-	cell     *Cell  // the sandbox of the nodes, or nil
-	dir      string // holds a folder for each node
-	claim    *os.File
+	own      bool  // the program is lab node
+	cell     *Cell // the sandbox of the nodes, or nil
+	folder   *scratch.Folder
 	begun    bool   // all nodes have booted, and the clock has started
 	run      string // the mark of all processes of this run
 	members  []*member
@@ -139,7 +139,7 @@ func start(spec nodes.Spec, program []string, own bool, cell *Cell) (c *Cluster,
 	}
 	c.budget.init(readMax)
 	c.network.init(c)
-	if c.dir, c.claim, err = newFolder(); err != nil {
+	if c.folder, err = scratch.New("", folderPrefix); err != nil {
 		return nil, fmt.Errorf("process: %w", err)
 	}
 	defer func() {
@@ -153,7 +153,7 @@ func start(spec nodes.Spec, program []string, own bool, cell *Cell) (c *Cluster,
 		if c.index[who.ID] != nil || service || !plain(who.ID) {
 			return c, fmt.Errorf("process: the node name %q is invalid or already in use", who.ID)
 		}
-		m := &member{c: c, id: who.ID, at: who, dir: filepath.Join(c.dir, string(who.ID)), program: program}
+		m := &member{c: c, id: who.ID, at: who, dir: filepath.Join(c.folder.Path, string(who.ID)), program: program}
 		c.members = append(c.members, m)
 		c.index[who.ID] = m
 		if err := errors.Join(os.Mkdir(m.dir, 0o777), cell.makePrivate(m.dir, len(c.members))); err != nil {
@@ -331,9 +331,8 @@ func (c *Cluster) Close() error {
 			<-m.busy
 		}
 	}
-	sweep(c.run+"/", c.dir)
+	sweep(c.run+"/", c.folder.Path)
 	c.keepDisks()
-	errs = append(errs, os.RemoveAll(c.dir))
-	c.claim.Close()
+	errs = append(errs, c.folder.Remove())
 	return errors.Join(errs...)
 }
