@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/scratch"
 	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
@@ -65,6 +66,8 @@ type builder struct {
 	goPath  string            // of the go command
 	env     []string          // added to lab's environment
 	replace map[string]string // the overlay, by absolute path
+	raced   []string          // the patterns of the packages whose accesses -race checks; nil without -race
+	tests   bool              // the programs are test binaries
 	printed bytes.Buffer      // by the last go command
 }
 
@@ -78,13 +81,12 @@ func Build(ctx context.Context, o BuildOptions) (err error) {
 	if b.goPath, err = exec.LookPath("go"); err != nil {
 		return machineErrorf("there is no go command on PATH;\ninstall %s from https://go.dev/dl", supportedReleases)
 	}
-	if b.temp, err = os.MkdirTemp(os.Getenv("GOTMPDIR"), "lab-build-"); err != nil {
+	temp, err := scratch.Renew(os.Getenv("GOTMPDIR"), "lab-build-")
+	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(b.temp)
-	if b.temp, err = filepath.Abs(b.temp); err != nil {
-		return err
-	}
+	defer temp.Remove()
+	b.temp = temp.Path
 	if err = b.build(ctx); err != nil && ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -113,6 +115,9 @@ func (b *builder) build(ctx context.Context) error {
 		return err
 	}
 	if err := b.readUserOverlay(userDir); err != nil {
+		return err
+	}
+	if err := b.readRace(ctx); err != nil {
 		return err
 	}
 	if err := b.refuseListedCgo(); err != nil {
@@ -224,7 +229,7 @@ func listAs[T any](ctx context.Context, b *builder, flag, more string) (packages
 	}
 	fields := strings.TrimSuffix("ImportPath,Name,Dir,Standard,DepOnly,GoFiles,IgnoredGoFiles,"+more, ",")
 	args := slices.Concat([]string{"list", "-e", "-deps", "-buildvcs=false", overlay, "-json=" + fields},
-		strings.Fields(flag), b.flags.only("tags", "mod", "modfile", "modcacherw").args(), b.Packages)
+		strings.Fields(flag), b.flags.only("race", "tags", "mod", "modfile", "modcacherw").args(), b.Packages)
 	var out bytes.Buffer
 	if err := b.run(ctx, &out, args...); err != nil {
 		return nil, err

@@ -16,11 +16,11 @@ type buildFlag struct{ name, value string }
 // buildFlags are in the order in which go build reads them: a later flag overrides an earlier one.
 type buildFlags []buildFlag
 
-// takesValue reports whether a flag of go build, or lab's own -arch, may have its value in the next argument.
+// takesValue reports whether a flag of go build, or one of lab's own, may have its value in the next argument.
 func takesValue(name string) bool {
 	return slices.Contains([]string{
 		"C", "arch", "o", "p", "asmflags", "buildmode", "compiler", "covermode", "coverpkg", "gccgoflags", "gcflags",
-		"installsuffix", "ldflags", "mod", "modfile", "overlay", "pgo", "pkgdir", "tags", "toolexec",
+		"installsuffix", "ldflags", "mod", "modfile", "overlay", "pgo", "pkgdir", "racepkg", "tags", "toolexec",
 	}, name)
 }
 
@@ -85,7 +85,7 @@ func (b *builder) readArguments() error {
 
 // refusal returns an error for a flag that would make a program that the simulator cannot run.
 func (f buildFlags) refusal() error {
-	for _, name := range []string{"race", "msan", "asan", "linkshared"} {
+	for _, name := range []string{"msan", "asan", "linkshared"} {
 		if f.enabled(name) {
 			return buildErrorf("-%s needs cgo, which the simulator does not support;\n"+
 				"remove it from the command and from GOFLAGS", name)

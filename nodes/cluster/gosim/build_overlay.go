@@ -45,9 +45,10 @@ func (b *builder) readUserOverlay(dir string) error {
 
 // addRuntime adds the simulator's changes to the standard library, and the compiler flags that they need.
 func (b *builder) addRuntime(t toolchain) error {
-	b.flags = append(b.flags, b.all.pointFlags(t.GOROOT)...)
+	b.flags = append(b.flags, b.all.pointFlags(t.GOROOT, b.raced...)...)
 	src := filepath.Join(t.GOROOT, "src")
-	files, err := overlay.Files(os.DirFS(src), t.specializesAllocators())
+	files, err := overlay.Files(os.DirFS(src),
+		overlay.Options{Specialized: t.specializesAllocators(), Tests: b.tests, Race: b.raced != nil})
 	if err != nil {
 		return t.unsupported("lab's changes do not fit its source\n(" + err.Error() + ")")
 	}

@@ -10,8 +10,10 @@ import (
 
 // pointFlags returns the -gcflags that make the program's atomic operations preemption points. They must follow the
 // user's flags. A package gets only the last -gcflags that matches it, so the result repeats those of the user. No
-// pattern means "outside the standard library", so later flags restore the user's flags for that library.
-func (f buildFlags) pointFlags(goroot string) buildFlags {
+// pattern means "outside the standard library", so later flags restore the user's flags for that library. The
+// packages that match a pattern of raced also report their accesses to the race detector.
+func (f buildFlags) pointFlags(goroot string, raced ...string) buildFlags {
+	general := "" // the user's last flags for the named packages, or for all
 	program, standard := buildFlags{{"gcflags", "all=" + overlay.ProgramFlags}}, buildFlags{{"gcflags", "std="}}
 	for _, flag := range f.only("gcflags") {
 		value := strings.TrimSpace(flag.value)
@@ -19,12 +21,23 @@ func (f buildFlags) pointFlags(goroot string) buildFlags {
 		root, _, _ := strings.Cut(pattern, "/")
 		switch {
 		case value == "" || value[0] == '-': // for the packages on the command line
+			general = value + " "
 		case pattern == "all" || pattern == "std" || pattern == "...":
+			general = flags + " "
 			standard = append(standard, buildFlag{"gcflags", "std=" + flags})
 		case isStandardRoot(goroot, root):
 			standard = append(standard, flag)
 		}
 		program = append(program, buildFlag{"gcflags", value + " " + overlay.ProgramFlags})
+	}
+	for _, pattern := range raced {
+		value := pattern + "=" + general + overlay.ProgramFlags + " " + overlay.RaceFlags
+		program = append(program, buildFlag{"gcflags", strings.TrimPrefix(value, "=")})
+	}
+	if raced != nil {
+		for _, pattern := range overlay.RacePackages() {
+			standard = append(standard, buildFlag{"gcflags", pattern + "=" + overlay.RaceFlags})
+		}
 	}
 	return append(append(program, standard...), buildFlag{"gcflags", "sync/atomic=" + overlay.AtomicFlags})
 }

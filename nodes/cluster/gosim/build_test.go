@@ -182,7 +182,7 @@ func refused(t *testing.T, dir, args string, machine bool, want string) {
 func TestUnsupportedBuildFlagsAreRefused(t *testing.T) {
 	dir := module(t, serverAndClient)
 	for args, want := range map[string]string{
-		"-race":                 "-race needs cgo",
+		"-race=often":           "expected true, false or effects",
 		"--msan=1":              "-msan needs cgo",
 		"-buildmode pie":        "only -buildmode=exe",
 		"-compiler=gccgo":       "the standard compiler",

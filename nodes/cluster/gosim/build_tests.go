@@ -1,7 +1,6 @@
 package gosim
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"go/ast"
@@ -17,14 +16,16 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"faultlab/nodes/cluster/gosim/internal/overlay"
 )
 
 // FailureMark starts the line that a test binary from [BuildTests] prints whenever a test fails. The test's name follows.
 // Package testing prints errors and logs alike, so only this line shows which message was an error.
-const FailureMark = "\x16=== ERROR "
+const FailureMark = overlay.FailureMark
 
 // MissingMark starts the line that such a binary prints if package os/exec does not find a program. Its name follows.
-const MissingMark = "\x16=== MISSING "
+const MissingMark = overlay.MissingMark
 
 // A TestPackage is a package whose tests were built for the simulator.
 type TestPackage struct {
@@ -34,14 +35,16 @@ type TestPackage struct {
 	HasTests   bool        // the package has test files
 	Err        *BuildError // why it was not built
 
-	binary  string
-	module  listedModule
-	locates bool            // its code calls runtime.Caller, perhaps to find its files
-	needed  []listedPackage // its dependencies outside the standard library
-	files   *Root
+	binary string
+	module listedModule
+	needed []listedPackage // its dependencies outside the standard library
+	files  *Root
 }
 
-type listedModule struct{ Path, Dir string }
+type listedModule struct {
+	Path, Dir, Version string
+	Main               bool
+}
 
 // A listedTest is the output of go list -test for one package.
 type listedTest struct {
@@ -66,7 +69,8 @@ func BuildTests(ctx context.Context, o TestBuildOptions) (packages []*TestPackag
 		if packages, err = b.listTests(ctx, o.Selects); err != nil {
 			return err
 		}
-		if err := errors.Join(b.addRuntime(tools), b.markFailures(tools), b.markMissingPrograms(tools)); err != nil {
+		b.tests = true
+		if err := b.addRuntime(tools); err != nil {
 			return err
 		}
 		return b.compileTests(ctx, packages, o.Folder)
@@ -105,7 +109,6 @@ func (b *builder) listTests(ctx context.Context, selects func(string) bool) (pac
 			if d, ok := byPath[name]; ok && !d.Standard {
 				d.ImportPath, _, _ = strings.Cut(d.ImportPath, " ")
 				needed = append(needed, d.listedPackage)
-				p.locates = p.locates || d.Module == l.Module && b.callsCaller(d.listedPackage)
 			}
 		}
 		hasMain := false
@@ -127,13 +130,6 @@ func (b *builder) listTests(ctx context.Context, selects func(string) bool) (pac
 	}
 	slices.SortFunc(packages, func(a, b *TestPackage) int { return strings.Compare(a.ImportPath, b.ImportPath) })
 	return packages, nil
-}
-
-func (b *builder) callsCaller(p listedPackage) bool {
-	return slices.ContainsFunc(p.GoFiles, func(name string) bool {
-		text, _ := os.ReadFile(b.actual(absolute(p.Dir, name))) // the compiler reports a missing file
-		return bytes.Contains(text, []byte("runtime.Caller("))
-	})
 }
 
 // testsOf returns the functions of a file that go test runs by default, and whether the file has TestMain. It reads the
@@ -171,30 +167,6 @@ func isTest(f *ast.FuncDecl) bool {
 		next, _ := utf8.DecodeRuneInString(rest)
 		return has && !unicode.IsLower(next)
 	})
-}
-
-// markFailures makes package testing print [FailureMark].
-func (b *builder) markFailures(t toolchain) error {
-	const function = "\nfunc (c *common) Fail() {"
-	file := filepath.Join(t.GOROOT, "src", "testing", "testing.go")
-	text, err := os.ReadFile(b.actual(file))
-	if err != nil || bytes.Count(text, []byte(function)) != 1 {
-		return t.unsupported("lab's changes do not fit its package testing")
-	}
-	marked := function + " print(" + strconv.Quote(FailureMark) + `, c.name, "\n");`
-	return b.overlay(file, bytes.Replace(text, []byte(function), []byte(marked), 1))
-}
-
-// markMissingPrograms makes package os/exec print [MissingMark].
-func (b *builder) markMissingPrograms(t toolchain) error {
-	const statement = `return "", &Error{file, ErrNotFound}`
-	file := filepath.Join(t.GOROOT, "src", "os", "exec", "lp_unix.go")
-	text, err := os.ReadFile(b.actual(file))
-	if err != nil || !bytes.Contains(text, []byte(statement)) {
-		return t.unsupported("lab's changes do not fit its package os/exec")
-	}
-	marked := "print(" + strconv.Quote(MissingMark) + `, file, "\n"); ` + statement
-	return b.overlay(file, bytes.ReplaceAll(text, []byte(statement), []byte(marked)))
 }
 
 // compileTests links a binary for each package that has tests to run.

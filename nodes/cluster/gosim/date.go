@@ -43,7 +43,10 @@ func ParseDate(text string) (time.Time, error) {
 // The date depends only on the services, and never on the real clock. It is a day after the certificate was issued, so
 // that a clock fault does not make the certificate invalid. It is earlier if a certificate would expire too soon.
 func ChooseDate(services ...Service) (date time.Time, source string) {
-	all := findCertificates(services)
+	return dateFor(findCertificates(services))
+}
+
+func dateFor(all []certificate) (date time.Time, source string) {
 	issued := DefaultDate()
 	for _, c := range all {
 		if c.notBefore.After(issued) && c.notBefore.Year() <= lastIssueYear {

@@ -20,6 +20,8 @@ type Exit struct {
 	Crashed bool
 	// RuntimeLimit is true if the simulator stopped the program, which may be correct.
 	RuntimeLimit bool
+	// Race is true if a program that was built with -race ended at a data race. Stack then has both accesses.
+	Race bool
 	// Why describes a crash in one line, and Stack is the stack of the goroutine that caused it.
 	Why, Stack string
 }
@@ -47,7 +49,7 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 		if ctx := c.core.Context; ctx == nil || ctx.Err() == nil {
 			c.errors = append(c.errors, fmt.Errorf("service %s: %w", id, e.Err))
 		}
-	case e.Cause == kernel.Panicked && m.diskFaulted:
+	case e.Cause == kernel.Panicked && m.diskFaulted && !exit.Race:
 		// Many servers panic on purpose when their disk fails, because they cannot continue safely.
 		exit.Crashed = false
 		c.log(id, "lab: this panic is not a failure, because a fault has damaged the disk")
@@ -85,7 +87,7 @@ func describeExit(p Program, e kernel.Exit) Exit {
 	exit.Stack = crash.Stack()
 	switch place := crash.Place(); e.Cause {
 	case kernel.Panicked:
-		exit.Why = crash.Message + place
+		exit.Why, exit.Race = crash.Message+place, crash.Earlier != nil
 	case kernel.OutOfMemory:
 		// Unlike a cgroup, the limit counts pages that were never touched, so exceeding it does not prove a bug.
 		exit.Why = fmt.Sprintf("its heap exceeded the limit of %d MiB%s; unless that is a leak, raise mem_limit",

@@ -33,7 +33,7 @@ func (b *builder) requireSelfTest(ctx context.Context, t toolchain) error {
 
 // selfTest builds the program of package selftest with a toolchain, and runs it. The error describes the failed check.
 func (b *builder) selfTest(ctx context.Context, t toolchain) error {
-	path, err := b.buildSelfTest(ctx, t)
+	path, err := b.buildSelfTest(ctx, t, nil)
 	if err != nil {
 		return err
 	}
@@ -43,16 +43,25 @@ func (b *builder) selfTest(ctx context.Context, t toolchain) error {
 			return err
 		}
 	}
-	return nil
+	if b.raced == nil {
+		return nil
+	}
+	if path, err = b.buildSelfTest(ctx, t, []string{"work"}); err != nil {
+		return err
+	}
+	return selfTestProgram(path).checkRaces(ctx)
 }
 
 // buildSelfTest returns the path of the program. The build ignores the user's flags, which may change inlining, and
-// saves time by generating no debug information.
-func (b *builder) buildSelfTest(ctx context.Context, t toolchain) (path string, err error) {
-	dir := filepath.Join(b.temp, "selftest")
+// saves time by generating no debug information. raced is as in the builder.
+func (b *builder) buildSelfTest(ctx context.Context, t toolchain, raced []string) (path string, err error) {
+	dir := filepath.Join(b.temp, fmt.Sprint("selftest", len(raced)))
 	path = filepath.Join(dir, "program")
 	flags := buildFlags{{"o", path}, {"gcflags", "all=-dwarf=false"}, {"ldflags", "-w"}}
 	own := &builder{flags: flags, all: flags, arch: Arch, temp: dir, goPath: t.command(), replace: map[string]string{}}
+	if own.raced = raced; raced != nil {
+		own.flags = append(own.flags, buildFlag{"tags", "race"})
+	}
 	own.Dir = filepath.Join(dir, "source")
 	own.env = append(slices.Clone(b.env),
 		"GOARCH="+Arch, "GOTOOLCHAIN=local", "GOFLAGS=-mod=mod", "GOWORK=off", "GO111MODULE=on")
@@ -192,4 +201,19 @@ func (p selfTestProgram) checkCrashes(ctx context.Context) error {
 		return errors.New("the limit of the heap has no effect")
 	}
 	return nil
+}
+
+// checkRaces checks that a program with the race detector reports each kind of race, and no ordered accesses.
+func (p selfTestProgram) checkRaces(ctx context.Context) error {
+	for _, kind := range []string{"variable", "map", "append", "copy"} {
+		r, err := p.run(ctx, kind, 1, NoPreemption)
+		if err != nil {
+			return err
+		}
+		if !r.exit.Race || strings.Count(r.exit.Stack, "race.go:") < 2 {
+			return fmt.Errorf("-race does not report both accesses in the scenario %s", kind)
+		}
+	}
+	_, err := p.complete(ctx, "ordered", 1, 30)
+	return err
 }

@@ -9,7 +9,8 @@ import (
 
 // The self-test checks each kind of scheduling point, determinism and the other effects of the overlay.
 func TestTheToolchainPassesTheSelfTest(t *testing.T) {
-	o := BuildOptions{instead: func(b *builder, tools toolchain) error { return b.selfTest(t.Context(), tools) }}
+	o := BuildOptions{Args: []string{"-race"}}
+	o.instead = func(b *builder, tools toolchain) error { return b.selfTest(t.Context(), tools) }
 	if err := Build(t.Context(), o); err != nil {
 		t.Error(err)
 	}

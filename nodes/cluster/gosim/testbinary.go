@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/rootfs"
+	"faultlab/nodes/coverage"
 )
 
 // This file runs a test binary from BuildTests on a machine of its own.
@@ -40,6 +40,12 @@ type TestRun struct {
 	Env    []string          // NAME=VALUE, in addition to HOME, PATH, PWD and USER
 	Limit  time.Duration     // of virtual time, after which lab ends the program
 	Output func(data []byte) // gets standard output and standard error; the data is valid only during the call
+
+	CPUs     int           // that the runtime reports; 0 means 1
+	Leaks    bool          // a program that passes continues for a while, to fill TestExit.Leaks
+	Switches bool          // fills TestExit.Switches, and does not change the run
+	Stall    time.Duration // unless it is 0, fills TestExit.ProposedStall, and does not change the run without StallAt
+	StallAt  uint32        // a TestExit.ProposedStall of the same seed; that goroutine continues only after Stall
 }
 
 // A TestExit describes the end of a test binary.
@@ -49,11 +55,19 @@ type TestExit struct {
 	Stopped bool
 	// Goroutines has all stacks if the program still ran at TestRun.Limit, and is "" otherwise.
 	Goroutines  string
-	Unsupported []string      // the calls and features that the program used and the simulator lacks
-	FailedCalls []FailedCall  // those of them that returned an error
-	Cause       string        // of a panic, as in nodes.Broken
-	Elapsed     time.Duration // virtual
-	Events      uint64        // a measure of the run's cost that is the same on every machine
+	Unsupported []string          // the calls and features that the program used and the simulator lacks
+	FailedCalls []FailedCall      // those of them that returned an error
+	Cause       string            // of a panic, as in nodes.Broken
+	Elapsed     time.Duration     // virtual
+	Events      uint64            // a measure of the run's cost that is the same on every machine
+	Coverage    *coverage.Profile // nil without -cover
+
+	Leaks         []StackGroup // the first goroutines that the tests have started and left blocked for good
+	LeakCount     int
+	LateCrash     string     // why the program ended after its tests had passed, before it could find leaks
+	Switches      []Switch   // the last ones before the first failure
+	ProposedStall uint32     // 0 if there is none
+	Stalled       StackGroup // the goroutine of TestRun.StallAt
 }
 
 // A FailedCall is an unsupported call or feature that returned an error to a test.
@@ -98,12 +112,8 @@ func (e *TestExit) recordGaps(m *machine) {
 	}
 }
 
-// ChooseDate is [ChooseDate] for the test binary, the package's folder and the testdata folder of its module.
-func (p *TestPackage) ChooseDate() time.Time {
-	shared := filepath.Join(cmp.Or(p.module.Dir, p.Dir), "testdata")
-	date, _ := ChooseDate(Service{Program: Program{Path: p.binary}, Mounts: []Mount{{Source: p.Dir}, {Source: shared}}})
-	return date
-}
+// ChooseDate returns the first date of [TestPackage.ChooseDates].
+func (p *TestPackage) ChooseDate() time.Time { return p.ChooseDates().First }
 
 // Run runs the package's test binary once. The seed chooses the schedule of goroutines, and the latency of sockets and of
 // the disk. Run may be called concurrently. If ctx ends, Run returns its error.
@@ -111,7 +121,8 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 	spec := nodes.Spec{Seed: r.Seed}
 	spec.Topology.Members = []nodes.Member{{ID: testMachine, Region: "here", Zone: "here"}}
 	latency, slowSync := testLatency(r.Seed)
-	c, err := Start(spec, []Service{p.service(r)}, Options{Date: r.Date, latency: latency, callLimit: noCallLimit})
+	options := Options{Date: r.Date, latency: latency, callLimit: noCallLimit, test: p.settings(r)}
+	c, err := Start(spec, []Service{p.service(r)}, options)
 	if err != nil {
 		return e, err
 	}
@@ -120,7 +131,22 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 	m := c.services[testMachine]
 	m.disk.impair(nodes.Damage{Form: nodes.SlowFsync, Delay: slowSync}, 1)
 	e.recordGaps(m)
-	process, err := m.start(m.service.Program, r.Output, r.Output, func(kernel.Exit) { e.Elapsed = c.Now() })
+	boot := m.Monotonic()
+	m.OnExit(func(p *kernel.Process) { e.readReports(p, boot) })
+	var passed *TestExit // the result when the program would have exited, had it not looked for leaks
+	var late []byte      // its last output since then
+	output := func(data []byte) {
+		const mostLate = 1 << 20
+		switch {
+		case passed != nil:
+			late = append(late[max(0, len(late)-mostLate):], data...)
+		case string(data) == abi.EndMark:
+			passed = &TestExit{Unsupported: e.Unsupported, FailedCalls: e.FailedCalls, Elapsed: c.Now()}
+		default:
+			r.Output(data)
+		}
+	}
+	process, err := m.start(m.service.Program, output, output, func(kernel.Exit) { e.Elapsed = c.Now() })
 	if err != nil {
 		return e, err
 	}
@@ -129,14 +155,24 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 	if err := c.runUntil(ctx, r.Limit, process.Ended); err != nil {
 		return e, err
 	}
-	e.Events = c.Events()
-	if !process.Ended() {
+	e.Events, e.Coverage = c.Events(), c.Coverage()
+	ending := process.Ending
+	if process.Ended() {
+		e.Exit = describeExit(m.service.Program, ending)
+	}
+	switch {
+	case passed != nil && e.Race: // Go's own detector also waits before the program exits
+		r.Output(late)
+	case passed != nil: // no other event after the end counts
+		e.LateCrash = e.Why
+		e.Exit, e.Unsupported, e.FailedCalls, e.Elapsed = Exit{}, passed.Unsupported, passed.FailedCalls, passed.Elapsed
+		return e, nil
+	case !process.Ended():
 		e.Elapsed = r.Limit
+		e.readReports(process, boot)
 		e.Goroutines, err = process.Real.Goroutines()
 		return e, err
 	}
-	ending := process.Ending
-	e.Exit = describeExit(m.service.Program, ending)
 	e.Stopped = e.Crashed && ending.Cause != kernel.Panicked
 	switch ending.Cause {
 	case kernel.Panicked:
@@ -160,20 +196,16 @@ func (c *Cluster) runUntil(ctx context.Context, limit time.Duration, done func()
 	return errors.Join(ctx.Err(), err)
 }
 
-// A latency holds the longest delays within a machine. The zero value selects the defaults.
-type latency struct {
-	loopback time.Duration // of a packet from the machine to itself
-	wakeUp   time.Duration // from the arrival of input until a waiting process runs
-}
-
-// testLatency returns the delays of a seed, and the time that each fsync takes longer. They range from an idle machine to
-// a busy one. Longer delays would fail tests whose timeouts suffice on any real machine.
-func testLatency(seed uint64) (l latency, slowSync time.Duration) {
-	random := rand.New(nodes.Generator(seed, "latency of a test"))
-	pick := func(microseconds ...time.Duration) time.Duration {
-		return microseconds[random.IntN(len(microseconds))] * time.Microsecond
+func (p *TestPackage) settings(r TestRun) *abi.Test {
+	test := &abi.Test{
+		CPUs: uint32(max(1, r.CPUs)), FindsLeaks: r.Leaks, RecordsSwitches: r.Switches, Stall: int64(r.Stall), StallAt: r.StallAt,
 	}
-	return latency{loopback: pick(0, 20, 100, 300), wakeUp: pick(20, 50, 100, 500)}, pick(0, 0, 500, 2000)
+	trimmed := strings.TrimSuffix(p.module.Path+"@"+p.module.Version, "@") + "/"
+	if root := path.Join(testSource, p.module.Path) + "/"; p.module.Path != "" && len(root+trimmed) < len(test.Root) {
+		copy(test.TrimmedRoot[:], trimmed)
+		copy(test.Root[:], root)
+	}
+	return test
 }
 
 func (p *TestPackage) service(r TestRun) Service {
@@ -209,10 +241,6 @@ func (p *TestPackage) newRoot() *Root {
 	for dir, top := module, repositoryOf(module); dir != top && path.Dir(target) != "/"; {
 		dir, target = filepath.Dir(dir), path.Dir(target)
 		h.Moved[target] = dir
-	}
-	// With -trimpath, runtime.Caller returns the import path as a relative file name.
-	if p.locates && p.module.Path != "" {
-		h.Moved[path.Join(p.simulatedDir(), p.module.Path)] = module
 	}
 	return &Root{dir: h.Open()}
 }

@@ -55,11 +55,18 @@ func Cause(output string) string {
 
 // Cause returns nodes.Broken.Cause for the crash.
 func (c Crash) Cause() string {
-	place := "panic"
-	if len(c.Frames) > 0 {
-		place = closure.ReplaceAllString(path.Base(c.origin().Function), "")
+	if c.Earlier != nil {
+		return c.raceCause()
 	}
-	return describe(place, strings.TrimPrefix(strings.TrimPrefix(c.Message, "panic: "), "runtime error: "))
+	return describe(c.function(), strings.TrimPrefix(strings.TrimPrefix(c.Message, "panic: "), "runtime error: "))
+}
+
+// function names the innermost function of the program's own code.
+func (c Crash) function() string {
+	if len(c.Frames) == 0 {
+		return "panic"
+	}
+	return closure.ReplaceAllString(path.Base(c.origin().Function), "")
 }
 
 // describe joins a place with the first words of a message, without the values that differ between runs.

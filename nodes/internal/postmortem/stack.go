@@ -17,6 +17,7 @@ const (
 type Crash struct {
 	Message string  // "panic: ..." or "fatal error: ..."
 	Frames  []Frame // of the first goroutine that is printed, innermost first
+	Earlier *Crash  // for a data race, the other access
 }
 
 // A Frame is one call of a stack.
@@ -44,10 +45,10 @@ func Parse(output string) (c Crash) {
 			place, _, _ = strings.Cut(place, " fp=0x")
 			c.Frames = append(c.Frames, Frame{function, place})
 		case inGoroutine && line == "":
-			return c.shortened()
+			return c.withRace(output).shortened()
 		}
 	}
-	return c.shortened()
+	return c.withRace(output).shortened()
 }
 
 // StartsCrash reports whether a line is the first of a Go panic or fatal error.
@@ -75,6 +76,9 @@ func (c Crash) Stack() string {
 	program := max(0, slices.IndexFunc(c.Frames, func(f Frame) bool { return !strings.HasPrefix(f.Function, "runtime.") }))
 	for _, f := range c.Frames[program:] {
 		text.WriteString(f.Function + "\n\t" + f.Line + "\n")
+	}
+	if c.Earlier != nil {
+		text.WriteString(c.Earlier.Message + " by another goroutine:\n" + c.Earlier.Stack())
 	}
 	return text.String()
 }

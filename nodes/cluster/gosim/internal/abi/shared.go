@@ -120,6 +120,42 @@ type Shared struct {
 	Stacks    [MaxRecords]Stack // by record
 	Described Stack
 	Frames    [MaxFrames]Frame
+
+	Test Test // a program from lab build -race reads it too, and finds it zero
+}
+
+// EndMark is the output with which a test binary says that it would now exit with status 0. It continues to find leaks.
+const EndMark = "\x16=== END\n"
+
+// A Test has the settings and the reports of a test binary.
+type Test struct {
+	// lab sets these fields before the program starts.
+	CPUs              uint32
+	FindsLeaks        bool
+	RecordsSwitches   bool
+	Stall             int64     // the length of a stall; unless it is 0, the program sets Proposed
+	StallAt           uint32    // the number of the switch that is stalled, from 1
+	TrimmedRoot, Root [512]byte // the start of the module's file names in the binary, and on the machine
+
+	Proposed               uint32 // a value for StallAt
+	Stalled                Goroutine
+	SwitchCount, LeakCount uint32
+	Switches               [24]Switch // a ring
+	Leaks                  [64]Goroutine
+}
+
+// A Goroutine describes a goroutine that does not execute.
+type Goroutine struct {
+	ID      uint64
+	State   [32]byte // what it waits for; empty if it can run
+	Stack   Stack
+	Creator uint32 // the address after its go statement
+}
+
+// A Switch is a period in which one goroutine ran. To is zero if the goroutine ended, or still runs.
+type Switch struct {
+	At       int64
+	From, To Goroutine
 }
 
 // A Stack has the return addresses of a system call, innermost first, followed by zeros.

@@ -25,10 +25,12 @@ const (
 func atomicFiles() []string { return []string{"sync/atomic/doc.go", "sync/atomic/doc_64.go"} }
 
 // defineAtomics gives a body to each function in one of the atomicFiles. Like the assembly that it replaces, the function
-// needs no stack check, and other packages may link to it.
-func defineAtomics(text string) (string, error) {
+// needs no stack check, and other packages may link to it. For the race detector, each function also
+// gets a twin that is no intrinsic; see [editor.addRace].
+func defineAtomics(text string, race bool) (string, error) {
 	text = regexp.MustCompile(`(?m)^//go:(noescape|linkname.*)\n`).ReplaceAllString(text, "")
-	text = strings.Replace(text, "\npackage atomic\n", "\npackage atomic; import _ \"unsafe\"\n", 1)
+	imported := map[bool]string{false: "_", true: "labUnsafe"}[race]
+	text = strings.Replace(text, "\npackage atomic\n", "\npackage atomic; import "+imported+" \"unsafe\"\n", 1)
 	positions := token.NewFileSet()
 	file, err := parser.ParseFile(positions, "", text, parser.SkipObjectResolution)
 	if err != nil {
@@ -44,8 +46,17 @@ func defineAtomics(text string) (string, error) {
 			return "", fmt.Errorf("the function %s is unknown", f.Name.Name)
 		}
 		start, end := positions.Position(f.Pos()).Offset, positions.Position(f.End()).Offset
-		text = fmt.Sprintf("%s//go:linkname %s\n//go:nosplit\n//go:noinline\n%s { labPoint(); %s; labPoint(); return }%s",
-			text[:start], f.Name.Name, text[start:end], operation, text[end:])
+		const directives = "//go:nosplit\n//go:noinline\n"
+		body := "labPoint(); " + operation + "; labPoint()"
+		if race {
+			const point = "if own { labPoint() }"
+			body = strings.Join([]string{"own := labProgramCalls()", point, operation, atomicEvent(f.Name.Name), point}, "; ")
+		}
+		definition := text[start:end] + " { " + body + "; return }"
+		text = text[:start] + "//go:linkname " + f.Name.Name + "\n" + directives + definition + text[end:]
+		if race {
+			text += "\n" + directives + strings.Replace(definition, "func ", "func "+twinPrefix, 1) + "\n"
+		}
 	}
 	return text, nil
 }

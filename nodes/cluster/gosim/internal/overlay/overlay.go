@@ -5,6 +5,7 @@
 package overlay
 
 import (
+	"cmp"
 	"embed"
 	"fmt"
 	"go/ast"
@@ -18,7 +19,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/abi"
 )
 
-//go:embed _guest/*.go
+//go:embed _guest/*.go _race/*.go _tests/*.go
 var guest embed.FS
 
 // Notice returns the text that a program prints if it is started outside the simulator. Each program that lab build made
@@ -32,69 +33,94 @@ func NoticePrefix() string {
 	return strings.Join([]string{"This program was made by", "lab build", "(interface "}, " ")
 }
 
+// Options select the parts of an overlay.
+type Options struct {
+	Specialized bool // the toolchain may use allocators that are specialized by size
+	Tests       bool // the program is a test binary; see tests.go
+	Race        bool // the program has the race detector; see race.go
+}
+
 // Files returns the overlay for a standard library: the new text of each file by its path below GOROOT/src, or "" for a
-// file that is removed. An error means that the overlay does not fit this release of Go. The parameter specialized says
-// whether the toolchain may use allocators that are specialized by size.
-func Files(src fs.FS, specialized bool) (map[string]string, error) {
-	files := map[string]string{}
-	edit := func(name string, change func(string) (string, error)) error {
-		text, edited := files[name]
-		if !edited {
-			original, err := fs.ReadFile(src, name)
-			if err != nil {
-				return err
-			}
-			text = strings.ReplaceAll(string(original), "\r\n", "\n")
-		}
-		text, err := change(text)
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-		files[name] = text
-		return nil
+// file that is removed. An error means that the overlay does not fit this release of Go.
+func Files(src fs.FS, o Options) (map[string]string, error) {
+	e := &editor{src: src, files: map[string]string{}}
+	e.patch(append(prologues(), mallocPrologue(o.Specialized)), replacements())
+	if o.Specialized {
+		e.edit(allocatorFile, hookAllocators)
 	}
-	for _, p := range append(prologues(), mallocPrologue(specialized)) {
-		if err := edit(p.file, p.apply); err != nil {
-			return nil, err
-		}
-	}
-	if specialized {
-		if err := edit(allocatorFile, hookAllocators); err != nil {
-			return nil, err
-		}
-	}
-	for _, r := range replacements() {
-		if err := edit(r.file, r.apply); err != nil {
-			return nil, err
-		}
-	}
-	for _, name := range removed() {
-		if err := edit(name, func(string) (string, error) { return "", nil }); err != nil {
-			return nil, err
-		}
-	}
+	e.remove(removed()...)
 	for _, name := range atomicFiles() {
-		if err := edit(name, defineAtomics); err != nil {
-			return nil, err
-		}
+		e.edit(name, func(text string) (string, error) { return defineAtomics(text, o.Race) })
 	}
-	addPoints(files)
-	return files, addGuest(files)
+	addPoints(e.files)
+	e.addGuest()
+	if o.Tests || o.Race { // so that all builds with -race share one compiled standard library
+		e.addTests()
+	}
+	if o.Race {
+		e.addRace()
+	}
+	return e.files, e.err
+}
+
+// An editor collects the files of an overlay. It keeps the first error.
+type editor struct {
+	src   fs.FS
+	files map[string]string
+	err   error
+}
+
+func (e *editor) edit(name string, change func(string) (string, error)) {
+	text, edited := e.files[name]
+	if !edited {
+		original, err := fs.ReadFile(e.src, name)
+		text, e.err = strings.ReplaceAll(string(original), "\r\n", "\n"), cmp.Or(e.err, err)
+	}
+	text, err := change(text)
+	if err != nil {
+		e.err = cmp.Or(e.err, fmt.Errorf("%s: %w", name, err))
+	}
+	e.files[name] = text
+}
+
+func (e *editor) patch(prologues []prologue, replacements []replacement) {
+	for _, p := range prologues {
+		e.edit(p.file, p.apply)
+	}
+	for _, r := range replacements {
+		e.edit(r.file, r.apply)
+	}
+}
+
+func (e *editor) remove(names ...string) {
+	for _, name := range names {
+		e.edit(name, func(string) (string, error) { return "", nil })
+	}
+}
+
+// addToRuntime adds the files of an embedded folder to package runtime.
+func (e *editor) addToRuntime(folder string) {
+	entries, _ := guest.ReadDir(folder) // embedded files have no errors
+	for _, entry := range entries {
+		text, _ := guest.ReadFile(folder + "/" + entry.Name())
+		e.files["runtime/lab_"+entry.Name()] = string(text)
+	}
+}
+
+// link declares functions of the runtime in a package, in a file with the given name.
+func (e *editor) link(folder, name string, signatures ...string) {
+	text := "package " + path.Base(folder) + "\n\nimport _ \"unsafe\"\n"
+	for _, signature := range signatures {
+		function, _, _ := strings.Cut(signature, "(")
+		text += fmt.Sprintf("\n//go:linkname %s runtime.%[1]s\nfunc %s\n", function, signature)
+	}
+	e.files[folder+"/"+name] = text
 }
 
 // addGuest adds the files from _guest, which the standard library does not have, to an overlay.
-func addGuest(files map[string]string) error {
-	entries, err := guest.ReadDir("_guest")
-	if err != nil {
-		return err
-	}
-	for _, e := range entries {
-		text, err := guest.ReadFile("_guest/" + e.Name())
-		if err != nil {
-			return err
-		}
-		files["runtime/lab_"+e.Name()] = string(text)
-	}
+func (e *editor) addGuest() {
+	e.addToRuntime("_guest")
+	files := e.files
 	files["runtime/lab_notice.go"] = fmt.Sprintf("package runtime\n\nconst labNotice = %q\n", Notice(abi.Version))
 	files["internal/runtime/syscall/linux/lab.go"] = strings.Replace(abi.Source, "package abi", "package linux", 1)
 	files["syscall/lab_amd64.go"] = "package syscall\n\nconst labFork = SYS_FORK\n"
@@ -103,7 +129,6 @@ func addGuest(files map[string]string) error {
 		files[name+"/lab.go"] = fmt.Sprintf("package %s\n\nimport _ \"unsafe\"\n\n//go:linkname %s\n%s\n",
 			path.Base(name), declaration[len("func "):strings.IndexByte(declaration, '(')], declaration)
 	}
-	return nil
 }
 
 func (p prologue) apply(text string) (string, error) {

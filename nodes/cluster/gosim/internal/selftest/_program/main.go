@@ -4,8 +4,13 @@ package main
 import "os"
 
 func main() {
+	if sharing[os.Args[1]] != nil {
+		race(os.Args[1])
+		return
+	}
 	map[string]func(){
 		"costs": costs, "switches": switches, "machine": machine, "random": random, "panic": crash, "leak": leak,
+		"ordered": ordered,
 	}[os.Args[1]]()
 }
 
