@@ -24,6 +24,10 @@ Flags and packages are those of go build. Coverage counters show which code ran;
 their packages, and -cover=false leaves them out. -arch selects amd64 or arm64; the default is arm64 on an arm64
 machine, and otherwise amd64.
 
+With -race, the program crashes at its first data race, and prints the stacks of both accesses. With
+-race=effects it only logs races, and the simulator preempts it at racing accesses, so that the guarantees show
+their effects. Both check your modules; -racepkg selects other packages, as -coverpkg does.
+
 Building needs Go 1.26 or 1.27 and a program without cgo. LAB_UNTESTED_GO=1 allows another release of Go if it
 passes a self-test. See docs/reference/go-build.md.`,
 		Example: `  lab build -o bin/ ./cmd/server ./cmd/client

@@ -31,7 +31,7 @@ func TestBuildMakesSimulatorNode(t *testing.T) {
 	}
 	node := filepath.Join(dir, "node")
 	typed(Held, "", "build -C "+source+" -ldflags=-w -o "+node)
-	typed(Usage, "-race needs cgo", "build -race")
+	typed(Usage, "-msan needs cgo", "build -msan")
 	typed(Usage, "go build failed", "build -C "+source+" ./missing")
 
 	const run = "run echo --bin ./node --time 10s --rate 20 "

@@ -60,6 +60,8 @@ type Build struct {
 	Time time.Duration `yaml:"time"` // time limit of Run; default 2m
 	// Tools lists the programs that Run starts. If one is not installed, the grader fails, and not the submission.
 	Tools List `yaml:"tools"`
+	// Race is "true" or "effects" if Run and Warm, which must be lab build, get that value of -race.
+	Race string `yaml:"race"`
 	// On is OnSim if a script or an ordinary executable runs in the simulator, where the machine supports that. If On is
 	// "", such a program runs as processes.
 	On string `yaml:"on"`
@@ -462,7 +464,7 @@ func (a *Assignment) fill() error {
 		if _, err := filepath.Match(b.When, ""); err != nil {
 			return fmt.Errorf("build %d: when: %s is not a valid file name pattern", i+1, b.When)
 		}
-		if err := b.checkFileNames(); err != nil {
+		if err := cmp.Or(b.checkFileNames(), b.addRace()); err != nil {
 			return fmt.Errorf("build %d: %w", i+1, err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -126,4 +127,27 @@ func colon(output string) string {
 		return ""
 	}
 	return ":\n" + output
+}
+
+// addRace adds the value of Race to the commands.
+func (b *Build) addRace() error {
+	isLabBuild := func(c Command) bool { return len(c) > 1 && filepath.Base(c[0]) == "lab" && c[1] == "build" }
+	mode := strings.ToLower(b.Race)
+	if on, err := strconv.ParseBool(mode); err == nil {
+		mode = strconv.FormatBool(on)
+	}
+	switch {
+	case mode == "" || mode == "false":
+	case mode != "true" && mode != "effects":
+		return fmt.Errorf("race: %s: use true, false or effects", b.Race)
+	case !isLabBuild(b.Run):
+		return errors.New("race: it needs a build that runs lab build")
+	default:
+		flag := strings.TrimSuffix("-race="+mode, "=true")
+		b.Run = slices.Insert(slices.Clone(b.Run), 2, flag)
+		if isLabBuild(b.Warm) {
+			b.Warm = slices.Insert(slices.Clone(b.Warm), 2, flag)
+		}
+	}
+	return nil
 }

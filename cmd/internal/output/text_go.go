@@ -29,8 +29,14 @@ func stackOf(run *labs.Run) string {
 	return run.Broken[max(0, slices.IndexFunc(run.Broken, func(b *nodes.Broken) bool { return !b.Excused() }))].Stack
 }
 
-// stack prints a goroutine's stack, with one line for each of its first frames.
+// stack prints a goroutine's stack, with one line for each of its first frames. A data race has two stacks.
 func (p *printer) stack(stack string, verbose bool) {
+	if first, rest, isRace := strings.Cut(stack, "\nearlier "); isRace {
+		heading, second, _ := strings.Cut(rest, "\n")
+		p.stack(first, verbose)
+		p.Line("earlier " + escape.Line(heading))
+		stack = second
+	}
 	lines := strings.Split(strings.TrimSpace(stack), "\n")
 	frames, most := len(lines)/2, p.limit(maxStackFrames, 3)
 	for i := range frames {

@@ -1,6 +1,7 @@
 package file
 
 import (
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -22,6 +23,7 @@ type Program struct {
 	Package string   // a path or an import path; the path may also be that of a binary
 	Dir     string   // the absolute folder to which Package is relative
 	Args    []string // if it is not nil, it replaces the entry point and the command
+	Race    string   // the value of -race for lab build; "" means false
 }
 
 // Field returns the name of a service's key for [File.Errorf]. For a replica it is the key of the replicated service.
@@ -89,8 +91,14 @@ func (l *loading) readProgram(value any, field string) Program {
 			program.Dir = absolute(l.dir, text(value, field))
 		case "args":
 			program.Args = l.readArguments(value, field)
+		case "race":
+			mode, valid := gosim.ParseRace(fmt.Sprint(value))
+			if !valid {
+				l.reject(field, "", "the value must be true, false or %s", gosim.RaceEffects)
+			}
+			program.Race = strings.TrimSuffix(mode, "false")
 		default:
-			l.reject(field, "", "%s", unknown("field", key, []string{"package", "dir", "args"}))
+			l.reject(field, "", "%s", unknown("field", key, []string{"package", "dir", "args", "race"}))
 		}
 	}
 	if program.Package == "" && len(l.problems) == before {

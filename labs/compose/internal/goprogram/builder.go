@@ -67,7 +67,7 @@ func (b *Builder) Build(ctx context.Context, s Source, helper []byte) (Binary, e
 }
 
 func (s Source) key(isClient bool) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t%s", s.binary, s.dir, s.packages, isClient, s.text))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %t%s%s", s.binary, s.dir, s.packages, isClient, s.Race, s.text))
 	return hex.EncodeToString(sum[:12])
 }
 
@@ -97,8 +97,12 @@ func (b *Builder) compile(ctx context.Context, s Source, helper []byte, to strin
 		}
 	}
 	b.cache.fetch(key, to)
+	args := []string{"-o", to}
+	if s.Race != "" {
+		args = append(args, "-race="+s.Race)
+	}
 	err := gosim.Build(ctx, gosim.BuildOptions{
-		Dir: s.dir, Args: []string{"-o", to}, Packages: s.packages,
+		Dir: s.dir, Args: args, Packages: s.packages,
 		NoCoverage: helper != nil || s.text != nil, Helper: helper,
 	})
 	if err != nil {

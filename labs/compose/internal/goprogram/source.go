@@ -25,6 +25,7 @@ type Source struct {
 	// Name is the file name that go build would give the program. It does not depend on where the project is.
 	Name       string
 	ImportPath string // "" unless the text is an import path
+	Race       string // the value of -race in the simulator; "" means false
 
 	binary   string // "" for a package
 	dir      string // the working directory of go build

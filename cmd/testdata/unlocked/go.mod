@@ -1,0 +1,3 @@
+module unlocked
+
+go 1.26
