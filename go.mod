@@ -25,6 +25,7 @@ require (
 	github.com/hashicorp/memberlist v0.7.0 // gossip among real nodes, a hint for nodes.Watcher
 	github.com/jackc/pgx/v5 v5.13.0 // the PostgreSQL adapter's client; its package pgconn never retries
 	github.com/landlock-lsm/go-landlock v0.11.2 // confines untrusted programs to their own files
+	github.com/mattn/go-shellwords v1.0.12 // splits the stored command of a Go test; compose-go needs it too
 	github.com/moby/go-archive v0.3.3 // build contexts and copies of volumes, with owners and links as Docker keeps them
 	github.com/moby/moby/api v1.56.1 // the types of the engine's client
 	github.com/moby/moby/client v0.6.2 // Docker calls that testcontainers-go lacks: pause, signals, volumes, labels
@@ -106,7 +107,6 @@ require (
 	github.com/klauspost/compress v1.20.4 // indirect
 	github.com/lufia/plan9stats v0.0.0-20260330125221-c963978e514e // indirect
 	github.com/magiconair/properties v1.8.10 // indirect
-	github.com/mattn/go-shellwords v1.0.12 // indirect
 	github.com/mdlayher/netlink v1.7.3-0.20250113171957-fbb4dce95f42 // indirect
 	github.com/mdlayher/socket v0.5.0 // indirect
 	github.com/miekg/dns v1.1.73 // indirect

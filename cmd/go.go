@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/atomicfile"
 	"faultlab/cmd/internal/gotest"
 	"faultlab/cmd/internal/output"
 	"faultlab/cmd/internal/phrase"
@@ -27,13 +29,15 @@ import (
 
 // goTestFlags are the flags of lab go test that go test does not have.
 type goTestFlags struct {
-	runspec.Spec // only the seeds
-	search       searchFlags
-	during       time.Duration
-	env          []string
-	date, save   string
-	store        store.Store
-	output       output.Writer
+	runspec.Spec            // only the seeds
+	search                  searchFlags
+	during                  time.Duration
+	env                     []string
+	date, save              string
+	machine                 string
+	leaks, starve, switches bool
+	store                   store.Store
+	output                  output.Writer
 }
 
 func (a *app) goCommand() *cobra.Command {
@@ -56,18 +60,23 @@ func (a *app) goTestCommand(f *goTestFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "test [PACKAGES] [flags of go test] [flags]",
 		Short: "Run Go tests in the simulator with many seeds",
-		Long: `Runs unmodified Go tests in virtual time. The seed chooses the order of goroutines, and the latency of
-sockets and of the disk. lab reports the failure rate of each test, and a command that repeats a failure exactly.
+		Long: `Runs unmodified Go tests in virtual time. The seed chooses the order of goroutines, the date, the number of
+CPUs, and the latency of sockets and of the disk. lab reports the failure rate of each test, and a command that
+repeats a failure exactly.
+
+-race fails a test at its first data race; -race=effects lets races happen, so that the test's own checks see their
+effects. A goroutine that a test leaves blocked for good is a note, or with --leaks a failure.
 
 Each top-level test runs alone on a new simulated machine, which has a copy of the module's files. The tests that
 pass then run in one process, as with go test: parallel tests with each seed, and all tests with the first seed
 and with seeds 11, 21 and so on. A failure is doubted, and its verdict is unknown, if something that the simulator
 lacks could have caused it, such as a child process.
 
-These flags work as with go test: -run, -skip, -list, -v, -json, -short, -count, -parallel, -failfast, -args, -C,
-and build flags such as -tags. -timeout is the virtual time for each test (default 10m); a test that exceeds it
-prints all goroutines. See docs/guides/go-test.md.`,
+These flags work as with go test: -run, -skip, -list, -v, -json, -short, -count, -parallel, -cpu, -cover,
+-coverprofile, -failfast, -args, -C, and build flags such as -tags. -timeout is the virtual time for each test
+(default 10m); a test that exceeds it prints all goroutines. See docs/guides/go-test.md.`,
 		Example: `  lab go test ./... --seeds 200
+  lab go test ./... -race --leaks --starve --seeds 50
   lab go test ./raft -run TestElection -v --seed 17
   lab go test ./... -short --for 5m --format junit=lab.xml
   lab go test ./... --seeds 200 --save regress/`,
@@ -92,7 +101,12 @@ prints all goroutines. See docs/guides/go-test.md.`,
 		"with --store and without --seed, continue as with --seed next")
 	flags.StringArrayVar(&f.env, "env", nil, "give the tests the variable `NAME=VALUE`; they do not get your environment")
 	flags.StringVar(&f.date, "date", "", "the simulated `date`, such as 2027-03-01 "+
-		"(default: 2026-01-01, or later if a certificate of the package needs that)")
+		"(default: the seed chooses a time at which the package's certificates are valid)")
+	flags.StringVar(&f.machine, "machine", gotest.SeededMachine,
+		"with the `value` fixed, each seed has one CPU and starts at the same date")
+	flags.BoolVar(&f.leaks, "leaks", false, "fail a test that leaves a goroutine blocked for good")
+	flags.BoolVar(&f.starve, "starve", false, "also run each seed with one goroutine stalled for 1 to 200 ms, as on a busy machine")
+	flags.BoolVar(&f.switches, "switches", false, "print the last switches between goroutines before each failure")
 	flags.StringVar(&f.save, "save", "", "write a regression file for each failure into this `folder`")
 	flags.StringVar(&f.store.Dir, "store", "", "save the results and the output of failed runs in this `folder`")
 	outputFlags(c, &f.output)
@@ -117,6 +131,8 @@ func (f *goTestFlags) parse(c *cobra.Command, args []string) (o gotest.Options, 
 		return o, c.FlagErrorFunc()(c, err)
 	}
 	o.Seed, o.Seeds, o.For, o.Env = f.Seed, f.Seeds, f.during, f.env
+	o.Leaks, o.Starve, o.Switches = f.leaks, f.starve, f.switches
+	o.Fixed = f.machine == gotest.FixedMachine
 	if flags.Changed("date") {
 		if o.Date, err = gosim.ParseDate(f.date); err != nil {
 			return o, usage.Errorf("--date %w", err)
@@ -130,6 +146,8 @@ func (f *goTestFlags) parse(c *cobra.Command, args []string) (o gotest.Options, 
 		return o, usage.Errorf("--for %s: it must be at least 1s, and cannot be used with --seeds", o.For)
 	case f.Next && f.store.Dir == "":
 		return o, usage.Errorf("--seed next needs --store, which records the seeds that have run")
+	case !o.Fixed && f.machine != gotest.SeededMachine:
+		return o, usage.Errorf("--machine %s: expected seeded or fixed", f.machine)
 	case wrong >= 0:
 		return o, usage.Errorf("--env %s: expected NAME=VALUE", f.env[wrong])
 	}
@@ -173,6 +191,7 @@ func (a *app) doGoTest(ctx context.Context, o gotest.Options, f *goTestFlags) (e
 		return nil
 	}
 	r := output.GoTests{}
+	o.Observer = f.output.StreamGoTests()
 	if r.Results, err = a.runGoTests(ctx, suite, o, f.output.Quiet); err != nil {
 		return err
 	}
@@ -199,7 +218,7 @@ func (a *app) buildGoTests(ctx context.Context, f *gotest.Flags, quiet bool) (*g
 // runGoTests runs the tests, with a progress line.
 func (a *app) runGoTests(ctx context.Context, suite *gotest.Suite, o gotest.Options, quiet bool) (*gotest.Results, error) {
 	const slow = time.Minute
-	progress := &startProgress{bar: a.bar(quiet)}
+	progress := &startProgress{bar: a.bar(quiet || o.Observer != nil)}
 	defer progress.begin("")()
 	var last *gotest.Test
 	failed, noted := map[*gotest.Test]bool{}, sync.Map{}
@@ -227,9 +246,17 @@ func (a *app) runGoTests(ctx context.Context, suite *gotest.Suite, o gotest.Opti
 	return results, withStatus(err)
 }
 
-// saveGoTests handles --store and --save, and returns a line about each saved file or folder.
+// saveGoTests handles -coverprofile, --store and --save, and returns a line about each saved file or folder.
 func (a *app) saveGoTests(r *gotest.Results, o gotest.Options, f *goTestFlags,
 	covered store.Covered) (notes []string, err error) {
+	if name := o.CoverProfile; name != "" {
+		if !filepath.IsAbs(name) {
+			name = filepath.Join(o.Dir, name)
+		}
+		if err := atomicfile.Replace(name, r.CoverProfile()); err != nil {
+			return nil, usage.Errorf("-coverprofile %s: %w", name, usage.Cause(err))
+		}
+	}
 	if f.store.Dir != "" && r.Seeds > 0 {
 		dir, err := f.store.SaveFiles(regression.GoTestLab, r.Seed, r.Seeds, r.Save)
 		if err != nil {
@@ -240,6 +267,9 @@ func (a *app) saveGoTests(r *gotest.Results, o gotest.Options, f *goTestFlags,
 			return nil, err
 		}
 		notes = append(notes, "folder:     "+dir)
+		if words, _ := storedGoTest([]string{dir}); words != nil {
+			notes = append(notes, "see why:    "+a.commandLine("explain", dir))
+		}
 	}
 	for p, t := range r.All() {
 		for _, g := range t.Groups {

@@ -147,8 +147,8 @@ func TestBuildGoTestsWithTheFlagsOfGoTest(t *testing.T) {
 	goLab(t, "go test ./broken -run Nothing", Failed, "undefined: missing")
 	goLab(t, "go test ./good -list Sk", Held, "TestSkips")
 	goLab(t, "go test ./nowhere", Usage, "nowhere")
-	goLab(t, "go test ./good -race", Usage, "-race needs cgo")
-	goLab(t, "go test ./good --seedz 3", Usage, "lab go test:", "seeds")
+	goLab(t, "go test ./good -msan", Usage, "-msan needs cgo")
+	goLab(t, "go test ./good --seedz 3", Usage, "lab go test:", "did you mean seed")
 }
 
 func TestBuildGoTestsThatFailOnlyTogether(t *testing.T) {

@@ -141,7 +141,7 @@ func (a *app) goTestOptions(name string, r *regressionRun, hostAccess bool) (o g
 	if r.Package == "" || r.ID() == "" {
 		return o, usage.Errorf("the regression of a Go test needs the fields package and promise")
 	}
-	args := []string{"-run", "^" + regexp.QuoteMeta(r.ID()) + "$"}
+	args := []string{"--machine", gotest.FixedMachine, "-run", "^" + regexp.QuoteMeta(r.ID()) + "$"}
 	for flag, value := range r.Flags() {
 		if known := []string{"seed", "seeds"}; !slices.Contains(known, flag) {
 			return o, usage.Errorf("run: %s", usage.Unknown("flag", flag, known))
@@ -161,15 +161,25 @@ func (a *app) goTestOptions(name string, r *regressionRun, hostAccess bool) (o g
 			return o, usage.Errorf("date: %w", err)
 		}
 	}
-	// Flags such as -toolexec and -ldflags can run any program.
-	risky := slices.DeleteFunc(slices.Clone(o.Build), func(flag string) bool {
-		return strings.HasPrefix(flag, "-tags=") || strings.HasPrefix(flag, "-mod=")
-	})
-	if len(risky) > 0 {
-		err = permitCommand("the regression", append([]string{"go", "test", "-c"}, risky...), hostAccess)
-	}
 	o.Dir, o.Packages = relativePath(r.PackagePath(name)), nil
-	return o, err
+	return o, permitBuildFlags("the regression", o.Build, hostAccess)
+}
+
+var packagePatterns = regexp.MustCompile(`^[\w.][\w./~-]*(,[\w.][\w./~-]*)*$`)
+
+// permitBuildFlags refuses the flags in a file with which go can run any program, such as -toolexec and -ldflags.
+func permitBuildFlags(from string, flags []string, hostAccess bool) error {
+	risky := slices.DeleteFunc(slices.Clone(flags), func(flag string) bool {
+		name, value, _ := strings.Cut(flag, "=")
+		if name == "-racepkg" { // it becomes part of -gcflags
+			return packagePatterns.MatchString(value)
+		}
+		return slices.Contains([]string{"-tags", "-mod", "-race", "-cover", "-covermode", "-coverpkg"}, name)
+	})
+	if len(risky) == 0 {
+		return nil
+	}
+	return permitCommand(from, append([]string{"go", "test", "-c"}, risky...), hostAccess)
 }
 
 // runGoRegression runs the regression of a Go test, until a seed has a failure that the file does not expect.

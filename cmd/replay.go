@@ -56,6 +56,8 @@ changed, replay says where the run diverges. --stop-at shows all goroutines at a
 names the faults that have no real counterpart; without them, the replay cannot pass. For
 the script or executable of --bin, use --on process.
 
+RUN may also be a folder of lab go test --store, or one of its logs. replay then repeats that failure.
+
 The exit status is that of lab run; with --exact it is 1 unless the bytes are the same. With
 --stop-at it is 0 if the replay reaches that time.`,
 		Example: `  lab replay

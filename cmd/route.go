@@ -189,6 +189,13 @@ func (r *router) inspectTest(ctx context.Context, _ []string) {
 }
 
 func (r *router) inspectSavedRun(ctx context.Context, args []string) {
+	if words, _ := storedGoTest(args); words != nil {
+		f := &goTestFlags{}
+		if o, err := f.parse(r.goTestCommand(f), words); err == nil {
+			r.addGoTests(o.Flags)
+		}
+		return
+	}
 	dir, err := store.Store{Dir: r.value("store")}.Find(args)
 	if err != nil || r.value("on") != "" { // --on selects containers
 		return

@@ -46,6 +46,11 @@ func (a *app) loadInterruptibly(ctx context.Context, dir string) (*labs.Run, lab
 func (a *app) withSavedRun(name string, out *output.Writer, st *store.Store,
 	do func(ctx context.Context, dir string) error) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
+		if words, err := storedGoTest(args); err != nil {
+			return err
+		} else if words != nil && (name == "replay" || name == "explain") {
+			return a.replayGoTest(c, args[0], words)
+		}
 		dir, err := st.Find(args)
 		if err != nil {
 			return err

@@ -101,12 +101,15 @@ func BenchmarkPublicGoModules(b *testing.B) {
 			// These commands download the dependencies and fill the build cache. They run no test and no TestMain.
 			measureCommand(b, m.dir, slices.Concat([]string{"go", "test", "-vet=off", "-exec", "true"}, m.args)...)
 			measureCommand(b, m.dir, append(slices.Clip(m.simulated), "-list", ".")...)
+			measureCommand(b, m.dir, append(slices.Clip(m.simulated), "-race", "-list", ".")...)
 			for b.Loop() {
 				native := testNatively(b, m.dir, m.args...)
 				simulated := measureCommand(b, m.dir, m.simulated...)
 				b.Logf("go test: %s; one seed: %s; failed natively: %q", native, simulated, failedNatively(native.stdout))
 				b.ReportMetric(simulated.wall.Seconds()/native.wall.Seconds(), "time/native")
 				b.ReportMetric(simulated.cpu.Seconds()/native.cpu.Seconds(), "CPU/native")
+				raced := measureCommand(b, m.dir, append(slices.Clip(m.simulated), "-race")...)
+				b.ReportMetric(raced.cpu.Seconds()/simulated.cpu.Seconds(), "race/plain")
 			}
 		})
 	}

@@ -123,6 +123,8 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 var explained = []string{
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
+	"property | values | fixed by",
+	"flag | at a data race",
 	"question | command | for",
 	"client | consent",
 	"`requests-` | default, range | meaning",

@@ -6,6 +6,7 @@ package gotest
 import (
 	"cmp"
 	"flag"
+	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -16,8 +17,8 @@ import (
 	"faultlab/cmd/internal/usage"
 )
 
-// The defaults of -timeout and -parallel. The simulated machine has one CPU, with which package testing would run parallel
-// subtests one after the other.
+// The defaults of -timeout and -parallel. On a machine with one CPU, package testing would run parallel subtests one after
+// the other.
 const (
 	defaultTimeout  = 10 * time.Minute
 	defaultParallel = 8
@@ -25,20 +26,24 @@ const (
 
 // Flags are the arguments of go test.
 type Flags struct {
-	Packages []string
-	Dir      string   // -C
-	Build    []string // the flags of go build, each as one word
-	List     string
-	Verbose  bool
-	JSON     bool
-	FailFast bool
+	Packages     []string
+	Dir          string   // -C
+	Build        []string // the flags of go build, each as one word
+	List         string
+	Verbose      bool
+	JSON         bool
+	FailFast     bool
+	CoverProfile string
 
-	run, skip       pattern
-	short, fullPath bool
-	shuffle, vet    string
-	count, parallel uint
-	timeout         time.Duration
-	args            []string // for the test binary
+	run, skip                pattern
+	short, fullPath          bool
+	shuffle, vet             string
+	cover                    bool
+	coverMode, coverPackages string
+	cpus                     []int
+	count, parallel          uint
+	timeout                  time.Duration
+	args                     []string // for the test binary
 }
 
 // testFlags returns the flags that go test does not pass to go build.
@@ -51,6 +56,7 @@ func (f *Flags) testFlags() *flag.FlagSet {
 	set.Var(&f.skip, "skip", "regular expressions, separated by slashes")
 	for name, value := range map[string]*bool{
 		"v": &f.Verbose, "json": &f.JSON, "failfast": &f.FailFast, "short": &f.short, "fullpath": &f.fullPath,
+		"cover": &f.cover,
 	} {
 		set.BoolVar(value, name, false, "true or false")
 	}
@@ -59,7 +65,34 @@ func (f *Flags) testFlags() *flag.FlagSet {
 	set.DurationVar(&f.timeout, "timeout", defaultTimeout, usage.Expected("duration"))
 	set.StringVar(&f.shuffle, "shuffle", "off", "")
 	set.StringVar(&f.vet, "vet", "off", "")
+	set.StringVar(&f.coverMode, "covermode", "", "")
+	set.StringVar(&f.coverPackages, "coverpkg", "", "")
+	set.StringVar(&f.CoverProfile, "coverprofile", "", "")
+	set.Func("cpu", "numbers from 1 to 1024, separated by commas", f.setCPUs)
 	return set
+}
+
+func (f *Flags) setCPUs(list string) error {
+	const most = 1024
+	f.cpus = nil
+	for word := range strings.SplitSeq(list, ",") {
+		n, err := strconv.Atoi(strings.TrimSpace(word))
+		if err != nil || n < 1 || n > most {
+			return strconv.ErrRange
+		}
+		f.cpus = append(f.cpus, n)
+	}
+	return nil
+}
+
+// addCoverage adds the build flags for coverage. Each of the flags on coverage implies -cover.
+func (f *Flags) addCoverage() {
+	if f.cover || f.coverMode+f.coverPackages+f.CoverProfile != "" {
+		f.Build = append(f.Build, "-cover=true", "-covermode=set")
+	}
+	if f.coverPackages != "" {
+		f.Build = append(f.Build, "-coverpkg="+f.coverPackages)
+	}
 }
 
 // Ignored returns a sentence about each flag that has no effect.
@@ -70,13 +103,16 @@ func (f *Flags) Ignored() (sentences []string) {
 	if f.vet != "off" {
 		sentences = append(sentences, "-vet is ignored: run go vet separately")
 	}
+	if f.coverMode != "" && f.coverMode != "set" {
+		sentences = append(sentences, "-covermode is always set: lab records whether a statement ran with any seed")
+	}
 	return sentences
 }
 
 // buildFlag reports whether go build has a flag, and whether the flag takes a value.
 func buildFlag(name string) (exists, takesValue bool) {
 	takesValue = slices.Contains(strings.Fields("p asmflags buildmode compiler gccgoflags gcflags installsuffix ldflags "+
-		"mod modfile overlay pgo pkgdir tags toolexec"), name)
+		"mod modfile overlay pgo pkgdir racepkg tags toolexec"), name)
 	boolean := slices.Contains(strings.Fields("a race msan asan buildvcs linkshared modcacherw trimpath"), name)
 	return takesValue || boolean, takesValue
 }
@@ -84,14 +120,10 @@ func buildFlag(name string) (exists, takesValue bool) {
 // refusal returns why lab cannot honour a flag of go test, or "".
 func refusal(name string) string {
 	switch {
-	case strings.HasPrefix(name, "bench"), strings.HasSuffix(name, "profile") && name != "coverprofile", name == "trace":
+	case strings.HasPrefix(name, "bench"), strings.HasSuffix(name, "profile"), name == "trace":
 		return "time is virtual in the simulator; use go test for benchmarks and profiles"
-	case slices.Contains([]string{"cover", "covermode", "coverpkg", "coverprofile"}, name):
-		return "the simulator does not measure the coverage of tests; use go test"
 	case slices.Contains([]string{"fuzz", "fuzztime", "fuzzminimizetime"}, name):
 		return "the simulator runs only the seed corpus of a fuzz target; use go test"
-	case name == "cpu":
-		return "a simulated machine has one CPU, and the seed chooses the order of goroutines"
 	case slices.Contains([]string{"c", "o", "exec", "n", "x", "work", "outputdir", "artifacts"}, name):
 		return "the test binary and its files exist only in the simulator"
 	}
@@ -153,6 +185,7 @@ func Parse(args []string, goflags string, isOwn OwnFlag) (f *Flags, own []string
 			f.args = append(f.args, word)
 		}
 	}
+	f.addCoverage()
 	return f, own, f.validate()
 }
 
@@ -215,6 +248,7 @@ func (f *Flags) testArgs() (args []string) {
 	add(f.skip != nil, "skip="+f.skip.String())
 	add(f.short, "short")
 	add(f.fullPath, "fullpath")
+	add(f.cpus != nil, "cpu="+strings.ReplaceAll(strings.Trim(fmt.Sprint(f.cpus), "[]"), " ", ","))
 	add(f.count != 1, "count="+strconv.Itoa(int(f.count)))
 	add(f.parallel != defaultParallel, "parallel="+strconv.Itoa(int(f.parallel)))
 	add(f.timeout != defaultTimeout, "timeout="+phrase.Duration(f.timeout))
@@ -235,7 +269,13 @@ func (f *Flags) binaryArgs() []string {
 
 // words returns the flags that repeat the runs of the selected tests. The words in own come before -args.
 func (f *Flags) words(own ...string) []string {
-	words := slices.Clone(f.Build)
+	var words []string
+	for _, flag := range f.Build {
+		if flag == "-race=true" || flag == "-cover=true" {
+			flag = strings.TrimSuffix(flag, "=true")
+		}
+		words = append(words, flag)
+	}
 	for _, arg := range f.testArgs() {
 		words = append(words, strings.SplitN("-"+arg, "=", 2)...)
 	}

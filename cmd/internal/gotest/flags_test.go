@@ -31,7 +31,7 @@ func TestParseRefusesWrongFlags(t *testing.T) {
 		"-timeout 5":    "expected a duration",
 		"-count 0":      "at least 1",
 		"-bench .":      "time is virtual",
-		"-coverprofile": "coverage",
+		"-cpu 0": "numbers from 1",
 		"-shrot ./...":  "go test has no flag -shrot",
 	} {
 		if _, _, err := parse(line, ""); err == nil || !strings.Contains(err.Error(), want) {

@@ -22,6 +22,7 @@ type outcome struct {
 	excerpt  string          // the part of the output that shows the failure
 	message  string          // the program's own words about its first failure
 	symptoms []symptom       // all failures, the main one first
+	notes    []note
 	lines    []Line
 	hung     bool
 	parallel bool // the test called Parallel
@@ -73,6 +74,9 @@ func describe(test string, t *transcript, exit gosim.TestExit) outcome {
 		o.describeHang(test, exit.Goroutines, exit.Elapsed)
 	case exit.Crashed && strings.Contains(exit.Stack, "testing.(*M).startAlarm"):
 		o.describeHang(test, crash, exit.Elapsed)
+	case exit.Race:
+		o.reason, o.cause, o.excerpt = exit.Why, exit.Cause, strings.TrimSpace(afterLine(crash))+"\n"
+		o.symptoms = []symptom{{test: test, text: "crash" + phrase.Colon(exit.Cause)}}
 	case exit.Crashed && !exit.Stopped:
 		o.reason, o.cause, o.excerpt, o.message = exit.Why, "crash\n"+exit.Stack, crash, exit.Why
 		o.symptoms = []symptom{{test: test, text: "crash" + phrase.Colon(exit.Cause)}}

@@ -11,6 +11,8 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/phrase"
 	"faultlab/labs"
+	"faultlab/nodes/cluster/gosim"
+	"faultlab/nodes/coverage"
 )
 
 // Results are the results of all packages, as --format json prints them.
@@ -22,7 +24,8 @@ type Results struct {
 	Seeds    int             `json:"seeds"` // the number of seeds that were started
 	Packages []*Package      `json:"packages"`
 
-	Doubted int `json:"doubted,omitempty"` // the number of runs with a doubted failure that is not known
+	Doubted        int  `json:"doubted,omitempty"`         // the number of runs with a doubted failure that is not known
+	SeededMachines bool `json:"seeded_machines,omitempty"` // see Options.Fixed
 }
 
 // A Package is the results of one package.
@@ -31,10 +34,14 @@ type Package struct {
 	Verdict    history.Verdict `json:"verdict"`
 	Reason     string          `json:"reason,omitempty"`       // why no test ran
 	BuildError string          `json:"build_output,omitempty"` // the messages of the compiler
-	Date       time.Time       `json:"date,omitzero"`          // of its simulated machines
+	Date       time.Time       `json:"date,omitzero"`          // the earliest start of its simulated machines
+	Coverage   *coverage.Count `json:"coverage,omitempty"`     // of all runs, with -cover
 	Tests      []*Test         `json:"tests,omitempty"`
 
 	Dir string `json:"-"`
+
+	dates   gosim.TestDates
+	covered coverage.Profile
 }
 
 // A Test is the results of one top-level test, fuzz target or example.
@@ -51,6 +58,7 @@ type Test struct {
 	Doubted int `json:"doubted,omitempty"` // the part of Unknown that has a doubted failure
 
 	Groups  []*Group      `json:"groups,omitempty"` // the new failures first, each kind by its first seed
+	Notes   []*Group      `json:"notes,omitempty"`  // leaks and races that did not fail the test
 	Elapsed time.Duration `json:"virtual_ns"`       // of all runs
 
 	Lines []Line `json:"-"` // the output of its first run
@@ -73,6 +81,7 @@ type Group struct {
 	Known       string   `json:"known,omitempty"`       // the open regression that expects all signatures of the runs
 	Doubted     bool     `json:"doubted,omitempty"`     // a gap in the simulator could have caused the failure
 	Unsupported []string `json:"unsupported,omitempty"` // the calls and programs that the run used and the machine lacks
+	Switches    []string `json:"switches,omitempty"`    // the last ones between goroutines, with --switches
 
 	Lines    []Line   `json:"-"` // the whole output
 	Args     []string `json:"-"` // the flags of Command, without the package and the seed
@@ -82,6 +91,9 @@ type Group struct {
 
 // Failed reports whether the runs have a failure, doubted or not.
 func (g *Group) Failed() bool { return g.Verdict == history.Fail || g.Doubted }
+
+// Leaked reports whether the runs failed with a leak. The excerpt is then no part of their output.
+func (g *Group) Leaked() bool { return strings.HasPrefix(g.cause, "leak ") }
 
 // rank orders the groups of a test: failures, doubted failures, other unknown runs, and then known failures.
 func (g *Group) rank() (rank int) {
@@ -139,7 +151,7 @@ func (t *Test) add(seed uint64, o outcome, repeat func() (command string, args [
 func (t *Test) newGroup(seed uint64, o outcome) *Group {
 	g := &Group{
 		Verdict: o.verdict, Reason: o.reason, Seeds: []uint64{seed}, Excerpt: o.excerpt, Lines: o.lines,
-		Unsupported: o.unsupported, Together: o.together, cause: o.cause,
+		Unsupported: o.unsupported, Together: o.together, cause: o.cause, Switches: describeSwitches(o.exit.Switches),
 	}
 	if o.verdict != history.Fail {
 		return g
@@ -296,6 +308,9 @@ func (r *Results) conclude(interrupted bool) {
 	}
 	for _, p := range r.Packages {
 		r.Verdict = max(r.Verdict, p.Verdict)
+		if count := p.covered.Count(); count.Statements > 0 {
+			p.Coverage = &count
+		}
 	}
 	switch {
 	case interrupted:

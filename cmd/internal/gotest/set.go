@@ -13,6 +13,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/pool"
+	"faultlab/internal/scratch"
 	"faultlab/labs"
 	"faultlab/nodes/cluster/gosim"
 )
@@ -24,7 +25,13 @@ type Options struct {
 	Seeds int
 	For   time.Duration // if it is not 0, seeds are started for this real time, and Seeds is ignored
 	Env   []string      // NAME=VALUE
-	Date  time.Time     // of the simulated machines; zero chooses one at which each package's certificates are valid
+	Date  time.Time     // of the simulated machines; zero lets the seed choose one at which the certificates are valid
+
+	Fixed    bool     // each machine has one CPU and the earliest date, as before seeds chose them
+	Leaks    bool     // a leaked goroutine fails its test
+	Starve   bool     // each test also runs with a stall of one goroutine
+	Switches bool     // each failure has its last switches between goroutines
+	Observer Observer // may be nil
 
 	// Known returns the failures that open regressions expect of a test in a folder. It may be nil.
 	Known func(dir, test string) labs.Known
@@ -33,6 +40,18 @@ type Options struct {
 	// Progress is called with the oldest unfinished run, before each wait for a run. t is nil for a run of several tests in
 	// one process. Progress may be nil.
 	Progress func(t *Test, seed uint64)
+}
+
+// The values of --machine; see Options.Fixed.
+const SeededMachine, FixedMachine = "seeded", "fixed"
+
+// An Observer gets results while a set runs, in an order that depends only on the seeds.
+type Observer interface {
+	// Output gets the output of a test's first run, and of its first run that fails or is unknown. failed is true for a
+	// failure that no open regression expects.
+	Output(p *Package, t *Test, lines []Line, failed bool)
+	// Finished is called when a test has run with all its seeds. With Options.For, or if the set ends early, it may not be.
+	Finished(p *Package, t *Test)
 }
 
 const (
@@ -50,21 +69,19 @@ const (
 // A Suite is the built tests of some packages.
 type Suite struct {
 	packages []*gosim.TestPackage
-	folder   string
+	folder   *scratch.Folder
 }
 
 // Build builds the tests that the flags select. The caller calls Close.
 func Build(ctx context.Context, f *Flags) (s *Suite, err error) {
 	s = &Suite{}
-	if s.folder, err = os.MkdirTemp(os.Getenv("GOTMPDIR"), "lab-go-test-"); err != nil {
+	if s.folder, err = scratch.Renew(os.Getenv("GOTMPDIR"), "lab-go-test-"); err != nil {
 		return nil, err
 	}
-	if s.folder, err = filepath.Abs(s.folder); err == nil {
-		s.packages, err = gosim.BuildTests(ctx, gosim.TestBuildOptions{
-			BuildOptions: gosim.BuildOptions{Dir: f.Dir, Args: f.Build, Packages: f.Packages},
-			Folder:       s.folder, Selects: f.Selects,
-		})
-	}
+	s.packages, err = gosim.BuildTests(ctx, gosim.TestBuildOptions{
+		BuildOptions: gosim.BuildOptions{Dir: f.Dir, Args: f.Build, Packages: f.Packages},
+		Folder:       s.folder.Path, Selects: f.Selects,
+	})
 	if err != nil {
 		s.Close()
 		return nil, err
@@ -73,7 +90,7 @@ func Build(ctx context.Context, f *Flags) (s *Suite, err error) {
 }
 
 // Close removes the binaries.
-func (s *Suite) Close() error { return os.RemoveAll(s.folder) }
+func (s *Suite) Close() error { return s.folder.Remove() }
 
 // Names returns the names of the selected tests.
 func (s *Suite) Names() (names []string) {
@@ -89,6 +106,7 @@ type subject struct {
 	built    *gosim.TestPackage
 	of       *Package
 	hangCost uint64      // the events of its runs that hung
+	shown    int         // the number of its outputs that the observer has got; 2 once one of them did not pass
 	dropped  atomic.Bool // it gets no more seeds
 }
 
@@ -112,6 +130,7 @@ func (s *Suite) Run(ctx context.Context, o Options) (*Results, error) {
 			o.Progress(j.Test, j.seed)
 		}
 		<-j.done
+		o.showFirstRun(j)
 		result, flags, err := j.outcome, o.only(j.Name), j.err
 		if j.joins() {
 			var failure outcome
@@ -141,7 +160,7 @@ func (s *Suite) Run(ctx context.Context, o Options) (*Results, error) {
 
 // emptyResults returns the results before the first run, and the tests to run.
 func (s *Suite) emptyResults(o Options) (r *Results, subjects []*subject) {
-	r = &Results{Format: labs.Format, Seed: o.Seed, Packages: []*Package{}}
+	r = &Results{Format: labs.Format, Seed: o.Seed, Packages: []*Package{}, SeededMachines: !o.Fixed}
 	for _, built := range s.packages {
 		p := &Package{ImportPath: built.ImportPath, Dir: built.Dir}
 		r.Packages = append(r.Packages, p)
@@ -156,7 +175,8 @@ func (s *Suite) emptyResults(o Options) (r *Results, subjects []*subject) {
 			p.Reason = "no tests to run"
 		default:
 			if p.Date = o.Date; p.Date.IsZero() {
-				p.Date = built.ChooseDate()
+				p.dates = built.ChooseDates()
+				p.Date = p.dates.First
 			}
 			for _, name := range built.Tests {
 				t := &Test{Name: name, dir: built.Dir}
@@ -209,45 +229,46 @@ func newJobs(subjects []*subject, seed uint64, first bool) (jobs []*job) {
 	return jobs
 }
 
-// run runs a job's test alone, and finishes the job.
-func (o Options) run(ctx context.Context, j *job) {
-	defer close(j.done)
-	defer labs.Recover(&j.err)
-	output, exit, err := o.execute(ctx, j, j.Name)
-	j.outcome, j.err = judge(j.Name, output, exit), err
-	if j.outcome.verdict <= history.Pass && (j.seed != o.Seed || !o.wantsOutput()) {
-		j.outcome.lines = nil
-	}
-}
-
-// execute runs tests in one process, with the package and the seed of a job.
-func (o Options) execute(ctx context.Context, j *job, tests ...string) (output outputBuffer, exit gosim.TestExit, err error) {
-	if err := ctx.Err(); err != nil {
-		return nil, exit, err
-	}
-	limit := noTimeout
-	if o.timeout > 0 {
-		limit = min(o.timeout, noTimeout) + graceTime
-	}
-	exit, err = pool.Guard(ctx, func(ctx context.Context) (gosim.TestExit, error) {
-		output = nil // of an evicted run
-		return j.built.Run(ctx, gosim.TestRun{
-			Seed: j.seed, Date: j.of.Date, Args: o.only(tests...).binaryArgs(), Env: o.Env, Limit: limit, Output: output.write,
-		})
-	})
-	return output, exit, err
-}
-
 // wantsOutput reports whether the output of tests that pass is printed.
 func (f *Flags) wantsOutput() bool { return f.Verbose || f.JSON }
 
+// showFirstRun gives the observer the output of a finished job with the first seed, before the job is counted.
+func (o Options) showFirstRun(j *job) {
+	if j.seed == o.Seed && j.err == nil && j.shown == 0 {
+		o.show(j, j.outcome)
+	}
+}
+
+func (o Options) show(j *job, result outcome) {
+	if o.Observer == nil {
+		return
+	}
+	g := j.newGroup(j.seed, result)
+	j.shown = 1
+	if g.Verdict > history.Pass {
+		j.shown = 2
+	}
+	o.Observer.Output(j.of, j.Test, result.lines, g.Failed() && g.Known == "")
+}
+
 // count adds a finished run to the results of its test. The flags select the tests of the run.
 func (o Options) count(j *job, result outcome, flags *Flags) {
-	j.add(j.seed, result, func() (string, []string) {
-		own := o.ownWords(j.of)
+	repeat := func() (string, []string) {
+		own := o.ownWords()
 		words := flags.words(append(slices.Clip(own), "--seed", fmt.Sprint(j.seed))...)
+		if !o.Fixed { // in a file, the default is the other value
+			own = append(own, "--machine", SeededMachine)
+		}
 		return o.Command(append(o.packageWords(j.built), words...)), flags.words(own...)
-	})
+	}
+	if result.verdict > history.Pass && j.shown < 2 {
+		o.show(j, result)
+	}
+	j.add(j.seed, result, repeat)
+	j.addNotes(j.seed, j.outcome.notes, repeat)
+	if covered := j.outcome.exit.Coverage; covered != nil {
+		j.of.covered.Merge(covered)
+	}
 	if result.hung {
 		j.hangCost += result.exit.Events
 	}
@@ -256,12 +277,24 @@ func (o Options) count(j *job, result outcome, flags *Flags) {
 		j.Reason = "it got no further seeds, because such runs take long"
 		j.dropped.Store(true)
 	}
+	if o.Observer != nil && (last || j.dropped.Load()) {
+		o.Observer.Finished(j.of, j.Test)
+	}
 }
 
-// ownWords returns the flags of lab that determine the runs of a package, except for the seed.
-func (o Options) ownWords(p *Package) (own []string) {
-	if !o.Date.IsZero() || !p.Date.Equal(gosim.DefaultDate()) {
-		own = []string{"--date", strings.TrimSuffix(p.Date.Format(time.RFC3339), "T00:00:00Z")}
+// ownWords returns the flags of lab that determine the runs, except for the seed.
+func (o Options) ownWords() (own []string) {
+	if !o.Date.IsZero() {
+		own = []string{"--date", strings.TrimSuffix(o.Date.Format(time.RFC3339), "T00:00:00Z")}
+	}
+	if o.Fixed {
+		own = append(own, "--machine", FixedMachine)
+	}
+	if o.Leaks {
+		own = append(own, "--leaks")
+	}
+	if o.Starve {
+		own = append(own, "--starve")
 	}
 	for _, variable := range o.Env {
 		own = append(own, "--env", variable)

@@ -81,7 +81,7 @@ func (r *round) runProcess(ctx context.Context, o Options, members []*job) error
 	if o.Flags = &flags; flags.timeout > 0 { // -timeout is for one test
 		flags.timeout += 2 * alone.Truncate(time.Second)
 	}
-	output, exit, err := o.execute(ctx, members[0], names...)
+	output, exit, err := o.execute(ctx, members[0], gosim.TestRun{}, names...)
 	if err == nil {
 		maps.Copy(r.failures, judgeTogether(members, output, exit))
 	}
@@ -96,6 +96,7 @@ func (r *round) settle(ctx context.Context, o Options, j *job, subjects []*subje
 			if err := o.await(ctx, other.done, other.Test, j.seed); err != nil {
 				return outcome{}, false, err
 			}
+			o.showFirstRun(other)
 		}
 		if err := o.await(ctx, r.done, nil, j.seed); err != nil {
 			return outcome{}, false, err

@@ -50,8 +50,9 @@ type message struct {
 func (m message) text() string { return strings.Join(m.lines, "\n") }
 
 var (
-	progressLine = regexp.MustCompile(`^\s*(?:=== (RUN|PAUSE|CONT|NAME) *(\S*)|--- (PASS|FAIL|SKIP): (\S+) \((\S+)\))$`)
-	messageStart = regexp.MustCompile(`^    (\S+\.go:\d+): `)
+	progressLine  = regexp.MustCompile(`^\s*(?:=== (RUN|PAUSE|CONT|NAME) *(\S*)|--- (PASS|FAIL|SKIP): (\S+) \((\S+)\))$`)
+	messageStart  = regexp.MustCompile(`^    (\S+\.go:\d+): `)
+	messageInLine = regexp.MustCompile(`    \S+\.go:\d+: `)
 )
 
 func readTranscript(output []byte) *transcript {
@@ -80,6 +81,10 @@ func readTranscript(output []byte) *transcript {
 		if framed, ok := strings.CutPrefix(line, frame); ok {
 			test, inMessage = t.addProgress(framed, test), false
 			continue
+		}
+		if at := messageInLine.FindStringIndex(line); at != nil && !strings.HasPrefix(line, "    ") {
+			t.lines = append(t.lines, Line{Text: line[:at[0]], Test: test}) // output without a final newline
+			line = line[at[0]:]
 		}
 		if match := messageStart.FindStringSubmatch(line); match != nil {
 			t.last[test], inMessage = message{test, match[1], []string{line}}, true

@@ -2,7 +2,6 @@ package output
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -26,12 +25,23 @@ type GoTests struct {
 	Notes []string // such as the paths of saved files
 
 	quiet, verbose bool
+	// These have printed a part of the results on the same destination. They may be nil.
+	stream *eventStream
+	shown  *textStream
 }
 
 // PrintGoTests prints the results of lab go test.
 func (o *Writer) PrintGoTests(r GoTests) error {
 	r.quiet, r.verbose = o.Quiet, o.Verbose
-	return o.each(func(f format, w io.Writer, s terminal.Screen) error { return f.goTests(w, s, r) })
+	sinks := o.sinks
+	return o.each(func(f format, w io.Writer, s terminal.Screen) error {
+		r.stream, r.shown = nil, nil
+		if sinks[0].path == "" {
+			r.stream, r.shown = o.stream, o.shown
+		}
+		sinks = sinks[1:]
+		return f.goTests(w, s, r)
+	})
 }
 
 func (r GoTests) summary() string {
@@ -84,6 +94,9 @@ func testDetails(t *gotest.Test, excerpts bool) (text string) {
 		}
 		text += "repeat it: " + g.Command + "\n"
 	}
+	for _, g := range t.Notes {
+		text += "note: " + describeTestGroup(g) + "\n" + g.Excerpt
+	}
 	return text
 }
 
@@ -109,41 +122,63 @@ func textGoTests(w io.Writer, s terminal.Screen, r GoTests) error {
 func (p *printer) testPackage(pkg *gotest.Package, r GoTests) {
 	p.verbatim(pkg.BuildError)
 	for _, t := range pkg.Tests {
-		if len(t.Groups) == 0 && !r.verbose {
+		if len(t.Groups)+len(t.Notes) == 0 && !r.verbose {
 			continue
 		}
-		if len(t.Groups) == 0 {
-			p.verbatim(gotest.Text(slices.DeleteFunc(slices.Clone(t.Lines), func(l gotest.Line) bool {
-				return l.Test == t.Name && (l.Action == "pass" || l.Action == "skip") // the next line replaces it
-			})))
+		if len(t.Groups) == 0 && r.verbose && !r.shown.has(t.Lines) {
+			p.testOutput(t, t.Lines)
 		}
 		p.Text("--- " + p.Screen.Paint(t.Verdict, testWord(t.Verdict)) + ": " + t.Name + " " + t.Rate())
 		for _, g := range t.Groups {
 			p.Prefixed("  ", describeTestGroup(g))
-			switch alone := r.Seeds == 1 && len(r.Packages) == 1 && len(pkg.Tests) == 1; {
-			case r.verbose || alone:
+			whole := r.verbose || r.Seeds == 1 && len(r.Packages) == 1 && len(pkg.Tests) == 1
+			if whole && !r.shown.has(g.Lines) {
 				p.verbatim(gotest.Text(g.Lines))
-			case g.Failed() && g.Known == "":
+			}
+			if g.Failed() && g.Known == "" && (!whole || g.Leaked()) {
 				p.verbatim(g.Excerpt)
+			}
+			if len(g.Switches) > 0 {
+				p.Line("  the last switches between goroutines:")
+				p.verbatim("  " + strings.Join(g.Switches, "\n  "))
 			}
 			for _, note := range testGroupNotes(t, g) {
 				p.Prefixed("  ", note)
 			}
 			p.Line("  repeat it: " + g.Command)
 		}
-		if len(t.Groups) > 0 {
+		for _, g := range t.Notes {
+			p.Prefixed("  ", "note: "+describeTestGroup(g))
+			p.verbatim(g.Excerpt)
+		}
+		if len(t.Groups)+len(t.Notes) > 0 {
 			p.Line("")
 		}
 	}
 	word := [...]string{"?", "ok", "unknown", "FAIL"}[pkg.Verdict]
 	head := p.Screen.Paint(pkg.Verdict, word) + strings.Repeat(" ", 8-len(word)) + pkg.ImportPath
-	about := cmp.Or(pkg.Reason, gotest.Tally(pkg))
+	about := aboutPackage(pkg)
 	if 8+len(pkg.ImportPath)+2+len(about) > p.Screen.Width {
 		p.Line(head)
 		p.Prefixed("        ", about)
 		return
 	}
 	p.Line(head + "  " + about)
+}
+
+func aboutPackage(pkg *gotest.Package) string {
+	about := cmp.Or(pkg.Reason, gotest.Tally(pkg))
+	if pkg.Coverage != nil {
+		about += "; coverage: " + pkg.Coverage.String()
+	}
+	return about
+}
+
+// testOutput prints the output of a run, without the line on the test's success, which the result of all seeds replaces.
+func (p *printer) testOutput(t *gotest.Test, lines []gotest.Line) {
+	p.verbatim(gotest.Text(slices.DeleteFunc(slices.Clone(lines), func(l gotest.Line) bool {
+		return l.Test == t.Name && (l.Action == "pass" || l.Action == "skip")
+	})))
 }
 
 // verbatim prints the output of a program without wrapping it.
@@ -213,99 +248,4 @@ func markdownGoTests(w io.Writer, _ terminal.Screen, r GoTests) error {
 	}
 	p.verbatim("\n" + escape.Markdown(r.summary()) + ".\n\n")
 	return p.Err
-}
-
-// TestEvents is the name of the format of go test -json, which only lab go test can print.
-const TestEvents = "test2json"
-
-var testEventsFormat = format{name: TestEvents, exclusive: true, goTests: testEvents}
-
-// A testEvent is a line of go test -json; see go doc cmd/test2json.
-type testEvent struct {
-	ImportPath  string `json:",omitempty"`
-	Action      string
-	Package     string   `json:",omitempty"`
-	Test        string   `json:",omitempty"`
-	Elapsed     *float64 `json:",omitempty"`
-	Output      string   `json:",omitempty"`
-	FailedBuild string   `json:",omitempty"`
-}
-
-// testEvents prints one run of each test: its first failure, or else its first run. The format has no action for an
-// unknown result or a known failure, so such a test is skipped. A doubted failure fails.
-func testEvents(w io.Writer, _ terminal.Screen, r GoTests) error {
-	p := newPrinter(w, terminal.Screen{})
-	for _, pkg := range r.Packages {
-		emit := func(e testEvent) {
-			if e.ImportPath == "" {
-				e.Package = pkg.ImportPath
-			}
-			text, _ := json.Marshal(e) // it has only strings and a finite number
-			p.Line(string(text))
-		}
-		end := testEvent{Action: endAction(pkg.Verdict), Elapsed: new(0.0)}
-		for line := range strings.Lines(pkg.BuildError) {
-			emit(testEvent{ImportPath: pkg.ImportPath, Action: "build-output", Output: strings.TrimSuffix(line, "\n") + "\n"})
-		}
-		if pkg.BuildError != "" && pkg.Verdict == history.Fail {
-			emit(testEvent{ImportPath: pkg.ImportPath, Action: "build-fail"})
-			end.FailedBuild = pkg.ImportPath
-		}
-		emit(testEvent{Action: "start"})
-		for _, t := range pkg.Tests {
-			if t.Runs > 0 {
-				*end.Elapsed += emitTest(t, emit)
-			}
-			if t.HasNewFailure() {
-				end.Action = "fail"
-			}
-		}
-		about := cmp.Or(pkg.Reason, gotest.Tally(pkg))
-		emit(testEvent{Action: "output", Output: testWord(pkg.Verdict) + "\t" + pkg.ImportPath + "\t" + about + "\n"})
-		emit(end)
-	}
-	return p.Err
-}
-
-func endAction(v history.Verdict) string { return [...]string{"skip", "pass", "skip", "fail"}[v] }
-
-// emitTest emits the events of a test and its subtests, and returns its mean virtual time in seconds. It ends each test that
-// has started, also after a panic or a hang.
-func emitTest(t *gotest.Test, emit func(testEvent)) float64 {
-	result := endAction(t.Verdict)
-	if t.HasNewFailure() {
-		result = "fail"
-	} else if len(t.Groups) > 0 {
-		result = "skip"
-	}
-	emit(testEvent{Action: "run", Test: t.Name})
-	var open []string
-	for _, l := range t.Output() {
-		name := cmp.Or(l.Test, t.Name)
-		isEnd := l.Action == "pass" || l.Action == "fail" || l.Action == "skip"
-		if l.Action != "" && !isEnd && (l.Action != "run" || name != t.Name) {
-			emit(testEvent{Action: l.Action, Test: name})
-		}
-		emit(testEvent{Action: "output", Test: name, Output: l.Text + "\n"})
-		switch {
-		case name == t.Name:
-		case l.Action == "run":
-			open = append(open, name)
-		case isEnd:
-			open = slices.DeleteFunc(open, func(other string) bool { return other == name })
-			if l.Action == "fail" {
-				l.Action = result
-			}
-			emit(testEvent{Action: l.Action, Test: name, Elapsed: new(l.Elapsed.Seconds())})
-		}
-	}
-	for _, name := range slices.Backward(open) {
-		emit(testEvent{Action: result, Test: name, Elapsed: new(0.0)})
-	}
-	for line := range strings.Lines(t.Rate() + "\n" + testDetails(t, false)) {
-		emit(testEvent{Action: "output", Test: t.Name, Output: "    lab: " + line})
-	}
-	seconds := (t.Elapsed / time.Duration(t.Runs)).Round(time.Millisecond).Seconds()
-	emit(testEvent{Action: result, Test: t.Name, Elapsed: &seconds})
-	return seconds
 }

@@ -66,8 +66,9 @@ type Writer struct {
 	sinks  []sink
 	stdout io.Writer
 	screen terminal.Screen
-	human  bool // standard output has a human-readable format
-
+	human  bool         // standard output has a human-readable format
+	stream *eventStream // see StreamGoTests
+	shown  *textStream
 }
 
 // A sink is one format and its destination.

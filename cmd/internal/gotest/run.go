@@ -1,0 +1,69 @@
+package gotest
+
+import (
+	"context"
+	"slices"
+
+	"faultlab/checker/history"
+	"faultlab/internal/pool"
+	"faultlab/labs"
+	"faultlab/nodes/cluster/gosim"
+)
+
+// This file executes the test binary.
+
+// run runs a job's test alone, and finishes the job. With Options.Starve, a test that passes runs again with one stall.
+func (o Options) run(ctx context.Context, j *job) {
+	defer close(j.done)
+	defer labs.Recover(&j.err)
+	r := gosim.TestRun{Leaks: true}
+	if o.Starve {
+		r.Stall = gosim.TestStall(j.seed)
+	}
+	alone := func() (result outcome) {
+		output, exit, err := o.execute(ctx, j, r, j.Name)
+		result, j.err = judge(j.Name, output, exit), err
+		result.addObservations(j.Name, o.Leaks)
+		return result
+	}
+	j.outcome = alone()
+	r.StallAt = j.outcome.exit.ProposedStall
+	if j.err == nil && j.outcome.verdict == history.Pass && r.StallAt != 0 {
+		if stalled := alone(); stalled.verdict > history.Pass || len(stalled.notes) > len(j.outcome.notes) {
+			j.outcome = stalled
+			j.outcome.addStall(r.Stall)
+		}
+	}
+	if j.outcome.verdict <= history.Pass && (j.seed != o.Seed || !o.wantsOutput()) {
+		j.outcome.lines = nil
+	}
+}
+
+// execute runs tests in one process, with the package and the seed of a job. It completes r.
+func (o Options) execute(ctx context.Context, j *job, r gosim.TestRun,
+	tests ...string) (output outputBuffer, exit gosim.TestExit, err error) {
+	if err := ctx.Err(); err != nil {
+		return nil, exit, err
+	}
+	r.Seed, r.Args, r.Env, r.Switches = j.seed, o.only(tests...).binaryArgs(), o.Env, o.Switches
+	r.Limit = noTimeout
+	if o.timeout > 0 {
+		r.Limit = min(o.timeout, noTimeout) + graceTime
+	}
+	r.Date, r.CPUs = j.of.Date, 1
+	if !o.Fixed {
+		r.CPUs = gosim.TestCPUs(j.seed)
+	}
+	if !o.Fixed && o.Date.IsZero() {
+		r.Date = j.of.dates.For(j.seed)
+	}
+	if o.cpus != nil {
+		r.CPUs = slices.Max(o.cpus)
+	}
+	exit, err = pool.Guard(ctx, func(ctx context.Context) (gosim.TestExit, error) {
+		output = nil // of an evicted run
+		r.Output = output.write
+		return j.built.Run(ctx, r)
+	})
+	return output, exit, err
+}
