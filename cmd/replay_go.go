@@ -40,18 +40,26 @@ func storedGoTest(args []string) ([]string, error) {
 		return nil, usage.Errorf("%s: %w", filepath.Join(dir, gotest.ResultsFile), err)
 	}
 	r.Packages = slices.DeleteFunc(r.Packages, func(p *gotest.Package) bool { return p == nil || slices.Contains(p.Tests, nil) })
+	var chosen *gotest.Group // a new failure takes precedence over a known one
 	for p, t := range r.All() {
 		for _, g := range t.Groups {
 			if g == nil || len(g.Seeds) == 0 || isLog && gotest.LogPath(dir, p, t, g) != named || !isLog && !g.Failed() {
 				continue
 			}
-			if words, err := shellwords.Parse(g.Command); err == nil && slices.Contains(words, "test") {
-				machine := map[bool]string{false: gotest.FixedMachine, true: gotest.SeededMachine}[r.SeededMachines]
-				return append([]string{"--machine", machine}, words[slices.Index(words, "test")+1:]...), nil
+			if chosen == nil || chosen.Known != "" && g.Known == "" {
+				chosen = g
 			}
 		}
 	}
-	return nil, usage.Errorf("%s has no failure of a Go test", args[0])
+	if chosen == nil {
+		return nil, usage.Errorf("%s has no failure of a Go test", args[0])
+	}
+	words, err := shellwords.Parse(chosen.Command)
+	if err != nil || !slices.Contains(words, "test") {
+		return nil, usage.Errorf("%s: the stored command is not one of lab go test", args[0])
+	}
+	machine := map[bool]string{false: gotest.FixedMachine, true: gotest.SeededMachine}[r.SeededMachines]
+	return append([]string{"--machine", machine}, words[slices.Index(words, "test")+1:]...), nil
 }
 
 // replayGoTest runs lab go test with the words of [storedGoTest], for the command c.

@@ -35,8 +35,8 @@ func (s *slice) observations() []observation {
 		all = slices.Insert(all, i, election)
 	}
 	all = append(all, s.detect(s.divergentWrite, s.complaint, s.answerWithoutPeers)...)
-	all = append(all, s.circumstances(s.detect(s.repeatedRequest, s.undelivered)...)...)
 	all = append(all, s.detect(s.missingCopy, s.unanswered, s.overlap)...)
+	all = append(all, s.circumstances(s.detect(s.repeatedRequest, s.undelivered)...)...)
 	return all[:min(len(all), maxFindings)]
 }
 

@@ -13,6 +13,9 @@ import (
 	"time"
 )
 
+// No test has started this goroutine, so it is no leak.
+func init() { go func() { time.Sleep(time.Millisecond); go func() { select {} }() }() }
+
 func TestSameSecond(t *testing.T) {
 	first := time.Now().Second()
 	if time.Sleep(400 * time.Millisecond); time.Now().Second() != first {
@@ -82,7 +85,7 @@ func TestCorrectDespiteALatePanic(t *testing.T) {
 
 func TestLeakBesideManyTickers(t *testing.T) {
 	go func() { make(chan int) <- 1 }()
-	time.Sleep(time.Millisecond)
+	time.Sleep(5 * time.Millisecond)
 	for range 2000 {
 		go func() {
 			for range time.Tick(time.Millisecond) {

@@ -31,6 +31,8 @@ func (e *editor) addTests() {
 	}, []replacement{
 		{"runtime/proc.go", "\n\n\tgogo(&gp.sched)\n", "\n\n\tlabSwitch(gp); gogo(&gp.sched)\n"},
 		{"runtime/proc.go", "\n\texecute(gp, inheritTime)\n", "\n\tif labStops(gp) { goto top }; execute(gp, inheritTime)\n"},
+		{"runtime/runtime2.go", "labPinned bool", "labPinned, labOfTest bool"},
+		{"runtime/proc.go", "newg.parentGoid = callergp.goid", "newg.parentGoid = callergp.goid; labInherit(newg, callergp)"},
 		{"runtime/symtab.go", "return gostringnocopy(&datap.filetab[fileoff])", "return labSourcePath(&datap.filetab[fileoff])"},
 		{"os/exec/lp_unix.go", notFound, "labMissing(file); " + notFound},
 	})

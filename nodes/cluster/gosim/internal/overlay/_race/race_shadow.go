@@ -177,13 +177,13 @@ func labAccess(address, size uintptr, kind labCell, pc uintptr) (isNew bool) {
 
 // add compares an access with the earlier ones, and stores it. It replaces those whose every race it would also have.
 func (w *labWord) add(a *labActor, access labCell, address uintptr) {
-	place := -1
+	place, merged := -1, access
 	for i, old := range &w.cells {
 		switch {
 		case old == 0:
 			place = i
 		case (old^access)&^labBytes == 0: // a loop over bytes
-			access, w.cells[i], place = access|old, 0, i
+			merged, w.cells[i], place = merged|old, 0, i
 		case old&access&labBytes == 0:
 		case !a.follows(old):
 			if (old|access)&labWrites != 0 && old&access&labIsAtomic == 0 {
@@ -196,5 +196,5 @@ func (w *labWord) add(a *labActor, access labCell, address uintptr) {
 	if place < 0 {
 		place = int(cheaprandn(uint32(len(w.cells))))
 	}
-	w.cells[place] = access
+	w.cells[place] = merged
 }

@@ -30,7 +30,7 @@ func labStops(gp *g) bool {
 func labFindLeaks(status int) {
 	const ms, longest = 1_000_000, 30_000 * 1_000_000
 	test, self := &labShared().Test, getg()
-	if status != 0 || !test.FindsLeaks || labTest.firstGoroutine == 0 || labLinger.waiter != 0 {
+	if status != 0 || !test.FindsLeaks || !labTest.started || labLinger.waiter != 0 {
 		return
 	}
 	print(linux.EndMark)
@@ -47,7 +47,7 @@ func labFindLeaks(status int) {
 			if !labIsBlocked(gp) {
 				active++
 			}
-			if gp.goid >= labTest.firstGoroutine {
+			if gp.labOfTest {
 				if started++; labIsBlocked(gp) {
 					blocked++
 				}
@@ -75,7 +75,7 @@ func labFindLeaks(status int) {
 	}
 	labEachGoroutine(func(gp *g) {
 		leaked := readgstatus(gp) == _Gleaked || active == 0 && !labHasTimers()
-		if leaked && gp.goid >= labTest.firstGoroutine {
+		if leaked && gp.labOfTest {
 			if int(test.LeakCount) < len(test.Leaks) {
 				labDescribeGoroutine(&test.Leaks[test.LeakCount], gp)
 			}

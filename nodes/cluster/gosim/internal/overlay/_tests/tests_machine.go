@@ -60,7 +60,7 @@ func labSourcePath(name *byte) string {
 //
 //go:linkname labDigest
 func labDigest(bytes int) {
-	if labTest.firstGoroutine != 0 {
+	if labTest.started {
 		lab.now += int64(bytes)
 		labRequestPreemption()
 	}

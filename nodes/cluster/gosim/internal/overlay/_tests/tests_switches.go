@@ -9,22 +9,25 @@ import (
 )
 
 var labTest struct {
-	firstGoroutine uint64   // the lowest id of a goroutine that a test has started; 0 before the tests
-	failed         bool     // a test has reported a failure
-	running        guintptr // the goroutine of the last entry of Test.Switches, while it runs
-	preempted      bool     // that goroutine did not block
-	switches       uint32
-	visits         [1 << 12]uint16 // by a hash of the stack
-	lowestScore    uint64
+	started     bool
+	failed      bool     // a test has reported a failure
+	running     guintptr // the goroutine of the last entry of Test.Switches, while it runs
+	preempted   bool     // that goroutine did not block
+	switches    uint32
+	visits      [1 << 12]uint16 // by a hash of the stack
+	lowestScore uint64
 }
 
 // labTestsStart is called when package testing starts to run tests.
 //
 //go:linkname labTestsStart
 func labTestsStart() {
-	if labTest.firstGoroutine == 0 {
-		forEachGRace(func(gp *g) { labTest.firstGoroutine = max(labTest.firstGoroutine, gp.goid+1) })
-	}
+	labTest.started, getg().labOfTest = true, true
+}
+
+// labInherit marks a new goroutine if a test, one of its goroutines or a timer has started it.
+func labInherit(child, parent *g) {
+	child.labOfTest = parent.labOfTest || labTest.started && parent == getg().m.g0
 }
 
 // labTestFails is called when a test reports a failure. Later switches cannot have caused it.
@@ -36,7 +39,7 @@ func labTestFails() { labTest.failed = true }
 // that happens, it changes nothing that the program can observe.
 func labSwitch(gp *g) {
 	test := &labShared().Test
-	observed := labTest.firstGoroutine != 0 && (test.Stall != 0 || test.RecordsSwitches)
+	observed := labTest.started && (test.Stall != 0 || test.RecordsSwitches)
 	if !observed || gp == labLinger.waiter.ptr() || isSystemGoroutine(gp, false) {
 		return
 	}
