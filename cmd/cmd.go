@@ -173,6 +173,9 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 			if len(args) == 0 {
 				return c.Help()
 			}
+			if slices.Contains(a.labNames(), args[0]) {
+				return usage.Errorf("unknown command %q: did you mean %s run %[1]s?", args[0], a.program())
+			}
 			var names []string
 			for _, sub := range c.Commands() {
 				if sub.IsAvailableCommand() {
@@ -190,7 +193,7 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 		if unset := (*pflag.NotExistError)(nil); errors.As(err, &unset) {
 			var names []string
 			c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-			return usage.Errorf("lab %s: %s", commandName(c), usage.Unknown("flag", unset.GetSpecifiedName(), names))
+			return usage.Errorf("lab %s: %s", commandName(c), usage.UnknownFlag(unset.GetSpecifiedName(), names))
 		}
 		return usage.Errorf("%s (lab %s --help lists the flags)", err, commandName(c))
 	})
@@ -273,7 +276,13 @@ func (a *app) lab(name string) (labs.Lab, error) {
 		return labs.Lab{}, usage.Errorf("%s is a course project: name one of its stages 1 to %d (lab list stages), as in\n"+
 			"%s run %[1]s --stage 1 --bin node.wasm", name, len(project.Stages), a.program())
 	}
-	return labs.Lab{}, usage.Errorf("%s", usage.Unknown("lab", name, a.labNames()))
+	names := a.labNames()
+	for _, project := range a.projects {
+		if usage.Nearest(name, []string{project.Name}) != "" {
+			names = append(names, project.Name)
+		}
+	}
+	return labs.Lab{}, usage.Errorf("%s", usage.Unknown("lab", name, names))
 }
 
 func (a *app) labNames() []string {

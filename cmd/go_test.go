@@ -148,7 +148,7 @@ func TestBuildGoTestsWithTheFlagsOfGoTest(t *testing.T) {
 	goLab(t, "go test ./good -list Sk", Held, "TestSkips")
 	goLab(t, "go test ./nowhere", Usage, "nowhere")
 	goLab(t, "go test ./good -msan", Usage, "-msan needs cgo")
-	goLab(t, "go test ./good --seedz 3", Usage, "lab go test:", "did you mean seed")
+	goLab(t, "go test ./good --seedz 3", Usage, "lab go test:", "did you mean --seed")
 }
 
 func TestBuildGoTestsThatFailOnlyTogether(t *testing.T) {

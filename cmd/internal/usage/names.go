@@ -11,7 +11,7 @@ const namesBesideGuess = 12
 
 // Unknown returns the message for a name that does not exist. It suggests a similar name, lists all names, or both.
 func Unknown(what, name string, names []string) string {
-	near := Nearest(name, names)
+	near := suggest(what, name, names)
 	if near != "" && (len(names) == 1 || len(names) > namesBesideGuess) {
 		return fmt.Sprintf("unknown %s %q: did you mean %s?", what, name, near)
 	}
@@ -19,6 +19,14 @@ func Unknown(what, name string, names []string) string {
 		return fmt.Sprintf("unknown %s %q: did you mean %s? (%s)", what, name, near, Choices(names))
 	}
 	return fmt.Sprintf("unknown %s %q (%s)", what, name, Choices(names))
+}
+
+// UnknownFlag is like [Unknown] for a flag of the command line. It writes a suggestion as the user would type it.
+func UnknownFlag(name string, names []string) string {
+	if near := suggest("flag", name, names); near != "" {
+		return fmt.Sprintf("unknown flag %q: did you mean --%s?", name, near)
+	}
+	return Unknown("flag", name, names)
 }
 
 // Choices returns a clause that lists the valid names.

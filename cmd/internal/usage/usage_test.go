@@ -27,3 +27,19 @@ func TestAnErrorKeepsItsCauseAndNamesThePathOnce(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestWordsOfOtherToolsGetASuggestion(t *testing.T) {
+	for _, c := range []struct{ what, name, names, want string }{
+		{"lab", "ledger", "edge settlement", "settlement"},
+		{"lab", "ledger", "edge", "edge"}, // this program lacks the lab that the synonym names
+		{"flag", "docker", "workers on", "on docker"},
+		{"flag", "concurrency", "consistency clients", "clients"},
+		{"fault", "partition-random-halves", "partition kill", "partition:halves"},
+		{"fault", "clock-skew", "clock clog", "clock"},
+		{"bug", "crash", "kill", ""},
+	} {
+		if got := suggest(c.what, c.name, strings.Fields(c.names)); got != c.want {
+			t.Errorf("%s %s: got %q, want %q", c.what, c.name, got, c.want)
+		}
+	}
+}
