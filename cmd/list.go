@@ -148,7 +148,7 @@ func (a *app) listLabs(p *terminal.Printer) {
 		}
 		for _, audit := range l.Audits {
 			rows = append(rows, terminal.Entry{Name: "  " + audit.ID + " " + audit.Name,
-				About: audit.Statement + " (lab check RUN checks this on the saved disks.)"})
+				About: audit.Statement + auditNote})
 		}
 		p.Entries(rows)
 		a.listChecks(p, l, checks)
@@ -226,10 +226,13 @@ func (a *app) listCommand() *cobra.Command {
 		Use:   "list [LIST] [LAB]",
 		Short: "List the labs, their guarantees, the faults, the checkers and the known bugs",
 		Long: `Without arguments, list prints an overview of the labs. With the name of a lab, it prints that lab's
-guarantees, messages, knobs and known bugs. A lab after the name of a list limits the list to that lab.
+guarantees, messages, knobs and known bugs. If those are long, it starts with a summary, and on a terminal
+it prints only the summary. With the id or name of a guarantee, alone or after a lab, it explains that
+guarantee. A lab after the name of a list limits the list to that lab.
 The lists are ` + strings.Join(listNames(), ", ") + ".",
 		Example: `  lab list
   lab list LAB
+  lab list LAB R1
   lab list faults
   lab list bugs LAB`,
 		Args: atMost(2, "a list and a lab"),
@@ -250,7 +253,8 @@ The lists are ` + strings.Join(listNames(), ", ") + ".",
 			return p.Err
 		},
 	}
-	c.Flags().BoolVar(&a.verboseList, "verbose", false, "also print the statement of each implementation check")
+	c.Flags().BoolVar(&a.verboseList, "verbose", false,
+		"print all details of a lab, with the statement of each implementation check")
 	return c
 }
 
@@ -264,14 +268,18 @@ func (a *app) list(p *terminal.Printer, args []string) error {
 		l, err := a.lab(args[0])
 		switch {
 		case err == nil && len(args) == 1:
-			a.details(p, l)
+			a.describeLab(p, l)
 			return nil
+		case err == nil && slices.Contains(listNames(), args[1]):
+			return usage.Errorf("name the list before the lab, as in: %s list %s %s", a.program(), args[1], l.Name)
 		case err == nil:
-			return usage.Errorf("name the list before the lab, as in: %s list bugs %s", a.program(), l.Name)
+			return a.listGuarantee(p, l, args[1])
+		case len(args) == 1 && len(a.labsWith(args[0])) > 0:
+			return a.findGuarantee(p, args[0])
 		case len(args) == 1 && usage.Nearest(args[0], listNames()) == "" && usage.Nearest(args[0], a.labNames()) != "":
 			return err
 		}
-		return usage.Errorf("%s; the name of a lab also works", usage.Unknown("list", args[0], listNames()))
+		return usage.Errorf("%s; a lab or the id of a guarantee also works", usage.Unknown("list", args[0], listNames()))
 	}
 	selected := *a
 	selected.verboseList = a.verboseList || args[0] == everything

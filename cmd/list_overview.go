@@ -1,8 +1,10 @@
 package cmd
 
 import (
+	"io"
 	"strings"
 
+	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
 )
@@ -54,6 +56,49 @@ func printNames(p *terminal.Printer, heading string, names []string) {
 		p.Line("  " + l)
 	}
 	p.Line("")
+}
+
+// summaryAbove is the number of lines above which the description of a lab starts with a summary.
+const summaryAbove = 40
+
+// describeLab prints the details of a lab. If they exceed one screen, it prints a summary first. On a terminal, where
+// the details would scroll the summary away, it then omits them.
+func (a *app) describeLab(p *terminal.Printer, l labs.Lab) {
+	trial := terminal.NewPrinter(io.Discard, p.Screen)
+	a.details(trial, l)
+	if trial.Lines > summaryAbove && !a.verboseList {
+		a.summarizeLab(p, l)
+		if !p.Screen.Piped {
+			return
+		}
+		p.Line("")
+	}
+	a.details(p, l)
+}
+
+// summarizeLab prints the names of a lab's guarantees, and the commands that print more.
+func (a *app) summarizeLab(p *terminal.Printer, l labs.Lab) {
+	p.Text(l.Name + ": " + l.About)
+	p.Line("")
+	p.Line("Guarantees:")
+	id := "ID"
+	for i, g := range guaranteesOf(l) {
+		if i == 0 {
+			id = g.ID
+		}
+		if g.Tier == labs.TierGuarantee {
+			p.Line("  " + terminal.Pad(g.ID, 3) + " " + g.Name)
+		}
+	}
+	p.Line("")
+	p.Line("Details:")
+	command := "  " + a.program() + " list "
+	rows := []terminal.Entry{{Name: command + l.Name + " " + id, About: "the statement of one guarantee"}}
+	if n := len(l.System.Bugs); n > 0 {
+		rows = append(rows, terminal.Entry{Name: command + "bugs " + l.Name, About: phrase.Count(n, "known bug")})
+	}
+	p.Entries(append(rows,
+		terminal.Entry{Name: command + l.Name + " --verbose", About: "all statements, messages and knobs"}))
 }
 
 // details prints the guarantees, messages and known bugs of one lab.

@@ -35,6 +35,10 @@ func TestListCanBeRestrictedToOneLab(t *testing.T) {
 		{[]string{"list", "all"}, Held, "CHECKERS", "Details:"},
 		{[]string{"list", "all", "other"}, Held, "R1 keeps", "ack-before-sync"},
 		{[]string{"list", "registre"}, Usage, `unknown lab "registre": did you mean register?`, "R1 keeps"},
+		{[]string{"list", "r1"}, Held, "lab list other R1", "It states"},
+		{[]string{"list", "register", "keeps"}, Held, "R1 keeps is a guarantee of register", "other"},
+		{[]string{"list", "register", "R1"}, Held, "lab run register --bug ack-before-sync", "R2"},
+		{[]string{"list", "register", "R9"}, Usage, `has no guarantee "R9" (choices: R1`, "It states"},
 		{[]string{"list", "other", "bugs"}, Usage, "lab list bugs other", "R1 keeps"},
 	} {
 		var out bytes.Buffer
@@ -67,5 +71,19 @@ func TestEveryCheckerIsListed(t *testing.T) {
 	}
 	if found != len(checkers) {
 		t.Errorf("there are %d checkers, and %d are listed", found, len(checkers))
+	}
+}
+
+func TestLongDescriptionOfALabOpensWithASummary(t *testing.T) {
+	l := register.Lab()
+	l.System.Bugs = slices.Repeat(l.System.Bugs, summaryAbove)
+	for _, piped := range []bool{false, true} {
+		var out bytes.Buffer
+		a := &app{labs: []labs.Lab{l}, name: "lab", out: &out, err: &out, screen: terminal.Screen{Width: 80, Piped: piped}}
+		a.run(context.Background(), []string{"list", "register"})
+		summary, _, hasDetails := strings.Cut(out.String(), "Known bugs:")
+		if !strings.Contains(summary, "lab list register --verbose") || hasDetails != piped {
+			t.Errorf("piped %v:\n%s", piped, &out)
+		}
 	}
 }
