@@ -68,7 +68,7 @@ func githubSet(w io.Writer, _ terminal.Screen, r Set) error {
 	}
 	p.caveat(r.unsupported(), false)
 	if held := heldSummary(countedRows(set.Guarantees, len(set.Runs))); held != "" {
-		p.Line(fmt.Sprintf("%s: %s in seeds %d to %d", set.Lab, held, set.Seed, set.Seed+uint64(set.Seeds)-1))
+		p.Line(fmt.Sprintf("%s: %s in %s", set.Lab, held, phrase.Seeds(set.Seed, set.Seeds)))
 	}
 	return p.Err
 }

@@ -164,6 +164,9 @@ func (p Inspection) Command(at time.Duration, node nodes.ID, r inspect.CommandRe
 		return
 	}
 	_, p.out.Err = io.WriteString(p.stdout, r.Output)
+	if r.Output != "" && !strings.HasSuffix(r.Output, "\n") {
+		p.notes.Line("") // on standard error, so that standard output stays exactly the command's output
+	}
 	running := fmt.Sprintf("Only %s ran meanwhile, and messages in flight still reached it.", node)
 	if !r.Alone {
 		running = "It did not end while the other services were paused, so they ran too."

@@ -36,7 +36,7 @@ func markdownRun(w io.Writer, _ terminal.Screen, r Run) error {
 
 func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 	set, p := r.Set, &markdownPage{newPrinter(w, terminal.Screen{})}
-	p.head(set.Verdict, fmt.Sprintf("%s, seeds %d to %d", set.Lab, set.Seed, set.Seed+uint64(set.Seeds)-1))
+	p.head(set.Verdict, set.Lab+", "+phrase.Seeds(set.Seed, set.Seeds))
 	rows := countedRows(set.Guarantees, len(set.Runs))
 	groups, _ := r.groups()
 	for _, g := range groups {

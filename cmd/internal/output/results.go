@@ -1,12 +1,12 @@
 package output
 
 import (
-	"fmt"
 	"strings"
 	"sync"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/regression"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/labs"
@@ -66,7 +66,7 @@ type campaignResult struct {
 }
 
 func (r campaignResult) title() string {
-	return fmt.Sprintf("%s, seeds %d to %d", r.Lab, r.Seed, r.Seed+uint64(r.Seeds)-1)
+	return r.Lab + ", " + phrase.Seeds(r.Seed, r.Seeds)
 }
 
 // unknownReason returns why the campaign is incomplete or has an unknown verdict, or "" if neither applies. The

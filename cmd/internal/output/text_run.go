@@ -163,7 +163,7 @@ func (p *printer) remarks(r Run) {
 // runRows returns the rows of a run's results table, one for each guarantee or check.
 func runRows(run *labs.Run) (rows []row) {
 	for _, j := range run.Judged {
-		rows = append(rows, row{j.ID, j.Name, j.Tier, j.Verdict, j.Verdict.String(), j.Reason, j.Asserted})
+		rows = append(rows, row{j.ID, j.Name, j.Tier, j.Verdict, j.Verdict.String(), j.Reason, j.Asserted, false})
 	}
 	return rows
 }

@@ -23,15 +23,15 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	groups, of := r.groups()
 	counts := fmt.Sprintf("%d passed, %d failed%s, %d unknown%s", len(set.Runs)-len(failed)-len(unknown),
 		len(failed), knownRuns(groups), len(unknown), byChance(len(set.Excused()))+doubtedRuns(set.Doubted))
-	last := set.Seed + uint64(set.Seeds) - 1
+	seeds := phrase.Seeds(set.Seed, set.Seeds)
 	if r.quiet {
-		_, err := fmt.Fprintf(w, "%s  %s seeds %d to %d: %s  %s%s\n", s.Paint(set.Verdict, set.Verdict.String()),
-			set.Lab, set.Seed, last, counts, r.Folder, phrase.Aside(phrase.OneLine(set.Reason)))
+		_, err := fmt.Fprintf(w, "%s  %s %s: %s  %s%s\n", s.Paint(set.Verdict, set.Verdict.String()),
+			set.Lab, seeds, counts, r.Folder, phrase.Aside(phrase.OneLine(set.Reason)))
 		return err
 	}
 	p := newPrinter(w, s)
-	p.Text(fmt.Sprintf("%s, seeds %d to %d, nemesis %s%s: %s, %s",
-		set.Lab, set.Seed, last, set.Nemesis, bugNote(set.Bug), phrase.Count(len(set.Runs), "run"), counts))
+	p.Text(fmt.Sprintf("%s, %s, nemesis %s%s: %s, %s",
+		set.Lab, seeds, set.Nemesis, bugNote(set.Bug), phrase.Count(len(set.Runs), "run"), counts))
 	p.settings(r.Lab, r.Options)
 	p.Line("")
 	p.results(countedRows(set.Guarantees, len(set.Runs)), r.verbose, false)
@@ -195,7 +195,7 @@ func advisoriesOf(set *labs.Set) (notes []advisoryNote) {
 func countedRows(counts []labs.Count, runs int) (rows []row) {
 	for _, c := range counts {
 		v := c.Verdict(runs)
-		rows = append(rows, row{c.ID, c.Name, c.Tier, v, v.String(), verdictCounts(c), c.Asserted})
+		rows = append(rows, row{c.ID, c.Name, c.Tier, v, v.String(), verdictCounts(c), c.Asserted, true})
 	}
 	return rows
 }

@@ -24,6 +24,7 @@ type row struct {
 	word     string
 	reason   string
 	asserted bool // see labs.Guarantee
+	counted  bool // the reason only counts the verdicts of several runs
 }
 
 // ofTier returns the rows of one tier.
@@ -32,7 +33,8 @@ func ofTier(rows []row, tier labs.Tier) []row {
 }
 
 // results prints a row for each guarantee, and one line for all other checks, followed by those that failed or are
-// unknown. verbose prints a row for every check. clip makes each row one line.
+// unknown. verbose prints a row for every check. clip makes each row one line. With clip, and in a multi-seed run, the
+// guarantees that were not judged share one line.
 func (p *printer) results(rows []row, verbose, clip bool) {
 	main, checks := ofTier(rows, labs.TierGuarantee), ofTier(rows, labs.TierImplementation)
 	advisory := ofTier(rows, labs.TierAdvisory)
@@ -40,7 +42,9 @@ func (p *printer) results(rows []row, verbose, clip bool) {
 		main, checks = checks, nil
 	}
 	main, omitted := withoutAssertions(main, verbose)
-	p.rows(main, clip)
+	folds := func(r row) bool { return r.verdict == history.NotJudged && !verbose && (clip || r.counted) }
+	p.rows(slices.DeleteFunc(slices.Clone(main), folds), clip)
+	p.notJudged(slices.DeleteFunc(main, func(r row) bool { return !folds(r) }))
 	if len(omitted) > 0 {
 		p.Text(fmt.Sprintf("%s: %s (--verbose lists them)",
 			phrase.Count(len(omitted), "more assertion"), rowCounts(omitted)))
@@ -63,6 +67,29 @@ func (p *printer) results(rows []row, verbose, clip bool) {
 		p.Text(summary)
 	}
 	p.rows(slices.DeleteFunc(checks, func(r row) bool { return r.verdict <= history.Pass }), clip)
+}
+
+// notJudged names guarantees that were not judged in one line. The line has their reason if they all have the same
+// reason and it fits; a reason is never cut.
+func (p *printer) notJudged(rows []row) {
+	if len(rows) == 0 {
+		return
+	}
+	var ids []string
+	for _, r := range rows {
+		ids = append(ids, r.id)
+	}
+	text := phrase.Count(len(rows), "guarantee") + " not judged: " + strings.Join(ids, ", ")
+	withReason := text + " (" + rows[0].reason + ")"
+	shared := !slices.ContainsFunc(rows, func(r row) bool { return r.reason != rows[0].reason })
+	switch {
+	case rows[0].counted:
+		p.Text(text)
+	case shared && utf8.RuneCountInString(withReason) <= p.Screen.Width-2:
+		p.Text(withReason)
+	default:
+		p.Text(text + " (--verbose says why)")
+	}
 }
 
 // maxAssertionRows is the number of assertions that get a row without --verbose.
@@ -125,7 +152,7 @@ func rowCounts(rows []row) string {
 }
 
 // rows prints rows in columns. On a narrow screen each reason stands below its row. With clip, a row takes one line,
-// and only a row that was not judged has a reason, because the reasons for the run's verdict follow the table.
+// and has no reason, because the reasons for the run's verdict follow the table.
 func (p *printer) rows(rows []row, clip bool) {
 	id, name, word, reason := 0, 0, 0, 0
 	for _, r := range rows {
@@ -150,10 +177,8 @@ func (p *printer) rows(rows []row, clip bool) {
 			continue
 		}
 		lines := terminal.Wrap(r.reason, p.Screen.Width-left)
-		if clip && r.verdict != history.NotJudged {
+		if clip {
 			lines = []string{""}
-		} else if clip && len(lines) > 1 {
-			lines = []string{clipped(r.reason, p.Screen.Width-left)}
 		}
 		head := terminal.Pad(r.id, id) + gap + terminal.Pad(r.name, name) + "  " +
 			p.Screen.Paint(r.verdict, r.word) + strings.Repeat(" ", word-len(r.word)+2)
@@ -162,11 +187,6 @@ func (p *printer) rows(rows []row, clip bool) {
 			head = strings.Repeat(" ", left)
 		}
 	}
-}
-
-// clipped returns the first words of a text and an ellipsis, in at most width columns.
-func clipped(text string, width int) string {
-	return strings.TrimRight(terminal.Wrap(text, width-3)[0], ",;:") + "..."
 }
 
 // An advisoryNote describes an advisory check that failed. Its field "where" names the failing seeds, or is empty.

@@ -32,3 +32,17 @@ func TestLongAssertionListShowsOnlyThoseThatDidNotPass(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestGuaranteesThatWereNotJudgedShareOneLineWithoutACutReason(t *testing.T) {
+	for reason, want := range map[string]string{
+		"no fault":                      "2 guarantees not judged: A1, A2 (no fault)\n",
+		strings.Repeat("no fault ", 10): "2 guarantees not judged: A1, A2 (--verbose says why)\n",
+	} {
+		var out strings.Builder
+		rows := []row{{id: "A1", reason: reason}, {id: "O1", verdict: history.Pass}, {id: "A2", reason: reason}}
+		newPrinter(&out, terminal.Screen{Width: 80}).results(rows, false, true)
+		if !strings.HasPrefix(out.String(), "O1\n"+want) {
+			t.Errorf("no %q in:\n%s", want, &out)
+		}
+	}
+}

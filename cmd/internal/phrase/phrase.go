@@ -48,3 +48,11 @@ func Duration(d time.Duration) string {
 	}
 	return text
 }
+
+// Seeds names n consecutive seeds: "seed 7", "seeds 7 to 9".
+func Seeds(first uint64, n int) string {
+	if n == 1 {
+		return fmt.Sprintf("seed %d", first)
+	}
+	return fmt.Sprintf("seeds %d to %d", first, first+uint64(n)-1)
+}

@@ -22,3 +22,9 @@ func TestPhrasesFormatCountsDurationsAndReasons(t *testing.T) {
 		}
 	}
 }
+
+func TestOneSeedIsNotARange(t *testing.T) {
+	if got := Seeds(7, 1) + "; " + Seeds(7, 3); got != "seed 7; seeds 7 to 9" {
+		t.Error(got)
+	}
+}
