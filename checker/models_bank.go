@@ -236,8 +236,9 @@ func (r *bankReader) check(h *history.History, p *premises) history.Result {
 	if p.hasInitial() {
 		a.start, _ = bankStart(*p.Initial, r.overdraft) // Model.Begins has validated it
 	} else {
-		a.start.total = a.commonTotal()
-		p.assume(fmt.Sprintf("the bank's total is %s, the most common total of its reads (see --initial)", a.start.total))
+		total, source := a.inferTotal()
+		a.start.total = total
+		p.assume(fmt.Sprintf("the bank's total is %s, %s (see --initial)", total, source))
 	}
 	result, moves := a.balances(), a.transfersBetweenReads()
 	if result.Verdict != history.Fail {
@@ -260,20 +261,34 @@ func (r *bankReader) check(h *history.History, p *premises) history.Result {
 	return result
 }
 
-// commonTotal returns the total that most reads with accounts have.
-func (a *bankAudit) commonTotal() (total amount) {
-	counts, most := map[string]int{}, 0
-	for _, op := range a.reads {
-		s := op.In.(statement)
-		if len(s.accounts) == 0 {
-			continue
-		}
-		sum := s.total.String()
-		if counts[sum]++; counts[sum] > most {
-			total, most = s.total, counts[sum]
+// inferTotal returns the bank's probable initial total, and says which reads it comes from. Some read must have accounts.
+//
+// If money stays lost, most reads have the wrong total. The first read therefore decides, unless it may be wrong itself:
+// it lacks accounts, or it overlaps a transfer and the second read contradicts it.
+func (a *bankAudit) inferTotal() (total amount, source string) {
+	reads := slices.DeleteFunc(slices.Clone(a.reads), func(op *history.Op) bool { return len(op.In.(statement).accounts) == 0 })
+	first, common := reads[0].In.(statement), commonStatement(reads)
+	if first.total.compare(common.total) != 0 && len(first.accounts) >= len(common.accounts) {
+		overlaps := func(transfer *history.Op) bool { return !transfer.Before(reads[0]) && !reads[0].Before(transfer) }
+		confirmed := first.total.compare(reads[1].In.(statement).total) == 0
+		if confirmed || !slices.ContainsFunc(a.transfers, overlaps) {
+			return first.total, "the total of its first read"
 		}
 	}
-	return total
+	return common.total, "the most common total of its reads"
+}
+
+// commonStatement returns a statement with the total that most of the reads have.
+func commonStatement(reads []*history.Op) (common statement) {
+	counts, most := map[string]int{}, 0
+	for _, op := range reads {
+		s := op.In.(statement)
+		sum := s.total.String()
+		if counts[sum]++; counts[sum] > most {
+			common, most = s, counts[sum]
+		}
+	}
+	return common
 }
 
 // balances checks each read by itself: its total is the bank's total, and no balance is negative unless
