@@ -247,7 +247,7 @@ func (s *logState[V]) place(i int, r Record[V], v *sent) {
 		v.log, v.offset, v.at = r.Log, r.Offset, i
 	case v.offset != r.Offset || v.log != r.Log:
 		s.note(DuplicateValue, indices(s.h, v.at, i),
-			"record %v is at two offsets: %s reported offset %d of log %s, and %s reported offset %d of log %s",
+			"record %v is at two offsets: %s reported offset %d of %s, and %s reported offset %d of %s",
 			r.Value, name(&s.h.Ops[v.at]), v.offset, v.log, name(&s.h.Ops[i]), r.Offset, r.Log)
 	}
 }

@@ -198,7 +198,7 @@ func (p plan) answers() labs.Guarantee {
 				replies++
 			}
 			if replies == 0 {
-				return history.Doubted("every reply was an error")
+				return judging.NoValidReply(h)
 			}
 			return history.Passed("%s matched the protocol", judging.Count(replies, "reply"))
 		}),
