@@ -28,10 +28,7 @@ func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []
 		if n == most {
 			return append(lines, "and "+judging.Count(len(ops)-n, "more operation"))
 		}
-		route := op.Client + " to " + op.Node
-		if name, _, _ := strings.Cut(op.Client, "."); name == op.Node { // a node may have the name of a client
-			route = "client " + op.Client + " to node " + op.Node
-		}
+		route := "client " + op.Client + " to node " + op.Node // c1 may be the name of a client and of a node
 		line := fmt.Sprintf("operation %d: %s at %s: %s", op.Index, route, moment(op.Call), formatBody(codec, op.In))
 		if line += ", " + string(op.Outcome); op.Outcome != history.Unknown {
 			line += " at " + moment(op.Return)

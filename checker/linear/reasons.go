@@ -47,11 +47,12 @@ func client(o *Op) string {
 	return o.Client
 }
 
-// who returns the client of an operation, its node if that is known, and its completion time: "c4 via node n1, 1.200 s".
+// who returns the client of an operation, its node if that is known, and its completion time:
+// "client c4 via node n1, 1.200 s".
 func who(o *Op) string {
 	caller := client(o)
 	if o.node != "" {
-		if name, _, _ := strings.Cut(caller, "."); name == o.node { // a node may have the name of a client
+		if caller == o.Client { // c1 may be the name of a client and of a node
 			caller = "client " + caller
 		}
 		caller += " via node " + o.node

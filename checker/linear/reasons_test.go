@@ -194,7 +194,7 @@ func TestAStaleReadNamesItsNode(t *testing.T) {
 		return From(&history.Op{Index: i, Client: "c1", Node: node, Call: call, Return: call + time.Millisecond, Outcome: history.OK}, in, out)
 	}
 	r := Check(Register("0"), []Op{from(0, "n1", Write{Key: "x", Value: "5"}, nil), from(1, "n2", Read{Key: "x"}, "0")}, Budget{})
-	if want := "read x=0 (c1 via node n2, 2.001 s)"; !strings.Contains(r.Reason, want) {
+	if want := "read x=0 (client c1 via node n2, 2.001 s)"; !strings.Contains(r.Reason, want) {
 		t.Errorf("%q lacks %q", r.Reason, want)
 	}
 }

@@ -98,8 +98,8 @@ func (s *slice) step(d *draft) Step {
 	return st
 }
 
-// leaderOf returns "leader of A2", or "leader" if the group has no name.
-func leaderOf(group string) string { return strings.TrimSuffix("leader of "+group, " of ") }
+// leaderOf returns "leader of group A2", or "leader" if the group has no name.
+func leaderOf(group string) string { return strings.TrimSuffix("leader of group "+group, " of group ") }
 
 // inFunction returns the innermost function of an event's call stack, in the form " in machine.leased", or "".
 func inFunction(e *trace.Event) string {
@@ -154,7 +154,7 @@ func (s *slice) wordMessage(st *Step, d *draft) {
 	}
 	st.Text = fmt.Sprintf("%s %s %s to %s", s.list(st.Lanes), verb(st.Lanes, "sends", "send"), cmp.Or(h.Type, "a message"), to)
 	if h.Group != "" {
-		st.Text += " in " + h.Group
+		st.Text += " in group " + h.Group
 	}
 	if st.Text += s.trigger(d); s.announces(h) {
 		st.Text += ", as the new leader"

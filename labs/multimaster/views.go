@@ -69,7 +69,7 @@ func abortedBy(op *history.Op, causes ...mm.Cause) bool {
 	return aborted && slices.Contains(causes, a.WithCause().Cause)
 }
 
-// describe names an operation for a reason: "the move of A1/m1 to group A2 (c3, 71.250 s)".
+// describe names an operation for a reason: "the move of A1/m1 to group A2 (client c3, 71.250 s)".
 func describe(op *history.Op) string {
 	what := "analytics query"
 	switch in := op.In.(type) {

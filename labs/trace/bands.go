@@ -14,7 +14,7 @@ type Band struct {
 	Kind     BandKind
 	From, To time.Duration
 	Nodes    []string       // the lanes that it covers; none means all
-	Label    string         // "partition:leader", "power loss", "leader of A2"
+	Label    string         // "partition:leader", "power loss", "leader of group A2"
 	Group    string         // of a leader
 	Cuts     []history.Link // of a fault
 }
@@ -75,7 +75,7 @@ func (t *Trace) Bands() []Band {
 			if e.Group == "" {
 				start(e, LeaderBand, "leader")
 			} else {
-				start(e, LeaderBand, "leader of "+e.Group)
+				start(e, LeaderBand, "leader of group "+e.Group)
 			}
 		}
 	}

@@ -35,7 +35,7 @@ func checkSlice(v viewer) {
 	if lanes := v.frame().Lanes; !slices.Equal(lanes, []string{"client c1", "node c1"}) {
 		v.t.Errorf("lanes: %q", lanes)
 	}
-	v.wantDrawn("early ack", "put: x=5", "leader of G1", "down: power loss", "power-loss", "+1 s")
+	v.wantDrawn("early ack", "put: x=5", "leader of group G1", "down: power loss", "power-loss", "+1 s")
 	v.wantText(".d-caption", "Step 1 of 5", "the client puts x")
 
 	apart := func() float64 { return v.find("request in", true).X - v.find("request", true).X }
@@ -54,7 +54,7 @@ func checkSlice(v viewer) {
 	v.wantText(".d-here", "down (power loss)")
 	v.Click(".d-step-back")
 	v.wantText(".d-event", "the fault power-loss starts")
-	v.wantText(".d-state", "during power-loss", "c1 up leader of G1 1 unsynced write", "compacting", "clock 2.000 s ahead", "n3 paused")
+	v.wantText(".d-state", "during power-loss", "c1 up leader of group G1 1 unsynced write", "compacting", "clock 2.000 s ahead", "n3 paused")
 	v.Click(".d-on")
 	v.wantSelected("crash")
 	v.Click(".d-back")

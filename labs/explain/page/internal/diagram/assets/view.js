@@ -79,7 +79,7 @@ function chooseBands() {
     (band.kind === "fault" || V.lanes.includes(band.lanes[0])));
 }
 
-const leaderOf = groups => groups.some(Boolean) ? "leader of " + groups.join(", ") : "leader";
+const leaderOf = groups => groups.some(Boolean) ? (groups.length > 1 ? "leader of groups " : "leader of group ") + groups.join(", ") : "leader";
 
 const FAULT_EFFECTS = new Set([CRASH, LOST, BOOT, PAUSE, RESUME, SKEW]);
 
