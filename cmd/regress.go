@@ -78,7 +78,8 @@ excuses every failure of that test. Any other open file then excuses a run that 
 		RunE: func(c *cobra.Command, args []string) error { return a.doRegress(c.Context(), args, &f) },
 	}
 	flags := c.Flags()
-	flags.StringVar(&f.bug, "bug", "", "enable the known bug with this `name`, to check that a regression catches it")
+	flags.StringVar(&f.bug, "bug", "", "enable the known bug with this `name`, to check that a regression catches it; "+
+		noBug+" turns off the bug of the files")
 	flags.StringVar(&f.bin, "bin", "", "the `path` of the node program; overrides bin in the files")
 	checkFlag(c, &f.check, "the selection in each file, or all")
 	flags.BoolVar(&f.note, "note", false, "record today's date in the holds field of each passing file that has none")

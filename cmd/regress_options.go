@@ -94,6 +94,9 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
 	return r, nil
 }
 
+// noBug is the value of lab regress --bug that turns off the known bug of a file.
+const noBug = "none"
+
 // flags returns the flags of lab run that the file at the path name gives. The flags in overrides take precedence.
 func (r *regressionRun) flags(name string, overrides map[string]string) (f runFlags, err error) {
 	f = runFlags{Spec: runspec.Default(), compose: r.system}
@@ -108,7 +111,9 @@ func (r *regressionRun) flags(name string, overrides map[string]string) (f runFl
 		}
 	}
 	for flag, value := range overrides {
-		err = cmp.Or(err, f.Parse(flag, value))
+		if flag != "bug" || value != noBug {
+			err = cmp.Or(err, f.Parse(flag, value))
+		}
 	}
 	if err != nil {
 		return f, usage.Errorf("run: %w", err)

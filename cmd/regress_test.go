@@ -59,6 +59,7 @@ func TestFailedRunIsSavedAsShortRegressionAndRerun(t *testing.T) {
 	if n := strings.Count(out, "\n"); n > 16 || !strings.Contains(out, "operation ") || !strings.Contains(out, "run folder: store/register/") {
 		t.Errorf("%d lines:\n%s", n, out)
 	}
+	try(Held, "1 holds", "--bug", "none")
 	change("bug: ack-before-sync", "calm: 5s") // as on the build that mends it
 	try(Held, "1 holds", "--note")
 	if text := contents(t, "regress/lost-ack.yaml"); !strings.Contains(text, "\nholds: 20") {
@@ -156,13 +157,13 @@ func TestTimedSearchResumesAfterCoveredSeeds(t *testing.T) {
 	t.Chdir(t.TempDir())
 	args := []string{"run", "register", "--nemesis", "kill", "--time", "5s", "--for", "1s"}
 	status, out, err := lab(t, args...)
-	first := regexp.MustCompile(`register, seeds 1 to (\d+),`).FindStringSubmatch(out)
+	first := regexp.MustCompile(`register, (seed 1|seeds 1 to \d+),`).FindStringSubmatch(out)
 	if status != Held || first == nil || !strings.Contains(out, "covered: ") {
 		t.Fatalf("%d: %s%s", status, out, err)
 	}
 	next := regexp.MustCompile(`"next": (\d+)`).FindStringSubmatch(contents(t, "store/register/covered.json"))
-	if _, out, err = lab(t, args...); next == nil || !strings.Contains(out, "register, seeds "+next[1]+" to ") {
-		t.Errorf("after seeds 1 to %s:\n%s%s", first[1], out, err)
+	if _, out, err = lab(t, args...); next == nil || !regexp.MustCompile(`register, seeds? `+next[1]+`\b`).MatchString(out) {
+		t.Errorf("after %s:\n%s%s", first[1], out, err)
 	}
 	if err := os.WriteFile("store/register/covered.json", []byte("{"), 0o666); err != nil {
 		t.Fatal(err)
