@@ -248,8 +248,16 @@ func (s *logState[V]) place(i int, r Record[V], v *sent) {
 	case v.offset != r.Offset || v.log != r.Log:
 		s.note(DuplicateValue, indices(s.h, v.at, i),
 			"record %v is at two offsets: %s reported offset %d of %s, and %s reported offset %d of %s",
-			r.Value, name(&s.h.Ops[v.at]), v.offset, v.log, name(&s.h.Ops[i]), r.Offset, r.Log)
+			r.Value, name(&s.h.Ops[v.at]), v.offset, logNoun(v.log), name(&s.h.Ops[i]), r.Offset, logNoun(r.Log))
 	}
+}
+
+// logNoun returns a log's name for a sentence. Some workloads already name their logs "log 3" or "the log".
+func logNoun(name string) string {
+	if slices.Contains(strings.Fields(name), "log") {
+		return name
+	}
+	return "log " + name
 }
 
 func (s *logState[V]) poll(i int, r Record[V]) {

@@ -264,14 +264,14 @@ func (r *bankReader) check(h *history.History, p *premises) history.Result {
 // inferTotal returns the bank's probable initial total, and says which reads it comes from. Some read must have accounts.
 //
 // If money stays lost, most reads have the wrong total. The first read therefore decides, unless it may be wrong itself:
-// it lacks accounts, or it overlaps a transfer and the second read contradicts it.
+// it lacks accounts, or a transfer may precede it and the second read contradicts it.
 func (a *bankAudit) inferTotal() (total amount, source string) {
 	reads := slices.DeleteFunc(slices.Clone(a.reads), func(op *history.Op) bool { return len(op.In.(statement).accounts) == 0 })
 	first, common := reads[0].In.(statement), commonStatement(reads)
 	if first.total.compare(common.total) != 0 && len(first.accounts) >= len(common.accounts) {
-		overlaps := func(transfer *history.Op) bool { return !transfer.Before(reads[0]) && !reads[0].Before(transfer) }
+		mayPrecede := func(transfer *history.Op) bool { return !reads[0].Before(transfer) }
 		confirmed := first.total.compare(reads[1].In.(statement).total) == 0
-		if confirmed || !slices.ContainsFunc(a.transfers, overlaps) {
+		if confirmed || !slices.ContainsFunc(a.transfers, mayPrecede) {
 			return first.total, "the total of its first read"
 		}
 	}

@@ -48,7 +48,8 @@ var flagGroups = map[string][]group{
 	},
 	"go test": {
 		{"Seeds", "seed seeds for jobs"},
-		{"Simulated machine", "env date"},
+		{"Simulated machine", "env date machine starve"},
+		{"Goroutines", "leaks switches"},
 		{"Regressions", "save known"},
 		{"Output", "store format quiet"},
 	},

@@ -114,6 +114,9 @@ func (a *app) doRegress(ctx context.Context, paths []string, f *regressFlags) er
 	if _, err := variables(f.set); err != nil {
 		return err
 	}
+	if f.note && f.bug == "none" {
+		return usage.Errorf("--note cannot be combined with --bug none: remove the field bug from the file first")
+	}
 	if f.note && len(f.set) > 0 {
 		return usage.Errorf("--note cannot be combined with --set; write the values into the compose file first")
 	}

@@ -94,7 +94,7 @@ func (s *Spec) fields(o *labs.Options) []field {
 		{"profile", &s.Profiles, nil, Compose | Local, "for a compose file: also start the services of these `profiles`"},
 		{"allow-host-access", &s.HostAccess, nil, Compose | Local | Typed | Free,
 			"for a compose file: permit privileged containers, host networking and the Docker socket"},
-		{"set", &s.Set, nil, 0, "`NAME=VALUE` pairs: knobs of a design, such as raft-heartbeat=50ms (see lab list LAB); " +
+		{"set", &s.Set, nil, 0, "`NAME=VALUE` pairs: knobs of a design, such as raft-heartbeat=50ms (see lab list LAB --verbose); " +
 			"settings of a database, such as sync_interval=always; or variables of a compose file and its client"},
 		{"knobs", &s.Knobs, nil, 0, "the `mode` for knobs that --set does not name: " +
 			"auto (random in a third of the seeds under all and swarm; for a compose file, in three quarters under " +
