@@ -112,9 +112,11 @@ func (s *slice) suspect(in incident) (key, node, forwarder string) {
 		}
 	}
 	named := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !slices.Contains(in.keys, key) })
-	clues := s.clues(in.keys) // the longest names the least, as a payment does beside its shard
-	slices.SortStableFunc(clues, func(a, b string) int { return len(b) - len(a) })
-	keys = slices.DeleteFunc(slices.Concat(clues, named, keys), isName)
+	isGroup := func(key string) bool {
+		return slices.ContainsFunc(s.Events, func(e trace.Event) bool { return e.Group == key })
+	}
+	clues := slices.DeleteFunc(s.clues(in.keys), isGroup) // a group has the events of many keys
+	keys = slices.DeleteFunc(slices.Concat(clues, named, s.clues(in.keys), keys), isName)
 	if len(keys) > 0 {
 		key = keys[0]
 	}
