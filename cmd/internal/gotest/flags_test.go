@@ -26,13 +26,13 @@ func TestParseSeparatesTheFlagsOfBuildTestsAndCaller(t *testing.T) {
 
 func TestParseRefusesWrongFlags(t *testing.T) {
 	for line, want := range map[string]string{
-		"-run":          "needs a value",
-		"-run (":        "-run (: expected regular expressions",
-		"-timeout 5":    "expected a duration",
-		"-count 0":      "at least 1",
-		"-bench .":      "time is virtual",
-		"-cpu 0": "numbers from 1",
-		"-shrot ./...":  "go test has no flag -shrot",
+		"-run":         "needs a value",
+		"-run (":       "-run (: expected regular expressions",
+		"-timeout 5":   "expected a duration",
+		"-count 0":     "at least 1",
+		"-bench .":     "time is virtual",
+		"-cpu 0":       "numbers from 1",
+		"-shrot ./...": "go test has no flag -shrot",
 	} {
 		if _, _, err := parse(line, ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: the error is %v, want %q", line, err, want)
