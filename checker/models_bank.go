@@ -236,7 +236,7 @@ func (r *bankReader) check(h *history.History, p *premises) history.Result {
 	if p.hasInitial() {
 		a.start, _ = bankStart(*p.Initial, r.overdraft) // Model.Begins has validated it
 	} else {
-		total, source := a.inferTotal()
+		total, source := a.inferTotal(h)
 		a.start.total = total
 		p.assume(fmt.Sprintf("the bank's total is %s, %s (see --initial)", total, source))
 	}
@@ -264,14 +264,18 @@ func (r *bankReader) check(h *history.History, p *premises) history.Result {
 // inferTotal returns the bank's probable initial total, and says which reads it comes from. Some read must have accounts.
 //
 // If money stays lost, most reads have the wrong total. The first read therefore decides, unless it may be wrong itself:
-// it lacks accounts, or a transfer may precede it and the second read contradicts it.
-func (a *bankAudit) inferTotal() (total amount, source string) {
+// it lacks both accounts and money, or a transfer may precede it and the second read contradicts it.
+func (a *bankAudit) inferTotal(h *history.History) (total amount, source string) {
 	reads := slices.DeleteFunc(slices.Clone(a.reads), func(op *history.Op) bool { return len(op.In.(statement).accounts) == 0 })
 	first, common := reads[0].In.(statement), commonStatement(reads)
-	if first.total.compare(common.total) != 0 && len(first.accounts) >= len(common.accounts) {
-		mayPrecede := func(transfer *history.Op) bool { return !reads[0].Before(transfer) }
+	excess := first.total.compare(common.total)
+	if excess > 0 || excess < 0 && len(first.accounts) >= len(common.accounts) {
+		mayPrecede := func(op history.Op) bool { // even a failed transfer may have moved money by mistake
+			_, is := op.In.(bankTransfer)
+			return is && !reads[0].Before(&op)
+		}
 		confirmed := first.total.compare(reads[1].In.(statement).total) == 0
-		if confirmed || !slices.ContainsFunc(a.transfers, mayPrecede) {
+		if confirmed || !slices.ContainsFunc(h.Ops, mayPrecede) {
 			return first.total, "the total of its first read"
 		}
 	}

@@ -271,6 +271,7 @@ func TestNumbersAreExact(t *testing.T) {
 	runWhole(t, []wholeCase{
 		{name: "decimals", models: "bank", lines: reads("{0 0.1M 1 0.2M}", "{0 0.30M 1 0}", `{0 "0.15" 1 0.15}`, "{0 1/10 1 1/5}"), want: history.Pass},
 		{name: "money stays lost", models: "bank", lines: reads("{0 50 1 50}", "{0 46 1 50}", "{0 46 1 50}"), want: history.Fail, reason: "a total of 96 instead of 100", assumes: "first read"},
+		{name: "reads omit empty accounts", models: "bank", lines: reads("{0 100}", "{0 46 1 50}", "{0 46 1 50}"), want: history.Fail, reason: "a total of 96 instead of 100"},
 		{name: "the first read precedes an account", models: "bank", lines: reads("{0 50}", "{0 50 1 50}", "{0 50 1 50}"), want: history.Fail, reason: "a total of 50 instead of 100"},
 		{name: "a cent is lost", models: "bank", lines: reads("{0 5M 1 5M}", "{0 4.99M 1 5M}"), want: history.Fail, reason: "a total of 9.99 instead of 10"},
 		{name: "a tiny overdraft", models: "bank", lines: reads("{0 1M 1 0M}", "{0 1.000000000000000000001M 1 -1e-21M}"), want: history.Fail, reason: "below its limit"},
