@@ -377,7 +377,7 @@ func checkFaults(lab labs.Lab, topology nodes.Topology, o labs.Options) error {
 		}
 		o.Nemesis = []string{spec}
 		err := lab.CheckFaults(topology, o)
-		forms, mistyped := k.Forms, err != nil && usage.Nearest(form, k.Forms) != ""
+		forms, mistyped := k.Forms, err != nil && usage.Suggests("form of "+kind, form, k.Forms)
 		if k.Open {
 			forms = operations(lab, kind)
 			mistyped = len(forms) > 0 && form != "" && !strings.Contains(form, "=")

@@ -279,7 +279,7 @@ func (t *testFlags) faults() ([]string, error) {
 			return nil, usage.Errorf("--nemesis %s: Maelstrom has no such fault; use lab run %s --nemesis %[1]s",
 				name, t.workload)
 		default:
-			return nil, usage.Errorf("%s", usage.Unknown("fault", name, slices.Sorted(maps.Keys(testFaults))))
+			return nil, usage.Errorf("%s", usage.UnknownFaultKind(name, slices.Sorted(maps.Keys(testFaults))))
 		}
 	}
 	if i := slices.Index(t.nemesis, "partition"); i >= 0 && len(t.settings.Nodes) == 1 {

@@ -11,7 +11,19 @@ const namesBesideGuess = 12
 
 // Unknown returns the message for a name that does not exist. It suggests a similar name, lists all names, or both.
 func Unknown(what, name string, names []string) string {
-	near := suggest(what, name, names)
+	return unknown(what, name, suggest(what, name, names), names)
+}
+
+// UnknownFaultKind is like [Unknown] for a command that accepts kinds of faults without their forms.
+func UnknownFaultKind(name string, kinds []string) string {
+	kind, _, _ := strings.Cut(suggest("fault", name, kinds), ":")
+	return unknown("fault", name, kind, kinds)
+}
+
+// Suggests reports whether [Unknown] would suggest one of the names.
+func Suggests(what, name string, names []string) bool { return suggest(what, name, names) != "" }
+
+func unknown(what, name, near string, names []string) string {
 	if near != "" && (len(names) == 1 || len(names) > namesBesideGuess) {
 		return fmt.Sprintf("unknown %s %q: did you mean %s?", what, name, near)
 	}

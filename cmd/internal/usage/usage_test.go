@@ -42,4 +42,7 @@ func TestWordsOfOtherToolsGetASuggestion(t *testing.T) {
 			t.Errorf("%s %s: got %q, want %q", c.what, c.name, got, c.want)
 		}
 	}
+	if got := UnknownFaultKind("kill-all", []string{"kill"}); !strings.HasSuffix(got, "did you mean kill?") {
+		t.Errorf("a command without forms printed %q", got)
+	}
 }
