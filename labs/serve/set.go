@@ -43,8 +43,13 @@ type set struct {
 	Runs       []*run // in seed order; empty for a campaign
 }
 
-// Last returns the last seed.
-func (s *set) Last() uint64 { return s.Seed + uint64(max(1, s.Seeds)) - 1 }
+// SeedRange returns "seed 7" or "seeds 7 to 9".
+func (s *set) SeedRange() string {
+	if s.Seeds <= 1 {
+		return fmt.Sprintf("seed %d", s.Seed)
+	}
+	return fmt.Sprintf("seeds %d to %d", s.Seed, s.Seed+uint64(s.Seeds)-1)
+}
 
 // going returns 1 if the multi-seed run is in progress, and otherwise 0.
 func (s *set) going() int {
@@ -195,7 +200,7 @@ func (s *Server) setPage(w http.ResponseWriter, r *http.Request) {
 	if v.of[at].Campaign {
 		title = "Campaign"
 	}
-	p := page{Title: fmt.Sprintf("%s of %s, seeds %d to %d", title, v.of[at].Lab, v.of[at].Seed, v.of[at].Last()), Here: "sets"}
+	p := page{Title: fmt.Sprintf("%s of %s, %s", title, v.of[at].Lab, v.of[at].SeedRange()), Here: "sets"}
 	s.live(w, r, "set", p, time.Second, []string{"head", "groups", "promises"}, func() (any, bool) {
 		v, _ := s.index.now()
 		if v.of[at] == nil { // it was deleted
