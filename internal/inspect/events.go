@@ -92,11 +92,11 @@ func laneName(lane string) string {
 	return lane
 }
 
-// Content returns the type, the group and the text of an event: "MsgApp in A1: term 2, entry 5".
+// Content returns the type, the group and the text of an event: "MsgApp in group A1: term 2, entry 5".
 func Content(e trace.Event) string {
 	head := e.Type
 	if e.Group != "" {
-		head = strings.TrimSpace(head + " in " + e.Group)
+		head = strings.TrimSpace(head + " in group " + e.Group)
 	}
 	if head == "" || e.Text == "" {
 		return head + e.Text

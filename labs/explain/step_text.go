@@ -236,7 +236,11 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 		st.Label, outcome = "write, no fsync", " without an fsync"
 	}
 	st.Label += ": " + s.excerpt(h)
-	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), fileName(h.Name), s.trigger(d), outcome, s.excerpt(h))
+	file := fileName(h.Name)
+	if h.Group != "" && file == h.Group {
+		file = "the log of group " + h.Group
+	}
+	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), file, s.trigger(d), outcome, s.excerpt(h))
 }
 
 // lateFsync returns a remark if a reply to a client left between a write of a step and the end of its fsync, and else "".
