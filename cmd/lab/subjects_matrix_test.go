@@ -16,14 +16,13 @@ import (
 const (
 	subjectsPage = "docs/reference/subjects.md"
 	pageWidth    = 120
+	tableColumns = 4 // the commands of a table, which must fit into pageWidth
 )
 
-// The headings of the matrix's tables.
+// The headings of the matrix's parts.
 const (
-	newRuns        = "### New runs"
-	savedRuns      = "### Saved runs"
-	lookingIn      = "### Looking into a run"
-	faultForms     = "### Faults"
+	generalHeading = "### Commands for nearly every subject"
+	tablesHeading  = "### Other commands"
 	reasonsHeading = "### Reasons"
 )
 
@@ -51,9 +50,29 @@ func (m matrix) update(c cell, result string) error {
 	return nil
 }
 
-// String returns the matrix as tables whose cells refer to a numbered list of reasons.
+// A column has the results that some commands share, in the order of subjectKinds.
+type column struct{ commands, results []string }
+
+// columns returns one column for all commands with the same results.
+func (m matrix) columns() (all []column) {
+	for _, command := range subjectCommands {
+		var results []string
+		for _, kind := range subjectKinds {
+			results = append(results, m[cell{kind.name, command.name}])
+		}
+		i := slices.IndexFunc(all, func(c column) bool { return slices.Equal(c.results, results) })
+		if i < 0 {
+			i = len(all)
+			all = append(all, column{results: results})
+		}
+		all[i].commands = append(all[i].commands, "`"+command.name+"`")
+	}
+	return all
+}
+
+// String returns the matrix as Markdown. A command that works for all subjects but one is in a list, and the others are in
+// tables. Results refer to a numbered list of reasons.
 func (m matrix) String() string {
-	var page strings.Builder
 	var reasons []string
 	mark := func(result string) string {
 		if result == works || result == "" {
@@ -68,28 +87,35 @@ func (m matrix) String() string {
 		}
 		return fmt.Sprintf("%s (%d)", word, slices.Index(reasons, result)+1)
 	}
-	for _, heading := range []string{newRuns, savedRuns, lookingIn, faultForms} {
-		columns := [][]string{{"subject"}}
-		for _, kind := range subjectKinds {
-			columns[0] = append(columns[0], kind.name)
-		}
-		for _, command := range subjectCommands {
-			if command.table != heading {
-				continue
-			}
-			column := []string{"`" + command.name + "`"}
-			for _, kind := range subjectKinds {
-				column = append(column, mark(m[cell{kind.name, command.name}]))
-			}
-			columns = append(columns, column)
-		}
-		fmt.Fprintf(&page, "%s\n\n%s\n", heading, alignedTable(columns))
+	subjects := []string{"subject"}
+	for _, kind := range subjectKinds {
+		subjects = append(subjects, kind.name)
 	}
-	page.WriteString(reasonsHeading + "\n\n")
+	var general, tables strings.Builder
+	var others [][]string
+	for _, c := range m.columns() {
+		cells := []string{strings.Join(c.commands, ", ")}
+		var exceptions []string
+		for i, result := range c.results {
+			cells = append(cells, mark(result))
+			if result != works {
+				exceptions = append(exceptions, fmt.Sprintf("; %s: %s", subjectKinds[i].name, mark(result)))
+			}
+		}
+		if len(exceptions) > 1 {
+			others = append(others, cells)
+			continue
+		}
+		general.WriteString(listItem("-", cells[0]+": "+works+strings.Join(exceptions, "")))
+	}
+	for part := range slices.Chunk(others, tableColumns) {
+		tables.WriteString(alignedTable(slices.Insert(part, 0, subjects)) + "\n")
+	}
+	page := fmt.Sprintf("%s\n\n%s\n%s\n\n%s%s\n\n", generalHeading, &general, tablesHeading, &tables, reasonsHeading)
 	for i, reason := range reasons {
-		page.WriteString(listItem(i+1, reason))
+		page += listItem(fmt.Sprintf("%d.", i+1), reason)
 	}
-	return page.String()
+	return page
 }
 
 // alignedTable returns a Markdown table. Each column starts with its header.
@@ -106,9 +132,9 @@ func alignedTable(columns [][]string) string {
 	return strings.Join(slices.Insert(lines, 1, rule), "|\n") + "|\n"
 }
 
-// listItem returns an item of a numbered list, wrapped at pageWidth.
-func listItem(number int, text string) (item string) {
-	line := fmt.Sprintf("%d.", number)
+// listItem returns an item of a list, wrapped at pageWidth.
+func listItem(marker, text string) (item string) {
+	line := marker
 	indent := strings.Repeat(" ", len(line))
 	for _, word := range strings.Fields(text) {
 		if len(line)+1+len(word) > pageWidth {
@@ -122,6 +148,7 @@ func listItem(number int, text string) (item string) {
 
 var (
 	numberedItem = regexp.MustCompile(`(?m)^(\d+)\. (.*(?:\n +.*)*)`)
+	generalItem  = regexp.MustCompile(`(?m)^- (.*(?:\n +.*)*)`)
 	reasonNumber = regexp.MustCompile(`\((\d+)\)$`)
 )
 
@@ -132,6 +159,23 @@ func parseMatrix(text string) matrix {
 		reasons[item[1]] = strings.Join(strings.Fields(item[2]), " ")
 	}
 	m := matrix{}
+	set := func(subject, commands, result string) {
+		if number := reasonNumber.FindStringSubmatch(result); number != nil {
+			result = reasons[number[1]]
+		}
+		for _, command := range quotedWord.FindAllStringSubmatch(commands, -1) {
+			m[cell{subject, command[1]}] = result
+		}
+	}
+	for _, item := range generalItem.FindAllStringSubmatch(text, -1) {
+		commands, exception, _ := strings.Cut(strings.Join(strings.Fields(item[1]), " "), ": "+works)
+		for _, kind := range subjectKinds {
+			set(kind.name, commands, works)
+		}
+		if subject, result, found := strings.Cut(strings.TrimPrefix(exception, "; "), ": "); found {
+			set(subject, commands, result)
+		}
+	}
 	var header []string
 	for line := range strings.SplitSeq(text, "\n") {
 		if !strings.HasPrefix(line, "| ") {
@@ -143,24 +187,19 @@ func parseMatrix(text string) matrix {
 			continue
 		}
 		for i := 1; i < min(len(row), len(header)); i++ {
-			result := row[i]
-			if number := reasonNumber.FindStringSubmatch(result); number != nil {
-				result = reasons[number[1]]
-			}
-			if result != "" {
-				m[cell{row[0], strings.Trim(header[i], "`")}] = result
-			}
+			set(row[0], header[i], row[i])
 		}
 	}
+	maps.DeleteFunc(m, func(_ cell, result string) bool { return result == "" })
 	return m
 }
 
 // readMatrix returns the text of subjectsPage before the matrix, and the matrix.
 func readMatrix(t *testing.T) (intro string, m matrix) {
 	t.Helper()
-	intro, tables, found := strings.Cut(read(t, subjectsPage), newRuns)
+	intro, tables, found := strings.Cut(read(t, subjectsPage), generalHeading)
 	if !found {
-		t.Fatalf("%s lacks the heading %q", subjectsPage, newRuns)
+		t.Fatalf("%s lacks the heading %q", subjectsPage, generalHeading)
 	}
 	return intro, parseMatrix(tables)
 }

@@ -50,34 +50,33 @@ var subjectKinds = []subjectKind{
 type subjectCommand struct {
 	name   string
 	script string // a function of testdata/subjects/commands.sh
-	table  string // the heading of its table in the manual
 	real   bool   // it takes real time with any subject
 	second bool   // it is in the second half of a rotation; regress reads the files that the others of that half save
 }
 
 // subjectCommands are tried in this order. The first saves the run that most others use.
 var subjectCommands = []subjectCommand{
-	{name: "run", script: "try_run", table: newRuns},
-	{name: "run --seeds", script: "try_set", table: newRuns, second: true},
-	{name: "summary", script: "try_summary", table: newRuns},
-	{name: "worker", script: "try_worker", table: newRuns},
-	{name: "check", script: "try_check", table: savedRuns},
-	{name: "report", script: "try_report", table: savedRuns},
-	{name: "export", script: "try_export", table: savedRuns},
-	{name: "replay", script: "try_replay", table: savedRuns},
-	{name: "replay --stop-at", script: "try_stop", table: lookingIn},
-	{name: "replay --on docker", script: "try_containers", table: lookingIn, real: true},
-	{name: "shrink", script: "try_shrink", table: savedRuns, second: true},
-	{name: "regress", script: "try_regress", table: savedRuns, second: true},
-	{name: "explain", script: "try_explain", table: savedRuns, second: true},
-	{name: "inspect", script: "try_inspect", table: lookingIn},
-	{name: "serve", script: "try_serve", table: savedRuns},
-	{name: "grade", script: "try_grade", table: newRuns},
-	{name: "test", script: "try_test", table: newRuns},
-	{name: "up", script: "try_up", table: newRuns, real: true},
-	{name: "kill:NODE", script: "try_target", table: faultForms},
-	{name: "at=fsync", script: "try_event", table: faultForms},
-	{name: "steps", script: "try_steps", table: faultForms},
+	{name: "run", script: "try_run"},
+	{name: "run --seeds", script: "try_set", second: true},
+	{name: "summary", script: "try_summary"},
+	{name: "worker", script: "try_worker"},
+	{name: "check", script: "try_check"},
+	{name: "report", script: "try_report"},
+	{name: "export", script: "try_export"},
+	{name: "replay", script: "try_replay"},
+	{name: "replay --stop-at", script: "try_stop"},
+	{name: "replay --on docker", script: "try_containers", real: true},
+	{name: "shrink", script: "try_shrink", second: true},
+	{name: "regress", script: "try_regress", second: true},
+	{name: "explain", script: "try_explain", second: true},
+	{name: "inspect", script: "try_inspect"},
+	{name: "serve", script: "try_serve"},
+	{name: "grade", script: "try_grade"},
+	{name: "test", script: "try_test"},
+	{name: "up", script: "try_up", real: true},
+	{name: "kill:NODE", script: "try_target"},
+	{name: "at=fsync", script: "try_event"},
+	{name: "steps", script: "try_steps"},
 }
 
 // dueCommands returns the commands that this rotation tries on a subject. It omits those in real time unless real is set.
