@@ -14,7 +14,7 @@
 # make generate     regenerate all generated files, including golden files; read the diff afterwards
 # make docs         regenerate only the tables and outputs of the manual
 # make cpu-times    the CPU seconds of each test of TARGET=test, the longest last
-# make picture      regenerate only docs/report.png and docs/explain.png; needs chromium
+# make picture      regenerate only the pictures in docs; needs chromium
 # make test-docker  the designs, compose files and the manual in containers; skipped with a message without Docker
 # make test-docker-brief   the part of test-docker that fits in CI
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/setup.sh
@@ -122,13 +122,19 @@ COMPOSE = ./cmd ./labs/compose/... ./nodes/cluster/docker
 test-compose = if docker info >/dev/null 2>&1; then LAB_DOCKER=$1 go test -vet=off -count=1 -run '$(or $3,^TestCompose)' $2; \
 	else echo '*** SKIPPED, THE TESTS OF COMPOSE FILES: no Docker engine answers'; fi
 
-headless = chromium --headless --no-sandbox --disable-gpu --disable-background-networking --log-level=3 --hide-scrollbars --virtual-time-budget=5000
+chromium = chromium --headless --no-sandbox --disable-gpu --disable-background-networking --log-level=3 --hide-scrollbars
+headless = $(chromium) --virtual-time-budget=5000
 
+# The playground's page keeps polling its server, so its picture waits for real time.
 picture: lab
-	store=$$(mktemp -d) && trap 'rm -rf $$store' EXIT; \
+	store=$$(mktemp -d) && trap 'kill $$up; wait; rm -rf $$store' EXIT; \
 	./lab run multi-master --nemesis partition --store $$store --quiet && \
 	$(headless) --window-size=1120,790 --screenshot=docs/report.png file://$$store/latest/report.html && \
-	{ ./lab run multi-master --bug lease-on-wall-clock --store $$store --quiet; ./lab explain --store $$store --quiet; \
+	{ ./lab run multi-master --bug lease-on-wall-clock --store $$store --quiet; \
+	./lab up $$store/latest --store $$store >$$store/up 2>&1 </dev/null & up=$$!; \
+	until page=$$(grep -so 'http://.*' $$store/up); do kill -0 $$up || exit 1; sleep 1; done; \
+	$(chromium) --timeout=10000 --window-size=1280,800 --screenshot=docs/playground.png "$$page"; } && \
+	{ ./lab explain --store $$store --quiet; \
 	$(headless) --window-size=1280,700 --screenshot=docs/explain.png file://$$store/latest/explain.html; }
 
 format-check:

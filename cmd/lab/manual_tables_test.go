@@ -17,6 +17,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/labs/compose/composetest"
+	"faultlab/labs/designs"
 )
 
 // byHand maps the header of each table that lab tables does not generate to the check of its rows.
@@ -94,6 +95,17 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
+	"lab | system": func(t *testing.T, rows [][]string) {
+		if references := glob(t, "labs/*/REFERENCE.md"); len(rows) != len(references) {
+			t.Errorf("the table has %d designs, want %d", len(rows), len(references))
+		}
+		for _, row := range rows {
+			name, _, _ := strings.Cut(strings.TrimPrefix(row[0], "["), "]")
+			if !slices.ContainsFunc(designs.Labs(), func(l labs.Lab) bool { return l.Name == name }) {
+				t.Errorf("there is no design %s", name)
+			}
+		}
+	},
 	"packages | use them to":        userPackagesAreListed,
 	"input | default | meaning":     actionInputsAreListed,
 	"field | what it sets":          gradeMembers,
@@ -124,54 +136,38 @@ var explained = []string{
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
 	"property | values | fixed by",
-	"flag | at a data race",
 	"question | command | for",
 	"client | consent",
 	"`requests-` | default, range | meaning",
 	"workload | boundary values | with the consent `boundaries` also",
-	"suite | in every rotation | in turns | period",
-	"flags | where to give them",
 	"flag of `go test` | in `lab go test`",
 	"client | its files",
 	"cause | limit",
 	"fault | moment",
 	"`image` | source",
-	"command | options",
 	"failure | signature | example",
 	"subject | the fingerprint covers",
 	"situation | result",
-	"failure | example",
-	"runtime | the program",
-	"change | what must not matter",
-	"follow-up | what must hold",
+	"situation | result | reason",
 	"a check that | uses",
-	"case | remedy",
 	"part | job | read first",
-	"files | contents, owner and mode",
 	"you have | command | guide",
 	"tool | prefer it for | lab adds",
 	"field | meaning",
-	"files | where",
 	"format | what is read",
 	"need | meaning",
 	"nodes | the trace has | replayed",
-	"way | example",
-	"output | what is escaped",
 	"read | default | `initial` | `unobserved`",
-	"situation | verdict",
 	"the history has | result",
 	"tier | what it describes | when it counts",
 	"the call that failed | what is doubted",
-	"where | situation | result | reason",
 	"the history has | `list-append`, `rw-register` and `long-fork`",
 	"what the program did | `ext4` | `strict`",
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",
 
 	// TestEveryCommandOnEverySubject generates these.
-	"subject | `run` | `run --seeds` | `summary` | `worker` | `grade` | `test` | `up`",
-	"subject | `check` | `report` | `export` | `replay` | `shrink` | `regress` | `explain` | `serve`",
-	"subject | `replay --stop-at` | `replay --on docker` | `inspect`",
-	"subject | `kill:NODE` | `at=fsync` | `steps`",
+	"subject | `grade`, `test` | `up` | `at=fsync` | `steps`",
+	"subject | `worker` | `replay --stop-at` | `replay --on docker` | `serve`",
 
 	// The pages about courses and Maelstrom.
 	"Maelstrom | lab",
@@ -185,7 +181,6 @@ var explained = []string{
 	"`args` of hello | value",
 	"mount | what the service gets",
 	"target | hits",
-	"fault | default duration",
 	"option | waits for | works with",
 	"field | value",
 	"keys",
@@ -208,7 +203,6 @@ var explained = []string{
 	"operation | from `lab build` | ordinary executable",
 	"support | meaning",
 	"calls | support | note", // TestManualsListOfSystemCallsIsCurrent generates it
-	"the program | the verdict",
 }
 
 var quotedWord = regexp.MustCompile("`([^`]+)`")

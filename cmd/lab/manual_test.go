@@ -46,6 +46,21 @@ func read(t *testing.T, path string) string {
 	return string(text)
 }
 
+func TestManualStaysWithinItsWordLimits(t *testing.T) {
+	const manualLimit, readmeLimit = 56_000, 850
+	words := func(page string) int { return len(strings.Fields(read(t, page))) } // as wc -w counts them
+	total := 0
+	for _, page := range pages(t) {
+		total += words(page)
+	}
+	if total > manualLimit {
+		t.Errorf("the manual has %d words, and may have %d: state each fact once, and leave flags to --help", total, manualLimit)
+	}
+	if n := words("README.md"); n > readmeLimit {
+		t.Errorf("README.md has %d words, and may have %d", n, readmeLimit)
+	}
+}
+
 // A block is a fenced code block.
 type block struct {
 	kind string // "sh", "sh docker", "console", ...
