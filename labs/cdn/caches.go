@@ -7,7 +7,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/cdn"
-	"faultlab/nodes/raftlog"
 )
 
 // This file judges how caches fetch and store parts. Only getsAreAnswered does without the events of nodes.
@@ -85,43 +84,13 @@ func (f *facts) bursts() (n int) {
 	return n
 }
 
-// backlogFor is how long after a pause, a delay or the loss of its quorum the origin may serve a request together with
-// its retries. After an election, it is the time in which caches renew their leases. A cache without a lease must not
-// share a fetch.
-const backlogFor = 2 * cdn.FollowEvery
-
-// lackedQuorum reports whether a core node could not reach a majority of the core shortly before a time.
-func (f *facts) lackedQuorum(node string, at time.Duration) bool {
-	voters, reached := cdn.Groups(f.t)[0].Voters, 0
-	for _, id := range voters {
-		peer := string(id)
-		separates := func(w history.Window) bool {
-			return slices.Contains(w.Down, peer) || slices.ContainsFunc(w.Cuts, func(l history.Link) bool {
-				return l == history.Link{From: node, To: peer} || l == history.Link{From: peer, To: node}
-			})
-		}
-		if (judging.FaultFree{Of: judging.Any, Only: separates, Grace: backlogFor}).Between(f.h, at, at) {
-			reached++
-		}
-	}
-	return 2*reached <= len(voters)
-}
-
 func noHerd(f *facts) history.Result {
-	noBacklog := judging.FaultFree{Of: judging.Pauses | judging.Delays, Grace: backlogFor}
-	from := f.h.Healed
 	clusters, fetches := len(f.t.Regions()), 0
 	recent := map[cdn.Served][]time.Duration{}
 	for i := range f.h.Events {
 		b, ok := f.h.Events[i].Event.(cdn.Served)
 		at := f.h.Events[i].At
-		if _, elected := f.h.Events[i].Event.(raftlog.Leads); elected {
-			from = max(from, at+backlogFor)
-		}
-		if !ok || !cacheable(b) || at < from || !noBacklog.Between(f.h, at, at) {
-			continue
-		}
-		if f.lackedQuorum(f.h.Events[i].Node, at) {
+		if !ok || !cacheable(b) || at < f.h.Healed {
 			continue
 		}
 		fetches++

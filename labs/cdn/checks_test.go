@@ -101,53 +101,16 @@ func TestMoreConcurrentFetchesThanClustersAreThunderingHerd(t *testing.T) {
 	}
 }
 
-func TestRetriesDelayedByFaultAreNoThunderingHerd(t *testing.T) {
+func TestBacklogAfterFaultIsThunderingHerd(t *testing.T) {
 	top, err := topology(0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct {
-		kind  string
-		after time.Duration
-		fails bool
-	}{{"pause", 0, false}, {"clog", 0, false}, {"pause", 2 * time.Second, true}, {"partition", 0, true}} {
-		h := &history.History{Healed: time.Second, Windows: []history.Window{{Kind: c.kind, End: time.Second, Took: true}}}
-		for range 4 {
-			h.Events = append(h.Events, history.Event{At: h.Healed + c.after, Event: cdn.Served{Want: cdn.Want{Name: page}}})
-		}
-		if r := noHerd(factsOf(top, h)); (r.Verdict == history.Fail) != c.fails {
-			t.Errorf("%s after a %s: %v: %s", c.after, c.kind, r.Verdict, r.Reason)
-		}
-	}
-}
-
-func TestFetchesBeforeLeaseRenewalAreNoThunderingHerd(t *testing.T) {
-	top, err := topology(0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for at, fails := range map[time.Duration]bool{backlogFor - 1: false, backlogFor: true} {
-		h := &history.History{Events: []history.Event{{Event: raftlog.Leads{Group: cdn.Core}}}}
-		for range 4 {
-			h.Events = append(h.Events, history.Event{At: at, Event: cdn.Served{Want: cdn.Want{Name: page}}})
-		}
-		if r := noHerd(factsOf(top, h)); (r.Verdict == history.Fail) != fails {
-			t.Errorf("%s after an election: %v: %s", at, r.Verdict, r.Reason)
-		}
-	}
-}
-
-func TestRetriesDelayedByQuorumLossAreNoThunderingHerd(t *testing.T) {
-	top, err := topology(0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	links := []history.Link{{From: "a4", To: "b4"}, {From: "c4", To: "a4"}}
-	for cut, fails := range map[int]bool{1: true, 2: false} {
-		h := &history.History{Windows: []history.Window{{Kind: "partition", Cuts: links[:cut], Took: true}}}
-		h.Events = slices.Repeat([]history.Event{{Node: "a4", Event: cdn.Served{Want: cdn.Want{Name: page}}}}, 4)
-		if r := noHerd(factsOf(top, h)); (r.Verdict == history.Fail) != fails {
-			t.Errorf("%d cut links: %v: %s", cut, r.Verdict, r.Reason)
-		}
+	h := &history.History{Healed: time.Second}
+	h.Windows = []history.Window{{Kind: "pause", End: h.Healed, Down: []string{"b4", "c4"}, Took: true}}
+	h.Events = slices.Repeat([]history.Event{{At: h.Healed, Node: "a4", Event: cdn.Served{Want: cdn.Want{Name: page}}}}, 4)
+	h.Events = slices.Insert(h.Events, 0, history.Event{At: h.Healed, Event: raftlog.Leads{Group: cdn.Core}})
+	if r := noHerd(factsOf(top, h)); r.Verdict != history.Fail {
+		t.Errorf("%v: %s", r.Verdict, r.Reason)
 	}
 }

@@ -34,7 +34,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  1, // 1 added the lease testers
+		Edition:  2, // 1 added the lease testers; before 2, the origin served every duplicate of a fetch
 		Outcome:  labs.ToldBut(gets),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

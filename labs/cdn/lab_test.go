@@ -55,6 +55,22 @@ func TestEdgesServeWithoutTheCore(t *testing.T) {
 	}
 }
 
+// Caches retry while the origin is paused or has no quorum. The origin then finds each fetch queued with its retries.
+func TestOriginServesQueuedDuplicateFetchesOnce(t *testing.T) {
+	for _, paused := range [][]nodes.ID{{"a4", "b4", "c4"}, {"b4", "c4"}} {
+		for seed := range uint64(4) {
+			o := labs.Options{Seed: seed + 1, Time: 3 * time.Second, Calm: 2 * time.Second}
+			o.Plan = nemesis.Schedule{{Kind: "pause", Nodes: paused, At: 2 * time.Second, For: 900 * time.Millisecond}}
+			run := trial.Do(t, o)
+			j := run.Judged[slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == "N16" })]
+			if dropped := run.Reached["cdn: the core dropped a duplicate fetch"]; j.Verdict != history.Pass || dropped == 0 {
+				t.Errorf("pause of %v, seed %d: %d duplicates were dropped, and N16 is %v: %s",
+					paused, o.Seed, dropped, j.Verdict, j.Reason)
+			}
+		}
+	}
+}
+
 // Few clients write, so their requests share a log entry only if the log is slow and allows few entries in flight.
 func TestGuaranteesHoldWhenWritesShareAnEntry(t *testing.T) {
 	top, err := trial.Lab.Topology(0)

@@ -1,6 +1,7 @@
 package cdn
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -16,6 +17,10 @@ const (
 	staleTicks = int((Lease+Stale)*5/4/tick) + 2
 )
 
+// inFlightTicks is how long the leader assumes that a part which it has served is still on its way to the cache. It is
+// shorter than the time after which a cache retries, so the retry that follows a lost reply is served.
+const inFlightTicks = 4
+
 // A leader knows which caches may be serving what. It begins with the worst: all have just been given a lease.
 type leader struct {
 	s      *state
@@ -26,6 +31,8 @@ type leader struct {
 	leased  map[nodes.ID]int    // when a cache was last given a lease, in ticks
 	dropped map[nodes.ID]uint64 // the position up to which it has dropped what had changed
 	told    uint64              // the position up to which all were told of changes
+
+	inFlight map[Served]int // when each cacheable part was served, for inFlightTicks
 
 	wanted   []any             // publishes and purges that are not in the log yet
 	sent     map[string]string // the last publish of each object that was put there
@@ -39,6 +46,7 @@ func (s *state) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 	d := &leader{
 		s: s, l: l, caches: Caches(env.Topology()), told: s.Position,
 		leased: map[nodes.ID]int{}, dropped: map[nodes.ID]uint64{}, since: map[string]int{}, finished: map[string]bool{}, sent: map[string]string{},
+		inFlight: map[Served]int{},
 	}
 	if s.bug == forgetsLeases {
 		d.ticks = staleTicks // a cache that is not in d.leased looks as if its lease had expired long ago
@@ -58,7 +66,12 @@ func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	case Read:
 		d.l.Confirm(env, a, func(env nodes.Env) any {
 			p := d.s.part(b.Want)
-			env.Emit(Served{Want: p.Want, By: b.By, Changed: d.s.object(b.Name).Changed, Once: p.Once})
+			served := Served{Want: p.Want, By: b.By, Changed: d.s.object(b.Name).Changed, Once: p.Once}
+			if !d.admit(served) {
+				env.Reached("cdn: the core dropped a duplicate fetch")
+				return nil
+			}
+			env.Emit(served)
 			return p
 		})
 	case Publish:
@@ -77,6 +90,20 @@ func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 		}
 		d.begin(env, a, b.ID, b)
 	}
+}
+
+// admit reports whether to serve a part, and if so records it as in flight. A cache has only one fetch of a part at a time.
+// A fetch of a part that is in flight is therefore a duplicate: a pause, a delay or a lost quorum has queued it together with
+// its retries and with abandoned fetches. A cache that still lacks the part retries.
+func (d *leader) admit(s Served) bool {
+	if s.Once || s.User != "" || d.s.bug == fetchesEach { // each request needs a fetch of its own
+		return true
+	}
+	if _, duplicate := d.inFlight[s]; duplicate {
+		return false
+	}
+	d.inFlight[s] = d.ticks
+	return true
 }
 
 // wrong says why an object cannot be published.
@@ -151,6 +178,7 @@ func (d *leader) Applied(env nodes.Env) {
 // Tick goes on with what has waited for long enough.
 func (d *leader) Tick(env nodes.Env) {
 	d.ticks++
+	maps.DeleteFunc(d.inFlight, func(_ Served, at int) bool { return d.ticks-at >= inFlightTicks })
 	if len(d.wanted) > 0 {
 		d.propose(env)
 	}

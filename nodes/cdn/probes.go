@@ -15,4 +15,5 @@ var probes = []string{
 	"cdn: an edge that is cut off left its users to the other one",
 	"cdn: an object changed while a part of it was on its way",
 	"cdn: an object changed while its parts were gathered",
+	"cdn: the core dropped a duplicate fetch",
 }
