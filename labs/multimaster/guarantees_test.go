@@ -133,10 +133,10 @@ func TestARefusalNeedsACause(t *testing.T) {
 	look := did(0, 1, program("c2", 1, mm.Op{F: mm.Read, Key: "A1/a1"}), seen(mm.Result{Int: 100}))
 	poor := mm.TxnAborted{Reason: "transfer: A1/a1 holds too little"}
 	met := mm.TxnAborted{Reason: "met the lock of an older transaction"}
-	warmingUp := func(call time.Duration) history.History {
+	warmingUp := func(edition int, call time.Duration) history.History {
 		op := did(0, second, both, late)
 		op.Call, op.Return, op.Phase = call, call+second, history.WarmUp
-		return history.History{Ops: []history.Op{op}}
+		return history.History{Ops: []history.Op{op}, Edition: edition}
 	}
 	for _, c := range []struct {
 		name string
@@ -144,8 +144,9 @@ func TestARefusalNeedsACause(t *testing.T) {
 		fail bool
 	}{
 		{"a time-out in calm", history.History{Ops: []history.Op{did(12*second, second, both, late)}}, true},
-		{"a time-out during the first elections", warmingUp(second / 10), false},
-		{"a time-out later in the warm-up", warmingUp(contention), true},
+		{"a time-out at the start", warmingUp(Lab().Edition, second/10), true},
+		{"a time-out at the start of an older run", warmingUp(4, second/10), false},
+		{"a time-out later in the warm-up of an older run", warmingUp(4, contention), true},
 		{"a time-out after a fault", history.History{
 			Ops: []history.Op{did(second, second, both, late)}, Windows: []history.Window{{Kind: "kill", Start: 50 * second, End: healed, Took: true}},
 		}, false},

@@ -35,9 +35,10 @@ type operator struct {
 
 // An order is a request of the operator.
 type order struct {
-	body any
-	to   []nodes.ID
-	once bool // send it only once, whatever the outcome
+	body  any
+	to    []nodes.ID
+	once  bool   // send it only once, whatever the outcome
+	raced string // a list that other clients use while the order is in flight; see stale.go
 }
 
 func byOperator(op *history.Op) bool {
@@ -107,6 +108,9 @@ func (w *workload) orders(c *labs.Client) (list []order) {
 	lead := func(g *mm.Range, at int) {
 		list = append(list, order{body: mm.Lead{Group: g.Name, Node: g.Voters[at]}, to: ask(g, leads[g], at)})
 		leads[g] = at
+	}
+	if !w.foreign {
+		list = w.staleOrders(c)
 	}
 	lead(there, 1) // so that the leader that adopts the range must be found first
 	list = append(list,

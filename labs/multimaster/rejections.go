@@ -78,9 +78,7 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 			return "its session had submitted no later transaction"
 		}
 	case mm.CauseTimeout:
-		// The groups elect their first leaders at the start, which can outlast a transaction on a busy machine.
-		electing := op.Phase == history.WarmUp && op.Call < contention
-		if !electing && !c.disturbed(op) && len(c.homes(c.h).kept(c.lockTimes(c.h), op)) == 0 {
+		if !c.beforeLeaders(op) && !c.disturbed(op) && len(c.homes(c.h).kept(c.lockTimes(c.h), op)) == 0 {
 			return "no lock, fault, range move or split affected it"
 		}
 	default:
@@ -89,6 +87,12 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 		}
 	}
 	return ""
+}
+
+// beforeLeaders reports whether op is among the first transactions of a run that an earlier version stored. Before edition 5,
+// clients started two-phase commits without waiting for the first elections.
+func (c causes) beforeLeaders(op *history.Op) bool {
+	return c.h.Edition < 5 && op.Phase == history.WarmUp && op.Call < contention
 }
 
 func hasStep(ops []mm.Op, f mm.F, key string) bool {

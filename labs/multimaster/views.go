@@ -98,7 +98,7 @@ func describe(op *history.Op) string {
 
 func isList(key string) bool {
 	kind := kindOf(key)
-	return kind == listKind || kind == tableKind
+	return kind == listKind || kind == tableKind || kind == staleKind
 }
 
 // listView returns the steps of a transaction that are on lists.

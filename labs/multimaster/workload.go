@@ -25,6 +25,7 @@ const (
 	tableKind    = "t" // the journal of a table, a list
 	rowKind      = "u" // a row of a table
 	memoryKind   = "m" // the operator's key; see operator.go
+	staleKind    = "v" // a list that clients send to its former range; see stale.go
 	rushKind     = "y" // read to make a range hot; see hot_range.go
 
 	surviving      = "W1" // the range that survives the loss of a region
@@ -88,6 +89,8 @@ type workload struct {
 	doctors   []*pool // pairs: one in a range, the others across regions
 	tables    []*pool // journals of tables: one in each region
 	banks     [][]string
+	electing  []string // the ranges that have not committed a transaction yet, and so may have no leader
+	raced     []string // the lists of staleKind, once the operator has started
 	funded    bool
 	foreign   bool             // the nodes are third-party nodes
 	findless  bool             // a search was unsupported or met a split, so journals are read without their tables
@@ -130,6 +133,7 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	ranges := w.layout.Ranges
 	for _, rng := range ranges {
 		w.byRegion[rng.Region] = append(w.byRegion[rng.Region], rng.Name)
+		w.electing = append(w.electing, rng.Name)
 		w.lists[rng.Name] = newPool(live, func(n int) []string { return []string{key(rng.Name, listKind, n)} })
 		w.registers[rng.Name] = newPool(1, func(n int) []string { return []string{key(rng.Name, registerKind, n)} })
 	}
@@ -174,6 +178,12 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		if r, ok := w.operate(c); ok {
 			return r, true
 		}
+		if r, ok := w.race(c); ok {
+			return r, true
+		}
+	}
+	if phase == history.WarmUp && len(w.electing) > 0 { // two-phase commit would time out on a range without a leader
+		return w.request(c, w.list(c.Rand, w.electing[c.Rand.IntN(len(w.electing))])), true
 	}
 	if !w.funded {
 		if c.ID == "c1" {
@@ -393,6 +403,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 			delete(w.busy, ops[i].Key)
 		}
 	}
+	if op.Outcome == history.OK && len(ops) > 0 {
+		w.electing = slices.DeleteFunc(w.electing, func(name string) bool { return name == w.layout.Find(ops[0].Key).Name })
+	}
 	if !w.funded && op.Outcome == history.OK && len(ops) > 0 && ops[0].F == mm.Write && kindOf(ops[0].Key) == accountKind {
 		w.funded = true
 	}
@@ -467,6 +480,9 @@ func (d *debt) owe(l *places, keys []string) {
 // piece returns the name of the part of a range that contains key, assuming every split in splitAt. A read within one piece is
 // a single-range transaction, which takes no locks.
 func piece(l *places, key string) string {
+	if kindOf(key) == staleKind { // each is split off on its own
+		return key
+	}
 	name := l.Find(key).Name
 	for _, at := range splitAt {
 		if key >= l.Find(key).Name+at {
@@ -505,7 +521,7 @@ func (w *workload) final(c *labs.Client, d *debt) (labs.Request, bool) {
 		for _, p := range slices.Concat(w.doctors, w.tables) {
 			d.owe(w.layout, slices.Concat(p.keys...))
 		}
-		d.owe(w.layout, w.retired)
+		d.owe(w.layout, slices.Concat(w.retired, w.raced))
 		if w.operator.key != "" {
 			d.owe(w.layout, []string{w.operator.key})
 		}

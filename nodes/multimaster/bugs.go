@@ -20,6 +20,7 @@ const (
 	rejoinsAsVoter     = "reformat-rejoins-as-voter"
 	serveBeforeMove    = "serve-before-move-ts"
 	serveAfterMove     = "serve-after-move"
+	writePastSplit     = "write-past-split"
 	noWriteFence       = "no-write-fence"
 	leaseOnWallClock   = "lease-on-wall-clock"
 	visibleOnArrival   = "replica-visibility-by-arrival"
@@ -85,6 +86,11 @@ var bugs = []nodes.Bug{
 		Name:    serveAfterMove,
 		About:   "the old owner of a moved range keeps serving reads from its stale data (Dgraph #4538)",
 		Refutes: []string{"O1", "O2", "O12"}, Seeds: 2,
+	}, {
+		Name: writePastSplit,
+		About: "a range checks its bounds when it logs a transaction but not when it applies it, so a write that is " +
+			"ordered after a split is acknowledged and lost",
+		Refutes: []string{"O1", "O2", "O5"}, Seeds: 2,
 	}, {
 		Name:    noWriteFence,
 		About:   "a fence is kept in the leader's memory and not logged, so the next leader continues under the old epoch (GitHub, October 2018)",

@@ -18,6 +18,8 @@ var probes = []string{
 	"multi-master: a router followed a range",
 	"multi-master: a straggler was refused",
 	"multi-master: a transaction waited for a lock",
+	"multi-master: a transaction was ordered after its range was split",
+	"multi-master: a transaction was sent to the wrong part of a split range",
 	"multi-master: a younger transaction met an older one's lock",
 	"multi-master: an older transaction waited for a younger one's lock",
 }
