@@ -7,6 +7,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/cdn"
+	"faultlab/nodes/raftlog"
 )
 
 // This file judges how caches fetch and store parts. Only getsAreAnswered does without the events of nodes.
@@ -87,10 +88,14 @@ func (f *facts) bursts() (n int) {
 func noHerd(f *facts) history.Result {
 	clusters, fetches := len(f.t.Regions()), 0
 	recent := map[cdn.Served][]time.Duration{}
+	elected := -backlogFor
 	for i := range f.h.Events {
 		b, ok := f.h.Events[i].Event.(cdn.Served)
 		at := f.h.Events[i].At
-		if !ok || !cacheable(b) || at < f.h.Healed {
+		if _, leads := f.h.Events[i].Event.(raftlog.Leads); leads {
+			elected = at
+		}
+		if !ok || !cacheable(b) || at < f.h.Healed || f.formerBacklog(&f.h.Events[i], elected) {
 			continue
 		}
 		fetches++

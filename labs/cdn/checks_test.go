@@ -101,16 +101,24 @@ func TestMoreConcurrentFetchesThanClustersAreThunderingHerd(t *testing.T) {
 	}
 }
 
-func TestBacklogAfterFaultIsThunderingHerd(t *testing.T) {
+func TestBacklogAfterFaultIsThunderingHerdExceptInOlderRuns(t *testing.T) {
 	top, err := topology(0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &history.History{Healed: time.Second}
-	h.Windows = []history.Window{{Kind: "pause", End: h.Healed, Down: []string{"b4", "c4"}, Took: true}}
-	h.Events = slices.Repeat([]history.Event{{At: h.Healed, Node: "a4", Event: cdn.Served{Want: cdn.Want{Name: page}}}}, 4)
-	h.Events = slices.Insert(h.Events, 0, history.Event{At: h.Healed, Event: raftlog.Leads{Group: cdn.Core}})
-	if r := noHerd(factsOf(top, h)); r.Verdict != history.Fail {
-		t.Errorf("%v: %s", r.Verdict, r.Reason)
+	served := slices.Repeat([]history.Event{{At: time.Second, Node: "a4", Event: cdn.Served{Want: cdn.Want{Name: page}}}}, 4)
+	for name, h := range map[string]history.History{
+		"no backlog":  {},
+		"pause":       {Windows: []history.Window{{Kind: "pause", End: time.Second, Took: true}}},
+		"lost quorum": {Windows: []history.Window{{Kind: "kill", End: time.Second, Down: []string{"b4", "c4"}, Took: true}}},
+		"election":    {Events: []history.Event{{At: time.Second, Event: raftlog.Leads{Group: cdn.Core}}}},
+	} {
+		h.Healed, h.Events = time.Second, append(h.Events, served...)
+		for edition, fails := range map[int]bool{1: name == "no backlog", Lab().Edition: true} {
+			h.Edition = edition
+			if r := noHerd(factsOf(top, &h)); (r.Verdict == history.Fail) != fails {
+				t.Errorf("%s, edition %d: %v: %s", name, edition, r.Verdict, r.Reason)
+			}
+		}
 	}
 }

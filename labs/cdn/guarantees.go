@@ -72,7 +72,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Statement: fmt.Sprintf("While one region is cut off, no publish succeeds inside it. "+
 				"Publishes elsewhere succeed within %s, unless messages are delayed.", judging.Limit(publishWithin(t))),
 		}, {
-			ID: "N16", Name: "no-herd", Since: 2, Inside: true, Checker: known.Judge(noHerd),
+			ID: "N16", Name: "no-herd", Inside: true, Checker: known.Judge(noHerd),
 			Statement: fmt.Sprintf("Recovery causes no thundering herd. After the last fault, "+
 				"the number of times that the origin serves the same chunk within %s is at most the number of "+
 				"regional caches.", judging.Limit(herdWithin)),

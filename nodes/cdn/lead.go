@@ -93,8 +93,9 @@ func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 }
 
 // admit reports whether to serve a part, and if so records it as in flight. A cache has only one fetch of a part at a time.
-// A fetch of a part that is in flight is therefore a duplicate: a pause, a delay or a lost quorum has queued it together with
-// its retries and with abandoned fetches. A cache that still lacks the part retries.
+// A fetch of a part that is in flight is therefore usually a duplicate: a pause, a delay or a lost quorum has queued it
+// together with its retries. A cache that still lacks the part retries. A dropped fetch does not extend the time in flight,
+// so no cache starves.
 func (d *leader) admit(s Served) bool {
 	if s.Once || s.User != "" || d.s.bug == fetchesEach { // each request needs a fetch of its own
 		return true
