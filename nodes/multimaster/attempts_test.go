@@ -1,9 +1,11 @@
 package multimaster
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
 
@@ -69,6 +71,33 @@ func TestATransactionWithoutANumberIsRefused(t *testing.T) {
 		w.run(time.Second)
 		if _, aborted := reply.(TxnAborted); !aborted {
 			t.Errorf("%v is answered with %v", ops, reply)
+		}
+	}
+}
+
+// resolves is a paper that also records the ranges to which it sends a Resolve.
+type resolves struct {
+	*paper
+	ranges []string
+}
+
+func (r *resolves) Send(_ nodes.ID, body any) {
+	if b, is := body.(Resolve); is {
+		r.ranges = append(r.ranges, b.Range)
+	}
+}
+
+func TestRetrySkipsResolveOnlyAfterWaitDieRejection(t *testing.T) {
+	for reason, want := range map[string][]string{abortOlderLock: {"A1"}, "the range is to be split": {"A1", "A2"}} {
+		env := &resolves{paper: newPaper()}
+		m := newReplica(env.paper)
+		id, parts := ID{"s", 1}, []string{"A1", "A2"}
+		apply(env, m, 2, &command{Kind: begin, ID: id, Parts: parts, Ops: []Op{{F: Read, Key: "A1/k"}, {F: Read, Key: "A2/k"}}})
+		attempt := m.records[id].Attempt
+		m.lead.onVote(env, Vote{Participant: "A2", ID: id, Attempt: attempt, Conflict: true, Reason: reason})
+		apply(env, m, 3, &command{Kind: decide, ID: id, Attempt: attempt, Again: true, Parts: parts})
+		if !slices.Equal(env.ranges, want) {
+			t.Errorf("after %q, the attempt was aborted at %v, want %v", reason, env.ranges, want)
 		}
 	}
 }

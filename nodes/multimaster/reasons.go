@@ -27,6 +27,9 @@ const (
 	AbortQueried      = "a participant waited too long"
 )
 
+// abortOlderLock is the reason of a wait-die rejection. The participant's log then already shows that the attempt is over.
+const abortOlderLock = "met the lock of an older transaction"
+
 // WithCause returns the abort with its Cause and Key. If Cause is empty, both are derived from Reason, and an unknown
 // reason is a conflict.
 func (a TxnAborted) WithCause() TxnAborted {
