@@ -161,9 +161,9 @@ func (j *judge) checks() []labs.Guarantee {
 			Statement: fmt.Sprintf("%sthe p90 latency of single-range transactions is at most %s in the client's "+
 				"region and %s in other regions. The median latency of multi-range transactions is at most %s within "+
 				"a region and %s across regions. Nodes exchange at most %d messages per second, plus %d per second "+
-				"for each range and %d per operation.",
+				"for each range, %d per request other than an analytics query, and %d per range of a multi-range transaction.",
 				recovered, limit(homeWithin), limit(farWithin), limit(togetherWithin), limit(acrossWithin),
-				j.heartbeatMessages(), j.rangeMessages(), workMessages),
+				j.heartbeatMessages(), j.rangeMessages(), workMessages, partMessages),
 			Checker: checker.Func(j.costs),
 		}, {
 			ID: "O16", Name: "refused-with-cause", Since: 1, Inside: true,

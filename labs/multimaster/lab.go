@@ -31,7 +31,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  5, // 5 waits for the first elections, and sends keys to their former ranges
+		Edition:  5, // 5 waits for the first elections, sends keys to their former ranges, and has its own budget for O15
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 

@@ -19,9 +19,9 @@ const (
 
 // The message budgets of O15.
 const (
-	workMessages = 12 // per operation, of which 7.6 are used
+	workMessages = 12 // per request that reaches a leader: 8 for a log entry, and 2 if a router forwards the request
 	pullMessages = 20 // per range and pull interval: three replicas pull, and the range logs a new mark
-	partMessages = 40 // per participant that a split has added to a transaction
+	partMessages = 40 // per participant of a two-phase commit: 20 for its own part, and the rest for the record and retries
 )
 
 // heartbeatMessages returns the budget per second for heartbeats and their replies, with a margin of 10%.
@@ -35,6 +35,20 @@ func (j *judge) heartbeatMessages() int {
 
 // rangeMessages returns the budget per second for feeding one range to the analytics replicas.
 func (j *judge) rangeMessages() int { return int(pullMessages * time.Second / j.pull) }
+
+// operationMessages returns the budget for one operation. An analytics replica answers a query without any message.
+func (j *judge) operationMessages(h *history.History, op *history.Op) int {
+	ranges := j.route(h, op).ranges
+	switch {
+	case h.Edition < 5: // stored runs keep their budget, which was flat except for the participants that a split added
+		return workMessages + partMessages*max(0, ranges-len(j.layout.Participants(steps(op))))
+	case isQuery(op):
+		return 0
+	case ranges > 1:
+		return workMessages + partMessages*ranges
+	}
+	return workMessages
+}
 
 // regions returns the regions that owned a transaction's keys at its call, or nil if an owner is unknown. It looks up each key,
 // because a part split off a moved range does not move back with that range.
@@ -108,10 +122,8 @@ func (j *judge) costs(h *history.History) history.Result {
 				}
 				return 900 * time.Millisecond
 			},
-			PerSecond: j.heartbeatMessages() + j.rangeMessages()*len(o.ranges()), PerOperation: workMessages,
-			Each: func(op *history.Op) int {
-				return partMessages * max(0, j.route(h, op).ranges-len(j.layout.Participants(steps(op))))
-			},
+			PerSecond: j.heartbeatMessages() + j.rangeMessages()*len(o.ranges()),
+			Each:      func(op *history.Op) int { return j.operationMessages(h, op) },
 		},
 	}.Check(h)
 }
