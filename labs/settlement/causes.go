@@ -143,6 +143,8 @@ func (c *causes) notOnReplica(op *history.Op) bool {
 			return true
 		}
 		return op.Call < c.reportedAs(p, s.Posted)+caughtUp || p.Accepted.Index < c.gone[p.Accepted.Shard]
+	case s.GetProof:
+		return in.Index >= c.size(op, in.Shard)
 	case s.GetHead:
 		return in.Size > c.size(op, in.Shard)
 	case s.GetConsistency:

@@ -100,9 +100,13 @@ func (j *judge) verdictsGiven(f *facts) (r history.Result, bad bool) {
 	given := map[s.Screened]bool{}
 	for e, x := range events[s.Screened](f.h) {
 		given[x] = true
-		if p := f.book.Payments[x.Payment]; p != nil && x.Verdict != verdictOn(x.Region, p) {
+		p := f.book.Payments[x.Payment]
+		if p == nil {
+			continue
+		}
+		if want, known := f.required(x.Region, p); known && x.Verdict != want.verdict {
 			return byNode(e, "gave the compliance verdict %q on payment %s from account %s to account %s, but its region's rules require %q",
-				x.Verdict, p.ID, p.Accepted.From, p.Accepted.To, verdictOn(x.Region, p)), true
+				x.Verdict, p.ID, p.Accepted.From, p.Accepted.To, want.verdict), true
 		}
 	}
 	for _, p := range f.book.Order {

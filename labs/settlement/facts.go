@@ -59,6 +59,7 @@ type facts struct {
 	asked       map[name]*keyUse
 	order       []name
 	named       map[name][]*ledger.Payment
+	rules       *regulation
 
 	// Only implementation checks read these, which come from events.
 	sealed    []seenHead
@@ -204,6 +205,8 @@ func (f *facts) collect() {
 			head(out.Head, i)
 		case s.Head:
 			head(out, i)
+		case s.Proof:
+			head(out.Head, i)
 		case s.Consistency:
 			head(out.Old, i)
 			head(out.New, i)

@@ -10,7 +10,8 @@ import (
 )
 
 // finish generates the requests of the final phase, and repeats each until it is answered. Every payer requests the status and
-// receipt of its recent payments. By rank in the region, clients then do the following:
+// receipt of its recent payments, and a new proof for its first receipt. By rank in the region, clients
+// then do the following:
 //
 //   - The first reads the region's balances.
 //   - The second reads each local replica's heads of all shards, and has it scrub its disk.
@@ -86,6 +87,9 @@ func (p *payer) list(w *workload, c *labs.Client) {
 	for _, body := range own {
 		client, key := named(body)
 		p.last = append(p.last, s.Status{Client: client, Key: key}, s.GetReceipt{Client: client, Key: key})
+	}
+	if len(p.receipts) > 0 {
+		p.last = append(p.last, p.receipts[0])
 	}
 	switch w.rank(c) % 6 {
 	case 0:

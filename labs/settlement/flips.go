@@ -26,7 +26,8 @@ func (j *judge) repairTime() time.Duration {
 // A mended is a node that is sent Scrub until it reports no missing entries.
 type mended nodes.ID
 
-// Foreign implements labs.Guest. Third-party nodes are not asked to tamper with their disks.
+// Foreign implements labs.Guest. Third-party nodes are not asked to tamper with their disks, to publish rules or to
+// renew receipts.
 func (w *workload) Foreign() { w.foreign = true }
 
 // forms lists the ways in which the first replicas tamper with their disks, one each.

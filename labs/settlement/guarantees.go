@@ -28,7 +28,8 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	return all
 }
 
-// ledgerGuarantees returns the claims of the design. All of them are judged from the clients' history alone.
+// ledgerGuarantees returns the claims of the design. All of them are judged from the clients' history alone. L28
+// and L29 are marked Inside because the protocol of third-party nodes has neither retention nor published rules.
 func (j *judge) ledgerGuarantees() []labs.Guarantee {
 	check := j.facts.Judge
 	return []labs.Guarantee{
@@ -95,6 +96,16 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 			Statement: "Reconciliation corrects every injected discrepancy between two shards with exactly one " +
 				"compensating entry, and reports no other discrepancy.",
 			Checker: check(j.reconciled),
+		}, {
+			ID: "L28", Name: "retention", Since: retentionEdition, Inside: true,
+			Statement: fmt.Sprintf("A shard compacts old segments by itself, but only entries that are at least %s old. "+
+				"A receipt for a compacted entry still verifies under a new tree head.", judging.Limit(j.tuning.RetentionPeriod)),
+			Checker: check(j.retained),
+		}, {
+			ID: "L29", Name: "regional-rules", Since: retentionEdition, Inside: true,
+			Statement: "A posted payment satisfies each of its regions' rules, in the last version that its home shard " +
+				"logged before accepting it. An acknowledged change binds all later payments.",
+			Checker: check(j.regulated),
 		},
 	}
 }
@@ -184,6 +195,9 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 
 // clientsOnlyEdition is the first edition in which the guarantees read no events of nodes.
 const clientsOnlyEdition = 5
+
+// retentionEdition is the first edition in which operators publish rules and clients renew receipts.
+const retentionEdition = 6
 
 // formerly returns a guarantee's checker with a clause that has moved to an implementation check. In a run that was saved
 // before the move, the clause still fails the guarantee, so that the run keeps its verdicts.

@@ -1,5 +1,5 @@
 // Package settlement is the lab of the settlement ledger in nodes/settlement: its topology, its workload, and its
-// guarantees and implementation checks L1 to L27, A1 to A7, R1 and R2. REFERENCE.md lists them.
+// guarantees and implementation checks L1 to L29, A1 to A7, R1 and R2. REFERENCE.md lists them.
 package settlement
 
 import (
@@ -33,7 +33,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  5,
+		Edition:  retentionEdition,
 		Readable: readable,
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
@@ -102,7 +102,8 @@ func ground(t nodes.Topology) nemesis.Ground {
 // outcome classifies a reply.
 func outcome(_, out any) history.Outcome {
 	switch out.(type) {
-	case s.Paid, s.Quote, s.Balance, s.Statement, s.Receipt, s.Head, s.Consistency, s.Entries, s.WindowClosed, s.Reconciled, s.Scrubbed, s.Done:
+	case s.Paid, s.Quote, s.Balance, s.Statement, s.Receipt, s.Head, s.Consistency, s.Entries, s.WindowClosed, s.Reconciled, s.Scrubbed, s.Done,
+		s.Proof, s.Rules:
 		return history.OK
 	case s.Conflict, s.Refused, s.NoQuote, s.NotYet:
 		return history.Failed

@@ -51,7 +51,7 @@ func TestEveryKnownBugIsCaught(t *testing.T) {
 func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
 func TestGuaranteesHoldUnderFaults(t *testing.T) {
-	always := []string{"L1", "L2", "L3", "L4", "L5", "L7", "L8", "L9", "L10", "L11", "L12", "L13", "L14", "L16", "R1"}
+	always := []string{"L1", "L2", "L3", "L4", "L5", "L7", "L8", "L9", "L10", "L11", "L12", "L13", "L14", "L16", "L29", "R1"}
 	trial.Holds(t, func(id string, _ labstest.Case) bool { return slices.Contains(always, id) })
 }
 

@@ -64,7 +64,7 @@ func (j *judge) latencyBound(op *history.Op) time.Duration {
 		return max(localPaymentTime, j.tuning.EarlyReply+400*time.Millisecond)
 	case s.Status, s.GetBalance, s.GetQuote:
 		return 400 * time.Millisecond
-	case s.GetStatement, s.GetReceipt, s.GetHead, s.GetConsistency:
+	case s.GetStatement, s.GetReceipt, s.GetProof, s.GetHead, s.GetConsistency:
 		return 200 * time.Millisecond
 	}
 	return 0
@@ -87,7 +87,7 @@ func (j *judge) latencyClass(op *history.Op, atHome bool) (class string, within 
 		return class, 200 * time.Millisecond
 	case s.Plant, s.Compact, s.CloseWindow:
 		return class, 500 * time.Millisecond
-	case s.Reconcile:
+	case s.Reconcile, s.SetRules:
 		return class, clientDeadline(j.tuning)
 	case s.Status, s.GetBalance, s.GetQuote:
 		if atHome {

@@ -150,8 +150,8 @@ func (j *judge) windowed(f *facts) history.Result {
 		n), n, 3, "windows were settled")
 }
 
-// gated judges L12. A compliance verdict is a function of the payment's account holders, so a client can tell whether the
-// verdict in the log is the one that the service gives.
+// gated judges L12. A compliance verdict is a function of the payment and the rules that bind it, so a client can tell
+// whether the verdict in the log is the one that the service gives.
 func (j *judge) gated(f *facts) history.Result {
 	if r, bad := f.against(ledger.Compliance); bad {
 		return r
@@ -159,9 +159,9 @@ func (j *judge) gated(f *facts) history.Result {
 	stopped := 0
 	for _, p := range f.book.Order {
 		for _, e := range p.Screened {
-			if want := verdictOn(e.Region, p); e.Verdict != string(want) {
+			if want, _ := f.required(e.Region, p); e.Verdict != string(want.verdict) {
 				return f.byEntry(e, "payment %s from account %s to account %s has the verdict %q of region %s, but that region's rules require %q",
-					p.ID, p.Accepted.From, p.Accepted.To, e.Verdict, e.Region, want)
+					p.ID, p.Accepted.From, p.Accepted.To, e.Verdict, e.Region, want.verdict)
 			}
 			if e.Verdict != string(s.Allow) {
 				stopped++

@@ -100,6 +100,8 @@ func (j *judge) invalid(in any) string {
 		return shard(in.Shard)
 	case s.GetEntries:
 		return shard(in.Shard)
+	case s.GetProof:
+		return shard(in.Shard)
 	case s.GetConsistency:
 		if in.Old < 1 || in.Old > in.New {
 			return "the old size is 0 or larger than the new size"
@@ -206,6 +208,14 @@ func misfit(in, out any) string {
 	case s.WindowClosed:
 		if in, ok := in.(s.CloseWindow); ok {
 			return cmp.Or(same("region", in.Region, out.Region), same("window", cmp.Or(in.Window, out.Window), out.Window))
+		}
+	case s.Proof:
+		if in, ok := in.(s.GetProof); ok {
+			return same("shard", in.Shard, out.Head.Shard)
+		}
+	case s.Rules:
+		if in, ok := in.(s.SetRules); ok {
+			return cmp.Or(same("region", in.Rules.Region, out.Region), same("version", max(in.Rules.Version, out.Version), out.Version))
 		}
 	case s.Receipt:
 		return "" // L5 compares it with the requests

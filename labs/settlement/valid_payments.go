@@ -2,7 +2,6 @@ package settlement
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -61,8 +60,10 @@ func (j *judge) validArePosted(f *facts) history.Result {
 
 // mayFail reports whether the logs show a cause for which a payment was not posted.
 func (f *facts) mayFail(p *ledger.Payment) bool {
-	if slices.ContainsFunc(p.Regions(), func(region string) bool { return verdictOn(region, p) != s.Allow }) {
-		return true
+	for _, region := range p.Regions() {
+		if want, _ := f.required(region, p); want.verdict != s.Allow {
+			return true
+		}
 	}
 	switch p.State() {
 	case "expired":
@@ -76,22 +77,6 @@ func (f *facts) mayFail(p *ledger.Payment) bool {
 
 // tooLittle is an amount that may convert to zero. Rates are between 0.5 and 2.
 const tooLittle = 2
-
-// verdictOn returns the verdict that a region's compliance service must give a payment. It depends only on the account holders
-// in that region.
-func verdictOn(region string, p *ledger.Payment) s.Verdict {
-	said := s.Allow
-	for _, account := range []string{p.Accepted.From, p.Accepted.To} {
-		switch holder := ledger.Holder(account); {
-		case ledger.Region(ledger.Shard(account)) != region:
-		case strings.HasPrefix(holder, "sanctioned"):
-			return s.Deny
-		case strings.HasPrefix(holder, "review"):
-			said = s.Review
-		}
-	}
-	return said
-}
 
 const skew = 2 * time.Second // by which the ledger times of two shards may differ while all clocks are right
 

@@ -38,8 +38,8 @@ func restAfter(n int) time.Duration {
 }
 
 // A workload generates the clients' requests. Of every six clients of a region, the fifth is also an operator, which closes
-// windows, plants breaks and reconciles. The sixth is an auditor, which reads the logs of all shards as they grow, from every
-// replica in turn. All clients but the auditors make payments and query their outcomes.
+// windows, plants breaks, reconciles and publishes rules. The sixth is an auditor, which reads the logs of all shards as they
+// grow, from every replica in turn. All clients but the auditors make payments and query their outcomes.
 type workload struct {
 	topology nodes.Topology
 	layout   *layout
@@ -181,7 +181,7 @@ func (w *workload) gates(c *labs.Client) (ids []nodes.ID) {
 // anyNode reports whether the receiving node answers a request from its own replica.
 func anyNode(body any) bool {
 	switch body.(type) {
-	case s.GetStatement, s.GetReceipt, s.GetHead, s.GetConsistency, s.GetEntries:
+	case s.GetStatement, s.GetReceipt, s.GetProof, s.GetHead, s.GetConsistency, s.GetEntries:
 		return true
 	}
 	return false
@@ -244,6 +244,10 @@ type payer struct {
 	asked  int
 	silent bool // its last request to a leader got no reply
 	owed   any  // its current final request, until that completes
+
+	receipts  []s.GetProof // the entries for which it holds a receipt, oldest first
+	rules     s.Rules      // the last rules that it sent as an operator
+	published uint64       // the last version of them that was acknowledged
 }
 
 func (w *workload) payer(c *labs.Client) *payer {
@@ -294,6 +298,11 @@ func (p *payer) next(w *workload, c *labs.Client) any {
 		return p.look(w, r)
 	}
 	operator := w.rank(c)%6 == 4
+	if operator {
+		if body := p.changeRules(w, c.Region, r); body != nil {
+			return body
+		}
+	}
 	switch n := r.IntN(1000); {
 	case n < 60 && len(o.recent) > 0: // a retry
 		return o.recent[r.IntN(len(o.recent))]
@@ -308,6 +317,8 @@ func (p *payer) next(w *workload, c *labs.Client) any {
 		return s.GetBalance{Account: w.account(r)}
 	case n < 340:
 		return p.statement(w, r)
+	case n < 352 && len(p.receipts) > 0: // renew a receipt of the older half
+		return p.receipts[r.IntN((len(p.receipts)+1)/2)]
 	case n < 400 && len(o.recent) > 0:
 		client, key := named(o.recent[r.IntN(len(o.recent))])
 		return s.GetReceipt{Client: client, Key: key, Accepted: r.IntN(4) == 0}
@@ -326,8 +337,8 @@ func (p *payer) next(w *workload, c *labs.Client) any {
 		return p.plant(w, r)
 	case n < 575 && operator:
 		return s.Reconcile{}
-	case n < 583 && operator:
-		if shard := w.shard(r); w.compactable(shard) {
+	case n < 583 && operator: // but the last region's shard is left to its retention period
+		if shard := w.shard(r); w.compactable(shard) && shard != w.layout.shards[len(w.layout.shards)-1].name {
 			return s.Compact{Shard: shard}
 		}
 	case n < 603:
@@ -679,6 +690,13 @@ func (p *payer) done(w *workload, op *history.Op) {
 		p.saw(out.Head)
 	case s.Receipt:
 		p.saw(out.Head)
+		if !w.foreign {
+			p.receipts = append(p.receipts, s.GetProof{Shard: out.Entry.Shard, Index: out.Entry.Index})
+		}
+	case s.Proof:
+		p.saw(out.Head)
+	case s.Rules:
+		p.published = max(p.published, out.Version)
 	case s.Head:
 		p.saw(out)
 	}

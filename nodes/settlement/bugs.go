@@ -33,6 +33,9 @@ const (
 	compactDropsHash   = "compact-drops-hashes"
 	reconcileRewrites  = "reconcile-rewrites"
 	asksEveryShard     = "asks-every-shard"
+	retentionFromFirst = "retention-from-first-entry"
+	rulesAckedEarly    = "rules-acked-by-one-shard"
+	payerRulesOnly     = "rules-of-payer-only"
 )
 
 var bugs = []nodes.Bug{
@@ -151,6 +154,19 @@ var bugs = []nodes.Bug{
 		About:   "a shard looks up the key of every payment in all other shards",
 		Refutes: []string{"L16"}, Seeds: 2,
 		Unobservable: "the lookups are messages between nodes, and the payment does not wait for their replies",
+	}, {
+		Name:    retentionFromFirst,
+		About:   "a segment's age is that of its first entry, so its later entries are compacted within the retention period",
+		Refutes: []string{"L28"}, Seeds: 2,
+	}, {
+		Name: rulesAckedEarly,
+		About: "a change of rules is acknowledged once the region's first shard has it, while other shards still " +
+			"accept payments under the old rules",
+		Refutes: []string{"L29"}, Seeds: 3,
+	}, {
+		Name:    payerRulesOnly,
+		About:   "both regions screen a cross-border payment by the rules of the payer's region",
+		Refutes: []string{"L12", "L29"}, Seeds: 2,
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 1, "L4", "L7", "L9"),
 }

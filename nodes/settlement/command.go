@@ -32,25 +32,34 @@ type command struct {
 	Item    string
 	IDs     []string
 	Agreed  replicated.Agreed
+
+	Version  uint64 // of the rules that a verdict is based on
+	Report   bool
+	Rules    *Rules
+	Base     uint64
+	Balances []SavedBalance
 }
 
 type deed uint8
 
 const (
-	accept  deed = iota + 1 // Client, Key, Body, From, To, Amount, Within, Memo, Quote; or Payment, to be reversed
-	screen                  // Payment, Region, Verdict
-	quote                   // Payment, Quote
-	decide                  // Payment, State, Why
-	forget                  // IDs: payments that have been resolved everywhere
-	prepare                 // Order
-	resolve                 // Payment, Commit
-	closing                 // Region, Window: this shard stops posting into the window
-	settle                  // Region, Window, Nets; Item only under the bug batchRerun
-	plant                   // Item, From, Amount
-	match                   // IDs: items that are on both sides
-	correct                 // Item, From, Amount
-	compact                 // no fields
-	agree                   // Agreed
+	accept   deed = iota + 1 // Client, Key, Body, From, To, Amount, Within, Memo, Quote; or Payment, to be reversed
+	screen                   // Payment, Region, Verdict; Version and Report if the region has published rules
+	quote                    // Payment, Quote
+	decide                   // Payment, State, Why
+	forget                   // IDs: payments that have been resolved everywhere
+	prepare                  // Order
+	resolve                  // Payment, Commit
+	closing                  // Region, Window: this shard stops posting into the window
+	settle                   // Region, Window, Nets; Item only under the bug batchRerun
+	plant                    // Item, From, Amount
+	match                    // IDs: items that are on both sides
+	correct                  // Item, From, Amount
+	compact                  // no fields
+	agree                    // Agreed
+	adopt                    // Rules
+	expire                   // Base, Balances: the entries below Base have outlived the retention period
+	snapshot                 // no fields: every replica takes a snapshot
 )
 
 func (c *command) pack(p *pack.Pack) {
@@ -71,6 +80,10 @@ func (c *command) pack(p *pack.Pack) {
 	case screen:
 		p.Text(&c.Region)
 		pack.Name(p, &c.Verdict)
+		if c.Version > 0 || p.Reading() && p.Left() {
+			p.Number(&c.Version)
+			p.Flag(&c.Report)
+		}
 	case quote:
 		c.Quote.pack(p)
 	case decide:
@@ -94,6 +107,11 @@ func (c *command) pack(p *pack.Pack) {
 	case agree:
 		p.Number(&c.Agreed.Index)
 		p.Sum(&c.Agreed.Sum)
+	case adopt:
+		pack.Optional(p, &c.Rules, (*Rules).pack)
+	case expire:
+		p.Number(&c.Base)
+		pack.List(p, &c.Balances, (*SavedBalance).pack)
 	}
 }
 
@@ -128,8 +146,11 @@ func (commands) Encode(requests []any) []byte {
 
 func (commands) Decode(entry []byte) []any {
 	c := decodeCommand(entry)
-	if c.Do == agree {
+	switch c.Do {
+	case agree:
 		return []any{c.Agreed}
+	case snapshot:
+		return []any{replicated.Snapshot{}}
 	}
 	return []any{c}
 }

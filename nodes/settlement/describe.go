@@ -57,6 +57,12 @@ func description(v any) (d nodes.Description) {
 	case Receipt:
 		d = v.Entry.description()
 		d.Text += "; proof under " + v.Head.text()
+	case Proof:
+		d.Text, d.Group = "proof under "+v.Head.text(), v.Head.Shard
+	case SetRules:
+		d = description(v.Rules)
+	case Rules:
+		d = describe.Text("version %d of the rules of region %s", v.Version, v.Region)
 	case Consistency:
 		d.Text, d.Group = fmt.Sprintf("proof that %s extends %s", v.New.text(), v.Old.text()), v.Shard
 	case Entries:
@@ -140,6 +146,10 @@ func (c *command) description() (d nodes.Description) {
 		d.Text = "the items " + describe.List(c.IDs)
 	case compact:
 		d.Text = "old ledger entries"
+	case adopt:
+		d = description(*c.Rules)
+	case expire:
+		d = describe.Text("the ledger entries before %d, after the retention period", c.Base)
 	}
 	d.Type = deedNames[c.Do]
 	d.Body = struct {
@@ -155,6 +165,7 @@ func (c *command) description() (d nodes.Description) {
 var deedNames = map[deed]string{
 	screen: "screen", quote: "quote", decide: "decide", forget: "forget", prepare: "prepare", resolve: "resolve",
 	closing: "close", settle: "settle", plant: "plant", match: "match", correct: "correct", compact: "compact",
+	adopt: "adopt", expire: "expire",
 }
 
 // recordDescription describes a record of the ledger's own logs. Their names are a shard, a dot and a suffix.
@@ -223,6 +234,8 @@ func (e *Entry) description() nodes.Description {
 		d.Text += fmt.Sprintf(" window %d of region %s", e.Size, e.Region)
 	case KindPlanted, KindCorrected:
 		d.Text += " the break " + e.Item
+	case KindRuled:
+		d.Text += ", " + description(Rules{Region: e.Region, Version: e.Size}).Text
 	case KindCompacted:
 		d.Text += fmt.Sprintf(" the entries before %d", e.Size)
 	}

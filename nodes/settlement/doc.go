@@ -57,6 +57,11 @@
 // If H holds both accounts, steps 3 to 5 are one command of that group, and no other group is involved. If H holds one of them,
 // its own step 3 happens with the last verdict, and its own step 5 with the decision.
 //
+// # Rules
+//
+// Each region publishes numbered versions of its [Rules], and every shard logs them. For each region of its accounts, a payment
+// is bound by the last version that H logged before step 1. H sends that version to the region's compliance service in step 2.
+//
 // # Idempotency
 //
 // H keeps (client, key) and the hash of the body for the idempotency window after the payment ends. It then forgets the
@@ -83,6 +88,11 @@
 //
 // Entries are the leaves of an RFC 6962 tree (golang.org/x/mod/sumdb/tlog), and are grouped into hash-chained blocks. entry.go
 // defines their canonical bytes. Any replica serves signed heads, receipts and consistency proofs.
+//
+// # Retention
+//
+// A shard's leader proposes a compaction and a snapshot when full segments are older than retention-period in ledger time. The
+// tree keeps the hashes of compacted entries, so [GetProof] still proves them.
 //
 // # Disk
 //
@@ -121,6 +131,8 @@
 //   - drive.go: the leader's side of a payment
 //   - windows.go and reconcile.go: settlement windows and reconciliation
 //   - tree.go, ledger.go and scrub.go: the Merkle tree, the entries on disk, and their repair
+//   - retention.go: automatic compaction
+//   - rules.go: the versions of the regions' rules
 //   - query.go: proofs and statements
 //   - fx.go, compliance.go and service.go: the two services, and how they reply
 //   - flip.go: disk corruption on request
@@ -189,6 +201,7 @@ func design() replicated.Design {
 		Kept:   func(shard string, index uint64) any { return Kept{shard, index} },
 		Requests: []any{
 			Pay{}, Reverse{}, Status{}, GetBalance{}, GetQuote{}, CloseWindow{}, Plant{}, Compact{}, AskItems{}, Matched{}, CorrectBreak{},
+			SetRules{},
 		},
 		Bodies: []any{
 			Paid{}, Conflict{}, Quote{}, NoQuote{}, Balance{},
@@ -198,6 +211,7 @@ func design() replicated.Design {
 			Prepare{}, Vote{}, Resolve{}, Resolved{}, Query{}, Screen{}, Screening{},
 			PriceQuote{}, Priced{}, CloseShard{}, ShardClosed{}, Fetch{}, Fetched{},
 			Sealed{}, Digest{}, Kept{}, Durable{}, Screened{}, Issued{}, Crossed{}, Notified{}, Damaged{}, Repaired{}, Halted{}, Scanned{},
+			Rules{}, GetProof{}, Proof{},
 		},
 		Describe: description, Bugs: bugs, Probes: probes, Knobs: knobs,
 	}

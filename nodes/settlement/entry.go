@@ -50,7 +50,7 @@ type Kind string
 const (
 	// In the client's home shard.
 	KindAccepted Kind = "accepted" // Client, Key, From, To, Amount, Memo, Expires, Reverses; Quote if the client sent one
-	KindScreened Kind = "screened" // Region, Verdict: once for each region involved, before the decision
+	KindScreened Kind = "screened" // Region, Verdict: once for each region involved, before the decision; Size, Why
 	KindQuoted   Kind = "quoted"   // Quote: a quote that the ledger requested
 	KindDecided  Kind = "decided"  // State, Why: the one final state of the payment
 	// In each shard that holds one of the payment's accounts.
@@ -63,7 +63,16 @@ const (
 	// For reconciliation and maintenance.
 	KindPlanted   Kind = "planted"   // Item, Legs: a break, like a wrong manual booking
 	KindCorrected Kind = "corrected" // Item, Legs: a compensating entry
-	KindCompacted Kind = "compacted" // Size: entries below are replaced by hashes and balances
+	KindCompacted Kind = "compacted" // Size: entries below are replaced by hashes and balances; Why
+	// In every shard.
+	KindRuled Kind = "ruled" // Region, Size (the version), Memo (the Rules as JSON)
+)
+
+// The values of Why in entries other than decisions. In a screened entry, Size is the version of the rules that were
+// applied, or 0 if the region had published none.
+const (
+	Reported       = "reported"  // in screened: the payment is allowed, and reaches the region's reporting threshold
+	RetentionEnded = "retention" // in compacted: the shard compacted by itself, and not on request
 )
 
 // A Leg is a change of an account's posted balance. In every entry that posts, legs sum to zero for each currency.

@@ -33,10 +33,12 @@ var (
 		"ledger entries in one signed block")
 	keptSegments = intKnob("kept-segments", 2, 1, 4,
 		"full segments of entries that compaction retains")
+	retentionPeriod = durationKnob("retention-period", 20*time.Second, 15*time.Second, 2*time.Minute,
+		"ledger time for which a shard keeps an entry before it compacts the entry automatically")
 
 	knobs = []nodes.Knob{
 		keyWindow, paymentExpiry, quoteLifetime, quoteTimeout, rateInterval, windowLength, resendInterval, queryDelay,
-		earlyReply, scrubInterval, blockEntries, keptSegments,
+		earlyReply, scrubInterval, blockEntries, keptSegments, retentionPeriod,
 	}
 )
 
@@ -65,6 +67,8 @@ type Tuning struct {
 	Tick          time.Duration // the resolution of a leader's timeouts
 	Election      time.Duration // a shard's election timeout at the default of raft-election-timeout
 
+	RetentionPeriod time.Duration // retention-period
+
 	BlockEntries    uint64 // block-entries
 	KeptSegments    uint64 // kept-segments
 	SnapshotEntries uint64 // raft-snapshot-entries
@@ -86,6 +90,8 @@ func TuningOf(t nodes.Topology) Tuning {
 		ScrubInterval: scrubInterval.Duration(t),
 		Tick:          replicated.TickInterval,
 		Election:      election,
+
+		RetentionPeriod: retentionPeriod.Duration(t),
 
 		BlockEntries:    uint64(blockEntries.Int(t)),
 		KeptSegments:    uint64(keptSegments.Int(t)),

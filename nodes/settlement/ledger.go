@@ -44,6 +44,7 @@ type segment struct {
 	count  uint64 // valid entries on disk
 	ahead  [][]byte
 	lines  map[string][]Line // the index: effects on posted balances, by account
+	time   int64             // the ledger time of its last indexed entry
 	lost   bool              // some of its entries on disk are missing or damaged
 	held   [][]byte          // entries appended while it is lost
 	bare   bool              // it holds leaf hashes in place of entries
@@ -106,8 +107,11 @@ func (l *ledger) store(env nodes.Env, s *segment, data []byte) {
 	}
 }
 
-// index records an entry's effects on accounts.
+// index records an entry's time, and its effects on accounts.
 func (l *ledger) index(s *segment, e *Entry) {
+	if l.bug != retentionFromFirst || e.Index%SegmentSize == 0 {
+		s.time = e.Time
+	}
 	if !posts(e.Kind) && (l.bug != indexBeforeCommit || e.Kind != KindPrepared) {
 		return
 	}

@@ -38,6 +38,8 @@ type machine struct {
 
 	marks []mark // balances at the ends of the last segments
 
+	rules []*adopted // each region's newest rules, and older ones that may bind an undecided payment; in log order
+
 	at   uint64 // index of the command that is being applied
 	lead *leader
 
@@ -119,6 +121,9 @@ func (m *machine) Do(env nodes.Env, request any) (answer any) {
 	m.apply(env, c)
 	m.checkRepeats(env, c)
 	m.lead.windowDue(env)
+	if c.Do == adopt {
+		return *m.rulesAt(c.Rules.Region, m.tree.size)
+	}
 	return Done{}
 }
 
@@ -154,6 +159,10 @@ func (m *machine) apply(env nodes.Env, c *command) {
 		m.correct(env, c)
 	case compact:
 		m.compactTo(env)
+	case adopt:
+		m.adopt(env, c.Rules)
+	case expire:
+		m.expire(env, c)
 	}
 }
 
@@ -257,9 +266,13 @@ func (m *machine) compactTo(env nodes.Env) {
 	if len(m.marks) < m.keptMarks() || m.marks[0].Size <= m.base {
 		return
 	}
-	first := m.marks[0]
-	m.write(env, Entry{Kind: KindCompacted, Size: first.Size})
-	m.compact(env, first.Size, first.Balances)
+	m.dropBelow(env, m.marks[0], "")
+}
+
+// dropBelow logs a compaction with its reason, and replaces the entries below a mark with their hashes and balances.
+func (m *machine) dropBelow(env nodes.Env, base mark, why string) {
+	m.write(env, Entry{Kind: KindCompacted, Size: base.Size, Why: why})
+	m.compact(env, base.Size, base.Balances)
 	m.checkCompacted(env)
 	env.Reached("settlement: a log was compacted")
 }

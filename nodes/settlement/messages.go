@@ -152,6 +152,19 @@ type Receipt struct {
 	Proof []Hash `json:"proof" doc:"The audit path from the entry's leaf to the head's root (RFC 6962, 2.1.1)."`
 }
 
+// GetProof asks the receiving node for a new inclusion proof of an entry, even if the entry is compacted. With the entry of
+// an earlier [Receipt], the proof is a receipt under the node's newest head. The reply is Proof or Refused.
+type GetProof struct {
+	Shard string `json:"shard"`
+	Index uint64 `json:"index"`
+}
+
+// A Proof is the audit path from an entry's leaf to the root of a signed tree head (RFC 6962, 2.1.1).
+type Proof struct {
+	Head Head   `json:"head"`
+	Path []Hash `json:"path"`
+}
+
 // GetHead asks a node for its signed head of a shard's tree at Size, or for its newest head if Size is 0. The reply is Head or
 // Refused.
 type GetHead struct {
@@ -275,10 +288,40 @@ type Scrubbed struct {
 	Missing uint64   `json:"missing" doc:"The number of entries that the node has yet to fetch from other replicas."`
 }
 
-// Compact requests that all replicas of a shard replace the full segments beyond the retention with their leaf hashes and
-// closing balances. The reply is Done, even if no segment is old enough.
+// Compact requests that all replicas of a shard replace the full segments before the last kept-segments with their leaf
+// hashes and closing balances, regardless of the retention period. The reply is Done, even if no segment is old enough.
 type Compact struct {
 	Shard string `json:"shard" doc:"The shard."`
+}
+
+// SetRules publishes a version of a region's rules. The reply is Refused if the rules are invalid, and otherwise the
+// region's newest Rules, once every shard has logged them or a later version. They differ from the request if the region
+// already had that version or a later one. Without a reply, only some shards may have the rules, and the sender must
+// repeat the request.
+type SetRules struct {
+	Rules Rules `json:"rules"`
+}
+
+// Rules is one version of a region's regulation. It applies to each payment with an account in the region, in addition to
+// the rule on holders' names. A payment is bound by the last version that its home shard logged before accepting it.
+type Rules struct {
+	Region  string     `json:"region"`
+	Version uint64     `json:"version"` // from 1
+	Limits  []Limit    `json:"limits,omitempty"`
+	Blocked []Corridor `json:"blocked,omitempty"` // payments along these corridors are denied
+}
+
+// A Limit restricts the payments from accounts in one currency. Amounts are in minor units, and 0 means no restriction.
+type Limit struct {
+	Currency string `json:"currency"`
+	Max      int64  `json:"max,omitempty"`    // a larger payment between regions is denied
+	Report   int64  `json:"report,omitempty"` // an allowed payment of at least this amount is reported
+}
+
+// A Corridor is the direction of payments from the accounts of one region to those of another.
+type Corridor struct {
+	From string `json:"from"`
+	To   string `json:"to"`
 }
 
 // TakeSnapshot asks a node to snapshot a shard's consensus group now, which truncates its log. The reply is Done.
@@ -368,6 +411,7 @@ type Screen struct {
 	To      string `json:"to"`
 	Amount  int64  `json:"amount"`
 	Memo    string `json:"memo,omitempty"`
+	Rules   *Rules `json:"rules,omitempty"` // the version that binds the payment, if the region has published one
 }
 
 // Screening answers Screen.
@@ -376,6 +420,8 @@ type Screening struct {
 	Payment string  `json:"payment"`
 	Region  string  `json:"region"`
 	Verdict Verdict `json:"verdict"`
+	Version uint64  `json:"version,omitempty"` // of the rules in the request
+	Report  bool    `json:"report,omitempty"`  // the payment is allowed, and reaches the reporting threshold
 }
 
 // Verdict is the decision of a compliance service.

@@ -66,6 +66,10 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		n.pass(env, m.From, b.Shard, replicated.HandOver{Group: b.Shard, Node: b.Node})
 	case Reconcile:
 		n.reconcile(env, m.From)
+	case SetRules:
+		n.publish(env, m.From, b)
+	case GetProof:
+		n.local(env, m.From, b.Shard, func(r *machine) any { return r.proof(env, b) })
 	case GetStatement:
 		n.local(env, m.From, ShardOf(b.Account), func(r *machine) any { return r.statement(env, b) })
 	case GetReceipt:
@@ -127,7 +131,8 @@ func (n *node) local(env nodes.Env, client nodes.ID, shard string, answer func(*
 	}
 }
 
-// scrub verifies one segment, taking the shards in turn, and requests lost segments.
+// scrub verifies one segment, taking the shards in turn, and requests lost segments. It also applies the retention
+// period in the shards that this node leads.
 func (n *node) scrub(env nodes.Env) {
 	env.After(n.layout.tuning.ScrubInterval, "scrub")
 	n.scrubs++
@@ -140,6 +145,9 @@ func (n *node) scrub(env nodes.Env) {
 			r.scrub(env)
 		}
 		r.mend(env, n.layout.Ledger)
+		if r.lead != nil {
+			r.lead.retain(env)
+		}
 	}
 }
 

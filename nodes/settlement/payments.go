@@ -128,7 +128,11 @@ func (m *machine) screen(env nodes.Env, c *command) {
 	if p == nil || slices.Contains(p.Allowed, c.Region) {
 		return
 	}
-	m.write(env, Entry{Kind: KindScreened, Payment: p.ID, Body: p.Body, Region: c.Region, Verdict: c.Verdict})
+	e := Entry{Kind: KindScreened, Payment: p.ID, Body: p.Body, Region: c.Region, Verdict: c.Verdict, Size: c.Version}
+	if c.Report {
+		e.Why = Reported
+	}
+	m.write(env, e)
 	switch c.Verdict {
 	case Allow:
 		p.Allowed = append(p.Allowed, c.Region)

@@ -33,6 +33,8 @@ var probes = []string{
 	"settlement: an acknowledgement waited for a second cloud",
 	"settlement: an idempotency key expired",
 	"settlement: another replica sent what does not fit",
+	"settlement: entries outlived the retention period",
 	"settlement: payments rolled over to the next window",
 	"settlement: rates were stale",
+	"settlement: rules changed while a payment was undecided",
 }

@@ -66,13 +66,28 @@ func (r *machine) receipt(env nodes.Env, b GetReceipt) any {
 	if b.Accepted || p.State == Accepted {
 		index = p.Accepted
 	}
-	e, gone := r.entry(env, index)
-	head, unknown := r.head(env, r.tree.size)
-	proof, wrong := tlog.ProveRecord(int64(r.tree.size), int64(index), &r.tree)
-	if err := cmp.Or(gone, unknown, wrong); err != nil {
+	e, err := r.entry(env, index)
+	if err != nil {
 		return Refused{Why: err.Error()}
 	}
-	return Receipt{Entry: *e, Head: head, Proof: hashes(proof)}
+	answer := r.proof(env, GetProof{r.Name, index})
+	if p, ok := answer.(Proof); ok {
+		return Receipt{Entry: *e, Head: p.Head, Proof: p.Path}
+	}
+	return answer
+}
+
+// proof answers GetProof. It needs only the tree, which keeps the hashes of compacted entries.
+func (r *machine) proof(env nodes.Env, b GetProof) any {
+	if b.Index >= r.tree.size {
+		return Refused{Why: "this replica is not there yet"}
+	}
+	head, unknown := r.head(env, r.tree.size)
+	path, wrong := tlog.ProveRecord(int64(r.tree.size), int64(b.Index), &r.tree)
+	if err := cmp.Or(unknown, wrong); err != nil {
+		return Refused{Why: err.Error()}
+	}
+	return Proof{Head: head, Path: hashes(path)}
 }
 
 func hashes[T ~[]tlog.Hash](proof T) []Hash {

@@ -160,5 +160,7 @@ func (l *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 		l.order(env, a, &command{Do: correct, Item: b.Break.Item, From: b.Break.Account, Amount: b.Break.Amount})
 	case Compact:
 		l.order(env, a, &command{Do: compact})
+	case SetRules:
+		l.order(env, a, &command{Do: adopt, Rules: &b.Rules})
 	}
 }

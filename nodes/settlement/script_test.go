@@ -120,6 +120,14 @@ func line(e *Entry) string {
 		say("%s/%s: %s pays %d to %s", e.Client, e.Key, e.From, e.Amount, e.To)
 	case KindScreened:
 		say("in %s: %s", e.Region, e.Verdict)
+		if e.Size > 0 {
+			say("under version %d", e.Size)
+		}
+		if e.Why != "" {
+			say("(%s)", e.Why)
+		}
+	case KindRuled:
+		say("%s", e.Memo)
 	case KindQuoted:
 		say("at %d", e.Quote.Rate)
 	case KindDecided:

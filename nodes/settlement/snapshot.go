@@ -28,6 +28,7 @@ type saved struct {
 	Planted  []string
 	Marks    []mark
 	Opening  []SavedBalance
+	Rules    []*adopted // omitted from the encoding if it is empty
 }
 
 type savedAccount struct {
@@ -52,7 +53,7 @@ func (m *machine) saved() *saved {
 	s := &saved{
 		Now: m.now, Tree: m.tree.save(), Blocks: m.blocks, Base: m.base, Ended: sortedKeys(m.ended), Used: sortedKeys(m.used),
 		Retiring: m.retiring, Window: m.window, Opened: m.opened, Nets: m.nets, Orders: sortedKeys(m.orders),
-		Planted: sortedKeys(m.planted), Marks: m.marks, Opening: m.opening, Parts: m.sortedParts(),
+		Planted: sortedKeys(m.planted), Marks: m.marks, Opening: m.opening, Parts: m.sortedParts(), Rules: m.rules,
 	}
 	for _, name := range sortedKeys(m.accounts) {
 		a := m.accounts[name]
@@ -86,6 +87,7 @@ func (m *machine) Load(env nodes.Env, snapshot []byte) []replicated.Session {
 func (m *machine) restore(s *saved) {
 	m.now, m.base, m.blocks, m.retiring = s.Now, s.Base, s.Blocks, s.Retiring
 	m.window, m.opened, m.nets, m.marks, m.opening = s.Window, s.Opened, s.Nets, s.Marks, s.Opening
+	m.rules = s.Rules
 	m.tree.load(s.Tree)
 	for _, a := range s.Accounts {
 		m.accounts[a.name] = &account{a.posted, a.pending}
@@ -162,6 +164,9 @@ func (s *saved) pack(p *pack.Pack) {
 		pack.List(p, &m.Balances, (*SavedBalance).pack)
 	})
 	pack.List(p, &s.Opening, (*SavedBalance).pack)
+	if len(s.Rules) > 0 || p.Reading() && p.Left() {
+		pack.List(p, &s.Rules, pack.New((*adopted).pack))
+	}
 }
 
 func (w *savedWindow) pack(p *pack.Pack) {

@@ -1,0 +1,227 @@
+package settlement
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"faultlab/checker/history"
+	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
+	s "faultlab/nodes/settlement"
+)
+
+// This file derives the verdicts that the regions' rules require, and judges L29. It takes the rules from the operators'
+// requests, and the version that binds a payment from the order of the entries in the payment's home shard.
+
+// A rulesVersion names a version of a region's rules. Version 0 has only the rule on holders' names.
+type rulesVersion struct {
+	region string
+	number uint64
+}
+
+// A regulation indexes the changes of rules in a history.
+type regulation struct {
+	sent   map[rulesVersion]s.Rules
+	acks   []*history.Op
+	logged map[[2]string][]*ledger.Entry // by shard and region, in log order
+}
+
+// regulation returns the changes of rules, which it indexes on the first call.
+func (f *facts) regulation() *regulation {
+	if f.rules != nil {
+		return f.rules
+	}
+	all := &regulation{sent: map[rulesVersion]s.Rules{}, logged: map[[2]string][]*ledger.Entry{}}
+	for i := range f.h.Ops {
+		if in, ok := f.h.Ops[i].In.(s.SetRules); ok {
+			all.sent[rulesVersion{in.Rules.Region, in.Rules.Version}] = in.Rules
+		}
+		if _, ok := f.h.Ops[i].Out.(s.Rules); ok {
+			all.acks = append(all.acks, &f.h.Ops[i])
+		}
+	}
+	for _, shard := range f.book.Shards {
+		for _, e := range f.book.Logs[shard].Entries {
+			if of := [2]string{shard, e.Region}; e.Kind == "ruled" {
+				all.logged[of] = append(all.logged[of], e)
+			}
+		}
+	}
+	f.rules = all
+	return all
+}
+
+// bound returns the version of a region's rules that binds a payment. If the entry with that version may have been
+// compacted unread, bound returns the version in the region's logged verdict. known is false if there is no such verdict.
+func (f *facts) bound(region string, p *ledger.Payment) (version uint64, known bool) {
+	home := p.Accepted.Shard
+	for _, e := range slices.Backward(f.regulation().logged[[2]string{home, region}]) {
+		if e.Index < p.Accepted.Index {
+			return e.Size, true
+		}
+	}
+	if f.book.Logs[home].First == 0 || len(f.regulation().sent) == 0 {
+		return 0, true
+	}
+	for _, e := range p.Screened {
+		if e.Region == region {
+			return e.Size, true
+		}
+	}
+	return 0, false
+}
+
+// A ruling is the result that a region's rules require for a payment.
+type ruling struct {
+	verdict s.Verdict
+	report  bool
+	version uint64
+}
+
+// required returns the ruling of a region on a payment. known is that of bound.
+func (f *facts) required(region string, p *ledger.Payment) (want ruling, known bool) {
+	version, known := f.bound(region, p)
+	want = ruling{verdict: verdictOn(region, p), version: version}
+	rules := f.regulation().sent[rulesVersion{region, version}]
+	from, to := ledger.Region(ledger.Shard(p.Accepted.From)), ledger.Region(ledger.Shard(p.Accepted.To))
+	for _, c := range rules.Blocked {
+		if c.From == from && c.To == to {
+			want.verdict = s.Deny
+		}
+	}
+	for _, limit := range rules.Limits {
+		switch {
+		case limit.Currency != ledger.Currency(p.Accepted.From):
+		case from != to && 0 < limit.Max && limit.Max < p.Accepted.Amount:
+			want.verdict = s.Deny
+		case 0 < limit.Report && limit.Report <= p.Accepted.Amount:
+			want.report = true
+		}
+	}
+	want.report = want.report && want.verdict == s.Allow
+	return want, known
+}
+
+// verdictOn returns the verdict that the names of a payment's account holders require in a region.
+func verdictOn(region string, p *ledger.Payment) s.Verdict {
+	said := s.Allow
+	for _, account := range []string{p.Accepted.From, p.Accepted.To} {
+		switch holder := ledger.Holder(account); {
+		case ledger.Region(ledger.Shard(account)) != region:
+		case strings.HasPrefix(holder, "sanctioned"):
+			return s.Deny
+		case strings.HasPrefix(holder, "review"):
+			said = s.Review
+		}
+	}
+	return said
+}
+
+// regulated judges L29.
+func (j *judge) regulated(f *facts) history.Result {
+	if f.garbled != nil {
+		return *f.garbled
+	}
+	if r, bad := f.first(j.rulesAsSent, (*facts).unlawful, (*facts).staleRules); bad {
+		return r
+	}
+	crossBorder, denied, reported := 0, 0, 0
+	for _, p := range f.book.Order {
+		published := 0
+		for _, e := range p.Screened {
+			if e.Size > 0 {
+				published++
+			}
+			if e.Verdict == string(s.Deny) && verdictOn(e.Region, p) != s.Deny {
+				denied++
+			}
+			if e.Why == s.Reported {
+				reported++
+			}
+		}
+		if published == 2 && p.State() == "posted" {
+			crossBorder++
+		}
+	}
+	changes := len(f.regulation().acks)
+	r := history.Passed("%d cross-border payments satisfy the rules of both regions; the rules denied %d payments and "+
+		"required %d reports, and %d changes were acknowledged", crossBorder, denied, reported, changes)
+	r = judging.Enough(r, crossBorder, 10, "cross-border payments were posted under published rules")
+	return judging.Enough(r, denied, 1, "payments were denied by published rules")
+}
+
+// rulesAsSent finds logged rules that no operator sent, and a version that does not follow the shard's previous one.
+func (j *judge) rulesAsSent(f *facts) (r history.Result, bad bool) {
+	all := f.regulation()
+	for _, shard := range f.book.Shards {
+		for _, region := range j.layout.regions {
+			last := uint64(0)
+			for _, e := range all.logged[[2]string{shard, region}] {
+				var logged s.Rules
+				sent, known := all.sent[rulesVersion{region, e.Size}]
+				switch err := json.Unmarshal([]byte(e.Memo), &logged); {
+				case err != nil || !known || !sameRules(logged, sent):
+					return f.byEntry(e, "no operator sent these rules as version %d of region %s: %s", e.Size, region, e.Memo), true
+				case e.Size <= last:
+					return f.byEntry(e, "version %d of the rules of region %s follows version %d", e.Size, region, last), true
+				}
+				last = e.Size
+			}
+		}
+	}
+	return r, false
+}
+
+func sameRules(a, b s.Rules) bool {
+	return a.Region == b.Region && a.Version == b.Version && slices.Equal(a.Limits, b.Limits) && slices.Equal(a.Blocked, b.Blocked)
+}
+
+// unlawful finds a posted payment that its binding rules forbid, and a verdict that does not follow from those rules.
+func (f *facts) unlawful() (r history.Result, bad bool) {
+	for _, p := range f.book.Order {
+		for _, region := range p.Regions() {
+			if want, _ := f.required(region, p); p.State() == "posted" && want.verdict != s.Allow {
+				return f.byEntry(p.Decided, "payment %s of %d from account %s to account %s is posted, but version %d of the "+
+					"rules of region %s forbids it", p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, want.version, region), true
+			}
+		}
+		for _, e := range p.Screened {
+			want, _ := f.required(e.Region, p)
+			if got := (ruling{s.Verdict(e.Verdict), e.Why == s.Reported, e.Size}); got != want {
+				return f.byEntry(e, "region %s screened payment %s of %d from account %s to account %s as %s, but its rules require %s",
+					e.Region, p.ID, p.Accepted.Amount, p.Accepted.From, p.Accepted.To, got, want), true
+			}
+		}
+	}
+	return r, false
+}
+
+func (r ruling) String() string {
+	report := "without"
+	if r.report {
+		report = "with"
+	}
+	return fmt.Sprintf("%q %s a report under version %d", r.verdict, report, r.version)
+}
+
+// staleRules finds a payment that is bound by an older version than one that was acknowledged before its first request.
+func (f *facts) staleRules() (r history.Result, bad bool) {
+	for _, p := range f.book.Order {
+		request := f.request(p)
+		for _, region := range p.Regions() {
+			version, known := f.bound(region, p)
+			if request == nil || !known {
+				continue
+			}
+			for _, ack := range f.regulation().acks {
+				if rules := ack.Out.(s.Rules); rules.Version > version && rules.Region == region && ack.Return < request.Call {
+					return citing(f.byEntry(p.Accepted, "payment %s is accepted under version %d of the rules of region %s, but "+
+						"version %d was acknowledged at %s", p.ID, version, region, rules.Version, judging.Seconds(ack.Return)), ack), true
+				}
+			}
+		}
+	}
+	return r, false
+}

@@ -1,0 +1,77 @@
+package settlement
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/checker/ledger"
+	"faultlab/checker/merkle"
+	s "faultlab/nodes/settlement"
+)
+
+// agedLog returns three full segments of EU1, whose last entry is younger than the others by age.
+func agedLog(age time.Duration) []ledger.Entry {
+	entries := slices.Repeat([]ledger.Entry{{Shard: "EU1", Kind: "planted"}}, 3*s.SegmentSize)
+	entries[len(entries)-1].Time = int64(age)
+	return entries
+}
+
+func TestShardMustCompactNeitherEarlyNorLate(t *testing.T) {
+	j, _ := factsOf(t, nil)
+	period := j.tuning.RetentionPeriod
+	for _, c := range []struct {
+		name        string
+		age         time.Duration
+		base        uint64 // 0 if there is no compaction
+		reason, why string
+	}{
+		{"on time", period, s.SegmentSize, s.RetentionEnded, ""},
+		{"early", period - 1, s.SegmentSize, s.RetentionEnded, "compacted entry 255 by itself"},
+		{"early on request", 0, s.SegmentSize, "", ""},
+		{"a kept segment", period, 2 * s.SegmentSize, s.RetentionEnded, "must keep 2 full segments"},
+		{"not yet due", period * 5 / 4, 0, "", ""},
+		{"overdue", period*5/4 + 1, 0, "", "was never compacted"},
+		{"due and compacted", 2 * period, s.SegmentSize, s.RetentionEnded, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			entries := agedLog(c.age)
+			head := roundTrip(0, s.GetHead{}, s.Head{Shard: "EU1", Size: uint64(len(entries)), Node: "l1"})
+			if c.base > 0 {
+				entries = append(entries, ledger.Entry{Shard: "EU1", Kind: "compacted", Time: int64(c.age), Size: c.base, Why: c.reason})
+			}
+			end := roundTrip(time.Minute, s.GetEntries{}, s.Entries{Shard: "EU1", First: uint64(len(entries))})
+			end.Phase = history.Final
+			j, f := factsOf(t, []history.Op{head, end}, entries...)
+			judged(t, j.retained(f), c.why)
+		})
+	}
+}
+
+func TestReceiptForCompactedEntryMustVerify(t *testing.T) {
+	entry, sibling := s.Entry{Shard: "EU1", Kind: s.KindAccepted}, merkle.Leaf([]byte("sibling"))
+	var tree merkle.Builder
+	tree.Add(leafOf(&entry))
+	tree.Add(sibling)
+	head := s.Head{Shard: "EU1", Size: 2, Root: s.Hash(tree.Root()), Node: "l1"}
+	for _, c := range []struct {
+		name string
+		at   time.Duration
+		out  any
+		why  string
+	}{
+		{"valid proof", time.Minute, s.Proof{Head: head, Path: []s.Hash{s.Hash(sibling)}}, ""},
+		{"placeholder in the proof", time.Minute, s.Proof{Head: head, Path: []s.Hash{{7}}}, "does not verify"},
+		{"refused", time.Minute, s.Refused{}, "refused to prove"},
+		{"refused while recovering", time.Second, s.Refused{}, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			ops := []history.Op{
+				roundTrip(0, s.GetReceipt{}, s.Receipt{Entry: entry, Head: head}), roundTrip(c.at, s.GetProof{Shard: "EU1"}, c.out),
+			}
+			j, f := factsOf(t, ops, append(agedLog(0), ledger.Entry{Shard: "EU1", Kind: "compacted", Size: s.SegmentSize})...)
+			judged(t, j.retained(f), c.why)
+		})
+	}
+}

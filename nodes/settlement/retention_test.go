@@ -1,0 +1,61 @@
+package settlement
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
+)
+
+func TestIdleShardCompactsAfterRetentionPeriodAndReceiptStillVerifies(t *testing.T) {
+	w := newWorld(t, "", 1)
+	defer w.c.Close()
+	const payments = 3*SegmentSize/4 + 1 // each has four entries
+	start := w.c.Now()
+	for i := range payments {
+		w.ask("l1", Pay{Client: "EU1/c1", Key: fmt.Sprint(i), From: "EU1/@issue/EUR", To: "EU1/anna/EUR", Amount: 1})
+	}
+	receipt := w.ask("l2", GetReceipt{Client: "EU1/c1", Key: "0"}).(Receipt)
+	period := w.layout.tuning.RetentionPeriod
+	w.run(start + period - w.c.Now())
+	if e := w.ask("l1", GetEntries{Shard: "EU1"}).(Entries); e.Base != 0 {
+		t.Fatalf("the entries below %d were compacted within the retention period", e.Base)
+	}
+	snapshots := w.reached["raft: snapshot taken"]
+	w.run(period / 2)
+	if n := w.reached["raft: snapshot taken"] - snapshots; n != len(w.layout.Ledger) {
+		t.Errorf("%d replicas took a snapshot, want all", n)
+	}
+	want := []SavedBalance{{"EU1/@issue/EUR", -SegmentSize / 4}, {"EU1/anna/EUR", SegmentSize / 4}}
+	for _, id := range w.layout.Ledger {
+		e := w.ask(id, GetEntries{Shard: "EU1", First: SegmentSize, Count: 1}).(Entries)
+		if e.Base != SegmentSize || !slices.Equal(e.Balances, want) {
+			t.Errorf("%s has the base %d with the balances %v", id, e.Base, e.Balances)
+		}
+		proof := w.ask(id, GetProof{"EU1", receipt.Entry.Index}).(Proof)
+		var path tlog.RecordProof
+		for _, h := range proof.Path {
+			path = append(path, tlog.Hash(h))
+		}
+		leaf := tlog.RecordHash(receipt.Entry.Canonical())
+		must(t, tlog.CheckRecord(path, int64(proof.Head.Size), tlog.Hash(proof.Head.Root), int64(receipt.Entry.Index), leaf))
+	}
+}
+
+func TestRetentionStopsAtYoungKeptOrLostSegment(t *testing.T) {
+	m := ledgerOf()
+	m.ledger = *filled(newDesk(), 5*SegmentSize) // entry i has the time 1000i
+	check := func(time time.Duration, want uint64) {
+		t.Helper()
+		if got := m.baseAt(int64(time)); got != want {
+			t.Errorf("the base for the time %d is %d, want %d", time, got, want)
+		}
+	}
+	check((SegmentSize-1)*1000-1, 0)
+	check((SegmentSize-1)*1000, SegmentSize)
+	check(time.Hour, 3*SegmentSize)
+	m.segment(1).lost = true
+	check(time.Hour, SegmentSize)
+}
