@@ -157,12 +157,12 @@ var bugs = []nodes.Bug{
 	}, {
 		Name:    retentionFromFirst,
 		About:   "a segment's age is that of its first entry, so its later entries are compacted within the retention period",
-		Refutes: []string{"L28"}, Seeds: 2,
+		Refutes: []string{"L28"}, Seeds: 4,
 	}, {
 		Name: rulesAckedEarly,
 		About: "a change of rules is acknowledged once the region's first shard has it, while other shards still " +
 			"accept payments under the old rules",
-		Refutes: []string{"L29"}, Seeds: 3,
+		Refutes: []string{"L29"}, Seeds: 4,
 	}, {
 		Name:    payerRulesOnly,
 		About:   "both regions screen a cross-border payment by the rules of the payer's region",
