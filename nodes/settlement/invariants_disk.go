@@ -16,7 +16,6 @@ func (m *machine) checkCompacted(env nodes.Env) {
 	if m.bug != "" {
 		return
 	}
-	m.checkSaved()
 	for _, s := range m.segments[:m.base/SegmentSize] {
 		if !s.bare && !s.lost {
 			panic(fmt.Sprintf("compacted segment %d of %s still has its entries", s.number, m.Name))

@@ -267,6 +267,7 @@ func (m *machine) compactTo(env nodes.Env) {
 		return
 	}
 	m.dropBelow(env, m.marks[0], "")
+	m.checkSaved() // after an automatic compaction, the snapshot that follows does this
 }
 
 // dropBelow logs a compaction with its reason, and replaces the entries below a mark with their hashes and balances.
