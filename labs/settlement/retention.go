@@ -22,7 +22,7 @@ func (j *judge) retained(f *facts) history.Result {
 		return *f.garbled
 	}
 	compactions := f.compactions()
-	automatic := 0
+	automatic, due := 0, false
 	for _, shard := range f.book.Shards {
 		for _, e := range compactions[shard] {
 			if e.Why != s.RetentionEnded {
@@ -33,16 +33,23 @@ func (j *judge) retained(f *facts) history.Result {
 				return r
 			}
 		}
-		if r, bad := f.compactedLate(f.book.Logs[shard], compactions[shard]); bad {
+		log := f.book.Logs[shard]
+		if r, bad := f.compactedLate(log, compactions[shard]); bad {
 			return r
 		}
+		oldest, _ := f.dueSegment(log, compactions[shard], log.End())
+		due = due || oldest != nil
 	}
 	r, renewed := j.renewedReceipts(f, compactions)
 	switch {
 	case r.Verdict == history.Fail:
 		return r
+	case automatic+renewed == 0 && due:
+		return history.Skipped("the run ended before a shard logged the compaction that was due")
 	case automatic+renewed == 0:
-		return history.Skipped("the run ended before any entry outlived the retention period")
+		r = history.Skipped("the run was too short or its load too low for a compaction to be due")
+		r.Evidence = map[string]any{"fault_absent": true} // so a set of such runs does not need L28 to be judged
+		return r
 	}
 	r = history.Passed("shards made %s in time, and %s for compacted entries verified under a later tree head",
 		judging.Count(automatic, "automatic compaction"), judging.Count(renewed, "receipt"))
@@ -64,28 +71,39 @@ func (f *facts) compactedEarly(e *ledger.Entry) (r history.Result, bad bool) {
 }
 
 // compactedLate finds a segment that the final log has not compacted, although it was due compactWithin before a client
-// read the end of that log. A segment is due once it is 25% older than the retention period. Ages are differences between
-// the times of entries, so clock faults do not matter.
+// read the end of that log.
 func (f *facts) compactedLate(log *ledger.Log, compactions []*ledger.Entry) (r history.Result, bad bool) {
 	end := f.endOf(log)
 	if log.Open || end == nil || end.Call < f.h.Healed+judging.Recovery+compactWithin {
 		return r, false
 	}
+	size := f.sizeBefore(log.Shard, end.Call-compactWithin)
+	oldest, age := f.dueSegment(log, compactions, size)
+	if oldest == nil {
+		return r, false
+	}
+	r = citing(f.byEntry(oldest, "the entry ends a segment and was %s old at log size %d, but was never compacted; the "+
+		"retention period is %s", ledgerSeconds(age), size, judging.Limit(f.tuning.RetentionPeriod)), end)
+	return judging.UnlessStalled(f.h, end.Call-compactWithin, end.Return, r), true
+}
+
+// dueSegment returns the last entry of the oldest segment that was never compacted, and its age in nanoseconds when the log
+// had the given size. The entry is nil unless the segment was then due: not a kept segment, and 25% older than the
+// retention period. Ages are differences between the times of entries, so clock faults do not matter.
+func (f *facts) dueSegment(log *ledger.Log, compactions []*ledger.Entry, size uint64) (last *ledger.Entry, age int64) {
 	base := log.First
 	for _, e := range compactions {
 		base = max(base, e.Size)
 	}
-	size := f.sizeBefore(log.Shard, end.Call-compactWithin)
-	oldest, newest := log.At(base+s.SegmentSize-1), log.At(size-1)
-	if oldest == nil || newest == nil || size < base+(1+f.tuning.KeptSegments)*s.SegmentSize {
-		return r, false
+	last, newest := log.At(base+s.SegmentSize-1), log.At(size-1)
+	if last == nil || newest == nil || size < base+(1+f.tuning.KeptSegments)*s.SegmentSize {
+		return nil, 0
 	}
-	if age := newest.Time - oldest.Time; age > int64(f.tuning.RetentionPeriod)*5/4 {
-		r = citing(f.byEntry(oldest, "the entry ends a segment and was %s old at log size %d, but was never compacted; the "+
-			"retention period is %s", ledgerSeconds(age), size, judging.Limit(f.tuning.RetentionPeriod)), end)
-		return judging.UnlessStalled(f.h, end.Call-compactWithin, end.Return, r), true
+	age = newest.Time - last.Time
+	if age <= int64(f.tuning.RetentionPeriod)*5/4 {
+		return nil, 0
 	}
-	return r, false
+	return last, age
 }
 
 // renewedReceipts checks that the entry of an earlier receipt verifies with each new proof, and that a recovered replica

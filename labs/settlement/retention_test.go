@@ -49,6 +49,16 @@ func TestShardMustCompactNeitherEarlyNorLate(t *testing.T) {
 	}
 }
 
+func TestSetNeedsRetentionJudgedOnlyIfCompactionWasDue(t *testing.T) {
+	for age, due := range map[time.Duration]bool{time.Second: false, time.Hour: true} {
+		j, f := factsOf(t, nil, agedLog(age)...)
+		r := j.retained(f)
+		if excused := r.Evidence["fault_absent"] != nil; r.Verdict != history.NotJudged || excused == due {
+			t.Errorf("with a segment of age %s, L28 is %v with the evidence %v", age, r.Verdict, r.Evidence)
+		}
+	}
+}
+
 func TestReceiptForCompactedEntryMustVerify(t *testing.T) {
 	entry, sibling := s.Entry{Shard: "EU1", Kind: s.KindAccepted}, merkle.Leaf([]byte("sibling"))
 	var tree merkle.Builder
