@@ -143,6 +143,11 @@ func (w *workload) compactable(shard string) bool {
 	return w.read.size[shard]+w.safeLag() > w.read.longest[shard]
 }
 
+// leftToRetention reports whether the operators wait for a shard to compact by itself. Third-party nodes never do so.
+func (w *workload) leftToRetention(shard string) bool {
+	return !w.foreign && shard == w.layout.shards[len(w.layout.shards)-1].name
+}
+
 // busy reports whether a client other than an auditor still has final requests.
 func (w *workload) busy() bool {
 	for _, b := range w.finishing {
@@ -337,8 +342,8 @@ func (p *payer) next(w *workload, c *labs.Client) any {
 		return p.plant(w, r)
 	case n < 575 && operator:
 		return s.Reconcile{}
-	case n < 583 && operator: // but the last region's shard is left to its retention period
-		if shard := w.shard(r); w.compactable(shard) && shard != w.layout.shards[len(w.layout.shards)-1].name {
+	case n < 583 && operator:
+		if shard := w.shard(r); w.compactable(shard) && !w.leftToRetention(shard) {
 			return s.Compact{Shard: shard}
 		}
 	case n < 603:
