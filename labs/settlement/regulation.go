@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"faultlab/checker/history"
@@ -57,10 +58,9 @@ func (f *facts) regulation() *regulation {
 // compacted unread, bound returns the version in the region's logged verdict. known is false if there is no such verdict.
 func (f *facts) bound(region string, p *ledger.Payment) (version uint64, known bool) {
 	home := p.Accepted.Shard
-	for _, e := range slices.Backward(f.regulation().logged[[2]string{home, region}]) {
-		if e.Index < p.Accepted.Index {
-			return e.Size, true
-		}
+	logged := f.regulation().logged[[2]string{home, region}]
+	if n := sort.Search(len(logged), func(i int) bool { return logged[i].Index > p.Accepted.Index }); n > 0 {
+		return logged[n-1].Size, true
 	}
 	if f.book.Logs[home].First == 0 || len(f.regulation().sent) == 0 {
 		return 0, true
@@ -208,6 +208,7 @@ func (r ruling) String() string {
 
 // staleRules finds a payment that is bound by an older version than one that was acknowledged before its first request.
 func (f *facts) staleRules() (r history.Result, bad bool) {
+	superseded := map[rulesVersion]*history.Op{} // caches firstAckAbove
 	for _, p := range f.book.Order {
 		request := f.request(p)
 		for _, region := range p.Regions() {
@@ -215,13 +216,29 @@ func (f *facts) staleRules() (r history.Result, bad bool) {
 			if request == nil || !known {
 				continue
 			}
-			for _, ack := range f.regulation().acks {
-				if rules := ack.Out.(s.Rules); rules.Version > version && rules.Region == region && ack.Return < request.Call {
-					return citing(f.byEntry(p.Accepted, "payment %s is accepted under version %d of the rules of region %s, but "+
-						"version %d was acknowledged at %s", p.ID, version, region, rules.Version, judging.Seconds(ack.Return)), ack), true
-				}
+			bound := rulesVersion{region, version}
+			ack, cached := superseded[bound]
+			if !cached {
+				ack = f.regulation().firstAckAbove(bound)
+				superseded[bound] = ack
+			}
+			if ack != nil && ack.Return < request.Call {
+				return citing(f.byEntry(p.Accepted, "payment %s is accepted under version %d of the rules of region %s, but "+
+					"version %d was acknowledged at %s",
+					p.ID, version, region, ack.Out.(s.Rules).Version, judging.Seconds(ack.Return)), ack), true
 			}
 		}
 	}
 	return r, false
+}
+
+// firstAckAbove returns the first acknowledgement of a later version of the same region's rules, or nil if there is none.
+func (all *regulation) firstAckAbove(v rulesVersion) (first *history.Op) {
+	for _, ack := range all.acks {
+		rules := ack.Out.(s.Rules)
+		if rules.Region == v.region && rules.Version > v.number && (first == nil || ack.Return < first.Return) {
+			first = ack
+		}
+	}
+	return first
 }
