@@ -57,6 +57,7 @@ type member struct {
 	commit      *q.Commit          // to be sent after the delivery
 	ended       map[q.Shard]uint64 // the generation in which it reached the end of a sealed shard
 	late        *q.Commit          // a commit of an earlier offset, which simulates a delayed request
+	detour      *detour
 }
 
 func (w *workload) newMember(c *labs.Client, group string, n uint64) *member {
@@ -86,6 +87,9 @@ func (k *consumer) next(w *workload, c *labs.Client) any {
 	}
 	k.turn++
 	m := k.members[k.turn%2]
+	if body := m.stray(w, c); body != nil {
+		return body
+	}
 	switch {
 	case m.away > 0:
 		m.away--
@@ -226,6 +230,9 @@ func (m *member) polled(in q.Poll, op *history.Op) {
 		if n := len(out.Records); n > 0 {
 			m.at[in.Shard] = out.Records[n-1].Seq
 			m.commit = &q.Commit{Home: in.Home, Group: m.group, Member: m.name, Generation: m.generation, Shard: in.Shard, Seq: m.at[in.Shard]}
+			if out.Sealed && m.at[in.Shard] == out.End {
+				m.detour = &detour{parent: in.Shard, generation: in.Generation}
+			}
 			if m.group == sinkGroup {
 				m.deliver = nil
 				for _, r := range out.Records {

@@ -68,6 +68,7 @@ type workload struct {
 
 	shards   map[view][]q.State   // as last described
 	appended map[q.Shard][]ack    // the last few sends to each shard, with the time at which each was issued
+	strayed  map[progress]uint64  // the newest generation under which a member has polled a shard early
 	busy     map[string]int       // consumers of a region that are not done with draining
 	agreed   map[string][]q.State // by keyspace: the serving region's description in the final phase
 	said     map[view][]q.State   // each region's description in the final phase
@@ -88,7 +89,7 @@ type progress struct {
 
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
-		bounds: newBounds(t), dormant: map[string][]issued{}, visited: map[view]bool{},
+		bounds: newBounds(t), dormant: map[string][]issued{}, visited: map[view]bool{}, strayed: map[progress]uint64{},
 		resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
 		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{}, heard: map[string]bool{},
 		producers: map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
@@ -159,7 +160,7 @@ func (w *workload) request(c *labs.Client, body any) labs.Request {
 		m, _ := w.topology.Member(id)
 		return m.Zone == c.Zone
 	})
-	if s, is := body.(q.Send); is && apart(s) && s.Values[0] == lonely || glimpse(body) {
+	if s, is := body.(q.Send); is && apart(s) && s.Values[0] == lonely || glimpse(body) || early(body) {
 		return labs.Request{Body: body, To: []nodes.ID{members[c.Rand.IntN(len(members))]}, Deadline: requestDeadline}
 	}
 	if p, is := body.(q.Promote); is && alone && p.Home == c.Region && p.To == c.Region { // any node accepts it and forwards it
@@ -185,7 +186,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if d, ok := op.Out.(q.Described); ok {
 		w.described(d, op)
 	}
-	if isInvalid(op.In) || glimpse(op.In) {
+	if isInvalid(op.In) || glimpse(op.In) || early(op.In) {
 		return
 	}
 	switch in := op.In.(type) {

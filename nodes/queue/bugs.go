@@ -17,6 +17,7 @@ const (
 	refuseUnknown          = replicated.RefuseUnknown
 	readPastApplied        = "read-past-applied"
 	childBeforeParentEnd   = "child-before-parent-end"
+	opensAfterOneParent    = "opens-after-one-parent"
 	parentAcceptsAfterSeal = "parent-accepts-after-seal"
 	adoptAgain             = "adopt-again"
 	zombieCommits          = "zombie-commits"
@@ -75,6 +76,10 @@ var bugs = []nodes.Bug{
 		Name:    childBeforeParentEnd,
 		About:   "the child of a split or merge does not know its parents, so a group can read it before finishing them (a rule that Kinesis leaves to consumers)",
 		Refutes: []string{"Q9"}, Seeds: 2,
+	}, {
+		Name:    opensAfterOneParent,
+		About:   "a leader opens a merged shard to a group that has finished only the first of its two parents",
+		Refutes: []string{"Q9"}, Seeds: 20,
 	}, {
 		Name:    parentAcceptsAfterSeal,
 		About:   "a sealed shard still accepts sends for keys that have moved to another group (Dgraph #4496)",
