@@ -25,7 +25,7 @@ const (
 	commitKind                      // a consumer group has processed a shard up to an offset
 	openKind                        // a consumer group has finished all parents of a shard
 	sealKind                        // a shard ends, and names its children
-	adoptKind                       // start a shard whose parent is in another group
+	formerAdoptKind                 // adoptKind in the encoding of earlier releases
 	handedKind                      // another group has adopted a child
 	startMergeKind                  // a shard becomes the left parent of a merge
 	cancelMergeKind                 // that merge is cancelled
@@ -41,6 +41,8 @@ const (
 	deliverKind                     // deliver names to the sink
 	flipKind                        // corrupt a mirror
 	agreeKind                       // the checksum of a majority's state
+	adoptKind                       // start a shard whose parent is in another group
+	trimSinkKind                    // all other regions have a sink's oldest names
 )
 
 var kinds = [...]func() command{
@@ -50,6 +52,8 @@ var kinds = [...]func() command{
 	openKind:        func() command { return new(open) },
 	sealKind:        func() command { return new(seal) },
 	adoptKind:       func() command { return new(adopt) },
+	formerAdoptKind: func() command { return &adopt{former: true} },
+	trimSinkKind:    func() command { return new(trimSink) },
 	handedKind:      func() command { return new(handed) },
 	startMergeKind:  func() command { return new(startMerge) },
 	cancelMergeKind: func() command { return new(cancelMerge) },

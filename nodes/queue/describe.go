@@ -102,10 +102,13 @@ func commandDescription(c command) (d nodes.Description) {
 			describe.Join(c.Births, " and ", func(b birth) string { return b.Child.Shard.String() }))
 	case *adopt:
 		d = onShard(c.Child.Shard, "%s from its parent %s, with the deduplication state of %s", c.Child.Shard, c.From,
-			describe.Count(len(c.Producers), "producer"))
+			describe.Count(len(c.Producers)+len(c.Archive.entries), "producer"))
 		d.Body = c.birth
 	case *age:
 		d = describe.Text("the retention clock by %d ms", c.Ms)
+		d.Routine = true
+	case *trimSink:
+		d = describe.Text("all regions have the first %d names in the sink of keyspace %s", c.Copied, c.Home)
 		d.Routine = true
 	case *copied:
 		d = broughtDescription(c.From, c.Keyspaces)
@@ -196,7 +199,7 @@ func snapshotText(data []byte) string {
 	pack.Share(data, m.pack)
 	records, producers := 0, 0
 	for _, s := range m.list {
-		records, producers = records+len(s.Lines), producers+len(s.producers)
+		records, producers = records+len(s.Lines), producers+s.remembered()
 	}
 	return fmt.Sprintf("%s, %s, the deduplication state of %s",
 		describe.Count(len(m.list), "shard"), describe.Count(records, "record"), describe.Count(producers, "producer"))

@@ -99,7 +99,7 @@ func (m *machine) checkShard(s *shard) {
 			panic(fmt.Sprintf("%s: shard %v has a wrong record at offset %d: its offset is %d and its running "+
 				"checksum %x", m.Name, s.Shard, s.First+at, l.Seq, l.Sum))
 		}
-		p := s.producers[l.Producer]
+		p := s.lookUp(s.producers, l.Producer)
 		forgotten := p == nil || p.Last < l.Number || s.generation() > 0 && !p.Since.has(l.Number)
 		if l.At > m.clock || forgotten && m.clock-l.At < m.tuning.ProducerExpiry.Milliseconds() {
 			panic(fmt.Sprintf("%s: shard %v has no valid deduplication state for record %s/%d, appended at %d ms; the "+
@@ -113,7 +113,15 @@ func (m *machine) checkShard(s *shard) {
 		panic(fmt.Sprintf("%s: the cursor of group %s in shard %v is at offset %d, but the shard ends at %d",
 			m.Name, c.Group, s.Shard, c.Seq, s.end()))
 	}
-	if m.index%(4*checkEvery) != 0 { // there are many producers, and a corrupt one stays corrupt
+	if m.index%(4*checkEvery) == 0 { // there are many producers, and a corrupt one stays corrupt
+		m.checkWindows(s)
+	}
+}
+
+// checkWindows panics if the deduplication window of a producer is invalid. An archived producer does not change, so it is
+// checked when it is archived.
+func (m *machine) checkWindows(s *shard) {
+	if m.bug != "" {
 		return
 	}
 	p := least(s.producers, func(p *producer) bool {

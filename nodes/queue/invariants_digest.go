@@ -74,7 +74,7 @@ func (s *shard) digest(whole bool) uint64 {
 	return sumOf([]uint64{
 		s.Shard.digest(), s.First, s.end(), s.sum(), s.Copied, ends(s.Parents, (*Location).digest), ends(s.Births, func(b *birth) uint64 { return b.Child.digest() }), flag(s.Sealed), flag(s.Own), flag(s.Merging != nil),
 		ends(s.Lines, func(l *line) uint64 { return uint64(l.At) }),
-		producers, added(s.groups, (*cursor).digest),
+		producers, s.archive.sum, added(s.groups, (*cursor).digest),
 	})
 }
 
@@ -115,7 +115,9 @@ func (s *sink) digest() (sum uint64) {
 	for _, n := range s.read {
 		sum += pack.Mix(n)
 	}
-	return sum ^ ends(s.names.All(), hashOf)
+	return sumOf([]uint64{sum, s.names.size, ends(s.recent, hashOf), ends(s.names.families, func(f **family) uint64 {
+		return pack.Hash((*f).prefix) ^ ends((*f).numbers, func(i *interval) uint64 { return pack.Mix(i.from) ^ i.to })
+	})})
 }
 
 func hashOf(name *string) uint64 { return pack.Hash(*name) }

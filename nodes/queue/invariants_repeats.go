@@ -31,7 +31,7 @@ func (m *machine) checkRepeats(env nodes.Env, c command) {
 				again = append(again, old)
 			}
 		}
-	case startMergeKind, cancelMergeKind, takeoverKind, putBackKind:
+	case startMergeKind, cancelMergeKind, takeoverKind, putBackKind, trimSinkKind:
 		again = append(again, c)
 	case putKind, commitKind, deliverKind, enlistKind, claimKind, openKind:
 		if m.index%repeatEvery != 0 {
@@ -100,7 +100,7 @@ func (m *machine) shape() uint64 {
 		}
 	}
 	for _, r := range m.regimes {
-		sum = sum*31 + r.Generation<<32 + uint64(len(m.sinks[r.Home].names.All()))
+		sum = sum*31 + r.Generation<<32 + m.sinks[r.Home].names.size
 	}
 	for _, c := range m.memberships {
 		sum += c.Number

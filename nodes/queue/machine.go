@@ -226,6 +226,7 @@ func (c *Cursor) pack(p *pack.Pack) {
 }
 
 func (c *age) apply(env nodes.Env, m *machine) any {
+	archiving := m.clock/archiveEvery < (m.clock+c.Ms)/archiveEvery
 	m.clock += c.Ms
 	for _, at := range c.Copied {
 		if s := m.shards[at.Shard]; s != nil {
@@ -239,8 +240,11 @@ func (c *age) apply(env nodes.Env, m *machine) any {
 		if m.regime(s.home).Region == m.Region { // a mirror drops records when its origin does
 			m.retain(s)
 		}
-		if len(s.producers) > 0 && m.superseded(s) {
-			s.base, s.producers, s.summary = map[string]*producer{}, map[string]*producer{}, nil
+		if s.remembered() > 0 && m.superseded(s) {
+			s.base, s.producers, s.archive = map[string]*producer{}, map[string]*producer{}, archive{}
+		}
+		if archiving {
+			m.archiveIdle(s)
 		}
 	}
 	return nil
@@ -297,7 +301,7 @@ func (m *machine) retain(s *shard) {
 
 // aging reports whether there are records or producers that may expire.
 func (m *machine) aging() bool {
-	return slices.ContainsFunc(m.list, func(s *shard) bool { return len(s.Lines)+len(s.producers) > 0 })
+	return slices.ContainsFunc(m.list, func(s *shard) bool { return len(s.Lines)+s.remembered() > 0 })
 }
 
 // sorted returns the values of a map, sorted by key.

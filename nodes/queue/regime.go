@@ -232,7 +232,7 @@ func (m *machine) remove(s *shard) {
 // cut truncates a shard after the offset end. If retention has dropped that offset, it removes all remaining records.
 func (s *shard) cut(end uint64) {
 	s.Lines = slices.Clone(s.Lines[:max(end+1, s.First)-s.First])
-	s.producers, s.summary = cloned(s.base), nil
+	s.producers = cloned(s.base)
 	s.recognize(s.producers, s.Lines)
 	for _, c := range s.groups {
 		c.Seq = min(c.Seq, s.end())
@@ -245,11 +245,7 @@ func (s *shard) recognize(producers map[string]*producer, lines []line) {
 	for i := range lines {
 		l := &lines[i]
 		if p == nil || p.Name != l.Producer {
-			p = producers[l.Producer]
-		}
-		if p == nil {
-			p = &producer{Name: l.Producer}
-			producers[l.Producer] = p
+			p = s.activate(producers, l.Producer)
 		}
 		p.At = max(p.At, l.At)
 		p.grow(run{l.Number, 1, s.Shard, l.Seq})

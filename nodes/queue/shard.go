@@ -3,7 +3,6 @@ package queue
 import (
 	"cmp"
 	"maps"
-	"math"
 	"slices"
 
 	"faultlab/nodes/pack"
@@ -28,12 +27,12 @@ type shard struct {
 	Lines     []line
 	base      map[string]*producer // the producers' state as of just before First
 	producers map[string]*producer
-	window    int // sends that are remembered of each producer
+	archive   archive // the idle producers, which base and producers omit
+	window    int     // sends that are remembered of each producer
 	groups    cursors
 	Copied    uint64 // all other regions have it up to this offset, as far as the log knows
 	touched   uint64 // index of the last entry that changed anything but lines
 
-	summary *summary // of base and producers, if known; see summarize
 	shown   shown
 	Merging *merging // set while it is the left parent of a pending merge; it cannot split then
 }
@@ -110,7 +109,7 @@ func Sum(before uint64, r *Record) uint64 {
 
 // add puts a record at the end.
 func (s *shard) add(r Record, at int64) {
-	r.Seq, s.summary = s.end()+1, nil
+	r.Seq = s.end() + 1
 	if len(s.Lines) == cap(s.Lines) { // append grows a long slice by only 25%
 		s.Lines = slices.Grow(s.Lines, len(s.Lines))
 	}
@@ -152,7 +151,7 @@ const (
 
 // standing looks up a send in the deduplication state. If the send was already appended, it also returns where.
 func (s *shard) standing(name string, number, count uint64) (standing, run) {
-	p := s.producers[name]
+	p := s.lookUp(s.producers, name)
 	if p == nil || number > p.Last {
 		return fresh, run{}
 	}
@@ -172,11 +171,7 @@ func (s *shard) standing(name string, number, count uint64) (standing, run) {
 
 // remember records that a send was appended, and when.
 func (s *shard) remember(name string, r run, at int64) {
-	p := s.producers[name]
-	if p == nil {
-		p = &producer{Name: name}
-		s.producers[name] = p
-	}
+	p := s.activate(s.producers, name)
 	p.take(r)
 	p.trim(s.window)
 	p.At = at
@@ -185,39 +180,14 @@ func (s *shard) remember(name string, r run, at int64) {
 // forget removes the producers that last sent before since, and reports whether there were any. A producer that has sent
 // after a promotion is kept, because its records in a tail may be resent at any time.
 func (s *shard) forget(since int64) (some bool) {
-	if summary := s.summarize(); since <= 0 || summary != nil && since <= summary.oldest {
+	if since <= 0 {
 		return false
 	}
-	s.summary = nil
 	known := len(s.producers)
 	old := func(_ string, p *producer) bool { return p.At < since && p.Since == nil }
 	maps.DeleteFunc(s.base, old)
 	maps.DeleteFunc(s.producers, old)
 	return len(s.producers) < known
-}
-
-// A summary describes the producers of a shard that no longer changes. A group keeps all sealed shards, and cannot afford
-// to read their producers at each step of the clock.
-type summary struct {
-	oldest int64 // the earliest last send of a producer that can expire
-}
-
-// summarize returns the summary of a sealed shard without records, and nil for any other shard.
-func (s *shard) summarize() *summary {
-	if !s.Sealed || len(s.Lines) > 0 {
-		return nil
-	}
-	if s.summary == nil {
-		s.summary = &summary{oldest: math.MaxInt64}
-		for _, all := range []map[string]*producer{s.base, s.producers} {
-			for _, p := range all {
-				if p.Since == nil {
-					s.summary.oldest = min(s.summary.oldest, p.At)
-				}
-			}
-		}
-	}
-	return s.summary
 }
 
 func (p *producer) find(number uint64) (at int, found bool) {
@@ -272,13 +242,14 @@ func (p *producer) trim(window int) {
 
 // inherit adds a parent's state of a producer. It counts as a fresh send for expiry, because the parent had a different clock.
 func (s *shard) inherit(from *producer, at int64) {
-	p := s.producers[from.Name]
+	p := s.lookUp(s.producers, from.Name)
 	if p == nil { // the common case
 		p = from.clone()
 		p.At = at
 		s.producers[from.Name] = p
 		return
 	}
+	s.producers[from.Name] = p
 	for _, r := range from.Runs {
 		p.take(r)
 	}

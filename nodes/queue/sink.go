@@ -13,19 +13,42 @@ import (
 // serving region keeps it, and the other regions mirror it. A region that lost the keyspace may have delivered names that were
 // not mirrored, and its successor delivers them again. The two rows become one when they meet, because rows are keyed by name.
 type sink struct {
-	names pack.Names        // in order of arrival
-	again map[string]uint64 // extra times that a name took effect; non-zero only with a bug
-	read  map[string]uint64 // by region: how many of its names are here
+	names  nameSet
+	recent []string          // the last names in order of arrival; the other regions have all earlier ones
+	again  map[string]uint64 // extra times that a name took effect; non-zero only with a bug
+	read   map[string]uint64 // by region: how many of its names are here
 
 	sorted []string // the sorted names; rebuilt after names were added
 }
 
 func newSink() *sink { return &sink{again: map[string]uint64{}, read: map[string]uint64{}} }
 
+// add adds a name, and reports whether it is new.
+func (s *sink) add(name string) bool {
+	fresh := s.names.add(name)
+	if fresh {
+		s.recent = append(s.recent, name)
+	}
+	return fresh
+}
+
+// trimmed returns the number of names that arrived before those in s.recent.
+func (s *sink) trimmed() uint64 { return s.names.size - uint64(len(s.recent)) }
+
+// after returns up to limit names that follow the first n, in order of arrival. It returns nil if those were trimmed, because
+// only an outdated pull requests them.
+func (s *sink) after(n uint64, limit int) []string {
+	if n < s.trimmed() || n >= s.names.size {
+		return nil
+	}
+	names := s.recent[n-s.trimmed():]
+	return names[:min(limit, len(names))]
+}
+
 // deliver applies the names that have not taken effect before, and returns their number.
 func (s *sink) deliver(names []string, bug string) (fresh int) {
 	for _, name := range names {
-		if !s.names.Add(name) {
+		if !s.add(name) {
 			if bug == sinkNotIdempotent {
 				s.again[name]++
 			}
@@ -44,15 +67,15 @@ func (s *sink) merge(region string, after uint64, names []string) {
 		return
 	}
 	for _, name := range names[have-after:] {
-		s.names.Add(name)
+		s.add(name)
 	}
 	s.read[region] = after + uint64(len(names))
 }
 
 // effects returns up to max names after a name, in order, and how often each took effect.
 func (s *sink) effects(after string, max int) Effected {
-	if len(s.sorted) != len(s.names.All()) {
-		s.sorted = slices.Sorted(slices.Values(s.names.All()))
+	if uint64(len(s.sorted)) != s.names.size {
+		s.sorted = s.names.sorted()
 	}
 	from := sort.Search(len(s.sorted), func(i int) bool { return s.sorted[i] > after })
 	to := min(len(s.sorted), from+max)
@@ -63,25 +86,80 @@ func (s *sink) effects(after string, max int) Effected {
 	return e
 }
 
+// pack encodes a sink without its trimmed names. That is the whole encoding of earlier releases, which trimmed none.
 func (s *sink) pack(p *pack.Pack) {
 	if p.Reading() {
 		*s = *newSink()
 	}
-	s.names.Pack(p)
-	for _, name := range s.names.All() {
+	pack.List(p, &s.recent, func(v *string, p *pack.Pack) { p.Text(v) })
+	for _, name := range s.recent {
+		if p.Reading() {
+			s.names.add(name)
+		}
 		n := 1 + s.again[name]
 		p.Number(&n)
 		if n != 1 {
 			s.again[name] = n - 1
 		}
 	}
-	regions := slices.Sorted(maps.Keys(s.read))
-	pack.List(p, &regions, func(v *string, p *pack.Pack) { p.Text(v) })
-	for _, region := range regions {
-		n := s.read[region]
+	packCounts(p, s.read)
+}
+
+// packAll encodes all names of a sink, and how often they took effect.
+func (s *sink) packAll(p *pack.Pack) {
+	s.names.pack(p)
+	packCounts(p, s.again)
+}
+
+func packCounts(p *pack.Pack, counts map[string]uint64) {
+	keys := slices.Sorted(maps.Keys(counts))
+	pack.List(p, &keys, func(v *string, p *pack.Pack) { p.Text(v) })
+	for _, key := range keys {
+		n := counts[key]
 		p.Number(&n)
-		s.read[region] = n
+		counts[key] = n
 	}
+}
+
+// A sinkMirror names the mirror of a keyspace's sink in a group of another region.
+type sinkMirror struct{ group, home string }
+
+// trimAtLeast is the number of names that justifies a trimSink command.
+const trimAtLeast = 256
+
+// trimSinks proposes to trim the names that all other regions have copied. A pull reports a committed position, so no mirror
+// needs those names again.
+func (l *leader) trimSinks(env nodes.Env) {
+	for _, r := range l.m.regimes {
+		s := l.m.sinks[r.Home]
+		copied := s.names.size
+		for _, p := range l.pulls {
+			copied = min(copied, l.names[sinkMirror{p.group, r.Home}])
+		}
+		if copied >= s.trimmed()+trimAtLeast {
+			l.offer(env, &trimSink{r.Home, copied})
+		}
+	}
+}
+
+// A trimSink makes a sink forget the order of its first Copied names. The names stay in the sink.
+type trimSink struct {
+	Home   string
+	Copied uint64
+}
+
+func (*trimSink) kind() kind { return trimSinkKind }
+
+func (c *trimSink) pack(p *pack.Pack) {
+	p.Text(&c.Home)
+	p.Number(&c.Copied)
+}
+
+func (c *trimSink) apply(_ nodes.Env, m *machine) any {
+	if s := m.sinks[c.Home]; c.Copied > s.trimmed() {
+		s.recent = slices.Clone(s.recent[c.Copied-s.trimmed():]) // a reply in flight may share the old list
+	}
+	return nil
 }
 
 // A deliver passes names to the sink.

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"faultlab/nodes/pack"
@@ -33,10 +34,10 @@ func TestMergedSinksHaveOneRowPerName(t *testing.T) {
 	a, b := newSink(), newSink()
 	a.deliver([]string{"x", "y"}, "")
 	b.deliver([]string{"y", "z"}, "")
-	b.merge("A", 0, a.names.All())
-	b.merge("A", 0, a.names.All()) // once more, late
+	b.merge("A", 0, a.recent)
+	b.merge("A", 0, a.recent)      // once more, late
 	b.merge("A", 3, []string{"w"}) // beyond a hole
-	a.merge("B", 0, b.names.All())
+	a.merge("B", 0, b.recent)
 	for _, s := range []*sink{a, b} {
 		if e := s.effects("", 10); fmt.Sprint(e.Names, e.Counts) != "[x y z] [1 1 1]" {
 			t.Errorf("the rows are %v", e)
@@ -53,5 +54,40 @@ func TestSinkThatCountsDeliveriesDuplicatesEffects(t *testing.T) {
 	s.deliver([]string{"a"}, sinkNotIdempotent)
 	if e := s.effects("", 1); e.Counts[0] != 2 {
 		t.Errorf("a name that was delivered twice took effect %d times", e.Counts[0])
+	}
+}
+
+func TestSinkKeepsSimilarNamesApart(t *testing.T) {
+	names := []string{"", "/", "/1", "1", "p", "p/", "p/+1", "p/0", "p/01", "p/1", "p/1/1", "p/10", "p/2", "p/9223372036854775807", "p/9223372036854775808"}
+	s := newSink()
+	if first, again := s.deliver(names, ""), s.deliver(names, ""); first != len(names) || again != 0 {
+		t.Errorf("%d of %d names were new, and then %d", first, len(names), again)
+	}
+	if got := s.effects("", 100).Names; !slices.Equal(got, names[1:]) {
+		t.Errorf("the names after the empty one are %q", got)
+	}
+}
+
+func TestSinkTrimsOnlyTheOrderOfItsNames(t *testing.T) {
+	m := groupOf()
+	var names []string
+	for n := range 1000 {
+		names = append(names, fmt.Sprint("p/", n+1))
+	}
+	m.sinks["A"].deliver(names, "")
+	(&trimSink{"A", 998}).apply(nil, m)
+	(&trimSink{"A", 500}).apply(nil, m) // a late one
+	snapshot := m.Save(nil)
+	if len(snapshot) > 200 {
+		t.Errorf("the snapshot has %d bytes", len(snapshot))
+	}
+	m = groupOf()
+	m.Load(nil, snapshot)
+	s := m.sinks["A"]
+	if fresh := s.deliver(append(names, "q/1"), ""); fresh != 1 || len(s.effects("", 2000).Names) != 1001 {
+		t.Errorf("%d names were new, and the sink has %d", fresh, s.names.size)
+	}
+	if got := fmt.Sprint(s.after(997, 10), s.after(998, 2), s.after(1000, 10)); got != "[] [p/999 p/1000] [q/1]" {
+		t.Errorf("pulls get %s", got)
 	}
 }

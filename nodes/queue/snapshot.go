@@ -22,7 +22,7 @@ func (m *machine) Load(_ nodes.Env, snapshot []byte) []replicated.Session {
 	m.sort()
 	if m.bug == dedupNotInSnapshot {
 		for _, s := range m.list {
-			s.producers = map[string]*producer{}
+			s.producers, s.archive = map[string]*producer{}, archive{}
 		}
 	}
 	return nil
@@ -34,7 +34,12 @@ func (m *machine) pack(p *pack.Pack) {
 	pack.List(p, &m.list, pack.New((*shard).pack))
 	pack.List(p, &m.handovers, pack.New((*handover).pack))
 	m.packPromotions(p)
-	m.packFrozen(p)
+	if !p.Reading() || p.Left() { // snapshots of earlier releases end before one of these parts
+		m.packFrozen(p)
+	}
+	if !p.Reading() || p.Left() {
+		m.packArchives(p)
+	}
 	if p.Reading() {
 		m.shards = map[Shard]*shard{}
 		for _, s := range m.list {
@@ -108,19 +113,26 @@ func (m *machine) packPromotions(p *pack.Pack) {
 	}
 }
 
-// packFrozen encodes the frozen keyspaces, for a member that starts from the snapshot and then leads. This part comes last and
-// is omitted if empty, because the first release did not write it.
+// packFrozen encodes the frozen keyspaces, for a member that starts from the snapshot and then leads.
 func (m *machine) packFrozen(p *pack.Pack) {
 	homes := m.still()
-	if p.Reading() && !p.Left() || !p.Reading() && len(homes) == 0 {
-		return
-	}
 	pack.List(p, &homes, func(home *string, p *pack.Pack) {
 		p.Text(home)
 		at := m.frozen[*home]
 		p.Signed(&at)
 		m.frozen[*home] = at
 	})
+}
+
+// packArchives encodes the archives of the shards and the older names of the sinks.
+func (m *machine) packArchives(p *pack.Pack) {
+	var codec archiveCodec
+	for _, s := range m.list {
+		codec.pack(&s.archive, p)
+	}
+	for _, r := range m.regimes {
+		m.sinks[r.Home].packAll(p)
+	}
 }
 
 func (t *Tail) pack(p *pack.Pack) {

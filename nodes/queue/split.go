@@ -113,9 +113,17 @@ type adopt struct {
 	From       Shard
 	Producers  []*producer
 	Cursors    []*cursor // only their groups and generations are used
+	Archive    archive
+
+	former bool // it has the encoding of earlier releases, which lacks Archive
 }
 
-func (*adopt) kind() kind { return adoptKind }
+func (c *adopt) kind() kind {
+	if c.former {
+		return formerAdoptKind
+	}
+	return adoptKind
+}
 
 func (c *adopt) pack(p *pack.Pack) {
 	packMark(p)
@@ -124,13 +132,16 @@ func (c *adopt) pack(p *pack.Pack) {
 	c.From.pack(p)
 	pack.List(p, &c.Producers, pack.New((*producer).pack))
 	pack.List(p, &c.Cursors, pack.New((*cursor).pack))
+	if !c.former {
+		new(archiveCodec).pack(&c.Archive, p)
+	}
 }
 
 // adoption returns the state that a sealed shard hands over to a child. The result shares memory with the shard.
 func (m *machine) adoption(b birth, from *shard) *adopt {
 	return &adopt{
 		birth: b, Generation: m.regime(from.home).Generation, From: from.Shard,
-		Producers: sorted(from.producers), Cursors: from.groups,
+		Producers: sorted(from.producers), Cursors: from.groups, Archive: from.archive,
 	}
 }
 
@@ -191,10 +202,8 @@ func (m *machine) adopt(env nodes.Env, c *adopt) bool {
 
 // inherit copies a parent's deduplication state and consumer generations into a shard.
 func (m *machine) inherit(s *shard, c *adopt) {
-	for _, p := range c.Producers {
-		if m.bug != dedupResetOnEpochBump {
-			s.inherit(p, m.clock)
-		}
+	if m.bug != dedupResetOnEpochBump {
+		s.inheritProducers(c.Producers, c.Archive, m.clock)
 	}
 	for _, from := range c.Cursors {
 		at := s.cursor(from.Group)

@@ -230,7 +230,7 @@ func (c *putBack) apply(env nodes.Env, m *machine) any {
 // stands reports whether a name is on the lineage of a shard: among its producer's recent sends, or among the names appended
 // since the first promotion. There were no tails before that.
 func (s *shard) stands(name string, number uint64) bool {
-	p := s.producers[name]
+	p := s.lookUp(s.producers, name)
 	return p != nil && (p.Since.has(number) || slices.ContainsFunc(p.Runs, func(r run) bool {
 		return r.Number <= number && number < r.Number+r.Count
 	}))
@@ -278,6 +278,18 @@ func (a numbers) add(n uint64) numbers {
 		return slices.Insert(a, at, interval{n, n})
 	}
 	return a
+}
+
+// pack encodes each bound as its distance from the previous one.
+func (a *numbers) pack(p *pack.Pack) {
+	pack.Count(p, (*[]interval)(a))
+	var last uint64
+	for k := range *a {
+		i := &(*a)[k]
+		packAfter(p, &i.from, last)
+		packAfter(p, &i.to, i.from)
+		last = i.to
+	}
 }
 
 func (i *interval) pack(p *pack.Pack) {

@@ -1,0 +1,212 @@
+package queue
+
+import (
+	"slices"
+	"strings"
+
+	"faultlab/nodes/pack"
+)
+
+// A shard never forgets a producer that has sent since a promotion, so the number of such producers grows with the age of
+// the queue. This file keeps the idle ones in a form that is cheap to inherit, to checksum and to save. The archive loses
+// nothing: a lookup gives the same result before and after a producer is archived.
+
+// An archive holds the state of a shard's idle producers. It supplies the producers that shard.base or shard.producers lacks.
+// An archive is immutable, so a child shares its parent's.
+type archive struct {
+	entries []*archived // sorted by name
+	sum     uint64      // of the entries' checksums
+}
+
+// An archived is the state of one producer.
+type archived struct {
+	name  string
+	state string // see producer.packArchived
+	sum   uint64 // checksum of name and state
+}
+
+func (a archive) find(name string) (at int, found bool) {
+	return slices.BinarySearchFunc(a.entries, name, func(e *archived, name string) int { return strings.Compare(e.name, name) })
+}
+
+// with returns an archive that also has the given entries, in place of earlier ones with the same names.
+func (a archive) with(entries []*archived) archive {
+	a.entries = append(make([]*archived, 0, len(a.entries)+len(entries)), a.entries...)
+	for _, e := range entries {
+		a.sum += e.sum
+		if at, found := a.find(e.name); found {
+			a.sum -= a.entries[at].sum
+			a.entries[at] = e
+		} else {
+			a.entries = slices.Insert(a.entries, at, e)
+		}
+	}
+	return a
+}
+
+// archived returns the producer's entry for an archive.
+func (p *producer) archived() *archived {
+	e := &archived{name: strings.Clone(p.Name), state: string(pack.Bytes(p.packArchived))}
+	e.sum = sumOf([]uint64{pack.Hash(e.name), pack.Hash(e.state)})
+	return e
+}
+
+// restore returns a new copy of the producer.
+func (e *archived) restore() *producer {
+	p := &producer{Name: e.name}
+	pack.Copy([]byte(e.state), p.packArchived)
+	return p
+}
+
+// lookUp returns a producer's state in producers, which is s.base or s.producers, or else a copy of its archived state. It
+// returns nil for an unknown producer.
+func (s *shard) lookUp(producers map[string]*producer, name string) *producer {
+	if p := producers[name]; p != nil {
+		return p
+	}
+	if at, found := s.archive.find(name); found {
+		return s.archive.entries[at].restore()
+	}
+	return nil
+}
+
+// activate returns a producer's state in producers for modification. It adds the producer if necessary.
+func (s *shard) activate(producers map[string]*producer, name string) *producer {
+	p := producers[name]
+	if p == nil {
+		if p = s.lookUp(producers, name); p == nil {
+			p = &producer{Name: name}
+		}
+		producers[name] = p
+	}
+	return p
+}
+
+// archiveEvery is the interval at which a group archives idle producers, in ms of its clock. A shorter one would archive and
+// restore the producers of a quiet shard between their sends.
+const archiveEvery = 20_000
+
+// archiveIdle archives the producers that never expire and have no retained record in the shard. No truncation can change
+// the state of such a producer, so one entry serves for both s.base and s.producers.
+func (m *machine) archiveIdle(s *shard) {
+	var idle []*archived
+	for _, p := range s.producers {
+		if p.Since != nil && (len(s.Lines) == 0 || p.At < s.Lines[0].At) {
+			idle = append(idle, p.archived())
+		}
+	}
+	if idle == nil {
+		return
+	}
+	m.checkWindows(s)
+	s.archive = s.archive.with(idle)
+	for _, e := range idle {
+		delete(s.base, e.name)
+		delete(s.producers, e.name)
+	}
+}
+
+// inheritProducers adds the producers of a parent to a shard. active holds the parent's shard.producers, sorted by name.
+func (s *shard) inheritProducers(active []*producer, idle archive, at int64) {
+	first := s.remembered() == 0
+	for _, p := range active {
+		s.inherit(p, at)
+	}
+	if first {
+		s.archive = idle
+		return
+	}
+	byName := func(p *producer, name string) int { return strings.Compare(p.Name, name) }
+	var unknown []*archived
+	for _, e := range idle.entries { // the second parent of a merge
+		_, outdated := slices.BinarySearchFunc(active, e.name, byName)
+		switch i, found := s.archive.find(e.name); {
+		case outdated, found && *s.archive.entries[i] == *e:
+		case found || s.producers[e.name] != nil:
+			s.inherit(e.restore(), at)
+		default:
+			unknown = append(unknown, e)
+		}
+	}
+	s.archive = s.archive.with(unknown)
+}
+
+// remembered returns the number of producer entries in a shard. An archived producer that has sent again has two.
+func (s *shard) remembered() int { return len(s.producers) + len(s.archive.entries) }
+
+// packArchived encodes a producer without its name and the time of its last send, which matters only for expiry. Numbers
+// are stored as differences, and a run names its shard only if the previous run has another.
+func (p *producer) packArchived(b *pack.Pack) {
+	b.Number(&p.Last)
+	b.Number(&p.Floor)
+	var last run
+	pack.List(b, &p.Runs, func(r *run, b *pack.Pack) {
+		moved := r.Shard != last.Shard
+		if b.Flag(&moved); moved {
+			r.Shard.pack(b)
+			last.Seq = 0
+		} else {
+			r.Shard = last.Shard
+		}
+		packAfter(b, &r.Number, last.Number)
+		b.Number(&r.Count)
+		packAfter(b, &r.Seq, last.Seq)
+		last = *r
+	})
+	p.Since.pack(b)
+}
+
+// packAfter encodes a number as its distance from another. A negative distance wraps around, and takes 10 bytes.
+func packAfter(p *pack.Pack, n *uint64, from uint64) {
+	distance := *n - from
+	p.Number(&distance)
+	*n = from + distance
+}
+
+// An archiveCodec encodes archives. It stores an entry once, however many of the archives have it.
+type archiveCodec struct {
+	entries []*archived       // in order of first use
+	bySum   map[uint64]uint64 // the index of each written entry
+}
+
+func (c *archiveCodec) pack(a *archive, p *pack.Pack) {
+	if !p.Reading() {
+		pack.List(p, &a.entries, c.write)
+		return
+	}
+	pack.List(p, &a.entries, c.read)
+	for _, e := range a.entries {
+		a.sum += e.sum
+	}
+}
+
+// write writes the index of an entry. The entry itself follows its first use.
+func (c *archiveCodec) write(e **archived, p *pack.Pack) {
+	if c.bySum == nil {
+		c.bySum = map[uint64]uint64{}
+	}
+	at, known := c.bySum[(*e).sum]
+	if known && *c.entries[at] == **e {
+		p.Number(&at)
+		return
+	}
+	at = uint64(len(c.entries))
+	c.entries, c.bySum[(*e).sum] = append(c.entries, *e), at
+	p.Number(&at)
+	(*e).pack(p)
+}
+
+func (c *archiveCodec) read(e **archived, p *pack.Pack) {
+	var at uint64
+	if p.Number(&at); at == uint64(len(c.entries)) {
+		c.entries = append(c.entries, new(archived))
+		c.entries[at].pack(p)
+	}
+	*e = c.entries[at]
+}
+
+func (e *archived) pack(p *pack.Pack) {
+	p.Text(&e.name)
+	p.Text(&e.state)
+	p.Sum(&e.sum)
+}
