@@ -100,7 +100,7 @@ func daily(op *history.Op) bool {
 	case q.Send:
 		return !apart(in) && !isInvalid(in)
 	case q.Join, q.Leave, q.Poll, q.Commit, q.Deliver, q.Read, q.Describe:
-		return !isInvalid(in) && !glimpse(in) && !early(in)
+		return !isInvalid(in) && !glimpse(in) && !isEarly(in)
 	}
 	return false
 }

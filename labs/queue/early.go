@@ -26,8 +26,8 @@ type detour struct {
 	polls      int
 }
 
-// early reports whether a request is an early poll. A correct leader rejects it, unless another member finishes the parent.
-func early(in any) bool {
+// isEarly reports whether a request is an early poll. A correct leader rejects it, unless another member finishes the parent.
+func isEarly(in any) bool {
 	p, is := in.(q.Poll)
 	return is && p.Max == earlyMax
 }

@@ -66,6 +66,7 @@ type workload struct {
 	operators map[nodes.ID]*operator
 	gateways  map[nodes.ID]nodes.ID // by client: the node that answered last
 
+	seen     seenRecords
 	shards   map[view][]q.State   // as last described
 	appended map[q.Shard][]ack    // the last few sends to each shard, with the time at which each was issued
 	strayed  map[progress]uint64  // the newest generation under which a member has polled a shard early
@@ -90,6 +91,7 @@ type progress struct {
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
 		bounds: newBounds(t), dormant: map[string][]issued{}, visited: map[view]bool{}, strayed: map[progress]uint64{},
+		seen:    seenRecords{},
 		resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
 		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{}, heard: map[string]bool{},
 		producers: map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
@@ -160,7 +162,7 @@ func (w *workload) request(c *labs.Client, body any) labs.Request {
 		m, _ := w.topology.Member(id)
 		return m.Zone == c.Zone
 	})
-	if s, is := body.(q.Send); is && apart(s) && s.Values[0] == lonely || glimpse(body) || early(body) {
+	if s, is := body.(q.Send); is && apart(s) && s.Values[0] == lonely || glimpse(body) || isEarly(body) {
 		return labs.Request{Body: body, To: []nodes.ID{members[c.Rand.IntN(len(members))]}, Deadline: requestDeadline}
 	}
 	if p, is := body.(q.Promote); is && alone && p.Home == c.Region && p.To == c.Region { // any node accepts it and forwards it
@@ -183,10 +185,14 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	if op.Out != nil {
 		w.gateways[c.ID] = nodes.ID(op.Node)
 	}
-	if d, ok := op.Out.(q.Described); ok {
-		w.described(d, op)
+	switch out := op.Out.(type) {
+	case q.Described:
+		w.described(out, op)
+	case q.Records:
+		out.Records = w.seen.share(out)
+		op.Out = out
 	}
-	if isInvalid(op.In) || glimpse(op.In) || early(op.In) {
+	if isInvalid(op.In) || glimpse(op.In) || isEarly(op.In) {
 		return
 	}
 	switch in := op.In.(type) {
