@@ -14,6 +14,7 @@ const (
 	Frugal   = 100 // in place of Generous if the output of third-party nodes may be large
 
 	ampleGrowth = 160 << 20 // bytes for each run in progress; it limits Generous and Frugal
+	longGrowth  = 150       // percent of the live heap; it raises that limit up to twice ampleGrowth
 	leastGrowth = 50        // percent of the live heap, whatever its size
 )
 
@@ -96,6 +97,8 @@ type pacer struct {
 func (p *pacer) percent(live uint64) int {
 	live = max(live, 8<<20) // the collector treats a smaller heap as one of a few MiB
 	p.peak = max(p.peak-p.peak/128, live, 16<<20)
-	goal := min(p.peak*(100+p.growth)/100, live+p.ample)
+	// A collection costs time in proportion to the live heap. With a fixed limit, a run's cost would be quadratic in its length.
+	limit := min(max(p.ample, live*longGrowth/100), 2*p.ample)
+	goal := min(p.peak*(100+p.growth)/100, live+limit)
 	return max(int((goal*100+live/2)/live)-100, leastGrowth)
 }
