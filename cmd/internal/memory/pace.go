@@ -14,7 +14,6 @@ const (
 	Frugal   = 100 // in place of Generous if the output of third-party nodes may be large
 
 	ampleGrowth = 160 << 20 // bytes for each run in progress; it limits Generous and Frugal
-	longGrowth  = 150       // percent of the live heap; it raises that limit up to twice ampleGrowth
 	leastGrowth = 50        // percent of the live heap, whatever its size
 )
 
@@ -97,8 +96,6 @@ type pacer struct {
 func (p *pacer) percent(live uint64) int {
 	live = max(live, 8<<20) // the collector treats a smaller heap as one of a few MiB
 	p.peak = max(p.peak-p.peak/128, live, 16<<20)
-	// A collection costs time in proportion to the live heap. With a fixed limit, a run's cost would be quadratic in its length.
-	limit := min(max(p.ample, live*longGrowth/100), 2*p.ample)
-	goal := min(p.peak*(100+p.growth)/100, live+limit)
+	goal := min(p.peak*(100+p.growth)/100, live+p.ample)
 	return max(int((goal*100+live/2)/live)-100, leastGrowth)
 }
