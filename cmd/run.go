@@ -208,6 +208,11 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 		return err
 	}
 	many := f.Seeds > 1 || f.during > 0 || f.part != "" || len(o.Known) > 0
+	if f.Seeds > 1 || f.during > 0 || f.part != "" {
+		if err := a.lengthenRuns(c.Context(), &f, &o); err != nil {
+			return err
+		}
+	}
 	for _, why := range ignored {
 		if many || f.workers != "" { // a single run prints them with its result
 			fmt.Fprintf(a.err, "lab: skipped with seed %d: %s\n", o.Seed, why)

@@ -18,6 +18,7 @@ import (
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/compose"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -91,7 +92,7 @@ func (f *runFlags) composeOptions() (o compose.Options, err error) {
 	o = compose.Options{
 		Workload: f.Workload, Timeout: f.Timeout, Profiles: f.Profiles, AllowHostAccess: f.HostAccess,
 		Clients: max(f.Clients, 0), Command: f.Args, PlanOnly: f.print, SavedDate: f.savedDate,
-		Automatic: !f.Given("on"), Simulated: f.Given("on") && f.On == onSim,
+		Automatic: !f.Given("on"), Simulated: f.Given("on") && f.On == onSim, FirstStart: f.firstStart,
 	}
 	o.Set, err = variables(f.Set)
 	return o, cmp.Or(err, f.forCommand())
@@ -126,6 +127,27 @@ func defaultTime(lab labs.Lab) time.Duration {
 		return untilEnded
 	}
 	return time.Minute
+}
+
+// lengthenRuns raises the default of --time for a set of runs with random faults, if the start-up of a compose file would
+// take much of each run. Other faults may occur only once in a run.
+func (a *app) lengthenRuns(ctx context.Context, f *runFlags, o *labs.Options) error {
+	preset, _, _ := nemesis.SplitPreset(o.Nemesis) // the options are valid
+	if f.compose == nil || f.Given("time") || preset == "" || preset == "none" {
+		return nil
+	}
+	length, err := f.compose.AmortizedTime(ctx)
+	switch {
+	case ctx.Err() != nil:
+		return errInterrupted()
+	case err != nil:
+		return withStatus(err)
+	case length > f.Time:
+		fmt.Fprintf(a.err, "lab: start-up is costly, so each run has --time %s instead of %s\n",
+			phrase.Duration(length), phrase.Duration(f.Time))
+		f.Time, o.Time = length, length
+	}
+	return nil
 }
 
 // variables parses the NAME=VALUE items of --set for a compose file. The flag is split at commas, so an item without

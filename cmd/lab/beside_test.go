@@ -3,13 +3,19 @@
 package main
 
 import (
+	"cmp"
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
+
+	"faultlab/labs"
 )
 
 // BenchmarkBesideOtherBuild runs this build and the build LAB_OTHER in turn, on a plan that the other build generates.
@@ -55,6 +61,53 @@ func BenchmarkBesideOtherBuild(b *testing.B) {
 			}
 		})
 	}
+}
+
+// BenchmarkFaultsBesideOtherBuild compares the faults that this build and the build LAB_OTHER inject per CPU-hour, in sets
+// without --time. Each build runs its own copy of an example, after a short run that fills its caches. The variables
+// POSTGRES_IMAGE and MARIADB_IMAGE may name the examples' stand-ins.
+//
+//	LAB_OTHER=/path/to/lab go test ./cmd/lab -run '^$' -bench FaultsBeside -benchtime 1x -timeout 2h
+func BenchmarkFaultsBesideOtherBuild(b *testing.B) {
+	other := os.Getenv("LAB_OTHER")
+	if other == "" {
+		b.Skip("LAB_OTHER is not set")
+	}
+	for _, e := range []struct{ example, safe string }{
+		{"postgres-replica", "--set=synchronous_commit=on"},
+		{"mariadb-galera", "--set=innodb_flush_log_at_trx_commit=1"},
+		{"etcd-releases", "--knobs=default"},
+	} {
+		b.Run(e.example, func(b *testing.B) {
+			theirs, ours := faultsPerCPUHour(b, other, e.example, e.safe), faultsPerCPUHour(b, program(b), e.example, e.safe)
+			b.ReportMetric(ours, "faults/cpu-h")
+			b.ReportMetric(theirs, "other-faults/cpu-h")
+			b.ReportMetric(ours/theirs, "ratio")
+		})
+	}
+}
+
+// faultsPerCPUHour runs twelve seeds of an example for each iteration, which is one cycle of the turns of "all".
+func faultsPerCPUHour(b *testing.B, lab, example, safe string) float64 {
+	dir := filepath.Join(b.TempDir(), example)
+	if out, err := exec.Command(lab, "init", dir, "--example", example).CombinedOutput(); err != nil {
+		b.Fatalf("%v\n%s", err, out)
+	}
+	summary := filepath.Join(dir, "set.json")
+	run := []string{"run", dir, "--on=sim", safe, "--store", b.TempDir(), "--format", "json=" + summary}
+	var spent cost
+	new(cost).add(b, lab, append(run, "--seed=2", "--nemesis=none", "--time=1s"))
+	spent.add(b, lab, append(run, "--seeds", strconv.Itoa(12*b.N)))
+	var set labs.Set
+	text, err := os.ReadFile(summary)
+	if err := cmp.Or(err, json.Unmarshal(text, &set)); err != nil {
+		b.Fatal(err)
+	}
+	faults := 0
+	for _, run := range set.Runs {
+		faults += run.Faults
+	}
+	return float64(faults) / spent.cpuSeconds * time.Hour.Seconds()
 }
 
 // partitionPlan returns the path of a plan with the partitions that lab generates for a run.

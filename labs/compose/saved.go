@@ -89,6 +89,7 @@ func Source(lab labs.Lab) (paths []string, o Options) {
 	}
 	if d.Simulated {
 		o.SavedDate = &d.Date
+		o.FirstStart = !d.InitializedDisks
 	}
 	if isModel(o.Workload) {
 		o.Workload = d.relocate(o.Workload)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net/url"
 	"os"
@@ -21,10 +22,13 @@ type disk interface {
 	corrupt(nodes.Damage)
 	wipe() error
 	copyFrom(source disk, from, to string) error
+	export(name string, limit int64) (File, error)
+	restore(top File) error
 
 	// impair starts a fault that lasts until it is healed, or ends it if sign is -1.
 	impair(d nodes.Damage, sign int)
 	sync()
+	hashMounts(io.Writer) error
 	readDir(name string) map[string]fs.FileMode
 	save(to *os.Root, dir string) (omitted int, err error)
 

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"faultlab/labs/compose/internal/client/launch"
+	"faultlab/labs/compose/internal/filecache"
 	"faultlab/nodes/cluster/gosim"
 )
 
@@ -25,7 +26,7 @@ type Binary struct {
 // the user or another lab process builds the programs again. The copies are removed by Close, or when the process ends.
 type Builder struct {
 	guard    *launch.Guard
-	cache    cache
+	cache    filecache.Cache // has the latest binary of each package
 	progress func(step string)
 	made     map[string]Binary
 }
@@ -36,7 +37,9 @@ func NewBuilder(progress func(step string)) (*Builder, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Builder{guard: guard, cache: userCache(), progress: progress, made: map[string]Binary{}}, nil
+	const cacheLimit = 1 << 30 // bytes
+	cache := filecache.User("programs", cacheLimit)
+	return &Builder{guard: guard, cache: cache, progress: progress, made: map[string]Binary{}}, nil
 }
 
 // Close removes the binaries.
@@ -96,7 +99,9 @@ func (b *Builder) compile(ctx context.Context, s Source, helper []byte, to strin
 			return err
 		}
 	}
-	b.cache.fetch(key, to)
+	if !b.cache.Fetch(key, func(cached string) error { return copyProgram(to, cached) }) {
+		_ = os.Remove(to)
+	}
 	args := []string{"-o", to}
 	if s.Race != "" {
 		args = append(args, "-race="+s.Race)
@@ -111,7 +116,7 @@ func (b *Builder) compile(ctx context.Context, s Source, helper []byte, to strin
 	if !gosim.IsProgram(to) {
 		return &gosim.BuildError{Text: "it is not a main package"}
 	}
-	b.cache.keep(key, to)
+	b.cache.Keep(key, func(cached string) error { return copyProgram(cached, to) })
 	return nil
 }
 
