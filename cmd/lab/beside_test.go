@@ -76,7 +76,7 @@ func BenchmarkFaultsBesideOtherBuild(b *testing.B) {
 	for _, e := range []struct{ example, safe string }{
 		{"postgres-replica", "--set=synchronous_commit=on"},
 		{"mariadb-galera", "--set=innodb_flush_log_at_trx_commit=1"},
-		{"etcd-releases", "--knobs=default"},
+		{"etcd-releases", "--set=etcd=3.7.5"},
 	} {
 		b.Run(e.example, func(b *testing.B) {
 			theirs, ours := faultsPerCPUHour(b, other, e.example, e.safe), faultsPerCPUHour(b, program(b), e.example, e.safe)

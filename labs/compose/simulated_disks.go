@@ -178,13 +178,14 @@ func (c *simulated) initialize(ctx context.Context) (*initialization, error) {
 	if !s.about.InitializedDisks || c.OrdinaryCalls() < cheapStart || finished || c.UnsupportedUse() != "" {
 		return withoutVolumes, nil
 	}
-	made := *withoutVolumes
-	var err error
-	if made.Volumes, err = c.Volumes(maxVolumeBytes); errors.Is(err, syscall.ENOSPC) {
+	volumes, err := c.Volumes(maxVolumeBytes)
+	if errors.Is(err, syscall.ENOSPC) {
 		return withoutVolumes, nil
 	} else if err != nil {
 		return withoutVolumes, err
 	}
+	made := *withoutVolumes
+	made.Volumes = volumes
 	trial, err := s.newUnobserved(ctx, &made)
 	if err != nil {
 		return withoutVolumes, err

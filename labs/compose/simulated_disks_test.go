@@ -180,7 +180,8 @@ func TestAChangedInputGetsAnotherInitialization(t *testing.T) {
 		var o Options
 		change(&o)
 		_, err := p.load(o).initialization(t.Context())
-		if p.must(err); len(p.cached()) != i+1 {
+		p.must(err)
+		if len(p.cached()) != i+1 {
 			t.Fatalf("after change %d, the cache has %v", i, p.cached())
 		}
 	}

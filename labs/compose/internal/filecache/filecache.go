@@ -56,7 +56,8 @@ func (c Cache) Keep(key string, write func(path string) error) {
 	slices.SortFunc(files, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
 	var size int64
 	for _, f := range files {
-		if size += f.Size(); size > c.limit && f.Name() != key {
+		size += f.Size()
+		if size > c.limit && f.Name() != key {
 			_ = os.Remove(filepath.Join(c.dir, f.Name()))
 		}
 	}
