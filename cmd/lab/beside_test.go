@@ -97,7 +97,7 @@ func faultsPerCPUHour(b *testing.B, lab, example, safe string) float64 {
 	run := []string{"run", dir, "--on=sim", safe, "--store", b.TempDir(), "--format", "json=" + summary}
 	var spent cost
 	new(cost).add(b, lab, append(run, "--seed=2", "--nemesis=none", "--time=1s"))
-	spent.add(b, lab, append(run, "--seeds", strconv.Itoa(12*b.N)))
+	spent.add(b, lab, append(run, "--seeds", strconv.Itoa(12*b.N)), 1) // Galera may need an operator to recover
 	var set labs.Set
 	text, err := os.ReadFile(summary)
 	if err := cmp.Or(err, json.Unmarshal(text, &set)); err != nil {
@@ -132,9 +132,11 @@ type cost struct {
 }
 
 // add runs lab. The verdict may be unknown, because a planned partition of the leader may find no leader.
-func (c *cost) add(b *testing.B, lab string, args []string) {
+// alsoAccepted has further exit statuses.
+func (c *cost) add(b *testing.B, lab string, args []string, alsoAccepted ...int) {
 	run := exec.Command(lab, args...)
-	if out, err := run.CombinedOutput(); run.ProcessState.ExitCode() == 2 {
+	out, err := run.CombinedOutput()
+	if slices.Contains(append(alsoAccepted, 2), run.ProcessState.ExitCode()) {
 		b.Logf("%s", out)
 	} else if err != nil {
 		b.Fatalf("%s: %v\n%s", run, err, out)
