@@ -30,7 +30,7 @@ type Options struct {
 	// points to the zero time if the run was made by a version that recorded no date.
 	SavedDate *time.Time
 	// FirstStart makes every simulated run start with empty volumes. Otherwise most runs of images whose first start is
-	// costly begin with the volumes that one such start has left; see [TestsFirstStart].
+	// costly begin with the volumes that one such start has left. Seeds 1, 6, 11 and so on always have a first start.
 	FirstStart bool
 
 	// AllowHostAccess permits privileged containers, host networking and mounts of the Docker socket.

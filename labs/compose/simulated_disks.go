@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/compose/internal/file"
 	"faultlab/labs/compose/internal/filecache"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim"
@@ -25,28 +26,39 @@ import (
 
 // This file lets most runs of a simulated System skip the first start of its images, such as PostgreSQL's initdb.
 //
-// lab starts the services once, with a fixed seed and without the client, kills them when they are ready, and copies
-// their volumes. That copy is a function of the System, so a run is the same whether it makes the copy or finds it in
-// the cache. Costs are counted in system calls, because no decision may depend on real time.
+// lab starts the services once, with a fixed seed and without the client, kills them some time after they are ready, and
+// copies their volumes. That copy is a function of the System, so a run is the same whether it makes the copy or finds
+// it in the cache. Costs are counted in system calls, because no decision may depend on real time.
 
 const (
 	// firstStartEvery is coprime to the number of turns of "all", so that each generator of faults meets first starts.
 	firstStartEvery = 5
 	// cheapStart is the number of system calls below which a first start is not worth skipping.
 	cheapStart = 10_000
+	// settleTime is how long the services run between their health checks and the copy. A check may pass too early, as
+	// pg_isready does for the temporary server that runs an image's initialization scripts.
+	settleTime = 10 * time.Second
 
 	maxVolumeBytes = 512 << 20 // of all services
 	diskCacheBytes = 1 << 30
 )
 
-// TestsFirstStart reports whether simulated runs with this seed always start with empty volumes.
-func TestsFirstStart(seed uint64) bool { return seed%firstStartEvery == 1 }
+// testsFirstStart reports whether simulated runs with this seed always start with empty volumes.
+func testsFirstStart(seed uint64) bool { return seed%firstStartEvery == 1 }
+
+// NeedsFirstStart returns the value of Options.FirstStart for a regression of a run of the lab. It is true if the run's
+// seed has a first start, or if the run sets one of x-lab.knobs, which may have caused a first start.
+func NeedsFirstStart(lab labs.Lab, run *labs.Run) bool {
+	d := descriptionOf(lab)
+	isSet := func(k file.Knob) bool { _, set := run.Topology.Knobs[k.Name]; return set }
+	return !d.InitializedDisks || testsFirstStart(run.Options.Seed) || slices.ContainsFunc(d.Knobs, isSet)
+}
 
 // An initialization is the result of the first start of a System. The zero value stands for a start that failed.
 type initialization struct {
 	FirstCalls   int64         // the system calls of the first start
 	RestartCalls int64         // those of a start from Volumes
-	Took         time.Duration // the virtual time of the first start
+	Took         time.Duration // the virtual time at which Volumes were copied
 	Volumes      gosim.Volumes // nil unless a start from them works, and is much cheaper
 }
 
@@ -63,22 +75,28 @@ var errCostlyStart = errors.New("the services made too many system calls before 
 func (s *System) runsImages() bool { return len(s.about.Images) > 0 }
 
 // canReuseVolumes reports whether the volumes hold all that the first start leaves for a later start. A one-shot service
-// would run twice, and the assertions of the first start would be missing.
+// would run twice, and the assertions of the first start would be missing. A service without a volume would lose its
+// files while its peers keep theirs. An image without a health check may be ready long before it is initialized.
 func (s *System) canReuseVolumes() bool {
 	hasJobs := len(s.simulation.services) > len(s.about.Services)
 	if !s.runsImages() || hasJobs || s.about.expectsAssertions() || s.about.LinksSDK {
 		return false
 	}
-	hasVolume := false
 	for _, service := range s.simulation.services {
-		for _, m := range service.Mounts {
-			if info, err := os.Stat(m.Source); err == nil && info.IsDir() && !m.ReadOnly {
-				return false
-			}
-			hasVolume = hasVolume || m.IsVolume()
+		hasVolume := slices.ContainsFunc(service.Mounts, gosim.Mount.IsVolume)
+		plan := s.simulation.plans[service.ID]
+		lacksCheck := plan.runsImage && plan.health == nil
+		if !hasVolume || lacksCheck || slices.ContainsFunc(service.Mounts, isWritableFolder) {
+			return false
 		}
 	}
-	return hasVolume
+	return true
+}
+
+// isWritableFolder reports whether a mount is the copy of a real folder in which the service may write.
+func isWritableFolder(m gosim.Mount) bool {
+	info, err := os.Stat(m.Source)
+	return err == nil && info.IsDir() && !m.ReadOnly
 }
 
 // initializationFor returns the initialization from which a run starts, or nil if the run has a first start. tuned is the
@@ -86,7 +104,7 @@ func (s *System) canReuseVolumes() bool {
 func (s *System) initializationFor(ctx context.Context, spec nodes.Spec, tuned *System) (*initialization, error) {
 	// Under the strict model, a power loss may undo the files that the first start has not synced.
 	keepsUnsynced := spec.DiskModel == "strict" && !s.file.Settings.DurableStart
-	if !s.about.InitializedDisks || TestsFirstStart(spec.Seed) || keepsUnsynced {
+	if !s.about.InitializedDisks || testsFirstStart(spec.Seed) || keepsUnsynced {
 		return nil, nil
 	}
 	if !slices.EqualFunc(s.simulation.services, tuned.simulation.services, differOnlyInArguments) {
@@ -169,13 +187,20 @@ func (c *simulated) initializationKey() (string, error) {
 // result has no volumes.
 func (c *simulated) initialize(ctx context.Context) (*initialization, error) {
 	s := c.system
-	if err := c.startAndKill(ctx, "initializing the volumes"); err != nil {
+	if err := c.startUnobserved(ctx, "initializing the volumes"); err != nil {
 		return &initialization{}, err
 	}
-	withoutVolumes := &initialization{FirstCalls: c.OrdinaryCalls(), Took: c.Now()}
+	withoutVolumes := &initialization{FirstCalls: c.OrdinaryCalls()}
+	if !s.about.InitializedDisks || c.OrdinaryCalls() < cheapStart {
+		return withoutVolumes, nil
+	}
+	// Close kills all services at once. Some clusters, such as Galera, need an operator after an orderly shutdown.
+	end := c.Now() + settleTime
+	if err := cmp.Or(c.runUntil(ctx, func() bool { return c.Now() >= end }), c.Close()); err != nil {
+		return withoutVolumes, err
+	}
 	finished := slices.ContainsFunc(c.services, func(s *simulatedService) bool { return s.finished })
-	// A run must know of the unsupported calls that have shaped its files.
-	if !s.about.InitializedDisks || c.OrdinaryCalls() < cheapStart || finished || c.UnsupportedUse() != "" {
+	if finished || c.UnsupportedUse() != "" { // a run must know of the unsupported calls that have shaped its files
 		return withoutVolumes, nil
 	}
 	volumes, err := c.Volumes(maxVolumeBytes)
@@ -184,14 +209,14 @@ func (c *simulated) initialize(ctx context.Context) (*initialization, error) {
 	} else if err != nil {
 		return withoutVolumes, err
 	}
-	made := *withoutVolumes
-	made.Volumes = volumes
+	made := initialization{FirstCalls: withoutVolumes.FirstCalls, Took: end, Volumes: volumes}
 	trial, err := s.newUnobserved(ctx, &made)
 	if err != nil {
 		return withoutVolumes, err
 	}
+	defer trial.Close()
 	trial.maxStartCalls = made.FirstCalls * 2 / 3
-	switch err := trial.startAndKill(ctx, "restarting the services from their volumes"); {
+	switch err := trial.startUnobserved(ctx, "restarting the services from their volumes"); {
 	case errors.Is(err, errCostlyStart):
 		return withoutVolumes, nil
 	case err != nil:
@@ -201,12 +226,11 @@ func (c *simulated) initialize(ctx context.Context) (*initialization, error) {
 	return &made, nil
 }
 
-// startAndKill starts the services, and closes the cluster when they are ready. It kills all services at once, because
-// some clusters, such as Galera, need an operator after an orderly shutdown.
-func (c *simulated) startAndKill(ctx context.Context, step string) error {
+// startUnobserved starts the services of a cluster that belongs to no run, and returns when they are ready.
+func (c *simulated) startUnobserved(ctx context.Context, step string) error {
 	c.step.set(step)
 	defer new(slowStarts).watch(&c.step, c.system.options.Slow)()
-	return cmp.Or(c.startServices(ctx, 0), c.Close())
+	return c.startServices(ctx, 0)
 }
 
 // write creates a file of the cache. Only the user may read it, because volumes may hold secrets.

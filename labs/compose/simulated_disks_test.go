@@ -17,10 +17,14 @@ import (
 	"faultlab/nodes"
 )
 
-// initScript has a costly first start, and refuses a page size other than that of its volume.
+// initScript has a costly first start, which ends after the health check has passed. It refuses a page size other than
+// that of its volume.
 const initScript = `if [ ! -e /data/page ]; then
 	echo initializing; cat /proc/sys/kernel/random/uuid >/data/id; echo $1 >/data/page
 	dd if=/dev/zero of=/data/table bs=1 count=${COST:-6000} 2>/dev/null
+	(sleep 3; echo complete >/data/schema) &
+else
+	echo "the schema is $(cat /data/schema)"
 fi
 [ $1 = $(cat /data/page) ] || exit 3
 echo "serving $(cat /data/id) with cache $2"; touch /ready; sleep 1h
@@ -29,7 +33,7 @@ echo "serving $(cat /data/id) with cache $2"; touch /ready; sleep 1h
 // An initProject is a compose project whose service db runs initScript. It has a cache of its own.
 type initProject struct {
 	*testing.T
-	dir, cache string
+	dir, cache, image string
 }
 
 func newInitProject(t *testing.T) initProject {
@@ -42,12 +46,12 @@ func newInitProject(t *testing.T) initProject {
 	settings := `  set: {page: "4", cache: "1", cost: "6000"}
   knobs: {page: {min: 4, max: 8}, cache: {min: 1, max: 9}, cost: {min: 1, max: 9000}}
 `
-	dir := withBinaries(t, map[string]string{
-		"compose.yaml": withImage(busybox(t), service) + settings, "init/start.sh": initScript,
-	})
+	image := busybox(t)
+	text := strings.Replace(withImage(image, service), "{command: server}", "{command: server, volumes: [/data]}", 1)
+	dir := withBinaries(t, map[string]string{"compose.yaml": text + settings, "init/start.sh": initScript})
 	cache := t.TempDir()
 	t.Setenv("XDG_CACHE_HOME", cache)
-	return initProject{t, dir, filepath.Join(cache, "lab", "disks")}
+	return initProject{t, dir, filepath.Join(cache, "lab", "disks"), image}
 }
 
 func (p initProject) must(err error) {
@@ -135,6 +139,7 @@ func TestWhichRunsHaveAFirstStart(t *testing.T) {
 	}{
 		{"every fifth seed", s, labs.Options{Seed: 6}, true, "serving"},
 		{"another seed", s, labs.Options{Seed: 7}, false, "from the volumes of an earlier first start"},
+		{"an early health check", s, labs.Options{Seed: 7}, false, "the schema is complete"},
 		{"the strict disk model", s, labs.Options{Seed: 7, DiskModel: "strict"}, true, "serving"},
 		{"a knob in the arguments", s, withKnob("cache", "5"), false, "with cache 5"},
 		{"a knob in the environment", s, withKnob("cost", "10"), true, "serving"},
@@ -146,6 +151,25 @@ func TestWhichRunsHaveAFirstStart(t *testing.T) {
 		got := p.record(c.system, c.options)
 		if strings.Contains(got, "initializing") != c.first || !strings.Contains(got, c.log) {
 			t.Errorf("%s: want a first start: %v, and %q in:\n%.600s", c.name, c.first, c.log, got)
+		}
+	}
+}
+
+func TestVolumesAreReusedOnlyIfAllServicesAllowIt(t *testing.T) {
+	p := newInitProject(t)
+	path := filepath.Join(p.dir, "compose.yaml")
+	text, err := os.ReadFile(path)
+	p.must(err)
+	for keys, want := range map[string]bool{
+		`volumes: [/data], healthcheck: {test: "true"}`: true,
+		`volumes: [/data]`:            false,
+		`healthcheck: {test: "true"}`: false,
+		`volumes: [/data, "./init:/init"], healthcheck: {test: "true"}`: false,
+	} {
+		peer := fmt.Sprintf("  peer: {image: %q, command: sleep 1h, %s}\n  db:", p.image, keys)
+		p.must(os.WriteFile(path, []byte(strings.Replace(string(text), "  db:", peer, 1)), 0o666))
+		if got := p.load(Options{}).about.InitializedDisks; got != want {
+			t.Errorf("with a peer that has %s: got %v, want %v", keys, got, want)
 		}
 	}
 }
