@@ -74,7 +74,8 @@ func (s *shard) lookUp(producers map[string]*producer, name string) *producer {
 func (s *shard) activate(producers map[string]*producer, name string) *producer {
 	p := producers[name]
 	if p == nil {
-		if p = s.lookUp(producers, name); p == nil {
+		p = s.lookUp(producers, name)
+		if p == nil {
 			p = &producer{Name: name}
 		}
 		producers[name] = p
@@ -142,7 +143,8 @@ func (p *producer) packArchived(b *pack.Pack) {
 	var last run
 	pack.List(b, &p.Runs, func(r *run, b *pack.Pack) {
 		moved := r.Shard != last.Shard
-		if b.Flag(&moved); moved {
+		b.Flag(&moved)
+		if moved {
 			r.Shard.pack(b)
 			last.Seq = 0
 		} else {
@@ -198,7 +200,8 @@ func (c *archiveCodec) write(e **archived, p *pack.Pack) {
 
 func (c *archiveCodec) read(e **archived, p *pack.Pack) {
 	var at uint64
-	if p.Number(&at); at == uint64(len(c.entries)) {
+	p.Number(&at)
+	if at == uint64(len(c.entries)) {
 		c.entries = append(c.entries, new(archived))
 		c.entries[at].pack(p)
 	}

@@ -61,7 +61,8 @@ func TestArchivedProducersGetTheSameAnswers(t *testing.T) {
 			}
 		}
 		loaded := groupOf()
-		if loaded.Load(silent{}, archiving.Save(nil)); loaded.Sum() != archiving.Sum() {
+		loaded.Load(silent{}, archiving.Save(nil))
+		if loaded.Sum() != archiving.Sum() {
 			t.Fatalf("step %d: the snapshot restores another checksum", step)
 		}
 		*archiving = *loaded
