@@ -38,8 +38,9 @@ func restAfter(n int) time.Duration {
 }
 
 // A workload generates the clients' requests. Of every six clients of a region, the fifth is also an operator, which closes
-// windows, plants breaks, reconciles and publishes rules. The sixth is an auditor, which reads the logs of all shards as they
-// grow, from every replica in turn. All clients but the auditors make payments and query their outcomes.
+// windows, plants breaks and reconciles. The first operator of a region publishes its rules. The sixth client is an auditor,
+// which reads the logs of all shards as they grow, from every replica in turn. All clients but the auditors make payments
+// and query their outcomes.
 type workload struct {
 	topology nodes.Topology
 	layout   *layout
@@ -303,7 +304,7 @@ func (p *payer) next(w *workload, c *labs.Client) any {
 		return p.look(w, r)
 	}
 	operator := w.rank(c)%6 == 4
-	if operator {
+	if w.rank(c) == 4 { // two publishers in a region would give different rules the same version
 		if body := p.changeRules(w, c.Region, r); body != nil {
 			return body
 		}
