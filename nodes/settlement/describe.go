@@ -180,9 +180,12 @@ func recordDescription(r nodes.LogRecord) (d nodes.Description) {
 		d = describe.Opaque(r, "ledger")
 	case suffix == "blocks":
 		var b Block
-		pack.Read(r.Data[:len(r.Data)-ed25519.SignatureSize], b.pack)
-		d = describe.Text("signed block %d, up to ledger entry %d, root #%x", b.Number, b.Size, b.Root[:4])
-		d.Type, d.Body = "ledger.block", b
+		d = describe.Text("a damaged block of %d bytes", len(r.Data)) // as a Flip writes it
+		if describe.Try(func() { pack.Read(r.Data[:len(r.Data)-ed25519.SignatureSize], b.pack) }) {
+			d = describe.Text("signed block %d, up to ledger entry %d, root #%x", b.Number, b.Size, b.Root[:4])
+			d.Body = b
+		}
+		d.Type = "ledger.block"
 	default:
 		e := ParseEntry(r.Data)
 		d = e.description()
