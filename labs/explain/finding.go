@@ -149,6 +149,8 @@ func (s *slice) earlyAcknowledgement(op *operation) *observation {
 	}
 	text := fmt.Sprintf("%s acknowledged %s at %s, ", s.name(reply.Node), request(op), moment(max(reply.At, reply.Left)))
 	switch {
+	case len(written) == 0 && s.matcher.onlyReads(op): // a later write merely names the key that was read
+		return nil
 	case len(written) == 0:
 		text += "before any node had written it to disk."
 	case len(durable) > 0:
