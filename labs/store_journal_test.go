@@ -216,7 +216,7 @@ func TestStreamedHistoryShowsBugOfDesign(t *testing.T) {
 	bug := lab.System.Bugs[0]
 	o := options("all")
 	o.Seed, o.Bug, o.Rate = 1, bug.Name, 60
-	_, prefixes := streamed(t, lab, o, 2)
+	_, prefixes := streamed(t, lab, o, 8)
 	if last := prefixes[len(prefixes)-1]; last.Verdict != history.Fail {
 		t.Errorf("%s: the prefix up to %s is %s", bug.Name, last.History.End, last.Verdict)
 	}
