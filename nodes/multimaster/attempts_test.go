@@ -101,3 +101,30 @@ func TestRetrySkipsResolveOnlyAfterWaitDieRejection(t *testing.T) {
 		}
 	}
 }
+
+// lastVote is a paper that keeps the last Vote that it sends, and drops all other messages.
+type lastVote struct {
+	*paper
+	vote Vote
+}
+
+func (l *lastVote) Send(_ nodes.ID, body any) {
+	if v, is := body.(Vote); is {
+		l.vote = v
+	}
+}
+
+func TestCoordinatorLearnsNestedSplitsFromOneVote(t *testing.T) {
+	env := &lastVote{paper: newPaper()}
+	participant, coordinator := newReplica(env.paper), newReplica(env.paper)
+	apply(env, participant, 2, &command{Kind: split, Epoch: 1, To: "A1/d"})
+	apply(env, participant, 3, &command{Kind: split, Range: "A1/d", Epoch: 2, To: "A1/h"})
+
+	id, ops := ID{"s", 1}, []Op{{F: Read, Key: "A1/k"}, {F: Read, Key: "A2/k"}}
+	apply(env, coordinator, 2, &command{Kind: begin, ID: id, Parts: []string{"A1", "A2"}, Ops: ops})
+	participant.group.entry(env, 4, &command{Kind: prepare, ID: id, Attempt: 1, Ops: ops, Keys: 1, Coordinator: "A1"})
+	coordinator.lead.onVote(env, env.vote)
+	if got, want := coordinator.parties(ops), []string{"A1/h", "A2"}; !slices.Equal(got, want) {
+		t.Errorf("the next attempt has the participants %v, want %v", got, want)
+	}
+}

@@ -130,6 +130,10 @@ type Vote struct {
 	Reason      string   `json:"reason,omitempty"`
 	Results     []Result `json:"results,omitempty"`
 	Mark        uint64   `json:"mark,omitempty"` // the participant's mark when it prepared; see feed.go
+
+	// Places has the ranges for the next attempt, if the participant has been split. A separate message could arrive after
+	// the coordinator has chosen that attempt's participants.
+	Places []Place `json:"places,omitempty"`
 }
 
 // Resolve tells a participant the outcome of an attempt.
