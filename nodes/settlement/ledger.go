@@ -38,7 +38,8 @@ type sealed struct {
 	time int64
 }
 
-// A segment is SegmentSize entries in a log of their own.
+// A segment is SegmentSize entries in a log of their own. A segment above the base is bare if the replica has restarted from a
+// snapshot that precedes a compaction, and has not applied that compaction again.
 type segment struct {
 	number uint64
 	count  uint64 // valid entries on disk
@@ -250,6 +251,8 @@ func (l *ledger) entries(env nodes.Env, first, count uint64) ([][]byte, error) {
 		return nil, nil
 	case l.segment(n).lost:
 		return nil, fmt.Errorf("segment %d is being repaired", n)
+	case l.segment(n).bare:
+		return nil, fmt.Errorf("segment %d is compacted", n)
 	}
 	all, _, err := l.read(env, n)
 	from := first % SegmentSize

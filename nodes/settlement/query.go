@@ -36,6 +36,9 @@ func (r *machine) statement(env nodes.Env, b GetStatement) any {
 		if part.lost {
 			return Refused{Why: "that part of the log is being repaired"}
 		}
+		if part.bare {
+			return Refused{Why: "that part of the log is compacted"}
+		}
 		for _, line := range part.lines[b.Account] {
 			switch {
 			case line.Index >= size:

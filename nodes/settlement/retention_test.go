@@ -59,3 +59,28 @@ func TestRetentionStopsAtYoungKeptOrLostSegment(t *testing.T) {
 	m.segment(1).lost = true
 	check(time.Hour, SegmentSize)
 }
+
+func TestRestartedReplicaRejectsReadsOfCompactedSegmentUntilCompactionIsReplayed(t *testing.T) {
+	disk := newDesk()
+	before := ledgerOf()
+	before.ledger = *filled(disk, 2*SegmentSize)
+	request := GetStatement{Account: "EU1/bert/EUR", From: SegmentSize}
+	want := before.statement(disk, request).(Statement)
+	snapshot, balances := before.saved().encode(), before.balancesAt(SegmentSize)
+	before.ledger.compact(disk, SegmentSize, balances)
+
+	restarted := ledgerOf()
+	restarted.Load(disk, snapshot)
+	if got, served := restarted.statement(disk, request).(Statement); served {
+		t.Errorf("the statement opens with %d, but the balance is %d", got.Opening, want.Opening)
+	}
+	disk.events = nil
+	if _, err := restarted.entry(disk, 0); err == nil || len(disk.events) > 0 {
+		t.Errorf("reading a compacted entry gave the error %v and the events %v, want only an error", err, disk.events)
+	}
+
+	restarted.ledger.compact(disk, SegmentSize, balances)
+	if got, _ := restarted.statement(disk, request).(Statement); got.Opening != want.Opening {
+		t.Errorf("after the replay, the statement opens with %d, want %d", got.Opening, want.Opening)
+	}
+}
