@@ -294,12 +294,16 @@ func (w *workload) isQuietKey(key string) bool {
 }
 
 // thinned returns a key such that exactly one in quietShare sends goes to the quiet quarter of a keyspace. R1 needs one
-// acknowledged local send there. So once half of R1's time has passed, all local sends go there until one succeeds.
+// acknowledged local send in each quarter. So once half of R1's time has passed, local sends go to the quarters without one.
 func (w *workload) thinned(home, at string, r *rand.Rand, own bool) string {
 	w.sent[home]++
-	due := w.sent[home]%quietShare == 0 || own && !w.heard[home] && w.now > w.healed+judging.Recovery/2
+	due := w.sent[home]%quietShare == 0
+	fits := func(key string) bool { return w.isQuietKey(key) == due }
+	if acked := w.acked[home]; own && slices.Contains(acked[:], false) && w.now > w.healed+judging.Recovery/2 {
+		fits = func(key string) bool { return !acked[quarterOf(key)] }
+	}
 	for range 100 {
-		if w.isQuietKey(at) == due {
+		if fits(at) {
 			break
 		}
 		at = key(home, r.IntN(keys))

@@ -56,9 +56,11 @@ type workload struct {
 	huge        bool                // a huge value is still to be sent in the recovery phase
 	quiet       int                 // selects the quarter of each keyspace that is cold in the recovery phase; see quarters
 	sent        map[string]int      // by keyspace: sends in the recovery phase
-	heard       map[string]bool     // keyspaces whose quiet quarter has acknowledged a local send in the recovery phase
 	moved       map[string]bool     // keyspaces that operators have taken over and not yet given back
 	dormant     map[string][]issued // by keyspace: the acknowledged sends of dormant producers, oldest first
+
+	// By keyspace and quarter: a local send has been acknowledged in the recovery phase.
+	acked map[string][q.GroupsPerRegion]bool
 
 	producers map[nodes.ID]*producer
 	readers   map[nodes.ID]*reader
@@ -91,9 +93,9 @@ type progress struct {
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
 		bounds: newBounds(t), dormant: map[string][]issued{}, visited: map[view]bool{}, strayed: map[progress]uint64{},
-		seen:    seenRecords{},
+		seen: seenRecords{}, acked: map[string][q.GroupsPerRegion]bool{},
 		resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
-		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{}, heard: map[string]bool{},
+		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{},
 		producers: map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
 		shards: map[view][]q.State{}, appended: map[q.Shard][]ack{}, busy: map[string]int{}, agreed: map[string][]q.State{}, said: map[view][]q.State{},
 	}
@@ -198,8 +200,10 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	switch in := op.In.(type) {
 	case q.Send:
 		w.producer(c).done(w, in, op)
-		if op.Phase == history.Recovery && op.Outcome == history.OK && in.Home == c.Region && w.isQuietKey(in.Key) {
-			w.heard[in.Home] = true
+		if op.Phase == history.Recovery && op.Outcome == history.OK && in.Home == c.Region && daily(op) {
+			acked := w.acked[in.Home]
+			acked[quarterOf(in.Key)] = true
+			w.acked[in.Home] = acked
 		}
 	case q.Join, q.Leave, q.Poll, q.Commit, q.Deliver:
 		w.consumer(c).done(w, c, op)
