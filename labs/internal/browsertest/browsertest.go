@@ -63,7 +63,7 @@ func Start(t testing.TB) *Browser {
 	}
 	process := exec.Command(path, args...)
 	process.ExtraFiles = []*os.File{commands, replies} // descriptors 3 and 4
-	err = process.Start()
+	err = start(process)
 	commands.Close()
 	replies.Close()
 	if err != nil {
