@@ -14,6 +14,7 @@ import (
 const (
 	adminRetryDelay = 200 * time.Millisecond // delay before an unfinished admin operation is retried
 	adminTimeout    = 500 * time.Millisecond // timeout of one attempt
+	adminAckWait    = 3 * time.Second        // time for which an attempt's acknowledgement counts, even after adminTimeout
 	undoTimeout     = 30 * time.Second       // time limit for undoing an operation, once all faults have ended
 	adminGrace      = time.Second            // grace period after an operation's fault ends; gaps between faults are longer
 )
@@ -30,7 +31,7 @@ type adminOp struct {
 	until time.Duration
 	over  func(done bool) // called when the operation ends, if its fault ended first
 
-	timedOut bool // an attempt got no reply, so it may still take effect after a later attempt has succeeded
+	timedOut bool // an attempt got no reply in time, so one attempt may still take effect after another has succeeded
 }
 
 // An adminFollowUp records what happened to an admin operation after its fault ended.
@@ -129,7 +130,9 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 	if e.lastAdminOps[key] = w; !undo {
 		e.pendingAdminOps[key] = w
 	}
+	ended := false
 	end := func(why string) {
+		ended = true
 		if e.pendingAdminOps[key] == w {
 			delete(e.pendingAdminOps, key)
 		}
@@ -141,6 +144,9 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 	to, turn := o.Ask(e.run.Topology, aim), 0
 	var ask func()
 	ask = func() {
+		if ended {
+			return
+		}
 		if undo && !e.healing { // other faults may still block the undo
 			w.until = e.cluster.Now() + undoTimeout
 		}
@@ -153,17 +159,23 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 		}
 		member, _ := e.run.Topology.Member(to[turn%len(to)])
 		turn++
-		e.cluster.Call(nodes.Member{ID: "admin", Region: member.Region, Zone: member.Zone}, member.ID, body, adminTimeout, func(reply any, ok bool) {
-			if ok && e.lab.classify(body, reply) == history.OK {
+		sent, retried := body, false
+		handle := func(reply any, ok bool) {
+			switch {
+			case ended:
+			case ok && e.lab.classify(sent, reply) == history.OK:
 				end("")
-				return
+			case !retried:
+				retried = true
+				w.timedOut = w.timedOut || !ok
+				if b, learns := body.(adaptiveRequest); learns {
+					body = b.Again(reply)
+				}
+				e.cluster.After(adminRetryDelay, ask)
 			}
-			w.timedOut = w.timedOut || !ok
-			if b, learns := body.(adaptiveRequest); learns {
-				body = b.Again(reply)
-			}
-			e.cluster.After(adminRetryDelay, ask)
-		})
+		}
+		e.cluster.After(adminTimeout, func() { handle(nil, false) })
+		e.cluster.Call(nodes.Member{ID: "admin", Region: member.Region, Zone: member.Zone}, member.ID, sent, adminAckWait, handle)
 	}
 	ask()
 	return w

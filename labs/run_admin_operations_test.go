@@ -51,6 +51,27 @@ func TestAdminOperationIsRetriedUntilDoneAndThenUndone(t *testing.T) {
 	}
 }
 
+func TestAdminOperationTakesEffectIfEveryAcknowledgementIsLate(t *testing.T) {
+	var sent []string
+	options := Options{Seed: 1, Time: 10 * time.Second, Plan: nemesis.Schedule{moving(2*time.Second, 4*time.Second)}}
+	run := done(t, options, &asks{to: []nodes.ID{"a1"}, operations: movable()}, history.OK,
+		func(_ time.Duration, _ nodes.ID, body any) (any, time.Duration, bool) {
+			if m, is := body.(move); is {
+				sent = append(sent, m.To)
+			}
+			if body == (move{"a2"}) {
+				return "yes", 2 * adminTimeout, true
+			}
+			return "yes", time.Millisecond, true
+		})
+	if want := []string{"a2", "a2", "home", "home"}; !slices.Equal(sent, want) {
+		t.Errorf("the moves are %q, want %q", sent, want)
+	}
+	if w := run.History.Windows; len(w) != 1 || !w[0].Took {
+		t.Errorf("the windows are %+v, want one that took effect", w)
+	}
+}
+
 func TestGroupOperationWithoutNodeLastsRequestedTime(t *testing.T) {
 	operations := movable()
 	operations[0].Aims = func(nodes.Topology) []nemesis.Aim { return []nemesis.Aim{{Group: "G"}} }
