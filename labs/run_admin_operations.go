@@ -14,7 +14,7 @@ import (
 const (
 	adminRetryDelay = 200 * time.Millisecond // delay before an unfinished admin operation is retried
 	adminTimeout    = 500 * time.Millisecond // timeout of one attempt
-	adminAckWait    = 3 * time.Second        // time for which an attempt's acknowledgement counts, even after adminTimeout
+	adminAckWait    = 3 * time.Second        // time for which a pending operation accepts a reply to one of its attempts
 	undoTimeout     = 30 * time.Second       // time limit for undoing an operation, once all faults have ended
 	adminGrace      = time.Second            // grace period after an operation's fault ends; gaps between faults are longer
 )
@@ -31,7 +31,8 @@ type adminOp struct {
 	until time.Duration
 	over  func(done bool) // called when the operation ends, if its fault ended first
 
-	timedOut bool // an attempt got no reply in time, so one attempt may still take effect after another has succeeded
+	timedOut  bool // an attempt got no reply in time, so one attempt may still take effect after another has succeeded
+	ackedLate bool // the acknowledgement came after its attempt's timeout, so the next attempt may have just been sent
 }
 
 // An adminFollowUp records what happened to an admin operation after its fault ended.
@@ -65,7 +66,7 @@ func (e *engine) amendAdminWindows(windows []history.Window) {
 
 // operate requests an admin operation, or its undo, and retries until it completes or its time is up. An operation that is still
 // pending when its fault ends is retried for up to adminGrace, and only then undone. If an attempt may still be in flight, the
-// undo is repeated adminGrace later.
+// undo is repeated adminGrace later, or adminAckWait later if the system is known to be slow.
 func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 	at := slices.IndexFunc(e.lab.Operations, func(o Operation) bool { return o.Kind == f.Kind && o.Name == f.Form })
 	if at < 0 {
@@ -84,6 +85,7 @@ func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 	}
 	s := &adminFollowUp{fault: f, healed: e.cluster.Now()}
 	e.adminFollowUps = append(e.adminFollowUps, s)
+	last := e.lastAdminOps[key]
 	var begin func(sure bool)
 	begin = func(sure bool) { // sure: no attempt of the operation is still in flight
 		var w *adminOp
@@ -91,7 +93,11 @@ func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 			s.undone = e.cluster.Now()
 			done(why)
 			if w != nil && !sure {
-				e.cluster.After(adminGrace, func() {
+				delay := adminGrace
+				if last.ackedLate {
+					delay = adminAckWait
+				}
+				e.cluster.After(delay, func() {
 					if e.lastAdminOps[key] == w {
 						begin(true)
 					}
@@ -109,7 +115,6 @@ func (e *engine) operate(f nemesis.Fault, undo bool, done func(why string)) {
 		}
 		return
 	}
-	last := e.lastAdminOps[key]
 	begin(w == nil && (last == nil || !last.timedOut))
 }
 
@@ -161,16 +166,20 @@ func (e *engine) requestAdminOp(o Operation, aim nemesis.Aim, f nemesis.Fault, k
 		turn++
 		sent, retried := body, false
 		handle := func(reply any, ok bool) {
-			switch {
-			case ended:
-			case ok && e.lab.classify(sent, reply) == history.OK:
+			if ended || retried && !ok {
+				return
+			}
+			if ok && e.lab.classify(sent, reply) == history.OK {
+				w.ackedLate = retried
 				end("")
-			case !retried:
+				return
+			}
+			w.timedOut = w.timedOut || !ok
+			if b, learns := body.(adaptiveRequest); learns {
+				body = b.Again(reply)
+			}
+			if !retried {
 				retried = true
-				w.timedOut = w.timedOut || !ok
-				if b, learns := body.(adaptiveRequest); learns {
-					body = b.Again(reply)
-				}
 				e.cluster.After(adminRetryDelay, ask)
 			}
 		}

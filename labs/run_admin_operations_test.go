@@ -51,21 +51,23 @@ func TestAdminOperationIsRetriedUntilDoneAndThenUndone(t *testing.T) {
 	}
 }
 
-func TestAdminOperationTakesEffectIfEveryAcknowledgementIsLate(t *testing.T) {
-	var sent []string
-	options := Options{Seed: 1, Time: 10 * time.Second, Plan: nemesis.Schedule{moving(2*time.Second, 4*time.Second)}}
+func TestSlowAdminOperationTakesEffectAndIsUndoneAfterItsLastAttempt(t *testing.T) {
+	const slow = 1450 * time.Millisecond // the first acknowledgement arrives just after the third attempt is sent
+	var lastDone, lastUndone time.Duration
+	options := Options{Seed: 1, Time: 10 * time.Second, Plan: nemesis.Schedule{moving(2*time.Second, time.Second)}}
 	run := done(t, options, &asks{to: []nodes.ID{"a1"}, operations: movable()}, history.OK,
-		func(_ time.Duration, _ nodes.ID, body any) (any, time.Duration, bool) {
-			if m, is := body.(move); is {
-				sent = append(sent, m.To)
-			}
-			if body == (move{"a2"}) {
-				return "yes", 2 * adminTimeout, true
+		func(now time.Duration, _ nodes.ID, body any) (any, time.Duration, bool) {
+			switch body {
+			case move{"a2"}:
+				lastDone = now + slow
+				return "yes", slow, true
+			case move{"home"}:
+				lastUndone = now
 			}
 			return "yes", time.Millisecond, true
 		})
-	if want := []string{"a2", "a2", "home", "home"}; !slices.Equal(sent, want) {
-		t.Errorf("the moves are %q, want %q", sent, want)
+	if lastUndone < lastDone {
+		t.Errorf("an attempt completed at %s, after the last undo at %s", lastDone, lastUndone)
 	}
 	if w := run.History.Windows; len(w) != 1 || !w[0].Took {
 		t.Errorf("the windows are %+v, want one that took effect", w)

@@ -17,6 +17,7 @@ var operations = []labs.Operation{
 			}
 			return list
 		},
+		// A retry may close a further window, which is harmless.
 		Do:  func(a nemesis.Aim) any { return s.CloseWindow{Region: a.Group} },
 		Ask: func(t nodes.Topology, _ nemesis.Aim) []nodes.ID { return newLayout(t).ledger },
 	}, {
