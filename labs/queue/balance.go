@@ -185,7 +185,9 @@ func (j *judge) apart(h *history.History) (why history.Phrase, looked int) {
 		}
 		region, since := f.served(home, op.Call)
 		from := op.Call - j.mergedBy()
-		if since > from || led[region] > from || h.Healed > from || f.resending(home, from, op.Call) {
+		// The left shard's leader inquires once per window, perhaps just before the right shard's window ends.
+		rightFrom := from - j.LoadWindow
+		if since > from || led[region] > from || h.Healed > from || f.resending(home, rightFrom, op.Call) {
 			continue
 		}
 		var open []q.Shard
@@ -206,8 +208,7 @@ func (j *judge) apart(h *history.History) (why history.Phrase, looked int) {
 				continue // the second may be waiting to merge with its own right neighbour first
 			}
 			looked++
-			// The left shard's leader inquires once per window, perhaps just before the right shard's window ends.
-			if j.cold(h, a, from, op.Call) && j.cold(h, b, from-j.LoadWindow, op.Call) {
+			if j.cold(h, a, from, op.Call) && j.cold(h, b, rightFrom, op.Call) {
 				return history.Phrasef("shards %s and %s were split from one shard and both had low load from %s to %s, but were "+
 					"not merged",
 					a, b, judging.Seconds(from), judging.Seconds(op.Call)), looked

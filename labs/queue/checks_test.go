@@ -162,6 +162,14 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 			at(s.op("A", send, q.SendOK{Shard: right, Seq: 1}), 2*time.Second, history.Recovery)
 			parted(s, 1)
 		}},
+		{"Q21", "a resent tail loaded the right neighbour in that window", history.NotJudged, func(s *story) {
+			at(s.op("A", q.Resend{Home: "A"}, nil), 2*time.Second, history.Recovery)
+			parted(s, 1)
+		}},
+		{"Q21", "a tail was resent before that window", history.Fail, func(s *story) {
+			at(s.op("A", q.Resend{Home: "A"}, nil), 0, history.Recovery)
+			parted(s, 1)
+		}},
 		{"Q21", "cold neighbours stay apart", history.Fail, func(s *story) { parted(s, 1) }},
 	} {
 		t.Run(c.id+" "+c.name, func(t *testing.T) { judged(t, c.id, c.want, c.tell) })
