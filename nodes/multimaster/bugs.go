@@ -85,7 +85,7 @@ var bugs = []nodes.Bug{
 	}, {
 		Name:    serveAfterMove,
 		About:   "the old owner of a moved range keeps serving reads from its stale data (Dgraph #4538)",
-		Refutes: []string{"O1", "O2", "O12"}, Seeds: 2,
+		Refutes: []string{"O1", "O2", "O12"}, Seeds: 6,
 	}, {
 		Name: writePastSplit,
 		About: "a range checks its bounds when it logs a transaction but not when it applies it, so a write that is " +
