@@ -148,8 +148,9 @@ func (s *slice) earlyAcknowledgement(op *operation) *observation {
 		return nil
 	}
 	text := fmt.Sprintf("%s acknowledged %s at %s, ", s.name(reply.Node), request(op), moment(max(reply.At, reply.Left)))
+	isRead := s.matcher.onlyReads(op) || op.invoke.Type == "get" || op.invoke.Type == "read"
 	switch {
-	case len(written) == 0 && s.matcher.onlyReads(op): // a later write merely names the key that was read
+	case len(written) == 0 && isRead: // a later write merely names the key that was read, or caches the reply
 		return nil
 	case len(written) == 0:
 		text += "before any node had written it to disk."
