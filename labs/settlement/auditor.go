@@ -147,7 +147,8 @@ func (r *reading) follow(op *history.Op, sizes map[string]uint64) {
 	}
 }
 
-// note updates the set of open payments and parts with an entry.
+// note updates the set of open payments and parts with an entry. A window can close without a request, and then adds
+// entries to other shards, so the auditors must find the end of each log again.
 func (r *reading) note(data []byte) {
 	e, err := ledger.Decode(data)
 	if err != nil {
@@ -163,6 +164,8 @@ func (r *reading) note(data []byte) {
 		r.open[part] = true
 	case "posted", "released":
 		delete(r.open, part)
+	case "closed", "settled":
+		clear(r.ends)
 	}
 }
 
