@@ -54,11 +54,13 @@ func TestAdminOperationIsRetriedUntilDoneAndThenUndone(t *testing.T) {
 func TestSlowAdminOperationTakesEffectAndIsUndoneAfterItsLastAttempt(t *testing.T) {
 	const slow = 1450 * time.Millisecond // the first acknowledgement arrives just after the third attempt is sent
 	var lastDone, lastUndone time.Duration
+	attempts := 0
 	options := Options{Seed: 1, Time: 10 * time.Second, Plan: nemesis.Schedule{moving(2*time.Second, time.Second)}}
 	run := done(t, options, &asks{to: []nodes.ID{"a1"}, operations: movable()}, history.OK,
 		func(now time.Duration, _ nodes.ID, body any) (any, time.Duration, bool) {
 			switch body {
 			case move{"a2"}:
+				attempts++
 				lastDone = now + slow
 				return "yes", slow, true
 			case move{"home"}:
@@ -66,6 +68,9 @@ func TestSlowAdminOperationTakesEffectAndIsUndoneAfterItsLastAttempt(t *testing.
 			}
 			return "yes", time.Millisecond, true
 		})
+	if attempts != 3 {
+		t.Errorf("%d attempts were sent, want 3", attempts)
+	}
 	if lastUndone < lastDone {
 		t.Errorf("an attempt completed at %s, after the last undo at %s", lastDone, lastUndone)
 	}

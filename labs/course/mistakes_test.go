@@ -251,7 +251,7 @@ var changes = map[string][]change{
 // A mistake is one that its solution can be told to make.
 type mistake struct {
 	name  string
-	fails string  // the first task in which it costs points
+	fails string  // a task in which it costs points with the public seeds
 	earns float64 // out of 100 points, with at most eight seeds
 }
 
