@@ -47,7 +47,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"system | what lab finds | hits / runs | CPU time per hit": func(t *testing.T, rows [][]string) {
+	"system | bug and its regression file | hits / runs | CPU time per hit": func(t *testing.T, rows [][]string) {
 		record, err := os.ReadFile(filepath.Join(root, "docs/reference/track-record.md"))
 		if err != nil {
 			t.Fatal(err)
