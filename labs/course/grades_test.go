@@ -188,12 +188,6 @@ func TestSolutionsEarnFullPointsAndMutantsLosePoints(t *testing.T) {
 						t.Errorf("it is not found in the task %q: %+v", m.fails, r.Earned)
 					}
 				}
-				// The mistakes of the replicated store are races, which the public seeds can miss in the other tasks.
-				if thorough && name == "7-replicated-store" && got.Points > m.earns {
-					t.Logf("the public seeds give %v points", got.Points)
-					g.Seeds.Public = []uint64{1, 2, 3, 4, 5, 6, 7, 8}
-					got = earned(t, g, "solutions/"+name, m.name)
-				}
 				if thorough && got.Points != m.earns {
 					t.Errorf("it earns %v points, and not %v: %+v", got.Points, m.earns, got.Tasks)
 				}

@@ -252,7 +252,7 @@ var changes = map[string][]change{
 type mistake struct {
 	name  string
 	fails string  // a task in which it costs points with the public seeds
-	earns float64 // out of 100 points, with at most eight seeds
+	earns float64 // out of 100 points, with all public seeds
 }
 
 var mistakes = map[string][]mistake{
@@ -276,7 +276,7 @@ var mistakes = map[string][]mistake{
 	},
 	"7-replicated-store": {
 		// Without faults, one-is-enough needs two requests for a key at once, which about 70% of the seeds have.
-		{"one-is-enough", "partitions", 0}, {"first-decides", "one node down", 75}, {"trusts-itself", "no faults", 0},
-		{"reads-its-own", "partitions", 35}, {"memory-only", "kills", 35},
+		{"one-is-enough", "partitions", 20}, {"first-decides", "one node down", 75}, {"trusts-itself", "no faults", 0},
+		{"reads-its-own", "partitions", 35}, {"memory-only", "kills", 60},
 	},
 }

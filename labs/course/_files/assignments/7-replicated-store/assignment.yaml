@@ -18,7 +18,7 @@ tasks:
     nemesis: partition
     points: {L1: 20}
   - name: kills
-    nemesis: kill
+    nemesis: [kill, "kill:all"]
     points: {L1: 20}
   - name: power loss
     nemesis: power-loss:all
