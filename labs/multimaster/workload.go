@@ -94,6 +94,7 @@ type workload struct {
 	funded    bool
 	foreign   bool             // the nodes are third-party nodes
 	findless  bool             // a search was unsupported or met a split, so journals are read without their tables
+	pages     int              // non-empty pages that searches have returned
 	drawn     int              // requests generated
 	set       map[string]int64 // by range: the last value sent to its register
 	visits    map[string]int   // by region: transactions so far in the round robin over all ranges
@@ -224,7 +225,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return w.request(c, w.list(c.Rand, other)), true
 	case n < 365:
 		return w.analyse(c), true
-	case n < 405:
+	case n < 405, n < 550 && w.needsPages():
 		return w.request(c, w.table(c)), true
 	}
 	return w.request(c, w.list(c.Rand, here)), true
@@ -413,6 +414,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 		w.findless = w.findless || slices.ContainsFunc(ops, func(op mm.Op) bool { return op.F == mm.Find })
 	}
 	w.findless = w.findless || abortedBy(op, mm.CauseFind) && !byOperator(op)
+	w.pages += nonEmptyPages(op)
 	w.now = max(w.now, op.Return)
 	if op.Phase == history.Recovery && w.healed == 0 {
 		w.healed = op.Call
