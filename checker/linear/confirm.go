@@ -146,7 +146,7 @@ func disagree(c *history.Confirmation, model, key, claim string) {
 func secondOpinion[S comparable](m *Model[S], ops []*Op, limit int, left *int, b Budget) (_ history.Verdict, exhausted bool) {
 	// Porcupine copies and hashes one bit per operation at each step, and stores the copy.
 	cost := 1 + len(ops)/4096
-	most := min(limit, *left, racedBytes/(len(ops)/8+100)*cost)
+	most := min(limit, *left, maxPorcupineSteps(len(ops))*cost)
 	used := setupSteps * len(ops)
 	if used+cost*len(ops) > most {
 		return history.Undetermined, most == limit

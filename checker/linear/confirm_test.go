@@ -16,8 +16,8 @@ func checkConfirmed[S comparable](t *testing.T, m Model[S], ops []Op) Report {
 	t.Helper()
 	c := history.Confirmation{Steps: math.MaxInt}
 	r := Check(m, ops, Budget{Confirm: &c})
-	reachedLimit := math.MaxInt-c.Steps >= racedBytes/(len(ops)/8+100)
-	missing := c.Confirmed != c.Objects && !reachedLimit
+	atLimit := (math.MaxInt - c.Steps) / maxPorcupineSteps(len(ops)) // how many objects can have reached the limit
+	missing := c.Confirmed > c.Objects || c.Objects-c.Confirmed > atLimit
 	if c.Disagreement != "" || missing || (c.ConfirmedCounterexamples == 1) != (r.Verdict == history.Fail) {
 		t.Fatalf("%s (%s), %v, %q for %s", r.Verdict, r.Reason, c, c.Disagreement, inFull(&m, ops))
 	}

@@ -139,6 +139,9 @@ func operations(ops []Op) []porcupine.Operation {
 // stores one bit per operation with each state.
 const racedBytes = 256 << 20
 
+// maxPorcupineSteps returns the number of steps that fit in racedBytes, for a history with the given number of operations.
+func maxPorcupineSteps(ops int) int { return racedBytes / (ops/8 + 100) }
+
 // A guardedModel wraps a model for Porcupine. Porcupine runs its own goroutines, where a panic would end the program,
 // and it takes quadratic time to merge a set of states.
 type guardedModel struct {
@@ -176,7 +179,7 @@ func guardModel[S comparable](m *Model[S], pay func() bool) *guardedModel {
 
 // porcupine decides one object with Porcupine, within the steps and the context of a budget.
 func (m *Model[S]) porcupine(ops []Op, b Budget) history.Verdict {
-	n, most := 0, min(b.Steps, racedBytes/(len(ops)/8+100))
+	n, most := 0, min(b.Steps, maxPorcupineSteps(len(ops)))
 	model := guardModel(m, func() bool {
 		n++
 		if n%1024 == 0 && b.over() != "" {
