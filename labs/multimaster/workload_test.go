@@ -50,7 +50,6 @@ func TestSearchesAreMoreFrequentAfterRecoveryUntilEnoughReturnRows(t *testing.T)
 		t.Fatal(err)
 	}
 	w := newWorkload(top, nil).(*workload)
-	w.healed = time.Second
 	c := &labs.Client{Member: nodes.Member{ID: "c2", Region: "A"}, Rand: rand.New(rand.NewPCG(1, 1))}
 	// searches answers 2,000 requests with the given rows, and counts those with a paged search.
 	searches := func(now time.Duration, rows []mm.Row) (n int) {
@@ -65,11 +64,17 @@ func TestSearchesAreMoreFrequentAfterRecoveryUntilEnoughReturnRows(t *testing.T)
 		}
 		return n
 	}
-	recovering := searches(judging.Recovery, nil)
-	lacking := searches(2*judging.Recovery, nil)
-	satisfied := searches(2*judging.Recovery, make([]mm.Row, 1))
-	if lacking < 2*max(recovering, satisfied) {
-		t.Errorf("%d searches while samples are lacking, want twice the %d before and the %d afterwards",
-			lacking, recovering, satisfied)
+	usual := map[string]int{"during faults": searches(2*judging.Recovery, nil)}
+	w.healed = 2 * judging.Recovery
+	usual["during recovery"] = searches(3*judging.Recovery, nil)
+	lacking := searches(4*judging.Recovery, nil)
+	w.foreign = true
+	usual["on third-party nodes"] = searches(4*judging.Recovery, nil)
+	w.foreign = false
+	usual["with enough samples"] = searches(4*judging.Recovery, make([]mm.Row, 1))
+	for when, n := range usual {
+		if lacking < 2*n {
+			t.Errorf("%d searches while samples are lacking, want at least twice the %d %s", lacking, n, when)
+		}
 	}
 }
