@@ -21,7 +21,7 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-// thorough says that mistakes are graded in all tasks with all public seeds, which takes minutes, and not in the first that
+// thorough says that mistakes are graded in all tasks with all public seeds, which takes minutes, and not in one task that
 // finds them. make test-slow sets it.
 var thorough = os.Getenv("LAB_SLOW") != ""
 
