@@ -73,8 +73,8 @@ func TestSearchesAreMoreFrequentAfterRecoveryUntilEnoughReturnRows(t *testing.T)
 	w.foreign = false
 	usual["with enough samples"] = searches(4*judging.Recovery, make([]mm.Row, 1))
 	for when, n := range usual {
-		if lacking < 2*n {
-			t.Errorf("%d searches while samples are lacking, want at least twice the %d %s", lacking, n, when)
+		if lacking <= 2*n {
+			t.Errorf("%d searches while samples are lacking, want more than twice the %d %s", lacking, n, when)
 		}
 	}
 }
