@@ -16,7 +16,7 @@ func checkConfirmed[S comparable](t *testing.T, m Model[S], ops []Op) Report {
 	t.Helper()
 	c := history.Confirmation{Steps: math.MaxInt}
 	r := Check(m, ops, Budget{Confirm: &c})
-	atLimit := (math.MaxInt - c.Steps) / maxPorcupineSteps(len(ops)) // how many objects can have reached the limit
+	atLimit := (math.MaxInt - c.Steps) / maxPorcupineSteps(len(ops)) // an upper bound on the objects at the limit
 	missing := c.Confirmed > c.Objects || c.Objects-c.Confirmed > atLimit
 	if c.Disagreement != "" || missing || (c.ConfirmedCounterexamples == 1) != (r.Verdict == history.Fail) {
 		t.Fatalf("%s (%s), %v, %q for %s", r.Verdict, r.Reason, c, c.Disagreement, inFull(&m, ops))

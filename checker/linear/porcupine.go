@@ -135,12 +135,11 @@ func operations(ops []Op) []porcupine.Operation {
 	return all
 }
 
-// racedBytes limits Porcupine's memory when it runs concurrently with this package's search (Budget.Race). Porcupine
-// stores one bit per operation with each state.
-const racedBytes = 256 << 20
+// porcupineBytes limits the memory of Porcupine, which stores one bit per operation with each state.
+const porcupineBytes = 256 << 20
 
-// maxPorcupineSteps returns the number of steps that fit in racedBytes, for a history with the given number of operations.
-func maxPorcupineSteps(ops int) int { return racedBytes / (ops/8 + 100) }
+// maxPorcupineSteps returns the number of steps that fit in porcupineBytes, for the given number of operations.
+func maxPorcupineSteps(ops int) int { return porcupineBytes / (ops/8 + 100) }
 
 // A guardedModel wraps a model for Porcupine. Porcupine runs its own goroutines, where a panic would end the program,
 // and it takes quadratic time to merge a set of states.

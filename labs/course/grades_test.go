@@ -21,8 +21,8 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-// thorough says that mistakes are graded in all tasks with all public seeds, which takes minutes, and not in one task that
-// finds them. make test-slow sets it.
+// thorough grades each mistake in all tasks with all public seeds, which takes minutes. Otherwise only the task that
+// should detect the mistake is graded. make test-slow sets it.
 var thorough = os.Getenv("LAB_SLOW") != ""
 
 // assignment is one of the course with its lab. What students would be shown is left out, and in short tests all seeds but one.
