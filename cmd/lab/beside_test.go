@@ -65,7 +65,7 @@ func BenchmarkBesideOtherBuild(b *testing.B) {
 
 // BenchmarkFaultsBesideOtherBuild compares the faults that this build and the build LAB_OTHER inject per CPU-hour, in sets
 // without --time. Each build runs its own copy of an example, after a short run that fills its caches. The variables
-// POSTGRES_IMAGE and MARIADB_IMAGE may name the examples' stand-ins.
+// POSTGRES_IMAGE and MARIADB_IMAGE may name the examples' stand-ins. Commit ff7e1c87 cannot start Galera in the simulator.
 //
 //	LAB_OTHER=/path/to/lab go test ./cmd/lab -run '^$' -bench FaultsBeside -benchtime 1x -timeout 2h
 func BenchmarkFaultsBesideOtherBuild(b *testing.B) {
