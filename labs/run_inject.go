@@ -66,12 +66,15 @@ func (e *engine) startFaults(ctx context.Context) *injector {
 
 // window returns the window of a fault as the history records it.
 func (e *engine) window(w nemesis.Window) history.Window {
+	q := cmp.Or(w.Fault.Quality, &nodes.Quality{})
 	return history.Window{
 		Kind: w.Fault.Kind, Form: w.Fault.Form, Start: w.Start, End: w.End,
 		Nodes: names(w.Strike.Nodes), Down: names(w.Strike.Down), Cuts: links(w.Strike.Cuts), Hurts: links(w.Strike.Hurts),
 		Role: w.Fault.Role, Step: describeStep(w.Taken), Took: w.Strike.Took, Why: e.leaders.explain(w),
 		Struck: zeroIfDefault(w.Start, w.Struck), Healing: zeroIfDefault(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
 		Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
+		ClockOffset: w.Fault.Offset, ClockDriftPPM: w.Fault.DriftPPM, Every: w.Fault.Every,
+		LinkDelay: q.Delay + q.Jitter, LossPerMille: q.LossPerMille + q.CorruptPerMille,
 	}
 }
 

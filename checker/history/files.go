@@ -20,7 +20,8 @@ import (
 //	{"format":1,"at":1200345000,"node":"b1","event":{...}}
 //
 // Times are in nanoseconds since the start of the cluster. An empty file is an empty history. out is omitted if there was no
-// reply. node, region and phase are omitted if they are empty. Readers ignore unknown fields.
+// reply. node, region and phase are omitted if they are empty. late_node, late_at and late_out hold a [LateReply].
+// Readers ignore unknown fields.
 const Format = 1
 
 // A Codec turns a system's requests, replies and events into JSON, and back.
@@ -87,6 +88,13 @@ func AppendOp(dst []byte, op *Op, c Codec) ([]byte, error) {
 	if op.Phase != "" {
 		dst = append(dst, `,"phase":`...)
 		dst = appendString(dst, string(op.Phase))
+	}
+	if late := op.Late; late != nil {
+		dst = appendString(append(dst, `,"late_node":`...), late.Node)
+		dst = strconv.AppendInt(append(dst, `,"late_at":`...), int64(late.At), 10)
+		if dst, err = c.Append(append(dst, `,"late_out":`...), late.Out); err != nil {
+			return dst, fmt.Errorf("history: encode the late reply of operation %d: %w", op.Index, err)
+		}
 	}
 	return append(dst, '}', '\n'), nil
 }
@@ -233,6 +241,7 @@ var memberNames = [...]string{"index", "client", "call", "return", "outcome", "a
 
 func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 	s, has, callAt := &p.s, 0, 0
+	var late LateReply
 	err = p.object(func(name []byte) bool {
 		s.space()
 		from := s.i
@@ -258,6 +267,12 @@ func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 			return p.body(&op.In, "a request")
 		case "out":
 			return p.body(&op.Out, "a reply")
+		case "late_node":
+			return p.name(&late.Node)
+		case "late_at":
+			return p.time(&late.At)
+		case "late_out":
+			return p.body(&late.Out, "a reply")
 		case "call":
 			has |= hasCall
 			callAt = from
@@ -301,7 +316,10 @@ func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 		s.failAt(callAt, "a call no earlier than that of the previous line, since operations are sorted by call time")
 		err = s.err
 	}
-	if err == nil && op.Return < op.Call {
+	if late.Out != nil {
+		op.Late = new(late)
+	}
+	if err == nil && (op.Return < op.Call || op.Late != nil && late.At < op.Call) {
 		s.failAt(callAt, "a call no later than the return")
 		err = s.err
 	}

@@ -37,6 +37,16 @@ type Op struct {
 	Return  time.Duration // when the reply arrived or the client gave up; an unknown operation may take effect later
 	Outcome Outcome
 	Phase   Phase
+
+	Late *LateReply // nil unless a node reported success after the client had stopped waiting for that node
+}
+
+// A LateReply is a reply with the outcome OK that the client ignored, because its request to the node had timed out.
+// The client never acted on the reply, but the reply is still a claim of the system.
+type LateReply struct {
+	Node string
+	Out  any
+	At   time.Duration
 }
 
 // Before reports whether a ended before b started, so that real time orders them. Operations that meet at an instant overlap,
@@ -91,6 +101,13 @@ type Window struct {
 
 	// FsyncDelay is the time that a slow disk added to every fsync. It is 0 for other faults, and in runs that did not record it.
 	FsyncDelay time.Duration `json:"fsync_delay_ns,omitempty"`
+
+	// The next fields give the strength of other faults. They too are 0 in runs that did not record them.
+	ClockOffset   time.Duration `json:"clock_offset_ns,omitempty"` // added to the clocks of Nodes
+	ClockDriftPPM int           `json:"clock_drift_ppm,omitempty"` // added to their rates
+	LinkDelay     time.Duration `json:"link_delay_ns,omitempty"`   // the one-way delay plus jitter of the links in Hurts
+	LossPerMille  int           `json:"loss_per_mille,omitempty"`  // the share of their messages that is lost or corrupted
+	Every         time.Duration `json:"every_ns,omitempty"`        // the period with which the fault is switched on and off
 
 	// Failed means that a step of a user-defined fault failed. Why has the error.
 	Failed bool `json:"failed,omitempty"`
