@@ -35,12 +35,9 @@ func (s Stage) faults() []string {
 // available returns A1, which requires service wherever the groups that a request needs have a majority.
 func (s Stage) available() labs.Guarantee {
 	a := checker.Availability{
-		Class: s.Covered + " at nodes that reach a majority",
-		When:  func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isUnsteady) },
-		Of: func(op *history.Op, f checker.Faults) bool {
-			return !ClientIsCutOff(f, op) && s.Cluster.Reaches(f, op.Node, s.Available(op))
-		},
-		Served: s.served, Writes: s.Writes,
+		Class:    s.Covered + " at nodes that reach a majority",
+		When:     func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isUnsteady) },
+		Writes:   s.Writes,
 		PerMille: servedPerMille, Settle: failover, Grace: failover, AtLeast: 20, Least: observed,
 	}
 	return labs.Guarantee{
@@ -52,7 +49,14 @@ func (s Stage) available() labs.Guarantee {
 		Exercised: labs.Lacks("no crash or steady partition of this run lasts at least "+judging.Limit(shortestOutage),
 			func(f nemesis.Fault) bool { return isSteady(f.Kind, f.Form) && f.For >= shortestOutage }),
 		Checker: derived.Checker{From: a, Func: func(h *history.History) history.Result {
-			a := a
+			a, needs := a, s.Available
+			if needs == nil {
+				needs = s.AvailableIn(h)
+			}
+			a.Of = func(op *history.Op, f checker.Faults) bool {
+				return !ClientIsCutOff(f, op) && s.Cluster.Reaches(f, op.Node, needs(op))
+			}
+			a.Served = s.servedIn(h)
 			if slices.ContainsFunc(h.Windows, s.Cluster.cutsClients) { // then perhaps no request can count
 				a.During = s.Cluster.canServe
 			}
@@ -66,17 +70,6 @@ func (s Stage) available() labs.Guarantee {
 			return a.Check(h)
 		}},
 	}
-}
-
-// availableIn returns the availability guarantee A1 for a stage that sets [Stage.AvailableIn].
-func (s Stage) availableIn() labs.Guarantee {
-	g := s.available()
-	g.Checker = derived.Checker{From: g.Checker, Func: func(h *history.History) history.Result {
-		bound := s
-		bound.Available = s.AvailableIn(h)
-		return bound.available().Checker.Check(h)
-	}}
-	return g
 }
 
 // isSteady reports whether a fault only keeps nodes down or links cut, and does so for its whole duration.

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/derived"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/wire"
 )
@@ -23,10 +24,8 @@ const (
 // guarantees returns the stage's own guarantees, followed by the shared ones.
 func (s Stage) guarantees() []labs.Guarantee {
 	all := slices.Clone(s.Guarantees)
-	if s.Available != nil {
+	if s.Available != nil || s.AvailableIn != nil {
 		all = append(all, s.available())
-	} else if s.AvailableIn != nil {
-		all = append(all, s.availableIn())
 	}
 	all = append(all, s.wellFormed(), s.recovers())
 	if len(s.Work) > 0 {
@@ -102,17 +101,31 @@ func (s Stage) served(op *history.Op) bool {
 	return op.Outcome == history.OK || op.Outcome == history.Failed && s.Rejected != nil && s.Rejected(op.In, op.Out)
 }
 
+// servedIn returns a test for the operations of h that were served, and whose work was done.
+func (s Stage) servedIn(h *history.History) func(*history.Op) bool {
+	if s.Unearned == nil {
+		return s.served
+	}
+	unearned := s.Unearned(h)
+	return func(op *history.Op) bool { return s.served(op) && !unearned(op) }
+}
+
 func (s Stage) recovers() labs.Guarantee {
+	r := checker.Recovery{
+		Class:  "requests",
+		Of:     func(op *history.Op) bool { return op.Phase != history.Final },
+		Pairs:  func(op *history.Op) []string { return []string{"node " + op.Node} },
+		Writes: s.Writes, Within: failover, PerMille: servedPerMille, AtLeast: 20,
+	}
 	return labs.Guarantee{
 		ID: "R1", Name: "recovers", Liveness: true,
 		Statement: fmt.Sprintf("Within %s after the last fault heals, every node serves requests again. "+
 			"From then on, %s of requests are served.",
 			judging.Limit(failover), judging.Percent(servedPerMille)),
-		Checker: checker.Recovery{
-			Class:  "requests",
-			Of:     func(op *history.Op) bool { return op.Phase != history.Final },
-			Pairs:  func(op *history.Op) []string { return []string{"node " + op.Node} },
-			Served: s.served, Writes: s.Writes, Within: failover, PerMille: servedPerMille, AtLeast: 20,
-		},
+		Checker: derived.Checker{From: r, Func: func(h *history.History) history.Result {
+			r := r
+			r.Served = s.servedIn(h)
+			return r.Check(h)
+		}},
 	}
 }

@@ -39,6 +39,9 @@ type Stage struct {
 	// Rejected reports whether a reply is a definite refusal that the protocol requires, such as an overdraft. Such an
 	// operation has the outcome Failed, and counts as served. Rejected is also called with errors, and may be nil.
 	Rejected func(in, out any) bool
+	// Unearned returns a test for the successes and rejections that stand for no work, such as an abort without a cause in
+	// the history. A1 and R1 count them as unserved. Unearned may be nil.
+	Unearned func(*history.History) func(*history.Op) bool
 	// Writes names the kinds of write that an operation belongs to, and returns nil for a read.
 	Writes func(*history.Op) []string
 	// Deduplicated means that requests carry an id under which nodes apply them at most once. See labs.Lab.FailureIsFinal.

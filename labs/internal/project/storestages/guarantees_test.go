@@ -228,12 +228,26 @@ func TestTheOwnerMustServeARangeWhileTheOtherGroupIsDown(t *testing.T) {
 		{"M/1", committed(nil), history.Pass},
 		{"M/1", nil, history.Fail},
 		{"B/1", wire.Error{Code: wire.Conflict}, history.Fail},
+		{"B/1", TxnAborted{}, history.Fail},
+		{"B/1", wire.Error{Code: wire.Precondition}, history.Fail},
 		{"A/1", nil, history.Undetermined},
 	} {
 		s := afterMove(test.key, test.reply, time.Millisecond)
 		s.Windows = []history.Window{{Kind: "kill", End: s.End, Down: []string{"n1", "n2", "n3"}, Took: true}}
 		if got := judge("A1", s); got.Verdict != test.want {
 			t.Errorf("%s answered with %v: A1 is %v (%s), want %v", test.key, test.reply, got.Verdict, got.Reason, test.want)
+		}
+	}
+}
+
+func TestOnlyAnAbortWithACauseCountsAsRecovery(t *testing.T) {
+	for length, want := range map[int]history.Verdict{60: history.Fail, 61: history.Pass} {
+		s := sound()
+		for n := range 60 {
+			s.call(numbered(n, read("A/8"), expect("A/8", length)), TxnAborted{})
+		}
+		if got := judge("R1", s); got.Verdict != want {
+			t.Errorf("aborts that expect %d of 60 elements: R1 is %v (%s), want %v", length, got.Verdict, got.Reason, want)
 		}
 	}
 }

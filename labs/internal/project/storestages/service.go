@@ -80,6 +80,25 @@ func (p placement) needs(op *history.Op) []string {
 	return nil
 }
 
+// unfounded returns a test for the refusals that nothing in the history explains.
+func unfounded(h *history.History) func(*history.Op) bool {
+	m, explained := merged(h), map[txnID]bool{}
+	for i := range m.Ops {
+		if op := &m.Ops[i]; isAnswer(op) && op.Outcome != history.OK {
+			explained[op.In.(Txn).id()] = mustCommit(m, op) == ""
+		}
+	}
+	return func(op *history.Op) bool {
+		switch {
+		case !rejected(op.In, op.Out):
+			return false
+		case isStale(op.Out):
+			return !superseded(h, op)
+		}
+		return !explained[op.In.(Txn).id()]
+	}
+}
+
 func noLockLeft(cluster project.Cluster) labs.Guarantee {
 	return labs.Guarantee{
 		ID: "S6", Name: "no-lock-left",

@@ -50,7 +50,7 @@ func stage(about string, cluster project.Cluster, m mix) project.Stage {
 		WithCluster: func(c project.Cluster) project.Stage { return stage(about, c, m) },
 		About:       about, Cluster: cluster, Protocol: []labs.Endpoint{txnEndpoint()},
 		Workload:  func(*rand.Rand) labs.Workload { return newWorkload(cluster, m) },
-		Malformed: malformed, Rejected: rejected, Writes: writeKinds, Deduplicated: true,
+		Malformed: malformed, Rejected: rejected, Unearned: unfounded, Writes: writeKinds, Deduplicated: true,
 		Guarantees: safety(),
 		AvailableIn: func(h *history.History) func(*history.Op) []string {
 			return placementOf(h).needs
