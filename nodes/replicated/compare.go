@@ -54,7 +54,9 @@ type entry struct {
 func (m *member) report(env nodes.Env) {
 	d := StateDigest{Group: m.Name, Index: m.index, Sum: m.sum(), Snapshot: m.kept, Kept: m.log.Kept()}
 	if own := m.n.d.Digest; own != nil {
-		env.Emit(own(d, m.state))
+		sized := d
+		sized.LogBytes, sized.SnapshotBytes = m.log.Growth()
+		env.Emit(own(sized, m.state))
 	} else {
 		env.Emit(d)
 	}

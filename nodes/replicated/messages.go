@@ -71,6 +71,10 @@ type StateDigest struct {
 
 	Snapshot uint64 `json:"-"` // the last entry in the member's snapshot; only for Design.Digest
 	Kept     int    `json:"-"` // the number of log entries that it keeps; only for Design.Digest
+
+	// The sizes are those of [raftlog.Group.Growth]. Only Design.Digest gets them.
+	LogBytes      int `json:"-"`
+	SnapshotBytes int `json:"-"`
 }
 
 // Told returns the digest itself. A design's event that embeds a StateDigest inherits this method.
