@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 )
 
 // All combines several checkers. The worst verdict wins, with the reasons of the checkers that returned it. The evidence of
@@ -17,20 +18,27 @@ func (all All) Check(h *history.History) history.Result {
 	results := make([]history.Result, len(all))
 	worst := history.NotJudged
 	for i, c := range all {
-		results[i] = c.Check(h)
+		results[i] = soften.Scarce(c.Check(h))
 		worst = max(worst, results[i].Verdict)
 	}
 	r := history.Result{Verdict: worst, Chance: worst == history.Undetermined, Evidence: map[string]any{}}
 	var reasons, anomalies []string
+	var violations history.Result
 	for i, one := range results {
 		r.Brief = r.Brief || one.Brief
+		r.Doubt = r.Doubt || one.Doubt && worst == history.Undetermined
+		r.Inapplicable = r.Inapplicable || one.Inapplicable && worst == history.NotJudged
+		violations = violations.Or(one)
+		if one.Verdict != history.NotJudged || worst == history.NotJudged {
+			r = r.Sampled(one.Samples...)
+		}
 		if one.Verdict == worst {
 			if !slices.Contains(reasons, one.Reason) {
 				reasons = append(reasons, one.Reason)
 			}
 			r.Chance = r.Chance && one.Chance
 			r.Ops = append(r.Ops, one.Ops...)
-			if worst == history.Fail {
+			if worst == history.Fail || one.Doubt {
 				anomalies = append(anomalies, one.Anomaly)
 			}
 			r.Offender = cmp.Or(r.Offender, one.Offender)
@@ -43,6 +51,7 @@ func (all All) Check(h *history.History) history.Result {
 			r.Evidence[name] = v
 		}
 	}
+	r.Delay, r.Further = violations.Delay, violations.Further
 	slices.Sort(r.Ops)
 	r.Ops = slices.Compact(r.Ops)
 	r.Reason = strings.Join(reasons, "; ")

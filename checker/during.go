@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"maps"
 	"sort"
 	"time"
 
@@ -14,11 +13,9 @@ const (
 )
 
 // faultAbsent replaces r with the verdict "not judged", because the run lacked the fault that the guarantee is about.
-// The evidence "fault_absent" tells a multi-seed run that this schedule could not exercise the guarantee.
 func faultAbsent(r history.Result, format string, args ...any) history.Result {
 	absent := history.Skipped(format, args...)
-	absent.Evidence = map[string]any{"fault_absent": true}
-	maps.Copy(absent.Evidence, r.Evidence)
+	absent.Evidence, absent.Inapplicable = r.Evidence, true
 	return absent
 }
 

@@ -67,10 +67,10 @@ func (run *Run) confirming(h *history.History) *history.History {
 // confirmed runs a guarantee's checker, and adds the results of Porcupine. A disagreement voids the verdict.
 func (run *Run) confirmed(g Guarantee, h *history.History) history.Result {
 	if h.Confirm == nil {
-		return g.Checker.Check(h)
+		return g.Judge(h)
 	}
 	*h.Confirm = history.Confirmation{Steps: run.porcupineSteps(h)}
-	r := g.Checker.Check(h)
+	r := g.Judge(h)
 	if why := h.Confirm.Disagreement; why != "" {
 		r = history.Doubted("internal error: %s", why)
 	}

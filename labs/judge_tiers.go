@@ -89,6 +89,7 @@ func (run *Run) guarantees(lab Lab) []Guarantee {
 	}
 	for i, g := range all {
 		all[i].Tier = run.Options.Tier(g)
+		all[i].Liveness = g.Liveness || g.Class == ClassLiveness
 	}
 	return all
 }

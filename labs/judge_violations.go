@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -109,13 +108,9 @@ func (g Guarantee) vagueness() int {
 
 func (j Judged) violated() bool { return j.Failed() && j.Tier != TierAdvisory }
 
-// Safety reports whether the guarantee is about safety, which a slow machine cannot violate.
-func (g Guarantee) Safety() bool { return g.rank()%2 == 0 && !g.Liveness && !g.Recovery }
-
-// rank returns the sort key of a violated guarantee: safety sorts before availability and recovery. In every lab, ids
-// that start with A, D or R are about availability or recovery.
+// rank returns the sort key of a violated guarantee: within a tier, safety sorts first.
 func (g Guarantee) rank() int {
-	if g.Timed || strings.IndexAny(g.ID, "ADR") == 0 {
+	if !g.Safety() {
 		return 2*int(g.Tier) + 1
 	}
 	return 2 * int(g.Tier)

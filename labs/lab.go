@@ -206,6 +206,7 @@ type Guarantee struct {
 	Name      string // "durable-ack"
 	Statement string // one claim; at most 30 words in TierGuarantee
 	Tier      Tier
+	Class     Class
 
 	// Under lists the faults under which the guarantee applies: kinds, or kinds with a form. It is not judged if the schedule
 	// has any other fault.
@@ -235,13 +236,13 @@ type Guarantee struct {
 	// judged if a stuck system may be the reason why a user-defined fault could not be undone.
 	Recovery bool
 	// Liveness means that the guarantee is about availability or progress. Like a Timed or Recovery guarantee, it is not
-	// judged on the history of a run that continued; see Options.FailFast and [Journal].
+	// judged on the history of a run that continued; see Options.FailFast and [Journal]. ClassLiveness implies it.
 	Liveness bool
 	// WholeRun means that the checker may fail a correct system whose history ends before recovery and the final reads.
 	// The guarantee is not judged on such a history, whether the run continued or was interrupted.
 	WholeRun bool
 
-	Checker checker.Checker // returns Undetermined if there are too few samples for a meaningful pass
+	Checker checker.Checker // reports violations and counts of samples; see [Guarantee.Judge]
 }
 
 // A Workload generates the requests of the clients. One value serves one run. All calls come from the cluster's event loop, so

@@ -124,5 +124,5 @@ func citesUnsettled(h *history.History, r history.Result) bool {
 
 // holdsOnPrefixes reports whether g is a safety property: if a prefix of a history violates it, so does the history.
 func (g Guarantee) holdsOnPrefixes() bool {
-	return !g.Liveness && !g.Timed && !g.Recovery && !g.WholeRun
+	return g.Class <= ClassSafety && !g.Liveness && !g.Timed && !g.Recovery && !g.WholeRun
 }

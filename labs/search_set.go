@@ -169,7 +169,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		if j.Asserted {
 			line.asserted[j.ID] = asserted{countOf(j.Guarantee), j.Verdict}
 		} else {
-			scheduled := j.Unexercised(run.Schedule) == "" && j.Evidence["fault_absent"] == nil
+			scheduled := j.Unexercised(run.Schedule) == "" && !j.Inapplicable
 			line.verdicts = append(line.verdicts, j.Verdict)
 			line.could = append(line.could, within && scheduled && o.whyUnjudgeable(j.Guarantee) == "")
 		}

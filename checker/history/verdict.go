@@ -3,6 +3,7 @@ package history
 import (
 	"fmt"
 	"io"
+	"slices"
 	"time"
 )
 
@@ -47,12 +48,23 @@ type Result struct {
 	Keys     []string        `json:"-"` // the keys, ids and nodes that Reason names
 	Times    []time.Duration `json:"-"` // the times that Reason names
 
+	// Delay is set if a slow machine could make a correct system show this violation; see [Result.Late].
+	Delay Delay `json:"-"`
+	// Further lists more violations, which matter if stalls excuse this one; see [Result.Or].
+	Further []Result `json:"-"`
+
+	// Samples counts the cases that the checker examined; see [Result.Sampled].
+	Samples []Samples `json:"samples,omitempty"`
+	// Inapplicable means that a result is NotJudged because the run's faults or options cannot exercise the guarantee. A
+	// multi-seed run does not expect a verdict from such runs.
+	Inapplicable bool `json:"inapplicable,omitempty"`
+
 	// Chance means that an Undetermined verdict is due only to randomness: there were too few samples, or a fault came too
 	// late, so another seed may reach a verdict. It is false if a budget ran out or if something was not examined.
 	Chance bool `json:"by_chance,omitempty"`
 
-	// Doubt means that an Undetermined result is a violation that the test itself could have caused, as by a gap in the
-	// simulator. The other fields describe that violation.
+	// Doubt means that an Undetermined result is a violation that the test itself could have caused, as by a stall or
+	// a gap in the simulator. The other fields describe that violation.
 	Doubt bool `json:"doubted,omitempty"`
 
 	// Porcupine is what the second checker of linearizability confirmed. Whoever sets History.Confirm also sets this.
@@ -61,6 +73,63 @@ type Result struct {
 	Picture func(io.Writer) error `json:"-"` // writes a view of the failure as a page of its own; nil if there is none
 
 	Brief bool `json:"-"` // some Evidence was left out, as History.Brief allows
+}
+
+// A Delay says that losing AtLeast of the time between From and To could have caused a violation.
+type Delay struct{ From, To, AtLeast time.Duration }
+
+// Late returns the violation r with the period in which a delay could have caused it, and the shortest such delay. For
+// a time limit, that is the time by which the limit was missed. The engine compares the delay with the run's stalls.
+func (r Result) Late(from, to, by time.Duration) Result {
+	r.Delay = Delay{From: from, To: to, AtLeast: by}
+	return r
+}
+
+// Or returns r if it is a violation, and otherwise next. A checker continues after a [Result.Late] violation, and
+// collects its results with found = found.Or(next), so that an excused violation cannot hide another.
+func (r Result) Or(next Result) Result {
+	if r.Verdict != Fail {
+		return next
+	}
+	if next.Verdict == Fail && r.Delay != (Delay{}) {
+		further := next.Further
+		next.Further = nil
+		r.Further = append(append(r.Further, next), further...)
+	}
+	return r
+}
+
+// Samples counts one kind of case that could have violated a guarantee.
+type Samples struct {
+	What    string `json:"what"` // follows "too few" in a reason: "writes were acknowledged"
+	Count   int    `json:"count"`
+	Minimum int    `json:"minimum"` // the Count that a pass needs
+
+	// During and After are the parts of Count from the first fault to the last heal, and after it. Both are 0 if the
+	// checker does not know when its samples were taken.
+	During int `json:"during_faults,omitempty"`
+	After  int `json:"after_faults,omitempty"`
+
+	// Optional means that the count depends on the run's faults. With too few, the verdict is not judged, not unknown.
+	Optional bool `json:"optional,omitempty"`
+}
+
+// Add counts a sample that was taken at the given time.
+func (s *Samples) Add(h *History, at time.Duration) {
+	s.Count++
+	switch {
+	case len(h.Windows) == 0 || at < h.Windows[0].Start:
+	case h.Healed > 0 && at >= h.Healed:
+		s.After++
+	default:
+		s.During++
+	}
+}
+
+// Sampled returns r with more counts of samples. The engine applies their minimums, and a multi-seed run adds them up.
+func (r Result) Sampled(samples ...Samples) Result {
+	r.Samples = slices.Concat(r.Samples, samples)
+	return r
 }
 
 // Passed returns a result with the verdict Pass and a formatted reason.

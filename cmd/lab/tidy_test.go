@@ -39,6 +39,7 @@ var arrows = []struct {
 	{"cmd/mutants/mutant", nil},
 	{"cmd/bugbench", nil},
 	{"internal/errorcount", []string{"checker/history"}},
+	{"internal/soften", []string{"checker/history"}},
 	{"internal/inspect", []string{"labs", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/raftlog", "nodes/replicated"}},
 	{"internal/*", nil},
 	{"cmd", []string{"labs", "labs/explain", "labs/explain/page", "labs/trace", "labs/report", "labs/serve", "labs/grade", "labs/course", "labs/campaign", "labs/compose", "labs/examples", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/coverage", "nodes/wire", "nodes/host", "nodes/guest", "nodes/powerfs", "nodes/server", "nodes/cluster/*", "nodes/cluster/docker/holder"}},

@@ -114,7 +114,7 @@ func (r rehearsal) needingFaults() (ids []string) {
 		return nil
 	}
 	for _, j := range run.Judged {
-		if j.Verdict == history.NotJudged && j.Evidence["fault_absent"] == true {
+		if j.Verdict == history.NotJudged && j.Inapplicable {
 			ids = append(ids, j.ID)
 		}
 	}

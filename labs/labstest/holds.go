@@ -123,7 +123,7 @@ func acceptable(j labs.Judged, c Case, required bool) bool {
 	}
 	switch j.Verdict {
 	case history.NotJudged:
-		return !required || j.Evidence["fault_absent"] != nil
+		return !required || j.Inapplicable
 	case history.Undetermined:
 		// Sample thresholds are set for the default length, so a shorter run may have too few samples.
 		return !required && j.Chance && c.Time < time.Minute
