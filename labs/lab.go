@@ -67,6 +67,10 @@ type Lab struct {
 	FailureIsFinal bool
 	// Operations are the admin operations that the nemesis can request, as faults of the kinds ops and membership.
 	Operations []Operation
+	// Actions names the kinds of disruptive admin requests that the workload sends by itself; see [Run.Actions].
+	Actions []string
+	// ActionOf returns the kind of action that a request is, and its description. kind is empty for other requests.
+	ActionOf func(request any) (kind, text string)
 	// Traffic returns the event that reports how many messages the nodes sent each other in the whole run. The event is recorded
 	// at the end of a run on a [Carrier]. Traffic is nil if no guarantee needs the count.
 	Traffic func(messages uint64) any
@@ -286,6 +290,8 @@ type Client struct {
 	Identity     string     // "c3", after an unknown outcome "c3.1", ...
 	Number       uint64     // number of operations invoked under all identities; incremented before each Next
 	Rand         *rand.Rand // the client's own generator
+
+	run *Run // for [Client.Omits]; nil outside a run
 }
 
 // A Cluster is a running system: one event loop, on a simulated or real clock. It may have these optional methods:
