@@ -51,6 +51,9 @@ func (all All) Check(h *history.History) history.Result {
 			r.Evidence[name] = v
 		}
 	}
+	if slices.ContainsFunc(results, func(one history.Result) bool { return one.Chance && !soften.Countable(one) }) {
+		r.Samples = nil // more of these samples would not make a pass
+	}
 	r.Delay, r.Further = violations.Delay, violations.Further
 	slices.Sort(r.Ops)
 	r.Ops = slices.Compact(r.Ops)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 )
 
 // Availability checks AVAIL(class, clients, fault). It considers each interval in which the guarantee tolerates all active
@@ -61,8 +62,6 @@ type Availability struct {
 	// Counted is true if PerMille is a requirement on this run's operations and not on the system's success rate. No
 	// statistical test applies: an interval fails if it is short of the share by more than one operation.
 	Counted bool
-
-	stalls []history.Stall // stalls of the lab; each one ends a gap
 }
 
 // Reasons for too little evidence. A fault scenario is the combination of active faults that a guarantee covers.
@@ -88,10 +87,7 @@ func (a Availability) Check(h *history.History) history.Result {
 	}
 	a.Least = or(a.Least, 5*time.Second)
 	blamed := func(op *history.Op) bool { return a.served(op) == a.Refuse }
-	return excused(h, blamed, func(h *history.History, stalls []history.Stall) history.Result {
-		a.stalls = stalls
-		return a.check(h)
-	})
+	return excused(h, blamed, a.check)
 }
 
 func (a Availability) check(h *history.History) history.Result {
@@ -107,7 +103,7 @@ func (a Availability) check(h *history.History) history.Result {
 	if a.Refuse {
 		r = a.refused(intervals)
 	} else {
-		r = a.judge(list, intervals)
+		r = a.judge(h, list, intervals)
 	}
 	if r.Verdict == history.Fail {
 		return r
@@ -238,7 +234,7 @@ func (a Availability) refused(intervals []interval) history.Result {
 	return r
 }
 
-func (a Availability) judge(list []span, intervals []interval) history.Result {
+func (a Availability) judge(h *history.History, list []span, intervals []interval) history.Result {
 	asked, served := 0, 0
 	var rest interval // the intervals that are too short to be judged alone
 	var worst gap
@@ -246,7 +242,7 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 	for i := range intervals {
 		in := &intervals[i]
 		asked, served = asked+len(in.asked), served+in.served
-		if g := a.gap(in); g.length() > worst.length() {
+		if g := a.gap(h, in); g.length > worst.length {
 			worst = g
 		}
 		if len(in.asked) < a.AtLeast {
@@ -262,8 +258,8 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 			return r
 		}
 	}
-	evidence := map[string]any{"asked": asked, "served": served, "intervals": len(intervals), "longest_gap_ms": worst.length().Milliseconds()}
-	if worst.length() > a.Gap {
+	evidence := map[string]any{"asked": asked, "served": served, "intervals": len(intervals), "longest_gap_ms": worst.length.Milliseconds()}
+	if worst.length > a.Gap {
 		r := history.Refuted(a.unserved(worst.ops), "from %s to %s, 0 of %d %s%s were served; the longest allowed gap is %s%s",
 			seconds(worst.from), seconds(worst.to), len(worst.ops), a.class(), worst.about(), seconds(a.Gap),
 			errorsOf(worst.ops, a.served)).As("unavailable")
@@ -286,7 +282,8 @@ func (a Availability) judge(list []span, intervals []interval) history.Result {
 	r := history.Scarce(tooFewInCondition, a.class(), asked, a.AtLeast)
 	if judged > 0 {
 		r = history.Passed("%d of %d %s were served; the longest gap in service was %s",
-			served, asked, a.class(), seconds(worst.length()))
+			served, asked, a.class(), seconds(worst.length))
+		r = r.Sampled(history.Samples{What: a.class(), Count: asked, During: asked, Minimum: a.AtLeast})
 	}
 	r.Evidence = evidence
 	return r
@@ -327,11 +324,10 @@ func (a Availability) unserved(ops []*history.Op) []int {
 // A gap is a period in which operations were requested and none was served.
 type gap struct {
 	from, to time.Duration
+	length   time.Duration // without stalls
 	per      string
 	ops      []*history.Op
 }
-
-func (g gap) length() time.Duration { return g.to - g.from }
 
 func (g gap) about() string {
 	if g.per == "" {
@@ -342,7 +338,7 @@ func (g gap) about() string {
 
 // gap returns the longest gap of an interval. A gap starts with the first call after a success, and ends when the last
 // operation before the next success is abandoned. Time without requests is not a gap.
-func (a Availability) gap(in *interval) gap {
+func (a Availability) gap(h *history.History, in *interval) gap {
 	if in.served == len(in.asked) {
 		return gap{}
 	}
@@ -367,9 +363,6 @@ func (a Availability) gap(in *interval) gap {
 				successes = append(successes, op.Return)
 			}
 		}
-		for _, s := range a.stalls {
-			successes = append(successes, s.End)
-		}
 		slices.Sort(successes)
 		// Group the unserved operations by the two successes that they lie between.
 		next, g := 0, gap{per: name}
@@ -389,8 +382,9 @@ func (a Availability) gap(in *interval) gap {
 				g.from = op.Call
 			}
 			g.to = max(g.to, end)
+			g.length = soften.Running(h, g.from, g.to)
 			g.ops = append(g.ops, op)
-			if g.length() > worst.length() {
+			if g.length > worst.length {
 				worst = g
 			}
 		}

@@ -37,7 +37,7 @@ func (c Calm) Check(h *history.History) history.Result {
 		c.Served = func(op *history.Op) bool { return op.Outcome == history.OK }
 	}
 	all := func(*history.Op) bool { return true }
-	return excused(h, all, func(h *history.History, _ []history.Stall) history.Result { return c.check(h) })
+	return excused(h, all, c.check)
 }
 
 func (c Calm) check(h *history.History) history.Result {

@@ -2,7 +2,6 @@ package checker
 
 import (
 	"fmt"
-	"slices"
 	"sort"
 	"time"
 
@@ -37,7 +36,7 @@ func (c Latency) Check(h *history.History) history.Result {
 		c.Took = func(op *history.Op) time.Duration { return op.Return - op.Call }
 	}
 	all := func(*history.Op) bool { return true }
-	return excused(h, all, func(h *history.History, _ []history.Stall) history.Result { return c.check(h) })
+	return excused(h, all, c.check)
 }
 
 func (c Latency) check(h *history.History) history.Result {
@@ -50,9 +49,7 @@ func (c Latency) check(h *history.History) history.Result {
 	}
 	slow := c.gather(h, a)
 	a.When = Faults.None
-	calm := slices.DeleteFunc(c.gather(h, a), func(op *history.Op) bool {
-		return slices.ContainsFunc(h.Stalls, func(s history.Stall) bool { return overlaps(s, op) })
-	})
+	calm := c.gather(h, a)
 	class := or(c.Class, "operations")
 	evidence := map[string]any{"operations": len(slow), "in_calm": len(calm)}
 	result := func(r history.Result) history.Result {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 )
 
 // A LeaseAction is the kind of a LeaseOp.
@@ -234,7 +235,9 @@ func (c Leases) StayGone(h *history.History) history.Result {
 // Expire checks that a lease is gone once its TTL and its grace have passed without a renewal, a fault or a stall. It does
 // not judge a lease after a renewal with an unknown outcome, which may take effect at any time. It judges no lease after
 // a clock fault, which may have put an expiry far into the future.
-func (c Leases) Expire(h *history.History) history.Result {
+func (c Leases) Expire(h *history.History) history.Result { return soften.Check(h, c.expire) }
+
+func (c Leases) expire(h *history.History) history.Result {
 	return c.judge(h, true, func(lives []leaseLife) history.Result {
 		var found leaseFindings
 		expired, exempt := 0, false
@@ -244,7 +247,7 @@ func (c Leases) Expire(h *history.History) history.Result {
 					continue
 				}
 				limit := l.grant.TTL + l.grant.Grace
-				if e.Call-l.grant.Return <= limit {
+				if e.Call-l.grant.Return <= limit || soften.Disturbed(h, e.Call-limit, e.Return) {
 					continue
 				}
 				last := l.grant
@@ -283,17 +286,12 @@ func lastingFault(h *history.History, at time.Duration) bool {
 	return clockFault(h, 0, at) || slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Start <= at && len(w.Permanent) > 0 })
 }
 
-// undisturbedSince returns the end of the last fault or machine stall that started at or before the given time. It
+// undisturbedSince returns the end of the last fault that started at or before the given time. It
 // allows for a slow fsync that ends later than the fault that slowed it.
 func undisturbedSince(h *history.History, at time.Duration) (since time.Duration) {
 	for _, w := range h.Windows {
 		if w.Start <= at {
 			since = max(since, w.Felt().End+w.FsyncDelay)
-		}
-	}
-	for _, s := range h.Stalls {
-		if s.Start <= at {
-			since = max(since, s.End)
 		}
 	}
 	return since

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 )
 
 // Locks checks bounded blocking. A transaction holds its locks in a group from the first report, by any member, that they
@@ -55,7 +56,9 @@ type holding struct {
 }
 
 // Check judges all events.
-func (c Locks) Check(h *history.History) history.Result {
+func (c Locks) Check(h *history.History) history.Result { return soften.Check(h, c.check) }
+
+func (c Locks) check(h *history.History) history.Result {
 	c.Grace, c.Margin = or(c.Grace, 3*time.Second), or(c.Margin, time.Second)
 	if c.Steady == nil {
 		c.Steady = func(w history.Window) bool { return w.Form != "flapping" }
@@ -71,7 +74,7 @@ func (c Locks) Check(h *history.History) history.Result {
 	free := map[string][]stretch{}
 	cut := c.unreached(h)
 	var longest time.Duration
-	var doubt *history.Result // set if a lock was held too long, but possibly only because the lab stalled
+	var late history.Result
 	crossInCut := 0
 	for _, l := range holdings {
 		times, known := free[l.Group]
@@ -96,14 +99,7 @@ func (c Locks) Check(h *history.History) history.Result {
 				l.Group, l.Txn, strings.Join(l.Keys, ", "), seconds(l.from), end, seconds(age), seconds(c.Bound))
 			r.Keys = append(r.Keys, l.Keys...)
 			r.Evidence = map[string]any{"group": l.Group, "txn": l.Txn, "keys": l.Keys, "held_ms": (l.to - l.from).Milliseconds(), "unexcused_ms": age.Milliseconds()}
-			met := slices.DeleteFunc(slices.Clone(h.Stalls), func(s history.Stall) bool { return s.End < l.from || l.to < s.Start })
-			if len(met) == 0 {
-				return r
-			}
-			if doubt == nil {
-				d := history.Doubted("%s; the machine was overloaded %s, which may be the cause", r.Reason, describeStalls(met))
-				d.Evidence, doubt = r.Evidence, &d
-			}
+			late = late.Or(r.Late(l.from, l.to, age-c.Bound))
 			continue
 		}
 		g := c.Groups[l.Group]
@@ -122,12 +118,9 @@ func (c Locks) Check(h *history.History) history.Result {
 				r := history.Refuted(nil, "%s took locks for %s, which spans regions, on %s at %s, although region %s had been cut off since %s",
 					l.Group, l.Txn, strings.Join(l.Keys, ", "), seconds(l.from), region, seconds(s.from))
 				r.Evidence = map[string]any{"group": l.Group, "txn": l.Txn, "keys": l.Keys, "after_cut_ms": (l.from - s.from).Milliseconds()}
-				return r
+				return late.Or(r)
 			}
 		}
-	}
-	if doubt != nil {
-		return *doubt
 	}
 	r := history.Passed("of %s, the longest was held for %s, not counting time blocked by faults; the limit is %s",
 		plural(len(holdings), "lock"), seconds(longest), seconds(c.Bound))
@@ -135,7 +128,7 @@ func (c Locks) Check(h *history.History) history.Result {
 		r = history.Scarce("only %s taken; the minimum is %d", plural(len(holdings), "lock"), least)
 	}
 	r.Evidence = map[string]any{"locks": len(holdings), "longest_unexcused_ms": longest.Milliseconds(), "taken_just_after_a_cut": crossInCut}
-	return r
+	return late.Or(r)
 }
 
 func (c Locks) holdings(h *history.History) []*holding {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 )
 
 // outageLeast is the number of consecutive unserved operations that make an outage.
@@ -47,15 +48,12 @@ func LongestOutage(ops []*history.Op, faults []history.Window, served func(*hist
 }
 
 // betweenFaults fails if a pair or a kind of write went unserved for longer than c.Within before the last heal, while
-// no fault was active. A later fault may cure such an outage. A stall of the machine counts as a fault.
-func (c Recovery) betweenFaults(h *history.History, stalls []history.Stall) (r history.Result, failed bool) {
+// no fault was active. A later fault may cure such an outage.
+func (c Recovery) betweenFaults(h *history.History) (r history.Result) {
 	if !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Outcome == history.OK }) {
-		return r, false // a system that never worked had no outage
+		return r // a system that never worked had no outage
 	}
 	faults := withAftereffects(h.Windows)
-	for _, s := range stalls {
-		faults = append(faults, history.Window{Start: s.Start, End: s.End, Took: true})
-	}
 	var ops, unserved []*history.Op
 	for i := range h.Ops {
 		if op := &h.Ops[i]; op.Phase == history.Safety && op.Return <= h.Healed {
@@ -66,7 +64,7 @@ func (c Recovery) betweenFaults(h *history.History, stalls []history.Stall) (r h
 	}
 	// Most runs have too few unserved operations for any outage, and need not group their operations.
 	if _, length := LongestOutage(unserved, faults, never); length <= c.Within {
-		return r, false
+		return r
 	}
 	pairs := func(op *history.Op) []string {
 		if c.Of != nil && !c.Of(op) {
@@ -76,14 +74,15 @@ func (c Recovery) betweenFaults(h *history.History, stalls []history.Stall) (r h
 		return slices.DeleteFunc(slices.Clone(c.Pairs(op)), unexpected)
 	}
 	for _, group := range slices.Concat(writeKinds(ops, pairs), writeKinds(ops, c.Writes)) {
-		series, length := LongestOutage(group.ops, faults, func(op *history.Op) bool { return !c.unserved(op) })
-		if length > c.Within {
+		for series, length := range soften.Outages(group.ops, c.Within, func(ops []*history.Op) ([]*history.Op, time.Duration) {
+			return LongestOutage(ops, faults, func(op *history.Op) bool { return !c.unserved(op) })
+		}) {
 			first, last := series[0], series[len(series)-1]
-			return history.Refuted([]int{first.Index, last.Index},
+			r = r.Or(history.Refuted([]int{first.Index, last.Index},
 				"%s: none of %s was served from %s to %s, although no fault was active; the limit is %s%s", group.name,
 				plural(len(series), "request"), seconds(first.Call), seconds(last.Call), seconds(c.Within),
-				errorsOf(series, never)), true
+				errorsOf(series, never)).Late(first.Call, last.Call, length-c.Within))
 		}
 	}
-	return r, false
+	return r
 }

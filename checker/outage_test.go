@@ -19,12 +19,13 @@ func TestRecoveryIsJudgedBetweenFaults(t *testing.T) {
 		stalls  []history.Stall
 		want    history.Verdict
 	}{
-		"cured by a later fault":  {from: 2 * s, want: history.Fail},
-		"short":                   {from: 32 * s, want: history.Pass},
-		"during a fault":          {from: 2 * s, between: []history.Window{kill(10*s, 35*s)}, want: history.Pass},
-		"a fault without effect":  {from: 25 * s, between: []history.Window{{Start: 32 * s, End: 33 * s}}, want: history.Fail},
-		"before a change is over": {from: 2 * s, between: []history.Window{{Start: s, Undone: 35 * s}}, want: history.Pass},
-		"on a stalled machine":    {from: 25 * s, stalls: []history.Stall{{Start: 32 * s, End: 33 * s}}, want: history.Undetermined},
+		"cured by a later fault":    {from: 2 * s, want: history.Fail},
+		"short":                     {from: 32 * s, want: history.Pass},
+		"during a fault":            {from: 2 * s, between: []history.Window{kill(10*s, 35*s)}, want: history.Pass},
+		"a fault without effect":    {from: 25 * s, between: []history.Window{{Start: 32 * s, End: 33 * s}}, want: history.Fail},
+		"before a change is over":   {from: 2 * s, between: []history.Window{{Start: s, Undone: 35 * s}}, want: history.Pass},
+		"on a stalled machine":      {from: 25 * s, stalls: []history.Stall{{Start: 32 * s, End: 34 * s}}, want: history.Undetermined},
+		"a stall that is too short": {from: 25 * s, stalls: []history.Stall{{Start: 32 * s, End: 33 * s}}, want: history.Fail},
 	} {
 		h := &history.History{
 			Windows: append(c.between, kill(s, 2*s), kill(40*s, 41*s)), Stalls: c.stalls, Healed: 45 * s, End: 60 * s,

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 )
 
 // Recovery checks RECOVER(class):
@@ -14,7 +15,7 @@ import (
 //   - No accepted work is unfinished when the stated time is over.
 //   - Before the last heal, no pair and no kind of write goes unserved for the stated time while no fault is active.
 //
-// If the host stalled, the time is counted again from the end of the stall before a failure is reported.
+// If the host stalled, a failure is certain only if it remains when the lost time is added to the limit.
 type Recovery struct {
 	Class string // a plural noun phrase, for the reason: "transactions"
 
@@ -63,16 +64,16 @@ func (c Recovery) Check(h *history.History) history.Result {
 	missed := func(op *history.Op) bool {
 		return !c.Served(op) || op.Outcome != history.OK && c.Writes != nil && len(c.Writes(op)) > 0
 	}
-	r := excused(h, missed, func(h *history.History, stalls []history.Stall) history.Result {
+	r := excused(h, missed, func(h *history.History) history.Result {
 		later := h // not a copy without stalls: labs cache results by the history's pointer
-		if len(stalls) > 0 {
+		if healed := soften.Deadline(h, h.Healed, c.Within) - c.Within; healed > h.Healed {
 			later = new(*h)
-			later.Healed = calm(h.Healed, c.Within, stalls)
+			later.Healed = healed
 		}
 		r := c.check(later)
-		if outage, failed := c.betweenFaults(h, stalls); failed && r.Verdict != history.Fail {
+		if outage := c.betweenFaults(h); outage.Verdict == history.Fail {
 			outage.Evidence = r.Evidence
-			return outage
+			return r.Or(outage)
 		}
 		return r
 	})
@@ -281,5 +282,6 @@ func (c Recovery) judge(h *history.History, silent []string, total, served int, 
 		return history.Scarce("too few %s after recovery (%d; the minimum is %d)", c.Class, total, c.AtLeast)
 	}
 	return history.Passed("service resumed %s after the last fault was healed; then %d of %d %s were served",
-		seconds(max(0, whole-h.Healed)), served, total, c.Class)
+		seconds(max(0, whole-h.Healed)), served, total, c.Class).
+		Sampled(history.Samples{What: c.Class, Count: total, After: total, Minimum: c.AtLeast})
 }

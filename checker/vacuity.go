@@ -42,7 +42,9 @@ func (c NonVacuous) Check(h *history.History) history.Result {
 	}
 	var lacking []string
 	for _, need := range c.Needs {
-		if n := need.Count(h); n < need.AtLeast {
+		n := need.Count(h)
+		r = r.Sampled(history.Samples{What: need.What, Count: n, Minimum: need.AtLeast})
+		if n < need.AtLeast {
 			lacking = append(lacking, need.lacking(n))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/soften"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -77,7 +78,7 @@ func (run *Run) Judge(lab Lab) {
 	run.Unfit, run.Impact = unfit, nil
 	measured := len(unfit) == 0 && run.Options.focus == nil
 	if lab.Impact != nil && measured {
-		run.Impact = new(lab.Impact(h))
+		run.Impact = new(lab.Impact(soften.With(h, run.stalls())))
 	}
 	if run.Statistics = nil; lab.Statistics != nil && measured {
 		run.Statistics = new(lab.Statistics(h))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/nodes"
 )
 
@@ -32,7 +33,7 @@ func (run *Run) breakage() (history.Verdict, string) {
 	return verdict, text + doubt
 }
 
-// checked returns the history that the checkers read. A starved node stays down, so the rest of the run counts as a stall.
+// checked returns the history that the checkers read. It has no stalls; see [soften.Judge].
 func (run *Run) checked() *history.History {
 	h, _ := run.History.Apart() // in runs saved by earlier versions, one client's operations may touch
 	if h.Edition != run.Edition {
@@ -40,19 +41,22 @@ func (run *Run) checked() *history.History {
 		labelled.Edition = run.Edition
 		h = &labelled
 	}
+	return soften.With(h, nil)
+}
+
+// stalls returns the stalls of the run. A starved node stays down, so the rest of the run counts as a stall.
+func (run *Run) stalls() (all []history.Stall) {
 	i := slices.IndexFunc(run.Broken, (*nodes.Broken).Excused)
 	if i < 0 {
-		return h
+		return run.History.Stalls
 	}
-	stalled, rest := *h, history.Stall{Start: run.Broken[i].At, End: h.End}
-	stalled.Stalls = nil
-	for _, s := range h.Stalls {
+	rest := history.Stall{Start: run.Broken[i].At, End: run.History.End}
+	for _, s := range run.History.Stalls {
 		if s.End < rest.Start {
-			stalled.Stalls = append(stalled.Stalls, s)
+			all = append(all, s)
 		} else {
 			rest.Start = min(rest.Start, s.Start)
 		}
 	}
-	stalled.Stalls = append(stalled.Stalls, rest)
-	return &stalled
+	return append(all, rest)
 }

@@ -38,6 +38,10 @@ func (g Guarantee) class() Class {
 func (g Guarantee) Safety() bool { return g.class() == ClassSafety }
 
 // Judge runs the guarantee's checker, and applies the history's stalls and the minimums of samples to the result.
-func (g Guarantee) Judge(h *history.History) history.Result {
-	return soften.Scarce(soften.Stalled(g.Checker.Check(h), h.Stalls, !g.Safety()))
+func (g Guarantee) Judge(h *history.History) history.Result { return g.judge(h, h.Stalls) }
+
+func (g Guarantee) judge(h *history.History, stalls []history.Stall) history.Result {
+	r := soften.Scarce(soften.Judge(g.Checker.Check, h, stalls, !g.Safety()))
+	r.Further = nil
+	return r
 }

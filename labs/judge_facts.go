@@ -1,10 +1,12 @@
 package labs
 
 import (
+	"cmp"
 	"sync"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 )
 
 // Facts caches data that several checkers derive from a history. [Facts.In] calls Of only if the history differs from that of
@@ -32,14 +34,13 @@ func (f *Facts[T]) Judge(judge func(T) history.Result) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result { return judge(f.In(h)) })
 }
 
-// InTime is like [Facts.Judge], but is meant for checks of time limits. If the machine was too busy for the nodes
-// during the run, a failing verdict becomes unknown.
+// InTime is like [Facts.Judge], but any stall of the run excuses a violation that gives no period of its own. Prefer
+// [Facts.Judge] with [history.Result.Late].
 func (f *Facts[T]) InTime(judge func(T) history.Result) checker.Checker {
-	return checker.Func(func(h *history.History) history.Result {
+	late := func(h *history.History) history.Result {
 		r := judge(f.In(h))
-		if r.Verdict == history.Fail && len(h.Stalls) > 0 {
-			return history.Doubted("%s; the machine was overloaded, which may be the cause", r.Reason)
-		}
+		r.Delay = cmp.Or(r.Delay, history.Delay{To: history.Endless})
 		return r
-	})
+	}
+	return checker.Func(func(h *history.History) history.Result { return soften.Check(h, late) })
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 )
 
@@ -67,10 +68,14 @@ func (run *Run) confirming(h *history.History) *history.History {
 // confirmed runs a guarantee's checker, and adds the results of Porcupine. A disagreement voids the verdict.
 func (run *Run) confirmed(g Guarantee, h *history.History) history.Result {
 	if h.Confirm == nil {
-		return g.Judge(h)
+		return g.judge(h, run.stalls())
 	}
-	*h.Confirm = history.Confirmation{Steps: run.porcupineSteps(h)}
-	r := g.Judge(h)
+	check := g.Checker.Check
+	g.Checker = checker.Func(func(h *history.History) history.Result { // it may be called twice
+		*h.Confirm = history.Confirmation{Steps: run.porcupineSteps(h)}
+		return check(h)
+	})
+	r := g.judge(h, run.stalls())
 	if why := h.Confirm.Disagreement; why != "" {
 		r = history.Doubted("internal error: %s", why)
 	}

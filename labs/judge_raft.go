@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -126,7 +127,7 @@ func LedTerms(h *history.History) history.Result {
 		led++
 		if before := last[b.Group]; before > 0 && b.Term > before+1 && !slices.ContainsFunc(h.Windows, func(w history.Window) bool {
 			return (judging.Degrades | judging.Reorders).Has(w.Kind) && w.Start <= e.At && w.End >= since[b.Group]
-		}) {
+		}) && !soften.Disturbed(h, e.At-judging.Recovery, e.At) {
 			lost += int(b.Term - before - 1)
 		}
 		if b.Term > last[b.Group] {
@@ -202,11 +203,15 @@ func keptVoteAfterWipe(h *history.History, group string, id nodes.ID) (at time.D
 // Succeeded checks that a group elects a new leader within the given time after its leader crashes. A crash counts only if no
 // other fault is active and no node may still be rejoining.
 func Succeeded(h *history.History, within time.Duration) history.Result {
+	return soften.Check(h, func(h *history.History) history.Result { return succeeded(h, within) })
+}
+
+func succeeded(h *history.History, within time.Duration) history.Result {
 	const back = 10 * time.Second // for a wiped or removed node to become a voter again
 	judged := 0
 	for i, w := range h.Windows {
-		deadline := w.Surely().Start + within
-		alone := slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind) && len(w.Down) == 1 && w.Took && deadline < h.End && len(h.Stalls) == 0
+		deadline := soften.Deadline(h, w.Surely().Start, within)
+		alone := slices.Contains([]string{"kill", "power-loss", "wipe", "disk"}, w.Kind) && len(w.Down) == 1 && w.Took && deadline < h.End
 		for k, o := range h.Windows {
 			end := o.End
 			if judging.Unseats.Has(o.Kind) {
@@ -281,10 +286,10 @@ func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
 	}
 }
 
-// elections checks that each term has one leader. It also counts failed elections, unless the machine stalled.
+// elections checks that each term has one leader. It also counts failed elections.
 func elections(h *history.History) history.Result {
 	one := OneLeader(h)
-	if one.Verdict == history.Pass && len(h.Stalls) == 0 {
+	if one.Verdict == history.Pass {
 		return LedTerms(h)
 	}
 	return one

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/nodes/coverage"
 )
 
@@ -84,14 +85,15 @@ type Count struct {
 	Chance    int    `json:"unknown_by_chance,omitempty"` // part of Unknown; see history.Result.Chance
 	Asserted  bool   `json:"asserted,omitempty"`          // see Guarantee
 	Once      bool   `json:"once,omitempty"`              // see Guarantee
+	Pooled    int    `json:"pooled,omitempty"`            // see Part
 }
 
 // Judged returns the number of runs that judged the guarantee.
 func (c Count) Judged() int { return c.Pass + c.Fail + c.Unknown }
 
-// Enough reports whether at least 5% of the runs judged the guarantee. Runs that were unknown for lack of samples do
-// not count as having judged it. If Enough is true, those runs do not affect the overall verdict.
-func (c Count) Enough(runs int) bool { return (c.Judged()-c.Chance)*20 >= runs }
+// Enough reports whether at least 5% of the runs judged the guarantee. Runs that were unknown for lack of samples
+// count only through Pooled. If Enough is true, those runs do not affect the overall verdict.
+func (c Count) Enough(runs int) bool { return max(c.Judged()-c.Chance, c.Pooled)*20 >= runs }
 
 // Verdict returns the guarantee's overall verdict, given the total number of runs.
 func (c Count) Verdict(runs int) history.Verdict {
@@ -100,7 +102,7 @@ func (c Count) Verdict(runs int) history.Verdict {
 		return history.Fail
 	case c.Unknown > c.Chance, c.Chance > 0 && !c.Enough(runs), c.Unmet():
 		return history.Undetermined
-	case c.Pass > 0:
+	case c.Pass > 0, c.Pooled > 0:
 		return history.Pass
 	}
 	return history.NotJudged
@@ -134,16 +136,17 @@ type Line struct {
 
 	Whole         history.Verdict `json:"-"` // the verdict that belongs to Reason
 	activity      Activity
-	skipped       []string            // see Run.Skipped
-	unsupported   []string            // see [Run.Unsupported]
-	interrupted   bool                // see Run.Stopped
-	chance        bool                // Reason says only that generated faults never took effect
-	faults        map[string]bool     // by scheduled kind and form: whether such a fault took effect
-	leaderless    []string            // see Run.leaderlessFaults
-	verdicts      []history.Verdict   // by guarantee
-	could         []bool              // by guarantee: the run's schedule could exercise it
-	stepTriggered bool                // the faults were step-triggered, so availability guarantees are left to other runs
-	asserted      map[string]asserted // by id, until Set.addAssertions moves them to verdicts
+	skipped       []string                     // see Run.Skipped
+	unsupported   []string                     // see [Run.Unsupported]
+	interrupted   bool                         // see Run.Stopped
+	chance        bool                         // Reason says only that generated faults never took effect
+	faults        map[string]bool              // by scheduled kind and form: whether such a fault took effect
+	leaderless    []string                     // see Run.leaderlessFaults
+	verdicts      []history.Verdict            // by guarantee
+	could         []bool                       // by guarantee: the run's schedule could exercise it
+	samples       map[string][]history.Samples // by id; see Sum.Samples
+	stepTriggered bool                         // the faults were step-triggered, so availability guarantees are left to other runs
+	asserted      map[string]asserted          // by id, until Set.addAssertions moves them to verdicts
 }
 
 // line summarizes a run that was started with the options o. A run whose faults the [planner] chose is expected to
@@ -165,7 +168,11 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 		line.First = signatureID(fresh[0])
 	}
 	within := !line.stepTriggered && run.beyond(lab) == ""
+	line.samples = map[string][]history.Samples{}
 	for _, j := range run.Judged {
+		if soften.Countable(j.Result) {
+			line.samples[j.ID] = j.Samples
+		}
 		if j.Asserted {
 			line.asserted[j.ID] = asserted{countOf(j.Guarantee), j.Verdict}
 		} else {

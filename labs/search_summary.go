@@ -26,6 +26,9 @@ type Sum struct {
 	Impact     *ImpactSum     `json:"impact,omitempty"`
 	Activity   *Activity      `json:"activity,omitempty"` // nil if an older version did some of the runs
 
+	// Samples adds up, by guarantee id, the samples of the runs that passed it or only lacked samples.
+	Samples map[string][]history.Samples `json:"samples,omitempty"`
+
 	StepsHit int   `json:"steps_hit,omitempty"` // the part of Drilled in which some fault took effect
 	Stopped  bool  `json:"stopped,omitempty"`   // a set ended early; see SetOptions.FailFast
 	Known    Known `json:"known,omitempty"`     // see Options
@@ -50,6 +53,11 @@ type Part struct {
 	Tier      Tier   `json:"tier,omitempty"`
 	Once      bool   `json:"once,omitempty"` // see Guarantee
 
+	// Pools means that the guarantee is about safety, where each sample is judged alone, and that some runs had too few.
+	// Pooled then says how many times the samples of all runs together reach the minimum.
+	Pools  bool `json:"pools,omitempty"`
+	Pooled int  `json:"pooled,omitempty"`
+
 	// The name and statement of an assertion come from the system under test, not from the lab, so they are saved here.
 	Asserted  bool   `json:"asserted,omitempty"`
 	Name      string `json:"name,omitempty"`
@@ -73,7 +81,7 @@ func (c Count) part(should, could bool) Part {
 func (p Part) counted(g Guarantee) Count {
 	return Count{
 		ID: p.ID, Name: cmp.Or(p.Name, g.Name), Statement: cmp.Or(p.Statement, g.Statement),
-		Tier: p.Tier, Asserted: p.Asserted, Once: p.Once,
+		Tier: p.Tier, Asserted: p.Asserted, Once: p.Once, Pooled: p.Pooled,
 		Pass: p.Pass, Fail: p.Fail, Unknown: p.Unknown, NotJudged: p.NotJudged, Chance: p.Chance,
 	}
 }
@@ -151,6 +159,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.Impact = sum.Impact.plus(l.Impact.sum(l.Seed))
 		sum.Unsupported = union(sum.Unsupported, l.unsupported)
 		sum.addSkipped(l.skipped)
+		sum.addSamples(l.samples)
 		if l.interrupted {
 			sum.Interrupted++
 		}
@@ -184,6 +193,37 @@ func (s *Set) sum(should, could []bool) *Sum {
 func (s *Sum) addSkipped(more []string) {
 	all := union(s.Skipped, more)
 	s.Skipped = all[:min(len(all), skippedKept)]
+}
+
+// addSamples adds counts to s.Samples. The lists are sorted, so the order of the runs does not matter.
+func (s *Sum) addSamples(more map[string][]history.Samples) {
+	for id, list := range more {
+		for _, b := range list {
+			if s.Samples == nil {
+				s.Samples = map[string][]history.Samples{}
+			}
+			i, found := slices.BinarySearchFunc(s.Samples[id], b, func(a, b history.Samples) int { return cmp.Compare(a.What, b.What) })
+			if !found {
+				s.Samples[id] = slices.Insert(s.Samples[id], i, history.Samples{What: b.What})
+			}
+			a := &s.Samples[id][i]
+			a.Count, a.During, a.After, a.Minimum = a.Count+b.Count, a.During+b.During, a.After+b.After, max(a.Minimum, b.Minimum)
+		}
+	}
+}
+
+// pool sets Part.Pooled.
+func (s *Sum) pool() {
+	for i, p := range s.Guarantees {
+		if !p.Pools || len(s.Samples[p.ID]) == 0 {
+			continue
+		}
+		times := p.Pass + p.Chance
+		for _, all := range s.Samples[p.ID] {
+			times = min(times, all.Count/max(all.Minimum, 1))
+		}
+		s.Guarantees[i].Pooled = times
+	}
 }
 
 // kind returns the Kind that consists of this run alone.
@@ -293,6 +333,7 @@ func (s *Sum) Add(other *Sum) error {
 			a, b := &ours[i], &theirs[i]
 			a.Pass, a.Fail, a.Unknown, a.NotJudged, a.Chance = a.Pass+b.Pass, a.Fail+b.Fail, a.Unknown+b.Unknown, a.NotJudged+b.NotJudged, a.Chance+b.Chance
 			a.Should, a.Could = a.Should || b.Should, a.Could || b.Could
+			a.Pools = a.Pools || b.Pools
 		}
 	}
 	if s.Faults == nil {
@@ -303,6 +344,8 @@ func (s *Sum) Add(other *Sum) error {
 	s.Interrupted += other.Interrupted
 	s.Unsupported = union(s.Unsupported, other.Unsupported)
 	s.addSkipped(other.Skipped)
+	s.addSamples(other.Samples)
+	s.pool()
 	s.StepsHit += other.StepsHit
 	s.Stopped = s.Stopped || other.Stopped
 	s.Operations.add(other.Operations)

@@ -55,6 +55,13 @@ func (s *Set) judge(guarantees []Guarantee, faults []string, stopped bool) {
 		}
 	}
 	s.Sum = s.sum(should, could)
+	for i, c := range s.Guarantees {
+		s.Sum.Guarantees[i].Pools = c.Chance > 0 && slices.ContainsFunc(guarantees, func(g Guarantee) bool { return g.ID == c.ID && g.Safety() })
+	}
+	s.Sum.pool()
+	for i, p := range s.Sum.Guarantees {
+		s.Guarantees[i].Pooled = p.Pooled
+	}
 	s.Sum.Stopped = stopped
 	s.Sum.Known = s.known
 	s.Doubted = s.Sum.Doubted()

@@ -2,6 +2,7 @@ package soften
 
 import (
 	"fmt"
+	"slices"
 
 	"faultlab/checker/history"
 )
@@ -24,4 +25,10 @@ func Scarce(r history.Result) history.Result {
 		r.Verdict, r.Reason = history.NotJudged, "under the faults of this run, "+r.Reason
 	}
 	return r
+}
+
+// Countable reports whether r is a pass, or would be one with more samples.
+func Countable(r history.Result) bool {
+	short := slices.ContainsFunc(r.Samples, func(s history.Samples) bool { return s.Count < s.Minimum })
+	return r.Verdict == history.Pass || r.Chance && short
 }

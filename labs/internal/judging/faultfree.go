@@ -4,10 +4,11 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 )
 
-// FaultFree defines the time in which a check may assume that no fault disturbs the system. A stall of the machine counts
-// as a fault.
+// FaultFree defines the time in which a check may assume that no fault disturbs the system. When the engine repeats a failed
+// check with the stalls, a period that they disturbed is not fault-free either; see [soften.Judge].
 type FaultFree struct {
 	Of     Class                     // the faults that count
 	Only   func(history.Window) bool // narrows Of, for example to the faults of one region; nil: all of them count
@@ -30,12 +31,7 @@ func (f FaultFree) Between(h *history.History, from, to time.Duration) bool {
 			return false
 		}
 	}
-	for _, s := range h.Stalls {
-		if s.Start <= to && from <= s.End+f.Grace {
-			return false
-		}
-	}
-	return true
+	return !soften.Disturbed(h, from, to)
 }
 
 // During reports whether the time from an operation's call to its return is fault-free.

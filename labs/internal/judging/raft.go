@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
@@ -33,14 +34,14 @@ func (d AdminDeadline) Check(h *history.History) history.Result {
 			done++
 			continue
 		}
-		overdue := strings.HasPrefix(w.Why, nemesis.Requested) && w.End > w.Start+time.Duration(d)
+		overdue := strings.HasPrefix(w.Why, nemesis.Requested) && w.End > soften.Deadline(h, w.Start, time.Duration(d))
 		others := Harmful.Windows(slices.Concat(h.Windows[:i], h.Windows[i+1:]))
 		disturbed := slices.ContainsFunc(others, func(o history.Window) bool { return o.Start < w.End && o.End+grace > w.Start })
 		// The nemesis abandons a request when a later fault requests the same operation.
 		replaced := slices.ContainsFunc(h.Windows[i+1:], func(o history.Window) bool {
 			return o.Kind == w.Kind && o.Form == w.Form && o.Start <= w.Start+time.Duration(d)
 		})
-		if overdue && !disturbed && !replaced && len(h.Stalls) == 0 {
+		if overdue && !disturbed && !replaced {
 			return history.Refuted(nil, "%s:%s was requested from %s to %s and did not complete, although no other fault was active",
 				w.Kind, w.Form, Seconds(w.Start), Seconds(w.End))
 		}

@@ -23,6 +23,9 @@ func EnoughInFault(r history.Result, n, required int, what string) history.Resul
 
 // EnoughFaultFree is like [Enough] for samples that faults prevent or disqualify. They are optional if a fault took effect.
 func EnoughFaultFree(h *history.History, r history.Result, n, required int, what string) history.Result {
+	if r.Chance && !soften.Countable(r) {
+		return r
+	}
 	if r.Verdict <= history.Pass {
 		evidence := map[string]any{"seen": n}
 		maps.Copy(evidence, r.Evidence)

@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -96,10 +97,8 @@ func (o Outage) Check(h *history.History) history.Result {
 	if !o.Refuse {
 		a.Served, a.Writes = o.Requests.served(), o.Requests.Writes
 	}
-	if o.Refuse && o.Settle == 0 && len(h.Stalls) > 0 { // no time limit is involved, so no stall can explain a success
-		unstalled := *h
-		unstalled.Stalls = nil
-		return a.Check(&unstalled)
+	if o.Refuse && o.Settle == 0 { // no time limit is involved, so no stall can explain a success
+		h = soften.With(h, nil)
 	}
 	return a.Check(h)
 }

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -46,7 +47,7 @@ func (r Recovery) Check(h *history.History) history.Result {
 		return result
 	}
 	if at, ok := r.firstWrite(h); ok {
-		if later := r.checkFrom(h, at); later.Verdict == history.Pass {
+		if later := r.checkFrom(h, at); later.Verdict == history.Pass || later.Doubt {
 			return later
 		}
 	}
@@ -88,7 +89,7 @@ func CleansUp(claim string, unfinished ...func(h *history.History) []string) lab
 		ID: "R2", Name: "cleans-up", Statement: "After recovery, " + claim,
 		Tier: labs.TierImplementation, Under: labs.SafetyFaults, Inside: true, WholeRun: true,
 		Checker: checker.Func(func(h *history.History) history.Result {
-			if h.End < h.Healed+judging.Recovery {
+			if h.End < h.Healed+judging.Recovery || soften.Disturbed(h, h.End-judging.Recovery, h.End) {
 				return history.Skipped("the run ended less than %s after the faults were healed", judging.Limit(judging.Recovery))
 			}
 			var left []string
@@ -99,12 +100,8 @@ func CleansUp(claim string, unfinished ...func(h *history.History) []string) lab
 				return history.Passed("no background work was pending %s after the faults were healed",
 					judging.Seconds(h.End-h.Healed))
 			}
-			r := history.Refuted(nil, "background work was still pending %s after the faults were healed: %s",
+			return history.Refuted(nil, "background work was still pending %s after the faults were healed: %s",
 				judging.Seconds(h.End-h.Healed), judging.List(left))
-			if slices.ContainsFunc(h.Stalls, func(s history.Stall) bool { return s.End > h.End-judging.Recovery }) {
-				return history.Doubted("%s; the machine was overloaded, which may be the cause", r.Reason)
-			}
-			return r
 		}),
 	}
 }
