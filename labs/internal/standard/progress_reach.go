@@ -1,0 +1,210 @@
+package standard
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs/internal/judging"
+	"faultlab/nodes"
+)
+
+// Faults up to these strengths leave a link or a node usable.
+const (
+	maxLossPerMille = 20
+	maxDriftPPM     = 250_000
+)
+
+// Reachability says which groups a client could reach at which time, according to the faults of a history.
+type Reachability struct {
+	epochs []*epoch // in time order, without gaps
+}
+
+// A condition is the state of a node or of a link.
+type condition int
+
+const (
+	usable     condition = iota
+	unreliable           // it may work, so a leader may keep its role through it
+	unusable
+)
+
+// An epoch is a period in which no fault starts or ends.
+type epoch struct {
+	from, to time.Duration
+	faulty   bool                 // some fault is active
+	nodes    map[string]condition // includes crashed clients
+	links    map[history.Link]condition
+	leaders  map[string][]string // the results of possibleLeaders, by group
+}
+
+// Reachability analyzes the faults of h.
+func (p Progress) Reachability(h *history.History) Reachability {
+	p.MaxDelay = cmp.Or(p.MaxDelay, cmp.Or(p.Deadline, time.Second)/20)
+	times := []time.Duration{0, h.End}
+	for _, w := range h.Windows {
+		times = append(times, w.Start, w.End, p.effectEnd(w))
+	}
+	slices.Sort(times)
+	times = slices.Compact(times)
+	var r Reachability
+	for i, from := range times[:len(times)-1] {
+		r.epochs = append(r.epochs, &epoch{
+			from: from, to: times[i+1],
+			nodes: map[string]condition{}, links: map[history.Link]condition{}, leaders: map[string][]string{},
+		})
+	}
+	for _, w := range h.Windows {
+		// An admin request that timed out may still take effect.
+		if !w.Took && !(judging.Administers | judging.Reconfigures).Has(w.Kind) {
+			continue
+		}
+		for _, e := range r.between(w.Start, p.effectEnd(w)) {
+			e.faulty = e.faulty || w.Took && e.from < w.End
+			p.apply(w, e, h.Members)
+		}
+	}
+	return r
+}
+
+// effectEnd returns the time until which a fault affects its nodes. A node that lost data must rejoin its groups.
+func (p Progress) effectEnd(w history.Window) time.Duration {
+	end := max(w.Felt().End, w.Start+1) + w.FsyncDelay + w.LinkDelay
+	if w.Kind == "wipe" || w.Kind == "disk" && nodes.DamageForm(w.Form).Stored() {
+		end += max(0, judging.Recovery-p.Settle)
+	}
+	return end
+}
+
+// apply adds the effects of a fault to an epoch.
+func (p Progress) apply(w history.Window, e *epoch, members []history.Member) {
+	setNodes := func(ids []string, c condition) {
+		for _, id := range ids {
+			e.nodes[id] = max(e.nodes[id], c)
+		}
+	}
+	setLinks := func(links []history.Link, c condition) {
+		for _, l := range links {
+			e.links[l] = max(e.links[l], c)
+		}
+	}
+	if p.Impairs != nil {
+		setNodes(p.Impairs(w), unreliable)
+	}
+	full := unusable
+	if w.Every > 0 || w.Form == "flapping" {
+		full = unreliable
+	}
+	switch w.Kind {
+	case "ops", "duplicate", "duplicate-submit":
+	case "kill", "power-loss", "pause", "wipe", "client-crash":
+		setNodes(w.Nodes, unusable)
+	case "restart-all", "upgrade", "membership", "stall", "starve": // the window does not say when each node was out
+		setNodes(w.Nodes, unreliable)
+	case "disk":
+		if nodes.DamageForm(w.Form).Stored() {
+			setNodes(w.Nodes, unusable)
+		} else if w.FsyncDelay == 0 || w.FsyncDelay > p.MaxDelay { // a failing disk stops its node at the next sync
+			setNodes(w.Nodes, unreliable)
+		}
+	case "clock":
+		if max(w.ClockDriftPPM, -w.ClockDriftPPM) > maxDriftPPM {
+			setNodes(w.Nodes, unreliable)
+		}
+	case "clog":
+		setLinks(w.Hurts, full)
+	case "partition", "slow", "reorder", "loss", "corrupt", "lost-reply":
+		setLinks(w.Cuts, full)
+		unrecorded := w.LinkDelay == 0 && w.LossPerMille == 0
+		if unrecorded || w.LinkDelay > p.MaxDelay || w.LossPerMille > maxLossPerMille {
+			setLinks(w.Hurts, unreliable)
+		}
+	default: // the effects of this kind are unknown
+		for _, m := range members {
+			setNodes([]string{m.ID}, unreliable)
+		}
+	}
+}
+
+// between returns the epochs that overlap the period [from, to).
+func (r Reachability) between(from, to time.Duration) []*epoch {
+	rest := r.epochs[sort.Search(len(r.epochs), func(i int) bool { return r.epochs[i].to > from }):]
+	return rest[:sort.Search(len(rest), func(i int) bool { return rest[i].from >= to })]
+}
+
+// faultTime returns for how long any fault was active between from and to.
+func (r Reachability) faultTime(from, to time.Duration) (sum time.Duration) {
+	for _, e := range r.between(from, to) {
+		if e.faulty {
+			sum += min(to, e.to) - max(from, e.from)
+		}
+	}
+	return sum
+}
+
+// Reaches reports whether the client of op could use the groups during the whole period between from and to. The node
+// that got the request and all possible leaders of the groups must be connected, and no group may lose a possible
+// leader. The client itself must be running, and connected to that node, from the call on.
+func (r Reachability) Reaches(op *history.Op, groups []Group, from, to time.Duration) bool {
+	client, _, _ := strings.Cut(op.Client, ".")
+	epochs := r.between(from, to)
+	for i, e := range epochs {
+		if e.nodes[op.Node] != usable {
+			return false
+		}
+		if e.to > op.Call && max(e.path(client, op.Node), e.path(string(nodes.Clients), op.Node)) != usable {
+			return false
+		}
+		for n, g := range groups {
+			leaders := e.possibleLeaders(g)
+			lost := func(id string) bool { return !slices.Contains(leaders, id) }
+			if len(leaders) == 0 || i > 0 && slices.ContainsFunc(epochs[i-1].possibleLeaders(g), lost) {
+				return false
+			}
+			separated := func(other Group) bool { return !e.connected(leaders, e.possibleLeaders(other)) }
+			if !e.connected(leaders, []string{op.Node}) || slices.ContainsFunc(groups[:n], separated) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// possibleLeaders returns the members of g that may be in contact with a quorum. It returns nil if that contact is
+// unreliable for one of them, because such a member can stay the leader without serving requests in time.
+func (e *epoch) possibleLeaders(g Group) []string {
+	leaders, known := e.leaders[g.Name]
+	if known {
+		return leaders
+	}
+	quorum := cmp.Or(g.Quorum, len(g.Members)/2+1)
+	for _, id := range g.Members {
+		var peers [unusable + 1]int
+		for _, peer := range g.Members {
+			peers[e.path(string(id), string(peer))]++
+		}
+		if peers[usable] >= quorum {
+			leaders = append(leaders, string(id))
+		} else if peers[usable]+peers[unreliable] >= quorum {
+			leaders = nil
+			break
+		}
+	}
+	e.leaders[g.Name] = leaders
+	return leaders
+}
+
+// path returns the worst condition of two nodes and of the links between them.
+func (e *epoch) path(a, b string) condition {
+	return max(e.nodes[a], e.nodes[b], e.links[history.Link{From: a, To: b}], e.links[history.Link{From: b, To: a}])
+}
+
+// connected reports whether all links between two sets of usable nodes are usable.
+func (e *epoch) connected(some, others []string) bool {
+	return len(e.links) == 0 || !slices.ContainsFunc(some, func(a string) bool {
+		return slices.ContainsFunc(others, func(b string) bool { return e.path(a, b) != usable })
+	})
+}

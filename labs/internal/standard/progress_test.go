@@ -1,0 +1,84 @@
+package standard
+
+import (
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/nodes"
+)
+
+// progressHistory returns 30 s of requests to node a. Those for which fails is true get a prompt reply without work.
+func progressHistory(fails func(i int, call time.Duration) bool, windows ...history.Window) *history.History {
+	h := &history.History{Members: []history.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}, Healed: 20 * time.Second, End: 31 * time.Second}
+	for _, w := range windows {
+		w.Took, w.Start, w.End = true, 10*time.Second, 20*time.Second
+		h.Windows = append(h.Windows, w)
+	}
+	for i := range 600 {
+		call := time.Duration(i) * 50 * time.Millisecond
+		h.Ops = append(h.Ops, history.Op{
+			Index: i, Client: "c1.2", Node: "a", Region: "A", Call: call, Return: call + time.Millisecond,
+			In: []string{"writes", "reads", "reads", "reads"}[i%4], Out: !fails(i, call), Outcome: history.OK, Phase: history.Safety,
+		})
+	}
+	return h
+}
+
+func progressOfOneGroup() Progress {
+	return Progress{
+		Requests: "requests", Settle: 3 * time.Second,
+		Needs: func(*history.History, *history.Op) []Group {
+			return []Group{{Name: "group g", Members: []nodes.ID{"a", "b", "c"}}}
+		},
+		Done: func(_ *history.History, op *history.Op) bool { return op.Out.(bool) },
+		Kind: func(_ *history.History, op *history.Op) string { return op.In.(string) },
+	}
+}
+
+func TestProgressIsDueWhileTheClientReachesAQuorum(t *testing.T) {
+	type faults = []history.Window
+	fromB := []history.Link{{From: "b", To: "a"}, {From: "b", To: "c"}}
+	killC := history.Window{Kind: "kill", Nodes: []string{"c"}}
+	for _, c := range []struct {
+		name   string
+		faults faults
+		due    bool
+	}{
+		{"one node down", faults{killC}, true},
+		{"one-way cut of a node", faults{{Kind: "partition", Cuts: fromB}}, true},
+		{"mixed faults", faults{
+			killC, {Kind: "slow", Hurts: fromB, LinkDelay: 20 * time.Millisecond},
+			{Kind: "clock", Nodes: []string{"a"}, ClockOffset: time.Hour},
+		}, true},
+		{"another client crashes", faults{{Kind: "client-crash", Nodes: []string{"c2"}}}, true},
+		{"no quorum", faults{killC, {Kind: "clog", Hurts: fromB}}, false},
+		{"the client's node is down", faults{{Kind: "pause", Nodes: []string{"a"}}}, false},
+		{"a possible leader is unreachable", faults{{Kind: "partition", Cuts: fromB[:1]}}, false},
+		{"a possible leader is slow", faults{{Kind: "slow", Hurts: fromB, LinkDelay: 300 * time.Millisecond}}, false},
+		{"flapping", faults{{Kind: "partition", Cuts: fromB, Every: time.Second}}, false},
+		{"lost replies", faults{{Kind: "lost-reply", Cuts: []history.Link{{From: "a", To: "clients"}}}}, false},
+		{"the client crashes", faults{{Kind: "client-crash", Nodes: []string{"c1"}}}, false},
+	} {
+		writesDuringFault := func(i int, call time.Duration) bool { return i%4 == 0 && call/(10*time.Second) == 1 }
+		r := progressOfOneGroup().Check(progressHistory(writesDuringFault, c.faults...))
+		if (r.Verdict == history.Fail) != c.due {
+			t.Errorf("%s: %s: %s", c.name, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestProgressAllowsForAFailoverAndReportsTheJudgedTime(t *testing.T) {
+	failover := func(_ int, call time.Duration) bool { return call > 9*time.Second && call < 13*time.Second }
+	r := progressOfOneGroup().Check(progressHistory(failover, history.Window{Kind: "kill", Nodes: []string{"c"}}))
+	if r.Verdict != history.Pass || r.Evidence["fault_ms"] != int64(10_000) || r.Evidence["judged_fault_ms"] != int64(7_000) {
+		t.Errorf("%s: %s; evidence %v", r.Verdict, r.Reason, r.Evidence)
+	}
+}
+
+func TestProgressRejectsATrickleOfWork(t *testing.T) {
+	r := progressOfOneGroup().Check(progressHistory(func(i int, _ time.Duration) bool { return i%3 != 0 }))
+	if r.Verdict != history.Fail {
+		t.Errorf("%s: %s", r.Verdict, r.Reason)
+	}
+}
