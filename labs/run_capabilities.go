@@ -41,6 +41,12 @@ type poster interface {
 	Post(at time.Duration, f func())
 }
 
+// A lateListener is a cluster that can deliver a reply after its request has timed out.
+type lateListener interface {
+	// OnLateReply sets the function that gets such a reply, for the requests that Call sends from now on.
+	OnLateReply(late func(reply any))
+}
+
 // A stallReporter is a real-time cluster that detects when the machine is too busy for its event loop or a node.
 type stallReporter interface {
 	// Stalls returns the start and end of each period in which the machine was too busy, sorted by time.

@@ -41,9 +41,7 @@ type client struct {
 	tries    int
 	deadline time.Duration
 
-	epoch        int // incremented to ignore replies that are still in flight
 	arrive, next func()
-	replied      func(reply any, ok bool)
 }
 
 // createClients creates the clients and assigns them round-robin to the regions, and to the zones of each region. Clients never move,
@@ -51,8 +49,12 @@ type client struct {
 func (e *engine) createClients() {
 	topology := e.run.Topology
 	regions := topology.Regions()
-	mean := time.Duration(e.o.Clients) * time.Second / time.Duration(e.o.Rate)
-	for i := range e.o.Clients {
+	n := e.o.Clients
+	if w, ok := e.work.(roleCounter); ok {
+		n = max(n, w.Roles())
+	}
+	mean := time.Duration(n) * time.Second / time.Duration(e.o.Rate)
+	for i := range n {
 		region := regions[i%len(regions)]
 		members := topology.In(region)
 		neighbour, _ := topology.Member(members[i/len(regions)%len(members)])
@@ -66,9 +68,14 @@ func (e *engine) createClients() {
 			e: e, gaps: e.generator("load of " + string(id)), mean: mean,
 		}
 		c.arrive, c.next = c.due, c.proceed
-		c.listen()
 		e.clients = append(e.clients, c)
 	}
+}
+
+// A roleCounter is a Workload whose clients have different roles.
+type roleCounter interface {
+	// Roles returns the number of clients that fill every role. A run has at least that many, at the same total rate.
+	Roles() int
 }
 
 // A pacer is a Workload that varies the rate of requests over time.
@@ -178,7 +185,7 @@ func (c *client) try(now time.Duration) {
 		wait = min(wait, c.request.Wait)
 	}
 	c.e.h.Ops[c.index].Node = string(to)
-	c.e.cluster.Call(c.Member, to, c.request.Body, wait, c.replied)
+	c.call(to, wait, c.answered)
 	if c.duplicating > 0 && c.tries == 1 {
 		c.submitAgain(c.deadline - now)
 	}
@@ -187,27 +194,14 @@ func (c *client) try(now time.Duration) {
 // submitAgain sends a duplicate of the current request to the next node. That node's reply counts if it arrives first, and its
 // timeout is ignored.
 func (c *client) submitAgain(wait time.Duration) {
-	index, to := c.index, c.request.To[c.tries%len(c.request.To)]
+	to := c.request.To[c.tries%len(c.request.To)]
 	c.tries++
-	c.e.cluster.Call(c.Member, to, c.request.Body, wait, func(reply any, ok bool) {
-		if ok && c.busy && c.index == index {
-			c.e.h.Ops[index].Node = string(to)
-			c.epoch++ // ignore the reply to the original request
-			c.listen()
+	c.call(to, wait, func(reply any, ok bool) {
+		if ok {
+			c.e.h.Ops[c.index].Node = string(to)
 			c.answered(reply, true)
 		}
 	})
-}
-
-// listen replaces c.replied with a callback that is tied to the current value of c.epoch. Callbacks that were created
-// for earlier values ignore their replies.
-func (c *client) listen() {
-	epoch := c.epoch
-	c.replied = func(reply any, ok bool) {
-		if c.epoch == epoch {
-			c.answered(reply, ok)
-		}
-	}
 }
 
 // crash stops the client. An operation in progress ends with an unknown outcome, and its reply is ignored.
@@ -215,17 +209,12 @@ func (c *client) crash() {
 	c.crashed++
 	c.overdue = 0
 	if c.busy {
-		c.epoch++
-		c.listen()
 		c.finish(c.e.cluster.Now(), nil, history.Unknown)
 	}
 }
 
 // answered handles a reply, or a timeout if ok is false.
 func (c *client) answered(reply any, ok bool) {
-	if !c.busy {
-		return // abandoned at the end of the run
-	}
 	now := c.e.cluster.Now()
 	if !ok && now < c.deadline {
 		c.try(now)

@@ -54,6 +54,8 @@ type engine struct {
 	stagger  *stagger   // nil unless the load is staggered
 	tapped   func() any // nil unless the lab has a Tap
 
+	lateReplies map[int]*history.LateReply // by the index of the operation
+
 	generators map[string]*rand.Rand // of the load, by concern
 
 	tracer      nodes.Tracer    // nil unless the run is traced; the recorder, or a *trace.Buffer on real time
@@ -65,7 +67,7 @@ type engine struct {
 // newEngine returns an engine with an empty run.
 func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 	e := &engine{
-		lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{},
+		lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{}, lateReplies: map[int]*history.LateReply{},
 		lastAdminOps: map[string]*adminOp{}, pendingAdminOps: map[string]*adminOp{},
 	}
 	e.run = &Run{
@@ -169,6 +171,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		c.abandon()
 	}
 	e.h.End = e.cluster.Now()
+	e.recordLateReplies()
 	e.sampleDisks(e.h.End)
 	e.warnOfCalls()
 	if c, counts := e.cluster.(Carrier); counts && e.lab.Traffic != nil {

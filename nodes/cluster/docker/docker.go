@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/internal/pending"
 	"faultlab/nodes/cluster/internal/silent"
 	"faultlab/nodes/cluster/live"
 	"faultlab/nodes/wire"
@@ -58,12 +59,14 @@ type Cluster struct {
 	broken  []*nodes.Broken
 	served  bool // all have booted once
 	closed  bool
+
+	lateReply func(reply any) // see OnLateReply
 }
 
 // A call is a request that waits for its first reply or its timeout.
 type call struct {
 	from nodes.ID
-	done func(any, bool)
+	pending.Call
 
 	unchecked any // the request, until System.CheckReply has seen a reply to it
 }
@@ -164,13 +167,17 @@ func inParallel[T any](all []T, f func(T) error) error {
 	return errors.Join(errs...)
 }
 
+// OnLateReply sets the function that gets a reply which follows its request's timeout. It applies to the requests that
+// Call sends from now on. If late is nil, such replies are dropped.
+func (c *Cluster) OnLateReply(late func(reply any)) { c.lateReply = late }
+
 // Call sends a request. The node sees it come from nodes.Request(from.ID, n), where n counts the client's requests from 1. done
 // is called exactly once: with the first reply, or with ok false after wait. Later replies are dropped. A request to a node
 // that does not exist or is down times out.
 func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	c.numbers[from.ID]++
 	id := nodes.Request(from.ID, c.numbers[from.ID])
-	c.calls[id] = &call{from: from.ID, done: done, unchecked: body}
+	c.calls[id] = &call{from: from.ID, Call: pending.Call{Done: done, Late: c.lateReply}, unchecked: body}
 	c.Post(c.Now()+max(wait, 0), func() { c.answer(id, nil, false) })
 	m := c.index[to]
 	text, err := c.codec.Encode(body)
@@ -189,9 +196,8 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 
 // answer completes a call, unless it is already complete.
 func (c *Cluster) answer(id nodes.ID, reply any, ok bool) {
-	if k := c.calls[id]; k != nil {
+	if k := c.calls[id]; k != nil && k.Answer(reply, ok) {
 		delete(c.calls, id)
-		k.done(reply, ok)
 	}
 }
 

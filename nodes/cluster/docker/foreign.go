@@ -104,6 +104,9 @@ func (f *Foreign) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	f.c.Call(from, to, body, wait, done)
 }
 
+// OnLateReply is like Cluster.OnLateReply.
+func (f *Foreign) OnLateReply(late func(reply any)) { f.c.OnLateReply(late) }
+
 // Run handles all events up to the given time, as Cluster.Run does.
 func (f *Foreign) Run(until time.Duration) error { return f.c.Run(until) }
 

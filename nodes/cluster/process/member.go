@@ -436,11 +436,11 @@ func (m *member) replied(k *child, a answer) {
 	}
 	arrive := func(delay string) {
 		id := nodes.Request(a.to, a.n)
-		if c.calls[id] == nil {
+		if call.Done == nil {
 			traced.drop(clientGone)
-			return
+		} else {
+			traced.receive(delay)
 		}
-		traced.receive(delay)
 		c.answer(id, a.reply, true)
 	}
 	c.network.carry(m.at, call.from, a.size, traced, arrive,

@@ -19,6 +19,7 @@ import (
 
 	"faultlab/internal/scratch"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/internal/pending"
 	"faultlab/nodes/cluster/internal/silent"
 	"faultlab/nodes/cluster/internal/starve"
 	"faultlab/nodes/cluster/live"
@@ -86,6 +87,8 @@ type Cluster struct {
 	gone    chan struct{} // closed by Close
 
 	waits starve.Monitor
+
+	lateReply func(reply any) // see OnLateReply
 }
 
 // Carried returns how many messages members have sent to other members.
@@ -99,7 +102,7 @@ func (c *Cluster) Stalls() [][2]time.Duration { return c.waits.Stalls(c.Loop.Sta
 type call struct {
 	from  nodes.Member
 	asked string // the type of the request
-	done  func(any, bool)
+	pending.Call
 
 	unchecked any // the request, until System.CheckReply has seen a reply to it
 }
@@ -216,6 +219,10 @@ func (c *Cluster) bringUp() error {
 	return nil
 }
 
+// OnLateReply sets the function that gets a reply which follows its request's timeout. It applies to the requests that
+// Call sends from now on. If late is nil, such replies are dropped.
+func (c *Cluster) OnLateReply(late func(reply any)) { c.lateReply = late }
+
 // Call sends a client's request to a node. Each client's requests are numbered from 1. done is called exactly once:
 // with the first reply, or with ok set to false after the timeout given by wait. Later replies are dropped. A request
 // to a node that does not exist or is down times out.
@@ -228,7 +235,7 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	n := c.numbers[name]
 	id := nodes.Request(name, n)
 	asked, _ := c.codec.Name(body)
-	c.calls[id] = &call{from, asked, done, body}
+	c.calls[id] = &call{from, asked, pending.Call{Done: done, Late: c.lateReply}, body}
 	c.Post(c.Now()+max(wait, 0), func() { c.answer(id, nil, false) })
 	text, err := c.codec.Encode(body)
 	if err != nil {
@@ -257,9 +264,8 @@ const maxRequestBytes = 64 << 10
 
 // answer completes a pending client request, unless it has already completed.
 func (c *Cluster) answer(id nodes.ID, reply any, ok bool) {
-	if k := c.calls[id]; k != nil {
+	if k := c.calls[id]; k != nil && k.Answer(reply, ok) {
 		delete(c.calls, id)
-		k.done(reply, ok)
 	}
 }
 

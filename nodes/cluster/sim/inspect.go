@@ -64,7 +64,7 @@ func (c *Cluster) flights() (all []flight) {
 		switch {
 		case e.kind == messageEvent && e.gen == 0:
 			a.Peer = c.members[e.node].id
-		case e.kind == replyEvent && c.pending[e.index].gen == e.gen:
+		case e.kind == replyEvent && c.awaited(e):
 			a.Peer = c.pending[e.index].id
 		default:
 			continue

@@ -143,10 +143,15 @@ func (c *Cluster) send(from *member, to nodes.ID, body any, sent nodes.ActionID)
 		}
 		return
 	}
+	k := &c.pending[i]
+	if k.done == nil { // a late reply is only recorded, so it bypasses the network
+		c.traceDrop(sent, clientGone)
+		c.push(c.now, event{kind: replyEvent, index: i, gen: k.gen, from: from.id, body: body})
+		return
+	}
 	if c.watch != nil {
 		c.watch(from.id, nodes.Clients, body)
 	}
-	k := &c.pending[i]
 	harms := n.links[from.index*n.ends+n.ends-1]
 	if len(n.named) > 0 {
 		harms = n.and(harms, nodes.Link{From: from.id, To: k.client.member.ID})

@@ -60,6 +60,8 @@ type Cluster struct {
 	calls   map[nodes.ID]int32 // by request
 	pending []call
 	free    []int32 // free indices of pending
+
+	lateReply func(reply any) // see OnLateReply
 }
 
 // A client holds the state of a client between its requests.
@@ -73,7 +75,8 @@ type client struct {
 type call struct {
 	id     nodes.ID
 	client *client
-	done   func(any, bool)
+	done   func(any, bool) // nil after the timeout
+	late   func(any)
 	gen    uint32
 }
 
@@ -161,6 +164,10 @@ func (c *Cluster) After(d time.Duration, f func()) {
 	c.push(c.now+int64(max(d, 0)), event{kind: callEvent, body: f})
 }
 
+// OnLateReply sets the function that gets a reply which follows its request's timeout. It applies to the requests that
+// Call sends from now on. If late is nil, such replies are dropped.
+func (c *Cluster) OnLateReply(late func(reply any)) { c.lateReply = late }
+
 // Call sends a request. The node receives it from nodes.Request(from.ID, n), where n counts the client's requests from 1.
 // done is called exactly once: with the first reply, or with ok false after the timeout wait. Later replies are dropped. A
 // request to a node that does not exist times out. The client's name must not contain a colon.
@@ -178,7 +185,8 @@ func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Durat
 	who.n++
 	i := c.newCall()
 	k := &c.pending[i]
-	k.id, k.client, k.done = nodes.Request(from.ID, who.n), who, done
+	k.id, k.client = nodes.Request(from.ID, who.n), who
+	k.done, k.late = done, c.lateReply
 	c.calls[k.id] = i
 	c.push(c.now+int64(max(wait, 0)), event{kind: timeoutEvent, index: i, gen: k.gen})
 	if node, ok := c.find(to); ok {
@@ -196,16 +204,29 @@ func (c *Cluster) newCall() int32 {
 	return int32(len(c.pending) - 1)
 }
 
+// awaited reports whether the client still waits for the reply e.
+func (c *Cluster) awaited(e *event) bool {
+	k := &c.pending[e.index]
+	return k.gen == e.gen && k.done != nil
+}
+
 // finish completes a pending client request, unless it has already completed.
 func (c *Cluster) finish(i int32, gen uint32, reply any, ok bool) {
 	k := &c.pending[i]
 	if k.gen != gen {
 		return
 	}
-	done := k.done
-	delete(c.calls, k.id)
-	*k = call{gen: gen + 1}
-	c.free = append(c.free, i)
+	done, late := k.done, k.late
+	k.done = nil
+	if ok || late == nil {
+		delete(c.calls, k.id)
+		*k = call{gen: gen + 1}
+		c.free = append(c.free, i)
+	}
+	if done == nil {
+		late(reply)
+		return
+	}
 	c.handled++
 	done(reply, ok)
 }
@@ -335,7 +356,7 @@ func (c *Cluster) dispatch(top entry) {
 		m.handle(top)
 	case replyEvent, timeoutEvent:
 		i, gen, body, ok := e.index, e.gen, e.body, e.kind == replyEvent
-		if e.sent != 0 && c.pending[i].gen == gen {
+		if e.sent != 0 && c.awaited(e) {
 			c.traceReceive(e.sent)
 		} else {
 			c.traceDrop(e.sent, clientGone)
