@@ -177,7 +177,7 @@ func (m *machine) put(env nodes.Env, b *Send) any {
 		at := int(pack.Mix(seq) % uint64(s.window))
 		p.Runs = slices.Delete(p.own(), at, at+1)
 	}
-	if extra := len(s.Lines) - maxLines; extra >= maxLines/16 {
+	if extra := len(s.Lines) - maxLines; extra >= maxLines/16 && len(s.groups) == 0 {
 		s.drop(min(s.First+uint64(extra), m.copiedTo(s)+1))
 	}
 	m.lead.added(s, len(b.Values))

@@ -85,3 +85,18 @@ func TestAMirrorThatMissedTheSealOfAnEmptyShardGetsItAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAShardWithoutConsumerGroupsDropsRecordsForItsSize(t *testing.T) {
+	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}}})
+	for _, hasGroup := range []bool{false, true} {
+		m := newMachine("", l, l.Group("A1"))
+		s := m.list[0]
+		if hasGroup {
+			s.cursor("g")
+		}
+		m.put(silent{}, &Send{Home: "A", Key: "cat", Producer: "p", Number: 1, Values: make([]string, 2*maxLines)})
+		if kept := s.First == 1; kept != hasGroup {
+			t.Errorf("with a group: %t; the shard starts at offset %d", hasGroup, s.First)
+		}
+	}
+}

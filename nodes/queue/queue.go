@@ -35,7 +35,7 @@ import (
 const (
 	tick = 50 * time.Millisecond // of leaders and promotions
 
-	maxLines   = 20_000 // a shard that exceeds this by 1/16 drops its oldest mirrored records
+	maxLines   = 20_000 // a shard without consumer groups that exceeds this by 1/16 drops its oldest mirrored records
 	maxWaitMs  = 10_000 // of a long poll
 	claimTicks = 10     // ticks that a poll waits for its claim, or for the end of a parent
 )
