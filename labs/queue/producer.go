@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -11,7 +10,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
 
@@ -206,9 +204,6 @@ func (p *producer) fresh(w *workload, c *labs.Client) q.Send {
 	for range values {
 		s.Values = append(s.Values, payload(r))
 	}
-	if w.phase == history.Recovery {
-		w.visited[view{c.Region, s.Home}] = w.now > w.healed+w.failover
-	}
 	p.number, p.newest = s.Number+uint64(len(s.Values))-1, w.now
 	if repeatable {
 		p.recent = append(p.recent, issued{s, w.now})
@@ -222,10 +217,9 @@ func (w *workload) target(c *labs.Client) (home, k string) {
 	if c.Rand.IntN(7) == 0 {
 		home = w.other(c)
 	}
-	home = cmp.Or(w.unvisited(c.Region), home)
 	k = key(home, c.Rand.IntN(keys))
 	if w.phase == history.Recovery {
-		k = w.thinned(home, k, c.Rand, home == c.Region)
+		k = w.thinned(home, k, c.Rand)
 	}
 	return home, k
 }
@@ -293,33 +287,17 @@ func (w *workload) isQuietKey(key string) bool {
 	return w.phase == history.Recovery && quarterOf(key) == quiet
 }
 
-// thinned returns a key such that exactly one in quietShare sends goes to the quiet quarter of a keyspace. R1 needs one
-// acknowledged local send in each quarter. So once half of R1's time has passed, local sends go to the quarters without one.
-func (w *workload) thinned(home, at string, r *rand.Rand, own bool) string {
+// thinned returns a key such that exactly one in quietShare sends goes to the quiet quarter of a keyspace.
+func (w *workload) thinned(home, at string, r *rand.Rand) string {
 	w.sent[home]++
 	due := w.sent[home]%quietShare == 0
-	fits := func(key string) bool { return w.isQuietKey(key) == due }
-	if acked := w.acked[home]; own && slices.Contains(acked[:], false) && w.now > w.healed+judging.Recovery/2 {
-		fits = func(key string) bool { return !acked[quarterOf(key)] }
-	}
 	for range 100 {
-		if fits(at) {
+		if w.isQuietKey(at) == due {
 			break
 		}
 		at = key(home, r.IntN(keys))
 	}
 	return at
-}
-
-// unvisited returns another region's keyspace to which a region's clients have sent nothing since the last failover, or "". R1
-// needs a send to each keyspace, and random choice alone misses one in one of several hundred runs.
-func (w *workload) unvisited(region string) string {
-	for _, home := range w.regions {
-		if w.phase == history.Recovery && w.now > w.healed+w.failover && home != region && !w.visited[view{region, home}] {
-			return home
-		}
-	}
-	return ""
 }
 
 // long holds values of 1, 4 and 8 KiB.

@@ -39,10 +39,9 @@ const (
 // read mirrors, and consumers are members of both groups of their region's keyspace.
 type workload struct {
 	bounds
-	visited     map[view]bool // see unvisited
-	foreign     bool          // the nodes are third-party nodes
-	resends     bool          // this run resends tails
-	watched     bool          // in this run, operators take over the keyspace of a region that is cut off
+	foreign     bool // the nodes are third-party nodes
+	resends     bool // this run resends tails
+	watched     bool // in this run, operators take over the keyspace of a region that is cut off
 	phase       history.Phase
 	healed      time.Duration       // when the last fault ended
 	now         time.Duration       // when the last operation returned
@@ -58,9 +57,6 @@ type workload struct {
 	sent        map[string]int      // by keyspace: sends in the recovery phase
 	moved       map[string]bool     // keyspaces that operators have taken over and not yet given back
 	dormant     map[string][]issued // by keyspace: the acknowledged sends of dormant producers, oldest first
-
-	// By keyspace and quarter: a local send has been acknowledged in the recovery phase.
-	acked map[string][q.GroupsPerRegion]bool
 
 	producers map[nodes.ID]*producer
 	readers   map[nodes.ID]*reader
@@ -92,8 +88,8 @@ type progress struct {
 
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
-		bounds: newBounds(t), dormant: map[string][]issued{}, visited: map[view]bool{}, strayed: map[progress]uint64{},
-		seen: seenRecords{}, acked: map[string][q.GroupsPerRegion]bool{},
+		bounds: newBounds(t), dormant: map[string][]issued{}, strayed: map[progress]uint64{},
+		seen:    seenRecords{},
 		resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
 		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{},
 		producers: map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
@@ -200,11 +196,6 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 	switch in := op.In.(type) {
 	case q.Send:
 		w.producer(c).done(w, in, op)
-		if op.Phase == history.Recovery && op.Outcome == history.OK && in.Home == c.Region && daily(op) {
-			acked := w.acked[in.Home]
-			acked[quarterOf(in.Key)] = true
-			w.acked[in.Home] = acked
-		}
 	case q.Join, q.Leave, q.Poll, q.Commit, q.Deliver:
 		w.consumer(c).done(w, c, op)
 	case q.Split, q.Merge, q.SnapshotNow, q.Promote, q.PromoteNow, q.Lead, q.Flip:
