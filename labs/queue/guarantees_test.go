@@ -536,6 +536,8 @@ func TestConservationHasPassingAndFailingHistory(t *testing.T) {
 			s.promoted(1)
 			s.finally(q.Tail{Shard: first, Records: listed(2, 2, 1), Resent: []int{0}})
 		}},
+		{"a failover completes between two reports", history.Pass, func(s *story) { s.reportedAgain(1) }},
+		{"the report after that failover has lost its tail", history.Fail, func(s *story) { s.reportedAgain(0) }},
 		{"the second report differs", history.Fail, func(s *story) {
 			s.send(first, 1, 1, 1)
 			s.promoted(1)
@@ -552,4 +554,15 @@ func TestConservationHasPassingAndFailingHistory(t *testing.T) {
 			}
 		})
 	}
+}
+
+// reportedAgain adds final reports with one resent tail, a second failover, and a report with the given number of tails.
+func (s *story) reportedAgain(tails int) {
+	tail := []q.Tail{{Shard: first, Records: listed(1, 1, 1), Resent: []int{0}}}
+	s.send(first, 1, 1, 1)
+	s.promoted(0)
+	s.poll(plainGroup, second, 0, 1, 1)
+	s.finally(tail...)
+	s.event("a1", q.Promoted{Home: "A", Generation: 2, Region: "A", Declared: []q.Cursor{{Shard: second, Seq: 1}}})
+	s.op("A", q.Report{Home: "A"}, q.Reported{Generation: 2, Tail: tail[:tails]}).Phase = history.Final
 }

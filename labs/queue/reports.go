@@ -179,7 +179,7 @@ func (j *judge) conserved(h *history.History) history.Result {
 	for _, home := range j.regions {
 		for _, region := range j.regions {
 			last, other := f.final(home, region)
-			if last != nil && other != nil && !reflect.DeepEqual(last.out, other.out) {
+			if last != nil && other != nil && !f.repeats(home, other, last) {
 				return refute(h, []int{other.op, last.op},
 					"for keyspace %s returned a report that differs from the one that region %s gave just before",
 					home, region)
@@ -239,6 +239,17 @@ func (j *judge) conserved(h *history.History) history.Result {
 	return r
 }
 
+// repeats reports whether a report equals an earlier one. After a promotion in between, it must only keep the earlier tails.
+func (f *facts) repeats(home string, earlier, later *report) bool {
+	promoted := earlier.out.Generation < later.out.Generation && later.out.Generation <= f.generation(home, f.h.End)
+	if !promoted {
+		return reflect.DeepEqual(earlier.out, later.out)
+	}
+	return !slices.ContainsFunc(earlier.out.Tail, func(was q.Tail) bool {
+		return !slices.ContainsFunc(later.out.Tail, func(t q.Tail) bool { return slices.Equal(t.Records, was.Records) })
+	})
+}
+
 // alike judges that all regions describe each shard identically in the final phase.
 func (j *judge) alike(h *history.History) history.Result {
 	f := j.facts(h)
@@ -287,7 +298,7 @@ func (j *judge) everywhere(h *history.History) history.Result {
 		case out.Region == out.Served:
 			home := op.In.(q.Describe).Home
 			told[home] = append(told[home], said{i, out})
-		default:
+		case op.Call >= h.Healed+j.failover+j.lagBound || len(h.Windows) == 0:
 			others = append(others, said{i, out})
 		}
 	}

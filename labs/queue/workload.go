@@ -47,6 +47,7 @@ type workload struct {
 	now         time.Duration       // when the last operation returned
 	raced       string              // a keyspace that both other regions race for in the recovery phase; "" in half of the runs
 	seized      string              // a keyspace that the next region takes by a forced promotion in the recovery phase
+	promoting   time.Duration       // when a request for a promotion last returned
 	taken       time.Duration       // when a promotion last succeeded
 	lent        time.Duration       // until when the seized keyspace is kept
 	flooded     int                 // large sends so far to the keyspace that is about to be seized
@@ -112,6 +113,9 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 // Foreign is called for third-party nodes, which need not support all admin requests.
 func (w *workload) Foreign() { w.foreign, w.stalls, w.huge = true, "", false }
 
+// Roles returns the number of clients that fill all roles. Each region needs a producer, a consumer and an operator.
+func (w *workload) Roles() int { return (operating + 1) * len(w.regions) }
+
 // rank returns a client's index among the clients of its region. Clients are assigned to regions round-robin.
 func (w *workload) rank(c *labs.Client) int {
 	n, _ := strconv.Atoi(string(c.ID[1:])) // clients are c1, c2 and so on
@@ -122,6 +126,11 @@ func (w *workload) rank(c *labs.Client) int {
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	var body any
 	w.phase = phase
+	if phase == history.Final && w.now < w.settled() {
+		r := w.request(c, q.Describe{Home: c.Region})
+		r.Rest = gatewayWait
+		return r, true
+	}
 	switch rank := w.rank(c); {
 	case rank%2 == 1 && phase == history.Final:
 		body = w.consumer(c).drain(w, c)
@@ -146,6 +155,12 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		r.Rest = lookAgain
 	}
 	return r, true
+}
+
+// settled returns when the mirrors have caught up and no promotion is in progress. If the recovery phase ends earlier, the
+// final reads wait until then, because they must all see the same log.
+func (w *workload) settled() time.Duration {
+	return max(w.healed+w.healthy, w.promoting+w.PromotionTimeout)
 }
 
 // request addresses a request to the gateways of the client's region. It starts with the gateway that answered last, or
@@ -198,7 +213,10 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 		w.producer(c).done(w, in, op)
 	case q.Join, q.Leave, q.Poll, q.Commit, q.Deliver:
 		w.consumer(c).done(w, c, op)
-	case q.Split, q.Merge, q.SnapshotNow, q.Promote, q.PromoteNow, q.Lead, q.Flip:
+	case q.Promote, q.PromoteNow:
+		w.promoting = op.Return
+		w.operator(c).done(w, c, op)
+	case q.Split, q.Merge, q.SnapshotNow, q.Lead, q.Flip:
 		w.operator(c).done(w, c, op)
 	case q.Read, q.Describe, q.Report, q.Resend, q.Reconcile, q.Effects:
 		if w.rank(c)%2 == 0 {
@@ -216,7 +234,7 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 func (w *workload) described(d q.Described, op *history.Op) {
 	v := view{op.Region, op.In.(q.Describe).Home}
 	w.shards[v] = d.Shards
-	if op.Phase == history.Final {
+	if op.Phase == history.Final && op.Call >= w.settled() {
 		w.said[v] = d.Shards
 		if d.Served == op.Region {
 			w.agreed[v.home] = d.Shards
