@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -59,7 +60,11 @@ func topology(n int) (nodes.Topology, error) { return labs.ThreeRegions("queue",
 
 // ground returns the fault targets: the consensus groups and their leaders.
 func ground(t nodes.Topology) nemesis.Ground {
-	g := nemesis.Ground{Topology: t}
+	g := nemesis.Ground{
+		Topology: t,
+		// The first partition cuts off a region for long enough to judge A2 to A5.
+		First: map[string]string{"partition": "region"}, FirstLasts: judging.Failover(t) + 5*time.Second,
+	}
 	for _, group := range q.NewLayout(t).Groups {
 		g.Groups = append(g.Groups, group.Voters)
 		g.Roles = append(g.Roles, labs.LeaderOf(group.Name))
