@@ -19,7 +19,7 @@ func (b *bounds) doneWithin() time.Duration { return b.healthy }
 func (j *judge) done(h *history.History) history.Result {
 	type pending struct {
 		first  time.Duration
-		ops    []int
+		ops    []int // the attempts before the first success
 		done   bool
 		rounds int           // attempts that do not overlap; concurrent ones do the same work
 		until  time.Duration // when the last of those returned
@@ -49,11 +49,14 @@ func (j *judge) done(h *history.History) history.Result {
 				delete(open, key)
 			}
 		}
+		w.done = w.done || op.Outcome == history.OK
+		if w.done {
+			continue
+		}
 		w.ops = append(w.ops, i)
 		if op.Call >= w.until {
 			w.rounds, w.until = w.rounds+1, op.Return
 		}
-		w.done = w.done || op.Outcome == history.OK
 	}
 	done, tail := 0, 0
 	for _, n := range j.facts(h).names {
@@ -61,25 +64,27 @@ func (j *judge) done(h *history.History) history.Result {
 			tail++
 		}
 	}
+	var late history.Result
 	for _, w := range order {
+		if w.done {
+			done++
+		}
+		if len(w.ops) == 0 {
+			continue
+		}
 		last := &h.Ops[w.ops[len(w.ops)-1]]
 		attempts := 5
 		if _, resend := last.In.(q.Resend); resend {
 			attempts += tail / j.ResendBatch // each attempt appends one batch
 		}
-		switch {
-		case w.done:
-			done++
-		case last.Return-w.first > j.doneWithin() && w.rounds >= attempts:
-			return refute(h, w.ops[len(w.ops)-5:],
+		if over := last.Return - w.first - j.doneWithin(); over > 0 && w.rounds >= attempts {
+			late = late.Or(refute(h, w.ops[len(w.ops)-5:],
 				"was the last of %d attempts in %s, and none succeeded although all faults had healed",
-				len(w.ops), last.Return-w.first)
+				len(w.ops), last.Return-w.first).Late(w.first, last.Return, over))
 		}
 	}
-	if done == 0 {
-		return judging.Missing(h, "no admin operation completed after the last fault")
-	}
-	return history.Passed("%s completed in time after the last fault", judging.Count(done, "admin operation"))
+	r := history.Passed("%s completed in time after the last fault", judging.Count(done, "admin operation"))
+	return late.Or(judging.EnoughFaultFree(h, r, done, 1, "admin operations completed after the last fault"))
 }
 
 // resent judges, for Q20, that a report shows the whole tail as resent once a Resend has succeeded.

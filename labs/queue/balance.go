@@ -104,9 +104,10 @@ func (f *facts) resending(home string, from, to time.Duration) bool {
 // balanced judges Q21: shards are split and merged for a reason, and cold neighbours do not stay apart.
 func (j *judge) balanced(h *history.History) history.Result {
 	f, automatic := j.facts(h), 0
+	var late history.Result
 	for _, s := range slices.SortedFunc(maps.Keys(f.seals), compareShards) {
 		end := f.seals[s]
-		if _, _, ok := s.Span(); !ok || skewed(h) || j.requested(h, homeOf(s), end.at) {
+		if _, _, ok := s.Span(); !ok || j.requested(h, homeOf(s), end.at) {
 			continue
 		}
 		justify := j.wasHot
@@ -115,14 +116,14 @@ func (j *judge) balanced(h *history.History) history.Result {
 		}
 		switch r := justify(h, s, end.at); r.Verdict {
 		case history.Fail:
-			return r
+			late = late.Or(r)
 		case history.Pass:
 			automatic++
 		}
 	}
 	apart, looked := j.apart(h)
-	if apart.Text != "" {
-		return judging.UnlessStalled(h, h.Healed, h.End, history.Refuted(nil, "%s", apart))
+	if late = late.Or(apart); late.Verdict == history.Fail {
+		return late
 	}
 	if automatic+looked == 0 {
 		return history.Skipped("no shard was split or merged automatically, and no adjacent shards could have been " +
@@ -137,13 +138,15 @@ func (j *judge) balanced(h *history.History) history.Result {
 // split time; half of that is required, over a longer time, because an election may delay the split.
 func (j *judge) wasHot(h *history.History, s q.Shard, at time.Duration) history.Result {
 	span := j.SplitAfter + 2*j.LoadWindow
+	lost, _ := timerError(h, at-span, at)
+	span += lost
 	onTime := judging.FaultFree{Of: judging.Pauses | judging.Delays} // else sends arrive long after their clients gave up
 	if j.facts(h).resending(homeOf(s), at-span, at) || !onTime.Between(h, at-span, at) {
 		return history.Skipped("the load of the shard is not known")
 	}
 	if _, n := j.hashed(h, s, at-span, at); n < atRate(j.SplitRate, j.SplitAfter/2) {
 		return refute(h, nil, "shard %s was split automatically at %s, but its keys got only %s in the %s before",
-			s, at, judging.Count(n, "record"), span)
+			s, at, judging.Count(n, "record"), span).Late(at-span, at, j.LoadWindow/2)
 	}
 	return history.Passed("the shard's load was high enough for a split")
 }
@@ -158,14 +161,14 @@ func (j *judge) wasCold(h *history.History, s q.Shard, at time.Duration) history
 	}
 	if n, _ := j.hashed(h, s, from, to); n > atRate(j.MergeRate, j.MergeAfter) {
 		return refute(h, nil, "shard %s was merged automatically at %s, but its keys got %d records from %s to %s",
-			s, at, n, from, to)
+			s, at, n, from, to).Late(from, at, j.ShardRetry)
 	}
 	return history.Passed("the shard's load was low enough for a merge")
 }
 
-// apart describes two neighbours from one initial shard that stayed cold without being merged, or is empty. looked is the
+// apart returns a violation if two neighbours from one initial shard stayed cold without being merged. looked is the
 // number of pairs that it examined.
-func (j *judge) apart(h *history.History) (why history.Phrase, looked int) {
+func (j *judge) apart(h *history.History) (late history.Result, looked int) {
 	f := j.facts(h)
 	last := lastDescribed(h)
 	began := map[q.Shard]time.Duration{}
@@ -209,13 +212,13 @@ func (j *judge) apart(h *history.History) (why history.Phrase, looked int) {
 			}
 			looked++
 			if j.cold(h, a, from, op.Call) && j.cold(h, b, rightFrom, op.Call) {
-				return history.Phrasef("shards %s and %s were split from one shard and both had low load from %s to %s, but were "+
+				late = late.Or(refute(h, nil, "shards %s and %s were split from one shard and both had low load from %s to %s, but were "+
 					"not merged",
-					a, b, judging.Seconds(from), judging.Seconds(op.Call)), looked
+					a, b, from, op.Call).Late(rightFrom, op.Call, time.Second))
 			}
 		}
 	}
-	return history.Phrase{}, looked
+	return late, looked
 }
 
 // cold reports whether a shard was below the merge rate in every load window between two times, wherever the windows start.
@@ -251,6 +254,7 @@ func (j *judge) halved(h *history.History) history.Result {
 	slices.SortFunc(turns, func(a, b turn) int { // a shard ends before its child starts
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(min(len(a.group), 1), min(len(b.group), 1)), compareShards(a.shard, b.shard))
 	})
+	var late history.Result
 	split, asked := 0, j.middles(h)
 	// Followers learn of a commit with the next heartbeat.
 	toldBy := j.own(replicated.Heartbeat).Duration(j.topology) + j.Tick
@@ -289,17 +293,14 @@ func (j *judge) halved(h *history.History) history.Result {
 		split++
 		for group, n := range shards {
 			if left == right && group != left && n <= shards[left] && j.share(left, group) {
-				return refute(h, nil,
+				late = late.Or(refute(h, nil,
 					"Raft group %s serves both halves of shard %s after the split at %s, although another group served at most as many shards",
-					left, t.shard, t.at)
+					left, t.shard, t.at).Late(t.at-toldBy, t.at, j.Tick))
 			}
 		}
 	}
-	if split == 0 {
-		return judging.Missing(h, "no shard was split while no fault was active")
-	}
-	return history.Passed("in %s of a shard, the halves were spread evenly over the Raft groups",
-		judging.Count(split, "split"))
+	r := history.Passed("in %s of a shard, the halves were spread evenly over the Raft groups", judging.Count(split, "split"))
+	return late.Or(judging.EnoughFaultFree(h, r, split, 1, "shards were split while no fault was active"))
 }
 
 // share reports whether two groups have the same members. A node knows only the load of its own groups.

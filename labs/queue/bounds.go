@@ -1,14 +1,11 @@
 package queue
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
-	"faultlab/nemesis"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
@@ -58,13 +55,6 @@ func newBounds(t nodes.Topology) bounds {
 	return b
 }
 
-// afterHeal returns the checker of a time limit that applies after the last heal. A busy machine may excuse its failure.
-func afterHeal(check checker.Func) checker.Checker {
-	return checker.Func(func(h *history.History) history.Result {
-		return judging.UnlessStalled(h, h.Healed, h.End, check(h))
-	})
-}
-
 // own returns a shared knob with the queue's default.
 func (b *bounds) own(shared nodes.Knob) nodes.Knob {
 	all := b.system.Knobs
@@ -87,24 +77,20 @@ func (b *bounds) farthest(region string) (way time.Duration) {
 	return way
 }
 
-// outlastsExpiry explains why a schedule can delay a send until its shard has forgotten the producer, or returns "". Such
-// a send may be appended twice. A request can pass from one fault that holds it to the next, so those add up.
-func (b *bounds) outlastsExpiry(s nemesis.Schedule) string {
-	var from, to time.Duration
-	for _, f := range s {
-		if !f.Is("pause") && !f.Is("clog") {
-			continue
-		}
-		if f.At > to {
-			from = f.At
-		}
-		if to = max(to, f.At+f.For); to-from > b.remembered-b.retryFor {
-			return fmt.Sprintf("faults can delay a send by %s, which is too long for a producer expiry of %s",
-				judging.Seconds(to-from), judging.Limit(b.ProducerExpiry))
+// timerError returns upper bounds on the time that the nodes' timers lose and gain between from and to. Timers follow the
+// drift of a clock but not its jumps, and the queue measures every expiry with timers.
+func timerError(h *history.History, from, to time.Duration) (lost, gained time.Duration) {
+	var drifts history.History
+	for _, w := range h.Windows {
+		if w.ClockDriftPPM != 0 || w.Form == "drift" {
+			w.Start, w.ClockOffset = max(w.Start, from), 0
+			drifts.Windows = append(drifts.Windows, w)
 		}
 	}
-	return ""
+	return judging.ClockError(&drifts, from, to)
 }
 
-// skewed reports whether a fault changed a clock in the run.
-func skewed(h *history.History) bool { return len(judging.SkewsClocks.Windows(h.Windows)) > 0 }
+// withoutClocks returns the faults of a run other than those of clocks.
+func withoutClocks(h *history.History) []history.Window {
+	return (judging.Any &^ judging.SkewsClocks).Windows(h.Windows)
+}

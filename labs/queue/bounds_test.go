@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/nemesis"
 	q "faultlab/nodes/queue"
 )
 
@@ -57,18 +56,62 @@ func TestBoundsFollowTheKnobs(t *testing.T) {
 	}
 }
 
-func TestDeduplicationIsNotJudgedIfFaultsOutlastTheProducerExpiry(t *testing.T) {
+func TestOnlyASendThatOutlastsTheProducerExpiryMayBeAppendedTwice(t *testing.T) {
 	const s = time.Second
-	top, err := q.System().Tuned(usualJudge().topology, map[string]string{"producer-expiry": "25s"})
-	if err != nil {
-		t.Fatal(err)
+	for name, c := range map[string]struct {
+		faults []history.Window
+		fails  bool
+	}{
+		"held for 23 s":        {[]history.Window{{Kind: "pause", End: 12 * s}, {Kind: "clog", Start: 11 * s, End: 23 * s}}, false},
+		"held for 12 s":        {[]history.Window{{Kind: "pause", End: 12 * s}, {Kind: "clog", Start: 14 * s, End: 26 * s}}, true},
+		"other sends are held": {[]history.Window{{Kind: "pause", Start: 5 * s, End: 28 * s}}, true},
+	} {
+		story := &story{}
+		story.h.Windows = c.faults
+		story.send(first, 1, 1, 1)
+		at(story.poll(plainGroup, first, 1, 1, 1), 30*s, history.Recovery)
+		if r := resultOf(t, "Q5", &story.h, map[string]string{"producer-expiry": "25s"}); (r.Verdict == history.Fail) != c.fails {
+			t.Errorf("%s: %v", name, r.Verdict)
+		}
 	}
-	apart := nemesis.Schedule{{Kind: "pause", For: 12 * s}, {Kind: "clog", At: 13 * s, For: 12 * s}}
-	chained := nemesis.Schedule{{Kind: "pause", For: 12 * s}, {Kind: "clog", At: 11 * s, For: 12 * s}}
-	if why := newJudge(top).outlastsExpiry(apart) + usualJudge().outlastsExpiry(chained); why != "" {
-		t.Error(why)
+}
+
+func TestClockFaultsAndStallsExcuseOnlyWhatTheyCanCause(t *testing.T) {
+	const s = time.Second
+	clock := func(node string, until, offset time.Duration, ppm int) history.History {
+		return history.History{Windows: []history.Window{
+			{Kind: "clock", Took: true, End: until, Nodes: []string{node}, ClockOffset: offset, ClockDriftPPM: ppm},
+		}}
 	}
-	if newJudge(top).outlastsExpiry(chained) == "" {
-		t.Error("a send can be held for 23 s, and a shard may forget its producer after 20 s")
+	stall := func(from, to time.Duration) history.History {
+		return history.History{Stalls: []history.Stall{{Start: from, End: to}}}
+	}
+	for _, c := range []struct {
+		id               string
+		cause, unrelated history.History
+		tell             func(story *story)
+	}{
+		{"Q19", clock("a1", 24*s, 0, 100_000), clock("a1", 24*s, time.Hour, 1000), func(story *story) {
+			story.send(first, 1, 1, 1)
+			at(story.op("B", q.Read{Shard: first}, q.Gone{Shard: first, First: 2}), 24*s, history.Safety)
+		}},
+		{"Q37", clock("b1", 9*s, 0, 100_000), clock("b1", 9*s, time.Hour, 0), func(story *story) {
+			takeover(story, 1350*time.Millisecond, 8)
+		}},
+		{"Q12", clock("b1", 9*s, -s, 0), clock("b1", 9*s, -s/10, 0), func(story *story) {
+			story.send(first, 1, 1, 1)
+			at(story.op("B", q.Read{Shard: first}, q.Records{Shard: first, Copy: true, LagMs: 100}), s, history.Safety)
+		}},
+		{"Q41", stall(6*s, 10*s), stall(s/10, s/3), func(story *story) { story.rejoin(1) }},
+	} {
+		t.Run(c.id, func(t *testing.T) {
+			excused, failed := &story{c.cause}, &story{c.unrelated}
+			c.tell(excused)
+			c.tell(failed)
+			verdictIs(t, c.id, history.Fail, &failed.h)
+			if resultOf(t, c.id, &excused.h, nil).Verdict == history.Fail {
+				t.Error("the violation was not excused")
+			}
+		})
 	}
 }

@@ -14,7 +14,10 @@ import (
 
 // checks returns the implementation checks whose ids start with Q.
 func (j *judge) checks() []labs.Guarantee {
-	all := slices.Concat(j.replyChecks(), j.mirrorChecks(), j.shardChecks(), j.latencyChecks(), j.raftChecks())
+	all := slices.Concat(
+		ofClass(labs.ClassSafety, slices.Concat(j.replyChecks(), j.mirrorChecks(), j.shardChecks())),
+		ofClass(labs.ClassBudget, j.latencyChecks()), j.raftChecks(),
+	)
 	for i := range all {
 		all[i].Tier = max(all[i].Tier, labs.TierImplementation)
 	}
@@ -47,8 +50,7 @@ func (j *judge) replyChecks() []labs.Guarantee {
 			ID: "Q16", Name: "refused-with-cause", Since: 1, WholeRun: true, // a later reply may show the generation
 			Statement: "A send is rejected only if its producer has already used a higher sequence number. A poll is " +
 				"rejected only if its consumer group has a newer generation.",
-			Exercised: j.outlastsExpiry,
-			Checker:   checker.Func(j.caused),
+			Checker: checker.Func(j.caused),
 		}, {
 			ID: "Q18", Name: "answer-to-its-question", Since: 1,
 			Statement: "Every reply has the type that its request expects, and covers the requested keyspace, shard and " +
@@ -69,7 +71,7 @@ func (j *judge) replyChecks() []labs.Guarantee {
 			Statement: "If a send went to one gateway only, and that gateway reported it as not applied, it is never applied later.",
 			Checker:   checker.Func(j.undone),
 		}, {
-			ID: "Q41", Name: "cursors-are-current",
+			ID: "Q41", Name: "cursors-are-current", Class: labs.ClassLiveness,
 			Statement: statement("Without faults, a consumer group's committed offsets are at most %s stale, both in "+
 				"the reply to a joining consumer and in other regions' mirrors.",
 				j.cursorAge()),
@@ -87,9 +89,9 @@ func (j *judge) replyChecks() []labs.Guarantee {
 func (j *judge) mirrorChecks() []labs.Guarantee {
 	return []labs.Guarantee{
 		{
-			ID: "Q12", Name: "bounded-lag",
+			ID: "Q12", Name: "bounded-lag", Class: labs.ClassLiveness,
 			Statement: statement("From %s after a fault, a shard's mirror in another region lags by at most %s. "+
-				"Unless a clock is skewed, a mirror never lags by more than it reports.", j.healthy, j.lagBound),
+				"A mirror understates its lag by no more than the recent error of its region's clocks.", j.healthy, j.lagBound),
 			Checker: checker.Func(j.lag),
 		}, {
 			ID: "Q13", Name: "fenced-promotion",
@@ -109,10 +111,11 @@ func (j *judge) mirrorChecks() []labs.Guarantee {
 				"failover ends in the middle of a send.",
 			Checker: checker.Func(j.torn),
 		}, {
-			ID: "Q37", Name: "takeover-waits", Since: 4, Timed: true, Inside: true,
+			ID: "Q37", Name: "takeover-waits", Class: labs.ClassLiveness, Since: 4, Timed: true, Inside: true,
 			Statement: statement("Unless it is forced, a failover waits for the old region's records: if it completes "+
 				"within %s of its request, it loses no acknowledged record. If the old region is cut off, the "+
-				"failover completes within %s.", j.waitsLeast(), j.waitsMost()),
+				"failover completes within %s. The drift of clocks widens both limits, and their jumps do not.",
+				j.waitsLeast(), j.waitsMost()),
 			Checker: checker.Func(j.promotionWaits),
 		}, {
 			ID: "Q40", Name: "repairs-corruption",
@@ -129,30 +132,30 @@ func (j *judge) shardChecks() []labs.Guarantee {
 		{
 			ID: "Q19", Name: "bounded-retention", Since: 1, Inside: true,
 			Statement: statement("A record is kept for at least %s. If all consumer groups committed the record at "+
-				"least %s ago, it is dropped by the age of %s, plus %s per leader change. Time under faults is not "+
-				"counted.",
+				"least %s ago, it is dropped by the age of %s, plus %s per leader change. The drift of clocks widens "+
+				"both limits, and their jumps do not. Time under other faults does not count towards the second.",
 				j.keptLeast(), j.droppedAfter(), j.Retention+j.clockLag(), j.clockLag()),
-			Checker: checker.Func(j.kept),
+			Checker: checker.All{checker.Func(j.kept), checker.Func(j.droppedEarly)},
 		}, {
-			ID: "Q20", Name: "done-in-calm", Since: 1, Inside: true,
+			ID: "Q20", Name: "done-in-calm", Class: labs.ClassLiveness, Since: 1, Inside: true,
 			Statement: statement("After the last fault, an admin operation completes within %s. An acknowledged "+
 				"request to merge shards, or to resend records after a failover, has taken effect.", j.doneWithin()),
-			Checker: checker.All{afterHeal(j.done), checker.Func(j.united), checker.Func(j.resent)},
+			Checker: checker.All{checker.Func(j.done), checker.Func(j.united), checker.Func(j.resent)},
 		}, {
-			ID: "Q21", Name: "split-with-cause", Since: 1, Inside: true,
+			ID: "Q21", Name: "split-with-cause", Class: labs.ClassBudget, Since: 1, Inside: true,
 			Statement: statement("Shards are split automatically only under high load, and merged automatically only "+
 				"under low load. Two shards that were split from the same initial shard are merged once both have had "+
 				"low load for %s, and the right one for %s more.", j.mergedBy(), j.LoadWindow),
 			Checker: checker.Func(j.balanced),
 		}, {
-			ID: "Q29", Name: "drops-what-is-old", Since: 2, Inside: true,
+			ID: "Q29", Name: "drops-what-is-old", Class: labs.ClassLiveness, Since: 2, Inside: true,
 			Statement: statement("After recovery, a shard drops a record once all consumer groups committed it %s ago "+
 				"and it is %s old. Age is measured by a replicated clock, which falls behind by at most %s per "+
 				"leader. A mirror drops the record at most %s after its shard does.",
 				j.droppedAfter(), j.Retention+j.ClockStep, j.clockLag(), j.mirroredBy()),
-			Checker: afterHeal(j.dropped),
+			Checker: checker.Func(j.dropped),
 		}, {
-			ID: "Q38", Name: "halves-apart", Since: 4, Inside: true,
+			ID: "Q38", Name: "halves-apart", Class: labs.ClassBudget, Since: 4, Inside: true,
 			Statement: "A shard is split at the middle of its hash range, or of the requested range. Without faults, " +
 				"the halves go to different Raft groups, unless every other group already serves more shards.",
 			Checker: checker.Func(j.halved),
@@ -200,7 +203,7 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 				"a record's acknowledgement to the poll's reply is at most %s.", wokenUsual),
 			Checker: checker.Func(j.waited),
 		}, {
-			ID: "Q27", Name: "each-gateway-serves", Since: 2, Timed: true, Inside: true,
+			ID: "Q27", Name: "each-gateway-serves", Class: labs.ClassLiveness, Since: 2, Timed: true, Inside: true,
 			Statement: statement("From %s after the last fault, each gateway node replies to every request, except a "+
 				"poll that spans two leader changes. From %s after the last fault, each gateway's median latency for "+
 				"each request type is at most three round trips plus %s.",
@@ -238,16 +241,16 @@ func (j *judge) raftChecks() []labs.Guarantee {
 		shared[i].Since = 3
 	}
 	return append(shared, labs.Guarantee{
-		ID: "Q22", Name: "same-state", Since: 2, Inside: true,
+		ID: "Q22", Name: "same-state", Class: labs.ClassSafety, Since: 2, Inside: true,
 		Statement: statement("Replicas that have applied the same entries have the same state, whether or not they started from a "+
 			"snapshot. After the last fault, every replica takes a requested snapshot within %s.", snapshotWithin),
-		Checker: checker.All{checker.Digests{View: states, AtLeast: 10}, afterHeal(j.snapshots)},
+		Checker: checker.All{checker.Digests{View: states, AtLeast: 10}, checker.Func(j.snapshots)},
 	}, labs.Guarantee{
-		ID: "Q30", Name: "one-leader-a-term", Since: 3, Inside: true,
+		ID: "Q30", Name: "one-leader-a-term", Class: labs.ClassSafety, Since: 3, Inside: true,
 		Statement: "Each Raft term has at most one leader, and the terms in which a node leads a group only increase.",
 		Checker:   checker.Func(labs.OneLeader),
 	}, labs.Guarantee{
-		ID: "Q43", Name: "logs-are-compacted", Since: 3, Timed: true, Inside: true,
+		ID: "Q43", Name: "logs-are-compacted", Class: labs.ClassBudget, Since: 3, Timed: true, Inside: true,
 		Statement: "A replica compacts its Raft log. Except briefly, the log holds at most two snapshot intervals' " +
 			"worth of entries. A log that is smaller than the replica's state is exempt.",
 		Checker: checker.Func(j.compacted),

@@ -128,7 +128,7 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 			described(s, 20*time.Second, q.State{Shard: first, End: 1, First: 2})
 		}},
 
-		{"Q20", "a merge is done in the end", history.Pass, func(s *story) {
+		{"Q20", "a merge is done after 10 s", history.Fail, func(s *story) {
 			ask(s, q.NotYet{})
 			at(s.op("A", q.Merge{Left: left.Range, Right: right.Range}, q.Done{}), 10*time.Second, history.Recovery)
 		}},

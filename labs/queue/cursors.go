@@ -109,13 +109,10 @@ func (j *judge) fencing(h *history.History) history.Result {
 			}
 		}
 	}
-	if r.Verdict == history.Pass && refused == 0 {
-		r.Verdict, r.Chance, r.Reason = history.Undetermined, true, "no poll or commit was refused, so fencing was not tested"
-	}
 	if r.Evidence != nil {
 		r.Evidence["refused"] = refused
 	}
-	return r
+	return r.Sampled(history.Samples{What: "polls or commits were refused", Count: refused, Minimum: 1})
 }
 
 // cursorName names a group's cursor in a shard. A promotion starts a new cursor, which may be behind the old one.

@@ -63,12 +63,13 @@ func regime(generation uint64) uint64 { return generation / 1_000_000 }
 
 // A sent summarizes all operations that sent one record name. The first operation stands for all of them.
 type sent struct {
-	op     int // index of the first operation that sent it
-	refuse bool
-	acked  bool // at least one attempt was acknowledged
-	tail   bool // it is or was in a tail
-	at     place
-	placed bool // it is on the canonical lineage, at the place at
+	op      int // index of the first operation that sent it
+	refuse  bool
+	acked   bool // at least one attempt was acknowledged
+	expired bool // an attempt may have arrived after the shard had forgotten the producer
+	tail    bool // it is or was in a tail
+	at      place
+	placed  bool // it is on the canonical lineage, at the place at
 }
 
 type id struct {
@@ -94,6 +95,7 @@ type facts struct {
 	shards     map[q.Shard]string
 	reports    map[string]map[string][]report // by keyspace and region, in the order of time
 	arrivals   map[string][]arrival           // by keyspace
+	expired    bool                           // sent.expired is set for some record
 	longest    time.Duration                  // the longest latency of a send
 
 	turns    []history.Event // the events in which a leader or a shard changes
@@ -101,6 +103,7 @@ type facts struct {
 
 	returns func() []int              // see inOrderOfReturn; callers must not modify it
 	acks    func() map[q.Shard][]ack  // see acknowledged
+	issued  func() map[q.Shard][]ack  // see firstAttempts
 	flips   func() []*flipped         // see findFlips
 	cursors func() []cursorFact       // see cursorFacts
 	dealt   func() map[progress][]ack // the cursors returned to each group, in time order
@@ -161,6 +164,7 @@ func newFacts(h *history.History, b *bounds) *facts {
 		names: make(map[id]*sent, len(h.Ops)), shards: map[q.Shard]string{}, reports: map[string]map[string][]report{},
 	}
 	f.acks, f.cursors, f.dealt = sync.OnceValue(f.acknowledged), sync.OnceValue(f.cursorFacts), sync.OnceValue(f.committed)
+	f.issued = sync.OnceValue(f.firstAttempts)
 	f.flips = sync.OnceValue(f.findFlips)
 	f.returns = sync.OnceValue(func() []int { return inOrderOfReturn(h) })
 	if len(f.h.Events) == 0 {
@@ -317,6 +321,7 @@ func (f *facts) places() {
 		if !ok {
 			continue
 		}
+		expired := false
 		for k, v := range f.values[i] {
 			at := id{in.Producer, in.Number + uint64(k)}
 			n := f.of(v)
@@ -324,6 +329,11 @@ func (f *facts) places() {
 				n = &sent{op: i}
 				f.names[at], v.sent = n, n
 			}
+			if k == 0 {
+				expired = f.outlastsExpiry(&f.h.Ops[n.op], op)
+			}
+			n.expired = n.expired || expired
+			f.expired = f.expired || expired
 			switch out := op.Out.(type) {
 			case q.SendOK:
 				n.acked = true
@@ -356,6 +366,20 @@ func (f *facts) places() {
 			}
 		}
 	}
+}
+
+// outlastsExpiry reports whether faults may have held an attempt of a send until its shard had forgotten the producer. A
+// request can pass from one fault that holds it to the next, so those add up.
+func (f *facts) outlastsExpiry(first, attempt *history.Op) bool {
+	issued, arrived := min(first.Call, attempt.Call-f.retryFor), attempt.Return
+	for i := range f.h.Windows { // in the order of their starts
+		if w := &f.h.Windows[i]; (w.Kind == "pause" || w.Kind == "clog") && w.Start <= arrived+requestDeadline {
+			arrived = max(arrived, w.End)
+		}
+	}
+	issued = max(issued, 0)
+	_, gained := timerError(f.h, issued, arrived)
+	return arrived-issued+gained > f.remembered
 }
 
 // merge combines a send and its retries into one operation. It starts with the first attempt, and ends with the first
@@ -478,15 +502,34 @@ func (f *facts) logView(group string) func(op *history.Op) (checker.LogOp[*value
 	}
 }
 
+// unexpired stands for all consumer groups, without the records that are no longer deduplicated; see sent.expired.
+const unexpired = "unexpired"
+
+// unexpiredView is the view of log operations for unexpired.
+func (f *facts) unexpiredView(op *history.Op) (checker.LogOp[*value], bool) {
+	expired := func(r checker.Record[*value]) bool { n := f.of(r.Value); return n != nil && n.expired }
+	l, ok := f.logView("")(op)
+	l.Sends = slices.DeleteFunc(slices.Clone(l.Sends), expired)
+	l.Polls = slices.DeleteFunc(l.Polls, expired)
+	return l, ok
+}
+
 // log returns the result of the log checker for a group, or for all groups if group is "". The result covers all kinds of
 // anomaly, and is cached.
 func (j *judge) log(h *history.History, group string) history.Result {
 	f := j.facts(h)
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if group == unexpired && !f.expired {
+		group = ""
+	}
 	r, known := j.logs[group]
 	if !known {
-		r = checker.Log[*value]{View: f.logView(group), Unordered: group != "", Dense: true, AtLeast: 50}.Check(f.merged)
+		view := f.logView(group)
+		if group == unexpired {
+			view = f.unexpiredView
+		}
+		r = checker.Log[*value]{View: view, Unordered: group != "", Dense: true, AtLeast: 50}.Check(f.merged)
 		j.logs[group] = r
 	}
 	return r

@@ -13,13 +13,21 @@ import (
 // guarantees returns the queue's guarantees and implementation checks, in the order of their ids.
 func guarantees(t nodes.Topology) []labs.Guarantee {
 	j := newJudge(t)
-	numbered := slices.Concat(j.safety(), j.checks())
+	numbered := slices.Concat(ofClass(labs.ClassSafety, j.safety()), j.checks())
 	slices.SortFunc(numbered, func(a, b labs.Guarantee) int {
 		return cmp.Or(cmp.Compare(len(a.ID), len(b.ID)), cmp.Compare(a.ID, b.ID))
 	})
 	all := slices.Concat(numbered, j.availability(), j.recovery())
 	for i := range all {
 		all[i].Under = everything
+	}
+	return all
+}
+
+// ofClass gives a class to the guarantees that declare no other.
+func ofClass(class labs.Class, all []labs.Guarantee) []labs.Guarantee {
+	for i := range all {
+		all[i].Class = cmp.Or(all[i].Class, class)
 	}
 	return all
 }
@@ -34,7 +42,10 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "Q1", Name: "durable-ack",
 			Statement: "Every acknowledged record is eventually polled at the offset that its producer was given, " +
 				"unless a failover to another region left the record out of the log.",
-			Checker: j.without("", "all %s were polled at their offsets", checker.LostWrite, checker.Unseen),
+			Checker: checker.All{
+				j.without("", "all %s were polled at their offsets", checker.LostWrite, checker.Unseen),
+				checker.Func(j.complete),
+			},
 		}, {
 			ID: "Q2", Name: "position-agreement",
 			Statement: "An offset of a shard holds the same record for every producer, consumer and region, at all times.",
@@ -47,19 +58,17 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "Q5", Name: "producer-order-and-dedup",
 			Statement: "A producer's sends are appended once, atomically, and in sequence-number order, however often " +
 				"they are retried before the producer's deduplication state expires.",
-			Exercised: j.outlastsExpiry,
 			Checker: checker.All{
 				checker.Func(j.producerOrder),
-				j.without("", "none of %s was appended twice", checker.DuplicateValue, checker.InconsistentOffsets),
+				j.without(unexpired, "none of %s was appended twice", checker.DuplicateValue, checker.InconsistentOffsets),
 			},
 		}, {
 			ID: "Q6", Name: "no-phantom",
 			Statement: "Every record in the log was sent by a client before it was polled. A rejected send never " +
 				"appears in the log.",
-			Exercised: j.outlastsExpiry,
 			Checker: checker.NonVacuous{
 				Checker: checker.All{
-					j.without("", "all %s were sent before they were polled", checker.AbortedRead, checker.PhantomRead, checker.FutureRead),
+					j.without(unexpired, "all %s were sent before they were polled", checker.AbortedRead, checker.PhantomRead, checker.FutureRead),
 					checker.Func(j.refusedAreAbsent),
 				},
 				Needs: []checker.Need{checker.Ops("refused sends", func(op *history.Op) bool {
@@ -90,7 +99,7 @@ func (j *judge) safety() []labs.Guarantee {
 			ID: "Q14", Name: "reconciliation-conserves",
 			Statement: "After recovery, all regions have the same log. Each acknowledged record is either in that log " +
 				"or reported as left out by a region failover.",
-			Checker: checker.All{checker.Func(j.conserved), afterHeal(j.everywhere), checker.Func(j.alike)},
+			Checker: checker.All{checker.Func(j.conserved), checker.Func(j.everywhere), checker.Func(j.alike)},
 		}, {
 			ID: "Q15", Name: "effective-once",
 			Statement: "Each acknowledged record takes effect exactly once at the idempotent sink, however often it is delivered.",

@@ -128,6 +128,20 @@ func TestEachGuaranteeHasPassingAndFailingHistory(t *testing.T) {
 			s.send(first, 1, 1, 60)
 			s.poll(plainGroup, first, 0, 1, 59)
 		}},
+		{"Q1", "the shard has lost the last one", history.Fail, func(s *story) {
+			s.send(first, 1, 1, 2)
+			s.op("A", q.Describe{Home: "A"}, q.Described{Region: "A", Served: "A", Shards: []q.State{{Shard: first, End: 1}}}).Phase = history.Final
+		}},
+		{"Q13", "a node forgets a failover, and another lost its disk", history.Fail, func(s *story) {
+			s.h.Windows = []history.Window{{Kind: "wipe", Took: true, End: time.Second, Nodes: []string{"b1"}}}
+			s.event("a1", q.Learnt{Home: "A", Generation: 1})
+			s.event("a1", q.Learnt{Home: "A", Generation: 1})
+		}},
+		{"Q41", "a mirror has no cursor", history.Fail, func(s *story) {
+			s.commit(plainGroup, first, 2)
+			s.copied(2)
+			at(&s.h.Ops[1], 10*time.Second, history.Safety)
+		}},
 		{"Q1", "one in the middle is never polled", history.Fail, func(s *story) {
 			s.send(first, 1, 1, 60)
 			s.poll(plainGroup, first, 0, 1, 58)
@@ -431,7 +445,7 @@ func resultOf(t *testing.T, id string, h *history.History, knobs map[string]stri
 		t.Fatal(err)
 	}
 	all := guarantees(top)
-	r := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == id })].Checker.Check(h)
+	r := all[slices.IndexFunc(all, func(g labs.Guarantee) bool { return g.ID == id })].Judge(h)
 	t.Logf("%s %v: %s", id, r.Verdict, r.Reason)
 	return r
 }

@@ -123,7 +123,7 @@ func (j *judge) followed(h *history.History) history.Result {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		s, lag, ok := j.recoveredLag(h, op)
-		if !ok || skewed(h) || f.repairing(op, s) {
+		if !ok || f.repairing(op, s) {
 			continue
 		}
 		if read++; lag > j.reportedLag() && !f.stirred(op, j.caughtUp()) {

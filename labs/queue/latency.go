@@ -188,9 +188,6 @@ func (b *bounds) medianLag() time.Duration { return b.MirrorRetry - b.MirrorHold
 // young judges the lag that mirrors report after recovery. A new mirror or leader may not know its lag yet.
 func (j *judge) young(h *history.History) history.Result {
 	const busyFrom = 8 // sends per second; the pulls of a quieter keyspace are held for longer
-	if skewed(h) || len(h.Stalls) > 0 {
-		return history.Skipped("a clock was skewed, or the machine was overloaded")
-	}
 	f := j.facts(h)
 	var lags []time.Duration
 	sends := map[string][]time.Duration{} // by keyspace
@@ -289,9 +286,7 @@ func (j *judge) eachKind(h *history.History) history.Result {
 				k.node, len(slow[k]), n, k.what, judging.Limit(judging.Recovery))
 		}
 	}
-	if judged == 0 {
-		return history.Scarce("no gateway got enough requests of one type after recovery")
-	}
-	return history.Passed("the median latency was within its limit for %s of gateway and request type",
+	r := history.Passed("the median latency was within its limit for %s of gateway and request type",
 		judging.Count(judged, "combination"))
+	return judging.Enough(r, judged, 1, "gateways got enough requests of one type after recovery")
 }

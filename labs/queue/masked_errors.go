@@ -57,12 +57,10 @@ func (j *judge) heard(h *history.History) history.Result {
 
 // resumed judges Q41: a consumer that joins starts near its group's cursor, and mirrors have that cursor too.
 func (j *judge) resumed(h *history.History) history.Result {
-	if len(h.Stalls) > 0 {
-		return history.Skipped("the machine was overloaded, which delays the propagation of committed offsets")
-	}
 	f := j.facts(h)
 	read, knownBy := f.dealt(), j.cursorAge()
 	told := 0
+	var late history.Result
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		home := keyspaceOf(op.In)
@@ -74,39 +72,37 @@ func (j *judge) resumed(h *history.History) history.Result {
 		if op.Call < j.healthy || f.changed(home, op.Call-j.healthy, op.Return) || !j.steady.Between(h, op.Call-j.healthy, op.Return) {
 			continue
 		}
-		at := func(group string, s q.Shard, seq uint64) bool {
+		check := func(group string, s q.Shard, seq uint64) {
+			if generationOf(s) != f.generation(home, op.Call) { // a promotion may have truncated it
+				return
+			}
 			told++
-			return seq >= before(read[progress{home + " " + group, s}], op.Call-knownBy) || generationOf(s) != f.generation(home, op.Call) // a promotion may have truncated it
+			committed := read[progress{home + " " + group, s}]
+			if seq < before(committed, op.Call-knownBy) {
+				since := max(reached(committed, seq+1), op.Call-j.healthy)
+				late = late.Or(refute(h, []int{i},
+					"shows committed offset %d for shard %s in region %s, but group %s had committed a higher offset more than %s earlier",
+					seq, s, op.Region, group, knownBy).Late(since, op.Return, op.Call-since-knownBy))
+			}
 		}
 		switch in := op.In.(type) {
 		case q.Join:
 			out, _ := op.Out.(q.Assigned)
 			for _, c := range out.Shards {
-				if !at(in.Group, c.Shard, c.Seq) {
-					return refute(h, []int{i},
-						"returned committed offset %d for shard %s, but group %s had committed a higher offset more than %s earlier",
-						c.Seq, c.Shard, in.Group, knownBy)
-				}
+				check(in.Group, c.Shard, c.Seq)
 			}
 		case q.Describe:
 			out, _ := op.Out.(q.Described)
 			for _, s := range out.Shards {
-				if f.corrupted(op, s.Shard) {
-					continue // it is truncated for its repair
-				}
-				for _, c := range s.Cursors {
-					if !at(c.Group, s.Shard, c.Seq) {
-						return refute(h, []int{i},
-							"shows committed offset %d for shard %s in region %s, but group %s had "+
-								"committed a higher offset more than %s earlier",
-							c.Seq, s.Shard, out.Region, c.Group, knownBy)
-					}
+				if !f.corrupted(op, s.Shard) { // or else it is truncated for its repair
+					check(plainGroup, s.Shard, cursorOf(s, plainGroup))
+					check(sinkGroup, s.Shard, cursorOf(s, sinkGroup))
 				}
 			}
 		}
 	}
 	r := history.Passed("replies showed %s, all up to date", judging.Count(told, "committed offset"))
-	return judging.EnoughFaultFree(h, r, told, 2, "committed offsets were returned")
+	return late.Or(judging.EnoughFaultFree(h, r, told, 2, "committed offsets were returned"))
 }
 
 // counted judges Q42. After a change of leader the count may be too low, because the old leader may have applied the delivery.

@@ -253,14 +253,23 @@ func reached(l []ack, seq uint64) time.Duration {
 	return math.MaxInt64 / 2
 }
 
-// lag judges Q12. The lag that a mirror reports is not judged once a clock has been skewed.
+// understated returns by how much the clocks of a region may have shortened the lag that a read reports. The lag is the
+// difference of two readings of a clock, and the first may be as much older than it seems as any clock was ever wrong.
+func (j *judge) understated(h *history.History, op *history.Op, lag time.Duration) time.Duration {
+	var region []string
+	for _, id := range j.topology.In(op.Region) {
+		region = append(region, string(id))
+	}
+	behind, ahead := judging.ClockError(h, 0, op.Return, region...)
+	behind, ahead = judging.ClockError(h, op.Call-lag-behind-ahead, op.Return, region...)
+	return behind + ahead
+}
+
+// lag judges Q12.
 func (j *judge) lag(h *history.History) history.Result {
 	f := j.facts(h)
 	acks := f.acks()
-	clocks := h.End + 1
-	for _, w := range judging.SkewsClocks.Windows(h.Windows) {
-		clocks = min(clocks, w.Start)
-	}
+	var late history.Result
 	caughtUp := judging.FaultFree{Of: judging.Any, Grace: j.healthy}
 	labels, bounded := 0, 0
 	for i := range h.Ops {
@@ -273,35 +282,41 @@ func (j *judge) lag(h *history.History) history.Result {
 		settled := caughtUp.During(h, op) && !f.changed(home, op.Call-j.healthy, op.Return)
 		if !out.Copy {
 			if region, _ := f.served(home, op.Call); settled && region != op.Region && op.Call > j.healthy {
-				return refute(h, []int{i},
+				late = late.Or(refute(h, []int{i},
 					"for shard %s got a reply that is not marked as coming from a mirror, but region %s does not serve that shard",
-					out.Shard, op.Region)
+					out.Shard, op.Region).Late(op.Call-j.healthy, op.Return, j.MirrorLag))
 			}
 			continue
 		}
-		if label := time.Duration(out.LagMs+1) * time.Millisecond; op.Return < clocks {
-			labels++
-			if must := before(acks[out.Shard], op.Call-label); must > out.End {
-				return citing(refute(h, []int{i},
-					"shows a lag of %s for region %s's mirror of shard %s, but the mirror lacks offset %d, which is older than that lag",
-					label-time.Millisecond, op.Region, out.Shard, must), f.ackOf(place{out.Shard, must}))
-			}
+		labels++
+		label := time.Duration(out.LagMs) * time.Millisecond
+		complete := op.Call - label - time.Millisecond // the mirror claims to have all records up to this time
+		if !settled {
+			complete -= j.understated(h, op, label)
+		}
+		if must := before(acks[out.Shard], complete); must > out.End {
+			return citing(refute(h, []int{i},
+				"shows a lag of %s for region %s's mirror of shard %s, but the mirror lacks offset %d, which is older than that lag",
+				label, op.Region, out.Shard, must), f.ackOf(place{out.Shard, must}))
 		}
 		if !settled || f.corrupted(op, out.Shard) {
 			continue
 		}
 		bounded++
-		if must := before(acks[out.Shard], op.Call-j.lagBound); must > out.End {
-			return citing(refute(h, []int{i},
+		if before(acks[out.Shard], op.Call-j.lagBound) > out.End {
+			acked := reached(acks[out.Shard], out.End+1)
+			since := max(acked, op.Call-j.healthy)
+			r := refute(h, []int{i},
 				"shows that region %s's mirror of shard %s lacks offset %d, %s after its acknowledgement; the limit is %s",
-				op.Region, out.Shard, must, op.Call-reached(acks[out.Shard], must), j.lagBound), f.ackOf(place{out.Shard, must}))
+				op.Region, out.Shard, out.End+1, op.Call-acked, j.lagBound)
+			late = late.Or(citing(r, f.ackOf(place{out.Shard, out.End + 1})).Late(since, op.Return, op.Call-since-j.lagBound))
 		}
 	}
 	r := history.Passed("mirror lag was within the limit in %d fault-free reads, and mirrors did not understate their "+
 		"lag in %d reads", bounded, labels)
 	r = judging.Enough(r, bounded, 20, "reads of mirrors were made without faults")
 	r.Evidence["labels"] = labels
-	return r
+	return late.Or(r)
 }
 
 // comparedNothing returns the Reconcile operations on mirrors that compared no shard. It returns nil if any of them compared

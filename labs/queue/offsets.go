@@ -12,8 +12,27 @@ import (
 	q "faultlab/nodes/queue"
 )
 
-// This file judges offsets: each holds one record (Q2), readers get them in sequence (Q3), and they follow the order of
-// sends (Q4, Q5).
+// This file judges offsets: none is lost (Q1), each holds one record (Q2), readers get them in sequence (Q3), and they
+// follow the order of sends (Q4, Q5).
+
+// complete judges, for Q1, that no shard ends before an acknowledged offset. Polls cannot show that a shard has lost its
+// last records.
+func (j *judge) complete(h *history.History) history.Result {
+	f, last := j.facts(h), lastDescribed(h)
+	for _, home := range j.regions {
+		op := last[home]
+		if op == nil {
+			continue
+		}
+		for _, s := range op.Out.(q.Described).Shards {
+			if acked := before(f.acks()[s.Shard], op.Call); s.End < acked {
+				return refute(h, []int{f.ackOf(place{s.Shard, acked}), op.Index},
+					"shows that shard %s ends at offset %d, but offset %d had been acknowledged", s.Shard, s.End, acked)
+			}
+		}
+	}
+	return history.Skipped("no shard ended before an acknowledged offset")
+}
 
 // agreement judges Q2 over every offset that any client saw, including tails: in acknowledgements, in reads of shards and
 // mirrors, and in reports.
@@ -131,7 +150,7 @@ func (j *judge) producerOrder(h *history.History) history.Result {
 		key := "key " + in.Key + " of " + in.Home
 		for k := range in.Values {
 			name := id{in.Producer, in.Number + uint64(k)}
-			if n := f.of(f.values[i][k]); n.op == i && n.placed && !n.tail {
+			if n := f.of(f.values[i][k]); n.op == i && n.placed && !n.tail && !n.expired {
 				list = append(list, stands{name, [2]string{f.called(n.at.shard), key}, n.at, i})
 			}
 		}

@@ -38,7 +38,7 @@ func (j *judge) planned(h *history.History) history.Result {
 		}
 	}
 	sent := 0
-	var lost *history.Result // a record was left out, but perhaps only because the machine was busy
+	var lost history.Result
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.SendOK)
@@ -53,25 +53,19 @@ func (j *judge) planned(h *history.History) history.Result {
 			sent++
 			if last := out.Seq + uint64(len(in.Values)) - 1; p.ends[out.Shard] < last {
 				// A failover stops waiting for a region that does not answer in time, and a starved region may not.
-				lost = new(judging.UnlessStalled(h, p.at-max(j.failover, j.PromotionTimeout), p.at, refute(h, []int{i},
+				lost = lost.Or(refute(h, []int{i},
 					"got offset %d of shard %s, but the planned failover to region %s at %s left that record out, "+
 						"%s after the last fault",
-					last, out.Shard, p.Region, p.at, p.at-h.Healed)))
-				if lost.Verdict == history.Fail {
-					return *lost
-				}
+					last, out.Shard, p.Region, p.at, p.at-h.Healed).Late(p.at-max(j.failover, j.PromotionTimeout), p.at, gatewayWait))
 			}
 		}
-	}
-	if lost != nil {
-		return *lost
 	}
 	if followed+sent == 0 {
 		return judging.Missing(h, "no keyspace failed over to another region after recovery, and none failed over "+
 			"twice")
 	}
-	return history.Passed("%s continued the shards of the previous failover, and planned failovers kept %s",
-		judging.Count(followed, "failover"), judging.Count(sent, "send"))
+	return lost.Or(history.Passed("%s continued the shards of the previous failover, and planned failovers kept %s",
+		judging.Count(followed, "failover"), judging.Count(sent, "send")))
 }
 
 // seized reports whether a promotion may have resulted from a PromoteNow.

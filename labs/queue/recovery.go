@@ -31,7 +31,7 @@ func (j *judge) recovery() []labs.Guarantee {
 			Pairs:    sendPairs, Expect: allPairs(j.topology), Each: keyOf, Unfinished: j.undrained,
 		}.Guarantee(),
 		{
-			ID: "R2", Name: "takes-over", Liveness: true, Tier: labs.TierImplementation,
+			ID: "R2", Name: "takes-over", Class: labs.ClassLiveness, Tier: labs.TierImplementation,
 			Statement: statement("Within %s of a failover, sends succeed again from every region that can reach the "+
 				"new serving region. This applies if the only faults are partitions between regions.", takenWithin),
 			Checker: checker.Func(j.takesOver),
@@ -125,7 +125,7 @@ func (j *judge) undrained(h *history.History) (left []string) {
 func (j *judge) takesOver(h *history.History) history.Result {
 	f := j.facts(h)
 	judged, slowest := 0, time.Duration(0)
-	var late *history.Result // no send succeeded in time, but perhaps only because the machine was busy
+	var late history.Result
 	for _, home := range j.regions {
 		for _, p := range f.promotions[home] {
 			cut := map[history.Link]bool{}
@@ -162,21 +162,15 @@ func (j *judge) takesOver(h *history.History) history.Result {
 				case n < 3:
 					continue
 				case taken[region] == 0:
-					late = new(judging.UnlessStalled(h, p.at, p.at+takenWithin, history.Refuted(asked[region][:min(5, n)],
+					late = late.Or(history.Refuted(asked[region][:min(5, n)],
 						"keyspace %s failed over to region %s at %s, but none of %d sends from region %s "+
 							"was acknowledged within %s",
-						home, p.Region, judging.Seconds(p.at), n, region, judging.Limit(takenWithin))))
-					if late.Verdict == history.Fail {
-						return *late
-					}
+						home, p.Region, judging.Seconds(p.at), n, region, judging.Limit(takenWithin)).Late(p.at, p.at+takenWithin, requestDeadline))
 				}
 				judged++
 				slowest = max(slowest, taken[region])
 			}
 		}
-	}
-	if late != nil {
-		return *late
 	}
 	if judged == 0 {
 		return judging.Missing(h, "no region failover was both free of other faults and followed by enough sends")
@@ -184,7 +178,7 @@ func (j *judge) takesOver(h *history.History) history.Result {
 	r := history.Passed("sends were acknowledged again at most %s after a region failover, in %s",
 		judging.Seconds(slowest), judging.Count(judged, "case"))
 	r.Evidence = map[string]any{"regions": judged, "slowest_ms": slowest.Milliseconds()}
-	return r
+	return late.Or(r)
 }
 
 // linksOf returns all links between two regions.

@@ -17,7 +17,7 @@ func (j *judge) refusedAreAbsent(h *history.History) history.Result {
 			continue
 		}
 		refused++
-		if n := f.names[id{in.Producer, in.Number}]; n.placed && !n.tail {
+		if n := f.names[id{in.Producer, in.Number}]; n.placed && !n.tail && !n.expired {
 			return citing(refute(h, []int{i}, "for record %s with key %s was refused, but that record is in the log at %s",
 				name(in.Producer, in.Number), in.Key, n.at), f.firstShowing(id{in.Producer, in.Number}))
 		}

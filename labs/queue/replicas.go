@@ -28,6 +28,7 @@ const snapshotWithin = time.Second
 // snapshots judges that all members take a requested snapshot.
 func (j *judge) snapshots(h *history.History) history.Result {
 	taken := 0
+	var late history.Result
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		in, ok := op.In.(q.SnapshotNow)
@@ -43,14 +44,15 @@ func (j *judge) snapshots(h *history.History) history.Result {
 				at = max(at, d.Index)
 			case h.Events[k].At > op.Return+snapshotWithin:
 				if taken++; d.Snapshot < at {
-					return refute(h, []int{i},
+					when := h.Events[k].At
+					late = late.Or(refute(h, []int{i},
 						"succeeded when group %s was at entry %d, but at %s the last snapshot of node %s was still at entry %d",
-						in.Group, at, h.Events[k].At, h.Events[k].Node, d.Snapshot)
+						in.Group, at, when, h.Events[k].Node, d.Snapshot).Late(op.Return, when, when-op.Return-snapshotWithin))
 				}
 			}
 		}
 	}
-	return history.Passed("replicas had taken the requested snapshots in %s", judging.Count(taken, "later state report"))
+	return late.Or(history.Passed("replicas had taken the requested snapshots in %s", judging.Count(taken, "later state report")))
 }
 
 // compacted judges Q43.

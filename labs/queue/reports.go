@@ -102,7 +102,9 @@ func (j *judge) fenced(h *history.History) history.Result {
 			if learnt[e.Node] == nil {
 				learnt[e.Node] = map[string][]promotion{}
 			}
-			if slices.ContainsFunc(learnt[e.Node][b.Home], func(p promotion) bool { return p.Generation >= b.Generation }) && len(judging.LosesData.Windows(h.Windows)) == 0 {
+			intact := judging.FaultFree{Of: judging.LosesData, Only: func(w history.Window) bool { return slices.Contains(w.Nodes, e.Node) }}
+			knew := func(p promotion) bool { return p.Generation >= b.Generation && intact.Between(h, p.at, e.At) }
+			if slices.ContainsFunc(learnt[e.Node][b.Home], knew) {
 				return refute(h, nil,
 					"node %s learned of failover %d of keyspace %s a second time at %s, so it had forgotten the failover",
 					e.Node, b.Generation, b.Home, e.At)
@@ -302,6 +304,7 @@ func (j *judge) everywhere(h *history.History) history.Result {
 			others = append(others, said{i, out})
 		}
 	}
+	var late history.Result
 	for _, o := range others {
 		op := &h.Ops[o.op]
 		var all *said // the serving region's last description that is old enough
@@ -313,19 +316,20 @@ func (j *judge) everywhere(h *history.History) history.Result {
 		if all == nil {
 			continue
 		}
+		listed := h.Ops[all.op].Return
 		for _, s := range all.Shards {
 			i := slices.IndexFunc(o.Shards, func(c q.State) bool { return c.Shard == s.Shard })
 			switch {
 			case i < 0:
-				return refute(h, []int{all.op, o.op},
+				late = late.Or(refute(h, []int{all.op, o.op},
 					"shows no mirror of shard %s in region %s, %s after the serving region listed that shard",
-					s.Shard, o.Region, op.Call-h.Ops[all.op].Return)
+					s.Shard, o.Region, op.Call-listed).Late(listed, op.Return, op.Call-listed-j.lagBound))
 			case o.Shards[i].End < s.End:
-				return refute(h, []int{all.op, o.op},
+				late = late.Or(refute(h, []int{all.op, o.op},
 					"shows that region %s's mirror of shard %s ends at offset %d, %s after the shard had reached offset %d",
-					o.Region, s.Shard, o.Shards[i].End, op.Call-h.Ops[all.op].Return, s.End)
+					o.Region, s.Shard, o.Shards[i].End, op.Call-listed, s.End).Late(listed, op.Return, op.Call-listed-j.lagBound))
 			}
 		}
 	}
-	return history.Passed("no mirror was missing or incomplete")
+	return late.Or(history.Passed("no mirror was missing or incomplete"))
 }

@@ -1,7 +1,9 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"faultlab/checker/history"
@@ -25,10 +27,12 @@ func (b *bounds) droppedAfter() time.Duration { return b.healthy + b.ClockStep }
 // mirroredBy returns the time in which a change of a shard other than a new record reaches its mirrors.
 func (b *bounds) mirroredBy() time.Duration { return b.MirrorLag + time.Second }
 
-// faultTime returns how much of the time between from and to is under a fault or the failover that follows it.
+// faultTime returns how much of the time between from and to is under a fault or the failover that follows it. Of a
+// clock fault, only the time that timers lose counts.
 func (b *bounds) faultTime(h *history.History, from, to time.Duration) (sum time.Duration) {
+	sum, _ = timerError(h, from, to)
 	at := from
-	for _, w := range h.Windows { // in the order of their starts
+	for _, w := range withoutClocks(h) { // in the order of their starts
 		begin, end := max(at, w.Start), min(to, w.End+b.failover)
 		if w.Took && begin < end {
 			sum += end - begin
@@ -38,24 +42,64 @@ func (b *bounds) faultTime(h *history.History, from, to time.Duration) (sum time
 	return sum
 }
 
-// kept judges Q19 by the serving region's final descriptions: old records that all groups have committed are gone, and no
-// record was dropped early. A run with clock faults is not judged.
-func (j *judge) kept(h *history.History) history.Result {
-	if skewed(h) {
-		return history.Skipped("a clock was skewed, and retention depends on the clock")
+// droppedEarly judges, for Q19, that no reply of any region shows a record as dropped before its time.
+func (j *judge) droppedEarly(h *history.History) history.Result {
+	f := j.facts(h)
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		out, _ := op.Out.(q.Described)
+		if gone, is := op.Out.(q.Gone); is {
+			out.Shards = []q.State{{Shard: gone.Shard, First: gone.First}}
+		}
+		for _, s := range out.Shards {
+			if age, early := f.early(s.Shard, s.First, op.Return); early {
+				return refute(h, []int{i},
+					"shows that shard %s has dropped offset %d, which was at most %s old; records are kept for %s",
+					s.Shard, s.First-1, age, j.keptLeast())
+			}
+		}
 	}
+	return history.Skipped("no record was dropped too early")
+}
+
+// early reports whether a shard must still have the record before the offset first, and returns that record's greatest
+// possible age.
+func (f *facts) early(s q.Shard, first uint64, now time.Duration) (age time.Duration, early bool) {
+	list := f.issued()[s]
+	n := sort.Search(len(list), func(i int) bool { return list[i].seq >= first })
+	if n == 0 {
+		return 0, false
+	}
+	sent := list[n-1].at
+	_, gained := timerError(f.h, sent, now)
+	return now - sent, now-sent+gained < f.keptLeast()
+}
+
+// firstAttempts returns each shard's acknowledged sends in the order of their offsets, with the earliest time at which each
+// can have been appended.
+func (f *facts) firstAttempts() map[q.Shard][]ack {
+	all := map[q.Shard][]ack{}
+	for i := range f.h.Ops {
+		if out, ok := f.h.Ops[i].Out.(q.SendOK); ok && len(f.values[i]) > 0 {
+			all[out.Shard] = append(all[out.Shard], ack{f.h.Ops[f.of(f.values[i][0]).op].Call, out.Seq})
+		}
+	}
+	for _, list := range all {
+		slices.SortFunc(list, func(a, b ack) int { return cmp.Compare(a.seq, b.seq) })
+		for i := 1; i < len(list); i++ {
+			list[i].at = max(list[i].at, list[i-1].at)
+		}
+	}
+	return all
+}
+
+// kept judges Q19 by the serving region's final descriptions: old records that all groups have committed are gone.
+func (j *judge) kept(h *history.History) history.Result {
 	f := j.facts(h)
 	acks, read := f.acks(), f.dealt()
 	agedBy := j.Retention + j.clockLag()
-	asked := map[q.Shard][]ack{} // when each acknowledged send was first attempted
-	for i := range h.Ops {
-		in, _ := h.Ops[i].In.(q.Send)
-		if out, ok := h.Ops[i].Out.(q.SendOK); ok && len(in.Values) > 0 {
-			asked[out.Shard] = append(asked[out.Shard], ack{h.Ops[f.names[id{in.Producer, in.Number}].op].Call, out.Seq})
-		}
-	}
 	shards, dropped := 0, uint64(0)
-	var late *history.Result // a record was kept too long, but perhaps only because the machine was busy
+	var late history.Result
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.Described)
@@ -68,40 +112,32 @@ func (j *judge) kept(h *history.History) history.Result {
 		for _, s := range out.Shards {
 			list := acks[s.Shard]
 			dropped += s.First - min(s.First, 1)
-			for _, a := range asked[s.Shard] {
-				if a.seq < s.First && a.at > op.Call-j.keptLeast() {
-					return refute(h, []int{i},
-						"shows that shard %s has dropped offset %d, which was sent only %s earlier; records are kept for %s",
-						s.Shard, a.seq, op.Call-a.at, j.keptLeast())
-				}
-			}
 			old := before(list, op.Call-agedBy)
 			for _, group := range []string{plainGroup, sinkGroup} {
 				old = min(old, before(read[progress{home + " " + group, s.Shard}], op.Call-j.droppedAfter()))
 			}
-			if old >= s.First && !promoted {
+			if old >= s.First && !promoted && j.recovered(h, op) {
 				// A promoted region must first learn again which records the mirrors have.
 				at := max(since, reached(list, s.First))
 				allowed := agedBy + time.Duration(f.leaders(s.Group, at))*j.clockLag() + j.faultTime(h, at, op.Call)
 				if op.Call-at > allowed {
-					late = new(judging.UnlessStalled(h, at, op.Return, refute(h, []int{i},
+					late = late.Or(refute(h, []int{i},
 						"shows that shard %s still holds offset %d, which both groups have committed, %s after its acknowledgement; the limit is %s",
-						s.Shard, s.First, op.Call-at, allowed)))
-					if late.Verdict == history.Fail {
-						return *late
-					}
+						s.Shard, s.First, op.Call-at, allowed).Late(at, op.Return, min(op.Call-at-allowed, j.healthy)))
 				}
 			}
 			shards++
 		}
 	}
-	if late != nil {
-		return *late
-	}
 	r := history.Passed("no record was dropped too early or kept too long in %s of shards",
 		judging.Count(shards, "observation"))
 	r.Evidence = map[string]any{"dropped": dropped}
-	return r
+	return late.Or(r)
+}
+
+// recovered reports whether the shards have had time since the last fault to drop their old records.
+func (b *bounds) recovered(h *history.History, op *history.Op) bool {
+	return op.Call > h.Healed+b.droppedAfter() || op.Phase == history.Final && len(h.Windows) == 0
 }
 
 // leaders returns how many leaders a group elected after the given time.
@@ -119,7 +155,7 @@ func (f *facts) leaders(group string, since time.Duration) (n int) {
 func (j *judge) dropped(h *history.History) history.Result {
 	f := j.facts(h)
 	acks, read := f.acks(), f.dealt()
-	clocks := skewed(h)
+	var late history.Result
 	type first struct {
 		at  time.Duration
 		seq uint64
@@ -129,8 +165,8 @@ func (j *judge) dropped(h *history.History) history.Result {
 	for _, i := range f.returns() {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.Described)
-		late := op.Phase == history.Final || op.Phase == history.Recovery && op.Call > h.Healed+j.droppedAfter()
-		if !ok || !late && out.Region != out.Served {
+		recovered := j.recovered(h, op)
+		if !ok || !recovered && out.Region != out.Served {
 			continue
 		}
 		home := op.In.(q.Describe).Home
@@ -141,15 +177,16 @@ func (j *judge) dropped(h *history.History) history.Result {
 			if out.Region != out.Served {
 				for _, k := range kept[s.Shard] {
 					if looked++; k.at+j.mirroredBy() < op.Call && k.seq > s.First {
-						return refute(h, []int{i},
+						late = late.Or(refute(h, []int{i},
 							"shows that region %s's mirror of shard %s still holds offset %d, %s after the shard had dropped it",
-							out.Region, s.Shard, s.First, op.Call-k.at)
+							out.Region, s.Shard, s.First, op.Call-k.at).Late(k.at, op.Return, op.Call-max(k.at, h.Healed+j.healthy)-j.mirroredBy()))
+						break
 					}
 				}
 				continue
 			}
 			kept[s.Shard] = append(kept[s.Shard], first{op.Return, s.First})
-			if !late {
+			if !recovered {
 				continue
 			}
 			dealt := max(reached(read[progress{home + " " + plainGroup, s.Shard}], s.First), reached(read[progress{home + " " + sinkGroup, s.Shard}], s.First))
@@ -157,21 +194,22 @@ func (j *judge) dropped(h *history.History) history.Result {
 			// A promotion may lose a commit, and a new leader drops nothing before its first step of the clock.
 			committed := dealt < op.Call-j.droppedAfter() && !f.changed(home, dealt, dealt+j.droppedAfter())
 			if looked++; age >= j.Retention+j.ClockStep && committed && f.leaders(s.Group, op.Call-j.clockLag()) == 0 {
-				return refute(h, []int{i},
+				late = late.Or(refute(h, []int{i},
 					"shows that shard %s still holds offset %d, which is %s old and which both groups have committed",
-					s.Shard, s.First, age)
+					s.Shard, s.First, age).Late(op.Call-j.droppedAfter(), op.Return, j.MirrorLag))
 			}
 			list := acks[s.Shard]
 			at := slices.IndexFunc(list, func(a ack) bool { return a.seq >= s.First })
-			if at < 0 || s.First > s.End || list[at].at < h.Healed+j.healthy || clocks {
+			if at < 0 || s.First > s.End || list[at].at < h.Healed+j.healthy {
 				continue
 			}
-			if real := op.Call - list[at].at; real > age+time.Duration(1+f.leaders(s.Group, list[at].at))*j.clockLag() {
-				return refute(h, []int{i}, "shows offset %d of shard %s as %s old, but it was acknowledged %s earlier",
-					s.First, s.Shard, age, real)
+			real := op.Call - list[at].at
+			if over := real - age - time.Duration(1+f.leaders(s.Group, list[at].at))*j.clockLag(); over > 0 {
+				late = late.Or(refute(h, []int{i}, "shows offset %d of shard %s as %s old, but it was acknowledged %s earlier",
+					s.First, s.Shard, age, real).Late(list[at].at, op.Return, over))
 			}
 		}
 	}
 	r := history.Passed("expired records had been dropped in all %d observations of shards and mirrors", looked)
-	return judging.Enough(r, looked, 10, "shards were described after recovery")
+	return late.Or(judging.Enough(r, looked, 10, "shards were described after recovery"))
 }

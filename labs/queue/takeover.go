@@ -77,9 +77,6 @@ func (r *request) may(home, to string) bool {
 
 // promotionWaits judges Q37.
 func (j *judge) promotionWaits(h *history.History) history.Result {
-	if skewed(h) {
-		return history.Skipped("a clock was skewed, and the failover timeout depends on the clock")
-	}
 	f := j.facts(h)
 	all := requests(h)
 	waited := 0
@@ -98,14 +95,15 @@ func (j *judge) promotionWaits(h *history.History) history.Result {
 					now = now || r.now
 				}
 			}
-			if asked < 0 || now || p.at > asked+j.waitsLeast() {
+			_, gained := timerError(h, asked, p.at)
+			if asked < 0 || now || p.at+gained > asked+j.waitsLeast() {
 				continue
 			}
 			waited++
 			for k := range h.Ops[:f.since(p.at)] {
 				op := &h.Ops[k]
 				out, ok := op.Out.(q.SendOK)
-				if !ok || op.Return > min(p.at, asked+j.heldLeast()) || homeOf(out.Shard) != home || generationOf(out.Shard)+1 != p.Generation {
+				if !ok || op.Return > min(p.at, asked+j.heldLeast()-gained) || homeOf(out.Shard) != home || generationOf(out.Shard)+1 != p.Generation {
 					continue
 				}
 				if last := out.Seq + uint64(len(op.In.(q.Send).Values)) - 1; p.ends[out.Shard] < last {
@@ -125,21 +123,23 @@ func (j *judge) promotionWaits(h *history.History) history.Result {
 		if served == r.to || h.Ops[r.op].Out == nil || slices.ContainsFunc(all[:i], func(o request) bool { return o.may(r.home, r.to) && o.until > r.from-j.movesFor() }) {
 			continue
 		}
+		lost, _ := timerError(h, r.from, r.from+j.waitsMost())
+		limit := j.waitsMost() + lost
 		var around []history.Window
-		for _, w := range h.Windows {
-			if w.Start < r.from+j.waitsMost() && w.End > r.from-j.failover {
+		for _, w := range withoutClocks(h) {
+			if w.Start < r.from+limit && w.End > r.from-j.failover {
 				around = append(around, w)
 			}
 		}
-		if len(around) != 1 || around[0].Start > r.from || around[0].End < r.from+j.waitsMost() {
+		if len(around) != 1 || around[0].Start > r.from || around[0].End < r.from+limit {
 			continue
 		}
 		if cut, ok := labs.OnlyCutOff(h.Members, around, nil); !ok || cut != served {
 			continue
 		}
-		if waited++; !f.changed(r.home, r.from, r.from+j.waitsMost()) {
+		if waited++; !f.changed(r.home, r.from, r.from+limit) {
 			return refute(h, []int{r.op}, "to move keyspace %s to region %s did not complete within %s, while region %s was cut off",
-				r.home, r.to, j.waitsMost(), served)
+				r.home, r.to, limit, served)
 		}
 	}
 	if waited == 0 {
