@@ -17,22 +17,25 @@ import (
 // splitWithin is the longest time for which a split or merge may keep a key from being served.
 const splitWithin = 2 * time.Second
 
-// availability returns A1 to A6.
+// availability returns A1 to A7.
 func (j *judge) availability() []labs.Guarantee {
 	requests := func(name string, atLeast int, of func(f *facts, op *history.Op) bool) standard.Requests {
 		return standard.Requests{
-			Name: name, Served: answered, Writes: writeKinds, AtLeast: atLeast,
-			Of: func(h *history.History, op *history.Op) bool { return of(j.facts(h), op) },
+			Name: name, Served: worked, Writes: writeKinds, AtLeast: atLeast,
+			Of: func(h *history.History, op *history.Op) bool {
+				f := j.facts(h)
+				return !f.idle()[op.Index] && of(f, op)
+			},
 		}
 	}
 	oneDown := standard.OneNodeDown(j.topology, requests("requests to keyspaces not changing region", 200, func(f *facts, op *history.Op) bool {
 		return daily(op) && !f.changesHands(op)
 	}))
 	outside := standard.RegionCut(j.topology, "A2", "available-outside-cut",
-		"99% of the other regions' requests to their own keyspaces are answered, with no gap over 2 s.",
+		"99% of the other regions' requests to their own keyspaces are served, with no gap over 2 s.",
 		requests("local requests outside the isolated region", 50, (*facts).atHome), standard.Outside)
 	inside := standard.RegionCut(j.topology, "A3", "available-inside-cut",
-		"99% of its clients' requests to its own keyspace are answered, with no gap over 2 s, until another region "+
+		"99% of its clients' requests to its own keyspace are served, with no gap over 2 s, until another region "+
 			"takes over.",
 		requests("local requests inside the isolated region", 20, func(f *facts, op *history.Op) bool {
 			return f.atHome(op) && f.knows(op.Region, op.Region, op.Call)
@@ -43,7 +46,7 @@ func (j *judge) availability() []labs.Guarantee {
 		requests("sends across the partition", 5, func(_ *facts, op *history.Op) bool { return isSend(op) }), j.crossesCut)
 	across.Refuse = true
 	mirrors := standard.RegionCut(j.topology, "A5", "stale-reads-in-cut",
-		"every region answers 99% of reads from its mirrors of other regions' shards, with no gap over 2 s.",
+		"every region serves 99% of reads from its mirrors of other regions' shards, with no gap over 2 s.",
 		requests("reads of mirrors", 5, func(_ *facts, op *history.Op) bool {
 			in, ok := op.In.(q.Read)
 			return ok && in.Shard.Home() != op.Region && !glimpse(in)
@@ -51,11 +54,12 @@ func (j *judge) availability() []labs.Guarantee {
 	return []labs.Guarantee{
 		oneDown.Guarantee(), unpromoted(outside), j.unlessTaken(unpromoted(inside)), unpromoted(across), mirrors.Guarantee(),
 		{
-			ID: "A6", Name: "available-while-splitting", Liveness: true,
-			Statement: statement("While shards are split or merged, 95%% of local sends are answered, "+
-				"and no key goes unanswered for more than %s.", splitWithin),
+			ID: "A6", Name: "available-while-splitting", Class: labs.ClassLiveness,
+			Statement: statement("While shards are split or merged, 95%% of local sends are served, "+
+				"and no key goes unserved for more than %s.", splitWithin),
 			Exercised: splits, Checker: checker.Func(j.whileSplitting),
 		},
+		j.progress(),
 	}
 }
 
@@ -139,14 +143,18 @@ func (f *facts) atHome(op *history.Op) bool {
 
 // changesHands reports whether an operation's keyspace is frozen for a promotion, or has just been promoted.
 func (f *facts) changesHands(op *history.Op) bool {
-	home := keyspaceOf(op.In)
-	switch in := op.In.(type) {
+	return f.changed(subjectOf(op.In), op.Call-time.Second, op.Return+f.PromotionTimeout)
+}
+
+// subjectOf is like keyspaceOf, but also covers the requests that any region serves from its mirrors.
+func subjectOf(in any) string {
+	switch in := in.(type) {
 	case q.Read:
-		home = homeOf(in.Shard)
+		return homeOf(in.Shard)
 	case q.Describe:
-		home = in.Home
+		return in.Home
 	}
-	return f.changed(home, op.Call-time.Second, op.Return+f.PromotionTimeout)
+	return keyspaceOf(in)
 }
 
 // unlessTaken makes A3 not judged if it lacks samples because the region that was cut off had lost its keyspace.
@@ -207,8 +215,8 @@ func (f *facts) afterSeals(seals map[q.Shard]seal) history.Result {
 		When: func(f checker.Faults) bool {
 			return len(f.All()) > 0 && !slices.ContainsFunc(f.All(), func(w history.Window) bool { return w.Kind != split })
 		},
-		Of:     func(op *history.Op, _ checker.Faults) bool { return isSend(op) && f.atHome(op) },
-		Served: answered, Writes: writeKinds, Per: func(op *history.Op) string { return "key " + op.In.(q.Send).Key },
+		Of:     func(op *history.Op, _ checker.Faults) bool { return isSend(op) && f.atHome(op) && f.owed(op) },
+		Served: worked, Writes: writeKinds, Per: func(op *history.Op) string { return "key " + op.In.(q.Send).Key },
 		PerMille: 950, Gap: splitWithin, Least: 2 * time.Second, AtLeast: 30,
 	}.Check(&with)
 }

@@ -101,12 +101,14 @@ type facts struct {
 	turns    []history.Event // the events in which a leader or a shard changes
 	requests []*history.Op   // to split, merge or resend
 
-	returns func() []int              // see inOrderOfReturn; callers must not modify it
-	acks    func() map[q.Shard][]ack  // see acknowledged
-	issued  func() map[q.Shard][]ack  // see firstAttempts
-	flips   func() []*flipped         // see findFlips
-	cursors func() []cursorFact       // see cursorFacts
-	dealt   func() map[progress][]ack // the cursors returned to each group, in time order
+	returns           func() []int              // see inOrderOfReturn; callers must not modify it
+	acks              func() map[q.Shard][]ack  // see acknowledged
+	issued            func() map[q.Shard][]ack  // see firstAttempts
+	idle              func() []bool             // see findIdle
+	promotionRequests func() []request          // see requests
+	flips             func() []*flipped         // see findFlips
+	cursors           func() []cursorFact       // see cursorFacts
+	dealt             func() map[progress][]ack // the cursors returned to each group, in time order
 }
 
 // A promotion is a promotion as nodes reported it, with the time of the first report.
@@ -165,6 +167,8 @@ func newFacts(h *history.History, b *bounds) *facts {
 	}
 	f.acks, f.cursors, f.dealt = sync.OnceValue(f.acknowledged), sync.OnceValue(f.cursorFacts), sync.OnceValue(f.committed)
 	f.issued = sync.OnceValue(f.firstAttempts)
+	f.idle = sync.OnceValue(f.findIdle)
+	f.promotionRequests = sync.OnceValue(func() []request { return requests(h) })
 	f.flips = sync.OnceValue(f.findFlips)
 	f.returns = sync.OnceValue(func() []int { return inOrderOfReturn(h) })
 	if len(f.h.Events) == 0 {

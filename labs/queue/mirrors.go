@@ -216,13 +216,16 @@ type ack struct {
 }
 
 // acknowledged returns each shard's acks on the canonical lineage, in time order. Each holds the highest offset so far.
-func (f *facts) acknowledged() map[q.Shard][]ack {
+func (f *facts) acknowledged() map[q.Shard][]ack { return f.acknowledgedIf(f.canonical) }
+
+// acknowledgedIf is like acknowledged, for the sends whose last offset a filter accepts.
+func (f *facts) acknowledgedIf(accepts func(q.Shard, uint64) bool) map[q.Shard][]ack {
 	list := map[q.Shard][]ack{}
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if out, ok := op.Out.(q.SendOK); ok {
 			last := out.Seq + uint64(len(op.In.(q.Send).Values)) - 1
-			if f.canonical(out.Shard, last) {
+			if accepts(out.Shard, last) {
 				list[out.Shard] = append(list[out.Shard], ack{op.Return, last})
 			}
 		}

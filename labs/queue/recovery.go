@@ -25,9 +25,10 @@ func (j *judge) recovery() []labs.Guarantee {
 		"shard that accepts sends.",
 		func(h *history.History) []string { return labs.Vacant(h, standard.Voters(j.groups)) }, j.unowned)
 	cleansUp.ID = "R3"
+	owed := func(h *history.History, op *history.Op) bool { return j.facts(h).owed(op) }
 	return []labs.Guarantee{
 		standard.Recovery{
-			Requests: standard.Requests{Name: "requests", Of: standard.Matching(daily), Served: answered, Writes: writeKinds},
+			Requests: standard.Requests{Name: "requests", Of: owed, Served: worked, Writes: writeKinds},
 			Pairs:    sendPairs, Expect: allPairs(j.topology), Each: keyOf, Unfinished: j.undrained,
 		}.Guarantee(),
 		{

@@ -25,7 +25,7 @@ func (j *judge) refusedAreAbsent(h *history.History) history.Result {
 	return history.Passed("the log has no record from %s", judging.Count(refused, "refused send"))
 }
 
-// caused judges Q16. A refusal is an answer for A1 and R1, so one without a cause would pass for service.
+// caused judges Q16.
 //
 // A producer has passed a number once it has sent a higher one. A group has a newer generation if any member was ever assigned
 // one, even later: the shard may learn of it before the member that caused it does.
@@ -33,21 +33,8 @@ func (j *judge) caused(h *history.History) history.Result {
 	if r := j.refusedAreAbsent(h); r.Verdict == history.Fail {
 		return r
 	}
-	type group struct{ home, name string }
 	asked := map[string]uint64{} // by producer: the highest number that it has sent
-	newest := map[group]uint64{}
-	for i := range h.Ops {
-		if out, ok := h.Ops[i].Out.(q.Assigned); ok {
-			g := group{}
-			switch in := h.Ops[i].In.(type) {
-			case q.Join:
-				g = group{in.Home, in.Group}
-			case q.Leave:
-				g = group{in.Home, in.Group}
-			}
-			newest[g] = max(newest[g], out.Generation)
-		}
-	}
+	newest := newestGenerations(h)
 	refused := 0
 	for i := range h.Ops { // in the order of calls
 		op := &h.Ops[i]
@@ -71,7 +58,7 @@ func (j *judge) caused(h *history.History) history.Result {
 			if isInvalid(in) {
 				continue
 			}
-			if g := (group{in.Home, in.Group}); is && newest[g] <= in.Generation && op.Phase != history.Final {
+			if g := (consumerGroup{in.Home, in.Group}); is && newest[g] <= in.Generation && op.Phase != history.Final {
 				return refute(h, []int{i}, "under generation %d was refused (%s), but group %s never had a newer generation",
 					in.Generation, no.Why, in.Group)
 			}
@@ -79,6 +66,26 @@ func (j *judge) caused(h *history.History) history.Result {
 	}
 	return history.Passed("%s of a send or poll had a valid cause: an outdated sequence number or consumer generation",
 		judging.Count(refused, "refusal"))
+}
+
+type consumerGroup struct{ home, name string }
+
+// newestGenerations returns the highest generation that each consumer group was assigned.
+func newestGenerations(h *history.History) map[consumerGroup]uint64 {
+	newest := map[consumerGroup]uint64{}
+	for i := range h.Ops {
+		if out, ok := h.Ops[i].Out.(q.Assigned); ok {
+			g := consumerGroup{}
+			switch in := h.Ops[i].In.(type) {
+			case q.Join:
+				g = consumerGroup{in.Home, in.Group}
+			case q.Leave:
+				g = consumerGroup{in.Home, in.Group}
+			}
+			newest[g] = max(newest[g], out.Generation)
+		}
+	}
+	return newest
 }
 
 // askedLater reports whether the producer of operation i sent a number above last while that operation was in flight.

@@ -78,7 +78,7 @@ func (r *request) may(home, to string) bool {
 // promotionWaits judges Q37.
 func (j *judge) promotionWaits(h *history.History) history.Result {
 	f := j.facts(h)
-	all := requests(h)
+	all := f.promotionRequests()
 	waited := 0
 	for _, home := range j.regions {
 		for i, p := range f.promotions[home] {

@@ -37,7 +37,7 @@ func newDay() *day {
 			next := regions[(i+1)%len(regions)]
 			op := func(in, out any) {
 				d.Ops = append(d.Ops, history.Op{
-					Index: len(d.Ops), Client: "c" + region, Node: "x", Region: region, In: in, Out: out,
+					Index: len(d.Ops), Client: "c" + region, Node: string(top.In(region)[2]), Region: region, In: in, Out: out,
 					Call: at, Return: at + 3*time.Millisecond, Outcome: outcome(in, out), Phase: phase,
 				})
 			}
@@ -47,7 +47,7 @@ func newDay() *day {
 				op(q.Send{Home: home, Key: keyIn(s), Producer: fmt.Sprint("p", sent), Number: 1, Values: []string{"v"}}, q.SendOK{Shard: s, Seq: sent})
 			}
 			s := q.First(next)[0]
-			op(q.Read{Shard: s}, q.Records{Shard: s, Copy: true})
+			op(q.Read{Shard: s}, q.Records{Shard: s, Records: listed(1, 1, 1), End: 1, Copy: true})
 		}
 	}
 	for _, home := range regions {
