@@ -115,3 +115,14 @@ func TestClockFaultsAndStallsExcuseOnlyWhatTheyCanCause(t *testing.T) {
 		})
 	}
 }
+
+func TestALongLogIsExemptOnlyWhileItIsSmallerThanTheState(t *testing.T) {
+	for logBytes, want := range map[int]history.Verdict{999: history.Pass, 1000: history.Fail} {
+		judged(t, "Q43", want, func(s *story) {
+			for i := range 10 {
+				d := q.Digest{Group: "A1", Index: 3456, Kept: 2956, LogBytes: logBytes, SnapshotBytes: 1000}
+				s.h.Events = append(s.h.Events, history.Event{At: time.Duration(i) * time.Second, Node: "a1", Event: d})
+			}
+		})
+	}
+}

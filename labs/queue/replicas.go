@@ -66,7 +66,12 @@ func (j *judge) compacted(h *history.History) history.Result {
 			continue
 		}
 		digests++
-		limit := judging.LogLimit(every, d.Index)
+		limit := judging.LogLimit(every, 0)
+		if d.SnapshotBytes == 0 { // earlier releases report no sizes
+			limit = judging.LogLimit(every, d.Index)
+		} else if d.LogBytes < d.SnapshotBytes {
+			limit = d.Kept
+		}
 		if since, long := over.Exceeds(e, d.Group, d.Kept, limit); long {
 			return refute(h, nil, "node %s kept %d log entries of group %s at %s, and had been over its limit of %d since %s",
 				e.Node, d.Kept, d.Group, e.At, limit, since)

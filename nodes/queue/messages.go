@@ -289,6 +289,9 @@ type Digest struct {
 	Sum      uint64 `json:"sum,string"`
 	Snapshot uint64 `json:"snapshot"`
 	Kept     int    `json:"kept,omitempty"` // entries of the log that the member keeps
+
+	LogBytes      int `json:"log_bytes,omitempty"`      // of the entries since the snapshot
+	SnapshotBytes int `json:"snapshot_bytes,omitempty"` // of the snapshot
 }
 
 // Told returns the digest in the form that the checks of all designs read.

@@ -66,7 +66,7 @@ func System() nodes.System {
 		Describe:    description,
 		DigestEvery: checkEvery, SnapshotEvery: 1000,
 		Digest: func(d replicated.StateDigest, _ replicated.State) any {
-			return Digest{d.Group, d.Index, d.Sum, d.Snapshot, d.Kept}
+			return Digest{d.Group, d.Index, d.Sum, d.Snapshot, d.Kept, d.LogBytes, d.SnapshotBytes}
 		},
 		Requests: []any{
 			Send{}, Poll{}, Commit{}, Read{}, Describe{}, Split{}, Merge{}, SnapshotNow{}, Locate{}, Finish{}, SealRight{}, Adopt{},
