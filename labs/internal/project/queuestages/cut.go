@@ -30,7 +30,7 @@ func (s setup) cutGuarantee() labs.Guarantee {
 			judging.Limit(takeoverMost))
 	}
 	g := s.guarantee("A2", "survives-cut", statement, (*index).survivesCut)
-	g.Liveness = true
+	g.Class = labs.ClassLiveness
 	g.Under = []string{"partition:region"}
 	g.Exercised = func(faults nemesis.Schedule) string {
 		if len(faults) == 0 {
@@ -43,17 +43,17 @@ func (s setup) cutGuarantee() labs.Guarantee {
 
 func (x *index) survivesCut() history.Result {
 	isOther := func(w history.Window) bool { return w.Kind != "partition" || w.Form != "region" }
+	unearned := x.unearned()
 	sends := checker.Availability{
 		Class: "local sends", Of: x.isLocalSend, Writes: writes,
 		When:   func(f checker.Faults) bool { return len(f.Active) > 0 && !slices.ContainsFunc(f.All(), isOther) },
-		Served: func(op *history.Op) bool { return op.Outcome == history.OK || isRefusal(op.Out) },
+		Served: func(op *history.Op) bool { return (op.Outcome == history.OK || isRefusal(op.Out)) && !unearned(op) },
 		Per: func(op *history.Op) string {
 			return fmt.Sprintf("keyspace %s in group %s", keyspaceOf(op.In), x.groupAt(op))
 		},
 		PerMille: servedPerMille, Grace: quietAfter, AtLeast: 10, Least: 2 * time.Second,
 	}
 	reads := sends
-	reads.Served = func(op *history.Op) bool { return op.Outcome == history.OK } // a read cannot be refused
 	reads.Class, reads.Of = "reads of a mirror", func(op *history.Op, f checker.Faults) bool {
 		read, isRead := op.In.(msg.Read)
 		return isRead && x.groupAt(op) != homeOf(read.Shard) && !project.ClientIsCutOff(f, op)

@@ -21,6 +21,11 @@ const (
 
 // groupGuarantees returns the guarantees about consumer groups.
 func (s setup) groupGuarantees() []labs.Guarantee {
+	rebalances := s.guarantee("G4", "rebalances",
+		fmt.Sprintf("Without faults, a consumer that stops sending heartbeats is removed within %s. "+
+			"The remaining consumers share all shards evenly, and the generation stops changing.",
+			judging.Limit(sessionMost)), (*index).rebalances)
+	rebalances.Class = labs.ClassLiveness
 	return []labs.Guarantee{
 		s.guarantee("G1", "one-owner",
 			"Within one generation of a consumer group, each consumer's shards are fixed and no shard has two "+
@@ -34,10 +39,7 @@ func (s setup) groupGuarantees() []labs.Guarantee {
 			"A consumer group's cursor (its committed position in a shard) never moves back. "+
 				"Only an accepted commit moves it.",
 			(*index).cursors),
-		s.guarantee("G4", "rebalances",
-			fmt.Sprintf("Without faults, a consumer that stops sending heartbeats is removed within %s. "+
-				"The remaining consumers share all shards evenly, and the generation stops changing.",
-				judging.Limit(sessionMost)), (*index).rebalances),
+		rebalances,
 	}
 }
 

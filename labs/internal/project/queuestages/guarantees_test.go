@@ -90,7 +90,7 @@ func judge(t *testing.T, stage int, start func(*script), scenarios []scenario) {
 			var r history.Result
 			for _, g := range guarantees {
 				if g.ID == c.id {
-					r = g.Checker.Check(&s.History)
+					r = g.Judge(&s.History)
 				}
 			}
 			want := history.Fail
@@ -220,7 +220,7 @@ func TestMirrorGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"Q2", "a mirror is ahead of its home", "ends at 20", func(s *script) { s.read("n4", 21); s.read("n1", 20) }},
 		{"C1", "a mirror catches up", "", mirrorReads(6*time.Second, 20)},
 		{"C1", "a mirror stays behind", "ends at 19", mirrorReads(6*time.Second, 19)},
-		{"C1", "a mirror is behind after a fault", "?only 0", mirrorReads(6*time.Second, 19, history.Window{End: 2 * time.Second})},
+		{"C1", "a mirror is behind after a fault", "?(0;", mirrorReads(6*time.Second, 19, history.Window{End: 2 * time.Second})},
 		{"L1", "both regions are fast", "", latencies(0, 0)},
 		{"L1", "one region waits for the other", "local sends in group B", latencies(80*time.Millisecond, 0)},
 		{"L1", "reads go to the home", "reads of a mirror", latencies(0, 80*time.Millisecond)},
@@ -252,7 +252,7 @@ func TestPromotionGuaranteesJudgeSmallHistories(t *testing.T) {
 				for _, node := range []string{"n1", "n4", "n5"} {
 					op := s.ack(node, 41, 21)
 					if node == "n5" {
-						op.In, op.Out = msg.Read{Shard: "A/0"}, Records{Epoch: 2}
+						op.In, op.Out = msg.Read{Shard: "A/0", After: 21}, Records{End: 21, Epoch: 2}
 					}
 					if node == failing {
 						op.Out, op.Outcome = nil, history.Unknown
@@ -351,6 +351,37 @@ func TestTheExamplesOfTheProtocolAreWellFormed(t *testing.T) {
 					t.Errorf("%+v: %s", reply, why)
 				}
 			}
+		}
+	}
+}
+
+func TestRepliesWithoutOwedWorkAreUnearned(t *testing.T) {
+	join := msg.Join{Group: "g", Member: "m"}
+	poll := func(shard string) msg.Poll { return msg.Poll{Group: "g", Member: "m", Generation: 1, Shard: shard} }
+	steps := []struct {
+		in, out  any
+		unearned bool
+	}{
+		{send(2), msg.SendOK{Seq: 1}, false},
+		{send(1), msg.Refused{}, false},
+		{send(3), msg.Refused{}, true},
+		{join, msg.Assigned{Generation: 1, Shards: []msg.Cursor{{Shard: "A/0"}}}, false},
+		{poll("A/0"), msg.Records{}, true},
+		{poll("A/1"), msg.Records{}, false},
+		{poll("A/0"), msg.Refused{}, true},
+		{poll("A/1"), msg.Refused{}, false},
+		{join, msg.Assigned{}, false},
+		{join, msg.Assigned{}, true},
+	}
+	s := &script{}
+	for _, step := range steps {
+		s.now += sessionMost
+		s.do("n1", step.in, step.out)
+	}
+	unearned := Project().Stages[2].Unearned(&s.History)
+	for i, step := range steps {
+		if unearned(&s.Ops[i]) != step.unearned {
+			t.Errorf("step %d: %+v", i, step)
 		}
 	}
 }

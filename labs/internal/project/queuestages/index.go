@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"faultlab/checker"
@@ -68,10 +69,10 @@ type index struct {
 	ends     map[string]int // of promoted: up to here, both epochs of a shard have the same records
 }
 
-// guarantee returns a guarantee that is judged from the index of a history.
+// guarantee returns a safety guarantee that is judged from the index of a history.
 func (s setup) guarantee(id, name, statement string, check func(*index) history.Result) labs.Guarantee {
 	return labs.Guarantee{
-		ID: id, Name: name, Statement: statement,
+		ID: id, Name: name, Statement: statement, Class: labs.ClassSafety,
 		Checker: checker.Func(func(h *history.History) history.Result { return check(s.index(h)) }),
 	}
 }
@@ -185,10 +186,9 @@ func violated(format string, args ...any) history.Result {
 	return history.Refuted(slices.Compact(cited), format, described...)
 }
 
-// enough returns a pass if a check had at least the given number of samples.
+// enough returns a pass with its number of samples, and their minimum.
 func enough(samples, least int, noun, passed string) history.Result {
-	if samples < least {
-		return history.Scarce("the run had only %s; the minimum is %d", judging.Count(samples, noun), least)
-	}
-	return history.Passed("%s %s", judging.Count(samples, noun), passed)
+	_, plural, _ := strings.Cut(judging.Count(2, noun), " ")
+	r := history.Passed("%s %s", judging.Count(samples, noun), passed)
+	return r.Sampled(history.Samples{What: plural + " were observed", Count: samples, Minimum: least})
 }

@@ -62,11 +62,13 @@ func (x *index) oneLog() history.Result {
 	return enough(len(first), recordsLeast, "position", "held the same record in every reply")
 }
 
+// A replica is a log as one group has it.
+type replica struct {
+	log   logID
+	group string
+}
+
 func (x *index) nothingLost() history.Result {
-	type replica struct {
-		log   logID
-		group string
-	}
 	known := map[replica]watermark{} // how many records a group must have
 	for _, e := range x.extents {
 		server, here := replica{e.log, e.log.server()}, replica{e.log, x.groupAt(e.op)}

@@ -2,7 +2,6 @@ package queuestages
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"faultlab/checker"
@@ -25,22 +24,19 @@ func (s setup) mirrorGuarantees() []labs.Guarantee {
 		fmt.Sprintf("Without faults, the median latency is at most %d ms for sends in the serving region, and for reads of a mirror.",
 			localMost.Milliseconds()), (*index).local)
 	local.Under = []string{} // no fault
-	return []labs.Guarantee{
-		s.guarantee("C1", "catches-up",
-			fmt.Sprintf("After %s without faults, a mirror has every record that was acknowledged more than %s ago.",
-				judging.Limit(quietAfter), judging.Limit(lagMost)), (*index).catchesUp),
-		local,
-		s.cutGuarantee(),
-	}
+	local.Class = labs.ClassBudget
+	catchesUp := s.guarantee("C1", "catches-up",
+		fmt.Sprintf("After %s without faults, a mirror has every record that was acknowledged more than %s ago.",
+			judging.Limit(quietAfter), judging.Limit(lagMost)), (*index).catchesUp)
+	catchesUp.Class = labs.ClassLiveness
+	return []labs.Guarantee{catchesUp, local, s.cutGuarantee()}
 }
 
 // quiet reports whether the run was free of faults and machine overload from [quietAfter] before an operation until the
 // operation ended.
 func (x *index) quiet(op *history.Op) bool {
 	from := op.Call - quietAfter
-	return from >= 0 &&
-		!slices.ContainsFunc(x.h.Windows, func(w history.Window) bool { return w.Start <= op.Return && w.End > from }) &&
-		!slices.ContainsFunc(x.h.Stalls, func(s history.Stall) bool { return s.Start <= op.Return && s.End > op.Call-lagMost })
+	return from >= 0 && judging.FaultFree{Of: judging.Any}.Between(x.h, from, op.Return)
 }
 
 func (x *index) catchesUp() history.Result {

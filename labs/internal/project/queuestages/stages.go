@@ -51,6 +51,7 @@ func (s setup) stage(about string, clients, rate int) project.Stage {
 		Workload:     func(r *rand.Rand) labs.Workload { return newWorkload(s, r) },
 		Malformed:    s.malformed,
 		Rejected:     func(_, out any) bool { return isRefusal(out) },
+		Unearned:     func(h *history.History) func(*history.Op) bool { return s.index(h).unearned() },
 		Writes:       writes,
 		Deduplicated: true,
 		Guarantees:   s.logGuarantees(),

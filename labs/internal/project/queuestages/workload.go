@@ -46,6 +46,14 @@ func newWorkload(s setup, r *rand.Rand) *workload {
 	return w
 }
 
+// Roles returns the number of clients that fill all roles: a producer in each region, and two members in each consumer group.
+func (w *workload) Roles() int {
+	if w.consumers {
+		return 8 // see newRole
+	}
+	return len(w.cluster)
+}
+
 // Next implements labs.Workload.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if w.roles[c.ID] == nil {
