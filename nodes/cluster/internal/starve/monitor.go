@@ -9,8 +9,12 @@ import (
 )
 
 const (
-	monitorEvery = time.Second
+	monitorEvery = 500 * time.Millisecond
 	starvedShare = 5 // a process is starved if it lost more than 1/starvedShare of the time between two samples
+
+	// usualWait is how long a thread may wait for a CPU after each wake-up on a machine that is not overloaded. A node
+	// wakes thousands of times per second, so such waits add up, although no request is delayed by their sum.
+	usualWait = time.Millisecond
 )
 
 // A Monitor records when the nodes of a run were starved. A node that waits for a CPU is late through no fault of its
@@ -69,7 +73,7 @@ func (m *Monitor) Run(now func() time.Duration, stop <-chan struct{}) {
 }
 
 // record takes the usage of each process's threads at the time to. The previous sample was taken at the time from,
-// which is negative if there was none. A stall ends at the time to, and is as long as the greatest loss of a process.
+// which is negative if there was none. A stall ends at the time to, and is as long as the longest delay of a process.
 func (m *Monitor) record(from, to time.Duration, sample map[int]map[int]usage) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -79,19 +83,29 @@ func (m *Monitor) record(from, to time.Duration, sample map[int]map[int]usage) {
 		if !sampled {
 			continue
 		}
-		total, longest := since(p.threads, current)
-		lost := total.lost(to - from)
+		lost, delayed := since(p.threads, current).lost(to-from), delay(p.threads, current, to-from)
 		p.threads, p.starved = current, from >= 0 && lost*starvedShare > to-from
-		if longest > to-from { // Linux reports a wait only when it ends, so this wait began before the previous sample
-			lost = longest
-		}
-		if p.starved {
-			length = max(length, lost)
+		if p.starved && delayed*starvedShare > to-from {
+			length = max(length, delayed)
 		}
 	}
 	if length > 0 {
 		m.stalls = append(m.stalls, [2]time.Duration{max(0, to-length), to})
 	}
+}
+
+// delay returns the longest delay of one thread between two samples. Threads wait at the same time, so their delays do
+// not add up. The usual waits count only for a thread that hardly slept, because its work then piles up. Linux reports
+// a wait when it ends, so the delay can exceed the elapsed time.
+func delay(before, after map[int]usage, elapsed time.Duration) (longest time.Duration) {
+	for id, u := range after {
+		waited := u.waited - before[id].waited
+		if slept := elapsed - waited - (u.ran - before[id].ran); slept*starvedShare > elapsed {
+			waited -= time.Duration(u.waits-before[id].waits) * usualWait
+		}
+		longest = max(longest, waited)
+	}
+	return longest
 }
 
 // Starved reports whether a process was starved between the last two samples.

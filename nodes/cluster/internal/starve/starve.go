@@ -13,17 +13,18 @@ const (
 )
 
 // A usage is the time that one thread has spent on a CPU, and waiting for one.
-type usage struct{ ran, waited time.Duration }
+type usage struct {
+	ran, waited time.Duration
+	waits       int // how often it got a CPU
+}
 
-// since returns the total usage of the threads between two samples, and the longest wait of one thread.
-func since(before, after map[int]usage) (total usage, longest time.Duration) {
+// since returns the total usage of the threads between two samples.
+func since(before, after map[int]usage) (total usage) {
 	for id, u := range after {
-		waited := max(0, u.waited-before[id].waited)
 		total.ran += max(0, u.ran-before[id].ran)
-		total.waited += waited
-		longest = max(longest, waited)
+		total.waited += max(0, u.waited-before[id].waited)
 	}
-	return total, longest
+	return total
 }
 
 // lost returns how much of the elapsed time threads with this total usage lost. CPU time is never lost, so a process
@@ -85,7 +86,7 @@ func Reason(timeout, had time.Duration) string {
 
 // usable returns how much of the time between two samples the threads could use.
 func usable(elapsed time.Duration, before, after map[int]usage) time.Duration {
-	total, _ := since(before, after)
+	total := since(before, after)
 	if late := elapsed - interval; late > stall {
 		total.waited = max(total.waited, late)
 	}

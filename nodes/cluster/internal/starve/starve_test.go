@@ -16,9 +16,9 @@ func TestOnlyTimeLostToTheMachineIsDeducted(t *testing.T) {
 		after         map[int]usage
 	}{
 		{"a sleeping process", 500 * ms, 500 * ms, before},
-		{"a process that waits for a CPU", 500 * ms, 50 * ms, map[int]usage{1: {60 * ms, 460 * ms}}},
-		{"a script whose child waits for a CPU", 500 * ms, 50 * ms, map[int]usage{1: before[1], 2: {50 * ms, 450 * ms}}},
-		{"threads that compete with each other", 500 * ms, 500 * ms, map[int]usage{2: {250 * ms, 250 * ms}, 3: {250 * ms, 250 * ms}}},
+		{"a process that waits for a CPU", 500 * ms, 50 * ms, map[int]usage{1: {60 * ms, 460 * ms, 0}}},
+		{"a script whose child waits for a CPU", 500 * ms, 50 * ms, map[int]usage{1: before[1], 2: {50 * ms, 450 * ms, 0}}},
+		{"threads that compete with each other", 500 * ms, 500 * ms, map[int]usage{2: {250 * ms, 250 * ms, 0}, 3: {250 * ms, 250 * ms, 0}}},
 		{"a suspended machine", 20 * time.Second, interval, before},
 	} {
 		if got := usable(c.elapsed, before, c.after); got != c.want {

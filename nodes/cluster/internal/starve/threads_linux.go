@@ -17,7 +17,8 @@ func threads(pid int) map[int]usage {
 			text, _ := os.ReadFile(tasks + task.Name() + "/schedstat") // time on a CPU, time in a run queue, time slices
 			if fields := bytes.Fields(text); len(fields) == 3 {
 				id, _ := strconv.Atoi(task.Name())
-				all[id] = usage{ran: nanoseconds(fields[0]), waited: nanoseconds(fields[1])}
+				waits, _ := strconv.Atoi(string(fields[2]))
+				all[id] = usage{ran: nanoseconds(fields[0]), waited: nanoseconds(fields[1]), waits: waits}
 			}
 			text, _ = os.ReadFile(tasks + task.Name() + "/children")
 			for _, child := range bytes.Fields(text) {
