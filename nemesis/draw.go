@@ -73,11 +73,15 @@ func (d *deck) draw(specs []string, over time.Duration) (s Schedule) {
 	at, spans := divideIntoSpans(seed.stream("rhythm"), over)
 	paired := pairs(seed.stream("pairs"), len(spans), len(specs))
 	shape := seed.stream("shape")
+	directed := len(specs) == 1 && d.sources[0].firstForm(d.g) != ""
 	for i := 0; i < len(spans); {
+		if directed && i == len(spans)-1 {
+			d.sources[0].last = lastForm(d.g, s)
+		}
 		percent := time.Duration(within(shape, 55, 75))
 		e := d.episode(at, paired[i])
 		span, least := spans[i], e.requestedDuration()
-		if least == 0 && i == 0 && len(specs) == 1 && d.sources[0].firstForm(d.g) != "" {
+		if least == 0 && i == 0 && directed {
 			least = d.g.FirstLasts
 		}
 		for i++; i < len(spans) && span*percent/100 < least; i++ {
@@ -235,6 +239,7 @@ type source struct {
 	turns  *rand.Rand
 	turn   uint64
 	dealt  bool      // a fault of this source has been chosen
+	last   string    // the form of the run's last fault, once that is due; see lastForm
 	peers  []*source // all sources of the run
 }
 
@@ -248,8 +253,18 @@ func (s *source) firstForm(g Ground) string {
 	return form
 }
 
+// lastForm returns the form of the last fault of a run with a single spec, or "" for any form; see [Ground.FirstLasts].
+func lastForm(g Ground, earlier Schedule) string {
+	const fewest = 3 // in a shorter run, too few forms would be left to the seed
+	cutsOne := func(f Fault) bool { return f.Form == "one-node" || f.Form == "leader" }
+	if g.FirstLasts == 0 || len(earlier) < fewest || !earlier[0].Is("partition") || slices.ContainsFunc(earlier, cutsOne) {
+		return ""
+	}
+	return "one-node"
+}
+
 func (s *source) fault(g Ground) Fault {
-	form := s.form
+	form := cmp.Or(s.form, s.last)
 	if form == "" && !s.dealt {
 		form = s.firstForm(g)
 	}

@@ -74,7 +74,8 @@ type Ground struct {
 	// short run, that is the only fault of the kind. First does not apply if another spec of the run names that form.
 	First map[string]string
 	// FirstLasts is the minimum duration of a run's first fault. It applies only if the run has a single spec,
-	// [Ground.First] chose the fault's form, and the fault phase is long enough.
+	// [Ground.First] chose the fault's form, and the fault phase is long enough. If such a run has four or more
+	// partitions, one of them also cuts off a single node.
 	FirstLasts time.Duration
 
 	Operations []Operation // the admin operations of the lab's system
