@@ -134,6 +134,7 @@ func (f runFlags) sharedOptions(lab labs.Lab, o labs.Options) *regression.File {
 	r := &regression.File{Format: labs.Format, Lab: lab.Name}
 	if f.Plan != "" {
 		r.Faults, f.Nemesis = &o.Plan, nil
+		f.Actions = o.Actions
 	}
 	if f.Check == nil && f.compose == nil { // a regression without check would select all
 		f.Check = []string{labs.CheckDefault}

@@ -256,7 +256,7 @@ func (a *app) printPlan(ctx context.Context, lab labs.Lab, o labs.Options, seeds
 	if knobs := o.Tuned(lab).Settings; knobs != o.Settings {
 		fmt.Fprintf(a.err, "lab: not in the plan: this run also has --set %s\n", strings.Join(knobs.Words(), ","))
 	}
-	return nemesis.WriteYAML(a.out, s)
+	return nemesis.Plan{Faults: s, Actions: o.Actions}.WriteYAML(a.out)
 }
 
 // afterFailure returns the commands to suggest to the user for the failed run saved in folder.

@@ -36,9 +36,9 @@ func (a *app) shrinkCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "shrink [RUN]",
 		Short: "Reduce a failed run to the smallest run that still fails",
-		Long: `shrink repeats a failed run with default knobs, fewer faults, fewer clients and less time, for as
-long as its most basic violation remains; --check ID picks another violation. The result is a new
-run folder. RUN is a run folder; the default is the last run.
+		Long: `shrink repeats a failed run with default knobs, fewer faults, admin actions and clients, and less
+time, for as long as its most basic violation remains; --check ID picks another violation. The
+result is a new run folder. RUN is a run folder; the default is the last run.
 
 shrink ends when no single fault can be removed, or after --attempts runs with the smallest so far.
 In the simulator it tries --jobs candidates at a time. On processes and containers each attempt
@@ -208,10 +208,13 @@ func (s *shrunk) search(ctx context.Context, lab labs.Lab, progress *startProgre
 		if knobs := len(r.Knobs()); knobs > 0 {
 			what += ", " + phrase.Count(knobs, "changed knob")
 		}
+		if kinds := r.Options.Actions; len(kinds) > 0 {
+			what += ", --actions " + strings.Join(kinds, ",")
+		}
 		if smaller {
 			faults, outcome = len(r.Schedule), "the same violation"
 		}
-		candidate := fmt.Sprint(r.Options.Time, r.Schedule, r.Knobs())
+		candidate := fmt.Sprint(r.Options.Time, r.Schedule, r.Knobs(), r.Options.Actions)
 		tries[candidate]++
 		if traits.Deterministic {
 			what += ", " + phrase.Count(r.Options.Clients, "client")
@@ -267,6 +270,13 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 		note += fmt.Sprintf(", load from %s to %s", phrase.Duration(was.Time), phrase.Duration(is.Time))
 	}
 	notes := []string{note}
+	switch left := run.ActionKinds(); {
+	case len(left) > 0:
+		notes = append(notes, fmt.Sprintf("admin actions from %d to %d: %s",
+			len(saved.Actions()), len(run.Actions()), strings.Join(left, ", ")))
+	case len(saved.Actions()) > 0:
+		notes = append(notes, "the run also fails without the workload's admin actions")
+	}
 	switch left := run.Knobs(); {
 	case len(left) > 0:
 		notes = append(notes, "the run did not fail without --set "+strings.Join(left, ","))

@@ -44,6 +44,7 @@ func recordAndJudge(ctx context.Context, lab Lab, o Options) (*Run, error) {
 		return nil, err
 	}
 	e := newEngine(lab, o, topology)
+	e.run.actionOf = lab.ActionOf
 	if o.Real { // processes and containers must be removed, however long that takes
 		err = e.record(ctx)
 	} else if err = abandonable(ctx, nil, func() error { return e.record(ctx) }); err == errAbandoned {
@@ -126,6 +127,9 @@ func (e *engine) record(ctx context.Context) (err error) {
 	if lab.Workload != nil {
 		e.work = lab.Workload(topology, e.generator("workload"))
 		e.createClients()
+	}
+	for _, c := range e.clients {
+		c.run = e.run
 	}
 	if g, ok := e.work.(Guest); ok && o.thirdParty() {
 		g.Foreign()

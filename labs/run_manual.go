@@ -50,7 +50,7 @@ func (e *engine) manualRequest(c *client, words []string) (r Request, err error)
 	switch {
 	case len(words) == 1 && strings.EqualFold(words[0], AnyRequest):
 		c.callWorkload(func() {
-			if next, ok := e.work.Next(&c.Client, e.phase); ok {
+			if next, ok := e.work.Next(&c.Client, e.phase); ok && !c.Omits(next.Body) {
 				r = next
 			}
 		})

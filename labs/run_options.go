@@ -49,6 +49,10 @@ type Options struct {
 
 	DiskModel string // crash-consistency model, "ext4" or "strict"; "" means "ext4"; see nodes.Spec
 
+	// Actions selects the kinds of admin actions that the workload performs: some of Lab.Actions, "all" or "none".
+	// Empty means all.
+	Actions []string
+
 	// Knobs decides how the system's tunable parameters are set if Settings does not name them: KnobsAuto (also ""),
 	// KnobsDefault or KnobsRandom.
 	Knobs string
@@ -166,6 +170,8 @@ type Run struct {
 	AsCall   func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
 	Readable func(reply any) any                                               // see Lab.Readable
 
+	actionOf func(request any) (kind, text string) // see Lab.ActionOf
+
 	sites      sites.Table    // nil unless the nodes are Linux programs in the simulator
 	journal    *journalWriter // nil unless Options.Journal was set
 	unfinished bool           // History is a prefix of a run that continued; see Journal
@@ -189,6 +195,9 @@ func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
 	o = o.withDefaults(lab)
 	if err := o.Validate(); err != nil {
 		return o, nodes.Topology{}, err
+	}
+	if err := lab.checkActions(o.Actions); err != nil {
+		return o, nodes.Topology{}, &Invalid{err}
 	}
 	topology, err := lab.Topology(o.Nodes)
 	if err != nil {

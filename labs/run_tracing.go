@@ -47,7 +47,10 @@ func (e *engine) clusterStarted(err error) {
 
 // finishTrace stores the recorded trace in the run.
 func (e *engine) finishTrace() {
-	system, own, h := e.lab.System, !e.o.thirdParty(), e.h
+	if e.tracer == nil {
+		return
+	}
+	system, own, h := e.lab.System, !e.o.thirdParty(), e.run.tracedHistory()
 	switch tracer := e.tracer.(type) {
 	case *trace.Recorder:
 		e.run.Trace = tracer.Finish(e.traceSource, system, h)

@@ -67,9 +67,10 @@ func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Clus
 	return ShrinkTo(ctx, lab, run, run.firstViolation(), start, tried)
 }
 
-// ShrinkTo searches for a smaller run that still has the violation with the given id (see [Run.Has]): with fewer faults,
-// less time, default knobs and fewer clients (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing
-// Input", 2002). It returns nil if no attempt has the violation, as on a build without the bug. If start is nil, the
+// ShrinkTo searches for a smaller run that still has the violation with the given id (see [Run.Has]): with fewer faults
+// and admin actions, less time, default knobs and fewer clients (Zeller and Hildebrandt, "Simplifying and Isolating
+// Failure-Inducing Input", 2002).
+// It returns nil if no attempt has the violation, as on a build without the bug. If start is nil, the
 // run's subject starts the clusters. It makes one attempt at a time, up to [Traits.ShrinkAttempts].
 //
 // The violation keeps its signature; see [Run.Signatures].
@@ -175,7 +176,7 @@ func (s *shrinker) untried(seeds int, candidates []Options) (all []shrinkAttempt
 				variant = further
 			}
 			plan, _ := json.Marshal(o.Plan) // a schedule has only plain data
-			key := fmt.Sprint(variant, o.Time, o.Clients, o.Settings.Map(), string(plan))
+			key := fmt.Sprint(variant, o.Time, o.Clients, o.Settings.Map(), o.Actions, string(plan))
 			if s.runs+len(all) < s.Attempts && !s.missed[key] && (s.valid(o) || s.runs == 0 && !s.real) {
 				all = append(all, shrinkAttempt{o: o, key: key})
 			}

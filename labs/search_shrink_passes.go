@@ -43,7 +43,7 @@ func (s *shrinker) reproduce() bool {
 
 // reduce repeats the passes until none of them makes progress.
 func (s *shrinker) reduce() {
-	passes := []func() bool{s.dropFaults, s.compact, s.cutEnd, s.resetKnobs, s.halveClients, s.halveTime}
+	passes := []func() bool{s.dropFaults, s.compact, s.cutEnd, s.resetKnobs, s.dropActions, s.halveClients, s.halveTime}
 	for more := true; more; {
 		more = false
 		for _, pass := range passes {
@@ -177,6 +177,30 @@ func (s *shrinker) dropFaults() (done bool) {
 		} else {
 			done, size = true, min(size, (len(s.least.Schedule)+1)/2)
 		}
+	}
+	return done
+}
+
+// dropActions leaves out the workload's admin actions: all at once, and if the failure needs some, kind by kind.
+func (s *shrinker) dropActions() (done bool) {
+	keep := func(kinds []string) bool {
+		o := s.current()
+		o.Actions = kinds
+		return s.try(s.Seeds, o)
+	}
+	kinds := s.least.ActionKinds()
+	if len(kinds) > 0 && keep([]string{noActions}) {
+		return true
+	}
+	for _, kind := range kinds {
+		others := slices.DeleteFunc(slices.Clone(kinds), func(k string) bool { return k == kind })
+		if len(others) > 0 && keep(others) {
+			kinds = others
+			done = true
+		}
+	}
+	if len(kinds) > 0 && !slices.Equal(kinds, s.least.Options.Actions) { // select only the kinds that occurred
+		return keep(kinds)
 	}
 	return done
 }

@@ -129,6 +129,8 @@ type arguments struct {
 
 	DiskModel string `json:"disk_model,omitempty"`
 
+	Actions []string `json:"actions,omitempty"`
+
 	Check []string `json:"check,omitempty"` // absent in the runs of versions without tiers, in which every check counted
 
 	Porcupine string `json:"porcupine,omitempty"` // see Options.porcupineMode

@@ -116,12 +116,12 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 	}
 	run = &Run{
 		Lab: j.Lab, Edition: j.Edition, Description: j.Description, Variant: lab.Variant, AsCall: lab.AsCall, Diagnostics: j.Diagnostics,
-		Readable: lab.Readable,
+		Readable: lab.Readable, actionOf: lab.ActionOf,
 		Options: Options{
 			Seed: j.Seed, Time: a.Time, Calm: a.Calm, Rate: a.Rate, Clients: a.Clients, Nodes: a.Nodes,
 			Bug: a.Bug, Image: a.Image, Beyond: a.Beyond, Nemesis: a.Nemesis, Vary: a.Vary, On: a.On,
 			Demands: Demands{Consistency: a.Consistency, Availability: a.Availability, Settings: NewSettings(a.Settings)},
-			Program: a.Program, DiskModel: a.DiskModel, Fingerprint: j.Fingerprint,
+			Program: a.Program, DiskModel: a.DiskModel, Actions: a.Actions, Fingerprint: j.Fingerprint,
 			Check: a.Check, PorcupineAll: a.Porcupine == porcupineAll, beforePorcupine: a.Porcupine == "",
 		},
 		Topology: j.Topology, Schedule: j.Schedule, Skipped: j.Skipped, Struck: j.Struck, Taken: j.Taken,

@@ -145,8 +145,8 @@ func (run *Run) runJSON(o Origin) runJSON {
 		Format: Format, Lab: run.Lab, Edition: run.Edition, Seed: a.Seed,
 		Arguments: arguments{
 			a.On, a.Nemesis, a.Time, a.Rate, a.Clients, a.Nodes, a.Bug, a.Image, a.Beyond,
-			a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel, a.checks(),
-			a.porcupineMode(),
+			a.Consistency, a.Availability, a.Program, a.Calm, a.Vary, a.Settings.Map(), a.DiskModel, a.Actions,
+			a.checks(), a.porcupineMode(),
 		},
 		Build: o.Build, Started: o.Started.UTC().Truncate(time.Second),
 		Topology: run.Topology, Schedule: run.Schedule, Skipped: run.Skipped, Struck: run.Struck, Taken: run.Taken,
@@ -220,5 +220,5 @@ func Report(dir string, page func(io.Writer) error) (string, error) {
 // SavePlan writes the faults of a run into its folder as a plan, and returns its path.
 func SavePlan(dir string, run *Run, lab Lab) (string, error) {
 	path := filepath.Join(dir, planFile)
-	return path, rewrite(path, func(w io.Writer) error { return nemesis.WriteYAML(w, run.Plan(lab)) })
+	return path, rewrite(path, nemesis.Plan{Faults: run.Plan(lab), Actions: run.Options.Actions}.WriteYAML)
 }

@@ -57,7 +57,7 @@ func (run *Run) TraceOrDerived(lab Lab) *trace.Trace {
 	case run.Traits().Services:
 		source = trace.GoPrograms
 	}
-	return trace.FromLogs(source, lab.System, run.History, lines)
+	return trace.FromLogs(source, lab.System, run.tracedHistory(), lines)
 }
 
 // Describe returns the description of the leader change for a trace.

@@ -113,10 +113,18 @@ func rounded(d time.Duration) string {
 // leastEvery is the shortest period of a repeating fault. A shorter one would only add millions of events.
 const leastEvery = 10 * time.Millisecond
 
-// A plan is a Schedule in a file.
+// A Plan is the content of a plan file.
+type Plan struct {
+	Faults Schedule
+	// Actions selects the kinds of admin actions that the lab's workload performs, or is "all" or "none". Empty means all.
+	Actions []string
+}
+
+// A plan is a Plan with the version of its format.
 type plan struct {
-	Format int      `json:"format"`
-	Faults Schedule `json:"faults"`
+	Format  int      `json:"format"`
+	Faults  Schedule `json:"faults"`
+	Actions []string `json:"actions,omitempty"`
 }
 
 // WritePlan writes s as a plan file, which ReadPlan reads.
@@ -124,7 +132,7 @@ func WritePlan(w io.Writer, s Schedule) error {
 	if s == nil {
 		s = Schedule{}
 	}
-	data, err := json.MarshalIndent(plan{1, s}, "", "  ")
+	data, err := json.MarshalIndent(plan{Format: 1, Faults: s}, "", "  ")
 	if err != nil {
 		return err
 	}
@@ -135,13 +143,34 @@ func WritePlan(w io.Writer, s Schedule) error {
 // A namedReader is a reader that knows its file name, such as *os.File.
 type namedReader interface{ Name() string }
 
-// ReadPlan reads a plan file: JSON if it starts with a brace, and otherwise YAML. It accepts what CleanYAML accepts. An error
-// gives the position, and the file name if r has a Name method like *os.File. Validate checks the faults themselves.
+// ReadPlan is like [ReadWholePlan], but returns only the faults.
 func ReadPlan(r io.Reader) (Schedule, error) {
+	p, err := ReadWholePlan(r)
+	return p.Faults, err
+}
+
+// ReadWholePlan reads a plan file: JSON if it starts with a brace, and otherwise YAML. It accepts what CleanYAML accepts. An error
+// gives the position, and the file name if r has a Name method like *os.File. Validate checks the faults themselves.
+func ReadWholePlan(r io.Reader) (Plan, error) {
 	name := "plan"
 	if named, ok := r.(namedReader); ok {
 		name = named.Name()
 	}
+	p, err := decodePlan(name, r)
+	if err != nil {
+		return Plan{}, err
+	}
+	if p.Format != 1 {
+		return Plan{}, fmt.Errorf(`%s: "format" is %d, but this version reads only format 1`, name, p.Format)
+	}
+	if p.Actions != nil && len(p.Actions) == 0 {
+		p.Actions = []string{"none"}
+	}
+	return Plan{Faults: p.Faults, Actions: p.Actions}, nil
+}
+
+// decodePlan decodes the file with that name from JSON or YAML.
+func decodePlan(name string, r io.Reader) (*plan, error) {
 	data, tabLine, err := readClean(name, r)
 	if err != nil {
 		return nil, err
@@ -177,10 +206,7 @@ func ReadPlan(r io.Reader) (Schedule, error) {
 		line, column := 1+bytes.Count(before, []byte("\n")), max(1, len(before)-bytes.LastIndexByte(before, '\n')-1)
 		return nil, fmt.Errorf("%s:%d:%d: %s", name, line, column, strings.TrimPrefix(err.Error(), "json: "))
 	}
-	if p.Format != 1 {
-		return nil, fmt.Errorf(`%s: "format" is %d, but this version reads only format 1`, name, p.Format)
-	}
-	return p.Faults, nil
+	return &p, nil
 }
 
 // Linked returns a copy of s in which each fault that names no links gets the links implied by its form and its nodes

@@ -156,14 +156,7 @@ func text[T any](name string, part func(*T) *string) field[T] {
 // cues returns a field that holds one cue or a list of cues.
 func cues(name string, part func(*Fault) *[]string) field[Fault] {
 	return field[Fault]{name, func(f *Fault, n *yaml.Node) error {
-		add := func(n *yaml.Node) error {
-			*part(f) = append(*part(f), n.Value)
-			return scalar(n, "", "expected a cue, such as 3 acks or 2s")
-		}
-		if n.Kind == yaml.SequenceNode {
-			return each(n, add)
-		}
-		return add(n)
+		return eachText(part(f), n, "expected a cue, such as 3 acks or 2s")
 	}, func(f *Fault) any { return orNil(*part(f)) }}
 }
 
@@ -254,6 +247,18 @@ func each(n *yaml.Node, do func(*yaml.Node) error) error {
 	return nil
 }
 
+// eachText appends one string, or a list of strings, to a list. Any other value is an error with the text expected.
+func eachText(list *[]string, n *yaml.Node, expected string) error {
+	add := func(n *yaml.Node) error {
+		*list = append(*list, n.Value)
+		return scalar(n, "", expected)
+	}
+	if n.Kind == yaml.SequenceNode {
+		return each(n, add)
+	}
+	return add(n)
+}
+
 // brief truncates text, which may be a whole file, for an error message.
 func brief(text string) string {
 	if len(text) <= briefMax {
@@ -334,11 +339,18 @@ var planFields = []field[plan]{
 		}
 		return list
 	}},
+	{"actions", func(p *plan, n *yaml.Node) error {
+		p.Actions = []string{}
+		return eachText(&p.Actions, n, "expected a kind of admin action, such as transfer")
+	}, func(p *plan) any { return orNil(p.Actions) }},
 }
 
 // WriteYAML writes s as a plan in YAML, which ReadPlan reads.
-func WriteYAML(w io.Writer, s Schedule) error {
-	n := writeFields(&plan{1, s}, planFields).(*yaml.Node)
+func WriteYAML(w io.Writer, s Schedule) error { return Plan{Faults: s}.WriteYAML(w) }
+
+// WriteYAML writes the plan in YAML, which [ReadWholePlan] reads.
+func (p Plan) WriteYAML(w io.Writer) error {
+	n := writeFields(&plan{1, p.Faults, p.Actions}, planFields).(*yaml.Node)
 	for _, item := range n.Content {
 		if len(item.Content) > 0 {
 			item.Style = 0
@@ -352,7 +364,7 @@ func WriteYAML(w io.Writer, s Schedule) error {
 	return e.Close()
 }
 
-func readYAML(name string, data []byte) (Schedule, error) {
+func readYAML(name string, data []byte) (*plan, error) {
 	d := yaml.NewDecoder(strings.NewReader(string(data)))
 	var doc, more yaml.Node
 	switch err := d.Decode(&doc); {
@@ -378,10 +390,7 @@ func readYAML(name string, data []byte) (Schedule, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	if p.Format != 1 {
-		return nil, fmt.Errorf(`%s: "format" is %d, but this version reads only format 1`, name, p.Format)
-	}
-	return p.Faults, nil
+	return &p, nil
 }
 
 // MarshalYAML encodes a schedule for embedding in another file: the faults of a plan, one per line.

@@ -59,6 +59,9 @@ func (q Query) Select(t *trace.Trace) (all []trace.Event) {
 		if len(w.Nodes) > 0 {
 			name += " on " + strings.Join(w.Nodes, ", ")
 		}
+		if w.Kind == trace.AdminAction {
+			name += " (" + w.Why + ")"
+		}
 		for _, e := range []trace.Event{{At: w.Start, Kind: faultStart}, {At: w.End, Kind: faultEnd}} {
 			e.Op, e.Text = trace.NoOp, name
 			if (e.Kind == faultStart || w.End > w.Start && w.End < t.End) && matches(&e) {

@@ -107,7 +107,7 @@ func (r *replayer) minimal() bool {
 		return true
 	}
 	return len(run.Schedule) == 0 && len(run.Knobs()) == 0 && run.Options.Time <= time.Second &&
-		run.Options.Clients <= len(run.Topology.Regions())
+		run.Options.Clients <= len(run.Topology.Regions()) && len(run.Actions()) == 0
 }
 
 func (r *replayer) notReproduced() error {

@@ -76,13 +76,26 @@ func (s *slice) addContext() {
 	s.addLifecycle(sc, since)
 	s.addRecovery(sc)
 	s.addLeaders(sc)
+	s.addActions(sc)
+}
+
+// addActions adds the workload's last admin actions at the nodes in sc, during or just before the time range of sc.
+func (s *slice) addActions(sc scope) {
+	const most, before = 2, time.Second
+	start, end := s.Event(sc.first).At, s.Event(s.horizon).At
+	actions := slices.DeleteFunc(slices.Clone(s.Faults), func(w history.Window) bool {
+		return w.Kind != trace.AdminAction || w.Start > end || w.End+before < start || !hits(w, sc.nodes)
+	})
+	s.faults = append(s.faults, actions[max(0, len(actions)-most):]...)
 }
 
 // addFaults adds the last faults that started before the violation. If the run has many faults, it adds only those that
 // hit a node in sc, during or shortly before the time range of sc.
 func (s *slice) addFaults(sc scope) {
 	start, end := s.Event(sc.first).At, s.Event(s.horizon).At
-	s.faults = slices.DeleteFunc(slices.Clone(s.Faults), func(w history.Window) bool { return w.Start > end })
+	s.faults = slices.DeleteFunc(slices.Clone(s.Faults), func(w history.Window) bool {
+		return w.Start > end || w.Kind == trace.AdminAction
+	})
 	if len(s.faults) > maxFaults {
 		s.faults = slices.DeleteFunc(s.faults, func(w history.Window) bool { return w.End+aftermath < start || !hits(w, sc.nodes) })
 	}

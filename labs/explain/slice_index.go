@@ -38,7 +38,7 @@ type operation struct {
 }
 
 func newIndex(t *trace.Trace) *index {
-	x := &index{Trace: t, byIndex: map[int]*operation{}, bands: t.Bands()}
+	x := &index{Trace: t, byIndex: map[int]*operation{}, bands: slices.DeleteFunc(t.Bands(), trace.Band.IsAdmin)}
 	x.firstEffect, x.nextEffect = make([]trace.ID, len(t.Events)+1), make([]trace.ID, len(t.Events)+1)
 	for i := len(t.Events) - 1; i >= 0; i-- {
 		if e := &t.Events[i]; e.Cause != 0 {

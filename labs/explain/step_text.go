@@ -269,6 +269,11 @@ func lossReason(loss *trace.Event) string {
 func (s *slice) faultSteps(w history.Window) []Step {
 	kind := trace.FaultName(w)
 	start := Step{At: w.Start, Kind: FaultStep, Lanes: w.Nodes, Label: clip(kind, maxLabel), Text: "The fault " + kind + " starts", Key: true}
+	if w.Kind == trace.AdminAction {
+		start.Text = "The workload sends " + s.list(w.Nodes) + " an admin request to " + w.Why
+		start.Key = false // it may be unrelated
+		return []Step{start}
+	}
 	if len(w.Nodes) > 0 {
 		start.Text += " on " + s.list(w.Nodes)
 	}

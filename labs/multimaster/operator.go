@@ -121,10 +121,13 @@ func (w *workload) orders(c *labs.Client) (list []order) {
 		second, // a retry: the stored reply moved with the range
 		order{body: mm.MoveRange{Range: key, To: here.Name}, to: routers},
 		order{body: mm.Fence{Range: key}, to: routers},
-		// An empty, unused range is moved and not moved back. Only the analytics replicas have to find it.
-		order{body: mm.Split{At: there.Name + unused}, to: routers},
-		order{body: mm.MoveRange{Range: there.Name + unused, To: here.Name}, to: routers},
 	)
+	// An empty, unused range is moved and not moved back. Only the analytics replicas have to find it.
+	if split := (mm.Split{At: there.Name + unused}); !c.Omits(split) {
+		list = append(list,
+			order{body: split, to: routers},
+			order{body: mm.MoveRange{Range: split.At, To: here.Name}, to: routers})
+	}
 	// Each change of leader hits some transactions in flight.
 	for range handOvers {
 		lead(here, 1)
@@ -197,11 +200,13 @@ func (w *workload) operate(c *labs.Client) (r labs.Request, ok bool) {
 			return r, false
 		}
 		o.client, o.region, o.key = c.ID, c.Region, key(w.homes(c.Region)[0], memoryKind, 1)
-		o.orders = w.orders(c)
+		o.orders = slices.DeleteFunc(w.orders(c), func(next order) bool { return c.Omits(next.body) })
 	}
 	if len(o.orders) == 0 {
 		switch {
 		case c.ID != o.client || w.now < w.healed+judging.Recovery: // a member may still be rejoining
+			return r, false
+		case c.Omits(mm.Flip{}):
 			return r, false
 		case o.number == 0:
 			group := w.layout.Group(w.homes(c.Region)[0])

@@ -35,7 +35,7 @@ type operator struct {
 	took    string // the keyspace that its region has taken over
 	since   time.Duration
 	began   bool
-	raced   bool  // it has started its race or forced promotion
+	raced   bool  // it has started its race or forced promotion, or the run has no promotions
 	todo    []any // its remaining requests in the recovery phase
 	unasked bool  // it has sent none of them yet
 	logs    bool  // its next request is for a snapshot
@@ -48,6 +48,11 @@ func (w *workload) operator(c *labs.Client) *operator {
 	if o == nil {
 		o = &operator{lag: map[string]time.Duration{}}
 		w.operators[c.ID] = o
+		if c.Omits(q.PromoteNow{Home: c.Region, To: c.Region}) {
+			o.raced = true
+			w.watched = false
+			w.seized = ""
+		}
 	}
 	return o
 }
@@ -132,7 +137,7 @@ func (o *operator) chores(w *workload, c *labs.Client) []any {
 	if w.resends {
 		list = append(list, q.Resend{Home: c.Region})
 	}
-	return list
+	return slices.DeleteFunc(list, c.Omits)
 }
 
 // afterwards returns the requests for when a keyspace is back after a forced promotion. They resend the tail, and reload each
@@ -144,7 +149,7 @@ func (o *operator) afterwards(w *workload, c *labs.Client) (list []any) {
 	for n := range q.GroupsPerRegion {
 		list = append(list, q.Reload{Group: fmt.Sprint(c.Region, n+1)})
 	}
-	return list
+	return slices.DeleteFunc(list, c.Omits)
 }
 
 func (o *operator) next(w *workload, c *labs.Client) any {

@@ -24,6 +24,7 @@ type figure struct {
 	Bars       []span // one per fault
 	Many       bool   // there are so many faults that a name is shown only if it fits in its bar
 	Crowded    string // text that replaces the bars if there are too many to draw
+	Actions    []span // one per admin action, unless it would hide behind another
 	Throughput throughput
 	Latency    latency
 	Regions    []strip
@@ -155,6 +156,7 @@ func newFigure(s *series, r *labs.Run) *figure {
 	}
 	f.Edges, f.Shade = string(edges), string(shade)
 	f.bars(s, h.Windows)
+	f.Actions = s.actionMarks(r.Actions())
 	for i, name := range s.regions {
 		st := s.strip(name, s.byRegion[i])
 		st.Share, st.Worst = s.region(i)

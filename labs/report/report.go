@@ -83,6 +83,7 @@ type page struct {
 	Impact     *impact
 	Broken     []broken
 	Shares     shares
+	Actions    []actionGroup
 	Faults     []fault
 	Skipped    []string
 	Undrawn    []string // parts of the page that could not be rendered
@@ -152,6 +153,7 @@ func newPage(r *labs.Run, o Options) page {
 	p.Regional, p.Explanation = policy.Of(r.Traits()).Regions, o.Explanation
 	_, injected := r.Injected()
 	p.draw("the table of faults", func() { p.Faults = faults(r.Schedule, r.History) })
+	p.draw("the admin actions", func() { p.Actions = actionGroups(r) })
 	p.draw("the chart of the whole run", func() {
 		if len(r.History.Ops) == 0 && len(r.History.Windows) == 0 { // nothing happened, as after a failed start-up
 			return

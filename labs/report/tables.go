@@ -52,6 +52,7 @@ func parameters(r *labs.Run, o Options) []fact {
 	if opt.Plan != nil {
 		add("plan", Plural(len(opt.Plan), "fault")+", as given")
 	}
+	add("admin actions", list(opt.Actions))
 	add("bug", opt.Bug)
 	add("checked", list(opt.Check))
 	settings := opt.Settings.Map()

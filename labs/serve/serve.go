@@ -289,7 +289,8 @@ func (s *Server) planFile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var b bytes.Buffer
-	if err := nemesis.WriteYAML(&b, run.Plan(lab)); err != nil {
+	plan := nemesis.Plan{Faults: run.Plan(lab), Actions: run.Options.Actions}
+	if err := plan.WriteYAML(&b); err != nil {
 		s.refuse(w, http.StatusInternalServerError, sentence(err.Error()))
 		return
 	}

@@ -3,6 +3,7 @@ package trace
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -18,6 +19,9 @@ type Band struct {
 	Group    string         // of a leader
 	Cuts     []history.Link // of a fault
 }
+
+// IsAdmin reports whether the band shows an admin action of the workload; see [AdminAction].
+func (b Band) IsAdmin() bool { return strings.HasPrefix(b.Label, AdminAction+":") }
 
 // A BandKind says what a band shows.
 type BandKind string

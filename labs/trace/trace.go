@@ -16,7 +16,7 @@ type Trace struct {
 	Source  Source           `json:"source"`
 	Nodes   []string         `json:"nodes"`   // members in the order of the topology, then services and other sources
 	Clients []string         `json:"clients"` // without the suffix of a retired identity: c3, never c3.1
-	Faults  []history.Window `json:"faults"`  // the faults that took effect
+	Faults  []history.Window `json:"faults"`  // the faults that took effect; see also AdminAction
 	End     time.Duration    `json:"end_ns"`
 	Notes   []string         `json:"notes,omitempty"` // what the trace lacks, a sentence each
 	Gaps    []Gap            `json:"gaps,omitempty"`  // the times for which it lacks messages, writes or operations
@@ -24,6 +24,10 @@ type Trace struct {
 	// Events are in the order of time. The event with id n is Events[n-1].
 	Events []Event `json:"-"`
 }
+
+// AdminAction is the kind of the windows in Trace.Faults that stand for admin actions of the workload. Form is the kind
+// of action, Why describes it, and Nodes has the node that got the request.
+const AdminAction = "admin"
 
 // A Gap is a time in which events happened that the trace does not have. The absence of an event in a gap proves nothing.
 type Gap struct {

@@ -129,5 +129,5 @@ func planned(run *labs.Run) labs.Options {
 // key identifies a plan with its load.
 func key(o labs.Options) string {
 	plan, _ := json.Marshal(o.Plan) // a schedule has only plain data
-	return fmt.Sprint(o.Time, o.Clients, o.Rate, o.Settings.Map(), string(plan))
+	return fmt.Sprint(o.Time, o.Clients, o.Rate, o.Settings.Map(), o.Actions, string(plan))
 }

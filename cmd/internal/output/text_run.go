@@ -43,6 +43,7 @@ func textRun(w io.Writer, s terminal.Screen, r Run) error {
 		run.Lab, run.Options.Seed, results.Nemesis, bugNote(results.Bug), phrase.Count(results.Nodes, "node"),
 		FaultPhase(run), load))
 	p.faults(run.History.Windows, r.verbose)
+	p.actions(run, r.verbose)
 	p.settings(r.Lab, run.Options)
 	p.Line("")
 	lastLine := screenLines - frameLines - len(r.Notes) - p.measure(func(p *printer) { p.impact(run.Impact, r.verbose) })
@@ -320,6 +321,24 @@ func (p *printer) faults(windows []history.Window, verbose bool) {
 		text = "faults: " + strings.Join(kinds, ", ")
 	}
 	p.Text(text)
+}
+
+// actions prints the kinds of the workload's admin actions. If verbose is set, it prints their numbers and times too.
+func (p *printer) actions(run *labs.Run, verbose bool) {
+	kinds := run.ActionKinds()
+	if len(kinds) == 0 {
+		return
+	}
+	if !verbose {
+		p.Text("admin actions: " + strings.Join(kinds, ", "))
+		return
+	}
+	p.Text("admin actions:")
+	for _, kind := range kinds {
+		all := slices.DeleteFunc(run.Actions(), func(a labs.Action) bool { return a.Kind != kind })
+		p.Line(fmt.Sprintf("  %s: %s between %.1f s and %.1f s",
+			kind, phrase.Count(len(all), "time"), all[0].Start.Seconds(), all[len(all)-1].End.Seconds()))
+	}
 }
 
 // settings prints the knobs or server settings that differ from their defaults, and the selection of --check.

@@ -38,6 +38,7 @@ func (r *File) planHash() string {
 	for _, name := range []string{"time", "calm", "rate", "clients", "nodes", "nemesis", "on", "disk-model"} {
 		text = strconv.AppendQuote(text, flags[name])
 	}
+	text = append(text, flags["actions"]...) // unquoted, so that a file without the flag keeps its hash
 	return fmt.Sprintf("%.4x", sha256.Sum256(text))
 }
 

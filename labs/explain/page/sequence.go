@@ -227,7 +227,7 @@ func (s *sequence) addBands(t *trace.Trace, group string) {
 	steps := slices.Clone(s.columns)
 	first, last := steps[0].at, steps[len(steps)-1].at
 	shown := func(lane string) bool { return slices.Contains(s.lanes, lane) }
-	for _, b := range t.Bands() {
+	for _, b := range slices.DeleteFunc(t.Bands(), trace.Band.IsAdmin) {
 		if b.To < first || b.From > last || b.Kind == trace.LeaderBand && b.Group != group ||
 			len(b.Nodes) > 0 && len(b.Cuts) == 0 && !slices.ContainsFunc(b.Nodes, shown) {
 			continue

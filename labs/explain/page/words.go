@@ -123,6 +123,9 @@ func Faultless(x *explain.Explanation) string {
 	if !Failed(x) || len(x.Run.Schedule) > 0 || slices.ContainsFunc(x.Faults, func(f explain.Fault) bool { return f.Kept }) {
 		return ""
 	}
+	if kinds := x.Run.ActionKinds(); len(kinds) > 0 {
+		return "No injected fault is needed. The run has the admin actions: " + strings.Join(kinds, ", ") + "."
+	}
 	return "No fault is needed: the run fails without any."
 }
 

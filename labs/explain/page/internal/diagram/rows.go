@@ -76,6 +76,9 @@ func momentsOf(t *trace.Trace, o Options) (moments []row) {
 
 // faultText lists the nodes and links that a fault affects.
 func faultText(w history.Window) string {
+	if w.Kind == trace.AdminAction {
+		return w.Why
+	}
 	var parts []string
 	if len(w.Nodes) > 0 {
 		parts = append(parts, "on "+strings.Join(w.Nodes, ", "))
