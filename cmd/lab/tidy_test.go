@@ -145,6 +145,7 @@ func untidy(files []file) []string {
 		described[folder] = described[folder] || tree.Doc != nil
 		imports(tree, folder, say)
 		readsTraits(tree, f.name, say)
+		readsStalls(tree, f.name, say)
 		if isSystem(folder) {
 			sansIO(tree, say)
 		}
@@ -188,6 +189,24 @@ func readsTraits(tree *ast.File, name string, say say) {
 					say(n.Pos(), "read %s instead of %s", test.instead, text)
 				}
 			}
+		}
+	}
+}
+
+// stallReaders lists the files under checker and labs that record, store or apply the stalls of a history.
+var stallReaders = []string{
+	"checker/history/*", "checker/stalls.go", "labs/judge_class.go", "labs/judge_broken_nodes.go", "labs/run_*", "labs/store*",
+}
+
+// readsStalls reports a check that decides for itself what a stall excuses.
+func readsStalls(tree *ast.File, name string, say say) {
+	top, _, _ := strings.Cut(name, "/")
+	if top != "checker" && top != "labs" || slices.ContainsFunc(stallReaders, func(p string) bool { return matches(p, name) }) {
+		return
+	}
+	for n := range ast.Preorder(tree) {
+		if s, ok := n.(*ast.SelectorExpr); ok && s.Sel.Name == "Stalls" {
+			say(n.Pos(), "use Result.Late or package soften instead of Stalls")
 		}
 	}
 }
@@ -393,6 +412,8 @@ func TestRepositoryRuleViolationsAreDetected(t *testing.T) {
 	}{
 		{"a system that is as it should be", "nodes/queue/q.go",
 			`import ("time"; "faultlab/nodes"; "faultlab/nodes/raftlog"); const Wait = time.Second // how long it waits`, ""},
+		{"a check that reads stalls", "labs/queue/q.go", `var n = len(h.Stalls)`,
+			"labs/queue/q.go:3: use Result.Late or package soften instead of Stalls"},
 		{"a system that opens files", "nodes/queue/q.go", `import "os"`, "nodes/queue/q.go:3: a system may not import os"},
 		{"a system that hides it behind a name", "nodes/queue/q.go", `import fine "os/exec"`, "nodes/queue/q.go:3: a system may not import os/exec"},
 		{"a system that dials", "nodes/queue/q.go", `import "net/http"`, "nodes/queue/q.go:3: a system may not import net/http"},

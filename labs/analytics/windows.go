@@ -67,5 +67,5 @@ func (f *facts) hadFault(region string, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool {
 		return w.Start < to && w.End > from && (slices.ContainsFunc(w.Nodes, in) && w.Form != "region" || slices.ContainsFunc(w.Down, in) ||
 			slices.ContainsFunc(w.Cuts, inside) || slices.ContainsFunc(w.Hurts, inside))
-	}) || slices.ContainsFunc(f.h.Stalls, func(s history.Stall) bool { return s.Start < to && s.End > from })
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -273,3 +274,6 @@ func (f *facts) changes() (n int) {
 	}
 	return n
 }
+
+// stalled reports whether the machine was too busy in the time d before at, so that a node's knowledge may be stale.
+func (f *facts) stalled(at, d time.Duration) bool { return soften.Disturbed(f.h, at-d, at) }

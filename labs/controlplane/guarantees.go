@@ -32,18 +32,18 @@ func safety(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			ID: "H2", Name: "never-below-min", Inside: true,
 			Statement: fmt.Sprintf("The control plane stops a ready replica only if enough other replicas to meet "+
 				"the service's minimum were ready within the preceding %s.", judging.Limit(readyWithin)),
-			Checker: known.InTime(neverBelowMin),
+			Checker: known.Judge(neverBelowMin),
 		}, {
 			ID: "H3", Name: "guardrails", Inside: true, Exercised: hasFault,
 			Statement: "No machine repair starts while the machine's circuit breaker is open, " +
 				"or while its region has another repair running, automation frozen, or at least half its machines " +
 				"unresponsive.",
-			Checker: safetyFirst(known, oneRepairAtATime, guardrails),
+			Checker: known.Judge(func(f *facts) history.Result { return oneRepairAtATime(f).Or(guardrails(f)) }),
 		}, {
 			ID: "H4", Name: "converges-no-leak", Inside: true,
 			Statement: "After recovery, each machine has exactly the replicas and volumes that the newest placement " +
 				"plans assign to it.",
-			Checker: known.InTime(converges),
+			Checker: known.Judge(converges),
 		}, {
 			ID: "H5", Name: "volumes-durable",
 			Statement: "Every acknowledged write to a storage volume appears exactly once in all later reads of that " +
@@ -84,16 +84,6 @@ func safety(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	}
 }
 
-// safetyFirst returns the checker of a guarantee with two parts. A busy machine can excuse only a failure of timed.
-func safetyFirst(known *labs.Facts[*facts], safety, timed func(*facts) history.Result) checker.Checker {
-	return checker.Func(func(h *history.History) history.Result {
-		if r := safety(known.In(h)); r.Verdict == history.Fail {
-			return r
-		}
-		return known.InTime(timed).Check(h)
-	})
-}
-
 // checks returns the implementation checks.
 func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 	all := []labs.Guarantee{
@@ -102,12 +92,12 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Statement: "The machine that answers a service call had a ready replica of that service during the call. " +
 				"While no fault is active, a region's status summary matches its actual machine count, " +
 				"free capacity and load.",
-			Checker: known.InTime(truthful),
+			Checker: known.Judge(truthful),
 		}, {
 			ID: "H10", Name: "by-policy", Inside: true,
 			Statement: "Replica counts follow the decisions of the live autoscaling policy. " +
 				"While no fault is active, the policy's load measurements match the load that clients sent.",
-			Checker: known.InTime(byPolicy),
+			Checker: known.Judge(byPolicy),
 		}, {
 			ID: "H12", Name: "helps-out", Inside: true, Timed: true,
 			Statement: fmt.Sprintf("While no fault is active, a service whose region is full gets replicas in a "+
@@ -124,18 +114,18 @@ func checks(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarantee {
 			Statement: fmt.Sprintf("A machine stops a ready replica only with the controllers' permission, "+
 				"requested at most %s earlier. For each service, only one such permission is valid at a time.",
 				judging.Limit(grantLongest)),
-			Checker: safetyFirst(known, stopsHavePermission, stopsAreGranted),
+			Checker: known.Judge(func(f *facts) history.Result { return stopsHavePermission(f).Or(stopsAreGranted(f)) }),
 		}, {
 			ID: "H21", Name: "repairs-are-real", Inside: true, Exercised: hasFault,
 			Statement: "A machine repair is reported as successful only if it succeeded. " +
 				"A repair fails only if another fault interferes. A drained machine gets no replica until its " +
 				"drain ends.",
-			Checker: known.InTime(repairsAreReal),
+			Checker: known.Judge(repairsAreReal),
 		}, {
 			ID: "H22", Name: "volumes-move-whole", Inside: true,
 			Statement: "When a storage volume moves to a new pair of machines, the pair serves it only after both " +
 				"machines have a full copy. No old copy is deleted before then.",
-			Checker: known.InTime(volumesMoveWhole),
+			Checker: known.Judge(volumesMoveWhole),
 		}, {
 			ID: "H23", Name: "no-false-incidents", Inside: true, Timed: true,
 			Statement: "The controllers open no incident without a fault. They do not blame a network link when a " +

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -74,7 +75,8 @@ func plansInForce(f *facts) history.Result {
 // settledPlans returns the plans of each service whose newest plan had time to take effect before the run ended.
 func (f *facts) settledPlans() (services [][]planned) {
 	for _, name := range sorted(f.plans) {
-		if all := f.plans[name]; all[len(all)-1].at <= f.h.End-doneWithin && f.h.End >= f.h.Healed+judging.Recovery {
+		all := f.plans[name]
+		if f.h.End >= max(soften.Deadline(f.h, all[len(all)-1].at, doneWithin), soften.Deadline(f.h, f.h.Healed, judging.Recovery)) {
 			services = append(services, all)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/controlplane"
@@ -27,6 +28,8 @@ func guardrails(f *facts) history.Result {
 			started++
 			id, why := string(b.Repair.Machine), ""
 			switch silent := f.silent(b.Region, e.at); {
+			case f.stalled(e.at, noticed):
+				continue
 			case b.Repair.Symptom != "asked" && breakerOpen(failed[id], e.at):
 				why = "its circuit breaker was open after three failed repairs"
 			case 2*silent >= len(f.layout.Machines[b.Region]):
@@ -75,7 +78,7 @@ func repairsAreReal(f *facts) history.Result {
 			started[b.Repair] = e.at
 		case p.Repaired:
 			ended++
-			if why := f.wrongOutcome(b, started[b.Repair], e.at); why != "" {
+			if why := f.wrongOutcome(b, started[b.Repair], e.at); why != "" && !soften.Disturbed(f.h, started[b.Repair], e.at) {
 				return history.Refuted(nil, "the repair of machine %s (action: %s) %s", b.Repair.Machine, b.Repair.Remedy, why)
 			}
 		}
@@ -163,7 +166,7 @@ func (f *facts) drainsHold() history.Result {
 			end := min(until-undrainTakes, f.undrained(b.Repair))
 			for _, name := range sorted(f.plans) {
 				for _, x := range f.plans[name] {
-					if x.at > e.at && x.at < end && slices.Contains(x.Replicas, b.Repair.Machine) {
+					if x.at > e.at && x.at < end && slices.Contains(x.Replicas, b.Repair.Machine) && !f.stalled(x.at, undrainTakes) {
 						return history.Refuted(nil, "machine %s was drained from %s on, but plan %d of service %s put a replica there at %s",
 							b.Repair.Machine, seconds(e.at), x.Generation, x.Service, seconds(x.at))
 					}

@@ -87,7 +87,7 @@ func byPolicy(f *facts) history.Result {
 		d := f.decided[name]
 		decision := fmt.Sprintf("the decision of autoscaling policy %s for service %s at %s",
 			d.Policy, d.Service, seconds(d.at))
-		if len(d.Readings) > 1 && f.isOn("mute", d.Service[:1], noticed, d.at) {
+		if len(d.Readings) > 1 && f.isOn("mute", d.Service[:1], noticed, d.at) && !f.stalled(d.at, noticed) {
 			return history.Refuted(nil, "%s relied on recent load measurements, although the region had no telemetry",
 				decision)
 		}
@@ -98,7 +98,7 @@ func byPolicy(f *facts) history.Result {
 			}
 		}
 		n := min(len(d.Readings), int((d.at-faultFree)/p.ReadingEvery))
-		if n < 10 {
+		if n < 10 || f.stalled(d.at, time.Duration(n)*p.ReadingEvery) {
 			continue
 		}
 		compared++

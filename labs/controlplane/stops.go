@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/controlplane"
@@ -53,7 +54,7 @@ func neverBelowMin(f *facts) history.Result {
 				ready++
 			}
 		}
-		if ready < least {
+		if ready < least && !f.stalled(e.At, readyWithin) {
 			return history.Refuted(nil, "machine %s stopped its replica of service %s at %s, which left %s; the minimum is %d",
 				e.Node, b.Service, seconds(e.At), judging.Count(ready, "ready replica"), least)
 		}
@@ -69,12 +70,12 @@ func stopsAreGranted(f *facts) history.Result {
 		g := &f.grants[i]
 		region := labs.RegionOf(string(g.Machine))
 		name := region + " " + g.Service
-		if before := last[name]; before != nil && g.at-before.at < grantShortest {
+		if before := last[name]; before != nil && g.at-before.at < grantShortest && !f.stalled(g.at, grantShortest) {
 			return history.Refuted(nil, "machine %s got permission to stop its replica of service %s at %s, "+
 				"while the permission that machine %s got at %s was still valid",
 				g.Machine, g.Service, seconds(g.at), before.Machine, seconds(before.at))
 		}
-		if least := f.minimum(region, g.Service, g.at); g.Others < least {
+		if least := f.minimum(region, g.Service, g.at); g.Others < least && !f.stalled(g.at, readyWithin) {
 			return history.Refuted(nil, "machine %s got permission to stop its replica of service %s at %s, with %s; the minimum is %d",
 				g.Machine, g.Service, seconds(g.at), judging.Count(g.Others, "other ready replica"), least)
 		}
@@ -93,7 +94,7 @@ func stopsAreGranted(f *facts) history.Result {
 		switch g := f.grant(b.Service, e.Node, b.Number); {
 		case g == nil: // see stopsHavePermission
 			continue
-		case e.At > g.at+readyWithin:
+		case e.At > soften.Deadline(f.h, g.at, readyWithin):
 			why = "with an expired permission from " + seconds(g.at).Text
 		case known && e.At > requested+grantLongest && clocks.Between(f.h, requested, e.At):
 			why = "with an expired permission that it had requested at " + seconds(requested).Text

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/controlplane"
@@ -67,7 +68,7 @@ func truthful(f *facts) history.Result {
 		switch out := op.Out.(type) {
 		case p.Served:
 			calls++
-			if service := op.In.(p.Call).Service; !f.wasReady(string(out.By), service, op.Call, op.Return) {
+			if service := op.In.(p.Call).Service; !f.wasReady(string(out.By), service, op.Call, op.Return) && !soften.Delayed(f.h, op) {
 				return history.Refuted([]int{i}, "machine %s served the call of client %s at %s without a ready replica of service %s",
 					out.By, op.Client, seconds(op.Call), service)
 			}

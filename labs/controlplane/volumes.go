@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	p "faultlab/nodes/controlplane"
@@ -80,7 +81,7 @@ func volumesMoveWhole(f *facts) history.Result {
 			continue
 		}
 		served++
-		if at, known := whole[e]; !known || op.Return < at {
+		if at, known := whole[e]; !known || op.Return < at && !soften.Disturbed(f.h, op.Return, at) {
 			return history.Refuted([]int{i}, "%s served client %s at %s in epoch %d, before that epoch's copies were complete",
 				e.Of, op.Client, seconds(op.Return), e.Number)
 		}
@@ -103,7 +104,7 @@ func (f *facts) keptUntilCopied() history.Result {
 					name, epoch, _ := strings.Cut(c, "@")
 					since, _ := strconv.ParseUint(epoch, 10, 64)
 					deleted := !holds(all[i].Runs, name) && !f.mayLose(string(id), all[i-1].from, all[i].from)
-					if deleted && !f.copied(region, name, since, id, all[i].from) {
+					if deleted && !f.copied(region, name, since, id, all[i].from) && !f.stalled(all[i].from, p.ReportEvery) {
 						return history.Refuted(nil,
 							"machine %s deleted its copy of volume %s at %s, before two other machines had a full copy",
 							id, name, seconds(all[i].from))

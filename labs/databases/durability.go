@@ -1,13 +1,13 @@
 package databases
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/maelstrom"
 	"faultlab/nemesis"
@@ -54,22 +54,8 @@ func (b flushBound) guarantee(faults ...string) labs.Guarantee {
 	return g
 }
 
-// check checks durability. A loss that only a busy machine can excuse is unknown.
+// check checks durability, with a separate limit for each crash on the age of the writes that may be lost.
 func (b flushBound) check(h *history.History) history.Result {
-	r := b.checkLimits(h)
-	if r.Verdict != history.Pass || len(h.Stalls) == 0 {
-		return r
-	}
-	unstalled := *h
-	unstalled.Stalls = nil
-	if strict := b.checkLimits(&unstalled); strict.Verdict == history.Fail {
-		return history.Doubted("%s; the machine was overloaded, which may have delayed the flush", strict.Reason)
-	}
-	return r
-}
-
-// checkLimits checks durability, with a separate limit for each crash on the age of the writes that may be lost.
-func (b flushBound) checkLimits(h *history.History) history.Result {
 	limits, longest := map[int]time.Duration{}, b(0)
 	for i, w := range h.Windows {
 		if w.Took && isCrash(w.Kind) {
@@ -92,34 +78,20 @@ func (b flushBound) checkLimits(h *history.History) history.Result {
 
 // limit returns the greatest age of a write that a crash at that time may lose.
 func (b flushBound) limit(h *history.History, crash time.Duration) time.Duration {
-	frozen := slices.Clone(h.Stalls)
+	var frozen []history.Stall
 	for _, w := range h.Windows {
 		if w.Took && w.Kind == "pause" {
 			frozen = append(frozen, history.Stall{Start: w.Start, End: w.End})
 		}
 	}
-	slices.SortFunc(frozen, func(a, b history.Stall) int { return cmp.Compare(b.End, a.End) })
 	for delay := time.Duration(0); ; { // a longer limit may reach back to a further slow disk
-		from := rewind(crash, b(delay), frozen)
+		from := soften.Rewind(h, crash, b(delay), frozen...)
 		found := fsyncDelay(h, from, crash)
 		if found <= delay {
 			return (crash - from + time.Millisecond - 1).Truncate(time.Millisecond)
 		}
 		delay = found
 	}
-}
-
-// rewind returns the time that lies d before now, not counting the periods in which the server was frozen. Those
-// periods must be sorted by End, latest first.
-func rewind(now, d time.Duration, frozen []history.Stall) time.Duration {
-	for _, f := range frozen {
-		ran := max(0, now-f.End)
-		if ran >= d {
-			break
-		}
-		now, d = min(now, f.Start), d-ran
-	}
-	return now - d
 }
 
 // fsyncDelay returns the sum of the delays of the slow disks that may have held up an fsync between from and to.

@@ -72,7 +72,7 @@ func TestTheLossLimitGrowsOnlyByWhatDelaysTheFlush(t *testing.T) {
 				for age, want := range map[time.Duration]history.Verdict{limit: atLimit, limit + ms: history.Fail} {
 					h := lostAt(crash - age)
 					h.Windows, h.Stalls = append(windows{fault("power-loss", crash, crash+s, 0)}, c.windows...), c.stalls
-					if r := guarantee(t, l, "V1", setting).Checker.Check(h); r.Verdict != want {
+					if r := guarantee(t, l, "V1", setting).Judge(h); r.Verdict != want {
 						t.Errorf("a lost write of age %s: %s (%s); want %s", age, r.Verdict, r.Reason, want)
 					}
 				}

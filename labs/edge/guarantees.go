@@ -50,7 +50,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Statement: "Reads of a key at one edge server are monotonic: the server never returns an older value " +
 				"than it returned before.",
 		}, {
-			ID: "E6", Name: "kv-converges", Checker: known.InTime(converges),
+			ID: "E6", Name: "kv-converges", Class: labs.ClassLiveness, Checker: known.Judge(converges),
 			Statement: fmt.Sprintf(
 				"The key-value store converges. %s reflects every write that was acknowledged over %s ago.",
 				unaffected, judging.Limit(shownWithin)),
@@ -63,10 +63,10 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			Statement: "Every reply is correct: a tenant's program returns its expected output, " +
 				"a read returns a value that was written, and a rejection gives the true reason.",
 		}, {
-			ID: "E11", Name: "withdrawn-is-silent", Checker: known.InTime(withdrawn),
+			ID: "E11", Name: "withdrawn-is-silent", Checker: known.Judge(withdrawn),
 			Statement: fmt.Sprintf("%s stops answering users within %s of being drained.", unaffected, judging.Limit(shownWithin)),
 		}, {
-			ID: "E12", Name: "kv-keeps-up", Checker: known.InTime(func(f *facts) history.Result { return keepsUp(f, keepsUpWithin(t)) }),
+			ID: "E12", Name: "kv-keeps-up", Checker: known.Judge(func(f *facts) history.Result { return keepsUp(f, keepsUpWithin(t)) }),
 			Statement: fmt.Sprintf("While only one node or one link is down, reads at every other edge server "+
 				"reflect each write that was acknowledged over %s ago.", judging.Limit(keepsUpWithin(t))),
 			Exercised: labs.Lacks("no fault of this run stops one node or cuts one link", func(f nemesis.Fault) bool {
@@ -80,7 +80,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 			ID: "E9", Name: "prompt-in-calm", Inside: true, Timed: true, Statement: latencyStatement(),
 			Checker: known.Judge(func(f *facts) history.Result { return latency(t, f) }),
 		}, {
-			ID: "E13", Name: "orders-are-done", Inside: true, Checker: known.InTime(ordersDone),
+			ID: "E13", Name: "orders-are-done", Inside: true, Checker: known.Judge(ordersDone),
 			Statement: fmt.Sprintf("While no fault is active, every admin request is answered. "+
 				"Moving a stateful object to another region takes at most %s.", judging.Limit(movedIn)),
 		}, {
@@ -315,6 +315,7 @@ func missed(read *history.Op, put change) string {
 }
 
 func converges(f *facts) history.Result {
+	var late history.Result
 	puts, n := f.puts(), 0
 	for _, all := range puts {
 		n += len(all)
@@ -327,7 +328,7 @@ func converges(f *facts) history.Result {
 			continue
 		}
 		if c := newest(puts[in.Tenant+"/"+in.Key], op.Call-shownWithin); c.number > out.Index && f.unaffected(out.Pop, op.Return) {
-			return history.Refuted([]int{c.op, i}, "%s", missed(op, c))
+			late = late.Or(history.Refuted([]int{c.op, i}, "%s", missed(op, c)).Late(c.at, op.Call, op.Call-c.at-shownWithin))
 		}
 	}
 	r := checker.Convergence{AtLeast: 2 * len(keys), View: func(op *history.Op) []checker.Copy {
@@ -338,7 +339,8 @@ func converges(f *facts) history.Result {
 		}
 		return []checker.Copy{{Of: in.Tenant + "/" + in.Key, Who: out.Pop, State: fmt.Sprintf("%q (index %d)", out.Value, out.Index)}}
 	}}.Check(f.h)
-	return judging.Enough(r, n, 50, "puts were acknowledged")
+	r = r.Late(f.h.End-judging.Recovery, f.h.End, shownWithin)
+	return judging.Enough(late.Or(r), n, 50, "puts were acknowledged")
 }
 
 // releases are those that were put in force, by tenant. Nobody is told the version of a rollback, but it is above all that had been
@@ -380,7 +382,7 @@ func safeDeploy(known *labs.Facts[*facts]) checker.Checker {
 					describe(&h.Ops[i]), out.Version)
 			}
 		}
-		return known.InTime(switchesInTime).Check(h)
+		return switchesInTime(f)
 	})
 }
 
@@ -399,6 +401,7 @@ func (f *facts) brokenReleases() (broken map[uint64]bool, tries int) {
 }
 
 func switchesInTime(f *facts) history.Result {
+	var late history.Result
 	deployed, n := f.releases(), 0
 	for _, all := range deployed {
 		n += len(all)
@@ -411,12 +414,12 @@ func switchesInTime(f *facts) history.Result {
 			continue
 		}
 		if c := newest(deployed[in.Tenant], op.Call-servedWithin); c.number > out.Version && f.unaffected(out.Pop, op.Return) {
-			return history.Refuted([]int{c.op, i}, "%s was served by release %d, but a later release had been acknowledged at %s",
-				describe(op), out.Version, judging.Seconds(c.at))
+			late = late.Or(history.Refuted([]int{c.op, i}, "%s was served by release %d, but a later release had been acknowledged at %s",
+				describe(op), out.Version, judging.Seconds(c.at)).Late(c.at, op.Call, op.Call-c.at-servedWithin))
 		}
 	}
 	_, tries := f.brokenReleases()
 	r := history.Passed(
 		"edge servers switched to each of %d releases in time, and never served a release that failed its test", n)
-	return judging.Enough(judging.Enough(r, n, 5, "releases were deployed"), max(tries, len(f.failed)), 1, "releases failed their test")
+	return judging.Enough(judging.Enough(late.Or(r), n, 5, "releases were deployed"), max(tries, len(f.failed)), 1, "releases failed their test")
 }

@@ -146,7 +146,7 @@ func (f *facts) inTime() history.Result {
 		default:
 			continue
 		}
-		if n++; len(f.h.Stalls) == 0 && (op.Return-op.Call > within || op.Outcome == history.Unknown) {
+		if n++; op.Return-op.Call > within || op.Outcome == history.Unknown {
 			return history.Refuted([]int{i}, "%s took %s, although no fault was active; the limit is %s",
 				describe(op), judging.Seconds(op.Return-op.Call), judging.Seconds(within))
 		}

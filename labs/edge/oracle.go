@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/edge"
@@ -258,9 +259,10 @@ func withdrawn(f *facts) history.Result {
 			continue // the end of another one lets it take users again
 		}
 		times++
+		due := soften.Deadline(f.h, l.acked, shownWithin)
 		for i := range f.h.Ops {
 			op := &f.h.Ops[i]
-			if op.Node == l.pop && op.Outcome == history.OK && !administers(op) && op.Call > l.acked+shownWithin && op.Return < l.to && f.unaffected(l.pop, op.Return) {
+			if op.Node == l.pop && op.Outcome == history.OK && !administers(op) && op.Call > due && op.Return < l.to && f.unaffected(l.pop, op.Return) {
 				return history.Refuted([]int{i}, "%s was answered, although edge server %s had been drained since %s",
 					describe(op), l.pop, judging.Seconds(l.acked))
 			}
@@ -285,7 +287,7 @@ func keepsUp(f *facts, within time.Duration) history.Result {
 		if c.number == 0 || !f.oneDown(out.Pop, op.Call-max(f.settle, within), op.Return) {
 			continue
 		}
-		if n++; c.number > out.Index {
+		if n++; c.number > out.Index && op.Call >= soften.Deadline(f.h, c.at, within) {
 			return history.Refuted([]int{c.op, i}, "%s, and only one other node or one link was down", missed(op, c))
 		}
 	}

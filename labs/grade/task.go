@@ -260,20 +260,21 @@ func (g *Grader) run(ctx context.Context, p Program, t *Task, s seed) (run *labs
 	return run, err
 }
 
-// disturbed reports whether a busy machine may have kept the run from passing. It cannot explain a safety violation.
+// disturbed reports whether a busy machine may have kept the run from passing. It cannot explain a certain
+// safety violation.
 func disturbed(run *labs.Run) bool {
-	if slices.ContainsFunc(run.Violations(), labs.Judged.Safety) {
+	if slices.ContainsFunc(run.Violations(), func(j labs.Judged) bool { return j.Safety() && !j.Doubt }) {
 		return false
 	}
 	starved := len(run.Broken) > 0 && run.Verdict != history.Fail
-	return run.Verdict != history.Pass && (starved || len(run.History.Stalls) > 0)
+	return run.Verdict != history.Pass && (starved || run.Stalled() != "")
 }
 
 // disturbedTask is like disturbed, but also counts a stall in a run that passes without judging one of the task's
 // guarantees.
 func (g *Grader) disturbedTask(t *Task, run *labs.Run) bool {
 	unjudged := func(p Point) bool { return g.find(t, run, p.Name).verdict != history.Pass }
-	stalled := run.Verdict == history.Pass && len(run.History.Stalls) > 0
+	stalled := run.Verdict == history.Pass && run.Stalled() != ""
 	return disturbed(run) || stalled && slices.ContainsFunc(t.Points, unjudged)
 }
 

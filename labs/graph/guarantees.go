@@ -64,7 +64,7 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 	redoes := timed(check("B7", "little-redone", fmt.Sprintf("If one node fails and no other fault is active, "+
 		"a job repeats at most %d supersteps "+
 		"and regains its progress within %s. Unless a disk was lost, a job resumes from its last complete checkpoint.",
-		repeatedMost, judging.Limit(limits.regain)), known.InTime(limits.redone)))
+		repeatedMost, judging.Limit(limits.regain)), known.Judge(limits.redone)))
 	redoes.Exercised = labs.Lacks("no fault of this run stops a single node", func(f nemesis.Fault) bool {
 		return stopsNode(f.Kind) && (f.Form == "one" || f.Form == "leader")
 	})

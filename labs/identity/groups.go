@@ -121,7 +121,7 @@ func touches(w history.Window, members []nodes.ID) bool {
 // leadersStay fails if a group elects a leader after recovery.
 func leadersStay(h *history.History) history.Result {
 	for _, e := range h.Events {
-		if b, is := e.Event.(raftlog.Leads); is && e.At > h.Healed+judging.Recovery && len(h.Stalls) == 0 {
+		if b, is := e.Event.(raftlog.Leads); is && e.At > h.Healed+judging.Recovery {
 			return history.Refuted(nil, "node %s became the leader of group %s at %s, although the last fault had ended at %s",
 				e.Node, b.Group, judging.Seconds(e.At), judging.Seconds(h.Healed))
 		}

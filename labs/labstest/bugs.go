@@ -8,9 +8,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/internal/conviction"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
@@ -78,6 +80,7 @@ func (x Trial) caught(t *testing.T, bug nodes.Bug, seed int) string {
 		o.Nemesis = strings.Split(bug.Nemesis, ",")
 	}
 	run := x.Do(t, o)
+	x.keepsFailures(t, run)
 	blind := map[string]history.Result{}
 	if x.WithoutEvents && run.Verdict == history.Fail && bug.Unobservable == "" {
 		for _, j := range x.only(bug.Refutes).blind(run) {
@@ -94,6 +97,22 @@ func (x Trial) caught(t *testing.T, bug nodes.Bug, seed int) string {
 		}
 	}
 	return ""
+}
+
+// keepsFailures judges a run again with a short stall at its start, which must excuse none of its violations.
+func (x Trial) keepsFailures(t *testing.T, run *labs.Run) {
+	h := *run.History
+	h.Edition = run.Edition
+	apart, _ := h.Apart()
+	stalled := soften.With(apart, []history.Stall{{Start: 100 * time.Millisecond, End: 300 * time.Millisecond}})
+	for _, j := range run.Violations() {
+		if j.Doubt || slices.Contains(run.Unfit, j.ID) {
+			continue
+		}
+		if r := j.Judge(stalled); r.Verdict != history.Fail {
+			t.Errorf("seed %d: with an unrelated stall, %s is %s: %s", run.Options.Seed, j.ID, r.Verdict, r.Reason)
+		}
+	}
 }
 
 // only returns a trial whose lab has only the guarantees with the given ids.

@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 )
 
 // Eventually consistent nodes need time to converge. A change that is missing from a final read counts against them only if they
@@ -30,19 +31,7 @@ func cutoff(h *history.History) time.Duration {
 			break
 		}
 	}
-	left := convergeWithin
-	for i := len(h.Stalls) - 1; i >= 0; i-- {
-		s := h.Stalls[i]
-		if s.Start >= at {
-			continue
-		}
-		calm := max(0, at-s.End)
-		if calm >= left {
-			break
-		}
-		at, left = s.Start, left-calm
-	}
-	at -= left
+	at = soften.Rewind(h, at, convergeWithin)
 	for _, w := range h.Windows {
 		if w.Took && w.End > at {
 			return never
@@ -64,7 +53,7 @@ func eventually(judge func(h *history.History, cutoff time.Duration) history.Res
 		if again.Verdict == history.Fail {
 			return again
 		}
-		doubt := history.Doubted("%s; but the machine was overloaded, and the nodes had less than %s to converge after that change or the last fault", r.Reason, convergeWithin)
+		doubt := history.Doubted("%s; but the nodes had less than %s to converge after that change or the last fault", r.Reason, convergeWithin)
 		doubt.Evidence = r.Evidence
 		return doubt
 	})

@@ -13,6 +13,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -267,21 +268,10 @@ func available(share float64) []labs.Guarantee {
 	}
 }
 
-// servesShare returns a checker that requires the given fraction of all operations to be served. The result is unknown
-// if the run falls short only because of operations that failed while the machine was overloaded.
+// servesShare returns a checker that requires the given fraction of all operations to be served.
 func servesShare(share float64, served func(*history.Op) bool) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
-		r := servedOf(h, share, served, func(*history.Op) bool { return true })
-		if r.Verdict != history.Fail || len(h.Stalls) == 0 {
-			return r
-		}
-		calm := servedOf(h, share, served, func(op *history.Op) bool {
-			return served(op) || !slices.ContainsFunc(h.Stalls, func(s history.Stall) bool { return s.Start <= op.Return && op.Call <= s.End })
-		})
-		if calm.Verdict == history.Fail {
-			return calm
-		}
-		return history.Doubted("%s; the machine was overloaded, which may be the cause", r.Reason)
+		return servedOf(h, share, served, func(op *history.Op) bool { return served(op) || !soften.Delayed(h, op) })
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs"
 	"faultlab/nodes/wire"
 )
 
@@ -115,7 +116,7 @@ func TestVerdictsOfSmallHistories(t *testing.T) {
 		"an earlier final read":      {lost.Check(timeline(added(0, "1"), finally(seen(9, "[]")), finally(seen(9, "[1]")))), history.Fail},
 		"an unknown add is absent":   {lost.Check(timeline(added(0, "1"), timedOut(added(1, "2")), finally(seen(9, "[1]")))), history.Pass},
 		"nothing was read":           {lost.Check(timeline(added(0, "1"))), history.Undetermined},
-		"a stall cut the recovery":   {lost.Check(stalled), history.Undetermined},
+		"a stall cut the recovery":   {labs.Guarantee{Checker: lost}.Judge(stalled), history.Undetermined},
 		"each type succeeded once":   {eachTypeSucceeds().Checker.Check(timeline(added(0, "1"), timedOut(added(1, "2")))), history.Pass},
 		"no read succeeded":          {eachTypeSucceeds().Checker.Check(timeline(missing, added(1, "1"))), history.Fail},
 		"half succeeded":             {succeedsShare(0.5)[0].Checker.Check(timeline(missing, added(1, "1"))), history.Pass},

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes/wire"
@@ -81,19 +82,19 @@ func noExtraFields() labs.Guarantee {
 	}
 }
 
-// afterRecovery wraps c so that a failure becomes unknown if the machine was overloaded during the recovery phase,
-// which left the nodes less time to recover.
+// afterRecovery wraps a check of the final reads. A delay can cause its failure, by leaving the nodes less than
+// [convergeWithin] after the last other operation or fault.
 func afterRecovery(c checker.Checker) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
-		r := c.Check(h)
-		if r.Verdict != history.Fail || len(h.Stalls) == 0 {
-			return r
+		from, to := h.Healed, h.End
+		for _, op := range h.Ops {
+			if op.Phase == history.Final {
+				to = min(to, op.Call)
+			} else {
+				from = max(from, op.Return)
+			}
 		}
-		from := cutoff(h)
-		if slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Phase != history.Final && op.Return > from }) {
-			return history.Doubted("%s; but the machine was overloaded, and the nodes had less than %s to converge", r.Reason, convergeWithin)
-		}
-		return r
+		return c.Check(h).Late(min(from, to-convergeWithin), to, to-from-convergeWithin+1)
 	})
 }
 
@@ -129,7 +130,7 @@ func completeLog(h *history.History) history.Result {
 	r := checker.Log[int64]{View: logView, Allow: allowed}.Check(h)
 	unseen := r.Verdict == history.Undetermined && !r.Chance
 	finalReads := slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Phase == history.Final })
-	if unseen && finalReads && len(h.Stalls) == 0 {
+	if unseen && finalReads && !soften.Disturbed(h, h.Healed, h.End) {
 		r.Verdict = history.Fail
 	}
 	return r

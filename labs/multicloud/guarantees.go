@@ -37,7 +37,7 @@ func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 			Statement: fmt.Sprintf("No cloud instance is leaked or missing. After %s without faults or changes, "+
 				"a resource's live instances are exactly those that the control plane records as ready.",
 				judging.Limit(settled)),
-			Checker: known.InTime(noOrphans),
+			Checker: known.Judge(noOrphans),
 		}, {
 			ID: "M3", Name: "linearizable-api",
 			Statement: "Create, get, update and delete of a resource are linearizable across all clouds, " +
@@ -52,13 +52,13 @@ func safety(known *labs.Facts[*facts]) []labs.Guarantee {
 			ID: "M5", Name: "deletes-with-cause", Inside: true, Under: timelyCalls,
 			Statement: "A healthy instance is replaced only for an update, or when its cloud is evacuated or fails. " +
 				"The instance survives until its replacement is ready or its resource is deleted.",
-			Checker: known.InTime(deletesWithCause),
+			Checker: known.Judge(deletesWithCause),
 		}, {
 			ID: "M6", Name: "silence-is-not-death", Inside: true, Exercised: hasOutage,
 			Statement: fmt.Sprintf("An outage of a provider's API alone causes no failover: "+
 				"machines stay in their cloud if any machine there fetched work in the preceding %s.",
 				judging.Limit(working)),
-			Checker: known.InTime(silenceIsNotDeath),
+			Checker: known.Judge(silenceIsNotDeath),
 		}, {
 			ID: "M7", Name: "within-limit", Inside: true, Under: timelyCalls,
 			Statement: "The total price of all live instances never exceeds the spending limit, " +

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	p "faultlab/nodes/multicloud"
 	"faultlab/nodes/replicated"
@@ -60,7 +61,7 @@ func createOnce(f *facts) history.Result {
 }
 
 func noOrphans(f *facts) history.Result {
-	if f.h.End < f.h.Healed+settled {
+	if f.h.End < soften.Deadline(f.h, f.h.Healed, settled) {
 		return history.Scarce("the run ended less than %s after the last heal", judging.Limit(settled))
 	}
 	alive := map[uint64][]string{}
@@ -71,7 +72,7 @@ func noOrphans(f *facts) history.Result {
 	}
 	compared, deleted := 0, 0
 	for _, x := range f.things() {
-		if x.asked > f.h.End-settled {
+		if f.h.End < soften.Deadline(f.h, x.asked, settled) {
 			continue
 		}
 		compared++
@@ -144,7 +145,7 @@ func (f *facts) healthy(e *entry) bool {
 
 func deletesWithCause(f *facts) history.Result {
 	for i := range f.log {
-		if e := &f.log[i]; e.automatic() && f.healthy(e) {
+		if e := &f.log[i]; e.automatic() && f.healthy(e) && !soften.Disturbed(f.h, e.at-p.LostAfter, e.at) {
 			return history.Refuted(nil,
 				"instance %v in %s was replaced for the recorded reason %q at %s, but the instance was alive and its cloud was working",
 				e.from, e.fromCloud, e.Cause, seconds(e.at))
@@ -180,7 +181,7 @@ func deletesWithCause(f *facts) history.Result {
 
 func silenceIsNotDeath(f *facts) history.Result {
 	for i := range f.log {
-		if e := &f.log[i]; e.What == p.LogPlaced && e.Cause == "lost" && f.workedBefore(e) {
+		if e := &f.log[i]; e.What == p.LogPlaced && e.Cause == "lost" && f.workedBefore(e) && !soften.Disturbed(f.h, e.at-p.LostAfter, e.at) {
 			return history.Refuted(nil,
 				"instance %v failed over from %s at %s, although the machines there were still getting work",
 				e.from, e.fromCloud, seconds(e.at))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
@@ -145,7 +146,8 @@ func jobsReadRecentEvents(f *facts) history.Result {
 func (f *facts) unfinishedJobs() (all []string) {
 	begun, ended := map[int]time.Duration{}, map[string]bool{}
 	end := func(number int, at time.Duration) {
-		if from, began := begun[number]; began && len(f.h.Stalls) == 0 && at > max(from+jobIn, f.h.Healed+judging.Recovery) {
+		from, began := begun[number]
+		if began && at > max(soften.Deadline(f.h, from, jobIn), soften.Deadline(f.h, f.h.Healed, judging.Recovery)) {
 			all = append(all, fmt.Sprintf("job %d, which started at %s, did not end in time", number, judging.Seconds(from)))
 		}
 		delete(begun, number)

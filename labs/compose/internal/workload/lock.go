@@ -12,6 +12,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -199,7 +200,7 @@ func holds(s settings, h *history.History) []*hold {
 			clock := w.Kind == "clock" || w.Kind == nemesis.Custom && slices.Contains(s.ClockFaults, w.Form)
 			return (s.Consistency == fencing || clock) && w.Start <= to && from <= w.End+faultAftermath
 		}
-		return to <= held.op.Return || running(h, from, to) < to-from || slices.ContainsFunc(h.Windows, excuses)
+		return to <= held.op.Return || soften.Disturbed(h, from, to) || slices.ContainsFunc(h.Windows, excuses)
 	})
 	slices.SortStableFunc(all, func(a, b *hold) int { return cmp.Compare(a.op.Return, b.op.Return) })
 	return all

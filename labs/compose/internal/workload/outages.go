@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -138,13 +139,10 @@ func (d definition) available(t nodes.Topology, share float64) labs.Guarantee {
 		if len(gaps) == 0 || gaps[len(gaps)-1].to == gaps[0].from {
 			return history.Doubted("no write was attempted")
 		}
-		var down, downWithoutStalls time.Duration
+		var down time.Duration
 		for _, g := range gaps {
-			if g.to-g.from >= noticeableGap {
-				down += g.to - g.from
-				if running(h, g.from, g.to) == g.to-g.from {
-					downWithoutStalls += g.to - g.from
-				}
+			if g.to >= soften.Deadline(h, g.from, noticeableGap) {
+				down += soften.Running(h, g.from, g.to)
 			}
 		}
 		var written []*history.Op
@@ -158,14 +156,11 @@ func (d definition) available(t nodes.Topology, share float64) labs.Guarantee {
 			idle[i].End = idle[i].Start + idleLength(t, writes)
 		}
 		total := idle.busy(gaps[0].from, gaps[len(gaps)-1].to)
-		up := func(down time.Duration) float64 { return 1 - down.Seconds()/total.Seconds() }
+		up := 1 - down.Seconds()/total.Seconds()
 		reason := fmt.Sprintf("writes were available %.2f%% of the time (unavailable for %s of %s)",
-			100*up(down), judging.Seconds(down), judging.Seconds(total))
-		switch {
-		case up(down) >= share:
+			100*up, judging.Seconds(down), judging.Seconds(total))
+		if up >= share {
 			return history.Passed("%s", reason)
-		case up(downWithoutStalls) >= share:
-			return history.Doubted("%s; the machine was overloaded, which may be the cause", reason)
 		}
 		failedWrite := func(op *history.Op) bool { return d.class(op.In) == writes && !answered(op) }
 		return history.Refuted(nil, "%s%s", reason, commonErrors(h, failedWrite))

@@ -109,18 +109,14 @@ func (all idlePeriods) busy(from, to time.Duration) time.Duration {
 
 // longestOutage is like checker.LongestOutage, on a clock that stops in the idle periods. An idle period thus neither
 // ends an outage nor adds to its length. The returned operations have their real times.
-func (all idlePeriods) longestOutage(ops []*history.Op, stalls []history.Stall) ([]*history.Op, time.Duration) {
-	var excused []history.Window
-	for _, s := range stalls {
-		excused = append(excused, history.Window{Start: all.busy(0, s.Start), End: all.busy(0, s.End), Took: true})
-	}
+func (all idlePeriods) longestOutage(ops []*history.Op) ([]*history.Op, time.Duration) {
 	shifted, original := make([]*history.Op, len(ops)), map[*history.Op]*history.Op{}
 	for i, op := range ops {
 		early := *op
 		early.Call, early.Return = all.busy(0, op.Call), all.busy(0, op.Return)
 		shifted[i], original[&early] = &early, op
 	}
-	outage, length := checker.LongestOutage(shifted, excused, answered)
+	outage, length := checker.LongestOutage(shifted, nil, answered)
 	for i, op := range outage {
 		outage[i] = original[op]
 	}

@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -59,20 +60,21 @@ func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) 
 		}
 	}
 	judged := 0
+	var late history.Result
 	for _, period := range p.periods(h) {
 		serving, silent := false, false
 		for of, noun := range []string{reads: "read", writes: "write"} {
 			ops := p.sentToMajority(period, byClass[of])
 			// A node of the minority may have served the request that started an idle period.
 			idle := findIdlePeriods(t, class(of), byClass[of])
-			if outage, length := idle.longestOutage(ops, h.Stalls); length > p.FailoverWithin {
+			for outage, length := range soften.Outages(ops, p.FailoverWithin, idle.longestOutage) {
 				first, last := outage[0], outage[len(outage)-1]
-				return history.Refuted([]int{first.Index, last.Index},
+				late = late.Or(history.Refuted([]int{first.Index, last.Index},
 					"no %s succeeded on %s for %s from %s on (%s), although %s left a majority up and connected; "+
 						"failover_within is %s%s",
 					noun, judging.List(period.healthy), judging.Seconds(length), judging.Seconds(first.Call),
 					judging.Count(len(outage), "attempt"), describe(period.fault), judging.Limit(p.FailoverWithin),
-					errorsOf(outage))
+					errorsOf(outage)).Late(first.Call, last.Call, length-p.FailoverWithin))
 			}
 			if slices.ContainsFunc(ops, answered) {
 				serving = true
@@ -83,6 +85,9 @@ func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) 
 		if serving && !silent {
 			judged++
 		}
+	}
+	if late.Verdict == history.Fail {
+		return late
 	}
 	if judged == 0 {
 		return history.Skipped("no fault of a minority lasted long enough; try --nemesis kill:one:for=%s",

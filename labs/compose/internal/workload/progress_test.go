@@ -69,7 +69,7 @@ func TestProgressIsRequiredOnlyOfAHealthyMajority(t *testing.T) {
 		"membership change":    {faults: windows{down("custom", "", s, 2*s), kill}},
 		"wiped node":           {faults: windows{down("wipe", "c", s, 2*s), kill}},
 		"exited node":          {faults: windows{kill}, events: []history.Event{{At: s}}},
-		"busy machine":         {faults: windows{kill}, stalls: []history.Stall{{Start: 15 * s, End: 25 * s}}},
+		"busy machine":         {faults: windows{kill}, stalls: []history.Stall{{Start: 15 * s, End: 25 * s}}, want: history.Undetermined},
 	} {
 		h := &history.History{
 			Members: []history.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "x"}},
@@ -82,7 +82,7 @@ func TestProgressIsRequiredOnlyOfAHealthyMajority(t *testing.T) {
 			}
 			h.Ops = append(h.Ops, op)
 		}
-		if got := progressCheck(10 * s).Checker.Check(h); got.Verdict != c.want {
+		if got := progressCheck(10 * s).Judge(h); got.Verdict != c.want {
 			t.Errorf("%s: %s (%s), want %s", name, got.Verdict, got.Reason, c.want)
 		}
 	}

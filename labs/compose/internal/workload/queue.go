@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -233,7 +234,7 @@ func auditQueue(s settings, h *history.History) audit {
 		return a.undecided("%s, but the queue was not drained%s", lack, commonErrors(h, isFinal))
 	case len(missing) <= t.unknown:
 		return a.intact(fmt.Sprintf("%s, which %s can explain", lack, excuse), "the queue was drained")
-	case running(h, finalStart(h), emptied.Call) < s.settle()/3:
+	case soften.Running(h, finalStart(h), emptied.Call) < s.settle()/3:
 		return a.undecided("%s, but the drain ended too early to rule out a late delivery", lack)
 	case t.unknown > 0:
 		a.losses.Note = fmt.Sprintf("%s; %s can explain %d of those listed", lack, excuse, t.unknown)

@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
@@ -53,10 +54,13 @@ func (r recovery) Check(h *history.History) history.Result {
 	if earlier.Verdict > last.Verdict {
 		return earlier
 	}
+	if last.Verdict == history.Fail {
+		return last.Or(earlier)
+	}
 	return last
 }
 
-// betweenFaults judges the longest outage during which no fault was active. A later fault may have cured it.
+// betweenFaults judges the outages during which no fault was active. A later fault may have cured them.
 func (r recovery) betweenFaults(h *history.History) history.Result {
 	var ops []*history.Op
 	for i := range h.Ops {
@@ -64,26 +68,28 @@ func (r recovery) betweenFaults(h *history.History) history.Result {
 			ops = append(ops, op)
 		}
 	}
-	outage, length := checker.LongestOutage(ops, disturbances(h), served)
-	if length <= r.within || !slices.ContainsFunc(ops, served) {
-		return history.Passed("no outage without a fault exceeded the limit")
+	result := history.Passed("no outage without a fault exceeded the limit")
+	if !slices.ContainsFunc(ops, served) {
+		return result
 	}
-	first, last := outage[0], outage[len(outage)-1]
-	reason := fmt.Sprintf("no %s succeeded for %s from %s on (%s), although no fault was active", r.noun,
-		judging.Seconds(length), judging.Seconds(first.Call), judging.Count(len(outage), "attempt"))
-	cause := errorsOf(outage)
-	switch {
-	case length < giveUpAfter(r.within):
-		return history.Doubted("%s; the limit is %s: raise recover_within if the system or this machine needs longer%s",
-			reason, judging.Limit(r.within), cause)
-	case running(h, first.Call, last.Call) < length:
-		return history.Doubted("%s, but the machine was overloaded%s", reason, cause)
+	for outage, length := range soften.Outages(ops, r.within, func(ops []*history.Op) ([]*history.Op, time.Duration) {
+		return checker.LongestOutage(ops, disturbances(h), served)
+	}) {
+		first, last := outage[0], outage[len(outage)-1]
+		reason := fmt.Sprintf("no %s succeeded for %s from %s on (%s), although no fault was active", r.noun,
+			judging.Seconds(length), judging.Seconds(first.Call), judging.Count(len(outage), "attempt"))
+		if length < giveUpAfter(r.within) {
+			return result.Or(history.Doubted("%s; the limit is %s: raise recover_within if the system or this machine needs longer%s",
+				reason, judging.Limit(r.within), errorsOf(outage)))
+		}
+		result = result.Or(history.Refuted([]int{first.Index, last.Index}, "%s%s", reason, errorsOf(outage)).
+			Late(first.Call, last.Call, length-r.within))
 	}
-	return history.Refuted([]int{first.Index, last.Index}, "%s%s", reason, cause)
+	return result
 }
 
-// afterLastHeal fails only if the requests succeeded earlier, none succeeded after the last heal, and the machine was
-// not overloaded. A late recovery is unknown, because a slow machine can cause it.
+// afterLastHeal fails only if the requests succeeded earlier, and none succeeded after the last heal.
+// A late recovery is unknown, because a slow machine can cause it.
 func (r recovery) afterLastHeal(h *history.History) history.Result {
 	var first *history.Op // the first success after the last heal
 	var failures []*history.Op
@@ -133,14 +139,12 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 	case lastAttempt < h.Healed+giveUpAfter(r.within) || len(failures) < downAfter:
 		return history.Doubted("%s; the check fails only after %s of attempts%s",
 			reason, judging.Limit(giveUpAfter(r.within)), cause)
-	case running(h, h.Healed, lastAttempt) < lastAttempt-h.Healed:
-		return history.Doubted("%s, but the machine was overloaded%s", reason, cause)
 	}
 	var cited []int
 	for _, op := range failures[len(failures)-downAfter:] {
 		cited = append(cited, op.Index)
 	}
-	return history.Refuted(cited, "%s%s", reason, cause)
+	return history.Refuted(cited, "%s%s", reason, cause).Late(h.Healed, lastAttempt, lastAttempt-h.Healed-r.within)
 }
 
 // commonErrors returns a clause about the errors of the matching operations that did not succeed. The clause is empty if

@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -152,7 +153,7 @@ func ttlGuarantees(s settings) []labs.Guarantee {
 			c := checker.Leases{View: s.leaseView, StaleQueries: s.Consistency != strong}
 			if s.Consistency == bestEffort {
 				c.Excused = func(from, to time.Duration) bool {
-					return running(h, from, to) < to-from || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
+					return soften.Disturbed(h, from, to) || slices.ContainsFunc(h.Windows, func(w history.Window) bool {
 						return w.Start <= to && from <= w.Felt().End+w.FsyncDelay+faultAftermath
 					})
 				}

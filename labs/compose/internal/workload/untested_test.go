@@ -25,7 +25,10 @@ func TestAnOutageBetweenFaultsIsAFailedRecovery(t *testing.T) {
 		"in time":         {first: history.Window{End: 55 * s}, want: history.Pass},
 		"permanent":       {first: history.Window{End: 2 * s, Permanent: []string{"n1"}}, want: history.Pass},
 		"overloaded": {
-			first: history.Window{End: 2 * s}, stalls: []history.Stall{{Start: 9 * s, End: 10 * s}}, want: history.Undetermined,
+			first: history.Window{End: 2 * s}, stalls: []history.Stall{{Start: 9 * s, End: 55 * s}}, want: history.Undetermined,
+		},
+		"briefly overloaded": {
+			first: history.Window{End: 2 * s}, stalls: []history.Stall{{Start: 9 * s, End: 10 * s}}, want: history.Fail,
 		},
 		"a long call": {
 			first: history.Window{End: 2 * s}, want: history.Pass,
@@ -53,7 +56,7 @@ func TestAnOutageBetweenFaultsIsAFailedRecovery(t *testing.T) {
 			h.Ops = append(h.Ops, op)
 		}
 		d := set()
-		if got := d.recovers(d.settings(Config{RecoverWithin: 10 * s})).Checker.Check(h); got.Verdict != c.want {
+		if got := d.recovers(d.settings(Config{RecoverWithin: 10 * s})).Judge(h); got.Verdict != c.want {
 			t.Errorf("%s: %s: %s", name, got.Verdict, got.Reason)
 		}
 	}

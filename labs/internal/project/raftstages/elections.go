@@ -9,6 +9,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
@@ -146,8 +147,7 @@ func stableLeader() labs.Guarantee {
 					continue
 				}
 				term = r.body.Term
-				stalled := func(s history.Stall) bool { return s.Start <= r.at && r.at <= s.End+settle }
-				if r.at > settle && !slices.ContainsFunc(h.Stalls, stalled) {
+				if r.at > settle && !soften.Disturbed(h, r.at-settle, r.at) {
 					elected++
 				}
 			}

@@ -25,7 +25,7 @@ func historyOf(items ...any) *history.History {
 			v.Start, v.End, v.Took = h.End, h.End, true
 			h.Windows, h.Healed = append(h.Windows, v), h.End
 		case history.Stall:
-			h.Stalls = append(h.Stalls, history.Stall{Start: h.End, End: h.End})
+			h.Stalls = append(h.Stalls, history.Stall{Start: h.End - time.Second, End: h.End})
 		case history.DiskSize:
 			v.At = h.End
 			h.Disks = append(h.Disks, v)
@@ -159,7 +159,7 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"S7", "frozen commit index", fail, then(copied, leader.ending(4, 2).committed(2, 2))},
 		{"S7", "late commit", fail, then(copied, nil, leader.ending(3, 2).committed(3, 2))},
 		{"S7", "crash before the report of the commit", pass, then(copied, history.Window{Kind: "kill"})},
-		{"S7", "stall before the report of the commit", pass, then(copied, history.Stall{})},
+		{"S7", "stall before the report of the commit", history.Undetermined, then(copied, history.Stall{})},
 		{"S7", "frozen long before a fault", fail, then(copied, nil, history.Window{Kind: "kill"})},
 		{"S7", "frozen after a fault", fail, then([]any{history.Window{Kind: "kill"}}, then(copied, nil)...)},
 		{"S7", "silence", fail, then(commit, waits, nil, nil, nil)},
@@ -184,7 +184,7 @@ func TestGuaranteesJudgeSmallHistories(t *testing.T) {
 		{"E2", "above it", fail, []any{read(0), Traffic{Payload: 2*payloadPerCommand + 1}}},
 	} {
 		g := guarantees[slices.IndexFunc(guarantees, func(g labs.Guarantee) bool { return g.ID == c.id })]
-		if got := g.Checker.Check(historyOf(c.items...)); got.Verdict != c.want {
+		if got := g.Judge(historyOf(c.items...)); got.Verdict != c.want {
 			t.Errorf("%s, %s: %v, want %v: %s", c.id, c.name, got.Verdict, c.want, got.Reason)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
@@ -160,7 +161,7 @@ func uncommittedAppend(h *history.History) *history.Op {
 // disturbed reports whether a fault or a stall overlaps the time from..to.
 func disturbed(h *history.History, from, to time.Duration) bool {
 	return slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Start <= to && from <= w.End }) ||
-		slices.ContainsFunc(h.Stalls, func(s history.Stall) bool { return s.Start <= to && from <= s.End })
+		soften.Disturbed(h, from, to)
 }
 
 // replicatedBy reports whether the changes up to the deadline come from a majority that includes a leader.
