@@ -34,6 +34,7 @@ func (run *Run) Judge(lab Lab) {
 		excess = "a user-defined fault failed, so the system may not be in the state that the test intended"
 	}
 	h := run.confirming(run.checked())
+	late := run.lateViolations(lab, h)
 	for _, g := range run.guarantees(lab) {
 		if run.Options.focus.skips(g) {
 			continue
@@ -60,6 +61,9 @@ func (run *Run) Judge(lab Lab) {
 			continue
 		}
 		result, panicked := run.check(g, h)
+		if violation, found := late[g.ID]; found && result.Verdict != history.Fail {
+			result = violation
+		}
 		if result.Verdict == history.Fail && run.unfinished && (panicked != "" || citesUnsettled(h, result)) {
 			result, panicked = history.Doubted("%s, but the rest of the history is missing", result.Reason), ""
 		}

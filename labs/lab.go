@@ -65,6 +65,9 @@ type Lab struct {
 	// FailureIsFinal means that each request has a unique id, and the system applies an id at most once. Failed then holds for
 	// all attempts of an operation, not only for the attempt that got the reply.
 	FailureIsFinal bool
+	// ChecksLateReplies makes the engine check the safety guarantees a second time, with each [history.LateReply] as the
+	// result of its operation.
+	ChecksLateReplies bool
 	// Operations are the admin operations that the nemesis can request, as faults of the kinds ops and membership.
 	Operations []Operation
 	// Actions names the kinds of disruptive admin requests that the workload sends by itself; see [Run.Actions].
@@ -245,6 +248,9 @@ type Guarantee struct {
 	// WholeRun means that the checker may fail a correct system whose history ends before recovery and the final reads.
 	// The guarantee is not judged on such a history, whether the run continued or was interrupted.
 	WholeRun bool
+	// IgnoresLateReplies exempts the guarantee from Lab.ChecksLateReplies, because it compares a client's requests with
+	// the replies that the client really received.
+	IgnoresLateReplies bool
 
 	Checker checker.Checker // reports violations and counts of samples; see [Guarantee.Judge]
 }

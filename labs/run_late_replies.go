@@ -49,6 +49,33 @@ func (e *engine) recordLateReplies() {
 	}
 }
 
+// lateViolations returns the violations of safety guarantees, by id, that h would have had if its clients had waited
+// for the late replies.
+func (run *Run) lateViolations(lab Lab, h *history.History) map[string]history.Result {
+	if !lab.ChecksLateReplies {
+		return nil
+	}
+	if h = withLateReplies(h); h == nil {
+		return nil
+	}
+	h.Brief, h.Confirm = true, nil
+	found := map[string]history.Result{}
+	for _, g := range run.guarantees(lab) {
+		if !g.Safety() || g.IgnoresLateReplies || run.Options.focus.skips(g) {
+			continue
+		}
+		if run.Options.whyUnjudgeable(g) != "" || g.Unexercised(run.Schedule) != "" {
+			continue
+		}
+		if r, _ := run.check(g, h); r.Verdict == history.Fail {
+			r.Reason += "; this counts replies that came after a timeout (late_out in history.jsonl)"
+			r.Brief = false // checking the recorded history again would lose the violation
+			found[g.ID] = r
+		}
+	}
+	return found
+}
+
 // withLateReplies returns a copy of h in which each late reply is the result of its operation, or nil if h has none.
 // An operation that then overlaps its client's next one gets an identity of its own.
 func withLateReplies(h *history.History) *history.History {
@@ -67,6 +94,7 @@ func withLateReplies(h *history.History) *history.History {
 		}
 		op.Node, op.Out, op.Outcome = op.Late.Node, op.Late.Out, history.OK
 		op.Return = max(op.Return, op.Late.At)
+		op.Late = &history.LateReply{} // see judging.Unreceived
 	}
 	return h
 }

@@ -16,3 +16,7 @@ func NoValidReply(h *history.History) history.Result {
 	}
 	return history.Doubted("every reply was an error")
 }
+
+// Unreceived reports whether the result of op is a late reply, which its client never saw. Such a result is not part of
+// the client's session. See labs.Lab.ChecksLateReplies.
+func Unreceived(op *history.Op) bool { return op.Late != nil && op.Late.Out == nil }
