@@ -41,7 +41,6 @@ type runFlags struct {
 	compose    *composeSystem // nil unless Files have been loaded
 	test       *testFlags     // nil unless these flags were derived from those of lab test
 	savedDate  *time.Time     // nil unless these flags are those of a regression; see compose.Options
-	firstStart bool           // see compose.Options
 }
 
 // Limits on flag values. The limits that apply to a single run are checked by [labs.Options.Validate].

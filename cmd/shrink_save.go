@@ -51,7 +51,7 @@ func newDraft(path string, run *labs.Run, lab labs.Lab, id string) (draft, error
 		return draft{}, err
 	}
 	if run.Traits().Services {
-		r.AddCompose(path, lab, run)
+		r.AddCompose(path, lab)
 	}
 	r.SetFailure(run, id)
 	r.SetFlag("seeds", strconv.Itoa(unmeasuredSeeds))

@@ -29,8 +29,7 @@ type Options struct {
 	// SavedDate is the simulated date of the saved run or the regression that is being repeated, or nil for a new run. It
 	// points to the zero time if the run was made by a version that recorded no date.
 	SavedDate *time.Time
-	// FirstStart makes every simulated run start with empty volumes. Otherwise most runs of images whose first start is
-	// costly begin with the volumes that one such start has left. Seeds 1, 6, 11 and so on always have a first start.
+	// FirstStart has no effect: every run starts with empty volumes.
 	FirstStart bool
 
 	// AllowHostAccess permits privileged containers, host networking and mounts of the Docker socket.
@@ -68,7 +67,6 @@ type System struct {
 	noted       []string    // see noteOnce
 	noting      sync.Mutex  // guards noted, because simulated runs start in parallel
 	fingerprint string
-	initializer initializer
 
 	step currentStep // the last one that options.Progress has received
 	slow slowStarts
@@ -100,8 +98,6 @@ type description struct {
 	Programs map[string]string `json:"programs,omitempty"`
 	// Images has the digest of each image of a simulation, by the name of its service.
 	Images map[string]string `json:"images,omitempty"`
-	// InitializedDisks is true if runs may start from the volumes of an earlier first start; see Options.FirstStart.
-	InitializedDisks bool `json:"initialized_disks,omitempty"`
 
 	Flags flags `json:"flags,omitzero"`
 }

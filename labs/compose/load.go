@@ -79,7 +79,6 @@ func Load(ctx context.Context, paths []string, o Options) (*System, error) {
 	if err := s.fixProfile(profile); err != nil {
 		return nil, errors.Join(&labs.Invalid{Err: err}, s.Close())
 	}
-	s.about.InitializedDisks = s.Simulated() && !o.FirstStart && s.canReuseVolumes()
 	s.fingerprint = s.computeFingerprint()
 	return s, nil
 }

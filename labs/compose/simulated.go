@@ -29,9 +29,6 @@ type simulated struct {
 	err      error           // the first one that ends the run
 	closed   bool
 
-	restored      bool  // the volumes come from an initialization
-	maxStartCalls int64 // the system calls after which the start of the services is given up; 0 means no limit
-
 	blocked int      // the number of commands that the run is waiting for
 	overdue []func() // the timers of the run that became due meanwhile
 

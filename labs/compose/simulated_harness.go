@@ -29,7 +29,7 @@ type simulatedHarness struct {
 // listSimulatedFiles returns the files below harness.Root that the images and mounts of the services provide.
 func (s *System) listSimulatedFiles(ctx context.Context) (docker.Listing, error) {
 	lacksRoot := func(service gosim.Service) bool { return service.Root == nil }
-	c, err := s.newSimulated(ctx, nodes.Spec{}, slices.DeleteFunc(slices.Clone(s.simulation.services), lacksRoot), nil)
+	c, err := s.newSimulated(ctx, nodes.Spec{}, slices.DeleteFunc(slices.Clone(s.simulation.services), lacksRoot))
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,12 @@ package compose
 
 import (
 	"context"
+	"errors"
+	"math/rand/v2"
 	"time"
+
+	"faultlab/labs"
+	"faultlab/nodes"
 )
 
 // This file chooses the length of the runs of a set whose start-up is costly.
@@ -16,24 +21,29 @@ const (
 	maxMinutes = 5
 )
 
-// AmortizedTime returns a length of the fault phase, in whole minutes, beside which the mean start-up of the services
+// AmortizedTime returns a length of the fault phase, in whole minutes, beside which the start-up of the services
 // costs little. It returns 0 unless the System runs images in the simulator under a workload. The result depends only on
-// the System. AmortizedTime may have to start the services once.
+// the System. AmortizedTime starts the services once, and counts their system calls.
 func (s *System) AmortizedTime(ctx context.Context) (time.Duration, error) {
-	if !s.runsImages() || s.about.FaultsOnly {
+	if len(s.about.Images) == 0 || s.about.FaultsOnly {
 		return 0, nil
 	}
-	made, err := s.initialization(ctx)
+	topology, err := s.about.topology(0)
 	if err != nil {
 		return 0, err
 	}
-	return made.amortizedTime(), nil
-}
-
-func (i *initialization) amortizedTime() time.Duration {
-	mean := i.FirstCalls
-	if i.Volumes != nil {
-		mean = (i.FirstCalls + (firstStartEvery-1)*i.RestartCalls) / firstStartEvery
+	c, err := s.newSimulated(ctx, nodes.Spec{Topology: topology}, s.simulation.services)
+	if err != nil {
+		return 0, err
 	}
-	return time.Duration(min(mean*loadPerStart/callsPerMinute, maxMinutes)) * time.Minute
+	defer c.Close()
+	c.step.set("measuring the start-up")
+	defer new(slowStarts).watch(&c.step, s.options.Slow)()
+	switch err := c.startServices(ctx, rand.New(nodes.Generator(0, "start-up"))); {
+	case errors.As(err, new(*labs.Invalid)): // the runs report a service that does not start
+		return 0, ctx.Err()
+	case err != nil:
+		return 0, err
+	}
+	return time.Duration(min(c.OrdinaryCalls()*loadPerStart/callsPerMinute, maxMinutes)) * time.Minute, nil
 }

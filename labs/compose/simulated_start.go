@@ -28,17 +28,15 @@ const (
 	servicesWithin = 3 * time.Minute        // the default of x-lab.start_within
 )
 
-// startSimulation is Start for a simulated System. If from is not nil, the services start from its volumes. If that
-// fails, as it may with other values of the knobs, they start again with empty volumes.
-func (s *System) startSimulation(ctx context.Context, spec nodes.Spec, from *initialization,
-	slow *slowStarts) (labs.Cluster, error) {
-	c, err := s.newSimulated(ctx, spec, s.simulation.services, from)
+// startSimulation is Start for a simulated System.
+func (s *System) startSimulation(ctx context.Context, spec nodes.Spec, slow *slowStarts) (labs.Cluster, error) {
+	c, err := s.newSimulated(ctx, spec, s.simulation.services)
 	if err != nil {
 		return nil, err
 	}
 	c.step.set("starting the services")
 	defer slow.watch(&c.step, s.options.Slow)()
-	err = c.mailbox.withViolation(c.startServices(ctx, spec.Seed))
+	err = c.mailbox.withViolation(c.startServices(ctx, rand.New(nodes.Generator(spec.Seed, "start-up"))))
 	if err == nil && c.mailbox != nil {
 		c.checkVendorLibrary()
 	}
@@ -53,15 +51,6 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec, from *ini
 			ID: readySession, Region: spec.Topology.Members[0].Region, Zone: spec.Topology.Members[0].Zone,
 		})}
 		err = c.withPorts(s.awaitReady(ctx, waiting), true)
-	}
-	if err != nil && c.restored && ctx.Err() == nil {
-		why, _, _ := strings.Cut(err.Error(), "\n")
-		c.noteAll("starting again with empty volumes, because the start failed: " + why)
-		c.output.release()
-		if err := c.Close(); err != nil {
-			return nil, err
-		}
-		return s.startSimulation(ctx, spec, nil, slow)
 	}
 	if err != nil {
 		err = errors.Join(c.withPossibleCause(err), c.Close())
@@ -95,9 +84,8 @@ func (c *simulated) withPossibleCause(err error) error {
 }
 
 // newSimulated creates a simulated machine for each service. Services that are not in the topology are one-shot
-// services, which run to completion during start-up. from is nil for a first start.
-func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []gosim.Service,
-	from *initialization) (_ *simulated, err error) {
+// services, which run to completion during start-up.
+func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []gosim.Service) (_ *simulated, err error) {
 	c := &simulated{system: s, output: &output{observer: spec.Observer, tails: map[nodes.ID][]string{}}}
 	c.topology = spec.Topology
 	spec.Observer, spec.Topology.Members = c.output, slices.Clone(spec.Topology.Members)
@@ -118,30 +106,12 @@ func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []g
 		Exited: c.exited, Preemption: s.file.Settings.Preemption, StartUp: true, Receive: c.receiver(),
 		DurableStart: s.file.Settings.DurableStart, Date: s.about.Date,
 	}
-	if from != nil { // the volumes must have no times in the future
-		options.Date = s.about.date().Add(from.Took.Truncate(time.Second) + time.Second)
-	}
 	if c.Cluster, err = gosim.Start(spec, services, options); err != nil {
 		return nil, err
 	}
 	c.startUp = ctx
 	c.Cluster.Within(ctx)
-	if from == nil {
-		return c, nil
-	}
-	if err := c.RestoreVolumes(from.Volumes); err != nil {
-		return nil, errors.Join(err, c.Close())
-	}
-	c.restored, c.maxStartCalls = true, from.FirstCalls
-	c.noteAll("starting from the volumes of an earlier first start")
 	return c, nil
-}
-
-// noteAll adds a line to the log of each service.
-func (c *simulated) noteAll(text string) {
-	for _, s := range c.services {
-		c.note(s.id, text)
-	}
 }
 
 // runUntil advances virtual time in steps during start-up, until the "done" callback returns true between two steps.
@@ -164,8 +134,7 @@ func (c *simulated) startWithin() time.Duration {
 }
 
 // startServices starts each service when its dependencies are met, and returns when all are ready.
-func (c *simulated) startServices(ctx context.Context, seed uint64) error {
-	random := rand.New(nodes.Generator(seed, "start-up"))
+func (c *simulated) startServices(ctx context.Context, random *rand.Rand) error {
 	waits, ready := map[nodes.ID]*readyWait{}, map[nodes.ID]bool{} // a wait begins when the dependencies are met
 	var late *readyWait                                            // the first one that has not ended, or an unhealthy one
 	deadline := c.startWithin()
@@ -194,9 +163,6 @@ func (c *simulated) startServices(ctx context.Context, seed uint64) error {
 		if failed && c.dropCheck(late) {
 			failed, deadline = false, c.Now()+c.startWithin()
 		}
-		if c.maxStartCalls > 0 && c.OrdinaryCalls() > c.maxStartCalls && !all {
-			c.fail(errCostlyStart)
-		}
 		return all || failed
 	})
 	if err != nil || late == nil {
@@ -214,12 +180,7 @@ func (c *simulated) newStartWait(s *simulatedService) *readyWait {
 	return w
 }
 
-// dependenciesMet reports whether a service may start. With restored volumes, all services start together, as they do
-// after a power loss: one may need its peers to become healthy.
 func (c *simulated) dependenciesMet(s *simulatedService, ready map[nodes.ID]bool) bool {
-	if c.restored {
-		return true
-	}
 	for name, dependency := range s.config.DependsOn {
 		other := c.service(nodes.ID(name))
 		if other == nil { // optional, and not enabled
@@ -281,7 +242,7 @@ func (c *simulated) startPool(hello client.Hello) {
 func (s *System) trySimulatedClient(ctx context.Context) error {
 	s.options.Progress("checking the client")
 	unused := gosim.Service{ID: "unused", Program: s.simulation.client.Program} // a cluster needs a service, which never starts
-	c, err := s.newSimulated(ctx, nodes.Spec{}, []gosim.Service{unused}, nil)
+	c, err := s.newSimulated(ctx, nodes.Spec{}, []gosim.Service{unused})
 	if err != nil {
 		return err
 	}

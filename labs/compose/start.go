@@ -34,11 +34,7 @@ func (s *System) Start(ctx context.Context, spec nodes.Spec) (labs.Cluster, erro
 	}
 	spec.Topology = s.about.withProfile(spec.Topology)
 	if s.Simulated() {
-		from, err := s.initializationFor(ctx, spec, tuned)
-		if err != nil {
-			return nil, err
-		}
-		return tuned.startSimulation(ctx, spec, from, &s.slow)
+		return tuned.startSimulation(ctx, spec, &s.slow)
 	}
 	s.step.set("starting the services")
 	defer s.slow.watch(&s.step, s.options.Slow)()

@@ -103,7 +103,7 @@ func TestComposeImagesReachTheSameVerdictsInTheSimulator(t *testing.T) {
 				}
 			}
 			expectSameBytes(t, projects, sets, 1)
-			first.lab(passed, "replay", "--exact", sets[0].Runs[1].Folder) // seed 2 may start from initialized volumes
+			first.lab(passed, "replay", "--exact", sets[0].Runs[0].Folder)
 		})
 	}
 }

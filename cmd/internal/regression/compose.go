@@ -53,11 +53,9 @@ func resolve(name, path string) string {
 func isModelFile(workload string) bool { return strings.EqualFold(filepath.Ext(workload), ".star") }
 
 // AddCompose records a lab's compose files, its date and the path of its model in r. The parameter name is the path of
-// the regression file. If the failed run may have had a first start, all seeds of r have one, because the bug may
-// need it.
-func (r *File) AddCompose(name string, lab labs.Lab, failed *labs.Run) {
+// the regression file.
+func (r *File) AddCompose(name string, lab labs.Lab) {
 	paths, with := compose.Source(lab)
-	r.InitializedDisks = !compose.NeedsFirstStart(lab, failed)
 	for _, path := range paths {
 		r.Compose = append(r.Compose, relativeTo(name, path))
 	}

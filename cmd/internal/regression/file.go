@@ -46,7 +46,7 @@ type File struct {
 	Date    string   `yaml:"date,omitempty"`         // of a simulated compose file
 	Package string   `yaml:"package,omitempty"`      // the folder of a Go test, relative to the regression's file
 
-	InitializedDisks bool `yaml:"initialized_disks,omitempty"` // the opposite of compose.Options.FirstStart
+	InitializedDisks bool `yaml:"initialized_disks,omitempty"` // accepted, and ignored
 
 	Test map[string]any `yaml:"test,omitempty,flow"` // the lab's variant, if lab test made the run
 
@@ -70,8 +70,7 @@ func Fields() []nemesis.Member {
 		{Name: "compose", About: "the compose file and its overrides; " +
 			"these paths and that of a `workload` file are relative to the regression file"},
 		{Name: "date", About: "the [simulated date](compose.md#the-date) of a compose file; if it is absent, 1 January 2026"},
-		{Name: "initialized_disks", About: "`true` lets the seeds of a simulated compose file start from initialized " +
-			"volumes, as in `lab run`; if it is absent, every seed has a first start"},
+		{Name: "initialized_disks", About: "has no effect; every seed starts with empty volumes"},
 		{Name: "package", About: "with `lab: go-test`, the folder of the Go package, relative to the regression file; " +
 			"`promise` is then the name of the test, and `args` has its flags"},
 		{Name: "test", About: "the settings of `lab test`, if that command made the run"},

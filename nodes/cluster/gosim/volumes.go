@@ -9,7 +9,8 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/host"
 )
 
-// This file carries the volumes of the services from one cluster to another.
+// This file carries the volumes of the services from one cluster to another. Runs do not use it: a copy has no hard
+// links, no times and no files outside the volumes, so it cannot replace a first start.
 
 // Volumes has the contents of the volumes of each service. The name of each top directory is the target of its mount.
 // Clusters share the data, so it must not change.
