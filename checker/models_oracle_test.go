@@ -227,8 +227,28 @@ func anyPair(ops []simOp, wrong func(a, b simOp) bool) bool {
 	})
 }
 
+// validMonotonic compares the results of adds too, unless all of them repeat their deltas.
 func validMonotonic(ops []simOp) bool {
-	return !anyPair(acked(ops, "read"), func(a, b simOp) bool { return a.before(b) && a.out.(int) > b.out.(int) })
+	compared := acked(ops, "read")
+	if !echoed(ops, "add") {
+		compared = acked(ops, "read", "add")
+	}
+	grows := func(returnsPrevious bool) bool {
+		value := func(op simOp) int {
+			if op.f == "add" && returnsPrevious {
+				return op.out.(int) + op.in.(int)
+			}
+			return op.out.(int)
+		}
+		raises := func(op simOp) bool { return op.f == "add" && op.in.(int) > 0 }
+		return !anyPair(compared, func(a, b simOp) bool {
+			if value(a) == value(b) {
+				return raises(b) && (raises(a) || a.before(b))
+			}
+			return a.before(b) && value(a) > value(b)
+		})
+	}
+	return grows(false) || grows(true)
 }
 
 func simIDs() simSystem {

@@ -161,7 +161,7 @@ func TestAPassListsWhatItDidNotCheck(t *testing.T) {
 		{name: "only late adds", models: setModels, lines: []string{"1 read nil -> []", "0 add 7"}, want: history.Undetermined},
 		{name: "an unwritten value", models: "causal-reverse", lines: []string{"0 write 1", "0 write 2", "1 read nil -> [1 2 3]"}, want: history.Pass, assumes: "ignored"},
 		{name: "a repeated value", models: "ordered-queue", lines: []string{"0 enqueue 1", "0 enqueue 2", "0 enqueue 1", "1 drain nil -> [2 1 1]"}, want: history.Pass, assumes: "more than once"},
-		{name: "writes", models: "monotonic", lines: []string{"0 read nil -> 1", "0 inc nil -> 2", "0 read nil -> 2"}, want: history.Pass, assumes: "only reads"},
+		{name: "writes", models: "monotonic", lines: []string{"0 read nil -> 1", "0 write 2", "0 read nil -> 2"}, want: history.Pass, assumes: "only reads"},
 		{name: "the start", models: "counter", lines: []string{"0 add 1", "0 read nil -> 1"}, want: history.Pass, assumes: "starts at 0"},
 		{name: "a rebalance", models: "log", lines: []string{sendOne, "1 subscribe [:t]", pollOne, pollOne}, want: history.Pass, assumes: "rebalanced"},
 	})
