@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 )
@@ -25,9 +26,10 @@ type replica struct {
 	findings map[int64]finding     // by key
 	reads    map[int64]*history.Op // by key
 	lacks    int
+	objects  catchUps
 	current  bool          // it shows a write that was sent after the last heal
 	frozen   bool          // it applied no write since the last heal
-	improved time.Duration // when a read last found a write that the previous read lacked
+	improved time.Duration // when a read last found a write that all earlier reads lacked
 	lastRead time.Duration
 }
 
@@ -45,7 +47,7 @@ func (d definition) audit(s settings, h *history.History) audit {
 	if l.acknowledged == 0 {
 		return a.noWrites(d, h)
 	}
-	all := replicas(l, h)
+	all := replicas(l, s, h)
 	if len(all) == 0 {
 		completed := func(op *history.Op) bool { return isFinal(op) && op.Return < h.End } // the run's end cuts off the others
 		cause := cmp.Or(commonErrors(h, completed).Text, commonErrors(h, isFinal).Text)
@@ -66,12 +68,15 @@ func (d definition) audit(s settings, h *history.History) audit {
 	case len(unread) > 0 && (!best.current || recent):
 		return a.undecided("%s, but it may be a stale replica, and %s did not answer the final reads",
 			lack, judging.List(unread))
-	case running(h, max(finalStart(h), best.improved), best.lastRead) < s.settle()/3:
+	case soften.Running(h, max(finalStart(h), best.improved), best.lastRead) < s.lostAfter():
 		return a.undecided("%s, but it may still have been catching up when the final reads ended", lack)
 	}
 	a.losses.Note = cmp.Or(survivorNote(best, all), l.bound)
 	return a.lost(h, best.lacks, missing, evidence, best.findings[0].detail)
 }
+
+// lostAfter returns how long the final reads must show no progress before a missing write counts as lost.
+func (s settings) lostAfter() time.Duration { return s.settle() / 3 }
 
 func isFinal(op *history.Op) bool { return op.Phase == history.Final }
 
@@ -93,7 +98,7 @@ func running(h *history.History, from, to time.Duration) time.Duration {
 }
 
 // replicas returns the nodes whose final reads covered every object, the most authoritative node first.
-func replicas(l ledger, h *history.History) []*replica {
+func replicas(l ledger, s settings, h *history.History) []*replica {
 	byNode := map[string]*replica{}
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -102,20 +107,22 @@ func replicas(l ledger, h *history.History) []*replica {
 		}
 		r := byNode[op.Node]
 		if r == nil {
-			r = &replica{node: op.Node, findings: map[int64]finding{}, reads: map[int64]*history.Op{}}
+			r = &replica{node: op.Node, objects: catchUps{}, findings: map[int64]finding{}, reads: map[int64]*history.Op{}}
 			byNode[op.Node] = r
 		}
 		for _, f := range l.inspect(op) {
-			if f.lacks < r.findings[f.key].lacks {
+			if r.objects.observe(f, op) {
 				r.improved = op.Call
 			}
-			r.lacks += f.lacks - r.findings[f.key].lacks
-			r.findings[f.key], r.reads[f.key], r.lastRead = f, op, op.Call
+			r.lastRead = op.Call
 		}
 	}
 	var all []*replica
 	for _, r := range byNode {
-		for _, f := range r.findings {
+		for key, object := range r.objects {
+			f := object.best(s.lostAfter())
+			r.findings[key], r.reads[key] = f.finding, f.read
+			r.lacks += f.lacks
 			r.current, r.frozen = r.current || f.current, r.frozen || f.frozen
 		}
 		if len(r.findings) == l.objects {
@@ -228,10 +235,9 @@ func (a audit) intact(note, format string, args ...any) audit {
 	if note != "" {
 		a.result.Reason += "; " + note
 	}
-	if n := a.losses.Acknowledged; n < minimumSamples {
-		a.result = history.Scarce("the run had only %s; a verdict needs at least %d",
-			judging.Count(n, "acknowledged write"), minimumSamples)
-	}
+	a.result = a.result.Sampled(history.Samples{
+		What: "writes were acknowledged", Count: a.losses.Acknowledged, Minimum: minimumSamples,
+	})
 	return a
 }
 

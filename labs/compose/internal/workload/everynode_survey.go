@@ -26,11 +26,13 @@ type survey struct {
 type surveyed struct {
 	name    string
 	answers []*answer // by request; nil until the node has answered it
+	earlier map[answerKey]*answer
+	objects catchUps
 	reads   attempts
 	states  attempts
 	stated  bool // it answered localState before the final phase
 	// progress is the last time at which the node answered a request for the first time, reached a new highest
-	// position, or returned a changed read result.
+	// position, or returned a write that all its earlier reads lacked. It is also set when the node falls behind.
 	progress        time.Duration
 	lowest, highest int64         // of its positions
 	appeared        time.Duration // when it first showed a position
@@ -42,11 +44,18 @@ type attempts struct {
 	failed []*history.Op // those after it
 }
 
-// An answer holds a node's latest reply to one request, and the first reply in the unbroken series of equal replies.
+// An answer holds a node's latest reply to one request, and its first equal reply. Other replies may lie
+// between them, because the node may be a proxy that alternates between replicas.
 type answer struct {
 	first, last *history.Op
 	text        string
 	lacks       int // acknowledged writes
+}
+
+// An answerKey identifies an [answer] of one node.
+type answerKey struct {
+	request int
+	text    string
 }
 
 // newSurvey returns the survey of some nodes. It ignores the operations of the final phase; pass those to observe.
@@ -75,7 +84,10 @@ func newSurvey(d definition, s settings, names []string, ops []history.Op) *surv
 		}
 	}
 	for _, name := range names {
-		v.nodes = append(v.nodes, &surveyed{name: name, answers: make([]*answer, len(v.requests)), stated: stated[name]})
+		v.nodes = append(v.nodes, &surveyed{
+			name: name, answers: make([]*answer, len(v.requests)), stated: stated[name],
+			earlier: map[answerKey]*answer{}, objects: catchUps{},
+		})
 	}
 	return v
 }
@@ -104,23 +116,33 @@ func (v *survey) observe(op *history.Op) {
 		}
 		n.lowest = min(n.lowest, out.Position)
 		n.record(0, op)
-	} else if i, ok := v.index[encode(op.In)]; ok && n.record(i, op) {
-		n.progress = op.Return
+	} else if i, ok := v.index[encode(op.In)]; ok {
+		wasBehind := n.answers[i] != nil && n.answers[i].lacks > 0
+		if !n.record(i, op) {
+			return
+		}
+		progress := !wasBehind
 		for _, f := range v.ledger.inspect(op) {
 			n.answers[i].lacks += f.lacks
+			progress = n.objects.observe(f, op) || progress
+		}
+		if progress {
+			n.progress = op.Return
 		}
 	}
 }
 
-// record stores the answer to a request, and reports whether it differs from the previous one.
-func (n *surveyed) record(request int, op *history.Op) (changed bool) {
-	text := encode(op.Out)
-	if a := n.answers[request]; a != nil && a.text == text {
-		a.last = op
-		return false
+// record stores the answer to a request, and reports whether it differs from all earlier ones.
+func (n *surveyed) record(request int, op *history.Op) (isNew bool) {
+	id := answerKey{request, encode(op.Out)}
+	a := n.earlier[id]
+	if a == nil {
+		a = &answer{first: op, text: id.text}
+		n.earlier[id] = a
 	}
-	n.answers[request] = &answer{first: op, last: op, text: text}
-	return true
+	a.last = op
+	n.answers[request] = a
+	return a.first == op
 }
 
 // A trouble is a reason why a node has not recovered: it does not answer, or it is behind another node.
@@ -168,7 +190,7 @@ func (v *survey) complete(n *surveyed) bool {
 // A dispute is a request to which two nodes last gave different answers.
 type dispute struct {
 	a, b     *answer
-	from, to time.Duration // the time in which neither answer changed; it may be empty
+	from, to time.Duration // the time in which both nodes repeated their answers; it may be empty
 }
 
 // dispute returns the longest-lasting disagreement between two nodes about a request, or nil if the nodes agree.

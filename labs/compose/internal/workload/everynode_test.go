@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nodes"
@@ -200,12 +201,14 @@ func TestEveryNodeFailsOnlyForUnexplainedDowntime(t *testing.T) {
 		{exits(1, false), history.Undetermined, "restart policy"},
 		{func(h *history.History) {
 			h.Stalls = []history.Stall{{Start: h.End - 5*time.Second, End: h.End - 4*time.Second}}
-		}, history.Undetermined, "overloaded"},
+		}, history.Fail, "n3 answered no"},
+		{func(h *history.History) { h.Stalls = []history.Stall{{Start: healed, End: h.End}} }, history.Undetermined, "overloaded"},
 		{func(h *history.History) { h.Ops = h.Ops[:len(h.Ops)-20] }, history.Undetermined, "the check fails only after"},
 	} {
 		h := *down
 		c.change(&h)
-		if r := newVerdicts(linKV(), s, &h).liveness(); r.Verdict != c.want || !strings.Contains(r.Reason, c.text) {
+		check := checker.Func(func(h *history.History) history.Result { return newVerdicts(linKV(), s, h).liveness() })
+		if r := liveness("R2", "", "", check).Judge(&h); r.Verdict != c.want || !strings.Contains(r.Reason, c.text) {
 			t.Errorf("got %s: %s\nwant %s with %q", r.Verdict, r.Reason, c.want, c.text)
 		}
 	}

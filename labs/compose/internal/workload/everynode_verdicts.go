@@ -113,17 +113,13 @@ func (v *verdicts) livenessOf(n *surveyed) history.Result {
 	return v.lasting(t.from, t.to, evidence, reason)
 }
 
-// lasting returns a failure if a problem lasted for the whole recovery time that guarantee R1 allows, on a machine that
-// was not overloaded.
+// lasting returns a failure if a problem lasted for the whole recovery time that guarantee R1 allows.
 func (v *verdicts) lasting(from, to time.Duration, evidence []int, reason string) history.Result {
-	switch limit := giveUpAfter(v.settings.RecoverWithin); {
-	case to-from < limit:
+	if limit := giveUpAfter(v.settings.RecoverWithin); to-from < limit {
 		return history.Doubted("%s; the check fails only after %s without progress", reason, judging.Limit(limit))
-	case running(v.h, from, to) < to-from:
-		return history.Doubted("%s, but the machine was overloaded", reason)
 	}
 	slices.Sort(evidence)
-	return history.Refuted(slices.Compact(evidence), "%s", reason)
+	return history.Refuted(slices.Compact(evidence), "%s", reason).Late(from, to, to-from-v.settings.RecoverWithin)
 }
 
 // lastTrouble returns the last time in the final phase at which a node that has recovered was seen to fail or to lag.
@@ -141,7 +137,7 @@ func (v *verdicts) lastTrouble(n *surveyed) (at time.Duration) {
 		if out, ok := op.Out.(stateAt); ok {
 			lags = out.Position < target
 		} else if request, ok := v.index[encode(op.In)]; ok {
-			lags = op.Call < n.answers[request].first.Call
+			lags = encode(op.Out) != n.answers[request].text
 		}
 		if lags || op.Outcome != history.OK {
 			at = op.Call

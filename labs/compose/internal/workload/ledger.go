@@ -30,6 +30,7 @@ type finding struct {
 	current bool     // the read shows a write that was sent after the last heal
 	frozen  bool     // the read shows that the node applied no write since the last heal
 	doubt   string   // why a read that lacks no write proves nothing; "" if the read is conclusive
+	state   string   // the whole reply, if lacks may rise and fall while a replica catches up; otherwise ""
 }
 
 // doubtAbout returns finding.doubt for a state whose values do not identify their writes. The writes of unknown outcome
@@ -154,7 +155,7 @@ func (k *keyHistory) inspect(read *history.Op, a access, overwrites bool) findin
 }
 
 // sinceHeal returns a function that sets finding.current and finding.frozen, for a state whose values do not identify
-// their writes. It compares a read with the same node's first read after the last heal.
+// their writes. It compares a read with the same node's first read after the last heal. It also sets finding.state.
 func sinceHeal(ops []history.Op, of func(any) class) func(read *history.Op) finding {
 	first := map[string]string{}
 	for i := range ops {
@@ -165,6 +166,10 @@ func sinceHeal(ops []history.Op, of func(any) class) func(read *history.Op) find
 	}
 	return func(read *history.Op) finding {
 		same := first[read.Node] == encode(read.Out)
-		return finding{current: first[read.Node] != "" && !same, frozen: same}
+		f := finding{current: first[read.Node] != "" && !same, frozen: same}
+		if _, fluctuates := read.Out.(balances); fluctuates {
+			f.state = encode(read.Out)
+		}
+		return f
 	}
 }

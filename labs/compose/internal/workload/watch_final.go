@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker"
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
@@ -181,5 +182,5 @@ func (f *finalFeed) extended(op *history.Op, after int64) *finalFeed {
 // idleFor reports whether the node answered without an event for most of the settle time, while the machine was not
 // overloaded. The rest of that time is for the pauses between watches, and for errors before the first answer.
 func (f *finalFeed) idleFor(settle time.Duration, h *history.History) bool {
-	return f.idleSince != nil && running(h, f.idleSince.Call, f.last.Return) >= settle*4/5
+	return f.idleSince != nil && soften.Running(h, f.idleSince.Call, f.last.Return) >= settle*4/5
 }
