@@ -82,7 +82,7 @@ type description struct {
 	Config   workload.Config `json:"config"`
 	Model    string          `json:"model,omitempty"` // the text of the Starlark file, if that is the workload
 	Knobs    []file.Knob     `json:"knobs,omitempty"` // those that Options.Set does not name
-	// Profile has the knobs of the workload that x-lab.set names. A value is nil if the knob does not accept it.
+	// Profile has the knobs of the workload that are named like a variable. A value is nil if the knob keeps its default.
 	Profile map[string]*int64 `json:"profile,omitempty"`
 
 	Command    []string `json:"command,omitempty"`     // see Options

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"faultlab/internal/policy"
 	"faultlab/labs/compose/internal/file"
 	"faultlab/labs/compose/internal/workload"
 	"faultlab/nodes"
@@ -14,8 +15,8 @@ import (
 // This file handles the items of --set and of x-lab.set that fix the knobs of the workload.
 
 // loadFile reads the compose files, and moves the knobs of the workload from o.Set to profile. Neither the compose file
-// nor the client sees those knobs, so a run is the same whether it drew their values or got them from --set. A name in
-// x-lab.set is an exception: it stays a variable.
+// nor the client sees those knobs, so a run is the same whether it drew their values or got them from --set. A name
+// stays a variable if x-lab.set has it, or if the client may read it.
 func loadFile(ctx context.Context, paths []string, o *Options) (f *file.File, profile map[string]string, err error) {
 	given := o.Set
 	o.Set, profile = maps.Clone(given), maps.Clone(given)
@@ -23,14 +24,11 @@ func loadFile(ctx context.Context, paths []string, o *Options) (f *file.File, pr
 	if f, err = file.Load(ctx, paths, o.fileOptions()); err != nil {
 		return nil, nil, err
 	}
-	for _, k := range f.Knobs {
-		if workload.IsKnob(k.Name) {
-			return nil, nil, f.Errorf("x-lab.knobs."+k.Name, "a built-in knob has this name: rename the variable")
-		}
-	}
+	read, complete := f.ClientNames(policy.RequestKnobPrefix)
 	before := len(o.Set)
 	for name, value := range given {
-		if _, declared := f.Settings.Set[name]; declared || !workload.IsKnob(name) {
+		_, declared := f.Settings.Set[name]
+		if declared || !complete || slices.Contains(read, name) || !workload.IsKnob(name) {
 			o.Set[name] = value
 			delete(profile, name)
 		}
@@ -41,8 +39,8 @@ func loadFile(ctx context.Context, paths []string, o *Options) (f *file.File, pr
 	return f, profile, err
 }
 
-// fixProfile fixes the knobs of the workload that x-lab.set names. It returns an error unless the workload accepts each
-// item of profile.
+// fixProfile fixes the knobs of the workload that are named like variables, so that no seed draws them. It returns an
+// error unless the workload accepts each item of profile.
 func (s *System) fixProfile(profile map[string]string) error {
 	knobs, set := s.Lab().System.Knobs, s.file.Settings.Set
 	parse := func(name, text string) (int64, error) {
@@ -59,21 +57,27 @@ func (s *System) fixProfile(profile map[string]string) error {
 		}
 	}
 	s.about.Profile = map[string]*int64{}
+	read, _ := s.file.ClientNames(policy.RequestKnobPrefix)
+	for _, name := range slices.Concat(read, s.file.KnobNames) {
+		if workload.IsKnob(name) {
+			s.about.Profile[name] = nil
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(set)) {
-		if !workload.IsKnob(name) {
+		if !workload.IsKnob(name) || slices.Contains(s.file.KnobNames, name) {
 			continue
 		}
 		value, err := parse(name, set[name])
 		s.about.Profile[name] = &value
 		if err != nil {
 			s.about.Profile[name] = nil
-			s.options.Note(fmt.Sprintf("x-lab.set: %s; it is only a variable, and does not change the requests", err))
+			s.options.Note(fmt.Sprintf("%s; it is only a variable, and does not change the requests", err))
 		}
 	}
 	return nil
 }
 
-// drawnKnobs returns the knobs of the workload that x-lab.set does not name.
+// drawnKnobs returns the knobs of the workload that are not named like a variable.
 func (d description) drawnKnobs(w workload.Workload) []nodes.Knob {
 	return slices.DeleteFunc(w.Knobs(d.Config), func(k nodes.Knob) bool { _, fixed := d.Profile[k.Name]; return fixed })
 }
@@ -85,6 +89,9 @@ func (d description) withProfile(t nodes.Topology) nodes.Topology {
 			knobs := map[string]int64{name: *value}
 			maps.Copy(knobs, t.Knobs)
 			t.Knobs = knobs
+		} else { // a value belongs to an entry of x-lab.knobs
+			t.Knobs = maps.Clone(t.Knobs)
+			delete(t.Knobs, name)
 		}
 	}
 	return t

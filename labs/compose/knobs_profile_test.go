@@ -10,6 +10,7 @@ import (
 
 	"faultlab/labs"
 	"faultlab/nemesis"
+	"faultlab/nodes"
 )
 
 // loadLongValues loads a project whose only client keeps the set itself, and forgets the values of over 1,000 bytes.
@@ -111,4 +112,35 @@ func TestProfilesOfRequests(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestNamesOfLabYieldToThoseOfASimulatedClient(t *testing.T) {
+	s, _ := loadSimulated(t, `services: {a: {command: server}}
+x-lab: {workload: set, client: ./own, set: {requests-idle-readers: 1}, knobs: {requests-idle-readers: {min: 1, max: 99}}}
+`, map[string]string{
+		"own/go.mod":         "module own\ngo 1.21\n",
+		"own/names/names.go": `package names; const Bursts, Idle = "requests-bursts", "requests-idle-readers"`,
+		"own/main.go": `package main
+import "own/names"
+type Consent struct{ bursts, idle string }
+func add(string, int) error { println(Consent{Set[names.Bursts], Set[names.Idle]}.bursts); return FailIfUnsent(nil) }
+func main() { Serve(Functions{"add": add, "read": func(string) ([]int, error) { return nil, nil }}) }
+`})
+	for _, values := range drawn(s.Lab(), labs.Options{}) {
+		if values["requests-bursts"] != "" {
+			t.Fatalf("a seed drew %v", values)
+		}
+	}
+	if got := s.about.withProfile(nodes.Topology{Knobs: map[string]int64{"requests-idle-readers": 99}}); len(got.Knobs) > 0 {
+		t.Errorf("the workload gets the user's knob: %v", got.Knobs)
+	}
+	set := map[string]string{"requests-bursts": "rarely", "requests-read-weight": "50"}
+	given, err := Load(t.Context(), s.file.Paths, Options{Simulated: true, Set: set})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer given.Close()
+	if got := given.hello().Set; got["requests-bursts"] != "rarely" || got["requests-read-weight"] != "" {
+		t.Errorf("the client gets %v", got)
+	}
 }

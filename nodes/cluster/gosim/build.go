@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/gohelper"
 	"faultlab/internal/scratch"
 	"faultlab/nodes/cluster/gosim/internal/abi"
 )
@@ -209,11 +210,7 @@ func (b *builder) writesFolder() bool {
 }
 
 // A listedPackage is the output of go list for one package.
-type listedPackage struct {
-	ImportPath, Name, Dir   string
-	Standard, DepOnly       bool
-	GoFiles, IgnoredGoFiles []string
-}
+type listedPackage = gohelper.Package
 
 // list returns the packages of the build outside the standard library. It leaves their errors to go build.
 func (b *builder) list(ctx context.Context) ([]listedPackage, error) {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 
+	"faultlab/internal/gohelper"
 	"faultlab/nodes/cluster/gosim/internal/overlay"
 )
 
@@ -66,16 +67,17 @@ func (b *builder) addRuntime(t toolchain) error {
 
 // addHelper adds BuildOptions.Helper to the main packages that need it. A lab.go on disk takes precedence.
 func (b *builder) addHelper(packages []listedPackage) error {
+	build := gohelper.Build{Packages: packages, Replace: b.replace}
 	for _, p := range packages {
-		if len(b.Helper) == 0 || p.Name != "main" || !b.lacksServe(p) {
+		hasCopy := slices.Contains(p.GoFiles, gohelper.FileName)
+		if len(b.Helper) == 0 || p.Name != "main" || !hasCopy && !b.lacksServe(p) {
 			continue
 		}
-		path := filepath.Join(p.Dir, "lab.go")
-		if p.ImportPath == fileListPackage {
-			b.Packages = append(b.Packages, filepath.Join(filepath.Dir(b.Packages[0]), "lab.go"))
+		if p.ImportPath == fileListPackage && !hasCopy {
+			b.Packages = append(b.Packages, filepath.Join(filepath.Dir(b.Packages[0]), gohelper.FileName))
 		}
-		if _, err := os.Stat(b.actual(path)); err != nil {
-			if err := b.overlay(path, b.Helper); err != nil {
+		if text := build.Overlay(p, b.Helper); text != nil {
+			if err := b.overlay(filepath.Join(p.Dir, gohelper.FileName), text); err != nil {
 				return err
 			}
 		}

@@ -3,8 +3,13 @@
 package client
 
 import (
+	"go/token"
+	"go/types"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -151,4 +156,53 @@ func TestAnInvalidConsentIsAnError(t *testing.T) {
 		_, err := start(t, dir, testHello, "client.py")
 		expectError(t, err, want)
 	}
+}
+
+func TestGoHelperYieldsToTheClientsNames(t *testing.T) {
+	const module = "module client\ngo 1.21\n"
+	// These are all words of the helper, so the test covers the names that it gains.
+	words := slices.Compact(slices.Sorted(slices.Values(regexp.MustCompile(`\w+`).FindAllString(goHelper, -1))))
+	words = slices.DeleteFunc(words, func(word string) bool {
+		return !token.IsIdentifier(word) || types.Universe.Lookup(word) != nil || word == "main" || word == "Serve"
+	})
+	all := "package main\nvar " + strings.Join(words, ", ") + " int\n"
+	for name, c := range map[string]struct {
+		consent string
+		files   map[string]string
+	}{
+		"every name":       {"LabConsent", map[string]string{"go.mod": module, "own.go": all}},
+		"a copied helper":  {"LabConsent", map[string]string{"own.go": all, "lab.go": goHelper}},
+		"the new name too": {"LabLabConsent", map[string]string{"own.go": "package main\ntype Consent int\nfunc LabConsent() {}"}},
+		"imports": {"LabConsent", map[string]string{
+			"go.mod": module, "model/model.go": "package model\nconst Consent = 1",
+			"own.go": `package main; import (. "client/model"; labText "fmt"); var _ = labText.Sprint(Consent)`,
+		}},
+		"no conflict": {"Consent", map[string]string{
+			"go.mod": module, "other.go": "//go:build ignore\n\npackage main\ntype Consent int",
+			"own.go": "package main\ntype user int\nfunc (user) Consent() { type Consent int }",
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c.files["main.go"] = `package main
+func echo(node, key string) (string, error) { return key, nil }
+func main() { Serve(map[string]any{"read": echo}, ` + c.consent + `{Boundaries: true}) }`
+			pool, err := start(t, writeFiles(t, c.files), testHello, ".")
+			if err != nil {
+				t.Fatal(err)
+			}
+			expect(t, pool, read(7, long), `ok "7"`)
+			if !pool.Consent().Boundaries {
+				t.Error("the consent is missing")
+			}
+		})
+	}
+}
+
+func TestPythonHelperYieldsToTheClientsNames(t *testing.T) {
+	pool := mustStart(t, "client.py", python(t)+`consent = nodes = "own"
+from lab import *
+@fails_if_unsent
+def read(node, key): return f"{consent} {type(nodes).__name__}"
+`)
+	expect(t, pool, read(1, long), `ok "own list"`)
 }

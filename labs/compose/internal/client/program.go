@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/gohelper"
 	"faultlab/labs/compose/internal/client/launch"
 )
 
@@ -29,7 +30,7 @@ var (
 
 const (
 	pythonHelperName = "lab.py"
-	goHelperName     = "lab.go"
+	goHelperName     = gohelper.FileName
 )
 
 // Helper returns the helper file for clients with the extension ".py" or ".go". The name is "" for other extensions.
@@ -264,45 +265,74 @@ func (p *Program) build(ctx context.Context, path string, isDir bool) error {
 	}
 	binary := filepath.Join(p.guard.Dir, "client.exe")
 	args := []string{"build", "-buildvcs=false", "-o", binary}
-	if callsServe.Match(source) && !definesServe.Match(source) {
-		if _, err := os.Stat(filepath.Join(dir, goHelperName)); err != nil {
-			overlay, err := p.overlayGoHelper(dir)
-			if err != nil {
-				return err
-			}
-			args = append(args, "-overlay", overlay)
-		}
-		files = append(files, goHelperName)
-	}
-	if isDir && InModule(dir) {
+	lacksHelper := callsServe.Match(source) && !definesServe.Match(source)
+	usesHelper := lacksHelper || slices.Contains(files, goHelperName)
+	isPackage := isDir && InModule(dir)
+	if isPackage {
 		files = []string{"."}
 	}
-	var out bytes.Buffer
-	c := exec.Command("go", append(args, files...)...)
-	c.Dir, c.Stdout, c.Stderr = dir, &out, &out
+	if usesHelper {
+		overlay, err := p.overlayGoHelper(ctx, path, dir, files)
+		if err != nil {
+			return err
+		}
+		args = append(args, overlay...)
+	}
+	if lacksHelper && !isPackage {
+		files = append(files, goHelperName)
+	}
+	if _, err := p.runGo(ctx, path, dir, append(args, files...)); err != nil {
+		return err
+	}
+	p.command[0], p.built = binary, true
+	return nil
+}
+
+// runGo runs the go command in dir for the client at path, and returns its standard output.
+func (p *Program) runGo(ctx context.Context, path, dir string, args []string) (*bytes.Buffer, error) {
+	var out, problems bytes.Buffer
+	c := exec.Command("go", args...)
+	c.Dir, c.Stdout, c.Stderr = dir, &out, &problems
 	c.Env = slices.Concat(c.Environ(), []string{"GOTMPDIR=" + p.guard.Dir}, p.buildEnv)
 	if err := p.guard.Start(c); err != nil {
-		return err
+		return nil, err
 	}
 	stop := context.AfterFunc(ctx, func() { launch.Kill(c.Process.Pid) })
 	err := c.Wait()
 	stop()
 	p.guard.Release(c)
 	if ctx.Err() != nil {
-		return ctx.Err()
+		return nil, ctx.Err()
 	}
 	if err != nil {
-		return &Error{Problem: fmt.Sprintf("the client %s does not compile", path), Detail: Shorten(out.String(), maxTail)}
+		return nil, &Error{Problem: fmt.Sprintf("the client %s does not compile", path), Detail: Shorten(problems.String(), maxTail)}
 	}
-	p.command[0], p.built = binary, true
-	return nil
+	return &out, nil
 }
 
-// overlayGoHelper returns a file for go build -overlay that puts the helper file in dir.
-func (p *Program) overlayGoHelper(dir string) (string, error) {
+// overlayGoHelper returns the flags of go build that put a helper file in dir which fits the client's files.
+func (p *Program) overlayGoHelper(ctx context.Context, path, dir string, files []string) ([]string, error) {
+	listed, err := p.runGo(ctx, path, dir, append([]string{"list", "-e", "-deps", "-buildvcs=false", "-json"}, files...))
+	if err != nil {
+		return nil, err
+	}
+	var build gohelper.Build
+	var client gohelper.Package // go list prints it last
+	for packages := json.NewDecoder(listed); packages.More(); {
+		client = gohelper.Package{}
+		if err := packages.Decode(&client); err != nil {
+			return nil, fmt.Errorf("list the packages of %s: %w", path, err)
+		}
+		build.Packages = append(build.Packages, client)
+	}
+	fitted := build.Overlay(client, []byte(goHelper))
+	if fitted == nil {
+		return nil, nil
+	}
 	helper, overlay := filepath.Join(p.guard.Dir, goHelperName), filepath.Join(p.guard.Dir, "overlay.json")
 	text, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(dir, goHelperName): helper}})
-	return overlay, errors.Join(err, os.WriteFile(helper, []byte(goHelper), 0o644), os.WriteFile(overlay, text, 0o644))
+	err = errors.Join(err, os.WriteFile(helper, fitted, 0o644), os.WriteFile(overlay, text, 0o644))
+	return []string{"-overlay", overlay}, err
 }
 
 // InModule reports whether a folder belongs to a Go module.

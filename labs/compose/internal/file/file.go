@@ -18,6 +18,8 @@ type File struct {
 	// have moved to the keys of the service.
 	Project  *types.Project
 	Settings Settings
+	// KnobNames has the names in x-lab.knobs, including those that Options.Set names.
+	KnobNames []string
 	// Knobs has the entries of x-lab.knobs that Options.Set does not name, sorted by name.
 	Knobs []Knob
 	// SparesNone is true if x-lab.spare, which lists the services that are exempt from faults, is an empty list.

@@ -52,12 +52,12 @@ func (f *File) With(ctx context.Context, set map[string]string) (*File, error) {
 	return l.load(ctx, f.Paths)
 }
 
-// readKnobs returns the knobs that Options.Set does not name, sorted by name. An entry without a value is not a knob,
-// so that an override file can remove one.
-func (r *settingsReader) readKnobs(client Client) (knobs []Knob) {
+// readKnobs returns the knobs that Options.Set does not name, sorted by name, and the names of all knobs. An entry
+// without a value is not a knob, so that an override file can remove one.
+func (r *settingsReader) readKnobs(client Client) (knobs []Knob, names []string) {
 	entries := slices.DeleteFunc(r.root.get("knobs").entries(), func(e value) bool { return e.isNull() })
 	if len(entries) == 0 {
-		return nil
+		return nil, nil
 	}
 	used, source := slices.Concat(r.inEnv, r.variableNames()), clientSource(client)
 	for _, e := range entries {
@@ -80,6 +80,7 @@ func (r *settingsReader) readKnobs(client Client) (knobs []Knob) {
 			e.rejectf("neither the compose file nor the client's source uses this variable: "+
 				"write ${%s} in a service", e.key)
 		}
+		names = append(names, e.key)
 		if _, pinned := r.options.Set[e.key]; pinned {
 			continue
 		}
@@ -90,7 +91,7 @@ func (r *settingsReader) readKnobs(client Client) (knobs []Knob) {
 		knobs = append(knobs, k)
 	}
 	slices.SortFunc(knobs, func(a, b Knob) int { return strings.Compare(a.Name, b.Name) })
-	return knobs
+	return knobs, names
 }
 
 // knobValues reads a list of values. Each must stay the same in --set, with which a regression repeats it.

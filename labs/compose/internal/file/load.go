@@ -119,7 +119,7 @@ func (l *loading) load(ctx context.Context, paths []string) (_ *File, err error)
 	if l.repeated {
 		return f, nil
 	}
-	f.Knobs = settings.readKnobs(f.Settings.Client)
+	f.Knobs, f.KnobNames = settings.readKnobs(f.Settings.Client)
 	if len(l.problems) > 0 {
 		return nil, l.err()
 	}

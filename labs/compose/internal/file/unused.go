@@ -15,6 +15,9 @@ import (
 // maxSources is the number of the client's files that are searched for a name.
 const maxSources = 200
 
+// maxSourceDepth is the number of levels of folders below the client that are searched.
+const maxSourceDepth = 2
+
 var (
 	referenced = regexp.MustCompile(`\$\{?([A-Za-z_]\w*)`)
 	quotedName = regexp.MustCompile(`["']([A-Za-z_][\w.-]*)["']`)
@@ -44,6 +47,16 @@ func (l *loading) warnUnusedSet(client Client, declared []string) {
 			l.warnings = append(l.warnings, fmt.Sprintf("--set %q: the compose file does not use this name%s", name, hint))
 		}
 	}
+}
+
+// ClientNames returns the names with a prefix that the client's source contains. If the client computes names from the
+// prefix, or has no source, it may read others too, and complete is false.
+func (f *File) ClientNames(prefix string) (names []string, complete bool) {
+	source := clientSource(f.Settings.Client)
+	names = regexp.MustCompile(regexp.QuoteMeta(prefix)+`[\w-]*`).FindAllString(source, -1)
+	hidden := source == "" && f.Settings.Client.Command != nil
+	computes := slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, "-") })
+	return names, !hidden && !computes
 }
 
 // hasWord reports whether a text has the name as a whole word.
@@ -81,7 +94,7 @@ func (l *loading) variableNames() (names []string) {
 }
 
 // clientSource returns the text of the files that the client's command names, and of the files of the same type beside
-// them, which the client may import. It returns "" if it finds none.
+// and below them, which the client may import. It returns "" if it finds none.
 func clientSource(client Client) string {
 	var paths []string
 	for _, word := range client.Command {
@@ -94,11 +107,8 @@ func clientSource(client Client) string {
 			paths = append(paths, path)
 			dir, extension = filepath.Dir(path), filepath.Ext(path)
 		}
-		entries, _ := os.ReadDir(dir) // most words are not paths
-		for _, e := range entries {
-			if extension != "" && filepath.Ext(e.Name()) == extension && e.Name() != "lab.py" && e.Name() != "lab.go" {
-				paths = append(paths, filepath.Join(dir, e.Name()))
-			}
+		if extension != "" && len(sourceFiles(dir, extension, 0)) > 0 {
+			paths = append(paths, sourceFiles(dir, extension, maxSourceDepth)...)
 		}
 	}
 	var source strings.Builder
@@ -108,4 +118,20 @@ func clientSource(client Client) string {
 		}
 	}
 	return source.String()
+}
+
+// sourceFiles returns the user's files with an extension in dir, followed by those in depth levels of its subfolders.
+func sourceFiles(dir, extension string, depth int) (paths []string) {
+	var below []string
+	entries, _ := os.ReadDir(dir) // most words of a command are not paths
+	for _, e := range entries {
+		switch name := e.Name(); {
+		case name[0] == '.' || slices.Contains([]string{"lab.py", "lab.go", "node_modules", "vendor", "venv"}, name):
+		case e.IsDir() && depth > 0:
+			below = append(below, sourceFiles(filepath.Join(dir, name), extension, depth-1)...)
+		case filepath.Ext(name) == extension:
+			paths = append(paths, filepath.Join(dir, name))
+		}
+	}
+	return append(paths, below...)
 }

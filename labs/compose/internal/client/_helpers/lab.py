@@ -25,9 +25,21 @@ import sys
 import threading
 import traceback
 import types
-from typing import Any, Callable, Dict, Iterator, NoReturn, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, NoReturn, TypeVar, cast
 
 __all__ = ["Fail", "addresses", "consent", "fails_if_unsent", "fails_on", "nodes", "per_node", "ports", "set", "timeout"]
+
+if not TYPE_CHECKING:
+    _public = globals().pop("__all__")
+
+    def __getattr__(name):
+        """Computes __all__, so that "from lab import *" replaces no name of the client with one that lab added later."""
+        if name != "__all__":
+            raise AttributeError(f"module 'lab' has no attribute {name!r}")
+        original = ("Fail", "addresses", "fails_on", "nodes", "per_node", "ports", "set", "timeout")
+        taken = sys._getframe(1).f_globals
+        return [public for public in _public if public in original or public not in taken]
+
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
 _Connection = TypeVar("_Connection")

@@ -18,10 +18,11 @@ import (
 	"sync"
 )
 
-// The first argument of a re-executed process selects its job.
+// The first argument of a re-executed process selects its job. The prefix keeps it apart from the commands of a
+// program that links this package.
 const (
-	guardCommand = "client-guard"
-	enterCommand = "client-enter"
+	guardCommand = "faultlab:client-guard"
+	enterCommand = "faultlab:client-enter"
 )
 
 // markName is the environment variable by which a guard finds processes that have left their group.
