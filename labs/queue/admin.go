@@ -37,6 +37,12 @@ func (j *judge) done(h *history.History) history.Result {
 			continue
 		}
 		key := fmt.Sprintf("%s %s %v", op.Region, typeName(op.In), op.In)
+		switch in := op.In.(type) { // after a promotion, the same request has new work to do
+		case q.Promote:
+			key += fmt.Sprint(j.facts(h).generation(in.Home, op.Call))
+		case q.Resend:
+			key += fmt.Sprint(j.facts(h).generation(in.Home, op.Call))
+		}
 		w := open[key]
 		if w == nil {
 			w = &pending{first: op.Call}

@@ -134,6 +134,8 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 		}},
 		{"Q20", "what is said to be merged is still served apart", history.Fail, func(s *story) { apartStill(s, time.Minute) }},
 		{"Q20", "the region that says so has just lost the keyspace", history.Pass, func(s *story) { apartStill(s, time.Second) }},
+		{"Q20", "a failover takes 8 s", history.Fail, func(s *story) { requestedForLong(s, 8500*time.Millisecond) }},
+		{"Q20", "two failovers take 4 s each", history.Pass, func(s *story) { requestedForLong(s, 4500*time.Millisecond) }},
 		{"Q20", "a merge is never done", history.Fail, func(s *story) { ask(s, q.NotYet{}) }},
 		{"Q20", "a tail is sent again once, and never after", history.Fail, func(s *story) {
 			at(s.op("A", q.Resend{Home: "A"}, q.Done{}), 0, history.Recovery)
@@ -517,4 +519,14 @@ func early(s *story, region string) {
 func unanswered(s *story, region string, phase history.Phase) {
 	op := at(s.op(region, q.Poll{Home: "A", Generation: unborn, Shard: first}, nil), 20*time.Second, phase)
 	op.Return = op.Call + time.Second
+}
+
+// requestedForLong requests a promotion once per second, with success at 9 s. A promotion completes at the given time.
+func requestedForLong(s *story, completed time.Duration) {
+	for i := range 9 {
+		at(s.op("B", q.Promote{Home: "A", To: "B"}, q.NotYet{}), time.Duration(i)*time.Second, history.Recovery)
+	}
+	at(s.op("B", q.Promote{Home: "A", To: "B"}, q.Done{}), 9*time.Second, history.Recovery)
+	s.promoted(0)
+	s.h.Events[0].At = completed
 }
