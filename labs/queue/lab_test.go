@@ -10,6 +10,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/labstest"
 	"faultlab/labs/queue"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 )
@@ -89,5 +90,42 @@ func TestNodesThatForgetSilentProducersEarlyViolateQ5(t *testing.T) {
 	q5 := run.Judged[slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == "Q5" })]
 	if q5.Verdict != history.Fail {
 		t.Errorf("%v: %s", q5.Verdict, q5.Reason)
+	}
+}
+
+func TestCorrectNodesDoNotFailWithUnusualOptions(t *testing.T) {
+	const s = time.Second
+	none, partition := []string{"none"}, []string{"partition"}
+	for name, c := range map[string]struct {
+		labs.Options
+		passes []string
+	}{
+		"a failover outlasts the calm": {labs.Options{Seed: 355, Time: 20 * s, Calm: 5 * s, Nemesis: partition}, []string{"Q14"}},
+		"one client":                   {labs.Options{Seed: 350, Time: 20 * s, Clients: 1, Nemesis: partition}, []string{"Q1", "Q7", "Q14", "Q15", "Q20", "R1"}},
+		"fast operators":               {labs.Options{Seed: 1, Time: s, Calm: 8 * s, Clients: 9, Rate: 800, Nemesis: none}, []string{"Q26"}},
+	} {
+		t.Run(name, func(t *testing.T) { assertPasses(t, trial.Do(t, c.Options), c.passes...) })
+	}
+}
+
+func TestClockJumpsChangeNoExpiry(t *testing.T) {
+	const s, day = time.Second, 24 * time.Hour
+	top, _ := trial.Lab.Topology(0)
+	jump := func(at, offset time.Duration, ids ...nodes.ID) nemesis.Fault {
+		return nemesis.Fault{Kind: "clock", Form: "jump", At: at, For: 6 * s, Offset: offset, Nodes: ids}
+	}
+	plan := nemesis.Schedule{
+		jump(s, 10*time.Minute, "a1"), jump(8*s, -10*time.Minute, "b2"), jump(15*s, -day, top.IDs()...), jump(22*s, day, top.IDs()...),
+	}
+	assertPasses(t, trial.Do(t, labs.Options{Seed: 1, Time: 30 * s, Plan: plan}), "Q5", "Q12", "Q19", "Q34", "Q37", "A7", "R1")
+}
+
+// assertPasses asserts that a run has no failure, and that the given guarantees passed.
+func assertPasses(t *testing.T, run *labs.Run, ids ...string) {
+	t.Helper()
+	for _, j := range run.Judged {
+		if j.Verdict == history.Fail || j.Verdict != history.Pass && slices.Contains(ids, j.ID) {
+			t.Errorf("%s %v: %s", j.ID, j.Verdict, j.Reason)
+		}
 	}
 }

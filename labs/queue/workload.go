@@ -8,6 +8,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
@@ -66,12 +67,14 @@ type workload struct {
 	gateways  map[nodes.ID]nodes.ID // by client: the node that answered last
 
 	seen     seenRecords
-	shards   map[view][]q.State   // as last described
-	appended map[q.Shard][]ack    // the last few sends to each shard, with the time at which each was issued
-	strayed  map[progress]uint64  // the newest generation under which a member has polled a shard early
-	busy     map[string]int       // consumers of a region that are not done with draining
-	agreed   map[string][]q.State // by keyspace: the serving region's description in the final phase
-	said     map[view][]q.State   // each region's description in the final phase
+	away     map[string]bool          // the keyspaces that another region serves, as their own regions last described them
+	led      map[string]time.Duration // by Raft group: when an operator last requested another leader
+	shards   map[view][]q.State       // as last described
+	appended map[q.Shard][]ack        // the last few sends to each shard, with the time at which each was issued
+	strayed  map[progress]uint64      // the newest generation under which a member has polled a shard early
+	busy     map[string]int           // consumers of a region that are not done with draining
+	agreed   map[string][]q.State     // by keyspace: the serving region's description in the final phase
+	said     map[view][]q.State       // each region's description in the final phase
 }
 
 // voters returns the voters of a group, sorted.
@@ -90,7 +93,7 @@ type progress struct {
 func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	w := &workload{
 		bounds: newBounds(t), dormant: map[string][]issued{}, strayed: map[progress]uint64{},
-		seen:    seenRecords{},
+		seen: seenRecords{}, away: map[string]bool{}, led: map[string]time.Duration{},
 		resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
 		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{},
 		producers: map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
@@ -127,7 +130,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	var body any
 	w.phase = phase
 	if phase == history.Final && w.now < w.settled() {
-		r := w.request(c, q.Describe{Home: c.Region})
+		r := w.request(c, w.settle(c))
 		r.Rest = gatewayWait
 		return r, true
 	}
@@ -141,7 +144,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	case w.resends && !w.foreign && w.lending(c.Region) && c.Rand.IntN(2) == 0: // several clients resend concurrently
 		body = q.Resend{Home: c.Region}
 	case rank == operating && !w.foreign && w.operator(c).busy(w, c):
-		body = w.operator(c).next(w, c)
+		body = w.operate(c)
 	case c.Rand.IntN(1000) < 160:
 		body = w.reader(c).next(w, c, rank)
 	default:
@@ -161,6 +164,31 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 // final reads wait until then, because they must all see the same log.
 func (w *workload) settled() time.Duration {
 	return max(w.healed+w.healthy, w.promoting+w.PromotionTimeout)
+}
+
+// settle returns the request of a client that waits for settled. Operators take their keyspaces back, because consumers need
+// much longer to drain a keyspace in another region.
+func (w *workload) settle(c *labs.Client) any {
+	back := q.Promote{Home: c.Region, To: c.Region}
+	inTime := w.now < w.healed+judging.Recovery+w.healthy
+	if w.rank(c) == operating && w.away[c.Region] && inTime && !c.Omits(back) {
+		w.away[c.Region] = false // until the next description
+		return back
+	}
+	return q.Describe{Home: c.Region}
+}
+
+// operate returns the operator's next request, or nil. At any rate of requests, a leader keeps its office for long enough
+// that other regions can find it.
+func (w *workload) operate(c *labs.Client) any {
+	body := w.operator(c).next(w, c)
+	if lead, is := body.(q.Lead); is {
+		if w.now < w.led[lead.Group]+3*w.roundTrip && w.operator(c).returning(w) {
+			return nil
+		}
+		w.led[lead.Group] = w.now
+	}
+	return body
 }
 
 // request addresses a request to the gateways of the client's region. It starts with the gateway that answered last, or
@@ -234,6 +262,9 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 func (w *workload) described(d q.Described, op *history.Op) {
 	v := view{op.Region, op.In.(q.Describe).Home}
 	w.shards[v] = d.Shards
+	if v.home == v.region && !w.foreign {
+		w.away[v.home] = d.Served != v.home
+	}
 	if op.Phase == history.Final && op.Call >= w.settled() {
 		w.said[v] = d.Shards
 		if d.Served == op.Region {
