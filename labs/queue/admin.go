@@ -37,7 +37,12 @@ func (j *judge) done(h *history.History) history.Result {
 			continue
 		}
 		key := fmt.Sprintf("%s %s %v", op.Region, typeName(op.In), op.In)
-		switch in := op.In.(type) { // after a promotion, the same request has new work to do
+		// A request has new work to do after a promotion, or after a pause in which the load may have undone its effect.
+		switch in := op.In.(type) {
+		case q.Split, q.Merge:
+			if w := open[key]; w != nil && op.Call > w.until+min(j.SplitAfter, j.MergeAfter)-j.LoadWindow/2 {
+				delete(open, key)
+			}
 		case q.Promote:
 			key += fmt.Sprint(j.facts(h).generation(in.Home, op.Call))
 		case q.Resend:

@@ -136,6 +136,11 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 		{"Q20", "the region that says so has just lost the keyspace", history.Pass, func(s *story) { apartStill(s, time.Second) }},
 		{"Q20", "a failover takes 8 s", history.Fail, func(s *story) { requestedForLong(s, 8500*time.Millisecond) }},
 		{"Q20", "two failovers take 4 s each", history.Pass, func(s *story) { requestedForLong(s, 4500*time.Millisecond) }},
+		{"Q20", "a split is undone between its attempts", history.Undetermined, func(s *story) {
+			for i := range 6 {
+				at(s.op("A", q.Split{Range: first.Range}, q.NotYet{}), time.Duration(i)*12*time.Second, history.Recovery)
+			}
+		}},
 		{"Q20", "a merge is never done", history.Fail, func(s *story) { ask(s, q.NotYet{}) }},
 		{"Q20", "a tail is sent again once, and never after", history.Fail, func(s *story) {
 			at(s.op("A", q.Resend{Home: "A"}, q.Done{}), 0, history.Recovery)
