@@ -129,3 +129,9 @@ func assertPasses(t *testing.T, run *labs.Run, ids ...string) {
 		}
 	}
 }
+
+// The sink group of region B polls other shards, but none of its coordinators gets two joins within the retention.
+func TestRetentionWaitsForASlowConsumerGroup(t *testing.T) {
+	o := labs.Options{Seed: 80, Time: 30 * time.Second, Clients: 9, Rate: 5, Nodes: 15, Nemesis: []string{"pause"}}
+	assertPasses(t, trial.Do(t, o))
+}

@@ -136,6 +136,12 @@ func (l *leader) welcome(env nodes.Env, q Progress) {
 	}
 }
 
+// introduce has all groups of the region welcome a consumer group that has started to poll. Its coordinator does that too,
+// but only after a further join.
+func (l *leader) introduce(env nodes.Env, home, group string) {
+	l.n.askAll(env, l.Region, Progress{home, l.m.regime(home).Generation, group, true}, func(nodes.Env, []any) {})
+}
+
 // A coordination is a coordinator's in-memory state of a consumer group.
 type coordination struct {
 	home, group string
