@@ -76,7 +76,7 @@ func (j *judge) safety() []labs.Guarantee {
 				}, 1)},
 			},
 		}, {
-			ID: "Q7", Name: "at-least-once",
+			ID: "Q7", Name: "at-least-once", IgnoresLateReplies: true,
 			Statement: "Every consumer group receives every acknowledged record before the group's committed offset " +
 				"moves past that record.",
 			Checker: checker.All{received(plainGroup), received(sinkGroup), checker.Func(j.cursors)},

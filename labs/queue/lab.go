@@ -37,6 +37,9 @@ func Lab() labs.Lab {
 
 		FailureIsFinal: true, // a request with an effect is reported as failed only if its name was refused
 
+		ChecksLateReplies: true,
+
+		Actions: actions, ActionOf: actionOf,
 		Operations: operations,
 		Resolve:    labs.Leader,
 		Guarantees: guarantees,
