@@ -88,15 +88,6 @@ func finalStart(h *history.History) time.Duration {
 	return h.End
 }
 
-// running returns the time between from and to in which the machine was not overloaded.
-func running(h *history.History, from, to time.Duration) time.Duration {
-	d := to - from
-	for _, s := range h.Stalls {
-		d -= max(0, min(s.End, to)-max(s.Start, from))
-	}
-	return d
-}
-
 // replicas returns the nodes whose final reads covered every object, the most authoritative node first.
 func replicas(l ledger, s settings, h *history.History) []*replica {
 	byNode := map[string]*replica{}

@@ -135,3 +135,22 @@ func TestProgressIsAWriteThatNoEarlierReadHad(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedDeliveryIsNoProgressOfADrain(t *testing.T) {
+	for last, want := range map[int64]history.Verdict{1: history.Fail, 2: history.Undetermined} {
+		var h history.History
+		add := func(phase history.Phase, in, out any) {
+			at := time.Duration(len(h.Ops)) * time.Minute
+			h.Ops = append(h.Ops, history.Op{Phase: phase, In: in, Out: out, Outcome: history.OK, Call: at, Return: at + 1})
+		}
+		for value := range int64(3) {
+			add(history.Safety, enqueue{Value: value}, acknowledged{})
+		}
+		for _, value := range []*int64{new(int64(1)), nil, &last} {
+			add(history.Final, dequeue{}, found{Value: value})
+		}
+		if r := auditQueue(queue().settings(Config{}), &h).result; r.Verdict != want {
+			t.Errorf("the last dequeue returns %d: got %s: %s", last, r.Verdict, r.Reason)
+		}
+	}
+}

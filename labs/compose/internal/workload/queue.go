@@ -217,12 +217,16 @@ func auditQueue(s settings, h *history.History) audit {
 	if len(missing) == 0 {
 		return a.intact("", "every acknowledged value was dequeued (%s)", judging.Count(len(t.enqueued), "value"))
 	}
-	var emptied, delivered *history.Op // the last final dequeues without and with a value
+	var emptied, delivered *history.Op // the last final dequeues without a value, and with a value for the first time
+	seen := map[int64]bool{}
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if out, ok := op.Out.(found); ok && isFinal(op) && out.Value == nil {
+		switch out, ok := op.Out.(found); {
+		case !ok || !isFinal(op):
+		case out.Value == nil:
 			emptied = op
-		} else if ok && isFinal(op) {
+		case !seen[*out.Value]: // a stale replica may repeat its values permanently
+			seen[*out.Value] = true
 			delivered = op
 		}
 	}
@@ -234,7 +238,7 @@ func auditQueue(s settings, h *history.History) audit {
 		return a.undecided("%s, but the queue was not drained%s", lack, commonErrors(h, isFinal))
 	case len(missing) <= t.unknown:
 		return a.intact(fmt.Sprintf("%s, which %s can explain", lack, excuse), "the queue was drained")
-	case soften.Running(h, finalStart(h), emptied.Call) < s.settle()/3:
+	case soften.Running(h, finalStart(h), emptied.Call) < s.lostAfter():
 		return a.undecided("%s, but the drain ended too early to rule out a late delivery", lack)
 	case t.unknown > 0:
 		a.losses.Note = fmt.Sprintf("%s; %s can explain %d of those listed", lack, excuse, t.unknown)
