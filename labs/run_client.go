@@ -147,7 +147,7 @@ func (c *client) invoke() bool {
 	var r Request
 	var ok bool
 	c.callWorkload(func() { r, ok = e.work.Next(&c.Client, e.phase) })
-	if !ok {
+	if !ok || c.Omits(r.Body) {
 		c.Number--
 		return false
 	}
