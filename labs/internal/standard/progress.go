@@ -19,9 +19,12 @@ const (
 )
 
 // Progress is the guarantee that a system does its work under any mix of faults. A request is due if its client could
-// reach all groups that the request needs, from Settle before the call until the deadline. Only the recorded faults
-// decide that, never the nodes' own reports. Single due requests may fail, for example in a conflict. In no category
-// may the due requests be stuck, or may significantly more than half of them fail.
+// reach all groups that the request needs, from Settle before the call until the deadline. The recorded faults
+// decide that, never the nodes' own reports. The wait for Settle ends early once the groups have done a request that
+// went through the same node.
+//
+// Single due requests may fail, for example in a conflict. A category of due requests violates the guarantee if it is
+// stuck, or if significantly more than half of its requests fail.
 type Progress struct {
 	ID, Name, Statement string
 	Requests            string // a plural noun: "transactions"
@@ -68,6 +71,19 @@ func (c category) String() string {
 	return c.kind
 }
 
+// A route leads from the node that gets a request to a group.
+type route struct{ node, group string }
+
+// lastCall returns the last call among the operations that had returned before the given time, or 0.
+func lastCall(ops []*history.Op, before time.Duration) time.Duration {
+	for _, op := range slices.Backward(ops) {
+		if op.Return < before {
+			return op.Call
+		}
+	}
+	return 0
+}
+
 type dueRequest struct {
 	*history.Op
 	done bool
@@ -80,6 +96,7 @@ func (p Progress) Check(h *history.History) history.Result {
 	reach := p.Reachability(h)
 	categories := map[category][]dueRequest{}
 	samples := history.Samples{What: p.Requests + " were due", Minimum: 20}
+	successes := map[route][]*history.Op{}
 	var done int
 	var judged, judgedUntil time.Duration
 	for i := range h.Ops {
@@ -89,10 +106,21 @@ func (p Progress) Check(h *history.History) history.Result {
 			continue
 		}
 		groups := p.Needs(h, op)
-		if groups == nil || !reach.Reaches(op, groups, op.Call-p.Settle, deadline) {
+		if groups == nil {
 			continue
 		}
 		request := dueRequest{op, p.Done(h, op)}
+		from := op.Call
+		for _, g := range groups {
+			key := route{op.Node, g.Name}
+			from = min(from, max(op.Call-p.Settle, lastCall(successes[key], op.Call)))
+			if request.done {
+				successes[key] = append(successes[key], op)
+			}
+		}
+		if !reach.Reaches(op, groups, from, deadline) {
+			continue
+		}
 		if request.done {
 			done++
 		}

@@ -82,3 +82,13 @@ func TestProgressRejectsATrickleOfWork(t *testing.T) {
 		t.Errorf("%s: %s", r.Verdict, r.Reason)
 	}
 }
+
+func TestProgressIsDueAsSoonAsTheGroupWorksAgain(t *testing.T) {
+	writes := func(i int, call time.Duration) bool {
+		return i%4 == 0 && call > 10*time.Second && call < 13*time.Second
+	}
+	r := progressOfOneGroup().Check(progressHistory(writes, history.Window{Kind: "kill", Nodes: []string{"c"}}))
+	if r.Verdict != history.Fail {
+		t.Errorf("%s: %s", r.Verdict, r.Reason)
+	}
+}
