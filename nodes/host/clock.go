@@ -12,11 +12,19 @@ const fastest = 1000 * million
 type clock struct {
 	offset, since int64
 	ppm           int64
+
+	// The monotonic clock read base when the host had run for the time changed.
+	base, changed time.Duration
 }
 
 // read returns the clock's reading at a true time. The result has no monotonic part, which would hide jumps.
 func (k clock) read(now int64) time.Time {
 	return time.Unix(0, now+k.offset+scale(now-k.since, k.ppm, million)).UTC()
+}
+
+// elapsed returns the reading of the monotonic clock when the host has run for the time uptime.
+func (k clock) elapsed(uptime time.Duration) time.Duration {
+	return k.base + time.Duration(k.gone(int64(uptime-k.changed)))
 }
 
 // wait returns how much real time passes while this clock, which may drift, advances by d. [clock.gone] is its inverse.

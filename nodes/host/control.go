@@ -158,7 +158,9 @@ func (h *Host) harm(c Ctl) error {
 		if k.since == 0 {
 			k.since = unixNow()
 		}
-		h.timers.drift(time.Since(h.began), h.clock, k)
+		k.changed = time.Since(h.began)
+		k.base = h.clock.elapsed(k.changed)
+		h.timers.drift(k.changed, h.clock, k)
 		h.clock = k
 	}
 	if c.Disk != nil {

@@ -17,6 +17,9 @@ func (e env) Boot() nodes.Boot         { return e.h.boot }
 func (e env) Disk() nodes.Disk         { return e.h.disk }
 func (e env) Now() time.Time           { return e.h.clock.read(e.h.now.UnixNano()) }
 
+// Elapsed returns the time since the host started by the node's clock. It follows the clock's drift, but not its jumps.
+func (e env) Elapsed() time.Duration { return e.h.clock.elapsed(time.Since(e.h.began)) }
+
 func (e env) Send(to nodes.ID, body any) {
 	h := e.h
 	h.limit()
