@@ -36,6 +36,7 @@ const (
 	retentionFromFirst = "retention-from-first-entry"
 	rulesAckedEarly    = "rules-acked-by-one-shard"
 	payerRulesOnly     = "rules-of-payer-only"
+	wallClockPeriods   = "periods-by-wall-clock"
 )
 
 var bugs = []nodes.Bug{
@@ -167,6 +168,11 @@ var bugs = []nodes.Bug{
 		Name:    payerRulesOnly,
 		About:   "both regions screen a cross-border payment by the rules of the payer's region",
 		Refutes: []string{"L12", "L29"}, Seeds: 2,
+	}, {
+		Name: wallClockPeriods,
+		About: "periods are measured by the leader's wall clock, so a jump forward ends them early, and a retry is " +
+			"paid again",
+		Refutes: []string{"L3"}, Seeds: 2, Nemesis: "clock:jump:offset=15m",
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 1, "L4", "L7", "L9"),
 }

@@ -10,7 +10,8 @@ import (
 // A command is one entry of a shard's consensus log. The comment on each kind lists the fields that it uses.
 type command struct {
 	Do      deed
-	Now     int64 // the clock of the leader that proposed it
+	Now     int64    // the ledger time at which it was proposed
+	Offsets *offsets // nil in the logs of earlier versions
 	Payment string
 	Body    Hash
 	Client  string
@@ -62,9 +63,20 @@ const (
 	snapshot                 // no fields: every replica takes a snapshot
 )
 
+// hasOffsets is the bit of a command's first octet that shows that the command has Offsets.
+const hasOffsets = 0x80
+
 func (c *command) pack(p *pack.Pack) {
-	p.Octet((*byte)(&c.Do))
+	first := byte(c.Do)
+	if c.Offsets != nil {
+		first |= hasOffsets
+	}
+	p.Octet(&first)
+	c.Do = deed(first &^ hasOffsets)
 	p.Signed(&c.Now)
+	if first&hasOffsets != 0 {
+		pack.Optional(p, &c.Offsets, (*offsets).pack)
+	}
 	p.Text(&c.Payment)
 	switch c.Do {
 	case accept:

@@ -17,7 +17,7 @@ func TestDivergentReplicaIsRepairedFromPeers(t *testing.T) {
 		all = append(all, n)
 		return n
 	}
-	w := worldOf(t, s, "", 1)
+	w := worldOf(t, s, clouds(), "", 1)
 	defer w.c.Close()
 	end := w.c.Now() + 30*time.Second
 	for _, name := range []string{"EU1/c1", "EU1/c2", "EU1/c3", "EU1/c4", "EU1/c5"} {

@@ -65,15 +65,18 @@
 // # Idempotency
 //
 // H keeps (client, key) and the hash of the body for the idempotency window after the payment ends. It then forgets the
-// payment, and the key starts a new one. A participant remembers for ten minutes that a payment has ended, and does not prepare
-// a payment that expired more than five minutes ago. A very late Prepare therefore reserves nothing, provided that the ledger
-// times of two shards differ by less than three minutes.
+// payment, and the key starts a new one. A participant remembers for ten minutes that a payment has ended, and then prepares
+// neither that payment nor an older one of H. A very late Prepare therefore reserves nothing.
 //
 // # Ledger time
 //
-// Each entry is stamped with the ledger time, which is the larger of the previous entry's time and the leader's clock. Quotes,
-// expiry and windows use only this time. The FX engine stamps a quote with the ledger time of the client's home, which the
-// request carries.
+// Each entry is stamped with its shard's ledger time. A leader advances that time by its monotonic clock. A new leader first
+// adds the downtime: the time since the last command, by the wall clocks of the two leaders. The shard's uptime is its ledger
+// time without all downtime. The times of different shards are never compared.
+//
+// Periods that must not end late use ledger time: quotes, payment expiry and windows. The FX engine stamps a quote with the
+// ledger time of the client's home, which the request carries. Periods that must not end early use uptime, which no jump of a
+// clock advances: those of idempotency keys, outcomes, matched items and retention.
 //
 // # Windows
 //
@@ -91,7 +94,7 @@
 //
 // # Retention
 //
-// A shard's leader proposes a compaction and a snapshot when full segments are older than retention-period in ledger time. The
+// A shard's leader proposes a compaction and a snapshot when full segments are older than retention-period in uptime. The
 // tree keeps the hashes of compacted entries, so [GetProof] still proves them.
 //
 // # Disk
@@ -125,6 +128,7 @@
 //   - node.go: the part of a node outside its groups
 //   - requests.go: client requests
 //   - leader.go: the leader of a shard
+//   - clock.go: ledger time and uptime
 //   - machine.go: the replicated state
 //   - payments.go: accept, screen and decide
 //   - legs.go: prepare and post
@@ -174,8 +178,8 @@ const (
 	sumsEvery = 64                     // commands between state digests
 	giveUp    = 2 * time.Second        // time after which a gateway stops forwarding a request
 
-	// outcomeRetention is the ledger time for which a participant remembers that a payment ended, and a shard remembers a
-	// matched item. It is not a knob: half of it must exceed MaxExpiry plus the clock skew between shards.
+	// outcomeRetention is the uptime for which a participant remembers that a payment ended, and a shard remembers a
+	// matched item. It is not a knob: it must exceed MaxExpiry.
 	outcomeRetention = 10 * time.Minute
 )
 

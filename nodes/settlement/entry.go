@@ -19,7 +19,7 @@ import (
 type Entry struct {
 	Shard   string `json:"shard" doc:"The shard."`
 	Index   uint64 `json:"index" doc:"The position in the log, from 0, without gaps."`
-	Time    int64  `json:"time" doc:"The ledger time in nanoseconds: the larger of the previous entry's time and the leader's clock."`
+	Time    int64  `json:"time" doc:"The ledger time in nanoseconds. It never decreases, and it advances like true time while the clocks are right."`
 	Kind    Kind   `json:"kind" enum:"accepted,screened,quoted,decided,prepared,posted,released,closed,settled,planted,corrected,compacted" doc:"What the entry records. The fields that a kind does not use are zero."`
 	Payment string `json:"payment,omitempty" doc:"The id of the payment, in every entry of a payment."`
 	Body    Hash   `json:"body" doc:"The body hash of the client's request, in every entry of a payment, in hexadecimal."`

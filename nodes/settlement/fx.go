@@ -73,10 +73,9 @@ func (e *engine) price(env nodes.Env, from nodes.ID, b PriceQuote) {
 		p.Why = "no rate for " + b.From + " to " + b.To
 	default:
 		e.issued++
-		now := max(b.AsOf, env.Now().UnixNano())
 		q := Quote{
 			ID: fmt.Sprintf("q%x.%d", e.life, e.issued), Client: b.Client, From: b.From, To: b.To, Rate: rate,
-			Issued: now, Until: now + int64(e.tuning.QuoteLifetime),
+			Issued: b.AsOf, Until: b.AsOf + int64(e.tuning.QuoteLifetime),
 		}
 		q.Sig = e.sign(env, QuoteBytes(&q))
 		env.Emit(Issued{q})
@@ -95,7 +94,7 @@ func (l *leader) price(env nodes.Env, a replicated.Asker, b GetQuote) {
 
 func (l *leader) askPrice(env nodes.Env, name, client, from, to string) {
 	if l.layout.FX != "" {
-		env.Send(l.layout.FX, PriceQuote{l.Name, name, client, from, to, max(l.now, env.Now().UnixNano())})
+		env.Send(l.layout.FX, PriceQuote{l.Name, name, client, from, to, l.ledgerTime(env)})
 	}
 }
 

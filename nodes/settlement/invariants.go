@@ -181,7 +181,7 @@ func (m *machine) checkRetiring() {
 			over['i']++
 		}
 	}
-	if len(m.retiring) > 0 && m.retiring[0].Time < m.now {
+	if len(m.retiring) > 0 && m.retiring[0].Time < m.uptime() {
 		panic(fmt.Sprintf("%s still remembers %q after its retention", m.Name, m.retiring[0].Name))
 	}
 	for i, r := range m.retiring {

@@ -10,7 +10,7 @@ import (
 // The design's knobs. Those of consensus come from package replicated.
 var (
 	keyWindow = durationKnob("idempotency-window", Retention, 4*time.Second, 10*time.Minute,
-		"ledger time for which a shard keeps a payment and its key after the payment ends")
+		"minimum time for which a shard keeps a payment and its key after the payment ends")
 	paymentExpiry = durationKnob("payment-expiry", DefaultExpiry, 2*time.Second, MaxExpiry,
 		"ledger time after which an undecided payment expires, unless its client sets a time")
 	quoteLifetime = durationKnob("quote-lifetime", QuoteFor, 500*time.Millisecond, time.Minute,
@@ -34,7 +34,7 @@ var (
 	keptSegments = intKnob("kept-segments", 2, 1, 4,
 		"full segments of entries that compaction retains")
 	retentionPeriod = durationKnob("retention-period", 20*time.Second, 15*time.Second, 2*time.Minute,
-		"ledger time for which a shard keeps an entry before it compacts the entry automatically")
+		"minimum time for which a shard keeps an entry before it compacts the entry automatically")
 
 	knobs = []nodes.Knob{
 		keyWindow, paymentExpiry, quoteLifetime, quoteTimeout, rateInterval, windowLength, resendInterval, queryDelay,

@@ -3,6 +3,7 @@ package settlement
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"faultlab/nodes"
@@ -109,6 +110,12 @@ func ShardOf(name string) string {
 // HomeOf returns the home shard of a payment.
 func HomeOf(payment string) string {
 	return payment[:max(0, strings.LastIndexByte(payment, '-'))]
+}
+
+// indexOf returns the index of the entry that accepted a payment, which is the last part of its id.
+func indexOf(payment string) uint64 {
+	index, _ := strconv.ParseUint(payment[strings.LastIndexByte(payment, '-')+1:], 10, 64)
+	return index
 }
 
 // CurrencyOf returns the last part of an account.

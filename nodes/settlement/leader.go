@@ -20,12 +20,15 @@ type leader struct {
 	notices   []Notified          // bug notifyForEver: notifications to repeat
 	started   uint64
 	counter   uint64
+	origin    int64 // the ledger time at which the monotonic clock read 0
+	downtime  int64 // of the shard, before this leader started
 }
 
 // Lead makes this member the leader of the shard, and resumes unfinished payments and windows.
 func (m *machine) Lead(env nodes.Env, group *replicated.Lead) replicated.Leader {
 	l := &leader{machine: m, group: group, remembers: map[string]*payment{}, started: env.Rand().Uint64()}
 	m.lead = l
+	l.startClock(env)
 	for _, p := range m.unfinished() {
 		env.Reached("settlement: a new leader took over a payment")
 		l.follow(env, p)
@@ -120,7 +123,7 @@ func (l *leader) propose(env nodes.Env, c *command) { l.order(env, replicated.As
 
 // order stamps and proposes a command. Its result is sent to a.
 func (l *leader) order(env nodes.Env, a replicated.Asker, c *command) {
-	c.Now = env.Now().UnixNano()
+	l.stamp(env, c)
 	l.checkCommand(c)
 	l.group.Propose(env, a, c)
 }

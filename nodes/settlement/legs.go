@@ -114,13 +114,14 @@ func (m *machine) hold(legs []Leg, sign int64) {
 }
 
 // prepare applies a coordinator's Prepare and votes.
-func (m *machine) prepare(env nodes.Env, o *Order) {
+func (m *machine) prepare(env nodes.Env, c *command) {
+	o := &c.Order
 	why := ""
 	switch {
 	case m.parts[o.Payment] != nil: // a repeated Prepare
 	case m.ended[o.Payment]:
 		why = "it is over"
-	case m.now > o.Expires+int64(outcomeRetention/2): // rejects a Prepare that arrives after the outcome was forgotten
+	case m.mayBeForgotten(c):
 		why = "it has expired"
 	default:
 		why = m.reserve(env, o)
@@ -128,12 +129,22 @@ func (m *machine) prepare(env nodes.Env, o *Order) {
 	m.lead.vote(env, o, why)
 }
 
+// mayBeForgotten reports whether this shard may have forgotten the outcome of the payment that c prepares. The payment
+// is then no younger than one that ended outcomeRetention ago, so it has expired. Earlier versions compared the ledger
+// times of the two shards, and their logs must replay as they were applied.
+func (m *machine) mayBeForgotten(c *command) bool {
+	if c.Offsets == nil {
+		return m.now > c.Order.Expires+int64(outcomeRetention/2)
+	}
+	return indexOf(c.Order.Payment) < m.forgotten[HomeOf(c.Order.Payment)]
+}
+
 // resolve ends this shard's part of a payment that another shard coordinates.
 func (m *machine) resolve(env nodes.Env, c *command) {
 	if !m.ended[c.Payment] {
 		m.finish(env, c.Payment, c.Commit)
 		m.ended[c.Payment] = true
-		m.later(m.now+int64(outcomeRetention), 'e', c.Payment)
+		m.later(outcomeRetention, 'e', c.Payment)
 	}
 	m.lead.resolved(env, c.Payment)
 }

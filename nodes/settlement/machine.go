@@ -2,8 +2,10 @@ package settlement
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"faultlab/nodes"
 )
@@ -16,7 +18,11 @@ type machine struct {
 	tuning *Tuning
 	ledger
 
-	now      int64 // ledger time
+	now       int64             // ledger time
+	offsets   offsets           // of the last command
+	downtimes map[uint64]int64  // by full segment that is not compacted: the downtime at its last entry, unless that is 0
+	forgotten map[string]uint64 // by home shard: an index above that of every payment that was removed from ended
+
 	accounts map[string]*account
 	payments map[string]*payment // the payments whose home is this shard, by id
 	open     map[string]*payment // those that may be unfinished; see unfinished
@@ -80,8 +86,8 @@ type part struct {
 
 // A retiring is an item in the expiry queue.
 type retiring struct {
-	Time int64
-	What byte // 'k' a payment by client and key, 'e' an entry of ended, 'q' a quote, 'i' an item
+	Time int64 // the uptime after which it is forgotten
+	What byte  // 'k' a payment by client and key, 'e' an entry of ended, 'q' a quote, 'i' an item
 	Name string
 }
 
@@ -103,7 +109,7 @@ func newMachine(bug string, s *Shard) *machine {
 		accounts: map[string]*account{}, payments: map[string]*payment{}, keys: map[string]*payment{},
 		open: map[string]*payment{}, parts: map[string]*part{}, ended: map[string]bool{}, used: map[string]bool{},
 		window: 1, closed: map[uint64][]Net{}, settled: map[uint64]settled{}, orders: map[string]bool{},
-		planted: map[string]bool{},
+		planted: map[string]bool{}, downtimes: map[uint64]int64{}, forgotten: map[string]uint64{},
 	}
 }
 
@@ -114,10 +120,13 @@ func (m *machine) At(index uint64) { m.at = index }
 func (m *machine) Do(env nodes.Env, request any) (answer any) {
 	c := request.(*command)
 	m.now = max(m.now, c.Now)
+	if c.Offsets != nil {
+		m.offsets = *c.Offsets
+	}
 	if m.opened == 0 {
 		m.opened = m.now
 	}
-	m.retire(env)
+	m.retire(env, c)
 	m.apply(env, c)
 	m.checkRepeats(env, c)
 	m.lead.windowDue(env)
@@ -144,7 +153,7 @@ func (m *machine) apply(env nodes.Env, c *command) {
 			}
 		}
 	case prepare:
-		m.prepare(env, &c.Order)
+		m.prepare(env, c)
 	case resolve:
 		m.resolve(env, c)
 	case closing:
@@ -188,6 +197,9 @@ func (m *machine) write(env nodes.Env, entry Entry) uint64 {
 	if m.tree.size%SegmentSize == 0 {
 		m.marks = append(m.marks, mark{m.tree.size, m.balances()})
 		m.marks = m.marks[max(0, len(m.marks)-m.keptMarks()):]
+		if m.offsets.Downtime != 0 {
+			m.downtimes[e.Index/SegmentSize] = m.offsets.Downtime
+		}
 	}
 	return e.Index
 }
@@ -211,8 +223,9 @@ func (m *machine) balances() (all []SavedBalance) {
 	return all
 }
 
-// later schedules an item to be forgotten at a ledger time.
-func (m *machine) later(at int64, what byte, name string) {
+// later schedules an item to be forgotten after a period of uptime.
+func (m *machine) later(period time.Duration, what byte, name string) {
+	at := m.uptime() + int64(period)
 	i, _ := slices.BinarySearchFunc(m.retiring, at+1, func(r retiring, at int64) int {
 		if r.Time < at {
 			return -1
@@ -228,17 +241,20 @@ func (m *machine) retireKey(name string) {
 	if m.bug == idemExpiresEarly {
 		window -= window / 10
 	}
-	m.later(m.now+int64(window), 'k', name)
+	m.later(window, 'k', name)
 }
 
-// retire forgets everything whose time has come.
-func (m *machine) retire(env nodes.Env) {
-	for len(m.retiring) > 0 && m.retiring[0].Time < m.now {
+// retire forgets everything whose time has come by the command c.
+func (m *machine) retire(env nodes.Env, c *command) {
+	for len(m.retiring) > 0 && m.retiring[0].Time < m.uptime() {
 		r := m.retiring[0]
 		m.retiring = m.retiring[1:]
 		switch r.What {
 		case 'e':
 			delete(m.ended, r.Name)
+			if home := HomeOf(r.Name); c.Offsets != nil {
+				m.forgotten[home] = max(m.forgotten[home], indexOf(r.Name)+1)
+			}
 		case 'q':
 			delete(m.used, r.Name)
 		case 'i':
@@ -274,6 +290,7 @@ func (m *machine) compactTo(env nodes.Env) {
 func (m *machine) dropBelow(env nodes.Env, base mark, why string) {
 	m.write(env, Entry{Kind: KindCompacted, Size: base.Size, Why: why})
 	m.compact(env, base.Size, base.Balances)
+	maps.DeleteFunc(m.downtimes, func(segment uint64, _ int64) bool { return segment < base.Size/SegmentSize })
 	m.checkCompacted(env)
 	env.Reached("settlement: a log was compacted")
 }

@@ -33,6 +33,9 @@ func randomLog(chance *rand.Rand, n int, r *machine, env nodes.Env, before func(
 			id = known[max(0, len(known)-1-chance.IntN(6))].ID
 		}
 		c := &command{Do: deed(1 + chance.IntN(13)), Now: now, Payment: id}
+		if i > n/4 { // an earlier version wrote the start of the log
+			c.Offsets = &offsets{Downtime: int64(i / 100), Skew: chance.Int64N(3) - 1}
+		}
 		switch c.Do {
 		case accept:
 			c.Client, c.Key, c.Body, c.Within = "EU1/c", fmt.Sprint("k", chance.IntN(n)), Hash{byte(chance.IntN(2))}, 1e9+chance.Int64N(2e10)

@@ -368,7 +368,7 @@ type Order struct {
 	Quote   string `json:"quote,omitempty"`
 	Rate    int64  `json:"rate,omitempty"`
 	Refund  bool   `json:"refund,omitempty"` // it reverses a payment at that rate, so Residue is taken back
-	Expires int64  `json:"expires"`          // a participant does not prepare it more than five minutes of ledger time after this
+	Expires int64  `json:"expires"`          // in the ledger time of the coordinator
 }
 
 // A Vote answers Prepare, once it is in the participant's log.

@@ -72,7 +72,7 @@ func (m *machine) match(items []string) {
 	for _, name := range items {
 		if at, there := m.findItem(name); there && !m.items[at].Matched {
 			m.items[at].Matched = true
-			m.later(m.now+int64(outcomeRetention), 'i', name)
+			m.later(outcomeRetention, 'i', name)
 		}
 	}
 }

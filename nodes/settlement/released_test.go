@@ -16,7 +16,9 @@ import (
 // The ledger starts from disks written by the first released version, and reads all their log entries and snapshots.
 func TestLedgerRecoversFromDisksOfFirstRelease(t *testing.T) {
 	for _, run := range nodestest.Released(t, "settlement") {
-		w := worldOf(t, nodestest.Heirs(System(), run), "", 1)
+		top := clouds()
+		top.Knobs = map[string]int64{retentionPeriod.Name: retentionPeriod.Max} // so that all entries stay readable
+		w := worldOf(t, nodestest.Heirs(System(), run), top, "", 1)
 		before := w.logs()
 		for _, shard := range w.layout.Shards {
 			was := stored(t, filepath.Join(run, "nodes", "l2", "disk"), shard.Name)

@@ -7,7 +7,7 @@ import "faultlab/nodes"
 // retain proposes a compaction and a snapshot once the oldest segment is 25% older than the retention period. That delay
 // lets several segments share one snapshot. The node calls retain on a timer, so an idle shard compacts too.
 func (l *leader) retain(env nodes.Env) {
-	now, period := max(l.now, env.Now().UnixNano()), int64(l.tuning.RetentionPeriod)
+	now, period := l.ledgerTime(env)-l.downtime, int64(l.tuning.RetentionPeriod)
 	if l.baseAt(now-period-period/4) == l.base {
 		return
 	}
@@ -16,12 +16,12 @@ func (l *leader) retain(env nodes.Env) {
 	l.propose(env, &command{Do: snapshot})
 }
 
-// baseAt returns the base that drops the segments with no entry after a ledger time, except the last kept-segments full
+// baseAt returns the base that drops the segments with no entry after an uptime, except the last kept-segments full
 // ones. It stops at a segment whose entries this replica lacks, because their sums are unknown until the repair.
-func (m *machine) baseAt(time int64) uint64 {
+func (m *machine) baseAt(uptime int64) uint64 {
 	n := m.base / SegmentSize
 	for ; n+m.tuning.KeptSegments < m.tree.size/SegmentSize; n++ {
-		if s := m.segment(n); s.lost || s.bare || s.time > time {
+		if s := m.segment(n); s.lost || s.bare || s.time-m.downtimes[n] > uptime {
 			break
 		}
 	}

@@ -28,7 +28,22 @@ type saved struct {
 	Planted  []string
 	Marks    []mark
 	Opening  []SavedBalance
-	Rules    []*adopted // omitted from the encoding if it is empty
+
+	// The snapshots of earlier versions end before Rules or before Offsets. So does the encoding, if the rest is empty.
+	Rules     []*adopted
+	Offsets   offsets
+	Downtimes []savedDowntime
+	Forgotten []savedForgotten
+}
+
+type savedDowntime struct {
+	segment  uint64
+	downtime int64
+}
+
+type savedForgotten struct {
+	home  string
+	below uint64
 }
 
 type savedAccount struct {
@@ -69,6 +84,13 @@ func (m *machine) saved() *saved {
 		s.Settled = append(s.Settled, savedWindow{w, m.settled[w].Order, m.settled[w].Nets})
 	}
 	s.Items = m.copyItems()
+	s.Offsets = m.offsets
+	for _, n := range sortedKeys(m.downtimes) {
+		s.Downtimes = append(s.Downtimes, savedDowntime{n, m.downtimes[n]})
+	}
+	for _, home := range sortedKeys(m.forgotten) {
+		s.Forgotten = append(s.Forgotten, savedForgotten{home, m.forgotten[home]})
+	}
 	return s
 }
 
@@ -88,6 +110,13 @@ func (m *machine) restore(s *saved) {
 	m.now, m.base, m.blocks, m.retiring = s.Now, s.Base, s.Blocks, s.Retiring
 	m.window, m.opened, m.nets, m.marks, m.opening = s.Window, s.Opened, s.Nets, s.Marks, s.Opening
 	m.rules = s.Rules
+	m.offsets = s.Offsets
+	for _, d := range s.Downtimes {
+		m.downtimes[d.segment] = d.downtime
+	}
+	for _, f := range s.Forgotten {
+		m.forgotten[f.home] = f.below
+	}
 	m.tree.load(s.Tree)
 	for _, a := range s.Accounts {
 		m.accounts[a.name] = &account{a.posted, a.pending}
@@ -164,8 +193,20 @@ func (s *saved) pack(p *pack.Pack) {
 		pack.List(p, &m.Balances, (*SavedBalance).pack)
 	})
 	pack.List(p, &s.Opening, (*SavedBalance).pack)
-	if len(s.Rules) > 0 || p.Reading() && p.Left() {
+	hasTimes := s.Offsets != offsets{} || len(s.Forgotten) > 0
+	if hasTimes || len(s.Rules) > 0 || p.Reading() && p.Left() {
 		pack.List(p, &s.Rules, pack.New((*adopted).pack))
+	}
+	if hasTimes || p.Reading() && p.Left() {
+		s.Offsets.pack(p)
+		pack.List(p, &s.Downtimes, func(d *savedDowntime, p *pack.Pack) {
+			p.Number(&d.segment)
+			p.Signed(&d.downtime)
+		})
+		pack.List(p, &s.Forgotten, func(f *savedForgotten, p *pack.Pack) {
+			p.Text(&f.home)
+			p.Number(&f.below)
+		})
 	}
 }
 

@@ -86,11 +86,13 @@ func clouds() nodes.Topology {
 	}
 }
 
-func newWorld(t *testing.T, bug string, seed uint64) *world { return worldOf(t, System(), bug, seed) }
+func newWorld(t *testing.T, bug string, seed uint64) *world {
+	return worldOf(t, System(), clouds(), bug, seed)
+}
 
-func worldOf(t *testing.T, s nodes.System, bug string, seed uint64) *world {
+func worldOf(t *testing.T, s nodes.System, top nodes.Topology, bug string, seed uint64) *world {
 	w := &world{
-		t: t, top: clouds(), leaders: map[string]nodes.ID{}, reached: map[string]int{}, chance: rand.New(rand.NewPCG(seed, 7)),
+		t: t, top: top, leaders: map[string]nodes.ID{}, reached: map[string]int{}, chance: rand.New(rand.NewPCG(seed, 7)),
 		sealed: map[string]Sealed{}, digests: map[string]uint64{}, told: map[string]int{}, allowed: map[string]bool{}, crossed: map[string]bool{},
 		paid: map[string]*paying{}, bases: map[string]uint64{"": 0}, opened: map[string]int64{},
 	}
