@@ -64,7 +64,11 @@ func (s stage) read(h *history.History) (*book, history.Result) {
 func (b *book) finalEntries(node nodes.ID) (entries []Entry, complete bool) {
 	for _, op := range b.ok {
 		if out, ok := op.Out.(Entries); ok && op.Phase == history.Final && op.Node == string(node) {
-			entries = append(entries, out.Entries...)
+			for _, e := range out.Entries {
+				if e.Index == len(entries) { // the retry after a late reply reads the same entries
+					entries = append(entries, e)
+				}
+			}
 			complete = len(entries) >= out.Size
 		}
 	}

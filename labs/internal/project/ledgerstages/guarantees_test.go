@@ -341,3 +341,25 @@ func TestTheHandoutsVectorsMatchTheChecker(t *testing.T) {
 		t.Errorf("the handout has %d roots and %d proofs", roots, proofs)
 	}
 }
+
+func TestOnlyFirstExpiryOfPaymentIsUnearned(t *testing.T) {
+	s := &script{journals: map[string][]Entry{}}
+	p := s.pay("a", "A/@bank:-1 B/anna:1", "A expired")
+	s.op("A", p, Paid{State: expired})
+	s.pay("b", "A/@bank:-1 B/anna:1", "A posted", "B posted")
+	for i, want := range []bool{true, false, false} {
+		if got := unearned(&s.h)(&s.h.Ops[i]); got != want {
+			t.Errorf("operation %d is unearned: %v, want %v", i, got, want)
+		}
+	}
+}
+
+func TestRepeatedFinalReadAddsNoEntries(t *testing.T) {
+	s := &script{}
+	read := s.op("A", GetEntries{}, Entries{Entries: []Entry{{Key: "a"}}, Size: 1})
+	read.Phase = history.Final
+	b := &book{ok: []*history.Op{read, read}}
+	if entries, complete := b.finalEntries(lastStage().cluster[0].Members[0]); len(entries) != 1 || !complete {
+		t.Errorf("the final journal is %v, complete: %v", entries, complete)
+	}
+}

@@ -13,6 +13,8 @@ const (
 	expiredPerMille = 100
 	beforeFault     = 2 * time.Second
 	afterFault      = 4 * time.Second
+
+	stallPerExpiry = 100 * time.Millisecond // a stall of this length delays about one payment between regions
 )
 
 // atomic checks guarantee L2: a payment between regions is posted in both journals or in neither.
@@ -82,17 +84,35 @@ func (b *book) rarelyExpires() history.Result {
 	}
 	// In a small sample, a single expiry says nothing about the share.
 	if len(expiries) > 1 && len(expiries)*1000 > payments*expiredPerMille {
+		first, last := &b.h.Ops[slices.Min(expiries)], &b.h.Ops[slices.Max(expiries)]
+		excess := len(expiries) - max(1, payments*expiredPerMille/1000)
 		return history.Refuted(expiries[:min(5, len(expiries))], "%d of %d payments between regions expired while no fault was active; the limit is %s",
-			len(expiries), payments, judging.Percent(expiredPerMille))
+			len(expiries), payments, judging.Percent(expiredPerMille)).
+			Late(first.Call-afterFault, last.Call+beforeFault, time.Duration(excess)*stallPerExpiry)
 	}
 	r := history.Passed("%d of %d payments between regions expired while no fault was active", len(expiries), payments)
 	return judging.EnoughFaultFree(b.h, r, payments, 3, "payments between regions ended while no fault was active")
 }
 
-// nearFault reports whether an operation was sent close to a fault, to a stall of the machine, or to the start of the run.
+// unearned returns a test for the payments that expired on their first request, unless a group may still have been
+// recovering. A retry only reports an earlier outcome. L8 and L12 require a cause for the other failures.
+func unearned(h *history.History) func(*history.Op) bool {
+	first := map[string]time.Duration{} // by key
+	for _, op := range slices.Backward(h.Ops) {
+		if pay, ok := op.In.(Pay); ok {
+			first[pay.Key] = op.Call
+		}
+	}
+	return func(op *history.Op) bool {
+		pay, ok := op.In.(Pay)
+		justHealed := func(w history.Window) bool { return w.End <= op.Return && op.Call <= w.End+afterFault }
+		return ok && endsAs(expired)(op) && first[pay.Key] == op.Call && !slices.ContainsFunc(h.Windows, justHealed)
+	}
+}
+
+// nearFault reports whether an operation was sent close to a fault or to the start of the run.
 func (b *book) nearFault(op *history.Op) bool {
 	near := func(start, end time.Duration) bool { return start-beforeFault <= op.Call && op.Call <= end+afterFault }
 	return near(0, 0) ||
-		slices.ContainsFunc(b.h.Windows, func(w history.Window) bool { return near(w.Start, w.End) }) ||
-		slices.ContainsFunc(b.h.Stalls, func(s history.Stall) bool { return near(s.Start, s.End) })
+		slices.ContainsFunc(b.h.Windows, func(w history.Window) bool { return near(w.Start, w.End) })
 }

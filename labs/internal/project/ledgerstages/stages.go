@@ -41,7 +41,7 @@ func (s stage) build(about string) project.Stage {
 	p := project.Stage{
 		About: about, Cluster: s.cluster, Protocol: s.protocol(),
 		Workload:  func(*rand.Rand) labs.Workload { return newWorkload(s) },
-		Malformed: s.malformed, Rejected: rejected, Writes: writes, Deduplicated: true,
+		Malformed: s.malformed, Rejected: rejected, Unearned: unearned, Writes: writes, Deduplicated: true,
 		Guarantees: s.guarantees(),
 		Faults:     []string{"kill", "power-loss", "pause", "lost-reply", "client-crash"},
 		Clients:    6 * len(s.cluster), Rate: 30,
@@ -71,8 +71,11 @@ func writes(op *history.Op) []string {
 
 func (s stage) guarantees() []labs.Guarantee {
 	var all []labs.Guarantee
+	class := labs.ClassSafety
 	add := func(id, name string, check func(*book) history.Result, statement string) {
-		all = append(all, labs.Guarantee{ID: id, Name: name, Statement: statement, Checker: s.onIntactJournals(check)})
+		all = append(all, labs.Guarantee{
+			ID: id, Name: name, Statement: statement, Class: class, Checker: s.onIntactJournals(check),
+		})
 	}
 	add("L1", "double-entry", (*book).doubleEntry,
 		"Every journal entry records a valid request. A payment whose legs (debits and credits) do not sum to "+
@@ -92,7 +95,7 @@ func (s stage) guarantees() []labs.Guarantee {
 			"Every acknowledged payment has a receipt, with its final entry and an inclusion proof that verifies against the journal's root.")
 	}
 	all = append(all, labs.Guarantee{
-		ID: "L7", Name: "durable-journal", Checker: checker.Func(s.durable),
+		ID: "L7", Name: "durable-journal", Class: labs.ClassSafety, Checker: checker.Func(s.durable),
 		Statement: "Every entry that was acknowledged or read is in the final journal, at the same index, on every node of its group.",
 	})
 	add("L8", "no-overdraft", (*book).funded,
@@ -105,6 +108,7 @@ func (s stage) guarantees() []labs.Guarantee {
 				"A payment ends in the state parked only if a hold blocks it.")
 	}
 	if s.crossRegion() {
+		class = labs.ClassLiveness
 		add("L13", "no-reserve-left", (*book).finished,
 			"By the end of the run, every payment that reserved funds in a journal has a final entry in that journal.")
 		add("L17", "rarely-expires", (*book).rarelyExpires, fmt.Sprintf(

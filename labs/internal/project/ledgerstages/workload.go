@@ -51,6 +51,14 @@ func newWorkload(s stage) *workload {
 	return w
 }
 
+// Roles returns the number of clients with which every node has a reader of its journal.
+func (w *workload) Roles() (n int) {
+	for _, g := range w.cluster {
+		n += len(g.Members)
+	}
+	return n
+}
+
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	node := project.Home(c)
 	request := labs.Request{To: []nodes.ID{node}}
