@@ -174,10 +174,12 @@ func (j *judge) honestStatements(f *facts) history.Result {
 	}
 	back := checker.Monotonic{View: func(op *history.Op) (checker.Reading, bool) {
 		out, ok := op.Out.(s.Statement)
-		if !ok || op.In.(s.GetStatement).AsOf > 0 || f.fell(op.Node) {
+		if !ok || op.In.(s.GetStatement).AsOf > 0 {
 			return checker.Reading{}, false
 		}
-		return checker.Reading{Of: "the size of " + out.Head.Shard + " on " + op.Node + " for " + clientOf(op.Client), Number: int64(out.Head.Size)}, true
+		boot, known := f.bootOf(op)
+		of := fmt.Sprintf("the size of %s on %s (boot %d) for %s", out.Head.Shard, op.Node, boot, clientOf(op.Client))
+		return checker.Reading{Of: of, Number: int64(out.Head.Size)}, known
 	}}.Check(f.h)
 	if back.Verdict == history.Fail {
 		return back
@@ -200,7 +202,16 @@ func firstDifference(want []ledger.Line, got []s.Line) string {
 	return ""
 }
 
-// fell reports whether a node was ever down. After a restart it may serve an older size.
-func (f *facts) fell(node string) bool {
-	return slices.ContainsFunc(f.h.Windows, func(w history.Window) bool { return slices.Contains(w.Down, node) })
+// bootOf returns how often the node of an operation may have started before it. After a restart, a node may serve an older
+// size. known is false if the node may have restarted during the operation.
+func (f *facts) bootOf(op *history.Op) (boot int, known bool) {
+	for i := range f.h.Windows {
+		if w := &f.h.Windows[i]; w.Start <= op.Return && slices.Contains(w.Down, op.Node) {
+			if w.End >= op.Call {
+				return 0, false
+			}
+			boot++
+		}
+	}
+	return boot + 1, true
 }

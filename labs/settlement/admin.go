@@ -33,21 +33,23 @@ func (j *judge) operated(f *facts) history.Result {
 	if r, bad := f.invisibleAdmin(); bad {
 		return r
 	}
+	var late history.Result
 	for _, what := range sortedKeys(requests) {
 		if w := requests[what]; !w.done && len(w.asked) > 1 {
 			first := f.h.Ops[w.asked[0]].Call
-			return judging.UnlessStalled(f.h, first, f.h.End, history.Refuted(w.asked[:min(5, len(w.asked))],
-				"from %s, after recovery, %d requests %s never completed", judging.Seconds(first), len(w.asked), what))
+			late = late.Or(history.Refuted(w.asked[:min(5, len(w.asked))],
+				"from %s, after recovery, %d requests %s never completed", judging.Seconds(first), len(w.asked), what).
+				Late(first, f.h.End, (f.h.Ops[w.asked[len(w.asked)-1]].Return-first)/2))
 		}
 	}
 	for _, region := range j.layout.regions {
 		if r, bad := f.overdue(region); bad {
-			return judging.UnlessStalled(f.h, f.h.Healed, f.h.End, r)
+			late = late.Or(r.Late(f.h.Healed, f.h.End, judging.Recovery/2))
 		}
 	}
 	r := history.Passed("all %d admin requests of the final phase completed, and no settlement window stayed open too "+
 		"long", len(requests))
-	return judging.Enough(r, len(requests), 5, "admin requests were made in the final phase")
+	return late.Or(judging.Enough(r, len(requests), 5, "admin requests were made in the final phase"))
 }
 
 // adminRequest describes an admin request, or returns "" for any other request.
@@ -73,8 +75,7 @@ func adminRequest(in any) string {
 	return ""
 }
 
-// overdue finds a window of a region that was closed but never settled, or that stayed open far too long after recovery. All
-// times are from the log of the region's first shard, so clock faults do not matter.
+// overdue finds a window of a region that was closed but never settled, or that stayed open far too long after recovery.
 func (f *facts) overdue(region string) (r history.Result, bad bool) {
 	log := f.book.Logs[region+"1"]
 	if log.Open || len(log.Entries) == 0 {
@@ -84,7 +85,7 @@ func (f *facts) overdue(region string) (r history.Result, bad bool) {
 	before := opened
 	for _, e := range log.Entries {
 		if e.Kind == "accepted" {
-			age := time.Duration(before.Time - opened.Time) // after an idle period, only the next entry advances ledger time
+			age := f.between(opened, before) // after an idle period, only the next entry makes the window close
 			request := f.request(f.book.Payments[e.Payment])
 			if request != nil && request.Call >= f.h.Healed+judging.Recovery && age > f.tuning.WindowLength+judging.Recovery {
 				return f.byEntry(e, "after recovery, window %d of region %s has been open for %s, but should close after %s",
@@ -95,11 +96,17 @@ func (f *facts) overdue(region string) (r history.Result, bad bool) {
 			continue
 		}
 		opened, window = e, e.Size+1
-		if f.book.Settled[ledger.Place{Region: region, Window: e.Size}] == nil && now.Time-e.Time > int64(judging.Recovery) {
-			return f.byEntry(e, "window %d of region %s is closed, and was not settled %s later", e.Size, region, ledgerSeconds(now.Time-e.Time)), true
+		if f.book.Settled[ledger.Place{Region: region, Window: e.Size}] == nil && f.between(e, now) > judging.Recovery {
+			return f.byEntry(e, "window %d of region %s is closed, and was not settled %s later", e.Size, region, judging.Seconds(f.between(e, now))), true
 		}
 	}
 	return r, false
+}
+
+// between returns the time between two entries of a log by their timestamps, or the true time if that is definitely longer.
+func (f *facts) between(first, second *ledger.Entry) time.Duration {
+	from, to := f.latest(first), f.earliest(second)
+	return max(time.Duration(second.Time-first.Time), to-from-f.clockError(first.Shard, f.earliest(first), to))
 }
 
 // invisibleAdmin finds an acknowledged admin request whose entry is wrong, or is missing from a later balance.

@@ -2,6 +2,7 @@ package settlement
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
@@ -24,6 +25,7 @@ type reading struct {
 	under   map[nodes.ID]string // by auditor: the shard that it is reading
 	open    map[string]bool     // undecided payments, and prepared parts
 	turn    int
+	grew    time.Duration // when a reply last showed that any log may have grown
 	calls   map[nodes.ID]int
 }
 
@@ -119,11 +121,11 @@ func (r *reading) done(op *history.Op) {
 		}
 		r.size[in.Shard] = max(r.size[in.Shard], out.First+uint64(len(out.Entries)))
 		r.longest[in.Shard] = max(r.longest[in.Shard], out.Head.Size)
-		if r.ends[in.Shard]++; len(out.Entries) > 0 || op.Phase != history.Final {
+		if r.ends[in.Shard]++; len(out.Entries) > 0 || op.Phase != history.Final || op.Call < r.grew {
 			r.ends[in.Shard] = 0
 		}
 		for _, data := range out.Entries {
-			r.note(data)
+			r.note(data, op.Return)
 		}
 	}
 	if ok && r.under[id] == in.Shard {
@@ -144,12 +146,13 @@ func (r *reading) follow(op *history.Op, sizes map[string]uint64) {
 	switch op.In.(type) {
 	case s.Pay, s.CloseWindow, s.Plant, s.Reconcile, s.Compact:
 		clear(r.ends)
+		r.grew = op.Return
 	}
 }
 
 // note updates the set of open payments and parts with an entry. A window can close without a request, and then adds
 // entries to other shards, so the auditors must find the end of each log again.
-func (r *reading) note(data []byte) {
+func (r *reading) note(data []byte, now time.Duration) {
 	e, err := ledger.Decode(data)
 	if err != nil {
 		return // the checkers report it
@@ -166,6 +169,7 @@ func (r *reading) note(data []byte) {
 		delete(r.open, part)
 	case "closed", "settled":
 		clear(r.ends)
+		r.grew = now
 	}
 }
 

@@ -29,17 +29,25 @@ func (j *judge) available() []labs.Guarantee {
 	vacant := func(h *history.History) []string { return labs.Vacant(h, standard.Voters(groups)) }
 	cleansUp := standard.CleansUp("every replica votes again, and has all entries that other replicas have.", vacant, lacking)
 	cleansUp.Since = clientsOnlyEdition
-	recovers := standard.Recovery{Requests: oneDown.Requests, Pairs: j.pairs, Each: account}.Guarantee()
-	recovers.Checker = formerly(recovers.Checker, cleansUp.Checker)
+	recovery := standard.Recovery{Requests: oneDown.Requests, Pairs: j.pairs, Each: account}
+	recovers := recovery.Guarantee()
+	recovers.Statement += j.mustPost()
+	recovers.Checker = formerly(j.facts.Judge(func(f *facts) history.Result {
+		r := recovery
+		r.Requests = j.countingWork(f, r.Requests)
+		return r.Check(f.h)
+	}), cleansUp.Checker)
+	progress := j.progress().Guarantee()
+	progress.Since = progressEdition
 
 	check := func(g labs.Guarantee) labs.Guarantee {
 		g.Tier = labs.TierImplementation
 		return g
 	}
 	return []labs.Guarantee{
-		oneDown.Guarantee(), j.withoutCloud().Guarantee(), j.insideCutCloud().Guarantee(),
+		j.posting(oneDown), j.posting(j.withoutCloud()), j.insideCutCloud().Guarantee(),
 		check(j.readsInsideCutCloud().Guarantee()), check(j.completing(j.withoutFX())), j.completing(j.withoutCompliance()),
-		check(j.whileClosing().Guarantee()), recovers, cleansUp,
+		check(j.posting(j.whileClosing())), progress, recovers, cleansUp,
 	}
 }
 
@@ -57,7 +65,7 @@ func (j *judge) cloudFailover() time.Duration {
 // requests describes a class of requests that must be answered within the clients' deadline.
 func (j *judge) requests(name string, is func(*history.Op) bool, atLeast int) standard.Requests {
 	return standard.Requests{
-		Name: name, Of: standard.Matching(is), Served: answered, Deadline: clientDeadline(j.tuning), AtLeast: atLeast,
+		Name: name, Of: standard.Matching(is), Deadline: clientDeadline(j.tuning), AtLeast: atLeast,
 		Writes: writeKinds,
 	}
 }
@@ -111,15 +119,8 @@ func (j *judge) readsInsideCutCloud() standard.Outage {
 		"for account statements and signed Merkle tree heads.",
 		standard.Requests{
 			Name: "reads of tree heads and account statements inside the isolated cloud", AtLeast: 1,
-			Of: standard.Matching(func(op *history.Op) bool {
-				in, statement := op.In.(s.GetStatement)
-				newest, head := op.In.(s.GetHead)
-				return (head && newest.Size == 0 || statement && in.AsOf == 0) && j.invalid(op.In) == ""
-			}),
-			Served: func(op *history.Op) bool { // a replica rejects a range that it has not reached
-				in, ok := op.In.(s.GetStatement)
-				return op.Outcome == history.OK || ok && in.From > 0 && op.Outcome == history.Failed
-			},
+			Of:     standard.Matching(func(op *history.Op) bool { return readsNewest(op) && j.invalid(op.In) == "" }),
+			Served: func(op *history.Op) bool { return op.Outcome == history.OK },
 		})
 	o.Gap = 3 * clientDeadline(j.tuning) // these clients mostly wait for payments that time out
 	return o
@@ -164,7 +165,6 @@ func (j *judge) withoutCompliance() standard.Outage {
 }
 
 func (j *judge) whileClosing() standard.Outage {
-	pays := func(op *history.Op) bool { _, _, ok := bodyOf(op.In); return ok }
 	return standard.Outage{
 		ID: "A7", Name: "available-while-closing", Grace: judging.Failover(j.topology),
 		Statement: "While settlement windows close and no fault is active, 99% of payments are answered, with no gap over " +
@@ -177,7 +177,7 @@ func (j *judge) whileClosing() standard.Outage {
 				return !judging.Harmful.Has(f.Kind)
 			})(schedule)
 		},
-		Requests: j.requests("payments", pays, 20),
+		Requests: j.requests("payments", isPayment, 20),
 		Scope: func(_ *history.History, f checker.Faults) (string, bool) {
 			return "", onlyOperations(f, "close-window")
 		},
@@ -210,29 +210,41 @@ func answered(op *history.Op) bool {
 	return conflict || labs.Answered(op)
 }
 
-// completing returns an outage as a guarantee in which a payment counts as served only if it completes.
-func (j *judge) completing(o standard.Outage) labs.Guarantee {
+// mustPost returns the sentence that ends the statement of a guarantee that uses [judge.countingWork].
+func (j *judge) mustPost() string {
+	return fmt.Sprintf(" A valid payment counts only if it is posted within %s of its reply.", judging.Limit(j.finishTime()))
+}
+
+// posting returns an outage as a guarantee in which only completed work counts as served.
+func (j *judge) posting(o standard.Outage) labs.Guarantee {
 	g := o.Guarantee()
+	g.Statement += j.mustPost()
 	g.Checker = j.facts.Judge(func(f *facts) history.Result {
 		o := o
-		o.Requests.Served = f.completed
+		o.Requests = j.countingWork(f, o.Requests)
 		return o.Check(f.h)
 	})
 	return g
 }
 
-// completed reports whether a local payment was rejected or reached a final state in time. If the reply only says that the
-// payment is accepted, the log shows how long it took.
-func (f *facts) completed(op *history.Op) bool {
-	paid, ok := op.Out.(s.Paid)
-	if !ok || paid.State != s.Accepted {
-		return answered(op)
-	}
+// completing is like posting, for local payments that must not wait for a slow service.
+func (j *judge) completing(o standard.Outage) labs.Guarantee {
+	g := o.Guarantee()
+	g.Checker = j.facts.Judge(func(f *facts) history.Result {
+		o := o
+		o.Requests = j.countingWork(f, o.Requests)
+		posted := o.Requests.Served
+		o.Requests.Served = func(op *history.Op) bool { return posted(op) && !f.waited(op) }
+		return o.Check(f.h)
+	})
+	return g
+}
+
+// waited reports whether a payment was answered with "accepted", and took longer than a local payment needs.
+func (f *facts) waited(op *history.Op) bool {
+	paid, _ := op.Out.(s.Paid)
 	p := f.book.Payments[paid.Payment]
-	if p == nil || p.Decided == nil {
-		return p == nil || !f.readToEnd() // L7 judges a payment that is missing
-	}
-	return p.Decided.Time-p.Accepted.Time <= int64(localPaymentTime)
+	return paid.State == s.Accepted && p != nil && (p.Decided == nil || f.between(p.Accepted, p.Decided) > f.underLoad(localPaymentTime))
 }
 
 // local reports whether an operation is a payment in one currency that involves only its client's home shard.
@@ -253,14 +265,10 @@ func account(op *history.Op) []string {
 
 // pairs names the shard and the client region that an operation's success shows to be served again.
 func (j *judge) pairs(op *history.Op) []string {
-	of, _ := named(op.In)
-	if in, ok := op.In.(s.GetBalance); ok {
-		of = in.Account
-	}
-	if j.layout.shard(ledger.Shard(of)) == nil {
+	if j.layout.shard(homeOf(op)) == nil {
 		return nil
 	}
-	return []string{"shard " + ledger.Shard(of), "clients in " + op.Region}
+	return []string{"shard " + homeOf(op), "clients in " + op.Region}
 }
 
 // zoneOf returns a client's zone. It mirrors how the engine deals clients to regions and zones.

@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -14,24 +15,20 @@ import (
 type causes struct {
 	*facts
 	judge     *judge
-	quoted    map[string]time.Duration     // by quote: when it was requested
 	reversals map[string][]*ledger.Payment // by the payment that they reverse
 	gone      map[string]uint64            // by shard: the size up to which its log was ever compacted
 	served    map[[2]string][]*seenHead    // by node and shard: the heads since the last heal
-	ailing    bool                         // a client changed the state of the FX engine
+	ailing    time.Duration                // when a client first changed the state of the FX engine
 }
 
 func (j *judge) causes(f *facts) *causes {
 	c := &causes{
-		facts: f, judge: j, quoted: map[string]time.Duration{}, reversals: map[string][]*ledger.Payment{},
+		facts: f, judge: j, ailing: never, reversals: map[string][]*ledger.Payment{},
 		gone: map[string]uint64{}, served: map[[2]string][]*seenHead{},
 	}
 	for i := range f.h.Ops {
 		if _, changes := f.h.Ops[i].In.(s.Service); changes {
-			c.ailing = true
-		}
-		if q, ok := f.h.Ops[i].Out.(s.Quote); ok {
-			c.quoted[q.ID] = f.h.Ops[i].Call
+			c.ailing = min(c.ailing, f.h.Ops[i].Call)
 		}
 	}
 	for _, p := range f.book.Order {
@@ -66,7 +63,7 @@ func (c *causes) explain(op *history.Op) bool {
 		return true // L3 judges these rejections
 	case s.GetQuote: // an engine that is down replies that it has no quote, and rejects no request
 		_, refused := op.Out.(s.Refused)
-		return !refused && (c.recovering(op) || c.ailing)
+		return !refused && (c.recovering(op) || op.Return >= c.ailing)
 	case s.Flip:
 		return c.nothingToFlip(op, in)
 	}
@@ -94,7 +91,7 @@ func (c *causes) partial(shard string) bool {
 // unusableQuote reports whether a payment's quote may be used up or expired, or yields no valid amount.
 func (c *causes) unusableQuote(op *history.Op, in s.Pay) bool {
 	n := name{in.Client, in.Key}
-	if c.partial(ledger.Shard(in.Client)) || c.clocksWrong() {
+	if c.partial(ledger.Shard(in.Client)) {
 		return true
 	}
 	if worth, _, converts := ledger.Convert(in.Amount, in.Quote.Rate); !converts || worth == 0 || worth > s.MaxAmount {
@@ -103,7 +100,8 @@ func (c *causes) unusableQuote(op *history.Op, in s.Pay) bool {
 	if user := c.book.Quotes[in.Quote.ID]; user != nil && (nameOf(user) != n || c.mayForget(n, op.Return)) {
 		return true
 	}
-	return op.Return >= c.quoted[in.Quote.ID]+c.tuning.QuoteLifetime-skew
+	issued := cmp.Or(c.quoted[in.Quote.ID], &history.Op{}).Call
+	return op.Return-issued+c.clockError(ledger.Shard(in.Client), issued, op.Return) >= c.tuning.QuoteLifetime
 }
 
 // irreversible reports whether a payment may not be reversible when a reversal's key is first sent.
@@ -127,7 +125,7 @@ func (c *causes) irreversible(op *history.Op, in s.Reverse) bool {
 
 // nothingToFlip reports whether a replica may lack the entry, the block or the hash that it was to change.
 func (c *causes) nothingToFlip(op *history.Op, in s.Flip) bool {
-	if max(in.Back, c.tuning.BlockEntries) >= c.size(op, in.Shard) || len(c.h.Stalls) > 0 {
+	if max(in.Back, c.tuning.BlockEntries) >= c.size(op, in.Shard) {
 		return true
 	}
 	return in.Form == s.FlipHash && op.Call < c.compactedAt(op, in.Shard)+caughtUp

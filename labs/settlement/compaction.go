@@ -2,7 +2,6 @@ package settlement
 
 import (
 	"slices"
-	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
@@ -97,14 +96,4 @@ func (f *facts) uncompacted() (r history.Result, bad bool) {
 		}
 	}
 	return r, false
-}
-
-// sizeBefore returns the largest size of a shard's log that a client had seen before the time t.
-func (f *facts) sizeBefore(shard string, t time.Duration) (size uint64) {
-	for i := range f.heads {
-		if h := &f.heads[i]; h.Shard == shard && h.at < t {
-			size = max(size, h.Size)
-		}
-	}
-	return size
 }

@@ -39,6 +39,8 @@ func factsOf(t *testing.T, ops []history.Op, entries ...ledger.Entry) (*judge, *
 		logs = append(logs, log)
 	}
 	f.book = ledgerConfig(j.tuning).NewBook(logs)
+	f.placeEntries()
+	f.causes = j.causes(f)
 	return j, f
 }
 
@@ -78,7 +80,7 @@ func TestValidPaymentMustBePosted(t *testing.T) {
 			entries = append(entries,
 				ledger.Entry{Shard: "EU1", Kind: "accepted", Payment: id, Client: "EU1/c1", Key: "k", From: c.from, To: c.to, Amount: 50, Time: 10 * sec, Expires: 10*sec + c.expires},
 				ledger.Entry{Shard: "EU1", Kind: "decided", Payment: id, State: c.state, Time: 11 * sec})
-			j, f := factsOf(t, []history.Op{{In: s.Pay{Client: "EU1/c1", Key: "k"}, Call: time.Second}}, entries...)
+			j, f := factsOf(t, []history.Op{sawSize(0, shard, 1), {In: s.Pay{Client: "EU1/c1", Key: "k"}, Call: time.Second}}, entries...)
 			judged(t, j.validArePosted(f), c.why)
 		})
 	}

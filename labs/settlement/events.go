@@ -120,15 +120,12 @@ func (j *judge) verdictsGiven(f *facts) (r history.Result, bad bool) {
 	return r, false
 }
 
-// mostNotifications is how often one node may notify that a payment ended. It may lead more than once.
-const mostNotifications = 3
-
 // notifiedOnce finds a notification that is repeated, or that has the wrong state.
 func (j *judge) notifiedOnce(f *facts) (r history.Result, bad bool) {
 	times := map[[2]string]int{}
 	for e, n := range events[s.Notified](f.h) {
 		of := [2]string{e.Node, n.Payment}
-		if times[of]++; times[of] > mostNotifications {
+		if times[of]++; times[of] > 1 {
 			return byNode(e, "had notified %d times that payment %s is %s", times[of], n.Payment, n.State), true
 		}
 		if p := f.book.Payments[n.Payment]; p != nil && p.Decided != nil && p.State() != string(n.State) {

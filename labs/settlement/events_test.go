@@ -26,7 +26,7 @@ func TestEventsMatchTheLog(t *testing.T) {
 		"issued no such quote": {allowed},
 		"never gave":           {issued},
 		"rules require":        {issued, s.Screened{Payment: "EU1-0", Region: "EU", Verdict: s.Deny}},
-		"notified 4 times":     {issued, allowed, posted, posted, posted, posted},
+		"notified 2 times":     {issued, allowed, posted, posted, posted, posted},
 		"but the log says":     {issued, allowed, s.Notified{Payment: "EU1-0", State: s.Voided}},
 		"has the chain hash":   {s.Sealed{Shard: "EU1", Size: 32}, s.Sealed{Shard: "EU1", Size: 32, Chain: s.Hash{1}}},
 		"clients read hash to": {s.Sealed{Shard: "EU1", Root: s.Hash{1}}},

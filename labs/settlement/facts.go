@@ -45,7 +45,8 @@ type facts struct {
 	h      *history.History
 	tuning s.Tuning
 	book   *ledger.Book
-	skewed bool // see clocksWrong
+	causes *causes
+	loaded bool // see highLoad
 
 	entries     map[string]map[uint64]shown // by shard and index: the first version that a client read
 	later       map[position][]shown        // other versions, which a correct system never serves
@@ -60,6 +61,8 @@ type facts struct {
 	order       []name
 	named       map[name][]*ledger.Payment
 	rules       *regulation
+	timelines   map[string]timeline    // by shard
+	quoted      map[string]*history.Op // by quote: the request that got it
 
 	// Only implementation checks read these, which come from events.
 	sealed    []seenHead
@@ -111,14 +114,16 @@ type keyUse struct {
 func (j *judge) gather(h *history.History) *facts {
 	f := &facts{
 		h: h, tuning: j.tuning, entries: map[string]map[uint64]shown{}, later: map[position][]shown{},
-		bases: map[string][]*s.Entries{}, asked: map[name]*keyUse{},
+		bases: map[string][]*s.Entries{}, asked: map[name]*keyUse{}, quoted: map[string]*history.Op{},
 		roots: map[string]map[uint64]merkle.Hash{}, chains: map[string][]ledger.Hash{},
 	}
-	f.skewed = slices.ContainsFunc(h.Windows, func(w history.Window) bool { return judging.SkewsClocks.Has(w.Kind) })
 	f.honestHeads = sync.OnceValues(f.checkHeads)
+	f.loaded = hasHighLoad(h)
 	f.collect()
 	f.collectEvents()
 	f.add(j.layout)
+	f.placeEntries()
+	f.causes = j.causes(f)
 	return f
 }
 
@@ -201,6 +206,8 @@ func (f *facts) collect() {
 			w.bodies = append(w.bodies, body)
 		}
 		switch out := op.Out.(type) {
+		case s.Quote:
+			f.quoted[out.ID] = op
 		case s.Statement:
 			head(out.Head, i)
 		case s.Head:
@@ -348,8 +355,8 @@ func gapless(at map[uint64]shown, first uint64) (end uint64) {
 const endings = 3 // empty final reads that show the end of a log
 
 // ended marks the logs that may continue beyond the entries that were read. A log counts as read to its end if several final
-// reads found no further entry, and no client ever saw a larger size. If a payment was acknowledged beyond that end, only
-// later reads count.
+// reads found no further entry, and no client ever saw a larger size. If an acknowledgement or a settled window shows that
+// there is an entry beyond that end, only later reads count.
 func (f *facts) ended(logs []*ledger.Log) {
 	ends, longest, end := map[string]int{}, map[string]uint64{}, map[string]uint64{}
 	for _, log := range logs {
@@ -358,7 +365,7 @@ func (f *facts) ended(logs []*ledger.Log) {
 	for i := range f.heads {
 		longest[f.heads[i].Shard] = max(longest[f.heads[i].Shard], f.heads[i].Size)
 	}
-	grown := map[string]time.Duration{} // when an acknowledgement first named an entry beyond the end
+	grown := f.unreadCloses(logs) // when a reply first showed that there is an entry beyond the end
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		paid, ok := op.Out.(s.Paid)
@@ -382,6 +389,29 @@ func (f *facts) ended(logs []*ledger.Log) {
 	for _, log := range logs {
 		log.Open = ends[log.Shard] < endings || longest[log.Shard] > log.End()
 	}
+}
+
+// unreadCloses returns, by shard, when a client first read the settlement of a window whose close the shard's log lacks.
+func (f *facts) unreadCloses(logs []*ledger.Log) map[string]time.Duration {
+	closed, settled := map[string]uint64{}, map[ledger.Place]*ledger.Entry{}
+	for _, log := range logs {
+		for _, e := range log.Entries {
+			switch e.Kind {
+			case "closed":
+				closed[log.Shard] = e.Size
+			case "settled":
+				settled[ledger.Place{Region: e.Region, Window: e.Size}] = e
+			}
+		}
+	}
+	since := map[string]time.Duration{}
+	for _, log := range logs {
+		next := ledger.Place{Region: ledger.Region(log.Shard), Window: closed[log.Shard] + 1}
+		if e := settled[next]; e != nil && f.readOf(e) != nil {
+			since[log.Shard] = f.readOf(e).Return
+		}
+	}
+	return since
 }
 
 // grow computes the roots and the block chain of a log that was read from its first entry.
@@ -460,6 +490,3 @@ func (f *facts) reportedAs(p *ledger.Payment, states ...s.State) time.Duration {
 	}
 	return first
 }
-
-// clocksWrong reports whether the run has a clock fault. Ledger time that jumped ahead stays there until clocks catch up.
-func (f *facts) clocksWrong() bool { return f.skewed }

@@ -89,12 +89,13 @@ func (j *judge) flipsFound(f *facts) history.Result {
 		case repaired > scrub.Return && (out.Missing == 0 || out.Missing > s.SegmentSize):
 			return citing(byClient(scrub, "got the reply that node %s lacks %s, but the node really lacks one segment of shard %s",
 				op.Node, judging.Count(out.Missing, "entry"), in.Shard), op)
-		case min(repaired, f.h.End) > entry+j.repairTime() && len(f.h.Stalls) == 0:
-			return history.Refuted([]int{i, i + k}, "at %s, node %s found a tampered entry of shard %s, but had not repaired it %s later",
-				judging.Seconds(entry), op.Node, in.Shard, judging.Seconds(j.repairTime()))
+		case min(repaired, f.h.End) > entry+j.repairTime():
+			end := min(repaired, f.h.End)
+			r = r.Or(history.Refuted([]int{i, i + k}, "at %s, node %s found a tampered entry of shard %s, but had not repaired it %s later",
+				judging.Seconds(entry), op.Node, in.Shard, judging.Seconds(j.repairTime())).Late(entry, end, end-entry-j.repairTime()))
 		}
-		r = history.Passed("%s detected the entry and the block of shard %s that were tampered with on its disk",
-			op.Node, in.Shard)
+		r = r.Or(history.Passed("%s detected the entry and the block of shard %s that were tampered with on its disk",
+			op.Node, in.Shard))
 	}
 	return r
 }

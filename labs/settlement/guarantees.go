@@ -34,75 +34,77 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 	check := j.facts.Judge
 	return []labs.Guarantee{
 		{
-			ID: "L1", Name: "double-entry",
+			ID: "L1", Name: "double-entry", Class: labs.ClassSafety,
 			Statement: "The debits and credits of every ledger entry sum to zero in each currency.",
 			Checker:   check(j.doubleEntry),
 		}, {
-			ID: "L2", Name: "all-legs-or-none",
+			ID: "L2", Name: "all-legs-or-none", Class: labs.ClassSafety,
 			Statement: "A payment is atomic across shards: either all its debits and credits are posted exactly once, " +
-				"before the payment expires, or none is.",
+				"or none is. No payment is posted after it expires, give or take the clocks' error.",
 			Checker: check(j.atomic),
 		}, {
-			ID: "L3", Name: "idempotent-write",
+			ID: "L3", Name: "idempotent-write", Class: labs.ClassSafety,
 			Statement: fmt.Sprintf("Until %s after a payment ends, a retry with its idempotency key returns the same "+
-				"payment. A different request with that key is rejected as a conflict.",
+				"payment. A different request with that key is rejected as a conflict. A clock that runs fast "+
+				"shortens that time by its drift, but no jump does.",
 				judging.Limit(j.tuning.KeyWindow)),
 			Checker: check(j.idempotent),
 		}, {
-			ID: "L4", Name: "append-only",
+			ID: "L4", Name: "append-only", Class: labs.ClassSafety,
 			Statement: "A shard's log is append-only. All nodes always serve the same entry at an index, and the same " +
 				"Merkle root and block hash for a given log size.",
 			Checker: formerly(check(j.appendOnly), j.refutedBy(j.sealedAgree)),
 		}, {
-			ID: "L5", Name: "verifiable-receipt",
+			ID: "L5", Name: "verifiable-receipt", Class: labs.ClassSafety,
 			Statement: "Every receipt and consistency proof verifies against a signed Merkle root, and that root matches the " +
 				"entries that clients read.",
 			Checker: formerly(check(j.verifiable), j.refutedBy(j.sealedRoots)),
 		}, {
-			ID: "L7", Name: "multi-cloud-durability",
+			ID: "L7", Name: "multi-cloud-durability", Class: labs.ClassSafety,
 			Statement: "No acknowledged payment or payment outcome is lost or overwritten, even if all disks of one " +
 				"cloud are wiped.",
 			Checker: formerly(check(j.durable), check(j.durableBeforeAck)),
 		}, {
-			ID: "L8", Name: "no-overdraft",
+			ID: "L8", Name: "no-overdraft", Class: labs.ClassSafety,
 			Statement: "No customer's available balance is ever negative. No payment fails for insufficient funds " +
 				"when the funds are available.",
 			Checker: check(j.noOverdraft),
 		}, {
-			ID: "L9", Name: "strict-ledger-honest-index",
+			ID: "L9", Name: "strict-ledger-honest-index", Class: labs.ClassSafety,
 			Statement: "Balance reads are linearizable. An account statement may be stale, but it matches the log " +
 				"exactly up to the position that it reports.",
 			Checker: checker.All{check(j.strictBalances), check(j.linearizable), check(j.honestStatements)},
 		}, {
-			ID: "L10", Name: "fx-conservation",
-			Statement: "Every currency exchange uses its own signed, unexpired rate quote. The posted amounts, " +
-				"including the rounding remainder, match that quote exactly.",
+			ID: "L10", Name: "fx-conservation", Class: labs.ClassSafety,
+			Statement: "Every currency exchange uses its own signed, unexpired rate quote, give or take the clocks' " +
+				"error. The posted amounts, including the rounding remainder, match that quote exactly.",
 			Checker: formerly(check(j.exchanged), j.refutedBy(j.quotesIssued, j.ratesConsistent)),
 		}, {
-			ID: "L11", Name: "window-integrity",
+			ID: "L11", Name: "window-integrity", Class: labs.ClassSafety,
 			Statement: "Every posted payment enters exactly one open settlement window in each of its regions. Each " +
 				"window is settled once, for the sum of its payments.",
 			Checker: check(j.windowed),
 		}, {
-			ID: "L12", Name: "compliance-gate",
+			ID: "L12", Name: "compliance-gate", Class: labs.ClassSafety,
 			Statement: "A payment is posted only after the compliance service of each of its regions has allowed it.",
 			Checker:   formerly(check(j.gated), j.refutedBy(j.verdictsGiven)),
 		}, {
-			ID: "L13", Name: "accepted-finishes",
+			ID: "L13", Name: "accepted-finishes", Class: labs.ClassLiveness,
 			Statement: "By the end of recovery, every accepted payment has a final state and holds no reserved funds.",
 			Checker:   formerly(check(j.finished), j.refutedBy(j.notifiedOnce)),
 		}, {
-			ID: "L14", Name: "reconciliation",
+			ID: "L14", Name: "reconciliation", Class: labs.ClassSafety,
 			Statement: "Reconciliation corrects every injected discrepancy between two shards with exactly one " +
 				"compensating entry, and reports no other discrepancy.",
 			Checker: check(j.reconciled),
 		}, {
-			ID: "L28", Name: "retention", Since: retentionEdition, Inside: true,
+			ID: "L28", Name: "retention", Class: labs.ClassSafety, Since: retentionEdition, Inside: true,
 			Statement: fmt.Sprintf("A shard compacts old segments by itself, but only entries that are at least %s old. "+
+				"A clock that runs fast shortens that time by its drift, but no jump does. "+
 				"A receipt for a compacted entry still verifies under a new tree head.", judging.Limit(j.tuning.RetentionPeriod)),
 			Checker: check(j.retained),
 		}, {
-			ID: "L29", Name: "regional-rules", Since: retentionEdition, Inside: true,
+			ID: "L29", Name: "regional-rules", Class: labs.ClassSafety, Since: retentionEdition, Inside: true,
 			Statement: "A posted payment satisfies each of its regions' rules, in the last version that its home shard " +
 				"logged before accepting it. An acknowledged change binds all later payments.",
 			Checker: check(j.regulated),
@@ -115,73 +117,74 @@ func (j *judge) implementationChecks() []labs.Guarantee {
 	check, recovery := j.facts.Judge, judging.Limit(judging.Recovery)
 	elections := standard.Raft(j.topology, j.layout.groups(), standard.RaftIDs{Elections: "L24"})[0]
 	elections.Since = 3
+	loaded := fmt.Sprintf("Above %d requests per second, the bounds that involve a leader double.", highLoad)
 	all := []labs.Guarantee{
 		{
-			ID: "L6", Name: "tamper-evidence", Inside: true, Exercised: damagesDisks,
+			ID: "L6", Name: "tamper-evidence", Class: labs.ClassSafety, Inside: true, Exercised: damagesDisks,
 			Statement: fmt.Sprintf("A replica never serves damaged data. It reports the damage within %s of its next boot, "+
 				"and repairs it from another replica.", judging.Limit(s.TScrub)),
 			Checker: check(j.tamperEvident),
 		}, {
-			ID: "L15", Name: "compaction", Inside: true,
+			ID: "L15", Name: "compaction", Class: labs.ClassSafety, Inside: true,
 			Statement: "Compaction replaces old ledger entries with account balances on every replica, and Merkle " +
 				"proofs stay valid. Replicas have the same state at the same log index.",
 			Checker: checker.All{check(j.compacted), checker.Digests{View: digest}},
 		}, {
-			ID: "L16", Name: "shard-independence", Inside: true,
+			ID: "L16", Name: "shard-independence", Class: labs.ClassSafety, Inside: true,
 			Statement: "A payment whose client and accounts are in one shard sends no message to another shard.",
 			Checker:   check(j.independent),
 		}, {
-			ID: "L17", Name: "good-payments-posted", Since: 1,
+			ID: "L17", Name: "good-payments-posted", Class: labs.ClassLiveness, Since: 1,
 			Statement: "After the last heal, every valid payment is posted: within a shard, between shards, between " +
 				"currencies, and as a reversal.",
 			Checker: check(j.validArePosted),
 		}, {
-			ID: "L18", Name: "answers-fit", Since: 1,
+			ID: "L18", Name: "answers-fit", Class: labs.ClassSafety, Since: 1,
 			Statement: "Every reply matches its request. Invalid requests are rejected. Valid requests are rejected only for " +
 				"a cause that the history shows.",
 			Checker: check(j.answersFit),
 		}, {
-			ID: "L19", Name: "prompt-in-calm", Since: 1, Timed: true,
+			ID: "L19", Name: "prompt-in-calm", Class: labs.ClassBudget, Since: 1, Timed: true,
 			Statement: fmt.Sprintf("From %s after the last heal, 99%% of requests meet the latency bound for their "+
 				"type, and nodes stay within their message budget. 95%% of two-phase commit decisions reach the "+
-				"participating shards within %s.",
-				recovery, judging.Limit(resolvedWithin)),
-			Checker: checker.All{j.budgets(), check(j.soonEverywhere)},
+				"participating shards within %s. %s",
+				recovery, judging.Limit(resolvedWithin), loaded),
+			Checker: checker.All{check(j.withinBudgets), check(j.soonEverywhere)},
 		}, {
-			ID: "L20", Name: "operators-served", Since: 1,
+			ID: "L20", Name: "operators-served", Class: labs.ClassLiveness, Since: 1,
 			Statement: "After recovery, every admin request completes, and its effect is visible to later reads. Settlement " +
 				"windows close automatically.",
 			Checker: check(j.operated),
 		}, {
-			ID: "L21", Name: "all-answered", Since: 2, Timed: true, Inside: true,
+			ID: "L21", Name: "all-answered", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: "After recovery, every request gets a reply. While no fault is active, 95% of the requests of " +
-				"each type meet the latency bound for that type.",
+				"each type meet the latency bound for that type. " + loaded,
 			Checker: check(j.allAnswered),
 		}, {
-			ID: "L22", Name: "each-step-once", Since: 2, Timed: true, Inside: true,
+			ID: "L22", Name: "each-step-once", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: "While no fault is active, 95% of messages between shards are resent no more often than the " +
 				"retry timers require, and leaders do not change. A replica with an intact disk remains a Raft voter.",
 			Checker: check(j.stepsOnce),
 		}, {
-			ID: "L23", Name: "upkeep", Since: 2, Timed: true, Inside: true,
+			ID: "L23", Name: "upkeep", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: fmt.Sprintf("Replicas scrub their disks and take snapshots automatically. No quote uses an "+
 				"exchange rate that is more than %s old.", judging.Limit(j.tuning.RateLifetime)),
 			Checker: check(j.upkeep),
 		},
 		elections,
 		{
-			ID: "L25", Name: "changes-are-found", Since: 4, Inside: true,
+			ID: "L25", Name: "changes-are-found", Class: labs.ClassSafety, Since: 4, Inside: true,
 			Statement: fmt.Sprintf("If entries, hashes or blocks on a replica's disk are tampered with, the next "+
 				"scrub detects it even if the file checksums are valid. The replica repairs the entries within %s.",
 				judging.Limit(j.repairTime())),
 			Checker: check(j.flipsFound),
 		}, {
-			ID: "L26", Name: "durable-before-ack", Since: clientsOnlyEdition, Inside: true,
+			ID: "L26", Name: "durable-before-ack", Class: labs.ClassSafety, Since: clientsOnlyEdition, Inside: true,
 			Statement: "Before a leader acknowledges a payment, it reports the payment as stored on its own disk and in at " +
 				"least two clouds.",
 			Checker: check(j.durableBeforeAck),
 		}, {
-			ID: "L27", Name: "events-match-log", Since: clientsOnlyEdition, Inside: true,
+			ID: "L27", Name: "events-match-log", Class: labs.ClassSafety, Since: clientsOnlyEdition, Inside: true,
 			Statement: "The blocks, quotes, compliance verdicts and notifications that nodes report agree with the " +
 				"log. A leader sends at most one notification that a payment has ended.",
 			Checker: check(j.eventsMatchLog),
@@ -198,6 +201,9 @@ const clientsOnlyEdition = 5
 
 // retentionEdition is the first edition in which operators publish rules and clients renew receipts.
 const retentionEdition = 6
+
+// progressEdition is the first edition whose runs record the strength of their faults.
+const progressEdition = 7
 
 // formerly returns a guarantee's checker with a clause that has moved to an implementation check. In a run that was saved
 // before the move, the clause still fails the guarantee, so that the run keeps its verdicts.

@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -10,28 +11,46 @@ import (
 	s "faultlab/nodes/settlement"
 )
 
-// mayForget reports whether the idempotency window of a key may have passed by the time t. The window starts no earlier
-// than the first request with the key. It is measured in ledger time, which a clock fault can move ahead, but never
-// further than the times in the shard's log show.
+// mayForget reports whether the idempotency window of a key may have passed by the time t. The window starts when the
+// key's payment ends, or when its first request is refused.
 func (f *facts) mayForget(n name, t time.Duration) bool {
 	w := f.asked[n]
 	if w == nil {
 		return false
 	}
-	elapsed := t - f.h.Ops[w.ops[0]].Call
-	if log := f.book.Logs[ledger.Shard(n.client)]; f.clocksWrong() && log != nil && len(log.Entries) > 0 {
-		elapsed = f.h.End + time.Duration(log.Entries[len(log.Entries)-1].Time-log.Entries[0].Time)
+	start := f.h.Ops[w.ops[0]].Call
+	if p := f.payment(n); p != nil && p.Decided != nil && !f.mayElapse(f.tuning.KeyWindow, start, f.latest(p.Accepted)) {
+		start = f.earliest(p.Decided)
 	}
-	return elapsed >= f.tuning.KeyWindow
+	return f.mayElapse(f.tuning.KeyWindow, start, t)
 }
 
-// idempotent judges L3. The logs show exactly whether a key was accepted again too early. The replies are then compared
+// reusedEarly finds a key that started another payment within its idempotency window, whatever the timestamps say.
+func (f *facts) reusedEarly() (r history.Result, bad bool) {
+	last := map[name]*ledger.Payment{}
+	for _, p := range f.book.Order {
+		earlier := last[nameOf(p)]
+		last[nameOf(p)] = p
+		if earlier == nil || earlier.Decided == nil {
+			continue
+		}
+		if from, to := f.earliest(earlier.Decided), f.latest(p.Accepted); !f.mayElapse(f.tuning.KeyWindow, from, to) {
+			what := fmt.Sprintf("idempotency %s is accepted as payment %s, at most %s after the key's previous payment %s "+
+				"ended; the idempotency window is %s",
+				nameOf(p), p.ID, judging.Seconds(to-from), earlier.ID, judging.Limit(f.tuning.KeyWindow))
+			return f.breach(&ledger.Breach{Rule: ledger.Once, Shard: p.Accepted.Shard, Index: p.Accepted.Index, What: what}), true
+		}
+	}
+	return r, false
+}
+
+// idempotent judges L3. The logs show whether a key was accepted again too early. The replies are then compared
 // with the logs and with each other.
 func (j *judge) idempotent(f *facts) history.Result {
 	if r, bad := f.against(ledger.Once); bad {
 		return r
 	}
-	if r, bad := f.forgottenKey(); bad {
+	if r, bad := f.first((*facts).reusedEarly, (*facts).forgottenKey); bad {
 		return r
 	}
 	var count retries

@@ -1,5 +1,5 @@
 // Package settlement is the lab of the settlement ledger in nodes/settlement: its topology, its workload, and its
-// guarantees and implementation checks L1 to L29, A1 to A7, R1 and R2. REFERENCE.md lists them.
+// guarantees and implementation checks L1 to L29, A1 to A8, R1 and R2. REFERENCE.md lists them.
 package settlement
 
 import (
@@ -33,7 +33,7 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  retentionEdition,
+		Edition:  progressEdition,
 		Readable: readable,
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
@@ -41,14 +41,17 @@ func Lab() labs.Lab {
 		FailureIsFinal: true, // a key is applied at most once, and a refusal is permanent
 
 		Operations: operations,
+		Actions:    actions,
+		ActionOf:   newActionOf(),
 		Resolve:    resolve,
 		Guarantees: guarantees,
 		Audits:     []labs.Audit{saved()},
 		Faults:     faults,
 		Defaults:   labs.Defaults{Clients: 18, Rate: 90, WarmUp: 6 * time.Second, Calm: 15 * time.Second},
 
-		RandomKnobs:    true,
-		ManualRequests: manualRequests,
+		ChecksLateReplies: true,
+		RandomKnobs:       true,
+		ManualRequests:    manualRequests,
 	})
 }
 
@@ -93,10 +96,14 @@ func topology(n int) (nodes.Topology, error) {
 func inCloud(zone string) bool { return !strings.HasPrefix(zone, "edge-") }
 
 // ground returns the fault targets: one group of all ledger nodes, which every shard uses, and the roles of leaders and of
-// payment steps.
+// payment steps. The first partition cuts off a cloud, for long enough to judge A2 to A4.
 func ground(t nodes.Topology) nemesis.Ground {
-	l := newLayout(t)
-	return nemesis.Ground{Topology: t, Groups: [][]nodes.ID{l.ledger}, Roles: leaders(l), Moments: moments()}
+	j := newJudge(t)
+	return nemesis.Ground{
+		Topology: t, Groups: [][]nodes.ID{j.layout.ledger}, Roles: leaders(j.layout), Moments: moments(),
+		First:      map[string]string{"partition": "zone"},
+		FirstLasts: j.cloudFailover() + clientDeadline(j.tuning) + 4*time.Second,
+	}
 }
 
 // outcome classifies a reply.

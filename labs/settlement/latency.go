@@ -25,8 +25,39 @@ const (
 	mostlyRate = 950             // per mille: the share that is required of a class with few samples
 )
 
-// budgets returns the latency and message budgets of L19.
-func (j *judge) budgets() checker.Calm {
+// highLoad is the number of requests per second above which a leader's appends often overtake each other. A follower
+// rejects an append that arrives early, so each commit may take a second round trip.
+const highLoad = 150
+
+// underLoad returns a bound on the time of some commits, which it doubles if the run's load is high.
+func (f *facts) underLoad(bound time.Duration) time.Duration {
+	if f.loaded {
+		return 2 * bound
+	}
+	return bound
+}
+
+// hasHighLoad reports whether the clients sustained a high load for 3 s before the final phase.
+func hasHighLoad(h *history.History) bool {
+	const seconds = 3
+	for i := seconds * highLoad; i < len(h.Ops) && h.Ops[i].Phase != history.Final; i++ {
+		if h.Ops[i].Call-h.Ops[i-seconds*highLoad].Call < seconds*time.Second {
+			return true
+		}
+	}
+	return false
+}
+
+// boundOf returns the latency bound of an operation at the run's load, given its bound at a low load.
+func (f *facts) boundOf(op *history.Op, bound time.Duration) time.Duration {
+	if anyNode(op.In) {
+		return bound
+	}
+	return f.underLoad(bound)
+}
+
+// withinBudgets judges the latency and message budgets of L19.
+func (j *judge) withinBudgets(f *facts) history.Result {
 	const (
 		perWindow  = 50 // messages to close and settle a window
 		perRequest = 30 // a commit takes 10 messages, and a payment two to eight commits
@@ -36,7 +67,8 @@ func (j *judge) budgets() checker.Calm {
 	heartbeats := 2 * judging.Heartbeats(s.System(), j.topology, j.layout.groups())
 	relays := int(j.tuning.EarlyReply / replicated.GatewayRetry.Duration(j.topology))
 	return checker.Calm{
-		Class: "requests", Within: j.latencyBound, After: judging.Recovery, Served: replied,
+		Class: "requests", After: judging.Recovery, Served: replied,
+		Within:       func(op *history.Op) time.Duration { return f.boundOf(op, j.latencyBound(op)) },
 		PerSecond:    heartbeats + int(time.Duration(perWindow*len(j.layout.regions))*time.Second/j.tuning.WindowLength),
 		PerOperation: perRequest,
 		Each: func(op *history.Op) int {
@@ -45,7 +77,7 @@ func (j *judge) budgets() checker.Calm {
 			}
 			return 0
 		},
-	}
+	}.Check(f.h)
 }
 
 // replied reports whether a client got an answer, or the reply that there is no quote.
@@ -142,7 +174,7 @@ func (j *judge) allAnswered(f *facts) history.Result {
 
 // recovered reports whether an operation was called after the system had the time to recover.
 func (f *facts) recovered(op *history.Op) bool {
-	return op.Phase == history.Final || op.Phase == history.Recovery && op.Call >= f.h.Healed+judging.Recovery
+	return op.Phase == history.Final && len(f.h.Windows) == 0 || op.Call >= f.h.Healed+judging.Recovery
 }
 
 // unanswered finds a request after recovery that got no reply. Reads of entries are left to neverServed.
@@ -175,7 +207,8 @@ func (f *facts) overlapsReconciliation(op *history.Op) bool {
 	})
 }
 
-// neverServed finds that no read of entries, or no request for a quote, succeeded after recovery.
+// neverServed finds that no read of entries, or no request for a quote, succeeded after recovery. It ignores the
+// quotes that follow a request to stop the source of rates: L23 judges those.
 func (j *judge) neverServed(f *facts) (r history.Result, bad bool) {
 	reads, read, quotes, quoted := 0, false, 0, false
 	for i := range f.h.Ops {
@@ -186,7 +219,7 @@ func (j *judge) neverServed(f *facts) (r history.Result, bad bool) {
 				reads, read = reads+1, read || op.Outcome == history.OK
 			}
 		case s.GetQuote:
-			if _, none := op.Out.(s.NoQuote); f.recovered(op) && in.From != in.To {
+			if _, none := op.Out.(s.NoQuote); f.recovered(op) && op.Return < f.causes.ailing && j.invalid(in) == "" {
 				quotes, quoted = quotes+1, quoted || !none
 			}
 		}
@@ -213,6 +246,7 @@ func (j *judge) oftenLate(f *facts) (r history.Result, bad bool) {
 		if within == 0 {
 			continue
 		}
+		within = f.boundOf(op, within)
 		if op.Return > handedOver {
 			within += j.handOverDelay(op.In) * time.Duration(max(1, f.handOvers(op.Call, op.Return)))
 		}
@@ -264,9 +298,7 @@ func (f *facts) handOvers(from, to time.Duration) (n int) {
 // soonEverywhere checks that participants post or release their parts soon after the decision. A participant that gets no
 // decision eventually queries the coordinator, so only the delay shows a lost message.
 func (j *judge) soonEverywhere(f *facts) history.Result {
-	if f.clocksWrong() {
-		return history.Skipped("a clock fault makes the ledger times of different shards incomparable")
-	}
+	within := f.underLoad(resolvedWithin)
 	total, late := map[string]int{}, map[string][]*ledger.Entry{} // by kind of entry
 	for _, p := range f.book.Order {
 		if request := f.request(p); request == nil || request.Call < f.h.Healed+j.cloudFailover() || p.Decided == nil {
@@ -278,7 +310,11 @@ func (j *judge) soonEverywhere(f *facts) history.Result {
 				continue
 			}
 			if end := cmp.Or(x.Posted, x.Released); end != nil { // L13 judges the parts that never end
-				if total[end.Kind]++; end.Time-p.Decided.Time > int64(resolvedWithin) {
+				took := f.earliest(end) - f.latest(p.Decided)
+				if f.clockError(shard, 0, f.latest(end)) == 0 { // the timestamps of the two shards are still comparable
+					took = max(took, time.Duration(end.Time-p.Decided.Time))
+				}
+				if total[end.Kind]++; took > within {
 					late[end.Kind] = append(late[end.Kind], end)
 				}
 			}
@@ -287,7 +323,7 @@ func (j *judge) soonEverywhere(f *facts) history.Result {
 	for _, kind := range sortedKeys(late) {
 		if n := len(late[kind]); checker.BelowShare(total[kind]-n, total[kind], mostlyRate) {
 			return f.byEntry(late[kind][0], "after recovery, %d of %d parts of payments were %s more than %g s after the "+
-				"decision, starting with this one", n, total[kind], kind, resolvedWithin.Seconds())
+				"decision, starting with this one", n, total[kind], kind, within.Seconds())
 		}
 	}
 	inTime := total["posted"] + total["released"] - len(late["posted"]) - len(late["released"])

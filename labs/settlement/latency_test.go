@@ -204,8 +204,46 @@ func TestAPaymentThatIsOnlyAcceptedCountsAsServedIfItEndsInTime(t *testing.T) {
 		{"it waits for a slow service", []ledger.Entry{accepted, decided(2 * sec)}, false},
 		{"it never ends", []ledger.Entry{accepted}, false},
 	} {
-		if _, f := factsOf(t, nil, c.entries...); f.completed(&op) != c.served {
+		if _, f := factsOf(t, nil, c.entries...); f.waited(&op) == c.served {
 			t.Errorf("%s: served is %v", c.name, !c.served)
 		}
+	}
+}
+
+func TestHighLoadDoublesLatencyBounds(t *testing.T) {
+	pay := s.Pay{Client: "EU1/c1", From: "EU1/anna/EUR", To: "EU2/bert/EUR"}
+	for _, c := range []struct {
+		rate, tookMillis time.Duration
+		why              string
+	}{{90, 589, "were late"}, {2000, 589, ""}, {2000, 1101, "were late"}} {
+		var ops []history.Op
+		for i := range time.Duration(500) {
+			op := roundTrip(startUp+i*time.Second/c.rate, pay, s.Paid{})
+			op.Return = op.Call + c.tookMillis*time.Millisecond
+			ops = append(ops, op)
+		}
+		j, f := factsOf(t, ops)
+		f.h.Healed, f.h.End = time.Minute, time.Minute
+		judged(t, j.allAnswered(f), c.why)
+	}
+}
+
+func TestFinalRequestNeedsReplyOnlyAfterRecoveryTime(t *testing.T) {
+	for at, why := range map[time.Duration]string{time.Second: "", judging.Recovery: "had no reply"} {
+		j, f := factsOf(t, []history.Op{{In: s.GetHead{}, Call: at, Return: at + 2*time.Second, Phase: history.Final}})
+		f.h.Windows = []history.Window{{Kind: "kill", Took: true}}
+		f.h.End = time.Minute
+		judged(t, j.allAnswered(f), why)
+	}
+}
+
+func TestQuotesAreDueUntilSourceOfRatesIsStopped(t *testing.T) {
+	for stopped, why := range map[time.Duration]string{time.Second: "", time.Hour: "none of 5 requests for a quote"} {
+		ops := []history.Op{roundTrip(stopped, s.Service{Be: "down"}, s.Done{})}
+		for range 5 {
+			ops = append(ops, roundTrip(time.Minute, quotes("EU1/c1")[0], s.NoQuote{}))
+		}
+		j, f := factsOf(t, ops)
+		judged(t, j.allAnswered(f), why)
 	}
 }

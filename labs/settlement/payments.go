@@ -2,6 +2,7 @@ package settlement
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
@@ -62,6 +63,9 @@ func (j *judge) atomic(f *facts) history.Result {
 	if r, bad := f.against(ledger.Atomic); bad {
 		return r
 	}
+	if r, bad := f.postedLate(); bad {
+		return r
+	}
 	for i := range f.h.Ops {
 		paid, ok := f.h.Ops[i].Out.(s.Paid)
 		if !ok || paid.State == s.Accepted {
@@ -101,6 +105,10 @@ func (j *judge) noOverdraft(f *facts) history.Result {
 	for _, p := range f.book.Order {
 		if p.State() == "voided" && p.Decided.Short() != "" {
 			voided++
+			if !f.mayLack(p) {
+				return f.byEntry(p.Decided, "payment %s of %d is voided for insufficient funds, but account %s had that amount "+
+					"available the whole time", p.ID, p.Out, p.Accepted.From)
+			}
 		}
 	}
 	r := history.Passed("no account was overdrawn, and %d payments were voided for insufficient funds", voided)
@@ -111,6 +119,9 @@ func (j *judge) noOverdraft(f *facts) history.Result {
 // exchanged judges L10.
 func (j *judge) exchanged(f *facts) history.Result {
 	if r, bad := f.against(ledger.Exchange); bad {
+		return r
+	}
+	if r, bad := f.quoteUsedLate(); bad {
 		return r
 	}
 	n := f.posted((*ledger.Payment).Exchanges)
@@ -189,12 +200,27 @@ func (j *judge) finished(f *facts) history.Result {
 		return f.breach(&open[0])
 	}
 	states, n := map[string]int{}, len(f.book.Order)
+	var late history.Result
+	deadline := max(f.finalPhase(), f.h.Healed+judging.Recovery)
 	for _, p := range f.book.Order {
 		states[p.State()]++
+		if p.Decided != nil && f.latest(p.Accepted) < f.h.Healed && f.earliest(p.Decided) > deadline {
+			at := f.earliest(p.Decided)
+			late = late.Or(f.byEntry(p.Decided, "payment %s was accepted before the last heal, and was still undecided %s after it",
+				p.ID, judging.Seconds(at-f.h.Healed)).Late(f.h.Healed, at, at-deadline))
+		}
 	}
 	r := history.Passed("all %d accepted payments ended: %d posted, %d voided, %d expired, %d held for review",
 		n, states["posted"], states["voided"], states["expired"], states["parked"])
-	return judging.Enough(r, n, 100, "payments were accepted")
+	return late.Or(judging.Enough(r, n, 100, "payments were accepted"))
+}
+
+// finalPhase returns when the final phase starts.
+func (f *facts) finalPhase() time.Duration {
+	if i := slices.IndexFunc(f.h.Ops, func(op history.Op) bool { return op.Phase == history.Final }); i >= 0 {
+		return f.h.Ops[i].Call
+	}
+	return f.h.End
 }
 
 // reconciled judges L14.

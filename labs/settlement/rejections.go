@@ -22,10 +22,10 @@ func (j *judge) answersFit(f *facts) history.Result {
 	if f.garbled != nil {
 		return *f.garbled
 	}
-	if r, bad := f.first((*facts).asRequested, (*facts).wrongTime); bad {
+	if r, bad := f.first((*facts).asRequested, (*facts).expiredEarly, (*facts).wrongTime); bad {
 		return r
 	}
-	c := j.causes(f)
+	var found history.Result
 	replies, rejected, invalid := 0, 0, 0
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
@@ -42,15 +42,28 @@ func (j *judge) answersFit(f *facts) history.Result {
 		if flaw != "" {
 			invalid++
 		} else if why, rejects := rejection(op.Out); rejects {
-			if rejected++; !c.explain(op) {
-				return byClient(op, "sent a valid %s request that node %s rejected with %q, but the history shows no cause", typeName(op.In), op.Node, why)
+			if rejected++; !f.causes.explain(op) {
+				found = found.Or(f.unexplained(op, why))
 			}
 		}
 	}
 	r := history.Passed("%d replies match their requests; %d invalid requests were rejected, and %d valid ones were "+
 		"rejected for a legitimate cause",
 		replies, invalid, rejected)
-	return judging.Enough(r, invalid, 10, "invalid requests were answered")
+	return found.Or(judging.Enough(r, invalid, 10, "invalid requests were answered"))
+}
+
+// unexplained returns the violation that a valid request was rejected without a cause.
+func (f *facts) unexplained(op *history.Op, why string) history.Result {
+	r := byClient(op, "sent a valid %s request that node %s rejected with %q, but the history shows no cause",
+		typeName(op.In), op.Node, why)
+	if _, timedOut := op.Out.(s.NoQuote); timedOut {
+		return r.Late(op.Call, op.Return, f.tuning.QuoteTimeout-f.tuning.Tick-longestRoundTrip)
+	}
+	if _, flips := op.In.(s.Flip); flips { // the replica may lag
+		return r.Late(op.Call-caughtUp, op.Return, caughtUp/2)
+	}
+	return r
 }
 
 // rejection returns the reason that a reply gives, if it is a rejection.

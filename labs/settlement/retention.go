@@ -23,6 +23,7 @@ func (j *judge) retained(f *facts) history.Result {
 	}
 	compactions := f.compactions()
 	automatic, due := 0, false
+	var late history.Result
 	for _, shard := range f.book.Shards {
 		for _, e := range compactions[shard] {
 			if e.Why != s.RetentionEnded {
@@ -34,13 +35,12 @@ func (j *judge) retained(f *facts) history.Result {
 			}
 		}
 		log := f.book.Logs[shard]
-		if r, bad := f.compactedLate(log, compactions[shard]); bad {
-			return r
-		}
-		oldest, _ := f.dueSegment(log, compactions[shard], log.End())
+		late = late.Or(f.compactedLate(log, compactions[shard]))
+		oldest, _ := f.dueSegment(log, compactions[shard], f.h.End)
 		due = due || oldest != nil
 	}
 	r, renewed := j.renewedReceipts(f, compactions)
+	r = r.Or(late)
 	switch {
 	case r.Verdict == history.Fail:
 		return r
@@ -48,7 +48,7 @@ func (j *judge) retained(f *facts) history.Result {
 		return history.Skipped("the run ended before a shard logged the compaction that was due")
 	case automatic+renewed == 0:
 		r = history.Skipped("the run was too short or its load too low for a compaction to be due")
-		r.Evidence = map[string]any{"fault_absent": true} // so a set of such runs does not need L28 to be judged
+		r.Inapplicable = true
 		return r
 	}
 	r = history.Passed("shards made %s in time, and %s for compacted entries verified under a later tree head",
@@ -63,54 +63,80 @@ func (f *facts) compactedEarly(e *ledger.Entry) (r history.Result, bad bool) {
 		return f.byEntry(e, "the shard compacted the entries below %d by itself, but must keep %s",
 			e.Size, judging.Count(f.tuning.KeptSegments, "full segment")), true
 	}
-	if last := f.entry(e.Shard, e.Size-1); last != nil && e.Time-last.Time < int64(f.tuning.RetentionPeriod) {
+	last := f.entry(e.Shard, e.Size-1)
+	if last == nil {
+		return r, false
+	}
+	age := time.Duration(e.Time - last.Time)
+	if from, to := f.earliest(last), f.latest(e); !f.mayElapse(f.tuning.RetentionPeriod, from, to) {
+		age = min(age, to-from)
+	}
+	if age < f.tuning.RetentionPeriod {
 		return f.byEntry(e, "the shard compacted entry %d by itself after %s, but the retention period is %s",
-			last.Index, ledgerSeconds(e.Time-last.Time), judging.Limit(f.tuning.RetentionPeriod)), true
+			last.Index, judging.Seconds(age), judging.Limit(f.tuning.RetentionPeriod)), true
 	}
 	return r, false
 }
 
-// compactedLate finds a segment that the final log has not compacted, although it was due compactWithin before a client
-// read the end of that log.
-func (f *facts) compactedLate(log *ledger.Log, compactions []*ledger.Entry) (r history.Result, bad bool) {
+// compactedLate returns a violation if the final log has not compacted a segment, although that was due compactWithin before
+// a client read the end of the log.
+func (f *facts) compactedLate(log *ledger.Log, compactions []*ledger.Entry) (r history.Result) {
 	end := f.endOf(log)
 	if log.Open || end == nil || end.Call < f.h.Healed+judging.Recovery+compactWithin {
-		return r, false
+		return r
 	}
-	size := f.sizeBefore(log.Shard, end.Call-compactWithin)
-	oldest, age := f.dueSegment(log, compactions, size)
+	at := end.Call - compactWithin
+	oldest, age := f.dueSegment(log, compactions, at)
 	if oldest == nil {
-		return r, false
+		return r
 	}
-	r = citing(f.byEntry(oldest, "the entry ends a segment and was %s old at log size %d, but was never compacted; the "+
-		"retention period is %s", ledgerSeconds(age), size, judging.Limit(f.tuning.RetentionPeriod)), end)
-	return judging.UnlessStalled(f.h, end.Call-compactWithin, end.Return, r), true
+	r = f.byEntry(oldest, "the entry ends a segment and was at least %s old at %s, but was never compacted; the "+
+		"retention period is %s", judging.Seconds(age), judging.Seconds(at), judging.Limit(f.tuning.RetentionPeriod))
+	return citing(r, end).Late(f.latest(oldest), end.Return, compactWithin-f.tuning.ScrubInterval)
 }
 
-// dueSegment returns the last entry of the oldest segment that was never compacted, and its age in nanoseconds when the log
-// had the given size. The entry is nil unless the segment was then due: not a kept segment, and 25% older than the
-// retention period. Ages are differences between the times of entries, so clock faults do not matter.
-func (f *facts) dueSegment(log *ledger.Log, compactions []*ledger.Entry, size uint64) (last *ledger.Entry, age int64) {
+// dueSegment returns the last entry of the oldest segment that was never compacted, and the shard's uptime from that entry
+// to the time t. The entry is nil unless the segment was then due: not a kept segment, and 25% older than the retention
+// period.
+func (f *facts) dueSegment(log *ledger.Log, compactions []*ledger.Entry, t time.Duration) (*ledger.Entry, time.Duration) {
 	base := log.First
 	for _, e := range compactions {
 		base = max(base, e.Size)
 	}
-	last, newest := log.At(base+s.SegmentSize-1), log.At(size-1)
-	if last == nil || newest == nil || size < base+(1+f.tuning.KeptSegments)*s.SegmentSize {
+	last := log.At(base + s.SegmentSize - 1)
+	if last == nil || f.sizeBefore(log.Shard, t) < base+(1+f.tuning.KeptSegments)*s.SegmentSize {
 		return nil, 0
 	}
-	age = newest.Time - last.Time
-	if age <= int64(f.tuning.RetentionPeriod)*5/4 {
+	age := f.uptime(log.Shard, f.latest(last), t)
+	if age <= f.tuning.RetentionPeriod*5/4 {
 		return nil, 0
 	}
 	return last, age
+}
+
+// uptime returns how much of a period the monotonic clocks of a shard's leaders must have measured. It leaves out each
+// pause of the log in which the shard may have changed its leader: a new leader cannot tell that pause from a clock jump.
+func (f *facts) uptime(shard string, from, to time.Duration) time.Duration {
+	const pause = 500 * time.Millisecond // compactWithin covers the shorter pauses of leadership transfers
+	steady := judging.FaultFree{Of: judging.Harmful | judging.Administers, Grace: judging.Recovery}
+	lost, _ := f.drift(from, to)
+	seen, handedOver := f.timelines[shard].seen, f.handedOver()
+	for i, m := range seen {
+		next := f.h.End
+		if i+1 < len(seen) {
+			next = seen[i+1].at
+		}
+		if next-m.at > pause && (next > handedOver || !steady.Between(f.h, m.at, next)) {
+			lost += max(0, min(to, next)-max(from, m.at))
+		}
+	}
+	return to - from - lost
 }
 
 // renewedReceipts checks that the entry of an earlier receipt verifies with each new proof, and that a recovered replica
 // does not refuse the proof of a compacted entry. It counts the proofs that a replica served after the compaction.
 func (j *judge) renewedReceipts(f *facts, compactions map[string][]*ledger.Entry) (r history.Result, renewed int) {
 	receipts := map[s.GetProof]*history.Op{}
-	causes := j.causes(f)
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if out, ok := op.Out.(s.Receipt); ok {
@@ -132,7 +158,7 @@ func (j *judge) renewedReceipts(f *facts, compactions map[string][]*ledger.Entry
 				renewed++
 			}
 		case s.Refused:
-			if at >= 0 && !causes.recovering(op) && !causes.notOnReplica(op) {
+			if at >= 0 && !f.causes.recovering(op) && !f.causes.notOnReplica(op) {
 				return citing(byClient(op, "holds a receipt for the compacted entry %d of shard %s, but node %s refused to "+
 					"prove that entry: %s", in.Index, in.Shard, op.Node, out.Why), receipts[in]), 0
 			}

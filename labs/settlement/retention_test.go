@@ -37,7 +37,7 @@ func TestShardMustCompactNeitherEarlyNorLate(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			entries := agedLog(c.age)
-			head := roundTrip(0, s.GetHead{}, s.Head{Shard: "EU1", Size: uint64(len(entries)), Node: "l1"})
+			head := sawSize(time.Minute-compactWithin-c.age, "EU1", len(entries))
 			if c.base > 0 {
 				entries = append(entries, ledger.Entry{Shard: "EU1", Kind: "compacted", Time: int64(c.age), Size: c.base, Why: c.reason})
 			}
@@ -51,10 +51,11 @@ func TestShardMustCompactNeitherEarlyNorLate(t *testing.T) {
 
 func TestSetNeedsRetentionJudgedOnlyIfCompactionWasDue(t *testing.T) {
 	for age, due := range map[time.Duration]bool{time.Second: false, time.Hour: true} {
-		j, f := factsOf(t, nil, agedLog(age)...)
+		j, f := factsOf(t, []history.Op{sawSize(0, "EU1", 3*s.SegmentSize)}, agedLog(age)...)
+		f.h.End = age
 		r := j.retained(f)
-		if excused := r.Evidence["fault_absent"] != nil; r.Verdict != history.NotJudged || excused == due {
-			t.Errorf("with a segment of age %s, L28 is %v with the evidence %v", age, r.Verdict, r.Evidence)
+		if r.Verdict != history.NotJudged || r.Inapplicable == due {
+			t.Errorf("with a segment of age %s, L28 is %v and inapplicable: %v", age, r.Verdict, r.Inapplicable)
 		}
 	}
 }

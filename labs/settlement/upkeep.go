@@ -73,7 +73,7 @@ func (f *facts) sourceHeeded() (r history.Result, bad bool) {
 			}
 			told = op
 		case s.GetQuote:
-			if told == nil || told.Outcome != history.OK || op.Client != told.Client || op.Call < told.Return+f.tuning.RateLifetime || len(f.h.Stalls) > 0 {
+			if told == nil || told.Outcome != history.OK || op.Client != told.Client || op.Call < told.Return+f.tuning.RateLifetime {
 				continue
 			}
 			be := told.In.(s.Service).Be

@@ -2,7 +2,6 @@ package settlement
 
 import (
 	"slices"
-	"time"
 
 	"faultlab/checker/history"
 	"faultlab/checker/ledger"
@@ -67,7 +66,7 @@ func (f *facts) mayFail(p *ledger.Payment) bool {
 	}
 	switch p.State() {
 	case "expired":
-		return p.Accepted.Expires-p.Accepted.Time < int64(judging.Recovery)
+		return lifetime(p) < judging.Recovery
 	case "voided":
 		extreme := p.Accepted.Amount <= tooLittle || p.Accepted.Amount > s.MaxAmount/tooLittle
 		return p.Exchanges() && p.Rate == 0 && extreme || f.mayLack(p)
@@ -78,10 +77,8 @@ func (f *facts) mayFail(p *ledger.Payment) bool {
 // tooLittle is an amount that may convert to zero. Rates are between 0.5 and 2.
 const tooLittle = 2
 
-const skew = 2 * time.Second // by which the ledger times of two shards may differ while all clocks are right
-
 // mayLack reports whether a payment's source account may have had insufficient funds between the payment's acceptance and its
-// end. If the account is not in the home shard, that period is found by ledger time, which is meaningless after a clock fault.
+// end.
 func (f *facts) mayLack(p *ledger.Payment) bool {
 	from := p.Accepted.From
 	log := f.book.Logs[ledger.Shard(from)]
@@ -93,19 +90,7 @@ func (f *facts) mayLack(p *ledger.Payment) bool {
 	}
 	first, last := p.Accepted.Index, p.Decided.Index
 	if log.Shard != p.Accepted.Shard {
-		if f.clocksWrong() {
-			return true
-		}
-		at := func(time int64) uint64 {
-			i, _ := slices.BinarySearchFunc(log.Entries, time, func(e *ledger.Entry, t int64) int {
-				if e.Time < t {
-					return -1
-				}
-				return 1
-			})
-			return uint64(i)
-		}
-		first, last = at(p.Accepted.Time-int64(skew)), at(p.Decided.Time+int64(skew))
+		first, last = f.sizeBefore(log.Shard, f.earliest(p.Accepted)), f.sizeAtMost(log.Shard, f.latest(p.Decided))
 	}
 	lacks := func(v ledger.Version) bool { return v.Posted-v.Pending < p.Out }
 	if v, known := f.book.Balance(from, first); !known || lacks(v) {

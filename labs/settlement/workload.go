@@ -70,6 +70,9 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	}
 }
 
+// Roles returns the number of clients with which every region has each role.
+func (w *workload) Roles() int { return 6 * len(w.layout.regions) }
+
 // rank returns a client's index among the clients of its region. Clients are assigned to regions round-robin.
 func (w *workload) rank(c *labs.Client) int {
 	n, _ := strconv.Atoi(string(c.ID[1:])) // clients are c1, c2 and so on

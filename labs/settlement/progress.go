@@ -1,0 +1,204 @@
+package settlement
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/checker/ledger"
+	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
+	"faultlab/nodes"
+	s "faultlab/nodes/settlement"
+)
+
+// This file decides whether the work that a request calls for was done, and defines the progress guarantee A8.
+
+// A service is the result of a payment or a read, for the guarantees of availability and recovery.
+type service int
+
+const (
+	unserved service = iota
+	served
+	exempt // the reply is right, but shows no progress, so the request counts neither way
+)
+
+// paymentTime is enough for any payment whose messages are not lost. A payment with a shorter lifetime may expire.
+const paymentTime = 2 * time.Second
+
+// service classifies a payment or a read. A payment is served if all its legs are posted by the deadline.
+func (f *facts) service(op *history.Op, deadline time.Duration) service {
+	paid, _ := op.Out.(s.Paid)
+	_, refused := op.Out.(s.Refused)
+	_, balance := op.In.(s.GetBalance)
+	switch {
+	case !answered(op), refused && f.causes.judge.invalid(op.In) == "" && (balance || !f.causes.explain(op)):
+		return unserved
+	case op.Outcome != history.OK:
+		return exempt
+	case !isPayment(op):
+		return served
+	}
+	p := f.book.Payments[paid.Payment]
+	switch {
+	case p != nil && f.latest(p.Accepted) < op.Call: // a retry starts no work
+		return exempt
+	case paid.State == s.Posted:
+		return served
+	case p == nil || p.Decided == nil:
+		return exemptIf(f.causes.partial(ledger.Home(paid.Payment)))
+	case p.State() == "expired":
+		return exemptIf(lifetime(p)-f.clockErrorOf(p) < paymentTime && f.earliest(p.Decided) <= deadline)
+	case p.State() != "posted":
+		return exemptIf(f.mayFail(p))
+	}
+	for _, shard := range p.Shards() {
+		switch part := p.Parts[shard]; {
+		case part == nil || part.Posted == nil:
+			return exemptIf(f.causes.partial(shard))
+		case max(f.earliest(p.Decided), f.earliest(part.Posted)) > deadline:
+			return unserved
+		}
+	}
+	return served
+}
+
+func exemptIf(excused bool) service {
+	if excused {
+		return exempt
+	}
+	return unserved
+}
+
+// finishTime returns how long a payment may take after the reply "accepted". One of its steps may be repeated.
+func (j *judge) finishTime() time.Duration { return paymentTime + j.tuning.Resend }
+
+// countingWork returns r with only completed work counted as served. A payment that cannot reach all that it needs must
+// still be answered, and is then exempt.
+func (j *judge) countingWork(f *facts, r standard.Requests) standard.Requests {
+	reach := j.progress().Reachability(f.h)
+	classify := func(op *history.Op) service {
+		deadline := op.Return + j.finishTime()
+		result := f.service(op, deadline)
+		if result == unserved && op.Outcome == history.OK {
+			return exemptIf(!reach.Reaches(op, j.needs(f, op), op.Call-j.failover(), deadline))
+		}
+		return result
+	}
+	of := r.Of
+	r.Of = func(h *history.History, op *history.Op) bool { return of(h, op) && classify(op) != exempt }
+	r.Served = func(op *history.Op) bool { return classify(op) == served }
+	return r
+}
+
+// progress returns A8.
+func (j *judge) progress() standard.Progress {
+	deadline := clientDeadline(j.tuning)
+	return standard.Progress{
+		ID: "A8", Name: "progress", Requests: "payments and reads",
+		Statement: fmt.Sprintf("Under any faults, most valid payments of each kind are posted, and most reads "+
+			"are answered, within %s. This applies once the client has been able to reach the nodes that "+
+			"the request needs for %s.", judging.Limit(deadline), judging.Limit(j.failover())),
+		Settle: j.failover(), Deadline: deadline,
+		Needs: func(h *history.History, op *history.Op) []standard.Group {
+			f := j.facts.In(h)
+			switch {
+			case j.invalid(op.In) != "":
+				return nil
+			case readsNewest(op) && !f.mayLackEntries(op):
+				return []standard.Group{{Name: op.Node, Members: []nodes.ID{nodes.ID(op.Node)}}}
+			case !strict(op) || f.service(op, op.Call+deadline) == exempt:
+				return nil
+			}
+			return j.needs(f, op)
+		},
+		Done: func(h *history.History, op *history.Op) bool {
+			return j.facts.In(h).service(op, op.Call+deadline) == served
+		},
+		Kind: func(_ *history.History, op *history.Op) string {
+			switch in := op.In.(type) {
+			case s.Pay:
+				return "payments " + kindOf(&ledger.Payment{Accepted: &ledger.Entry{From: in.From, To: in.To}})
+			case s.Reverse:
+				return "reversals"
+			case s.GetHead, s.GetStatement:
+				return "reads of one replica"
+			}
+			return "linearizable reads"
+		},
+		Impairs: func(w history.Window) []string {
+			if strings.HasPrefix(w.Form, "fx-") || strings.HasPrefix(w.Form, "compliance-") {
+				return w.Nodes
+			}
+			return nil
+		},
+	}
+}
+
+// readsNewest reports whether an operation reads a replica's newest tree head or statement, which needs no other node. It
+// is false for a statement from a given index that was rejected: the replica may not have that index.
+func readsNewest(op *history.Op) bool {
+	switch in := op.In.(type) {
+	case s.GetHead:
+		return in.Size == 0
+	case s.GetStatement:
+		return in.AsOf == 0 && (in.From == 0 || op.Outcome != history.Failed)
+	}
+	return false
+}
+
+// mayLackEntries reports whether a replica rejected a read while it may have been fetching entries. That follows a loss of
+// data, or a fault after which the replica caught up from a snapshot.
+func (f *facts) mayLackEntries(op *history.Op) bool {
+	intact := judging.FaultFree{Of: judging.Harmful}
+	return op.Outcome == history.Failed && f.causes.recovering(op) && !intact.Between(f.h, 0, op.Return)
+}
+
+// needs returns the shards and the services that a payment or a linearizable read needs.
+func (j *judge) needs(f *facts, op *history.Op) (groups []standard.Group) {
+	add := func(name string, members ...nodes.ID) {
+		if !slices.ContainsFunc(groups, func(g standard.Group) bool { return g.Name == name }) {
+			groups = append(groups, standard.Group{Name: name, Members: members})
+		}
+	}
+	add("shard "+homeOf(op), j.layout.ledger...)
+	var accounts []string
+	switch in := op.In.(type) {
+	case s.Pay:
+		accounts = []string{in.From, in.To}
+		if in.Quote == nil && ledger.Currency(in.From) != ledger.Currency(in.To) {
+			add(string(j.layout.fx), j.layout.fx)
+		}
+	case s.Reverse:
+		if p := f.book.Payments[in.Payment]; p != nil {
+			accounts = []string{p.Accepted.From, p.Accepted.To}
+		}
+	}
+	for _, account := range accounts {
+		if shard := j.layout.shard(ledger.Shard(account)); shard != nil {
+			compliance := j.layout.compliance[slices.Index(j.layout.regions, shard.region)]
+			add("shard "+shard.name, j.layout.ledger...)
+			add(string(compliance), compliance)
+		}
+	}
+	return groups
+}
+
+// homeOf returns the shard that answers a payment or a linearizable read.
+func homeOf(op *history.Op) string {
+	if in, ok := op.In.(s.GetBalance); ok {
+		return ledger.Shard(in.Account)
+	}
+	client, _ := named(op.In)
+	return ledger.Shard(client)
+}
+
+func isPayment(op *history.Op) bool {
+	switch op.In.(type) {
+	case s.Pay, s.Reverse:
+		return true
+	}
+	return false
+}
