@@ -41,7 +41,7 @@ func (s Stage) available() labs.Guarantee {
 		PerMille: servedPerMille, Settle: failover, Grace: failover, AtLeast: 20, Least: observed,
 	}
 	return labs.Guarantee{
-		ID: "A1", Name: "available", Liveness: true,
+		ID: "A1", Name: "available", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("Starting %s after a crash or partition begins, %s of %s are served. "+
 			"A request counts only if its client can reach its node, "+
 			"and that node can reach a majority of each replica group that the request needs.",

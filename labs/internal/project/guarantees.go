@@ -74,7 +74,7 @@ func Text(body any) string {
 
 func (s Stage) wellFormed() labs.Guarantee {
 	return labs.Guarantee{
-		ID: "M1", Name: "follows-protocol",
+		ID: "M1", Name: "follows-protocol", Class: labs.ClassSafety,
 		Statement: "Every reply is an error, or has the type and fields that its request requires.",
 		Checker: checker.Func(func(h *history.History) history.Result {
 			replies := 0
@@ -118,7 +118,7 @@ func (s Stage) recovers() labs.Guarantee {
 		Writes: s.Writes, Within: failover, PerMille: servedPerMille, AtLeast: 20,
 	}
 	return labs.Guarantee{
-		ID: "R1", Name: "recovers", Liveness: true,
+		ID: "R1", Name: "recovers", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("Within %s after the last fault heals, every node serves requests again. "+
 			"From then on, %s of requests are served.",
 			judging.Limit(failover), judging.Percent(servedPerMille)),

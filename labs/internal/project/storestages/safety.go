@@ -15,21 +15,21 @@ import (
 // safety returns the guarantees of all stages.
 func safety() []labs.Guarantee {
 	return []labs.Guarantee{{
-		ID: "S1", Name: "strictly-serializable",
+		ID: "S1", Name: "strictly-serializable", Class: labs.ClassSafety,
 		Statement: "Transactions appear to execute one at a time, each at some moment between its first request and its first answer.",
 		Checker:   onLists(func(t *checker.Transactions) checker.Checker { return checker.Isolation{Of: t} }),
 	}, {
-		ID: "S2", Name: "durable",
+		ID: "S2", Name: "durable", Class: labs.ClassSafety,
 		Statement: "Every acknowledged append is in its list at the end of the run.",
 		Checker:   onLists(func(t *checker.Transactions) checker.Checker { return checker.Durable{Of: t} }),
 	}, {
-		ID: "S3", Name: "all-or-nothing",
+		ID: "S3", Name: "all-or-nothing", Class: labs.ClassSafety,
 		Statement: "No read sees only part of a transaction. An aborted or definitely refused transaction is never visible.",
 		Checker: onLists(func(t *checker.Transactions) checker.Checker {
 			return checker.All{checker.Atomic{Of: t}, judging.Supplementary(checker.Outcomes{Of: t})}
 		}),
 	}, {
-		ID: "S4", Name: "exactly-once",
+		ID: "S4", Name: "exactly-once", Class: labs.ClassSafety,
 		Statement: "A resent transaction is applied at most once, and all its answers agree. " +
 			"A node returns error 22 only after the session has sent a higher transaction number.",
 		Checker: checker.All{
@@ -37,7 +37,7 @@ func safety() []labs.Guarantee {
 			checker.Func(checkResends),
 		},
 	}, {
-		ID: "S5", Name: "expect-decides",
+		ID: "S5", Name: "expect-decides", Class: labs.ClassSafety,
 		Statement: "A transaction commits only if all its preconditions (expect steps) hold. " +
 			"It is answered with txn_aborted only if a precondition fails.",
 		Checker: checker.Func(checkExpectations),

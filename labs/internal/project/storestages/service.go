@@ -101,7 +101,7 @@ func unfounded(h *history.History) func(*history.Op) bool {
 
 func noLockLeft(cluster project.Cluster) labs.Guarantee {
 	return labs.Guarantee{
-		ID: "S6", Name: "no-lock-left",
+		ID: "S6", Name: "no-lock-left", Class: labs.ClassLiveness,
 		Statement: fmt.Sprintf("No key stays locked. Without faults, and from %s after a crash that leaves "+
 			"both groups a majority, no key has %d unserved transactions in a row. "+
 			"After the recovery phase, every key accepts an append within %d tries.", judging.Limit(faultGrace), stuckAfter, finalTries),
@@ -176,7 +176,7 @@ func checkUnlocked(h *history.History) history.Result {
 
 func localLatency(cluster project.Cluster) labs.Guarantee {
 	return labs.Guarantee{
-		ID: "S7", Name: "local-is-fast", Timed: true,
+		ID: "S7", Name: "local-is-fast", Class: labs.ClassBudget, Timed: true,
 		Statement: fmt.Sprintf("Without faults, %s of the local transactions on each range are served in less than %s, the round trip between the regions.",
 			judging.Percent(localPerMille), judging.Limit(project.RoundTrip)),
 		Checker: checker.Func(func(h *history.History) history.Result { return checkLocal(cluster, h) }),
