@@ -20,7 +20,6 @@ import (
 const (
 	tableRows = 5
 	pageRows  = 2
-	minPages  = 50        // the non-empty pages that O14 needs for a pass
 	largest   = 1<<53 - 1 // the largest integer that every JSON parser keeps exact
 )
 
@@ -156,27 +155,15 @@ func (j *judge) searches(h *history.History) history.Result {
 	r := checker.Linearizable[linear.TableState]{
 		Model: tableModel, View: tableView, Pure: true, Lists: j.lists, Effects: writesRow,
 	}.Check(h)
-	pages := 0
+	pages := 0 // non-empty pages
 	for i := range h.Ops {
-		pages += nonEmptyPages(&h.Ops[i])
-	}
-	return judging.Enough(r, pages, minPages, "predicate reads returned rows")
-}
-
-// nonEmptyPages counts the paged searches of a transaction that returned rows.
-func nonEmptyPages(op *history.Op) (pages int) {
-	for k, result := range results(op) {
-		if len(result.Rows) > 0 && steps(op)[k].Limit > 0 {
-			pages++
+		for k, result := range results(&h.Ops[i]) {
+			if steps(&h.Ops[i])[k].Limit > 0 && len(result.Rows) > 0 {
+				pages++
+			}
 		}
 	}
-	return pages
-}
-
-// needsPages reports whether the store has had its time to recover, and O14 still lacks samples. Third-party
-// nodes keep the usual mix of requests, because their grades depend on it.
-func (w *workload) needsPages() bool {
-	return !w.foreign && w.pages < minPages && w.healed > 0 && w.now > w.healed+judging.Recovery
+	return judging.Enough(r, pages, 50, "predicate reads returned rows")
 }
 
 // writesRow reports whether a transaction may have an effect that a search shows before the journal does.

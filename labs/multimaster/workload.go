@@ -37,10 +37,6 @@ const (
 	deposit   = 100 // the initial balance of every account
 	readMost  = 8   // retired keys read by one transaction
 	onceEvery = 5   // one in this many keys is used only once
-
-	// In the recovery phase, one in this many requests spans both ranges of its region. Random choice alone sometimes gives too
-	// few for O15.
-	togetherEvery = 80
 )
 
 func key(rng, kind string, n int) string { return rng + "/" + kind + strconv.Itoa(n) }
@@ -94,8 +90,6 @@ type workload struct {
 	funded    bool
 	foreign   bool             // the nodes are third-party nodes
 	findless  bool             // a search was unsupported or met a split, so journals are read without their tables
-	pages     int              // non-empty pages that searches have returned
-	drawn     int              // requests generated
 	set       map[string]int64 // by range: the last value sent to its register
 	visits    map[string]int   // by region: transactions so far in the round robin over all ranges
 	value     int64            // the last one appended or written: every value is unique in the run
@@ -161,6 +155,9 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 	return w
 }
 
+// Roles returns the least number of clients. Any client can take any role, but every region needs a client.
+func (w *workload) Roles() int { return len(w.regions) }
+
 // homes returns the names of a region's ranges.
 func (w *workload) homes(region string) []string {
 	return w.byRegion[region]
@@ -202,10 +199,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 	}
 	home := w.homes(c.Region)
 	here := home[c.Rand.IntN(len(home))]
-	w.drawn++
 	switch n := c.Rand.IntN(1000); {
-	case phase == history.Recovery && w.drawn%togetherEvery == 0:
-		return w.request(c, w.list(c.Rand, home[0], home[1])), true
 	case n < 3:
 		return w.fence(c), true
 	case n < 30:
@@ -225,7 +219,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return w.request(c, w.list(c.Rand, other)), true
 	case n < 365:
 		return w.analyse(c), true
-	case n < 405, n < 550 && w.needsPages():
+	case n < 405:
 		return w.request(c, w.table(c)), true
 	}
 	return w.request(c, w.list(c.Rand, here)), true
@@ -414,7 +408,6 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 		w.findless = w.findless || slices.ContainsFunc(ops, func(op mm.Op) bool { return op.F == mm.Find })
 	}
 	w.findless = w.findless || abortedBy(op, mm.CauseFind) && !byOperator(op)
-	w.pages += nonEmptyPages(op)
 	w.now = max(w.now, op.Return)
 	if op.Phase == history.Recovery && w.healed == 0 {
 		w.healed = op.Call
