@@ -24,7 +24,8 @@ const (
 func (j *judge) ordered(h *history.History) history.Result {
 	pending := map[string]*history.Op{} // the first attempt of each request that has not completed
 	recovered := h.Healed + judging.Recovery
-	done := 0
+	done := history.Samples{What: "admin requests completed after the last fault", Minimum: 1}
+	found := j.slowMoves(h)
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		_, fence := op.In.(mm.Fence)
@@ -32,8 +33,10 @@ func (j *judge) ordered(h *history.History) history.Result {
 		ok := op.Outcome == history.OK
 		overdue := !ok && op.Phase == history.Recovery && op.Call > recovered && op.Return < h.End
 		switch {
-		case fence && overdue && unstalled.During(h, op):
-			return history.Refuted([]int{i}, "%s was not granted, although no fault was active", describe(op))
+		case fence && overdue:
+			found = found.Or(history.Refuted([]int{i}, "%s was not granted, although no fault was active", describe(op)).
+				Late(op.Call, op.Return, (op.Return-op.Call)/2))
+			continue
 		case ok && fence != fenced:
 			return history.Refuted([]int{i}, "node %s answered %s with a reply of the wrong type", op.Node, describe(op))
 		case !byOperator(op), impossible(op.In) && !ok:
@@ -50,46 +53,39 @@ func (j *judge) ordered(h *history.History) history.Result {
 		switch no, _ := op.Out.(mm.NotYet); {
 		case ok:
 			delete(pending, name)
-			done++
+			done.Add(h, op.Call)
 			if why := j.contradiction(h, op); why != "" {
 				return history.Refuted([]int{i}, "%s was acknowledged, but %s", describe(op), why)
 			}
 		case strings.HasPrefix(no.Why, raftlog.ErrorPrefix):
 			return history.Refuted([]int{i}, "%s failed with the error %q, although no fault was active", describe(op), no.Why)
-		case op.Return-max(first.Call, recovered) >= j.admin && unstalled.Between(h, first.Call, op.Return):
-			return history.Refuted([]int{first.Index, i}, "%s was retried for %s and did not complete, although no fault was active",
-				describe(first), judging.Seconds(op.Return-first.Call))
+		case op.Return-max(first.Call, recovered) >= j.admin:
+			found = found.Or(history.Refuted([]int{first.Index, i}, "%s was retried for %s and did not complete, although no fault was active",
+				describe(first), judging.Seconds(op.Return-first.Call)).
+				Late(first.Call, op.Return, op.Return-max(first.Call, recovered)-j.admin))
 		}
 	}
-	if slow := j.slowMove(h); slow.Text != "" {
-		return history.Refuted(nil, "%s", slow)
-	}
-	if done == 0 {
-		return history.Scarce("no admin request completed after the last fault")
-	}
-	return history.Passed("%s completed after the last fault", judging.Count(done, "admin request"))
+	return found.Or(history.Passed("%s completed after the last fault", judging.Count(done.Count, "admin request"))).Sampled(done)
 }
 
-// slowMove describes a range that had no owner for too long after the last fault. It returns "" if there is none.
-func (j *judge) slowMove(h *history.History) history.Phrase {
+// slowMoves returns a violation for each range that had no owner for too long after the last fault.
+func (j *judge) slowMoves(h *history.History) (found history.Result) {
 	o := j.homes(h)
 	for _, t := range o.list {
 		within := movedWithin
 		if j.layout.Find(t.rng).Region == "" {
 			within = movedFar
 		}
-		if t.group != "" || t.at < h.Healed+j.settle || t.at+within > h.End || !unstalled.Between(h, t.at, t.at+within) {
+		if t.group != "" || t.at < h.Healed+j.settle {
 			continue
 		}
-		if !slices.ContainsFunc(o.list, func(next tenure) bool {
-			return next.group != "" && next.rng == t.rng && next.epoch >= t.epoch && next.at <= t.at+within
-		}) {
-			return history.Phrasef("range %s stopped serving for a move at %s and still had no owner %s later, although "+
-				"no fault was active",
-				t.rng, judging.Seconds(t.at), judging.Seconds(within))
+		if adopted := min(o.adopted(t), h.End); adopted > t.at+within {
+			found = found.Or(history.Refuted(nil, "range %s stopped serving for a move at %s and still had no owner %s later, "+
+				"although no fault was active", t.rng, judging.Seconds(t.at), judging.Seconds(within)).
+				Late(t.at, adopted, adopted-t.at-within))
 		}
 	}
-	return history.Phrase{}
+	return found
 }
 
 // contradiction returns a clause if the nodes' events contradict an acknowledged admin request, and "" otherwise.
@@ -105,7 +101,7 @@ func (j *judge) contradiction(h *history.History, op *history.Op) string {
 			return "no node reported a range that starts at that key"
 		}
 	case mm.Members:
-		voters := seated(until(h, op.Return), in.Group)
+		voters := j.seated(until(h, op.Return), in.Group)
 		if slices.ContainsFunc(in.In, func(id nodes.ID) bool { return !slices.Contains(voters, id) }) ||
 			slices.ContainsFunc(in.Out, func(id nodes.ID) bool { return slices.Contains(voters, id) }) {
 			return "the voters were " + judging.List(voters)
@@ -136,9 +132,10 @@ func until(h *history.History, at time.Duration) *history.History {
 	return &history.History{Events: h.Events[:n]}
 }
 
-// seated returns the voters of a group according to the latest membership change that any node reported.
-func seated(h *history.History, group string) []nodes.ID {
-	var last raftlog.Seats
+// seated returns the voters of a group according to the latest membership change that any node reported, or else
+// its initial voters.
+func (j *judge) seated(h *history.History, group string) []nodes.ID {
+	last := raftlog.Seats{Voters: j.voters(group)}
 	for i := range h.Events {
 		if s, is := h.Events[i].Event.(raftlog.Seats); is && s.Group == group && s.Index >= last.Index {
 			last = s

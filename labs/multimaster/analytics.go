@@ -107,7 +107,7 @@ func (j *judge) analytics(h *history.History) history.Result {
 	r := checker.All{
 		checker.Func(func(*history.History) history.Result { return serial }),
 		checker.Monotonic{AtLeast: 20, View: func(op *history.Op) (checker.Reading, bool) {
-			if !isQuery(op) {
+			if !isQuery(op) || judging.Unreceived(op) {
 				return checker.Reading{}, false
 			}
 			client, _, _ := strings.Cut(op.Client, ".")
@@ -164,14 +164,15 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		for _, step := range steps(op) {
-			if op.Outcome == history.OK && (step.F == mm.Append || step.F == mm.Write && kindOf(step.Key) == accountKind) {
+			if op.Outcome == history.OK && fills(step) {
 				acks[step.Key] = append(acks[step.Key], write{op, step.Value})
 			}
 		}
 	}
 	judged := 0
+	var late history.Result
 	for i, op := range undisturbed(h) {
-		if watermark(op.Out) == 0 {
+		if !isQuery(op) || op.Outcome != history.OK {
 			continue
 		}
 		seen := looks[i]
@@ -183,17 +184,19 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 			for n, w := range acks[l.Key] {
 				near := l.List[min(max(n-2, 0), len(l.List)):] // appends take effect almost in call order
 				if w.op.Return+j.stale < op.Call && !slices.Contains(near, w.value) && !slices.Contains(l.List, w.value) {
-					return history.Refuted([]int{w.op.Index, op.Index},
+					late = late.Or(history.Refuted([]int{w.op.Index, op.Index},
 						"node %s answered %s without the value %d of key %s, which was acknowledged at %s. "+
 							"No fault was active, so the replica may lag by at most %s",
-						op.Node, describe(op), w.value, l.Key, judging.Seconds(w.op.Return), judging.Seconds(j.stale))
+						op.Node, describe(op), w.value, l.Key, judging.Seconds(w.op.Return), judging.Seconds(j.stale)).
+						Late(w.op.Return, op.Call, op.Call-w.op.Return-j.stale))
+					break
 				}
 			}
 			judged++
 		}
 	}
-	return history.Passed("%s in analytics replies lagged by at most %s",
-		judging.Count(judged, "list"), judging.Limit(j.stale))
+	return late.Or(history.Passed("%s in analytics replies lagged by at most %s",
+		judging.Count(judged, "list"), judging.Limit(j.stale)))
 }
 
 // undisturbed yields the operations that ran in fault-free time, with their positions.
@@ -206,7 +209,7 @@ func undisturbed(h *history.History) iter.Seq2[int, *history.Op] {
 			for i := range ops {
 				from, to = min(from, ops[i].Call), max(to, ops[i].Return)
 			}
-			near := &history.History{Stalls: h.Stalls}
+			near := &history.History{}
 			for i := range h.Windows {
 				if !faultFree.Between(&history.History{Windows: h.Windows[i : i+1]}, from, to) {
 					near.Windows = append(near.Windows, h.Windows[i])

@@ -35,12 +35,12 @@ func TestAnalyticsReplicaMayBeEmptyUntilItReachedAllRanges(t *testing.T) {
 func TestAStaleQueryIsExcusedByAStallOfTheMachine(t *testing.T) {
 	write := did(second, 1, program("c1", 1, mm.Op{F: mm.Append, Key: "A1/l1", Value: 1}), seen(mm.Result{}))
 	scan := mm.Scan{Spans: []mm.Span{{From: "A1/l0", To: "A1/lz"}}, Limit: pageSize}
-	h := &history.History{Ops: []history.Op{write, did(12*second, 1, scan, mm.Scanned{Watermark: 1, Pages: [][]mm.Row{{}}})}}
+	h := &history.History{Ops: []history.Op{write, did(12*second, 1, scan, mm.Scanned{Pages: [][]mm.Row{{}}})}}
 	if r := judged(t, "O11", h); r.Verdict != history.Fail {
 		t.Errorf("without a stall: %v: %s", r.Verdict, r.Reason)
 	}
 	h.Stalls = []history.Stall{{Start: healed + second, End: healed + 11*second}}
-	if r := judged(t, "O11", h); r.Verdict == history.Fail {
+	if r := judged(t, "O11", h); !r.Doubt {
 		t.Errorf("after a stall: %s", r.Reason)
 	}
 }

@@ -42,7 +42,7 @@ func (j *judge) answers(h *history.History) history.Result {
 		if byOperator(op) {
 			from = h.Healed + j.settle
 		}
-		if op.Call < from || op.Return == h.End {
+		if op.Call < from || op.Return == h.End || j.congested(h)[op.Index] {
 			continue
 		}
 		if t, is := op.In.(mm.Txn); is && (isStale(t) || !j.homes(h).together(keysOf(op))) {
@@ -53,5 +53,5 @@ func (j *judge) answers(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("%s after recovery got a reply", judging.Count(requests, "request"))
-	return judging.Enough(r, requests, 50, "requests were made after recovery")
+	return judging.Enough(j.withLoadNote(h, r), requests, 50, "requests were made after recovery")
 }

@@ -18,7 +18,8 @@ import (
 // availability returns A1 to A6. They read the events of nodes only to follow ranges that moved.
 func (j *judge) availability() []labs.Guarantee {
 	txns := func(name string, atLeast int, of func(*history.History, *history.Op) bool) standard.Requests {
-		return standard.Requests{Name: name, Of: of, Writes: writeKinds, AtLeast: atLeast}
+		counts := func(h *history.History, op *history.Op) bool { return of(h, op) && !j.congested(h)[op.Index] }
+		return standard.Requests{Name: name, Of: counts, Writes: writeKinds, AtLeast: atLeast}
 	}
 	a1 := standard.OneNodeDown(j.topology, txns("transactions", 200, standard.Matching(isTxn)))
 
@@ -54,7 +55,7 @@ func (j *judge) availability() []labs.Guarantee {
 
 	a6 := standard.RegionCut(j.topology, "A6", "available-analytics",
 		"the other regions answer 99% of analytics queries, possibly from a stale snapshot, with no gap over 2 s.",
-		standard.Requests{Name: "analytics queries outside the isolated region", Of: standard.Matching(isQuery), AtLeast: 10}, standard.Outside)
+		standard.Requests{Name: "analytics queries outside the isolated region", Of: j.needsData, AtLeast: 10}, standard.Outside)
 	a6.Settle, a6.Scope = time.Second, func(h *history.History, f checker.Faults) (string, bool) {
 		region, ok := onlyCut(h, f)
 		return region, ok && !j.emptied(h, theCut(f))
@@ -64,8 +65,11 @@ func (j *judge) availability() []labs.Guarantee {
 	for _, o := range []standard.Outage{a1, a2, a3, a4, a5, a6} {
 		g := o.Guarantee()
 		g.Checker = derived.Checker{From: g.Checker, Func: func(h *history.History) history.Result {
-			o.Requests.Served = answeredIn(h)
-			return o.Check(h)
+			o.Requests.Served = j.answered(h)
+			if o.Requests.Writes == nil { // contention affects neither refusals nor queries
+				return o.Check(h)
+			}
+			return j.withLoadNote(h, o.Check(h))
 		}}
 		all = append(all, g)
 	}
@@ -76,30 +80,23 @@ func (j *judge) availability() []labs.Guarantee {
 func (j *judge) recovery() labs.Guarantee {
 	r := standard.Recovery{
 		Requests: standard.Requests{
-			Name: "requests", Of: standard.Matching(func(op *history.Op) bool { return !byOperator(op) }), Writes: writeKinds,
+			Name: "requests",
+			Of:   func(h *history.History, op *history.Op) bool { return !byOperator(op) && !j.congested(h)[op.Index] },
 		},
 		Pairs: j.pairs, Expect: j.allPairs(j.topology), Each: keysOf,
 	}
 	g := r.Guarantee()
 	g.Checker = derived.Checker{From: g.Checker, Func: func(h *history.History) history.Result {
-		r.Requests.Served = answeredIn(h)
-		return r.Check(h)
+		r.Requests.Served = j.answered(h)
+		r.Requests.Writes = func(op *history.Op) []string {
+			if j.congested(h)[op.Index] && j.crossesRegions(h, op) { // even under overload, some must commit
+				return append(writeKinds(op), "cross-region transactions")
+			}
+			return writeKinds(op)
+		}
+		return j.withLoadNote(h, r.Check(h))
 	}}
 	return g
-}
-
-// answeredIn returns [answered] for the lab's own nodes. Third-party nodes emit no events and need not state the cause
-// of an abort. For them, an abort without a cause is an answer if the transaction has a condition. Some of those
-// transactions must still commit: see [writeKinds].
-func answeredIn(h *history.History) func(*history.Op) bool {
-	if len(h.Events) > 0 {
-		return answered
-	}
-	return func(op *history.Op) bool {
-		abort, aborted := op.Out.(mm.TxnAborted)
-		conditional := slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == mm.CAS || s.F == mm.Transfer })
-		return answered(op) || aborted && abort.Cause == "" && conditional
-	}
 }
 
 // theCut returns the window of the cut. It must be the only harmful fault that is active.

@@ -2,6 +2,7 @@ package multimaster
 
 import (
 	"testing"
+	"time"
 
 	"faultlab/checker/history"
 	mm "faultlab/nodes/multimaster"
@@ -19,9 +20,36 @@ func TestAnAbortIsJudgedByItsCauseAndOtherwiseByItsReason(t *testing.T) {
 		{mm.TxnAborted{Reason: "no"}, true, false},
 	} {
 		op := &history.Op{In: cas, Out: c.abort, Outcome: history.Failed}
-		answered, observed := answeredIn(&history.History{})(op), cellView(op)[0].Outcome == history.OK
+		answered, observed := newJudge(tuned(t, nil)).answered(&history.History{Ops: []history.Op{*op}})(op), cellView(op)[0].Outcome == history.OK
 		if answered != c.answered || observed != c.observed {
 			t.Errorf("%+v: answered %t, observed %t", c.abort, answered, observed)
+		}
+	}
+}
+
+func TestAnAbortIsAnAnswerOnlyIfItsConditionMayHaveFailed(t *testing.T) {
+	write := func(at time.Duration, value int64, out any) history.Op {
+		return did(at, 1, program("c2", 1, mm.Op{F: mm.Write, Key: "A1/r1", Value: value}), out)
+	}
+	ok := seen(mm.Result{})
+	for name, c := range map[string]struct {
+		before []history.Op
+		answer bool
+	}{
+		"the expected value":         {[]history.Op{write(0, 1, ok), write(second, 5, ok)}, false},
+		"another value":              {[]history.Op{write(0, 5, ok), write(second, 1, ok)}, true},
+		"a write that may land late": {[]history.Op{write(0, 1, nil), write(second, 5, ok)}, true},
+	} {
+		for _, step := range []mm.Op{{F: mm.CAS, Key: "A1/r1", Old: 5}, {F: mm.Transfer, Key: "A1/r1", To: "A2/r1", Value: 5}} {
+			if step.F == mm.Transfer && c.before[0].Out == nil {
+				continue // all writes to an account have the same value
+			}
+			abort := did(2*second, 1, program("c1", 1, step), mm.TxnAborted{})
+			abort.Index = len(c.before)
+			h := &history.History{Ops: append(c.before, abort)}
+			if got := newJudge(tuned(t, nil)).answered(h)(&abort); got != c.answer {
+				t.Errorf("an aborted %s after %s: answered is %t", step.F, name, got)
+			}
 		}
 	}
 }

@@ -44,7 +44,7 @@ func guarantees(t nodes.Topology) []labs.Guarantee {
 	}
 	serial := func(g labs.Guarantee) int { n, _ := strconv.Atoi(g.ID[1:]); return n }
 	slices.SortFunc(all, func(a, b labs.Guarantee) int { return serial(a) - serial(b) })
-	return append(append(all, j.availability()...), j.recovery(), j.cleansUp())
+	return append(append(all, j.availability()...), j.progress(), j.recovery(), j.cleansUp())
 }
 
 // safety returns the guarantees about data.
@@ -57,53 +57,53 @@ func (j *judge) safety() []labs.Guarantee {
 	invariants := checker.All{banks, checker.Invariant[ward]{View: wardView, Holds: ward.covered}}
 	return []labs.Guarantee{
 		{
-			ID: "O1", Name: "linearizable-partition",
+			ID: "O1", Name: "linearizable-partition", Class: labs.ClassSafety,
 			Statement: "Operations on one key range are linearizable.",
 			Checker: checker.Linearizable[linear.CellState]{
 				Model: linear.Cell(), View: cellView, Pure: true, Lists: j.lists, Effects: touchesRegister,
 			},
 		}, {
-			ID: "O2", Name: "strict-serializable",
+			ID: "O2", Name: "strict-serializable", Class: labs.ClassSafety,
 			Statement: "Committed transactions have a serial order that respects real time.",
 			Checker:   alsoRefutedBy(checker.All{checker.Isolation{Of: j.lists}, checker.Func(balances)}, invariants),
 		}, {
-			ID: "O3", Name: "atomic-across-shards",
+			ID: "O3", Name: "atomic-across-shards", Class: labs.ClassSafety,
 			Statement: "Every reader sees either all writes of a transaction or none of them.",
 			Checker:   alsoRefutedBy(checker.Atomic{Of: j.lists}, totals),
 		}, {
-			ID: "O5", Name: "durable-ack",
+			ID: "O5", Name: "durable-ack", Class: labs.ClassSafety,
 			Statement: "An acknowledged write survives crashes and power loss on all nodes, and disk loss or " +
 				"corruption on a minority of each Raft group.",
 			Checker: checker.Durable{Of: j.lists},
 		}, {
-			ID: "O6", Name: "outcomes-stick",
+			ID: "O6", Name: "outcomes-stick", Class: labs.ClassSafety,
 			Statement: "The outcome of a transaction never changes: an aborted transaction is never visible, " +
 				"and a timed-out transaction that was once visible stays visible.",
 			Checker: checker.Outcomes{Of: j.lists},
 		}, {
-			ID: "O7", Name: "exactly-once-submit",
+			ID: "O7", Name: "exactly-once-submit", Class: labs.ClassSafety,
 			Statement: "A transaction is applied at most once, however often it is retried and whichever nodes receive it.",
 			Checker:   checker.All{checker.Duplicates{Of: j.lists}, checker.Func(resubmitted)},
 		}, {
 			// Clients cannot tell which keys a fence covers, because a range may split by itself. The protocol also lets a
 			// node omit the epoch from its results.
-			ID: "O8", Name: "write-fence", Inside: true,
+			ID: "O8", Name: "write-fence", Class: labs.ClassSafety, Inside: true,
 			Statement: "Fencing a key range raises its epoch. No transaction that starts after a successful fence is " +
 				"acknowledged under a lower epoch of that range.",
 			Checker: checker.Func(j.fences),
 		}, {
-			ID: "O10", Name: "application-invariants",
+			ID: "O10", Name: "application-invariants", Class: labs.ClassSafety,
 			Statement: "The workload's invariants hold: each bank's total is constant, no balance is negative, and " +
 				"one doctor of each pair stays on call (no write skew).",
 			Checker: invariants,
 		}, {
-			ID: "O11", Name: "analytics-replica",
+			ID: "O11", Name: "analytics-replica", Class: labs.ClassSafety,
 			Statement: fmt.Sprintf("An analytics query reads one consistent snapshot of all key ranges. A session's "+
 				"snapshots never go back in time. Without faults, a snapshot is at most %s stale.",
 				judging.Limit(j.stale)),
 			Checker: checker.Func(j.analytics),
 		}, {
-			ID: "O14", Name: "predicate-reads",
+			ID: "O14", Name: "predicate-reads", Class: labs.ClassSafety,
 			Statement: "A predicate read (a search of keys by value) is linearizable: it returns exactly the matching " +
 				"rows, in order, with no phantoms.",
 			Checker: checker.Func(j.searches),
@@ -137,27 +137,27 @@ func (j *judge) checks() []labs.Guarantee {
 	}
 	return []labs.Guarantee{
 		elections, {
-			ID: "O4", Name: "deterministic-apply", Inside: true,
+			ID: "O4", Name: "deterministic-apply", Class: labs.ClassSafety, Inside: true,
 			Statement: "All replicas of a Raft group have the same state at the same log index, even after a restart.",
 			Checker:   checker.Func(j.digests),
 		}, {
-			ID: "O9", Name: "bounded-blocking", Inside: true,
+			ID: "O9", Name: "bounded-blocking", Class: labs.ClassLiveness, Inside: true,
 			Statement: fmt.Sprintf("A two-phase commit participant that can reach its coordinator's Raft group "+
 				"releases each lock within %s, not counting elections. A region that is cut off takes no new locks "+
 				"for cross-region transactions.", limit(j.lock)),
 			Checker: checker.Func(j.locks),
 		}, {
-			ID: "O12", Name: "range-move", Inside: true,
+			ID: "O12", Name: "range-move", Class: labs.ClassSafety, Inside: true,
 			Statement: "In each epoch, one Raft group owns a key range. Once a key has been served under an epoch, no " +
 				"later transaction on that key is served under a lower epoch, even if the range moves or splits.",
 			Checker: checker.Func(j.moves),
 		}, {
-			ID: "O13", Name: "independent-shards", Inside: true,
+			ID: "O13", Name: "independent-shards", Class: labs.ClassSafety, Inside: true,
 			Statement: "A transaction on one key range involves only the node that routes it and the Raft group of " +
 				"that range.",
 			Checker: checker.Func(j.independent),
 		}, {
-			ID: "O15", Name: "bounded-cost", Since: 1, Timed: true,
+			ID: "O15", Name: "bounded-cost", Class: labs.ClassBudget, Since: 1, Timed: true,
 			Statement: fmt.Sprintf("%sthe p90 latency of single-range transactions is at most %s in the client's "+
 				"region and %s in other regions. The median latency of multi-range transactions is at most %s within "+
 				"a region and %s across regions. Nodes exchange at most %d messages per second, plus %d per second "+
@@ -166,11 +166,11 @@ func (j *judge) checks() []labs.Guarantee {
 				j.heartbeatMessages(), j.rangeMessages(), workMessages, partMessages),
 			Checker: checker.Func(j.costs),
 		}, {
-			ID: "O16", Name: "refused-with-cause", Since: 1, Inside: true,
+			ID: "O16", Name: "refused-with-cause", Class: labs.ClassSafety, Since: 1, Inside: true,
 			Statement: "A transaction is aborted only because of its own failed condition, a conflict, a range move or split, or a fault.",
 			Checker:   checker.Func(j.caused),
 		}, {
-			ID: "O17", Name: "orders-are-done", Since: 1, Inside: true,
+			ID: "O17", Name: "orders-are-done", Class: labs.ClassLiveness, Since: 1, Inside: true,
 			Statement: fmt.Sprintf("%san admin request completes within %s. An acknowledged admin request has taken "+
 				"effect. A key range that moves within its region is without an owner for at most %s. A range that "+
 				"gets %d requests per second is split into two equally loaded halves within %s. The upper half then "+
@@ -178,13 +178,13 @@ func (j *judge) checks() []labs.Guarantee {
 				recovered, limit(j.admin), limit(movedWithin), j.hotRate, limit(j.splitWithin), limit(j.spreadWithin)),
 			Checker: checker.All{checker.Func(j.ordered), checker.Func(j.hotRangeSplit)},
 		}, {
-			ID: "O18", Name: "repairs-memory", Since: 1, Inside: true,
+			ID: "O18", Name: "repairs-memory", Class: labs.ClassSafety, Since: 1, Inside: true,
 			Statement: "Replicas periodically compare state checksums. A bit flip in a replica's memory is detected " +
 				"within two comparisons after the key is next written. No client reads the corrupt value after that. " +
 				"The replica is repaired within two more comparisons.",
 			Checker: checker.Func(j.memory),
 		}, {
-			ID: "O19", Name: "waits-for-locks-alone", Since: 2, Timed: true, Inside: true,
+			ID: "O19", Name: "waits-for-locks-alone", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: fmt.Sprintf("From %s after the last fault, a transaction, fence or range move in the client's "+
 				"region is answered within %s. A request to one range in another region may take %d more round trips. "+
 				"A request to a range replicated across regions may take %s. Time spent waiting for locks is not "+
@@ -192,39 +192,39 @@ func (j *judge) checks() []labs.Guarantee {
 				limit(j.settle), limit(localWithin), remoteHops, limit(globalWithin)),
 			Checker: checker.Func(j.waits),
 		}, {
-			ID: "O20", Name: "one-leader-a-term", Since: 2, Inside: true,
+			ID: "O20", Name: "one-leader-a-term", Class: labs.ClassSafety, Since: 2, Inside: true,
 			Statement: "Each Raft term has at most one leader, and the terms in which a node leads only increase.",
 			Checker:   checker.Func(labs.OneLeader),
 		}, {
-			ID: "O21", Name: "members-keep-up", Since: 2, Timed: true, Inside: true,
+			ID: "O21", Name: "members-keep-up", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: fmt.Sprintf("%severy replica applies a log entry within %s of the first replica, or %s across "+
 				"regions. Leaders change only on request. A replica compacts its log within 1 s once the log holds "+
 				"over %d entries and about two thirds of all entries ever written.",
 				recovered, limit(nearBehind+j.heartbeat), limit(farBehind+j.heartbeat), judging.LogLimit(j.snapshotEntries, 0)),
 			Checker: checker.Func(j.keepUp),
 		}, {
-			ID: "O22", Name: "locks-are-brief", Since: 2, Timed: true, Inside: true,
+			ID: "O22", Name: "locks-are-brief", Class: labs.ClassBudget, Since: 2, Timed: true, Inside: true,
 			Statement: fmt.Sprintf("%s75%% of multi-range transactions hold each lock for at most %s, or %s across regions.",
 				recovered, limit(heldHome), limit(heldFar)),
 			Checker: checker.Func(j.brief),
 		}, {
-			ID: "O23", Name: "votes-are-kept", Since: 2, Inside: true,
+			ID: "O23", Name: "votes-are-kept", Class: labs.ClassSafety, Since: 2, Inside: true,
 			Statement: "A node that lost its disk does not vote until it has caught up. " +
 				"A node that only crashed or lost power keeps its vote.",
 			Checker: checker.Func(j.seats),
 		}, {
-			ID: "O24", Name: "usual-cost", Since: 2, Timed: true,
+			ID: "O24", Name: "usual-cost", Class: labs.ClassBudget, Since: 2, Timed: true,
 			Statement: fmt.Sprintf("%sthe p75 latency of local single-range transactions is at most %s. The median "+
 				"latency of local multi-range transactions is at most %s. The median latency for a range in another "+
 				"region is at most one round trip plus %s.",
 				recovered, limit(usualHome), limit(usualTogether), limit(usualFar)),
 			Checker: checker.Func(j.usual),
 		}, {
-			ID: "O25", Name: "answer-to-its-question", Since: 3, Inside: true,
+			ID: "O25", Name: "answer-to-its-question", Class: labs.ClassSafety, Since: 3, Inside: true,
 			Statement: "The reply to a transaction has one result per step, and the result of a step that does not read is empty.",
 			Checker:   checker.Func(fits),
 		}, {
-			ID: "O27", Name: "all-answered", Since: 4, Timed: true,
+			ID: "O27", Name: "all-answered", Class: labs.ClassLiveness, Since: 4, Timed: true,
 			Statement: recovered + "every request gets a reply within 1 s. Multi-range transactions are exempt, and " +
 				"so are transactions whose session has already used a higher sequence number.",
 			Checker: checker.Func(j.answers),

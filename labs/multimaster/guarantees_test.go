@@ -52,7 +52,7 @@ func judgedWith(t *testing.T, id string, knobs map[string]string, h *history.His
 	}
 	for _, g := range guarantees(top) {
 		if g.ID == id {
-			return g.Checker.Check(h)
+			return g.Judge(h)
 		}
 	}
 	t.Fatal("there is no promise " + id)
@@ -80,8 +80,10 @@ func owns(at time.Duration, rng string, epoch uint64, group, from string) histor
 
 func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 	read := func(key string) mm.Txn { return program("c1", 1, mm.Op{F: mm.Read, Key: key}) }
-	both := program("c1", 1, mm.Op{F: mm.Read, Key: "A1/l1"}, mm.Op{F: mm.Read, Key: "A2/l1"})
-	world := program("c1", 1, mm.Op{F: mm.Read, Key: "B1/l1"}, mm.Op{F: mm.Read, Key: "C2/l1"})
+	// Each multi-range transaction has keys of its own, so that none is contended.
+	pair := func(a, b string, n int) mm.Txn {
+		return program("c1", 1, mm.Op{F: mm.Read, Key: key(a, listKind, n)}, mm.Op{F: mm.Read, Key: key(b, listKind, n)})
+	}
 	for _, c := range []struct {
 		name                   string
 		home, both, far, world time.Duration
@@ -99,9 +101,9 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 		for i := range 200 {
 			at := 10*second + time.Duration(i)*20*time.Millisecond
 			h.Ops = append(h.Ops, did(at, c.home*time.Millisecond, read("A1/l1"), seen(mm.Result{})),
-				did(at, c.both*time.Millisecond, both, seen(mm.Result{}, mm.Result{})),
+				did(at, c.both*time.Millisecond, pair("A1", "A2", i), seen(mm.Result{}, mm.Result{})),
 				did(at, c.far*time.Millisecond, read("C1/l1"), seen(mm.Result{})),
-				did(at, c.world*time.Millisecond, world, seen(mm.Result{}, mm.Result{})))
+				did(at, c.world*time.Millisecond, pair("B1", "C2", i), seen(mm.Result{}, mm.Result{})))
 		}
 		for i := range uint64(5) {
 			h.Carried = append(h.Carried, history.Carried{At: healed + 10*second + time.Duration(i)*second, Messages: i * c.messages})
@@ -158,6 +160,8 @@ func TestARefusalNeedsACause(t *testing.T) {
 		}}, false},
 		{"a conflict with nobody", history.History{Ops: []history.Op{did(12*second, second, both, met)}}, true},
 		{"a conflict", history.History{Ops: []history.Op{did(11*second, second, both, seen(mm.Result{}, mm.Result{})), did(12*second, second, both, met)}}, false},
+		{"a conflict with a read that takes no lock", history.History{Ops: []history.Op{look, did(second, 1, pay(1), met)}}, true},
+		{"a split search without a search", history.History{Ops: []history.Op{did(second, 1, both, mm.TxnAborted{Cause: mm.CauseFind})}}, true},
 		{"too little money", history.History{Ops: []history.Op{look, did(second, 1, pay(101), poor)}}, false},
 		{"enough money", history.History{Ops: []history.Op{look, did(second, 1, pay(100), poor)}}, true},
 		{"money that may be gone", history.History{Ops: []history.Op{look, did(second, second, pay(1), nil), did(3*second, 1, pay(100), poor)}}, false},
@@ -197,6 +201,8 @@ func TestAdminOperationMustCompleteInTime(t *testing.T) {
 		{"a group that there is not", []history.Op{done, did(12*second, second, mm.Compact{Group: nowhere}, mm.Done{})}, nil, history.Fail},
 		{"no member that was taken out", []history.Op{did(12*second, second, mm.Members{Group: "A1", Out: []nodes.ID{"a3"}}, mm.Done{})},
 			[]history.Event{{At: healed, Node: "a1", Event: raftlog.Seats{Group: "A1", Index: 7, Voters: []nodes.ID{"a1", "a2", "a3"}}}}, history.Fail},
+		{"a member that never left is added", []history.Op{did(12*second, second, mm.Members{Group: "A1", In: []nodes.ID{"a3"}}, mm.Done{})}, nil, history.Pass},
+		{"a removal without a change", []history.Op{did(12*second, second, mm.Members{Group: "A1", Out: []nodes.ID{"a3"}}, mm.Done{})}, nil, history.Fail},
 		{"a range that moves slowly", []history.Op{done}, []history.Event{
 			{At: healed + 11*second, Node: "a1", Event: mm.Sealed{Range: "A1", Epoch: 2, To: "A2"}}, owns(11*second+300*time.Millisecond, "A1", 2, "A2", ""),
 		}, history.Fail},
@@ -213,7 +219,7 @@ func TestAdminOperationMustCompleteInTime(t *testing.T) {
 		}
 		if c.name == "a range that moves slowly" {
 			h.Stalls = []history.Stall{{Start: healed + 11*second, End: healed + 12*second}}
-			if r := judged(t, "O17", h); r.Verdict != history.Pass {
+			if r := judged(t, "O17", h); r.Verdict != history.Undetermined {
 				t.Errorf("%s, on a machine that was too busy: %v: %s", c.name, r.Verdict, r.Reason)
 			}
 		}
@@ -468,5 +474,15 @@ func TestPorcupineConfirmsHalfOfATimedOutTransaction(t *testing.T) {
 	r := judged(t, "O1", h)
 	if c := h.Confirm; r.Verdict != history.Fail || c.Disagreement != "" || c.ConfirmedCounterexamples != 1 {
 		t.Errorf("%v (%s); %v; %q", r.Verdict, r.Reason, c, c.Disagreement)
+	}
+}
+
+func TestOnlyConcurrentFencesMayShareAnEpoch(t *testing.T) {
+	for took, fails := range map[time.Duration]bool{second / 2: true, 2 * second: false} {
+		fence, granted := mm.Fence{Range: "A1"}, mm.Fenced{Range: "A1", Epoch: 2}
+		h := &history.History{Ops: []history.Op{did(0, took, fence, granted), did(second, took, fence, granted)}}
+		if r := judged(t, "O8", h); r.Verdict == history.Fail != fails {
+			t.Errorf("fences that take %v: %v: %s", took, r.Verdict, r.Reason)
+		}
 	}
 }

@@ -74,7 +74,7 @@ func (j *judge) hotRangeSplit(h *history.History) history.Result {
 			}
 		}
 	}
-	if len(calls) == 0 || len(h.Stalls) > 0 {
+	if len(calls) == 0 {
 		return history.Skipped("the workload did not overload any key range, so no automatic split was due")
 	}
 	finals := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Phase == history.Final })
@@ -94,7 +94,7 @@ func (j *judge) hotRangeSplit(h *history.History) history.Result {
 	if first < 0 {
 		if long := hottest(calls, j.hotRate); long > j.splitWithin {
 			return history.Refuted(nil, "range %s got over %d requests per second for %s, but it was not split",
-				before.rng, j.hotRate, judging.Seconds(long))
+				before.rng, j.hotRate, judging.Seconds(long)).Late(calls[0], h.End, min(long-j.splitWithin, time.Second/10))
 		}
 		return history.Skipped("range %s got too few requests to trigger an automatic split", before.rng)
 	}
@@ -107,7 +107,8 @@ func (j *judge) hotRangeSplit(h *history.History) history.Result {
 		return history.Refuted(nil, "hot range %s was split at key %s, but the median of its load is at key %s", before.rng, upper.from, middle)
 	case upper.at+j.spreadWithin <= h.End && (moved == nil || moved.Name == before.group || moved.Region != j.layout.Group(before.group).Region):
 		return history.Refuted(nil, "range %s was split off a hot range at %s, but no other group of its region owned it %s later",
-			upper.rng, judging.Seconds(upper.at), judging.Seconds(j.spreadWithin))
+			upper.rng, judging.Seconds(upper.at), judging.Seconds(j.spreadWithin)).
+			Late(upper.at, upper.at+j.spreadWithin, j.spreadWithin/2)
 	}
 	return history.Passed("overloaded range %s was split after %s, and its upper half moved to another Raft group",
 		before.rng, judging.Seconds(upper.at-calls[0]))

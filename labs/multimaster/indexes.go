@@ -9,10 +9,12 @@ import (
 
 // indexes holds the tables that several checks derive from one history. Each is built on its first use.
 type indexes struct {
-	of      *history.History
-	owners  *owners
-	locks   []lockTime
-	longest time.Duration // the duration of the longest operation; 0 until it is needed
+	of        *history.History
+	owners    *owners
+	locks     []lockTime
+	explained map[int]bool  // by operation: an abort or an empty reply that the history explains
+	congested map[int]bool  // by operation; see [judge.congested]
+	longest   time.Duration // the duration of the longest operation; 0 until it is needed
 }
 
 // indexed returns the indexes of h.

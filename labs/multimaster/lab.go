@@ -1,5 +1,5 @@
 // Package multimaster is the lab of the multi-region multi-master OLTP store in nodes/multimaster: its topology, its
-// workload, and its guarantees and implementation checks (O1 to O27, A1 to A6, R1 and R2). REFERENCE.md lists them.
+// workload, and its guarantees and implementation checks (O1 to O27, A1 to A7, R1 and R2). REFERENCE.md lists them.
 package multimaster
 
 import (
@@ -31,13 +31,16 @@ func Lab() labs.Lab {
 		Topology: topology,
 		Ground:   ground,
 		Workload: newWorkload,
-		Edition:  5, // 5 waits for the first elections, sends keys to their former ranges, and has its own budget for O15
+		Edition:  6, // 6 records the strength of faults, which A7 needs
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
-		FailureIsFinal: true, // by (session, number)
+		ChecksLateReplies: true,
+		FailureIsFinal:    true, // by (session, number)
 
 		Operations: operations,
+		Actions:    actions,
+		ActionOf:   actionOf,
 		Resolve:    labs.Leader,
 		Guarantees: guarantees,
 		Audits:     []labs.Audit{replays()},

@@ -22,6 +22,8 @@ const (
 	workMessages = 12 // per request that reaches a leader: 8 for a log entry, and 2 if a router forwards the request
 	pullMessages = 20 // per range and pull interval: three replicas pull, and the range logs a new mark
 	partMessages = 40 // per participant of a two-phase commit: 20 for its own part, and the rest for the record and retries
+
+	congestedAttempts = 3 // multiplies partMessages under overload, when most attempts meet a lock
 )
 
 // heartbeatMessages returns the budget per second for heartbeats and their replies, with a margin of 10%.
@@ -44,6 +46,8 @@ func (j *judge) operationMessages(h *history.History, op *history.Op) int {
 		return workMessages + partMessages*max(0, ranges-len(j.layout.Participants(steps(op))))
 	case isQuery(op):
 		return 0
+	case ranges > 1 && j.congested(h)[op.Index]:
+		return workMessages + congestedAttempts*partMessages*ranges
 	case ranges > 1:
 		return workMessages + partMessages*ranges
 	}
@@ -83,8 +87,8 @@ func (j *judge) route(h *history.History, op *history.Op) route {
 
 // budget checks that a share of a class of transactions is answered within a limit.
 func (j *judge) budget(h *history.History, class string, perMille, atLeast int, limit time.Duration, of func(route) bool) checker.Checker {
-	return checker.Calm{Class: class, Served: answered, PerMille: perMille, AtLeast: atLeast, Within: func(op *history.Op) time.Duration {
-		if of(j.route(h, op)) {
+	return checker.Calm{Class: class, Served: j.answered(h), PerMille: perMille, AtLeast: atLeast, Within: func(op *history.Op) time.Duration {
+		if of(j.route(h, op)) && !j.congested(h)[op.Index] {
 			return limit
 		}
 		return 0
@@ -97,17 +101,17 @@ func localMulti(r route) bool  { return r.local && r.ranges > 1 }
 // costs judges O15.
 func (j *judge) costs(h *history.History) history.Result {
 	o := j.homes(h)
-	return checker.All{
+	return j.withLoadNote(h, checker.All{
 		j.budget(h, "local single-range transactions", 900, 50, homeWithin, localSingle),
 		j.budget(h, "local multi-range transactions", 500, 8, togetherWithin, localMulti),
 		j.budget(h, "cross-region transactions", 500, 8, acrossWithin, func(r route) bool { return len(r.regions) > 1 }),
 		checker.Calm{
-			Class: "remote single-range transactions and analytics queries", Served: answered, PerMille: 900,
+			Class: "remote single-range transactions and analytics queries", Served: j.answered(h), PerMille: 900,
 			Within: func(op *history.Op) time.Duration {
 				switch r := j.route(h, op); {
 				case isQuery(op): // it may wait for the next pull
 					return max(farWithin, j.pull)
-				case r.ranges == 1 && !r.local:
+				case r.ranges == 1 && !r.local && !j.congested(h)[op.Index]:
 					return farWithin
 				}
 				return 0
@@ -117,7 +121,7 @@ func (j *judge) costs(h *history.History) history.Result {
 			Class: "requests", PerMille: 980,
 			Served: func(op *history.Op) bool { return op.Outcome != history.Unknown },
 			Within: func(op *history.Op) time.Duration {
-				if byOperator(op) {
+				if byOperator(op) || j.congested(h)[op.Index] {
 					return 0
 				}
 				return 900 * time.Millisecond
@@ -125,7 +129,7 @@ func (j *judge) costs(h *history.History) history.Result {
 			PerSecond: j.heartbeatMessages() + j.rangeMessages()*len(o.ranges()),
 			Each:      func(op *history.Op) int { return j.operationMessages(h, op) },
 		},
-	}.Check(h)
+	}.Check(h))
 }
 
 // The latency budgets of O24. They are close to the medians under "Figures" in README.md.
@@ -137,12 +141,15 @@ const (
 
 // usual judges O24.
 func (j *judge) usual(h *history.History) history.Result {
-	return checker.All{
+	return j.withLoadNote(h, checker.All{
 		j.budget(h, "local single-range transactions", 750, 50, usualHome, localSingle),
 		j.budget(h, "local multi-range transactions", 500, 8, usualTogether, localMulti),
 		checker.Calm{
-			Class: "transactions on a range in another region", Served: answered, PerMille: 500, AtLeast: 20,
+			Class: "transactions on a range in another region", Served: j.answered(h), PerMille: 500, AtLeast: 20,
 			Within: func(op *history.Op) time.Duration {
+				if j.congested(h)[op.Index] {
+					return 0
+				}
 				at := j.route(h, op).regions
 				if len(at) != 1 || at[0] == "" || at[0] == op.Region || len(j.layout.Participants(steps(op))) > 1 {
 					return 0
@@ -150,5 +157,5 @@ func (j *judge) usual(h *history.History) history.Result {
 				return j.apart(at[0], op.Region) + usualFar
 			},
 		},
-	}.Check(h)
+	}.Check(h))
 }

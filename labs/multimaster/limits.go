@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
@@ -55,6 +54,3 @@ func newLimits(t nodes.Topology) limits {
 
 // faultFree is the time in which no fault is active and the store has recovered from the last one.
 var faultFree = judging.FaultFree{Of: judging.Any, Grace: judging.Recovery}
-
-// unstalled is the time in which the machine that runs the lab is not overloaded.
-var unstalled = judging.FaultFree{Only: func(history.Window) bool { return false }, Grace: judging.Recovery}

@@ -51,8 +51,8 @@ func protocol() []labs.Endpoint {
 				"- `stale_session`: the session has already used a higher number.\n" +
 				"- `timeout`: a commit across ranges took too long.\n" +
 				"- `conflict`: another transaction, a move or a split was in the way, or anything else.\n\n" +
-				"The first four count as answers for availability. If `cause` is absent, an abort counts as an answer whenever the\n" +
-				"transaction has a `cas` or `transfer` step.",
+				"The first four count as answers for availability, unless the history contradicts them. If `cause` is absent, an abort\n" +
+				"counts as an answer if the history shows that a `cas` or `transfer` step may have failed.",
 			Request: txn(2, mm.Op{F: mm.CAS, Key: "B2/r1", Value: 6, Old: 5}, mm.Op{F: mm.Transfer, Key: "A1/a", To: "C1/b", Value: 9}),
 			Replies: []any{mm.TxnAborted{Reason: "A1/a would fall below 0", Cause: mm.CauseFunds, Key: "A1/a"}},
 		}, {

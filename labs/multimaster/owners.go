@@ -171,6 +171,16 @@ func (o *owners) under(key string, at time.Duration) *tenure {
 	return nil
 }
 
+// adopted returns when a sealed range got its next owner, or [history.Endless] if it never did.
+func (o *owners) adopted(seal tenure) time.Duration {
+	for _, t := range o.list {
+		if t.group != "" && t.rng == seal.rng && t.epoch >= seal.epoch {
+			return t.at
+		}
+	}
+	return history.Endless
+}
+
 // ranges returns the names of all ranges that ever existed.
 func (o *owners) ranges() (list []string) {
 	for _, r := range o.layout.Ranges {
@@ -233,7 +243,27 @@ func (j *judge) fences(h *history.History) history.Result {
 		}
 		return epochs
 	}}.Check(h)
+	if earlier, fence := idleFence(h); fence != nil && r.Verdict != history.Fail {
+		return history.Refuted([]int{earlier.Index, fence.Index}, "%s did not raise the epoch: %s had already returned epoch %d",
+			describe(fence), describe(earlier), fence.Out.(mm.Fenced).Epoch)
+	}
 	return judging.Enough(r, granted, 3, "fences were granted")
+}
+
+// idleFence returns a fence that returned the same epoch of a range as a fence that preceded it, or nil if there is none.
+func idleFence(h *history.History) (earlier, fence *history.Op) {
+	first := map[mm.Fenced]*history.Op{} // by reply: the fence that got it first
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		switch reply, granted := op.Out.(mm.Fenced); {
+		case !granted:
+		case first[reply] == nil || op.Return < first[reply].Return:
+			first[reply] = op
+		case first[reply].Before(op):
+			return first[reply], op
+		}
+	}
+	return nil, nil
 }
 
 // moves judges O12, key by key.

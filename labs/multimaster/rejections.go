@@ -13,9 +13,9 @@ import (
 // contention is how long before an aborted transaction another one may have ended and still have caused the conflict.
 const contention = 3 * time.Second
 
-// caused judges O16. An abort counts as an answer for A1 and R1, so an abort without a cause would pass for service.
+// caused judges O16.
 func (j *judge) caused(h *history.History) history.Result {
-	c := causes{j, h, movements(h)}
+	c := j.causesIn(h)
 	aborts := 0
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -35,16 +35,70 @@ func (j *judge) caused(h *history.History) history.Result {
 // causes holds the facts of a history that can explain an abort.
 type causes struct {
 	*judge
-	h     *history.History
-	moves map[string][]movement
+	h      *history.History
+	moves  map[string][]movement
+	stores map[string][]store // by key, without those of aborted transactions
+}
+
+// A store is a step that sets the integer of a key, if its transaction commits.
+type store struct {
+	op    *history.Op
+	value int64
+}
+
+func (j *judge) causesIn(h *history.History) causes {
+	c := causes{j, h, movements(h), map[string][]store{}}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		for _, s := range steps(op) {
+			if (s.F == mm.Write || s.F == mm.CAS) && op.Outcome != history.Failed {
+				c.stores[s.Key] = append(c.stores[s.Key], store{op, s.Value})
+			}
+		}
+	}
+	return c
+}
+
+// ownStepFailed reports whether the history shows that a step of an aborted transaction may have failed. Third-party nodes
+// emit no events and need not state a cause, so every condition of their transactions is considered.
+func (c causes) ownStepFailed(op *history.Op, abort mm.TxnAborted) bool {
+	if abortedBy(op, mm.CauseCAS, mm.CauseFunds, mm.CauseNegative, mm.CauseFind) {
+		return c.missingCause(op, abort.WithCause()) == ""
+	}
+	return abort.Cause == "" && len(c.h.Events) == 0 && slices.ContainsFunc(steps(op), func(s mm.Op) bool {
+		if s.F == mm.Transfer {
+			return s.Value < 0 || c.leastIn(s.Key, op) < s.Value
+		}
+		return s.F == mm.CAS && c.mayDiffer(s, op)
+	})
+}
+
+// mayDiffer reports whether the key of a compare-and-set can have held another value than the expected one during op.
+func (c causes) mayDiffer(cas mm.Op, op *history.Op) bool {
+	var last *history.Op // of the stores that definitely precede op
+	for _, s := range slices.Backward(c.stores[cas.Key]) {
+		if s.op.Call > op.Return || last != nil && s.op.Before(last) {
+			continue
+		}
+		if s.value != cas.Old {
+			return true
+		}
+		if last == nil && s.op.Before(op) {
+			last = s.op
+		}
+	}
+	return last == nil && cas.Old != 0
 }
 
 // missingCause returns a clause that contradicts the cause of an abort, or "" if the history supports the cause.
 func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 	switch abort.Cause {
-	case mm.CauseCAS: // O1 judges the key's value
+	case mm.CauseCAS:
 		if !hasStep(steps(op), mm.CAS, abort.Key) {
 			return "the transaction has no compare-and-set on the reported key"
+		}
+		if !slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == mm.CAS && c.mayDiffer(s, op) }) {
+			return "the key held the expected value"
 		}
 	case mm.CauseNegative:
 		if !slices.ContainsFunc(steps(op), func(s mm.Op) bool { return s.F == mm.Transfer && s.Value < 0 }) {
@@ -66,7 +120,11 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 				keys, open = append(keys, s.To), open || s.To == ""
 			}
 		}
-		if !open && c.homes(c.h).together(keys) {
+		if len(keys) == len(keysOf(op)) {
+			return "the transaction has no search"
+		}
+		// Only events show all splits.
+		if !open && len(c.h.Events) > 0 && c.homes(c.h).together(keys) {
 			return "all its keys were always in one range"
 		}
 	case mm.CauseStaleSession:
@@ -108,12 +166,15 @@ func (c causes) disturbed(op *history.Op) bool {
 		})
 }
 
-// rivals reports whether another operation on one of op's keys was concurrent with op, or had just ended.
+// rivals reports whether another multi-range transaction on one of op's keys was concurrent with op, or had just ended.
 func (c causes) rivals(op *history.Op) bool {
 	keys, near := keysOf(op), c.around(c.h, op.Call-contention, op.Return)
 	for i := range near {
 		o := &near[i]
-		if o != op && o.Call < op.Return && o.Return+contention > op.Call && slices.ContainsFunc(keysOf(o), func(k string) bool { return slices.Contains(keys, k) }) {
+		if o == op || o.Call >= op.Return || o.Return+contention <= op.Call || c.homes(c.h).together(keysOf(o)) {
+			continue
+		}
+		if slices.ContainsFunc(keysOf(o), func(k string) bool { return slices.Contains(keys, k) }) {
 			return true
 		}
 	}

@@ -57,12 +57,6 @@ func results(op *history.Op) []mm.Result {
 	return make([]mm.Result, len(t.Ops))
 }
 
-// answered reports whether an operation succeeded, or was aborted because of its own steps: a condition failed, or it
-// searches a span that has been split. O16 checks those causes.
-func answered(op *history.Op) bool {
-	return op.Outcome == history.OK || abortedBy(op, mm.CauseCAS, mm.CauseFunds, mm.CauseNegative, mm.CauseFind)
-}
-
 // abortedBy reports whether a transaction was aborted for one of these causes.
 func abortedBy(op *history.Op, causes ...mm.Cause) bool {
 	a, aborted := op.Out.(mm.TxnAborted)

@@ -176,12 +176,7 @@ func (o *owners) kept(locks []lockTime, op *history.Op) (all []interval) {
 			if given.group != "" || !given.holds(key) || given.at > op.Return {
 				continue
 			}
-			s := interval{given.at, op.Return}
-			for _, taken := range o.list {
-				if taken.group != "" && taken.rng == given.rng && taken.epoch >= given.epoch {
-					s.to = min(s.to, taken.at)
-				}
-			}
+			s := interval{given.at, min(op.Return, o.adopted(given))}
 			if s.to > op.Call {
 				all = append(all, s)
 			}

@@ -1,0 +1,132 @@
+package multimaster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/derived"
+	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
+	mm "faultlab/nodes/multimaster"
+)
+
+// progress returns A7.
+func (j *judge) progress() labs.Guarantee {
+	p := standard.Progress{
+		ID: "A7", Name: "makes-progress", Requests: "requests",
+		Statement: fmt.Sprintf("Under any faults, most transactions of each kind commit, and most queries return data, "+
+			"once their clients have reached all required Raft groups for %s.", judging.Limit(j.failover)),
+		Done: func(_ *history.History, op *history.Op) bool { return worked(op) },
+		Kind: j.requestKind, Settle: j.failover,
+	}
+	g := p.Guarantee()
+	g.Since = 6
+	g.Checker = derived.Checker{From: p, Func: func(h *history.History) history.Result {
+		needs := j.dependencies(h)
+		p.Needs = func(_ *history.History, op *history.Op) []standard.Group {
+			if byOperator(op) || j.explained(h)[op.Index] || j.congested(h)[op.Index] {
+				return nil
+			}
+			return j.groupsIn(needs[op.Index])
+		}
+		return j.withLoadNote(h, p.Check(h))
+	}}
+	return g
+}
+
+// requestKind names the path that a request takes through the store.
+func (j *judge) requestKind(h *history.History, op *history.Op) string {
+	has := func(fs ...mm.F) bool {
+		return slices.ContainsFunc(steps(op), func(s mm.Op) bool { return slices.Contains(fs, s.F) })
+	}
+	switch {
+	case isQuery(op):
+		return "analytics queries"
+	case !isTxn(op):
+		return "fences"
+	case j.crossesRegions(h, op):
+		return "cross-region transactions"
+	case j.homes(h).spanned(op) > 1:
+		return "multi-range transactions within a region"
+	case has(mm.Find):
+		return "searches"
+	case has(mm.CAS):
+		return "compare-and-sets"
+	case has(mm.Append, mm.Write):
+		return "single-range writes"
+	}
+	return "single-range reads"
+}
+
+// A groupSet has one bit for each position in [places.Groups]. Beyond 64 groups, several share a bit.
+type groupSet uint64
+
+const allGroups = ^groupSet(0)
+
+func (j *judge) setOf(group string) groupSet {
+	return 1 << (slices.Index(j.layout.Groups(), j.layout.Group(group)) % 64)
+}
+
+func (j *judge) groupsIn(set groupSet) (groups []standard.Group) {
+	for i, g := range j.layout.Groups() {
+		if set&(1<<(i%64)) != 0 {
+			groups = append(groups, standard.Group{Name: groupName(g.Name), Members: g.Voters})
+		}
+	}
+	return groups
+}
+
+// dependencies returns the groups that each operation needs. Two-phase commit blocks, so a transaction also needs the
+// groups of the multi-range transactions that may still lock its keys. A later commit shows that a key is free.
+func (j *judge) dependencies(h *history.History) []groupSet {
+	type lock struct {
+		needs groupSet
+		until time.Duration // the latest time at which it can be taken
+	}
+	needs, locks := make([]groupSet, len(h.Ops)), map[string]lock{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		own := j.visits(h, op)
+		needs[i] = own
+		for _, key := range lockUnits(op) {
+			l := locks[key]
+			needs[i] |= l.needs
+			if op.Outcome == history.OK && op.Call > l.until {
+				delete(locks, key)
+			}
+			if j.homes(h).spanned(op) > 1 {
+				locks[key] = lock{locks[key].needs | own, max(l.until, op.Return+prepareGrace)}
+			}
+		}
+	}
+	return needs
+}
+
+// visits returns the groups that a request may be sent to. They include the former owners of its keys, which redirect
+// routers. An analytics replica that restarts copies all ranges, and a range without a known owner may be in any group.
+func (j *judge) visits(h *history.History, op *history.Op) (set groupSet) {
+	if isQuery(op) {
+		return allGroups
+	}
+	o := j.homes(h)
+	for _, key := range keysOf(op) {
+		if o.at(key, op.Return) == nil {
+			return allGroups
+		}
+		set |= j.setOf(j.layout.Find(key).Group)
+		for _, t := range o.segment(key).tenures {
+			if t.group != "" && t.at <= op.Return {
+				set |= j.setOf(t.group)
+			}
+		}
+	}
+	if j.throughStatus(op) {
+		for _, s := range j.layout.Status {
+			set |= j.setOf(s.Name)
+		}
+	}
+	return set
+}
