@@ -120,7 +120,7 @@ func (h *Helm) Freeze() {
 
 // Trace returns the trace so far of a run with Options.Trace. The caller of Options.Pause must then discard the run.
 func (h *Helm) Trace() *trace.Trace {
-	return h.e.recorder.Finish(h.e.traceSource, h.e.lab.System, h.e.snapshot().History)
+	return h.e.recorder.Finish(h.e.traceSource, h.e.lab.System, h.e.snapshot().prefix().tracedHistory())
 }
 
 // Violations judges the run so far by its safety guarantees. It returns the violations, the most basic first.

@@ -69,9 +69,8 @@ func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Clus
 
 // ShrinkTo searches for a smaller run that still has the violation with the given id (see [Run.Has]): with fewer faults
 // and admin actions, less time, default knobs and fewer clients (Zeller and Hildebrandt, "Simplifying and Isolating
-// Failure-Inducing Input", 2002).
-// It returns nil if no attempt has the violation, as on a build without the bug. If start is nil, the
-// run's subject starts the clusters. It makes one attempt at a time, up to [Traits.ShrinkAttempts].
+// Failure-Inducing Input", 2002). It returns nil if no attempt has the violation, as on a build without the bug. If start
+// is nil, the run's subject starts the clusters. It makes one attempt at a time, up to [Traits.ShrinkAttempts].
 //
 // The violation keeps its signature; see [Run.Signatures].
 //

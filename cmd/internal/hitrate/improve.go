@@ -59,6 +59,7 @@ func (m *Meter) Improve(ctx context.Context, lab labs.Lab, least, original *labs
 	for round := 0; round < maxRounds && 2*best.Hits <= best.Runs; round++ {
 		var rivals []*candidate
 		for _, o := range variants(lab, best.o, best.example, planned(original)) {
+			o.Actions = least.Options.Actions // also with the faults of the original run
 			if _, _, err := labs.Plan(lab, o); err == nil && !seen[key(o)] {
 				seen[key(o)] = true
 				rivals = append(rivals, &candidate{o: o})

@@ -330,14 +330,18 @@ func (p *printer) actions(run *labs.Run, verbose bool) {
 		return
 	}
 	if !verbose {
-		p.Text("admin actions: " + strings.Join(kinds, ", "))
+		p.Text("actions: " + strings.Join(kinds, ", "))
 		return
 	}
-	p.Text("admin actions:")
+	p.Text("actions:")
 	for _, kind := range kinds {
 		all := slices.DeleteFunc(run.Actions(), func(a labs.Action) bool { return a.Kind != kind })
-		p.Line(fmt.Sprintf("  %s: %s between %.1f s and %.1f s",
-			kind, phrase.Count(len(all), "time"), all[0].Start.Seconds(), all[len(all)-1].End.Seconds()))
+		from, to := all[0].Start.Seconds(), all[len(all)-1].End.Seconds()
+		if len(all) == 1 {
+			p.Line(fmt.Sprintf("  %s: once, at %.1f s", kind, from))
+		} else {
+			p.Line(fmt.Sprintf("  %s: %d times, from %.1f s to %.1f s", kind, len(all), from, to))
+		}
 	}
 }
 
