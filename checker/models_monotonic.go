@@ -123,7 +123,7 @@ func (r *monotonicReader) numbers(step monotonicStep, returnsPrevious bool, p *p
 		return nil
 	}
 	delta, hasDelta := amountOf(step.argument)
-	if plain && hasDelta && r.unkeyed {
+	if plain && hasDelta && (r.unkeyed || step.f != "inc") {
 		p.assume(assumeAddReturnsValue)
 		if returnsPrevious {
 			all[0].value = new(all[0].value.plus(delta))
