@@ -76,10 +76,14 @@ func (run *Run) lateViolations(lab Lab, h *history.History) map[string]history.R
 	return found
 }
 
+func hasLateReplies(h *history.History) bool {
+	return slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Late != nil })
+}
+
 // withLateReplies returns a copy of h in which each late reply is the result of its operation, or nil if h has none.
 // An operation that then overlaps its client's next one gets an identity of its own.
 func withLateReplies(h *history.History) *history.History {
-	if !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Late != nil }) {
+	if !hasLateReplies(h) {
 		return nil
 	}
 	h = new(*h)

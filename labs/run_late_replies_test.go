@@ -65,7 +65,8 @@ func TestLateRepliesAreSavedAndChecked(t *testing.T) {
 			}
 			run, err := labs.Do(t.Context(), lab, labs.Options{
 				Seed: 1, Time: 4 * time.Second, Nemesis: []string{"none"},
-				Start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
+				Journal: &labs.Journal{Path: filepath.Join(t.TempDir(), "unfinished")},
+				Start:   func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
 			})
 			if err != nil {
 				t.Fatal(err)

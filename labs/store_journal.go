@@ -161,6 +161,9 @@ func (w *journalWriter) handOver(run *Run, name, dir string) bool {
 	if w == nil || w.dir == "" || w.err != nil || name != historyFile && name != eventsFile {
 		return false
 	}
+	if name == historyFile && hasLateReplies(run.History) { // they were added after their operations had been written
+		return false
+	}
 	whole := w.written == recorded{len(run.History.Ops), len(run.History.Events)}
 	return whole && os.Link(filepath.Join(w.dir, name), filepath.Join(dir, name)) == nil
 }
@@ -211,4 +214,7 @@ func cutUnfinished(h *history.History, want recorded) {
 		end = min(end, h.Events[n-1].At-1)
 	}
 	cutHistory(h, max(end, 0))
+	for i := range h.Ops {
+		h.Ops[i].Late = nil // it may show the effect of an operation that was cut
+	}
 }

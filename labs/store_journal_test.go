@@ -139,6 +139,7 @@ func agrees(t *testing.T, prefix, whole *labs.Run) {
 	end := prefix.History.End
 	var want []history.Op
 	for _, op := range whole.History.Ops {
+		op.Late = nil
 		if op.Return > end {
 			op.Return, op.Out, op.Outcome = end, nil, history.Unknown
 		}

@@ -20,8 +20,8 @@ const (
 
 // Progress is the guarantee that a system does its work under any mix of faults. A request is due if its client could
 // reach all groups that the request needs, from Settle before the call until the deadline. The recorded faults
-// decide that, never the nodes' own reports. The wait for Settle ends early once the groups have done a request that
-// went through the same node.
+// decide that, never the nodes' own reports. The wait for Settle ends early once the groups have done a request of the
+// same kind through the same node.
 //
 // Single due requests may fail, for example in a conflict. A category of due requests violates the guarantee if it is
 // stuck, or if significantly more than half of its requests fail.
@@ -71,8 +71,8 @@ func (c category) String() string {
 	return c.kind
 }
 
-// A route leads from the node that gets a request to a group.
-type route struct{ node, group string }
+// A route leads one kind of request through a node to a group.
+type route struct{ kind, node, group string }
 
 // lastCall returns the last call among the operations that had returned before the given time, or 0.
 func lastCall(ops []*history.Op, before time.Duration) time.Duration {
@@ -110,9 +110,9 @@ func (p Progress) Check(h *history.History) history.Result {
 			continue
 		}
 		request := dueRequest{op, p.Done(h, op)}
-		from := op.Call
+		kind, from := p.Kind(h, op), op.Call
 		for _, g := range groups {
-			key := route{op.Node, g.Name}
+			key := route{kind, op.Node, g.Name}
 			from = min(from, max(op.Call-p.Settle, lastCall(successes[key], op.Call)))
 			if request.done {
 				successes[key] = append(successes[key], op)
@@ -128,7 +128,6 @@ func (p Progress) Check(h *history.History) history.Result {
 		judged += reach.faultTime(max(op.Call, judgedUntil), deadline)
 		judgedUntil = deadline
 
-		kind := p.Kind(h, op)
 		add := func(c category) { categories[c] = append(categories[c], request) }
 		add(category{kind: kind})
 		add(category{kind: kind, region: op.Region})
@@ -154,14 +153,18 @@ func (p Progress) Check(h *history.History) history.Result {
 // judge returns the violations among the due requests of a category, which are in call order.
 func (p Progress) judge(c category, requests []dueRequest) (found history.Result) {
 	var failed, streak []dueRequest
+	var length time.Duration // of the streak, without the periods in which no request was waiting
 	for i, request := range requests {
 		if request.done {
-			streak = streak[:0]
+			streak, length = streak[:0], 0
 			continue
+		}
+		if len(streak) > 0 {
+			length += min(request.Call-requests[i-1].Call, p.Deadline)
 		}
 		failed, streak = append(failed, request), append(streak, request)
 		ends := i+1 == len(requests) || requests[i+1].done
-		if length := request.Call - streak[0].Call; ends && len(streak) >= stuckRequests && length > stuckTime {
+		if ends && len(streak) >= stuckRequests && length > stuckTime {
 			found = found.Or(p.violation(c, streak, len(streak), length-stuckTime))
 		}
 	}

@@ -85,7 +85,7 @@ func TestProgressRejectsATrickleOfWork(t *testing.T) {
 
 func TestProgressIsDueAsSoonAsTheGroupWorksAgain(t *testing.T) {
 	writes := func(i int, call time.Duration) bool {
-		return i%4 == 0 && call > 10*time.Second && call < 13*time.Second
+		return i%4 == 0 && call > 10400*time.Millisecond && call < 13*time.Second
 	}
 	r := progressOfOneGroup().Check(progressHistory(writes, history.Window{Kind: "kill", Nodes: []string{"c"}}))
 	if r.Verdict != history.Fail {

@@ -172,7 +172,7 @@ func inParallel[T any](all []T, f func(T) error) error {
 func (c *Cluster) OnLateReply(late func(reply any)) { c.lateReply = late }
 
 // Call sends a request. The node sees it come from nodes.Request(from.ID, n), where n counts the client's requests from 1. done
-// is called exactly once: with the first reply, or with ok false after wait. Later replies are dropped. A request to a node
+// is called exactly once: with the first reply, or with ok false after wait. See also OnLateReply. A request to a node
 // that does not exist or is down times out.
 func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	c.numbers[from.ID]++

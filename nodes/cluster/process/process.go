@@ -224,7 +224,7 @@ func (c *Cluster) bringUp() error {
 func (c *Cluster) OnLateReply(late func(reply any)) { c.lateReply = late }
 
 // Call sends a client's request to a node. Each client's requests are numbered from 1. done is called exactly once:
-// with the first reply, or with ok set to false after the timeout given by wait. Later replies are dropped. A request
+// with the first reply, or with ok set to false after the timeout given by wait. See also OnLateReply. A request
 // to a node that does not exist or is down times out.
 func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	if c.index[from.ID] != nil {

@@ -169,7 +169,7 @@ func (c *Cluster) After(d time.Duration, f func()) {
 func (c *Cluster) OnLateReply(late func(reply any)) { c.lateReply = late }
 
 // Call sends a request. The node receives it from nodes.Request(from.ID, n), where n counts the client's requests from 1.
-// done is called exactly once: with the first reply, or with ok false after the timeout wait. Later replies are dropped. A
+// done is called exactly once: with the first reply, or with ok false after the timeout wait. See also OnLateReply. A
 // request to a node that does not exist times out. The client's name must not contain a colon.
 func (c *Cluster) Call(from nodes.Member, to nodes.ID, body any, wait time.Duration, done func(reply any, ok bool)) {
 	who := c.clients[from.ID]
