@@ -87,8 +87,8 @@ func implementation(t nodes.Topology, known *labs.Facts[*facts]) []labs.Guarante
 			known.Judge(once)),
 		fences,
 		redoes,
-		timed(check("B11", "prompt", fmt.Sprintf("While no fault is active, every request is answered. 98%% of single-shard requests take "+
-			"at most %s, or %s from another region. A snapshot takes at most %s, and a job at most %s per superstep.",
+		timed(check("B11", "prompt", fmt.Sprintf("While no fault is active, every request is answered, unless it waits for earlier jobs. "+
+			"98%% of single-shard requests take at most %s, or %s from another region. A snapshot takes at most %s, and a job at most %s per superstep.",
 			judging.Limit(nearMost), judging.Limit(farMost), judging.Limit(beginMost), judging.Limit(stepMost)), known.Judge(limits.latency))),
 		timed(check("B12", "saved-in-turn", fmt.Sprintf("While no fault is active, "+
 			"a job's newest checkpoint is at most %d supersteps old, "+

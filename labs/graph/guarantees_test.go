@@ -32,6 +32,15 @@ func (s *small) event(all ...any) *small {
 	return s
 }
 
+// unanswered is a request for a job that times out at 9 s, while another job runs until the given time.
+func unanswered(busyUntil time.Duration) *small {
+	place := graph.Place{Job: 1, Attempt: 1}
+	s := new(small).event(graph.Began{Place: place, What: "rank"}, graph.Ended{Place: graph.Place{Job: 1, Attempt: 1, Step: 40}})
+	s.Events[1].At = busyUntil
+	s.Ops = []history.Op{{In: graph.Run{ID: "c1/1", What: "rank"}, Return: 9 * time.Second, Outcome: history.Unknown, Phase: history.Safety}}
+	return s
+}
+
 // began is a job on the graph as it was founded.
 func began(what string, from int) (graph.Began, graph.Ended) {
 	sum, place := uint64(0), graph.Place{Job: 1, Attempt: 1}
@@ -277,6 +286,7 @@ func TestGuaranteesFailOnMinimalViolations(t *testing.T) {
 			new(small).op(graph.Near{Of: 3, Hops: 3}, replicated.Refused{}),
 		},
 		{"B11", "a job takes no longer than its steps need", new(small).event(rank, rank, rank, ended), new(small).event(rank, rank, rank, rank, rank, rank, ended)},
+		{"B11", "a job request waits only for other jobs", unanswered(8 * time.Second), unanswered(6 * time.Second)},
 		{"B12", "a job is saved often enough", savesEvery(graph.SaveEvery), savesEvery(checkpointAge + 1)},
 		{"B12", "a job may be saved more often", savesEvery(1), savesEvery(checkpointAge + 1)},
 		{"B3", "a client's history is enough to judge a result", pathTo(4), pathTo(5)},

@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"time"
 
 	"faultlab/checker"
@@ -44,6 +45,9 @@ func (l limits) latency(f *facts) history.Result {
 		if op.Phase == history.Final || !l.faultFree.During(f.h, op) {
 			continue
 		}
+		if op.Out == nil && f.queued(op) {
+			continue
+		}
 		if op.Out == nil {
 			return history.Refuted([]int{i}, "%s got no reply, although no fault was active", describe(op))
 		}
@@ -78,6 +82,21 @@ func (l limits) latency(f *facts) history.Result {
 		requests-len(late), requests, judging.Count(jobs, "job"))
 	r = judging.Enough(r, requests, 100, "single-shard requests were made while no fault was active")
 	return judging.EnoughFaultFree(f.h, r, jobs, 1, "jobs ran while no fault was active")
+}
+
+// queued reports whether op requests a job, and jobs ran back to back until its client gave up. The reply comes when the
+// job starts, and a long outage leaves a queue of jobs.
+func (f *facts) queued(op *history.Op) bool {
+	if _, runs := op.In.(graph.Run); !runs || op.Return-op.Call <= beginMost {
+		return false
+	}
+	busyUntil := op.Call
+	for _, j := range f.jobs {
+		if j.at <= busyUntil+beginMost {
+			busyUntil = max(busyUntil, cmp.Or(j.end, f.h.End))
+		}
+	}
+	return op.Return <= busyUntil+beginMost
 }
 
 // previousEnd returns when the job before the one that op started ended, or 0 if there was none.
