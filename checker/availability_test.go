@@ -202,3 +202,14 @@ func TestRecoveryRequiresLastingServiceAfterHeal(t *testing.T) {
 	r.Unfinished = func(*history.History) []string { return []string{"txn 7"} }
 	expect(t, r.Check(h(fine)), history.Fail, "still unfinished 30.000 s after the last heal: txn 7")
 }
+
+func TestRecoveryFailsOnlyIfClientsKeptTrying(t *testing.T) {
+	const s = time.Second
+	for until, want := range map[time.Duration]history.Verdict{2 * s: history.Undetermined, 6 * s: history.Fail} {
+		h := &history.History{End: 20 * s, Ops: steady(until, func(time.Duration, string) history.Outcome { return history.Unknown })}
+		c := checker.Recovery{Writes: func(*history.Op) []string { return []string{"puts"} }}
+		if r := c.Check(h); r.Verdict != want {
+			t.Errorf("attempts for %s: %s, want %s: %s", until, r.Verdict, want, r.Reason)
+		}
+	}
+}

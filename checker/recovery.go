@@ -95,12 +95,14 @@ func (c Recovery) check(h *history.History) history.Result {
 
 	back := map[string]time.Duration{}  // when a pair first had a success
 	asked := map[string][]*history.Op{} // by pair, the unsuccessful operations within the time limit
+	tried := map[string]bool{}          // see stillTrying
 	pairs := slices.Clone(c.Expect)
 	for _, op := range ops {
 		for _, p := range c.Pairs(op) {
 			if c.Expect == nil && !slices.Contains(pairs, p) {
 				pairs = append(pairs, p)
 			}
+			tried[p] = tried[p] || c.stillTrying(h, op, c.Served(op))
 			at, known := back[p]
 			if c.Served(op) && (!known || op.Return < at) {
 				back[p] = op.Return
@@ -117,7 +119,7 @@ func (c Recovery) check(h *history.History) history.Result {
 		switch {
 		case known && at <= bound:
 			whole = max(whole, at)
-		case len(asked[p]) > 0 && h.End >= bound:
+		case len(asked[p]) > 0 && tried[p] && h.End >= bound:
 			when := "none was served later"
 			if known {
 				when = "the first was served after " + seconds(at-h.Healed).Text
@@ -162,6 +164,12 @@ func (c Recovery) check(h *history.History) history.Result {
 	return r
 }
 
+// stillTrying reports whether op shows a client without service in the second half of the recovery time, or later.
+// Without such an operation, as after a short recovery phase, the system may have recovered in time unobserved.
+func (c Recovery) stillTrying(h *history.History, op *history.Op, served bool) bool {
+	return op.Return > h.Healed+c.Within/2 && (!served || op.Call <= h.Healed+c.Within)
+}
+
 // written judges whether writes were acknowledged again after the last heal.
 func (c Recovery) written(h *history.History, kinds []*writeKind) history.Result {
 	bound := h.Healed + c.Within
@@ -175,7 +183,10 @@ func (c Recovery) written(h *history.History, kinds []*writeKind) history.Result
 		}
 		inTime := k.count(func(op *history.Op) bool { return op.Call <= bound })
 		unservedLate := k.count(func(op *history.Op) bool { return op.Call > bound && c.unserved(op) })
+		tried := k.count(func(op *history.Op) bool { return c.stillTrying(h, op, op.Outcome == history.OK) }) > 0
 		switch {
+		case !tried && inTime >= writesLeast && h.End >= bound:
+			r = history.Scarce("%s: writes were attempted only just after the last heal (%s)", k.name, seconds(h.Healed))
 		case k.acked && inTime >= writesLeast:
 			return history.Refuted(k.examples(), "%s: the first write was acknowledged %s after the last heal (%s); the limit is %s%s",
 				k.name, seconds(k.first-h.Healed), seconds(h.Healed), seconds(c.Within),

@@ -72,6 +72,7 @@ func TestARecoveryThatOverlapsAStallOfTheLabIsUnknown(t *testing.T) {
 		{"too late", h(21 * time.Second), history.Fail, "none of 500 requests was served within 10.000 s", nil},
 		{"too late, after a stall", h(21*time.Second, stall), history.Undetermined, "the machine was overloaded from 12.000 s to 13.000 s, which may be the cause", nil},
 		{"too late even from the end of the stall", h(24*time.Second, stall), history.Fail, "not counting operations", nil},
+		{"a stall that is too short", h(23*time.Second, history.Stall{Start: 19 * time.Second, End: 19200 * ms}), history.Fail, "", nil},
 		{"a stall before the heal excuses nothing", h(21*time.Second, history.Stall{Start: 5 * time.Second, End: 6 * time.Second}), history.Fail, "", nil},
 	})
 }
