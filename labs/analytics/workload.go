@@ -63,6 +63,9 @@ func (w *workload) app(c *labs.Client) *app {
 	return x
 }
 
+// Roles returns the number of clients that search every node and read every budget.
+func (w *workload) Roles() int { return max(len(w.t.Members), 2*len(w.names)) }
+
 // Next has a client report, ask or look.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	x := w.app(c)

@@ -50,6 +50,9 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	}
 }
 
+// Roles returns the number of clients that include all testers of leases.
+func (w *workload) Roles() int { return testersEnd }
+
 // Next has a client ask as a user, or as an editor.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if w.ranks[c.ID] == nil {

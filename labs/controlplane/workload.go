@@ -37,6 +37,9 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{layout: layoutOf(t), wanted: map[nodes.ID]uint64{}, final: map[nodes.ID]int{}}
 }
 
+// Roles returns the number of clients that give every region an operator.
+func (w *workload) Roles() int { return len(w.layout.Regions) }
+
 // Next has a client ask for what is due.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final {

@@ -61,6 +61,9 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{t: t, order: map[nodes.ID][]nodes.ID{}, asked: map[nodes.ID]any{}, sure: map[nodes.ID]bool{}, drain: map[nodes.ID]nodes.ID{}, calm: map[nodes.ID]int{}, final: map[nodes.ID]int{}, released: map[string]int{}}
 }
 
+// Roles returns the number of clients that fill all slots of the edge servers, and still send other requests.
+func (w *workload) Roles() int { return 5 * len(w.t.Regions()) }
+
 // Next has a client ask for what is due.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	id := fmt.Sprint(c.Identity, ":", c.Number)

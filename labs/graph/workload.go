@@ -93,6 +93,9 @@ func (w *workload) pick(c *labs.Client, pool int) int {
 	}
 }
 
+// Roles returns the number of clients that include all analysts.
+func (w *workload) Roles() int { return analysts }
+
 // Next has a client ask.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	pool := poolSafe

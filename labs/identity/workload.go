@@ -84,6 +84,9 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	}
 }
 
+// Roles returns the number of clients that give every region a user.
+func (w *workload) Roles() int { return len(w.t.Regions()) }
+
 // Next has a client go on with what its user does.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final {

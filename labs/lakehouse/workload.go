@@ -62,6 +62,9 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	}
 }
 
+// Roles returns the number of clients that list every store at the end.
+func (w *workload) Roles() int { return len(l.Stores(w.t)) }
+
 // Next has a client ask for what is due.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	switch phase {

@@ -58,6 +58,9 @@ func newWorkload(t nodes.Topology, _ *rand.Rand) labs.Workload {
 	return &workload{t: t, tastes: newTastes(), users: map[nodes.ID]*device{}, began: map[string]bool{}, final: map[nodes.ID]int{}}
 }
 
+// Roles returns the number of clients that speak for all users.
+func (w *workload) Roles() int { return speakers }
+
 // Next has a client report what happened, or a user look.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	d := w.users[c.ID]

@@ -41,6 +41,9 @@ func newWorkload(t nodes.Topology, rand *rand.Rand) labs.Workload {
 	return w
 }
 
+// Roles returns the number of clients that include all operators.
+func (w *workload) Roles() int { return len(w.operators) }
+
 // Next has a client ask for one of its users, or as an operator.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final {
