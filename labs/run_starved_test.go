@@ -9,6 +9,9 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/controlplane"
+	"faultlab/labs/lakehouse"
+	"faultlab/labs/multicloud"
 	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
 	"faultlab/labs/settlement"
@@ -43,8 +46,11 @@ func startStarved(spec nodes.Spec) (labs.Cluster, error) {
 
 // The seeds reach time limits that few other seeds reach.
 func TestSweepStarvedDesignsNeverFail(t *testing.T) {
-	seeds := map[string][]uint64{"queue": {8, 9, 14, 24, 44}, "multi-master": {34}, "settlement": {3, 23}}
-	for _, lab := range []labs.Lab{queue.Lab(), multimaster.Lab(), settlement.Lab()} {
+	seeds := map[string][]uint64{
+		"queue": {8, 9, 14, 24, 44}, "multi-master": {34}, "settlement": {3, 23},
+		"control-plane": {2}, "multi-cloud": {2}, "lakehouse": {1},
+	}
+	for _, lab := range []labs.Lab{queue.Lab(), multimaster.Lab(), settlement.Lab(), controlplane.Lab(), multicloud.Lab(), lakehouse.Lab()} {
 		for _, seed := range seeds[lab.Name] {
 			t.Run(fmt.Sprintf("%s/seed %d", lab.Name, seed), func(t *testing.T) {
 				t.Parallel()

@@ -37,7 +37,7 @@ func summariesShowAge(h *history.History) history.Result {
 			}
 			looks++
 			// The controller's clock may be slow, and it counts in ticks.
-			least := (op.Call-from)*8/10 - inFlight - 100*time.Millisecond
+			least := soften.Running(h, from, op.Call)*8/10 - inFlight - 100*time.Millisecond
 			if age := time.Duration(out.Regions[at].AgeMs) * time.Millisecond; age < least {
 				return history.Refuted([]int{i}, "at %s, client %s got a summary of region %s marked as only %s old, but the region "+
 					"had been cut off since %s", seconds(op.Call), op.Client, region, seconds(age), seconds(w.Start))

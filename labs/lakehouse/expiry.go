@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
@@ -60,7 +61,7 @@ func (f *facts) snapshotsExpire() history.Result {
 	requested := slices.IndexFunc(f.h.Windows, func(w history.Window) bool { return w.Form == "expire" })
 	born, newest, oldest := map[uint64]time.Duration{}, uint64(0), uint64(0)
 	for _, e := range append(slices.Clone(f.log), entry{at: f.h.End}) {
-		if superseded, is := born[oldest+1]; is && f.counted(superseded, e.at) > keptMost {
+		if superseded, is := born[oldest+1]; is && f.counted(superseded, e.at) > soften.Deadline(f.h, superseded, keptMost)-superseded {
 			return history.Refuted(nil, "snapshot %d was superseded at %s, and was still retained at %s",
 				oldest, judging.Seconds(superseded), judging.Seconds(e.at))
 		}

@@ -103,6 +103,7 @@ func TestVerdictsOfSmallHistories(t *testing.T) {
 	const plain, extra = `>c1 {"type":"broadcast_ok","in_reply_to":1,"msg_id":4}`, `>c1 {"type":"broadcast_ok","in_reply_to":1,"message":8}`
 	lost, missing := afterRecovery(notLost("message", broadcastView)), okAt(0, Read{"1"}, wire.Error{Code: wire.KeyNotFound})
 	stalled := timeline(added(0, "1"), finally(seen(10_002, "[]")))
+	stalled.End = 11 * time.Second
 	stalled.Stalls = []history.Stall{{Start: time.Second, End: 5 * time.Second}}
 	sent := okAt(0, Send{"1", "7"}, SendOK{"0"})
 	polled := func(entries ...Entry) history.Op {

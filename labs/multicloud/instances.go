@@ -250,7 +250,8 @@ func billIsComplete(f *facts) history.Result {
 					cost += l.price()
 				}
 			}
-			if exact := op.Phase == history.Final && op.Call > changed+settled; billed < cost || exact && billed > cost {
+			exact := op.Phase == history.Final && op.Call > soften.Deadline(f.h, changed, settled)
+			if billed < cost || exact && billed > cost {
 				return wrongReply(op, "showed a cost of %d for cloud %s, but the live instances there cost %d", billed, p.Clouds[j], cost)
 			}
 		}

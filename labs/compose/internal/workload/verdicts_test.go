@@ -358,7 +358,7 @@ func TestASystemThatNeverAcceptsWritesAgainFailsUnlessTheMachineWasBusy(t *testi
 	run.History.Stalls = []history.Stall{{Start: healed + time.Second, End: healed + 2*time.Second}}
 	run.Judge(tr.lab(t))
 	expect(t, run, "R1", history.Fail, "connection reset")
-	run.History.Stalls[0].End = healed + 25*time.Second
+	run.History.Stalls[0].End = healed + 30*time.Second
 	run.Judge(tr.lab(t))
 	expect(t, run, "R1", history.Undetermined, "overloaded")
 
