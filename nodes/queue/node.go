@@ -36,6 +36,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
 	case Regimes:
 		if _, member := env.Topology().Member(m.From); member {
+			n.groups.Heard(Directory, m.From) // so that a promotion does not try a leader in the lost region
 			n.learn(env, b)
 		}
 	case Promote:
