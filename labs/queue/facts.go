@@ -14,6 +14,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
+	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 	"faultlab/nodes/raftlog"
@@ -101,11 +102,12 @@ type facts struct {
 	turns    []history.Event // the events in which a leader or a shard changes
 	requests []*history.Op   // to split, merge or resend
 
-	returns           func() []int              // see inOrderOfReturn; callers must not modify it
-	acks              func() map[q.Shard][]ack  // see acknowledged
-	issued            func() map[q.Shard][]ack  // see firstAttempts
-	idle              func() []bool             // see findIdle
-	promotionRequests func() []request          // see requests
+	returns           func() []int             // see inOrderOfReturn; callers must not modify it
+	acks              func() map[q.Shard][]ack // see acknowledged
+	issued            func() map[q.Shard][]ack // see firstAttempts
+	idle              func() []bool            // see findIdle
+	promotionRequests func() []request         // see requests
+	reach             func() standard.Reachability
 	flips             func() []*flipped         // see findFlips
 	cursors           func() []cursorFact       // see cursorFacts
 	dealt             func() map[progress][]ack // the cursors returned to each group, in time order
@@ -169,6 +171,7 @@ func newFacts(h *history.History, b *bounds) *facts {
 	f.issued = sync.OnceValue(f.firstAttempts)
 	f.idle = sync.OnceValue(f.findIdle)
 	f.promotionRequests = sync.OnceValue(func() []request { return requests(h) })
+	f.reach = sync.OnceValue(func() standard.Reachability { return standard.Progress{Settle: b.failover}.Reachability(h) })
 	f.flips = sync.OnceValue(f.findFlips)
 	f.returns = sync.OnceValue(func() []int { return inOrderOfReturn(h) })
 	if len(f.h.Events) == 0 {

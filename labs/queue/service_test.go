@@ -76,3 +76,13 @@ func TestProgressIsDueWhileTheServingRegionHasAQuorum(t *testing.T) {
 		verdictIs(t, "A7", want, &d.History)
 	}
 }
+
+// The requests end at the gateway a3, after a full wait at a1 and at a2.
+func TestARemoteSendIsDueOnlyIfAGatewayHadTimeForIt(t *testing.T) {
+	for down, want := range map[string]history.Verdict{"a1": history.Fail, "a2": history.Pass} {
+		d := newDay()
+		d.killed(10*time.Second, 20*time.Second, down)
+		d.silence(10*time.Second, 20*time.Second, in("A", far))
+		verdictIs(t, "A7", want, &d.History)
+	}
+}
