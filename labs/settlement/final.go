@@ -92,7 +92,7 @@ func (p *payer) list(w *workload, c *labs.Client) {
 	if len(p.receipts) > 0 {
 		p.last = append(p.last, p.receipts[0])
 	}
-	switch w.rank(c) % 6 {
+	switch w.rank(c) { // further clients would undo each other's changes of leaders and services
 	case 0:
 		for _, shard := range w.layout.of(c.Region) {
 			for _, holder := range append(holders, "@issue", "@fx", "@suspense", "vault", "vault2") {
@@ -106,9 +106,7 @@ func (p *payer) list(w *workload, c *labs.Client) {
 			if m, _ := w.topology.Member(id); m.Region != c.Region {
 				continue
 			}
-			if w.rank(c) == 1 {
-				p.last = append(p.last, w.flip(c, id)...)
-			}
+			p.last = append(p.last, w.flip(c, id)...)
 			p.last = append(p.last, at{id, s.Scrub{}})
 			for _, shard := range w.layout.shards {
 				p.last = append(p.last, at{id, s.GetHead{Shard: shard.name}})
