@@ -142,6 +142,9 @@ func (n *node) onPulled(env nodes.Env, p Pulled) {
 	}
 	c.quiet = 0
 	n.learn(p.Places...)
+	if p.Group != n.seat(p.Range).Group { // a member of both the old and the new owner sends no redirect
+		n.learn(Place{p.Range, p.Epoch, p.Group})
+	}
 	if p.Leader != "" {
 		n.groups.Heard(p.Group, p.Leader)
 	}

@@ -117,3 +117,22 @@ func TestChangeFeedReportsTrimmedPosition(t *testing.T) {
 		t.Errorf("after the last one forgotten: %v, %d changes", ok, len(list))
 	}
 }
+
+// The old owner's leader is also a member of the new owner, so it answers pulls without a redirect, even after its removal.
+func TestAReplicaFollowsARangeToItsNewGroup(t *testing.T) {
+	w := newWorld(t, "")
+	for _, request := range []any{
+		Lead{Group: "A1", Node: "a1"},
+		MoveRange{Range: "A1", To: "A2"},
+		Members{Group: "A2", Out: []nodes.ID{"a1"}},
+		Txn{Session: "s", Number: 1, Ops: []Op{{F: Write, Key: "A1/a", Value: 7}}},
+	} {
+		w.query("a2", request)
+		w.run(3 * time.Second)
+	}
+	reply := w.query("b3", Aggregate{Spans: []Span{{"A1/a", "A1/b"}}})
+	w.run(time.Second)
+	if got, _ := (*reply).(Aggregated); got.Sum != 7 {
+		t.Errorf("got %+v, want the sum 7", *reply)
+	}
+}
