@@ -138,11 +138,13 @@ func (w *workload) orders(c *labs.Client) (list []order) {
 	left := there.Voters[2:]
 	for i := range uint64(exits) {
 		w.value++
+		write := by(there.Voters[:2], 11+3*i, mm.Op{F: mm.Append, Key: read.Key, Value: w.value})
+		write.once = true // the checkers would take a repetition for a second append of the value
 		lead(there, 2)
 		list = append(list,
 			by(left, 10+3*i, read),
 			order{body: mm.Members{Group: there.Name, Out: left}, to: ask(there, 2)},
-			by(there.Voters[:2], 11+3*i, mm.Op{F: mm.Append, Key: read.Key, Value: w.value}),
+			write,
 			by(left, 12+3*i, read),
 			order{body: mm.Members{Group: there.Name, In: left}, to: there.Voters})
 		leads[there] = 0
