@@ -87,11 +87,8 @@ func (c Atomic) Check(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("no read saw a partly applied transaction (%s compared)", plural(told, "write pair"))
-	if least := or(c.AtLeast, 10); told < least {
-		r = history.Scarce("reads compared only %s of one transaction; the minimum is %d", plural(told, "write pair"), least)
-	}
 	r.Evidence = map[string]any{"read_together": told}
-	return r
+	return sampled(r, told, or(c.AtLeast, 10), "write pairs of one transaction were compared")
 }
 
 func times(n int) string {

@@ -70,12 +70,9 @@ func (c Digests) Check(h *history.History) history.Result {
 		i = j
 	}
 	r := history.Passed("all replicas had the same state at %s", plural(compared, "log index"))
-	if least := or(c.AtLeast, 20); compared < least {
-		r = history.Scarce("replicas could be compared at only %s; the minimum is %d", plural(compared, "log index"), least)
-	}
 	if len(reports) == 0 {
 		r = history.Skipped("no node reported its state")
 	}
 	r.Evidence = map[string]any{"reports": len(reports), "compared": compared}
-	return r
+	return sampled(r, compared, or(c.AtLeast, 20), "log indices were compared between replicas")
 }

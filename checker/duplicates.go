@@ -39,9 +39,6 @@ func (c Duplicates) Check(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("no list held a value twice (%s read)", plural(values, "value"))
-	if values < or(c.AtLeast, 50) {
-		r = history.Scarce("only %s read; the minimum is %d", plural(values, "value"), or(c.AtLeast, 50))
-	}
 	r.Evidence = map[string]any{"values": values}
-	return r
+	return sampled(r, values, or(c.AtLeast, 50), "values were read")
 }

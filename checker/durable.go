@@ -120,10 +120,9 @@ func (c Durable) judge(l *lists, acked, middle, end int, first *loss, unread []s
 		const few = 3
 		return history.Doubted("%s had no complete read after the last acknowledged append: %s",
 			plural(len(unread), "key"), strings.Join(unread[:min(few, len(unread))], ", "))
-	case acked < or(c.AtLeast, 50):
-		return history.Scarce("only %s acknowledged; the minimum is %d", plural(acked, "append"), or(c.AtLeast, 50))
 	}
-	return history.Passed("no acknowledged write was lost: the last reads contain %s", plural(acked, "acknowledged value"))
+	r := history.Passed("no acknowledged write was lost: the last reads contain %s", plural(acked, "acknowledged value"))
+	return sampled(r, acked, or(c.AtLeast, 50), "appends were acknowledged")
 }
 
 // later returns the position of a transaction that appended to k after w was acknowledged, and whose value is in k's longest

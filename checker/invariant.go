@@ -31,9 +31,6 @@ func (c Invariant[T]) Check(h *history.History) history.Result {
 		reads++
 	}
 	r := history.Passed("the invariant held in %s", plural(reads, "read"))
-	if least := or(c.AtLeast, 20); reads < least {
-		r = history.Scarce("only %s covered the invariant; the minimum is %d", plural(reads, "read"), least)
-	}
 	r.Evidence = map[string]any{"reads": reads}
-	return r
+	return sampled(r, reads, or(c.AtLeast, 20), "reads covered the invariant")
 }

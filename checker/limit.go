@@ -32,9 +32,6 @@ func (c Limit) Check(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("no limit was exceeded (%s checked)", plural(len(numbers), "total"))
-	if least := or(c.AtLeast, 1); len(numbers) < least {
-		r = history.Scarce("only %s could be checked; the minimum is %d", plural(len(numbers), "total"), least)
-	}
 	r.Evidence = map[string]any{"numbers": len(numbers)}
-	return r
+	return sampled(r, len(numbers), or(c.AtLeast, 1), "totals were checked")
 }

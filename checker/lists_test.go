@@ -89,7 +89,7 @@ func TestDurableDetectsLostAcknowledgedWrite(t *testing.T) {
 	slow := checker.Durable{Of: view(), AtLeast: 1, SlowReaders: true}
 	expect(t, slow.Check(cases[2].history), history.Undetermined, "or the reads are stale")
 	expect(t, slow.Check(cases[1].history), history.Fail, "2 to x")
-	expect(t, checker.Durable{Of: view()}.Check(cases[0].history), history.Undetermined, "only 3 appends acknowledged; the minimum is 50")
+	expect(t, checker.Durable{Of: view()}.Check(cases[0].history), history.Undetermined, "too few appends were acknowledged (3; the minimum is 50)")
 }
 
 func TestOutcomesDetectsVisibleFailedTransaction(t *testing.T) {
@@ -114,7 +114,7 @@ func TestDuplicatesDetectsValueReadTwice(t *testing.T) {
 			"operation 0 (client a, 0.001 s) appended 1 to x once, but operation 2 (client b, 0.003 s) read it twice, as elements 1 and 3", []int{0, 2}},
 		{"a value is twice in a shorter read that is no prefix", lists("a ok 1-2 append x 1\nb ok 3-4 read x [1 1]\nb ok 3-4 read x [1 2 3]"), history.Fail, "elements 1 and 2", []int{0, 1}},
 		{"a value that was appended twice may be read twice", lists("a ok 1-2 append x 1, append x 1\nb ok 3-4 read x [1 1]"), history.Pass, "", nil},
-		{"nothing was read", lists("a ok 1-2 append x 1"), history.Undetermined, "only 0 values read", nil},
+		{"nothing was read", lists("a ok 1-2 append x 1"), history.Undetermined, "too few values were read (0;", nil},
 	})
 }
 
@@ -122,7 +122,7 @@ func TestAtomicDetectsPartlyVisibleTransaction(t *testing.T) {
 	const both = "a ok 1-4 append x 1, append y 2\n"
 	run(t, checker.Atomic{Of: view(), AtLeast: 1}, []verdictCase{
 		{"both parts are read together", lists(both + "b ok 2-3 read x [1], read y [2]"), history.Pass, "2 write pairs", nil},
-		{"neither part is read", lists(both + "b ok 2-3 read x [], read y []"), history.Undetermined, "only 0 write pairs", nil},
+		{"neither part is read", lists(both + "b ok 2-3 read x [], read y []"), history.Undetermined, "of one transaction were compared (0;", nil},
 		{"one part is read without the other", lists(both + "b ok 2-3 read x [1], read y []"), history.Fail,
 			"operation 0 (client a, 0.001 s) appended 1 to x and 2 to y, but operation 1 (client b, 0.002 s) read the first value without the second (y=[])", []int{0, 1}},
 		{"half of an unknown transaction is read", lists("a unknown 1-4 append x 1, append y 2\nb ok 2-3 read y [2], read x []"), history.Fail, "2 to y and 1 to x", []int{0, 1}},

@@ -124,11 +124,8 @@ func (c Locks) check(h *history.History) history.Result {
 	}
 	r := history.Passed("of %s, the longest was held for %s, not counting time blocked by faults; the limit is %s",
 		plural(len(holdings), "lock"), seconds(longest), seconds(c.Bound))
-	if least := or(c.AtLeast, 20); len(holdings) < least {
-		r = history.Scarce("only %s taken; the minimum is %d", plural(len(holdings), "lock"), least)
-	}
 	r.Evidence = map[string]any{"locks": len(holdings), "longest_unexcused_ms": longest.Milliseconds(), "taken_just_after_a_cut": crossInCut}
-	return late.Or(r)
+	return sampled(late.Or(r), len(holdings), or(c.AtLeast, 20), "locks were taken")
 }
 
 func (c Locks) holdings(h *history.History) []*holding {

@@ -35,9 +35,6 @@ func (c Oracle) Check(h *history.History) history.Result {
 		}
 	}
 	r := history.Passed("%s matched the expected values", plural(len(answers), "answer"))
-	if least := or(c.AtLeast, 1); len(answers) < least {
-		r = history.Scarce("only %s can be compared; the minimum is %d", plural(len(answers), "answer"), least)
-	}
 	r.Evidence = map[string]any{"answers": len(answers)}
-	return r
+	return sampled(r, len(answers), or(c.AtLeast, 1), "answers were compared")
 }

@@ -60,10 +60,10 @@ func TestSetFullDetectsElementsThatVanish(t *testing.T) {
 		{"a stale read is forgiven", stale, history.Pass, "", nil},
 		{"an element stands twice", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read(1, 1))), history.Fail, "read 1 twice", []int{1}},
 		{"an element appears before it was added", ops(did("b", 1, 2, read(1)), did("a", 3, 4, add(1))), history.Fail, "before any client tried", []int{0}},
-		{"nothing was read after it was added", ops(did("b", 1, 2, read()), did("a", 3, 4, add(1))), history.Undetermined, "only 0 elements", nil},
+		{"nothing was read after it was added", ops(did("b", 1, 2, read()), did("a", 3, 4, add(1))), history.Undetermined, "confirmed by reads (0;", nil},
 	})
 	run(t, checker.SetFull[int]{View: as[s], Settled: func(read *history.Op) bool { return read.Client == "last" }}, []verdictCase{
-		{"what is without it may not have heard yet", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read(1)), did("b", 5, 6, read())), history.Undetermined, "only 0 elements", nil},
+		{"what is without it may not have heard yet", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read(1)), did("b", 5, 6, read())), history.Undetermined, "confirmed by reads (0;", nil},
 		{"at last it must have", ops(did("a", 1, 2, add(1)), did("b", 3, 4, read(1)), did("last", 5, 6, read())), history.Fail, "and every later read", []int{0, 1, 2}},
 	})
 	expect(t, checker.SetFull[int]{View: as[s], Strict: true}.Check(stale), history.Fail, "1 was in the set by 0.002 s, but operation 1", 0, 1, 2)
@@ -84,7 +84,7 @@ func TestTotalQueueDetectsLostAndUnexpectedValues(t *testing.T) {
 		{"a value comes out before it went in", ops(did("b", 1, 2, out(1)), did("a", 3, 4, in(1))), history.Fail, "before it was enqueued", []int{0, 1}},
 		{"a value comes out twice", again, history.Fail, "dequeued 1, and so did", []int{1, 2}},
 		{"order is not asked for", swapped, history.Pass, "", nil},
-		{"nothing came out", ops(), history.Undetermined, "only 0 values", nil},
+		{"nothing came out", ops(), history.Undetermined, "dequeued (0;", nil},
 	})
 	expect(t, checker.TotalQueue[int]{View: as[q], Duplicates: true}.Check(again), history.Pass, "")
 	ordered := checker.TotalQueue[int]{View: as[q], Ordered: true}
@@ -98,7 +98,7 @@ func TestUniqueDetectsDuplicateIDs(t *testing.T) {
 		{"all ids differ", ops(did("a", 1, 2, "x"), did("b", 1, 2, "y")), history.Pass, "twice (2 ids)", nil},
 		{"one id is given twice", ops(did("a", 1, 2, "x"), did("b", 1, 2, "y"), did("b", 3, 4, "x")), history.Fail, "operation 0 (client a, 0.001 s) and operation 2 (client b, 0.003 s) both received x", []int{0, 2}},
 		{"an id that nobody heard of counts for nothing", ops(did("a", 1, 2, "x"), does("b", 1, 2, history.Unknown, "x")), history.Pass, "", nil},
-		{"no id was given", ops(), history.Undetermined, "only 0 ids", nil},
+		{"no id was given", ops(), history.Undetermined, "ids were issued (0;", nil},
 	})
 }
 
@@ -178,7 +178,7 @@ func TestOracleDetectsWrongAnswer(t *testing.T) {
 	expect(t, oracle(nil, same).Check(ops()), history.Pass, "1 answer matched")
 	expect(t, oracle(nil, same, other).Check(ops()), history.Fail, "fold of [0,2] is 5, but should be 6", 3)
 	expect(t, oracle(errors.New("the log is gone")).Check(ops()), history.Undetermined, "the log is gone")
-	expect(t, oracle(nil).Check(ops()), history.Undetermined, "only 0 answers")
+	expect(t, oracle(nil).Check(ops()), history.Undetermined, "answers were compared (0;")
 }
 
 func TestLatencyBoundsPercentileDuringFault(t *testing.T) {

@@ -127,11 +127,9 @@ func (c TotalQueue[V]) Check(h *history.History) history.Result {
 			by = "a drain"
 		}
 		r = history.Doubted("%s went missing, but %s of unknown outcome may explain that", plural(lost, "value"), by)
-	case came < or(c.AtLeast, 1):
-		r = history.Scarce("only %s dequeued; the minimum is %d", plural(came, "value"), or(c.AtLeast, 1))
 	}
 	r.Evidence = map[string]any{"dequeued": came, "lost": lost, "unknown_dequeues": vanished}
-	return r
+	return sampled(r, came, or(c.AtLeast, 1), "values were dequeued")
 }
 
 // disorder looks for a value that was enqueued strictly before another and dequeued strictly after it. order lists the values

@@ -177,12 +177,9 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 		}
 	}
 	r := history.Passed("%s stayed in the set, and none was lost", plural(stable, "element"))
-	switch {
-	case wrong > 0:
+	if wrong > 0 {
 		r = worst
-	case stable < or(c.AtLeast, 1):
-		r = history.Scarce("reads confirmed only %s; the minimum is %d", plural(stable, "element"), or(c.AtLeast, 1))
 	}
 	r.Evidence = map[string]any{"stable": stable, "lost": lost, "stale": stale, "never_read": never, "duplicates": duplicates}
-	return r
+	return sampled(r, stable, or(c.AtLeast, 1), "elements were confirmed by reads")
 }

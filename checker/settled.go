@@ -64,11 +64,8 @@ func (c SettledCounter) Check(h *history.History) history.Result {
 	r := history.Passed("%s matched the sum of %s (%d) plus a subset of %s of unknown outcome",
 		plural(settled, "final read"),
 		plural(changes, "acknowledged change"), sure, plural(len(unsure), "change"))
-	if least := or(c.AtLeast, 1); settled < least {
-		r = history.Scarce("only %s after the system had settled; the minimum is %d", plural(settled, "read"), least)
-	}
 	r.Evidence = map[string]any{"settled_reads": settled, "changes": changes, "unknown": len(unsure), "sum": sure}
-	return r
+	return sampled(r, settled, or(c.AtLeast, 1), "reads came after the system had settled")
 }
 
 // A sumSet is a set of possible sums, stored as a range or enumerated.

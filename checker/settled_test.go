@@ -34,6 +34,6 @@ func TestSettledCounterEqualsSumOfAppliedAdds(t *testing.T) {
 		{"or not", of(add(2, history.OK), add(3, history.Unknown), read(2, history.Final)), history.Pass, "", nil},
 		{"but not in part", of(add(2, history.OK), add(3, history.Unknown), read(4, history.Final)), history.Fail, "with a subset of 1 unknown change to one of [2 5]", []int{2}},
 		{"a failed one has not", of(add(2, history.OK), add(3, history.Failed), read(5, history.Final)), history.Fail, "only 0 to 2", []int{2}},
-		{"nobody read in the end", of(add(2, history.OK), read(2, history.Safety)), history.Undetermined, "only 0 reads", nil},
+		{"nobody read in the end", of(add(2, history.OK), read(2, history.Safety)), history.Undetermined, "had settled (0;", nil},
 	})
 }

@@ -61,7 +61,7 @@ func TestInvariantDetectsViolatingRead(t *testing.T) {
 	run(t, onCall, []verdictCase{
 		{"one of two is always on call", reads([2]bool{true, false}, [2]bool{false, true}), history.Pass, "2 reads", nil},
 		{"both went off together", reads([2]bool{true, true}, [2]bool{false, false}), history.Fail, "operation 1 (client c, 0.003 s) read a state that violates the invariant: nobody is on call", []int{1}},
-		{"one read is too few", reads([2]bool{true, true}), history.Undetermined, "only 1 read covered the invariant; the minimum is 2", nil},
+		{"one read is too few", reads([2]bool{true, true}), history.Undetermined, "reads covered the invariant (1; the minimum is 2)", nil},
 	})
 }
 
@@ -76,7 +76,7 @@ func TestDigestsDetectsDivergenceAtSameLogIndex(t *testing.T) {
 		{"replicas differ, and the first place is named", h(said("a1", 9, "x"), said("a2", 9, "z"), said("a1", 7, "p"), said("a3", 7, "q")), history.Fail,
 			"the state of A1 after log index 7 differs: a1 (0.007 s) has p, a3 (0.007 s) has q", nil},
 		{"a node differs from itself before a restart", h(said("a1", 1, "x"), said("a1", 1, "y")), history.Fail, "a1 (0.001 s) has x, a1 (0.001 s) has y", nil},
-		{"one index at different times is one state only", h(said("a1", 1, "x"), said("a1", 2, "y")), history.Undetermined, "only 0 log indices", nil},
+		{"one index at different times is one state only", h(said("a1", 1, "x"), said("a1", 2, "y")), history.Undetermined, "between replicas (0;", nil},
 		{"nobody said anything", h(), history.NotJudged, "no node reported", nil},
 	})
 }
@@ -157,7 +157,7 @@ func TestNonVacuousWithholdsPassWithoutEvidence(t *testing.T) {
 	fail := checker.Func(func(*history.History) history.Result { return history.Refuted([]int{1}, "broken") })
 	needs := []checker.Need{checker.Ops("unknown operations", func(op *history.Op) bool { return op.Outcome == history.Unknown }, 1)}
 	h := reads(1)
-	expect(t, checker.NonVacuous{Checker: pass, Needs: needs}.Check(h), history.Undetermined, "too few samples: 0 unknown operations (the minimum is 1)")
+	expect(t, checker.NonVacuous{Checker: pass, Needs: needs}.Check(h), history.Undetermined, "too few unknown operations (0; the minimum is 1)")
 	expect(t, checker.NonVacuous{Checker: fail, Needs: needs}.Check(h), history.Fail, "broken")
 	h.Ops[0].Outcome = history.Unknown
 	expect(t, checker.NonVacuous{Checker: pass, Needs: needs}.Check(h), history.Pass, "fine")

@@ -26,9 +26,6 @@ func (c Unique[E]) Check(h *history.History) history.Result {
 		first[id] = i
 	}
 	r := history.Passed("no id was issued twice (%s)", plural(len(first), "id"))
-	if least := or(c.AtLeast, 1); len(first) < least {
-		r = history.Scarce("only %s issued; the minimum is %d", plural(len(first), "id"), least)
-	}
 	r.Evidence = map[string]any{"ids": len(first)}
-	return r
+	return sampled(r, len(first), or(c.AtLeast, 1), "ids were issued")
 }

@@ -1,14 +1,12 @@
 package checker
 
 import (
-	"fmt"
-	"strings"
-
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 )
 
-// NonVacuous keeps a pass of Checker only if all Needs are met. Otherwise the verdict is undetermined, and the reason lists
-// the unmet needs. Other verdicts are unchanged.
+// NonVacuous keeps a pass of Checker only if all Needs are met. Otherwise the verdict is undetermined, and the reason names
+// the first unmet need. Other verdicts are unchanged.
 type NonVacuous struct {
 	Checker Checker
 	Needs   []Need
@@ -34,27 +32,18 @@ func Ops(what string, of func(op *history.Op) bool, atLeast int) Need {
 	}}
 }
 
-// Check runs the Checker and, if it passes, verifies the Needs.
+// Check runs the Checker and, if it passes or only lacks samples, verifies the Needs.
 func (c NonVacuous) Check(h *history.History) history.Result {
 	r := c.Checker.Check(h)
-	if r.Verdict != history.Pass {
-		return r
-	}
-	var lacking []string
 	for _, need := range c.Needs {
-		n := need.Count(h)
-		r = r.Sampled(history.Samples{What: need.What, Count: n, Minimum: need.AtLeast})
-		if n < need.AtLeast {
-			lacking = append(lacking, need.lacking(n))
+		if soften.Countable(r) {
+			r = sampled(r, need.Count(h), need.AtLeast, need.What)
 		}
-	}
-	if len(lacking) > 0 {
-		r.Verdict, r.Chance = history.Undetermined, true
-		r.Reason = "too few samples: " + strings.Join(lacking, ", ")
 	}
 	return r
 }
 
-func (n Need) lacking(got int) string {
-	return fmt.Sprintf("%d %s (the minimum is %d)", got, n.What, n.AtLeast)
+// sampled adds n samples to r and applies their minimum, because an exported checker must also work without the engine.
+func sampled(r history.Result, n, minimum int, what string) history.Result {
+	return soften.Scarce(r.Sampled(history.Samples{What: what, Count: n, Minimum: minimum}))
 }
