@@ -8,6 +8,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/internal/soften"
+	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 )
 
@@ -35,6 +36,13 @@ func TestStallExcusesOnlyWhatItCouldHaveCaused(t *testing.T) {
 			return violation
 		}
 	}
+	inTime := func(at time.Duration) checker.Checker {
+		facts := &Facts[bool]{Of: func(h *history.History) bool {
+			h.Ops[0].Call, h.Ops[0].Return = at, at
+			return true
+		}}
+		return facts.InTime(func(bool) history.Result { return violation })
+	}
 	for name, c := range map[string]struct {
 		class   Class
 		checker checker.Checker
@@ -49,6 +57,8 @@ func TestStallExcusesOnlyWhatItCouldHaveCaused(t *testing.T) {
 		"a later violation":         {ClassLiveness, returning(near.Or(near).Or(far)), false},
 		"another checker":           {ClassLiveness, checker.All{returning(near), returning(violation)}, false},
 		"all checkers":              {ClassLiveness, checker.All{returning(near), returning(near)}, true},
+		"near the cited operation":  {ClassLiveness, inTime(15 * s), true},
+		"long before the operation": {ClassLiveness, inTime(50 * s), false},
 		"a skipped sample":          {ClassLiveness, skipping(10*s, 20*s), true},
 		"a barely disturbed sample": {ClassLiveness, skipping(0, 60*s), false},
 	} {
@@ -62,6 +72,8 @@ func TestStallExcusesOnlyWhatItCouldHaveCaused(t *testing.T) {
 
 func TestSetAddsUpSamplesOfSafetyGuarantees(t *testing.T) {
 	short := returning(history.Passed("held").Sampled(history.Samples{What: "writes", Count: 4, During: 3, Minimum: 10}))
+	writes := func(r history.Result, n int) checker.Func { return returning(judging.Enough(r, n, 10, "writes")) }
+	reads := []checker.Need{checker.Ops("reads", func(*history.Op) bool { return false }, 5)}
 	for name, c := range map[string]struct {
 		class   Class
 		checker checker.Checker
@@ -71,6 +83,10 @@ func TestSetAddsUpSamplesOfSafetyGuarantees(t *testing.T) {
 		"enough together":  {ClassSafety, short, 3, history.Pass},
 		"too few together": {ClassSafety, short, 2, history.Undetermined},
 		"a share":          {ClassLiveness, short, 3, history.Undetermined},
+		"an empty part":    {ClassSafety, checker.All{short, writes(history.Passed("held"), 0)}, 3, history.Undetermined},
+		"a missing kind":   {ClassSafety, returning(judging.Enough(history.Passed("held"), 2, 3, "kinds")), 3, history.Undetermined},
+		"never judged":     {ClassSafety, writes(history.Skipped("no report"), 4), 3, history.Undetermined},
+		"an unmet need":    {ClassSafety, checker.NonVacuous{Checker: checker.All{short}, Needs: reads}, 3, history.Undetermined},
 		"another shortage": {ClassSafety, checker.All{short, returning(history.Scarce("no read"))}, 3, history.Undetermined},
 	} {
 		g := Guarantee{ID: "X1", Class: c.class, Checker: c.checker}

@@ -170,9 +170,7 @@ func (run *Run) line(lab Lab, o Options, planned bool) Line {
 	within := !line.stepTriggered && run.beyond(lab) == ""
 	line.samples = map[string][]history.Samples{}
 	for _, j := range run.Judged {
-		if soften.Countable(j.Result) {
-			line.samples[j.ID] = j.Samples
-		}
+		line.samples[j.ID] = soften.Poolable(j.Result)
 		if j.Asserted {
 			line.asserted[j.ID] = asserted{countOf(j.Guarantee), j.Verdict}
 		} else {

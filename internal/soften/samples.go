@@ -1,6 +1,7 @@
 package soften
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -31,4 +32,20 @@ func Scarce(r history.Result) history.Result {
 func Countable(r history.Result) bool {
 	short := slices.ContainsFunc(r.Samples, func(s history.Samples) bool { return s.Count < s.Minimum })
 	return r.Verdict == history.Pass || r.Chance && short
+}
+
+// A minimum up to this size says what one run must contain, such as two versions or all three kinds of job.
+const perRunMinimum = 3
+
+// Poolable returns the samples of r that a set may add up. Of the counts that share a name, it keeps the lowest relative
+// to its minimum, so that one part of a check cannot make up for another.
+func Poolable(r history.Result) []history.Samples {
+	incomplete := func(s history.Samples) bool { return s.Count < s.Minimum && s.Minimum <= perRunMinimum }
+	if !Countable(r) || slices.ContainsFunc(r.Samples, incomplete) {
+		return nil
+	}
+	all := slices.SortedStableFunc(slices.Values(r.Samples), func(a, b history.Samples) int {
+		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Count*b.Minimum, b.Count*a.Minimum))
+	})
+	return slices.CompactFunc(all, func(a, b history.Samples) bool { return a.What == b.What })
 }

@@ -74,3 +74,10 @@ func TestNumbersReadAsEnglish(t *testing.T) {
 		}
 	}
 }
+
+func TestStallIsNoLossOfData(t *testing.T) {
+	h := &history.History{Stalls: []history.Stall{{End: time.Second}}}
+	if !(FaultFree{Of: LosesData}).Between(h, 0, time.Second) {
+		t.Error("a stall counts as a loss of data")
+	}
+}

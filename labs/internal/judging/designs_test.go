@@ -77,7 +77,9 @@ func TestNoDesignPassesWithoutEvidence(t *testing.T) {
 				}
 			}
 			r1 := run.Judged[slices.IndexFunc(run.Judged, func(j labs.Judged) bool { return j.ID == "R1" })]
-			if r := r1.Checker.Check(&readOnly); r.Verdict <= history.Pass || !strings.Contains(r.Reason, "acknowledged") {
+			r := r1.Checker.Check(&readOnly)
+			unserved := r.Verdict == history.Fail && strings.Contains(r.Reason, "was served") // the rejections had no cause
+			if r.Verdict <= history.Pass || !unserved && !strings.Contains(r.Reason, "acknowledged") {
 				t.Errorf("with writes rejected, R1 is %v: %s", r.Verdict, r.Reason)
 			}
 		})

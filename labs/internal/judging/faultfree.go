@@ -31,7 +31,7 @@ func (f FaultFree) Between(h *history.History, from, to time.Duration) bool {
 			return false
 		}
 	}
-	return !soften.Disturbed(h, from, to)
+	return f.Of == LosesData || !soften.Disturbed(h, from, to) // a stall loses no data
 }
 
 // During reports whether the time from an operation's call to its return is fault-free.

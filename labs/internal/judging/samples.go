@@ -26,13 +26,13 @@ func EnoughFaultFree(h *history.History, r history.Result, n, required int, what
 	if r.Chance && !soften.Countable(r) {
 		return r
 	}
+	if r.Verdict == history.NotJudged && n < required { // more of these samples would not make a pass
+		return Missing(h, "too few %s (%d; the minimum is %d)", what, n, required)
+	}
 	if r.Verdict <= history.Pass {
 		evidence := map[string]any{"seen": n}
 		maps.Copy(evidence, r.Evidence)
 		r.Evidence = evidence
-	}
-	if r.Verdict == history.NotJudged && n < required {
-		r.Verdict = history.Pass // so that the minimum applies
 	}
 	return soften.Scarce(r.Sampled(history.Samples{What: what, Count: n, Minimum: required, Optional: faulted(h)}))
 }
