@@ -105,12 +105,13 @@ func (g *Grader) findInRun(run *labs.Run, id string) finding {
 		return finding{id: id, verdict: history.Undetermined, why: why, kind: why}
 	}
 	j := run.Judged[i]
+	excusedByStall := j.Doubt && len(run.UnsupportedCalls) == 0 && (run.Stalled() != "" || len(run.Broken) > 0)
 	switch {
 	case hasCrash(run):
 		return finding{id: id, verdict: history.Fail, why: run.Reason, kind: crashed}
 	case j.Verdict == history.Fail:
 		return finding{id: id, verdict: history.Fail, why: j.Reason, kind: cmp.Or(j.Anomaly, j.Name+" did not hold")}
-	case j.Doubt && (len(run.UnsupportedCalls) > 0 || !disturbed(run)), run.Has(""): // a crash that does not fail the run is doubted
+	case j.Doubt && !excusedByStall, run.Has(""): // a crash that does not fail the run is doubted
 		const kind = "the run failed after a system call that the simulator does not support"
 		return finding{id: id, verdict: history.Undetermined, why: cmp.Or(run.Reason, j.Reason), kind: kind, provoked: true}
 	case len(run.Broken) > 0 && g.Ordinary:

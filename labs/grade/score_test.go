@@ -148,6 +148,15 @@ func TestUnsupportedCallDoesNotHideViolationOfNeededGuarantee(t *testing.T) {
 	}
 }
 
+func TestStallIsNotBlamedOnUnsupportedCall(t *testing.T) {
+	run := judgedRun(history.Refuted(nil, "a write was lost"), history.Doubted("too late"))
+	run.Judged[1].Doubt = true
+	run.History = &history.History{Stalls: []history.Stall{{End: 1}}}
+	if f := new(Grader{Assignment: &Assignment{}}).findInRun(run, "F1"); f.provoked {
+		t.Errorf("the doubted violation counts against the program: %+v", f)
+	}
+}
+
 func TestStoppedNodeCostsPointsOnlyIfProgramIsOrdinary(t *testing.T) {
 	run := judgedRun(history.Passed("held"), history.Passed("held"))
 	run.Broken, run.Whole = []*nodes.Broken{{What: "spinning", RuntimeLimit: true}}, history.Undetermined
