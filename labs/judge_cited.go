@@ -15,9 +15,9 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// Cited returns one line for each operation that a result names: its client, node, request, times and outcome. The
-// lines have the order of [Run.Evidence]. The parameter most limits their number; a last line counts the omitted
-// operations.
+// Cited returns one line for each operation that a result names: its client, node, request, times, outcome and late
+// reply. The lines have the order of [Run.Evidence]. The parameter most limits their number; a last line counts the
+// omitted operations.
 func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []string) {
 	codec, err := historyCodec(system)
 	if err != nil {
@@ -35,6 +35,9 @@ func (run *Run) Cited(system nodes.System, r history.Result, most int) (lines []
 		}
 		if op.Out != nil {
 			line += ": " + formatBody(codec, op.Out)
+		}
+		if late := op.Late; late != nil {
+			line += fmt.Sprintf("; late reply from node %s at %s: %s", late.Node, moment(late.At), formatBody(codec, late.Out))
 		}
 		lines = append(lines, line)
 	}

@@ -109,7 +109,8 @@ func (x Trial) keepsFailures(t *testing.T, run *labs.Run) {
 		if j.Doubt || slices.Contains(run.Unfit, j.ID) {
 			continue
 		}
-		if r := j.Judge(stalled); r.Verdict != history.Fail {
+		// Judge does not find a violation that only late replies show, with or without the stall.
+		if r := j.Judge(stalled); r.Verdict != history.Fail && j.Judge(apart).Verdict == history.Fail {
 			t.Errorf("seed %d: with an unrelated stall, %s is %s: %s", run.Options.Seed, j.ID, r.Verdict, r.Reason)
 		}
 	}
