@@ -188,7 +188,11 @@ func (f *runFlags) options(lab labs.Lab) (labs.Options, error) {
 			return o, usage.Errorf("--plan cannot be used with --nemesis: a plan lists all faults of the run")
 		}
 		o.Nemesis = []string{"plan"}
-		o.Plan, err = readPlan(f.Plan)
+		plan, err := readPlan(f.Plan)
+		o.Plan = plan.Faults
+		if len(o.Actions) == 0 {
+			o.Actions = plan.Actions
+		}
 		return o, err
 	}
 	for i, spec := range f.Nemesis { // allow spaces, as in "kill, pause"
@@ -402,18 +406,17 @@ func operations(lab labs.Lab, kind string) (names []string) {
 	return names
 }
 
-func readPlan(path string) (nemesis.Schedule, error) {
+func readPlan(path string) (p nemesis.Plan, err error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, usage.Errorf("--plan %s: %w", path, usage.Cause(err))
+		return p, usage.Errorf("--plan %s: %w", path, usage.Cause(err))
 	}
 	defer file.Close()
-	s, err := nemesis.ReadPlan(file)
-	if err != nil {
-		return nil, usage.Errorf("%w", err)
+	if p, err = nemesis.ReadWholePlan(file); err != nil {
+		return p, usage.Errorf("%w", err)
 	}
-	if s == nil {
-		s = nemesis.Schedule{} // an empty plan; nil would generate faults
+	if p.Faults == nil {
+		p.Faults = nemesis.Schedule{} // an empty plan; nil would generate faults
 	}
-	return s, nil
+	return p, nil
 }

@@ -143,19 +143,27 @@ func WritePlan(w io.Writer, s Schedule) error {
 // A namedReader is a reader that knows its file name, such as *os.File.
 type namedReader interface{ Name() string }
 
-// ReadPlan is like [ReadWholePlan], but returns only the faults.
+// planName returns the name by which errors refer to the plan in r.
+func planName(r io.Reader) string {
+	if named, ok := r.(namedReader); ok {
+		return named.Name()
+	}
+	return "plan"
+}
+
+// ReadPlan is like [ReadWholePlan], but returns only the faults. It refuses a plan that selects admin actions.
 func ReadPlan(r io.Reader) (Schedule, error) {
 	p, err := ReadWholePlan(r)
+	if len(p.Actions) > 0 {
+		return nil, fmt.Errorf(`%s: admin actions cannot be selected here: remove "actions"`, planName(r))
+	}
 	return p.Faults, err
 }
 
 // ReadWholePlan reads a plan file: JSON if it starts with a brace, and otherwise YAML. It accepts what CleanYAML accepts. An error
 // gives the position, and the file name if r has a Name method like *os.File. Validate checks the faults themselves.
 func ReadWholePlan(r io.Reader) (Plan, error) {
-	name := "plan"
-	if named, ok := r.(namedReader); ok {
-		name = named.Name()
-	}
+	name := planName(r)
 	p, err := decodePlan(name, r)
 	if err != nil {
 		return Plan{}, err
