@@ -222,11 +222,7 @@ func (c *client) answered(reply any, ok bool) {
 	}
 	outcome := history.Unknown
 	if ok {
-		outcome = c.e.lab.classify(c.request.Body, reply)
-		_, refused := reply.(wire.Error)
-		if outcome == history.Failed && c.tries > 1 && (refused || !c.e.lab.FailureIsFinal) {
-			outcome = history.Unknown // this attempt failed, but an earlier one may have taken effect
-		}
+		outcome = c.e.lab.outcome(c.request.Body, reply, c.tries > 1)
 	}
 	c.finish(now, reply, outcome)
 	if c.reading && outcome != history.OK {
@@ -238,6 +234,17 @@ func (c *client) answered(reply any, ok bool) {
 		return
 	}
 	c.proceed()
+}
+
+// outcome returns what the reply to one attempt shows about its operation. repeated says whether the operation may have
+// other attempts.
+func (lab Lab) outcome(request, reply any, repeated bool) history.Outcome {
+	outcome := lab.classify(request, reply)
+	_, refused := reply.(wire.Error)
+	if outcome == history.Failed && repeated && (refused || !lab.FailureIsFinal) {
+		return history.Unknown // this attempt failed, but another one may take effect
+	}
+	return outcome
 }
 
 // finish ends the operation in progress. After an unknown outcome the client takes a new identity, because the operation may

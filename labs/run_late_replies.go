@@ -16,7 +16,8 @@ import (
 // or taken another node's reply by then.
 func (c *client) call(to nodes.ID, wait time.Duration, done func(reply any, ok bool)) {
 	e, index := c.e, c.index
-	late := func(reply any) { e.noteLateReply(index, to, reply) }
+	repeated := c.tries > 1 || c.duplicating > 0 || e.cluster.Now()+wait < c.deadline
+	late := func(reply any) { e.noteLateReply(index, to, reply, repeated) }
 	if l, ok := e.cluster.(lateListener); ok {
 		l.OnLateReply(late)
 		defer l.OnLateReply(nil)
@@ -30,11 +31,12 @@ func (c *client) call(to nodes.ID, wait time.Duration, done func(reply any, ok b
 	})
 }
 
-// noteLateReply keeps the first late reply to an operation that reports success and differs from the operation's own
-// reply. The history gets it at the end of the run, because other goroutines may read finished operations until then.
-func (e *engine) noteLateReply(index int, from nodes.ID, reply any) {
+// noteLateReply keeps the first late reply to an operation that has a definite outcome and differs from the operation's
+// own reply. The history gets it at the end of the run, because other goroutines may read finished operations until then.
+func (e *engine) noteLateReply(index int, from nodes.ID, reply any, repeated bool) {
 	op := &e.h.Ops[index]
-	if e.lateReplies[index] == nil && e.lab.classify(op.In, reply) == history.OK && !reflect.DeepEqual(reply, op.Out) {
+	definite := e.lab.outcome(op.In, reply, repeated) != history.Unknown
+	if definite && e.lateReplies[index] == nil && !reflect.DeepEqual(reply, op.Out) {
 		e.lateReplies[index] = &history.LateReply{Node: string(from), Out: reply, At: e.cluster.Now()}
 	}
 }
@@ -55,7 +57,7 @@ func (run *Run) lateViolations(lab Lab, h *history.History) map[string]history.R
 	if !lab.ChecksLateReplies {
 		return nil
 	}
-	if h = withLateReplies(h); h == nil {
+	if h = lab.withLateReplies(h); h == nil {
 		return nil
 	}
 	h.Brief, h.Confirm = true, nil
@@ -67,7 +69,7 @@ func (run *Run) lateViolations(lab Lab, h *history.History) map[string]history.R
 		if run.Options.whyUnjudgeable(g) != "" || g.Unexercised(run.Schedule) != "" {
 			continue
 		}
-		if r, _ := run.check(g, h); r.Verdict == history.Fail {
+		if r, _ := run.check(g, h); r.Verdict == history.Fail || r.Doubt {
 			r.Reason += "; this counts replies that came after a timeout (late_out in history.jsonl)"
 			r.Brief = false // checking the recorded history again would lose the violation
 			found[g.ID] = r
@@ -82,7 +84,7 @@ func hasLateReplies(h *history.History) bool {
 
 // withLateReplies returns a copy of h in which each late reply is the result of its operation, or nil if h has none.
 // An operation that then overlaps its client's next one gets an identity of its own.
-func withLateReplies(h *history.History) *history.History {
+func (lab Lab) withLateReplies(h *history.History) *history.History {
 	if !hasLateReplies(h) {
 		return nil
 	}
@@ -96,7 +98,7 @@ func withLateReplies(h *history.History) *history.History {
 		if op.Outcome != history.Unknown && op.Late.At > op.Return {
 			op.Client = fmt.Sprintf("%s.late%d", op.Client, op.Index)
 		}
-		op.Node, op.Out, op.Outcome = op.Late.Node, op.Late.Out, history.OK
+		op.Node, op.Out, op.Outcome = op.Late.Node, op.Late.Out, lab.classify(op.In, op.Late.Out)
 		op.Return = max(op.Return, op.Late.At)
 		op.Late = &history.LateReply{} // see judging.Unreceived
 	}
