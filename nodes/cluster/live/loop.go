@@ -12,6 +12,7 @@ import (
 // slow loop does not make them appear late.
 type Loop struct {
 	began time.Time // time zero
+	begun bool      // Begin has been called
 	now   time.Duration
 
 	timers events // of After
@@ -42,7 +43,8 @@ func (l *Loop) Begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.began = time.Now()
-	l.now = 0
+	l.begun = true
+	l.now, l.lastTold = 0, 0
 	for i := range l.inbox {
 		l.inbox[i].at = 0
 	}
@@ -185,7 +187,13 @@ const reorderWindow = 100 * time.Millisecond
 // Tell schedules f to handle a node's report, whose timestamp is given in Unix nanoseconds. f receives the timestamp as
 // cluster time. Calls are in timestamp order, except for reports that arrive more than reorderWindow late.
 func (l *Loop) Tell(unix int64, f func(at time.Duration)) {
-	l.Post(time.Duration(unix-l.began.UnixNano())+reorderWindow, func() { f(l.Told(unix)) })
+	l.Post(time.Duration(unix-l.began.UnixNano())+reorderWindow, func() {
+		if l.begun {
+			f(l.Told(unix))
+		} else {
+			f(0) // start-up precedes time zero
+		}
+	})
 }
 
 // Told converts a Unix time in nanoseconds to cluster time. Its results never decrease and are never after Now.

@@ -70,3 +70,14 @@ func TestRaceElapsedDuringBegin(t *testing.T) {
 		t.Errorf("%v have elapsed", d)
 	}
 }
+
+func TestReportsDuringStartUpHaveTimeZero(t *testing.T) {
+	l := New()
+	at := time.Duration(-1)
+	l.Tell(time.Now().Add(time.Millisecond).UnixNano(), func(told time.Duration) { at = told })
+	l.Step(time.Minute, true, nil)
+	l.Begin()
+	if next := l.Told(0); at != 0 || next != 0 {
+		t.Errorf("the reports before and at the start have the times %s and %s", at, next)
+	}
+}
