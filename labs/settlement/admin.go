@@ -97,7 +97,8 @@ func (f *facts) overdue(region string) (r history.Result, bad bool) {
 		}
 		opened, window = e, e.Size+1
 		if f.book.Settled[ledger.Place{Region: region, Window: e.Size}] == nil && f.between(e, now) > judging.Recovery {
-			return f.byEntry(e, "window %d of region %s is closed, and was not settled %s later", e.Size, region, judging.Seconds(f.between(e, now))), true
+			return f.byEntry(e, "window %d of region %s is closed, and was not settled %s later",
+				e.Size, region, judging.Seconds(f.between(e, now))), true
 		}
 	}
 	return r, false

@@ -244,7 +244,7 @@ func (j *judge) completing(o standard.Outage) labs.Guarantee {
 func (f *facts) waited(op *history.Op) bool {
 	paid, _ := op.Out.(s.Paid)
 	p := f.book.Payments[paid.Payment]
-	return paid.State == s.Accepted && p != nil && (p.Decided == nil || f.between(p.Accepted, p.Decided) > f.underLoad(localPaymentTime))
+	return paid.State == s.Accepted && p != nil && (p.Decided == nil || f.between(p.Accepted, p.Decided) > localPaymentTime)
 }
 
 // local reports whether an operation is a payment in one currency that involves only its client's home shard.

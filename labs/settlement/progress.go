@@ -45,12 +45,14 @@ func (f *facts) service(op *history.Op, deadline time.Duration) service {
 	switch {
 	case p != nil && f.latest(p.Accepted) < op.Call: // a retry starts no work
 		return exempt
-	case paid.State == s.Posted:
+	case paid.State == s.Posted && (p == nil || p.Decided == nil): // L7 judges a missing entry
 		return served
-	case p == nil || p.Decided == nil:
+	case p == nil:
 		return exemptIf(f.causes.partial(ledger.Home(paid.Payment)))
+	case p.Decided == nil:
+		return exemptIf(f.book.Logs[p.Accepted.Shard].Open)
 	case p.State() == "expired":
-		return exemptIf(lifetime(p)-f.clockErrorOf(p) < paymentTime && f.earliest(p.Decided) <= deadline)
+		return exemptIf(lifetime(p) < paymentTime && f.earliest(p.Decided) <= deadline)
 	case p.State() != "posted":
 		return exemptIf(f.mayFail(p))
 	}
@@ -83,7 +85,7 @@ func (j *judge) countingWork(f *facts, r standard.Requests) standard.Requests {
 		deadline := op.Return + j.finishTime()
 		result := f.service(op, deadline)
 		if result == unserved && op.Outcome == history.OK {
-			return exemptIf(!reach.Reaches(op, j.needs(f, op), op.Call-j.failover(), deadline))
+			return exemptIf(f.expiredByClock(op) || !reach.Reaches(op, j.needs(f, op), op.Call-j.failover(), deadline))
 		}
 		return result
 	}
@@ -91,6 +93,14 @@ func (j *judge) countingWork(f *facts, r standard.Requests) standard.Requests {
 	r.Of = func(h *history.History, op *history.Op) bool { return of(h, op) && classify(op) != exempt }
 	r.Served = func(op *history.Op) bool { return classify(op) == served }
 	return r
+}
+
+// expiredByClock reports whether a wrong clock may have made an operation's payment expire at a change of leader. A8 has no
+// such exemption, because it tolerates a few failures.
+func (f *facts) expiredByClock(op *history.Op) bool {
+	paid, _ := op.Out.(s.Paid)
+	p := f.book.Payments[paid.Payment]
+	return p != nil && p.State() == "expired" && lifetime(p)-f.clockErrorOf(p) < paymentTime
 }
 
 // progress returns A8.
