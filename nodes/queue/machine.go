@@ -177,7 +177,7 @@ func (m *machine) put(env nodes.Env, b *Send) any {
 		at := int(pack.Mix(seq) % uint64(s.window))
 		p.Runs = slices.Delete(p.own(), at, at+1)
 	}
-	if extra := len(s.Lines) - maxLines; extra >= maxLines/16 && len(s.groups) == 0 {
+	if extra := len(s.Lines) - maxLines; extra >= maxLines/16 {
 		s.drop(min(s.First+uint64(extra), m.copiedTo(s)+1))
 	}
 	m.lead.added(s, len(b.Values))
@@ -283,20 +283,24 @@ func (m *machine) retain(s *shard) {
 	if len(s.groups) == 0 {
 		return
 	}
-	first := m.copiedTo(s) + 1
-	for _, c := range s.groups {
-		first = min(first, c.Seq+1)
-	}
-	for i := range s.Lines {
-		if l := &s.Lines[i]; l.Seq >= first || m.clock-l.At < m.tuning.Retention.Milliseconds() {
-			first = min(first, l.Seq)
-			break
-		}
-	}
-	if first > s.First {
+	if first := min(m.copiedTo(s), m.expiredTo(s, m.clock)) + 1; first > s.First {
 		s.drop(first)
 		s.touched = m.index
 	}
+}
+
+// expiredTo returns the offset up to which a shard's records are committed by all groups, and old enough at the given clock.
+func (m *machine) expiredTo(s *shard, clock int64) uint64 {
+	last := s.end()
+	for _, c := range s.groups {
+		last = min(last, c.Seq)
+	}
+	for i := range s.Lines {
+		if l := &s.Lines[i]; l.Seq > last || clock-l.At < m.tuning.Retention.Milliseconds() {
+			return min(last, l.Seq-1)
+		}
+	}
+	return last
 }
 
 // aging reports whether there are records or producers that may expire.

@@ -87,7 +87,7 @@ func TestAMirrorThatMissedTheSealOfAnEmptyShardGetsItAgain(t *testing.T) {
 }
 
 func TestOnlyAShardWithoutConsumerGroupsDropsRecordsForItsSize(t *testing.T) {
-	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}}})
+	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
 	for _, hasGroup := range []bool{false, true} {
 		m := newMachine("", l, l.Group("A1"))
 		s := m.list[0]
@@ -95,6 +95,10 @@ func TestOnlyAShardWithoutConsumerGroupsDropsRecordsForItsSize(t *testing.T) {
 			s.cursor("g")
 		}
 		m.put(silent{}, &Send{Home: "A", Key: "cat", Producer: "p", Number: 1, Values: make([]string, 2*maxLines)})
+		lead := &leader{Group: m.Group, m: m, mirrors: newMirrors(l, m.Group)}
+		lead.copies["B1"] = []Cursor{{s.Shard, s.end()}}
+		(&age{Copied: lead.copiedAll()}).apply(silent{}, m)
+		m.put(silent{}, &Send{Home: "A", Key: "cat", Producer: "o", Number: 1, Values: []string{"v"}})
 		if kept := s.First == 1; kept != hasGroup {
 			t.Errorf("with a group: %t; the shard starts at offset %d", hasGroup, s.First)
 		}
