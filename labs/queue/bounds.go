@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -16,6 +17,8 @@ const (
 
 	// promotionKnown is the time after a promotion in which all regions learn of it and send their requests to the new one.
 	promotionKnown = 3 * time.Second
+	// largestDriftPPM is the largest generated drift. It stands for one that an earlier release did not record.
+	largestDriftPPM = 102_400
 	// longestHold is the time for which generated faults can keep a request in a paused node or a clogged link.
 	longestHold = 15 * time.Second
 )
@@ -84,6 +87,7 @@ func timerError(h *history.History, from, to time.Duration) (lost, gained time.D
 	for _, w := range h.Windows {
 		if w.ClockDriftPPM != 0 || w.Form == "drift" {
 			w.Start, w.ClockOffset = max(w.Start, from), 0
+			w.ClockDriftPPM = cmp.Or(w.ClockDriftPPM, largestDriftPPM)
 			drifts.Windows = append(drifts.Windows, w)
 		}
 	}

@@ -58,13 +58,15 @@ func TestBoundsFollowTheKnobs(t *testing.T) {
 
 func TestOnlyASendThatOutlastsTheProducerExpiryMayBeAppendedTwice(t *testing.T) {
 	const s = time.Second
+	a1 := []string{"a1"}
 	for name, c := range map[string]struct {
 		faults []history.Window
 		fails  bool
 	}{
-		"held for 23 s":        {[]history.Window{{Kind: "pause", End: 12 * s}, {Kind: "clog", Start: 11 * s, End: 23 * s}}, false},
-		"held for 12 s":        {[]history.Window{{Kind: "pause", End: 12 * s}, {Kind: "clog", Start: 14 * s, End: 26 * s}}, true},
-		"other sends are held": {[]history.Window{{Kind: "pause", Start: 5 * s, End: 28 * s}}, true},
+		"held for 23 s":         {[]history.Window{{Kind: "pause", Nodes: a1, End: 12 * s}, {Kind: "clog", Start: 11 * s, End: 23 * s}}, false},
+		"held for 12 s":         {[]history.Window{{Kind: "pause", Nodes: a1, End: 12 * s}, {Kind: "clog", Start: 14 * s, End: 26 * s}}, true},
+		"another region pauses": {[]history.Window{{Kind: "pause", Nodes: []string{"c1"}, End: 28 * s}}, true},
+		"other sends are held":  {[]history.Window{{Kind: "pause", Nodes: a1, Start: 5 * s, End: 28 * s}}, true},
 	} {
 		story := &story{}
 		story.h.Windows = c.faults

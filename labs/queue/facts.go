@@ -379,8 +379,16 @@ func (f *facts) places() {
 // request can pass from one fault that holds it to the next, so those add up.
 func (f *facts) outlastsExpiry(first, attempt *history.Op) bool {
 	issued, arrived := min(first.Call, attempt.Call-f.retryFor), attempt.Return
+	home := keyspaceOf(attempt.In)
+	onPath := func(node string) bool {
+		region := labs.RegionOf(node)
+		serving, _ := f.served(home, attempt.Call)
+		return region == attempt.Region || region == serving || f.changed(home, attempt.Call-longestHold, arrived)
+	}
 	for i := range f.h.Windows { // in the order of their starts
-		if w := &f.h.Windows[i]; (w.Kind == "pause" || w.Kind == "clog") && w.Start <= arrived+requestDeadline {
+		w := &f.h.Windows[i]
+		holds := w.Kind == "clog" || w.Kind == "pause" && slices.ContainsFunc(w.Nodes, onPath)
+		if holds && w.Start <= arrived+requestDeadline {
 			arrived = max(arrived, w.End)
 		}
 	}

@@ -96,6 +96,9 @@ func (f *facts) frozen(send *history.Op) bool {
 	serving, _ := f.served(home, send.Call)
 	return slices.ContainsFunc(f.promotionRequests(), func(r request) bool {
 		if r.to == "" { // the nemesis gives a keyspace back
+			if f.generation(home, r.from+f.movesFor()) < f.generation(home, send.Call) { // that was before the last promotion
+				return false
+			}
 			r.to = home
 		}
 		pending := r.from < send.Return && send.Call < r.until+f.movesFor()+f.Freeze

@@ -103,7 +103,7 @@ func (j *judge) kept(h *history.History) history.Result {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		out, ok := op.Out.(q.Described)
-		if !ok || op.Phase != history.Final || out.Region != out.Served {
+		if !ok || op.Phase != history.Final || out.Region != out.Served || !j.recovered(h, op) {
 			continue
 		}
 		home := op.In.(q.Describe).Home
@@ -116,7 +116,7 @@ func (j *judge) kept(h *history.History) history.Result {
 			for _, group := range []string{plainGroup, sinkGroup} {
 				old = min(old, before(read[progress{home + " " + group, s.Shard}], op.Call-j.droppedAfter()))
 			}
-			if old >= s.First && !promoted && j.recovered(h, op) {
+			if old >= s.First && !promoted {
 				// A promoted region must first learn again which records the mirrors have.
 				at := max(since, reached(list, s.First))
 				allowed := agedBy + time.Duration(f.leaders(s.Group, at))*j.clockLag() + j.faultTime(h, at, op.Call)
@@ -129,7 +129,7 @@ func (j *judge) kept(h *history.History) history.Result {
 			shards++
 		}
 	}
-	r := history.Passed("no record was dropped too early or kept too long in %s of shards",
+	r := history.Passed("no record was dropped too early, and none was kept too long in %s of shards",
 		judging.Count(shards, "observation"))
 	r.Evidence = map[string]any{"dropped": dropped}
 	return late.Or(r)
