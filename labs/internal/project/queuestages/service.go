@@ -11,7 +11,7 @@ import (
 // unearned returns a test for the replies that show no work although some was owed:
 //   - an empty read or poll of records that the region must have;
 //   - a refusal without a higher sequence number, a newer generation or another owner;
-//   - an empty assignment, after no member of the group has got a shard for a whole session.
+//   - an empty assignment, after no member of the group has got a shard for a whole session without faults.
 func (x *index) unearned() func(*history.Op) bool {
 	found := map[int]bool{} // by operation
 	known := map[replica]watermark{}
@@ -33,7 +33,7 @@ func (x *index) unearned() func(*history.Op) bool {
 			delete(firstEmpty, a.group)
 		} else if !a.left {
 			firstEmpty[a.group] = cmp.Or(firstEmpty[a.group], a.op)
-			found[a.op.Index] = a.op.Call > firstEmpty[a.group].Return+sessionMost
+			found[a.op.Index] = a.op.Call > firstEmpty[a.group].Return+sessionMost && x.quiet(a.op)
 		}
 	}
 	return func(op *history.Op) bool {
