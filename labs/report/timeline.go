@@ -154,6 +154,9 @@ func choose(h *history.History, cited []int, times []time.Duration) []int {
 
 func row(op *history.Op, say notation) opRow {
 	in, out := say.long(op)
+	if late := op.Late; late != nil {
+		out = strings.TrimSpace(fmt.Sprintf("%s (late reply from %s at %s: %s)", out, late.Node, at(late.At), words(late.Out, say.tell)))
+	}
 	r := opRow{
 		Index: op.Index, Client: op.Client, Node: op.Node, Region: op.Region, Call: at(op.Call), Outcome: string(op.Outcome),
 		Return: at(op.Return), In: say.tell.mark(cut(in, 600)), Out: say.tell.mark(cut(out, 800)),
