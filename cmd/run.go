@@ -317,7 +317,7 @@ func (a *app) doOne(ctx context.Context, lab labs.Lab, o labs.Options, out *outp
 	if err := st.SetLatest(dir); err != nil {
 		return err
 	}
-	result := runResult(run, lab, dir, st.Command(o.Seed, o.Vary...))
+	result := runResult(run, lab, dir, st.Command(o.Seed, o.Vary...), loadNotes(run, o.Clients, lab.Defaults.Rate)...)
 	result.Next = a.afterFailure(lab, o, dir)
 	if err := out.PrintRun(result); err != nil {
 		return err
