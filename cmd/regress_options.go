@@ -148,6 +148,7 @@ func (r *regressionRun) options(a *app, name string,
 	if o, err = f.options(lab); err != nil {
 		return fail(err)
 	}
+	o.ExactClients = f.Given("clients") && overrides["clients"] == ""
 	if o.Check == nil && r.system == nil { // as in the versions without tiers, whose files keep their verdicts
 		o.Check = []string{labs.CheckAll}
 	}

@@ -49,12 +49,12 @@ type client struct {
 func (e *engine) createClients() {
 	topology := e.run.Topology
 	regions := topology.Regions()
-	n := e.o.Clients
-	if w, ok := e.work.(roleCounter); ok {
-		n = max(n, w.Roles())
+	if w, ok := e.work.(roleCounter); ok && !e.o.ExactClients {
+		e.o.Clients = max(e.o.Clients, w.Roles())
+		e.run.Options.Clients = e.o.Clients
 	}
-	mean := time.Duration(n) * time.Second / time.Duration(e.o.Rate)
-	for i := range n {
+	mean := time.Duration(e.o.Clients) * time.Second / time.Duration(e.o.Rate)
+	for i := range e.o.Clients {
 		region := regions[i%len(regions)]
 		members := topology.In(region)
 		neighbour, _ := topology.Member(members[i/len(regions)%len(members)])

@@ -52,6 +52,9 @@ type Options struct {
 	// Actions selects the kinds of admin actions that the workload performs: some of Lab.Actions, "all" or "none".
 	// Empty means all.
 	Actions []string
+	// ExactClients keeps Clients even if the workload has more roles, as a replay or a regression needs. Otherwise the
+	// run has a client for each role, and its options have that number.
+	ExactClients bool
 
 	// Knobs decides how the system's tunable parameters are set if Settings does not name them: KnobsAuto (also ""),
 	// KnobsDefault or KnobsRandom.

@@ -18,6 +18,7 @@ func (run *Run) Again() Options {
 	o.Trace, o.Branch, o.focus, o.inSet = nil, nil, nil, false
 	o.FailFast, o.Fits, o.Journal, o.Pause = false, nil, nil, nil
 	o.missedFaults, o.missedCues = run.missedFaults(), run.missedCues()
+	o.ExactClients = true
 	o.Fingerprint = ""                    // the programs may have changed
 	o.Knobs = KnobsDefault                // Settings has all the knobs of the run
 	if o.Plan == nil && run.abort == "" { // a run that did not start has not generated its faults yet
