@@ -134,7 +134,7 @@ func (f *facts) invisibleAdmin() (r history.Result, bad bool) {
 				continue
 			}
 			if x == nil || x.Planted == nil {
-				if f.readToEnd() && f.book.Logs[in.Shard].First == 0 {
+				if f.readToEnd() && f.book.Logs[in.Shard].First == 0 && f.readAfter(op, in.Shard) {
 					return byClient(op, "injected discrepancy %q in shard %s, but the log does not have it",
 						in.Item, in.Shard), true
 				}

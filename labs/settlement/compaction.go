@@ -85,7 +85,7 @@ func (f *facts) uncompacted() (r history.Result, bad bool) {
 		case s.Done:
 			in, ok := op.In.(s.Compact)
 			log := f.book.Logs[in.Shard]
-			if !ok || log == nil || log.Open {
+			if !ok || log == nil || log.Open || !f.readAfter(op, in.Shard) {
 				continue
 			}
 			full := f.sizeBefore(in.Shard, op.Call) / s.SegmentSize

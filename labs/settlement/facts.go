@@ -368,9 +368,8 @@ func (f *facts) ended(logs []*ledger.Log) {
 	grown := f.unreadCloses(logs) // when a reply first showed that there is an entry beyond the end
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		paid, ok := op.Out.(s.Paid)
-		if home := ledger.Home(paid.Payment); ok && paid.Index >= end[home] {
-			grown[home] = min(cmp.Or(grown[home], op.Return), op.Return)
+		if at, ok := acknowledged(op); ok && at.n >= end[at.shard] {
+			grown[at.shard] = min(cmp.Or(grown[at.shard], op.Return), op.Return)
 		}
 	}
 	for i := range f.h.Ops {
@@ -389,6 +388,25 @@ func (f *facts) ended(logs []*ledger.Log) {
 	for _, log := range logs {
 		log.Open = ends[log.Shard] < endings || longest[log.Shard] > log.End()
 	}
+}
+
+// acknowledged returns the position of the entry that the reply to a payment or to the close of a window names.
+func acknowledged(op *history.Op) (at position, ok bool) {
+	switch out := op.Out.(type) {
+	case s.Paid:
+		return position{ledger.Home(out.Payment), out.Index}, true
+	case s.WindowClosed:
+		return position{out.Region + "1", out.Order}, true
+	}
+	return at, false
+}
+
+// readAfter reports whether an operation returned before a final read of the end of a shard's log.
+func (f *facts) readAfter(op *history.Op, shard string) bool {
+	return op.Phase != history.Final || slices.ContainsFunc(f.h.Ops[op.Index:], func(read history.Op) bool {
+		out, ok := read.Out.(s.Entries)
+		return ok && out.Shard == shard && out.First == f.book.Logs[shard].End() && read.Call >= op.Return
+	})
 }
 
 // unreadCloses returns, by shard, when a client first read the settlement of a window whose close the shard's log lacks.

@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -151,5 +152,29 @@ func TestOnlyReadsAfterSettlementShowThatShardNeverClosedWindow(t *testing.T) {
 		}
 		j, f := factsOf(t, ops)
 		judged(t, j.windowed(j.gather(f.h)), why)
+	}
+}
+
+func TestOnlyLaterReadsShowThatAdminWriteIsMissing(t *testing.T) {
+	for at, missing := range map[time.Duration]bool{time.Second: false, 3 * time.Second: true} {
+		after := func(in, out any) (*judge, *facts) {
+			ops := []history.Op{roundTrip(2*time.Second, in, out)}
+			for _, shard := range slices.Repeat([]string{"EU1", "EU2", "US1", "AP1"}, endings) {
+				ops = append(ops, roundTrip(at, s.GetEntries{}, s.Entries{Shard: shard}))
+			}
+			for i := range ops {
+				ops[i].Phase = history.Final
+			}
+			j, f := factsOf(t, ops)
+			return j, j.gather(f.h)
+		}
+		j, f := after(s.CloseWindow{}, s.WindowClosed{Region: "EU", Window: 1})
+		if r := j.windowed(f); (r.Verdict == history.Fail) != missing {
+			t.Errorf("with reads at %s, L11 is %v: %s", at, r.Verdict, r.Reason)
+		}
+		_, f = after(s.Plant{Shard: "EU1", Item: "x"}, s.Done{})
+		if _, bad := f.invisibleAdmin(); bad != missing {
+			t.Errorf("with reads at %s, the discrepancy is missing: %v", at, bad)
+		}
 	}
 }
