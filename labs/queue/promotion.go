@@ -53,10 +53,11 @@ func (j *judge) planned(h *history.History) history.Result {
 			sent++
 			if last := out.Seq + uint64(len(in.Values)) - 1; p.ends[out.Shard] < last {
 				// A failover stops waiting for a region that does not answer in time, and a starved region may not.
+				// The mirrors may also still have the backlog of an earlier stall.
 				lost = lost.Or(refute(h, []int{i},
 					"got offset %d of shard %s, but the planned failover to region %s at %s left that record out, "+
 						"%s after the last fault",
-					last, out.Shard, p.Region, p.at, p.at-h.Healed).Late(p.at-max(j.failover, j.PromotionTimeout), p.at, gatewayWait))
+					last, out.Shard, p.Region, p.at, p.at-h.Healed).Late(p.at-j.PromotionTimeout-j.failover, p.at, gatewayWait))
 			}
 		}
 	}
