@@ -62,3 +62,13 @@ func TestRunsReachEveryProbe(t *testing.T) {
 		"replicated: requests shared an entry":                  "each command has an entry of its own",
 	})
 }
+
+func TestAnalyticsStayFreshWhileManyRangesSplit(t *testing.T) {
+	run := trial.Do(t, labs.Options{
+		Seed: 300, Knobs: labs.KnobsRandom, Nemesis: []string{"none"}, // the knobs give slow pulls and a low split threshold
+		Nodes: 12, Clients: 30, Rate: 400, Time: 3 * time.Second, Calm: 9 * time.Second,
+	})
+	for _, j := range run.Violations() {
+		t.Errorf("%s: %s", j.ID, j.Reason)
+	}
+}

@@ -80,6 +80,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		checkOnce(counted)
 	case Pulled:
 		n.onPulled(env, b)
+		n.sendPulls(env)
 	case Scan, Aggregate:
 		n.ask(env, query{m.From, b, periods(queryWait, n.pullEvery)})
 	}
@@ -168,6 +169,7 @@ func (n *node) moved(env nodes.Env, b Moved) {
 		for _, p := range b.Places {
 			n.redirected(env, p.Range)
 		}
+		n.sendPulls(env)
 	}
 }
 

@@ -35,7 +35,10 @@ type held struct {
 	mark     uint64
 	closed   uint64
 	whole    uint64 // versions below this mark are missing, because the range was copied in full
-	quiet    int    // pulls in a row without an answer
+	quiet    int    // intervals in a row without an answer
+
+	asked nodes.ID // the node that got the last pull
+	sent  int      // pulls in this interval
 }
 
 type query struct {
@@ -48,6 +51,7 @@ const (
 	pulling    = "pull"                  // the timer
 	queryWait  = 1250 * time.Millisecond // a query is dropped after this time, because its client has given up
 	pullSilent = 500 * time.Millisecond  // a replica pulls from another member after this time without an answer
+	pullsMost  = 3                       // per range and interval, so that redirects cannot loop
 	pagesKept  = 256
 )
 
@@ -106,6 +110,25 @@ func (n *node) startReplica(env nodes.Env) {
 func (n *node) pull(env nodes.Env) {
 	r := n.replica
 	env.After(n.pullEvery, pulling)
+	for _, name := range r.order {
+		c := r.copies[name]
+		c.asked, c.sent = "", 0
+		c.quiet++
+	}
+	n.sendPulls(env)
+	for i := range r.waiting {
+		r.waiting[i].left--
+	}
+	r.waiting = slices.DeleteFunc(r.waiting, func(q query) bool { return q.left < 0 })
+}
+
+// sendPulls sends a Pull for each range whose presumed leader did not get the last one of this interval. The watermark needs
+// all ranges, so a series of splits, moves and elections would stop it if each redirect had to wait for the next interval.
+func (n *node) sendPulls(env nodes.Env) {
+	r := n.replica
+	if r == nil {
+		return
+	}
 	want := r.mark + 1
 	for _, name := range r.order {
 		want = max(want, r.copies[name].mark, r.copies[name].whole)
@@ -118,16 +141,15 @@ func (n *node) pull(env nodes.Env) {
 			i, _ := slices.BinarySearch(r.order, rng.Name)
 			r.order = slices.Insert(r.order, i, rng.Name)
 		}
-		if c.quiet++; c.quiet > periods(pullSilent, n.pullEvery) {
+		if c.sent == 0 && c.quiet > periods(pullSilent, n.pullEvery) {
 			n.doubt(rng.Name)
 		}
-		p := Pull{Range: rng.Name, Group: c.group, After: c.index, Want: want}
-		env.Send(n.leaderOf(rng.Name), p)
+		if to := n.groups.Leader(rng.Group); to != c.asked && c.sent < pullsMost {
+			c.asked = to
+			c.sent++
+			env.Send(to, Pull{Range: rng.Name, Group: c.group, After: c.index, Want: want})
+		}
 	}
-	for i := range r.waiting {
-		r.waiting[i].left--
-	}
-	r.waiting = slices.DeleteFunc(r.waiting, func(q query) bool { return q.left < 0 })
 }
 
 // onPulled applies the reply to a Pull.
