@@ -86,6 +86,15 @@ func newWorkload(cluster project.Cluster, m mix) *workload {
 	}
 }
 
+// Roles returns the number of regions. Any client can send any request, but local transactions need a client in the region.
+func (w *workload) Roles() int {
+	regions := map[string]bool{}
+	for _, g := range w.cluster {
+		regions[g.Region] = true
+	}
+	return len(regions)
+}
+
 // Next returns a request for the client's own node. A client never resends by itself: a resend is an operation of its own.
 func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if w.clients[c.ID] == nil {
