@@ -80,20 +80,14 @@ func (j *judge) availability() []labs.Guarantee {
 func (j *judge) recovery() labs.Guarantee {
 	r := standard.Recovery{
 		Requests: standard.Requests{
-			Name: "requests",
-			Of:   func(h *history.History, op *history.Op) bool { return !byOperator(op) && !j.congested(h)[op.Index] },
+			Name: "requests", Writes: writeKinds,
+			Of: func(h *history.History, op *history.Op) bool { return !byOperator(op) && !j.congested(h)[op.Index] },
 		},
 		Pairs: j.pairs, Expect: j.allPairs(j.topology), Each: keysOf,
 	}
 	g := r.Guarantee()
 	g.Checker = derived.Checker{From: g.Checker, Func: func(h *history.History) history.Result {
 		r.Requests.Served = j.answered(h)
-		r.Requests.Writes = func(op *history.Op) []string {
-			if j.congested(h)[op.Index] && j.crossesRegions(h, op) { // even under overload, some must commit
-				return append(writeKinds(op), "cross-region transactions")
-			}
-			return writeKinds(op)
-		}
 		return j.withLoadNote(h, r.Check(h))
 	}}
 	return g

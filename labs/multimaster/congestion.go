@@ -38,24 +38,26 @@ func (j *judge) congested(h *history.History) map[int]bool {
 	}
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		near := func(calls []time.Duration) int {
-			from, _ := slices.BinarySearch(calls, op.Call-loadWindow)
-			n, _ := slices.BinarySearch(calls[from:], op.Call+loadWindow)
-			return n
-		}
-		overloaded := near(crossing) > crossRegionRate*int(2*loadWindow/time.Second)
-		if overloaded && slices.ContainsFunc(lockUnits(op), func(key string) bool { return near(locking[key]) > 1 }) {
+		overloaded := callsNear(op, crossing) > crossRegionRate*int(2*loadWindow/time.Second)
+		if overloaded && slices.ContainsFunc(lockUnits(op), func(key string) bool { return callsNear(op, locking[key]) > 1 }) {
 			x.congested[op.Index] = true
 		}
 	}
 	return x.congested
 }
 
+// callsNear counts the times in a sorted list that are within loadWindow of an operation's call.
+func callsNear(op *history.Op, calls []time.Duration) int {
+	from, _ := slices.BinarySearch(calls, op.Call-loadWindow)
+	n, _ := slices.BinarySearch(calls[from:], op.Call+loadWindow)
+	return n
+}
+
 // withLoadNote adds the number of congested transactions to the reason of a result that leaves them out.
 func (j *judge) withLoadNote(h *history.History, r history.Result) history.Result {
 	if n := len(j.congested(h)); n > 0 && r.Verdict != history.Fail {
 		r.Reason += fmt.Sprintf("; the load exceeded the %d cross-region transactions per second that this check assumes, "+
-			"so it left out %s on contended keys", crossRegionRate, judging.Count(n, "transaction"))
+			"so %s on contended keys did not each have to be served", crossRegionRate, judging.Count(n, "transaction"))
 	}
 	return r
 }

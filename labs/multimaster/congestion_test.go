@@ -41,7 +41,7 @@ func TestSomeCrossRegionTransactionsMustCommitUnderOverload(t *testing.T) {
 		h.Ops = append(h.Ops, did(at, 1, across, mm.TxnAborted{Cause: mm.CauseConflict}),
 			did(at, 1, program("c2", 1, mm.Op{F: mm.Append, Key: "A1/l3"}), mm.TxnOK{}))
 	}
-	if r := judged(t, "R1", h); r.Verdict != history.Fail {
+	if r := judged(t, "A7", h); r.Verdict != history.Fail {
 		t.Errorf("%v: %s", r.Verdict, r.Reason)
 	}
 }

@@ -18,6 +18,8 @@ const (
 	rushEvery = 3 // runs
 	rushKeys  = 4
 	rushers   = 4
+
+	coolingStall = 100 * time.Millisecond // can push one second below the split threshold, which restarts the count
 )
 
 type rush struct {
@@ -94,7 +96,8 @@ func (j *judge) hotRangeSplit(h *history.History) history.Result {
 	if first < 0 {
 		if long := hottest(calls, j.hotRate); long > j.splitWithin {
 			return history.Refuted(nil, "range %s got over %d requests per second for %s, but it was not split",
-				before.rng, j.hotRate, judging.Seconds(long)).Late(calls[0], h.End, min(long-j.splitWithin, time.Second/10))
+				before.rng, j.hotRate, judging.Seconds(long)).
+				Late(calls[0], calls[len(calls)-1], long/j.splitWithin*coolingStall)
 		}
 		return history.Skipped("range %s got too few requests to trigger an automatic split", before.rng)
 	}

@@ -19,15 +19,15 @@ func (j *judge) progress() labs.Guarantee {
 		ID: "A7", Name: "makes-progress", Requests: "requests",
 		Statement: fmt.Sprintf("Under any faults, most transactions of each kind commit, and most queries return data, "+
 			"once their clients have reached all required Raft groups for %s.", judging.Limit(j.failover)),
-		Done: func(_ *history.History, op *history.Op) bool { return worked(op) },
 		Kind: j.requestKind, Settle: j.failover,
 	}
 	g := p.Guarantee()
 	g.Since = 6
 	g.Checker = derived.Checker{From: p, Func: func(h *history.History) history.Result {
 		needs := j.dependencies(h)
+		p.Done = j.progressed(h)
 		p.Needs = func(_ *history.History, op *history.Op) []standard.Group {
-			if byOperator(op) || j.explained(h)[op.Index] || j.congested(h)[op.Index] {
+			if byOperator(op) || j.explained(h)[op.Index] || j.congested(h)[op.Index] && j.homes(h).spanned(op) == 1 {
 				return nil
 			}
 			return j.groupsIn(needs[op.Index])
@@ -35,6 +35,21 @@ func (j *judge) progress() labs.Guarantee {
 		return j.withLoadNote(h, p.Check(h))
 	}}
 	return g
+}
+
+// progressed returns a test for the operations that did their work. A congested transaction may lose to its rivals, so it
+// suffices that a transaction of its kind commits near it.
+func (j *judge) progressed(h *history.History) func(*history.History, *history.Op) bool {
+	congested, commits := j.congested(h), map[string][]time.Duration{}
+	for i := range h.Ops {
+		if op := &h.Ops[i]; len(congested) > 0 && worked(op) {
+			kind := j.requestKind(h, op)
+			commits[kind] = append(commits[kind], op.Call)
+		}
+	}
+	return func(_ *history.History, op *history.Op) bool {
+		return worked(op) || congested[op.Index] && callsNear(op, commits[j.requestKind(h, op)]) > 0
+	}
 }
 
 // requestKind names the path that a request takes through the store.
