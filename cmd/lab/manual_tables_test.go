@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"faultlab/checker"
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/compose"
 	"faultlab/labs/compose/composetest"
@@ -106,6 +107,15 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
+	"to report | use": func(t *testing.T, rows [][]string) {
+		for _, row := range rows {
+			name := strings.TrimPrefix(strings.Trim(row[1], "`"), "Result.")
+			if _, ok := reflect.TypeFor[history.Result]().MethodByName(name); !ok {
+				t.Errorf("history.Result has no method %s", name)
+			}
+		}
+	},
+	"kind | labs | request":         adminActionsAreListed,
 	"packages | use them to":        userPackagesAreListed,
 	"input | default | meaning":     actionInputsAreListed,
 	"field | what it sets":          gradeMembers,
@@ -161,6 +171,8 @@ var explained = []string{
 	"the history has | result",
 	"tier | what it describes | when it counts",
 	"the call that failed | what is doubted",
+	"check | the violation is doubted if",
+	"operation | result",
 	"the history has | `list-append`, `rw-register` and `long-fork`",
 	"what the program did | `ext4` | `strict`",
 	"fails if | `set` | `jepsen-set` | `set-full` | `jepsen-set-full`",
@@ -175,6 +187,7 @@ var explained = []string{
 
 	// The pages about compose files.
 	"a function | the outcome",
+	"if your client | then",
 	"prefix | when the command runs",
 	"guarantee | fails if | unknown if",
 	"guarantee | workload | unknown if",
@@ -255,6 +268,26 @@ func logAnomaliesAreListed(t *testing.T, rows [][]string) {
 	got, want := slices.Sorted(slices.Values(firstColumn(rows))), slices.Sorted(slices.Values(log.Anomalies))
 	if !slices.Equal(got, want) {
 		t.Errorf("the table has the anomalies %v; the model has %v", got, want)
+	}
+}
+
+func adminActionsAreListed(t *testing.T, rows [][]string) {
+	var got, want []string
+	for _, row := range rows {
+		names := strings.ReplaceAll(row[1], "all three", "multi-master, queue, settlement")
+		for name := range strings.SplitSeq(names, ", ") {
+			got = append(got, name+":"+strings.Trim(row[0], "`"))
+		}
+	}
+	for _, design := range designs.Labs() {
+		for _, kind := range design.Actions {
+			want = append(want, design.Name+":"+kind)
+		}
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("the table has the admin actions %v; the designs have %v", got, want)
 	}
 }
 
