@@ -54,13 +54,10 @@ func (e *engine) recordLateReplies() {
 // lateViolations returns the violations of safety guarantees, by id, that h would have had if its clients had waited
 // for the late replies.
 func (run *Run) lateViolations(lab Lab, h *history.History) map[string]history.Result {
-	if !lab.ChecksLateReplies {
+	if !lab.ChecksLateReplies || !hasLateReplies(h) {
 		return nil
 	}
-	if h = lab.withLateReplies(h); h == nil {
-		return nil
-	}
-	h.Brief, h.Confirm = true, nil
+	late := lab.withLateReplies(h, false)
 	found := map[string]history.Result{}
 	for _, g := range run.guarantees(lab) {
 		if !g.Safety() || g.IgnoresLateReplies || run.Options.focus.skips(g) {
@@ -69,7 +66,12 @@ func (run *Run) lateViolations(lab Lab, h *history.History) map[string]history.R
 		if run.Options.whyUnjudgeable(g) != "" || g.Unexercised(run.Schedule) != "" {
 			continue
 		}
-		if r, _ := run.check(g, h); r.Verdict == history.Fail || r.Doubt {
+		r, _ := run.check(g, late)
+		if !(Judged{g, r}).Failed() {
+			continue
+		}
+		// A value may seem lost only because a late reply has replaced the one read that returned it.
+		if again, _ := run.check(g, lab.withLateReplies(h, true)); (Judged{g, again}).Failed() {
 			r.Reason += "; this counts replies that came after a timeout (late_out in history.jsonl)"
 			r.Brief = false // checking the recorded history again would lose the violation
 			found[g.ID] = r
@@ -82,25 +84,33 @@ func hasLateReplies(h *history.History) bool {
 	return slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Late != nil })
 }
 
-// withLateReplies returns a copy of h in which each late reply is the result of its operation, or nil if h has none.
-// An operation that then overlaps its client's next one gets an identity of its own.
-func (lab Lab) withLateReplies(h *history.History) *history.History {
-	if !hasLateReplies(h) {
-		return nil
+// withLateReplies returns a copy of h in which each late reply is the result of its operation. An operation that then
+// overlaps another of its client gets an identity of its own. With keepReads, a successful read stays beside its late
+// version, which changes the indexes.
+func (lab Lab) withLateReplies(h *history.History, keepReads bool) *history.History {
+	view := *h
+	view.Brief, view.Confirm = true, nil
+	view.Ops = make([]history.Op, 0, len(h.Ops))
+	add := func(op history.Op) {
+		op.Index = len(view.Ops)
+		view.Ops = append(view.Ops, op)
 	}
-	h = new(*h)
-	h.Ops = slices.Clone(h.Ops)
-	for i := range h.Ops {
-		op := &h.Ops[i]
+	for i, op := range h.Ops {
 		if op.Late == nil {
+			add(op)
 			continue
 		}
-		if op.Outcome != history.Unknown && op.Late.At > op.Return {
+		kept := keepReads && op.Outcome == history.OK && lab.Writes != nil && !lab.Writes(&h.Ops[i])
+		if kept {
+			add(op)
+		}
+		if kept || op.Outcome != history.Unknown && op.Late.At > op.Return {
 			op.Client = fmt.Sprintf("%s.late%d", op.Client, op.Index)
 		}
 		op.Node, op.Out, op.Outcome = op.Late.Node, op.Late.Out, lab.classify(op.In, op.Late.Out)
 		op.Return = max(op.Return, op.Late.At)
 		op.Late = &history.LateReply{} // see judging.Unreceived
+		add(op)
 	}
-	return h
+	return &view
 }

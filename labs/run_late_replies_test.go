@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/testdata/register"
@@ -60,6 +61,7 @@ func TestLateRepliesAreSavedAndChecked(t *testing.T) {
 			newNode, keeps := lab.System.New, lab.Guarantees(nodes.Topology{})[:1]
 			keeps[0].Class, lab.ChecksLateReplies = labs.ClassSafety, true
 			lab.Guarantees = func(nodes.Topology) []labs.Guarantee { return keeps }
+			lab.Writes = isPut
 			lab.System.New = func(string) nodes.Node {
 				return &laggard{Node: newNode(""), delay: 2 * time.Second, from: time.Second, to: time.Second + c.lasts, stale: c.stale}
 			}
@@ -87,5 +89,27 @@ func TestLateRepliesAreSavedAndChecked(t *testing.T) {
 				t.Errorf("got %s, and %s after loading; want %s: %s", run.Verdict, loaded.Verdict, c.want, run.Judged[0].Reason)
 			}
 		})
+	}
+}
+
+func isPut(op *history.Op) bool { return op.In != register.Get{} }
+
+func TestLateReplyDoesNotHideTheReadThatItReplaces(t *testing.T) {
+	wasRead := checker.Func(func(h *history.History) history.Result {
+		if !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Out == register.Number{N: 1} }) {
+			return history.Refuted(nil, "no read returned 1")
+		}
+		return history.Passed("a read returned 1")
+	})
+	lab := register.Lab()
+	lab.ChecksLateReplies, lab.Writes = true, isPut
+	lab.Guarantees = func(nodes.Topology) []labs.Guarantee { return []labs.Guarantee{{ID: "S1", Checker: wasRead}} }
+	run := labs.Run{History: &history.History{End: 9, Ops: []history.Op{{
+		Client: "c1", In: register.Get{}, Out: register.Number{N: 1}, Call: 1, Return: 2, Outcome: history.OK,
+		Late: &history.LateReply{Out: register.Number{N: 2}, At: 3},
+	}}}}
+	run.Judge(lab)
+	if j := run.Judged[0]; j.Verdict != history.Pass {
+		t.Errorf("%s: %s", j.Verdict, j.Reason)
 	}
 }
