@@ -412,7 +412,8 @@ func readPlan(path string) (p nemesis.Plan, err error) {
 		return p, usage.Errorf("--plan %s: %w", path, usage.Cause(err))
 	}
 	defer file.Close()
-	if p, err = nemesis.ReadWholePlan(file); err != nil {
+	p, err = nemesis.ReadWholePlan(file)
+	if err != nil {
 		return p, usage.Errorf("%w", err)
 	}
 	if p.Faults == nil {

@@ -92,7 +92,8 @@ func AppendOp(dst []byte, op *Op, c Codec) ([]byte, error) {
 	if late := op.Late; late != nil {
 		dst = appendString(append(dst, `,"late_node":`...), late.Node)
 		dst = strconv.AppendInt(append(dst, `,"late_at":`...), int64(late.At), 10)
-		if dst, err = c.Append(append(dst, `,"late_out":`...), late.Out); err != nil {
+		dst, err = c.Append(append(dst, `,"late_out":`...), late.Out)
+		if err != nil {
 			return dst, fmt.Errorf("history: encode the late reply of operation %d: %w", op.Index, err)
 		}
 	}

@@ -38,10 +38,10 @@ type Op struct {
 	Outcome Outcome
 	Phase   Phase
 
-	Late *LateReply // nil unless a node reported success after the client had stopped waiting for that node
+	Late *LateReply // nil unless a node replied after the client had stopped waiting for that node
 }
 
-// A LateReply is a reply with the outcome OK that the client ignored, because its request to the node had timed out.
+// A LateReply is a reply with a definite outcome that the client ignored, because its request to the node had timed out.
 // The client never acted on the reply, but the reply is still a claim of the system.
 type LateReply struct {
 	Node string

@@ -15,7 +15,8 @@ func newActionOf() func(request any) (kind, text string) {
 	t, _ := topology(0) // the default size is valid, and the only one
 	j := &judge{layout: newLayout(t)}
 	return func(request any) (kind, text string) {
-		if kind, text = describeAction(request); kind == "" || j.invalid(request) != "" {
+		kind, text = describeAction(request)
+		if kind == "" || j.invalid(request) != "" {
 			return "", ""
 		}
 		return kind, text
