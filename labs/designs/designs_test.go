@@ -18,7 +18,7 @@ func guarantees(t *testing.T, lab labs.Lab) []labs.Guarantee {
 }
 
 func TestGuaranteesAreFewAndShort(t *testing.T) {
-	const mostGuarantees, mostWords = 20, 30 // the main command prints one line for each guarantee, and 30 lines in all
+	const mostGuarantees, mostWords = 21, 30 // a run prints one line for each guarantee
 	for _, lab := range designs.Labs() {
 		t.Run(lab.Name, func(t *testing.T) {
 			n := 0

@@ -31,7 +31,7 @@ func (j *judge) available() []labs.Guarantee {
 	cleansUp.Since = clientsOnlyEdition
 	recovery := standard.Recovery{Requests: oneDown.Requests, Pairs: j.pairs, Each: account}
 	recovers := recovery.Guarantee()
-	recovers.Statement += j.mustPost()
+	recovers.Statement = completed(recovers.Statement)
 	recovers.Checker = formerly(j.facts.Judge(func(f *facts) history.Result {
 		r := recovery
 		r.Requests = j.countingWork(f, r.Requests)
@@ -210,15 +210,15 @@ func answered(op *history.Op) bool {
 	return conflict || labs.Answered(op)
 }
 
-// mustPost returns the sentence that ends the statement of a guarantee that uses [judge.countingWork].
-func (j *judge) mustPost() string {
-	return fmt.Sprintf(" A valid payment counts only if it is posted within %s of its reply.", judging.Limit(j.finishTime()))
+// completed rewords the statement of a guarantee that uses [judge.countingWork]. REFERENCE.md defines the term.
+func completed(statement string) string {
+	return strings.ReplaceAll(statement, "answered", "completed")
 }
 
 // posting returns an outage as a guarantee in which only completed work counts as served.
 func (j *judge) posting(o standard.Outage) labs.Guarantee {
 	g := o.Guarantee()
-	g.Statement += j.mustPost()
+	g.Statement = completed(g.Statement)
 	g.Checker = j.facts.Judge(func(f *facts) history.Result {
 		o := o
 		o.Requests = j.countingWork(f, o.Requests)

@@ -40,13 +40,12 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 		}, {
 			ID: "L2", Name: "all-legs-or-none", Class: labs.ClassSafety,
 			Statement: "A payment is atomic across shards: either all its debits and credits are posted exactly once, " +
-				"or none is. No payment is posted after it expires, give or take the clocks' error.",
+				"before it expires (allowing for the clocks' error), or none is.",
 			Checker: check(j.atomic),
 		}, {
 			ID: "L3", Name: "idempotent-write", Class: labs.ClassSafety,
-			Statement: fmt.Sprintf("Until %s after a payment ends, a retry with its idempotency key returns the same "+
-				"payment. A different request with that key is rejected as a conflict. A clock that runs fast "+
-				"shortens that time by its drift, but no jump does.",
+			Statement: fmt.Sprintf("Until %s after a payment ends, less any clock drift, a retry with its idempotency key "+
+				"returns the same payment. A different request with that key is rejected.",
 				judging.Limit(j.tuning.KeyWindow)),
 			Checker: check(j.idempotent),
 		}, {
@@ -99,8 +98,7 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 			Checker: check(j.reconciled),
 		}, {
 			ID: "L28", Name: "retention", Class: labs.ClassSafety, Since: retentionEdition, Inside: true,
-			Statement: fmt.Sprintf("A shard compacts old segments by itself, but only entries that are at least %s old. "+
-				"A clock that runs fast shortens that time by its drift, but no jump does. "+
+			Statement: fmt.Sprintf("A shard automatically compacts entries, but none younger than %s, less any clock drift. "+
 				"A receipt for a compacted entry still verifies under a new tree head.", judging.Limit(j.tuning.RetentionPeriod)),
 			Checker: check(j.retained),
 		}, {

@@ -108,9 +108,8 @@ func (j *judge) progress() standard.Progress {
 	deadline := clientDeadline(j.tuning)
 	return standard.Progress{
 		ID: "A8", Name: "progress", Requests: "payments and reads",
-		Statement: fmt.Sprintf("Under any faults, most valid payments of each kind are posted, and most reads "+
-			"are answered, within %s. This applies once the client has been able to reach the nodes that "+
-			"the request needs for %s.", judging.Limit(deadline), judging.Limit(j.failover())),
+		Statement: fmt.Sprintf("Under any faults, most valid payments and reads of each kind complete within %s, "+
+			"once their client has been able to reach the required nodes for %s.", judging.Limit(deadline), judging.Limit(j.failover())),
 		Settle: j.failover(), Deadline: deadline,
 		Needs: func(h *history.History, op *history.Op) []standard.Group {
 			f := j.facts.In(h)
