@@ -59,7 +59,7 @@ type Sorted interface {
 // that Sync are durable. Sync itself returns immediately, and the node keeps working.
 //
 // An Env may also have the method Elapsed() time.Duration, a monotonic clock that follows the drift of Now but not its
-// jumps. The simulator's Env has this method, and WebAssembly programs get their monotonic time from it.
+// jumps. The Env of each runtime has it, and WebAssembly programs get their monotonic time from it.
 type Env interface {
 	ID() ID
 	Topology() Topology
