@@ -213,3 +213,21 @@ func TestRecoveryFailsOnlyIfClientsKeptTrying(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveryNeedsMoreThanOneEarlyFailure(t *testing.T) {
+	const s = time.Second
+	for failures, want := range map[int]history.Verdict{1: history.Undetermined, 2: history.Fail} {
+		h := &history.History{End: 20 * s}
+		for i := range failures + 1 {
+			op := history.Op{Index: i, Call: time.Duration(6+i) * s, Outcome: history.Unknown, Phase: history.Recovery}
+			if i == failures {
+				op.Call, op.Outcome = 15*s, history.OK
+			}
+			op.Return = op.Call + s/2
+			h.Ops = append(h.Ops, op)
+		}
+		if r := (checker.Recovery{}).Check(h); r.Verdict != want {
+			t.Errorf("%d failures: %s, want %s: %s", failures, r.Verdict, want, r.Reason)
+		}
+	}
+}

@@ -119,6 +119,8 @@ func (c Recovery) check(h *history.History) history.Result {
 		switch {
 		case known && at <= bound:
 			whole = max(whole, at)
+		case known && len(asked[p]) == 1 && asked[p][0].Return < bound:
+			silent = append(silent, p) // a single request may fail in a recovered system too
 		case len(asked[p]) > 0 && tried[p] && h.End >= bound:
 			when := "none was served later"
 			if known {
