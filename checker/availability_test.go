@@ -216,18 +216,18 @@ func TestRecoveryFailsOnlyIfClientsKeptTrying(t *testing.T) {
 
 func TestRecoveryNeedsMoreThanOneEarlyFailure(t *testing.T) {
 	const s = time.Second
-	for failures, want := range map[int]history.Verdict{1: history.Undetermined, 2: history.Fail} {
+	for second, want := range map[time.Duration]history.Verdict{7 * s: history.Fail, 12 * s: history.Fail, 15 * s: history.Undetermined} {
 		h := &history.History{End: 20 * s}
-		for i := range failures + 1 {
-			op := history.Op{Index: i, Call: time.Duration(6+i) * s, Outcome: history.Unknown, Phase: history.Recovery}
-			if i == failures {
-				op.Call, op.Outcome = 15*s, history.OK
+		for i, call := range []time.Duration{6 * s, second, 16 * s} {
+			op := history.Op{Index: i, Call: call, Outcome: history.Unknown, Phase: history.Recovery}
+			if call >= 15*s {
+				op.Outcome = history.OK
 			}
 			op.Return = op.Call + s/2
 			h.Ops = append(h.Ops, op)
 		}
 		if r := (checker.Recovery{}).Check(h); r.Verdict != want {
-			t.Errorf("%d failures: %s, want %s: %s", failures, r.Verdict, want, r.Reason)
+			t.Errorf("second request at %s: %s, want %s: %s", second, r.Verdict, want, r.Reason)
 		}
 	}
 }

@@ -116,10 +116,13 @@ func (c Recovery) check(h *history.History) history.Result {
 	var silent []string     // pairs with too little evidence
 	for _, p := range pairs {
 		at, known := back[p]
+		overdue := func(op *history.Op) bool {
+			return op.Return >= bound && op.Call < at && !c.Served(op) && slices.Contains(c.Pairs(op), p)
+		}
 		switch {
 		case known && at <= bound:
 			whole = max(whole, at)
-		case known && len(asked[p]) == 1 && asked[p][0].Return < bound:
+		case known && len(asked[p]) == 1 && !slices.ContainsFunc(ops, overdue):
 			silent = append(silent, p) // a single request may fail in a recovered system too
 		case len(asked[p]) > 0 && tried[p] && h.End >= bound:
 			when := "none was served later"
