@@ -114,7 +114,7 @@ func (p Progress) Check(h *history.History) history.Result {
 		for _, g := range groups {
 			key := route{kind, op.Node, g.Name}
 			from = min(from, max(op.Call-p.Settle, lastCall(successes[key], op.Call)))
-			if request.done {
+			if request.done && op.Outcome == history.OK {
 				successes[key] = append(successes[key], op)
 			}
 		}
