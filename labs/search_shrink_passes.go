@@ -270,7 +270,8 @@ func (s *shrinker) halveClients() (done bool) {
 		before := o.Clients
 		o.Clients = max(before/2, fewest)
 		o.Rate = max(1, o.Rate*o.Clients/before)
-		if s.real || o.Clients >= before || !s.try(s.Seeds, o) {
+		o.ExactClients = !o.thirdParty() // a student repeats the run with lab run, which fills every role
+		if s.real || o.Clients >= before || !s.try(s.Seeds, o) || s.current().Clients >= before {
 			return done
 		}
 	}

@@ -95,3 +95,12 @@ func TestRunWithFewClientsHasEveryRole(t *testing.T) {
 		}
 	}
 }
+
+func TestReplayKeepsFewerClientsThanRoles(t *testing.T) {
+	first := trial.Do(t, labs.Options{Seed: 1, Clients: 3, Nemesis: []string{"none"}, Time: time.Second, Calm: time.Second})
+	o := first.Again()
+	o.Clients = 3
+	if again := trial.Do(t, o); first.Options.Clients != 18 || again.Options.Clients != 3 {
+		t.Errorf("the run has %d clients and its replay %d; want 18 and 3", first.Options.Clients, again.Options.Clients)
+	}
+}
