@@ -242,7 +242,7 @@ func TestAvailabilityAndRecoveryOfDesignsAreNotJudgedOnPrefixes(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, g := range lab.Guarantees(topology) {
-			if strings.IndexAny(g.ID, "ADR") == 0 && g.Class == 0 && !g.Liveness && !g.Timed && !g.WholeRun {
+			if strings.IndexAny(g.ID, "ADR") == 0 && g.Class <= labs.ClassSafety && !g.Liveness && !g.Timed && !g.WholeRun {
 				t.Errorf("%s: %s %s lacks Liveness", lab.Name, g.ID, g.Name)
 			}
 		}

@@ -64,7 +64,10 @@ func TestPromptRepliesWithoutWorkAreNoService(t *testing.T) {
 			lazy.Lab.System.New = func(bug string) nodes.Node { return lazyNode{trial.Lab.System.New(bug), c.skips} }
 			o := underFaults(t, "{at: 1s, for: 13s, "+c.fault+"}")
 			o.Demands = settings(map[string]string{"payment-expiry": "3s"})
-			run := lazy.Do(t, o)
+			run, control := lazy.Do(t, o), trial.Do(t, o)
+			if control.Failed() {
+				t.Errorf("correct nodes fail: %v", control.Violations())
+			}
 			for id := range strings.FieldsSeq(c.fails) {
 				if j := judgedAs(run, id); j.Verdict != history.Fail {
 					t.Errorf("%s is %v: %s", id, j.Verdict, j.Reason)
