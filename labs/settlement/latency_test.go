@@ -213,13 +213,13 @@ func TestAPaymentThatIsOnlyAcceptedCountsAsServedIfItEndsInTime(t *testing.T) {
 func TestHighLoadDoublesLatencyBounds(t *testing.T) {
 	pay := s.Pay{Client: "EU1/c1", From: "EU1/anna/EUR", To: "EU2/bert/EUR"}
 	for _, c := range []struct {
-		rate, tookMillis time.Duration
-		why              string
-	}{{90, 589, "were late"}, {2000, 589, ""}, {2000, 1101, "were late"}} {
+		rate, took time.Duration
+		why        string
+	}{{90, 589 * time.Millisecond, "were late"}, {2000, 589 * time.Millisecond, ""}, {2000, 1101 * time.Millisecond, "were late"}} {
 		var ops []history.Op
 		for i := range time.Duration(500) {
 			op := roundTrip(startUp+i*time.Second/c.rate, pay, s.Paid{})
-			op.Return = op.Call + c.tookMillis*time.Millisecond
+			op.Return = op.Call + c.took
 			ops = append(ops, op)
 		}
 		j, f := factsOf(t, ops)
