@@ -216,9 +216,9 @@ func TestRecoveryFailsOnlyIfClientsKeptTrying(t *testing.T) {
 
 func TestRecoveryNeedsMoreThanOneEarlyFailure(t *testing.T) {
 	const s = time.Second
-	for second, want := range map[time.Duration]history.Verdict{7 * s: history.Fail, 12 * s: history.Fail, 15 * s: history.Undetermined} {
+	for second, want := range map[time.Duration]history.Verdict{10 * s: history.Fail, 12 * s: history.Fail, 15 * s: history.Undetermined} {
 		h := &history.History{End: 20 * s}
-		for i, call := range []time.Duration{6 * s, second, 16 * s} {
+		for i, call := range []time.Duration{9800 * time.Millisecond, second, 16 * s} {
 			op := history.Op{Index: i, Call: call, Outcome: history.Unknown, Phase: history.Recovery}
 			if call >= 15*s {
 				op.Outcome = history.OK

@@ -117,7 +117,7 @@ func (c Recovery) check(h *history.History) history.Result {
 	for _, p := range pairs {
 		at, known := back[p]
 		overdue := func(op *history.Op) bool {
-			return op.Return >= bound && op.Call < at && !c.Served(op) && slices.Contains(c.Pairs(op), p)
+			return op.Call > bound && op.Call < at && !c.Served(op) && slices.Contains(c.Pairs(op), p)
 		}
 		switch {
 		case known && at <= bound:
