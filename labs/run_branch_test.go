@@ -47,8 +47,14 @@ func mustDo(t testing.TB, lab labs.Lab, o labs.Options) *labs.Run {
 // samePast reports whether two runs have the same finished operations and the same events before a moment.
 func samePast(a, b *labs.Run, at time.Duration) bool {
 	past := func(h *history.History) []any {
+		ops := slices.DeleteFunc(slices.Clone(h.Ops), func(op history.Op) bool { return op.Return >= at })
+		for i, op := range ops {
+			if op.Late != nil && op.Late.At >= at {
+				ops[i].Late = nil
+			}
+		}
 		return []any{
-			slices.DeleteFunc(slices.Clone(h.Ops), func(op history.Op) bool { return op.Return >= at }),
+			ops,
 			slices.DeleteFunc(slices.Clone(h.Events), func(e history.Event) bool { return e.At >= at }),
 		}
 	}
