@@ -1,14 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math"
 	"os"
-	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -16,57 +17,48 @@ import (
 const setSize = 10_000
 
 // seedStride separates the seeds of consecutive bugs, so that one lucky seed does not find several of them. It is a
-// prime, because lab picks its scheduler by the remainder of the seed.
+// prime, because a build may pick its generator by the remainder of the seed.
 const seedStride = 1_000_003
 
-// A result is the measurement of one bug.
+// A result is the measurement of one bug, or the sum of several measurements.
 type result struct {
-	Name     string         `json:"name"`
-	Group    string         `json:"group"`
-	Args     []string       `json:"args,omitempty"`
-	Hits     int            `json:"hits"`
-	Runs     int            `json:"runs"`
-	Unknown  int            `json:"unknown"`
-	Other    int            `json:"other_failures"` // failed runs without the bug's symptom
-	CPU      float64        `json:"cpu_seconds"`
-	PerHit   float64        `json:"cpu_seconds_per_hit,omitempty"`
-	Violated map[string]int `json:"violated,omitempty"` // hits by guarantee; "crash" stands for a broken node
-	Failures []failure      `json:"failures,omitempty"`
-	Error    string         `json:"error,omitempty"`
+	Name     string    `json:"name"`
+	Group    string    `json:"group"`
+	Args     string    `json:"args"`
+	Seeds    []uint64  `json:"first_seeds"` // one for each measurement
+	Budget   float64   `json:"budget_seconds"`
+	CPU      float64   `json:"cpu_seconds"` // without builds and controls
+	Hits     int       `json:"hits"`
+	Runs     int       `json:"runs"`
+	Unknown  int       `json:"unknown"`
+	Other    int       `json:"other_failures"` // failed runs that are not hits
+	Failures []failure `json:"failures,omitempty"`
+	Error    string    `json:"error,omitempty"`
 }
 
-// A failure is a failed run. The flags --seed and --vary of lab run repeat it.
-type failure struct {
-	Seed    uint64            `json:"seed"`
-	Vary    []uint64          `json:"vary,omitempty"`
-	Hit     bool              `json:"hit"`
-	Reasons map[string]string `json:"reasons"` // with the keys of result.Violated
-}
-
-// measureAll measures and reports each bug. An error in one measurement does not prevent the others.
-func measureAll(ctx context.Context, o options, bugs []bug, out io.Writer) (err error) {
-	var l lab
-	if l.path, err = filepath.Abs(o.lab); err != nil || !exists(l.path) {
-		return fmt.Errorf("there is no binary %s: run make, or pass --lab", o.lab)
+// measureAll measures and prints each bug. An error in one measurement does not prevent the others.
+func measureAll(ctx context.Context, o options, bugs []bug, out io.Writer) (*report, error) {
+	scratch, err := os.MkdirTemp("", "bugbench-")
+	if err != nil {
+		return nil, err
 	}
-	if l.scratch, err = os.MkdirTemp("", "bugbench-"); err != nil {
-		return err
+	defer os.RemoveAll(scratch)
+	l, err := newLab(ctx, o, bugs, scratch)
+	if err != nil {
+		return nil, err
 	}
-	defer os.RemoveAll(l.scratch)
-	rep := report{Lab: o.lab, Nemesis: o.nemesis, Seed: o.seed, Budget: o.budget.Seconds(), Hits: o.hits}
-	if o.record {
-		rep.Commit, err = l.commit(ctx)
-		if err != nil {
-			return err
-		}
+	rep := &report{Lab: l.path, Commit: cmp.Or(o.commit, l.commit(ctx)), Nemesis: o.nemesis, Hits: o.hits}
+	if o.record && rep.Commit == "" {
+		return nil, errNoCommit
 	}
 	if o.plans {
 		rep.Nemesis = "plans"
 	}
 	if err := rep.save(o.json); err != nil {
-		return err
+		return nil, err
 	}
-	rep.printHeader(out, bugs)
+	fmt.Fprintf(out, "%s, nemesis %s, from seed %d\n\n", rep.Lab, rep.Nemesis, o.seed)
+	printHeader(out)
 	var problems []error
 	for _, b := range bugs {
 		r, err := measure(ctx, l, o, b)
@@ -82,82 +74,64 @@ func measureAll(ctx context.Context, o options, bugs []bug, out io.Writer) (err 
 		if b.group == controls && r.Hits > 0 {
 			problems = append(problems, fmt.Errorf("%s violated a guarantee", b.name))
 		}
-		rep.add(r)
-		rep.printRow(out, r)
+		rep.Results = append(rep.Results, r)
+		r.print(out)
 		problems = append(problems, rep.save(o.json))
 	}
 	rep.printSummaries(out)
-	if err := errors.Join(problems...); err != nil || !o.record {
-		return err
-	}
-	return rep.record(o.root)
+	return rep, errors.Join(problems...)
 }
 
 // measure runs a control as one set. For a bug, it starts a new set after each failure, so that no hit profits from
 // what the search learned in an earlier hit.
 func measure(ctx context.Context, l lab, o options, b bug) (result, error) {
-	r := result{Name: b.name, Group: b.group, Args: b.args, Violated: map[string]int{}}
-	args, err := l.build(ctx, b)
+	r := result{
+		Name: b.name, Group: b.group, Args: strings.Join(b.args, " "), Seeds: []uint64{o.seed}, Budget: o.budget.Seconds(),
+	}
+	args, err := l.build(ctx, b.dir, b.args)
 	if err != nil {
 		return r, err
 	}
 	faults := []string{"--nemesis", o.nemesis}
 	if o.plans {
-		faults = []string{"--plan", b.plan}
+		faults = append([]string{"--plan", b.plan}, b.planFlags...)
 	}
 	var spent time.Duration
 	runSet := func(seeds int, limit time.Duration, flags ...string) error {
+		defer os.RemoveAll(l.store())
 		flags = append(flags, "--seed", fmt.Sprint(o.seed+uint64(r.Runs)), "--seeds", fmt.Sprint(seeds))
-		runs, cpu, err := l.runSet(ctx, b.dir, slices.Concat(flags, faults, args), limit)
+		runs, cpu, err := l.runSet(ctx, b, slices.Concat(flags, faults, args), limit)
 		spent += cpu
 		for _, run := range runs {
-			r.count(b, run)
+			err = errors.Join(err, r.count(ctx, l, b, run))
 		}
 		return err
 	}
 	if b.group == controls {
 		err = runSet(o.controls, math.MaxInt64)
 	} else {
-		for err == nil && r.Hits < o.hits && spent < o.budget {
+		for err == nil && spent < o.budget && (o.hits == 0 || r.Hits < o.hits) {
 			err = runSet(setSize, o.budget-spent, "--fail-fast")
 		}
 	}
 	r.CPU = spent.Seconds()
-	if r.Hits > 0 {
-		r.PerHit = r.CPU / float64(r.Hits)
-	}
 	return r, err
 }
 
-func (r *result) count(b bug, run outcome) {
+func (r *result) count(ctx context.Context, l lab, b bug, run outcome) error {
 	r.Runs++
 	if run.Verdict == "unknown" {
 		r.Unknown++
 	}
 	if run.Verdict != "fail" {
-		return
+		return nil
 	}
-	matches := func(reason string) bool { return b.symptom == nil || b.symptom.MatchString(reason) }
-	f := failure{Seed: run.Seed, Vary: run.Vary, Reasons: map[string]string{}}
-	for _, finding := range run.Findings {
-		if finding.Verdict == "fail" {
-			f.Reasons[finding.ID] = finding.Reason
-		}
-	}
-	// Beside a violation, the run's own reason need not describe a failure: a fault may just have had no effect.
-	if len(f.Reasons) == 0 || b.symptom != nil && matches(run.Reason) {
-		f.Reasons["crash"] = run.Reason
-	}
-	for id, reason := range f.Reasons {
-		if matches(reason) {
-			f.Hit = true
-			r.Violated[id]++
-		}
-	}
-	if f.Hit {
+	f, err := classify(ctx, l, b, run)
+	if f.isHit() {
 		r.Hits++
 	} else {
 		r.Other++
 	}
 	r.Failures = append(r.Failures, f)
+	return err
 }

@@ -3,143 +3,136 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"strings"
+	"slices"
 )
 
-// This file stores one measurement of the track record, and generates the figures of the manual from it.
+// This file adds up measurements, and stores them in the repository.
 
-// Paths in the repository.
-const (
-	recordFile      = "docs/reference/track-record.json"
-	trackRecordPage = "docs/reference/track-record.md"
-	readmePage      = "README.md"
-)
+// keptFailures is the number of a bug's other failures whose seeds and reasons a record keeps.
+const keptFailures = 3
 
-var (
-	cleanCommit  = regexp.MustCompile(`\bcommit ([0-9a-f]{7,}),`)
-	summaryBlock = regexp.MustCompile(`(?s)(<!-- measured -->\n).*?(<!-- /measured -->)`)
-	lastTwoCells = regexp.MustCompile(`(\|[^|]*){2}\|\n`)
-)
+var errNoCommit = errors.New("lab is not the build of a commit: commit your changes and run make, or pass --commit")
 
-// commit returns the commit from which lab was built. It is an error if the source had other changes.
-func (l lab) commit(ctx context.Context) (string, error) {
-	out, err := exec.CommandContext(ctx, l.path, "version").Output()
+func readJSON(path string, into any) error {
+	text, err := os.ReadFile(path)
 	if err != nil {
-		return "", fmt.Errorf("lab version: %w", err)
-	}
-	match := cleanCommit.FindSubmatch(out)
-	if match == nil {
-		version := strings.TrimSpace(string(out))
-		return "", fmt.Errorf("%q is not the build of a commit: commit your changes, and run make", version)
-	}
-	return string(match[1]), nil
-}
-
-// record writes the counts of a report to the repository, and regenerates the pages from them.
-func (rep *report) record(root string) error {
-	counts := report{Commit: rep.Commit, Nemesis: rep.Nemesis, Seed: rep.Seed, Budget: rep.Budget, Hits: rep.Hits}
-	for _, r := range rep.Results {
-		r.Args, r.Violated, r.Failures = nil, nil, nil
-		counts.Results = append(counts.Results, r)
-	}
-	if err := counts.save(filepath.Join(root, recordFile)); err != nil {
 		return err
 	}
-	return writePages(root)
+	if err := json.Unmarshal(text, into); err != nil {
+		return fmt.Errorf("read %s: %w", path, err)
+	}
+	return nil
 }
 
-func readRecord(root string) (*report, error) {
-	text, err := os.ReadFile(filepath.Join(root, recordFile))
-	if err != nil {
-		return nil, err
-	}
-	rep := &report{}
-	if err := json.Unmarshal(text, rep); err != nil {
-		return nil, fmt.Errorf("read %s: %w", recordFile, err)
-	}
-	results := rep.Results
-	rep.Results, rep.Summaries = nil, nil
-	for _, r := range results {
-		rep.add(r)
-	}
-	return rep, nil
-}
-
-// outdatedPages returns the new text of each page whose figures differ from the record, by its path in the repository.
-func outdatedPages(root string) (map[string]string, error) {
-	rep, err := readRecord(root)
-	if err != nil {
-		return nil, err
-	}
-	pages := map[string]string{}
-	for _, path := range []string{trackRecordPage, readmePage} {
-		old, err := os.ReadFile(filepath.Join(root, path))
-		if err != nil {
+// readSum adds up the reports in some files. It returns nil if there are no files.
+func readSum(ctx context.Context, root string, paths []string) (sum *report, err error) {
+	for _, path := range paths {
+		rep := &report{}
+		err := readJSON(path, rep)
+		switch {
+		case err != nil:
 			return nil, err
-		}
-		if !summaryBlock.Match(old) {
-			return nil, fmt.Errorf("%s lacks the lines <!-- measured --> and <!-- /measured -->", path)
-		}
-		if text := rep.fillIn(string(old)); text != string(old) {
-			pages[path] = text
+		case sum == nil:
+			sum = rep
+		case !sameSearch(ctx, root, sum, rep):
+			return nil, fmt.Errorf("add %s: its generators, --nemesis or --hits differ from those of %s", path, paths[0])
+		default:
+			if err := sum.add(rep); err != nil {
+				return nil, fmt.Errorf("add %s: %w", path, err)
+			}
 		}
 	}
-	return pages, nil
+	return sum, nil
 }
 
-func writePages(root string) error {
-	pages, err := outdatedPages(root)
-	if err != nil {
-		return err
+// sameSearch reports whether two reports have the same options, and the same code that generates faults and schedules
+// runs. Builds without a commit are identified by their paths.
+func sameSearch(ctx context.Context, root string, a, b *report) bool {
+	switch {
+	case a.Nemesis != b.Nemesis || a.Hits != b.Hits:
+		return false
+	case a.Commit == b.Commit:
+		return a.Commit != "" || a.Lab == b.Lab
 	}
-	for path, text := range pages {
-		if err := os.WriteFile(filepath.Join(root, path), []byte(text), 0o666); err != nil {
-			return err
+	return exec.CommandContext(ctx, "git", "-C", root, "diff", "--quiet", "--end-of-options", a.Commit, b.Commit, "--",
+		"nemesis/*.go", "labs/search*.go", "labs/run*.go", "labs/lab_knobs.go", ":!*_test.go").Run() == nil
+}
+
+// add adds the counts of a later report. A result replaces an earlier one that had other arguments or an error.
+func (rep *report) add(later *report) error {
+	rep.Commit = later.Commit
+	for _, r := range later.Results {
+		sum := rep.find(r.Name)
+		switch {
+		case sum == nil:
+			rep.Results = append(rep.Results, r)
+		case sum.Error != "" || sum.Args != r.Args:
+			*sum = r
+		case slices.ContainsFunc(r.Seeds, func(seed uint64) bool { return slices.Contains(sum.Seeds, seed) }):
+			return fmt.Errorf("the seeds of %s are already counted", r.Name)
+		case r.Error == "":
+			sum.add(r)
 		}
 	}
 	return nil
 }
 
-// fillIn replaces the summary of a page, and the last two cells of each row that links to a regression file.
-func (rep *report) fillIn(page string) string {
-	var text strings.Builder
-	for line := range strings.Lines(page) {
-		if name, _ := linkedEntry(line); name != "" {
-			line = lastTwoCells.ReplaceAllLiteralString(line, rep.cells(name))
-		}
-		text.WriteString(line)
-	}
-	return summaryBlock.ReplaceAllString(text.String(), "${1}\n"+rep.describe()+"\n${2}")
+func (r *result) add(other result) {
+	r.Seeds = append(r.Seeds, other.Seeds...)
+	r.Budget += other.Budget
+	r.CPU += other.CPU
+	r.Hits += other.Hits
+	r.Runs += other.Runs
+	r.Unknown += other.Unknown
+	r.Other += other.Other
+	r.Failures = append(r.Failures, other.Failures...)
 }
 
-// cells returns the end of a bug's row: its hits and runs, and its CPU time per hit.
-func (rep *report) cells(name string) string {
-	for _, r := range rep.Results {
-		switch {
-		case r.Name != name:
-		case r.Hits == 0:
-			return fmt.Sprintf("| 0 / %d | over %.0f s |\n", r.Runs, r.CPU)
-		default:
-			return fmt.Sprintf("| %d / %d | %.0f s |\n", r.Hits, r.Runs, max(r.PerHit, 1))
-		}
+// readRecord returns the suite's record, which is empty if its file does not exist.
+func (s suite) readRecord(root string) (*report, error) {
+	rep := &report{}
+	err := readJSON(filepath.Join(root, s.record), rep)
+	if errors.Is(err, os.ErrNotExist) {
+		return rep, nil
 	}
-	return "| not measured | - |\n"
+	return rep, err
 }
 
-// describe returns a paragraph with the commit, the limits and the totals of the measurement.
-func (rep *report) describe() string {
-	if len(rep.Results) == 0 {
-		return "The benchmark has no recorded run.\n"
+// writeRecord adds a measurement of all bugs to the suite's record, and regenerates the pages. If the search has
+// changed, it starts a new record, whose baseline is the old one.
+func (s suite) writeRecord(ctx context.Context, root string, bugs []bug, rep *report) error {
+	if rep.Commit == "" {
+		return errNoCommit
 	}
-	var found []string
-	for _, s := range rep.Summaries {
-		found = append(found, fmt.Sprintf("%d of %d %s", s.Found, s.Bugs, s.Group))
+	sum, err := s.readRecord(root)
+	if err != nil {
+		return err
 	}
-	return fmt.Sprintf("The figures are from commit %s. Each search ended after %g CPU-seconds, or at hit number %d.\n"+
-		"The searches found %s.\n", rep.Commit, rep.Budget, rep.Hits, strings.Join(found, ", "))
+	record := report{Commit: rep.Commit, Nemesis: rep.Nemesis, Hits: rep.Hits, Baseline: sum.Baseline}
+	if len(sum.Results) > 0 && !sameSearch(ctx, root, sum, rep) {
+		record.Baseline = &report{Commit: sum.Commit, Nemesis: sum.Nemesis, Hits: sum.Hits, Results: sum.Results}
+		sum.Results = nil
+	}
+	if err := sum.add(rep); err != nil {
+		return err
+	}
+	for _, b := range bugs {
+		if r := rep.find(b.name); r == nil || r.Error != "" || rep.Nemesis != "all" {
+			return fmt.Errorf("record %s: it needs a complete search with --nemesis all", b.name)
+		}
+		r := *sum.find(b.name)
+		others := slices.DeleteFunc(slices.Clone(r.Failures), failure.isHit)
+		r.Failures = others[:min(len(others), keptFailures)]
+		r.Group = b.group
+		record.Results = append(record.Results, r)
+	}
+	if err := record.save(filepath.Join(root, s.record)); err != nil {
+		return err
+	}
+	return s.writePages(root)
 }

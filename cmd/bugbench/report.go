@@ -4,63 +4,65 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"maps"
 	"math"
 	"os"
 	"slices"
 	"strings"
 )
 
-// A report is the content of the JSON file.
+// A report is the content of a JSON file.
 type report struct {
-	Lab       string    `json:"lab,omitempty"`
-	Commit    string    `json:"commit,omitempty"` // only with --record
-	Nemesis   string    `json:"nemesis"`
-	Seed      uint64    `json:"seed"`
-	Budget    float64   `json:"budget_seconds"`
-	Hits      int       `json:"hits_per_search"`
-	Results   []result  `json:"results"`
-	Summaries []summary `json:"summaries,omitempty"`
+	Lab      string   `json:"lab,omitempty"`
+	Commit   string   `json:"commit,omitempty"`
+	Nemesis  string   `json:"nemesis"`
+	Hits     int      `json:"hits_per_search,omitempty"` // 0 for a fixed budget
+	Results  []result `json:"results"`
+	Baseline *report  `json:"baseline,omitempty"` // in a record: the record of the previous generators
+}
 
-	width int // of the column of names
+// find returns the result of a bug, or nil.
+func (rep *report) find(name string) *result {
+	if i := slices.IndexFunc(rep.Results, func(r result) bool { return r.Name == name }); i >= 0 {
+		return &rep.Results[i]
+	}
+	return nil
 }
 
 // A summary adds up the results of a group.
 type summary struct {
-	Group   string `json:"group"`
-	Bugs    int    `json:"bugs"`
-	Found   int    `json:"found"`
-	Hits    int    `json:"hits"`
-	Runs    int    `json:"runs"`
-	Unknown int    `json:"unknown"`
-	// Mean is the geometric mean of the CPU-seconds per hit. A bug without a hit counts as the budget.
-	Mean float64 `json:"capped_geometric_mean,omitempty"`
+	Group                      string
+	Bugs, Found                int
+	Hits, Runs, Unknown, Other int
+	Budget                     float64 // the largest of a bug
 
 	logSum float64
 }
 
-func (rep *report) add(r result) {
-	rep.Results = append(rep.Results, r)
-	i := slices.IndexFunc(rep.Summaries, func(s summary) bool { return s.Group == r.Group })
-	if i < 0 {
-		i = len(rep.Summaries)
-		rep.Summaries = append(rep.Summaries, summary{Group: r.Group})
+// mean returns the geometric mean of the CPU-seconds per hit. A bug without a hit counts as its budget.
+func (s summary) mean() float64 { return math.Exp(s.logSum / float64(s.Bugs)) }
+
+func (rep *report) summaries() (all []summary) {
+	for _, r := range rep.Results {
+		i := slices.IndexFunc(all, func(s summary) bool { return s.Group == r.Group })
+		if i < 0 {
+			i = len(all)
+			all = append(all, summary{Group: r.Group})
+		}
+		s := &all[i]
+		s.Bugs++
+		s.Hits += r.Hits
+		s.Runs += r.Runs
+		s.Unknown += r.Unknown
+		s.Other += r.Other
+		s.Budget = max(s.Budget, r.Budget)
+		cost := r.Budget
+		if r.Hits > 0 {
+			s.Found++
+			cost = min(cost, r.CPU/float64(r.Hits))
+		}
+		s.logSum += math.Log(cost)
 	}
-	s := &rep.Summaries[i]
-	s.Bugs++
-	s.Hits += r.Hits
-	s.Runs += r.Runs
-	s.Unknown += r.Unknown
-	if r.Group == controls {
-		return
-	}
-	cost := rep.Budget
-	if r.Hits > 0 {
-		s.Found++
-		cost = min(cost, r.PerHit)
-	}
-	s.logSum += math.Log(cost)
-	s.Mean = math.Exp(s.logSum / float64(s.Bugs))
+	return all
 }
 
 // save writes the report as JSON, unless path is empty.
@@ -75,25 +77,19 @@ func (rep *report) save(path string) error {
 	return os.WriteFile(path, append(text, '\n'), 0o666)
 }
 
-const rowFormat = "%-*s %5v %5v %8v %7v %8v  %s\n"
+const rowFormat = "%-48s %5v %5v %8v %7v %16v  %s\n"
 
-func (rep *report) printHeader(out io.Writer, bugs []bug) {
-	for _, b := range bugs {
-		rep.width = max(rep.width, len(b.name))
-	}
-	fmt.Fprintf(out, "%s, nemesis %s, from seed %d\n\n", rep.Lab, rep.Nemesis, rep.Seed)
-	fmt.Fprintf(out, rowFormat, rep.width, "bug", "hits", "runs", "unknown", "CPU-s", "per hit", "violated; first hit")
+func printHeader(out io.Writer) {
+	fmt.Fprintf(out, rowFormat, "bug", "hits", "runs", "unknown", "CPU-s", "per hit (95%)", "first hit")
 }
 
-func (rep *report) printRow(out io.Writer, r result) {
-	perHit := "-"
+func (r result) print(out io.Writer) {
 	var notes []string
-	if i := slices.IndexFunc(r.Failures, func(f failure) bool { return f.Hit }); i >= 0 {
-		perHit = fmt.Sprintf("%.1f", r.PerHit)
-		notes = append(notes, strings.Join(slices.Sorted(maps.Keys(r.Violated)), ","), r.Failures[i].flags())
+	if i := slices.IndexFunc(r.Failures, failure.isHit); i >= 0 {
+		notes = append(notes, strings.Join(r.Failures[i].Hit, ","), r.Failures[i].flags())
 	}
-	if r.Other > 0 {
-		notes = append(notes, fmt.Sprint("other failures: ", r.Other))
+	if i := slices.IndexFunc(r.Failures, func(f failure) bool { return !f.isHit() }); i >= 0 {
+		notes = append(notes, fmt.Sprintf("other failures: %d, such as %s", r.Other, r.Failures[i].flags()))
 	}
 	if r.Group == setAside {
 		notes = append(notes, setAside)
@@ -102,7 +98,7 @@ func (rep *report) printRow(out io.Writer, r result) {
 		notes = append(notes, "error: "+r.Error)
 	}
 	cpu := fmt.Sprintf("%.1f", r.CPU)
-	fmt.Fprintf(out, rowFormat, rep.width, r.Name, r.Hits, r.Runs, r.Unknown, cpu, perHit, strings.Join(notes, "; "))
+	fmt.Fprintf(out, rowFormat, r.Name, r.Hits, r.Runs, r.Unknown, cpu, r.perHit(), strings.Join(notes, "; "))
 }
 
 func (f failure) flags() string {
@@ -117,12 +113,12 @@ func (f failure) flags() string {
 
 func (rep *report) printSummaries(out io.Writer) {
 	fmt.Fprintln(out)
-	for _, s := range rep.Summaries {
+	for _, s := range rep.summaries() {
 		if s.Group == controls {
 			fmt.Fprintf(out, "%s: %d runs, %d failed, %d unknown\n", s.Group, s.Runs, s.Hits, s.Unknown)
 			continue
 		}
 		fmt.Fprintf(out, "%s: found %d of %d (%d%%) within %g CPU-s each; capped geometric mean %.1f CPU-s per hit\n",
-			s.Group, s.Found, s.Bugs, 100*s.Found/s.Bugs, rep.Budget, s.Mean)
+			s.Group, s.Found, s.Bugs, 100*s.Found/s.Bugs, s.Budget, s.mean())
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -92,14 +93,16 @@ func readEntry(path string) (b bug, simulated bool, err error) {
 	flags["time"] = searchTime
 	if id, _, _ := strings.Cut(file.Promise, " "); id != "" {
 		flags["check"] = id
+		b.guarantee = id
 	}
 	settings := map[string]string{}
 	addSettings(settings, flags["set"])
 	delete(settings, "recover_within") // a bound that suits one plan would raise false alarms under other faults
 	b.dir = filepath.Dir(path)
 	b.args = arguments(file.Compose, flags, settings)
-	if fix := comment("control"); fix != "" {
-		addSettings(settings, fix)
+	b.fix = cmp.Or(comment("control for fresh seeds"), comment("control"))
+	if b.fix != "" {
+		addSettings(settings, b.fix)
 		b.control = arguments(file.Compose, flags, settings)
 	}
 	return b, true, nil

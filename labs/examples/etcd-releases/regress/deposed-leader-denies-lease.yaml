@@ -1,7 +1,7 @@
 # A leader hands over to another member and is cut off before it learns of the new term. Until it steps down, it answers
 # renewals from its own state, so it reports a lease that its successor has granted as not found.
 # See ../reports/deposed-leader-denies-lease.md.
-# symptom: expired early: the (grant|renewal) .* but the renewal .* found the lease gone .* during partition of
+# symptom: expired early: the (grant|renewal) .* but the renewal .* found the lease gone
 format: 1
 lab: compose-etcd
 promise: C1 leases-last

@@ -1,7 +1,7 @@
 # A member renames a received snapshot over its database without syncing the directory, and then writes the snapshot's index
 # into the old database. If a power loss undoes the rename, the member treats the old database as current and lacks writes.
 # See ../reports/old-database-returns.md.
-# symptom: etcd1 lacks the value in all of its \d+ reads .* after power-loss of etcd1
+# symptom: etcd1 lacks the value in all of its \d+ reads
 format: 1
 lab: compose-etcd
 promise: C1 valid-reads

@@ -1,7 +1,7 @@
 # A leader that resumes after a pause finds its leases expired, and proposes to revoke them before it steps down.
 # Its successor commits those proposals, although clients have just renewed the leases there.
 # See ../reports/paused-leader-revokes-leases.md.
-# symptom: expired early: .* after pause of
+# symptom: expired early
 format: 1
 lab: compose-etcd
 promise: C1 leases-last

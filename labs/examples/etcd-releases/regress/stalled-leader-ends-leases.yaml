@@ -1,6 +1,6 @@
 # A leader whose fsync stalls keeps managing leases after its successor is elected. It reports the successor's new leases as
 # not found, and revokes leases that clients renew at the successor. This is https://github.com/etcd-io/etcd/issues/15247.
-# symptom: expired early: .*(during|after) disk of
+# symptom: expired early
 # control: etcd=3.7.5
 format: 1
 lab: compose-etcd

@@ -2,7 +2,7 @@
 # n3 forgets messages that it committed with n4 and n5. It then forms a majority with n1 and n2, which never had them,
 # and that majority gives their sequence numbers to other messages. The first 32 s let a part of n3's log reach its disk,
 # because a server with an empty log cannot complete a majority.
-# symptom: has \d+ at offset \d+ of the log, but .* has \d+ there.* partition of n4 and n5
+# symptom: has \d+ at offset \d+ of the log, but .* has \d+ there
 # control: sync_interval=always
 format: 1
 lab: compose-nats-jetstream

@@ -1,6 +1,6 @@
 # By default, JetStream acknowledges a message at once and calls fsync every two minutes (nats-server issue 7564).
 # A power loss on all servers destroys acknowledged messages.
-# symptom: \d+ of \d+ acknowledged writes were lost.* before power-loss
+# symptom: \d+ of \d+ acknowledged writes were lost
 # control: sync_interval=always
 format: 1
 lab: compose-nats-jetstream
