@@ -19,7 +19,7 @@ import (
 //
 // An operation counts if it lies in the interval from its call to its deadline. [BelowShare] tests each interval that has
 // AtLeast operations. The other intervals are tested together if they have AtLeast operations in total. A single ratio for
-// the whole run could not show how far a fault's effect reaches.
+// the whole run could not show how far a fault's effect reaches. An operation with a ClientFault counts only for Refuse.
 //
 // With too little evidence, the verdict is:
 //   - not judged, if too little of the scheduled time qualifies;
@@ -182,7 +182,7 @@ func (a Availability) collect(h *history.History, list []span, intervals []inter
 	at := 0 // the span in which the current operation was called; operations are in call order
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if op.Phase == history.WarmUp || op.Phase == history.Final {
+		if op.Phase == history.WarmUp || op.Phase == history.Final || op.ClientFault != "" && !a.Refuse {
 			continue
 		}
 		until := max(op.Return, op.Call+a.Deadline)

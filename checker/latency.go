@@ -89,7 +89,7 @@ func (c Latency) gather(h *history.History, a Availability) []*history.Op {
 	var ops []*history.Op
 	for _, in := range intervals {
 		for _, op := range in.asked {
-			if a.Served(op) {
+			if a.Served(op) && op.ClientFault == "" {
 				ops = append(ops, op)
 			}
 		}

@@ -14,7 +14,8 @@ const outageLeast = 10
 
 // LongestOutage returns the longest series of operations of which none was served, although no fault was active. A
 // series has at least 10 operations, in the order of their starts; the result is nil if there is no such series. The
-// length is the time from the first start to the last. Windows that did not take effect are ignored.
+// length is the time from the first start to the last. Windows that did not take effect are ignored, and so are
+// operations with a ClientFault.
 func LongestOutage(ops []*history.Op, faults []history.Window, served func(*history.Op) bool) (
 	longest []*history.Op, length time.Duration,
 ) {
@@ -32,6 +33,9 @@ func LongestOutage(ops []*history.Op, faults []history.Window, served func(*hist
 		series, since = nil, max(since, until)
 	}
 	for _, op := range ops {
+		if op.ClientFault != "" {
+			continue
+		}
 		for ; len(faults) > 0 && faults[0].Start <= op.Return; faults = faults[1:] {
 			if faults[0].Took {
 				interrupt(faults[0].End)

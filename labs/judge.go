@@ -107,7 +107,11 @@ func (run *Run) Judge(lab Lab) {
 		if run.Traits().policy().OwnFaults {
 			windows = excused(lab.ground(run.Topology, run.Options), windows, plan)
 		}
-		why := ineffectiveFaults(run.Schedule, windows, plan, run.drawsSteps())
+		required := run.Schedule
+		if !plan && !slices.ContainsFunc(run.Options.Nemesis, namesClientFault) { // they only accompany other faults
+			required, windows = systemFaults(required), slices.DeleteFunc(slices.Clone(windows), isClientFault)
+		}
+		why := ineffectiveFaults(required, windows, plan, run.drawsSteps())
 		if run.missedFaults() {
 			why = append(why, noFaults)
 		} else if run.missedCues() {
@@ -243,10 +247,10 @@ func (o Options) whyUnjudgeable(g Guarantee) string {
 
 // appliesUnder reports whether the guarantee must hold under fault f. Starvation and a stalled call only delay or
 // kill a program, so a guarantee that applies under all forms of "pause" and "kill" also applies under those faults. A
-// request by hand is no fault, and an idle period matters only for availability.
+// request by hand or an unusual client is no fault of the system, and an idle period matters only for availability.
 func (g Guarantee) appliesUnder(f nemesis.Fault) bool {
 	switch {
-	case f.Is(nemesis.ManualRequest), f.Is(nemesis.ManualIdle) && g.Safety():
+	case f.Is(nemesis.Client), f.Is(nemesis.ManualRequest), f.Is(nemesis.ManualIdle) && g.Safety():
 		return true
 	case f.Is(nemesis.ManualDrop):
 		f = nemesis.Fault{Kind: "loss"}
@@ -268,7 +272,7 @@ func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 	if g.Exercised == nil {
 		return ""
 	}
-	return g.Exercised(s)
+	return g.Exercised(systemFaults(s))
 }
 
 // tooManyCrashes reports whether the run ended early because nodes failed too often or hit a limit of the runtime. For

@@ -41,7 +41,7 @@ func (run *Run) checked() *history.History {
 		labelled.Edition = run.Edition
 		h = &labelled
 	}
-	return soften.With(h, nil)
+	return soften.With(withoutClientFaults(h), nil)
 }
 
 // stalls returns the stalls of the run. A starved node stays down, so the rest of the run counts as a stall.

@@ -68,6 +68,9 @@ type Lab struct {
 	// ChecksLateReplies makes the engine check the safety guarantees a second time, with each [history.LateReply] as the
 	// result of its operation.
 	ChecksLateReplies bool
+	// ClientForms lists the forms of the fault nemesis.Client under which the workload and the checkers are sound. Checks
+	// of latency and availability must then skip the operations that have a history.Op.ClientFault.
+	ClientForms []string
 	// Operations are the admin operations that the nemesis can request, as faults of the kinds ops and membership.
 	Operations []Operation
 	// Actions names the kinds of disruptive admin requests that the workload sends by itself; see [Run.Actions].
@@ -288,6 +291,7 @@ type Request struct {
 	Wait     time.Duration // timeout per node, after which the same body goes to the next; 0 means the whole deadline
 	Deadline time.Duration // time after which the client gives up and the outcome is unknown; 0 means 1 s
 	Rest     time.Duration // delay after a successful final read, for a client that polls for a change
+	Exempt   bool          // the fault nemesis.Client leaves the request unchanged
 }
 
 // A Client represents one client for the whole run, across all of its identities.
@@ -296,6 +300,10 @@ type Client struct {
 	Identity     string     // "c3", after an unknown outcome "c3.1", ...
 	Number       uint64     // number of operations invoked under all identities; incremented before each Next
 	Rand         *rand.Rand // the client's own generator
+
+	// Prefers lists the nodes that the fault nemesis.Client wants the next request to go to. Only a workload that picks one
+	// of several possible nodes for Request.To needs to read it.
+	Prefers []nodes.ID
 
 	run *Run // for [Client.Omits]; nil outside a run
 }

@@ -47,6 +47,12 @@ type lateListener interface {
 	OnLateReply(late func(reply any))
 }
 
+// A callCanceler is a cluster in which a client's call blocks its later calls.
+type callCanceler interface {
+	// CancelCalls ends the unanswered calls of a client. Their callbacks are never called.
+	CancelCalls(client nodes.ID)
+}
+
 // A stallReporter is a real-time cluster that detects when the machine is too busy for its event loop or a node.
 type stallReporter interface {
 	// Stalls returns the start and end of each period in which the machine was too busy, sorted by time.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/wire"
 )
@@ -35,11 +36,14 @@ type client struct {
 	crashed     int // number of active client-crash faults
 	duplicating int // number of active duplicate-submit faults
 
+	behaviors []*behavior // from the active faults of the kind nemesis.Client
+
 	// The operation in progress.
 	index    int // its index in the history
 	request  Request
 	tries    int
 	deadline time.Duration
+	behaving *behavior // nil unless a fault has changed it
 
 	arrive, next func()
 }
@@ -122,6 +126,9 @@ func (c *client) due() {
 // time has passed since the last return. The times of a client's operations thus give their order, and no call is recorded later
 // than it happened.
 func (c *client) proceed() {
+	if c.behind() {
+		c.stopWaiting()
+	}
 	switch {
 	case c.busy, !c.reading && !c.behind():
 	case c.e.cluster.Now() <= c.returned:
@@ -144,6 +151,11 @@ func (c *client) invoke() bool {
 		panic(fmt.Sprintf("client %s started an operation while another was in progress", c.ID))
 	}
 	c.Number++
+	b := c.nextBehavior()
+	c.Prefers = nil
+	if b != nil {
+		c.Prefers = b.targets
+	}
 	var r Request
 	var ok bool
 	c.callWorkload(func() { r, ok = e.work.Next(&c.Client, e.phase) })
@@ -151,12 +163,12 @@ func (c *client) invoke() bool {
 		c.Number--
 		return false
 	}
-	c.send(r)
+	c.send(r, b)
 	return true
 }
 
-// send starts an operation with a request of the workload.
-func (c *client) send(r Request) {
+// send starts an operation with a request of the workload. b may be nil.
+func (c *client) send(r Request, b *behavior) {
 	e := c.e
 	if len(r.To) == 0 {
 		panic(fmt.Sprintf("lab %s: the workload returned the request %+v with an empty To", e.lab.Name, r.Body))
@@ -169,6 +181,7 @@ func (c *client) send(r Request) {
 	e.h.Ops = append(e.h.Ops, history.Op{
 		Index: c.index, Client: c.Identity, Region: c.Region, In: r.Body, Call: now, Outcome: history.Unknown, Phase: e.phase,
 	})
+	c.adopt(b)
 	if e.recorder != nil {
 		e.recorder.Invoked(string(c.ID), &e.h.Ops[c.index])
 	}
@@ -185,6 +198,10 @@ func (c *client) try(now time.Duration) {
 		wait = min(wait, c.request.Wait)
 	}
 	c.e.h.Ops[c.index].Node = string(to)
+	if c.tries == 1 && c.behaves(nemesis.Retry) {
+		c.missReply(to, wait)
+		return
+	}
 	c.call(to, wait, c.answered)
 	if c.duplicating > 0 && c.tries == 1 {
 		c.submitAgain(c.deadline - now)
@@ -250,6 +267,11 @@ func (lab Lab) outcome(request, reply any, repeated bool) history.Outcome {
 // finish ends the operation in progress. After an unknown outcome the client takes a new identity, because the operation may
 // still take effect.
 func (c *client) finish(now time.Duration, reply any, outcome history.Outcome) {
+	canceler, cancels := c.e.cluster.(callCanceler)
+	if cancels && c.behaves(nemesis.Patient) {
+		canceler.CancelCalls(c.ID)
+	}
+	c.behaving = nil
 	c.busy, c.returned = false, now
 	op := &c.e.h.Ops[c.index]
 	op.Return, op.Out, op.Outcome = now, reply, outcome

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -52,9 +53,10 @@ func (e *engine) recordLateReplies() {
 }
 
 // lateViolations returns the violations of safety guarantees, by id, that h would have had if its clients had waited
-// for the late replies.
+// for the late replies. A pipelining client may get no other replies, so its run is checked in any lab.
 func (run *Run) lateViolations(lab Lab, h *history.History) map[string]history.Result {
-	if !lab.ChecksLateReplies || !hasLateReplies(h) {
+	pipelined := func(op history.Op) bool { return op.ClientFault == nemesis.Pipeline }
+	if !hasLateReplies(h) || !lab.ChecksLateReplies && !slices.ContainsFunc(h.Ops, pipelined) {
 		return nil
 	}
 	late := lab.withLateReplies(h, false)

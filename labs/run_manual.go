@@ -34,7 +34,7 @@ func (e *engine) requestByHand(to nodes.ID, text string) (why string) {
 		c.Number++
 		r, err := e.manualRequest(c, strings.Fields(text))
 		if err == nil && r.Body != nil {
-			c.send(Request{Body: r.Body, To: []nodes.ID{to}, Deadline: r.Deadline})
+			c.send(Request{Body: r.Body, To: []nodes.ID{to}, Deadline: r.Deadline}, nil)
 			return ""
 		}
 		c.Number--

@@ -81,7 +81,9 @@ func newScript(ops []history.Op, like Request) *script {
 		if to := nodes.ID(op.Node); !slices.Contains(s.asked[op.Region], to) {
 			s.asked[op.Region] = append(s.asked[op.Region], to)
 		}
-		s.deadline = max(s.deadline, op.Return-op.Call)
+		if op.ClientFault == "" {
+			s.deadline = max(s.deadline, op.Return-op.Call)
+		}
 	}
 	return s
 }

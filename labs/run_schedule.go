@@ -184,6 +184,7 @@ func (lab Lab) ground(t nodes.Topology, o Options) nemesis.Ground {
 		g = o.withLeader(g)
 	}
 	g.Steps = lab.stepNames()
+	g.ClientForms = lab.ClientForms
 	for _, o := range lab.Operations {
 		g.Operations = append(g.Operations, nemesis.Operation{Kind: o.Kind, Name: o.Name, Aims: o.Aims(t), Takes: o.Takes})
 	}

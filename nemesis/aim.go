@@ -260,6 +260,7 @@ func (k Kind) drawAt(r *rand.Rand, g Ground, form string, t target) Fault {
 		base = k.plainForm()
 	}
 	anyThree := Ground{Topology: nodes.Topology{Members: []nodes.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}}}
+	anyThree.ClientForms = g.ClientForms
 	f := k.Draw(r, anyThree, base) // for its parameters only
 	if f.Kind == "" {
 		return f

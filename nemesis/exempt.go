@@ -16,7 +16,7 @@ const (
 // The word "pause" includes stall, which pauses one thread. KindsOf returns nil for any other word.
 func KindsOf(word string) (kinds []string) {
 	for _, k := range Kinds {
-		ofServices := !k.Open && !slices.Contains([]string{membership.Name, clientCrash.Name, duplicateSubmit.Name}, k.Name)
+		ofServices := !k.Open && !slices.Contains([]string{membership.Name, clientCrash.Name, duplicateSubmit.Name, Client}, k.Name)
 		class := NodeFaults
 		if k.Links != nil || k.Name == reset.Name {
 			class = NetworkFaults

@@ -86,6 +86,10 @@ func (c *fake) operate(f Fault, undo bool, done func(string)) {
 func (c *fake) Crash(near []nodes.ID) ([]nodes.ID, func())     { return c.harm("crash", near) }
 func (c *fake) Duplicate(near []nodes.ID) ([]nodes.ID, func()) { return c.harm("duplicate", near) }
 
+func (c *fake) Behave(form string, targets []nodes.ID) ([]nodes.ID, func()) {
+	return c.harm(form, targets)
+}
+
 func (c *fake) harm(what string, near []nodes.ID) ([]nodes.ID, func()) {
 	c.crashed++
 	c.does("%s clients near %s", what, join(near))

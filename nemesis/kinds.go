@@ -13,7 +13,7 @@ import (
 var Kinds = []Kind{
 	partition, kill, powerLoss, pause, slow, reorder, loss, lostReply, clock,
 	duplicate, corrupt, clog, restartAll, wipe, disk, ops, membership, upgrade, clientCrash, duplicateSubmit, starve,
-	reset, stall,
+	reset, stall, client,
 }
 
 // Find returns the kind of that name.
@@ -71,6 +71,8 @@ func (f Fault) Refused(cluster any, g Ground) string {
 		return "this runtime observes only the cues ack, read and caught-up: use the simulator"
 	case !has[sited](cluster) && f.needsSites():
 		return noSites
+	case f.Kind == Client:
+		return g.clientRefused(f.Form)
 	case k.Lacks != nil:
 		return k.Lacks(g)
 	}

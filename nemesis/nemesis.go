@@ -68,6 +68,8 @@ type Ground struct {
 	Groups   [][]nodes.ID // the consensus groups, by members
 	Roles    []string     // roles that the lab can resolve: "leader of A1", "coordinator"
 
+	ClientForms []string // the forms of [Client] that the workload supports
+
 	Moments []string // short-lived roles: a plan may name them, but generated faults never do
 
 	// First maps a kind of fault to the form (variant) of its first generated fault, if the spec names no form. In a

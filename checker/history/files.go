@@ -20,8 +20,8 @@ import (
 //	{"format":1,"at":1200345000,"node":"b1","event":{...}}
 //
 // Times are in nanoseconds since the start of the cluster. An empty file is an empty history. out is omitted if there was no
-// reply. node, region and phase are omitted if they are empty. late_node, late_at and late_out hold a [LateReply].
-// Readers ignore unknown fields.
+// reply. node, region, phase and client_fault are omitted if they are empty. late_node, late_at and late_out hold a
+// [LateReply]. Readers ignore unknown fields.
 const Format = 1
 
 // A Codec turns a system's requests, replies and events into JSON, and back.
@@ -88,6 +88,9 @@ func AppendOp(dst []byte, op *Op, c Codec) ([]byte, error) {
 	if op.Phase != "" {
 		dst = append(dst, `,"phase":`...)
 		dst = appendString(dst, string(op.Phase))
+	}
+	if op.ClientFault != "" {
+		dst = appendString(append(dst, `,"client_fault":`...), op.ClientFault)
 	}
 	if late := op.Late; late != nil {
 		dst = appendString(append(dst, `,"late_node":`...), late.Node)
@@ -268,6 +271,8 @@ func (p *parser) op(index int, last time.Duration) (op Op, err error) {
 			return p.body(&op.In, "a request")
 		case "out":
 			return p.body(&op.Out, "a reply")
+		case "client_fault":
+			return p.name(&op.ClientFault)
 		case "late_node":
 			return p.name(&late.Node)
 		case "late_at":

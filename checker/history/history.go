@@ -39,6 +39,10 @@ type Op struct {
 	Phase   Phase
 
 	Late *LateReply // nil unless a node replied after the client had stopped waiting for that node
+
+	// ClientFault is the form of the fault "client" that changed where the client sent the request or how long it waited,
+	// or "". The system is not to blame if such an operation is slow or unanswered.
+	ClientFault string
 }
 
 // A LateReply is a reply with a definite outcome that the client ignored, because its request to the node had timed out.

@@ -48,6 +48,11 @@ func (d description) lab(w workload.Workload) labs.Lab {
 			tuned.Knobs = d.withProfile(t).Knobs
 			return w.New(tuned, r)
 		}
+		// A client process makes one call at a time, and lab cannot know whether a call is safe to repeat.
+		lab.ClientForms = []string{nemesis.Sticky}
+		if d.Simulated {
+			lab.ClientForms = append(lab.ClientForms, nemesis.Patient)
+		}
 		config := d.Config
 		config.ClockFaults = d.clockFaults()
 		config.PermanentFaults = d.faultsWith(func(a nemesis.Action) bool { return a.Permanent })

@@ -72,6 +72,9 @@ func (c *simulated) Call(from nodes.Member, to nodes.ID, body any, wait time.Dur
 	})
 }
 
+// CancelCalls ends the unanswered calls of a client.
+func (c *simulated) CancelCalls(id nodes.ID) { c.pool.Cancel(string(id)) }
+
 // clientMachine returns the machine of a client. It has the client's name, unless a service has that name.
 func (c *simulated) clientMachine(m nodes.Member) nodes.Member {
 	for c.service(m.ID) != nil {

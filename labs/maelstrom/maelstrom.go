@@ -95,6 +95,8 @@ func (p plan) lab() labs.Lab {
 		Defaults: labs.Defaults{Clients: 10, Rate: 100, WarmUp: time.Second, Calm: 11 * time.Second, Over: 15 * time.Second},
 
 		WithVariant: p.withVariant,
+		// Each client always stays with its node, and requests have no id that would make a retry safe.
+		ClientForms: []string{nemesis.Patient, nemesis.Pipeline},
 	}
 }
 
@@ -283,7 +285,7 @@ func servedOf(h *history.History, share float64, served, counts func(op *history
 	var unserved []*history.Op
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if !counts(op) {
+		if !counts(op) || op.ClientFault != "" {
 			continue
 		}
 		asked++

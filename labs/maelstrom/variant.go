@@ -60,6 +60,7 @@ func (p plan) withVariant(variant json.RawMessage) (labs.Lab, error) {
 	p.asTest(t)
 	lab := t.lab()
 	lab.WithVariant = p.withVariant
+	lab.ClientForms = nil // the clients are those of Maelstrom
 	lab.System.Bodies, lab.System.Services = append(bodies(), messageCounts{}), maelstromServices()
 	lab.Topology, lab.Models, lab.Traffic = t.topology, nil, nil
 	lab.Latency, lab.NoJitter = nodes.Quality{Delay: t.latency(), Spread: spreads()[t.LatencyDist]}, true

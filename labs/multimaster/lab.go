@@ -36,6 +36,7 @@ func Lab() labs.Lab {
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
 		ChecksLateReplies: true,
+		ClientForms:       nemesis.ClientForms,
 		FailureIsFinal:    true, // by (session, number)
 
 		Operations: operations,

@@ -38,6 +38,7 @@ func Lab() labs.Lab {
 		FailureIsFinal: true, // a request with an effect is reported as failed only if its name was refused
 
 		ChecksLateReplies: true,
+		ClientForms:       nemesis.ClientForms,
 
 		Actions: actions, ActionOf: actionOf,
 		Operations: operations,

@@ -50,6 +50,7 @@ func Lab() labs.Lab {
 		Defaults:   labs.Defaults{Clients: 18, Rate: 90, WarmUp: 6 * time.Second, Calm: 15 * time.Second},
 
 		ChecksLateReplies: true,
+		ClientForms:       nemesis.ClientForms,
 		RandomKnobs:       true,
 		ManualRequests:    manualRequests,
 	})

@@ -61,6 +61,7 @@ var classes = map[string]Class{
 	"duplicate-submit": Repeats,
 	"clock":            SkewsClocks,
 	"lost-reply":       HitsClients,
+	"client":           HitsClients,
 	"client-crash":     HitsClients,
 	"manual":           HitsClients | Drops | Delays,
 	"ops":              Administers,

@@ -34,7 +34,7 @@ func (f FaultFree) Between(h *history.History, from, to time.Duration) bool {
 	return f.Of == LosesData || !soften.Disturbed(h, from, to) // a stall loses no data
 }
 
-// During reports whether the time from an operation's call to its return is fault-free.
+// During reports whether the time from an operation's call to its return is fault-free, and no fault changed its client.
 func (f FaultFree) During(h *history.History, op *history.Op) bool {
-	return f.Between(h, op.Call, op.Return)
+	return op.ClientFault == "" && f.Between(h, op.Call, op.Return)
 }

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -106,7 +107,8 @@ func (p Progress) Check(h *history.History) history.Result {
 			continue
 		}
 		groups := p.Needs(h, op)
-		if groups == nil {
+		gaveUp := op.ClientFault == nemesis.Retry || op.ClientFault == nemesis.Pipeline // it did not await the reply
+		if groups == nil || gaveUp {
 			continue
 		}
 		request := dueRequest{op, p.Done(h, op)}

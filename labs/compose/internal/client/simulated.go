@@ -31,6 +31,7 @@ type session struct {
 	member  nodes.Member
 	process *simulatedProcess // nil before the first call, and after a process was killed
 	busy    bool
+	calling bool // the process has a call that has not timed out
 	waiting []call
 }
 
@@ -93,6 +94,23 @@ func (p *SimulatedPool) Call(name string, machine nodes.Member, r Request, done 
 	s := p.session(name, machine)
 	s.waiting = append(s.waiting, call{r, done})
 	p.proceed(s, false)
+}
+
+// Cancel drops the unanswered calls of a session, and kills its process if that is executing one of them.
+func (p *SimulatedPool) Cancel(name string) {
+	s := p.sessions[name]
+	s.waiting = nil
+	if s.calling {
+		s.calling = false
+		s.kill()
+		p.release(s)
+	}
+}
+
+func (s *session) kill() {
+	s.process.Kill()
+	s.process.stderr.flush()
+	s.process = nil
 }
 
 func (p *SimulatedPool) now() time.Time { return time.Unix(0, 0).Add(p.cluster.Now()) }
@@ -184,11 +202,14 @@ func (p *SimulatedPool) call(s *session, k call) error {
 		if p.health.needsStack(r.Function) {
 			p.health.hungAt(r.Function, Shorten(c.Stack(), maxTail))
 		}
-		c.Kill()
-		c.stderr.flush()
-		s.process = nil
+		s.kill()
 	}
+	s.calling = true
 	return p.send(c, r, func(reply *Reply) {
+		if s.process != c { // the call was canceled
+			return
+		}
+		s.calling = false
 		if reply != nil {
 			finish(c.outcome(r, *reply))
 			p.release(s)

@@ -117,6 +117,10 @@ func (d *driver) route(c *labs.Client, state *clientState, phase history.Phase) 
 	const tries = 6
 	for try := 1; ; try++ {
 		of := d.pickClass(c, phase)
+		preferred := slices.IndexFunc(c.Prefers, func(id nodes.ID) bool { return slices.Contains(d.settings.Nodes, id) })
+		if preferred >= 0 && (of == writes || !d.definition.drains) { // an unanswered dequeue would excuse a lost value
+			return of, &target{id: c.Prefers[preferred]} // unknown to the router, so that other clients are routed as usual
+		}
 		node := d.router.choose(c.Rand, of, state.index, len(d.clients))
 		if node != nil || try == tries || d.definition.drains { // more dequeues would remove the backlog
 			return of, node
@@ -184,7 +188,7 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 	if d.router.end(state.node, of, state.probe, op) && d.generator.interrupted != nil {
 		d.generator.interrupted()
 	}
-	if served(op) && of != others {
+	if served(op) && of != others && op.ClientFault == "" {
 		d.considerIdling(of, op.Return)
 	}
 }

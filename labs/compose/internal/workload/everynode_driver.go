@@ -88,7 +88,7 @@ func (s *surveyor) planUnderLoad(phase history.Phase) {
 func (s *surveyor) ask(c *labs.Client) labs.Request {
 	q := s.queue[0]
 	s.queue, s.own[c.ID] = s.queue[1:], true
-	return labs.Request{Body: q.body, To: []nodes.ID{nodes.ID(q.node)}, Deadline: s.settings.Timeout}
+	return labs.Request{Body: q.body, To: []nodes.ID{nodes.ID(q.node)}, Deadline: s.settings.Timeout, Exempt: true}
 }
 
 func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {

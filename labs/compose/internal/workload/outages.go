@@ -29,6 +29,9 @@ func (d definition) gaps(h *history.History) (all []gap) {
 	var attempts []*history.Op
 	for i := range h.Ops {
 		op := &h.Ops[i]
+		if op.ClientFault != "" {
+			continue
+		}
 		_, acquires := op.In.(acquire)
 		if _, no := op.Out.(refused); (!no || acquires) && d.class(op.In) == writes {
 			attempts = append(attempts, op)
@@ -147,7 +150,7 @@ func (d definition) available(t nodes.Topology, share float64) labs.Guarantee {
 		}
 		var written []*history.Op
 		for i := range h.Ops {
-			if op := &h.Ops[i]; d.class(op.In) == writes {
+			if op := &h.Ops[i]; d.class(op.In) == writes && op.ClientFault == "" {
 				written = append(written, op)
 			}
 		}

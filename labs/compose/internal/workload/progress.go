@@ -54,7 +54,7 @@ func answered(op *history.Op) bool {
 func (p Progress) check(h *history.History, t nodes.Topology, classOf func(any) class) history.Result {
 	var byClass [others + 1][]*history.Op
 	for i := range h.Ops {
-		if op := &h.Ops[i]; op.Phase != history.Final && !isState(op) {
+		if op := &h.Ops[i]; op.Phase != history.Final && !isState(op) && op.ClientFault == "" {
 			of := classOf(op.In)
 			byClass[of] = append(byClass[of], op)
 		}
