@@ -29,7 +29,7 @@
 # make test-paths          twelve bugs and their controls on every runtime and through every command; RUN=wasm for some cells
 # make test-go-modules     the tests of five public Go modules with SEEDS=20 in lab go test; RUN=raft for one
 # make test-sweeps         the property tests of the checkers and of explain, with more cases and all designs
-# make test-bugbench       the search finds the bugs of the benchmark, and their controls pass
+# make test-bugbench       the search finds the textbook bugs, plans show the designs' mistakes, and the controls pass
 # make test-toolchains     the simulator's self-test, races and conformance program with the other supported Go release
 # make test-cross          type-check all code and tests for other systems, then make cross
 # make test-disks   compare the disk model with a real ext4 on SEEDS=50 random call sequences; needs root
@@ -267,7 +267,7 @@ test-sweeps:
 		$(LONG) ./nodes/cluster/gosim/internal/native -run Objdump -files /lib/x86_64-linux-gnu/libc.so.6; fi
 
 test-bugbench:
-	LAB_BUGBENCH=1 $(LONG) -run '^TestSearchFinds' ./cmd/bugbench
+	LAB_BUGBENCH=1 $(LONG) -run '^Test(SearchFinds|PlansShow)' ./cmd/bugbench
 
 cpu-times:
 	@export LAB_CPU_TIMES=$$(mktemp) && trap 'rm -f $$LAB_CPU_TIMES' EXIT; \

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"encoding/json"
 	"io"
 	"math"
 	"os"
@@ -27,6 +26,7 @@ func must(t *testing.T, err error) {
 // prelude starts each script that stands in for lab. burn uses 0.3 CPU-seconds in a child process.
 const prelude = `#!/bin/sh
 args="$*"
+[ "$args" = version ] && echo "$VERSION" && exit
 for arg; do
 	case $flag in --seed) seed=$arg ;; --store) store=$arg ;; esac
 	flag=$arg
@@ -40,30 +40,43 @@ runs() {
 	done
 	echo "{\"runs\": [${list#,}]}"
 }
+single() { echo "{\"verdict\": \"$1\", \"guarantees\": [{\"id\": \"C1\", \"verdict\": \"$2\"}]}"; }
 `
+
+// thirdRunHits is a script in which the third run of each set fails, and its control passes.
+const thirdRunHits = `if [ $1 = replay ]; then single pass pass; else runs pass unknown fail; fi`
+
+func fakeLab(t *testing.T, script string) (path string) {
+	path = filepath.Join(t.TempDir(), "lab")
+	must(t, os.WriteFile(path, []byte(prelude+script), 0o700))
+	return path
+}
 
 // bench measures one bug with a script in place of lab.
 func bench(t *testing.T, script string, args ...string) (status int, r result, output string) {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "lab")
-	must(t, os.WriteFile(path, []byte(prelude+script), 0o700))
-	args = append(args, "--root", root, "--lab", path, "--json", path+".json", "--seed=100", "--run=no-tie-break")
+	path := fakeLab(t, script)
+	args = append([]string{"--root", root, "--lab", path, "--json", path + ".json", "--seed=100", "--run=no-tie-break"}, args...)
 	var out strings.Builder
 	status, _ = run(t.Context(), args, &out)
-	text, err := os.ReadFile(path + ".json")
-	must(t, err)
 	var rep report
-	must(t, json.Unmarshal(text, &rep))
+	must(t, readJSON(path+".json", &rep))
 	return status, rep.Results[0], out.String()
 }
 
 func TestSearchUsesNewSeedsUntilItHasItsHits(t *testing.T) {
-	status, r, out := bench(t, "runs pass unknown fail; exit 1", "--hits=2")
+	status, r, out := bench(t, thirdRunHits, "--hits=2")
 	if got := []int{status, r.Hits, r.Runs, r.Unknown}; !slices.Equal(got, []int{0, 2, 6, 2}) {
 		t.Fatalf("status %d, result %+v", status, r)
 	}
 	if r.Failures[1].Seed != 105 || !strings.Contains(out, "C1; --seed 102") || !strings.Contains(out, "found 1 of 1") {
 		t.Errorf("failures %+v, output:\n%s", r.Failures, out)
+	}
+}
+
+func TestSearchUsesItsWholeBudgetByDefault(t *testing.T) {
+	if _, r, out := bench(t, thirdRunHits, "--budget=50ms"); r.CPU < r.Budget || r.Runs != 3*r.Hits {
+		t.Error(out)
 	}
 }
 
@@ -100,6 +113,7 @@ func TestBadArgumentsAreRejected(t *testing.T) {
 	for _, line := range []string{
 		"raft", "--hits=0", "--budget=0s", "--controls=1", "--run=(", "--run=absent", "--x",
 		"--record --run=etcd", "--record --seed=1", "--record --nemesis=kill", "--record --controls=2",
+		"--designs --track-record", "--build=lab", "--designs --source=. --lab=lab",
 	} {
 		args := append([]string{"--root", root}, strings.Fields(line)...)
 		if status, err := run(t.Context(), args, io.Discard); status != usage || err == nil {
@@ -126,27 +140,15 @@ func TestEachDistinctRunHasOneControl(t *testing.T) {
 }
 
 func TestMeanCountsAMissAsTheBudget(t *testing.T) {
-	rep := report{Budget: 64}
-	rep.add(result{Group: textbook, Hits: 2, PerHit: 4})
-	rep.add(result{Group: setAside, Hits: 1, PerHit: 65})
-	rep.add(result{Group: textbook})
+	rep := report{Results: []result{
+		{Group: textbook, Budget: 64, Hits: 2, CPU: 8},
+		{Group: setAside, Budget: 64, Hits: 1, CPU: 65},
+		{Group: textbook, Budget: 64},
+	}}
 	for i, want := range []float64{16, 64} {
-		if s := rep.Summaries[i]; s.Found != 1 || math.Abs(s.Mean-want) > 1e-9 {
+		if s := rep.summaries()[i]; s.Found != 1 || math.Abs(s.mean()-want) > 1e-9 {
 			t.Errorf("summary %+v, want one bug found and the mean %g", s, want)
 		}
-	}
-}
-
-func TestTrackRecordHitNeedsTheSymptom(t *testing.T) {
-	bugs, err := options{root: root, trackRecord: true, run: "snapshot-loop"}.selection()
-	must(t, err)
-	r := result{Violated: map[string]int{}}
-	for _, reason := range []string{"n3 stayed at position 7", "n1 served no read"} {
-		run := outcome{Verdict: "fail", Findings: []struct{ ID, Verdict, Reason string }{{"R2", "fail", reason}}}
-		r.count(bugs[0], run)
-	}
-	if r.Hits != 1 || r.Other != 1 || !r.Failures[0].Hit {
-		t.Errorf("result %+v, want one hit and one other failure", r)
 	}
 }
 
@@ -164,6 +166,9 @@ faults: [{kind: kill}]
 	const want = "a.yaml --check=C1 --on=sim --rate=9 --set=sync=on,version=1 --time=20s"
 	if strings.Join(b.args, " ") != want || strings.Join(b.control, " ") != strings.Replace(want, "n=1", "n=2", 1) {
 		t.Errorf("arguments %q, control %q", b.args, b.control)
+	}
+	if b.fix != "version=2" || b.guarantee != "C1" {
+		t.Errorf("fix %q, guarantee %q", b.fix, b.guarantee)
 	}
 }
 

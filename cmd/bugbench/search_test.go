@@ -5,8 +5,8 @@ package main
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,20 +14,48 @@ import (
 	"faultlab/internal/rotation"
 )
 
+// longSuiteLab builds lab with the edits of the bugs, or skips the test outside the long suite.
+func longSuiteLab(t *testing.T, bugs []bug) lab {
+	if os.Getenv("LAB_BUGBENCH") == "" {
+		t.Skip("LAB_BUGBENCH is not set: make test-bugbench")
+	}
+	l := lab{path: filepath.Join(t.TempDir(), "lab"), scratch: t.TempDir()}
+	must(t, buildLab(t.Context(), root, bugs, l.path))
+	return l
+}
+
+// TestPlansShowTheMistakes checks that each mistake of a design violates a guarantee under its plan, and that the
+// correct nodes do not.
+func TestPlansShowTheMistakes(t *testing.T) {
+	const turns = 5
+	bugs, err := designBugs(root)
+	must(t, err)
+	l := longSuiteLab(t, bugs)
+	o := options{plans: true, seed: 1, hits: 1, budget: time.Minute, controls: 3}
+	for i, b := range bugs {
+		t.Run(b.name, func(t *testing.T) {
+			rotation.SkipUnlessDue(t, i, turns)
+			r, err := measure(t.Context(), l, o, b)
+			must(t, err)
+			violates := func(f failure) bool { return f.isHit() && !slices.Equal(f.Hit, []string{crash}) }
+			if !slices.ContainsFunc(r.Failures, violates) {
+				t.Errorf("the mistake violated no guarantee in %d runs of %s: %+v", r.Runs, b.plan, r.Failures)
+			}
+			r, err = measure(t.Context(), l, o, controlsOf([]bug{b}, true)[0])
+			must(t, err)
+			if len(r.Failures) > 0 {
+				t.Errorf("the correct nodes fail under %s: %+v", b.plan, r.Failures)
+			}
+		})
+	}
+}
+
 // TestSearchFindsTheTextbookBugs runs the benchmark on this build: the search must find each bug that is not set aside,
 // and no violation in its correct version. A search ends at its first hit, so the large budget costs nothing. Each
 // bug normally needs less than a tenth of it, so a miss means that the search has become worse.
 func TestSearchFindsTheTextbookBugs(t *testing.T) {
-	if os.Getenv("LAB_BUGBENCH") == "" {
-		t.Skip("LAB_BUGBENCH is not set: make test-bugbench")
-	}
 	const turns = 5
-	l := lab{path: filepath.Join(t.TempDir(), "lab"), scratch: t.TempDir()}
-	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w",
-		"-o", l.path, "faultlab/cmd/lab")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build lab: %v\n%s", err, out)
-	}
+	l := longSuiteLab(t, nil)
 	o := options{root: root, nemesis: "all", hits: 1, budget: 10 * time.Minute}
 	bugs, err := o.selection()
 	must(t, err)

@@ -48,14 +48,15 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"system | bug and its regression file | hits / runs | CPU time per hit": func(t *testing.T, rows [][]string) {
+	"system | bug and its regression file | hits/runs | other failures | CPU-seconds per hit": func(t *testing.T, rows [][]string) {
 		record, err := os.ReadFile(filepath.Join(root, "docs/reference/track-record.md"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, row := range rows {
 			system, version, _ := strings.Cut(row[0], " ")
-			entry := fmt.Sprintf(`(?m)^\| %s \|.*\| %s; .*\| %s \| %s \|`, system, regexp.QuoteMeta(version), row[2], row[3])
+			figures := regexp.QuoteMeta(strings.Join(row[2:], " | "))
+			entry := fmt.Sprintf(`(?m)^\| %s \|.*\| %s; .*\| %s \|`, system, regexp.QuoteMeta(version), figures)
 			if !regexp.MustCompile(entry).Match(record) {
 				t.Errorf("the track record has no entry for %q", row)
 			}
@@ -208,7 +209,7 @@ var explained = []string{
 
 	// The pages about Go programs in the simulator.
 	"`x-lab-go` | the program",
-	"system | bug | versions | first found by | hits / runs | CPU time per hit",
+	"system | bug | versions | first found by | hits/runs | other failures | CPU-seconds per hit",
 	"miss | what it would need",
 	"fault | effect",
 	"flag or package | in `lab build`",
