@@ -1,0 +1,4 @@
+# Region C is cut off until just after its wait has doubled again.
+format: 1
+faults:
+  - {kind: partition, form: region, nodes: [c1, c2, c3], at: 2s, for: 56s}
