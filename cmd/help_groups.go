@@ -32,7 +32,7 @@ var flagGroups = map[string][]group{
 		{"System under test", "on bin image nodes set knobs bug stage"},
 		{"Compose files", "workload timeout profile allow-host-access"},
 		{"Load", "time clients rate"},
-		{"Faults", "nemesis plan print-plan vary actions calm disk-model beyond"},
+		{"Faults", "nemesis plan print-plan vary actions long calm disk-model beyond"},
 		{"Checks", "check consistency availability porcupine-all known"},
 		{"Seeds", "seed seeds for jobs fail-fast keep"},
 		{"Several machines", "part workers nats-ca nats-cert nats-key nats-creds"},

@@ -65,7 +65,7 @@ func newRegression(run *labs.Run, lab labs.Lab) (*regression.File, error) {
 	}
 	s, t := runspec.Of(lab, o), lab.Traits(o)
 	s.Nemesis, s.Vary = nil, nil // Faults has their result
-	s.PorcupineAll = false
+	s.PorcupineAll, s.Long = false, false
 	if lab.Job != nil {
 		s.Rate = 0
 	}

@@ -171,6 +171,9 @@ func (a *app) doRun(c *cobra.Command, lab labs.Lab, f runFlags) (err error) {
 			return err
 		}
 	}
+	if err := a.allowLong(lab, &f, &o); err != nil {
+		return err
+	}
 	if err := f.search.apply(c, lab, &o); err != nil {
 		return err
 	}

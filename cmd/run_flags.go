@@ -34,6 +34,7 @@ type runFlags struct {
 	keep      string
 	failFast  bool
 	endsEarly bool // --fail-fast applies to a single run, so the command that reproduces the run needs it
+	thinned   bool // the plan may be longer without --time, so that command needs --time too
 	search    searchFlags
 	output    output.Writer
 
@@ -206,6 +207,33 @@ func (f *runFlags) options(lab labs.Lab) (labs.Options, error) {
 		return o, nil
 	}
 	return o, checkFaults(lab, topology, o)
+}
+
+// mayBeLong reports whether --long has an effect with these flags.
+func (f runFlags) mayBeLong() bool {
+	return f.On == onSim && f.Plan == "" && f.test == nil && slices.Equal(f.Nemesis, []string{"all"})
+}
+
+// longByDefault reports whether --long applies without --time. The stages of a course keep the faults of their grades.
+func (a *app) longByDefault(lab labs.Lab, f runFlags) bool {
+	_, stage := a.stageNamed(lab.Name)
+	return f.mayBeLong() && stage == 0 && lab.Job == nil
+}
+
+// allowLong lifts the bound on the fault phase if --time is not given.
+func (a *app) allowLong(lab labs.Lab, f *runFlags, o *labs.Options) error {
+	if f.Long && !f.mayBeLong() {
+		return usage.Errorf("--long needs the simulator and --nemesis all")
+	}
+	if f.Given("time") {
+		f.thinned = o.Plan.Thinned()
+		return nil
+	}
+	if !f.Given("long") {
+		f.Long = a.longByDefault(lab, *f)
+	}
+	o.Long, o.Time = f.Long, o.Plan.Phase(o.Time)
+	return nil
 }
 
 // resolve sets the subject of o.

@@ -23,6 +23,10 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 	if f.Plan != "" {
 		f.Nemesis = nil
 	}
+	f.Long = f.Long && f.mayBeLong()
+	if f.Time == defaultTime(lab) && !f.thinned && f.Long == a.longByDefault(lab, f) {
+		f.Time, f.Long = 0, false
+	}
 	switch {
 	case f.Files != nil && f.Given("on"):
 	case f.Bin != "" && f.On == onSim && runtimeOfProgram(f.Bin) != onSim:
@@ -30,7 +34,6 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 		f.On = ""
 	}
 	omit(&f.Seeds, 1)
-	omit(&f.Time, defaultTime(lab))
 	omit(&f.Knobs, labs.KnobsAuto)
 	if f.endsEarly {
 		subject = append(slices.Clip(subject), "--fail-fast")
@@ -84,8 +87,9 @@ func (a *app) commandOfSaved(run *labs.Run, dir string) string {
 	}
 	lab, err := a.lab(run.Lab)
 	f := runFlags{Spec: runspec.Of(lab, run.Options)}
-	f.Plan = labs.PlanFile(dir)
-	if err != nil || run.EndedEarly != "" || f.Plan == "" && (slices.Equal(f.Nemesis, []string{"plan"}) || f.Bin != "") {
+	f.Plan, f.thinned = labs.PlanFile(dir), run.Schedule.Thinned()
+	needsPlan := slices.Equal(f.Nemesis, []string{"plan"}) || f.Bin != "" || f.thinned
+	if err != nil || run.EndedEarly != "" || f.Plan == "" && needsPlan {
 		return a.commandLine("replay", dir)
 	}
 	f.keepKnobs(run, lab)

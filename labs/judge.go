@@ -247,10 +247,10 @@ func (o Options) whyUnjudgeable(g Guarantee) string {
 
 // appliesUnder reports whether the guarantee must hold under fault f. Starvation and a stalled call only delay or
 // kill a program, so a guarantee that applies under all forms of "pause" and "kill" also applies under those faults. A
-// request by hand or an unusual client is no fault of the system, and an idle period matters only for availability.
+// request by hand or an unusual client is no fault of the system, and an idle period by hand matters only for availability.
 func (g Guarantee) appliesUnder(f nemesis.Fault) bool {
 	switch {
-	case f.Is(nemesis.Client), f.Is(nemesis.ManualRequest), f.Is(nemesis.ManualIdle) && g.Safety():
+	case f.Is(nemesis.Client), f.Is(nemesis.ManualRequest), f.Is(nemesis.ManualIdle) && (f.Thin || g.Safety()):
 		return true
 	case f.Is(nemesis.ManualDrop):
 		f = nemesis.Fault{Kind: "loss"}

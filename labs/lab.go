@@ -114,6 +114,9 @@ type Lab struct {
 	Faults   []string // the faults of --nemesis all: kinds, or kinds with a form such as "power-loss:all"
 	Defaults Defaults
 
+	// Scale limits the faults of [Options.Long] to those that the system tolerates. The defaults are 20 minutes and 10 days.
+	Scale nemesis.Scale
+
 	// RandomKnobs lets a third of the seeds pick random values for the tunable parameters in System.Knobs, if --nemesis
 	// is "all" or "swarm". Set it once the lab's checks derive their bounds from those parameters.
 	RandomKnobs bool

@@ -151,7 +151,8 @@ func (e *engine) record(ctx context.Context) (err error) {
 	if t := e.run.Traits(); !o.Real || t.Foreign && !t.Stdio { // the clock of an image starts when its containers are ready
 		spent = 0
 	}
-	o.Plan = e.run.Schedule
+	e.lengthen()
+	o.Plan, o.Time = e.run.Schedule, e.o.Time
 	if err := e.runPhases(ctx, lab.phases(o, spent)); err != nil {
 		return e.unlessFailed(e.withPicks(err))
 	}

@@ -43,6 +43,10 @@ type engine struct {
 	job             *jobState   // nil unless the lab has a Job
 	injector        *injector   // nil before the fault phase
 
+	budget       *workBudget      // nil unless the fault phase was lengthened, and its end is still open
+	backingOff   bool             // see [engine.awaitBackoff]
+	dueWhileThin map[nodes.ID]int // by client, the requests that became due under a thinned load
+
 	watcher watcher
 	journal *journalWriter // nil unless Options.Journal is set
 
@@ -68,7 +72,7 @@ type engine struct {
 func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 	e := &engine{
 		lab: lab, o: o, h: &history.History{}, logs: map[nodes.ID]nodeLog{}, lateReplies: map[int]*history.LateReply{},
-		lastAdminOps: map[string]*adminOp{}, pendingAdminOps: map[string]*adminOp{},
+		lastAdminOps: map[string]*adminOp{}, pendingAdminOps: map[string]*adminOp{}, dueWhileThin: map[nodes.ID]int{},
 	}
 	e.run = &Run{
 		Lab: lab.Name, Edition: lab.Edition, Options: o, Topology: topology, History: e.h,
@@ -87,7 +91,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	defer interrupt()
 	e.watcher.interrupt, e.journal = interrupt, newJournalWriter(e.o.Journal, e.lab)
 	end := p.calm
-	e.h.Ops = make([]history.Op, 0, min(e.o.Rate*int(p.end/time.Second), 1<<17))
+	e.h.Ops = make([]history.Op, 0, min(e.o.Rate*int(min(p.end, 3*time.Minute)/time.Second), 1<<17))
 	e.phase, e.loading = history.WarmUp, true
 	e.startPauses(context.WithoutCancel(ctx), p)
 	resumeLoad := e.idleInWarmUp()
@@ -136,6 +140,10 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	}
 	e.amendAdminWindows(e.h.Windows)
 	e.dropOvertaken()
+	if p, err = e.awaitBackoff(ctx, p); err != nil {
+		return err
+	}
+	end = max(end, p.calm)
 	e.h.Healed = e.cluster.Now()
 	e.phase = history.Recovery
 	if job := e.job.healRequester(); job != nil {

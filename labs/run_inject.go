@@ -73,7 +73,8 @@ func (e *engine) window(w nemesis.Window) history.Window {
 		Role: w.Fault.Role, Step: describeStep(w.Taken), Took: w.Strike.Took, Why: e.leaders.explain(w),
 		Struck: zeroIfDefault(w.Start, w.Struck), Healing: zeroIfDefault(w.End, w.Healing), FsyncDelay: fsyncDelay(w.Fault),
 		Failed: w.Strike.Failed, Permanent: names(w.Strike.Permanent),
-		ClockOffset: w.Fault.Offset, ClockDriftPPM: w.Fault.DriftPPM, Every: w.Fault.Every,
+		ClockOffset: w.Fault.Offset, ClockDriftPPM: w.Fault.DriftPPM, Every: w.Fault.Every, Thin: w.Fault.Thin,
+		Backoff:   e.backoff(w),
 		LinkDelay: q.Delay + q.Jitter, LossPerMille: q.LossPerMille + q.CorruptPerMille,
 	}
 }

@@ -37,6 +37,10 @@ type Options struct {
 	Steer   func(*Helm)                           // if not nil, faults are injected by hand and not generated; see Helm
 	Tick    func(now, end time.Duration, ops int) // called periodically, for a progress line; may be nil
 
+	// Long lets the preset "all" generate outages of minutes and clock offsets of days in a simulation. Time is then no
+	// bound, and the options of the [Run] have the actual length.
+	Long bool
+
 	// Pause, if not nil, is called between two events of a simulation: first at time 0, and then at the time that it
 	// returned. A negative time ends the run with an error. The pauses alone do not change the run.
 	Pause func(*Helm) (next time.Duration)

@@ -34,7 +34,7 @@ func (s *stagger) due() {
 	if s.blocked = len(free) == 0; s.blocked {
 		return
 	}
-	if c := free[s.rand.IntN(len(free))]; c.crashed == 0 && s.e.idle == 0 {
+	if c := free[s.rand.IntN(len(free))]; c.crashed == 0 && s.e.idle == 0 && !s.e.thinsOut(c) {
 		c.overdue = 1
 		c.proceed()
 	}

@@ -41,7 +41,7 @@ type watcher struct {
 
 // runFaults runs the fault phase. It returns the phases of the run, which are shorter if the fault phase ended early.
 func (e *engine) runFaults(ctx context.Context, p phases) (phases, error) {
-	watched := e.helm == nil && (e.o.FailFast || e.o.Fits != nil)
+	watched := e.helm == nil && (e.o.FailFast || e.o.Fits != nil || e.budget != nil)
 	for due := time.Second; watched; {
 		// The steps are those of a run that is not watched, because a job is polled between them.
 		to := min(e.cluster.Now()+checkInterval, p.safety)
@@ -57,10 +57,19 @@ func (e *engine) runFaults(ctx context.Context, p phases) (phases, error) {
 		if due = lasted.Truncate(time.Second) + time.Second; e.o.Real {
 			lasted = lasted.Truncate(time.Second)
 		}
+		p = e.limitWork(p, lasted)
 		if e.o.FailFast && e.watcher.reason == "" {
 			e.judgePrefix(ctx, lasted)
 		}
-		if e.watcher.reason != "" && ctx.Err() == nil && e.endFaults(lasted, p.bounded) {
+		if e.watcher.reason == "" || ctx.Err() != nil {
+			continue
+		}
+		if e.run.Schedule.Thinned() { // a long outage offers no moment without faults
+			p = e.endSoon(p)
+			e.noteEarlyEnd(p.safety - p.warm)
+			break
+		}
+		if e.endFaults(lasted, p.bounded) {
 			return p.shortenedBy(p.safety - p.warm - lasted), nil
 		}
 	}
@@ -115,15 +124,27 @@ func (e *engine) endFaults(lasted time.Duration, bounded bool) bool {
 	if active && lasted < w.endBy || slices.ContainsFunc(run.Schedule, starts) {
 		return false
 	}
-	run.EndedEarly = fmt.Sprintf("the fault phase ended after %s of %s, because %s", lasted, e.o.Time, w.reason)
-	w.ended, w.unreached = true, len(run.Schedule)
-	if !e.cued { // such a schedule is replaced by the faults that were played
-		w.unreached = len(cutAt(Options{Plan: run.Schedule}, lasted).Plan)
-	}
-	if run.Options.Time = lasted; bounded { // the inverse of Lab.faultPhase
+	e.noteEarlyEnd(lasted)
+	e.endAt(lasted)
+	if bounded { // the inverse of Lab.faultPhase
 		run.Options.Time = min(lasted+lastPart, lasted*5/3)
 	}
 	return true
+}
+
+// noteEarlyEnd records why the watcher has cut the fault phase to the given length.
+func (e *engine) noteEarlyEnd(phase time.Duration) {
+	e.run.EndedEarly = fmt.Sprintf("the fault phase ended after %s of %s, because %s", phase, e.o.Time, e.watcher.reason)
+}
+
+// endAt records that the fault phase has the given length, which is less than planned.
+func (e *engine) endAt(phase time.Duration) {
+	w, run := &e.watcher, e.run
+	w.ended, w.unreached = true, len(run.Schedule)
+	if !e.cued { // such a schedule is replaced by the faults that were played
+		w.unreached = len(cutAt(Options{Plan: run.Schedule}, phase).Plan)
+	}
+	run.Options.Time = phase
 }
 
 // dropUnreached removes from the schedule what lies after an early end of the fault phase.

@@ -134,6 +134,8 @@ type arguments struct {
 	Check []string `json:"check,omitempty"` // absent in the runs of versions without tiers, in which every check counted
 
 	Porcupine string `json:"porcupine,omitempty"` // see Options.porcupineMode
+
+	Long bool `json:"long,omitempty"`
 }
 
 // recorded holds the line counts that run.json stores for other files of the run folder. They reveal a file that was

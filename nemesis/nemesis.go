@@ -53,6 +53,9 @@ type Fault struct {
 	// change places in the fault. "actor=n1" stands for the node of the last cue, and "same" repeats the last exchange.
 	Assume string `json:"assume,omitempty"`
 
+	// Thin reduces the load while the fault is active, except around the start and the end of any fault.
+	Thin bool `json:"thin,omitempty"`
+
 	// Tag lets a caller recognize the fault in a schedule that was derived from this one. It has no effect and is not saved.
 	Tag int `json:"-"`
 
@@ -84,6 +87,7 @@ type Ground struct {
 	Steps      []string    // the names that a Step may wait for; empty if the system declares none
 	Stdio      bool        // the nodes are programs that exchange messages through standard input and output
 	Beyond     bool        // faults may take more from a group than it tolerates
+	Scale      Scale       // zero unless the run may have long outages
 
 	Services *Services // nil unless the members are the services of a compose file
 

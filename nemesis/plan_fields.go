@@ -37,6 +37,7 @@ var faultAbout = map[string]string{
 	"when":       "the cues that start the fault, such as [3 acks, fsync or 1s]",
 	"until":      "the cues that end the fault",
 	"assume":     "leader=NODE or actor=NODE: in this fault, NODE changes places with the actual leader or actor; or same",
+	"thin":       "true reduces the load during a long fault",
 }
 
 var stepAbout = map[string]string{

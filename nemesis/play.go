@@ -28,6 +28,10 @@ type Player struct {
 	closed bool
 	cued   *cuePlayer // nil unless the schedule has cues
 
+	start   time.Duration // of the fault phase
+	changed time.Duration // when a fault last started or ended
+	thinned bool          // see [Schedule.Thinned]
+
 	elections map[string]election // by group
 }
 
@@ -46,7 +50,7 @@ type activeFault struct {
 // be injected. Errors of the runtime are reported in Strike.Why. A fault that could not be healed stays active until
 // [Player.HealAll].
 func Play(ctx context.Context, t Target, s Schedule, start time.Duration, done func(i int, w Window)) *Player {
-	p := &Player{t: t.holding(), done: done, elections: map[string]election{}}
+	p := &Player{t: t.holding(), done: done, elections: map[string]election{}, start: start, thinned: s.Thinned()}
 	if s.Cued() {
 		p.playCued(ctx, s, start)
 		return p
@@ -145,7 +149,7 @@ func (p *Player) HealInjected(ctx context.Context) (err error) {
 const waitStep = time.Millisecond
 
 func (p *Player) strike(ctx context.Context, a *activeFault, start time.Duration) {
-	if p.closed || a.gone {
+	if p.over() || a.gone {
 		return
 	}
 	f := a.fault
@@ -165,6 +169,7 @@ func (p *Player) inject(ctx context.Context, a *activeFault) (lasts bool) {
 	f, w := a.fault, &a.window
 	a.struck = true
 	w.Start = p.t.Now()
+	p.changed = w.Start
 	k, ok := Find(f.Kind)
 	switch {
 	case p.t.Omits != nil && p.t.Omits(a.i):
@@ -191,7 +196,7 @@ func (p *Player) inject(ctx context.Context, a *activeFault) (lasts bool) {
 
 // finish heals an active fault and reports it. A fault that cannot be healed stays active.
 func (p *Player) finish(ctx context.Context, a *activeFault) {
-	if p.closed || a.gone {
+	if p.over() || a.gone {
 		return
 	}
 	if err := p.heal(ctx, a); err == nil {
@@ -211,6 +216,7 @@ func (p *Player) report(a *activeFault) {
 		if a == b {
 			p.active = append(p.active[:i:i], p.active[i+1:]...)
 			a.window.End = max(a.window.Start, p.t.Now())
+			p.changed = p.t.Now()
 			if late := a.window.Strike.late; late != nil {
 				late(&a.window.Strike)
 			}

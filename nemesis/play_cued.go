@@ -55,10 +55,10 @@ type cuePlayer struct {
 	*Player
 	ctx      context.Context
 	schedule Schedule
-	start    time.Duration
 	ahead    []*moment
 	started  []*activeFault // by index in the schedule
 	reached  time.Duration  // when the previous moment happened
+	due      time.Duration  // when the current wait ends at the latest; in the past if that is unknown
 
 	waiting *wait // nil unless a cue is awaited
 	traffic traffic
@@ -78,7 +78,7 @@ type wait struct {
 }
 
 func (p *Player) playCued(ctx context.Context, s Schedule, start time.Duration) {
-	c := &cuePlayer{Player: p, ctx: ctx, schedule: s, start: start, ahead: s.moments(), reached: start}
+	c := &cuePlayer{Player: p, ctx: ctx, schedule: s, ahead: s.moments(), reached: start}
 	c.traffic = traffic{last: map[nodes.ID]sending{}, heard: map[nodes.ID]time.Duration{}}
 	c.applied = map[nodes.ID]int64{}
 	p.cued = c
@@ -98,7 +98,8 @@ func (c *cuePlayer) approach(previous time.Duration) {
 	case len(c.ahead[0].cues) > 0:
 		c.awaitCues(c.ahead[0].cues)
 	default:
-		c.t.After(max(0, c.reached+c.ahead[0].at-previous-c.t.Now()), c.arrive)
+		c.due = c.reached + c.ahead[0].at - previous
+		c.t.After(max(0, c.due-c.t.Now()), c.arrive)
 	}
 }
 
@@ -115,6 +116,7 @@ func (c *cuePlayer) awaitCues(cues []string) {
 	parsed, _ := parseCue(cues[0]) // see Schedule.Validate
 	w := &wait{cue: parsed, since: c.t.Now(), rest: cues[1:]}
 	c.waiting = w
+	c.due = w.since + w.timeout
 	c.awaitSite(w)
 	if w.timeout > 0 {
 		c.t.After(w.timeout, func() {
@@ -134,7 +136,7 @@ func (c *cuePlayer) awaitCues(cues []string) {
 // arrive heals and injects the faults of the next moment.
 func (c *cuePlayer) arrive() {
 	c.reached = c.t.Now()
-	at, phase := c.reached-c.start, cmp.Or(c.t.Phase, 24*time.Hour)
+	at, phase := c.reached-c.start, c.phaseEnd()-c.start
 	if c.closed || at >= phase {
 		return
 	}

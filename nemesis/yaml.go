@@ -91,6 +91,7 @@ var faultFields = []field[Fault]{
 	cues("when", func(f *Fault) *[]string { return &f.When }),
 	cues("until", func(f *Fault) *[]string { return &f.Until }),
 	text("assume", func(f *Fault) *string { return &f.Assume }),
+	flag("thin", func(f *Fault) *bool { return &f.Thin }),
 }
 
 var stepFields = []field[Step]{

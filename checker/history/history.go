@@ -113,6 +113,11 @@ type Window struct {
 	LossPerMille  int           `json:"loss_per_mille,omitempty"`  // the share of their messages that is lost or corrupted
 	Every         time.Duration `json:"every_ns,omitempty"`        // the period with which the fault is switched on and off
 
+	// Thin means that the load was reduced during the fault, except around the start and the end of any fault.
+	Thin bool `json:"thin,omitempty"`
+	// Backoff is how long after End a user's system may still wait to retry, because the outage was long.
+	Backoff time.Duration `json:"backoff_ns,omitempty"`
+
 	// Failed means that a step of a user-defined fault failed. Why has the error.
 	Failed bool `json:"failed,omitempty"`
 	// Permanent lists the members that a user-defined fault left down or cut off for the rest of the run.

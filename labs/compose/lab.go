@@ -36,6 +36,7 @@ func (d description) lab(w workload.Workload) labs.Lab {
 		Name: d.Name, About: "A system that a compose file describes.", Description: d.saved(),
 		System:   nodes.System{Name: d.Name, Bodies: slices.Clone(w.Bodies), Knobs: d.knobs()},
 		Topology: d.topology, RandomKnobs: true,
+		Scale: nemesis.Scale{Outage: d.Settings.MaxOutage, Offset: d.Settings.MaxClockOffset},
 		Defaults: labs.Defaults{
 			Clients: d.clients(), Rate: d.rate(),
 			WarmUp: warmUp, Calm: d.Config.RecoverWithin, // a workload raises it

@@ -48,11 +48,7 @@ func cost(run *labs.Run) time.Duration {
 	case !t.Deterministic:
 		return realStart + run.History.End
 	case t.Kernel:
-		starts := len(run.Topology.Members) + 1
-		for _, w := range run.History.Windows {
-			starts += len(w.Down)
-		}
-		return run.Work() + time.Duration(starts)*processStart
+		return run.Work() + time.Duration(len(run.Topology.Members)+1)*processStart
 	}
 	return run.Work()
 }

@@ -74,6 +74,9 @@ type Settings struct {
 	RecoverWithin time.Duration `json:"recover_within_ns,omitempty"`
 	// FailoverWithin is how long a healthy majority of the quorums may serve no client. 0 makes that check advisory.
 	FailoverWithin time.Duration `json:"failover_within_ns,omitempty"`
+	// MaxOutage and MaxClockOffset limit the faults of long runs. 0 means the default; see labs.Lab.Scale.
+	MaxOutage      time.Duration `json:"max_outage_ns,omitempty"`
+	MaxClockOffset time.Duration `json:"max_clock_offset_ns,omitempty"`
 	// EveryNode adds the guarantees that every node recovers and that all nodes agree.
 	EveryNode bool `json:"every_node,omitempty"`
 	// Assertions says whether the programs have assertions of an Antithesis SDK. nil lets lab find that out.

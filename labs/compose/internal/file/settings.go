@@ -98,7 +98,8 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	x := r.root
 	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
 		"recover_within", "every_node", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
-		"preemption", "durable_start", "failover_within", "assertions", "tolerates", "date", "knobs")
+		"preemption", "durable_start", "failover_within", "assertions", "tolerates", "date", "knobs",
+		"max_outage", "max_clock_offset")
 	r.readRoles(x.get("roles"))
 	s := Settings{
 		Workload:      strings.TrimSpace(x.get("workload").string()),
@@ -121,6 +122,8 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 		Date:          readDate(x.get("date")),
 	}
 	s.FailoverWithin = x.get("failover_within").duration(time.Second)
+	s.MaxOutage = x.get("max_outage").duration(time.Second)
+	s.MaxClockOffset = x.get("max_clock_offset").duration(time.Second)
 	s.Tolerated = readTolerated(x.get("tolerates"))
 	if len(r.set) > 0 {
 		s.Set = r.set

@@ -89,6 +89,10 @@ func disturbances(h *history.History) (all []history.Window) {
 	var calls []history.Window
 	for _, w := range h.Windows {
 		if w.Took = w.Felt().Took || w.Failed; w.Took {
+			if w.Backoff > 0 {
+				w.Healing = w.Surely().End
+				w.End += w.Backoff
+			}
 			if len(w.Permanent) > 0 {
 				w.End = max(w.End, h.End)
 			}

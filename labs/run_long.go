@@ -1,0 +1,114 @@
+package labs
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"faultlab/nemesis"
+)
+
+// This file makes long outages affordable: it thins the load, and limits the work of a run; see [Options.Long].
+
+const (
+	longestOutage = 20 * time.Minute
+	largestOffset = 10 * 24 * time.Hour
+
+	thinning     = 20 // a thinned load has one of this many requests
+	thinnestRate = 5  // requests per second
+
+	workSample = 5 * time.Second // of the fault phase; with the warm-up, it shows the work of a usual run
+	workFactor = 4               // a lengthened run may take the work of this many usual runs
+
+	usualOutage    = 15 * time.Second // the bounds on recovery include the back-off after such an outage
+	longestBackoff = 2 * time.Minute  // as in Linux's TCP and in gRPC
+)
+
+// scale returns the limits of the run's long faults, or the zero Scale if the run may have none.
+func (lab Lab) scale(o Options) nemesis.Scale {
+	if !o.Long || o.realTime() || !lab.takesCues(o) || o.Availability > 0 {
+		return nemesis.Scale{}
+	}
+	return nemesis.Scale{
+		Outage: min(cmp.Or(lab.Scale.Outage, longestOutage), maxTime/2),
+		Offset: cmp.Or(lab.Scale.Offset, largestOffset),
+	}
+}
+
+// thinsOut reports whether a client omits the request that is due now; see nemesis.Fault.Thin.
+func (e *engine) thinsOut(c *client) bool {
+	if e.injector == nil || c.scripted || !e.backingOff && !e.injector.player.Thins() {
+		return false
+	}
+	e.dueWhileThin[c.ID]++
+	return (e.dueWhileThin[c.ID]+c.Place())%max(1, min(thinning, e.o.Rate/thinnestRate)) != 0
+}
+
+// A workBudget limits the [Run.Work] of a run that was lengthened for its generated faults.
+type workBudget struct {
+	usual   time.Duration // the length of the fault phase that the options gave, which the run always gets
+	startUp time.Duration // the work before the warm-up
+	limit   time.Duration // on the work since then; 0 until it has been measured
+}
+
+// lengthen extends the fault phase to the end of a generated schedule.
+func (e *engine) lengthen() {
+	if phase := e.run.Schedule.Phase(e.o.Time); e.o.Plan == nil && phase > e.o.Time {
+		e.budget = &workBudget{usual: e.o.Time, startUp: e.run.workOn(e.cluster)}
+		e.o.Time, e.run.Options.Time = phase, phase
+	}
+}
+
+// limitWork ends a lengthened fault phase once its faults are over or its budget is spent, and returns the new phases.
+func (e *engine) limitWork(p phases, lasted time.Duration) phases {
+	b := e.budget
+	if b == nil || lasted < workSample {
+		return p
+	}
+	work := e.run.workOn(e.cluster) - b.startUp
+	if b.limit == 0 {
+		b.limit = workFactor * work / ((p.warm + lasted) / time.Second) * ((p.warm + b.usual) / time.Second)
+	}
+	if lasted < b.usual || work < b.limit && !e.injector.player.Finished() {
+		return p
+	}
+	return e.endSoon(p)
+}
+
+// endSoon ends the fault phase of a thinned schedule as soon as the load is restored, and returns the new phases.
+func (e *engine) endSoon(p phases) phases {
+	e.budget = nil
+	phase := e.injector.player.EndSoon()
+	e.endAt(phase)
+	return p.shortenedBy(p.safety - p.warm - phase)
+}
+
+// backoff returns how long a correct system of a user may wait to retry after a thinned outage. A delay that doubles is
+// at most as long as the outage so far. The designs state their own bounds.
+func (e *engine) backoff(w nemesis.Window) time.Duration {
+	outage := w.Fault.Thin && len(w.Strike.Down)+len(w.Strike.Cuts) > 0
+	if !outage || w.End-w.Start <= usualOutage || !e.run.Traits().UserCode() {
+		return 0
+	}
+	return min(w.End-w.Start, longestBackoff)
+}
+
+// awaitBackoff delays the recovery phase until every [engine.backoff] has passed, and returns the new phases. It thins
+// the load after the first seconds.
+func (e *engine) awaitBackoff(ctx context.Context, p phases) (phases, error) {
+	const loaded = 5 * time.Second
+	now := e.cluster.Now()
+	until := now
+	for _, w := range e.h.Windows {
+		if w.Backoff > 0 && !p.bounded {
+			until = max(until, w.End+w.Backoff)
+		}
+	}
+	p = p.shortenedBy(now - until)
+	if err := e.runUntil(ctx, min(now+loaded, until), p.calm); err != nil {
+		return p, err
+	}
+	e.backingOff = true
+	defer func() { e.backingOff = false }()
+	return p, e.runUntil(ctx, until, p.calm)
+}
