@@ -92,6 +92,7 @@ type builder struct {
 	*deck
 	r     *rand.Rand
 	over  time.Duration
+	specs []string
 	open  []*source
 	calls []*source  // of administrative faults
 	group []nodes.ID // the services of the current scenario

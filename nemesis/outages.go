@@ -1,0 +1,152 @@
+package nemesis
+
+import (
+	"slices"
+	"time"
+)
+
+// This file generates outages and clock offsets of every order of magnitude, to reach the long timeouts of a system.
+// Each generator returns a whole schedule, or nil if the specs allow none. See [Schedule.Phase] for its length.
+
+// A Scale limits the generated faults of a run that may be longer than usual.
+type Scale struct {
+	Outage time.Duration // the longest outage or idle period
+	Offset time.Duration // the largest jump of a clock
+}
+
+const (
+	shortestOutage = 8 * time.Millisecond
+	mediumOutage   = 75 * time.Second // separates the outages of a series from long ones
+	outageStepWait = 3 * time.Second
+)
+
+// outageSeries returns outages of up to [mediumOutage], with about as many requests as a usual run has.
+func (a *adversary) outageSeries() Schedule {
+	for loaded := time.Duration(0); loaded < a.over; {
+		before, length := a.now, a.magnitude(shortestOutage, min(mediumOutage, a.g.Scale.Outage))
+		a.outage(length)
+		loaded += a.now - before - max(0, length-loadBefore-loadAfter)
+	}
+	return a.s.withoutSources()
+}
+
+// longOutage returns an outage of minutes. A shorter one comes first, so that the system has a past.
+func (a *adversary) longOutage() Schedule {
+	a.outage(a.magnitude(time.Second, min(mediumOutage/2, a.g.Scale.Outage)))
+	a.outage(a.magnitude(mediumOutage, a.g.Scale.Outage))
+	return a.s.withoutSources()
+}
+
+// longIdle returns minutes without requests. An outage follows, which needs the connections and leases that were idle.
+func (a *adversary) longIdle() Schedule {
+	a.sleep(a.duration(4*time.Second, 16*time.Second))
+	idle := a.start(Fault{Kind: Manual, Form: "idle", Thin: true})
+	a.sleep(a.magnitude(mediumOutage, a.g.Scale.Outage))
+	a.stop(idle)
+	a.outage(a.magnitude(time.Second, min(loadAfter, a.g.Scale.Outage)))
+	return a.s.withoutSources()
+}
+
+// clockLeaps returns jumps of clocks by minutes to days.
+func (a *adversary) clockLeaps() Schedule {
+	const longest = 8 * time.Second
+	for a.now+2*longest < a.over {
+		a.cast()
+		f := a.fault([]string{clock.Name}, "jump", 0, longest)
+		if f.Kind != "" && !f.from.kind.set.has("offset") {
+			f.Offset = a.magnitude(time.Minute, a.g.Scale.Offset) * oneOf(a.r, []time.Duration{1, -1})
+		}
+		a.interruptWork(f, a.magnitude(longest/32, longest))
+	}
+	return a.s.withoutSources()
+}
+
+// magnitude returns a duration of at most hi on a logarithmic scale. It takes the longer of two, because a long fault
+// also crosses the shorter timeouts.
+func (a *adversary) magnitude(lo, hi time.Duration) time.Duration {
+	if hi <= lo {
+		return hi
+	}
+	return max(a.duration(lo, hi), a.duration(lo, hi))
+}
+
+// outage adds one outage with a thinned load.
+func (a *adversary) outage(length time.Duration) {
+	const tries = 16 // a topology lacks some shapes
+	var f Fault
+	for i := 0; i < tries && (f.Kind == "" || f.Every > 0); i++ {
+		a.cast()
+		f = a.outageShape()
+	}
+	f.Thin = true
+	a.interruptWork(f, length)
+}
+
+// outageShape returns a fault that takes out a node, a leader, a zone, a region, one direction or a majority. A spec
+// with a target or a form keeps it. The fault's Kind is "" if the chosen shape is impossible.
+func (a *adversary) outageShape() Fault {
+	kind := oneOf(a.r, []string{partition.Name, partition.Name, partition.Name, pause.Name, kill.Name, powerLoss.Name})
+	if a.kind(kind) == "" {
+		usable := func(x *source) bool { return x.kind.Name == kind && !x.kind.set.has(nameFor) }
+		if x := oneOrZero(a.r, only(a.repeatable(a.specs), usable)); x != nil {
+			return a.slot(x).fault
+		}
+		return Fault{}
+	}
+	forms := []string{Leader, "zone", "region"}
+	switch {
+	case a.chance(20):
+		return a.on(kind, a.group[0])
+	case kind == partition.Name:
+		forms = append(forms, "region", "region", formOneWay, formOneWay, "halves")
+	case a.chance(40):
+		return a.on(kind, a.group[:len(a.group)/2+1]...)
+	}
+	return a.fault([]string{kind}, oneOf(a.r, forms), 0, a.over)
+}
+
+// interruptWork adds f after some seconds of load, at a moment when work is in flight: at a protocol step if the system
+// declares any, and otherwise at a cue. A fault that may hit any one node hits a node of that work.
+func (a *adversary) interruptWork(f Fault, length time.Duration) {
+	a.sleep(a.duration(2*time.Second, 4*time.Second))
+	if f.Kind == "" {
+		return
+	}
+	movable := f.from != nil && a.g.open(f.from) && slices.Equal(f.Nodes, a.group[:1]) && f.Form == f.from.kind.plainForm()
+	if len(a.g.Steps) > 0 && !a.g.Simulated() && !a.g.Stdio {
+		if movable {
+			f.Nodes, f.Links = nil, nil
+		}
+		a.interruptStep(f, length)
+		return
+	}
+	a.awaitActor()
+	if !movable {
+		a.assumes = ""
+	} else if a.chance(40) {
+		a.assume(Leader)
+	}
+	a.start(f)
+	a.sleep(length)
+	a.recover(16)
+}
+
+// interruptStep adds f at a step of the clients' requests, or of an admin operation that it adds too.
+func (a *adversary) interruptStep(f Fault, length time.Duration) {
+	f.Step = &Step{Name: AnyStep, Nth: within(a.r, 1, min(24, 1+len(a.g.Steps)/6)), Within: outageStepWait}
+	if f.targetFromStep() {
+		f.Step.On = oneOf(a.r, []Side{Sender, Receiver})
+	}
+	a.start(f)
+	operations := only(a.repeatable(a.specs), func(x *source) bool { return x.kind.Name == ops.Name })
+	if len(operations) > 0 && a.chance(35) {
+		if op := a.slot(oneOf(a.r, operations)).fault; op.Kind != "" {
+			f.Step.Name, f.Step.Nth = RareStep, a.count(8)
+			op.At, op.For = a.now, min(max(a.g.takes(op), time.Second), length+outageStepWait)
+			a.s = append(a.s, op)
+		}
+	}
+	a.sleep(length)
+	a.stop(a.active...)
+	a.sleep(outageStepWait)
+}
