@@ -22,7 +22,7 @@ type gateway struct {
 	next     uint64
 	requests []*request // in arrival order
 	seeker   *raftlog.Seeker
-	gone     map[nodes.ID]bool // members that gossip reports as down; a redirection corrects a wrong hint
+	gone     map[nodes.ID]bool // members that gossip reports as down; a message from or about a member corrects a wrong hint
 }
 
 func newGateway() gateway {
@@ -129,6 +129,7 @@ func (n *Node) answered(env nodes.Env, a Relayed) {
 	if a.Group != "" {
 		if a.Leader != "" {
 			n.seeker.Heard(a.Group, a.Leader)
+			delete(n.gone, a.Leader)
 		}
 		return
 	}
@@ -233,9 +234,13 @@ func (r *request) nothing(try uint64) {
 
 // hint records a member's state from gossip. Requests that wait for a member that is down are retried at the next tick.
 func (n *Node) hint(env nodes.Env, id nodes.ID, state nodes.MemberState) {
-	n.gone[id] = state != nodes.Alive
+	if state == nodes.Alive {
+		delete(n.gone, id)
+		return
+	}
+	n.gone[id] = true
 	for _, r := range n.requests {
-		if n.gone[id] && r.to == id {
+		if r.to == id {
 			env.Reached("replicated: a member that is gone was left out")
 			r.held, r.quiet = false, r.patience
 		}
