@@ -254,8 +254,10 @@ func (g Guarantee) appliesUnder(f nemesis.Fault) bool {
 		return true
 	case f.Is(nemesis.ManualDrop):
 		f = nemesis.Fault{Kind: "loss"}
-	case f.Is(nemesis.ManualHold):
+	case f.Is(nemesis.ManualHold), f.Is("wrong-hint"):
 		f = nemesis.Fault{Kind: "slow"}
+	case f.Is(nemesis.StartCrash):
+		f = nemesis.Fault{Kind: "power-loss"}
 	}
 	delays := f.Starvation != nil || f.Is("stall")
 	return covers(g.Under, f) || delays && slices.Contains(g.Under, "pause") && slices.Contains(g.Under, "kill")

@@ -28,6 +28,10 @@ func Find(name string) (Kind, bool) {
 		return custom(), true
 	case Manual:
 		return manual, true
+	case wrongHint.Name:
+		return wrongHint, true
+	case StartCrash:
+		return startCrash, true
 	}
 	return Kind{}, false
 }

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"context"
 
+	"faultlab/internal/unsynced"
 	"faultlab/nodes"
 )
 
@@ -14,6 +15,9 @@ var powerLoss = Kind{
 	Check: needNodes,
 	Takes: func(Fault) Loss { return Presence },
 	Inject: func(ctx context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
+		if f.DropAll {
+			ctx = unsynced.WithDropAll(ctx)
+		}
 		return takeDown(ctx, t, f, func(ids []nodes.ID) error { return t.Cluster.(Power).PowerLoss(ctx, ids) })
 	},
 }.with(form{"one", one}, form{"minority", minority}, form{"all", allNodes}, form{"region", region}, form{"leader", leader}, form{"role", role})

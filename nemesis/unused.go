@@ -65,6 +65,7 @@ func (f Fault) unusedFields() (names []string) {
 		{"damage", f.Damage != nil, f.Kind == disk.Name},
 		{"starvation", f.Starvation != nil, f.Kind == starve.Name},
 		{"graceful", f.Graceful, f.Kind == kill.Name},
+		{"drop_all", f.DropAll, f.Kind == powerLoss.Name},
 		{"bin", f.Bin != "", f.Kind == upgrade.Name},
 		{"image", f.Image != "", f.Kind == upgrade.Name},
 	} {

@@ -38,6 +38,10 @@ type Spec struct {
 	// only if Clocks is true.
 	Clocks bool
 
+	// StartCrashes returns the nodes that lose power during their first start. A runtime that supports this calls it
+	// with the cluster before any node boots. It may be nil.
+	StartCrashes func(cluster any) []ID
+
 	// Trace is called with each system call of a simulated Go program, as strace would print it. It may be nil.
 	Trace func(at time.Duration, node ID, call string)
 	// Replays has the checkpoints of the saved run that this run repeats; see Checkpoints.DifferentCall. It may be nil.

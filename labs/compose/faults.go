@@ -130,6 +130,11 @@ func (d description) ground() nemesis.Ground {
 	for kind, exempt := range set.Exempt {
 		services.Exempt[kind] = serviceIDs(exempt)
 	}
+	for _, name := range d.Services {
+		if d.hasSetUp(name) || slices.Contains(set.Exempt["power-loss"], name) {
+			services.Exempt[nemesis.StartCrash] = append(services.Exempt[nemesis.StartCrash], nodes.ID(name))
+		}
+	}
 	for name, steps := range set.Faults {
 		for _, s := range steps {
 			services.Faults[name] = append(services.Faults[name], nemesis.Action{

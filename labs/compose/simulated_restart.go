@@ -41,6 +41,7 @@ type simulatedService struct {
 	started  bool // its first process has started, and its post_start hooks have ended
 
 	checkDropped bool // see simulated.dropCheck
+	startCrashes int  // see simulated.crashStart
 }
 
 // service returns the state of the service with the given id, or nil if there is no such service.

@@ -34,6 +34,11 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec, slow *slo
 	if err != nil {
 		return nil, err
 	}
+	if spec.StartCrashes != nil {
+		for _, id := range spec.StartCrashes(c) {
+			c.crashStart(ctx, c.service(id), spec.Seed)
+		}
+	}
 	c.step.set("starting the services")
 	defer slow.watch(&c.step, s.options.Slow)()
 	err = c.mailbox.withViolation(c.startServices(ctx, rand.New(nodes.Generator(spec.Seed, "start-up"))))
@@ -55,7 +60,7 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec, slow *slo
 	if err != nil {
 		err = errors.Join(c.withPossibleCause(err), c.Close())
 		c.output.abort()
-		return nil, err
+		return nil, c.blameStartCrash(ctx, spec, slow, err)
 	}
 	c.Begin()
 	c.output.begin()

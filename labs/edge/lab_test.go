@@ -49,7 +49,6 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 
 func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/edge", map[string]string{
-		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
 	})

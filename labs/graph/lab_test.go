@@ -52,7 +52,6 @@ func TestRunsReachEveryProbe(t *testing.T) {
 		"graph: what was saved is nowhere":                        "TestAJobOutlivesItsCheckpoints comes to it",
 		"replicated: a duplicate was answered from the session":   "writes have ids of their own, which move with their community",
 		"replicated: a straggler was refused":                     "writes have ids of their own, which move with their community",
-		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
 	})

@@ -44,7 +44,6 @@ func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/identity", map[string]string{
 		"replicated: a duplicate was answered from the session":   "requests have names of their own, and no sessions of package replicated",
 		"replicated: a straggler was refused":                     "requests have names of their own, and no sessions of package replicated",
-		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
 	})

@@ -33,7 +33,6 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 
 func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/multicloud", map[string]string{
-		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
 		"multicloud: an instance was deleted that nobody wanted":  "no call comes 15 s late, and none makes a second instance",

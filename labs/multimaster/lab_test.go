@@ -57,7 +57,6 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/multimaster", map[string]string{
 		"replicated: a duplicate was answered from the session": "ranges remember sessions themselves",
-		"replicated: a member that is gone was left out":        "the simulator has no gossip",
 		"replicated: a straggler was refused":                   "ranges remember sessions themselves",
 		"replicated: requests shared an entry":                  "each command has an entry of its own",
 	})

@@ -46,7 +46,6 @@ func TestUsersAreServedWithoutControllers(t *testing.T) {
 
 func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/rollout", map[string]string{
-		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
 		"replicated: a straggler was refused":                     "each change has a name of its own",

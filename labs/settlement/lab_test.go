@@ -224,7 +224,6 @@ func TestRunsReachEveryProbe(t *testing.T) {
 		"settlement: another replica sent what does not fit":           "a replica reads entries back before it sends them",
 		"replicated: a duplicate was answered from the session":        "requests have ids, and no sessions of package replicated",
 		"replicated: a straggler was refused":                          "requests have ids, and no sessions of package replicated",
-		"replicated: a member that is gone was left out":               "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":              "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others":      "nothing changes a replica's memory",
 		"replicated: members were changed by an administrator":         "the lab has no membership fault",

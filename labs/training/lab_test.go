@@ -73,7 +73,6 @@ func TestRunsReachEveryProbe(t *testing.T) {
 		leftClient: "TestStoresRecoverFromDamagedAndLostDisks reaches it",
 		"replicated: a duplicate was answered from the session":   "jobs have ids, and no sessions",
 		"replicated: a straggler was refused":                     "jobs have ids, and no sessions",
-		"replicated: a member that is gone was left out":          "the simulator has no gossip",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
 	})

@@ -2,11 +2,11 @@ package guest
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"path"
 	"time"
 
 	"faultlab/internal/tracetext"
+	"faultlab/internal/unsynced"
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashfs"
 	"faultlab/nodes/pack"
@@ -46,6 +46,7 @@ type folder struct {
 type simulatedDisk interface {
 	nodes.Disk
 	Outages() uint64
+	DroppedAllSince(outages uint64) bool
 	Discarded()
 	CutOnlyBefore(log string, match func(record []byte) bool)
 	FailsFsync() bool
@@ -104,7 +105,9 @@ func openFolder(env nodes.Env, mode crashfs.Mode, seed uint64, t *tracer) *folde
 	}
 	f := replay(mode, snapshot, records)
 	f.env, f.disk, f.trace = env, disk, t.open(env, f.Memory)
-	if f.outages != disk.Outages() {
+	if disk.DroppedAllSince(f.outages) {
+		f.losePower(unsynced.DropAllSeed)
+	} else if f.outages != disk.Outages() {
 		// The seed depends on the position in the log. If another power loss drops this record, the next boot therefore
 		// computes the same state.
 		concern := fmt.Sprintf("power loss of %s at %d", env.ID(), first+uint64(len(records)))
@@ -204,12 +207,8 @@ func (f *folder) apply(c *change) (losses []crashfs.Loss) {
 	case failedFsync:
 		err = f.FailSync(c.inode)
 	case powerLoss:
-		random := rand.New(rand.NewPCG(c.seed, 1))
-		if random.IntN(2) == 0 {
-			random = nil // half the time no unsynced change has reached the disk
-		}
 		f.outages = c.number
-		losses, err = f.PowerLoss(random)
+		losses, err = f.PowerLoss(unsynced.Random(c.seed))
 	}
 	must(err)
 	return losses

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"faultlab/internal/unsynced"
 	"faultlab/nodes"
 )
 
@@ -43,7 +44,7 @@ func Tear(dir string, seed uint64) error {
 				case gen > m.gen: // a snapshot that was not durable
 					err = os.Remove(name)
 				case gen == m.gen:
-					err = tear(name, m.size, draw)
+					err = tear(name, m.size, draw, seed == unsynced.DropAllSeed)
 				}
 				if err != nil {
 					return err
@@ -54,7 +55,7 @@ func Tear(dir string, seed uint64) error {
 	})
 }
 
-func tear(name string, synced int64, draw *rand.PCG) error {
+func tear(name string, synced int64, draw *rand.PCG, dropAll bool) error {
 	info, err := os.Stat(name)
 	if err != nil {
 		return err
@@ -64,7 +65,7 @@ func tear(name string, synced int64, draw *rand.PCG) error {
 		return nil
 	}
 	keep := int64(0)
-	if below(draw, 2) == 1 {
+	if below(draw, 2) == 1 && !dropAll {
 		keep = below(draw, loose+1)
 	}
 	return os.Truncate(name, synced+keep)

@@ -39,7 +39,7 @@ const (
 	Unseats = LosesData | Reconfigures
 )
 
-// classes holds the effects of every kind in nemesis.Kinds, and of nemesis.Manual.
+// classes holds the effects of every kind in nemesis.Kinds, of nemesis.Manual and of wrong hints.
 var classes = map[string]Class{
 	"partition":        Cuts,
 	"kill":             Crashes,
@@ -55,6 +55,7 @@ var classes = map[string]Class{
 	"reset":            Drops | HitsClients,
 	"corrupt":          Drops,
 	"slow":             Delays,
+	"wrong-hint":       Delays,
 	"clog":             Delays,
 	"reorder":          Reorders,
 	"duplicate":        Repeats,

@@ -12,7 +12,7 @@ import (
 )
 
 func TestEveryKindOfFaultHasAClass(t *testing.T) {
-	kinds := append(slices.Clip(nemesis.Kinds), nemesis.Kind{Name: nemesis.Manual})
+	kinds := append(slices.Clip(nemesis.Kinds), nemesis.Kind{Name: nemesis.Manual}, nemesis.Kind{Name: "wrong-hint"})
 	for _, k := range kinds {
 		if classes[k.Name] == 0 {
 			t.Errorf("%s has no class", k.Name)

@@ -99,7 +99,7 @@ func (p Progress) apply(w history.Window, e *epoch, members []history.Member) {
 		full = unreliable
 	}
 	switch w.Kind {
-	case "ops", "duplicate", "duplicate-submit":
+	case "ops", "duplicate", "duplicate-submit", "wrong-hint":
 	case "kill", "power-loss", "pause", "wipe", "client-crash":
 		setNodes(w.Nodes, unusable)
 	case "restart-all", "upgrade", "membership", "stall", "starve": // the window does not say when each node was out

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/internal/unsynced"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker/holder"
 )
@@ -201,14 +202,14 @@ func (c *Compose) NoPower() string {
 }
 
 // PowerLoss ends services at one instant, and their volumes lose the changes that are not durable.
-func (c *Compose) PowerLoss(_ context.Context, ids []nodes.ID) error {
+func (c *Compose) PowerLoss(ctx context.Context, ids []nodes.ID) error {
 	if why := c.NoPower(); why != "" {
 		return &Cannot{Why: "no power loss: " + why}
 	}
-	return c.cutPower(ids)
+	return c.cutPower(ids, unsynced.DropsAll(ctx))
 }
 
-func (c *Compose) cutPower(ids []nodes.ID) error {
+func (c *Compose) cutPower(ids []nodes.ID, dropAll bool) error {
 	all, err := c.lookUp("power loss of", ids)
 	if err != nil {
 		return err
@@ -240,7 +241,7 @@ func (c *Compose) cutPower(ids []nodes.ID) error {
 			c.log(s, "power loss: the service has no volume of its own, so no data was lost")
 			return nil
 		}
-		return c.tear(ctx, s)
+		return c.tear(ctx, s, dropAll)
 	}), c.removeHarm(cut))
 }
 
@@ -262,11 +263,15 @@ func (c *Compose) freeze(all []*service) error {
 }
 
 // tear drops or tears the unsynced data of a service that is down. The caller holds s.operation.
-func (c *Compose) tear(ctx context.Context, s *service) error {
+func (c *Compose) tear(ctx context.Context, s *service, dropAll bool) error {
 	s.tears++
 	seed := fnv.New64a()
 	fmt.Fprintf(seed, "%d power loss %d of %s", c.spec.Seed, s.tears, s.id)
-	_, err := s.sidecar.Do(ctx, holder.Request{Tear: ptr(seed.Sum64())})
+	request := holder.Request{Tear: ptr(seed.Sum64())}
+	if dropAll {
+		request.Tear = ptr(unsynced.DropAllSeed)
+	}
+	_, err := s.sidecar.Do(ctx, request)
 	return err
 }
 

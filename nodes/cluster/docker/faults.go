@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/internal/unsynced"
 	"faultlab/nodes"
 	"faultlab/nodes/host"
 )
@@ -140,8 +141,8 @@ func (c *Cluster) Resume(ctx context.Context, id nodes.ID) error {
 // PowerLoss cuts the power of the nodes at one instant, whether or not they run. It freezes them, blocks their traffic,
 // kills them, and then drops or tears the data that no completed fsync covers. If a node does not exist, it returns an
 // error and does nothing.
-func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
-	return c.takeDown("power loss of", ids, func() error { return c.containers.cutPower(ids) })
+func (c *Cluster) PowerLoss(ctx context.Context, ids []nodes.ID) error {
+	return c.takeDown("power loss of", ids, func() error { return c.containers.cutPower(ids, unsynced.DropsAll(ctx)) })
 }
 
 // Wipe kills a node and erases its disk. The node boots as a new member with the old name.

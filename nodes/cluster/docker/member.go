@@ -191,7 +191,8 @@ func (m *member) lost(l *line) {
 		if c.theirs == nil {
 			note = "the node stopped because of a disk fault"
 			if excused = excused && exited && p.exit.Status == stopped; excused {
-				if err := c.containers.unlessRestarted(s, p, c.containers.tear); err != nil {
+				tear := func(ctx context.Context, s *service) error { return c.containers.tear(ctx, s, false) }
+				if err := c.containers.unlessRestarted(s, p, tear); err != nil {
 					note += fmt.Sprint("; cannot drop its unsynced writes: ", err)
 				}
 			}

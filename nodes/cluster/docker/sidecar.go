@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 
 	"github.com/spf13/pflag"
 
 	"faultlab/internal/tracetext"
+	"faultlab/internal/unsynced"
 	"faultlab/nodes/cluster/docker/holder"
 	"faultlab/nodes/host"
 	"faultlab/nodes/powerfs"
@@ -50,11 +50,7 @@ func poweredDisk(f *powerfs.FS, out io.Writer) holder.Disk {
 	}
 	return holder.Disk{
 		Tear: func(_ string, seed uint64) error {
-			draw := rand.New(rand.NewPCG(seed, 1))
-			if draw.IntN(2) == 0 {
-				draw = nil // half the time nothing unsynced has reached the disk
-			}
-			all, err := f.Lose(draw)
+			all, err := f.Lose(unsynced.Random(seed))
 			fmt.Fprintf(out, "%schanges to %d files or directory entries were lost\n", tracetext.PowerLossNote, len(all))
 			for _, l := range all {
 				fmt.Fprintf(out, "%s%s\n", tracetext.PowerLossNote, l)

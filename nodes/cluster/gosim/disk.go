@@ -18,7 +18,7 @@ import (
 // A disk is the file system of a machine.
 type disk interface {
 	// These methods may be called only while no process runs on the machine.
-	powerLoss() (discarded bool) // undoes changes that are not durable
+	powerLoss(dropAll bool) (discarded bool) // undoes changes that are not durable
 	corrupt(nodes.Damage)
 	wipe() error
 	copyFrom(source disk, from, to string) error

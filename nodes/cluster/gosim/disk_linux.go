@@ -51,9 +51,9 @@ func (f *fileSystem) logf(format string, args ...any) {
 	f.machine.cluster.log(f.machine.member.ID, fmt.Sprintf(format, args...))
 }
 
-func (f *fileSystem) powerLoss() (discarded bool) {
+func (f *fileSystem) powerLoss(dropAll bool) (discarded bool) {
 	random := f.losses
-	if random.IntN(2) == 0 {
+	if random.IntN(2) == 0 || dropAll {
 		random = nil // nothing unsynced has reached the disk
 	}
 	losses := f.PowerLoss(random)

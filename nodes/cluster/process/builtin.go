@@ -7,6 +7,7 @@ import (
 	"hash/fnv"
 	"time"
 
+	"faultlab/internal/unsynced"
 	"faultlab/nodes"
 	"faultlab/nodes/host"
 	"faultlab/nodes/wire"
@@ -149,7 +150,7 @@ func tearSeed(seed uint64, id nodes.ID, n uint64) uint64 {
 // PowerLoss cuts the power of the nodes at the same instant, whether or not they are running. Their disks lose unsynced data,
 // and output that the lab has not handled yet is discarded. If one of the nodes does not exist, PowerLoss returns an error
 // and has no effect.
-func (o *Own) PowerLoss(_ context.Context, ids []nodes.ID) error {
+func (o *Own) PowerLoss(ctx context.Context, ids []nodes.ID) error {
 	all, err := o.lookUp("power loss of", ids)
 	if err != nil {
 		return err
@@ -167,7 +168,11 @@ func (o *Own) PowerLoss(_ context.Context, ids []nodes.ID) error {
 		}
 		m.goDown(powerLoss, nil)
 		m.own.tears++
-		victims = append(victims, victim{m, m.last, m.busy, tearSeed(o.spec.Seed, m.id, m.own.tears)})
+		seed := tearSeed(o.spec.Seed, m.id, m.own.tears)
+		if unsynced.DropsAll(ctx) {
+			seed = unsynced.DropAllSeed
+		}
+		victims = append(victims, victim{m, m.last, m.busy, seed})
 	}
 	return o.Slowly(callTimeout, func(ctx context.Context) error {
 		var errs []error

@@ -80,7 +80,7 @@ func (m *member) stop(why nodes.DamageForm) {
 		m.c.spec.Observer.Log(m.c.Now(), m.id, "stopped: an fsync failed, the disk is "+map[nodes.DamageForm]string{nodes.Full: "full", nodes.FailedFsync: "failing"}[why])
 	}
 	m.die("stopped after a failed fsync")
-	m.disk.fail()
+	m.disk.fail(false)
 }
 
 // settle makes the writes of a dead process durable, and ends the running fsync.

@@ -32,6 +32,7 @@ type disk struct {
 	outages     uint64 // calls of fail
 	discards    int    // outages that discarded data
 	lastDiscard uint64 // the number of the last such outage
+	lastDropAll uint64 // the number of the last outage that had to drop all unsynced data
 
 	failing []nodes.DamageForm // the active faults that make an fsync fail; see damage.go
 	slow    time.Duration      // added to every fsync
@@ -149,9 +150,12 @@ func (d *disk) complete(failures uint32) {
 func (d *disk) forget() { d.wanted, d.barrier = false, 0 }
 
 // fail simulates a power loss. Each log keeps a random prefix of its unsynced records. The prefix is empty in at least
-// 50% of cases.
-func (d *disk) fail() {
+// 50% of cases, and always with dropAll.
+func (d *disk) fail(dropAll bool) {
 	d.outages++
+	if dropAll {
+		d.lastDropAll = d.outages
+	}
 	d.failures++
 	d.done = d.begun
 	d.dirty, d.flushed = d.dirty[:0], d.flushed[:0]
@@ -161,7 +165,7 @@ func (d *disk) fail() {
 		if w := l.written; w.first <= kept.end() && kept.end() < w.end() {
 			loose := w.records[kept.end()-w.first:]
 			keep := 0
-			if below(d.tear, 2) == 1 {
+			if below(d.tear, 2) == 1 && !dropAll {
 				keep = int(below(d.tear, int64(len(loose))+1))
 			}
 			for l.cutBefore != nil && keep < len(loose) && !l.cutBefore(loose[keep]) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"faultlab/internal/unsynced"
 	"faultlab/nodes"
 )
 
@@ -38,6 +39,7 @@ func (c *Cluster) Pause(_ context.Context, id nodes.ID) error {
 	m, err := c.member("pause", id)
 	if err == nil && m.node != nil {
 		m.frozen, m.resuming = true, false
+		c.reachChanged()
 		c.trace(nodes.Action{Kind: nodes.ActionPause, Node: id})
 	}
 	return err
@@ -57,7 +59,7 @@ func (c *Cluster) Resume(_ context.Context, id nodes.ID) error {
 // PowerLoss cuts the power of the nodes at the same instant, whether or not they are running. Their disks lose unsynced data:
 // a suffix of each log, and any unsynced snapshot as a whole. If one of the nodes does not exist, PowerLoss returns an error
 // and has no effect.
-func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
+func (c *Cluster) PowerLoss(ctx context.Context, ids []nodes.ID) error {
 	for _, id := range ids {
 		if _, err := c.member("power loss of", id); err != nil {
 			return err
@@ -66,7 +68,7 @@ func (c *Cluster) PowerLoss(_ context.Context, ids []nodes.ID) error {
 	for _, id := range ids {
 		m := c.members[c.index[id]]
 		m.die(powerLoss)
-		m.disk.fail()
+		m.disk.fail(unsynced.DropsAll(ctx))
 	}
 	return nil
 }

@@ -12,6 +12,9 @@ import (
 // Outages returns how often the disk has lost power.
 func (d *disk) Outages() uint64 { return d.outages }
 
+// DroppedAllSince reports whether a power loss after the first n had to drop all unsynced data.
+func (d *disk) DroppedAllSince(n uint64) bool { return d.lastDropAll > n }
+
 // Discarded records that the last power loss discarded data.
 func (d *disk) Discarded() {
 	if d.lastDiscard != d.outages {

@@ -38,6 +38,9 @@ type member struct {
 	acts     int       // Env calls in the current call of the node
 	sent     wire.Sent // messages sent at the instant sentAt, counted once half a flood limit is reached
 	sentAt   int64
+
+	views    []view // by peer; nil unless the node is a nodes.Watcher
+	inverted int    // the active faults that invert the hints about this node
 }
 
 // held is a message or an event that waits for an fsync.
@@ -66,21 +69,31 @@ func (m *member) start(life uint32) {
 	m.c.handled++
 	m.c.cur, m.acts = m, 0
 	m.node = m.c.spec.System.New(m.c.spec.Bug)
+	boot := func() {
+		m.node.Start(m)
+		m.join()
+	}
 	if m.c.onStep != nil {
-		m.inspected(nodes.Action{Kind: nodes.ActionBoot, Detail: m.boot.String()}, func() { m.node.Start(m) })
+		m.inspected(nodes.Action{Kind: nodes.ActionBoot, Detail: m.boot.String()}, boot)
 		return
 	}
-	m.node.Start(m)
+	boot()
 	m.c.cur = nil
 }
 
-// handle delivers a message, or a timer that is not stale, to the node. If the node is down, the event is dropped.
+// handle delivers a message, a hint, or a timer that is not stale, to the node. If the node is down, the event is dropped.
 func (m *member) handle(top entry) {
 	c := m.c
 	e := &c.queue.events[top.slot]
 	if m.node == nil {
 		c.traceDrop(e.sent, "the receiver was down")
 		c.queue.release(top.slot)
+		return
+	}
+	if e.kind == hintEvent {
+		h, life := e.body.(hint), e.gen
+		c.queue.release(top.slot)
+		m.deliverHint(h, life)
 		return
 	}
 	if e.kind == timerEvent {
@@ -133,6 +146,7 @@ func (m *member) die(how string) {
 	m.outbox = nil
 	m.free = 0
 	m.disk.forget()
+	m.c.reachChanged()
 }
 
 // end notifies a node that its process is gone, if the node is a nodes.Ender.
@@ -149,6 +163,7 @@ func (m *member) thaw() {
 	}
 	m.frozen, m.resuming = false, false
 	m.c.trace(nodes.Action{Kind: nodes.ActionResume, Node: m.id})
+	m.c.reachChanged()
 	m.flush()
 	for len(m.backlog) > 0 && !m.frozen {
 		next := m.backlog[0]

@@ -289,7 +289,9 @@ func (c *Cluster) Degrade(_ context.Context, links []nodes.Link, q nodes.Quality
 		}
 		n.links[from*n.ends+to] = append(n.links[from*n.ends+to], h)
 	}
+	c.reachChanged()
 	return func(context.Context) error {
+		c.reachChanged()
 		for i := range n.links {
 			n.links[i] = slices.DeleteFunc(n.links[i], func(x *harm) bool { return x == h })
 		}

@@ -18,6 +18,7 @@ const (
 	bootEvent
 	resumeEvent
 	interceptedEvent // remains of a message that Cluster.Intercept has taken
+	hintEvent        // a membership hint reaches node
 )
 
 // An event is something that happens at a scheduled time. gen shows whether its subject still exists.

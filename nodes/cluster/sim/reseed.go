@@ -10,6 +10,7 @@ import (
 // timers keep their times. The generators are updated in place, because a node may hold a pointer to its generator.
 func (c *Cluster) Reseed(seed uint64) {
 	*c.network.draw = *nodes.Generator(seed, "network")
+	*c.hints.random = *nodes.Generator(seed, "hints")
 	for _, m := range c.members {
 		*m.rand = *rand.New(nodes.Generator(seed, "node "+string(m.id)))
 		*m.disk.tear = *nodes.Generator(seed, "disk "+string(m.id))

@@ -52,6 +52,7 @@ type Cluster struct {
 	cur     *member     // the member whose code is running
 	killed  bool        // a fault has killed cur during the current event
 	network network
+	hints   hints
 	watch   func(from, to nodes.ID, what any) // see Watch; may be nil
 	onStep  func(nodes.Action) func()         // see OnStep; may be nil
 	tracer  *tracer                           // nil unless the spec has one
@@ -105,6 +106,7 @@ func Start(spec nodes.Spec) (*Cluster, error) {
 		c.codec = codec
 	}
 	c.network.init(spec.Topology, nodes.Generator(spec.Seed, "network"))
+	c.hints.random = nodes.Generator(spec.Seed, "hints")
 	c.network.noJitter = spec.NoJitter
 	for i, who := range spec.Topology.Members {
 		if _, twice := c.index[who.ID]; twice || who.ID == "" || who.ID == nodes.Clients || strings.Contains(string(who.ID), ":") {
@@ -328,7 +330,7 @@ func (c *Cluster) stuck(top entry) {
 func (c *Cluster) dispatch(top entry) {
 	e := &c.queue.events[top.slot]
 	switch e.kind {
-	case messageEvent, timerEvent:
+	case messageEvent, timerEvent, hintEvent:
 		m := c.members[e.node]
 		if e.kind == timerEvent && m.timers.stale(m, top, e) {
 			return

@@ -1,0 +1,77 @@
+package compose
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"faultlab/internal/sites"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+// This file injects the fault nemesis.StartCrash.
+
+// maxStartCrashes limits the power losses of one service during start-up.
+const maxStartCrashes = 16
+
+// hasSetUp reports whether the first start of a service counts as a one-time set-up, which an operator would repeat after
+// a crash. That holds for the entrypoint of an image, and for the bootstrap of a consensus group.
+func (d description) hasSetUp(name string) bool {
+	bootstraps := d.definesLeader() || slices.Contains(slices.Concat(d.Settings.Quorums...), name)
+	return bootstraps || d.Images[name] != "" || d.Settings.DurableStart
+}
+
+// crashStart cuts the power of a service after random changes to its files, and boots it again at once. It stops when the
+// service uses the network, so that it interrupts no set-up by a client or by another service.
+func (c *simulated) crashStart(ctx context.Context, s *simulatedService, seed uint64) {
+	random := rand.New(nodes.Generator(seed, "first start of "+string(s.id)))
+	percent := []int{75, 50, 15}[random.IntN(3)] // a lower rate reaches later calls
+	online := len(s.config.PostStart) > 0        // hooks are set-up too
+	var found func(nodes.ID, sites.Event) bool
+	found = func(id nodes.ID, e sites.Event) bool {
+		if id != s.id || online || c.output.begun {
+			return false
+		}
+		online = !e.Site.OnDisk() || len(c.Listening(id)) > 0
+		if online || !sites.Aftermath.Applies(e) || random.IntN(100) >= percent {
+			return false
+		}
+		c.Cluster.After(0, func() {
+			s.startCrashes++
+			c.fail(c.PowerLoss(ctx, []nodes.ID{id}))
+			if s.startCrashes < maxStartCrashes {
+				c.AwaitSites(found)
+			}
+			c.fail(c.Boot(ctx, id))
+		})
+		return true
+	}
+	c.AwaitSites(found)
+}
+
+// CrashedAtStart reports whether a service lost power during its first start.
+func (c *simulated) CrashedAtStart(id nodes.ID) bool { return c.service(id).startCrashes > 0 }
+
+// blameStartCrash turns an error of start-up into a *nodes.Broken, if a service lost power and the same start-up succeeds
+// without that.
+func (c *simulated) blameStartCrash(ctx context.Context, spec nodes.Spec, slow *slowStarts, err error) error {
+	i := slices.IndexFunc(c.services, func(s *simulatedService) bool { return s.startCrashes > 0 })
+	if i < 0 {
+		return err
+	}
+	spec.StartCrashes, spec.Observer, spec.Tracer, spec.Trace = nil, nil, nil, nil
+	control, unrelated := c.system.startSimulation(ctx, spec, slow)
+	if unrelated != nil {
+		return unrelated
+	}
+	if err := control.Close(); err != nil {
+		return err
+	}
+	return &nodes.Broken{
+		Node: c.services[i].id, Cause: nemesis.StartCrash,
+		What: fmt.Sprintf("the system does not start after a power loss during this service's first start "+
+			"(if it need not, set x-lab.durable_start): %v", err),
+	}
+}
