@@ -39,6 +39,8 @@ type command struct {
 	Rules    *Rules
 	Base     uint64
 	Balances []SavedBalance
+
+	Unconfirmed []string
 }
 
 type deed uint8
@@ -54,7 +56,7 @@ const (
 	closing                  // Region, Window: this shard stops posting into the window
 	settle                   // Region, Window, Nets; Item only under the bug batchRerun
 	plant                    // Item, From, Amount
-	match                    // IDs: items that are on both sides
+	match                    // IDs, Unconfirmed: the two lists of a [Matched]
 	correct                  // Item, From, Amount
 	compact                  // no fields
 	agree                    // Agreed
@@ -116,6 +118,9 @@ func (c *command) pack(p *pack.Pack) {
 		p.Signed(&c.Amount)
 	case forget, match:
 		pack.List(p, &c.IDs, packText)
+		if len(c.Unconfirmed) > 0 || p.Reading() && p.Left() {
+			pack.List(p, &c.Unconfirmed, packText)
+		}
 	case agree:
 		p.Number(&c.Agreed.Index)
 		p.Sum(&c.Agreed.Sum)

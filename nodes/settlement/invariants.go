@@ -177,7 +177,7 @@ func (m *machine) checkRetiring() {
 		}
 	}
 	for _, item := range m.items {
-		if item.Matched {
+		if item.Matched && !m.unconfirmed[item.Item] {
 			over['i']++
 		}
 	}

@@ -39,8 +39,9 @@ type machine struct {
 	settled map[uint64]settled // the region's settled windows; only in its first shard
 	orders  map[string]bool    // bug batchRerun: settlements, by the name that a scheduler gave them
 
-	items   []*Break // the items on accounts with other shards, sorted by name
-	planted map[string]bool
+	items       []*Break        // the items on accounts with other shards, sorted by name
+	unconfirmed map[string]bool // matched items that the other shard may not have marked yet
+	planted     map[string]bool
 
 	marks []mark // balances at the ends of the last segments
 
@@ -110,6 +111,7 @@ func newMachine(bug string, s *Shard) *machine {
 		open: map[string]*payment{}, parts: map[string]*part{}, ended: map[string]bool{}, used: map[string]bool{},
 		window: 1, closed: map[uint64][]Net{}, settled: map[uint64]settled{}, orders: map[string]bool{},
 		planted: map[string]bool{}, downtimes: map[uint64]int64{}, forgotten: map[string]uint64{},
+		unconfirmed: map[string]bool{},
 	}
 }
 
@@ -163,7 +165,7 @@ func (m *machine) apply(env nodes.Env, c *command) {
 	case plant:
 		m.plant(env, c)
 	case match:
-		m.match(c.IDs)
+		m.match(c)
 	case correct:
 		m.correct(env, c)
 	case compact:

@@ -475,11 +475,15 @@ type AskItems struct{}
 type Items struct {
 	All  []Break  `json:"all"`
 	Live []string `json:"live"`
+
+	Unconfirmed []string `json:"unconfirmed,omitempty"` // see [Matched]
 }
 
-// Matched tells a shard that these items are on both sides. They are forgotten after ten minutes.
+// Matched tells a shard that these items are on both sides. Items are forgotten after ten minutes. Unconfirmed items are
+// kept, because the other shard may not have marked them as matched yet.
 type Matched struct {
-	Items []string `json:"items"`
+	Items       []string `json:"items"`
+	Unconfirmed []string `json:"unconfirmed,omitempty"`
 }
 
 // CorrectBreak asks a shard to undo a break with a compensating entry. A break is corrected at most once.

@@ -11,6 +11,9 @@ import (
 // This file implements reconciliation. Two shards record their mutual debts on two accounts: each has a @due account with the
 // other. A fully posted payment has an item on both, with opposite amounts. An item is a break if its payment has ended in all
 // shards and the other shard lacks it. A compensating entry against @suspense undoes it.
+//
+// A shard forgets a matched item only after the other shard has marked it as matched too. Otherwise a later reconciliation
+// would take the other shard's item for a break.
 
 // findItem returns the position of an item in m.items, or the position at which it belongs.
 func (m *machine) findItem(name string) (at int, found bool) {
@@ -67,18 +70,25 @@ func (m *machine) against(account string, amount int64) []Leg {
 	return []Leg{{account, amount}, {m.Name + "/@suspense/" + CurrencyOf(account), -amount}}
 }
 
-// match records that items are on both sides.
-func (m *machine) match(items []string) {
-	for _, name := range items {
+// match marks items as being on both sides, and starts the retention of those that the other shard has marked too.
+func (m *machine) match(c *command) {
+	for _, name := range c.Unconfirmed {
 		if at, there := m.findItem(name); there && !m.items[at].Matched {
 			m.items[at].Matched = true
+			m.unconfirmed[name] = true
+		}
+	}
+	for _, name := range c.IDs {
+		if at, there := m.findItem(name); there && (!m.items[at].Matched || m.unconfirmed[name]) {
+			m.items[at].Matched = true
+			delete(m.unconfirmed, name)
 			m.later(outcomeRetention, 'i', name)
 		}
 	}
 }
 
 func (m *machine) allItems() Items {
-	items := Items{All: m.copyItems()}
+	items := Items{All: m.copyItems(), Unconfirmed: sortedKeys(m.unconfirmed)}
 	for _, p := range m.unfinished() {
 		items.Live = append(items.Live, p.ID)
 	}
@@ -90,6 +100,7 @@ func (m *machine) allItems() Items {
 // posted everywhere before the third, so the other shard must list the item then.
 type reconciler struct {
 	client nodes.ID
+	start  int64              // by the monotonic clock
 	looks  []map[string]Items // by round and shard
 	breaks []Break
 	left   int  // corrections that are not yet confirmed
@@ -98,16 +109,17 @@ type reconciler struct {
 
 // reconcile starts a reconciliation.
 func (n *node) reconcile(env nodes.Env, client nodes.ID) {
-	n.look(env, &reconciler{client: client})
+	n.look(env, &reconciler{client: client, start: elapsed(env)})
 }
 
-// ask sends a request to a shard. If there is no answer, the whole reconciliation fails.
+// ask sends a request to a shard. If there is no answer, the whole reconciliation fails. It also fails after a long
+// pause of this node, because the shards may have forgotten the items of its earlier rounds.
 func (n *node) ask(env nodes.Env, r *reconciler, shard string, request any, then func(env nodes.Env, answer any)) {
 	n.groups.Ask(env, shard, request, func(env nodes.Env, answer any) {
 		_, not := answer.(replicated.NotNow)
 		switch {
 		case r.failed:
-		case not || answer == nil:
+		case not || answer == nil || elapsed(env)-r.start > int64(outcomeRetention/2):
 			r.failed = true
 			env.Send(r.client, NotYet{Why: "a shard did not answer in time"})
 		default:
@@ -142,24 +154,35 @@ func (n *node) compare(env nodes.Env, r *reconciler) {
 		at, found := slices.BinarySearchFunc(all, item, func(b Break, item string) int { return strings.Compare(b.Item, item) })
 		return found && all[at].with() == with
 	}
+	unmatched := map[string]bool{} // in some shard, in the last round
 	for _, s := range n.layout.Shards {
 		for _, id := range r.looks[1][s.Name].Live {
 			live[id] = true
 		}
+		for _, b := range r.looks[2][s.Name].All {
+			if !b.Matched {
+				unmatched[b.Item] = true
+			}
+		}
 	}
 	for _, s := range n.layout.Shards {
-		var matched []string
+		var matched Matched
+		for _, item := range r.looks[0][s.Name].Unconfirmed {
+			if !unmatched[item] {
+				matched.Items = append(matched.Items, item)
+			}
+		}
 		for _, b := range r.looks[0][s.Name].All {
 			switch {
 			case b.Matched:
 			case there(b.with(), s.Name, b.Item):
-				matched = append(matched, b.Item)
+				matched.Unconfirmed = append(matched.Unconfirmed, b.Item)
 			case !live[b.Item] && there(s.Name, b.with(), b.Item): // otherwise another run has corrected it
 				r.breaks = append(r.breaks, b)
 			}
 		}
-		if matched != nil {
-			n.groups.Ask(env, s.Name, Matched{matched}, func(nodes.Env, any) {})
+		if matched.Items != nil || matched.Unconfirmed != nil {
+			n.groups.Ask(env, s.Name, matched, func(nodes.Env, any) {})
 		}
 	}
 	slices.SortFunc(r.breaks, func(a, b Break) int { return strings.Compare(a.Item, b.Item) })

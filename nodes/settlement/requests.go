@@ -153,7 +153,7 @@ func (l *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	case AskItems:
 		l.group.Confirm(env, a, func(nodes.Env) any { return l.allItems() })
 	case Matched:
-		l.order(env, a, &command{Do: match, IDs: b.Items})
+		l.order(env, a, &command{Do: match, IDs: b.Items, Unconfirmed: b.Unconfirmed})
 	case Plant:
 		l.order(env, a, &command{Do: plant, Item: b.Item, From: l.Name + "/@due." + b.With + "/" + b.Currency, Amount: b.Amount})
 	case CorrectBreak:

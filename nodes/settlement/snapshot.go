@@ -142,6 +142,14 @@ func (m *machine) restore(s *saved) {
 	}
 	for _, b := range s.Items {
 		m.putItem(&b)
+		if b.Matched {
+			m.unconfirmed[b.Item] = true
+		}
+	}
+	for _, r := range s.Retiring {
+		if r.What == 'i' {
+			delete(m.unconfirmed, r.Name)
+		}
 	}
 }
 

@@ -1,0 +1,62 @@
+package settlement
+
+import (
+	"testing"
+	"time"
+
+	"faultlab/nodes/replicated"
+)
+
+// losesFirstMatch is a codec that empties the first match command of any shard, as if its request were lost.
+type losesFirstMatch struct {
+	commands
+	lost bool
+}
+
+func (l *losesFirstMatch) Encode(requests []any) []byte {
+	if c, ok := requests[0].(*command); ok && c.Do == match && !l.lost {
+		l.lost = true
+		c.IDs, c.Unconfirmed = nil, nil
+	}
+	return l.commands.Encode(requests)
+}
+
+func TestItemIsKeptUntilBothShardsHaveMatchedIt(t *testing.T) {
+	d := design()
+	d.Entries = &losesFirstMatch{}
+	var replica *machine
+	d.New = func(bug string, g replicated.Group) replicated.State {
+		m := newMachine(bug, g.About.(*Shard))
+		if g.Name == "EU1" {
+			replica = m
+		}
+		return m
+	}
+	w := worldOf(t, replicated.System(d), clouds(), "", 1)
+	defer w.c.Close()
+	reconcile := func() {
+		t.Helper()
+		reply := w.ask("l1", Reconcile{})
+		if r, ok := reply.(Reconciled); !ok || len(r.Breaks) > 0 {
+			t.Fatalf("the reconciliation returned %+v", reply)
+		}
+		w.run(time.Second)
+	}
+	outliveRetention := func() {
+		w.run(outcomeRetention + time.Second)
+		for _, shard := range []string{"EU1", "US1"} {
+			w.ask("l1", Compact{Shard: shard}) // a shard forgets items only when it applies a command
+			w.ask("l1", TakeSnapshot{Shard: shard})
+		}
+		w.restartLedger(0)
+	}
+	w.ask("l1", Pay{Client: "EU1/c", Key: "k", From: "EU1/@issue/EUR", To: "US1/bob/EUR", Amount: 9})
+	reconcile()
+	outliveRetention()
+	reconcile()
+	reconcile()
+	outliveRetention()
+	if len(replica.items) > 0 {
+		t.Errorf("the item %+v is still kept", replica.items[0])
+	}
+}
