@@ -95,9 +95,9 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		}
 	}
 	took := time.Since(st.Started)
-	var notes []string
+	var notes, newProbes []string
 	if f.during > 0 || f.Next {
-		newProbes, err := st.AddCovered(known, set)
+		newProbes, err = st.AddCovered(known, set)
 		if err != nil {
 			return err
 		}
@@ -131,6 +131,7 @@ func (a *app) doSet(ctx context.Context, lab labs.Lab, o labs.Options, f runFlag
 		Set: set, Lab: lab, Options: o, Folder: dir, Command: command, Next: next, Notes: notes, Took: took,
 	}
 	result.Details = &details
+	result.NewProbes = newProbes
 	if err := f.output.PrintSet(result); err != nil {
 		return err
 	}
@@ -165,8 +166,7 @@ func coverageNotes(set *labs.Set, took time.Duration, newProbes []string) []stri
 		phrase.Count(len(set.Runs), "seed"), phrase.Duration(took.Round(time.Second)), set.Seed,
 		judged, phrase.Count(len(set.Guarantees), "check"), phrase.Count(len(set.Struck), "form")+" of fault")}
 	if len(newProbes) > 0 {
-		notes = append(notes,
-			phrase.Count(len(newProbes), "probe")+" reached for the first time: "+strings.Join(newProbes, "; "))
+		notes = append(notes, phrase.Count(len(newProbes), "probe")+" reached for the first time")
 	}
 	return notes
 }

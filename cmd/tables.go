@@ -38,7 +38,7 @@ func tables() []tableKind {
 		{"settings", "the database settings of LAB", settingTable},
 		{"faults", "the faults, with their forms and options", faultTable},
 		{"options", "the options of faults, with their values", optionTable},
-		{"turns", "the presets that the seeds get under --nemesis all", turnTable},
+		{"turns", "the share of each family of situations under --nemesis all", familyTable},
 		{"plan", "the fields of a fault in a plan", fieldTable(nemesis.FaultMembers)},
 		{"step", "the fields of the step that triggers a fault in a plan", fieldTable(nemesis.StepMembers)},
 		{"regression", "the fields of a regression file", fieldTable(regression.Fields)},

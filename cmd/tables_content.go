@@ -11,7 +11,7 @@ import (
 	"faultlab/checker"
 	"faultlab/cmd/internal/mdtable"
 	"faultlab/cmd/internal/output"
-	"faultlab/internal/turns"
+	"faultlab/internal/situations"
 	"faultlab/labs"
 	"faultlab/nemesis"
 )
@@ -151,16 +151,10 @@ func optionTable(*app, string) (mdtable.Table, error) {
 	return t, nil
 }
 
-func turnTable(*app, string) (mdtable.Table, error) {
-	t := mdtable.Table{Head: []string{"subject", "timed", "steps", "scenarios", "adversary", "sweep", "planner", "mutation"}}
-	for _, row := range turns.Rows {
-		var cells [7]string
-		for turn, word := range strings.Fields(row.Turns) {
-			for _, letter := range word[:1] + strings.TrimLeft(word, "TSCAW") { // the first preset, and the small letters
-				cells[strings.IndexRune("TSCAWpm", letter)] += fmt.Sprint(turn, " ")
-			}
-		}
-		t.Add(append([]string{row.Subject}, cells[:]...)...)
+func familyTable(*app, string) (mdtable.Table, error) {
+	t := mdtable.Table{Head: []string{"family", "faults", "preset", "design", "`--bin`", "compose"}}
+	for _, f := range situations.Families() {
+		t.Add(f.Name, f.About, f.Preset, fmt.Sprint(f.Design), fmt.Sprint(f.Program), fmt.Sprint(f.Compose))
 	}
 	return t, nil
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"faultlab/internal/policy"
-	"faultlab/internal/turns"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )
@@ -150,11 +149,11 @@ func (o Options) picksKnobs(lab Lab) bool {
 	return anyFault && r.IntN(knobShare) == 0
 }
 
-// sweepsSmallKnobs reports whether this run is in the half of a compose file's sweeps that always get small limits and
-// the usual requests. Under the defaults, a short run seldom reaches the sites of a snapshot or a compaction. A seed has
-// the same knobs on containers, where its turn has no sweep.
+// sweepsSmallKnobs reports whether this run of a compose file always gets small limits and the usual requests. Half of the
+// runs of "sweep" do, and a quarter of those of "all". Under the defaults, a short run seldom reaches a snapshot or a
+// compaction. The choice ignores the run's situation, so that a seed has the same knobs on containers.
 func (o Options) sweepsSmallKnobs() bool {
-	sweeps := slices.Contains(o.Nemesis, swept) || slices.Contains(o.Nemesis, "all") && turns.Compose.Has(o.Seed, 'W')
+	sweeps := slices.Contains(o.Nemesis, swept) || slices.Contains(o.Nemesis, "all") && o.Seed%2 == 0
 	return sweeps && generator(o.Seed, "sweep knobs").IntN(2) == 0
 }
 

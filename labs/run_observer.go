@@ -24,7 +24,6 @@ func (e *engine) Event(at time.Duration, node nodes.ID, event any) {
 // Reached counts one hit of a probe, a named point in a node's code.
 func (e *engine) Reached(node nodes.ID, probe string) {
 	e.run.Reached[probe]++
-	e.run.trail.add(probe)
 	if e.tracer != nil && e.cluster != nil {
 		e.tracer.Record(nodes.Action{At: e.cluster.Now(), Kind: trace.Probe, Node: node, Body: probe})
 	}

@@ -99,6 +99,7 @@ type Options struct {
 	Known Known
 
 	tried sites.Table // of the earlier runs of the set, if they guide the run's sweep
+	row   *int        // if not nil, receives the row of the table of situations that the faults come from
 	focus *focus      // nil unless only one guarantee is judged
 	inSet bool        // the run is one of a set; see Guarantee.Once
 
@@ -156,9 +157,8 @@ type Run struct {
 	// of earlier versions, it makes every failure doubted.
 	UnsupportedUse string
 
-	Impact  *Impact    // from Lab.Impact; nil if the lab has none or the run was not judged
-	trail   probeTrail // the probes that the run reached
-	Cluster Cluster    // closed; a runtime may still be able to save its disks; nil in a run that was loaded
+	Impact  *Impact // from Lab.Impact; nil if the lab has none or the run was not judged
+	Cluster Cluster // closed; a runtime may still be able to save its disks; nil in a run that was loaded
 
 	Trace    *trace.Trace // nil unless Options.Trace was set; see also [Run.TraceOrDerived]
 	recorded *recording   // nil unless the nodes were processes; nil in a run that was loaded

@@ -13,8 +13,9 @@ import (
 // schedule returns the faults of a run: Options.Plan if it is set, and otherwise generated ones. skipped describes the faults of
 // the lab's list that cannot be injected here.
 func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
-	if _, swept := picksOf(o.Vary); swept {
-		o.Vary = nil // the picks change no schedule
+	_, chosen := picksOf(o.Vary)
+	if chosen && (o.named() || lab.Job != nil) { // they have no row
+		o.Vary = nil
 	}
 	if o.Plan != nil {
 		plan := o.Plan.Linked(g)
@@ -43,10 +44,15 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 	if o.named() {
 		return namedSchedule(lab, o, g, cluster)
 	}
-	if len(o.Vary) > 0 {
-		return variedSchedule(lab, o, g, cluster)
+	generate := presetSchedule
+	if len(o.Vary) > 0 && !chosen {
+		generate = variedSchedule
 	}
-	return presetSchedule(lab, o, g, cluster)
+	s, skipped, err = generate(lab, o, g, cluster)
+	if o.Nemesis[0] == "all" && lab.attacks(o, g, cluster) {
+		s = s.WithClients(generator(o.Seed, "client faults"), g)
+	}
+	return s, skipped, err
 }
 
 // noFaults is the entry of Run.Skipped for a run that requested faults and got none. Run folders store this text, so it
@@ -106,11 +112,15 @@ func namedSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis
 }
 
 // variedSchedule generates the lab's faults for the first seed of Options.Vary, and mutates them once per further seed and once with
-// Options.Seed.
+// Options.Seed. Under "all", it starts from timed faults.
 func variedSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
 	seeds := append(slices.Clone(o.Vary), o.Seed)
 	o.Seed, o.Vary = seeds[0], nil
-	if s, skipped, err = schedule(lab, o, g, cluster); err != nil {
+	generate := presetSchedule
+	if o.Nemesis[0] == "all" {
+		generate = timedSchedule
+	}
+	if s, skipped, err = generate(lab, o, g, cluster); err != nil {
 		return nil, nil, err
 	}
 	for _, seed := range seeds[1:] {

@@ -1,14 +1,16 @@
 package labs
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
-	"faultlab/internal/turns"
+	"faultlab/internal/situations"
 	"faultlab/nemesis"
 )
 
-// This file selects the generator of a schedule for a preset of Options.Nemesis.
+// This file filters the table of situations for a preset of Options.Nemesis, and generates the schedule of a row.
 
 // stepped is the preset whose faults start when a node performs a certain action, instead of at a fixed time.
 const stepped = "steps"
@@ -19,63 +21,87 @@ func hasProtocolSteps(lab Lab, g nemesis.Ground, cluster any) bool {
 	return watched && lab.System.New != nil && !g.Simulated()
 }
 
-// turnsOf returns the subject's row in the table of turns.
-func turnsOf(lab Lab, o Options, g nemesis.Ground, cluster any) turns.Row {
-	design, onlySteps := hasProtocolSteps(lab, g, cluster), slices.Contains(o.Nemesis, stepped)
-	// A required share of served requests assumes sparser faults than those of the adversary.
-	attacked := o.Demands.Availability == 0 && lab.takesCues(o) && !onlySteps
-	switch {
-	case design && attacked && lab.Writes != nil && !o.thirdParty(): // the adversary would change the grades of others
-		return turns.Design
-	case design:
-		return turns.PlainDesign
-	case g.Stdio && attacked:
-		return turns.Program
-	case !g.Simulated():
-		return turns.Other
-	case onlySteps:
-		return turns.ComposeSteps
-	case !attacked:
-		return turns.PlainCompose
+// attacks reports whether the preset "all" includes the adversary. A required share of served requests assumes sparser
+// faults, and the grades of a design's third-party nodes must not change.
+func (lab Lab) attacks(o Options, g nemesis.Ground, cluster any) bool {
+	if _, watched := cluster.(nemesis.Watched); !watched || o.Demands.Availability > 0 || !lab.takesCues(o) {
+		return false
 	}
-	switch omitted := len(nemesis.SweepOmits(g, nemesis.AdversaryOmits(g, lab.Faults, cluster), cluster)); {
-	case 2*omitted >= len(lab.Faults):
-		return turns.MostOmitted
-	case omitted > 0:
-		return turns.SomeOmitted
+	if hasProtocolSteps(lab, g, cluster) {
+		return lab.Writes != nil && !o.thirdParty()
 	}
-	return turns.Compose
+	return g.Stdio || g.Simulated()
 }
 
-// drawPreset generates the faults of "adversary", "sweep", "scenarios" or "steps". able is false for any other preset, and
-// if the subject does not meet the preset's requirements.
-func drawPreset(preset string, lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, able bool) {
-	r, over := generator(o.Seed, preset), lab.faultPhase(o)
-	specs, _ := o.presetFaults(lab.Faults)
-	switch _, watched := cluster.(nemesis.Watched); {
-	case preset == "adversary" && watched && lab.takesCues(o):
-		if !policyOf(g).OwnFaults && len(o.Nemesis) == 1 {
+// supports reports whether the subject meets the requirements of a family of situations.
+func (lab Lab) supports(family string, o Options, g nemesis.Ground, cluster any) bool {
+	_, watched := cluster.(nemesis.Watched)
+	drills := hasProtocolSteps(lab, g, cluster) && len(o.Nemesis) == 1 // a drill would ignore targets and options
+	switch family {
+	case situations.Timed:
+		return true
+	case situations.Steps:
+		return drills
+	case situations.RareSteps:
+		return !drills && (watched || g.Simulated())
+	case situations.Scenarios:
+		return watched || g.Simulated() || g.Stdio
+	case situations.Sweep:
+		return hasSites(cluster) && lab.takesCues(o)
+	}
+	return watched && lab.takesCues(o)
+}
+
+// share returns a family's share of the work under the preset of o, or 0.
+func (lab Lab) share(f situations.Family, o Options, g nemesis.Ground, cluster any) int {
+	share := f.Program
+	if g.Simulated() {
+		share = f.Compose
+	} else if hasProtocolSteps(lab, g, cluster) {
+		share = f.Design
+	}
+	switch preset := o.Nemesis[0]; {
+	case !lab.supports(f.Name, o, g, cluster), preset != "all" && preset != f.Preset:
+		return 0
+	case preset != "all":
+		return max(1, share)
+	case !lab.attacks(o, g, cluster):
+		uncued := f.Name == situations.RareSteps || f.Name == situations.Scenarios
+		if f.Name == situations.Timed || f.Name == situations.Steps || uncued && g.Simulated() {
+			return 1
+		}
+		return 0
+	case f.Name == situations.Timed && g.Simulated(): // no other family has the omitted faults
+		omitted := nemesis.SweepOmits(g, nemesis.AdversaryOmits(g, lab.Faults, cluster), cluster)
+		return share + min(3*len(omitted), 12)
+	}
+	return share
+}
+
+// A table has the rows of the table of situations that a subject gets. Under "all", the first row has the timed faults.
+type table struct {
+	rows       []situations.Row
+	situations []nemesis.Situation // by row
+	supported  bool                // the subject meets the requirements of the preset
+}
+
+func (lab Lab) table(o Options, g nemesis.Ground, cluster any) (t table) {
+	for _, f := range situations.Families() {
+		share := lab.share(f, o, g, cluster)
+		if share == 0 {
+			continue
+		}
+		t.supported = true
+		specs, _ := o.presetFaults(lab.Faults)
+		if (f.Preset == "adversary" || f.Name == situations.Long) && !policyOf(g).OwnFaults && len(o.Nemesis) == 1 {
 			specs = withImpliedFaults(specs)
 		}
-		s, skipped = nemesis.Adversary(r, g, specs, over, cluster)
-		for _, spec := range nemesis.AdversaryOmits(g, o.Nemesis[1:], cluster) {
-			skipped = append(skipped, spec+": the adversary cannot use this fault; remove it or \"adversary\" from --nemesis")
+		for _, s := range nemesis.Situations(f.Name, g, specs, lab.faultPhase(o), cluster) {
+			t.rows = append(t.rows, situations.Row{Family: f.Name, Share: share, Weight: s.Weight})
+			t.situations = append(t.situations, s)
 		}
-	case preset == swept && hasSites(cluster) && lab.takesCues(o):
-		s, skipped = nemesis.Sweep(r, g, specs, over, cluster)
-		for _, spec := range nemesis.SweepOmits(g, o.Nemesis[1:], cluster) {
-			skipped = append(skipped, spec+": the sweep cannot use this fault; remove it or \"sweep\" from --nemesis")
-		}
-	case preset == "scenarios" && (watched || g.Simulated() || g.Stdio):
-		s, skipped = nemesis.Scenarios(r, g, specs, over, cluster)
-	case preset == stepped && hasProtocolSteps(lab, g, cluster) && len(o.Nemesis) == 1: // it would ignore targets and options
-		s = nemesis.Drill(r, g, specs, over, cluster, turnsOf(lab, o, g, cluster).Drill(o.Seed))
-	case preset == stepped && (watched || g.Simulated()):
-		s, skipped = nemesis.Explore(r, g, specs, over, cluster)
-	default:
-		return nil, nil, false
 	}
-	return s, skipped, true
+	return t
 }
 
 // withImpliedFaults extends a lab's own list by faults that it must tolerate too, for the adversary. The durations in
@@ -105,36 +131,62 @@ var presetNeeds = map[string]string{
 	stepped:     "steps: this runtime cannot observe protocol steps",
 }
 
-// presetSchedule generates the faults of a preset. The preset "all" uses those of the seed's turn.
+// presetSchedule generates the faults of a preset, from the row that Options.Vary or else the seed selects.
 func presetSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
-	preset, over := o.Nemesis[0], lab.faultPhase(o)
+	preset, t := o.Nemesis[0], lab.table(o, g, cluster)
+	if why := presetNeeds[preset]; why != "" && !t.supported {
+		return nil, nil, &Unsupported{why}
+	}
+	turn, chosen := turnOf(o.Vary)
+	if chosen && turn.Row >= len(t.rows) {
+		return nil, nil, &Invalid{errors.New("--vary selects a situation that this run lacks: use the other flags of its set too")}
+	}
+	if !chosen && len(t.rows) > 0 {
+		turn = situations.NewPicker(t.rows, o.Seed).Next()
+	}
+	specs, omitted := o.presetFaults(lab.Faults)
+	switch {
+	case len(t.rows) > 0 && t.rows[turn.Row].Family != situations.Timed:
+		s, skipped = t.situations[turn.Row].Draw(generator(o.Seed, t.rows[turn.Row].Family), turn.Number)
+	case presetNeeds[preset] != "": // no row is possible, perhaps because the faults are unsupported
+		_, skipped = nemesis.Draw(generator(o.Seed, preset), g, specs, 0, cluster)
+	}
+	omits := map[string]func(nemesis.Ground, []string, any) []string{"adversary": nemesis.AdversaryOmits, swept: nemesis.SweepOmits}
+	if omits[preset] != nil {
+		for _, spec := range omits[preset](g, o.Nemesis[1:], cluster) {
+			skipped = append(skipped, fmt.Sprintf("%s: the %s cannot use this fault; remove it or %[2]q from --nemesis", spec, preset))
+		}
+	}
+	switch {
+	case len(o.Nemesis) > 1 && len(skipped) > 0:
+		return nil, nil, &Unsupported{strings.Join(skipped, "; ")}
+	case len(s) > 0:
+		o.drew(turn.Row)
+	case preset == stepped && g.Simulated():
+		return nil, nil, &Unsupported{stepped + ": no kill, power-loss, pause, partition or starve can be injected; " +
+			"check x-lab.nemesis and --time"}
+	case preset == swept:
+		return nil, nil, &Unsupported{swept + ": it needs kill, power-loss, stall, reset or a disk error, without a target"}
+	case presetNeeds[preset] == "":
+		return timedSchedule(lab, o, g, cluster)
+	}
+	return s, append(omitted, skipped...), nil
+}
+
+// drew tells the run's set, if there is one, from which row the faults come.
+func (o Options) drew(row int) {
+	if o.row != nil {
+		*o.row = row
+	}
+}
+
+// timedSchedule generates faults at random times.
+func timedSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
+	preset := o.Nemesis[0]
 	if preset == "swarm" {
 		lab.Faults = nemesis.Swarm(generator(o.Seed, preset), lab.Faults)
 	}
 	specs, omitted := o.presetFaults(lab.Faults)
-	choices := []string{preset}
-	if preset == "all" {
-		for _, letter := range turnsOf(lab, o, g, cluster).Turn(o.Seed) {
-			choices = append(choices, turns.Presets[letter])
-		}
-	}
-	for _, choice := range choices {
-		switch s, skipped, able := drawPreset(choice, lab, o, g, cluster); {
-		case !able:
-		case len(o.Nemesis) > 1 && len(skipped) > 0:
-			return nil, nil, &Unsupported{strings.Join(skipped, "; ")}
-		case len(s) == 0 && preset == stepped && g.Simulated():
-			return nil, nil, &Unsupported{stepped + ": no kill, power-loss, pause, partition or starve can be injected; " +
-				"check x-lab.nemesis and --time"}
-		case len(s) == 0 && preset == swept:
-			return nil, nil, &Unsupported{swept + ": it needs kill, power-loss, stall, reset or a disk error, without a target"}
-		case len(s) > 0 || preset != "all":
-			return s, append(omitted, skipped...), nil
-		}
-	}
-	if why := presetNeeds[preset]; why != "" {
-		return nil, nil, &Unsupported{why}
-	}
 	if _, watched := cluster.(nemesis.Watched); preset == "all" && !watched && !lab.Traits(o).Services {
 		omitted = append(omitted, presetNeeds[stepped])
 	}
@@ -143,7 +195,8 @@ func presetSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesi
 			return nil, nil, &Invalid{err}
 		}
 	}
-	s, skipped = nemesis.Draw(generator(o.Seed, "nemesis"), g, specs, over, cluster)
+	o.drew(0)
+	s, skipped = nemesis.Draw(generator(o.Seed, "nemesis"), g, specs, lab.faultPhase(o), cluster)
 	s, why := supportedFaults(s, cluster)
 	return s, slices.Concat(omitted, skipped, why), nil
 }

@@ -1,9 +1,11 @@
 package labs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +14,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/pool"
 	"faultlab/internal/sites"
+	"faultlab/internal/situations"
 	"faultlab/labs/internal/guidance"
 	"faultlab/nodes/coverage"
 )
@@ -44,17 +47,17 @@ type pendingRun struct {
 	i       int // its index in the multi-seed run
 	vary    []uint64
 	tried   sites.Table // see Options
-	planned bool        // the planner chose vary, which may be nil
+	planned bool        // the planner chose vary
+	sweeps  bool        // its faults wait for call sites
 	err     error       // of the planner, in place of a run
 }
 
 // A runOutcome is the part of a run that its set retains.
 type runOutcome struct {
-	line     Line
-	reached  map[string]int
-	covered  *coverage.Profile
-	features guidance.Run
-	sites    sites.Table
+	line    Line
+	reached map[string]int
+	covered *coverage.Profile
+	sites   sites.Table
 }
 
 // A runner executes the individual runs of a multi-seed run.
@@ -64,7 +67,8 @@ type runner struct {
 	shared   *Run // see Options.shared
 	count    int  // 0: until the time is over
 	keep     func(*Run) (folder string, err error)
-	search   *guidedSearch
+	search   *search
+	batch    *guidance.Batch // of a campaign, or else empty
 	sweep    setSweep
 	finished progress
 }
@@ -87,7 +91,9 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	if err != nil {
 		return nil, fmt.Errorf("seed %d: %w", o.Seed, err)
 	}
-	r := &runner{lab: lab, o: o, shared: shared, count: count, keep: keep, search: newGuidedSearch(ctx, lab, o, shared)}
+	r := &runner{lab: lab, o: o, shared: shared, count: count, keep: keep, search: newSearch(lab, shared)}
+	r.batch = cmp.Or(guidance.BatchOf(ctx), &guidance.Batch{})
+	r.batch.Guided = r.search.has(situations.Sweep)
 	r.finished.changed.L = &r.finished.mu
 	if set.Pinned = shared.Knobs(); o.Knobs != KnobsAuto {
 		set.Knobs = o.Knobs
@@ -98,6 +104,7 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	}
 	var failed error
 	var guarantees []Guarantee
+	reached := map[string]int{}
 	stopped := false
 	add := func(i int, out runOutcome, err error) {
 		stopped = true // also after a panic, or the runs that wait for this one would never end
@@ -114,7 +121,8 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 			guarantees = set.describe(lab, shared)
 		}
 		set.Runs = append(set.Runs, out.line)
-		r.search.learn(i, out)
+		maps.Copy(reached, out.reached)
+		r.batch.Add(append(slices.Clip(out.line.Vary), out.line.Seed), out.covered)
 		r.sweep.add(out.sites)
 		set.cover(out.covered)
 		if done != nil {
@@ -145,12 +153,17 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	set.judge(guarantees, faults, stopped)
 	set.Sum.Activity.Untried = set.untriedFaults(lab, o)
 	set.Sum.Activity.Sites = r.sweep.all
+	r.search.report(set.Runs, set.Sum.Activity)
 	if set.profile != nil {
 		set.Coverage = new(set.profile.Count())
 	}
 	if !o.thirdParty() {
-		set.Reached, set.Unreached = r.search.splitProbes(lab.System.Probes)
-		for _, probe := range set.Reached {
+		for _, probe := range slices.Sorted(slices.Values(lab.System.Probes)) {
+			if reached[probe] == 0 {
+				set.Unreached = append(set.Unreached, probe)
+				continue
+			}
+			set.Reached = append(set.Reached, probe)
 			set.Sum.Reached[probe] = 1
 		}
 	}
@@ -184,7 +197,7 @@ func (r *runner) pending(begin context.Context) iter.Seq[pendingRun] {
 			send(pendingRun{err: err})
 		}
 		for open && (r.count == 0 || started < r.count) {
-			send(pendingRun{vary: r.vary(started)})
+			send(r.next(started, nil))
 		}
 	}
 }
@@ -197,14 +210,15 @@ func (r *runner) do(ctx context.Context, j pendingRun) (out runOutcome, err erro
 	defer Recover(&err)
 	o := r.o
 	o.Seed, o.Vary, o.inSet = o.Seed+uint64(j.i), j.vary, true
-	o.tried = j.tried
+	o.tried, o.row = j.tried, new(-1)
 	run, err := Do(ctx, r.lab, o)
 	if err != nil {
 		return out, err
 	}
-	out = runOutcome{reached: run.Reached, covered: run.Coverage, features: run.features(o), sites: run.sites}
+	out = runOutcome{reached: run.Reached, covered: run.Coverage, sites: run.sites}
 	o.Vary = run.Options.Vary // with the picks of its sweep
-	out.line = run.line(r.lab, o, j.planned && j.vary != nil)
+	out.line = run.line(r.lab, o, j.planned)
+	out.line.work, out.line.Situation = run.Work(), r.search.name(*o.row)
 	keeps := r.keep != nil
 	if keeps && o.Set.FailFast && (run.Verdict != history.Pass || !o.Brief) {
 		_, keeps = r.finished.await(j.i) // the run may leave a folder, so no earlier run may have failed

@@ -29,7 +29,27 @@ type Activity struct {
 	// Sites has the call sites that the runs reached, and the faults at each. It needs Linux programs in the simulator.
 	Sites sites.Table `json:"sites,omitempty"`
 
+	// Situations lists the situations that the subject can get, simple ones first. It is empty if the runs had no choice.
+	Situations []SituationCount `json:"situations,omitempty"`
+	// TimeBound means that an explicit length of the fault phase ruled out long outages.
+	TimeBound bool `json:"time_bound,omitempty"`
+
 	mostDown map[string]int // of one run, by kind of fault: the most nodes that one fault took down
+}
+
+// A SituationCount says how many runs had a nemesis.Situation.
+type SituationCount struct {
+	Name string `json:"name"`
+	Runs int    `json:"runs"`
+}
+
+// addSituation adds c to a.Situations.
+func (a *Activity) addSituation(c SituationCount) {
+	if i := slices.IndexFunc(a.Situations, func(s SituationCount) bool { return s.Name == c.Name }); i >= 0 {
+		a.Situations[i].Runs += c.Runs
+	} else if c.Name != "" {
+		a.Situations = append(a.Situations, c)
+	}
 }
 
 // onAllNodes follows the kind of a fault that takes down the whole cluster. It is untried whenever its kind is.
@@ -47,6 +67,10 @@ func (a *Activity) plus(b *Activity) *Activity {
 		DiscardedData: addObserved(a.DiscardedData, b.DiscardedData),
 		DuringFaults:  a.DuringFaults,
 		Sites:         a.Sites.Plus(b.Sites),
+		TimeBound:     a.TimeBound && b.TimeBound,
+	}
+	for _, c := range slices.Concat(a.Situations, b.Situations) {
+		sum.addSituation(c)
 	}
 	sum.DuringFaults.add(b.DuringFaults)
 	for _, name := range a.Untried {

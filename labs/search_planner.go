@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/internal/turns"
 	"faultlab/labs/internal/guidance"
 	"faultlab/nemesis"
 )
@@ -23,7 +22,7 @@ const (
 	coverRuns = guidance.Planned // only the first runs of a set are planned
 
 	coverLag        = 4   // a run is planned without the verdicts of the 3 runs before it, so 4 can run in parallel
-	coverAnyFrom    = 6   // before this position, only the planner's own turns are planned
+	coverAnyFrom    = 6   // before this position, only odd seeds are planned
 	coverHardFrom   = 2   // replaces coverAnyFrom while a guarantee with Needs is unjudged
 	coverCandidates = 100 // schedules that are compared in one round
 	coverRounds     = 5   // rounds of mutation after the first choice
@@ -43,7 +42,6 @@ type planner struct {
 	cluster    Cluster // never run: it only shows which faults the runtime supports
 	release    func()  // releases cluster
 	guarantees []Guarantee
-	turns      turns.Row
 
 	oneNodeDown nemesis.Schedule // a sample, to find the guarantees that the loss of one node exercises
 
@@ -69,7 +67,6 @@ func newPlanner(lab Lab, shared *Run) (p *planner, err error) {
 	if p.cluster, p.release, err = o.unstarted(lab, topology); err != nil {
 		return nil, err
 	}
-	p.turns = turnsOf(lab, o, p.ground, p.cluster)
 	return p, nil
 }
 
@@ -86,12 +83,13 @@ func (r *runner) planFirst(start func(pendingRun) bool) (err error) {
 	}
 	defer p.release()
 	for range r.o.Set.Offset { // the verdicts of other parts are not available here
-		p.next(nil)
+		p.next(nil, nil)
 	}
 	for i := 0; r.o.Set.Offset+i < coverRuns && (r.count == 0 || i < r.count); i++ {
 		known, ok := r.finished.await(max(0, i+1-coverLag))
 		allJudged := len(known) > 0 && len(p.unjudged(known)) == 0
-		if !ok || allJudged || !start(pendingRun{vary: p.next(known), planned: true}) {
+		plan := func(own []uint64) []uint64 { return p.next(known, own) }
+		if !ok || allJudged || !start(r.next(i, plan)) {
 			break
 		}
 	}
@@ -115,16 +113,19 @@ func (p *planner) unjudged(known []Line) (indexes []int) {
 	return indexes
 }
 
-// next returns Options.Vary for the next run, or nil if that run keeps the faults of its seed. The parameter known
-// holds the results of the first runs in this part of the seed range.
-func (p *planner) next(known []Line) []uint64 {
+// next returns Options.Vary for the next run, or nil if that run keeps the faults that own selects. The parameter
+// known holds the results of the first runs in this part of the seed range.
+func (p *planner) next(known []Line, own []uint64) []uint64 {
 	position := len(p.fits)
 	seed := p.o.Seed + uint64(position)
 	wanted := p.unjudged(known)
-	best := p.candidate(nil, nil, p.generate(seed), wanted)
+	o := p.o
+	o.Seed, o.Vary = seed, own
+	s, _, _ := presetSchedule(p.lab, o, p.ground, p.cluster) // the run reports an error
+	best := p.candidate(nil, nil, s, wanted)
 	hard := slices.ContainsFunc(wanted, func(g int) bool { return len(p.guarantees[g].Needs) > 0 })
 	anyTurn := position >= coverAnyFrom && len(known) > 0 || position >= coverHardFrom && hard
-	if len(wanted) > 0 && (p.turns.Has(seed, turns.Planner) || anyTurn) {
+	if len(wanted) > 0 && (seed%2 == 1 || anyTurn) {
 		best = p.search(seed, best, wanted, len(known))
 	}
 	all := make([]int, len(p.guarantees)) // a later run may want other guarantees
@@ -142,7 +143,7 @@ func (p *planner) next(known []Line) []uint64 {
 }
 
 // search returns the best schedule that it finds for a seed, or the seed's own schedule if none is better. It picks the
-// best among the schedules of many other seeds, and then improves it with one mutation per round.
+// best among the timed schedules of many odd seeds, and then improves it with one mutation per round.
 func (p *planner) search(seed uint64, own candidate, wanted []int, known int) candidate {
 	r := generator(seed, "cover")
 	mutate := func(s nemesis.Schedule, seed uint64) nemesis.Schedule {
@@ -150,7 +151,7 @@ func (p *planner) search(seed uint64, own candidate, wanted []int, known int) ca
 	}
 	candidates := []candidate{own}
 	for range coverCandidates {
-		source := r.Uint64N(100_000)/p.turns.TimedEvery*p.turns.TimedEvery + 1
+		source := r.Uint64N(100_000) | 1
 		base := p.generate(source)
 		candidates = append(candidates, p.candidate([]uint64{source}, base, mutate(base, seed), wanted))
 	}
@@ -168,11 +169,11 @@ func (p *planner) search(seed uint64, own candidate, wanted []int, known int) ca
 	return best
 }
 
-// generate returns the schedule of a seed, or nil if there is none; the run then reports the error.
+// generate returns the timed schedule of a seed, or nil if there is none; the run then reports the error.
 func (p *planner) generate(seed uint64) nemesis.Schedule {
 	o := p.o
 	o.Seed = seed
-	s, _, _ := schedule(p.lab, o, p.ground, p.cluster)
+	s, _, _ := timedSchedule(p.lab, o, p.ground, p.cluster)
 	return s
 }
 

@@ -3,6 +3,7 @@ package labs
 import (
 	"encoding/json"
 	"strings"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/internal/soften"
@@ -122,6 +123,8 @@ type Line struct {
 	Vary    []uint64 `json:"vary,omitempty"`  // see Options
 	Knobs   []string `json:"knobs,omitempty"` // see Run.Knobs
 
+	Situation string `json:"situation,omitempty"` // the name of its nemesis.Situation, if the set had a choice
+
 	Signatures []string `json:"signatures,omitempty"` // see Run.Signatures
 	Known      bool     `json:"known,omitempty"`      // the run failed, but only as Options.Known expects
 	Doubted    bool     `json:"doubted,omitempty"`    // see [Run.Doubted]
@@ -136,6 +139,7 @@ type Line struct {
 
 	Whole         history.Verdict `json:"-"` // the verdict that belongs to Reason
 	activity      Activity
+	work          time.Duration                // see Run.Work
 	skipped       []string                     // see Run.Skipped
 	unsupported   []string                     // see [Run.Unsupported]
 	interrupted   bool                         // see Run.Stopped

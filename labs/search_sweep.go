@@ -2,12 +2,10 @@ package labs
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 
 	"faultlab/internal/sites"
-	"faultlab/internal/turns"
 )
 
 // This file keeps the table of call sites of a set, and connects it to the runs that sweep them; see nemesis.Sweep.
@@ -24,19 +22,6 @@ type siteReporter interface{ Sites() []*sites.Site }
 func hasSites(cluster any) bool {
 	_, reports := cluster.(siteReporter)
 	return reports
-}
-
-// picksMark starts an Options.Vary whose other numbers are sites.Sweep.Picks. No series of mutations starts like this, so
-// seed and Vary identify every run of a set.
-func picksMark() []uint64 { return []uint64{0, 0} }
-
-// picksOf returns the picks in an Options.Vary, and whether it has the mark.
-func picksOf(vary []uint64) (picks []uint64, marked bool) {
-	n := len(picksMark())
-	if len(vary) <= n || !slices.Equal(vary[:n], picksMark()) {
-		return nil, false
-	}
-	return vary[n:], true
 }
 
 // startSweep returns the sweep of a run whose fault phase starts now.
@@ -61,9 +46,9 @@ func (e *engine) endSweep() {
 func (e *engine) recordPicks() bool {
 	guided := e.o.tried != nil && e.sweep != nil && len(e.sweep.Picks) > 0
 	if guided {
-		e.run.Options.Vary = append(picksMark(), e.sweep.Picks...)
+		e.run.Options.Vary = varyWithPicks(e.o.Vary, e.sweep.Picks)
 	}
-	e.run.Options.tried = nil
+	e.run.Options.tried, e.run.Options.row = nil, nil
 	return guided
 }
 
@@ -104,17 +89,13 @@ func (s *setSweep) first(n int) sites.Table {
 // tried returns the table that guides a run, or nil if that run does not sweep. It waits for the runs in the table. These
 // depend only on the run's position, so a set is the same at any degree of parallelism.
 func (r *runner) tried(j pendingRun) sites.Table {
-	o, preset := r.shared.Options, r.shared.Options.Nemesis[0]
-	if preset == "all" && r.lab.Traits(o).Kernel {
-		preset = turns.Presets[rune(r.search.turns().Turn(r.o.Seed + uint64(j.i))[0])]
-	}
 	known := max(j.i/2, j.i-sweepLag)
-	if preset != swept || o.Plan != nil || j.vary != nil || j.err != nil {
+	if !j.sweeps {
 		r.sweep.first(min(known, r.finished.count())) // frees the tables of single runs
 		return nil
 	}
 	if _, ok := r.finished.await(known); !ok {
 		return nil
 	}
-	return r.search.batch.Sites.Plus(r.sweep.first(known))
+	return r.batch.Sites.Plus(r.sweep.first(known))
 }

@@ -2,87 +2,73 @@ package nemesis
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"faultlab/nodes"
 )
 
-// This file writes schedules with cues. adversary_tactics.go lists the patterns that they repeat.
+// This file writes schedules with cues. situations.go lists the rounds that they repeat.
 
-// Adversary generates a dense schedule whose faults react to the run; see [Fault.When]. It repeats one or two tactics with
-// few kinds of fault, because a fault often repairs the damage of another. The schedule has more faults than a run is
-// likely to reach.
-//
-// It uses the specs that leave the target and the duration open, and administrative faults. It may take a majority.
-// It destroys synced data only if the specs of a compose file corrupt disks, and then of one node at a time. The
-// schedule is nil if the specs allow no tactic. skipped is as for Draw.
-func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
-	return attack(r, g, specs, over, cluster, func(a *adversary) []func() {
-		supported, _ := a.supported(specs)
-		a.sources = a.corruptions(supported)
-		rounds := a.pickTactics()
-		if len(rounds) == 0 && len(a.sources) > 0 {
-			return []func(){a.corrupt}
-		}
-		return rounds
+func newAdversary(seed seed, g Ground, specs []string, over time.Duration, cluster any) *adversary {
+	d := &deck{seed: seed, g: g, cluster: cluster}
+	a := &adversary{builder: builder{deck: d, r: seed.stream("adversary"), over: over}, listed: specs}
+	a.specs, a.skipped = d.supported(specs)
+	repeatable := d.repeatable(a.specs)
+	a.open = only(repeatable, g.open)
+	a.calls = only(repeatable, func(x *source) bool {
+		return d.administrative(x.spec) && !g.hasTimetable(Fault{Kind: Custom, Form: x.form})
 	})
-}
-
-// attack generates a schedule from the rounds that a function picks.
-func attack(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, pick func(*adversary) []func()) (
-	s Schedule, skipped []string) {
-	d := &deck{seed: seedOf(r), g: g, cluster: cluster}
-	specs, skipped = d.supported(specs)
-	a := &adversary{builder: builder{deck: d, r: d.seed.stream("adversary"), over: over}}
-	a.open = only(d.repeatable(specs), g.open)
-	a.calls = only(sources(g, d.seed, only(specs, d.administrative)), func(x *source) bool {
-		return !g.hasTimetable(Fault{Kind: Custom, Form: x.form})
-	})
-	a.diskErrors = only(d.repeatable(specs), g.isDiskError)
+	a.diskErrors = only(repeatable, g.isDiskError)
+	a.corrupting = d.corruptions(a.specs)
 	a.patience = a.duration(2*time.Second, 8*time.Second)
 	a.waitsForAll = g.policy().Servers && a.chance(50)
-	rounds := pick(a)
-	if len(rounds) == 0 {
-		return nil, skipped
+	return a
+}
+
+// decided returns a row with the choices that hold for all of its rounds.
+func (a *adversary) decided(row situation) situation {
+	row.kind, row.crash = a.kind(row.kinds...), a.crashKind(row.restarts)
+	return row
+}
+
+// repeat adds the rounds of the rows in turn until the phase ends. In some runs, most rounds also degrade links or a clock.
+func (a *adversary) repeat(rows []situation) Schedule {
+	for i, row := range rows {
+		rows[i] = a.decided(row)
 	}
 	noise := ""
 	if a.chance(30) {
 		noise = a.kind(slow.Name, loss.Name, reorder.Name, duplicate.Name, clock.Name)
 	}
-	if g.policy().OwnFaults && a.kind(clock.Name) != "" && a.chance(50) {
+	if a.g.policy().OwnFaults && a.kind(clock.Name) != "" && a.chance(50) {
 		noise = clock.Name
 	}
-	a.wait(upTo(a.count(8), cueAck, min(time.Second, over/5)))
-	revisits, due := a.revisitsPast(), a.now
-	corruptAt := a.firstCorruption()
-	for a.now < over {
-		if a.now >= corruptAt {
-			a.corrupt()
-			corruptAt = a.now + corruptEvery
-		}
-		if revisits && a.now >= due {
-			a.revisitPast()
-			due = a.now + pastEvery
-		}
+	a.wait(upTo(a.count(8), cueAck, min(time.Second, a.over/5)))
+	for n := 0; a.now < a.over; n++ {
 		a.cast()
 		if a.chance(70) {
 			a.disturb(noise)
 		}
-		oneOf(a.r, rounds)()
+		a.row = rows[n%len(rows)]
+		a.row.round(a)
 		if a.stop(a.active...); a.now == a.end {
 			a.sleep(a.short())
 		}
 		a.end = a.now
 	}
-	s = only(a.s, func(f Fault) bool { return f.At < over })
+	return a.truncated()
+}
+
+// truncated returns the schedule up to the end of the phase.
+func (a *adversary) truncated() Schedule {
+	s := only(a.s, func(f Fault) bool { return f.At < a.over })
 	for i, f := range s {
-		if f.end() > over {
-			s[i].For, s[i].Until = over-f.At, nil
+		if f.end() > a.over {
+			s[i].For, s[i].Until = a.over-f.At, nil
 		}
 	}
-	return s.withoutSources(), skipped
+	return s
 }
 
 // plannedWait is the time that a schedule plans for a cue. It is less than most cues take, so that the schedule does not
@@ -92,7 +78,14 @@ const plannedWait = 50 * time.Millisecond
 // An adversary appends faults to a schedule in the order of time.
 type adversary struct {
 	builder
-	diskErrors  []*source
+	listed, specs          []string // all specs, and the supported ones
+	skipped                []string // see Draw
+	diskErrors, corrupting []*source
+
+	row         situation     // of the current round
+	number      uint64        // see Situation.Draw
+	uncued      bool          // the schedule has fixed times, and names the leader by its role
+	causes      []func()      // see siteCauses
 	patience    time.Duration // the longest wait for an event that need not occur
 	waitsForAll bool          // a recovery includes the nodes that lag
 
@@ -162,7 +155,7 @@ func (a *adversary) sleep(d time.Duration) { a.advance(d, d.String()) }
 // wait lets the next start or end of a fault wait for a cue.
 func (a *adversary) wait(cue string) {
 	a.advance(plannedWait, cue)
-	a.cued = true
+	a.cued = !a.uncued
 }
 
 // start starts f now, and returns its index. It returns -1 if f is empty.
@@ -170,7 +163,10 @@ func (a *adversary) start(f Fault) int {
 	if f.Kind == "" {
 		return -1
 	}
-	f.At, f.Assume = a.now, a.assumes
+	f.At = a.now
+	if !a.uncued {
+		f.Assume = a.assumes
+	}
 	if a.cued && !a.healed {
 		f.When = a.cues
 	}
@@ -202,6 +198,9 @@ func (a *adversary) stop(faults ...int) {
 
 // on returns a fault of a kind on some nodes. Its Kind is "" if the specs allow no such fault.
 func (a *adversary) on(kind string, ids ...nodes.ID) Fault {
+	if a.uncued && a.assumes != "" && slices.Equal(ids, a.group[:1]) && slices.Contains(a.g.Roles, Leader) {
+		return a.fault([]string{kind}, Leader, 0, a.patience)
+	}
 	f := a.fault([]string{kind}, targetOf(ids), 0, a.patience)
 	if a.g.hasTimetable(f) {
 		return Fault{}

@@ -7,21 +7,15 @@ import (
 	"faultlab/nodes"
 )
 
-// This file has the adversary's tactic for administrative operations.
+// This file has the adversary's rounds that call administrative operations when an operator should not.
 
-// operate calls administrative operations at the moments when an operator should not.
-func (a *adversary) operate() func() {
-	rounds := []func([]*source){a.operateOnAbsent, a.operateAtFailover, a.operateWithLateReplies, a.operateAndCrash}
-	if len(a.g.Topology.Members) == 1 {
-		rounds = rounds[3:]
-	}
-	if a.chance(70) { // otherwise the longest round comes first, so that it fits into a short run
-		a.r.Shuffle(len(rounds), func(i, j int) { rounds[i], rounds[j] = rounds[j], rounds[i] })
-	}
-	a.waitsForAll = true
-	return func() {
-		rounds[0](a.pickOperations())
-		rounds = append(rounds[1:], rounds[0])
+func (a *adversary) hasCalls() bool { return len(a.calls) > 0 }
+
+// operating returns the round that passes some operations to a tactic, and then waits until all nodes have recovered.
+func operating(tactic func(*adversary, []*source)) func(*adversary) {
+	return func(a *adversary) {
+		a.waitsForAll = true
+		tactic(a, a.pickOperations())
 		a.recover(8)
 	}
 }

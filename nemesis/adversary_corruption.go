@@ -1,19 +1,12 @@
 package nemesis
 
 import (
-	"slices"
 	"time"
 
 	"faultlab/nodes"
 )
 
 // This file has the adversary's tactic for a compose file that tolerates corruption.
-
-// corruptEvery is the planned time for the other tactics between two rounds of corruption.
-const corruptEvery = 10 * time.Second
-
-// shortPhase is the length of a fault phase below which the wait for a rebuild would take over 25% of it.
-const shortPhase = 4 * replacedWithin
 
 // corruptions returns the sources that corrupt a service's stored data, and leave its choice and the duration open. A
 // design has none.
@@ -27,32 +20,16 @@ func (d *deck) corruptions(specs []string) []*source {
 	})
 }
 
-// firstCorruption returns the planned time of the first round of corruption. In half of the runs it returns the end of
-// the phase, so that the other tactics have all of the time.
-func (a *adversary) firstCorruption() time.Duration {
-	switch {
-	case len(a.sources) == 0 || a.chance(50):
-		return a.over
-	case a.over < shortPhase:
-		// The other tactics come first, and the end of the phase cuts off the wait for the rebuild. Cues take several
-		// times as long as planned, so a run might not reach a later time.
-		return a.now + uniform(a.r, a.over/16, a.over/8)
-	case a.chance(15):
-		return a.now + time.Millisecond
-	}
-	return a.now
-}
+func (a *adversary) hasCorruptions() bool { return len(a.corrupting) > 0 }
 
 // corrupt damages the files of one node up to four times, and then leaves the group time to rebuild them. That node is
 // the only target in the meantime. Further damage to it needs no such time, because the same majority stays intact.
 func (a *adversary) corrupt() {
-	// The other nodes recover first, and a change of the membership is undone.
+	// The other nodes recover first.
 	a.recover(16)
 	a.wait(cueCaughtUp)
 	a.sleep(a.duration(500*time.Millisecond, 2*time.Second))
-	if slices.ContainsFunc(a.s, func(f Fault) bool { return f.Kind == Custom && a.g.hasUndo(f.Form) }) {
-		a.sleep(replacedWithin)
-	}
+	a.sources = a.corrupting
 	f := a.slot(a.next()).fault
 	victim := oneOf(a.r, f.Nodes)
 	a.group = append([]nodes.ID{victim}, others(a.g, []nodes.ID{victim})...)

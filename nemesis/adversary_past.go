@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"faultlab/nodes"
@@ -10,30 +11,16 @@ import (
 // This file has the adversary's tactics against state and messages that remain from an earlier term. They crash no
 // node, because a restart clears that state.
 
-// pastEvery is the planned time from one use of these tactics to the next. A shorter run does not use them, because
-// their elections would leave too little of it to the other tactics.
-const pastEvery = 15 * time.Second
+// pastPhase is the shortest fault phase that has room for the elections of these tactics.
+const pastPhase = 15 * time.Second
 
-// revisitsPast reports whether a run uses the tactics of this file. The choice has its own generator, so that it does
-// not affect the schedules of the other runs.
-func (a *adversary) revisitsPast() bool {
-	size := 0
-	for _, group := range a.g.orCluster(a.g.scopes()) {
-		size = max(size, len(a.g.union(group, nil)))
-	}
-	if size < 3 || a.over < pastEvery || len(a.ofKinds([]string{clog.Name})) == 0 {
-		return false
-	}
-	percent := 15
-	if tolerated(size) > 1 { // only then can a follower acknowledge an entry that is overwritten later
-		percent = 30
-	}
-	return a.seed.stream("past").IntN(100) < percent
+func (a *adversary) canRevisitPast() bool {
+	elects := func(group []nodes.ID) bool { return len(a.g.union(group, nil)) >= 3 }
+	return a.over >= pastPhase && slices.ContainsFunc(a.g.orCluster(a.g.scopes()), elects)
 }
 
-// revisitPast adds one round of these tactics for a random group.
+// revisitPast adds one round of these tactics.
 func (a *adversary) revisitPast() {
-	a.cast()
 	if len(a.group) < 3 {
 		return
 	}
@@ -43,10 +30,11 @@ func (a *adversary) revisitPast() {
 		a.reelect(cut)
 	}
 	for _, round := range []func(string){a.delayVotes, a.orphanRequests} {
-		if !large || a.chance(50) { // larger groups get more runs
+		if !large || a.chance(50) {
 			round(cut)
 		}
 	}
+	a.sleep(time.Second + a.short()) // the checks need enough operations
 }
 
 // roundTrip returns the time to allow for a message, an fsync and the reply.

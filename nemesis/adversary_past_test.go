@@ -48,11 +48,11 @@ func TestAdversaryRevisitsThePastInSomeLongRuns(t *testing.T) {
 		over        time.Duration
 		least, most int // of 50 runs
 	}{
-		{5, "partition clog", pastEvery, 8, 22},
-		{3, "partition clog", pastEvery, 2, 13},
-		{2, "partition clog", pastEvery, 0, 0},
-		{5, "partition kill", pastEvery, 0, 0},
-		{5, "partition clog", pastEvery - time.Second, 0, 0},
+		{5, "partition clog", pastPhase, 8, 22},
+		{3, "partition clog", pastPhase, 2, 13},
+		{2, "partition clog", pastPhase, 0, 0},
+		{5, "partition kill", pastPhase, 0, 0},
+		{5, "partition clog", pastPhase - time.Second, 0, 0},
 	} {
 		runs := 0
 		for seed := range uint64(50) {
@@ -70,7 +70,7 @@ func TestAdversaryReelectsALeaderThatLacksAMajorityWithoutOldReplies(t *testing.
 	checked := map[int]int{} // by size
 	for seed := range uint64(48) {
 		size := []int{5, 7}[seed/2%2]
-		g, s := pastOf(t, size, seed, []string{"clog kill", "partition clog kill"}[seed%2], pastEvery)
+		g, s := pastOf(t, size, seed, []string{"clog kill", "partition clog kill"}[seed%2], pastPhase)
 		if s == nil {
 			continue
 		}
@@ -109,7 +109,7 @@ func TestAdversaryReelectsALeaderThatLacksAMajorityWithoutOldReplies(t *testing.
 func TestAdversaryCarriesVotesAndRequestsIntoALaterTerm(t *testing.T) {
 	checked := 0
 	for seed := range uint64(48) {
-		g, s := pastOf(t, 3, seed, "partition clog", pastEvery)
+		g, s := pastOf(t, 3, seed, "partition clog", pastPhase)
 		if s == nil {
 			continue
 		}
@@ -142,7 +142,7 @@ func TestAdversaryWaitsBrieflyForElectionsThatMayNotExist(t *testing.T) {
 		g := nine().among(nine().Topology.IDs()[:5])
 		g.Roles = roles
 		for seed := range uint64(24) {
-			s, _ := Adversary(rand.New(rand.NewPCG(seed, 0)), g, []string{"partition", "clog"}, pastEvery, newFake())
+			s, _ := Adversary(rand.New(rand.NewPCG(seed, 0)), g, []string{"partition", "clog"}, pastPhase, newFake())
 			for _, deaf := range only(s, provokes) {
 				held := blockedAt(s, deaf.At, nodes.Clients, deaf.Nodes[0])[0]
 				for _, m := range only(s.moments(), func(m *moment) bool { return held.At < m.at && m.at <= held.end() }) {

@@ -1,78 +1,52 @@
 package nemesis
 
 import (
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"faultlab/nodes"
 )
 
-// This file has the adversary's tactic for call sites.
+// This file has the adversary's rounds for call sites; see [Sweep].
 
-// Sweep is like [Adversary], but each round injects a fault at one of the least tried call sites: a crash, a stall of
-// the call, a reset of connections, or a disk error. Most rounds first inject a fault that makes further sites reachable.
-//
-// The schedule is nil if the cluster reports no call sites, or if the specs have none of these faults.
-func Sweep(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
-	return attack(r, g, specs, over, cluster, (*adversary).sweep)
+// reachSite starts a round. Afterwards the main target stands at a call site.
+func (a *adversary) reachSite() {
+	if a.causes == nil {
+		a.causes = a.siteCauses()
+	} else if len(a.active) == 0 && a.chance(30) { // otherwise the fault may hit the recovery from the previous one
+		a.recover(8)
+	}
+	oneOf(a.r, a.causes)()
 }
 
-// A siteFault injects a fault into the main target, which stands at a call site, and ends that fault.
-type siteFault func()
-
-// sweep returns the round of [Sweep].
-func (a *adversary) sweep() []func() {
-	faults := a.siteFaults()
-	if !has[sited](a.cluster) || len(faults) == 0 {
-		return nil
-	}
-	causes := a.siteCauses()
-	return []func(){func() {
-		oneOf(a.r, causes)()
-		oneOf(a.r, faults)()
-		a.stop(a.active...)
-		if a.chance(30) { // otherwise the next fault may hit the recovery
-			a.recover(8)
-		}
-	}}
+func (a *adversary) crashAtSite() {
+	a.reachSite()
+	a.crashAtOnce(a.row.kind, a.row.all)
 }
 
-// siteFaults returns the faults that the specs allow at a site, each as often as its weight in this run.
-func (a *adversary) siteFaults() (faults []siteFault) {
-	add := func(allowed bool, weight int, f siteFault) {
-		if allowed {
-			faults = append(faults, slices.Repeat([]siteFault{f}, within(a.r, (weight+1)/2, weight))...)
-		}
-	}
-	all := oneOf(a.r, []int{0, 0, 25, 75})
-	for _, kind := range crashes {
-		add(a.crashOf(kind, false, a.g.Topology.IDs()[0]).Kind != "", 6, func() { a.crashAtSite(kind, all) })
-	}
-	// A missing sync does damage only once later calls rely on it, and those are at frequent sites.
-	add(a.crashOf(powerLoss.Name, false, a.g.Topology.IDs()[0]).Kind != "", 4, func() {
-		a.sleep(a.duration(2*time.Millisecond, time.Second))
-		a.crashAtSite(powerLoss.Name, all)
-	})
-	long := oneOf(a.r, []int{0, 10, 30})
-	stallWeight := 6
-	if len(a.g.Topology.Members) == 1 && len(a.calls) == 0 { // only the node's own threads can overtake the call
-		stallWeight = 2
-	}
-	add(a.kind(stall.Name) != "", stallWeight, func() { a.stallAtSite(long) })
-	add(a.kind(reset.Name) != "", 1, func() {
-		a.hit(reset.Name, a.group[0])
-		a.sleep(time.Millisecond)
-	})
-	for _, x := range a.diskErrors {
-		add(true, 2, func() {
-			f := a.slot(x).fault
-			f.Nodes, f.Aim = []nodes.ID{a.group[0]}, ""
-			a.start(f)
-			a.sleep(a.short())
-		})
-	}
-	return faults
+// crashAfterSite lets further calls pass, because a missing sync does damage only once later calls rely on it.
+func (a *adversary) crashAfterSite() {
+	a.reachSite()
+	a.sleep(a.duration(2*time.Millisecond, time.Second))
+	a.crashAtOnce(a.row.kind, a.chance(25))
+}
+
+func (a *adversary) resetAtSite() {
+	a.reachSite()
+	a.stopAfter(a.hit(reset.Name, a.group[0]), time.Millisecond)
+}
+
+func (a *adversary) failAtSite() {
+	a.reachSite()
+	f := a.slot(oneOf(a.r, a.diskErrors)).fault
+	f.Nodes, f.Aim = []nodes.ID{a.group[0]}, ""
+	a.stopAfter(a.start(f), a.short())
+}
+
+func (a *adversary) hasDiskErrors() bool { return len(a.diskErrors) > 0 }
+
+func (a *adversary) canKillAtOnce() bool {
+	return slices.ContainsFunc(a.g.Topology.IDs(), func(id nodes.ID) bool { return a.crashOf(kill.Name, false, id).Kind != "" })
 }
 
 // isDiskError reports whether x makes the disk of any node return an error.
@@ -89,9 +63,9 @@ func (a *adversary) crashOf(kind string, graceful bool, ids ...nodes.ID) Fault {
 	return a.on(kind, ids...)
 }
 
-// crashAtSite crashes the main target, or in a share of the rounds its whole group.
-func (a *adversary) crashAtSite(kind string, percentAll int) {
-	if !a.chance(percentAll) || a.start(a.crashOf(kind, false, a.group...)) < 0 {
+// crashAtOnce crashes the main target or its whole group, without a stop signal.
+func (a *adversary) crashAtOnce(kind string, all bool) {
+	if !all || a.start(a.crashOf(kind, false, a.group...)) < 0 {
 		a.start(a.crashOf(kind, false, a.group[0]))
 	}
 	if len(a.group) > 1 && a.chance(15) { // the others take over
@@ -102,7 +76,8 @@ func (a *adversary) crashAtSite(kind string, percentAll int) {
 
 // stallAtSite holds the call while the other threads run ahead. A stall does not end the procedure that made the call, so
 // the next sites of that procedure may follow. The node may crash before the last call has happened.
-func (a *adversary) stallAtSite(percentLong int) {
+func (a *adversary) stallAtSite() {
+	a.reachSite()
 	var operations []*source
 	if len(a.calls) > 0 && a.chance(75) {
 		operations = a.pickOperations()
@@ -124,13 +99,13 @@ func (a *adversary) stallAtSite(percentLong int) {
 		a.stop(held)
 		a.wait(upTo(1, cueSite+atTarget, 100*time.Millisecond))
 	}
-	if a.chance(percentLong) { // timeouts and leases expire
+	if a.chance(13) { // timeouts and leases expire
 		a.sleep(min(a.long(), a.over/3))
 	} else {
 		a.sleep(a.short())
 	}
 	if kind := a.crashKind(35); kind != "" {
-		a.crashAtSite(kind, 25)
+		a.crashAtOnce(kind, a.chance(25))
 	}
 }
 

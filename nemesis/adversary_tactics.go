@@ -7,42 +7,7 @@ import (
 	"faultlab/nodes"
 )
 
-// A tactic attacks one weak point of distributed systems. It knows nothing about the system.
-type tactic struct {
-	weight int
-	nodes  int      // the fewest nodes that it needs
-	needs  []string // it is possible if the specs have one of these kinds
-	// prepare makes the choices that hold for a whole run, and returns the function that adds one round of faults.
-	prepare func(*adversary) func()
-}
-
-// pickTactics returns the rounds of one or two of the possible tactics.
-func (a *adversary) pickTactics() (rounds []func()) {
-	var possible []tactic
-	for _, t := range []tactic{
-		{5, 3, upsets, (*adversary).depose},
-		{1, 3, []string{clog.Name}, (*adversary).splitVote},
-		{3, 2, cutoffs, (*adversary).strand},
-		{6, 1, crashes, (*adversary).crash},
-		{1, 1, slices.Concat(stalls, outages), (*adversary).interrupt},
-		{1, 2, outages, (*adversary).leaveBehind},
-		{2, 2, crashes, (*adversary).catchUp},
-		{2, 2, []string{partition.Name, clog.Name, slow.Name}, (*adversary).shuffleLinks},
-		{2, 3, []string{partition.Name}, (*adversary).swing},
-		{1, 1, []string{clog.Name}, (*adversary).idle},
-	} {
-		if len(a.g.Topology.Members) >= t.nodes && len(a.ofKinds(t.needs)) > 0 {
-			possible = append(possible, slices.Repeat([]tactic{t}, t.weight)...)
-		}
-	}
-	if len(a.calls) > 0 && (len(possible) == 0 || a.chance(60)) {
-		return []func(){a.operate()}
-	}
-	for range min(len(possible), within(a.r, 1, 2)) {
-		rounds = append(rounds, oneOf(a.r, possible).prepare(a))
-	}
-	return rounds
-}
+// This file has the adversary's tactics against storage, followers and links.
 
 // crashKind returns a kind of crash in the given share of the calls, and otherwise "". It prefers a power loss, which
 // loses all that a kill loses.
@@ -79,50 +44,43 @@ func (a *adversary) awaitActor() {
 
 // crash crashes a node just when it has acknowledged, sent or stored something, or crashes all nodes at that moment. A
 // slow disk or a starved process widens the windows in which memory and disk disagree.
-func (a *adversary) crash() func() {
-	all := oneOf(a.r, []int{0, 50, 100})
-	return func() {
-		kind := a.crashKind(100)
-		f := a.on(oneOf(a.r, []string{"", disk.Name, starve.Name}), a.group...)
-		if f.Damage != nil {
-			f.Damage.Delay = a.duration(4*time.Millisecond, 500*time.Millisecond)
+func (a *adversary) crash() {
+	f := a.on(a.row.widener, a.group...)
+	if f.Damage != nil {
+		f.Damage.Delay = a.duration(4*time.Millisecond, 500*time.Millisecond)
+	}
+	widened, aimed := a.start(f), true
+	if widened < 0 && f.Kind != "" {
+		f.Nodes, aimed = a.group[:1], false
+		widened = a.start(f)
+	}
+	if widened >= 0 {
+		a.sleep(a.duration(100*time.Millisecond, 800*time.Millisecond))
+	}
+	if a.awaitActor(); !aimed {
+		a.assumes = ""
+	}
+	a.stop(widened)
+	if !a.row.all || a.hit(a.row.kind, a.group...) < 0 {
+		a.hit(a.row.kind, a.group[0])
+		if len(a.group) > 1 && a.chance(20) { // the others take over
+			a.wait(upTo(a.count(4), cueAck, a.patience/2))
 		}
-		widened, aimed := a.start(f), true
-		if widened < 0 && f.Kind != "" {
-			f.Nodes, aimed = a.group[:1], false
-			widened = a.start(f)
-		}
-		if widened >= 0 {
-			a.sleep(a.duration(100*time.Millisecond, 800*time.Millisecond))
-		}
-		if a.awaitActor(); !aimed {
-			a.assumes = ""
-		}
-		a.stop(widened)
-		if !a.chance(all) || a.hit(kind, a.group...) < 0 {
-			a.hit(kind, a.group[0])
-			if len(a.group) > 1 && a.chance(20) { // the others take over
-				a.wait(upTo(a.count(4), cueAck, a.patience/2))
-			}
-		}
-		a.sleep(a.duration(time.Millisecond, 128*time.Millisecond))
-		if a.chance(80) { // otherwise the next crash may interrupt the recovery
-			a.recover(16)
-		}
+	}
+	a.sleep(a.duration(time.Millisecond, 128*time.Millisecond))
+	if a.chance(80) { // otherwise the next crash may interrupt the recovery
+		a.recover(16)
 	}
 }
 
 // interrupt stalls or disconnects a node in the middle of an exchange, for long enough that timeouts and leases expire.
-func (a *adversary) interrupt() func() {
-	longest := oneOf(a.r, []time.Duration{time.Second, 4 * time.Second, 12 * time.Second})
-	return func() {
-		if a.awaitActor(); a.chance(30) {
-			a.assume(Leader)
-		}
-		a.hit(a.kind(slices.Concat(stalls, outages)...), a.group[0])
-		a.sleep(a.duration(longest/4, longest))
-		a.recover(16)
+func (a *adversary) interrupt() {
+	if a.awaitActor(); a.chance(30) {
+		a.assume(Leader)
 	}
+	a.hit(a.row.kind, a.group[0])
+	a.sleep(a.duration(250*time.Millisecond, 12*time.Second))
+	a.recover(16)
 }
 
 // lag takes out the follower a.group[1] until the others have acknowledged writes, and returns that fault. The others
@@ -140,66 +98,56 @@ func (a *adversary) lag(crash string, writes int) (outage int) {
 }
 
 // leaveBehind takes out the leader just when a follower returns that lacks writes.
-func (a *adversary) leaveBehind() func() {
-	writes := oneOf(a.r, []int{4, 32, 128})
-	return func() {
-		a.stop(a.lag(a.crashKind(35), writes))
-		a.hit(a.kind(upsets...), a.group[0])
-		a.wait(upTo(a.count(8), cueAck, a.failover()))
-		a.recover(16)
-	}
+func (a *adversary) leaveBehind() {
+	a.stop(a.lag(a.row.crash, oneOf(a.r, []int{4, 32, 128})))
+	a.hit(a.row.kind, a.group[0])
+	a.wait(upTo(a.count(8), cueAck, a.failover()))
+	a.recover(16)
 }
 
 // catchUp leaves a follower so far behind that it may need a snapshot. It may then crash the follower while it catches
 // up, or just afterwards.
-func (a *adversary) catchUp() func() {
-	return func() {
-		outage := a.lag(a.crashKind(80), oneOf(a.r, []int{64, 128, 256}))
-		a.wait(upTo(1, cueAck, a.patience))
-		a.stop(outage)
-		if a.chance(65) {
-			a.wait(upTo(within(a.r, 2, 12), cueFsync, 0) + atTarget + " or " + a.patience.String())
-			a.restart(a.crashKind(100), a.group[1])
-		} else {
-			a.sleep(a.patience / 2) // its connections may need seconds to resume
-		}
-		a.recover(32)
+func (a *adversary) catchUp() {
+	outage := a.lag(a.crashKind(80), oneOf(a.r, []int{64, 128, 256}))
+	a.wait(upTo(1, cueAck, a.patience))
+	a.stop(outage)
+	if a.chance(65) {
+		a.wait(upTo(within(a.r, 2, 12), cueFsync, 0) + atTarget + " or " + a.patience.String())
+		a.restart(a.crashKind(100), a.group[1])
+	} else {
+		a.sleep(a.patience / 2) // its connections may need seconds to resume
 	}
+	a.recover(32)
 }
 
 // shuffleLinks blocks other links every few messages, so that consecutive requests meet different quorums. Some links
 // stay blocked for several turns, and then deliver messages that are out of date.
-func (a *adversary) shuffleLinks() func() {
-	kinds := []string{partition.Name, slow.Name, clog.Name, clog.Name}
-	longest, crash := oneOf(a.r, []time.Duration{200 * time.Millisecond, 1600 * time.Millisecond}), a.crashKind(30)
-	return func() {
-		var faults []int
-		for range 4 + a.count(8) {
-			links := only(inside(a.g, a.group), func(nodes.Link) bool { return a.chance(30) })
-			if a.chance(40) {
-				links = around(a.g, sample(a.r, a.group, len(a.group)/2))
-			}
-			faults = append(faults, a.block(a.kind(kinds...), links))
-			a.sleep(a.duration(longest/8, longest))
-			if a.chance(50) {
-				a.wait(upTo(a.count(4), cueMessage, longest))
-			}
-			if a.chance(20) {
-				a.restart(crash, oneOf(a.r, a.group))
-			}
-			a.stop(only(faults, func(int) bool { return a.chance(60) })...)
+func (a *adversary) shuffleLinks() {
+	longest := oneOf(a.r, []time.Duration{200 * time.Millisecond, 1600 * time.Millisecond})
+	var faults []int
+	for range 4 + a.count(8) {
+		links := only(inside(a.g, a.group), func(nodes.Link) bool { return a.chance(30) })
+		if a.chance(40) {
+			links = around(a.g, sample(a.r, a.group, len(a.group)/2))
 		}
-		a.recover(4)
+		faults = append(faults, a.block(a.kind(a.row.kind, clog.Name), links))
+		a.sleep(a.duration(longest/8, longest))
+		if a.chance(50) {
+			a.wait(upTo(a.count(4), cueMessage, longest))
+		}
+		if a.chance(20) {
+			a.restart(a.row.crash, oneOf(a.r, a.group))
+		}
+		a.stop(only(faults, func(int) bool { return a.chance(60) })...)
 	}
+	a.recover(4)
 }
 
 // idle holds the requests of all clients until idle timeouts expire. The requests then arrive in a burst.
-func (a *adversary) idle() func() {
-	return func() {
-		a.holdRequests(a.g.Topology.IDs())
-		lasts := a.duration(500*time.Millisecond, 8*time.Second)
-		a.sleep(lasts)
-		a.recover(8)
-		a.sleep(lasts) // the checks need enough operations
-	}
+func (a *adversary) idle() {
+	a.holdRequests(a.g.Topology.IDs())
+	lasts := a.duration(500*time.Millisecond, 8*time.Second)
+	a.sleep(lasts)
+	a.recover(8)
+	a.sleep(lasts) // the checks need enough operations
 }

@@ -16,8 +16,15 @@ import (
 // Every fourth drill has long-lasting faults instead; see lasting. All faults match the specs (see Parse), whose options are
 // ignored, and can be injected into the cluster.
 func Drill(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, number uint64) (s Schedule) {
-	d := drill{seed: seedOf(r), g: g, specs: specs, cluster: cluster, over: over}
-	if number%longTurn == longTurn-1 {
+	a := newAdversary(seedOf(r), g, specs, over, cluster)
+	a.number = number
+	return a.drill()
+}
+
+// drill generates the schedule of [Drill].
+func (a *adversary) drill() (s Schedule) {
+	d := drill{seed: a.seed, g: a.g, specs: a.listed, cluster: a.cluster, over: a.over}
+	if a.number%longTurn == longTurn-1 {
 		if s = d.lasting(); len(s) > 0 {
 			return s
 		}
@@ -27,7 +34,7 @@ func Drill(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster a
 		wide = d.operations(true)
 	}
 	at := min(lead, d.over/5)
-	for i, x := range combined(number, len(wide)*patterns, int((d.over-at)/drillSpan)) {
+	for i, x := range combined(a.number, len(wide)*patterns, int((d.over-at)/drillSpan)) {
 		d.r = d.seed.stream(fmt.Sprint("act ", i))
 		var act Schedule
 		if len(wide) == 0 || d.r.IntN(8) == 0 {

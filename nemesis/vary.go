@@ -123,12 +123,8 @@ func (d *drill) repeated(s Schedule) Schedule {
 	return d.fitted(s, f)
 }
 
-// further returns s with one more admin operation and the faults that accompany it. Simulated compose services have no
-// admin operations, so for them it adds a fault instead.
+// further returns s with one more admin operation and the faults that accompany it.
 func (d *drill) further(s Schedule) Schedule {
-	if d.g.policy().SideBySide {
-		return d.sequel(s)
-	}
 	wide := d.operations(false)
 	if len(wide) == 0 {
 		return nil

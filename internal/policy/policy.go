@@ -13,7 +13,7 @@ type Rules struct {
 	FormsJudged     bool // guarantees depend on the form of a fault
 	Sequential      bool // timed faults come one after another
 	Dense           bool // faults are short and close together
-	SideBySide      bool // faults that only degrade run beside the others, and a mutation may add a fault
+	SideBySide      bool // faults that only degrade run beside the others
 	Events          bool // triggers are events such as log lines, and not the steps of a protocol
 	RareSteps       bool // a trigger can wait for a rare step
 	Files           bool // the nodes' files can be observed and told apart

@@ -34,7 +34,7 @@ type Task struct {
 	Promise  string   `json:"promise,omitempty"` // the violated guarantee of the run to shrink; "" if a node broke
 
 	Signature string             `json:"signature,omitempty"` // of the group of the run to shrink
-	Parents   []guidance.Lineage `json:"parents,omitempty"`   // the runs whose faults some of the seeds mutate
+	Parents   []guidance.Lineage `json:"parents,omitempty"`   // ignored; earlier versions mutated the faults of these runs
 	Sites     sites.Table        `json:"sites,omitempty"`     // of earlier batches, for the seeds that sweep
 }
 

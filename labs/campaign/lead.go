@@ -391,7 +391,7 @@ func (l *Leader) count(ctx context.Context, msg jetstream.Msg) error {
 			return err
 		}
 	case !l.done[r.Number]:
-		if r.Search != nil { // the file already has the other features
+		if r.Search != nil { // the file already has the other code blocks
 			r.Search.Found = l.search.corpus.Unseen(r.Search.Found...)
 		}
 		line, err := json.Marshal(r)
@@ -455,7 +455,6 @@ func (l *Leader) task(number int) (Task, bool) {
 		t.Offset = c.offset(number)
 		t.Seed, t.Seeds = c.Seed+uint64(t.Offset), c.offset(number+1)-t.Offset
 		if l.search.guided && l.search.ready(number) {
-			t.Parents = l.search.parents[guidedBy(number)]
 			t.Sites = l.search.tables[guidedBy(number)]
 		}
 		return t, true

@@ -16,10 +16,10 @@ import (
 // and on the results of earlier batches, and not on which workers finish first.
 
 const (
-	unguidedBatches = 8      // the first batches wait for no results
-	lagMax          = 1024   // the most batches that can be in progress under guidance
-	tableEvery      = 64     // batches between two tables of sites that the leader keeps, after as many first ones
-	pairsMax        = 20_000 // in one result, so that it stays below the server's default limit of 1 MiB
+	unguidedBatches = 8    // the first batches wait for no results
+	lagMax          = 1024 // the most batches that can be in progress under guidance
+	tableEvery      = 64   // batches between two tables of sites that the leader keeps, after as many first ones
+
 )
 
 // guidedBy returns the number of first batches whose results guide batch n. The lag grows, so that a longer campaign
@@ -47,18 +47,17 @@ func (c *Campaign) offset(n int) int {
 // realTime reports whether the runs cannot be repeated exactly.
 func (c *Campaign) realTime() bool { return !labs.Lab{}.Traits(labs.Options{On: c.On}).Deterministic }
 
-// A search adds the features that workers report to one corpus, in the order of the batches.
+// A search adds up the call sites and the coverage that workers report, in the order of the batches.
 type search struct {
-	corpus  guidance.Corpus
-	guided  bool                   // see guidance.Batch
-	early   map[int]guidance.Batch // by batch: results that wait for those of earlier batches
-	parents [][]guidance.Lineage   // parents[n] are the parents after the first n batches
-	sites   sites.Table            // of the batches in parents
-	tables  []sites.Table          // tables[n] has the sites of the first n batches, or of fewer if n is large
+	corpus guidance.Corpus
+	guided bool                   // see guidance.Batch
+	early  map[int]guidance.Batch // by batch: results that wait for those of earlier batches
+	sites  sites.Table            // of the batches that have been added
+	tables []sites.Table          // tables[n] has the sites of the first n batches, or of fewer if n is large
 }
 
 func newSearch() *search {
-	return &search{early: map[int]guidance.Batch{}, parents: make([][]guidance.Lineage, 1), tables: make([]sites.Table, 1)}
+	return &search{early: map[int]guidance.Batch{}, tables: make([]sites.Table, 1)}
 }
 
 func (s *search) add(r *Result) {
@@ -66,7 +65,7 @@ func (s *search) add(r *Result) {
 	b.Sites = cmp.Or(r.Sum.Activity, &labs.Activity{}).Sites
 	s.guided = s.guided || b.Guided
 	s.early[r.Number] = b
-	for next := len(s.parents) - 1; ; next++ {
+	for next := len(s.tables) - 1; ; next++ {
 		batch, arrived := s.early[next]
 		if !arrived {
 			return
@@ -75,7 +74,6 @@ func (s *search) add(r *Result) {
 		for _, run := range batch.Found {
 			s.corpus.Add(run)
 		}
-		s.parents = append(s.parents, s.corpus.Parents())
 		s.sites = s.sites.Plus(batch.Sites)
 		if next < tableEvery || next%tableEvery == 0 {
 			s.tables = append(s.tables, s.sites)
@@ -86,12 +84,12 @@ func (s *search) add(r *Result) {
 }
 
 // ready reports whether the results that guide batch n have arrived.
-func (s *search) ready(n int) bool { return !s.guided || guidedBy(n) < len(s.parents) }
+func (s *search) ready(n int) bool { return !s.guided || guidedBy(n) < len(s.tables) }
 
 // Do runs the seeds of a batch with the options that all runs share. keep is as in [labs.DoSet]. If an error
 // follows a failed run, the result has the runs before the error.
 func (t Task) Do(ctx context.Context, lab labs.Lab, o labs.Options, keep func(*labs.Run) (string, error)) (Result, error) {
-	batch := &guidance.Batch{Parents: t.Parents, Sites: t.Sites}
+	batch := &guidance.Batch{Sites: t.Sites}
 	o.Seed, o.Brief = t.Seed, true
 	o.Set.Cover = true
 	o.Set.Offset = t.Offset
@@ -99,12 +97,7 @@ func (t Task) Do(ctx context.Context, lab labs.Lab, o labs.Options, keep func(*l
 	if set == nil {
 		return Result{}, err
 	}
-	batch.Parents, batch.Sites = nil, nil
-	room := pairsMax
-	for i, run := range batch.Found {
-		batch.Found[i].Pairs = run.Pairs[:min(len(run.Pairs), room)]
-		room -= len(batch.Found[i].Pairs)
-	}
+	batch.Sites = nil
 	return Result{Sum: set.Sum, Search: batch}, err
 }
 

@@ -1,7 +1,9 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"faultlab/checker/history"
@@ -46,15 +48,46 @@ func activityLines(v history.Verdict, a *labs.Activity) (lines []string) {
 	return lines
 }
 
-func (p *printer) activity(v history.Verdict, a *labs.Activity) {
-	for _, line := range activityLines(v, a) {
+// situationLines says which situations passing runs have tried, and which they have not. Unless all is set, each of the two
+// lines fits into 80 columns.
+func situationLines(v history.Verdict, a *labs.Activity, all bool) []string {
+	if v != history.Pass || a == nil || len(a.Situations) == 0 {
+		return nil
+	}
+	var tried, untried []string
+	if a.TimeBound {
+		untried = []string{"long outages (--time allows none)"}
+	}
+	for _, s := range a.Situations {
+		if s.Runs > 0 {
+			tried = append(tried, s.Name)
+		} else {
+			untried = append(untried, s.Name)
+		}
+	}
+	list := func(heading string, names []string) string {
+		const width = 78 // the printer keeps two columns for indentation
+		line := heading + cmp.Or(strings.Join(names, "; "), "none")
+		for n := len(names) - 1; n > 0 && len(line) > width && !all; n-- {
+			line = fmt.Sprintf("%s%s; %d more", heading, strings.Join(names[:n], "; "), len(names)-n)
+		}
+		return line
+	}
+	return []string{
+		list(fmt.Sprintf("tried %d of %d situations: ", len(tried), len(a.Situations)), tried),
+		list("not tried: ", untried),
+	}
+}
+
+func (p *printer) activity(v history.Verdict, a *labs.Activity, verbose bool) {
+	for _, line := range append(situationLines(v, a, verbose), activityLines(v, a)...) {
 		p.Text(line)
 	}
 }
 
 func (p *markdownPage) activity(v history.Verdict, a *labs.Activity) {
 	places := siteLines(v, a, false)
-	for _, line := range append(activityLines(v, a), places[:min(len(places), 1)]...) {
+	for _, line := range slices.Concat(situationLines(v, a, false), activityLines(v, a), places[:min(len(places), 1)]) {
 		p.Line("- " + escape.Markdown(line))
 	}
 }

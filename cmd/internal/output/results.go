@@ -55,6 +55,8 @@ type Set struct {
 
 	quiet   bool
 	verbose bool
+
+	NewProbes []string // that no earlier set in the store has reached
 }
 
 // A campaignResult is a campaign to be printed, with its folder.

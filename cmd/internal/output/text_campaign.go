@@ -37,7 +37,7 @@ func textCampaign(w io.Writer, s terminal.Screen, r campaignResult) error {
 	if n := len(r.Unreached); n > 0 && r.verbose {
 		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(r.Unreached, "; ")))
 	}
-	p.activity(r.Verdict, r.Activity)
+	p.activity(r.Verdict, r.Activity, r.verbose)
 	p.sites(r.Verdict, r.Activity, r.verbose)
 	p.skipped(r.Skipped, r.verbose)
 	if r.Coverage != nil {

@@ -38,7 +38,7 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	p.Line("")
 	p.impactSum(set.Sum)
 	if set.Sum != nil {
-		p.activity(set.Verdict, set.Sum.Activity)
+		p.activity(set.Verdict, set.Sum.Activity, r.verbose)
 		p.sites(set.Verdict, set.Sum.Activity, r.verbose)
 		p.skipped(set.Sum.Skipped, r.verbose)
 	}
@@ -58,6 +58,9 @@ func textSet(w io.Writer, s terminal.Screen, r Set) error {
 	p.advisories(advisoriesOf(set))
 	if n := len(set.Unreached); n > 0 && r.verbose {
 		p.Text(fmt.Sprintf("%s never reached: %s", phrase.Count(n, "probe"), strings.Join(set.Unreached, "; ")))
+	}
+	if len(r.NewProbes) > 0 && r.verbose {
+		p.Text("new probes: " + strings.Join(r.NewProbes, "; "))
 	}
 	p.caveat(r.unsupported(), r.verbose)
 	for _, note := range r.Notes {

@@ -81,7 +81,7 @@ func (s *Spec) fields(o *labs.Options) []field {
 			"or next (continue after the seeds recorded in the store)"},
 		{"vary", &s.Vary, &o.Vary, 0, "reproduce a run whose faults --seeds has chosen: start from the faults of the " +
 			"first of these `seeds`, then mutate them once per further seed and once with --seed; " +
-			"after 0,0 the numbers select call sites"},
+			"after 0,0 or 0,1 the numbers select call sites or a situation"},
 		{"seeds", &s.Seeds, nil, Range, "run `N` consecutive seeds, starting at --seed"},
 		{"time", &s.Time, &o.Time, 0, "length of the fault phase; " +
 			"with a Maelstrom workload, the run ends at most 15s after that, not counting container start-up"},

@@ -1,0 +1,138 @@
+package labs
+
+import (
+	"math"
+	"slices"
+
+	"faultlab/internal/situations"
+)
+
+// This file gives each run of a set its row of the table of situations, and records that choice in Options.Vary.
+
+// unweighedRuns is the number of first runs that assume equal work for all rows, so that they wait for no other run. A later
+// run knows the work of the first half of its predecessors, so a set is the same at any degree of parallelism.
+const unweighedRuns = 20
+
+// A search has the rows of a set.
+type search struct {
+	table
+	timeBound bool // see Activity
+
+	picker  *situations.Picker // nil if the set does not choose rows
+	started []int              // by run: its row
+	weighed int                // the number of runs whose work the picker knows
+}
+
+// newSearch returns the search of a set whose runs share the options and the topology of shared.
+func newSearch(lab Lab, shared *Run) (s *search) {
+	s, o := &search{}, shared.Options
+	if o.Real || o.Plan != nil || o.named() || lab.Job != nil {
+		return s
+	}
+	if preset := o.Nemesis[0]; preset != "all" && presetNeeds[preset] == "" {
+		return s
+	}
+	defer Recover(new(error)) // the runs report why no cluster starts
+	cluster, release, err := o.unstarted(lab, shared.Topology)
+	if err != nil {
+		return s
+	}
+	defer release()
+	g := lab.ground(shared.Topology, o)
+	s.table = lab.table(o, g, cluster)
+	s.timeBound = o.Nemesis[0] == "all" && lab.attacks(o, g, cluster) && !s.has(situations.Long)
+	if len(s.rows) > 1 && len(o.Vary) == 0 {
+		s.picker = situations.NewPicker(s.rows, o.Seed)
+	}
+	return s
+}
+
+func (t table) has(family string) bool {
+	return slices.ContainsFunc(t.rows, func(row situations.Row) bool { return row.Family == family })
+}
+
+// name returns the name of a row, or "" if there is no such row or no other.
+func (t table) name(row int) string {
+	if len(t.rows) < 2 || row < 0 || row >= len(t.rows) {
+		return ""
+	}
+	return t.situations[row].Name
+}
+
+// next returns run i. If plan is not nil, it may replace the run's Options.Vary with that of a timed schedule. The row that
+// was due then stays due.
+func (r *runner) next(i int, plan func(own []uint64) []uint64) pendingRun {
+	s, j := r.search, pendingRun{vary: r.o.Vary}
+	var turn situations.Turn
+	if s.picker != nil {
+		if i >= unweighedRuns {
+			for lines, _ := r.finished.await(i / 2); s.weighed < len(lines); s.weighed++ {
+				s.picker.Finish(s.started[s.weighed], lines[s.weighed].work)
+			}
+		}
+		turn = s.picker.Next()
+		own := situations.NewPicker(s.rows, r.o.Seed+uint64(i)).Next()
+		if s.rows[turn.Row].Family != situations.Steps { // only drills are numbered
+			turn.Number, own.Number = 0, 0
+		}
+		if turn != own {
+			j.vary = []uint64{0, turnMark, uint64(turn.Row), turn.Number}
+		}
+		j.sweeps = s.rows[turn.Row].Family == situations.Sweep
+	}
+	if plan != nil {
+		if vary := plan(j.vary); vary != nil {
+			j, turn = pendingRun{vary: vary, planned: true}, situations.Turn{}
+		}
+	}
+	if s.picker != nil {
+		s.picker.Start(turn.Row)
+		s.started = append(s.started, turn.Row)
+	}
+	return j
+}
+
+// report records in a how many of the runs each row had.
+func (s *search) report(runs []Line, a *Activity) {
+	a.TimeBound = s.timeBound
+	for row := range s.rows {
+		a.addSituation(SituationCount{Name: s.name(row)})
+	}
+	for i := range runs {
+		a.addSituation(SituationCount{runs[i].Situation, 1})
+	}
+}
+
+// An Options.Vary that starts with 0 and one of these marks holds the choices of a set, and not the seeds of mutations. The
+// planner never starts from seed 0, so seed and Vary identify every run of a set.
+const (
+	picksMark = 0 // sites.Sweep.Picks follow
+	turnMark  = 1 // the two numbers of a situations.Turn follow, and then any picks
+)
+
+// turnOf returns the turn in an Options.Vary, and whether it has one.
+func turnOf(vary []uint64) (turn situations.Turn, marked bool) {
+	if len(vary) < 4 || vary[0] != 0 || vary[1] != turnMark {
+		return turn, false
+	}
+	return situations.Turn{Row: int(min(vary[2], math.MaxInt32)), Number: vary[3]}, true
+}
+
+// picksOf returns the picks in an Options.Vary, and whether it has one of the marks.
+func picksOf(vary []uint64) (picks []uint64, marked bool) {
+	if _, marked := turnOf(vary); marked {
+		return vary[4:], true
+	}
+	if len(vary) < 3 || vary[0] != 0 || vary[1] != picksMark {
+		return nil, false
+	}
+	return vary[2:], true
+}
+
+// varyWithPicks adds picks to an Options.Vary that is empty or has only a turn.
+func varyWithPicks(vary, picks []uint64) []uint64 {
+	if len(vary) == 0 {
+		vary = []uint64{0, picksMark}
+	}
+	return slices.Concat(vary, picks)
+}

@@ -1,0 +1,130 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"faultlab/internal/situations"
+)
+
+// This file selects rows of the table of situations.
+
+// A Situation is a way to generate the faults of a run, such as repeated power losses of all nodes.
+type Situation struct {
+	Name   string
+	Weight int // its share of the work of its family
+	// Draw generates a schedule, which is empty if the phase has no room. number counts the runs of the situation, as in
+	// [Drill]. skipped is as for [Draw].
+	Draw func(r *rand.Rand, number uint64) (s Schedule, skipped []string)
+}
+
+// Situations returns the situations of a family that the specs, g and the cluster allow. The manual's page on presets
+// lists the families.
+func Situations(family string, g Ground, specs []string, over time.Duration, cluster any) (all []Situation) {
+	for _, row := range newAdversary(seed{}, g, specs, over, cluster).rows(family) {
+		draw := func(r *rand.Rand, number uint64) (Schedule, []string) {
+			a := newAdversary(seedOf(r), g, specs, over, cluster)
+			a.number = number
+			s := a.generate(family, row)
+			return s, a.skipped
+		}
+		all = append(all, Situation{row.name, max(1, row.weight), draw})
+	}
+	return all
+}
+
+// Adversary generates a dense schedule whose faults react to the run; see [Fault.When]. It repeats one random [Situation],
+// or mixes a few. The schedule has more faults than a run is likely to reach.
+//
+// It uses the specs that leave the target and the duration open, and administrative faults. It may take a majority.
+// It destroys synced data only if the specs of a compose file corrupt disks, and then of one node at a time. The
+// schedule is nil if the specs allow no situation. skipped is as for Draw.
+func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
+	return newAdversary(seedOf(r), g, specs, over, cluster).
+		anyOf(situations.Simple, situations.Tactics, situations.Operations, situations.Corruption)
+}
+
+// Sweep is like [Adversary], but each round injects a fault at one of the least tried call sites: a crash, a stall of
+// the call, a reset of connections, or a disk error. Most rounds first inject a fault that makes further sites reachable.
+//
+// The schedule is nil if the cluster reports no call sites, or if the specs have none of these faults.
+func Sweep(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
+	return newAdversary(seedOf(r), g, specs, over, cluster).anyOf(situations.Sweep)
+}
+
+// Scenarios is like [Adversary], but mixes situations that need no cues, such as a crash during recovery. The specs that
+// fix a target or a duration get turns in between, unless they wait for an event or happen once. The faults stay within
+// the tolerance of g.Groups.
+func Scenarios(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
+	return newAdversary(seedOf(r), g, specs, over, cluster).anyOf(situations.Scenarios)
+}
+
+// Explore draws a schedule for simulated programs in which kills, power losses, pauses, partitions and starvations strike
+// at rare steps. All faults are of the specs, and keep their targets and options. Specs that wait for an event or happen
+// once are left out.
+//
+// The schedule is nil if none of the specs can strike at a step. skipped is as for Draw.
+func Explore(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
+	return newAdversary(seedOf(r), g, specs, over, cluster).anyOf(situations.RareSteps)
+}
+
+// anyOf generates the schedule of a random row of one of the families.
+func (a *adversary) anyOf(families ...string) (s Schedule, skipped []string) {
+	if families = only(families, func(family string) bool { return len(a.rows(family)) > 0 }); len(families) > 0 {
+		family := oneOf(a.r, families)
+		s = a.generate(family, oneOf(a.r, weighted(a.rows(family))))
+	}
+	return s, a.skipped
+}
+
+// rows returns the possible rows of a family.
+func (a *adversary) rows(family string) []situation {
+	rows := only(table()[family], func(row situation) bool {
+		hasKind := row.kinds == nil || len(a.ofKinds(row.kinds)) > 0
+		hasWidener := row.widener == "" || len(a.ofKinds([]string{row.widener})) > 0
+		return hasKind && hasWidener && len(a.g.Topology.Members) >= row.nodes && (row.when == nil || row.when(a))
+	})
+	nothingToMix := !slices.ContainsFunc(rows, func(row situation) bool { return row.mixes == 0 })
+	if nothingToMix || family == situations.Sweep && !has[sited](a.cluster) {
+		return nil
+	}
+	return rows
+}
+
+func (a *adversary) canLast() bool { return a.g.Scale.Outage > 0 }
+
+// weighted returns each row as often as its weight.
+func weighted(rows []situation) (all []situation) {
+	for _, row := range rows {
+		all = append(all, slices.Repeat([]situation{row}, max(1, row.weight))...)
+	}
+	return all
+}
+
+// generate returns the schedule of a row.
+func (a *adversary) generate(family string, row situation) Schedule {
+	if row.schedule != nil {
+		return row.schedule(a).withoutSources()
+	}
+	pool := a.rows(family)
+	if family == situations.Tactics || family == situations.Corruption {
+		pool = slices.Concat(a.rows(situations.Simple), a.rows(situations.Tactics))
+	}
+	pool = weighted(only(pool, func(row situation) bool { return row.mixes == 0 }))
+	var rows []situation
+	for range min(row.mixes, len(pool)) {
+		rows = append(rows, oneOf(a.r, pool))
+	}
+	if row.round != nil {
+		rows = append(rows, row)
+	}
+	return a.repeat(rows).withoutSources()
+}
+
+// timed generates the schedule of [Draw].
+func (a *adversary) timed() (s Schedule) {
+	d := deck{seed: a.seed, g: a.g, cluster: a.cluster}
+	s, a.skipped, _ = d.schedule(a.listed, a.over) // only an exact deck has an error
+	return s
+}
