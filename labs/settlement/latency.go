@@ -239,7 +239,7 @@ func (j *judge) oftenLate(f *facts) (r history.Result, bad bool) {
 	handedOver := f.handedOver()
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
-		if op.Out == nil || !f.beforeFaults(op) && !f.recovered(op) {
+		if op.Out == nil || op.ClientFault != "" || !f.beforeFaults(op) && !f.recovered(op) {
 			continue
 		}
 		class, within := j.latencyClass(op, f.beforeFaults(op))

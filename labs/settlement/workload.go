@@ -99,6 +99,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		}
 		r := labs.Request{Body: body, To: to, Wait: 500 * time.Millisecond, Deadline: clientDeadline(w.tuning)}
 		r.Rest = restAfter(w.read.calls[c.ID])
+		r.Exempt = true // an auditor that is held up misses the entries that are compacted meanwhile
 		return r, true
 	case phase == history.Final:
 		body, to := p.finish(w, c)
