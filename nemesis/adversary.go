@@ -3,6 +3,7 @@ package nemesis
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"faultlab/nodes"
@@ -154,8 +155,13 @@ func (a *adversary) sleep(d time.Duration) { a.advance(d, d.String()) }
 
 // wait lets the next start or end of a fault wait for a cue.
 func (a *adversary) wait(cue string) {
+	if a.uncued {
+		parsed, _ := parseCue(cue)
+		a.sleep(a.duration(plannedWait+parsed.timeout/8, plannedWait+parsed.timeout/2))
+		return
+	}
 	a.advance(plannedWait, cue)
-	a.cued = !a.uncued
+	a.cued = true
 }
 
 // start starts f now, and returns its index. It returns -1 if f is empty.
@@ -164,13 +170,11 @@ func (a *adversary) start(f Fault) int {
 		return -1
 	}
 	f.At = a.now
-	if !a.uncued {
-		f.Assume = a.assumes
-	}
 	if a.cued && !a.healed {
 		f.When = a.cues
 	}
-	if a.assumes != "" {
+	if a.assumes != "" && !a.uncued {
+		f.Assume = a.assumes
 		a.assumes = assumeSame
 	}
 	a.arrived = true
@@ -198,7 +202,7 @@ func (a *adversary) stop(faults ...int) {
 
 // on returns a fault of a kind on some nodes. Its Kind is "" if the specs allow no such fault.
 func (a *adversary) on(kind string, ids ...nodes.ID) Fault {
-	if a.uncued && a.assumes != "" && slices.Equal(ids, a.group[:1]) && slices.Contains(a.g.Roles, Leader) {
+	if a.uncued && strings.HasPrefix(a.assumes, Leader) && slices.Equal(ids, a.group[:1]) && slices.Contains(a.g.Roles, Leader) {
 		return a.fault([]string{kind}, Leader, 0, a.patience)
 	}
 	f := a.fault([]string{kind}, targetOf(ids), 0, a.patience)

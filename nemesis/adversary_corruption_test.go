@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/internal/situations"
 	"faultlab/nodes"
 )
 
@@ -21,7 +22,7 @@ func TestGeneratedCorruptionIsFrequentAndLeavesTimeToRebuild(t *testing.T) {
 	specs = slices.Concat(specs, []string{"clog"}, corruptionSpecs)
 	type generator func(*rand.Rand, Ground, []string, time.Duration, any) (Schedule, []string)
 	const seeds, over = 100, 30 * time.Second
-	for name, generate := range map[string]generator{"adversary": Adversary, "scenarios": Scenarios} {
+	for name, generate := range map[string]generator{"adversary": family(situations.Corruption), "scenarios": Scenarios} {
 		for _, g := range []Ground{declared, undeclared} {
 			runs, forms := 0, map[nodes.DamageForm]bool{}
 			for seed := range uint64(seeds) {
@@ -37,7 +38,7 @@ func TestGeneratedCorruptionIsFrequentAndLeavesTimeToRebuild(t *testing.T) {
 				}
 				runs += min(1, len(only(s, corrupts)))
 			}
-			if runs < seeds*2/5 || runs == seeds || len(forms) != 4 || !forms[nodes.BitFlip] {
+			if runs < seeds*2/5 || runs == seeds && name == "scenarios" || len(forms) != 4 || !forms[nodes.BitFlip] {
 				t.Errorf("%s, quorums %v: %d of %d runs have a corruption, of %v", name, g.Groups, runs, seeds, forms)
 			}
 		}
@@ -86,23 +87,16 @@ func TestCueThatCutsARebuildShortExceedsTheTolerance(t *testing.T) {
 	}
 }
 
-func TestAdversaryCorruptsInHalfOfTheRunsAndLateInShortOnes(t *testing.T) {
+func TestCorruptionComesAloneOrAfterOtherFaults(t *testing.T) {
 	g, specs := simulated()
 	specs = append(specs, corruptionSpecs...)
-	const seeds = 100
-	for over, late := range map[time.Duration]bool{20 * time.Second: true, time.Minute: false} {
-		runs, first := 0, 0
-		for seed := range uint64(seeds) {
-			s, _ := Adversary(rand.New(rand.NewPCG(seed, 0)), g, specs, over, newComposed())
-			if i := slices.IndexFunc(s, corrupts); i >= 0 {
-				runs++
-				if s[i].At == s[0].At {
-					first++
-				}
+	for name, want := range map[string]bool{"corruption": false, "corruption among tactics": true} {
+		for seed := range uint64(10) {
+			s := scheduleOf(name, seed, g, specs, time.Minute, newComposed())
+			first := s[slices.IndexFunc(s, corrupts)]
+			if got := slices.ContainsFunc(s, func(f Fault) bool { return f.At < first.At && f.Kind != slow.Name }); got != want {
+				t.Errorf("%s, seed %d: other faults come first: %t", name, seed, got)
 			}
-		}
-		if runs < 35 || runs > 65 || late != (first == 0) {
-			t.Errorf("in %s, %d of %d runs have a corruption, and %d start with it", over, runs, seeds, first)
 		}
 	}
 }

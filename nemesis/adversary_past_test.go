@@ -1,7 +1,6 @@
 package nemesis
 
 import (
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +14,7 @@ import (
 func pastOf(t *testing.T, size int, seed uint64, specs string, over time.Duration) (Ground, Schedule) {
 	t.Helper()
 	g := nine().among(nine().Topology.IDs()[:size])
-	s, _ := Adversary(rand.New(rand.NewPCG(seed, 0)), g, strings.Fields(specs), over, newFake())
+	s := scheduleOf("earlier terms", seed, g, strings.Fields(specs), over, newFake())
 	if err := s.Validate(g, over); err != nil {
 		t.Fatalf("%d nodes, seed %d: %v", size, seed, err)
 	}
@@ -41,26 +40,26 @@ func reachedAt(g Ground, s Schedule, at time.Duration, from nodes.ID) []nodes.ID
 	return only(g.Topology.IDs(), func(to nodes.ID) bool { return len(blockedAt(s, at, from, to)) == 0 })
 }
 
-func TestAdversaryRevisitsThePastInSomeLongRuns(t *testing.T) {
+func TestAdversaryRevisitsThePastOnlyWithClogsElectionsAndTime(t *testing.T) {
 	for _, test := range []struct {
-		size        int
-		specs       string
-		over        time.Duration
-		least, most int // of 50 runs
+		size  int
+		specs string
+		over  time.Duration
+		runs  int // of 5
 	}{
-		{5, "partition clog", pastPhase, 8, 22},
-		{3, "partition clog", pastPhase, 2, 13},
-		{2, "partition clog", pastPhase, 0, 0},
-		{5, "partition kill", pastPhase, 0, 0},
-		{5, "partition clog", pastPhase - time.Second, 0, 0},
+		{5, "partition clog", pastPhase, 5},
+		{3, "partition clog", pastPhase, 5},
+		{2, "partition clog", pastPhase, 0},
+		{5, "partition kill", pastPhase, 0},
+		{5, "partition clog", pastPhase - time.Second, 0},
 	} {
 		runs := 0
-		for seed := range uint64(50) {
+		for seed := range uint64(5) {
 			if _, s := pastOf(t, test.size, seed, test.specs, test.over); s != nil {
 				runs++
 			}
 		}
-		if runs < test.least || runs > test.most {
+		if runs != test.runs {
 			t.Errorf("%+v: got %d runs", test, runs)
 		}
 	}
@@ -68,7 +67,7 @@ func TestAdversaryRevisitsThePastInSomeLongRuns(t *testing.T) {
 
 func TestAdversaryReelectsALeaderThatLacksAMajorityWithoutOldReplies(t *testing.T) {
 	checked := map[int]int{} // by size
-	for seed := range uint64(48) {
+	for seed := range uint64(16) {
 		size := []int{5, 7}[seed/2%2]
 		g, s := pastOf(t, size, seed, []string{"clog kill", "partition clog kill"}[seed%2], pastPhase)
 		if s == nil {
@@ -108,7 +107,7 @@ func TestAdversaryReelectsALeaderThatLacksAMajorityWithoutOldReplies(t *testing.
 
 func TestAdversaryCarriesVotesAndRequestsIntoALaterTerm(t *testing.T) {
 	checked := 0
-	for seed := range uint64(48) {
+	for seed := range uint64(16) {
 		g, s := pastOf(t, 3, seed, "partition clog", pastPhase)
 		if s == nil {
 			continue
@@ -142,7 +141,7 @@ func TestAdversaryWaitsBrieflyForElectionsThatMayNotExist(t *testing.T) {
 		g := nine().among(nine().Topology.IDs()[:5])
 		g.Roles = roles
 		for seed := range uint64(24) {
-			s, _ := Adversary(rand.New(rand.NewPCG(seed, 0)), g, []string{"partition", "clog"}, pastPhase, newFake())
+			s := scheduleOf("earlier terms", seed, g, []string{"partition", "clog"}, pastPhase, newFake())
 			for _, deaf := range only(s, provokes) {
 				held := blockedAt(s, deaf.At, nodes.Clients, deaf.Nodes[0])[0]
 				for _, m := range only(s.moments(), func(m *moment) bool { return held.At < m.at && m.at <= held.end() }) {

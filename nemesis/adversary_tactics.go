@@ -75,7 +75,7 @@ func (a *adversary) crash() {
 
 // interrupt stalls or disconnects a node in the middle of an exchange, for long enough that timeouts and leases expire.
 func (a *adversary) interrupt() {
-	if a.awaitActor(); a.chance(30) {
+	if a.awaitActor(); a.chance(50) {
 		a.assume(Leader)
 	}
 	a.hit(a.row.kind, a.group[0])

@@ -121,20 +121,6 @@ func (a *adversary) stopAfter(fault int, lasts time.Duration) {
 	a.stop(fault)
 }
 
-// stall stops the process, the disk or the links of one node for a long time. The node then continues with outdated
-// beliefs. It may be starved meanwhile, which opens races between its old work and the messages that have queued up.
-func (a *adversary) stall() {
-	if a.chance(50) {
-		a.assume(Leader)
-	}
-	stalled := a.hit(a.row.kind, a.group[0])
-	if a.chance(50) {
-		a.hit(starve.Name, a.group[0])
-	}
-	a.stopAfter(stalled, a.long())
-	a.sleep(time.Second + a.short())
-}
-
 // blackout crashes all nodes, at once or in quick succession. It may crash them again while they recover.
 func (a *adversary) blackout() {
 	for again := true; again; again = a.chance(33) {
@@ -164,28 +150,9 @@ func (a *adversary) crashLoop() {
 	a.recover(16)
 }
 
-// laggard keeps one node unavailable until it is far behind. Meanwhile an operator may retry operations on that node, and
-// the leader may fail. When the node returns, the leader may fail, or the node may crash while it catches up.
+// laggard is [adversary.operateOnAbsent] with some of the operations that need no undo, if there are any.
 func (a *adversary) laggard() {
-	id := a.group[len(a.group)-1]
-	a.hit(a.row.kind, id)
-	a.sleep(2*time.Second + a.long()/2)
-	retried := only(a.calls, func(x *source) bool { return !a.g.hasUndo(x.form) && a.chance(66) })
-	for range within(a.r, 2, 4) {
-		a.call(retried, id)
-		a.sleep(a.duration(300*time.Millisecond, 1200*time.Millisecond))
-	}
-	a.assume(Leader)
-	if a.chance(66) {
-		a.stopAfter(a.hit(a.kind(upsets...), a.group[0]), a.long()/3)
-	}
-	a.stop(a.active...)
-	a.sleep(a.short())
-	if a.chance(33) {
-		a.stopAfter(a.hit(a.kind(upsets...), a.group[0]), a.long()/2)
-	} else {
-		a.stopAfter(a.hit(a.crashKind(50), id), a.short())
-	}
+	a.operateOnAbsent(only(a.calls, func(x *source) bool { return !a.g.hasUndo(x.form) && a.chance(66) }))
 }
 
 // movingQuorum cuts off one minority, and then another minority in its place. The two majorities share a single node,
@@ -201,15 +168,4 @@ func (a *adversary) movingQuorum() {
 	a.stop(first)
 	a.stopAfter(a.hit(a.row.kind, a.group[n:2*n]...), a.long()/2)
 	a.recover(16)
-}
-
-// leaderChurn takes out one leader after another, each for about as long as an election takes. Deposed leaders keep
-// uncommitted entries, and may be elected again.
-func (a *adversary) leaderChurn() {
-	for range within(a.r, 2, 4) {
-		a.cast()
-		a.assume(Leader)
-		a.stopAfter(a.hit(a.row.kind, a.group[0]), a.duration(500*time.Millisecond, 6*time.Second))
-		a.sleep(a.short())
-	}
 }

@@ -93,7 +93,7 @@ func table() map[string][]situation {
 		},
 		situations.Corruption: {
 			{name: "corruption", round: a.corrupt, when: a.hasCorruptions},
-			{name: "corruption among tactics", round: a.corrupt, when: a.hasCorruptions, mixes: 2},
+			{name: "corruption among tactics", round: a.corrupt, when: a.hasCorruptions, mixes: 2, weight: 2},
 		},
 		situations.Long: {
 			{name: "long outage", schedule: a.longOutage, when: a.canLast, weight: 6},
@@ -104,15 +104,16 @@ func table() map[string][]situation {
 		situations.RareSteps: {{name: "rare steps", schedule: a.rareSteps}},
 		situations.Scenarios: {{name: "scenarios", schedule: a.scenarios}},
 		uncued: {
-			{round: a.stall, kinds: stalls},
+			{round: a.interrupt, kinds: stalls},
 			{round: a.blackout, kinds: crashes},
 			{round: a.crashLoop, kinds: crashes},
-			{round: a.laggard, kinds: outages},
+			{round: a.laggard, kinds: outages, nodes: 2},
 			{round: a.movingQuorum, kinds: cutoffs, nodes: 3},
-			{round: a.leaderChurn, kinds: upsets},
+			{round: a.interrupt, kinds: upsets},
+			{round: a.leaveBehind, kinds: outages, restarts: 35, nodes: 2},
 		},
 	}
 }
 
-// uncued is the key of the rows that the row "scenarios" mixes. Their rounds need no cues.
+// uncued is the key of the rows that the row "scenarios" mixes. Their rounds also work with random times for cues.
 const uncued = "uncued"

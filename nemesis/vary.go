@@ -4,11 +4,9 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
-
-	"faultlab/nodes"
 )
 
-// Vary returns s with one to three mutations. A mutation changes the trigger, start or duration of a fault, removes or
+// Vary returns s with one to three mutations. A mutation changes the start or duration of a fault, removes or
 // repeats a fault, or adds an admin operation with its accompanying faults. New faults match the specs, can be injected
 // into the cluster, and stay within the tolerance of g.Groups; see [Services] for a compose file.
 func Vary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any, s Schedule) Schedule {
@@ -30,7 +28,7 @@ func (d *drill) vary(s Schedule) Schedule {
 	}
 	d.g.mayRush = s.rushesAfterCorruption(d.g)
 	d.r = d.seed.stream("vary")
-	changes := []func(Schedule) Schedule{d.otherStep, d.otherStep, d.otherTime, d.without, d.repeated, d.further, d.further}
+	changes := []func(Schedule) Schedule{d.otherTime, d.without, d.repeated, d.further, d.further}
 	for range within(d.r, 1, 3) {
 		for range tries { // not every change can be made to every schedule
 			if next := changes[d.r.IntN(len(changes))](s); next != nil && d.keepsOptions(next) {
@@ -53,50 +51,11 @@ func (d *drill) keepsOptions(s Schedule) bool {
 	return unchecked || s.Validate(d.g, d.over) == nil
 }
 
-// place returns the index of a random fault for which keep returns true, or -1 if there is none.
-func (d *drill) place(s Schedule, keep func(Fault) bool) int {
-	var places []int
-	for i, f := range s {
-		if keep(f) {
-			places = append(places, i)
-		}
-	}
-	if len(places) == 0 {
-		return -1
-	}
-	return places[d.r.IntN(len(places))]
-}
-
-func (d *drill) otherStep(s Schedule) Schedule {
-	i := d.place(s, func(f Fault) bool { return f.Step != nil })
-	if i < 0 {
-		return nil
-	}
-	s = slices.Clone(s)
-	step := *s[i].Step
-	switch d.r.IntN(4) {
-	case 0:
-		step.Nth = max(1, step.nth()+[]int{-1, 1, 2}[d.r.IntN(3)])
-	case 1:
-		step.After = uniform(d.r, 0, 500*time.Millisecond>>d.r.IntN(12))
-	case 2:
-		if step.On == Sender || step.On == Receiver {
-			step.On = d.end()
-		}
-	case 3:
-		if k, _ := Find(s[i].Kind); k.Links == nil && s[i].takesNodesDown() {
-			step.Disk = append(nodes.Writes, "")[d.r.IntN(len(nodes.Writes)+1)]
-		}
-	}
-	s[i].Step = &step
-	return d.kept(s)
-}
-
 func (d *drill) otherTime(s Schedule) Schedule {
-	i := d.place(s, func(f Fault) bool { return f.Step == nil })
-	if i < 0 {
+	if len(s) == 0 {
 		return nil
 	}
+	i := d.r.IntN(len(s))
 	f := s[i]
 	f.At = max(0, f.At+uniform(d.r, -2*time.Second, 2*time.Second))
 	percent := time.Duration(within(d.r, 50, 150))
@@ -158,12 +117,4 @@ func (d *drill) fitted(s Schedule, f Fault) Schedule {
 		return next
 	}
 	return nil
-}
-
-// kept returns s, or nil if s takes down more nodes than a replica group tolerates or ends after the fault phase.
-func (d *drill) kept(s Schedule) Schedule {
-	if s.overdrawn(d.g) || slices.ContainsFunc(s, func(f Fault) bool { return f.end() > d.over }) {
-		return nil
-	}
-	return s
 }

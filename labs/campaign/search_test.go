@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/big"
 	"reflect"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -21,22 +21,23 @@ import (
 	"faultlab/labs/testdata/register"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
+	"faultlab/nodes/coverage"
 )
 
-// mutations runs 60 seeds in batches of 3, and returns the Vary of each. It interrupts the coordinator when a worker
+// schedules runs 60 seeds in batches of 3, and returns the faults of each. It interrupts the coordinator when a worker
 // starts the seed stopAt, and then resumes the campaign.
-func mutations(t *testing.T, workers int, stopAt uint64) map[uint64][]uint64 {
+func schedules(t *testing.T, workers int, stopAt uint64) map[uint64]string {
 	url, lab := serve(t, &server.Options{}).ClientURL(), register.Lab()
 	o := labs.Options{Time: 3 * time.Second, Start: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }}
 	first, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	var mu sync.Mutex
-	all := map[uint64][]uint64{}
+	all := map[uint64]string{}
 	do := func(ctx context.Context, task Task) (Result, error) {
 		return task.Do(ctx, lab, o, func(run *labs.Run) (string, error) {
 			mu.Lock()
 			defer mu.Unlock()
-			all[run.Options.Seed] = run.Options.Vary
+			all[run.Options.Seed] = fmt.Sprint(run.Schedule)
 			if run.Options.Seed == stopAt {
 				interrupt()
 			}
@@ -60,33 +61,25 @@ func mutations(t *testing.T, workers int, stopAt uint64) map[uint64][]uint64 {
 	return maps.Clone(all)
 }
 
-func TestGuidanceSpansBatchesAndRestarts(t *testing.T) {
+func TestFaultsDependOnNeitherWorkersNorRestarts(t *testing.T) {
 	t.Parallel()
-	one := mutations(t, 1, 0)
-	for seed := uint64(guidance.Planned + 1); seed <= 60; seed++ {
-		vary := one[seed]
-		if mutated := seed > 32 && seed%4 == 3; mutated != (len(vary) > 0) {
-			t.Errorf("seed %d varies %v", seed, vary)
-		} else if last := len(vary) - 1; mutated && !slices.Equal(one[vary[last]], vary[:last]) {
-			t.Errorf("seed %d varies %v, which is no run of the campaign", seed, vary)
-		}
-	}
-	if three := mutations(t, 3, 40); !reflect.DeepEqual(one, three) {
+	one := schedules(t, 1, 0)
+	if three := schedules(t, 3, 40); !reflect.DeepEqual(one, three) {
 		t.Errorf("one worker: %v\nthree workers and a restart: %v", one, three)
 	}
 }
 
-func TestParentsDoNotDependOnArrivalOrder(t *testing.T) {
-	pairs := [][]uint64{{1}, {1}, {1, 2}}
+func TestCoverageAndSitesDoNotDependOnArrivalOrder(t *testing.T) {
+	packages := []coverage.Reached{{"a": big.NewInt(1)}, {"a": big.NewInt(2)}, {"b": big.NewInt(1)}}
 	for _, order := range [][]int{{0, 1, 2}, {2, 1, 0}, {1, 0, 2}} {
 		s := newSearch()
 		for _, n := range order {
-			found := []guidance.Run{{Lineage: guidance.Lineage{uint64(n)}, Pairs: pairs[n]}}
+			found := []guidance.Run{{Lineage: guidance.Lineage{uint64(n)}, Blocks: packages[n]}}
 			sum := &labs.Sum{Activity: &labs.Activity{Sites: sites.Table{{Call: sites.Write, Calls: 1 << n}}}}
 			s.add(&Result{Number: n, Sum: sum, Search: &guidance.Batch{Found: found}})
 		}
-		if got := fmt.Sprint(s.parents); got != "[[] [[0]] [[0]] [[0] [2]]]" {
-			t.Errorf("order %v: parents %s", order, got)
+		if got := fmt.Sprint(s.corpus.Witnesses); got != "[[0] [2]]" {
+			t.Errorf("order %v: witnesses %s", order, got)
 		}
 		if calls := s.tables[2][0].Calls; calls != 3 {
 			t.Errorf("order %v: the table of the first two batches has %d calls", order, calls)

@@ -33,11 +33,11 @@ func TestAllGivesTheAdversaryAQuarterOfTheSeeds(t *testing.T) {
 	for _, lab := range designs.Labs() {
 		var cued []uint64
 		for seed := uint64(1); seed <= 12; seed++ {
-			if planOf(t, lab, labs.Options{Seed: seed}).Cued() {
+			if planOf(t, lab, labs.Options{Seed: seed, Long: true}).Cued() {
 				cued = append(cued, seed)
 			}
 		}
-		if !slices.Equal(cued, []uint64{6, 8, 10}) {
+		if !slices.Equal(cued, []uint64{3, 4, 10}) {
 			t.Errorf("%s: the adversary has the seeds %v", lab.Name, cued)
 		}
 	}

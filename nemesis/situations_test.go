@@ -1,0 +1,66 @@
+package nemesis
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"faultlab/internal/situations"
+)
+
+// scheduleOf returns a schedule of the row with a name, or nil if that row is impossible.
+func scheduleOf(name string, seed uint64, g Ground, specs []string, over time.Duration, cluster any) (s Schedule) {
+	for _, f := range situations.Families() {
+		for _, row := range Situations(f.Name, g, specs, over, cluster) {
+			if row.Name == name {
+				s, _ = row.Draw(rand.New(rand.NewPCG(seed, 0)), seed)
+			}
+		}
+	}
+	return s
+}
+
+// family returns a generator like [Adversary] for one family.
+func family(name string) func(*rand.Rand, Ground, []string, time.Duration, any) (Schedule, []string) {
+	return func(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (Schedule, []string) {
+		return newAdversary(seedOf(r), g, specs, over, cluster).anyOf(name)
+	}
+}
+
+func TestEveryRowWritesValidPlansForAnyNumberOfNodes(t *testing.T) {
+	_, specs := simulated()
+	specs = slices.Concat(specs, corruptionSpecs, []string{"clog", "stall", "reset", "disk:full", "compact"})
+	const over = 15 * time.Second
+	for seed, names := range []string{"a", "a b", "a b c", "a b c d e"} {
+		g := services(names)
+		g.Services.Simulated, g.Services.Functions = true, []string{"compact"}
+		g.Services.Faults = map[string][]Action{"compact": {{Call: "compact", On: []string{Any}}}}
+		seen := map[string]bool{}
+		for _, f := range only(situations.Families(), func(f situations.Family) bool { return f.Name != situations.Steps }) {
+			for _, row := range Situations(f.Name, g, specs, over, newComposed()) {
+				s, _ := row.Draw(rand.New(rand.NewPCG(uint64(seed), 0)), 0)
+				if err := s.Validate(g, over); err != nil || len(s) == 0 || seen[row.Name] {
+					t.Errorf("%s on %s: %d faults, a duplicate name: %t, error: %v", row.Name, names, len(s), seen[row.Name], err)
+				}
+				seen[row.Name] = true
+			}
+		}
+	}
+}
+
+func TestSimpleRowRepeatsOneFault(t *testing.T) {
+	g, specs := simulated()
+	for name, matches := range map[string]func(Fault) bool{
+		"power loss of all":    func(f Fault) bool { return f.Kind == powerLoss.Name && len(f.Nodes) == 3 },
+		"leader's disk stalls": func(f Fault) bool { return f.Kind == disk.Name && f.Damage.Delay >= 2*time.Second },
+	} {
+		for seed := range uint64(5) {
+			s := scheduleOf(name, seed, g, specs, 30*time.Second, newComposed())
+			s = only(s, func(f Fault) bool { return f.Kind != slow.Name && f.Kind != starve.Name })
+			if len(s) < 4 || len(only(s, matches)) < len(s) {
+				t.Errorf("%s, seed %d: %v", name, seed, s)
+			}
+		}
+	}
+}
