@@ -101,3 +101,30 @@ func TestAnInterruptEndsAReadThatBlocks(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyRunsWithoutTimeAreLongAndCommandsSaySo(t *testing.T) {
+	a := &app{name: "lab", labs: []labs.Lab{register.Lab()}}
+	for flags, want := range map[string]struct {
+		long   bool
+		ending string
+	}{
+		"seed: 1":              {true, "--seed 1"},
+		"nemesis: kill":        {false, "--seed 1"},
+		"time: 1m":             {false, "--time 1m"},
+		"time: 2m, long: true": {true, "--time 2m --long"},
+	} {
+		r, err := regression.Parse("x.yaml", []byte("format: 1\nlab: register\nrun: {"+flags+"}\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		l, o, f, err := (&regressionRun{File: r}).options(a, "x.yaml", nil)
+		if err != nil || o.Long != f.Given("long") {
+			t.Fatalf("%s: the regression has Long = %t: %v", flags, o.Long, err)
+		}
+		err = a.allowLong(l, &f, &o)
+		command := a.commandOf(l, f)
+		if err != nil || o.Long != want.long || !strings.HasSuffix(command, want.ending+" --knobs default") {
+			t.Errorf("%s: Long = %t, command %q: %v", flags, o.Long, command, err)
+		}
+	}
+}

@@ -18,7 +18,8 @@ const (
 	thinnestRate = 5  // requests per second
 
 	workSample = 5 * time.Second // of the fault phase; with the warm-up, it shows the work of a usual run
-	workFactor = 4               // a lengthened run may take the work of this many usual runs
+	workFactor = 3               // a lengthened run may take the work of this many usual runs
+	leastWork  = 2 * time.Second // and at least this much
 
 	usualOutage    = 15 * time.Second // the bounds on recovery include the back-off after such an outage
 	longestBackoff = 2 * time.Minute  // as in Linux's TCP and in gRPC
@@ -53,7 +54,8 @@ type workBudget struct {
 
 // lengthen extends the fault phase to the end of a generated schedule.
 func (e *engine) lengthen() {
-	if phase := e.run.Schedule.Phase(e.o.Time); e.o.Plan == nil && phase > e.o.Time {
+	phase := min(e.run.Schedule.Phase(e.o.Time), maxTime)
+	if e.o.Plan == nil && phase > e.o.Time {
 		e.budget = &workBudget{usual: e.o.Time, startUp: e.run.workOn(e.cluster)}
 		e.o.Time, e.run.Options.Time = phase, phase
 	}
@@ -67,7 +69,8 @@ func (e *engine) limitWork(p phases, lasted time.Duration) phases {
 	}
 	work := e.run.workOn(e.cluster) - b.startUp
 	if b.limit == 0 {
-		b.limit = workFactor * work / ((p.warm + lasted) / time.Second) * ((p.warm + b.usual) / time.Second)
+		perSecond := work / ((p.warm + lasted) / time.Second)
+		b.limit = max(leastWork, workFactor*perSecond*((p.warm+b.usual)/time.Second))
 	}
 	if lasted < b.usual || work < b.limit && !e.injector.player.Finished() {
 		return p

@@ -10,7 +10,7 @@ import (
 )
 
 // Manual is the kind of the actions that a person takes in the playground, besides the usual faults. A plan can have
-// them, but they are never generated, so [Kinds] omits the kind.
+// them, but no spec generates them, so [Kinds] omits the kind.
 const Manual = "manual"
 
 // The kind [Manual] with each of its forms, for [Fault.Is].

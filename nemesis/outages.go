@@ -16,25 +16,34 @@ type Scale struct {
 
 const (
 	shortestOutage = 8 * time.Millisecond
+	usualOutage    = mediumOutage / 4
 	mediumOutage   = 75 * time.Second // separates the outages of a series from long ones
 	outageStepWait = 3 * time.Second
 )
 
-// outageSeries returns outages of up to [mediumOutage], with about as many requests as a usual run has.
+// outageSeries returns outages of up to [mediumOutage].
 func (a *adversary) outageSeries() Schedule {
-	for loaded := time.Duration(0); loaded < a.over; {
-		before, length := a.now, a.magnitude(shortestOutage, min(mediumOutage, a.g.Scale.Outage))
-		a.outage(length)
-		loaded += a.now - before - max(0, length-loadBefore-loadAfter)
-	}
+	a.mediumOutages(8)
 	return a.s.withoutSources()
 }
 
-// longOutage returns an outage of minutes. A shorter one comes first, so that the system has a past.
+// longOutage returns an outage of minutes among shorter ones. It comes early, before the run's budget is spent.
 func (a *adversary) longOutage() Schedule {
-	a.outage(a.magnitude(time.Second, min(mediumOutage/2, a.g.Scale.Outage)))
+	a.mediumOutages(1)
 	a.outage(a.magnitude(mediumOutage, a.g.Scale.Outage))
+	a.mediumOutages(4)
 	return a.s.withoutSources()
+}
+
+// mediumOutages adds n outages. Most are longer than the faults of other rows.
+func (a *adversary) mediumOutages(n int) {
+	for range n {
+		length := a.duration(usualOutage, mediumOutage)
+		if a.chance(20) {
+			length = a.duration(shortestOutage, usualOutage)
+		}
+		a.outage(min(length, a.g.Scale.Outage))
+	}
 }
 
 // longIdle returns minutes without requests. An outage follows, which needs the connections and leases that were idle.
@@ -72,9 +81,8 @@ func (a *adversary) magnitude(lo, hi time.Duration) time.Duration {
 
 // outage adds one outage with a thinned load.
 func (a *adversary) outage(length time.Duration) {
-	const tries = 16 // a topology lacks some shapes
 	var f Fault
-	for i := 0; i < tries && (f.Kind == "" || f.Every > 0); i++ {
+	for i := 0; i < 4*tries && (f.Kind == "" || f.Every > 0); i++ {
 		a.cast()
 		f = a.outageShape()
 	}
@@ -97,12 +105,31 @@ func (a *adversary) outageShape() Fault {
 	switch {
 	case a.chance(20):
 		return a.on(kind, a.group[0])
+	case kind == partition.Name && a.chance(35):
+		return a.splitRegions()
 	case kind == partition.Name:
 		forms = append(forms, "region", "region", formOneWay, formOneWay, "halves")
 	case a.chance(40):
 		return a.on(kind, a.group[:len(a.group)/2+1]...)
 	}
 	return a.fault([]string{kind}, oneOf(a.r, forms), 0, a.over)
+}
+
+// splitRegions returns a partition of all regions from each other, or of all nodes if there is only one region.
+func (a *adversary) splitRegions() Fault {
+	f := a.on(partition.Name, a.group[0])
+	f.Form, f.Nodes, f.Links = "link", nil, mesh(a.g)
+	if regions := a.g.Topology.Regions(); len(regions) > 1 {
+		f.Links = nil
+		for _, name := range regions {
+			ids := a.g.Topology.In(name)
+			f.Links = append(f.Links, between(ids, others(a.g, ids))...)
+		}
+	}
+	if len(f.Links) == 0 {
+		return Fault{}
+	}
+	return f
 }
 
 // interruptWork adds f after some seconds of load, at a moment when work is in flight: at a protocol step if the system

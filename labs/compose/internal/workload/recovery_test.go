@@ -58,3 +58,22 @@ func TestAvailabilityDoesNotQuoteRefusedWritesAsErrors(t *testing.T) {
 		t.Errorf("%s: %s", got.Verdict, got.Reason)
 	}
 }
+
+func TestRecoveryBetweenFaultsStartsAfterBackoff(t *testing.T) {
+	const s = time.Second
+	for back, want := range map[time.Duration]history.Verdict{125 * s: history.Pass, 160 * s: history.Fail} {
+		outage := history.Window{Start: s, End: 61 * s, Backoff: 60 * s, Took: true}
+		h := &history.History{Windows: []history.Window{outage}, Healed: 170 * s, End: 170 * s}
+		for at := time.Duration(0); at < h.End; at += s / 2 {
+			op := history.Op{Index: len(h.Ops), In: add{}, Call: at, Return: at + 1, Outcome: history.OK, Phase: history.Safety}
+			if s <= at && at < back {
+				op.Outcome = history.Unknown
+			}
+			h.Ops = append(h.Ops, op)
+		}
+		got := recovery{"write", func(*history.Op) bool { return true }, 10 * s}.betweenFaults(h)
+		if got.Verdict != want {
+			t.Errorf("service from %s on: %s: %s", back, got.Verdict, got.Reason)
+		}
+	}
+}
