@@ -47,11 +47,11 @@ func (a *adversary) repeat(rows []situation) Schedule {
 	}
 	a.wait(upTo(a.count(8), cueAck, min(time.Second, a.over/5)))
 	for n := 0; a.now < a.over; n++ {
+		a.row = rows[n%len(rows)]
 		a.cast()
 		if a.chance(70) {
 			a.disturb(noise)
 		}
-		a.row = rows[n%len(rows)]
 		a.row.round(a)
 		if a.stop(a.active...); a.now == a.end {
 			a.sleep(a.short())
@@ -124,6 +124,8 @@ func (a *adversary) cast() {
 		}
 	}
 	a.r.Shuffle(len(a.group), func(i, j int) { a.group[i], a.group[j] = a.group[j], a.group[i] })
+	target := max(0, slices.IndexFunc(a.group, func(id nodes.ID) bool { return !a.g.exempts(a.row.kind, id) }))
+	a.group[0], a.group[target] = a.group[target], a.group[0]
 	a.assumes = ""
 }
 
@@ -164,8 +166,9 @@ func (a *adversary) wait(cue string) {
 	a.cued = true
 }
 
-// start starts f now, and returns its index. It returns -1 if f is empty.
+// start starts f now, and returns its index. It returns -1 if f is empty, or has only exempt targets.
 func (a *adversary) start(f Fault) int {
+	f = a.g.withoutExempt(f)
 	if f.Kind == "" {
 		return -1
 	}
@@ -202,7 +205,8 @@ func (a *adversary) stop(faults ...int) {
 
 // on returns a fault of a kind on some nodes. Its Kind is "" if the specs allow no such fault.
 func (a *adversary) on(kind string, ids ...nodes.ID) Fault {
-	if a.uncued && strings.HasPrefix(a.assumes, Leader) && slices.Equal(ids, a.group[:1]) && slices.Contains(a.g.Roles, Leader) {
+	atLeader := a.uncued && strings.HasPrefix(a.assumes, Leader) && slices.Equal(ids, a.group[:1])
+	if atLeader && slices.Contains(a.g.exposed(kind).Roles, Leader) {
 		return a.fault([]string{kind}, Leader, 0, a.patience)
 	}
 	f := a.fault([]string{kind}, targetOf(ids), 0, a.patience)

@@ -15,7 +15,7 @@ import (
 
 // open reports whether the spec of x lets a round choose the target and the duration of its faults.
 func (g Ground) open(x *source) bool {
-	if x.kind.targeted || x.kind.set.has(nameFor) || len(g.services().Exempt[x.kind.Name]) > 0 {
+	if x.kind.targeted || x.kind.set.has(nameFor) {
 		return false
 	}
 	if x.kind.Name == disk.Name {

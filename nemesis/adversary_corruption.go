@@ -11,7 +11,7 @@ import (
 // corruptions returns the sources that corrupt a service's stored data, and leave its choice and the duration open. A
 // design has none.
 func (d *deck) corruptions(specs []string) []*source {
-	if !d.g.policy().DeclaredQuorums || len(d.g.services().Exempt[disk.Name]) > 0 {
+	if !d.g.policy().DeclaredQuorums {
 		return nil
 	}
 	return only(d.repeatable(specs), func(x *source) bool {

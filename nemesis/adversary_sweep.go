@@ -52,7 +52,7 @@ func (a *adversary) canKillAtOnce() bool {
 // isDiskError reports whether x makes the disk of any node return an error.
 func (g Ground) isDiskError(x *source) bool {
 	failing := x.form == string(nodes.Full) || x.form == string(nodes.FailedFsync)
-	return x.kind.Name == disk.Name && failing && !x.kind.targeted && len(g.services().Exempt[disk.Name]) == 0
+	return x.kind.Name == disk.Name && failing && !x.kind.targeted
 }
 
 // crashOf returns a crash of a kind that is graceful or not. Its Kind is "" if the specs allow no such fault.

@@ -45,3 +45,25 @@ func (g Ground) exposed(kind string) Ground {
 	}
 	return g
 }
+
+// exempts reports whether a service is exempt from a kind of fault.
+func (g Ground) exempts(kind string, id nodes.ID) bool {
+	return g.Services != nil && slices.Contains(g.Services.Exempt[kind], id)
+}
+
+// withoutExempt returns a generated fault without the exempt services and their links, unless its spec names a target.
+// The result's Kind is "" if no target is left, or if the target is a role, which an exempt service may have.
+func (g Ground) withoutExempt(f Fault) Fault {
+	if len(g.services().Exempt[f.Kind]) == 0 || f.from != nil && f.from.kind.targeted {
+		return f
+	}
+	exposed := func(id nodes.ID) bool { return !g.exempts(f.Kind, id) }
+	ids := only(f.Nodes, exposed)
+	links := only(f.Links, func(l nodes.Link) bool { return exposed(l.From) && exposed(l.To) })
+	emptied := len(ids) == 0 && len(f.Nodes) > 0 || len(links) == 0 && len(f.Links) > 0
+	if emptied || f.Role != "" {
+		return Fault{}
+	}
+	f.Nodes, f.Links, f.Aim = ids, links, ""
+	return f
+}

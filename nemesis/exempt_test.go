@@ -18,7 +18,7 @@ func TestAServiceIsExemptOnlyFromItsKindsOfFault(t *testing.T) {
 	specs := []string{"kill", "pause", "partition", "slow", "clog"}
 	hit := map[string]bool{}
 	for seed := range uint64(10) {
-		for _, draw := range []func(*rand.Rand, Ground, []string, time.Duration, any) (Schedule, []string){Draw, Explore, Scenarios} {
+		for _, draw := range []func(*rand.Rand, Ground, []string, time.Duration, any) (Schedule, []string){Draw, Explore, Scenarios, Adversary, Sweep} {
 			s, _ := draw(rand.New(rand.NewPCG(seed, 0)), g, specs, time.Minute, newComposed())
 			for _, f := range s {
 				ids := slices.Clone(f.Nodes)

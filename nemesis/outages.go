@@ -84,7 +84,7 @@ func (a *adversary) outage(length time.Duration) {
 	var f Fault
 	for i := 0; i < 4*tries && (f.Kind == "" || f.Every > 0); i++ {
 		a.cast()
-		f = a.outageShape()
+		f = a.g.withoutExempt(a.outageShape())
 	}
 	f.Thin = true
 	a.interruptWork(f, length)

@@ -82,6 +82,9 @@ func (c *cuePlayer) awaitSite(w *wait) {
 		if c.closed || c.t.Now() == c.reached || event != cueSite && !c.targets(id) {
 			return false
 		}
+		if len(m.starts) > 0 && c.movesToExempt(c.schedule[m.starts[0]], id) {
+			return false
+		}
 		e.Rare = false
 		if sweep == nil {
 			if w.site.Matches(e) {
@@ -104,6 +107,11 @@ func (c *cuePlayer) awaitSite(w *wait) {
 		c.count(w, cueSite, id)
 		return triggers
 	})
+}
+
+// movesToExempt reports whether f follows the actor, and this actor is exempt from f.
+func (c *cuePlayer) movesToExempt(f Fault, actor nodes.ID) bool {
+	return strings.HasPrefix(f.Assume, assumeActor) && c.t.Ground.exempts(f.Kind, actor) && !slices.Contains(f.Nodes, actor)
 }
 
 // nextClass returns the class of the fault that follows the current wait, at once or after further cues.
