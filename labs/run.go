@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
+	"slices"
+	"sync"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/internal/pool"
 	"faultlab/labs/internal/diagnose"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -100,10 +103,25 @@ func (e *engine) record(ctx context.Context) (err error) {
 		e.run.LogPatterns = map[uint64]bool{}
 	}
 	spec.Tracer = e.startTrace()
+	e.ground = lab.ground(topology, o)
+	var target any // a cluster that can crash its first start needs the schedule before StartCluster returns
+	var faults nemesis.Schedule
+	generate := sync.OnceValue(func() (err error) {
+		faults, e.run.Skipped, err = finalSchedule(lab, o, e.ground, target)
+		return err
+	})
+	spec.StartCrashes = func(cluster any) []nodes.ID {
+		target = cluster
+		_ = generate() // the second call returns the error
+		return e.run.scheduleStartCrashes(faults)
+	}
 	e.cluster, err = o.StartCluster(ctx, spec)
 	e.clusterStarted(err)
 	if broken := (*nodes.Broken)(nil); errors.As(err, &broken) {
 		e.run.Broken = append(e.run.Broken, broken)
+		for _, f := range e.run.Schedule {
+			e.h.Windows = append(e.h.Windows, history.Window{Kind: f.Kind, Form: f.Form, Nodes: names(f.Nodes), Took: true})
+		}
 		e.run.measure(lab, 0)
 		return nil
 	}
@@ -114,10 +132,11 @@ func (e *engine) record(ctx context.Context) (err error) {
 	if c, waits := e.cluster.(interruptible); waits {
 		c.Within(ctx)
 	}
-	e.ground = lab.ground(topology, o)
-	if e.run.Schedule, e.run.Skipped, err = schedule(lab, o, e.ground, e.cluster); err != nil {
+	target = e.cluster
+	if err := generate(); err != nil {
 		return err
 	}
+	e.run.Schedule = faults
 	if len(e.run.Schedule) == 0 && lab.requestsFaults(o) {
 		e.run.Skipped = append(e.run.Skipped, noFaults)
 	}
@@ -160,6 +179,19 @@ func (e *engine) record(ctx context.Context) (err error) {
 		return e.unlessFailed(fmt.Errorf("close the cluster: %w", err))
 	}
 	return nil
+}
+
+// scheduleStartCrashes returns the nodes whose first start s crashes. It records only those faults, which are all that the
+// run gets if the cluster does not start.
+func (run *Run) scheduleStartCrashes(s nemesis.Schedule) (ids []nodes.ID) {
+	for _, f := range s {
+		if f.Is(nemesis.StartCrash) {
+			run.Schedule = append(run.Schedule, f)
+			ids = append(ids, f.Nodes...)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // judged judges the recorded history and returns the run. The cluster is closed by then, or never started fully.

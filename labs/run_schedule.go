@@ -55,6 +55,17 @@ func schedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Sche
 	return s, skipped, err
 }
 
+// finalSchedule is like [schedule], but the first generated power loss drops all unsynced data. A random part of the data
+// is often all of it, so a run with few power losses would miss a missing fsync.
+func finalSchedule(lab Lab, o Options, g nemesis.Ground, cluster any) (s nemesis.Schedule, skipped []string, err error) {
+	s, skipped, err = schedule(lab, o, g, cluster)
+	first := slices.IndexFunc(s, func(f nemesis.Fault) bool { return f.Is("power-loss") })
+	if o.Plan == nil && first >= 0 {
+		s[first].DropAll = true
+	}
+	return s, skipped, err
+}
+
 // noFaults is the entry of Run.Skipped for a run that requested faults and got none. Run folders store this text, so it
 // must not change.
 const noFaults = "none of the requested faults was scheduled: raise --time, or name other faults"
@@ -238,7 +249,7 @@ func Plan(lab Lab, o Options) (s nemesis.Schedule, skipped []string, err error) 
 	}
 	defer release()
 	g := lab.ground(topology, o)
-	s, skipped, err = schedule(lab, o, g, cluster)
+	s, skipped, err = finalSchedule(lab, o, g, cluster)
 	return s.Unlinked(g), skipped, err
 }
 

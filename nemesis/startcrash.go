@@ -3,6 +3,8 @@ package nemesis
 import (
 	"context"
 	"fmt"
+	"slices"
+	"time"
 
 	"faultlab/nodes"
 )
@@ -35,4 +37,19 @@ var startCrash = Kind{
 // A startCrasher is a cluster that supports nodes.Spec.StartCrashes.
 type startCrasher interface {
 	CrashedAtStart(id nodes.ID) bool
+}
+
+func (a *adversary) canCrashStart() bool {
+	return startCrash.Works(a.cluster) && len(a.g.exposed(StartCrash).Topology.Members) > 0
+}
+
+// crashFromStart is like [adversary.crash]. Its first round also crashes the first start of one service.
+func (a *adversary) crashFromStart() {
+	a.crash()
+	a.stop(a.active...) // the insertion changes the indexes
+	if !slices.ContainsFunc(a.s, func(f Fault) bool { return f.Kind == StartCrash }) {
+		f := startCrash.Draw(a.r, a.g.exposed(StartCrash), "one")
+		f.For = time.Millisecond
+		a.s = slices.Insert(a.s, 0, f)
+	}
 }

@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"context"
+	"time"
 
 	"faultlab/nodes"
 )
@@ -34,4 +35,20 @@ const noHints = "only built-in nodes take membership hints"
 // A hintInverter is a cluster with a membership service that can be wrong. Package sim documents the method.
 type hintInverter interface {
 	InvertHints(ids []nodes.ID) (heal func(), watched bool)
+}
+
+func (a *adversary) canMisinform() bool {
+	return Fault{Kind: wrongHint.Name}.Refused(a.cluster, a.g) == ""
+}
+
+// misinform reports the leader, and perhaps more of its group, as gone. One node of the group may then really fail.
+func (a *adversary) misinform() {
+	a.assume(Leader)
+	a.start(Fault{Kind: wrongHint.Name, Nodes: a.group[:within(a.r, 1, len(a.group))]})
+	a.sleep(a.duration(200*time.Millisecond, 8*time.Second))
+	if a.chance(50) {
+		a.hit(a.row.kind, oneOf(a.r, a.group))
+		a.sleep(a.duration(200*time.Millisecond, 4*time.Second))
+	}
+	a.recover(16)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"faultlab/internal/sites"
 	"faultlab/nemesis"
@@ -23,8 +24,8 @@ func (d description) hasSetUp(name string) bool {
 	return bootstraps || d.Images[name] != "" || d.Settings.DurableStart
 }
 
-// crashStart cuts the power of a service after random changes to its files, and boots it again at once. It stops when the
-// service uses the network, so that it interrupts no set-up by a client or by another service.
+// crashStart cuts the power of a service after its first change to a file and after random later ones, and boots it again
+// at once. It stops when the service uses the network, so that it interrupts no set-up by a client or another service.
 func (c *simulated) crashStart(ctx context.Context, s *simulatedService, seed uint64) {
 	random := rand.New(nodes.Generator(seed, "first start of "+string(s.id)))
 	percent := []int{75, 50, 15}[random.IntN(3)] // a lower rate reaches later calls
@@ -35,7 +36,7 @@ func (c *simulated) crashStart(ctx context.Context, s *simulatedService, seed ui
 			return false
 		}
 		online = !e.Site.OnDisk() || len(c.Listening(id)) > 0
-		if online || !sites.Aftermath.Applies(e) || random.IntN(100) >= percent {
+		if online || !sites.Aftermath.Applies(e) || s.startCrashes > 0 && random.IntN(100) >= percent {
 			return false
 		}
 		c.Cluster.After(0, func() {
@@ -69,9 +70,10 @@ func (c *simulated) blameStartCrash(ctx context.Context, spec nodes.Spec, slow *
 	if err := control.Close(); err != nil {
 		return err
 	}
+	summary, details, _ := strings.Cut(err.Error(), "\n")
 	return &nodes.Broken{
-		Node: c.services[i].id, Cause: nemesis.StartCrash,
+		Node: c.services[i].id, Cause: nemesis.StartCrash, Stack: details,
 		What: fmt.Sprintf("the system does not start after a power loss during this service's first start "+
-			"(if it need not, set x-lab.durable_start): %v", err),
+			"(if it need not, set x-lab.durable_start): %s", summary),
 	}
 }

@@ -16,6 +16,7 @@ import (
 var (
 	segment = flag.Int("segment", 0, "records per segment")
 	bug     = flag.Bool("bug", false, "lose the last record of each segment")
+	format  = flag.String("format", "", "how to create the format file: in-place, atomic or misplaced; by default not at all")
 
 	mu      sync.Mutex
 	written int
@@ -25,6 +26,9 @@ func main() {
 	flag.Parse()
 	config, _ := os.ReadFile("/db.conf")
 	fmt.Printf("segment %d, cache %s, %s\n", *segment, os.Getenv("CACHE"), config)
+	if *format != "" {
+		checkFormat()
+	}
 	listener, err := net.Listen("tcp", ":7000")
 	for err == nil {
 		var conn net.Conn
@@ -33,6 +37,20 @@ func main() {
 		}
 	}
 	log.Fatal(err)
+}
+
+// checkFormat creates the format file if it is missing, and exits unless the file is complete.
+func checkFormat() {
+	const name, version = "/data/format", "version 1"
+	if _, err := os.Stat(name); err != nil {
+		f, _ := os.Create(map[string]string{"in-place": name, "atomic": name + ".new", "misplaced": name + ".old"}[*format])
+		fmt.Fprint(f, version)
+		f.Sync()
+		os.Rename(name+".new", name)
+	}
+	if text, _ := os.ReadFile(name); string(text) != version {
+		log.Fatalf("unknown format %q", text)
+	}
 }
 
 // serve adds each line to the set, and replies to an empty line with the whole set.

@@ -1,0 +1,79 @@
+//go:build linux && (amd64 || arm64)
+
+package compose
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nemesis"
+	"faultlab/nodes"
+)
+
+func TestStartCrashFailsOnlyAServerThatCreatesItsFileInPlace(t *testing.T) {
+	for format, wantFailure := range map[string]bool{"atomic": false, "in-place": true} {
+		lab, o := loadSwept(t, "format.yaml", map[string]string{"format": format})
+		o.Nemesis, o.Time = []string{nemesis.StartCrash}, 2*time.Second
+		failed := false
+		for o.Seed = 1; o.Seed <= 8 && !failed; o.Seed++ {
+			run := mustDo(t, lab, o)
+			failed = run.Verdict != history.Pass
+			if !failed {
+				continue
+			}
+			o.Plan = run.Plan(lab)
+			if again := mustDo(t, lab, o); len(again.Broken) != 1 || again.Broken[0].Cause != nemesis.StartCrash {
+				t.Errorf("%s: the plan gives %s: %s", format, again.Verdict, again.Reason)
+			}
+		}
+		if failed != wantFailure {
+			t.Errorf("%s: failed is %v", format, failed)
+		}
+	}
+}
+
+func TestStartCrashIsNotBlamedForAServerThatNeverStarts(t *testing.T) {
+	lab, o := loadSwept(t, "format.yaml", map[string]string{"format": "misplaced"})
+	o.Nemesis = []string{nemesis.StartCrash}
+	if _, err := labs.Do(t.Context(), lab, o); !errors.As(err, new(*labs.Invalid)) {
+		t.Errorf("got %v, want the error of start-up", err)
+	}
+}
+
+func TestFirstPowerLossDropsAllUnlessItIsPlanned(t *testing.T) {
+	lab, o := loadSwept(t, "format.yaml", nil) // the server never syncs its records
+	o.Nemesis, o.Time = []string{"power-loss:db:for=1s"}, 2*time.Second
+	differs := false
+	for o.Seed = 1; o.Seed <= 8; o.Seed++ {
+		run := mustDo(t, lab, o)
+		if run.Verdict != history.Fail {
+			t.Errorf("seed %d: %s", o.Seed, run.Verdict)
+		}
+		planned := o
+		planned.Plan = run.Plan(lab)
+		planned.Plan[0].DropAll = false
+		differs = differs || !slices.Equal(mustDo(t, lab, planned).Logs["db"], run.Logs["db"])
+	}
+	if !differs {
+		t.Error("a plan without drop_all lost the same data in every run")
+	}
+}
+
+// The spared service is the actor of every cue.
+func TestCuedCrashesHitOnlyTheServiceThatIsNotSpared(t *testing.T) {
+	lab, o := loadSwept(t, "format.yaml", map[string]string{"spared": "db"})
+	for _, preset := range []string{"adversary", "sweep"} {
+		o.Nemesis = []string{preset, "kill"}
+		var hit []nodes.ID
+		for o.Seed = 1; o.Seed <= 3; o.Seed++ {
+			hit = append(hit, slices.Concat(mustDo(t, lab, o).Struck...)...)
+		}
+		if slices.Contains(hit, "db") || !slices.Contains(hit, "other") {
+			t.Errorf("%s hit %v", preset, hit)
+		}
+	}
+}

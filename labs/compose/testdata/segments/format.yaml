@@ -1,0 +1,13 @@
+services:
+  db: {x-lab-go: ./server, command: "server -segment 1000 -format=${format}", expose: [7000], volumes: [/data]}
+  other: {x-lab-go: ./server, command: server -segment 1000, expose: [7000], volumes: [/data]}
+
+x-lab:
+  workload: set
+  client: ./client
+  nodes: [db]
+  rate: 20
+  concurrency: 2
+  spare: {node: ["${spared}"]}
+  options: {settle: 1s}
+  set: {format: atomic, spared: other}
