@@ -102,6 +102,12 @@ func TestControlFailsOnlyWithAViolation(t *testing.T) {
 	}
 }
 
+func TestControlsCanHaveLongOutages(t *testing.T) {
+	if status, _, out := bench(t, `case $args in *--long*) runs pass pass; esac`, "--controls=2", "--long"); status != 0 {
+		t.Error(out)
+	}
+}
+
 func TestErrorOfLabIsNotAHit(t *testing.T) {
 	status, r, out := bench(t, "echo no such fault >&2; exit 254")
 	if status != failed || r.Hits != 0 || !strings.Contains(out, "no such fault") {

@@ -64,12 +64,15 @@ func (run outcome) reasons() map[string]string {
 	return reasons
 }
 
-// lacks reports whether a single run is evidence that a guarantee holds. An unknown verdict is not.
+// lacks reports whether a single run is evidence against a failure: the guarantee must pass. A run lists no crash and no
+// assertion that it never reached, so for those it must not fail, and must pass some guarantee.
 func (run outcome) lacks(id string) bool {
+	judged := false
 	for _, g := range run.Guarantees {
-		if g.ID == id && (g.Verdict == "pass" || g.Verdict == "unknown") {
+		if g.ID == id {
 			return g.Verdict == "pass"
 		}
+		judged = judged || g.Verdict == "pass"
 	}
-	return run.Verdict != "fail"
+	return judged && run.Verdict != "fail"
 }

@@ -23,6 +23,8 @@ func TestHitIsAFailureThatTheControlLacks(t *testing.T) {
 		"other wording":                {fixed, violation("missing"), "pass pass", true},
 		"control fails too":            {fixed, violation("lost"), "fail fail", false},
 		"control is undecided":         {fixed, violation("lost"), "unknown unknown", false},
+		"control does not judge":       {fixed, violation("lost"), "pass not-judged", false},
+		"control does not start":       {fixed, outcome{Reason: "panic: lost"}, "unknown unknown", false},
 		"control ends before its plan": {fixed, violation("lost"), "unknown pass", true},
 		"control fails otherwise":      {fixed, violation("lost"), "fail pass", true},
 		"crash with the symptom":       {fixed, outcome{Reason: "panic: lost"}, "pass pass", true},

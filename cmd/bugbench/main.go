@@ -32,6 +32,7 @@ type options struct {
 	seed                           uint64
 	hits, controls                 int
 	budget                         time.Duration
+	long                           bool
 	setAside, trackRecord, designs bool
 	plans, list, record            bool
 }
@@ -122,6 +123,7 @@ func parse(args []string, out io.Writer) (o options, err error) {
 	f.IntVar(&o.hits, "hits", 0, "end the search for a bug after `N` hits (default: use the whole budget)")
 	f.DurationVar(&o.budget, "budget", time.Minute, "end the search for a bug after this CPU `time`")
 	f.IntVar(&o.controls, "controls", 0, "run `N` seeds of each correct version instead of the bugs")
+	f.BoolVar(&o.long, "long", false, "with --controls: allow long outages, which exceed the --time of a program")
 	f.BoolVar(&o.setAside, "set-aside", false, "include the bugs that are set aside")
 	f.BoolVar(&o.trackRecord, "track-record", false, "use the track record's bugs instead of the textbook bugs")
 	f.BoolVar(&o.designs, "designs", false, "use the designs' mistakes instead of the textbook bugs")
@@ -141,6 +143,8 @@ func parse(args []string, out io.Writer) (o options, err error) {
 		return o, fmt.Errorf("unexpected argument %q: select bugs with --run", f.Arg(0))
 	case f.Changed("hits") && o.hits < 1 || o.budget <= 0:
 		return o, errors.New("--hits and --budget must be positive")
+	case o.long && o.controls == 0:
+		return o, errors.New("--long needs --controls")
 	case o.designs && o.trackRecord:
 		return o, errors.New("--designs cannot be used with --track-record")
 	case (o.build != "" || o.source != "") && (!o.designs || o.lab != ""):

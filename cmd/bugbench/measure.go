@@ -85,6 +85,9 @@ func measureAll(ctx context.Context, o options, bugs []bug, out io.Writer) (*rep
 // measure runs a control as one set. For a bug, it starts a new set after each failure, so that no hit profits from
 // what the search learned in an earlier hit.
 func measure(ctx context.Context, l lab, o options, b bug) (result, error) {
+	if o.long {
+		b.args = append([]string{"--long"}, b.args...)
+	}
 	r := result{
 		Name: b.name, Group: b.group, Args: strings.Join(b.args, " "), Seeds: []uint64{o.seed}, Budget: o.budget.Seconds(),
 	}

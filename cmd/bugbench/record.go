@@ -60,7 +60,8 @@ func sameSearch(ctx context.Context, root string, a, b *report) bool {
 		return a.Commit != "" || a.Lab == b.Lab
 	}
 	return exec.CommandContext(ctx, "git", "-C", root, "diff", "--quiet", "--end-of-options", a.Commit, b.Commit, "--",
-		"nemesis/*.go", "labs/search*.go", "labs/run*.go", "labs/lab_knobs.go", ":!*_test.go").Run() == nil
+		"nemesis/*.go", "internal/situations", "labs/search*.go", "labs/run*.go", "labs/lab_knobs.go",
+		":!*_test.go").Run() == nil
 }
 
 // add adds the counts of a later report. A result replaces an earlier one that had other arguments or an error.

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -70,10 +69,11 @@ func TestSearchFindsTheTextbookBugs(t *testing.T) {
 	for i, b := range append(due, controlsOf(due, false)...) {
 		t.Run(b.name, func(t *testing.T) {
 			o.seed = rotation.FirstSeed(setSize+1) + uint64(i)*seedStride
+			o.long = b.group == controls
 			r, err := measure(t.Context(), l, o, b)
 			must(t, err)
 			command := func(flags string) string {
-				return fmt.Sprintf("in %s: lab run %s %s", b.dir, flags, strings.Join(b.args, " "))
+				return fmt.Sprintf("in %s: lab run %s %s", b.dir, flags, r.Args)
 			}
 			switch {
 			case b.group == controls && r.Hits > 0:

@@ -1,6 +1,6 @@
 # bbolt writes the first four pages of a new database in place. If a power loss tears that write, every later Open fails or
 # panics. The wipe only makes the server create its database again, so the file checks only R1.
-# symptom: no read succeeded .* connection refused
+# symptom: no read succeeded .* connection refused|the system does not start
 format: 1
 lab: compose-go-libraries
 compose: [../compose.yaml]
