@@ -1,0 +1,3 @@
+format: 1
+faults:
+  - {kind: partition, form: region, nodes: [c1, c2, c3], at: 2s, for: 20s}
