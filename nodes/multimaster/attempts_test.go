@@ -128,3 +128,29 @@ func TestCoordinatorLearnsNestedSplitsFromOneVote(t *testing.T) {
 		t.Errorf("the next attempt has the participants %v, want %v", got, want)
 	}
 }
+
+// relays is a paper that counts the requests that it forwards to other nodes.
+type relays struct {
+	*paper
+	sent int
+}
+
+func (r *relays) Send(_ nodes.ID, body any) {
+	if _, is := body.(replicated.Relay); is {
+		r.sent++
+	}
+}
+
+func TestReelectedLeaderRepeatsUnfinishedHandover(t *testing.T) {
+	env := &relays{paper: newPaper()}
+	m := newReplica(env.paper)
+	g, lead := m.group, m.group.lead
+	apply(env, m, 2, &command{Kind: seal, Epoch: 1, To: "B1"})
+	g.Tick(env)
+	g.Resign(env)
+	g.Lead(env, lead)
+	g.Tick(env)
+	if env.sent != 2 {
+		t.Errorf("the sealed range was sent %d times, want once in each of two terms", env.sent)
+	}
+}
