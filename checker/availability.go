@@ -323,10 +323,11 @@ func (a Availability) unserved(ops []*history.Op) []int {
 
 // A gap is a period in which operations were requested and none was served.
 type gap struct {
-	from, to time.Duration
-	length   time.Duration // without stalls
-	per      string
-	ops      []*history.Op
+	from, to  time.Duration
+	length    time.Duration // without stalls and without unsampled
+	unsampled time.Duration // the time in which a thinned load had no request within its deadline
+	per       string
+	ops       []*history.Op
 }
 
 func (g gap) about() string {
@@ -334,6 +335,16 @@ func (g gap) about() string {
 		return ""
 	}
 	return " (" + g.per + ")"
+}
+
+// thinnedTime returns the longest overlap of a period with a fault that thinned the load.
+func thinnedTime(h *history.History, from, to time.Duration) (longest time.Duration) {
+	for _, w := range h.Windows {
+		if w.Thin && w.Took {
+			longest = max(longest, min(to, w.End)-max(from, w.Start))
+		}
+	}
+	return longest
 }
 
 // gap returns the longest gap of an interval. A gap starts with the first call after a success, and ends when the last
@@ -380,9 +391,11 @@ func (a Availability) gap(h *history.History, in *interval) gap {
 			}
 			if len(g.ops) == 0 {
 				g.from = op.Call
+			} else {
+				g.unsampled += thinnedTime(h, max(g.to, g.ops[len(g.ops)-1].Call+a.Deadline), op.Call)
 			}
 			g.to = max(g.to, end)
-			g.length = soften.Running(h, g.from, g.to)
+			g.length = soften.Running(h, g.from, g.to) - g.unsampled
 			g.ops = append(g.ops, op)
 			if g.length > worst.length {
 				worst = g

@@ -231,3 +231,23 @@ func TestRecoveryNeedsMoreThanOneEarlyFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestAvailabilityGapOmitsThePausesOfAThinnedLoad(t *testing.T) {
+	const end = 20 * time.Minute
+	cut := window("partition", 0, end)
+	cut.Thin = true
+	a := checker.Availability{When: cutOnly, Of: func(*history.Op, checker.Faults) bool { return true }}
+	for timeouts, want := range map[int]history.Verdict{2: history.Pass, 3: history.Fail} {
+		var ops []history.Op
+		for at := time.Duration(0); at < end; at += 3 * time.Second {
+			ops = append(ops, history.Op{Call: at, Return: at + time.Second, Outcome: history.OK})
+		}
+		for i := range timeouts {
+			ops[100+i].Outcome = history.Unknown
+		}
+		r := a.Check(&history.History{Ops: number(ops), Windows: []history.Window{cut}, Healed: end, End: end})
+		if r.Verdict != want {
+			t.Errorf("%d timeouts in a row: got %s, want %s: %s", timeouts, r.Verdict, want, r.Reason)
+		}
+	}
+}
