@@ -19,6 +19,7 @@ import (
 	"faultlab/labs/compose"
 	"faultlab/labs/compose/composetest"
 	"faultlab/labs/designs"
+	"faultlab/nemesis"
 )
 
 // byHand maps the header of each table that lab tables does not generate to the check of its rows.
@@ -27,6 +28,13 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 		for _, name := range labs.Files() {
 			if !slices.ContainsFunc(rows, func(r []string) bool { return r[0] == name }) {
 				t.Errorf("no row describes %s", name)
+			}
+		}
+	},
+	"form | a client | not available for": func(t *testing.T, rows [][]string) {
+		for _, form := range nemesis.ClientForms {
+			if !slices.ContainsFunc(rows, func(r []string) bool { return r[0] == "`"+form+"`" }) {
+				t.Errorf("no row describes %s", form)
 			}
 		}
 	},

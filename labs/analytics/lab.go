@@ -38,6 +38,7 @@ func Lab() labs.Lab {
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // what counts or costs has an id, under which it does so once
 
 		Operations: operations,

@@ -38,6 +38,7 @@ func Lab() labs.Lab {
 		Outcome:  labs.ToldBut(gets),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // a publish and a purge have an id, under which they are done once; a get changes nothing
 
 		Operations: operations,

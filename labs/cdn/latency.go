@@ -113,7 +113,7 @@ func deadlines(f *facts) history.Result {
 		} else if !isWrite(op.In) || invalid(op.In) {
 			continue
 		}
-		if !f.faultFree(op.Call, op.Call+within) || op.Call+within > f.h.End {
+		if !f.faultFree(op.Call, op.Call+within) || op.Call+within > f.h.End || op.ClientFault != "" {
 			continue
 		}
 		if n++; op.Return-op.Call > within || isWrite(op.In) && op.Outcome != history.OK {

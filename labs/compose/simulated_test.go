@@ -20,6 +20,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/docker"
 )
@@ -354,6 +355,32 @@ func TestASimulatedClientThatHangsIsReplaced(t *testing.T) {
 	if run.Verdict != history.Pass || timeouts == 0 || len(processes) != run.Options.Clients+timeouts {
 		t.Errorf("the verdict is %s, with %d processes for %d clients and %d timeouts",
 			run.Verdict, len(processes), run.Options.Clients, timeouts)
+	}
+}
+
+func TestPatientSimulatedClientIsReplacedWhenItGivesUp(t *testing.T) {
+	s, _ := loadSimulated(t, "services: {a: {command: server}}"+setClient, nil)
+	run, err := labs.Do(t.Context(), s.Lab(), labs.Options{
+		Seed: 1, Time: 12 * time.Second, On: "sim",
+		Start: func(spec nodes.Spec) (labs.Cluster, error) { return s.Start(t.Context(), spec) },
+		Plan: nemesis.Schedule{
+			{Kind: "client", Form: "patient", For: 3 * time.Second, Nodes: []nodes.ID{"a"}},
+			{Kind: "pause", Form: "one", At: time.Second, For: 10 * time.Second, Nodes: []nodes.ID{"a"}},
+		},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	waited := 0
+	for _, op := range run.History.Ops {
+		if op.ClientFault != "" && op.Return-op.Call > 5*time.Second {
+			waited++
+		}
+	}
+	timeouts := len(slices.DeleteFunc(run.History.Ops, func(op history.Op) bool { return op.Out != nil }))
+	processes := regexp.MustCompile(`(?m) c\d: a new process$`).FindAllString(logOf(run, "client"), -1)
+	if run.Verdict != history.Pass || waited != run.Options.Clients/2 || len(processes) != run.Options.Clients+timeouts {
+		t.Errorf("got %s, with %d long waits, %d timeouts and %d processes", run.Verdict, waited, timeouts, len(processes))
 	}
 }
 

@@ -38,6 +38,7 @@ func Lab() labs.Lab {
 		Outcome:  labs.ToldBut(looks),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // a want has a name, under which it is done once; a value an ID; and a call changes nothing
 
 		Operations: operations,

@@ -39,6 +39,7 @@ func Lab() labs.Lab {
 		Outcome:  labs.ToldBut(looks),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // a call and a deployment have names; a guest that is refused has written nothing; and a look changes nothing
 
 		Operations: operations,

@@ -37,6 +37,7 @@ func Lab() labs.Lab {
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // a write and a job have an id, under which they are done once; the others change nothing
 
 		Operations: operations,

@@ -37,6 +37,7 @@ func Lab() labs.Lab {
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // what gives tokens has a name, under which it is done once; an access changes nothing
 
 		Operations: operations,

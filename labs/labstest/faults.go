@@ -43,6 +43,9 @@ func Faults(t *testing.T, start func(nodes.Spec) (labs.Cluster, error), kinds []
 		if _, elsewhere := misuses[k.Name]; elsewhere || k.OnlyGo {
 			continue
 		}
+		if k.Name == nemesis.Client { // the engine implements it, and not the runtime
+			continue
+		}
 		see := views[k.Name]
 		if see == nil {
 			t.Errorf("the fault %s has no entry in views or misuses", k.Name)

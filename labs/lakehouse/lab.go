@@ -40,6 +40,7 @@ func Lab() labs.Lab {
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // an append and a delete have an id, under which they are done once; the rest changes nothing
 
 		Operations: operations,

@@ -36,6 +36,7 @@ func Lab() labs.Lab {
 		Outcome:  labs.ToldBut(looks),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // a create and an update have a name, under which they are done once; the rest may be done again
 
 		Operations: operations,

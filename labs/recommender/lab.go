@@ -36,6 +36,7 @@ func Lab() labs.Lab {
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // what changes something has a session and a number, under which it is done once
 
 		Operations: operations,

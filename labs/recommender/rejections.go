@@ -96,7 +96,7 @@ func rejections(f *facts) history.Result {
 			refused++
 		case op.Outcome == history.OK:
 			return history.Refuted([]int{i}, "%s was invalid, but succeeded", describe(op))
-		case f.faultFree(op.Call, op.Return) && !judging.Reordered(f.h, op.Call, op.Return):
+		case op.ClientFault == "" && f.faultFree(op.Call, op.Return) && !judging.Reordered(f.h, op.Call, op.Return):
 			return history.Refuted([]int{i}, "%s was invalid, but was not rejected although no fault was active",
 				describe(op))
 		}

@@ -37,6 +37,7 @@ func Lab() labs.Lab {
 		Outcome:  outcome,
 		Writes:   isControl,
 
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
 		FailureIsFinal: true, // a change has a name, under which it is done once; and an answer to a user changes nothing
 
 		Operations: operations,
