@@ -21,12 +21,16 @@ const (
 	// pipelineDepth is the number of requests that a client may leave unanswered within one deadline. Each of them has an
 	// unknown outcome, which adds to the cost of checking linearizability.
 	pipelineDepth = 8
+	// eagerRequests is the number of requests that a client sends under a fault before its load may be thinned. A node needs
+	// some seconds to notice an outage, and the load is thin by then.
+	eagerRequests = 128
 )
 
 // A behavior is the effect of one fault on one client.
 type behavior struct {
 	form      string
 	targets   []nodes.ID      // the client prefers the first
+	first     uint64          // Client.Number at the start of the fault
 	deadlines []time.Duration // of the requests that a pipelining client has stopped waiting for
 }
 
@@ -48,7 +52,7 @@ func (f clientFaults) Behave(form string, targets []nodes.ID) (who []nodes.ID, h
 				continue
 			}
 			left--
-			given[c] = &behavior{form: form, targets: rotated(targets, uint64(left))}
+			given[c] = &behavior{form: form, targets: rotated(targets, uint64(left)), first: c.Number}
 			c.behaviors = append(c.behaviors, given[c])
 			chosen, who = append(chosen, c), append(who, c.ID)
 		}
@@ -82,6 +86,11 @@ func (c *client) nextBehavior() *behavior {
 		return nil
 	}
 	return c.behaviors[len(c.behaviors)-1]
+}
+
+// eager reports whether a fault keeps the client at its full rate; see [eagerRequests].
+func (c *client) eager() bool {
+	return slices.ContainsFunc(c.behaviors, func(b *behavior) bool { return c.Number < b.first+eagerRequests })
 }
 
 // adopt applies a behavior, which may be nil, to the operation that is about to be sent. It never sends a request to a

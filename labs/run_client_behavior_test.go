@@ -141,6 +141,23 @@ func TestPipeliningClientBoundsItsUnansweredRequests(t *testing.T) {
 	}
 }
 
+func TestFirstRequestsUnderAClientFaultEscapeThinning(t *testing.T) {
+	thin := tenSecondsOf("kill", "one", "n2")
+	thin.Thin = true
+	for target, escapes := range map[nodes.ID]bool{"n1": true, "n3": false} {
+		run, _ := runClientFaults(t, labWithClientForms(nil), thin, tenSecondsOf("client", "sticky", target))
+		perSecond := map[time.Duration]int{}
+		for _, op := range run.History.Ops {
+			if op.Region == "A" {
+				perSecond[op.Call.Truncate(time.Second)]++
+			}
+		}
+		if perSecond[7*time.Second] > 10 != escapes {
+			t.Errorf("with the target %s, the clients near n1 sent %v", target, perSecond)
+		}
+	}
+}
+
 func TestRepliesToAPipeliningClientAreChecked(t *testing.T) {
 	for stale, want := range map[bool]history.Verdict{false: history.Pass, true: history.Fail} {
 		lab := labWithClientForms(nil)

@@ -71,9 +71,9 @@ func (g Ground) clientRefused(form string) string {
 }
 
 // WithClients returns s with [Client] faults beside its outages, one at a time. Each has the times, triggers and targets
-// of its outage. A third of the schedules stay unchanged, because a client that waits adds no load.
+// of its outage. A quarter of the schedules stay unchanged, because a client that waits adds no load.
 func (s Schedule) WithClients(r *rand.Rand, g Ground) Schedule {
-	if len(s) == 0 || len(g.ClientForms) == 0 || r.IntN(3) == 0 {
+	if len(s) == 0 || len(g.ClientForms) == 0 || r.IntN(4) == 0 {
 		return s
 	}
 	var all Schedule
@@ -86,6 +86,10 @@ func (s Schedule) WithClients(r *rand.Rand, g Ground) Schedule {
 		beside := Fault{
 			Kind: Client, Form: oneOf(r, g.ClientForms), At: f.At, For: f.For,
 			Nodes: f.Nodes, Role: f.Role, Wait: f.Wait, Step: f.Step, When: f.When, Until: f.Until,
+		}
+		// A node that is cut off still runs, and only a pipeline brings it enough requests to include the rare types.
+		if f.cuts() && slices.Contains(g.ClientForms, Pipeline) && r.IntN(2) == 0 {
+			beside.Form = Pipeline
 		}
 		if f.Assume != "" {
 			beside.Assume = assumeSame

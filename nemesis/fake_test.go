@@ -268,7 +268,7 @@ func (c *fake) Skew(_ context.Context, id nodes.ID, offset time.Duration, driftP
 
 // nine is three regions of three, with a group in each and one that spans them.
 func nine() Ground {
-	g := Ground{Roles: []string{"leader of A1", "leader of B1", "coordinator"}}
+	g := Ground{Roles: []string{"leader of A1", "leader of B1", "coordinator"}, ClientForms: ClientForms}
 	for _, region := range []string{"A", "B", "C"} {
 		var group []nodes.ID
 		for i := 1; i <= 3; i++ {
