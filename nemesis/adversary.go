@@ -11,6 +11,8 @@ import (
 
 // This file writes schedules with cues. situations.go lists the rounds that they repeat.
 
+const longestPatience = 8 * time.Second
+
 func newAdversary(seed seed, g Ground, specs []string, over time.Duration, cluster any) *adversary {
 	d := &deck{seed: seed, g: g, cluster: cluster}
 	a := &adversary{builder: builder{deck: d, r: seed.stream("adversary"), over: over}, listed: specs}
@@ -22,7 +24,7 @@ func newAdversary(seed seed, g Ground, specs []string, over time.Duration, clust
 	})
 	a.diskErrors = only(repeatable, g.isDiskError)
 	a.corrupting = d.corruptions(a.specs)
-	a.patience = a.duration(2*time.Second, 8*time.Second)
+	a.patience = a.duration(2*time.Second, longestPatience)
 	a.waitsForAll = g.policy().Servers && a.chance(50)
 	return a
 }

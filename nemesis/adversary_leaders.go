@@ -128,17 +128,32 @@ func (a *adversary) strand() {
 	if kind == pause.Name && a.chance(60) {
 		a.hit(a.kind(partition.Name, clog.Name), old...)
 	}
-	if a.chance(25) { // its old work races with the messages that have queued up
-		a.hit(starve.Name, old...)
-	}
 	outage := a.hit(kind, old...)
 	a.wait(upTo(2+a.count(16), cueAck, a.patience+a.failover()))
-	if a.chance(50) { // leases expire
+	if a.chance(25) { // leases expire
 		a.sleep(a.long() / 2)
 	}
 	a.wait(upTo(1, cueRead, 3*time.Second))
 	a.sleep(a.duration(5*time.Millisecond, 80*time.Millisecond))
 	a.stop(outage)
 	a.sleep(a.short() / 2)
+	a.recover(16)
+}
+
+// outlast takes out the leader until the leases of its successor's first writes may have expired. It may be starved too,
+// so that its old work races with the messages that have queued up.
+func (a *adversary) outlast() {
+	a.assume(Leader)
+	f := a.on(a.row.kind, a.group[0])
+	if f.Damage != nil {
+		f.Damage.Delay = longestPatience
+	}
+	outage := a.start(f)
+	if a.chance(25) {
+		a.hit(starve.Name, a.group[0])
+	}
+	a.wait(upTo(4, cueAck, a.failover()))
+	a.stopAfter(outage, a.duration(1500*time.Millisecond, 6*time.Second))
+	a.sleep(a.short())
 	a.recover(16)
 }

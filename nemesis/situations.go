@@ -47,11 +47,11 @@ func table() map[string][]situation {
 		situations.Steps: {{name: "protocol steps", schedule: a.drill}},
 		situations.Simple: {
 			{name: "power loss of all", round: a.crash, kinds: power, all: true, nodes: 2, weight: 2},
-			{name: "paused leader", round: a.strand, kinds: of("pause"), nodes: 2, weight: 2},
+			{name: "paused leader", round: a.outlast, kinds: of("pause"), nodes: 2, weight: 2},
 			{name: "power loss of all, starved", round: a.crash, kinds: power, all: true, widener: "starve", weight: 2},
-			{name: "leader's disk stalls", round: a.strand, kinds: of("disk"), nodes: 2, weight: 2},
+			{name: "leader's disk stalls", round: a.outlast, kinds: of("disk"), nodes: 2, weight: 2},
 			{name: "power loss", round: a.crash, kinds: power},
-			{name: "isolated leader", round: a.strand, kinds: of("partition"), nodes: 2},
+			{name: "read at a stale leader", round: a.strand, kinds: cutoffs, nodes: 2, weight: 3},
 			{name: "power loss of all, slow disks", round: a.crash, kinds: power, all: true, widener: "disk"},
 			{name: "crashed first start", round: a.crashFromStart, kinds: power, when: a.canCrashStart, weight: 3},
 			{name: "kill", round: a.crash, kinds: of("kill")},
@@ -106,7 +106,7 @@ func table() map[string][]situation {
 		situations.RareSteps: {{name: "rare steps", schedule: a.rareSteps}},
 		situations.Scenarios: {{name: "scenarios", schedule: a.scenarios}},
 		uncued: {
-			{round: a.interrupt, kinds: stalls},
+			{round: a.outlast, kinds: stalls},
 			{round: a.blackout, kinds: crashes},
 			{round: a.crashLoop, kinds: crashes},
 			{round: a.laggard, kinds: outages, nodes: 2},
