@@ -34,11 +34,13 @@ type behavior struct {
 	deadlines []time.Duration // of the requests that a pipelining client has stopped waiting for
 }
 
-// Behave gives a form of nemesis.Client to half of the clients in each region of the targets, until heal is called. The
-// clients in the targets' zones come first, and the seed selects among equals.
+// Behave gives a form of nemesis.Client to half of the clients in each region of the targets, until heal is called. Half
+// of the clients in the targets' zones come first, and the other half stay as they are. The seed selects among equals.
 func (f clientFaults) Behave(form string, targets []nodes.ID) (who []nodes.ID, heal func()) {
 	e := f.e
 	near, _ := f.near(targets)
+	near = rotated(near, e.o.Seed)
+	spared := near[(len(near)+1)/2:]
 	var chosen []*client
 	given := map[*client]*behavior{}
 	for _, region := range e.run.Topology.Regions() {
@@ -47,8 +49,8 @@ func (f clientFaults) Behave(form string, targets []nodes.ID) (who []nodes.ID, h
 			continue
 		}
 		left := e.countClients(region, func(*client) bool { return true }) / 2
-		for _, c := range slices.Concat(rotated(near, e.o.Seed), rotated(e.clients, e.o.Seed)) {
-			if left == 0 || c.Region != region || given[c] != nil {
+		for _, c := range slices.Concat(near, rotated(e.clients, e.o.Seed)) {
+			if left == 0 || c.Region != region || given[c] != nil || slices.Contains(spared, c) {
 				continue
 			}
 			left--

@@ -258,6 +258,7 @@ func TestAServiceMayHaveTheNameOfAForm(t *testing.T) {
 
 func TestEveryKindCanBeDrawnForAnyNumberOfServices(t *testing.T) {
 	for _, g := range []Ground{services("a"), services("a b"), sentinel()} {
+		g.ClientForms = ClientForms
 		for _, k := range Kinds {
 			single := len(g.Topology.Members) == 1
 			if k.Open || k.Name == "membership" || single && k.Name == "partition" {
