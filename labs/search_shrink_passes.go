@@ -164,10 +164,10 @@ func (s *shrinker) dropFaults() (done bool) {
 		for from := 0; from < len(s.least.Schedule); from += size {
 			o := s.current()
 			o.Plan = o.Plan.Without(func(i int) bool { return from <= i && i < from+size })
-			if thinnedTime(s.least.Schedule)-thinnedTime(o.Plan) > time.Minute { // that time would get the complete load
+			if s.least.Schedule.Thinned() && !o.Plan.Thinned() { // the whole run would get the complete load
 				o = s.compacted(o)
 				if len(o.Plan) == 0 {
-					o.Time = time.Minute
+					o.Time = min(o.Time, time.Minute)
 				}
 			} else if s.real { // there are too few attempts to do this separately
 				o = s.compacted(o)
@@ -184,16 +184,6 @@ func (s *shrinker) dropFaults() (done bool) {
 		}
 	}
 	return done
-}
-
-// thinnedTime returns the total duration of the faults that thin the load.
-func thinnedTime(s nemesis.Schedule) (sum time.Duration) {
-	for _, f := range s {
-		if f.Thin {
-			sum += f.For
-		}
-	}
-	return sum
 }
 
 // dropActions leaves out the workload's admin actions: all at once, and if the failure needs some, kind by kind.

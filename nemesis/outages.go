@@ -163,12 +163,17 @@ func (a *adversary) interruptStep(f Fault, length time.Duration) {
 	f.Step = &Step{Name: AnyStep, Nth: within(a.r, 1, min(24, 1+len(a.g.Steps)/6)), Within: outageStepWait}
 	if f.targetFromStep() {
 		f.Step.On = oneOf(a.r, []Side{Sender, Receiver})
+	} else if f.Role == "" && len(f.Nodes) < len(a.g.Topology.Members) {
+		f.Step.On, f.Step.Nth = boundary, within(a.r, 4, 14) // heartbeats and replication come first
 	}
 	a.start(f)
 	operations := only(a.repeatable(a.specs), func(x *source) bool { return x.kind.Name == ops.Name })
-	if len(operations) > 0 && a.chance(35) {
+	if len(operations) > 0 && a.chance(25) {
 		if op := a.slot(oneOf(a.r, operations)).fault; op.Kind != "" {
 			f.Step.Name, f.Step.Nth = RareStep, a.count(8)
+			if f.Step.On == boundary { // the operation may stay on one side
+				f.Step.On = ""
+			}
 			op.At, op.For = a.now, min(max(a.g.takes(op), time.Second), length+outageStepWait)
 			a.s = append(a.s, op)
 		}

@@ -51,6 +51,9 @@ type recovery struct {
 // Check judges the recovery after the last heal, and every other period without an active fault.
 func (r recovery) Check(h *history.History) history.Result {
 	last, earlier := r.afterLastHeal(h), r.betweenFaults(h)
+	if slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Backoff > 0 && w.End+w.Backoff >= h.Healed }) {
+		last.Reason += " (counted from the end of the back-off that a long outage allows)"
+	}
 	if earlier.Verdict > last.Verdict {
 		return earlier
 	}
