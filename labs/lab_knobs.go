@@ -153,8 +153,8 @@ func (o Options) picksKnobs(lab Lab) bool {
 // runs of "sweep" do, and a quarter of those of "all". Under the defaults, a short run seldom reaches a snapshot or a
 // compaction. The choice ignores the run's situation, so that a seed has the same knobs on containers.
 func (o Options) sweepsSmallKnobs() bool {
-	sweeps := slices.Contains(o.Nemesis, swept) || slices.Contains(o.Nemesis, "all") && o.Seed%2 == 0
-	return sweeps && generator(o.Seed, "sweep knobs").IntN(2) == 0
+	n := generator(o.Seed, "sweep knobs").IntN(4)
+	return slices.Contains(o.Nemesis, swept) && n%2 == 0 || slices.Contains(o.Nemesis, "all") && n == 0
 }
 
 // pickValue picks a value for knob k. All values of a list are equally likely. If small is true, a range gets its

@@ -70,7 +70,7 @@ func TestAdversaryRefusesANamedFaultThatItCannotUse(t *testing.T) {
 }
 
 func TestAllLeavesSeedsToFaultsThatTheAdversaryCannotUse(t *testing.T) {
-	for faults, want := range map[string]int{"kill pause": 8, "kill pause kill:n1": 5, "pause kill:n1": 3} {
+	for faults, want := range map[string]int{"kill pause": 11, "kill pause kill:n1": 6, "pause kill:n1": 5} {
 		lab := register.Lab()
 		lab.Faults = strings.Fields(faults)
 		lab.Ground = func(t nodes.Topology) nemesis.Ground {

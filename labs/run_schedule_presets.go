@@ -73,7 +73,7 @@ func (lab Lab) share(f situations.Family, o Options, g nemesis.Ground, cluster a
 		return 0
 	case f.Name == situations.Timed && g.Simulated(): // no other family has the omitted faults
 		omitted := nemesis.SweepOmits(g, nemesis.AdversaryOmits(g, lab.Faults, cluster), cluster)
-		return share + min(3*len(omitted), 12)
+		return share + 48*len(omitted)/max(1, len(lab.Faults)+len(omitted)) // about half of the runs if half are omitted
 	}
 	return share
 }

@@ -31,7 +31,7 @@ type Activity struct {
 
 	// Situations lists the situations that the subject can get, simple ones first. It is empty if the runs had no choice.
 	Situations []SituationCount `json:"situations,omitempty"`
-	// TimeBound means that an explicit length of the fault phase ruled out long outages.
+	// TimeBound means that a fixed length of the fault phase ruled out long outages.
 	TimeBound bool `json:"time_bound,omitempty"`
 
 	mostDown map[string]int // of one run, by kind of fault: the most nodes that one fault took down

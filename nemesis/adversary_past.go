@@ -14,9 +14,12 @@ import (
 // pastPhase is the shortest fault phase that has room for the elections of these tactics.
 const pastPhase = 15 * time.Second
 
-func (a *adversary) canRevisitPast() bool {
-	elects := func(group []nodes.ID) bool { return len(a.g.union(group, nil)) >= 3 }
-	return a.over >= pastPhase && slices.ContainsFunc(a.g.orCluster(a.g.scopes()), elects)
+func (a *adversary) canRevisitPast() bool { return a.over >= pastPhase && a.hasGroupOf(3) }
+func (a *adversary) canReelect() bool     { return a.over >= pastPhase && a.hasGroupOf(5) }
+
+// hasGroupOf reports whether some group has at least n nodes.
+func (a *adversary) hasGroupOf(n int) bool {
+	return slices.ContainsFunc(a.g.orCluster(a.g.scopes()), func(group []nodes.ID) bool { return len(a.g.union(group, nil)) >= n })
 }
 
 // revisitPast adds one round of these tactics.

@@ -34,8 +34,8 @@ func Families() []Family {
 	return []Family{
 		{Timed, "any of the list, with fault-free periods", "timed", 4, 2, 1},
 		{Steps, "at protocol steps of admin operations", "steps", 2, 0, 0},
-		{Simple, "repeated crashes, or outages of the leader", "adversary", 1, 5, 7},
-		{Tactics, "around elections and catch-up", "adversary", 2, 8, 5},
+		{Simple, "repeated crashes, or outages of the leader", "adversary", 1, 4, 7},
+		{Tactics, "around elections and catch-up", "adversary", 2, 9, 5},
 		{Sweep, "at the least tried call sites", "sweep", 0, 1, 4},
 		{Operations, "around administrative operations", "adversary", 0, 0, 7},
 		{Corruption, "damaged files on one node", "adversary", 0, 0, 7},

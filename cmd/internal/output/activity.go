@@ -56,7 +56,7 @@ func situationLines(v history.Verdict, a *labs.Activity, all bool) []string {
 	}
 	var tried, untried []string
 	if a.TimeBound {
-		untried = []string{"long outages (--time allows none)"}
+		untried = []string{"long outages (fixed --time, no --long)"}
 	}
 	for _, s := range a.Situations {
 		if s.Runs > 0 {

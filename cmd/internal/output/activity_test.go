@@ -33,7 +33,7 @@ func TestSituationsFitIntoTwoLinesUnlessVerbose(t *testing.T) {
 		a.Situations = append(a.Situations, labs.SituationCount{Name: "situation " + string(rune('a'+i)), Runs: i % 2})
 	}
 	want := "tried 10 of 20 situations: situation b; situation d; situation f; 7 more\n" +
-		"not tried: long outages (--time allows none); situation a; situation c; 8 more"
+		"not tried: long outages (fixed --time, no --long); situation a; 9 more"
 	if got := strings.Join(situationLines(history.Pass, a, false), "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
