@@ -97,8 +97,8 @@ func TestACoveringSetIsDeterministicAndEachRunCanBeRepeated(t *testing.T) {
 		t.Errorf("a shorter set has other runs: %+v", short.Runs)
 	}
 	for i, line := range set.Runs {
-		if i >= 10 && len(line.Vary) > 0 {
-			t.Errorf("run %d does not have the faults of its seed", i)
+		if i >= 10 && len(line.Vary) > 0 && line.Vary[0] != 0 { // 0 starts the choice of a row
+			t.Errorf("run %d was planned", i)
 		}
 		run, err := labs.Do(t.Context(), demandingLab(), labs.Options{
 			Seed: line.Seed, Vary: line.Vary, Start: simulated, Time: 40 * time.Second, Rate: 2,

@@ -17,7 +17,7 @@ func SweepOmits(g Ground, specs []string, cluster any) []string {
 	return d.omitted(specs, []string{stall.Name, reset.Name}, only(d.repeatable(specs), g.isDiskError))
 }
 
-// omitted returns the specs that a schedule from attack lacks, if its rounds also use the given kinds and sources.
+// omitted returns the specs that a schedule with cues lacks, if its rounds also use the given kinds and sources.
 func (d *deck) omitted(specs, kinds []string, sources []*source) []string {
 	kinds = slices.Concat(kinds, crashes, upsets, []string{slow.Name, loss.Name, reorder.Name, duplicate.Name, clock.Name})
 	var used []string
