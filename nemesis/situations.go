@@ -63,9 +63,9 @@ func table() map[string][]situation {
 		},
 		situations.Tactics: {
 			{name: "deposed leaders", round: a.depose, kinds: slices.Concat(cuts, cuts, upsets), restarts: 40, nodes: 3, weight: 5},
-			{name: "catch-up", round: a.catchUp, kinds: crashes, nodes: 2, weight: 2},
-			{name: "re-elected leader", round: a.revisitPast, kinds: of("clog"), when: a.canReelect, weight: 6},
 			{name: "mixed tactics", mixes: 3, weight: 4},
+			{name: "re-elected leader", round: a.revisitPast, kinds: of("clog"), when: a.canReelect, weight: 6},
+			{name: "catch-up", round: a.catchUp, kinds: crashes, nodes: 2, weight: 2},
 			{name: "swing voter", round: a.swing, kinds: of("partition"), nodes: 3, weight: 2},
 			{name: "shuffled links", round: a.shuffleLinks, kinds: of("partition", "slow", "clog"), restarts: 30, nodes: 2, weight: 2},
 			{name: "earlier terms", round: a.revisitPast, kinds: of("clog"), when: a.canRevisitPast, weight: 2},

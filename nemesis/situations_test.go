@@ -64,3 +64,21 @@ func TestSimpleRowRepeatsOneFault(t *testing.T) {
 		}
 	}
 }
+
+// Released assignments on Raft have the public seed 4, so that students see the mistakes that need a re-election.
+func TestSeedFourOfTheAdversaryReelectsALeaderOfFivePrograms(t *testing.T) {
+	g := nine().among(nine().Topology.IDs()[:5])
+	for _, specs := range [][]string{{"partition", "clog", "slow"}, {"power-loss", "kill", "partition", "clog", "slow"}} {
+		var rows []situations.Row
+		var names []string
+		for _, f := range only(situations.Families(), func(f situations.Family) bool { return f.Preset == "adversary" }) {
+			for _, s := range Situations(f.Name, g, specs, 20*time.Second, newFake()) {
+				rows = append(rows, situations.Row{Family: f.Name, Share: f.Program, Weight: s.Weight})
+				names = append(names, s.Name)
+			}
+		}
+		if got := names[situations.NewPicker(rows, 4).Next().Row]; got != "re-elected leader" {
+			t.Errorf("with %v, seed 4 has %q", specs, got)
+		}
+	}
+}
