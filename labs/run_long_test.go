@@ -14,12 +14,13 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-// thinPause returns the options of a run in which n2 is paused from 1 s to 101 s of the fault phase.
-func thinPause(assume string) labs.Options {
+// thinPartition returns the options of a run in which n2 is cut off from 1 s to 101 s of the fault phase.
+func thinPartition(assume string) labs.Options {
 	o := options()
 	o.Time, o.Rate = 110*time.Second, 200
 	o.Plan = nemesis.Schedule{{
-		Kind: "pause", Form: "one", Nodes: []nodes.ID{"n2"}, At: time.Second, For: 100 * time.Second, Thin: true, Assume: assume,
+		Kind: "partition", Form: "one-node", Nodes: []nodes.ID{"n2"},
+		At: time.Second, For: 100 * time.Second, Thin: true, Assume: assume,
 	}}
 	return o
 }
@@ -27,7 +28,7 @@ func thinPause(assume string) labs.Options {
 func TestThinFaultReducesLoadExceptAroundStartAndHeal(t *testing.T) {
 	const s = time.Second
 	for _, assume := range []string{"", "same"} { // without and with cues
-		run := doLab(t, counting(0), thinPause(assume))
+		run := doLab(t, counting(0), thinPartition(assume))
 		w := run.History.Windows[0]
 		rate := func(from, to time.Duration) (n int) {
 			for _, op := range run.History.Ops {
@@ -38,7 +39,8 @@ func TestThinFaultReducesLoadExceptAroundStartAndHeal(t *testing.T) {
 			return n / int((to-from)/s)
 		}
 		first, middle, last := rate(w.Start, w.Start+5*s), rate(w.Start+5*s, w.End-2*s), rate(w.End-2*s, w.End)
-		if first < 150 || middle < 8 || middle > 12 || last < 150 || !w.Thin {
+		complete := rate(w.End, w.End+9*s) * 9 / 10
+		if min(first, last) < max(complete, 5*middle) || middle < 8 || middle > 12 || !w.Thin {
 			t.Errorf("assume %q: the rates are %d, %d and %d", assume, first, middle, last)
 		}
 	}
@@ -46,7 +48,7 @@ func TestThinFaultReducesLoadExceptAroundStartAndHeal(t *testing.T) {
 
 func TestOnlyUsersSystemGetsBackoffAfterThinOutage(t *testing.T) {
 	for image, want := range map[string]time.Duration{"": 9 * time.Second, "mine": 100 * time.Second} {
-		o := thinPause("")
+		o := thinPartition("")
 		o.Image = image
 		h := doLab(t, counting(0), o).History
 		if got := h.Healed - h.Windows[0].End; got != want {
@@ -57,7 +59,7 @@ func TestOnlyUsersSystemGetsBackoffAfterThinOutage(t *testing.T) {
 
 func TestFailFastEndsThinOutageAndReplays(t *testing.T) {
 	for _, assume := range []string{"", "same"} {
-		lab, o := counting(300), thinPause(assume)
+		lab, o := counting(300), thinPartition(assume)
 		o.FailFast = true
 		run := doLab(t, lab, o)
 		if !run.Has("U1") || run.Schedule[0].For >= o.Plan[0].For {
