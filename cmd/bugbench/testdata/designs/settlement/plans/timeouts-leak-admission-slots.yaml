@@ -1,4 +1,4 @@
-# The clients of a cloud keep sending requests while that cloud is cut off.
+# Clients keep sending requests to routers that cannot reach the ledger.
 format: 1
 faults:
-  - {kind: partition, form: zone, at: 1s, for: 235s, nodes: [l1, l2]}
+  - {kind: partition, at: 1s, for: 235s, nodes: [router-eu, router-us, router-ap]}
