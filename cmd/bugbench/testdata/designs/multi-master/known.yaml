@@ -22,7 +22,7 @@
 - name: decision-forgotten-after-15s
   about: A coordinator forgets a decided transaction after 15 s, even if a participant has not heard of it.
   plan: plans/known-region-cut.yaml
-  flags: --time 25s
+  flags: --time 70s
   edits:
     - file: nodes/multimaster/coordinator.go
       imports: [slices]
