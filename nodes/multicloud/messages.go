@@ -121,8 +121,9 @@ type (
 	}
 	// Try comes before each call that creates an instance.
 	Try struct {
-		Key   Key `json:"key"`
-		Tries int `json:"tries"` // before this one
+		Key   Key   `json:"key"`
+		Tries int   `json:"tries"`           // before this one
+		Clock int64 `json:"clock,omitempty"` // the leader's, in Unix seconds
 	}
 	// Second says that a leader has counted another second.
 	Second struct {

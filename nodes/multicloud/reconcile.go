@@ -107,7 +107,9 @@ func (c *control) tend(env nodes.Env, s *state) {
 				continue
 			}
 			l := c.look(Key{r.Number, x.Generation}, x, c.ticks)
-			if !l.busy && c.ticks >= l.from && (x.Tries == 0 || s.Seconds-x.Asked < blindFor || l.lacks >= 2) {
+			// The log counts no seconds while there is no leader, so only a clock shows that the token may have expired.
+			hasToken := s.Seconds-x.Asked < blindFor && env.Now().Sub(time.Unix(x.AskedAt, 0)).Abs() < tokenFor-GoneAfter
+			if !l.busy && c.ticks >= l.from && (x.Tries == 0 || hasToken || l.lacks >= 2) {
 				c.create(env, r, *x, l)
 			}
 		}
@@ -163,5 +165,5 @@ func (c *control) create(env nodes.Env, r *Resource, x Made, l *look) {
 		send(env, true)
 		return
 	}
-	c.enter(env, Try{k, x.Tries}, send)
+	c.enter(env, Try{k, x.Tries, at.Unix()}, send)
 }

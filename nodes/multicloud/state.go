@@ -43,6 +43,7 @@ type Made struct {
 	Size       int
 	Tries      int    // calls that may have created it
 	Asked      int    // the second of the first of them
+	AskedAt    int64  // the Try.Clock of the first
 	Tried      int    // the second of the last
 	Name       string // the provider's, "" if it is not known
 	Ready      bool
@@ -145,7 +146,7 @@ func (s *state) do(env nodes.Env, request any) any {
 			return refused("it is not to be made, or another call has been")
 		}
 		if x.Tries == 0 {
-			x.Asked = s.Seconds
+			x.Asked, x.AskedAt = s.Seconds, b.Clock
 		}
 		x.Tries++
 		x.Tried = s.Seconds
