@@ -159,6 +159,10 @@ func (s *server) serve(env nodes.Env, j *job) {
 		return
 	}
 	a, why := s.run(env, j, trial)
+	if a == nil && !s.up { // a rejection would keep the client from trying a server that has finished loading
+		s.jobs = slices.DeleteFunc(s.jobs, func(o *job) bool { return o == j })
+		return
+	}
 	s.answer(env, j, a, why)
 }
 

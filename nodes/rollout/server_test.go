@@ -50,3 +50,15 @@ func TestLaggingServerDoesNotForwardRequestBack(t *testing.T) {
 		t.Errorf("%+v", sent)
 	}
 }
+
+func TestLoadingServerDoesNotRejectRequests(t *testing.T) {
+	for _, up := range []bool{false, true} {
+		d := &desk{id: "a1"}
+		s := newServer("", nil, NewLayout(d.Topology()), d)
+		s.p, s.up = Picture{Entry: 1}, up
+		s.serve(d, &job{client: "c1", asked: d.Topology().IDs()}) // no other server has replied
+		if replied := len(d.sent) > 0; replied != up {
+			t.Errorf("with up=%v, the server sent %+v", up, d.sent)
+		}
+	}
+}
