@@ -68,6 +68,9 @@ func (s *region) Holds() {
 	open, batches, all := s.open(), map[int]int{}, 0
 	for _, at := range s.Batches {
 		batches[at]++
+		if open.Number-idWindows <= at && at < s.Windows[0].Number { // only the id is left
+			all++
+		}
 	}
 	if len(s.Windows) != min(open.Number, Keeps) {
 		breach("a region must retain the last %d windows, but with window %d open it has %d",
@@ -84,7 +87,7 @@ func (s *region) Holds() {
 				"or still identifies people after the window closed", name, w.Number)
 		}
 	}
-	if all != len(s.Batches) || all > s.Number || open.Number <= Keeps && all < s.Number {
+	if all != len(s.Batches) || all > s.Number || open.Number <= idWindows && all < s.Number {
 		breach("each batch must be in one window, but %d were accepted, %d are recorded, and %d are in windows",
 			s.Number, len(s.Batches), all)
 	}

@@ -14,6 +14,8 @@ const (
 	Buckets = 8
 	// Keeps is how many windows a region has, with the one that is open.
 	Keeps = 12
+	// idWindows is for how many windows a region recognizes a batch. A client may resend it after a long outage.
+	idWindows = 360
 )
 
 // A region is the state of a region's group: what its people did, its part of each answer, and its trail.
@@ -25,7 +27,7 @@ type region struct {
 	Keys    map[nodes.ID][][]byte // that nodes have, the one to be used last
 	Windows []*window             // the last one is open
 	Number  int                   // batches so far
-	Batches map[string]int        // the window of each that came since the first of Windows began
+	Batches map[string]int        // the window of each that came in the last idWindows
 	Parts   map[string]*part      // by question
 	Trail   trail
 }
@@ -158,7 +160,7 @@ func (s *region) close(env nodes.Env, w *window) {
 	s.Windows = append(s.Windows, &window{Number: w.Number + 1, Metrics: map[string]*metric{}})
 	if len(s.Windows) > Keeps {
 		s.Windows = slices.Delete(s.Windows, 0, 1)
-		maps.DeleteFunc(s.Batches, func(_ string, at int) bool { return at < s.Windows[0].Number })
+		maps.DeleteFunc(s.Batches, func(_ string, at int) bool { return at <= w.Number-idWindows })
 	}
 	env.Emit(Closed{s.name, w.Number, w.Batches})
 }

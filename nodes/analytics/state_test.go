@@ -152,3 +152,18 @@ func TestAWindowIsLostWithTheKeysOfTwoNodes(t *testing.T) {
 		t.Error("a report is taken that was sealed to a key that is gone")
 	}
 }
+
+func TestBatchIsRecognizedAfterItsWindowIsDeleted(t *testing.T) {
+	for closed, want := range map[int]int{2 * Keeps: 1, idWindows: 1, idWindows + 1: idWindows + 2} {
+		s := newRegion("", "A")
+		s.Do(quiet{}, Secret{drawn})
+		s.Do(quiet{}, visit("c1:1", 1))
+		for n := range closed {
+			s.Do(quiet{}, Close{Window: n + 1})
+		}
+		if got := s.Do(quiet{}, visit("c1:1", 1)); got != (Taken{want}) {
+			t.Errorf("after %d windows: got %+v, want window %d", closed, got, want)
+		}
+		s.Holds()
+	}
+}
