@@ -77,21 +77,26 @@ const (
 )
 
 // sameTokens reports whether a retry got the same tokens. Once their signing key is gone, only the refresh token must match.
-func sameTokens(first, again *history.Op) bool {
+// The age of the key counts from the request's first attempt, which was sent at the given time.
+func sameTokens(first, again *history.Op, sent time.Duration) bool {
 	a, b := first.Out.(identity.Tokens), again.Out.(identity.Tokens)
-	return a == b || a.RefreshToken != "" && a.RefreshToken == b.RefreshToken && again.Return > first.Return+identity.KeyRetention
+	return a == b || a.RefreshToken != "" && a.RefreshToken == b.RefreshToken && again.Return > sent+identity.KeyRetention
 }
 
 func spentOnce(f *facts) history.Result {
 	told := map[string]int{} // the first operation of a name that got tokens
+	sent := map[string]time.Duration{}
 	twice, together := 0, 0
 	for _, what := range slices.Sorted(maps.Keys(f.buys)) {
 		all := f.buys[what]
 		bought := -1
 		for _, p := range all {
 			op := &f.h.Ops[p.op]
+			if _, known := sent[p.id]; !known {
+				sent[p.id] = op.Call
+			}
 			_, ok := op.Out.(identity.Tokens)
-			if first, known := told[p.id]; ok && known && !sameTokens(&f.h.Ops[first], op) {
+			if first, known := told[p.id]; ok && known && !sameTokens(&f.h.Ops[first], op, sent[p.id]) {
 				return history.Refuted([]int{first, p.op}, "%s retried the request sent at %s, but got different tokens",
 					describe(op), judging.Seconds(f.h.Ops[first].Call))
 			}
