@@ -50,7 +50,7 @@ var bugs = []nodes.Bug{
 	}, {
 		Name:    oldViewDeletes,
 		About:   "a restarted controller acts on a stale view, and deletes a volume from a machine to which it has moved back (cassandra-operator #402)",
-		Refutes: []string{"H5"}, Nemesis: "ops:drain,kill", Seeds: 8,
+		Refutes: []string{"H5"}, Nemesis: "ops:drain,kill", Seeds: 12,
 	}, {
 		Name:    drainEverywhere,
 		About:   "the drain of one machine drains its whole rack (Google Cloud, 2 June 2019)",
