@@ -32,7 +32,7 @@ func TestGuaranteesHoldUnderFaults(t *testing.T) {
 func TestCreateIsNotRepeatedAfterItsTokenHasExpired(t *testing.T) {
 	replies := []nodes.Link{{From: "aws", To: "ka"}, {From: "aws", To: "kz"}, {From: "aws", To: "kg"}}
 	plan := nemesis.Schedule{
-		{Kind: "partition", Form: "link", Links: replies, For: 2 * time.Second},
+		{Kind: "partition", Form: "link", Links: replies, For: 40 * time.Second},
 		{Kind: "pause", Nodes: []nodes.ID{"ka", "kz", "kg"}, At: 2 * time.Second, For: 35 * time.Second},
 	}
 	for seed := uint64(1); seed <= 3; seed++ {
