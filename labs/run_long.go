@@ -19,7 +19,7 @@ const (
 
 	workSample = 5 * time.Second // of the fault phase; with the warm-up, it shows the work of a usual run
 	workFactor = 3               // a lengthened run may take the work of this many usual runs
-	leastWork  = 2 * time.Second // and at least this much
+	leastWork  = 5 * time.Second // and at least this much, in which a design reaches longestOutage
 
 	usualOutage    = 15 * time.Second // the bounds on recovery include the back-off after such an outage
 	longestBackoff = 2 * time.Minute  // as in Linux's TCP and in gRPC

@@ -93,7 +93,10 @@ func (a *adversary) outage(length time.Duration) {
 // outageShape returns a fault that takes out a node, a leader, a zone, a region, one direction or a majority. A spec
 // with a target or a form keeps it. The fault's Kind is "" if the chosen shape is impossible.
 func (a *adversary) outageShape() Fault {
-	kind := oneOf(a.r, []string{partition.Name, partition.Name, partition.Name, pause.Name, kill.Name, powerLoss.Name})
+	kind := oneOf(a.r, []string{pause.Name, kill.Name, powerLoss.Name})
+	if a.chance(65) {
+		kind = partition.Name
+	}
 	if a.kind(kind) == "" {
 		usable := func(x *source) bool { return x.kind.Name == kind && !x.kind.set.has(nameFor) }
 		if x := oneOrZero(a.r, only(a.repeatable(a.specs), usable)); x != nil {
@@ -103,12 +106,18 @@ func (a *adversary) outageShape() Fault {
 	}
 	forms := []string{Leader, "zone", "region"}
 	switch {
+	case kind == partition.Name && len(a.g.Topology.Regions()) > 1 && a.chance(60):
+		// A failover completes the work that a smaller outage interrupts. Work between regions waits for the heal.
+		if a.chance(60) {
+			return a.splitRegions()
+		}
+		forms = []string{"region"}
 	case a.chance(20):
 		return a.on(kind, a.group[0])
-	case kind == partition.Name && a.chance(35):
+	case kind == partition.Name && a.chance(20):
 		return a.splitRegions()
 	case kind == partition.Name:
-		forms = append(forms, "region", "region", formOneWay, formOneWay, "halves")
+		forms = append(forms, formOneWay, formOneWay, "halves")
 	case a.chance(40):
 		return a.on(kind, a.group[:len(a.group)/2+1]...)
 	}
