@@ -245,6 +245,24 @@ func TestCorruptBaseIsReportedAndRewritten(t *testing.T) {
 	}
 }
 
+func TestUnreadableBlocksAreReportedAndRewritten(t *testing.T) {
+	d := newDesk()
+	l := filled(d, 3*BlockSize)
+	blocks := d.logs["EU1.blocks"]
+	want := blocks.records
+	for how, look := range map[string]func(){"boot": func() { l.recover(d) }, "scrub": func() { l.scrubRest(d) }} {
+		*blocks = paper{err: errors.New("damaged")}
+		d.events = nil
+		look()
+		if !slices.Contains(d.events, any(Damaged{Shard: "EU1", Log: "EU1.blocks", How: "unreadable"})) {
+			t.Errorf("a %s reports %+v", how, d.events)
+		}
+		if len(want) != 3 || !slices.EqualFunc(blocks.records, want, bytes.Equal) || blocks.err != nil {
+			t.Errorf("after a %s the blocks are %x, not %x: %v", how, blocks.records, want, blocks.err)
+		}
+	}
+}
+
 // A replica that boots from a snapshot older than the compaction reapplies the later commands. It can then serve other
 // replicas' fetches, wherever its snapshot ends.
 func TestReplicaServesFetchesAfterReapplyingCompaction(t *testing.T) {
