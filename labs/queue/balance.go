@@ -59,7 +59,8 @@ func (f *facts) arrive() {
 			f.requests = append(f.requests, op)
 		case q.Send:
 			name := id{in.Producer, in.Number}
-			f.arrivals[in.Home] = append(f.arrivals[in.Home], arrival{op.Call, op.Return, q.HashOf(in.Key), len(in.Values), op.Outcome == history.OK && !asked[name]})
+			taken := op.Outcome == history.OK && !asked[name] && op.ClientFault == ""
+			f.arrivals[in.Home] = append(f.arrivals[in.Home], arrival{op.Call, op.Return, q.HashOf(in.Key), len(in.Values), taken})
 			asked[name] = true
 			f.longest = max(f.longest, op.Return-op.Call)
 		}
@@ -77,10 +78,10 @@ func atRate(perSecond int, d time.Duration) int {
 	return int(time.Duration(perSecond) * d / time.Second)
 }
 
-// requested reports whether an administrator may have caused a split or merge in a keyspace at a time.
-func (j *judge) requested(h *history.History, home string, at time.Duration) bool {
+// requested reports whether an administrator may have caused a split or merge in a keyspace between two times.
+func (j *judge) requested(h *history.History, home string, from, to time.Duration) bool {
 	return slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-		return reshards(w) && w.Start <= at && at <= w.End+j.doneWithin()
+		return reshards(w) && w.Start <= to && from <= w.End+j.doneWithin()
 	}) || slices.ContainsFunc(j.facts(h).requests, func(op *history.Op) bool {
 		var target string
 		switch in := op.In.(type) {
@@ -89,15 +90,32 @@ func (j *judge) requested(h *history.History, home string, at time.Duration) boo
 		case q.Merge:
 			target = in.Left
 		}
-		return homeOf(q.Shard{Range: target}) == home && op.Call <= at && at <= op.Return+j.doneWithin()
+		return homeOf(q.Shard{Range: target}) == home && op.Call <= to && from <= op.Return+j.doneWithin()
 	})
+}
+
+// proposedFrom returns the earliest time at which a seal can have been proposed. If a new leader commits the seal, it may
+// have waited in the log since before the faults that caused the election.
+func (f *facts) proposedFrom(end seal) time.Duration {
+	from := end.at
+	if f.leaders(end.group, end.at-time.Second) == f.leaders(end.group, end.at) {
+		return from
+	}
+	for _, w := range slices.Backward(withoutClocks(f.h)) { // in the reverse order of their starts
+		if w.Start < from && from < w.End+f.failover {
+			from = w.Start
+		}
+	}
+	return from
 }
 
 // resending reports whether a keyspace's tail may have been resent between two times. The history does not show how much
 // load that adds.
 func (f *facts) resending(home string, from, to time.Duration) bool {
 	return slices.ContainsFunc(f.requests, func(op *history.Op) bool {
-		return op.Call <= to && from <= op.Return && op.Outcome != history.OK && op.In == any(q.Resend{Home: home})
+		// An attempt succeeds only if it has nothing to resend, but an attempt at another gateway may have preceded it.
+		appended := op.Outcome != history.OK || op.Return-op.Call >= gatewayWait
+		return op.Call <= to && from <= op.Return && appended && op.In == any(q.Resend{Home: home})
 	})
 }
 
@@ -107,7 +125,7 @@ func (j *judge) balanced(h *history.History) history.Result {
 	var late history.Result
 	for _, s := range slices.SortedFunc(maps.Keys(f.seals), compareShards) {
 		end := f.seals[s]
-		if _, _, ok := s.Span(); !ok || j.requested(h, homeOf(s), end.at) {
+		if _, _, ok := s.Span(); !ok || j.requested(h, homeOf(s), f.proposedFrom(end), end.at) {
 			continue
 		}
 		justify := j.wasHot
@@ -137,11 +155,12 @@ func (j *judge) balanced(h *history.History) history.Result {
 // wasHot judges a shard that was split automatically at a time. Its leader has counted more than the split rate for the whole
 // split time; half of that is required, over a longer time, because an election may delay the split.
 func (j *judge) wasHot(h *history.History, s q.Shard, at time.Duration) history.Result {
-	span := j.SplitAfter + 2*j.LoadWindow
+	f := j.facts(h)
+	span := at - f.proposedFrom(f.seals[s]) + j.SplitAfter + 2*j.LoadWindow
 	lost, _ := timerError(h, at-span, at)
 	span += lost
 	onTime := judging.FaultFree{Of: judging.Pauses | judging.Delays} // else sends arrive long after their clients gave up
-	if j.facts(h).resending(homeOf(s), at-span, at) || !onTime.Between(h, at-span, at) {
+	if f.resending(homeOf(s), at-span, at) || !onTime.Between(h, at-span, at) {
 		return history.Skipped("the load of the shard is not known")
 	}
 	if _, n := j.hashed(h, s, at-span, at); n < atRate(j.SplitRate, j.SplitAfter/2) {

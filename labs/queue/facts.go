@@ -127,6 +127,7 @@ type seal struct {
 	seq      uint64
 	children []q.Shard
 	at       time.Duration // when it was first reported
+	group    string        // the Raft group that logged it; "" if it was inferred
 }
 
 type report struct {
@@ -211,7 +212,7 @@ func (f *facts) events() {
 		case q.Sealed:
 			_, known := f.seals[b.Shard]
 			if !known && slices.ContainsFunc(b.Children, func(c q.Shard) bool { return generationOf(c) == generationOf(b.Shard) }) {
-				f.seals[b.Shard] = seal{b.Seq, b.Children, e.At}
+				f.seals[b.Shard] = seal{b.Seq, b.Children, e.At, b.Group}
 			}
 		}
 	}
@@ -322,22 +323,23 @@ func (f *facts) places() {
 			n.at, n.placed = place{s, seq}, true
 		}
 	}
+	numbers := map[string][]ack{} // by producer: when it first sent each highest number
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		in, ok := op.In.(q.Send)
 		if !ok {
 			continue
 		}
-		expired := false
+		if reached(numbers[in.Producer], in.Number) > op.Call {
+			numbers[in.Producer] = append(numbers[in.Producer], ack{op.Call, in.Number})
+		}
+		expired := f.outlastsExpiry(reached(numbers[in.Producer], in.Number), op)
 		for k, v := range f.values[i] {
 			at := id{in.Producer, in.Number + uint64(k)}
 			n := f.of(v)
 			if n == nil {
 				n = &sent{op: i}
 				f.names[at], v.sent = n, n
-			}
-			if k == 0 {
-				expired = f.outlastsExpiry(&f.h.Ops[n.op], op)
 			}
 			n.expired = n.expired || expired
 			f.expired = f.expired || expired
@@ -376,9 +378,10 @@ func (f *facts) places() {
 }
 
 // outlastsExpiry reports whether faults may have held an attempt of a send until its shard had forgotten the producer. A
-// request can pass from one fault that holds it to the next, so those add up.
-func (f *facts) outlastsExpiry(first, attempt *history.Op) bool {
-	issued, arrived := min(first.Call, attempt.Call-f.retryFor), attempt.Return
+// request can pass from one fault that holds it to the next, so those add up. issued is the time at which the
+// producer first used or skipped the number of the send.
+func (f *facts) outlastsExpiry(issued time.Duration, attempt *history.Op) bool {
+	arrived := attempt.Return
 	home := keyspaceOf(attempt.In)
 	onPath := func(node string) bool {
 		region := labs.RegionOf(node)
@@ -392,14 +395,13 @@ func (f *facts) outlastsExpiry(first, attempt *history.Op) bool {
 			arrived = max(arrived, w.End)
 		}
 	}
-	issued = max(issued, 0)
 	_, gained := timerError(f.h, issued, arrived)
 	return arrived-issued+gained > f.remembered
 }
 
 // merge combines a send and its retries into one operation. It starts with the first attempt, and ends with the first
 // acknowledgement on the canonical lineage. Without such an acknowledgement, it failed if an attempt was refused. Its outcome
-// is unknown if it was in a tail, or if no attempt got a definite reply.
+// is unknown if it was in a tail, if it outlasted its deduplication, or if no attempt got a definite reply.
 func (f *facts) merge() {
 	f.merged = &history.History{Members: f.h.Members, Ops: slices.Clone(f.h.Ops), Events: f.h.Events, Windows: f.h.Windows, Healed: f.h.Healed, End: f.h.End}
 	f.passed, f.logged = make([]bool, len(f.h.Ops)), make([][]checker.Record[*value], len(f.h.Ops))
@@ -436,7 +438,7 @@ func (f *facts) merge() {
 			}
 			continue
 		}
-		if !acked && n.refuse && !n.tail {
+		if !acked && n.refuse && !n.tail && !n.expired {
 			op.Outcome = history.Failed
 		} else if !acked {
 			op.Outcome = history.Unknown

@@ -18,11 +18,11 @@ const askedOnce = 100 * time.Millisecond
 func (b *bounds) cursorAge() time.Duration { return max(b.mirroredBy(), b.AssignInterval+time.Second) }
 
 // aloneFrom returns the time from which each client sends a request to one gateway only, and waits for it until the deadline.
-// Clients count from the return of the last operation of the safety phase.
+// Clients count from the last return of an operation for which precedesHeal is true.
 func (j *judge) aloneFrom(h *history.History) time.Duration {
 	healed := h.Healed
 	for i := range h.Ops {
-		if op := &h.Ops[i]; op.Phase == history.Safety {
+		if op := &h.Ops[i]; precedesHeal(op) {
 			healed = max(healed, op.Return)
 		}
 	}

@@ -188,7 +188,11 @@ func (j *judge) fifo(h *history.History) history.Result {
 	f := j.facts(h)
 	r := checker.Monotonic{Strict: true, AtLeast: 50, View: func(op *history.Op) (checker.Reading, bool) {
 		in, ok := op.In.(q.Send)
-		if !ok || f.passed[op.Index] || f.names[id{in.Producer, in.Number}].tail {
+		if !ok || f.passed[op.Index] {
+			return checker.Reading{}, false
+		}
+		// If an expired send was appended twice, a retry may return the older offset.
+		if n := f.names[id{in.Producer, in.Number}]; n.tail || n.expired && n.op != op.Index {
 			return checker.Reading{}, false
 		}
 		out := op.Out.(q.SendOK)

@@ -153,6 +153,9 @@ func (j *judge) takesOver(h *history.History) history.Result {
 				if in, ok := op.In.(q.Send); !ok || in.Home != home || op.Return > p.at+takenWithin || cutOff[op.Region] {
 					continue
 				}
+				if op.ClientFault != "" && op.Outcome != history.OK {
+					continue
+				}
 				asked[op.Region] = append(asked[op.Region], i)
 				if after := op.Return - p.at; op.Outcome == history.OK && (taken[op.Region] == 0 || after < taken[op.Region]) {
 					taken[op.Region] = after

@@ -208,7 +208,7 @@ func (j *judge) conserved(h *history.History) history.Result {
 			case n == nil:
 				return citing(history.Refuted(nil, "the final report on keyspace %s lists record %s, which no client sent", home, at),
 					f.lastListing(home, at))
-			case n.placed && !tail[at]:
+			case n.placed && !tail[at] && !n.expired: // the tail may hold a second copy of an expired send
 				return citing(refute(h, []int{n.op}, "put record %s at %s, but the final report lists it as missing from the log",
 					name(at.producer, at.number), n.at), f.firstShowing(at), f.lastListing(home, at))
 			case !n.placed && tail[at]:

@@ -120,7 +120,7 @@ func (j *judge) kept(h *history.History) history.Result {
 				// A promoted region must first learn again which records the mirrors have.
 				at := max(since, reached(list, s.First))
 				allowed := agedBy + time.Duration(f.leaders(s.Group, at))*j.clockLag() + j.faultTime(h, at, op.Call)
-				if op.Call-at > allowed {
+				if op.Call-at > allowed && !f.recommits(s, op) {
 					late = late.Or(refute(h, []int{i},
 						"shows that shard %s still holds offset %d, which both groups have committed, %s after its acknowledgement; the limit is %s",
 						s.Shard, s.First, op.Call-at, allowed).Late(at, op.Return, min(op.Call-at-allowed, j.healthy)))
@@ -133,6 +133,19 @@ func (j *judge) kept(h *history.History) history.Result {
 		judging.Count(shards, "observation"))
 	r.Evidence = map[string]any{"dropped": dropped}
 	return late.Or(r)
+}
+
+// recommits reports whether a promotion may have moved a cursor back, so that a described shard still needs its first
+// record, or needed it until recently. A promotion loses all commits that its region had not mirrored.
+func (f *facts) recommits(s q.State, describe *history.Op) bool {
+	home := homeOf(s.Shard)
+	if generationOf(s.Shard) == f.generation(home, describe.Call) {
+		return false
+	}
+	recent := func(a ack) bool { return describe.Call-f.droppedAfter() <= a.at }
+	return slices.ContainsFunc([]string{plainGroup, sinkGroup}, func(group string) bool {
+		return cursorOf(s, group) < s.First || slices.ContainsFunc(f.dealt()[progress{home + " " + group, s.Shard}], recent)
+	})
 }
 
 // recovered reports whether the shards have had time since the last fault to drop their old records.
@@ -157,8 +170,9 @@ func (j *judge) dropped(h *history.History) history.Result {
 	acks, read := f.acks(), f.dealt()
 	var late history.Result
 	type first struct {
-		at  time.Duration
-		seq uint64
+		at         time.Duration
+		seq        uint64
+		generation uint64 // a mirror follows only the region that serves in its own generation
 	}
 	kept := map[q.Shard][]first{} // by shard: its first offset, as the serving region described it
 	looked := 0
@@ -176,7 +190,7 @@ func (j *judge) dropped(h *history.History) history.Result {
 		for _, s := range out.Shards {
 			if out.Region != out.Served {
 				for _, k := range kept[s.Shard] {
-					if looked++; k.at+j.mirroredBy() < op.Call && k.seq > s.First {
+					if looked++; k.at+j.mirroredBy() < op.Call && k.seq > s.First && k.generation == out.Generation {
 						late = late.Or(refute(h, []int{i},
 							"shows that region %s's mirror of shard %s still holds offset %d, %s after the shard had dropped it",
 							out.Region, s.Shard, s.First, op.Call-k.at).Late(k.at, op.Return, op.Call-max(k.at, h.Healed+j.healthy)-j.mirroredBy()))
@@ -185,14 +199,14 @@ func (j *judge) dropped(h *history.History) history.Result {
 				}
 				continue
 			}
-			kept[s.Shard] = append(kept[s.Shard], first{op.Return, s.First})
+			kept[s.Shard] = append(kept[s.Shard], first{op.Return, s.First, out.Generation})
 			if !recovered {
 				continue
 			}
 			dealt := max(reached(read[progress{home + " " + plainGroup, s.Shard}], s.First), reached(read[progress{home + " " + sinkGroup, s.Shard}], s.First))
 			age := time.Duration(s.AgeMs) * time.Millisecond
 			// A promotion may lose a commit, and a new leader drops nothing before its first step of the clock.
-			committed := dealt < op.Call-j.droppedAfter() && !f.changed(home, dealt, dealt+j.droppedAfter())
+			committed := dealt < op.Call-j.droppedAfter() && !f.recommits(s, op)
 			if looked++; age >= j.Retention+j.ClockStep && committed && f.leaders(s.Group, op.Call-j.clockLag()) == 0 {
 				late = late.Or(refute(h, []int{i},
 					"shows that shard %s still holds offset %d, which is %s old and which both groups have committed",

@@ -154,6 +154,7 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		return labs.Request{}, false
 	}
 	r := w.request(c, body)
+	r.Exempt = w.rank(c) == operating // an operator must be free to react to an outage and its end
 	if _, looks := body.(q.Describe); looks && (w.rank(c) == 0 || w.rank(c)%2 == 1 && w.consumer(c).waits()) {
 		r.Rest = lookAgain
 	}
@@ -220,7 +221,8 @@ func (w *workload) request(c *labs.Client, body any) labs.Request {
 
 // Done records the outcome of a request.
 func (w *workload) Done(c *labs.Client, op *history.Op) {
-	if w.now = op.Return; op.Phase == history.WarmUp || op.Phase == history.Safety {
+	w.now = op.Return
+	if precedesHeal(op) {
 		w.healed = op.Return
 	}
 	if op.Out != nil {
@@ -256,6 +258,11 @@ func (w *workload) Done(c *labs.Client, op *history.Op) {
 			w.consumer(c).done(w, c, op)
 		}
 	}
+}
+
+// precedesHeal reports whether an operation ends before the last heal, or at most a deadline later.
+func precedesHeal(op *history.Op) bool {
+	return op.ClientFault == "" && (op.Phase == history.WarmUp || op.Phase == history.Safety)
 }
 
 // described records a region's description of a keyspace.
