@@ -112,7 +112,8 @@ func daily(op *history.Op) bool {
 // answered reports whether a request succeeded, or was rejected for a reason that the client caused.
 func answered(op *history.Op) bool {
 	_, refused := op.Out.(q.Refused)
-	return op.Outcome == history.OK || refused || op.Out == any(q.NotNow{Why: q.TooOld})
+	no, _ := op.Out.(q.NotNow)
+	return op.Outcome == history.OK || refused || no.Why == q.TooOld || no.Why == q.Unconfirmed
 }
 
 // keyspaceOf returns the keyspace of a producer's or consumer's request, and "" for other requests.

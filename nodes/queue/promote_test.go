@@ -80,3 +80,29 @@ func TestALateDuplicateOfAForwardedPromotionIsIgnored(t *testing.T) {
 		}
 	}
 }
+
+func TestCutOffRegionDoesNotRefuseASendThatItsSuccessorAppended(t *testing.T) {
+	w := newWorld(t, "", 1)
+	send := func(number uint64) Send {
+		return Send{Home: "A", Key: "k", Producer: "p", Number: number, Values: []string{"v"}}
+	}
+	w.run(3 * time.Second)
+	until[SendOK](w, "A", time.Second, send(2))
+	until[Refused](w, "A", time.Second, send(1))
+
+	var links []nodes.Link
+	for _, inside := range w.top.In("A") {
+		for _, outside := range append(w.top.In("B"), w.top.In("C")...) {
+			links = append(links, nodes.Link{From: inside, To: outside}, nodes.Link{From: outside, To: inside})
+		}
+	}
+	_, err := w.c.Degrade(context.Background(), links, nodes.Quality{Cut: true})
+	must(t, err)
+	w.run(3 * time.Second)
+	until[Done](w, "B", 10*time.Second, Promote{"A", "B"})
+	until[SendOK](w, "B", 5*time.Second, send(3))
+	until[SendOK](w, "A", time.Second, send(4))
+	if got := until[NotNow](w, "A", time.Second, send(3)); got.Why != Unconfirmed {
+		t.Errorf("the retry in region A got %q, want %q", got.Why, Unconfirmed)
+	}
+}

@@ -138,6 +138,10 @@ func (r *route) Group() string {
 	return name(region, (number-1+r.turn)%GroupsPerRegion+1)
 }
 
+// Unconfirmed is the reason in the reply to a send whose number its producer has passed, from a gateway that cannot reach
+// the directory. Another region may have taken over the keyspace and appended the send.
+const Unconfirmed = "its producer has gone past this number here, but another region may have appended it"
+
 // Heard implements replicated.Route. It reports that a request had no effect only if no other attempt can have had one.
 func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.Next) {
 	switch b := answer.(type) {
@@ -161,6 +165,9 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 		}
 		answer = NotNow{Why: "no group knows this shard"}
 	case Refused:
+		if _, send := r.body.(Send); send && r.n.mayHaveMissedPromotion(env) {
+			return NotNow{Why: Unconfirmed}, replicated.End
+		}
 		// For a send, this is final regardless of other attempts, because its producer has passed the number. For a commit it
 		// is not.
 		if _, commit := r.body.(Commit); !commit {
