@@ -233,6 +233,9 @@ func (a *app) allowLong(lab labs.Lab, f *runFlags, o *labs.Options) error {
 		f.Long = a.longByDefault(lab, *f)
 	}
 	o.Long, o.Time = f.Long, o.Plan.Phase(o.Time)
+	if o.Plan.Thinned() { // workers get only the flags
+		f.Time = o.Time
+	}
 	return nil
 }
 
