@@ -179,7 +179,7 @@ func (a *adversary) start(f Fault) int {
 		f.When = a.cues
 	}
 	if a.assumes != "" && !a.uncued {
-		f.Assume = a.assumes
+		f.Assume, f.Spare = a.assumes, len(a.g.services().Exempt[f.Kind]) > 0
 		a.assumes = assumeSame
 	}
 	a.arrived = true

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"slices"
 	"time"
 
 	"faultlab/nodes"
@@ -34,7 +35,9 @@ func (a *adversary) corrupt() {
 	victim := oneOf(a.r, f.Nodes)
 	a.group = append([]nodes.ID{victim}, others(a.g, []nodes.ID{victim})...)
 	a.assumes = ""
-	if a.chance(40) {
+	exempts := func(kind string) bool { return len(a.g.services().Exempt[kind]) > 0 }
+	movable := !slices.ContainsFunc([]string{disk.Name, kill.Name, powerLoss.Name, clog.Name}, exempts)
+	if a.chance(40) && movable { // all faults of the round must hit the same node
 		a.assume(Leader)
 	}
 	for left := within(a.r, 1, 4); left > 0; left-- {

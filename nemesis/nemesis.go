@@ -39,6 +39,7 @@ type Fault struct {
 	Starvation *nodes.Starvation `json:"starvation,omitempty"` // starve: its intensity
 	Graceful   bool              `json:"graceful,omitempty"`   // kill: the service gets its stop signal first
 	DropAll    bool              `json:"drop_all,omitempty"`   // power-loss: no unsynced data survives
+	Spare      bool              `json:"spare,omitempty"`      // Assume does not move it to an exempt service
 
 	Request string `json:"request,omitempty"` // manual:request: the request in words, such as "read A1/l1"
 	Message int    `json:"message,omitempty"` // manual:drop and manual:hold: which message in flight on the link, from 1

@@ -31,6 +31,7 @@ var faultAbout = map[string]string{
 	"image":      "for upgrade in a compose system: the image that the services run after their restart",
 	"starvation": "for starve, the intensity: " + strings.Join(namesOf(starvationFields), ", "),
 	"graceful":   "for kill in a simulated compose system: send the services their stop signal first",
+	"spare":      "true keeps assume from moving the fault to a spared service",
 	"drop_all":   "for power-loss: no unsynced data survives",
 	"request":    "for manual:request: the request in the words of the playground, such as read A1/l1",
 	"message":    "for manual:drop and manual:hold: the position of the message among those in flight on the link, from 1",

@@ -173,7 +173,7 @@ func (c *cuePlayer) leader() nodes.ID {
 }
 
 // assumed returns f with two nodes exchanged, so that its assumption holds. In a compose file, it exchanges only members
-// of the same quorums, so that a plan for one quorum stays in that quorum. It moves no fault to an exempt service.
+// of the same quorums, so that a plan for one quorum stays in that quorum. See also [Fault.Spare].
 func (c *cuePlayer) assumed(f Fault, leader nodes.ID) Fault {
 	g := c.t.Ground
 	if role, name, binds := strings.Cut(f.Assume, "="); binds {
@@ -189,7 +189,7 @@ func (c *cuePlayer) assumed(f Fault, leader nodes.ID) Fault {
 		c.swapped = [2]nodes.ID{written, actual}
 		f.Assume = role + "=" + string(actual)
 	}
-	spared := func(id nodes.ID) bool { return g.exempts(f.Kind, id) && !slices.Contains(f.Nodes, id) }
+	spared := func(id nodes.ID) bool { return f.Spare && g.exempts(f.Kind, id) && !slices.Contains(f.Nodes, id) }
 	if f.Assume == "" || c.swapped[0] == c.swapped[1] || slices.ContainsFunc(c.swapped[:], spared) {
 		return f
 	}

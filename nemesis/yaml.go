@@ -92,6 +92,7 @@ var faultFields = []field[Fault]{
 	cues("when", func(f *Fault) *[]string { return &f.When }),
 	cues("until", func(f *Fault) *[]string { return &f.Until }),
 	text("assume", func(f *Fault) *string { return &f.Assume }),
+	flag("spare", func(f *Fault) *bool { return &f.Spare }),
 	flag("thin", func(f *Fault) *bool { return &f.Thin }),
 }
 
