@@ -29,7 +29,7 @@ func (a *adversary) scenarios() Schedule {
 		f.At, f.For = (a.over - last).Truncate(time.Millisecond), uniform(a.r, last/8, last/2).Truncate(time.Millisecond)
 		first = Schedule{f}
 	}
-	return a.repeatUncued(first, 3*time.Second, func() {
+	faults := a.repeatUncued(3*time.Second, func() {
 		if len(a.sources) > 0 && a.chance(20) {
 			a.ordinary()
 			return
@@ -37,6 +37,15 @@ func (a *adversary) scenarios() Schedule {
 		a.row = a.decided(oneOf(a.r, rows))
 		a.row.round(a)
 	})
+	for _, f := range append(first, faults...) {
+		a.add(f)
+	}
+	if len(a.s) > 0 && a.chance(50) {
+		a.s = a.withMild(a.s, a.specs, a.over)
+	}
+	// An operation may repair a stuck node, so each is in only half of the runs.
+	s, _ := a.withAdministrative(a.s, only(a.specs, func(spec string) bool { return a.administrative(spec) && a.chance(50) }), a.over)
+	return s
 }
 
 // rareSteps injects each fault at the nth rare [Step], where n is on a roughly logarithmic scale. Most rare steps are
@@ -60,7 +69,7 @@ func (a *adversary) rareSteps() Schedule {
 		return nil
 	}
 	waiting := sources(a.g, a.seed, specs)
-	return a.repeatUncued(nil, time.Second, func() {
+	faults := a.repeatUncued(time.Second, func() {
 		f := a.slot(oneOf(a.r, waiting)).fault
 		f.At, f.For = a.now, cmp.Or(f.For, a.duration(100*time.Millisecond, 1500*time.Millisecond))
 		f.Step = &Step{Name: anyRare, Nth: 1 + a.r.IntN(1<<a.r.IntN(scale))}
@@ -78,11 +87,17 @@ func (a *adversary) rareSteps() Schedule {
 			a.s, a.now = append(a.s, f), max(a.now, f.end())
 		}
 	})
+	for _, f := range faults { // a spec may name a majority, which builder.add would reject
+		if more := a.s.plus(a.g, f, a.over); more != nil {
+			a.s = more
+		}
+	}
+	s, _ := a.withAdministrative(a.withMild(a.s, a.specs, a.over), only(a.specs, a.administrative), a.over)
+	return s
 }
 
-// repeatUncued adds rounds to the first faults until the phase ends, with pauses of up to gap. It keeps the faults that the
-// groups tolerate.
-func (a *adversary) repeatUncued(first Schedule, gap time.Duration, round func()) Schedule {
+// repeatUncued returns the faults of rounds that fill the phase, with pauses of up to gap. It leaves the schedule empty.
+func (a *adversary) repeatUncued(gap time.Duration, round func()) Schedule {
 	a.uncued = true
 	// The first round starts early, because a young cluster has not yet saved all of its state.
 	a.sleep(a.duration(time.Millisecond, max(time.Millisecond, min(lead, a.over/5))))
@@ -91,17 +106,9 @@ func (a *adversary) repeatUncued(first Schedule, gap time.Duration, round func()
 		round()
 		a.stop(a.active...)
 	}
-	faults := append(first, a.truncated()...)
+	faults := a.truncated()
 	a.s = nil
-	for _, f := range faults {
-		a.add(f)
-	}
-	if len(a.s) > 0 && a.chance(50) {
-		a.s = a.withMild(a.s, a.specs, a.over)
-	}
-	// An operation may repair a stuck node, so each is in only half of the runs.
-	s, _ := a.withAdministrative(a.s, only(a.specs, func(spec string) bool { return a.administrative(spec) && a.chance(50) }), a.over)
-	return s
+	return faults
 }
 
 // ordinary adds a fault of the next spec, with that spec's own target and duration, if the phase has room. It returns the fault.

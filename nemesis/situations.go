@@ -113,6 +113,7 @@ func table() map[string][]situation {
 			{round: a.laggard, kinds: outages, nodes: 2},
 			{round: a.movingQuorum, kinds: cutoffs, nodes: 3},
 			{round: a.interrupt, kinds: upsets},
+			{round: a.depose, kinds: upsets, nodes: 3},
 			{round: a.leaveBehind, kinds: outages, restarts: 35, nodes: 2},
 		},
 	}
