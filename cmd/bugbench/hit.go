@@ -34,7 +34,8 @@ func classify(ctx context.Context, l lab, b bug, run outcome) (failure, error) {
 	if b.control != nil && len(violated) > 0 {
 		control, err := l.runControl(ctx, b, run)
 		if err != nil {
-			return f, err
+			f.Control = "error: " + err.Error()
+			return f, ctx.Err()
 		}
 		f.Control = control.Verdict
 		violated = slices.DeleteFunc(violated, func(id string) bool { return !control.lacks(id) })

@@ -143,7 +143,11 @@ func buildLab(ctx context.Context, source string, bugs []bug, binary string) err
 	if err := os.WriteFile(list, text, 0o600); err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w",
+	// As in the Makefile. Outside a clone, the binary names no commit.
+	commit, _ := exec.CommandContext(ctx, "git", "-C", source, "describe", "--always", "--abbrev=12", "--exclude=*",
+		"--dirty=+changes").Output()
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false",
+		"-ldflags=-s -w -X faultlab/cmd.commit="+strings.TrimSpace(string(commit)),
 		"-overlay", list, "-o", binary, "./cmd/lab")
 	cmd.Dir = source
 	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0")
