@@ -168,7 +168,7 @@ test-builds:
 	$(TEST) -run '^TestBuild' ./cmd
 
 test-designs:
-	$(LONG) $(DESIGNS) $(MAIN) -reached 30
+	$(LONG) $(DESIGNS) $(MAIN) -reached 60
 
 test-real:
 	$(TEST) $(REAL)
