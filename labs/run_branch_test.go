@@ -18,7 +18,7 @@ import (
 
 var everyDesign = flag.Bool("every-design", false, "test branches, tracing and other loads with all designs, not with three")
 
-// eachDesign calls f with a short run of some designs under all faults. Even seeds have faults at steps.
+// eachDesign calls f with a short run of some designs under all faults.
 func eachDesign(t *testing.T, f func(t *testing.T, lab labs.Lab, o labs.Options, run *labs.Run)) {
 	for i, lab := range designs.Labs() {
 		if !*everyDesign && !slices.Contains([]string{"multi-master", "queue", "control-plane"}, lab.Name) {

@@ -154,7 +154,7 @@ func save(t testing.TB, run *labs.Run, lab labs.Lab, folder string) string {
 	name := fmt.Sprintf("%s-%d", now.UTC().Format("20060102T150405Z"), run.Options.Seed)
 	page := func(w io.Writer) error {
 		command := fmt.Sprintf("LAB_SEED=%d go test -run '^%s$'", run.Options.Seed, t.Name())
-		if len(run.Options.Vary) > 0 { // the seed alone does not give the mutated faults
+		if len(run.Options.Vary) > 0 { // the seed alone does not give the faults that the set chose
 			command = "lab replay " + filepath.Join(store, lab.Name, name)
 		}
 		return report.Write(w, run, report.Options{Command: command, Files: labs.Files(), Pictures: run.Pictures()})
