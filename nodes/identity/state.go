@@ -66,6 +66,7 @@ type session struct {
 	Secret                     uint64
 	Refreshed                  int    // how often it was given tokens: the last refresh token has that number
 	Asked                      string // the request that it was given for
+	Earlier                    string // the requests before that one, each in quotes
 }
 
 // A reply says what came of a request, in all that its tokens are made of.
@@ -244,6 +245,9 @@ func (s *state) refresh(env nodes.Env, o order) reply {
 	case n == x.Refreshed-1 && o.ID == x.Asked && s.bug != retryIsTheft: // asked again so late that the reply has gone with its key
 		x.Refreshed--
 		s.Sessions[id] = x
+	case n < x.Refreshed && strings.Contains(x.Earlier, strconv.Quote(o.ID)) && s.bug != retryIsTheft:
+		// A paused node may forward an attempt minutes after its retry succeeded. That is no theft.
+		return reply{Why: "invalid_grant: a later refresh has replaced this request's tokens"}
 	case n < x.Refreshed:
 		env.Reached("identity: a refresh token was spent twice")
 		s.end(id)
@@ -283,6 +287,9 @@ func (s *state) open(x session) (id string) {
 func (s *state) tokens(o order, id string) reply {
 	x := s.Sessions[id]
 	x.Refreshed++
+	if x.Asked != "" && x.Asked != o.ID {
+		x.Earlier += strconv.Quote(x.Asked)
+	}
 	x.Asked = o.ID
 	s.Sessions[id] = x
 	r := reply{
