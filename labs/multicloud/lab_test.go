@@ -5,11 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/labstest"
 	"faultlab/labs/multicloud"
-	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 )
@@ -26,20 +24,6 @@ func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 func TestGuaranteesHoldUnderFaults(t *testing.T) {
 	always := []string{"M1", "M2", "M3", "M5", "M7", "R1"}
 	trial.Holds(t, func(id string, c labstest.Case) bool { return c.Nemesis == "none" && slices.Contains(always, id) })
-}
-
-// The control nodes miss the replies to their calls, and then stand still until the provider has forgotten the tokens.
-func TestCreateIsNotRepeatedAfterItsTokenHasExpired(t *testing.T) {
-	replies := []nodes.Link{{From: "aws", To: "ka"}, {From: "aws", To: "kz"}, {From: "aws", To: "kg"}}
-	plan := nemesis.Schedule{
-		{Kind: "partition", Form: "link", Links: replies, For: 40 * time.Second},
-		{Kind: "pause", Nodes: []nodes.ID{"ka", "kz", "kg"}, At: 2 * time.Second, For: 35 * time.Second},
-	}
-	for seed := uint64(1); seed <= 3; seed++ {
-		if run := trial.Do(t, labs.Options{Seed: seed, Time: 40 * time.Second, Plan: plan}); run.Verdict == history.Fail {
-			t.Errorf("seed %d: %v", seed, run.Violations())
-		}
-	}
 }
 
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {

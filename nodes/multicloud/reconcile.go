@@ -107,13 +107,18 @@ func (c *control) tend(env nodes.Env, s *state) {
 				continue
 			}
 			l := c.look(Key{r.Number, x.Generation}, x, c.ticks)
-			// The log counts no seconds while there is no leader, so only a clock shows that the token may have expired.
-			hasToken := s.Seconds-x.Asked < blindFor && env.Now().Sub(time.Unix(x.AskedAt, 0)).Abs() < tokenFor-GoneAfter
+			hasToken := x.hasToken(s.Seconds, env.Now())
 			if !l.busy && c.ticks >= l.from && (x.Tries == 0 || hasToken || l.lacks >= 2) {
 				c.create(env, r, *x, l)
 			}
 		}
 	}
+}
+
+// hasToken reports whether the first create call is so recent that the provider recognizes a repetition. The log counts
+// no seconds while there is no leader, so the clock must agree.
+func (x *Made) hasToken(seconds int, now time.Time) bool {
+	return seconds-x.Asked < blindFor && now.Sub(time.Unix(x.AskedAt, 0)).Abs() < tokenFor-GoneAfter
 }
 
 // watch asks a provider for its list, and reports how the cloud seems to be.
