@@ -74,7 +74,7 @@ var bugs = []nodes.Bug{
 	},
 	replicated.Mistake(replicated.AckBeforeSync, "", 2, "V1", "V2", "V3", "V7"),
 	replicated.Mistake(replicated.ReadLocal, "", 4, "V7"),
-	replicated.Mistake(replicated.ReadUnapplied, "", 12, "V7"),
+	replicated.Mistake(replicated.ReadUnapplied, "timed", 12, "V7"),
 	replicated.Mistake(replicated.RetryAsNew, "", 4, "V7", "V17"),
 	replicated.Mistake(replicated.DedupInMemory, "restart-all,lost-reply", 1, "V7", "V17"),
 }
