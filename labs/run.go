@@ -184,8 +184,10 @@ func (e *engine) record(ctx context.Context) (err error) {
 // scheduleStartCrashes returns the nodes whose first start s crashes. It records only those faults, which are all that the
 // run gets if the cluster does not start.
 func (run *Run) scheduleStartCrashes(s nemesis.Schedule) (ids []nodes.ID) {
-	for _, f := range s {
-		if f.Is(nemesis.StartCrash) {
+	branch := run.Options.Branch
+	for i, f := range s {
+		omitted := branch != nil && branch.At == 0 && slices.Contains(branch.Omit, i)
+		if f.Is(nemesis.StartCrash) && !omitted {
 			run.Schedule = append(run.Schedule, f)
 			ids = append(ids, f.Nodes...)
 		}

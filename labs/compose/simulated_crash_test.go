@@ -29,6 +29,10 @@ func TestStartCrashFailsOnlyAServerThatCreatesItsFileInPlace(t *testing.T) {
 			if again := mustDo(t, lab, o); len(again.Broken) != 1 || again.Broken[0].Cause != nemesis.StartCrash {
 				t.Errorf("%s: the plan gives %s: %s", format, again.Verdict, again.Reason)
 			}
+			o.Branch = &labs.Branch{Omit: []int{0}}
+			if without := mustDo(t, lab, o); len(without.Broken) > 0 {
+				t.Errorf("%s: the omitted fault was injected: %s", format, without.Reason)
+			}
 		}
 		if failed != wantFailure {
 			t.Errorf("%s: failed is %v", format, failed)
