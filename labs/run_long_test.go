@@ -2,7 +2,6 @@ package labs_test
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -127,16 +126,5 @@ func TestBudgetEndsLongOutageAndSavedRunReplays(t *testing.T) {
 	o.Start = start
 	if again := doLab(t, lab, o); !maps.Equal(repeated(t, lab, run), repeated(t, lab, again)) {
 		t.Error("the replay differs")
-	}
-}
-
-func TestStepOnBoundaryWaitsForMessageThatCrossesIt(t *testing.T) {
-	for _, nth := range []int{3, 1000} {
-		step := &nemesis.Step{Name: nemesis.AnyStep, Nth: nth, On: "boundary", Within: 3 * time.Second}
-		plan := nemesis.Schedule{{Kind: "pause", Form: "one", Nodes: []nodes.ID{"c3"}, For: time.Second, Step: step}}
-		run := doLab(t, designs.Labs()[0], labs.Options{Time: 4 * time.Second, Calm: time.Second, Rate: 20, Plan: plan, Start: start})
-		if got := run.History.Windows[0].Step; !regexp.MustCompile(`from (c3 to [abc]\d|[abc]\d to c3)$`).MatchString(got) {
-			t.Errorf("nth %d: the fault started at %q", nth, got)
-		}
 	}
 }

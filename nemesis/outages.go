@@ -94,7 +94,7 @@ func (a *adversary) outage(length time.Duration) {
 // with a target or a form keeps it. The fault's Kind is "" if the chosen shape is impossible.
 func (a *adversary) outageShape() Fault {
 	kind := oneOf(a.r, []string{pause.Name, kill.Name, powerLoss.Name})
-	if a.chance(65) {
+	if a.chance(50) {
 		kind = partition.Name
 	}
 	if a.kind(kind) == "" {
@@ -104,13 +104,10 @@ func (a *adversary) outageShape() Fault {
 		}
 		return Fault{}
 	}
-	forms := []string{Leader, "zone", "region"}
+	forms := []string{Leader, "zone"}
 	switch {
-	case kind == partition.Name && len(a.g.Topology.Regions()) > 1 && a.chance(60):
+	case kind != pause.Name && len(a.g.Topology.Regions()) > 1 && a.chance(60):
 		// A failover completes the work that a smaller outage interrupts. Work between regions waits for the heal.
-		if a.chance(60) {
-			return a.splitRegions()
-		}
 		forms = []string{"region"}
 	case a.chance(20):
 		return a.on(kind, a.group[0])
@@ -172,17 +169,12 @@ func (a *adversary) interruptStep(f Fault, length time.Duration) {
 	f.Step = &Step{Name: AnyStep, Nth: within(a.r, 1, min(24, 1+len(a.g.Steps)/6)), Within: outageStepWait}
 	if f.targetFromStep() {
 		f.Step.On = oneOf(a.r, []Side{Sender, Receiver})
-	} else if f.Role == "" && len(f.Nodes) < len(a.g.Topology.Members) {
-		f.Step.On, f.Step.Nth = boundary, within(a.r, 4, 14) // heartbeats and replication come first
 	}
 	a.start(f)
 	operations := only(a.repeatable(a.specs), func(x *source) bool { return x.kind.Name == ops.Name })
 	if len(operations) > 0 && a.chance(25) {
 		if op := a.slot(oneOf(a.r, operations)).fault; op.Kind != "" {
 			f.Step.Name, f.Step.Nth = RareStep, a.count(8)
-			if f.Step.On == boundary { // the operation may stay on one side
-				f.Step.On = ""
-			}
 			op.At, op.For = a.now, min(max(a.g.takes(op), time.Second), length+outageStepWait)
 			a.s = append(a.s, op)
 		}

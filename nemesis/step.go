@@ -55,12 +55,9 @@ const (
 	Receiver Side = "receiver"
 	Between  Side = "link"   // the links between the two, in both directions
 	Others   Side = "others" // the receiver's links to all others but the sender
-
-	// boundary is for a fault that names its target. Only a message between its nodes and the others triggers it.
-	boundary Side = "boundary"
 )
 
-var sides = []Side{Sender, Receiver, Between, Others, boundary}
+var sides = []Side{Sender, Receiver, Between, Others}
 
 // A Taken records one occurrence of a step: a message, event or probe that can trigger a fault.
 type Taken struct {
@@ -200,8 +197,6 @@ func (f Fault) validateStep(g Ground) error {
 		return errors.New(`"nth", "after", "within" and "pick" of a step may not be negative`)
 	case s.On != "" && !slices.Contains(sides, s.On):
 		return fmt.Errorf("invalid value %q for \"on\" of a step: use one of %v", s.On, sides)
-	case s.On == boundary && (f.Role != "" || len(f.Nodes)+len(f.Links) == 0):
-		return errors.New(`a step on the boundary needs a fault with "nodes" or "links"`)
 	case s.Disk != "" && !slices.Contains(nodes.Writes, s.Disk):
 		return fmt.Errorf("unknown disk operation %q: use one of %v", s.Disk, nodes.Writes)
 	}
@@ -303,16 +298,11 @@ func (p *Player) await(ctx context.Context, a *activeFault, start time.Duration)
 		if came || p.closed {
 			return true
 		}
-		if f.Step.On == boundary && !f.crossedBy(t) {
-			return false
-		}
-		// Fewer than Step.Nth types of message may cross a boundary.
-		overdue := f.Step.On == boundary && f.Step.Name == AnyStep && p.t.Now() > start+f.At+Rarely
-		if !overdue && !f.counts(t, met) {
+		if !f.counts(t, met) {
 			return false
 		}
 		met[t.Name] = true
-		if n++; n < f.Step.nth() && !overdue {
+		if n++; n < f.Step.nth() {
 			return false
 		}
 		came = true
@@ -346,14 +336,6 @@ func (p *Player) await(ctx context.Context, a *activeFault, start time.Duration)
 			}
 		})
 	}
-}
-
-// crossedBy reports whether t is a message between a node of f and another node, or on a link of f if it has no nodes.
-func (f Fault) crossedBy(t Taken) bool {
-	if len(f.Nodes) == 0 {
-		return slices.Contains(f.Links, nodes.Link{From: t.From, To: t.To})
-	}
-	return t.From != nodes.Clients && t.To != nodes.Clients && slices.Contains(f.Nodes, t.From) != slices.Contains(f.Nodes, t.To)
 }
 
 // counts reports whether t counts towards the step that f waits for. met holds the step types that were already counted.
