@@ -38,8 +38,8 @@ func Lab() labs.Lab {
 		Outcome:  labs.ToldBut(isReadOnly),
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
-		ClientForms:    []string{nemesis.Sticky, nemesis.Patient}, // a batch is not deduplicated minutes later
-		FailureIsFinal: true,                                      // what counts or costs has an id, under which it does so once
+		ClientForms:    []string{nemesis.Sticky, nemesis.Patient, nemesis.Retry},
+		FailureIsFinal: true, // what counts or costs has an id, under which it does so once
 
 		Operations: operations,
 		Resolve:    budgetNodes.Resolve,
