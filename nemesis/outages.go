@@ -65,7 +65,7 @@ func (a *adversary) clockLeaps() Schedule {
 		if f.Kind != "" && !f.from.kind.set.has("offset") {
 			f.Offset = a.magnitude(time.Minute, a.g.Scale.Offset) * oneOf(a.r, []time.Duration{1, -1})
 		}
-		a.interruptWork(f, a.magnitude(longest/32, longest))
+		a.interruptWork(f, a.magnitude(longest/4, longest))
 	}
 	return a.s.withoutSources()
 }
@@ -160,7 +160,7 @@ func (a *adversary) interruptWork(f Fault, length time.Duration) {
 		a.assume(Leader)
 	}
 	a.start(f)
-	a.sleep(length)
+	a.hold(f, length, nil)
 	a.recover(16)
 }
 
@@ -169,6 +169,9 @@ func (a *adversary) interruptStep(f Fault, length time.Duration) {
 	f.Step = &Step{Name: AnyStep, Nth: within(a.r, 1, min(24, 1+len(a.g.Steps)/6)), Within: outageStepWait}
 	if f.targetFromStep() {
 		f.Step.On = oneOf(a.r, []Side{Sender, Receiver})
+		if f.Kind == partition.Name && a.chance(50) { // no failover repairs the link between two leaders
+			f.Form, f.Step.On = "link", Between
+		}
 	}
 	a.start(f)
 	operations := only(a.repeatable(a.specs), func(x *source) bool { return x.kind.Name == ops.Name })
@@ -179,7 +182,27 @@ func (a *adversary) interruptStep(f Fault, length time.Duration) {
 			a.s = append(a.s, op)
 		}
 	}
-	a.sleep(length)
+	a.hold(f, length, operations)
 	a.stop(a.active...)
 	a.sleep(outageStepWait)
+}
+
+// hold lets the length of f pass. During a clock fault and some partitions, it adds operations and then a crash, so that
+// nodes change their state while a peer is away or the time is wrong. These come early, before the load is thinned.
+func (a *adversary) hold(f Fault, length time.Duration, operations []*source) {
+	const crashLasts = 1500 * time.Millisecond
+	end := a.now + length
+	if length > 3*crashLasts && (f.Kind == clock.Name || f.Kind == partition.Name && a.chance(50)) {
+		a.sleep(crashLasts)
+		for range min(len(operations), 4) {
+			op := a.slot(oneOf(a.r, operations)).fault
+			op.At, op.For = a.now, max(a.g.takes(op), time.Second)
+			if op.Kind != "" && op.end()+2*crashLasts < end {
+				a.s = append(a.s, op)
+				a.sleep(op.For)
+			}
+		}
+		a.stopAfter(a.start(a.fault(crashes, oneOf(a.r, []string{"one", Leader, "region"}), 0, a.over)), crashLasts)
+	}
+	a.sleep(end - a.now)
 }

@@ -82,3 +82,25 @@ func TestSeedFourOfTheAdversaryReelectsALeaderOfFivePrograms(t *testing.T) {
 		}
 	}
 }
+
+func TestLongRowsCrashNodesDuringPartitionsAndClockJumps(t *testing.T) {
+	g, specs := simulated()
+	g.Scale = Scale{Outage: time.Hour, Offset: time.Hour}
+	for name, kind := range map[string]string{"outages of all lengths": partition.Name, "clock leaps": clock.Name} {
+		overlaps := 0
+		for seed := range uint64(10) {
+			s := scheduleOf(name, seed, g, append(specs, clock.Name), time.Minute, newComposed())
+			if err := s.Validate(g, s.Phase(time.Minute)); err != nil {
+				t.Errorf("%s, seed %d: %v", name, seed, err)
+			}
+			for i, f := range s[1:] {
+				if slices.Contains(crashes, f.Kind) && s[i].Kind == kind && f.end() < s[i].end() {
+					overlaps++
+				}
+			}
+		}
+		if overlaps == 0 {
+			t.Errorf("%s: no node crashes during a %s", name, kind)
+		}
+	}
+}

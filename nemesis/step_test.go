@@ -94,7 +94,7 @@ func TestStepTriggerParsesAndPrints(t *testing.T) {
 		"{kind: kill, for: 1s, at: 2s, step: {name: MoveRange, nth: 2, on: receiver, after: 5ms}}": "2s kill at the 2nd move_range of its receiver after 5ms for 1s",
 		"{kind: kill, for: 1s, step: {name: rare, nth: 3, disk: sync}}":                            "0s kill at the 3rd distinct step (rare) at the next sync for 1s",
 		"{kind: kill, for: 1s, step: adpt}":                                                        `there is no step "adpt": use one of any, rare, rare-message, adopt, move_range`,
-		"{kind: kill, for: 1s, step: {name: adopt, on: me}}":                                       `invalid value "me" for "on" of a step: use one of [sender receiver link others boundary]`,
+		"{kind: kill, for: 1s, step: {name: adopt, on: me}}":                                       `invalid value "me" for "on" of a step: use one of [sender receiver link others]`,
 		"{kind: kill, for: 1s, step: {name: adopt, disk: fsync}}":                                  `unknown disk operation "fsync": use one of [append sync synced]`,
 		"{kind: kill, for: 1s, step: {name: adopt, on: link}}":                                     `kill does not act on links: set "on" to sender or receiver`,
 		"{kind: kill, for: 1s, step: {name: adopt, nth: -1}}":                                      `"nth", "after", "within" and "pick" of a step may not be negative`,
