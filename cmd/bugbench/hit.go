@@ -34,8 +34,7 @@ func classify(ctx context.Context, l lab, b bug, run outcome) (failure, error) {
 	if b.control != nil && len(violated) > 0 {
 		control, err := l.runControl(ctx, b, run)
 		if err != nil {
-			f.Control = "error: " + err.Error()
-			return f, ctx.Err()
+			return f, err
 		}
 		f.Control = control.Verdict
 		violated = slices.DeleteFunc(violated, func(id string) bool { return !control.lacks(id) })
