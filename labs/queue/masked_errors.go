@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/soften"
 	"faultlab/labs/internal/judging"
 	q "faultlab/nodes/queue"
 )
@@ -59,6 +60,7 @@ func (j *judge) heard(h *history.History) history.Result {
 func (j *judge) resumed(h *history.History) history.Result {
 	f := j.facts(h)
 	read, knownBy := f.dealt(), j.cursorAge()
+	unstalled := soften.With(h, nil) // each violation states which stalls can excuse it
 	told := 0
 	var late history.Result
 	for i := range h.Ops {
@@ -69,7 +71,7 @@ func (j *judge) resumed(h *history.History) history.Result {
 		} else if _, joins := op.In.(q.Join); !joins {
 			continue
 		}
-		if op.Call < j.healthy || f.changed(home, op.Call-j.healthy, op.Return) || !j.steady.Between(h, op.Call-j.healthy, op.Return) {
+		if op.Call < j.healthy || f.changed(home, op.Call-j.healthy, op.Return) || !j.steady.Between(unstalled, op.Call-j.healthy, op.Return) {
 			continue
 		}
 		check := func(group string, s q.Shard, seq uint64) {
