@@ -304,9 +304,7 @@ type Client struct {
 	Number       uint64     // number of operations invoked under all identities; incremented before each Next
 	Rand         *rand.Rand // the client's own generator
 
-	// Prefers lists the nodes that the fault nemesis.Client wants the next request to go to. Only a workload that picks one
-	// of several possible nodes for Request.To needs to read it.
-	Prefers []nodes.ID
+	upcoming *behavior // of the next request; may be nil
 
 	run *Run // for [Client.Omits]; nil outside a run
 }

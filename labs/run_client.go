@@ -151,11 +151,7 @@ func (c *client) invoke() bool {
 		panic(fmt.Sprintf("client %s started an operation while another was in progress", c.ID))
 	}
 	c.Number++
-	b := c.nextBehavior()
-	c.Prefers = nil
-	if b != nil {
-		c.Prefers = b.targets
-	}
+	c.upcoming = c.nextBehavior()
 	var r Request
 	var ok bool
 	c.callWorkload(func() { r, ok = e.work.Next(&c.Client, e.phase) })
@@ -163,7 +159,7 @@ func (c *client) invoke() bool {
 		c.Number--
 		return false
 	}
-	c.send(r, b)
+	c.send(r, c.upcoming)
 	return true
 }
 

@@ -95,6 +95,15 @@ func (c *client) eager() bool {
 	return slices.ContainsFunc(c.behaviors, func(b *behavior) bool { return c.Number < b.first+eagerRequests })
 }
 
+// Prefers returns the nodes to which the fault nemesis.Client directs the next request. Only a workload that picks one of
+// several possible nodes for Request.To needs to call it.
+func (c *Client) Prefers() []nodes.ID {
+	if c.upcoming == nil {
+		return nil
+	}
+	return c.upcoming.targets
+}
+
 // adopt applies a behavior, which may be nil, to the operation that is about to be sent. It never sends a request to a
 // node that the workload did not name, and repeats only requests that the workload itself would repeat.
 func (c *client) adopt(b *behavior) {

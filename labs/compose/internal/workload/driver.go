@@ -117,9 +117,9 @@ func (d *driver) route(c *labs.Client, state *clientState, phase history.Phase) 
 	const tries = 6
 	for try := 1; ; try++ {
 		of := d.pickClass(c, phase)
-		preferred := slices.IndexFunc(c.Prefers, func(id nodes.ID) bool { return slices.Contains(d.settings.Nodes, id) })
+		preferred := slices.IndexFunc(c.Prefers(), func(id nodes.ID) bool { return slices.Contains(d.settings.Nodes, id) })
 		if preferred >= 0 && (of == writes || !d.definition.drains) { // an unanswered dequeue would excuse a lost value
-			return of, &target{id: c.Prefers[preferred]} // unknown to the router, so that other clients are routed as usual
+			return of, &target{id: c.Prefers()[preferred]} // unknown to the router, so that other clients are routed as usual
 		}
 		node := d.router.choose(c.Rand, of, state.index, len(d.clients))
 		if node != nil || try == tries || d.definition.drains { // more dequeues would remove the backlog
