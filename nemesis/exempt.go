@@ -48,7 +48,7 @@ func (g Ground) exposed(kind string) Ground {
 
 // exempts reports whether a service is exempt from a kind of fault.
 func (g Ground) exempts(kind string, id nodes.ID) bool {
-	return g.Services != nil && slices.Contains(g.Services.Exempt[kind], id)
+	return slices.Contains(g.services().Exempt[kind], id)
 }
 
 // withoutExempt returns a generated fault without the exempt services and their links, unless its spec names a target.

@@ -146,7 +146,7 @@ func (a *adversary) interruptWork(f Fault, length time.Duration) {
 		return
 	}
 	movable := f.from != nil && a.g.open(f.from) && slices.Equal(f.Nodes, a.group[:1]) && f.Form == f.from.kind.plainForm()
-	if len(a.g.Steps) > 0 && !a.g.Simulated() && !a.g.Stdio {
+	if len(a.g.Steps) > 0 && !a.g.policy().Events && !a.g.Stdio {
 		if movable {
 			f.Nodes, f.Links = nil, nil
 		}
