@@ -218,7 +218,6 @@ var explained = []string{
 	// The pages about Go programs in the simulator.
 	"`x-lab-go` | the program",
 	"system | bug | versions | first found by | hits/runs | other failures | CPU-seconds per hit",
-	"miss | what it would need",
 	"fault | effect",
 	"flag or package | in `lab build`",
 	"area | contents",
