@@ -93,10 +93,11 @@ func TestFailFastChangesNothingWithoutAFailure(t *testing.T) {
 func TestAPlannedRunIsRepeatedByItsCommandAndByReplay(t *testing.T) {
 	_, _, set := runSet(t, "--time 20s --rate 5 --seeds 2 --keep all")
 	planned := set.Runs[0]
-	if len(planned.Vary) != 1 {
+	if len(planned.Vary) == 0 {
 		t.Fatalf("the first run has the faults of its seed: %+v", planned)
 	}
-	args := fmt.Sprintf("run register --nemesis all --seed 1 --vary %d --time 20s --rate 5", planned.Vary[0])
+	vary := strings.ReplaceAll(strings.Trim(fmt.Sprint(planned.Vary), "[]"), " ", ",")
+	args := fmt.Sprintf("run register --nemesis all --seed 1 --vary %s --time 20s --rate 5", vary)
 	if !strings.Contains(contents(t, filepath.Join(planned.Folder, "report.html")), args) {
 		t.Errorf("the report lacks the command %q", args)
 	}

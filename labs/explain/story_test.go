@@ -34,8 +34,13 @@ func wantSteps(t *testing.T, story Story, want ...string) {
 
 // missingFsync returns a traced run of a queue that loses an acknowledged record. Tests share the run and only read it.
 var missingFsync = sync.OnceValues(func() (*labs.Run, error) {
+	topology, err := queue.Lab().Topology(0)
+	if err != nil {
+		return nil, err
+	}
+	loss := nemesis.Fault{Kind: "power-loss", Form: "all", At: 600 * time.Millisecond, For: 1436599 * time.Microsecond, Nodes: topology.IDs()}
 	return labs.Do(context.Background(), queue.Lab(), labs.Options{
-		Seed: 1, Start: startSim, Bug: "ack-before-sync", Nemesis: []string{"power-loss:all"}, Time: 3 * time.Second,
+		Seed: 1, Start: startSim, Bug: "ack-before-sync", Plan: nemesis.Schedule{loss}, Time: 3 * time.Second,
 		Clients: 6, Trace: &labs.TraceOptions{}, Brief: true,
 	})
 })

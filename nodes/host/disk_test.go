@@ -171,8 +171,8 @@ func TestDiskSurvivesKillAndLosesOnlyUnsyncedDataOnPowerLoss(t *testing.T) {
 	}
 }
 
-// unsynced is a folder with two records that were synced, and more that were not.
-func unsynced(t *testing.T) *bench {
+// withUnsyncedRecords returns a folder with two records that were synced, and more that were not.
+func withUnsyncedRecords(t *testing.T) *bench {
 	b := newBench(t, "log")
 	b.append("log", "one")
 	b.append("log", "two")
@@ -184,7 +184,7 @@ func unsynced(t *testing.T) *bench {
 }
 
 func TestTornTailIsTruncatedAtAnyOffset(t *testing.T) {
-	b := unsynced(t)
+	b := withUnsyncedRecords(t)
 	name := logName(b.dir, "log", 1)
 	whole, err := os.ReadFile(name)
 	b.must(err)
@@ -267,7 +267,7 @@ func TestCorruptionBelowSyncMarkIsDetectedAndNeverServed(t *testing.T) {
 
 func TestADamagedLogStaysDamagedUntilASnapshotReplacesIt(t *testing.T) {
 	for _, cut := range []int{3, 2*frameSize + 6} {
-		b := unsynced(t)
+		b := withUnsyncedRecords(t)
 		b.must(os.Truncate(logName(b.dir, "log", 1), int64(cut)))
 		damaged := func(want int) uint64 {
 			t.Helper()
@@ -338,7 +338,7 @@ func TestASnapshotOfADamagedLogKeepsWhatItDoesNotReplace(t *testing.T) {
 }
 
 func TestALogWhoseFileIsGoneIsDamaged(t *testing.T) {
-	b := unsynced(t)
+	b := withUnsyncedRecords(t)
 	b.must(os.Remove(logName(b.dir, "log", 1)))
 	for range 2 {
 		b.open()
@@ -351,7 +351,7 @@ func TestALogWhoseFileIsGoneIsDamaged(t *testing.T) {
 }
 
 func TestCorruptSyncMarksAreReportedAsDamage(t *testing.T) {
-	b := unsynced(t)
+	b := withUnsyncedRecords(t)
 	b.must(os.WriteFile(filepath.Join(b.dir, markName), []byte("nothing that makes sense, but long enough"), 0o666))
 	for range 2 {
 		b.open()
@@ -363,7 +363,7 @@ func TestCorruptSyncMarksAreReportedAsDamage(t *testing.T) {
 }
 
 func TestOneIntactSyncMarkSlotSuffices(t *testing.T) {
-	b := unsynced(t)
+	b := withUnsyncedRecords(t)
 	name := filepath.Join(b.dir, markName)
 	file, err := os.ReadFile(name)
 	b.must(err)
@@ -505,7 +505,7 @@ func TestDiskRollbackIsDetected(t *testing.T) {
 }
 
 func TestFolderInUseIsNotModified(t *testing.T) {
-	b := unsynced(t)
+	b := withUnsyncedRecords(t)
 	held, err := lock(b.dir)
 	b.must(err)
 	_, damage := Damage(b.dir, "bit-flip", 1)
@@ -604,7 +604,7 @@ func TestManySyncsShareAnFsync(t *testing.T) {
 
 func TestTornWriteKeepsNothingOrRandomPrefix(t *testing.T) {
 	sizes := map[int64]int{}
-	b := unsynced(t)
+	b := withUnsyncedRecords(t)
 	whole, err := os.ReadFile(logName(b.dir, "log", 1))
 	b.must(err)
 	for seed := range uint64(200) {
