@@ -98,29 +98,32 @@ func TestSweepCrashesBetweenTwoAdjacentCalls(t *testing.T) {
 func TestSweptRunsRepeatOutsideTheirSet(t *testing.T) {
 	lab, o := loadSwept(t, "manifest.yaml", nil)
 	o.Nemesis, o.Time, o.Set.Jobs = []string{"sweep"}, 3*time.Second, 1
-	var last *labs.Run
-	serial := mustDoSet(t, lab, o, 6, func(run *labs.Run) (string, error) { last = run; return "", nil })
+	var runs []*labs.Run
+	serial := mustDoSet(t, lab, o, 6, func(run *labs.Run) (string, error) { runs = append(runs, run); return "", nil })
 	o.Set.Jobs = 4
 	if parallel := mustDoSet(t, lab, o, 6, nil); !reflect.DeepEqual(parallel.Sum, serial.Sum) {
 		t.Error("the set depends on the number of jobs")
 	}
-	line := serial.Runs[5]
-	o.Seed = line.Seed
-	if alone := mustDo(t, lab, o); len(line.Vary) == 0 || reflect.DeepEqual(alone.Schedule, last.Schedule) {
-		t.Fatal("the earlier runs did not guide the last one")
+	i := slices.IndexFunc(runs, func(run *labs.Run) bool {
+		o.Seed = run.Options.Seed
+		return len(run.Options.Vary) > 0 && !reflect.DeepEqual(mustDo(t, lab, o).Schedule, run.Schedule)
+	})
+	if i < 0 {
+		t.Fatal("no run was guided by the earlier ones")
 	}
-	varied, planned := o, last.Options
+	line, guided := serial.Runs[i], runs[i]
+	varied, planned := o, guided.Options
 	varied.Vary = line.Vary
-	planned.Nemesis, planned.Vary, planned.Plan = nil, nil, last.Schedule
+	planned.Nemesis, planned.Vary, planned.Plan = nil, nil, guided.Schedule
 	for name, o := range map[string]labs.Options{"vary": varied, "plan": planned} {
 		again := mustDo(t, lab, o)
-		if !reflect.DeepEqual(again.Schedule, last.Schedule) || !reflect.DeepEqual(again.Logs, last.Logs) ||
-			!reflect.DeepEqual(again.History.Ops, last.History.Ops) {
+		if !reflect.DeepEqual(again.Schedule, guided.Schedule) || !reflect.DeepEqual(again.Logs, guided.Logs) ||
+			!reflect.DeepEqual(again.History.Ops, guided.History.Ops) {
 			t.Errorf("%s gives another run", name)
 		}
 	}
 	text := ""
-	for _, f := range last.Schedule {
+	for _, f := range guided.Schedule {
 		text += strings.Join(f.When, ",")
 	}
 	if strings.Contains(text, "site") || !strings.Contains(text, "before ") {

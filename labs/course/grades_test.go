@@ -222,7 +222,7 @@ func TestHuntPlansEarnPointsForCaughtBugs(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			g := assignment(t, "8-hunt")
+			g := wholeAssignment(t, "8-hunt")
 			if c.lacks != "" && !thorough {
 				g.Hunt.Bugs = slices.DeleteFunc(g.Hunt.Bugs, func(b grade.Point) bool { return b.Name != c.lacks })
 				c.earns = 0
