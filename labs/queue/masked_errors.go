@@ -81,7 +81,8 @@ func (j *judge) resumed(h *history.History) history.Result {
 			told++
 			committed := read[progress{home + " " + group, s}]
 			if seq < before(committed, op.Call-knownBy) {
-				since := max(reached(committed, seq+1), op.Call-j.healthy)
+				higher := slices.IndexFunc(committed, func(a ack) bool { return a.seq > seq }) // the offsets may decrease
+				since := max(committed[higher].at, op.Call-j.healthy)
 				late = late.Or(refute(h, []int{i},
 					"shows committed offset %d for shard %s in region %s, but group %s had committed a higher offset more than %s earlier",
 					seq, s, op.Region, group, knownBy).Late(since, op.Return, op.Call-since-knownBy))
