@@ -57,7 +57,7 @@ require (
 	golang.org/x/sys v0.50.0 // TCP_USER_TIMEOUT, the lock on a data folder, whether a process still lives
 	golang.org/x/term v0.48.0 // whether output is a terminal, and how wide
 	golang.org/x/text v0.44.0 // histories in UTF-16, as PowerShell writes them
-	golang.org/x/tools v0.52.0 // go/packages, which reads the nodes' code for cmd/mutants
+	golang.org/x/tools v0.52.0 // go/packages, which reads the code to mutate
 	gonum.org/v1/gonum v0.17.0 // in tests, the distributions that tell how often an experiment of the recommender is decided wrongly
 	google.golang.org/grpc v1.83.2 // the etcd adapter's connection, without the retry interceptor of clientv3
 	google.golang.org/protobuf v1.36.12 // protowire, for a BuildKit session and for the payloads in traces

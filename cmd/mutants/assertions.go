@@ -3,6 +3,8 @@ package main
 import (
 	"go/ast"
 	"go/types"
+
+	"faultlab/cmd/internal/mutation"
 )
 
 // disableAssertions rewrites the loaded text of every file so that a violated assertion no longer panics. The score then
@@ -10,24 +12,24 @@ import (
 //
 // An assertion is a panic in an invariants file, or a panic under a condition that does not test an error. A panic that ends
 // a function with results stays, because the function has nothing to return.
-func (c *code) disableAssertions() {
+func disableAssertions(c *mutation.Code) {
 	const discard = "_ =  " // as long as "panic", so that all offsets stay valid
-	for _, f := range c.files {
-		for _, d := range f.tree.Decls {
+	for _, f := range c.Files {
+		for _, d := range f.Tree.Decls {
 			fn, ok := d.(*ast.FuncDecl)
 			if !ok || fn.Body == nil {
 				continue
 			}
-			for _, call := range f.assertions(fn) {
-				copy(f.text[c.set.Position(call.Pos()).Offset:], discard)
-				f.rewritten = true
+			for _, call := range assertions(f, fn) {
+				copy(f.Text[c.Set.Position(call.Pos()).Offset:], discard)
+				f.Rewritten = true
 			}
 		}
 	}
 }
 
 // assertions returns the calls of panic in fn that are assertions.
-func (f *file) assertions(fn *ast.FuncDecl) (calls []*ast.CallExpr) {
+func assertions(f *mutation.File, fn *ast.FuncDecl) (calls []*ast.CallExpr) {
 	ast.PreorderStack(fn, nil, func(n ast.Node, stack []ast.Node) bool {
 		statement, ok := n.(*ast.ExprStmt)
 		if !ok {
@@ -41,7 +43,7 @@ func (f *file) assertions(fn *ast.FuncDecl) (calls []*ast.CallExpr) {
 			return true
 		}
 		guard, guarded := stack[len(stack)-2].(*ast.IfStmt)
-		if (holdsInvariants(f.name) || guarded && !f.testsError(guard.Cond)) && !endsFunction(statement, stack) {
+		if (mutation.HoldsInvariants(f.Name) || guarded && !testsError(f, guard.Cond)) && !endsFunction(statement, stack) {
 			calls = append(calls, call)
 		}
 		return true
@@ -50,9 +52,9 @@ func (f *file) assertions(fn *ast.FuncDecl) (calls []*ast.CallExpr) {
 }
 
 // testsError reports whether a condition mentions a value of type error.
-func (f *file) testsError(cond ast.Expr) bool {
+func testsError(f *mutation.File, cond ast.Expr) bool {
 	for n := range ast.Preorder(cond) {
-		if e, ok := n.(ast.Expr); ok && f.pkg.TypesInfo.TypeOf(e) == types.Universe.Lookup("error").Type() {
+		if e, ok := n.(ast.Expr); ok && f.Pkg.TypesInfo.TypeOf(e) == types.Universe.Lookup("error").Type() {
 			return true
 		}
 	}

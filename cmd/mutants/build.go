@@ -15,43 +15,44 @@ import (
 	"strings"
 	"time"
 
+	"faultlab/cmd/internal/mutation"
 	"faultlab/cmd/mutants/mutant"
 )
 
 // An insertion is text to insert into a file at a byte offset.
 type insertion struct {
-	file *file
+	file *mutation.File
 	at   int
 	text string
 }
 
 // markers returns the insertions that record in mutant.Reached which statements run.
-func (c *code) markers() (all []insertion, err error) {
-	if len(c.statements) > len(mutant.Reached) {
+func markers(c *mutation.Code) (all []insertion, err error) {
+	if len(c.Statements) > len(mutant.Reached) {
 		return nil, fmt.Errorf("the code has %d statements, but coverage can track at most %d",
-			len(c.statements), len(mutant.Reached))
+			len(c.Statements), len(mutant.Reached))
 	}
-	for i, s := range c.statements {
-		all = append(all, insertion{s.file, c.set.Position(s.from).Offset, fmt.Sprintf("mutant_.Reached[%d] = true; ", i)})
+	for i, s := range c.Statements {
+		all = append(all, insertion{s.File, c.Set.Position(s.From).Offset, fmt.Sprintf("mutant_.Reached[%d] = true; ", i)})
 	}
 	return all, nil
 }
 
 // mutants returns the insertions that add, for each given mutation, a mutated copy of the enclosing function's body.
 // mutant.Chosen selects a copy at run time. Mutants are numbered from 1.
-func (c *code) mutants(drawn []*place) (all []insertion) {
+func mutants(c *mutation.Code, drawn []*mutation.Site) (all []insertion) {
 	for i, p := range drawn {
-		open, end := c.set.Position(p.fn.Body.Lbrace).Offset+1, c.set.Position(p.fn.Body.Rbrace).Offset
-		body := string(p.file.text[open:p.from]) + p.text + string(p.file.text[p.to:end])
-		switch r := p.fn.Type.Results; {
+		open, end := c.Set.Position(p.Func.Body.Lbrace).Offset+1, c.Set.Position(p.Func.Body.Rbrace).Offset
+		body := string(p.File.Text[open:p.From]) + p.Text + string(p.File.Text[p.To:end])
+		switch r := p.Func.Type.Results; {
 		case r == nil:
 			body = fmt.Sprintf("func() {%s}(); return", body)
-		case labelled(p.fn): // a label may occur only once in a function
-			results := string(p.file.text[c.set.Position(r.Pos()).Offset:c.set.Position(r.End()).Offset])
+		case labelled(p.Func): // a label may occur only once in a function
+			results := string(p.File.Text[c.Set.Position(r.Pos()).Offset:c.Set.Position(r.End()).Offset])
 			body = fmt.Sprintf("return func() %s {%s}()", results, body)
 		}
 		body = fmt.Sprintf(" if mutant_.Chosen == %d {%s};", i+1, body)
-		all = append(all, insertion{p.file, open, body})
+		all = append(all, insertion{p.File, open, body})
 	}
 	return all
 }
@@ -67,34 +68,35 @@ func labelled(fn *ast.FuncDecl) (yes bool) {
 
 // build compiles the package at path with the insertions applied, and returns the executable. It uses an overlay, so the source
 // files do not change.
-func (c *code) build(ctx context.Context, root, path, scratch, name string, all []insertion) (program string, err error) {
+func build(ctx context.Context, c *mutation.Code, root, path, scratch, name string,
+	all []insertion) (program string, err error) {
 	slices.SortStableFunc(all, func(a, b insertion) int { return cmp.Compare(a.at, b.at) })
-	by := map[*file][]insertion{}
+	by := map[*mutation.File][]insertion{}
 	for _, i := range all {
 		by[i.file] = append(by[i.file], i)
 	}
 	overlay := struct{ Replace map[string]string }{map[string]string{}}
-	for i, f := range c.files {
-		if by[f] == nil && !f.rewritten {
+	for i, f := range c.Files {
+		if by[f] == nil && !f.Rewritten {
 			continue
 		}
 		var out bytes.Buffer
-		at := c.set.Position(f.tree.Name.End()).Offset
-		out.Write(f.text[:at])
+		at := c.Set.Position(f.Tree.Name.End()).Offset
+		out.Write(f.Text[:at])
 		if by[f] != nil {
 			out.WriteString(`; import mutant_ "faultlab/cmd/mutants/mutant"`)
 		}
 		for _, i := range by[f] {
-			out.Write(f.text[at:i.at])
+			out.Write(f.Text[at:i.at])
 			out.WriteString(i.text)
 			at = i.at
 		}
-		out.Write(f.text[at:])
+		out.Write(f.Text[at:])
 		instead := filepath.Join(scratch, fmt.Sprintf("%s-%d.go", name, i))
 		if err := os.WriteFile(instead, out.Bytes(), 0o600); err != nil {
 			return "", err
 		}
-		overlay.Replace[f.path] = instead
+		overlay.Replace[f.Path] = instead
 	}
 	text, err := json.Marshal(overlay)
 	if err != nil {

@@ -7,11 +7,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"faultlab/cmd/internal/mutation"
 )
 
 // A mark declares that a mutant is harmless, and gives the reason.
 type mark struct {
-	place  string // as place.String returns it
+	place  string // as mutation.Site.String returns it
 	at     string // the file and line of the mark
 	reason string
 	only   string // the folder of the only design that it applies to; "" for all
@@ -64,7 +66,7 @@ func parseMarks(text, path string) (marks []*mark, err error) {
 	n := 0
 	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
 		n++
-		said := oneLine(line)
+		said := mutation.OneLine(line)
 		switch {
 		case said == "" || strings.HasPrefix(said, "#"):
 		case line[0] == ' ' || line[0] == '\t':
@@ -75,7 +77,7 @@ func parseMarks(text, path string) (marks []*mark, err error) {
 			m.reason = strings.TrimSpace(m.reason + " " + said)
 		default:
 			line, _, _ = strings.Cut(line, note)
-			marks = append(marks, &mark{place: lineNumber.ReplaceAllString(oneLine(line), "$1 "), at: fmt.Sprintf("%s:%d", path, n)})
+			marks = append(marks, &mark{place: lineNumber.ReplaceAllString(mutation.OneLine(line), "$1 "), at: fmt.Sprintf("%s:%d", path, n)})
 		}
 	}
 	return marks, nil
@@ -83,12 +85,12 @@ func parseMarks(text, path string) (marks []*mark, err error) {
 
 // fit matches marks, which declare mutants harmless, against the possible mutations. It returns the marks of each
 // mutation, and the marks that match no mutation.
-func fit(marks []*mark, places []*place) (of map[*place][]*mark, stale []*mark) {
-	by := map[string]*place{}
+func fit(marks []*mark, places []*mutation.Site) (of map[*mutation.Site][]*mark, stale []*mark) {
+	by := map[string]*mutation.Site{}
 	for _, p := range places {
 		by[p.String()] = p
 	}
-	of = map[*place][]*mark{}
+	of = map[*mutation.Site][]*mark{}
 	for _, m := range marks {
 		if p := by[m.place]; p != nil {
 			of[p] = append(of[p], m)

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/cmd/internal/mutation"
 	"faultlab/cmd/mutants/mutant"
 	"faultlab/internal/pool"
 )
@@ -40,7 +40,7 @@ type measure struct {
 
 // A mutantResult is a mutant and its results.
 type mutantResult struct {
-	*place
+	*mutation.Site
 	mark *mark
 	done bool
 	last mutant.Result // of the seed that caught it, or how the process ended
@@ -66,34 +66,34 @@ func (m *measure) run(ctx context.Context, subjects []subject) ([]score, error) 
 		folders = append(folders, s.folders...)
 	}
 	slices.Sort(folders)
-	c, err := load(ctx, m.root, slices.Compact(folders))
+	c, err := mutation.Load(ctx, m.root, slices.Compact(folders))
 	if err != nil {
 		return nil, err
 	}
 	if !m.assertions {
-		c.disableAssertions()
+		disableAssertions(c)
 	}
 	marks, err := readMarks(m.root, m.marks)
 	if err != nil {
 		return nil, err
 	}
-	marked, stale := fit(marks, c.places)
+	marked, stale := fit(marks, c.Sites)
 	for _, s := range stale {
 		if folder, _, _ := strings.Cut(s.place, " "); slices.Contains(folders, path.Dir(folder)) {
 			fmt.Fprintf(m.out, "%s: this entry no longer matches any mutation site: %s\n", s.at, s.place)
 		}
 	}
 	m.progress("building")
-	markers, err := c.markers()
+	coverage, err := markers(c)
 	if err != nil {
 		return nil, err
 	}
-	program, err := c.build(ctx, m.root, m.program, m.scratch, "reached", markers)
+	program, err := build(ctx, c, m.root, m.program, m.scratch, "reached", coverage)
 	if err != nil {
 		return nil, err
 	}
 	samples, scores := make([]sample, len(subjects)), make([]score, len(subjects))
-	var all []*place
+	var all []*mutation.Site
 	for i, s := range subjects {
 		m.progress(s.lab + ": baseline runs without a mutant")
 		samples[i], err = m.draw(ctx, c, program, s)
@@ -106,7 +106,7 @@ func (m *measure) run(ctx context.Context, subjects []subject) ([]score, error) 
 	}
 	if len(all) > 0 {
 		m.progress("building")
-		if program, err = c.build(ctx, m.root, m.program, m.scratch, "mutants", c.mutants(all)); err != nil {
+		if program, err = build(ctx, c, m.root, m.program, m.scratch, "mutants", mutants(c, all)); err != nil {
 			return nil, err
 		}
 	}
@@ -129,16 +129,15 @@ func (m *measure) run(ctx context.Context, subjects []subject) ([]score, error) 
 
 // A sample holds the mutants that were picked for a subject, and the results of its runs without a mutation.
 type sample struct {
-	drawn     []*place
+	drawn     []*mutation.Site
 	first     int // the number of the first mutant
 	usual     map[uint64]mutant.Result
 	places    int
-	unreached []*place // places that no run reached
+	unreached []*mutation.Site // places that no run reached
 }
 
-// draw runs the lab without a mutation, and picks mutations at random in the code that was executed. Each mutation is
-// ranked by a hash of the mutation and the seed, so an edit elsewhere does not reshuffle the sample.
-func (m *measure) draw(ctx context.Context, c *code, program string, s subject) (sample, error) {
+// draw runs the lab without a mutation, and picks mutations at random in the code that was executed.
+func (m *measure) draw(ctx context.Context, c *mutation.Code, program string, s subject) (sample, error) {
 	out := sample{usual: map[uint64]mutant.Result{}}
 	t := m.trial
 	t.Lab, t.Reached = s.lab, true
@@ -160,29 +159,22 @@ func (m *measure) draw(ctx context.Context, c *code, program string, s subject) 
 			reached[i] = true
 		}
 	}
-	type ranked struct {
-		*place
-		rank [sha256.Size]byte
-	}
-	var able []ranked
-	for _, p := range c.places {
-		if !slices.Contains(s.folders, path.Dir(p.file.name)) || !m.wants(p) {
+	var able []*mutation.Site
+	for _, p := range c.Sites {
+		if !slices.Contains(s.folders, path.Dir(p.File.Name)) || !m.wants(p) {
 			continue
 		}
 		out.places++
-		if reached[p.statement] {
-			able = append(able, ranked{p, sha256.Sum256(fmt.Append(nil, m.trial.Seed, " ", s.lab, " ", p))})
+		if reached[p.Statement] {
+			able = append(able, p)
 		} else {
 			out.unreached = append(out.unreached, p)
 		}
 	}
-	slices.SortFunc(able, func(a, b ranked) int { return slices.Compare(a.rank[:], b.rank[:]) })
-	for _, p := range able {
+	for p := range c.Shuffled(able, fmt.Sprint(m.trial.Seed, " ", s.lab)) {
+		out.drawn = append(out.drawn, p)
 		if len(out.drawn) == m.number {
 			break
-		}
-		if c.compiles(p.place) {
-			out.drawn = append(out.drawn, p.place)
 		}
 	}
 	if out.places == 0 {
@@ -196,10 +188,10 @@ func (m *measure) draw(ctx context.Context, c *code, program string, s subject) 
 
 // wants reports whether --at selects the mutation p. If the flag holds a line that was printed for a surviving mutant,
 // the line is matched by its text, like a [mark].
-func (m *measure) wants(p *place) bool {
+func (m *measure) wants(p *mutation.Site) bool {
 	return len(m.at) == 0 || slices.ContainsFunc(m.at, func(at string) bool {
 		said, _, _ := strings.Cut(at, note)
-		return begins(p.at(), at) || strings.Contains(said, " -> ") && p.String() == lineNumber.ReplaceAllString(oneLine(said), "$1 ")
+		return begins(p.At(), at) || strings.Contains(said, " -> ") && p.String() == lineNumber.ReplaceAllString(mutation.OneLine(said), "$1 ")
 	})
 }
 
@@ -212,10 +204,10 @@ func begins(text, start string) bool {
 
 // tryAll runs each mutant with successive seeds until one catches it, with one mutant per processor at a time. A mutant that is
 // marked as harmless gets one seed, to check the mark.
-func (m *measure) tryAll(ctx context.Context, program string, s subject, from sample, marked map[*place][]*mark) ([]*mutantResult, error) {
+func (m *measure) tryAll(ctx context.Context, program string, s subject, from sample, marked map[*mutation.Site][]*mark) ([]*mutantResult, error) {
 	tried := make([]*mutantResult, len(from.drawn))
 	for i, p := range from.drawn {
-		tried[i] = &mutantResult{place: p, mark: applicableMark(marked[p], s)}
+		tried[i] = &mutantResult{Site: p, mark: applicableMark(marked[p], s)}
 	}
 	do := func(ctx context.Context, one *mutantResult) (*mutantResult, error) {
 		t := m.trial
@@ -244,7 +236,7 @@ func (m *measure) tryAll(ctx context.Context, program string, s subject, from sa
 		m.progress(fmt.Sprintf("%s: %d of %d mutants, %d survived", s.lab, done, len(tried), survived))
 	}
 	slices.SortStableFunc(tried, func(a, b *mutantResult) int {
-		return cmp.Or(strings.Compare(a.file.name, b.file.name), a.line-b.line)
+		return cmp.Or(strings.Compare(a.File.Name, b.File.Name), a.Line-b.Line)
 	})
 	return tried, cmp.Or(context.Cause(ctx), failed)
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/cmd/internal/mutation"
 	"faultlab/cmd/mutants/mutant"
 	"faultlab/labs"
 	"faultlab/labs/designs"
@@ -194,11 +195,11 @@ func TestEveryHarmlessMarkMatchesMutant(t *testing.T) {
 	for _, lab := range designs.Labs() {
 		folders = append(folders, nodesOf(lab))
 	}
-	c, err := load(t.Context(), root, folders)
+	c, err := mutation.Load(t.Context(), root, folders)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, stale := fit(marks, c.places)
+	_, stale := fit(marks, c.Sites)
 	for _, m := range stale {
 		t.Errorf("%s: no code is like this any more: %s", m.at, m.place)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"faultlab/cmd/internal/mutation"
 	"faultlab/cmd/mutants/mutant"
 )
 
@@ -35,7 +36,7 @@ func (m *measure) report(s subject, from sample, tried []*mutantResult) score {
 			harmless++
 			continue
 		case t.mark != nil:
-			wrong = append(wrong, fmt.Sprintf("%s: marked as harmless, but caught: %s: %s", t.mark.at, t.place, why(t.last)))
+			wrong = append(wrong, fmt.Sprintf("%s: marked as harmless, but caught: %s: %s", t.mark.at, t.Site, why(t.last)))
 		}
 		out.drawn++
 		switch {
@@ -58,11 +59,11 @@ func (m *measure) report(s subject, from sample, tried []*mutantResult) score {
 				third++
 			}
 		case t.last.Lab != "":
-			changed = append(changed, t.at()+note+"the lab itself crashed: "+oneLine(t.last.Lab))
+			changed = append(changed, t.At()+note+"the lab itself crashed: "+mutation.OneLine(t.last.Lab))
 		case t.same == t.runs:
-			same = append(same, t.at())
+			same = append(same, t.At())
 		default:
-			line := t.at()
+			line := t.At()
 			if len(t.unknown) > 0 {
 				line += note + "unknown verdicts: " + strings.Join(t.unknown, ", ")
 			}
@@ -87,7 +88,7 @@ func (m *measure) report(s subject, from sample, tried []*mutantResult) score {
 	if m.list {
 		var lines []string
 		for _, p := range from.unreached {
-			line := fmt.Sprintf("%s:%d %s", p.file.name, p.line, p.name)
+			line := fmt.Sprintf("%s:%d %s", p.File.Name, p.Line, p.Name)
 			if len(lines) == 0 || lines[len(lines)-1] != line {
 				lines = append(lines, line)
 			}

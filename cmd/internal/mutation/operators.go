@@ -1,185 +1,58 @@
-package main
+package mutation
 
 import (
-	"context"
-	"fmt"
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"go/types"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-
-	"golang.org/x/tools/go/packages"
 )
-
-// A place is one possible mutation: a range of a file, and the text that replaces it.
-type place struct {
-	file *file
-	line int
-	fn   *ast.FuncDecl
-	name string // of the function, with its receiver type
-	// The fields "was" and "is" hold the source line before and after the mutation. They are printed, and each [mark]
-	// is matched against them.
-	was, is   string
-	start     token.Pos
-	from, to  int // byte offsets of the replaced text
-	text      string
-	statement int // index of the innermost enclosing statement
-}
-
-// String describes the mutation without its line number, which changes with every edit earlier in the file.
-func (p *place) String() string {
-	return fmt.Sprintf("%s %s: %s -> %s", p.file.name, p.name, p.was, p.is)
-}
-
-// at describes the mutation with its line number, for people and editors.
-func (p *place) at() string {
-	return fmt.Sprintf("%s:%d %s: %s -> %s", p.file.name, p.line, p.name, p.was, p.is)
-}
-
-// A file is one Go file under test.
-type file struct {
-	name string // from the root of the module, with slashes
-	path string
-	text []byte
-	tree *ast.File
-	pkg  *packages.Package
-
-	rewritten bool // text differs from the file on disk
-}
-
-// A code value holds the packages under test, with all their possible mutations.
-type code struct {
-	set        *token.FileSet
-	files      []*file
-	places     []*place
-	statements []statement
-}
-
-// A statement is an element of a statement list. It is the unit in which coverage is recorded.
-type statement struct {
-	file     *file
-	from, to token.Pos
-}
-
-// load reads the packages in these folders and finds all their possible mutations.
-func load(ctx context.Context, root string, folders []string) (*code, error) {
-	c := &code{set: token.NewFileSet()}
-	patterns := make([]string, len(folders))
-	for i, f := range folders {
-		patterns[i] = "./" + f
-	}
-	found, err := packages.Load(&packages.Config{
-		Mode: packages.NeedName | packages.NeedFiles | packages.NeedCompiledGoFiles | packages.NeedImports | packages.NeedTypes |
-			packages.NeedTypesSizes | packages.NeedSyntax | packages.NeedTypesInfo,
-		Context: ctx, Dir: root, Fset: c.set,
-	}, patterns...)
-	if err != nil {
-		return nil, err
-	}
-	for _, pkg := range found {
-		for _, err := range pkg.Errors {
-			return nil, err
-		}
-		for i, tree := range pkg.Syntax {
-			f := &file{path: pkg.CompiledGoFiles[i], tree: tree, pkg: pkg}
-			name, err := filepath.Rel(root, f.path)
-			if err != nil {
-				return nil, err
-			}
-			f.name = filepath.ToSlash(name)
-			if f.text, err = os.ReadFile(f.path); err != nil {
-				return nil, err
-			}
-			c.files = append(c.files, f)
-		}
-	}
-	slices.SortFunc(c.files, func(a, b *file) int { return strings.Compare(a.name, b.name) })
-	for _, f := range c.files {
-		if holdsInvariants(f.name) || path.Base(f.name) == "describe.go" { // only a trace uses describe.go
-			continue
-		}
-		for _, d := range f.tree.Decls {
-			if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil && fn.Name.Name != "String" {
-				first, before := len(c.places), len(c.statements)
-				ast.Inspect(fn.Body, (&finder{code: c, file: f, fn: fn, name: nameOf(fn)}).visit)
-				for _, p := range c.places[first:] {
-					for i := len(c.statements) - 1; i >= before; i-- { // nested statements come later
-						if s := c.statements[i]; s.from <= p.start && p.start < s.to {
-							p.statement = i
-							break
-						}
-					}
-				}
-			}
-		}
-	}
-	same := map[string]int{}
-	for _, p := range c.places {
-		if same[p.String()]++; same[p.String()] > 1 {
-			p.is += fmt.Sprintf(" (%d)", same[p.String()])
-		}
-	}
-	return c, nil
-}
-
-func nameOf(fn *ast.FuncDecl) string {
-	if fn.Recv == nil {
-		return fn.Name.Name
-	}
-	t := fn.Recv.List[0].Type
-	if s, ok := t.(*ast.StarExpr); ok {
-		t = s.X
-	}
-	return types.ExprString(t) + "." + fn.Name.Name
-}
 
 // A finder finds the possible mutations in one function.
 type finder struct {
-	*code
-	file *file
+	*Code
+	file *File
 	fn   *ast.FuncDecl
 	name string
 }
 
-func (f *finder) offset(at token.Pos) int { return f.set.Position(at).Offset }
+func (f *finder) offset(at token.Pos) int { return f.Set.Position(at).Offset }
 
 func (f *finder) source(n ast.Node) string {
-	return string(f.file.text[f.offset(n.Pos()):f.offset(n.End())])
+	return string(f.file.Text[f.offset(n.Pos()):f.offset(n.End())])
 }
 
 // line returns the source lines that contain the byte range from..to, joined into one line. The range is replaced by
 // the parameter "instead".
 func (f *finder) line(from, to int, instead string) string {
-	text := f.file.text
+	text := f.file.Text
 	start, end := strings.LastIndexByte(string(text[:from]), '\n')+1, len(text)
 	if i := strings.IndexByte(string(text[to:]), '\n'); i >= 0 {
 		end = to + i
 	}
-	return oneLine(string(text[start:from]) + instead + string(text[to:end]))
+	return OneLine(string(text[start:from]) + instead + string(text[to:end]))
 }
 
-func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+// OneLine normalizes white space, as in the description of a [Site].
+func OneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // add records a mutation that replaces the range from..to with text.
-func (f *finder) add(from, to token.Pos, text string) *place {
+func (f *finder) add(from, to token.Pos, text string) *Site {
 	a, b := f.offset(from), f.offset(to)
-	p := &place{
-		file: f.file, start: from, line: f.set.Position(from).Line, fn: f.fn, name: f.name, from: a, to: b, text: text,
-		was: f.line(a, b, string(f.file.text[a:b])), is: f.line(a, b, text),
+	p := &Site{
+		File: f.file, start: from, Line: f.Set.Position(from).Line, Func: f.fn, Name: f.name, From: a, To: b, Text: text,
+		Before: f.line(a, b, string(f.file.Text[a:b])), After: f.line(a, b, text),
 	}
-	f.places = append(f.places, p)
+	f.Sites = append(f.Sites, p)
 	return p
 }
 
 func (f *finder) drop(s ast.Stmt) {
 	p := f.add(s.Pos(), s.End(), "")
-	p.is = "(dropped)"
+	p.After = "(dropped)"
 }
 
 // list records the statements of a list.
@@ -188,7 +61,7 @@ func (f *finder) list(all []ast.Stmt) {
 		switch s.(type) {
 		case *ast.CaseClause, *ast.CommClause: // a list of cases
 		default:
-			f.statements = append(f.statements, statement{f.file, s.Pos(), s.End()})
+			f.Statements = append(f.Statements, Statement{f.file, s.Pos(), s.End()})
 		}
 	}
 }
@@ -213,7 +86,7 @@ func (f *finder) visit(n ast.Node) bool {
 		}
 		f.list(n.Body)
 		for _, e := range n.List {
-			if f.file.pkg.TypesInfo.Types[e].Value == nil {
+			if f.file.Pkg.TypesInfo.Types[e].Value == nil {
 				f.turn(e)
 			}
 		}
@@ -229,11 +102,11 @@ func (f *finder) visit(n ast.Node) bool {
 			switch s := n.Body.List[last].(type) {
 			case *ast.ReturnStmt, *ast.BranchStmt:
 				p := f.add(s.Pos(), s.End(), "")
-				if end := oneLine(f.source(s)); p.line != f.set.Position(n.Pos()).Line {
+				if end := OneLine(f.source(s)); p.Line != f.Set.Position(n.Pos()).Line {
 					a := f.offset(n.Pos())
-					p.was = f.line(a, f.offset(n.Body.Lbrace), string(f.file.text[a:f.offset(n.Body.Lbrace)])) + " ... " + end
+					p.Before = f.line(a, f.offset(n.Body.Lbrace), string(f.file.Text[a:f.offset(n.Body.Lbrace)])) + " ... " + end
 				}
-				p.is = "(goes on)"
+				p.After = "(goes on)"
 			}
 		}
 	case *ast.BinaryExpr:
@@ -294,7 +167,7 @@ func (f *finder) turn(cond ast.Expr) {
 		}
 		return
 	}
-	if t, ok := f.file.pkg.TypesInfo.TypeOf(cond).Underlying().(*types.Basic); ok && t.Info()&types.IsBoolean != 0 && !mentionsBug(cond) {
+	if t, ok := f.file.Pkg.TypesInfo.TypeOf(cond).Underlying().(*types.Basic); ok && t.Info()&types.IsBoolean != 0 && !mentionsBug(cond) {
 		f.add(cond.Pos(), cond.End(), "!("+f.source(cond)+")")
 	}
 }
@@ -305,14 +178,14 @@ func (f *finder) of(call *ast.CallExpr, path string) bool {
 	if !ok {
 		return false
 	}
-	used := f.file.pkg.TypesInfo.Uses[s.Sel]
+	used := f.file.Pkg.TypesInfo.Uses[s.Sel]
 	return used != nil && used.Pkg() != nil && used.Pkg().Path() == path
 }
 
 // swap records mutations that exchange adjacent arguments of the same type. It skips calls that take ...any, because
 // the order of the parts of a name or message does not matter.
 func (f *finder) swap(call *ast.CallExpr) {
-	if s, ok := f.file.pkg.TypesInfo.TypeOf(call.Fun).(*types.Signature); ok && s.Variadic() {
+	if s, ok := f.file.Pkg.TypesInfo.TypeOf(call.Fun).(*types.Signature); ok && s.Variadic() {
 		if last, ok := s.Params().At(s.Params().Len() - 1).Type().(*types.Slice); ok && types.Identical(last.Elem().Underlying(), types.NewInterfaceType(nil, nil)) {
 			return
 		}
@@ -329,7 +202,7 @@ func (f *finder) swap(call *ast.CallExpr) {
 	}
 	for i := 1; i < len(call.Args); i++ {
 		a, b := call.Args[i-1], call.Args[i]
-		ta, tb := f.file.pkg.TypesInfo.TypeOf(a), f.file.pkg.TypesInfo.TypeOf(b)
+		ta, tb := f.file.Pkg.TypesInfo.TypeOf(a), f.file.Pkg.TypesInfo.TypeOf(b)
 		if ta != nil && tb != nil && types.Identical(ta, tb) && f.source(a) != f.source(b) {
 			f.add(a.Pos(), b.End(), f.source(b)+", "+f.source(a))
 		}
@@ -363,10 +236,10 @@ func mentionsBug(n ast.Node) (yes bool) {
 	return yes
 }
 
-// holdsInvariants reports whether a file holds a node's own invariant checks, such as invariants.go or
+// HoldsInvariants reports whether a file holds a node's own invariant checks, such as invariants.go or
 // invariants_topic.go. Neither those files nor calls into them are mutated: a wrong check breaks the node at once, and
 // a missing check is harmless.
-func holdsInvariants(file string) bool {
+func HoldsInvariants(file string) bool {
 	is, _ := path.Match("invariants*.go", path.Base(file))
 	return is
 }
@@ -386,41 +259,12 @@ func (f *finder) onlyReports(s ast.Stmt) bool {
 		if !ok {
 			return false
 		}
-		used := f.file.pkg.TypesInfo.Uses[name]
+		used := f.file.Pkg.TypesInfo.Uses[name]
 		return slices.Contains([]string{"Reached", "Emit", "Logf", "panic"}, name.Name) ||
-			used != nil && holdsInvariants(filepath.ToSlash(f.set.Position(used.Pos()).Filename))
+			f.of(call, "log") || f.of(call, "log/slog") ||
+			used != nil && HoldsInvariants(filepath.ToSlash(f.Set.Position(used.Pos()).Filename))
 	case *ast.IfStmt:
 		return s.Else == nil && len(s.Body.List) > 0 && !slices.ContainsFunc(s.Body.List, func(s ast.Stmt) bool { return !f.onlyReports(s) })
 	}
 	return false
-}
-
-// compiles reports whether the package still type-checks with a mutation. A bug that the compiler finds needs no lab.
-func (c *code) compiles(p *place) bool {
-	tree, err := parser.ParseFile(c.set, p.file.path, slices.Concat(p.file.text[:p.from], []byte(p.text), p.file.text[p.to:]), parser.SkipObjectResolution)
-	if err != nil {
-		return false
-	}
-	trees := []*ast.File{tree}
-	for _, f := range c.files {
-		if f.pkg == p.file.pkg && f != p.file {
-			trees = append(trees, f.tree)
-		}
-	}
-	conf := types.Config{Importer: imports(p.file.pkg.Types.Imports()), Sizes: p.file.pkg.TypesSizes}
-	_, err = conf.Check(p.file.pkg.PkgPath, c.set, trees, nil)
-	return err == nil
-}
-
-// imports is a types.Importer for packages that are already loaded.
-type imports []*types.Package
-
-// Import returns the package with that path.
-func (all imports) Import(path string) (*types.Package, error) {
-	for _, p := range all {
-		if p.Path() == path {
-			return p, nil
-		}
-	}
-	return nil, fmt.Errorf("%s is not imported", path)
 }
