@@ -35,6 +35,7 @@ type gradeFlags struct {
 	quiet      bool
 	formats    []string
 	check      bool
+	mutants    int
 	anyVersion bool
 	hide       []string // with inClass, the files of the class, which the submission must not read
 	inClass    bool     // this process grades one submission for --all, which has checked the assignment
@@ -57,7 +58,7 @@ The exit status is 0 whatever the points are. Any other status means that there 
 because the grader failed, ran out of time or was on too busy a machine. With --check, the status
 is 1 if the assignment has a warning or the solution misses a point.`,
 		Example: `  lab grade broadcast.yaml --public --trust
-  lab grade broadcast.yaml --check --submission solution --trust
+  lab grade broadcast.yaml --check --submission solution --trust --mutants 30
   lab grade broadcast.yaml --submission ada.zip --student ada --key key
   lab grade broadcast.yaml --all submissions.zip --jobs 2 --key key`,
 		Args: func(c *cobra.Command, args []string) error {
@@ -83,6 +84,8 @@ is 1 if the assignment has a warning or the solution misses a point.`,
 	flags.BoolVar(&f.trust, "trust", false, "build and run submissions with your own permissions, without isolation")
 	flags.BoolVar(&f.check, "check", false,
 		"check that all points can be earned and, with --submission, that this solution earns them")
+	flags.IntVar(&f.mutants, "mutants", 0,
+		"with --check, grade `N` mutants of a Go solution, and list those that keep full points")
 	flags.BoolVar(&f.anyVersion, "any-version", false,
 		"grade even if the assignment's lab-version names another version of lab")
 	flags.BoolVar(&f.warm, "warm", false, "only fill the build caches, as for the image of a grading platform")
@@ -148,14 +151,8 @@ func (a *app) doGrade(c *cobra.Command, path string, f gradeFlags) error {
 	if f.part != "" && f.all == "" {
 		return usage.Errorf("--part needs --all: it selects some of the submissions of a class")
 	}
-	if f.check {
-		for _, name := range []string{"all", "format", "key", "public", "student", "warm"} {
-			if c.Flags().Changed(name) {
-				return usage.Errorf("--check cannot be combined with --%s: it gives no grade, and picks its own seeds",
-					name)
-			}
-		}
-		return m.checkAssignment(c.Context(), c.Flags().Changed("submission"))
+	if f.check || c.Flags().Changed("mutants") {
+		return m.doCheck(c)
 	}
 	if !f.inClass {
 		m.warn()

@@ -3,6 +3,9 @@ package cmd
 import (
 	"context"
 	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
 
 	"faultlab/cmd/internal/grading"
 	"faultlab/cmd/internal/phrase"
@@ -56,7 +59,30 @@ func (m *grader) warn() (n int) {
 	return n
 }
 
-// checkAssignment is lab grade --check. It fails if the assignment has warnings, or if the solution misses a point.
+// doCheck is lab grade --check.
+func (m *grader) doCheck(c *cobra.Command) error {
+	given := c.Flags().Changed
+	if given("mutants") && !(m.check && given("submission") && m.trust) {
+		return usage.Errorf("--mutants needs --check, --submission and --trust: it compiles your solution without isolation")
+	}
+	for _, name := range []string{"all", "format", "key", "public", "student", "warm"} {
+		if given(name) && (name != "format" || !given("mutants")) {
+			return usage.Errorf("--check cannot be combined with --%s: it gives no grade, and picks its own seeds", name)
+		}
+	}
+	asJSON := slices.Equal(m.formats, []string{"json"})
+	switch {
+	case !given("mutants"):
+		return m.checkAssignment(c.Context(), given("submission"))
+	case m.mutants < 1:
+		return usage.Errorf("--mutants %d: the number of mutants must be at least 1", m.mutants)
+	case given("format") && !asJSON && !slices.Equal(m.formats, []string{"text"}):
+		return usage.Errorf("with --mutants, --format must be either text or json")
+	}
+	return m.checkStrength(c.Context(), asJSON)
+}
+
+// checkAssignment fails if the assignment has warnings, or if the solution misses a point.
 func (m *grader) checkAssignment(ctx context.Context, hasSolution bool) error {
 	warnings, missed := m.warn(), 0
 	summary := phrase.Count(warnings, "warning") + "; no solution was run (add --submission)"

@@ -99,7 +99,7 @@ var flagGroups = map[string][]group{
 	"grade": {
 		{"Submissions", "submission all part jobs trust"},
 		{"Seeds", "public key student"},
-		{"Assignment", "check warm any-version"},
+		{"Assignment", "check mutants warm any-version"},
 		{"Output", "to format quiet"},
 	},
 }
