@@ -184,7 +184,8 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 			ID: "Q17", Name: "prompt-in-calm", Since: 1, Timed: true, Inside: true,
 			Statement: statement("From %s after the last fault, requests complete within three round trips to the "+
 				"serving region plus %s. This holds for 99%% of sends, for 99%% of polls, commits and deliveries, and "+
-				"for 96%% of consumer joins. The first polls of a shard get %s more. Nodes exchange at most %d "+
+				"for 96%% of consumer joins. The first polls of a shard get %s more, and a rejected send gets two "+
+				"more round trips between regions. Nodes exchange at most %d "+
 				"messages per second, plus %d per request and %d per failover request. At most 5%% of polls and "+
 				"commits are rejected, not counting consumers whose group changed since they last joined. The median "+
 				"replication lag between regions is at most %s.",

@@ -34,6 +34,14 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 		}
 		s.h.End = 16 * time.Second
 	}
+	refusedAfter := func(s *story, took time.Duration) {
+		calm(s, 5*time.Millisecond, 5*time.Millisecond, 2000)
+		for range 20 {
+			late := q.Send{Home: "A", Key: "k", Producer: "p", Number: 1, Values: texts(1, 1)}
+			op := at(s.op("A", late, q.Refused{}), 15*time.Second, history.Recovery)
+			op.Return = op.Call + took
+		}
+	}
 	described := func(s *story, call time.Duration, shards ...q.State) {
 		for i := range shards {
 			shards[i].Group = "A1"
@@ -76,6 +84,8 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 	}{
 		{"Q17", "all is answered at once", history.Pass, func(s *story) { calm(s, 5*time.Millisecond, 5*time.Millisecond, 2000) }},
 		{"Q17", "sends wait for a tick", history.Fail, func(s *story) { calm(s, 50*time.Millisecond, 5*time.Millisecond, 2000) }},
+		{"Q17", "refusals wait for the directory", history.Pass, func(s *story) { refusedAfter(s, 200*time.Millisecond) }},
+		{"Q17", "refusals wait longer", history.Fail, func(s *story) { refusedAfter(s, 300*time.Millisecond) }},
 		{"Q17", "joins wait for a look at progress", history.Fail, func(s *story) { calm(s, 5*time.Millisecond, 300*time.Millisecond, 2000) }},
 		{"Q17", "members say the same again and again", history.Fail, func(s *story) { calm(s, 5*time.Millisecond, 5*time.Millisecond, 9000) }},
 

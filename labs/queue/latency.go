@@ -48,10 +48,22 @@ func (j *judge) prompt(class string, perMille, atLeast int, of func(in any) (hom
 				if !ok || isInvalid(op.In) || f.changed(home, op.Call-promotionKnown, op.Return+j.MirrorInterval) {
 					return 0
 				}
-				return promptWithin + time.Duration(wait)*time.Millisecond + 3*j.way(op.Region, region)
+				return promptWithin + time.Duration(wait)*time.Millisecond + 3*j.way(op.Region, region) + j.confirmation(op)
 			},
 		}.Check(h)
 	})
+}
+
+// confirmation returns the time for the quorum read of the directory that precedes the refusal of a send, and 0 for
+// other operations. The directory's leader may be in any region.
+func (j *judge) confirmation(op *history.Op) (longest time.Duration) {
+	if _, refused := op.Out.(q.Refused); !refused || !isSend(op) {
+		return 0
+	}
+	for _, leader := range j.regions {
+		longest = max(longest, j.way(op.Region, leader)+j.farthest(leader))
+	}
+	return longest
 }
 
 // traffic judges the number of messages between nodes after recovery.

@@ -137,6 +137,9 @@ func (c *put) apply(env nodes.Env, m *machine) any {
 	if ok, is := answer.(SendOK); is {
 		return m.taken(ok)
 	}
+	if no, is := answer.(Refused); is {
+		return tentativeRefusal{no, c.Home, m.regime(c.Home).Generation}
+	}
 	return answer
 }
 

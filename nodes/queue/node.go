@@ -1,8 +1,6 @@
 package queue
 
 import (
-	"time"
-
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
@@ -16,7 +14,6 @@ type node struct {
 	layout *Layout
 	atlas  map[string]*atlas // by keyspace
 	known  Regimes           // this node's copy of the directory
-	heard  time.Time         // when the directory last confirmed that copy
 	moves  []*move
 }
 
@@ -29,9 +26,6 @@ func (n *node) Boot(env nodes.Env) {
 		n.atlas[region] = newAtlas(region)
 	}
 	n.recall(env)
-	if env.Boot() == nodes.New {
-		n.heard = env.Now()
-	}
 }
 
 // Start implements nodes.Node.
@@ -44,9 +38,6 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		if _, member := env.Topology().Member(m.From); member {
 			n.groups.Heard(Directory, m.From) // so that a promotion does not try a leader in the lost region
 			n.learn(env, b)
-			if b.Version == n.known.Version {
-				n.heard = env.Now()
-			}
 		}
 	case Promote:
 		n.promote(env, m.From, b, false)
@@ -75,12 +66,6 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 
 // serving returns the region that serves a keyspace, as far as this node knows.
 func (n *node) serving(home string) string { return n.known.keyspace(home).Region }
-
-// mayHaveMissedPromotion reports whether this node has missed a broadcast of the directory. It uses the clock, because
-// timers stop during a pause. After a jump of the clock it returns true until the next broadcast.
-func (n *node) mayHaveMissedPromotion(env nodes.Env) bool {
-	return env.Now().Sub(n.heard).Abs() > 2*tellTicks*tick
-}
 
 // machine returns this node's state of a group, or nil if the node is not a member.
 func (n *node) machine(group string) *machine {

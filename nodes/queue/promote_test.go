@@ -81,28 +81,41 @@ func TestALateDuplicateOfAForwardedPromotionIsIgnored(t *testing.T) {
 	}
 }
 
+// The cut-off region may hold the directory's leader, which then does not know of the promotion either.
 func TestCutOffRegionDoesNotRefuseASendThatItsSuccessorAppended(t *testing.T) {
-	w := newWorld(t, "", 1)
 	send := func(number uint64) Send {
 		return Send{Home: "A", Key: "k", Producer: "p", Number: number, Values: []string{"v"}}
 	}
-	w.run(3 * time.Second)
-	until[SendOK](w, "A", time.Second, send(2))
-	until[Refused](w, "A", time.Second, send(1))
+	for voter := range 2 {
+		w := newWorld(t, "", 2)
+		leader := NewLayout(w.top).Group(Directory).Voters[voter]
+		until[Done](w, "A", 5*time.Second, Lead{Group: Directory, Node: leader})
+		w.run(2 * time.Second)
+		until[SendOK](w, "A", time.Second, send(2))
+		until[Refused](w, "A", time.Second, send(1))
 
-	var links []nodes.Link
-	for _, inside := range w.top.In("A") {
-		for _, outside := range append(w.top.In("B"), w.top.In("C")...) {
-			links = append(links, nodes.Link{From: inside, To: outside}, nodes.Link{From: outside, To: inside})
+		var links []nodes.Link
+		for _, inside := range w.top.In("A") {
+			for _, outside := range append(w.top.In("B"), w.top.In("C")...) {
+				links = append(links, nodes.Link{From: inside, To: outside}, nodes.Link{From: outside, To: inside})
+			}
+		}
+		_, err := w.c.Degrade(context.Background(), links, nodes.Quality{Cut: true})
+		must(t, err)
+		until[Done](w, "B", 10*time.Second, PromoteNow{"A", "B"})
+		until[SendOK](w, "B", 5*time.Second, send(3))
+		until[SendOK](w, "A", time.Second, send(4))
+		if got, want := w.ask("A", time.Second, send(3)), (NotNow{Why: Unconfirmed}); got != want {
+			t.Errorf("with %s leading the directory, the retry in region A got %#v, want %#v", leader, got, want)
 		}
 	}
-	_, err := w.c.Degrade(context.Background(), links, nodes.Quality{Cut: true})
-	must(t, err)
-	w.run(3 * time.Second)
-	until[Done](w, "B", 10*time.Second, Promote{"A", "B"})
-	until[SendOK](w, "B", 5*time.Second, send(3))
-	until[SendOK](w, "A", time.Second, send(4))
-	if got := until[NotNow](w, "A", time.Second, send(3)); got.Why != Unconfirmed {
-		t.Errorf("the retry in region A got %q, want %q", got.Why, Unconfirmed)
+}
+
+func TestDirectoryConfirmsOnlyTheCurrentGeneration(t *testing.T) {
+	d := Regimes{Keyspaces: []Keyspace{{Home: "A", Generation: 2, Region: "A"}}}
+	for generation := range uint64(3) {
+		if _, confirmed := d.confirm(confirmGeneration{"A", generation}).(Done); confirmed != (generation == 2) {
+			t.Errorf("generation %d: confirmed = %t", generation, confirmed)
+		}
 	}
 }

@@ -17,6 +17,7 @@
 //   - mirror.go: mirrors
 //   - promote.go, lineage.go and directory.go: promotions
 //   - regime.go: the effect of a promotion on a group
+//   - refusal.go: the refusal of a send, which must not miss a promotion
 //   - tail.go: the records that a promotion leaves behind
 //   - reconcile.go: the repair of mirrors
 //
@@ -71,13 +72,13 @@ func System() nodes.System {
 		Requests: []any{
 			Send{}, Poll{}, Commit{}, Read{}, Describe{}, Split{}, Merge{}, SnapshotNow{}, Locate{}, Finish{}, SealRight{}, Adopt{},
 			Join{}, Leave{}, Deliver{}, Effects{}, Takeover{}, Freeze{}, Survey{}, TailOf{}, Stand{}, PutBack{}, Compare{}, SumsAt{},
-			Progress{}, Flip{},
+			Progress{}, Flip{}, confirmGeneration{},
 		},
 		Bodies: []any{
 			SendOK{}, Assigned{}, Committed{}, Records{}, Gone{}, Described{}, Delivered{}, Effected{},
 			Lead{}, Promote{}, PromoteNow{}, Reload{}, Report{}, Reported{}, Resend{}, Reconcile{}, Reconciled{},
 			Taken{}, Elsewhere{}, Located{}, Frozen{}, Surveyed{}, TailHeld{}, Stands{}, Compared{}, Sums{}, Progressed{},
-			Pull{}, Pulled{}, Regimes{}, forwardedPromotion{},
+			Pull{}, Pulled{}, Regimes{}, forwardedPromotion{}, tentativeRefusal{},
 			Prefix{}, Serves{}, Sealed{}, Promoted{}, Learnt{}, Digest{},
 		},
 		// These leaders expose their proposals, including a duplicate that the log then drops.

@@ -9,8 +9,11 @@ import (
 )
 
 // patience returns a node's retry timeout and total timeout for a request. A poll gets longer ones, because it may wait for
-// records. Other requests get 0, which selects the defaults.
+// records. A result of 0 selects the default.
 func patience(request any) (silence, whole time.Duration) {
+	if _, is := request.(confirmGeneration); is {
+		return 0, confirmTicks * tick
+	}
 	b, is := request.(Poll)
 	if !is {
 		return 0, 0
@@ -95,6 +98,10 @@ func (n *node) manage(env nodes.Env, from nodes.ID, group string, body any) {
 // tell forwards an answer to the client. If there is no answer it reports that, unless the request may have had an effect that
 // makes this unsafe.
 func (n *node) tell(env nodes.Env, client nodes.ID, request, answer any) {
+	if r, is := answer.(tentativeRefusal); is {
+		n.refuse(env, client, r)
+		return
+	}
 	_, none := answer.(NotNow)
 	switch request.(type) {
 	case Split, Merge, SnapshotNow, replicated.HandOver:
@@ -138,10 +145,6 @@ func (r *route) Group() string {
 	return name(region, (number-1+r.turn)%GroupsPerRegion+1)
 }
 
-// Unconfirmed is the reason in the reply to a send whose number its producer has passed, from a gateway that cannot reach
-// the directory. Another region may have taken over the keyspace and appended the send.
-const Unconfirmed = "its producer has gone past this number here, but another region may have appended it"
-
 // Heard implements replicated.Route. It reports that a request had no effect only if no other attempt can have had one.
 func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.Next) {
 	switch b := answer.(type) {
@@ -165,11 +168,7 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 		}
 		answer = NotNow{Why: "no group knows this shard"}
 	case Refused:
-		if _, send := r.body.(Send); send && r.n.mayHaveMissedPromotion(env) {
-			return NotNow{Why: Unconfirmed}, replicated.End
-		}
-		// For a send, this is final regardless of other attempts, because its producer has passed the number. For a commit it
-		// is not.
+		// Another attempt of a commit may have preceded the newer generation.
 		if _, commit := r.body.(Commit); !commit {
 			return b, replicated.End
 		}
