@@ -1,6 +1,7 @@
 package labs
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -115,24 +116,29 @@ const freeFailedElections, electionsPerFailure = 3, 20
 // LedTerms checks that few terms pass without a leader, using the events that nodes emit when they win an election. Such a term
 // comes from competing candidates, and leaves the group unavailable for one more election. Terms are not counted while messages
 // are delayed or lost, because then failed elections are unavoidable.
+//
+// The end of a pause excuses one term. The resumed node delivers old heartbeats and pre-votes, which can make a candidate
+// lose after it has won its pre-vote.
 func LedTerms(h *history.History) history.Result {
-	last, since := map[string]uint64{}, map[string]time.Duration{} // by group: the last term with a leader, and its start
-	led, lost := 0, 0
+	type victory struct {
+		raftlog.Leads
+		at time.Duration
+	}
+	var victories []victory
 	for i := range h.Events {
-		e := &h.Events[i]
-		b, is := e.Event.(raftlog.Leads)
-		if !is {
-			continue
+		if b, is := h.Events[i].Event.(raftlog.Leads); is {
+			victories = append(victories, victory{b, h.Events[i].At})
 		}
-		led++
-		if before := last[b.Group]; before > 0 && b.Term > before+1 && !slices.ContainsFunc(h.Windows, func(w history.Window) bool {
-			return (judging.Degrades | judging.Reorders).Has(w.Kind) && w.Start <= e.At && w.End >= since[b.Group]
-		}) && !soften.Disturbed(h, e.At-judging.Recovery, e.At) {
-			lost += int(b.Term - before - 1)
+	}
+	// A paused node may report its election after that of a later term.
+	slices.SortStableFunc(victories, func(a, b victory) int { return cmp.Compare(a.Term, b.Term) })
+	last := map[string]victory{} // by group
+	led, lost := len(victories), 0
+	for _, v := range victories {
+		if before := last[v.Group]; before.Term > 0 && v.Term > before.Term+1 {
+			lost += unexcusedElections(h, int(v.Term-before.Term-1), min(before.at, v.at), v.at)
 		}
-		if b.Term > last[b.Group] {
-			last[b.Group], since[b.Group] = b.Term, e.At
-		}
+		last[v.Group] = v
 	}
 	switch {
 	case led == 0:
@@ -142,6 +148,24 @@ func LedTerms(h *history.History) history.Result {
 			judging.Count(lost, "election"), led, freeFailedElections+led/electionsPerFailure)
 	}
 	return history.Passed("%s succeeded and %d failed", judging.Count(led, "leader election"), lost)
+}
+
+// unexcusedElections returns how many of the failed elections between two victories count for [LedTerms].
+func unexcusedElections(h *history.History, failed int, from, to time.Duration) int {
+	recently := to - judging.Recovery
+	if soften.Disturbed(h, recently, to) {
+		return 0
+	}
+	for _, w := range h.Windows {
+		switch {
+		case w.Start > to || w.End < from:
+		case (judging.Degrades | judging.Reorders).Has(w.Kind):
+			return 0
+		case judging.Pauses.Has(w.Kind) && w.Took && recently <= w.End && w.Surely().End <= to:
+			failed--
+		}
+	}
+	return max(0, failed)
 }
 
 // backWithin is how long after its restart a node that lost its disk may remain a voter without its groups noticing.
@@ -262,7 +286,7 @@ func Steady(groups []replicated.Group, ids [4]string) []Guarantee {
 		{
 			ID: ids[0], Name: "elections-succeed", Tier: TierImplementation,
 			Statement: "Each Raft term has at most one leader. A run has at most 3 failed elections, plus 1 per 20 successful ones. " +
-				"Elections during message delay or loss are not counted.",
+				"Elections during message delay or loss are not counted, nor is one after each pause.",
 			Under: SafetyFaults, Inside: true,
 			Checker: checker.Func(elections),
 		}, {

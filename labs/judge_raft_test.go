@@ -95,3 +95,38 @@ func TestElectionsThatFailWhileMessagesAreDelayedAreNotCounted(t *testing.T) {
 		}
 	}
 }
+
+func TestEndOfPauseExcusesOneFailedElection(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		resumed time.Duration
+		failed  uint64
+		want    history.Verdict
+	}{
+		{"during the elections", 19 * time.Second, 4, history.Pass},
+		{"with one more failure", 19 * time.Second, 5, history.Fail},
+		{"long before the elections", 2 * time.Second, 4, history.Fail},
+		{"after the elections", 21 * time.Second, 4, history.Fail},
+	} {
+		h := &history.History{
+			Windows: []history.Window{{Kind: "pause", Start: time.Second, End: c.resumed, Took: true}},
+			Events: []history.Event{
+				{Event: raftlog.Leads{Group: "g", Term: 2}},
+				{At: 20 * time.Second, Event: raftlog.Leads{Group: "g", Term: 3 + c.failed}},
+			},
+		}
+		if r := labs.LedTerms(h); r.Verdict != c.want {
+			t.Errorf("%s: %v: %s", c.name, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestElectionThatIsReportedLateHasNotFailed(t *testing.T) {
+	h := &history.History{}
+	for i, term := range []uint64{2, 7, 3} {
+		h.Events = append(h.Events, history.Event{At: time.Duration(i) * time.Second, Event: raftlog.Leads{Group: "g", Term: term}})
+	}
+	if r := labs.LedTerms(h); r.Verdict != history.Pass {
+		t.Errorf("%v: %s", r.Verdict, r.Reason)
+	}
+}
