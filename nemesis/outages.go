@@ -47,11 +47,18 @@ func (a *adversary) mediumOutages(n int) {
 }
 
 // longIdle returns minutes without requests. An outage follows, which needs the connections and leases that were idle.
+// Some clients miss the reply to their last write, and repeat that write after the others have resumed.
 func (a *adversary) longIdle() Schedule {
 	a.sleep(a.duration(4*time.Second, 16*time.Second))
+	retry := -1
+	if slices.Contains(a.g.ClientForms, Retry) {
+		retry = a.start(Fault{Kind: Client, Form: Retry, Nodes: a.g.Topology.IDs()})
+	}
+	a.sleep(time.Second)
 	idle := a.start(Fault{Kind: Manual, Form: "idle", Thin: true})
 	a.sleep(a.magnitude(mediumOutage, a.g.Scale.Outage))
 	a.stop(idle)
+	a.stopAfter(retry, 2*time.Second)
 	a.outage(a.magnitude(time.Second, min(loadAfter, a.g.Scale.Outage)))
 	return a.s.withoutSources()
 }
@@ -90,11 +97,11 @@ func (a *adversary) outage(length time.Duration) {
 	a.interruptWork(f, length)
 }
 
-// outageShape returns a fault that takes out a node, a leader, a zone, a region, one direction or a majority. A spec
+// outageShape returns a fault that takes out a node, a leader, a zone, a region, some links or a majority. A spec
 // with a target or a form keeps it. The fault's Kind is "" if the chosen shape is impossible.
 func (a *adversary) outageShape() Fault {
 	kind := oneOf(a.r, []string{pause.Name, kill.Name, powerLoss.Name})
-	if a.chance(50) {
+	if a.chance(60) {
 		kind = partition.Name
 	}
 	if a.kind(kind) == "" {
@@ -106,6 +113,9 @@ func (a *adversary) outageShape() Fault {
 	}
 	forms := []string{Leader, "zone"}
 	switch {
+	case kind == partition.Name && a.chance(30):
+		// Most leaders keep their majorities, so no failover repairs the links between them.
+		forms = []string{"majorities-ring", "majorities-ring", "bridge"}
 	case kind != pause.Name && len(a.g.Topology.Regions()) > 1 && a.chance(60):
 		// A failover completes the work that a smaller outage interrupts. Work between regions waits for the heal.
 		forms = []string{"region"}

@@ -119,7 +119,21 @@ func (a *adversary) generate(family string, row situation) Schedule {
 	if row.round != nil {
 		rows = append(rows, row)
 	}
+	if family == situations.Tactics || family == situations.Operations {
+		rows = append(rows, a.interludes(row)...)
+	}
 	return a.repeat(rows).withoutSources()
+}
+
+// interludes returns a power loss of all servers for some runs of a row that has no crashes of its own. Elections,
+// snapshots and operations write files that no other fault tests.
+func (a *adversary) interludes(row situation) []situation {
+	losses := only(a.rows(situations.Simple), func(r situation) bool { return r.all && r.kinds[0] == powerLoss.Name })
+	ownCrashes := len(row.kinds) > 0 && slices.Contains(crashes, row.kinds[0])
+	if !a.g.policy().Servers || ownCrashes || len(losses) == 0 || !a.chance(50) {
+		return nil
+	}
+	return []situation{oneOf(a.r, weighted(losses))}
 }
 
 // timed generates the schedule of [Draw].

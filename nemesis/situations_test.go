@@ -104,3 +104,30 @@ func TestLongRowsCrashNodesDuringPartitionsAndClockJumps(t *testing.T) {
 		}
 	}
 }
+
+func TestSomeTacticsAgainstServersAlternateWithPowerLossesOfAll(t *testing.T) {
+	g, specs := simulated()
+	ofAll := func(f Fault) bool { return f.Kind == powerLoss.Name && len(f.Nodes) == 3 }
+	const seeds = 20
+	runs := 0
+	for seed := range uint64(seeds) {
+		if slices.ContainsFunc(scheduleOf("moving quorum", seed, g, specs, time.Minute, newComposed()), ofAll) {
+			runs++
+		}
+	}
+	if runs == 0 || runs == seeds {
+		t.Errorf("%d of %d runs have a power loss of all servers", runs, seeds)
+	}
+}
+
+func TestLateRetrySpansTheIdlePeriod(t *testing.T) {
+	g, specs := simulated()
+	g.Scale, g.ClientForms = Scale{Outage: time.Hour}, ClientForms
+	s := scheduleOf("long idle period", 1, g, specs, time.Minute, newComposed())
+	if err := s.Validate(g, s.Phase(time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	if retry, idle := s[0], s[1]; retry.Form != Retry || retry.At >= idle.At || retry.end() <= idle.end() {
+		t.Errorf("%v does not span %v", retry, idle)
+	}
+}
