@@ -140,7 +140,11 @@ func (c *cache) fromStale(env nodes.Env, j *job) bool {
 	j.parts, j.source = map[int]*Part{}, "edge"
 	for n, last := j.from/PartSize, j.from/PartSize; n <= last; n++ {
 		p := c.store.get(c.key(j.want(n), c.header(j.Name)))
-		if p == nil { // of those that are here none is older than the others, since a change drops them all
+		if p == nil {
+			return false
+		}
+		// An edge may fetch a part of a new version before it learns of the change that drops the old parts.
+		if previous := j.parts[n-1]; previous != nil && previous.Version != p.Version {
 			return false
 		}
 		j.parts[n] = p
