@@ -258,8 +258,7 @@ func (a *adversary) restart(kind string, ids ...nodes.ID) {
 		if a.s[crash].Graceful {
 			a.sleep(a.short())
 		}
-		a.sleep(a.duration(time.Millisecond, 32*time.Millisecond))
-		a.stop(crash)
+		a.stopAfter(crash, a.duration(time.Millisecond, 32*time.Millisecond))
 	}
 }
 

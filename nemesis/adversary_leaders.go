@@ -134,8 +134,7 @@ func (a *adversary) strand() {
 		a.sleep(a.long() / 2)
 	}
 	a.wait(upTo(1, cueRead, 3*time.Second))
-	a.sleep(a.duration(5*time.Millisecond, 80*time.Millisecond))
-	a.stop(outage)
+	a.stopAfter(outage, a.duration(5*time.Millisecond, 80*time.Millisecond))
 	a.sleep(a.short() / 2)
 	a.recover(16)
 }

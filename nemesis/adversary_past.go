@@ -78,11 +78,9 @@ func (a *adversary) reelect(cut string) {
 	// Requests pile up, and then become entries that only the witnesses receive. Their last replies are held.
 	a.assume(Leader)
 	first, last := a.holdRequests(a.group[1:]), a.holdRequests(leader)
-	a.sleep(a.duration(time.Second, 2*time.Second))
-	a.stop(first)
+	a.stopAfter(first, a.duration(time.Second, 2*time.Second))
 	apart := a.blockOneWay(cut, minority, between(minority, others(a.g, minority)))
-	a.sleep(a.duration(50*time.Millisecond, 200*time.Millisecond))
-	a.stop(last)
+	a.stopAfter(last, a.duration(50*time.Millisecond, 200*time.Millisecond))
 	late := a.block(clog.Name, between(witnesses, leader))
 
 	// A successor commits one write, and repairs the logs.
@@ -126,11 +124,9 @@ func (a *adversary) orphanRequests(cut string) {
 	leader, rest := a.group[:1], a.group[1:]
 	a.assume(Leader)
 	requests := a.holdRequests(a.group)
-	a.sleep(a.duration(400*time.Millisecond, 800*time.Millisecond))
-	a.stop(requests)
+	a.stopAfter(requests, a.duration(400*time.Millisecond, 800*time.Millisecond))
 	forwarded := a.block(clog.Name, between(rest, leader)) // these messages pass the cut, and later replies do not
-	a.sleep(a.roundTrip())
-	a.stop(forwarded)
+	a.stopAfter(forwarded, a.roundTrip())
 	a.block(cut, between(rest, leader))
 	a.sleep(a.roundTrip())
 	a.block(cut, between(leader, rest))

@@ -95,8 +95,7 @@ func (a *adversary) stallAtSite() {
 		if left == 1 {
 			break
 		}
-		a.sleep(a.duration(16*time.Millisecond, 128*time.Millisecond))
-		a.stop(held)
+		a.stopAfter(held, a.duration(16*time.Millisecond, 128*time.Millisecond))
 		a.wait(upTo(1, cueSite+atTarget, 100*time.Millisecond))
 	}
 	if a.chance(13) { // timeouts and leases expire

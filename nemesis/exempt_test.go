@@ -19,7 +19,7 @@ func TestAServiceIsExemptOnlyFromItsKindsOfFault(t *testing.T) {
 	hit := map[string]bool{}
 	for seed := range uint64(10) {
 		for _, draw := range []func(*rand.Rand, Ground, []string, time.Duration, any) (Schedule, []string){Draw, Explore, Scenarios, Adversary, Sweep} {
-			s, _ := draw(rand.New(rand.NewPCG(seed, 0)), g, specs, time.Minute, newComposed())
+			s, _ := draw(rand.New(rand.NewPCG(seed, 0)), g, specs, time.Minute, withSites{composed: newComposed()})
 			for _, f := range s {
 				ids := slices.Clone(f.Nodes)
 				for _, l := range f.Links {

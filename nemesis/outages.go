@@ -18,13 +18,14 @@ const (
 	shortestOutage = 8 * time.Millisecond
 	usualOutage    = mediumOutage / 4
 	mediumOutage   = 75 * time.Second // separates the outages of a series from long ones
+	longestLeap    = 8 * time.Second  // until the clock is correct again
 	outageStepWait = 3 * time.Second
 )
 
 // outageSeries returns outages of up to [mediumOutage].
 func (a *adversary) outageSeries() Schedule {
 	a.mediumOutages(8)
-	return a.s.withoutSources()
+	return a.s
 }
 
 // longOutage returns an outage of minutes among shorter ones. It comes early, before the run's budget is spent.
@@ -32,7 +33,7 @@ func (a *adversary) longOutage() Schedule {
 	a.mediumOutages(1)
 	a.outage(a.magnitude(mediumOutage, a.g.Scale.Outage))
 	a.mediumOutages(4)
-	return a.s.withoutSources()
+	return a.s
 }
 
 // mediumOutages adds n outages. Most are longer than the faults of other rows.
@@ -56,26 +57,26 @@ func (a *adversary) longIdle() Schedule {
 	}
 	a.sleep(time.Second)
 	idle := a.start(Fault{Kind: Manual, Form: "idle", Thin: true})
-	a.sleep(a.magnitude(mediumOutage, a.g.Scale.Outage))
-	a.stop(idle)
+	a.stopAfter(idle, a.magnitude(mediumOutage, a.g.Scale.Outage))
 	a.stopAfter(retry, 2*time.Second)
 	a.outage(a.magnitude(time.Second, min(loadAfter, a.g.Scale.Outage)))
-	return a.s.withoutSources()
+	return a.s
 }
 
 // clockLeaps returns jumps of clocks by minutes to days.
 func (a *adversary) clockLeaps() Schedule {
-	const longest = 8 * time.Second
-	for a.now+2*longest < a.over {
+	for a.canLeap() {
 		a.cast()
-		f := a.fault([]string{clock.Name}, "jump", 0, longest)
+		f := a.fault([]string{clock.Name}, "jump", 0, longestLeap)
 		if f.Kind != "" && !f.from.kind.set.has("offset") {
 			f.Offset = a.magnitude(time.Minute, a.g.Scale.Offset) * oneOf(a.r, []time.Duration{1, -1})
 		}
-		a.interruptWork(f, a.magnitude(longest/4, longest))
+		a.interruptWork(f, a.magnitude(longestLeap/4, longestLeap))
 	}
-	return a.s.withoutSources()
+	return a.s
 }
+
+func (a *adversary) canLeap() bool { return a.canLast() && a.now+2*longestLeap < a.over }
 
 // magnitude returns a duration of at most hi on a logarithmic scale. It takes the longer of two, because a long fault
 // also crosses the shorter timeouts.

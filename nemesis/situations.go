@@ -101,7 +101,7 @@ func table() map[string][]situation {
 		situations.Long: {
 			{name: "long outage", schedule: a.longOutage, when: a.canLast, weight: 6},
 			{name: "outages of all lengths", schedule: a.outageSeries, when: a.canLast, weight: 4},
-			{name: "clock leaps", schedule: a.clockLeaps, when: a.canLast, kinds: of("clock"), weight: 2},
+			{name: "clock leaps", schedule: a.clockLeaps, when: a.canLeap, kinds: of("clock"), weight: 2},
 			{name: "long idle period", schedule: a.longIdle, when: a.canLast, weight: 2},
 		},
 		situations.RareSteps: {{name: "rare steps", schedule: a.rareSteps}},

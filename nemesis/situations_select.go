@@ -125,7 +125,7 @@ func (a *adversary) generate(family string, row situation) Schedule {
 	return a.repeat(rows).withoutSources()
 }
 
-// interludes returns a power loss of all servers for some runs of a row that has no crashes of its own. Elections,
+// interludes returns a power loss of all servers for some runs of a row whose main fault is no crash. Elections,
 // snapshots and operations write files that no other fault tests.
 func (a *adversary) interludes(row situation) []situation {
 	losses := only(a.rows(situations.Simple), func(r situation) bool { return r.all && r.kinds[0] == powerLoss.Name })

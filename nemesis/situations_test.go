@@ -28,19 +28,30 @@ func family(name string) func(*rand.Rand, Ground, []string, time.Duration, any) 
 	}
 }
 
+// withSites is a cluster for which sweeps can be generated, but not played.
+type withSites struct {
+	*composed
+	sited
+}
+
 func TestEveryRowWritesValidPlansForAnyNumberOfNodes(t *testing.T) {
 	_, specs := simulated()
-	specs = slices.Concat(specs, corruptionSpecs, []string{"clog", "stall", "reset", "disk:full", "compact"})
-	const over = 15 * time.Second
+	specs = slices.Concat(specs, corruptionSpecs, []string{"clog", "stall", "reset", "disk:full", "compact", "clock"})
+	const over = 20 * time.Second
 	for seed, names := range []string{"a", "a b", "a b c", "a b c d e"} {
 		g := services(names)
 		g.Services.Simulated, g.Services.Functions = true, []string{"compact"}
 		g.Services.Faults = map[string][]Action{"compact": {{Call: "compact", On: []string{Any}}}}
+		g.Scale = Scale{Outage: time.Hour, Offset: time.Hour}
 		seen := map[string]bool{}
 		for _, f := range only(situations.Families(), func(f situations.Family) bool { return f.Name != situations.Steps }) {
-			for _, row := range Situations(f.Name, g, specs, over, newComposed()) {
+			rows := Situations(f.Name, g, specs, over, withSites{composed: newComposed()})
+			if len(rows) == 0 && len(g.Topology.Members) >= 3 {
+				t.Errorf("the family %s has no row for %s", f.Name, names)
+			}
+			for _, row := range rows {
 				s, _ := row.Draw(rand.New(rand.NewPCG(uint64(seed), 0)), 0)
-				if err := s.Validate(g, over); err != nil || len(s) == 0 || seen[row.Name] {
+				if err := s.Validate(g, s.Phase(over)); err != nil || len(s) == 0 || seen[row.Name] {
 					t.Errorf("%s on %s: %d faults, a duplicate name: %t, error: %v", row.Name, names, len(s), seen[row.Name], err)
 				}
 				seen[row.Name] = true

@@ -23,7 +23,8 @@ func (l *losesFirstMatch) Encode(requests []any) []byte {
 
 func TestItemIsKeptUntilBothShardsHaveMatchedIt(t *testing.T) {
 	d := design()
-	d.Entries = &losesFirstMatch{}
+	codec := &losesFirstMatch{}
+	d.Entries = codec
 	var replica *machine
 	d.New = func(bug string, g replicated.Group) replicated.State {
 		m := newMachine(bug, g.About.(*Shard))
@@ -56,6 +57,9 @@ func TestItemIsKeptUntilBothShardsHaveMatchedIt(t *testing.T) {
 	reconcile()
 	reconcile()
 	outliveRetention()
+	if !codec.lost {
+		t.Fatal("no match command was lost")
+	}
 	if len(replica.items) > 0 {
 		t.Errorf("the item %+v is still kept", replica.items[0])
 	}
