@@ -162,7 +162,7 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 			stable++
 			if missed {
 				stale++
-				if c.Strict && m.add >= 0 { // an element without an add is reported above
+				if c.Strict && wrong == 0 && m.add >= 0 { // an element without an add is reported above
 					known := "was already in the set"
 					if when(m.known) != "" { // the history has times
 						known = "was in the set by " + seconds(m.known).Text
@@ -170,6 +170,7 @@ func (c SetFull[E]) judge(h *history.History, order []E, members map[E]*member) 
 					note(1, []int{h.Ops[m.add].Index, h.Ops[m.absent].Index, h.Ops[m.present].Index},
 						"element %v %s, but %s, which started later, does not have it, although %s does",
 						e, known, name(&h.Ops[m.absent]), name(&h.Ops[m.present]))
+					worst.Offender = new(h.Ops[m.absent].Index)
 				}
 			}
 		default:

@@ -55,6 +55,26 @@ func TestTheEvidenceIsTheEarliestViolation(t *testing.T) {
 	}
 }
 
+func TestStaleSetReadIsAttributedToItsNode(t *testing.T) {
+	h := &history.History{Ops: []history.Op{
+		{Node: "n1", In: add{Value: 1}, Out: acknowledged{}},
+		{Node: "n2", In: read{}, Out: elements{}},
+		{Node: "n3", In: read{}, Out: elements{Values: []int64{1}}},
+	}}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		op.Index = i
+		op.Outcome = history.OK
+		op.Call = time.Duration(i) * time.Second
+		op.Return = op.Call + time.Millisecond
+	}
+	lab := trial{workload: "set", config: Config{Consistency: strong}}.lab(t)
+	r := lab.Demanded(nodes.Topology{}, labs.Demands{})[0].Checker.Check(h)
+	if want := "n2 answered the read (#1)"; r.Verdict != history.Fail || !strings.Contains(r.Reason, want) {
+		t.Errorf("got %s: %s; want a violation with %q", r.Verdict, r.Reason, want)
+	}
+}
+
 func TestAsCallShowsClientReturnValue(t *testing.T) {
 	eachWorkload(t, false, func(t *testing.T, name string) {
 		w, _ := Named(name)
