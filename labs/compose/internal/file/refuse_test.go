@@ -127,6 +127,8 @@ func TestLoadErrorNamesTheLine(t *testing.T) {
 		{lab + "workload: [a]\n", "5: x-lab.workload: the value must be text"},
 		{lab + "timeout: 5\n", `5: x-lab.timeout: "5" is not a duration`},
 		{lab + "timeout: 2h\n", `5: x-lab.timeout: "2h" must be from 1ms to 1h`},
+		{lab + "max_outage: 0s\n", `5: x-lab.max_outage: "0s" must be from 1s to 1h`},
+		{lab + "max_clock_offset: -5m\n", `5: x-lab.max_clock_offset: "-5m" must be from 1s to 8760h`},
 		{lab + "concurrency: 0\n", `5: x-lab.concurrency: "0" must be a whole number from 1 to 256`},
 		{lab + "nodes:\n    - a\n    - b\n", `7: x-lab.nodes: unknown service or role "b"`},
 		{lab + "roles: {a: a}\n", "5: x-lab.roles.a: a service has this name"},

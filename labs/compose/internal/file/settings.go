@@ -123,7 +123,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	}
 	s.FailoverWithin = x.get("failover_within").duration(time.Second)
 	s.MaxOutage = x.get("max_outage").duration(time.Second)
-	s.MaxClockOffset = x.get("max_clock_offset").duration(time.Second)
+	s.MaxClockOffset = x.get("max_clock_offset").durationIn(time.Second, maxClockOffset)
 	s.Tolerated = readTolerated(x.get("tolerates"))
 	if len(r.set) > 0 {
 		s.Set = r.set

@@ -14,8 +14,10 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// maxDuration is the limit of every duration in x-lab.
-const maxDuration = time.Hour
+const (
+	maxDuration    = time.Hour // of every duration in x-lab, except max_clock_offset
+	maxClockOffset = 365 * 24 * time.Hour
+)
 
 // A value is a part of x-lab. Its methods record a problem and return a zero value if the part has the wrong form. They
 // return a zero value without a problem if the part is absent or null.
@@ -143,15 +145,18 @@ func (v value) count(limit int) int {
 }
 
 // duration parses the value as a duration. The parameter is the minimum allowed.
-func (v value) duration(least time.Duration) time.Duration {
+func (v value) duration(least time.Duration) time.Duration { return v.durationIn(least, maxDuration) }
+
+// durationIn is like duration with another maximum, which is a whole number of hours.
+func (v value) durationIn(least, most time.Duration) time.Duration {
 	text := v.string()
 	d, err := time.ParseDuration(strings.Join(strings.Fields(strings.ToLower(text)), ""))
 	switch {
 	case text == "":
 	case err != nil:
-		v.rejectf("%q is not a duration: write a number and a unit, such as 500ms, 8s or 2m", text)
-	case d < least || d > maxDuration:
-		v.rejectf("%q must be from %v to 1h", text, least)
+		v.rejectf("%q is not a duration: write a number and a unit (ms, s, m or h), such as 8s", text)
+	case d < least || d > most:
+		v.rejectf("%q must be from %v to %dh", text, least, most/time.Hour)
 	}
 	return d
 }
