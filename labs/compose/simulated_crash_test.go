@@ -25,6 +25,10 @@ func TestStartCrashFailsOnlyAServerThatCreatesItsFileInPlace(t *testing.T) {
 			if !failed {
 				continue
 			}
+			expectText(t, run.Reason, "exited with status 1; its last line:", "unknown format")
+			if len(run.Broken) != 1 || run.Broken[0].Stack != "" {
+				t.Errorf("%s: want one exit without a stack, got %+v", format, run.Broken)
+			}
 			o.Plan = run.Plan(lab)
 			if again := mustDo(t, lab, o); len(again.Broken) != 1 || again.Broken[0].Cause != nemesis.StartCrash {
 				t.Errorf("%s: the plan gives %s: %s", format, again.Verdict, again.Reason)
@@ -79,5 +83,12 @@ func TestCuedCrashesHitOnlyTheServiceThatIsNotSpared(t *testing.T) {
 		if slices.Contains(hit, "db") || !slices.Contains(hit, "other") {
 			t.Errorf("%s hit %v", preset, hit)
 		}
+	}
+}
+
+func TestSettingsLimitTheScaleOfLongFaults(t *testing.T) {
+	lab, _ := loadSwept(t, "format.yaml", nil)
+	if want := (nemesis.Scale{Outage: 40 * time.Second, Offset: 48 * time.Hour}); lab.Scale != want {
+		t.Errorf("got %+v, want %+v", lab.Scale, want)
 	}
 }

@@ -40,8 +40,9 @@ type simulatedService struct {
 	sleeping bool // its command is in the sleep that precedes the program
 	started  bool // its first process has started, and its post_start hooks have ended
 
-	checkDropped bool // see simulated.dropCheck
-	startCrashes int  // see simulated.crashStart
+	checkDropped bool   // see simulated.dropCheck
+	startCrashes int    // see simulated.crashStart
+	startStack   string // of the crash that ended start-up
 }
 
 // service returns the state of the service with the given id, or nil if there is no such service.
@@ -217,6 +218,7 @@ func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 		return nil
 	}
 	if e.Crashed {
+		s.startStack = e.Stack
 		stack := strings.FieldsFunc(e.Stack, func(r rune) bool { return r == '\n' })
 		err.Why = "crashed during start-up: " + e.Why
 		if e.RuntimeLimit {

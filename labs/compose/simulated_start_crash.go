@@ -2,14 +2,18 @@ package compose
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 
 	"faultlab/internal/sites"
+	"faultlab/internal/tracetext"
+	"faultlab/labs/compose/internal/client"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/docker"
 )
 
 // This file injects the fault nemesis.StartCrash.
@@ -70,10 +74,32 @@ func (c *simulated) blameStartCrash(ctx context.Context, spec nodes.Spec, slow *
 	if err := control.Close(); err != nil {
 		return err
 	}
-	summary, details, _ := strings.Cut(err.Error(), "\n")
+	summary, stack := c.summarizeStart(err)
 	return &nodes.Broken{
-		Node: c.services[i].id, Cause: nemesis.StartCrash, Stack: details,
+		Node: c.services[i].id, Cause: nemesis.StartCrash, Stack: stack,
 		What: fmt.Sprintf("the system does not start after a power loss during this service's first start "+
 			"(if it need not, set x-lab.durable_start): %s", summary),
 	}
+}
+
+// summarizeStart describes an error of start-up in one line. If a service crashed, it also returns the stack. Otherwise
+// the summary quotes the last line of the service's output or of the client's error.
+func (c *simulated) summarizeStart(err error) (summary, stack string) {
+	const maxQuotedBytes = 200
+	summary, _, _ = strings.Cut(err.Error(), "\n")
+	var lines []string
+	if failure, is := errors.AsType[*docker.StartError](err); is {
+		if s := c.service(nodes.ID(failure.Service)); s != nil && s.startStack != "" {
+			return summary, s.startStack
+		}
+		lines = failure.Log
+	} else if failure, is := errors.AsType[*ClientError](err); is {
+		lines = strings.Split(failure.Detail, "\n")
+	}
+	for _, line := range slices.Backward(lines) {
+		if line != "" && !tracetext.IsNote(line) {
+			return summary + "; its last line: " + client.Shorten(line, maxQuotedBytes), ""
+		}
+	}
+	return summary, ""
 }

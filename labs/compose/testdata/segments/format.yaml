@@ -9,5 +9,7 @@ x-lab:
   rate: 20
   concurrency: 2
   spare: {node: ["${spared}"]}
+  max_outage: 40s
+  max_clock_offset: 48h
   options: {settle: 1s}
   set: {format: atomic, spared: other}
