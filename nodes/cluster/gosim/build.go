@@ -68,6 +68,7 @@ type builder struct {
 	env     []string          // added to lab's environment
 	replace map[string]string // the overlay, by absolute path
 	raced   []string          // the patterns of the packages whose accesses -race checks; nil without -race
+	plain   []string          // the packages that did not compile with coverage counters
 	tests   bool              // the programs are test binaries
 	printed bytes.Buffer      // by the last go command
 }
@@ -154,10 +155,8 @@ func (b *builder) compile(ctx context.Context, tools toolchain) error {
 	// Version control information would make the binary depend on more than its source.
 	args := append([]string{"build", "-trimpath", "-buildvcs=false", overlay},
 		b.flags.without("overlay", "cover", "covermode", "coverpkg").args()...)
-	for _, target := range b.targets(packages) {
-		if err := b.run(ctx, nil, slices.Concat(args, target)...); err != nil {
-			return b.blameCgo(packages, err)
-		}
+	if err := b.buildTargets(ctx, args, packages); err != nil {
+		return b.blameCgo(packages, err)
 	}
 	roots := slices.DeleteFunc(packages, func(p listedPackage) bool { return p.DepOnly })
 	if b.all.value("o") == "" && (len(roots) != 1 || roots[0].Name != "main") {

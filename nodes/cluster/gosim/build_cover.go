@@ -2,7 +2,9 @@ package gosim
 
 import (
 	"cmp"
+	"context"
 	"go/build"
+	"io"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -12,6 +14,45 @@ import (
 
 // noCoverage is the flag that also overrides coverage flags in GOFLAGS.
 const noCoverage = "-cover=false"
+
+// buildTargets runs go build for each target. go's cover tool breaks some valid source, such as a file with a byte order
+// mark, so a package that fails with counters is built again without them.
+func (b *builder) buildTargets(ctx context.Context, args []string, packages []listedPackage) error {
+	for _, target := range b.targets(packages) {
+		output, known := b.Output, len(b.plain)
+		covered := target[0] != noCoverage
+		held := covered && output != nil && !b.all.enabled("v") && !b.all.enabled("x")
+		if held { // until its errors are known to be final
+			b.Output = io.Discard
+		}
+		err := b.run(ctx, nil, slices.Concat(args, target)...)
+		b.Output = output
+		for _, p := range packages {
+			failed := err != nil && strings.Contains(b.printed.String(), "# "+p.ImportPath+"\n")
+			if covered && failed && !b.uncovered(p) {
+				b.plain = append(b.plain, p.ImportPath)
+			}
+		}
+		if len(b.plain) > known {
+			return b.buildTargets(ctx, args, packages)
+		}
+		if held {
+			output.Write(b.printed.Bytes())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, name := range b.plain {
+		b.warn("package " + name + " has no coverage counters:\ngo build -cover fails on it, as it does on a byte order mark")
+	}
+	return nil
+}
+
+// uncovered reports whether go's cover tool must not read a package.
+func (b *builder) uncovered(p listedPackage) bool {
+	return b.overlaid(p) || slices.Contains(b.plain, p.ImportPath)
+}
 
 // targets returns the last arguments of each call of go build: the coverage flags and the packages.
 //
@@ -23,7 +64,7 @@ func (b *builder) targets(packages []listedPackage) [][]string {
 	for _, p := range packages {
 		switch {
 		case p.DepOnly:
-		case p.Name == "main" && b.overlaid(p):
+		case p.Name == "main" && b.uncovered(p):
 			plain = append(plain, p.ImportPath)
 		case p.Name == "main":
 			programs++
@@ -51,7 +92,7 @@ func (b *builder) coverageFlags(packages []listedPackage) []string {
 	for _, p := range packages {
 		matches := func(pattern string) bool { return b.matches(pattern, p) }
 		switch {
-		case b.overlaid(p):
+		case b.uncovered(p):
 		case p.ImportPath == fileListPackage: // its counters would put absolute paths into the binary
 		case patterns == "" || slices.ContainsFunc(strings.Split(patterns, ","), matches):
 			names = append(names, p.ImportPath)

@@ -121,6 +121,26 @@ func TestBuildTakesTheFlagsOfGoBuildAndDoesNoWorkTwice(t *testing.T) {
 	}
 }
 
+func TestSourceThatTheCoverToolBreaksIsBuilt(t *testing.T) {
+	for _, name := range []string{"greeting", "main"} {
+		dir := module(t, strings.ReplaceAll(`
+-- main.go --
+package main
+import "example.com/m/greeting"
+func main() { println(greeting.Text()) }
+-- greeting/text.go --
+package greeting
+func Text() string { return "hello" }
+`, "package "+name, "\ufeffpackage "+name))
+		if out := mustBuild(t, dir, "-ldflags=-w"); strings.Contains(out, "invalid BOM") || printedBy(t, dir, "m") != "hello" {
+			t.Errorf("with a byte order mark in %s:\n%s", name, out)
+		}
+		if name != "main" && !hasCounters(t, dir, "m") {
+			t.Error("the other package has lost its counters")
+		}
+	}
+}
+
 func TestAnOverlayInGOFLAGSIsMerged(t *testing.T) {
 	dir := module(t, serverAndClient)
 	addGoFlags(t, `-overlay=overlay.json '-ldflags=-w -X main.version=v2'`)
