@@ -26,7 +26,8 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 	p.Prefixed("", notes(g))
 	apart := true                  // tasks that take one line have no empty line between them
 	reasons := map[string]string{} // the first task with each result of onlyReason
-	for _, t := range g.Tasks {
+	tasks, shortened := shownTasks(g)
+	for _, t := range tasks {
 		passed := !slices.ContainsFunc(t.Earned, func(e grade.Earned) bool { return e.Verdict != history.Pass })
 		heading, why := fmt.Sprintf("%s: %s of %d", t.Name, points(t.Points), t.Most), onlyReason(t)
 		first, repeated := reasons[why]
@@ -47,11 +48,36 @@ func writeText(w io.Writer, s terminal.Screen, g *grade.Grade) error {
 			printEarned(p, t.Earned)
 		}
 	}
+	if shortened {
+		p.Line("")
+		p.Text("Fix this first. For all tasks and details, add --format html=grade.html.")
+	}
 	if g.LabVersion != "" {
 		p.Line("")
 		p.Line(gradedBy(g))
 	}
 	return p.Err
+}
+
+// shownTasks returns the tasks to print. A program that earns nothing and cannot be judged in its first task, such as
+// a starter, fails everywhere for one cause. Only its first failure is shown, with the end of the example.
+func shownTasks(g *grade.Grade) (tasks []grade.Result, shortened bool) {
+	const exampleLines = 4
+	unknown := func(e grade.Earned) bool { return e.Verdict == history.Undetermined }
+	unfinished := slices.ContainsFunc(g.Tasks, func(t grade.Result) bool { return !t.Done })
+	if g.Points > 0 || unfinished || len(g.Tasks) < 2 || !slices.ContainsFunc(g.Tasks[0].Earned, unknown) {
+		return g.Tasks, false
+	}
+	first := g.Tasks[0]
+	for _, e := range first.Earned {
+		if e.Example != nil {
+			words := e.Example.Words
+			e.Example = &grade.Example{Words: words[max(0, len(words)-exampleLines):], Plan: e.Example.Plan}
+			first.Earned = []grade.Earned{e}
+			return []grade.Result{first}, true
+		}
+	}
+	return g.Tasks, false
 }
 
 // onlyReason returns the reason that all entries of a task share, if all are unknown and have no example, or else "".
@@ -111,10 +137,10 @@ func printEarned(p *terminal.Printer, all []grade.Earned) {
 			}
 		}
 		if e.Repeat != "" {
-			p.Line("    see it: " + e.Repeat)
+			p.CommandAfter("    see it:", e.Repeat)
 		}
 		if e.Explain != "" {
-			p.Line("    see why: " + e.Explain)
+			p.CommandAfter("    see why:", e.Explain)
 		}
 	}
 }

@@ -93,12 +93,16 @@ func (p *Printer) Prose(text string) {
 }
 
 // Command prints a command that can be pasted into a shell, however narrow the screen is.
-func (p *Printer) Command(text string) {
-	line, room := "  ", p.Screen.Width
+func (p *Printer) Command(text string) { p.CommandAfter("  ", text) }
+
+// CommandAfter is like [Printer.Command], but the first line starts with a label, which may be indented.
+func (p *Printer) CommandAfter(label, text string) {
+	line, room := label, p.Screen.Width
+	indent := strings.TrimSuffix(label, strings.TrimLeft(label, " ")) + "  "
 	for _, word := range strings.Fields(text) {
 		if len(line) > 4 && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > room-2 {
 			p.Line(line + ` \`)
-			line = "    "
+			line = indent
 		}
 		if strings.TrimSpace(line) != "" {
 			line += " "
