@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,8 +21,10 @@ import (
 )
 
 // build builds the submission in the directory root, which is inside the directory box. If the build fails because of
-// the submission, the result "why" holds the reason.
-func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p grade.Program, why string, err error) {
+// the submission, the result "why" holds the reason. added is the result of [optionalKit].
+func (m *grader) build(ctx context.Context, b *grade.Build, box, root string, added ...string) (
+	p grade.Program, why string, err error,
+) {
 	var cell *process.Cell
 	var env []string
 	if !m.trust {
@@ -41,7 +44,11 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p
 		env = slices.Concat(buildEnv, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + home, "TMPDIR=" + home})
 		cell.Lend(root)
 	}
-	command, why, err := b.Make(ctx, root, env, buildRunner(cell))
+	modules, err := moduleEnv(ctx, b, cell, root)
+	if err != nil {
+		return p, "", err
+	}
+	command, why, err := b.Make(ctx, root, append(env, modules...), retryWithout(added, buildRunner(cell)))
 	if err != nil || why != "" {
 		return p, why, err
 	}
@@ -56,6 +63,40 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string) (p
 	p, why, err = chooseRuntime(command, cell)
 	p.Notice = notice
 	return p, why, err
+}
+
+// optionalKit returns the Go and Java files of the kit that the submission in root lacks. It returns none if the build
+// takes only some files, because the kit is then part of the test.
+func optionalKit(b *grade.Build, root string) []string {
+	return slices.DeleteFunc(slices.Clone(b.Kit), func(name string) bool {
+		compiled := filepath.Ext(name) == ".go" || filepath.Ext(name) == ".java"
+		return len(b.Files) > 0 || !compiled || isRegularFile(filepath.Join(root, name))
+	})
+}
+
+// retryWithout returns a runner that repeats a failed build without the files that the grader has added. A complete
+// program does not need them, and may declare the same names.
+func retryWithout(added []string, run grade.Run) grade.Run {
+	return func(ctx context.Context, folder string, command, env []string) (string, error) {
+		root, err := os.OpenRoot(folder) // it follows no link that the build makes to another folder
+		if err != nil {
+			return "", err
+		}
+		defer root.Close()
+		output, err := run(ctx, folder, command, env)
+		if len(added) == 0 || ctx.Err() != nil || !errors.As(err, new(*exec.ExitError)) {
+			return output, err
+		}
+		before, _ := root.Stat(".")
+		if after, _ := os.Stat(folder); !os.SameFile(before, after) { // the next build must not start behind a link
+			return output, err
+		}
+		for _, name := range added {
+			root.Remove(name)
+		}
+		_, err = run(ctx, folder, command, env)
+		return output + "\nThe grader added its " + strings.Join(added, ", ") + "; the build also fails without that.", err
+	}
 }
 
 // private returns the files and folders that a submission must not read.

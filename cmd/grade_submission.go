@@ -13,6 +13,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/grading"
 	"faultlab/cmd/internal/runspec"
+	"faultlab/cmd/internal/terminal"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/labs/grade"
@@ -23,12 +24,17 @@ import (
 	"faultlab/nodes/wire"
 )
 
-// gradeOne grades one submission. onTask is called with the partial grade after each task. It is nil for --check. If
+// gradeOne grades one submission. onTask is called with the partial grade after each task. It may be nil for --check. If
 // the budget runs out, gradeOne returns an error, because the speed of the machine must not decide points.
 func (m *grader) gradeOne(ctx context.Context, s grade.Submission, onTask func(*grade.Grade) error) (*grade.Grade, error) {
 	limited, cancel := context.WithTimeout(ctx, m.assignment.Budget)
 	defer cancel()
 	g, err := m.buildAndRun(limited, s, onTask)
+	if errors.Is(err, grade.ErrReview) && limited.Err() == nil {
+		var text strings.Builder
+		terminal.NewPrinter(&text, terminal.Screen{Width: 78}).Prefixed("", err.Error()) // --all indents it
+		return nil, usage.Errorf("%s", &text)
+	}
 	unfinished := err == nil && slices.ContainsFunc(g.Tasks, func(t grade.Result) bool { return !t.Done })
 	if ctx.Err() == nil && (unfinished || err != nil && limited.Err() != nil) {
 		return nil, &statusError{Cannot, fmt.Errorf("the budget of real time ran out, so there is no grade; "+
@@ -58,12 +64,25 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask fun
 		return nil, err
 	}
 	root, why, err := m.assignment.Unpack(s, box)
+	if errors.Is(err, grade.ErrReview) {
+		return nil, err
+	}
 	if err != nil {
 		return nil, usage.Errorf("cannot read the submission: %w", err)
 	}
 	if why != "" {
 		return g.Nothing("nothing was graded: " + why), nil
 	}
+	review := m.assignment.Reviewer(box, root)
+	result, err := m.gradeFolder(ctx, g, box, root)
+	if err != nil || m.check {
+		return result, err
+	}
+	return result, review(result)
+}
+
+// gradeFolder grades the code in the directory root, which is inside the temporary directory box.
+func (m *grader) gradeFolder(ctx context.Context, g *grade.Grader, box, root string) (*grade.Grade, error) {
 	if m.assignment.Hunt != nil {
 		g.Typed = func(labs.Options, int) string { return "" }
 		return m.hunt(ctx, g, root)
@@ -72,9 +91,14 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask fun
 	if why != "" {
 		return g.Nothing("nothing was graded: " + why), nil
 	}
+	added := optionalKit(b, root)
 	ignored, err := b.Assemble(root)
 	if err != nil {
 		return nil, fmt.Errorf("add the kit to the submission: %w", err)
+	}
+	downloads := isRegularFile(filepath.Join(root, "go.sum")) && !isRegularFile(filepath.Join(root, "vendor", "modules.txt"))
+	if downloads && m.trust && b.Modules == nil {
+		ignored += "\nwithout --trust, a build downloads no modules: hand in the result of go mod vendor"
 	}
 	resembles := ""
 	annotate := func(result *grade.Grade) *grade.Grade {
@@ -84,10 +108,11 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask fun
 	}
 	if !m.check {
 		resembles = grading.Resemblance(m.assignment, os.DirFS(filepath.Dir(m.path)), os.DirFS(root))
+		onTask := g.Told
 		g.Told = func(partial *grade.Grade) error { return onTask(annotate(partial)) }
 	}
 	defer setEnv("PATH", os.Getenv("PATH"))() // the sandbox narrows PATH
-	p, why, err := m.build(ctx, b, box, root)
+	p, why, err := m.build(ctx, b, box, root, added...)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // the build is not to blame
 		err = ctx.Err()
 	}
@@ -99,7 +124,7 @@ func (m *grader) buildAndRun(ctx context.Context, s grade.Submission, onTask fun
 	}
 	g.Folder, g.Typed = root, func(o labs.Options, seeds int) string { return m.repeatCommand(b, o, seeds) }
 	// Programs are compiled again for this machine. No other submission can use the result, so the cache is temporary.
-	defer setEnv("XDG_CACHE_HOME", filepath.Join(work, "cache"))()
+	defer setEnv("XDG_CACHE_HOME", filepath.Join(filepath.Dir(box), "cache"))()
 	defer debug.SetGCPercent(debug.SetGCPercent(100)) // the output of third-party nodes may be large
 	result, err := g.Grade(ctx, p)
 	if err != nil {

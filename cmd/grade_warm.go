@@ -23,6 +23,9 @@ func (m *grader) warmCaches(ctx context.Context) (err error) {
 		} else {
 			_, err = m.warmCache(ctx, b)
 		}
+		if err == nil {
+			_, err = moduleCache(ctx, b)
+		}
 		if err != nil {
 			return err
 		}
@@ -37,13 +40,24 @@ func (m *grader) warmCache(ctx context.Context, b *grade.Build) (string, error) 
 	if len(b.Warm) == 0 {
 		return "", nil
 	}
-	caches, err := os.UserCacheDir()
-	if err != nil {
-		caches = os.TempDir()
-	}
 	name, err := warmName(b)
 	if err != nil {
 		return "", err
+	}
+	return cachedFolder(name, func(home string) error {
+		env := []string{"HOME=" + home, "XDG_CACHE_HOME=", "GOCACHE=", "GOMODCACHE=", "GOPATH=", "GOFLAGS=-buildvcs=false"}
+		if isLab(b.Warm) { // another release of Go would fill the cache in vain
+			env = append(env, "GOTOOLCHAIN=local")
+		}
+		return runWarm(ctx, b, env)
+	})
+}
+
+// cachedFolder returns a folder in the user's cache. If the folder is missing, fill writes its files first.
+func cachedFolder(name string, fill func(dir string) error) (string, error) {
+	caches, err := os.UserCacheDir()
+	if err != nil {
+		caches = os.TempDir()
 	}
 	dir := filepath.Join(caches, "faultlab", "warm", name)
 	if _, err := os.Stat(dir); err == nil {
@@ -57,11 +71,7 @@ func (m *grader) warmCache(ctx context.Context, b *grade.Build) (string, error) 
 		return "", err
 	}
 	defer os.RemoveAll(tmp)
-	env := []string{"HOME=" + tmp, "XDG_CACHE_HOME=", "GOCACHE=", "GOMODCACHE=", "GOPATH=", "GOFLAGS=-buildvcs=false"}
-	if isLab(b.Warm) { // another release of Go would fill the cache in vain
-		env = append(env, "GOTOOLCHAIN=local")
-	}
-	if err := runWarm(ctx, b, env); err != nil {
+	if err := fill(tmp); err != nil {
 		return "", err
 	}
 	if err := os.Rename(tmp, dir); err != nil && !errors.Is(err, os.ErrExist) {

@@ -47,6 +47,7 @@ func (r *router) inspectGrade(ctx context.Context, args []string) {
 	r.needs.sandbox = !trust && !r.isSet("warm")
 	for _, b := range builds {
 		r.addTools(toolsOf(b, !trust || r.isSet("warm")), folder)
+		downloadModules(ctx, b.Modules) // the container has no network; the grader there reports a missing module
 	}
 	for _, s := range submissions {
 		r.needs.Paths = append(r.needs.Paths, absolutePaths(s.Paths...)...)
@@ -61,7 +62,7 @@ func (r *router) inspectGrade(ctx context.Context, args []string) {
 func warmedBuilds(a *grade.Assignment) (builds []*grade.Build) {
 	for _, b := range a.Build {
 		if len(b.Warm) > 0 {
-			builds = append(builds, &grade.Build{Run: b.Run, Warm: b.Warm})
+			builds = append(builds, &grade.Build{Run: b.Run, Warm: b.Warm, Modules: b.Modules})
 		}
 	}
 	return builds
@@ -99,7 +100,7 @@ func (r *router) chooseBuilds(ctx context.Context, a *grade.Assignment) (own []g
 			if b != nil && !slices.Contains(builds, b) {
 				builds = append(builds, b)
 			}
-			if b != nil && r.isSet("trust") { // an isolated build has no network on Linux either
+			if b != nil && b.Modules == nil && r.isSet("trust") { // an isolated build has no network on Linux either
 				fetchModulesOf(ctx, b, root)
 			}
 		}

@@ -142,7 +142,9 @@ func TestOutputOfLabBuildIsGradedWithoutTrust(t *testing.T) {
 	x.expect("spins", nil, 0, "the limit of simulated work", "more.go:3")
 	x.submit("too-new", "")
 	x.write("too-new/go.mod", "module node\ngo 1.999\n")
-	x.expect("too-new", nil, 0, "the build failed")
+	if out := x.run("grade a.yaml --submission too-new", cmd.Usage); !strings.Contains(out, grade.ErrReview.Error()) {
+		t.Error(out)
+	}
 
 	x.submit("spy", fmt.Sprintf(goSpy, x.dir, port))
 	x.expect("spy", nil, 0, "reached: false false false false")

@@ -70,6 +70,9 @@ type Build struct {
 	Files List `yaml:"files"`
 	// Kit lists files beside the assignment. The grader supplies each of them, unless Files takes the student's.
 	Kit List `yaml:"kit"`
+	// Modules lists the Go modules, each as PATH@VERSION, that a submission may import without vendoring them. Unless
+	// Modules is nil, a trusted build gets no other modules either.
+	Modules []string `yaml:"modules"`
 
 	supplied map[string][]byte // read from Kit
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,7 +29,7 @@ func (a *Assignment) Choose(root string) (b *Build, why string) {
 	var wanted []string
 	for i := range a.Build {
 		b := &a.Build[i]
-		if found, _ := filepath.Glob(filepath.Join(escaped(root), filepath.FromSlash(b.When))); b.When == "" || len(found) > 0 {
+		if contains(root, b.When) {
 			return b, ""
 		}
 		if !slices.Contains(wanted, b.When) {
@@ -38,13 +39,19 @@ func (a *Assignment) Choose(root string) (b *Build, why string) {
 	return nil, fmt.Sprintf("cannot choose how to build the submission: it has no %s", strings.Join(wanted, " and no "))
 }
 
+// contains reports whether a pattern is empty or matches a file of a folder.
+func contains(folder, pattern string) bool {
+	found, _ := filepath.Glob(filepath.Join(escaped(folder), filepath.FromSlash(pattern)))
+	return pattern == "" || len(found) > 0
+}
+
 // escaped escapes a path for use in a glob pattern.
 func escaped(path string) string {
 	return strings.NewReplacer("[", `\[`, "*", `\*`, "?", `\?`).Replace(path)
 }
 
 // Make builds the program in root, and returns the command that starts a node. If the submission causes the build to
-// fail, the result "why" has the reason. An error means that the grader itself failed.
+// fail, the result "why" has the reason. An error means that the grader itself failed, or is [ErrReview].
 func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (command []string, why string, err error) {
 	for name, value := range b.Env {
 		env = append(env, name+"="+value)
@@ -77,8 +84,10 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 			return nil, "", fmt.Errorf("the build did not finish within %s: %w", b.Time, err)
 		case err != nil && limited.Err() != nil:
 			return nil, fmt.Sprintf("the build did not finish within %s%s", b.Time, colon(output)), nil
+		case errors.As(err, &failed) && strings.Contains(output, needsNewerGo):
+			return nil, "", fmt.Errorf("%w\nthe grader's release of Go cannot build it%s", ErrReview, colon(output))
 		case errors.As(err, &failed):
-			return nil, fmt.Sprintf("the build failed: %s%s", strings.Join(b.Run, " "), colon(output)), nil
+			return nil, fmt.Sprintf("the build failed: %s%s", strings.Join(b.Run, " "), colon(b.withAdvice(output))), nil
 		case err != nil:
 			return nil, "", err
 		}
@@ -120,6 +129,25 @@ func (b *Build) Make(ctx context.Context, root string, env []string, run Run) (c
 		}
 	}
 	return command, "", nil
+}
+
+// needsNewerGo is in the error of the go command about a go.mod that a later release has written.
+const needsNewerGo = " requires go >= "
+
+// missingModule matches the errors of the go command about a module that it does not have.
+var missingModule = regexp.MustCompile(`GOPROXY=off|missing go\.sum entry|no required module provides`)
+
+// withAdvice returns the output of a failed build, and says how to hand in a module if one is missing.
+func (b *Build) withAdvice(output string) string {
+	if !missingModule.MatchString(output) {
+		return output
+	}
+	output += "\nThe grader downloads no modules for a submission. Run go mod tidy and\n" +
+		"go mod vendor, and hand in go.mod, go.sum and the folder vendor."
+	if len(b.Modules) > 0 {
+		output += "\nThese versions need no vendoring: " + strings.Join(b.Modules, ", ")
+	}
+	return output
 }
 
 func colon(output string) string {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -20,8 +21,16 @@ import (
 // maxNamedFiles is the number of ignored files that a notice names.
 const maxNamedFiles = 5
 
-// checkFileNames validates the fields Files and Kit.
+// moduleVersion matches a module with an exact version, which is the same for the student and the teacher.
+var moduleVersion = regexp.MustCompile(`^\w[^@\s]*@v\d+\.\d+\.\d+\S*$`)
+
+// checkFileNames validates the fields Modules, Files and Kit.
 func (b *Build) checkFileNames() error {
+	for _, module := range b.Modules {
+		if !moduleVersion.MatchString(module) {
+			return fmt.Errorf("modules: %s: use a path and an exact version, such as golang.org/x/sync@v0.10.0", module)
+		}
+	}
 	for _, pattern := range b.Files {
 		if _, err := path.Match(pattern, ""); err != nil || !fs.ValidPath(pattern) || pattern == "." {
 			return fmt.Errorf("files: %s: use a name or a pattern inside the submission, such as main.go or *.go", pattern)
@@ -63,8 +72,11 @@ func (b *Build) Assemble(root string) (notice string, err error) {
 			return err
 		}
 		name, err := filepath.Rel(root, file)
-		if err != nil || b.takes(filepath.ToSlash(name)) {
+		if err != nil {
 			return err
+		}
+		if b.takes(filepath.ToSlash(name)) {
+			return removeByteOrderMark(file)
 		}
 		if name == d.Name() && b.isOwnCode(file) {
 			ignored = append(ignored, name)
@@ -87,6 +99,19 @@ func (b *Build) Assemble(root string) (notice string, err error) {
 	}
 	return fmt.Sprintf("the grader takes only %s from the submission, and ignored its %s",
 		strings.Join(b.Files, ", "), strings.Join(ignored, ", ")), nil
+}
+
+// removeByteOrderMark removes the mark from the source files of tools that refuse it. With the mark, a Go program would
+// lose its coverage counters.
+func removeByteOrderMark(file string) error {
+	if !slices.Contains([]string{".go", ".mod", ".java"}, filepath.Ext(file)) {
+		return nil
+	}
+	text, err := os.ReadFile(file)
+	if rest, marked := bytes.CutPrefix(text, []byte("\ufeff")); marked {
+		return os.WriteFile(file, rest, 0o644)
+	}
+	return err
 }
 
 // takes reports whether Files matches a file of the submission, or one of its folders.

@@ -54,6 +54,7 @@ func TestTheStudentsFilesAreLaidOverTheKit(t *testing.T) {
 			"patterns and folders", "files: ['*.go', lib]",
 			files{"main.go": "own", "lib/a/b": "own", "go.mod": "own"}, files{"main.go": "own", "lib/a/b": "own"}, "",
 		},
+		{"a byte order mark", "files: []", files{"main.go": "\ufeffown"}, files{"main.go": "own"}, ""},
 		{"all files", "files: []", files{"main.go": "own", "a/b": "own"}, files{"main.go": "own", "a/b": "own"}, ""},
 	} {
 		a, err := assignmentWithBuild(t, "kit: [go.mod, main.go], "+c.fields)
@@ -80,7 +81,8 @@ func TestTheStudentsFilesAreLaidOverTheKit(t *testing.T) {
 
 func TestInvalidFilesAndKitsAreRefused(t *testing.T) {
 	for fields, want := range map[string]string{
-		"kit: [../key]": "kit: ../key: use", "kit: [/etc/passwd]": "kit: /etc/passwd: use",
+		"modules: [a.org/b@latest]": "an exact version",
+		"kit: [../key]":             "kit: ../key: use", "kit: [/etc/passwd]": "kit: /etc/passwd: use",
 		"kit: [lost.go]": "lost.go is missing beside the assignment; as a student, restore it from the handout; as a teacher",
 		"kit: [.]":       "not a regular file", "files: ['[']": "files: [: use", "files: [./main.go]": "files: ./main.go: use",
 	} {

@@ -32,8 +32,8 @@ type Submission struct {
 }
 
 // Unpack is like [Submission.Unpack], but uses the assignment's build rules. It does not rename files that a rule
-// mentions. If no rule matches and the submission has one archive, such as code.zip beside report.pdf, it unpacks that
-// archive.
+// mentions. If no rule matches at the top, it searches the submission's folders and archives. The error is
+// [ErrReview] if several of them have different code.
 func (a *Assignment) Unpack(s Submission, to string) (root, why string, err error) {
 	for _, b := range a.Build {
 		for _, word := range slices.Concat[[]string]([]string{b.When}, b.Run, b.Program, b.Files) {
@@ -44,22 +44,12 @@ func (a *Assignment) Unpack(s Submission, to string) (root, why string, err erro
 			s.folders = append(s.folders, top)
 		}
 	}
-	if root, why, err = s.Unpack(to); why != "" || err != nil || a.Hunt != nil {
+	c := &copier{}
+	if root, why, err = s.unpack(c, to); why != "" || err != nil {
 		return root, why, err
 	}
-	if b, _ := a.Choose(root); b != nil {
-		return root, "", nil
-	}
-	entries, err := visible(root)
-	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.IsDir() || !archived(e.Name()) })
-	if err != nil || len(entries) != 1 {
-		return root, "", err
-	}
-	archive := filepath.Join(root, entries[0].Name())
-	if err := os.Mkdir(archive+" unpacked", 0o755); err != nil {
-		return "", "", err
-	}
-	return Submission{Paths: []string{archive}, folders: s.folders}.Unpack(archive + " unpacked")
+	root, err = a.locate(c, root)
+	return root, "", err
 }
 
 // resubmitted matches the suffix that Canvas adds to a file name that the student has used before: main-1.go.
@@ -103,9 +93,10 @@ var errLarge = fmt.Errorf("the submission exceeds the limit of %d MiB or %d file
 
 // A copier copies regular files, and never links.
 type copier struct {
-	to    *os.Root
-	files int
-	bytes int64
+	to       *os.Root
+	files    int
+	bytes    int64
+	archives int
 
 	source  string            // the path that is being copied
 	written map[string]copied // by the folded name of each file in to
@@ -118,13 +109,15 @@ type copied struct{ name, source string }
 // a lone archive and descends into a lone subfolder. Links are left out. If the submission itself is invalid, the
 // result why gives the reason. It is an error if two of the submission's paths contain different files with the same
 // name.
-func (s Submission) Unpack(to string) (root, why string, err error) {
+func (s Submission) Unpack(to string) (root, why string, err error) { return s.unpack(&copier{}, to) }
+
+func (s Submission) unpack(c *copier, to string) (root, why string, err error) {
 	r, err := os.OpenRoot(to)
 	if err != nil {
 		return "", "", err
 	}
 	defer r.Close()
-	c := &copier{to: r, written: map[string]copied{}}
+	c.to, c.written = r, map[string]copied{}
 	for _, path := range s.Paths {
 		info, err := os.Stat(path)
 		if err != nil {
@@ -162,26 +155,37 @@ func (s Submission) Unpack(to string) (root, why string, err error) {
 		if !archived(only) {
 			break
 		}
-		inner := only + " unpacked"
-		if err := os.Mkdir(inner, 0o755); err != nil {
-			return "", "", err
-		}
-		sub, err := os.OpenRoot(inner)
-		if err != nil {
-			return "", "", err
-		}
-		c.to, c.source, c.written = sub, entries[0].Name(), map[string]copied{}
-		err = c.unpack(only)
-		sub.Close()
-		if err != nil {
+		root, err = c.expand(only)
+		if err != nil && root != "" {
 			return "", fmt.Sprintf("%s could not be unpacked: %v", entries[0].Name(), err), nil
 		}
-		if err := os.Remove(only); err != nil {
+		if err != nil {
 			return "", "", err
 		}
-		root = inner
 	}
 	return root, "", nil
+}
+
+// unpackedSuffix follows the name of an archive in the name of the folder with its files.
+const unpackedSuffix = " unpacked"
+
+// expand replaces an archive with a folder of its files. The result is "" if that folder cannot be created.
+func (c *copier) expand(archive string) (folder string, err error) {
+	c.archives++
+	folder = archive + unpackedSuffix
+	if err := os.Mkdir(folder, 0o755); err != nil {
+		return "", err
+	}
+	sub, err := os.OpenRoot(folder)
+	if err != nil {
+		return "", err
+	}
+	defer sub.Close()
+	c.to, c.source, c.written = sub, filepath.Base(archive), map[string]copied{}
+	if err := c.unpack(archive); err != nil {
+		return folder, err
+	}
+	return folder, os.Remove(archive)
 }
 
 // folder copies the files of a folder. It skips the destination, which is inside the folder if TMPDIR is.

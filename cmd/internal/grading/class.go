@@ -152,7 +152,7 @@ func (c *Class) Grade(ctx context.Context) error {
 		}
 	}
 	if len(ungraded) > 0 {
-		return fmt.Errorf("the grader failed on %s: %s; see the gradebook's notes, and run the same command "+
+		return fmt.Errorf("the grader failed on %s: %s\nsee the gradebook's notes, and run the same command "+
 			"again to retry", phrase.Count(len(ungraded), "submission"), strings.Join(ungraded, ", "))
 	}
 	return nil
@@ -222,7 +222,7 @@ func (c *Class) warn(text string) {
 // summary returns the student's points, or the reason why there is no grade.
 func (r *record) summary() string {
 	if r.Grade == nil {
-		return r.Error
+		return strings.ReplaceAll(r.Error, "\n", "\n  ")
 	}
 	note, _, _ := strings.Cut(r.Grade.Note, "\n")
 	if r.sameAs != "" {
@@ -307,7 +307,10 @@ func (c *Class) gradeInChild(ctx context.Context, r *record) (*record, error) {
 	}
 	switch err := cmp.Or(err, unread); {
 	case err != nil:
-		r.Error = "the grader failed: " + cmp.Or(strings.TrimPrefix(strings.TrimSpace(stderr.String()), "lab: "), err.Error())
+		r.Error = cmp.Or(strings.TrimPrefix(strings.TrimSpace(stderr.String()), "lab: "), err.Error())
+		if !strings.HasPrefix(r.Error, grade.ErrReview.Error()) {
+			r.Error = "the grader failed: " + r.Error
+		}
 		if c.unpacked != "" {
 			r.Error = strings.ReplaceAll(r.Error, filepath.Dir(s.Paths[0]), c.Source)
 		}

@@ -66,6 +66,9 @@ func (c *Class) contentHash(s grade.Submission) string {
 	if why != "" || err != nil {
 		return ""
 	}
+	if c.Assignment.Reviewer(dir, root)(&grade.Grade{Most: 1}) != nil { // the files that Assemble removes matter too
+		return ""
+	}
 	h := sha256.New()
 	if b, _ := c.Assignment.Choose(root); b != nil {
 		notice, err := b.Assemble(root)

@@ -4,6 +4,7 @@ build:
   - {{.When ".go" "go.mod"}}
     run: [lab, build, -o, node.bin, .]
     program: [node.bin]
+    modules: [] # Go modules that students need not vendor, each as PATH@VERSION
     warm: [lab, build, context, encoding/json, hash/crc32, log, maps, math/rand, math/rand/v2, path/filepath, runtime/coverage, sort]
 {{- if .Ordinary}}
   - {{.When ".py" "main.py"}}
