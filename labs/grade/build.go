@@ -137,9 +137,9 @@ const needsNewerGo = " requires go >= "
 // missingModule matches the errors of the go command about a module that it does not have.
 var missingModule = regexp.MustCompile(`GOPROXY=off|missing go\.sum entry|no required module provides`)
 
-// withAdvice returns the output of a failed build, and says how to hand in a module if one is missing.
+// withAdvice returns the output of a failed build, and says how to hand in a missing module, if the build allows that.
 func (b *Build) withAdvice(output string) string {
-	if !missingModule.MatchString(output) {
+	if !missingModule.MatchString(output) || !b.takes("vendor") {
 		return output
 	}
 	output += "\nThe grader downloads no modules for a submission. Run go mod tidy and\n" +

@@ -101,8 +101,7 @@ func (b *Build) Assemble(root string) (notice string, err error) {
 		strings.Join(b.Files, ", "), strings.Join(ignored, ", ")), nil
 }
 
-// removeByteOrderMark removes the mark from the source files of tools that refuse it. With the mark, a Go program would
-// lose its coverage counters.
+// removeByteOrderMark removes the mark from the source files of tools that refuse it, such as go's cover tool.
 func removeByteOrderMark(file string) error {
 	if !slices.Contains([]string{".go", ".mod", ".java"}, filepath.Ext(file)) {
 		return nil

@@ -24,11 +24,14 @@ var ErrReview = errors.New("no grade: the submission needs a review")
 // maxArchives is the number of archives inside a submission in which the grader looks for code.
 const maxArchives = 8
 
+// handoutFile is the name of the assignment in a handout.
+const handoutFile = "assignment.yaml"
+
 // copySuffix matches the end that a browser or a file manager gives the name of a second copy: main (1).go.
 var copySuffix = regexp.MustCompile(`(?i)(?: ?\(\d+\)|(?: -)? copy| \d+)+(\.\w+)$`)
 
-// source matches the names of files that may hold a student's work.
-var source = regexp.MustCompile(`(?i)\.(go|py|java|rs|c|cc|cpp|js|ts|rb|yaml|yml|mod|sum|toml)$`)
+// source matches the names of files that may hold a student's code. It omits data, which a program opens by name.
+var source = regexp.MustCompile(`(?i)\.(go|py|java|rs|c|cc|cpp|js|ts|rb|mod|sum|toml)$`)
 
 // entryFiles returns the patterns of which the folder with the code matches at least one.
 func (a *Assignment) entryFiles() (patterns []string) {
@@ -153,7 +156,7 @@ func (a *Assignment) locate(c *copier, root string) (string, error) {
 func (a *Assignment) isOtherHandout(folder string) bool {
 	const maxBytes = 1 << 16
 	var other struct{ Name string }
-	text, err := os.ReadFile(filepath.Join(folder, "assignment.yaml"))
+	text, err := os.ReadFile(filepath.Join(folder, handoutFile))
 	return err == nil && len(text) < maxBytes && yaml.Unmarshal(text, &other) == nil && other.Name != a.Name
 }
 
@@ -161,6 +164,9 @@ func (a *Assignment) isOtherHandout(folder string) bool {
 func (a *Assignment) isWork(name string) bool {
 	ext := strings.ToLower(filepath.Ext(name))
 	sameKind := func(pattern string) bool { return filepath.Ext(pattern) == ext }
+	if filepath.Base(name) == handoutFile {
+		return false
+	}
 	return source.MatchString(name) || archived(name) || slices.ContainsFunc(a.entryFiles(), sameKind) ||
 		slices.Contains([]string{".rar", ".7z", ".xz", ".bz2", ".gz", ".zst"}, ext)
 }
@@ -175,12 +181,18 @@ func (a *Assignment) Reviewer(to, root string) func(*Grade) error {
 	for _, name := range ownFiles(to, a.isWork) {
 		path, base := filepath.Join(to, name), filepath.Base(name)
 		atTop := filepath.Dir(path) == filepath.Clean(root)
+		original := copySuffix.ReplaceAllString(base, "$1")
+		isEntry := slices.Contains(a.entryFiles(), original)
+		isUsed := source.MatchString(base) && b != nil && b.takes(original)
+		isCopy := atTop && original != base && (isEntry || isUsed)
 		switch inside, _ := filepath.Rel(root, path); {
 		case found && !atTop && sameText(path, filepath.Join(root, base)):
 		case !found || !filepath.IsLocal(inside):
 			unused = append(unused, path)
-		case atTop && source.MatchString(base) && copySuffix.MatchString(base):
+		case isCopy && (isEntry || contains(root, escaped(original))):
 			versions = append(versions, path)
+		case isCopy: // part 1.go and part 2.go need not be versions of one file
+			unused = append(unused, path)
 		case b == nil || !slices.Contains(a.entryFiles(), base) || !source.MatchString(base):
 		case atTop && base != b.When && !slices.Contains(b.Kit, base), !atTop && base == b.When:
 			unused = append(unused, path)

@@ -11,7 +11,7 @@ import (
 func TestCodeIsFoundOrSentToReview(t *testing.T) {
 	type files = map[string]string
 	const never, atZero, atLoss, always = -1, 0, 1, 2 // the most points, of 2, that need a review
-	a := &Assignment{Name: "a", Build: []Build{{When: "main.go"}, {When: "main.py"}}}
+	a := &Assignment{Name: "a", Build: []Build{{When: "main.go"}, {When: "main.py"}, {When: "a.c", Files: List{"a.c"}}}}
 	code := zipOf(t, "hw/main.go", "x", "hw/__MACOSX/main.go", "metadata")
 	for name, c := range map[string]struct {
 		submitted files
@@ -27,6 +27,11 @@ func TestCodeIsFoundOrSentToReview(t *testing.T) {
 		"equal copies":      {files{"main.go": "x\n", "main (1).go": "x\r\n"}, "main.go", never},
 		"a whole course":    {files{"1/main.go": "", "1/assignment.yaml": "name: b", "2/main.go": "x"}, "main.go", atZero},
 		"only a report":     {files{"report.pdf": ""}, "", never},
+		"saved plans":       {files{"main.go": "x", "plan.yaml": "y", "plan (1).yaml": "z"}, "main.go", never},
+		"numbered data":     {files{"main.py": "x", "stage 1.yaml": "x"}, "main.py stage 1.yaml", never},
+		"an ignored copy":   {files{"a.c": "x", "b.c": "y", "b (1).c": "z"}, "a.c", never},
+		"numbered parts":    {files{"main.go": "x", "part 1.go": "y", "part 2.go": "z"}, "main.go", atZero},
+		"two libraries":     {files{"main.py": "x", "log.py": "y", "log 2.py": "z"}, "main.py", atLoss},
 		"two versions":      {files{"main.py": "x", "main (1).py": "y"}, "main.py", atLoss},
 		"a stray copy":      {files{"main.py": "x", "main (1).go": "x"}, "main (1).go main.py", atLoss},
 		"two copies":        {files{"main (1).go": "y", "main (2).go": "z"}, "", atZero},
@@ -68,6 +73,15 @@ func TestPlanOfAHuntIsFoundBesideAReport(t *testing.T) {
 	root, _, err := (&Assignment{Hunt: &Hunt{}}).Unpack(Submission{Paths: []string{submitted}}, t.TempDir())
 	if err != nil || !contains(root, "plan.yaml") {
 		t.Error(root, err)
+	}
+}
+
+func TestHuntWithoutAPlanNeedsAReviewOnlyForOwnFiles(t *testing.T) {
+	for name, want := range map[string]error{handoutFile: nil, "mine.yaml": ErrReview} {
+		root := folderOf(t, map[string]string{"README.md": "", name: ""})
+		if err := (&Assignment{Hunt: &Hunt{}}).Reviewer(root, root)(&Grade{Most: 1}); !errors.Is(err, want) {
+			t.Errorf("with %s: %v", name, err)
+		}
 	}
 }
 
