@@ -3,6 +3,7 @@ package terminal
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 )
@@ -95,11 +96,14 @@ func (p *Printer) Prose(text string) {
 // Command prints a command that can be pasted into a shell, however narrow the screen is.
 func (p *Printer) Command(text string) { p.CommandAfter("  ", text) }
 
+// shellWord matches one word of a command. A line break inside quotes would change the word.
+var shellWord = regexp.MustCompile(`(?:\\.|'[^']*'|"[^"]*"|\S)+`)
+
 // CommandAfter is like [Printer.Command], but the first line starts with a label, which may be indented.
 func (p *Printer) CommandAfter(label, text string) {
 	line, room := label, p.Screen.Width
 	indent := strings.TrimSuffix(label, strings.TrimLeft(label, " ")) + "  "
-	for _, word := range strings.Fields(text) {
+	for _, word := range shellWord.FindAllString(text, -1) {
 		if len(line) > 4 && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > room-2 {
 			p.Line(line + ` \`)
 			line = indent
