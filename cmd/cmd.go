@@ -276,13 +276,18 @@ func (a *app) lab(name string) (labs.Lab, error) {
 		return labs.Lab{}, usage.Errorf("%s is a course project: name one of its stages 1 to %d (lab list stages), as in\n"+
 			"%s run %[1]s --stage 1 --bin node.wasm", name, len(project.Stages), a.program())
 	}
+	return labs.Lab{}, usage.Errorf("%s", usage.Unknown("lab", name, a.labChoices(name)))
+}
+
+// labChoices returns the names of the labs, and of the course projects that resemble a mistyped name.
+func (a *app) labChoices(name string) []string {
 	names := a.labNames()
 	for _, project := range a.projects {
 		if usage.Nearest(name, []string{project.Name}) != "" {
 			names = append(names, project.Name)
 		}
 	}
-	return labs.Lab{}, usage.Errorf("%s", usage.Unknown("lab", name, names))
+	return names
 }
 
 func (a *app) labNames() []string {

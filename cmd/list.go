@@ -276,7 +276,8 @@ func (a *app) list(p *terminal.Printer, args []string) error {
 			return a.listGuarantee(p, l, args[1])
 		case len(args) == 1 && len(a.labsWith(args[0])) > 0:
 			return a.findGuarantee(p, args[0])
-		case len(args) == 1 && !usage.Suggests("list", args[0], listNames()) && usage.Suggests("lab", args[0], a.labNames()):
+		case len(args) == 1 && !usage.Suggests("list", args[0], listNames()) &&
+			usage.Suggests("lab", args[0], a.labChoices(args[0])):
 			return err
 		}
 		return usage.Errorf("%s; a lab or the id of a guarantee also works", usage.Unknown("list", args[0], listNames()))
