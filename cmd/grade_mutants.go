@@ -72,8 +72,9 @@ func (m *grader) loadSolution(ctx context.Context, work string) (root string, co
 	if why != "" {
 		return "", nil, errors.New(why)
 	}
-	var sources []string
+	var sources, added []string
 	if b != nil && len(b.Run) > 0 {
+		added = optionalKit(b, root)
 		if _, err := b.Assemble(root); err != nil {
 			return "", nil, err
 		}
@@ -87,6 +88,15 @@ func (m *grader) loadSolution(ctx context.Context, work string) (root string, co
 	}
 	env := append(envOf(b), "CGO_ENABLED=0", "GOTMPDIR="+work) // an interrupted go command leaves its files behind
 	code, err = mutation.Load(ctx, root, sources, env...)
+	if err != nil && len(added) > 0 { // as in retryWithout
+		for _, name := range added {
+			os.Remove(filepath.Join(root, name))
+		}
+		sources = slices.DeleteFunc(sources, func(name string) bool { return slices.Contains(added, name) })
+		if alone, failure := mutation.Load(ctx, root, sources, env...); failure == nil {
+			code, err = alone, nil
+		}
+	}
 	if err != nil {
 		return "", nil, fmt.Errorf("compile the solution: %w", err)
 	}

@@ -47,6 +47,7 @@ func TestCompleteProgramIsBuiltWithoutAnOptionalKit(t *testing.T) {
 	x.grade("a.yaml --trust --submission partial", cmd.Held, compiled)
 	x.grade("a.yaml --trust --submission broken", cmd.Held, "undefined: typo", "added its node.go")
 	x.grade("only.yaml --trust --submission complete", cmd.Held, "Body redeclared")
+	x.grade("a.yaml --trust --submission complete --check --mutants 1", cmd.Usage, "no code to mutate")
 
 	x.write("moves.yaml", echoOnOneNode+
 		`build: [{kit: [node.go], program: [node.bin], run: [sh, -c, 'test -d ../old || ! { mv $PWD ../old; mkdir $PWD; }']}]`)
@@ -99,7 +100,9 @@ func TestStudentAndTeacherGetTheSameModules(t *testing.T) {
 }
 
 func TestMistypedProjectIsSuggested(t *testing.T) {
-	if out, _ := exec.Command(program(t), "run", "raftt").CombinedOutput(); !strings.Contains(string(out), "mean raft?") {
-		t.Errorf("%s", out)
+	for _, verb := range []string{"run", "list"} {
+		if out, _ := exec.Command(program(t), verb, "raftt").CombinedOutput(); !strings.Contains(string(out), "mean raft?") {
+			t.Errorf("%s", out)
+		}
 	}
 }
