@@ -80,13 +80,6 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"id | name | guarantee": func(t *testing.T, rows [][]string) { // of the design that is made in docs/develop/adding-a-design.md
-		for _, row := range rows {
-			if len(row) != 3 || row[2] == "" {
-				t.Errorf("%q promises nothing", row)
-			}
-		}
-	},
 	"database | fault and settings | result | upstream reference": func(t *testing.T, rows [][]string) { // found in runs, which its head names
 		for _, row := range rows {
 			if len(row) < 3 || row[2] == "" {
@@ -131,7 +124,7 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 	"what | limit":                  countLimitsHold,
 	"anomaly | meaning":             logAnomaliesAreListed,
 	"model | `--initial` | default": modelsExist,
-	"command | what it runs | when to run it": func(t *testing.T, rows [][]string) {
+	"command | when to run it": func(t *testing.T, rows [][]string) {
 		for _, line := range regexp.MustCompile(`(?m)^(?:step|start) .*\bmake ([a-z -]+)`).FindAllStringSubmatch(read(t, ".ci/run"), -1) {
 			for target := range strings.FieldsSeq(line[1]) {
 				row := "make " + strings.TrimSuffix(target, "-brief")
@@ -155,7 +148,6 @@ var explained = []string{
 	"feature | Linux, amd64 | Linux, arm64 | macOS | Windows",
 	"variable | effect",
 	"property | values | fixed by",
-	"question | command | for",
 	"client | consent",
 	"`requests-` | default, range | meaning",
 	"workload | boundary values | with the consent `boundaries` also",
