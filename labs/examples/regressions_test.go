@@ -46,7 +46,8 @@ func savedBugs() []savedBug {
 		rare("stale-cache", "none"),
 		{"go-service", "go-service", "server", "--time 10s --nemesis power-loss:all --set bug=true", "bug=false", false},
 		raft("local-reads", "--time 10s --set reads=local", "reads=log"),
-		raft("nonvoter-term", "nonvoter.yaml --time 20s --set raft=1.3.10", "raft=1.3.11"),
+		// The outage grows with the partition. In shorter runs it usually ends so early that R1 is only unknown.
+		raft("nonvoter-term", "nonvoter.yaml --time 40s --set raft=1.3.10", "raft=1.3.11"),
 		etcd("single-member", "one-member.yaml"),
 		etcd("watch", "watch.yaml"),
 		// With all faults, the search first finds the paused leader that revokes leases, which 3.7.5 does not fix.
