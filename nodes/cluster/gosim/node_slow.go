@@ -38,6 +38,16 @@ func (c *NodeCluster) Starve(ids []nodes.ID, s nodes.Starvation) (func(), error)
 	return func() { end(); relieve() }, nil
 }
 
+// StallCall is like [Cluster.StallCall], but also records that the node is slowed.
+func (c *NodeCluster) StallCall(id nodes.ID) (func() bool, error) {
+	release, err := c.Cluster.StallCall(id)
+	if err != nil {
+		return nil, err
+	}
+	end := c.slow([]nodes.ID{id}, 0)
+	return func() bool { end(); return release() }, nil
+}
+
 // slow records a fault that causes delays of at most d until end is called.
 func (c *NodeCluster) slow(ids []nodes.ID, d time.Duration) (end func()) {
 	s := &slowdown{ids: ids, until: math.MaxInt64}

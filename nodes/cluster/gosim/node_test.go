@@ -110,6 +110,19 @@ func TestASlowedNodeHasNoDeadlines(t *testing.T) {
 	}
 }
 
+func TestAStalledNodeHasNoDeadlines(t *testing.T) {
+	c := startNode(t, "saves")
+	c.observed.must(c.request(1))
+	release, err := c.StallCall("n1")
+	c.observed.must(err)
+	c.observed.must(c.request(10))
+	held := release()
+	c.observed.must(c.request(1))
+	if !held || c.replies != 12 {
+		t.Errorf("a call was held: %t; %d of 12 replies", held, c.replies)
+	}
+}
+
 func TestAFaultCanKillANodeAtAStep(t *testing.T) {
 	for _, step := range []any{nodes.Appended, nodes.Syncing, HelloOK{}} {
 		c := startNode(t, "saves")
