@@ -121,7 +121,7 @@ func TestExitStatuses(t *testing.T) {
 		{name: "an unknown fault", args: "run register --nemesis partitoin", want: Usage, err: `unknown fault "partitoin": did you mean partition?`},
 		{name: "an unknown form", args: "run register --nemesis kill:al", want: Usage, err: `unknown form of kill "al": did you mean all?`},
 		{name: "an unknown operation", args: "run register --nemesis kill,ops:spilt", want: Usage, err: `unknown form of ops "spilt": did you mean split?`, lab: withOperation()},
-		{name: "all and more", args: "run register --nemesis all,kill", want: Usage, err: "all cannot be combined with other faults"},
+		{name: "swarm and more", args: "run register --nemesis swarm,kill", want: Usage, err: "swarm cannot be combined with other faults"},
 		{name: "an unknown bug", args: "run register --bug ack-before-sink", want: Usage, err: `unknown bug "ack-before-sink": did you mean ack-before-sync?`},
 		{name: "a program that is not there", args: "run register --bin nope", want: Usage, err: "nope: no such file or directory"},
 		{name: "a program that is none", args: "run register --bin file", want: Usage, err: "it is not executable (chmod +x"},

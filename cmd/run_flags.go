@@ -211,13 +211,12 @@ func (f *runFlags) options(lab labs.Lab) (labs.Options, error) {
 
 // mayBeLong reports whether --long has an effect with these flags.
 func (f runFlags) mayBeLong() bool {
-	return f.On == onSim && f.Plan == "" && f.test == nil && slices.Equal(f.Nemesis, []string{"all"})
+	return f.On == onSim && f.Plan == "" && f.test == nil && slices.Contains(f.Nemesis, "all")
 }
 
-// longByDefault reports whether --long applies without --time. The stages of a course keep the faults of their grades.
-func (a *app) longByDefault(lab labs.Lab, f runFlags) bool {
-	_, stage := a.stageNamed(lab.Name)
-	return f.mayBeLong() && stage == 0 && lab.Job == nil
+// longByDefault reports whether --long applies without --time.
+func (f runFlags) longByDefault(lab labs.Lab) bool {
+	return f.mayBeLong() && lab.Job == nil
 }
 
 // allowLong lifts the bound on the fault phase if --time is not given.
@@ -230,7 +229,7 @@ func (a *app) allowLong(lab labs.Lab, f *runFlags, o *labs.Options) error {
 		return nil
 	}
 	if !f.Given("long") {
-		f.Long = a.longByDefault(lab, *f)
+		f.Long = f.longByDefault(lab)
 	}
 	o.Long, o.Time = f.Long, o.Plan.Phase(o.Time)
 	if o.Plan.Thinned() { // workers get only the flags

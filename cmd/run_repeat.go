@@ -24,7 +24,7 @@ func (a *app) commandOf(lab labs.Lab, f runFlags) string {
 		f.Nemesis = nil
 	}
 	f.Long = f.Long && f.mayBeLong()
-	if f.Time == defaultTime(lab) && !f.thinned && f.Long == a.longByDefault(lab, f) {
+	if f.Time == defaultTime(lab) && !f.thinned && f.Long == f.longByDefault(lab) {
 		f.Time, f.Long = 0, false
 	}
 	switch {

@@ -3,12 +3,16 @@ package labs
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"faultlab/nemesis"
 )
 
 // This file makes long outages affordable: it thins the load, and limits the work of a run; see [Options.Long].
+
+// longOutages is the preset that has only long outages. It implies [Options.Long].
+const longOutages = "outages"
 
 const (
 	longestOutage = 20 * time.Minute
@@ -27,7 +31,8 @@ const (
 
 // scale returns the limits of the run's long faults, or the zero Scale if the run may have none.
 func (lab Lab) scale(o Options) nemesis.Scale {
-	if !o.Long || o.realTime() || !lab.takesCues(o) || o.Availability > 0 {
+	long := o.Long || slices.Contains(o.Nemesis, longOutages)
+	if !long || o.realTime() || !lab.takesCues(o) || o.Availability > 0 {
 		return nemesis.Scale{}
 	}
 	return nemesis.Scale{
@@ -41,8 +46,12 @@ func (e *engine) thinsOut(c *client) bool {
 	if e.injector == nil || c.scripted || !e.backingOff && !e.injector.player.Thins() {
 		return false
 	}
+	least := thinnestRate
+	if e.run.Traits().Stdio { // a request to such programs costs as much as seconds without requests
+		least = 1
+	}
 	e.dueWhileThin[c.ID]++
-	return (e.dueWhileThin[c.ID]+c.Place())%max(1, min(thinning, e.o.Rate/thinnestRate)) != 0
+	return (e.dueWhileThin[c.ID]+c.Place())%max(1, min(thinning, e.o.Rate/least)) != 0
 }
 
 // A workBudget limits the [Run.Work] of a run that was lengthened for its generated faults.

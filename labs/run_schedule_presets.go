@@ -46,6 +46,8 @@ func (lab Lab) supports(family string, o Options, g nemesis.Ground, cluster any)
 		return !drills && (watched || g.Simulated())
 	case situations.Scenarios:
 		return watched || g.Simulated() || g.Stdio
+	case situations.Long:
+		return watched && g.Scale.Outage > 0
 	case situations.Sweep:
 		return hasSites(cluster) && lab.takesCues(o)
 	}
@@ -127,6 +129,8 @@ func withImpliedFaults(specs []string) []string {
 var presetNeeds = map[string]string{
 	"scenarios": "scenarios: their short faults need the simulator, or nodes from --bin",
 	"adversary": "adversary: it needs the simulator and a workload",
+	"noise":     "noise: it needs the simulator and a workload",
+	longOutages: "outages: they need the simulator and a workload, and exclude --availability",
 	swept:       "sweep: it needs a workload, and a compose file or a Linux program in the simulator",
 	stepped:     "steps: this runtime cannot observe protocol steps",
 }

@@ -12,11 +12,11 @@ import (
 
 // Presets returns the words of --nemesis that select a generator of schedules instead of a fault.
 func Presets() []string {
-	return []string{"all", "swarm", "steps", "scenarios", "adversary", "sweep", "timed", "none"}
+	return []string{"all", "swarm", "steps", "scenarios", "adversary", "sweep", "outages", "noise", "timed", "none"}
 }
 
-// SplitPreset splits the entries of --nemesis into a preset, which may be "", and the specs of faults. Only the presets
-// "steps", "scenarios", "adversary" and "sweep" may be followed by specs.
+// SplitPreset splits the entries of --nemesis into a preset, which may be "", and the specs of faults. The presets
+// "swarm", "timed" and "none" may not be followed by specs.
 func SplitPreset(entries []string) (preset string, specs []string, err error) {
 	if len(entries) == 0 {
 		return "", nil, errors.New("the list is empty; to run without faults, use none")
@@ -27,7 +27,7 @@ func SplitPreset(entries []string) (preset string, specs []string, err error) {
 			specs = append(specs, entry)
 		case hasOptions:
 			return "", nil, fmt.Errorf("%s takes no options; name the faults, as in kill:for=8s", name)
-		case len(entries) > 1 && !slices.Contains([]string{"steps", "scenarios", "adversary", "sweep"}, name):
+		case len(entries) > 1 && slices.Contains([]string{"swarm", "timed", "none"}, name):
 			return "", nil, fmt.Errorf("%s cannot be combined with other faults", name)
 		case i > 0:
 			return "", nil, fmt.Errorf("%s must come first, as in %[1]s,kill,pause", name)

@@ -89,7 +89,7 @@ func TestSplitPreset(t *testing.T) {
 		"scenarios,kill": "scenarios [kill] <nil>",
 		"kill,pause":     " [kill pause] <nil>",
 		"kill,steps":     "steps must come first",
-		"all,kill":       "all cannot be combined",
+		"swarm,kill":     "swarm cannot be combined",
 		"steps:for=1s":   "steps takes no options",
 	} {
 		if got := fmt.Sprintln(SplitPreset(strings.Split(list, ","))); !strings.Contains(got, want) {

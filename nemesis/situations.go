@@ -104,6 +104,13 @@ func table() map[string][]situation {
 			{name: "clock leaps", schedule: a.clockLeaps, when: a.canLeap, kinds: of("clock"), weight: 2},
 			{name: "long idle period", schedule: a.longIdle, when: a.canLast, weight: 2},
 		},
+		situations.Noise: {
+			{name: "mixed noise", mixes: 5, weight: 3},
+			{name: "bursts", round: a.burst, kinds: of("clog", "pause")},
+			{name: "jumbled messages", round: a.jumble, kinds: of("slow"), nodes: 2},
+			{name: "crash amid noise", round: amidNoise(a.crash), kinds: crashes},
+			{name: "split group amid noise", round: amidNoise(a.splitOff), kinds: cuts, nodes: 3},
+		},
 		situations.RareSteps: {{name: "rare steps", schedule: a.rareSteps}},
 		situations.Scenarios: {{name: "scenarios", schedule: a.scenarios}},
 		uncued: {

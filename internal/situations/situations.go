@@ -16,6 +16,7 @@ const (
 	Operations = "operations"
 	Corruption = "corruption"
 	Long       = "long"
+	Noise      = "noise"
 	RareSteps  = "rare steps"
 	Scenarios  = "scenarios"
 )
@@ -36,10 +37,11 @@ func Families() []Family {
 		{Steps, "at protocol steps of admin operations", "steps", 2, 0, 0},
 		{Simple, "repeated crashes, or outages of the leader", "adversary", 1, 4, 7},
 		{Tactics, "around elections and catch-up", "adversary", 2, 9, 5},
-		{Sweep, "at the least tried call sites", "sweep", 0, 1, 4},
+		{Sweep, "at the least tried call sites", "sweep", 0, 3, 4},
 		{Operations, "around administrative operations", "adversary", 0, 0, 7},
 		{Corruption, "damaged files on one node", "adversary", 0, 0, 7},
-		{Long, "outages of up to 20 minutes", "", 3, 2, 2},
+		{Long, "outages of up to 20 minutes", "outages", 3, 2, 2},
+		{Noise, "jitter, duplicates and starvation at once", "noise", 0, 4, 0},
 		{RareSteps, "at rare log lines, calls and messages", "steps", 0, 0, 0},
 		{Scenarios, "combinations at fixed times", "scenarios", 0, 0, 0},
 	}

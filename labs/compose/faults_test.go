@@ -52,7 +52,7 @@ func TestInvalidFaultsAreRefusedBeforeAnythingStarts(t *testing.T) {
 	for _, c := range []struct{ settings, words, want string }{
 		{"", "kill:proxy", "proxy is spared"},
 		{"", "pause:leader", "defines leader(node)"},
-		{"", "all,kill", "cannot be combined"},
+		{"", "swarm,kill", "cannot be combined"},
 		{"", "steps", "wait for an event"},
 		{"", "kill:at=rare", `there is no event "rare"`},
 		{"", "kill:call=unlink:[", "not a valid glob"},

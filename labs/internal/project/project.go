@@ -78,6 +78,8 @@ var Tolerated = []string{
 const (
 	warmUp   = 2 * time.Second
 	recovery = 8 * time.Second // the length of the recovery phase
+
+	longestOutage = time.Minute // a grade can afford only a few outages, and most of them interrupt nothing
 )
 
 // Labs returns one lab for each stage.
@@ -146,6 +148,7 @@ func (s Stage) lab(name string) labs.Lab {
 		FailureIsFinal:    s.Deduplicated,
 		Guarantees:        func(t nodes.Topology) []labs.Guarantee { return on(t).guarantees() },
 		Faults:            s.faults(),
+		Scale:             nemesis.Scale{Outage: longestOutage},
 		Defaults:          labs.Defaults{Clients: s.Clients, Rate: s.Rate, WarmUp: warmUp, Calm: recovery},
 	}
 }
