@@ -46,6 +46,8 @@ type Assignment struct {
 	SameSeeds bool   `yaml:"same-seeds"` // all students get the same secret seeds
 	Credit    string `yaml:"credit"`     // of the tasks that set none
 	Clean     *Clean `yaml:"clean"`
+
+	Search *Search `yaml:"search"`
 }
 
 // A Build is one way to build the node program from a submission.
@@ -116,6 +118,8 @@ type Task struct {
 	Fallback     *Fallback     `yaml:"fallback"`
 
 	Faults nemesis.Schedule `yaml:"-"` // read from Plan
+
+	searches bool // it is a variant of a Search
 }
 
 // A Fallback has the faults that replace those of a task if the program runs as processes, which cannot lose power.
@@ -448,6 +452,9 @@ func (a *Assignment) fill() error {
 		if a.Clean != nil || a.Credit != "" {
 			return errors.New("clean and credit apply only to tasks; a hunt has its own field credit")
 		}
+		if a.Search != nil {
+			return errors.New("search: a hunt has no program to search; remove the field")
+		}
 		return a.Hunt.fill(a)
 	}
 	if len(a.Build) == 0 {
@@ -481,6 +488,11 @@ func (a *Assignment) fill() error {
 	}
 	if sum == 0 {
 		return errors.New("no task has points")
+	}
+	if a.Search != nil {
+		if err := a.Search.fill(a); err != nil {
+			return fmt.Errorf("search: %w", err)
+		}
 	}
 	return a.Clean.check(a.Tasks)
 }
@@ -526,7 +538,12 @@ func (c Conditions) or(d Conditions) (Conditions, error) {
 }
 
 // where names the task in an error.
-func (t *Task) where() string { return fmt.Sprintf("task %q", t.Name) }
+func (t *Task) where() string {
+	if t.searches {
+		return "the search"
+	}
+	return fmt.Sprintf("task %q", t.Name)
+}
 
 func (t *Task) fill(a *Assignment, i int) (err error) {
 	if t.Name == "" {
@@ -604,8 +621,8 @@ func (a *Assignment) Most() (sum int) {
 	for _, t := range a.Tasks {
 		sum += t.Points.Sum()
 	}
-	if a.Clean != nil {
-		sum += a.Clean.Points
+	if c := a.clean(); c != nil {
+		sum += c.Points
 	}
 	return sum
 }
@@ -620,6 +637,9 @@ func (a *Assignment) Restricted(lab labs.Lab) labs.Lab {
 
 // Secret reports whether the assignment has secret seeds.
 func (a *Assignment) Secret() bool {
+	if a.Search != nil && a.Search.Work.Secret > 0 {
+		return true
+	}
 	secret := func(t Task) bool { return t.Seeds.Secret > 0 || t.forProcesses().Seeds.Secret > 0 }
 	return a.Hunt != nil && a.Seeds.Secret > 0 || slices.ContainsFunc(a.Tasks, secret)
 }
@@ -640,8 +660,8 @@ func (a *Assignment) Fits(lab labs.Lab) error {
 		}
 		return nil
 	}
-	for _, t := range a.Tasks {
-		if err := t.fits(lab, a.Clean); err != nil {
+	for _, t := range slices.Concat(a.Search.Tasks(), a.Tasks) {
+		if err := t.fits(lab, a.clean()); err != nil {
 			return fmt.Errorf("%s: %w", t.where(), err)
 		}
 	}
@@ -676,8 +696,12 @@ func (t *Task) fits(lab labs.Lab, clean *Clean) error {
 		}
 		return nil
 	}
+	guaranteesField, faultsField := "clean", "nemesis"
+	if t.searches {
+		guaranteesField, faultsField = "guarantees", "faults"
+	}
 	err = cmp.Or(check("points", scored...), check("needs", t.Needs), check("requires", t.Requires...),
-		check("clean", clean.guarantees()...))
+		check(guaranteesField, clean.guarantees()...))
 	if err != nil {
 		return err
 	}
@@ -690,7 +714,7 @@ func (t *Task) fits(lab labs.Lab, clean *Clean) error {
 		}
 		return nil
 	}
-	return cmp.Or(checkFaults("nemesis", t.Nemesis), checkFaults("fallback", t.forProcesses().Nemesis))
+	return cmp.Or(checkFaults(faultsField, t.Nemesis), checkFaults("fallback", t.forProcesses().Nemesis))
 }
 
 func (t *Task) demands() labs.Demands {

@@ -95,7 +95,7 @@ func (fb *feedback) explain(t *Task, r *Result, tallies []tally) {
 			l.entry.Why += ": " + l.kind
 		}
 		switch {
-		case show == ShowExample:
+		case show == ShowExample, show == ShowAll && first == nil && t.searches:
 			fb.pending = append(fb.pending, l)
 		case show == ShowPoints:
 		case first == nil:

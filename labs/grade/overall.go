@@ -22,6 +22,14 @@ type Clean struct {
 // cleanTask is the name under which a grade lists the points of [Clean].
 const cleanTask = "all runs"
 
+// clean returns the points that a violation in any run costs, or nil.
+func (a *Assignment) clean() *Clean {
+	if a.Search != nil {
+		return &a.Search.Clean
+	}
+	return a.Clean
+}
+
 func (c *Clean) guarantees() []string {
 	if c == nil {
 		return nil
@@ -46,14 +54,14 @@ func (c *Clean) check(tasks []Task) error {
 }
 
 // blank returns the entry of a grade. It may quote any task, so it is no more visible than the least visible one.
-func (c *Clean) blank(tasks []Task) Result {
+func (c *Clean) blank(name string, tasks []Task) Result {
 	visibility := 0
 	for _, t := range tasks {
 		visibility = max(visibility, slices.Index(Visibilities, t.Visibility))
 	}
 	about := "No run of any task violates " + strings.Join(c.Guarantees, ", ") + "."
 	return Result{
-		Name: cleanTask, Most: c.Points, Visibility: Visibilities[visibility],
+		Name: name, Most: c.Points, Visibility: Visibilities[visibility],
 		Earned: []Earned{{ID: "clean", Name: "no-violation", About: about, Most: c.Points}},
 	}
 }
@@ -66,13 +74,22 @@ type overall struct {
 	task       *Task           // of violations.first
 }
 
+// neverHeld names those of the guarantees that have held in no run, or returns "".
+func (all *overall) neverHeld(ids []string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return all.held[id] }), " and ")
+}
+
+func requirementMissed(ids string) string {
+	return "the task requires " + ids + ", which held in no run"
+}
+
 // observe adds a run of task t.
 func (g *Grader) observe(all *overall, t *Task, s seed, run *labs.Run) {
 	all.runs++
 	for _, j := range run.Judged {
 		all.held[j.ID] = all.held[j.ID] || j.Verdict == history.Pass
 	}
-	for _, id := range g.Clean.guarantees() {
+	for _, id := range g.clean().guarantees() {
 		f := g.findInRun(run, id)
 		if f.against() && (!all.violations.lost || all.violations.seed.secret && !s.secret) {
 			f.why = g.cleaned(f.why)
@@ -84,10 +101,8 @@ func (g *Grader) observe(all *overall, t *Task, s seed, run *labs.Run) {
 
 // settled reports whether further runs can change only the points of their own task.
 func (g *Grader) settled(all *overall) bool {
-	unmet := func(t Task) bool {
-		return slices.ContainsFunc(t.Requires, func(id string) bool { return !all.held[id] })
-	}
-	return (g.Clean == nil || all.violations.lost) && !slices.ContainsFunc(g.Tasks, unmet)
+	unmet := func(t Task) bool { return all.neverHeld(t.Requires) != "" }
+	return (g.clean() == nil || all.violations.lost) && !slices.ContainsFunc(g.Tasks, unmet)
 }
 
 // withholding returns a copy of a grade without the points of the tasks whose required guarantees have not held.
@@ -95,18 +110,25 @@ func (g *Grader) withholding(grade *Grade, all *overall) *Grade {
 	result := *grade
 	result.Tasks = slices.Clone(grade.Tasks)
 	for i, t := range g.Tasks {
-		missing := slices.DeleteFunc(slices.Clone(t.Requires), func(id string) bool { return all.held[id] })
+		missing := all.neverHeld(t.Requires)
 		earned := slices.Clone(grade.Tasks[i].Earned)
 		for k := range earned {
-			if e := &earned[k]; len(missing) > 0 && e.Points > 0 {
+			if e := &earned[k]; missing != "" && e.Points > 0 {
 				e.Points, e.Verdict = 0, max(e.Verdict, history.Undetermined)
-				e.Why = "the task requires " + strings.Join(missing, " and ") + ", which held in no run"
+				e.Why = requirementMissed(missing)
 			}
 		}
 		result.Tasks[i].Earned = earned
 	}
 	result.add()
 	return &result
+}
+
+// scoreViolation scores the last entry of a grade after a violation of its guarantees.
+func (g *Grader) scoreViolation(r *Result, all *overall) {
+	e := &r.Earned[0]
+	g.score(&Task{Credit: AllSeeds}, e, &all.violations, all.runs, r)
+	e.Why = fmt.Sprintf("%s in %s: %s", all.violations.first.id, all.task.where(), e.Why)
 }
 
 // scoreClean scores the last entry of a grade whose tasks have all run. The absence of violations counts
@@ -116,8 +138,7 @@ func (g *Grader) scoreClean(grade *Grade, all *overall, p Program) {
 	e := &r.Earned[0]
 	r.Done = true
 	if all.violations.lost {
-		g.score(&Task{Credit: AllSeeds}, e, &all.violations, all.runs, r)
-		e.Why = fmt.Sprintf("%s in %s: %s", all.violations.first.id, all.task.where(), e.Why)
+		g.scoreViolation(r, all)
 		return
 	}
 	scored, earned, finished := 0, 0, true

@@ -1,128 +1,263 @@
 package grade
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/labs/internal/judging"
 	"faultlab/nemesis"
 )
 
-// Limits on the search for examples. They count runs, so that every machine finds the same examples.
-const (
-	searchRuns     = 20  // in one grade
-	seedsTried     = 8   // with the faults of a secret run
-	shrinkRuns     = 4   // that shorten an example after its faults have been reduced
-	suggestedSeeds = 100 // that a student is told to try if no example is found
-)
-
-// findExample shows a run with the failure of l and a seed that is not secret. A secret run is never shown, because a
-// program could print its random inputs, from which the seed might be recovered.
-//
-// The search reuses the faults of a secret run, rounded to 0.1 s, unless they have cues. Those are too many to
-// reduce, and their durations could reveal the seed. With SameSeeds it reuses no faults.
-func (fb *feedback) findExample(ctx context.Context, l loss) {
-	for _, other := range fb.public {
-		if other.failure() == l.failure() && l.recursIn(other.run) && l.mayCite(other.task.Visibility) {
-			other.entry = l.entry
-			fb.show(other)
-			return
-		}
-	}
-	reducible := l.verdict == history.Fail && !l.run.Schedule.Cued() && !fb.hasPlanFile(l.task)
-	if l.seed.secret {
-		o, seeds := fb.options(ctx, fb.program, l.task, 1), l.task.Seeds.others(searchRuns)
-		if reducible && !fb.SameSeeds { // otherwise the whole class would learn these faults
-			o.Plan, o.Nemesis = rounded(l.run.Again().Plan), []string{"plan"}
-			seeds = seeds[:seedsTried]
-		}
-		if !fb.reproduce(ctx, &l, o, seeds) {
-			const advice = "No other seed is known to show this. The command tries more seeds."
-			l.entry.Example = &Example{Words: []string{advice}}
-			fb.setCommand(l, o, suggestedSeeds)
-			return
-		}
-	}
-	if reducible && !fb.program.Real {
-		fb.shrink(ctx, &l)
-	}
-	fb.show(l)
+// A Search gives points to a submission in which the search of lab run finds no violation. All its guarantees share one
+// price, because the guarantees that a bug violates vary from run to run. A violation in a task costs that price too.
+type Search struct {
+	Clean    `yaml:",inline"`
+	Requires List      `yaml:"requires"` // guarantees that must hold in some run of a task
+	Faults   List      `yaml:"faults"`   // as for --nemesis; a program gets those that its runtime supports
+	Work     Work      `yaml:"work"`
+	Variants []Variant `yaml:"variants"` // by default, one with the assignment's conditions
 }
 
-// rounded returns a copy of a schedule without the details that could reveal its seed.
-func rounded(s nemesis.Schedule) nemesis.Schedule {
-	const tenth = 100 * time.Millisecond
-	s = slices.Clone(s)
-	for i := range s {
-		s[i].At, s[i].For = s[i].At.Truncate(tenth), max(s[i].For.Truncate(tenth), tenth)
-		if d := s[i].Damage; d != nil {
-			damage := *d
-			damage.Seed = uint64(i + 1)
-			s[i].Damage = &damage
-		}
-		if step := s[i].Step; step != nil {
-			coarse := *step
-			coarse.After = coarse.After.Truncate(time.Millisecond)
-			s[i].Step = &coarse
-		}
-	}
-	return s
+// Work is the budget of a search, for each kind of seed; see [labs.Run.Work].
+type Work struct {
+	Public time.Duration `yaml:"public"`
+	Secret time.Duration `yaml:"secret"`
 }
 
-// reproduce runs o with the seeds until a run has the failure of l, and puts that run into l. It reports whether it
-// found one. It tries no program that runs in real time.
-func (fb *feedback) reproduce(ctx context.Context, l *loss, o labs.Options, seeds []uint64) (found bool) {
-	if fb.program.Real {
-		return false
+// A Variant is a part of a search that has its own cluster size, load or faults.
+type Variant struct {
+	Conditions `yaml:",inline"`
+	Faults     List   `yaml:"faults"` // replaces those of the search
+	Preset     string `yaml:"preset"` // as for --nemesis; default "all"
+	Share      int    `yaml:"share"`  // of the work; default 1
+}
+
+// searchTask is the name under which a grade lists the points of a [Search].
+const searchTask = "search"
+
+// leastRuns is the fewest secret runs of a variant.
+const leastRuns = 2
+
+// realRuns is the number of runs for each kind of seed if the program runs in real time.
+const realRuns = 2
+
+func (s *Search) fill(a *Assignment) (err error) {
+	isPreset := func(fault string) bool { return slices.Contains(nemesis.Presets(), fault) }
+	switch {
+	case a.Clean != nil:
+		return errors.New("it replaces clean; remove that field")
+	case s.Points < 1 || len(s.Guarantees) == 0:
+		return errors.New("give points and guarantees, such as {points: 40, guarantees: [B1, B2]}")
+	case s.Work.Public <= 0 || s.Work.Secret < 0:
+		return errors.New("work: give a budget for the public seeds, as in {public: 3s, secret: 10s}")
+	case slices.ContainsFunc(a.Tasks, func(t Task) bool { return t.Name == searchTask }):
+		return fmt.Errorf("its points are listed as %q; rename the task of that name", searchTask)
 	}
-	do := func(ctx context.Context, s seed) (*labs.Run, error) {
-		o := o
-		o.Seed, o.Start = s.number, fb.program.Start(ctx, o)
-		return runOnce(ctx, fb.Lab, o)
+	if len(s.Variants) == 0 {
+		s.Variants = []Variant{{}}
 	}
-	allowed := Seeds{Public: seeds[:min(len(seeds), fb.runsLeft)]}
-	// An error costs only the example.
-	ran, _ := runEach(ctx, false, fb.seeds(allowed, ""), do, func(_ int, run *labs.Run) bool {
-		f := fb.find(l.task, run, l.id)
-		found = f.verdict != history.Pass && f.failure() == l.failure() && l.recursIn(run)
-		if found {
-			l.finding, l.run = f, run
+	for i := range s.Variants {
+		v := &s.Variants[i]
+		if len(v.Faults) == 0 {
+			v.Faults = s.Faults
 		}
-		return found
+		if len(v.Faults) == 0 || slices.ContainsFunc(v.Faults, isPreset) {
+			return errors.New("faults: list the faults to tolerate, without a preset, such as [partition, kill]")
+		}
+		v.Preset = cmp.Or(v.Preset, "all")
+		if !slices.Contains([]string{"all", "adversary", "noise", "outages"}, v.Preset) { // they accept every simulated program
+			return fmt.Errorf("variant %d: preset: %s: use all, adversary, noise or outages", i+1, v.Preset)
+		}
+		v.Share = cmp.Or(v.Share, 1)
+		if v.Share < 0 || v.Share > 100 {
+			return fmt.Errorf("variant %d: share must be 1 to 100", i+1)
+		}
+		v.Conditions, err = v.Conditions.or(a.Conditions)
+		if err != nil {
+			return fmt.Errorf("variant %d: %w", i+1, err)
+		}
+	}
+	return nil
+}
+
+// Tasks returns each variant as a task without points. Its public seed is the first of the variant's public set.
+func (s *Search) Tasks() (all []Task) {
+	if s == nil {
+		return nil
+	}
+	for i, v := range s.Variants {
+		all = append(all, Task{
+			Name: searchTask, Nemesis: append(List{v.Preset}, v.Faults...), Conditions: v.Conditions,
+			Requires: s.Requires, Credit: Pooled, Visibility: Visibilities[0], searches: true,
+			Seeds: &Seeds{Public: []uint64{uint64(1 + 100*i)}, Secret: 1},
+		})
+	}
+	return all
+}
+
+// budget returns the work of variant i for one kind of seed.
+func (s *Search) budget(i int, secret bool) time.Duration {
+	work, shares := s.Work.Public, 0
+	if secret {
+		work = s.Work.Secret
+	}
+	for _, v := range s.Variants {
+		shares += v.Share
+	}
+	return work / time.Duration(shares) * time.Duration(s.Variants[i].Share)
+}
+
+// A searcher performs the search of one grade.
+type searcher struct {
+	*Grader
+	program      Program
+	all          *overall
+	runs, served int  // served counts the runs that served enough requests
+	busy         bool // a busy machine disturbed a run in real time
+}
+
+// search runs and scores the search, after the tasks. It stops at the first violation.
+func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall) error {
+	ctx, cancel := context.WithTimeout(ctx, g.Budget)
+	defer cancel()
+	s := &searcher{Grader: g, program: p, all: all}
+	unmet := all.neverHeld(g.Search.Requires)
+	if unmet == "" {
+		if err := s.runVariants(ctx); err != nil {
+			return err
+		}
+		unmet = all.neverHeld(g.Search.Guarantees)
+	}
+	e := &r.Earned[0]
+	r.Done = true
+	e.Verdict = history.Undetermined
+	switch {
+	case all.violations.lost:
+		g.scoreViolation(r, all)
+	case ctx.Err() != nil:
+		r.Done = false
+		r.Note = "unfinished: the time budget ran out after " + judging.Count(s.runs, "run")
+		e.Why = r.Note
+	case unmet != "":
+		e.Why = requirementMissed(unmet)
+	case 3*s.served < s.runs:
+		e.Why = fmt.Sprintf("only %d of %s served %d%% of their requests; a third must",
+			s.served, judging.Count(s.runs, "run"), servedLeastPooled)
+	default:
+		e.Verdict, e.Points = history.Pass, float64(e.Most)
+		e.Why = "no violation in " + judging.Count(all.runs, "run")
+	}
+	if s.busy && e.Verdict != history.Pass {
+		return errBusy
+	}
+	return nil
+}
+
+// runVariants runs the public sets, whose failures can be shown as they are, and then the secret ones.
+func (s *searcher) runVariants(ctx context.Context) error {
+	for kind := range 2 {
+		for i, t := range s.Search.Tasks() {
+			firsts := s.seeds(*t.Seeds, fmt.Sprint(searchTask, " ", i+1))
+			if kind == len(firsts) || s.all.violations.lost || ctx.Err() != nil {
+				return nil
+			}
+			budget := s.Search.budget(i, firsts[kind].secret)
+			if budget == 0 || s.program.Real && i > 0 {
+				continue
+			}
+			s.dropUnsupported(ctx, &t)
+			var err error
+			if s.program.Real {
+				err = s.runReal(ctx, &t, firsts[kind])
+			} else {
+				err = s.runSet(ctx, &t, firsts[kind], budget)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// dropUnsupported removes the faults that the program's runtime cannot inject, such as starve from Python.
+func (s *searcher) dropUnsupported(ctx context.Context, t *Task) {
+	o := s.options(ctx, s.program, t, 1)
+	faults := slices.DeleteFunc(slices.Clone(t.Nemesis[1:]), func(fault string) bool {
+		o.Nemesis = []string{fault}
+		_, _, err := labs.Plan(s.Lab, o)
+		return errors.As(err, new(*labs.Unsupported))
 	})
-	fb.runsLeft -= ran
-	return found
+	if len(faults) > 0 { // otherwise the first run reports why
+		t.Nemesis = append(t.Nemesis[:1:1], faults...)
+	}
 }
 
-// shrink replaces the run of l by a smaller one with the same violation. It removes faults first, because the necessary
-// faults are the most useful hint, and there is no time for full shrinking.
-func (fb *feedback) shrink(ctx context.Context, l *loss) {
-	for i := 0; i < len(l.run.Schedule); {
-		o := l.run.Again()
-		o.Nemesis, o.Plan = []string{"plan"}, slices.Delete(slices.Clone(o.Plan), i, i+1)
-		if !fb.reproduce(ctx, l, o, []uint64{o.Seed}) {
-			i++
-		}
+// add records a run, and reports whether the points are lost.
+func (s *searcher) add(t *Task, of seed, run *labs.Run) (lost bool) {
+	s.runs++
+	if s.starved(t, run) == "" {
+		s.served++
 	}
-	if fb.runsLeft < shrinkRuns {
-		return
-	}
-	fb.runsLeft -= shrinkRuns
+	s.observe(s.all, t, of, run)
+	return s.all.violations.lost
+}
+
+// runSet runs consecutive seeds as lab run --seeds does, until their work reaches the budget.
+func (s *searcher) runSet(ctx context.Context, t *Task, first seed, budget time.Duration) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	alone, ran := *l.run, 0
-	alone.Judged = slices.DeleteFunc(slices.Clone(alone.Judged), func(j labs.Judged) bool {
-		return j.ID != l.id || j.Verdict != history.Fail
-	})
-	alone.Options.Nemesis = []string{"plan"}
-	small, _ := labs.Shrink(ctx, fb.Lab, &alone, fb.program.Start(ctx, alone.Options), func(*labs.Run, bool) {
-		if ran++; ran == shrinkRuns {
+	o := s.options(ctx, s.program, t, first.number)
+	o.Check = s.Search.Guarantees
+	o.Set.FailFast = true // which also passes the runs to keep one at a time, in seed order
+	var spent time.Duration
+	dearest := budget
+	if first.secret { // a wasteful program must not end its own search after one run
+		dearest = budget/leastRuns + 1
+	}
+	before := s.runs
+	keep := func(run *labs.Run) (string, error) {
+		if ctx.Err() != nil {
+			return "", nil
+		}
+		spent += min(run.Work(), dearest)
+		if s.add(t, seed{run.Options.Seed, first.secret}, run) || spent >= budget {
 			stop()
 		}
-	})
-	if small != nil {
-		l.finding, l.run = fb.find(l.task, small, l.id), small
+		if n := s.runs - before; s.Tick != nil {
+			s.Tick(t.Name, s.runs, before+max(n, int(budget*time.Duration(n)/spent)))
+		}
+		return "", nil
 	}
+	set, err := guarded(ctx, func() (*labs.Set, error) { return labs.DoSet(ctx, s.Lab, o, maxSeeds, keep, nil) })
+	switch {
+	case ctx.Err() != nil:
+		return nil
+	case err != nil:
+		return cmp.Or(errors.Unwrap(err), err) // without the seed
+	case len(set.Runs) < maxSeeds:
+		return errors.New("a run failed without violating a guarantee of the search")
+	}
+	return nil
+}
+
+// runReal replaces the search by a few runs of scenarios, for a program that runs as processes.
+func (s *searcher) runReal(ctx context.Context, t *Task, first seed) error {
+	t.Nemesis[0] = "scenarios"
+	var seeds []seed
+	for i := range uint64(realRuns) {
+		seeds = append(seeds, seed{first.number + i, first.secret})
+	}
+	do := func(ctx context.Context, of seed) (*labs.Run, error) { return s.run(ctx, s.program, t, of) }
+	_, err := runEach(ctx, true, seeds, do, func(i int, run *labs.Run) bool {
+		s.busy = s.busy || disturbed(run) && !hasCrash(run)
+		return s.add(t, seeds[i], run)
+	})
+	return err
 }

@@ -78,7 +78,10 @@ func (g *Grader) Blank() *Grade {
 		grade.Tasks = append(grade.Tasks, r)
 	}
 	if g.Clean != nil {
-		grade.Tasks = append(grade.Tasks, g.Clean.blank(g.Tasks))
+		grade.Tasks = append(grade.Tasks, g.Clean.blank(cleanTask, g.Tasks))
+	}
+	if g.Search != nil {
+		grade.Tasks = append(grade.Tasks, g.Search.blank(searchTask, g.Tasks))
 	}
 	return grade
 }
@@ -128,6 +131,16 @@ func (g *Grader) Grade(ctx context.Context, p Program) (*Grade, error) {
 			return nil, err
 		}
 	}
+	if g.Search != nil {
+		r := &grade.Tasks[len(g.Tasks)]
+		if err := g.search(ctx, p, r, all); err != nil {
+			return nil, fmt.Errorf("the search: %w", err)
+		}
+		fb.explain(all.task, r, []tally{all.violations})
+		if err := report(); err != nil {
+			return nil, err
+		}
+	}
 	if err := fb.finish(ctx, report); err != nil {
 		return nil, err
 	}
@@ -148,6 +161,9 @@ const (
 // Steps returns the budgets of a run: the total number of execution steps of all nodes, and the total size of their
 // replies in bytes. These limits ensure that a run ends whatever the program does.
 func Steps(o labs.Options) (steps uint64, replies int) {
+	if slices.Contains(o.Nemesis, "outages") { // their load is thinned, so they need fewer steps per second
+		o.Time += 5 * time.Minute
+	}
 	return stepsPerSecond * uint64(max(o.Nodes, 1)) * uint64((o.Time+o.Calm)/time.Second+30), maxReplyBytes
 }
 
@@ -278,23 +294,28 @@ func (g *Grader) disturbedTask(t *Task, run *labs.Run) bool {
 	return disturbed(run) || stalled && slices.ContainsFunc(t.Points, unjudged)
 }
 
-// runOnce is like labs.Do, but converts a panic into an error. It abandons a run that has not ended [cancelGrace] after
-// ctx, because labs.Do waits for a submission's processes however long that takes.
+// runOnce is a [guarded] labs.Do.
 func runOnce(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Run, error) {
-	var run *labs.Run
+	return guarded(ctx, func() (*labs.Run, error) { return labs.Do(ctx, lab, o) })
+}
+
+// guarded calls do, and converts a panic into an error. It abandons a call that has not ended [cancelGrace] after ctx,
+// because a run waits for a submission's processes however long that takes.
+func guarded[T any](ctx context.Context, do func() (*T, error)) (*T, error) {
+	var result *T
 	ended := make(chan error, 2) // the run and the timer may both send
 	go func() {
 		var err error
 		defer func() { ended <- err }()
 		defer labs.Recover(&err)
-		run, err = labs.Do(ctx, lab, o)
+		result, err = do()
 	}()
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(cancelGrace, func() { ended <- ctx.Err() }) })
 	defer stop()
 	if err := <-ended; err != nil {
 		return nil, err
 	}
-	return run, nil
+	return result, nil
 }
 
 // runEach performs a run for each seed, in parallel unless alone is true. It hands the runs to the callback take in seed

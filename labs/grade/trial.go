@@ -27,6 +27,10 @@ func (a *Assignment) Trial() *Assignment {
 		}
 		trial.Tasks = append(trial.Tasks, t.withSeeds(", other seeds", others))
 	}
+	if a.Search != nil {
+		trial.Search = new(*a.Search)
+		trial.Search.Work = Work{Public: a.Search.Work.Public + a.Search.Work.Secret}
+	}
 	var added time.Duration
 	for _, p := range []Program{{}, {Real: true}} {
 		added = max(added, a.Budget/time.Duration(max(a.runs(p), 1))*time.Duration(trial.runs(p)-a.runs(p)))
