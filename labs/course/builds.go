@@ -16,6 +16,8 @@ type builds struct {
 	// Only means that the grader ignores all other files of a submission, because the supplied code reports to lab.
 	Only bool
 	kit  []string
+
+	races bool // the simulator preempts a Go program at its data races
 }
 
 // addTo completes a handout, which must have all its other files, with its builds and the section on what to hand in.
@@ -37,6 +39,9 @@ func (b builds) When(ext, whole string) string {
 		return "when: " + whole
 	}
 	fields := "when: " + b.Own
+	if b.races {
+		fields += "\n    race: effects"
+	}
 	if b.Only {
 		fields += "\n    files: [" + b.Own + "]"
 	}

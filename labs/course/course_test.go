@@ -125,6 +125,12 @@ func TestHandoutPointsMatchAssignments(t *testing.T) {
 					wanted = append(wanted, fmt.Sprintf(`(?m)^\| %s \| .* \| %s.* \| %d \|$`, task.Name, p.Name, p.Most))
 				}
 			}
+			if s := a.Search; s != nil {
+				wanted = append(wanted, fmt.Sprintf(`(?m)^\| search \| .* \| %s \| %d \|$`, strings.Join(s.Guarantees, ", "), s.Points))
+				for _, fault := range s.Faults {
+					wanted = append(wanted, `(?m)^\| search \| .*`+strings.Split(fault, ":")[0])
+				}
+			}
 			if a.Hunt != nil {
 				for _, b := range a.Hunt.Bugs {
 					wanted = append(wanted, fmt.Sprintf("(?m)^\\| `%s` \\| .* \\| %d \\|$", b.Name, b.Most))

@@ -1,7 +1,6 @@
 package course_test
 
 import (
-	"slices"
 	"testing"
 
 	"faultlab/internal/rotation"
@@ -10,20 +9,20 @@ import (
 
 func TestTheDiskModelDecidesWhichMissingFsyncsCostPoints(t *testing.T) {
 	for turn, c := range []struct {
-		program, model, task string
-		passes               bool
+		program, model, fault string
+		passes                bool
 	}{
-		{"rewrites", "strict", "power loss", true},
-		{"renames-unsynced", "", "power loss", false}, // a commit does not wait for the data of a rename
-		{"renames-unsynced", "strict", "power loss", false},
-		{"renames-unsynced", "strict", "kills", true},
-		{"renames-only", "strict", "power loss", false},
-		{"forgets-the-folder", "", "power loss", true},
-		{"forgets-the-folder", "strict", "power loss", false},
-		{"syncs-another-file", "", "power loss", false},
-		{"syncs-another-file", "strict", "power loss", false},
+		{"rewrites", "strict", "power-loss", true},
+		{"renames-unsynced", "", "power-loss", false}, // a commit does not wait for the data of a rename
+		{"renames-unsynced", "strict", "power-loss", false},
+		{"renames-unsynced", "strict", "kill", true},
+		{"renames-only", "strict", "power-loss", false},
+		{"forgets-the-folder", "", "power-loss", true},
+		{"forgets-the-folder", "strict", "power-loss", false},
+		{"syncs-another-file", "", "power-loss", false},
+		{"syncs-another-file", "strict", "power-loss", false},
 	} {
-		t.Run(c.program+" "+c.model+" "+c.task, func(t *testing.T) {
+		t.Run(c.program+" "+c.model+" "+c.fault, func(t *testing.T) {
 			rotation.SkipUnlessDue(t, turn, rotation.Cycle)
 			t.Parallel()
 			g := assignment(t, "6-store")
@@ -31,7 +30,8 @@ func TestTheDiskModelDecidesWhichMissingFsyncsCostPoints(t *testing.T) {
 				t.Errorf("the assignment's disk model is %q, want strict", g.DiskModel)
 			}
 			g.DiskModel = c.model
-			g.Tasks = slices.DeleteFunc(g.Tasks, func(task grade.Task) bool { return task.Name != c.task })
+			g.Tasks, g.Search = g.Tasks[:1], nil
+			g.Tasks[0].Nemesis = grade.List{c.fault}
 			if !c.passes { // a power loss may spare a file, and grading stops at the first failure
 				g.Seeds.Public = []uint64{1, 2, 3}
 			}

@@ -21,9 +21,10 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
-// thorough grades each mistake in all tasks with all public seeds, which takes minutes. Otherwise only the task that
-// should detect the mistake is graded. make test-slow sets it.
+// thorough grades with all public seeds, and with secret ones, which takes minutes. make test-slow sets it.
 var thorough = os.Getenv("LAB_SLOW") != ""
+
+func testKey() []byte { return []byte("test key " + os.Getenv("LAB_KEY")) }
 
 // assignment is one of the course with its lab. What students would be shown is left out, and in short tests all seeds but one.
 func assignment(t *testing.T, name string) *grade.Grader {
@@ -165,7 +166,11 @@ func TestSolutionsEarnFullPointsAndMutantsLosePoints(t *testing.T) {
 	}
 	for _, name := range assignments[:7] {
 		run(name+"/solution", func(t *testing.T) {
-			if got := earned(t, assignment(t, name), "solutions/"+name); got.Points != 100 {
+			g := assignment(t, name)
+			if thorough {
+				g.Key = testKey()
+			}
+			if got := earned(t, g, "solutions/"+name); got.Points != 100 {
 				t.Errorf("the solution earns %v of 100 points: %+v", got.Points, got.Tasks)
 			}
 		})
@@ -175,21 +180,9 @@ func TestSolutionsEarnFullPointsAndMutantsLosePoints(t *testing.T) {
 		for _, m := range mistakes[name] {
 			run(name+"/"+m.name, func(t *testing.T) {
 				g := assignment(t, name)
-				if !thorough {
-					g.Tasks = slices.DeleteFunc(g.Tasks, func(task grade.Task) bool { return task.Name != m.fails })
-				}
-				got := earned(t, g, "solutions/"+name, m.name)
-				if !thorough && got.Tasks[0].Points == float64(got.Tasks[0].Most) { // one seed can miss a race
-					g.Seeds = wholeAssignment(t, name).Seeds
-					got = earned(t, g, "solutions/"+name, m.name)
-				}
-				for _, r := range got.Tasks {
-					if r.Name == m.fails && r.Points == float64(r.Most) {
-						t.Errorf("it is not found in the task %q: %+v", m.fails, r.Earned)
-					}
-				}
-				if thorough && got.Points != m.earns {
-					t.Errorf("it earns %v points, and not %v: %+v", got.Points, m.earns, got.Tasks)
+				g.Key = testKey() // the search ends at the first violation
+				if got := earned(t, g, "solutions/"+name, m.name); got.Points > m.most {
+					t.Errorf("it earns %v points, want at most %v: %+v", got.Points, m.most, got.Tasks)
 				}
 			})
 		}

@@ -250,33 +250,43 @@ var changes = map[string][]change{
 
 // A mistake is one that its solution can be told to make.
 type mistake struct {
-	name  string
-	fails string  // a task in which it costs points with the public seeds
-	earns float64 // out of 100 points, with all public seeds
+	name string
+	most float64 // the most points that it may earn
 }
+
+// The most points that a mistake may earn, by its kind.
+const (
+	broken = 35 // the program fails even without faults
+	flawed = 85 // it fails only under faults or concurrency, or has only a part of its feature
+)
 
 var mistakes = map[string][]mistake{
 	"1-echo": {
-		{"one-behind", "no faults", 0}, {"says-it-all", "no faults", 0}, {"wrong-type", "no faults", 0}, {"prints", "no faults", 0}, {"stops", "no faults", 0},
+		{"one-behind", broken}, {"says-it-all", broken}, {"wrong-type", broken},
+		{"prints", broken}, {"stops", broken},
 	},
 	"2-unique-ids": {
-		{"forgets-starts", "kills", 60}, {"without-name", "no faults", 10}, {"clock", "no faults", 10}, {"small-dice", "no faults", 10}, {"asks-the-first", "partitions", 90},
+		{"forgets-starts", flawed}, {"without-name", broken}, {"clock", flawed},
+		{"small-dice", broken}, {"asks-the-first", flawed},
 	},
 	"3-broadcast": {
-		{"tells-nobody", "no faults", 35}, {"tells-once", "partitions", 55}, {"memory-only", "kills", 65}, {"keeps-twice", "no faults", 65}, {"shows-the-newest", "no faults", 0},
+		{"tells-nobody", broken}, {"tells-once", flawed}, {"memory-only", flawed},
+		{"keeps-twice", flawed}, {"shows-the-newest", broken},
 	},
 	"4-counter": {
-		{"tells-nobody", "no faults", 0}, {"sum-only", "no faults", 0}, {"memory-only", "kills", 65}, {"tells-once", "partitions", 30}, {"counts-again", "partitions", 30},
+		{"tells-nobody", broken}, {"sum-only", broken}, {"memory-only", flawed},
+		{"tells-once", flawed}, {"counts-again", flawed},
 	},
 	"5-log": {
-		{"logs-of-its-own", "no faults", 10}, {"memory-only", "kills", 65}, {"skips-one", "no faults", 10}, {"few-of-many", "no faults", 10}, {"commits-all", "no faults", 0},
+		{"logs-of-its-own", broken}, {"memory-only", flawed}, {"skips-one", broken},
+		{"few-of-many", broken}, {"commits-all", broken},
 	},
 	"6-store": {
-		{"memory-only", "kills", 20}, {"never-syncs", "power loss", 50}, {"syncs-now-and-then", "power loss", 50}, {"ignores-from", "no faults", 0}, {"keeps-the-first", "kills", 20},
+		{"memory-only", flawed}, {"never-syncs", flawed}, {"syncs-now-and-then", flawed},
+		{"ignores-from", broken}, {"keeps-the-first", flawed},
 	},
 	"7-replicated-store": {
-		// Without faults, one-is-enough needs two requests for a key at once, which about 70% of the seeds have.
-		{"one-is-enough", "partitions", 20}, {"first-decides", "one node down", 75}, {"trusts-itself", "no faults", 0},
-		{"reads-its-own", "partitions", 35}, {"memory-only", "kills", 60},
+		{"one-is-enough", flawed}, {"first-decides", flawed}, {"trusts-itself", broken},
+		{"reads-its-own", flawed}, {"memory-only", flawed},
 	},
 }

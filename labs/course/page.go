@@ -1,11 +1,9 @@
 package course
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"faultlab/labs/grade"
 	"faultlab/labs/internal/project"
@@ -25,38 +23,32 @@ type page struct {
 // Title returns the title of the assignment.
 func (p page) Title() string { return p.assignment.Title }
 
-// Fallback returns the line of a task that has its faults for processes, or "" if the language never runs as processes.
-func (p page) Fallback(faults string) string {
-	if p.Go {
-		return ""
-	}
-	return "\n    fallback: {" + faults + "} # on a machine that cannot simulate the program"
+// Search returns the fields of the search that follow from the stage's cluster and faults.
+func (p page) Search() string {
+	return strings.TrimSuffix(string(render("projects/kit/search.yaml", p)), "\n")
 }
+
+// Crashes reports whether the stage's nodes must survive crashes.
+func (p page) Crashes() bool { return slices.Contains(p.stage.Faults, "kill") }
+
+// Faults returns the faults that the stage must tolerate, separated by commas.
+func (p page) Faults() string {
+	all := append(slices.Clone(p.stage.Faults), "stall")
+	if p.Replicated {
+		all = append(all, "clog", "duplicate:within=8s")
+	}
+	if p.Go {
+		all = append(all, "starve:kill=false")
+	}
+	slices.Sort(all)
+	return strings.Join(slices.Compact(all), ", ")
+}
+
+// Raft reports whether the stage belongs to the Raft project.
+func (p page) Raft() bool { return p.stage.isRaft() }
 
 // Regions reports whether the stage has more than one group.
 func (p page) Regions() bool { return len(p.stage.Cluster) > 1 }
-
-// Members returns a YAML list of the stage's nodes, each with the prefix.
-func (p page) Members(prefix string) string {
-	var names []string
-	for _, group := range p.stage.Cluster {
-		for _, id := range group.Members {
-			names = append(names, prefix+string(id))
-		}
-	}
-	return "[" + strings.Join(names, ", ") + "]"
-}
-
-// Times returns n evenly spaced times, for the faults of a plan.
-func (page) Times(first, interval string, n int) ([]time.Duration, error) {
-	start, badStart := time.ParseDuration(first)
-	step, badStep := time.ParseDuration(interval)
-	times := make([]time.Duration, n)
-	for i := range times {
-		times[i] = start + time.Duration(i)*step
-	}
-	return times, errors.Join(badStart, badStep)
-}
 
 // Points returns a table of the points of each task, and a table of the guarantees that earn them.
 func (p page) Points() string {
@@ -66,13 +58,8 @@ func (p page) Points() string {
 	for _, t := range p.assignment.Tasks {
 		var points []string
 		for _, x := range t.Points {
-			if x.Most > 0 {
-				points = append(points, fmt.Sprintf("%s: %d", x.Name, x.Most))
-				graded[x.Name] = true
-			}
-		}
-		if len(points) == 0 {
-			points = []string{`counts only for "all runs"`}
+			points = append(points, fmt.Sprintf("%s: %d", x.Name, x.Most))
+			graded[x.Name] = true
 		}
 		condition := ""
 		if t.Needs != "" {
@@ -87,18 +74,18 @@ func (p page) Points() string {
 		}
 		fmt.Fprintf(&b, "| %s | `%s` | %s%s |\n", t.Name, faults, strings.Join(points, ", "), condition)
 	}
-	if c := p.assignment.Clean; c != nil {
-		fmt.Fprintf(&b, "| all runs | | %d, if no run violates %s |\n", c.Points, strings.Join(c.Guarantees, ", "))
-	}
+	search := p.assignment.Search
+	fmt.Fprintf(&b, "| search | `%s` | %d, if no run violates %s; requires %s |\n", strings.Join(search.Faults, "`, `"),
+		search.Points, strings.Join(search.Guarantees, ", "), strings.Join(search.Requires, ", "))
 	b.WriteString("\n`guide.md` explains how runs earn these points.\n")
-	if slices.ContainsFunc(p.assignment.Tasks, func(t grade.Task) bool { return t.Nodes == 5 }) {
+	if slices.ContainsFunc(search.Tasks(), func(t grade.Task) bool { return t.Nodes == 5 }) {
 		b.WriteString("Some runs have five nodes (`--nodes 5`), so take the members of the group from the layout.\n")
 	}
 	b.WriteString("\n| guarantee | statement |\n|---|---|\n")
 	topology, _ := p.stage.lab.Topology(0) // the default size is always valid
 	for _, g := range p.stage.lab.Guarantees(topology) {
 		note := ""
-		if !graded[g.ID] {
+		if !graded[g.ID] && !slices.Contains(search.Guarantees, g.ID) {
 			note = " (no points of its own)"
 		}
 		fmt.Fprintf(&b, "| %s %s%s | %s |\n", g.ID, g.Name, note, g.Statement)
@@ -106,13 +93,13 @@ func (p page) Points() string {
 	return strings.TrimSpace(b.String())
 }
 
-// Commands returns a code block that builds the node, runs each task with one seed, and grades the folder.
+// Commands returns a code block that builds the node, runs each task and each variant of the search, and grades the folder.
 func (p page) Commands() string {
 	var lines []string
 	if p.Build != "" {
 		lines = append(lines, p.Build)
 	}
-	for _, t := range p.assignment.Tasks {
+	for _, t := range slices.Concat(p.assignment.Tasks, p.assignment.Search.Tasks()) {
 		line := fmt.Sprintf("lab run %s --stage %d %s", p.stage.design, p.stage.number, p.Bin)
 		flag := func(name string, value any, set bool) {
 			if set {
@@ -127,6 +114,7 @@ func (p page) Commands() string {
 		flag("rate", t.Rate, t.Rate > 0)
 		flag("clients", t.Clients, t.Clients > 0)
 		flag("disk-model", p.assignment.DiskModel, p.assignment.DiskModel != "")
+		flag("seeds", 10, len(t.Points) == 0)
 		lines = append(lines, line)
 	}
 	lines = append(lines, "lab grade assignment.yaml --public --trust")

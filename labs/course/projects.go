@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"faultlab/labs"
 	"faultlab/labs/grade"
@@ -110,6 +111,11 @@ func (s stage) handout(l language, consensus string) folder {
 	if s.isRaft() {
 		consensus = raftstages.Name
 	}
+	// Detecting races doubles the cost of a run, which only a single node can afford.
+	races := l.Go && !s.Cluster.Replicated()
+	if races {
+		l.Build = strings.Replace(l.Build, "build", "build -race=effects", 1)
+	}
 	data := page{language: l, Consensus: consensus, Replicated: s.Cluster.Replicated(), stage: s}
 	files := s.kit(l, consensus)
 	yaml := render(s.dir()+"/assignment.yaml", data)
@@ -117,7 +123,7 @@ func (s stage) handout(l language, consensus string) folder {
 		yaml = append(yaml, "services: none # nodes cannot use lab's consensus service\n"...)
 	}
 	files["assignment.yaml"] = yaml
-	b := builds{language: l, Ordinary: !l.Go, Own: l.starter, Only: s.isRaft()}
+	b := builds{language: l, Ordinary: !l.Go, Own: l.starter, Only: s.isRaft(), races: races}
 	var err error
 	if data.assignment, err = grade.Parse(s.dir()+"/assignment.yaml", slices.Concat(yaml, render("build.yaml", b))); err != nil {
 		panic(err)
@@ -125,9 +131,6 @@ func (s stage) handout(l language, consensus string) folder {
 	for _, t := range data.assignment.Tasks {
 		if t.Plan != "" {
 			files[t.Plan] = render(s.plan(t.Plan), data)
-		}
-		if t.Fallback != nil && t.Fallback.Plan != "" {
-			files[t.Fallback.Plan] = render(s.plan(t.Fallback.Plan), data)
 		}
 	}
 	files["README.md"] = render(s.dir()+"/README.md", data)
@@ -145,14 +148,14 @@ func (s stage) handout(l language, consensus string) folder {
 	return files
 }
 
-// plan returns the path of the template of a fault plan, from the latest stage so far that has it, or else from the kit.
+// plan returns the path of the template of a fault plan, from the latest stage so far that has it.
 func (s stage) plan(name string) string {
 	for _, dir := range slices.Backward(s.dirs) {
 		if len(glob(path.Join(dir, name))) > 0 {
 			return path.Join(dir, name)
 		}
 	}
-	return "projects/kit/" + name
+	panic(s.dir() + ": no stage has the plan " + name)
 }
 
 // solution returns the reference solution, or nil if the stage has none in this language. It consists of the solution

@@ -183,6 +183,7 @@ func TestProjectsLastStagesEarnFullPointsWithOneSeed(t *testing.T) {
 			rotation.SkipUnlessDue(t, turns, 4)
 			t.Parallel()
 			g := s.grader(t, "go")
+			g.Key = nil
 			for i := range g.Tasks {
 				g.Tasks[i].Seeds = &grade.Seeds{Public: g.Seeds.Public[:1]}
 			}

@@ -33,8 +33,21 @@ type taskRun struct {
 
 func (r taskRun) String() string { return fmt.Sprintf("seed %d of %q", r.seed, r.task) }
 
+// tasksOf returns the tasks of an assignment, and an ordinary task for each variant of its search.
+func tasksOf(g *grade.Grader) []grade.Task {
+	all := slices.Clone(g.Tasks)
+	for i, v := range g.Search.Tasks() {
+		all = append(all, grade.Task{
+			Name: fmt.Sprint("variant ", i+1), Nemesis: v.Nemesis, Conditions: v.Conditions, Credit: v.Credit,
+			Seeds: &grade.Seeds{Secret: 5 * g.Search.Variants[i].Share},
+		})
+	}
+	return all
+}
+
 func (r taskRun) taskOf(g *grade.Grader) grade.Task {
-	return g.Tasks[slices.IndexFunc(g.Tasks, func(task grade.Task) bool { return task.Name == r.task })]
+	all := tasksOf(g)
+	return all[slices.IndexFunc(all, func(task grade.Task) bool { return task.Name == r.task })]
 }
 
 // score grades a program by this run alone, with a point for each of the guarantees, and without prerequisites. The
@@ -49,7 +62,7 @@ func (r taskRun) score(t *testing.T, g *grade.Grader, p grade.Program, ids []str
 		task.Points = append(task.Points, grade.Point{Name: id, Most: 1})
 	}
 	a, single := *g.Assignment, *g
-	a.Tasks, a.Clean = []grade.Task{task}, nil
+	a.Tasks, a.Search = []grade.Task{task}, nil
 	single.Assignment = &a
 	single.Draw = func(run *labs.Run, _ string) string {
 		crashed = !slices.ContainsFunc(run.Judged, func(j labs.Judged) bool { return j.Failed() && slices.Contains(ids, j.ID) })
@@ -75,7 +88,7 @@ func scored(task grade.Task) (ids []string) {
 
 // atStake returns the guarantees that count in a run of the task.
 func atStake(g *grade.Grader, task grade.Task) []string {
-	ids := slices.Concat(scored(task), g.Clean.Guarantees, task.Requires)
+	ids := slices.Concat(scored(task), g.Search.Guarantees, task.Requires)
 	if task.Needs != "" {
 		ids = append(ids, task.Needs)
 	}
@@ -88,7 +101,7 @@ func atStake(g *grade.Grader, task grade.Task) []string {
 // with a fresh seed may judge no guarantee.
 func wantNoViolation(t *testing.T, g *grade.Grader, p grade.Program, offset int) {
 	t.Helper()
-	first, others := g.Tasks[0], g.Tasks[1:]
+	first, others := g.Tasks[0], tasksOf(g)[1:]
 	public := taskRun{first.Name, first.Seeds.Public[0]}
 	earned, _ := public.score(t, g, p, scored(first))
 	for _, e := range earned {
@@ -107,13 +120,13 @@ func wantNoViolation(t *testing.T, g *grade.Grader, p grade.Program, offset int)
 	}
 }
 
-// runsThatMayShow returns the runs in which a program could lose points for one of the guarantees. Each task has twice
-// as many as in a grade, since the seeds differ from the secret ones. The tasks take turns, and those that give points
+// runsThatMayShow returns the runs in which a program could lose points for one of the guarantees. Each task has more
+// than in a grade, since the seeds differ from the secret ones. The tasks take turns, and those that give points
 // for one of the guarantees come first.
 func runsThatMayShow(g *grade.Grader, ids []string) []taskRun {
 	listed := func(id string) bool { return slices.Contains(ids, id) }
 	var likely, others []taskRun
-	for _, task := range g.Tasks {
+	for _, task := range tasksOf(g) {
 		for seed := range 2 * (len(task.Seeds.Public) + task.Seeds.Secret) {
 			run := taskRun{task.Name, uint64(seed + 1)}
 			if slices.ContainsFunc(scored(task), listed) {

@@ -86,7 +86,7 @@ func (s projectStage) grader(t *testing.T, language string) *grade.Grader {
 		t.Fatal(err)
 	}
 	return &grade.Grader{
-		Assignment: a, Lab: lab, Key: []byte("test key " + os.Getenv("LAB_KEY")),
+		Assignment: a, Lab: lab, Key: testKey(),
 		Typed: func(o labs.Options, _ int) string { return fmt.Sprint("seed ", o.Seed) },
 		Draw:  func(*labs.Run, string) string { return "" },
 	}
@@ -233,7 +233,7 @@ func wantExpectedLosses(t *testing.T, g *grade.Grader, dir string) {
 	g.Show.Secret = grade.ShowPoints
 	points, lost := losses(t, g, goProgram(t, dir))
 	t.Logf("%v points; it loses %q", points, slices.Sorted(maps.Keys(lost)))
-	missed := strings.Fields(lost["all runs: clean"] + " -")[:1] // the reason starts with the guarantee
+	missed := strings.Fields(lost["search: clean"] + " -")[:1] // the reason starts with the guarantee
 	// A required guarantee may have no points of its own.
 	required := regexp.MustCompile(`the task requires (.+), which held in no run`)
 	for name, reason := range lost {

@@ -3,7 +3,7 @@ name: echo
 title: 1. Echo
 lab: echo
 disk-model: strict
-seeds: {public: [1, 2], secret: 2}
+seeds: {public: [1, 2]}
 same-seeds: true
 budget: 8m
 nodes: 3
@@ -12,6 +12,9 @@ tasks:
   - name: no faults
     nemesis: none
     points: {E1: 60}
-  - name: kills
-    nemesis: kill
-    points: {E1: 40}
+search:
+  points: 40
+  guarantees: [E1, M1, R1]
+  requires: E1
+  faults: [kill, pause, stall, starve:kill=false]
+  work: {public: 1s, secret: 2s}

@@ -3,7 +3,7 @@ name: unique-ids
 title: 2. Unique ids
 lab: unique-ids
 disk-model: strict
-seeds: {public: [1, 2, 3], secret: 3}
+seeds: {public: [1, 2]}
 same-seeds: true
 budget: 8m
 nodes: 3
@@ -11,11 +11,18 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {U1: 30}
+    points: {U1: 45}
   - name: partitions
     nemesis: partition
     availability: 1
-    points: {U1: 20, D1: 10}
-  - name: kills
-    nemesis: kill
-    points: {U1: 40}
+    needs: U1
+    points: {D1: 15}
+search:
+  points: 40
+  guarantees: [U1, M1, R1]
+  requires: U1
+  faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
+  work: {public: 4s, secret: 16s}
+  variants:
+    - {time: 5s, share: 2}
+    - {preset: noise, time: 5s}

@@ -3,7 +3,7 @@ name: broadcast
 title: 3. Broadcast
 lab: broadcast
 disk-model: strict
-seeds: {public: [1, 2, 3], secret: 3}
+seeds: {public: [1, 2]}
 same-seeds: true
 budget: 8m
 nodes: 5
@@ -12,10 +12,17 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {B1: 10, B2: 20}
+    points: {B1: 10, B2: 30}
   - name: partitions
     nemesis: partition
-    points: {B1: 10, B2: 25}
-  - name: kills
-    nemesis: kill
-    points: {B1: 15, B2: 20}
+    points: {B2: 20}
+search:
+  points: 40
+  guarantees: [B1, B2, M1, R1]
+  requires: B2
+  faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
+  work: {public: 8s, secret: 40s}
+  variants:
+    - {rate: 25, share: 3}
+    - {preset: noise, share: 2}
+    - {preset: outages, faults: [partition, kill], rate: 20, share: 2}

@@ -3,7 +3,7 @@ name: counter
 title: 4. A counter
 lab: pn-counter
 disk-model: strict
-seeds: {public: [1, 2, 3], secret: 3}
+seeds: {public: [1, 2]}
 same-seeds: true
 budget: 8m
 nodes: 5
@@ -12,10 +12,17 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {P1: 30}
+    points: {P1: 40}
   - name: partitions
-    nemesis: [partition, slow]
-    points: {P1: 35}
-  - name: kills
-    nemesis: kill
-    points: {P1: 35}
+    nemesis: partition
+    points: {P1: 20}
+search:
+  points: 40
+  guarantees: [P1, M1, R1]
+  requires: P1
+  faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
+  work: {public: 8s, secret: 40s}
+  variants:
+    - {rate: 25, share: 3}
+    - {preset: noise, share: 2}
+    - {preset: outages, faults: [partition, kill], rate: 20, share: 2}

@@ -3,7 +3,7 @@ name: log
 title: 5. A log
 lab: kafka
 disk-model: strict
-seeds: {public: [1, 2, 3], secret: 3}
+seeds: {public: [1, 2]}
 same-seeds: true
 budget: 8m
 nodes: 3
@@ -11,10 +11,14 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {K1: 30, K2: 5}
-  - name: partitions
-    nemesis: partition
-    points: {K1: 25}
-  - name: kills
-    nemesis: kill
-    points: {K1: 35, K2: 5}
+    points: {K1: 50, K2: 10}
+search:
+  points: 40
+  guarantees: [K1, K2, M1, R1]
+  requires: K1
+  faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
+  work: {public: 8s, secret: 40s}
+  variants:
+    - {rate: 25, share: 3}
+    - {preset: noise, share: 2}
+    - {preset: outages, faults: [partition, kill], rate: 20, share: 2}

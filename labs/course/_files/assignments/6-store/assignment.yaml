@@ -4,7 +4,7 @@ title: 6. A store that loses power
 lab: lin-kv
 services: none
 disk-model: strict
-seeds: {public: [1, 2, 3], secret: 3}
+seeds: {public: [1, 2]}
 same-seeds: true
 budget: 8m
 nodes: 1
@@ -12,10 +12,16 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {L1: 20}
+    points: {L1: 40}
   - name: kills
     nemesis: kill
-    points: {L1: 30}
-  - name: power loss
-    nemesis: power-loss
-    points: {L1: 50}
+    points: {L1: 20}
+search:
+  points: 40
+  guarantees: [L1, M1, R1]
+  requires: L1
+  faults: [kill, power-loss, pause, stall, starve:kill=false]
+  work: {public: 8s, secret: 40s}
+  variants:
+    - {share: 2}
+    - {preset: noise, time: 5s}

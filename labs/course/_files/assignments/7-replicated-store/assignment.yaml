@@ -4,7 +4,7 @@ title: 7. A replicated store
 lab: lin-kv
 services: none
 disk-model: strict
-seeds: {public: [1, 2], secret: 2}
+seeds: {public: [1, 2]}
 same-seeds: true
 budget: 8m
 nodes: 3
@@ -13,20 +13,21 @@ time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {L1: 15}
-  - name: partitions
-    nemesis: partition
-    points: {L1: 20}
-  - name: kills
-    nemesis: [kill, "kill:all"]
-    points: {L1: 20}
-  - name: power loss
-    nemesis: power-loss:all
-    points: {L1: 20}
+    points: {L1: 40}
   - name: one node down
     plan: one-node-down.yaml
     availability: 0.78
     rate: 20
     time: 27s
     needs: L1
-    points: {D1: 25}
+    points: {D1: 20}
+search:
+  points: 40
+  guarantees: [L1, M1, R1]
+  requires: L1
+  faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
+  work: {public: 8s, secret: 50s}
+  variants:
+    - {time: 15s, rate: 25, share: 4}
+    - {preset: noise, share: 2}
+    - {preset: outages, faults: [partition, kill], rate: 20}

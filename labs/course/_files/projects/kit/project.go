@@ -374,7 +374,7 @@ func (a *kitApplier[C, R]) watch() {
 	for applied, stuck := 0, 0; ; {
 		time.Sleep(time.Second)
 		a.mu.Lock()
-		if len(a.queue) == 0 || a.applied != applied {
+		if len(a.queue) == 0 || a.applied != applied || a.queue[0].call != nil { // a call may wait for a stalled disk
 			applied, stuck = a.applied, 0
 		} else if stuck++; stuck == 5 {
 			log.Fatalf("apply of %.200s has been blocked for 5 s: apply and View must not call Submit, View, Ask or Call, "+

@@ -3,66 +3,24 @@ name: queue-promotion
 title: "Queue, stage 5: promotion"
 lab: queue
 stage: 5
-disk-model: strict
-{{- if .Go}}
-seeds: {public: [1], secret: 2}
-{{- else}}
-seeds: {public: [1], secret: 1}
-{{- end}}
 budget: 8m
-time: 10s
+disk-model: strict
+seeds: {public: [1]}
 same-seeds: true
 credit: pooled
-clean: {points: 20, guarantees: [Q1, Q2, Q3, Q4, P1, P2, P3, C1, M1, R1]}
+time: 10s
 tasks:
   - name: no faults
     nemesis: none
-    points: {F1: 16, P1: 2, P2: 2, P3: 2, C1: 2}
+    seeds: {public: [1, 2]}
+    points: {F1: 30}
   - name: region cut
     plan: cut.yaml
     time: 12s
     needs: F1
-    points: {F1: 8, A2: 10, P2: 2, P3: 4, Q2: 2}
-  - name: lossy network
-    plan: lossy.yaml
-    needs: F1
-    points: {F1: 4, P1: 2, Q3: 2}
-  - name: power loss
-    plan: power-loss.yaml
-{{- .Fallback "plan: restarts.yaml"}}
-    time: 14s
-    needs: F1
-    points: {F1: 4, P1: 2, P2: 2, P3: 2}
-{{- if .Go}}
-  - name: jitter
-    plan: jitter.yaml
-    time: 15s
-    seeds: {public: [1, 2], secret: 6}
-    needs: F1
-    points: {P1: 2, P3: 2, R1: 2}
-  - name: adversary
-    nemesis: adversary
-    time: 20s
-    seeds: {public: [1, 2], secret: 12}
-    needs: F1
-    points: {P1: 2, P3: 2, R1: 2}
-{{- else}}
-  - name: adversary
-    nemesis: adversary
-{{- .Fallback "nemesis: [scenarios, partition, kill, pause], seeds: {public: [1], secret: 1}"}}
-    time: 20s
-    seeds: {public: [1], secret: 5}
-    needs: F1
-    points: {P1: 4, P3: 4, R1: 4}
-{{- end}}
-  - name: lost majority
-    plan: lost-majority.yaml
-    time: 16s
-    seeds: {public: [1], secret: {{if .Go}}2{{else}}0{{end}}}
-    points: {R1: 0} # its runs count for clean
-  - name: bursts
-    plan: bursts.yaml
-    time: 15s
-    clients: 24
-    seeds: {public: [1], secret: {{if .Go}}4{{else}}1{{end}}}
-    points: {R1: 0} # its runs count for clean
+    points: {F1: 20, A2: 15}
+search:
+  points: 35
+  guarantees: [Q1, Q2, Q3, Q4, P1, P2, P3, C1, M1, R1]
+  requires: F1
+{{.Search}}

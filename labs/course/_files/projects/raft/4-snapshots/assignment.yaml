@@ -4,102 +4,26 @@ title: "Raft, stage 4: snapshots"
 lab: raft
 stage: 4
 budget: 8m
+disk-model: strict
+seeds: {public: [1, 2]}
 same-seeds: true
 credit: pooled
-disk-model: strict
-seeds: {public: [1], secret: 1}
-time: 20s
+time: 10s
 calm: 6s
-clean: {points: 20, guarantees: [S1, S2, S3, S4, S5, S6, S7, R1]}
 tasks:
   - name: no faults
     nemesis: none
     time: 15s
     rate: 20
-    points: {F1: 10, B1: 15}
+    points: {F1: 15, B1: 15}
   - name: each node cut off
     plan: each-node.yaml
     time: 24s
     needs: F1
-    requires: [F2]
-    points: {F2: 10, S3: 5}
-  - name: all nodes crash
-    plan: power-loss.yaml
-{{- .Fallback "plan: kills.yaml"}}
-    time: 14s
-    needs: F1
-    requires: [F2]
-    points: {S2: 4, S3: 4, S6: 4}
-  - name: slow follower
-    plan: lagging.yaml
-{{- .Fallback "plan: lagging.yaml, seeds: {public: [1]}"}}
-    time: 6500ms
-    calm: 2s
-    clients: 18
-    rate: {{if .Go}}50{{else}}25{{end}}
-{{- if .Go}}
-    seeds: {public: [1, 2], secret: 10}
-{{- end}}
-    needs: F1
-    requires: [F2]
-    points: {S3: 2, S6: 2}
-  - name: crash during an fsync
-    plan: fsyncs.yaml
-{{- .Fallback "nemesis: [duplicate, kill]"}}
-    time: 6s
-    calm: 2s
-    clients: 24
-    rate: {{if .Go}}60{{else}}25{{end}}
-{{- if .Go}}
-    seeds: {public: [1], secret: 9}
-{{- end}}
-    needs: F1
-    requires: [F2]
-    points: {S2: 1, S3: 1, S6: 2}
-{{- if .Go}}
-  - name: diverging logs
-    plan: diverging.yaml
-    time: 30s
-    seeds: {public: [1], secret: 1}
-    needs: F1
-    requires: [F2]
-    points: {S5: 1, S7: 1}
-{{- end}}
-  - name: duplicates on five nodes
-    plan: minorities.yaml
-{{- .Fallback "plan: minorities.yaml, seeds: {public: [1]}"}}
-    nodes: 5
-    time: 10s
-    needs: F1
-    requires: [F2]
-    points: {S7: 1, R1: 1}
-  - name: bursts under load
-    plan: bursts.yaml
-{{- .Fallback "plan: bursts.yaml, seeds: {public: [1]}"}}
-    time: 7s
-    calm: 2s
-    clients: 12
-    rate: {{if .Go}}50{{else}}25{{end}}
-{{- if .Go}}
-    seeds: {public: [1], secret: 4}
-{{- end}}
-    needs: F1
-    requires: [F2]
-    points: {S3: {{if .Go}}1{{else}}3{{end}}, S4: 1}
-  - name: churn
-    nemesis: adversary,power-loss,kill,partition,clog,slow
-{{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow]"}}
-{{- if .Go}}
-    seeds: {public: [1, 2], secret: 8}
-{{- end}}
-    needs: F1
-    requires: [F2]
-    points: {S2: 1, S3: 2, S4: 1, S6: 1, R1: 2}
-  - name: churn on five nodes
-    nemesis: adversary,power-loss,kill,partition,clog,slow
-{{- .Fallback "nemesis: [scenarios, kill, partition, clog, slow], seeds: {public: [1], secret: 1}"}}
-    nodes: 5
-    seeds: {{if .Go}}{public: [4], secret: 9}{{else}}{public: [4], secret: 10}{{end}}
-    needs: F1
-    requires: [F2]
-    points: {S2: 1, S3: 2, S4: 1, S6: 1, R1: 2}
+    requires: F2
+    points: {F2: 35}
+search:
+  points: 35
+  guarantees: [S1, S2, S3, S4, S5, S6, S7, R1]
+  requires: [F1, F2]
+{{.Search}}

@@ -1,5 +1,0 @@
-# All nodes lose power at once, twice.
-format: 1
-faults:
-  - {kind: power-loss, form: all, at: 2s, for: 300ms, nodes: [n1, n2, n3]}
-  - {kind: power-loss, form: all, at: 7s, for: 300ms, nodes: [n1, n2, n3]}
