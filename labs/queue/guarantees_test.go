@@ -371,6 +371,14 @@ func TestEachGuaranteeHasPassingAndFailingHistory(t *testing.T) {
 			s.send(first, 2, 2, 1)
 			s.finally(q.Tail{Shard: first, Records: listed(2, 2, 1)})
 		}},
+		{"Q13", "a retry gets an offset that only a later failover excludes", history.Pass, func(s *story) {
+			s.send(first, 1, 1, 2)
+			s.promoted(2)
+			s.event("a1", q.Learnt{Home: "A", Generation: 1})
+			s.send(first, 1, 1, 2)
+			s.event("c1", q.Promoted{Home: "A", Generation: 2, Region: "C", Declared: []q.Cursor{{Shard: first}}})
+			s.finally(q.Tail{Shard: first, Records: listed(1, 1, 2)})
+		}},
 		{"Q13", "two nodes declare different places", history.Fail, func(s *story) {
 			s.promoted(1)
 			s.promoted(2)

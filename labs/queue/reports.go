@@ -130,7 +130,7 @@ func (j *judge) fenced(h *history.History) history.Result {
 		beyond += len(in.Values)
 		home := homeOf(out.Shard)
 		for _, l := range learnt[op.Node][home] {
-			if l.Generation > generationOf(out.Shard) && l.at < op.Call {
+			if l.at < op.Call && f.excludes(l.Generation, out.Shard, out.Seq+uint64(len(in.Values))-1) {
 				return refute(h, []int{i},
 					"got offset %d of shard %s from node %s, which had known since %s that failover %d excludes that offset",
 					out.Seq, out.Shard, op.Node, l.at, l.Generation)
@@ -160,6 +160,14 @@ func (j *judge) fenced(h *history.History) history.Result {
 		judging.Count(promotions, "region failover"), judging.Count(beyond, "acknowledged record"))
 	r.Evidence = map[string]any{"promotions": promotions, "tail": beyond}
 	return r
+}
+
+// excludes reports whether a promotion up to the given generation left an offset out of the log. A promotion may leave
+// out offsets that an earlier one declared, if its region had not mirrored them yet.
+func (f *facts) excludes(generation uint64, s q.Shard, seq uint64) bool {
+	return slices.ContainsFunc(f.promotions[homeOf(s)], func(p promotion) bool {
+		return generationOf(s) < p.Generation && p.Generation <= generation && p.ends[s] < seq
+	})
 }
 
 // endsNotIn lists the declared ends that another declaration does not have.
