@@ -84,7 +84,7 @@ func TestLatencyAndTrafficAreBoundedAfterRecovery(t *testing.T) {
 	}{
 		{"Q17", "all is answered at once", history.Pass, func(s *story) { calm(s, 5*time.Millisecond, 5*time.Millisecond, 2000) }},
 		{"Q17", "sends wait for a tick", history.Fail, func(s *story) { calm(s, 50*time.Millisecond, 5*time.Millisecond, 2000) }},
-		{"Q17", "refusals wait for the directory", history.Pass, func(s *story) { refusedAfter(s, 200*time.Millisecond) }},
+		{"Q17", "refusals wait for the mirrors", history.Pass, func(s *story) { refusedAfter(s, 200*time.Millisecond) }},
 		{"Q17", "refusals wait longer", history.Fail, func(s *story) { refusedAfter(s, 300*time.Millisecond) }},
 		{"Q17", "joins wait for a look at progress", history.Fail, func(s *story) { calm(s, 5*time.Millisecond, 300*time.Millisecond, 2000) }},
 		{"Q17", "members say the same again and again", history.Fail, func(s *story) { calm(s, 5*time.Millisecond, 5*time.Millisecond, 9000) }},

@@ -54,16 +54,14 @@ func (j *judge) prompt(class string, perMille, atLeast int, of func(in any) (hom
 	})
 }
 
-// confirmation returns the time for the quorum read of the directory that precedes the refusal of a send, and 0 for
-// other operations. The directory's leader may be in any region.
-func (j *judge) confirmation(op *history.Op) (longest time.Duration) {
-	if _, refused := op.Out.(q.Refused); !refused || !isSend(op) {
+// confirmation returns the time in which the mirrors confirm the refusal of a send, and 0 for other operations. The
+// gateway may need one round trip to find a mirror's leader.
+func (j *judge) confirmation(op *history.Op) time.Duration {
+	no, _ := op.Out.(q.NotNow)
+	if _, refused := op.Out.(q.Refused); !refused && no.Why != q.Unconfirmed || !isSend(op) {
 		return 0
 	}
-	for _, leader := range j.regions {
-		longest = max(longest, j.way(op.Region, leader)+j.farthest(leader))
-	}
-	return longest
+	return 2 * j.farthest(op.Region)
 }
 
 // traffic judges the number of messages between nodes after recovery.

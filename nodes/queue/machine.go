@@ -138,7 +138,7 @@ func (c *put) apply(env nodes.Env, m *machine) any {
 		return m.taken(ok)
 	}
 	if no, is := answer.(Refused); is {
-		return tentativeRefusal{no, c.Home, m.regime(c.Home).Generation}
+		return m.tentative(no, &c.Send)
 	}
 	return answer
 }

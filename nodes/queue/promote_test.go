@@ -3,6 +3,7 @@ package queue
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -81,41 +82,60 @@ func TestALateDuplicateOfAForwardedPromotionIsIgnored(t *testing.T) {
 	}
 }
 
-// The cut-off region may hold the directory's leader, which then does not know of the promotion either.
-func TestCutOffRegionDoesNotRefuseASendThatItsSuccessorAppended(t *testing.T) {
-	send := func(number uint64) Send {
-		return Send{Home: "A", Key: "k", Producer: "p", Number: number, Values: []string{"v"}}
-	}
-	for voter := range 2 {
-		w := newWorld(t, "", 2)
-		leader := NewLayout(w.top).Group(Directory).Voters[voter]
-		until[Done](w, "A", 5*time.Second, Lead{Group: Directory, Node: leader})
-		w.run(2 * time.Second)
-		until[SendOK](w, "A", time.Second, send(2))
-		until[Refused](w, "A", time.Second, send(1))
+func numbered(number uint64) Send {
+	return Send{Home: "A", Key: "k", Producer: "p", Number: number, Values: []string{"v"}}
+}
 
-		var links []nodes.Link
-		for _, inside := range w.top.In("A") {
-			for _, outside := range append(w.top.In("B"), w.top.In("C")...) {
-				links = append(links, nodes.Link{From: inside, To: outside}, nodes.Link{From: outside, To: inside})
+// cutOff cuts all links between a region and the others.
+func cutOff(t *testing.T, w *world, region string) {
+	var links []nodes.Link
+	for _, inside := range w.top.In(region) {
+		for _, other := range w.top.IDs() {
+			if !slices.Contains(w.top.In(region), other) {
+				links = append(links, nodes.Link{From: inside, To: other}, nodes.Link{From: other, To: inside})
 			}
 		}
-		_, err := w.c.Degrade(context.Background(), links, nodes.Quality{Cut: true})
-		must(t, err)
-		until[Done](w, "B", 10*time.Second, PromoteNow{"A", "B"})
-		until[SendOK](w, "B", 5*time.Second, send(3))
-		until[SendOK](w, "A", time.Second, send(4))
-		if got, want := w.ask("A", time.Second, send(3)), (NotNow{Why: Unconfirmed}); got != want {
-			t.Errorf("with %s leading the directory, the retry in region A got %#v, want %#v", leader, got, want)
+	}
+	_, err := w.c.Degrade(context.Background(), links, nodes.Quality{Cut: true})
+	must(t, err)
+}
+
+func TestSendIsRefusedOnlyIfNoRegionCanAppendIt(t *testing.T) {
+	for what, prepare := range map[string]func(w *world){
+		"the higher number is not mirrored yet": func(*world) {},
+		"a mirror is cut off":                   func(w *world) { cutOff(t, w, "C") },
+		"the successor has appended it": func(w *world) {
+			cutOff(t, w, "A")
+			until[Done](w, "B", 10*time.Second, PromoteNow{"A", "B"})
+			until[SendOK](w, "B", 5*time.Second, numbered(3))
+		},
+	} {
+		w := newWorld(t, "", 2)
+		w.run(2 * time.Second)
+		until[SendOK](w, "A", time.Second, numbered(2))
+		until[Refused](w, "A", 2*time.Second, numbered(1))
+		prepare(w)
+		until[SendOK](w, "A", time.Second, numbered(4))
+		if got, want := w.ask("A", time.Second, numbered(3)), (NotNow{Why: Unconfirmed}); got != want {
+			t.Errorf("%s: the late send got %#v, want %#v", what, got, want)
 		}
 	}
 }
 
-func TestDirectoryConfirmsOnlyTheCurrentGeneration(t *testing.T) {
-	d := Regimes{Keyspaces: []Keyspace{{Home: "A", Generation: 2, Region: "A"}}}
-	for generation := range uint64(3) {
-		if _, confirmed := d.confirm(confirmGeneration{"A", generation}).(Done); confirmed != (generation == 2) {
-			t.Errorf("generation %d: confirmed = %t", generation, confirmed)
+func TestMirrorConfirmsNoRefusalAcrossAPromotion(t *testing.T) {
+	layout := NewLayout(newWorld(t, "", 1).top)
+	l := &leader{m: newMachine("", layout, layout.Group("B1"))}
+	first := First("A")[0]
+	l.m.shards[first].remember("p", run{2, 1, first, 1}, 0)
+	for _, c := range []struct {
+		generation uint64
+		surveyed   int
+		want       bool
+	}{{0, 0, true}, {1, 0, false}, {0, 1, false}} {
+		l.m.regime("A").Generation = c.generation
+		l.surveyed = map[string]int{"A": c.surveyed}
+		if _, got := l.confirm(confirmPassed{first, 0, "p", 1}).(Done); got != c.want {
+			t.Errorf("%+v: confirmed = %t", c, got)
 		}
 	}
 }

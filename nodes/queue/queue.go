@@ -17,7 +17,7 @@
 //   - mirror.go: mirrors
 //   - promote.go, lineage.go and directory.go: promotions
 //   - regime.go: the effect of a promotion on a group
-//   - refusal.go: the refusal of a send, which must not miss a promotion
+//   - refusal.go: the refusal of a send, which must hold after a promotion
 //   - tail.go: the records that a promotion leaves behind
 //   - reconcile.go: the repair of mirrors
 //
@@ -72,7 +72,7 @@ func System() nodes.System {
 		Requests: []any{
 			Send{}, Poll{}, Commit{}, Read{}, Describe{}, Split{}, Merge{}, SnapshotNow{}, Locate{}, Finish{}, SealRight{}, Adopt{},
 			Join{}, Leave{}, Deliver{}, Effects{}, Takeover{}, Freeze{}, Survey{}, TailOf{}, Stand{}, PutBack{}, Compare{}, SumsAt{},
-			Progress{}, Flip{}, confirmGeneration{},
+			Progress{}, Flip{}, confirmPassed{},
 		},
 		Bodies: []any{
 			SendOK{}, Assigned{}, Committed{}, Records{}, Gone{}, Described{}, Delivered{}, Effected{},

@@ -1,46 +1,71 @@
 package queue
 
-import "faultlab/nodes"
+import (
+	"slices"
 
-// This file refuses sends whose number their producer has passed. A shard alone cannot tell that such a send was never
-// appended: its region may have missed a promotion, and the new region may have appended the send. The gateway therefore
-// reads the directory through a quorum after the shard has replied, and refuses only if the shard's generation is current.
+	"faultlab/nodes"
+)
 
-// confirmTicks is how long a gateway waits for the directory. The reply must reach a client before it tries another gateway.
+// This file refuses sends whose number their producer has passed. A shard alone cannot tell that such a send is never
+// appended. A region that lacks the higher number may be promoted, or may have been, and would take the send as new. The
+// gateway therefore refuses only after every mirror of the shard has confirmed that it would not append the send either.
+
+// confirmTicks is how long a gateway waits for the mirrors. The reply must reach a client before it tries another gateway.
 const confirmTicks = 5
 
-// Unconfirmed is the reason in the reply to a send whose number its producer has passed, if the directory does not confirm
-// the shard's generation. Another region may have taken over the keyspace and appended the send.
+// Unconfirmed is the reason in the reply to a send whose number its producer has passed, if a mirror does not confirm
+// that. The mirror's region may append the send after a promotion.
 const Unconfirmed = "its producer has gone past this number here, but another region may have appended it"
 
-// A tentativeRefusal carries a shard's refusal of a send to a gateway, with the generation in which it was issued.
+// A tentativeRefusal carries a shard's refusal of a send to a gateway, with the question for the shard's mirrors.
 type tentativeRefusal struct {
-	Refusal    Refused `json:"refusal"`
-	Home       string  `json:"home"`
-	Generation uint64  `json:"generation"`
+	Refusal  Refused       `json:"refusal"`
+	Group    string        `json:"group"`
+	Question confirmPassed `json:"question"`
 }
 
-// confirmGeneration asks the directory whether a keyspace is still in a generation. The reply is Done or Refused.
-type confirmGeneration struct {
-	Home       string `json:"home"`
+// confirmPassed asks a mirror whether a producer has passed a number in a shard. The reply is Done or NotYet.
+type confirmPassed struct {
+	Shard      Shard  `json:"shard"`
 	Generation uint64 `json:"generation"`
+	Producer   string `json:"producer"`
+	Number     uint64 `json:"number"`
 }
 
-// refuse forwards a refusal to the client if the directory confirms it, and reports an unknown outcome otherwise.
+// tentative wraps the refusal of a send for the gateway.
+func (m *machine) tentative(no Refused, b *Send) tentativeRefusal {
+	s := m.live(b.Home, HashOf(b.Key))
+	return tentativeRefusal{no, m.Name, confirmPassed{s.Shard, m.regime(b.Home).Generation, b.Producer, b.Number}}
+}
+
+// refuse forwards a refusal to the client if all mirrors confirm it, and reports an unknown outcome otherwise.
 func (n *node) refuse(env nodes.Env, client nodes.ID, r tentativeRefusal) {
-	n.groups.Ask(env, Directory, confirmGeneration{r.Home, r.Generation}, func(env nodes.Env, answer any) {
-		if _, confirmed := answer.(Done); confirmed {
-			env.Send(client, r.Refusal)
+	origin := n.layout.Group(r.Group)
+	var mirrors []string
+	for _, region := range n.layout.Regions {
+		if region != origin.Region {
+			mirrors = append(mirrors, name(region, origin.Number))
+		}
+	}
+	n.askEach(env, mirrors, r.Question, func(env nodes.Env, answers []any) {
+		if slices.ContainsFunc(answers, func(a any) bool { _, done := a.(Done); return !done }) {
+			env.Send(client, NotNow{Why: Unconfirmed})
 			return
 		}
-		env.Send(client, NotNow{Why: Unconfirmed})
+		env.Send(client, r.Refusal)
 	})
 }
 
-// confirm returns the directory's reply to c.
-func (d *Regimes) confirm(c confirmGeneration) any {
-	if d.keyspace(c.Home).Generation != c.Generation {
-		return Refused{Why: "the keyspace was promoted meanwhile"}
+// confirm returns a mirror's reply to c. A promotion in progress may declare less than the mirror has by now.
+func (l *leader) confirm(c confirmPassed) any {
+	home := c.Shard.Home()
+	if l.m.regime(home).Generation != c.Generation || l.surveyed[home] > l.ticks {
+		return NotYet{Why: "the keyspace is being promoted"}
 	}
-	return Done{}
+	if s := l.m.shards[c.Shard]; s != nil {
+		if how, _ := s.standing(c.Producer, c.Number, 1); how != fresh {
+			return Done{}
+		}
+	}
+	return NotYet{Why: "the mirror lacks the higher number"}
 }

@@ -141,6 +141,7 @@ func (c *learnt) apply(env nodes.Env, m *machine) any {
 	m.dismiss(env, k.Home)
 	if l := m.lead; l != nil {
 		delete(l.frozen, k.Home)
+		delete(l.surveyed, k.Home)
 		l.done = map[finishing]bool{}
 		l.look(env, func(p *poll) bool { return p.Shard.Home() == k.Home })
 		l.handOver(env)

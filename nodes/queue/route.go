@@ -11,7 +11,7 @@ import (
 // patience returns a node's retry timeout and total timeout for a request. A poll gets longer ones, because it may wait for
 // records. A result of 0 selects the default.
 func patience(request any) (silence, whole time.Duration) {
-	if _, is := request.(confirmGeneration); is {
+	if _, is := request.(confirmPassed); is {
 		return 0, confirmTicks * tick
 	}
 	b, is := request.(Poll)
@@ -206,13 +206,25 @@ func (n *node) locate(env nodes.Env, at span, then func(nodes.Env, Located)) {
 	})
 }
 
-// askAll sends a request to the leaders of all groups of a region. It calls then with their answers in group order, with nil
-// for a missing answer.
+// askAll calls askEach for all groups of a region.
 func (n *node) askAll(env nodes.Env, region string, body any, then func(env nodes.Env, answers []any)) {
-	answers := make([]any, GroupsPerRegion)
-	waiting := GroupsPerRegion
-	for i := range GroupsPerRegion {
-		n.groups.Ask(env, name(region, i+1), body, func(env nodes.Env, answer any) {
+	var groups [GroupsPerRegion]string
+	for i := range groups {
+		groups[i] = name(region, i+1)
+	}
+	n.askEach(env, groups[:], body, then)
+}
+
+// askEach sends a request to the leaders of groups. It calls then with their answers in the same order, with nil for a
+// missing answer.
+func (n *node) askEach(env nodes.Env, groups []string, body any, then func(env nodes.Env, answers []any)) {
+	answers := make([]any, len(groups))
+	waiting := len(groups)
+	if waiting == 0 {
+		then(env, nil)
+	}
+	for i, group := range groups {
+		n.groups.Ask(env, group, body, func(env nodes.Env, answer any) {
 			answers[i] = answer
 			if waiting--; waiting == 0 {
 				then(env, answers)

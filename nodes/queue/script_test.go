@@ -118,8 +118,8 @@ func wordsOf(body any) string {
 		return fmt.Sprintf("poll %s for %s", b.Shard, b.Group)
 	case Commit:
 		return fmt.Sprintf("commit %s up to %d for %s", b.Shard, b.Seq, b.Group)
-	case confirmGeneration:
-		return fmt.Sprintf("is %s in generation %d?", b.Home, b.Generation)
+	case confirmPassed:
+		return fmt.Sprintf("has %s passed %d in %s?", b.Producer, b.Number, b.Shard)
 	case Finish:
 		return fmt.Sprintf("has %s finished %s?", b.Consumer, b.Shard)
 	case SealRight:
