@@ -2,6 +2,7 @@ package queue
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"faultlab/checker/history"
@@ -68,6 +69,9 @@ func (f *facts) markIdleReads(idle []bool) {
 			_, early := f.early(s, after+2, op.Return)
 			idle[i] = gone.First > after+1 && !early
 		}
+		if in, is := op.In.(q.Read); is && op.Outcome == history.Failed {
+			idle[i] = idle[i] || f.removed(in.Shard, op.Return)
+		}
 		out, ok := records(op)
 		if !ok {
 			continue
@@ -92,6 +96,14 @@ func (f *facts) markIdleReads(idle []bool) {
 			idle[i] = !had || f.corrupted(op, s)
 		}
 	}
+}
+
+// removed reports whether a promotion had left a whole shard out of the log by the given time. Regions delete such a shard.
+func (f *facts) removed(s q.Shard, at time.Duration) bool {
+	return slices.ContainsFunc(f.promotions[homeOf(s)], func(p promotion) bool {
+		_, declared := p.ends[s]
+		return p.ends != nil && !declared && p.Generation > generationOf(s) && p.at <= at
+	})
 }
 
 // mirroredSince reports whether a record that was acknowledged at a time has had enough time to reach a reader's region.

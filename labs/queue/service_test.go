@@ -68,6 +68,23 @@ func TestPromptRepliesWithoutWorkAreNoService(t *testing.T) {
 	}
 }
 
+func TestReadIsDueUntilAPromotionRemovesItsShard(t *testing.T) {
+	child := q.Shard{Range: first.Range, Epoch: 2}
+	for _, c := range []struct {
+		declared q.Shard
+		at       time.Duration
+		want     history.Verdict
+	}{{first, time.Second, history.Pass}, {child, time.Second, history.Fail}, {first, 25 * time.Second, history.Fail}} {
+		d := newDay()
+		d.cut()
+		promoted := q.Promoted{Home: "A", Generation: 1, Region: "B", Declared: []q.Cursor{{Shard: c.declared}}}
+		d.Events = append(d.Events, history.Event{At: c.at, Node: "b1", Event: promoted})
+		some := func(op *history.Op) bool { return reads(op) && op.Call < 11*time.Second }
+		d.exchange(some, func(string) any { return q.Read{Shard: child} }, q.NotNow{})
+		verdictIs(t, "A5", c.want, &d.History)
+	}
+}
+
 func TestProgressIsDueWhileTheServingRegionHasAQuorum(t *testing.T) {
 	for other, want := range map[string]history.Verdict{"b1": history.Fail, "a2": history.Pass} {
 		d := newDay()
