@@ -1,14 +1,26 @@
   faults: [{{.Faults}}]
-  work: {public: 8s, secret: {{if .Raft}}85s{{else if .Replicated}}50s{{else}}25s{{end}}}
+  work:
+    public: 8s
+{{- if .Go}}
+    secret: {{if .Raft}}75s{{else if .Replicated}}55s{{else}}25s{{end}}
+{{- else}}
+    secret: {{if and .Replicated (not .Regions)}}150s{{else}}90s{{end}}
+{{- end}}
   variants:
+{{- $crash := ""}}{{if .Crashes}}{{$crash = ", power-loss"}}{{end}}
 {{- if .Regions}}
     - {time: 20s, rate: 12, share: 3}
     - {preset: noise, time: 15s, rate: 18, share: 3}
-    - {preset: outages, faults: [partition, kill], time: 20s, rate: 20, share: 3}
+    - {preset: outages, faults: [partition, kill], {{if .Go}}time: 20s, {{end}}rate: 20, share: 3}
 {{- else if .Replicated}}
     - {time: 20s, rate: 12, share: 3}
-    - {preset: adversary, faults: [partition, clog, slow{{if .Crashes}}, power-loss{{end}}], nodes: 5, time: 20s, rate: 10, share: 4}
-    - {preset: noise, {{if .Raft}}calm: 2s, {{end}}rate: 30, clients: 18, share: 4}
+    - {preset: adversary, faults: [partition, clog, slow{{$crash}}], nodes: 5, time: 20s, rate: 10, share: {{if .Raft}}4{{else}}2{{end}}}
+{{- if .Raft}}
+    - {preset: noise, time: 8s, calm: 2s, rate: 40, clients: 18, share: 4,
+       faults: [clog, duplicate, duplicate:within=8s{{if .Go}}, starve:kill=false{{end}}{{$crash}}]}
+{{- else}}
+    - {preset: noise, rate: 30, clients: 18, share: 4}
+{{- end}}
     - {preset: outages, faults: [partition, pause{{if .Crashes}}, kill{{end}}], rate: 12}
 {{- if .Raft}}
     - {preset: noise, nodes: 5, calm: 2s, rate: 12, share: 2}

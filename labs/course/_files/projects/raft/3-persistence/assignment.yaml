@@ -21,6 +21,14 @@ tasks:
     needs: F1
     requires: F2
     points: {F2: 35}
+  # The search seldom gets to these situations. A violation in them costs its points.
+  - {name: re-elected leader, nemesis: [adversary, partition, clog, slow], nodes: 5, time: 20s,
+{{- if not .Go}}
+     fallback: {nemesis: [scenarios, partition, clog, slow]},
+{{- end}}
+     seeds: {public: [4]}, points: {S7: 0}}
+  - {name: bursts under load, plan: bursts.yaml, time: 7s, calm: 2s, clients: 12, rate: {{if .Go}}50{{else}}25{{end}},
+     seeds: {public: [1, 2]{{if .Go}}, secret: 4{{end}}}, points: {S3: 0}}
 search:
   points: 35
   guarantees: [S1, S2, S3, S4, S5, S6, S7, R1]
