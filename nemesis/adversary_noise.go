@@ -20,7 +20,7 @@ func (a *adversary) degradeAll(jitter time.Duration) {
 		if set := f.from.kind.set; kind == starve.Name && !set.has("steps") && !set.has("delay") {
 			s := f.starvation()
 			s.Steps = 8 << a.r.IntN(6)
-			s.Delay = time.Duration(s.Steps) * a.magnitude(16*time.Microsecond, 500*time.Microsecond)
+			s.Delay = time.Duration(s.Steps) * a.magnitude(16*time.Millisecond, 500*time.Millisecond) / 1000
 		}
 		a.start(f)
 	}
