@@ -10,6 +10,7 @@ import (
 	"faultlab/labs/internal/derived"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
+	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
 )
 
@@ -25,16 +26,29 @@ func (j *judge) progress() labs.Guarantee {
 	g.Since = 6
 	g.Checker = derived.Checker{From: p, Func: func(h *history.History) history.Result {
 		needs := j.dependencies(h)
+		reach := p.Reachability(h)
 		p.Done = j.progressed(h)
 		p.Needs = func(_ *history.History, op *history.Op) []standard.Group {
 			if byOperator(op) || j.explained(h)[op.Index] || j.congested(h)[op.Index] && j.homes(h).spanned(op) == 1 {
 				return nil
 			}
-			return j.groupsIn(needs[op.Index])
+			groups := j.groupsIn(needs[op.Index])
+			if op.Out == nil && j.leavesRegion(h, op) && reach.ArrivedLate(op, j.topology.In(op.Region), groups) {
+				return nil
+			}
+			return groups
 		}
 		return j.withLoadNote(h, p.Check(h))
 	}}
 	return g
+}
+
+// leavesRegion reports whether a request may be sent to a group with a replica outside its client's region.
+func (j *judge) leavesRegion(h *history.History, op *history.Op) bool {
+	local := j.topology.In(op.Region)
+	return slices.ContainsFunc(j.groupsIn(j.visits(h, op)), func(g standard.Group) bool {
+		return slices.ContainsFunc(g.Members, func(id nodes.ID) bool { return !slices.Contains(local, id) })
+	})
 }
 
 // progressed returns a test for the operations that did their work. A congested transaction may lose to its rivals, so it

@@ -6,7 +6,6 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/internal/standard"
-	"faultlab/nodes"
 	q "faultlab/nodes/queue"
 )
 
@@ -62,13 +61,8 @@ func (j *judge) needs(h *history.History, op *history.Op) []standard.Group {
 			groups = append(groups, standard.Group{Name: "Raft group " + g.Name, Members: g.Voters})
 		}
 	}
-	// A client reaches its third gateway just before the deadline, which leaves no time for a trip to another region.
-	if regions[0] != op.Region && op.Out == nil {
-		gateways := j.topology.In(op.Region)
-		previous := gateways[(slices.Index(gateways, nodes.ID(op.Node))+len(gateways)-1)%len(gateways)]
-		if !f.reach().Reaches(&history.Op{Client: op.Client, Node: string(previous), Call: op.Call}, groups, op.Call, op.Return) {
-			return nil
-		}
+	if regions[0] != op.Region && f.reach().ArrivedLate(op, j.topology.In(op.Region), groups) {
+		return nil
 	}
 	// One stuck shard must not hide among the others, so each range also forms a category.
 	if keys := rangeOf(op.In); keys != "" && len(groups) > 0 {

@@ -173,6 +173,17 @@ func (r Reachability) Reaches(op *history.Op, groups []Group, from, to time.Dura
 	return true
 }
 
+// ArrivedLate reports whether op got no reply, and the gateway before its last one could not reach the groups. A client
+// that tries gateways in turn gets to the last one just before the deadline, too late for a trip to another region.
+func (r Reachability) ArrivedLate(op *history.Op, gateways []nodes.ID, groups []Group) bool {
+	last := slices.Index(gateways, nodes.ID(op.Node))
+	if op.Out != nil || last < 0 {
+		return false
+	}
+	previous := gateways[(last+len(gateways)-1)%len(gateways)]
+	return !r.Reaches(&history.Op{Client: op.Client, Node: string(previous), Call: op.Call}, groups, op.Call, op.Return)
+}
+
 // possibleLeaders returns the members of g that may be in contact with a quorum. It returns nil if that contact is
 // unreliable for one of them, because such a member can stay the leader without serving requests in time.
 func (e *epoch) possibleLeaders(g Group) []string {

@@ -1,0 +1,26 @@
+package multimaster
+
+import (
+	"testing"
+
+	"faultlab/checker/history"
+	mm "faultlab/nodes/multimaster"
+)
+
+// The requests end at the router a1, after a full wait at a2 and at a3.
+func TestRemoteWriteIsDueOnlyIfARouterHadTimeForIt(t *testing.T) {
+	for _, c := range []struct {
+		key, down string
+		fails     bool
+	}{{"W1/l1", "a3", false}, {"W1/l1", "b3", true}, {"A1/l1", "a3", true}} {
+		h := &history.History{Windows: []history.Window{{Kind: "kill", Took: true, End: healed, Nodes: []string{c.down}}}}
+		for at := -6 * second; at < -2*second; at += second / 10 {
+			op := did(at, second, program("c1", 1, mm.Op{F: mm.Append, Key: c.key}), nil)
+			op.Node = "a1"
+			h.Ops = append(h.Ops, op)
+		}
+		if r := judged(t, "A7", h); r.Verdict == history.Fail != c.fails {
+			t.Errorf("%+v: %v: %s", c, r.Verdict, r.Reason)
+		}
+	}
+}
