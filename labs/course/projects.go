@@ -148,14 +148,14 @@ func (s stage) handout(l language, consensus string) folder {
 	return files
 }
 
-// plan returns the path of the template of a fault plan, from the latest stage so far that has it.
+// plan returns the path of the template of a fault plan, from the latest stage so far that has it, or else from the kit.
 func (s stage) plan(name string) string {
 	for _, dir := range slices.Backward(s.dirs) {
 		if len(glob(path.Join(dir, name))) > 0 {
 			return path.Join(dir, name)
 		}
 	}
-	panic(s.dir() + ": no stage has the plan " + name)
+	return "projects/kit/" + name
 }
 
 // solution returns the reference solution, or nil if the stage has none in this language. It consists of the solution

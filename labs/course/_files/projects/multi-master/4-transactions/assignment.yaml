@@ -25,6 +25,10 @@ tasks:
     needs: F1
     requires: F2
     points: {F2: 15, A1: 10}
+{{- if .Go}}
+  # The search seldom gets to this situation. A violation in it costs the points of the search.
+  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
+{{- end}}
 search:
   points: 35
   guarantees: [S1, S2, S3, S4, S5, S6, M1, R1]

@@ -21,6 +21,10 @@ tasks:
     time: 11s
     needs: F1
     points: {F1: 20, A1: 15}
+{{- if .Go}}
+  # The search seldom gets to this situation. A violation in it costs the points of the search.
+  - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
+{{- end}}
 search:
   points: 35
   guarantees: [L1, L2, L3, L4, L5, L7, L8, L9, L12, L13, M1, R1]
