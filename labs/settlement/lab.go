@@ -62,6 +62,7 @@ var faults = []string{
 	"lost-reply", "clock", "duplicate", "duplicate:late", "corrupt", "clog", "restart-all", "wipe", "wipe:zone:for=9s",
 	"disk", "disk:bit-flip", "ops", "ops:close-window", "ops:compact", "ops:fx-down", "ops:fx-slow",
 	"ops:compliance-down", "ops:compliance-slow", "upgrade", "client-crash", "duplicate-submit",
+	"kill:zone:for=18s", // with the longest election timeout, A2 applies only after about 9 s
 }
 
 // ledgerNodes lists the ledger nodes. Each region has two in different clouds, and each cloud has two in different regions.
