@@ -48,13 +48,19 @@ func (m *grader) build(ctx context.Context, b *grade.Build, box, root string, ad
 	if err != nil {
 		return p, "", err
 	}
+	var unavailable error
+	if b.On == grade.OnSim { // before the build, which must not influence the answer
+		unavailable = gosim.OrdinaryAvailable()
+	}
 	command, why, err := b.Make(ctx, root, append(env, modules...), retryWithout(added, buildRunner(cell)))
 	if err != nil || why != "" {
 		return p, why, err
 	}
+	if m.assignment.Search != nil && b.On != grade.OnSim && isOrdinary(command[0]) { // processes avoid most of the search
+		return p, b.Program[0] + " is neither WebAssembly nor the output of lab build", nil
+	}
 	notice := ""
 	if b.On == grade.OnSim && isOrdinary(command[0]) {
-		unavailable := gosim.OrdinaryAvailable()
 		if unavailable == nil {
 			return m.simulate(command, root)
 		}

@@ -49,3 +49,17 @@ func TestAChangedKitChangesTheRulesOfAClass(t *testing.T) {
 		t.Errorf("two kits have %d hashes", len(hashes))
 	}
 }
+
+func TestGradeWithASearchRefusesAScriptNamedAsWebAssembly(t *testing.T) {
+	root := t.TempDir()
+	a, err := grade.Parse("a.yaml", []byte(`{format: 1, name: a, lab: echo, build: [{program: [node.wasm]}],
+  tasks: [{nemesis: none, points: {E1: 1}}], search: {points: 1, guarantees: E1, faults: kill, work: {public: 1s}}}`))
+	if err := errors.Join(err, os.WriteFile(filepath.Join(root, "node.wasm"), []byte("#!/bin/sh\n"), 0o777)); err != nil {
+		t.Fatal(err)
+	}
+	m := grader{assignment: a}
+	m.trust = true
+	if _, why, err := m.build(t.Context(), &a.Build[0], root, root); !strings.Contains(why, "neither WebAssembly") {
+		t.Errorf("got the reason %q and the error %v", why, err)
+	}
+}

@@ -23,8 +23,9 @@ const (
 // findExample shows a run with the failure of l and a seed that is not secret. A secret run is never shown, because a
 // program could print its random inputs, from which the seed might be recovered.
 //
-// The search reuses the faults of a secret run, rounded to 0.1 s, unless they have cues. Those are too many to
-// reduce, and their durations could reveal the seed. With SameSeeds it reuses no faults.
+// For a task, it reuses the faults of a secret run, rounded to 0.1 s, unless they have cues. Those are too many to
+// reduce, and their durations could reveal the seed. With SameSeeds it reuses no faults. For a [Search], see
+// [feedback.showSmallPlan].
 func (fb *feedback) findExample(ctx context.Context, l loss) {
 	for _, other := range fb.public {
 		if other.failure() == l.failure() && l.recursIn(other.run) && l.mayCite(other.task.Visibility) {
@@ -62,7 +63,8 @@ func (fb *feedback) suggestSeeds(l loss, o labs.Options) {
 }
 
 // showSmallPlan shrinks a run of a [Search], and shows it with a seed that is not secret. The faults of a secret run are
-// not rounded, because they must hit within milliseconds. A student who recovers its seed still lacks the key.
+// not rounded, because they must hit within milliseconds. A student who recovers its seed learns the other seeds of that
+// variant, which with SameSeeds are those of the whole class, but neither the key nor the seeds of other variants.
 func (fb *feedback) showSmallPlan(ctx context.Context, l loss) {
 	l.run.Options.Vary = nil // lab run does not take it with a plan
 	withPlan := func() labs.Options {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"time"
 
@@ -58,6 +59,11 @@ func (s *Search) fill(a *Assignment) (err error) {
 		return errors.New("work: give a budget for the public seeds, as in {public: 3s, secret: 10s}")
 	case slices.ContainsFunc(a.Tasks, func(t Task) bool { return t.Name == searchTask }):
 		return fmt.Errorf("its points are listed as %q; rename the task of that name", searchTask)
+	}
+	for i, b := range a.Build { // as processes, a program would avoid most of the search
+		if !b.runsLab() && len(b.Program) > 0 && path.Ext(b.Program[0]) != ".wasm" {
+			a.Build[i].On = cmp.Or(b.On, OnSim)
+		}
 	}
 	if len(s.Variants) == 0 {
 		s.Variants = []Variant{{}}
@@ -116,17 +122,18 @@ func (s *Search) budget(i int, secret bool) time.Duration {
 // A searcher performs the search of one grade.
 type searcher struct {
 	*Grader
-	program      Program
-	all          *overall
-	runs, served int  // served counts the runs that served enough requests
-	busy         bool // a busy machine disturbed a run in real time
+	program       Program
+	all           *overall
+	runs, served  int            // served counts the runs that served enough requests
+	held, excused map[string]int // by guarantee: the runs in which it held, and those that lacked samples by chance
+	busy          []*labs.Run    // the runs in real time that a busy machine disturbed
 }
 
 // search runs and scores the search, after the tasks. It stops at the first violation.
 func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall) error {
 	ctx, cancel := context.WithTimeout(ctx, g.Budget)
 	defer cancel()
-	s := &searcher{Grader: g, program: p, all: all}
+	s := &searcher{Grader: g, program: p, all: all, held: map[string]int{}, excused: map[string]int{}}
 	unmet := all.neverHeld(g.Search.Requires)
 	if unmet == "" {
 		if err := s.runVariants(ctx); err != nil {
@@ -137,6 +144,7 @@ func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall)
 	e := &r.Earned[0]
 	r.Done = true
 	e.Verdict = history.Undetermined
+	unjudged := s.unjudged()
 	switch {
 	case all.violations.lost:
 		g.scoreViolation(r, all)
@@ -149,14 +157,29 @@ func (g *Grader) search(ctx context.Context, p Program, r *Result, all *overall)
 	case 3*s.served < s.runs:
 		e.Why = fmt.Sprintf("only %d of %s served %d%% of their requests; a third must",
 			s.served, judging.Count(s.runs, "run"), servedLeastPooled)
+	case unjudged != "":
+		e.Why = unjudged
 	default:
 		e.Verdict, e.Points = history.Pass, float64(e.Most)
 		e.Why = "no violation in " + judging.Count(all.runs, "run")
 	}
-	if s.busy && e.Verdict != history.Pass {
+	certain := all.violations.lost && !slices.Contains(s.busy, all.violations.run)
+	if len(s.busy) > 0 && e.Verdict != history.Pass && !certain {
 		return errBusy
 	}
 	return nil
+}
+
+// unjudged describes a guarantee that too few runs of the search have judged, or returns "". Without this rule, a program
+// could hide its violations by withholding the replies that a checker needs.
+func (s *searcher) unjudged() string {
+	for _, id := range s.Search.Guarantees {
+		if least := max(1, (s.runs-s.excused[id]+2)/3); s.held[id] < least {
+			return fmt.Sprintf("%s could be judged in only %d of %s, and needs %d: replies such as the final reads "+
+				"were missing or inconclusive", id, s.held[id], judging.Count(s.runs, "run"), least)
+		}
+	}
+	return ""
 }
 
 // runVariants runs the public sets, whose failures can be shown as they are, and then the secret ones.
@@ -171,7 +194,7 @@ func (s *searcher) runVariants(ctx context.Context) error {
 			if budget == 0 || s.program.Real && i > 0 {
 				continue
 			}
-			s.dropUnsupported(ctx, &t)
+			t.dropUnsupported(s.Lab, s.options(ctx, s.program, &t, 1))
 			var err error
 			if s.program.Real {
 				err = s.runReal(ctx, &t, firsts[kind])
@@ -186,15 +209,14 @@ func (s *searcher) runVariants(ctx context.Context) error {
 	return nil
 }
 
-// dropUnsupported removes the faults that the program's runtime cannot inject, such as starve from Python.
-func (s *searcher) dropUnsupported(ctx context.Context, t *Task) {
-	o := s.options(ctx, s.program, t, 1)
+// dropUnsupported removes the faults of a variant that the runtime of o cannot inject, such as starve from Python.
+func (t *Task) dropUnsupported(lab labs.Lab, o labs.Options) {
 	faults := slices.DeleteFunc(slices.Clone(t.Nemesis[1:]), func(fault string) bool {
 		o.Nemesis = []string{fault}
-		_, _, err := labs.Plan(s.Lab, o)
+		_, _, err := labs.Plan(lab, o)
 		return errors.As(err, new(*labs.Unsupported))
 	})
-	if len(faults) > 0 { // otherwise the first run reports why
+	if len(faults) > 0 { // otherwise Warnings reports why
 		t.Nemesis = append(t.Nemesis[:1:1], faults...)
 	}
 }
@@ -204,6 +226,13 @@ func (s *searcher) add(t *Task, of seed, run *labs.Run) (lost bool) {
 	s.runs++
 	if s.starved(t, run) == "" {
 		s.served++
+	}
+	for _, id := range s.Search.Guarantees {
+		if f := s.findInRun(run, id); f.verdict == history.Pass {
+			s.held[id]++
+		} else if f.chance {
+			s.excused[id]++
+		}
 	}
 	s.observe(s.all, t, of, run)
 	return s.all.violations.lost
@@ -256,7 +285,9 @@ func (s *searcher) runReal(ctx context.Context, t *Task, first seed) error {
 	}
 	do := func(ctx context.Context, of seed) (*labs.Run, error) { return s.run(ctx, s.program, t, of) }
 	_, err := runEach(ctx, true, seeds, do, func(i int, run *labs.Run) bool {
-		s.busy = s.busy || disturbed(run) && !hasCrash(run)
+		if disturbed(run) && !hasCrash(run) {
+			s.busy = append(s.busy, run)
+		}
 		return s.add(t, seeds[i], run)
 	})
 	return err

@@ -1,14 +1,18 @@
 package grade
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"strings"
 	"testing"
 
+	"faultlab/checker"
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/nemesis"
+	"faultlab/nodes"
 )
 
 // searched lists starve, which WebAssembly does not support.
@@ -93,6 +97,71 @@ func TestSearchShowsASecretFailureAsASmallPlanWithAnotherSeed(t *testing.T) {
 	shown.Start = p.Start(t.Context(), shown)
 	if run, err := labs.Do(t.Context(), g.Lab, shown); err != nil || run.Verdict != history.Fail {
 		t.Errorf("the plan does not show the failure: %v", err)
+	}
+}
+
+func TestSearchGivesNoPointsForAGuaranteeThatOnlyATaskJudged(t *testing.T) {
+	g, err := searchGrader(t)
+	if err != nil {
+		t.Fatal(err)
+	}
+	guarantees := g.Lab.Guarantees
+	g.Lab.Guarantees = func(topology nodes.Topology) []labs.Guarantee {
+		all := guarantees(topology)
+		unique := all[0].Checker
+		all[0].Checker = checker.Func(func(h *history.History) history.Result {
+			if len(h.Windows) > 0 {
+				return history.Doubted("no final read")
+			}
+			return unique.Check(h)
+		})
+		return all
+	}
+	got := graded(t, g, program("solutions", "unique-ids"))
+	if got.Points != 6 || !strings.Contains(got.Tasks[1].Earned[0].Why, "U1 could be judged in only") {
+		t.Errorf("want only the points of the task:\n%s", told(t, got))
+	}
+}
+
+func TestSearchGivesNoGradeIfARunCannotStart(t *testing.T) {
+	g, err := searchGrader(t, "public: 1ms", "public: 1s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := program("solutions", "unique-ids")
+	start := p.Start
+	full := errors.New("out of memory")
+	p.Start = func(ctx context.Context, o labs.Options) func(nodes.Spec) (labs.Cluster, error) {
+		return func(s nodes.Spec) (labs.Cluster, error) {
+			if s.Seed == 2 {
+				return nil, full
+			}
+			return start(ctx, o)(s)
+		}
+	}
+	if _, err := g.Grade(t.Context(), p); !errors.Is(err, full) {
+		t.Errorf("got %v, want %v", err, full)
+	}
+}
+
+func TestSearchSelectsTheSimulatorForScripts(t *testing.T) {
+	g, err := searchGrader(t, "node.wasm", "python3, main.py")
+	if err != nil || g.Build[0].On != OnSim {
+		t.Errorf("the build lacks on: sim (%v)", err)
+	}
+}
+
+func TestVariantThatCannotRunGetsAWarning(t *testing.T) {
+	for variant, want := range map[string]int{
+		"preset: adversary": 0, "preset: adversary, faults: ['kill:for=2s']": 1, "faults: [starve]": 1,
+	} {
+		g, err := searchGrader(t, "preset: all", variant)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := g.Warnings(g.Lab, runtimes); len(got) != want {
+			t.Errorf("%s: got %+v, want %d warnings", variant, got, want)
+		}
 	}
 }
 

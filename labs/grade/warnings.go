@@ -66,6 +66,21 @@ func (a *Assignment) Warnings(lab labs.Lab, r Runtimes) (all []Warning) {
 			}
 		}
 	}
+	for i, t := range a.Search.Tasks() {
+		variant := rehearsal{lab, &t, r, false}
+		t.dropUnsupported(lab, variant.options(1))
+		_, skipped, err := labs.Plan(lab, variant.options(1))
+		why, _ := optionsError(err)
+		why = cmp.Or(why, strings.Join(skipped, "; "))
+		if why != "" && !(t.starves() && canStarve) {
+			e := a.Search.blank(searchTask, nil).Earned[0]
+			all = append(all, Warning{
+				Task: searchTask, ID: e.ID, Name: e.Name, Points: e.Most,
+				Cause: fmt.Sprintf("the faults of variant %d cannot be injected: %s", i+1, why),
+				Fix:   "change the variant's faults or its preset",
+			})
+		}
+	}
 	return all
 }
 
@@ -161,14 +176,19 @@ func (r rehearsal) warnings() (all []Warning) {
 	return all
 }
 
-// obstacles returns, by id, why the run with this seed cannot judge some of the guarantees.
-func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Guarantee, needingFaults func() []string) map[string]obstacle {
-	found := map[string]obstacle{}
+func (r rehearsal) options(seed uint64) labs.Options {
 	o := r.task.options(r.lab, seed)
 	o.Program, o.On, o.Real, o.Start = []string{"submission"}, "sim", r.real, r.startIdle
 	if r.real {
 		o.On, o.Start = "process", func(nodes.Spec) (labs.Cluster, error) { return r.Process, nil }
 	}
+	return o
+}
+
+// obstacles returns, by id, why the run with this seed cannot judge some of the guarantees.
+func (r rehearsal) obstacles(topology nodes.Topology, seed uint64, of []labs.Guarantee, needingFaults func() []string) map[string]obstacle {
+	found := map[string]obstacle{}
+	o := r.options(seed)
 	schedule, _, err := labs.Plan(r.lab, o)
 	if why, ofTask := optionsError(err); ofTask {
 		refusal := obstacle{"the task's faults cannot be injected: " + why, "change the task's faults or its time"}
