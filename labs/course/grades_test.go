@@ -174,12 +174,12 @@ func TestSolutionsEarnFullPointsAndMutantsLosePoints(t *testing.T) {
 				t.Errorf("the solution earns %v of 100 points: %+v", got.Points, got.Tasks)
 			}
 		})
-		if len(mistakes[name]) != 5 {
-			t.Errorf("%s has %d wrong programs, and not five", name, len(mistakes[name]))
+		if len(mistakes[name]) < 5 {
+			t.Errorf("%s has %d wrong programs, want at least five", name, len(mistakes[name]))
 		}
 		for _, m := range mistakes[name] {
 			run(name+"/"+m.name, func(t *testing.T) {
-				g := assignment(t, name)
+				g := wholeAssignment(t, name)
 				g.Key = testKey() // the search ends at the first violation
 				if got := earned(t, g, "solutions/"+name, m.name); got.Points > m.most {
 					t.Errorf("it earns %v points, want at most %v: %+v", got.Points, m.most, got.Tasks)

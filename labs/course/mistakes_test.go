@@ -166,6 +166,7 @@ var changes = map[string][]change{
 			}
 			found[key] = pairs
 `},
+		{`committed[key]; is {`, `committed[key]; is != wrong("lists-no-commit") {`},
 		{`max(committed[key], number(offset))`, `max(committed[key], number(offset))
 			if wrong("commits-all") {
 				committed[key] = len(logs[key]) + 1
@@ -279,7 +280,7 @@ var mistakes = map[string][]mistake{
 	},
 	"5-log": {
 		{"logs-of-its-own", broken}, {"memory-only", flawed}, {"skips-one", broken},
-		{"few-of-many", broken}, {"commits-all", broken},
+		{"few-of-many", broken}, {"commits-all", broken}, {"lists-no-commit", flawed},
 	},
 	"6-store": {
 		{"memory-only", flawed}, {"never-syncs", flawed}, {"syncs-now-and-then", flawed},

@@ -280,9 +280,13 @@ func logView(op *history.Op) (l checker.LogOp[int64], ok bool) {
 // first and another only the second.
 func committed(h *history.History) history.Result {
 	asked := map[string][]*history.Op{} // commit requests by log, in call order
+	var highestAcked, highestTold int64
 	for i := range h.Ops {
 		if in, is := h.Ops[i].In.(CommitOffsets); is && h.Ops[i].Outcome != history.Failed {
-			for log := range in.Offsets {
+			for log, offset := range in.Offsets {
+				if h.Ops[i].Outcome == history.OK {
+					highestAcked = max(highestAcked, offset)
+				}
 				asked[log] = append(asked[log], &h.Ops[i])
 			}
 		}
@@ -302,6 +306,7 @@ func committed(h *history.History) history.Result {
 				continue
 			}
 			told++
+			highestTold = max(highestTold, n)
 			most, same, before := int64(-1), false, false
 			for _, commit := range asked[log] {
 				if commit.Call <= op.Return {
@@ -329,7 +334,7 @@ func committed(h *history.History) history.Result {
 		return history.Refuted([]int{min(lastOp, nextOp), max(lastOp, nextOp)},
 			"nodes must report either the next offset to process or the last processed one, but did both. "+
 				"Next offset: %s. Last offset: %s", next, last)
-	case told == 0:
+	case told == 0, highestAcked > 0 && highestTold == 0: // a node may report 0 without any commit
 		return history.Doubted("no node reported a committed offset")
 	}
 	return history.Passed("no reported offset was more than 1 above the highest offset in a commit request (%s)",
