@@ -61,6 +61,9 @@ func (p page) Points() string {
 			points = append(points, fmt.Sprintf("%s: %d", x.Name, x.Most))
 			graded[x.Name] = true
 		}
+		if t.Points.Sum() == 0 {
+			points = []string{"none; a violation costs those of the search"}
+		}
 		condition := ""
 		if t.Needs != "" {
 			condition = "; needs " + t.Needs

@@ -146,7 +146,7 @@ func runsThatMayShow(g *grade.Grader, ids []string) []taskRun {
 // whole grades of [TestProjects] check.
 func wantConviction(t *testing.T, s projectStage, dir string) {
 	t.Helper()
-	g, p, ids := s.grader(t, "go"), goProgram(t, dir), expectationOf(t, dir).misses
+	g, p, ids := s.grader(t, "go"), s.goProgram(t, dir), expectationOf(t, dir).misses
 	convicts := func(r taskRun) bool {
 		earned, crashed := r.score(t, g, p, ids)
 		return !crashed && slices.ContainsFunc(earned, func(e grade.Earned) bool {
@@ -155,7 +155,7 @@ func wantConviction(t *testing.T, s projectStage, dir string) {
 			}
 			// F1 and F2 count useful work, and cannot be violated. The control shows that the faults allow the work.
 			if (e.ID == "F1" || e.ID == "F2") && e.Verdict != history.Pass {
-				control, _ := r.score(t, g, goProgram(t, s.solution("go")), []string{e.ID})
+				control, _ := r.score(t, g, s.goProgram(t, s.solution("go")), []string{e.ID})
 				return control[0].Verdict == history.Pass
 			}
 			return e.Verdict == history.Fail

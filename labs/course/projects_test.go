@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/internal/rotation"
 	"faultlab/labs"
@@ -92,9 +93,12 @@ func (s projectStage) grader(t *testing.T, language string) *grade.Grader {
 	}
 }
 
-// withMoreSeeds adds LAB_SEEDS public seeds.
+// withMoreSeeds adds LAB_SEEDS public seeds to each task, and as many seconds of work to the search.
 func withMoreSeeds(g *grade.Grader) *grade.Grader {
 	n, _ := strconv.Atoi(os.Getenv("LAB_SEEDS"))
+	if g.Search != nil {
+		g.Search.Work.Public += time.Duration(n) * time.Second
+	}
 	var more []uint64
 	for i := range uint64(n) {
 		more = append(more, 1000+i)
@@ -116,14 +120,24 @@ func needSimulator(t *testing.T) {
 }
 
 // goProgram builds a folder as lab build does.
-func goProgram(t *testing.T, dir string) grade.Program {
+func goProgram(t *testing.T, dir string, flags ...string) grade.Program {
 	t.Helper()
 	needSimulator(t)
 	program := filepath.Join(t.TempDir(), "node.bin")
-	if err := gosim.Build(t.Context(), gosim.BuildOptions{Dir: dir, Args: []string{"-o", program, "."}}); err != nil {
+	args := slices.Concat(flags, []string{"-o", program, "."})
+	if err := gosim.Build(t.Context(), gosim.BuildOptions{Dir: dir, Args: args}); err != nil {
 		t.Fatal(err)
 	}
 	return builtProgram(program)
+}
+
+// goProgram builds a folder as the stage's assignment does.
+func (s projectStage) goProgram(t *testing.T, dir string) grade.Program {
+	t.Helper()
+	if race := s.grader(t, "go").Build[0].Race; race != "" {
+		return goProgram(t, dir, "-race="+race)
+	}
+	return goProgram(t, dir)
 }
 
 // builtProgram runs the output of lab build, with arguments.
@@ -227,13 +241,16 @@ func expectationOf(t *testing.T, dir string) expectation {
 }
 
 // wantExpectedLosses checks that a wrong solution earns and misses what its README says.
-func wantExpectedLosses(t *testing.T, g *grade.Grader, dir string) {
+func wantExpectedLosses(t *testing.T, s projectStage, dir string) {
 	t.Helper()
+	g := s.grader(t, "go")
 	want := expectationOf(t, dir)
-	g.Show.Secret = grade.ShowPoints
-	points, lost := losses(t, g, goProgram(t, dir))
-	t.Logf("%v points; it loses %q", points, slices.Sorted(maps.Keys(lost)))
-	missed := strings.Fields(lost["search: clean"] + " -")[:1] // the reason starts with the guarantee
+	g.Show = grade.Show{Public: grade.ShowPoints, Secret: grade.ShowPoints} // an example would take most of the time
+	p := s.goProgram(t, dir)
+	points, lost := losses(t, g, p)
+	t.Logf("%v points; it loses %q; search: %.80s", points, slices.Sorted(maps.Keys(lost)), lost["search: clean"])
+	violated := func() string { return strings.Fields(lost["search: clean"] + " -")[0] } // the reason starts with it
+	missed := []string{violated()}
 	// A required guarantee may have no points of its own.
 	required := regexp.MustCompile(`the task requires (.+), which held in no run`)
 	for name, reason := range lost {
@@ -243,6 +260,11 @@ func wantExpectedLosses(t *testing.T, g *grade.Grader, dir string) {
 		}
 	}
 	listed := func(id string) bool { return slices.Contains(want.misses, id) }
+	if points < 100 && !slices.ContainsFunc(missed, listed) { // the search names only its first violation
+		g.Search.Guarantees = slices.DeleteFunc(g.Search.Guarantees, func(id string) bool { return !listed(id) })
+		_, lost = losses(t, g, p)
+		missed = append(missed, violated())
+	}
 	if points < want.least || points > want.most || !slices.ContainsFunc(missed, listed) {
 		t.Errorf("it earns %v points and misses %v, want %+v", points, missed, want)
 	}
@@ -290,18 +312,18 @@ func TestProjects(t *testing.T) {
 		solution(s, "python", "python", simulatedPython)
 	}
 	for _, s := range stages {
-		solution(s, "solution", "go", goProgram)
+		solution(s, "solution", "go", s.goProgram)
 	}
 	for _, s := range projectStages(t, course.ConsensusService) {
 		if s.grader(t, "go").Lab.System.Services["consensus"] != nil {
-			solution(s, "service", "go", goProgram)
+			solution(s, "service", "go", s.goProgram)
 		}
 	}
 	for _, s := range stages {
 		for _, dir := range s.wrongSolutions() {
 			run(s, "wrong/"+filepath.Base(dir)[2:], func(t *testing.T, turn int) {
 				rotation.SkipUnlessDue(t, turn, rotation.Cycle)
-				wantExpectedLosses(t, s.grader(t, "go"), dir)
+				wantExpectedLosses(t, s, dir)
 			})
 		}
 	}

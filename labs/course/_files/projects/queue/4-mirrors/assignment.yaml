@@ -25,10 +25,8 @@ tasks:
     needs: F1
     requires: F2
     points: {A1: 7}
-{{- if .Go}}
   # The search seldom gets to this situation. A violation in it costs the points of the search.
-  - {name: lost majority, plan: lost-majority.yaml, time: 16s, seeds: {public: [1], secret: 1}, points: {R1: 0}}
-{{- end}}
+  - {name: lost majority, plan: lost-majority.yaml, time: 16s, seeds: {public: [1, 2]{{if .Go}}, secret: 1{{end}}}, points: {R1: 0}}
 search:
   points: 35
   guarantees: [Q1, Q2, Q3, Q4, C1, M1, R1]

@@ -22,8 +22,9 @@ tasks:
     needs: F1
     requires: F2
     points: {F1: 20, A1: 15}
+  # The search seldom gets to what follows. A violation in it costs the points of the search.
+  - {name: unreliable links, plan: unreliable.yaml, seeds: {public: [1]{{if .Go}}, secret: 1{{end}}}, points: {L13: 0}}
 {{- if .Go}}
-  # The search seldom gets to this situation. A violation in it costs the points of the search.
   - {name: long cuts, plan: long-cuts.yaml, time: 170s, rate: 20, seeds: {secret: 1}, points: {R1: 0}}
 {{- end}}
 search:
