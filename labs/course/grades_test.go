@@ -180,8 +180,12 @@ func TestSolutionsEarnFullPointsAndMutantsLosePoints(t *testing.T) {
 		for _, m := range mistakes[name] {
 			run(name+"/"+m.name, func(t *testing.T) {
 				g := wholeAssignment(t, name)
-				g.Key = testKey() // the search ends at the first violation
-				if got := earned(t, g, "solutions/"+name, m.name); got.Points > m.most {
+				got := earned(t, g, "solutions/"+name, m.name)
+				if got.Points > m.most || thorough { // the secret search is long if it finds no violation
+					g.Key = testKey()
+					got = earned(t, g, "solutions/"+name, m.name)
+				}
+				if got.Points > m.most {
 					t.Errorf("it earns %v points, want at most %v: %+v", got.Points, m.most, got.Tasks)
 				}
 			})
