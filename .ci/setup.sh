@@ -18,7 +18,8 @@ start() {
 stop_jobs() {
 	local group groups
 	groups=$(jobs -pr)
-	for group in $groups; do kill -INT -- "-$group" 2>/dev/null || true; done
+	# This shell's kill would signal the group in which a job started, which setsid has left. That group is this shell's own.
+	for group in $groups; do bash -c 'kill -INT -- "-$0"' "$group" 2>/dev/null || true; done
 	wait
 	for group in $groups; do
 		for _ in {1..300}; do

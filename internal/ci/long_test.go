@@ -170,3 +170,15 @@ func (s sandbox) interrupt(suites ...string) {
 		s.Errorf("the suite still runs: %s", stat)
 	}
 }
+
+func TestStopJobsInterruptsAJobWithItsOwnSession(t *testing.T) {
+	s := newSandbox(t)
+	const script = `. .ci/setup.sh
+start idle bash -c 'trap "touch interrupted; exit" INT; touch ready; for _ in {1..600}; do sleep 0.1; done'
+until [ -e ready ]; do sleep 0.05; done
+stop_jobs
+test -e interrupted`
+	if out, err := command(t, s.dir, "env", "--default-signal=INT", "bash", "-c", script).CombinedOutput(); err != nil {
+		t.Errorf("the job was not interrupted: %v: %s", err, out)
+	}
+}
