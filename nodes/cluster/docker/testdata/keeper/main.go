@@ -218,8 +218,8 @@ func (n *node) keep(t body) reply {
 func (n *node) apply(t body) reply {
 	last := n.sessions[t.Session]
 	switch {
-	case t.Number < last.number:
-		return reply{"type": "txn_aborted", "reason": "the session has moved on"}
+	case t.Number < last.number: // an earlier copy of this request may have committed, so the outcome is unknown
+		return reply{"type": "error", "code": 13, "text": "the session has moved on"}
 	case t.Number > last.number:
 		n.done++
 		last = session{t.Number, n.try(t.Ops)}
