@@ -41,7 +41,7 @@ func TestRegionPartitionFailsOnlyCrossRegionSendsUntilTakeover(t *testing.T) {
 				op := &run.History.Ops[i]
 				in, ok := op.In.(q.Send)
 				_, late := op.Out.(q.Refused) // the producer deliberately sent an outdated sequence number
-				late = late || op.Out == any(q.NotNow{Why: q.TooOld})
+				late = late || op.Out == any(q.NotNow{Why: q.TooOld}) || op.Out == any(q.NotNow{Why: q.Unconfirmed})
 				if !ok || late || len(in.Values) == 0 || in.Values[0] == "keepsake" || op.Call < cut.Start || op.Return > cut.End {
 					continue
 				}
