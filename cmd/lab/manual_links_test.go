@@ -103,7 +103,7 @@ func TestManualNamesOnlyExistingCommands(t *testing.T) {
 				if name == "COMMAND" || strings.HasPrefix(name, "-") {
 					continue
 				}
-				if (name == "go" || name == "inspect") && len(command) > 2 {
+				if (name == "go" || name == "inspect") && len(command) > 2 && command[2] != "--help" {
 					name += " " + command[2]
 				}
 				if help[name] == "" {
