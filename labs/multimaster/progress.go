@@ -12,6 +12,7 @@ import (
 	"faultlab/labs/internal/standard"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
+	"faultlab/nodes/wire"
 )
 
 // progress returns A7.
@@ -29,7 +30,10 @@ func (j *judge) progress() labs.Guarantee {
 		reach := p.Reachability(h)
 		p.Done = j.progressed(h)
 		p.Needs = func(_ *history.History, op *history.Op) []standard.Group {
-			if byOperator(op) || j.explained(h)[op.Index] || j.congested(h)[op.Index] && j.homes(h).spanned(op) == 1 {
+			if byOperator(op) || unsupportedFence(op) {
+				return nil
+			}
+			if j.explained(h)[op.Index] || j.congested(h)[op.Index] && j.homes(h).spanned(op) == 1 {
 				return nil
 			}
 			groups := j.groupsIn(needs[op.Index])
@@ -41,6 +45,13 @@ func (j *judge) progress() labs.Guarantee {
 		return j.withLoadNote(h, p.Check(h))
 	}}
 	return g
+}
+
+// unsupportedFence reports whether a third-party node has replied that it does not implement fences.
+func unsupportedFence(op *history.Op) bool {
+	_, fence := op.In.(mm.Fence)
+	e, refused := op.Out.(wire.Error)
+	return fence && refused && e.Code == wire.NotSupported
 }
 
 // leavesRegion reports whether a request may be sent to a group with a replica outside its client's region.

@@ -5,6 +5,7 @@ import (
 
 	"faultlab/checker/history"
 	mm "faultlab/nodes/multimaster"
+	"faultlab/nodes/wire"
 )
 
 // The requests end at the router a1, after a full wait at a2 and at a3.
@@ -16,6 +17,28 @@ func TestRemoteWriteIsDueOnlyIfARouterHadTimeForIt(t *testing.T) {
 		h := &history.History{Windows: []history.Window{{Kind: "kill", Took: true, End: healed, Nodes: []string{c.down}}}}
 		for at := -6 * second; at < -2*second; at += second / 10 {
 			op := did(at, second, program("c1", 1, mm.Op{F: mm.Append, Key: c.key}), nil)
+			op.Node = "a1"
+			h.Ops = append(h.Ops, op)
+		}
+		if r := judged(t, "A7", h); r.Verdict == history.Fail != c.fails {
+			t.Errorf("%+v: %v: %s", c, r.Verdict, r.Reason)
+		}
+	}
+}
+
+func TestOnlyFencesMayBeUnsupported(t *testing.T) {
+	unsupported := wire.Error{Code: wire.NotSupported}
+	for _, c := range []struct {
+		in, out any
+		fails   bool
+	}{
+		{mm.Fence{Range: "A1"}, unsupported, false},
+		{mm.Fence{Range: "A1"}, nil, true},
+		{program("c1", 1, mm.Op{F: mm.Append, Key: "A1/l1"}), unsupported, true},
+	} {
+		h := &history.History{}
+		for at := -6 * second; at < -2*second; at += second / 10 {
+			op := did(at, second, c.in, c.out)
 			op.Node = "a1"
 			h.Ops = append(h.Ops, op)
 		}
