@@ -124,22 +124,25 @@ func (p *printer) findings(all []explain.Finding, d detail) (cited []int) {
 	return cited
 }
 
-// steps prints the key steps of a story, or all steps with every detail. If there are too many, it keeps the requests,
-// faults and cited steps, and of each sort the latest.
+// steps prints the key steps of a story, or all steps with every detail. If there are too many, it prefers the cited
+// steps, then the first fault, then requests and other faults. Of each sort it keeps the latest.
 func (p *printer) steps(all []explain.Step, cited []int, d detail) {
 	var shown []int
 	for i := range all {
 		shown = append(shown, i)
 	}
 	if d.steps > 0 {
+		firstFault := slices.IndexFunc(all, func(s explain.Step) bool { return s.Key && s.Kind == explain.FaultStep })
 		rank := func(i int) int {
 			switch kind := all[i].Kind; {
 			case i == len(all)-1 || slices.Contains(cited, i):
 				return 0
-			case kind == explain.FaultStep || kind == explain.LossStep || kind == explain.RequestStep:
+			case i == firstFault:
 				return 1
+			case kind == explain.FaultStep || kind == explain.LossStep || kind == explain.RequestStep:
+				return 2
 			}
-			return 2
+			return 3
 		}
 		shown = page.KeySteps(all)
 		slices.SortFunc(shown, func(a, b int) int { return cmp.Or(rank(a)-rank(b), b-a) })

@@ -55,6 +55,18 @@ func TestExplanationFitsTheScreen(t *testing.T) {
 	}
 }
 
+func TestFewKeyStepsIncludeTheFirstFault(t *testing.T) {
+	steps := []explain.Step{{Kind: explain.FaultStep, Text: "the partition starts", Key: true}}
+	for range 5 {
+		steps = append(steps, explain.Step{Kind: explain.RequestStep, Text: "a request", Key: true})
+	}
+	var text bytes.Buffer
+	newPrinter(&text, terminal.Screen{Width: 80}).steps(steps, []int{2}, detail{steps: 3})
+	if !strings.Contains(text.String(), steps[0].Text) {
+		t.Errorf("the fault is missing from:\n%s", &text)
+	}
+}
+
 func TestTracebackKeepsItsLinesAndIndentation(t *testing.T) {
 	const traceback = "n1 logs:\nTraceback\n  File a\n\tf()\n  File b\nKeyError: \x1b\n"
 	for limit, want := range map[int]string{
