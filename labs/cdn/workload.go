@@ -12,12 +12,13 @@ import (
 )
 
 const (
-	editors    = 3   // the first clients, one in each region, who publish and purge too
-	publishes  = 25  // of a thousand requests of an editor
-	purges     = 6   // and these
-	follows    = 60  // of a hundred pages are followed by the object that belongs to them
-	burstEvery = 700 // requests
-	burstOf    = 12  // clients
+	editors     = 3   // the first clients, one in each region, who publish and purge too
+	publishes   = 25  // of a thousand requests of an editor
+	republishes = 5   // of those publishes repeat the object of the previous one, which may be unfinished
+	purges      = 6   // of a thousand requests of an editor
+	follows     = 60  // of a hundred pages are followed by the object that belongs to them
+	burstEvery  = 700 // requests
+	burstOf     = 12  // clients
 
 	deadline = 1500 * time.Millisecond // of a get
 )
@@ -35,6 +36,8 @@ type workload struct {
 	thirdParty bool
 
 	testers leaseTesters
+
+	published string // the object of the last ordinary publish
 
 	asked  int
 	burst  string            // the object of the last burst
@@ -72,7 +75,10 @@ func (w *workload) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 			w.edited = true
 			return w.publish(c, w.burst), true
 		case n < publishes:
-			return w.publish(c, name), true
+			if n >= republishes || w.published == "" {
+				w.published = name
+			}
+			return w.publish(c, w.published), true
 		case n < publishes+purges:
 			return w.purge(c, name), true
 		}
