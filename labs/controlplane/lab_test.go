@@ -5,9 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/controlplane"
 	"faultlab/labs/labstest"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 )
@@ -31,8 +33,23 @@ func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 40 * time.Second, Nemesis: faults}, "controlplane: a copy that was moved was deleted")
 }
 
+const breakerOpens = "controlplane: a circuit breaker kept a machine from being repaired"
+
+// Three repairs fail only if one machine stays down while the rest of its region works.
+func TestGuaranteesHoldWhileACircuitBreakerIsOpen(t *testing.T) {
+	plan := nemesis.Schedule{{Kind: "kill", Nodes: []nodes.ID{"am1"}, At: 2 * time.Second, For: 25 * time.Second}}
+	run := trial.Do(t, labs.Options{Seed: 1, Time: 28 * time.Second, Plan: plan})
+	if run.Verdict != history.Pass {
+		t.Errorf("the run is %v: %s %v", run.Verdict, run.Reason, run.Violations())
+	}
+	if run.Reached[breakerOpens] == 0 {
+		t.Errorf("the run did not reach %q", breakerOpens)
+	}
+}
+
 func TestRunsReachEveryProbe(t *testing.T) {
 	trial.Reached(t, "../../nodes/controlplane", map[string]string{
+		breakerOpens: "TestGuaranteesHoldWhileACircuitBreakerIsOpen reaches it",
 		"replicated: a replica that differed was stopped":         "nothing changes a replica's memory",
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
 		"replicated: a straggler was refused":                     "each want has a name of its own",

@@ -30,7 +30,7 @@ var bugs = []nodes.Bug{
 	}, {
 		Name:    cleanerByAge,
 		About:   "placement plans are deleted by age, even if they are still in use (AWS DynamoDB, October 2025)",
-		Refutes: []string{"H1", "H4"}, Seeds: 2,
+		Refutes: []string{"H1", "H4"}, Seeds: 8,
 	}, {
 		Name:    silenceIsDeath,
 		About:   "controllers that receive no reports treat all machines as dead and evict their replicas (Kubernetes #28832)",

@@ -79,5 +79,5 @@ var bugs = []nodes.Bug{
 		About:   "messages from before a job's restart are delivered if their step number matches",
 		Refutes: []string{"B3", "B5"}, Nemesis: "pause", Seeds: 5,
 	},
-	replicated.Mistake(replicated.ReadUnapplied, "", 4, "B1"),
+	replicated.Mistake(replicated.ReadUnapplied, "", 12, "B1"),
 }
