@@ -348,7 +348,12 @@ func TestProjectsOfTheReleasedCourseKeepTheirPoints(t *testing.T) {
 	for _, course := range []struct {
 		commit, archive string
 		stages          int
-	}{{"147c99d2", "projects.tar.gz", 15}, {"ff7e1c87", "projects.tar.xz", 4}} {
+		wasm            bool
+	}{
+		{"147c99d2", "projects.tar.gz", 15, true},
+		{"ff7e1c87", "projects.tar.xz", 4, true},
+		{"3eb5619b", "projects.tar.xz", 9, false},
+	} {
 		dir, archive := t.TempDir(), filepath.Join(released, course.commit, course.archive)
 		if out, err := exec.Command("tar", "-xf", archive, "-C", dir).CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -361,7 +366,11 @@ func TestProjectsOfTheReleasedCourseKeepTheirPoints(t *testing.T) {
 			turns++
 			t.Run(path.Join(course.commit, s.design, s.number()), func(t *testing.T) {
 				rotation.SkipUnlessDue(t, turns, rotation.Cycle)
-				wantFullPoints(t, s.grader(t, "go"), wasmProgram(t, s.solution("go")))
+				build := s.goProgram
+				if course.wasm {
+					build = wasmProgram
+				}
+				wantFullPoints(t, s.grader(t, "go"), build(t, s.solution("go")))
 			})
 		}
 	}
