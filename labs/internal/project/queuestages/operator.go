@@ -31,6 +31,10 @@ func (o *operator) next(c *labs.Client, group string, phase history.Phase, now t
 		o.due = now + o.delay
 	}
 	switch {
+	case group == o.home && o.requested && phase != history.Recovery: // a node that a fault isolates may give a stale report
+		if percent(c.Rand, 20) {
+			return o.request(group)
+		}
 	case group == o.home || o.promoted:
 		if percent(c.Rand, 5) {
 			return o.request(group)

@@ -26,7 +26,7 @@ search:
   guarantees: [L1, M1, R1]
   requires: L1
   faults: [kill, power-loss, partition, slow, clog, pause, stall, starve:kill=false]
-  work: {public: 8s, secret: 50s}
+  work: {public: 8s, secret: 100s}
   variants:
     - {time: 15s, rate: 25, share: 4}
     - {preset: noise, share: 2}
