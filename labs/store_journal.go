@@ -204,14 +204,17 @@ func wholeLines(f *os.File, limit int) (io.Reader, error) {
 func cutUnfinished(h *history.History, want recorded) {
 	end := h.End
 	if n := len(h.Ops); n == 0 && want.Operations > 0 {
-		end = 0
+		end = -1
 	} else if n < want.Operations {
 		end = min(end, h.Ops[n-1].Call-1)
 	}
 	if n := len(h.Events); n == 0 && want.Events > 0 {
-		end = 0
+		end = -1
 	} else if n < want.Events {
 		end = min(end, h.Events[n-1].At-1)
+	}
+	if end < 0 { // even the first instant is incomplete
+		h.Ops, h.Events = nil, nil
 	}
 	cutHistory(h, max(end, 0))
 	for i := range h.Ops {

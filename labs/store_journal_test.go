@@ -137,6 +137,9 @@ func streamed(t *testing.T, lab labs.Lab, o labs.Options, cuts int) (whole *labs
 func agrees(t *testing.T, prefix, whole *labs.Run) {
 	t.Helper()
 	end := prefix.History.End
+	if end == 0 && len(prefix.History.Ops)+len(prefix.History.Events) == 0 {
+		end = -1 // the empty prefix precedes the first instant
+	}
 	var want []history.Op
 	for _, op := range whole.History.Ops {
 		op.Late = nil
