@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
 
+	"faultlab/cmd/internal/nodeprocess"
 	"faultlab/cmd/internal/usage"
-	"faultlab/nodes"
+	"faultlab/labs"
 	"faultlab/nodes/host"
 )
 
@@ -21,14 +20,8 @@ const (
 	diskFailed  = 3 // a disk operation failed, so the node cannot guarantee durability
 )
 
-// nodeOptions are the flags of lab node.
-type nodeOptions struct {
-	listen, data string
-	stdio        bool
-}
-
 func (a *app) nodeCommand() *cobra.Command {
-	var o nodeOptions
+	var o nodeprocess.Options
 	c := &cobra.Command{
 		Use:   "node SYSTEM",
 		Short: "Run one node of a built-in system in this process",
@@ -37,6 +30,10 @@ for an init message with its id and the addresses of its peers. It then serves i
 client that sends lines of the message protocol, such as
 
   {"src":"c1","dest":"a1","body":{"type":"txn","msg_id":1}}
+
+The same port serves HTTP: POST /TYPE takes a request of lab protocol as JSON, and GET /health
+reports whether the node runs. Status 200 means success, 504 an unknown outcome, and any other
+status a definite failure.
 
 On SIGTERM the node finishes the work in progress and exits. If it is killed, it recovers all
 acknowledged data when it restarts.
@@ -55,13 +52,7 @@ writable); 254 bad arguments.`,
 		ValidArgs: a.systemNames(),
 		RunE:      func(c *cobra.Command, args []string) error { return a.node(c.Context(), args[0], o) },
 	}
-	f := c.Flags()
-	f.StringVar(&o.listen, "listen", os.Getenv("LAB_LISTEN"),
-		"the `HOST:PORT` to listen on; gossip uses the next port (default: $LAB_LISTEN, or 127.0.0.1:7000)")
-	f.StringVar(&o.data, "data", os.Getenv("LAB_DATA"),
-		"the `folder` for the node's disk (default: $LAB_DATA, or a temporary folder)")
-	f.BoolVar(&o.stdio, "stdio", false,
-		"exchange all messages, including those between nodes, over standard input and output instead of TCP")
+	o.Bind(c.Flags())
 	return c
 }
 
@@ -78,54 +69,34 @@ func (a *app) systemNames() []string {
 	return names
 }
 
-func (a *app) system(name string) (nodes.System, error) {
+// labOfSystem returns the lab that a name from systemNames stands for.
+func (a *app) labOfSystem(name string) (labs.Lab, error) {
 	for _, l := range a.labs {
 		if l.Name != name && l.System.Name != name {
 			continue
 		}
 		if l.System.New == nil {
-			return nodes.System{}, usage.Errorf("system %s has no built-in node; "+
+			return labs.Lab{}, usage.Errorf("system %s has no built-in node; "+
 				"test your own with lab run %s --bin PROGRAM", name, l.Name)
 		}
-		return l.System, nil
+		return l, nil
 	}
-	return nodes.System{}, usage.Errorf("%s", usage.Unknown("system", name, a.systemNames()))
+	return labs.Lab{}, usage.Errorf("%s", usage.Unknown("system", name, a.systemNames()))
 }
 
 // node runs one node until ctx ends.
-func (a *app) node(ctx context.Context, name string, o nodeOptions) error {
-	system, err := a.system(name)
+func (a *app) node(ctx context.Context, name string, o nodeprocess.Options) error {
+	lab, err := a.labOfSystem(name)
 	if err != nil {
 		return err
 	}
-	if o.listen == "" {
-		o.listen = "127.0.0.1:7000"
-	}
-	if _, _, err := net.SplitHostPort(o.listen); err != nil && !o.stdio {
-		return usage.Errorf("--listen %s: expected an address with a port, such as 127.0.0.1:7000", o.listen)
-	}
-	if o.data == "" {
-		if o.data, err = os.MkdirTemp("", "lab-node-"); err != nil {
-			return &statusError{Cannot, fmt.Errorf("create a folder for the node's disk: %w", err)}
-		}
-		defer os.RemoveAll(o.data)
-	}
-	t := host.NewStdio(os.Stdin, os.Stdout)
-	if !o.stdio {
-		if t, err = host.ListenTCP(o.listen); err != nil {
-			return &statusError{Cannot, err}
-		}
-	}
-	h, err := host.New(host.Config{System: system, Dir: o.data, Out: a.err})
-	if err != nil {
-		t.Close(ctx)
-		return &statusError{Cannot, err}
-	}
-	err = h.Run(ctx, t)
+	err = o.Run(ctx, lab, a.err)
 	crash, disk := (*host.Crash)(nil), (*host.DiskError)(nil)
 	switch {
 	case err == nil, errors.Is(err, host.ErrNoInput):
 		return nil
+	case errors.As(err, new(*usage.Error)):
+		return err
 	case errors.As(err, &crash):
 		fmt.Fprint(a.err, crash.Report())
 		return silentExit{nodeCrashed}

@@ -36,6 +36,8 @@ type Config struct {
 	System nodes.System
 	Dir    string    // data folder; created if it does not exist
 	Out    io.Writer // receives log lines while no lab is connected
+	HTTP   *HTTP     // nil if the host serves no HTTP
+	Init   *Init     // if not nil, the node starts at once, and its events are dropped until a lab connects
 }
 
 // A DiskError is the error of a host that stopped because its disk failed. After a failed fsync the state of the kernel's
@@ -51,7 +53,8 @@ type Host struct {
 	codec *wire.Codec
 	lock  *os.File
 	t     Transport
-	began time.Time // with a monotonic clock
+	http  *httpAdapter // nil without Config.HTTP
+	began time.Time    // with a monotonic clock
 	in    chan arrival
 	ended chan error // of the transport
 	quit  chan struct{}
@@ -90,6 +93,8 @@ type arrival struct {
 	member nodes.ID
 	state  nodes.MemberState
 	line   string
+
+	inspect chan<- Group // receives the host's group; it must have a buffer
 }
 
 // A held value is an outgoing message or event that waits for an fsync, or for the node's handler to return.
@@ -115,10 +120,18 @@ func New(cfg Config) (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Host{
+	h := &Host{
 		cfg: cfg, codec: codec, lock: held, began: time.Now(), in: make(chan arrival, inboxSize), ended: make(chan error, 1), quit: make(chan struct{}),
 		timers: newTimers(), asked: map[nodes.ID]Line{},
-	}, nil
+	}
+	if cfg.HTTP != nil {
+		h.http, err = newHTTPAdapter(h)
+		if err != nil {
+			held.Close()
+			return nil, err
+		}
+	}
+	return h, nil
 }
 
 // Run serves until ctx is done. It then syncs the disk and sends the messages that waited for the sync. If it stops earlier,
@@ -126,12 +139,19 @@ func New(cfg Config) (*Host, error) {
 func (h *Host) Run(ctx context.Context, t Transport) error {
 	h.t = t
 	defer h.lock.Close()
+	if h.http != nil {
+		h.http.open(t)
+	}
 	t.Open(inbox{h}, func(err error) {
 		select {
 		case h.ended <- err:
 		default:
 		}
 	})
+	if h.cfg.Init != nil {
+		h.init(arrival{back: make(replyLine, 1)}, *h.cfg.Init)
+		h.settle()
+	}
 	alarm := time.NewTimer(time.Hour)
 	defer alarm.Stop()
 	for h.err == nil {
@@ -253,6 +273,9 @@ func (h *Host) write(back Line, m wire.Message) bool {
 
 // tell sends a control message to the lab, or queues it until the lab is connected.
 func (h *Host) tell(word any) {
+	if h.lab == nil && h.cfg.Init != nil {
+		return
+	}
 	body, err := protocol.Encode(word)
 	if err != nil {
 		panic(err)
@@ -309,9 +332,12 @@ func (h *Host) end() error {
 	if h.err != nil {
 		h.tell(Log{unixNow(), h.err.Error()})
 	}
+	close(h.quit)
+	if h.http != nil {
+		h.http.close()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), closeTime)
 	defer cancel()
-	close(h.quit)
 	h.t.Close(ctx)
 	if h.disk != nil {
 		h.disk.close()
@@ -323,6 +349,8 @@ func (h *Host) end() error {
 func (h *Host) handle(a arrival) {
 	switch {
 	case h.err != nil:
+	case a.inspect != nil:
+		a.inspect <- h.group
 	case a.line != "":
 		h.logf("%s", a.line)
 	case a.member != "":

@@ -19,14 +19,16 @@ import (
 // lingerTime is how long replies are still written to a client that has closed its sending side.
 const lingerTime = 2 * time.Second
 
-// tcp is a transport for nodes that connect to each other directly. One port serves both packets from other nodes and lines
-// from clients and the lab.
+// tcp is a transport for nodes that connect to each other directly. One port serves packets from other nodes, lines
+// from clients and the lab, and HTTP.
 type tcp struct {
 	listener net.Listener
 	in       Inbox
 	stop     context.Context
 	cancel   context.CancelFunc
 	all      sync.WaitGroup // goroutines of connections that were accepted
+
+	serveHTTP func(net.Conn, io.Reader) // nil if the host serves no HTTP
 
 	joined chan struct{} // closed by the first Join
 	mu     sync.Mutex
@@ -78,7 +80,7 @@ func (t *tcp) Open(in Inbox, fail func(error)) {
 	})
 }
 
-// serve reads one connection. The first byte shows whether it carries packets or lines.
+// serve reads one connection. The first byte shows whether it carries packets, HTTP or lines.
 func (t *tcp) serve(conn net.Conn) {
 	defer conn.Close()
 	if c, ok := conn.(*net.TCPConn); ok {
@@ -95,6 +97,10 @@ func (t *tcp) serve(conn net.Conn) {
 	}
 	if first[0] == greeting[0] {
 		t.readPeer(conn, r)
+		return
+	}
+	if t.serveHTTP != nil && 'A' <= first[0] && first[0] <= 'Z' { // a method, with which no JSON value starts
+		t.serveHTTP(conn, r)
 		return
 	}
 	w := newWriter(conn)

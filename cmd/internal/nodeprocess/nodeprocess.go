@@ -1,0 +1,136 @@
+// Package nodeprocess runs one node of a lab's system in this process, as its command-line flags describe.
+package nodeprocess
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os"
+
+	"github.com/spf13/pflag"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+	"faultlab/nodes"
+	"faultlab/nodes/host"
+)
+
+// Options are the flags of lab node.
+type Options struct {
+	listen, http, data string
+	stdio              bool
+	id, bug            string
+	knobs              map[string]string
+}
+
+// Bind declares the flags.
+func (o *Options) Bind(f *pflag.FlagSet) {
+	f.StringVar(&o.listen, "listen", os.Getenv("LAB_LISTEN"),
+		"the `HOST:PORT` to listen on; gossip uses the next port (default: $LAB_LISTEN, or 127.0.0.1:7000)")
+	f.StringVar(&o.http, "http", os.Getenv("LAB_HTTP"),
+		"a further `HOST:PORT` that serves only HTTP, also with --stdio (default: $LAB_HTTP)")
+	f.StringVar(&o.data, "data", os.Getenv("LAB_DATA"),
+		"the `folder` for the node's disk (default: $LAB_DATA, or a temporary folder)")
+	f.BoolVar(&o.stdio, "stdio", false,
+		"exchange all messages, including those between nodes, over standard input and output instead of TCP")
+	f.StringVar(&o.id, "id", os.Getenv("LAB_NODE_ID"),
+		"start as this `node` without an init message; each peer must have its id as its host name, "+
+			"and the same port (default: $LAB_NODE_ID)")
+	f.StringVar(&o.bug, "bug", "", "with --id: switch on the known bug with this `name`")
+	f.StringToStringVar(&o.knobs, "set", nil, "with --id: a knob as `NAME=VALUE`, which must be equal on all nodes")
+	f.Lookup("set").DefValue = ""
+}
+
+// Run runs the node until ctx ends. It returns a usage error, the cause of a failed start, or the error of [host.Host.Run].
+func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
+	o.listen = cmp.Or(o.listen, "127.0.0.1:7000")
+	_, port, err := net.SplitHostPort(o.listen)
+	if err != nil && !o.stdio {
+		return usage.Errorf("--listen %s: expected an address with a port, such as 127.0.0.1:7000", o.listen)
+	}
+	cfg := host.Config{System: lab.System, Dir: o.data, Out: log, HTTP: httpOf(lab)}
+	cfg.Init, err = o.initMessage(lab, port)
+	if err != nil {
+		return err
+	}
+	if o.http != "" {
+		if _, _, err := net.SplitHostPort(o.http); err != nil {
+			return usage.Errorf("--http %s: expected an address with a port, such as 127.0.0.1:8000", o.http)
+		}
+		cfg.HTTP.Listener, err = net.Listen("tcp", o.http)
+		if err != nil {
+			return fmt.Errorf("serve HTTP: %w", err)
+		}
+		defer cfg.HTTP.Listener.Close()
+	}
+	if cfg.Dir == "" {
+		cfg.Dir, err = os.MkdirTemp("", "lab-node-")
+		if err != nil {
+			return fmt.Errorf("create a folder for the node's disk: %w", err)
+		}
+		defer os.RemoveAll(cfg.Dir)
+	}
+	t := host.NewStdio(os.Stdin, os.Stdout)
+	if !o.stdio {
+		t, err = host.ListenTCP(o.listen)
+		if err != nil {
+			return err
+		}
+	}
+	h, err := host.New(cfg)
+	if err != nil {
+		t.Close(ctx)
+		return err
+	}
+	return h.Run(ctx, t)
+}
+
+// initMessage returns the init message that --id stands for, or nil without that flag.
+func (o Options) initMessage(lab labs.Lab, port string) (*host.Init, error) {
+	if o.id == "" {
+		if o.bug != "" || o.knobs != nil {
+			return nil, usage.Errorf("--bug and --set need --id")
+		}
+		return nil, nil
+	}
+	topology, err := lab.Topology(0)
+	if err == nil {
+		topology, err = lab.System.Tuned(topology, o.knobs)
+	}
+	if err != nil {
+		return nil, usage.Errorf("%w", err)
+	}
+	if _, known := topology.Member(nodes.ID(o.id)); !known {
+		return nil, usage.Errorf("--id %s: the nodes of %s are %v", o.id, lab.Name, topology.IDs())
+	}
+	if _, known := lab.System.Bug(o.bug); o.bug != "" && !known {
+		return nil, usage.Errorf("%s has no bug %q", lab.Name, o.bug)
+	}
+	addresses := map[nodes.ID]string{}
+	for _, id := range topology.IDs() {
+		addresses[id] = net.JoinHostPort(string(id), port)
+	}
+	return &host.Init{NodeID: nodes.ID(o.id), Topology: &topology, Addresses: addresses, Seed: rand.Uint64(), Bug: o.bug}, nil
+}
+
+// httpOf serves the lab's documented requests. A reply's status follows the outcome that the lab's checkers assume.
+func httpOf(lab labs.Lab) *host.HTTP {
+	config := &host.HTTP{Status: func(request, reply any) int {
+		switch lab.Outcome(request, reply) {
+		case history.OK:
+			return http.StatusOK
+		case history.Failed:
+			return http.StatusConflict
+		}
+		return http.StatusGatewayTimeout
+	}}
+	for _, endpoint := range lab.Protocol {
+		config.Requests = append(config.Requests, endpoint.Request)
+	}
+	return config
+}
