@@ -90,6 +90,10 @@ func (f *facts) uncompacted() (r history.Result, bad bool) {
 			}
 			full := f.sizeBefore(in.Shard, op.Call) / s.SegmentSize
 			below := (full - min(full, f.tuning.KeptSegments)) * s.SegmentSize
+			most := f.sizeAtMost(in.Shard, op.Return) / s.SegmentSize
+			if f.mayAwaitExport(in.Shard, (most-min(most, f.tuning.KeptSegments))*s.SegmentSize, op.Call) {
+				continue
+			}
 			if below > log.First && !slices.ContainsFunc(compactions[in.Shard], func(e *ledger.Entry) bool { return e.Size >= below }) {
 				return byClient(op, "got the reply that shard %s is compacted, but the entries below index %d were not dropped", in.Shard, below), true
 			}

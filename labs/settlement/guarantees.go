@@ -98,8 +98,8 @@ func (j *judge) ledgerGuarantees() []labs.Guarantee {
 			Checker: check(j.reconciled),
 		}, {
 			ID: "L28", Name: "retention", Class: labs.ClassSafety, Since: retentionEdition, Inside: true,
-			Statement: fmt.Sprintf("A shard automatically compacts entries, but none younger than %s, less any clock drift. "+
-				"A receipt for a compacted entry still verifies under a new tree head.", judging.Limit(j.tuning.RetentionPeriod)),
+			Statement: fmt.Sprintf("Shards automatically compact entries, but none younger than %s, less any clock drift. "+
+				"Audited shards compact only exported entries. Receipts for compacted entries verify under new tree heads.", judging.Limit(j.tuning.RetentionPeriod)),
 			Checker: check(j.retained),
 		}, {
 			ID: "L29", Name: "regional-rules", Class: labs.ClassSafety, Since: retentionEdition, Inside: true,

@@ -117,7 +117,7 @@ func (j *judge) latencyClass(op *history.Op, atHome bool) (class string, within 
 		}
 	case s.GetEntries, s.Scrub, s.TakeSnapshot:
 		return class, 200 * time.Millisecond
-	case s.Plant, s.Compact, s.CloseWindow:
+	case s.Plant, s.Compact, s.ConfirmExport, s.CloseWindow:
 		return class, 500 * time.Millisecond
 	case s.Reconcile, s.SetRules:
 		return class, clientDeadline(j.tuning)

@@ -31,6 +31,13 @@ const protocolIntro = "## The cluster\n\n" +
 	"4. `prepared`, in s and t. The negative leg of a customer's account is reserved.\n" +
 	"5. `decided`, in the home shard.\n" +
 	"6. `posted` or `released`, in s and t.\n\n" +
+	"## Rules and retention\n\n" +
+	"Each region publishes versions of its [rules](#set_rules). For each of its regions, a payment is bound by the last version that\n" +
+	"its home shard logged before the `accepted` entry. If a destination limit applies, the region's verdict follows the quote.\n\n" +
+	"A shard compacts a full segment of 256 entries to their hashes once it is 20 s old (the knob `retention-period`), but keeps the\n" +
+	"last two full segments (`kept-segments`). A compacted entry cannot be read, but [`get_proof`](#get_proof) still proves it. If a\n" +
+	"region's rules have `audited`, its shards keep every entry until an auditor [confirms its export](#confirm_export).\n\n" +
+	"lab does not send `set_rules`, `get_proof` or `confirm_export` to your own nodes, and they need not compact automatically.\n\n" +
 	"## Hashes and signatures\n\n" +
 	"Hashes and signatures are computed over a canonical encoding, in which no field is omitted. An unsigned integer is a varint,\n" +
 	"and a signed integer is a zigzag varint, both as in Protocol Buffers. A string, a byte string or a list is its length as a varint,\n" +
@@ -45,7 +52,7 @@ const protocolIntro = "## The cluster\n\n" +
 	"- The seed of a node's Ed25519 key is the SHA-256 of the plain text \"settlement key of \" followed by the node's name.\n\n" +
 	"The hashes and signatures in the examples are placeholders."
 
-// protocol declares the requests that external nodes get.
+// protocol declares the requests of clients.
 func protocol() []labs.Endpoint {
 	const client, account = "EU1/c3", "EU1/anna/EUR"
 	hash, signature := s.Hash(sha256.Sum256(nil)), []byte("signature")
@@ -54,6 +61,10 @@ func protocol() []labs.Endpoint {
 	}
 	paid, conflict := s.Paid{Payment: "EU1-17", State: s.Posted, Index: 20}, s.Conflict{Why: "the key was used for another payment"}
 	entry := s.Entry{Shard: "EU1", Index: 20, Time: 6e9, Kind: s.KindDecided, Payment: "EU1-17", Body: hash, State: s.Posted}
+	rules := s.Rules{
+		Region: "US", Version: 1, Blocked: []s.Corridor{{From: "AP", To: "US"}}, Audited: true,
+		Limits: []s.Limit{{Currency: "USD", Max: 5000, Report: 1000}}, DestinationLimits: []s.Limit{{Currency: "USD", Max: 1000}},
+	}
 	return []labs.Endpoint{
 		standard.Endpoint("Makes a payment, at most once for each client and key.\n\n"+
 			"A retry with the same body gets the same payment, and another body gets `conflict`. The key is free again 10 minutes after the\n"+
@@ -87,6 +98,15 @@ func protocol() []labs.Endpoint {
 			s.GetConsistency{Shard: "EU1", Old: 16, New: 22}, s.Consistency{Shard: "EU1", Old: head(16), New: head(22), Proof: []s.Hash{hash}}),
 		standard.Endpoint("Returns entries of a shard from one replica. Most guarantees are judged on these entries.",
 			s.GetEntries{Shard: "EU1", First: 20, Count: 1}, s.Entries{Shard: "EU1", First: 20, Entries: [][]byte{entry.Canonical()}, Head: head(22)}),
+		standard.Endpoint("Returns proof, from one replica, that an entry is in a shard's log, even if the entry is compacted.",
+			s.GetProof{Shard: "EU1", Index: 20}, s.Proof{Head: head(22), Path: []s.Hash{hash}}),
+		standard.Endpoint("Publishes a version of a region's rules, which every shard logs as a `ruled` entry.\n\n"+
+			"The reply has the region's newest rules. They differ from the request if the region already had that version or a later\n"+
+			"one. Without a reply, only some shards may have the rules, so repeat the request.",
+			s.SetRules{Rules: rules}, rules),
+		standard.Operation("Confirms that an auditor has stored entries, so that an audited shard may compact them.\n\n"+
+			"A size beyond the end of the log is refused. `lab audit --export` verifies and stores entries, and sends this request.",
+			s.ConfirmExport{Shard: "US1", Size: 512}),
 		standard.Endpoint("Closes and settles a window of a region. A retry returns the same totals.\n\n"+
 			"Each shard of the region writes a `closed` entry, and then the region's first shard writes a `settled` entry. A window also\n"+
 			"closes by itself after 15 s (the knob `window-length`). A later window than the open one gets `not_yet`.",
@@ -101,7 +121,8 @@ func protocol() []labs.Endpoint {
 			s.Reconcile{}, s.Reconciled{Breaks: []s.Break{{Shard: "EU1", Account: "EU1/@due.US1/EUR", Item: "b1", Amount: 5}}}),
 		standard.Endpoint("Makes one replica read its entries from disk and compare them with their hashes.",
 			s.Scrub{}, s.Scrubbed{Node: "l1", Entries: 4096}),
-		standard.Operation("Lets all replicas of a shard replace old entries by their leaf hashes and balances. It is done even if no entry is old enough.",
+		standard.Operation("Lets all replicas of a shard replace old entries by their leaf hashes and balances. It is done even if no entry is old enough.\n\n"+
+			"It ignores the retention period. An audited shard compacts nothing unless all those entries are exported.",
 			s.Compact{Shard: "EU1"}),
 		standard.Operation("Makes the node take a snapshot of a shard's consensus group.", s.TakeSnapshot{Shard: "EU1"}),
 		standard.Operation("Transfers the leadership of a shard.", s.Lead{Shard: "EU1", Node: "l6"}),

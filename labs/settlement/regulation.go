@@ -80,7 +80,8 @@ type ruling struct {
 	version uint64
 }
 
-// required returns the ruling of a region on a payment. known is that of bound.
+// required returns the ruling of a region on a payment. known is that of bound, but also false if the ruling
+// depends on a rate that the logs do not show.
 func (f *facts) required(region string, p *ledger.Payment) (want ruling, known bool) {
 	version, known := f.bound(region, p)
 	want = ruling{verdict: verdictOn(region, p), version: version}
@@ -91,17 +92,44 @@ func (f *facts) required(region string, p *ledger.Payment) (want ruling, known b
 			want.verdict = s.Deny
 		}
 	}
-	for _, limit := range rules.Limits {
+	apply := func(limit s.Limit, amount int64) {
 		switch {
-		case limit.Currency != ledger.Currency(p.Accepted.From):
-		case from != to && 0 < limit.Max && limit.Max < p.Accepted.Amount:
+		case from != to && 0 < limit.Max && limit.Max < amount:
 			want.verdict = s.Deny
-		case 0 < limit.Report && limit.Report <= p.Accepted.Amount:
+		case 0 < limit.Report && limit.Report <= amount:
 			want.report = true
+		}
+	}
+	for _, limit := range rules.Limits {
+		if limit.Currency == ledger.Currency(p.Accepted.From) {
+			apply(limit, p.Accepted.Amount)
+		}
+	}
+	for _, limit := range rules.DestinationLimits {
+		switch {
+		case from == to || limit.Currency != ledger.Currency(p.Accepted.To):
+		case p.Exchanges() && p.Rate == 0:
+			known = false
+			want.acceptStricter(region, p)
+		default:
+			apply(limit, p.In)
 		}
 	}
 	want.report = want.report && want.verdict == s.Allow
 	return want, known
+}
+
+// acceptStricter adds a region's logged denial or report of a reversal whose original, and so its rate, was compacted unread.
+func (r *ruling) acceptStricter(region string, p *ledger.Payment) {
+	for _, e := range p.Screened {
+		if e.Region != region || p.Accepted.Reverses == "" {
+			continue
+		}
+		r.report = r.report || e.Why == s.Reported
+		if e.Verdict == string(s.Deny) {
+			r.verdict = s.Deny
+		}
+	}
 }
 
 // verdictOn returns the verdict that the names of a payment's account holders require in a region.
@@ -175,7 +203,9 @@ func (j *judge) rulesAsSent(f *facts) (r history.Result, bad bool) {
 }
 
 func sameRules(a, b s.Rules) bool {
-	return a.Region == b.Region && a.Version == b.Version && slices.Equal(a.Limits, b.Limits) && slices.Equal(a.Blocked, b.Blocked)
+	sameLimits := slices.Equal(a.Limits, b.Limits) && slices.Equal(a.DestinationLimits, b.DestinationLimits)
+	sameContent := sameLimits && slices.Equal(a.Blocked, b.Blocked) && a.Audited == b.Audited
+	return a.Region == b.Region && a.Version == b.Version && sameContent
 }
 
 // unlawful finds a posted payment that its binding rules forbid, and a verdict that does not follow from those rules.

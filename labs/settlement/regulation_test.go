@@ -19,9 +19,12 @@ func TestPaymentMustSatisfyBindingRulesOfBothRegions(t *testing.T) {
 	}
 	loose, tight := limit(1, s.Limit{Currency: "EUR", Max: 100}), limit(2, s.Limit{Currency: "EUR", Max: 99})
 	reporting := limit(1, s.Limit{Currency: "EUR", Report: 100})
+	credit := func(l s.Limit) []s.Rules {
+		return []s.Rules{{Region: "US", Version: 1, DestinationLimits: []s.Limit{l}}}
+	}
 	for _, c := range []struct {
 		name          string
-		before, after []s.Rules // logged before and after the payment of 100 EUR is accepted
+		before, after []s.Rules // logged before and after the payment of 100 EUR, or 110 USD, is accepted
 		late          bool      // the payment is requested after all rules are acknowledged
 		version       uint64    // in the verdict of US, which allows the payment
 		mark, why     string
@@ -29,6 +32,10 @@ func TestPaymentMustSatisfyBindingRulesOfBothRegions(t *testing.T) {
 		{name: "at the limit", before: []s.Rules{loose}, version: 1},
 		{name: "above the limit", before: []s.Rules{loose, tight}, version: 2, why: "version 2 of the rules of region US forbids"},
 		{name: "another currency", before: []s.Rules{limit(1, s.Limit{Currency: "USD", Max: 1})}, version: 1},
+		{name: "at the destination limit", before: credit(s.Limit{Currency: "USD", Max: 110}), version: 1},
+		{name: "above the destination limit", before: credit(s.Limit{Currency: "USD", Max: 109}), version: 1, why: "forbids"},
+		{name: "another destination currency", before: credit(s.Limit{Currency: "EUR", Max: 1}), version: 1},
+		{name: "credit not reported", before: credit(s.Limit{Currency: "USD", Report: 110}), version: 1, why: "with a report"},
 		{name: "blocked corridor", before: []s.Rules{block("EU", "US")}, version: 1, why: "forbids"},
 		{name: "opposite corridor", before: []s.Rules{block("US", "EU")}, version: 1},
 		{name: "reported", before: []s.Rules{reporting}, version: 1, mark: s.Reported},
@@ -55,7 +62,8 @@ func TestPaymentMustSatisfyBindingRulesOfBothRegions(t *testing.T) {
 			}
 			publish(c.before)
 			entries = append(entries, ledger.Entry{
-				Shard: "EU1", Kind: "accepted", Payment: "p", Client: "EU1/c1", Key: "k", From: "EU1/anna/EUR", To: "US1/bob/EUR", Amount: 100,
+				Shard: "EU1", Kind: "accepted", Payment: "p", Client: "EU1/c1", Key: "k", From: "EU1/anna/EUR", To: "US1/bob/USD", Amount: 100,
+				Quote: ledger.Quote{ID: "q", Rate: 1_100_000},
 			})
 			publish(c.after)
 			entries = append(entries,

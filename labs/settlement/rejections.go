@@ -247,7 +247,7 @@ func misfit(in, out any) string {
 		}
 	case s.Done:
 		switch in.(type) {
-		case s.Plant, s.Compact, s.TakeSnapshot, s.Lead, s.Service, s.Flip:
+		case s.Plant, s.Compact, s.ConfirmExport, s.TakeSnapshot, s.Lead, s.Service, s.Flip:
 			return ""
 		}
 	default:

@@ -26,6 +26,9 @@ func (j *judge) retained(f *facts) history.Result {
 	var late history.Result
 	for _, shard := range f.book.Shards {
 		for _, e := range compactions[shard] {
+			if r, bad := f.compactedUnexported(e); bad {
+				return r
+			}
 			if e.Why != s.RetentionEnded {
 				continue
 			}
@@ -96,8 +99,8 @@ func (f *facts) compactedLate(log *ledger.Log, compactions []*ledger.Entry) (r h
 }
 
 // dueSegment returns the last entry of the oldest segment that was never compacted, and the shard's uptime from that entry
-// to the time t. The entry is nil unless the segment was then due: not a kept segment, and 25% older than the retention
-// period.
+// to the time t. The entry is nil unless the segment was then due: not a kept segment, not waiting for an export, and
+// 25% older than the retention period.
 func (f *facts) dueSegment(log *ledger.Log, compactions []*ledger.Entry, t time.Duration) (*ledger.Entry, time.Duration) {
 	base := log.First
 	for _, e := range compactions {
@@ -108,7 +111,7 @@ func (f *facts) dueSegment(log *ledger.Log, compactions []*ledger.Entry, t time.
 		return nil, 0
 	}
 	age := f.uptime(log.Shard, f.latest(last), t)
-	if age <= f.tuning.RetentionPeriod*5/4 {
+	if age <= f.tuning.RetentionPeriod*5/4 || f.mayAwaitExport(log.Shard, base+s.SegmentSize, t) {
 		return nil, 0
 	}
 	return last, age

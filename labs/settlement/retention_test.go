@@ -86,3 +86,31 @@ func TestReceiptForCompactedEntryMustVerify(t *testing.T) {
 		})
 	}
 }
+
+func TestAuditedShardMustCompactExactlyTheExportedEntries(t *testing.T) {
+	for _, c := range []struct {
+		exported uint64
+		compacts bool
+		why      string
+	}{
+		{s.SegmentSize, true, ""},
+		{s.SegmentSize - 1, true, "only those below 255 were exported"},
+		{s.SegmentSize - 1, false, ""},
+		{s.SegmentSize, false, "was never compacted"},
+	} {
+		entries := agedLog(0)
+		entries[0] = ledger.Entry{Shard: "EU1", Kind: "ruled", Region: "EU", Size: 1}
+		ops := []history.Op{
+			roundTrip(0, s.SetRules{Rules: s.Rules{Region: "EU", Version: 1, Audited: true}}, nil),
+			sawSize(0, "EU1", len(entries)),
+			roundTrip(0, s.ConfirmExport{Shard: "EU1", Size: c.exported}, s.Done{}),
+		}
+		if c.compacts {
+			entries = append(entries, ledger.Entry{Shard: "EU1", Kind: "compacted", Size: s.SegmentSize})
+		}
+		end := roundTrip(time.Minute, s.GetEntries{}, s.Entries{Shard: "EU1", First: uint64(len(entries))})
+		end.Phase = history.Final
+		j, f := factsOf(t, append(ops, end), entries...)
+		judged(t, j.retained(f), c.why)
+	}
+}

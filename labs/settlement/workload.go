@@ -313,6 +313,9 @@ func (p *payer) next(w *workload, c *labs.Client) any {
 			return body
 		}
 	}
+	if body := w.confirmExport(p, r); body != nil {
+		return body
+	}
 	switch n := r.IntN(1000); {
 	case n < 60 && len(o.recent) > 0: // a retry
 		return o.recent[r.IntN(len(o.recent))]

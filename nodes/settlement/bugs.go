@@ -36,6 +36,8 @@ const (
 	retentionFromFirst = "retention-from-first-entry"
 	rulesAckedEarly    = "rules-acked-by-one-shard"
 	payerRulesOnly     = "rules-of-payer-only"
+	sourceLimitsOnly   = "limits-of-source-only"
+	compactUnexported  = "compact-before-export"
 	wallClockPeriods   = "periods-by-wall-clock"
 )
 
@@ -168,6 +170,14 @@ var bugs = []nodes.Bug{
 		Name:    payerRulesOnly,
 		About:   "both regions screen a cross-border payment by the rules of the payer's region",
 		Refutes: []string{"L12", "L29"}, Seeds: 2,
+	}, {
+		Name:    sourceLimitsOnly,
+		About:   "only the source amount is screened, so a payment from another currency evades a region's limit",
+		Refutes: []string{"L12", "L29"}, Seeds: 2,
+	}, {
+		Name:    compactUnexported,
+		About:   "an audited shard compacts entries that no auditor has exported",
+		Refutes: []string{"L28"}, Seeds: 4,
 	}, {
 		Name: wallClockPeriods,
 		About: "periods are measured by the leader's wall clock, so a jump forward ends them early, and a retry is " +

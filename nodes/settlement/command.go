@@ -63,6 +63,7 @@ const (
 	adopt                    // Rules
 	expire                   // Base, Balances: the entries below Base have outlived the retention period
 	snapshot                 // no fields: every replica takes a snapshot
+	export                   // Base: an auditor has stored the entries below Base
 )
 
 // hasOffsets is the bit of a command's first octet that shows that the command has Offsets.
@@ -126,6 +127,11 @@ func (c *command) pack(p *pack.Pack) {
 		p.Sum(&c.Agreed.Sum)
 	case adopt:
 		pack.Optional(p, &c.Rules, (*Rules).pack)
+		if c.Rules.extended() || p.Reading() && p.Left() {
+			c.Rules.packExtension(p)
+		}
+	case export:
+		p.Number(&c.Base)
 	case expire:
 		p.Number(&c.Base)
 		pack.List(p, &c.Balances, (*SavedBalance).pack)

@@ -95,7 +95,8 @@
 // # Retention
 //
 // A shard's leader proposes a compaction and a snapshot when full segments are older than retention-period in uptime. The
-// tree keeps the hashes of compacted entries, so [GetProof] still proves them.
+// tree keeps the hashes of compacted entries, so [GetProof] still proves them. If its region's [Rules] are audited, a
+// shard also keeps each entry until a [ConfirmExport] covers it.
 //
 // # Disk
 //
@@ -205,7 +206,7 @@ func design() replicated.Design {
 		Kept:   func(shard string, index uint64) any { return Kept{shard, index} },
 		Requests: []any{
 			Pay{}, Reverse{}, Status{}, GetBalance{}, GetQuote{}, CloseWindow{}, Plant{}, Compact{}, AskItems{}, Matched{}, CorrectBreak{},
-			SetRules{},
+			SetRules{}, ConfirmExport{},
 		},
 		Bodies: []any{
 			Paid{}, Conflict{}, Quote{}, NoQuote{}, Balance{},

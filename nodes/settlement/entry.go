@@ -20,7 +20,7 @@ type Entry struct {
 	Shard   string `json:"shard" doc:"The shard."`
 	Index   uint64 `json:"index" doc:"The position in the log, from 0, without gaps."`
 	Time    int64  `json:"time" doc:"The ledger time in nanoseconds. It never decreases, and it advances like true time while the clocks are right."`
-	Kind    Kind   `json:"kind" enum:"accepted,screened,quoted,decided,prepared,posted,released,closed,settled,planted,corrected,compacted" doc:"What the entry records. The fields that a kind does not use are zero."`
+	Kind    Kind   `json:"kind" enum:"accepted,screened,quoted,decided,prepared,posted,released,closed,settled,planted,corrected,compacted,ruled" doc:"What the entry records. The fields that a kind does not use are zero."`
 	Payment string `json:"payment,omitempty" doc:"The id of the payment, in every entry of a payment."`
 	Body    Hash   `json:"body" doc:"The body hash of the client's request, in every entry of a payment, in hexadecimal."`
 
@@ -29,19 +29,19 @@ type Entry struct {
 	From     string  `json:"from,omitempty" doc:"In accepted: the source account."`
 	To       string  `json:"to,omitempty" doc:"In accepted: the destination account."`
 	Amount   int64   `json:"amount,omitempty" doc:"In accepted: the amount."`
-	Memo     string  `json:"memo,omitempty" doc:"In accepted: the memo."`
+	Memo     string  `json:"memo,omitempty" doc:"In accepted: the memo. In ruled: the rules as JSON."`
 	Expires  int64   `json:"expires,omitempty" doc:"In accepted: the ledger time after which the payment expires."`
 	Reverses string  `json:"reverses,omitempty" doc:"In accepted: the payment that this one reverses."`
 	Quote    Quote   `json:"quote" doc:"In accepted: the client's quote. In quoted: the ledger's quote. In posted: the id and rate of the quote that was used."`
-	Region   string  `json:"region,omitempty" doc:"In screened, closed and settled: the region."`
+	Region   string  `json:"region,omitempty" doc:"In screened, closed, settled and ruled: the region."`
 	Verdict  Verdict `json:"verdict,omitempty" enum:"allow,deny,review" doc:"In screened: the verdict of the region's compliance service."`
 	State    State   `json:"state,omitempty" enum:"accepted,posted,voided,expired,parked" doc:"In decided: the final state."`
-	Why      string  `json:"why,omitempty" doc:"In decided: the reason, unless the payment is posted. For insufficient funds it is \"not enough on \" and the account."`
+	Why      string  `json:"why,omitempty" doc:"In decided: the reason, unless the payment is posted. For insufficient funds it is \"not enough on \" and the account. In screened: \"reported\" at a reporting threshold. In compacted: \"retention\" if automatic."`
 	Windows  []Place `json:"windows,omitempty" doc:"In posted: the windows in which the payment counts."`
 	Legs     []Leg   `json:"legs,omitempty" doc:"In prepared, posted, settled, planted and corrected: the legs. They sum to zero in each currency."`
 	Nets     []Net   `json:"nets,omitempty" doc:"In closed: the shard's totals of the window. In settled: the region's totals."`
 	Item     string  `json:"item,omitempty" doc:"In planted and corrected: the name of the break."`
-	Size     uint64  `json:"size,omitempty" doc:"In closed and settled: the number of the window. In compacted: the new base."`
+	Size     uint64  `json:"size,omitempty" doc:"In closed and settled: the number of the window. In compacted: the new base. In ruled and screened: the version of the rules."`
 }
 
 // Kind is the type of an entry.

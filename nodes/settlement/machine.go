@@ -43,7 +43,8 @@ type machine struct {
 	unconfirmed map[string]bool // matched items that the other shard may not have marked yet
 	planted     map[string]bool
 
-	marks []mark // balances at the ends of the last segments
+	marks    []mark // balances at the ends of the last segments
+	exported uint64 // an auditor has stored the entries below this index
 
 	rules []*adopted // each region's newest rules, and older ones that may bind an undecided payment; in log order
 
@@ -121,6 +122,9 @@ func (m *machine) At(index uint64) { m.at = index }
 // Do applies one command.
 func (m *machine) Do(env nodes.Env, request any) (answer any) {
 	c := request.(*command)
+	if c.Do == export && c.Base > m.tree.size {
+		return Refused{Why: fmt.Sprintf("the log has only %d entries", m.tree.size)}
+	}
 	m.now = max(m.now, c.Now)
 	if c.Offsets != nil {
 		m.offsets = *c.Offsets
@@ -174,6 +178,8 @@ func (m *machine) apply(env nodes.Env, c *command) {
 		m.adopt(env, c.Rules)
 	case expire:
 		m.expire(env, c)
+	case export:
+		m.exported = max(m.exported, c.Base)
 	}
 }
 
@@ -282,6 +288,9 @@ func (m *machine) keptMarks() int { return int(m.tuning.KeptSegments) + 1 }
 // compactTo drops entries before the oldest mark.
 func (m *machine) compactTo(env nodes.Env) {
 	if len(m.marks) < m.keptMarks() || m.marks[0].Size <= m.base {
+		return
+	}
+	if m.awaitsExport(m.marks[0].Size) {
 		return
 	}
 	m.dropBelow(env, m.marks[0], "")

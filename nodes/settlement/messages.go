@@ -155,14 +155,14 @@ type Receipt struct {
 // GetProof asks the receiving node for a new inclusion proof of an entry, even if the entry is compacted. With the entry of
 // an earlier [Receipt], the proof is a receipt under the node's newest head. The reply is Proof or Refused.
 type GetProof struct {
-	Shard string `json:"shard"`
-	Index uint64 `json:"index"`
+	Shard string `json:"shard" doc:"The shard."`
+	Index uint64 `json:"index" doc:"The index of the entry, which may be compacted."`
 }
 
 // A Proof is the audit path from an entry's leaf to the root of a signed tree head (RFC 6962, 2.1.1).
 type Proof struct {
-	Head Head   `json:"head"`
-	Path []Hash `json:"path"`
+	Head Head   `json:"head" doc:"The node's newest head."`
+	Path []Hash `json:"path" doc:"The audit path from the entry's leaf to the head's root (RFC 6962, 2.1.1)."`
 }
 
 // GetHead asks a node for its signed head of a shard's tree at Size, or for its newest head if Size is 0. The reply is Head or
@@ -290,8 +290,16 @@ type Scrubbed struct {
 
 // Compact requests that all replicas of a shard replace the full segments before the last kept-segments with their leaf
 // hashes and closing balances, regardless of the retention period. The reply is Done, even if no segment is old enough.
+// An audited shard compacts nothing unless all those segments are exported.
 type Compact struct {
 	Shard string `json:"shard" doc:"The shard."`
+}
+
+// ConfirmExport reports that an auditor has stored a shard's entries below Size, so an audited shard may compact them.
+// The reply is Done, or Refused if the log is shorter than Size.
+type ConfirmExport struct {
+	Shard string `json:"shard" doc:"The shard."`
+	Size  uint64 `json:"size" doc:"The auditor has stored the entries below this index. The largest confirmed size counts."`
 }
 
 // SetRules publishes a version of a region's rules. The reply is Refused if the rules are invalid, and otherwise the
@@ -299,29 +307,32 @@ type Compact struct {
 // already had that version or a later one. Without a reply, only some shards may have the rules, and the sender must
 // repeat the request.
 type SetRules struct {
-	Rules Rules `json:"rules"`
+	Rules Rules `json:"rules" doc:"The new version, which replaces all earlier rules of its region."`
 }
 
 // Rules is one version of a region's regulation. It applies to each payment with an account in the region, in addition to
 // the rule on holders' names. A payment is bound by the last version that its home shard logged before accepting it.
 type Rules struct {
-	Region  string     `json:"region"`
-	Version uint64     `json:"version"` // from 1
-	Limits  []Limit    `json:"limits,omitempty"`
-	Blocked []Corridor `json:"blocked,omitempty"` // payments along these corridors are denied
+	Region  string     `json:"region" doc:"The region. The rules apply to each payment with an account there."`
+	Version uint64     `json:"version" doc:"The version, from 1."`
+	Limits  []Limit    `json:"limits,omitempty" doc:"Limits on the amount that leaves the source account, by that account's currency."`
+	Blocked []Corridor `json:"blocked,omitempty" doc:"Payments along these corridors are denied."`
+
+	DestinationLimits []Limit `json:"destination_limits,omitempty" doc:"Limits on the amount that a payment between regions credits after conversion, by the destination account's currency."`
+	Audited           bool    `json:"audited,omitempty" doc:"The region's shards compact only the entries whose export is confirmed."`
 }
 
-// A Limit restricts the payments from accounts in one currency. Amounts are in minor units, and 0 means no restriction.
+// A Limit restricts the payments in one currency. Amounts are in minor units, and 0 means no restriction.
 type Limit struct {
-	Currency string `json:"currency"`
-	Max      int64  `json:"max,omitempty"`    // a larger payment between regions is denied
-	Report   int64  `json:"report,omitempty"` // an allowed payment of at least this amount is reported
+	Currency string `json:"currency" doc:"The currency."`
+	Max      int64  `json:"max,omitempty" doc:"A payment between regions of more minor units is denied. 0 means no limit."`
+	Report   int64  `json:"report,omitempty" doc:"An allowed payment of at least this amount is reported. 0 means no reports."`
 }
 
 // A Corridor is the direction of payments from the accounts of one region to those of another.
 type Corridor struct {
-	From string `json:"from"`
-	To   string `json:"to"`
+	From string `json:"from" doc:"The region of the source account."`
+	To   string `json:"to" doc:"The region of the destination account."`
 }
 
 // TakeSnapshot asks a node to snapshot a shard's consensus group now, which truncates its log. The reply is Done.
@@ -411,7 +422,8 @@ type Screen struct {
 	To      string `json:"to"`
 	Amount  int64  `json:"amount"`
 	Memo    string `json:"memo,omitempty"`
-	Rules   *Rules `json:"rules,omitempty"` // the version that binds the payment, if the region has published one
+	Rules   *Rules `json:"rules,omitempty"`  // the version that binds the payment, if the region has published one
+	Credit  int64  `json:"credit,omitempty"` // minor units that reach To, if a destination limit applies
 }
 
 // Screening answers Screen.

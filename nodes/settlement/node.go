@@ -60,7 +60,7 @@ func (n *node) replica(shard string) *machine {
 // Receive handles a message.
 func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
-	case Pay, Reverse, Status, GetBalance, GetQuote, CloseWindow, Plant, Compact:
+	case Pay, Reverse, Status, GetBalance, GetQuote, CloseWindow, Plant, Compact, ConfirmExport:
 		n.admit(env, m.From, b)
 	case Lead:
 		n.pass(env, m.From, b.Shard, replicated.HandOver{Group: b.Shard, Node: b.Node})

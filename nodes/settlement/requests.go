@@ -39,6 +39,8 @@ func (n *node) admit(env nodes.Env, client nodes.ID, request any) {
 		if n.layout.Shard(b.With) == nil || b.With == b.Shard || b.Item == "" || b.Amount == 0 {
 			why = "a break needs another shard, a name and an amount"
 		}
+	case ConfirmExport:
+		shard = b.Shard
 	case Compact:
 		shard = b.Shard
 	}
@@ -160,6 +162,8 @@ func (l *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 		l.order(env, a, &command{Do: correct, Item: b.Break.Item, From: b.Break.Account, Amount: b.Break.Amount})
 	case Compact:
 		l.order(env, a, &command{Do: compact})
+	case ConfirmExport:
+		l.order(env, a, &command{Do: export, Base: b.Size})
 	case SetRules:
 		l.order(env, a, &command{Do: adopt, Rules: &b.Rules})
 	}

@@ -24,8 +24,17 @@ func (m *machine) baseAt(uptime int64) uint64 {
 		if s := m.segment(n); s.lost || s.bare || s.time-m.downtimes[n] > uptime {
 			break
 		}
+		if m.awaitsExport((n + 1) * SegmentSize) {
+			break
+		}
 	}
 	return n * SegmentSize
+}
+
+// awaitsExport reports whether the shard is audited, and has an entry below base whose export is not confirmed.
+func (m *machine) awaitsExport(base uint64) bool {
+	rules := m.rulesAt(m.Region, m.tree.size)
+	return rules != nil && rules.Audited && base > m.exported && m.bug != compactUnexported
 }
 
 // balancesAt returns all non-zero posted balances at a base that baseAt returned, sorted by account.
@@ -49,9 +58,10 @@ func (l *ledger) balancesAt(base uint64) (all []SavedBalance) {
 	return all
 }
 
-// expire applies a compaction that retain proposed, unless another compaction has reached its base.
+// expire applies a compaction that retain proposed, unless another compaction has reached its base, or the shard
+// has become audited since.
 func (m *machine) expire(env nodes.Env, c *command) {
-	if c.Base > m.base {
+	if c.Base > m.base && !m.awaitsExport(c.Base) {
 		env.Reached("settlement: entries outlived the retention period")
 		m.dropBelow(env, mark{c.Base, c.Balances}, RetentionEnded)
 	}

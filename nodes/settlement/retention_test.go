@@ -84,3 +84,25 @@ func TestRestartedReplicaRejectsReadsOfCompactedSegmentUntilCompactionIsReplayed
 		t.Errorf("after the replay, the statement opens with %d, want %d", got.Opening, want.Opening)
 	}
 }
+
+func TestAuditedShardCompactsOnlyExportedEntries(t *testing.T) {
+	w := newWorld(t, "", 1)
+	defer w.c.Close()
+	w.ask("l1", SetRules{Rules{Region: "EU", Version: 1, Audited: true}})
+	for i := range SegmentSize { // four segments
+		w.ask("l1", Pay{Client: "EU1/c1", Key: fmt.Sprint(i), From: "EU1/@issue/EUR", To: "EU1/anna/EUR", Amount: 1})
+	}
+	w.run(2 * w.layout.tuning.RetentionPeriod)
+	const beyondEnd = 9 * SegmentSize
+	for _, c := range []struct{ exported, base uint64 }{
+		{beyondEnd, 0}, {SegmentSize - 1, 0}, {SegmentSize, SegmentSize}, {4 * SegmentSize, 2 * SegmentSize},
+	} {
+		_, refused := w.ask("l1", ConfirmExport{"EU1", c.exported}).(Refused)
+		w.ask("l1", Compact{"EU1"})
+		w.run(2 * time.Second)
+		e := w.ask("l2", GetEntries{Shard: "EU1", First: c.base, Count: 1}).(Entries)
+		if e.Base != c.base || len(e.Entries) != 1 || refused != (c.exported == beyondEnd) {
+			t.Errorf("after an export of %d entries (refused: %v), the base is %d, want %d", c.exported, refused, e.Base, c.base)
+		}
+	}
+}

@@ -58,7 +58,7 @@ func (l *Layout) rulesFlaw(r *Rules) string {
 	if !known(r.Region) || r.Version == 0 {
 		return "rules need a region and a version from 1"
 	}
-	for _, limit := range r.Limits {
+	for _, limit := range slices.Concat(r.Limits, r.DestinationLimits) {
 		if len(limit.Currency) != 3 || limit.Max < 0 || limit.Report < 0 {
 			return "a limit needs a currency, and its amounts must not be negative"
 		}
@@ -113,6 +113,15 @@ func (m *machine) binding(p *payment, region string) *Rules {
 	return m.rulesAt(region, p.Accepted)
 }
 
+// limitsCredit reports whether a destination limit of a region applies to an undecided payment.
+func (m *machine) limitsCredit(p *payment, region string) bool {
+	rules := m.binding(p, region)
+	if rules == nil || len(m.layout.regionsOf(&p.Order)) == 1 || m.bug == sourceLimitsOnly {
+		return false
+	}
+	return slices.ContainsFunc(rules.DestinationLimits, func(l Limit) bool { return l.Currency == CurrencyOf(p.Order.To) })
+}
+
 func (a *adopted) pack(p *pack.Pack) {
 	p.Number(&a.Index)
 	a.Rules.pack(p)
@@ -121,13 +130,24 @@ func (a *adopted) pack(p *pack.Pack) {
 func (r *Rules) pack(p *pack.Pack) {
 	p.Text(&r.Region)
 	p.Number(&r.Version)
-	pack.List(p, &r.Limits, func(l *Limit, p *pack.Pack) {
-		p.Text(&l.Currency)
-		p.Signed(&l.Max)
-		p.Signed(&l.Report)
-	})
+	pack.List(p, &r.Limits, (*Limit).pack)
 	pack.List(p, &r.Blocked, func(c *Corridor, p *pack.Pack) {
 		p.Text(&c.From)
 		p.Text(&c.To)
 	})
+}
+
+// extended reports whether the rules use a field that the disks of earlier versions lack.
+func (r *Rules) extended() bool { return r.Audited || len(r.DestinationLimits) > 0 }
+
+// packExtension packs those fields. They come last in a command or a snapshot, so that they can be absent.
+func (r *Rules) packExtension(p *pack.Pack) {
+	pack.List(p, &r.DestinationLimits, (*Limit).pack)
+	p.Flag(&r.Audited)
+}
+
+func (l *Limit) pack(p *pack.Pack) {
+	p.Text(&l.Currency)
+	p.Signed(&l.Max)
+	p.Signed(&l.Report)
 }

@@ -1,6 +1,8 @@
 package settlement
 
 import (
+	"slices"
+
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
 	"faultlab/nodes/replicated"
@@ -29,11 +31,12 @@ type saved struct {
 	Marks    []mark
 	Opening  []SavedBalance
 
-	// The snapshots of earlier versions end before Rules or before Offsets. So does the encoding, if the rest is empty.
+	// The snapshots of earlier versions end before Rules, Offsets or Exported. So does the encoding, if the rest is empty.
 	Rules     []*adopted
 	Offsets   offsets
 	Downtimes []savedDowntime
 	Forgotten []savedForgotten
+	Exported  uint64
 }
 
 type savedDowntime struct {
@@ -85,6 +88,7 @@ func (m *machine) saved() *saved {
 	}
 	s.Items = m.copyItems()
 	s.Offsets = m.offsets
+	s.Exported = m.exported
 	for _, n := range sortedKeys(m.downtimes) {
 		s.Downtimes = append(s.Downtimes, savedDowntime{n, m.downtimes[n]})
 	}
@@ -110,6 +114,7 @@ func (m *machine) restore(s *saved) {
 	m.now, m.base, m.blocks, m.retiring = s.Now, s.Base, s.Blocks, s.Retiring
 	m.window, m.opened, m.nets, m.marks, m.opening = s.Window, s.Opened, s.Nets, s.Marks, s.Opening
 	m.rules = s.Rules
+	m.exported = s.Exported
 	m.offsets = s.Offsets
 	for _, d := range s.Downtimes {
 		m.downtimes[d.segment] = d.downtime
@@ -201,7 +206,8 @@ func (s *saved) pack(p *pack.Pack) {
 		pack.List(p, &m.Balances, (*SavedBalance).pack)
 	})
 	pack.List(p, &s.Opening, (*SavedBalance).pack)
-	hasTimes := s.Offsets != offsets{} || len(s.Forgotten) > 0
+	extended := s.Exported > 0 || slices.ContainsFunc(s.Rules, func(a *adopted) bool { return a.Rules.extended() })
+	hasTimes := extended || s.Offsets != offsets{} || len(s.Forgotten) > 0
 	if hasTimes || len(s.Rules) > 0 || p.Reading() && p.Left() {
 		pack.List(p, &s.Rules, pack.New((*adopted).pack))
 	}
@@ -215,6 +221,12 @@ func (s *saved) pack(p *pack.Pack) {
 			p.Text(&f.home)
 			p.Number(&f.below)
 		})
+	}
+	if extended || p.Reading() && p.Left() {
+		p.Number(&s.Exported)
+		for _, a := range s.Rules {
+			a.Rules.packExtension(p)
+		}
 	}
 }
 
