@@ -208,6 +208,7 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 	root.AddCommand(
 		a.initCommand(), a.buildCommand(), a.runCommand(), a.testCommand(), a.listCommand(), a.checkCommand(),
 		a.verbatim(a.exportCommand()), a.replayCommand(), a.shrinkCommand(), a.regressCommand(), a.workerCommand(),
+		a.auditCommand(),
 		a.summaryCommand(), a.natsCommand(), a.reportCommand(), a.gradeCommand(), a.courseCommand(),
 		a.confinedCommand(), a.imageCommand(), a.doctorCommand(), a.tablesCommand(), a.versionCommand(),
 		a.serveCommand(), a.verbatim(a.nodeCommand()), a.verbatim(a.nodeServerCommand()), a.nodeInitCommand(),

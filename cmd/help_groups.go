@@ -20,7 +20,7 @@ var commandGroups = []group{
 	{"Prepare your own system", "init build image protocol"},
 	{"Investigate a run", "explain inspect shrink replay check report serve export"},
 	{"Test in CI and on many machines", "regress summary worker nats"},
-	{"Inject faults by hand", "up fault heal status down"},
+	{"Operate a cluster by hand", "up fault heal status down audit"},
 	{"Teach a course", "course grade"},
 	{"Develop a design", "node tables"},
 	{"Set up this machine", "doctor completion version"},

@@ -29,6 +29,7 @@ var arrows = []struct {
 	may    []string
 }{
 	{"cmd/lab", []string{"cmd", "labs", "labs/*"}},
+	{"cmd/internal/audit", []string{"checker/ledger", "checker/merkle", "nodes/settlement", "nodes/wire"}},
 	{"labs/internal/compact", []string{"checker/history", "nodes/pack"}},
 	{"labs/internal/standard", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/replicated"}},
 	{"labs/internal/project", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
