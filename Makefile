@@ -224,6 +224,7 @@ test-docker:
 	@test -n '$(DOCKER_PAGES)' || { echo 'git lists no tests: this target needs a clone'; exit 1; }
 	LAB_DOCKER=1 $(LONG) -parallel 4 -run '$(call due-tests,Test,$(CONTAINERS))' -skip '^TestCompose' $(CONTAINERS)
 	LAB_DOCKER=1 $(LONG) -run '$(call alternatives,$(addprefix ^TestManualsCommands/,$(call due,$(DOCKER_PAGES))) ^$$)' ./cmd/lab
+	LAB_DOCKER=1 $(LONG) -parallel 1 -run '^TestManualsWalkThroughs/($(call alternatives,$(call due,multimaster queue settlement) ^$$))' ./cmd/lab
 	$(call test-compose,1,-v -parallel 2 -timeout 1h $(COMPOSE),$(call due-tests,TestCompose,$(COMPOSE)))
 
 test-docker-brief:

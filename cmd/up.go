@@ -39,8 +39,11 @@ type upFlags struct {
 	listen string
 	allow  []string
 	stage  int
+	port   uint16
 	at     moment
 	output output.Writer
+
+	examples string // the curl commands for the real nodes of a lab; set by publish
 }
 
 func (a *app) upCommand() *cobra.Command {
@@ -55,6 +58,10 @@ A LAB starts in the simulator, frozen and without load. Its page is a playground
 step through messages, hold or drop one, look at each replica, and go back in time. A simulated RUN
 opens there at its failure. At the end, the run is judged and saved with your steps as its plan.
 
+With --on process or --on docker, a LAB runs as real nodes for 24 hours at most. Each node serves
+the requests of lab protocol over HTTP, on a port of 127.0.0.1. up prints two curl commands to start
+with. There is no workload and no verdict, and the data is removed at the end.
+
 The services of a compose FILE start in containers, with the file's ports, for 24 hours at most. If
 x-lab names a workload, its clients run continuously, and the run is judged at the end, with the
 exit status of lab run. Otherwise, or with --workload none, up only injects faults.
@@ -62,6 +69,7 @@ exit status of lab run. Otherwise, or with --workload none, up only injects faul
 If standard input is a file or a pipe, an invalid line stops the cluster with status 254.
 The cluster keeps running after the end of that input.`,
 		Example: `  lab up LAB --bug BUG
+  lab up LAB --on docker
   lab up store/latest --at 16.3s
   lab up compose.yaml
   lab up compose.yaml --workload none
@@ -79,7 +87,10 @@ The cluster keeps running after the end of that input.`,
 	}
 	flags := c.Flags()
 	f.Bind(flags, runspec.Names(runspec.Compose)...)
-	f.Bind(flags, "bug", "bin", "nodes")
+	f.Bind(flags, "bug", "bin", "nodes", "on")
+	flags.Lookup("on").Usage = "the `runtime` for the nodes of a LAB: sim, process or docker (default: sim)"
+	flags.Uint16Var(&f.port, "port", 0, "for real nodes of a LAB: the `port` of the first node, which the others follow "+
+		"(default: 7001, or 7101 if those ports are in use, and so on)")
 	stageFlag(c, &f.stage)
 	flags.Var(&f.at, "at", "for a RUN: open it at this virtual `time` (default: when its failure became evident)")
 	flags.Lookup("workload").Usage = "the `name` of a workload, a .star file, or none (default: x-lab.workload)"
@@ -201,7 +212,7 @@ func (u *upSession) greet(ctx context.Context, in io.Reader) {
 	if u.simulated { // the page shows the cluster
 		table = ""
 	}
-	u.print(u.lab.Name + " is up\n" + table + "page: " + u.page + "\n")
+	u.print(u.lab.Name + " is up\n" + table + "page: " + u.page + "\n" + u.flags.examples)
 	if file, ok := in.(*os.File); ok && terminal.Is(file) {
 		u.interactive, in = true, foreground(file)
 		u.print("Type a fault, such as kill or pause:for=5s. Type help for the other commands.\n")

@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -19,7 +20,8 @@ import (
 
 // loadConsole returns the lab, the options and the start of the cluster that the arguments name.
 func (a *app) loadConsole(ctx context.Context, c *cobra.Command, f *upFlags) (o serve.ConsoleOptions, err error) {
-	name, subject, foreign := f.Files[0], "a compose file", "bug bin stage nodes at"
+	name, subject, foreign := f.Files[0], "a compose file", "bug bin stage nodes at port"
+	on := onDocker
 	load := func() (err error) {
 		system, options, err := a.loadUp(ctx, f)
 		if err == nil {
@@ -29,16 +31,21 @@ func (a *app) loadConsole(ctx context.Context, c *cobra.Command, f *upFlags) (o 
 	}
 	switch {
 	case isRunFolder(name):
-		subject, foreign = "a saved run", "bug bin stage nodes set seed rate workload timeout profile"
+		subject, foreign = "a saved run", "bug bin stage nodes set seed rate workload timeout profile port"
+		on = onSim
 		load = func() (err error) { o, err = a.openSaved(ctx, name, f); return err }
 	case !a.isCompose(name):
 		subject, foreign = "a lab", "at workload timeout profile"
+		on = f.On
 		load = func() (err error) { o, err = a.openLab(c, name, f); return err }
 	}
 	for flag := range strings.FieldsSeq(foreign) {
 		if c.Flags().Changed(flag) {
 			return o, usage.Errorf("--%s does not apply to %s", flag, subject)
 		}
+	}
+	if f.Given("on") && f.On != on {
+		return o, usage.Errorf("--on %s does not apply to %s, which lab up runs with --on %s", f.On, subject, on)
 	}
 	if len(f.Files) > 1 && !a.isCompose(name) {
 		return o, usage.Errorf("lab up takes one lab or run: %q is one argument too many", f.Files[1])
@@ -54,12 +61,12 @@ func isRunFolder(dir string) bool {
 	return noRun == nil || noSet == nil
 }
 
-// openLab prepares a new run of a lab in the simulator.
+// openLab prepares a new run of a lab, by default in the simulator.
 func (a *app) openLab(c *cobra.Command, name string, f *upFlags) (o serve.ConsoleOptions, err error) {
 	spec := runspec.Default()
-	spec.On, spec.Seed, spec.Rate, spec.Set = onSim, f.Seed, f.Rate, f.Set
+	spec.Seed, spec.Rate, spec.Set = f.Seed, f.Rate, f.Set
 	spec.Bug, spec.Bin, spec.Nodes, spec.Nemesis = f.Bug, f.Bin, f.Nodes, []string{"none"}
-	if err := spec.Parse("on", onSim); err != nil { // a program must not choose another runtime
+	if err := spec.Parse("on", cmp.Or(f.On, onSim)); err != nil { // a program must not choose another runtime
 		return o, err
 	}
 	flags := runFlags{Spec: spec, stage: f.stage}
@@ -72,6 +79,12 @@ func (a *app) openLab(c *cobra.Command, name string, f *upFlags) (o serve.Consol
 		return o, err
 	}
 	o.Run.Seed, o.Run.Nemesis = f.Seed, nil
+	if o.Run.Real {
+		return publish(c, f, o)
+	}
+	if c.Flags().Changed("port") {
+		return o, usage.Errorf("--port needs --on process or --on docker")
+	}
 	o.Run.Time = 0 // the playground has its own limit
 	o.Start = serve.Start{Idle: true, Key: exampleKey(o.Lab)}
 	return o, nil

@@ -85,7 +85,7 @@ func registrations() (all []registration) {
 }
 
 // errNoCluster is returned when a command needs a running "lab up" and finds none.
-var errNoCluster = errors.New("no cluster is up: start one with lab up compose.yaml")
+var errNoCluster = errors.New("no cluster is up: start one with lab up compose.yaml or lab up LAB")
 
 // findCluster returns the cluster that the value of --cluster selects. Without a value, that is the only cluster, or
 // the only one that was started in the working directory.

@@ -180,7 +180,7 @@ func (c *Console) status() (text string, status int) {
 	}
 	table.Flush()
 	for _, n := range state.Nodes {
-		if n.Roles != "" {
+		if n.Roles != "" && c.o.Addresses == nil { // a design has too many roles for this list; its page shows them
 			fmt.Fprintf(&b, "%s is the %s\n", n.ID, n.Roles)
 		}
 	}

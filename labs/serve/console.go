@@ -14,6 +14,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -24,6 +25,9 @@ type ConsoleOptions struct {
 	Start Start        // for a run in the simulator
 	Token string       // see Options.Token
 	Allow []string     // see Options.Allow
+
+	// Addresses holds the address at which each node of a design serves HTTP. It is nil for other clusters.
+	Addresses map[nodes.ID]netip.AddrPort
 
 	// Ready is called once, when the cluster accepts faults.
 	Ready func()
@@ -46,8 +50,11 @@ type Console struct {
 	result   Ending // valid once finished is closed
 
 	// These fields are accessed only from the cluster's event loop.
-	containers containers   // nil if the cluster has none
-	events     int          // how many events of the history have been considered for Say
+	containers containers // nil if the cluster has none
+	events     int        // how many events of the history have been considered for Say
+	crashed    []nodes.ID // the nodes of a design that have failed by themselves, until "heal" restarts them
+	processes  nemesis.Processes
+	broken     int          // how many failures of nodes have been reported
 	failed     map[int]bool // the numbers of the faults whose failed step has been reported
 }
 
@@ -113,6 +120,7 @@ func (c *Console) Do(ctx context.Context) (*labs.Run, error) {
 		cluster, err := c.o.Run.StartCluster(ctx, spec)
 		if c.hand.Place.Real {
 			c.containers, _ = cluster.(containers)
+			c.processes, _ = cluster.(nemesis.Processes)
 		}
 		return cluster, err
 	}
@@ -166,6 +174,11 @@ func (c *Console) beat(helm *labs.Helm) {
 		}
 	}
 	c.events = len(events)
+	for ; c.o.Addresses != nil && c.broken < len(helm.Broken()); c.broken++ {
+		b := helm.Broken()[c.broken]
+		c.crashed = append(c.crashed, b.Node)
+		c.o.Say(b.Error())
+	}
 	for _, f := range c.hand.State().Faults {
 		if f.Active && helm.Struck(f.Number-1).Failed && !c.failed[f.Number] {
 			c.failed[f.Number] = true
@@ -192,6 +205,12 @@ func (c *Console) services(t nodes.Topology, targets []nodeState) (all []service
 		if i := slices.IndexFunc(targets, func(n nodeState) bool { return n.ID == s.Name }); i >= 0 {
 			s.State = targets[i].State
 		}
+		if address, ok := c.o.Addresses[id]; ok {
+			s.Address, s.Ports = address.Addr().String(), []string{fmt.Sprint(address.Port())}
+		}
+		if slices.Contains(c.crashed, id) {
+			s.State = "exited"
+		}
 		if c.containers != nil {
 			if slices.Contains(c.containers.Exited(), id) {
 				s.State = "exited"
@@ -213,8 +232,18 @@ func (c *Console) services(t nodes.Topology, targets []nodeState) (all []service
 
 // restartExited starts the services that have exited by themselves, and returns them.
 func (c *Console) restartExited() ([]nodes.ID, error) {
-	if c == nil || c.containers == nil {
+	if c == nil {
 		return nil, nil
+	}
+	if c.containers == nil {
+		crashed := c.crashed
+		for _, id := range crashed {
+			if err := c.processes.Boot(context.Background(), id); err != nil {
+				return nil, err
+			}
+		}
+		c.crashed = nil
+		return crashed, nil
 	}
 	exited := c.containers.Exited()
 	if len(exited) == 0 {

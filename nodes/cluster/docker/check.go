@@ -42,7 +42,7 @@ func Check(ctx context.Context) (m Machine, err error) {
 	began := time.Now()
 	// The node is a second sidecar, which listens on TCP. Its answer shows that published ports work.
 	probe := &image{ref: m.Image, id: m.Image, lab: true, words: []string{sidecarCommand, fmt.Sprint("--listen=:", nodePort)}}
-	c, err := e.startNodes(ctx, nodes.Spec{Topology: nodes.Topology{Members: []nodes.Member{{ID: "probe"}}}}, probe)
+	c, err := e.startNodes(ctx, nodes.Spec{Topology: nodes.Topology{Members: []nodes.Member{{ID: "probe"}}}}, probe, nil)
 	if errors.As(err, new(*Cannot)) {
 		return m, err
 	} else if err != nil {

@@ -213,7 +213,7 @@ func (c *Compose) publish(s *service, o *client.ContainerCreateOptions) error {
 			return fmt.Errorf("ports: %w", err)
 		}
 		o.Config.ExposedPorts[port] = struct{}{}
-		if !c.options.FilePorts {
+		if !c.options.FilePorts && s.node == "" {
 			o.HostConfig.PortBindings[port] = []network.PortBinding{{HostIP: loopback()}}
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"strings"
 	"sync"
 	"time"
@@ -77,13 +78,17 @@ type call struct {
 //
 // Each node is this program, run with the command node. The program must therefore pass its arguments to cmd.Main; a test
 // binary does so in TestMain. [StartImage] has no such requirement.
-func Start(spec nodes.Spec) (*Cluster, error) {
-	return begin(spec, func(context.Context, *engine) (*image, error) { return nil, nil })
+func Start(spec nodes.Spec) (*Cluster, error) { return StartPublished(spec, nil) }
+
+// StartPublished is like [Start], and publishes the nodes in addresses there. Other nodes get a free port on loopback.
+func StartPublished(spec nodes.Spec, addresses map[nodes.ID]netip.AddrPort) (*Cluster, error) {
+	return begin(spec, addresses, func(context.Context, *engine) (*image, error) { return nil, nil })
 }
 
 // begin starts a cluster of the image that find returns, or of built-in nodes if find returns nil. For an image,
 // the error is a *nodes.Broken if a node does not boot correctly.
-func begin(spec nodes.Spec, find func(context.Context, *engine) (*image, error)) (*Cluster, error) {
+func begin(spec nodes.Spec, addresses map[nodes.ID]netip.AddrPort,
+	find func(context.Context, *engine) (*image, error)) (*Cluster, error) {
 	if len(spec.Topology.Members) == 0 {
 		return nil, errors.New("docker: the topology has no members")
 	}
@@ -111,7 +116,8 @@ func begin(spec nodes.Spec, find func(context.Context, *engine) (*image, error))
 	if c.theirs, err = find(ctx, e); err != nil {
 		return nil, err
 	}
-	if c.containers, err = e.startNodes(ctx, spec, c.theirs); err != nil {
+	c.containers, err = e.startNodes(ctx, spec, c.theirs, addresses)
+	if err != nil {
 		return nil, err
 	}
 	c.Loop = c.containers.Loop

@@ -50,7 +50,7 @@ func StartImage(spec nodes.Spec, ref string) (*Foreign, error) {
 }
 
 func startForeign(spec nodes.Spec, find func(context.Context, *engine) (*image, error)) (*Foreign, error) {
-	c, err := begin(spec, find)
+	c, err := begin(spec, nil, find)
 	if err != nil {
 		return nil, err
 	}

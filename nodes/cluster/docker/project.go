@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -38,7 +39,7 @@ const (
 func nodeService(id nodes.ID, system string, theirs *image) *service {
 	s, listen := newService(id), fmt.Sprint(":", nodePort)
 	s.config.Environment = types.MappingWithEquals{"LAB_LISTEN": ptr("0.0.0.0" + listen), "LAB_DATA": ptr(nodeData)}
-	s.config.Ports = []types.ServicePortConfig{{Target: nodePort}}
+	s.config.Ports = []types.ServicePortConfig{{Target: nodePort, HostIP: loopback().String()}}
 	s.config.CapDrop, s.config.SecurityOpt = []string{"ALL"}, []string{"no-new-privileges"}
 	empty := mount.Mount{Target: nodeData, VolumeOptions: &mount.VolumeOptions{NoCopy: true}}
 	s.attachments, s.volumes = []attachment{{empty, &storage{volume: true, owner: s}}}, []string{nodeData}
@@ -55,11 +56,16 @@ func nodeService(id nodes.ID, system string, theirs *image) *service {
 }
 
 // startNodes starts the containers of all nodes. It does not wait until the nodes listen.
-func (e *engine) startNodes(ctx context.Context, spec nodes.Spec, theirs *image) (*Compose, error) {
+func (e *engine) startNodes(ctx context.Context, spec nodes.Spec, theirs *image,
+	addresses map[nodes.ID]netip.AddrPort) (*Compose, error) {
 	var services []*service
 	var disks []*storage
 	for _, id := range spec.Topology.IDs() {
 		s := nodeService(id, spec.System.Name, theirs)
+		if address, ok := addresses[id]; ok {
+			port := &s.config.Ports[0]
+			port.HostIP, port.Published = address.Addr().String(), fmt.Sprint(address.Port())
+		}
 		services, disks = append(services, s), append(disks, s.attachments[0].storage)
 	}
 	spec.Clocks = false // nodes skew their own clocks

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"net/netip"
 	"time"
 
 	"faultlab/internal/unsynced"
@@ -49,12 +50,15 @@ func (o *own) word() string {
 
 // StartOwn creates a cluster of the topology's members, each running the system's own node in a copy of this program. The
 // program must pass its arguments to cmd.Main; a test binary does so in TestMain. StartOwn returns as Start does.
-func StartOwn(spec nodes.Spec) (*Own, error) {
+func StartOwn(spec nodes.Spec) (*Own, error) { return StartPublished(spec, nil) }
+
+// StartPublished is like [StartOwn], and the nodes in addresses also serve HTTP there.
+func StartPublished(spec nodes.Spec, addresses map[nodes.ID]netip.AddrPort) (*Own, error) {
 	self, err := executable()
 	if err != nil {
 		return nil, err
 	}
-	c, err := start(spec, append([]string{self}, nodeArgs(spec.System.Name)...), true, nil)
+	c, err := start(spec, append([]string{self}, nodeArgs(spec.System.Name)...), true, nil, addresses)
 	if err != nil {
 		return nil, err
 	}

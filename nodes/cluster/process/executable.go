@@ -19,7 +19,9 @@ func startsCopy(args []string) bool {
 	if len(args) < 3 {
 		return false
 	}
-	return slices.Equal(args[1:], nodeArgs(args[2])) || args[1] == Confined && strings.HasPrefix(args[2], "{")
+	node := nodeArgs(args[2]) // --http may follow
+	isNode := len(args) > len(node) && slices.Equal(args[1:1+len(node)], node)
+	return isNode || args[1] == Confined && strings.HasPrefix(args[2], "{")
 }
 
 var errNotLab = errors.New("process: this program cannot run as a node: main (in a test binary, TestMain) " +

@@ -11,8 +11,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -115,10 +117,11 @@ func Start(spec nodes.Spec) (*Cluster, error) {
 	if len(spec.Program) == 0 {
 		return nil, errors.New("process: there is no program to run")
 	}
-	return start(spec, spec.Program, false, nil)
+	return start(spec, spec.Program, false, nil, nil)
 }
 
-func start(spec nodes.Spec, program []string, own bool, cell *Cell) (c *Cluster, err error) {
+func start(spec nodes.Spec, program []string, own bool, cell *Cell,
+	http map[nodes.ID]netip.AddrPort) (c *Cluster, err error) {
 	spec.Observer = silent.IfNil(spec.Observer)
 	if err := Check(); err != nil {
 		return nil, err
@@ -157,6 +160,9 @@ func start(spec nodes.Spec, program []string, own bool, cell *Cell) (c *Cluster,
 			return c, fmt.Errorf("process: the node name %q is invalid or already in use", who.ID)
 		}
 		m := &member{c: c, id: who.ID, at: who, dir: filepath.Join(c.folder.Path, string(who.ID)), program: program}
+		if address, ok := http[who.ID]; ok {
+			m.program = append(slices.Clip(program), "--http", address.String())
+		}
 		c.members = append(c.members, m)
 		c.index[who.ID] = m
 		if err := errors.Join(os.Mkdir(m.dir, 0o777), cell.makePrivate(m.dir, len(c.members))); err != nil {

@@ -30,7 +30,7 @@ func StartIn(spec nodes.Spec, cell *Cell) (*Cluster, error) {
 	if len(spec.Program) == 0 {
 		return nil, errors.New("process: there is no program to run")
 	}
-	return start(spec, spec.Program, false, cell)
+	return start(spec, spec.Program, false, cell, nil)
 }
 
 // Lend lets all programs in the sandbox read a folder, which must be inside a folder that was passed to [Cell.Give].
