@@ -60,7 +60,8 @@ opens there at its failure. At the end, the run is judged and saved with your st
 
 With --on process or --on docker, a LAB runs as real nodes for 24 hours at most. Each node serves
 the requests of lab protocol over HTTP, on a port of 127.0.0.1. up prints two curl commands to start
-with. There is no workload and no verdict, and the data is removed at the end.
+with. There is no workload and no verdict, and the data is removed at the end. Faults on the
+links of clients do not affect curl. A rolling upgrade needs for=, which paces its restarts.
 
 The services of a compose FILE start in containers, with the file's ports, for 24 hours at most. If
 x-lab names a workload, its clients run continuously, and the run is judged at the end, with the
