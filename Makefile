@@ -18,7 +18,7 @@
 # make test-docker  the designs, compose files and the manual in containers; skipped with a message without Docker
 # make test-docker-brief   the part of test-docker that fits in CI
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/setup.sh
-# make test-servers        etcd, nats-server, hashicorp/raft, Galera, RabbitMQ and HAProxy in the simulator;
+# make test-servers        etcd, nats-server, hashicorp/raft, Galera, RabbitMQ, HAProxy and docker/* in the simulator;
 #                          SEEDS=50 seeds per set, RUN=Etcd for some tests
 # make track-record        the simulated entries of docs/reference/track-record.md and their controls; RUN=etcd for some
 # make test-regressions    regressions of ten bugs, after harmless edits and with the fixes; RUN=rare for some bugs

@@ -30,6 +30,7 @@ var arrows = []struct {
 }{
 	{"cmd/lab", []string{"cmd", "labs", "labs/*"}},
 	{"cmd/internal/audit", []string{"checker/ledger", "checker/merkle", "nodes/settlement", "nodes/wire"}},
+	{"cmd/node", []string{"labs", "labs/*", "nodes/host"}},
 	{"labs/internal/compact", []string{"checker/history", "nodes/pack"}},
 	{"labs/internal/standard", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/replicated"}},
 	{"labs/internal/project", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},

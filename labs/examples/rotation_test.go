@@ -48,6 +48,7 @@ func containerTurns() [][]string {
 		"ImagesReachTheSameVerdictsInTheSimulator/etcd",
 		"EtcdPassesTenSeeds",
 		"GoTestsRunInAContainer",
+		"DesignsPassOnContainers/settlement",
 		"AGradeInAContainerIsTheSame",
 		"CtrlCDuringAFaultLeavesNothing",
 	}, {
@@ -66,6 +67,7 @@ func containerTurns() [][]string {
 		"TheHTTPServiceFailsWithItsBug",
 		"FilesFromAContainerBelongToTheUser",
 		"AClassIsIsolatedInAContainer",
+		"SidecarClusterServesRequests",
 	}, {
 		"TheHarnessFailsOnlyWithItsBug/v0.7.0",
 		"InspectFindsWhenARowReachedTheReplica",
@@ -80,11 +82,13 @@ func containerTurns() [][]string {
 		"AClientWithADriverMovesIntoANamedImage",
 		"GoIsGradedInAContainer",
 		"ABrokenFileLeavesNothing",
+		"DesignsPassOnContainers/multi-master",
 		"NoAssertionIsLostToAKillAPowerLossOrAParallelProcess/v0.9.0",
 	}, {
 		"SimulatedPostgreSQLFailureBecomesRegression",
 		"TheHarnessFailsOnlyWithItsBug/v0.9.0",
 		"SentinelPassesWithoutFaults",
+		"DesignsPassOnContainers/queue",
 		"ImagesAreSimulatedInAContainer",
 		"ASignalEndsTheContainerOfACommand",
 	}}

@@ -1,0 +1,35 @@
+# The queue: three regions of three nodes. After "make", in this folder:
+#
+#   docker compose up --build --detach
+#   curl 127.0.0.1:7301/send -d '{"home":"A","key":"k","producer":"me","number":1,"values":["hello"]}'
+#   docker compose down --volumes
+version: "2.4"
+
+x-node: &node
+  build: {context: ../.., dockerfile: docker/Dockerfile}
+  command: node queue --listen :7000 --data /data --bug=${bug:-} --set raft-snapshot-entries=${snapshot:-1000}
+  x-lab-go: ../../cmd/node
+
+services:
+  a1: {<<: *node, environment: [LAB_NODE_ID=a1], volumes: ["a1:/data"], ports: ["127.0.0.1:7301:7000"]}
+  a2: {<<: *node, environment: [LAB_NODE_ID=a2], volumes: ["a2:/data"], ports: ["127.0.0.1:7302:7000"]}
+  a3: {<<: *node, environment: [LAB_NODE_ID=a3], volumes: ["a3:/data"], ports: ["127.0.0.1:7303:7000"]}
+  b1: {<<: *node, environment: [LAB_NODE_ID=b1], volumes: ["b1:/data"], ports: ["127.0.0.1:7304:7000"]}
+  b2: {<<: *node, environment: [LAB_NODE_ID=b2], volumes: ["b2:/data"], ports: ["127.0.0.1:7305:7000"]}
+  b3: {<<: *node, environment: [LAB_NODE_ID=b3], volumes: ["b3:/data"], ports: ["127.0.0.1:7306:7000"]}
+  c1: {<<: *node, environment: [LAB_NODE_ID=c1], volumes: ["c1:/data"], ports: ["127.0.0.1:7307:7000"]}
+  c2: {<<: *node, environment: [LAB_NODE_ID=c2], volumes: ["c2:/data"], ports: ["127.0.0.1:7308:7000"]}
+  c3: {<<: *node, environment: [LAB_NODE_ID=c3], volumes: ["c3:/data"], ports: ["127.0.0.1:7309:7000"]}
+
+volumes: {a1, a2, a3, b1, b2, b3, c1, c2, c3}
+
+x-lab:
+  workload: log
+  consistency: exactly-once
+  quorums: [[a1, a2, a3], [b1, b2, b3], [c1, c2, c3]]
+  client: ../client queue
+  rate: 20
+  concurrency: 6
+  set: {bug: "", snapshot: 1000}
+  knobs:
+    snapshot: {min: 20, max: 200}
