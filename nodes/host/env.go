@@ -26,6 +26,10 @@ func (e env) Send(to nodes.ID, body any) {
 	if h.acts > actsMax/2 {
 		h.sent.Add(body)
 	}
+	if m, ok := body.(merger); ok && h.members[to] && to != h.group.Self {
+		h.outbox = append(h.outbox, held{fsync: h.disk.barrier, to: to, unencoded: m})
+		return
+	}
 	text, err := h.codec.Encode(body) // even for a message to itself: a node must not share memory with a body
 	if err != nil {
 		panic(err)

@@ -104,6 +104,8 @@ type held struct {
 	to    nodes.ID
 	local any // a message to the node itself
 	body  []byte
+
+	unencoded merger // replaces body in a message that may be merged
 }
 
 // New creates a host and locks its data folder. It returns an error if the folder is not writable or is used by another
@@ -237,8 +239,12 @@ func (h *Host) settle() {
 		return // the node died in this turn, or before it
 	}
 	n := 0
-	for ; n < len(h.outbox) && h.outbox[n].fsync <= h.disk.done; n++ {
-		h.release(h.outbox[n])
+	for n < len(h.outbox) && h.outbox[n].fsync <= h.disk.done {
+		n++
+	}
+	merge(h.outbox[:n])
+	for _, x := range h.outbox[:n] {
+		h.release(x)
 	}
 	rest := copy(h.outbox, h.outbox[n:])
 	clear(h.outbox[rest:])
@@ -258,6 +264,13 @@ func (h *Host) release(x held) {
 		if back != nil {
 			h.write(back, wire.To(h.group.Self, x.to, x.body))
 		}
+	case x.unencoded != nil:
+		body, err := h.codec.Encode(x.unencoded)
+		if err != nil {
+			h.err = &Crash{What: crashtext.Panic + err.Error()} // as if Send had panicked
+			return
+		}
+		h.t.Send(x.to, body)
 	case h.members[x.to]:
 		h.t.Send(x.to, x.body)
 	}
