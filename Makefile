@@ -14,7 +14,7 @@
 # make generate     regenerate all generated files, including golden files; read the diff afterwards
 # make docs         regenerate only the tables and outputs of the manual
 # make cpu-times    the CPU seconds of each test of TARGET=test, the longest last
-# make picture      regenerate only the pictures in docs; needs chromium
+# make picture      regenerate only the pictures in docs and the designs' plots; needs chromium
 # make test-docker  the designs, compose files and the manual in containers; skipped with a message without Docker
 # make test-docker-brief   the part of test-docker that fits in CI
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/setup.sh
@@ -127,6 +127,9 @@ headless = $(chromium) --virtual-time-budget=5000
 
 # The playground's page keeps polling its server, so its picture waits for real time.
 picture: lab
+	./lab scale multi-master --plot labs/multimaster/scaling.svg
+	./lab scale queue --plot labs/queue/scaling.svg
+	./lab scale settlement --plot labs/settlement/scaling.svg
 	store=$$(mktemp -d) && trap 'kill $$up; wait; rm -rf $$store' EXIT; \
 	./lab run multi-master --nemesis partition --store $$store --quiet && \
 	$(headless) --window-size=1120,790 --screenshot=docs/report.png file://$$store/latest/report.html && \

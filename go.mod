@@ -40,6 +40,7 @@ require (
 	github.com/rabbitmq/amqp091-go v1.17.0 // the RabbitMQ adapter's client
 	github.com/russellhaering/goxmldsig v1.6.1 // signatures in XML, with a clock that can be set
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.1 // tests validate the generated schemas of protocols
+	github.com/shirou/gopsutil/v4 v4.26.6 // the machine's CPU utilization in lab scale; testcontainers-go needs it too
 	github.com/sirupsen/logrus v1.10.1 // the logger of compose-go, which is silenced while a compose file is read
 	github.com/spf13/cobra v1.10.2 // commands, help and shell completion
 	github.com/spf13/pflag v1.0.10 // cobra's flags, imported for its error types
@@ -126,7 +127,6 @@ require (
 	github.com/pmezard/go-difflib v1.0.0 // indirect
 	github.com/power-devops/perfstat v0.0.0-20240221224432-82ca36839d55 // indirect
 	github.com/sean-/seed v0.0.0-20170313163322-e2103e2c3529 // indirect
-	github.com/shirou/gopsutil/v4 v4.26.6 // indirect
 	github.com/stretchr/testify v1.12.1 // indirect
 	github.com/tklauser/go-sysconf v0.4.0 // indirect
 	github.com/tklauser/numcpus v0.12.0 // indirect

@@ -215,7 +215,7 @@ Exit status: ` + strings.Join(ends, "; ") + ".",
 		a.upCommand(),
 	)
 	root.AddCommand(a.controlCommands()...)
-	root.AddCommand(a.explainCommand(), a.inspectCommand(), a.protocolCommand(), a.goCommand())
+	root.AddCommand(a.explainCommand(), a.inspectCommand(), a.protocolCommand(), a.goCommand(), a.scaleCommand())
 	return root
 }
 

@@ -22,7 +22,7 @@ var commandGroups = []group{
 	{"Test in CI and on many machines", "regress summary worker nats"},
 	{"Operate a cluster by hand", "up fault heal status down audit"},
 	{"Teach a course", "course grade"},
-	{"Develop a design", "node tables"},
+	{"Develop a design", "node scale tables"},
 	{"Set up this machine", "doctor completion version"},
 }
 

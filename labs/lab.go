@@ -108,6 +108,12 @@ type Lab struct {
 	// unchanged, and may be nil.
 	Readable func(reply any) any
 
+	// KindOf, if not nil, returns a function that names the kind of a successful operation, for tables of latency:
+	// "payment between regions". For "", reports use the type of the request.
+	KindOf func(nodes.Topology) func(*history.Op) string
+	// Scaling is the load of lab scale, and may be nil. It needs KindOf.
+	Scaling *Scaling
+
 	// Audits check the saved disks of the nodes.
 	Audits []Audit
 

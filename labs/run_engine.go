@@ -79,6 +79,7 @@ func newEngine(lab Lab, o Options, topology nodes.Topology) *engine {
 		Reached: map[string]int{}, Logs: map[nodes.ID][]string{},
 	}
 	e.run.Description, e.run.Variant, e.run.AsCall, e.run.Readable = lab.Description, lab.Variant, lab.AsCall, lab.Readable
+	e.run.KindOf = lab.KindOf
 	for _, m := range topology.Members {
 		e.h.Members = append(e.h.Members, history.Member{ID: string(m.ID), Region: m.Region, Zone: m.Zone})
 	}

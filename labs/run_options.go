@@ -176,6 +176,7 @@ type Run struct {
 
 	AsCall   func(*history.Op) (function string, args, result json.RawMessage) // see Lab.AsCall
 	Readable func(reply any) any                                               // see Lab.Readable
+	KindOf   func(nodes.Topology) func(*history.Op) string                     // see Lab.KindOf
 
 	actionOf func(request any) (kind, text string) // see Lab.ActionOf
 

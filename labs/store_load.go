@@ -116,7 +116,7 @@ func outline(dir string, labs []Lab) (run *Run, lab Lab, j runJSON, err error) {
 	}
 	run = &Run{
 		Lab: j.Lab, Edition: j.Edition, Description: j.Description, Variant: lab.Variant, AsCall: lab.AsCall, Diagnostics: j.Diagnostics,
-		Readable: lab.Readable, actionOf: lab.ActionOf,
+		Readable: lab.Readable, KindOf: lab.KindOf, actionOf: lab.ActionOf,
 		Options: Options{
 			Seed: j.Seed, Time: a.Time, Calm: a.Calm, Rate: a.Rate, Clients: a.Clients, Nodes: a.Nodes,
 			Bug: a.Bug, Image: a.Image, Beyond: a.Beyond, Nemesis: a.Nemesis, Vary: a.Vary, On: a.On,

@@ -59,7 +59,8 @@ func TestManualsPicturesAreMadeByTheMakefile(t *testing.T) {
 	picture := regexp.MustCompile(`!\[[^]]*\]\(([^)]+)\)`)
 	for _, page := range allPages(t) {
 		for _, found := range picture.FindAllStringSubmatch(read(t, page), -1) {
-			if file := path.Join(path.Dir(page), found[1]); !strings.Contains(read(t, "Makefile"), "--screenshot="+file) {
+			file, makefile := path.Join(path.Dir(page), found[1]), read(t, "Makefile")
+			if !strings.Contains(makefile, "--screenshot="+file) && !strings.Contains(makefile, "--plot "+file) {
 				t.Errorf("%s: make picture does not write %s", page, file)
 			}
 		}

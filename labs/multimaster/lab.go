@@ -57,6 +57,9 @@ func Lab() labs.Lab {
 
 		RandomKnobs:    true,
 		ManualRequests: manualRequests,
+
+		KindOf:  requestKinds,
+		Scaling: scaling(),
 	})
 }
 

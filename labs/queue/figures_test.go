@@ -22,7 +22,7 @@ func TestFigures(t *testing.T) {
 		if op.Phase != history.Safety || op.Outcome != history.OK {
 			continue
 		}
-		if row := figureRow(op); row != "" {
+		if row := run.KindOf(run.Topology)(op); row != "" {
 			rows[row] = append(rows[row], (op.Return - op.Call).Round(100*time.Microsecond))
 		}
 		if out, ok := op.Out.(q.Records); ok && out.Copy && !out.Sealed {
@@ -33,29 +33,4 @@ func TestFigures(t *testing.T) {
 	for _, row := range slices.Sorted(maps.Keys(rows)) {
 		figures.Log(t, row, rows[row])
 	}
-}
-
-// figureRow returns the table row for the latency of a successful request, or "" if the table omits the request.
-func figureRow(op *history.Op) string {
-	out, _ := op.Out.(q.Records)
-	switch in := op.In.(type) {
-	case q.Send:
-		if in.Home == op.Region {
-			return "send within the client's region"
-		}
-		return "send to another region, " + min(in.Home, op.Region) + "–" + max(in.Home, op.Region)
-	case q.Commit, q.Deliver:
-		return "commit, or delivery to the sink"
-	case q.Join:
-		return "join of a consumer group"
-	case q.Poll:
-		if len(out.Records) > 0 {
-			return "poll that returns records"
-		}
-	case q.Read:
-		if out.Copy {
-			return "read of a local mirror"
-		}
-	}
-	return ""
 }

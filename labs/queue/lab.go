@@ -49,6 +49,9 @@ func Lab() labs.Lab {
 
 		RandomKnobs:    true,
 		ManualRequests: manualRequests,
+
+		KindOf:  func(nodes.Topology) func(*history.Op) string { return requestKind },
+		Scaling: scaling(),
 	})
 }
 

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/latency"
+	"faultlab/internal/plot"
 	"faultlab/internal/policy"
 	"faultlab/labs"
 )
@@ -26,7 +28,7 @@ type figure struct {
 	Crowded    string // text that replaces the bars if there are too many to draw
 	Actions    []span // one per admin action, unless it would hide behind another
 	Throughput throughput
-	Latency    latency
+	Latency    latencyPanel
 	Regions    []strip
 	Regional   bool // the regions have names worth showing
 	Dense      bool // there are so many nodes that their rows are low
@@ -64,7 +66,7 @@ type throughput struct {
 	HasLost, HasFails bool
 }
 
-type latency struct {
+type latencyPanel struct {
 	P50, P99, GaveUp string
 	Marks            []mark
 	Grid             string
@@ -303,7 +305,7 @@ func (s *series) drawThroughput() throughput {
 	y.num(zero)
 	t.ZeroY, t.Zero = string(y), percentOf(zero*10000/throughputHeight)
 	perSecond := int(int64(up) * int64(time.Second) / int64(s.width))
-	for _, n := range countTicks(perSecond) {
+	for _, n := range plot.Ticks(perSecond, 3) {
 		y := zero - int(int64(n)*int64(s.width/time.Microsecond)*int64(throughputHeight-60)/1e6/int64(up+down))
 		grid.op('M', 0, y)
 		grid.op('H', 10000)
@@ -313,43 +315,27 @@ func (s *series) drawThroughput() throughput {
 	return t
 }
 
-// countTicks returns at most three round tick values for an axis of counts whose maximum is top.
-func countTicks(top int) []int {
-	step := 1
-	for unit := 1; ; unit *= 10 {
-		for _, n := range []int{1, 2, 5} {
-			if step = n * unit; top/step <= 3 {
-				var ts []int
-				for t := step; t <= top; t += step {
-					ts = append(ts, t)
-				}
-				return ts
-			}
-		}
-	}
-}
-
 // drawLatency draws the median and p99 latency of successful operations, and the longest wait of those with an unknown outcome,
 // on a logarithmic scale.
-func (s *series) drawLatency() latency {
+func (s *series) drawLatency() latencyPanel {
 	low, high := time.Duration(1<<62), time.Duration(0)
 	for c := range s.columns {
-		if p := quantile(s.latency[c], 500); p >= 0 {
-			low, high = min(low, p), max(high, quantile(s.latency[c], 990))
+		if p := latency.Quantile(s.latency[c], 500); p >= 0 {
+			low, high = min(low, p), max(high, latency.Quantile(s.latency[c], 990))
 		}
 		if g := s.gaveUp[c]; g > 0 {
 			high, low = max(high, g), min(low, g)
 		}
 	}
 	if high == 0 {
-		return latency{}
+		return latencyPanel{}
 	}
 	from, to := decade(max(low, time.Microsecond)), decade(max(high, time.Microsecond))+1
 	if 3*powerOf(to-1) > high && to-1 > from { // high is under 3 times a power of ten, so the next decade is not needed
 		to--
 	}
 	scale := newLogScale(from, max(high, powerOf(to)), latencyHeight)
-	var l latency
+	var l latencyPanel
 	var grid path
 	for d := from; d <= to; d++ {
 		if y := scale.y(powerOf(d)); y >= 0 {
@@ -363,7 +349,7 @@ func (s *series) drawLatency() latency {
 		var p path
 		pen := byte('M')
 		for c := range s.columns {
-			v := quantile(s.latency[c], mille)
+			v := latency.Quantile(s.latency[c], mille)
 			if v < 0 {
 				pen = 'M'
 				continue

@@ -83,6 +83,7 @@ type page struct {
 	Impact     *impact
 	Broken     []broken
 	Shares     shares
+	Kinds      []kindRow
 	Actions    []actionGroup
 	Faults     []fault
 	Skipped    []string
@@ -165,6 +166,7 @@ func newPage(r *labs.Run, o Options) page {
 		}
 	})
 	p.draw("the table of success rates", func() { p.Shares = newShares(labs.Available(r.History)) })
+	p.draw("the table of latencies", func() { p.Kinds = kindRows(r) })
 	p.Kicker = []string{r.Lab, fmt.Sprintf("seed %d", r.Options.Seed)}
 	if r.Options.On != "" {
 		p.Kicker = append(p.Kicker, "on "+r.Options.On)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/latency"
 )
 
 // This file aggregates the operations into time columns for the chart. An operation belongs to the column of its call.
@@ -172,14 +173,6 @@ func phases(h *history.History, end time.Duration) []phase {
 	return ps
 }
 
-// quantile returns the mille/1000 quantile of the sorted values, or -1 if there are none.
-func quantile(sorted []time.Duration, mille int) time.Duration {
-	if len(sorted) == 0 {
-		return -1
-	}
-	return sorted[(len(sorted)*mille+999)/1000-1]
-}
-
 // facts returns the key figures of the run.
 func (s *series) facts() []fact {
 	fs := []fact{
@@ -190,8 +183,8 @@ func (s *series) facts() []fact {
 	}
 	if len(s.load) > 0 {
 		fs = append(fs,
-			fact{"median", short(quantile(s.load, 500)), "latency, ok"},
-			fact{"p99", short(quantile(s.load, 990)), "latency, ok"})
+			fact{"median", short(latency.Quantile(s.load, 500)), "latency, ok"},
+			fact{"p99", short(latency.Quantile(s.load, 990)), "latency, ok"})
 	}
 	return fs
 }

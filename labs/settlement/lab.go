@@ -53,6 +53,9 @@ func Lab() labs.Lab {
 		ClientForms:       nemesis.ClientForms,
 		RandomKnobs:       true,
 		ManualRequests:    manualRequests,
+
+		KindOf:  func(nodes.Topology) func(*history.Op) string { return requestKind },
+		Scaling: scaling(),
 	})
 }
 

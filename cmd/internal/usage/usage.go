@@ -32,6 +32,8 @@ func Expected(kind string) string {
 		return "a whole number, 0 or more"
 	case "uint64Slice":
 		return "seeds, such as 5,12"
+	case "intSlice":
+		return "whole numbers, such as 2,4"
 	case "int":
 		return "a whole number"
 	case "float64":

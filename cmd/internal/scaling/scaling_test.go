@@ -1,0 +1,137 @@
+package scaling
+
+import (
+	"bytes"
+	"context"
+	"encoding/xml"
+	"errors"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
+	"faultlab/labs/labstest"
+	"faultlab/labs/multimaster"
+	"faultlab/labs/queue"
+	"faultlab/labs/settlement"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/sim"
+	q "faultlab/nodes/queue"
+)
+
+func simulated(lab labs.Lab, shards ...int) Study {
+	start := func(spec nodes.Spec) (labs.Cluster, error) { return sim.Start(spec) }
+	return Study{Lab: lab, On: "sim", Start: start, Shards: shards, Cross: []int{0}, Clients: 8}
+}
+
+func run(t *testing.T, s Study) *Result {
+	t.Helper()
+	r, err := s.Run(t.Context(), func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func TestThroughputAndLatencyObeyLittlesLaw(t *testing.T) {
+	for _, lab := range []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} {
+		for _, p := range run(t, simulated(lab, 1, 2)).Points {
+			perShard := float64(p.Rate) * p.Kinds[0].P50.Seconds() / float64(p.Shards)
+			if perShard < 6.5 || perShard > 9.5 || p.Failed > 0 || p.Linear < 80 {
+				t.Errorf("%s: 8 clients have %.1f requests in flight: %+v", lab.Name, perShard, p)
+			}
+		}
+	}
+}
+
+func TestSpanningRequestsAreASlowerKind(t *testing.T) {
+	for _, lab := range []labs.Lab{multimaster.Lab(), settlement.Lab()} {
+		s := simulated(lab, 2)
+		s.Cross = []int{100, 0}
+		r := run(t, s)
+		local, spanning := r.Points[0].Kinds[0], r.Points[1].Kinds[0]
+		if len(r.kinds()) != 2 || spanning.P50 <= local.P50 {
+			t.Errorf("%s: local %+v, spanning %+v", lab.Name, local, spanning)
+		}
+		if !reflect.DeepEqual(r, run(t, s)) {
+			t.Errorf("%s: two studies differ", lab.Name)
+		}
+		var text bytes.Buffer
+		r.Print(terminal.NewPrinter(&text, terminal.Screen{Width: 80}))
+		if !strings.Contains(text.String(), spanning.Kind) {
+			t.Errorf("the text lacks %q:\n%s", spanning.Kind, &text)
+		}
+		if err := xml.Unmarshal(r.Plot(), new(struct{})); err != nil {
+			t.Errorf("%s: plot: %v", lab.Name, err)
+		}
+	}
+}
+
+func TestQueueLoadUsesTheRequestedNumberOfShards(t *testing.T) {
+	for _, shards := range []int{3, 5, 8} {
+		lab, used := queue.Lab(), map[q.Shard]bool{}
+		lab.KindOf = func(nodes.Topology) func(*history.Op) string {
+			return func(op *history.Op) string { used[op.Out.(q.SendOK).Shard] = true; return "" }
+		}
+		run(t, simulated(lab, shards))
+		if len(used) != shards {
+			t.Errorf("want %d shards, got %v", shards, used)
+		}
+	}
+}
+
+// This test complements the store's check O13.
+func TestMessageCostIsIndependentOfRangeCount(t *testing.T) {
+	messages := func(ranges int) float64 {
+		s := simulated(multimaster.Lab(), ranges)
+		system, meter := labstest.Metered(s.Lab.System)
+		s.Lab.System = system
+		s.Time = time.Second
+		s.Start = func(spec nodes.Spec) (labs.Cluster, error) {
+			c, err := sim.Start(spec)
+			c.After(s.Lab.Defaults.WarmUp+s.Lab.Scaling.RampUp, func() { meter.Messages = 0 })
+			return c, err
+		}
+		rate := run(t, s).Points[0].Rate
+		return float64(meter.Messages) / float64(rate)
+	}
+	if two, four := messages(2), messages(4); four > 1.03*two {
+		t.Errorf("a transaction takes %.2f messages on two ranges, and %.2f on four", two, four)
+	}
+}
+
+func TestBusyMachineIsNamedAsTheLimit(t *testing.T) {
+	s := Study{Lab: queue.Lab(), Real: true}
+	for percent, want := range map[int]bool{40: false, 97: true} {
+		r := s.result([]*Point{{CPU: 10}, {CPU: percent}})
+		if r.MachineLimited != want || strings.Contains(r.Bottleneck, "machine is the limit") != want {
+			t.Errorf("at %d%%: %+v", percent, r)
+		}
+	}
+}
+
+func TestStudyReportsWhyItCannotMeasure(t *testing.T) {
+	for want, change := range map[string]func(*Study){
+		"from 1 to 16":     func(s *Study) { s.Shards = []int{17} },
+		"from 0 to 100":    func(s *Study) { s.Cross = []int{-1} },
+		"needs --shards 2": func(s *Study) { s.Cross = []int{10} },
+		"queue spans":      func(s *Study) { s.Lab, s.Cross = queue.Lab(), []int{10} },
+		"--clients -1":     func(s *Study) { s.Clients = -1 },
+		"at most 1m":       func(s *Study) { s.Time = time.Hour },
+		ErrStalled.Error(): func(s *Study) { s.Lab.Outcome = func(_, _ any) history.Outcome { return history.Failed } },
+	} {
+		s := simulated(multimaster.Lab(), 1)
+		change(&s)
+		if _, err := s.Run(t.Context(), func(string) {}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	if _, err := simulated(queue.Lab(), 1, 2).Run(ctx, func(string) { cancel() }); !errors.Is(err, context.Canceled) {
+		t.Errorf("after an interrupt: %v", err)
+	}
+}

@@ -1,0 +1,149 @@
+package scaling
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"time"
+
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/usage"
+	"faultlab/internal/pool"
+	"faultlab/labs"
+	"faultlab/nodes"
+)
+
+const (
+	maxClients = 4096
+	saturated  = 85 // percent of CPU utilization from which this machine counts as the limit
+)
+
+// A Study measures one cluster for each combination of Shards and Cross. Zero settings select the design's defaults.
+type Study struct {
+	Lab   labs.Lab
+	On    string // the name of the runtime
+	Start func(nodes.Spec) (labs.Cluster, error)
+	Real  bool // the runtime uses real time
+
+	Shards, Cross []int
+	Clients       int // per shard
+	Time          time.Duration
+}
+
+// A Result is the outcome of a [Study]. Points are ordered by Cross, and then by Shards.
+type Result struct {
+	Format         int           `json:"format"`
+	Lab            string        `json:"lab"`
+	On             string        `json:"on"`
+	Unit           string        `json:"unit"`
+	Clients        int           `json:"clients_per_shard"`
+	Time           time.Duration `json:"time_ns"`
+	Load           string        `json:"load"`
+	CostModel      string        `json:"cost_model"`
+	Bottleneck     string        `json:"bottleneck"`
+	MachineLimited bool          `json:"machine_limited"`
+	Points         []*Point      `json:"points"`
+}
+
+// setDefaults fills in the zero settings. Real clusters get less load, because they share one machine.
+func (s *Study) setDefaults() {
+	design := s.Lab.Scaling
+	shards, cross := []int{1, 2, 4, 8, 16}, []int{0, 10, 50}
+	if s.Real {
+		shards, cross = shards[:2], cross[:2]
+		s.Clients = cmp.Or(s.Clients, 64)
+		s.Time = cmp.Or(s.Time, 2*time.Second)
+	}
+	s.Clients = cmp.Or(s.Clients, design.Clients)
+	s.Time = cmp.Or(s.Time, design.Time)
+	if s.Shards == nil {
+		s.Shards = slices.DeleteFunc(shards, func(n int) bool { return n > design.MaxShards })
+	}
+	if s.Cross == nil {
+		s.Cross = slices.DeleteFunc(cross, func(n int) bool { return n > 0 && !design.Spans })
+	}
+}
+
+// points checks the settings, and returns the points to measure.
+func (s *Study) points() (all []*Point, err error) {
+	design := s.Lab.Scaling
+	for _, cross := range slices.Compact(slices.Sorted(slices.Values(s.Cross))) {
+		for _, shards := range slices.Compact(slices.Sorted(slices.Values(s.Shards))) {
+			switch {
+			case shards < 1 || shards > design.MaxShards:
+				return nil, usage.Errorf("--shards %d: it must be from 1 to %d for %s", shards, design.MaxShards, s.Lab.Name)
+			case cross < 0 || cross > 100:
+				return nil, usage.Errorf("--cross %d: it must be a percentage from 0 to 100", cross)
+			case cross > 0 && !design.Spans:
+				return nil, usage.Errorf("--cross %d: no request of %s spans %ss", cross, s.Lab.Name, design.Unit)
+			case cross == 0 || shards > 1:
+				all = append(all, &Point{Shards: shards, Cross: cross})
+			}
+		}
+	}
+	switch {
+	case all == nil:
+		return nil, usage.Errorf("--cross needs --shards 2 or more")
+	case s.Clients < 1 || s.Clients > maxClients:
+		return nil, usage.Errorf("--clients %d: it must be from 1 to %d", s.Clients, maxClients)
+	case s.Time < 0 || s.Time > time.Minute:
+		return nil, usage.Errorf("--time %s: it must be positive and at most 1m", phrase.Duration(s.Time))
+	}
+	return all, nil
+}
+
+// Run measures all points. It calls progress with a description of the point that it waits for.
+func (s Study) Run(ctx context.Context, progress func(string)) (*Result, error) {
+	s.setDefaults()
+	points, err := s.points()
+	if err != nil {
+		return nil, err
+	}
+	if s.Real {
+		ctx = pool.WithJobs(ctx, 1)
+	}
+	measure := func(ctx context.Context, p *Point) (*Point, error) { return p, s.measure(ctx, p) }
+	base := points[0]
+	for p, wait := range pool.Start(ctx, len(points), slices.Values(points), measure) {
+		name := fmt.Sprintf("%s, %d%% cross", phrase.Count(p.Shards, s.Lab.Scaling.Unit), p.Cross)
+		progress(fmt.Sprintf("cluster %d of %d: %s", slices.Index(points, p)+1, len(points), name))
+		if _, err := wait(); err != nil {
+			return nil, fmt.Errorf("measure %s: %w", name, err)
+		}
+		if p.Cross != base.Cross {
+			base = p
+		}
+		p.Linear = 100 * p.Rate * base.Shards / (base.Rate * p.Shards)
+	}
+	return s.result(points), ctx.Err()
+}
+
+// result adds the settings, the cost model and the bottleneck to the measured points.
+func (s *Study) result(points []*Point) *Result {
+	design := s.Lab.Scaling
+	r := &Result{
+		Format: labs.Format, Lab: s.Lab.Name, On: s.On, Unit: design.Unit, Clients: s.Clients, Time: s.Time,
+		Load: design.About, Bottleneck: design.Bottleneck, Points: points,
+		CostModel: fmt.Sprintf("Time is simulated. A node needs %d µs of CPU time per received message, whatever its "+
+			"size. An fsync takes 0.5 ms, and covers all waiting writes. Links keep messages in order, and have "+
+			"unlimited bandwidth. Round trips: 0.6 ms in a zone, 1 ms between zones", handling.Microseconds()),
+	}
+	for _, trip := range design.Topology(1).RoundTrips {
+		r.CostModel += fmt.Sprintf(", %d ms %s–%s", trip.Time.Milliseconds(), trip.A, trip.B)
+	}
+	r.CostModel += "."
+	if !s.Real {
+		return r
+	}
+	r.CostModel = fmt.Sprintf("Time and fsyncs are real. All nodes, the clients and lab share one disk and %s.",
+		phrase.Count(runtime.NumCPU(), "core"))
+	busiest := slices.MaxFunc(points, func(a, b *Point) int { return a.CPU - b.CPU })
+	r.MachineLimited = busiest.CPU >= saturated
+	if r.MachineLimited {
+		r.Bottleneck = fmt.Sprintf("This machine is the limit: its cores were up to %d%% busy. "+
+			"--on sim gives each node a core and a disk of its own.", busiest.CPU)
+	}
+	return r
+}
