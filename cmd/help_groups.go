@@ -90,7 +90,7 @@ var flagGroups = map[string][]group{
 		{"Output", "store quiet"},
 	},
 	"up": {
-		{"Playground", "bug bin stage nodes at"},
+		{"Designs and saved runs", "on port bug bin stage nodes at"},
 		{"System under test", "set profile allow-host-access"},
 		{"Load", "workload rate timeout seed"},
 		{"Faults", "allow beyond"},

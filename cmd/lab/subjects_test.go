@@ -173,7 +173,7 @@ func TestScriptInSimulatorIsRepeatedAndBecomesRegression(t *testing.T) {
 
 func TestSubjectTableHasEveryCommand(t *testing.T) {
 	covered := strings.Fields("down fault heal status nats") // try_up and try_worker use them
-	covered = append(covered, strings.Fields("build completion course doctor go image init list node protocol scale tables version")...)
+	covered = append(covered, strings.Fields("audit build completion course doctor go image init list node protocol scale tables version")...)
 	for _, command := range subjectCommands {
 		covered = append(covered, command.name)
 	}

@@ -192,8 +192,10 @@ try_up() {
 		return
 	fi
 	[[ $subject != *'--on sim'* ]] || compose=
-	needs "$compose" 'it takes a simulated lab, or the containers of a compose file'
-	lab up $compose --workload none >up.log 2>&1 &
+	local cluster=${compose:+$compose --workload none}
+	[[ $subject != multi-master* ]] || cluster=$subject
+	needs "$cluster" 'it takes a design, a simulated lab, or the containers of a compose file'
+	lab up $cluster >up.log 2>&1 &
 	lab status --wait 2m && lab fault pause:$node && lab heal && lab down || { cat up.log; exit 1; }
 }
 
