@@ -31,9 +31,19 @@ client that sends lines of the message protocol, such as
 
   {"src":"c1","dest":"a1","body":{"type":"txn","msg_id":1}}
 
-The same port serves HTTP: POST /TYPE takes a request of lab protocol as JSON, and GET /health
-reports whether the node runs. Status 200 means success, 504 an unknown outcome, and any other
-status a definite failure.
+The same port serves HTTP. POST /TYPE takes the fields of a request of lab protocol as a JSON
+object. GET /health reports that the node runs, even without a quorum. The statuses are:
+
+  200            success; a payment's state says whether money moved
+  504            unknown outcome; the node waits 5 s, or as in ?timeout=20s
+  409            the design refused the request
+  503            the node has not started, or is overloaded
+  400, 404, 405  invalid JSON, or an unknown field, type or method
+  403            the request is from a web page, or for a foreign domain name
+  408, 413, 431  the request is too slow or too large
+
+Any error but 504 means that this attempt had no effect. A transaction without a session gets a
+new one, so repeating it applies it again.
 
 On SIGTERM the node finishes the work in progress and exits. If it is killed, it recovers all
 acknowledged data when it restarts.

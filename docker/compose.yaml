@@ -5,6 +5,7 @@
 # Node a1 listens on 127.0.0.1:7001, and the other nodes on ports 7002 to 7009. Each node has a sidecar container that
 # owns its network. The sidecars listen on ports 7101 to 7109.
 # To remove the cluster and its data, run the same command with "down --volumes" in place of "up ...".
+# lab run refuses this file because of its sidecars; use multi-master/compose.yaml for that.
 version: "2.4"
 
 x-holder: &holder

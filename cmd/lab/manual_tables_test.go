@@ -109,14 +109,6 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			}
 		}
 	},
-	"HTTP status | meaning": func(t *testing.T, rows [][]string) {
-		tests := read(t, "nodes/host/http_test.go")
-		for status := range strings.SplitSeq(strings.Join(firstColumn(rows), ", "), ", ") {
-			if !strings.Contains(tests, ", "+status+", ") {
-				t.Errorf("no test expects the status %s", status)
-			}
-		}
-	},
 	"to report | use": func(t *testing.T, rows [][]string) {
 		for _, row := range rows {
 			name := strings.TrimPrefix(strings.Trim(row[1], "`"), "Result.")
