@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"sync/atomic"
+	"time"
 )
 
 type object = map[string]any
@@ -31,6 +32,8 @@ func main() {
 
 // post sends a request, and decodes a successful reply. An error is an unknown outcome, unless Fail marks it.
 func post(ctx context.Context, node, path string, body object, reply any) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second) // a power loss leaves a connection half-open
+	defer cancel()
 	text, _ := json.Marshal(body)
 	request, err := http.NewRequestWithContext(ctx, "POST", "http://"+node+":7000"+path, bytes.NewReader(text))
 	if err != nil {

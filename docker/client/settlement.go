@@ -18,7 +18,7 @@ func pay(ctx context.Context, node string, amount int) error {
 	}
 	for ctx.Err() == nil {
 		var reply struct{ State string }
-		err := post(ctx, node, "/pay?timeout=1s", payment, &reply)
+		err := post(ctx, node, "/pay", payment, &reply)
 		switch {
 		case err != nil || reply.State == "accepted":
 			time.Sleep(100 * time.Millisecond)
@@ -34,6 +34,6 @@ func pay(ctx context.Context, node string, amount int) error {
 
 func balance(ctx context.Context, node string) (int, error) {
 	var reply struct{ Posted int }
-	err := post(ctx, node, "/get_balance?timeout=1s", object{"account": account}, &reply)
+	err := post(ctx, node, "/get_balance", object{"account": account}, &reply)
 	return reply.Posted, err
 }
