@@ -103,12 +103,18 @@ func TestMessageCostIsIndependentOfRangeCount(t *testing.T) {
 	}
 }
 
-func TestBusyMachineIsNamedAsTheLimit(t *testing.T) {
-	s := Study{Lab: queue.Lab(), Real: true}
-	for percent, want := range map[int]bool{40: false, 97: true} {
-		r := s.result([]*Point{{CPU: 10}, {CPU: percent}})
-		if r.MachineLimited != want || strings.Contains(r.Bottleneck, "machine is the limit") != want {
-			t.Errorf("at %d%%: %+v", percent, r)
+func TestBottleneckFollowsMeasuredCPU(t *testing.T) {
+	for _, c := range []struct {
+		real bool
+		cpu  int
+		want string
+	}{
+		{false, 40, "No CPU"}, {false, 97, queue.Lab().Scaling.Bottleneck}, {true, 40, "No CPU"}, {true, 97, "This machine"},
+	} {
+		s := Study{Lab: queue.Lab(), Real: c.real}
+		r := s.result([]*Point{{CPU: 10}, {CPU: c.cpu}})
+		if r.MachineLimited != (c.want == "This machine") || !strings.HasPrefix(r.Bottleneck, c.want) {
+			t.Errorf("%+v: %+v", c, r)
 		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 const (
 	maxClients = 4096
-	saturated  = 85 // percent of CPU utilization from which this machine counts as the limit
+	saturated  = 85 // percent of CPU utilization from which a node or this machine counts as the limit
 )
 
 // A Study measures one cluster for each combination of Shards and Cross. Zero settings select the design's defaults.
@@ -134,14 +134,17 @@ func (s *Study) result(points []*Point) *Result {
 		r.CostModel += fmt.Sprintf(", %d ms %s–%s", trip.Time.Milliseconds(), trip.A, trip.B)
 	}
 	r.CostModel += "."
-	if !s.Real {
-		return r
+	if s.Real {
+		r.CostModel = fmt.Sprintf("Time and fsyncs are real. All nodes, the clients and lab share one disk and %s. "+
+			"Messages between regions are delayed as with --on sim.", phrase.Count(runtime.NumCPU(), "core"))
 	}
-	r.CostModel = fmt.Sprintf("Time and fsyncs are real. All nodes, the clients and lab share one disk and %s.",
-		phrase.Count(runtime.NumCPU(), "core"))
 	busiest := slices.MaxFunc(points, func(a, b *Point) int { return a.CPU - b.CPU })
-	r.MachineLimited = busiest.CPU >= saturated
-	if r.MachineLimited {
+	switch {
+	case busiest.CPU < saturated:
+		r.Bottleneck = "No CPU was found saturated, so more --clients may raise these rates. " +
+			"The design has these limits: " + design.Bottleneck
+	case s.Real:
+		r.MachineLimited = true
 		r.Bottleneck = fmt.Sprintf("This machine is the limit: its cores were up to %d%% busy. "+
 			"--on sim gives each node a core and a disk of its own.", busiest.CPU)
 	}
