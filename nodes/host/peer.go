@@ -107,8 +107,10 @@ func (p *peer) run() {
 	defer close(p.done)
 	var conn net.Conn
 	var gone chan struct{} // the other end has closed
+	var unregister func() bool
 	hangUp := func() {
 		if conn != nil {
+			unregister()
 			conn.Close()
 			conn = nil
 		}
@@ -129,6 +131,8 @@ func (p *peer) run() {
 			if conn = p.dial(); conn == nil {
 				return
 			}
+			opened := conn
+			unregister = context.AfterFunc(p.stop, func() { opened.Close() }) // interrupts a blocked write
 			gone = make(chan struct{})
 			go watchEnd(conn, gone)
 		}
@@ -164,8 +168,7 @@ func (p *peer) dial() net.Conn {
 		conn, err := d.DialContext(p.stop, "tcp", address)
 		if err == nil {
 			limitUnacked(conn)
-			context.AfterFunc(p.stop, func() { conn.Close() })
-			if _, err = conn.Write(p.hello); err == nil {
+			if _, err = conn.Write(p.hello); err == nil { // it fits in the empty send buffer
 				p.reached(true)
 				return conn
 			}
