@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"net/netip"
+	"reflect"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -52,6 +53,7 @@ type Console struct {
 	// These fields are accessed only from the cluster's event loop.
 	containers containers // nil if the cluster has none
 	events     int        // how many events of the history have been considered for Say
+	retained   int        // how many events remained when old ones were last dropped
 	crashed    []nodes.ID // the nodes of a design that have failed by themselves, until "heal" restarts them
 	processes  nemesis.Processes
 	broken     int          // how many failures of nodes have been reported
@@ -173,6 +175,10 @@ func (c *Console) beat(helm *labs.Helm) {
 			}
 		}
 	}
+	if c.o.Addresses != nil && !c.hand.Judged && len(events) > 2*c.retained+eventsPerKind {
+		events = newestEvents(events)
+		helm.History().Events, c.retained = events, len(events)
+	}
 	c.events = len(events)
 	for ; c.o.Addresses != nil && c.broken < len(helm.Broken()); c.broken++ {
 		b := helm.Broken()[c.broken]
@@ -191,6 +197,28 @@ func (c *Console) beat(helm *labs.Helm) {
 		}
 		c.hand.over = true
 	}
+}
+
+// eventsPerKind is how many events of each node and type are kept for real nodes, whose history is never judged.
+const eventsPerKind = 256
+
+// newestEvents returns the last events of each node and type. Faults find their targets in rare events such as elections,
+// so frequent events must not displace those.
+func newestEvents(events []history.Event) (kept []history.Event) {
+	type kind struct {
+		node  string
+		event reflect.Type
+	}
+	seen := map[kind]int{}
+	for _, e := range slices.Backward(events) {
+		k := kind{e.Node, reflect.TypeOf(e.Event)}
+		seen[k]++
+		if seen[k] <= eventsPerKind {
+			kept = append(kept, e)
+		}
+	}
+	slices.Reverse(kept)
+	return kept
 }
 
 // services returns the table of all services. The parameter targets gives the state in which faults have left each

@@ -146,3 +146,14 @@ func TestTheConsolesPageInABrowser(t *testing.T) {
 		t.Errorf("the browser logged %q", logged)
 	}
 }
+
+func TestFrequentEventsDoNotDisplaceRareOnes(t *testing.T) {
+	events := []history.Event{{Node: "n1", Event: "elected"}, {Node: "n2", Event: 0}}
+	for i := range 3 * eventsPerKind {
+		events = append(events, history.Event{Node: "n1", Event: i})
+	}
+	want := slices.Concat(events[:2], events[len(events)-eventsPerKind:])
+	if got := newestEvents(events); !slices.Equal(got, want) {
+		t.Errorf("kept %v, want %v", got, want)
+	}
+}
