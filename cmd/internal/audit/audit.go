@@ -13,6 +13,7 @@ import (
 	"math/bits"
 	"os"
 	"path/filepath"
+	"runtime"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -109,7 +110,7 @@ func (j Job) export(ctx context.Context, out io.Writer) error {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	if err := errors.Join(syncPath(j.Export), syncPath(filepath.Join(j.Export, ".."))); err != nil {
+	if err := errors.Join(syncDir(j.Export), syncDir(filepath.Join(j.Export, ".."))); err != nil {
 		return err
 	}
 	if err := j.call(ctx, settlement.ConfirmExport{Shard: j.Shard, Size: size}, new(settlement.Done)); err != nil {
@@ -143,7 +144,7 @@ func (j Job) store(ctx context.Context, path string, logSize, first uint64) erro
 	if err != nil {
 		return err
 	}
-	return syncPath(path)
+	return syncFile(path)
 }
 
 // prove gets and verifies a proof for one entry or one full segment. Both are subtrees, so the upper part of the first
@@ -187,8 +188,20 @@ func readJSON(path string, value any) error {
 	return nil
 }
 
-func syncPath(path string) error {
-	file, err := os.Open(path)
+// syncDir makes the names in a folder durable. On Windows that is neither possible nor necessary.
+func syncDir(path string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
+	return syncFile(path)
+}
+
+func syncFile(path string) error {
+	access := os.O_RDONLY
+	if runtime.GOOS == "windows" { // which syncs only a file that is open for writing
+		access = os.O_RDWR
+	}
+	file, err := os.OpenFile(path, access, 0)
 	if err != nil {
 		return err
 	}
