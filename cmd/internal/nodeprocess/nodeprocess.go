@@ -32,8 +32,7 @@ type Options struct {
 func (o *Options) Bind(f *pflag.FlagSet) {
 	f.StringVar(&o.listen, "listen", os.Getenv("LAB_LISTEN"),
 		"the `HOST:PORT` to listen on; gossip uses the next port (default: $LAB_LISTEN, or 127.0.0.1:7000)")
-	f.StringVar(&o.http, "http", os.Getenv("LAB_HTTP"),
-		"a further `HOST:PORT` that serves only HTTP, also with --stdio (default: $LAB_HTTP)")
+	f.StringVar(&o.http, "http", "", "a further `HOST:PORT` that serves only HTTP, also with --stdio")
 	f.StringVar(&o.data, "data", os.Getenv("LAB_DATA"),
 		"the `folder` for the node's disk (default: $LAB_DATA, or a temporary folder)")
 	f.BoolVar(&o.stdio, "stdio", false,
