@@ -5,7 +5,7 @@ import "faultlab/nodes"
 // A merger is an immutable body that can be combined with a later body to the same node, such as raftlog.Raft. Under
 // load, merging saves most of the messages between nodes, which are the largest cost of a write.
 type merger interface {
-	Merge(next any) (merged any, ok bool)
+	MergeOutgoing(next any) (merged any, ok bool)
 }
 
 // merge combines the mergers among messages that are about to be sent. An absorbed message becomes the zero value.
@@ -18,7 +18,7 @@ func merge(ready []held) {
 			continue
 		}
 		if earlier := last[x.to]; earlier != nil {
-			if merged, ok := earlier.unencoded.Merge(x.unencoded); ok {
+			if merged, ok := earlier.unencoded.MergeOutgoing(x.unencoded); ok {
 				earlier.unencoded = merged.(merger)
 				*x = held{}
 				continue

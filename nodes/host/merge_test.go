@@ -10,7 +10,7 @@ import (
 
 type Joinable struct{ S string }
 
-func (j Joinable) Merge(next any) (any, bool) {
+func (j Joinable) MergeOutgoing(next any) (any, bool) {
 	s := j.S + next.(Joinable).S
 	return Joinable{s}, len(s) <= 2
 }

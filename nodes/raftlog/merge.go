@@ -12,9 +12,9 @@ const (
 	maxMergedBytes   = 16 << 10
 )
 
-// Merge returns one message with the effect of r followed by next, if there is such a message. Appends merge if their
-// entries are contiguous, and an acknowledgement replaces an earlier one. Merge modifies neither message.
-func (r Raft) Merge(next any) (merged any, ok bool) {
+// MergeOutgoing returns one message with the effect of r followed by next, if there is one. Appends merge if their
+// entries are contiguous, and an acknowledgement replaces an earlier one. Neither message is modified.
+func (r Raft) MergeOutgoing(next any) (merged any, ok bool) {
 	later, _ := next.(Raft)
 	a, b := r.Message, later.Message
 	switch {

@@ -47,11 +47,11 @@ func TestMergeCombinesOnlyContiguousAppendsAndRisingAcks(t *testing.T) {
 		"then rejected":  {ack(3, false), ack(5, true), nil},
 		"first rejected": {ack(3, true), ack(5, false), nil},
 	} {
-		if got, ok := c.a.Merge(c.b); ok != (c.want != nil) || !reflect.DeepEqual(got, c.want) {
+		if got, ok := c.a.MergeOutgoing(c.b); ok != (c.want != nil) || !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: got %v, %v, want %v", name, got, ok, c.want)
 		}
 	}
 	if !reflect.DeepEqual(first, appendOf(2, 3, 1)) {
-		t.Errorf("Merge modified its receiver: %v", first)
+		t.Errorf("MergeOutgoing modified its receiver: %v", first)
 	}
 }
