@@ -22,6 +22,9 @@ func (j *judge) availability() []labs.Guarantee {
 		return standard.Requests{Name: name, Of: counts, Writes: writeKinds, AtLeast: atLeast}
 	}
 	a1 := standard.OneNodeDown(j.topology, txns("transactions", 200, standard.Matching(isTxn)))
+	a1.Covers = func(h *history.History, op *history.Op, _ string, _ checker.Faults) bool {
+		return !judging.Reordered(h, op.Call, op.Return) || !j.leavesRegion(h, op) // for the same reason as in A5
+	}
 
 	a2 := standard.RegionCut(j.topology, "A2", "available-outside-cut",
 		"the other regions answer 99% of their local single-range transactions, with no gap over 2 s. Keys left "+

@@ -26,6 +26,23 @@ func TestRemoteWriteIsDueOnlyIfARouterHadTimeForIt(t *testing.T) {
 	}
 }
 
+func TestReorderingExcusesOnlyRemoteTimeouts(t *testing.T) {
+	for _, c := range []struct {
+		key, fault string
+		fails      bool
+	}{{"C1/l1", "reorder", false}, {"A1/l1", "reorder", true}, {"C1/l1", "duplicate", true}} {
+		h := &history.History{Windows: []history.Window{{Kind: c.fault, Took: true, End: healed}}}
+		for at := -8 * second; at < -2*second; at += second / 50 {
+			op := did(at, second, program("c1", 1, mm.Op{F: mm.Append, Key: c.key}), nil)
+			op.Phase = history.Safety
+			h.Ops = append(h.Ops, op)
+		}
+		if r := judged(t, "A1", h); r.Verdict == history.Fail != c.fails {
+			t.Errorf("%+v: %v: %s", c, r.Verdict, r.Reason)
+		}
+	}
+}
+
 func TestOnlyFencesMayBeUnsupported(t *testing.T) {
 	unsupported := wire.Error{Code: wire.NotSupported}
 	for _, c := range []struct {

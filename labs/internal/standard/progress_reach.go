@@ -121,12 +121,25 @@ func (p Progress) apply(w history.Window, e *epoch, members []history.Member) {
 		unrecorded := w.LinkDelay == 0 && w.LossPerMille == 0
 		if unrecorded || w.LinkDelay > p.MaxDelay || w.LossPerMille > maxLossPerMille {
 			setLinks(w.Hurts, unreliable)
+		} else if w.Kind == "reorder" { // it adds up to ten times a link's latency, which LinkDelay omits
+			setLinks(betweenRegions(w.Hurts, members), unreliable)
 		}
 	default: // the effects of this kind are unknown
 		for _, m := range members {
 			setNodes([]string{m.ID}, unreliable)
 		}
 	}
+}
+
+// betweenRegions returns those of the links that connect members in different regions.
+func betweenRegions(links []history.Link, members []history.Member) []history.Link {
+	region := map[string]string{}
+	for _, m := range members {
+		region[m.ID] = m.Region
+	}
+	return slices.DeleteFunc(slices.Clone(links), func(l history.Link) bool {
+		return region[l.From] == region[l.To] || region[l.From] == "" || region[l.To] == ""
+	})
 }
 
 // between returns the epochs that overlap the period [from, to).

@@ -68,6 +68,17 @@ func TestProgressIsDueWhileTheClientReachesAQuorum(t *testing.T) {
 	}
 }
 
+func TestReorderingExcusesProgressOnlyBetweenRegions(t *testing.T) {
+	reorder := history.Window{Kind: "reorder", Hurts: []history.Link{{From: "b", To: "a"}}, LinkDelay: 20 * time.Millisecond}
+	for region, want := range map[string]history.Verdict{"A": history.Fail, "B": history.Pass} {
+		h := progressHistory(func(_ int, call time.Duration) bool { return call/(10*time.Second) == 1 }, reorder)
+		h.Members = []history.Member{{ID: "a", Region: "A"}, {ID: "b", Region: region}, {ID: "c", Region: "A"}}
+		if r := progressOfOneGroup().Check(h); r.Verdict != want {
+			t.Errorf("b in region %s: %s: %s", region, r.Verdict, r.Reason)
+		}
+	}
+}
+
 func TestProgressAllowsForAFailoverAndReportsTheJudgedTime(t *testing.T) {
 	failover := func(_ int, call time.Duration) bool { return call > 9*time.Second && call < 13*time.Second }
 	r := progressOfOneGroup().Check(progressHistory(failover, history.Window{Kind: "kill", Nodes: []string{"c"}}))
