@@ -122,3 +122,28 @@ func TestBacklogAfterFaultIsThunderingHerdExceptInOlderRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyColdCachesExcuseLowHitRates(t *testing.T) {
+	for _, c := range []struct {
+		crashed []string
+		until   time.Duration
+		want    history.Verdict
+	}{
+		{[]string{"a1", "a2"}, 29 * time.Second, history.Pass},
+		{[]string{"a1", "a2"}, 19 * time.Second, history.Fail},
+		{[]string{"a1"}, 29 * time.Second, history.Fail},
+	} {
+		h := &history.History{
+			Members: []history.Member{{ID: "a1"}, {ID: "a2"}, {ID: "a3"}}, Healed: 30 * time.Second,
+			Windows: []history.Window{{Kind: "power-loss", Nodes: c.crashed, End: c.until, Took: true}},
+		}
+		miss := done(40, cdn.Get{Name: page}, cdn.Object{From: "core"})
+		miss.Phase = history.Recovery
+		for range 500 {
+			h.Ops = append(h.Ops, miss)
+		}
+		if r := hitRates(h); r.Verdict != c.want {
+			t.Errorf("%+v: %v: %s", c, r.Verdict, r.Reason)
+		}
+	}
+}

@@ -17,7 +17,7 @@ import (
 const (
 	settled     = 6 * time.Second            // after the last heal
 	nearAgain   = cdn.AvoidFor + time.Second // after the last heal, edges use their own region's cluster again
-	refilled    = 10 * time.Second           // after a purge of all objects
+	refilled    = 10 * time.Second           // after the caches were emptied
 	fromEdge    = 2 * time.Millisecond
 	fromCluster = 8 * time.Millisecond // for one part from the region's own cluster
 	fromCore    = 700 * time.Millisecond
@@ -135,13 +135,30 @@ func hitRates(h *history.History) history.Result {
 	}
 	r := history.Passed("of %s after recovery, edge caches answered %d and the origin answered %d",
 		judging.Count(all, "read"), from["edge"], from["core"])
-	emptied := slices.ContainsFunc(h.Windows, func(w history.Window) bool { return w.Form == purgeAll && w.End+refilled > h.Healed })
 	low := checker.BelowShare(from["edge"], all, edgeLeast) || checker.BelowShare(all-from["core"], all, 1000-coreMost)
-	if all >= 500 && low && !emptied {
+	if all >= 500 && low && !coldCaches(h) {
 		return history.Refuted(nil, "%s; edge caches must answer at least %s and the origin at most %s",
 			r.Reason, judging.Percent(edgeLeast), judging.Percent(coreMost))
 	}
 	return judging.Enough(r, all, 300, "reads were answered after recovery")
+}
+
+// coldCaches reports whether the caches are still filling in the recovery phase, because all objects were purged or most
+// nodes crashed shortly before it.
+func coldCaches(h *history.History) bool {
+	crashed := map[string]bool{}
+	for _, w := range h.Windows {
+		switch {
+		case w.End+refilled <= h.Healed:
+		case w.Form == purgeAll:
+			return true
+		case w.Took && judging.Crashes.Has(w.Kind):
+			for _, id := range w.Nodes {
+				crashed[id] = true
+			}
+		}
+	}
+	return 2*len(crashed) > len(h.Members)
 }
 
 // farthest returns the longest round trip from a region to another one.
