@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"strconv"
 	"strings"
 	"time"
@@ -22,6 +23,7 @@ type Cursor struct {
 
 	opaque  bool // the nodes are programs, whose memory cannot be read
 	effects *effects
+	design  presenter          // nil if the workload is not one
 	resume  chan time.Duration // the time of the next pause
 	paused  chan *labs.Helm
 	ended   chan struct{}
@@ -41,9 +43,16 @@ func Open(ctx context.Context, lab labs.Lab, o labs.Options) (*Cursor, error) {
 		Describe: trace.Describer(lab.System), opaque: lab.Traits(o).UserCode(), effects: &effects{},
 		resume: make(chan time.Duration), paused: make(chan *labs.Helm), ended: make(chan struct{}),
 	}
+	if workload := lab.Workload; workload != nil {
+		lab.Workload = func(t nodes.Topology, r *rand.Rand) labs.Workload {
+			w := workload(t, r)
+			c.design, _ = w.(presenter)
+			return w
+		}
+	}
 	plain := o
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
-		if spec.Tracer == nil && !c.opaque {
+		if spec.Tracer == nil {
 			spec.Tracer = c.effects
 		}
 		return plain.StartCluster(ctx, spec)

@@ -179,6 +179,7 @@ func frameOf(m reflect.Method, found bool) *trace.Frame {
 
 // effects is a tracer that keeps the call stacks of the first sends and writes of one step.
 type effects struct {
+	trail  *Trail // if not nil, it gets every action
 	active bool
 	stacks [8][24]uintptr
 	used   [][]uintptr
@@ -198,31 +199,8 @@ func (e *effects) Record(a nodes.Action) nodes.ActionID {
 		stack := e.stacks[len(e.used)][:]
 		e.used = append(e.used, stack[:runtime.Callers(2, stack)])
 	}
-	return 0
-}
-
-// A Replica is a node's view of one Raft group.
-type Replica struct {
-	Group                    string
-	Term                     uint64
-	Leader                   nodes.ID // as far as the node knows
-	Last, Committed, Applied uint64   // indexes in its log
-	Log                      []string // its last entries
-}
-
-// Replicas returns the Raft groups of a design's node, each with its last n entries.
-func (c *Cursor) Replicas(id nodes.ID, n uint64) (all []Replica) {
-	for _, g := range state.Find[raftlog.Group](c.Memory(id)) {
-		r := Replica{g.Name(), g.Term(), g.Leader(), g.LastIndex(), g.Committed(), g.Applied(), nil}
-		for index := r.Last - min(n, r.Last) + 1; index <= r.Last; index++ {
-			if text := c.entryText(g, index); text != "" {
-				r.Log = append(r.Log, text)
-			}
-		}
-		if r.Last > 0 { // otherwise the node is a spare
-			all = append(all, r)
-		}
+	if e.trail != nil {
+		return e.trail.record(a)
 	}
-	slices.SortFunc(all, func(a, b Replica) int { return strings.Compare(a.Group, b.Group) })
-	return all
+	return 0
 }

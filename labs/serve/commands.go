@@ -1,15 +1,18 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
 
+	"faultlab/internal/excerpt"
 	"faultlab/internal/inspect"
 	"faultlab/labs"
 	"faultlab/nemesis"
@@ -56,6 +59,8 @@ func (c *Console) Command(ctx context.Context, line string) (text string, status
 		err = c.sleep(ctx, strings.Join(args, ""))
 	case "heal":
 		text, err = c.heal(ctx, args)
+	case "follow", "next", "replicas":
+		text, err = c.show(ctx, name, strings.Join(args, " "))
 	case "fault":
 		text, err = c.inject(ctx, args)
 	default:
@@ -88,6 +93,47 @@ func (c *Console) sleep(ctx context.Context, text string) error {
 	}
 	return ctx.Err()
 }
+
+// show executes "follow [N]", "next" or "replicas [KEY]".
+func (c *Console) show(ctx context.Context, name, arg string) (string, error) {
+	if c.hand.Place.Real { // a user's own fault may have this name
+		return c.inject(ctx, []string{name, arg})
+	}
+	if err := c.await(ctx); err != nil {
+		return "", err
+	}
+	var lines []string
+	err := c.hand.send(ctx, order{do: func(*labs.Helm) (err error) {
+		p := c.hand.playground
+		switch {
+		case name == "replicas":
+			p.key, p.group = cmp.Or(arg, p.key), ""
+			lines = p.replicaLines()
+			return nil
+		case name == "follow":
+			err = p.follow(arg)
+		case p.following():
+			err = p.step(false)
+		default:
+			return errors.New("no followed request is in progress; use follow first")
+		}
+		if err == nil {
+			c.hand.speed, lines = 0, p.followLines()
+		}
+		return err
+	}})
+	if err != nil {
+		return "", err
+	}
+	var b strings.Builder
+	for _, line := range lines {
+		fmt.Fprintln(&b, strings.Join(rowOfText.FindAllString(excerpt.Printable(line), -1), "\n    "))
+	}
+	return strings.ReplaceAll(b.String(), " \n", "\n"), nil
+}
+
+// rowOfText matches the words that fit into 80 columns after an indent, or a part of a longer word.
+var rowOfText = regexp.MustCompile(`.{1,76}( |$)|.{1,76}`)
 
 // order waits until the cluster is ready, runs the given function on the cluster's event loop, and returns the
 // function's output lines.

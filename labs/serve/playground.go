@@ -33,11 +33,11 @@ type playground struct {
 	tainted  bool          // the current action may change the workload even if it is rejected
 	open     map[int]bool  // by index in the schedule, the faults that were injected without a duration
 
-	key, group string         // whose replicas the page shows
-	steps      []inspect.Step // the last ones that were taken one by one
-	stepping   bool
-	everyStep  bool // heartbeats and timers count as steps too
-	stepped    bool // a step has been taken since stepping was set
+	viewState
+	steps     []inspect.Step // the last ones that were taken one by one
+	stepping  bool
+	everyStep bool // heartbeats and timers count as steps too
+	stepped   bool // a step has been taken since stepping was set
 
 	violations []labs.Judged
 	judgedOps  int       // the operations that had ended in the last prefix that was judged
@@ -198,6 +198,7 @@ func (p *playground) fork(at time.Duration) error {
 		return err
 	}
 	p.cursor, p.steps, p.violations, p.judgedOps = cursor, nil, nil, -1
+	p.attachTrail()
 	if err := cursor.RunTo(at); err != nil {
 		return err
 	}
@@ -209,6 +210,9 @@ func (p *playground) fork(at time.Duration) error {
 
 // counts reports whether a call of a node is a step that the person has asked for.
 func (p *playground) counts(a nodes.Action) bool {
+	if p.stepping && !p.everyStep && p.following() {
+		return p.trail.Handles(a)
+	}
 	return p.stepping && (p.everyStep || a.Kind != nodes.ActionTimer && !p.cursor.Describe(a).Routine)
 }
 
@@ -257,6 +261,9 @@ func (p *playground) switchBug(bug string) error {
 func (p *playground) step(every bool) error {
 	p.stepping, p.everyStep, p.stepped = true, every, false
 	defer func() { p.stepping = false }()
+	if !every && p.following() {
+		return p.stepRequest()
+	}
 	sim, to := p.cursor.Simulator(), min(p.cursor.Time()+stepHorizon, p.end())
 	sent, ended := len(p.flights()), p.endedOps()
 	for !p.stepped && p.cursor.Time() < min(to, p.end()) {

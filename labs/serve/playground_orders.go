@@ -54,6 +54,12 @@ func (h *hand) parseForPlayground(name string, args []string, form url.Values) (
 		return order{do: func(*labs.Helm) error { h.playground.key, h.playground.group = key, ""; return nil }}, nil
 	case "group":
 		return order{do: func(*labs.Helm) error { h.playground.group = arg; return nil }}, nil
+	case "raw":
+		return order{do: func(*labs.Helm) error { h.playground.raw = nodes.ID(arg); return nil }}, nil
+	case "follow":
+		return pausing(func(p *playground) error { return p.follow(arg) })
+	case "unfollow":
+		return order{do: func(*labs.Helm) error { h.playground.trail = nil; return nil }}, nil
 	case "idle":
 		return inject(idleLoad)
 	case "request":

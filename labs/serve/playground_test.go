@@ -166,7 +166,7 @@ func TestHeldMessageArrivesOnReleaseAndDroppedMessageNever(t *testing.T) {
 	if read, write := in.Operations[0], in.Operations[1]; read.Outcome != history.Unknown || write.Outcome != history.OK {
 		t.Errorf("the dropped read is %s, and the released append is %s", read.Outcome, write.Outcome)
 	}
-	if r := in.Replicas[0]; in.Group != "A1" || r.Term == 0 || !strings.Contains(strings.Join(r.Values, ""), "cells[A1/l0]") {
+	if r := in.Replicas[0]; in.Group != "A1" || r.Term == 0 || strings.Join(r.Values, "") != "[1]" {
 		t.Errorf("group %s, replica %+v", in.Group, r)
 	}
 	for _, wrong := range []string{"drop a1 a2 9", "request a1: dance", "request a1: read Z9/l0", "request x9: any", "go soon"} {

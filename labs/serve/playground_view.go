@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
 	"faultlab/internal/inspect"
-	"faultlab/internal/state"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -33,7 +31,11 @@ type inside struct {
 
 	Key, Group string
 	Groups     []string
-	Replicas   []replicaView
+	Replicas   []replicaView // the members of Group, or all nodes if there is no Raft group
+	Log        []logRow
+	Others     []replicaView // the other nodes that hold the key
+	Raw        *rawView
+	Follow     *followView
 
 	Nodes   []nodeView
 	Regions []regionView
@@ -42,6 +44,7 @@ type inside struct {
 
 type operationView struct {
 	history.Op
+	Number         int // for the command "follow"
 	Request, Reply string
 }
 
@@ -59,13 +62,6 @@ type flightView struct {
 	Nth        int // among the messages on its link, from 1
 	Text, Path string
 	Routine    bool
-}
-
-type replicaView struct {
-	inspect.Replica
-	Node   nodes.ID
-	Role   string
-	Values []string // the entries of its state that mention the key
 }
 
 type nodeView struct {
@@ -86,7 +82,6 @@ const (
 	operationsShown = 5
 	flightsDrawn    = 200
 	flightsListed   = 8
-	entriesShown    = 4
 	changesShown    = 12
 )
 
@@ -117,75 +112,23 @@ func (p *playground) inside(targets []nodeState) *inside {
 		in.Steps = append(in.Steps, stepView{s.Cause.At, inspect.Sentence(s.Cause), s.Lines(changesShown)})
 	}
 	p.addReplicas(in)
+	in.Follow = p.followView()
+	if p.raw != "" {
+		in.Raw = &rawView{p.raw, p.stateLines(p.raw, "", rawLinesShown)}
+	}
 	p.draw(in, targets)
 	return in
 }
 
 func (p *playground) operation(op history.Op) operationView {
 	content := func(body any) string { return inspect.Content(p.cursor.Describe(nodes.Action{Body: body})) }
-	v := operationView{op, content(op.In), "no reply yet"}
+	v := operationView{op, op.Index, content(op.In), "no reply yet"}
 	if op.Out != nil {
 		v.Reply = content(op.Out)
 	} else if op.Return > 0 {
 		v.Reply = "timeout; the outcome is unknown"
 	}
 	return v
-}
-
-// addReplicas adds the members of one Raft group, and the other nodes whose state mentions the key. Unless the person has
-// chosen a group, it is the one that those mentions lie in. A program shows its last log lines instead.
-func (p *playground) addReplicas(in *inside) {
-	c, ids := p.cursor, p.cursor.Topology().IDs()
-	replicas, entries := make([][]inspect.Replica, len(ids)), make([][]state.Entry, len(ids))
-	reader, mentions := state.NewReader(state.Filter{Key: p.key}), map[string]int{}
-	for i, id := range ids {
-		replicas[i] = c.Replicas(id, entriesShown)
-		if len(state.WordsOf(p.key)) > 0 {
-			entries[i] = reader.Read(c.Memory(id))
-		}
-		for _, r := range replicas[i] {
-			in.Groups = append(in.Groups, r.Group)
-			for _, e := range entries[i] {
-				mentions[r.Group] += strings.Count(e.Path, "["+r.Group+"]")
-			}
-		}
-	}
-	in.Groups = slices.Compact(slices.Sorted(slices.Values(in.Groups)))
-	in.Group = p.group
-	if in.Group == "" && len(in.Groups) > 0 {
-		in.Group = slices.MaxFunc(in.Groups, func(a, b string) int { return mentions[a] - mentions[b] })
-	}
-	var others []replicaView
-	for i, id := range ids {
-		v := replicaView{Node: id, Role: "not a member"}
-		for _, e := range entries[i][max(0, len(entries[i])-entriesShown):] {
-			v.Values = append(v.Values, e.Path+" = "+state.Shorten(e.Value))
-		}
-		switch member := slices.IndexFunc(replicas[i], func(r inspect.Replica) bool { return r.Group == in.Group }); {
-		case member >= 0:
-			v.Replica = replicas[i][member]
-			v.Role = role(id, v.Leader)
-			in.Replicas = append(in.Replicas, v)
-		case p.lab.Traits(p.options).UserCode():
-			log := c.Log(id)
-			v.Role, v.Log = "its last log lines", log[max(0, len(log)-2*entriesShown):]
-			others = append(others, v)
-		case v.Values != nil:
-			others = append(others, v)
-		}
-	}
-	in.Replicas = append(in.Replicas, others...)
-}
-
-// role returns the role of a replica, given the leader that it knows.
-func role(id, leader nodes.ID) string {
-	switch leader {
-	case id:
-		return "leader"
-	case "":
-		return "knows no leader"
-	}
-	return "follows " + string(leader)
 }
 
 // The radii of the picture, whose nodes lie on a circle. Clients are outside the circle.
