@@ -172,6 +172,7 @@ test-builds:
 
 test-designs:
 	$(LONG) $(DESIGNS) $(MAIN) -reached 60
+	LAB_PLAYGROUND=1 $(LONG) ./labs/serve -run 'EveryKnownBug|EveryPhase|EveryRequest'
 
 test-real:
 	$(TEST) $(REAL)

@@ -103,6 +103,9 @@ func (run *Run) Judge(lab Lab) {
 		say(history.Undetermined, "%s", cmp.Or(run.EndedEarly, "the run was interrupted before recovery and the final reads"))
 	default:
 		plan := slices.Equal(run.Options.Nemesis, []string{planned})
+		if n := len(run.Schedule); n > 0 && run.Schedule[n-1].Anytime { // the earlier faults may have been generated
+			plan = false
+		}
 		windows := run.History.Windows
 		if run.Traits().policy().OwnFaults {
 			windows = excused(lab.ground(run.Topology, run.Options), windows, plan)
@@ -266,6 +269,9 @@ func (g Guarantee) appliesUnder(f nemesis.Fault) bool {
 // Unexercised returns why a run with this schedule does not judge the guarantee, or "" if it does.
 func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 	for _, f := range s {
+		if (f.Anytime || isJSON(f.Request)) && !g.Safety() {
+			return "only safety is judged after a request in JSON or an action outside the fault phase"
+		}
 		if !g.appliesUnder(f) {
 			return fmt.Sprintf("the guarantee does not apply under %s, which is among this run's faults",
 				faultName(f.Kind, f.Form))

@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"faultlab/checker/history"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
-// This file decides whether a system call that the simulator lacks, or a user-defined fault that failed, could have caused
-// a failure. Such a failure is doubted: its verdict is unknown, but it keeps its evidence and its signature.
+// This file decides whether a system call that the simulator lacks, a failed user-defined fault or a person's action could
+// have caused a failure. Such a failure is doubted: its verdict is unknown, but it keeps its evidence and signature.
 
 // doubtLead starts the clause that says why a failure is doubted.
 const doubtLead = "; this failure is doubted, because "
@@ -61,11 +62,41 @@ func (run *Run) withDoubt(g Guarantee, r history.Result) history.Result {
 	if doubt == "" && safety && slices.ContainsFunc(run.History.Windows, failedBefore) {
 		doubt = doubtLead + "a user-defined fault had failed, and may have left the system in an unintended state"
 	}
+	if doubt == "" {
+		doubt = run.doubtOfActions(g)
+	}
 	if doubt != "" {
 		r.Verdict, r.Doubt = history.Undetermined, true
 		r.Reason += doubt
 	}
 	return r
+}
+
+// doubtOfActions returns the clause that doubts a violation of g if a person has broken an assumption of the checkers,
+// unless the history before that action violates g too. Otherwise it returns "".
+func (run *Run) doubtOfActions(g Guarantee) string {
+	h, doubt := *run.History, ""
+	at := h.End
+	final := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Phase == history.Final })
+	late := final >= 0 && slices.ContainsFunc(run.Schedule, func(f nemesis.Fault) bool { return f.Anytime })
+	if i := slices.IndexFunc(h.Windows, func(w history.Window) bool { return late && w.Start > h.Ops[final].Call }); i >= 0 {
+		at, doubt = h.Windows[i].Start, "the checks assume that no action disturbs the final reads"
+	}
+	if i := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.ClientFault == nemesis.Manual && op.Call <= at }); i >= 0 {
+		at, doubt = h.Ops[i].Call, "a request in JSON can break the checks' assumptions, such as unique values"
+	}
+	if doubt == "" {
+		return ""
+	}
+	before := *run
+	before.History, before.unfinished = &h, true
+	h.Ops, h.Events, h.Windows = slices.Clone(h.Ops), slices.Clone(h.Events), slices.Clone(h.Windows)
+	h.Carried, h.Disks = nil, nil
+	cutHistory(&h, at-1)
+	if r, _ := before.check(g, before.checked()); r.Verdict == history.Fail && g.holdsOnPrefixes() {
+		return ""
+	}
+	return doubtLead + doubt
 }
 
 // doubtOfCrash is like [Run.doubt] for a node that broke.

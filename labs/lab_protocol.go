@@ -84,6 +84,9 @@ func (lab Lab) replyCheck() func(request, reply any, text []byte) error {
 func (e *engine) notingViolations(s nodes.Spec) nodes.Spec {
 	if check := s.System.CheckReply; check != nil {
 		s.System.CheckReply = func(request, reply any, text []byte) error {
+			if e.sentJSON && !e.lab.JudgesReplies {
+				reply = nil // skips Endpoint.Check, because a reused request id gets the reply to another request
+			}
 			err := check(request, reply, text)
 			e.violated = e.violated || err != nil
 			return err

@@ -30,6 +30,9 @@ type client struct {
 	overdue int  // requests that are due and not yet sent; at most 1 unless scripted
 	reading bool // the final reads have started and are not finished
 
+	manual bool     // it sends only a person's requests in JSON, and the workload does not know it
+	queued *Request // a person's request that waits for the operation in progress
+
 	returned time.Duration // when the last operation returned
 	lastNode nodes.ID      // the node that the last operation was sent to
 
@@ -130,9 +133,14 @@ func (c *client) proceed() {
 		c.stopWaiting()
 	}
 	switch {
-	case c.busy, !c.reading && !c.behind():
+	case c.busy, !c.reading && !c.behind() && c.queued == nil:
 	case c.e.cluster.Now() <= c.returned:
 		c.e.sendAfter(c.returned+time.Nanosecond-c.e.cluster.Now(), c.next)
+	case c.queued != nil:
+		r := *c.queued
+		c.queued = nil
+		c.e.manualOps = append(c.e.manualOps, len(c.e.h.Ops))
+		c.send(r, nil)
 	case c.reading:
 		c.reading = c.invoke()
 	default:
@@ -285,10 +293,13 @@ func (c *client) finish(now time.Duration, reply any, outcome history.Outcome) {
 }
 
 // callWorkload runs a workload callback. A workload may panic on a malformed reply from an external node; the panic is recovered and
-// recorded as a failure of the node that the client used last.
+// recorded as a failure of the node that the client used last, unless a request in JSON may have caused it.
 func (c *client) callWorkload(call func()) {
+	if c.manual {
+		return
+	}
 	defer func() {
-		if what := recover(); what != nil {
+		if what := recover(); what != nil && !c.e.sentJSON {
 			if c.lastNode == "" {
 				panic(what) // no operation has ended yet, so this is a bug in the workload
 			}

@@ -41,7 +41,10 @@ type engine struct {
 	idle            int         // the number of active faults that stop the load
 	leaders         *leaderPoll // nil unless the leader is polled
 	job             *jobState   // nil unless the lab has a Job
-	injector        *injector   // nil before the fault phase
+	injector        *injector   // nil before the fault phase, unless a fault starts in the warm-up
+	overtime        overtime
+	manualOps       []int // see [Helm.ManualOps]
+	sentJSON        bool  // a person has sent a request in JSON, whose effects the workload does not expect
 
 	budget       *workBudget      // nil unless the fault phase was lengthened, and its end is still open
 	backingOff   bool             // see [engine.awaitBackoff]
@@ -94,7 +97,13 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	end := p.calm
 	e.h.Ops = make([]history.Op, 0, min(e.o.Rate*int(min(p.end, 3*time.Minute)/time.Second), 1<<17))
 	e.phase, e.loading = history.WarmUp, true
-	e.startPauses(context.WithoutCancel(ctx), p)
+	// Faults must be healed even if the run is interrupted.
+	steady := context.WithoutCancel(ctx)
+	e.startPauses(steady, p)
+	e.deferLateFaults(ctx, p)
+	if s := e.run.Schedule; len(s) > 0 && s[0].Anytime {
+		e.startFaults(steady, p.warm)
+	}
 	resumeLoad := e.idleInWarmUp()
 	e.startLoad()
 	e.pollLeader()
@@ -106,10 +115,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	if err := e.startJob(ctx); err != nil {
 		return err
 	}
-	// Faults must be healed even if the run is interrupted.
-	steady := context.WithoutCancel(ctx)
-	faults := e.startFaults(steady)
-	e.injector = faults
+	faults := e.startFaults(steady, e.cluster.Now())
 	for i := range e.h.Events { // the elections of the warm-up
 		e.cueEvent(e.h.Events[i].Event)
 	}
@@ -141,6 +147,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	}
 	e.amendAdminWindows(e.h.Windows)
 	e.dropOvertaken()
+	e.scheduleLateFaults(steady, p)
 	if p, err = e.awaitBackoff(ctx, p); err != nil {
 		return err
 	}
@@ -163,6 +170,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	}
 	if ctx.Err() == nil && !e.tooManyCrashes() {
 		e.phase = history.Final
+		p.end = max(p.end, e.overtime.readsEnd)
 		for _, c := range e.clients {
 			c.reading, c.overdue = true, 0
 			c.proceed() // a client that is still busy (inexact clock, lagging script) reads when its operation ends
@@ -334,10 +342,10 @@ func (e *engine) drain(ctx context.Context, atMost, end time.Duration) error {
 // step runs the cluster until its clock reaches the parameter to. It records each node failure (nodes.Broken), and
 // keeps the other nodes running.
 func (e *engine) step(to, end time.Duration) error {
-	if e.pauses != nil {
-		return e.stepWithPauses(to, end)
+	if err := e.stepWithPauses(to, end); err != nil || !e.overtime.active {
+		return err
 	}
-	return e.advance(to, end)
+	return e.runOvertime(end)
 }
 
 // advance is like [engine.step], without pauses.

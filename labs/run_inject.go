@@ -17,13 +17,17 @@ import (
 type injector struct {
 	cluster Cluster
 	player  *nemesis.Player
+	play    func(nemesis.Schedule) // replaces the player
 	windows []history.Window
 	missed  map[int]int      // the index in windows of each fault whose step or role never came, by its index in the schedule
 	calling []nemesis.Window // of the faults that called functions of the client
 }
 
-// startFaults starts to inject the schedule, whose times count from now.
-func (e *engine) startFaults(ctx context.Context) *injector {
+// startFaults starts to inject the schedule, whose times count from began, unless that has been done.
+func (e *engine) startFaults(ctx context.Context, began time.Duration) *injector {
+	if e.injector != nil {
+		return e.injector
+	}
 	s := &injector{cluster: e.cluster, missed: map[int]int{}}
 	e.run.Struck = make([][]nodes.ID, len(e.run.Schedule))
 	if stepTriggered(e.run.Schedule) {
@@ -43,7 +47,7 @@ func (e *engine) startFaults(ctx context.Context) *injector {
 	e.cued = e.run.Schedule.Cued()
 	e.lastWrite = e.cluster.Now()
 	e.watch(&target)
-	s.player = nemesis.Play(ctx, target, e.run.Schedule, e.cluster.Now(), func(i int, w nemesis.Window) {
+	done := func(i int, w nemesis.Window) {
 		if e.watcher.ended && i >= e.watcher.unreached || e.job.overtakes(i, w, e.healing) {
 			return
 		}
@@ -60,7 +64,10 @@ func (e *engine) startFaults(ctx context.Context) *injector {
 			s.missed[i] = len(s.windows)
 		}
 		s.windows = append(s.windows, e.window(w))
-	})
+	}
+	s.play = func(faults nemesis.Schedule) { s.player = nemesis.Play(ctx, target, faults, began, done) }
+	s.play(e.run.Schedule)
+	e.injector = s
 	return s
 }
 

@@ -19,7 +19,7 @@ const Beat = 100 * time.Millisecond
 // and at most for Options.Time. On the simulator Steer may block, because the clock stands still during the call. The
 // injected faults become the run's schedule, so the run can be replayed like any other.
 //
-// Options.Pause also gets a Helm, in every phase. It can inject and heal faults only during the fault phase.
+// Options.Pause also gets a Helm, in every phase. Outside the fault phase, its faults get nemesis.Fault.Anytime.
 type Helm struct {
 	e       *engine
 	ctx     context.Context // for healing faults, even if the run is interrupted
@@ -106,7 +106,7 @@ func (h *Helm) Now() time.Duration { return h.e.cluster.Now() - h.began }
 // Began returns when the fault phase started, on the clock of the history.
 func (h *Helm) Began() time.Duration { return h.began }
 
-// Limit returns the maximum length of the fault phase.
+// Limit returns the maximum length of the fault phase, or after that phase the latest end of a new fault.
 func (h *Helm) Limit() time.Duration { return h.limit }
 
 // Topology returns the topology of the run.
@@ -138,7 +138,7 @@ func (h *Helm) Leads() map[string][]nodes.ID {
 // Faults returns the faults injected so far, in order, and whether each is still active. In a run with
 // a plan, the faults that have yet to start are included, and count as active from the start of the fault phase.
 func (h *Helm) Faults() (all nemesis.Schedule, active []bool) {
-	for i, f := range h.e.run.Schedule {
+	for i, f := range slices.Concat(h.e.run.Schedule, h.e.overtime.planned) {
 		all, active = append(all, f), append(active, h.e.injector != nil && h.e.injector.player.Active(i))
 	}
 	return all, active
@@ -152,14 +152,14 @@ func (h *Helm) Struck(i int) nemesis.Strike {
 	return h.e.injector.player.Struck(i)
 }
 
-// takeControl makes the actions of a pause a part of the run. It returns an error outside the fault phase.
-func (h *Helm) takeControl() error {
-	if h.e.phase != history.Safety || h.e.healing {
-		return errors.New("faults and requests are possible only in the fault phase")
-	}
+// takeControl makes the actions of a pause a part of the run.
+func (h *Helm) takeControl() {
 	h.e.helm = h
-	return nil
+	h.e.startFaults(h.ctx, h.began)
 }
+
+// ManualOps returns the indexes in the history of the requests that a person has sent; see nemesis.ManualRequest.
+func (h *Helm) ManualOps() []int { return h.e.manualOps }
 
 // Strike injects a fault now. The fault lasts for f.For or, if that is 0, until it is healed. The error is a sentence that says
 // why the fault cannot be injected.
@@ -167,10 +167,9 @@ func (h *Helm) Strike(f nemesis.Fault) error {
 	if f.Step != nil {
 		return errors.New("a manual fault is injected immediately, so it cannot wait for a step or an event")
 	}
-	if err := h.takeControl(); err != nil {
-		return err
-	}
+	h.takeControl()
 	f.At = h.Now()
+	f.Anytime = h.e.phase != history.Safety || h.e.healing
 	if f.For <= 0 {
 		f.For = h.limit - f.At
 	}
@@ -191,7 +190,7 @@ func (h *Helm) Strike(f nemesis.Fault) error {
 	}
 	h.e.run.Schedule, h.e.run.Struck = all, append(h.e.run.Struck, nil)
 	i := len(all) - 1
-	h.e.injector.player.Strike(h.ctx, i, f, h.began)
+	h.e.strike(h.ctx, i, h.began)
 	windows := h.e.injector.windows
 	if h.e.injector.player.Active(i) || windows[len(windows)-1].Took {
 		return nil
@@ -221,24 +220,23 @@ func (h *Helm) Draw(spec string) (nemesis.Fault, error) {
 
 // Heal ends the fault at index i of Faults, if it is active.
 func (h *Helm) Heal(i int) error {
-	if err := h.takeControl(); err != nil {
-		return err
-	}
+	h.takeControl()
 	return h.e.injector.player.Heal(h.ctx, i)
 }
 
 // End ends the fault phase. Active faults are healed, and the run continues with its remaining phases.
 func (h *Helm) End() error {
-	if err := h.takeControl(); err != nil {
-		return err
+	if h.e.phase == history.WarmUp {
+		return errors.New("the fault phase has not started")
 	}
+	h.takeControl()
 	var errs []error
 	for i := range h.e.run.Schedule {
 		errs = append(errs, h.Heal(i))
 	}
 	h.over = true
 	err := errors.Join(errs...)
-	if err == nil && h.e.pauses != nil && !h.e.cued { // cues count from the earlier faults
+	if err == nil && h.e.pauses != nil && !h.e.cued && !h.e.healing { // cues count from the earlier faults
 		h.e.dropMissed()
 	}
 	return err

@@ -23,32 +23,59 @@ type ManualWorkload interface {
 	Manual(c *Client, words []string) (Request, error)
 }
 
-// requestByHand makes a free client of a node's region send one request to that node, without retries. It returns why
-// that is impossible, or "".
+// requestByHand makes a client of a node's region send one request to that node, without retries. If no suitable client
+// is free, a busy one sends the request next. It returns why that is impossible, or "".
 func (e *engine) requestByHand(to nodes.ID, text string) (why string) {
 	node, _ := e.run.Topology.Member(to)
-	for _, c := range e.clients {
-		if c.Region != node.Region || c.busy || c.crashed > 0 || e.cluster.Now() <= c.returned {
-			continue
-		}
-		c.Number++
-		r, err := e.manualRequest(c, strings.Fields(text))
-		if err == nil && r.Body != nil {
-			c.send(Request{Body: r.Body, To: []nodes.ID{to}, Deadline: r.Deadline}, nil)
-			return ""
-		}
-		c.Number--
-		if err != nil {
-			return err.Error()
+	if isJSON(text) {
+		return e.sendJSON(node, text)
+	}
+	for _, waits := range []bool{false, true} {
+		for _, c := range e.clients {
+			usable := c.Region == node.Region && c.crashed == 0 && c.queued == nil && !c.manual
+			if !usable || waits != (c.busy || e.cluster.Now() <= c.returned) {
+				continue
+			}
+			c.Number++
+			r, err := e.manualRequest(c, strings.Fields(text))
+			if err == nil && r.Body != nil {
+				c.queued = &Request{Body: r.Body, To: []nodes.ID{to}, Deadline: r.Deadline}
+				c.proceed()
+				return ""
+			}
+			c.Number--
+			if err != nil {
+				return err.Error()
+			}
 		}
 	}
-	return fmt.Sprintf("no client near %s is free to send it", to)
+	return fmt.Sprintf("no client near %s can send it now; a request in JSON needs none", to)
+}
+
+func isJSON(request string) bool { return strings.HasPrefix(request, "{") }
+
+// sendJSON is [engine.requestByHand] for a message body of the lab's Protocol. A new client sends the body unchanged.
+func (e *engine) sendJSON(to nodes.Member, text string) (why string) {
+	body, err := e.lab.protocol().ParseRequest(e.lab.codec(), []byte(text))
+	if err != nil {
+		return err.Error()
+	}
+	c := &client{e: e, manual: true, queued: &Request{Body: body, To: []nodes.ID{to.ID}, Deadline: adminAckWait}}
+	c.Identity, c.next = fmt.Sprintf("c%d", len(e.clients)+1), c.proceed
+	c.Member, c.returned = nodes.Member{ID: nodes.ID(c.Identity), Region: to.Region, Zone: to.Zone}, -1
+	e.clients, e.sentJSON = append(e.clients, c), true
+	c.proceed()
+	e.h.Ops[c.index].ClientFault = nemesis.Manual
+	return ""
 }
 
 func (e *engine) manualRequest(c *client, words []string) (r Request, err error) {
 	w, understands := e.work.(ManualWorkload)
 	switch {
 	case len(words) == 1 && strings.EqualFold(words[0], AnyRequest):
+		if c.busy { // the next request may depend on the reply
+			return r, nil
+		}
 		c.callWorkload(func() {
 			if next, ok := e.work.Next(&c.Client, e.phase); ok && !c.Omits(next.Body) {
 				r = next
@@ -56,7 +83,7 @@ func (e *engine) manualRequest(c *client, words []string) (r Request, err error)
 		})
 		return r, nil
 	case !understands || len(words) == 0:
-		return r, fmt.Errorf("the only request of this lab is %q", AnyRequest)
+		return r, fmt.Errorf("this lab takes %q, or a request of its protocol in JSON", AnyRequest)
 	}
 	words[0] = strings.ToLower(words[0])
 	return w.Manual(&c.Client, words)

@@ -30,9 +30,9 @@ func (e *engine) startPauses(ctx context.Context, p phases) {
 	}
 }
 
-// stepWithPauses is [engine.step] for a run with Options.Pause. A pause comes after all events of its instant.
+// stepWithPauses is [engine.advance] with the calls of Options.Pause. A pause comes after all events of its instant.
 func (e *engine) stepWithPauses(to, end time.Duration) error {
-	for p := e.pauses; p.next <= to; {
+	for p := e.pauses; p != nil && p.next <= to; {
 		if err := e.advance(max(p.next, e.cluster.Now()), end); err != nil {
 			return err
 		}
@@ -86,7 +86,7 @@ func withoutIndexes[T any](all []T, indexes []int) []T {
 // afterUnlessFrozen is Cluster.After for the timers of faults.
 func (e *engine) afterUnlessFrozen(d time.Duration, f func()) {
 	e.cluster.After(d, func() {
-		if !e.pauses.frozen {
+		if e.pauses == nil || !e.pauses.frozen {
 			f()
 		}
 	})

@@ -37,7 +37,7 @@ func (e *engine) snapshot() snapshot {
 	h.Ops, h.Events, h.Carried = slices.Clip(h.Ops[:settled]), slices.Clip(h.Events), slices.Clip(h.Carried)
 	h.Disks = slices.Clip(h.Disks)
 	h.End, h.Stalls, h.Windows = now, e.stalls(), slices.Clone(h.Windows)
-	if e.phase == history.WarmUp || e.phase == history.Safety {
+	if e.phase == history.WarmUp || e.phase == history.Safety || e.overtime.active {
 		h.Healed, h.Windows = now, e.windowsSoFar()
 	}
 	run.History, run.Stopped, run.made = &h, true, true

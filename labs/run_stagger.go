@@ -27,7 +27,7 @@ func (s *stagger) due() {
 	}
 	var free []*client
 	for _, c := range s.e.clients {
-		if !c.busy && c.overdue == 0 {
+		if !c.busy && c.overdue == 0 && !c.manual {
 			free = append(free, c)
 		}
 	}

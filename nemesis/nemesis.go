@@ -57,6 +57,8 @@ type Fault struct {
 
 	// Thin reduces the load while the fault is active, except around the start and the end of any fault.
 	Thin bool `json:"thin,omitempty"`
+	// Anytime lets the fault start outside the fault phase. At is negative in the warm-up.
+	Anytime bool `json:"anytime,omitempty"`
 
 	// Tag lets a caller recognize the fault in a schedule that was derived from this one. It has no effect and is not saved.
 	Tag int `json:"-"`

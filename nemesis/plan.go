@@ -308,6 +308,12 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 	if err != nil {
 		return err
 	}
+	if f.Anytime {
+		if f.Step != nil || len(f.When)+len(f.Until) > 0 || g.Services != nil || f.At.Abs() > maxDuration {
+			return errors.New(`"anytime" needs a time within the run, without a step or cue, and no compose file`)
+		}
+		f.At, over = 0, f.For
+	}
 	if f.At < 0 || f.For <= 0 || f.Every < 0 || f.Wait < 0 {
 		return errors.New(`"at", "every" and "wait" may not be negative, and "for" must be more than 0`)
 	}

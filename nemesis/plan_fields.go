@@ -40,6 +40,7 @@ var faultAbout = map[string]string{
 	"until":      "the cues that end the fault",
 	"assume":     "leader=NODE or actor=NODE: in this fault, NODE changes places with the actual leader or actor; or same",
 	"thin":       "true reduces the load during a long fault",
+	"anytime":    "true allows a start outside the fault phase",
 }
 
 var stepAbout = map[string]string{

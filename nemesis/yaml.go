@@ -94,6 +94,7 @@ var faultFields = []field[Fault]{
 	text("assume", func(f *Fault) *string { return &f.Assume }),
 	flag("spare", func(f *Fault) *bool { return &f.Spare }),
 	flag("thin", func(f *Fault) *bool { return &f.Thin }),
+	flag("anytime", func(f *Fault) *bool { return &f.Anytime }),
 }
 
 var stepFields = []field[Step]{

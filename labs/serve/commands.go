@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -27,6 +28,13 @@ sleep TIME  wait, as in sleep 5s
 quit        heal all faults and remove the cluster
 `
 
+const playgroundHelp = `request [NODE REQUEST]  send a request and wait for the reply, or list examples
+go TIME                 go to a time since the start, as in go 6.5
+bug NAME|none           repeat the run so far with a known bug, or with none
+follow [N], next        step through the messages of a request
+replicas [KEY]          show the replicas of a key
+`
+
 // notReady is the exit status of the "status" command while the cluster does not accept faults.
 const notReady = 2
 
@@ -34,14 +42,25 @@ const notReady = 2
 // and "exit"). It returns the text and the exit status for the caller. Faults wait until the cluster is ready, and down
 // waits for Finish.
 func (c *Console) Command(ctx context.Context, line string) (text string, status int, err error) {
-	line, _, _ = strings.Cut(line, "#")
+	if command, _, _ := strings.Cut(line, "#"); !strings.Contains(command, "{") { // JSON has no comments
+		line = command
+	}
 	words := strings.Fields(line)
 	if len(words) == 0 {
 		return "", 0, nil
 	}
 	switch name, args := strings.ToLower(words[0]), words[1:]; name {
 	case "help", "?":
+		if !c.hand.Place.Real {
+			return commandHelp + playgroundHelp, 0, nil
+		}
 		return commandHelp, 0, nil
+	case "request", "go", "bug":
+		if c.hand.Place.Real { // a user's own fault may have this name
+			text, err = c.inject(ctx, words)
+			break
+		}
+		text, err = c.press(ctx, name, strings.TrimSpace(strings.TrimSpace(line)[len(words[0]):]))
 	case "status":
 		text, status = c.status()
 	case "down", "quit", "exit":
@@ -147,6 +166,29 @@ func (c *Console) order(ctx context.Context, do func(*labs.Helm) ([]string, erro
 		return "", err
 	}
 	return strings.Join(lines, "\n") + "\n", nil
+}
+
+// press executes a command that is also a button of the playground's page.
+func (c *Console) press(ctx context.Context, name, args string) (text string, err error) {
+	if name == "request" && args == "" {
+		return strings.Join(c.hand.Requests, "\n") + "\n", nil
+	}
+	if err := c.await(ctx); err != nil {
+		return "", err
+	}
+	arg, request, _ := strings.Cut(args, " ")
+	o, err := c.hand.parseForPlayground(name, []string{arg}, url.Values{"request": {request}})
+	if err == nil {
+		err = c.hand.send(ctx, o)
+	}
+	if err != nil || name != "request" {
+		return "", err
+	}
+	err = c.hand.send(ctx, order{do: func(*labs.Helm) (err error) {
+		text, err = c.hand.playground.awaitReply()
+		return err
+	}})
+	return text, err
 }
 
 func (c *Console) inject(ctx context.Context, words []string) (string, error) {

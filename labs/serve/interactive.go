@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,7 +68,10 @@ type order struct {
 // A handState is a snapshot of a cluster, for its page.
 type handState struct {
 	Now, Limit time.Duration
-	Until      time.Duration // the latest end of the fault phase, in cluster time
+	Until      time.Duration  // in cluster time: the latest end of the fault phase, or of what a playground can show
+	Topology   nodes.Topology // the targets of faults
+	Bugs       []string       // the known bugs that a playground can switch on
+	LastBug    string         // the latest one that was on
 	Speed      int
 	Phase      string // "begins", "running", "ending", "ended"
 	Percent    int    // progress of the run, while it is ending
@@ -315,7 +319,9 @@ func (h *hand) updateState(helm *labs.Helm) {
 		}
 		s.Nodes = append(s.Nodes, n)
 	}
-	if h.playground != nil {
+	s.Topology = helm.Targets()
+	if p := h.playground; p != nil {
+		s.Until, s.Bugs, s.LastBug = p.end(), p.bugs(), cmp.Or(p.options.Bug, p.lastBug)
 		s.Inside = h.playground.inside(s.Nodes)
 	} else if h.console != nil {
 		s.Services = h.console.services(helm.Topology(), s.Nodes)

@@ -120,7 +120,7 @@ func (h *hand) offer(lab labs.Lab) {
 			h.Kinds = append(h.Kinds, k)
 		}
 	}
-	h.Requests = append(slices.Clip(lab.ManualRequests), labs.AnyRequest)
+	h.Requests = exampleRequests(lab)
 }
 
 func lastPart(dir string) string {

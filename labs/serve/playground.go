@@ -26,12 +26,16 @@ type playground struct {
 	options labs.Options
 	cursor  *inspect.Cursor
 
-	saved    *labs.Run     // nil unless a saved run was opened
-	savedEnd time.Duration // the end of the saved run that is shown; 0 once the person has acted
-	compared int           // the number of operations that have been compared with the saved run
-	diverged bool          // one of them differs
-	tainted  bool          // the current action may change the workload even if it is rejected
-	open     map[int]bool  // by index in the schedule, the faults that were injected without a duration
+	saved      *labs.Run     // nil unless a saved run was opened
+	pristine   bool          // a saved run is shown, and the person has not acted
+	knownEnd   time.Duration // when the run ends unless the person acts; 0 if that is unknown
+	lateLimit  time.Duration // Helm.Limit at the last action, which may have followed the fault phase
+	sentBefore int           // the number of requests by hand before the latest
+	lastBug    string        // the latest known bug that was switched off
+	compared   int           // the number of operations that have been compared with the saved run
+	diverged   bool          // one of them differs
+	tainted    bool          // the current action may change the workload even if it is rejected
+	open       map[int]bool  // by index in the schedule, the faults that were injected without a duration
 
 	viewState
 	steps     []inspect.Step // the last ones that were taken one by one
@@ -96,7 +100,7 @@ func (h *hand) play(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Ru
 		if p.cursor.Done() {
 			break
 		}
-		if !h.over && p.cursor.Time() >= p.end() && p.savedEnd == 0 {
+		if !h.over && p.cursor.Time() >= p.end() && p.knownEnd == 0 {
 			h.over = true
 		}
 	}
@@ -106,8 +110,8 @@ func (h *hand) play(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Ru
 // begin starts the run, and takes it to the first moment that is shown.
 func (p *playground) begin(s Start) error {
 	if s.Saved != nil {
-		p.savedEnd = endOf(s.Saved)
-		return p.restart(min(s.At, p.savedEnd))
+		p.pristine, p.knownEnd = true, endOf(s.Saved)
+		return p.restart(min(s.At, p.knownEnd))
 	}
 	if s.Idle {
 		idle := idleLoad
@@ -144,15 +148,12 @@ func (h *hand) executeInPlayground(o order) {
 
 // end returns the latest time that the page can show.
 func (p *playground) end() time.Duration {
-	if p.savedEnd > 0 {
-		return p.savedEnd
-	}
-	return p.cursor.Began() + p.cursor.Limit()
+	return cmp.Or(p.knownEnd, p.cursor.Began()+max(p.cursor.Limit(), p.lateLimit))
 }
 
 // unchanged reports whether the page shows a saved run that the person has only looked at.
 func (p *playground) unchanged() bool {
-	return p.savedEnd > 0 && p.options.Bug == p.saved.Options.Bug
+	return p.pristine && p.options.Bug == p.saved.Options.Bug
 }
 
 // compare returns the time from which the replay differs from the saved run when it first finds that, and otherwise 0.
@@ -187,7 +188,12 @@ func (p *playground) reopenIfEnded(err error) error {
 		return err
 	}
 	run, _ := p.cursor.Finish()
-	p.savedEnd = min(p.savedEnd, endOf(run))
+	if p.saved != nil {
+		p.knownEnd = endOf(run)
+	}
+	if !p.pristine {
+		p.options.Plan = run.Schedule
+	}
 	return p.fork(run.History.End)
 }
 
@@ -227,9 +233,9 @@ func (p *playground) seek(at time.Duration) error {
 	return p.runTo(at)
 }
 
-// runTo moves forward. A saved run stays open if its replay ends earlier than it did.
+// runTo moves forward. A saved run stays open at its end.
 func (p *playground) runTo(at time.Duration) error {
-	if p.savedEnd > 0 {
+	if p.saved != nil {
 		return p.reopenIfEnded(p.cursor.RunTo(at))
 	}
 	return p.cursor.RunTo(at)
@@ -237,21 +243,32 @@ func (p *playground) runTo(at time.Duration) error {
 
 // keepSchedule makes the person's actions so far the plan of the next restart.
 func (p *playground) keepSchedule() {
-	if p.savedEnd == 0 {
+	if !p.pristine {
 		all, _ := p.cursor.Faults()
 		p.options.Plan = append(nemesis.Schedule{}, all...)
 	}
 }
 
+// bugs returns the names of the known bugs of the nodes.
+func (p *playground) bugs() (names []string) {
+	if !p.lab.Traits(p.options).UserCode() {
+		for _, bug := range p.lab.System.Bugs {
+			names = append(names, bug.Name)
+		}
+	}
+	return names
+}
+
 // switchBug repeats the run so far with another known bug, or with none.
 func (p *playground) switchBug(bug string) error {
-	if _, known := p.lab.System.Bug(bug); bug != "" && (!known || p.lab.Traits(p.options).UserCode()) {
+	if bug != "" && !slices.Contains(p.bugs(), bug) {
 		return fmt.Errorf("these nodes have no bug %q", bug)
 	}
 	p.keepSchedule()
-	p.options.Bug = bug
-	if p.savedEnd > 0 {
-		p.savedEnd = endOf(p.saved)
+	p.lastBug, p.options.Bug = cmp.Or(p.options.Bug, p.lastBug), bug
+	p.knownEnd = 0
+	if p.pristine {
+		p.knownEnd = endOf(p.saved)
 	}
 	return p.restart(p.cursor.Time())
 }
@@ -300,10 +317,6 @@ func (p *playground) endedOps() int {
 // act runs a command that injects or heals faults. It first drops the later faults, and moves to an instant without any
 // event, so that a replay has the same order of events.
 func (p *playground) act(do func(*labs.Helm) error) error {
-	if p.cursor.Phase() != history.Safety {
-		return fmt.Errorf("go to the fault phase to act: it lasts from %.1f s to %.1f s", p.cursor.Began().Seconds(),
-			(p.cursor.Began() + p.cursor.Limit()).Seconds())
-	}
 	p.keepSchedule()
 	old := *p
 	changed, err := p.attempt(do)
@@ -313,7 +326,7 @@ func (p *playground) act(do func(*labs.Helm) error) error {
 	case forked: // a rejected command must leave no trace, and must keep the future
 		p.cursor.Close()
 		*p = old
-	case !changed && (p.tainted || p.cursor.Done()):
+	case !changed && (p.tainted || p.cursor.Done() || p.cursor.Phase() != history.Safety):
 		err = errors.Join(err, p.restart(p.cursor.Time()))
 	}
 	p.tainted = false
@@ -333,6 +346,7 @@ func (p *playground) attempt(do func(*labs.Helm) error) (changed bool, err error
 			return false, fmt.Errorf("go back to act: %w", err)
 		}
 	}
+	p.lateLimit = p.cursor.Limit()
 	before, _ := p.cursor.Faults()
 	err = do(p.cursor.Helm)
 	after, _ := p.cursor.Faults()
@@ -345,14 +359,27 @@ func (p *playground) attempt(do func(*labs.Helm) error) (changed bool, err error
 // dropFuture forks the run without the faults that have yet to start, and without the person's later heals. It fails if
 // that changes the past.
 func (p *playground) dropFuture() error {
-	now, past := p.cursor.Now(), p.cursor.History().Ops
+	at, past := p.cursor.Time(), p.cursor.History().Ops
+	if at >= p.end() { // no instant follows the last one
+		at = max(0, at-time.Microsecond)
+		past = slices.DeleteFunc(slices.Clone(past), func(op history.Op) bool { return op.Call > at })
+	}
+	now := at - p.cursor.Began()
 	all, _ := p.cursor.Faults()
-	limit, changed := max(p.options.Time, handLimit), p.savedEnd > 0
+	limit, changed := p.cursor.Limit(), p.knownEnd > 0 || at < p.cursor.Time()
+	phase := p.options.Time
+	if now < phase { // the fault phase lasts until the person ends it
+		phase = max(phase, handLimit)
+		limit, changed = phase, changed || p.saved != nil && phase != p.options.Time
+	}
 	plan := nemesis.Schedule{}
 	for i, f := range all {
+		if began := p.cursor.Began(); now < 0 && f.At == 0 && f.Is(nemesis.ManualIdle) { // it includes the warm-up
+			f.At, f.For, f.Anytime, changed = -began, began+f.For, true, true
+		}
 		if f.At > now {
 			changed = true
-			break
+			continue
 		}
 		if end := f.At + f.For; p.open[i] && now < end && end < limit {
 			f.For, changed = limit-f.At, true
@@ -368,9 +395,9 @@ func (p *playground) dropFuture() error {
 	if len(plan) > 0 && all.Cued() && !plan.Cued() {
 		plan[0].Assume = "same" // see nemesis.Player.Played
 	}
-	p.options.Time, p.options.Plan, p.options.Nemesis, p.options.Vary = limit, plan, nil, nil
-	p.savedEnd = 0
-	if err := p.fork(p.cursor.Time()); err != nil {
+	p.options.Time, p.options.Plan, p.options.Nemesis, p.options.Vary = phase, plan, nil, nil
+	p.pristine, p.knownEnd = false, 0
+	if err := p.fork(at); err != nil {
 		return err
 	}
 	if ops := p.cursor.History().Ops; len(ops) != len(past) || inspect.Divergence(past, ops) > 0 {
@@ -404,10 +431,10 @@ func (p *playground) judge() bool {
 
 // finish ends the run. A saved run that is shown outside its fault phase ends as it did before.
 func (p *playground) finish() error {
-	if p.cursor.Phase() != history.Safety {
-		if p.savedEnd > 0 {
-			return nil
-		}
+	if p.cursor.Phase() != history.Safety && (p.pristine || p.cursor.Time() >= p.end()) {
+		return nil
+	}
+	if p.cursor.Phase() == history.WarmUp {
 		if err := p.seek(p.cursor.Began() + labs.Beat); err != nil {
 			return err
 		}

@@ -5,14 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"faultlab/internal/excerpt"
 	"faultlab/internal/inspect"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/wire"
 )
 
 // parseForPlayground returns the order of a button that only a simulation has. Its field do is nil for other buttons.
@@ -48,6 +52,9 @@ func (h *hand) parseForPlayground(name string, args []string, form url.Values) (
 		}
 		return pausing(func(p *playground) error { return p.seek(at) })
 	case "bug":
+		if arg == "none" {
+			arg = ""
+		}
 		return pausing(func(p *playground) error { return p.switchBug(arg) })
 	case "key":
 		key := strings.TrimSpace(form.Get("key"))
@@ -63,14 +70,19 @@ func (h *hand) parseForPlayground(name string, args []string, form url.Values) (
 	case "idle":
 		return inject(idleLoad)
 	case "request":
-		words := strings.Join(strings.Fields(form.Get("request")), " ")
+		words := strings.NewReplacer("\r", "", "\n", " ", "\t", " ").Replace(strings.TrimSpace(form.Get("request")))
 		if words == "" {
 			return order{}, fmt.Errorf("type a request, such as %s", h.Requests[0])
 		}
 		f := nemesis.Fault{Kind: nemesis.Manual, Form: name, For: time.Millisecond, Nodes: []nodes.ID{nodes.ID(arg)}, Request: words}
 		return order{acts: true, do: func(helm *labs.Helm) error {
 			h.playground.tainted = strings.EqualFold(words, labs.AnyRequest) // it uses the workload's random numbers
-			return helm.Strike(f)
+			h.playground.sentBefore = len(helm.ManualOps())
+			err := helm.Strike(f)
+			if len(helm.ManualOps()) > h.playground.sentBefore {
+				h.playground.selectKeyOfLastRequest()
+			}
+			return err
 		}}, nil
 	case "drop", "hold":
 		f := nemesis.Fault{Form: name, Links: make([]nodes.Link, 1)}
@@ -85,4 +97,41 @@ func (h *hand) parseForPlayground(name string, args []string, form url.Values) (
 		return order{do: h.end}, nil
 	}
 	return order{}, nil
+}
+
+// exampleRequests returns a lab's short commands, and the examples of its protocol in JSON. Those use a client name of
+// their own, so that a node does not take them for retries of the load.
+func exampleRequests(lab labs.Lab) []string {
+	all := append(slices.Clip(lab.ManualRequests), labs.AnyRequest)
+	var greeting any // only the runtime sends it
+	if t, err := lab.Topology(0); err == nil && lab.System.Greet != nil {
+		greeting = lab.System.Greet(t, t.Members[0].ID)
+	}
+	for i, x := range labs.Exchanges(lab.Protocol) {
+		if reflect.TypeOf(lab.Protocol[i].Request) != reflect.TypeOf(greeting) {
+			all = append(all, strings.NewReplacer(`"c1"`, `"me"`, `"c4"`, `"me"`, `/c3"`, `/me"`).Replace(x.Ask))
+		}
+	}
+	return all
+}
+
+// awaitReply runs until the person's latest request has ended, and returns the whole reply as a line of JSON.
+func (p *playground) awaitReply() (string, error) {
+	const timeout = 10 * time.Second
+	for to := p.cursor.Time() + timeout; p.cursor.Time() < min(to, p.end()); {
+		if sent := p.cursor.ManualOps(); len(sent) > p.sentBefore {
+			op := p.cursor.History().Ops[sent[len(sent)-1]]
+			if op.Out != nil {
+				reply, err := wire.Must(op.Out).Encode(op.Out)
+				return excerpt.Printable(string(reply)) + "\n", err
+			}
+			if op.Return > 0 {
+				break
+			}
+		}
+		if err := p.seek(p.cursor.Time() + time.Millisecond); err != nil {
+			return "", err
+		}
+	}
+	return "no reply; the outcome is unknown\n", nil
 }

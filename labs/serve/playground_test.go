@@ -187,10 +187,6 @@ func TestGoingBackKeepsTheFutureUntilAnAction(t *testing.T) {
 	if !reflect.DeepEqual(first.Operations, again.Operations) || !reflect.DeepEqual(first.Replicas, again.Replicas) {
 		t.Errorf("the moment differs after going back and forth")
 	}
-	s.press("go 2")
-	if s.try("kill c1") == nil {
-		t.Error("a fault was injected in the warm-up")
-	}
 	s.press("go 5.5")
 	if s.try("kill x9") == nil || len(s.hand.State().Faults) != 2 {
 		t.Errorf("after a rejected action, the faults are %v", s.hand.State().Faults)
@@ -211,7 +207,16 @@ func savedRun(t *testing.T, lab labs.Lab, o labs.Options) *labs.Run {
 func wantSamePast(t *testing.T, saved, run *labs.Run, until time.Duration) {
 	t.Helper()
 	for i, op := range saved.History.Ops {
-		if op.Return < until && !reflect.DeepEqual(op, run.History.Ops[i]) {
+		if op.Return >= until {
+			continue
+		}
+		again := run.History.Ops[i]
+		for _, x := range []*history.Op{&op, &again} {
+			if x.Late != nil && x.Late.At >= until {
+				x.Late = nil
+			}
+		}
+		if !reflect.DeepEqual(op, again) {
 			t.Fatalf("operation %d before the new fault has changed", i)
 		}
 	}

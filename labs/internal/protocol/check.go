@@ -23,13 +23,10 @@ func (p *Protocol) Check(body any, reply []byte) error {
 	if r == nil {
 		return nil
 	}
-	var object map[string]any
-	decoder := json.NewDecoder(bytes.NewReader(reply))
-	decoder.UseNumber()
-	if err := decoder.Decode(&object); err != nil {
-		return fmt.Errorf("the body must be a JSON object: %w", err)
+	object, name, err := parseBody(reply)
+	if err != nil {
+		return err
 	}
-	name, _ := lookup(object, "type")
 	m := p.failure
 	if name != m.name {
 		text, _ := name.(string)
@@ -37,6 +34,37 @@ func (p *Protocol) Check(body any, reply []byte) error {
 			return fmt.Errorf("the type of a reply to %s must be %s or error, not %s", r.name, strings.Join(r.replyNames(), ", "), show(name))
 		}
 	}
+	return m.check(object)
+}
+
+// ParseRequest decodes the body of a request, or returns the first rule that the body violates.
+func (p *Protocol) ParseRequest(codec *wire.Codec, text []byte) (any, error) {
+	object, name, err := parseBody(text)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(p.requests, func(r *request) bool { return name == r.name })
+	if i < 1 { // the first request is init
+		return nil, fmt.Errorf("clients have no request of the type %s; see lab protocol", show(name))
+	}
+	if err := p.requests[i].check(object); err != nil {
+		return nil, err
+	}
+	return codec.Decode(text)
+}
+
+// parseBody returns the fields of a message body, and the value of its field "type".
+func parseBody(text []byte) (object map[string]any, name any, err error) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if err := decoder.Decode(&object); err != nil {
+		return nil, nil, fmt.Errorf("the body must be a JSON object: %w", err)
+	}
+	name, _ = lookup(object, "type")
+	return object, name, nil
+}
+
+func (m *message) check(object map[string]any) error {
 	if v := checkFields(m.fields, object); v != nil {
 		return fmt.Errorf("the field %q of %s %s", strings.TrimPrefix(v.path, "."), m.name, v.problem)
 	}

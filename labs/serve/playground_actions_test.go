@@ -1,0 +1,163 @@
+package serve
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/internal/conviction"
+	"faultlab/internal/rotation"
+	"faultlab/labs"
+	"faultlab/labs/multimaster"
+	"faultlab/labs/queue"
+	"faultlab/labs/settlement"
+)
+
+func mainDesigns() []labs.Lab { return []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} }
+
+// skipUnlessSelected skips a case that is not an everyday one, unless the long suite runs and the case is due.
+func skipUnlessSelected(t *testing.T, everyday bool, index int) {
+	t.Helper()
+	if os.Getenv("LAB_PLAYGROUND") != "" {
+		rotation.SkipUnlessDue(t, index, rotation.Cycle)
+	} else if !everyday || testing.Short() {
+		t.Skip("make test-designs runs this case")
+	}
+}
+
+func (s *session) enter(line string) string {
+	s.t.Helper()
+	text, _, err := s.Command(s.t.Context(), line)
+	if err != nil {
+		s.t.Fatalf("%s: %v", line, err)
+	}
+	return text
+}
+
+// actAt opens a run at a time, sends a request and isolates a node. It checks the past and the replay of the new run.
+func actAt(t *testing.T, lab labs.Lab, saved *labs.Run, at time.Duration) *labs.Run {
+	t.Helper()
+	s := startPlayground(t, lab, saved.Again(), Start{Saved: saved, At: at})
+	if in := s.press(); in.Time != at || saved.Failed() && len(in.Violations)+len(s.hand.State().Broken) == 0 {
+		t.Errorf("it opened at %s instead of %s, with the violations %v", in.Time, at, in.Violations)
+	}
+	node := string(saved.Topology.IDs()[0])
+	s.press("request "+node+": "+lab.ManualRequests[0], "step 100ms", "heal all", "isolate "+node, "step 3", "end")
+	run := s.judged()
+	wantSamePast(t, saved, run, at)
+	for _, form := range []string{"request", "one-node"} {
+		acted := func(w history.Window) bool { return w.Form == form && w.Took && (w.Start-at).Abs() < time.Second/9 }
+		if !slices.ContainsFunc(run.History.Windows, acted) {
+			t.Errorf("no action %q took effect at %s", form, at)
+		}
+	}
+	return run
+}
+
+func wantNoFailure(t *testing.T, run *labs.Run, allowDoubt bool) {
+	t.Helper()
+	for _, j := range run.Judged {
+		if j.Verdict == history.Fail || j.Doubt && !allowDoubt {
+			t.Errorf("%s is %s: %s", j.ID, j.Verdict, j.Reason)
+		}
+	}
+	if run.Reason != "" {
+		t.Errorf("the correct design has the verdict %s: %s", run.Verdict, run.Reason)
+	}
+}
+
+func TestActionAtFailureOfEveryKnownBug(t *testing.T) {
+	for _, lab := range mainDesigns() {
+		for i, bug := range lab.System.Bugs {
+			t.Run(lab.Name+"/"+bug.Name, func(t *testing.T) {
+				everyday := []string{"lease-on-wall-clock", "cursor-goes-back", "balance-from-replica"}
+				skipUnlessSelected(t, slices.Contains(everyday, bug.Name), i)
+				t.Parallel()
+				var saved *labs.Run
+				fails := func(seed string) bool {
+					faults := strings.FieldsFunc(bug.Nemesis, func(r rune) bool { return r == ',' })
+					saved = savedRun(t, lab, labs.Options{Seed: must(strconv.ParseUint(seed, 10, 64)), Bug: bug.Name, Nemesis: faults})
+					return saved.Verdict == history.Fail
+				}
+				search := func() (string, bool) { // only the design's own test may store a seed
+					for seed := 1; seed <= bug.Seeds && !fails(strconv.Itoa(seed)); seed++ {
+					}
+					return "", false
+				}
+				conviction.Find(t, "../"+strings.ReplaceAll(lab.Name, "-", "")+"/testdata/convictions.txt", bug.Name, fails, search)
+				if saved.Verdict != history.Fail {
+					t.Fatal("no seed shows the bug")
+				}
+				actAt(t, lab, saved, saved.FailedAt())
+			})
+		}
+	}
+}
+
+func TestCorrectDesignToleratesActionsInEveryPhase(t *testing.T) {
+	for d, lab := range mainDesigns() {
+		for i, name := range []string{"start", "warm-up", "heal", "recovery", "late-recovery", "final-reads", "end"} {
+			t.Run(lab.Name+"/"+name, func(t *testing.T) {
+				skipUnlessSelected(t, i%3 == d, 3*i+d)
+				o := labs.Options{Seed: rotation.FirstSeed(1), Time: 4 * time.Second, Nemesis: []string{"kill"}}
+				saved := savedRun(t, lab, o)
+				h := saved.History
+				final := h.Ops[slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Phase == history.Final })].Call
+				at := []time.Duration{0, 3 * time.Second, h.Healed, h.Healed + 5*time.Second, final - time.Second, final + 1, h.End}[i]
+				wantNoFailure(t, actAt(t, lab, saved, at), at > final)
+			})
+		}
+	}
+}
+
+func TestEveryRequestOfTheProtocolGetsAReply(t *testing.T) {
+	for i, lab := range mainDesigns() {
+		t.Run(lab.Name, func(t *testing.T) {
+			skipUnlessSelected(t, true, i)
+			s := startPlayground(t, lab, labs.Options{Seed: 1, Calm: 15 * time.Second}, Start{Idle: true})
+			send := fmt.Sprintf("request %s ", must(lab.Topology(0)).IDs()[0])
+			examples := strings.Split(strings.TrimSpace(s.enter("request")), "\n")
+			if len(examples) != len(lab.ManualRequests)+1+len(lab.Protocol) {
+				t.Errorf("the examples are %q", examples)
+			}
+			for _, example := range examples {
+				if reply := s.enter(send + example); !strings.HasPrefix(reply, `{"type"`) {
+					t.Errorf("%s: %s", example, reply)
+				}
+				kind, _, _ := strings.Cut(example, ",")
+				for _, edited := range []string{kind + "}", strings.NewReplacer(`"A`, `"# Z`, `"EU`, `"`).Replace(example)} {
+					_, _, _ = s.Command(t.Context(), send+edited) // lab or the node may reject it, but neither may crash
+				}
+			}
+			for _, invalid := range []string{`{`, `{"type":"init"}`, `{"type":[]}`, `{"type":"lead","node":1}`} {
+				if _, _, err := s.Command(t.Context(), send+invalid); err == nil {
+					t.Errorf("%s was accepted", invalid)
+				}
+			}
+			s.End()
+			wantNoFailure(t, s.judged(), true)
+		})
+	}
+}
+
+func TestBugSwitchesBothWaysAndItsViolationSurvivesARequestInJSON(t *testing.T) {
+	s := startPlayground(t, multimaster.Lab(), labs.Options{Seed: 1, Calm: time.Second}, Start{Idle: true})
+	s.press("go 3", "isolate a3", "request a1: append A1/l0", "step", "request a3: read A1/l0", "step 2")
+	for _, bug := range []string{"read-local-no-quorum", "none", "read-local-no-quorum"} {
+		s.enter("bug " + bug)
+		state := s.hand.State()
+		if read := state.Inside.Operations[0]; (read.Outcome == history.OK) == (bug == "none") || state.LastBug == "" {
+			t.Errorf("with the bug %s, the isolated node replies %s; the last bug is %q", bug, read.Reply, state.LastBug)
+		}
+	}
+	s.enter(`request a1 {"type":"fence","range":"A1"}`)
+	s.End()
+	if run := s.judged(); run.Verdict != history.Fail {
+		t.Errorf("%s: %s", run.Verdict, run.Reason)
+	}
+}
