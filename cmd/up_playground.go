@@ -115,10 +115,5 @@ func (a *app) openSaved(ctx context.Context, dir string, f *upFlags) (o serve.Co
 	}
 	o.Lab, o.Run = in.replay.Lab, in.replay.Options
 	o.Start = serve.Start{Saved: in.saved, At: flags.at.time}
-	for _, j := range in.saved.Violations() {
-		if len(j.Keys) > 0 && o.Start.Key == "" {
-			o.Start.Key = j.Keys[0]
-		}
-	}
 	return o, nil
 }

@@ -10,6 +10,7 @@ import (
 
 // ShowKey returns the list or the integer of a key, and its lock. The range with the highest epoch owns the key.
 func (*workload) ShowKey(group reflect.Value, key string) (lines []string, rank uint64) {
+	const elementsShown = 5
 	for _, r := range state.Field(group, "ranges").Seq2() {
 		from, to := state.Field(r, "from").String(), state.Field(r, "to").String()
 		if !state.Field(r, "keyed").Bool() || key < from || to != "" && key >= to {
@@ -22,7 +23,9 @@ func (*workload) ShowKey(group reflect.Value, key string) (lines []string, rank 
 		lines = []string{"empty"}
 		if cell := state.Field(r, "store", "cells").MapIndex(reflect.ValueOf(key)); cell.IsValid() {
 			lines[0] = fmt.Sprint(state.Field(cell, "value"))
-			if list := state.Field(cell, "list"); list.Len() > 0 {
+			if list := state.Field(cell, "list"); list.Len() > elementsShown {
+				lines[0] = fmt.Sprintf("%d values, ending in %v", list.Len(), list.Slice(list.Len()-elementsShown, list.Len()))
+			} else if list.Len() > 0 {
 				lines[0] = fmt.Sprint(list)
 			}
 		}

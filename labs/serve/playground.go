@@ -111,6 +111,7 @@ func (h *hand) play(ctx context.Context, lab labs.Lab, o labs.Options) (*labs.Ru
 func (p *playground) begin(s Start) error {
 	if s.Saved != nil {
 		p.pristine, p.knownEnd = true, endOf(s.Saved)
+		p.key = cmp.Or(p.key, keyOfFailure(p.lab, s.Saved))
 		return p.restart(min(s.At, p.knownEnd))
 	}
 	if s.Idle {

@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/inspect"
 	"faultlab/internal/state"
+	"faultlab/labs"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -59,6 +60,26 @@ func (p *playground) selectKey(op history.Op) {
 	if keys := p.cursor.Describe(nodes.Action{Body: op.In}).Keys; len(keys) > 0 && !slices.Contains(keys, p.key) {
 		p.key, p.group = keys[len(keys)-1], ""
 	}
+}
+
+// keyOfFailure returns a key of the operations that show the first violation of a run, or "". It prefers a key that the
+// violation names.
+func keyOfFailure(lab labs.Lab, run *labs.Run) (key string) {
+	describe := trace.Describer(lab.System)
+	for _, j := range run.Violations() {
+		if j.ID != run.Earliest() {
+			continue
+		}
+		for _, op := range run.Evidence(j.Result) {
+			for _, k := range slices.Backward(describe(nodes.Action{Body: op.In}).Keys) {
+				if slices.Contains(j.Keys, k) {
+					return k
+				}
+				key = cmp.Or(key, k)
+			}
+		}
+	}
+	return key
 }
 
 func (p *playground) selectKeyOfLastRequest() {

@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/labs"
 	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
 	"faultlab/labs/settlement"
+	mm "faultlab/nodes/multimaster"
 )
 
 // wantReplicas checks the group, and the values of its first replicas.
@@ -63,4 +65,25 @@ func TestReplicasShowABalance(t *testing.T) {
 	if text, _, err := s.Command(t.Context(), "replicas EU1-0"); !strings.Contains(text, "l1 leader: posted") {
 		t.Errorf("the payment is %q, %v", text, err)
 	}
+}
+
+func TestSavedRunShowsTheViolatedKeyAndTheOwnerOfAMovedRange(t *testing.T) {
+	lab := multimaster.Lab()
+	saved := savedRun(t, lab, labs.Options{Seed: 1, Time: 15 * time.Second, Bug: "read-local-no-quorum", Nemesis: []string{"partition"}})
+	s := startPlayground(t, lab, saved.Again(), Start{Saved: saved, At: saved.FailedAt()})
+	in := s.press()
+	offender := saved.Evidence(in.Violations[0].Result)[0].In.(mm.Txn)
+	if !slices.ContainsFunc(offender.Ops, func(op mm.Op) bool { return op.Key == in.Key }) {
+		t.Errorf("the key is %q, and the violating transaction is %+v", in.Key, offender)
+	}
+	for _, e := range saved.History.Events {
+		if owns, ok := e.Event.(mm.Owns); ok && owns.From != "" && !strings.HasPrefix(owns.Range, owns.Group) {
+			s.press(fmt.Sprint("go ", e.At))
+			if text, _, err := s.Command(t.Context(), "replicas "+owns.From); !strings.Contains(text, "in group "+owns.Group+"\n") {
+				t.Errorf("after %+v: %s, %v", owns, text, err)
+			}
+			return
+		}
+	}
+	t.Error("no range moved")
 }
