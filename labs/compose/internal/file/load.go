@@ -16,6 +16,8 @@ import (
 	"github.com/compose-spec/compose-go/v2/loader"
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/sirupsen/logrus"
+
+	"faultlab/internal/spelling"
 )
 
 // A loading is the state of one call of Load.
@@ -273,7 +275,7 @@ func (l *loading) warnAboutText() {
 			}
 		})
 		for _, n := range d.root.fields() {
-			if n.key != extension && distance(strings.ToLower(n.key), extension) <= 1 && n.child("workload") != nil {
+			if n.key != extension && spelling.Distance(strings.ToLower(n.key), extension) <= 1 && n.child("workload") != nil {
 				l.warn(n.at, "%s is ignored: did you mean %s?", n.key, extension)
 			}
 		}

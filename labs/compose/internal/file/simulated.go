@@ -9,6 +9,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"faultlab/internal/spelling"
 	"faultlab/nodes/cluster/gosim"
 )
 
@@ -47,7 +48,7 @@ func (l *loading) readPrograms(p *types.Project) {
 			l.programs[name], named = l.readProgram(value, field+"."+programKey), true
 		}
 		for _, key := range slices.Sorted(maps.Keys(s.Extensions)) {
-			if key != programKey && distance(strings.ToLower(key), programKey) <= 1 {
+			if key != programKey && spelling.Distance(strings.ToLower(key), programKey) <= 1 {
 				l.warn(l.documents.locate(field+"."+key, ""), "%s is ignored: did you mean %s?", key, programKey)
 			}
 		}
