@@ -223,6 +223,9 @@ func (s Schedule) Linked(g Ground) Schedule {
 	s = slices.Clone(s)
 	for i, f := range s {
 		f = g.expanded(f)
+		if f.Is(ManualRequest) || f.Is(ManualDrop) { // they have no duration, so a plan may omit it
+			f.For = cmp.Or(f.For, time.Millisecond)
+		}
 		s[i] = f
 		if !g.awaitsEvent(f) {
 			s[i].Step = f.Step.known(g)
