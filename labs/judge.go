@@ -114,11 +114,11 @@ func (run *Run) Judge(lab Lab) {
 		if !plan && !slices.ContainsFunc(run.Options.Nemesis, namesClientFault) { // they only accompany other faults
 			required, windows = systemFaults(required), slices.DeleteFunc(slices.Clone(windows), isClientFault)
 		}
-		why := ineffectiveFaults(required, windows, plan, run.drawsSteps())
+		why := run.withMissedSteps(ineffectiveFaults(required, windows, plan, run.drawsSteps()))
 		if run.missedFaults() {
 			why = append(why, noFaults)
-		} else if run.missedCues() {
-			why = append(why, unreachedFaults)
+		} else if missed := run.missedCues(); missed != "" {
+			why = append(why, missed)
 		}
 		for _, w := range why {
 			say(history.Undetermined, "%s", w)

@@ -58,32 +58,18 @@ func (e *engine) stoppedWriting() bool {
 	return e.cluster.Now()-e.lastWrite >= idle && !slices.ContainsFunc(e.clients, writing)
 }
 
-// unreachedFaults is the entry of Run.Skipped for a run that did not get to the end of its plan. Run folders store this
-// text, so it must not change.
-const unreachedFaults = "the fault phase ended before the cues led to the plan's last fault: raise --time"
-
-// missedCues reports whether a run without a violation did not get to the end of the user's plan.
-func (run *Run) missedCues() bool {
-	plan := slices.Equal(run.Options.Nemesis, []string{planned})
-	return plan && run.Verdict != history.Fail && slices.Contains(run.Skipped, unreachedFaults)
-}
-
 // recordCued replaces a schedule that has cues with the faults that the run reached, at their actual times and targets.
+// It also notes the steps and cues that did not come.
 func (e *engine) recordCued(interrupted bool) {
-	if !e.cued {
-		return
-	}
 	e.cued = false
 	if e.helm != nil { // the schedule is a record of a run already, and only it has the actions of the person
 		return
 	}
 	run, played := e.run, e.injector.player.Played()
-	switch n := len(played); {
-	case interrupted || e.tooManyCrashes(): // more time would not have helped
-	case n == 0:
-		run.Skipped = append(run.Skipped, noFaults)
-	case n < len(run.Schedule) && e.o.Plan != nil && e.o.focus == nil, e.o.missedCues:
-		run.Skipped = append(run.Skipped, unreachedFaults)
+	if !interrupted && !e.tooManyCrashes() { // otherwise more time would not have helped
+		run.Skipped = append(run.Skipped, e.missedTriggers(played)...)
 	}
-	run.Schedule, run.Struck, run.Taken = played, run.Struck[:len(played)], nil
+	if played != nil {
+		run.Schedule, run.Struck, run.Taken = played, run.Struck[:len(played)], nil
+	}
 }

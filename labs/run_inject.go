@@ -21,6 +21,7 @@ type injector struct {
 	windows []history.Window
 	missed  map[int]int      // the index in windows of each fault whose step or role never came, by its index in the schedule
 	calling []nemesis.Window // of the faults that called functions of the client
+	steps   []*mark          // the types of step that have occurred; set at the end of the fault phase
 }
 
 // startFaults starts to inject the schedule, whose times count from began, unless that has been done.

@@ -103,8 +103,8 @@ type Options struct {
 	focus *focus      // nil unless only one guarantee is judged
 	inSet bool        // the run is one of a set; see Guarantee.Once
 
-	missedFaults bool // the run repeats one that requested faults and got none
-	missedCues   bool // the run repeats one that did not get to the end of its plan
+	missedFaults bool   // the run repeats one that requested faults and got none
+	missedCues   string // why the run that this one repeats did not get to the end of its plan
 
 	// beforePorcupine is set for a saved run whose results.json has no results of Porcupine, and for its replays. Their
 	// [Results] omit those too, so that the files can be compared.

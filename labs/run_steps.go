@@ -59,14 +59,15 @@ type steps struct {
 	last      *shape // caches the last lookup, which was for the type lastOf
 	lastOf    reflect.Type
 	marks     map[string]*mark // by name, for disk writes and probes
+	seen      []*mark          // those that have occurred
 	listeners []func(nemesis.Taken) bool
 }
 
-// A mark records when one type of step (a message, event, probe or disk write) last occurred.
+// A mark records how often and when one type of step (a message, event, probe or disk write) has occurred.
 type mark struct {
-	name string
-	seen bool
-	last time.Duration
+	name  string
+	count int
+	last  time.Duration
 }
 
 // A shape describes how to derive the step name, which fault triggers match, from a message body of one Go type.
@@ -107,6 +108,7 @@ func (e *engine) watch(t *nemesis.Target) {
 func (e *engine) unwatch() {
 	if e.steps != nil {
 		e.cluster.(nemesis.Watched).Watch(nil)
+		e.injector.steps = e.steps.seen
 		e.steps = nil
 	}
 }
@@ -119,8 +121,12 @@ func (e *engine) reportStep(what any, node nodes.ID) {
 }
 
 func (s *steps) take(at time.Duration, m *mark, from, to nodes.ID) {
-	t := nemesis.Taken{Name: m.name, From: from, To: to, Rare: !m.seen || at-m.last >= nemesis.Rarely}
-	m.seen, m.last = true, at
+	t := nemesis.Taken{Name: m.name, From: from, To: to, Rare: m.count == 0 || at-m.last >= nemesis.Rarely}
+	if m.count == 0 {
+		s.seen = append(s.seen, m)
+	}
+	m.count++
+	m.last = at
 	for i := 0; i < len(s.listeners); i++ { // a listener may add others
 		if s.listeners[i](t) {
 			s.listeners = slices.Delete(s.listeners, i, i+1)

@@ -44,7 +44,7 @@ var faultAbout = map[string]string{
 }
 
 var stepAbout = map[string]string{
-	"name": "a message type, event or probe of the lab; a disk operation (append, sync, synced); " +
+	"name": "a message type, event or probe of the lab; fsync; in a design, append, sync or synced; " +
 		"or a wildcard (any, rare, rare-message)",
 	"nth": "which occurrence of the step triggers the fault; the default is the first",
 	"on": "the target, if the fault names none: sender, receiver, link (between the two), " +

@@ -62,6 +62,7 @@ type cuePlayer struct {
 
 	waiting *wait // nil unless a cue is awaited
 	traffic traffic
+	counts  map[string]int     // of each event that was passed to count
 	applied map[nodes.ID]int64 // the last position that each node reported
 	actor   nodes.ID           // the node whose event last completed a cue
 	swapped [2]nodes.ID        // the nodes that exchange their names under the current assumption
@@ -70,6 +71,7 @@ type cuePlayer struct {
 // A wait is a cue in progress.
 type wait struct {
 	cue
+	text       string
 	since      time.Duration
 	position   int64 // the highest of all nodes at that time
 	candidates []nodes.ID
@@ -78,7 +80,7 @@ type wait struct {
 }
 
 func (p *Player) playCued(ctx context.Context, s Schedule, start time.Duration) {
-	c := &cuePlayer{Player: p, ctx: ctx, schedule: s, ahead: s.moments(), reached: start}
+	c := &cuePlayer{Player: p, ctx: ctx, schedule: s, ahead: s.moments(), reached: start, counts: map[string]int{}}
 	c.traffic = traffic{last: map[nodes.ID]sending{}, heard: map[nodes.ID]time.Duration{}}
 	c.applied = map[nodes.ID]int64{}
 	p.cued = c
@@ -114,7 +116,7 @@ func (c *cuePlayer) awaitCues(cues []string) {
 		return
 	}
 	parsed, _ := parseCue(cues[0]) // see Schedule.Validate
-	w := &wait{cue: parsed, since: c.t.Now(), rest: cues[1:]}
+	w := &wait{cue: parsed, text: cues[0], since: c.t.Now(), rest: cues[1:]}
 	c.waiting = w
 	c.due = w.since + w.timeout
 	c.awaitSite(w)
@@ -243,6 +245,7 @@ func (c *cuePlayer) latency(l nodes.Link) (delay time.Duration, open bool) {
 
 // count counts an event at a node towards w, unless w is over.
 func (c *cuePlayer) count(w *wait, event string, id nodes.ID) {
+	c.counts[event]++
 	if w == nil || w != c.waiting {
 		return
 	}
@@ -329,6 +332,15 @@ func (p *Player) Applied(id nodes.ID, position int64) {
 	if w := c.waiting; w != nil && slices.Min(slices.Collect(maps.Values(c.applied))) >= w.position {
 		c.count(w, cueCaughtUp, id)
 	}
+}
+
+// PendingCue returns the cue that the schedule is waiting for, the start of the wait, and how often each event of cues has
+// been counted so far. The cue is "" unless the schedule waits without a timeout.
+func (p *Player) PendingCue() (cue string, since time.Duration, events map[string]int) {
+	if c := p.cued; c != nil && c.waiting != nil && c.waiting.timeout == 0 {
+		return c.waiting.text, c.waiting.since, maps.Clone(c.counts)
+	}
+	return "", 0, nil
 }
 
 // Played returns the faults of a schedule with cues that have started, with their actual times and targets. They are the

@@ -145,7 +145,9 @@ func (p *printer) body(rows []row, cells []labs.Availability, verbose bool, last
 // remarks prints what was skipped, the advisory failures and the other notes of a run.
 func (p *printer) remarks(r Run) {
 	for _, why := range r.Run.Skipped {
-		p.Text("skipped: " + why)
+		if r.Run.Verdict != history.Undetermined || !strings.Contains(r.Run.Reason, why) { // else the verdict has it
+			p.Text("skipped: " + why)
+		}
 	}
 	repeats := r.Run.Variant != nil && r.Run.Verdict == history.Fail // lab test's advisory checks include its other checks
 	if !r.verbose && !repeats {                                      // the full table has them
