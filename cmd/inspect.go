@@ -78,8 +78,9 @@ containers is not replayed, so it has only the events that it recorded.`,
 		"node from to key text kind all limit", (*inspection).events,
 	}, {
 		"state [RUN]", "Show the memory of a design's nodes at a moment",
-		`state prints the fields of the nodes, as paths and values. Zero values are left out. Large parts
-are folded to fit --limit; --path unfolds one.`,
+		`state prints the fields of the nodes, as paths and values. Large parts are folded to fit --limit;
+--path unfolds one. Zero fields appear with --key or --path. A struct in braces omits them, but
+--path can name such a field.`,
 		"--at 16.3s --key A1/l3\n--at 16.3s --node a1 --path 'members[A1].log'",
 		"at node key path limit", (*inspection).state,
 	}, {
@@ -113,7 +114,8 @@ FOLDER/NODE/disk.`,
 		`when finds the first moment after --from at which an answer changes, and lists the events there.
 The answer is a part of a design's state (--key, --path), a reply to a read (--op), or the output
 of a command in one service. Reads and commands are bisected, with one replay for each halving,
-so a change that is undone again may be missed.`,
+so a change that is reverted may be missed. As in git bisect, a moment without an answer is skipped:
+the service is down, a node does not reply, or the command does not end or exits with 125.`,
 		"--key A1/l3 --node a2 --from 16s\n--from 10s --to 14s --node replica -- psql -U postgres -Atc 'table items'",
 		"node from to within key path op user limit", (*inspection).when,
 	}}
@@ -243,6 +245,7 @@ func (a *app) loadInspection(ctx context.Context, f *inspectFlags, args []string
 	if !f.at.set {
 		f.at.time = min(saved.FailedAt(), end)
 	}
+	f.filter.Zeros = f.filter != (state.Filter{}) // in a whole state, they would crowd out the other values
 	f.limit = cmp.Or(f.limit, math.MaxInt)
 	in.query = inspect.Query{From: f.from.time, To: f.to.time, Key: f.filter.Key, Text: f.text, All: f.all}
 	return in, errors.Join(in.chooseNodes(), in.chooseKinds())

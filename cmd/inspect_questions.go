@@ -15,6 +15,7 @@ import (
 	"faultlab/internal/state"
 	"faultlab/labs"
 	"faultlab/labs/trace"
+	"faultlab/nodes/cluster/docker"
 )
 
 // This file answers the questions of lab inspect.
@@ -207,8 +208,10 @@ func (in *inspection) when(ctx context.Context) error {
 	}
 	found, err := find(ctx)
 	if errors.Is(err, inspect.ErrNoChange) {
-		in.print.NoChange(in.query.From, in.query.To, found.Before.Text)
+		in.print.NoChange(found.Before.At, found.After.At, found.Before.Text)
 		return silentExit{Unknown}
+	} else if errors.Is(err, inspect.ErrNoAnswer) {
+		return &statusError{Unknown, fmt.Errorf("every moment that was tried has %w; change --from, --to or --node", err)}
 	} else if err != nil {
 		return err
 	}
@@ -233,6 +236,7 @@ func (in *inspection) firstChange(ctx context.Context) (found output.Moment, err
 		return false
 	})
 	if err == nil && found.Step == nil {
+		found.Before.At, found.After.At = in.query.From, in.query.To
 		err = inspect.ErrNoChange
 	}
 	return found, err
@@ -253,9 +257,13 @@ func (in *inspection) bisect(ctx context.Context) (found output.Moment, err erro
 	}
 	if err == nil {
 		found.Before, found.After, err = inspect.Bisect(in.query.From, in.query.To, in.within.time, ask)
+		found.Skipped = found.After.At-found.Before.At > in.within.time
 	}
 	return found, err
 }
+
+// skipStatus is the exit status with which a command skips a moment, as in git bisect run.
+const skipStatus = 125
 
 // commandQuestion returns a function that answers with the output of the command. The function sets took.
 func (in *inspection) commandQuestion(ctx context.Context, took *time.Duration) (func(time.Duration) (string, error), error) {
@@ -263,10 +271,12 @@ func (in *inspection) commandQuestion(ctx context.Context, took *time.Duration) 
 	return func(at time.Duration) (string, error) {
 		result, err := in.replay.Exec(ctx, at, command)
 		switch {
-		case errors.Is(err, inspect.ErrDown):
-			return "(the service is down or paused)", nil
+		case errors.Is(err, inspect.ErrDown), errors.Is(err, docker.ErrNotRunning), errors.Is(err, inspect.ErrTimeout):
+			return "", fmt.Errorf("%w (%w)", inspect.ErrNoAnswer, err)
 		case err != nil:
 			return "", commandError(command, at, err)
+		case result.Status == skipStatus:
+			return "", fmt.Errorf("%w (exit status %d)", inspect.ErrNoAnswer, skipStatus)
 		case result.Status != 0:
 			result.Output += fmt.Sprintf("(exit status %d)", result.Status)
 		}
@@ -282,6 +292,9 @@ func (in *inspection) readQuestion(ctx context.Context, took *time.Duration) (fu
 		replies, err := in.replay.Read(ctx, at, op, in.members())
 		var text strings.Builder
 		for _, r := range replies {
+			if r.TimedOut && err == nil {
+				return "", fmt.Errorf("%w (%s did not reply)", inspect.ErrNoAnswer, r.Node)
+			}
 			fmt.Fprintf(&text, "%s: %s\n", r.Node, r.Text)
 			*took = r.Took
 		}

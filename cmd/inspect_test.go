@@ -43,6 +43,9 @@ func TestInspectAnswersAgreeAndLeaveTheRunUnchanged(t *testing.T) {
 	if got := (state.Change{Path: change.Path, Before: valueAt(at - 1), After: valueAt(at)}); got != change {
 		t.Errorf("changes has %v at %s, but state has %v", change, at, got)
 	}
+	if got := valueAt("0s"); got != "0" {
+		t.Errorf("%s is %q at the start, want 0", change.Path, got)
+	}
 	found := inspectedAsJSON[output.Moment](t, "when --node n1 --from 5s --path "+change.Path)
 	if found.After.At != at {
 		t.Errorf("when found %s, and changes %s", found.After.At, at)

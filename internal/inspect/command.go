@@ -50,17 +50,18 @@ type CommandResult struct {
 // ErrDown means that a fault has killed or paused the service of a command.
 var ErrDown = errors.New("a fault has killed or paused the service at that time")
 
-var errTimeout = errors.New("it did not end")
+// ErrTimeout means that a command has exceeded its limit of virtual time.
+var ErrTimeout = errors.New("it did not end")
 
 // Exec runs a command at a moment of a compose run. It first pauses the other services. If the command does not end
 // soon, a second replay runs it with all services.
 func (r *Replay) Exec(ctx context.Context, at time.Duration, command Command) (CommandResult, error) {
 	alone, err := r.exec(ctx, at, command, true)
-	if !errors.Is(err, errTimeout) {
+	if !errors.Is(err, ErrTimeout) {
 		return alone, err
 	}
 	result, err := r.exec(ctx, at, command, false)
-	if errors.Is(err, errTimeout) {
+	if errors.Is(err, ErrTimeout) {
 		err = fmt.Errorf("%w within %s of virtual time", err, commandTimeout)
 	}
 	return result, err
@@ -110,7 +111,7 @@ func (c *Cursor) down() (ids []nodes.ID) {
 func (c *Cursor) await(ctx context.Context, timeout time.Duration, done func() bool) error {
 	for deadline := c.Time() + timeout; !done(); {
 		if c.Time() >= deadline {
-			return errTimeout
+			return ErrTimeout
 		}
 		err := c.Cluster().Run(c.Time() + time.Millisecond)
 		if _, crashed := errors.AsType[*nodes.Broken](err); err != nil && !crashed || ctx.Err() != nil {
@@ -125,6 +126,8 @@ type Reply struct {
 	Node nodes.ID      `json:"node"`
 	Text string        `json:"text"` // "no reply" after a timeout
 	Took time.Duration `json:"took_ns"`
+
+	TimedOut bool `json:"-"`
 }
 
 // Read sends the request of an operation to each of the nodes at a moment, from new clients. All nodes keep running.
@@ -138,7 +141,7 @@ func (r *Replay) Read(ctx context.Context, at time.Duration, op history.Op, to [
 			client.ID = nodes.ID(fmt.Sprint("c", r.Saved.Options.Clients+i+1))
 			c.Cluster().Call(client, id, op.In, readTimeout, func(body any, ok bool) {
 				open--
-				replies[i] = Reply{id, "no reply", c.Time() - at}
+				replies[i] = Reply{id, "no reply", c.Time() - at, !ok}
 				if ok {
 					e := c.Describe(nodes.Action{Body: body})
 					replies[i].Text = e.Body

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -178,43 +177,4 @@ func (r *Replay) Changes(ctx context.Context, q Query, f state.Filter, found fun
 		}
 	}
 	return r.runTo(c, c.Time())
-}
-
-// An Answer is what a question about one moment has returned.
-type Answer struct {
-	At   time.Duration `json:"at_ns"`
-	Text string        `json:"text"`
-}
-
-// ErrNoChange means that a question has the same answer at both ends of a period.
-var ErrNoChange = errors.New("the answer is the same at both ends of the period")
-
-// Bisect returns two moments between from and to, at most within apart. The first has the same answer as from, and the
-// second has another. If the answer changes several times, Bisect may miss a change that is undone again.
-func Bisect(from, to, within time.Duration, ask func(time.Duration) (string, error)) (before, after Answer, err error) {
-	before.At, after.At = from, to
-	before.Text, err = ask(from)
-	if err != nil {
-		return before, after, err
-	}
-	after.Text, err = ask(to)
-	if err != nil {
-		return before, after, err
-	}
-	if before.Text == after.Text {
-		return before, after, ErrNoChange
-	}
-	for after.At-before.At > within {
-		middle := Answer{At: before.At + max(within, ((after.At-before.At)/2).Truncate(within))}
-		middle.Text, err = ask(middle.At)
-		if err != nil {
-			return before, after, err
-		}
-		if middle.Text == before.Text {
-			before = middle
-		} else {
-			after = middle
-		}
-	}
-	return before, after, nil
 }

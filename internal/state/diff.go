@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A Change is a difference between two states. A value is "" if it is absent or zero.
+// A Change is a difference between two states. A value is "" if the state has no entry for it.
 type Change struct {
 	Path   string `json:"path"`
 	Before string `json:"before,omitempty"`

@@ -20,10 +20,12 @@ type Entry struct {
 	Value string `json:"value"` // a small struct or a list is one value; zero fields are left out
 }
 
-// A Filter selects entries. The zero value selects all.
+// A Filter selects entries. The zero value selects all but zero fields.
 type Filter struct {
 	Key  string // the path or the value mentions it; see [Words]
 	Path string // the path starts with it
+
+	Zeros bool // a field with a zero value is an entry too
 }
 
 // A Reader reads states. It is not safe for concurrent use.
@@ -145,6 +147,8 @@ func (r *Reader) walk(v reflect.Value, selected bool) {
 	case s.hidden || !selected && !r.mayMention(s):
 	case s.isValue && (len(r.path) > 0 || kind != reflect.Struct):
 		r.addValue(v, selected, false)
+	case r.filter.Zeros && selected && string(r.path) == r.filter.Path && hasNoElements(v):
+		r.add("<empty>")
 	case r.depth > maxDepth:
 		if !isEmpty(v) {
 			r.add("<nested too deeply>")
@@ -229,12 +233,20 @@ func (r *Reader) walkElement(label reflect.Value, position int, v reflect.Value,
 	r.path = r.path[:parent]
 }
 
+func hasNoElements(v reflect.Value) bool {
+	return v.Kind() != reflect.Struct && isEmpty(v) || v.Kind() == reflect.Map && v.Len() == 0
+}
+
 // maxRecord is the most structs and lists that an element may have to be shown as one value.
 const maxRecord = 24
 
-// addValue adds v as one entry. A zero value counts only as an element.
+// addValue adds v as one entry. Without [Filter.Zeros], a zero value counts only as an element.
 func (r *Reader) addValue(v reflect.Value, selected, element bool) {
-	if r.found != nil || !r.leadsToPath() || !element && isEmpty(v) {
+	if r.found != nil || !r.leadsToPath() || !element && !r.filter.Zeros && isEmpty(v) {
+		return
+	}
+	if record := reflect.Indirect(v); len(r.path) < len(r.filter.Path) && record.Kind() == reflect.Struct {
+		r.walkFields(record, r.shapes.of(record.Type()), selected) // the filter names a part of the value
 		return
 	}
 	if !selected {

@@ -183,3 +183,28 @@ func TestAValueThatBecomesSeveralEntriesIsNotCleared(t *testing.T) {
 		t.Errorf("the changes are %v", changes)
 	}
 }
+
+func TestZerosDistinguishAZeroFromAnAbsentField(t *testing.T) {
+	n := example()
+	n.term, n.byName = 0, map[string]*shard{}
+	for path, want := range map[string]string{
+		"term": "0", "idle": "false", "extra.Number": "0", "recent": "<empty>", "byName": "<empty>",
+		"shards[A].locks[c3/17].keys": "[k1]", "shards[B].name": "",
+	} {
+		if want != "" {
+			want = path + " = " + want + "\n"
+		}
+		if got := text(NewReader(Filter{Path: path, Zeros: true}).Read(n)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestDiffShowsChangesToAndFromZero(t *testing.T) {
+	n, r := example(), NewReader(Filter{Zeros: true})
+	before := r.Read(n)
+	n.term, n.idle = 0, true
+	if got := fmt.Sprint(Diff(before, r.Read(n))); got != "[idle: false -> true term: 3 -> 0]" {
+		t.Errorf("got %s", got)
+	}
+}

@@ -194,10 +194,11 @@ func (p Inspection) Folder(at time.Duration, folder string) {
 
 // A Moment is the moment at which an answer changed, with the events there.
 type Moment struct {
-	Before inspect.Answer `json:"before"`
-	After  inspect.Answer `json:"after"`
-	Took   time.Duration  `json:"took_ns,omitempty"` // by the command or the read
-	Step   *inspect.Step  `json:"step,omitempty"`    // if the answer is a part of the state
+	Before  inspect.Answer `json:"before"`
+	After   inspect.Answer `json:"after"`
+	Took    time.Duration  `json:"took_ns,omitempty"` // by the command or the read
+	Step    *inspect.Step  `json:"step,omitempty"`    // if the answer is a part of the state
+	Skipped bool           `json:"skipped,omitempty"` // the moments that were tried between the two have no answer
 	EventList
 }
 
@@ -211,6 +212,9 @@ func (p Inspection) Moment(m Moment) {
 	} else {
 		p.answer("At "+exactTime(m.Before.At)+", the answer is still:", m.Before.Text)
 		p.answer("At "+exactTime(m.After.At)+", it is:", m.After.Text)
+		if m.Skipped {
+			p.out.Text("The moments that were tried between these two have no answer.")
+		}
 		p.out.Text("The question itself takes " + m.Took.Round(time.Microsecond).String() + " of virtual time.")
 	}
 	p.out.Line("")
