@@ -30,6 +30,7 @@ func TestInspectAnswersAgreeAndLeaveTheRunUnchanged(t *testing.T) {
 	if len(steps.Steps) != 1 || steps.Next == nil || steps.Steps[0].Handler == nil {
 		t.Fatalf("got %+v", steps)
 	}
+	steps = inspectedAsJSON[output.StepList](t, "changes --node n1 --from 5s --limit 1 --path "+steps.Steps[0].Changes[0].Path)
 	at, change := steps.Steps[0].Cause.At, steps.Steps[0].Changes[0]
 	valueAt := func(at any) string {
 		question := fmt.Sprintf("state --node n1 --limit 0 --at %s --path %s", at, change.Path)
