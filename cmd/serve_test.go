@@ -96,7 +96,7 @@ func TestInteractiveFaultsAreReproducedByTheirPlan(t *testing.T) {
 	for _, do := range []string{"speed 0", "power-loss n1", "cut n2 n3", "step"} {
 		post(t, address+"/hand/1", url.Values{"do": {do}})
 	}
-	servedPage(t, address+"/hand/1", `aria-pressed="true">Freeze`)
+	servedPage(t, address+"/hand/1", ">Play<")
 	post(t, address+"/hand/1", url.Values{"do": {"heal all"}})
 	post(t, address+"/hand/1", url.Values{"do": {"end"}})
 	text := servedPage(t, address+"/hand/1", "Open the report")

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -296,7 +297,8 @@ func (u *upSession) conclude(run *labs.Run, failed error) (e serve.Ending, err e
 		}
 	default:
 		e.Verdict = run.Verdict
-		if e.Text, err = u.report(run); err == nil {
+		err = u.report(run, &e)
+		if err == nil {
 			err = verdictError(run.Verdict)
 		}
 	}
@@ -328,23 +330,25 @@ func (u *upSession) saveStartUpLogs(run *labs.Run) string {
 	return "logs: " + folder + "\n"
 }
 
-// report saves a judged run with its plan, prints it, and returns it as text.
-func (u *upSession) report(run *labs.Run) (string, error) {
+// report saves a judged run with its plan, prints it, and adds its text and its report to e.
+func (u *upSession) report(run *labs.Run, e *serve.Ending) error {
 	folder, err := u.saveForReplay(u.store, run, u.lab)
 	if err != nil {
-		return "", err
+		return err
 	}
 	if _, err := labs.SavePlan(folder, run, u.lab); err != nil {
-		return "", usage.Errorf("cannot write to the store %s: %w", u.store.Dir, usage.Cause(err))
+		return usage.Errorf("cannot write to the store %s: %w", u.store.Dir, usage.Cause(err))
 	}
 	if err := u.store.SetLatest(folder); err != nil {
-		return "", err
+		return err
 	}
 	result := runResult(run, u.lab, folder, u.replayLine(u.lab, folder))
 	if u.simulated {
 		result.Next = u.afterFailure(u.lab, run.Options, folder)
 	}
-	return result.Text(), u.flags.output.PrintRun(result)
+	page, _ := os.ReadFile(filepath.Join(folder, "report.html")) // without it, the last page has no link
+	e.Text, e.Report = result.Text(), string(page)
+	return u.flags.output.PrintRun(result)
 }
 
 // shutDown waits briefly for "lab down" and the web page to receive the result, and then closes the server.

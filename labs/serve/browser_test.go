@@ -69,7 +69,7 @@ func TestPagesInABrowser(t *testing.T) {
 	b.Until(`document.querySelectorAll(".link.cut").length === 1`)
 	press("heal 1")
 	// What is pressed in a hurry is done in the same order: after the end no speed can be chosen.
-	b.Eval(`for (const value of ["speed 25", "speed 500", "speed 100", "speed 500", "end"]) document.querySelector("button[value='" + value + "']").click()`, nil)
+	b.Eval(`for (const value of ["speed 25", "speed 500", "speed 0", "speed 500", "end"]) document.querySelector("button[value='" + value + "']").click()`, nil)
 	b.Until(`document.querySelector(".go")?.innerText === "Open the report"`)
 	if logged := b.Logged(); len(logged) > 0 {
 		t.Errorf("by hand: %q", logged)

@@ -65,6 +65,7 @@ type Ending struct {
 	Status  int             // the exit status of the process
 	Verdict history.Verdict // NotJudged if there was no workload
 	Text    string
+	Report  string // the HTML of the run's report, or ""
 }
 
 // StatusHeader is the header of a reply to POST /command that holds the exit status for the caller, if that is not 0.

@@ -55,7 +55,7 @@ func console(t *testing.T, lab labs.Lab) (*Console, *httptest.Server, <-chan *la
 			t.Error(err)
 		}
 		runs <- run
-		c.Finish(Ending{Status: 7, Verdict: history.Pass, Text: "the <result>\n"})
+		c.Finish(Ending{Status: 7, Verdict: history.Pass, Text: "the <result>\n", Report: "<h1>pass</h1>"})
 	}()
 	web := httptest.NewServer(c)
 	t.Cleanup(func() {
@@ -142,6 +142,9 @@ func TestTheConsolesPageInABrowser(t *testing.T) {
 	}
 	b.Eval(`document.querySelector(".end").click()`, nil)
 	b.Until(`document.querySelector("pre")?.innerText.includes("the <result>")`)
+	if !b.True(`atob(document.querySelector("a[download]").href.split(",")[1]) === "<h1>pass</h1>"`) {
+		t.Error("the last page does not link to the report")
+	}
 	if logged := b.Logged(); len(logged) > 0 {
 		t.Errorf("the browser logged %q", logged)
 	}

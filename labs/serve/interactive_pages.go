@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -195,19 +196,6 @@ func (s *Server) handNamed(r *http.Request) *hand {
 	return s.hands[n-1]
 }
 
-// handParts are the templates of an interactive run's page that change.
-var handParts = []string{
-	"clock", "pace", "clients", "services", "matrix", "done", "verdict", "cluster", "flights", "senders", "operations", "steps",
-	"replicas",
-}
-
-// A handBody is the data of an interactive run's page.
-type handBody struct {
-	*hand
-	handState
-	Said string // why the last order failed
-}
-
 func (s *Server) handPage(w http.ResponseWriter, r *http.Request) {
 	h := s.handNamed(r)
 	if h == nil {
@@ -215,18 +203,24 @@ func (s *Server) handPage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	p := page{Title: fmt.Sprintf("%s by hand, seed %d", h.Lab, h.Seed), Here: "hand"}
+	var shown handState
 	s.live(w, r, "hand", p, 50*time.Millisecond, handParts, func() (any, bool) {
 		state := h.State()
+		if reflect.DeepEqual(state, shown) {
+			return nil, true
+		}
+		shown = state
 		if state.Folder != "" {
 			v, _ := s.index.now()
 			state.Run = v.at[state.Folder]
 		}
-		return handBody{hand: h, handState: state, Said: r.FormValue("said")}, !state.Ended
+		return handBody{h, state}, !state.Ended
 	})
 }
 
 // order executes the command of a button: "kill a1", "pause a1", "power-loss a1", "cut a1 b1", "isolate a1", "heal 3", "heal
-// all", "end", "fault", which takes its spec from the form field of that name, or one of [hand.parseForPlayground].
+// all", "partition link a1 b1", "partition region A", "kill zone aws", "end", "fault", which takes
+// its spec from the form field of that name, or one of [hand.parseForPlayground].
 func (s *Server) order(w http.ResponseWriter, r *http.Request) {
 	h := s.handNamed(r)
 	if h == nil {
@@ -255,6 +249,9 @@ func (s *Server) order(w http.ResponseWriter, r *http.Request) {
 
 // parseOrder returns the order of a button. form has the text fields of the page.
 func (h *hand) parseOrder(words []string, form url.Values, allowed allowList) (o order, err error) {
+	if slices.Equal(words, []string{"request"}) {
+		words = append(words, form.Get("via"))
+	}
 	if !h.Place.Real && len(words) > 0 {
 		o, err = h.parseForPlayground(words[0], words[1:], form)
 	}
@@ -280,6 +277,19 @@ func (h *hand) parse(words []string, spec string, allowed allowList) (func(*labs
 		return strike(nemesis.Fault{Kind: "partition", Form: "one-node", Nodes: []nodes.ID{nodes.ID(args[0])}}), nil
 	case name == "cut" && len(args) == 2:
 		return strike(nemesis.Fault{Kind: "partition", Form: "one-way", Links: []nodes.Link{{From: nodes.ID(args[0]), To: nodes.ID(args[1])}}}), nil
+	case name == "partition" && len(args) == 3 && args[0] == "link":
+		return strike(nemesis.Fault{Kind: name, Form: "link", Nodes: []nodes.ID{nodes.ID(args[1]), nodes.ID(args[2])}}), nil
+	case (name == "partition" || name == "kill") && len(args) > 1:
+		f := nemesis.Fault{Kind: name, Form: args[0], Aim: strings.Join(args[1:], " ")}
+		for _, m := range h.State().Topology.Members {
+			if f.Form == "region" && m.Region == f.Aim || f.Form == "zone" && m.Zone == f.Aim {
+				f.Nodes = append(f.Nodes, m.ID)
+			}
+		}
+		if f.Nodes == nil {
+			return nil, fmt.Errorf("there is no %s %q", f.Form, f.Aim)
+		}
+		return strike(f), nil
 	case name == "heal" && len(args) == 1:
 		n, err := strconv.Atoi(args[0])
 		if err != nil && args[0] != "all" {

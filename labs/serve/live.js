@@ -1,23 +1,39 @@
 // The pages work without this script. It updates the pages of runs in progress, submits button presses without
-// reloading the page, and adds a Copy button to each command.
+// reloading the page, opens the menus of a cluster's picture, and adds a Copy button to each command.
 "use strict";
 
-const parts = new Map(Array.from(document.querySelectorAll("[data-live]"), e => [e.dataset.live, e]));
+let editing = null; // the field whose input has not been submitted
 if (document.body.matches("[data-changes]")) {
   const from = new URL(location.href);
   from.searchParams.set("live", "1");
   const updates = new EventSource(from);
   updates.onmessage = m => {
     const { part, html } = JSON.parse(m.data);
-    const e = parts.get(part);
-    if (e && e.innerHTML !== html) {
-      const at = e.contains(document.activeElement) ? document.activeElement.value : "";
-      e.innerHTML = html;
-      if (at) Array.from(e.querySelectorAll("button")).find(b => b.value === at)?.focus();
-      addCopyButtons(e);
-    }
+    const e = document.querySelector(`[data-live="${part}"]`);
+    if (!e) return;
+    const fresh = document.createElement("template");
+    fresh.innerHTML = html;
+    patch(e, fresh.content);
+    addCopyButtons(e);
   };
   updates.addEventListener("end", () => updates.close());
+}
+
+// patch gives an element the children of fresh. It reuses elements, so that an update does not disturb a click, the focus,
+// a scroll position or an open menu.
+function patch(element, fresh) {
+  const children = Array.from(fresh.childNodes);
+  children.forEach((want, i) => {
+    const have = element.childNodes[i];
+    if (!have) return element.append(want);
+    if (have.isEqualNode(want) || have === editing) return;
+    if (!have.tagName || have.tagName !== want.tagName || have.id !== want.id) return have.replaceWith(want);
+    for (const name of have.getAttributeNames()) if (!want.hasAttribute(name) && name !== "open") have.removeAttribute(name);
+    for (const { name, value } of want.attributes) have.setAttribute(name, value);
+    if (have.tagName === "INPUT") have.value = want.value;
+    patch(have, want);
+  });
+  while (element.childNodes.length > children.length) element.lastChild.remove();
 }
 
 // Commands run in the order of the clicks: each request waits for the response to the previous request.
@@ -27,6 +43,9 @@ document.addEventListener("submit", event => {
   if (!form.matches("[data-quiet]")) return;
   event.preventDefault();
   const request = { method: "POST", headers: { Accept: "text/plain" }, body: new URLSearchParams(new FormData(form, event.submitter)) };
+  editing = null;
+  form.querySelector(":popover-open")?.hidePopover();
+  document.getElementById(event.submitter?.dataset.shows)?.click();
   answered = answered.then(async () => {
     const answer = await fetch(form.action, request).then(r => r.text()).catch(() => "The server is not responding.");
     const said = form.querySelector("[data-said]");
@@ -35,12 +54,46 @@ document.addEventListener("submit", event => {
   });
 });
 
-// Enter in a text field presses the button that the field names, or none.
+// press presses the button that a field names.
+const press = field => field.form.querySelector(`button[value="${field.dataset.presses}"]`).click();
+
 document.addEventListener("keydown", event => {
-  const name = event.target.dataset?.presses;
-  if (event.key !== "Enter" || name === undefined) return;
+  const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[event.key];
+  if (event.key === "Enter" && event.target.matches("[data-presses]")) {
+    event.preventDefault();
+    press(event.target);
+  } else if (step && event.target.matches(".cluster a, .menu button")) {
+    event.preventDefault();
+    const all = Array.from(event.target.closest(".cluster, .menu").querySelectorAll("a[href], button"));
+    all.at((all.indexOf(event.target) + step) % all.length).focus();
+  }
+});
+
+// The time slider shows its value while it is dragged, and moves the cluster when it is released.
+for (const type of ["input", "change"]) document.addEventListener(type, ({ target }) => {
+  if (type === "input") editing = target;
+  if (target.type !== "range") return;
+  target.form.elements.time.value = target.value;
+  if (type === "change") press(target);
+});
+document.addEventListener("focusout", () => { editing = null; });
+
+document.addEventListener("click", ({ target }) => {
+  if (target.matches("[data-example]")) target.form.elements.request.value = target.textContent;
+});
+
+// A link to a menu opens that menu at the pointer or, for the keyboard, at the link.
+document.addEventListener("click", event => {
+  const link = event.target.closest("a[href^='#menu-']");
+  const menu = link && document.getElementById(link.getAttribute("href").slice(1));
+  if (!menu) return;
   event.preventDefault();
-  Array.from(event.target.form.querySelectorAll("button")).find(b => b.value === name)?.click();
+  const r = link.getBoundingClientRect();
+  const [x, y] = event.detail ? [event.clientX, event.clientY] : [r.x + r.width / 2, r.y + r.height / 2];
+  menu.showPopover();
+  document.body.style.setProperty("--x", Math.max(8, Math.min(x + 12, innerWidth - menu.offsetWidth - 8)) + "px");
+  document.body.style.setProperty("--y", Math.max(8, Math.min(y + 12, innerHeight - menu.offsetHeight - 8)) + "px");
+  menu.querySelector("button")?.focus();
 });
 
 function addCopyButtons(within) {

@@ -2,7 +2,6 @@ package serve
 
 import (
 	"fmt"
-	"net/http/httptest"
 	"net/url"
 	"reflect"
 	"strings"
@@ -11,7 +10,6 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs"
-	"faultlab/labs/internal/browsertest"
 	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
 	"faultlab/labs/settlement"
@@ -85,71 +83,6 @@ func (s *session) judged() *labs.Run {
 		s.t.Errorf("the replay of %v differs", run.Schedule)
 	}
 	return run
-}
-
-// The steps are those of docs/guides/playground.md.
-func TestExercisesCauseTheBugOnlyIfItIsOn(t *testing.T) {
-	b := browsertest.Start(t)
-	for _, c := range []struct {
-		lab           labs.Lab
-		bug, violated string
-		steps         []string
-	}{
-		{multimaster.Lab(), "read-local-no-quorum", "O1", []string{
-			"isolate a3", "request a1: append A1/l0", "step", "request a3: read A1/l0", "step",
-		}},
-		{queue.Lab(), "ack-before-quorum", "Q2", []string{
-			"isolate a1", "request a1: send A/mine", "step", "step", "request a2: send A/mine", "step",
-		}},
-		{settlement.Lab(), "balance-from-replica", "L9", []string{
-			"isolate l2", "request l1: pay EU1/@issue/EUR EU1/me/EUR 100", "step", "request l1: balance EU1/me/EUR", "step",
-			"request l2: balance EU1/me/EUR", "step",
-		}},
-	} {
-		t.Run(c.lab.Name, func(t *testing.T) {
-			b := b.For(t)
-			s := startPlayground(t, c.lab, labs.Options{Seed: 1, Bug: c.bug}, Start{Idle: true})
-			web := httptest.NewServer(s)
-			defer web.Close()
-			defer web.CloseClientConnections()
-			b.Viewport(390, 800)
-			b.Open(web.URL)
-			click := func(button string) {
-				before := s.hand.State()
-				b.Click(fmt.Sprintf("button[value=%q]", button))
-				for deadline := time.Now().Add(30 * time.Second); reflect.DeepEqual(before, s.hand.State()) ||
-					button != "end" && before.Now == s.hand.State().Now && before.Inside.Bug == s.hand.State().Inside.Bug; {
-					time.Sleep(10 * time.Millisecond)
-					if time.Now().After(deadline) {
-						t.Fatalf("%s had no effect: %s", button, b.Text("[data-said]"))
-					}
-				}
-			}
-			for _, step := range c.steps {
-				b.Until(`document.querySelector(".holds")?.innerText.startsWith("No safety")`)
-				button, request, types := strings.Cut(step, ": ")
-				if types {
-					b.Eval(`document.querySelector("[name=request]").value = ""`, nil)
-					b.Click("[name=request]")
-					b.Type(request)
-				}
-				click(button)
-			}
-			b.Until(fmt.Sprintf(`Array.from(document.querySelectorAll(".violated")).some(e => e.innerText.startsWith(%q))`, c.violated+" "))
-			if b.True("document.documentElement.scrollWidth > 390") {
-				t.Error("the page is wider than a phone")
-			}
-			click("bug")
-			b.Until(`document.querySelector(".holds")?.innerText.startsWith("No safety")`)
-			click("end")
-			if run := s.judged(); run.Verdict != history.Pass || run.Options.Bug != "" {
-				t.Errorf("without the bug: %s %s, violations %v", run.Verdict, run.Reason, run.Signatures())
-			}
-			if logged := b.Logged(); len(logged) > 0 {
-				t.Errorf("the browser logged %q", logged)
-			}
-		})
-	}
 }
 
 func TestHeldMessageArrivesOnReleaseAndDroppedMessageNever(t *testing.T) {

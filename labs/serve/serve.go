@@ -134,6 +134,9 @@ var pages embed.FS
 //go:embed style.css
 var style string
 
+//go:embed hand.css
+var handStyle string
+
 //go:embed bar.css
 var bar string
 
@@ -141,7 +144,7 @@ var bar string
 var script string
 
 // assets are the files that pages load.
-var assets = map[string]string{"style.css": report.CSS + bar + style, "bar.css": bar, "live.js": script}
+var assets = map[string]string{"style.css": report.CSS + bar + style + handStyle, "bar.css": bar, "live.js": script}
 
 // sum returns a short hash of an asset. With the hash in its URL, browsers can cache the asset permanently.
 func sum(name string) string {
@@ -216,7 +219,8 @@ func (s *Server) refuse(w http.ResponseWriter, status int, why string) {
 
 // live serves a page that updates itself. A request with the query parameter "live" gets server-sent events: the
 // function body is called at the given interval, and each part of the page whose HTML has changed is sent. The parts
-// are identified by template name. The stream ends when body returns false.
+// are identified by template name. After its first call, body may return nil if nothing has changed. The stream ends
+// when body returns false.
 func (s *Server) live(w http.ResponseWriter, r *http.Request, name string, p page, every time.Duration, parts []string, body func() (body any, more bool)) {
 	var more bool
 	p.Body, more = body()
@@ -230,6 +234,9 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request, name string, p pag
 	told := map[string]string{}
 	for {
 		for _, part := range parts {
+			if p.Body == nil {
+				break
+			}
 			var b strings.Builder
 			if err := templates()[name].ExecuteTemplate(&b, part, p.Body); err != nil {
 				return

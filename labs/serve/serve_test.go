@@ -468,7 +468,7 @@ func TestManualFaultsAreInjectedAndSaved(t *testing.T) {
 	order("fault", "slwo", "is not a fault")
 	order("fault", "", "Name a fault")
 	order("dance", "", "Unknown command")
-	has(t, "the cluster", waitUntil(t, page, ">restart<"), "kill one n1", "heal 1")
+	has(t, "the cluster", waitUntil(t, page, ">Restart<"), "kill one n1", "heal 1")
 	order("step", "", "")
 	time.Sleep(200 * time.Millisecond)
 	order("heal 1", "", "")
