@@ -40,6 +40,10 @@ func (a *app) shrinkCommand() *cobra.Command {
 time, for as long as its most basic violation remains; --check ID picks another violation. The
 result is a new run folder. RUN is a run folder; the default is the last run.
 
+For a safety violation or crash in the simulator, it then removes requests, except those sent by
+hand, and judges only safety. Such a run keeps its faults if it is shrunk again. --save keeps or
+restores all requests, because other seeds need them.
+
 shrink ends when no single fault can be removed, or after --attempts runs with the smallest so far.
 In the simulator it tries --jobs candidates at a time. On processes and containers each attempt
 starts fresh nodes and takes real time.
@@ -117,6 +121,11 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 			return err
 		}
 	}
+	if o, changed := saved.Again().WithFullLoad(); changed && f.save != "" {
+		if full, err := labs.Do(ctx, lab, o); err == nil && full.Has(mainViolation(saved)) {
+			saved = full
+		}
+	}
 	if unshrunk {
 		if exact && f.saveBudget(saved) > 0 {
 			if has, err := labs.Attempt(ctx, lab, saved.Again(), mainViolation(saved)); err == nil && !has {
@@ -132,7 +141,7 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 	if st.Build, err = buildID(); err != nil {
 		return err
 	}
-	s := shrunk{saved: saved, limit: cmp.Or(f.attempts, saved.Traits().ShrinkAttempts())}
+	s := shrunk{saved: saved, fullLoad: f.save != "", limit: cmp.Or(f.attempts, saved.Traits().ShrinkAttempts())}
 	out.Say(fmt.Sprintf("shrinking %s in at most %s; Ctrl-C keeps the smallest run so far",
 		dir, phrase.Count(s.limit, "attempt")))
 	if err := s.search(ctx, lab, a.progressOf(saved.Options, out.Quiet), out); err != nil {
@@ -190,6 +199,7 @@ func (a *app) progressOf(o labs.Options, quiet bool) *startProgress {
 type shrunk struct {
 	saved, least *labs.Run
 	runs, limit  int
+	fullLoad     bool  // no single requests are removed
 	ended        error // of the last attempt, with its exit status
 }
 
@@ -202,7 +212,7 @@ func (s *shrunk) search(ctx context.Context, lab labs.Lab, progress *startProgre
 		progress.show(func() string { return phrase.Count(faults, "fault") + " left" })
 	}
 	announce()
-	s.least, err = labs.ShrinkCostly(ctx, lab, s.saved, nil, s.limit, func(r *labs.Run, smaller bool) {
+	tried := func(r *labs.Run, smaller bool) {
 		s.runs++
 		what, outcome := output.FaultPhase(r)+faultNames(r.Schedule), "the violation did not occur"
 		if knobs := len(r.Knobs()); knobs > 0 {
@@ -217,7 +227,7 @@ func (s *shrunk) search(ctx context.Context, lab labs.Lab, progress *startProgre
 		candidate := fmt.Sprint(r.Options.Time, r.Schedule, r.Knobs(), r.Options.Actions)
 		tries[candidate]++
 		if traits.Deterministic {
-			what += ", " + phrase.Count(r.Options.Clients, "client")
+			what += ", " + phrase.Count(r.Options.Clients, "client") + ", " + phrase.Count(len(r.History.Ops), "operation")
 		} else if tries[candidate] > 1 {
 			what += ", again in case the violation depends on timing"
 		}
@@ -225,7 +235,12 @@ func (s *shrunk) search(ctx context.Context, lab labs.Lab, progress *startProgre
 			progress.above(func() { out.Say(fmt.Sprintf("attempt %d: %s: %s", s.runs, what, outcome)) })
 		}
 		announce()
-	})
+	}
+	if s.fullLoad {
+		s.least, err = labs.ShrinkCostly(ctx, lab, s.saved, nil, s.limit, tried)
+	} else {
+		s.least, err = labs.Minimize(ctx, lab, s.saved, mainViolation(s.saved), nil, s.limit, 0, tried)
+	}
 	return err
 }
 
@@ -268,6 +283,7 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 	}
 	if lab.Job == nil {
 		note += fmt.Sprintf(", load from %s to %s", phrase.Duration(was.Time), phrase.Duration(is.Time))
+		note += fmt.Sprintf(", operations from %d to %d", len(saved.History.Ops), len(run.History.Ops))
 	}
 	notes := []string{note}
 	switch left := run.ActionKinds(); {

@@ -80,7 +80,7 @@ func (run *Run) Judge(lab Lab) {
 		}
 	}
 	run.Unfit, run.Impact = unfit, nil
-	measured := len(unfit) == 0 && run.Options.focus == nil
+	measured := len(unfit) == 0 && run.Options.focus == nil && !run.Options.load.partial()
 	if lab.Impact != nil && measured {
 		run.Impact = new(lab.Impact(soften.With(h, run.stalls())))
 	}
@@ -241,6 +241,9 @@ func stuck(h *history.History) string {
 func (o Options) whyUnjudgeable(g Guarantee) string {
 	if g.Inside && o.thirdParty() {
 		return "this check needs internal events, which third-party nodes do not report"
+	}
+	if o.load.partial() && g.needsFullLoad() {
+		return "this check needs the load that shrinking has removed"
 	}
 	if g.Timed && o.realTime() {
 		return "the time limits of this check apply only in the simulator, because a busy machine can exceed them"

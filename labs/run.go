@@ -239,8 +239,10 @@ func (e *engine) judged(ctx context.Context) (*Run, error) {
 
 // generator returns the random generator for the component of a run that the parameter concern names. The generators
 // are independent, so using one does not affect another.
-func generator(seed uint64, concern string) *rand.Rand {
+func generator(seed uint64, concern string) *rand.Rand { return rand.New(randomSource(seed, concern)) }
+
+func randomSource(seed uint64, concern string) *rand.PCG {
 	h := fnv.New64a()
 	h.Write([]byte(concern))
-	return rand.New(rand.NewPCG(seed, h.Sum64()))
+	return rand.NewPCG(seed, h.Sum64())
 }

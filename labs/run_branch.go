@@ -30,7 +30,7 @@ func (e *engine) branch() error {
 	e.cluster.After(b.At-e.cluster.Now(), func() {
 		cluster.Reseed(b.Seed)
 		for concern, r := range e.generators {
-			*r = *generator(b.Seed, concern) // in place, because the workload keeps the pointer
+			*r = *randomSource(b.Seed, concern) // in place, because the workload keeps the pointer
 		}
 	})
 	return nil
@@ -39,10 +39,10 @@ func (e *engine) branch() error {
 // generator returns a new random generator for one part of the load. A Branch can reseed it.
 func (e *engine) generator(concern string) *rand.Rand {
 	if e.generators == nil {
-		e.generators = map[string]*rand.Rand{}
+		e.generators = map[string]*rand.PCG{}
 	}
-	e.generators[concern] = generator(e.o.Seed, concern)
-	return e.generators[concern]
+	e.generators[concern] = randomSource(e.o.Seed, concern)
+	return rand.New(e.generators[concern])
 }
 
 // omits reports whether Options.Branch, [Helm.Freeze] or a StagedJob keeps a fault of the schedule from starting now.

@@ -20,11 +20,13 @@ type client struct {
 	Client
 	e       *engine
 	gaps    *rand.Rand // for request times only, so that the workload's use of Rand does not shift them
+	source  *rand.PCG  // of Rand
 	mean    time.Duration
 	retired int // number of retired identities
 
 	scripted bool            // requests are due at the times of another run
 	script   []time.Duration // the remaining due times, if scripted
+	turns    []turn          // the remaining turns of a partial load
 
 	busy    bool // an operation is in progress
 	overdue int  // requests that are due and not yet sent; at most 1 unless scripted
@@ -74,6 +76,10 @@ func (e *engine) createClients() {
 			},
 			e: e, gaps: e.generator("load of " + string(id)), mean: mean,
 		}
+		c.source = e.generators["client "+string(id)]
+		if e.o.load.Turns != nil {
+			c.assignTurns(e.o.load.Turns)
+		}
 		c.arrive, c.next = c.due, c.proceed
 		e.clients = append(e.clients, c)
 	}
@@ -95,12 +101,12 @@ type pacer interface {
 // start schedules the next request: at its scripted time, or after a delay that is uniform between 0 and twice the
 // mean, unless the workload is a [pacer].
 func (c *client) start() {
+	gap := time.Duration(c.gaps.Int64N(2*int64(c.mean) + 1))
+	if p, paces := c.e.work.(pacer); paces {
+		gap = p.Pace(c.e.cluster.Now(), gap)
+	}
 	switch {
 	case !c.scripted:
-		gap := time.Duration(c.gaps.Int64N(2*int64(c.mean) + 1))
-		if p, paces := c.e.work.(pacer); paces {
-			gap = p.Pace(c.e.cluster.Now(), gap)
-		}
 		c.e.sendAfter(gap, c.arrive)
 	case len(c.script) > 0:
 		c.e.sendAfter(max(0, c.script[0]-c.e.cluster.Now()), c.arrive)
@@ -158,12 +164,18 @@ func (c *client) invoke() bool {
 	if c.busy {
 		panic(fmt.Sprintf("client %s started an operation while another was in progress", c.ID))
 	}
+	t, ok := c.takeTurn()
+	if !ok {
+		return false
+	}
 	c.Number++
 	c.upcoming = c.nextBehavior()
 	var r Request
-	var ok bool
-	c.callWorkload(func() { r, ok = e.work.Next(&c.Client, e.phase) })
-	if !ok || c.Omits(r.Body) {
+	var sends bool
+	c.callWorkload(func() { r, sends = e.work.Next(&c.Client, e.phase) })
+	sends = sends && !c.Omits(r.Body)
+	e.run.recordTurn(t, sends)
+	if !sends {
 		c.Number--
 		return false
 	}

@@ -63,7 +63,7 @@ type engine struct {
 
 	lateReplies map[int]*history.LateReply // by the index of the operation
 
-	generators map[string]*rand.Rand // of the load, by concern
+	generators map[string]*rand.PCG // of the load, by concern
 
 	tracer      nodes.Tracer    // nil unless the run is traced; the recorder, or a *trace.Buffer on real time
 	recorder    *trace.Recorder // nil unless a simulation is traced
@@ -168,7 +168,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	if err := e.stopLoad(ctx, end); err != nil {
 		return err
 	}
-	if ctx.Err() == nil && !e.tooManyCrashes() {
+	if ctx.Err() == nil && !e.tooManyCrashes() && e.o.load.Recovery == 0 {
 		e.phase = history.Final
 		p.end = max(p.end, e.overtime.readsEnd)
 		for _, c := range e.clients {
@@ -203,7 +203,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 
 // startLoad makes the clients send requests.
 func (e *engine) startLoad() {
-	if e.lab.Defaults.Staggered && e.o.Requests == nil {
+	if e.lab.Defaults.Staggered && e.o.Requests == nil && e.o.load.Turns == nil {
 		e.stagger = &stagger{e: e, rand: e.generator("load")}
 		e.stagger.schedule()
 		return

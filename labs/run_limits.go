@@ -28,7 +28,7 @@ const (
 func (o Options) Validate() error {
 	return cmp.Or(
 		within("nodes", o.Nodes, maxNodes), within("clients", o.Clients, maxClients), within("rate", o.Rate, maxRate),
-		within("time", o.Time, maxTime), within("calm", o.Calm, maxCalm), o.checkKnobs(),
+		within("time", o.Time, maxTime), within("calm", o.Calm, maxCalm), o.checkKnobs(), o.load.validate(),
 	)
 }
 

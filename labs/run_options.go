@@ -98,6 +98,7 @@ type Options struct {
 	// Known lists expected failures. A run that has only those neither fails its set nor ends it.
 	Known Known
 
+	load  partialLoad // of a run that [Minimize] returned
 	tried sites.Table // of the earlier runs of the set, if they guide the run's sweep
 	row   *int        // if not nil, receives the row of the table of situations that the faults come from
 	focus *focus      // nil unless only one guarantee is judged
@@ -180,6 +181,7 @@ type Run struct {
 
 	actionOf func(request any) (kind, text string) // see Lab.ActionOf
 
+	turns      []turn         // nil unless the run is an attempt of [Minimize]
 	sites      sites.Table    // nil unless the nodes are Linux programs in the simulator
 	journal    *journalWriter // nil unless Options.Journal was set
 	unfinished bool           // History is a prefix of a run that continued; see Journal
@@ -223,6 +225,9 @@ func (o Options) resolved(lab Lab) (Options, nodes.Topology, error) {
 func (o Options) withDefaults(lab Lab) Options {
 	if o.Subject != nil {
 		o = o.With(o.Subject)
+	}
+	if o.Real || o.Requests != nil { // a partial load depends on the exact timing of its run
+		o.load = partialLoad{}
 	}
 	fill := func(v *int, defaults ...int) {
 		for _, d := range defaults {

@@ -54,7 +54,7 @@ func (lab Lab) warmUp() time.Duration { return cmp.Or(lab.Defaults.WarmUp, 5*tim
 func (lab Lab) phases(o Options, spent time.Duration) (p phases) {
 	p.warm = lab.warmUp()
 	p.safety = p.warm + lab.faultPhase(o)
-	p.rest = cmp.Or(o.Calm, lab.Defaults.Calm, 20*time.Second)
+	p.rest = cmp.Or(o.load.Recovery, o.Calm, lab.Defaults.Calm, 20*time.Second)
 	p.calm = p.safety + p.rest
 	p.end = p.calm + finalMax
 	if p.bounded = lab.bounded(o); p.bounded {

@@ -12,7 +12,10 @@ type focus struct {
 	id          string // "" for none, if only crashes matter
 	counted     bool   // in place of id: all guarantees that count towards the verdict
 	verdictOnly bool   // the evidence of a failure is not needed
+	turns       bool   // the run records its turns
 }
+
+func (f *focus) recordsTurns() bool { return f != nil && f.turns }
 
 // skips reports whether the focus excludes guarantee g from judging. A nil focus excludes nothing.
 func (f *focus) skips(g Guarantee) bool {

@@ -3,6 +3,7 @@ package labs
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -21,7 +22,8 @@ type shrinkPolicy struct {
 	Seeds    int           // per candidate; a smaller run takes another course, so it may miss the violation by chance
 	Attempts int           // in total
 	Budget   time.Duration // no attempt starts after this much [Run.Work]; 0 is no limit
-	Replayed bool          // the run to shrink is a fresh replay, and counts as the first attempt
+	Replayed bool          // if the run to shrink is a fresh replay, it counts as the first attempt
+	Partial  bool          // the result may have a [partialLoad]
 }
 
 // shrinkPolicy returns the default policy for a subject with these traits.
@@ -48,11 +50,15 @@ func (p shrinkPolicy) shrink(ctx context.Context, lab Lab, run *Run, id string, 
 		shrinkPolicy: p, ctx: ctx, lab: lab, id: id, start: start, tried: tried, real: run.Options.Real,
 		ground: lab.ground(run.Topology, run.Options), least: run, missed: map[string]bool{},
 	}
+	needsLoad := slices.ContainsFunc(run.Judged, func(j Judged) bool { return j.ID == id && j.needsFullLoad() })
+	s.Partial = p.Partial && !needsLoad && run.Traits().Deterministic && lab.Workload != nil && lab.Job == nil
+	s.Replayed = p.Replayed && run.made && run.Options.Trace != nil && run.Has(id)
 	s.rushed = run.Schedule.RushesRebuild(s.ground)
 	if !s.reproduce() {
 		return nil, s.err
 	}
 	s.reduce()
+	s.least = s.result
 	if s.least == s.replay {
 		return run, s.err
 	}
@@ -72,7 +78,8 @@ func Shrink(ctx context.Context, lab Lab, run *Run, start func(nodes.Spec) (Clus
 // Failure-Inducing Input", 2002). It returns nil if no attempt has the violation, as on a build without the bug. If start
 // is nil, the run's subject starts the clusters. It makes one attempt at a time, up to [Traits.ShrinkAttempts].
 //
-// The violation keeps its signature; see [Run.Signatures].
+// The violation keeps its signature; see [Run.Signatures]. Requests by hand and idle periods remain. A simulated
+// result never has more operations than the run.
 //
 // tried, if not nil, is called with each attempt and whether it is the smallest so far. An attempt is judged only by the
 // guarantee with that id. If ctx ends, a limit is reached or an attempt returns an error, the result is the smallest
@@ -91,7 +98,17 @@ func ShrinkWithin(ctx context.Context, lab Lab, run *Run, id string, start func(
 	budget time.Duration, tried func(r *Run, smaller bool)) (*Run, error) {
 	p := run.Traits().shrinkPolicy()
 	p.Budget = budget
-	p.Replayed = run.made && run.Options.Trace != nil && run.Has(id)
+	p.Replayed = true
+	return p.shrink(ctx, lab, run, id, start, tried)
+}
+
+// Minimize is like [ShrinkWithin], but also removes single requests and the recovery phase from a simulated run with a
+// safety violation or a crash. Only [Run.Again] repeats such a result, which is judged for safety only. Zero attempts
+// select the default, and a zero budget is no limit.
+func Minimize(ctx context.Context, lab Lab, run *Run, id string, start func(nodes.Spec) (Cluster, error),
+	attempts int, budget time.Duration, tried func(r *Run, smaller bool)) (*Run, error) {
+	p := run.Traits().shrinkPolicy()
+	p = shrinkPolicy{Seeds: p.Seeds, Attempts: cmp.Or(attempts, p.Attempts), Budget: budget, Replayed: true, Partial: true}
 	return p.shrink(ctx, lab, run, id, start, tried)
 }
 
@@ -125,6 +142,8 @@ type shrinker struct {
 	rushed bool // the original run already rushes a rebuild, so candidates may too
 
 	least  *Run            // the smallest run with the violation
+	result *Run            // the last value of least with at most maxOps operations
+	maxOps int             // those of the first attempt
 	replay *Run            // the first attempt, if it is the run that was given; see shrinkPolicy.Replayed
 	missed map[string]bool // the keys of the attempts without the violation
 	runs   int
@@ -141,7 +160,7 @@ type shrinkAttempt struct {
 // current returns the options that replay the smallest run so far.
 func (s *shrinker) current() Options {
 	o := s.least.Again()
-	o.Start, o.Brief, o.focus = s.start, true, &focus{id: s.id}
+	o.Start, o.Brief, o.focus = s.start, true, &focus{id: s.id, turns: s.Partial}
 	if s.real {
 		o.Tick = s.least.Options.Tick
 	}
@@ -152,12 +171,48 @@ func (s *shrinker) current() Options {
 func (s *shrinker) adoptReplay() {
 	first := *s.least
 	first.Judged = slices.DeleteFunc(slices.Clone(first.Judged), func(j Judged) bool { return j.ID != s.id })
-	s.least, s.replay = &first, &first
+	s.replay = &first
+	s.accept(&first)
 	s.runs, s.spent = 1, first.Work()
 }
 
-// valid reports whether a candidate's faults can be injected. A wiped node, for example, needs time to rebuild.
+// accept continues the search from a run with the violation. Without a fault, clients may complete more operations, so
+// the run need not become the result.
+func (s *shrinker) accept(run *Run) {
+	if s.result == nil {
+		s.maxOps = len(run.History.Ops)
+	}
+	if s.real || len(run.History.Ops) <= s.maxOps {
+		s.result = run
+	}
+	s.least = run
+}
+
+// byHand reports whether f is a part of a person's load, and not a fault to remove.
+func byHand(f nemesis.Fault) bool {
+	return f.Is(nemesis.ManualRequest) || f.Is(nemesis.ManualIdle) && !f.Thin
+}
+
+// requestsByHand returns how many of a person's requests a run has sent, and how many of those the violation cites.
+func (s *shrinker) requestsByHand(run *Run) (sent, cited int) {
+	for _, w := range run.History.Windows {
+		if w.Took && w.Kind+":"+w.Form == nemesis.ManualRequest {
+			sent++
+			if slices.ContainsFunc(s.cited(run), func(op int) bool { return run.History.Ops[op].Call == w.Start }) {
+				cited++
+			}
+		}
+	}
+	return sent, cited
+}
+
+// valid reports whether a candidate keeps the person's load, and its faults can be injected. A wiped node, for example,
+// needs time to rebuild.
 func (s *shrinker) valid(o Options) bool {
+	manual := func(all nemesis.Schedule) int { return len(all.Without(func(i int) bool { return !byHand(all[i]) })) }
+	if manual(o.Plan) < manual(s.current().Plan) {
+		return false
+	}
 	plan := o.Plan.Linked(s.ground)
 	return plan.Validate(s.ground, o.Time) == nil && (s.rushed || !plan.RushesRebuild(s.ground))
 }
@@ -174,8 +229,8 @@ func (s *shrinker) untried(seeds int, candidates []Options) (all []shrinkAttempt
 			if s.real {
 				variant = further
 			}
-			plan, _ := json.Marshal(o.Plan) // a schedule has only plain data
-			key := fmt.Sprint(variant, o.Time, o.Clients, o.Settings.Map(), o.Actions, string(plan))
+			plan, _ := json.Marshal([]any{o.Plan, o.load}) // they have only plain data
+			key := fmt.Sprint(variant, o.Time, o.Clients, o.Settings.Map(), o.Actions, sha256.Sum256(plan))
 			if s.runs+len(all) < s.Attempts && !s.missed[key] && (s.valid(o) || s.runs == 0 && !s.real) {
 				all = append(all, shrinkAttempt{o: o, key: key})
 			}
@@ -192,6 +247,10 @@ func (s *shrinker) same(run *Run) bool {
 	}
 	if (s.runs > 1 || s.real) && s.id != "" && run.Earliest() == "" && s.least.Earliest() != "" {
 		return false // the violation may now be only an effect of the crash
+	}
+	sent, cited := s.requestsByHand(run)
+	if wantSent, wantCited := s.requestsByHand(s.least); s.runs > 1 && (sent < wantSent || cited == 0 && wantCited > 0) {
+		return false // the background load may have met the same bug
 	}
 	all := s.least.Signatures()
 	i := slices.IndexFunc(all, func(signature string) bool { return signatureID(signature) == cmp.Or(s.id, crashID) })
@@ -228,7 +287,7 @@ func (s *shrinker) try(seeds int, candidates ...Options) bool {
 			s.tried(run, same)
 		}
 		if same {
-			s.least = run
+			s.accept(run)
 			return true
 		}
 		s.missed[a.key] = true
@@ -240,4 +299,6 @@ func (s *shrinker) try(seeds int, candidates ...Options) bool {
 }
 
 // exhausted reports whether no further attempt may count.
-func (s *shrinker) exhausted() bool { return s.err != nil || s.Budget > 0 && s.spent >= s.Budget }
+func (s *shrinker) exhausted() bool {
+	return s.err != nil || s.ctx.Err() != nil || s.runs >= s.Attempts || s.Budget > 0 && s.spent >= s.Budget
+}

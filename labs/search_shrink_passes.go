@@ -33,17 +33,38 @@ func (s *shrinker) reproduce() bool {
 	}
 	if s.Replayed {
 		s.adoptReplay()
-	} else if !s.try(1, s.current()) {
-		return false
 	}
-	s.cutEnd() // which makes all later attempts cheaper
-	s.isolate(s.Seeds)
-	return true
+	return s.Replayed || s.try(1, s.current())
 }
 
-// reduce repeats the passes until none of them makes progress.
+// reduce shrinks the plan, and then the load. In this order the result also fails under the full load, which a
+// regression needs. A quarter of each limit is reserved for the load.
 func (s *shrinker) reduce() {
-	passes := []func() bool{s.dropFaults, s.compact, s.cutEnd, s.resetKnobs, s.dropActions, s.halveClients, s.halveTime}
+	limits := s.shrinkPolicy
+	if s.Partial {
+		s.Attempts -= s.Attempts / 4
+		s.Budget -= s.Budget / 4
+	}
+	if s.least.Options.load.Turns == nil {
+		s.reducePlan()
+	}
+	if s.Partial {
+		s.Attempts = limits.Attempts
+		s.Budget = min(cmp.Or(limits.Budget, math.MaxInt64), s.spent+max(loadWork, s.spent/2))
+		s.dropRequests()
+	}
+}
+
+// reducePlan repeats the passes until none of them makes progress.
+func (s *shrinker) reducePlan() {
+	if !s.real { // these make all later attempts cheaper
+		s.cutRecovery()
+		s.cutEnd()
+		s.isolate(s.Seeds)
+	}
+	passes := []func() bool{
+		s.dropFaults, s.compact, s.cutRecovery, s.cutEnd, s.resetKnobs, s.dropActions, s.halveClients, s.halveTime,
+	}
 	for more := true; more; {
 		more = false
 		for _, pass := range passes {
@@ -163,7 +184,10 @@ func (s *shrinker) dropFaults() (done bool) {
 		var candidates []Options
 		for from := 0; from < len(s.least.Schedule); from += size {
 			o := s.current()
-			o.Plan = o.Plan.Without(func(i int) bool { return from <= i && i < from+size })
+			o.Plan = o.Plan.Without(func(i int) bool { return from <= i && i < from+size && !byHand(o.Plan[i]) })
+			if len(o.Plan) == len(s.least.Schedule) {
+				continue
+			}
 			if s.least.Schedule.Thinned() && !o.Plan.Thinned() { // the whole run would get the complete load
 				o = s.compacted(o)
 				if len(o.Plan) == 0 {
@@ -287,7 +311,7 @@ func (s *shrinker) halveTime() bool {
 	o := s.current()
 	o.Plan = slices.Clone(o.Plan)
 	for i := range o.Plan {
-		if f := &o.Plan[i]; f.For >= 2*shrinkMargin && f.Kind != nemesis.Custom { // its steps need their time
+		if f := &o.Plan[i]; f.For >= 2*shrinkMargin && !byHand(*f) && f.Kind != nemesis.Custom { // custom steps need their time
 			f.For = (f.For / 2).Round(100 * time.Millisecond)
 		}
 	}

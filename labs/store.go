@@ -136,6 +136,8 @@ type arguments struct {
 	Porcupine string `json:"porcupine,omitempty"` // see Options.porcupineMode
 
 	Long bool `json:"long,omitempty"`
+
+	Load partialLoad `json:"load,omitzero"`
 }
 
 // recorded holds the line counts that run.json stores for other files of the run folder. They reveal a file that was

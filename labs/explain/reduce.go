@@ -53,7 +53,7 @@ func (r *replayer) shrink() error {
 	}
 	r.begin("shrinking", usualAttempts)
 	budget, spent := max(r.budget/100*shrinkPercent, 1), r.originalWork
-	least, err := labs.ShrinkWithin(r.ctx, r.lab, x.Run, x.Violation.ID, r.o.Start, budget, func(run *labs.Run, _ bool) {
+	least, err := labs.Minimize(r.ctx, r.lab, x.Run, x.Violation.ID, r.o.Start, 0, budget, func(run *labs.Run, _ bool) {
 		spent += run.Work()
 		r.passing.add(run, x.Violation.ID)
 		r.advance(run.Work())

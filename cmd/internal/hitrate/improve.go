@@ -121,7 +121,7 @@ func (m *Meter) extend(ctx context.Context, lab labs.Lab, c *candidate, n int) e
 
 // planned returns the options with which a regression file would repeat a run.
 func planned(run *labs.Run) labs.Options {
-	o := run.Again()
+	o, _ := run.Again().WithFullLoad()
 	o.Nemesis, o.Vary, o.Plan = []string{"plan"}, nil, run.Named()
 	o.Start, o.Tick = run.Options.Start, run.Options.Tick
 	return o
