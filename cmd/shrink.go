@@ -41,8 +41,7 @@ time, for as long as its most basic violation remains; --check ID picks another 
 result is a new run folder. RUN is a run folder; the default is the last run.
 
 For a safety violation or crash in the simulator, it then removes requests, except those sent by
-hand, and judges only safety. Such a run keeps its faults if it is shrunk again. --save keeps or
-restores all requests, because other seeds need them.
+hand, and judges only safety. --save keeps or restores all requests, because other seeds need them.
 
 shrink ends when no single fault can be removed, or after --attempts runs with the smallest so far.
 In the simulator it tries --jobs candidates at a time. On processes and containers each attempt

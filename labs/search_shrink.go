@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/internal/pool"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -194,11 +195,11 @@ func byHand(f nemesis.Fault) bool {
 }
 
 // requestsByHand returns how many of a person's requests a run has sent, and how many of those the violation cites.
-func (s *shrinker) requestsByHand(run *Run) (sent, cited int) {
+func (run *Run) requestsByHand() (sent, cited int) {
 	for _, w := range run.History.Windows {
 		if w.Took && w.Kind+":"+w.Form == nemesis.ManualRequest {
 			sent++
-			if slices.ContainsFunc(s.cited(run), func(op int) bool { return run.History.Ops[op].Call == w.Start }) {
+			if slices.ContainsFunc(run.violatingOps(), func(op history.Op) bool { return op.Call == w.Start }) {
 				cited++
 			}
 		}
@@ -248,8 +249,8 @@ func (s *shrinker) same(run *Run) bool {
 	if (s.runs > 1 || s.real) && s.id != "" && run.Earliest() == "" && s.least.Earliest() != "" {
 		return false // the violation may now be only an effect of the crash
 	}
-	sent, cited := s.requestsByHand(run)
-	if wantSent, wantCited := s.requestsByHand(s.least); s.runs > 1 && (sent < wantSent || cited == 0 && wantCited > 0) {
+	sent, cited := run.requestsByHand()
+	if wantSent, wantCited := s.least.requestsByHand(); s.runs > 1 && (sent < wantSent || cited == 0 && wantCited > 0) {
 		return false // the background load may have met the same bug
 	}
 	all := s.least.Signatures()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -56,8 +57,8 @@ func (s *shrinker) unrelated() func(turn) bool {
 	describe, ops := trace.Describer(s.lab.System), s.least.History.Ops
 	keysOf := func(op int) []string { return describe(nodes.Action{Body: ops[op].In}).Keys }
 	var keys []string
-	for _, op := range s.cited(s.least) {
-		keys = append(keys, keysOf(op)...)
+	for _, op := range s.least.violatingOps() {
+		keys = append(keys, keysOf(op.Index)...)
 	}
 	violated := func(key string) bool { return slices.Contains(keys, key) }
 	return func(t turn) bool {
@@ -71,24 +72,15 @@ func (s *shrinker) dropTurns(selected func(turn) bool) bool {
 	if s.exhausted() {
 		return false
 	}
-	o, cited, reads := s.current(), s.cited(s.least), map[uint]bool{}
+	o, cited, reads := s.current(), s.least.violatingOps(), map[uint]bool{}
 	o.load.Turns = []turn{}
 	for _, t := range slices.Backward(s.least.turns) {
-		if slices.Contains(cited, t.op) || t.Final && reads[t.Client] || !selected(t) {
+		shows := slices.ContainsFunc(cited, func(op history.Op) bool { return op.Index == t.op })
+		if shows || t.Final && reads[t.Client] || !selected(t) {
 			o.load.Turns = append(o.load.Turns, t)
 			reads[t.Client] = true
 		}
 	}
 	slices.Reverse(o.load.Turns)
 	return len(o.load.Turns) < len(s.least.turns) && s.try(1, o)
-}
-
-// cited returns the indexes of the operations that show the violation in a run.
-func (s *shrinker) cited(run *Run) (ops []int) {
-	for _, j := range run.Judged {
-		if j.ID == s.id {
-			ops = append(ops, j.Ops...)
-		}
-	}
-	return slices.DeleteFunc(ops, func(i int) bool { return i < 0 || i >= len(run.History.Ops) })
 }

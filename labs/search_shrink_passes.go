@@ -45,7 +45,7 @@ func (s *shrinker) reduce() {
 		s.Attempts -= s.Attempts / 4
 		s.Budget -= s.Budget / 4
 	}
-	if s.least.Options.load.Turns == nil {
+	if o, restored := s.current().WithFullLoad(); !restored || s.try(1, o) {
 		s.reducePlan()
 	}
 	if s.Partial {
@@ -114,22 +114,28 @@ func cutAt(o Options, end time.Duration) Options {
 // evidenceTime returns when the run's most basic violation became visible, not counting the final reads. It returns the
 // end of the run if that is unknown.
 func (run *Run) evidenceTime() (last time.Duration) {
-	all, ops := run.Violations(), run.History.Ops
-	if crash := run.FirstCrash(); len(all) == 0 && crash != nil {
+	if crash := run.FirstCrash(); len(run.Violations()) == 0 && crash != nil {
 		return crash.At
 	}
-	for _, j := range all[:min(len(all), 1)] {
-		for _, i := range j.Ops {
-			if i >= 0 && i < len(ops) && ops[i].Phase != history.Final {
-				last = max(last, ops[i].Return)
+	for _, op := range slices.DeleteFunc(run.violatingOps(), isFinalRead) {
+		last = max(last, op.Return)
+	}
+	return cmp.Or(last, run.History.End)
+}
+
+// violatingOps returns the operations that the run's most basic violation cites.
+func (run *Run) violatingOps() (ops []history.Op) {
+	if all := run.Violations(); len(all) > 0 {
+		for _, i := range all[0].Ops {
+			if i >= 0 && i < len(run.History.Ops) {
+				ops = append(ops, run.History.Ops[i])
 			}
 		}
 	}
-	if last == 0 {
-		return run.History.End
-	}
-	return last
+	return ops
 }
+
+func isFinalRead(op history.Op) bool { return op.Phase == history.Final }
 
 // isolate tries each of the faults closest in time to the violation as the only fault of a short run.
 func (s *shrinker) isolate(seeds int) bool {
@@ -148,14 +154,7 @@ func (run *Run) suspects() nemesis.Schedule {
 	if len(run.Schedule) < 2 {
 		return nil
 	}
-	var ops []history.Op
-	if all := run.Violations(); len(all) > 0 {
-		for _, i := range all[0].Ops {
-			if i >= 0 && i < len(run.History.Ops) && run.History.Ops[i].Phase != history.Final {
-				ops = append(ops, run.History.Ops[i])
-			}
-		}
-	}
+	ops := slices.DeleteFunc(run.violatingOps(), isFinalRead)
 	phase, _ := run.Injected()
 	began := max(run.History.Healed-phase, 0) // when the schedule started, or a little later
 	if first := slices.IndexFunc(run.History.Ops, func(op history.Op) bool { return op.Phase == history.Safety }); first >= 0 {
