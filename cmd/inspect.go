@@ -115,7 +115,7 @@ FOLDER/NODE/disk.`,
 The answer is a part of a design's state (--key, --path), a reply to a read (--op), or the output
 of a command in one service. Reads and commands are bisected, with one replay for each halving,
 so a change that is reverted may be missed. As in git bisect, a moment without an answer is skipped:
-the service is down, a node does not reply, or the command does not end or exits with 125.`,
+the service is down, a node does not reply, or the command does not end.`,
 		"--key A1/l3 --node a2 --from 16s\n--from 10s --to 14s --node replica -- psql -U postgres -Atc 'table items'",
 		"node from to within key path op user limit", (*inspection).when,
 	}}

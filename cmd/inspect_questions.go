@@ -262,9 +262,6 @@ func (in *inspection) bisect(ctx context.Context) (found output.Moment, err erro
 	return found, err
 }
 
-// skipStatus is the exit status with which a command skips a moment, as in git bisect run.
-const skipStatus = 125
-
 // commandQuestion returns a function that answers with the output of the command. The function sets took.
 func (in *inspection) commandQuestion(ctx context.Context, took *time.Duration) (func(time.Duration) (string, error), error) {
 	command, err := in.prepareCommand(ctx)
@@ -275,8 +272,6 @@ func (in *inspection) commandQuestion(ctx context.Context, took *time.Duration) 
 			return "", fmt.Errorf("%w (%w)", inspect.ErrNoAnswer, err)
 		case err != nil:
 			return "", commandError(command, at, err)
-		case result.Status == skipStatus:
-			return "", fmt.Errorf("%w (exit status %d)", inspect.ErrNoAnswer, skipStatus)
 		case result.Status != 0:
 			result.Output += fmt.Sprintf("(exit status %d)", result.Status)
 		}

@@ -123,11 +123,10 @@ func (c *Cursor) await(ctx context.Context, timeout time.Duration, done func() b
 
 // A Reply is a node's reply to a read.
 type Reply struct {
-	Node nodes.ID      `json:"node"`
-	Text string        `json:"text"` // "no reply" after a timeout
-	Took time.Duration `json:"took_ns"`
-
-	TimedOut bool `json:"-"`
+	Node     nodes.ID      `json:"node"`
+	Text     string        `json:"text"` // "no reply" after a timeout
+	Took     time.Duration `json:"took_ns"`
+	TimedOut bool          `json:"-"`
 }
 
 // Read sends the request of an operation to each of the nodes at a moment, from new clients. All nodes keep running.

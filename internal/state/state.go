@@ -142,12 +142,13 @@ const maxDepth = 200
 // walk adds the entries of v. If selected is false, it adds only those that mention the key.
 func (r *Reader) walk(v reflect.Value, selected bool) {
 	s := r.shapes.of(v.Type())
+	named := r.filter.Zeros && selected && string(r.path) == r.filter.Path
 	r.depth++
 	switch kind := v.Kind(); {
 	case s.hidden || !selected && !r.mayMention(s):
 	case s.isValue && (len(r.path) > 0 || kind != reflect.Struct):
 		r.addValue(v, selected, false)
-	case r.filter.Zeros && selected && string(r.path) == r.filter.Path && hasNoElements(v):
+	case named && (kind == reflect.Map || kind == reflect.Slice) && v.Len() == 0:
 		r.add("<empty>")
 	case r.depth > maxDepth:
 		if !isEmpty(v) {
@@ -231,10 +232,6 @@ func (r *Reader) walkElement(label reflect.Value, position int, v reflect.Value,
 		r.walk(v, selected)
 	}
 	r.path = r.path[:parent]
-}
-
-func hasNoElements(v reflect.Value) bool {
-	return v.Kind() != reflect.Struct && isEmpty(v) || v.Kind() == reflect.Map && v.Len() == 0
 }
 
 // maxRecord is the most structs and lists that an element may have to be shown as one value.
