@@ -219,8 +219,8 @@ func (s *Server) handPage(w http.ResponseWriter, r *http.Request) {
 }
 
 // order executes the command of a button: "kill a1", "pause a1", "power-loss a1", "cut a1 b1", "isolate a1", "heal 3", "heal
-// all", "partition link a1 b1", "partition region A", "kill zone aws", "end", "fault", which takes
-// its spec from the form field of that name, or one of [hand.parseForPlayground].
+// all", "partition link a1 b1", "partition region A", "kill zone aws", "end", "fault", which takes its spec from the form
+// field of that name, or one of [hand.parseForPlayground].
 func (s *Server) order(w http.ResponseWriter, r *http.Request) {
 	h := s.handNamed(r)
 	if h == nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -109,6 +110,9 @@ func draw(s handState) *picture {
 func (p *picture) addNodes(s handState) (length float64) {
 	for i, m := range s.Topology.Members {
 		n := nodeShape{nodeState: s.Nodes[i], Label: string(m.ID), Role: pictureRole(s.Nodes[i], s.Inside)}
+		if j := slices.IndexFunc(s.Services, func(o serviceState) bool { return o.Name == n.ID }); j >= 0 {
+			n.State = s.Services[j].State // it may have exited without a fault
+		}
 		elsewhere := func(o nodes.Member) bool { return o.Zone == m.Zone && o.Region != m.Region }
 		if slices.ContainsFunc(s.Topology.Members, elsewhere) {
 			n.Cloud, n.Caption = m.Zone, m.Zone
@@ -139,7 +143,7 @@ func (p *picture) addNodes(s handState) (length float64) {
 
 // pictureRole returns the value of nodeShape.Role. in may be nil.
 func pictureRole(n nodeState, in *inside) string {
-	leads := n.Leads > 0
+	leads := n.Leads > 0 && strings.Contains(n.Roles, nemesis.Leader)
 	if in != nil && in.Group != "" {
 		i := slices.IndexFunc(in.Replicas, func(r replicaView) bool { return string(r.Node) == n.ID })
 		if i < 0 {

@@ -22,9 +22,8 @@ type screen struct {
 	*session
 }
 
-func openPlayground(t *testing.T, b *browsertest.Browser, lab labs.Lab, o labs.Options) screen {
-	o.Seed = 1
-	s := screen{b.For(t), startPlayground(t, lab, o, Start{Idle: true})}
+func openPlayground(t *testing.T, b *browsertest.Browser, lab labs.Lab, bug string) screen {
+	s := screen{b.For(t), startPlayground(t, lab, labs.Options{Seed: 1, Bug: bug}, Start{Idle: true})}
 	web := httptest.NewServer(s.session)
 	t.Cleanup(func() {
 		if logged := s.Logged(); len(logged) > 0 {
@@ -150,7 +149,7 @@ func TestExercisesCauseTheBugOnlyIfItIsOn(t *testing.T) {
 		},
 	} {
 		t.Run(c.lab.Name, func(t *testing.T) {
-			s := openPlayground(t, b, c.lab, labs.Options{Bug: c.bug})
+			s := openPlayground(t, b, c.lab, c.bug)
 			for _, step := range c.steps {
 				s.shows(".status", "^No safety")
 				s.do(step)
@@ -183,12 +182,12 @@ func TestExercisesCauseTheBugOnlyIfItIsOn(t *testing.T) {
 func TestEveryDesignFitsTheScreen(t *testing.T) {
 	b := browsertest.Start(t)
 	for _, lab := range designs.Labs() {
-		t.Run(lab.Name, func(t *testing.T) { openPlayground(t, b, lab, labs.Options{}).checkLayout() })
+		t.Run(lab.Name, func(t *testing.T) { openPlayground(t, b, lab, "").checkLayout() })
 	}
 }
 
 func TestPictureOffersActionsToMouseAndKeyboard(t *testing.T) {
-	s := openPlayground(t, browsertest.Start(t), settlement.Lab(), labs.Options{})
+	s := openPlayground(t, browsertest.Start(t), settlement.Lab(), "")
 	count := func(selector string, n int) {
 		t.Helper()
 		s.Until(fmt.Sprintf("document.querySelectorAll(%q).length === %d", selector, n))
@@ -209,6 +208,15 @@ func TestPictureOffersActionsToMouseAndKeyboard(t *testing.T) {
 	s.Press("Enter", "Enter") // the focus has returned to the link
 	count(".link.cut", 0)
 
+	var onLink browsertest.Point
+	s.Eval(`(e => {
+		const {x, y} = e.getPointAtLength(60).matrixTransform(e.getScreenCTM());
+		return {x, y};
+	})(document.querySelector(".link:last-child path"))`, &onLink)
+	s.ClickAt(onLink)
+	s.click(":popover-open [value='cut compliance-ap fx']")
+	count(".link.cut", 1)
+
 	s.do("request l1: balance EU1/me/EUR")
 	s.click(".operations [value^=follow]")
 	s.shows(".following", "^Following")
@@ -221,6 +229,9 @@ func TestPictureOffersActionsToMouseAndKeyboard(t *testing.T) {
 	s.click("[href='#menu-node-l3']")
 	s.click(":popover-open [value='kill zone azure']")
 	count(".node.down", 2)
+	s.click("[aria-label='Region AP'] text")
+	s.click("[value='kill region AP']")
+	count(".node.down", 5)
 	s.click(".replicas [value='raw l1']")
 	s.shows(".raw", " = ")
 
