@@ -36,7 +36,7 @@ func protocol() []labs.Endpoint {
 	first.Errors = []labs.ErrorReply{{Code: wire.Unavailable, When: "The node cannot serve the transaction now, and has not passed it on."}}
 	spans := []mm.Span{{From: "A1/k", To: "A1/l"}}
 	scan := standard.Endpoint("Reads the first keys of each span from one consistent snapshot, which may be stale.",
-		mm.Scan{Spans: spans, Limit: 16, After: 1}, mm.Scanned{Watermark: 41, Pages: [][]mm.Row{{{Key: "A1/k3", List: []int64{7}}}}})
+		mm.Scan{Spans: spans, Limit: 16, After: 40}, mm.Scanned{Watermark: 41, Pages: [][]mm.Row{{{Key: "A1/k3", List: []int64{7}}}}})
 	scan.Check = checkScan
 	return []labs.Endpoint{
 		first,
@@ -64,7 +64,7 @@ func protocol() []labs.Endpoint {
 		},
 		scan,
 		standard.Endpoint("Counts and sums the keys of some spans in one consistent snapshot, which may be stale.",
-			mm.Aggregate{Spans: spans, After: 1}, mm.Aggregated{Watermark: 41, Count: 2, Sum: 200}),
+			mm.Aggregate{Spans: spans, After: 40}, mm.Aggregated{Watermark: 41, Count: 2, Sum: 200}),
 		standard.Endpoint("Raises the epoch of a range. No transaction that starts after the reply runs in an older epoch.",
 			mm.Fence{Range: "A1"}, mm.Fenced{Range: "A1", Epoch: 3}),
 		operation("Transfers the leadership of a group.", mm.Lead{Group: "A1", Node: "a2"}),

@@ -16,6 +16,7 @@ import (
 	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
 	"faultlab/labs/settlement"
+	"faultlab/nodes"
 )
 
 func mainDesigns() []labs.Lab { return []labs.Lab{multimaster.Lab(), queue.Lab(), settlement.Lab()} }
@@ -39,21 +40,25 @@ func (s *session) enter(line string) string {
 	return text
 }
 
-// actAt opens a run at a time, sends a request and isolates a node. It checks the past and the replay of the new run.
-func actAt(t *testing.T, lab labs.Lab, saved *labs.Run, at time.Duration) *labs.Run {
+// actAt opens a run at a time, sends a request and injects a fault. It checks the past and the replay of the new run.
+func actAt(t *testing.T, lab labs.Lab, saved *labs.Run, at time.Duration, fault string) *labs.Run {
 	t.Helper()
 	s := startPlayground(t, lab, saved.Again(), Start{Saved: saved, At: at})
 	if in := s.press(); in.Time != at || saved.Failed() && len(in.Violations)+len(s.hand.State().Broken) == 0 {
 		t.Errorf("it opened at %s instead of %s, with the violations %v", in.Time, at, in.Violations)
 	}
 	node := string(saved.Topology.IDs()[0])
-	s.press("request "+node+": "+lab.ManualRequests[0], "step 100ms", "heal all", "isolate "+node, "step 3", "end")
+	s.press("request "+node+": "+lab.ManualRequests[0], "step 100ms", "heal all")
+	s.enter(fault)
+	s.press("step 3", "end")
 	run := s.judged()
 	wantSamePast(t, saved, run, at)
-	for _, form := range []string{"request", "one-node"} {
-		acted := func(w history.Window) bool { return w.Form == form && w.Took && (w.Start-at).Abs() < time.Second/9 }
+	for _, action := range []string{"manual:request", fault} {
+		acted := func(w history.Window) bool {
+			return w.Kind+":"+w.Form == action && w.Took && (w.Start-at).Abs() < 101*time.Millisecond
+		}
 		if !slices.ContainsFunc(run.History.Windows, acted) {
-			t.Errorf("no action %q took effect at %s", form, at)
+			t.Errorf("no action %q took effect at %s", action, at)
 		}
 	}
 	return run
@@ -93,7 +98,7 @@ func TestActionAtFailureOfEveryKnownBug(t *testing.T) {
 				if saved.Verdict != history.Fail {
 					t.Fatal("no seed shows the bug")
 				}
-				actAt(t, lab, saved, saved.FailedAt())
+				actAt(t, lab, saved, saved.FailedAt(), "kill:all") // unlike a partition, it is allowed just after a wipe
 			})
 		}
 	}
@@ -109,7 +114,7 @@ func TestCorrectDesignToleratesActionsInEveryPhase(t *testing.T) {
 				h := saved.History
 				final := h.Ops[slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Phase == history.Final })].Call
 				at := []time.Duration{0, 3 * time.Second, h.Healed, h.Healed + 5*time.Second, final - time.Second, final + 1, h.End}[i]
-				wantNoFailure(t, actAt(t, lab, saved, at), at > final)
+				wantNoFailure(t, actAt(t, lab, saved, at, "partition:region"), at > final)
 			})
 		}
 	}
@@ -120,14 +125,16 @@ func TestEveryRequestOfTheProtocolGetsAReply(t *testing.T) {
 		t.Run(lab.Name, func(t *testing.T) {
 			skipUnlessSelected(t, true, i)
 			s := startPlayground(t, lab, labs.Options{Seed: 1, Calm: 15 * time.Second}, Start{Idle: true})
-			send := fmt.Sprintf("request %s ", must(lab.Topology(0)).IDs()[0])
+			ids := must(lab.Topology(0)).IDs()
+			send := fmt.Sprintf("request %s ", ids[0])
 			examples := strings.Split(strings.TrimSpace(s.enter("request")), "\n")
 			if len(examples) != len(lab.ManualRequests)+1+len(lab.Protocol) {
 				t.Errorf("the examples are %q", examples)
 			}
 			for _, example := range examples {
-				if reply := s.enter(send + example); !strings.HasPrefix(reply, `{"type"`) {
-					t.Errorf("%s: %s", example, reply)
+				replies := func(id nodes.ID) bool { return s.enter(fmt.Sprintf("request %s %s", id, example))[0] == '{' }
+				if !slices.ContainsFunc(ids, replies) {
+					t.Errorf("no node replies to %s", example)
 				}
 				kind, _, _ := strings.Cut(example, ",")
 				for _, edited := range []string{kind + "}", strings.NewReplacer(`"A`, `"# Z`, `"EU`, `"`).Replace(example)} {

@@ -133,5 +133,5 @@ func (p *playground) awaitReply() (string, error) {
 			return "", err
 		}
 	}
-	return "no reply; the outcome is unknown\n", nil
+	return "no reply, so the outcome is unknown; another node may serve this request\n", nil
 }
