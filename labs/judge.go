@@ -75,7 +75,7 @@ func (run *Run) Judge(lab Lab) {
 		if panicked != "" {
 			unfit = append(unfit, g.ID)
 		}
-		if panicked != "" && g.Tier != TierAdvisory {
+		if panicked != "" && !result.Doubt && g.Tier != TierAdvisory {
 			say(result.Verdict, "the checker of %s %s cannot read the nodes' replies: %s", g.ID, g.Name, panicked)
 		}
 	}

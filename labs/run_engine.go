@@ -172,7 +172,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		e.phase = history.Final
 		p.end = max(p.end, e.overtime.readsEnd)
 		for _, c := range e.clients {
-			c.reading, c.overdue = true, 0
+			c.reading, c.overdue = !c.manual, 0
 			c.proceed() // a client that is still busy (inexact clock, lagging script) reads when its operation ends
 		}
 		if err := e.drain(ctx, e.finalTime(p), end); err != nil {

@@ -55,6 +55,9 @@ func (run *Run) validate() error {
 		err = cmp.Or(err, within("start of a stall", s.Start, maxEnd), within("end of a stall", s.End, maxEnd))
 	}
 	for _, f := range run.Schedule {
+		if f.Anytime {
+			f.At = f.At.Abs()
+		}
 		err = cmp.Or(err, within("at_ns", f.At, maxEnd), within("for_ns", f.For, maxEnd))
 	}
 	return err

@@ -44,7 +44,7 @@ func key(rng, kind string, n int) string { return rng + "/" + kind + strconv.Ito
 // kindOf returns the kind of a key.
 func kindOf(key string) string {
 	_, rest, _ := strings.Cut(key, "/")
-	return rest[:1]
+	return rest[:min(1, len(rest))]
 }
 
 // A pool holds the keys in use of one kind and one location.

@@ -254,7 +254,7 @@ func (c *Console) status() (text string, status int) {
 		return c.hand.Lab + " is shutting down\n", notReady
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s has been up for %s\n", c.hand.Lab, state.Now.Truncate(time.Second))
+	fmt.Fprintf(&b, "%s has been up for %s\n", c.hand.Lab, max(0, state.Now).Truncate(time.Second))
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	if state.Inside == nil {
 		fmt.Fprintln(table, "SERVICE\tSTATE\tADDRESS\tPORTS")

@@ -92,10 +92,9 @@ type handState struct {
 	Inside *inside // nil on real time
 }
 
-// A nodeState is one node's row in the page's connectivity matrix.
+// A nodeState is the state of a node and its links.
 type nodeState struct {
 	ID, Region string
-	First      bool   // the first node of its region
 	State      string // "up", "down", "paused", "cut off"
 	By         int    // number of the fault that caused State
 	Leads      int    // the number of roles that it has now
@@ -117,7 +116,7 @@ func (n nodeState) apart() (by int) {
 	return by
 }
 
-// A linkState is a cell of the connectivity matrix: the link from the row's node to the column's node.
+// A linkState is the state of one direction of a link.
 type linkState struct {
 	From, To string
 	Self     bool
@@ -292,11 +291,9 @@ func (h *hand) updateState(helm *labs.Helm) {
 			roles[id] = append(roles[id], role)
 		}
 	}
-	region := ""
 	members := helm.Targets().Members
 	for _, m := range members {
-		n := nodeState{ID: string(m.ID), Region: m.Region, First: m.Region != region, State: "up", Leads: len(roles[m.ID]), Roles: strings.Join(roles[m.ID], ", ")}
-		region = m.Region
+		n := nodeState{ID: string(m.ID), Region: m.Region, State: "up", Leads: len(roles[m.ID]), Roles: strings.Join(roles[m.ID], ", ")}
 		if by := paused[m.ID]; by > 0 {
 			n.State, n.By = "paused", by
 		}
@@ -322,7 +319,7 @@ func (h *hand) updateState(helm *labs.Helm) {
 	s.Topology = helm.Targets()
 	if p := h.playground; p != nil {
 		s.Until, s.Bugs, s.LastBug = p.end(), p.bugs(), cmp.Or(p.options.Bug, p.lastBug)
-		s.Inside = h.playground.inside(s.Nodes)
+		s.Inside = p.inside()
 	} else if h.console != nil {
 		s.Services = h.console.services(helm.Topology(), s.Nodes)
 	}

@@ -402,7 +402,7 @@ func (p *playground) dropFuture() error {
 		return err
 	}
 	if ops := p.cursor.History().Ops; len(ops) != len(past) || inspect.Divergence(past, ops) > 0 {
-		return errors.New("this run cannot be continued by hand here, because its past changes without the later faults")
+		return errors.New("the past of this run depends on its next fault; step to that fault, and act there")
 	}
 	return nil
 }

@@ -98,7 +98,7 @@ func TestActionAtFailureOfEveryKnownBug(t *testing.T) {
 				if saved.Verdict != history.Fail {
 					t.Fatal("no seed shows the bug")
 				}
-				actAt(t, lab, saved, saved.FailedAt(), "kill:all") // unlike a partition, it is allowed just after a wipe
+				actAt(t, lab, saved, saved.FailedAt(), "slow:region") // unlike a partition, it is allowed just after a wipe
 			})
 		}
 	}
@@ -152,7 +152,7 @@ func TestEveryRequestOfTheProtocolGetsAReply(t *testing.T) {
 	}
 }
 
-func TestBugSwitchesBothWaysAndItsViolationSurvivesARequestInJSON(t *testing.T) {
+func TestBugSwitchesBothWaysAndViolationSurvivesLaterActions(t *testing.T) {
 	s := startPlayground(t, multimaster.Lab(), labs.Options{Seed: 1, Calm: time.Second}, Start{Idle: true})
 	s.press("go 3", "isolate a3", "request a1: append A1/l0", "step", "request a3: read A1/l0", "step 2")
 	for _, bug := range []string{"read-local-no-quorum", "none", "read-local-no-quorum"} {
@@ -164,7 +164,14 @@ func TestBugSwitchesBothWaysAndItsViolationSurvivesARequestInJSON(t *testing.T) 
 	}
 	s.enter(`request a1 {"type":"fence","range":"A1"}`)
 	s.End()
-	if run := s.judged(); run.Verdict != history.Fail {
-		t.Errorf("%s: %s", run.Verdict, run.Reason)
+	run := s.judged()
+	if run.Verdict != history.Fail {
+		t.Fatalf("%s: %s", run.Verdict, run.Reason)
+	}
+	small := must(labs.Minimize(t.Context(), s.lab, run, run.Earliest(), simulated, 20, 0, func(*labs.Run, bool) {}))
+	for _, at := range []time.Duration{small.FailedAt(), small.History.End} {
+		if run := actAt(t, s.lab, small, at, "kill:one"); run.Verdict != history.Fail {
+			t.Errorf("the shrunk run, continued at %s, is %s: %s", at, run.Verdict, run.Reason)
+		}
 	}
 }

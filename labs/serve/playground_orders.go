@@ -107,9 +107,10 @@ func exampleRequests(lab labs.Lab) []string {
 	if t, err := lab.Topology(0); err == nil && lab.System.Greet != nil {
 		greeting = lab.System.Greet(t, t.Members[0].ID)
 	}
+	rename := strings.NewReplacer(`"session":"c1`, `"session":"me`, `"member":"c4`, `"member":"me`, `/c3"`, `/me"`)
 	for i, x := range labs.Exchanges(lab.Protocol) {
 		if reflect.TypeOf(lab.Protocol[i].Request) != reflect.TypeOf(greeting) {
-			all = append(all, strings.NewReplacer(`"c1"`, `"me"`, `"c4"`, `"me"`, `/c3"`, `/me"`).Replace(x.Ask))
+			all = append(all, rename.Replace(x.Ask))
 		}
 	}
 	return all

@@ -66,7 +66,7 @@ var phaseNames = map[history.Phase]string{
 }
 
 // inside returns the snapshot of this moment.
-func (p *playground) inside([]nodeState) *inside {
+func (p *playground) inside() *inside {
 	c := p.cursor
 	in := &inside{Time: c.Time(), Phase: phaseNames[c.Phase()], Bug: p.options.Bug, Key: p.key}
 	in.Violations = p.violations[:min(len(p.violations), 2)]
