@@ -210,8 +210,6 @@ func (in *inspection) when(ctx context.Context) error {
 	if errors.Is(err, inspect.ErrNoChange) {
 		in.print.NoChange(found.Before.At, found.After.At, found.Before.Text)
 		return silentExit{Unknown}
-	} else if errors.Is(err, inspect.ErrNoAnswer) {
-		return &statusError{Unknown, fmt.Errorf("every moment that was tried has %w; change --from, --to or --node", err)}
 	} else if err != nil {
 		return err
 	}
@@ -246,7 +244,7 @@ func (in *inspection) bisect(ctx context.Context) (found output.Moment, err erro
 	if in.within.time <= 0 {
 		return found, usage.Errorf("--within must be more than 0")
 	}
-	var ask func(time.Duration) (string, error)
+	var ask inspect.Question
 	switch {
 	case len(in.command) > 0:
 		ask, err = in.commandQuestion(ctx, &found.Took)
@@ -263,36 +261,37 @@ func (in *inspection) bisect(ctx context.Context) (found output.Moment, err erro
 }
 
 // commandQuestion returns a function that answers with the output of the command. The function sets took.
-func (in *inspection) commandQuestion(ctx context.Context, took *time.Duration) (func(time.Duration) (string, error), error) {
+func (in *inspection) commandQuestion(ctx context.Context, took *time.Duration) (inspect.Question, error) {
 	command, err := in.prepareCommand(ctx)
-	return func(at time.Duration) (string, error) {
+	return func(at time.Duration) (string, bool, error) {
 		result, err := in.replay.Exec(ctx, at, command)
 		switch {
-		case errors.Is(err, inspect.ErrDown), errors.Is(err, docker.ErrNotRunning), errors.Is(err, inspect.ErrTimeout):
-			return "", fmt.Errorf("%w (%w)", inspect.ErrNoAnswer, err)
+		case errors.Is(err, inspect.ErrDown):
+			return "(the service is down or paused)", true, nil
 		case err != nil:
-			return "", commandError(command, at, err)
+			skip := errors.Is(err, docker.ErrNotRunning) || errors.Is(err, inspect.ErrTimeout)
+			return "", skip, commandError(command, at, err)
 		case result.Status != 0:
 			result.Output += fmt.Sprintf("(exit status %d)", result.Status)
 		}
 		*took = result.Took
-		return result.Output, nil
+		return result.Output, false, nil
 	}, err
 }
 
 // readQuestion returns a function that answers with the replies to the read. The function sets took.
-func (in *inspection) readQuestion(ctx context.Context, took *time.Duration) (func(time.Duration) (string, error), error) {
+func (in *inspection) readQuestion(ctx context.Context, took *time.Duration) (inspect.Question, error) {
 	op, err := in.prepareRead(ctx)
-	return func(at time.Duration) (string, error) {
+	return func(at time.Duration) (string, bool, error) {
 		replies, err := in.replay.Read(ctx, at, op, in.members())
 		var text strings.Builder
 		for _, r := range replies {
-			if r.TimedOut && err == nil {
-				return "", fmt.Errorf("%w (%s did not reply)", inspect.ErrNoAnswer, r.Node)
-			}
 			fmt.Fprintf(&text, "%s: %s\n", r.Node, r.Text)
-			*took = r.Took
+			if !r.TimedOut {
+				*took = r.Took
+			}
 		}
-		return text.String(), err
+		skip := err == nil && slices.ContainsFunc(replies, func(r inspect.Reply) bool { return r.TimedOut })
+		return text.String(), skip, err
 	}, err
 }

@@ -190,21 +190,21 @@ type Answer struct {
 // ErrNoChange means that a question has the same answer at both ends of a period.
 var ErrNoChange = errors.New("the answer is the same at both ends of the period")
 
-// ErrNoAnswer means that a question has no answer at a moment, for example because the service is down.
-var ErrNoAnswer = errors.New("no answer")
+// A Question returns the answer at a moment. If skip is true, the text or the error describes an outage.
+type Question func(at time.Duration) (text string, skip bool, err error)
 
 // Bisect returns two moments between from and to. The first still has the earliest answer, and the second has another.
-// They are at most within apart, unless the moments that were tried between them have no answer. Bisect may miss a change
-// that is reverted. With ErrNoChange, it returns the earliest and the latest answer. It returns ErrNoAnswer only if ask
-// has returned nothing else.
-func Bisect(from, to, within time.Duration, ask func(time.Duration) (string, error)) (before, after Answer, err error) {
+// They are at most within apart, unless the moments that were tried between them were skipped. Bisect may miss a change
+// that is reverted. With ErrNoChange, it returns the earliest and the latest answer. If every moment is skipped, it
+// starts again without skipping.
+func Bisect(from, to, within time.Duration, ask Question) (before, after Answer, err error) {
 	var tried []Answer // sorted by time
 	for at := from; ; {
-		text, err := ask(at)
-		if err != nil && !errors.Is(err, ErrNoAnswer) {
+		text, skip, err := ask(at)
+		if err != nil && !skip {
 			return before, after, err
 		}
-		tried = append(tried, Answer{at, text, err != nil})
+		tried = append(tried, Answer{at, text, skip})
 		slices.SortFunc(tried, func(a, b Answer) int { return cmp.Compare(a.At, b.At) })
 		first, same, other := findChange(tried)
 		at = cmp.Or(nextMoment(tried[:first+1], within), nextMoment(tried[same:other+1], within))
@@ -213,7 +213,10 @@ func Bisect(from, to, within time.Duration, ask func(time.Duration) (string, err
 			at = to
 		case at > 0:
 		case tried[first].skipped:
-			return before, after, err
+			return Bisect(from, to, within, func(at time.Duration) (string, bool, error) {
+				text, _, err := ask(at)
+				return text, false, err
+			})
 		case tried[other].skipped || other == same:
 			return tried[first], tried[same], ErrNoChange
 		default:
