@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -95,16 +96,25 @@ func (d *describer) encode(body any) []byte {
 			return text
 		}
 	}
-	if text, err := json.Marshal(body); err == nil {
+	if text, err := marshal(body); err == nil {
 		return text
 	}
 	return fmt.Appendf(nil, "%T", body)
 }
 
+// marshal is like json.Marshal, but does not escape <, > and &.
+func marshal(v any) ([]byte, error) {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	err := e.Encode(v)
+	return bytes.TrimSpace(b.Bytes()), err
+}
+
 // summarize fills in the type and the text of a description from a JSON object, where they are missing.
 func summarize(desc *nodes.Description, text []byte) {
 	var fields map[string]json.RawMessage
-	if json.Unmarshal(text, &fields) != nil {
+	if json.Unmarshal(text, &fields) != nil || fields == nil {
 		return
 	}
 	if desc.Type == "" {
@@ -112,7 +122,7 @@ func summarize(desc *nodes.Description, text []byte) {
 	}
 	if desc.Text == "" {
 		delete(fields, "type")
-		rest, _ := json.Marshal(fields) // they were JSON
+		rest, _ := marshal(fields) // they were JSON
 		desc.Text = strings.ReplaceAll(string(rest[1:len(rest)-1]), `"`, "")
 	}
 }
