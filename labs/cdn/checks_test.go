@@ -125,17 +125,19 @@ func TestBacklogAfterFaultIsThunderingHerdExceptInOlderRuns(t *testing.T) {
 
 func TestOnlyColdCachesExcuseLowHitRates(t *testing.T) {
 	for _, c := range []struct {
+		kind    string
 		crashed []string
 		until   time.Duration
 		want    history.Verdict
 	}{
-		{[]string{"a1", "a2"}, 29 * time.Second, history.Pass},
-		{[]string{"a1", "a2"}, 19 * time.Second, history.Fail},
-		{[]string{"a1"}, 29 * time.Second, history.Fail},
+		{"kill", []string{"a1", "a2"}, 29 * time.Second, history.Fail},
+		{"power-loss", []string{"a1", "a2"}, 29 * time.Second, history.Pass},
+		{"power-loss", []string{"a1", "a2"}, 19 * time.Second, history.Fail},
+		{"power-loss", []string{"a1"}, 29 * time.Second, history.Fail},
 	} {
 		h := &history.History{
 			Members: []history.Member{{ID: "a1"}, {ID: "a2"}, {ID: "a3"}}, Healed: 30 * time.Second,
-			Windows: []history.Window{{Kind: "power-loss", Nodes: c.crashed, End: c.until, Took: true}},
+			Windows: []history.Window{{Kind: c.kind, Nodes: c.crashed, End: c.until, Took: true}},
 		}
 		miss := done(40, cdn.Get{Name: page}, cdn.Object{From: "core"})
 		miss.Phase = history.Recovery

@@ -144,7 +144,7 @@ func hitRates(h *history.History) history.Result {
 }
 
 // coldCaches reports whether the caches are still filling in the recovery phase, because all objects were purged or most
-// nodes crashed shortly before it.
+// nodes lost power shortly before it. The cache on disk survives a kill.
 func coldCaches(h *history.History) bool {
 	crashed := map[string]bool{}
 	for _, w := range h.Windows {
@@ -152,7 +152,7 @@ func coldCaches(h *history.History) bool {
 		case w.End+refilled <= h.Healed:
 		case w.Form == purgeAll:
 			return true
-		case w.Took && judging.Crashes.Has(w.Kind):
+		case w.Took && w.Kind == "power-loss":
 			for _, id := range w.Nodes {
 				crashed[id] = true
 			}
