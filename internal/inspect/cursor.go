@@ -52,7 +52,7 @@ func Open(ctx context.Context, lab labs.Lab, o labs.Options) (*Cursor, error) {
 	}
 	plain := o
 	o.Start = func(spec nodes.Spec) (labs.Cluster, error) {
-		if spec.Tracer == nil {
+		if spec.Tracer == nil && !lab.Traits(plain).Services { // nothing reads the actions of services
 			spec.Tracer = c.effects
 		}
 		return plain.StartCluster(ctx, spec)

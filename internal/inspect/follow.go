@@ -55,7 +55,7 @@ func (t *Trail) record(a nodes.Action) nodes.ActionID {
 	ops := t.c.History().Ops
 	switch {
 	case t.op >= len(ops) || ops[t.op].Return > 0:
-	case a.Kind == nodes.ActionReceive || a.Kind == nodes.ActionDrop:
+	case a.Cause > 0 && (a.Kind == nodes.ActionReceive || a.Kind == nodes.ActionDrop):
 		a.Body = t.sent[a.Cause-1].Body
 		if a.Kind == nodes.ActionReceive {
 			t.handled, t.hop = a, len(t.Hops)

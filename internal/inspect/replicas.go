@@ -52,7 +52,7 @@ func (c *Cursor) Replicas(key string) (all []Replica) {
 		node, _ := c.Memory(id).(replicatedNode)
 		for _, g := range state.Find[raftlog.Group](c.Memory(id)) {
 			r := Replica{Group: g, Node: id}
-			if key != "" && node != nil && node.State(g.Name()) != nil && c.design != nil {
+			if key != "" && node != nil && isBuiltIn(node.State(g.Name())) && c.design != nil {
 				r.Values, r.Rank = c.design.ShowKey(reflect.ValueOf(node.State(g.Name())), key)
 			}
 			if g.LastIndex() > 0 { // otherwise the node is a spare
@@ -61,6 +61,13 @@ func (c *Cursor) Replicas(key string) (all []Replica) {
 		}
 	}
 	return all
+}
+
+// isBuiltIn reports whether the state of a group belongs to one of lab's designs. A user's lab may combine a design's
+// workload with another system, whose fields the [presenter] does not know.
+func isBuiltIn(group any) bool {
+	v := reflect.Indirect(reflect.ValueOf(group))
+	return v.IsValid() && strings.HasPrefix(v.Type().PkgPath(), "faultlab/nodes/")
 }
 
 // Entry returns the term and the requests of an entry of a replica's log. The term is 0 if the log lacks the entry, or if

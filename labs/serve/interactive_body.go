@@ -39,14 +39,23 @@ func (b handBody) SliderEnd() time.Duration {
 	return min(b.Until, end.Truncate(unit)+unit)
 }
 
-// Steps returns the steps of the followed request, or else of the cluster, the latest first.
+// Steps returns the steps of the cluster, the latest first. The steps of a followed request replace those up to its latest
+// step, and take over their changes of state.
 func (b handBody) Steps() []stepView {
 	if b.Inside.Follow == nil {
 		return b.Inside.Steps
 	}
 	steps := slices.Clone(b.Inside.Follow.Steps)
 	slices.Reverse(steps)
-	return steps
+	var later []stepView
+	for _, s := range b.Inside.Steps {
+		if i := slices.IndexFunc(steps, func(o stepView) bool { return o.At == s.At }); i >= 0 {
+			steps[i].Lines = slices.Concat(s.Lines, steps[i].Lines)
+		} else if len(steps) == 0 || s.At > steps[0].At {
+			later = append(later, s)
+		}
+	}
+	return append(later, steps...)
 }
 
 // ReportURL returns a URL that contains the report, because the server of a console ends with its run.

@@ -76,7 +76,10 @@ for (const type of ["input", "change"]) document.addEventListener(type, ({ targe
   target.form.elements.time.value = target.value;
   if (type === "change") press(target);
 });
-document.addEventListener("focusout", () => { editing = null; });
+// A field keeps its input while the focus moves to its button.
+document.addEventListener("focusout", ({ relatedTarget }) => {
+  if (relatedTarget?.value !== editing?.dataset.presses) editing = null;
+});
 
 document.addEventListener("click", ({ target }) => {
   if (target.matches("[data-example]")) target.form.elements.request.value = target.textContent;

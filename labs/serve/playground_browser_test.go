@@ -246,3 +246,16 @@ func TestPictureOffersActionsToMouseAndKeyboard(t *testing.T) {
 	s.Press("Home")
 	count(".node.down", 0)
 }
+
+func TestTypedTimeSurvivesUpdatesUntilGoIsPressed(t *testing.T) {
+	s := openPlayground(t, browsertest.Start(t), multimaster.Lab(), "")
+	s.Eval(`document.querySelector("[name=time]").select()`, nil)
+	s.Type("0.5")
+	s.Eval(`document.querySelector("[value=go]").focus()`, nil)
+	s.press("go 9")
+	s.Until(`document.querySelector("[type=range]").value === "9"`)
+	s.do("go")
+	if got := s.press().Time; got != 500*time.Millisecond {
+		t.Errorf("the time is %s", got)
+	}
+}

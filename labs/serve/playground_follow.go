@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"faultlab/internal/inspect"
-	"faultlab/nodes"
 )
 
 // A followView has the steps of the request that is followed, the oldest first. The lines of a step are the later
@@ -19,13 +19,18 @@ type followView struct {
 	Done    bool
 }
 
-// follow goes back to the start of the operation with the given number, or of the latest operation, and follows it.
+// follow goes back to the start of the operation with the given number, and follows it. The default is the person's
+// latest request, or else the latest operation.
 func (p *playground) follow(number string) error {
 	ops := p.cursor.History().Ops
 	if len(ops) == 0 {
 		return errors.New("there is no request to follow; send one first")
 	}
-	n, err := strconv.Atoi(cmp.Or(number, strconv.Itoa(len(ops)-1)))
+	last := len(ops) - 1
+	if manual := p.cursor.ManualOps(); len(manual) > 0 {
+		last = slices.Max(manual)
+	}
+	n, err := strconv.Atoi(cmp.Or(number, strconv.Itoa(last)))
 	if err != nil || n < 0 || n >= len(ops) {
 		return fmt.Errorf("follow takes the number of a request, from 0 to %d", len(ops)-1)
 	}
@@ -42,18 +47,15 @@ func (p *playground) attachTrail() {
 	}
 }
 
-// followed reports whether the followed request caused a message in flight.
-func (p *playground) followed(a nodes.Action) bool { return p.trail != nil && p.trail.Has(a) }
-
-// started reports whether the followed request has started. After going back, another request may have its number.
-func (p *playground) started() bool {
+// followedOpStarted reports whether the followed request has started. After going back, another request may have its number.
+func (p *playground) followedOpStarted() bool {
 	ops, op := p.cursor.History().Ops, p.followedOp
 	return p.trail != nil && op.Index < len(ops) && ops[op.Index].Call == op.Call
 }
 
 // following reports whether the followed request is in progress.
 func (p *playground) following() bool {
-	return p.started() && p.cursor.History().Ops[p.followedOp.Index].Return == 0
+	return p.followedOpStarted() && p.cursor.History().Ops[p.followedOp.Index].Return == 0
 }
 
 // stepRequest runs until the followed request has one more step.
@@ -74,7 +76,7 @@ func (p *playground) stepRequest() error {
 
 // followView returns nil unless a followed request has started.
 func (p *playground) followView() *followView {
-	if !p.started() {
+	if !p.followedOpStarted() {
 		return nil
 	}
 	op := p.operation(p.cursor.History().Ops[p.followedOp.Index])

@@ -98,3 +98,18 @@ func TestConsoleFollowsARequestAndShowsReplicas(t *testing.T) {
 		}
 	}
 }
+
+func TestFollowPrefersTheRequestByHandAndShowsChangesAndLaterSteps(t *testing.T) {
+	s := startPlayground(t, multimaster.Lab(), labs.Options{Seed: 1}, Start{})
+	if got := s.press("request a1: append A1/l900", "step", "follow").Follow.Request; !strings.Contains(got, "A1/l900") {
+		t.Fatalf("it follows %s", got)
+	}
+	s.followToEnd(20)
+	if got := fmt.Sprint(handBody{s.hand, s.hand.State()}.Steps()); !strings.Contains(got, "cells[A1/l900]") {
+		t.Errorf("no step changes the key: %s", got)
+	}
+	in := s.press("next event", "next event", "next event")
+	if got := (handBody{s.hand, s.hand.State()}).Steps(); len(got) <= len(in.Follow.Steps) || got[0].At != in.Steps[0].At {
+		t.Errorf("the steps after the reply are missing: %v", got)
+	}
+}

@@ -136,7 +136,7 @@ func (p *playground) rankReplicas(all []inspect.Replica) map[nodes.ID][]string {
 	values := map[nodes.ID][]string{}
 	if !slices.ContainsFunc(all, func(r inspect.Replica) bool { return r.Rank > 0 }) {
 		for _, id := range p.cursor.Topology().IDs() {
-			if p.key != "" || p.cursor.Memory(id) == nil {
+			if len(state.WordsOf(p.key)) > 0 || p.cursor.Memory(id) == nil {
 				values[id] = p.stateLines(id, p.key, valuesShown)
 			}
 		}

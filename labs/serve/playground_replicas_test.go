@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"faultlab/labs"
+	"faultlab/labs/designs"
 	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
 	"faultlab/labs/settlement"
@@ -86,4 +87,26 @@ func TestSavedRunShowsTheViolatedKeyAndTheOwnerOfAMovedRange(t *testing.T) {
 		}
 	}
 	t.Error("no range moved")
+}
+
+func TestPageOfEveryDesignAcceptsUnusualNames(t *testing.T) {
+	for _, lab := range designs.Labs() {
+		t.Run(lab.Name, func(t *testing.T) {
+			s := startPlayground(t, lab, labs.Options{Seed: 1}, Start{})
+			s.press("follow", "next", "kill "+s.hand.State().Nodes[0].ID, "next")
+			for _, name := range []string{"/", "A/@", "\xff", `"><marquee>`} {
+				if _, _, err := s.Command(t.Context(), "replicas "+name); err != nil {
+					t.Fatal(err)
+				}
+				for _, button := range []string{"group " + name, "raw " + name, "raw"} {
+					s.press(button)
+					w := &strings.Builder{}
+					err := templates()["hand"].ExecuteTemplate(w, "replicas", handBody{s.hand, s.hand.State()})
+					if err != nil || strings.Contains(w.String(), "<marquee>") {
+						t.Errorf("%q: %v in %s", button, err, w)
+					}
+				}
+			}
+		})
+	}
 }

@@ -36,7 +36,6 @@ type inside struct {
 
 type operationView struct {
 	history.Op
-	Number         int // for the command "follow"
 	Request, Reply string
 }
 
@@ -113,7 +112,7 @@ func (p *playground) addOperations(in *inside, since time.Duration) {
 
 func (p *playground) operation(op history.Op) operationView {
 	content := func(body any) string { return inspect.Content(p.cursor.Describe(nodes.Action{Body: body})) }
-	v := operationView{op, op.Index, content(op.In), "no reply yet"}
+	v := operationView{op, content(op.In), "no reply yet"}
 	if op.Out != nil {
 		v.Reply = content(op.Out)
 	} else if op.Return > 0 {
@@ -131,7 +130,7 @@ func (p *playground) addFlights(in *inside) {
 		counts[link]++
 		f := flightView{link, counts[link], inspect.Sentence(e), e.Routine, 0.5}
 		if p.following() {
-			f.Routine = !p.followed(a)
+			f.Routine = !p.trail.Has(a)
 		}
 		if link.From != nodes.Clients && link.To != nodes.Clients {
 			sender, _ := topology.Member(link.From)
