@@ -39,8 +39,9 @@ func (a *app) explainCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "explain [RUN]",
 		Short: "Show why a saved run failed",
-		Long: `explain shrinks a failed run, and prints the messages, disk writes and faults that led to its
-earliest failure, in at most 40 lines. lab inspect answers further questions. explain.html adds a
+		Long: `explain shrinks a failed run, and prints in at most 40 lines the operations of its earliest failure,
+what happened to their data, and the faults and admin actions that the failure needs.
+lab inspect answers further questions. explain.html adds a
 space-time diagram, the changes of each node's state, and when the failure became certain. A first
 page is written after one replay. Ctrl-C prints and keeps what was found so far.
 
@@ -171,11 +172,12 @@ func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store
 		}
 		commands = append(commands, command)
 	}
-	end := steps[len(steps)-1].At.Truncate(time.Millisecond) + time.Millisecond
+	keySteps := page.KeySteps(steps)
+	end := steps[keySteps[len(keySteps)-1]].At.Truncate(time.Millisecond) + time.Millisecond
 	period := func(from time.Duration) []string {
 		return []string{"--from", max(0, from).Truncate(time.Millisecond).String(), "--to", end.String()}
 	}
-	start := steps[page.KeySteps(steps)[0]].At
+	start := steps[keySteps[0]].At
 	key, node := x.Story.Key, cmp.Or(x.Story.Node, string(x.Run.Topology.IDs()[0]))
 	isRead := func(op history.Op) bool { return lab.Writes == nil || !lab.Writes(&op) }
 	switch design := traits.Deterministic && !traits.UserCode(); {
@@ -183,11 +185,12 @@ func (a *app) nextQuestions(x *explain.Explanation, lab labs.Lab, st store.Store
 		add("changes", append([]string{"--key", key}, period(start)...)...)
 	case design:
 		add("state", "--node", node, "--at", max(0, end-2*time.Millisecond).String())
-	case traits.Deterministic && slices.ContainsFunc(x.Run.Evidence(x.Violation.Result), isRead):
+	case key == "" && traits.Deterministic && slices.ContainsFunc(x.Run.Evidence(x.Violation.Result), isRead):
 		add("read", "--at", min(end, x.Run.History.End).String())
 	}
 	if key != "" {
 		add("events", append([]string{"--key", key}, period(start)...)...)
+		return commands
 	}
 	const longest = 2 * time.Second // for a question about all events of a node
 	add("events", append([]string{"--node", node}, period(max(start, end-longest))...)...)

@@ -191,7 +191,7 @@ func TestExplainInterrupted(t *testing.T) {
 	wantAll(t, interrupt("tracing"), "was violated", "interrupted")
 	wantAll(t, fileText(t, original, "explain.html"), `id="incomplete"`, "</html>")
 	out := interrupt("shrinking")
-	wantAll(t, out, "Findings", "first page: ", "interrupted")
+	wantAll(t, out, "Key steps", "first page: ", "interrupted")
 	if strings.Contains(out, "an earlier explanation") {
 		t.Errorf("the first page counts as that of an earlier explanation:\n%s", out)
 	}

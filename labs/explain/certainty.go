@@ -163,13 +163,13 @@ type curve struct {
 // forks returns, for each moment, a [fork] with the remaining faults, followed by a fork without them if that differs.
 func (c *curve) forks(moments ...time.Duration) (all []fork) {
 	for _, at := range moments {
-		if all = append(all, fork{at, omitNone}); at > c.lastFault {
+		if all = append(all, fork{at: at, omit: omitNone}); at > c.lastFault {
 			continue
 		}
 		if len(c.x.Run.Schedule) == 1 { // the test of the only fault has done some of these
-			all = append(all, fork{at, 0})
+			all = append(all, fork{at: at, omit: 0})
 		} else {
-			all = append(all, fork{at, omitAll})
+			all = append(all, fork{at: at, omit: omitAll})
 		}
 	}
 	return all

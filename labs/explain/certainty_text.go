@@ -74,7 +74,7 @@ func (x *Explanation) happenings(from, to time.Duration) (clauses []string) {
 		}
 	}
 	for _, f := range x.Faults {
-		if w := f.Window; f.Kept && w.Took {
+		if w := f.Window; f.Kept && w.Took && f.action() == "" {
 			add(w.Start, "the fault %s starts", trace.FaultName(w))
 			add(w.End, "the fault %s ends", trace.FaultName(w))
 		}

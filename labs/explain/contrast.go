@@ -2,7 +2,6 @@ package explain
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -18,7 +17,7 @@ type Contrast struct {
 	At      time.Duration
 	Node    string
 	Before  []Step // what led to that moment; it is the same in both runs
-	With    []Step // what the node then does with the bug, and what follows; those of its steps that differ are Key
+	With    []Step // what the node then does with the bug; those of its steps that differ are Key
 	Without []Step // what it does without the bug
 }
 
@@ -120,29 +119,13 @@ func contrast(with, without *trace.Trace) *Contrast {
 		}
 	}
 	c.With, c.Without = sides[0].handling(inputs[0], sides[1], inputs[1]), sides[1].handling(inputs[1], sides[0], inputs[0])
-	results := [2][]*trace.Event{sides[0].effectsOf(inputs[0]), sides[1].effectsOf(inputs[1])}
-	changed := slices.DeleteFunc(slices.Concat(results[:]...), func(e *trace.Event) bool {
-		has := func(events []*trace.Event) bool {
-			return slices.ContainsFunc(events, func(o *trace.Event) bool { return alike(e, o) })
-		}
-		return has(results[0]) && has(results[1])
-	})
 	if inputs[0] != nil {
 		before := emptySliceOf(sides[0].index, sides[0].matcher)
 		before.horizon = inputs[0].ID
-		before.addAnchor(inputs[0], changed)
-		before.addLastWrites(c.Node, scopeOf(append(before.sorted(), changed...)).groups, inputs[0].ID)
-		before.addContext()
-		c.Before = before.steps()
-		for i := range c.Before {
-			c.Before[i].Key = false
-		}
-		chain := before.causes(inputs[0], 0)
-		if names := before.rareNames(append(changed, chain[:min(len(chain), maxDetour)]...), math.MaxInt); len(names) > 0 && inputs[1] != nil {
-			with, without := sides[0].sequel(names[0], inputs[0]), sides[1].sequel(names[0], inputs[1])
-			if !slices.EqualFunc(with, without, func(a, b Step) bool { return a.Text == b.Text }) {
-				c.With, c.Without = append(c.With, with...), append(c.Without, without...)
-			}
+		before.add(major, inputs[0])
+		before.addCauses(inputs[0], before.lastAt(c.At-time.Second), major)
+		for _, d := range before.drafts() {
+			c.Before = append(c.Before, before.step(d))
 		}
 		if in := inputs[0]; in.Kind == nodes.ActionTimer && inputRank(first) == 0 {
 			c.Before = append(c.Before, timerStep(in))
@@ -189,24 +172,6 @@ func bodyDifference(body, other string) string {
 	return ". Only in this run, its body has " + strings.Join(extra, ", ")
 }
 
-// sequel returns story steps for the next events that mention the given name after a node has handled the input event.
-func (s *slice) sequel(name string, input *trace.Event) []Step {
-	later := slices.DeleteFunc(s.mentioning(name, input.ID, trace.ID(len(s.Events))), func(e *trace.Event) bool {
-		return slices.ContainsFunc(s.effects(input), func(own *trace.Event) bool { return sameText(own, e) })
-	})
-	distinct, next := distinctTexts(later), emptySliceOf(s.index, s.matcher)
-	next.horizon, next.names = trace.ID(len(s.Events)), []string{name}
-	next.addCopies(distinct[:min(len(distinct), maxSequel)], later)
-	steps := next.steps()
-	for i := range steps {
-		steps[i].Key, steps[i].Events = false, nil
-	}
-	return steps
-}
-
-// maxSequel is the maximum number of later events with distinct texts that a [Contrast] shows for each of its two runs.
-const maxSequel = 4
-
 // maxHandling is the maximum number of steps that a [Contrast] shows for each of its two runs.
 const maxHandling = 8
 
@@ -224,7 +189,7 @@ func (s *slice) handling(input *trace.Event, other *slice, otherInput *trace.Eve
 	theirs := other.effectsOf(otherInput)
 	for _, e := range s.effects(input) {
 		if e.Kind != nodes.ActionSync {
-			s.events[e.ID] = true
+			s.weights[e.ID] = major
 		}
 	}
 	for _, d := range s.drafts() {
@@ -242,4 +207,8 @@ func (s *slice) handling(input *trace.Event, other *slice, otherInput *trace.Eve
 		steps = slices.DeleteFunc(steps, func(st Step) bool { return !st.Key })
 	}
 	return steps[:min(len(steps), maxHandling)]
+}
+
+func sameText(a, b *trace.Event) bool {
+	return a.Kind == b.Kind && a.Type == b.Type && a.Text == b.Text
 }

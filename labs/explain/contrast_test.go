@@ -41,7 +41,7 @@ func TestAContrastShowsTheFirstStepThatDiffers(t *testing.T) {
 	if c == nil || c.Node != "n1" {
 		t.Fatalf("the contrast is %+v", c)
 	}
-	wantSteps(t, Story{Steps: c.Before}, "sends n1 a request, put: key:k2")
+	wantSteps(t, Story{Steps: c.Before}, "-> n1: put: key:k2")
 	if with := keyTexts(c.With); !strings.Contains(with, "n1 writes to log without an fsync") {
 		t.Errorf("with the bug:\n%s", with)
 	}

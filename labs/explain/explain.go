@@ -65,7 +65,7 @@ type Explanation struct {
 	Violation labs.Judged
 	Story     Story
 	Contrast  *Contrast  // nil unless a known bug was switched on, and its first effect is in the trace
-	Faults    []Fault    // of Original, in the order of time
+	Faults    []Fault    // of Original, in the order of time; then one for each kind of admin action of Run
 	Certainty *Certainty // nil if it was not measured
 	Bug       *Bug       // nil unless a known bug was switched on
 	Notes     []string   // what was left out and why, a sentence each
@@ -109,11 +109,8 @@ func Explain(ctx context.Context, lab labs.Lab, run *labs.Run, o Options) (*Expl
 			return nil, err
 		}
 	}
-	if r.passing.count() > 0 && len(x.Run.LogPatterns) > 0 { // the story can now show the log lines that only this run has
-		x.tellStory(&r.passing)
-	}
-	x.Story.addChanges(x.Trace, r.steps)
 	if failed {
+		x.tellStory(r)
 		x.noteSettings()
 	} else {
 		x.tellUnknown()
@@ -166,11 +163,16 @@ func (x *Explanation) choose(check, command string) (failed bool, err error) {
 	return x.Run.FirstCrash() != nil, nil
 }
 
-// tellStory sets the story, if there is a trace. passing may be nil.
-func (x *Explanation) tellStory(passing *passingLogs) {
-	if x.Trace != nil {
-		x.Story = tell(x.Run, x.Trace, x.Violation, passing)
+// tellStory sets the story, if there is a trace. If r is not nil, the story includes the results of its replays.
+func (x *Explanation) tellStory(r *replayer) {
+	if x.Trace == nil {
+		return
 	}
+	in := x.incident()
+	if r != nil {
+		in.passing, in.calls = &r.passing, r.calls
+	}
+	x.Story = tellIncident(x.Trace, in)
 }
 
 // tellUnknown sets the story of a run with an unknown verdict, if a node exited and stayed down.

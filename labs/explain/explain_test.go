@@ -217,7 +217,9 @@ func TestDesignReleasesFirstTraceBeforeShrinking(t *testing.T) {
 
 func TestRefinedStoryHasLogLinesThatPassingReplaysLack(t *testing.T) {
 	hasFinding := func(x *Explanation) bool {
-		return slices.ContainsFunc(x.Story.Findings, func(f Finding) bool { return strings.Contains(f.Text, "n1: boot (") })
+		return slices.ContainsFunc(x.Story.Steps, func(s Step) bool {
+			return strings.Contains(s.Text, "boot (") && strings.HasSuffix(s.Text, "(in no passing replay)")
+		})
 	}
 	// The budget pays for the traced replay and at most two more.
 	const bug = "ack-before-sync"

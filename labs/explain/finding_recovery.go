@@ -13,48 +13,21 @@ import (
 // This file describes a node that did not recover: how its process ended, what it logged last, and which damaged files it
 // had opened.
 
-// A priority says where a finding about a recovery belongs among the other findings.
-type priority int
-
-const (
-	ifFew   priority = iota // damage alone is common, so it is reported only if there are few other findings
-	atEnd                   // a node did not recover, but the violation is not about that
-	leading                 // the incident is a crash or a lack of progress
-)
-
-// recovery returns the finding about the recovery of a node, or nil.
-func (s *slice) recovery(in incident) (*observation, priority) {
+// recovery returns the finding about the recovery of a node, or nothing.
+func (s *slice) recovery(in incident) []observation {
 	lives := make([][]*life, len(s.Nodes))
 	for i, node := range s.Nodes {
 		lives[i] = s.lives(node, in.crashes)
 	}
-	if o := s.failedRecovery(in, lives); o != nil && (in.broken != nil || in.progress) {
-		return o, leading
-	} else if o != nil {
-		return o, atEnd
+	if o := s.failedRecovery(in, lives); o != nil {
+		return []observation{*o}
 	}
 	o, stuck := s.damagedRestart(in, lives)
-	if stuck {
-		return o, leading
+	if o == nil {
+		return nil
 	}
-	if o != nil {
-		s.circumstances(*o)
-	}
-	return o, ifFew
-}
-
-// withRecovery adds the result of [slice.recovery] to the observations.
-func (s *slice) withRecovery(observations []observation, o *observation, p priority) []observation {
-	if o == nil || p == ifFew && len(observations) >= fewFindings {
-		return observations
-	}
-	for _, e := range o.events {
-		s.horizon = max(s.horizon, e.ID)
-	}
-	if p == leading {
-		return slices.Insert(observations, 0, *o)
-	}
-	return append(observations, *o)
+	o.circumstance = !stuck
+	return []observation{*o}
 }
 
 // tellExit returns the story of a node that exited and did not recover, in a run that has no violation. The story is empty
@@ -64,14 +37,13 @@ func tellExit(t *trace.Trace) Story {
 		return Story{}
 	}
 	s := emptySlice(t)
-	s.horizon = trace.ID(len(t.Events))
-	o, p := s.recovery(incident{progress: true})
-	if o == nil || p != leading {
+	found := s.recovery(incident{progress: true})
+	if found == nil || found[0].circumstance {
 		return Story{}
 	}
-	s.add(o.events...)
-	s.addFaults(s.scope())
-	return s.story([]observation{*o})
+	s.add(major, found[0].events...)
+	s.addFaults(s.scope(), s.core(), nil)
+	return s.story(found, nil)
 }
 
 // failedRecovery detects that a node's process ended without a fault, and that the node did not run again. If several
@@ -150,7 +122,7 @@ func (s *slice) failedRecovery(in incident, lives [][]*life) *observation {
 func (s *slice) forget(l *life) {
 	for _, e := range slices.Concat([]*trace.Event{l.start, l.end}, l.output) {
 		if e.Node == l.node {
-			delete(s.events, e.ID)
+			delete(s.weights, e.ID)
 		}
 	}
 }
@@ -174,7 +146,7 @@ func (s *slice) damagedRestart(in incident, lives [][]*life) (o *observation, st
 	if latest == nil {
 		return nil, false
 	}
-	o = &observation{fmt.Sprintf("%s restarted at %s with damaged files.", s.name(latest.node), moment(latest.start.At)), []*trace.Event{latest.start}}
+	o = &observation{fmt.Sprintf("%s restarted at %s with damaged files.", s.name(latest.node), moment(latest.start.At)), []*trace.Event{latest.start}, false}
 	succeeded := func(e *trace.Event) bool {
 		return e.Kind == trace.Return && s.byIndex[e.Op] != nil && s.byIndex[e.Op].ok()
 	}

@@ -17,15 +17,14 @@ import (
 // This file selects the log lines that a story shows although no event of its causal slice produced them.
 
 const (
-	maxRare    = 6  // a log line is rare if one node logs at most this many similar lines in the run
-	maxRemarks = 10 // rare log lines that are added to a causal slice
-	maxQuoted  = 5  // log lines of one finding that become steps
-	maxListed  = 40 // log lines in one finding
+	maxQuoted = 5  // log lines of one finding that become steps
+	maxListed = 40 // log lines in one finding
 )
 
 // uniqueLogLines returns a finding with the log lines whose patterns occur in no passing replay, or nothing. If there are
 // many, it prefers those that other failing replays have too, then errors, and then the latest. It omits the
-// log of the client, which has only the symptoms.
+// log of the client, which has only the symptoms. If the slice has the life of a request, the lines become steps
+// instead.
 func (s *slice) uniqueLogLines(passing *passingLogs, run *labs.Run) []observation {
 	if passing.count() == 0 {
 		return nil
@@ -58,6 +57,14 @@ func (s *slice) uniqueLogLines(passing *passingLogs, run *labs.Run) []observatio
 		return nil
 	}
 	slices.SortFunc(firsts, func(a, b *trace.Event) int { return cmp.Or(ranks[b]-ranks[a], byID(b, a)) })
+	if slices.ContainsFunc(s.ops, func(op *operation) bool { return len(op.carriers) > 0 }) {
+		core := s.core()
+		for _, e := range firsts[:min(len(firsts), maxQuoted)] {
+			s.add(major*nearness(core, e.At, e.At), e)
+			s.remarks[e.ID] = " (in no passing replay)"
+		}
+		return nil
+	}
 	text := comparisonText(passing.count(), passing.countAtLeast(run))
 	add := func(lines []*trace.Event) {
 		slices.SortFunc(lines, byID)
@@ -76,7 +83,7 @@ func (s *slice) uniqueLogLines(passing *passingLogs, run *labs.Run) []observatio
 	if more := len(firsts) - maxListed; more > 0 {
 		text += quoted(fmt.Sprintf("(and %d more)", more))
 	}
-	return []observation{{text, shown}}
+	return []observation{{text: text, events: shown}}
 }
 
 // furtherLines precedes the log lines that [Finding.Brief] omits.
@@ -149,47 +156,6 @@ func logText(e *trace.Event) string {
 		text += quoted(clip(line, 2*maxContent))
 	}
 	return text
-}
-
-// addRareLogLines adds the rarest log lines of the nodes involved in the violation. If there are many, it adds only
-// warnings and errors. It is a guess for a run without passing replays.
-func (s *slice) addRareLogLines() {
-	sc := s.scope()
-	counts, seen := s.remarkCounts(), map[remark]bool{}
-	var rare []*trace.Event
-	events := s.between(sc.first, s.horizon)
-	for i := range events {
-		e := &events[i]
-		if e.Kind != trace.Log || !slices.Contains(sc.nodes, e.Node) || s.events[e.ID] {
-			continue
-		}
-		if r := remarkOf(e); !seen[r] && (counts[r] <= maxRare || alarming(e.Text)) {
-			seen[r], rare = true, append(rare, e)
-		}
-	}
-	if len(rare) > maxRemarks {
-		rare = slices.DeleteFunc(rare, func(e *trace.Event) bool { return !alarming(e.Text) })
-		slices.SortStableFunc(rare, func(a, b *trace.Event) int { return counts[remarkOf(a)] - counts[remarkOf(b)] })
-	}
-	s.add(rare[:min(len(rare), maxRemarks)]...)
-}
-
-// A remark is a probe or a log line of one node, without its numbers.
-type remark struct {
-	node    string
-	pattern uint64
-}
-
-func remarkOf(e *trace.Event) remark { return remark{e.Node, patternOf(e)} }
-
-func (s *slice) remarkCounts() map[remark]int {
-	counts := map[remark]int{}
-	for i := range s.Events {
-		if e := &s.Events[i]; e.Kind == trace.Probe || e.Kind == trace.Log {
-			counts[remarkOf(e)]++
-		}
-	}
-	return counts
 }
 
 var alarmWords = regexp.MustCompile(`(?i)warn|error|fatal|panic|traceback|exception|corrupt|invalid|unexpected|mismatch|` +

@@ -12,7 +12,8 @@ import (
 	"faultlab/nemesis"
 )
 
-// A Fault is a fault of the original run, with its part in the failure.
+// A Fault is a fault of the original run, with its part in the failure. If the kind of its window is
+// [trace.AdminAction], it stands for all admin actions of one kind, and has the time of the first.
 type Fault struct {
 	Window history.Window // in Explanation.Run if Kept, and else in Original
 	Kept   bool           // the shrunk run has it
@@ -73,9 +74,42 @@ func keptFaults(lab labs.Lab, original, shrunk *labs.Run) []Fault {
 	return faults
 }
 
-// testFaults tests whether each fault that remains after shrinking is necessary for the failure. It leaves two thirds
+// action returns the kind of admin action that f stands for, or "".
+func (f *Fault) action() string {
+	if f.Window.Kind != trace.AdminAction {
+		return ""
+	}
+	return f.Window.Form
+}
+
+// adminActions returns an untested Fault for each kind of admin action of a run.
+func adminActions(run *labs.Run) (all []Fault) {
+	for _, a := range run.Actions() {
+		if !slices.ContainsFunc(all, func(f Fault) bool { return f.action() == a.Kind }) {
+			w := history.Window{Kind: trace.AdminAction, Form: a.Kind, Start: a.Start, End: a.End, Took: true}
+			all = append(all, Fault{Window: w, Kept: true, Need: Untested, place: omitNone})
+		}
+	}
+	return all
+}
+
+// withoutAction returns the options that replay the explained run without one kind of admin action. kind may be "".
+func (r *replayer) withoutAction(kind string) labs.Options {
+	o := r.again(r.x.Run)
+	if kind == "" {
+		return o
+	}
+	o.Actions = slices.DeleteFunc(r.x.Run.ActionKinds(), func(k string) bool { return k == kind })
+	if len(o.Actions) == 0 {
+		o.Actions = []string{"none"}
+	}
+	return o
+}
+
+// testFaults tests whether the failure needs each remaining fault and kind of admin action. It leaves two thirds
 // of the remaining budget for measureCertainty, unless one replay for each fault needs more.
 func (r *replayer) testFaults() error {
+	r.x.Faults = append(r.x.Faults, adminActions(r.x.Run)...)
 	var kept []*Fault
 	for i := range r.x.Faults {
 		if f := &r.x.Faults[i]; f.Kept {
@@ -90,6 +124,10 @@ func (r *replayer) testFaults() error {
 		reserve = 0
 	}
 	spare := func() int { return r.affordable() - reserve }
+	isAction := func(f *Fault) bool { return f.action() != "" }
+	if spare() < len(kept) && !isAction(kept[0]) {
+		kept = slices.DeleteFunc(kept, isAction)
+	}
 	if spare() < len(kept) {
 		r.x.note("The budget was too small to test the faults of the explained run.")
 		return nil
@@ -123,7 +161,11 @@ func (r *replayer) without(run *labs.Run, places ...int) labs.Options {
 func (r *replayer) omitEach(faults []*Fault) (open []*Fault, err error) {
 	var runs []labs.Options
 	for _, f := range faults {
-		runs = append(runs, r.without(r.x.Run, f.place))
+		if f.action() != "" {
+			runs = append(runs, r.withoutAction(f.action()))
+		} else {
+			runs = append(runs, r.without(r.x.Run, f.place))
+		}
 	}
 	failed, err := r.attempt(r.x.Run.Work(), runs...)
 	if err != nil {
@@ -149,7 +191,7 @@ func (r *replayer) omitEach(faults []*Fault) (open []*Fault, err error) {
 func (r *replayer) compare(faults []*Fault, n int) (open []*Fault, err error) {
 	var forks []fork
 	for _, f := range faults {
-		forks = append(forks, fork{f.Window.Start, omitNone}, fork{f.Window.Start, f.place})
+		forks = append(forks, fork{f.Window.Start, omitNone, ""}, fork{f.Window.Start, f.place, f.action()})
 	}
 	if err := r.sample(n, forks...); err != nil {
 		return nil, err
@@ -188,6 +230,9 @@ func (r *replayer) findAlternatives(kept []*Fault) error {
 	var spare, needed []int // places in the explained run, and in the original
 	var names []string
 	for _, f := range kept {
+		if f.action() != "" {
+			continue
+		}
 		switch f.Need {
 		case Unnecessary:
 			spare = append(spare, f.place)

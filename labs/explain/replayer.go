@@ -30,7 +30,7 @@ type replayer struct {
 	progress     Progress
 	outcomes     map[fork]Share // of the continuations so far
 	passing      passingLogs    // of the shrinker's attempts and all later replays
-	steps        []inspect.Step // of a design, at the moments of the story
+	calls        []inspect.Step // of a design, at the moments of the story
 }
 
 func newReplayer(ctx context.Context, lab labs.Lab, x *Explanation, o Options) *replayer {
@@ -98,8 +98,9 @@ func (r *replayer) attempt(work time.Duration, runs ...labs.Options) ([]bool, er
 
 // A fork is a way to continue the explained run with fresh randomness.
 type fork struct {
-	at   time.Duration
-	omit int // the place of a fault in the schedule, omitNone or omitAll
+	at     time.Duration
+	omit   int    // the place of a fault in the schedule, omitNone or omitAll
+	action string // a kind of admin action to omit, or ""
 }
 
 const (
@@ -120,7 +121,7 @@ func (r *replayer) sample(n int, forks ...fork) error {
 			}
 		}
 		for k := r.outcomes[f].Runs; k < n && !queued[f]; k++ {
-			o := r.again(r.x.Run)
+			o := r.withoutAction(f.action)
 			// The branch seed must not be 0 or the run's own seed, which would repeat the original run.
 			o.Branch = &labs.Branch{At: f.at, Seed: ^o.Seed<<16 | uint64(k+1), Omit: omit}
 			runs, of = append(runs, o), append(of, f)

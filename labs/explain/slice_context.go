@@ -1,24 +1,22 @@
 package explain
 
 import (
-	"cmp"
+	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"faultlab/checker/history"
+	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
 
-// This file adds context to a causal slice: the faults, crashes, leader changes and log lines of the nodes and groups
-// involved.
+// This file adds to a slice what else happened to its nodes and groups: faults, admin actions, crashes, new leaders and
+// uncommon events.
 
-const (
-	// aftermath is how long after its end a fault still counts as a possible cause of the first events in a causal
-	// slice.
-	aftermath = 5 * time.Second
-	maxFaults = 4
-)
+// aftermath is how long the effects of a fault or a restart are expected to last.
+const aftermath = 5 * time.Second
 
 // A scope holds the nodes, consensus groups and time range that the events of a causal slice involve.
 type scope struct {
@@ -45,16 +43,16 @@ func scopeOf(events []*trace.Event) (sc scope) {
 
 // covers reports whether an event is in a group of the scope or, if it has no group, on one of its nodes.
 func (sc scope) covers(e *trace.Event) bool {
-	if e.Group != "" {
+	if e.Group != "" && len(sc.groups) > 0 {
 		return slices.Contains(sc.groups, e.Group)
 	}
 	return slices.Contains(sc.nodes, e.Node)
 }
 
 func (s *slice) scope() scope {
-	sc := scopeOf(s.sorted())
+	sc := scopeOf(s.core())
 	if sc.first == 0 {
-		sc.first = s.horizon
+		sc.first = 1
 	}
 	if len(sc.nodes) == 0 || s.Source == trace.Containers { // nothing says which nodes took part
 		sc.nodes = s.Nodes
@@ -62,45 +60,126 @@ func (s *slice) scope() scope {
 	return sc
 }
 
-func (s *slice) addContext() {
-	if s.horizon == 0 {
-		return
-	}
-	sc := s.scope()
-	s.addRemarksOfHandlers()
-	s.addFaults(sc)
-	since := sc.first
-	if len(s.faults) > 0 {
-		since = min(since, s.lastAt(s.faults[0].Start-1)+1)
-	}
-	s.addLifecycle(sc, since)
-	s.addRecovery(sc)
-	s.addLeaders(sc)
-	s.addActions(sc)
+// core returns the events of the slice that have much weight, in the order of time.
+func (s *slice) core() []*trace.Event {
+	return slices.DeleteFunc(s.sorted(), func(e *trace.Event) bool { return s.weights[e.ID] < 0.7*major })
 }
 
-// addActions adds the workload's last admin actions at the nodes in sc, during or just before the time range of sc.
-func (s *slice) addActions(sc scope) {
-	const most, before = 2, time.Second
-	start, end := s.Event(sc.first).At, s.Event(s.horizon).At
-	actions := slices.DeleteFunc(slices.Clone(s.Faults), func(w history.Window) bool {
-		return w.Kind != trace.AdminAction || w.Start > end || w.End+before < start || !hits(w, sc.nodes)
-	})
-	s.faults = append(s.faults, actions[max(0, len(actions)-most):]...)
+// nearness returns a factor that is 1 for a period with one of the events, and falls with the distance from them. It
+// stays higher between the events than before or after them.
+func nearness(events []*trace.Event, from, to time.Duration) float64 {
+	i := sort.Search(len(events), func(i int) bool { return events[i].At >= from })
+	fall := func(least float64, d time.Duration) float64 { return least + (1-least)/(1+4*max(0, d).Seconds()) }
+	switch {
+	case len(events) == 0:
+		return 1
+	case i == 0:
+		return 0.9 * fall(0.35, events[0].At-to)
+	case i == len(events):
+		return fall(0.3, from-events[i-1].At)
+	}
+	return fall(0.6, min(events[i].At-to, from-events[i-1].At))
 }
 
-// addFaults adds the last faults that started before the violation. If the run has many faults, it adds only those that
-// hit a node in sc, during or shortly before the time range of sc.
-func (s *slice) addFaults(sc scope) {
-	start, end := s.Event(sc.first).At, s.Event(s.horizon).At
-	s.faults = slices.DeleteFunc(slices.Clone(s.Faults), func(w history.Window) bool {
-		return w.Start > end || w.Kind == trace.AdminAction
-	})
-	if len(s.faults) > maxFaults {
-		s.faults = slices.DeleteFunc(s.faults, func(w history.Window) bool { return w.End+aftermath < start || !hits(w, sc.nodes) })
+func (s *slice) addContext(in incident) {
+	sc, core := s.scope(), s.core()
+	led := map[string]bool{} // groups
+	forms := map[string][]*trace.Event{}
+	for _, e := range s.matching(0, s.horizon, func(e *trace.Event) bool { return !e.Routine }) {
+		weight := 0.0
+		switch e.Kind {
+		case nodes.ActionCrash:
+			weight = 0.9 * essential
+		case nodes.ActionLost: // the last write of each loss
+			if next := s.Event(e.ID + 1); (next == nil || next.Kind != e.Kind || next.Name != e.Name) && sc.covers(s.Content(e)) {
+				weight = 0.75 * major
+			}
+		case nodes.ActionPause, nodes.ActionSkew:
+			weight = major
+		case nodes.ActionResume, nodes.ActionBoot:
+			if e.Detail == nodes.Replaced.String() {
+				weight = major
+			} else if e.Detail != nodes.New.String() {
+				weight = marginal // the step of the crash has the time
+			}
+		case trace.Leader:
+			if led[e.Group] && sc.covers(e) {
+				weight = 1.1 * major
+			}
+			led[e.Group] = true
+		case nodes.ActionSend, nodes.ActionWrite, nodes.ActionFile, trace.Probe, trace.Log:
+			if sc.covers(e) && e.Op == trace.NoOp && !tracetext.IsNote(e.Text) && e.Detail != tracetext.OpenedDirectory {
+				form := formOf(e) + wording(e.Detail)
+				forms[form] = append(forms[form], e)
+			}
+		}
+		if weight > 0 {
+			if !sc.covers(e) {
+				weight /= 2
+			}
+			s.add(weight*nearness(core, e.At, e.At), e)
+		}
 	}
-	slices.SortStableFunc(s.faults, func(a, b history.Window) int { return cmp.Compare(a.Start, b.Start) })
-	s.faults = s.faults[max(0, len(s.faults)-maxFaults):]
+	for _, alike := range forms { // the order has no effect
+		s.addUncommon(alike, core)
+	}
+	s.addFaults(sc, core, in.faults)
+}
+
+// addUncommon takes the events of one form, and adds the one that is nearest to the core, with its copies on other nodes.
+// The more often the form occurs, the lower is the weight.
+func (s *slice) addUncommon(alike, core []*trace.Event) {
+	best, occasions := alike[0], 1.0
+	for i, e := range alike[1:] {
+		if e.At-alike[i].At > atOnce {
+			occasions++
+		}
+		if e.ID <= s.evident && nearness(core, e.At, e.At) >= nearness(core, best.At, best.At) {
+			best = e
+		}
+	}
+	weight := 0.8 * major * nearness(core, best.At, best.At) / math.Pow(occasions, 0.2)
+	atStart := len(s.index.ops) > 0 && alike[0].At < s.index.ops[0].last().At && alike[0].At < time.Second
+	if atStart || best.ID > s.evident || best.Kind == nodes.ActionSend || isOpen(best) {
+		weight *= 0.6
+	}
+	for _, e := range alike {
+		if weight > marginal && e.Text == best.Text && (e.At-best.At).Abs() < foldWithin {
+			s.add(weight, e)
+		}
+	}
+}
+
+// addFaults adds the faults and admin actions before the horizon. tested has the results of the replays without them.
+func (s *slice) addFaults(sc scope, core []*trace.Event, tested []Fault) {
+	for _, w := range s.Faults {
+		if w.Start > s.Event(s.horizon).At {
+			continue
+		}
+		weight := 0.9 * essential * nearness(core, w.Start, w.End)
+		named := func(name string) bool { return mentions(w.Why, name) }
+		isAdmin := w.Kind == trace.AdminAction
+		if isAdmin && !slices.ContainsFunc(slices.Concat(sc.groups, s.names), named) || !isAdmin && !hits(w, sc.nodes) {
+			weight *= 0.4
+		}
+		if isAdmin && w.Start > s.Event(s.evident).At {
+			weight *= 0.5
+		}
+		for _, f := range tested {
+			switch {
+			case !f.Kept || trace.FaultName(f.Window) != trace.FaultName(w) || !isAdmin && f.Window.Start != w.Start:
+			case f.Need == Unnecessary:
+				weight *= 0.5
+			case f.Need != Untested && isAdmin: // the test does not say which action of that kind matters
+				weight *= 1.3
+			case f.Need != Untested:
+				weight += minor
+			}
+		}
+		for i, step := range s.faultSteps(w) {
+			s.faults = append(s.faults, candidate{Step: step, form: w.Kind + w.Form, weight: weight / float64(1+3*i), fault: &w})
+		}
+	}
 }
 
 // hits reports whether a fault affects one of the nodes. A fault that names no node may affect any.
@@ -110,91 +189,4 @@ func hits(w history.Window, names []string) bool {
 		targets = append(targets, l.From, l.To)
 	}
 	return len(targets) == 0 || slices.ContainsFunc(targets, func(n string) bool { return slices.Contains(names, n) })
-}
-
-// addLifecycle adds to the causal slice the crashes, restarts, pauses, clock changes and disk damage of the nodes in
-// sc. If a fault took down a few nodes together with one of those, they count too.
-func (s *slice) addLifecycle(sc scope, since trace.ID) {
-	const few = 5
-	shown := slices.Clone(sc.nodes)
-	for _, w := range s.faults {
-		if len(w.Down) <= few && hits(w, sc.nodes) {
-			shown = append(shown, w.Down...)
-		}
-	}
-	events := s.between(since-1, s.horizon)
-	for i := range events {
-		e := &events[i]
-		switch e.Kind {
-		case nodes.ActionCrash, nodes.ActionPause, nodes.ActionResume, nodes.ActionSkew:
-		case nodes.ActionBoot:
-			if e.Detail == nodes.New.String() {
-				continue
-			}
-		case nodes.ActionFile:
-			if !s.exactCauses() || len(e.Site) > 0 || !s.isDown(e) || isOpen(e) {
-				continue
-			}
-		default:
-			continue
-		}
-		if slices.Contains(shown, e.Node) {
-			s.add(e)
-		}
-	}
-}
-
-// addRecovery adds the snapshots from which a restarted node got its state: the last one that it wrote before its crash,
-// and the first one after its boot. It does so only for nodes that act in the slice after that boot.
-func (s *slice) addRecovery(sc scope) {
-	events := s.sorted()
-	for _, boot := range events {
-		replies := func(e *trace.Event) bool {
-			return e.Node == boot.Node && e.ID > boot.ID && (e.ID == s.horizon || e.Kind == trace.Emit || isClient(e.Peer) || e.Kind == trace.Leader)
-		}
-		if boot.Kind != nodes.ActionBoot || !slices.ContainsFunc(events, replies) {
-			continue
-		}
-		snapshot := func(e *trace.Event) bool {
-			return e.Kind == nodes.ActionWrite && e.Node == boot.Node && isSnapshot(e) && slices.Contains(sc.groups, e.Group)
-		}
-		if e := s.previous(boot.ID, snapshot); e != nil && e.ID > sc.first && boot.Detail == nodes.Restart.String() {
-			s.add(e)
-		}
-		received := func(e *trace.Event) bool {
-			return snapshot(e) && s.Event(e.Cause) != nil && s.Event(e.Cause).Kind == nodes.ActionReceive
-		}
-		if e := s.following(boot.ID, received); e != nil && e.ID < s.horizon && e.At-boot.At < aftermath {
-			s.add(e)
-		}
-	}
-}
-
-func (s *slice) isDown(e *trace.Event) bool { return s.band(trace.DownBand, e.Node, e.At) != nil }
-
-// addRemarksOfHandlers adds the log lines, uncommon probes and relevant clock reads that occurred while nodes handled
-// the events of the causal slice.
-func (s *slice) addRemarksOfHandlers() {
-	if s.Source == trace.GoPrograms {
-		return
-	}
-	const commonplace = 2000
-	counts, seen := s.remarkCounts(), map[remark]bool{}
-	for _, input := range s.sorted() {
-		if input.Kind != nodes.ActionReceive && input.Kind != nodes.ActionTimer || isClient(input.Node) {
-			continue
-		}
-		if len(s.effects(input, trace.Leader)) > 0 {
-			continue // the new leader has its own step
-		}
-		for _, e := range s.effects(input, trace.Probe, trace.Log, nodes.ActionClock) {
-			op := s.byIndex[input.Op]
-			r := remarkOf(e)
-			if e.Kind == nodes.ActionClock && e.Detail == "" && (op == nil || !s.alone(op)) || counts[r] > commonplace || seen[r] {
-				continue
-			}
-			seen[r] = e.Kind != nodes.ActionClock
-			s.add(e)
-		}
-	}
 }

@@ -13,8 +13,6 @@ type field struct {
 	quoted      bool
 }
 
-func (f field) isNumber() bool { return !f.quoted && strings.ContainsAny(f.value, digits) }
-
 // objects returns the fields of each object in a JSON text, without the fields of nested objects and without "type". The
 // text may be cut off.
 func objects(text string) (all [][]field) {
@@ -87,7 +85,10 @@ func words(text string) []string {
 }
 
 // mentions reports whether the text contains the name, other than as a part of a longer name or number.
-func mentions(text, name string) bool {
+func mentions(text, name string) bool { return position(text, name) >= 0 }
+
+// position returns the index at which a text first mentions a name, or -1.
+func position(text, name string) int {
 	inName := func(c byte) bool { return c == '_' || unicode.IsLetter(rune(c)) || unicode.IsDigit(rune(c)) }
 	for from := 0; name != ""; {
 		i := strings.Index(text[from:], name)
@@ -96,9 +97,9 @@ func mentions(text, name string) bool {
 		}
 		start, end := from+i, from+i+len(name)
 		if (start == 0 || !inName(text[start-1])) && (end == len(text) || !inName(text[end])) {
-			return true
+			return start
 		}
 		from = start + 1
 	}
-	return false
+	return -1
 }

@@ -1,50 +1,50 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"faultlab/labs/trace"
 )
 
-// This file chooses the operations, ids and keys from which the search for a violation's causes starts.
+// This file chooses the operations and keys that a story follows.
 
 const (
-	maxFocus   = 4  // cited operations that a story follows
-	maxRelated = 2  // earlier operations on the same data that it adds
-	maxClues   = 16 // names in a reason that it looks for; each costs a pass over the trace
+	maxFocus   = 4 // cited operations
+	maxRelated = 3 // other operations on the same data
+	maxClues   = 8 // names in a reason; each costs a pass over the trace
+
+	digits = "0123456789"
 )
 
-// focus selects the operations to explain from those that the checker cited. A checker may cite many operations that
-// only support its argument. So focus prefers the operations whose times the reason mentions, and then the latest ones.
-func (x *index) focus(mentioned []time.Duration, cited []int) []*operation {
+// focus returns the cited operations to follow, the most important first. A checker may cite many operations that only
+// support its argument, so those whose times its reason gives are preferred.
+func (x *index) focus(in incident) []*operation {
 	var named, others []*operation
-	seen := map[int]bool{}
-	isMentioned := func(e *trace.Event) bool {
-		return slices.ContainsFunc(mentioned, func(at time.Duration) bool { return (at - e.At).Abs() < time.Millisecond })
+	isNamed := func(e *trace.Event) bool {
+		return slices.ContainsFunc(in.times, func(at time.Duration) bool { return (at - e.At).Abs() < time.Millisecond })
 	}
-	for _, i := range cited {
-		op := x.byIndex[i]
-		switch {
-		case op == nil || seen[i]:
-		case isMentioned(op.invoke) || isMentioned(op.last()):
-			named = append(named, op)
-		default:
+	for _, i := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(in.cited)))) {
+		switch op := x.byIndex[i]; {
+		case op == nil:
+		case len(in.evidence) > 0 && in.evidence[0].Index == i:
+			named = slices.Insert(named, 0, op)
+		case !isNamed(op.invoke) && !isNamed(op.last()):
 			others = append(others, op)
+		case op.ok():
+			named = append(named, op)
+		default: // it met a fault
+			named = slices.Insert(named, min(1, len(named)), op)
 		}
-		seen[i] = true
 	}
-	if len(named) < 2 || len(named)+len(others) <= 3 {
-		slices.SortFunc(others, func(a, b *operation) int { return byStart(b, a) })
+	if len(named) < 2 || len(named)+len(others) < maxFocus {
 		named = append(named, others...)
 	}
-	named = named[:min(len(named), maxFocus)]
-	slices.SortFunc(named, byStart)
-	return named
+	return named[:min(len(named), maxFocus)]
 }
-
-func byStart(a, b *operation) int { return int(a.invoke.ID) - int(b.invoke.ID) }
 
 // clues returns those keys of a violation that are worth a search of the trace. Short keys and bare numbers match too
 // much, and the names of nodes and clients are no clues.
@@ -59,43 +59,164 @@ func (x *index) clues(keys []string) (names []string) {
 	return names[:min(len(names), maxClues)]
 }
 
-// names reports whether the request of the operation has the name in it.
-func (op *operation) names(name string) bool {
-	return mentions(op.invoke.Body, name) || mentions(op.invoke.Text, name) || slices.Contains(op.invoke.Keys, name)
+func isNumber(word string) bool { return strings.Trim(word, digits+".-") == "" }
+
+// dataOf returns the distinct words of a text that may be keys, values or ids.
+func (x *index) dataOf(text string) (data []string) {
+	for _, word := range words(text) {
+		isLane := slices.Contains(x.Nodes, word) || slices.Contains(x.Clients, word)
+		if strings.ContainsAny(word, digits+"/") && !isLane && !slices.Contains(data, word) {
+			data = append(data, word)
+		}
+	}
+	return data
 }
 
-// sharingData returns the operations that started before op ended and refer to the same data, the latest first. To
-// identify the data it tries the rarest of the clues, then a key of op, then a word in op's request, and uses the first
-// that matches any operation.
-func (x *index) sharingData(op *operation, clues []string) (best []*operation) {
-	naming := func(name string) (ops []*operation) {
-		for _, other := range slices.Backward(x.ops) {
-			if other != op && other.invoke.ID < op.last().ID && other.names(name) {
-				ops = append(ops, other)
-			}
-		}
-		return ops
-	}
-	var values []string
-	for _, f := range slices.Concat(objects(op.invoke.Body)...) {
-		if f.quoted {
-			values = append(values, slices.DeleteFunc(words(f.value), func(w string) bool { return len(w) < 3 })...)
+// addOperations follows the cited operations, their other attempts, and the operations that share the most data with
+// them or with the keys of the violation.
+func (s *slice) addOperations(keys []string) {
+	users := map[string][]*operation{} // by word of the request
+	for _, op := range s.index.ops {
+		for _, word := range s.dataOf(op.invoke.Text) {
+			users[word] = append(users[word], op)
 		}
 	}
-	for _, names := range [][]string{clues, op.invoke.Keys, values} {
-		for _, name := range names[:min(len(names), maxClues)] {
-			if slices.ContainsFunc(x.bands, func(b trace.Band) bool { return b.Group == name }) {
-				continue // a whole group is no piece of data
-			}
-			if ops := naming(name); slices.ContainsFunc(ops, func(o *operation) bool { return o.invoke.Body != op.invoke.Body }) && (best == nil || len(ops) < len(best)) {
-				best = ops
+	cited := slices.Clone(s.ops)
+	follow := func(op *operation, share float64) {
+		for _, word := range s.dataOf(op.invoke.Text) {
+			if !slices.ContainsFunc(users[word], func(o *operation) bool { return o.invoke.Body != op.invoke.Body }) {
+				s.names = append(s.names, word)
 			}
 		}
-		if best != nil {
+		if !slices.Contains(s.ops, op) {
+			op.related = true
+			s.ops = append(s.ops, op)
+		}
+		s.follow(op, share)
+	}
+	for i, op := range cited {
+		follow(op, [maxFocus]float64{1, 1, 0.7, 0.5}[i])
+	}
+	share, again := 0.95, 0.85
+	for _, op := range cited {
+		if op.isStored() {
+			share = 0.6 // the story already has a write
+			for _, other := range s.matcher.attempts(s.matcher.fields(op)) {
+				if other.invoke.Body == op.invoke.Body && other.invoke.ID < s.evident && !slices.Contains(s.ops, other) {
+					follow(other, again)
+					again *= 0.7
+				}
+			}
+		}
+	}
+	added, core := 0, s.core()
+	hasWrite := slices.ContainsFunc(cited, (*operation).isStored)
+	for _, op := range s.related(cited, keys, users) {
+		if added == maxRelated {
 			break
 		}
+		identifies := func(key string) bool { return !isNumber(key) && slices.Equal(users[key], []*operation{op}) }
+		s.findCarriers(op)
+		if op.isStored() || !s.hasWrites && s.matcher.signature(op).attempts == 1 {
+			if hasWrite && !slices.ContainsFunc(keys, identifies) {
+				follow(op, share*nearness(core, op.invoke.At, op.last().At))
+			} else {
+				follow(op, share)
+			}
+			share *= 0.6
+			added++
+		}
 	}
-	return best
 }
 
-const digits = "0123456789"
+// related returns a few operations outside the slice, ordered by the data that they share with the violation's keys and
+// the cited requests. A rare word counts more, and a tie goes to the operation nearest to the violation.
+func (s *slice) related(cited []*operation, keys []string, users map[string][]*operation) (ops []*operation) {
+	const most = 12
+	scores := map[*operation]float64{}
+	count := func(word string, weight float64) {
+		for _, op := range users[word] {
+			scores[op] += weight / float64(len(users[word]))
+		}
+	}
+	for i, word := range s.dataOf(strings.Join(keys, " ")) {
+		// A number in a reason may also be a count or an index. It is taken for a value only if no write is cited.
+		isOther := func(op *operation) bool { return op.isStored() || strconv.Itoa(op.invoke.Op) == word }
+		if !isNumber(word) {
+			count(word, 8)
+		} else if len(cited) > 0 && !slices.ContainsFunc(cited, isOther) && (s.matcher.raw || len(s.clues(keys)) == 0) {
+			count(word, 2/float64(i+1))
+		}
+	}
+	for _, op := range cited {
+		for _, word := range s.dataOf(op.invoke.Text) {
+			if !isNumber(word) || !op.isStored() && len(op.invoke.Keys) == 0 {
+				count(word, 1)
+			}
+		}
+	}
+	core := s.core()
+	needsWrite := len(cited) > 0 && !slices.ContainsFunc(cited, (*operation).isStored)
+	for _, op := range slices.Backward(s.index.ops) {
+		inTime := op.invoke.ID < s.evident || op.invoke.ID < s.horizon && scores[op] > minor
+		if inTime && (scores[op] > 0 || needsWrite) && !slices.Contains(s.ops, op) {
+			ops = append(ops, op)
+			if !needsWrite {
+				scores[op] *= nearness(core, op.invoke.At, op.last().At)
+			}
+		}
+	}
+	slices.SortStableFunc(ops, func(a, b *operation) int { return cmp.Compare(scores[b], scores[a]) })
+	return ops[:min(len(ops), most)]
+}
+
+// addKeys adds the life of each key that the violation names, and sets s.key to the most specific one.
+func (s *slice) addKeys(keys []string) {
+	const fewTexts = 60
+	core := s.core()
+	clues := slices.DeleteFunc(s.clues(keys), func(key string) bool {
+		return slices.ContainsFunc(s.bands, func(b trace.Band) bool { return b.Group == key })
+	})
+	if len(clues) == 0 && len(s.ops) > 0 {
+		clues = s.clues(s.ops[0].invoke.Keys)
+	}
+	for _, word := range s.dataOf(strings.Join(keys, " ")) {
+		if slices.Contains(s.names, word) && (!isNumber(word) || s.matcher.raw) {
+			s.key = cmp.Or(s.key, word)
+		}
+	}
+	for _, name := range clues {
+		found := s.mentioning(name)
+		if len(found) == 0 {
+			continue
+		}
+		s.names = append(s.names, name)
+		s.key = cmp.Or(s.key, name)
+		texts, forms := map[string]bool{}, map[string]float64{}
+		for _, e := range found {
+			if !texts[e.Text] {
+				forms[formOf(e)]++
+			}
+			texts[e.Text] = true
+		}
+		requests := slices.DeleteFunc(slices.Clone(s.index.ops), func(op *operation) bool { return !mentions(op.invoke.Text, name) })
+		if len(texts) <= fewTexts && len(requests) <= maxRetries {
+			s.addLife(found, func(*trace.Event) float64 { return 0.85 })
+			continue
+		}
+		// Of a busy key, the uncommon events and those near the violation matter most.
+		found = within(found, 0, s.evident)
+		slices.Reverse(found)
+		s.addLife(found, func(e *trace.Event) float64 { return 0.62 * max(nearness(core, e.At, e.At), 0.9/forms[formOf(e)]) })
+	}
+	if len(s.ops) > 0 && len(clues) == 0 {
+		for _, f := range slices.Concat(objects(s.ops[0].invoke.Body)...) {
+			if f.name == "key" {
+				s.key = cmp.Or(s.key, f.value)
+			}
+		}
+	}
+	if rest := slices.Concat(clues, s.names); len(rest) > 0 {
+		s.key = cmp.Or(s.key, strings.TrimPrefix(rest[0], "key "))
+	}
+}

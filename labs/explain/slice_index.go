@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"faultlab/checker/history"
@@ -21,7 +20,7 @@ type index struct {
 	bands                   []trace.Band
 	syncedBy                map[trace.ID]*trace.Event // by write: the first completed fsync that covers it
 	syncs, crashes          map[string][]*trace.Event // by node
-	electionCache           []*election               // see elections
+	hasWrites               bool
 }
 
 // An operation is a client's operation in a trace.
@@ -32,9 +31,7 @@ type operation struct {
 
 	// These fields are set only for the operations that are being explained.
 	carriers []*trace.Event // messages between nodes, writes and events that contain the request
-	inferred bool           // its writes were found by cause and not by content, so some copies may be missing
 	related  bool           // the violation does not cite it
-	missed   bool           // a bad read lacks its effect, or a part of it
 }
 
 func newIndex(t *trace.Trace) *index {
@@ -71,6 +68,7 @@ func (x *index) indexDisks() {
 		e := &x.Events[i]
 		switch f := (file{e.Node, e.Name}); e.Kind {
 		case nodes.ActionWrite:
+			x.hasWrites = true
 			if unsynced[f] = append(unsynced[f], e.ID); f.name != "" {
 				f.name = ""
 				unsynced[f] = append(unsynced[f], e.ID)
@@ -98,6 +96,11 @@ func within(events []*trace.Event, from, to trace.ID) []*trace.Event {
 // ok reports whether the operation succeeded.
 func (op *operation) ok() bool { return op.end != nil && op.end.Detail == string(history.OK) }
 
+// isStored reports whether the request of the operation was found in a write.
+func (op *operation) isStored() bool {
+	return slices.ContainsFunc(op.carriers, func(e *trace.Event) bool { return e.Kind == nodes.ActionWrite })
+}
+
 // last returns the operation's Return, or its Invoke if it has none.
 func (op *operation) last() *trace.Event {
 	if op.end != nil {
@@ -119,6 +122,16 @@ func (x *index) effects(e *trace.Event, kinds ...trace.Kind) (all []*trace.Event
 // between returns the events whose ids are in the range (from, to].
 func (x *index) between(from, to trace.ID) []trace.Event {
 	return x.Events[min(from, to):to]
+}
+
+// matching returns the events that match, and whose ids are in the range (from, to].
+func (x *index) matching(from, to trace.ID, match func(*trace.Event) bool) (found []*trace.Event) {
+	for id := from + 1; id <= to; id++ {
+		if e := x.Event(id); match(e) {
+			found = append(found, e)
+		}
+	}
+	return found
 }
 
 // lastAt returns the id of the last event at or before that time.
@@ -156,22 +169,6 @@ func (x *index) hasDisks() bool { return x.Source == trace.Simulator || x.Source
 func (x *index) hasGap(from, to time.Duration) bool {
 	return slices.ContainsFunc(x.Gaps, func(g trace.Gap) bool { return g.From <= to && from <= g.To })
 }
-
-// mayHide reports whether a matching event could contain op's request although the trace does not show it. It looks
-// from the start of op to the event "until". The result is true if the trace has a gap there, or has only part of a
-// matching event's body.
-func (x *index) mayHide(op *operation, until *trace.Event, match func(*trace.Event) bool) bool {
-	events := x.between(op.invoke.ID, until.ID)
-	for i := range events {
-		if e, body := &events[i], x.Content(&events[i]); match(e) && !body.Routine && (body.IsCut() || isSnapshot(body)) {
-			return true
-		}
-	}
-	return x.hasGap(op.invoke.At, until.At)
-}
-
-// isSnapshot reports whether a message or a write has a node's state in place of the requests that led to that state.
-func isSnapshot(e *trace.Event) bool { return strings.Contains(strings.ToLower(e.Type), "snap") }
 
 // reply returns the send of the reply that ended the operation, or nil.
 func (x *index) reply(op *operation) *trace.Event {

@@ -48,15 +48,6 @@ func (m *matcher) fields(op *operation) (all []field) {
 	return all
 }
 
-// isUnique reports whether only one request has a field, though perhaps in several attempts.
-func (m *matcher) isUnique(f field) bool {
-	if m.raw {
-		f = field{value: f.value}
-	}
-	ops := m.requests[f]
-	return !slices.ContainsFunc(ops, func(op *operation) bool { return op.invoke.Body != ops[0].invoke.Body })
-}
-
 // attempts returns the operations whose request has all these fields, or nil if there are many.
 func (m *matcher) attempts(fields []field) (ops []*operation) {
 	if len(fields) == 0 {
@@ -113,6 +104,12 @@ func (m *matcher) carries(e *trace.Event, s signature) bool {
 		return true
 	}
 	if m.raw { // outside strings, most numbers are lengths and positions
+		if !slices.ContainsFunc(s.fields, func(f field) bool { return strings.Contains(text, f.value) }) {
+			return false
+		}
+		if record := strings.Index(text, `{"`); record >= 0 {
+			return m.inText(text[record:], s)
+		}
 		return m.inText(strings.Join(quotedString.FindAllString(text, -1), " "), s)
 	}
 	if e.Kind != trace.Log && strings.HasPrefix(text, "{") {
@@ -130,9 +127,12 @@ func (m *matcher) carries(e *trace.Event, s signature) bool {
 
 // hasOtherKey reports whether a request and a JSON text both name keys, but no key is in both.
 func (m *matcher) hasOtherKey(text string, s signature) bool {
-	own, _ := m.splitKeys(s.fields)
-	keys, _ := m.splitKeys(slices.Concat(objects(text)...))
-	return len(own) > 0 && len(keys) > 0 && !slices.ContainsFunc(keys, func(key string) bool { return slices.Contains(own, key) })
+	isOther := func(f field) bool { return f.name != "key" && !m.keys[f.value] }
+	own, keys := slices.DeleteFunc(slices.Clone(s.fields), isOther), slices.DeleteFunc(slices.Concat(objects(text)...), isOther)
+	isOwn := func(key field) bool {
+		return slices.ContainsFunc(own, func(f field) bool { return f.value == key.value })
+	}
+	return len(own) > 0 && len(keys) > 0 && !slices.ContainsFunc(keys, isOwn)
 }
 
 var flatList = regexp.MustCompile(`: ?\[([^][{}]+)\]`)
@@ -180,16 +180,6 @@ func (m *matcher) inJSON(text string, s signature) bool {
 }
 
 var quotedString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-
-// namesRequest reports whether an event has a value that occurs in the request of only one operation.
-func (m *matcher) namesRequest(e *trace.Event) bool {
-	if !m.raw {
-		return slices.ContainsFunc(slices.Concat(objects(e.Body)...), func(f field) bool { return len(m.requests[f]) == 1 })
-	}
-	return slices.ContainsFunc(quotedString.FindAllString(e.Text, -1), func(q string) bool {
-		return slices.ContainsFunc(words(q), func(w string) bool { return len(m.requests[field{value: w}]) == 1 })
-	})
-}
 
 // distinctive reports whether a value is unlikely to occur in unrelated bytes.
 func distinctive(f field) bool { return len(f.value) >= 3 }

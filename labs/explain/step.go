@@ -1,8 +1,8 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/labs/trace"
@@ -83,11 +83,14 @@ func (s *slice) endsOperation(e *trace.Event) bool {
 // folds reports whether e can be merged into the step d, because it differs only in its node or its receiver.
 func (s *slice) folds(d *draft, e *trace.Event) bool {
 	h := d.head()
-	if h.Kind != e.Kind || e.Op != trace.NoOp || h.Op != trace.NoOp || e.Kind == trace.Leader || h.Detail != e.Detail {
+	if h.Kind != e.Kind || e.Op != trace.NoOp || h.Op != trace.NoOp || e.Kind == trace.Leader {
+		return false
+	}
+	if h.Detail != e.Detail && e.Kind != nodes.ActionWrite { // replicas write at different offsets
 		return false
 	}
 	if e.Kind == nodes.ActionLost {
-		return e.At == h.At && e.Name == h.Name && s.Content(e).Text == s.Content(h).Text
+		return s.sameLoss(h, e)
 	}
 	if slices.ContainsFunc(d.heads, func(h *trace.Event) bool { return h.Node == e.Node && h.Peer == e.Peer }) {
 		return false
@@ -95,7 +98,7 @@ func (s *slice) folds(d *draft, e *trace.Event) bool {
 	if h.Type != e.Type || h.Name != e.Name || h.Group != e.Group || e.At-h.At > foldWithin {
 		return false
 	}
-	same := h.Text == e.Text || anonymous(h) == anonymous(e) || s.sameRecord(h, e)
+	same := textOf(h) == textOf(e)
 	switch e.Kind {
 	case nodes.ActionSend:
 		senders, receivers := lanesOf(d.heads, nodeOf), lanesOf(d.heads, peerOf)
@@ -109,14 +112,6 @@ func (s *slice) folds(d *draft, e *trace.Event) bool {
 	return same
 }
 
-// sameRecord reports whether two writes have a request in the same form, although their batches may differ.
-func (s *slice) sameRecord(a, b *trace.Event) bool {
-	return a.Kind == nodes.ActionWrite && s.record(a) != "" && s.record(a) == s.record(b)
-}
-
-// anonymous returns the text of an event without the name of its node.
-func anonymous(e *trace.Event) string { return strings.ReplaceAll(e.Text, " "+e.Node, " ") }
-
 // A syncState says whether a write was made durable promptly.
 type syncState int
 
@@ -126,6 +121,7 @@ const (
 	interrupted            // the node requested an fsync, but lost power before it completed
 	syncedInVain           // the fsync completed, but the write was lost, as when the directory of a new file was not synced
 	notSynced              // the node never requested an fsync
+	syncUnknown            // the trace lacks the events that would tell
 )
 
 func (s *slice) syncState(write *trace.Event) syncState {
@@ -143,11 +139,13 @@ func (s *slice) syncState(write *trace.Event) syncState {
 	switch {
 	case durable && i >= 0 && (events[i].At == write.At || !s.exactCauses() && events[i].At-write.At <= prompt):
 		return synced
+	case s.hasGap(write.At, cmp.Or(fate, s.Event(end)).At), fate == nil && i >= 0:
+		return syncUnknown
 	case durable:
 		return syncedLater
 	case fate != nil && s.syncedBy[write.ID] != nil && s.syncedBy[write.ID].ID < end:
 		return syncedInVain
-	case i >= 0 && (fate != nil || events[i].At-write.At <= prompt):
+	case i >= 0:
 		return interrupted
 	}
 	return notSynced

@@ -1,9 +1,7 @@
 package explain
 
 import (
-	"cmp"
 	"regexp"
-	"slices"
 	"strings"
 
 	"faultlab/labs/trace"
@@ -12,109 +10,51 @@ import (
 
 // This file chooses the part of a long message or write that a step quotes.
 
-// excerpt returns the text of a message or a write. For a batch, it returns only the parts that are relevant to the
-// violation.
-func (s *slice) excerpt(e *trace.Event) string {
-	if record, later := s.findRecord(e); record != "" && len(e.Text) > maxContent {
-		prefix := e.Text[:strings.IndexAny(e.Text, "[{")]
-		if later || strings.HasPrefix(e.Body, "{") { // what follows the size is a part of the first record, such as its checksum
-			prefix = prefix[:strings.LastIndex(prefix, ": ")+1] + " "
-		}
-		if later && !strings.HasPrefix(record, "…") {
-			record = "… " + record
-		}
-		return strings.TrimSpace(clip(prefix, maxQuote) + record)
+// maxExcerpt is the usual limit on the length of an excerpt, in bytes. A step then takes two lines of a terminal.
+const maxExcerpt = 96
+
+var (
+	// compactJSON removes quotation marks, and separates elements by spaces so that a line can be wrapped.
+	compactJSON  = strings.NewReplacer(", ", ", ", ",", " ", `""`, `""`, `\"`, "", `"`, "")
+	recordHeader = regexp.MustCompile(`^(\d+ bytes at offset \d+: )?([0-9a-f]{8} )?`) // the position and a checksum
+)
+
+// textOf returns the text of an event, without the time of a log line or the header of a record.
+func textOf(e *trace.Event) string {
+	switch e.Kind {
+	case trace.Log:
+		return logMessage(e)
+	case nodes.ActionWrite:
+		return e.Text[len(recordHeader.FindString(e.Text)):]
 	}
-	parts := strings.Split(e.Text, nodes.BatchSeparator)
-	kept := slices.DeleteFunc(slices.Clone(parts), func(part string) bool {
-		has := func(name string) bool { return mentions(part, name) }
-		return !slices.ContainsFunc(s.names, has) && !slices.ContainsFunc(s.ops, func(op *operation) bool { return has(op.invoke.Text) })
-	})
-	if len(kept) == 0 || len(kept) == len(parts) || len(e.Text) <= maxContent {
-		return cmp.Or(clip(e.Text, maxContent), e.Type)
-	}
-	return clip(strings.Join(kept, nodes.BatchSeparator), maxContent) + " (in a batch)"
+	return e.Text
 }
 
-var withoutQuotes = strings.NewReplacer(`\"`, "", `"`, "")
+// excerpt returns the text of an event. Of a batch or a long text, it returns the part with a name of the slice.
+func (s *slice) excerpt(e *trace.Event) string { return s.shortened(compactJSON.Replace(textOf(e))) }
 
-// record returns the surroundings of a request in a JSON text, without quotation marks. It returns "" if the event has
-// no such text, or no request that is being explained.
-func (s *slice) record(e *trace.Event) string {
-	record, _ := s.findRecord(e)
-	return record
-}
-
-// findRecord is like [slice.record], and also reports whether other records precede that one.
-func (s *slice) findRecord(e *trace.Event) (record string, later bool) {
-	if !strings.Contains(e.Text, "{") || e.Group != "" { // a design describes the events of its groups in words
-		return "", false
+func (s *slice) shortened(text string) string {
+	if len(text) <= maxExcerpt {
+		return text
 	}
-	for _, op := range s.ops {
-		if !slices.Contains(op.carriers, e) {
+	for _, name := range s.names {
+		at := position(text, name)
+		if at < 0 {
 			continue
 		}
-		signature, records := s.matcher.signature(op), 0
-		for line := range strings.Lines(e.Body) {
-			start := strings.IndexByte(line, '{')
-			if start < 0 {
-				continue
-			}
-			if records++; !s.matcher.carries(&trace.Event{Text: line, Body: line}, signature) {
-				continue
-			}
-			text := withoutQuotes.Replace(strings.TrimSpace(line[start:]))
-			if at := s.position(text, signature.fields); at >= 0 {
-				return around(text, at), records > 1
-			}
+		start := max(0, strings.LastIndex(text[:at], nodes.BatchSeparator))
+		if at+len(name)-start > maxExcerpt {
+			start = max(start, min(at-maxExcerpt/2, len(text)-maxExcerpt))
 		}
-	}
-	return "", false
-}
-
-// position returns the index of the rarest of a request's fields in a JSON text without quotation marks, or -1.
-func (s *slice) position(text string, fields []field) int {
-	rarity := func(a, b field) int { return len(s.matcher.requests[a]) - len(s.matcher.requests[b]) }
-	for _, f := range slices.SortedStableFunc(slices.Values(fields), rarity) {
-		pair, err := regexp.Compile(`(?i)` + regexp.QuoteMeta(f.name) + `: ?` + regexp.QuoteMeta(f.value) + `\b`)
-		if err != nil { // the value is not valid UTF-8
-			continue
+		if start > 0 {
+			start += strings.IndexAny(text[start:at], " ,") + 1
+			text = "…" + strings.ToValidUTF8(text[start:], "")
+			at += len("…") - start
 		}
-		if at := pair.FindStringIndex(text); at != nil {
-			return at[0]
+		if at > maxExcerpt/2 && len(text) > maxExcerpt+len("…") { // clip would remove the name
+			return strings.ToValidUTF8(text[:maxExcerpt], "") + "…"
 		}
+		break
 	}
-	return -1
-}
-
-// stage returns the words that tell the writes for one request apart, such as "prepare" and "commit". It returns "" if the
-// write has other requests too, so that their words cannot be told from these.
-func (s *slice) stage(e *trace.Event) string {
-	withoutNumbers := func(text string) []string {
-		return slices.DeleteFunc(words(text), func(w string) bool { return strings.ContainsAny(w, digits) })
-	}
-	if record := s.record(e); record != "" && !strings.HasPrefix(record, "…") {
-		return strings.Join(withoutNumbers(record[:strings.IndexByte(record+"}", '}')]), " ")
-	}
-	_, entry, _ := strings.Cut(e.Text, ": ") // after its position in the log
-	if all := withoutNumbers(entry); e.Group != "" && len(all) > 0 && !strings.Contains(e.Text, nodes.BatchSeparator) {
-		return all[0]
-	}
-	return ""
-}
-
-// around returns about maxContent bytes of a text, which surround a position and end at commas.
-func around(text string, at int) string {
-	start := max(0, min(at-maxContent*2/3, len(text)-maxContent))
-	end, before, after := min(len(text), start+maxContent), "", ""
-	if start > 0 {
-		start, before = start+strings.IndexByte(text[start:at], ',')+1, "…"
-	}
-	if end < len(text) {
-		after = "…"
-		if i := strings.LastIndexByte(text[at:end], ','); i > 0 {
-			end = at + i
-		}
-	}
-	return before + strings.ToValidUTF8(text[start:end], "") + after
+	return clip(text, maxExcerpt)
 }

@@ -1,8 +1,6 @@
 package explain
 
 import (
-	"encoding/json"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -15,10 +13,13 @@ import (
 func (s *script) stepTexts(kinds ...trace.Kind) (all string) {
 	sl := emptySlice(s.trace())
 	sl.ops = sl.index.ops
+	for _, op := range sl.ops {
+		sl.findCarriers(op)
+	}
 	for i := range sl.Events {
 		for _, kind := range kinds {
 			if e := &sl.Events[i]; e.Kind == kind {
-				sl.events[e.ID] = true
+				sl.weights[e.ID] = major
 			}
 		}
 	}
@@ -37,9 +38,9 @@ func wantText(t *testing.T, got, want string) {
 
 func TestStepNamesTheOnlyNodeThatWroteOnATimer(t *testing.T) {
 	for want, timed := range map[string]map[nodes.ID]bool{
-		"n1 and n2 write to log (n1 on a timer) and fsync":   {"n1": true},
-		"n1 and n2 write to log on a timer (poll) and fsync": {"n1": true, "n2": true},
-		"n1 and n2 write to log and fsync":                   nil,
+		"write to log (n1 on a timer) and fsync": {"n1": true},
+		"write to log on a timer and fsync":      {"n1": true, "n2": true},
+		"write to log and fsync":                 nil,
 	} {
 		s := &script{Recorder: trace.NewRecorder()}
 		for _, node := range []nodes.ID{"n1", "n2"} {
@@ -63,7 +64,7 @@ func TestStepSaysThatAnFsyncEndedAfterAReply(t *testing.T) {
 	s.do(nodes.ActionSynced, "n1", nodes.Action{Ref: id})
 	got := s.stepTexts(nodes.ActionWrite)
 	wantText(t, got, "to early and fsyncs: ")
-	wantText(t, got, "to late and fsyncs (the fsync of n1 ends at 0.008 s, after the reply to client c0): ")
+	wantText(t, got, "to late and fsyncs (done on n1 at 0.008 s, after its reply): ")
 }
 
 func TestRollingRestartHasAStepForEachNode(t *testing.T) {
@@ -76,22 +77,17 @@ func TestRollingRestartHasAStepForEachNode(t *testing.T) {
 	s.do(nodes.ActionCrash, "n1", nodes.Action{Detail: "power loss"})
 	s.do(nodes.ActionCrash, "n2", nodes.Action{Detail: "power loss"})
 	wantText(t, s.stepTexts(nodes.ActionCrash, nodes.ActionBoot),
-		"n1 goes down (killed)\nn1 restarts\nn2 goes down (killed)\nn2 restarts\nn1 and n2 go down (power loss)\n")
+		"n1 goes down (killed) until 0.052 s\nn1 restarts\nn2 goes down (killed) until 0.104 s\nn2 restarts\n"+
+			"n1 and n2 go down (power loss)\n")
 }
 
-func TestExcerptOfABatchHasNoChecksumOfAnotherRecord(t *testing.T) {
-	other := fmt.Sprintf("aaaa {\"padding\":%q}\n", strings.Repeat("x", maxContent))
-	for body, want := range map[string]string{other + "bbbb " + put: "9 bytes: … {type:put", "bbbb " + put + "\n" + other: "9 bytes: bbbb {type:put"} {
-		s := &script{Recorder: trace.NewRecorder()}
-		reply := s.call("n1", put)
-		id := s.do(nodes.ActionWrite, "n1", nodes.Action{Name: "log", Body: json.RawMessage(put)})
-		reply()
-		sl := emptySlice(s.trace())
-		e := sl.Event(id)
-		e.Text, e.Body = "9 bytes: "+body, body
-		sl.ops = sl.index.ops
-		sl.ops[0].carriers = []*trace.Event{e}
-		wantText(t, sl.excerpt(e), want)
+func TestExcerptKeepsNameAnywhereInLongText(t *testing.T) {
+	s := &slice{names: []string{"v100"}}
+	for n := range 60 {
+		got := s.shortened(strings.Repeat("père ", n) + "v100" + strings.Repeat(" other", 60-n))
+		if !strings.Contains(got, "v100") || len([]rune(got)) > maxExcerpt+2 {
+			t.Errorf("after %d words: %q", n, got)
+		}
 	}
 }
 
@@ -115,12 +111,4 @@ func TestStepOfALogLineOmitsItsTimestamp(t *testing.T) {
 	s := newServer()
 	s.log("2026-01-01T00:00:20.427Z no vote")
 	wantText(t, s.stepTexts(trace.Log), "n1 logs: no vote")
-}
-
-func TestOmittedLogLinesWithoutARequest(t *testing.T) {
-	s := newServer()
-	s.log("no vote")
-	if got := emptySlice(s.trace()).omitted(2, &trace.Event{Kind: trace.Log}); got != "2 earlier log lines" {
-		t.Errorf("got %q", got)
-	}
 }

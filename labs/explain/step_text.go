@@ -24,7 +24,7 @@ func (s *slice) step(d *draft) Step {
 	}
 	slices.Sort(st.Events)
 	st.Events = slices.Compact(st.Events)
-	who := s.list(st.Lanes)
+	who := s.list(st.Lanes) + spread(h.At, d.heads[len(d.heads)-1].At)
 	does := func(singular, plural string) string { return who + " " + verb(st.Lanes, singular, plural) }
 	switch h.Kind {
 	case trace.Invoke:
@@ -38,19 +38,17 @@ func (s *slice) step(d *draft) Step {
 			s.wordMessage(&st, d)
 		}
 	case nodes.ActionWrite:
-		s.wordWrite(&st, d)
+		s.wordWrite(&st, d, who)
 	case nodes.ActionLost:
-		st.Kind, st.Label = LossStep, "unsynced write lost"
-		st.Text = fmt.Sprintf("%s the unsynced write to %s: %s", does("loses", "lose"), fileName(h.Name), s.excerpt(s.Content(h)))
+		st.Kind, st.Label = LossStep, "write lost"
+		st.Text = fmt.Sprintf("%s a write to %s (%s): %s", does("loses", "lose"), fileName(h.Name),
+			cmp.Or(h.Detail, nodes.NotSynced), cmp.Or(s.excerpt(s.Content(h)), s.Content(h).Detail))
 	case nodes.ActionFile:
-		st.Kind, st.Label = DiskStep, strings.TrimSpace(fileName(h.Name)+" "+h.Detail)
+		st.Kind, st.Label = DiskStep, strings.TrimSpace(fileName(h.Name)+": "+h.Detail)
 		st.Text = "On " + who + ": " + st.Label
 	case nodes.ActionCrash:
 		st.Kind, st.Label = FaultStep, cmp.Or(h.Detail, "down")
-		st.Text = does("goes", "go") + " down (" + st.Label + ")"
-		if b := s.band(trace.FaultBand, h.Node, h.At); b != nil && b.From < h.At && h.Detail == nodes.Killed {
-			st.Text += ", during the fault " + b.Label // some faults wait for their moment to kill
-		}
+		st.Text = does("goes", "go") + " down (" + st.Label + ")" + s.until(trace.DownBand, d)
 	case nodes.ActionBoot:
 		st.Label, st.Text = "restart", does("restarts", "restart")
 		if h.Detail == nodes.Replaced.String() {
@@ -59,7 +57,7 @@ func (s *slice) step(d *draft) Step {
 			st.Label, st.Text = "start", does("starts", "start")
 		}
 	case nodes.ActionPause:
-		st.Kind, st.Label, st.Text = FaultStep, "paused", does("is", "are")+" paused"
+		st.Kind, st.Label, st.Text = FaultStep, "paused", does("is", "are")+" paused"+s.until(trace.PausedBand, d)
 	case nodes.ActionResume:
 		st.Label, st.Text = "resumed", does("resumes", "resume")
 	case nodes.ActionSkew:
@@ -74,7 +72,7 @@ func (s *slice) step(d *draft) Step {
 		if st.Label = leaderOf(h.Group); strings.ContainsAny(h.Text, digits) {
 			st.Label += " (" + h.Text + ")" // its term
 		}
-		if st.Text = who + " becomes the " + st.Label; s.isPolled(h) {
+		if st.Text = who + " becomes the " + st.Label; !s.exactCauses() {
 			st.Text = who + " is found to be the " + st.Label + "; it may have taken over earlier"
 		}
 	case trace.Probe:
@@ -85,17 +83,31 @@ func (s *slice) step(d *draft) Step {
 			st.Text = "On " + who + ":" + strings.TrimPrefix(logText(h), " "+strings.TrimSpace(tracetext.LabNote))
 		}
 	default:
-		st.Label = cmp.Or(content(h), h.Detail)
+		st.Label = cmp.Or(s.content(h), h.Detail)
 		st.Text = does("reports", "report") + " " + st.Label
 	}
-	if last := d.heads[len(d.heads)-1]; last.At-h.At > atOnce {
-		st.Text += fmt.Sprintf(" (the last is %s, at %s)", s.name(last.Node), moment(last.At))
-	}
-	if n := s.repeats[h.ID]; n > 0 {
-		st.Text += " (left out: " + s.omitted(n, h) + ")"
-	}
+	st.Text += s.remarks[h.ID]
 	st.Label, st.Text = clip(st.Label, maxLabel), sentence(st.Text)
 	return st
+}
+
+// until returns " until 1.200 s" if the outages or pauses of a step all end at that time, and otherwise "".
+func (s *slice) until(kind trace.BandKind, d *draft) string {
+	var ends []string
+	for _, b := range s.bands {
+		starts := func(e *trace.Event) bool { return e.At == b.From && slices.Contains(b.Nodes, e.Node) }
+		if b.Kind == kind && slices.ContainsFunc(d.heads, starts) {
+			boot := s.following(s.lastAt(b.To-1), func(e *trace.Event) bool { return e.Node == b.Nodes[0] })
+			if boot == nil || boot.Kind == nodes.ActionCrash || b.To == s.End {
+				return ""
+			}
+			ends = append(ends, moment(b.To))
+		}
+	}
+	if len(slices.Compact(ends)) != 1 {
+		return ""
+	}
+	return " until " + ends[0]
 }
 
 // leaderOf returns "leader of group A2", or "leader" if the group has no name.
@@ -119,12 +131,12 @@ func (s *slice) wordRequest(st *Step, d *draft) {
 	} else if op.end != nil {
 		to = op.end.Peer
 	}
-	st.Kind, st.Label = RequestStep, content(h)
-	st.Text = name(h.Node) + " sends " + cmp.Or(s.name(to), "a node") + " a request, " + content(h) + s.deliveries(d)
+	st.Kind, st.Label = RequestStep, s.content(h)
+	st.Text = name(h.Node) + " -> " + cmp.Or(s.name(to), "a node") + s.deliveries(d) + ": " + st.Label
 }
 
 func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
-	st.Kind, st.Label = ResultStep, content(end)
+	st.Kind, st.Label = ResultStep, s.content(end)
 	if end.Type == "" && end.Text == "" {
 		st.Label = "no reply"
 		st.Text = fmt.Sprintf("%s gets no reply, so the outcome of its request is %s", name(end.Node), end.Detail)
@@ -134,61 +146,42 @@ func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
 	if h := d.head(); h != end {
 		from = h.Node
 	}
-	st.Text = fmt.Sprintf("%s replies to %s, %s", s.name(from), name(end.Node), content(end))
+	st.Text = s.name(from) + " -> " + name(end.Node)
+	if d.head() == end && end.Detail != string(history.OK) { // the client itself may have made the error
+		st.Text = name(end.Node) + " ends its request"
+	}
 	if end.Detail != string(history.OK) {
 		st.Text += " (outcome: " + end.Detail + ")"
 	}
+	st.Text += ": " + st.Label
 }
 
 func (s *slice) wordMessage(st *Step, d *draft) {
 	h := d.head()
-	st.Kind, st.Label = MessageStep, content(h)
+	st.Kind, st.Label = MessageStep, s.content(h)
 	to := s.list(lanesOf(d.heads, peerOf))
 	if len(d.heads) == 1 && h.Peer == h.Node {
 		to = "itself"
 	}
 	if op := s.byIndex[h.Op]; op != nil && isClient(h.Node) && len(op.own) > 0 && op.own[0].Text == h.Text {
 		st.Label = "the same request again"
-		st.Text = fmt.Sprintf("%s sends the same request again, to %s%s", name(h.Node), to, s.deliveries(d))
-		return
 	}
-	st.Text = fmt.Sprintf("%s %s %s to %s", s.list(st.Lanes), verb(st.Lanes, "sends", "send"), cmp.Or(h.Type, "a message"), to)
-	if h.Group != "" {
-		st.Text += " in group " + h.Group
-	}
-	if st.Text += s.trigger(d); s.announces(h) {
-		st.Text += ", as the new leader"
-	}
-	if h.Text != "" {
-		st.Text += ": " + s.excerpt(h)
-	}
-	st.Text += s.deliveries(d)
+	st.Text = s.list(st.Lanes) + " -> " + to + s.trigger(d) + s.deliveries(d) + ": " + st.Label
 }
 
-// omitted describes n earlier events that are similar to e, and have no steps.
-func (s *slice) omitted(n int, e *trace.Event) string {
-	nouns := map[trace.Kind]string{nodes.ActionSend: "message", nodes.ActionWrite: "write", trace.Log: "log line"}
-	text := count(n, "earlier "+cmp.Or(nouns[e.Kind], "event"))
-	if slices.ContainsFunc(s.ops, func(op *operation) bool { return slices.Contains(op.carriers, e) }) {
-		text += " with this request"
-	}
-	return text
-}
-
-// trigger returns " on a timer (name)" if a timer caused the events of a step, and "" if it caused none. If it caused only
+// trigger returns " on a timer" if a timer caused the events of a step, and "" if it caused none. If it caused only
 // some, the result names their nodes.
 func (s *slice) trigger(d *draft) string {
 	timed := slices.DeleteFunc(slices.Clone(d.heads), func(e *trace.Event) bool {
 		cause := s.Event(e.Cause)
 		return cause == nil || cause.Kind != nodes.ActionTimer
 	})
-	i := slices.IndexFunc(timed, func(e *trace.Event) bool { return s.events[e.Cause] })
-	if i < 0 {
+	if len(timed) == 0 || !s.exactCauses() {
 		return ""
 	} else if lanes := lanesOf(timed, nodeOf); len(lanes) < len(lanesOf(d.heads, nodeOf)) {
 		return " (" + s.list(lanes) + " on a timer)"
 	}
-	return strings.Replace(" on a timer ("+s.Event(timed[i].Cause).Name+")", " ()", "", 1)
+	return " on a timer"
 }
 
 // deliveries describes the delivery problems of a story step's messages, as a suffix for the step's text.
@@ -208,18 +201,18 @@ func (s *slice) deliveries(d *draft) string {
 		})
 		switch {
 		case e.Kind == nodes.ActionDrop:
-			add(fmt.Sprintf("It never reaches %s: %s", s.list(alike), e.Detail))
+			add(fmt.Sprintf("never reaches %s: %s", s.list(alike), e.Detail))
 		case e.Kind == nodes.ActionReceive && e.Detail != "":
-			add(fmt.Sprintf("It reaches %s at %s (%s)", s.name(e.Node), moment(e.At), e.Detail))
+			add(fmt.Sprintf("reaches %s at %s", s.name(e.Node), moment(e.At)))
 		}
 	}
 	if len(notes) == 0 {
 		return ""
 	}
-	return ". " + strings.Join(notes, ". ")
+	return " (" + strings.Join(notes, "; ") + ")"
 }
 
-func (s *slice) wordWrite(st *Step, d *draft) {
+func (s *slice) wordWrite(st *Step, d *draft, who string) {
 	h := d.head()
 	st.Kind = DiskStep
 	var outcome string
@@ -227,9 +220,11 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 	case synced:
 		st.Label, outcome = "write and fsync", " and "+verb(st.Lanes, "fsyncs", "fsync")+s.lateFsync(d)
 	case syncedLater:
-		st.Label, outcome = "write, synced later", " (not synced until "+moment(s.fate(h).At)+")"
+		st.Label, outcome = "write, synced later", " (fsync on "+h.Node+" at "+moment(s.fate(h).At)+")"
+	case syncUnknown:
+		st.Label = "write"
 	case interrupted:
-		st.Label, outcome = "write, fsync not complete", " (its fsync never completes)"
+		st.Label, outcome = "write, fsync not complete", " (fsync incomplete)"
 	case syncedInVain:
 		st.Label, outcome = "write and fsync, not durable", " and "+verb(st.Lanes, "fsyncs", "fsync")+" (but "+lossReason(s.fate(h))+")"
 	case notSynced:
@@ -238,19 +233,22 @@ func (s *slice) wordWrite(st *Step, d *draft) {
 	st.Label += ": " + s.excerpt(h)
 	file := fileName(h.Name)
 	if h.Group != "" && file == h.Group {
-		file = "the log of group " + h.Group
+		file = "log " + h.Group
 	}
-	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", s.list(st.Lanes), verb(st.Lanes, "writes", "write"), file, s.trigger(d), outcome, s.excerpt(h))
+	st.Text = fmt.Sprintf("%s %s to %s%s%s: %s", who, verb(st.Lanes, "writes", "write"), file, s.trigger(d), outcome,
+		cmp.Or(s.excerpt(h), h.Detail, h.Type))
 }
 
-// lateFsync returns a remark if a reply to a client left between a write of a step and the end of its fsync, and else "".
+// lateFsync returns a remark if the reply to a request left before the fsync of its write had ended, and otherwise "".
 func (s *slice) lateFsync(d *draft) string {
-	for _, write := range d.heads {
-		done := s.fate(write)
-		for _, op := range s.ops {
-			if reply := s.reply(op); reply != nil && write.ID < reply.ID && max(reply.At, reply.Left) < done.At {
-				return fmt.Sprintf(" (the fsync of %s ends at %s, after the reply to %s)", s.name(write.Node), moment(done.At), name(op.invoke.Node))
-			}
+	write := d.head()
+	for _, op := range s.ops {
+		reply := s.reply(op)
+		if reply == nil || reply.Node != write.Node || !slices.Contains(op.carriers, write) {
+			continue
+		}
+		if done := s.fate(write); write.ID < reply.ID && max(reply.At, reply.Left) < done.At {
+			return fmt.Sprintf(" (done on %s at %s, after its reply)", write.Node, moment(done.At))
 		}
 	}
 	return ""
@@ -268,17 +266,16 @@ func lossReason(loss *trace.Event) string {
 // violation became visible.
 func (s *slice) faultSteps(w history.Window) []Step {
 	kind := trace.FaultName(w)
-	start := Step{At: w.Start, Kind: FaultStep, Lanes: w.Nodes, Label: clip(kind, maxLabel), Text: "The fault " + kind + " starts", Key: true}
+	start := Step{At: w.Start, Kind: FaultStep, Lanes: w.Nodes, Label: clip(kind, maxLabel), Text: "The fault " + kind + " starts"}
 	if w.Kind == trace.AdminAction {
-		start.Text = "The workload sends " + s.list(w.Nodes) + " an admin request to " + w.Why
-		start.Key = false // it may be unrelated
+		start.Text = "Admin request: " + w.Why
 		return []Step{start}
 	}
 	if len(w.Nodes) > 0 {
 		start.Text += " on " + s.list(w.Nodes)
 	}
-	if w.Step != "" {
-		start.Text += ", at the step " + w.Step
+	if w.End > w.Start {
+		start.Text += ", until " + moment(w.End)
 	}
 	if cuts := cutText(w.Cuts); cuts != "" {
 		start.Text += "; " + cuts

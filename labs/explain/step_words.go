@@ -17,13 +17,15 @@ func name(lane string) string {
 	return lane
 }
 
-// list returns "a1", "a1 and a2" or "a1, a2 and a3".
+// list returns "a1", "a1 and a2", "a1, a2 and a3" or "a1,a2,a3,a4".
 func list(lanes []string) string {
 	names := make([]string, len(lanes))
 	for i, lane := range lanes {
 		names[i] = name(lane)
 	}
-	if n := len(names); n > 1 {
+	if n := len(names); n > 3 {
+		return strings.Join(names, ",")
+	} else if n > 1 {
 		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
 	}
 	return strings.Join(names, "")
@@ -97,21 +99,18 @@ func clip(text string, n int) string {
 // maxContent is the number of characters of a body that a step quotes.
 const maxContent = 200
 
-// content returns the type and the text of a message, write or operation: "MsgApp: term 2, entry 57".
-func content(e *trace.Event) string {
-	text := clip(e.Text, maxContent)
+// content returns the type and an excerpt of a message or an operation: "MsgApp: term 2, entry 57".
+func (s *slice) content(e *trace.Event) string {
+	text := s.excerpt(e)
 	switch {
-	case e.Type == "" || strings.HasPrefix(text, e.Type+" "):
-		return text
 	case text == "":
 		return e.Type
+	case e.Type == "" || position(text, e.Type) == 0:
+		return text
+	case strings.HasPrefix(text, "{") && strings.HasPrefix(e.Type, "TCP"): // the port says less than the JSON
+		return text
 	}
 	return e.Type + ": " + text
-}
-
-// request returns a short name for an operation: `client c1's request "append 194 to A2/l1"`.
-func request(op *operation) string {
-	return fmt.Sprintf("%s's request (%s)", name(op.invoke.Node), clip(content(op.invoke), 70))
 }
 
 // The words with which a subject starts, unless it is the name of a node.
@@ -125,4 +124,18 @@ func sentence(text string) string {
 		}
 	}
 	return text
+}
+
+// fileName returns the last two elements of a path.
+func fileName(path string) string {
+	parts := strings.Split(strings.TrimPrefix(path, "/"), "/")
+	return strings.Join(parts[max(0, len(parts)-2):], "/")
+}
+
+// spread returns a remark for a step whose nodes did the same at different times, and otherwise "".
+func spread(first, last time.Duration) string {
+	if last-first <= atOnce {
+		return ""
+	}
+	return fmt.Sprintf(" (by %.3f)", last.Seconds())
 }

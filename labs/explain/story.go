@@ -4,16 +4,13 @@ import (
 	"slices"
 	"time"
 
-	"faultlab/checker/history"
-	"faultlab/labs"
+	"faultlab/internal/inspect"
 	"faultlab/labs/trace"
-	"faultlab/nemesis"
-	"faultlab/nodes"
 )
 
-// A Story describes in words the causal slice of a violation: the trace events that led to it.
+// A Story has the operations of a violation, the life of their data across the nodes, and the faults of that period.
 type Story struct {
-	// Findings are notable facts about the events, such as a reply that was sent before its write was synced. The most
+	// Findings are facts about the events, such as a write that a power loss undid, or a failed restart. The most
 	// relevant finding comes first.
 	Findings []Finding
 	Steps    []Step     // in the order of time
@@ -29,8 +26,8 @@ type Story struct {
 type Finding struct {
 	Text  string // a few sentences
 	Steps []int  // the steps that show it, as indexes in Story.Steps
-	// Circumstance means that correct systems have such facts too, as with a change of leader, a retry or a torn write
-	// from which the node recovered. These findings come last.
+	// Circumstance means that correct systems have such facts too, as with a torn write from which the node
+	// recovered. These findings come last.
 	Circumstance bool
 }
 
@@ -40,13 +37,15 @@ type Step struct {
 	Kind   StepKind
 	Lanes  []string   // where it happens; for a message, the sender
 	Label  string     // for a picture, at most 48 characters: "MsgApp entry 57"
-	Text   string     // a full statement: "a2 sends MsgApp to a1 and a3: entry 57, append 5202"
+	Text   string     // "a2 -> a1 and a3: MsgApp: entry 57, append 5202"; further lines are indented
 	Events []trace.ID // what it stands for; a fault may have none. A message has its sends, receives and drops.
 	Site   []trace.Frame
 	// Changes has the handler of a design's node, and what the step changed in that node's state.
 	Changes []string
-	// Key marks the few steps that tell the story by themselves. The terminal shows only these by default.
+	// Key marks the few steps that tell the story by themselves.
 	Key bool
+	// Rank orders the steps by importance, from 1. The terminal shows as many of the first as fit.
+	Rank int
 }
 
 // A StepKind says what a step is about.
@@ -62,16 +61,17 @@ const (
 	NodeStep    StepKind = "node" // a boot, a new leader, a timer, a clock read, a probe or a log line
 )
 
-// tell returns the story of a violation, or of a node's crash if the violation has no id. passing may be nil.
-func tell(run *labs.Run, t *trace.Trace, violation labs.Judged, passing *passingLogs) Story {
-	in := incident{keys: violation.Keys, times: violation.Times, cited: violation.Ops, passing: passing}
-	in.run, in.crashes = run, unexcused(run.Broken)
-	in.progress = violation.Recovery || violation.Liveness || violation.Timed
-	in.evidence = run.Evidence(violation.Result)
-	if violation.ID == "" {
+// incident returns the violation to explain, or a node's crash if the violation has no id.
+func (x *Explanation) incident() incident {
+	run, v := x.Run, x.Violation
+	in := incident{
+		keys: v.Keys, times: v.Times, cited: v.Ops, evidence: run.Evidence(v.Result), run: run, faults: x.Faults,
+		crashes: unexcused(run.Broken), progress: v.Recovery || v.Liveness || v.Timed,
+	}
+	if v.ID == "" {
 		in.broken = run.FirstCrash()
 	}
-	return tellIncident(t, in)
+	return in
 }
 
 func tellIncident(t *trace.Trace, in incident) Story {
@@ -79,112 +79,64 @@ func tellIncident(t *trace.Trace, in incident) Story {
 		return Story{}
 	}
 	s := newSlice(t, in)
-	s.addContext()
-	s.addRestarts(in)
-	observations := s.observations()
-	recovery, place := s.recovery(in)
-	if len(observations) == 0 && place != leading && s.horizon > 0 { // the requests alone do not show what went wrong
-		if len(s.ops) > 0 && len(s.events) < maxWithOrigins {
-			s.addStateOrigins()
-			s.addContext()
-		}
-		if in.passing.count() == 0 {
-			s.addRareLogLines()
-		}
-	}
-	observations = s.withCircumstances(s.withRecovery(observations, recovery, place), in, len(observations))
-	story := s.story(append(observations, s.uniqueLogLines(in.passing, in.run)...))
-	story.Key, story.Node, story.Forwarder = s.suspect(in)
+	story := s.story(slices.Concat(s.recovery(in), s.losses(in), s.uniqueLogLines(in.passing, in.run)), in.calls)
+	story.Key = s.key
+	story.Node, story.Forwarder = s.suspect(in)
 	return story
 }
 
-// story returns the causal slice in words, with the observations as its findings.
-func (s *slice) story(observations []observation) Story {
+// An observation is a finding with the events that show it.
+type observation struct {
+	text         string
+	events       []*trace.Event
+	circumstance bool
+}
+
+// story returns the slice in words, with the observations as its findings.
+func (s *slice) story(observations []observation, calls []inspect.Step) Story {
 	for _, o := range observations {
-		s.add(o.events...)
+		for _, e := range o.events {
+			s.horizon = max(s.horizon, e.ID)
+		}
+		s.add(marginal, o.events...)
 	}
-	s.shorten(observations)
-	story := Story{Steps: s.steps()}
+	all := s.withStates(s.candidates(), calls)
+	for i, c := range all {
+		all[i].cited = slices.ContainsFunc(observations, func(o observation) bool { return o.cites(c.Step) })
+	}
+	story := Story{Steps: rank(all)}
 	for _, circumstance := range []bool{false, true} {
 		for _, o := range observations {
-			if s.circumstantial[o.text] == circumstance {
-				story.addFinding(o, circumstance)
+			if o.circumstance == circumstance {
+				story.addFinding(o)
 			}
 		}
 	}
-	events := s.sorted()
-	for _, e := range events {
-		story.Slice = append(story.Slice, e.ID)
+	var events []*trace.Event
+	for _, step := range story.Steps {
+		story.Slice = append(story.Slice, step.Events...)
+	}
+	slices.Sort(story.Slice)
+	story.Slice = slices.Compact(story.Slice)
+	for _, id := range story.Slice {
+		events = append(events, s.Event(id))
 	}
 	story.Lanes = s.lanes(events)
 	return story
 }
 
-// maxWithOrigins is a limit on the number of events in a causal slice. A larger slice is not extended with the events
-// that explain a node's state.
-const maxWithOrigins = 150
-
-// steps returns the events and faults of the slice in words.
-func (s *slice) steps() (steps []Step) {
-	for _, d := range s.drafts() {
-		step := s.step(d)
-		step.Key = s.isKey(d)
-		steps = append(steps, step)
-	}
-	for _, w := range s.faults {
-		for _, step := range s.faultSteps(w) {
-			steps = withFaultStep(steps, w, step)
-		}
-	}
-	return steps
+func (o observation) cites(step Step) bool {
+	return slices.ContainsFunc(o.events, func(e *trace.Event) bool { return slices.Contains(step.Events, e.ID) })
 }
 
-// withFaultStep adds the start or the end of a fault to the steps. If a step shows the fault's crash, pause or clock
-// jump, that step names the fault instead.
-func withFaultStep(steps []Step, w history.Window, step Step) []Step {
-	hitsNodes := len(w.Down) > 0 || w.Kind == "clock" || w.Kind == nemesis.Custom
-	targeted := func(lane string) bool { return hitsNodes && slices.Contains(w.Nodes, lane) }
-	for i, st := range steps {
-		if st.Kind == FaultStep && st.At == step.At && len(st.Events) > 0 && slices.ContainsFunc(st.Lanes, targeted) {
-			steps[i].Text += ", by the fault " + trace.FaultName(w)
-			steps[i].Key = true
-			return steps
-		}
-	}
-	if i := slices.IndexFunc(steps, func(st Step) bool { return st.At >= step.At }); i >= 0 {
-		return slices.Insert(steps, i, step)
-	}
-	return append(steps, step)
-}
-
-// addFinding adds an observation to the story's findings, and sets Step.Key on the steps that show it.
-func (story *Story) addFinding(o observation, circumstance bool) {
-	f := Finding{Text: sentence(o.text), Circumstance: circumstance}
-	for i := range story.Steps {
-		step := &story.Steps[i]
-		if slices.ContainsFunc(o.events, func(e *trace.Event) bool { return slices.Contains(step.Events, e.ID) }) {
-			step.Key, f.Steps = true, append(f.Steps, i)
+func (story *Story) addFinding(o observation) {
+	f := Finding{Text: sentence(o.text), Circumstance: o.circumstance}
+	for i, step := range story.Steps {
+		if o.cites(step) {
+			f.Steps = append(f.Steps, i)
 		}
 	}
 	story.Findings = append(story.Findings, f)
-}
-
-// isKey reports whether a step belongs in the shortest form of the story, whatever the findings are.
-func (s *slice) isKey(d *draft) bool {
-	if slices.ContainsFunc(d.heads, func(e *trace.Event) bool { return s.introduces[e.ID] }) {
-		return true
-	}
-	switch h := d.head(); h.Kind {
-	case trace.Invoke, trace.Return, nodes.ActionLost:
-		return true
-	case nodes.ActionSend:
-		return h.Op != trace.NoOp
-	case nodes.ActionWrite: // the first write of each request
-		return slices.ContainsFunc(s.ops, func(op *operation) bool {
-			return slices.Contains(d.heads, op.firstWrite())
-		})
-	}
-	return len(s.ops) == 0
 }
 
 // lanes returns the names of the participants in the events: first the clients, and then the nodes.

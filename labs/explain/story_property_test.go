@@ -118,7 +118,7 @@ func TestADamagedTraceHasAWellFormedStory(t *testing.T) {
 	}
 	// A small trace keeps the test fast: the cited operations, the fault, and little else.
 	violation := run.Violations()[0]
-	slice := tell(run, run.Trace, violation, nil).Slice
+	slice := tellIncident(run.Trace, (&Explanation{Run: run, Violation: violation}).incident()).Slice
 	whole := thinned(run.Trace, func(e *trace.Event) bool {
 		i, _ := slices.BinarySearch(slice, e.ID-min(e.ID, 30))
 		return i < len(slice) && slice[i] <= e.ID+30

@@ -1,156 +1,282 @@
 package explain
 
 import (
+	"cmp"
+	"fmt"
+	"math"
+	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"faultlab/internal/inspect"
 	"faultlab/internal/state"
-	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
 
-// This file points from a story into the state of the nodes.
+// This file turns the changes in the state of a design's nodes into steps.
 
-// maxStepChanges is the number of changes of a node's state that one step shows.
-const maxStepChanges = 8
+const (
+	maxStepChanges = 8 // of one call, in Step.Changes
+	maxTextChanges = 2 // in Step.Text
+)
 
-// A call identifies the calls of a node at one instant.
-type call struct {
-	node string
-	at   time.Duration
-}
-
-// callsOf returns the calls in which the events of a step happened.
-func callsOf(t *trace.Trace, s Step) (calls []call) {
-	for _, id := range s.Events {
-		if e := t.Event(id); e != nil && !isClient(e.Node) && !slices.Contains(calls, call{e.Node, e.At}) {
-			calls = append(calls, call{e.Node, e.At})
-		}
-	}
-	return calls
-}
-
-// readStates replays the run of a design, and compares the state of a node before and after each step of the story.
-func (r *replayer) readStates() error {
-	x := r.x
-	if x.Run.Traits().UserCode() || x.Trace == nil {
-		return nil
-	}
-	r.begin("reading states", 1)
-	wanted, last := map[call]bool{}, time.Duration(0)
-	for _, s := range x.Story.Steps {
-		for _, c := range callsOf(x.Trace, s) {
-			wanted[c], last = true, max(last, c.at)
-		}
-	}
-	cursor, err := inspect.Open(r.ctx, r.lab, r.again(x.Run))
-	if err != nil {
-		if r.ctx.Err() == nil {
-			x.note("The steps lack the changes of state, because the run could not be replayed again: %v.", err)
-		}
-		return nil
-	}
-	defer cursor.Close()
-	selects := func(a nodes.Action) bool { return a.Kind != nodes.ActionBoot && wanted[call{string(a.Node), a.At}] }
-	cursor.Watch(state.Filter{}, selects, func(changed bool, step func() inspect.Step) {
-		if changed {
-			r.steps = append(r.steps, step())
-		}
+// isNamedIn reports whether a text has one of the slice's names. Short numbers are too common to count.
+func (s *slice) isNamedIn(text string) bool {
+	return slices.ContainsFunc(s.names, func(name string) bool {
+		return (len(name) > 2 || !isNumber(name)) && mentions(strings.ReplaceAll(text, `\n`, " "), name)
 	})
-	_ = cursor.RunTo(last) // a run that a crash has ended keeps the steps before it
-	r.advance(x.Run.Work())
-	return nil
 }
 
-// addChanges sets the changes of the steps. Each call is shown once. The changes to the story's key come first.
-func (story *Story) addChanges(t *trace.Trace, steps []inspect.Step) {
-	key, shown := state.WordsOf(story.Key), map[call]bool{}
-	mentionsKey := func(c state.Change) bool { return key.In(c.Path + " " + c.Before + " " + c.After) }
-	for i := range story.Steps {
-		if len(steps) == 0 {
-			return
+// relevance rates a change by the data that it shares with the slice, and with the input of its call. It is 0 for Raft's
+// own state, and at least [minor] if the change has a name of the slice.
+func (s *slice) relevance(c state.Change, input []string) (score float64) {
+	if strings.Contains(c.Path, "].log.") {
+		return 0
+	}
+	before, after := difference(c.Before, c.After)
+	if s.isNamedIn(shortPath(c.Path)) {
+		score += minor + 1
+		if mentions(shortPath(c.Path), s.key) {
+			score += marginal
 		}
-		calls := slices.DeleteFunc(callsOf(t, story.Steps[i]), func(c call) bool { return shown[c] })
-		for _, s := range steps {
-			c := call{s.Cause.Node, s.Cause.At}
-			if !slices.Contains(calls, c) {
-				continue
+	} else if strings.HasSuffix(c.Path, "]") && s.isNamedIn(before) != s.isNamedIn(after) {
+		score += minor
+	}
+	if c.Before != "" && c.After != "" {
+		score++
+	}
+	if strings.HasSuffix(c.Path, "]") { // an element is data, and a plain field is often a counter
+		score++
+	}
+	if slices.ContainsFunc(input, func(word string) bool { return mentions(shortPath(c.Path)+" "+after, word) }) {
+		score += 1.5
+	}
+	return score
+}
+
+// inputOf returns the data in the entries that a call applied or, if there are none, in its message.
+func (s *slice) inputOf(c inspect.Step) (data []string) {
+	if len(c.Applied) == 0 {
+		return s.dataOf(c.Cause.Text)
+	}
+	for _, entry := range c.Applied[:min(len(c.Applied), maxStepChanges)] {
+		_, command, _ := strings.Cut(entry, ": ")
+		data = append(data, s.dataOf(command)...)
+	}
+	return data
+}
+
+// withBestChanges returns a call with its changes in the order of their relevance.
+func (s *slice) withBestChanges(c inspect.Step) inspect.Step {
+	scores, input := map[string]float64{}, s.inputOf(c)
+	for _, change := range c.Changes {
+		scores[change.Path] = s.relevance(change, input)
+	}
+	slices.SortStableFunc(c.Changes, func(a, b state.Change) int { return cmp.Compare(scores[b.Path], scores[a.Path]) })
+	return c
+}
+
+// withStates returns the steps with their Changes, and with a further step for each call that changed relevant state.
+// Replicas that apply the same entries, or restart together, share a step.
+func (s *slice) withStates(all []candidate, calls []inspect.Step) []candidate {
+	var groups [][]inspect.Step
+	for _, c := range calls {
+		if i := slices.IndexFunc(all, func(st candidate) bool {
+			return st.At == c.Cause.At && slices.Contains(st.Lanes, c.Cause.Node)
+		}); i >= 0 {
+			all[i].Changes = append(all[i].Changes, changeLines(c)...)
+		}
+		if c.Cause.Kind == nodes.ActionBoot {
+			c.Changes = notRestored(c, calls)
+		}
+		i := slices.IndexFunc(groups, func(g []inspect.Step) bool {
+			return c.Cause.At-g[0].Cause.At < foldWithin && occasion(g[0]) == occasion(c) &&
+				!slices.ContainsFunc(g, func(o inspect.Step) bool { return o.Cause.Node == c.Cause.Node })
+		})
+		if i < 0 {
+			groups = append(groups, []inspect.Step{c})
+		} else {
+			groups[i] = append(groups[i], c)
+		}
+	}
+	entries, applied := s.entryWeights(), map[string]bool{}
+	for _, g := range groups {
+		if c := s.stateStep(g, entries); c.weight > 0 {
+			all = append(all, c)
+			for _, entry := range g[0].Applied {
+				applied[entryID(entry)] = true
 			}
-			shown[c] = true
-			others := slices.DeleteFunc(slices.Clone(s.Changes), mentionsKey)
-			s.Changes = append(slices.DeleteFunc(s.Changes, func(c state.Change) bool { return !mentionsKey(c) }), others...)
-			for _, line := range s.Lines(maxStepChanges) {
-				story.Steps[i].Changes = append(story.Steps[i].Changes, c.node+": "+line)
+		}
+	}
+	for i, c := range all { // the step that applies an entry says more than its ordinary write
+		if c.Kind != DiskStep {
+			continue
+		}
+		if e := s.Event(c.Events[0]); applied[entryID(e.Text)] && s.syncState(e) == synced {
+			all[i].weight *= 0.5
+		} else if len(calls) > 0 && s.syncState(e) == syncedLater {
+			all[i].weight *= 0.8
+		}
+	}
+	return all
+}
+
+func changeLines(c inspect.Step) (lines []string) {
+	for _, line := range c.Lines(maxStepChanges) {
+		lines = append(lines, c.Cause.Node+": "+line)
+	}
+	return lines
+}
+
+// notRestored returns the values that a node had before a restart and lacks after it, unless it soon has them again.
+func notRestored(boot inspect.Step, calls []inspect.Step) []state.Change {
+	restored := map[[2]string]bool{}
+	for _, c := range calls {
+		if c.Cause.Node == boot.Cause.Node && c.Cause.At > boot.Cause.At {
+			for _, change := range c.Changes {
+				restored[[2]string{change.Path, change.After}] = true
 			}
 		}
 	}
-}
-
-// suspect returns the fields Key, Node and Forwarder of a story.
-func (s *slice) suspect(in incident) (key, node, forwarder string) {
-	isName := func(word string) bool {
-		client, _, _ := strings.Cut(word, ".")
-		return slices.Contains(s.Nodes, word) || slices.Contains(s.Clients, client)
-	}
-	if in.broken != nil {
-		node = string(in.broken.Node)
-	}
-	ops := slices.DeleteFunc(slices.Clone(s.ops), func(op *operation) bool { return op.related })
-	if len(in.evidence) > 0 && s.byIndex[in.evidence[0].Index] != nil {
-		ops = append(ops, s.byIndex[in.evidence[0].Index])
-	}
-	var keys []string
-	for _, op := range slices.Backward(ops) {
-		keys = append(keys, op.invoke.Keys...)
-		if reply := s.reply(op); node == "" && reply != nil {
-			node = s.origin(op, reply).Node
-			if node != reply.Node {
-				forwarder = reply.Node
-			}
-		}
-	}
-	named := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !slices.Contains(in.keys, key) })
-	isGroup := func(key string) bool {
-		return slices.ContainsFunc(s.Events, func(e trace.Event) bool { return e.Group == key })
-	}
-	clues := slices.DeleteFunc(s.clues(in.keys), isGroup) // a group has the events of many keys
-	keys = slices.DeleteFunc(slices.Concat(clues, named, s.clues(in.keys), keys), isName)
-	if len(keys) > 0 {
-		key = keys[0]
-	}
-	return key, node, forwarder
-}
-
-// origin returns the message in which the content of an operation's reply first appeared. It follows the messages that
-// had all values of the reply, and that a node passed on from the peer to which it had forwarded the request. Unlike
-// [slice.answer], it allows that peer to consult other nodes.
-func (s *slice) origin(op *operation, reply *trace.Event) *trace.Event {
-	isEnvelope := func(f field) bool { return slices.Contains([]string{"type", "msg_id", "in_reply_to"}, f.name) }
-	values := slices.DeleteFunc(slices.Concat(objects(reply.Body)...), isEnvelope)
-	for s.exactCauses() {
-		received := s.Event(reply.Cause)
-		if received == nil || !fromPeer(received, reply.Node) {
-			break
-		}
-		if !hasFields(s.Content(received), values) || !s.forwarded(op, received) {
-			break
-		}
-		reply = s.Content(received)
-	}
-	return reply
-}
-
-// forwarded reports whether the receiver of a message had sent an operation's request to the sender, and had done nothing
-// else in that step. A leader that replicates a request also writes it, or sends it to several nodes.
-func (s *slice) forwarded(op *operation, received *trace.Event) bool {
-	fields := s.matcher.fields(op)
-	return slices.ContainsFunc(s.between(op.invoke.ID, received.ID), func(e trace.Event) bool {
-		if e.Kind != nodes.ActionSend || e.Node != received.Node || e.Peer != received.Peer {
-			return false
-		}
-		cause := s.Event(e.Cause)
-		return cause != nil && len(s.effects(cause, nodes.ActionSend, nodes.ActionWrite)) == 1 && hasFields(&e, fields)
+	return slices.DeleteFunc(slices.Clone(boot.Changes), func(c state.Change) bool {
+		return c.Before == "" || restored[[2]string{c.Path, c.Before}]
 	})
+}
+
+// occasion names the input of a call.
+func occasion(c inspect.Step) string {
+	switch {
+	case len(c.Applied) > 0:
+		return strings.Join(c.Applied, nodes.BatchSeparator)
+	case c.Cause.Kind == nodes.ActionBoot:
+		return "the restart"
+	case c.Cause.Kind == nodes.ActionTimer:
+		return "the timer " + c.Cause.Name
+	}
+	return c.Cause.Type + " from " + name(c.Cause.Peer)
+}
+
+// stateStep returns the step for calls with the same input. Its weight is 0 if they have no bearing on the slice.
+func (s *slice) stateStep(calls []inspect.Step, entries map[string]float64) candidate {
+	first := calls[0]
+	c := candidate{Step: Step{At: first.Cause.At, Kind: NodeStep, Changes: changeLines(first)}}
+	for _, call := range calls {
+		c.Lanes = append(c.Lanes, call.Cause.Node)
+	}
+	slices.Sort(c.Lanes)
+	changes, lines := s.foldChanges(calls)
+	if len(changes) > 0 && s.relevance(changes[0], nil) >= minor {
+		c.weight = minor
+		if changes[0].After == "" && (first.Cause.Kind != nodes.ActionReceive || len(first.Applied) > 0) {
+			c.weight = 0.9 * major // data disappears, and no message says so
+		}
+	}
+	c.Label = occasion(first)
+	c.Text = "On " + s.list(c.Lanes) + spread(c.At, calls[len(calls)-1].Cause.At) + ", after " + c.Label + ":"
+	if len(first.Applied) > 0 {
+		entry := slices.MaxFunc(first.Applied, func(a, b string) int { return cmp.Compare(entries[entryID(a)], entries[entryID(b)]) })
+		group, _, _ := strings.Cut(entry, ",")
+		c.weight = max(c.weight, 1.1*entries[entryID(entry)])
+		c.Label, c.data = entryID(entry), words(entry)
+		c.Text = s.list(c.Lanes) + spread(c.At, calls[len(calls)-1].Cause.At) + verb(c.Lanes, " applies ", " apply ")
+		if n := len(first.Applied); n > 1 {
+			c.Text += fmt.Sprintf("%d entries, with ", n)
+			c.weight /= math.Pow(float64(n), 0.15)
+		}
+		c.Text += group + " " + s.shortened(c.Label)
+	}
+	if len(changes) > 0 && mentions(shortPath(changes[0].Path), s.key) {
+		c.weight *= 1.15
+	}
+	c.form = "state " + wording(c.Label)
+	c.Label, c.Text = clip(c.Label, maxLabel), sentence(c.Text)+lines
+	return c
+}
+
+// foldChanges returns the most relevant changes of calls with the same input, and a line for each. A line names its
+// nodes unless all calls made that change.
+func (s *slice) foldChanges(calls []inspect.Step) (best []state.Change, lines string) {
+	lanes, scores, input := map[state.Change][]string{}, map[state.Change]float64{}, s.inputOf(calls[0])
+	var all []state.Change
+	for _, call := range calls {
+		for _, c := range call.Changes {
+			if lanes[c] == nil {
+				all = append(all, c)
+				scores[c] = s.relevance(c, input)
+			}
+			lanes[c] = append(lanes[c], call.Cause.Node)
+		}
+	}
+	all = slices.DeleteFunc(all, func(c state.Change) bool { return scores[c] < marginal })
+	shared := func(c state.Change) float64 { return scores[c] * float64(len(calls)+len(lanes[c])) }
+	slices.SortStableFunc(all, func(a, b state.Change) int { return cmp.Compare(shared(b), shared(a)) })
+	for _, c := range all {
+		repeats := func(o state.Change) bool { return o.Before == c.Before && o.After == c.After }
+		if len(best) == maxTextChanges || slices.ContainsFunc(best, repeats) || len(best) > 0 && shared(c) < 0.7*shared(best[0]) {
+			continue
+		}
+		best = append(best, c)
+		where := ""
+		if len(lanes[c]) < len(calls) {
+			where = "on " + list(lanes[c]) + ", "
+		}
+		lines += quoted(changeText(where, c))
+	}
+	return best, lines
+}
+
+// changeText returns a change in about one line of a terminal, after a prefix.
+func changeText(prefix string, c state.Change) string {
+	const width, least = 64, 24
+	prefix += shortPath(c.Path)
+	room := max(width-len(prefix), least)
+	switch {
+	case c.Before == "":
+		return prefix + " = " + clip(c.After, room)
+	case c.After == "" && !strings.HasSuffix(c.Path, "]"):
+		return prefix + ": " + clip(c.Before, room-len("-> unset")) + " -> unset"
+	case c.After == "":
+		return prefix + ": " + clip(c.Before, room-len("-> removed")) + " -> removed"
+	}
+	before, after := difference(c.Before, c.After)
+	was, is := strings.Fields(before), strings.Fields(after)
+	for len(before)+len(after) > room && min(len(was), len(is)) > 1 && was[0] == is[0] { // a list grows at its end
+		was, is = was[1:], is[1:]
+		before, after = "…"+strings.Join(was, " "), "…"+strings.Join(is, " ")
+	}
+	if len(before)+len(after) > 2*room {
+		room += width - least/2 // a second line
+	}
+	before = clip(before, max(room/2-2, room-3-len(after)))
+	return prefix + ": " + before + " -> " + clip(after, max(room/2-2, room-3-len(before)))
+}
+
+var (
+	lastElement = regexp.MustCompile(`\w+(\[[^]]*\])+[^[\]]*$`)
+	fieldStart  = regexp.MustCompile(` \w+:`)
+	checksum    = regexp.MustCompile(`:\d{17,}$`)
+)
+
+// shortPath returns a path from its last map or slice on.
+func shortPath(path string) string { return cmp.Or(lastElement.FindString(path), path) }
+
+// difference returns two structs without the fields that they share, and without checksums if other fields differ. It
+// returns other values unchanged.
+func difference(before, after string) (string, string) {
+	if !strings.HasPrefix(before, "{") || !strings.HasPrefix(after, "{") {
+		return before, after
+	}
+	fields := func(value string) []string {
+		return strings.Split(fieldStart.ReplaceAllString(" "+strings.TrimSuffix(value[1:], "}"), "\n$0"), "\n ")
+	}
+	only := func(own, other []string) string {
+		return strings.Join(slices.DeleteFunc(own, func(f string) bool {
+			return slices.Contains(other, f) || checksum.MatchString(f)
+		}), " ")
+	}
+	was, is := only(fields(before), fields(after)), only(fields(after), fields(before))
+	if was == is {
+		return before, after
+	}
+	return cmp.Or(was, "unset"), cmp.Or(is, "unset")
 }

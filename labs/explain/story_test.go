@@ -12,7 +12,9 @@ import (
 	"faultlab/checker/history"
 	"faultlab/labs"
 	"faultlab/labs/designs"
+	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
+	"faultlab/labs/settlement"
 	"faultlab/nemesis"
 )
 
@@ -58,17 +60,14 @@ func TestStoryExplainsMissingFsync(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantSteps(t, x.Story, "a request, send", "without an fsync", "replies to client", "power loss", "the unsynced write", "a request, poll")
-	if n := len(x.Story.Steps); n > 25 {
-		t.Errorf("the story has %d steps, from a trace of %d events", n, len(x.Trace.Events))
-	}
-	if again := tell(run, run.Trace, x.Violation, nil); !reflect.DeepEqual(again, x.Story) {
+	wantSteps(t, keyStory(x.Story), ": send", "without an fsync", "-> client", "power loss", "(not synced)")
+	wantFirstFinding(t, x.Story, "lost a write", "because it had not been synced")
+	if again := tellIncident(run.Trace, x.incident()); !reflect.DeepEqual(again, x.Story) {
 		t.Error("the same trace gave two stories")
 	}
 }
 
-// A finding about durability or identity in a correct design without faults would mislead the reader.
-func TestACorrectDesignHasNoAlarmingFindings(t *testing.T) {
+func TestRequestsOfDesignsCanBeFollowed(t *testing.T) {
 	const sample = 12 // operations of each design
 	all := designs.Labs()
 	if !*everyDesign {
@@ -92,12 +91,36 @@ func TestACorrectDesignHasNoAlarmingFindings(t *testing.T) {
 			if s.findCarriers(op); len(op.carriers) > 0 {
 				followed++
 			}
-			for _, o := range s.detect(s.lostWrite, s.earlyAcknowledgement) {
-				t.Errorf("%s: %s", lab.Name, o.text)
-			}
 		}
 		if followed == 0 {
 			t.Errorf("%s: no request could be followed to another node or a disk", lab.Name)
 		}
+	}
+}
+
+func TestKeyStepsShowMechanismOfKnownBug(t *testing.T) {
+	if testing.Short() {
+		t.Skip("explains runs of three designs")
+	}
+	for _, test := range []struct {
+		lab  labs.Lab
+		bug  string
+		want []string
+	}{
+		{multimaster.Lab(), "lease-on-wall-clock", []string{"Admin request: remove", "append", "reads its wall clock"}},
+		{queue.Lab(), "cursor-goes-back", []string{"commit: offset", " -> Seq:"}},
+		{settlement.Lab(), "reconcile-rewrites", []string{"plant the break", "-> removed"}},
+	} {
+		o := labs.Options{Seed: 1, Start: startSim, Bug: test.bug, Nemesis: []string{"none"}, Time: time.Second}
+		run, err := labs.Do(t.Context(), test.lab, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		x, err := Explain(t.Context(), test.lab, run, Options{Start: startSim, NoShrink: true, NoCertainty: true, Budget: 1e-6})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantSteps(t, keyStory(x.Story), test.want...)
+		wantFirstFinding(t, x.Story)
 	}
 }

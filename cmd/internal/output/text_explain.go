@@ -1,6 +1,7 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -14,11 +15,11 @@ import (
 	"faultlab/labs/explain"
 	"faultlab/labs/explain/page"
 	"faultlab/labs/report"
+	"faultlab/labs/trace"
 )
 
 const (
 	explanationLines = 40 // the most lines of lab explain without --verbose, on a screen of 80 columns
-	maxFaultRows     = 2  // without --verbose
 )
 
 // A detail says how much of an explanation is printed. The zero value prints everything.
@@ -27,12 +28,6 @@ type detail struct {
 	steps     int // the most steps
 	stepLines int // the most lines for the text of one step
 	textLines int // the most lines for the reason, a finding, a fault or a note
-}
-
-// details lists the levels of detail for an explanation printed without --verbose, from longest to shortest.
-var details = []detail{
-	{2, 14, 2, 8}, {2, 11, 2, 7}, {1, 11, 2, 7}, {1, 9, 2, 6}, {1, 7, 2, 6}, {1, 6, 2, 5}, {1, 5, 2, 4}, {1, 5, 1, 4},
-	{1, 3, 1, 3}, {1, 2, 1, 1},
 }
 
 // PrintRefining names the page of a first explanation, unless output is quiet or machine-readable. The page is in
@@ -66,7 +61,6 @@ func (o *Writer) PrintExplanation(x *explain.Explanation, folder string, next []
 	const above = 3 // the lines that name the run and the first page
 	p.fitted(explanationLines-above, o.Verbose, func(p *printer, d detail) {
 		p.explanation(x, d)
-		p.Line("")
 		if folder != "" {
 			p.Line("page: " + path)
 		}
@@ -96,12 +90,20 @@ func (o *Writer) PrintNotReproduced(dir, replay string) error {
 
 // fitted calls print with the most detail that fits into that many lines, or with every detail if verbose is set.
 func (p *printer) fitted(lines int, verbose bool, print func(*printer, detail)) {
-	var d detail
-	if !verbose {
-		for _, d = range details {
-			if p.measure(func(p *printer) { print(p, d) }) <= lines {
-				break
-			}
+	if verbose {
+		print(p, detail{})
+		return
+	}
+	const fewSteps = 5 // below this, the other parts are shortened first
+	d := detail{findings: 2, steps: lines, stepLines: 2, textLines: 4}
+	for d.steps > 1 && p.measure(func(p *printer) { print(p, d) }) > lines {
+		switch {
+		case d.steps <= 2*fewSteps && d.findings > 1:
+			d.findings--
+		case d.steps <= fewSteps && d.textLines > 1:
+			d.textLines--
+		default:
+			d.steps--
 		}
 	}
 	print(p, d)
@@ -132,7 +134,7 @@ func (p *printer) explanation(x *explain.Explanation, d detail) {
 			p.Text("note: " + note)
 		}
 	} else if len(notes) > 0 {
-		p.hanging("note: ", strings.Join(notes, " "), d.textLines)
+		p.hanging("note: ", strings.Join(notes, " "), min(d.textLines, 3))
 	}
 }
 
@@ -160,30 +162,51 @@ func (p *printer) contrast(c *explain.Contrast) {
 	p.Line("")
 }
 
-// needs prints whether each fault is necessary to reproduce the failure. Without every detail, it prints only the first
-// faults that the explained run has, the necessary ones first.
+// needs prints whether the failure needs each fault and each kind of admin action.
 func (p *printer) needs(x *explain.Explanation, d detail) {
-	all, faultless := x.Faults, page.Faultless(x)
+	faultless := page.Faultless(x)
 	if d != (detail{}) {
-		all = slices.DeleteFunc(slices.Clone(all), func(f explain.Fault) bool { return !f.Kept })
-		order := []explain.Need{explain.Necessary, explain.Unclear, explain.Untested, explain.Unnecessary}
-		slices.SortStableFunc(all, func(a, b explain.Fault) int { return slices.Index(order, a.Need) - slices.Index(order, b.Need) })
-	}
-	if len(all) == 0 && faultless == "" {
+		if text := cmp.Or(needsSummary(x.Faults), faultless); text != "" {
+			p.hanging("Faults: ", text, min(d.textLines, 3))
+		}
 		return
 	}
-	title := "Faults: " + faultless
-	if d != (detail{}) && len(all) > maxFaultRows {
-		title, all = fmt.Sprintf("Faults (%d of %d):", maxFaultRows, len(all)), all[:maxFaultRows]
+	if len(x.Faults) > 0 || faultless != "" {
+		p.Text("Faults: " + faultless)
 	}
-	p.Text(title)
-	for _, f := range all {
-		text := page.FaultText(f.Window) + " at " + page.Clock(f.Window.Start)
-		if d == (detail{}) {
-			text += phrase.Colon(f.Reason)
+	for _, f := range x.Faults {
+		text := page.FaultText(f.Window) + " at " + page.Clock(f.Window.Start) + phrase.Colon(f.Reason)
+		p.hanging("  "+terminal.Pad(string(f.Need), len(explain.Unnecessary))+"  ", text, 0)
+	}
+}
+
+// needsSummary lists the faults and admin actions of the explained run by the result of their test.
+func needsSummary(faults []explain.Fault) string {
+	var parts []string
+	for _, need := range []explain.Need{explain.Necessary, explain.Unclear, explain.Untested, explain.Unnecessary} {
+		var names []string
+		for _, f := range faults {
+			switch {
+			case !f.Kept || f.Need != need:
+			case f.Window.Kind == trace.AdminAction:
+				names = append(names, page.FaultText(f.Window))
+			default:
+				names = append(names, page.FaultText(f.Window)+" at "+page.Clock(f.Window.Start))
+			}
 		}
-		p.hanging("  "+terminal.Pad(string(f.Need), len(explain.Unnecessary))+"  ", text, d.stepLines)
+		switch list := strings.Join(names, "; "); {
+		case names == nil:
+		case need == explain.Unclear:
+			parts = append(parts, "perhaps necessary: "+list+".")
+		case need == explain.Unnecessary && len(names) > 1:
+			parts = append(parts, fmt.Sprintf("%d not necessary, each by itself.", len(names)))
+		case need == explain.Untested && len(names) > 2:
+			parts = append(parts, fmt.Sprintf("%d not tested.", len(names)))
+		default:
+			parts = append(parts, string(need)+": "+list+".")
+		}
 	}
+	return strings.Join(parts, "\n")
 }
 
 // certainty prints the summary, and a plot over time with a row for each kind of continuation.

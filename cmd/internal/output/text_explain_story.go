@@ -1,7 +1,6 @@
 package output
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,7 +35,8 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 	} else {
 		p.Paragraph(page.Headline(x))
 	}
-	p.steps(x.Story.Steps, p.findings(x.Story.Findings, d), d)
+	p.findings(x.Story.Findings, d)
+	p.steps(x.Story.Steps, d)
 }
 
 // hanging prints text after a prefix, and indents continuation lines by the width of the prefix. The lines of the text
@@ -79,90 +79,60 @@ func wrapIndented(line string, width, limit int) []string {
 	return lines
 }
 
-// findings prints the first findings, and circumstances only with every detail. It returns
-// the indexes of the steps that they cite.
-func (p *printer) findings(all []explain.Finding, d detail) (cited []int) {
-	total := len(all)
+// findings prints the first findings. With every detail, it also prints circumstances and the numbers of the steps.
+func (p *printer) findings(all []explain.Finding, d detail) {
 	if d != (detail{}) {
-		all = slices.DeleteFunc(slices.Clone(all), func(f explain.Finding) bool { return f.Circumstance })
+		for _, f := range all[:min(len(all), d.findings)] {
+			if !f.Circumstance {
+				p.hanging("", f.Brief(), d.textLines)
+			}
+		}
+		return
 	}
-	if d.findings > 0 {
-		all = all[:min(len(all), d.findings)]
-	}
-	if len(all) == 0 {
-		return nil
-	}
-	p.Line("")
-	if len(all) < total {
-		p.Text(fmt.Sprintf("Findings (%d of %d):", len(all), total))
-	} else {
+	if len(all) > 0 {
+		p.Line("")
 		p.Text("Findings:")
 	}
 	for _, f := range all {
 		var numbers []string
 		for _, i := range f.Steps {
-			numbers, cited = append(numbers, fmt.Sprint(i+1)), append(cited, i)
+			numbers = append(numbers, fmt.Sprint("step ", i+1))
 		}
-		remark := ""
-		switch len(numbers) {
-		case 0:
-		case 1:
-			remark = " (step " + numbers[0] + ")"
-		default:
-			remark = " (steps " + strings.Join(numbers, ", ") + ")"
-		}
+		remark := phrase.Aside(strings.Join(numbers, ", "))
 		if f.Circumstance {
 			remark += " (this also happens in correct systems)"
 		}
-		if d.findings > 0 {
-			f.Text = f.Brief()
-		}
 		statement, _, _ := strings.Cut(f.Text, "\n") // the other lines are quoted
 		statement = strings.TrimSuffix(statement, ":")
-		p.hanging("  - ", statement+remark+f.Text[len(statement):], d.textLines)
+		p.hanging("  - ", statement+remark+f.Text[len(statement):], 0)
 	}
-	return cited
 }
 
-// steps prints the key steps of a story, or all steps with every detail. If there are too many, it prefers the cited
-// steps, then the first fault, then requests and other faults. Of each sort it keeps the latest.
-func (p *printer) steps(all []explain.Step, cited []int, d detail) {
+// steps prints the steps of a story that have the best ranks, or all steps with every detail.
+func (p *printer) steps(all []explain.Step, d detail) {
+	if len(all) == 0 {
+		return
+	}
 	var shown []int
 	for i := range all {
 		shown = append(shown, i)
 	}
-	if d.steps > 0 {
-		firstFault := slices.IndexFunc(all, func(s explain.Step) bool { return s.Key && s.Kind == explain.FaultStep })
-		rank := func(i int) int {
-			switch kind := all[i].Kind; {
-			case i == len(all)-1 || slices.Contains(cited, i):
-				return 0
-			case i == firstFault:
-				return 1
-			case kind == explain.FaultStep || kind == explain.LossStep || kind == explain.RequestStep:
-				return 2
-			}
-			return 3
-		}
-		shown = page.KeySteps(all)
-		slices.SortFunc(shown, func(a, b int) int { return cmp.Or(rank(a)-rank(b), b-a) })
-		shown = slices.Sorted(slices.Values(shown[:min(len(shown), d.steps)]))
-	}
-	if len(shown) == 0 {
-		return
-	}
 	p.Line("")
-	if len(shown) < len(all) {
-		p.Text(fmt.Sprintf("Key steps (%d of %d; the page has all):", len(shown), len(all)))
+	if d.steps > 0 {
+		slices.SortStableFunc(shown, func(a, b int) int { return all[a].Rank - all[b].Rank })
+		shown = slices.Sorted(slices.Values(shown[:min(len(shown), d.steps)]))
+		p.Text(fmt.Sprintf("Key steps (%d of the page's %d; times in seconds):", len(shown), len(all)))
 	} else {
 		p.Text("Steps:")
 	}
-	digits, clock := len(fmt.Sprint(len(all))), len(page.Clock(all[len(all)-1].At))
+	digits, clock := len(fmt.Sprint(len(all))), len(page.Clock(all[shown[len(shown)-1]].At))
 	for _, i := range shown {
-		prefix := fmt.Sprintf("  %*d  %*s  ", digits, i+1, clock, page.Clock(all[i].At))
-		p.hanging(prefix, all[i].Text, d.stepLines)
-		if d.steps == 0 && len(all[i].Changes) > 0 {
-			p.hanging(strings.Repeat(" ", len(prefix)), "  "+strings.Join(all[i].Changes, "\n  "), 0)
+		at := fmt.Sprintf("%*s", clock, page.Clock(all[i].At))
+		if d.steps > 0 {
+			p.hanging(strings.TrimSuffix(at, "s"), all[i].Text, d.stepLines)
+			continue
 		}
+		prefix := fmt.Sprintf("  %*d  %s  ", digits, i+1, at)
+		p.hanging(prefix, strings.Join(append([]string{all[i].Text}, all[i].Changes...), "\n  "), 0)
 	}
 }

@@ -55,15 +55,12 @@ func TestExplanationFitsTheScreen(t *testing.T) {
 	}
 }
 
-func TestFewKeyStepsIncludeTheFirstFault(t *testing.T) {
-	steps := []explain.Step{{Kind: explain.FaultStep, Text: "the partition starts", Key: true}}
-	for range 5 {
-		steps = append(steps, explain.Step{Kind: explain.RequestStep, Text: "a request", Key: true})
-	}
+func TestFewStepsAreThoseWithTheBestRanks(t *testing.T) {
+	steps := []explain.Step{{Text: "second", Rank: 2}, {Text: "third", Rank: 3}, {Text: "first", Rank: 1}}
 	var text bytes.Buffer
-	newPrinter(&text, terminal.Screen{Width: 80}).steps(steps, []int{2}, detail{steps: 3})
-	if !strings.Contains(text.String(), steps[0].Text) {
-		t.Errorf("the fault is missing from:\n%s", &text)
+	newPrinter(&text, terminal.Screen{Width: 80}).steps(steps, detail{steps: 2})
+	if !strings.HasSuffix(text.String(), ":\n0.0000 second\n0.0000 first\n") {
+		t.Errorf("got:\n%s", &text)
 	}
 }
 

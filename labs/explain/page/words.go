@@ -124,7 +124,8 @@ func laneNames(lanes []string) string {
 
 // Faultless returns a sentence if the explained run failed without any fault, and otherwise "".
 func Faultless(x *explain.Explanation) string {
-	if !Failed(x) || len(x.Run.Schedule) > 0 || slices.ContainsFunc(x.Faults, func(f explain.Fault) bool { return f.Kept }) {
+	injected := func(f explain.Fault) bool { return f.Kept && f.Window.Kind != trace.AdminAction }
+	if !Failed(x) || len(x.Run.Schedule) > 0 || slices.ContainsFunc(x.Faults, injected) {
 		return ""
 	}
 	if kinds := x.Run.ActionKinds(); len(kinds) > 0 {

@@ -1,0 +1,68 @@
+package explain
+
+import (
+	"slices"
+
+	"faultlab/labs/trace"
+	"faultlab/nodes"
+)
+
+// This file finds the node from which a wrong reply came.
+
+// suspect returns the fields Node and Forwarder of a story.
+func (s *slice) suspect(in incident) (node, forwarder string) {
+	if in.broken != nil {
+		return string(in.broken.Node), ""
+	}
+	for _, op := range s.ops {
+		if reply := s.reply(op); reply != nil && !op.related {
+			if origin := s.origin(op, reply); origin.Node != reply.Node {
+				return origin.Node, reply.Node
+			}
+			return reply.Node, ""
+		}
+	}
+	return "", ""
+}
+
+// origin returns the message in which the content of an operation's reply first appeared. It follows the messages that
+// had all values of the reply, and that a node passed on from the peer to which it had forwarded the request.
+func (s *slice) origin(op *operation, reply *trace.Event) *trace.Event {
+	isEnvelope := func(f field) bool { return slices.Contains([]string{"type", "msg_id", "in_reply_to"}, f.name) }
+	values := slices.DeleteFunc(slices.Concat(objects(reply.Body)...), isEnvelope)
+	for s.exactCauses() {
+		received := s.Event(reply.Cause)
+		if received == nil || !fromPeer(received, reply.Node) {
+			break
+		}
+		if !hasFields(s.Content(received), values) || !s.forwarded(op, received) {
+			break
+		}
+		reply = s.Content(received)
+	}
+	return reply
+}
+
+// forwarded reports whether the receiver of a message had sent an operation's request to the sender, and had done nothing
+// else in that step. A leader that replicates a request also writes it, or sends it to several nodes.
+func (s *slice) forwarded(op *operation, received *trace.Event) bool {
+	fields := s.matcher.fields(op)
+	return slices.ContainsFunc(s.between(op.invoke.ID, received.ID), func(e trace.Event) bool {
+		if e.Kind != nodes.ActionSend || e.Node != received.Node || e.Peer != received.Peer {
+			return false
+		}
+		cause := s.Event(e.Cause)
+		return cause != nil && len(s.effects(cause, nodes.ActionSend, nodes.ActionWrite)) == 1 && hasFields(&e, fields)
+	})
+}
+
+// hasFields reports whether the body of an event has all the fields. It returns false if there are no fields.
+func hasFields(e *trace.Event, fields []field) bool {
+	has := slices.Concat(objects(e.Body)...)
+	return len(fields) > 0 && !slices.ContainsFunc(fields, func(f field) bool { return !slices.Contains(has, f) })
+}
+
+// fromPeer reports whether e is a message that the node receives from another node.
+func fromPeer(e *trace.Event, node string) bool {
+	return e.Kind == nodes.ActionReceive && e.Node == node && e.Peer != node && !isClient(e.Peer)
+}
