@@ -44,6 +44,10 @@ func (s *slice) findCarriers(op *operation) {
 			until = min(until, other.invoke.ID)
 		}
 	}
+	isValue := func(f field) bool { return !s.matcher.keys[f.value] && strings.ContainsAny(f.value, digits) }
+	if op.ok() && len(op.invoke.Keys) > 0 && len(signature.fields) <= 2 && !slices.ContainsFunc(signature.fields, isValue) {
+		until = min(until, op.end.ID) // it only names a key, which later requests name too
+	}
 	if signature.attempts == 0 || op.carriers != nil {
 		return
 	}
@@ -111,7 +115,7 @@ func (s *slice) addLife(events []*trace.Event, share func(*trace.Event) float64)
 			weight *= 1.1
 		}
 		if e.ID > s.evident {
-			weight *= 0.85
+			weight *= 0.75
 		}
 		if e.Kind == trace.Emit || len(s.dataOf(s.excerpt(e))) > longList {
 			weight *= 0.5

@@ -2,7 +2,9 @@ package explain
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -46,13 +48,20 @@ func (r *replayer) readStates() error {
 		r.advance(x.Run.Work())
 		return true
 	}
-	first := map[string]bool{} // the entries that some node has applied
+	first := map[string]bool{}    // the entries that some node has applied
+	forms := map[string]float64{} // the number of entries with each wording
 	applied := func(a nodes.Action, entry string) {
 		c, weight := call{string(a.Node), a.At}, entries[entryID(entry)]
-		if !first[entry] && a.At >= s.Event(sc.first).At {
-			weight += marginal // any entry may change the key, for example by an expiry
-		} else {
+		if first[entry] {
 			weight *= 0.75
+		} else if a.At+aftermath >= s.Event(sc.first).At { // any entry may change the key, and most likely an uncommon one
+			chance := major
+			if mentions(entry, s.key) {
+				chance = essential
+			}
+			form := fmt.Sprint(chance, wording(entry))
+			forms[form]++
+			weight = max(weight+marginal, chance/math.Pow(forms[form], 0.3))
 		}
 		first[entry] = true
 		weights[c] = max(weights[c], weight)
@@ -73,8 +82,8 @@ func (r *replayer) readStates() error {
 	return nil
 }
 
-// callWeights returns the calls with events of the slice. It includes the calls on both sides of a restart, so that
-// the states can be compared.
+// callWeights returns the calls with events or admin requests of the slice. It includes the calls on both sides of a
+// restart, so that the states can be compared.
 func (s *slice) callWeights(sc scope) map[call]float64 {
 	weights := map[call]float64{}
 	raise := func(e *trace.Event, weight float64) {
@@ -93,6 +102,14 @@ func (s *slice) callWeights(sc scope) map[call]float64 {
 			raise(e, weight/4) // an entry changes the state when it is applied
 		default:
 			raise(e, weight)
+		}
+	}
+	for _, f := range s.faults {
+		i := slices.IndexFunc(s.index.ops, func(op *operation) bool { return op.invoke.At == f.At })
+		if i >= 0 && f.fault.Kind == trace.AdminAction {
+			for _, e := range s.index.ops[i].own {
+				raise(e, f.weight)
+			}
 		}
 	}
 	return weights

@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -28,9 +29,9 @@ func (s *slice) isNamedIn(text string) bool {
 }
 
 // relevance rates a change by the data that it shares with the slice, and with the input of its call. It is 0 for Raft's
-// own state, and at least [minor] if the change has a name of the slice.
+// own state and for placeholders, and at least [minor] if the change has a name of the slice.
 func (s *slice) relevance(c state.Change, input []string) (score float64) {
-	if strings.Contains(c.Path, "].log.") {
+	if strings.Contains(c.Path, "].log.") || strings.HasPrefix(c.After, "<") {
 		return 0
 	}
 	before, after := difference(c.Before, c.After)
@@ -68,6 +69,14 @@ func (s *slice) inputOf(c inspect.Step) (data []string) {
 
 // withBestChanges returns a call with its changes in the order of their relevance.
 func (s *slice) withBestChanges(c inspect.Step) inspect.Step {
+	whole := "" // a value that is now shown in one piece; its parts have not been removed
+	c.Changes = slices.DeleteFunc(c.Changes, func(change state.Change) bool {
+		if change.Before == "" {
+			whole = change.Path
+		}
+		part, below := strings.CutPrefix(change.Path, whole)
+		return change.After == "" && below && strings.IndexAny(part, ".[") == 0
+	})
 	scores, input := map[string]float64{}, s.inputOf(c)
 	for _, change := range c.Changes {
 		scores[change.Path] = s.relevance(change, input)
@@ -168,8 +177,12 @@ func (s *slice) stateStep(calls []inspect.Step, entries map[string]float64) cand
 	if len(changes) > 0 && s.relevance(changes[0], nil) >= minor {
 		c.weight = minor
 		if changes[0].After == "" && (first.Cause.Kind != nodes.ActionReceive || len(first.Applied) > 0) {
-			c.weight = 0.9 * major // data disappears, and no message says so
+			c.weight = 1.1 * major // data disappears, and no message says so
 		}
+	}
+	if field, n := mostRemoved(first.Changes); n > maxTextChanges {
+		lines += quoted(fmt.Sprintf("on %s, %d values in %s are removed", first.Cause.Node, n, field))
+		c.weight = max(c.weight, 1.1*major*nearness(s.core(), c.At, c.At))
 	}
 	c.Label = occasion(first)
 	c.Text = "On " + s.list(c.Lanes) + spread(c.At, calls[len(calls)-1].Cause.At) + ", after " + c.Label + ":"
@@ -193,6 +206,27 @@ func (s *slice) stateStep(calls []inspect.Step, entries map[string]float64) cand
 	return c
 }
 
+// mostRemoved returns the map or slice of a replicated state that has lost the most elements, and their number.
+func mostRemoved(changes []state.Change) (field string, n int) {
+	counts := map[string]int{}
+	for _, c := range changes {
+		name, _, _ := strings.Cut(shortPath(c.Path), "[")
+		switch {
+		case !strings.Contains(c.Path, "].state.") || !strings.HasSuffix(c.Path, "]"):
+		case c.After == "":
+			counts[name]++
+		case c.Before == "": // the element may only have moved
+			counts[name]--
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		if counts[name] > n {
+			field, n = name, counts[name]
+		}
+	}
+	return field, n
+}
+
 // foldChanges returns the most relevant changes of calls with the same input, and a line for each. A line names its
 // nodes unless all calls made that change.
 func (s *slice) foldChanges(calls []inspect.Step) (best []state.Change, lines string) {
@@ -211,7 +245,11 @@ func (s *slice) foldChanges(calls []inspect.Step) (best []state.Change, lines st
 	shared := func(c state.Change) float64 { return scores[c] * float64(len(calls)+len(lanes[c])) }
 	slices.SortStableFunc(all, func(a, b state.Change) int { return cmp.Compare(shared(b), shared(a)) })
 	for _, c := range all {
-		repeats := func(o state.Change) bool { return o.Before == c.Before && o.After == c.After }
+		repeats := func(o state.Change) bool {
+			list, _, inList := strings.Cut(shortPath(c.Path), "#")
+			neighbor := inList && strings.HasPrefix(shortPath(o.Path), list) && slices.Equal(lanes[o], lanes[c])
+			return neighbor || o.Before == c.Before && o.After == c.After
+		}
 		if len(best) == maxTextChanges || slices.ContainsFunc(best, repeats) || len(best) > 0 && shared(c) < 0.7*shared(best[0]) {
 			continue
 		}
@@ -220,27 +258,27 @@ func (s *slice) foldChanges(calls []inspect.Step) (best []state.Change, lines st
 		if len(lanes[c]) < len(calls) {
 			where = "on " + list(lanes[c]) + ", "
 		}
-		lines += quoted(changeText(where, c))
+		lines += quoted(s.changeText(where, c))
 	}
 	return best, lines
 }
 
 // changeText returns a change in about one line of a terminal, after a prefix.
-func changeText(prefix string, c state.Change) string {
+func (s *slice) changeText(prefix string, c state.Change) string {
 	const width, least = 64, 24
 	prefix += shortPath(c.Path)
 	room := max(width-len(prefix), least)
 	switch {
 	case c.Before == "":
-		return prefix + " = " + clip(c.After, room)
+		return prefix + " = " + s.valueText(c.After, room)
 	case c.After == "" && !strings.HasSuffix(c.Path, "]"):
 		return prefix + ": " + clip(c.Before, room-len("-> unset")) + " -> unset"
 	case c.After == "":
-		return prefix + ": " + clip(c.Before, room-len("-> removed")) + " -> removed"
+		return prefix + ": " + s.valueText(c.Before, room-len("-> removed")) + " -> removed"
 	}
 	before, after := difference(c.Before, c.After)
 	was, is := strings.Fields(before), strings.Fields(after)
-	for len(before)+len(after) > room && min(len(was), len(is)) > 1 && was[0] == is[0] { // a list grows at its end
+	for len(before)+len(after) > room-4 && min(len(was), len(is)) > 1 && was[0] == is[0] { // a list grows at its end
 		was, is = was[1:], is[1:]
 		before, after = "…"+strings.Join(was, " "), "…"+strings.Join(is, " ")
 	}
@@ -249,6 +287,15 @@ func changeText(prefix string, c state.Change) string {
 	}
 	before = clip(before, max(room/2-2, room-3-len(after)))
 	return prefix + ": " + before + " -> " + clip(after, max(room/2-2, room-3-len(before)))
+}
+
+// valueText returns at most n characters of a value. It keeps a name of the slice, if the value has one.
+func (s *slice) valueText(value string, n int) string {
+	if short := clip(value, n); s.isNamedIn(short) || !s.isNamedIn(value) {
+		return short
+	}
+	named := slices.DeleteFunc(strings.Fields(value), func(field string) bool { return !s.isNamedIn(field) })
+	return clip("… "+strings.Join(named, " … ")+" …", n)
 }
 
 var (
