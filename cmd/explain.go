@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -86,6 +87,8 @@ build in which the bug is fixed.`,
 }
 
 func (a *app) doExplain(ctx context.Context, dir string, out *output.Writer, st store.Store, f explainFlags) error {
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // a trace is large
+
 	if target, err := filepath.EvalSymlinks(dir); err == nil { // the page names the folder, and store/latest will move
 		dir = target
 	}

@@ -54,6 +54,7 @@ func untested(lab labs.Lab, run *labs.Run) (faults []Fault) {
 			faults[i].Reason = "it never took effect"
 		}
 	}
+	faults = slices.DeleteFunc(faults, func(f Fault) bool { return isLoad(f.Window) })
 	slices.SortStableFunc(faults, func(a, b Fault) int { return cmp.Compare(a.Window.Start, b.Window.Start) })
 	return faults
 }

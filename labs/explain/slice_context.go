@@ -9,6 +9,7 @@ import (
 	"faultlab/checker/history"
 	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -153,7 +154,7 @@ func (s *slice) addUncommon(alike, core []*trace.Event) {
 // addFaults adds the faults and admin actions before the horizon. tested has the results of the replays without them.
 func (s *slice) addFaults(sc scope, core []*trace.Event, tested []Fault) {
 	for _, w := range s.Faults {
-		if w.Start > s.Event(s.horizon).At {
+		if w.Start > s.Event(s.horizon).At || isLoad(w) {
 			continue
 		}
 		weight := 0.9 * essential * nearness(core, w.Start, w.End)
@@ -189,4 +190,10 @@ func hits(w history.Window, names []string) bool {
 		targets = append(targets, l.From, l.To)
 	}
 	return len(targets) == 0 || slices.ContainsFunc(targets, func(n string) bool { return slices.Contains(names, n) })
+}
+
+// isLoad reports whether a window stands for a person's request or pause of the load, which is no fault.
+func isLoad(w history.Window) bool {
+	f := nemesis.Fault{Kind: w.Kind, Form: w.Form}
+	return f.Is(nemesis.ManualRequest) || f.Is(nemesis.ManualIdle)
 }

@@ -95,7 +95,11 @@ func (s *slice) addOperations(keys []string) {
 		s.follow(op, share)
 	}
 	for i, op := range cited {
-		follow(op, [maxFocus]float64{1, 1, 0.7, 0.5}[i])
+		share := [maxFocus]float64{1, 1, 0.7, 0.5}[i]
+		if len(cited) == maxFocus && op.ok() && !cited[1].ok() {
+			share *= 0.7 // of many operations, the one that met a fault says most
+		}
+		follow(op, share)
 	}
 	share, again := 0.95, 0.85
 	for _, op := range cited {
@@ -115,13 +119,18 @@ func (s *slice) addOperations(keys []string) {
 		if added == maxRelated {
 			break
 		}
-		identifies := func(key string) bool { return !isNumber(key) && slices.Equal(users[key], []*operation{op}) }
+		identifies := func(key string) bool {
+			return (!hasWrite || !isNumber(key)) && slices.Equal(users[key], []*operation{op})
+		}
 		s.findCarriers(op)
 		if op.isStored() || !s.hasWrites && s.matcher.signature(op).attempts == 1 {
-			if hasWrite && !slices.ContainsFunc(keys, identifies) {
-				follow(op, share*nearness(core, op.invoke.At, op.last().At))
-			} else {
+			switch {
+			case slices.ContainsFunc(keys, identifies):
 				follow(op, share)
+			case hasWrite:
+				follow(op, share*nearness(core, op.invoke.At, op.last().At))
+			default:
+				follow(op, min(share, 0.62))
 			}
 			share *= 0.6
 			added++
@@ -201,7 +210,12 @@ func (s *slice) addKeys(keys []string) {
 		}
 		requests := slices.DeleteFunc(slices.Clone(s.index.ops), func(op *operation) bool { return !mentions(op.invoke.Text, name) })
 		if len(texts) <= fewTexts && len(requests) <= maxRetries {
-			s.addLife(found, func(*trace.Event) float64 { return 0.85 })
+			s.addLife(found, func(e *trace.Event) float64 {
+				if len(core) > 0 && len(s.ops) > 1 && !s.ops[1].related && e.ID < core[0].ID { // it precedes all the evidence
+					return 0.45 + 0.45*nearness(core, e.At, e.At)
+				}
+				return 0.85
+			})
 			continue
 		}
 		// Of a busy key, the uncommon events and those near the violation matter most.
@@ -216,6 +230,8 @@ func (s *slice) addKeys(keys []string) {
 			}
 		}
 	}
+	inReason := slices.DeleteFunc(slices.Clone(s.names), func(name string) bool { return !slices.Contains(keys, name) })
+	s.names = append(inReason, s.names...)
 	if rest := slices.Concat(clues, s.names); len(rest) > 0 {
 		s.key = cmp.Or(s.key, strings.TrimPrefix(rest[0], "key "))
 	}

@@ -25,7 +25,7 @@ func (s *slice) follow(op *operation, share float64) {
 	for _, e := range op.own {
 		s.add(0.9*major*share, e)
 		if e.Kind == nodes.ActionReceive && !isClient(e.Node) {
-			s.addHandling(e, 0.8*major*share)
+			s.addHandling(e, 0.9*major*share)
 		}
 	}
 	life := slices.Concat(op.carriers, s.underOtherNames(op))

@@ -192,7 +192,8 @@ func TestKeyStepsShowLifeOfRequest(t *testing.T) {
 		{"nothing unusual", func(s *script) {
 			s.safePut(put)
 			s.safeGet("n1")
-		}, []string{"n1 and n2 (by 0.007) write to log and fsync", "n1 -> client c0", "n2 -> n1: confirmed"}},
+		}, []string{"n1 and n2 (by 0.007) write to log and fsync", "n1 -> client c0", "n2 -> n1: confirmed",
+			"n1 -> client c1: ok"}},
 		{"no fsync", func(s *script) {
 			reply := s.call("n1", put)
 			id := s.write("n1", "log", put, false)
@@ -221,7 +222,7 @@ func TestKeyStepsShowLifeOfRequest(t *testing.T) {
 			reply := s.call("n3", get)
 			s.do(nodes.ActionClock, "n3", nodes.Action{Detail: "2.000 s behind"})
 			reply()
-		}, []string{"Client c1 -> n3", "the clock is 2.000 s behind", "n3 -> client c1"}},
+		}, []string{"Client c1 -> n3", "the clock is 2.000 s behind", "n3 -> client c1 (no peer heard"}},
 		{"a retry that is applied twice", func(s *script) {
 			reply := s.call("n3", put)
 			for range 2 {

@@ -118,7 +118,7 @@ type syncState int
 const (
 	synced       syncState = iota
 	syncedLater            // the node did not request an fsync for it, but a later one covered it
-	interrupted            // the node requested an fsync, but lost power before it completed
+	interrupted            // the node went down during its fsync, or before it could request one
 	syncedInVain           // the fsync completed, but the write was lost, as when the directory of a new file was not synced
 	notSynced              // the node never requested an fsync
 	syncUnknown            // the trace lacks the events that would tell
@@ -145,7 +145,7 @@ func (s *slice) syncState(write *trace.Event) syncState {
 		return syncedLater
 	case fate != nil && s.syncedBy[write.ID] != nil && s.syncedBy[write.ID].ID < end:
 		return syncedInVain
-	case i >= 0:
+	case i >= 0, s.Event(end).At == write.At, !s.exactCauses() && s.Event(end).At-write.At < atOnce:
 		return interrupted
 	}
 	return notSynced

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"faultlab/labs/trace"
@@ -33,28 +34,28 @@ func textOf(e *trace.Event) string {
 // excerpt returns the text of an event. Of a batch or a long text, it returns the part with a name of the slice.
 func (s *slice) excerpt(e *trace.Event) string { return s.shortened(compactJSON.Replace(textOf(e))) }
 
+// shortened returns about maxExcerpt bytes of a text. They include the first name of the slice that the text has, and
+// the start of its entry, which says what the entry does.
 func (s *slice) shortened(text string) string {
-	if len(text) <= maxExcerpt {
-		return text
+	i := slices.IndexFunc(s.names, func(name string) bool { return mentions(text, name) })
+	if len(text) <= maxExcerpt || i < 0 {
+		return clip(text, maxExcerpt)
 	}
-	for _, name := range s.names {
-		at := position(text, name)
-		if at < 0 {
-			continue
-		}
-		start := max(0, strings.LastIndex(text[:at], nodes.BatchSeparator))
-		if at+len(name)-start > maxExcerpt {
-			start = max(start, min(at-maxExcerpt/2, len(text)-maxExcerpt))
-		}
-		if start > 0 {
-			start += strings.IndexAny(text[start:at], " ,") + 1
-			text = "…" + strings.ToValidUTF8(text[start:], "")
-			at += len("…") - start
-		}
-		if at > maxExcerpt/2 && len(text) > maxExcerpt+len("…") { // clip would remove the name
-			return strings.ToValidUTF8(text[:maxExcerpt], "") + "…"
-		}
-		break
+	name := s.names[i]
+	if start := strings.LastIndex(text[:position(text, name)], nodes.BatchSeparator); start >= 0 {
+		text = "… " + text[start+len(nodes.BatchSeparator):]
 	}
-	return clip(text, maxExcerpt)
+	if short := clip(text, maxExcerpt); mentions(short, name) {
+		return short
+	}
+	const third = maxExcerpt / 3
+	if at := position(text, name); at > 2*third {
+		head := strings.LastIndexByte(text[:third], ' ') + 1
+		from := at - third + strings.IndexByte(text[at-third:at], ' ') + 1
+		text = text[:head] + "… " + text[from:]
+	}
+	if len(text) > maxExcerpt {
+		text = text[:maxExcerpt] + "…"
+	}
+	return strings.ToValidUTF8(text, "")
 }

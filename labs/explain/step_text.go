@@ -73,7 +73,7 @@ func (s *slice) step(d *draft) Step {
 			st.Label += " (" + h.Text + ")" // its term
 		}
 		if st.Text = who + " becomes the " + st.Label; !s.exactCauses() {
-			st.Text = who + " is found to be the " + st.Label + "; it may have taken over earlier"
+			st.Text = who + " is found to be the " + leaderOf(h.Group) + " by now"
 		}
 	case trace.Probe:
 		st.Label, st.Text = h.Text, does("reports", "report")+": "+h.Text
@@ -152,6 +152,8 @@ func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
 	}
 	if end.Detail != string(history.OK) {
 		st.Text += " (outcome: " + end.Detail + ")"
+	} else if op := s.byIndex[end.Op]; op != nil && !op.related && s.answeredAlone(op) {
+		st.Text += " (no peer heard since the request)"
 	}
 	st.Text += ": " + st.Label
 }
@@ -224,7 +226,7 @@ func (s *slice) wordWrite(st *Step, d *draft, who string) {
 	case syncUnknown:
 		st.Label = "write"
 	case interrupted:
-		st.Label, outcome = "write, fsync not complete", " (fsync incomplete)"
+		st.Label, outcome = "write, not synced yet", " (no fsync completes)"
 	case syncedInVain:
 		st.Label, outcome = "write and fsync, not durable", " and "+verb(st.Lanes, "fsyncs", "fsync")+" (but "+lossReason(s.fate(h))+")"
 	case notSynced:

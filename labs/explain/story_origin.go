@@ -66,3 +66,15 @@ func hasFields(e *trace.Event, fields []field) bool {
 func fromPeer(e *trace.Event, node string) bool {
 	return e.Kind == nodes.ActionReceive && e.Node == node && e.Peer != node && !isClient(e.Peer)
 }
+
+// answeredAlone reports whether a node of a cluster received nothing from other nodes between the first arrival of a
+// request and its reply.
+func (x *index) answeredAlone(op *operation) bool {
+	reply := x.reply(op)
+	if reply == nil || len(x.Nodes) < 2 || x.hasGap(op.invoke.At, reply.At) {
+		return false
+	}
+	i := slices.IndexFunc(op.own, func(e *trace.Event) bool { return e.Kind == nodes.ActionReceive })
+	return i >= 0 && op.own[i].Node == reply.Node &&
+		x.matching(op.own[i].ID, reply.ID, func(e *trace.Event) bool { return fromPeer(e, reply.Node) }) == nil
+}

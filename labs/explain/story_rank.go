@@ -42,6 +42,12 @@ func (s *slice) candidates() (all []candidate) {
 			c.form, c.data = "dropped "+h.Type, nil
 		case h.Kind == nodes.ActionSend && h.Group != "" && strings.HasPrefix(h.Type, raftMessage):
 			c.weight *= 0.45 // the writes and the leaders show its effects
+		case c.Kind == DiskStep && len(s.effects(h, nodes.ActionLost)) > 0:
+			if c.weight >= major {
+				c.weight *= 1.25
+			} else { // it is in the slice only for its loss, which has a step
+				c.weight *= 0.6
+			}
 		case h.Kind == nodes.ActionSend && h.Node == h.Peer:
 			c.weight *= 0.8
 		}
@@ -77,6 +83,9 @@ func withFault(all []candidate, f candidate) []candidate {
 // and discounts the candidates that repeat its form or its data.
 func rank(all []candidate) (steps []Step) {
 	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.At, b.At) })
+	for i, c := range all { // a step of several lines takes the room of others
+		all[i].weight /= 1 + 0.04*float64(min(2, strings.Count(c.Text, "\n")))
+	}
 	overlaps := make([]float64, len(all)) // the largest share of a candidate's data that a ranked step has
 	value := func(i int) float64 { return all[i].weight * (1 - 0.5*overlaps[i]) }
 	for n := 1; ; n++ {

@@ -31,7 +31,7 @@ func (s *slice) isNamedIn(text string) bool {
 // relevance rates a change by the data that it shares with the slice, and with the input of its call. It is 0 for Raft's
 // own state and for placeholders, and at least [minor] if the change has a name of the slice.
 func (s *slice) relevance(c state.Change, input []string) (score float64) {
-	if strings.Contains(c.Path, "].log.") || strings.HasPrefix(c.After, "<") {
+	if strings.Contains(c.Path, "].log.") || strings.HasPrefix(c.After, "<") || c.Before+c.After == "{}" {
 		return 0
 	}
 	before, after := difference(c.Before, c.After)
@@ -176,13 +176,19 @@ func (s *slice) stateStep(calls []inspect.Step, entries map[string]float64) cand
 	changes, lines := s.foldChanges(calls)
 	if len(changes) > 0 && s.relevance(changes[0], nil) >= minor {
 		c.weight = minor
+		if !slices.ContainsFunc(s.ops, func(op *operation) bool { return !op.related && op.isStored() }) {
+			c.weight = 0.8 * major // the violation cites no write, so any change of its key may matter
+		}
 		if changes[0].After == "" && (first.Cause.Kind != nodes.ActionReceive || len(first.Applied) > 0) {
 			c.weight = 1.1 * major // data disappears, and no message says so
 		}
 	}
-	if field, n := mostRemoved(first.Changes); n > maxTextChanges {
-		lines += quoted(fmt.Sprintf("on %s, %d values in %s are removed", first.Cause.Node, n, field))
+	if field, n := mostRemoved(first.Changes); n > maxStepChanges || n > 0 && len(first.Applied) == 0 {
+		lines += quoted(fmt.Sprintf("on %s, %s loses %s", first.Cause.Node, field, count(n, "element")))
 		c.weight = max(c.weight, 1.1*major*nearness(s.core(), c.At, c.At))
+	}
+	if c.At > s.Event(s.evident).At {
+		c.weight *= 0.7
 	}
 	c.Label = occasion(first)
 	c.Text = "On " + s.list(c.Lanes) + spread(c.At, calls[len(calls)-1].Cause.At) + ", after " + c.Label + ":"
@@ -270,7 +276,7 @@ func (s *slice) changeText(prefix string, c state.Change) string {
 	room := max(width-len(prefix), least)
 	switch {
 	case c.Before == "":
-		return prefix + " = " + s.valueText(c.After, room)
+		return prefix + " = " + clip(c.After, room)
 	case c.After == "" && !strings.HasSuffix(c.Path, "]"):
 		return prefix + ": " + clip(c.Before, room-len("-> unset")) + " -> unset"
 	case c.After == "":
@@ -282,7 +288,7 @@ func (s *slice) changeText(prefix string, c state.Change) string {
 		was, is = was[1:], is[1:]
 		before, after = "…"+strings.Join(was, " "), "…"+strings.Join(is, " ")
 	}
-	if len(before)+len(after) > 2*room {
+	if len(before)+len(after) > room+least/3 {
 		room += width - least/2 // a second line
 	}
 	before = clip(before, max(room/2-2, room-3-len(after)))
@@ -318,7 +324,7 @@ func difference(before, after string) (string, string) {
 	}
 	only := func(own, other []string) string {
 		return strings.Join(slices.DeleteFunc(own, func(f string) bool {
-			return slices.Contains(other, f) || checksum.MatchString(f)
+			return strings.TrimSpace(f) == "" || slices.Contains(other, f) || checksum.MatchString(f)
 		}), " ")
 	}
 	was, is := only(fields(before), fields(after)), only(fields(after), fields(before))

@@ -124,3 +124,28 @@ func TestKeyStepsShowMechanismOfKnownBug(t *testing.T) {
 		wantFirstFinding(t, x.Story)
 	}
 }
+
+func TestAdminActionsAreTestedByReplays(t *testing.T) {
+	if testing.Short() {
+		t.Skip("replays multi-master")
+	}
+	lab := multimaster.Lab()
+	run, err := labs.Do(t.Context(), lab, labs.Options{
+		Seed: 1, Start: startSim, Bug: "lease-on-wall-clock", Nemesis: []string{"none"}, Time: time.Second, Clients: 6,
+		Actions: []string{"membership", "snapshot", "transfer"},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	x, err := Explain(t.Context(), lab, run, Options{Start: startSim, NoShrink: true, NoCertainty: true, Budget: 0.1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	needs := map[string]Need{}
+	for _, f := range x.Faults {
+		needs[f.action()] = f.Need
+	}
+	if needs["membership"] != Necessary || needs["snapshot"] != Unnecessary {
+		t.Errorf("the faults are %+v", x.Faults)
+	}
+}
