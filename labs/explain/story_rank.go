@@ -43,7 +43,7 @@ func (s *slice) candidates() (all []candidate) {
 		case h.Kind == nodes.ActionSend && h.Group != "" && strings.HasPrefix(h.Type, raftMessage):
 			c.weight *= 0.45 // the writes and the leaders show its effects
 		case c.Kind == DiskStep && len(s.effects(h, nodes.ActionLost)) > 0:
-			if c.weight >= major {
+			if c.weight >= major || slices.ContainsFunc(s.ops, func(op *operation) bool { return slices.Contains(op.carriers, h) }) {
 				c.weight *= 1.25
 			} else { // it is in the slice only for its loss, which has a step
 				c.weight *= 0.6

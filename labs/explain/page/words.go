@@ -69,8 +69,10 @@ func Reduction(x *explain.Explanation) string {
 		parts = append(parts, fmt.Sprintf("load from %s to %s", asFlag(was.Time), asFlag(is.Time)))
 	}
 	_, partial := is.WithFullLoad()
-	if from, to := len(x.Original.History.Ops), len(x.Run.History.Ops); partial && to < from {
-		parts = append(parts, fmt.Sprintf("operations from %d to %d", from, to))
+	if x.Original.History != nil && x.Run.History != nil {
+		if from, to := len(x.Original.History.Ops), len(x.Run.History.Ops); partial && to < from {
+			parts = append(parts, fmt.Sprintf("operations from %d to %d", from, to))
+		}
 	}
 	if len(parts) == 0 {
 		return ""
