@@ -22,7 +22,7 @@ func (run *Run) Judge(lab Lab) {
 		run.unjudgedAs(lab, "the run ended with an error: "+why, "aborted")
 		return
 	}
-	var reasons, unfit []string
+	var reasons, unfit, waived []string
 	say := func(v history.Verdict, format string, args ...any) {
 		run.Verdict, run.Whole = max(run.Verdict, v), max(run.Whole, v)
 		reasons = append(reasons, fmt.Sprintf(format, args...))
@@ -52,6 +52,12 @@ func (run *Run) Judge(lab Lab) {
 		}
 		if why == "" {
 			why = g.Unexercised(run.Schedule)
+		}
+		if why == "" && !g.Safety() && slices.ContainsFunc(run.Schedule, waivesLiveness) {
+			why = onlySafety
+			if g.Tier != TierAdvisory {
+				waived = append(waived, g.ID)
+			}
 		}
 		if why == "" && (run.unfinished && !g.holdsOnPrefixes() || run.Stopped && g.WholeRun) {
 			why = "this check needs a run that has ended normally"
@@ -103,9 +109,6 @@ func (run *Run) Judge(lab Lab) {
 		say(history.Undetermined, "%s", cmp.Or(run.EndedEarly, "the run was interrupted before recovery and the final reads"))
 	default:
 		plan := slices.Equal(run.Options.Nemesis, []string{planned})
-		if n := len(run.Schedule); n > 0 && run.Schedule[n-1].Anytime { // the earlier faults may have been generated
-			plan = false
-		}
 		windows := run.History.Windows
 		if run.Traits().policy().OwnFaults {
 			windows = excused(lab.ground(run.Topology, run.Options), windows, plan)
@@ -119,6 +122,11 @@ func (run *Run) Judge(lab Lab) {
 			why = append(why, noFaults)
 		} else if missed := run.missedCues(); missed != "" {
 			why = append(why, missed)
+		}
+		for _, f := range run.Schedule {
+			if f.Anytime && lab.warmUp()+f.At > h.End {
+				why = append(why, faultName(f.Kind, f.Form)+" was planned for a time after the end of the run")
+			}
 		}
 		for _, w := range why {
 			say(history.Undetermined, "%s", w)
@@ -141,9 +149,14 @@ func (run *Run) Judge(lab Lab) {
 	}
 	succeeded := func(op history.Op) bool { return op.Outcome == history.OK }
 	hasClients := lab.Workload != nil || len(run.History.Ops) > 0
-	if hasClients && !slices.ContainsFunc(run.History.Ops, succeeded) {
+	shrunkFailure := run.Options.load.partial() && run.Verdict == history.Fail // it may need no request at all
+	if hasClients && !shrunkFailure && !slices.ContainsFunc(run.History.Ops, succeeded) {
 		run.Chance = false
 		say(history.Undetermined, "no operation succeeded (%d sent)%s", len(run.History.Ops), errorcount.Clause(run.unsuccessful()))
+	}
+	if len(waived) > 0 && run.Verdict != history.Fail {
+		run.Chance = false
+		say(history.Undetermined, "%s not judged: %s", strings.Join(waived, ", "), onlySafety)
 	}
 	if run.Verdict == history.NotJudged {
 		run.Chance = false
@@ -153,6 +166,11 @@ func (run *Run) Judge(lab Lab) {
 	run.RuleOutPass(run.noPass)
 	run.voidIfDisputed()
 }
+
+const onlySafety = "only safety is judged after a request in JSON or an action outside the fault phase"
+
+// waivesLiveness reports whether f breaks the assumptions of all checks but those of safety.
+func waivesLiveness(f nemesis.Fault) bool { return f.Anytime || isJSON(f.Request) }
 
 // RuleOutPass changes the verdict pass to unknown with the given reason, unless the reason is empty. The rule is saved
 // with the run, and applies whenever the run is judged again.
@@ -201,7 +219,8 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 	if served := run.operations(); r.Chance && 2*served.OK < served.Asked {
 		r.Chance = false // too few samples because most requests did not succeed, for which the nodes are to blame
 	}
-	if r.Verdict == history.Undetermined && r.Chance && !run.Options.requires(g) {
+	// A partial load lacks samples and final reads by design.
+	if r.Verdict == history.Undetermined && (r.Chance && !run.Options.requires(g) || run.Options.load.partial() && !r.Doubt) {
 		r.Verdict, r.Chance = history.NotJudged, false
 	}
 	return r, ""
@@ -272,9 +291,6 @@ func (g Guarantee) appliesUnder(f nemesis.Fault) bool {
 // Unexercised returns why a run with this schedule does not judge the guarantee, or "" if it does.
 func (g Guarantee) Unexercised(s nemesis.Schedule) (why string) {
 	for _, f := range s {
-		if (f.Anytime || isJSON(f.Request)) && !g.Safety() {
-			return "only safety is judged after a request in JSON or an action outside the fault phase"
-		}
 		if !g.appliesUnder(f) {
 			return fmt.Sprintf("the guarantee does not apply under %s, which is among this run's faults",
 				faultName(f.Kind, f.Form))

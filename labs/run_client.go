@@ -305,13 +305,15 @@ func (c *client) finish(now time.Duration, reply any, outcome history.Outcome) {
 }
 
 // callWorkload runs a workload callback. A workload may panic on a malformed reply from an external node; the panic is recovered and
-// recorded as a failure of the node that the client used last, unless a request in JSON may have caused it.
+// recorded as a failure of the node that the client used last. After a request in JSON, it only rules out a pass.
 func (c *client) callWorkload(call func()) {
 	if c.manual {
 		return
 	}
 	defer func() {
-		if what := recover(); what != nil && !c.e.sentJSON {
+		if what := recover(); what != nil && c.e.sentJSON {
+			c.e.run.noPass = "a client could not process a reply, perhaps because of a request in JSON"
+		} else if what != nil {
 			if c.lastNode == "" {
 				panic(what) // no operation has ended yet, so this is a bug in the workload
 			}

@@ -258,6 +258,9 @@ func (s *shrinker) compacted(whole Options) Options {
 		}
 	}
 	o.Time = min(o.Time, (end + shrinkMargin).Round(time.Second))
+	for i, f := range o.Plan { // a late fault may have moved into the fault phase
+		o.Plan[i].Anytime = f.Anytime && (f.At <= 0 || f.At+f.For > o.Time)
+	}
 	if len(o.Plan) == 0 || s.lab.Job != nil || !s.valid(o) {
 		return whole
 	}

@@ -312,8 +312,11 @@ func (f Fault) validate(g Ground, over time.Duration) error {
 		return err
 	}
 	if f.Anytime {
-		if f.Step != nil || len(f.When)+len(f.Until) > 0 || g.Services != nil || f.At.Abs() > maxDuration {
+		if f.Step != nil || len(f.When)+len(f.Until) > 0 || g.policy().Servers || f.At.Abs() > maxDuration {
 			return errors.New(`"anytime" needs a time within the run, without a step or cue, and no compose file`)
+		}
+		if f.For > over+time.Hour { // the run would continue under load
+			return fmt.Errorf(`a fault with "anytime" may last at most %s`, over+time.Hour)
 		}
 		f.At, over = 0, f.For
 	}

@@ -292,6 +292,8 @@ hunt: {bugs: {read-local-no-quorum: 3, reformat-rejoins-as-voter: 2}, longest: 1
 		{append(plan, plan...), 0, "the plan has 2 faults, but the limit is 1"},
 		{nemesis.Schedule{{Kind: "partition", For: time.Second, Nodes: []nodes.ID{"x9"}}}, 0, `the plan cannot be run: fault 1, 0s partition x9 for 1s: there is no node or role "x9"`},
 		{nemesis.Schedule{{Kind: "upgrade", Form: "rolling", For: time.Second, Bin: "/bin/sh"}}, 0, "the plan names a program"},
+		{nemesis.Schedule{{Kind: "kill", Form: "all", For: time.Second, Anytime: true}}, 0, "the plan uses anytime"},
+		{nemesis.Schedule{{Kind: "manual", Form: "request", Request: `{"type":"txn"}`}}, 0, "a request in JSON"},
 	} {
 		grade, err := g.Catch(context.Background(), p, tc.plan, nil)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -45,6 +46,8 @@ func (h *Hunt) rejection(plan nemesis.Schedule, requests []history.Op) string {
 		return fmt.Sprintf("the submission has %s, but the limit is %d", judging.Count(counted, "request"), h.Requests)
 	case slices.ContainsFunc(plan, func(f nemesis.Fault) bool { return f.Bin != "" }):
 		return "the plan names a program (bin), which a hunt does not allow"
+	case slices.ContainsFunc(plan, func(f nemesis.Fault) bool { return f.Anytime || strings.HasPrefix(f.Request, "{") }):
+		return "the plan uses anytime or a request in JSON, which a hunt does not allow"
 	}
 	return ""
 }
