@@ -111,6 +111,7 @@ type replay struct {
 	options labs.Options
 	changes changes
 
+	restored     bool          // the replay has the load that shrinking had removed
 	confirmation *confirmation // nil unless --on changes the runtime
 }
 
@@ -169,6 +170,14 @@ func (a *app) doReplay(ctx context.Context, dir string, out *output.Writer, st s
 	}
 	run, err := a.do(ctx, lab, o, out.Quiet, !f.debug.stops, st)
 	trace, unwritten := r.debugger.closeTrace()
+	// Any change of timing can hide a bug from a few requests, so only the full load shows a fix.
+	full, restore := r.options.WithFullLoad()
+	asSaved := f.exact || f.debug.stops || trace != "" || o.Real
+	restore = restore && !asSaved && r.saved.Failed()
+	if restore && err == nil && !run.Failed() && !run.Stopped {
+		r.restored = true
+		run, err = a.do(ctx, lab, full, out.Quiet, true, st)
+	}
 	stop := r.debugger.reached()
 	switch {
 	case unwritten != nil:
@@ -240,6 +249,9 @@ func (r *replay) abortedAgain(failure error, trace string, width int) error {
 func (r *replay) compare(run *labs.Run, folder string, width int) (notes []string, same bool, err error) {
 	if r.confirmation != nil {
 		return []string{r.confirmation.compare(r.saved, run)}, false, nil
+	}
+	if r.restored {
+		return []string{"the shrunk run's requests no longer fail, so this replay has the full load"}, false, nil
 	}
 	differ, err := compare(r.dir, folder)
 	if err != nil {

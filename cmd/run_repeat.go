@@ -89,7 +89,9 @@ func (a *app) commandOfSaved(run *labs.Run, dir string) string {
 	f := runFlags{Spec: runspec.Of(lab, run.Options)}
 	f.Plan, f.thinned = labs.PlanFile(dir), run.Schedule.Thinned()
 	needsPlan := slices.Equal(f.Nemesis, []string{"plan"}) || f.Bin != "" || f.thinned
-	if err != nil || run.EndedEarly != "" || f.Plan == "" && needsPlan {
+	_, shrunk := run.Options.WithFullLoad()
+	shortened := shrunk || run.EndedEarly != ""
+	if err != nil || shortened || f.Plan == "" && needsPlan {
 		return a.commandLine("replay", dir)
 	}
 	f.keepKnobs(run, lab)

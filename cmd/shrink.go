@@ -173,10 +173,10 @@ func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st s
 	return cmp.Or(err, failure)
 }
 
-// otherFailure repeats a run with all checks, of which the attempts have only one. If the run fails, it prints the
-// signatures and returns the exit status.
+// otherFailure repeats a run with its full load and all checks, of which the attempts have only one. If the run fails,
+// it prints the signatures and returns the exit status.
 func otherFailure(ctx context.Context, lab labs.Lab, saved *labs.Run, out *output.Writer) error {
-	o := saved.Again()
+	o, _ := saved.Again().WithFullLoad()
 	o.Start = saved.Options.Start
 	run, err := labs.Do(ctx, lab, o)
 	if err != nil || !run.Failed() {
