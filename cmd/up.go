@@ -252,11 +252,16 @@ func (u *upSession) read(ctx context.Context, in io.Reader) {
 			u.print(prompt)
 		}
 		more := lines.Scan()
+		line := lines.Text()
+		for strings.HasPrefix(line, "request ") && strings.HasSuffix(line, ",") && lines.Scan() { // JSON, folded as lab prints it
+			line += lines.Text()
+			n++
+		}
 		var text string
 		var err error
 		switch {
 		case more:
-			text, _, err = u.console.Command(ctx, lines.Text())
+			text, _, err = u.console.Command(ctx, line)
 		case errors.Is(lines.Err(), bufio.ErrTooLong):
 			err = lines.Err()
 		case u.interactive: // Ctrl-D

@@ -47,6 +47,7 @@ type engine struct {
 	sentJSON        bool  // a person has sent a request in JSON, whose effects the workload does not expect
 
 	budget       *workBudget      // nil unless the fault phase was lengthened, and its end is still open
+	thinning     []time.Duration  // so far; see partialLoad.Thinning
 	backingOff   bool             // see [engine.awaitBackoff]
 	dueWhileThin map[nodes.ID]int // by client, the requests that became due under a thinned load
 

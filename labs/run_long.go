@@ -43,7 +43,7 @@ func (lab Lab) scale(o Options) nemesis.Scale {
 
 // thinsOut reports whether a client omits the request that is due now; see nemesis.Fault.Thin.
 func (e *engine) thinsOut(c *client) bool {
-	if e.injector == nil || c.scripted || !e.backingOff && !e.injector.player.Thins() {
+	if e.injector == nil || c.scripted || !e.backingOff && !e.thins() {
 		return false
 	}
 	least := thinnestRate
@@ -52,6 +52,31 @@ func (e *engine) thinsOut(c *client) bool {
 	}
 	e.dueWhileThin[c.ID]++
 	return (e.dueWhileThin[c.ID]+c.Place())%max(1, min(thinning, e.o.Rate/least)) != 0
+}
+
+// thins reports whether the load of the fault phase is thinned now, and records each change.
+func (e *engine) thins() bool {
+	thin, now := e.injector.player.Thins(), e.cluster.Now()
+	if fixed := e.o.load.Thinning; fixed != nil {
+		changes, _ := slices.BinarySearch(fixed, now+1)
+		thin = changes%2 == 1 && !e.healing
+	}
+	if thin != (len(e.thinning)%2 == 1) {
+		e.thinning = append(e.thinning, now)
+	}
+	return thin
+}
+
+// KeepLoad returns o with a load that is thinned as in the run so far, and is complete from now on. A thinned load
+// otherwise returns shortly before each fault, so a change of the later faults would change the past.
+func (h *Helm) KeepLoad(o Options) Options {
+	if e := h.e; e.run.Schedule.Thinned() || e.o.load.Thinning != nil {
+		o.load.Thinning = append([]time.Duration{}, e.thinning...)
+		if len(e.thinning)%2 == 1 {
+			o.load.Thinning = append(o.load.Thinning, e.cluster.Now()+1)
+		}
+	}
+	return o
 }
 
 // A workBudget limits the [Run.Work] of a run that was lengthened for its generated faults.

@@ -14,6 +14,9 @@ import (
 type partialLoad struct {
 	Recovery time.Duration `json:"recovery_ns,omitempty"` // if not 0, limits the recovery phase and omits the final reads
 	Turns    []turn        `json:"turns,omitzero"`        // if not nil, the clients have only these turns
+
+	// Thinning, if not nil, has the times at which the load is alternately thinned and restored; see [Helm.KeepLoad].
+	Thinning []time.Duration `json:"thinning_ns,omitzero"`
 }
 
 // A turn is one call of Workload.Next.

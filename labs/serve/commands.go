@@ -154,6 +154,21 @@ func (c *Console) show(ctx context.Context, name, arg string) (string, error) {
 // rowOfText matches the words that fit into 80 columns after an indent, or a part of a longer word.
 var rowOfText = regexp.MustCompile(`.{1,76}( |$)|.{1,76}`)
 
+// jsonPart matches JSON up to the next comma outside a string.
+var jsonPart = regexp.MustCompile(`("(\\.|[^"\\])*"|[^,])*,?`)
+
+// foldJSON breaks a line of JSON into lines of at most 80 columns. It splits no string, so the JSON stays valid.
+func foldJSON(text string) string {
+	lines := []string{""}
+	for i, part := range jsonPart.FindAllString(excerpt.Printable(text), -1) {
+		if i > 0 && len(lines[len(lines)-1]+part) > 80 {
+			lines = append(lines, " ")
+		}
+		lines[len(lines)-1] += part
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
 // order waits until the cluster is ready, runs the given function on the cluster's event loop, and returns the
 // function's output lines.
 func (c *Console) order(ctx context.Context, do func(*labs.Helm) ([]string, error)) (string, error) {
@@ -171,7 +186,10 @@ func (c *Console) order(ctx context.Context, do func(*labs.Helm) ([]string, erro
 // press executes a command that is also a button of the playground's page.
 func (c *Console) press(ctx context.Context, name, args string) (text string, err error) {
 	if name == "request" && args == "" {
-		return strings.Join(c.hand.Requests, "\n") + "\n", nil
+		for _, example := range c.hand.Requests {
+			text += foldJSON(example)
+		}
+		return text, nil
 	}
 	if err := c.await(ctx); err != nil {
 		return "", err

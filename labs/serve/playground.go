@@ -396,7 +396,11 @@ func (p *playground) dropFuture() error {
 	if len(plan) > 0 && all.Cued() && !plan.Cued() {
 		plan[0].Assume = "same" // see nemesis.Player.Played
 	}
-	p.options.Time, p.options.Plan, p.options.Nemesis, p.options.Vary = phase, plan, nil, nil
+	if now < p.options.Time { // otherwise the generated faults are complete, and need not all have taken effect
+		p.options.Nemesis = nil
+	}
+	p.options = p.cursor.KeepLoad(p.options)
+	p.options.Time, p.options.Plan, p.options.Vary = phase, plan, nil
 	p.pristine, p.knownEnd = false, 0
 	if err := p.fork(at); err != nil {
 		return err

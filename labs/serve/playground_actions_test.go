@@ -16,6 +16,8 @@ import (
 	"faultlab/labs/multimaster"
 	"faultlab/labs/queue"
 	"faultlab/labs/settlement"
+	"faultlab/labs/testdata/register"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 )
 
@@ -71,7 +73,7 @@ func wantNoFailure(t *testing.T, run *labs.Run, allowDoubt bool) {
 			t.Errorf("%s is %s: %s", j.ID, j.Verdict, j.Reason)
 		}
 	}
-	if run.Reason != "" {
+	if run.Reason != "" && (strings.Contains(run.Reason, ";") || !strings.Contains(run.Reason, "only safety is judged")) {
 		t.Errorf("the correct design has the verdict %s: %s", run.Verdict, run.Reason)
 	}
 }
@@ -80,7 +82,7 @@ func TestActionAtFailureOfEveryKnownBug(t *testing.T) {
 	for _, lab := range mainDesigns() {
 		for i, bug := range lab.System.Bugs {
 			t.Run(lab.Name+"/"+bug.Name, func(t *testing.T) {
-				everyday := []string{"lease-on-wall-clock", "cursor-goes-back", "balance-from-replica"}
+				everyday := []string{"lease-on-wall-clock", "cursor-goes-back", "balance-from-replica", "reformat-rejoins-as-voter"}
 				skipUnlessSelected(t, slices.Contains(everyday, bug.Name), i)
 				t.Parallel()
 				var saved *labs.Run
@@ -98,7 +100,7 @@ func TestActionAtFailureOfEveryKnownBug(t *testing.T) {
 				if saved.Verdict != history.Fail {
 					t.Fatal("no seed shows the bug")
 				}
-				actAt(t, lab, saved, saved.FailedAt(), "slow:region") // unlike a partition, it is allowed just after a wipe
+				actAt(t, lab, saved, saved.FailedAt(), "kill:all")
 			})
 		}
 	}
@@ -127,7 +129,13 @@ func TestEveryRequestOfTheProtocolGetsAReply(t *testing.T) {
 			s := startPlayground(t, lab, labs.Options{Seed: 1, Calm: 15 * time.Second}, Start{Idle: true})
 			ids := must(lab.Topology(0)).IDs()
 			send := fmt.Sprintf("request %s ", ids[0])
-			examples := strings.Split(strings.TrimSpace(s.enter("request")), "\n")
+			listed := s.enter("request")
+			for line := range strings.Lines(listed) {
+				if len(line) > 81 {
+					t.Errorf("the line %q is too long", line)
+				}
+			}
+			examples := strings.Split(strings.ReplaceAll(strings.TrimSpace(listed), "\n ", " "), "\n")
 			if len(examples) != len(lab.ManualRequests)+1+len(lab.Protocol) {
 				t.Errorf("the examples are %q", examples)
 			}
@@ -169,9 +177,33 @@ func TestBugSwitchesBothWaysAndViolationSurvivesLaterActions(t *testing.T) {
 		t.Fatalf("%s: %s", run.Verdict, run.Reason)
 	}
 	small := must(labs.Minimize(t.Context(), s.lab, run, run.Earliest(), simulated, 20, 0, func(*labs.Run, bool) {}))
+	fixed := startPlayground(t, s.lab, small.Again(), Start{Saved: small, At: small.FailedAt()})
+	fixed.press("bug none", "end")
+	if run := fixed.judged(); run.Verdict != history.Pass {
+		t.Errorf("without the bug, the shrunk run is %s: %s", run.Verdict, run.Reason)
+	}
 	for _, at := range []time.Duration{small.FailedAt(), small.History.End} {
 		if run := actAt(t, s.lab, small, at, "kill:one"); run.Verdict != history.Fail {
 			t.Errorf("the shrunk run, continued at %s, is %s: %s", at, run.Verdict, run.Reason)
 		}
+	}
+}
+
+func TestActionInThinnedOutageKeepsThePastAndReplays(t *testing.T) {
+	lab := register.Lab()
+	lab.ManualRequests = []string{labs.AnyRequest}
+	saved := savedRun(t, lab, labs.Options{Seed: 1, Time: 40 * time.Second, Plan: nemesis.Schedule{
+		{Kind: "pause", For: 40 * time.Second, Nodes: []nodes.ID{"n3"}, Thin: true},
+		{Kind: "pause", At: 20 * time.Second, For: time.Second, Nodes: []nodes.ID{"n2"}},
+	}})
+	for _, second := range []time.Duration{10, 19, 39} {
+		actAt(t, lab, saved, saved.History.Windows[0].Start+second*time.Second, "kill:all")
+	}
+}
+
+func TestFoldedJSONKeepsItsStrings(t *testing.T) {
+	text := `"` + strings.Repeat(`a,\",`, 10) + `"`
+	if got := foldJSON("[" + text + "," + text + ",1]"); got != "["+text+",\n "+text+",1]\n" {
+		t.Errorf("got %s", got)
 	}
 }

@@ -11,12 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"faultlab/internal/excerpt"
 	"faultlab/internal/inspect"
 	"faultlab/labs"
+	"faultlab/labs/internal/protocol"
 	"faultlab/nemesis"
 	"faultlab/nodes"
-	"faultlab/nodes/wire"
 )
 
 // parseForPlayground returns the order of a button that only a simulation has. Its field do is nil for other buttons.
@@ -116,15 +115,14 @@ func exampleRequests(lab labs.Lab) []string {
 	return all
 }
 
-// awaitReply runs until the person's latest request has ended, and returns the whole reply as a line of JSON.
+// awaitReply runs until the person's latest request has ended, and returns the whole reply in JSON.
 func (p *playground) awaitReply() (string, error) {
 	const timeout = 10 * time.Second
 	for to := p.cursor.Time() + timeout; p.cursor.Time() < min(to, p.end()); {
 		if sent := p.cursor.ManualOps(); len(sent) > p.sentBefore {
 			op := p.cursor.History().Ops[sent[len(sent)-1]]
 			if op.Out != nil {
-				reply, err := wire.Must(op.Out).Encode(op.Out)
-				return excerpt.Printable(string(reply)) + "\n", err
+				return foldJSON(protocol.Encode(op.Out)), nil
 			}
 			if op.Return > 0 {
 				break
