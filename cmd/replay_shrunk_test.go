@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"testing"
+	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
@@ -14,12 +15,16 @@ func TestShrunkRunThatNoLongerFailsIsReplayedWithFullLoad(t *testing.T) {
 	t.Chdir(t.TempDir())
 	failingFrom := func(operations int) labs.Lab {
 		check := func(h *history.History) history.Result {
-			if len(h.Ops) >= operations {
+			if h.Healed < 3*time.Second || len(h.Ops) >= operations {
 				return history.Refuted(nil, "planted")
 			}
 			return history.Passed("not planted")
 		}
 		l := register.Lab()
+		l.Defaults.WarmUp = time.Second
+		if operations > 0 { // a change of timing, after which the saved history still fails
+			l.Defaults.WarmUp = 3 * time.Second
+		}
 		l.Guarantees = func(nodes.Topology) []labs.Guarantee {
 			return []labs.Guarantee{{ID: "C1", Class: labs.ClassSafety, Checker: checker.Func(check)}}
 		}
