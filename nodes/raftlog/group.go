@@ -167,11 +167,11 @@ func (g *Group) beat(env nodes.Env, from nodes.ID, m *raftpb.Message) bool {
 
 // pretend keeps a member running after it has lost acknowledged entries, although it should no longer be a member.
 // Without this, raft would panic at a commit index beyond its log, and would reject the same append in a tight loop.
-// As a leader, it would also answer each acknowledgement beyond its log with a snapshot, which causes the next one.
+// After a reformat, a leader would also answer each acknowledgement beyond its log with a snapshot, without end.
 // pretend reports whether the message should be passed to raft.
 func (g *Group) pretend(m *raftpb.Message) (heed bool) {
 	last, _ := g.storage.LastIndex()
-	ahead := g.leader && m.Term == g.hard.Term && m.Index > last
+	ahead := g.cfg.Reformats && g.leader && m.Term == g.hard.Term && m.Index > last
 	switch {
 	case m.Type == raftpb.MsgHeartbeat:
 		m.Commit = min(m.Commit, last)
