@@ -93,7 +93,7 @@ func (s *slice) addContext(in incident) {
 			weight = 0.9 * essential
 		case nodes.ActionLost: // the last write of each loss
 			if next := s.Event(e.ID + 1); (next == nil || next.Kind != e.Kind || next.Name != e.Name) && sc.covers(s.Content(e)) {
-				weight = 0.75 * major
+				s.weights[e.ID] = max(s.weights[e.ID], 0.69*major*nearness(core, e.At, e.At)) // without the write, and below the core
 			}
 		case nodes.ActionPause, nodes.ActionSkew:
 			weight = major

@@ -45,8 +45,6 @@ func (s *slice) candidates() (all []candidate) {
 		case c.Kind == DiskStep && len(s.effects(h, nodes.ActionLost)) > 0:
 			if c.weight >= major || slices.ContainsFunc(s.ops, func(op *operation) bool { return slices.Contains(op.carriers, h) }) {
 				c.weight *= 1.25
-			} else { // it is in the slice only for its loss, which has a step
-				c.weight *= 0.6
 			}
 		case h.Kind == nodes.ActionSend && h.Node == h.Peer:
 			c.weight *= 0.8

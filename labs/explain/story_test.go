@@ -60,7 +60,8 @@ func TestStoryExplainsMissingFsync(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantSteps(t, keyStory(x.Story), ": send", "without an fsync", "-> client", "power loss", "(not synced)")
+	wantSteps(t, x.Story, ": send: ", "without an fsync", "-> client", "power loss", "(not synced)", ": poll: ")
+	wantSteps(t, keyStory(x.Story), "without an fsync", "-> client", "power loss", "(not synced)")
 	wantFirstFinding(t, x.Story, "lost a write", "because it had not been synced")
 	if again := tellIncident(run.Trace, x.incident()); !reflect.DeepEqual(again, x.Story) {
 		t.Error("the same trace gave two stories")
