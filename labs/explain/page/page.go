@@ -4,6 +4,7 @@ package page
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	"html/template"
 	"io"
@@ -152,7 +153,9 @@ func quotedReason(x *explain.Explanation) (text, output string) {
 func diagramOptions(story explain.Story) diagram.Options {
 	o := diagram.Options{Slice: story.Slice, Lanes: story.Lanes}
 	for _, s := range story.Steps {
-		o.Steps = append(o.Steps, diagram.Step{Text: s.Text, Label: s.Label, Key: s.Key, Events: s.Events, At: s.At})
+		o.Steps = append(o.Steps, diagram.Step{
+			Text: s.Text, Label: s.Label, Key: s.Key, Events: s.Events, At: s.At, Node: cmp.Or(s.Lanes...),
+		})
 	}
 	return o
 }

@@ -28,6 +28,7 @@ type Step struct {
 	Key    bool       // the step is emphasized, and its label is placed before the labels of other steps
 	Events []trace.ID // may be empty, as for a fault
 	At     time.Duration
+	Node   string // the lane of a step without events; optional
 }
 
 //go:embed assets

@@ -68,6 +68,7 @@ func momentsOf(t *trace.Trace, o Options) (moments []row) {
 	for _, s := range o.Steps {
 		if len(existing(t, s.Events)) == 0 && !slices.ContainsFunc(moments, func(m row) bool { return m.At == s.At }) {
 			add(s.At, stepKind, "", s.Text)
+			moments[len(moments)-1].Node = s.Node
 		}
 	}
 	slices.SortStableFunc(moments, func(a, b row) int { return cmp.Compare(a.At, b.At) })
