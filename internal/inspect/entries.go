@@ -1,16 +1,14 @@
 package inspect
 
 import (
-	"slices"
-
 	"faultlab/internal/state"
 	"faultlab/nodes"
 	"faultlab/nodes/raftlog"
 )
 
-// WatchEntries calls applied for each log entry that a step applies in one of the Raft groups. The text has the form
+// WatchEntries calls applied for each log entry that a step applies in a Raft group. The text has the form
 // of [Step.Applied]. It replaces a [Cursor.Watch], and is much faster because it reads no state.
-func (c *Cursor) WatchEntries(names []string, applied func(step nodes.Action, entry string)) {
+func (c *Cursor) WatchEntries(applied func(step nodes.Action, entry string)) {
 	groups := map[nodes.ID][]*raftlog.Group{}
 	c.Simulator().OnStep(func(a nodes.Action) func() {
 		if a.Kind == nodes.ActionBoot {
@@ -18,8 +16,7 @@ func (c *Cursor) WatchEntries(names []string, applied func(step nodes.Action, en
 			return nil
 		}
 		if _, known := groups[a.Node]; !known {
-			isOther := func(g *raftlog.Group) bool { return !slices.Contains(names, g.Name()) }
-			groups[a.Node] = slices.DeleteFunc(state.Find[raftlog.Group](c.Memory(a.Node)), isOther)
+			groups[a.Node] = state.Find[raftlog.Group](c.Memory(a.Node))
 		}
 		var before []uint64
 		for _, g := range groups[a.Node] {

@@ -120,7 +120,8 @@ func contrast(with, without *trace.Trace) *Contrast {
 	}
 	c.With, c.Without = sides[0].handling(inputs[0], sides[1], inputs[1]), sides[1].handling(inputs[1], sides[0], inputs[0])
 	if inputs[0] != nil {
-		before := emptySliceOf(sides[0].index, sides[0].matcher)
+		before := sides[0]
+		clear(before.weights)
 		before.horizon = inputs[0].ID
 		before.add(major, inputs[0])
 		before.addCauses(inputs[0], before.lastAt(c.At-time.Second), major)
@@ -140,13 +141,6 @@ func inputRank(e *trace.Event) int {
 		return 1
 	}
 	return 0
-}
-
-func (x *index) effectsOf(input *trace.Event) []*trace.Event {
-	if input == nil {
-		return nil
-	}
-	return x.effects(input)
 }
 
 func timerStep(e *trace.Event) Step {
@@ -185,8 +179,7 @@ func (s *slice) handling(input *trace.Event, other *slice, otherInput *trace.Eve
 		steps = append(steps, timerStep(input))
 		steps[0].Key = true
 	}
-	s.horizon = trace.ID(len(s.Events))
-	theirs := other.effectsOf(otherInput)
+	theirs := other.effects(cmp.Or(otherInput, new(trace.Event))) // the id 0 has no effects
 	for _, e := range s.effects(input) {
 		if e.Kind != nodes.ActionSync {
 			s.weights[e.ID] = major
@@ -197,7 +190,8 @@ func (s *slice) handling(input *trace.Event, other *slice, otherInput *trace.Eve
 		step.Key = !slices.ContainsFunc(theirs, func(o *trace.Event) bool {
 			return alike(h, o) && (h.Kind != nodes.ActionWrite || s.syncState(h) == other.syncState(o))
 		})
-		if i := slices.IndexFunc(theirs, func(o *trace.Event) bool { return sameText(h, o) && h.Name == o.Name }); step.Key && i >= 0 {
+		sameText := func(o *trace.Event) bool { return h.Kind == o.Kind && h.Type+h.Name+h.Text == o.Type+o.Name+o.Text }
+		if i := slices.IndexFunc(theirs, sameText); step.Key && i >= 0 {
 			step.Text += bodyDifference(h.Body, theirs[i].Body)
 		}
 		step.Events = nil // they are not in the explanation's trace
@@ -207,8 +201,4 @@ func (s *slice) handling(input *trace.Event, other *slice, otherInput *trace.Eve
 		steps = slices.DeleteFunc(steps, func(st Step) bool { return !st.Key })
 	}
 	return steps[:min(len(steps), maxHandling)]
-}
-
-func sameText(a, b *trace.Event) bool {
-	return a.Kind == b.Kind && a.Type == b.Type && a.Text == b.Text
 }

@@ -170,7 +170,7 @@ func (x *Explanation) tellStory(r *replayer) {
 	}
 	in := x.incident()
 	if r != nil {
-		in.passing, in.calls = &r.passing, r.calls
+		in.passing, in.calls, in.appliers = &r.passing, r.calls, r.appliers
 	}
 	x.Story = tellIncident(x.Trace, in)
 }

@@ -43,7 +43,7 @@ func tellExit(t *trace.Trace) Story {
 	}
 	s.add(major, found[0].events...)
 	s.addFaults(s.scope(), s.core(), nil)
-	return s.story(found, nil)
+	return s.story(found, incident{})
 }
 
 // failedRecovery detects that a node's process ended without a fault, and that the node did not run again. If several

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -229,7 +228,6 @@ func need(with, without Share) Need {
 func (r *replayer) findAlternatives(kept []*Fault) error {
 	x := r.x
 	var spare, needed []int // places in the explained run, and in the original
-	var names []string
 	for _, f := range kept {
 		if f.action() != "" {
 			continue
@@ -239,7 +237,6 @@ func (r *replayer) findAlternatives(kept []*Fault) error {
 			spare = append(spare, f.place)
 		case Necessary:
 			needed = append(needed, x.Run.Schedule[f.place].Tag)
-			names = append(names, trace.FaultName(f.Window))
 		}
 	}
 	if len(spare) > 1 && r.affordable() > 0 {
@@ -258,8 +255,7 @@ func (r *replayer) findAlternatives(kept []*Fault) error {
 			return err
 		}
 		if failed[0] {
-			x.note("The shrunk run needs %s. The original run also fails without that, so its other faults can cause "+
-				"the same violation.", strings.Join(names, " and "))
+			x.note("The original run also fails without the faults that the shrunk run needs.")
 		}
 	}
 	return nil

@@ -28,9 +28,10 @@ type replayer struct {
 	budget, left time.Duration
 	originalWork time.Duration // of one replay of the original run
 	progress     Progress
-	outcomes     map[fork]Share // of the continuations so far
-	passing      passingLogs    // of the shrinker's attempts and all later replays
-	calls        []inspect.Step // of a design, at the moments of the story
+	outcomes     map[fork]Share    // of the continuations so far
+	passing      passingLogs       // of the shrinker's attempts and all later replays
+	calls        []inspect.Step    // of a design, at the moments of the story
+	appliers     map[string][]call // by log entry
 }
 
 func newReplayer(ctx context.Context, lab labs.Lab, x *Explanation, o Options) *replayer {

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -42,24 +43,27 @@ const (
 
 // An incident describes the violation or node crash to explain.
 type incident struct {
+	reason string
 	keys   []string // see history.Result
 	times  []time.Duration
 	cited  []int         // operations, by their index in the history
 	broken *nodes.Broken // the node that crashed, if no guarantee was violated
 
-	evidence []history.Op    // the cited operations in the order of [labs.Run.Evidence]; may be nil
-	progress bool            // the guarantee is about recovery or availability
-	crashes  []*nodes.Broken // all of the run
-	faults   []Fault         // with the results of their tests; may be nil
-	calls    []inspect.Step  // of a design's nodes, with their changes of state; may be nil
-	run      *labs.Run       // is needed only with passing
-	passing  *passingLogs    // may be nil
+	evidence []history.Op      // the cited operations in the order of [labs.Run.Evidence]; may be nil
+	progress bool              // the guarantee is about recovery or availability
+	crashes  []*nodes.Broken   // all of the run
+	faults   []Fault           // with the results of their tests; may be nil
+	calls    []inspect.Step    // of a design's nodes, with their changes of state; may be nil
+	appliers map[string][]call // by log entry, in the order of time; may be nil
+	run      *labs.Run         // is needed only with passing
+	passing  *passingLogs      // may be nil
 }
 
-func emptySliceOf(x *index, m *matcher) *slice {
-	end := trace.ID(len(x.Events))
+func emptySlice(t *trace.Trace) *slice {
+	x, end := newIndex(t), trace.ID(len(t.Events))
 	return &slice{
-		index: x, matcher: m, weights: map[trace.ID]float64{}, remarks: map[trace.ID]string{}, evident: end, horizon: end,
+		index: x, matcher: newMatcher(x), weights: map[trace.ID]float64{}, remarks: map[trace.ID]string{},
+		evident: end, horizon: end,
 	}
 }
 
@@ -68,8 +72,12 @@ func newSlice(t *trace.Trace, in incident) *slice {
 	s := emptySlice(t)
 	s.ops = s.focus(in)
 	s.findHorizon(in)
+	if len(in.keys) == 0 && len(s.ops) > 0 { // the checker gave only a text
+		in.keys = slices.DeleteFunc(s.clues(s.dataOf(in.reason)), func(w string) bool { return !mentions(s.ops[0].invoke.Text, w) })
+	}
 	s.addOperations(in.keys)
 	s.addKeys(in.keys)
+	s.addLastRead(in.cited)
 	s.addMoments(in.times, in.keys)
 	if in.broken != nil {
 		s.addCrash(string(in.broken.Node))
@@ -109,19 +117,12 @@ func (s *slice) add(weight float64, events ...*trace.Event) {
 	}
 }
 
-func emptySlice(t *trace.Trace) *slice {
-	x := newIndex(t)
-	return emptySliceOf(x, newMatcher(x))
-}
-
 func byID(a, b *trace.Event) int { return int(a.ID) - int(b.ID) }
 
 // sorted returns the events of the slice in the order of time.
-func (s *slice) sorted() []*trace.Event {
-	all := make([]*trace.Event, 0, len(s.weights))
-	for id := range s.weights {
+func (s *slice) sorted() (all []*trace.Event) {
+	for _, id := range slices.Sorted(maps.Keys(s.weights)) {
 		all = append(all, s.Event(id))
 	}
-	slices.SortFunc(all, byID)
 	return all
 }

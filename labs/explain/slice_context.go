@@ -25,23 +25,6 @@ type scope struct {
 	first         trace.ID
 }
 
-func scopeOf(events []*trace.Event) (sc scope) {
-	for _, e := range events {
-		if sc.first == 0 || e.ID < sc.first {
-			sc.first = e.ID
-		}
-		for _, lane := range []string{e.Node, e.Peer} {
-			if lane != "" && !isClient(lane) && !slices.Contains(sc.nodes, lane) {
-				sc.nodes = append(sc.nodes, lane)
-			}
-		}
-		if e.Group != "" && !slices.Contains(sc.groups, e.Group) {
-			sc.groups = append(sc.groups, e.Group)
-		}
-	}
-	return sc
-}
-
 // covers reports whether an event is in a group of the scope or, if it has no group, on one of its nodes.
 func (sc scope) covers(e *trace.Event) bool {
 	if e.Group != "" && len(sc.groups) > 0 {
@@ -51,9 +34,13 @@ func (sc scope) covers(e *trace.Event) bool {
 }
 
 func (s *slice) scope() scope {
-	sc := scopeOf(s.core())
-	if sc.first == 0 {
-		sc.first = 1
+	core := s.core()
+	lanes := slices.Concat(lanesOf(core, nodeOf), lanesOf(core, peerOf))
+	slices.Sort(lanes)
+	sc := scope{nodes: slices.DeleteFunc(slices.Compact(lanes), isClient), first: 1}
+	sc.groups = lanesOf(core, func(e *trace.Event) string { return e.Group })
+	if len(core) > 0 {
+		sc.first = core[0].ID
 	}
 	if len(sc.nodes) == 0 || s.Source == trace.Containers { // nothing says which nodes took part
 		sc.nodes = s.Nodes
@@ -175,6 +162,8 @@ func (s *slice) addFaults(sc scope, core []*trace.Event, tested []Fault) {
 				weight *= 1.3
 			case f.Need != Untested:
 				weight += minor
+			case !isAdmin: // the fewer faults a run has, the more likely each one matters
+				weight += minor / float64(len(tested))
 			}
 		}
 		for i, step := range s.faultSteps(w) {

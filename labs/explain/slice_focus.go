@@ -122,8 +122,7 @@ func (s *slice) addOperations(keys []string) {
 		identifies := func(key string) bool {
 			return (!hasWrite || !isNumber(key)) && slices.Equal(users[key], []*operation{op})
 		}
-		s.findCarriers(op)
-		if op.isStored() || !s.hasWrites && s.matcher.signature(op).attempts == 1 {
+		if s.findsStored(op) || !s.hasWrites && s.matcher.signature(op).attempts == 1 {
 			switch {
 			case slices.ContainsFunc(keys, identifies):
 				follow(op, share)
@@ -183,15 +182,22 @@ func (s *slice) related(cited []*operation, keys []string, users map[string][]*o
 func (s *slice) addKeys(keys []string) {
 	const fewTexts = 60
 	core := s.core()
-	clues := slices.DeleteFunc(s.clues(keys), func(key string) bool {
+	isGroup := func(key string) bool {
 		return slices.ContainsFunc(s.bands, func(b trace.Band) bool { return b.Group == key })
-	})
+	}
+	clues := slices.DeleteFunc(s.clues(keys), isGroup)
 	if len(clues) == 0 && len(s.ops) > 0 {
 		clues = s.clues(s.ops[0].invoke.Keys)
 	}
-	for _, word := range s.dataOf(strings.Join(keys, " ")) {
-		if slices.Contains(s.names, word) && (!isNumber(word) || s.matcher.raw) {
-			s.key = cmp.Or(s.key, word)
+	counts := map[string]int{} // a reason repeats the key that it is about
+	for _, key := range words(strings.Join(keys, " ")) {
+		counts[key]++
+	}
+	slices.SortStableFunc(clues, func(a, b string) int { return counts[b] - counts[a] })
+	for _, name := range s.names { // those of the cited requests come first
+		best := len(clues) == 0 || !isNumber(name) && !isGroup(name) && counts[name] >= counts[clues[0]]
+		if best && counts[name] > 0 && (!isNumber(name) || s.matcher.raw) {
+			s.key = cmp.Or(s.key, name)
 		}
 	}
 	for _, name := range clues {
@@ -234,5 +240,19 @@ func (s *slice) addKeys(keys []string) {
 	s.names = append(inReason, s.names...)
 	if rest := slices.Concat(clues, s.names); len(rest) > 0 {
 		s.key = cmp.Or(s.key, strings.TrimPrefix(rest[0], "key "))
+		s.names = slices.Insert(s.names, 0, s.key)
+	}
+}
+
+// addLastRead adds the last reply with the key, if the violation cites only a write.
+func (s *slice) addLastRead(cited []int) {
+	if len(cited) != 1 || len(s.ops) == 0 || !s.ops[0].isStored() {
+		return
+	}
+	for _, op := range slices.Backward(s.index.ops) {
+		if op.ok() && op.invoke.ID > s.evident && mentions(op.end.Text, s.key) {
+			s.add(0.69*major, op.end, s.reply(op)) // below the core
+			return
+		}
 	}
 }

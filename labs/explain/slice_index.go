@@ -102,12 +102,7 @@ func (op *operation) isStored() bool {
 }
 
 // last returns the operation's Return, or its Invoke if it has none.
-func (op *operation) last() *trace.Event {
-	if op.end != nil {
-		return op.end
-	}
-	return op.invoke
-}
+func (op *operation) last() *trace.Event { return cmp.Or(op.end, op.invoke) }
 
 // effects returns the events that e caused directly, of the given kinds or of any kind.
 func (x *index) effects(e *trace.Event, kinds ...trace.Kind) (all []*trace.Event) {

@@ -30,17 +30,29 @@ func (s *slice) follow(op *operation, share float64) {
 	}
 	life := slices.Concat(op.carriers, s.underOtherNames(op))
 	slices.SortFunc(life, byID)
+	groups := lanesOf(op.carriers, func(e *trace.Event) string { return e.Group })
+	if op.isStored() && len(groups) != 1 && !op.related && slices.ContainsFunc(s.ops, func(o *operation) bool {
+		return o.last().ID < op.last().ID && o.invoke.Body != op.invoke.Body && s.findsStored(o)
+	}) {
+		share *= 0.75 // its many steps may only reveal the fate of the earlier request
+	}
 	s.addLife(slices.Compact(life), func(*trace.Event) float64 { return share })
 	if reply := s.reply(op); reply != nil {
 		s.addCauses(reply, op.invoke.ID, 0.75*major*share)
 	}
 }
 
-// findCarriers finds the events that contain the request of an operation, up to its next attempt.
+// findsStored finds the carriers of an operation, and reports whether one is a write.
+func (s *slice) findsStored(op *operation) bool {
+	s.findCarriers(op)
+	return op.isStored()
+}
+
+// findCarriers finds the events that contain the request of an operation, up to the first attempt after its end.
 func (s *slice) findCarriers(op *operation) {
 	signature, until := s.matcher.signature(op), s.horizon
 	for _, other := range s.matcher.attempts(signature.fields) {
-		if other.invoke.ID > op.invoke.ID && other.invoke.Body == op.invoke.Body {
+		if other.invoke.ID > op.last().ID && other.invoke.Body == op.invoke.Body {
 			until = min(until, other.invoke.ID)
 		}
 	}

@@ -222,7 +222,7 @@ func TestKeyStepsShowLifeOfRequest(t *testing.T) {
 			reply := s.call("n3", get)
 			s.do(nodes.ActionClock, "n3", nodes.Action{Detail: "2.000 s behind"})
 			reply()
-		}, []string{"Client c1 -> n3", "the clock is 2.000 s behind", "n3 -> client c1 (no peer heard"}},
+		}, []string{"Client c1 -> n3", "the clock is 2.000 s behind", "n3 -> client c1 (no message from other nodes since the request"}},
 		{"a retry that is applied twice", func(s *script) {
 			reply := s.call("n3", put)
 			for range 2 {

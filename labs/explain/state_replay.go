@@ -48,11 +48,14 @@ func (r *replayer) readStates() error {
 		r.advance(x.Run.Work())
 		return true
 	}
-	first := map[string]bool{}    // the entries that some node has applied
+	r.appliers = map[string][]call{}
 	forms := map[string]float64{} // the number of entries with each wording
 	applied := func(a nodes.Action, entry string) {
 		c, weight := call{string(a.Node), a.At}, entries[entryID(entry)]
-		if first[entry] {
+		r.appliers[entry] = append(r.appliers[entry], c)
+		if group, _, _ := strings.Cut(entry, ","); !slices.Contains(sc.groups, group) {
+			return
+		} else if len(r.appliers[entry]) > 1 {
 			weight *= 0.75
 		} else if a.At+aftermath >= s.Event(sc.first).At { // any entry may change the key, and most likely an uncommon one
 			chance := major
@@ -63,10 +66,9 @@ func (r *replayer) readStates() error {
 			forms[form]++
 			weight = max(weight+marginal, chance/math.Pow(forms[form], 0.3))
 		}
-		first[entry] = true
 		weights[c] = max(weights[c], weight)
 	}
-	if !replay(func(c *inspect.Cursor) { c.WatchEntries(sc.groups, applied) }) {
+	if !replay(func(c *inspect.Cursor) { c.WatchEntries(applied) }) {
 		return nil
 	}
 	const work, fewest, most = 60_000, 60, 500 // a state grows with the number of operations
@@ -98,7 +100,7 @@ func (s *slice) callWeights(sc scope) map[call]float64 {
 		case e.Kind == nodes.ActionCrash:
 			raise(s.previous(e.ID, isInput), weight)
 			raise(s.following(e.ID, isInput), weight)
-		case e.Kind == nodes.ActionWrite && e.Group != "", strings.HasPrefix(s.Content(e).Type, raftMessage):
+		case e.Kind == nodes.ActionWrite && e.Group != "", isRaft(s.Content(e)):
 			raise(e, weight/4) // an entry changes the state when it is applied
 		default:
 			raise(e, weight)

@@ -3,8 +3,10 @@ package explain
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
+	"faultlab/internal/tracetext"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )
@@ -66,6 +68,12 @@ func (s *slice) parent(e *trace.Event) trace.ID {
 	switch e.Kind {
 	case nodes.ActionReceive, nodes.ActionDrop, trace.Return:
 		return e.Cause
+	case trace.Log: // lab's note about a power loss repeats the event of the file
+		for o := e; o != nil && o.At == e.At && tracetext.IsNote(e.Text); o = s.Event(o.ID - 1) {
+			if o.Kind == nodes.ActionFile && o.Node == e.Node && strings.HasSuffix(e.Text, o.Name+": "+o.Detail) {
+				return o.ID
+			}
+		}
 	case nodes.ActionSend:
 		if op := s.byIndex[e.Op]; op != nil && len(op.own) > 0 && op.own[0] == e && isClient(e.Node) {
 			return op.invoke.ID
@@ -141,6 +149,8 @@ func (s *slice) syncState(write *trace.Event) syncState {
 		return synced
 	case s.hasGap(write.At, cmp.Or(fate, s.Event(end)).At), fate == nil && i >= 0:
 		return syncUnknown
+	case fate == nil && s.Event(end).Kind != nodes.ActionCrash && !s.exactCauses() && s.Event(end).At-write.At <= prompt:
+		return syncUnknown // the trace ends too soon
 	case durable:
 		return syncedLater
 	case fate != nil && s.syncedBy[write.ID] != nil && s.syncedBy[write.ID].ID < end:

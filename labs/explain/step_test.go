@@ -112,3 +112,22 @@ func TestStepOfALogLineOmitsItsTimestamp(t *testing.T) {
 	s.log("2026-01-01T00:00:20.427Z no vote")
 	wantText(t, s.stepTexts(trace.Log), "n1 logs: no vote")
 }
+
+func TestExcerptKeepsCommandAndKey(t *testing.T) {
+	s := &slice{key: "B/2", names: []string{"B/2"}}
+	record := `{"entry":{"term":1,"id":"n4-6fa8bd3aebe6-3","command":{"kind":"resolve","txn":{"session":"c16-1","ops":[` +
+		`{"f":"append","key":"A/2","value":1},{"f":"append","key":"B/2","value":2}]}}},"index":4}`
+	for _, want := range []string{"kind:resolve", "key:B/2 value:2", "index:4"} {
+		wantText(t, s.excerpt(&trace.Event{Text: record}), want)
+	}
+	abridged := &trace.Event{Text: "read A/1, …9 more…, read A/3", Body: record, Keys: []string{"B/2"}}
+	wantText(t, s.excerpt(abridged), "{f:append key:B/2 value:2}")
+}
+
+func TestStepClaimsNoMissingFsyncAtEndOfTrace(t *testing.T) {
+	s := &script{Recorder: trace.NewRecorder()}
+	reply := s.call("n1", put)
+	s.write("n1", "log", put, false)
+	reply()
+	wantSteps(t, s.storyOf(func(tr *trace.Trace) { tr.Source = trace.GoPrograms }), "n1 writes to log: ")
+}

@@ -153,7 +153,7 @@ func (s *slice) wordResult(st *Step, d *draft, end *trace.Event) {
 	if end.Detail != string(history.OK) {
 		st.Text += " (outcome: " + end.Detail + ")"
 	} else if op := s.byIndex[end.Op]; op != nil && !op.related && s.answeredAlone(op) {
-		st.Text += " (no peer heard since the request)"
+		st.Text += " (no message from other nodes since the request)"
 	}
 	st.Text += ": " + st.Label
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"faultlab/internal/inspect"
 	"faultlab/labs/trace"
 )
 
@@ -17,7 +16,7 @@ type Story struct {
 	Slice    []trace.ID // all events of the slice, in order; a step may stand for several
 	Lanes    []string   // the lanes that the slice touches, in the order for a picture
 
-	// Key and Node are the key or other name that the violation is about, and the node whose state was wrong or that
+	// Key and Node are the key or other name that the violation is about, and the node that made the wrong reply or
 	// crashed. Each is "" if it is not known. Forwarder is the node that only passed the result of Node on, or "".
 	Key, Node, Forwarder string
 }
@@ -66,7 +65,7 @@ func (x *Explanation) incident() incident {
 	run, v := x.Run, x.Violation
 	in := incident{
 		keys: v.Keys, times: v.Times, cited: v.Ops, evidence: run.Evidence(v.Result), run: run, faults: x.Faults,
-		crashes: unexcused(run.Broken), progress: v.Recovery || v.Liveness || v.Timed,
+		reason: v.Reason, crashes: unexcused(run.Broken), progress: v.Recovery || v.Liveness || v.Timed,
 	}
 	if v.ID == "" {
 		in.broken = run.FirstCrash()
@@ -79,7 +78,7 @@ func tellIncident(t *trace.Trace, in incident) Story {
 		return Story{}
 	}
 	s := newSlice(t, in)
-	story := s.story(slices.Concat(s.recovery(in), s.losses(in), s.uniqueLogLines(in.passing, in.run)), in.calls)
+	story := s.story(slices.Concat(s.recovery(in), s.losses(in), s.uniqueLogLines(in.passing, in.run)), in)
 	story.Key = s.key
 	story.Node, story.Forwarder = s.suspect(in)
 	return story
@@ -93,14 +92,14 @@ type observation struct {
 }
 
 // story returns the slice in words, with the observations as its findings.
-func (s *slice) story(observations []observation, calls []inspect.Step) Story {
+func (s *slice) story(observations []observation, in incident) Story {
 	for _, o := range observations {
 		for _, e := range o.events {
 			s.horizon = max(s.horizon, e.ID)
 		}
 		s.add(marginal, o.events...)
 	}
-	all := s.withStates(s.candidates(), calls)
+	all := s.withStates(s.candidates(), in)
 	for i, c := range all {
 		all[i].cited = slices.ContainsFunc(observations, func(o observation) bool { return o.cites(c.Step) })
 	}
@@ -116,8 +115,7 @@ func (s *slice) story(observations []observation, calls []inspect.Step) Story {
 	for _, step := range story.Steps {
 		story.Slice = append(story.Slice, step.Events...)
 	}
-	slices.Sort(story.Slice)
-	story.Slice = slices.Compact(story.Slice)
+	story.Slice = slices.Compact(slices.Sorted(slices.Values(story.Slice)))
 	for _, id := range story.Slice {
 		events = append(events, s.Event(id))
 	}

@@ -22,11 +22,12 @@ const (
 // A candidate is a step that a story may have.
 type candidate struct {
 	Step
-	weight float64
-	form   string          // steps of one form differ only in their nodes, keys and numbers
-	data   []string        // the words of its content
-	fault  *history.Window // the fault that starts or ends, or nil
-	cited  bool            // by a finding
+	weight  float64
+	form    string          // steps of one form differ only in their nodes, keys and numbers
+	data    []string        // the words of its content
+	fault   *history.Window // the fault that starts or ends, or nil
+	cited   bool            // by a finding
+	request string          // the followed request that a write has, the command of an entry, or ""
 }
 
 // candidates returns the steps for the events and faults of the slice.
@@ -37,13 +38,18 @@ func (s *slice) candidates() (all []candidate) {
 		for _, e := range d.heads {
 			c.weight = max(c.weight, s.weights[e.ID])
 		}
+		for _, op := range s.ops {
+			if c.Kind == DiskStep && slices.Contains(op.carriers, h) {
+				c.request = cmp.Or(c.request, op.invoke.Body)
+			}
+		}
 		switch {
 		case slices.ContainsFunc(d.others, func(e *trace.Event) bool { return e.Kind == nodes.ActionDrop }):
 			c.form, c.data = "dropped "+h.Type, nil
-		case h.Kind == nodes.ActionSend && h.Group != "" && strings.HasPrefix(h.Type, raftMessage):
+		case h.Kind == nodes.ActionSend && isRaft(h) && (h.Group != "" || len(s.ops) > 0):
 			c.weight *= 0.45 // the writes and the leaders show its effects
 		case c.Kind == DiskStep && len(s.effects(h, nodes.ActionLost)) > 0:
-			if c.weight >= major || slices.ContainsFunc(s.ops, func(op *operation) bool { return slices.Contains(op.carriers, h) }) {
+			if c.weight >= major || c.request != "" {
 				c.weight *= 1.25
 			}
 		case h.Kind == nodes.ActionSend && h.Node == h.Peer:
@@ -57,8 +63,10 @@ func (s *slice) candidates() (all []candidate) {
 	return all
 }
 
-// raftMessage starts the types of the messages of etcd's Raft library, which the designs use.
-const raftMessage = "Msg"
+// isRaft reports whether an event is a message of the Raft library of the designs, or of that of the course.
+func isRaft(e *trace.Event) bool {
+	return e.Group != "" && strings.HasPrefix(e.Type, "Msg") || strings.HasPrefix(e.Type, "raft_")
+}
 
 // withFault adds the start or the end of a fault to the steps, unless a step already shows its crash, pause or request.
 func withFault(all []candidate, f candidate) []candidate {
@@ -101,6 +109,11 @@ func rank(all []candidate) (steps []Step) {
 		taken.Key = n <= keySteps
 		for i := range all {
 			if c := &all[i]; c.weight < essential || c.fault != nil {
+				again := c.Kind == taken.Kind && slices.Equal(c.Lanes, taken.Lanes) && c.weight > 0.75*major
+				if again && c.request != "" && c.request == taken.request { // the same nodes store a request twice
+					c.weight *= 0.95
+					continue
+				}
 				if c.form == taken.form {
 					c.weight *= 0.75
 				}
@@ -117,7 +130,7 @@ func rank(all []candidate) (steps []Step) {
 }
 
 // overlap returns how much of c only passes on the data of another step, from 0 to 1. A later retry is news, and so is
-// the first write of a request.
+// the first write of a request, or a change of state.
 func (c *candidate) overlap(other *candidate) float64 {
 	if len(c.data) == 0 || (c.At-other.At).Abs() > foldWithin {
 		return 0
@@ -128,7 +141,7 @@ func (c *candidate) overlap(other *candidate) float64 {
 			shared++
 		}
 	}
-	if c.stores() != other.stores() {
+	if c.stores() != other.stores() || c.Changes != nil && c.Events == nil {
 		shared /= 2
 	}
 	return math.Pow(shared/float64(len(c.data)), 2)

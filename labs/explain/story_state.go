@@ -28,10 +28,10 @@ func (s *slice) isNamedIn(text string) bool {
 	})
 }
 
-// relevance rates a change by the data that it shares with the slice, and with the input of its call. It is 0 for Raft's
-// own state and for placeholders, and at least [minor] if the change has a name of the slice.
+// relevance rates a change by the data that it shares with the slice, and with the input of its call. It is 0 for
+// [bookkeeping] and for placeholders, and at least [minor] if the change has a name of the slice.
 func (s *slice) relevance(c state.Change, input []string) (score float64) {
-	if strings.Contains(c.Path, "].log.") || strings.HasPrefix(c.After, "<") || c.Before+c.After == "{}" {
+	if bookkeeping.MatchString(c.Path) || strings.HasPrefix(c.After, "<") || c.Before+c.After == "{}" {
 		return 0
 	}
 	before, after := difference(c.Before, c.After)
@@ -70,7 +70,14 @@ func (s *slice) inputOf(c inspect.Step) (data []string) {
 // withBestChanges returns a call with its changes in the order of their relevance.
 func (s *slice) withBestChanges(c inspect.Step) inspect.Step {
 	whole := "" // a value that is now shown in one piece; its parts have not been removed
+	paths := map[string]bool{}
+	for _, change := range c.Changes {
+		paths[change.Path] = true
+	}
 	c.Changes = slices.DeleteFunc(c.Changes, func(change state.Change) bool {
+		if paths[strings.TrimSuffix(change.Path, shortPath(change.Path))+"ID"] { // a list comes or goes with its record
+			return true
+		}
 		if change.Before == "" {
 			whole = change.Path
 		}
@@ -87,16 +94,21 @@ func (s *slice) withBestChanges(c inspect.Step) inspect.Step {
 
 // withStates returns the steps with their Changes, and with a further step for each call that changed relevant state.
 // Replicas that apply the same entries, or restart together, share a step.
-func (s *slice) withStates(all []candidate, calls []inspect.Step) []candidate {
+func (s *slice) withStates(all []candidate, in incident) []candidate {
 	var groups [][]inspect.Step
-	for _, c := range calls {
+	commandOf := func(c inspect.Step) string { return entryParts.ReplaceAllString(c.Applied[0], "$1 $2") }
+	writers := map[string]bool{} // the commands that change the key, by group and first word
+	for _, c := range in.calls {
+		if len(c.Applied) == 1 && s.changesKey(c) {
+			writers[commandOf(c)] = true
+		}
 		if i := slices.IndexFunc(all, func(st candidate) bool {
 			return st.At == c.Cause.At && slices.Contains(st.Lanes, c.Cause.Node)
 		}); i >= 0 {
 			all[i].Changes = append(all[i].Changes, changeLines(c)...)
 		}
 		if c.Cause.Kind == nodes.ActionBoot {
-			c.Changes = notRestored(c, calls)
+			c.Changes = notRestored(c, in.calls)
 		}
 		i := slices.IndexFunc(groups, func(g []inspect.Step) bool {
 			return c.Cause.At-g[0].Cause.At < foldWithin && occasion(g[0]) == occasion(c) &&
@@ -109,8 +121,15 @@ func (s *slice) withStates(all []candidate, calls []inspect.Step) []candidate {
 		}
 	}
 	entries, applied := s.entryWeights(), map[string]bool{}
-	for _, g := range groups {
-		if c := s.stateStep(g, entries); c.weight > 0 {
+	sources := s.source(groups, in.reason)
+	for i, g := range groups {
+		c := s.stateStep(g, entries, in.appliers, sources[i])
+		if own := g[0].Applied; len(own) == 1 && writers[commandOf(g[0])] && !slices.ContainsFunc(g, s.changesKey) {
+			head, _, _ := strings.Cut(c.Text, "\n") // other commands of this kind do change the key
+			c.Text, c.form = head+quoted("nothing changes under "+s.key), "unchanged"
+			c.weight = 1.3 * entries[entryID(own[0])]
+		}
+		if c.weight > 0 {
 			all = append(all, c)
 			for _, entry := range g[0].Applied {
 				applied[entryID(entry)] = true
@@ -123,11 +142,52 @@ func (s *slice) withStates(all []candidate, calls []inspect.Step) []candidate {
 		}
 		if e := s.Event(c.Events[0]); applied[entryID(e.Text)] && s.syncState(e) == synced {
 			all[i].weight *= 0.5
-		} else if len(calls) > 0 && s.syncState(e) == syncedLater {
+		} else if len(in.calls) > 0 && s.syncState(e) == syncedLater {
 			all[i].weight *= 0.8
 		}
 	}
 	return all
+}
+
+// isData reports whether a change is neither [bookkeeping] nor to the volatile state of a leader.
+func isData(c state.Change) bool {
+	return !bookkeeping.MatchString(c.Path) && !strings.Contains(c.Path, ".lead.")
+}
+
+// changesKey reports whether a call changes data whose path or first field has the slice's key.
+func (s *slice) changesKey(c inspect.Step) bool {
+	return slices.ContainsFunc(c.Changes, func(change state.Change) bool {
+		return isData(change) && mentions(change.Path+firstField.FindString(change.After), s.key)
+	})
+}
+
+// source returns the first change that brings together the most values which the violation's reason names, under
+// the index of its group.
+func (s *slice) source(groups [][]inspect.Step, reason string) map[int]state.Change {
+	reason, _, _ = strings.Cut(reason, "[") // most elements of a quoted list are right
+	named := slices.DeleteFunc(words(reason), func(w string) bool { return w == "1" || slices.Contains(s.Clients, w) })
+	values := func(text string) int {
+		all := slices.Compact(slices.Sorted(slices.Values(words(fieldName.ReplaceAllString(text, " ")))))
+		return len(slices.DeleteFunc(all, func(w string) bool { return !slices.Contains(named, w) }))
+	}
+	best, group, most := state.Change{}, 0, 1
+	for i, g := range groups {
+		for _, c := range g[0].Changes {
+			if c.Before == "" || isReplaced(c) || !mentions(c.Path+" "+occasion(g[0]), s.key) || s.relevance(c, nil) < marginal {
+				continue
+			}
+			if n := values(shortPath(c.Path) + " " + c.After); n > max(most, values(shortPath(c.Path)+" "+c.Before)) {
+				best, group, most = c, i, n
+			}
+		}
+	}
+	return map[int]state.Change{group: best}
+}
+
+// isReplaced reports whether a position of a list holds a record with another name, as after an insertion.
+func isReplaced(c state.Change) bool {
+	was, is := firstField.FindString(c.Before), firstField.FindString(c.After)
+	return strings.Contains(shortPath(c.Path), "[#") && was != "" && is != "" && was != is
 }
 
 func changeLines(c inspect.Step) (lines []string) {
@@ -166,22 +226,31 @@ func occasion(c inspect.Step) string {
 }
 
 // stateStep returns the step for calls with the same input. Its weight is 0 if they have no bearing on the slice.
-func (s *slice) stateStep(calls []inspect.Step, entries map[string]float64) candidate {
+// source is their result of [slice.source], or zero.
+func (s *slice) stateStep(calls []inspect.Step, entries map[string]float64, appliers map[string][]call, source state.Change) candidate {
 	first := calls[0]
 	c := candidate{Step: Step{At: first.Cause.At, Kind: NodeStep, Changes: changeLines(first)}}
+	last := c.At
 	for _, call := range calls {
-		c.Lanes = append(c.Lanes, call.Cause.Node)
+		c.Lanes, last = append(c.Lanes, call.Cause.Node), call.Cause.At
 	}
 	slices.Sort(c.Lanes)
-	changes, lines := s.foldChanges(calls)
+	changes, lines := s.foldChanges(calls, source)
 	if len(changes) > 0 && s.relevance(changes[0], nil) >= minor {
 		c.weight = minor
 		if !slices.ContainsFunc(s.ops, func(op *operation) bool { return !op.related && op.isStored() }) {
 			c.weight = 0.8 * major // the violation cites no write, so any change of its key may matter
 		}
 		if changes[0].After == "" && (first.Cause.Kind != nodes.ActionReceive || len(first.Applied) > 0) {
-			c.weight = 1.1 * major // data disappears, and no message says so
+			c.weight = 1.1 * major * nearness(s.core(), c.At, c.At) // data disappears, and no message says so
 		}
+	}
+	during := func(op *operation) bool { return !op.related && op.invoke.At <= c.At && c.At <= op.last().At }
+	if len(first.Applied) > 0 && s.changesKey(first) && entries[entryID(first.Applied[0])] < 0.8*major && slices.ContainsFunc(s.ops, during) {
+		c.weight = max(c.weight, 1.1*major) // another command changes the key during a cited operation
+	}
+	if source.Path != "" {
+		c.weight = 0.95 * essential
 	}
 	if field, n := mostRemoved(first.Changes); n > maxStepChanges || n > 0 && len(first.Applied) == 0 {
 		lines += quoted(fmt.Sprintf("on %s, %s loses %s", first.Cause.Node, field, count(n, "element")))
@@ -191,18 +260,26 @@ func (s *slice) stateStep(calls []inspect.Step, entries map[string]float64) cand
 		c.weight *= 0.7
 	}
 	c.Label = occasion(first)
-	c.Text = "On " + s.list(c.Lanes) + spread(c.At, calls[len(calls)-1].Cause.At) + ", after " + c.Label + ":"
+	c.Text = "On " + s.list(c.Lanes) + spread(c.At, last) + ", after " + c.Label + ":"
 	if len(first.Applied) > 0 {
 		entry := slices.MaxFunc(first.Applied, func(a, b string) int { return cmp.Compare(entries[entryID(a)], entries[entryID(b)]) })
 		group, _, _ := strings.Cut(entry, ",")
 		c.weight = max(c.weight, 1.1*entries[entryID(entry)])
 		c.Label, c.data = entryID(entry), words(entry)
-		c.Text = s.list(c.Lanes) + spread(c.At, calls[len(calls)-1].Cause.At) + verb(c.Lanes, " applies ", " apply ")
+		_, c.request, _ = strings.Cut(entry, ": ")
+		when, more := spread(c.At, last), 0
+		for _, a := range appliers[entry] { // the changes of these replicas are not known
+			if a.at >= c.At && a.at < c.At+foldWithin && !slices.Contains(c.Lanes, a.node) {
+				more++
+				when = fmt.Sprintf(" (and %d more by %.3f)", more, max(last, a.at).Seconds())
+			}
+		}
+		c.Text = strings.Join(c.Lanes, ",") + when + verb(c.Lanes, " applies ", " apply ")
 		if n := len(first.Applied); n > 1 {
 			c.Text += fmt.Sprintf("%d entries, with ", n)
 			c.weight /= math.Pow(float64(n), 0.15)
 		}
-		c.Text += group + " " + s.shortened(c.Label)
+		c.Text += group + " " + s.shortened(s.withoutRequests(c.Label))
 	}
 	if len(changes) > 0 && mentions(shortPath(changes[0].Path), s.key) {
 		c.weight *= 1.15
@@ -218,7 +295,7 @@ func mostRemoved(changes []state.Change) (field string, n int) {
 	for _, c := range changes {
 		name, _, _ := strings.Cut(shortPath(c.Path), "[")
 		switch {
-		case !strings.Contains(c.Path, "].state.") || !strings.HasSuffix(c.Path, "]"):
+		case !strings.Contains(c.Path, "].state.") || !strings.HasSuffix(c.Path, "]") || !isData(c):
 		case c.After == "":
 			counts[name]++
 		case c.Before == "": // the element may only have moved
@@ -235,11 +312,15 @@ func mostRemoved(changes []state.Change) (field string, n int) {
 
 // foldChanges returns the most relevant changes of calls with the same input, and a line for each. A line names its
 // nodes unless all calls made that change.
-func (s *slice) foldChanges(calls []inspect.Step) (best []state.Change, lines string) {
+func (s *slice) foldChanges(calls []inspect.Step, source state.Change) (best []state.Change, lines string) {
 	lanes, scores, input := map[state.Change][]string{}, map[state.Change]float64{}, s.inputOf(calls[0])
 	var all []state.Change
+	byText := map[string]state.Change{} // replicas may differ in fields that a line does not show
 	for _, call := range calls {
 		for _, c := range call.Changes {
+			text := c.Path + s.changeText("", c)
+			c = cmp.Or(byText[text], c)
+			byText[text] = c
 			if lanes[c] == nil {
 				all = append(all, c)
 				scores[c] = s.relevance(c, input)
@@ -247,6 +328,7 @@ func (s *slice) foldChanges(calls []inspect.Step) (best []state.Change, lines st
 			lanes[c] = append(lanes[c], call.Cause.Node)
 		}
 	}
+	scores[source] += essential
 	all = slices.DeleteFunc(all, func(c state.Change) bool { return scores[c] < marginal })
 	shared := func(c state.Change) float64 { return scores[c] * float64(len(calls)+len(lanes[c])) }
 	slices.SortStableFunc(all, func(a, b state.Change) int { return cmp.Compare(shared(b), shared(a)) })
@@ -256,7 +338,8 @@ func (s *slice) foldChanges(calls []inspect.Step) (best []state.Change, lines st
 			neighbor := inList && strings.HasPrefix(shortPath(o.Path), list) && slices.Equal(lanes[o], lanes[c])
 			return neighbor || o.Before == c.Before && o.After == c.After
 		}
-		if len(best) == maxTextChanges || slices.ContainsFunc(best, repeats) || len(best) > 0 && shared(c) < 0.7*shared(best[0]) {
+		weak := len(best) > 0 && (scores[c] < minor || !isData(c) || shared(c) < 0.8*shared(best[0]))
+		if len(best) == maxTextChanges || slices.ContainsFunc(best, repeats) || weak {
 			continue
 		}
 		best = append(best, c)
@@ -273,9 +356,12 @@ func (s *slice) foldChanges(calls []inspect.Step) (best []state.Change, lines st
 func (s *slice) changeText(prefix string, c state.Change) string {
 	const width, least = 64, 24
 	prefix += shortPath(c.Path)
+	if name := firstField.FindString(c.Before); name != "" && name == firstField.FindString(c.After) && strings.Contains(prefix, "[#") {
+		prefix += " (" + name[1:] + ")"
+	}
 	room := max(width-len(prefix), least)
 	switch {
-	case c.Before == "":
+	case c.Before == "" || isReplaced(c):
 		return prefix + " = " + clip(c.After, room)
 	case c.After == "" && !strings.HasSuffix(c.Path, "]"):
 		return prefix + ": " + clip(c.Before, room-len("-> unset")) + " -> unset"
@@ -300,13 +386,18 @@ func (s *slice) valueText(value string, n int) string {
 	if short := clip(value, n); s.isNamedIn(short) || !s.isNamedIn(value) {
 		return short
 	}
-	named := slices.DeleteFunc(strings.Fields(value), func(field string) bool { return !s.isNamedIn(field) })
-	return clip("… "+strings.Join(named, " … ")+" …", n)
+	fields := strings.Fields(value)
+	return clip(fields[0]+" … "+fields[max(0, slices.IndexFunc(fields, s.isNamedIn))]+" …", n)
 }
 
 var (
 	lastElement = regexp.MustCompile(`\w+(\[[^]]*\])+[^[\]]*$`)
+	entryParts  = regexp.MustCompile(`^([^,]*),.*?: (\S*).*`)
+	fieldName   = regexp.MustCompile(`\w+[:[]|#\d+`) // or a position
 	fieldStart  = regexp.MustCompile(` \w+:`)
+	// bookkeeping matches the paths of Raft's own state, of waiting clients, and of copies of the last command.
+	bookkeeping = regexp.MustCompile(`\]\.(log\.|(state\.)?index$)|\.(last\[|writing\b|waiting\[)`)
+	firstField  = regexp.MustCompile(`^\{\w+:\pL[^ {}]*`) // if it is a name
 	checksum    = regexp.MustCompile(`:\d{17,}$`)
 )
 

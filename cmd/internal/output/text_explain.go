@@ -167,12 +167,12 @@ func (p *printer) needs(x *explain.Explanation, d detail) {
 	faultless := page.Faultless(x)
 	if d != (detail{}) {
 		if text := cmp.Or(needsSummary(x.Faults), faultless); text != "" {
-			p.hanging("Faults: ", text, min(d.textLines, 3))
+			p.hanging("", text, d.textLines)
 		}
 		return
 	}
 	if len(x.Faults) > 0 || faultless != "" {
-		p.Text("Faults: " + faultless)
+		p.Text(cmp.Or(faultless, "Faults:"))
 	}
 	for _, f := range x.Faults {
 		text := page.FaultText(f.Window) + " at " + page.Clock(f.Window.Start) + phrase.Colon(f.Reason)
@@ -189,24 +189,28 @@ func needsSummary(faults []explain.Fault) string {
 			switch {
 			case !f.Kept || f.Need != need:
 			case f.Window.Kind == trace.AdminAction:
-				names = append(names, page.FaultText(f.Window))
+				names = append(names, "the admin action "+f.Window.Form)
 			default:
 				names = append(names, page.FaultText(f.Window)+" at "+page.Clock(f.Window.Start))
 			}
 		}
-		switch list := strings.Join(names, "; "); {
+		switch list := strings.Join(names, " and "); {
 		case names == nil:
+		case need == explain.Necessary:
+			parts = append(parts, "The failure needs "+list+".")
 		case need == explain.Unclear:
-			parts = append(parts, "perhaps necessary: "+list+".")
+			parts = append(parts, "The failure may need "+list+".")
 		case need == explain.Unnecessary && len(names) > 1:
-			parts = append(parts, fmt.Sprintf("%d not necessary, each by itself.", len(names)))
-		case need == explain.Untested && len(names) > 2:
-			parts = append(parts, fmt.Sprintf("%d not tested.", len(names)))
+			parts = append(parts, fmt.Sprintf("%d faults or admin actions can each be left out.", len(names)))
+		case need == explain.Unnecessary:
+			parts = append(parts, "The run also fails without "+list+".")
+		case len(names) > 2:
+			parts = append(parts, fmt.Sprintf("%d faults or admin actions were not tested.", len(names)))
 		default:
-			parts = append(parts, string(need)+": "+list+".")
+			parts = append(parts, "Not tested: "+list+".")
 		}
 	}
-	return strings.Join(parts, "\n")
+	return strings.Join(parts, " ")
 }
 
 // certainty prints the summary, and a plot over time with a row for each kind of continuation.

@@ -27,7 +27,7 @@ func (p *printer) story(x *explain.Explanation, d detail) {
 			p.Paragraph("It states: " + x.Violation.Statement)
 		}
 		p.hanging("", "In this run, "+phrase.Sentence(page.Reason(x)), d.textLines)
-		if forwarding := page.Forwarding(x.Story); forwarding != "" {
+		if forwarding := page.Forwarding(x.Story); verbose && forwarding != "" {
 			p.Paragraph(forwarding)
 		}
 	} else if x.Trace != nil {

@@ -52,7 +52,7 @@ func Forwarding(s explain.Story) string {
 	if s.Forwarder == "" {
 		return ""
 	}
-	return fmt.Sprintf("The reply came from the state of %s; %s only passed it on.", s.Node, s.Forwarder)
+	return fmt.Sprintf("The request was forwarded, and %s passed on the reply of %s.", s.Forwarder, s.Node)
 }
 
 // Reduction says how much smaller the explained run is than the original. It returns "" if the run was not shrunk.
