@@ -138,7 +138,7 @@ picture: lab
 	until page=$$(grep -so 'http://.*' $$store/up); do kill -0 $$up || exit 1; sleep 1; done; \
 	$(chromium) --timeout=10000 --window-size=1280,800 --screenshot=docs/playground.png "$$page"; } && \
 	{ ./lab explain --store $$store --quiet; \
-	$(headless) --window-size=1280,700 --screenshot=docs/explain.png file://$$store/latest/explain.html; }
+	$(headless) --window-size=1280,850 --screenshot=docs/explain.png file://$$store/latest/explain.html; }
 
 format-check:
 	@unformatted=$$(gofmt -l .); test -z "$$unformatted" || { echo "not formatted by gofmt:" $$unformatted; exit 1; }
