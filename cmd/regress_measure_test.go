@@ -192,7 +192,7 @@ faults:
 	wantAll(t, text, "time: 8s")
 	typeShop(t, Failed, "lab regress r.yaml")
 	put(t, "r.yaml", strings.Replace(text, "30 acks", "30000 acks", 1))
-	wantAll(t, typeShop(t, Unknown, "lab regress r.yaml"), "cues")
+	wantAll(t, typeShop(t, Unknown, "lab regress r.yaml"), `"30000 acks"`)
 }
 
 // undecidedLab has one guarantee. It passes in the first run of each period, and has the given result in the others.
