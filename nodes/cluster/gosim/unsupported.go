@@ -49,6 +49,23 @@ func (c *Cluster) UnsupportedCalls() (all []nodes.UnsupportedCall) {
 // the program, or returns "".
 func (c *Cluster) UnsupportedUse() string { return c.firstUnsupported }
 
+// Missing returns the requests that the simulator could not serve on a machine, or on any machine if id is "". Those are
+// the unsupported calls, and the last refused calls and absent files of /proc and /sys.
+func (c *Cluster) Missing(id nodes.ID) (all []string) {
+	for _, u := range c.unsupportedCalls {
+		if id == "" || u.Node == id {
+			all = append(all, u.What)
+		}
+	}
+	for _, m := range c.machines {
+		if id == "" || m.member.ID == id {
+			all = append(all, m.Missing...)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
 // reportUnsupported records a system call or feature that the simulated kernel lacks. It logs the first use by any
 // program in the cluster.
 func (m *machine) reportUnsupported(what string) {

@@ -33,6 +33,21 @@ func (m *Machine) newProcess(program Program) *Process {
 	return p
 }
 
+// CreateInit sets Machine.Init if the new process is the only one. As under docker run --init, process 1 has the user, the
+// environment and the output with which that process starts.
+func (p *Process) CreateInit() {
+	m := p.Machine
+	if m.Profile == Original || len(m.processes) > 1 {
+		return
+	}
+	m.Init = &Process{
+		Machine: m, Program: p.Program, PID: ParentPID, Group: ParentPID, Session: ParentPID, Name: "docker-init",
+		Started: p.Started, Credentials: p.Credentials, Ulimits: p.Ulimits, stdin: &Pipe{},
+	}
+	m.Init.Program.Args = append([]string{"/sbin/docker-init", "--"}, p.Program.Args...)
+	m.Init.openStandardFiles()
+}
+
 // NameAfter sets the name of the process to that of a file, as execve does.
 func (p *Process) NameAfter(file string) {
 	name := path.Base(file)
@@ -69,6 +84,7 @@ func (p *Process) inherit(parent *Process) {
 	p.Parent, p.Group, p.Session = parent.PID, parent.Group, parent.Session
 	p.Name, p.Credentials = parent.Name, parent.Credentials
 	p.Ulimits, p.budget = parent.Ulimits, parent.budget
+	p.Auxv = parent.Auxv
 	p.Program.Exited = func(Exit) {}
 	for fd, d := range parent.files {
 		if d != nil {

@@ -30,6 +30,7 @@ type Clock interface {
 
 // A Config describes a machine.
 type Config struct {
+	Profile  Profile
 	Hostname string
 	Address  netip.Addr
 	Loop     Loop
@@ -65,6 +66,10 @@ type Machine struct {
 	// OnOutside is called when a program tries to reach a name or a TCP address outside the network, or the socket of a
 	// daemon that the machine lacks. It may be nil.
 	OnOutside func(target string)
+	// Init describes process 1 for /proc. It never runs, and may be nil.
+	Init *Process
+	// Missing has the last refused calls and absent kernel files that programs have requested; see [Machine.NoteMissing].
+	Missing []string
 	// Caller is the process whose system call is being handled, or nil.
 	Caller *Process
 	// CallLimit, if it is positive, is the number of system calls that a program may make beyond its allowance; see
@@ -135,6 +140,13 @@ func (m *Machine) OnExit(f func(*Process)) { m.onExit = append(m.onExit, f) }
 
 // Processes returns the live processes, oldest first.
 func (m *Machine) Processes() []*Process { return slices.Clone(m.processes) }
+
+// NoteMissing records a request for a call or a file that some real machines lack too. It has no effect on a verdict.
+func (m *Machine) NoteMissing(what string) {
+	const most = 8
+	m.Missing = append(slices.DeleteFunc(m.Missing, func(other string) bool { return other == what }), what)
+	m.Missing = m.Missing[max(0, len(m.Missing)-most):]
+}
 
 // Monotonic reads the monotonic clock.
 func (m *Machine) Monotonic() time.Duration { return m.Clock.Elapsed() - m.booted + uptimeAtBoot }

@@ -104,6 +104,43 @@ func addressLength(modRM, sib byte) int {
 	return n
 }
 
+// rexOf returns the REX prefix among the prefixes of an instruction, or 0.
+func rexOf(prefixes []byte) byte {
+	if len(prefixes) == 0 || prefixes[len(prefixes)-1]&0xf0 != 0x40 {
+		return 0
+	}
+	return prefixes[len(prefixes)-1]
+}
+
+// numbered returns the register that has a number in instructions.
+func (r *registers) numbered(n byte) *uint64 {
+	return [...]*uint64{
+		&r.Rax, &r.Rcx, &r.Rdx, &r.Rbx, &r.Rsp, &r.Rbp, &r.Rsi, &r.Rdi,
+		&r.R8, &r.R9, &r.R10, &r.R11, &r.R12, &r.R13, &r.R14, &r.R15,
+	}[n]
+}
+
+// operandAddress returns the address of a memory operand, which starts with its ModRM byte. end is the address of the
+// next instruction.
+func (r *registers) operandAddress(rex byte, operand []byte, end uint64) (address uint64) {
+	const hasSIB, noIndex, noBase = 4, 4, 5
+	mode, base, displacement := operand[0]>>6, operand[0]&7, operand[1:]
+	if base == hasSIB {
+		sib := operand[1]
+		base, displacement = sib&7, operand[2:]
+		end = 0 // the address is never relative to the instruction
+		index := rex&2<<2 | sib>>3&7
+		if index != noIndex {
+			address = *r.numbered(index) << (sib >> 6)
+		}
+	}
+	long := uint64(int32(le.Uint32(displacement)))
+	if mode == 0 && base == noBase {
+		return address + end + long
+	}
+	return address + *r.numbered(rex&1<<3 | base) + [...]uint64{0, uint64(int8(displacement[0])), long}[mode]
+}
+
 // flow returns where execution can continue after an instruction: at the next one, and at a distance from its end.
 func flow(instruction []byte) (continues bool, distance int, jumps bool) {
 	b := instruction[countPrefixes(instruction):]

@@ -50,7 +50,7 @@ func TestPatchesAndLengthsAgreeWithObjdump(t *testing.T) {
 			}
 			address, _ := strconv.ParseUint(m[1], 16, 64)
 			code := o.bytesAt(address, uint64(len(strings.Fields(m[2]))))
-			if slices.Contains([]string{"cpuid", "rdtsc", "rdtscp", "rdrand", "rdseed", "rdpid"}, m[3]) {
+			if slices.Contains(strings.Fields("cpuid rdtsc rdtscp rdrand rdseed rdpid xgetbv xsave xsave64"), m[3]) {
 				want = append(want, address+uint64(countPrefixes(code)))
 			}
 			// Other files have data between their functions.

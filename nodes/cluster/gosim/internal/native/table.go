@@ -46,7 +46,12 @@ func partial(names string, h handler, note string) Row {
 func ignored(names string, h handler) Row { return Row{Names: names, Level: Ignored, handler: h} }
 func refused(names string, h handler) Row { return Row{Names: names, Level: Refused, handler: h} }
 
-func absent(*thread, *kernel.Call) (int64, error) { return 0, unix.ENOSYS }
+func absent(t *thread, c *kernel.Call) (int64, error) {
+	if c.Number != unix.SYS_RSEQ && c.Number != unix.SYS_CLONE3 { // glibc tries these in every program
+		t.Machine.NoteMissing(abi.CallName(c.Number))
+	}
+	return 0, unix.ENOSYS
+}
 
 // A Topic is a part of the table of system calls.
 type Topic struct {
@@ -101,7 +106,7 @@ func processRows() []Row {
 		full("getsid", (*thread).getsid),
 		full("setsid", (*thread).setsid),
 		partial("prctl", (*thread).prctl,
-			"Names, capabilities, subreapers and the parent-death signal work. A few other options are only stored."),
+			"Names, capabilities, subreapers, `PR_GET_AUXV` and the parent-death signal work. A few other options are only stored."),
 		partial("arch_prctl", (*thread).archPrctl, "Only the bases of FS and GS."),
 		partial("personality", (*thread).personality, "Only `PER_LINUX`."),
 		refused("clone3 execveat pidfd_open pidfd_send_signal pidfd_getfd rseq kcmp perf_event_open bpf", absent),

@@ -15,6 +15,15 @@ import (
 
 // This file makes the directories /proc/PID. In the functions that render a file, the call is that of the reader.
 
+// initTask returns the task of process 1.
+func (fs *FS) initTask() *task {
+	p := fs.machine.Init
+	if fs.pid1 == nil || fs.pid1.process != p {
+		fs.pid1 = &task{process: p, umask: 0o022, cwd: fs.root, executable: p.Program.Args[0]}
+	}
+	return fs.pid1
+}
+
 // processDir returns the task's directory in /proc, which belongs to the current user of the process.
 func (t *task) processDir(proc *inode) *inode {
 	if t.proc == nil {
@@ -49,6 +58,9 @@ func (t *task) newProcessDir(proc *inode) *inode {
 	dir.putTexts(networkTables(p.Machine))
 	if p.Guest != nil {
 		dir.putTexts([]textFile{{"maps", t.maps}})
+	}
+	if p.Guest != nil && p.Machine.Profile != kernel.Original {
+		dir.putTexts([]textFile{{"auxv", func(call) string { return string(p.Auxv) }}})
 	}
 	dir.put("exe", unix.S_IFLNK|0o777).link = func(call) (string, *inode) { return t.executable, nil }
 	dir.put("root", unix.S_IFLNK|0o777).link = func(c call) (string, *inode) {

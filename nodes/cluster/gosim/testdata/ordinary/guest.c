@@ -253,7 +253,35 @@ static void cpu(void) {
 	printf("model %x, counter follows the clock %d, table %x %x\n", a, ticks / 2000000000 == now.tv_sec, table[0], table[2]);
 	printf("random %lx\n", random);
 }
+
+static void clear_vectors(int signal) { __asm__ volatile("vzeroall"); }
+static void *keep_clearing(void *unused) { for (;; usleep(100)) clear_vectors(0); }
+
+// avx reports the level of the processor, and whether a whole AVX register survives a handler, another thread and xsave.
+static void avx(void) {
+	printf("v3: %d\n", !!__builtin_cpu_supports("x86-64-v3"));
+	if (!__builtin_cpu_supports("avx2")) return;
+	static unsigned char area[4096] __attribute__((aligned(64)));
+	long in[4] = {1, 2, 3, 4}, out[4], pause[2] = {0, 10000000};
+	pthread_t id;
+	pthread_create(&id, 0, keep_clearing, 0);
+	signal(SIGUSR1, clear_vectors);
+#define ACROSS(name, code, rax, rdi, rsi) \
+	__asm__ volatile("vmovdqu %1, %%ymm9; mov %2, %%eax; xor %%edx, %%edx;" code "; vmovdqu %%ymm9, %0" : "=m"(out) \
+		: "m"(in), "i"(rax), "D"(rdi), "S"(rsi) : "rax", "rcx", "rdx", "r11", "xmm9", "memory"); \
+	printf(name ": %d\n", !memcmp(in, out, sizeof in))
+	ACROSS("handler", "syscall", SYS_tkill, gettid(), SIGUSR1);
+	ACROSS("thread", "syscall", SYS_nanosleep, pause, 0L);
+	ACROSS("indexed", "mov %%rsi, %%r11; xsave64 -64(%%rdi,%%r11,8); vzeroall; xrstor64 (%%rdi)", 6, area, 8L);
+	unsigned enabled;
+	memset(area, 0, sizeof area);
+	__asm__ volatile("vzeroall; xsave %0" : "+m"(area) : "a"(0xee), "d"(0));
+	__asm__ volatile("xgetbv" : "=a"(enabled) : "c"(0) : "rdx");
+	printf("enabled %x, in use %x\n", enabled, area[512]);
+}
 #else
+static void avx(void) {}
+
 // The table has the bytes of an instruction that reads the counter, and must not be patched.
 static const unsigned table[] = {0xd53be040};
 
@@ -303,6 +331,18 @@ static void registers(void) {
 	printf("%s: %d\n", getpid() == self ? "parent" : "child", kept);
 }
 
+// auxv compares the kernel's copies of the auxiliary vector with the one on the stack, in a child.
+static void auxv(void) {
+	enum { GET_AUXV = 0x41555856 };
+	if (fork() && wait(0)) return;
+	char **stack = environ, file[1024], copy[1024] = {};
+	while (*stack++) {}
+	long n = read(open("/proc/self/auxv", O_RDONLY), file, sizeof file);
+	printf("file: %d\n", n > 16 && !memcmp(file, stack, n));
+	long size = syscall(SYS_prctl, GET_AUXV, copy, 16L, 0L, 0L);
+	printf("prctl: %d\n", size >= n && !memcmp(copy, stack, 16) && !copy[16]);
+}
+
 static volatile int flag;
 static void spin(void) { while (!flag) {} }
 static void threaded_spin(void) { pthread_t id; pthread_create(&id, 0, rest, 0); sleep(2); spin(); }
@@ -344,7 +384,7 @@ int main(int argc, char **argv) {
 		CASE(fill), CASE(grow), CASE(threads), CASE(mappings), CASE(addresses), CASE(cpu), CASE(spin), CASE(crash),
 		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls), CASE(zombies), CASE(yield),
 		CASE(threaded_spin), CASE(objects), CASE(remap), CASE(advice), CASE(hoard), CASE(registers),
-		CASE(outlive), CASE(lease),
+		CASE(outlive), CASE(lease), CASE(avx), CASE(auxv),
 	};
 	setlinebuf(stdout);
 	args = argv + 2;
