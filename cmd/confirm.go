@@ -134,7 +134,7 @@ func (c *confirmation) compare(saved, run *labs.Run) string {
 	}
 	before, now := saved.Signatures(), run.Signatures()
 	for _, signature := range before {
-		if slices.Contains(now, signature) {
+		if len(labs.Known{{Signature: signature}}.New(now)) < len(now) {
 			return "confirmed on " + c.hosts + ": " + signature
 		}
 	}

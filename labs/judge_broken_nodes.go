@@ -30,7 +30,11 @@ func (run *Run) breakage() (history.Verdict, string) {
 	if run.tooManyCrashes() && !b.RuntimeLimit { // "was stopped" says so already
 		text += ", so the run ended early"
 	}
-	return verdict, text + doubt
+	text += doubt
+	if b.Advice != "" {
+		text += "; " + b.Advice
+	}
+	return verdict, text
 }
 
 // checked returns the history that the checkers read. It has no stalls; see [soften.Judge].

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/labs/internal/outage"
 	"faultlab/nodes"
 )
 
@@ -68,6 +69,7 @@ func (known Known) Covers(signatures []string) bool {
 
 func (known Known) index(signature string) int {
 	return slices.IndexFunc(known, func(f KnownFailure) bool {
-		return f.Signature == signature || f.Signature == signatureID(signature)+"/*"
+		former := f.Signature == outage.ID && outage.Is(signature)
+		return former || f.Signature == signature || f.Signature == signatureID(signature)+"/*"
 	})
 }

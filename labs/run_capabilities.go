@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"faultlab/checker/history"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/coverage"
@@ -82,6 +83,13 @@ type linkRefuser interface {
 type restarter interface {
 	nemesis.Together
 	Exited() []nodes.ID
+}
+
+// A supervisor is a cluster that watches its servers during the recovery phase, and may repair them.
+type supervisor interface {
+	// Supervise is polled with the history so far and Lab.Writes. If it returns the event of a repair, the phase starts
+	// again. The phase ends early only if the servers are stable.
+	Supervise(context.Context, *history.History, func(*history.Op) bool) (repair any, stable bool, err error)
 }
 
 // An instrumented cluster reports the code coverage of its nodes.

@@ -160,7 +160,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	}
 	if job := e.job.staged(); job != nil {
 		err = e.finishJob(ctx, job, end)
-	} else if err = e.runRecovery(ctx, p, end); err == nil {
+	} else if err = e.runRecovery(ctx, &p, end); err == nil {
 		err = e.stopJob(ctx, end)
 	}
 	if err != nil {
@@ -253,17 +253,19 @@ func (e *engine) runUntil(ctx context.Context, to, end time.Duration) error {
 }
 
 // runRecovery runs the cluster to the end of the recovery phase, or until the workload reports that the phase has
-// lasted long enough; see [Settler].
-func (e *engine) runRecovery(ctx context.Context, p phases, end time.Duration) error {
+// lasted long enough; see [Settler]. A repair postpones the end of the run in p.
+func (e *engine) runRecovery(ctx context.Context, p *phases, end time.Duration) error {
 	if e.lab.Defaults.Staggered {
 		return e.runIdleRecovery(ctx, p.rest, end)
 	}
 	s, settles := e.work.(Settler)
-	settled := func() bool { return settles && (len(e.run.Broken) > 0 || s.Settled()) }
+	operator, supervised := e.cluster.(supervisor)
+	start, stable := e.h.Healed, true
+	settled := func() bool { return settles && (len(e.run.Broken) > 0 || stable && s.Settled()) }
 	loaded := func() bool { return e.work != nil || e.lab.Assertions != nil || e.job != nil && !e.job.Ended() }
 	var disksDue time.Duration
 	for ctx.Err() == nil && loaded() && !e.tooManyCrashes() && !settled() {
-		now, to := e.cluster.Now(), p.recoveryEnd(e.h.Healed, e.stalledSince(e.h.Healed))
+		now, to := e.cluster.Now(), p.recoveryEnd(start, e.stalledSince(start))
 		if now >= to {
 			break
 		}
@@ -274,6 +276,19 @@ func (e *engine) runRecovery(ctx context.Context, p phases, end time.Duration) e
 		}
 		if err := e.step(min(now+checkInterval, to), end); err != nil {
 			return err
+		}
+		if !supervised || e.lab.Writes == nil {
+			continue
+		}
+		repair, steady, err := operator.Supervise(ctx, e.h, e.lab.Writes)
+		if err != nil && ctx.Err() == nil {
+			return err
+		}
+		stable = steady
+		if repair != nil {
+			p.end += e.cluster.Now() - start
+			start = e.cluster.Now()
+			e.Event(start, "", repair)
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/outage"
 )
 
 // A Group is a set of runs that did not pass and share a cause: the signature of a failure, or an undecided
@@ -56,7 +57,8 @@ func cheaper(a, b *Example) *Example {
 
 // Groups divides the runs that did not pass into few groups. It greedily takes the runs with the most frequent signature,
 // and repeats with the rest, because one bug usually violates several guarantees, and a different subset in each run.
-// Crashes are taken first and availability after safety, so that a common consequence does not merge different bugs.
+// Crashes and exits are taken first and availability after safety, so that a common consequence does not merge
+// different bugs.
 func (s *Sum) Groups() []Group {
 	groups, _ := s.groups()
 	return groups
@@ -109,7 +111,7 @@ func (s *Sum) precedence(t symptom, runs int) []int {
 	at := slices.IndexFunc(s.Guarantees, func(p Part) bool { return p.ID == id })
 	if !t.failed {
 		rank = math.MaxInt
-	} else if at >= 0 {
+	} else if at >= 0 && !outage.IsExit(t.name) {
 		rank = 1 + Guarantee{ID: id, Tier: s.Guarantees[at].Tier}.rank()
 	}
 	return []int{-int(t.verdict), excused, rank, -runs, at}

@@ -37,6 +37,8 @@ type Sum struct {
 
 	Unsupported []string `json:"unsupported,omitempty"` // of all runs; see [Run.Unsupported]
 	Skipped     []string `json:"skipped,omitempty"`     // of all runs, sorted; see Run.Skipped
+
+	Warnings map[string]int `json:"warnings,omitempty"` // the number of runs with each kind of exit or repair
 }
 
 // A Part holds the verdict counts of one guarantee in a [Sum], like a [Count] without the name and statement. It also
@@ -159,6 +161,7 @@ func (s *Set) sum(should, could []bool) *Sum {
 		sum.Impact = sum.Impact.plus(l.Impact.sum(l.Seed))
 		sum.Unsupported = union(sum.Unsupported, l.unsupported)
 		sum.addSkipped(l.skipped)
+		sum.addWarnings(l.warnings)
 		sum.addSamples(l.samples)
 		if l.interrupted {
 			sum.Interrupted++
@@ -193,6 +196,30 @@ func (s *Set) sum(should, could []bool) *Sum {
 func (s *Sum) addSkipped(more []string) {
 	all := union(s.Skipped, more)
 	s.Skipped = all[:min(len(all), skippedKept)]
+}
+
+// A summarizedEvent is an event of which a multi-seed run warns, unless its summary is "".
+type summarizedEvent interface{ Summary() string }
+
+// warnings returns Sum.Warnings for this run alone.
+func (run *Run) warnings() map[string]int {
+	all := map[string]int{}
+	for _, e := range run.History.Events {
+		event, is := e.Event.(summarizedEvent)
+		if is && event.Summary() != "" {
+			all[strings.TrimSpace(e.Node+" "+event.Summary())] = 1
+		}
+	}
+	return all
+}
+
+func (s *Sum) addWarnings(more map[string]int) {
+	for text, runs := range more {
+		if s.Warnings == nil {
+			s.Warnings = map[string]int{}
+		}
+		s.Warnings[text] += runs
+	}
 }
 
 // addSamples adds counts to s.Samples. The lists are sorted, so the order of the runs does not matter.
@@ -344,6 +371,7 @@ func (s *Sum) Add(other *Sum) error {
 	s.Interrupted += other.Interrupted
 	s.Unsupported = union(s.Unsupported, other.Unsupported)
 	s.addSkipped(other.Skipped)
+	s.addWarnings(other.Warnings)
 	s.addSamples(other.Samples)
 	s.pool()
 	s.StepsHit += other.StepsHit

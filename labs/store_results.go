@@ -70,6 +70,7 @@ type Break struct {
 	RuntimeLimit bool   `json:"runtime_limit,omitempty"`
 	Stack        string `json:"stack,omitempty"`
 	Cause        string `json:"cause,omitempty"` // only in run.json
+	Advice       string `json:"advice,omitempty"`
 }
 
 // Results returns the results of a run that was judged.
@@ -142,7 +143,7 @@ func (run *Run) Stalled() string {
 func (run *Run) breaks() []Break {
 	var out []Break
 	for _, b := range run.Broken {
-		out = append(out, Break{string(b.Node), b.At, b.What, b.Starved, b.RuntimeLimit, b.Stack, b.Cause})
+		out = append(out, Break{string(b.Node), b.At, b.What, b.Starved, b.RuntimeLimit, b.Stack, b.Cause, b.Advice})
 	}
 	return out
 }
@@ -151,7 +152,7 @@ func (run *Run) breaks() []Break {
 func (b Break) broken() *nodes.Broken {
 	return &nodes.Broken{
 		Node: nodes.ID(b.Node), At: b.At, What: b.What, Starved: b.Starved, RuntimeLimit: b.RuntimeLimit, Stack: b.Stack,
-		Cause: b.Cause,
+		Cause: b.Cause, Advice: b.Advice,
 	}
 }
 

@@ -100,6 +100,8 @@ type Broken struct {
 	// Cause identifies a panic or an exit across seeds and builds: "main.apply: index out of range with length". It is
 	// empty for other misbehaviour.
 	Cause string
+	// Advice says how to declare the crash as expected, if that is possible.
+	Advice string
 }
 
 // Excused reports whether the cause lies in the machine or the runtime, and not in the node.

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -74,6 +75,8 @@ type Campaign struct {
 	Doubted     int      `json:"doubted,omitempty"`     // the part of Unknown with new failures; see labs.Run.Doubted
 	Unsupported []string `json:"unsupported,omitempty"` // see labs.Sum
 	Skipped     []string `json:"skipped,omitempty"`     // see labs.Sum
+
+	Warnings map[string]int `json:"warnings,omitempty"` // see labs.Sum
 }
 
 // A Worker records how many runs one worker has contributed.
@@ -91,6 +94,7 @@ func (c *Campaign) Fill(sum *labs.Sum, lab labs.Lab, guarantees []labs.Guarantee
 	c.Activity = sum.Activity
 	c.Doubted, c.Unsupported = sum.Doubted(), sum.Unsupported
 	c.Skipped = sum.Skipped
+	c.Warnings = maps.Clone(sum.Warnings)
 	known := c.Groups
 	c.Groups = []labs.Group{}
 	for _, g := range sum.Groups() {

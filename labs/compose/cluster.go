@@ -30,6 +30,7 @@ type ClientError = client.Error
 // processes.
 type cluster struct {
 	*docker.Compose
+	operator
 	system   *System
 	observer nodes.Observer // may be nil
 
@@ -53,7 +54,9 @@ func Unstarted() labs.Cluster { return &cluster{Compose: &docker.Compose{}} }
 
 // wrap returns a cluster of containers, without a client.
 func (s *System) wrap(containers *docker.Compose) *cluster {
-	return &cluster{Compose: containers, system: s}
+	c := &cluster{Compose: containers, system: s}
+	c.operator = operator{settings: s.about, runtime: c}
+	return c
 }
 
 // Within sets the context of the run.

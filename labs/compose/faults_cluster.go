@@ -147,6 +147,19 @@ func (c *cluster) execute(ctx context.Context, id nodes.ID, command docker.Comma
 	return reportCommand(id, command.Args[0], output, status, err, note)
 }
 
+// runOffline implements [operated].
+func (c *cluster) runOffline(id nodes.ID, command docker.Command) (status int, err error) {
+	ctx, cancel := context.WithTimeout(c.run, commandTimeout)
+	defer cancel()
+	err = c.Slowly(commandTimeout, func(context.Context) (err error) {
+		status, err = c.RunOffline(ctx, id, command)
+		return err
+	})
+	return status, err
+}
+
+func (c *cluster) note(id nodes.ID, text string) { c.Note(id, text) }
+
 // reportCommand passes the output and the result of a fault's command to note. It returns an error unless the exit status
 // is 0.
 func reportCommand(id nodes.ID, program string, output lastBytes, status int, err error, note func(string)) error {

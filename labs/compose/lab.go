@@ -55,9 +55,13 @@ func (d description) lab(w workload.Workload) labs.Lab {
 			lab.ClientForms = append(lab.ClientForms, nemesis.Patient)
 		}
 		config := d.Config
+		if !config.EveryNode { // otherwise they are saved
+			config.Destructive = destructive(d.Settings.Faults)
+		}
 		config.ClockFaults = d.clockFaults()
 		config.PermanentFaults = d.faultsWith(func(a nemesis.Action) bool { return a.Permanent })
 		w.Complete(&lab, config)
+		lab.System.Bodies = append(lab.System.Bodies, workload.Repaired{})
 		w.AddProgress(&lab, workload.Progress{
 			Quorums: d.Settings.Quorums, FailoverWithin: d.Settings.FailoverWithin, RecoverWithin: config.RecoverWithin,
 			Exited: func(e history.Event) bool { _, is := e.Event.(docker.Exited); return is },

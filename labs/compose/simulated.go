@@ -18,6 +18,7 @@ import (
 // fault-injection methods, and the client processes.
 type simulated struct {
 	*gosim.Cluster
+	operator
 	system *System // nil if the cluster is not started
 	output *output
 	step   currentStep

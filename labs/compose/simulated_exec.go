@@ -35,6 +35,7 @@ func (c *simulated) exec(id nodes.ID, command docker.Command, timeout time.Durat
 	}
 	simulated, err := c.system.simulation.command(id, command)
 	simulated.Stdout = func(data []byte) { _, _ = command.Stdout.Write(data) } // the writers keep the data in memory
+	simulated.Offline = s.repairing
 	simulated.Stderr = simulated.Stdout
 	simulated.Exited = func(e gosim.Exit) {
 		c.Cluster.After(0, func() { // the service may be about to end
@@ -88,6 +89,16 @@ func (c *simulated) Command(id nodes.ID, user string, argv []string) func(block 
 		}
 		return ended, result
 	}
+}
+
+// runOffline implements [operated].
+func (c *simulated) runOffline(id nodes.ID, command docker.Command) (status int, err error) {
+	ended := false
+	c.service(id).repairing = true
+	c.exec(id, command, commandTimeout, func(s int, e error) { ended, status, err = true, s, e })
+	c.service(id).repairing = false
+	c.block(func() bool { return ended })
+	return status, err
 }
 
 // Inspect starts a command of a person who looks into a paused run. user may be "". done is called in a later event.

@@ -19,7 +19,8 @@ const (
 // happens during start-up is reported at time zero, as it is with containers. If start-up fails, the log lines keep
 // their times, so that the merged log shows their order.
 type output struct {
-	observer nodes.Observer // may be nil
+	observer nodes.Observer         // may be nil
+	printed  func(nodes.ID, string) // gets the lines of Log; may be nil
 	begun    bool
 	tails    map[nodes.ID][]string
 	held     []heldLine // until start-up ends
@@ -78,6 +79,9 @@ func (o *output) Reached(id nodes.ID, probe string) {
 // Log implements nodes.Observer. It keeps the last lines of each machine.
 func (o *output) Log(at time.Duration, id nodes.ID, line string) {
 	line = docker.PlainText([]byte(line))
+	if o.printed != nil {
+		o.printed(id, line)
+	}
 	switch tail := o.tails[id]; {
 	case strings.TrimSpace(line) == "":
 	case o.begun || len(tail) < lastLogLines:

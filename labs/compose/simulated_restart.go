@@ -35,10 +35,11 @@ type simulatedService struct {
 	wanted   bool          // no fault has killed it, and it has not finished
 	finished bool
 	crashed  bool // a crash of it has made the run fail
-	exits    docker.ExitCount
+	life     docker.Life
 
-	sleeping bool // its command is in the sleep that precedes the program
-	started  bool // its first process has started, and its post_start hooks have ended
+	repairing bool // commands run although it is down
+	sleeping  bool // its command is in the sleep that precedes the program
+	started   bool // its first process has started, and its post_start hooks have ended
 
 	checkDropped bool   // see simulated.dropCheck
 	startCrashes int    // see simulated.crashStart
@@ -84,6 +85,7 @@ func (c *simulated) launch(s *simulatedService) error {
 // startProgram starts the process of a service, and then its hooks.
 func (c *simulated) startProgram(s *simulatedService) error {
 	s.launched = c.elapsed()
+	s.life.Started()
 	if err := c.Cluster.Boot(context.Background(), s.id); err != nil {
 		if c.output.begun {
 			return err
@@ -115,7 +117,7 @@ func (c *simulated) Boot(_ context.Context, id nodes.ID) error {
 	if s.wanted && !c.Running(id) && !s.sleeping {
 		c.output.note(c.Now(), id, "lab: starting it again, because a fault has ended")
 	}
-	s.exits = docker.ExitCount{}
+	s.life.ExitCount = docker.ExitCount{}
 	return c.launch(s)
 }
 
@@ -166,15 +168,21 @@ func (c *simulated) Exited() (ids []nodes.ID) {
 	return ids
 }
 
+// printed passes a line of a machine to its service, if it has one.
+func (c *simulated) printed(id nodes.ID, line string) {
+	s := c.service(id)
+	if s != nil {
+		s.life.Printed(line)
+	}
+}
+
 // exited handles the end of a process that no fault has killed.
 func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 	if !c.output.begun && c.startUp.Err() != nil { // the interrupt has killed the process
 		return
 	}
 	s := c.service(id)
-	exit := docker.Exited{
-		Status: e.Status, Restarts: s.exits.Restarts(s.config.Restart, e.Status), Log: slices.Clone(c.output.tails[id]),
-	}
+	exit := s.life.Ended(docker.Exited{Status: e.Status, Log: slices.Clone(c.output.tails[id])}, c.elapsed()-s.launched)
 	note := func(text string) { c.output.note(c.Now(), id, tracetext.LabNote+text) }
 	remains := func(other *simulatedService) bool { return other != s && !other.job && !other.finished }
 	mayFinish := s.mayFinish || s.possibleJob && slices.ContainsFunc(c.services, remains)
@@ -183,7 +191,6 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 		note("finished with status 0")
 		return
 	}
-	delay := s.exits.Add(exit, c.elapsed()-s.launched)
 	c.output.note(c.Now(), id, fmt.Sprint(tracetext.ExitNote, "status ", e.Status))
 	switch {
 	case !c.output.begun:
@@ -196,11 +203,11 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 		}
 	case e.Crashed: // the failure of the run reports it
 		s.crashed = true
-	default:
+	case s.wanted: // otherwise a fault was stopping it
 		c.output.Event(c.Now(), id, exit)
 	}
 	if life := s.lives; exit.Restarts {
-		c.Cluster.After(delay, func() {
+		c.Cluster.After(exit.Delay, func() {
 			if s.wanted && s.lives == life {
 				note("restarting by its restart policy")
 				c.fail(c.launch(s))
@@ -213,7 +220,7 @@ func (c *simulated) exited(id nodes.ID, e gosim.Exit) {
 // continue. For a Go service, the error includes the command line, because lab may have misread the first word of the command.
 func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 	exit.Restarts = exit.Restarts && !e.RuntimeLimit // each restart would take as long to reach the limit again
-	err, ends := errors.AsType[*docker.StartError](s.exits.AtStart(s.id, exit))
+	err, ends := errors.AsType[*docker.StartError](s.life.AtStart(s.id, exit))
 	if !ends {
 		return nil
 	}

@@ -12,7 +12,7 @@ func TestServerThatSpinsDuringStartUpHasNotCrashed(t *testing.T) {
 	for limit, want := range map[bool]string{true: "was stopped by the simulator", false: "crashed"} {
 		s := &simulatedService{id: "db", plan: &servicePlan{}}
 		exit := docker.Exited{Status: 2}
-		s.exits.Add(exit, 0)
+		s.life.Add(exit, 0)
 		err := s.exitAtStart(exit, gosim.Exit{Status: 2, Crashed: true, RuntimeLimit: limit})
 		if err == nil || !strings.HasPrefix(err.Error(), "service db "+want+" during start-up") {
 			t.Errorf("got %v, want %q", err, want)

@@ -93,6 +93,8 @@ func (c *simulated) withPossibleCause(err error) error {
 func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []gosim.Service) (_ *simulated, err error) {
 	c := &simulated{system: s, output: &output{observer: spec.Observer, tails: map[nodes.ID][]string{}}}
 	c.topology = spec.Topology
+	c.output.printed = c.printed
+	c.operator = operator{settings: s.about, runtime: c}
 	spec.Observer, spec.Topology.Members = c.output, slices.Clone(spec.Topology.Members)
 	for _, service := range services {
 		name := string(service.ID)
@@ -102,14 +104,15 @@ func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []g
 		}
 		c.services = append(c.services, &simulatedService{
 			id: service.ID, config: s.file.Project.Services[name], plan: s.simulation.plans[service.ID],
-			args: service.Program.Args,
-			job:  !keepsRunning, mayFinish: slices.Contains(s.file.Settings.Spare, name),
+			args: service.Program.Args, life: s.life(service.ID),
+			job: !keepsRunning, mayFinish: slices.Contains(s.file.Settings.Spare, name),
 			possibleJob: slices.Contains(s.possibleJobs(), service.ID),
 		})
 	}
 	options := gosim.Options{
 		Exited: c.exited, Preemption: s.file.Settings.Preemption, StartUp: true, Receive: c.receiver(),
 		DurableStart: s.file.Settings.DurableStart, Date: s.about.Date,
+		Expected: func(crash *nodes.Broken, status int) bool { return c.service(crash.Node).life.Crashed(crash, status) },
 	}
 	if c.Cluster, err = gosim.Start(spec, services, options); err != nil {
 		return nil, err

@@ -235,8 +235,8 @@ volumes: {v: {}}
 
 func TestAnExitIsAnEventAndAPanicIsAFailure(t *testing.T) {
 	const file = "services:\n  a: {command: server}\n  b: {command: server -lifetime 4s -status %d, restart: %q}" +
-		setClient + "  nodes: a"
-	for policy, want := range map[string][]bool{"no": {false}, "on-failure:1": {true, false}, "always": {true, true}} {
+		setClient + "  nodes: a\n  recover_within: 3s"
+	for policy, want := range map[string][]bool{"": {false}, "no": {false}, "on-failure:1": {true, false}, "always": {true, true}} {
 		s, _ := loadSimulated(t, fmt.Sprintf(file, 3, policy), nil)
 		run := mustSimulate(t, s, 7*time.Second, "none")
 		var restarts []bool
@@ -248,7 +248,7 @@ func TestAnExitIsAnEventAndAPanicIsAFailure(t *testing.T) {
 		}
 		// A service that is still down when the faults end is started again.
 		lives := strings.Count(logOf(run, "b"), "started at")
-		if !slices.Equal(restarts, want) || lives != len(want)+1 || run.Verdict != history.Pass {
+		if !slices.Equal(restarts, want) || lives <= len(want) || (run.Verdict == history.Pass) != (policy == "") {
 			t.Errorf("restart: %s: the exits restart %v, there were %d processes, and the verdict is %s",
 				policy, restarts, lives, run.Verdict)
 		}

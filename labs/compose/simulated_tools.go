@@ -67,7 +67,7 @@ func splitPipeline(script string, env map[string]string) (first, second []string
 	return first, second, ok
 }
 
-// commandsIn returns the commands that the user-defined faults may run in a service.
+// commandsIn returns the commands that the user-defined faults and the repairs may run in a service.
 func (s *System) commandsIn(id nodes.ID) (commands [][]string) {
 	faults := s.file.Settings.Faults
 	for _, name := range slices.Sorted(maps.Keys(faults)) {
@@ -75,6 +75,11 @@ func (s *System) commandsIn(id nodes.ID) (commands [][]string) {
 			if slices.Contains(s.possibleTargets(step.On), id) {
 				commands = append(commands, step.Exec, step.Undo)
 			}
+		}
+	}
+	for _, r := range s.file.Settings.Repairs {
+		if slices.Contains(r.On, string(id)) {
+			commands = append(commands, r.Exec, r.Rank)
 		}
 	}
 	return slices.DeleteFunc(commands, func(words []string) bool { return len(words) == 0 })

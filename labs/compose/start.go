@@ -99,7 +99,7 @@ func (s *System) startProject(ctx context.Context, spec nodes.Spec, project *typ
 	options := docker.ComposeOptions{
 		FilePorts:   s.publishesFilePorts(),
 		StartWithin: settings.StartWithin, Progress: s.options.Progress,
-		PossibleJobs: s.possibleJobs(), ReportCrashes: true,
+		PossibleJobs: s.possibleJobs(), ReportCrashes: true, Life: s.life,
 	}
 	for _, text := range s.upgradeImages() {
 		options.Images = append(options.Images, cmp.Or(s.built.upgrades[text], text))

@@ -49,6 +49,9 @@ func (s *System) computeFingerprint() string {
 			}
 		}
 		fmt.Fprintf(h, "%q %q %q %s", s.about.Programs, s.simulation.client.Program.Args, settings.Set, s.about.portable())
+		if len(settings.Exits)+len(settings.Repairs) > 0 {
+			fmt.Fprintf(h, "%q %#v", settings.Exits, settings.Repairs)
+		}
 		for _, knob := range s.about.Knobs {
 			fmt.Fprintf(h, "%q", fmt.Sprint(knob))
 		}

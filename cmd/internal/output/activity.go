@@ -132,14 +132,14 @@ func skippedLines(skipped []string, all bool) (lines []string) {
 	return lines
 }
 
-func (p *printer) skipped(skipped []string, verbose bool) {
-	for _, line := range skippedLines(skipped, verbose) {
+func (p *printer) setNotes(skipped []string, warnings map[string]int, verbose bool) {
+	for _, line := range append(skippedLines(skipped, verbose), warningLines(warnings)...) {
 		p.Text(line)
 	}
 }
 
-func (p *markdownPage) skipped(skipped []string) {
-	for _, line := range skippedLines(skipped, false) {
+func (p *markdownPage) setNotes(skipped []string, warnings map[string]int) {
+	for _, line := range append(skippedLines(skipped, false), warningLines(warnings)...) {
 		p.Line("- " + escape.Markdown(line))
 	}
 }

@@ -51,7 +51,7 @@ func markdownSet(w io.Writer, _ terminal.Screen, r Set) error {
 	}
 	if set.Sum != nil {
 		p.activity(set.Verdict, set.Sum.Activity)
-		p.skipped(set.Sum.Skipped)
+		p.setNotes(set.Sum.Skipped, set.Sum.Warnings)
 	}
 	if set.Reason != "" {
 		p.Line("")
@@ -118,7 +118,7 @@ func markdownCampaign(w io.Writer, _ terminal.Screen, r campaignResult) error {
 		}
 	}
 	p.activity(r.Verdict, r.Activity)
-	p.skipped(r.Skipped)
+	p.setNotes(r.Skipped, r.Warnings)
 	p.caveat(r.Unsupported, r.Failed+r.Doubted > 0)
 	if why := r.unknownReason(); why != "" {
 		p.item(history.Undetermined, "the campaign as a whole", why)

@@ -2,6 +2,7 @@ package output
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -29,18 +30,33 @@ type warningEvent interface{ Warning() string }
 // warnings prints the services whose durability was not tested, and server events that no fault caused, such as an
 // unexpected exit.
 func (p *printer) warnings(h *history.History, verbose bool) {
-	var unwritten, others []string
+	var unwritten, repairs, others []string
 	for _, e := range h.Events {
 		switch w := e.Event.(type) {
 		case gosim.Unsupported: // they have a line of their own
 		case docker.Unwritten:
 			unwritten = append(unwritten, "warning: "+e.Node+" "+w.Warning())
 		case warningEvent:
-			others = append(others, fmt.Sprintf("warning: at %.1f s, %s %s", e.At.Seconds(), e.Node, w.Warning()))
+			line := fmt.Sprintf("warning: at %.1f s, %s", e.At.Seconds(), strings.TrimSpace(e.Node+" "+w.Warning()))
+			exit, isExit := w.(docker.Exited)
+			if e.Node == "" { // many exits precede a repair, and must not hide it
+				repairs = append(repairs, line)
+			} else if !isExit || exit.Summary() != "" {
+				others = append(others, line)
+			}
 		}
 	}
 	p.firstWarnings(unwritten, verbose)
 	p.firstWarnings(others, verbose)
+	p.firstWarnings(repairs, verbose)
+}
+
+// warningLines returns a line for each entry of labs.Sum.Warnings.
+func warningLines(warnings map[string]int) (lines []string) {
+	for _, text := range slices.Sorted(maps.Keys(warnings)) {
+		lines = append(lines, fmt.Sprintf("warning: in %d of the runs, %s", warnings[text], text))
+	}
+	return lines
 }
 
 func (p *printer) firstWarnings(lines []string, verbose bool) {

@@ -98,6 +98,8 @@ type ComposeOptions struct {
 	// ReportCrashes makes [Compose.Run] return a *nodes.Broken for each Go panic, and each signal such as SIGSEGV, that
 	// ends a service after Begin.
 	ReportCrashes bool
+	// Life returns the rules for the exits of a service. If it is nil, only the restart policies apply.
+	Life func(nodes.ID) Life
 	// Progress receives a short description of each step of the start. It may be nil.
 	Progress func(string)
 
@@ -135,6 +137,10 @@ func StartCompose(ctx context.Context, spec nodes.Spec, project *types.Project, 
 	for _, name := range slices.Sorted(maps.Keys(project.Services)) {
 		s := newService(nodes.ID(name))
 		s.config = project.Services[name]
+		s.life = Life{Name: name, Policy: s.config.Restart}
+		if options.Life != nil {
+			s.life = options.Life(s.id)
+		}
 		s.job = len(spec.Topology.Members) > 0 && !slices.Contains(spec.Topology.IDs(), s.id) ||
 			awaited(project, name, types.ServiceConditionCompletedSuccessfully)
 		spared := slices.Contains(options.Spare, s.id)

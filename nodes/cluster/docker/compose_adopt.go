@@ -56,7 +56,7 @@ func (c *Compose) adopt(ctx context.Context, s *service, name string) error {
 	}
 	s.container, s.tty, s.autoRemove = seen.ID, seen.Config.Tty, seen.HostConfig.AutoRemove
 	s.health = NewHealthCheck(seen.Config.Healthcheck, seen.Config.Shell, nil)
-	output, err := c.attach(ctx, s)
+	output, err := c.attach(ctx, s.container)
 	if err == nil {
 		c.follow(s, output)
 		err = c.join(ctx, s)

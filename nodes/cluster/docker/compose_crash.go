@@ -33,13 +33,8 @@ func crashOf(exit Exited, panicLines []string) *nodes.Broken {
 	return &nodes.Broken{What: crash.Message + crash.Place(), Stack: crash.Stack(), Cause: crash.Cause()}
 }
 
-// reportCrash makes Run return the failure of a service whose process has crashed. Many servers panic on purpose when
-// their disk fails, so a service with a damaged disk has no failure. The caller holds c.mu.
-func (c *Compose) reportCrash(s *service, p *process, exit Exited) {
-	crash := crashOf(exit, p.panicLines)
-	if crash == nil || !c.options.ReportCrashes || !c.begun || s.damaged.Load() {
-		return
-	}
+// reportCrash makes Run return the failure of a service whose process has crashed. The caller holds c.mu.
+func (c *Compose) reportCrash(s *service, crash *nodes.Broken) {
 	c.observeLocked(func() {
 		crash.Node, crash.At = s.id, c.Now()
 		c.crashes = append(c.crashes, crash)

@@ -52,6 +52,48 @@ func (c *Compose) Exec(ctx context.Context, id nodes.ID, command Command) (statu
 	return status, nil
 }
 
+// RunOffline runs a command in a new container with the image, the settings and the volumes of a service that is down. It
+// returns the exit status. Of the command, it uses Args, User and Stdout, which gets all output.
+func (c *Compose) RunOffline(ctx context.Context, id nodes.ID, command Command) (status int, err error) {
+	s, err := c.service("run a command for", id)
+	if err != nil {
+		return 0, err
+	}
+	if c.project == nil {
+		return 0, errAdopted
+	}
+	s.operation.Lock()
+	defer s.operation.Unlock()
+	options, err := c.containerOptions(s)
+	if err != nil {
+		return 0, err
+	}
+	options.Name = c.run + "-offline-" + string(id)
+	options.Config.Entrypoint, options.Config.Cmd = command.Args, nil
+	options.Config.Tty, options.Config.OpenStdin = false, false
+	options.Config.User = cmp.Or(command.User, options.Config.User)
+	steady, cancel := uninterrupted(ctx)
+	defer cancel()
+	container, err := c.engine.create(steady, s, options)
+	if err != nil {
+		return 0, err
+	}
+	defer c.engine.discard(steady, container) // Close retries after a failure
+	output, err := c.attach(ctx, container)
+	if err != nil {
+		return 0, err
+	}
+	defer output.Close()
+	defer context.AfterFunc(ctx, output.Close)()
+	if err := c.engine.boot(ctx, container); err != nil {
+		return 0, err
+	}
+	if _, err := stdcopy.StdCopy(command.Stdout, command.Stdout, output.Reader); err != nil {
+		return 0, cmp.Or(ctx.Err(), err)
+	}
+	return c.engine.wait(ctx, container)
+}
+
 func (e *engine) exec(ctx context.Context, container string, command Command) (int, error) {
 	made, err := e.api.ExecCreate(ctx, container, client.ExecCreateOptions{
 		Cmd: command.Args, Env: command.Env, User: command.User, WorkingDir: command.Dir,

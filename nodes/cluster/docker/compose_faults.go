@@ -83,7 +83,7 @@ func (c *Compose) BootAll(_ context.Context, ids []nodes.ID) error {
 			return nil
 		}
 		c.mu.Lock()
-		s.exits = ExitCount{} // as after docker start, the restart policy applies afresh
+		s.life.ExitCount = ExitCount{} // as after docker start, the restart policy applies afresh
 		c.mu.Unlock()
 		before := s.container
 		if err := c.launch(ctx, s); err != nil || s.container == before {

@@ -100,6 +100,7 @@ func (c *Compose) printed(s *service, line string) {
 	defer c.mu.Unlock()
 	s.tail = appendTail(s.tail, line)
 	s.process.keepPanic(line)
+	s.life.Printed(line)
 	c.logLocked(s, line)
 	c.matchLine(s, line)
 }

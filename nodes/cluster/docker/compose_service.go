@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"faultlab/internal/tracetext"
 	"faultlab/nodes"
 	"faultlab/nodes/host"
-	"faultlab/nodes/internal/postmortem"
 )
 
 // This file starts, monitors and restarts the process of a service.
@@ -70,7 +68,7 @@ type service struct {
 	paused    bool
 	commanded bool // a command has run in it since Begin, and may have told it to exit
 	pauses    int  // how often a pause has started or ended
-	exits     ExitCount
+	life      Life
 	tail      []string // the last lines of output
 
 	output, sidecarOutput []outputLine // only of a node
@@ -107,33 +105,6 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// Exited is the event of a service whose process ended although no fault killed it.
-type Exited struct {
-	Status      int      `json:"status"`
-	OutOfMemory bool     `json:"out_of_memory,omitempty"`
-	Restarts    bool     `json:"restarts,omitempty"` // its restart policy starts it again
-	Log         []string `json:"log,omitempty"`      // its last lines of output
-}
-
-// Warning describes the exit, without the name of the service.
-func (e Exited) Warning() string {
-	text := "exited by itself with " + e.status()
-	if len(e.Log) > 0 {
-		text += "; its last line: " + string(short([]byte(e.Log[len(e.Log)-1])))
-	}
-	return text
-}
-
-// Cause identifies the exit across seeds, like nodes.Broken.Cause.
-func (e Exited) Cause() string { return postmortem.Cause(strings.Join(e.Log, "\n")) }
-
-func (e Exited) status() string {
-	if e.OutOfMemory {
-		return fmt.Sprintf("status %d (out of memory)", e.Status)
-	}
-	return fmt.Sprintf("status %d", e.Status)
-}
-
 // launch starts the process of a service, unless it is already running. The caller holds s.operation.
 func (c *Compose) launch(ctx context.Context, s *service) error {
 	c.mu.Lock()
@@ -157,7 +128,7 @@ func (c *Compose) launch(ctx context.Context, s *service) error {
 			return err
 		}
 	}
-	output, err := c.attach(ctx, s)
+	output, err := c.attach(ctx, s.container)
 	if err != nil {
 		return err
 	}
@@ -213,8 +184,8 @@ func (c *Compose) removeContainer(ctx context.Context, s *service) error {
 	return nil
 }
 
-func (c *Compose) attach(ctx context.Context, s *service) (client.HijackedResponse, error) {
-	attached, err := c.engine.api.ContainerAttach(ctx, s.container, client.ContainerAttachOptions{
+func (c *Compose) attach(ctx context.Context, container string) (client.HijackedResponse, error) {
+	attached, err := c.engine.api.ContainerAttach(ctx, container, client.ContainerAttachOptions{
 		Stream: true, Stdout: true, Stderr: true,
 	})
 	return attached.HijackedResponse, err
@@ -225,6 +196,7 @@ func (c *Compose) follow(s *service, output client.HijackedResponse) {
 	p, id := &process{began: time.Now(), over: make(chan struct{})}, s.container
 	c.mu.Lock()
 	s.process, s.wanted, s.paused = p, true, false
+	s.life.Started()
 	c.mu.Unlock()
 	c.background.Go(func() {
 		defer c.waits.Add(c.engine.localPid(c.lifetime, id))()
@@ -263,7 +235,9 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 		return
 	}
 	exit.Log = s.lastLines()
-	exit.Restarts = s.exits.Restarts(s.config.Restart, exit.Status)
+	crash := crashOf(exit, p.panicLines)
+	unexpected := crash != nil && !s.life.Crashed(crash, exit.Status)
+	exit = s.life.Ended(exit, time.Since(p.began))
 	mayFinish := s.mayFinish || c.options.Harness && (!c.begun || c.Elapsed() < setupEnds)
 	mayFinish = mayFinish || c.isPossibleJob(s)
 	if exit.Status == 0 && (s.job || mayFinish && !exit.Restarts) {
@@ -274,17 +248,20 @@ func (c *Compose) ended(s *service, p *process, exit Exited) {
 		c.logLocked(s, "lab: finished with status 0")
 		return
 	}
-	delay := s.exits.Add(exit, time.Since(p.began))
 	c.logLocked(s, tracetext.ExitNote+exit.status())
 	if c.abort == nil {
+		// Many servers panic on purpose when their disk fails.
+		exit.Reported = unexpected && c.options.ReportCrashes && c.begun && !s.damaged.Load()
 		c.observeLocked(func() { c.spec.Observer.Event(c.Now(), s.id, exit) })
-		c.reportCrash(s, p, exit)
-	} else if err := s.exits.AtStart(s.id, exit); err != nil {
+		if exit.Reported {
+			c.reportCrash(s, crash)
+		}
+	} else if err := s.life.AtStart(s.id, exit); err != nil {
 		c.abort(err)
 		return
 	}
 	if exit.Restarts {
-		c.background.Go(func() { c.restartAfter(delay, s, p, "by its restart policy") })
+		c.background.Go(func() { c.restartAfter(exit.Delay, s, p, "by its restart policy") })
 	} else if time.Now().Before(p.bootUntil) {
 		c.background.Go(func() { c.restartAfter(0, s, p, "after a disk fault") })
 	}

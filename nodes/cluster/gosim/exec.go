@@ -26,15 +26,18 @@ type Command struct {
 	Stdout func(data []byte) // nil sends it to the log
 	Stderr func(data []byte) // likewise
 	Exited func(Exit)        // also called if the service ends first
+
+	Offline bool // it runs while the service is down, as with docker compose run
 }
 
 // Exec starts a command on the machine of a running service. The command ends when the service does. Exec returns a
 // function that kills the command and its descendants.
 func (c *Cluster) Exec(id nodes.ID, command Command) (kill func(), err error) {
-	if !c.Running(id) || c.services[id].process.Paused() {
+	m := c.services[id]
+	offline := command.Offline && m != nil && m.process == nil
+	if !offline && (!c.Running(id) || m.process.Paused()) {
 		return nil, ErrNotRunning
 	}
-	m := c.services[id]
 	program := m.service.Program
 	program.Path, program.Args = command.Path, command.Args
 	program.Env = overrideEnv(program.Env, command.Env)
@@ -56,6 +59,9 @@ func (c *Cluster) Exec(id nodes.ID, command Command) (kill func(), err error) {
 				other.Kill()
 			}
 		}
+	}
+	if offline {
+		return kill, nil
 	}
 	if service := &m.process.Program; m.process.Guest == nil || p.Guest == nil { // otherwise they share a container
 		exited := service.Exited

@@ -44,21 +44,25 @@ func (c *Cluster) exited(m *machine, e kernel.Exit) {
 	if exit.Status != 0 {
 		m.markFatalCalls()
 	}
+	crash := &nodes.Broken{
+		Node: id, At: c.Now(), What: exit.Why, Stack: exit.Stack, RuntimeLimit: exit.RuntimeLimit, Cause: crashCause(e),
+	}
+	excusable := e.Cause == kernel.Panicked && !exit.Race
 	switch {
 	case e.Cause == kernel.Failed:
 		if ctx := c.core.Context; ctx == nil || ctx.Err() == nil {
 			c.errors = append(c.errors, fmt.Errorf("service %s: %w", id, e.Err))
 		}
-	case e.Cause == kernel.Panicked && m.diskFaulted && !exit.Race:
+	case excusable && c.options.Expected != nil && c.options.Expected(crash, exit.Status):
+		exit.Crashed = false
+		c.log(id, "lab: this crash is expected: "+exit.Why)
+	case excusable && m.diskFaulted:
 		// Many servers panic on purpose when their disk fails, because they cannot continue safely.
 		exit.Crashed = false
 		c.log(id, "lab: this panic is not a failure, because a fault has damaged the disk")
 	case exit.Crashed:
 		c.log(id, "lab: "+exit.Why)
-		c.errors = append(c.errors, &nodes.Broken{
-			Node: id, At: c.Now(), What: exit.Why, Stack: exit.Stack, RuntimeLimit: exit.RuntimeLimit,
-			Cause: crashCause(e),
-		})
+		c.errors = append(c.errors, crash)
 	}
 	if e.Cause == kernel.Spinning { // the other services often have the same loop, and each would take as long
 		c.halted = true

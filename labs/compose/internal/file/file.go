@@ -95,6 +95,10 @@ type Settings struct {
 	Events  map[string]Event  `json:"events,omitempty"`  // events that a fault can wait for, by name
 	Upgrade map[string]string `json:"upgrade,omitempty"` // by service, the image or Go program to upgrade to
 
+	// Exits and Repairs are not saved with a run, because interpolation may have put secrets into them.
+	Exits   map[string][]string `json:"-"` // by service, the texts that mark an exit as expected
+	Repairs []Repair            `json:"-"` // in the order of the file
+
 	// Preemption sets gosim.Options.Preemption: the mean number of steps between preemptions, -1 for none, or 0 to let
 	// the seed decide.
 	Preemption int `json:"preemption,omitempty"`

@@ -97,6 +97,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	r.project, r.roles = p, replicas
 	x := r.root
 	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
+		"exits", "repairs",
 		"recover_within", "every_node", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
 		"preemption", "durable_start", "failover_within", "assertions", "tolerates", "date", "knobs",
 		"max_outage", "max_clock_offset")
@@ -121,6 +122,8 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 		DurableStart:  x.get("durable_start").bool(),
 		Date:          readDate(x.get("date")),
 	}
+	s.Exits = readExits(x.get("exits"))
+	s.Repairs = readRepairs(x.get("repairs"))
 	s.FailoverWithin = x.get("failover_within").duration(time.Second)
 	s.MaxOutage = x.get("max_outage").duration(time.Second)
 	s.MaxClockOffset = x.get("max_clock_offset").durationIn(time.Second, maxClockOffset)
@@ -295,8 +298,7 @@ func (r *settingsReader) readUpgrade(v value, spare []string) map[string]string 
 		return images
 	}
 	for _, e := range v.entries() {
-		key := &node{at: e.at, kind: yaml.ScalarNode, text: e.key, value: e.key}
-		assign(e, value{key, v.field, r}.services())
+		assign(e, v.servicesOfKey(e))
 	}
 	return images
 }

@@ -239,3 +239,8 @@ func (v value) services(keywords ...string) (services []string) {
 	}
 	return services
 }
+
+// servicesOfKey returns the services that the key of one of the mapping's entries names.
+func (v value) servicesOfKey(e value) []string {
+	return value{&node{at: e.at, kind: yaml.ScalarNode, text: e.key, value: e.key}, v.field, v.reader}.services()
+}

@@ -147,8 +147,9 @@ func judgeCrashes(h *history.History) history.Result {
 			harmful := w.Kind == "wipe" || w.Kind == "disk" && w.Form != string(nodes.SlowFsync)
 			return harmful && w.Start <= e.At && slices.Contains(w.Nodes, e.Node)
 		}
-		if is && (exit.Status != 0 && !exit.Restarts || slices.Contains(panics, exit.Status)) &&
-			!slices.ContainsFunc(h.Windows, damaged) {
+		crashed := slices.Contains(panics, exit.Status) && !exit.Expected
+		staysDown := exit.Status != 0 && !exit.Restarts
+		if is && (crashed || staysDown) && !slices.ContainsFunc(h.Windows, damaged) {
 			return history.Refuted(nil, "at %.1f s, %s %s", e.At.Seconds(), e.Node, exit.Warning()).As(exit.Cause())
 		}
 	}

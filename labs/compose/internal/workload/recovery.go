@@ -16,7 +16,8 @@ import (
 // recovers returns the guarantee that the system serves requests when no fault is active. One node that serves them
 // suffices, because replicas may reject writes, and a deposed primary may stay down.
 func (d definition) recovers(s settings) labs.Guarantee {
-	statement := fmt.Sprintf("The system serves reads and writes again within %s whenever no fault is active.",
+	statement := fmt.Sprintf("The system serves reads and writes again within %s whenever no fault is active, "+
+		"and no service keeps exiting or stays down under its restart policy.",
 		judging.Limit(s.RecoverWithin))
 	g := guarantee("R1", "recovers", statement, checker.Func(func(h *history.History) history.Result {
 		var all checker.All
@@ -29,7 +30,14 @@ func (d definition) recovers(s settings) labs.Guarantee {
 		if len(all) == 0 {
 			return history.Doubted("no request was sent")
 		}
-		return all.Check(h)
+		counted := ""
+		for _, w := range repairs(h) {
+			h = new(*h)
+			h.Healed, counted = w.End, " (counted from the end of the repair)"
+		}
+		result := all.Check(h)
+		result.Reason += counted
+		return s.withExits(h, result)
 	}))
 	g.Recovery = true
 	return g
@@ -101,13 +109,13 @@ func (r recovery) afterLastHeal(h *history.History) history.Result {
 	lastServed := h.Healed
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if op.Phase == history.Recovery && r.matches(op) {
+		if op.Phase == history.Recovery && op.Return >= h.Healed && r.matches(op) {
 			if served(op) {
 				lastServed = op.Return
 			}
 			relapse = op.Call - lastServed
 		}
-		switch healed := op.Phase == history.Recovery || op.Phase == history.Final; {
+		switch healed := op.Phase == history.Recovery && op.Return >= h.Healed || op.Phase == history.Final; {
 		case !r.matches(op):
 		case !healed:
 			worked = worked || served(op)

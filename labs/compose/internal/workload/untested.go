@@ -82,8 +82,9 @@ func unknownWithoutFaults(s settings, h *history.History) string {
 		len(unknown), total, judging.List(names), errorsOf(unknown))
 }
 
-// disturbances returns the periods in which the system need not serve requests: the faults that took effect, and the
-// calls of their client functions. A fault with a permanent action lasts until the end, because only a later fault may
+// disturbances returns the periods in which the system need not serve requests: the faults that took effect, the
+// calls of their client functions, and the outages that a repair ended.
+// A fault with a permanent action lasts until the end, because only a later fault may
 // make up for it. An undo that fails does not prolong its fault, because a stuck system makes it fail.
 func disturbances(h *history.History) (all []history.Window) {
 	var calls []history.Window
@@ -105,7 +106,7 @@ func disturbances(h *history.History) (all []history.Window) {
 			calls = append(calls, history.Window{Start: call.Called, End: e.At, Took: true})
 		}
 	}
-	return append(all, calls...)
+	return slices.Concat(all, calls, repairs(h))
 }
 
 // anyContains reports whether one of the windows contains a time.

@@ -22,6 +22,7 @@ var (
 	delay    = flag.Duration("delay", 0, "before it listens")
 	lifetime = flag.Duration("lifetime", time.Hour, "until it exits")
 	status   = flag.Int("status", 0, "of that exit; -1 is a panic")
+	locked   = flag.String("locked", "", "exit, panic or hang if an earlier process has left its lock")
 	warmUp   = flag.Duration("warm-up", 0, "until it answers an HTTP request with status 200")
 )
 
@@ -33,6 +34,11 @@ func main() {
 	if flag.Arg(0) == "check" { // a health check
 		_, err := net.Dial("tcp", "localhost:7000")
 		must(err)
+		return
+	}
+	if flag.Arg(0) == "remove" { // a repair
+		must(os.RemoveAll(flag.Arg(1)))
+		fmt.Println(os.Getenv("RANK"))
 		return
 	}
 	dir, _ := os.Getwd()
@@ -56,6 +62,16 @@ func main() {
 	})
 	time.Sleep(*delay)
 	must(os.MkdirAll("/data", 0o777))
+	if *locked != "" && os.Mkdir("/data/lock", 0o777) != nil {
+		switch *locked {
+		case "exit":
+			log.Fatal("the lock exists")
+		case "panic":
+			must(os.Remove("/data/lock"))
+			panic("stale lock 17")
+		}
+		time.Sleep(time.Hour)
+	}
 	var set storage
 	if *repair {
 		set = openCheckedLog()
