@@ -67,7 +67,9 @@ func (s Starlark) Model() Model {
 	functions, _ := s.program.Functions()
 	return Model{
 		Name: s.program.Name, About: "a model in Starlark", keyed: true, whole: true,
-		open: func(q Question) piece { return &starlarkPiece{program: s.program, functions: functions, q: q} },
+		open: func(q Question) piece {
+			return &starlarkPiece{program: s.program, functions: functions, q: q, polls: map[string]int{}}
+		},
 	}
 }
 
@@ -78,6 +80,7 @@ type starlarkPiece struct {
 	q         Question
 	ops       []linear.Op
 	notes     eventNotes
+	polls     map[string]int // by node and request, the index in ops of a final read that lab may repeat
 }
 
 func (p *starlarkPiece) add(c call) error {
@@ -96,6 +99,15 @@ func (p *starlarkPiece) add(c call) error {
 	}
 	if err != nil && !errors.Is(err, ErrModelBug) {
 		return c.wrong("a smaller operation: %v", err)
+	}
+	request, _ := invocation(c.Op).Body()
+	if c.Outcome == history.OK && hasField(request, "polled") && hasField(request, "args") {
+		poll := c.Node + request.String()
+		if i, repeated := p.polls[poll]; repeated { // only the last result counts
+			p.ops[i] = linear.From(c.Op, in, out)
+			return err
+		}
+		p.polls[poll] = len(p.ops)
 	}
 	p.ops = append(p.ops, linear.From(c.Op, in, out))
 	return err

@@ -51,6 +51,9 @@ type engine struct {
 	backingOff   bool             // see [engine.awaitBackoff]
 	dueWhileThin map[nodes.ID]int // by client, the requests that became due under a thinned load
 
+	evaluated         func() bool   // nil unless the lab has an [evaluator]
+	loadEnd, readsEnd time.Duration // the start and the end of the final reads; 0 before them
+
 	watcher watcher
 	journal *journalWriter // nil unless Options.Journal is set
 
@@ -108,6 +111,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	resumeLoad := e.idleInWarmUp()
 	e.startLoad()
 	e.pollLeader()
+	e.startAssertions()
 	if err := e.runUntil(ctx, p.warm, end); err != nil {
 		return err
 	}
@@ -171,6 +175,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	}
 	if ctx.Err() == nil && !e.tooManyCrashes() && e.o.load.Recovery == 0 {
 		e.phase = history.Final
+		e.loadEnd = e.cluster.Now()
 		p.end = max(p.end, e.overtime.readsEnd)
 		for _, c := range e.clients {
 			c.reading, c.overdue = !c.manual, 0
@@ -179,6 +184,9 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 		if err := e.drain(ctx, e.finalTime(p), end); err != nil {
 			return err
 		}
+	}
+	if err := e.finishAssertions(ctx, end); err != nil {
+		return err
 	}
 	if err := e.pauseAtEnd(); err != nil {
 		return err

@@ -127,6 +127,11 @@ func (s *System) request(t nodes.Topology, from, to nodes.ID, body any, wait tim
 		r.Function, r.Administrative = call.Function, true
 		return "admin-" + string(to), r
 	}
+	if call, is := body.(checkCall); is {
+		r.Function, r.Args = call.name, call.args
+		r.Administrative = true
+		return string(from), r
+	}
 	r.Function, r.Args = s.workload.RequestIn(t, body)
 	return string(from), r
 }
@@ -148,6 +153,12 @@ func (s *System) replyBody(body any, request client.Request, reply client.Reply)
 	case client.Unknown:
 		return wire.Error{Code: wire.Crash, Text: reply.Text}, nil
 	}
+	if _, is := body.(checkCall); is {
+		return checkReply(request, reply)
+	}
+	if reply.Violated != "" {
+		return workload.Violation(request.Function, reply.Violated), nil
+	}
 	if request.Administrative {
 		return labs.AdministerOK{}, nil
 	}
@@ -156,9 +167,9 @@ func (s *System) replyBody(body any, request client.Request, reply client.Reply)
 		parse = leaderReply
 	}
 	wrong := &ClientError{Problem: fmt.Sprintf("the client's %s returned an invalid value", request)}
-	// A Starlark model may expect no return value. For other workloads, the null from a function that returns nothing
-	// must not be read as "no value found".
-	switch void := reply.Void && s.about.Model == ""; {
+	// A Starlark model or a custom operation may have no return value. Elsewhere, the null from a function that returns
+	// nothing must not be read as "no value found".
+	switch void := reply.Void && s.about.Model == "" && s.workload.Name != workload.Custom; {
 	case reply.Unencodable != "" && needsValue(parse, body):
 		wrong.Detail = reply.Unencodable + ", but it must be a number, a string, a boolean, null, a list or a map"
 	case void && needsValue(parse, body):

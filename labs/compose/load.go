@@ -120,6 +120,9 @@ func (s *System) checkClient(ctx context.Context, validate func(field string) er
 	if err := s.inspectClient(ctx); err != nil {
 		return err
 	}
+	if s.about.FaultsOnly && len(s.about.Config.Declared) > 0 {
+		s.options.Note("the client's checks are not evaluated, because the run has no workload")
+	}
 	if err := validate("x-lab.client"); err != nil {
 		return err
 	}
@@ -279,5 +282,5 @@ func (d description) namedWorkload() (workload.Workload, error) {
 		names = append(names, w.Name)
 	}
 	return workload.Workload{}, fmt.Errorf("unknown workload %q: use one of %s, or a .star file",
-		name, strings.Join(append(names, harnessWorkload), ", "))
+		name, strings.Join(append(names, workload.Custom, harnessWorkload), ", "))
 }

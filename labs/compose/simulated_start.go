@@ -259,6 +259,7 @@ func (s *System) trySimulatedClient(ctx context.Context) error {
 	err = c.runUntil(ctx, func() bool { return c.pool.Defined() != nil })
 	s.about.Config.Defined, s.simulation.client = c.pool.Defined(), c.pool.Forking()
 	s.about.Config.Consent = c.pool.Consent()
+	s.about.Config.Declared = c.pool.Declared()
 	return errors.Join(c.withPossibleCause(err), c.Close())
 }
 

@@ -186,6 +186,7 @@ func (s *System) tryClient(ctx context.Context) (err error) {
 		return err
 	}
 	s.about.Config.Defined, s.about.Config.Consent = c.pool.Defined(), c.pool.Consent()
+	s.about.Config.Declared = c.pool.Declared()
 	return nil
 }
 

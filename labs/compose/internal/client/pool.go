@@ -38,6 +38,7 @@ type Pool struct {
 	spares    int // the least surplus
 	defined   []string
 	consent   Consent
+	declared  []Declaration
 }
 
 // NewPool returns a pool without processes. A process must answer hello within helloWithin; 0 means 30 s.
@@ -78,6 +79,13 @@ func (p *Pool) Consent() Consent {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.consent
+}
+
+// Declared returns the client's checks and its own operations, sorted by name. It is valid after Start.
+func (p *Pool) Declared() []Declaration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.declared
 }
 
 // Begin waits until the processes that were requested have started, and marks the start of the run. Earlier exceptions
@@ -288,6 +296,7 @@ func (p *Pool) greet() (*process, error) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.defined, p.consent = defined, reply.consent
+		p.declared = reply.declared
 		return c, err
 	case <-time.After(p.helloWithin):
 		return nil, p.noHello(c.stack())

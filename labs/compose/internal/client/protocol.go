@@ -48,7 +48,7 @@ type Request struct {
 	Args     json.RawMessage // an object; nil: no arguments
 	Timeout  time.Duration
 
-	// Administrative marks a call that a user-defined fault makes. Other faults may make every such call fail.
+	// Administrative marks the call of a user-defined fault or of a check. Faults may make every such call fail.
 	Administrative bool
 }
 
@@ -103,12 +103,15 @@ type Reply struct {
 	Unencodable string
 	// Void is true if the function cannot return a value. Value is then null.
 	Void bool
+	// Violated has the details of an assertion that was false in the function. The outcome is then OK.
+	Violated string
 
 	id       uint64
 	suspect  bool // the exception is probably a programming error
 	timeouts bool // in the reply to hello: the process ends a call that passes its timeout, and stays usable
 
-	consent Consent // in the reply to hello
+	consent  Consent       // in the reply to hello
+	declared []Declaration // in the reply to hello, sorted by name
 }
 
 const maxText = 300 // bytes of an exception's text that are kept in a history
@@ -145,7 +148,7 @@ func decode(line []byte) (Reply, error) {
 	}
 	var refusedAttempt int // the number of the attempt whose connection was refused, from 1
 	optional := map[string]any{
-		"traceback": &r.Traceback, "unencodable": &r.Unencodable, "void": &r.Void,
+		"traceback": &r.Traceback, "unencodable": &r.Unencodable, "void": &r.Void, "violated": &r.Violated, "declared": &r.declared,
 		"suspect": &r.suspect, "timeouts": &r.timeouts, "refused_attempt": &refusedAttempt, "consent": &r.consent,
 	}
 	for name, to := range optional {
@@ -153,6 +156,7 @@ func decode(line []byte) (Reply, error) {
 			return r, fmt.Errorf("%q has the wrong type", name)
 		}
 	}
+	slices.SortFunc(r.declared, func(a, b Declaration) int { return strings.Compare(a.Name, b.Name) })
 	if r.Outcome == Unknown && refusedAttempt == 1 {
 		r.Outcome = Failed
 	}
@@ -175,7 +179,7 @@ func (h Hello) defined(r Reply) ([]string, error) {
 		}
 	}
 	wanted := slices.Sorted(maps.Keys(h.Functions))
-	return slices.DeleteFunc(wanted, func(name string) bool { return !slices.Contains(names, name) }), nil
+	return slices.DeleteFunc(wanted, func(name string) bool { return !slices.Contains(names, name) }), h.checkDeclared(r.declared)
 }
 
 // Detail returns the traceback and the text of a reply, without repeating the text.

@@ -19,6 +19,7 @@ type SimulatedPool struct {
 	sessions map[string]*session
 	defined  []string
 	consent  Consent
+	declared []Declaration
 	err      error
 
 	endsOwnCalls bool        // see Reply.timeouts
@@ -78,6 +79,9 @@ func (p *SimulatedPool) Defined() []string { return p.defined }
 
 // Consent returns the consent in the client's reply to hello. It is valid once Defined is.
 func (p *SimulatedPool) Consent() Consent { return p.consent }
+
+// Declared is like [Pool.Declared]. It is valid once Defined is.
+func (p *SimulatedPool) Declared() []Declaration { return p.declared }
 
 // Begin marks the start of the run, right after the cluster's Begin. The run starts with a period without faults.
 func (p *SimulatedPool) Begin(faultFree time.Duration) { p.health.begin(p.now(), faultFree) }
@@ -178,7 +182,7 @@ func (p *SimulatedPool) greet(s *session) error {
 		p.fail(err)
 		p.defined, c.timeouts = append([]string{}, defined...), reply.timeouts
 		p.endsOwnCalls = reply.timeouts
-		p.consent = reply.consent
+		p.consent, p.declared = reply.consent, reply.declared
 		p.release(s)
 	})
 }

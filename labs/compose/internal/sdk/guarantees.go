@@ -18,9 +18,10 @@ import (
 )
 
 // ID returns the id of the assertion's guarantee. It depends only on the kind and the SDK's id, so it is the same in every
-// run. Its letter is I for an invariant that must be reached, U for one that need not be, and S for the other kinds.
+// run. Its letter is I for an invariant that must be reached, U for one that need not be, E for Eventually,
+// and S for the other kinds.
 func (a Assertion) ID() string {
-	letter := map[Kind]string{Always: "I", AlwaysOrUnreachable: "U", Unreachable: "U"}[a.Kind]
+	letter := map[Kind]string{Always: "I", AlwaysOrUnreachable: "U", Unreachable: "U", Eventually: "E"}[a.Kind]
 	return HashedID(cmp.Or(letter, "S"), string(a.Kind)+" "+cmp.Or(a.Key, a.Message))
 }
 
@@ -138,12 +139,7 @@ func (r *record) judge(*history.History) history.Result {
 		if a.Kind == Unreachable {
 			what = "was reached"
 		}
-		result := history.Refuted(nil, "%s %s in %s", at(a.Location), what, When(*r.violation))
-		if a.Details != "" {
-			result.Reason += "; its details: " + cut(a.Details, 600)
-		}
-		result.Evidence = map[string]any{"message": a.Message, "location": a.Location, "details": a.Details}
-		return result
+		return a.detailed(history.Refuted(nil, "%s %s in %s", at(a.Location), what, When(*r.violation)))
 	case r.satisfied != nil:
 		return history.Passed("the assertion first held in %s", When(*r.satisfied))
 	case r.Kind == Sometimes && r.hit != nil:
@@ -154,6 +150,15 @@ func (r *record) judge(*history.History) history.Result {
 		return history.Passed("the assertion was never reached")
 	}
 	return history.Scarce("%s was never reached", at(r.Location))
+}
+
+// detailed returns a violation with the details of the assertion.
+func (a Assertion) detailed(result history.Result) history.Result {
+	if a.Details != "" {
+		result.Reason += "; its details: " + cut(a.Details, 600)
+	}
+	result.Evidence = map[string]any{"message": a.Message, "location": a.Location, "details": a.Details}
+	return result
 }
 
 // When returns the service and the time of an event, as in "db at 1.500 s".

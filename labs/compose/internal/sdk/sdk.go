@@ -38,6 +38,7 @@ const (
 	Sometimes           Kind = "Sometimes"           // it is true at least once
 	Reachable           Kind = "Reachable"           // it is reached at least once
 	Unreachable         Kind = "Unreachable"         // it is never reached
+	Eventually          Kind = "Eventually"          // it is true after the load; only a [Check] has this kind
 )
 
 // An Assertion is the event that a program has declared or evaluated an assertion.
@@ -78,7 +79,7 @@ func (a Assertion) Describe() nodes.Description {
 	switch {
 	case a.Violated():
 		result = strings.TrimSpace("is violated " + a.Details)
-	case a.Hit && a.Kind == Sometimes && !a.Condition:
+	case a.Hit && (a.Kind == Sometimes || a.Kind == Eventually) && !a.Condition:
 		result = "does not hold yet"
 	case a.Hit:
 		result = "holds"

@@ -16,8 +16,9 @@ import (
 
 // An audit is the verdict on lost writes, with the figures for the summary.
 type audit struct {
-	result history.Result
-	losses labs.Losses
+	result  history.Result
+	losses  labs.Losses
+	lacking *history.Op // the last final read that lacked a write which arrived later; may be nil
 }
 
 // A replica is the state of one node according to its last final reads.
@@ -31,6 +32,7 @@ type replica struct {
 	frozen   bool          // it applied no write since the last heal
 	improved time.Duration // when a read last found a write that all earlier reads lacked
 	lastRead time.Duration
+	lacking  *history.Op // the read before the one at improved
 }
 
 // audit decides which acknowledged writes are lost.
@@ -39,9 +41,19 @@ type replica struct {
 // on the current node that lacks the fewest writes. If no node is current, a loss is certain only if every node was
 // read.
 func (d definition) audit(s settings, h *history.History) audit {
+	compare := d.auditReplicas
 	if d.drains {
-		return auditQueue(s, h)
+		compare = auditQueue
 	}
+	a := compare(s, h)
+	if a.result.Verdict == history.Fail && d.allowsLate(s) {
+		a.result.Reason += s.waitAdvice()
+	}
+	a.result = s.timed(a.result, h, a.lacking)
+	return a
+}
+
+func (d definition) auditReplicas(s settings, h *history.History) audit {
 	l := d.ledger(s, h.Ops)
 	a := audit{losses: labs.Losses{Acknowledged: l.acknowledged, AtLeast: l.bound != "", Duplicated: l.duplicated}}
 	if l.acknowledged == 0 {
@@ -55,6 +67,7 @@ func (d definition) audit(s settings, h *history.History) audit {
 	}
 	best, unread := all[0], silent(s, h, all)
 	if best.lacks == 0 {
+		a.lacking = best.lacking
 		if doubt := best.findings[0].doubt; doubt != "" {
 			return a.undecided("%s", doubt)
 		}
@@ -103,8 +116,9 @@ func replicas(l ledger, s settings, h *history.History) []*replica {
 		}
 		for _, f := range l.inspect(op) {
 			if r.objects.observe(f, op) {
-				r.improved = op.Call
+				r.improved, r.lacking = op.Call, r.reads[f.key]
 			}
+			r.reads[f.key] = op
 			r.lastRead = op.Call
 		}
 	}

@@ -18,6 +18,14 @@ const corruptCode wire.Code = 1000
 // paddingCode is like corruptCode, for a value whose padding has changed.
 const paddingCode wire.Code = 1001
 
+// violationCode is like corruptCode, for an operation in which an assertion of the client was false.
+const violationCode wire.Code = 1002
+
+// Violation returns the reply of an operation that reported a violation. It fails the workload's first guarantee.
+func Violation(function, details string) any {
+	return wire.Error{Code: violationCode, Text: fmt.Sprintf("%s reported the violation %.600q", function, details)}
+}
+
 // A Corruption tells corrupt data from a mistake of the client, in one run. A function that has returned valid data
 // converts data correctly, so the system is the source of a later invalid value. The zero value is ready for use.
 type Corruption struct {
@@ -60,12 +68,17 @@ func carriesData(reply any) bool {
 	return !slices.Contains(empty, string(returned(&history.Op{Out: reply})))
 }
 
-// uncorrupted wraps c so that it fails if an operation returned corrupt data.
+// uncorrupted wraps c so that it fails if an operation returned corrupt data or reported a violation.
 func uncorrupted(c checker.Checker) checker.Checker {
 	return checker.Func(func(h *history.History) history.Result {
 		for i := range h.Ops {
 			op := &h.Ops[i]
-			if e, ok := op.Out.(wire.Error); ok && (e.Code == corruptCode || e.Code == paddingCode) {
+			e, _ := op.Out.(wire.Error)
+			if e.Code == violationCode {
+				call, _ := op.In.(modelCall)
+				return history.Refuted([]int{op.Index}, "%s at %s", e.Text, judging.Seconds(op.Return)).As("asserted " + call.F)
+			}
+			if e.Code == corruptCode || e.Code == paddingCode {
 				if e.Code == corruptCode {
 					e.Text += ", although its earlier values were valid"
 				}

@@ -50,6 +50,8 @@ type definition struct {
 	ledger func(s settings, ops []history.Op) ledger
 	// drains is true for a queue, whose reads remove values. The final phase then drains the queue.
 	drains bool
+	// polls is true for a Starlark model, whose final reads are repeated until the model accepts them.
+	polls bool
 	// finisher returns the generator of final-phase requests for a workload that sets neither the field ledger nor the
 	// field drains. It may be nil.
 	finisher func(s settings, ops []history.Op, clients int) finisher
@@ -142,7 +144,7 @@ func (d definition) validate(c Config) error {
 		return fmt.Errorf("the client does not define all functions that workload %s needs; add:%s",
 			d.name, strings.Join(missing, ""))
 	}
-	return nil
+	return d.validateDeclared(c)
 }
 
 // Signature returns the function as a client declares it: "write(node, key, value)".
@@ -151,6 +153,9 @@ func (f Function) Signature() string {
 }
 
 func (d definition) request(body any) (string, json.RawMessage) {
+	if call, is := body.(modelCall); is {
+		return call.F, call.Args
+	}
 	name, args := d.call(body)
 	return name, d.arguments(name, args)
 }

@@ -54,6 +54,9 @@ type driver struct {
 	lastWrite        time.Duration // when a write was last acknowledged
 	now              time.Duration // when the last operation ended
 
+	reading     phaseClock    // of the final phase
+	finalServed time.Duration // when a final read last succeeded, on that clock
+
 	clock time.Duration // when a request last became due
 	idle  [others]idleness
 }
@@ -148,20 +151,28 @@ func (d *driver) nextFinal(state *clientState) (labs.Request, bool) {
 		case d.definition.finisher != nil:
 			d.finisher = d.definition.finisher(d.settings, d.ops, len(d.clients))
 		case d.definition.drains:
-			d.finisher = newDrain(d.ops, d.router.accepting(), d.settings.settle())
+			d.finisher = newDrain(d.ops, d.router.accepting(), d.settings.wait())
 		case d.definition.ledger != nil:
 			d.finisher = newFinalReads(d.definition.ledger(d.settings, d.ops), d.settings, len(d.clients))
 		default:
 			return labs.Request{}, false
 		}
 	}
-	return d.finisher.next(state.index)
+	if d.settings.extraWait > 0 && d.reading.elapsed-d.finalServed > d.FinalTime()-d.settings.extraWait {
+		return labs.Request{}, false // the extra wait is not for a system that does not answer
+	}
+	r, ok := d.finisher.next(state.index)
+	return d.settings.slowed(r, d.reading.elapsed), ok
 }
 
 // Done implements labs.Workload.
 func (d *driver) Done(c *labs.Client, op *history.Op) {
 	state := d.clients[c.ID]
 	if op.Phase == history.Final {
+		d.reading.observe(op)
+		if served(op) {
+			d.finalServed = d.reading.elapsed
+		}
 		d.finisher.done(state.index, op)
 		return
 	}
@@ -195,7 +206,7 @@ func (d *driver) Done(c *labs.Client, op *history.Op) {
 
 // FinalTime implements labs.SlowReader. The margin is for the last round of reads on a slow machine.
 func (d *driver) FinalTime() time.Duration {
-	wait := d.settings.settle() + d.generator.finalTime
+	wait := d.settings.wait() + d.generator.finalTime
 	return wait + 30*time.Second + 2*d.settings.Timeout + time.Duration(len(d.ops))*time.Millisecond
 }
 

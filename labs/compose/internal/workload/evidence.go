@@ -66,7 +66,7 @@ func earliest(c checker.Checker) checker.Checker {
 		r := c.Check(h)
 		for range rounds {
 			op := violating(h, r)
-			if op == nil {
+			if op == nil || isPoll(op) { // an earlier poll may only have been too early
 				break
 			}
 			prefix := *h

@@ -10,10 +10,11 @@ import (
 )
 
 // finalReads reads the whole state from every node, in rounds. It ends when one node has every acknowledged write, or
-// when the settle time is over.
+// when the wait is over.
 type finalReads struct {
 	ledger   ledger
 	settle   time.Duration
+	wait     time.Duration // at least settle
 	byNode   [][]*lane
 	byClient [][]*lane // a client works on its first lane
 	clock    phaseClock
@@ -50,7 +51,7 @@ const (
 )
 
 func newFinalReads(l ledger, s settings, clients int) *finalReads {
-	f := &finalReads{ledger: l, settle: s.settle(), byClient: make([][]*lane, clients)}
+	f := &finalReads{ledger: l, settle: s.settle(), wait: s.wait(), byClient: make([][]*lane, clients)}
 	perNode := min(max(clients/len(s.Nodes), 1), len(l.requests))
 	client := 0
 	for _, node := range s.Nodes {
@@ -91,7 +92,11 @@ func (f *finalReads) finished(l *lane) bool {
 	case f.anyNode(func(l *lane) bool { return l.owed == 0 }):
 		return l.owed == 0 || f.clock.elapsed >= catchUpWithin
 	}
-	return f.clock.elapsed >= f.settle && f.anyNode(func(l *lane) bool { return l.rounds > 0 })
+	wait := f.wait
+	if l.rounds == 0 { // the node has never answered
+		wait = f.settle
+	}
+	return f.clock.elapsed >= wait && f.anyNode(func(l *lane) bool { return l.rounds > 0 })
 }
 
 // anyNode reports whether, for some node, every [lane] of its final reads satisfies the condition.

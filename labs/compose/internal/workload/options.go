@@ -37,12 +37,16 @@ func keysOption() option { return option{"keys", number, 5, 1, 1000} }
 // settings are a Config with all defaults applied.
 type settings struct {
 	Config
-	values map[string]int64 // by option
+	values    map[string]int64 // by option
+	extraWait time.Duration    // how long the final reads wait beyond the option "settle"
 
 	profile *profile // nil outside a driver
 }
 
 func (s settings) settle() time.Duration { return time.Duration(s.values["settle"]) * time.Second }
+
+// wait returns how long the final reads wait for a missing write.
+func (s settings) wait() time.Duration { return s.settle() + s.extraWait }
 
 // keys returns the number of keys that are in use now.
 func (s settings) keys() int64 { return s.profile.knob(keysKnob, s.values["keys"]) }
@@ -57,7 +61,11 @@ func (d definition) settings(c Config) settings {
 		c.Consistency = d.models[0]
 	}
 	values, _ := d.parseOptions(c.Options)
-	return settings{Config: c, values: values}
+	s := settings{Config: c, values: values}
+	if c.Simulated && d.allowsLate(s) {
+		s.extraWait = simulatedWait
+	}
+	return s
 }
 
 // parseOptions returns the value of every option of the workload, even if it returns an error.

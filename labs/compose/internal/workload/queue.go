@@ -159,7 +159,7 @@ func queueGuarantees(s settings) []labs.Guarantee {
 }
 
 // A drain is the final phase of the queue workload. It dequeues until no acknowledged value is missing, or until the
-// queue is empty and the time in the "settle" option has passed.
+// queue is empty and the wait is over.
 type drain struct {
 	tally    *tally
 	nodes    []nodes.ID
@@ -214,9 +214,6 @@ func auditQueue(s settings, h *history.History) audit {
 		return a.noWrites(queue(), h)
 	}
 	missing := t.missing()
-	if len(missing) == 0 {
-		return a.intact("", "every acknowledged value was dequeued (%s)", judging.Count(len(t.enqueued), "value"))
-	}
 	var emptied, delivered *history.Op // the last final dequeues without a value, and with a value for the first time
 	seen := map[int64]bool{}
 	for i := range h.Ops {
@@ -228,7 +225,11 @@ func auditQueue(s settings, h *history.History) audit {
 		case !seen[*out.Value]: // a stale replica may repeat its values permanently
 			seen[*out.Value] = true
 			delivered = op
+			a.lacking = emptied
 		}
+	}
+	if len(missing) == 0 {
+		return a.intact("", "every acknowledged value was dequeued (%s)", judging.Count(len(t.enqueued), "value"))
 	}
 	lack := fmt.Sprintf("no dequeue returned %s", judging.Count(len(missing), "acknowledged value"))
 	excuse := fmt.Sprintf("%s with an unknown outcome", judging.Count(t.unknown, "dequeue"))

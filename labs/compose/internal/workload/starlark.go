@@ -16,10 +16,13 @@ import (
 	"faultlab/nodes"
 )
 
-// modelCall is an operation of a Starlark model. lab check --model reads these fields from a saved history.
+// modelCall is an operation of a Starlark model or of the workload custom.
+// lab check --model reads these fields from a saved history.
 type modelCall struct {
 	F    string          `json:"f"`
 	Args json.RawMessage `json:"args"`
+	// Polled marks a final read that lab may repeat. Only the last result of each node is judged.
+	Polled bool `json:"polled,omitempty"`
 }
 
 // modelResult is the reply to a modelCall.
@@ -50,14 +53,16 @@ func Starlark(name, source string) (Workload, error) {
 	m := &starModel{name: name, program: program, writing: writing}
 	d := definition{
 		name: name, about: "The operations are linearizable according to the model in " + name + ".",
-		bodies: []any{modelCall{}, modelResult{}},
-		models: []string{"linearizable"},
-		call:   func(body any) (string, []any) { return body.(modelCall).F, nil },
-		reply:  starReply,
-		class:  m.class,
-		guarantees: func(settings) []labs.Guarantee {
+		bodies:  []any{modelCall{}, modelResult{}},
+		models:  []string{"linearizable"},
+		call:    func(body any) (string, []any) { return body.(modelCall).F, nil },
+		reply:   starReply,
+		options: []option{settleOption()},
+		polls:   true,
+		class:   m.class,
+		guarantees: func(s settings) []labs.Guarantee {
 			return []labs.Guarantee{guarantee("C1", "linearizable",
-				"The operations are linearizable according to "+name+".", earliest(checker.Func(m.check)))}
+				"The operations are linearizable according to "+name+".", s.timedPolls(earliest(checker.Func(m.check))))}
 		},
 	}
 	for _, f := range slices.Sorted(maps.Keys(params)) {

@@ -99,6 +99,7 @@ func runShop(t *testing.T, source string, tamper func(string, any, map[int]int) 
 		defined = []string{"level", "restock", "sell"}
 	}
 	c := Config{Nodes: []nodes.ID{"n1", "n2"}, Defined: defined, Timeout: time.Second, RecoverWithin: 5 * time.Second}
+	c.Simulated = true
 	if err := w.Validate(c); err != nil {
 		t.Fatal(err)
 	}

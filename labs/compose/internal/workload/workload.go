@@ -66,7 +66,8 @@ type Config struct {
 	Consistency   string                     `json:"consistency,omitempty"` // applies unless --consistency is given
 	Options       map[string]json.RawMessage `json:"options,omitempty"`
 
-	Consent client.Consent `json:"consent,omitzero"`
+	Consent  client.Consent       `json:"consent,omitzero"`
+	Declared []client.Declaration `json:"declared,omitempty"`
 	// Knobs has the values of [Workload.Knobs] in one run, as nodes.Topology does. Only Workload.New reads it.
 	Knobs map[string]int64 `json:"-"`
 
@@ -74,6 +75,7 @@ type Config struct {
 	EveryNode   bool     `json:"every_node,omitempty"`
 	Destructive []string `json:"destructive,omitempty"`
 
+	Simulated       bool     `json:"-"` // time is virtual, so a long wait is cheap
 	ClockFaults     []string `json:"-"` // the user-defined faults that skew a clock
 	PermanentFaults []string `json:"-"` // the user-defined faults with a step that is never healed
 }
@@ -98,7 +100,7 @@ func definitions() []definition {
 // Named returns the built-in workload with that name or alias. It ignores case, and reads "_" and " " as "-".
 func Named(name string) (Workload, bool) {
 	name = txn.Plain(name)
-	for _, w := range All() {
+	for _, w := range append(All(), custom().workload()) {
 		if w.Name == name || slices.Contains(w.Aliases, name) {
 			return w, true
 		}

@@ -44,6 +44,40 @@ var (
 	Ports     map[string]map[string]string // the published ports: Ports["db"]["5432"] is "127.0.0.1:PORT"
 )
 
+// Always declares an entry of Functions as a check that must never be false; see docs/reference/checks.md. Its form is
+//
+//	func([ctx context.Context,] node string [, ops []Op]) ([bool,] error)
+//
+// The check is false if it returns false, or an error from Violated. Any other error means that it was not evaluated.
+func Always(check any) Declared { return Declared{"always", check, 0} }
+
+// Eventually is like Always, for a check that must become true after the faults and the load have ended.
+func Eventually(check any) Declared { return Declared{"eventually", check, 0} }
+
+// Operation declares an entry of Functions as an operation of the workload custom. Its parameter is a unique integer.
+func Operation(function any) Declared { return Declared{"operation", function, 0} }
+
+// Declared is a check, or an operation of the client's own.
+type Declared struct {
+	kind     string
+	function any
+	within   time.Duration
+}
+
+// Within limits the time from the end of the load until an Eventually check holds.
+func (d Declared) Within(bound time.Duration) Declared { return Declared{d.kind, d.function, bound} }
+
+// An Op is a write that started before a check was called.
+type Op struct {
+	F            string
+	Value        int64  // the integer argument "value", or 0
+	Outcome      string // "ok", "fail" or "unknown"
+	Args, Result json.RawMessage
+}
+
+// Violated returns the error with which a check or an operation fails the run. The text has the details.
+func Violated(format string, args ...any) error { return labViolation{fmt.Errorf(format, args...)} }
+
 // Fail marks an error as definite: the operation had no effect, and never will have.
 func Fail(err error) error {
 	if err == nil {
@@ -140,6 +174,8 @@ var labStdout = func() *os.File {
 // labDrops drop the cached connections of the current operation.
 var labDrops []func()
 
+type labViolation struct{ error }
+
 type labFailure struct{ error }
 
 func (f labFailure) Unwrap() error { return f.error }
@@ -184,6 +220,9 @@ func (r labRequest) answer(functions Functions) (reply map[string]any) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(0.95*r.Timeout*float64(time.Second)))
 	defer cancel()
 	function := reflect.ValueOf(functions[r.F])
+	if d, is := functions[r.F].(Declared); is {
+		function = reflect.ValueOf(d.function)
+	}
 	args, err := r.arguments(ctx, function.Type())
 	if err != nil {
 		return map[string]any{"bug": err.Error()}
@@ -192,6 +231,9 @@ func (r labRequest) answer(functions Functions) (reply map[string]any) {
 	labAttempts.sent, labAttempts.connectErr = false, nil
 	results := function.Call(args)
 	if err, _ := results[len(results)-1].Interface().(error); err != nil {
+		if errors.As(err, new(labViolation)) {
+			return map[string]any{"ok": false, "violated": err.Error()}
+		}
 		for _, drop := range labDrops {
 			drop()
 		}
@@ -227,14 +269,25 @@ func (r labRequest) hello(functions Functions) map[string]any {
 	}
 	Set, Nodes, Addresses, Ports = hello.Set, hello.Nodes, hello.Addresses, hello.Ports
 	names := []string{}
+	var declared []map[string]any
 	for name, function := range functions {
+		if d, is := function.(Declared); is {
+			t := reflect.TypeOf(d.function)
+			if !labAccepts(t, 1) && (d.kind == "operation" || !labAccepts(t, 0)) {
+				const text = "%q is a %v, but a check takes (node) or (node, ops), an operation takes (node, value), and both return error"
+				return map[string]any{"bug": fmt.Sprintf(text, name, t)}
+			}
+			ops := d.kind != "operation" && labAccepts(t, 1)
+			declared = append(declared, map[string]any{"name": name, "kind": d.kind, "ops": ops, "within": d.within.Seconds()})
+			continue
+		}
 		if params, wanted := hello.Functions[name]; wanted && !labAccepts(reflect.TypeOf(function), len(params)) {
 			const text = "%s is a %T, but it must take node and the parameters %v, and return error or (result, error)"
 			return map[string]any{"bug": fmt.Sprintf(text, name, function, params)}
 		}
 		names = append(names, name)
 	}
-	return map[string]any{"ok": names}
+	return map[string]any{"ok": names, "declared": declared}
 }
 
 func labAccepts(t reflect.Type, params int) bool {

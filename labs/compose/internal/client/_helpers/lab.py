@@ -25,9 +25,10 @@ import sys
 import threading
 import traceback
 import types
-from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, NoReturn, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, NamedTuple, NoReturn, TypeVar, cast, overload
 
 __all__ = ["Fail", "addresses", "consent", "fails_if_unsent", "fails_on", "nodes", "per_node", "ports", "set", "timeout"]
+__all__ += ["Op", "always", "eventually", "operation"]
 
 if not TYPE_CHECKING:
     _public = globals().pop("__all__")
@@ -89,6 +90,39 @@ def consent(*, value_bytes: int = 0, boundaries: bool = False) -> None:
     _consent["consent"] = {"value_bytes": value_bytes, "boundaries": boundaries}
 
 
+class Op(NamedTuple):
+    """A write that started before a check was called."""
+
+    f: str
+    value: int  # the integer argument "value", or 0
+    args: dict[str, Any]
+    outcome: str  # "ok", "fail" or "unknown"
+    result: Any
+
+
+def always(check: _Function) -> _Function:
+    """Declares check(node) or check(node, ops), which must never be false. See docs/reference/checks.md.
+
+    The check is false if an assert fails, or if it returns False. Any other exception means that it was not evaluated.
+    """
+    return _declare(check, "always")
+
+
+@overload
+def eventually(check: _Function) -> _Function: ...
+@overload
+def eventually(*, within: float) -> Callable[[_Function], _Function]: ...
+def eventually(check: Any = None, *, within: float = 0) -> Any:
+    """Like always, for a check that must become true after the load has ended. within is a bound in seconds."""
+    declare = functools.partial(_declare, kind="eventually", within=within)
+    return declare if check is None else declare(check)
+
+
+def operation(function: _Function) -> _Function:
+    """Declares function(node, value) as an operation of the workload custom. The value is a unique integer."""
+    return _declare(function, "operation")
+
+
 def fails_on(*errors: type[BaseException]) -> Callable[[_Function], _Function]:
     """Declares exceptions after which the operation definitely had no effect."""
     if not errors or not all(isinstance(e, type) and issubclass(e, BaseException) for e in errors):
@@ -146,6 +180,30 @@ def per_node(connect: Callable[[str], _Connection]) -> Callable[[str], _Connecti
 _BUGS = (NameError, ImportError, SyntaxError, NotImplementedError, _Bug)
 _consent: _Message = {}  # further fields of the reply to hello
 _used: list[tuple[dict[str, Any], str]] = []  # the cached connections of the current operation
+_declared: dict[str, tuple[Callable[..., Any], _Message]] = {}  # by name, a function and its declaration
+
+
+def _declare(function: _Function, kind: str, within: float = 0) -> _Function:
+    if not inspect.isfunction(function) or not isinstance(within, (int, float)):
+        raise _Bug("write @lab.always, @lab.operation, @lab.eventually or @lab.eventually(within=SECONDS) above a def")
+    name, params = function.__name__, len(inspect.signature(function).parameters)
+    if params != 2 and (params != 1 or kind == "operation"):
+        raise _Bug(f"{name} must take " + ("(node, value)" if kind == "operation" else "(node) or (node, ops)"))
+    if name in _declared:
+        raise _Bug(f"{name} is declared twice")
+    if sys.flags.optimize:
+        raise _Bug(f"Python skips the asserts of {name}: remove -O and PYTHONOPTIMIZE")
+    _declared[name] = function, {"name": name, "kind": kind, "ops": kind != "operation" and params == 2, "within": within}
+    return function
+
+
+def _violation(error: BaseException) -> str:
+    """Returns the details of a failed assert, or "" for another exception. A fault may trip an assert in a driver."""
+    frame = [f for f in traceback.extract_tb(error.__traceback__) if "/unittest/" not in f.filename][-1]
+    libraries = (os.path.dirname(os.__file__) + os.sep, "site-packages", "dist-packages")
+    if not isinstance(error, AssertionError) or any(folder in frame.filename for folder in libraries):
+        return ""
+    return f"{str(error) or frame.line} ({os.path.basename(frame.filename)}:{frame.lineno})"
 
 
 class _Attempts:
@@ -211,7 +269,7 @@ def _failing(function: _Function, definite: Callable[[BaseException], bool]) -> 
         try:
             return _finish(function(*args, **kwargs))
         except BaseException as error:
-            if isinstance(error, (Fail, *_BUGS)) or not definite(error):
+            if isinstance(error, (Fail, *_BUGS)) or not definite(error) or _declared and _violation(error):
                 raise
             raise Fail(_describe(error)) from error
 
@@ -297,6 +355,9 @@ def _call(function: Callable[..., Any], request: _Message) -> str:
     _used.clear()
     _attempts.sent, _attempts.connect_error = False, None
     reply: _Message
+    declared = _declared.get(request["f"])
+    if declared and declared[1]["ops"]:
+        request["args"]["ops"] = [Op(*(op[field] for field in Op._fields)) for op in request["args"]["ops"]]
     try:
         value = _finish(function(request["node"], *request["args"].values()))
         if value is None and inspect.isfunction(function) and _is_void(function):
@@ -313,7 +374,8 @@ def _call(function: Callable[..., Any], request: _Message) -> str:
     except (SystemExit, *_BUGS) as error:
         reply = _report("bug", error)
     except BaseException as error:
-        reply = _report("unknown", error)
+        details = declared and _violation(error)
+        reply = {"ok": False, "violated": details} if details else _report("unknown", error)
         if isinstance(error, (TypeError, AttributeError)):  # a fault can cause these too, so lab looks for a pattern
             reply["suspect"] = True
         _drop_connections()
@@ -327,7 +389,8 @@ def _load(path: str, source: bytes, wanted: dict[str, list[str]]) -> dict[str, C
     module.__package__ = getattr(sys.modules["__main__"], "__package__", None)
     sys.modules.setdefault(module.__name__, module)
     exec(compile(source, path, "exec", dont_inherit=True), vars(module))
-    functions = {}
+    # The module's function has the decorators above the declaration too.
+    functions = {name: vars(module).get(name, function) for name, (function, _) in _declared.items()}
     for name, params in wanted.items():
         function = vars(module).get(name.replace("-", "_"))
         if not callable(function) or inspect.isclass(function) or inspect.isbuiltin(function):
@@ -407,7 +470,8 @@ class _Server:
             reply = {"bug": str(error)} if type(error) is _Bug else _report("bug", error)
             self.send(json.dumps({"id": owed["id"] if owed else 0, **reply}))
             os._exit(1)
-        self.send(json.dumps(owed or {"id": 0, "ok": list(functions), "timeouts": self.forks, **_consent}))
+        hello = {"id": 0, "ok": list(functions), "timeouts": self.forks, "declared": [d for _, d in _declared.values()]}
+        self.send(json.dumps(owed or {**hello, **_consent}))
         for line in self.requests:
             request = json.loads(line)
             if self.forks:

@@ -16,6 +16,9 @@ var connect = PerNode(func(node string) (net.Conn, error) { return net.Dial("tcp
 
 func main() {
 	fmt.Println("a new process")
+	if slices.Contains(os.Args, "checks") {
+		Serve(checked)
+	}
 	if len(os.Args) > 1 { // it never answers hello
 		time.Sleep(time.Hour)
 	}

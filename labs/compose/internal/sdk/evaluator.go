@@ -1,0 +1,119 @@
+package sdk
+
+import (
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/nodes"
+	"faultlab/nodes/wire"
+)
+
+// Checks extends a lab's assertions with those of its client.
+type Checks struct {
+	labs.Assertions
+	All     []Check
+	Nodes   []nodes.ID
+	Timeout time.Duration // of one call
+	Retry   time.Duration // for how long lab repeats the last evaluation if it ends with an error
+	// Request returns the request that calls a check. Its reply is an Assertion with only Condition and Details set.
+	Request func(Check, *history.History) any
+}
+
+// An evaluator calls the checks of one run in rounds, one call at a time. The calls are events and not operations, so
+// the checkers of the workload do not see them.
+type evaluator struct {
+	Checks
+	cluster  labs.Cluster
+	history  *history.History
+	observer nodes.Observer
+	ends     func() (load, reads time.Duration)
+
+	loadEnd, readsEnd time.Duration // at the start of the round
+	due               time.Duration // the start of the next round
+	rounds            int
+	isFalse           map[string]bool // by check: its last result
+	waiting, done     bool            // waiting: a result of this round requires another round
+}
+
+const tick = 250 * time.Millisecond
+
+// Evaluate implements the evaluator of package labs.
+func (c Checks) Evaluate(cluster labs.Cluster, h *history.History, o nodes.Observer,
+	ends func() (load, reads time.Duration)) (done func() bool) {
+	e := &evaluator{Checks: c, cluster: cluster, history: h, observer: o, ends: ends, isFalse: map[string]bool{}}
+	cluster.After(tick, e.startRound)
+	return func() bool { return e.done }
+}
+
+// startRound waits until a round is due, or until the load or the final reads end.
+func (e *evaluator) startRound() {
+	now := e.cluster.Now()
+	load, reads := e.ends()
+	if now < e.due && load == e.loadEnd && reads == e.readsEnd {
+		e.cluster.After(tick, e.startRound)
+		return
+	}
+	e.loadEnd, e.readsEnd = load, reads
+	e.waiting = false
+	e.rounds++
+	// A check usually reads all data, so rounds become rarer as the data grows.
+	e.due = now + max(time.Second, time.Duration(len(e.history.Ops))*time.Millisecond)
+	if load > 0 {
+		e.due = now + (now-load)/4
+	}
+	var round []Check
+	for _, c := range e.All {
+		switch {
+		case c.Kind == Always && !e.isFalse[c.Name]:
+			round = append(round, c)
+		case c.Kind == Eventually && load > 0: // it comes first, so that the invariants see the state in which it held
+			round = slices.Insert(round, 0, c)
+			for _, limit := range []time.Duration{load + c.Bound, load + c.Wait} {
+				if limit > now {
+					e.due = min(e.due, limit)
+				}
+			}
+		}
+	}
+	e.call(round, 0)
+}
+
+// call evaluates the rest of a round. tried is the number of nodes on which its first check has ended with an error.
+func (e *evaluator) call(round []Check, tried int) {
+	if len(round) == 0 {
+		e.done = e.readsEnd > 0 && !e.waiting
+		if !e.done {
+			e.cluster.After(tick, e.startRound)
+		}
+		return
+	}
+	c, node := round[0], e.Nodes[(e.rounds+tried)%len(e.Nodes)]
+	result := Evaluation{Assertion: Assertion{Kind: c.Kind, Message: c.Name}, Last: e.readsEnd > 0}
+	if e.loadEnd > 0 {
+		result.Waited = e.cluster.Now() - e.loadEnd
+	}
+	from := nodes.Member{ID: "checks", Region: e.history.Members[0].Region, Zone: e.history.Members[0].Zone}
+	e.cluster.Call(from, node, e.Request(c, e.history), e.Timeout, func(reply any, _ bool) {
+		switch reply := reply.(type) {
+		case Assertion:
+			result.Hit = true
+			result.Condition, result.Details = reply.Condition, cut(reply.Details, maxDetails)
+			e.isFalse[c.Name] = !reply.Condition
+		case wire.Error:
+			result.Details = cut(reply.Text, maxDetails)
+		default:
+			result.Details = "no reply within " + e.Timeout.String()
+		}
+		e.observer.Event(e.cluster.Now(), node, result)
+		if !result.Hit && tried+1 < len(e.Nodes) {
+			e.call(round, tried+1)
+			return
+		}
+		mayHold := c.Kind == Eventually && e.isFalse[c.Name] && result.Waited < c.Wait
+		mayAnswer := !result.Hit && e.cluster.Now() < e.readsEnd+e.Retry
+		e.waiting = e.waiting || mayHold || mayAnswer
+		e.call(round[1:], 0)
+	})
+}

@@ -1,0 +1,74 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+	"faultlab/labs/internal/judging"
+)
+
+// This file tells a late write from a lost one.
+
+// simulatedWait is how much longer than the option "settle" a simulation waits for something that is missing.
+const simulatedWait = 3 * time.Minute
+
+// Deadlines returns the user's bound for an eventually check, or 0, and how long lab waits for the check. within is the
+// check's own bound, or 0.
+func (w Workload) Deadlines(c Config, within time.Duration) (bound, wait time.Duration) {
+	s := w.definition.settings(c)
+	wait = cmp.Or(within, s.settle(), time.Duration(settleOption().value)*time.Second)
+	if c.Simulated {
+		wait += simulatedWait
+	}
+	return cmp.Or(within, s.bound()), wait
+}
+
+// bound returns the option "settle" if the user has set it, and otherwise 0.
+func (s settings) bound() time.Duration {
+	if s.Options["settle"] == nil {
+		return 0
+	}
+	return s.settle()
+}
+
+// allowsLate reports whether a write may become visible late. Under the other models, the first read that lacks the
+// write is a violation.
+func (d definition) allowsLate(s settings) bool {
+	strict := slices.Contains([]string{"linearizable", "strict-serializable", strong}, s.Consistency)
+	return d.drains || d.polls || d.ledger != nil && !strict
+}
+
+// slowed returns a final request with a rest that grows during the extra wait. The last reads have their usual rest,
+// because the verdict depends on them.
+func (s settings) slowed(r labs.Request, elapsed time.Duration) labs.Request {
+	if r.Rest > 0 && elapsed > s.settle() {
+		r.Rest = max(r.Rest, min(elapsed/8, s.wait()-s.lostAfter()-maxRest-elapsed))
+	}
+	return r
+}
+
+// timed completes a verdict on the final reads. lacking is the last read that lacked a write which arrived later, or nil.
+func (s settings) timed(r history.Result, h *history.History, lacking *history.Op) history.Result {
+	if r.Verdict == history.Fail || s.extraWait == 0 || lacking == nil || lacking.Call-finalStart(h) < s.settle() {
+		return r
+	}
+	late := fmt.Sprintf("a write was late but not lost: it was still missing %s after the load",
+		judging.Seconds(lacking.Call-finalStart(h)))
+	if s.bound() > 0 {
+		return history.Refuted([]int{lacking.Index}, "%s, and x-lab.options.settle is %s", late, s.bound()).As("late")
+	}
+	r.Reason += "; " + late + " (x-lab.options.settle sets a bound)"
+	return r
+}
+
+// waitAdvice returns the end of the reason for a loss. In real time lab waits only briefly, so it names the setting.
+func (s settings) waitAdvice() string {
+	if s.Simulated {
+		return ""
+	}
+	return fmt.Sprintf("; if a write can take more than %s to appear, raise x-lab.options.settle", judging.Limit(s.settle()))
+}

@@ -1,0 +1,73 @@
+package workload
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/labs"
+)
+
+// delaying acknowledges the write of the value 20 at once, and applies it at the given time.
+func delaying(until time.Duration) behavior {
+	m := newMemoryStore()
+	var held *invocation
+	return func(c testCall) any {
+		if held != nil && c.now >= until {
+			m.apply(*held)
+			held = nil
+		}
+		if c.Value == 20 {
+			held = &c.invocation
+			return nil
+		}
+		return m.apply(c.invocation)
+	}
+}
+
+func TestALateWriteIsNotLost(t *testing.T) {
+	bounded := func(settle string) Config {
+		return Config{Simulated: true, Options: map[string]json.RawMessage{"settle": json.RawMessage(settle)}}
+	}
+	for _, name := range []string{"set", "queue"} {
+		for _, c := range []struct {
+			config Config
+			until  time.Duration
+			want   history.Verdict
+			text   string
+		}{
+			{Config{Simulated: true}, 2 * time.Minute, history.Pass, "late but not lost"},
+			{Config{Simulated: true}, time.Hour, history.Fail, "was lost"},
+			{bounded("20"), 2 * time.Minute, history.Fail, "settle is 20s"},
+			{bounded("120"), 2 * time.Minute, history.Pass, ""},
+			{Config{}, 2 * time.Minute, history.Fail, "raise x-lab.options.settle"},
+		} {
+			tr := trial{workload: name, behavior: delaying(c.until), config: c.config, options: labs.Options{Rate: 20}}
+			expect(t, tr.run(t), "W1", c.want, c.text)
+		}
+		run := trial{workload: name, behavior: correct(), config: Config{Simulated: true}}.run(t)
+		if run.History.End > 20*time.Second {
+			t.Errorf("%s: nothing was missing, but the run lasted %s", name, run.History.End)
+		}
+	}
+}
+
+func TestStarlarkFinalWaitsForALateResult(t *testing.T) {
+	model := strings.NewReplacer(`"sell", "level"]`, `"sell"]`,
+		`"level", "item": item}`, `"level", "item": item} if item == 1 else []`).Replace(starShop)
+	for stale, want := range map[int]history.Verdict{40: history.Pass, 1 << 30: history.Fail} {
+		run := runShop(t, model, func(f string, result any, _ map[int]int) any {
+			if f != "level" || stale == 0 {
+				return result
+			}
+			stale--
+			return -1
+		})
+		expect(t, run, "C1", want, map[history.Verdict]string{history.Pass: "late but not lost", history.Fail: "= -1"}[want])
+		if j := checkSaved(t, run); j.Verdict != want {
+			t.Errorf("the saved history: %v: %s", j.Verdict, j.Reason)
+		}
+	}
+}

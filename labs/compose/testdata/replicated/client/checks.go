@@ -1,0 +1,40 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// checked has the functions of "client checks". Set["check"] makes a check misbehave.
+var checked = Functions{
+	"add": add, "read": read,
+	"values stay": Always(valuesStay), "arrives": Eventually(arrives), "arrives soon": Eventually(arrives).Within(10 * time.Second),
+}
+
+func valuesStay(node string, ops []Op) error {
+	values, err := read(node)
+	switch {
+	case Set["check"] == "panic":
+		panic("planted panic")
+	case Set["check"] == "error", Set["check"] == "later-error" && len(ops) > 20:
+		return errors.New("planted error")
+	case err != nil:
+		return err
+	}
+	for _, op := range ops {
+		if op.Outcome == "ok" && !slices.Contains(values, fmt.Sprint(op.Value)) {
+			return Violated("%s %d is gone", op.F, op.Value)
+		}
+	}
+	return nil
+}
+
+var started = time.Now()
+
+// arrives is true after the duration in Set["check"].
+func arrives(string) (bool, error) {
+	delay, _ := time.ParseDuration(Set["check"])
+	return time.Since(started) > delay, nil
+}
