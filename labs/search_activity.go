@@ -146,7 +146,7 @@ func countLeaderChanges(events []history.Event) *int {
 func countRestarts(faults []history.Window) (restarts int) {
 	deadUntil := map[string]time.Duration{}
 	for _, w := range faults {
-		if !slices.Contains([]string{"kill", "power-loss", "wipe", "restart-all", "upgrade"}, w.Kind) {
+		if !slices.Contains([]string{"kill", "power-loss", "wipe", "restart-all", "rolling-restart", "upgrade"}, w.Kind) {
 			continue
 		}
 		for _, id := range w.Down {

@@ -125,7 +125,7 @@ func (s *Set) Upheld(id string) (runs int) {
 //   - Enough runs judged each guarantee that these runs left unknown.
 //   - Each fault that never took effect in these runs did so in most runs that scheduled it. For step-triggered faults,
 //     whose steps may not occur in a short run, it suffices that some fault took effect in most such runs.
-//     For a fault of a preset that found no leader, it suffices that any fault took effect in any run.
+//     For a fault of a preset that found no leader or no traffic, it suffices that any fault took effect in any run.
 func (s *Sum) excuses(k *Kind) bool {
 	if !k.Chance || k.MissedSteps && 2*s.StepsHit <= s.Drilled {
 		return false
@@ -156,14 +156,15 @@ func (run *Run) faultEffects() map[string]bool {
 }
 
 // leaderlessFaults returns the kinds and forms of the faults that a preset picked, and that never found a node in their
-// role. It returns nil if the user named the run's faults.
+// role or traffic to hit. It returns nil if the user named the run's faults.
 func (run *Run) leaderlessFaults() (specs []string) {
 	if run.Options.named() || len(run.Options.Nemesis) > 1 {
 		return nil
 	}
 	var others []string
 	for _, w := range run.History.Windows {
-		if spec := faultName(w.Kind, w.Form); !w.Took && w.Role != "" && len(w.Nodes) == 0 {
+		needsTraffic := w.Kind == "http" || w.Kind == "half-open"
+		if spec := faultName(w.Kind, w.Form); !w.Took && (needsTraffic || w.Role != "" && len(w.Nodes) == 0) {
 			specs = appendNew(specs, spec)
 		} else {
 			others = appendNew(others, spec)

@@ -23,6 +23,7 @@ func newAdversary(seed seed, g Ground, specs []string, over time.Duration, clust
 		return d.administrative(x.spec) && !g.hasTimetable(Fault{Kind: Custom, Form: x.form})
 	})
 	a.diskErrors = only(repeatable, g.isDiskError)
+	a.http = only(repeatable, func(x *source) bool { return x.kind.Name == httpFault.Name && !x.kind.set.has(nameFor) })
 	a.corrupting = d.corruptions(a.specs)
 	a.patience = a.duration(2*time.Second, longestPatience)
 	a.waitsForAll = g.policy().Servers && a.chance(50)
@@ -84,6 +85,7 @@ type adversary struct {
 	listed, specs          []string // all specs, and the supported ones
 	skipped                []string // see Draw
 	diskErrors, corrupting []*source
+	http                   []*source
 
 	row         situation     // of the current round
 	number      uint64        // see Situation.Draw

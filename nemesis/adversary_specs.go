@@ -6,7 +6,8 @@ import "slices"
 // kind is, because the tactics aim at the leader.
 func AdversaryOmits(g Ground, specs []string, cluster any) []string {
 	a := newAdversary(seed{}, g, specs, 0, cluster)
-	return a.omitted(slices.Concat(stalls, []string{starve.Name}), a.corrupting)
+	return a.omitted(slices.Concat(stalls, []string{starve.Name, halfOpen.Name, rollingRestart.Name}),
+		slices.Concat(a.corrupting, a.http))
 }
 
 // SweepOmits is like [AdversaryOmits] for [Sweep].

@@ -13,15 +13,17 @@ const (
 )
 
 // KindsOf returns the kinds that a word stands for in Services.Exempt: the name of a kind, NetworkFaults or NodeFaults.
-// The word "pause" includes stall, which pauses one thread. KindsOf returns nil for any other word.
+// The word "pause" includes stall, which pauses one thread. "kill" includes rolling-restart, and "reset" includes
+// half-open. KindsOf returns nil for any other word.
 func KindsOf(word string) (kinds []string) {
+	includes := map[string]string{pause.Name: stall.Name, kill.Name: rollingRestart.Name, reset.Name: halfOpen.Name}
 	for _, k := range Kinds {
 		ofServices := !k.Open && !slices.Contains([]string{membership.Name, clientCrash.Name, duplicateSubmit.Name, Client}, k.Name)
 		class := NodeFaults
-		if k.Links != nil || k.Name == reset.Name {
+		if k.Links != nil || slices.Contains([]string{reset.Name, halfOpen.Name, httpFault.Name}, k.Name) {
 			class = NetworkFaults
 		}
-		named := word == k.Name || word == pause.Name && k.Name == stall.Name
+		named := word == k.Name || includes[word] == k.Name
 		if ofServices && (named || word == class) {
 			kinds = append(kinds, k.Name)
 		}

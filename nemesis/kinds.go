@@ -13,7 +13,7 @@ import (
 var Kinds = []Kind{
 	partition, kill, powerLoss, pause, slow, reorder, loss, lostReply, clock,
 	duplicate, corrupt, clog, restartAll, wipe, disk, ops, membership, upgrade, clientCrash, duplicateSubmit, starve,
-	reset, stall, client,
+	reset, stall, client, httpFault, halfOpen, rollingRestart,
 }
 
 // Find returns the kind of that name.

@@ -41,6 +41,9 @@ type Fault struct {
 	DropAll    bool              `json:"drop_all,omitempty"`   // power-loss: no unsynced data survives
 	Spare      bool              `json:"spare,omitempty"`      // Assume does not move it to an exempt service
 
+	Status   int `json:"status,omitempty"`    // http: the status of the error; 0 means 503
+	PerMille int `json:"per_mille,omitempty"` // http: the share of the requests that it hits; 0 means all
+
 	Request string `json:"request,omitempty"` // manual:request: the request in words, such as "read A1/l1"
 	Message int    `json:"message,omitempty"` // manual:drop and manual:hold: which message in flight on the link, from 1
 
@@ -110,6 +113,8 @@ type Services struct {
 
 	Receivers []nodes.ID // the services that receive operations; empty: all
 	Functions []string   // that the client defines
+
+	Dependencies []nodes.ID // the services that an http fault without a target hits; empty: all
 
 	// Simulated says that the services run in the simulator. Faults are then short and close together, and those that only
 	// degrade a link or a disk run beside the others.

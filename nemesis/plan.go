@@ -59,6 +59,12 @@ func (f Fault) Onset() string {
 	if f.Request != "" {
 		words = append(words, "("+f.Request+")")
 	}
+	if f.Status != 0 {
+		words = append(words, fmt.Sprint("with ", f.Status))
+	}
+	if f.PerMille%1000 != 0 {
+		words = append(words, fmt.Sprintf("hitting %d‰", f.PerMille))
+	}
 	if f.Graceful {
 		words = append(words, "gracefully")
 	}

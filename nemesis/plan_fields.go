@@ -40,6 +40,8 @@ var faultAbout = map[string]string{
 	"until":      "the cues that end the fault",
 	"assume":     "leader=NODE or actor=NODE: in this fault, NODE changes places with the actual leader or actor; or same",
 	"thin":       "true reduces the load during a long fault",
+	"status":     "for http: " + takesStatus + "; the default is 503",
+	"per_mille":  "for http: how many of 1000 requests are hit; the default is all",
 	"anytime":    "true allows a start outside the fault phase",
 }
 

@@ -3,7 +3,6 @@ package nemesis
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"faultlab/nodes"
 )
@@ -15,17 +14,10 @@ var reset = Kind{
 	OnlyGo: true,
 	Works:  has[resets],
 	Check:  needNodes,
-	Lacks: func(g Ground) string {
-		if g.Stdio {
-			return "these nodes have no TCP connections: use a compose file with --on sim"
-		}
-		return ""
-	},
+	Lacks:  lacksTCP,
 	Inject: func(_ context.Context, t Target, f Fault) (func(context.Context) error, Strike, error) {
 		ids, why := t.aim(f)
-		services := t.Ground.services()
-		exempt := only(services.Exempt[f.Kind], func(id nodes.ID) bool { return !slices.Contains(ids, id) })
-		spared := slices.Concat(services.Spared, exempt)
+		spared := t.Ground.sparedPeers(f.Kind, ids)
 		var errs []error
 		for _, id := range ids {
 			errs = append(errs, t.Cluster.(resets).ResetConnections(id, spared...))

@@ -185,8 +185,9 @@ func (d *deck) slot(x *source) slot {
 	f.from = x
 	s := slot{fault: f, lasts: d.g.usualDuration(x.faults, f), least: shortestHarm, leastGap: shortestGap}
 	s.gap = uniform(x.faults, 3500*time.Millisecond, 5500*time.Millisecond).Truncate(time.Millisecond)
+	rolls := f.Kind == upgrade.Name || f.Kind == rollingRestart.Name
 	dense := d.g.policy().Dense && !d.g.services().Images
-	if dense && (f.Kind != Custom || d.g.Administrative(f)) && f.Kind != upgrade.Name {
+	if dense && (f.Kind != Custom || d.g.Administrative(f)) && !rolls {
 		s.lasts, s.gap = denseTimes(x.faults, f)
 		s.lasts = max(s.lasts, d.g.takes(f))
 	}
@@ -212,6 +213,8 @@ func (g Ground) usualDuration(r *rand.Rand, f Fault) time.Duration {
 	switch n := len(g.Topology.Members); {
 	case f.Kind == upgrade.Name:
 		return upgradeGap * time.Duration(max(1, len(f.Nodes)))
+	case f.Kind == rollingRestart.Name:
+		return rollingTurn * time.Duration(max(1, len(f.Nodes)))
 	case crash && (len(f.Nodes) == n || f.Step != nil): // what is tested is the restart, not a failover
 		least = time.Second
 	case f.Kind == Custom:

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"slices"
 
+	"faultlab/internal/gateway"
 	"faultlab/internal/situations"
 )
 
@@ -97,6 +98,17 @@ func table() map[string][]situation {
 		situations.Corruption: {
 			{name: "corruption", round: a.corrupt, when: a.hasCorruptions},
 			{name: "corruption among tactics", round: a.corrupt, when: a.hasCorruptions, mixes: 2, weight: 2},
+		},
+		situations.Dependencies: {
+			misbehaving(gateway.ErrorAfter, situation{name: "HTTP error after the effect"}),
+			misbehaving(gateway.NoAnswer, situation{name: "unanswered request"}),
+			misbehaving(gateway.ErrorBefore, situation{name: "HTTP error before the effect"}),
+			misbehaving(gateway.CutBody, situation{name: "body cut short"}),
+			misbehaving("", situation{name: "HTTP faults among tactics", mixes: 1}),
+		},
+		situations.Connections: {
+			{name: "rolling restart", round: a.redeploy, kinds: of(rollingRestart.Name)},
+			{name: "half-open connections", round: a.interrupt, kinds: of(halfOpen.Name)},
 		},
 		situations.Long: {
 			{name: "long outage", schedule: a.longOutage, when: a.canLast, weight: 6},

@@ -42,7 +42,8 @@ func Situations(family string, g Ground, specs []string, over time.Duration, clu
 // schedule is nil if the specs allow no situation. skipped is as for Draw.
 func Adversary(r *rand.Rand, g Ground, specs []string, over time.Duration, cluster any) (s Schedule, skipped []string) {
 	return newAdversary(seedOf(r), g, specs, over, cluster).
-		anyOf(situations.Simple, situations.Tactics, situations.Operations, situations.Corruption)
+		anyOf(situations.Simple, situations.Tactics, situations.Operations, situations.Corruption,
+			situations.Dependencies, situations.Connections)
 }
 
 // Sweep is like [Adversary], but each round injects a fault at one of the least tried call sites: a crash, a stall of
@@ -108,7 +109,7 @@ func (a *adversary) generate(family string, row situation) Schedule {
 		return row.schedule(a).withoutSources()
 	}
 	pool := a.rows(family)
-	if family == situations.Tactics || family == situations.Corruption {
+	if family == situations.Tactics || family == situations.Corruption || family == situations.Dependencies {
 		pool = slices.Concat(a.rows(situations.Simple), a.rows(situations.Tactics))
 	}
 	pool = weighted(only(pool, func(row situation) bool { return row.mixes == 0 }))

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"faultlab/internal/gateway"
 )
 
 // Ignored returns one warning for each part of the user's input that has no effect in s: a fault spec that produced no
@@ -65,6 +67,8 @@ func (f Fault) unusedFields() (names []string) {
 		{"damage", f.Damage != nil, f.Kind == disk.Name},
 		{"starvation", f.Starvation != nil, f.Kind == starve.Name},
 		{"graceful", f.Graceful, f.Kind == kill.Name},
+		{"status", f.Status != 0, f.Form == gateway.ErrorBefore || f.Form == gateway.ErrorAfter},
+		{"per_mille", f.PerMille != 0, f.Kind == httpFault.Name},
 		{"drop_all", f.DropAll, f.Kind == powerLoss.Name},
 		{"bin", f.Bin != "", f.Kind == upgrade.Name},
 		{"image", f.Image != "", f.Kind == upgrade.Name},

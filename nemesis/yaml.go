@@ -95,6 +95,8 @@ var faultFields = []field[Fault]{
 	flag("spare", func(f *Fault) *bool { return &f.Spare }),
 	flag("thin", func(f *Fault) *bool { return &f.Thin }),
 	flag("anytime", func(f *Fault) *bool { return &f.Anytime }),
+	integer("status", func(f *Fault) *int { return &f.Status }),
+	integer("per_mille", func(f *Fault) *int { return &f.PerMille }),
 }
 
 var stepFields = []field[Step]{

@@ -19,6 +19,9 @@ const (
 	Noise      = "noise"
 	RareSteps  = "rare steps"
 	Scenarios  = "scenarios"
+
+	Dependencies = "dependencies"
+	Connections  = "connections"
 )
 
 // A Family is a group of rows that has a fixed share of a set's work.
@@ -40,6 +43,8 @@ func Families() []Family {
 		{Sweep, "at the least tried call sites", "sweep", 0, 3, 4},
 		{Operations, "around administrative operations", "adversary", 0, 0, 7},
 		{Corruption, "damaged files on one node", "adversary", 0, 0, 7},
+		{Dependencies, "HTTP errors, cut bodies and missing answers", "adversary", 0, 0, 6},
+		{Connections, "rolling restarts and half-open connections", "adversary", 0, 0, 2},
 		{Long, "outages of up to 20 minutes", "outages", 3, 2, 2},
 		{Noise, "jitter, duplicates and starvation at once", "noise", 0, 4, 0},
 		{RareSteps, "at rare log lines, calls and messages", "steps", 0, 0, 0},

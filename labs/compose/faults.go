@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/gateway"
 	"faultlab/labs"
 	"faultlab/labs/compose/internal/file"
 	"faultlab/nemesis"
@@ -90,7 +91,7 @@ func (d description) addFaults(lab *labs.Lab) {
 		if ofWorkload != nil {
 			why = ofWorkload(run)
 		}
-		return cmp.Or(why, d.untestedDurability(run))
+		return cmp.Or(why, d.untestedDurability(run), d.unreadableDependency(run))
 	}
 	lab.PollsLeader = d.definesLeader()
 	lab.System.Bodies = slices.Concat(lab.System.Bodies, []any{
@@ -100,6 +101,17 @@ func (d description) addFaults(lab *labs.Lab) {
 	if d.Simulated {
 		lab.System.Bodies = append(lab.System.Bodies, gosim.Unsupported{})
 	}
+	d.addDrains(lab)
+}
+
+// unreadableDependency returns a reason if an HTTP fault found only other protocols at a declared dependency.
+func (d description) unreadableDependency(run *labs.Run) string {
+	for _, w := range run.History.Windows {
+		if name, found := strings.CutSuffix(w.Why, gateway.NotPlain); found && slices.Contains(d.Settings.Dependencies, name) {
+			return "x-lab.dependencies: " + w.Why
+		}
+	}
+	return ""
 }
 
 func (d description) definesLeader() bool { return slices.Contains(d.Config.Defined, "leader") }
@@ -112,6 +124,7 @@ func (d description) ground() nemesis.Ground {
 		Events: map[string]nemesis.Event{}, Upgrades: map[nodes.ID]string{}, Simulated: d.Simulated,
 		Images: len(d.Images) > 0, Receivers: d.Config.Nodes, Functions: d.Config.Defined, Exempt: map[string][]nodes.ID{},
 	}
+	services.Dependencies = serviceIDs(set.Dependencies)
 	g := nemesis.Ground{Services: services}
 	for _, name := range d.Services {
 		if !slices.Contains(set.Spare, name) {
@@ -158,7 +171,14 @@ func (d description) ground() nemesis.Ground {
 // defaultFaults returns the list that --nemesis all picks from. Every run starts with the first fault of the list.
 func (d description) defaultFaults() []string {
 	specs, g := slices.Clip(d.listedFaults()), d.ground()
-	for _, spec := range d.Settings.Tolerated {
+	more := slices.Clip(d.Settings.Tolerated)
+	for _, name := range d.Settings.Dependencies {
+		more = append(more, "http:"+name)
+	}
+	if len(d.Settings.Drains) > 0 {
+		more = append(more, rollingRestart)
+	}
+	for _, spec := range more {
 		if _, _, err := g.Parse(spec); err == nil && !slices.Contains(specs, spec) {
 			specs = append(specs, spec)
 		}
@@ -185,7 +205,7 @@ func (d description) listedFaults() []string {
 	if d.Simulated {
 		specs = append(specs, "starve", "kill:graceful=true", "clog", "reorder", "disk:slow")
 		for _, kind := range file.RedefinableFaults() {
-			if d.Settings.Faults[kind] == nil {
+			if d.Settings.Faults[kind] == nil && kind != "http" { // only dependencies get HTTP faults
 				specs = append(specs, kind)
 			}
 		}

@@ -23,6 +23,9 @@ const (
 
 // Obstacle returns why a fault cannot be injected into these services on this machine, or "" if it can.
 func (c *cluster) Obstacle(f nemesis.Fault) string {
+	if slices.Contains([]string{"http", "half-open", rollingRestart}, f.Kind) {
+		return "containers do not support this fault: use --on sim"
+	}
 	if slices.Contains([]string{"reorder", "duplicate", "corrupt"}, f.Kind) {
 		return "services speak TCP to each other, which hides reordered, duplicated and corrupted packets; use slow or loss"
 	}

@@ -41,7 +41,7 @@ func (c *simulated) Obstacle(f nemesis.Fault) string {
 		return c.system.commandObstacle(f.Form)
 	}
 	for _, id := range f.Nodes {
-		if name, _ := c.stopSettings(id); f.Graceful && signalNumber(name) == 0 {
+		if name, _ := c.stopSettings(id); (f.Graceful || f.Kind == rollingRestart) && signalNumber(name) == 0 {
 			return "the stop_signal of " + string(id) + ", " + name + ", is not supported"
 		}
 	}
@@ -51,8 +51,15 @@ func (c *simulated) Obstacle(f nemesis.Fault) string {
 // Stop sends a service its stop_signal, and kills it after its stop_grace_period; see nemesis.Stops.
 func (c *simulated) Stop(_ context.Context, id nodes.ID) error {
 	c.keepDown(id)
+	c.watchDrain(id)
 	name, grace := c.stopSettings(id)
 	return c.Terminate(id, signalNumber(name), grace)
+}
+
+// Readiness starts to wait until a service is ready, by the rules of start-up.
+func (c *simulated) Readiness(id nodes.ID) (ready func() bool, cancel func()) {
+	w := c.newReadyWait(c.service(id))
+	return func() bool { return c.isReady(w) }, func() { w.abandoned = true }
 }
 
 // stopSettings returns the stop_signal and the stop_grace_period of a service.

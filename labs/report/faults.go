@@ -134,6 +134,9 @@ func how(f nemesis.Fault) string {
 			ws = append(ws, "then killed")
 		}
 	}
+	if f.Status != 0 {
+		ws = append(ws, fmt.Sprint("status ", f.Status))
+	}
 	if f.Graceful {
 		ws = append(ws, "stop signal first")
 	}

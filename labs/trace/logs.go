@@ -56,6 +56,7 @@ func FromLogs(source Source, system nodes.System, h *history.History, lines []Li
 var crashes = map[string]string{
 	"kill": nodes.Killed, "starve": nodes.Killed, "power-loss": tracetext.PowerLoss, "wipe": "wiped", "disk": "disk fault",
 	"restart-all": "restarted during this fault", "upgrade": "restarted during this fault",
+	"rolling-restart": "restarted during this fault",
 }
 
 // outages returns the crashes, boots, pauses and resumptions that fault windows imply. A node that several faults hold

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"faultlab/internal/gateway"
 	"faultlab/nodes"
 )
 
@@ -18,6 +19,8 @@ type link interface {
 	powerOff() // forgets all sockets without telling their peers, and drops packets from now on
 	powerOn()
 	reset(spared []netip.Addr) // breaks the TCP connections to other machines, except the spared ones
+	HalfOpen(spared []netip.Addr) (heal func() int)
+	gateway() *gateway.Gateway
 	// files returns the files that configure name resolution, such as /etc/hosts.
 	files() []Mount
 	// listening returns the TCP ports on which other machines can connect, in order.
@@ -39,14 +42,35 @@ func (c *Cluster) ResetConnections(id nodes.ID, spared ...nodes.ID) error {
 	if err != nil {
 		return err
 	}
-	var addresses []netip.Addr
-	for _, name := range spared {
-		if peer := c.services[name]; peer != nil {
-			addresses = append(addresses, peer.Address)
+	m.link.reset(c.addressesOf(spared))
+	return nil
+}
+
+// HalfOpen is like ResetConnections, but the peers are not notified. If the service has no connection, it loses the
+// next one. The peers' packets get no reply until heal is called, and then a reset.
+func (c *Cluster) HalfOpen(id nodes.ID, spared ...nodes.ID) (heal func() (connections int), err error) {
+	m, err := c.service("drop the connections of", id)
+	if err != nil {
+		return nil, err
+	}
+	return m.link.HalfOpen(c.addressesOf(spared)), nil
+}
+
+// Gateway returns the proxy that sees the HTTP requests to a service, or nil if there is no such service.
+func (c *Cluster) Gateway(id nodes.ID) *gateway.Gateway {
+	if m := c.services[id]; m != nil {
+		return m.link.gateway()
+	}
+	return nil
+}
+
+func (c *Cluster) addressesOf(ids []nodes.ID) (addresses []netip.Addr) {
+	for _, id := range ids {
+		if m := c.services[id]; m != nil {
+			addresses = append(addresses, m.Address)
 		}
 	}
-	m.link.reset(addresses)
-	return nil
+	return addresses
 }
 
 // Addresses returns the address for each ID, host name and alias of the services. An ID always resolves to its own

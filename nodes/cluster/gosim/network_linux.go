@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/internal/gateway"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/sockets"
@@ -80,6 +81,8 @@ func (l hostLink) powerOff()                 { l.PowerOff() }
 func (l hostLink) reset(spared []netip.Addr) { l.Reset(spared) }
 func (l hostLink) powerOn()                  { l.PowerOn() }
 func (l hostLink) listening() []uint16       { return l.Listening() }
+
+func (l hostLink) gateway() *gateway.Gateway { return &l.Gateway }
 
 func (l hostLink) files() []Mount {
 	return []Mount{

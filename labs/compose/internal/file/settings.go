@@ -97,7 +97,7 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 	r.project, r.roles = p, replicas
 	x := r.root
 	x.only("workload", "options", "client", "set", "consistency", "concurrency", "rate", "timeout", "start_within",
-		"exits", "repairs",
+		"exits", "repairs", "dependencies", "drains",
 		"recover_within", "every_node", "profiles", "nodes", "roles", "spare", "quorums", "nemesis", "faults", "events", "upgrade",
 		"preemption", "durable_start", "failover_within", "assertions", "tolerates", "date", "knobs",
 		"max_outage", "max_clock_offset")
@@ -145,6 +145,8 @@ func (r *settingsReader) read(p *types.Project, replicas map[string][]string) Se
 		s.Exempt, spare = readExempt(spare), spare.get("all")
 	}
 	s.Spare = r.readSpare(spare, s)
+	s.Dependencies = readTargets(x.get("dependencies"), s, "http", nemesis.NodeFaults)
+	s.Drains = readTargets(x.get("drains"), s, "rolling-restart", nemesis.NetworkFaults)
 	s.Upgrade = r.readUpgrade(x.get("upgrade"), s.Spare)
 	return s
 }
@@ -258,6 +260,21 @@ func readExempt(v value) map[string][]string {
 	return exempt
 }
 
+// readTargets reads the services that a built-in kind of fault must be able to hit. They may be spared from a class of
+// other faults.
+func readTargets(v value, s Settings, kind, otherClass string) []string {
+	services := v.services()
+	if len(services) > 0 && s.Faults[kind] != nil {
+		v.rejectf("this field needs the built-in fault %s: rename x-lab.faults.%[1]s", kind)
+	}
+	for _, name := range services {
+		if slices.Contains(s.Spare, name) {
+			v.rejectf("%s is spared from all faults, including %s: write spare: {%s: [%[1]s]}", name, kind, otherClass)
+		}
+	}
+	return services
+}
+
 // readQuorums reads a list of quorum groups. Each group is a role or a list of services. A flat list of services counts
 // as one group.
 func readQuorums(v value) (groups [][]string) {
@@ -304,7 +321,9 @@ func (r *settingsReader) readUpgrade(v value, spare []string) map[string]string 
 }
 
 // RedefinableFaults returns the built-in faults that are younger than x-lab.faults, which may therefore use their names.
-func RedefinableFaults() []string { return []string{"reset", "stall"} }
+func RedefinableFaults() []string {
+	return []string{"reset", "stall", "half-open", "rolling-restart", "http"}
+}
 
 // readTolerated returns the faults that the words of x-lab.tolerates stand for.
 func readTolerated(v value) (specs []string) {

@@ -3,11 +3,7 @@
 package sockets
 
 import (
-	"net/netip"
-	"slices"
 	"strconv"
-
-	"golang.org/x/sys/unix"
 
 	"faultlab/internal/sites"
 )
@@ -51,13 +47,4 @@ func (c call) announceConnect(address []byte) error {
 		return nil
 	}
 	return c.Announce(sites.Connect, portName("to-", to.Port()))
-}
-
-// Reset breaks the established TCP connections to other hosts, except those to the spared addresses.
-func (h *Host) Reset(spared []netip.Addr) {
-	for _, s := range h.sortedConnections() {
-		if s.state == established && s.peer != h && !slices.Contains(spared, s.remote.Addr().Unmap()) {
-			s.abort(unix.ECONNRESET)
-		}
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"faultlab/internal/gateway"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
@@ -51,6 +52,8 @@ func NewNetwork(names []Name, route func(from, to netip.Addr) Route) *Network {
 
 // A Host is the network stack of one machine.
 type Host struct {
+	Gateway gateway.Gateway // sees the connections that other hosts open
+
 	paths   Paths
 	network *Network
 	machine *kernel.Machine
@@ -65,6 +68,7 @@ type Host struct {
 	listeners          []*tcpSocket
 	connections        map[flow]*tcpSocket
 	resolver           *tcpSocket
+	halfOpen           []*halfOpen
 	abstractNames      map[abstractName]*unixSocket
 	rightsInFlight     []*rights
 	unixSockets        map[uint64]*unixSocket // by inode
@@ -82,6 +86,7 @@ func (n *Network) Attach(m *kernel.Machine, random *rand.Rand, paths Paths) *Hos
 		paths: paths, abstractNames: map[abstractName]*unixSocket{}, unixSockets: map[uint64]*unixSocket{},
 		lastInode: firstInode,
 	}
+	h.Gateway = gateway.Gateway{Now: h.now, Rand: random}
 	m.NetworkTables = h.tables()
 	h.resolver = h.startResolver()
 	n.hosts = append(n.hosts, h)

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"faultlab/internal/gateway"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 	"faultlab/nodes/cluster/gosim/internal/tracing"
 )
@@ -40,6 +41,7 @@ type tcpSocket struct {
 	timerAt time.Duration // when onTimer is called next, or 0
 	onTimer func()
 
+	http   gateway.Conn // the zero value unless another host opened the connection
 	traced *tracing.End // nil unless the run is traced and the peer is another host
 }
 
@@ -212,6 +214,7 @@ func (s *tcpSocket) end(err unix.Errno) {
 		s.listener.embryos--
 	}
 	delete(h.connections, flow{s.local, s.remote})
+	s.http.Release()
 	if s.orphan || s.bound.Port() == 0 {
 		h.tcpPorts.remove(&s.inetSocket)
 	}
@@ -242,6 +245,7 @@ func (s *tcpSocket) shutdown(read, write bool) error {
 	default:
 		s.readShut = s.readShut || read
 		if write && !s.writeShut {
+			s.http.Close()
 			s.writeShut, s.closedFirst = true, !s.finReceived
 			s.push()
 			s.setTimer()
@@ -256,6 +260,7 @@ func (s *tcpSocket) Close() {
 	if s.orphan = true; s.traced != nil {
 		s.traced.Closed(s.state == established)
 	}
+	s.http.Close()
 	unread := s.received.len() > 0
 	s.received.clear(s.host)
 	switch {
@@ -308,6 +313,8 @@ func (s *tcpSocket) send(_ *kernel.Call, m message) (int, error) {
 		return 0, s.takeError()
 	case s.state == synSent:
 		return 0, unix.EAGAIN
+	case s.state == established && s.http.Finished():
+		return len(m.data), nil
 	case s.state != established || s.writeShut:
 		return 0, unix.EPIPE
 	}
@@ -330,14 +337,22 @@ func (s *tcpSocket) Room() (int, bool) {
 func (s *tcpSocket) Put(data []byte, _ int64) {
 	flooded := s.host.memory > 4*memoryMax && s.room() == 0 // the program has ignored Room
 	if s.state == established && !s.writeShut && !flooded {
-		if s.traced != nil {
-			s.traced.Wrote(data)
-		}
-		s.host.reportSent(s.peer)
-		s.unsent.push(s.host, data)
-		s.push()
-		s.setTimer()
+		s.enqueue(s.http.Send(data))
 	}
+}
+
+// enqueue appends data to the outgoing stream. The stream ends there if the gateway has finished.
+func (s *tcpSocket) enqueue(data []byte) {
+	if s.traced != nil {
+		s.traced.Wrote(data)
+	}
+	s.host.reportSent(s.peer)
+	s.unsent.push(s.host, data)
+	if s.http.Finished() {
+		s.writeShut, s.closedFirst = true, !s.finReceived
+	}
+	s.push()
+	s.setTimer()
 }
 
 func (s *tcpSocket) receive(limit int, peek bool) (m message, err error) {
@@ -371,6 +386,9 @@ func (s *tcpSocket) Skip(n int) {
 	}
 	if s.state == established && !s.finReceived {
 		s.openWindow(n)
+		if n > 0 && s.received.len() == 0 {
+			s.http.ReadAll()
+		}
 	}
 }
 

@@ -48,8 +48,15 @@ func (h *Host) receiveTCP(p *tcpPacket) {
 	if s != nil {
 		s.handle(p)
 		s.setTimer()
+		for _, f := range h.halfOpen {
+			if len(f.lost) == 0 && len(p.data) > 0 {
+				f.take(s)
+			}
+		}
 	} else if !opens {
-		h.refuse(p)
+		if !slices.ContainsFunc(h.halfOpen, func(f *halfOpen) bool { return f.lost[flow{p.to, p.from}] }) {
+			h.refuse(p)
+		}
 	} else if listener := h.listenerFor(p); listener != nil {
 		listener.admit(p)
 	} else {
@@ -96,6 +103,9 @@ func (s *tcpSocket) admit(p *tcpPacket) {
 	}
 	child.begin(synReceived)
 	child.listener, child.traced = s, p.traced
+	if child.peer != s.host {
+		child.http = s.host.Gateway.Accept(p.from.Addr().Unmap())
+	}
 	s.embryos++
 	child.synchronize(p)
 	child.sendSegment(syn, nil)
@@ -239,10 +249,11 @@ func (s *tcpSocket) deliver(p *tcpPacket) {
 	if s.traced != nil {
 		s.traced.Arrived(len(p.data))
 	}
-	s.received.push(s.host, p.data)
 	s.receiveNext = p.end()
+	s.received.push(s.host, s.intercept(p.data))
 	if p.flags&fin != 0 {
 		s.finReceived, s.readShut = true, true
+		s.http.Release()
 	}
 }
 

@@ -114,7 +114,7 @@ func (s *tcpSocket) push() {
 			n = ethernetMSS * (1 + s.host.rand.IntN((n-1)/ethernetMSS))
 		}
 		var flags tcpFlags
-		if s.writeShut && !s.finSent && n == s.unsent.len() {
+		if s.writeShut && !s.finSent && n == s.unsent.len() && !s.withholdsFIN() {
 			flags, s.finSent = fin, true
 		} else if n == 0 {
 			break

@@ -175,6 +175,14 @@ func (e *End) Read(n int) {
 	}
 }
 
+// Intercepted records that a fault has hit the peer's request. If dropped is true, the program never reads the request.
+func (e *End) Intercepted(how string, dropped bool) {
+	e.report(how, 0)
+	if dropped {
+		e.refuse(how)
+	}
+}
+
 // Closed records that the program has closed its socket, or has ended.
 func (e *End) Closed(connected bool) {
 	if connected {
