@@ -174,7 +174,7 @@ func (c *Compose) buildImage(ctx context.Context, s *service) (string, error) {
 	if id, end, err := c.engine.openSession(ctx, options.AuthConfigs); err == nil {
 		defer end()
 		options.Version, options.SessionID = build.BuilderBuildKit, id
-	} else if needsBuildKit.Match(recipe) {
+	} else if needsBuildKit.Match(recipe) && !c.engine.podman { // Podman's own builder has these features
 		return "", s.startError("cannot be built: its Dockerfile has a heredoc or a platform argument, "+
 			"and the engine offers no BuildKit: %s", engineMessage(err))
 	}

@@ -84,6 +84,7 @@ func (c *Compose) createNetwork(ctx context.Context, name string) error {
 		creating, cancel := uninterrupted(ctx)
 		_, err := c.engine.api.NetworkCreate(creating, c.run+"-"+name, client.NetworkCreateOptions{
 			Driver: "bridge", Internal: config.Internal, IPAM: &network.IPAM{Config: pools}, Labels: labels(c.run, ""),
+			EnableIPv6: new(false), // the engine may have another default
 		})
 		cancel()
 		switch {

@@ -27,6 +27,7 @@ type engine struct {
 	api      client.APIClient
 	arch     string // "amd64"
 	version  string
+	podman   bool
 }
 
 // Docker labels on all resources that lab creates.
@@ -61,6 +62,9 @@ func connect(ctx context.Context) (*engine, error) {
 		return nil, noEngine(at, err)
 	}
 	e.arch, e.version = v.Arch, v.Version
+	for _, component := range v.Components {
+		e.podman = e.podman || component.Name == "Podman Engine"
+	}
 	switch {
 	case v.Os != "linux":
 		return nil, &Cannot{"the Docker engine runs " + v.Os + " containers", "switch it to Linux containers"}
