@@ -245,6 +245,7 @@ func (a *app) checkedRegression(ctx context.Context, name string, overrides map[
 	r.warnings = ignored("not applicable to this kind of regression", map[string]bool{
 		"--set":             len(f.set) > 0 && len(r.Compose) == 0,
 		"the field date":    r.Date != "" && len(r.Compose) == 0,
+		"the field machine": r.Machine != "" && len(r.Compose) == 0,
 		"the field package": r.Package != "",
 	})
 	overrides = f.overridesFor(r, overrides)

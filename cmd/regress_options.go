@@ -179,6 +179,7 @@ func (r *regressionRun) loadCompose(ctx context.Context, a *app, name string, ov
 	if flags.savedDate, err = r.SavedDate(); err != nil {
 		return err
 	}
+	flags.savedMachine = r.Machine
 	flags.HostAccess, flags.output.Quiet = f.hostAccess, f.output.Quiet
 	_, err = a.composeLab(ctx, &flags)
 	r.system = flags.compose

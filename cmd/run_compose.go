@@ -91,7 +91,7 @@ func (f *runFlags) composeOptions() (o compose.Options, err error) {
 	}
 	o = compose.Options{
 		Workload: f.Workload, Timeout: f.Timeout, Profiles: f.Profiles, AllowHostAccess: f.HostAccess,
-		Clients: max(f.Clients, 0), Command: f.Args, PlanOnly: f.print, SavedDate: f.savedDate,
+		Clients: max(f.Clients, 0), Command: f.Args, PlanOnly: f.print, SavedDate: f.savedDate, SavedMachine: f.savedMachine,
 		Automatic: !f.Given("on"), Simulated: f.Given("on") && f.On == onSim,
 	}
 	o.Set, err = variables(f.Set)

@@ -38,10 +38,11 @@ type runFlags struct {
 	search    searchFlags
 	output    output.Writer
 
-	parsedPart *labs.Share    // nil without --part
-	compose    *composeSystem // nil unless Files have been loaded
-	test       *testFlags     // nil unless these flags were derived from those of lab test
-	savedDate  *time.Time     // nil unless these flags are those of a regression; see compose.Options
+	parsedPart   *labs.Share    // nil without --part
+	compose      *composeSystem // nil unless Files have been loaded
+	test         *testFlags     // nil unless these flags were derived from those of lab test
+	savedDate    *time.Time     // nil unless these flags are those of a regression; see compose.Options
+	savedMachine string         // of that regression
 }
 
 // Limits on flag values. The limits that apply to a single run are checked by [labs.Options.Validate].

@@ -240,7 +240,7 @@ func testGoShrink(t *testing.T) {
 	out := typeGo(t, Failed, next+" --attempts 10 --save regress/lost")
 	wantAll(t, out, "faults from 5 to 1", "fresh seeds hit the bug")
 	wantAll(t, typeGo(t, Failed, lineAfter(t, out, "repeat it:")), "the same bytes as the saved run")
-	wantAll(t, contentOf(t, "regress/lost.yaml"), "on: sim", "kind: power-loss", `date: "2026-01-01"`)
+	wantAll(t, contentOf(t, "regress/lost.yaml"), "on: sim", "kind: power-loss", `date: "2026-01-01"`, "machine: ")
 	wantAll(t, typeGo(t, Failed, "lab regress regress"), "1 breaks")
 	wantAll(t, typeGo(t, Held, "lab regress regress --set sync=yes"), "1 holds")
 

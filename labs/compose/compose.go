@@ -29,6 +29,8 @@ type Options struct {
 	// SavedDate is the simulated date of the saved run or the regression that is being repeated, or nil for a new run. It
 	// points to the zero time if the run was made by a version that recorded no date.
 	SavedDate *time.Time
+	// SavedMachine is the profile of that run's simulated machines, or "" if it has none. It counts only with SavedDate.
+	SavedMachine string
 	// FirstStart has no effect: every run starts with empty volumes.
 	FirstStart bool
 
@@ -94,6 +96,8 @@ type description struct {
 	Simulated bool `json:"simulated,omitempty"` // see Options
 	// Date is the time at which the clocks of a simulation start. It is zero in the runs of earlier versions.
 	Date time.Time `json:"date,omitzero"`
+	// Machine is the profile of the simulated machines. It is "" in the runs of earlier versions.
+	Machine string `json:"machine,omitempty"`
 	// Programs has the SHA-256 of each binary of a simulation, by the name of its service or of its field in x-lab.
 	Programs map[string]string `json:"programs,omitempty"`
 	// Images has the digest of each image of a simulation, by the name of its service.

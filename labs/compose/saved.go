@@ -88,7 +88,7 @@ func Source(lab labs.Lab) (paths []string, o Options) {
 		Command: d.Command, Manual: d.FaultsOnly && len(d.Command) == 0 && d.Harness == nil, Simulated: d.Simulated,
 	}
 	if d.Simulated {
-		o.SavedDate = &d.Date
+		o.SavedDate, o.SavedMachine = &d.Date, d.Machine
 	}
 	if isModel(o.Workload) {
 		o.Workload = d.relocate(o.Workload)

@@ -71,16 +71,18 @@ func (s *System) startSimulation(ctx context.Context, spec nodes.Spec, slow *slo
 }
 
 // withPossibleCause adds a difference from a real machine to an error of start-up, if one may be the cause: the simulated
-// date, or the first call that the simulator lacks.
+// date, or the calls and files that the simulator lacks.
 func (c *simulated) withPossibleCause(err error) error {
 	if err == nil {
 		return nil
 	}
-	cause := cmp.Or(c.dateCause(err), c.UnsupportedUse())
-	if cause == "" {
+	hint := c.describeMissing(err)
+	if cause := cmp.Or(c.dateCause(err), c.UnsupportedUse()); cause != "" {
+		hint = strings.TrimSpace("A possible cause: " + cause + "\n" + hint)
+	}
+	if hint == "" {
 		return err
 	}
-	hint := "A possible cause: " + cause
 	if problem, is := errors.AsType[*ClientError](err); is {
 		problem.Advice = strings.TrimSpace(problem.Advice + "\n" + hint)
 		return err
@@ -111,7 +113,7 @@ func (s *System) newSimulated(ctx context.Context, spec nodes.Spec, services []g
 	}
 	options := gosim.Options{
 		Exited: c.exited, Preemption: s.file.Settings.Preemption, StartUp: true, Receive: c.receiver(),
-		DurableStart: s.file.Settings.DurableStart, Date: s.about.Date,
+		DurableStart: s.file.Settings.DurableStart, Date: s.about.Date, Profile: gosim.Profile(s.about.Machine),
 		Expected: func(crash *nodes.Broken, status int) bool { return c.service(crash.Node).life.Crashed(crash, status) },
 	}
 	if c.Cluster, err = gosim.Start(spec, services, options); err != nil {

@@ -52,6 +52,7 @@ func (s *System) computeFingerprint() string {
 		if len(settings.Exits)+len(settings.Repairs) > 0 {
 			fmt.Fprintf(h, "%q %#v", settings.Exits, settings.Repairs)
 		}
+		fmt.Fprint(h, s.about.Machine)
 		for _, knob := range s.about.Knobs {
 			fmt.Fprintf(h, "%q", fmt.Sprint(knob))
 		}

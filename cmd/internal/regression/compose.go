@@ -52,8 +52,8 @@ func resolve(name, path string) string {
 
 func isModelFile(workload string) bool { return strings.EqualFold(filepath.Ext(workload), ".star") }
 
-// AddCompose records a lab's compose files, its date and the path of its model in r. The parameter name is the path of
-// the regression file.
+// AddCompose records a lab's compose files, its date, its machine and the path of its model in r. The parameter name is
+// the path of the regression file.
 func (r *File) AddCompose(name string, lab labs.Lab) {
 	paths, with := compose.Source(lab)
 	for _, path := range paths {
@@ -62,6 +62,7 @@ func (r *File) AddCompose(name string, lab labs.Lab) {
 	if date := with.SavedDate; date != nil && !date.IsZero() {
 		r.Date = strings.TrimSuffix(date.Format(time.RFC3339), "T00:00:00Z")
 	}
+	r.Machine = with.SavedMachine
 	if isModelFile(with.Workload) {
 		r.SetFlag("workload", relativeTo(name, with.Workload))
 	}

@@ -44,6 +44,7 @@ type File struct {
 
 	Compose []string `yaml:"compose,omitempty,flow"` // the compose files, relative to the regression's file
 	Date    string   `yaml:"date,omitempty"`         // of a simulated compose file
+	Machine string   `yaml:"machine,omitempty"`      // likewise
 	Package string   `yaml:"package,omitempty"`      // the folder of a Go test, relative to the regression's file
 
 	InitializedDisks bool `yaml:"initialized_disks,omitempty"` // accepted, and ignored
@@ -70,6 +71,7 @@ func Fields() []nemesis.Member {
 		{Name: "compose", About: "the compose file and its overrides; " +
 			"these paths and that of a `workload` file are relative to the regression file"},
 		{Name: "date", About: "the [simulated date](compose.md#the-date) of a compose file; if it is absent, 1 January 2026"},
+		{Name: "machine", About: "the [profile](go-kernel.md#profiles) of a compose file's simulated machines"},
 		{Name: "initialized_disks", About: "has no effect; every seed starts with empty volumes"},
 		{Name: "package", About: "with `lab: go-test`, the folder of the Go package, relative to the regression file; " +
 			"`promise` is then the name of the test, and `args` has its flags"},
