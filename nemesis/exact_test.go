@@ -51,6 +51,8 @@ func TestScheduleHonoursEveryOptionOfEveryKind(t *testing.T) {
 		"starve:steps":         {"77", func(f Fault) bool { return f.Starvation.Steps == 77 }},
 		"starve:delay":         {"9ms", func(f Fault) bool { return f.Starvation.Delay == 9*ms }},
 		"kill:graceful":        {"true", func(f Fault) bool { return f.Graceful }},
+		"http:status":          {"504", func(f Fault) bool { return f.Status == 504 }},
+		"http:per-mille":       {"123", func(f Fault) bool { return f.PerMille == 123 }},
 		"starve:kill":          {"false", func(f Fault) bool { return !f.Starvation.Kill }},
 		"upgrade:bin":          {"/bin/other", func(f Fault) bool { return f.Bin == "/bin/other" }},
 	}

@@ -1,0 +1,85 @@
+//go:build linux && (amd64 || arm64)
+
+package compose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/checker/history"
+	"faultlab/internal/gateway"
+)
+
+func loadProvider(t *testing.T, bug string) *System {
+	t.Helper()
+	s, err := Load(t.Context(), []string{"testdata/provider"}, Options{Simulated: true, Set: map[string]string{"bug": bug}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { s.Close() })
+	return s
+}
+
+func TestDependencyFaultsFailOnlyTheBuggyService(t *testing.T) {
+	correct, newKey, noDrain := loadProvider(t, ""), loadProvider(t, "new-key"), loadProvider(t, "no-drain")
+	for _, c := range []struct {
+		fault, log string
+		buggy      *System
+		signature  string
+	}{
+		{"http:status=429", `429 ""`, newKey, ""},
+		{"http:status=504", `504 ""`, newKey, "C2/duplicate"},
+		{"http:cut-body", `200 "pa" unexpected EOF`, newKey, "C2/duplicate"},
+		{"http:no-answer", "Client.Timeout", newKey, "C2/duplicate"},
+		{"half-open:provider:for=2s", "Client.Timeout", newKey, ""},
+		{"rolling-restart", `200 "paid"`, noDrain, "G1"},
+		{"kill", `200 "paid"`, noDrain, ""},
+	} {
+		run := mustSimulate(t, correct, 4*time.Second, c.fault)
+		if run.Verdict != history.Pass {
+			t.Errorf("%s: %s: %s", c.fault, run.Verdict, run.Reason)
+		}
+		expectText(t, logOf(run, "api"), c.log)
+		if got := strings.Join(mustSimulate(t, c.buggy, 4*time.Second, c.fault).Signatures(), " "); got != c.signature {
+			t.Errorf("%s: the buggy service has the signatures %q, want %q", c.fault, got, c.signature)
+		}
+	}
+	expectText(t, mustSimulate(t, correct, time.Second, "http:api").Reason, "never took effect", "api got no plain HTTP/1")
+}
+
+func TestOnlyDependenciesGetHTTPFaultsAndOtherProtocolsAreReported(t *testing.T) {
+	const services = "services: {a: &node {x-lab-go: bin/server, command: '-peers a,b'}, b: *node}"
+	s, _ := loadSimulated(t, services+setClient+"  dependencies: [b]\n  drains: [a]\n", nil)
+	isOther := func(spec string) bool { return !strings.HasPrefix(spec, "http") }
+	if got := slices.DeleteFunc(s.Lab().Faults, isOther); !slices.Equal(got, []string{"http:b"}) {
+		t.Errorf("all has %q", got)
+	}
+	run := mustSimulate(t, s, 5*time.Second, "http", "rolling-restart:a")
+	expectText(t, fmt.Sprint(run.Verdict, run.Reason), "unknown", "x-lab.dependencies: b"+gateway.NotPlain)
+	expectText(t, s.about.checkDrains(run.History).Reason, "a"+gateway.NotPlain)
+}
+
+func TestDroppedRequestIsExcusedOnlyByAFaultThatExplainsIt(t *testing.T) {
+	for _, c := range []struct {
+		kind, node string
+		waited     time.Duration
+		want       history.Verdict
+	}{
+		{"partition", "db", 0, history.Fail}, {"partition", "db", 5 * time.Second, history.Pass},
+		{"starve", "db", 0, history.Fail}, {"starve", "api", 0, history.Pass},
+		{"kill", "api", 5 * time.Second, history.Fail}, {rollingRestart, "api", 5 * time.Second, history.Fail},
+	} {
+		h := &history.History{
+			Windows: []history.Window{{Kind: c.kind, Nodes: []string{c.node}, End: time.Minute, Took: true}},
+			Events: []history.Event{
+				{Node: "api", Event: stopSignaled{Accepted: 1}}, {At: c.waited, Node: "api", Event: requestDropped{"GET /", c.waited}},
+			},
+		}
+		if got := (description{}).checkDrains(h); got.Verdict != c.want {
+			t.Errorf("%v: %s", c, got.Reason)
+		}
+	}
+}

@@ -1,0 +1,58 @@
+package nemesis
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"faultlab/internal/gateway"
+	"faultlab/nodes"
+)
+
+// Gateway returns a gateway that is about to get one request.
+func (c *fake) Gateway(nodes.ID) *gateway.Gateway {
+	g := &gateway.Gateway{}
+	c.target().After(0, func() {
+		conn := g.Accept(netip.Addr{})
+		conn.Receive([]byte("GET / HTTP/1.1\r\n\r\n"))
+		if conn.Form() != "" {
+			c.does("http %s", conn.Form())
+		}
+	})
+	return g
+}
+
+func (c *fake) Addresses() map[string]netip.Addr { return nil }
+func (c *fake) Running(nodes.ID) bool            { return false }
+
+func (c *fake) Readiness(nodes.ID) (func() bool, func()) {
+	booted := c.now
+	return func() bool { return c.now >= booted+time.Second }, func() {}
+}
+
+func (c *fake) HalfOpen(id nodes.ID, _ ...nodes.ID) (func() int, error) {
+	return func() int { return 1 }, c.does("half-open %s", id)
+}
+
+func TestRollingRestartWaitsForEachNodeAndReportsTheRest(t *testing.T) {
+	c := newFake()
+	var got Strike
+	s := Schedule{{Kind: rollingRestart.Name, Nodes: members("a2 a1 a3"), For: 1500 * time.Millisecond}}
+	Play(t.Context(), c.target(), s, 0, func(_ int, w Window) { got = w.Strike })
+	c.run(time.Minute)
+	stops := only(c.lines, func(line string) bool { return strings.Contains(line, "stop") })
+	if strings.Join(stops, ", ") != "0s stop a2, 1s stop a1" || join(got.Down) != "a2 a1" || !strings.HasSuffix(got.Why, "of a3") {
+		t.Errorf("the fault did %q, and reports %+v", c.lines, got)
+	}
+}
+
+func TestInvalidHTTPFaultIsRefused(t *testing.T) {
+	for field, f := range map[string]Fault{
+		"form": {}, "status": {Form: gateway.ErrorAfter, Status: 200}, "per_mille": {Form: gateway.CutBody, PerMille: 1001},
+	} {
+		if err := httpFault.Check(f); err == nil || !strings.Contains(err.Error(), field) {
+			t.Errorf("%s: %v", field, err)
+		}
+	}
+}
