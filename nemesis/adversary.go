@@ -24,6 +24,7 @@ func newAdversary(seed seed, g Ground, specs []string, over time.Duration, clust
 	})
 	a.diskErrors = only(repeatable, g.isDiskError)
 	a.http = only(repeatable, func(x *source) bool { return x.kind.Name == httpFault.Name && !x.kind.set.has(nameFor) })
+	a.rollouts = only(repeatable, func(x *source) bool { return x.kind.Name == rollingRestart.Name && x.kind.targeted })
 	a.corrupting = d.corruptions(a.specs)
 	a.patience = a.duration(2*time.Second, longestPatience)
 	a.waitsForAll = g.policy().Servers && a.chance(50)
@@ -85,7 +86,7 @@ type adversary struct {
 	listed, specs          []string // all specs, and the supported ones
 	skipped                []string // see Draw
 	diskErrors, corrupting []*source
-	http                   []*source
+	http, rollouts         []*source
 
 	row         situation     // of the current round
 	number      uint64        // see Situation.Draw

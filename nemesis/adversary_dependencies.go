@@ -41,3 +41,12 @@ func (a *adversary) redeploy() {
 	a.stopAfter(a.start(f), a.g.usualDuration(a.r, f))
 	a.recover(16)
 }
+
+func (a *adversary) hasRollouts() bool { return len(a.rollouts) > 0 }
+
+// redeployNamed restarts the services that a spec names, such as those that must drain.
+func (a *adversary) redeployNamed() {
+	next := a.slot(oneOf(a.r, a.rollouts))
+	a.stopAfter(a.start(next.fault), next.lasts)
+	a.recover(16)
+}

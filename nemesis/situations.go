@@ -102,6 +102,7 @@ func table() map[string][]situation {
 		situations.Dependencies: {
 			misbehaving(gateway.ErrorAfter, situation{name: "HTTP error after the effect"}),
 			misbehaving(gateway.NoAnswer, situation{name: "unanswered request"}),
+			{name: "restart during requests", round: a.redeployNamed, when: a.hasRollouts},
 			misbehaving(gateway.ErrorBefore, situation{name: "HTTP error before the effect"}),
 			misbehaving(gateway.CutBody, situation{name: "body cut short"}),
 			misbehaving("", situation{name: "HTTP faults among tactics", mixes: 1}),

@@ -43,7 +43,7 @@ func Families() []Family {
 		{Sweep, "at the least tried call sites", "sweep", 0, 3, 4},
 		{Operations, "around administrative operations", "adversary", 0, 0, 7},
 		{Corruption, "damaged files on one node", "adversary", 0, 0, 7},
-		{Dependencies, "HTTP errors, cut bodies and missing answers", "adversary", 0, 0, 6},
+		{Dependencies, "HTTP faults, and restarts of services that must drain", "adversary", 0, 0, 9},
 		{Connections, "rolling restarts and half-open connections", "adversary", 0, 0, 2},
 		{Long, "outages of up to 20 minutes", "outages", 3, 2, 2},
 		{Noise, "jitter, duplicates and starvation at once", "noise", 0, 4, 0},

@@ -176,7 +176,7 @@ func (d description) defaultFaults() []string {
 		more = append(more, "http:"+name)
 	}
 	if len(d.Settings.Drains) > 0 {
-		more = append(more, rollingRestart)
+		more = append(more, rollingRestart+":"+strings.Join(d.Settings.Drains, "+"))
 	}
 	for _, spec := range more {
 		if _, _, err := g.Parse(spec); err == nil && !slices.Contains(specs, spec) {

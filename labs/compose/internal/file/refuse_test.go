@@ -133,6 +133,8 @@ func TestLoadErrorNamesTheLine(t *testing.T) {
 		{lab + "repairs: {fix: {on: db, exec: a, when: b}}\n", `5: x-lab.repairs.fix.when: "b" must be down or unavailable`},
 		{lab + "repairs: {fix: {on: db, exec: a, rank: b}}\n", `5: x-lab.repairs.fix.rank: "rank" compares all services`},
 		{lab + "max_outage: 0s\n", `5: x-lab.max_outage: "0s" must be from 1s to 1h`},
+		{"services: {a: {image: i}, b: {image: i}}\nx-lab: {spare: [b], dependencies: [b]}\n",
+			`2: x-lab.dependencies: b is spared from all faults, including http: write spare: {node: [b]}`},
 		{lab + "max_clock_offset: -5m\n", `5: x-lab.max_clock_offset: "-5m" must be from 1s to 8760h`},
 		{lab + "concurrency: 0\n", `5: x-lab.concurrency: "0" must be a whole number from 1 to 256`},
 		{lab + "nodes:\n    - a\n    - b\n", `7: x-lab.nodes: unknown service or role "b"`},
