@@ -44,7 +44,8 @@ type operator struct {
 	settings description
 	runtime  operated
 	repairs  []workload.Repaired // so far
-	repaired time.Duration       // when the last one ended
+	revived  []nodes.ID
+	repaired time.Duration // when the last one ended
 }
 
 // Supervise runs the first repair that is due, and returns its event, or nil. stable is false while a service may be
@@ -81,7 +82,28 @@ func (o *operator) Supervise(ctx context.Context, h *history.History, writes fun
 		o.repaired = o.runtime.Now()
 		return event, false, err
 	}
-	return nil, stable, nil
+	waiting, err := o.revive(ctx, h)
+	return nil, stable && !waiting, err
+}
+
+// revive starts a service once more if its explicit policy has left it down since the last heal. R1 reports the exit,
+// and the service's unfinished work must not count as lost too.
+func (o *operator) revive(ctx context.Context, h *history.History) (waiting bool, err error) {
+	const delay = 2 * time.Second // for its peers to recover
+	for _, e := range h.Events {
+		id := nodes.ID(e.Node)
+		exit, _ := e.Event.(docker.Exited)
+		dead := exit.Policy != "" && !exit.Restarts && e.At >= h.Healed
+		if !dead || slices.Contains(o.revived, id) {
+			continue
+		}
+		if o.runtime.Now() < e.At+delay {
+			return true, nil
+		}
+		o.revived = append(o.revived, id)
+		return true, o.runtime.BootAll(ctx, []nodes.ID{id})
+	}
+	return false, nil
 }
 
 // candidates returns the services to which a repair could apply now. It omits those that a permanent fault keeps down.

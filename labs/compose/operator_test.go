@@ -79,3 +79,13 @@ func TestExitsAndRepairsDecideTheSignature(t *testing.T) {
 		})
 	}
 }
+
+func TestDataIsCheckedAfterAPolicyLeftAServiceDown(t *testing.T) {
+	lab, o := afterKill(t, "db", `-locked panic, restart: "no"`, "", "exits: {db: stale lock}")
+	o.Plan[0].For = 3 * time.Second // so db exits after the last heal
+	for _, j := range mustDo(t, lab, o).Judged {
+		if (j.Verdict == history.Pass) == (j.ID == "R1") {
+			t.Errorf("%s is %s: %s", j.ID, j.Verdict, j.Reason)
+		}
+	}
+}
