@@ -57,8 +57,7 @@ func (c Check) judge(h *history.History) history.Result {
 		}
 		switch {
 		case e.Violated():
-			event.Event = e.Assertion
-			return (&record{violation: &event}).judge(h)
+			return e.detailed(history.Refuted(nil, "the assertion was false when lab called it for %s", When(event)))
 		case e.Condition:
 			held++
 		case e.Hit:

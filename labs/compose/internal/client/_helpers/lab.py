@@ -184,7 +184,7 @@ _declared: dict[str, tuple[Callable[..., Any], _Message]] = {}  # by name, a fun
 
 
 def _declare(function: _Function, kind: str, within: float = 0) -> _Function:
-    if not inspect.isfunction(function) or not isinstance(within, (int, float)):
+    if not hasattr(function, "__code__") or not isinstance(within, (int, float)):
         raise _Bug("write @lab.always, @lab.operation, @lab.eventually or @lab.eventually(within=SECONDS) above a def")
     name, params = function.__name__, len(inspect.signature(function).parameters)
     if params != 2 and (params != 1 or kind == "operation"):
