@@ -2,6 +2,7 @@ package compose
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"faultlab/checker"
@@ -93,8 +94,8 @@ func (d description) checkDrains(h *history.History) history.Result {
 			}
 		case requestDropped:
 			if !slices.ContainsFunc(h.Windows, func(w history.Window) bool { return d.hindersDrain(w, e, event.After) }) {
-				return history.Refuted(nil, "%s dropped the accepted request %q at %s, %s after its stop signal",
-					e.Node, event.Request, judging.Seconds(e.At), event.After.Round(time.Millisecond).String())
+				return history.Refuted(nil, "%s dropped the accepted request %s at %s, %s after its stop signal",
+					e.Node, strconv.Quote(event.Request), judging.Seconds(e.At), event.After.Round(time.Microsecond).String())
 			}
 			accepted--
 		}
