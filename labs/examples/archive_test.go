@@ -20,6 +20,7 @@ var rewrite = flag.Bool("rewrite", false, "write modules.zip from the example fo
 func moduleExamples() []string {
 	return []string{
 		"antithesis", "dragonboat", "etcd-releases", "go-libraries", "go-service", "hashicorp-raft", "nats-jetstream",
+		"outbox",
 	}
 }
 
