@@ -5,9 +5,14 @@ set -eu
 defaults=--defaults-file=/etc/galera.cnf
 
 if [ -d /var/lib/mysql/mysql ]; then
-	position=$(mariadbd $defaults --wsrep-recover 2>&1 | sed -n 's/.*WSREP: Recovered position: *//p')
+	position=$(sh /position.sh)
 	echo "recovered position: $position"
 	set -- "$@" ${position:+"--wsrep-start-position=$position"}
+	if [ -f /var/lib/mysql/bootstrap ]; then # an operator has chosen this node to start the cluster again
+		rm /var/lib/mysql/bootstrap
+		sed -i 's/^safe_to_bootstrap: 0/safe_to_bootstrap: 1/' /var/lib/mysql/grastate.dat
+		set -- "$@" --wsrep-new-cluster
+	fi
 elif [ "${FIRST:-}" ]; then
 	mariadb-install-db $defaults --skip-test-db >/dev/null
 	printf '%s;\n' 'CREATE DATABASE lab' 'CREATE USER lab' 'GRANT ALL ON lab.* TO lab' >/tmp/init.sql
