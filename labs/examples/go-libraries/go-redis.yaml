@@ -16,3 +16,7 @@ x-lab:
   knobs:
     timeout_ms: {min: 100, max: 3000}
     pool_size: {min: 1, max: 10}
+  exits:
+    redis: Bad file format reading the append only file # a power loss has torn the last write
+  repairs:
+    fix-aof: {on: redis, exec: "echo y | valkey-check-aof --fix /data/appendonlydir/appendonly.aof.manifest"}

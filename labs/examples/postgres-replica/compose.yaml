@@ -52,3 +52,6 @@ x-lab:
       - {fault: partition, on: primary, for: 4s}
       - {after: 2s, fault: kill, on: primary, permanent: true}
       - {after: 3s, on: replica, exec: pg_ctl promote}
+  repairs:
+    # A crash during start-up can leave a lock file without a process id, and PostgreSQL then refuses to start.
+    remove-locks: {on: [primary, replica], exec: "rm -f $$PGDATA/postmaster.pid /var/run/postgresql/.s.PGSQL.5432.lock"}

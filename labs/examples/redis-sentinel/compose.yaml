@@ -48,5 +48,10 @@ x-lab:
     aof_size: {min: 4kb, max: 65536kb} # Redis rewrites no smaller append-only file
   nodes: [redis1, redis2, redis3]
   roles:
+    servers: [redis1, redis2, redis3]
     sentinels: [sentinel1, sentinel2, sentinel3]
   quorums: [sentinels]
+  exits:
+    servers: Bad file format reading the append only file # a power loss has torn the last write
+  repairs:
+    fix-aof: {on: servers, exec: "echo y | redis-check-aof --fix /data/appendonlydir/appendonly.aof.manifest"}
