@@ -7,34 +7,44 @@ import (
 
 // This file has the rounds against the connections between services.
 
-// httpSources returns the sources of HTTP faults that allow a form, or any form if that is "".
-func (a *adversary) httpSources(form string) []*source {
-	return only(a.http, func(x *source) bool {
-		implied, _ := httpFault.implies(x.kind.set)
-		return form == "" || cmp.Or(x.form, implied, form) == form
-	})
-}
+func (a *adversary) hasHTTP() bool { return len(a.http) > 0 }
 
-// misbehaving completes a row whose rounds inject a form of HTTP fault. Some rounds outlast a caller's retries.
-func misbehaving(form string, row situation) situation {
-	row.when = func(a *adversary) bool { return len(a.httpSources(form)) > 0 }
-	row.round = func(a *adversary) {
-		x := oneOf(a.r, a.httpSources(form))
-		f, _ := a.pick(a.r, x.kind, cmp.Or(form, x.form))
+// misbehave injects each form of HTTP fault in turn, so that a short set tries all of them. One of the faults is long
+// enough to outlast a caller's retries. The missing answer comes last, because it blocks the caller until its timeout.
+func (a *adversary) misbehave() {
+	long := oneOf(a.r, httpForms)
+	for _, form := range httpForms {
+		x := oneOrZero(a.r, only(a.http, func(x *source) bool {
+			implied, _ := httpFault.implies(x.kind.set)
+			return cmp.Or(x.form, implied, form) == form
+		}))
+		if x == nil {
+			continue
+		}
+		f, _ := a.pick(a.r, x.kind, form)
 		f.from = x
-		a.stopAfter(a.start(f), a.duration(250*time.Millisecond, 8*time.Second))
-		a.recover(16)
+		lasts := a.duration(250*time.Millisecond, time.Second)
+		if form == long {
+			lasts *= 8
+		}
+		a.stopAfter(a.start(f), lasts)
+		a.wait(upTo(a.count(8), cueAck, time.Second))
 	}
-	return row
+	a.recover(16)
 }
 
-// redeploy restarts the group in random order. Slow links make requests last, so that the stop signals interrupt some.
-func (a *adversary) redeploy() {
+// prolongRequests slows the links in half of the rounds, so that stop signals also interrupt the requests of a fast service.
+func (a *adversary) prolongRequests() {
 	if a.chance(50) {
 		f := a.on(slow.Name, a.group...)
 		f.harden(10)
 		a.start(f)
 	}
+}
+
+// redeploy restarts the group in random order.
+func (a *adversary) redeploy() {
+	a.prolongRequests()
 	f := a.on(a.row.kind, a.group...)
 	f.Nodes = a.group
 	f = a.g.withoutExempt(f)
@@ -46,6 +56,7 @@ func (a *adversary) hasRollouts() bool { return len(a.rollouts) > 0 }
 
 // redeployNamed restarts the services that a spec names, such as those that must drain.
 func (a *adversary) redeployNamed() {
+	a.prolongRequests()
 	next := a.slot(oneOf(a.r, a.rollouts))
 	a.stopAfter(a.start(next.fault), next.lasts)
 	a.recover(16)

@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -53,6 +54,28 @@ func TestInvalidHTTPFaultIsRefused(t *testing.T) {
 	} {
 		if err := httpFault.Check(f); err == nil || !strings.Contains(err.Error(), field) {
 			t.Errorf("%s: %v", field, err)
+		}
+	}
+}
+
+func TestOneRunHasEveryHTTPFormThatItsSpecAllows(t *testing.T) {
+	g := services("a b")
+	g.Services.Simulated = true
+	const over = 15 * time.Second
+	for spec, want := range map[string][]string{
+		"http:a": httpForms, "http:cut-body:a": {gateway.CutBody}, "http:a:status=429": {gateway.ErrorBefore},
+	} {
+		for seed := range uint64(20) {
+			s := scheduleOf("HTTP faults", seed, g, []string{spec}, over, newComposed())
+			var forms []string
+			for _, f := range s {
+				if !slices.Contains(forms, f.Form) {
+					forms = append(forms, f.Form)
+				}
+			}
+			if err := s.Validate(g, s.Phase(over)); err != nil || !slices.Equal(forms, want) {
+				t.Fatalf("%s, seed %d: forms %q, error: %v", spec, seed, forms, err)
+			}
 		}
 	}
 }

@@ -3,7 +3,6 @@ package nemesis
 import (
 	"slices"
 
-	"faultlab/internal/gateway"
 	"faultlab/internal/situations"
 )
 
@@ -100,12 +99,9 @@ func table() map[string][]situation {
 			{name: "corruption among tactics", round: a.corrupt, when: a.hasCorruptions, mixes: 2, weight: 2},
 		},
 		situations.Dependencies: {
-			misbehaving(gateway.ErrorAfter, situation{name: "HTTP error after the effect"}),
-			misbehaving(gateway.NoAnswer, situation{name: "unanswered request"}),
+			{name: "HTTP faults", round: a.misbehave, when: a.hasHTTP},
 			{name: "restart during requests", round: a.redeployNamed, when: a.hasRollouts},
-			misbehaving(gateway.ErrorBefore, situation{name: "HTTP error before the effect"}),
-			misbehaving(gateway.CutBody, situation{name: "body cut short"}),
-			misbehaving("", situation{name: "HTTP faults among tactics", mixes: 1}),
+			{name: "HTTP faults among tactics", round: a.misbehave, when: a.hasHTTP, mixes: 1},
 		},
 		situations.Connections: {
 			{name: "rolling restart", round: a.redeploy, kinds: of(rollingRestart.Name)},
