@@ -33,6 +33,9 @@ func (l *Life) Started() { l.explained, l.crash = 0, nil }
 
 // Printed records a line of the current process.
 func (l *Life) Printed(line string) {
+	if tracetext.IsNote(line) {
+		return
+	}
 	l.explained--
 	if l.expects(line) {
 		l.explained = recentLines
@@ -47,8 +50,8 @@ func (l *Life) expects(text string) bool {
 // Earlier output explains only SIGABRT, which a program raises on purpose and which has no message.
 func (l *Life) Crashed(crash *nodes.Broken, status int) (expected bool) {
 	l.crash = crash
-	crash.Advice = fmt.Sprintf("if this exit is expected, add to x-lab: exits: {%s: %q}",
-		l.Name, strings.ReplaceAll(crash.Cause, "$", "$$"))
+	text := strings.ReplaceAll(strings.TrimPrefix(crash.Cause, "SIGABRT: exit: "), "$", "$$")
+	crash.Advice = fmt.Sprintf("if this exit is expected, add to x-lab: exits: {%s: %q}", l.Name, text)
 	aborted := postmortem.FaultName(status) == "SIGABRT"
 	return l.expects(crash.What) || l.expects(crash.Cause) || aborted && l.explained > 0
 }
