@@ -86,14 +86,15 @@ func (o *operator) Supervise(ctx context.Context, h *history.History, writes fun
 	return nil, stable && !waiting, err
 }
 
-// revive starts a service once more if its explicit policy has left it down since the last heal. R1 reports the exit,
+// revive starts a service once more if its explicit policy has left it down. R1 reports the exit,
 // and the service's unfinished work must not count as lost too.
 func (o *operator) revive(ctx context.Context, h *history.History) (waiting bool, err error) {
 	const delay = 2 * time.Second // for its peers to recover
-	for _, e := range h.Events {
+	down := o.runtime.Exited()
+	for _, e := range slices.Backward(h.Events) {
 		id := nodes.ID(e.Node)
 		exit, _ := e.Event.(docker.Exited)
-		dead := exit.Policy != "" && !exit.Restarts && e.At >= h.Healed
+		dead := exit.Policy != "" && !exit.Restarts && slices.Contains(down, id)
 		if !dead || slices.Contains(o.revived, id) {
 			continue
 		}

@@ -39,6 +39,8 @@ func TestExitsAndRepairsDecideTheSignature(t *testing.T) {
 	)
 	for name, c := range map[string]struct{ db, worker, settings, signature, text string }{
 		"no policy":          {worker: "-locked exit", text: "worker exited by itself and has no restart policy"},
+		"finished job":       {worker: `-lifetime 1500ms, restart: "no"`},
+		"no policy, outage":  {db: "-locked exit", signature: "R1/not-restarted exit: the lock exists"},
 		"policy no":          {worker: `-locked exit, restart: "no"`, signature: "R1/not-restarted exit: the lock exists"},
 		"loop":               {db: loops, signature: loop, text: "its last line: the lock exists"},
 		"loop of a worker":   {worker: loops, signature: loop, text: "worker keeps exiting"},

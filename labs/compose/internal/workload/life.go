@@ -57,17 +57,20 @@ func repairs(h *history.History) (all []history.Window) {
 // An exit is an event of a service.
 type exit struct {
 	docker.Exited
-	node string
-	at   time.Duration
+	node   string
+	at     time.Duration
+	number int // among the exits of the service, from 1
 }
 
 // exitsSince returns the exits from that time on. It omits the crashes that fail the run by themselves, and the exits
 // in runs of earlier versions, which keep their verdicts.
 func exitsSince(h *history.History, from time.Duration) (all []exit) {
+	counts := map[string]int{}
 	for _, e := range h.Events {
 		exited, is := e.Event.(docker.Exited)
 		if is && e.At >= from && exited.Gist != "" && !exited.Reported {
-			all = append(all, exit{exited, e.Node, e.At})
+			counts[e.Node]++
+			all = append(all, exit{exited, e.Node, e.At, counts[e.Node]})
 		}
 	}
 	return all
@@ -83,60 +86,113 @@ func Restarting(h *history.History, now time.Duration) bool {
 	})
 }
 
-func (e exit) anomaly(kind string) string { return kind + " " + strings.ReplaceAll(e.Gist, ",", "") }
-
 // withExits adds the exits of services to the verdict on the requests. Each cause has its own anomaly.
 func (s settings) withExits(h *history.History, requests history.Result) history.Result {
 	var reasons, anomalies, blamed []string
-	blame := func(e exit, kind, what string) {
+	blame := func(e exit) {
 		if !slices.Contains(blamed, e.node) {
-			blamed, anomalies = append(blamed, e.node), append(anomalies, e.anomaly(kind))
-			reasons = append(reasons, fmt.Sprintf("%s %s: at %s it %s", e.node, what, judging.Seconds(e.at), e.Warning()))
+			blamed = append(blamed, e.node)
+			anomalies = append(anomalies, e.anomaly())
+			reasons = append(reasons, e.reason())
 		}
 	}
-	for _, e := range exitsSince(h, 0) {
+	exits := exitsSince(h, 0)
+	for _, e := range exits {
 		if e.Policy != "" && !e.Restarts && !s.excusesExit(h, e) {
-			blame(e, outage.NotRestarted, fmt.Sprintf("stays down under restart: %q", e.Policy))
+			blame(e)
 		}
 	}
-	certain, unavailable := len(blamed) > 0, requests.Verdict == history.Fail
-	for _, m := range h.Members {
-		exits := slices.DeleteFunc(exitsSince(h, 0), func(e exit) bool { return e.node != m.ID })
-		if len(exits) == 0 || exits[len(exits)-1].at < h.Healed {
-			continue
-		}
-		last := exits[len(exits)-1]
-		limit := h.Healed + giveUpAfter(s.RecoverWithin)
-		loops := len(exits) >= loopExits && last.at+last.StableAfter()+last.Ran > limit
-		overdue := last.at > h.Healed+s.RecoverWithin && last.Early() && last.Status != 0
-		switch {
-		case !last.Restarts && unavailable:
-			blame(last, outage.NotRestarted, "stays down")
-		case loops && (unavailable || overdue && !s.excusesExit(h, last)):
-			blame(last, outage.CrashLoop, fmt.Sprintf("keeps exiting (%d times)", len(exits)))
+	certain := len(blamed) > 0 // no stall excuses a policy
+	for _, e := range lastExits(exits, h.End) {
+		loops := e.loops(h.Healed+s.RecoverWithin, h.Healed+giveUpAfter(s.RecoverWithin))
+		if loops && e.Early() && e.Status != 0 && !s.excusesExit(h, e) {
+			blame(e)
 		}
 	}
-	anomaly, reason := strings.Join(anomalies, ","), strings.Join(reasons, "; ")
-	switch {
-	case len(blamed) == 0 && !unavailable:
-		return requests
-	case len(blamed) == 0:
-		anomaly = outage.Unavailable
-	case !unavailable && certain:
-		return history.Refuted(nil, "%s", reason).As(anomaly)
-	case !unavailable:
-		return history.Refuted(nil, "%s", reason).As(anomaly).Late(h.Healed, h.End, s.RecoverWithin)
-	default:
-		requests.Reason = reason + "; " + requests.Reason
+	result := requests
+	if len(blamed) > 0 {
+		result = history.Refuted(nil, "%s", strings.Join(reasons, "; ")).As(strings.Join(anomalies, ","))
+		if !certain {
+			result = result.Late(h.Healed, h.End, s.RecoverWithin)
+		}
 	}
-	// lab starts a dead service again at the last heal, so its exit explains no later outage.
-	if certain && len(exitsSince(h, h.Healed)) == 0 && requests.Delay.To > h.Healed+s.RecoverWithin {
-		anomaly += "," + outage.Unavailable
+	if result.Verdict == history.Undetermined {
+		for _, e := range lastExits(exits, h.End) {
+			if !e.Restarts {
+				result.Reason = e.reason() + "; " + result.Reason
+			}
+		}
 	}
+	if requests.Verdict != history.Fail {
+		return result
+	}
+	explained := false
+	for _, e := range lastExits(exits, requests.Delay.To) {
+		if e.loops(requests.Delay.From, requests.Delay.To) || e.downUntil(h, requests.Delay.From) {
+			blame(e)
+			explained = true
+		}
+	}
+	if !explained {
+		anomalies = append(anomalies, outage.Unavailable)
+	}
+	requests.Reason = strings.Join(append(reasons, requests.Reason), "; ")
+	requests.Anomaly = strings.Join(anomalies, ",")
 	for i := range requests.Further {
-		requests.Further[i].Anomaly = anomaly
+		requests.Further[i].Anomaly = requests.Anomaly
 	}
-	return requests.As(anomaly)
+	if certain {
+		return requests.Or(result)
+	}
+	return requests
+}
+
+// lastExits returns the last exit of each service up to a time.
+func lastExits(exits []exit, until time.Duration) (last []exit) {
+	for _, e := range exits {
+		if e.at <= until {
+			last = append(slices.DeleteFunc(last, func(earlier exit) bool { return earlier.node == e.node }), e)
+		}
+	}
+	return last
+}
+
+// loops reports whether the exit is in a period, and belongs to a crash loop that may last until the period ends.
+func (e exit) loops(from, to time.Duration) bool {
+	return e.Restarts && e.number >= loopExits && e.at >= from && e.at+e.StableAfter()+e.Ran > to
+}
+
+// downUntil reports whether nothing started the service again up to a time. The last heal does that, and so does the
+// end of a fault that took the service down.
+func (e exit) downUntil(h *history.History, at time.Duration) bool {
+	healed := h.Healed
+	for _, w := range h.Windows {
+		if e.at < w.Start && w.End <= at && slices.Contains(w.Down, e.node) {
+			return false
+		}
+		if w.Backoff > 0 && w.End+w.Backoff >= h.Healed { // h.Healed is then the end of the back-off
+			healed = min(healed, w.End)
+		}
+	}
+	return !e.Restarts && (e.at >= healed || at < h.Healed)
+}
+
+func (e exit) anomaly() string {
+	kind := outage.NotRestarted
+	if e.Restarts {
+		kind = outage.CrashLoop
+	}
+	return kind + " " + strings.ReplaceAll(e.Gist, ",", "")
+}
+
+func (e exit) reason() string {
+	what := "stays down without a restart policy"
+	if e.Restarts {
+		what = fmt.Sprintf("keeps exiting (%d times)", e.number)
+	} else if e.Policy != "" {
+		what = fmt.Sprintf("stays down under restart: %q", e.Policy)
+	}
+	return fmt.Sprintf("%s %s: at %s it %s", e.node, what, judging.Seconds(e.at), e.Warning())
 }
 
 // excusesExit reports whether a correct service may stay down after an exit: a repair followed, a fault had destroyed
