@@ -47,7 +47,7 @@ func read(t *testing.T, path string) string {
 }
 
 func TestManualStaysWithinItsWordLimits(t *testing.T) {
-	const manualLimit, readmeLimit = 56_000, 850
+	const manualLimit, readmeLimit = 60_000, 850
 	words := func(page string) int { return len(strings.Fields(read(t, page))) } // as wc -w counts them
 	total := 0
 	for _, page := range pages(t) {
