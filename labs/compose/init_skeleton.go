@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"faultlab/labs/compose/internal/client"
 	"faultlab/labs/compose/internal/workload"
 )
 
@@ -19,6 +20,30 @@ func aboutSetup(w workload.Workload) string {
 		return "Called for each node until it returns: create the accounts 0 to 4 with 100 each, if they are missing."
 	}
 	return "Optional. Called for each node until it returns: create tables here, if they are missing."
+}
+
+// A stub is a function of a new client. kind is that of its client.Declaration, or "".
+type stub struct {
+	workload.Function
+	kind string
+}
+
+// stubs returns the functions of a workload, or examples if the client names them itself.
+func stubs(w workload.Workload) (all []stub) {
+	example := func(kind, name, param, about string) stub {
+		return stub{workload.Function{Name: name, Params: []string{param}, About: about}, kind}
+	}
+	if w.Name == workload.Custom {
+		return []stub{
+			example(client.Operation, "place", "value", "Send one request, such as an order. The value is unique."),
+			example(client.Always, "none-lost", "ops", `Return whether each op with the outcome "ok" is stored.`),
+			example(client.Eventually, "all-processed", "ops", `Return whether each op with the outcome "ok" took effect once.`),
+		}
+	}
+	for _, f := range w.Functions {
+		all = append(all, stub{Function: f})
+	}
+	return all
 }
 
 // pythonKeywords lists the Python keywords that a Starlark model could use as names of functions or parameters.
@@ -45,17 +70,21 @@ def db(node: str) -> Any:
     """Return a connection. It is cached, and dropped after an exception."""
     raise NotImplementedError("connect to the node")
 `, w.Name)
-	for _, f := range w.Functions {
+	for _, f := range stubs(w) {
 		params := []string{"node: str"}
 		for _, name := range f.Params {
-			kind := parameterType(w, name, "int", "list[list[Any]]", "Any")
+			kind := parameterType(w, name, "int", "list[list[Any]]", "list[lab.Op]", "Any")
 			if name = identifier(name); slices.Contains(pythonKeywords, name) || name == "node" {
 				name += "_"
 			}
 			params = append(params, name+": "+kind)
 		}
-		about := strings.NewReplacer("null", "None", "false", "False", `\`, `\\`, `"""`, `'''`).Replace(functionComment(f))
-		fmt.Fprintf(&b, "\n\ndef %s(%s) -> Any:\n    \"\"\"%s\"\"\"\n    raise NotImplementedError\n",
+		about := strings.NewReplacer("null", "None", "false", "False", `\`, `\\`, `"""`, `'''`).Replace(functionComment(f.Function))
+		b.WriteString("\n\n")
+		if f.kind != "" {
+			fmt.Fprintf(&b, "@lab.%s\n", f.kind)
+		}
+		fmt.Fprintf(&b, "def %s(%s) -> Any:\n    \"\"\"%s\"\"\"\n    raise NotImplementedError\n",
 			identifier(f.Name), strings.Join(params, ", "), wrapComment(about, "\n    "))
 	}
 	fmt.Fprintf(&b, "\n\n# def setup(node: str) -> None:\n#     \"\"\"%s\"\"\"\n", aboutSetup(w))
@@ -66,22 +95,26 @@ def db(node: str) -> Any:
 // goSkeleton returns a client for the user to complete.
 func goSkeleton(w workload.Workload) []byte {
 	var entries, functions bytes.Buffer
-	for _, f := range w.Functions {
+	for _, f := range stubs(w) {
 		name := identifier(f.Name)
 		if token.IsKeyword(name) || slices.Contains([]string{"append", "main", "init", "close", "copy", "delete"}, name) {
 			name += "Op"
 		}
 		params := []string{"ctx context.Context", "node string"}
 		for _, param := range f.Params {
-			kind := parameterType(w, param, "int", "[][]any", "any")
+			kind := parameterType(w, param, "int", "[][]any", "[]Op", "any")
 			if param = identifier(param); token.IsKeyword(param) || param == "node" || param == "ctx" {
 				param += "_"
 			}
 			params = append(params, param+" "+kind)
 		}
-		fmt.Fprintf(&entries, "\t\t%q: %s,\n", f.Name, name)
+		entry := name
+		if f.kind != "" {
+			entry = strings.ToUpper(f.kind[:1]) + f.kind[1:] + "(" + name + ")"
+		}
+		fmt.Fprintf(&entries, "\t\t%q: %s,\n", f.Name, entry)
 		fmt.Fprintf(&functions, "\n// %s\nfunc %s(%s) (any, error) {\n\tpanic(%q)\n}\n",
-			wrapComment(strings.ReplaceAll(functionComment(f), "null", "nil"), "\n// "), name, strings.Join(params, ", "),
+			wrapComment(strings.ReplaceAll(functionComment(f.Function), "null", "nil"), "\n// "), name, strings.Join(params, ", "),
 			f.Name+" is not written yet")
 	}
 	text := fmt.Appendf(nil, `// This is a client for lab's workload %s.
@@ -112,13 +145,15 @@ func main() {
 }
 
 // parameterType returns the type of a parameter in the generated client. Parameters of the built-in workloads are
-// integers, except for transaction steps and ids.
-func parameterType(w workload.Workload, name, integer, steps, unknown string) string {
+// integers, except for transaction steps, ids and the operations of a check.
+func parameterType(w workload.Workload, name, integer, steps, ops, unknown string) string {
 	switch _, builtIn := workload.Named(w.Name); {
 	case !builtIn || isModel(w.Name) || name == "id":
 		return unknown
 	case name == "steps":
 		return steps
+	case name == "ops":
+		return ops
 	}
 	return integer
 }

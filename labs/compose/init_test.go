@@ -56,6 +56,7 @@ func needPython(t testing.TB) {
 func TestInitWritesAClientThatDefinesEveryFunction(t *testing.T) {
 	t.Setenv("IMAGE", "server")
 	cases := []InitOptions{{Workload: "log", Client: "go"}, {Workload: "Txn_List_Append", Client: " Go "}}
+	cases = append(cases, InitOptions{Workload: workload.Custom}, InitOptions{Workload: workload.Custom, Client: "go"})
 	for _, w := range workload.All() {
 		cases = append(cases, InitOptions{Workload: w.Name})
 	}
@@ -73,8 +74,9 @@ func TestInitWritesAClientThatDefinesEveryFunction(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer s.Close()
-			if got := s.about.Config.Defined; len(got) != len(s.workload.Functions) {
-				t.Errorf("the client defines %v", got)
+			c := s.about.Config
+			if max(len(c.Defined), len(c.Declared)) != len(stubs(s.workload)) {
+				t.Errorf("the client defines %v and declares %v", c.Defined, c.Declared)
 			}
 			if again, err := Init(dir, o); err != nil || len(again.Written) > 0 || again.Settings != "" {
 				t.Errorf("a second call: %+v, %v", again, err)
