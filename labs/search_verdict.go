@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
+	"faultlab/internal/spelling"
 )
 
 // This file derives the verdict of many runs, and its reason. [Sum.Judge] is the only rule for that.
@@ -186,7 +187,7 @@ func (s *Sum) causes(v history.Verdict, doubted bool) (clauses []string) {
 		for _, f := range k.Found {
 			if slices.ContainsFunc(symptoms, func(t symptom) bool { return signatureID(t.name) == f.ID }) {
 				found = true
-				ids = appendNew(ids, f.ID)
+				ids = appendNew(ids, spelling.Guarantee(f.ID, f.Name))
 			}
 		}
 		if found {

@@ -1,4 +1,4 @@
-// Package spelling compares names, for messages that suggest a correction.
+// Package spelling writes names for messages, and compares them to suggest a correction.
 package spelling
 
 // Distance returns the edit distance from a to b, counting insertions, deletions, replacements and swaps of neighbours.

@@ -13,6 +13,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/terminal"
 	"faultlab/internal/policy"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 	"faultlab/nemesis"
 	"faultlab/nodes"
@@ -257,7 +258,7 @@ func undecided(run *labs.Run) []labs.Judged {
 
 func ids(all []labs.Judged) (ids []string) {
 	for _, j := range all {
-		ids = append(ids, j.ID)
+		ids = append(ids, spelling.Guarantee(j.ID, j.Name))
 	}
 	return ids
 }

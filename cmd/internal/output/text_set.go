@@ -11,6 +11,7 @@ import (
 	"faultlab/cmd/internal/phrase"
 	"faultlab/cmd/internal/store"
 	"faultlab/cmd/internal/terminal"
+	"faultlab/internal/spelling"
 	"faultlab/labs"
 )
 
@@ -146,7 +147,7 @@ func (p *printer) failedRun(r Set, l labs.Line) {
 	var others []string
 	for _, f := range l.Findings {
 		if (f.Verdict == history.Fail || f.Doubted) && f.ID != l.First {
-			others = append(others, f.ID)
+			others = append(others, spelling.Guarantee(f.ID, f.Name))
 		}
 	}
 	for _, c := range r.Set.Guarantees {
