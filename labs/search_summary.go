@@ -10,6 +10,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/errorcount"
+	"faultlab/labs/internal/judging"
 )
 
 // A Sum aggregates any number of runs of one lab. Adding the sums of parts gives the sum of the whole, on any machine and in any
@@ -204,6 +205,12 @@ type summarizedEvent interface{ Summary() string }
 // warnings returns Sum.Warnings for this run alone.
 func (run *Run) warnings() map[string]int {
 	all := map[string]int{}
+	for _, j := range run.Judged {
+		clause, warns := j.Evidence[judging.WarningKey].(string)
+		if warns {
+			all[clause] = 1
+		}
+	}
 	for _, e := range run.History.Events {
 		event, is := e.Event.(summarizedEvent)
 		if is && event.Summary() != "" {

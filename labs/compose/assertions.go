@@ -104,7 +104,7 @@ func (s *System) directAssertions() {
 }
 
 // receiver returns the function that records the assertions of a simulated cluster, or nil if it has none. An assertion
-// that is reached is also a probe, so it guides the search of a multi-seed run.
+// that is reached is also a probe.
 func (c *simulated) receiver() gosim.Receiver {
 	if d := c.system.about; !d.expectsAssertions() && !d.LinksSDK {
 		return nil

@@ -20,6 +20,10 @@ import (
 // checkTimeouts is the timeout of a check, in timeouts of an operation. A check may read all data of several services.
 const checkTimeouts = 5
 
+// redeliveryWait is how long a simulation continues after its last fault, even if all checks hold. Many queues deliver
+// an unacknowledged message again after 30 s, which may repeat its effect.
+const redeliveryWait = 45 * time.Second
+
 // A checkCall is the request that evaluates a check.
 type checkCall struct {
 	name string
@@ -32,6 +36,9 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 		Assertions: cmp.Or[labs.Assertions](lab.Assertions, sdk.Assertions{}),
 		Nodes:      d.Config.Nodes, Timeout: checkTimeouts * d.Config.Timeout, Retry: d.Config.RecoverWithin,
 	}
+	if d.Simulated {
+		checks.AfterHeal = redeliveryWait
+	}
 	var guarantees []labs.Guarantee
 	takesOps := map[string]bool{}
 	for _, f := range d.Config.Declared {
@@ -41,10 +48,7 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 		c := sdk.Check{Name: f.Name, Kind: sdk.Always}
 		if f.Kind == client.Eventually {
 			c.Kind = sdk.Eventually
-			c.Bound, c.Wait = w.Deadlines(d.Config, time.Duration(f.Within*float64(time.Second)))
-			if !d.Simulated {
-				c.Advice = "; if the system needs longer, raise the check's bound (within)"
-			}
+			c.Wait, c.Why = w.Deadline(d.Config, time.Duration(f.Within*float64(time.Second)))
 		}
 		checks.All = append(checks.All, c)
 		guarantees = append(guarantees, c.Guarantee())

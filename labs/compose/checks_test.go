@@ -26,8 +26,11 @@ func TestGoChecksBesideAWorkload(t *testing.T) {
 	}{
 		{"none", "", "power-loss:all", []string{"values-stay pass", "arrives pass", "arrives-soon pass", "writes pass"}},
 		{"none", "-fsync=false", "power-loss:all", []string{"values-stay fail", "its details: add "}},
-		{"100s", "", "none", []string{"arrives pass", "was last false", "arrives-soon fail/late", "bound is 10s"}},
-		{"1h", "", "none", []string{"arrives fail/:", "arrives-soon fail/:", "values-stay pass"}},
+		{"100s", "", "none", []string{"arrives pass", "was last false", "bound (within) is 10s"}},
+		{"1h", "", "none", []string{"arrives fail/arrives:", "arrives-soon fail", "values-stay pass"}},
+		{"idle-timeout", "", "none", []string{"arrives fail", "values-stay pass"}},
+		{"redelivery", "", "kill", []string{"values-stay fail", "planted duplicate", "arrives pass"}},
+		{"transient", "", "none", []string{"values-stay fail", "planted duplicate", "arrives fail"}},
 		{"error", "", "none", []string{"values-stay unknown", "planted error"}},
 		{"later-error", "", "none", []string{"values-stay unknown"}},
 		{"panic", "", "none", []string{"in values stay(", "planted panic"}},

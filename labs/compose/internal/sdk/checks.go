@@ -16,10 +16,9 @@ type Check struct {
 	Name string
 	Kind Kind // Always or Eventually
 
-	// These fields are for Eventually. The times count from the end of the load.
-	Bound  time.Duration // the user's limit; 0 if there is none
-	Wait   time.Duration // when lab stops waiting
-	Advice string        // the end of the reason if the check is still false then
+	// These fields are for Eventually.
+	Wait time.Duration // from this time after the load, the check must not be false
+	Why  string        // a clause that names the setting behind Wait
 }
 
 // An Evaluation is the event that lab has called a Check. If Hit is false, Details has the error of the call.
@@ -40,52 +39,51 @@ func (e Evaluation) Describe() nodes.Description {
 
 // Guarantee returns the guarantee that judges the evaluations of the check.
 func (c Check) Guarantee() labs.Guarantee {
+	subject, claim := "This check of the client", " is never false."
+	if len(Name(c.Name)) < len(c.Name) { // the guarantee's name is only a part
+		subject = fmt.Sprintf("The client's check %q", c.Name)
+	}
+	if c.Kind == Eventually {
+		claim = " becomes true after the load."
+	}
 	return labs.Guarantee{
 		ID: Assertion{Kind: c.Kind, Key: "client " + c.Name}.ID(), Name: Name(c.Name), Under: AllFaults(),
-		Statement: fmt.Sprintf("%s(%q).", c.Kind, c.Name), WholeRun: c.Kind == Eventually, Checker: checker.Func(c.judge),
+		Statement: subject + claim, WholeRun: c.Kind == Eventually, Checker: checker.Func(c.judge),
 	}
 }
 
+// judge uses the check's name as the anomaly, so that a signature is more than a hash.
 func (c Check) judge(h *history.History) history.Result {
-	var last, lastFalse Evaluation
-	var falseAt time.Duration
+	var last Evaluation
+	delay := ""
 	calls, held := 0, 0
 	for _, event := range h.Events {
 		e, is := event.Event.(Evaluation)
 		if !is || e.Message != c.Name {
 			continue
 		}
+		waited := e.Waited.Truncate(100 * time.Millisecond)
 		switch {
 		case e.Violated():
-			return e.detailed(history.Refuted(nil, "the assertion was false when lab called it for %s", When(event)))
+			return e.detailed(history.Refuted(nil, "the check was false when lab called it for %s", When(event))).As(Name(c.Name))
 		case e.Condition:
 			held++
+		case e.Hit && e.Waited >= c.Wait:
+			r := history.Refuted(nil, "the check was false %s after the load%s", waited, c.Why)
+			return e.detailed(r).As(Name(c.Name)).Late(event.At-e.Waited, event.At, c.Wait/2)
 		case e.Hit:
-			lastFalse, falseAt = e, event.At
+			delay = fmt.Sprintf(", and was last false after %s", waited)
 		}
 		last = e
 		calls++
 	}
-	waited := lastFalse.Waited.Truncate(100 * time.Millisecond)
-	stillFalse := func(clause string, delay time.Duration) history.Result {
-		r := history.Refuted(nil, "the assertion was still false %s after the load%s", waited, clause)
-		return lastFalse.detailed(r).Late(falseAt-lastFalse.Waited, falseAt, delay)
-	}
 	switch {
-	case !last.Condition && lastFalse.Hit && lastFalse.Waited >= c.Wait:
-		r := stillFalse("", c.Wait/2)
-		r.Reason += c.Advice
-		return r
-	case c.Bound > 0 && lastFalse.Waited >= c.Bound:
-		return stillFalse(", and its bound is "+c.Bound.String(), c.Bound/2).As("late")
 	case calls > 0 && !last.Hit:
-		return history.Doubted("the assertion could not be evaluated at the end: %s", last.Details)
+		return history.Doubted("the check could not be evaluated at the end: %s", last.Details)
 	case !last.Last || !last.Condition:
-		return history.Doubted("the run ended before the assertion's last evaluation")
+		return history.Doubted("the run ended before the check's last evaluation")
 	case c.Kind == Always:
-		return history.Passed("the assertion was evaluated in %d of %s, and was never false", held, judging.Count(calls, "call"))
-	case lastFalse.Hit:
-		return history.Passed("the assertion held, and was last false %s after the load", waited)
+		return history.Passed("the check was evaluated in %d of %s, and was never false", held, judging.Count(calls, "call"))
 	}
-	return history.Passed("the assertion held after the load")
+	return history.Passed("the check held after the load%s", delay)
 }

@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,6 +18,8 @@ type Checks struct {
 	Nodes   []nodes.ID
 	Timeout time.Duration // of one call
 	Retry   time.Duration // for how long lab repeats the last evaluation if it ends with an error
+	// AfterHeal is the least time from the end of the faults to the last evaluation.
+	AfterHeal time.Duration
 	// Request returns the request that calls a check. Its reply is an Assertion with only Condition and Details set.
 	Request func(Check, *history.History) any
 }
@@ -31,10 +34,11 @@ type evaluator struct {
 	ends     func() (load, reads time.Duration)
 
 	loadEnd, readsEnd time.Duration // at the start of the round
-	due               time.Duration // the start of the next round
+	started, due      time.Duration // the starts of this round and of the next
 	rounds            int
-	isFalse           map[string]bool // by check: its last result
-	waiting, done     bool            // waiting: a result of this round requires another round
+	isFalse           map[string]bool          // by check: its last result
+	erringSince       map[string]time.Duration // by check: the first of its consecutive errors after the final reads
+	waiting, done     bool                     // waiting: a result of this round requires another round
 }
 
 const tick = 250 * time.Millisecond
@@ -43,6 +47,7 @@ const tick = 250 * time.Millisecond
 func (c Checks) Evaluate(cluster labs.Cluster, h *history.History, o nodes.Observer,
 	ends func() (load, reads time.Duration)) (done func() bool) {
 	e := &evaluator{Checks: c, cluster: cluster, history: h, observer: o, ends: ends, isFalse: map[string]bool{}}
+	e.erringSince = map[string]time.Duration{}
 	cluster.After(tick, e.startRound)
 	return func() bool { return e.done }
 }
@@ -57,11 +62,12 @@ func (e *evaluator) startRound() {
 	}
 	e.loadEnd, e.readsEnd = load, reads
 	e.waiting = false
+	e.started = now
 	e.rounds++
 	// A check usually reads all data, so rounds become rarer as the data grows.
 	e.due = now + max(time.Second, time.Duration(len(e.history.Ops))*time.Millisecond)
 	if load > 0 {
-		e.due = now + (now-load)/4
+		e.due = now + (now-load)/2
 	}
 	var round []Check
 	for _, c := range e.All {
@@ -70,10 +76,8 @@ func (e *evaluator) startRound() {
 			round = append(round, c)
 		case c.Kind == Eventually && load > 0: // it comes first, so that the invariants see the state in which it held
 			round = slices.Insert(round, 0, c)
-			for _, limit := range []time.Duration{load + c.Bound, load + c.Wait} {
-				if limit > now {
-					e.due = min(e.due, limit)
-				}
+			if now < load+c.Wait {
+				e.due = min(e.due, load+c.Wait)
 			}
 		}
 	}
@@ -84,6 +88,11 @@ func (e *evaluator) startRound() {
 func (e *evaluator) call(round []Check, tried int) {
 	if len(round) == 0 {
 		e.done = e.readsEnd > 0 && !e.waiting
+		earliest := e.history.Healed + e.AfterHeal
+		if e.done && len(e.history.Windows) > 0 && e.started < earliest {
+			e.done = false
+			e.due = earliest
+		}
 		if !e.done {
 			e.cluster.After(tick, e.startRound)
 		}
@@ -101,6 +110,7 @@ func (e *evaluator) call(round []Check, tried int) {
 			result.Hit = true
 			result.Condition, result.Details = reply.Condition, cut(reply.Details, maxDetails)
 			e.isFalse[c.Name] = !reply.Condition
+			delete(e.erringSince, c.Name)
 		case wire.Error:
 			result.Details = cut(reply.Text, maxDetails)
 		default:
@@ -112,8 +122,20 @@ func (e *evaluator) call(round []Check, tried int) {
 			return
 		}
 		mayHold := c.Kind == Eventually && e.isFalse[c.Name] && result.Waited < c.Wait
-		mayAnswer := !result.Hit && e.cluster.Now() < e.readsEnd+e.Retry
+		mayAnswer := !result.Hit && result.Last && e.retry(c)
 		e.waiting = e.waiting || mayHold || mayAnswer
 		e.call(round[1:], 0)
 	})
+}
+
+// retry schedules an early round after an error, and reports false if the errors have lasted too long. After a long
+// rest, a server may have closed the client's connection.
+func (e *evaluator) retry(c Check) bool {
+	now := e.cluster.Now()
+	e.erringSince[c.Name] = cmp.Or(e.erringSince[c.Name], now)
+	if now >= e.erringSince[c.Name]+e.Retry {
+		return false
+	}
+	e.due = min(e.due, now+time.Second)
+	return true
 }

@@ -16,15 +16,20 @@ import (
 // simulatedWait is how much longer than the option "settle" a simulation waits for something that is missing.
 const simulatedWait = 3 * time.Minute
 
-// Deadlines returns the user's bound for an eventually check, or 0, and how long lab waits for the check. within is the
-// check's own bound, or 0.
-func (w Workload) Deadlines(c Config, within time.Duration) (bound, wait time.Duration) {
+// Deadline returns how long lab waits for an eventually check, and a clause for the failure that says why. within is
+// the check's own bound, or 0. A longer wait than the user's bound could not change the verdict.
+func (w Workload) Deadline(c Config, within time.Duration) (wait time.Duration, why string) {
 	s := w.definition.settings(c)
-	wait = cmp.Or(within, s.settle(), time.Duration(settleOption().value)*time.Second)
-	if c.Simulated {
-		wait += simulatedWait
+	wait = cmp.Or(s.settle(), time.Duration(settleOption().value)*time.Second)
+	switch {
+	case within > 0:
+		return within, ", and its bound (within) is " + within.String()
+	case s.bound() > 0:
+		return wait, ", and its bound (x-lab.options.settle) is " + wait.String()
+	case c.Simulated:
+		return wait + simulatedWait, ""
 	}
-	return cmp.Or(within, s.bound()), wait
+	return wait, " (to wait longer, set the check's bound, within)"
 }
 
 // bound returns the option "settle" if the user has set it, and otherwise 0.
@@ -62,6 +67,7 @@ func (s settings) timed(r history.Result, h *history.History, lacking *history.O
 		return history.Refuted([]int{lacking.Index}, "%s, and x-lab.options.settle is %s", late, s.bound()).As("late")
 	}
 	r.Reason += "; " + late + " (x-lab.options.settle sets a bound)"
+	r.Evidence = judging.WithWarning(r.Evidence, "a write was late but not lost (x-lab.options.settle sets a bound)")
 	return r
 }
 
