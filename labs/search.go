@@ -152,6 +152,10 @@ func doSet(ctx, begin context.Context, lab Lab, o Options, count int, keep func(
 	set.addAssertions()
 	set.judge(guarantees, faults, stopped)
 	set.Sum.Activity.Untried = set.untriedFaults(lab, o)
+	if o.Plan == nil && slices.Equal(o.Nemesis, []string{"all"}) {
+		specs, _ := o.presetFaults(lab.Faults)
+		set.Sum.Activity.UntriedOfAll = coveredFaults(set.Sum.Activity.Untried, specs)
+	}
 	set.Sum.Activity.Sites = r.sweep.all
 	r.search.report(set.Runs, set.Sum.Activity)
 	if set.profile != nil {

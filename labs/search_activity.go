@@ -25,6 +25,8 @@ type Activity struct {
 	// Untried lists the kinds of fault that apply to the system and never took effect, as values of --nemesis. It has
 	// kill:all or power-loss:all if that kind took effect, but never on the whole cluster at once.
 	Untried []string `json:"untried,omitempty"`
+	// UntriedOfAll is the part of Untried that the preset "all" of these runs could have picked.
+	UntriedOfAll []string `json:"untried_of_all,omitempty"`
 
 	// Sites has the call sites that the runs reached, and the faults at each. It needs Linux programs in the simulator.
 	Sites sites.Table `json:"sites,omitempty"`
@@ -81,7 +83,21 @@ func (a *Activity) plus(b *Activity) *Activity {
 			sum.Untried = append(sum.Untried, name+onAllNodes)
 		}
 	}
+	sum.UntriedOfAll = coveredFaults(sum.Untried, slices.Concat(a.UntriedOfAll, b.UntriedOfAll))
 	return sum
+}
+
+// coveredFaults returns the entries of Activity.Untried that one of the specs can produce.
+func coveredFaults(untried, specs []string) (covered []string) {
+	for _, name := range untried {
+		covers := func(spec string) bool {
+			return strings.HasPrefix(spec+":", name+":") || name == spec+onAllNodes || name == faultName(nemesis.Custom, spec)
+		}
+		if slices.ContainsFunc(specs, covers) {
+			covered = append(covered, name)
+		}
+	}
+	return covered
 }
 
 func addObserved(a, b *int) *int {
@@ -194,7 +210,9 @@ func (s *Set) untriedFaults(lab Lab, o Options) (untried []string) {
 		}
 	}
 	for _, kind := range nemesis.Kinds {
-		candidates = append(candidates, kind.Name)
+		if !slices.Contains(candidates, faultName(nemesis.Custom, kind.Name)) { // a user's fault hides the built-in one
+			candidates = append(candidates, kind.Name)
+		}
 	}
 	guarantees, cluster := lab.Promises(topology, o.Demands), o.Subject.Unstarted()
 	for _, name := range candidates {

@@ -67,3 +67,14 @@ func TestActivityOfPartsAddsUp(t *testing.T) {
 		t.Errorf("with a part from an older version: %+v, %v", sum.Activity, err)
 	}
 }
+
+func TestUntriedFaultsOfAllStayApartWhenPartsAreAdded(t *testing.T) {
+	specs := []string{"kill", "http:a", "own", "pause"}
+	part := func(untried ...string) *Activity {
+		return &Activity{Untried: untried, UntriedOfAll: coveredFaults(untried, specs)}
+	}
+	sum := part("custom:own", "kill", "pause", "wipe", "http").plus(part("custom:own", "kill:all", "wipe", "http"))
+	if !reflect.DeepEqual(sum.UntriedOfAll, []string{"custom:own", "kill:all", "http"}) {
+		t.Errorf("got %q", sum.UntriedOfAll)
+	}
+}

@@ -41,9 +41,13 @@ func activityLines(v history.Verdict, a *labs.Activity) (lines []string) {
 		lines = append(lines,
 			fmt.Sprintf("during faults: %d of %s succeeded", ops.OK, phrase.Count(ops.Asked, "operation")))
 	}
-	if len(a.Untried) > 0 {
+	if len(a.UntriedOfAll) > 0 {
+		lines = append(lines, "in --nemesis all, but never took effect: "+strings.Join(a.UntriedOfAll, ", "))
+	}
+	others := slices.DeleteFunc(slices.Clone(a.Untried), func(name string) bool { return slices.Contains(a.UntriedOfAll, name) })
+	if len(others) > 0 {
 		lines = append(lines, fmt.Sprintf("faults not tried: %s; to try one, use --nemesis %s",
-			strings.Join(a.Untried, ", "), a.Untried[0]))
+			strings.Join(others, ", "), others[0]))
 	}
 	return lines
 }

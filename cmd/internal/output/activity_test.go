@@ -17,6 +17,9 @@ func TestActivityOmitsFiguresThatWereNotObserved(t *testing.T) {
 		},
 		"during faults: 0 of 5 operations succeeded":                     {DuringFaults: labs.Operations{Asked: 5}},
 		"faults not tried: clock, wipe; to try one, use --nemesis clock": {Untried: []string{"clock", "wipe"}},
+		"in --nemesis all, but never took effect: kill\nfaults not tried: wipe; to try one, use --nemesis wipe": {
+			Untried: []string{"kill", "wipe"}, UntriedOfAll: []string{"kill"},
+		},
 	} {
 		if got := strings.Join(activityLines(history.Pass, a), "\n"); got != want {
 			t.Errorf("got %q, want %q", got, want)
