@@ -94,8 +94,13 @@ func (d description) checkDrains(h *history.History) history.Result {
 			}
 		case requestDropped:
 			if !slices.ContainsFunc(h.Windows, func(w history.Window) bool { return d.hindersDrain(w, e, event.After) }) {
+				request := history.Phrase{Text: strconv.Quote(event.Request)} // its path is not a key
+				delay := history.Phrase{Text: "immediately"}
+				if event.After >= time.Millisecond {
+					delay.Text = judging.Seconds(event.After).Text
+				}
 				return history.Refuted(nil, "%s dropped the accepted request %s at %s, %s after its stop signal",
-					e.Node, strconv.Quote(event.Request), judging.Seconds(e.At), event.After.Round(time.Microsecond).String())
+					e.Node, request, judging.Seconds(e.At), delay)
 			}
 			accepted--
 		}

@@ -64,12 +64,14 @@ func (c *Cluster) Damage(_ context.Context, id nodes.ID, d nodes.Damage) (heal f
 }
 
 // Wipe kills the program of a service, and replaces its files with those that the machine started with.
-func (c *Cluster) Wipe(_ context.Context, id nodes.ID) error {
+func (c *Cluster) Wipe(ctx context.Context, id nodes.ID) error {
 	m, err := c.service("wipe", id)
 	if err != nil {
 		return err
 	}
-	m.kill()
+	if err := c.Kill(ctx, id); err != nil {
+		return err
+	}
 	if m.diskFaulted = true; m.Traced != nil {
 		m.Traced.Wiped()
 	}
