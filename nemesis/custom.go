@@ -343,10 +343,18 @@ func (s *sequence) inject(ctx context.Context, a Action) error {
 	k, _ := Find(f.Kind)
 	undo, w, err := k.Inject(ctx, s.t, f)
 	healed := undo == nil
+	// The effect of these kinds is known only when they end.
+	deferred := w.late != nil && !a.Permanent && slices.Contains([]string{httpFault.Name, halfOpen.Name, rollingRestart.Name}, f.Kind)
 	heal := func(ctx context.Context) (err error) { // sequence.heal repeats a call that fails, and reports the error
 		if !healed {
 			err = undo(ctx)
 			healed = err == nil
+			if deferred {
+				w.late(&w)
+				s.strike.Down = merged(s.strike.Down, w.Down)
+				s.strike.Took = s.strike.Took || w.Took
+				s.strike.Why = cmp.Or(s.strike.Why, w.Why)
+			}
 		}
 		return err
 	}
@@ -365,7 +373,7 @@ func (s *sequence) inject(ctx context.Context, a Action) error {
 	}
 	s.strike.Nodes, s.strike.Down = merged(s.strike.Nodes, w.Nodes), merged(s.strike.Down, w.Down)
 	s.strike.Cuts, s.strike.Hurts = merged(s.strike.Cuts, w.Cuts), merged(s.strike.Hurts, w.Hurts)
-	s.strike.Took = s.strike.Took || w.Took
+	s.strike.Took = s.strike.Took || w.Took && !deferred
 	if err == nil && len(w.Nodes)+len(w.Cuts)+len(w.Hurts) == 0 {
 		err = errors.New(w.Why)
 	}

@@ -32,6 +32,7 @@ func TestDependencyFaultsFailOnlyTheBuggyService(t *testing.T) {
 	}{
 		{"http:status=429", `429 ""`, newKey, ""},
 		{"http:status=504", `504 ""`, newKey, "C2/duplicate"},
+		{"hits", `"" <nil>`, newKey, "C2/duplicate"},
 		{"http:cut-body", `200 "pa" unexpected EOF`, newKey, "C2/duplicate"},
 		{"http:no-answer", "Client.Timeout", newKey, "C2/duplicate"},
 		{"half-open:provider:for=2s", "Client.Timeout", newKey, ""},
@@ -47,7 +48,9 @@ func TestDependencyFaultsFailOnlyTheBuggyService(t *testing.T) {
 			t.Errorf("%s: the buggy service has the signatures %q, want %q", c.fault, got, c.signature)
 		}
 	}
-	expectText(t, mustSimulate(t, correct, time.Second, "http:api").Reason, "never took effect", "api got no plain HTTP/1")
+	for _, fault := range []string{"http:api", "misses"} {
+		expectText(t, mustSimulate(t, correct, 4*time.Second, fault).Reason, "never took effect", "api got no plain HTTP/1")
+	}
 }
 
 func TestOnlyDependenciesGetHTTPFaultsAndOtherProtocolsAreReported(t *testing.T) {
@@ -75,11 +78,11 @@ func TestDroppedRequestIsExcusedOnlyByAFaultThatExplainsIt(t *testing.T) {
 		h := &history.History{
 			Windows: []history.Window{{Kind: c.kind, Nodes: []string{c.node}, End: time.Minute, Took: true}},
 			Events: []history.Event{
-				{Node: "api", Event: stopSignaled{Accepted: 1}}, {At: c.waited, Node: "api", Event: requestDropped{"GET /", c.waited}},
+				{Node: "api", Event: stopSignaled{Accepted: 1}}, {At: c.waited, Node: "api", Event: requestDropped{"GET /orders/7", c.waited}},
 			},
 		}
-		if got := (description{}).checkDrains(h); got.Verdict != c.want {
-			t.Errorf("%v: %s", c, got.Reason)
+		if got := (description{}).checkDrains(h); got.Verdict != c.want || len(got.Keys) > 0 {
+			t.Errorf("%v: %s, keys %q", c, got.Reason, got.Keys)
 		}
 	}
 }
