@@ -26,7 +26,7 @@ const (
 const maxLineBytes = 64 << 10
 
 var (
-	requestLine = regexp.MustCompile(`^([A-Z]+ \S+) HTTP/1\.[01]$`)
+	requestLine = regexp.MustCompile(`^([A-Z]+ \S{1,100})\S* HTTP/1\.[01]$`)
 	statusLine  = regexp.MustCompile(`^HTTP/1\.[01] (\d{3})`)
 )
 
@@ -35,7 +35,7 @@ type stream struct {
 	part part
 	line []byte // the incomplete line
 
-	start   string // of the current message: the method and the target, or the status
+	start   string // of the current message: the method and the start of the target, or the status
 	left    int64  // bytes of the body or chunk; -1 if the header has no length
 	chunked bool
 	expects bool // the client waits for 100 Continue
@@ -97,7 +97,7 @@ func (s *stream) afterLine(line, answers string) part {
 		if match == nil {
 			return opaque
 		}
-		*s = stream{line: s.line, start: match[1], left: -1}
+		*s = stream{line: s.line, start: strings.Clone(match[1]), left: -1}
 		return header
 	}
 	switch name, value, _ := strings.Cut(strings.ToLower(line), ":"); name {
