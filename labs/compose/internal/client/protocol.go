@@ -156,6 +156,9 @@ func decode(line []byte) (Reply, error) {
 			return r, fmt.Errorf("%q has the wrong type", name)
 		}
 	}
+	if string(fields["violated"]) == `""` && string(r.Value) == "false" {
+		r.Violated = "no details"
+	}
 	slices.SortFunc(r.declared, func(a, b Declaration) int { return strings.Compare(a.Name, b.Name) })
 	if r.Outcome == Unknown && refusedAttempt == 1 {
 		r.Outcome = Failed

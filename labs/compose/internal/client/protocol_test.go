@@ -115,3 +115,16 @@ func TestFunctionThatNeverWorkedListsErrorsOnlyIfTheyDiffer(t *testing.T) {
 		}
 	}
 }
+
+func TestAViolationNeedsNoDetails(t *testing.T) {
+	for line, want := range map[string]bool{
+		`{"id":1,"ok":false,"violated":""}`: true,
+		`{"id":1,"ok":true,"violated":""}`:  false,
+		`{"id":1,"ok":false}`:               false,
+	} {
+		reply, err := decode([]byte(line))
+		if err != nil || (reply.Violated != "") != want {
+			t.Errorf("%s: got %+v and the error %v; want a violation: %t", line, reply, err, want)
+		}
+	}
+}
