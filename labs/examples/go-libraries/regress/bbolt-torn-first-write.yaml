@@ -6,6 +6,7 @@ lab: compose-go-libraries
 compose: [../compose.yaml]
 promise: R1 recovers
 open: bbolt v1.3.7 and v1.5.1 do not create a database atomically
+signature: [R1, crash/start-crash]
 run: {on: sim, seed: 1, seeds: 48, time: 2s, check: R1, set: store=bbolt}
 faults:
   - {kind: wipe, nodes: [db], at: 500ms, for: 500ms}
