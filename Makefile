@@ -52,13 +52,13 @@ HERE = $(shell go env GOOS)-$(shell go env GOARCH)
 INSIDE = $(if $(filter linux-%,$(HERE)),,linux-$(shell go env GOARCH))
 SYSTEMS = $(sort $(CROSS) linux-amd64 $(INSIDE))
 PREFIX = /usr/local
-VERSION = $(shell sed -n 's/^const version = "\(.*\)"/\1/p' cmd/version.go)
+VERSION = $(shell sed -n 's/^const version = "\(.*\)"/\1/p' cmd/internal/cli/version.go)
 COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+changes 2>/dev/null)
 
 # build links the program $1 twice. The second link embeds the commit and the build ID of the first, which depends only on the
-# source (cmd/version.go). GOGC makes the compiler faster, at the cost of memory.
+# source (cmd/internal/cli/version.go). GOGC makes the compiler faster, at the cost of memory.
 build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
-	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd.commit=$(COMMIT) -X faultlab/cmd.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
+	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd/internal/cli.commit=$(COMMIT) -X faultlab/cmd/internal/cli.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
 .PHONY: lab install uninstall package generate docs picture format-check lint lint-python quick one test test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record test-regressions test-projects test-glomers test-sweeps test-bugbench test-toolchains test-cross test-track-record cpu-times bench bench-bugs mutants cross clean $(SYSTEMS)
 
@@ -100,7 +100,7 @@ REAL = ./nodes/cluster/process ./labs/maelstrom
 QUICK = ./internal/... ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/report
 # It also leaves out the packages that compile programs, and the tests named TestSweep..., which run many seeds.
 COMPILING = ./nodes/guest ./cmd/mutants ./nodes/cluster/docker
-# make test leaves these packages to make test-builds and make test-designs. make test-builds also runs the tests of ./cmd
+# make test leaves these packages to make test-builds and make test-designs. make test-builds also runs the tests of ./cmd/internal/cli
 # named TestBuild..., which compile programs.
 BUILDS = ./labs/compose ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim ./nodes/guest
 DESIGNS = $(addprefix ./labs/,analytics cdn controlplane edge graph identity lakehouse multicloud recommender rollout training)
@@ -117,7 +117,7 @@ LONG = go test -vet=off -count=1 -v -timeout 6h $(EXEC)
 due = $(if $(LAB_ROTATION),$(shell printf '%s\n' $1 | awk '(NR - 1) % 10 == $(LAB_ROTATION) % 10'),$1)
 alternatives = $(subst $() ,|,$(strip $1))
 # The tests named TestCompose... in these packages start compose files, with images made from Debian's packages.
-COMPOSE = ./cmd ./labs/compose/... ./nodes/cluster/docker
+COMPOSE = ./cmd/internal/cli ./labs/compose/... ./nodes/cluster/docker
 # test-compose runs those tests with LAB_DOCKER=$1 and the arguments $2. The expression $3 may choose some of them.
 test-compose = if docker info >/dev/null 2>&1; then LAB_DOCKER=$1 go test -vet=off -count=1 -run '$(or $3,^TestCompose)' $2; \
 	else echo '*** SKIPPED, THE TESTS OF COMPOSE FILES: no Docker engine answers'; fi
@@ -168,7 +168,7 @@ test:
 
 test-builds:
 	$(TEST) $(BUILDS)
-	$(TEST) -run '^TestBuild' ./cmd
+	$(TEST) -run '^TestBuild' ./cmd/internal/cli
 
 test-designs:
 	$(LONG) $(DESIGNS) $(MAIN) -reached 60
@@ -180,7 +180,7 @@ test-real:
 # These packages share memory between goroutines.
 CONCURRENT = ./internal/pool ./checker/history ./checker/linear ./labs/campaign ./labs/serve ./labs/compose/internal/client \
 	./labs/compose/internal/harness ./nodes/host ./nodes/server ./nodes/powerfs ./nodes/cluster/live \
-	./nodes/cluster/docker/holder ./nodes/cluster/docker/internal/linesink ./cmd/internal/...
+	./nodes/cluster/docker/holder ./nodes/cluster/docker/internal/linesink $(call except,./cmd/internal/...,./cmd/internal/cli)
 # Only the race detector needs cgo, not the programs that tests build. By default, it delays the exit of each process by 1 s.
 RACE = CGO_ENABLED=1 $(TEST) -race -short -exec 'env CGO_ENABLED=0 GORACE=atexit_sleep_ms=0'
 
@@ -255,7 +255,7 @@ test-projects:
 	LAB_PROJECTS=1 LAB_SEEDS=$(SEEDS) $(LONG) -run '^Test(Projects.*|Kit|CourseGradesJavaAndRust)$$' ./labs/course ./cmd/lab
 
 test-glomers:
-	LAB_GLOMERS=$(or $(ON),1) $(LONG) -run '^TestGossipGlomers' ./cmd
+	LAB_GLOMERS=$(or $(ON),1) $(LONG) -run '^TestGossipGlomers' ./cmd/internal/cli
 
 test-toolchains:
 	LAB_TEST_TOOLCHAINS=1 $(LONG) -run '^TestTheOtherSupportedReleasesWork$$' ./nodes/cluster/gosim

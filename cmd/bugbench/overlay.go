@@ -147,7 +147,7 @@ func buildLab(ctx context.Context, source string, bugs []bug, binary string) err
 	commit, _ := exec.CommandContext(ctx, "git", "-C", source, "describe", "--always", "--abbrev=12", "--exclude=*",
 		"--dirty=+changes").Output()
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false",
-		"-ldflags=-s -w -X faultlab/cmd.commit="+strings.TrimSpace(string(commit)),
+		"-ldflags=-s -w -X faultlab/cmd/internal/cli.commit="+strings.TrimSpace(string(commit)),
 		"-overlay", list, "-o", binary, "./cmd/lab")
 	cmd.Dir = source
 	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0")

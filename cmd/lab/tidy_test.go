@@ -42,14 +42,14 @@ var arrows = []struct {
 	{"cmd/bugbench", nil},
 	{"internal/errorcount", []string{"checker/history"}},
 	{"internal/soften", []string{"checker/history"}},
-	{"internal/inspect", []string{"labs", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/raftlog", "nodes/replicated"}},
+	{"labs/inspect", []string{"labs", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/raftlog", "nodes/replicated"}},
 	{"internal/*", nil},
-	{"cmd", []string{"labs", "labs/explain", "labs/explain/page", "labs/trace", "labs/report", "labs/serve", "labs/grade", "labs/course", "labs/campaign", "labs/compose", "labs/examples", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/coverage", "nodes/wire", "nodes/host", "nodes/guest", "nodes/powerfs", "nodes/server", "nodes/cluster/*", "nodes/cluster/docker/holder"}},
+	{"cmd", []string{"labs", "labs/inspect", "labs/explain", "labs/explain/page", "labs/trace", "labs/report", "labs/serve", "labs/grade", "labs/course", "labs/campaign", "labs/compose", "labs/examples", "labs/maelstrom", "checker", "checker/*", "nemesis", "nodes", "nodes/coverage", "nodes/wire", "nodes/host", "nodes/guest", "nodes/powerfs", "nodes/server", "nodes/cluster/*", "nodes/cluster/docker/holder"}},
 	{"labs/trace", []string{"checker/history", "nodes", "nodes/wire"}},
-	{"labs/explain", []string{"labs", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/wire"}},
+	{"labs/explain", []string{"labs", "labs/inspect", "labs/trace", "checker/history", "nemesis", "nodes", "nodes/wire"}},
 	{"labs/explain/page", []string{"labs", "labs/explain", "labs/trace", "labs/report", "checker/history", "nodes"}},
 	{"labs/report", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire", "nodes/raftlog"}},
-	{"labs/serve", []string{"labs", "labs/trace", "labs/report", "labs/campaign", "checker/history", "nemesis", "nodes"}},
+	{"labs/serve", []string{"labs", "labs/inspect", "labs/trace", "labs/report", "labs/campaign", "checker/history", "nemesis", "nodes"}},
 	{"labs/course", []string{"labs", "labs/grade", "nodes/wire"}},
 	{"labs/examples", nil},
 	{"labs/examples/*", nil},
@@ -179,7 +179,7 @@ var subjectTests = []struct {
 
 // readsTraits reports each such expression, except in the files that define the traits and derive the policies.
 func readsTraits(tree *ast.File, name string, say say) {
-	if slices.Contains([]string{"labs/run_subject.go", "cmd/subject.go", "nemesis/nemesis.go"}, name) {
+	if slices.Contains([]string{"labs/run_subject.go", "cmd/internal/cli/subject.go", "nemesis/nemesis.go"}, name) {
 		return
 	}
 	for n := range ast.Preorder(tree) {
@@ -447,9 +447,9 @@ func TestRepositoryRuleViolationsAreDetected(t *testing.T) {
 		{"a checker that knows nodes", "checker/c.go", `import "faultlab/nodes"`, "checker/c.go:3: checker may not import nodes"},
 		{"a history that knows its checkers", "checker/history/h.go", `import "faultlab/checker/txn"`, "checker/history/h.go:3: checker/history may not import checker/txn"},
 		{"a page that knows the commands", "labs/report/r.go", `import "faultlab/cmd"`, "labs/report/r.go:3: labs/report may not import cmd"},
-		{"commands that know a lab", "cmd/c.go", `import "faultlab/labs/queue"`, "cmd/c.go:3: cmd may not import labs/queue"},
-		{"a command that tests for a compose file", "cmd/c.go", `var b = l.Description != nil`, "cmd/c.go:3: read labs.Traits instead of l.Description != nil"},
-		{"a command that tests for a program", "cmd/c.go", `var b = len(o.Program) > 0`, "cmd/c.go:3: read labs.Traits instead of len(o.Program) > 0"},
+		{"commands that know a lab", "cmd/internal/cli/c.go", `import "faultlab/labs/queue"`, "cmd/internal/cli/c.go:3: cmd/internal/cli may not import labs/queue"},
+		{"a command that tests for a compose file", "cmd/internal/cli/c.go", `var b = l.Description != nil`, "cmd/internal/cli/c.go:3: read labs.Traits instead of l.Description != nil"},
+		{"a command that tests for a program", "cmd/internal/cli/c.go", `var b = len(o.Program) > 0`, "cmd/internal/cli/c.go:3: read labs.Traits instead of len(o.Program) > 0"},
 		{"a nemesis that tests for services", "nemesis/n.go", `var b = d.g.Services == nil`,
 			"nemesis/n.go:3: read a policy instead of d.g.Services == nil"},
 		{"a nemesis that tests for the simulator", "nemesis/n.go", `var b = !g.Simulated()`,

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/internal/inspect"
 	"faultlab/internal/rotation"
 	"faultlab/labs"
+	"faultlab/labs/inspect"
 )
 
 // The tests of this file run ordinary images in the simulator: make test-examples and make test-servers. Docker only

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"faultlab/internal/inspect"
 	"faultlab/internal/pool"
 	"faultlab/labs"
+	"faultlab/labs/inspect"
 )
 
 // The default budgets, in the estimated CPU time of [labs.Run.Work].

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/internal/inspect"
 	"faultlab/labs"
+	"faultlab/labs/inspect"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )

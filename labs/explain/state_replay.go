@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"faultlab/internal/inspect"
 	"faultlab/internal/state"
+	"faultlab/labs/inspect"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"faultlab/internal/inspect"
 	"faultlab/internal/state"
+	"faultlab/labs/inspect"
 	"faultlab/nodes"
 )
 

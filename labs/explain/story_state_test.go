@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"faultlab/internal/inspect"
 	"faultlab/internal/state"
+	"faultlab/labs/inspect"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )

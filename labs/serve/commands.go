@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"faultlab/internal/excerpt"
-	"faultlab/internal/inspect"
 	"faultlab/labs"
+	"faultlab/labs/inspect"
 	"faultlab/nemesis"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/internal/inspect"
 	"faultlab/labs"
+	"faultlab/labs/inspect"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"faultlab/checker/history"
-	"faultlab/internal/inspect"
 	"faultlab/internal/state"
 	"faultlab/labs"
+	"faultlab/labs/inspect"
 	"faultlab/nemesis"
 	"faultlab/nodes"
 )

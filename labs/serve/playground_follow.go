@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"faultlab/internal/inspect"
+	"faultlab/labs/inspect"
 )
 
 // A followView has the steps of the request that is followed, the oldest first. The lines of a step are the later

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"faultlab/internal/inspect"
 	"faultlab/labs"
+	"faultlab/labs/inspect"
 	"faultlab/labs/internal/protocol"
 	"faultlab/nemesis"
 	"faultlab/nodes"

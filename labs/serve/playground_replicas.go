@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"faultlab/checker/history"
-	"faultlab/internal/inspect"
 	"faultlab/internal/state"
 	"faultlab/labs"
+	"faultlab/labs/inspect"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"faultlab/cmd/internal/terminal"
-	"faultlab/internal/inspect"
 	"faultlab/internal/state"
 	"faultlab/labs/explain/page"
+	"faultlab/labs/inspect"
 	"faultlab/labs/trace"
 	"faultlab/nodes"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"faultlab/cmd/internal/terminal"
-	"faultlab/internal/inspect"
+	"faultlab/labs/inspect"
 )
 
 func TestNoteAfterACommandStartsOnItsOwnLine(t *testing.T) {

@@ -1,0 +1,113 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/cmd/internal/grading"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+	"faultlab/labs/grade"
+	"faultlab/nodes"
+	"faultlab/nodes/cluster/process"
+	"faultlab/nodes/cluster/sim"
+)
+
+// checkVersion refuses an assignment that is pinned to another version of lab, unless --any-version is given.
+func (m *grader) checkVersion() error {
+	if m.assignment.Allows(versionID()) || m.inClass {
+		return nil
+	}
+	mismatch := fmt.Sprintf("%s requires lab %s, and this is lab %s", m.path, m.assignment.LabVersion, versionID())
+	if !m.anyVersion {
+		return usage.Errorf("%s\nUse that version, or pass --any-version to grade with this one; "+
+			"the points may differ.", mismatch)
+	}
+	fmt.Fprintf(m.err, "lab: warning: %s; the points may differ\n", mismatch)
+	return nil
+}
+
+// warn prints warnings to standard error about points that no submission can earn, and returns the number of warnings.
+// With --check it also lists the points that only simulated programs can earn, without counting them as warnings.
+func (m *grader) warn() (n int) {
+	p := terminal.NewPrinter(m.err, terminal.Screen{Width: 80})
+	for _, w := range m.assignment.Warnings(m.lab, grade.Runtimes{
+		Simulate: func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) },
+		Process:  (*process.Cluster)(nil),
+	}) {
+		entry := fmt.Sprintf("%s %s (%s)", w.ID, w.Name, phrase.Count(w.Points, "point"))
+		switch {
+		case !w.ProcessesOnly:
+			n++
+			p.Line(fmt.Sprintf("lab: warning: task %q cannot judge %s", w.Task, entry))
+		case m.check:
+			p.Line(fmt.Sprintf("lab: note: task %q judges %s only in the simulator", w.Task, entry))
+		default:
+			continue
+		}
+		p.Prefixed("  cause: ", w.Cause)
+		p.Prefixed("  fix:   ", w.Fix)
+	}
+	if n > 0 && !m.check {
+		p.Prefixed("lab: ", "no submission can earn these points; the teacher must correct "+m.path)
+	}
+	return n
+}
+
+// doCheck is lab grade --check.
+func (m *grader) doCheck(c *cobra.Command) error {
+	given := c.Flags().Changed
+	if given("mutants") && !(m.check && given("submission") && m.trust) {
+		return usage.Errorf("--mutants needs --check, --submission and --trust: it compiles your solution without isolation")
+	}
+	for _, name := range []string{"all", "format", "key", "public", "student", "warm"} {
+		if given(name) && (name != "format" || !given("mutants")) {
+			return usage.Errorf("--check cannot be combined with --%s: it gives no grade, and picks its own seeds", name)
+		}
+	}
+	asJSON := slices.Equal(m.formats, []string{"json"})
+	switch {
+	case !given("mutants"):
+		return m.checkAssignment(c.Context(), given("submission"))
+	case m.mutants < 1:
+		return usage.Errorf("--mutants %d: the number of mutants must be at least 1", m.mutants)
+	case given("format") && !asJSON && !slices.Equal(m.formats, []string{"text"}):
+		return usage.Errorf("with --mutants, --format must be either text or json")
+	}
+	return m.checkStrength(c.Context(), asJSON)
+}
+
+// checkAssignment fails if the assignment has warnings, or if the solution misses a point.
+func (m *grader) checkAssignment(ctx context.Context, hasSolution bool) error {
+	warnings, missed := m.warn(), 0
+	summary := phrase.Count(warnings, "warning") + "; no solution was run (add --submission)"
+	if hasSolution {
+		m.assignment = m.assignment.Trial()
+		g, err := m.gradeOne(ctx, grade.Submission{Paths: m.submission}, nil)
+		if ctx.Err() != nil {
+			fmt.Fprintln(m.out, "interrupted: the assignment was not checked")
+			return silentExit{Unknown}
+		}
+		if err != nil {
+			return withStatus(err)
+		}
+		if missed, err = grading.PrintMisses(m.out, m.screen, g); err != nil {
+			return err
+		}
+		summary = phrase.Count(warnings, "warning") + "; the solution earns every point"
+		if missed > 0 {
+			summary = phrase.Count(warnings, "warning") + "; the solution misses points in " + phrase.Count(missed, "case")
+		}
+	}
+	if warnings+missed > 0 {
+		fmt.Fprintf(m.out, "check failed: %s\n", summary)
+		return silentExit{Failed}
+	}
+	fmt.Fprintf(m.out, "check passed: %s\n", summary)
+	return nil
+}

@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"faultlab/labs"
+	"faultlab/labs/grade"
+)
+
+func TestAnOversizedMetadataFileIsRefused(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "large.json")
+	if err := errors.Join(os.WriteFile(path, nil, 0o666), os.Truncate(path, 17<<20)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := studentOf(path); err == nil || !strings.Contains(err.Error(), "limit of 16 MiB") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestTheCommandThatRepeatsAGradedRunNamesItsDiskModel(t *testing.T) {
+	m := grader{app: &app{name: "lab"}, lab: labs.Lab{Name: "lin-kv"}}
+	o := labs.Options{Nemesis: []string{"power-loss"}, On: "sim", Seed: 1, DiskModel: "strict"}
+	if command := m.repeatCommand(&grade.Build{Program: []string{"node.wasm"}}, o, 1); !strings.Contains(command, "--disk-model strict") {
+		t.Errorf("the command is %q", command)
+	}
+}
+
+func TestAChangedKitChangesTheRulesOfAClass(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const text = "format: 1\nname: a\nlab: echo\ntasks: [{nemesis: none, points: {E1: 1}}]\nbuild: [{program: [x], kit: [k]}]"
+	hashes := map[string]bool{}
+	for _, kit := range []string{"old", "new", "old"} {
+		unwritten := errors.Join(os.WriteFile("a.yaml", []byte(text), 0o666), os.WriteFile("k", []byte(kit), 0o666))
+		a, err := grade.Read("a.yaml")
+		if err != nil {
+			t.Fatal(unwritten, err)
+		}
+		hash, err := (&grader{assignment: a}).rulesHash()
+		if err != nil {
+			t.Fatal(err)
+		}
+		hashes[string(hash)] = true
+	}
+	if len(hashes) != 2 {
+		t.Errorf("two kits have %d hashes", len(hashes))
+	}
+}
+
+func TestGradeWithASearchRefusesAScriptNamedAsWebAssembly(t *testing.T) {
+	root := t.TempDir()
+	a, err := grade.Parse("a.yaml", []byte(`{format: 1, name: a, lab: echo, build: [{program: [node.wasm]}],
+  tasks: [{nemesis: none, points: {E1: 1}}], search: {points: 1, guarantees: E1, faults: kill, work: {public: 1s}}}`))
+	if err := errors.Join(err, os.WriteFile(filepath.Join(root, "node.wasm"), []byte("#!/bin/sh\n"), 0o777)); err != nil {
+		t.Fatal(err)
+	}
+	m := grader{assignment: a}
+	m.trust = true
+	if _, why, err := m.build(t.Context(), &a.Build[0], root, root); !strings.Contains(why, "neither WebAssembly") {
+		t.Errorf("got the reason %q and the error %v", why, err)
+	}
+}

@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"faultlab/checker/history"
+	"faultlab/cmd/internal/regression"
+	"faultlab/labs"
+)
+
+// This file counts the runs of a lab's regression that were decided.
+
+// isDecided reports whether a run of a set could have violated the file's guarantee, and did not.
+func isDecided(r *regression.File, lab labs.Lab, set *labs.Set, l labs.Line) bool {
+	id := r.ID()
+	assertion, asserted := lab.Assertion(id)
+	unreported := asserted && !assertion.Once // a program does not report an assertion that it never reaches
+	aboutAll := id == "" && len(r.Signature) == 0 && !r.LoadHasFailed()
+	if unreported || aboutAll {
+		return l.Verdict == history.Pass || l.Excused
+	}
+	alone := labs.Set{Guarantees: set.Guarantees, Runs: []labs.Line{l}}
+	scarce := l.Of(id, history.Undetermined) != ""
+	return alone.Upheld(id) > 0 && (!scarce || r.LoadHasFailed())
+}
+
+// countRuns counts the decided runs of a set, and says why the first other run was undecided. unjudged has, by seed,
+// the reasons of the file's guarantee in the runs in which it did not pass.
+func countRuns(r *regression.File, lab labs.Lab, set *labs.Set, unjudged map[uint64]string) regression.Runs {
+	runs := regression.Runs{Done: len(set.Runs)}
+	for _, l := range set.Runs {
+		if isDecided(r, lab, set, l) {
+			runs.Decided++
+		} else if runs.Why == "" {
+			runs.Why = cmp.Or(l.Reason, unjudged[l.Seed], l.Why())
+		}
+	}
+	id := r.ID()
+	switch {
+	case id == "" || slices.ContainsFunc(set.Guarantees, func(c labs.Count) bool { return c.ID == id }):
+	case lab.Assertions == nil:
+		runs.Why = fmt.Sprintf("lab %s has no guarantee or check %s", lab.Name, id)
+	case runs.Decided == 0:
+		runs.Why = fmt.Sprintf("no run reached %s; an assertion gets another id when its message changes", id)
+	}
+	return runs
+}
+
+// advisoryFailures returns the number of runs in which a check failed, but did not count.
+func advisoryFailures(set *labs.Set, id string) (runs int) {
+	for _, l := range set.Runs {
+		if slices.ContainsFunc(l.Notes, func(f labs.Finding) bool { return f.ID == id }) {
+			runs++
+		}
+	}
+	return runs
+}

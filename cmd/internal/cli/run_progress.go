@@ -1,0 +1,144 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"sync"
+	"time"
+
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs"
+)
+
+// A startProgress is the progress line of the runs of a compose file. It shows the steps of start-up, which may take
+// minutes, and then how far the run has got. Its methods may be called from any goroutine.
+type startProgress struct {
+	mu      sync.Mutex
+	bar     *terminal.Bar // nil shows nothing
+	prefix  string        // says which of several runs this is
+	current string        // the step of start-up; "" at other times
+	since   time.Time
+}
+
+// begin shows the name of a start-up step and the elapsed time, until the returned function is called.
+func (p *startProgress) begin(step string) (done func()) {
+	if p.bar == nil {
+		return func() {}
+	}
+	p.locked(func() { p.current, p.since = step, time.Now() })
+	stop := make(chan struct{})
+	var clock sync.WaitGroup
+	clock.Go(func() {
+		for tick := time.Tick(200 * time.Millisecond); ; {
+			select {
+			case <-stop:
+				return
+			case <-tick:
+				p.show(func() string { return fmt.Sprintf("%s  %s", time.Since(p.since).Truncate(time.Second), p.current) })
+			}
+		}
+	})
+	return func() {
+		close(stop)
+		clock.Wait()
+		p.clear()
+	}
+}
+
+// step replaces the name of the start-up step on the progress line.
+func (p *startProgress) step(text string) { p.locked(func() { p.current = text }) }
+
+// label says which of several runs the following lines are about.
+func (p *startProgress) label(text string) { p.locked(func() { p.prefix = text + ": " }) }
+
+// phaseTick returns a labs.Options.Tick callback that passes the run's current phase to the function show. It reports
+// no overall percentage, because the recovery phase of a compose run usually ends long before its time limit.
+func phaseTick(lab labs.Lab, o labs.Options, show func(line func() string)) func(now, end time.Duration, ops int) {
+	warmUp, calm := lab.Defaults.WarmUp, cmp.Or(o.Calm, lab.Defaults.Calm)
+	return func(now, end time.Duration, ops int) {
+		show(func() string {
+			phase := "recovery and final reads"
+			if healed := end - calm; now < warmUp {
+				phase = "warm-up"
+			} else if now < healed {
+				phase = fmt.Sprintf("faults, %s of %s",
+					phrase.Duration((now - warmUp).Truncate(time.Second)), phrase.Duration(healed-warmUp))
+			}
+			if lab.Workload == nil && lab.Assertions != nil { // a harness has no operations
+				return phase
+			}
+			return phase + ", " + phrase.Count(ops, "operation")
+		})
+	}
+}
+
+func (p *startProgress) show(line func() string) {
+	p.locked(func() { p.bar.Show(func() string { return p.prefix + line() }) })
+}
+
+// above erases the progress line and calls the function print. The next update redraws the line below the printed text.
+func (p *startProgress) above(print func()) {
+	p.locked(func() {
+		p.bar.Clear()
+		print()
+	})
+}
+
+func (p *startProgress) clear() { p.above(func() {}) }
+
+func (p *startProgress) locked(do func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	do()
+}
+
+// bar returns the progress line of a command, or nil if quiet is true or progress is not shown.
+func (a *app) bar(quiet bool) *terminal.Bar {
+	if quiet || !a.progress {
+		return nil
+	}
+	return terminal.NewBar(a.err, a.screen)
+}
+
+// isLong reports whether a run lasts longer than the default.
+func isLong(o labs.Options) bool { return o.Time > time.Minute }
+
+// runBar is like bar, but the progress of long runs is also shown if standard error is not a terminal.
+func (a *app) runBar(quiet bool, o labs.Options) *terminal.Bar {
+	if !quiet && !a.progress && isLong(o) {
+		return terminal.NewLog(a.err)
+	}
+	return a.bar(quiet)
+}
+
+// journal returns the journal of a single run. Its messages are printed above the progress line.
+func (a *app) journal(lab labs.Lab, o labs.Options, quiet bool, st store.Store, progress *startProgress) *store.Journal {
+	say := func(text string) { progress.above(func() { fmt.Fprintln(a.err, "lab: "+text) }) }
+	j := st.Journal(lab.Name, o.Seed, func(dir string) {
+		if !quiet && isLong(o) && !runsCommand(lab) {
+			say("the history so far is in " + dir)
+		}
+	})
+	if j.After = 10 * time.Second; isLong(o) && !runsCommand(lab) {
+		j.After = time.Second
+	}
+	j.Waiting = func(dir string) {
+		say("judging the history so far; a second Ctrl-C abandons that")
+		if dir != "" {
+			say("to judge it later: " + a.commandLine("check", dir))
+		}
+	}
+	return j
+}
+
+// percentTick returns a labs.Options.Tick that shows the completed percentage of one run.
+func percentTick(show func(line func() string)) func(now, end time.Duration, ops int) {
+	return func(now, end time.Duration, ops int) {
+		show(func() string {
+			return fmt.Sprintf("%3d%%  %s of %s, %s",
+				now*100/end, now.Truncate(time.Second), end.Truncate(time.Second), phrase.Count(ops, "operation"))
+		})
+	}
+}

@@ -1,0 +1,324 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"faultlab/cmd/internal/output"
+	"faultlab/cmd/internal/phrase"
+	"faultlab/cmd/internal/store"
+	"faultlab/cmd/internal/usage"
+	"faultlab/labs"
+	"faultlab/nemesis"
+)
+
+type shrinkFlags struct {
+	save       string
+	check      []string
+	attempts   int
+	jobs       int
+	limited    bool // --attempts was given
+	budget     budgetFlag
+	hostAccess bool
+}
+
+func (a *app) shrinkCommand() *cobra.Command {
+	var out output.Writer
+	st := store.Store{}
+	var f shrinkFlags
+	c := &cobra.Command{
+		Use:   "shrink [RUN]",
+		Short: "Reduce a failed run to the smallest run that still fails",
+		Long: `shrink repeats a failed run with default knobs, fewer faults, admin actions and clients, and less
+time, for as long as its most basic violation remains; --check ID picks another violation. The
+result is a new run folder. RUN is a run folder; the default is the last run.
+
+For a safety violation or crash in the simulator, it then removes requests, except those sent by
+hand, and judges only safety. --save keeps or restores all requests, because other seeds need them.
+
+shrink ends when no single fault can be removed, or after --attempts runs with the smallest so far.
+In the simulator it tries --jobs candidates at a time. On processes and containers each attempt
+starts fresh nodes and takes real time.
+
+--save also writes a regression file for lab regress. If few seeds hit the bug, it first searches
+for faults that hit more often. It then measures the hit rate on fresh seeds, and gives the file
+enough seeds to catch the bug with a probability of 99%, or says that --budget is too small.
+A run that no longer fails is saved without shrinking. So is a real-time run of a built-in lab,
+unless --attempts is given.
+
+The exit status is 1, that of the smallest run. It is 0 if the run no longer fails, as on a build
+in which the bug is fixed.`,
+		Example: `  lab run LAB --bug BUG --nemesis all
+  lab shrink
+  lab shrink --save regress/lost-ack`,
+		Args:              atMost(1, "one run folder"),
+		ValidArgsFunction: completeFolders,
+		RunE: a.withSavedRun("shrink", &out, &st, func(ctx context.Context, dir string) error {
+			return a.doShrink(ctx, dir, &out, st, f)
+		}),
+		PreRun: func(c *cobra.Command, _ []string) { f.limited = c.Flags().Changed("attempts") },
+	}
+	c.Flags().StringVar(&f.save, "save", "", "also save the smallest run in this `file`, for lab regress")
+	c.Flags().StringVar(&st.Dir, "store", defaultStore, "the `folder` for saved runs; its last run is the default RUN")
+	simulatedGo := labs.Traits{Deterministic: true, Kernel: true}
+	c.Flags().IntVar(&f.attempts, "attempts", 0,
+		fmt.Sprintf("the maximum number of `runs` to try; with 0, --save does not shrink the run "+
+			"(default: %d on real time, %d for simulated Go programs, otherwise %d)",
+			labs.Traits{}.ShrinkAttempts(), simulatedGo.ShrinkAttempts(), labs.ShrinkRuns))
+	c.Flags().Var(&f.budget, "budget", "with --save: the estimated CPU `time` for raising and measuring the hit rate, "+
+		"and for each later run of the file; 0 skips both (default: 0 on real time, 10m for simulated Go programs, otherwise 2m)")
+	jobsFlag(c, &f.jobs)
+	addHostAccessFlag(c, &f.hostAccess)
+	verboseOutputFlags(c, &out)
+	checkFlag(c, &f.check, "as in the saved run")
+	return c
+}
+
+func (a *app) doShrink(ctx context.Context, dir string, out *output.Writer, st store.Store, f shrinkFlags) error {
+	if f.save != "" {
+		if filepath.Ext(f.save) == "" {
+			f.save += ".yaml"
+		}
+		if _, err := os.Stat(f.save); err == nil {
+			return usage.Errorf("--save %s: the file already exists; choose another name", f.save)
+		}
+	}
+	if f.budget.given && f.save == "" {
+		return usage.Errorf("--budget applies only with --save; --attempts limits the shrinking")
+	}
+	unshrunk := f.limited && f.attempts == 0
+	if f.attempts < 0 || unshrunk && f.save == "" || f.attempts > labs.ShrinkRuns {
+		return usage.Errorf("--attempts %d: it must be between 1 and %d, or 0 with --save", f.attempts, labs.ShrinkRuns)
+	}
+	saved, lab, _, err := a.loadInterruptibly(ctx, dir)
+	if err == nil {
+		err = reselect(saved, lab, f.check)
+	}
+	if err != nil {
+		return err
+	}
+	if !saved.Failed() {
+		return usage.Errorf("nothing failed in %s, so there is nothing to shrink", dir)
+	}
+	exact := saved.Traits().Deterministic
+	if !exact && f.jobs > 1 {
+		return errRealTimeJobs(f.jobs)
+	}
+	if !exact && !saved.Traits().Services && f.save != "" && !f.limited {
+		out.Say("the run used real time, so it is saved without shrinking; give --attempts to shrink it first")
+		unshrunk = true
+	}
+	if !unshrunk || exact || f.budget.value > 0 { // otherwise no program is executed
+		if saved, lab, err = a.restartable(ctx, dir, saved, lab, f.hostAccess, out.Quiet); err != nil {
+			return err
+		}
+	}
+	if o, changed := saved.Again().WithFullLoad(); changed && f.save != "" {
+		if full, err := labs.Do(ctx, lab, o); err == nil && full.Has(mainViolation(saved)) {
+			saved = full
+		}
+	}
+	if unshrunk {
+		if exact && f.saveBudget(saved) > 0 {
+			if has, err := labs.Attempt(ctx, lab, saved.Again(), mainViolation(saved)); err == nil && !has {
+				out.Say("the saved violation does not occur on this build")
+				f.budget.given = true // only an explicit budget is spent on a bug that may be fixed
+			}
+		}
+		return a.saveRegression(ctx, f, saved, saved, lab, out, false)
+	}
+	if err := st.Open(lab.Name); err != nil {
+		return err
+	}
+	if st.Build, err = buildID(); err != nil {
+		return err
+	}
+	s := shrunk{saved: saved, fullLoad: f.save != "", limit: cmp.Or(f.attempts, saved.Traits().ShrinkAttempts())}
+	out.Say(fmt.Sprintf("shrinking %s in at most %s; Ctrl-C keeps the smallest run so far",
+		dir, phrase.Count(s.limit, "attempt")))
+	if err := s.search(ctx, lab, a.progressOf(saved.Options, out.Quiet), out); err != nil {
+		s.ended = abortedError(st, lab, err)
+	}
+	switch {
+	case s.least != nil:
+		return a.showShrunk(ctx, s, lab, out, st, f)
+	case s.ended != nil:
+		return s.ended
+	case ctx.Err() != nil:
+		return errInterrupted()
+	case exact:
+		out.Say("the saved violation does not occur on this build; lab replay says what has changed")
+	default:
+		out.Say(fmt.Sprintf("the saved violation did not occur in %s; it is fixed, or it depends on timing",
+			phrase.Count(s.runs, "attempt")))
+	}
+	var failure error
+	if exact {
+		failure = otherFailure(ctx, lab, saved, out)
+	}
+	if failure == nil && ctx.Err() != nil { // a stopped run does not show that the build passes
+		return errInterrupted()
+	}
+	if f.save != "" {
+		f.budget = budgetFlag{given: true}
+		err = a.saveRegression(ctx, f, saved, saved, lab, out, exact && failure == nil)
+	}
+	return cmp.Or(err, failure)
+}
+
+// otherFailure repeats a run with its full load and all checks, of which the attempts have only one. If the run fails,
+// it prints the signatures and returns the exit status.
+func otherFailure(ctx context.Context, lab labs.Lab, saved *labs.Run, out *output.Writer) error {
+	o, _ := saved.Again().WithFullLoad()
+	o.Start = saved.Options.Start
+	run, err := labs.Do(ctx, lab, o)
+	if err != nil || !run.Failed() {
+		return withStatus(err)
+	}
+	out.Say("but the run fails with " + strings.Join(run.Signatures(), ", "))
+	return verdictError(run.Verdict)
+}
+
+// progressOf returns the progress line for the runs of a subject.
+func (a *app) progressOf(o labs.Options, quiet bool) *startProgress {
+	if system, ok := o.Subject.(*composeSystem); ok {
+		return system.progress
+	}
+	return &startProgress{bar: a.bar(quiet)}
+}
+
+// A shrunk is the result of shrinking a saved run.
+type shrunk struct {
+	saved, least *labs.Run
+	runs, limit  int
+	fullLoad     bool  // no single requests are removed
+	ended        error // of the last attempt, with its exit status
+}
+
+// search shrinks the saved run. It prints each attempt on real time, and each success of another costly subject.
+func (s *shrunk) search(ctx context.Context, lab labs.Lab, progress *startProgress, out *output.Writer) (err error) {
+	defer progress.clear()
+	traits, faults, tries := s.saved.Traits(), len(s.saved.Schedule), map[string]int{}
+	announce := func() {
+		progress.label(fmt.Sprint("attempt ", s.runs+1))
+		progress.show(func() string { return phrase.Count(faults, "fault") + " left" })
+	}
+	announce()
+	tried := func(r *labs.Run, smaller bool) {
+		s.runs++
+		what, outcome := output.FaultPhase(r)+faultNames(r.Schedule), "the violation did not occur"
+		if knobs := len(r.Knobs()); knobs > 0 {
+			what += ", " + phrase.Count(knobs, "changed knob")
+		}
+		if kinds := r.Options.Actions; len(kinds) > 0 {
+			what += ", --actions " + strings.Join(kinds, ",")
+		}
+		if smaller {
+			faults, outcome = len(r.Schedule), "the same violation"
+		}
+		candidate := fmt.Sprint(r.Options.Time, r.Schedule, r.Knobs(), r.Options.Actions)
+		tries[candidate]++
+		if traits.Deterministic {
+			what += ", " + phrase.Count(r.Options.Clients, "client") + ", " + phrase.Count(len(r.History.Ops), "operation")
+		} else if tries[candidate] > 1 {
+			what += ", again in case the violation depends on timing"
+		}
+		if !traits.Deterministic || traits.Costly() && smaller {
+			progress.above(func() { out.Say(fmt.Sprintf("attempt %d: %s: %s", s.runs, what, outcome)) })
+		}
+		announce()
+	}
+	if s.fullLoad {
+		s.least, err = labs.ShrinkCostly(ctx, lab, s.saved, nil, s.limit, tried)
+	} else {
+		s.least, err = labs.Minimize(ctx, lab, s.saved, mainViolation(s.saved), nil, s.limit, 0, tried)
+	}
+	return err
+}
+
+// faultNames returns the kinds of the faults, as " (kill, failover)", so that attempts of the same size can be told
+// apart. It returns "" if there are no faults.
+func faultNames(faults nemesis.Schedule) string {
+	var names []string
+	for _, f := range faults {
+		name := f.Kind
+		if name == nemesis.Custom {
+			name = f.Form
+		}
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(names, ", ") + ")"
+}
+
+// showShrunk keeps and prints the smallest run. It also writes that run as a regression, if --save was given.
+func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *output.Writer, st store.Store,
+	f shrinkFlags) error {
+	saved, run, runs, ended, save := s.saved, s.least, s.runs, s.ended, f.save
+	folder, err := a.saveForReplay(st, run, lab)
+	if err != nil {
+		return err
+	}
+	again := a.replayLine(lab, folder)
+	if err := st.SetLatest(folder); err != nil {
+		return err
+	}
+	was, is := saved.Options, run.Options
+	note := fmt.Sprintf("shrunk in %s: faults from %d to %d",
+		phrase.Count(runs, "run"), len(saved.Schedule), len(run.Schedule))
+	if !run.Traits().Services || was.Clients != is.Clients {
+		note += fmt.Sprintf(", clients from %d to %d", was.Clients, is.Clients)
+	}
+	if lab.Job == nil {
+		note += fmt.Sprintf(", load from %s to %s", phrase.Duration(was.Time), phrase.Duration(is.Time))
+		note += fmt.Sprintf(", operations from %d to %d", len(saved.History.Ops), len(run.History.Ops))
+	}
+	notes := []string{note}
+	switch left := run.ActionKinds(); {
+	case len(left) > 0:
+		notes = append(notes, fmt.Sprintf("admin actions from %d to %d: %s",
+			len(saved.Actions()), len(run.Actions()), strings.Join(left, ", ")))
+	case len(saved.Actions()) > 0:
+		notes = append(notes, "the run also fails without the workload's admin actions")
+	}
+	switch left := run.Knobs(); {
+	case len(left) > 0:
+		notes = append(notes, "the run did not fail without --set "+strings.Join(left, ","))
+	case len(saved.Knobs()) > 0:
+		notes = append(notes, "the run also fails with every knob at its default")
+	}
+	switch {
+	case ended != nil:
+		notes = append(notes, "this is the smallest run so far; the next attempt ended with an error")
+	case ctx.Err() != nil:
+		notes = append(notes, "this is the smallest run so far; shrinking was interrupted")
+	case runs == s.limit:
+		notes = append(notes, "this is the smallest run found within the limit of "+phrase.Count(runs, "run"))
+	}
+	result := runResult(run, lab, folder, again, notes...)
+	if save == "" {
+		result.Next = output.FollowUp{Next: a.name + " shrink " + shellQuote(folder) + " --save regress/NAME --attempts 0"}
+	}
+	result.Next.Confirm = a.afterFailure(lab, run.Options, folder).Confirm
+	if err := out.PrintRun(result); err != nil {
+		return err
+	}
+	if ended != nil { // a measurement would meet the same error
+		f.budget = budgetFlag{given: true}
+	}
+	if save != "" {
+		err = a.saveRegression(ctx, f, run, saved, lab, out, false)
+	}
+	return cmp.Or(ended, err, verdictError(run.Verdict))
+}
