@@ -146,8 +146,10 @@ func buildLab(ctx context.Context, source string, bugs []bug, binary string) err
 	// As in the Makefile. Outside a clone, the binary names no commit.
 	commit, _ := exec.CommandContext(ctx, "git", "-C", source, "describe", "--always", "--abbrev=12", "--exclude=*",
 		"--dirty=+changes").Output()
+	// Before version 1.2.0, the variable was in package cmd. The linker ignores a name that does not exist.
+	const ldflags = "-ldflags=-s -w -X faultlab/cmd/internal/cli.commit=%[1]s -X faultlab/cmd.commit=%[1]s"
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false",
-		"-ldflags=-s -w -X faultlab/cmd/internal/cli.commit="+strings.TrimSpace(string(commit)),
+		fmt.Sprintf(ldflags, strings.TrimSpace(string(commit))),
 		"-overlay", list, "-o", binary, "./cmd/lab")
 	cmd.Dir = source
 	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0")

@@ -1,4 +1,4 @@
-// Command lab runs the labs of this repository: see package cmd for the commands.
+// Command lab runs the labs of this repository: see cmd/internal/cli for the commands.
 package main
 
 import (
@@ -13,6 +13,6 @@ import (
 )
 
 func main() {
-	runtime.MemProfileRate = 0 // the NATS server (cmd/internal/cli/nats.go) links in Go's profiler, whose unused samples cost 1% of a run
+	runtime.MemProfileRate = 0 // the NATS server links in Go's profiler, whose unused samples cost 1% of a run
 	os.Exit(cmd.Main(slices.Concat(designs.Labs(), designs.Projects(), maelstrom.Labs(), databases.Labs())...))
 }

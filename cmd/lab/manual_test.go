@@ -32,9 +32,9 @@ func glob(t *testing.T, patterns ...string) (all []string) {
 // pages returns the README and the pages under docs.
 func pages(t *testing.T) []string { return glob(t, "README.md", "docs/README.md", "docs/*/*.md") }
 
-// allPages returns the pages, and the Markdown files beside the code of the labs and the nodes.
+// allPages returns the pages, and the Markdown files beside the code.
 func allPages(t *testing.T) []string {
-	return append(pages(t), glob(t, "labs/README.md", "nodes/README.md", "labs/*/*.md")...)
+	return append(pages(t), glob(t, "cmd/README.md", "labs/README.md", "nodes/README.md", "labs/*/*.md")...)
 }
 
 func read(t *testing.T, path string) string {
