@@ -86,7 +86,7 @@ func mentionedCommands(page string) [][]string {
 
 func TestManualNamesOnlyExistingCommands(t *testing.T) {
 	help := map[string]string{}
-	targets := read(t, "Makefile")
+	targets := read(t, "Makefile") + read(t, ".ci/suites.mk")
 	for _, page := range allPages(t) {
 		for _, found := range mentionedCommands(read(t, page)) {
 			command := strings.Fields(strings.TrimPrefix(found[1], "./"))
