@@ -84,7 +84,7 @@ func execute(ctx context.Context, o options, bugs []bug, out io.Writer) error {
 		return err
 	}
 	if baseline != nil {
-		fmt.Fprint(out, compare(baseline, rep).describe("The baseline"))
+		fmt.Fprint(out, compare(baseline, rep).describe())
 	}
 	if !o.record {
 		return nil

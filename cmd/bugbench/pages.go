@@ -36,9 +36,6 @@ func (s suite) outdatedPages(root string) (map[string]string, error) {
 			return nil, fmt.Errorf("%s lacks the lines <!-- measured %s --> and <!-- /measured -->", path, s.name)
 		}
 		summary := rep.describe()
-		if rep.Baseline != nil && path != readmePage {
-			summary += compare(rep.Baseline, rep).describe("Commit " + rep.Baseline.Commit)
-		}
 		if text := block.ReplaceAllString(rep.fillIn(string(old)), "${1}\n"+summary+"\n${2}"); text != string(old) {
 			pages[path] = text
 		}

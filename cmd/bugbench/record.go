@@ -105,7 +105,7 @@ func (s suite) readRecord(root string) (*report, error) {
 }
 
 // writeRecord adds a measurement of all bugs to the suite's record, and regenerates the pages. If the search has
-// changed, it starts a new record, whose baseline is the old one.
+// changed, it starts a new record.
 func (s suite) writeRecord(ctx context.Context, root string, bugs []bug, rep *report) error {
 	if rep.Commit == "" {
 		return errNoCommit
@@ -114,9 +114,8 @@ func (s suite) writeRecord(ctx context.Context, root string, bugs []bug, rep *re
 	if err != nil {
 		return err
 	}
-	record := report{Commit: rep.Commit, Nemesis: rep.Nemesis, Hits: rep.Hits, Baseline: sum.Baseline}
+	record := report{Commit: rep.Commit, Nemesis: rep.Nemesis, Hits: rep.Hits}
 	if len(sum.Results) > 0 && !sameSearch(ctx, root, sum, rep) {
-		record.Baseline = &report{Commit: sum.Commit, Nemesis: sum.Nemesis, Hits: sum.Hits, Results: sum.Results}
 		sum.Results = nil
 	}
 	if err := sum.add(rep); err != nil {

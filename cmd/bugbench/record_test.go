@@ -90,11 +90,8 @@ func TestRecordWritesTheFiguresOfBothPages(t *testing.T) {
 
 func TestRecordsAddUpUntilAGeneratorChanges(t *testing.T) {
 	dir := newRepository(t, "", thirdRunHits)
-	for _, step := range []struct {
-		changed, counts string
-		baseline        bool
-	}{
-		{"a.go", "| 2/6 |", false}, {"a_test.go", "| 4/12 |", false}, {"b.go", "| 2/6 |", true}, {"b.md", "| 4/12 |", true},
+	for _, step := range []struct{ changed, counts string }{
+		{"a.go", "| 2/6 |"}, {"a_test.go", "| 4/12 |"}, {"b.go", "| 2/6 |"}, {"b.md", "| 4/12 |"},
 	} {
 		commit := exec.Command("sh", "-ec", `git init -q; mkdir -p nemesis; touch nemesis/$0; git add nemesis
 			git -c user.name=a -c user.email=a@example.com commit -qm $0; git tag $0`, step.changed)
@@ -102,7 +99,7 @@ func TestRecordsAddUpUntilAGeneratorChanges(t *testing.T) {
 		must(t, commit.Run())
 		status := record(t, dir, "--commit", step.changed)
 		page := read(t, dir, trackRecordPage)
-		if status != 0 || !strings.Contains(page, step.counts) || strings.Contains(page, "Commit a_test.go") != step.baseline {
+		if status != 0 || !strings.Contains(page, step.counts) {
 			t.Fatalf("%+v: exit status %d:\n%s", step, status, page)
 		}
 	}

@@ -12,12 +12,11 @@ import (
 
 // A report is the content of a JSON file.
 type report struct {
-	Lab      string   `json:"lab,omitempty"`
-	Commit   string   `json:"commit,omitempty"`
-	Nemesis  string   `json:"nemesis"`
-	Hits     int      `json:"hits_per_search,omitempty"` // 0 for a fixed budget
-	Results  []result `json:"results"`
-	Baseline *report  `json:"baseline,omitempty"` // in a record: the record of the previous generators
+	Lab     string   `json:"lab,omitempty"`
+	Commit  string   `json:"commit,omitempty"`
+	Nemesis string   `json:"nemesis"`
+	Hits    int      `json:"hits_per_search,omitempty"` // 0 for a fixed budget
+	Results []result `json:"results"`
 }
 
 // find returns the result of a bug, or nil.

@@ -82,9 +82,9 @@ func compare(before, after *report) (c comparison) {
 	return c
 }
 
-// describe returns two sentences, of which the first starts with the name of the old build.
-func (c comparison) describe(old string) string {
-	text := fmt.Sprintf("%s found %d of the same %d bugs, against %d now.", old, c.foundBefore, c.bugs, c.foundAfter)
+// describe returns the bugs found and the ratio, as two sentences.
+func (c comparison) describe() string {
+	text := fmt.Sprintf("The baseline found %d of the same %d bugs, against %d now.", c.foundBefore, c.bugs, c.foundAfter)
 	if c.ratio == 0 {
 		return text + " A ratio needs hits in both.\n"
 	}
