@@ -22,6 +22,7 @@ func TestAnArchiveHasTheLicenceOfEveryLinkedModule(t *testing.T) {
 	c := exec.Command("bash", "-euc", `
 		cp "$LAB" lab && mkdir stub && ln -s /bin/false stub/docker
 		PATH=$PWD/stub:$PATH docker/package 0 >&2
+		(cd dist && grep -F .tar.gz SHA256SUMS | sha256sum --check >&2)
 		tar xzOf dist/lab-0-linux-*.tar.gz --wildcards '*/THIRD_PARTY_NOTICES'`)
 	var stderr strings.Builder
 	c.Dir, c.Env, c.Stderr = clone, append(os.Environ(), "LAB="+program(t)), &stderr
