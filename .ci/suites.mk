@@ -177,8 +177,11 @@ mutants:
 	go tool mutants $(foreach v,lab=$(LAB) number=$(NUMBER) seed=$(SEED) seeds=$(SEEDS) nemesis=$(NEMESIS) time=$(TIME) at=$(AT) least=$(LEAST) assertions=$(ASSERTIONS),$(if $(filter %=,$v),,--$v))
 
 cross: $(CROSS)
-	for system in $(CROSS); do GOOS=$${system%-*} GOARCH=$${system#*-} go vet ./... || exit 1; done
+	for system in $(CROSS); do GOGC=400 GOOS=$${system%-*} GOARCH=$${system#*-} go vet ./... || exit 1; done
+
+# In rotation 0, .ci/arm64 has the same build in the cache. In rotations 4 and 9, it compiles little.
+CROSS_TURNS = linux-arm64 - - - darwin-arm64 - - - - windows-amd64
 
 test-cross:
 	LAB_CROSS='$(CROSS)' $(LONG) -run TypeChecks ./internal/ci
-	$(MAKE) cross CROSS='$(call due,$(CROSS))'
+	$(MAKE) cross CROSS='$(filter-out $(filter-out $(call due,$(CROSS_TURNS)),$(CROSS_TURNS)),$(CROSS))'

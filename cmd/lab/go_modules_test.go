@@ -80,7 +80,7 @@ func TestPublicGoModules(t *testing.T) {
 	count := rotation.Size(seeds, 2)
 	for i, source := range publicModules {
 		t.Run(source.name, func(t *testing.T) {
-			rotation.SkipUnlessDue(t, i, 2)
+			rotation.SkipUnlessDue(t, i, len(publicModules))
 			m := copyModule(t, source.module, source.flags)
 			first := fmt.Sprint(rotation.FirstSeed(count))
 			result := measureCommand(t, m.dir, append(m.simulated, "--seed", first, "--seeds", fmt.Sprint(count))...)

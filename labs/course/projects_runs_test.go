@@ -23,7 +23,7 @@ import (
 const convictions = "testdata/convictions.txt"
 
 // singleRunPeriod is the number of rotations in which each program gets its single runs once.
-const singleRunPeriod = 2
+const singleRunPeriod = 5
 
 // A taskRun is one run of a task of an assignment.
 type taskRun struct {

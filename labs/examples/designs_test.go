@@ -70,7 +70,7 @@ func TestServersDesignsLoseWritesIfTheHostOmitsFsync(t *testing.T) {
 	for turn, design := range composedDesigns {
 		t.Run(design.name, func(t *testing.T) {
 			serverSeeds(t)
-			rotation.SkipUnlessDue(t, turn, len(composedDesigns))
+			rotation.SkipUnlessDue(t, 3*turn, rotation.Cycle) // it compiles the nodes again
 			p := newFolder(t)
 			p.useDesign(design.name)
 			path, text := p.source("nodes/host/disk.go")

@@ -80,6 +80,7 @@ func TestServersEtcd352LosesAWriteAndTheFailureReplaysAndShrinks(t *testing.T) {
 
 // Other bugs of this release can fail a run, and leave its reads and writes unjudged.
 func TestServersEtcd353LosesNoWrite(t *testing.T) {
+	rotation.SkipUnlessDue(t, 1, 2)
 	p, seeds := newServer(t, "etcd-releases")
 	var undecided []labs.Count
 	for _, first := range freshSeeds(seeds) {
@@ -104,12 +105,14 @@ func TestServersEtcd353LosesNoWrite(t *testing.T) {
 
 // The release has open bugs that need small limits.
 func TestServersTheCurrentEtcdPasses(t *testing.T) {
+	rotation.SkipUnlessDue(t, 0, 2)
 	p, seeds := newServer(t, "etcd-releases")
 	p.expectSimulatedSeedsToPass(rotation.Size(2*seeds, seeds), "--knobs=default")
 	p.expectSimulatedSeedsToPass(max(2, seeds/5), "lin-kv.yaml", "--knobs=default")
 }
 
 func TestServersJetStreamKeepsWritesOnlyIfItSyncsAlways(t *testing.T) {
+	rotation.SkipUnlessDue(t, 1, 2)
 	p, seeds := newServer(t, "nats-jetstream")
 	p.expectSimulatedSeedsToPass(seeds, "--set", "sync_interval=always")
 	args := []string{"--nemesis", "power-loss:all"}
@@ -123,6 +126,7 @@ func TestServersJetStreamKeepsWritesOnlyIfItSyncsAlways(t *testing.T) {
 }
 
 func TestServersTheRaftStoreIsLinearizableOnlyIfReadsUseTheLog(t *testing.T) {
+	rotation.SkipUnlessDue(t, 0, 2)
 	p, seeds := newServer(t, "hashicorp-raft")
 	p.expectSimulatedSeedsToPass(seeds, "--knobs=default") // the release has open bugs that need other limits
 	p.lab(passed, "run", "compose.yaml", "--nemesis", "kill:one")
@@ -133,7 +137,7 @@ func TestServersTheRaftStoreIsLinearizableOnlyIfReadsUseTheLog(t *testing.T) {
 func TestServersGiveTheSameBytesTwice(t *testing.T) {
 	for turn, name := range []string{"etcd-releases", "nats-jetstream", "hashicorp-raft", "dragonboat"} {
 		t.Run(name, func(t *testing.T) {
-			rotation.SkipUnlessDue(t, turn, 2)
+			rotation.SkipUnlessDue(t, turn, 4)
 			seeds := rotation.Size(serverSeeds(t), 2)
 			args := withSeedsFrom(freshSeeds(seeds)[0], seeds, "--keep", "all")
 			var projects [2]*project
