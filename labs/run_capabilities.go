@@ -92,6 +92,12 @@ type supervisor interface {
 	Supervise(context.Context, *history.History, func(*history.Op) bool) (repair any, stable bool, err error)
 }
 
+// A healObserver is a Workload whose final reads depend on the time of the last heal.
+type healObserver interface {
+	// Healed is called when the recovery phase starts, unless the run had no fault.
+	Healed(at time.Duration, d Demands)
+}
+
 // An instrumented cluster reports the code coverage of its nodes.
 type instrumented interface {
 	// Coverage returns nil if the nodes have no coverage counters. It may be called after Close.

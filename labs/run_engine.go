@@ -159,6 +159,9 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	end = max(end, p.calm)
 	e.h.Healed = e.cluster.Now()
 	e.phase = history.Recovery
+	if w, ok := e.work.(healObserver); ok && len(e.h.Windows) > 0 {
+		w.Healed(e.h.Healed, e.o.Demands)
+	}
 	if job := e.job.healRequester(); job != nil {
 		job.Healed()
 	}

@@ -20,10 +20,6 @@ import (
 // checkTimeouts is the timeout of a check, in timeouts of an operation. A check may read all data of several services.
 const checkTimeouts = 5
 
-// redeliveryWait is how long a simulation continues after its last fault, even if all checks hold. Many queues deliver
-// an unacknowledged message again after 30 s, which may repeat its effect.
-const redeliveryWait = 45 * time.Second
-
 // A checkCall is the request that evaluates a check.
 type checkCall struct {
 	name string
@@ -37,7 +33,7 @@ func (d description) addChecks(lab *labs.Lab, w workload.Workload) {
 		Nodes:      d.Config.Nodes, Timeout: checkTimeouts * d.Config.Timeout, Retry: d.Config.RecoverWithin,
 	}
 	if d.Simulated {
-		checks.AfterHeal = redeliveryWait
+		checks.AfterHeal = workload.RedeliveryWait
 	}
 	var guarantees []labs.Guarantee
 	takesOps := map[string]bool{}

@@ -151,7 +151,7 @@ func (d *driver) nextFinal(state *clientState) (labs.Request, bool) {
 		case d.definition.finisher != nil:
 			d.finisher = d.definition.finisher(d.settings, d.ops, len(d.clients))
 		case d.definition.drains:
-			d.finisher = newDrain(d.ops, d.router.accepting(), d.settings.wait())
+			d.finisher = newDrain(d.ops, d.router.accepting(), d.settings)
 		case d.definition.ledger != nil:
 			d.finisher = newFinalReads(d.definition.ledger(d.settings, d.ops), d.settings, len(d.clients))
 		default:

@@ -15,6 +15,7 @@ type finalReads struct {
 	ledger   ledger
 	settle   time.Duration
 	wait     time.Duration // at least settle
+	until    time.Duration // settings.readUntil
 	byNode   [][]*lane
 	byClient [][]*lane // a client works on its first lane
 	clock    phaseClock
@@ -51,7 +52,7 @@ const (
 )
 
 func newFinalReads(l ledger, s settings, clients int) *finalReads {
-	f := &finalReads{ledger: l, settle: s.settle(), wait: s.wait(), byClient: make([][]*lane, clients)}
+	f := &finalReads{ledger: l, settle: s.settle(), wait: s.wait(), until: s.readUntil, byClient: make([][]*lane, clients)}
 	perNode := min(max(clients/len(s.Nodes), 1), len(l.requests))
 	client := 0
 	for _, node := range s.Nodes {
@@ -88,6 +89,8 @@ func (f *finalReads) next(client int) (labs.Request, bool) {
 func (f *finalReads) finished(l *lane) bool {
 	switch {
 	case !l.failed && (l.next > 0 || l.rounds == 0):
+		return false
+	case l.owed == 0 && f.clock.start+f.clock.elapsed < f.until:
 		return false
 	case f.anyNode(func(l *lane) bool { return l.owed == 0 }):
 		return l.owed == 0 || f.clock.elapsed >= catchUpWithin

@@ -16,6 +16,18 @@ import (
 // simulatedWait is how much longer than the option "settle" a simulation waits for something that is missing.
 const simulatedWait = 3 * time.Minute
 
+// RedeliveryWait is how long a simulation looks for duplicates after its last fault. Many queues deliver an
+// unacknowledged message again after 30 s, which may repeat its effect.
+const RedeliveryWait = 45 * time.Second
+
+// Healed implements the healObserver of package labs.
+func (d *driver) Healed(at time.Duration, demands labs.Demands) {
+	model := cmp.Or(demands.Consistency, d.settings.Consistency)
+	if d.settings.Simulated && (model == exactlyOnce || model == fifo) {
+		d.settings.readUntil = at + RedeliveryWait
+	}
+}
+
 // Deadline returns how long lab waits for an eventually check, and a clause for the failure that says why. within is
 // the check's own bound, or 0. A longer wait than the user's bound could not change the verdict.
 func (w Workload) Deadline(c Config, within time.Duration) (wait time.Duration, why string) {

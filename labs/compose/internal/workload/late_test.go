@@ -54,6 +54,30 @@ func TestALateWriteIsNotLost(t *testing.T) {
 	}
 }
 
+func TestSimulationWaitsForALateDuplicate(t *testing.T) {
+	redelivering := func() behavior {
+		m := newMemoryStore()
+		var held *invocation
+		return func(c testCall) any {
+			if c.Value == 5 {
+				held = &c.invocation
+			} else if held != nil && c.now >= healed+30*time.Second {
+				m.apply(*held)
+				held = nil
+			}
+			return m.apply(c.invocation)
+		}
+	}
+	o := labs.Options{Rate: 20, Nemesis: []string{"pause"}, Demands: labs.Demands{Consistency: exactlyOnce}}
+	config := Config{Simulated: true, Options: map[string]json.RawMessage{"settle": json.RawMessage("10")}}
+	for name, id := range map[string]string{"set": "C2", "log": "C1", "queue": "C1"} {
+		run := trial{name, redelivering(), config, o}.run(t)
+		expect(t, run, id, history.Fail, "")
+		expect(t, run, "W1", history.Pass, "")
+		expectPass(t, trial{name, correct(), config, o}.run(t))
+	}
+}
+
 func TestStarlarkFinalWaitsForALateResult(t *testing.T) {
 	model := strings.NewReplacer(`"sell", "level"]`, `"sell"]`,
 		`"level", "item": item}`, `"level", "item": item} if item == 1 else []`).Replace(starShop)

@@ -39,6 +39,7 @@ type settings struct {
 	Config
 	values    map[string]int64 // by option
 	extraWait time.Duration    // how long the final reads wait beyond the option "settle"
+	readUntil time.Duration    // the time up to which the final reads look for duplicates, even if no write is missing
 
 	profile *profile // nil outside a driver
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"faultlab/checker"
 	"faultlab/checker/history"
@@ -166,30 +165,32 @@ type drain struct {
 	failures map[nodes.ID]int // consecutive
 	empty    map[nodes.ID]bool
 	turn     int
-	settle   time.Duration
+	settings settings
 	clock    phaseClock
 }
 
-func newDrain(ops []history.Op, ids []nodes.ID, settle time.Duration) *drain {
+func newDrain(ops []history.Op, ids []nodes.ID, s settings) *drain {
 	d := &drain{
-		tally: newTally(ops), nodes: ids, settle: settle, failures: map[nodes.ID]int{}, empty: map[nodes.ID]bool{},
+		tally: newTally(ops), nodes: ids, settings: s, failures: map[nodes.ID]int{}, empty: map[nodes.ID]bool{},
 	}
 	d.tally.enqueued = d.tally.missing()
 	return d
 }
 
-func (d *drain) next(int) (labs.Request, bool) {
-	missing, wait := len(d.tally.missing()), d.settle
+func (d *drain) next(client int) (labs.Request, bool) {
+	missing, wait := len(d.tally.missing()), d.settings.wait()
 	if missing <= d.tally.unknown {
 		wait = min(wait, catchUpWithin)
 	}
 	empty := !slices.ContainsFunc(d.nodes, func(id nodes.ID) bool { return !d.empty[id] })
-	if missing == 0 || len(d.nodes) == 0 || empty && d.clock.elapsed >= wait {
+	drained := missing == 0 || empty && d.clock.elapsed >= wait
+	awaitsDuplicates := client == 0 && d.clock.start+d.clock.elapsed < d.settings.readUntil
+	if len(d.nodes) == 0 || drained && !awaitsDuplicates {
 		return labs.Request{}, false
 	}
 	d.turn++
 	r := labs.Request{Body: dequeue{}, To: []nodes.ID{d.nodes[d.turn%len(d.nodes)]}}
-	if empty {
+	if empty || drained {
 		r.Rest = 2 * firstRest
 	}
 	return r, true
@@ -215,6 +216,7 @@ func auditQueue(s settings, h *history.History) audit {
 	}
 	missing := t.missing()
 	var emptied, delivered *history.Op // the last final dequeues without a value, and with a value for the first time
+	owed := newTally(slices.DeleteFunc(slices.Clone(h.Ops), func(op history.Op) bool { return isFinal(&op) })).missing()
 	seen := map[int64]bool{}
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -225,7 +227,9 @@ func auditQueue(s settings, h *history.History) audit {
 		case !seen[*out.Value]: // a stale replica may repeat its values permanently
 			seen[*out.Value] = true
 			delivered = op
-			a.lacking = emptied
+			if slices.ContainsFunc(owed, func(c change) bool { return c.value == *out.Value }) {
+				a.lacking = emptied
+			}
 		}
 	}
 	if len(missing) == 0 {
