@@ -29,8 +29,9 @@ func TestStartCrashFailsOnlyAServerThatCreatesItsFileInPlace(t *testing.T) {
 			if len(run.Broken) != 1 || run.Broken[0].Stack != "" {
 				t.Errorf("%s: want one exit without a stack, got %+v", format, run.Broken)
 			}
+			expectText(t, run.Signatures()[0], "crash/start-crash exit:", "unknown format")
 			o.Plan = run.Plan(lab)
-			if again := mustDo(t, lab, o); len(again.Broken) != 1 || again.Broken[0].Cause != nemesis.StartCrash {
+			if again := mustDo(t, lab, o); len(again.Broken) != 1 || !slices.Equal(again.Signatures(), run.Signatures()) {
 				t.Errorf("%s: the plan gives %s: %s", format, again.Verdict, again.Reason)
 			}
 			o.Branch = &labs.Branch{Omit: []int{0}}

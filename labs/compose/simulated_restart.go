@@ -44,6 +44,7 @@ type simulatedService struct {
 	checkDropped bool   // see simulated.dropCheck
 	startCrashes int    // see simulated.crashStart
 	startStack   string // of the crash that ended start-up
+	startCause   string // of the exit that ended start-up
 }
 
 // service returns the state of the service with the given id, or nil if there is no such service.
@@ -224,6 +225,7 @@ func (s *simulatedService) exitAtStart(exit docker.Exited, e gosim.Exit) error {
 	if !ends {
 		return nil
 	}
+	s.startCause = exit.Gist
 	if e.Crashed {
 		s.startStack = e.Stack
 		stack := strings.FieldsFunc(e.Stack, func(r rune) bool { return r == '\n' })

@@ -75,8 +75,12 @@ func (c *simulated) blameStartCrash(ctx context.Context, spec nodes.Spec, slow *
 		return err
 	}
 	summary, stack := c.summarizeStart(err)
+	cause := nemesis.StartCrash
+	for _, s := range c.services {
+		cause = strings.TrimSpace(cause + " " + s.startCause)
+	}
 	return &nodes.Broken{
-		Node: c.services[i].id, Cause: nemesis.StartCrash, Stack: stack,
+		Node: c.services[i].id, Cause: cause, Stack: stack,
 		What: fmt.Sprintf("the system does not start after a power loss during this service's first start "+
 			"(if it need not, set x-lab.durable_start): %s", summary),
 	}

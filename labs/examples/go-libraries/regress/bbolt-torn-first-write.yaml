@@ -6,7 +6,14 @@ lab: compose-go-libraries
 compose: [../compose.yaml]
 promise: R1 recovers
 open: bbolt v1.3.7 and v1.5.1 do not create a database atomically
-signature: [R1, crash/start-crash]
+signature:
+  - R1
+  - "crash/start-crash freelist.(*shared).Read: invalid freelist page page type is"
+  - "crash/start-crash common.(*Page).FastCheck: assertion failed Page expected to be but self"
+  - "crash/start-crash common.(*Page).FastCheck: fatal error fault"
+  - "crash/start-crash common.(*Page).IsFreelistPage: fatal error fault"
+  - "crash/start-crash exit: file size too small"
+  - "crash/start-crash exit: invalid database"
 run: {on: sim, seed: 1, seeds: 48, time: 2s, check: R1, set: store=bbolt}
 faults:
   - {kind: wipe, nodes: [db], at: 500ms, for: 500ms}
