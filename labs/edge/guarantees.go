@@ -337,6 +337,10 @@ func converges(f *facts) history.Result {
 		if !read || op.Phase != history.Final {
 			return nil
 		}
+		recent := func(put change) bool { return put.at > op.Call-shownWithin }
+		if slices.ContainsFunc(puts[in.Tenant+"/"+in.Key], recent) { // a short recovery phase has writes up to its end
+			return nil
+		}
 		return []checker.Copy{{Of: in.Tenant + "/" + in.Key, Who: out.Pop, State: fmt.Sprintf("%q (index %d)", out.Value, out.Index)}}
 	}}.Check(f.h)
 	r = r.Late(f.h.End-judging.Recovery, f.h.End, shownWithin)

@@ -34,6 +34,15 @@ func TestBusyMachineDoesNotExcuseABrokenRelease(t *testing.T) {
 	}
 }
 
+func TestShortRecoveryIsNoViolation(t *testing.T) {
+	for seed := range uint64(4) {
+		run := trial.Do(t, labs.Options{Seed: seed, Time: 2 * time.Second, Calm: time.Second, Nemesis: []string{"none"}})
+		if run.Verdict == history.Fail {
+			t.Errorf("seed %d: %s", seed, run.Reason)
+		}
+	}
+}
+
 func TestGuideListsEveryGuaranteeAndBug(t *testing.T) { trial.Guide(t) }
 
 func TestGuaranteesHoldUnderFaults(t *testing.T) {
