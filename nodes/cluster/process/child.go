@@ -88,7 +88,7 @@ func (c *Cluster) spawn(m *member, program []string, mark string) (*child, error
 	}
 	k.cmd = exec.Command(program[0], program[1:]...)
 	k.cmd.Dir = m.dir
-	k.cmd.Env = append(os.Environ(), markName+"="+mark)
+	k.cmd.Env = append(os.Environ(), markName+"="+mark, "LAB_NODE_ID=") // a node gets its id from the init message
 	group(k.cmd)
 	if c.cell != nil {
 		k.cmd.Env = append(c.cell.env(m.dir), markName+"="+mark)

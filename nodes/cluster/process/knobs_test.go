@@ -14,6 +14,7 @@ import (
 
 // An idle cluster sends little but heartbeats, so its traffic shows whether the nodes have read the knob.
 func TestNodesInProcessesReadTheKnobsOfTheRun(t *testing.T) {
+	t.Setenv("LAB_NODE_ID", "a1") // must not replace the init message, which has the knobs
 	lab := multimaster.Lab()
 	traffic := func(heartbeat string) float64 {
 		topology, err := lab.Topology(0)
