@@ -38,7 +38,7 @@ var faultAbout = map[string]string{
 	"step":       "the protocol step that triggers the fault: a step name, or a mapping of step fields",
 	"when":       "the cues that start the fault, such as [3 acks, fsync or 1s]",
 	"until":      "the cues that end the fault",
-	"assume":     "leader=NODE or actor=NODE: in this fault, NODE changes places with the actual leader or actor; or same",
+	"assume":     "picks the target at run time: with leader=n1, n1 stands for the current leader; also actor=n1 or same",
 	"thin":       "true reduces the load during a long fault",
 	"status":     "for http: " + takesStatus + "; the default is 503",
 	"per_mille":  "for http: how many of 1000 requests are hit; the default is all",

@@ -28,7 +28,7 @@ inputs:
     description: Whether the job fails if the verdict on the new seeds is unknown.
     default: "false"
   fail-on-doubt:
-    description: Whether the job fails on a violation that a system call which the simulator lacks could have caused.
+    description: Whether the job fails on a violation that an unsupported system call or a busy machine could have caused.
     default: "true"
   working-directory:
     description: The folder in which lab runs. All other paths are relative to it.

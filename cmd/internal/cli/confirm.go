@@ -81,7 +81,8 @@ func dropFaults(lab labs.Lab, o *labs.Options) *confirmation {
 // noCounterpart returns why the subject of o cannot inject f, or "". It leaves the mistakes of a plan to [preflight].
 func noCounterpart(lab labs.Lab, o labs.Options, f nemesis.Fault) string {
 	if f.Kind == "clock" && lab.Traits(o).Services {
-		return "a Go program in a container reads the kernel's clock, which cannot be skewed"
+		// Only a running container shows whether libfaketime works, and a refusal then would end the confirmation.
+		return "a container's program may read the kernel's clock; to try the fault, use lab run --on docker"
 	}
 	o.Plan = nemesis.Schedule{f}
 	_, _, err := labs.Plan(lab, o)

@@ -239,8 +239,11 @@ func fileRows() []Row {
 func socketRows() []Row {
 	return []Row{
 		partial("socket", nil, "TCP, UDP, Unix sockets and netlink queries for interfaces, addresses and routes."),
-		full("socketpair bind listen accept accept4 connect shutdown getsockname getpeername", nil),
-		partial("sendto recvfrom sendmsg recvmsg sendmmsg recvmmsg", nil, "No urgent data, TCP Fast Open or `SCM_CREDENTIALS`."),
-		partial("getsockopt setsockopt", nil, "Options that only tune performance have no effect."),
+		full("socketpair listen accept accept4 shutdown getsockname getpeername", nil),
+		partial("bind", nil, "No address of another machine, even with `IP_FREEBIND`."),
+		partial("connect", nil, "No disconnecting of a TCP socket with `AF_UNSPEC`."),
+		partial("sendto recvfrom sendmsg recvmsg sendmmsg recvmmsg", nil,
+			"No urgent data, TCP Fast Open or `SCM_CREDENTIALS`. A blocking `recvmmsg` needs `MSG_WAITFORONE`."),
+		partial("getsockopt setsockopt", nil, "Only common options. Options that only tune performance have no effect."),
 	}
 }
