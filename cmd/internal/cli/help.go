@@ -24,11 +24,17 @@ func (a *app) program() string {
 }
 
 // help prints the help of a command, wrapped to the screen: description, usage, examples, subcommands and flags.
+// If the command has common flags, only the first paragraph of the description precedes them.
 func (a *app) help(c *cobra.Command) {
 	p := terminal.NewPrinter(c.OutOrStdout(), a.screen)
 	about := c.Long
 	if about == "" {
 		about = c.Short
+	}
+	common := commonFlags[commandName(c)]
+	var details string
+	if common != nil {
+		about, details, _ = strings.Cut(about, "\n\n")
 	}
 	p.Prose(about)
 	p.Line("")
@@ -38,6 +44,17 @@ func (a *app) help(c *cobra.Command) {
 		use = c.CommandPath() + " COMMAND [flags]"
 	}
 	p.Command(use)
+	if common != nil {
+		printSections(p, "Common flags", []section[commonFlag]{{items: common}}, func(f commonFlag) terminal.Entry {
+			brief := *c.Flags().Lookup(f.name)
+			brief.Usage = f.usage
+			return flagEntry(&brief)
+		})
+		p.Line("")
+		p.Text("Details, examples and all flags follow.")
+		p.Line("")
+		p.Prose(details)
+	}
 	if examples := a.examples(c.Example); len(examples) > 0 {
 		p.Line("")
 		p.Line("Examples:")

@@ -104,6 +104,26 @@ var flagGroups = map[string][]group{
 	},
 }
 
+// A commonFlag is a flag that most users need, with a description that fits on one line.
+type commonFlag struct{ name, usage string }
+
+// commonFlags lists the flags on the first screen of a command's help.
+var commonFlags = map[string][]commonFlag{
+	"run": {
+		{"nemesis", "`faults` such as partition,kill; or none"},
+		{"plan", "inject the faults in this `file` instead of random ones"},
+		{"time", "length of the fault phase"},
+		{"seed", "the `seed` of all random choices"},
+		{"seeds", "run `N` consecutive seeds"},
+		{"for", "run new seeds for this `time`"},
+		{"on", "the `runtime` for the nodes: sim, process or docker"},
+		{"bug", "enable the known bug with this `name` (see lab list bugs)"},
+		{"bin", "run the program at this `path` as each node"},
+		{"set", "settings of the system under test, as `NAME=VALUE` pairs"},
+		{"verbose", "print the reason for every verdict"},
+	},
+}
+
 // otherTitle is the heading of the commands or flags that no group names.
 const otherTitle = "Other"
 

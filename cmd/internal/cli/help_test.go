@@ -37,6 +37,13 @@ func TestHelpIsNoWiderThanItsScreen(t *testing.T) {
 	}
 }
 
+func TestRunHelpOpensWithOneScreenOfCommonFlags(t *testing.T) {
+	_, out, _ := labOf(t, t.Context(), register.Lab(), terminal.Screen{Width: 80}, "run", "--help")
+	screen := strings.Join(strings.Split(out, "\n")[:23], "\n") // a pager needs the 24th line
+	wantAll(t, screen, "Usage:", "--nemesis faults", "--seeds N", "--on runtime", "(default 1m)", "all flags follow")
+	wantAll(t, out, "To test your own system", "Examples:", "--porcupine-all")
+}
+
 // A module with labs of its own is another program, and shows its own labs.
 func TestHelpExamplesUseLabsOfProgram(t *testing.T) {
 	var out bytes.Buffer
