@@ -255,7 +255,7 @@ func (r *replayer) findAlternatives(kept []*Fault) error {
 			return err
 		}
 		if failed[0] {
-			x.note("The original run also fails without the faults that the shrunk run needs.")
+			x.note("The original run also fails without the faults that the shrunk run needs, if its other faults remain.")
 		}
 	}
 	return nil

@@ -345,9 +345,13 @@ func TestASavedRunIsCheckedReplayedAndReported(t *testing.T) {
 		}
 	})
 	t.Run("shrink leaves a run that fails too", func(t *testing.T) {
-		if status, out, err := lab(t, "shrink", dir); status != Failed || !strings.Contains(out, " to 1, clients from ") || err != "" {
+		if status, out, err := lab(t, "shrink", dir); status != Failed || !strings.Contains(out, " to 1, load from 1m") || err != "" {
 			t.Errorf("status %d: %s %s", status, out, err)
 		}
+	})
+	t.Run("shrink omits the figures that did not change", func(t *testing.T) {
+		_, out, _ := lab(t, "shrink", "--attempts", "1") // of the shrunk run
+		wantAll(t, out, "no fault, client or operation was removed")
 	})
 	t.Run("replay tells another build, and then says so", func(t *testing.T) {
 		if err := os.CopyFS("other", os.DirFS(dir)); err != nil {

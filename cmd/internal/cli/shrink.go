@@ -275,17 +275,24 @@ func (a *app) showShrunk(ctx context.Context, s shrunk, lab labs.Lab, out *outpu
 		return err
 	}
 	was, is := saved.Options, run.Options
-	note := fmt.Sprintf("shrunk in %s: faults from %d to %d",
-		phrase.Count(runs, "run"), len(saved.Schedule), len(run.Schedule))
-	if !run.Traits().Services || was.Clients != is.Clients {
-		note += fmt.Sprintf(", clients from %d to %d", was.Clients, is.Clients)
+	var changes []string
+	compare := func(what string, from, to any) {
+		if from != to {
+			changes = append(changes, fmt.Sprintf("%s from %v to %v", what, from, to))
+		}
 	}
+	compare("faults", len(saved.Schedule), len(run.Schedule))
+	compare("clients", was.Clients, is.Clients)
 	if lab.Job == nil {
-		note += fmt.Sprintf(", load from %s to %s", phrase.Duration(was.Time), phrase.Duration(is.Time))
-		note += fmt.Sprintf(", operations from %d to %d", len(saved.History.Ops), len(run.History.Ops))
+		compare("load", phrase.Duration(was.Time), phrase.Duration(is.Time))
+		compare("operations", len(saved.History.Ops), len(run.History.Ops))
 	}
+	note := fmt.Sprintf("shrunk in %s: %s", phrase.Count(runs, "run"),
+		cmp.Or(strings.Join(changes, ", "), "no fault, client or operation was removed"))
 	notes := []string{note}
 	switch left := run.ActionKinds(); {
+	case len(left) > 0 && len(saved.Actions()) == len(run.Actions()):
+		notes = append(notes, "admin actions that remain: "+strings.Join(left, ", "))
 	case len(left) > 0:
 		notes = append(notes, fmt.Sprintf("admin actions from %d to %d: %s",
 			len(saved.Actions()), len(run.Actions()), strings.Join(left, ", ")))

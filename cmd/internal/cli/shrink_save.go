@@ -183,7 +183,8 @@ func (a *app) saveRegression(ctx context.Context, f shrinkFlags, run, original *
 	if err != nil {
 		return usage.Errorf("--save %s: %w", path, usage.Cause(err))
 	}
-	out.Say("saved: " + path + "; run it with " + a.name + " regress " + shellQuote(path) + hostArgument(lab))
+	out.Say("saved: " + path)
+	out.Say("run it with " + a.name + " regress " + shellQuote(path) + hostArgument(lab))
 	out.Say(cmp.Or(power, "its hit rate was not measured, so it may miss the bug; "+
 		"run it with --measure on a build that has the bug"))
 	if ctx.Err() != nil {

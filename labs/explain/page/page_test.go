@@ -107,7 +107,10 @@ func TestHeadlineOfRunThatDidNotFail(t *testing.T) {
 }
 
 func TestFaultTextNamesATargetOnce(t *testing.T) {
-	for form, want := range map[string]string{"one": "kill:one on n1", "n1": "kill:n1"} {
+	if got := laneNames([]string{"c1", trace.Lane("c1"), "a1"}); got != "nodes a1, c1 and client c1" {
+		t.Errorf("the targets are %q", got)
+	}
+	for form, want := range map[string]string{"one": "kill:one on node n1", "n1": "kill:n1"} {
 		if got := FaultText(history.Window{Kind: "kill", Form: form, Nodes: []string{"n1"}}); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

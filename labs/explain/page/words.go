@@ -110,18 +110,30 @@ func KeySteps(steps []explain.Step) (indexes []int) {
 }
 
 // laneNames lists the distinct names of nodes and clients, or gives their number if there are many.
+// It states their roles, because a client and a node may have the same name.
 func laneNames(lanes []string) string {
 	const most = 5
 	names := slices.Compact(slices.Sorted(slices.Values(lanes)))
 	if len(names) > most {
 		return report.Plural(len(names), "node")
 	}
-	for i, lane := range names {
+	byRole := map[string][]string{}
+	for _, lane := range names {
 		if name, client := trace.Client(lane); client {
-			names[i] = "client " + name
+			byRole["client"] = append(byRole["client"], name)
+		} else {
+			byRole["node"] = append(byRole["node"], lane)
 		}
 	}
-	return strings.Join(names, ", ")
+	var parts []string
+	for _, role := range []string{"node", "client"} {
+		if names := byRole[role]; len(names) == 1 {
+			parts = append(parts, role+" "+names[0])
+		} else if len(names) > 1 {
+			parts = append(parts, role+"s "+strings.Join(names, ", "))
+		}
+	}
+	return strings.Join(parts, " and ")
 }
 
 // Faultless returns a sentence if the explained run failed without any fault, and otherwise "".
@@ -136,8 +148,8 @@ func Faultless(x *explain.Explanation) string {
 	return "No fault is needed: the run fails without any."
 }
 
-// FaultText names a fault and its targets, as in "kill:one on a2". It does not repeat targets that the fault's name
-// contains, as in "kill:a2".
+// FaultText names a fault and its targets, as in "kill:one on node a2". It does not repeat targets that the fault's
+// name contains, as in "kill:a2".
 func FaultText(w history.Window) string {
 	if len(w.Nodes) == 0 || len(w.Nodes) == 1 && w.Nodes[0] == w.Form {
 		return trace.FaultName(w)

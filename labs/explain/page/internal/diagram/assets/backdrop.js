@@ -95,7 +95,8 @@ function paintFault(frame, band, x1, x2) {
   const g = frame.g, top = AXIS_HEIGHT + band.level * FAULT_HEIGHT, y = top + FAULT_HEIGHT / 2, left = Math.max(x1, L.left) + 4;
   tint(g, x1, x2, top + 1, FAULT_HEIGHT - 2, C.unknown, 0.25);
   for (const x of [x1, x2]) line(g, Math.round(x) + 0.5, top + 1, Math.round(x) + 0.5, L.height, C.unknown, 1, DOTTED);
-  const nodes = band.lanes.map(laneName).join(", ");
+  const lanes = band.lanes.map(i => T.lanes[i]), onlyNodes = lanes.length > 1 && !lanes.some(lane => lane.client);
+  const nodes = onlyNodes ? "nodes " + lanes.map(lane => lane.name).join(", ") : band.lanes.map(laneName).join(", ");
   const next = V.bands.find(other => other.level === band.level && other.fromRow > band.fromRow);
   const room = Math.min(L.width, next ? xOfRow(next.fromRow) : Infinity) - left - 2, long = join(band.label, nodes && "on " + nodes);
   const text = textWidth(g, long, C.bold) <= Math.min(room, x2 - left) ? long : fitText(g, band.label, C.bold, room);
