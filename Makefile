@@ -74,12 +74,12 @@ picture: lab
 	store=$$(mktemp -d) && trap 'kill $$up; wait; rm -rf $$store' EXIT; \
 	./lab run multi-master --nemesis partition --store $$store --quiet && \
 	$(headless) --window-size=1120,790 --screenshot=docs/report.png file://$$store/latest/report.html && \
-	{ ./lab run multi-master --bug lease-on-wall-clock --store $$store --quiet; \
+	{ ./lab run queue --bug ack-before-quorum --nemesis partition --store $$store --quiet; \
 	./lab up $$store/latest --store $$store >$$store/up 2>&1 </dev/null & up=$$!; \
 	until page=$$(grep -so 'http://.*' $$store/up); do kill -0 $$up || exit 1; sleep 1; done; \
 	$(chromium) --timeout=10000 --window-size=1280,800 --screenshot=docs/playground.png "$$page"; } && \
 	{ ./lab explain --store $$store --quiet; \
-	$(headless) --window-size=1280,850 --screenshot=docs/explain.png file://$$store/latest/explain.html; }
+	$(headless) --window-size=1280,706 --screenshot=docs/explain.png file://$$store/latest/explain.html; }
 
 # These packages run programs in real time, so they must not share the cores with the simulator's tests.
 REAL = ./nodes/cluster/process ./labs/maelstrom

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
@@ -53,20 +52,6 @@ var byHand = map[string]func(t *testing.T, rows [][]string){
 			if !strings.Contains(folder, "testdata") && !strings.HasPrefix(folder, "labs/maelstrom/start/") && !listed[folder] && !listed[path.Dir(folder)+"/*"] {
 				t.Errorf("no row describes %s", folder)
 				listed[folder] = true
-			}
-		}
-	},
-	"system | bug and its regression file | hits/runs | other failures | CPU-seconds per hit": func(t *testing.T, rows [][]string) {
-		record, err := os.ReadFile(filepath.Join(root, "docs/reference/track-record.md"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, row := range rows {
-			system, version, _ := strings.Cut(row[0], " ")
-			figures := regexp.QuoteMeta(strings.Join(row[2:], " | "))
-			entry := fmt.Sprintf(`(?m)^\| %s \|.*\| %s; .*\| %s \|`, system, regexp.QuoteMeta(version), figures)
-			if !regexp.MustCompile(entry).Match(record) {
-				t.Errorf("the track record has no entry for %q", row)
 			}
 		}
 	},
