@@ -35,8 +35,8 @@ func newSnapshot(t *testing.T) snapshot {
 	return l
 }
 
-// prelude runs before each block. It only dry-runs the make targets that take many minutes. It accepts the verdict unknown,
-// because the manual's runs are short. It installs Debian packages below HOME.
+// prelude runs before each block. It only dry-runs the make targets that take many minutes.
+// It installs Debian packages below HOME.
 const prelude = `set -euo pipefail
 make() {
 	case " $* " in
@@ -50,20 +50,30 @@ sudo() {
 	touch "$HOME/.local/var/lib/dpkg/status"
 	command "$1" --force-not-root --force-script-chrootless --root="$HOME/.local" "${@:2}"
 }
-judged() { "$@" || [ $? = 2 ]; }
 `
 
 var (
-	labCommand = regexp.MustCompile(`(?m)^((?:\./)?lab |docker run )`)
 	timestamp  = regexp.MustCompile(`\d{8}T\d{6}Z`)           // in the name of a run folder
 	sameSecond = regexp.MustCompile(`(\d{8}T\d{6}Z-\d+)-\d+`) // the name of a further run of that seed in that second
 	endsWith   = regexp.MustCompile(`(?m)^(.*?) +# exit status (\d+)$`)
 )
 
-// script returns the bash script that runs a block and checks its exit statuses.
+// script returns the bash script that runs a block.
+// Each command must exit with the status in its comment, or else with 0.
 func script(text string) string {
-	text = endsWith.ReplaceAllString(text, "status=0; $1 || status=$$?; [ $$status = $2 ]")
-	return prelude + labCommand.ReplaceAllString(text, "judged $1")
+	return prelude + endsWith.ReplaceAllString(text, "status=0; $1 || status=$$?; [ $$status = $2 ]")
+}
+
+func TestManualsScriptsRequireTheExactStatus(t *testing.T) {
+	for line, want := range map[string]bool{
+		"lab 0": true, "lab 1": false, "lab 2": false,
+		"lab 2  # exit status 2": true, "lab 2  # exit status 1": false, "lab 0  # exit status 1": false,
+	} {
+		err := exec.Command("bash", "-c", script("lab() { return $1; }\n"+line+"\ntrue\n")).Run()
+		if (err == nil) != want {
+			t.Errorf("%s: error %v, want success %t", line, err, want)
+		}
+	}
 }
 
 // runBlock runs the commands of a block in dir, and returns their standard output.
