@@ -44,6 +44,9 @@ func measureCommand(t testing.TB, dir string, args ...string) measuredCommand {
 	var stderr bytes.Buffer
 	c := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	c.Dir, c.Stderr, c.Env = dir, &stderr, append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
+	if slices.Contains(args, "-race") { // Go's own detector needs cgo
+		c.Env = append(c.Env, "CGO_ENABLED=1")
+	}
 	start := time.Now()
 	out, err := c.Output()
 	if err != nil && (len(out) == 0 || c.ProcessState.ExitCode() > 2) {
@@ -101,15 +104,31 @@ func BenchmarkPublicGoModules(b *testing.B) {
 			// These commands download the dependencies and fill the build cache. They run no test and no TestMain.
 			measureCommand(b, m.dir, slices.Concat([]string{"go", "test", "-vet=off", "-exec", "true"}, m.args)...)
 			measureCommand(b, m.dir, append(slices.Clip(m.simulated), "-list", ".")...)
-			measureCommand(b, m.dir, append(slices.Clip(m.simulated), "-race", "-list", ".")...)
 			for b.Loop() {
 				native := testNatively(b, m.dir, m.args...)
 				simulated := measureCommand(b, m.dir, m.simulated...)
 				b.Logf("go test: %s; one seed: %s; failed natively: %q", native, simulated, failedNatively(native.stdout))
 				b.ReportMetric(simulated.wall.Seconds()/native.wall.Seconds(), "time/native")
 				b.ReportMetric(simulated.cpu.Seconds()/native.cpu.Seconds(), "CPU/native")
-				raced := measureCommand(b, m.dir, append(slices.Clip(m.simulated), "-race")...)
-				b.ReportMetric(raced.cpu.Seconds()/simulated.cpu.Seconds(), "race/plain")
+			}
+		})
+	}
+}
+
+// BenchmarkRaceDetector compares the CPU time of one seed under -race with that of go test -race. Both include linking.
+func BenchmarkRaceDetector(b *testing.B) {
+	if os.Getenv("LAB_GO_MODULES") == "" {
+		b.Skip("it takes ten minutes: LAB_GO_MODULES=1 make bench BENCH=RaceDetector")
+	}
+	for _, source := range publicModules {
+		b.Run(source.name, func(b *testing.B) {
+			m := copyModule(b, source.module, source.flags+" -race")
+			measureCommand(b, m.dir, slices.Concat([]string{"go", "test", "-vet=off", "-exec", "true"}, m.args)...)
+			measureCommand(b, m.dir, append(slices.Clip(m.simulated), "-list", ".")...)
+			for b.Loop() {
+				native, simulated := testNatively(b, m.dir, m.args...), measureCommand(b, m.dir, m.simulated...)
+				b.Logf("go test: %s; one seed: %s; failed natively: %q", native, simulated, failedNatively(native.stdout))
+				b.ReportMetric(simulated.cpu.Seconds()/native.cpu.Seconds(), "CPU/native")
 			}
 		})
 	}

@@ -34,7 +34,7 @@ func TestBuildGoTestsWithRacesAndLeaks(t *testing.T) {
 			t.Errorf("%s: %s", test.Name, test.Groups[0].Reason)
 		}
 	}
-	if count != 75 {
+	if count != 89 {
 		t.Errorf("%d tests ran", count)
 	}
 	const counter = "go test -C ../../testdata/concurrency ./races -run CounterIncrement "
@@ -44,6 +44,7 @@ func TestBuildGoTestsWithRacesAndLeaks(t *testing.T) {
 	}
 	goLab(t, counter+"-race=effects", Held, "note: seed 1: a data race happened")
 	goLab(t, counter+"-race -racepkg concurrency/leaks", Held)
+	goLab(t, "go test -C ../../testdata/concurrency ./_limits -race", Held, "may have missed races: it tells only 8,192")
 	goLab(t, counter+"-race=sometimes", Usage, "expected true, false or effects")
 	goLab(t, "go test -C ../../testdata/concurrency ./leaks -run DoubleLock", Held, "note: seed 1: it leaves 1 goroutine blocked")
 }

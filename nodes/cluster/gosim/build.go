@@ -119,7 +119,7 @@ func (b *builder) build(ctx context.Context) error {
 	if err := b.readUserOverlay(userDir); err != nil {
 		return err
 	}
-	if err := b.readRace(ctx); err != nil {
+	if err := b.readRace(); err != nil {
 		return err
 	}
 	if err := b.refuseListedCgo(); err != nil {

@@ -47,6 +47,9 @@ func (b *builder) readUserOverlay(dir string) error {
 // addRuntime adds the simulator's changes to the standard library, and the compiler flags that they need.
 func (b *builder) addRuntime(t toolchain) error {
 	b.flags = append(b.flags, b.all.pointFlags(t.GOROOT, b.raced...)...)
+	if b.raced != nil {
+		b.flags = append(b.flags, b.raceLinkerFlags()...)
+	}
 	src := filepath.Join(t.GOROOT, "src")
 	files, err := overlay.Files(os.DirFS(src),
 		overlay.Options{Specialized: t.specializesAllocators(), Tests: b.tests, Race: b.raced != nil})

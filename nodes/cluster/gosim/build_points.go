@@ -3,6 +3,7 @@ package gosim
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"faultlab/nodes/cluster/gosim/internal/overlay"
@@ -30,16 +31,27 @@ func (f buildFlags) pointFlags(goroot string, raced ...string) buildFlags {
 		}
 		program = append(program, buildFlag{"gcflags", value + " " + overlay.ProgramFlags})
 	}
+	atomic := buildFlag{"gcflags", "sync/atomic=" + overlay.AtomicFlags}
+	if slices.Contains(raced, "all") { // RaceFlags also keep the calls of atomic functions
+		flags := append(buildFlags{{"gcflags", "all="}}, f.only("gcflags")...)
+		for i := range flags {
+			flags[i].value += " " + overlay.RaceFlags
+		}
+		return append(flags, atomic)
+	}
 	for _, pattern := range raced {
-		value := pattern + "=" + general + overlay.ProgramFlags + " " + overlay.RaceFlags
-		program = append(program, buildFlag{"gcflags", strings.TrimPrefix(value, "=")})
+		flag := buildFlag{"gcflags", strings.TrimPrefix(pattern+"="+general+overlay.RaceFlags, "=")}
+		program = append(program, flag)
+		if root, _, _ := strings.Cut(pattern, "/"); root == "std" || isStandardRoot(goroot, root) {
+			standard = append(standard, flag)
+		}
 	}
 	if raced != nil {
 		for _, pattern := range overlay.RacePackages() {
 			standard = append(standard, buildFlag{"gcflags", pattern + "=" + overlay.RaceFlags})
 		}
 	}
-	return append(append(program, standard...), buildFlag{"gcflags", "sync/atomic=" + overlay.AtomicFlags})
+	return append(append(program, standard...), atomic)
 }
 
 // isStandardRoot reports whether name is the first element of an import path in the standard library.

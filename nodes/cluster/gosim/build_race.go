@@ -1,8 +1,7 @@
 package gosim
 
 import (
-	"context"
-	"slices"
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -13,6 +12,16 @@ import (
 
 // RaceEffects is the value of -race that lets races happen.
 const RaceEffects = "effects"
+
+// RaceLimitMark starts the line that a program prints when its race detector reaches a limit. The reason follows.
+const RaceLimitMark = overlay.RaceLimitMark
+
+// raceLimit is the event of a line with [RaceLimitMark].
+type raceLimit struct {
+	Why string `json:"why"`
+}
+
+func (l raceLimit) Warning() string { return "reported that " + RaceLimitMark + l.Why }
 
 // ParseRace returns "true", "false" or [RaceEffects] for a value of -race. The empty text means false.
 func ParseRace(text string) (value string, valid bool) {
@@ -25,7 +34,7 @@ func ParseRace(text string) (value string, valid bool) {
 }
 
 // readRace replaces the two flags. It must precede the first go list, whose result depends on the build tag.
-func (b *builder) readRace(ctx context.Context) error {
+func (b *builder) readRace() error {
 	mode, valid := ParseRace(b.all.value("race"))
 	patterns := b.all.value("racepkg")
 	switch {
@@ -43,24 +52,22 @@ func (b *builder) readRace(ctx context.Context) error {
 	}
 	tags := strings.FieldsFunc(b.all.value("tags"), func(r rune) bool { return r == ',' || r == ' ' })
 	b.flags = append(b.flags, buildFlag{"tags", strings.Join(append(tags, "race"), ",")})
-	if mode == RaceEffects {
-		b.flags = append(b.flags, buildFlag{"ldflags", strings.TrimSpace(b.all.value("ldflags") + " " + overlay.RaceEffects)})
+	b.raced = strings.Split(cmp.Or(patterns, "all"), ",")
+	return nil
+}
+
+// raceLinkerFlags repeats each -ldflags with the flags of the detector. The linker's -race allows larger nosplit frames.
+func (b *builder) raceLinkerFlags() buildFlags {
+	added := "-race"
+	if mode, _ := ParseRace(b.all.value("race")); mode == RaceEffects {
+		added += " " + overlay.RaceEffects
 	}
-	if patterns != "" {
-		b.raced = strings.Split(patterns, ",")
-		return nil
+	flags := buildFlags{{"ldflags", added}}
+	if b.tests {
+		flags[0].value += " -w" // as without -race
 	}
-	// By default, these are the modules of the workspace and those of the named packages.
-	listed, err := listAs[listedTest](ctx, b, "", "Module")
-	b.raced = []string{"work"}
-	for _, p := range listed {
-		pattern := p.Module.Path + "/..."
-		if p.Module.Path == "" {
-			pattern = "" // a list of files
-		}
-		if !p.DepOnly && !p.Standard && !p.Module.Main && !slices.Contains(b.raced, pattern) {
-			b.raced = append(b.raced, pattern)
-		}
+	for _, flag := range b.all.only("ldflags") {
+		flags = append(flags, buildFlag{"ldflags", flag.value + " " + added})
 	}
-	return err
+	return flags
 }

@@ -43,7 +43,6 @@ type TestPackage struct {
 
 type listedModule struct {
 	Path, Dir, Version string
-	Main               bool
 }
 
 // A listedTest is the output of go list -test for one package.

@@ -138,7 +138,7 @@ func TestABuildUsesTheSelectedToolchainUnchanged(t *testing.T) {
 // overlayTests returns the tests whose result depends most on the release of Go.
 func overlayTests() []string {
 	return []string{
-		"TestTheToolchainPassesTheSelfTest",
+		"TestTheToolchainPassesTheSelfTest", "TestTheDetectorAgreesWithGosRaceTests",
 		"TestPreemptionExposesCheckThenActRaces", "TestPreemptionKeepsCorrectProgramsCorrect", "TestSpinLoopsEnd",
 		"TestPreemptionExposesALostUpdate", "TestProgramOutputIsDeterministicPerSeed", "TestBusyWaitingEnds",
 		"TestABlockingCallParksOnlyItsGoroutine", "TestDumpingGoroutinesDoesNotChangeTheRun",
@@ -156,7 +156,8 @@ func TestTheOtherSupportedReleasesWork(t *testing.T) {
 	}
 	selected := selectedToolchain(t).language()
 	for _, release := range []string{oldestRelease, newestRelease} {
-		if version.Lang(release) == selected {
+		if version.Lang(release) == selected { // make test has run the other overlayTests
+			t.Run(release, TestTheDetectorAgreesWithGosRaceTests)
 			continue
 		}
 		t.Run(release, func(t *testing.T) {

@@ -46,7 +46,7 @@ func (b *builder) selfTest(ctx context.Context, t toolchain) error {
 	if b.raced == nil {
 		return nil
 	}
-	if path, err = b.buildSelfTest(ctx, t, []string{"work"}); err != nil {
+	if path, err = b.buildSelfTest(ctx, t, []string{"all"}); err != nil {
 		return err
 	}
 	return selfTestProgram(path).checkRaces(ctx)

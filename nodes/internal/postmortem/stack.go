@@ -114,6 +114,7 @@ func (f Frame) Standard() bool {
 	return slices.Contains([]string{
 		"runtime", "internal", "sync", "syscall", "reflect", "log", "fmt", "bytes", "strings", "slices", "maps", "sort",
 		"encoding", "io", "bufio", "os", "net", "time", "context", "container", "math", "strconv", "crypto", "hash",
+		"archive", "compress", "database", "html", "image", "mime", "regexp", "text", "unicode", "vendor",
 	}, first)
 }
 

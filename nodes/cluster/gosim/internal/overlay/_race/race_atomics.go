@@ -4,14 +4,14 @@ package runtime
 
 import (
 	"internal/stringslite"
-	"unsafe"
+	_ "unsafe"
 )
 
 // labAtomic records an operation of sync/atomic. A store has only writes set, and a load only reads.
 //
 //go:linkname labAtomic
 //go:nosplit
-func labAtomic(address uintptr, reads, writes bool) {
+func labAtomic(address, size uintptr, reads, writes bool) {
 	gp, kind := getg(), labReads|labIsAtomic
 	if writes {
 		kind = labWrites | labIsAtomic
@@ -21,22 +21,37 @@ func labAtomic(address uintptr, reads, writes bool) {
 		racecall(&__tsan_acquire, gp.racectx, address, 0, 0)
 	}
 	if orders { // the others belong to the primitives of package sync
-		labAccess(address, 1, kind, 0)
+		labAccess(address, size, kind, 0)
 	}
 	if writes && orders {
 		racecall(&__tsan_release, gp.racectx, address, 0, 0) // an operation that also reads has the earlier clock
 	}
 }
 
-// labStandardRoots has the first elements of the paths of the standard packages that use sync/atomic most.
-var labStandardRoots = [...]string{
-	"context", "crypto", "database", "encoding", "internal", "log", "math", "net", "os", "reflect", "sync", "testing",
+// A labCode describes the package of the code at an address.
+type labCode struct {
+	pc                   uint32
+	isAtomic, isStandard bool
+	isUnsafe             bool // it must not be preempted between two calls
 }
 
-// labCallers caches the package of each recent caller of an atomic function.
-var labCallers [1021]struct {
-	pc                   uintptr
-	isAtomic, isStandard bool
+var labRecentCode [1 << 14]labCode
+
+//go:nosplit
+func labCodeAt(pc uintptr) *labCode {
+	c := &labRecentCode[pc/8%uintptr(len(labRecentCode))]
+	if c.pc != uint32(pc) {
+		systemstack(func() {
+			function, _, _ := stringslite.Cut(funcname(findfunc(pc)), "[")
+			root, _, nested := stringslite.Cut(function, "/")
+			if !nested {
+				root, _, _ = stringslite.Cut(root, ".")
+			}
+			isAtomic := stringslite.HasPrefix(function, "sync/atomic.")
+			*c = labCode{uint32(pc), isAtomic, labIsStandardRoot(root), root == "reflect" || root == "internal"}
+		})
+	}
+	return c
 }
 
 // labProgramCalls reports whether the atomic function that calls it was called from outside the standard library. Only
@@ -46,22 +61,9 @@ var labCallers [1021]struct {
 //go:nosplit
 //go:noinline
 func labProgramCalls() bool {
-	for record := (*[2]uintptr)(unsafe.Pointer(getfp())); record[0] != 0; {
-		record = (*[2]uintptr)(unsafe.Pointer(record[0]))
-		pc := record[1]
-		c := &labCallers[pc%uintptr(len(labCallers))]
-		if c.pc != pc {
-			systemstack(func() {
-				function := funcname(findfunc(pc))
-				root, _, _ := stringslite.Cut(function, "/")
-				root, _, _ = stringslite.Cut(root, ".")
-				c.pc, c.isAtomic, c.isStandard = pc, stringslite.HasPrefix(function, "sync/atomic."), false
-				for _, name := range &labStandardRoots {
-					c.isStandard = c.isStandard || name == root
-				}
-			})
-		}
-		if !c.isAtomic {
+	for link := labLinkAt(getfp()); link.parent != 0; {
+		link = labLinkAt(link.parent)
+		if c := labCodeAt(link.pc); !c.isAtomic {
 			return !c.isStandard
 		}
 	}

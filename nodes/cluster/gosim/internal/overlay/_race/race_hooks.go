@@ -7,6 +7,7 @@ package runtime
 import (
 	"internal/abi"
 	"internal/runtime/sys"
+	_ "runtime/race" // the linker expects it
 	"unsafe"
 )
 
@@ -14,10 +15,15 @@ import (
 // preempted before their accesses.
 var labRaceEffects string
 
-// The detector takes stacks from frame pointers, and only counts calls.
-
+// racefuncenter starts each instrumented function, which returns to the address pc.
+//
 //go:nosplit
-func racefuncenter(uintptr) { labCalls++ }
+//go:noinline
+func racefuncenter(pc uintptr) {
+	if frame := labLinkAt(getfp()).parent; labShadow != nil {
+		*labFrameAt(frame) = labFrame{address: frame, pc: uint32(pc)}
+	}
+}
 
 //go:nosplit
 func racefuncexit() {}
@@ -25,20 +31,16 @@ func racefuncexit() {}
 // The compiler calls the next four functions. It gives no size for a scalar, whose first byte stands for all.
 
 //go:nosplit
-func raceread(address uintptr) { labBeforeAccess(address, 1, labReads, sys.GetCallerPC()) }
+func raceread(address uintptr) { labAccess(address, 1, labReads, sys.GetCallerPC()) }
 
 //go:nosplit
-func racewrite(address uintptr) { labBeforeAccess(address, 1, labWrites, sys.GetCallerPC()) }
+func racewrite(address uintptr) { labAccess(address, 1, labWrites, sys.GetCallerPC()) }
 
 //go:nosplit
-func racereadrange(address, size uintptr) {
-	labBeforeAccess(address, size, labReads, sys.GetCallerPC())
-}
+func racereadrange(address, size uintptr) { labAccess(address, size, labReads, sys.GetCallerPC()) }
 
 //go:nosplit
-func racewriterange(address, size uintptr) {
-	labBeforeAccess(address, size, labWrites, sys.GetCallerPC())
-}
+func racewriterange(address, size uintptr) { labAccess(address, size, labWrites, sys.GetCallerPC()) }
 
 // The standard library calls the next functions, for maps, append, copy, channels and system calls.
 
@@ -66,30 +68,26 @@ func RaceReadRange(p unsafe.Pointer, size int) { labAccess(uintptr(p), uintptr(s
 //go:nosplit
 func RaceWriteRange(p unsafe.Pointer, size int) { labAccess(uintptr(p), uintptr(size), labWrites, 0) }
 
-// labBeforeAccess checks an access of the program at the address pc. Another goroutine may run before the access.
+// labBeforeAccess may preempt the goroutine before its access at the address pc. isNew means that the access is the first of
+// its kind since the goroutine's last release.
 //
 //go:nosplit
-func labBeforeAccess(address, size uintptr, kind labCell, pc uintptr) {
-	const (
-		cost      = 1         // virtual nanosecond, so that a loop that spins on a plain variable ends its turn
-		racyDelay = 1_000_000 // the longest delay, in nanoseconds, before an access that is known to race
-	)
-	printed := labPrintedRaces
-	isNew := labAccess(address, size, kind, pc)
-	lab.now += cost
-	if labRaceEffects == "" {
-		if lab.now >= lab.horizon {
-			labDelayAt(pc, 0)
-		}
+func labBeforeAccess(pc uintptr, isNew bool) {
+	const racyDelay = 1_000_000 // the longest delay, in nanoseconds, before an access that is known to race
+	if gp := getg(); !lab.started || gp != gp.m.curg {
 		return
 	}
+	if labRaceEffects == "" {
+		labDelayAt(pc, 0)
+		return
+	}
+	isNew = isNew && !labCodeAt(pc).isStandard // delays at its many sites would slow down correct programs
 	// As at other points, the probability falls with the visits of a site.
 	site := &labAccessSites[pc%uintptr(len(labAccessSites))]
 	if site.racy || isNew {
 		site.visits = min(site.visits+1, 1<<15)
 	}
 	switch {
-	case printed != labPrintedRaces: // the other access may be waiting for this one
 	case site.racy && cheaprandn(2+uint32(site.visits)/64) == 0:
 		labDelayAt(pc, racyDelay)
 	case isNew && cheaprandn(4+uint32(site.visits)) == 0:
@@ -104,7 +102,7 @@ func labBeforeAccess(address, size uintptr, kind labCell, pc uintptr) {
 //go:nosplit
 func labDelayAt(pc uintptr, longest uint32) {
 	gp := getg()
-	if !lab.started || gp != gp.m.curg || !labMayPreempt(gp, pc-1) {
+	if labCodeAt(pc).isUnsafe || !labMayPreempt(gp, pc-1) {
 		return
 	}
 	gp.labPinned, gp.labWake = true, lab.now+int64(cheaprandn(longest))
@@ -123,16 +121,6 @@ func labIsAccessHook(f funcInfo) bool {
 		entry == abi.FuncPCABIInternal(racereadrange) || entry == abi.FuncPCABIInternal(racewriterange)
 }
 
-// labNotifySmall records the use of a place in the buffer of a channel whose elements are so small that they share clocks.
-func labNotifySmall(c *hchan, index uint, waiter *sudog) {
-	gp := getg()
-	if waiter != nil {
-		gp = waiter.g
-	}
-	raceacquireg(gp, chanbuf(c, index))
-	racereleasemergeg(gp, chanbuf(c, index))
-}
-
 // racecall executes the function of ThreadSanitizer that fn stands for.
 //
 //go:nosplit
@@ -142,14 +130,19 @@ func racecall(fn *byte, a, b, c, _ uintptr) {
 		return
 	}
 	systemstack(func() {
-		actor := (*labActor)(unsafe.Pointer(a))
+		actor := labActorAt(a)
 		switch fn {
 		case &__tsan_init:
 			*(*uintptr)(unsafe.Pointer(a)) = labNewActor(nil, 0)
 		case &__tsan_go_start:
 			*(*uintptr)(unsafe.Pointer(b)) = labNewActor(actor, c)
 		case &__tsan_go_end:
-			actor.end()
+			actor.forget()
+			labActors.free(unsafe.Pointer(actor))
+		case &__tsan_map_shadow:
+			if labPageAt(a+b-1) == nil {
+				labReportLimit(labHeapLimit)
+			}
 		case &__tsan_free:
 			labForget(a, b)
 		case &__tsan_finalizer_goroutine:

@@ -1,64 +1,38 @@
-// This file is added to package runtime by lab build -race. It keeps the stacks of accesses, and prints races.
+// This file is added to package runtime by lab build -race. It prints races, and the limits that the detector reaches.
 
 package runtime
 
 import (
 	"internal/abi"
-	"internal/goarch"
 	"internal/runtime/syscall/linux"
 	"internal/stringslite"
-	"unsafe"
 )
 
-// A labRaceStack has return addresses, innermost first.
-type labRaceStack struct {
-	calls   [15]uint32
-	creator uint32
-}
+// The limits that can hide a race.
+const (
+	labSlotLimit = iota
+	labMemoryLimit
+	labHeapLimit
+)
 
-// labCalls counts the calls of instrumented functions. While it stays the same, an access in a loop has the same stack.
-var labCalls uint64
+var labReachedLimits [3]bool
 
-var labRecentStacks [61]struct {
-	pc, frame uintptr
-	calls     uint64
-	stack     uint32
-}
-
-// labRaceStackAt is labSaveRaceStack with a cache for the access at the address pc, unless that is 0.
-func labRaceStackAt(gp *g, frame, pc uintptr, creator uint32) uint32 {
-	r := &labRecentStacks[pc%uintptr(len(labRecentStacks))]
-	if pc == 0 || r.pc != pc || r.frame != frame || r.calls != labCalls {
-		r.pc, r.frame, r.calls, r.stack = pc, frame, labCalls, labSaveRaceStack(gp, frame, creator)
-	}
-	return r.stack
-}
-
-// labSaveRaceStack follows the frame pointers of a goroutine, and returns the index of that stack in labTables.stacks.
-func labSaveRaceStack(gp *g, frame uintptr, creator uint32) uint32 {
-	const multiplier, indexMask = 0x9e3779b97f4a7c15, 1<<(64-labStackBit) - 1
-	stack, hash := labRaceStack{creator: creator}, uint64(creator)
-	low, size := gp.stack.lo, gp.stack.hi-gp.stack.lo-goarch.PtrSize
-	for i := 0; i < len(stack.calls) && frame-low < size; i++ {
-		record := (*[2]uintptr)(unsafe.Pointer(frame))
-		frame, stack.calls[i] = record[0], uint32(record[1])
-		hash = (hash + uint64(record[1])) * multiplier
-	}
-	s := labShadow
-	for place := hash >> 46; ; place++ {
-		entry := &s.stackOf[place%uint64(len(s.stackOf))]
-		if *entry == 0 {
-			s.stackCount++
-			*entry, s.stacks[s.stackCount] = hash&^indexMask|uint64(s.stackCount), stack
-		}
-		if (*entry^hash)&^indexMask == 0 {
-			return uint32(*entry & indexMask)
-		}
+// labReportLimit prints a line when the detector first reaches a limit.
+//
+//go:yeswritebarrierrec
+func labReportLimit(limit int) {
+	if !labReachedLimits[limit] {
+		labReachedLimits[limit] = true
+		print(labRaceLimitMark, [...]string{
+			labSlotLimit:   "it tells only 8,192 unordered goroutines apart\n",
+			labMemoryLimit: "its memory was full, so it forgot the earlier accesses\n",
+			labHeapLimit:   "it checks only the first 30 GiB of the heap\n",
+		}[limit])
 	}
 }
 
 // labAccessSites describes the accesses of the program for -race=effects, by a hash of their addresses.
-var labAccessSites [1<<15 - 19]struct {
+var labAccessSites [1<<17 - 1]struct {
 	visits uint16
 	racy   bool
 }
@@ -98,12 +72,13 @@ func labReportRace(access, earlier labCell, address uintptr) {
 }
 
 func (c labCell) name() string {
-	return [...]string{"read", "write", "atomic read", "atomic write"}[c>>8%4]
+	return [...]string{"read", "write", "atomic read", "atomic write"}[c.kind()]
 }
 
 // markSite marks the program's innermost call in an access as racy, and reports whether that is new.
 func (c labCell) markSite() (isNew bool) {
-	for _, pc := range &labShadow.stacks[c>>labStackBit].calls {
+	for call := labShadow.calls[c>>labStackBit]; call.parent != 0; call = labShadow.calls[call.parent] {
+		pc := call.pc
 		if f := findfunc(uintptr(pc)); f.valid() && !stringslite.HasPrefix(funcname(f), "runtime.") {
 			site := &labAccessSites[uintptr(pc)%uintptr(len(labAccessSites))]
 			if isNew = !site.racy; isNew {
@@ -117,13 +92,13 @@ func (c labCell) markSite() (isNew bool) {
 
 // print prints the stack of an access, without the detector's own functions.
 func (c labCell) print() {
-	stack := &labShadow.stacks[c>>labStackBit]
-	for _, pc := range &stack.calls {
-		f := findfunc(uintptr(pc) - 1)
+	call := labShadow.calls[c>>labStackBit]
+	for ; call.parent != 0; call = labShadow.calls[call.parent] {
+		f := findfunc(uintptr(call.pc) - 1)
 		if !f.valid() {
-			break
+			continue
 		}
-		for u, at := newInlineUnwinder(f, uintptr(pc)-1); at.valid(); at = u.next(at) {
+		for u, at := newInlineUnwinder(f, uintptr(call.pc)-1); at.valid(); at = u.next(at) {
 			if called := u.srcFunc(at); called.funcID != abi.FuncIDWrapper && !labHidden(called.name()) {
 				file, line := u.fileLine(at)
 				printFuncName(called.name())
@@ -131,8 +106,8 @@ func (c labCell) print() {
 			}
 		}
 	}
-	if f := findfunc(uintptr(stack.creator)); f.valid() && !labHidden(funcname(f)) {
-		printcreatedby1(f, uintptr(stack.creator), 0)
+	if f := findfunc(uintptr(call.pc)); f.valid() && !labHidden(funcname(f)) {
+		printcreatedby1(f, uintptr(call.pc), 0)
 	}
 }
 
