@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"slices"
@@ -371,7 +372,7 @@ func (p Plan) WriteYAML(w io.Writer) error {
 }
 
 func readYAML(name string, data []byte) (*plan, error) {
-	d := yaml.NewDecoder(strings.NewReader(string(data)))
+	d := yaml.NewDecoder(bytes.NewReader(data))
 	var doc, more yaml.Node
 	switch err := d.Decode(&doc); {
 	case err == io.EOF:

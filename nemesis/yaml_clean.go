@@ -14,8 +14,13 @@ import (
 	encoding "golang.org/x/text/encoding/unicode"
 )
 
-// maxFileSize is the maximum size in bytes of a plan, a regression file or an assignment.
-const maxFileSize = 32 << 20
+// The limits of a plan, a regression file or an assignment. A parser needs hundreds of bytes for each value, however short
+// it is. Every value needs a separator, so counting those bounds the memory without parsing.
+const (
+	maxFileSize   = 32 << 20 // bytes
+	maxSeparators = 1_000_000
+	separators    = "\n,:-?[{"
+)
 
 // CleanYAML reads a YAML file of at most 32 MiB that a person wrote, and returns it as a parser expects it, with the same
 // line numbers. It converts UTF-16 and all line ends. Outside quotes, comments and block scalars, it replaces special
@@ -44,7 +49,11 @@ func readClean(name string, r io.Reader) (text []byte, tabLine int, err error) {
 	if data, err = toUTF8(data); err != nil {
 		return nil, 0, fmt.Errorf("%s: %w", name, err)
 	}
-	lines := strings.Split(strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n").Replace(string(data)), "\n")
+	whole := strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n").Replace(string(data))
+	if err := checkSeparators(name, whole); err != nil {
+		return nil, 0, err
+	}
+	lines := strings.Split(whole, "\n")
 	c := cleaner{block: -1}
 	for i, line := range lines {
 		if !utf8.ValidString(line) {
@@ -63,6 +72,21 @@ func readClean(name string, r io.Reader) (text []byte, tabLine int, err error) {
 		}
 	}
 	return []byte(strings.Join(lines, "\n")), tabLine, nil
+}
+
+// checkSeparators returns an error if text has too many separators. Any dash counts, because it may become a hyphen.
+func checkSeparators(name, text string) error {
+	count := 0
+	for _, r := range text {
+		if strings.ContainsRune(separators, r) || r >= utf8.RuneSelf && unicode.Is(unicode.Pd, r) {
+			count++
+		}
+		if count > maxSeparators {
+			return fmt.Errorf("%s: the file exceeds the limit of %d separators (line ends and any of %s)",
+				name, maxSeparators, separators[1:])
+		}
+	}
+	return nil
 }
 
 // toUTF8 converts UTF-16, which it recognises by its byte order mark or by an ASCII first character. It removes a byte
@@ -210,10 +234,8 @@ func unquote(name string, text []byte, tabLine int) ([]byte, error) {
 		}
 		return text, nil
 	}
-	var lines [][]rune
-	for line := range strings.Lines(string(text)) {
-		lines = append(lines, []rune(line))
-	}
+	lines := slices.Collect(bytes.Lines(text))
+	edited := map[int][]rune{} // by line number
 	var walk func(n *yaml.Node)
 	walk = func(n *yaml.Node) {
 		for i, child := range n.Content {
@@ -224,11 +246,17 @@ func unquote(name string, text []byte, tabLine int) ([]byte, error) {
 		if n.Kind != yaml.ScalarNode || !literal.MatchString(n.Value) || n.Line > len(lines) {
 			return
 		}
-		line, from, to := lines[n.Line-1], n.Column-1, n.Column+len(n.Value)
+		if edited[n.Line] == nil {
+			edited[n.Line] = bytes.Runes(lines[n.Line-1])
+		}
+		line, from, to := edited[n.Line], n.Column-1, n.Column+len(n.Value)
 		if to < len(line) && slices.Contains([]string{`"` + n.Value + `"`, "'" + n.Value + "'"}, string(line[from:to+1])) {
 			line[from], line[to] = ' ', ' '
 		}
 	}
 	walk(&doc)
-	return []byte(string(slices.Concat(lines...))), nil
+	for number, line := range edited {
+		lines[number-1] = []byte(string(line))
+	}
+	return slices.Concat(lines...), nil
 }

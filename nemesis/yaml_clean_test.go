@@ -90,6 +90,18 @@ func TestUnrepairableYAMLIsReportedWithItsLine(t *testing.T) {
 	}
 }
 
+func TestPlanWithTooManyValuesIsRefusedBeforeParsing(t *testing.T) {
+	for _, value := range []string{"a,", "{},", "- ", "– ", "? ", "a: b\r"} {
+		_, err := ReadPlan(strings.NewReader(strings.Repeat(value, maxSeparators+1)))
+		if err == nil || !strings.Contains(err.Error(), "limit of 1000000 separators") {
+			t.Errorf("%q: %v", value, err)
+		}
+	}
+	if _, err := ReadPlan(strings.NewReader("format: 1 #" + strings.Repeat(",", maxSeparators-1))); err != nil {
+		t.Errorf("a plan at the limit: %v", err)
+	}
+}
+
 func TestYAMLCleaningPreservesStringContent(t *testing.T) {
 	const text = "a: \"x\u00a0\u200b \\\" “y”\"\n" +
 		"b: 'it''s\u00a0x'\n" +
