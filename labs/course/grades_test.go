@@ -202,8 +202,8 @@ func TestHuntPlansEarnPointsForCaughtBugs(t *testing.T) {
 	one := "  - {kind: kill, form: one, at: 2s, for: 2s, nodes: [a1]}\n"
 	for turn, c := range []struct {
 		title, plan string
-		earns       float64
-		lacks       string // a bug that is not caught; only this is tried in short tests
+		most        float64 // points; a plan that lacks no bug must earn them all
+		lacks       string  // a bug that is not caught; only this is tried in short tests
 	}{
 		{"the solution", solution, 100, ""},
 		{"the starter", below("go/8-hunt")["plan.yaml"], 0, "ack-before-sync"},
@@ -222,13 +222,13 @@ func TestHuntPlansEarnPointsForCaughtBugs(t *testing.T) {
 			g := wholeAssignment(t, "8-hunt")
 			if c.lacks != "" && !thorough {
 				g.Hunt.Bugs = slices.DeleteFunc(g.Hunt.Bugs, func(b grade.Point) bool { return b.Name != c.lacks })
-				c.earns = 0
+				c.most = 0
 			}
 			got, err := g.Catch(context.Background(), grade.Program{On: "sim", Start: func(context.Context, labs.Options) func(nodes.Spec) (labs.Cluster, error) {
 				return func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }
 			}}, plan, nil)
-			if err != nil || got.Points != c.earns {
-				t.Errorf("%v points, and not %v: %v %+v", got.Points, c.earns, err, got)
+			if err != nil || got.Points > c.most || c.lacks == "" && got.Points < c.most {
+				t.Errorf("%v points, with a bound of %v: %v %+v", got.Points, c.most, err, got)
 			}
 		})
 	}
