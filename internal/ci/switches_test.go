@@ -20,6 +20,7 @@ var notSwitches = map[string]string{
 	"-rewrite":             "regenerates a file",
 	"-save":                "writes a page to look at",
 	"-hour":                "sets the size of a benchmark",
+	"-measure-hits":        "measures",
 	"-medians":             "measures",
 	"LAB_CLASS":            "measures",
 	"LAB_OTHER":            "names the peer of a benchmark",

@@ -27,9 +27,7 @@ var files sync.Mutex
 // reports whether that run shows the bug. Otherwise it calls search, which returns a run that does, or false.
 func Find(t testing.TB, path, bug string, repeat func(run string) bool, search func() (run string, found bool)) bool {
 	t.Helper()
-	files.Lock()
-	runs, err := read(path)
-	files.Unlock()
+	runs, err := Read(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,13 +40,19 @@ func Find(t testing.TB, path, bug string, repeat func(run string) bool, search f
 	}
 	if os.Getenv(renewVariable) == "" {
 		t.Logf("searched for %s, because %s has no run that shows it; %s=1 stores %q", bug, path, renewVariable, run)
-	} else if err := store(path, bug, run); err != nil {
+	} else if err := Store(path, bug, run); err != nil {
 		t.Fatal(err)
 	}
 	return true
 }
 
-// read returns the runs of a file by bug. A missing file has no runs.
+// Read returns the entries of a file by bug. A missing file has no entries.
+func Read(path string) (map[string]string, error) {
+	files.Lock()
+	defer files.Unlock()
+	return read(path)
+}
+
 func read(path string) (map[string]string, error) {
 	content, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -65,7 +69,8 @@ func read(path string) (map[string]string, error) {
 	return runs, nil
 }
 
-func store(path, bug, run string) error {
+// Store replaces the entry of a bug in a file.
+func Store(path, bug, run string) error {
 	files.Lock()
 	defer files.Unlock()
 	runs, err := read(path)

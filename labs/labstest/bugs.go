@@ -12,6 +12,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/conviction"
+	"faultlab/internal/rotation"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/nodes"
@@ -23,17 +24,30 @@ var medians = flag.Int("medians", 0, "run this many seeds of each bug, and log t
 const storedSeeds = "testdata/convictions.txt"
 
 // Bugs asserts that every known bug is caught within its stated number of seeds, by a guarantee that it is declared to violate.
-// An implementation check counts only for a bug that clients cannot observe.
+// An implementation check counts only for a bug that clients cannot observe. The flag -short omits most bugs.
 //
 // If the package has a file testdata/convictions.txt, the seed that the file gives for a bug is tried first. Bugs writes
 // that file only if the environment variable LAB_RENEW_CONVICTIONS is set.
+//
+// The flag -measure-hits writes the hit rates of the bugs to testdata/rates.txt. If that file exists and LAB_ROTATION is
+// set to a number, Bugs tests a tenth of the rates on fresh seeds.
 func (x Trial) Bugs(t *testing.T) {
-	for _, bug := range x.Lab.System.Bugs {
+	for i, bug := range x.Lab.System.Bugs {
 		t.Run(bug.Name, func(t *testing.T) {
+			if testing.Short() && rotation.Full() && i%shortPeriod != 0 {
+				t.Skip("this bug is tested only without -short")
+			}
 			t.Parallel()
 			if *medians > 0 {
 				x.median(t, bug)
 				return
+			}
+			if *measureHits > 0 {
+				x.measureRate(t, bug, *measureHits)
+				return
+			}
+			if err := x.checkRate(t, bug, i+len(x.Lab.Name)); err != nil {
+				t.Error(err)
 			}
 			if !x.convicted(t, bug) {
 				t.Errorf("not caught in %d seeds by any of %v; repeat with: lab run %s --bug %s --nemesis %s --seeds %[1]d",
@@ -75,11 +89,7 @@ func (x Trial) convicted(t *testing.T, bug nodes.Bug) bool {
 
 // caught performs one run with a bug. It returns the violation that caught the bug, or "" if there is none.
 func (x Trial) caught(t *testing.T, bug nodes.Bug, seed int) string {
-	o := labs.Options{Seed: uint64(seed), Bug: bug.Name}
-	if bug.Nemesis != "" {
-		o.Nemesis = strings.Split(bug.Nemesis, ",")
-	}
-	run := x.Do(t, o)
+	run := x.Do(t, bugOptions(bug, seed))
 	x.keepsFailures(t, run)
 	blind := map[string]history.Result{}
 	if x.WithoutEvents && run.Verdict == history.Fail && bug.Unobservable == "" {
@@ -91,12 +101,25 @@ func (x Trial) caught(t *testing.T, bug nodes.Bug, seed int) string {
 		if result, judged := blind[j.ID]; judged && !j.Inside {
 			j.Result = result
 		}
-		counts := j.Tier == labs.TierGuarantee || j.Tier == labs.TierImplementation && bug.Unobservable != ""
-		if j.Verdict == history.Fail && counts && slices.Contains(bug.Refutes, j.ID) {
+		if exposes(j, bug) {
 			return fmt.Sprintf("seed %d, %s: %s", seed, j.ID, j.Reason)
 		}
 	}
 	return ""
+}
+
+func bugOptions(bug nodes.Bug, seed int) labs.Options {
+	o := labs.Options{Seed: uint64(seed), Bug: bug.Name}
+	if bug.Nemesis != "" {
+		o.Nemesis = strings.Split(bug.Nemesis, ",")
+	}
+	return o
+}
+
+// exposes reports whether a result counts as catching the bug.
+func exposes(j labs.Judged, bug nodes.Bug) bool {
+	counts := j.Tier == labs.TierGuarantee || j.Tier == labs.TierImplementation && bug.Unobservable != ""
+	return j.Verdict == history.Fail && counts && slices.Contains(bug.Refutes, j.ID)
 }
 
 // keepsFailures judges a run again with a short stall at its start, which must excuse none of its violations.

@@ -2,14 +2,14 @@
 // change to a program changes the course of its runs, so a regression relies on this rate and not on one seed.
 package hitrate
 
-import "math"
+import (
+	"math"
 
-const (
-	// Goal is the probability with which a regression should catch its bug.
-	Goal = 0.99
-	// confidence is the probability that the real hit rate is at least the lower bound.
-	confidence = 0.95
+	"faultlab/internal/binomial"
 )
+
+// Goal is the probability with which a regression should catch its bug.
+const Goal = 0.99
 
 // A Rate says how many runs of a sample showed the bug.
 type Rate struct {
@@ -17,29 +17,8 @@ type Rate struct {
 	Runs int `yaml:"runs" json:"runs"`
 }
 
-// Lower returns the one-sided lower confidence bound of Clopper and Pearson: the hit rate at which this many hits or
-// more have a probability of 5%. The bound also holds for a sample that ends at a fixed number of hits.
-func (r Rate) Lower() float64 {
-	low, high := 0.0, 1.0
-	for range 50 {
-		if middle := (low + high) / 2; r.fewerHits(middle) > confidence {
-			low = middle
-		} else {
-			high = middle
-		}
-	}
-	return low
-}
-
-// fewerHits returns the probability of fewer than r.Hits hits in r.Runs runs, if the hit rate is p.
-func (r Rate) fewerHits(p float64) (sum float64) {
-	logTerm := float64(r.Runs) * math.Log1p(-p)
-	for k := range r.Hits {
-		sum += math.Exp(logTerm)
-		logTerm += math.Log(float64(r.Runs-k) / float64(k+1) * p / (1 - p))
-	}
-	return sum
-}
+// Lower returns the one-sided 95% lower confidence bound of the hit rate.
+func (r Rate) Lower() float64 { return binomial.Lower(r.Hits, r.Runs) }
 
 // Power returns the probability that one of that many runs shows the bug, at the lower bound of the hit rate.
 func (r Rate) Power(runs int) float64 { return 1 - math.Pow(1-r.Lower(), float64(runs)) }
