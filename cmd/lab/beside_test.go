@@ -41,11 +41,13 @@ func BenchmarkBesideOtherBuild(b *testing.B) {
 				b.Run(c.name, func(b *testing.B) {
 					args := slices.Concat([]string{"run", "--seed", "1", "--time", c.length}, strings.Fields(subject))
 					args = append(args, "--plan", partitionPlan(b, other, args), "--store", b.TempDir(), "--quiet")
+					var summary string
 					if c.seeds != "" {
-						args = append(args, "--seeds", c.seeds)
+						summary = filepath.Join(b.TempDir(), "set.json")
+						args = append(args, "--seeds", c.seeds, "--format", "json="+summary)
 					}
 					this := program(b)
-					var ours, theirs cost
+					ours, theirs := cost{summary: summary}, cost{summary: summary}
 					for b.Loop() {
 						if !c.alone {
 							theirs.add(b, other, args)
@@ -95,19 +97,10 @@ func faultsPerCPUHour(b *testing.B, lab, example, safe string) float64 {
 	}
 	summary := filepath.Join(dir, "set.json")
 	run := []string{"run", dir, "--on=sim", safe, "--store", b.TempDir(), "--format", "json=" + summary}
-	var spent cost
+	spent := cost{summary: summary}
 	new(cost).add(b, lab, append(run, "--seed=2", "--nemesis=none", "--time=1s"))
 	spent.add(b, lab, append(run, "--seeds", strconv.Itoa(12*b.N)), 1) // Galera may need an operator to recover
-	var set labs.Set
-	text, err := os.ReadFile(summary)
-	if err := cmp.Or(err, json.Unmarshal(text, &set)); err != nil {
-		b.Fatal(err)
-	}
-	faults := 0
-	for _, run := range set.Runs {
-		faults += run.Faults
-	}
-	return float64(faults) / spent.cpuSeconds * time.Hour.Seconds()
+	return float64(spent.faults) / spent.cpuSeconds * time.Hour.Seconds()
 }
 
 // partitionPlan returns the path of a plan with the partitions that lab generates for a run.
@@ -129,6 +122,9 @@ func partitionPlan(b *testing.B, lab string, args []string) string {
 type cost struct {
 	cpuSeconds float64
 	peakKiB    int64
+
+	summary            string // the path to which each command writes its set as JSON, or ""
+	operations, faults int    // in those sets
 }
 
 // add runs lab. The verdict may be unknown, because a planned partition of the leader may find no leader.
@@ -143,9 +139,24 @@ func (c *cost) add(b *testing.B, lab string, args []string, alsoAccepted ...int)
 	}
 	c.cpuSeconds += (run.ProcessState.UserTime() + run.ProcessState.SystemTime()).Seconds()
 	c.peakKiB = max(c.peakKiB, int64(run.ProcessState.SysUsage().(*syscall.Rusage).Maxrss))
+	if c.summary == "" {
+		return
+	}
+	var set labs.Set
+	text, err := os.ReadFile(c.summary)
+	if err := cmp.Or(err, json.Unmarshal(text, &set)); err != nil {
+		b.Fatal(err)
+	}
+	for _, line := range set.Runs {
+		c.operations += line.Operations.Asked
+		c.faults += line.Faults
+	}
 }
 
 func (c *cost) report(b *testing.B, prefix string) {
 	b.ReportMetric(c.cpuSeconds/float64(b.N), prefix+"cpu-s")
 	b.ReportMetric(float64(c.peakKiB)*1024/1e6, prefix+"peak-MB")
+	if c.operations > 0 {
+		b.ReportMetric(c.cpuSeconds*1e6/float64(c.operations), prefix+"cpu-µs/request")
+	}
 }
