@@ -216,8 +216,9 @@ func (run *Run) check(g Guarantee, h *history.History) (r history.Result, why st
 	if r.Chance && g.Once && run.Options.inSet {
 		r.Verdict, r.Chance = history.NotJudged, false
 	}
-	if served := run.operations(); r.Chance && 2*served.OK < served.Asked {
-		r.Chance = false // too few samples because most requests did not succeed, for which the nodes are to blame
+	if r.Chance { // if most requests did not succeed, the nodes are to blame for the lack of samples
+		served := run.operations()
+		r.Chance = 2*served.OK >= served.Asked
 	}
 	// A partial load lacks samples and final reads by design.
 	if r.Verdict == history.Undetermined && (r.Chance && !run.Options.requires(g) || run.Options.load.partial() && !r.Doubt) {

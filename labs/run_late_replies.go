@@ -46,9 +46,32 @@ func (e *engine) noteLateReply(index int, from nodes.ID, reply any, repeated boo
 func (e *engine) recordLateReplies() {
 	if len(e.lateReplies) > 0 {
 		e.h.Ops = slices.Clone(e.h.Ops)
+		gatherBodies(e.h.Ops)
 	}
 	for index, late := range e.lateReplies {
 		e.h.Ops[index].Late = late
+	}
+}
+
+// gatherBodies replaces the requests and replies by shallow copies, which are allocated in order. The originals are
+// scattered over the heap, so each of the checkers' many passes would miss the processor's cache at every operation.
+func gatherBodies(ops []history.Op) {
+	scratch := map[reflect.Type]reflect.Value{}
+	clone := func(body any) any {
+		v := reflect.ValueOf(body)
+		if v.Kind() != reflect.Struct {
+			return body
+		}
+		s, known := scratch[v.Type()]
+		if !known {
+			s = reflect.New(v.Type()).Elem()
+			scratch[v.Type()] = s
+		}
+		s.Set(v)
+		return s.Interface()
+	}
+	for i := range ops {
+		ops[i].In, ops[i].Out = clone(ops[i].In), clone(ops[i].Out)
 	}
 }
 

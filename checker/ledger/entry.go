@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"faultlab/checker/merkle"
 )
@@ -239,14 +240,25 @@ func Key(node string) ed25519.PublicKey {
 // privateKeys maps the public keys that [Key] has derived to their private keys. Its content affects no result.
 var privateKeys sync.Map
 
+// verified has digests of recent valid arguments of verify, because several checks read the same head or quote. Its
+// content affects no result.
+var verified [1 << 16]atomic.Pointer[[sha256.Size]byte]
+
 // verify returns the same as [ed25519.Verify]. Signing is deterministic and takes 40% of the time of verifying, so
 // verify first compares the signature with its own.
 func verify(public ed25519.PublicKey, data, signature []byte) bool {
-	private, known := privateKeys.Load(string(public))
-	if known && bytes.Equal(ed25519.Sign(private.(ed25519.PrivateKey), data), signature) {
+	digest := sha256.Sum256(Write("verified", string(public), string(data), string(signature)))
+	slot := &verified[binary.BigEndian.Uint16(digest[:])]
+	if last := slot.Load(); last != nil && *last == digest {
 		return true
 	}
-	return ed25519.Verify(public, data, signature)
+	private, known := privateKeys.Load(string(public))
+	valid := known && bytes.Equal(ed25519.Sign(private.(ed25519.PrivateKey), data), signature) ||
+		ed25519.Verify(public, data, signature)
+	if valid {
+		slot.Store(new(digest))
+	}
+	return valid
 }
 
 // engine returns the key of the FX engine. It is cached, because deriving it takes as long as a signature.

@@ -201,8 +201,11 @@ func (j *judge) stranded(h *history.History, cut, healed time.Duration) map[stri
 
 // crossesRegions reports whether a transaction may need two-phase commit between regions.
 func (j *judge) crossesRegions(h *history.History, op *history.Op) bool {
+	if j.homes(h).spanned(op) <= 1 {
+		return false
+	}
 	regions := j.regions(h, op)
-	return j.homes(h).spanned(op) > 1 && (j.throughStatus(op) || len(regions) != 1 || regions[0] == "")
+	return j.throughStatus(op) || len(regions) != 1 || regions[0] == ""
 }
 
 func (j *judge) rangeOf(op *history.Op) string {

@@ -23,11 +23,13 @@ type judge struct {
 	lists    *checker.Transactions
 	banks    [][]string
 	indexes  indexes
+
+	groupLists map[groupSet][]standard.Group // the results of groupsIn
 }
 
 func newJudge(t nodes.Topology) *judge {
 	return &judge{
-		limits: newLimits(t), topology: t, layout: newPlaces(t),
+		limits: newLimits(t), topology: t, layout: newPlaces(t), groupLists: map[groupSet][]standard.Group{},
 		lists: &checker.Transactions{View: listView}, banks: newWorkload(t, nil).(*workload).banks,
 	}
 }

@@ -110,12 +110,17 @@ func (j *judge) setOf(group string) groupSet {
 	return 1 << (slices.Index(j.layout.Groups(), j.layout.Group(group)) % 64)
 }
 
-func (j *judge) groupsIn(set groupSet) (groups []standard.Group) {
+func (j *judge) groupsIn(set groupSet) []standard.Group {
+	groups, known := j.groupLists[set]
+	if known {
+		return groups
+	}
 	for i, g := range j.layout.Groups() {
 		if set&(1<<(i%64)) != 0 {
 			groups = append(groups, standard.Group{Name: groupName(g.Name), Members: g.Voters})
 		}
 	}
+	j.groupLists[set] = groups
 	return groups
 }
 
@@ -131,13 +136,14 @@ func (j *judge) dependencies(h *history.History) []groupSet {
 		op := &h.Ops[i]
 		own := j.visits(h, op)
 		needs[i] = own
+		multiRange := j.homes(h).spanned(op) > 1
 		for _, key := range lockUnits(op) {
 			l := locks[key]
 			needs[i] |= l.needs
 			if op.Outcome == history.OK && op.Call > l.until {
 				delete(locks, key)
 			}
-			if j.homes(h).spanned(op) > 1 {
+			if multiRange {
 				locks[key] = lock{locks[key].needs | own, max(l.until, op.Return+prepareGrace)}
 			}
 		}

@@ -28,12 +28,15 @@ func isTxn(op *history.Op) bool {
 }
 
 // keysOf returns the keys that an operation needs. A fence needs one.
-func keysOf(op *history.Op) (keys []string) {
+func keysOf(op *history.Op) []string {
+	return appendKeys(make([]string, 0, 8), op) // keysOf is inlined, so the array can stay on the caller's stack
+}
+
+func appendKeys(keys []string, op *history.Op) []string {
 	if f, ok := op.In.(mm.Fence); ok {
-		return []string{f.Range}
+		return append(keys, f.Range)
 	}
 	ops := steps(op)
-	keys = slices.Grow(keys, len(ops))
 	for i := range ops {
 		step := &ops[i]
 		keys = append(keys, step.Key)

@@ -96,16 +96,19 @@ func (l *leader) checkDrives() {
 	}
 }
 
-// checkSaved panics if saving and restoring a snapshot loses state. Only leaders check.
-func (m *machine) checkSaved() {
+// checkSaved panics if saving and restoring a snapshot loses state. Only leaders check. It returns the snapshot that it
+// has checked, or nil.
+func (m *machine) checkSaved() []byte {
 	if m.lead == nil || m.bug != "" {
-		return
+		return nil
 	}
 	was, is, again := m.saved(), new(saved), newMachine("", m.Shard)
-	pack.Share(was.encode(), is.pack)
+	snapshot := was.encode()
+	pack.Share(snapshot, is.pack)
 	if again.restore(is); !pack.Same(was, again.saved()) {
 		panic(fmt.Sprintf("the snapshot of %s at %d does not restore the whole state", m.Name, m.at))
 	}
+	return snapshot
 }
 
 // checkCommand and checkEntry panic if encoding loses data. They check only a sample.

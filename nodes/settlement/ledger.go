@@ -183,14 +183,26 @@ func (l *ledger) head(env nodes.Env, size uint64) (Head, error) {
 	return h, nil
 }
 
-// A signer caches its node's key, which takes as long to derive as a signature.
-type signer struct{ key ed25519.PrivateKey }
+// A signer caches its node's key, which takes as long to derive as a signature. It also caches recent signatures,
+// because many queries get the same head.
+type signer struct {
+	key    ed25519.PrivateKey
+	recent map[string][]byte // by message
+}
+
+const recentSignatures = 256
 
 func (s *signer) sign(env nodes.Env, what []byte) []byte {
 	if s.key == nil {
 		s.key = keyOf(env.ID())
 	}
-	return ed25519.Sign(s.key, what)
+	if s.recent == nil || len(s.recent) == recentSignatures {
+		s.recent = map[string][]byte{}
+	}
+	if s.recent[string(what)] == nil {
+		s.recent[string(what)] = ed25519.Sign(s.key, what)
+	}
+	return slices.Clone(s.recent[string(what)])
 }
 
 func keyOf(id nodes.ID) ed25519.PrivateKey {

@@ -2,6 +2,7 @@ package settlement
 
 import (
 	"crypto/ed25519"
+	"crypto/sha256"
 	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -82,12 +83,28 @@ func (l *ledger) recoverBare(env nodes.Env, s *segment, entries [][]byte, leaves
 	}
 }
 
+// leafHashes returns [tlog.RecordHash] of each entry. It copies a batch of entries before it hashes them, so that the
+// processor loads them from memory in parallel.
+func leafHashes(entries [][]byte) []tlog.Hash {
+	leaves, buffer := make([]tlog.Hash, 0, len(entries)), make([]byte, 0, 16<<10)
+	for batch := range slices.Chunk(entries, 32) {
+		records := buffer
+		for _, data := range batch {
+			records = append(append(records, 0), data...) // 0 marks a leaf
+		}
+		for _, data := range batch {
+			leaves = append(leaves, sha256.Sum256(records[:1+len(data)]))
+			records = records[1+len(data):]
+		}
+	}
+	return leaves
+}
+
 // checked reports whether a segment's entries match the tree. If so, it fills in the tree's missing hashes; if not, it marks
 // the segment as lost.
 func (l *ledger) checked(env nodes.Env, s *segment, entries [][]byte) bool {
-	leaves := make([]tlog.Hash, len(entries))
-	for i, data := range entries {
-		leaves[i] = tlog.RecordHash(data)
+	leaves := leafHashes(entries)
+	for i := range leaves {
 		if index := s.number*SegmentSize + uint64(i); l.bug == flipLeaf && index%64 == 63 {
 			leaves[i][7] ^= 1
 		}
@@ -227,11 +244,7 @@ func (l *ledger) mend(env nodes.Env, all []nodes.ID) {
 	}
 	s := l.segments[i]
 	if first := s.number * SegmentSize; len(s.held) > 0 && uint64(len(s.held)) == min(l.tree.size-first, SegmentSize) {
-		leaves := make([]tlog.Hash, len(s.held))
-		for i, data := range s.held {
-			leaves[i] = tlog.RecordHash(data)
-		}
-		l.mended(env, s, s.held, leaves) // it was lost before its first entry was written
+		l.mended(env, s, s.held, leafHashes(s.held)) // it was lost before its first entry was written
 		return
 	}
 	peers := slices.DeleteFunc(slices.Clone(all), func(id nodes.ID) bool { return id == env.ID() })

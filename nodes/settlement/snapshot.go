@@ -61,7 +61,9 @@ type savedWindow struct {
 
 // Save returns the whole state except the entries. It ignores sessions, because payments have idempotency keys.
 func (m *machine) Save([]replicated.Session) []byte {
-	m.checkSaved()
+	if snapshot := m.checkSaved(); snapshot != nil {
+		return snapshot
+	}
 	return m.saved().encode()
 }
 

@@ -39,6 +39,7 @@ type epoch struct {
 	nodes    map[string]condition // includes crashed clients
 	links    map[history.Link]condition
 	leaders  map[string][]string // the results of possibleLeaders, by group
+	joined   map[[2]string]bool  // the results of leadersConnected, by pair of groups
 }
 
 // Reachability analyzes the faults of h.
@@ -55,6 +56,7 @@ func (p Progress) Reachability(h *history.History) Reachability {
 		r.epochs = append(r.epochs, &epoch{
 			from: from, to: times[i+1],
 			nodes: map[string]condition{}, links: map[history.Link]condition{}, leaders: map[string][]string{},
+			joined: map[[2]string]bool{},
 		})
 	}
 	for _, w := range h.Windows {
@@ -177,7 +179,7 @@ func (r Reachability) Reaches(op *history.Op, groups []Group, from, to time.Dura
 			if len(leaders) == 0 || i > 0 && slices.ContainsFunc(epochs[i-1].possibleLeaders(g), lost) {
 				return false
 			}
-			separated := func(other Group) bool { return !e.connected(leaders, e.possibleLeaders(other)) }
+			separated := func(other Group) bool { return len(e.links) > 0 && !e.leadersConnected(g, other) }
 			if !e.connected(leaders, []string{op.Node}) || slices.ContainsFunc(groups[:n], separated) {
 				return false
 			}
@@ -224,6 +226,17 @@ func (e *epoch) possibleLeaders(g Group) []string {
 // path returns the worst condition of two nodes and of the links between them.
 func (e *epoch) path(a, b string) condition {
 	return max(e.nodes[a], e.nodes[b], e.links[history.Link{From: a, To: b}], e.links[history.Link{From: b, To: a}])
+}
+
+// leadersConnected reports whether the possible leaders of two groups are connected.
+func (e *epoch) leadersConnected(a, b Group) bool {
+	pair := [2]string{a.Name, b.Name}
+	joined, known := e.joined[pair]
+	if !known {
+		joined = e.connected(e.possibleLeaders(a), e.possibleLeaders(b))
+		e.joined[pair] = joined
+	}
+	return joined
 }
 
 // connected reports whether all links between two sets of usable nodes are usable.
