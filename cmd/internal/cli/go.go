@@ -34,7 +34,7 @@ type goTestFlags struct {
 	during                  time.Duration
 	env                     []string
 	date, save              string
-	machine                 string
+	machine, schedule       string
 	leaks, starve, switches bool
 	store                   store.Store
 	output                  output.Writer
@@ -104,6 +104,8 @@ These flags work as with go test: -run, -skip, -list, -v, -json, -short, -count,
 		"(default: the seed chooses a time at which the package's certificates are valid)")
 	flags.StringVar(&f.machine, "machine", gotest.SeededMachine,
 		"with the `value` fixed, each seed has one CPU and starts at the same date")
+	flags.StringVar(&f.schedule, "schedule", gotest.MixedSchedule,
+		"the `policy` for switches between goroutines: rare, frequent or priority; with mixed, the seed chooses")
 	flags.BoolVar(&f.leaks, "leaks", false, "fail a test that leaves a goroutine blocked for good")
 	flags.BoolVar(&f.starve, "starve", false, "also run each seed with one goroutine stalled for 1 to 200 ms, as on a busy machine")
 	flags.BoolVar(&f.switches, "switches", false, "print the last switches between goroutines before each failure")
@@ -133,6 +135,7 @@ func (f *goTestFlags) parse(c *cobra.Command, args []string) (o gotest.Options, 
 	o.Seed, o.Seeds, o.For, o.Env = f.Seed, f.Seeds, f.during, f.env
 	o.Leaks, o.Starve, o.Switches = f.leaks, f.starve, f.switches
 	o.Fixed = f.machine == gotest.FixedMachine
+	o.Schedule = f.schedule
 	if flags.Changed("date") {
 		if o.Date, err = gosim.ParseDate(f.date); err != nil {
 			return o, usage.Errorf("--date %w", err)
@@ -148,6 +151,8 @@ func (f *goTestFlags) parse(c *cobra.Command, args []string) (o gotest.Options, 
 		return o, usage.Errorf("--seed next needs --store, which records the seeds that have run")
 	case !o.Fixed && f.machine != gotest.SeededMachine:
 		return o, usage.Errorf("--machine %s: expected seeded or fixed", f.machine)
+	case !slices.Contains([]string{gotest.MixedSchedule, gotest.RareSchedule, "frequent", "priority"}, f.schedule):
+		return o, usage.Errorf("--schedule %s: expected mixed, rare, frequent or priority", f.schedule)
 	case wrong >= 0:
 		return o, usage.Errorf("--env %s: expected NAME=VALUE", f.env[wrong])
 	}

@@ -141,7 +141,9 @@ func (a *app) goTestOptions(name string, r *regressionRun, hostAccess bool) (o g
 	if r.Package == "" || r.ID() == "" {
 		return o, usage.Errorf("the regression of a Go test needs the fields package and promise")
 	}
-	args := []string{"--machine", gotest.FixedMachine, "-run", "^" + regexp.QuoteMeta(r.ID()) + "$"}
+	args := []string{
+		"--machine", gotest.FixedMachine, "--schedule", gotest.RareSchedule, "-run", "^" + regexp.QuoteMeta(r.ID()) + "$",
+	}
 	for flag, value := range r.Flags() {
 		if known := []string{"seed", "seeds"}; !slices.Contains(known, flag) {
 			return o, usage.Errorf("run: %s", usage.Unknown("flag", flag, known))

@@ -59,7 +59,8 @@ func storedGoTest(args []string) ([]string, error) {
 		return nil, usage.Errorf("%s: the stored command is not one of lab go test", args[0])
 	}
 	machine := map[bool]string{false: gotest.FixedMachine, true: gotest.SeededMachine}[r.SeededMachines]
-	return append([]string{"--machine", machine}, words[slices.Index(words, "test")+1:]...), nil
+	defaults := []string{"--machine", machine, "--schedule", cmp.Or(r.Schedule, gotest.RareSchedule)}
+	return append(defaults, words[slices.Index(words, "test")+1:]...), nil
 }
 
 // replayGoTest runs lab go test with the words of [storedGoTest], for the command c.

@@ -151,7 +151,7 @@ func (o *outcome) describeHang(test, goroutines string, elapsed time.Duration) {
 }
 
 // closure matches the compiler's suffix for an anonymous function. Its number changes when another is added.
-var closure = regexp.MustCompile(`(\.func|-range)\d.*`)
+var closure = regexp.MustCompile(`(\.func|\.gowrap|-range)\d.*`)
 
 // addErrors adds the errors that a failed test reported to its symptoms.
 func (o *outcome) addErrors(test string, errors []message) {

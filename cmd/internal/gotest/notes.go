@@ -25,6 +25,10 @@ func (o *outcome) addObservations(test string, leaksFail bool) {
 	if why := o.exit.LateCrash; why != "" && leaksFail {
 		o.notes = append(o.notes, note{"lab could not look for leaks, because after the test: " + why, "late", ""})
 	}
+	if n := o.exit.Undecided; n > 0 && leaksFail {
+		reason := "the search for leaks gave up on " + phrase.Count(n, "goroutine") + " that still ran or could be woken"
+		o.notes = append(o.notes, note{reason, "undecided", ""})
+	}
 	if len(o.exit.Leaks) == 0 || o.verdict != history.Pass {
 		return
 	}

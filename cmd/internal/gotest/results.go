@@ -26,6 +26,8 @@ type Results struct {
 
 	Doubted        int  `json:"doubted,omitempty"`         // the number of runs with a doubted failure that is not known
 	SeededMachines bool `json:"seeded_machines,omitempty"` // see Options.Fixed
+
+	Schedule string `json:"schedule,omitempty"` // older files lack it, and mean RareSchedule
 }
 
 // A Package is the results of one package.

@@ -46,6 +46,7 @@ func (o Options) execute(ctx context.Context, j *job, r gosim.TestRun,
 		return nil, exit, err
 	}
 	r.Seed, r.Args, r.Env, r.Switches = j.seed, o.only(tests...).binaryArgs(), o.Env, o.Switches
+	r.Schedule = o.Schedule
 	r.Limit = noTimeout
 	if o.timeout > 0 {
 		r.Limit = min(o.timeout, noTimeout) + graceTime

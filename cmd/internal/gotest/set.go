@@ -28,6 +28,7 @@ type Options struct {
 	Date  time.Time     // of the simulated machines; zero lets the seed choose one at which the certificates are valid
 
 	Fixed    bool     // each machine has one CPU and the earliest date, as before seeds chose them
+	Schedule string   // as in gosim.TestRun
 	Leaks    bool     // a leaked goroutine fails its test
 	Starve   bool     // each test also runs with a stall of one goroutine
 	Switches bool     // each failure has its last switches between goroutines
@@ -45,6 +46,9 @@ type Options struct {
 // The values of --machine; see Options.Fixed.
 const SeededMachine, FixedMachine = "seeded", "fixed"
 
+// The defaults of --schedule: on the command line, and in files, which may be older than the flag.
+const MixedSchedule, RareSchedule = "mixed", "rare"
+
 // An Observer gets results while a set runs, in an order that depends only on the seeds.
 type Observer interface {
 	// Output gets the output of a test's first run, and of its first run that fails or is unknown. failed is true for a
@@ -60,8 +64,8 @@ const (
 	// noTimeout replaces -timeout 0.
 	noTimeout = 24 * time.Hour
 	// hangBudget is the number of events after which a test whose runs hang gets no more seeds. A run that polls until
-	// its timeout costs much CPU time, but a deadlock costs almost none.
-	hangBudget = 500_000
+	// its timeout costs much CPU time, but a deadlock costs almost none. A run within cheapHang events does not count.
+	hangBudget, cheapHang = 500_000, 10_000
 	// maxAhead is the number of runs that may have started after the oldest unfinished run.
 	maxAhead = 1024
 )
@@ -160,7 +164,7 @@ func (s *Suite) Run(ctx context.Context, o Options) (*Results, error) {
 
 // emptyResults returns the results before the first run, and the tests to run.
 func (s *Suite) emptyResults(o Options) (r *Results, subjects []*subject) {
-	r = &Results{Format: labs.Format, Seed: o.Seed, Packages: []*Package{}, SeededMachines: !o.Fixed}
+	r = &Results{Format: labs.Format, Seed: o.Seed, Packages: []*Package{}, SeededMachines: !o.Fixed, Schedule: o.Schedule}
 	for _, built := range s.packages {
 		p := &Package{ImportPath: built.ImportPath, Dir: built.Dir}
 		r.Packages = append(r.Packages, p)
@@ -259,6 +263,9 @@ func (o Options) count(j *job, result outcome, flags *Flags) {
 		if !o.Fixed { // in a file, the default is the other value
 			own = append(own, "--machine", SeededMachine)
 		}
+		if o.Schedule == MixedSchedule {
+			own = append(own, "--schedule", MixedSchedule)
+		}
 		return o.Command(append(o.packageWords(j.built), words...)), flags.words(own...)
 	}
 	if result.verdict > history.Pass && j.shown < 2 {
@@ -269,7 +276,7 @@ func (o Options) count(j *job, result outcome, flags *Flags) {
 	if covered := j.outcome.exit.Coverage; covered != nil {
 		j.of.covered.Merge(covered)
 	}
-	if result.hung {
+	if result.hung && result.exit.Events > cheapHang {
 		j.hangCost += result.exit.Events
 	}
 	last := o.For == 0 && j.seed == o.Seed+uint64(o.Seeds)-1
@@ -289,6 +296,9 @@ func (o Options) ownWords() (own []string) {
 	}
 	if o.Fixed {
 		own = append(own, "--machine", FixedMachine)
+	}
+	if o.Schedule != MixedSchedule {
+		own = append(own, "--schedule", o.Schedule)
 	}
 	if o.Leaks {
 		own = append(own, "--leaks")

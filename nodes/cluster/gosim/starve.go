@@ -1,10 +1,12 @@
 package gosim
 
 import (
+	"math/rand/v2"
 	"slices"
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/cluster/gosim/internal/abi"
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
@@ -34,6 +36,32 @@ func (m *machine) preemption() kernel.Preemption {
 		m.scheduler.usual = kernel.Preemption{Every: every, DelayOneIn: max(2, delayEvery/every), Delay: delay}
 	}
 	return m.scheduler.current()
+}
+
+// setPolicy stores the settings for a TestRun.Schedule.
+func setPolicy(settings *abi.Test, schedule string, seed uint64) {
+	random := rand.New(nodes.Generator(seed, "scheduling policy"))
+	if chosen := []string{"rare", "frequent", "frequent", "priority"}[random.IntN(4)]; schedule == "mixed" {
+		schedule = chosen
+	}
+	switch schedule {
+	case "frequent":
+		settings.SwitchPercent = []uint8{50, 75, 90}[random.IntN(3)]
+	case "priority":
+		settings.ByPriority = true
+		settings.SwitchPercent = []uint8{3, 10, 30}[random.IntN(3)]
+	}
+}
+
+// runtimeSettings returns the settings of a test binary, or else the scheduling policy for programs with -race. It returns
+// nil for a server whose rate of preemption is fixed.
+func (c *Cluster) runtimeSettings() *abi.Test {
+	if c.options.test != nil || c.options.Preemption != 0 {
+		return c.options.test
+	}
+	settings := &abi.Test{}
+	setPolicy(settings, "mixed", c.spec.Seed)
+	return settings
 }
 
 func (s *scheduler) current() kernel.Preemption {

@@ -42,6 +42,7 @@ type TestRun struct {
 	Output func(data []byte) // gets standard output and standard error; the data is valid only during the call
 
 	CPUs     int           // that the runtime reports; 0 means 1
+	Schedule string        // the scheduling policy: "rare" or "", "frequent", "priority", or "mixed" for the seed's choice
 	Leaks    bool          // a program that passes continues for a while, to fill TestExit.Leaks
 	Switches bool          // fills TestExit.Switches, and does not change the run
 	Stall    time.Duration // unless it is 0, fills TestExit.ProposedStall, and does not change the run without StallAt
@@ -64,6 +65,7 @@ type TestExit struct {
 
 	Leaks         []StackGroup // the first goroutines that the tests have started and left blocked for good
 	LeakCount     int
+	Undecided     int        // the goroutines of the tests that had neither ended nor leaked when the search for leaks ended
 	LateCrash     string     // why the program ended after its tests had passed, before it could find leaks
 	Switches      []Switch   // the last ones before the first failure
 	ProposedStall uint32     // 0 if there is none
@@ -122,12 +124,16 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 	spec.Topology.Members = []nodes.Member{{ID: testMachine, Region: "here", Zone: "here"}}
 	latency, slowSync := testLatency(r.Seed)
 	options := Options{Date: r.Date, latency: latency, callLimit: noCallLimit, test: p.settings(r)}
+	if setPolicy(options.test, r.Schedule, r.Seed); options.test.ByPriority {
+		options.Preemption = 5000 // each preemption changes a priority, and few changes let one goroutine run far ahead
+	}
 	c, err := Start(spec, []Service{p.service(r)}, options)
 	if err != nil {
 		return e, err
 	}
 	defer c.Close()
 	c.Within(ctx)
+	c.recorder = nil // a test needs no checkpoints, and they would count as its events
 	m := c.services[testMachine]
 	m.disk.impair(nodes.Damage{Form: nodes.SlowFsync, Delay: slowSync}, 1)
 	e.recordGaps(m)

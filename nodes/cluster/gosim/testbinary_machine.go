@@ -21,7 +21,7 @@ type TestDates struct {
 // ChooseDates returns a period that starts at the result of [ChooseDate] for the test binary, the package's folder and the
 // testdata folder of its module. It ends before a certificate that is valid then expires.
 func (p *TestPackage) ChooseDates() TestDates {
-	const longest = 300 * 24 * time.Hour
+	const longest = 365 * 24 * time.Hour
 	shared := filepath.Join(cmp.Or(p.module.Dir, p.Dir), "testdata")
 	all := findCertificates([]Service{{Program: Program{Path: p.binary}, Mounts: []Mount{{Source: p.Dir}, {Source: shared}}}})
 	d := TestDates{length: longest}
@@ -40,7 +40,13 @@ func (p *TestPackage) ChooseDates() TestDates {
 // For returns the date of a seed. One seed in four starts in the last 2 s of a minute, and often also of an hour or a day.
 func (d TestDates) For(seed uint64) time.Time {
 	random := rand.New(nodes.Generator(seed, "date of a test"))
-	date := d.First.Add(time.Duration(random.Int64N(int64(d.length) + 1)))
+	// The days after the first 300 have their own generator, so that most seeds in regression files keep their dates.
+	early := min(d.length, 300*24*time.Hour)
+	offset := time.Duration(random.Int64N(int64(early) + 1))
+	if late := d.length - early; rand.New(nodes.Generator(seed, "late date of a test")).Int64N(int64(d.length)+1) < int64(late) {
+		offset = early + offset%late
+	}
+	date := d.First.Add(offset)
 	if random.IntN(4) > 0 {
 		return date
 	}

@@ -36,6 +36,7 @@ func (e *TestExit) readReports(p *kernel.Process, boot time.Duration) {
 		leaks.WriteString(traceback(p, g) + "\n")
 	}
 	e.Leaks, e.LeakCount = Dump{Text: leaks.String()}.Groups(), int(test.LeakCount)
+	e.Undecided = int(test.Undecided)
 	for count, i := int(test.SwitchCount), max(0, int(test.SwitchCount)-len(test.Switches)); i < count; i++ {
 		s := test.Switches[i%len(test.Switches)]
 		e.Switches = append(e.Switches, Switch{time.Duration(s.At) - boot, s.From.ID, describe(s.From), describe(s.To)})
@@ -53,14 +54,16 @@ func traceback(p *kernel.Process, g abi.Goroutine) string {
 		first, _, _ := strings.Cut(printable(f.File[:]), "/") // the module's own files have absolute paths
 		return !strings.Contains(first, ".") && first != ""
 	}
+	frames = frames[max(0, slices.IndexFunc(frames, func(f abi.Frame) bool { return !isStandard(f) })):]
 	out := fmt.Sprintf("goroutine %d [%s]:\n", g.ID, cmp.Or(strings.TrimRight(string(g.State[:]), "\x00"), "runnable"))
 	add := func(prefix string, f abi.Frame) {
 		function := printable(f.Function[:])
-		if function != "runtime.goexit" && (!strings.Contains(function, ".gowrap") || len(frames) == 1) {
+		// The wrapper of a go statement is the only frame of the module if the statement calls the standard library.
+		if function != "runtime.goexit" && (!strings.Contains(function, ".gowrap") || slices.Index(frames, f) == 0) {
 			out += fmt.Sprintf("%s%s\n\t%s:%d\n", prefix, function, printable(f.File[:]), f.Line)
 		}
 	}
-	for _, f := range frames[max(0, slices.IndexFunc(frames, func(f abi.Frame) bool { return !isStandard(f) })):] {
+	for _, f := range frames {
 		add("", f)
 	}
 	if creator := p.Real.Describe(abi.Stack{g.Creator}); len(creator) > 0 {

@@ -108,3 +108,19 @@ func TestCorrectCopiesDuringCollections(t *testing.T) {
 	}
 	all.Wait()
 }
+
+func TestLeakInTheStandardLibrary(t *testing.T) {
+	var never sync.WaitGroup
+	never.Add(1)
+	go never.Wait()
+}
+
+func TestLateLeakBesideATicker(t *testing.T) {
+	go func() {
+		for range time.Tick(time.Millisecond) {
+		}
+	}()
+	go func() { time.Sleep(time.Second); select {} }()
+}
+
+func TestDeadlock(t *testing.T) { select {} }

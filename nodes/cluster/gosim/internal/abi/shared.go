@@ -121,7 +121,7 @@ type Shared struct {
 	Described Stack
 	Frames    [MaxFrames]Frame
 
-	Test Test // a program from lab build -race reads it too, and finds it zero
+	Test Test // a program from lab build -race reads it too, for its scheduling policy
 }
 
 // EndMark is the output with which a test binary says that it would now exit with status 0. It continues to find leaks.
@@ -133,6 +133,8 @@ type Test struct {
 	CPUs              uint32
 	FindsLeaks        bool
 	RecordsSwitches   bool
+	SwitchPercent     uint8     // the probability of a further preemption at the first visit of a synchronizing operation
+	ByPriority        bool      // the runnable goroutine with the highest priority runs
 	Stall             int64     // the length of a stall; unless it is 0, the program sets Proposed
 	StallAt           uint32    // the number of the switch that is stalled, from 1
 	TrimmedRoot, Root [512]byte // the start of the module's file names in the binary, and on the machine
@@ -142,6 +144,7 @@ type Test struct {
 	SwitchCount, LeakCount uint32
 	Switches               [24]Switch // a ring
 	Leaks                  [64]Goroutine
+	Undecided              uint32 // the goroutines of the tests that had neither ended nor leaked when the search for leaks ended
 }
 
 // A Goroutine describes a goroutine that does not execute.

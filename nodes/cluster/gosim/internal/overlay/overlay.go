@@ -56,6 +56,7 @@ func Files(src fs.FS, o Options) (map[string]string, error) {
 	e.addGuest()
 	if o.Tests || o.Race { // so that all builds with -race share one compiled standard library
 		e.addTests()
+		e.addPolicies(o.Race)
 	}
 	if o.Race {
 		e.addRace()

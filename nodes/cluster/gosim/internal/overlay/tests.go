@@ -28,6 +28,7 @@ func (e *editor) addTests() {
 		{"runtime/debug.go", "NumCPU", "return labCPUs()"},
 		{"runtime/debug.go", "GOMAXPROCS", "return labMaxProcs(n)"},
 		{"runtime/debug.go", "SetDefaultGOMAXPROCS", "labProcs = 0; return"},
+		{"runtime/proc.go", "procresize", "labInitProcs(nprocs)"},
 	}, []replacement{
 		{"runtime/proc.go", "\n\n\tgogo(&gp.sched)\n", "\n\n\tlabSwitch(gp); gogo(&gp.sched)\n"},
 		{"runtime/proc.go", "\n\texecute(gp, inheritTime)\n", "\n\tif labStops(gp) { goto top }; execute(gp, inheritTime)\n"},
@@ -47,4 +48,34 @@ func (e *editor) addTests() {
 		e.edit(p.file, p.apply)
 		e.link(path.Dir(p.file), "lab.go", "labDigest(bytes int)")
 	}
+}
+
+// addPolicies connects _tests/tests_policies.go. The calls are not in _guest, because any change to that code would
+// change the schedules of all servers.
+func (e *editor) addPolicies(race bool) {
+	const point = "labPolicyPoint()"
+	if race { // a server with -race=effects has its own switches, at accesses to memory
+		const disable = `if t := &labShared().Test; labRaceEffects != "" && t.CPUs == 0 { t.SwitchPercent, t.ByPriority = 0, false }`
+		e.patch([]prologue{{"runtime/lab_process.go", "labStart", disable}}, nil)
+	}
+	e.link("sync", "lab_policies.go", point)
+	e.link("internal/sync", "lab_policies.go", point)
+	e.patch([]prologue{
+		{"runtime/chan.go", "chansend", point},
+		{"runtime/chan.go", "chanrecv", point},
+		{"runtime/select.go", "selectgo", point},
+		{"internal/sync/mutex.go", "Mutex.Lock", point},
+		{"sync/rwmutex.go", "RWMutex.RLock", point},
+		{"sync/waitgroup.go", "WaitGroup.Wait", point},
+		{"sync/cond.go", "Cond.Wait", point},
+		{"sync/cond.go", "Cond.Signal", point},
+		{"sync/cond.go", "Cond.Broadcast", point},
+		{"sync/waitgroup.go", "WaitGroup.Done", point}, // not Add: a worker would finish before its peers have started
+		{"runtime/proc.go", "goyield_m", "labPolicy.yielded.set(gp); gp.labPolicy.yieldedAt = lab.now"},
+		{"runtime/proc.go", "runqput", "labReadied(gp)"},
+	}, []replacement{
+		{"runtime/proc.go", "labShuffle(pp)", "labShuffle(pp); labChoose(pp)"},
+		{"runtime/runtime2.go", "labWake int64", "labWake int64; labPolicy labPolicyState"},
+		{"runtime/lab_points.go", "if !yield ||", "if !yield && !(labContested() && labPolicyYields(site)) ||"},
+	})
 }

@@ -26,7 +26,8 @@ func labStops(gp *g) bool {
 	return true
 }
 
-// labFindLeaks is called when the program is about to exit. It stores the leaks in Test.Leaks.
+// labFindLeaks is called when the program is about to exit. It stores the leaks in Test.Leaks, and counts the
+// other goroutines that remain of the tests in Test.Undecided.
 func labFindLeaks(status int) {
 	const ms, longest = 1_000_000, 30_000 * 1_000_000
 	test, self := &labShared().Test, getg()
@@ -62,6 +63,7 @@ func labFindLeaks(status int) {
 		}
 	}
 	if blocked == 0 {
+		test.Undecided = uint32(started)
 		return
 	}
 	// Go's collector finds the goroutines whose channels and locks no other can reach. It also starts the finalizers.
@@ -80,6 +82,8 @@ func labFindLeaks(status int) {
 				labDescribeGoroutine(&test.Leaks[test.LeakCount], gp)
 			}
 			test.LeakCount++
+		} else if gp.labOfTest {
+			test.Undecided++
 		}
 	})
 }

@@ -7,10 +7,17 @@ import (
 	"unsafe"
 )
 
-// labProcs is the value of GOMAXPROCS that the program has set, or 0. The program has one thread in any case.
+// labProcs is the value of GOMAXPROCS that the program or its environment has set, or 0. There is one thread in any case.
 var labProcs int
 
 func labCPUs() int { return max(1, int(labShared().Test.CPUs)) }
+
+// labInitProcs keeps the value that the runtime of a test binary has read from the variable GOMAXPROCS.
+func labInitProcs(n int32) {
+	if gomaxprocs == 0 && sched.customGOMAXPROCS && labShared().Test.CPUs != 0 {
+		labProcs = int(n)
+	}
+}
 
 func labMaxProcs(n int) (previous int) {
 	if previous = labProcs; previous == 0 {

@@ -28,6 +28,7 @@ func labTestsStart() {
 // labInherit marks a new goroutine if a test, one of its goroutines or a timer has started it.
 func labInherit(child, parent *g) {
 	child.labOfTest = parent.labOfTest || labTest.started && parent == getg().m.g0
+	child.labPolicy = labPolicyState{} // the runtime reuses each g
 }
 
 // labTestFails is called when a test reports a failure. Later switches cannot have caused it.
@@ -38,6 +39,7 @@ func labTestFails() { labTest.failed = true }
 // labSwitch is called when a goroutine is about to continue. It does not return if the goroutine must wait longer. Unless
 // that happens, it changes nothing that the program can observe.
 func labSwitch(gp *g) {
+	labResumed(&gp.labPolicy)
 	test := &labShared().Test
 	observed := labTest.started && (test.Stall != 0 || test.RecordsSwitches)
 	if !observed || gp == labLinger.waiter.ptr() || isSystemGoroutine(gp, false) {
