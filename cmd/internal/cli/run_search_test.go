@@ -37,8 +37,8 @@ func indexBadly(env nodes.Env) { _ = make([]int, 1)[1+env.Rand().IntN(100)] }
 
 const (
 	staleRead    = "R1"
-	compactCrash = "crash/cmd.compactBadly: lacks entry"
-	indexCrash   = "crash/cmd.indexBadly: index out of range with length"
+	compactCrash = "crash/cli.compactBadly: lacks entry"
+	indexCrash   = "crash/cli.indexBadly: index out of range with length"
 
 	buggySearch = "run register --nemesis none --time 1s --calm 1s --check R1 --seeds 40 --keep first "
 )
