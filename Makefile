@@ -89,12 +89,16 @@ QUICK = ./internal/... ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs 
 COMPILING = ./nodes/guest ./cmd/mutants ./nodes/cluster/docker
 # make test leaves these packages to make test-builds and make test-designs. make test-builds also runs the tests of ./cmd/internal/cli
 # named TestBuild..., which compile programs.
-BUILDS = ./labs/compose ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim ./nodes/guest
+BUILDS = ./labs/compose ./labs/course ./labs/examples ./labs/grade ./nodes/cluster/gosim ./nodes/guest \
+	./cmd/bugbench ./cmd/mutants ./internal/ci ./labs/compose/composetest ./labs/compose/internal/client \
+	./labs/explain/page ./labs/explain/page/internal/diagram ./labs/internal/browsertest ./labs/serve
 DESIGNS = $(addprefix ./labs/,analytics cdn controlplane edge graph identity lakehouse multicloud recommender rollout training)
-# make test runs only a fifth of the single faults of these designs.
+# make test runs only a fifth of the single faults and known bugs of these designs.
 MAIN = ./labs/multimaster ./labs/queue ./labs/settlement
 # make test also runs these tests of BUILDS, in which small ordinary programs and images run in the simulator.
 ORDINARY = ^Test(Ordinary|Guest|Images|AServiceRunsItsImage)
+# Of ./cmd/lab, it runs only the rules for the source code. make test-manual runs the other tests.
+RULES = RepositoryRules|IfHeaders|ReleasedGoName
 # except lists the packages $1 without the packages $2.
 except = $(filter-out $(patsubst ./%,faultlab/%,$2),$(shell go list $1))
 TEST = go test -vet=off -timeout 10m $(EXEC)
@@ -110,12 +114,12 @@ lint: format-check
 
 quick: format-check
 	go vet ./...
-	$(TEST) -short -skip '^TestSweep' $(call except,$(QUICK),$(REAL) $(COMPILING))
+	$(TEST) -short -skip '^TestSweep|$(call exactly,$(SLOW))' $(call except,$(QUICK),$(REAL) $(COMPILING))
 
 test:
-	GOGC=$${GOGC:-400} $(TEST) -skip '^TestBuild' $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) $(MAIN) ./cmd/lab)
-	GOGC=$${GOGC:-400} $(TEST) -short $(MAIN) ./cmd/lab
-	$(TEST) -run '$(ORDINARY)' ./nodes/cluster/gosim ./labs/compose
+	GOGC=$${GOGC:-400} $(TEST) -skip '^TestBuild|$(call exactly,$(SLOW))' $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) $(MAIN) ./cmd/lab)
+	GOGC=$${GOGC:-400} $(TEST) -short $(MAIN)
+	$(TEST) -run '$(ORDINARY)|$(RULES)' ./nodes/cluster/gosim ./labs/compose ./cmd/lab
 
 one:
 	$(TEST) -count=1 -v -run '$(RUN)' $(or $(PKG),$(error name a package, as in: make one PKG=./nemesis RUN=SameSeed))

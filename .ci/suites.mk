@@ -1,6 +1,6 @@
 # The Makefile includes this file.
 #
-# make test-builds         the tests that compile Go programs or grade submissions
+# make test-builds         the tests that compile programs, grade submissions or start a browser
 # make test-designs        all designs under every fault, with their known bugs and probes
 # make lint-python         mypy and flake8 on the Python client helper, labs/examples and the course
 # make test-real           the tests that run nodes as processes in real time; keep the machine otherwise idle
@@ -8,7 +8,8 @@
 # make test-race           the concurrent packages under the race detector; needs a C compiler
 # make cpu-times           the CPU seconds of each test of TARGET=test, the longest last
 # make test-docker         the designs, compose files and the manual in containers; skipped with a message without Docker
-# make test-docker-brief   the part of test-docker that fits in CI
+# make test-docker-brief   the part of test-docker that fits in CI; also test-builds-brief, test-manual-brief, test-race-brief
+# make test-rest           .ci/slow-tests, and the pages and races that the brief targets leave out
 # make test-examples       every verdict of labs/examples, and the cleanup after runs; needs the packages in .ci/setup.sh
 # make test-servers        etcd, nats-server, hashicorp/raft, Galera, RabbitMQ, HAProxy and docker/* in the simulator;
 #                          SEEDS=50 seeds per set, RUN=Etcd for some tests
@@ -36,7 +37,7 @@
 .PHONY: lint-python test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 \
 	test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record \
 	test-regressions test-projects test-glomers test-sweeps test-bugbench test-toolchains test-cross test-track-record \
-	cpu-times bench bench-bugs mutants cross
+	test-builds-brief test-manual-brief test-race-brief test-rest cpu-times bench bench-bugs mutants cross
 
 BENCH = .
 # LONG runs the tests of .ci/long, which may get only the CPU time that other suites leave.
@@ -44,6 +45,8 @@ LONG = go test -vet=off -count=1 -v -timeout 6h $(EXEC)
 # due returns every tenth word of $1 in a rotation, and otherwise all words. It follows rotation.Due.
 due = $(if $(LAB_ROTATION),$(shell printf '%s\n' $1 | awk '(NR - 1) % 10 == $(LAB_ROTATION) % 10'),$1)
 alternatives = $(subst $() ,|,$(strip $1))
+exactly = ^($(call alternatives,$1))$$
+SLOW = $(shell grep ^Test .ci/slow-tests)
 # The tests named TestCompose... in these packages start compose files, with images made from Debian's packages.
 COMPOSE = ./cmd/internal/cli ./labs/compose/... ./nodes/cluster/docker
 # test-compose runs those tests with LAB_DOCKER=$1 and the arguments $2. The expression $3 may choose some of them.
@@ -62,6 +65,14 @@ test-builds:
 	$(TEST) $(BUILDS)
 	$(TEST) -run '^TestBuild' ./cmd/internal/cli
 
+# These packages grade a fixed part of their programs. make test-slow and make test-projects rotate through all of them.
+GRADING = ./labs/course ./labs/grade
+
+test-builds-brief:
+	$(TEST) -timeout 20m -skip '$(call exactly,$(SLOW))' $(filter-out $(GRADING),$(BUILDS))
+	LAB_ROTATION=0 $(TEST) -skip '$(call exactly,$(SLOW))' $(GRADING)
+	$(TEST) -timeout 20m -skip '$(call exactly,$(SLOW))' -run '^TestBuild' ./cmd/internal/cli
+
 test-designs:
 	$(LONG) $(DESIGNS) $(MAIN) -reached 60
 	LAB_PLAYGROUND=1 $(LONG) ./labs/serve -run 'EveryKnownBug|EveryPhase|EveryRequest'
@@ -70,8 +81,8 @@ test-real:
 	$(TEST) $(REAL)
 
 # These packages share memory between goroutines.
-CONCURRENT = ./internal/pool ./checker/history ./checker/linear ./labs/campaign ./labs/serve ./labs/compose/internal/client \
-	./labs/compose/internal/harness ./nodes/host ./nodes/server ./nodes/powerfs ./nodes/cluster/live \
+CORE = ./internal/pool ./checker/history ./checker/linear ./labs/serve ./nodes/host ./nodes/server ./nodes/cluster/live
+CONCURRENT = $(CORE) ./labs/campaign ./labs/compose/internal/client ./labs/compose/internal/harness ./nodes/powerfs \
 	./nodes/cluster/docker/holder ./nodes/cluster/docker/internal/linesink $(call except,./cmd/internal/...,./cmd/internal/cli)
 # Only the race detector needs cgo, not the programs that tests build. By default, it delays the exit of each process by 1 s.
 RACE = CGO_ENABLED=1 $(TEST) -race -short -exec 'env CGO_ENABLED=0 GORACE=atexit_sleep_ms=0'
@@ -82,8 +93,25 @@ test-race:
 	$(RACE) $(CONCURRENT)
 	$(RACE) -run '^TestRace' ./labs ./nodes/cluster/process
 
+test-race-brief:
+	$(RACE) $(CORE)
+
 test-manual:
 	$(TEST) -timeout 20m ./cmd/lab
+
+# The commands of these pages take turns. Those of the README, docs/start and docs/develop run for every commit.
+PAGES = $(shell git grep -lE '^```(sh|console)$$' -- docs/guides docs/reference ':(glob)labs/*/*.md')
+page-tests = $(call alternatives,$(addprefix ^TestManualsCommands/,$1))
+packages-of = $(sort $(dir $(addprefix ./,$(shell git grep -lwE '^func ($(call alternatives,$1))' -- '*_test.go'))))
+
+test-manual-brief:
+	$(TEST) -timeout 20m -skip '$(call exactly,$(SLOW))|$(call page-tests,$(PAGES))' ./cmd/lab
+
+# A test that is due runs all its cases. The race detector compiles most of the program again, so it has only rotation 7.
+test-rest:
+	LAB_ROTATION= $(LONG) -run '$(call exactly,$(call due,$(SLOW)))|$(call page-tests,$(call due,$(PAGES)))' \
+		$(sort ./cmd/lab/ $(call packages-of,$(call due,$(SLOW))))
+	$(if $(filter %7,$(or $(LAB_ROTATION),7)),$(MAKE) test-race LAB_ROTATION=)
 
 test-disks:
 	LAB_EXT4_SEEDS=$(or $(SEEDS),50) $(LONG) ./nodes/internal/crashfs

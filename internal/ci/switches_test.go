@@ -146,6 +146,25 @@ func TestTenRotationsNameEveryComposeTest(t *testing.T) {
 	}
 }
 
+func TestTenRotationsRunTheSlowTestsAndPagesThatCISkips(t *testing.T) {
+	needRepository(t)
+	var commands string
+	for number := range rotation.Cycle {
+		commands += output(t, root, "make", "--dry-run", "test-rest", fmt.Sprint("LAB_ROTATION=", number))
+	}
+	brief := output(t, root, "make", "--dry-run", "test-manual-brief")
+	for _, name := range append(regexp.MustCompile(`Test[\w/.-]+`).FindAllString(brief, -1), " -race ") {
+		if !strings.Contains(commands, name) {
+			t.Errorf("no rotation of make test-rest has %s", name)
+		}
+	}
+	for _, name := range regexp.MustCompile(`(?m)^Test\w+`).FindAllString(read(t, ".ci/slow-tests"), -1) {
+		if command(t, root, "git", "grep", "-qF", "func "+name+"(", "--", "*_test.go").Run() != nil {
+			t.Errorf(".ci/slow-tests lists %s, which does not exist", name)
+		}
+	}
+}
+
 func needRepository(t *testing.T) {
 	if command(t, root, "git", "ls-files", "--error-unmatch", "Makefile").Run() != nil {
 		t.Skip("*** SKIPPED: the scripts need a git repository")
