@@ -111,7 +111,7 @@ func (s stage) handout(l language, consensus string) folder {
 	if s.isRaft() {
 		consensus = raftstages.Name
 	}
-	// Detecting races doubles the cost of a run, which only a single node can afford.
+	// Detecting races multiplies the cost of a run, which only a single node can afford.
 	races := l.Go && !s.Cluster.Replicated()
 	if races {
 		l.Build = strings.Replace(l.Build, "build", "build -race=effects", 1)

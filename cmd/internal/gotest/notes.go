@@ -19,6 +19,11 @@ type note struct{ reason, cause, excerpt string }
 
 // addObservations adds the runtime's reports to a judged run. If leaksFail is false, a leak is only a note.
 func (o *outcome) addObservations(test string, leaksFail bool) {
+	for _, line := range o.lines {
+		if _, why, found := strings.Cut(line.Text, gosim.RaceLimitMark); found {
+			o.notes = append(o.notes, note{gosim.RaceLimitMark + why, why, ""})
+		}
+	}
 	if race := firstRace(o.lines); race != "" {
 		o.notes = append(o.notes, note{"a data race happened", "race", race})
 	}
