@@ -89,6 +89,15 @@ func TestAnotherVersionNeedsAnOverride(t *testing.T) {
 	x.grade("a.yaml --check --any-version", 0, "warning: a.yaml requires lab 0.9")
 }
 
+func TestThePinOfReleasedCoursesCausesAWarning(t *testing.T) {
+	x := newTeacher(t, map[string]string{
+		"a.yaml": echoAssignment + fairTasks + "lab-version: 1.1\n",
+		"b.yaml": echoAssignment + fairTasks + "lab-version: 1.1.0\n",
+	})
+	x.grade("a.yaml --check", 0, "warning: a.yaml requires lab 1.1")
+	x.grade("b.yaml --check", cmd.Usage, "requires lab 1.1.0")
+}
+
 func TestAClassIsGradedFromItsExportAndResumed(t *testing.T) {
 	var export bytes.Buffer
 	z := zip.NewWriter(&export)

@@ -18,13 +18,21 @@ import (
 	"faultlab/nodes/cluster/sim"
 )
 
+// advisoryPin causes only a warning. Version 1.1 wrote it into every course, and those courses must keep working.
+const advisoryPin = "1.1"
+
+// refusesVersion reports whether grading an assignment with this version of lab needs --any-version.
+func refusesVersion(a *grade.Assignment) bool {
+	return !a.Allows(versionID()) && a.LabVersion != advisoryPin
+}
+
 // checkVersion refuses an assignment that is pinned to another version of lab, unless --any-version is given.
 func (m *grader) checkVersion() error {
 	if m.assignment.Allows(versionID()) || m.inClass {
 		return nil
 	}
 	mismatch := fmt.Sprintf("%s requires lab %s, and this is lab %s", m.path, m.assignment.LabVersion, versionID())
-	if !m.anyVersion {
+	if !m.anyVersion && refusesVersion(m.assignment) {
 		return usage.Errorf("%s\nUse that version, or pass --any-version to grade with this one; "+
 			"the points may differ.", mismatch)
 	}

@@ -25,7 +25,7 @@ func (r *router) inspectGrade(ctx context.Context, args []string) {
 		return
 	}
 	a, err := grade.Read(args[0])
-	if err != nil || a.Hunt != nil || !a.Allows(versionID()) && !r.isSet("any-version") {
+	if err != nil || a.Hunt != nil || refusesVersion(a) && !r.isSet("any-version") {
 		return
 	}
 	var submissions []grade.Submission
