@@ -26,6 +26,8 @@ func newSnapshot(t *testing.T) snapshot {
 	do := func(dir, command string) {
 		c := exec.Command("bash", "-euo", "pipefail", "-c", command)
 		c.Dir, c.Env = dir, append(os.Environ(), "TO="+l.repository)
+		// Examples take seeds from the commit, so its hash must depend only on the files.
+		c.Env = append(c.Env, "GIT_AUTHOR_DATE=2026-01-01T00:00:00Z", "GIT_COMMITTER_DATE=2026-01-01T00:00:00Z")
 		if out, err := c.CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v\n%s", command, err, out)
 		}
