@@ -144,6 +144,9 @@ func (lost *loss) refute(l *lists, n int) history.Result {
 	case w.first.by >= 0:
 		ops = append(ops, w.first.by)
 		how = l.name(w.first.by).Text + " had already read it"
+		if l.txns[w.first.by].Call > l.txns[lost.missed].Return {
+			how = l.name(w.first.by).Text + " read it afterwards, so the earlier read may be stale"
+		}
 	case lost.later >= 0:
 		ops = append(ops, lost.later)
 		how = l.name(lost.later).Text + " appended a later value, which is present"

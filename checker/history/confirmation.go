@@ -45,7 +45,7 @@ func (c *Confirmation) Results() *Confirmation {
 	return results
 }
 
-// String says what Porcupine confirmed: "Porcupine confirmed 3 of 5 linearizable objects".
+// String says what Porcupine confirmed: "Porcupine confirmed 3 of 5 linearizable objects (2 exceeded its budget)".
 func (c Confirmation) String() string {
 	var parts []string
 	count := func(confirmed, all int, noun string) {
@@ -58,5 +58,10 @@ func (c Confirmation) String() string {
 	}
 	count(c.ConfirmedCounterexamples, c.Counterexamples, "counterexample")
 	count(c.Confirmed, c.Objects, "linearizable object")
-	return "Porcupine confirmed " + cmp.Or(strings.Join(parts, " and "), "nothing")
+	text := "Porcupine confirmed " + cmp.Or(strings.Join(parts, " and "), "nothing")
+	undecided := c.Objects - c.Confirmed + c.Counterexamples - c.ConfirmedCounterexamples
+	if undecided > 0 && c.Disagreement == "" {
+		text += fmt.Sprintf(" (%d exceeded its budget)", undecided)
+	}
+	return text
 }

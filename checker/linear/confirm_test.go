@@ -72,6 +72,9 @@ func TestPorcupineConfirmsAsManyObjectsAsFitItsSteps(t *testing.T) {
 		if c.Objects != 10 || c.Confirmed != want || c.Disagreement != "" {
 			t.Errorf("%d steps: %v, %q; want %d confirmed", steps, c, c.Disagreement, want)
 		}
+		if gap := fmt.Sprintf("(%d exceeded its budget)", 10-want); strings.HasSuffix(c.String(), gap) != (want < 10) {
+			t.Errorf("%d steps: %v", steps, c)
+		}
 	}
 }
 
