@@ -89,6 +89,7 @@ func BenchmarkHead(b *testing.B) {
 	key := keyOf("l1").Public().(ed25519.PublicKey)
 	b.ResetTimer()
 	for range b.N {
+		clear(l.recent)
 		h, err := l.head(d, benchSize)
 		if err != nil || !ed25519.Verify(key, HeadBytes(&h), h.Sig) {
 			b.Fatal(err)

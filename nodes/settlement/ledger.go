@@ -187,7 +187,7 @@ func (l *ledger) head(env nodes.Env, size uint64) (Head, error) {
 // because many queries get the same head.
 type signer struct {
 	key    ed25519.PrivateKey
-	recent map[string][]byte // by message
+	recent map[string][]byte `inspect:"-"` // by message
 }
 
 const recentSignatures = 256
