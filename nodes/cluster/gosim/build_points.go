@@ -46,7 +46,7 @@ func (f buildFlags) pointFlags(goroot string, raced ...string) buildFlags {
 			standard = append(standard, flag)
 		}
 	}
-	if raced != nil {
+	if raced != nil && !slices.Contains(raced, "std") {
 		for _, pattern := range overlay.RacePackages() {
 			standard = append(standard, buildFlag{"gcflags", pattern + "=" + overlay.RaceFlags})
 		}
