@@ -247,7 +247,7 @@ func TestBuildAndRunTheRegressionOfAGoTest(t *testing.T) {
 	edit("promise:", "open: not fixed yet\npromise:")
 	goLab(t, "go test ./bad -run Flaky --seed next --seeds 20 --known regress --store runs", Held,
 		"1 known to fail", "seeds 21 to 40")
-	goLab(t, "regress regress --measure", Held, "breaks still", "of 200 fresh seeds")
+	goLab(t, "regress regress --measure", Held, "breaks still", "fresh seeds hit the bug")
 	edit("FIXED=no", "FIXED=yes")
 	goLab(t, "regress regress", Held, "holds now", "power 99")
 	edit("seeds:", "seedz:")
