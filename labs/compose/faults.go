@@ -99,7 +99,7 @@ func (d description) addFaults(lab *labs.Lab) {
 		labs.Administer{}, labs.AdministerOK{}, labs.AdminCall{}, labs.AdminNeverWorked{},
 	})
 	if d.Simulated {
-		lab.System.Bodies = append(lab.System.Bodies, gosim.Unsupported{})
+		lab.System.Bodies = append(lab.System.Bodies, gosim.Unsupported{}, gosim.RaceLimit{})
 	}
 	d.addDrains(lab)
 }

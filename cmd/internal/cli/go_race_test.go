@@ -156,4 +156,11 @@ func TestBuildAServerWithAnUnlockedMap(t *testing.T) {
 	goLab(t, "replay --exact", Failed, "the replay has the same bytes")
 	goLab(t, run+"--set race=effects", Failed, "valid-reads was violated")
 	goLab(t, run+"--set race=often", Usage, "true, false or effects")
+
+	put(t, "server/limit.go", `package main
+		import "time"
+		var cells [9000]int
+		var _ = time.AfterFunc(2*time.Second, func() { for i := range cells { go func() { cells[i]++ }() } })`)
+	goLab(t, run+"--set race=effects", Failed, "db reported that the race detector may have missed races")
+	goLab(t, "check", Failed)
 }

@@ -16,12 +16,13 @@ const RaceEffects = "effects"
 // RaceLimitMark starts the line that a program prints when its race detector reaches a limit. The reason follows.
 const RaceLimitMark = overlay.RaceLimitMark
 
-// raceLimit is the event of a line with [RaceLimitMark].
-type raceLimit struct {
+// RaceLimit is the event of a line with [RaceLimitMark].
+type RaceLimit struct {
 	Why string `json:"why"`
 }
 
-func (l raceLimit) Warning() string { return "reported that " + RaceLimitMark + l.Why }
+// Warning describes the event in one line for the run's report.
+func (l RaceLimit) Warning() string { return "reported that " + RaceLimitMark + l.Why }
 
 // ParseRace returns "true", "false" or [RaceEffects] for a value of -race. The empty text means false.
 func ParseRace(text string) (value string, valid bool) {

@@ -124,7 +124,8 @@ func (p *TestPackage) Run(ctx context.Context, r TestRun) (e TestExit, err error
 	spec.Topology.Members = []nodes.Member{{ID: testMachine, Region: "here", Zone: "here"}}
 	latency, slowSync := testLatency(r.Seed)
 	options := Options{Date: r.Date, latency: latency, callLimit: noCallLimit, test: p.settings(r)}
-	if setPolicy(options.test, r.Schedule, r.Seed); options.test.ByPriority {
+	setPolicy(options.test, r.Schedule, r.Seed)
+	if options.test.ByPriority {
 		options.Preemption = 5000 // each preemption changes a priority, and few changes let one goroutine run far ahead
 	}
 	c, err := Start(spec, []Service{p.service(r)}, options)
