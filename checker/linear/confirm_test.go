@@ -110,3 +110,14 @@ func TestPictureShowsMarkupAsText(t *testing.T) {
 		t.Errorf("the state is %s", state)
 	}
 }
+
+func TestPanicOfABranchingModelLeavesTheObjectUnconfirmed(t *testing.T) {
+	model := func(string) Model[string] {
+		return Model[string]{Branch: func(string, any, any) ([]string, error) { panic("the budget is spent") }}
+	}
+	c := history.Confirmation{Steps: 1000}
+	Confirm(model, writeThenRead("x", "1"), Report{Verdict: history.Pass}, Budget{Confirm: &c})
+	if c.Objects != 1 || c.Confirmed != 0 || c.Disagreement != "" {
+		t.Errorf("got %#v, want one unconfirmed object", c)
+	}
+}

@@ -61,7 +61,9 @@ func asPorcupine[S comparable](m *Model[S], pay func() bool) porcupine.Model {
 			DescribeOperation: describe,
 			DescribeState:     show,
 		}
-		return branching.ToModel()
+		model := branching.ToModel()
+		model.StepContext = nil // Porcupine would prefer it to Step, which the callers wrap
+		return model
 	}
 	return porcupine.Model{
 		Init: func() any { return m.Init },
