@@ -49,7 +49,7 @@ var flagGroups = map[string][]group{
 	"go test": {
 		{"Seeds", "seed seeds for jobs"},
 		{"Simulated machine", "env date machine starve"},
-		{"Goroutines", "leaks switches"},
+		{"Goroutines", "schedule leaks switches"},
 		{"Regressions", "save known"},
 		{"Output", "store format quiet"},
 	},
