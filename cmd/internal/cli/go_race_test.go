@@ -12,6 +12,8 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/cmd/internal/gotest"
+	"faultlab/cmd/internal/terminal"
+	"faultlab/labs/maelstrom"
 )
 
 func TestBuildGoTestsWithRacesAndLeaks(t *testing.T) {
@@ -163,4 +165,26 @@ func TestBuildAServerWithAnUnlockedMap(t *testing.T) {
 		var _ = time.AfterFunc(2*time.Second, func() { for i := range cells { go func() { cells[i]++ }() } })`)
 	goLab(t, run+"--set race=effects", Failed, "db reported that the race detector may have missed races")
 	goLab(t, "check", Failed)
+}
+
+func TestBuildANodeThatReachesALimitOfTheRaceDetector(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("../../../labs/maelstrom/start/go")); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+	put(t, "limit.go", `package main
+		var cells [9000]int
+		func init() { for i := range cells { go func() { cells[i]++ }() } }`)
+	goLab(t, "build -race -o node .", Held)
+	run := strings.Fields("run echo --bin ./node --nodes 1 --time 5s --nemesis none")
+	status, out, errs := labOf(t, t.Context(), maelstrom.EchoLab(), terminal.Screen{Width: 80}, run...)
+	if status != Held {
+		t.Fatalf("status %d:\n%s%s", status, out, errs)
+	}
+	logs, _ := filepath.Glob("store/latest/nodes/*/log")
+	if len(logs) != 1 {
+		t.Fatalf("logs: %q", logs)
+	}
+	wantAll(t, contents(t, logs[0]), "the race detector may have missed races")
 }

@@ -55,7 +55,7 @@ func startNodes(ctx context.Context, spec nodes.Spec, program Program, root *Roo
 		services = append(services, Service{ID: id, Program: program, Root: root, Mounts: []Mount{{Target: nodeFolder}}})
 	}
 	if spec.Observer != nil {
-		spec.Observer = withoutUnsupported{spec.Observer}
+		spec.Observer = withoutWarnings{spec.Observer}
 	}
 	if c.Cluster, err = newCluster(spec, system, services, Options{Exited: c.exitedByItself}); err != nil {
 		return nil, err
@@ -77,12 +77,14 @@ func startNodes(ctx context.Context, spec nodes.Spec, program Program, root *Roo
 	return c, nil
 }
 
-// withoutUnsupported is an observer that drops [Unsupported] events, so that unsupported calls appear only in the log.
+// withoutWarnings is an observer that drops [Unsupported] and [RaceLimit] events, so that they appear only in the log.
 // Checkers would take any event as a sign that the lab's built-in node is running.
-type withoutUnsupported struct{ nodes.Observer }
+type withoutWarnings struct{ nodes.Observer }
 
-func (o withoutUnsupported) Event(at time.Duration, id nodes.ID, event any) {
-	if _, unsupported := event.(Unsupported); !unsupported {
+func (o withoutWarnings) Event(at time.Duration, id nodes.ID, event any) {
+	switch event.(type) {
+	case Unsupported, RaceLimit:
+	default:
 		o.Observer.Event(at, id, event)
 	}
 }
