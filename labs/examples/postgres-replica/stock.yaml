@@ -5,3 +5,4 @@ x-lab:
   nodes: [primary]
   rate: 200
   set: {isolation: serializable}
+  nemesis: [partition, power-loss, kill, pause, slow, loss] # not failover, because the client uses only "primary"
