@@ -35,7 +35,7 @@ func TestBuildGoTestsWithEachSchedulingPolicy(t *testing.T) {
 	goLab(t, schedules+"--schedule often", Usage, "expected mixed, rare, frequent or priority")
 
 	const search = schedules + "-run LockOrder --seeds 40 --switches"
-	if goLab(t, search, Failed) != goLab(t, search, Failed) {
+	if first, second := goLab(t, search, Failed), goLab(t, search, Failed); first != second {
 		t.Error("the same seeds gave different switches")
 	}
 	goLab(t, search+" --save regress --store runs", Failed)
