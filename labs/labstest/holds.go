@@ -92,6 +92,9 @@ func (x Trial) examine(t *testing.T, c Case, always func(id string, c Case) bool
 		return defects, gaps
 	}
 	for i, j := range x.blind(run) {
+		if j.Verdict == history.Pass && run.Judged[i].Verdict == history.NotJudged {
+			continue // the run lacks a kind of sample that only events reveal; the loop above has decided whether it may
+		}
 		if j.Tier == labs.TierGuarantee && !j.Inside && j.Verdict != run.Judged[i].Verdict {
 			// Events can add samples, or require more of them.
 			byChance := unsuspicious(j) && unsuspicious(run.Judged[i])
