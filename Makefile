@@ -119,7 +119,7 @@ quick: format-check
 
 test:
 	GOGC=$${GOGC:-400} $(TEST) -skip '^TestBuild|$(call exactly,$(SLOW))' $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) $(MAIN) ./cmd/lab)
-	GOGC=$${GOGC:-400} $(TEST) -short $(MAIN)
+	GOGC=$${GOGC:-400} $(TEST) -short $(MAIN) -fewer-bugs
 	$(TEST) -run '$(ORDINARY)|$(RULES)' ./nodes/cluster/gosim ./labs/compose ./cmd/lab
 
 one:

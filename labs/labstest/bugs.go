@@ -12,11 +12,12 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/internal/conviction"
-	"faultlab/internal/rotation"
 	"faultlab/internal/soften"
 	"faultlab/labs"
 	"faultlab/nodes"
 )
+
+var fewerBugs = flag.Bool("fewer-bugs", false, "test only a fifth of the known bugs")
 
 var medians = flag.Int("medians", 0, "run this many seeds of each bug, and log the median number that catches it")
 
@@ -24,7 +25,8 @@ var medians = flag.Int("medians", 0, "run this many seeds of each bug, and log t
 const storedSeeds = "testdata/convictions.txt"
 
 // Bugs asserts that every known bug is caught within its stated number of seeds, by a guarantee that it is declared to violate.
-// An implementation check counts only for a bug that clients cannot observe. The flag -short omits most bugs.
+// An implementation check counts only for a bug that clients cannot observe.
+// The flag -fewer-bugs omits most bugs.
 //
 // If the package has a file testdata/convictions.txt, the seed that the file gives for a bug is tried first. Bugs writes
 // that file only if the environment variable LAB_RENEW_CONVICTIONS is set.
@@ -34,8 +36,8 @@ const storedSeeds = "testdata/convictions.txt"
 func (x Trial) Bugs(t *testing.T) {
 	for i, bug := range x.Lab.System.Bugs {
 		t.Run(bug.Name, func(t *testing.T) {
-			if testing.Short() && rotation.Full() && i%shortPeriod != 0 {
-				t.Skip("this bug is tested only without -short")
+			if *fewerBugs && i%shortPeriod != 0 {
+				t.Skip("this bug is tested only without -fewer-bugs")
 			}
 			t.Parallel()
 			if *medians > 0 {
