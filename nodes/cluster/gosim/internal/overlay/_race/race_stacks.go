@@ -38,7 +38,8 @@ func labFrameAt(frame uintptr) *labFrame {
 // labPush returns the stack that extends parent with a call at the address pc.
 func labPush(parent, pc uint32) uint32 {
 	s := labShadow
-	head := &s.callOf[uint16(parent*0x9e3779b1>>16+pc>>3)] // the calls of one function share cache lines
+	// A small tree touches only the first table. The calls of one function share cache lines.
+	head := &s.callOf[parent>>16][uint16(parent*0x9e3779b1>>16+pc>>3)]
 	for i := *head; i != 0; i = s.calls[i].next {
 		if c := &s.calls[i]; c.pc == pc && c.parent == parent {
 			return c.stack

@@ -18,7 +18,7 @@ type labTables struct {
 	callCount              uint32
 	frames                 [1 << 10]labFrame
 	slots                  [labSlots]labSlot
-	callOf                 [1 << 16]uint32 // the heads of a hash table's chains
+	callOf                 [1 << (64 - labStackBit - 16)][1 << 16]uint32 // hash tables, by the parent's index
 	pageOf                 [1 << 22]labBlock
 	calls                  [1 << (64 - labStackBit)]labCall
 }
@@ -59,7 +59,7 @@ func labStartDetector() {
 
 func labResetShadow() {
 	const noReserve, spare = 0x4000, 16 << 20 // one event allocates less than spare
-	size := 192<<20 + uintptr(min(labShared().MemoryLimit/2, 64<<30))
+	size := 200<<20 + uintptr(min(labShared().MemoryLimit/2, 64<<30))
 	if s := labShadow; s != nil {
 		labReportLimit(labMemoryLimit)
 		for _, slot := range s.slots[:s.slotCount] {
