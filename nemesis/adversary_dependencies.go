@@ -12,15 +12,16 @@ func (a *adversary) hasHTTP() bool { return len(a.http) > 0 }
 // misbehave injects each form of HTTP fault in turn, so that a short set tries all of them. One of the faults is long
 // enough to outlast a caller's retries. The missing answer comes last, because it blocks the caller until its timeout.
 func (a *adversary) misbehave() {
-	long := oneOf(a.r, httpForms)
-	for _, form := range httpForms {
-		x := oneOrZero(a.r, only(a.http, func(x *source) bool {
+	sources := func(form string) []*source {
+		return only(a.http, func(x *source) bool {
 			implied, _ := httpFault.implies(x.kind.set)
 			return cmp.Or(x.form, implied, form) == form
-		}))
-		if x == nil {
-			continue
-		}
+		})
+	}
+	forms := only(httpForms, func(form string) bool { return len(sources(form)) > 0 })
+	long := oneOf(a.r, forms)
+	for _, form := range forms {
+		x := oneOf(a.r, sources(form))
 		f, _ := a.pick(a.r, x.kind, form)
 		f.from = x
 		lasts := a.duration(250*time.Millisecond, time.Second)

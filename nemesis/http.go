@@ -16,6 +16,7 @@ import (
 
 const takesStatus = "502, 503, 504 or 429"
 
+// httpForms ends with NoAnswer, as [adversary.misbehave] requires.
 var httpForms = []string{gateway.ErrorBefore, gateway.ErrorAfter, gateway.CutBody, gateway.NoAnswer}
 
 var httpFault = Kind{
