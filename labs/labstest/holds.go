@@ -24,7 +24,7 @@ const (
 	seedsPerRotation = 100
 	// faultPeriod is the number of rotations in which a case with one fault runs once.
 	faultPeriod = 3
-	// With -short, one in shortPeriod of those cases runs.
+	// With -short, one in shortPeriod of those cases runs. The same holds for bugs with -fewer-bugs.
 	shortPeriod = 5
 )
 
@@ -92,8 +92,8 @@ func (x Trial) examine(t *testing.T, c Case, always func(id string, c Case) bool
 		return defects, gaps
 	}
 	for i, j := range x.blind(run) {
-		if j.Verdict == history.Pass && run.Judged[i].Verdict == history.NotJudged {
-			continue // the run lacks a kind of sample that only events reveal; the loop above has decided whether it may
+		if j.Verdict == history.Pass && run.Judged[i].Verdict == history.NotJudged && c.Time < time.Minute {
+			continue // a short run may lack a kind of sample that only events reveal
 		}
 		if j.Tier == labs.TierGuarantee && !j.Inside && j.Verdict != run.Judged[i].Verdict {
 			// Events can add samples, or require more of them.
