@@ -9,4 +9,5 @@ x-lab:
     synchronous_commit: "on"
     commits: mixed # transactions that write an odd key do not wait for the replica; with "uniform", all of them wait
     reads: any # or primary
+  # This list replaces the default, so it also omits the faults that only the simulator has.
   nemesis: [partition, power-loss, kill, pause, slow, loss] # not failover, because the client always writes to "primary"

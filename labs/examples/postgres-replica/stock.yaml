@@ -5,4 +5,5 @@ x-lab:
   nodes: [primary]
   rate: 200
   set: {isolation: serializable}
+  # This list replaces the default, so it also omits the faults that only the simulator has.
   nemesis: [partition, power-loss, kill, pause, slow, loss] # not failover, because the client uses only "primary"
