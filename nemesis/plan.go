@@ -174,6 +174,9 @@ func ReadWholePlan(r io.Reader) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
+	if p.Format == 0 {
+		return Plan{}, fmt.Errorf(`%s: a plan needs the field "format" with the value 1`, name)
+	}
 	if p.Format != 1 {
 		return Plan{}, fmt.Errorf(`%s: "format" is %d, but this version reads only format 1`, name, p.Format)
 	}

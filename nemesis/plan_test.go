@@ -137,7 +137,7 @@ func TestInvalidPlanIsRejectedWithNameAndLocation(t *testing.T) {
 		"{\"format\":1,\n\n\"faults\":[{\"at_ns\":\"3s\"}]}": ":3:23: the field faults.at_ns has a JSON string, but needs the type time.Duration",
 		"{\"format\":1,\n\"faults\":[{\"then\":3}]}":         `:2:22: unknown field "then"`,
 		`{"format":2,"faults":[]}`:                           `: "format" is 2, but this version reads only format 1`,
-		`{"faults":[]}`:                                      `: "format" is 0, but this version reads only format 1`,
+		`{"faults":[]}`:                                      `: a plan needs the field "format" with the value 1`,
 		"{\"format\":1,\"faults\":[]}\n{}":                   ":1:24: unexpected text after the plan: a file may hold only one plan",
 	} {
 		name := filepath.Join(t.TempDir(), "plan.json")
