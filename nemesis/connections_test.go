@@ -73,11 +73,11 @@ func TestOneRunHasEveryHTTPFormThatItsSpecAllows(t *testing.T) {
 					forms = append(forms, f.Form)
 				}
 			}
-			if !slices.ContainsFunc(s[:len(want)], func(f Fault) bool { return f.For >= 2*time.Second }) {
-				t.Errorf("%s, seed %d: the first round has no long fault", spec, seed)
-			}
 			if err := s.Validate(g, s.Phase(over)); err != nil || !slices.Equal(forms, want) {
 				t.Fatalf("%s, seed %d: forms %q, error: %v", spec, seed, forms, err)
+			}
+			if !slices.ContainsFunc(s[:len(want)], func(f Fault) bool { return f.For >= 2*time.Second }) {
+				t.Errorf("%s, seed %d: the first round has no long fault", spec, seed)
 			}
 		}
 	}

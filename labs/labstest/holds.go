@@ -24,8 +24,10 @@ const (
 	seedsPerRotation = 100
 	// faultPeriod is the number of rotations in which a case with one fault runs once.
 	faultPeriod = 3
-	// With -short, one in shortPeriod of those cases runs. The same holds for bugs with -fewer-bugs.
+	// With -short, one in shortPeriod of those cases runs. With -fewer-bugs, one in shortPeriod bugs runs.
 	shortPeriod = 5
+	// fullLength is the length of a run for which the sample thresholds are set.
+	fullLength = time.Minute
 )
 
 // Holds asserts that without a bug no guarantee fails or stays unknown, under any faults. It runs four seeds with all
@@ -37,9 +39,9 @@ const (
 func (x Trial) Holds(t *testing.T, always func(id string, c Case) bool) {
 	var cases []Case
 	for seed := uint64(1); seed <= 4; seed++ {
-		cases = append(cases, Case{"all", seed, time.Minute})
+		cases = append(cases, Case{"all", seed, fullLength})
 	}
-	cases = append(cases, Case{"none", 1, time.Minute})
+	cases = append(cases, Case{"none", 1, fullLength})
 	for i, spec := range x.Lab.Faults {
 		cases = append(cases, Case{spec, uint64(10 + i), 40 * time.Second})
 	}
@@ -92,7 +94,7 @@ func (x Trial) examine(t *testing.T, c Case, always func(id string, c Case) bool
 		return defects, gaps
 	}
 	for i, j := range x.blind(run) {
-		if j.Verdict == history.Pass && run.Judged[i].Verdict == history.NotJudged && c.Time < time.Minute {
+		if j.Verdict == history.Pass && run.Judged[i].Verdict == history.NotJudged && c.Time < fullLength {
 			continue // a short run may lack a kind of sample that only events reveal
 		}
 		if j.Tier == labs.TierGuarantee && !j.Inside && j.Verdict != run.Judged[i].Verdict {
@@ -128,8 +130,8 @@ func acceptable(j labs.Judged, c Case, required bool) bool {
 	case history.NotJudged:
 		return !required || j.Inapplicable
 	case history.Undetermined:
-		// Sample thresholds are set for the default length, so a shorter run may have too few samples.
-		return !required && j.Chance && c.Time < time.Minute
+		// A shorter run may have too few samples.
+		return !required && j.Chance && c.Time < fullLength
 	}
 	return j.Verdict == history.Pass
 }
