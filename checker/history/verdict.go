@@ -38,7 +38,7 @@ func (v *Verdict) UnmarshalText(text []byte) error {
 type Result struct {
 	Verdict  Verdict        `json:"verdict"`
 	Reason   string         `json:"reason"`             // a sentence that a person can act on
-	Ops      []int          `json:"ops,omitempty"`      // the fewest operations that show it, by index
+	Ops      []int          `json:"ops,omitempty"`      // the operations that show it, by index
 	Evidence map[string]any `json:"evidence,omitempty"` // machine-readable details; never nondeterministic floats
 
 	// The next fields describe a violation, so that no program has to read Reason. All are optional. They are not saved,
