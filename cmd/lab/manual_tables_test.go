@@ -155,7 +155,7 @@ var explained = []string{
 	"nodes | the trace has | replayed",
 	"read | default | `initial` | `unobserved`",
 	"the history has | result",
-	"tier | what it describes | when it counts",
+	"tier | what it describes | when it counts by default",
 	"the call that failed | what is doubted",
 	"check | the violation is doubted if",
 	"operation | result",
