@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"maps"
 	"math"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -107,7 +108,12 @@ func (s savedSet) knownSignatures() map[string]bool {
 // findSets reads the multi-seed runs saved under dirs, and returns them sorted by seed.
 func findSets(dirs []string) (sets []savedSet, err error) {
 	for _, dir := range dirs {
-		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		root := dir
+		info, err := os.Stat(dir)
+		if err == nil && info.IsDir() {
+			root += string(filepath.Separator) // so that WalkDir follows a link such as store/latest
+		}
+		err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 			if err == nil && d.IsDir() && strings.HasPrefix(d.Name(), ".unfinished-") { // left by a process that was killed
 				return fs.SkipDir
 			}

@@ -46,6 +46,7 @@ func TestAMissingOrIncompletePartIsNamed(t *testing.T) {
 		want   string
 	}{
 		{"new", Held, "seeds 11 to 17: 7 runs"},
+		{"new/1/latest new/2/latest new/3/latest", Held, "seeds 11 to 17: 7 runs"},
 		{"new/1 old/2 new/3", Held, "seeds 11 to 17: 7 runs"},
 		{"new/2 new/3", Unknown, "5 of 7 runs were done; missing: part 1/3 (seeds 11 to 12)"},
 		{"new/1 new/3", Unknown, "missing: part 2/3 (seeds 13 to 14)"},
