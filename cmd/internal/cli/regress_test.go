@@ -198,6 +198,9 @@ func TestGitHubFormatHasOneAnnotationPerGuarantee(t *testing.T) {
 	if err := xml.Unmarshal([]byte(contents(t, "lab.xml")), &s); err != nil || s.Time == "" || s.Cases[0].Time == "" {
 		t.Errorf("%v: %+v", err, s)
 	}
+	if s.Errors > 0 || strings.Contains(out, "all seeds") {
+		t.Errorf("the failed set is also reported as unknown, with %d JUnit errors:\n%s", s.Errors, out)
+	}
 	for _, c := range s.Cases {
 		if c.Failure != nil && !strings.HasPrefix(c.Failure.Text, c.Failure.Message) {
 			t.Errorf("the text lacks the reason: %+v", c.Failure)

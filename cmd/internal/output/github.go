@@ -60,7 +60,7 @@ func githubSet(w io.Writer, _ terminal.Screen, r Set) error {
 	for _, note := range advisoriesOf(set) {
 		p.Line(set.Lab + ": note: " + escape.Line(note.String()))
 	}
-	if set.Reason != "" {
+	if unknownOrIncomplete(set) {
 		p.annotate(history.Undetermined, set.Lab+", all seeds", set.Reason)
 	}
 	for _, note := range r.Notes {

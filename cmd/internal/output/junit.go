@@ -84,7 +84,7 @@ func junitSet(w io.Writer, _ terminal.Screen, r Set) error {
 		}
 	}
 	addKnown(s, set.Lab, groups, len(set.Runs))
-	if set.Reason != "" {
+	if unknownOrIncomplete(set) {
 		s.Add(set.Lab, "the set as a whole", history.Undetermined, set.Reason, labs.SetRule)
 	}
 	s.SetDuration(r.Took)

@@ -80,6 +80,11 @@ func (r campaignResult) unknownReason() string {
 	return ""
 }
 
+// unknownOrIncomplete reports whether the set's reason needs an entry beside those of its guarantees and runs.
+func unknownOrIncomplete(set *labs.Set) bool {
+	return set.Reason != "" && (set.Verdict != history.Fail || set.Sum.Runs-set.Sum.Interrupted < set.Seeds)
+}
+
 // regressionResults holds the results of all regressions.
 type regressionResults struct {
 	Format      int                 `json:"format"`
