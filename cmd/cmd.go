@@ -7,8 +7,7 @@ import (
 	"faultlab/labs"
 )
 
-// Exit statuses. A multi-seed run exits with the worst status of its runs. From worst to best: Internal, Usage, Cannot,
-// Failed, Unknown, Held.
+// Exit statuses. A multi-seed run exits with the status of its verdict, unless an error ends it.
 const (
 	Held     = cli.Held     // 0: every judged guarantee held
 	Failed   = cli.Failed   // 1: a guarantee failed, or a node under test broke
