@@ -29,7 +29,8 @@ COMMIT = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+change
 build = GOGC=$${GOGC:-400} go build -trimpath -buildvcs=false -ldflags "-s -w" -o $1 ./cmd/lab && \
 	go build -trimpath -buildvcs=false -ldflags "-s -w -X faultlab/cmd/internal/cli.commit=$(COMMIT) -X faultlab/cmd/internal/cli.source=$$(go tool buildid $1 | sed 's/.*\///')" -o $1 ./cmd/lab
 
-.PHONY: lab install uninstall package generate docs picture format-check lint quick one test clean $(SYSTEMS)
+.PHONY: lab install uninstall package generate docs picture format-check lint quick one test test-packages test-main-designs \
+	clean $(SYSTEMS)
 
 lab:
 	$(call build,lab)
@@ -81,7 +82,7 @@ picture: lab
 	{ ./lab explain --store $$store --quiet; \
 	$(headless) --window-size=1280,706 --screenshot=docs/explain.png file://$$store/latest/explain.html; }
 
-# These packages run programs in real time, so they must not share the cores with the simulator's tests.
+# These packages run programs in real time, so the simulator's tests may run beside them only at a low priority.
 REAL = ./nodes/cluster/process ./labs/maelstrom
 # make quick leaves out the designs' own suites. The golden hashes in ./labs still run every design.
 QUICK = ./internal/... ./checker/... ./nemesis/... ./nodes/... ./cmd/... ./labs ./labs/internal/... ./labs/report
@@ -117,10 +118,16 @@ quick: format-check
 	go vet ./...
 	$(TEST) -short -skip '^TestSweep|$(call exactly,$(SLOW))' $(call except,$(QUICK),$(REAL) $(COMPILING))
 
+# The two parts run at the same time, because each leaves a core idle while its last package runs.
 test:
+	@$(MAKE) --no-print-directory -j 2 test-packages test-main-designs
+
+test-packages:
 	GOGC=$${GOGC:-400} $(TEST) -skip '^TestBuild|$(call exactly,$(SLOW))' $(call except,./...,$(REAL) $(BUILDS) $(DESIGNS) $(MAIN) ./cmd/lab)
-	GOGC=$${GOGC:-400} $(TEST) -short $(MAIN) -fewer-bugs
-	$(TEST) -run '$(ORDINARY)|$(RULES)' ./nodes/cluster/gosim ./labs/compose ./cmd/lab
+	GOGC=$${GOGC:-400} $(TEST) -run '$(ORDINARY)|$(RULES)' ./nodes/cluster/gosim ./labs/compose ./cmd/lab
+
+test-main-designs:
+	GOGC=$${GOGC:-400} $(TEST) -p 1 -short $(MAIN) -fewer-bugs
 
 one:
 	$(TEST) -count=1 -v -run '$(RUN)' $(or $(PKG),$(error name a package, as in: make one PKG=./nemesis RUN=SameSeed))

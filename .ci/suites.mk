@@ -93,8 +93,9 @@ test-race:
 	$(RACE) $(CONCURRENT)
 	$(RACE) -run '^TestRace' ./labs ./nodes/cluster/process
 
+# The skipped tests are slow under the race detector. make test and make test-builds-brief run them without it.
 test-race-brief:
-	$(RACE) $(CORE)
+	$(RACE) -timeout 20m -skip '^Test(BugSwitches|EveryDesign|Exercises|Followed|Oversized|PageOfEvery|SavedRun)' $(CORE)
 
 test-manual:
 	$(TEST) -timeout 20m ./cmd/lab

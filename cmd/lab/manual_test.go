@@ -90,6 +90,7 @@ func blocks(page string) (all []block) {
 var bin string
 
 func TestMain(m *testing.M) {
+	os.Setenv("DPKG_DEB_COMPRESSOR_LEVEL", "1") // at the default level, each .deb of lab takes half a minute
 	status := m.Run()
 	os.RemoveAll(bin)
 	os.Exit(status)
@@ -103,7 +104,7 @@ func program(t testing.TB) string {
 		if bin, err = os.MkdirTemp("", "manual-"); err != nil {
 			t.Fatal(err)
 		}
-		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", bin+"/lab", ".")
+		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", bin+"/lab", ".")
 		build.Env = append(os.Environ(), "CGO_ENABLED=0")
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
