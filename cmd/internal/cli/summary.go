@@ -105,15 +105,20 @@ func (s savedSet) knownSignatures() map[string]bool {
 	return all
 }
 
+// walkResults is [filepath.WalkDir], except that root may be a link to a directory, such as store/latest.
+func walkResults(root string, visit fs.WalkDirFunc) error {
+	_, linkErr := os.Readlink(root)
+	info, err := os.Stat(root)
+	if linkErr == nil && err == nil && info.IsDir() {
+		root += string(filepath.Separator)
+	}
+	return filepath.WalkDir(root, visit)
+}
+
 // findSets reads the multi-seed runs saved under dirs, and returns them sorted by seed.
 func findSets(dirs []string) (sets []savedSet, err error) {
 	for _, dir := range dirs {
-		root := dir
-		info, err := os.Stat(dir)
-		if err == nil && info.IsDir() {
-			root += string(filepath.Separator) // so that WalkDir follows a link such as store/latest
-		}
-		err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		err := walkResults(dir, func(path string, d fs.DirEntry, err error) error {
 			if err == nil && d.IsDir() && strings.HasPrefix(d.Name(), ".unfinished-") { // left by a process that was killed
 				return fs.SkipDir
 			}

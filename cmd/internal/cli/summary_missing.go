@@ -98,7 +98,7 @@ func storesWithoutSets(dirs []string, sets []savedSet) (missing []string) {
 		parents = append(parents, filepath.Join(s.path, "../../../.."))
 	}
 	for _, dir := range dirs {
-		filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		walkResults(dir, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || !d.IsDir() || !slices.Contains(parents, filepath.Join(path, "..")) {
 				return nil
 			}

@@ -39,6 +39,7 @@ func TestAMissingOrIncompletePartIsNamed(t *testing.T) {
 	rewrite(3, "damaged", func(s *labs.Set) { s.Share.Of = 0 })
 	rewrite(1, "killed/1", func(s *labs.Set) { s.Share = nil })
 	os.MkdirAll("killed/2/register", 0o777)
+	os.Symlink("killed", "link")
 
 	for _, c := range []struct {
 		args   string
@@ -63,6 +64,7 @@ func TestAMissingOrIncompletePartIsNamed(t *testing.T) {
 		{"old/1 old/3", Unknown, "missing: seeds 13 to 14"},
 		{"old/2 --seed 11 --seeds 7", Unknown, "missing: seeds 11 to 12; missing: seeds 15 to 17"},
 		{"killed", Unknown, "incomplete: " + filepath.Join("killed", "2") + " has no summary.json"},
+		{"link", Unknown, "incomplete: " + filepath.Join("link", "2") + " has no summary.json"},
 		{"old --seed 11", Usage, "--seeds"},
 	} {
 		status, out, err := lab(t, append([]string{"summary"}, strings.Fields(c.args)...)...)
