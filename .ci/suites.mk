@@ -3,7 +3,7 @@
 # make test-builds         the tests that compile programs, grade submissions or start a browser
 # make test-designs        all designs under every fault, with their known bugs and probes
 # make lint-python         mypy and flake8 on the Python client helper, labs/examples and the course
-# make test-real           the tests that run nodes as processes in real time; keep the machine otherwise idle
+# make test-real           the tests that run nodes as processes in real time; other work must have a low priority
 # make test-manual         every command of the manual, and the other end-to-end tests of the program
 # make test-race           the concurrent packages under the race detector; needs a C compiler
 # make cpu-times           the CPU seconds of each test of TARGET=test, the longest last

@@ -46,7 +46,7 @@ func (s *Sum) Doubted() (runs int) {
 
 // withDoubt returns the result of a guarantee, changed to a doubted violation if the test itself could have caused it.
 // A critical call or a failed fault can cause a later violation of safety. A fatal call only takes a node down, which safety
-// guarantees must tolerate. Both kinds of call doubt the other guarantees at any time.
+// guarantees must tolerate. Either kind of call puts violations of other guarantees in doubt, whenever they occur.
 func (run *Run) withDoubt(g Guarantee, r history.Result) history.Result {
 	if r.Verdict != history.Fail {
 		return r
