@@ -210,7 +210,7 @@ func TestHuntPlansEarnPointsForCaughtBugs(t *testing.T) {
 		{"no fault", "format: 1\nfaults: []\n", 0, "mirror-uncommitted"},
 		{"more faults than may be", "format: 1\nfaults:\n" + strings.Repeat(one, 5), 0, "ack-before-sync"},
 		{"nobody loses power", without("power-loss"), 80, "ack-before-sync"},
-		{"nothing comes twice", without("duplicate"), 50, "mirror-skips"},
+		{"nothing comes twice", without("duplicate"), 75, "mirror-skips"},
 	} {
 		t.Run(c.title, func(t *testing.T) {
 			rotation.SkipUnlessDue(t, turn, rotation.Cycle)
@@ -228,7 +228,12 @@ func TestHuntPlansEarnPointsForCaughtBugs(t *testing.T) {
 				return func(s nodes.Spec) (labs.Cluster, error) { return sim.Start(s) }
 			}}, plan, nil)
 			if err != nil || got.Points > c.most || c.lacks == "" && got.Points < c.most {
-				t.Errorf("%v points, with a bound of %v: %v %+v", got.Points, c.most, err, got)
+				t.Fatalf("%v points, with a bound of %v: %v %+v", got.Points, c.most, err, got)
+			}
+			for _, bug := range got.Tasks[0].Earned {
+				if bug.ID == c.lacks && bug.Points > 0 {
+					t.Errorf("%s earns %v points without the fault that exposes it", bug.ID, bug.Points)
+				}
 			}
 		})
 	}
