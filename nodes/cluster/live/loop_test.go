@@ -22,7 +22,7 @@ func TestEventsAreHandledInOrderOfTimeAndRepliesAreNotLate(t *testing.T) {
 			time.Sleep(10 * time.Millisecond)
 			l.Arrive(func() {
 				got = append(got, "reply")
-				if l.Now() > 30*time.Millisecond {
+				if l.Now() != 10*time.Millisecond {
 					t.Errorf("a reply that came after 10 ms is handled as of %s", l.Now())
 				}
 			})
@@ -48,7 +48,7 @@ func TestLoopRecordsItsStalls(t *testing.T) {
 		}
 		for l.Step(3*stall, true, nil) {
 		}
-		if s := l.Stalls(); len(s) != 1 || s[0][0] != 20*time.Millisecond || s[0][1]-s[0][0] <= stall {
+		if s := l.Stalls(); len(s) != 1 || s[0][0] != 20*time.Millisecond || s[0][1] != 10*time.Millisecond+2*stall {
 			t.Errorf("it stood still %v", s)
 		}
 		l.stalls = nil
