@@ -150,6 +150,10 @@ func (e *engine) record(ctx context.Context) (err error) {
 	for _, c := range e.clients {
 		c.run = e.run
 	}
+	w, observes := e.work.(demandObserver)
+	if observes {
+		w.Demand(o.Demands)
+	}
 	if g, ok := e.work.(Guest); ok && o.thirdParty() {
 		g.Foreign()
 	}

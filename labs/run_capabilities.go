@@ -92,10 +92,16 @@ type supervisor interface {
 	Supervise(context.Context, *history.History, func(*history.Op) bool) (repair any, stable bool, err error)
 }
 
+// A demandObserver is a Workload whose requests depend on the demands of the run.
+type demandObserver interface {
+	// Demand is called before the first request.
+	Demand(d Demands)
+}
+
 // A healObserver is a Workload whose final reads depend on the time of the last heal.
 type healObserver interface {
 	// Healed is called when the recovery phase starts, unless the run had no fault.
-	Healed(at time.Duration, d Demands)
+	Healed(at time.Duration)
 }
 
 // An instrumented cluster reports the code coverage of its nodes.

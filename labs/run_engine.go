@@ -160,7 +160,7 @@ func (e *engine) runPhases(ctx context.Context, p phases) error {
 	e.h.Healed = e.cluster.Now()
 	e.phase = history.Recovery
 	if w, ok := e.work.(healObserver); ok && len(e.h.Windows) > 0 {
-		w.Healed(e.h.Healed, e.o.Demands)
+		w.Healed(e.h.Healed)
 	}
 	if job := e.job.healRequester(); job != nil {
 		job.Healed()

@@ -41,16 +41,18 @@ type replica struct {
 // on the current node that lacks the fewest writes. If no node is current, a loss is certain only if every node was
 // read.
 func (d definition) audit(s settings, h *history.History) audit {
-	compare := d.auditReplicas
 	if d.drains {
-		compare = auditQueue
+		return auditQueue(s, h)
 	}
-	a := compare(s, h)
+	return d.auditReplicas(s, h)
+}
+
+// judgeAudit returns the verdict on lost and late writes. Unlike the audit, it depends on the consistency model.
+func (d definition) judgeAudit(s settings, h *history.History, a audit) history.Result {
 	if a.result.Verdict == history.Fail && d.allowsLate(s) {
 		a.result.Reason += s.waitAdvice()
 	}
-	a.result = s.timed(a.result, h, a.lacking)
-	return a
+	return s.timed(a.result, h, a.lacking)
 }
 
 func (d definition) auditReplicas(s settings, h *history.History) audit {

@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -261,8 +260,7 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 	lab.Models = defaultFirst(d.models, s.Consistency)
 	lab.Defaults.Calm = max(lab.Defaults.Calm, giveUpAfter(s.RecoverWithin)+s.Timeout)
 	lab.Demanded = func(t nodes.Topology, demands labs.Demands) []labs.Guarantee {
-		s := s
-		s.Consistency = cmp.Or(demands.Consistency, s.Consistency)
+		s := d.withModel(s, demands.Consistency)
 		all := d.guarantees(s)
 		for i := range all {
 			all[i].Checker = d.attributed(all[i].Checker)
@@ -270,7 +268,7 @@ func (d definition) complete(lab *labs.Lab, c Config) {
 		all[0].Checker = uncorrupted(all[0].Checker)
 		if stores {
 			all = append(all, guarantee("W1", "no-lost-writes", "No acknowledged write is lost.",
-				audits.Judge(func(a audit) history.Result { return a.result })))
+				checker.Func(func(h *history.History) history.Result { return d.judgeAudit(s, h, audits.In(h)) })))
 		}
 		all = append(all, d.recovers(s))
 		if demands.Availability > 0 {

@@ -20,9 +20,23 @@ const simulatedWait = 3 * time.Minute
 // unacknowledged message again after 30 s, which may repeat its effect.
 const RedeliveryWait = 45 * time.Second
 
+// withModel returns s with a consistency model and the extra wait that the model needs. "" keeps the model of s.
+func (d definition) withModel(s settings, model string) settings {
+	s.Consistency, s.extraWait = cmp.Or(model, s.Consistency), 0
+	if s.Simulated && d.allowsLate(s) {
+		s.extraWait = simulatedWait
+	}
+	return s
+}
+
+// Demand implements the demandObserver of package labs.
+func (d *driver) Demand(demands labs.Demands) {
+	d.settings = d.definition.withModel(d.settings, demands.Consistency)
+}
+
 // Healed implements the healObserver of package labs.
-func (d *driver) Healed(at time.Duration, demands labs.Demands) {
-	model := cmp.Or(demands.Consistency, d.settings.Consistency)
+func (d *driver) Healed(at time.Duration) {
+	model := d.settings.Consistency
 	if d.settings.Simulated && (model == exactlyOnce || model == fifo) {
 		d.settings.readUntil = at + RedeliveryWait
 	}

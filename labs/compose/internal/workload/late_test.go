@@ -54,6 +54,18 @@ func TestALateWriteIsNotLost(t *testing.T) {
 	}
 }
 
+func TestDemandedModelDecidesTheWaitForALateWrite(t *testing.T) {
+	for _, everyNode := range []bool{false, true} {
+		run := func(inFile, demanded string) *labs.Run {
+			config := Config{Simulated: true, Consistency: inFile, EveryNode: everyNode, Defined: []string{"add", "read"}}
+			o := labs.Options{Rate: 20, Demands: labs.Demands{Consistency: demanded}}
+			return trial{"set", delaying(2 * time.Minute), config, o}.run(t)
+		}
+		expect(t, run(strong, "eventual"), "W1", history.Pass, "late but not lost")
+		expect(t, run("eventual", strong), "W1", history.Fail, "was lost")
+	}
+}
+
 func TestSimulationWaitsForALateDuplicate(t *testing.T) {
 	redelivering := func() behavior {
 		m := newMemoryStore()
@@ -76,6 +88,9 @@ func TestSimulationWaitsForALateDuplicate(t *testing.T) {
 		expect(t, run, "W1", history.Pass, "")
 		expectPass(t, trial{name, correct(), config, o}.run(t))
 	}
+	config.EveryNode, config.Defined = true, []string{"add", "read"}
+	expect(t, trial{"set", redelivering(), config, o}.run(t), "C2", history.Fail, "")
+	expectPass(t, trial{"set", correct(), config, o}.run(t))
 }
 
 func TestStarlarkFinalWaitsForALateResult(t *testing.T) {

@@ -62,11 +62,7 @@ func (d definition) settings(c Config) settings {
 		c.Consistency = d.models[0]
 	}
 	values, _ := d.parseOptions(c.Options)
-	s := settings{Config: c, values: values}
-	if c.Simulated && d.allowsLate(s) {
-		s.extraWait = simulatedWait
-	}
-	return s
+	return d.withModel(settings{Config: c, values: values}, c.Consistency)
 }
 
 // parseOptions returns the value of every option of the workload, even if it returns an error.
