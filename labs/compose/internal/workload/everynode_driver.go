@@ -12,7 +12,9 @@ import (
 // A surveyor is the labs.Workload of a run with Config.EveryNode. Under load, it replaces some requests with queries
 // for each node's state. After the workload's final reads, one client polls all nodes in rounds until they agree.
 type surveyor struct {
-	*driver
+	labs.Workload
+	definition definition
+	settings   settings
 
 	ops      []history.Op      // completed before the final phase
 	own      map[nodes.ID]bool // by client: its request is the surveyor's
@@ -37,8 +39,11 @@ type question struct {
 // turnsPerQuestion is chosen so that state queries are about 10% of all requests under load.
 const turnsPerQuestion = 9
 
-func newSurveyor(d *driver) *surveyor {
-	return &surveyor{driver: d, own: map[nodes.ID]bool{}, finished: map[nodes.ID]bool{}, read: map[string]bool{}}
+func newSurveyor(w labs.Workload, d definition, s settings) *surveyor {
+	return &surveyor{
+		Workload: w, definition: d, settings: s,
+		own: map[nodes.ID]bool{}, finished: map[nodes.ID]bool{}, read: map[string]bool{},
+	}
 }
 
 func (s settings) names() (all []string) {
@@ -48,7 +53,7 @@ func (s settings) names() (all []string) {
 	return all
 }
 
-// Next implements labs.driver.
+// Next implements labs.Workload.
 func (s *surveyor) Next(c *labs.Client, phase history.Phase) (labs.Request, bool) {
 	if phase == history.Final {
 		return s.nextFinal(c)
@@ -59,7 +64,7 @@ func (s *surveyor) Next(c *labs.Client, phase history.Phase) (labs.Request, bool
 		s.planUnderLoad(phase)
 	}
 	if len(s.queue) == 0 || s.polling { // a node that hangs must not occupy more than one client
-		return s.driver.Next(c, phase)
+		return s.Workload.Next(c, phase)
 	}
 	s.polling = true
 	return s.ask(c), true
@@ -93,8 +98,8 @@ func (s *surveyor) nextFinal(c *labs.Client) (labs.Request, bool) {
 	}
 	if s.client != c.ID {
 		r, ok := labs.Request{}, false
-		if s.reading.elapsed < s.driver.FinalTime() {
-			r, ok = s.driver.Next(c, history.Final)
+		if s.reading.elapsed < s.readingTime() {
+			r, ok = s.Workload.Next(c, history.Final)
 		}
 		if s.finished[c.ID] = !ok; ok || s.client != "" {
 			return r, ok
@@ -166,11 +171,11 @@ func (s *surveyor) planFinal() {
 	}
 }
 
-// Done implements labs.driver.
+// Done implements labs.Workload.
 func (s *surveyor) Done(c *labs.Client, op *history.Op) {
 	own := s.own[c.ID]
 	if delete(s.own, c.ID); !own {
-		s.driver.Done(c, op)
+		s.Workload.Done(c, op)
 	}
 	if op.Phase != history.Final {
 		s.ops, s.polling = append(s.ops, *op), s.polling && !own
@@ -188,7 +193,30 @@ func (s *surveyor) Done(c *labs.Client, op *history.Op) {
 	}
 }
 
+// Settled implements labs.Settler.
+func (s *surveyor) Settled() bool {
+	w, ok := s.Workload.(labs.Settler)
+	return ok && w.Settled()
+}
+
+// Demand implements the demandObserver of package labs. A surveyor is no healObserver, because the wait for duplicates
+// would delay its rounds and hide a node that catches up too late.
+func (s *surveyor) Demand(demands labs.Demands) { s.Workload.(*driver).Demand(demands) }
+
+// Pace implements the pacer of package labs.
+func (s *surveyor) Pace(now, gap time.Duration) time.Duration {
+	return s.Workload.(*driver).Pace(now, gap)
+}
+
 // FinalTime implements labs.SlowReader. The result includes a margin for the last round of polling the nodes.
 func (s *surveyor) FinalTime() time.Duration {
-	return s.driver.FinalTime() + s.roundsTimeout() + 30*time.Second
+	return s.readingTime() + s.roundsTimeout() + 30*time.Second
+}
+
+// readingTime returns the time limit of the workload's own final reads.
+func (s *surveyor) readingTime() time.Duration {
+	if w, ok := s.Workload.(labs.SlowReader); ok {
+		return w.FinalTime()
+	}
+	return 30 * time.Second
 }

@@ -103,6 +103,13 @@ func TestEveryNodePassesACorrectSystem(t *testing.T) {
 	}
 }
 
+func TestWaitForDuplicatesDoesNotHideALaggingNode(t *testing.T) {
+	tr := replicaSet{lags: onN3(healed + RedeliveryWait - 5*time.Second)}.trial("set", false, 1)
+	tr.config.Simulated, tr.config.Consistency = true, exactlyOnce
+	tr.options.Nemesis = []string{"pause"}
+	expect(t, tr.run(t), "R2", history.Fail, "n3 stayed behind")
+}
+
 func TestEveryNodeVerdicts(t *testing.T) {
 	const pass, unknown, fail = history.Pass, history.Undetermined, history.Fail
 	type want struct {

@@ -88,9 +88,6 @@ func TestSimulationWaitsForALateDuplicate(t *testing.T) {
 		expect(t, run, "W1", history.Pass, "")
 		expectPass(t, trial{name, correct(), config, o}.run(t))
 	}
-	config.EveryNode, config.Defined = true, []string{"add", "read"}
-	expect(t, trial{"set", redelivering(), config, o}.run(t), "C2", history.Fail, "")
-	expectPass(t, trial{"set", correct(), config, o}.run(t))
 }
 
 func TestStarlarkFinalWaitsForALateResult(t *testing.T) {
