@@ -38,7 +38,7 @@ type Question struct {
 	// map for registers with keys. Model.Begins validates it. If Initial is nil:
 	//   - a register starts empty, or at 0 if 0 is read and never written;
 	//   - a counter starts at 0;
-	//   - a bank has the total of its first plausible read.
+	//   - a bank has the total of its first read, or the most common total if that read is doubtful.
 	Initial *history.Value
 	// NullRead is the meaning of a read without a value: "initial" (it saw the initial value) or "unobserved" (it saw
 	// nothing). "" means "unobserved" for counters and for registers that are never deleted, and "initial" otherwise.

@@ -45,7 +45,8 @@ logs, they are ordered by timestamp; --order overrides this choice.
 A field "key", or a value of the form
 [key value], makes each key a separate object. A register starts empty, unless --initial is
 given, or 0 or "" is read and never written. A bank starts with the total of its first
-plausible read, unless --initial gives a total or each account's balance.
+read, or the most common total if that read is doubtful, unless --initial
+gives a total or each account's balance.
 
 Some models are stricter than Jepsen's models of the same name, which are available as
 jepsen-set, jepsen-set-full and jepsen-total-queue. The consistency models causal and prefix

@@ -47,7 +47,7 @@ func (d definition) audit(s settings, h *history.History) audit {
 	return d.auditReplicas(s, h)
 }
 
-// judgeAudit returns the verdict on lost and late writes. Unlike the audit, it depends on the consistency model.
+// judgeAudit completes the verdict of an audit. Unlike the audit, it depends on the consistency model.
 func (d definition) judgeAudit(s settings, h *history.History, a audit) history.Result {
 	if a.result.Verdict == history.Fail && d.allowsLate(s) {
 		a.result.Reason += s.waitAdvice()
