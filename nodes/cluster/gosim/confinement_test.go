@@ -93,20 +93,22 @@ func TestGuestCannotChangeTheFilesOfAnotherRun(t *testing.T) {
 func TestSimulatorStopsGuestAtRuntimeLimits(t *testing.T) {
 	const memory = "its memory exceeded the limit of 32 MiB"
 	for command, why := range map[string]string{
-		"vsyscall":          "it called the vsyscall page",
-		"int80":             "it made a 32-bit system call",
-		"spin":              "the watchdog found it spinning in spin (/guest+0x",
-		"threads":           "it started more than 1000 processes and threads",
-		"zombies":           "it did not wait for more than 4000 children",
-		"mappings":          "it made more than 32768 mappings",
-		"objects":           "it mapped more than 4096 files and shared memory objects",
-		"grow":              memory,
-		"fill private 40 1": memory,
-		"fill shared 40 1":  memory,
-		"fill private 10 4": memory,
-		"hoard mappings":    memory,
-		"hoard arguments":   memory,
-		"hoard handlers":    memory,
+		"vsyscall":           "it called the vsyscall page",
+		"int80":              "it made a 32-bit system call",
+		"spin":               "the watchdog found it spinning in spin (/guest+0x",
+		"busy_wait counting": "the watchdog found it spinning",
+		"busy_wait endless":  "the watchdog found it spinning",
+		"threads":            "it started more than 1000 processes and threads",
+		"zombies":            "it did not wait for more than 4000 children",
+		"mappings":           "it made more than 32768 mappings",
+		"objects":            "it mapped more than 4096 files and shared memory objects",
+		"grow":               memory,
+		"fill private 40 1":  memory,
+		"fill shared 40 1":   memory,
+		"fill private 10 4":  memory,
+		"hoard mappings":     memory,
+		"hoard arguments":    memory,
+		"hoard handlers":     memory,
 	} {
 		t.Run(command, func(t *testing.T) {
 			if Arch != "amd64" && slices.Contains([]string{"vsyscall", "int80", "hoard handlers"}, command) {
@@ -195,6 +197,23 @@ func realGuests(parent int) (pids []string) {
 		}
 	}
 	return pids
+}
+
+func TestBusyWaitIsPreemptedAtTheSamePointInEachRun(t *testing.T) {
+	if Arch != "amd64" {
+		t.Skip("only amd64 recognizes a busy wait")
+	}
+	var runs []string
+	for i := range time.Duration(5) {
+		o := Options{SpinLimit: (100 + 20*i) * time.Millisecond}
+		c := startWith(t, nodes.Spec{Seed: 1}, o, guest(t, "busy_wait", "plain"))
+		c.runToExit("n1")
+		c.expect("n1", "the wait has ended")
+		runs = append(runs, fmt.Sprint(c.services["n1"].Digest(), c.output("n1")))
+	}
+	if len(slices.Compact(slices.Clone(runs))) != 1 {
+		t.Errorf("the runs differ: %q", runs)
+	}
 }
 
 func TestCancellationStopsSpinningGuest(t *testing.T) {

@@ -148,3 +148,7 @@ func (t *tracee) setTLS(address uint64) {
 
 // archPrctl is never called, since arm64 lacks the call.
 func (*thread) archPrctl(*kernel.Call) (int64, error) { return 0, unix.ENOSYS }
+
+// parkInLoop recognizes no busy wait. An exclusive store always fails in single steps, so any atomic operation would
+// look like one.
+func (*thread) parkInLoop([]registers) bool { return false }

@@ -11,7 +11,7 @@ import (
 	"faultlab/nodes/cluster/gosim/internal/kernel"
 )
 
-// This file enters and leaves signal handlers. A handler starts only after a system call or a fault.
+// This file enters and leaves signal handlers. A handler starts only after a system call, a fault or a busy wait.
 
 // A restartRule says when an interrupted call is executed again instead of failing with EINTR.
 type restartRule uint8

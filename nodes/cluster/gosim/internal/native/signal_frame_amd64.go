@@ -63,15 +63,20 @@ func (t *thread) callHandler(info signalInfo, a action, mask signalSet) bool {
 	return true
 }
 
+// vectors returns the floating-point and vector registers.
+func (t *tracee) vectors() []byte {
+	const stateSizeMax = 12 << 10
+	return t.registerSet(unix.PTRACE_GETREGSET, unix.NT_X86_XSTATE, make([]byte, stateSizeMax))
+}
+
 // saveVectors saves the vector registers with a frame. As on Linux, the handler starts with the default rounding modes.
 func (t *thread) saveVectors(frame uint64) {
 	const (
-		stateSizeMax                      = 12 << 10
 		controlAt, defaultControl         = 0, 0x37f // of x87
 		mxcsrAt, defaultMXCSR, modeBits   = 24, 0x1f80, 0xffc0
 		componentsAt, x87AndSSEComponents = 512, 3
 	)
-	state := t.registerSet(unix.PTRACE_GETREGSET, unix.NT_X86_XSTATE, make([]byte, stateSizeMax))
+	state := t.vectors()
 	if le.Uint16(state[controlAt:]) != defaultControl || le.Uint16(state[mxcsrAt:])&modeBits != defaultMXCSR {
 		initial := slices.Clone(state)
 		le.PutUint16(initial[controlAt:], defaultControl)

@@ -3,7 +3,6 @@
 package native
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"syscall"
@@ -117,10 +116,10 @@ func isFault(signal syscall.Signal) bool {
 	return false
 }
 
-// run lets the thread run until its next system call, for which it returns 0, or until a fault.
+// run lets the thread run until its next system call, for which it returns 0, or until a fault. It returns SIGPROF at
+// the watchdog's limit.
 func (t *tracee) run() syscall.Signal {
-	core := t.box.tracer.core
-	t.cpu = core.Follow(t.tid, t.cpu)
+	t.cpu = t.box.tracer.core.Follow(t.tid, t.cpu)
 	t.setRegisters(&t.regs)
 	for spent := time.Duration(0); ; {
 		signal := t.proceed(unix.PTRACE_SYSEMU)
@@ -134,26 +133,9 @@ func (t *tracee) run() syscall.Signal {
 		case signal == unix.SIGPROF:
 			t.box.patrol(tick)
 			spent += tick
-			if limit := cmp.Or(core.SpinLimit, host.DefaultSpinLimit); spent > limit {
-				t.findLoop()
-				panic(failure{&host.Spinning{Limit: limit}})
+			if spent > t.spinLimit() {
+				return signal
 			}
-		}
-	}
-}
-
-// findLoop steps through the loop in which the thread spins, and sets regs to the instruction with the lowest address.
-// The report of a short loop then does not depend on where the watchdog has interrupted it.
-func (t *tracee) findLoop() {
-	const steps = 2000
-	for range steps {
-		var now registers
-		if signal := t.proceed(unix.PTRACE_SYSEMU_SINGLESTEP); signal != unix.SIGTRAP && signal != unix.SIGPROF {
-			return
-		}
-		t.getRegisters(&now)
-		if *now.pc() < *t.regs.pc() {
-			t.regs = now
 		}
 	}
 }

@@ -346,6 +346,34 @@ static void auxv(void) {
 static volatile int flag;
 static void spin(void) { while (!flag) {} }
 static void threaded_spin(void) { pthread_t id; pthread_create(&id, 0, rest, 0); sleep(2); spin(); }
+
+static volatile int waiting, stage;
+static volatile double rounds, zero;
+static pthread_mutex_t stage_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static void *end_busy_wait(void *unused) {
+	while (!waiting || !strcmp(args[0], "endless")) sched_yield();
+	printf("stage: %d\n", stage);
+	pthread_mutex_lock(&stage_lock);
+	flag = 1;
+	pthread_mutex_unlock(&stage_lock);
+	return unused;
+}
+
+// busy_wait waits for a thread without a system call. With "counting", the loop changes only memory.
+static void busy_wait(void) {
+	pthread_t id;
+	int counts = !strcmp(args[0], "counting");
+	pthread_create(&id, 0, end_busy_wait, 0);
+	for (waiting = 1; !flag;) {
+		pthread_mutex_lock(&stage_lock);
+		pthread_mutex_unlock(&stage_lock);
+		for (stage = 0; stage < 100; stage++) {}
+		if (counts) rounds++, zero += zero; // the second sum overwrites the register of the first
+	}
+	puts("the wait has ended");
+}
+
 static void crash(void) { *(volatile int *)args[0] = 1; }
 static void unsupported(void) { show("call", syscall(SYS_acct, 0)); if (args[0]) abort(); }
 static void outlive(void) { syscall(SYS_acct, 0); sleep(1); syscall(SYS_acct, 0); abort(); }
@@ -384,7 +412,7 @@ int main(int argc, char **argv) {
 		CASE(fill), CASE(grow), CASE(threads), CASE(mappings), CASE(addresses), CASE(cpu), CASE(spin), CASE(crash),
 		CASE(abort), CASE(unsupported), CASE(race), CASE(ticks), CASE(calls), CASE(zombies), CASE(yield),
 		CASE(threaded_spin), CASE(objects), CASE(remap), CASE(advice), CASE(hoard), CASE(registers),
-		CASE(outlive), CASE(lease), CASE(avx), CASE(auxv),
+		CASE(outlive), CASE(lease), CASE(avx), CASE(auxv), CASE(busy_wait),
 	};
 	setlinebuf(stdout);
 	args = argv + 2;
