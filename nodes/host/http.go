@@ -213,6 +213,8 @@ func (a *httpAdapter) call(request any, timeout time.Duration) *httpReply {
 		return &httpReply{a.h.cfg.HTTP.Status(request, reply), body}
 	case failure.Code == wire.Unavailable:
 		return &httpReply{http.StatusServiceUnavailable, body}
+	case failure.Code == wire.Malformed:
+		return &httpReply{http.StatusBadRequest, body}
 	case failure.Code.Definite():
 		return &httpReply{http.StatusConflict, body}
 	}

@@ -41,6 +41,11 @@ type Design struct {
 	Bugs     []nodes.Bug // its own bugs, and the shared ones that it supports: see [Mistake]
 	Probes   []string    // its own probes
 
+	// Validate checks each message of a client at the node that receives it, before the request is routed. It returns
+	// the reply that refuses the request, or nil. Entries of a log are never validated, so a new rule does not change how
+	// an old log replays. Validate may be nil.
+	Validate func(n *Node, t nodes.Topology, request any) (refusal any)
+
 	// Beside creates the part of a node that no group replicates. That part gets the messages and timers that do not belong
 	// to this package, and sends requests to groups through n. If it has the method Boot(env nodes.Env), it can examine the
 	// disk before any log is read. Beside may be nil.

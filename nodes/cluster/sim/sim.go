@@ -99,7 +99,7 @@ func Start(spec nodes.Spec) (*Cluster, error) {
 		return nil, fmt.Errorf("sim: system %q has no New", spec.System.Name)
 	}
 	if spec.Recode {
-		codec, err := wire.New(spec.System.Bodies...)
+		codec, err := wire.New(append([]any{wire.Error{}}, spec.System.Bodies...)...)
 		if err != nil {
 			return nil, fmt.Errorf("sim: system %s: %w", spec.System.Name, err)
 		}
