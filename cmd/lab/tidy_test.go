@@ -32,6 +32,7 @@ var arrows = []struct {
 	{"cmd/internal/audit", []string{"checker/ledger", "checker/merkle", "nodes/settlement", "nodes/wire"}},
 	{"cmd/node", []string{"labs", "labs/*", "nodes/host"}},
 	{"labs/internal/compact", []string{"checker/history", "nodes/pack"}},
+	{"labs/internal/requestfuzz", []string{"labs", "labs/report", "checker/history", "nemesis", "nodes", "nodes/wire", "nodes/replicated", "nodes/cluster/sim"}},
 	{"labs/internal/standard", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/replicated"}},
 	{"labs/internal/project", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
 	{"labs/internal/project/*", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},

@@ -20,7 +20,7 @@ type Design struct {
 	Model func(nodes.Topology) Model
 	// Damages selects the requests that damage a node on purpose. They are faults, so they are not sent.
 	Damages func(request any) bool
-	// Waits selects the replies with an unknown outcome that may last until a client sends another request, such as
+	// Waits selects the replies that invite a retry and may last until a client sends another request, such as
 	// the reply to a long poll. All other requests must reach a definite outcome when they are retried.
 	Waits func(request, reply any) bool
 }
@@ -41,7 +41,7 @@ type Exchange struct {
 	Request  any
 	Reply    any
 	Outcome  history.Outcome // Unknown only if Design.Waits accepts the reply
-	Attempts int             // all attempts before the last one had an unknown outcome
+	Attempts int             // each attempt before the last one had an unknown outcome, or invited a retry
 }
 
 // Send sends a request to a node, and retries it while its outcome is unknown. Each call takes at least 10 ms of
