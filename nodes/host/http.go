@@ -13,9 +13,11 @@ import (
 	"net/url"
 	"os"
 	"reflect"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
+	"unicode/utf8"
 
 	"faultlab/nodes/wire"
 )
@@ -139,6 +141,9 @@ func (a *httpAdapter) decode(name string, text []byte) (request any, rejection *
 	if err := json.Unmarshal(text, &fields); err != nil && len(text) > 0 {
 		return nil, badRequest("the body is not valid JSON: %s", err)
 	}
+	if !validUnicode(text) {
+		return nil, badRequest("the body has invalid UTF-8, or an escape of half a surrogate pair")
+	}
 	typeName := name
 	if tag := fields["type"]; tag != nil && json.Unmarshal(tag, &typeName) != nil {
 		return nil, badRequest("the field type must be a string")
@@ -165,6 +170,20 @@ func (a *httpAdapter) decode(name string, text []byte) (request any, rejection *
 	}
 	supplySession(value.Elem())
 	return value.Elem().Interface(), nil
+}
+
+// jsonEscape matches an escaped surrogate pair, a lone surrogate, or the first two bytes of any other escape.
+var jsonEscape = regexp.MustCompile(`\\(?i:ud[89ab]..\\ud[c-f]..|ud[89a-f]..|.)`)
+
+// validUnicode reports whether the strings of a JSON text decode without loss. Package json replaces invalid UTF-8 and
+// lone surrogates with U+FFFD, so different keys would become the same key.
+func validUnicode(text []byte) bool {
+	for _, escape := range jsonEscape.FindAll(text, -1) {
+		if len(escape) == len(`\ud800`) {
+			return false
+		}
+	}
+	return utf8.Valid(text)
 }
 
 // supplySession gives a new session to a request that is deduplicated by session and number, but names no session. A node
