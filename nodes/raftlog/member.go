@@ -73,6 +73,9 @@ func (g *Group) Voters() []nodes.ID { return g.names(g.conf.Voters) }
 // Learners returns the members that receive the log but have no vote, in the order of the topology.
 func (g *Group) Learners() []nodes.ID { return g.names(g.conf.Learners) }
 
+// Rejoining reports whether a node is a learner that has lost its disk. It becomes a voter once it has caught up.
+func (g *Group) Rejoining(node nodes.ID) bool { return returned(g.member(g.conf.Learners, node)) }
+
 // Seated returns an index after which no membership change has been applied. It is the index of the last change, or of the
 // snapshot that this member started from. It is 1 in a group that still has its initial members.
 func (g *Group) Seated() uint64 { return g.seated }

@@ -1,6 +1,7 @@
 package replicated
 
 import (
+	"fmt"
 	"slices"
 
 	"faultlab/nodes"
@@ -8,7 +9,8 @@ import (
 
 // This file has the admin requests for a Raft group. Any node accepts them, but a [Snapshot] request applies only to
 // the member that receives it. A request states the desired result, so it can be repeated until the result is reached.
-// The reply is [Done], or [NotYet] while the change is incomplete.
+// The reply is [Done], or [NotYet] while the change is incomplete. A request whose result cannot be reached gets
+// [Refused] before any step is taken.
 
 // HandOver requests a leadership transfer to a member.
 type HandOver struct {
@@ -51,10 +53,16 @@ type NotYet struct {
 	Changed uint64 `json:"changed,omitempty" doc:"If the request's field after is out of date: the value with which to repeat the request."`
 }
 
-// Snapshot takes a snapshot of a group's state now, and compacts its log. It returns [Done] or [NotYet].
+// Snapshot takes a snapshot of a group's state now, and compacts its log. It returns [Done] or [NotYet], or
+// [Refused] if this node can never be a member of the group.
 func (n *Node) Snapshot(env nodes.Env, group string) (answer any) {
 	m := n.member(group)
-	if m == nil || m.stopped != nil {
+	switch {
+	case n.place(group) == nil:
+		return noGroup(group)
+	case m == nil:
+		return n.place(group).noSeat(env.ID())
+	case m.stopped != nil:
 		return NotYet{Why: "this node keeps nothing of " + group}
 	}
 	m.log.SnapshotNow(env)
@@ -62,11 +70,32 @@ func (n *Node) Snapshot(env nodes.Env, group string) (answer any) {
 	return Done{}
 }
 
+func noGroup(name string) Refused {
+	if name == "" {
+		return Refused{"the request names no group"}
+	}
+	return Refused{fmt.Sprintf("there is no group %.80s", name)}
+}
+
+// noSeat returns the refusal for a node that can never be a member of the group.
+func (p *place) noSeat(id nodes.ID) Refused {
+	if id == "" {
+		return Refused{"the name of a node is empty"}
+	}
+	return Refused{fmt.Sprintf("%.80s has no seat in %s", id, p.Name)}
+}
+
 // hand transfers the leadership, and returns the reply to the request.
 func (m *member) hand(env nodes.Env, to nodes.ID) any {
+	p := m.n.place(m.Name)
+	changing := m.lead.seating == m.log.Seated() || m.log.Rejoining(to)
 	switch {
 	case to == env.ID():
 		return Done{}
+	case !slices.Contains(p.seats, to):
+		return p.noSeat(to)
+	case !changing && !slices.Contains(m.log.Voters(), to):
+		return Refused{fmt.Sprintf("%s is not a voter of %s", to, m.Name)}
 	case !m.log.CanLead(to):
 		return NotYet{Why: string(to) + " has no vote, does not answer or lags behind"}
 	}
@@ -75,16 +104,55 @@ func (m *member) hand(env nodes.Env, to nodes.ID) any {
 	return NotYet{Why: "handing over to " + string(to)}
 }
 
+// reseat handles a membership change at the leader.
+func (m *member) reseat(env nodes.Env, a Asker, b Reseat) {
+	switch refusal := m.checkNodes(b); {
+	case refusal != nil:
+		m.lead.Answer(env, a, refusal)
+	case b.After > m.log.Applied(): // a newer leader may have issued it
+		m.lead.Confirm(env, a, func(env nodes.Env) any { return m.seat(env, b) })
+	default:
+		m.lead.Answer(env, a, m.seat(env, b))
+	}
+}
+
+// checkNodes returns the refusal of a membership change that is impossible whatever the members are, or nil.
+func (m *member) checkNodes(b Reseat) (refusal any) {
+	p := m.n.place(m.Name)
+	for _, id := range b.In {
+		if !slices.Contains(p.seats, id) {
+			return p.noSeat(id)
+		}
+	}
+	for _, id := range b.Out {
+		if !m.n.nodes[id] {
+			return p.noSeat(id)
+		}
+	}
+	for _, id := range p.seats {
+		if slices.Contains(b.In, id) && slices.Contains(b.Out, id) {
+			return Refused{string(id) + " is listed in both in and out"}
+		}
+	}
+	return nil
+}
+
 // seat takes the next step of a membership change, and returns the reply to the request.
 func (m *member) seat(env nodes.Env, b Reseat) any {
 	last := m.log.Seated()
 	switch {
+	case b.After > m.log.Applied():
+		return Refused{fmt.Sprintf("after is %d, but the last membership change of %s is %d", b.After, m.Name, last)}
 	case b.After > 0 && b.After < last:
 		return NotYet{"its members have changed since", last}
 	case m.lead.seating == last: // the membership is unknown until the pending change is applied
 		return NotYet{Why: "its members are changing"}
 	}
 	voters, learners := m.log.Voters(), m.log.Learners()
+	stays := func(id nodes.ID) bool { return !slices.Contains(b.Out, id) }
+	if len(b.In) == 0 && !slices.ContainsFunc(voters, stays) {
+		return Refused{"the change would remove all voters of " + m.Name}
+	}
 	said := func(what string, id nodes.ID, err error) any {
 		if err != nil {
 			return NotYet{Why: err.Error()}
@@ -96,8 +164,6 @@ func (m *member) seat(env nodes.Env, b Reseat) any {
 	for _, id := range b.In {
 		switch {
 		case slices.Contains(voters, id):
-		case !slices.Contains(m.n.place(m.Name).seats, id):
-			return Refused{string(id) + " has no seat in " + m.Name}
 		case !slices.Contains(learners, id):
 			return said("adding", id, m.log.AddLearner(env, id))
 		case !m.log.CaughtUp(id):

@@ -60,3 +60,50 @@ func (w *world) seats() (last raftlog.Seats) {
 	}
 	return last
 }
+
+func TestImpossibleAdminRequestIsRefusedWithoutEffect(t *testing.T) {
+	type ids = []nodes.ID
+	w := beginOn(t, system(nil), "", 4)
+	for _, request := range []any{
+		replicated.HandOver{Node: "a2"},
+		replicated.HandOver{Group: "Z", Node: "a2"},
+		replicated.HandOver{Group: "A"},
+		replicated.HandOver{Group: "A", Node: "z9"},
+		replicated.HandOver{Group: "A", Node: "a4"},
+		replicated.Snapshot{},
+		replicated.Snapshot{Group: "Z"},
+		replicated.Reseat{},
+		replicated.Reseat{Group: "A", In: ids{"a4", "z9"}},
+		replicated.Reseat{Group: "A", Out: ids{"a3", "z9"}},
+		replicated.Reseat{Group: "A", Out: ids{"a3", "a2", "a1"}},
+		replicated.Reseat{Group: "A", In: ids{"a4"}, Out: ids{"a4"}},
+		replicated.Reseat{Group: "A", In: ids{"a4"}, After: 1000},
+	} {
+		w.wantRefused("a2", request)
+	}
+	if changed := w.seats(); changed.Index > 0 {
+		t.Errorf("the members changed: %+v", changed)
+	}
+}
+
+func TestGroupWithOneVoterServesAndRestarts(t *testing.T) {
+	w := beginOn(t, system(nil), "", 4)
+	w.reseat("a2", []nodes.ID{"a4"}, []nodes.ID{"a1", "a2", "a3"})
+	w.wantRefused("a1", replicated.Reseat{Group: "A", Out: []nodes.ID{"a4"}})
+	w.ask("a3", Add{List: "A/x", Value: 1})
+	all := []nodes.ID{"a1", "a2", "a3", "a4"}
+	w.restartFromSnapshots(all...)
+	for _, id := range all {
+		if got, _ := w.ask(id, Show{List: "A/x"}).(Shown); len(got.Values) != 1 {
+			t.Errorf("%s shows %v", id, got)
+		}
+	}
+}
+
+func (w *world) wantRefused(at nodes.ID, request any) {
+	w.t.Helper()
+	reply := w.ask(at, request)
+	if _, refused := reply.(replicated.Refused); !refused {
+		w.t.Errorf("%#v got %#v, want a refusal", request, reply)
+	}
+}

@@ -133,7 +133,7 @@ func (m *member) ask(env nodes.Env) {
 			env.Send(id, GiveState{Group: m.Name, After: m.index})
 		}
 	}
-	if m.log.Leading() {
+	if m.log.Leading() && len(others) > 0 {
 		m.log.Transfer(env, others[s.ticks/askEvery%len(others)])
 	}
 }

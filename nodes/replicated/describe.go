@@ -170,7 +170,7 @@ func (x describer) snapshot(group string, data []byte) string {
 		State    cbor.RawMessage
 		Sessions map[string]cbor.RawMessage
 	}
-	if cbor.Unmarshal(data, &s) == nil && s.State != nil {
+	if decoder.Unmarshal(data, &s) == nil && s.State != nil {
 		return size + ", " + describe.Count(len(s.Sessions), "client session")
 	}
 	var holds string

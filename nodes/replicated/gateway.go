@@ -69,7 +69,7 @@ func (n *Node) Pass(env nodes.Env, client nodes.ID, group string, body any) {
 
 func (n *Node) begin(env nodes.Env, r *request, body any) {
 	if r.place = n.place(r.Group); r.place == nil {
-		n.end(env, r, Refused{"there is no group " + r.Group})
+		n.end(env, r, noGroup(r.Group))
 		return
 	}
 	n.next++

@@ -161,12 +161,20 @@ func (l *Lead) Confirm(env nodes.Env, a Asker, answer func(nodes.Env) any) {
 // Holders returns the voters that have an entry of the log on disk, as far as the leader knows.
 func (l *Lead) Holders(index uint64) []nodes.ID { return l.m.log.Holders(index) }
 
+// batchBytesMax limits an entry that requests share, because an entry must fit in one message between nodes.
+const batchBytesMax = 4 << 20
+
 // propose hands queued requests to the log. While too many entries are uncommitted, requests wait and then share an entry. A
 // group thus replies immediately under low load, and writes and sends less under high load.
 func (l *Lead) propose(env nodes.Env) {
 	for l != nil && len(l.queue) > 0 && (len(l.flying) < l.Node.inFlight || l.Node.batch == 1) {
 		batch := l.queue[:l.batchSize()]
-		if err := l.m.log.Propose(env, l.entry(batch)); err != nil {
+		data := l.entry(batch)
+		for len(data) > batchBytesMax && len(batch) > 1 {
+			batch = batch[:len(batch)/2]
+			data = l.entry(batch)
+		}
+		if err := l.m.log.Propose(env, data); err != nil {
 			return // this member no longer leads, and Leading will report that
 		}
 		if len(batch) > 1 {

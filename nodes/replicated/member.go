@@ -17,6 +17,7 @@ type member struct {
 	lead     *Lead
 	firstLed uint64 // the first term that this member led since a restart; 0 in the first boot
 
+	digests  requestDigests          `inspect:"-"`
 	compared [comparisons]comparison `inspect:"-"`
 	stopped  *stopped                // set while this replica is stopped because its state diverged
 }
@@ -24,6 +25,7 @@ type member struct {
 // clear resets the state to its initial value.
 func (m *member) clear() {
 	m.state, m.sessions = m.n.d.New(m.n.bug, m.Group), Sessions[[]byte]{}
+	m.digests = requestDigests{}
 }
 
 // count passes an entry's index to the state, if the state has the method At.
@@ -48,7 +50,7 @@ func (n *Node) asked(env nodes.Env, a Asker, ask Relay) {
 	case HandOver:
 		m.lead.Answer(env, a, m.hand(env, body.Node))
 	case Reseat:
-		m.lead.Answer(env, a, m.seat(env, body))
+		m.reseat(env, a, body)
 	default:
 		if _, reads := m.state.Read(body); reads {
 			m.read(env, a, body)

@@ -1,12 +1,19 @@
 package replicated
 
-import "faultlab/nodes"
+import (
+	"crypto/sha256"
+
+	"faultlab/nodes"
+)
 
 // Once names a request, so that it is applied at most once, however often and to whichever node it is sent. The numbers of a
 // session increase, and a session has one request at a time. A group remembers each session's last reply permanently.
 //
 // A request type embeds Once, or has its own method Name that returns one. A request without a session has no name, and is
 // applied each time that it is sent.
+//
+// A request that Design.Group routes is refused if it has the name of its session's last request, but another body. A
+// request that a node builds is not compared, because the node may compute another body for a retry.
 type Once struct {
 	Session string `json:"session,omitempty" doc:"The name of the client's session."`
 	Number  uint64 `json:"number,omitempty" doc:"The number of the request in its session. A retry has the same number, and is applied at most once."`
@@ -67,6 +74,21 @@ func (s Sessions[A]) Admit(o Once) (*Last[A], Turn) {
 	return last, Fresh
 }
 
+// requestDigests holds a digest of each session's last request, by session name. A snapshot may lack the digests, so
+// replicas may differ in them. They therefore affect only replies, and neither the state nor its checksum.
+type requestDigests map[string][digestBytes]byte
+
+const digestBytes = 8
+
+// digest returns the digest of a client's request. ok is false for a request that a node builds.
+func (n *Node) digest(request any) (digest [digestBytes]byte, ok bool) {
+	if n.d.Group == nil || n.d.Group(request) == "" {
+		return digest, false
+	}
+	sum := sha256.Sum256(marshalWith(nilAsEmpty, []any{n.words.name(request), request}))
+	return [digestBytes]byte(sum[:]), true
+}
+
 // do applies a request from the log, and returns the reply.
 func (m *member) do(env nodes.Env, request any) parcel {
 	if _, ours := request.(Snapshot); ours {
@@ -91,13 +113,22 @@ func (m *member) do(env nodes.Env, request any) parcel {
 		}
 	}
 	last, turn := sessions.Admit(o)
+	digest, compared := m.n.digest(request)
 	switch turn {
 	case Duplicate:
+		if first, known := m.digests[o.Session]; compared && known && first != digest {
+			return m.n.words.wrap(Refused{"its id, or its session and number, was already used for another request"})
+		}
 		env.Reached("replicated: a duplicate was answered from the session")
 		return parcel{bytes: last.Answer}
 	case Straggler:
 		env.Reached("replicated: a straggler was refused")
-		return m.n.words.wrap(Refused{"its session has gone past this number"})
+		return m.n.words.wrap(Refused{"its session has gone past this number; any earlier attempt keeps its effect"})
+	}
+	if compared {
+		m.digests[o.Session] = digest
+	} else {
+		delete(m.digests, o.Session)
 	}
 	answer := m.n.words.wrap(m.state.Do(env, request))
 	last.Answer = m.n.words.encode(answer.body)

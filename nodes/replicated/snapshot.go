@@ -1,7 +1,9 @@
 package replicated
 
 import (
+	"maps"
 	"reflect"
+	"slices"
 
 	"github.com/fxamacker/cbor/v2"
 
@@ -19,13 +21,14 @@ type Saver interface {
 // A Session is a group's record of one client session: its last request number, and the encoded reply.
 type Session struct {
 	Once
-	Answer []byte
+	Answer []byte // opaque: a digest of the request may follow the reply
 }
 
 // saved is the snapshot format of a group whose state is not a [Saver].
 type saved struct {
 	State    cbor.RawMessage
 	Sessions Sessions[[]byte]
+	Digests  requestDigests `cbor:",omitempty"`
 }
 
 // Snapshot implements raftlog.Machine. It returns nil for a replica that has stopped because its state diverged.
@@ -42,21 +45,24 @@ func (m *member) Snapshot() []byte {
 
 // whole returns the encoded state with its sessions.
 func (m *member) whole() []byte {
-	sessions := m.sessions
 	if m.n.bug == LoseSessions {
-		sessions = Sessions[[]byte]{}
+		return m.save(Sessions[[]byte]{}, nil)
 	}
-	return m.save(sessions)
+	return m.save(m.sessions, m.digests)
 }
 
-func (m *member) save(sessions Sessions[[]byte]) []byte {
+func (m *member) save(sessions Sessions[[]byte], digests requestDigests) []byte {
 	s, own := m.state.(Saver)
 	if !own {
-		return marshal(saved{marshal(m.state), sessions})
+		return marshal(saved{marshal(m.state), sessions, digests})
 	}
 	var list []Session
 	for _, name := range sortedKeys(sessions) {
-		list = append(list, Session{Once{name, sessions[name].Number}, sessions[name].Answer})
+		answer := sessions[name].Answer
+		if digest, ok := digests[name]; ok {
+			answer = slices.Concat(answer, digest[:])
+		}
+		list = append(list, Session{Once{name, sessions[name].Number}, answer})
 	}
 	return s.Save(list)
 }
@@ -69,6 +75,11 @@ func (m *member) Restore(index uint64, data []byte) {
 	m.count(index)
 	if s, own := m.state.(Saver); own {
 		for _, x := range s.Load(m.n.env, data) {
+			var reply cbor.RawMessage
+			if rest, _ := decoder.UnmarshalFirst(x.Answer, &reply); len(rest) == digestBytes {
+				m.digests[x.Session] = [digestBytes]byte(rest)
+				x.Answer = reply
+			}
 			m.sessions[x.Session] = &Last[[]byte]{Number: x.Number, Answer: x.Answer}
 		}
 		return
@@ -77,6 +88,7 @@ func (m *member) Restore(index uint64, data []byte) {
 	unmarshal(data, &s)
 	refill(m.state, s.State)
 	m.sessions = s.Sessions
+	maps.Copy(m.digests, s.Digests)
 }
 
 // refill decodes a snapshot into a newly created state. Each field in the snapshot replaces the initial value entirely,
@@ -97,5 +109,5 @@ func (m *member) sum() uint64 {
 	if s, ok := m.state.(checksummedState); ok {
 		return s.Sum()
 	}
-	return pack.Hash(string(m.save(m.sessions)))
+	return pack.Hash(string(m.save(m.sessions, nil)))
 }

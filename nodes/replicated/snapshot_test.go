@@ -30,16 +30,19 @@ func TestDeletionSurvivesRestart(t *testing.T) {
 		t.Fatal(got)
 	}
 	w.ask("a1", Add{List: "A/first"})
-	all := []nodes.ID{"a1", "a2", "a3"}
-	for _, id := range all {
-		w.ask(id, replicated.Snapshot{Group: "A"})
-	}
-	w.must(w.c.PowerLoss(t.Context(), all))
-	for _, id := range all {
-		w.must(w.c.Boot(t.Context(), id))
-	}
-	w.run(3 * time.Second)
+	w.restartFromSnapshots("a1", "a2", "a3")
 	if got := w.ask("a1", Show{List: "A/first"}).(Shown); len(got.Values) > 0 {
 		t.Errorf("a list that was deleted holds %v", got.Values)
 	}
+}
+
+func (w *world) restartFromSnapshots(all ...nodes.ID) {
+	for _, id := range all {
+		w.ask(id, replicated.Snapshot{Group: "A"})
+	}
+	w.must(w.c.PowerLoss(w.t.Context(), all))
+	for _, id := range all {
+		w.must(w.c.Boot(w.t.Context(), id))
+	}
+	w.run(3 * time.Second)
 }

@@ -3,6 +3,7 @@ package replicated
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"reflect"
 	"regexp"
 	"strings"
@@ -64,7 +65,7 @@ func (v *vocabulary) decode(data []byte) any {
 // next decodes the first body in data, and returns the remaining bytes.
 func (v *vocabulary) next(data []byte) (body any, rest []byte) {
 	var n named
-	rest, err := cbor.UnmarshalFirst(data, &n)
+	rest, err := decoder.UnmarshalFirst(data, &n)
 	if err != nil {
 		panic(fmt.Sprintf("replicated: decode a body: %v", err)) // lower layers verify checksums
 	}
@@ -115,7 +116,7 @@ func (p parcel) sort() string {
 		return p.words.sorts[reflect.TypeOf(p.body)]
 	}
 	var n named
-	if _, err := cbor.UnmarshalFirst(p.bytes, &n); err != nil {
+	if _, err := decoder.UnmarshalFirst(p.bytes, &n); err != nil {
 		return "?"
 	}
 	return sortOf(n.Name)
@@ -150,17 +151,30 @@ func (p parcel) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON implements json.Unmarshaler.
 func (p *parcel) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &p.bytes) }
 
-// canonical encodes equal values as equal bytes.
-var canonical = func() cbor.EncMode {
-	mode, err := cbor.CanonicalEncOptions().EncMode()
+var (
+	// canonical encodes equal values as equal bytes.
+	canonical = must(cbor.CanonicalEncOptions().EncMode())
+	// nilAsEmpty also gives the same bytes for an omitted list or map as for an empty one.
+	nilAsEmpty = must(cbor.EncOptions{Sort: cbor.SortCanonical, NilContainers: cbor.NilContainerAsEmpty}.EncMode())
+	// decoder reads everything that canonical writes. The library's defaults reject long lists, large maps, deep nesting
+	// and invalid UTF-8, which would make a committed entry or a snapshot unreadable.
+	decoder = must(cbor.DecOptions{
+		MaxArrayElements: math.MaxInt32, MaxMapPairs: math.MaxInt32, MaxNestedLevels: math.MaxUint16,
+		UTF8: cbor.UTF8DecodeInvalid,
+	}.DecMode())
+)
+
+func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
 	}
-	return mode
-}()
+	return v
+}
 
-func marshal(v any) []byte {
-	data, err := canonical.Marshal(v)
+func marshal(v any) []byte { return marshalWith(canonical, v) }
+
+func marshalWith(mode cbor.EncMode, v any) []byte {
+	data, err := mode.Marshal(v)
 	if err != nil {
 		panic(fmt.Sprintf("replicated: encode %T: %v", v, err)) // only plain values can be encoded
 	}
@@ -168,7 +182,7 @@ func marshal(v any) []byte {
 }
 
 func unmarshal(data []byte, v any) {
-	if err := cbor.Unmarshal(data, v); err != nil {
+	if err := decoder.Unmarshal(data, v); err != nil {
 		panic(fmt.Sprintf("replicated: decode %T: %v", v, err)) // lower layers verify checksums
 	}
 }
