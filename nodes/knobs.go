@@ -21,8 +21,15 @@ type Knob struct {
 	IsDuration        bool
 	Unit              string // follows a count in its text, as in "4KiB"; usually ""
 
+	// Operated, unless it is 0, replaces Default on real nodes that a person operates. It is for periods whose Default
+	// is short so that a run reaches their end. Such a knob can be set above Max, to at most ten years.
+	Operated time.Duration
+
 	choices string // the values of a ChoiceKnob, each followed by a newline
 }
+
+// longestPeriod is the highest value of a knob that has [Knob.Operated].
+const longestPeriod = 10 * 365 * 24 * time.Hour
 
 // ChoiceKnob returns a knob whose value is an index in a list of texts, of which the first is the default. The list must
 // not be empty, and no text may contain a newline.
@@ -89,6 +96,9 @@ func (k Knob) Parse(text string) (int64, error) {
 		d, err = time.ParseDuration(plain)
 		kind, v = "a duration", int64(d)
 	}
+	if k.Operated != 0 {
+		k.Max = int64(longestPeriod)
+	}
 	if err != nil || !hasUnit || v < k.Min || v > k.Max {
 		return 0, fmt.Errorf("%s must be %s from %s to %s, not %q", k.Name, kind, k.Format(k.Min), k.Format(k.Max), text)
 	}
@@ -113,4 +123,19 @@ func (s System) Tuned(t Topology, values map[string]string) (Topology, error) {
 		t.Knobs[name] = v
 	}
 	return t, nil
+}
+
+// Operated returns t for nodes that a person operates: a knob that t does not set gets its [Knob.Operated], if any.
+func (s System) Operated(t Topology) Topology {
+	values := map[string]int64{}
+	for _, k := range s.Knobs {
+		if k.Operated != 0 {
+			values[k.Name] = int64(k.Operated)
+		}
+	}
+	if len(values) > 0 {
+		maps.Copy(values, t.Knobs)
+		t.Knobs = values
+	}
+	return t
 }
