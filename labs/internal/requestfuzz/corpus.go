@@ -27,6 +27,7 @@ type corpus struct {
 	codec     *wire.Codec
 	histories [][]Exchange
 	samples   groups[reflect.Type, Exchange]
+	writes    []reflect.Type        // the type of each recorded write
 	admin     map[reflect.Type]bool // the requests of Lab.Operations
 	values    dictionary
 }
@@ -82,6 +83,9 @@ func (c *corpus) recordRun(seed uint64) error {
 		if op.Outcome == history.OK && !c.damages(op.In) {
 			c.add(x)
 			succeeded = append(succeeded, x)
+			if lab.Writes != nil && lab.Writes(&op) {
+				c.writes = append(c.writes, reflect.TypeOf(op.In))
+			}
 		}
 	}
 	if len(succeeded) == 0 {

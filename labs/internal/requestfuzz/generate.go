@@ -36,16 +36,21 @@ func newGenerator(c *corpus, seed uint64) *generator {
 	g.recorded = pick(g.Rand, c.histories)
 	g.fewNames = g.oneIn(2)
 	g.reusesIDs = !g.oneIn(3)
-	switch g.IntN(4) {
+	switch g.IntN(5) {
 	case 0:
 		g.spares = func(f field) bool { return !f.CanInt() && !f.CanUint() && !f.CanFloat() && f.tag.Get("enum") == "" }
 	case 1:
 		g.spares = func(f field) bool { return f.Kind() != reflect.String }
+	case 2:
+		g.spares = func(f field) bool { return f.Kind() != reflect.String || shape(f.String()) == "" }
 	default:
 		g.spares = func(field) bool { return false }
 	}
-	for range 1 + g.IntN(3) { // the workload's usual types
+	for range 1 + g.IntN(2) { // the workload's usual types
 		g.types = append(g.types, reflect.TypeOf(pick(g.Rand, g.recorded).Request))
+	}
+	for i := 0; i < 2 && len(c.writes) > 0; i++ {
+		g.types = append(g.types, pick(g.Rand, c.writes))
 	}
 	for range pick(g.Rand, []int{0, 1, 3, len(c.samples.keys)}) {
 		g.types = append(g.types, pick(g.Rand, c.samples.keys))

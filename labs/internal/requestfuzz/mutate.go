@@ -3,6 +3,7 @@ package requestfuzz
 import (
 	"math"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -74,6 +75,9 @@ func (g *generator) length(bits int) int { return 1<<g.IntN(bits+1) + g.IntN(3) 
 
 // text returns a variation of a string. Most variations keep its structure, so that they pass a check of the syntax.
 func (g *generator) text(old string) string {
+	if shape(old) != "" && g.oneIn(3) {
+		return g.crossover(old)
+	}
 	from, to := g.span(old)
 	other := g.values.names.pick(g.Rand)
 	start, end := g.span(other)
@@ -98,6 +102,23 @@ func (g *generator) text(old string) string {
 		from = to // inserts the part, and replaces nothing
 	}
 	return old[:from] + part + old[to:]
+}
+
+// crossover combines one segment of a name with the same segment of a name that has as many segments. A user's name thus
+// becomes an internal name, or contains one. The name must have a separator.
+func (g *generator) crossover(name string) string {
+	separator := string(pick(g.Rand, []rune(shape(name))))
+	segments := strings.Split(name, separator)
+	shapes := slices.DeleteFunc(slices.Clone(g.values.names.keys), func(s string) bool {
+		return strings.Count(s, separator) != len(segments)-1
+	})
+	if len(shapes) == 0 {
+		return name + separator
+	}
+	i := g.IntN(len(segments))
+	other := strings.Split(pick(g.Rand, g.values.names.lists[pick(g.Rand, shapes)]), separator)[i]
+	segments[i] = pick(g.Rand, []string{other, segments[i] + other, other + segments[i]})
+	return strings.Join(segments, separator)
 }
 
 // span returns the offsets of up to four adjacent words and separators in a name.

@@ -70,22 +70,25 @@ var details = regexp.MustCompile(`(?s)\n.*|"[^"\n]*"|\{[^\n]*\}|\S*\d\S*`)
 // search tries consecutive seeds from a random start, until they have used the given CPU time.
 func (c *corpus) search(t testing.TB, budget time.Duration) {
 	first := rand.Uint64N(1e12)
-	seeds, requests, failures := uint64(0), 0, 0
-	reported := map[string]bool{}
-	for end := cpuTime() + budget; cpuTime() < end && len(reported) < failuresMax; seeds++ {
+	seeds, requests := uint64(0), 0
+	var kinds groups[string, error]
+	for end := cpuTime() + budget; cpuTime() < end && len(kinds.keys) < failuresMax; seeds++ {
 		sent, err := c.try(first + seeds)
 		requests += len(sent)
 		if err == nil {
 			continue
 		}
-		failures++
-		if kind := details.ReplaceAllString(err.Error(), ""); !reported[kind] {
-			reported[kind] = true
+		kind := details.ReplaceAllString(err.Error(), "")
+		if kinds.lists[kind] == nil {
 			t.Error(err)
 		}
+		kinds.add(kind, err)
 	}
-	t.Logf("%d seeds from %d, %d requests, %d failing seeds", seeds, first, requests, failures)
-	if failures > 0 {
+	t.Logf("%d seeds from %d, %d requests", seeds, first, requests)
+	for _, kind := range kinds.keys {
+		t.Logf("%d seeds failed:%s", len(kinds.lists[kind]), kind)
+	}
+	if t.Failed() {
 		t.FailNow()
 	}
 }

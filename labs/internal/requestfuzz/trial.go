@@ -124,7 +124,7 @@ func (t *trial) verify() {
 		if sent == 10*ordinaryRequests {
 			must(fmt.Errorf("none of %d ordinary requests succeeded", sent))
 		}
-		x := t.play(t.requests.inNewSession(pick(t.requests.Rand, t.requests.recorded)))[0]
+		x := t.play(t.requests.inNewSession(pick(t.requests.Rand, t.histories[0])))[0]
 		served = served || x.Outcome == history.OK
 	}
 	t.consult(func() error { return t.model.Verify(t.send) })
