@@ -1,25 +1,18 @@
-// Package audit exports and verifies the log of a running settlement ledger.
+// Package audit exports the log of a settlement ledger, and verifies exports and receipts.
 package audit
 
 import (
 	"cmp"
 	"context"
-	"crypto/ed25519"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"math/bits"
 	"os"
 	"path/filepath"
 	"runtime"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
-	"faultlab/checker/ledger"
-	"faultlab/checker/merkle"
 	"faultlab/cmd/internal/atomicfile"
 	"faultlab/nodes/settlement"
 )
@@ -34,31 +27,40 @@ const segmentSize = settlement.SegmentSize
 
 // A Job is one audit of a shard.
 type Job struct {
-	Address, Shard string
+	Address, Shard string // without an address, only the files are verified, and the shard is optional
 	Export         string // the folder for the segments, or ""
 	Compact        bool
 	Receipt        string // the file of a receipt, or ""
 }
 
-// A segment is one file of an export. Proof is that of the first entry.
-type segment struct {
-	Entries []settlement.Entry `json:"entries"`
-	Proof   settlement.Proof   `json:"proof"`
-}
-
-// Run performs the audit, and prints the result of each step.
+// Run performs the audit, and prints the result of each step. It sends no request unless the files verify.
 func (j Job) Run(ctx context.Context, out io.Writer) error {
-	var receipt settlement.Receipt
-	if j.Receipt != "" {
-		if err := readJSON(j.Receipt, &receipt); err != nil {
-			return err
+	v, err := j.verifyFiles(out)
+	if err != nil {
+		return err
+	}
+	if j.Address == "" {
+		if j.Export != "" && len(v.segments) == 0 {
+			return fmt.Errorf("%s has no file %s.NUMBER.json; a new export needs an address and a shard",
+				j.Export, cmp.Or(j.Shard, "SHARD"))
 		}
-		if receipt.Entry.Shard != j.Shard {
-			return fmt.Errorf("%s is not a receipt of shard %s", j.Receipt, j.Shard)
+		return j.reportFiles(v, out)
+	}
+	log, err := j.currentLog(ctx)
+	if err != nil && len(v.sizes) > 0 {
+		if gap := j.reportFiles(v, out); gap != nil { // the ledger may still have those entries
+			fmt.Fprintln(out, gap)
 		}
+		return fmt.Errorf("%w\nthe files verify, but the ledger is unavailable; omit the address to check only files", err)
+	}
+	if err != nil {
+		return err
+	}
+	if size := v.sizes[j.Shard]; size > log.Head.Size {
+		return fmt.Errorf("a saved tree head of %d entries %w: the log has only %d", size, ErrInvalid, log.Head.Size)
 	}
 	if j.Export != "" {
-		if err := j.export(ctx, out); err != nil {
+		if err := j.export(ctx, v.claims, log.Head.Size, out); err != nil {
 			return err
 		}
 	}
@@ -67,43 +69,34 @@ func (j Job) Run(ctx context.Context, out io.Writer) error {
 			return err
 		}
 	}
-	log, err := j.currentLog(ctx)
-	if err != nil {
+	if log, err = j.currentLog(ctx); err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "%s has compacted %d of its %d entries\n", j.Shard, log.Base, log.Head.Size)
-	if j.Receipt == "" {
+	e := v.receipt
+	if e == nil {
 		return nil
 	}
-	e := receipt.Entry
-	if _, err := j.prove(ctx, log.Head.Size, e.Index, e); err != nil {
+	if _, err := j.prove(ctx, v.claims, e.Index, *e); err != nil {
 		return fmt.Errorf("%s: %w", j.Receipt, err)
 	}
 	kept := "retained"
 	if e.Index < log.Base {
 		kept = "compacted"
 	}
-	fmt.Fprintf(out, "the receipt for the %s entry %d verifies: payment %s is %s\n",
-		kept, e.Index, e.Payment, cmp.Or(string(e.State), string(e.Kind)))
+	fmt.Fprintf(out, "the receipt for the %s entry %d verifies: %s\n", kept, e.Index, outcome(e))
 	return nil
 }
 
 // export stores all full segments, and confirms them once they are durable.
-func (j Job) export(ctx context.Context, out io.Writer) error {
-	log, err := j.currentLog(ctx)
-	if err != nil {
-		return err
-	}
+func (j Job) export(ctx context.Context, known claims, logSize uint64, out io.Writer) error {
 	if err := os.MkdirAll(j.Export, 0o777); err != nil {
 		return err
 	}
 	var size, missing uint64
-	for ; ; size += segmentSize {
+	for ; size+segmentSize <= logSize; size += segmentSize {
 		path := filepath.Join(j.Export, fmt.Sprintf("%s.%d.json", j.Shard, size/segmentSize))
-		if _, err := os.Stat(path); err != nil && size+segmentSize > log.Head.Size {
-			break // a file beyond the end of the log would show that the log has shrunk
-		}
-		switch err := j.store(ctx, path, log.Head.Size, size); {
+		switch err := j.store(ctx, known, path, size); {
 		case errors.Is(err, ErrIncomplete):
 			missing += segmentSize
 		case err != nil:
@@ -124,9 +117,9 @@ func (j Job) export(ctx context.Context, out io.Writer) error {
 }
 
 // store verifies and syncs the file of the segment that starts at first. It fetches the segment if there is no file.
-func (j Job) store(ctx context.Context, path string, logSize, first uint64) error {
+func (j Job) store(ctx context.Context, known claims, path string, first uint64) error {
 	var s segment
-	err := readJSON(path, &s)
+	err := readJSON(path, &s, "entries")
 	isNew := errors.Is(err, fs.ErrNotExist)
 	if isNew {
 		s.Entries, err = j.fetch(ctx, first)
@@ -137,7 +130,7 @@ func (j Job) store(ctx context.Context, path string, logSize, first uint64) erro
 	if len(s.Entries) != segmentSize {
 		return fmt.Errorf("a segment of %d entries %w", len(s.Entries), ErrInvalid)
 	}
-	s.Proof, err = j.prove(ctx, logSize, first, s.Entries...)
+	s.Proof, err = j.prove(ctx, known, first, s.Entries...)
 	if err == nil && isNew {
 		err = atomicfile.Write(path, func(w io.Writer) error { return json.NewEncoder(w).Encode(s) })
 	}
@@ -147,45 +140,16 @@ func (j Job) store(ctx context.Context, path string, logSize, first uint64) erro
 	return syncFile(path)
 }
 
-// prove gets and verifies a proof for one entry or one full segment. Both are subtrees, so the upper part of the first
-// entry's audit path proves all the entries.
-func (j Job) prove(ctx context.Context, logSize, first uint64, entries ...settlement.Entry) (p settlement.Proof, err error) {
-	if first >= logSize {
-		return p, fmt.Errorf("entry %d %w: the log has only %d entries", first, ErrInvalid, logSize)
-	}
+// prove gets and verifies a new proof for one entry or one full segment.
+func (j Job) prove(ctx context.Context, known claims, first uint64, entries ...settlement.Entry) (settlement.Proof, error) {
+	var p settlement.Proof
 	if err := j.call(ctx, settlement.GetProof{Shard: j.Shard, Index: first}, &p); err != nil {
 		return p, err
 	}
-	head := &p.Head
-	if head.Shard != j.Shard || !ed25519.Verify(ledger.Key(string(head.Node)), settlement.HeadBytes(head), head.Sig) {
-		return p, fmt.Errorf("the signature of the tree head %w", ErrInvalid)
+	if err := verify(p, j.Shard, first, entries...); err != nil {
+		return p, fmt.Errorf("with a new proof from %s, %w", j.Address, err)
 	}
-	var subtree merkle.Builder
-	for _, e := range entries {
-		subtree.Add(merkle.Leaf(e.Canonical()))
-	}
-	height := bits.TrailingZeros64(subtree.Size())
-	var path []merkle.Hash
-	for _, h := range p.Path[min(height, len(p.Path)):] {
-		path = append(path, merkle.Hash(h))
-	}
-	if !merkle.Included(subtree.Root(), first>>height, (head.Size-1)>>height+1, path, merkle.Hash(head.Root)) {
-		return p, fmt.Errorf("the content %w under the Merkle root of %s", ErrInvalid, j.Shard)
-	}
-	return p, nil
-}
-
-// readJSON decodes a file, which may have a byte order mark.
-func readJSON(path string, value any) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	if err := json.NewDecoder(transform.NewReader(file, unicode.BOMOverride(transform.Nop))).Decode(value); err != nil {
-		return fmt.Errorf("read %s as JSON: %w", path, err)
-	}
-	return nil
+	return p, known.add(j.Address, p, entries[0])
 }
 
 // syncDir makes the names in a folder durable. On Windows that is neither possible nor necessary.

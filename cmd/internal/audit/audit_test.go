@@ -16,7 +16,7 @@ import (
 	"faultlab/nodes/settlement"
 )
 
-// A replica serves a log in which every entry has the amount 7.
+// A replica serves a log in which every entry has the same amount.
 type replica struct {
 	size, base, confirmed uint64
 	served                int64 // the amount in the entries that it returns
@@ -24,8 +24,50 @@ type replica struct {
 	hashes                []tlog.Hash
 }
 
+// entry returns an entry with all four times.
 func entry(index uint64, amount int64) *settlement.Entry {
-	return &settlement.Entry{Shard: "US1", Index: index, Amount: amount}
+	now := epoch + int64(index)*1_000_003
+	return &settlement.Entry{
+		Shard: "US1", Index: index, Amount: amount, Time: now, Expires: now + 20e9,
+		Quote: settlement.Quote{Issued: now - 77_777, Until: now - 77_777 + 5001e6},
+	}
+}
+
+const epoch = 1_800_000_000_123_456_789
+
+// newReplica returns a replica that can grow to 800 entries.
+func newReplica(size uint64, amount int64) *replica {
+	r := &replica{size: size, served: amount}
+	for i := range uint64(800) {
+		hashes, _ := tlog.StoredHashes(int64(i), entry(i, amount).Canonical(), r)
+		r.hashes = append(r.hashes, hashes...)
+	}
+	return r
+}
+
+func (r *replica) proof(index uint64) (p settlement.Proof) {
+	root, _ := tlog.TreeHash(int64(r.size), r)
+	p.Head = settlement.Head{Shard: "US1", Size: r.size, Root: settlement.Hash(root), Node: "l1", Time: epoch}
+	if seed := settlement.SeedOf("l1"); !r.unsigned {
+		p.Head.Sig = ed25519.Sign(ed25519.NewKeyFromSeed(seed[:]), settlement.HeadBytes(&p.Head))
+	}
+	path, _ := tlog.ProveRecord(int64(r.size), int64(index), r)
+	for _, h := range path {
+		p.Path = append(p.Path, settlement.Hash(h))
+	}
+	return p
+}
+
+func (r *replica) saveReceipt() {
+	p := r.proof(5)
+	text, _ := json.Marshal(settlement.Receipt{Entry: *entry(5, r.served), Head: p.Head, Proof: p.Path})
+	os.WriteFile("receipt", text, 0o666)
+}
+
+func (r *replica) audit(t *testing.T, export, receipt string) error {
+	server := httptest.NewServer(r)
+	defer server.Close()
+	return Job{Address: server.URL, Shard: "US1", Export: export, Receipt: receipt}.Run(t.Context(), io.Discard)
 }
 
 func (r *replica) ReadHashes(indexes []int64) (all []tlog.Hash, err error) {
@@ -41,28 +83,18 @@ func (r *replica) ServeHTTP(w http.ResponseWriter, post *http.Request) {
 		First, Count, Index, Size uint64
 	}
 	json.NewDecoder(post.Body).Decode(&in)
-	root, _ := tlog.TreeHash(int64(r.size), r)
-	head := settlement.Head{Shard: "US1", Size: r.size, Root: settlement.Hash(root), Node: "l1"}
-	if seed := settlement.SeedOf("l1"); !r.unsigned {
-		head.Sig = ed25519.Sign(ed25519.NewKeyFromSeed(seed[:]), settlement.HeadBytes(&head))
-	}
 	var reply any = settlement.Balance{Size: r.size}
 	switch in.Type {
 	case "confirm_export":
 		r.confirmed = in.Size
 	case "get_entries":
-		page := settlement.Entries{Head: head, Base: r.base}
+		page := settlement.Entries{Head: r.proof(0).Head, Base: r.base}
 		for i := max(in.First, r.base); i < in.First+in.Count; i++ {
 			page.Entries = append(page.Entries, entry(i, r.served).Canonical())
 		}
 		reply = page
 	case "get_proof":
-		proof := settlement.Proof{Head: head}
-		path, _ := tlog.ProveRecord(int64(r.size), int64(in.Index), r)
-		for _, h := range path {
-			proof.Path = append(proof.Path, settlement.Hash(h))
-		}
-		reply = proof
+		reply = r.proof(in.Index)
 	}
 	json.NewEncoder(w).Encode(reply)
 }
@@ -84,30 +116,28 @@ func TestAuditConfirmsOnlyVerifiedEntries(t *testing.T) {
 		"unsigned head":           {func(r *replica) { r.unsigned = true }, ErrInvalid, 256},
 		"truncated log":           {func(r *replica) { r.size = 200 }, ErrInvalid, 256},
 		"edited export":           {func(*replica) { edit("archive/US1.0.json") }, ErrInvalid, 256},
-		"edited receipt":          {func(*replica) { edit("receipt") }, ErrInvalid, 768},
+		"edited receipt":          {func(*replica) { edit("receipt") }, ErrInvalid, 256},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
-			r := &replica{size: 256, served: 7}
-			for i := range uint64(800) {
-				hashes, _ := tlog.StoredHashes(int64(i), entry(i, 7).Canonical(), r)
-				r.hashes = append(r.hashes, hashes...)
-			}
-			receipt, _ := json.Marshal(settlement.Receipt{Entry: *entry(5, 7)})
-			os.WriteFile("receipt", append([]byte("\ufeff"), receipt...), 0o666)
-			audit := func() error {
-				server := httptest.NewServer(r)
-				defer server.Close()
-				return Job{Address: server.URL, Shard: "US1", Export: "archive", Receipt: "receipt"}.Run(t.Context(), io.Discard)
-			}
-			if err := audit(); err != nil {
+			r := newReplica(256, 7)
+			r.saveReceipt()
+			if err := r.audit(t, "archive", "receipt"); err != nil {
 				t.Fatal(err)
 			}
 			r.size = 800
 			c.change(r)
-			if err := audit(); !errors.Is(err, c.want) || r.confirmed != c.confirmed {
+			if err := r.audit(t, "archive", "receipt"); !errors.Is(err, c.want) || r.confirmed != c.confirmed {
 				t.Errorf("got %v with %d entries confirmed, want %v with %d", err, r.confirmed, c.want, c.confirmed)
 			}
 		})
+	}
+}
+
+func TestLedgerExposesForgeryThatIsSignedAgain(t *testing.T) {
+	t.Chdir(t.TempDir())
+	newReplica(300, 8).saveReceipt()
+	if err := newReplica(300, 7).audit(t, "", "receipt"); !errors.Is(err, ErrInvalid) {
+		t.Error(err)
 	}
 }
