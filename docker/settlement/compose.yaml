@@ -3,11 +3,15 @@
 #   docker compose up --build --detach
 #   curl 127.0.0.1:7401/pay -d '{"client":"EU1/me","key":"k1","from":"EU1/@issue/EUR","to":"EU1/anna/EUR","amount":5}'
 #   docker compose down --volumes
+#
+# The variable "retention" sets how long receipts and statements are kept.
 version: "2.4"
 
 x-node: &node
   build: {context: ../.., dockerfile: docker/Dockerfile}
-  command: node settlement --listen :7000 --data /data --bug=${bug:-} --set raft-snapshot-entries=${snapshot:-1000}
+  command: >-
+    node settlement --listen :7000 --data /data --bug=${bug:-} --set raft-snapshot-entries=${snapshot:-1000}
+    --set retention-period=${retention:-24h}
   x-lab-go: ../../cmd/node
 
 services:
@@ -37,6 +41,6 @@ x-lab:
   timeout: 15s # the client retries a payment
   rate: 20
   concurrency: 6
-  set: {bug: "", snapshot: 1000}
+  set: {bug: "", snapshot: 1000, retention: 20s} # short, so that a run under lab reaches a compaction
   knobs:
     snapshot: {min: 20, max: 200}

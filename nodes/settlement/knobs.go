@@ -33,8 +33,11 @@ var (
 		"ledger entries in one signed block")
 	keptSegments = intKnob("kept-segments", 2, 1, 4,
 		"full segments of entries that compaction retains")
-	retentionPeriod = durationKnob("retention-period", 20*time.Second, 15*time.Second, 2*time.Minute,
-		"minimum time for which a shard keeps an entry before it compacts the entry automatically")
+	retentionPeriod = nodes.Knob{
+		Name: "retention-period", IsDuration: true, Operated: 24 * time.Hour,
+		Default: int64(20 * time.Second), Min: int64(15 * time.Second), Max: int64(2 * time.Minute),
+		About: "minimum time for which a shard keeps an entry before it compacts the entry automatically",
+	}
 
 	knobs = []nodes.Knob{
 		keyWindow, paymentExpiry, quoteLifetime, quoteTimeout, rateInterval, windowLength, resendInterval, queryDelay,

@@ -131,8 +131,11 @@ func (f *runFlags) keepKnobs(run *labs.Run, lab labs.Lab) {
 func listKnobs(p *terminal.Printer, lab labs.Lab) {
 	var rows []terminal.Entry
 	for _, k := range lab.System.Knobs {
-		rows = append(rows,
-			terminal.Entry{Name: k.Name + "=" + k.Format(k.Default), About: k.About + " (" + knobRange(k) + ")"})
+		about := k.About + " (" + knobRange(k) + ")"
+		if k.Operated != 0 {
+			about += "; may be set higher, and is " + k.Operated.String() + " on real nodes outside a run"
+		}
+		rows = append(rows, terminal.Entry{Name: k.Name + "=" + k.Format(k.Default), About: about})
 	}
 	p.Entries(rows)
 }

@@ -96,7 +96,7 @@ The cluster keeps running after the end of that input.`,
 	stageFlag(c, &f.stage)
 	flags.Var(&f.at, "at", "for a RUN: open it at this virtual `time` (default: when its failure became evident)")
 	flags.Lookup("workload").Usage = "the `name` of a workload, a .star file, or none (default: x-lab.workload)"
-	flags.Var((*runspec.List)(&f.Set), "set", "`NAME=VALUE`, for the variables of the file and for the client")
+	flags.Var((*runspec.List)(&f.Set), "set", "`NAME=VALUE`, for a knob of a LAB, or the variables of a file and its client")
 	flags.Uint64Var(&f.Seed, "seed", 1, "the seed of the workload, and of the targets of faults that name no service")
 	flags.IntVar(&f.Rate, "rate", 0, "requests per second, over all clients (default: x-lab.rate, or 100)")
 	flags.BoolVar(&f.Beyond, "beyond", false,

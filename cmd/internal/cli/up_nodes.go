@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"net"
@@ -55,8 +56,21 @@ func publish(c *cobra.Command, f *upFlags, o serve.ConsoleOptions) (serve.Consol
 	})
 	f.examples = curlExamples(o.Lab, topology, o.Addresses)
 	o.Run.Time = untilEnded
+	o.Run.Settings = operatedSettings(o.Lab, o.Run.Tuned(o.Lab).Settings)
 	o.Lab.Workload, o.Lab.Guarantees = nil, nil
 	return o, nil
+}
+
+// operatedSettings adds the defaults of operated nodes to the knobs that --set and --bug have set.
+func operatedSettings(lab labs.Lab, set labs.Settings) labs.Settings {
+	values := map[string]string{}
+	for _, k := range lab.System.Knobs {
+		if k.Operated != 0 {
+			values[k.Name] = k.Operated.String()
+		}
+	}
+	maps.Copy(values, set.Map())
+	return labs.NewSettings(values)
 }
 
 // freeAddresses gives the nodes consecutive ports on loopback. It returns an error if a port is not available.
