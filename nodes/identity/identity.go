@@ -9,6 +9,7 @@ package identity
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
@@ -65,6 +66,14 @@ func group(request any) string {
 	return ""
 }
 
+// patience lets a gateway wait for a rotation, which is acknowledged only when the new key signs.
+func patience(request any) (silence, whole time.Duration) {
+	if _, rotates := request.(Rotate); rotates {
+		return 0, KeyLeadTime + time.Second
+	}
+	return 0, 0
+}
+
 // System is the federation, with its known mistakes.
 func System() nodes.System {
 	return replicated.System(replicated.Design{
@@ -72,6 +81,8 @@ func System() nodes.System {
 		Groups:   Groups,
 		New:      func(bug string, g replicated.Group) replicated.State { return newState(g.Name, bug) },
 		Group:    group,
+		Validate: validate,
+		Patience: patience,
 		Requests: []any{Authorize{}, Token{}, Saml{}, Exchange{}, Keys{}, Revoke{}, Disable{}, Rotate{}},
 		Bodies: []any{
 			Authorized{}, Tokens{}, SamlOk{}, Access{}, Granted{}, KeysOk{}, Forward{}, Decided{}, Signs{}, order{},

@@ -80,7 +80,7 @@ func (s *state) spentBy(o order) string {
 		return o.Act.Session
 	}
 	for _, e := range s.Eras {
-		if c, known := e.Codes[o.Token.Code]; known {
+		if c, known := e.Codes[o.Token.Code]; known && o.Token.RefreshToken == "" {
 			return c.Session
 		}
 	}

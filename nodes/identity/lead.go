@@ -80,7 +80,7 @@ func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 }
 
 func (d *leader) begin(env nodes.Env, a replicated.Asker, request any) {
-	o := order{At: env.Now().UnixMilli(), Dice: env.Rand().Uint64()}
+	o := order{At: env.Now().UnixMilli(), Dice: env.Rand().Uint64(), Digest: digest(request)}
 	switch b := request.(type) {
 	case Authorize:
 		d.authorize(env, a, o, b)
@@ -127,7 +127,7 @@ func (d *leader) saml(env nodes.Env, a replicated.Asker, o order, b Saml) {
 	case r.ID == "", r.Issuer == "":
 		why = "invalid_request: it is no AuthnRequest"
 	case why == "":
-		o.ID, o.Client, o.Login = b.User+" "+r.ID, r.Issuer, b.User
+		o.ID, o.Client, o.Login = spaceEscaper.Replace(b.User)+" "+r.ID, r.Issuer, b.User
 		d.once(env, a, o.ID, b, func() { d.l.Propose(env, replicated.Asker{}, o) })
 	}
 	if why != "" {
@@ -149,7 +149,7 @@ func (d *leader) rotate(env nodes.Env, a replicated.Asker, b Rotate) {
 	if _, known := d.rotated[b.ID]; !known {
 		d.rotated[b.ID] = d.s.now().Key.Number
 	}
-	d.l.Wait("rotate "+b.ID, a, b)
+	d.l.Wait("rotate:"+spaceEscaper.Replace(b.ID), a, b)
 	d.settle(env)
 }
 
@@ -166,7 +166,15 @@ func (d *leader) named(env nodes.Env, a replicated.Asker, request any, assertion
 // once has a request done, and whoever asks wait for what comes of it. If it was done before, that is all there is to say.
 func (d *leader) once(env nodes.Env, a replicated.Asker, id string, request any, do func()) {
 	b, _ := request.(Token)
-	if _, e := d.s.reply(id); e != nil && (d.s.bug != retryIsTheft || b.RefreshToken == "") {
+	first, e := d.s.reply(id)
+	if waiters := d.l.Waiters(id); e == nil && len(waiters) > 0 {
+		first.Digest = digest(waiters[0].Request)
+	}
+	if first.Digest.Conflicts(digest(request)) {
+		d.l.Answer(env, a, replicated.Refused{Why: "invalid_request: another request had this jti or ID"})
+		return
+	}
+	if e != nil && (d.s.bug != retryIsTheft || b.RefreshToken == "") {
 		env.Reached("identity: a request was asked again")
 		d.l.Confirm(env, a, func(nodes.Env) any { return d.came(id) })
 	} else if d.l.Wait(id, a, request) {
@@ -191,7 +199,7 @@ func (d *leader) reply(env nodes.Env, id string, answer any) {
 func (d *leader) exchange(env nodes.Env, client, id string, b Exchange) {
 	subjectType := strings.TrimPrefix(b.SubjectTokenType, tokenTypeURN)
 	then := func(env nodes.Env, c Claims, x Decided) {
-		o := order{ID: id, Client: client}
+		o := order{ID: id, Client: client, Digest: digest(b)}
 		if subjectType == "saml2" {
 			o.Spend = c.ID
 		}

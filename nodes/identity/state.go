@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/intake"
 	"faultlab/nodes/replicated"
 )
 
@@ -83,6 +84,8 @@ type reply struct {
 	Act       []string
 	Until     int64
 	Assertion bool // it is a SAML response
+
+	Digest intake.Digest `cbor:",omitempty"` // of the request
 }
 
 // An order is what the leader puts in the log: a request that it has looked at, with what members must not find out by
@@ -92,6 +95,8 @@ type order struct {
 	Dice   uint64 `cbor:",omitempty"` // that nobody can guess
 	ID     string `cbor:",omitempty"` // the name of the request
 	Client string `cbor:",omitempty"` // who asks
+
+	Digest intake.Digest `cbor:",omitempty"` // of a named request
 
 	Authorize *Authorize `cbor:",omitempty"`
 	Token     *Token     `cbor:",omitempty"`
@@ -145,9 +150,11 @@ func (s *state) Do(env nodes.Env, request any) any {
 				s.end(id)
 			}
 		}
+	case o.Token == nil && o.Login == "" && o.Act == nil: // an old log may hold a request for the empty user
 	default:
 		if _, e := s.reply(o.ID); e == nil || s.bug == retryIsTheft && o.Token != nil && o.Token.RefreshToken != "" {
 			r := s.answer(env, o)
+			r.Digest = o.Digest
 			s.now().Replies[o.ID] = r
 			s.checkReply(o, r)
 		}
@@ -169,6 +176,8 @@ func (s *state) answer(env nodes.Env, o order) reply {
 		r := s.tokens(o, s.open(session{User: o.Login, Client: o.Client, Scope: "files"}))
 		r.Assertion, r.Audience = true, o.Client
 		return r
+	case o.Act.Session == "" || o.Act.Until <= o.Act.At:
+		return reply{Why: "invalid_grant: the subject token has no session, or an invalid expiry"}
 	}
 	if o.Spend != "" {
 		if slices.ContainsFunc(s.Eras, func(e era) bool { return e.Spent[o.Spend] }) {
@@ -181,10 +190,12 @@ func (s *state) answer(env nodes.Env, o order) reply {
 	return *o.Act
 }
 
+const unknownUser = "access_denied: no user has that name and password"
+
 func (s *state) barred(user, password string) string {
 	switch {
 	case password != Password(s.org, user):
-		return "access_denied: no user has that name and password"
+		return unknownUser
 	case s.Disabled[user]:
 		return "access_denied: the user is disabled"
 	}
@@ -220,7 +231,7 @@ func (s *state) buy(env nodes.Env, o order) reply {
 			env.Reached("identity: a code was spent twice")
 			s.end(c.Session)
 			return reply{Why: "invalid_grant: the code was " + spentBefore}
-		case o.At-c.At >= codeLives || s.Disabled[c.User]:
+		case o.At-c.At >= codeLives || s.Disabled[c.User] || c.User == "":
 			delete(e.Codes, o.Token.Code) // the rejection is final, even if a later request is stamped with an earlier time
 			return reply{Why: "invalid_grant: the code has expired"}
 		}

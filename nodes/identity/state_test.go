@@ -30,3 +30,16 @@ func TestAnExpiredCodeStaysExpiredWhenTheClockJumpsBack(t *testing.T) {
 		}
 	}
 }
+
+func TestOldEntriesForTheEmptyUserReplayWithoutEffect(t *testing.T) {
+	s := newState("A", "")
+	s.Eras = []era{{Replies: map[string]reply{}, Codes: map[string]code{
+		"A.1": {Client: "portal", Scope: "openid", Challenge: Challenge(""), At: 1},
+	}}}
+	s.Do(nil, order{At: 1})                              // disable
+	s.Do(nil, order{At: 1, ID: " 1", Client: Authority}) // saml
+	s.Do(nil, order{At: 1, ID: "portal 1", Client: "portal", Token: &Token{Code: "A.1"}})
+	if len(s.Sessions)+len(s.Disabled) > 0 {
+		t.Errorf("the state has changed: %+v", s)
+	}
+}

@@ -1,0 +1,73 @@
+package identity
+
+import (
+	"strings"
+	"testing"
+
+	"faultlab/labs/internal/requesttest"
+	"faultlab/nodes/identity"
+	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
+)
+
+func authorizeRequest(org, user string) identity.Authorize {
+	return identity.Authorize{
+		Org: org, User: user, Password: identity.Password(org, user),
+		ClientID: "portal", Scope: "openid files", CodeChallenge: identity.Challenge(""),
+	}
+}
+
+func samlRequest(user, id string) identity.Saml {
+	request := identity.AuthnRequest(identity.Authority, id)
+	return identity.Saml{Org: "C", User: user, Password: identity.Password("C", user), Request: request}
+}
+
+// tokenRequest logs a user in at B, and returns the request that redeems the code.
+func tokenRequest(c *requesttest.Cluster, id string) identity.Token {
+	code := requesttest.Want[identity.Authorized](c, authorizeRequest("B", "u1")).Code
+	return identity.Token{Org: "B", Code: code, ClientAssertion: asserted("portal", "B", id)}
+}
+
+func TestInvalidUserIsRefused(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	requesttest.Want[wire.Error](c, identity.Disable{Org: "A"})
+	requesttest.Want[wire.Error](c, authorizeRequest("A", strings.Repeat("x", 1025)))
+	requesttest.Want[replicated.Refused](c, authorizeRequest("A", ""))
+	requesttest.Want[replicated.Refused](c, samlRequest("", "1"))
+	requesttest.Want[replicated.Refused](c, samlRequest("u\x00", "1"))
+}
+
+func TestReusedJTIIsRefused(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	first, second := tokenRequest(c, "1"), tokenRequest(c, "1")
+	if requesttest.Want[identity.Tokens](c, first, second) != requesttest.Want[identity.Tokens](c, first, second) {
+		t.Error("the retry got other tokens")
+	}
+}
+
+func TestRefreshIgnoresCode(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	both := tokenRequest(c, "2")
+	both.RefreshToken = requesttest.Want[identity.Tokens](c, tokenRequest(c, "1")).RefreshToken
+	requesttest.Want[identity.Tokens](c, both)
+}
+
+func TestExchangeRefusesTokenWithoutSession(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	claims, _ := read(requesttest.Want[identity.Tokens](c, tokenRequest(c, "1")).IDToken)
+	claims.Sid = ""
+	kid, key := identity.Stolen()
+	requesttest.Want[replicated.Refused](c, identity.Exchange{
+		SubjectToken: identity.Sign(kid, key, claims), SubjectTokenType: "id_token", Audience: "A", Scope: "files",
+		ClientAssertion: asserted("portal", identity.Authority, "2"),
+	})
+}
+
+func TestRequestNamesDoNotCollide(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	first := requesttest.Want[identity.SamlOk](c, samlRequest("a b", "c"))
+	if requesttest.Want[identity.SamlOk](c, samlRequest("a", "b c")) == first {
+		t.Error("a user got the assertion of another user")
+	}
+	requesttest.Want[identity.SamlOk](c, identity.Rotate{Org: "C", ID: "1"}, samlRequest("rotate", "1"))
+}
