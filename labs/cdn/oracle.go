@@ -30,7 +30,7 @@ func wanted(in cdn.Get, v cdn.Header, from, to int) string {
 		user = ""
 	}
 	whose := fmt.Sprintf("%s v%d %s %s ", in.Name, v.Version, lang, user)
-	whose = whose[:min(len(whose), nameFor)]
+	whose = strings.ToValidUTF8(whose[:min(len(whose), nameFor)], "")
 	var body strings.Builder
 	first := from - from%lineFor
 	for at := first; at < to; at += lineFor {
@@ -43,7 +43,7 @@ func wanted(in cdn.Get, v cdn.Header, from, to int) string {
 // requested returns the bytes of a version that a get requests.
 func requested(in cdn.Get, h cdn.Header) string {
 	if len(in.Range) == 2 && !invalid(in) {
-		return wanted(in, h, in.Range[0], min(in.Range[1]+1, h.Size))
+		return wanted(in, h, in.Range[0], min(in.Range[1], h.Size-1)+1)
 	}
 	return wanted(in, h, 0, h.Size)
 }

@@ -66,10 +66,11 @@ func System() nodes.System {
 			}
 			return 0, 0
 		},
+		Validate: validate,
 		Requests: []any{Publish{}, Purge{}, Finish{}, Follow{}, Read{}},
 		Bodies: []any{
 			Published{}, Purged{}, Get{}, Object{}, Drain{}, Resize{}, Changes{}, Dropped{}, Fetch{}, Given{}, Part{},
-			Changed{}, Served{}, Holds{},
+			Changed{}, Served{}, Holds{}, purgeEntry{},
 		},
 		Bugs:        bugs,
 		Probes:      probes,

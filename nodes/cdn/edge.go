@@ -12,6 +12,8 @@ import (
 
 const roundsMost = 4 // a new version may come while the parts of a body are gathered
 
+const waitMillisMax = 3_600_000 // longer than any fetch, and far from overflowing a time.Duration
+
 // A job is what a user asks of an edge.
 type job struct {
 	Get
@@ -36,7 +38,10 @@ func (c *cache) get(env nodes.Env, client nodes.ID, b Get) {
 			env.Send(client, replicated.Refused{Why: "a range is the first byte and the last one"})
 			return
 		}
-		j.from, j.to = min(b.Range[0], MostSize-1), min(b.Range[1]+1, MostSize)
+		j.from, j.to = min(b.Range[0], MostSize-1), min(b.Range[1], MostSize-1)+1
+		if b.Range[0] >= MostSize {
+			j.to = j.from
+		}
 	}
 	if c.bug == cachesPrivate {
 		c.rush[b.Name]++
@@ -48,7 +53,7 @@ func (c *cache) get(env nodes.Env, client nodes.ID, b Get) {
 		c.next++
 		j.timer = "leaves " + strconv.FormatUint(c.next, 10)
 		c.leaving[j.timer] = j
-		env.After(time.Duration(b.Wait)*time.Millisecond, j.timer)
+		env.After(time.Duration(min(b.Wait, waitMillisMax))*time.Millisecond, j.timer)
 	}
 	c.watch(j)
 	c.begin(env, j)

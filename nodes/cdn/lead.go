@@ -85,9 +85,6 @@ func (d *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 			d.l.Answer(env, a, replicated.Refused{Why: "a purge has an id, and names an object, a tag or all"})
 			return
 		}
-		if !slices.Contains(d.purges, b.ID) {
-			d.purges = append(d.purges, b.ID)
-		}
 		d.begin(env, a, b.ID, b)
 	}
 }
@@ -121,9 +118,20 @@ func (b Publish) wrong() string {
 }
 
 func (d *leader) begin(env nodes.Env, a replicated.Asker, id string, request any) {
+	if d.reusesID(id, request) {
+		d.l.Answer(env, a, replicated.Refused{Why: "another request had this id"})
+		return
+	}
+	entry := request
+	if b, purges := request.(Purge); purges {
+		entry = purgeEntry(b)
+		if !slices.Contains(d.purges, id) {
+			d.purges = append(d.purges, id)
+		}
+	}
 	first := d.l.Wait(id, a, request)
 	if _, known := d.s.Works[id]; !known && first {
-		d.wanted = append(d.wanted, request)
+		d.wanted = append(d.wanted, entry)
 		d.propose(env)
 	}
 	d.settle(env)

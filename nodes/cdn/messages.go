@@ -65,6 +65,8 @@ type (
 	Finish struct {
 		ID string `json:"id"`
 	}
+	// purgeEntry is the entry of a purge whose digest is stored. An old log has a plain Purge instead.
+	purgeEntry Purge
 	// Follow asks the core for what has changed since a position, and for a lease.
 	Follow struct {
 		Cache nodes.ID `json:"cache"`

@@ -1,6 +1,7 @@
 package cdn
 
 import (
+	"bytes"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -85,10 +86,13 @@ func Body(name string, version int, lang, user string, from, to int) string {
 	}
 	var buf [2 * line]byte
 	head := fmt.Appendf(buf[:0], "%s v%d %s %s ", name, version, lang, user)
+	if len(head) > line-8 {
+		head = bytes.ToValidUTF8(head[:line-8], nil) // messages and disk records cannot hold a part of a character
+	}
 	first := from / line
 	text := make([]byte, 0, to-first*line+line)
 	for at := first * line; at < to; at += line {
-		text = append(text, head[:min(len(head), line-8)]...)
+		text = append(text, head...)
 		text = strconv.AppendInt(text, int64(at), 10)
 		for len(text) < at-first*line+line-1 {
 			text = append(text, '.')

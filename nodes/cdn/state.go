@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/intake"
 	"faultlab/nodes/replicated"
 )
 
@@ -29,6 +31,18 @@ type work struct {
 	Name     string // "" for a purge
 	Header          // of the version to be
 	Position uint64 // at which caches had to drop their copies
+
+	Digest intake.Digest `cbor:",omitempty"` // of a purge
+}
+
+// workOf returns the work for a publish or a purge, without a version and a position.
+func workOf(request any) work {
+	if b, purges := request.(Purge); purges {
+		return work{Digest: intake.DigestOf(b.Name, b.Tag, strconv.FormatBool(b.All))}
+	}
+	b := request.(Publish)
+	h := Header{Size: b.Size, Varies: slices.Contains(b.Vary, "lang"), Private: b.Private, Tags: b.Tags}
+	return work{Name: b.Name, Header: h}
 }
 
 func newState(bug string) *state {
@@ -53,8 +67,9 @@ func (s *state) Do(env nodes.Env, request any) any {
 		s.Position++
 		o.Changed, o.Next = s.Position, b.ID
 		s.Objects[b.Name] = o
-		h := Header{Version: o.Version + 1, Size: b.Size, Varies: slices.Contains(b.Vary, "lang"), Private: b.Private, Tags: b.Tags}
-		s.Works[b.ID] = work{b.Name, h, s.Position}
+		h := workOf(b).Header
+		h.Version = o.Version + 1
+		s.Works[b.ID] = work{Name: b.Name, Header: h, Position: s.Position}
 		s.Begun = append(s.Begun, b.ID)
 		env.Emit(Changed{What: "begun", ID: b.ID, Position: s.Position, Name: b.Name, Header: h})
 	case Finish:
@@ -67,22 +82,28 @@ func (s *state) Do(env nodes.Env, request any) any {
 		s.Begun = slices.DeleteFunc(s.Begun, func(id string) bool { return id == b.ID })
 		env.Emit(Changed{What: "current", ID: b.ID, Position: s.Position, Name: w.Name, Header: w.Header})
 	case Purge:
-		if _, known := s.Works[b.ID]; known {
-			return replicated.Done{}
-		}
-		s.Position++
-		var names []string
-		for _, name := range s.names() {
-			if o := s.object(name); b.has(name, o.Header) {
-				o.Changed = s.Position
-				s.Objects[name] = o
-				names = append(names, name)
-			}
-		}
-		s.Works[b.ID] = work{Position: s.Position}
-		env.Emit(Changed{What: "purged", ID: b.ID, Position: s.Position, Names: names})
+		s.purge(env, b, 0)
+	case purgeEntry:
+		s.purge(env, Purge(b), workOf(Purge(b)).Digest)
 	}
 	return replicated.Done{}
+}
+
+func (s *state) purge(env nodes.Env, b Purge, digest intake.Digest) {
+	if _, known := s.Works[b.ID]; known {
+		return
+	}
+	s.Position++
+	var names []string
+	for _, name := range s.names() {
+		if o := s.object(name); b.has(name, o.Header) {
+			o.Changed = s.Position
+			s.Objects[name] = o
+			names = append(names, name)
+		}
+	}
+	s.Works[b.ID] = work{Position: s.Position, Digest: digest}
+	env.Emit(Changed{What: "purged", ID: b.ID, Position: s.Position, Names: names})
 }
 
 // names are those of all objects, in order.

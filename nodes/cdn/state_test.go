@@ -1,0 +1,24 @@
+package cdn
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"faultlab/nodes"
+)
+
+type noEvents struct{ nodes.Env }
+
+func (noEvents) Emit(any) {}
+
+// A replica that replays an old log must agree with a replica that loads an old snapshot.
+func TestOldEntriesStoreNoDigest(t *testing.T) {
+	s := newState("")
+	s.Do(noEvents{}, Publish{ID: "a", Name: "x", Size: 1})
+	s.Do(noEvents{}, Purge{ID: "b", Name: "x"})
+	if data, err := cbor.Marshal(s); err != nil || bytes.Contains(data, []byte("Digest")) {
+		t.Errorf("the state is %q, with the error %v", data, err)
+	}
+}
