@@ -63,6 +63,9 @@ func (s *state) Do(env nodes.Env, request any) any {
 			return replicated.Refused{Why: why}
 		}
 		if i := slices.IndexFunc(s.Jobs, func(j job) bool { return j.ID == b.ID }); i >= 0 {
+			if s.Jobs[i].Submit != b {
+				return replicated.Refused{Why: "this id belongs to job " + name(i+1) + ", which has other parameters"}
+			}
 			env.Reached("training: a job was submitted again")
 			return Accepted{name(i + 1)}
 		}

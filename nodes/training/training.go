@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/intake"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/training/model"
 )
@@ -81,6 +82,12 @@ func System() nodes.System {
 				return Coordinators
 			}
 			return ""
+		},
+		Validate: func(_ *replicated.Node, _ nodes.Topology, request any) any {
+			if b, submits := request.(Submit); submits {
+				return intake.Limits{}.Check(b)
+			}
+			return nil
 		},
 		Leader: func(message any) string {
 			if _, ok := message.(Beat); ok {
