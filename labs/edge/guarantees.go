@@ -283,7 +283,7 @@ func (f *facts) puts() map[string][]change {
 			again[in.ID] = true // with an answer or without: some of it may have been written then
 		}
 		if in, _ := op.In.(p.Invoke); begins(in, keeps) && op.Outcome == history.OK {
-			key := in.Tenant + "/" + strings.Fields(in.Body)[1]
+			key := kept(in).key
 			puts[key] = append(puts[key], change{op.Return, shown + 1, i})
 		}
 	}

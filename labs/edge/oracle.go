@@ -92,6 +92,13 @@ func named(id string) bool {
 // A value is what was written under a key at some time.
 type value struct{ key, text string }
 
+// kept returns the value that an invocation with a body such as "v k3 text" writes.
+func kept(in p.Invoke) value {
+	_, rest, _ := strings.Cut(in.Body, " ")
+	key, text, _ := strings.Cut(rest, " ")
+	return value{in.Tenant + "/" + key, text}
+}
+
 // written are all values that anybody asked to be written.
 func (f *facts) written() map[value]bool {
 	all := map[value]bool{}
@@ -100,8 +107,8 @@ func (f *facts) written() map[value]bool {
 		case p.KVPut:
 			all[value{in.Tenant + "/" + in.Key, in.Value}] = true
 		case p.Invoke:
-			if part := strings.SplitN(in.Body, " ", 3); begins(in, keeps) {
-				all[value{in.Tenant + "/" + part[1], part[2]}] = true
+			if begins(in, keeps) {
+				all[kept(in)] = true
 			}
 		}
 	}
@@ -203,7 +210,7 @@ func wrong(in p.Invoke, out p.Returned, written map[value]bool) string {
 			return fmt.Sprintf("the program returned %q instead of the number that the object returned", out.Body)
 		}
 	case begins(in, keeps):
-		if key := in.Tenant + "/" + strings.Fields(in.Body)[1]; out.Body != "" && !written[value{key, out.Body}] {
+		if key := kept(in).key; out.Body != "" && !written[value{key, out.Body}] {
 			return fmt.Sprintf("the program read %q from key %s, but no client wrote that value", out.Body, key)
 		}
 	}

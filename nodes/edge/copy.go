@@ -26,6 +26,8 @@ type follower struct {
 	controls []nodes.ID // the nearest first
 	silent   int
 	asking   bool
+
+	coreEmpty bool // core had no data when this PoP last requested a whole copy
 }
 
 // recover reads the copy from disk. One that is damaged is as good as none, for it may lack what was shown.
@@ -61,7 +63,9 @@ func (p *pop) follow(env nodes.Env) {
 			p.asking = true
 			p.n.Ask(env, coreGroup, Follow{}, func(env nodes.Env, answer any) {
 				p.asking = false
-				if w, ok := answer.(World); ok && w.Index > 0 {
+				w, ok := answer.(World)
+				p.coreEmpty = ok && w.Index == 0
+				if ok && w.Index > 0 {
 					p.known = true
 					p.take(env, w)
 				}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/intake"
 	"faultlab/nodes/replicated"
 )
 
@@ -15,6 +16,8 @@ type core struct {
 	Decided  map[string]Decision // by the ID of a deployment
 	Back     map[string]uint64   // the versions that rollbacks made, by their ID
 	Former   map[string]Release  // the release before the one in force, by tenant
+
+	Digests map[string]intake.Digest `cbor:",omitempty"` // see releaseEntry.identify
 
 	bug string
 }
@@ -40,6 +43,8 @@ func newCore(bug string) *core {
 // Do does a request of the log.
 func (c *core) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
+	case releaseEntry:
+		return c.release(env, b)
 	case Deploy:
 		if _, known := c.Decided[b.ID]; !known && c.trial(b.ID) < 0 {
 			c.Versions++
@@ -55,6 +60,9 @@ func (c *core) Do(env nodes.Env, request any) any {
 		for _, p := range b.Puts {
 			c.put(p)
 		}
+		if b.Digest != 0 {
+			return wrote{b.Digest}
+		}
 		return Put{c.Index}
 	case Settle:
 		if b.Epoch > c.Places[b.Object].Epoch {
@@ -68,10 +76,37 @@ func (c *core) Do(env nodes.Env, request any) any {
 	return Entered{}
 }
 
-// Read shows what has changed.
+// release applies a deployment or a rollback, unless its id belongs to another request.
+func (c *core) release(env nodes.Env, e releaseEntry) (answer any) {
+	name, digest := e.identify()
+	before := c.Versions
+	switch {
+	case c.Digests[name].Conflicts(digest):
+		return replicated.Refused{Why: reusedID}
+	case e.Deploy != nil:
+		answer = c.Do(env, *e.Deploy)
+	default:
+		answer = c.rollback(*e.Rollback)
+	}
+	if c.Versions > before {
+		if c.Digests == nil {
+			c.Digests = map[string]intake.Digest{}
+		}
+		c.Digests[name] = digest
+	}
+	return answer
+}
+
+// Read shows what has changed, and whether a tenant has a release.
 func (c *core) Read(request any) (answer any, reads bool) {
-	if b, follows := request.(Follow); follows {
+	switch b := request.(type) {
+	case Follow:
 		return c.since(c.bug, b.After), true
+	case findRelease:
+		if _, released := c.Releases[b.Tenant]; !released {
+			return replicated.Refused{Why: "this tenant has no release"}, true
+		}
+		return Entered{}, true
 	}
 	return nil, false
 }

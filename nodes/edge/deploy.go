@@ -34,6 +34,9 @@ func (c *core) Lead(env nodes.Env, l *replicated.Lead) replicated.Leader {
 
 // Asked begins a request.
 func (d *deployer) Asked(env nodes.Env, a replicated.Asker, request any) {
+	if b, back := request.(Rollback); back {
+		request = releaseEntry{Rollback: &b}
+	}
 	b, deploys := request.(Deploy)
 	if !deploys {
 		d.l.Propose(env, a, request)
@@ -47,12 +50,16 @@ func (d *deployer) Asked(env nodes.Env, a replicated.Asker, request any) {
 	if _, known := d.Decided[b.ID]; known {
 		d.tell(env, b.ID)
 	} else if d.trial(b.ID) < 0 {
-		d.l.Propose(env, replicated.Asker{}, b)
+		d.l.Propose(env, replicated.Asker{}, releaseEntry{Deploy: &b})
 	}
 }
 
 func (d *deployer) tell(env nodes.Env, id string) {
-	d.l.Reply(env, id, func(*replicated.Waiter) any {
+	d.l.Reply(env, id, func(w *replicated.Waiter) any {
+		b := w.Request.(Deploy)
+		if name, digest := (releaseEntry{Deploy: &b}).identify(); d.Digests[name].Conflicts(digest) {
+			return replicated.Refused{Why: reusedID}
+		}
 		if s := d.Decided[id]; s.Why != "" {
 			return replicated.Refused{Why: s.Why}
 		} else {

@@ -32,6 +32,7 @@ func System() nodes.System {
 		Bugs:     bugs,
 		Probes:   probes,
 		Patience: patience,
+		Validate: validate,
 		Leader: func(message any) string {
 			if _, tried := message.(Tried); tried {
 				return coreGroup

@@ -2,6 +2,7 @@ package edge
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/intake"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/wasm"
 )
@@ -20,6 +22,12 @@ const (
 	wasmMost  = 256 << 10            // bytes of a module
 	depthMost = 4                    // of calls that lead to each other
 	pages     = 64                   // of memory, which are 4 MiB
+)
+
+// Limits on the imports of one run, whose work costs no steps. A guest that exceeds a limit traps.
+const (
+	importsMax       = 10_000
+	argumentBytesMax = 4 << 20 // all keys, written values and texts of calls
 )
 
 // host is what guests may import. What they are given is a function of their request and of the answers that they have had.
@@ -65,7 +73,16 @@ type had struct {
 func (p *pop) run(t *task) {
 	t.puts, t.sets, t.next, t.calls, t.wants = nil, map[string][]byte{}, 0, 0, nil
 	r := &wasm.Run{Steps: uint32(StepsMost - min(t.steps, StepsMost)), Memory: &p.memory}
+	imports, argumentBytes := 0, 0
 	r.Import = func(name string, a, b []byte) int32 {
+		imports++
+		argumentBytes += len(a)
+		if name == "kv_put" || name == "set" {
+			argumentBytes += len(b)
+		}
+		if imports > importsMax || argumentBytes > argumentBytesMax {
+			panic(errors.New("it exceeds the limits on imports"))
+		}
 		if p.bug == stepsPerImport {
 			r.Renew()
 		}
@@ -96,6 +113,9 @@ func (p *pop) answer(r *wasm.Run, t *task, name string, a, b []byte) int32 {
 	}
 	switch name {
 	case "kv_put":
+		if len(a) > intake.NameBytes || len(b) > valueBytesMax {
+			panic(errors.New("its key or value is too long"))
+		}
 		t.puts = append(t.puts, KVPut{t.tenant, strings.ToValidUTF8(string(a), "?"), strings.ToValidUTF8(string(b), "?")})
 		return 0
 	case "kv_get":
@@ -143,7 +163,7 @@ func (t *task) read(text string) *Call {
 		panic(err)
 	}
 	join := "/"
-	if strings.Contains(t.id, "/") {
+	if _, number, _ := strings.Cut(t.id, ":"); strings.Contains(number, "/") {
 		join = "."
 	}
 	return &Call{Tenant: t.tenant, Object: part[0], ID: t.id + join + strconv.Itoa(t.calls), Method: part[1], Arg: arg, Depth: t.depth + 1}
@@ -206,7 +226,7 @@ func (p *pop) prepare(env nodes.Env, tenant string, r Release) (s served, why st
 	if s, ready := p.prepared[r.Version]; ready {
 		return s, ""
 	}
-	m, err := host.Compile(r.Wasm)
+	m, err := compile(r.Wasm)
 	if err != nil {
 		return s, "invalid"
 	}
@@ -219,6 +239,16 @@ func (p *pop) prepare(env nodes.Env, tenant string, r Release) (s served, why st
 	maps.DeleteFunc(p.prepared, func(v uint64, _ served) bool { return v+preparedMost < r.Version })
 	p.prepared[r.Version] = s
 	return s, ""
+}
+
+// compile compiles a tenant's module. A malformed module can make a decoder panic, which must not stop the PoP.
+func compile(text []byte) (m *wasm.Module, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("compile a module: %v", cause)
+		}
+	}()
+	return host.Compile(text)
 }
 
 const preparedMost = 20 // versions back for which a PoP keeps what it has prepared

@@ -1,6 +1,7 @@
 package edge
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -29,7 +30,7 @@ func (s *region) Lead(_ nodes.Env, l *replicated.Lead) replicated.Leader {
 func (k *keeper) Asked(env nodes.Env, a replicated.Asker, request any) {
 	switch b := request.(type) {
 	case Call:
-		if name := b.ID + " " + b.asked(); k.l.Wait(name, a, b) {
+		if name := fmt.Sprintf("%q %q %q %q", b.ID, b.asked(), b.Tenant, b.Object); k.l.Wait(name, a, b) {
 			k.call(env, name, b, triesMost, map[Call]had{})
 		}
 	case Move:
@@ -58,7 +59,7 @@ func (k *keeper) call(env nodes.Env, name string, b Call, tries int, told map[Ca
 	}
 	if said := o.said(b.ID, b.asked()); said != nil {
 		env.Reached("edge: a call was asked for again")
-		k.tell(env, name, b.ID, o.puts(b.ID), said)
+		k.tell(env, name, b.ID, o.record(b.ID), said)
 		return
 	}
 	k.pop.work(env, &task{tenant: b.Tenant, id: b.ID, depth: b.Depth, method: b.Method, arg: b.Arg, object: &o, told: told}, func(env nodes.Env, t *task) {
@@ -67,6 +68,9 @@ func (k *keeper) call(env nodes.Env, name string, b Call, tries int, told map[Ca
 			return
 		}
 		act := Act{Object: object, Epoch: o.Epoch, Seen: o.Changes, ID: b.ID, Asked: b.asked(), Sets: t.sets, Puts: t.puts, Result: t.result, Why: t.why}
+		if len(t.puts) > 0 {
+			act.Scope = ":" + object
+		}
 		if k.bug == replyUnconfirmed && t.why == "" {
 			k.answer(env, name, Answered{t.result})
 		}
@@ -77,19 +81,21 @@ func (k *keeper) call(env nodes.Env, name string, b Call, tries int, told map[Ca
 			case void:
 				k.call(env, name, b, tries-1, told)
 			default:
-				k.tell(env, name, b.ID, t.puts, answer)
+				k.tell(env, name, b.ID, Said{Puts: act.Puts, Scope: act.Scope}, answer)
 			}
 		})
 	})
 }
 
 // tell answers a call, once core has what it has written. One that was not done has written nothing.
-func (k *keeper) tell(env nodes.Env, name, id string, puts []KVPut, answer any) {
-	if _, done := answer.(Answered); !done || len(puts) == 0 {
+func (k *keeper) tell(env nodes.Env, name, id string, call Said, answer any) {
+	if _, done := answer.(Answered); !done || len(call.Puts) == 0 {
 		k.answer(env, name, answer)
 		return
 	}
-	k.l.Node.Ask(env, coreGroup, written(id, puts), func(env nodes.Env, said any) {
+	write := written(id, call.Puts)
+	write.Session += call.Scope
+	k.l.Node.Ask(env, coreGroup, write, func(env nodes.Env, said any) {
 		if _, done := said.(Put); !done {
 			answer = replicated.NotNow{Why: "core does not take what it has written"}
 		}

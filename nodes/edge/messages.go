@@ -125,7 +125,21 @@ type (
 	// Write is what a guest has written, once for its request.
 	Write struct {
 		replicated.Once
-		Puts []KVPut `json:"puts"`
+		Puts   []KVPut `json:"puts"`
+		Digest uint64  `json:"digest,omitempty"` // of the invocation; 0 for a call
+	}
+	// wrote answers a Write that has a digest. A retry gets the digest of the first Write with its name.
+	wrote struct {
+		Digest uint64 `json:"digest"`
+	}
+	// findRelease is refused if a tenant has no release, and otherwise answered with Entered.
+	findRelease struct {
+		Tenant string `json:"tenant"`
+	}
+	// releaseEntry is the entry of a deployment or a rollback whose digest is stored. An old log has the plain request.
+	releaseEntry struct {
+		Deploy   *Deploy   `json:"deploy,omitempty"`
+		Rollback *Rollback `json:"rollback,omitempty"`
 	}
 	// Settle says where an object lives.
 	Settle struct {
@@ -147,6 +161,7 @@ type (
 		Asked  string            `json:"asked"`
 		Sets   map[string][]byte `json:"sets,omitempty"`
 		Puts   []KVPut           `json:"puts,omitempty"`
+		Scope  string            `json:"scope,omitempty"` // see Said.Scope
 		Result int64             `json:"result"`
 		Why    string            `json:"why,omitempty"` // it was refused
 	}
@@ -220,7 +235,7 @@ type (
 
 var bodies = []any{
 	Deployed{}, Invoke{}, Returned{}, Put{}, KVGet{}, Got{}, Answered{}, World{}, Try{}, Tried{}, Entered{}, Void{}, Lives{},
-	Load{}, Over{}, Back{}, Acted{}, Moving{}, Moved{}, Failed{},
+	Load{}, Over{}, Back{}, Acted{}, Moving{}, Moved{}, Failed{}, wrote{}, findRelease{}, releaseEntry{},
 }
 
 // requests are all that is asked of groups.

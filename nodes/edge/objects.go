@@ -43,6 +43,9 @@ type (
 		Why    string `json:"why,omitempty"`
 		// Puts are what it has written to the store. Core is told before anybody is told the result.
 		Puts []KVPut `json:"puts,omitempty"`
+		// Scope is appended to the session under which core applies Puts. Each object orders a caller's numbers by
+		// itself, so each needs its own session. Scope is empty in old records.
+		Scope string `json:"scope,omitempty"`
 	}
 )
 
@@ -63,7 +66,7 @@ func nameOf(id string) (n name, ok bool) {
 // written are the writes of a request or a call, with the name under which core takes them once.
 func written(id string, puts []KVPut) Write {
 	n, _ := nameOf(id)
-	return Write{replicated.Once{Session: n.caller + "/" + n.which, Number: n.number}, puts}
+	return Write{Once: replicated.Once{Session: n.caller + "/" + n.which, Number: n.number}, Puts: puts}
 }
 
 func (c Call) asked() string { return fmt.Sprint(c.Method, " ", c.Arg) }
@@ -86,10 +89,10 @@ func (o *Object) said(id, asked string) any {
 	return Answered{was.Result}
 }
 
-// puts are what a call has written that was heard of before.
-func (o *Object) puts(id string) []KVPut {
+// record returns the record of a call that the object has applied.
+func (o *Object) record(id string) Said {
 	n, _ := nameOf(id)
-	return o.Callers[n.caller].Calls[n.which].Puts
+	return o.Callers[n.caller].Calls[n.which]
 }
 
 // lives says where an object is, if not here.
@@ -148,7 +151,7 @@ func (s *region) act(env nodes.Env, b Act) any {
 		last = Caller{Number: n.number}
 	}
 	last.Calls = clone(last.Calls)
-	last.Calls[n.which] = Said{b.Asked, b.Result, b.Why, b.Puts}
+	last.Calls[n.which] = Said{b.Asked, b.Result, b.Why, b.Puts, b.Scope}
 	o.Callers[n.caller] = last
 	if b.Why == "" {
 		o.Changes++

@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/intake"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/wasm"
+	"faultlab/nodes/wire"
 )
 
 const (
@@ -149,12 +151,25 @@ func (p *pop) Receive(env nodes.Env, m nodes.Message) {
 		}
 		p.n.Seek(env, &route{p: p, object: b.Tenant + "/" + b.Object}, b, answer)
 		return
-	case Drain, Rollback:
+	case Rollback:
+		p.n.Ask(env, coreGroup, b, func(env nodes.Env, said any) {
+			if no, impossible := said.(replicated.NotYet); impossible { // only another deployment can change that
+				said = wire.Error{Code: wire.Precondition, Text: no.Why}
+			}
+			answer(env, said)
+		})
+		return
+	case Drain:
 		p.n.Pass(env, m.From, coreGroup, b)
 		return
 	}
 	if p.control {
-		answer(env, replicated.NotNow{Why: "a control node serves no users: ask a PoP"})
+		const why = "a control node serves no users: ask a PoP"
+		if _, reads := m.Body.(KVGet); reads { // NotNow is definite only for a read
+			answer(env, replicated.NotNow{Why: why})
+		} else {
+			answer(env, wire.Error{Code: wire.NotSupported, Text: why})
+		}
 		return
 	}
 	if p.world.Drained[string(env.ID())].Off {
@@ -167,9 +182,9 @@ func (p *pop) Receive(env nodes.Env, m nodes.Message) {
 		p.get(env, b, answer)
 	case Call:
 		b.Depth = 0
-		p.call(env, b, answer)
+		p.call(env, b, p.refuseUnreleased(b.Tenant, answer))
 	case Invoke:
-		p.invoke(env, b, false, answer)
+		p.invoke(env, b, false, p.refuseUnreleased(b.Tenant, answer))
 	}
 }
 
@@ -266,9 +281,17 @@ func (p *pop) invoke(env nodes.Env, b Invoke, passedOn bool, answer func(nodes.E
 		case len(t.puts) == 0:
 			answer(env, returned)
 		default:
-			p.n.Ask(env, coreGroup, written(b.ID, t.puts), func(env nodes.Env, said any) {
-				if _, written := said.(Put); written {
+			write := written(b.ID, t.puts)
+			write.Digest = uint64(intake.DigestOf(b.Tenant, b.Body))
+			p.n.Ask(env, coreGroup, write, func(env nodes.Env, said any) {
+				switch first := said.(type) {
+				case Put: // the first attempt was logged without a digest
 					said = returned
+				case wrote:
+					said = returned
+					if first.Digest != write.Digest {
+						said = replicated.Refused{Why: reusedID}
+					}
 				}
 				answer(env, said)
 			})
