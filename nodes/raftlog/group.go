@@ -343,12 +343,13 @@ func (g *Group) apply(env nodes.Env, e *raftpb.Entry) {
 	}
 }
 
-// confirm records the index at which a batch of reads may be answered.
+// confirm records the index at which a batch of reads may be answered. It also confirms earlier batches, which raft
+// abandons if the leader becomes the only voter while they wait.
 func (g *Group) confirm(s *raft.ReadState) {
 	g.proves(s)
 	for i := range g.reads {
-		if g.reads[i].context == binary.BigEndian.Uint64(s.RequestCtx) {
-			g.reads[i].index = s.Index
+		if r := &g.reads[i]; r.index == 0 && r.context <= binary.BigEndian.Uint64(s.RequestCtx) {
+			r.index = s.Index
 		}
 	}
 }

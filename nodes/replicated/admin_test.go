@@ -107,3 +107,17 @@ func (w *world) wantRefused(at nodes.ID, request any) {
 		w.t.Errorf("%#v got %#v, want a refusal", request, reply)
 	}
 }
+
+func TestReadDuringChangeToOneVoterDoesNotBlockLaterReads(t *testing.T) {
+	w := begin(t, system(nil), "")
+	w.reseat("a1", nil, []nodes.ID{"a3"})
+	for i := range time.Duration(200) {
+		w.c.After(i*100*time.Microsecond, func() {
+			w.c.Call(client, "a1", Show{List: "A/x"}, time.Second, func(any, bool) {})
+		})
+	}
+	w.reseat("a1", nil, []nodes.ID{"a2"})
+	if _, shown := w.ask("a1", Show{List: "A/x"}).(Shown); !shown {
+		t.Error("a read got no result")
+	}
+}
