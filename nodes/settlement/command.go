@@ -12,6 +12,7 @@ type command struct {
 	Do      deed
 	Now     int64    // the ledger time at which it was proposed
 	Offsets *offsets // nil in the logs of earlier versions
+	Strict  bool     // false in the logs of earlier versions, which replay without checks of sums and names
 	Payment string
 	Body    Hash
 	Client  string
@@ -66,16 +67,23 @@ const (
 	export                   // Base: an auditor has stored the entries below Base
 )
 
-// hasOffsets is the bit of a command's first octet that shows that the command has Offsets.
-const hasOffsets = 0x80
+// The flags in a command's first octet.
+const (
+	hasOffsets = 0x80
+	isStrict   = 0x40
+)
 
 func (c *command) pack(p *pack.Pack) {
 	first := byte(c.Do)
 	if c.Offsets != nil {
 		first |= hasOffsets
 	}
+	if c.Strict {
+		first |= isStrict
+	}
 	p.Octet(&first)
-	c.Do = deed(first &^ hasOffsets)
+	c.Do = deed(first &^ (hasOffsets | isStrict))
+	c.Strict = first&isStrict != 0
 	p.Signed(&c.Now)
 	if first&hasOffsets != 0 {
 		pack.Optional(p, &c.Offsets, (*offsets).pack)

@@ -17,7 +17,7 @@
 //
 // # Accounts
 //
-// An account need not be opened, and starts empty. A holder whose name starts with @ belongs to the ledger and has no limit.
+// An account need not be opened, and starts empty. A holder whose name starts with @ belongs to the ledger and may be overdrawn.
 // For every other account, the posted balance minus the pending amount never falls below zero.
 //
 //	@issue         the source and sink of money
@@ -127,12 +127,13 @@
 //
 //   - layout.go: nodes and their roles
 //   - node.go: the part of a node outside its groups
-//   - requests.go: client requests
+//   - validate.go and requests.go: client requests
 //   - leader.go: the leader of a shard
 //   - clock.go: ledger time and uptime
 //   - machine.go: the replicated state
 //   - payments.go: accept, screen and decide
 //   - legs.go: prepare and post
+//   - overflow.go: the limits of balances and totals
 //   - drive.go: the leader's side of a payment
 //   - windows.go and reconcile.go: settlement windows and reconciliation
 //   - tree.go, ledger.go and scrub.go: the Merkle tree, the entries on disk, and their repair
@@ -198,6 +199,7 @@ func design() replicated.Design {
 		},
 		New:      func(bug string, g replicated.Group) replicated.State { return newMachine(bug, g.About.(*Shard)) },
 		Beside:   func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, groups: n} },
+		Validate: validate,
 		Leader:   addressee,
 		Patience: func(any) (silence, whole time.Duration) { return 0, giveUp },
 		Entries:  commands{}, Batch: 1,

@@ -29,6 +29,16 @@ var pairs = []struct {
 	{"EUR/USD", 1_084_300}, {"EUR/JPY", 1_687_100}, {"USD/JPY", 1_555_900},
 }
 
+// traded reports whether the engine has a rate between two currencies.
+func traded(from, to string) bool {
+	for _, p := range pairs {
+		if p.name == from+"/"+to || p.name == to+"/"+from {
+			return true
+		}
+	}
+	return false
+}
+
 func newEngine(env nodes.Env, tuning *Tuning) *engine {
 	e := &engine{tuning: tuning, rates: map[string]int64{}, service: newService(), life: env.Rand().Uint64() >> 24}
 	for _, p := range pairs {
@@ -70,7 +80,7 @@ func (e *engine) price(env nodes.Env, from nodes.ID, b PriceQuote) {
 		env.Reached("settlement: rates were stale")
 		p.Why = "the rates are stale"
 	case rate == 0:
-		p.Why = "no rate for " + b.From + " to " + b.To
+		p.Why = fmt.Sprintf("no rate for %.40s to %.40s", b.From, b.To)
 	default:
 		e.issued++
 		q := Quote{

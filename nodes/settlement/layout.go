@@ -118,6 +118,12 @@ func indexOf(payment string) uint64 {
 	return index
 }
 
+// isPaymentID reports whether a shard may give a payment this id.
+func (l *Layout) isPaymentID(name string) bool {
+	home := HomeOf(name)
+	return l.Shard(home) != nil && name[len(home)+1:] == strconv.FormatUint(indexOf(name), 10)
+}
+
 // CurrencyOf returns the last part of an account.
 func CurrencyOf(account string) string { return account[strings.LastIndexByte(account, '/')+1:] }
 

@@ -22,6 +22,8 @@ type leader struct {
 	counter   uint64
 	origin    int64 // the ledger time at which the monotonic clock read 0
 	downtime  int64 // of the shard, before this leader started
+
+	closingFull bool // a request of closeFullWindow is pending
 }
 
 // Lead makes this member the leader of the shard, and resumes unfinished payments and windows.
@@ -124,6 +126,7 @@ func (l *leader) propose(env nodes.Env, c *command) { l.order(env, replicated.As
 // order stamps and proposes a command. Its result is sent to a.
 func (l *leader) order(env nodes.Env, a replicated.Asker, c *command) {
 	l.stamp(env, c)
+	c.Strict = true
 	l.checkCommand(c)
 	l.group.Propose(env, a, c)
 }

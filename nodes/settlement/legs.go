@@ -9,7 +9,7 @@ import (
 	"faultlab/nodes"
 )
 
-// own reports whether an account belongs to the ledger, and so has no limit.
+// own reports whether an account belongs to the ledger, and so may be overdrawn.
 func own(account string) bool { return strings.HasPrefix(HolderOf(account), "@") }
 
 // convert returns the value of an amount at a rate, rounded down, and the rounding residue. ok is false if the value exceeds
@@ -86,12 +86,23 @@ func (m *machine) short(o *Order, legs []Leg) string {
 	return ""
 }
 
-// reserve prepares this shard's part of an order. It returns the reason if it cannot, and "" otherwise.
-func (m *machine) reserve(env nodes.Env, o *Order) (why string) {
-	legs := legsOf(o, m.Name)
-	if why := m.short(o, legs); why != "" && m.bug != unlockBeforeRead {
+// obstacle returns the reason why this shard cannot post its part of an order, or "".
+func (m *machine) obstacle(o *Order) string {
+	if why := m.short(o, legsOf(o, m.Name)); why != "" && m.bug != unlockBeforeRead {
 		return why
 	}
+	if m.strict {
+		return m.overflow(m.changes(o))
+	}
+	return ""
+}
+
+// reserve prepares this shard's part of an order. It returns the reason if it cannot, and "" otherwise.
+func (m *machine) reserve(env nodes.Env, o *Order) (why string) {
+	if why := m.obstacle(o); why != "" {
+		return why
+	}
+	legs := legsOf(o, m.Name)
 	m.parts[o.Payment] = &part{Order: *o}
 	m.hold(legs, 1)
 	m.write(env, Entry{Kind: KindPrepared, Payment: o.Payment, Body: o.Body, Legs: legs})
@@ -176,8 +187,8 @@ func (m *machine) post(env nodes.Env, o *Order, prepared bool) {
 	if prepared && m.bug == windowSkipped {
 		e.Windows = nil
 	}
-	for _, w := range e.Windows {
-		m.count(w.Region, o)
+	if len(e.Windows) > 0 {
+		m.nets = m.count(m.nets, o)
 	}
 	m.write(env, e)
 }
@@ -191,24 +202,25 @@ func (m *machine) places(o *Order) (all []Place) {
 	return all
 }
 
-// count adds an order to the open window's totals for a region.
-func (m *machine) count(region string, o *Order) {
+// count adds an order to a list of totals of this shard's region, and returns the list.
+func (m *machine) count(nets []Net, o *Order) []Net {
 	add := func(account string, out, in int64) {
-		if m.layout.Shard(ShardOf(account)).Region != region {
+		if m.layout.Shard(ShardOf(account)).Region != m.Region {
 			return
 		}
 		currency := CurrencyOf(account)
-		i, found := slices.BinarySearchFunc(m.nets, currency, func(n Net, c string) int { return strings.Compare(n.Currency, c) })
+		i, found := findNet(nets, currency)
 		if !found {
-			m.nets = slices.Insert(m.nets, i, Net{Currency: currency})
+			nets = slices.Insert(nets, i, Net{Currency: currency})
 		}
-		n := &m.nets[i]
+		n := &nets[i]
 		n.Out += out
 		n.In += in
-		if out > 0 || CurrencyOf(o.From) != CurrencyOf(o.To) || m.layout.Shard(ShardOf(o.From)).Region != region {
+		if out > 0 || CurrencyOf(o.From) != CurrencyOf(o.To) || m.layout.Shard(ShardOf(o.From)).Region != m.Region {
 			n.Count++
 		}
 	}
 	add(o.From, o.Out, 0)
 	add(o.To, 0, o.In)
+	return nets
 }

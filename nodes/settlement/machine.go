@@ -3,8 +3,8 @@ package settlement
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"faultlab/nodes"
@@ -39,17 +39,22 @@ type machine struct {
 	settled map[uint64]settled // the region's settled windows; only in its first shard
 	orders  map[string]bool    // bug batchRerun: settlements, by the name that a scheduler gave them
 
+	closedNet map[string]int64 // by currency: the sum of In minus Out over closed
+	netLimit  int64            // this shard's share of an int64, because the scheduler adds up the totals of a region
+
 	items       []*Break        // the items on accounts with other shards, sorted by name
 	unconfirmed map[string]bool // matched items that the other shard may not have marked yet
 	planted     map[string]bool
+	plantedLegs map[string]Leg // by item: its leg on the account @due, unless an earlier version planted it
 
 	marks    []mark // balances at the ends of the last segments
 	exported uint64 // an auditor has stored the entries below this index
 
 	rules []*adopted // each region's newest rules, and older ones that may bind an undecided payment; in log order
 
-	at   uint64 // index of the command that is being applied
-	lead *leader
+	at     uint64 // index of the command that is being applied
+	strict bool   // that command is Strict
+	lead   *leader
 
 	writing Entry // the argument of write, which would otherwise be allocated for each entry
 }
@@ -112,7 +117,8 @@ func newMachine(bug string, s *Shard) *machine {
 		open: map[string]*payment{}, parts: map[string]*part{}, ended: map[string]bool{}, used: map[string]bool{},
 		window: 1, closed: map[uint64][]Net{}, settled: map[uint64]settled{}, orders: map[string]bool{},
 		planted: map[string]bool{}, downtimes: map[uint64]int64{}, forgotten: map[string]uint64{},
-		unconfirmed: map[string]bool{},
+		unconfirmed: map[string]bool{}, plantedLegs: map[string]Leg{},
+		closedNet: map[string]int64{}, netLimit: math.MaxInt64 / int64(len(s.layout.Of(s.Region))),
 	}
 }
 
@@ -122,9 +128,10 @@ func (m *machine) At(index uint64) { m.at = index }
 // Do applies one command.
 func (m *machine) Do(env nodes.Env, request any) (answer any) {
 	c := request.(*command)
-	if c.Do == export && c.Base > m.tree.size {
-		return Refused{Why: fmt.Sprintf("the log has only %d entries", m.tree.size)}
+	if why := m.refusal(c); why != "" {
+		return Refused{Why: why}
 	}
+	m.strict = c.Strict
 	m.now = max(m.now, c.Now)
 	if c.Offsets != nil {
 		m.offsets = *c.Offsets
@@ -136,10 +143,24 @@ func (m *machine) Do(env nodes.Env, request any) (answer any) {
 	m.apply(env, c)
 	m.checkRepeats(env, c)
 	m.lead.windowDue(env)
+	m.lead.closeFullWindow(env)
 	if c.Do == adopt {
 		return *m.rulesAt(c.Rules.Region, m.tree.size)
 	}
 	return Done{}
+}
+
+// refusal returns the reason why the state does not allow an admin command, or "".
+func (m *machine) refusal(c *command) string {
+	switch {
+	case c.Do == export && c.Base > m.tree.size:
+		return fmt.Sprintf("the log has only %d entries", m.tree.size)
+	case c.Do == plant && c.Strict:
+		return m.plantRefusal(c)
+	case c.Do == adopt && c.Strict:
+		return m.rulesRefusal(c.Rules)
+	}
+	return ""
 }
 
 func (m *machine) apply(env nodes.Env, c *command) {
@@ -196,7 +217,7 @@ func (m *machine) write(env nodes.Env, entry Entry) uint64 {
 			if a.posted += leg.Amount; leg.Amount < 0 && !own(leg.Account) && a.posted < a.pending && m.bug == "" {
 				panic(fmt.Sprintf("entry %d overdraws %s: it holds %d, and %d are reserved", e.Index, leg.Account, a.posted, a.pending))
 			}
-			if _, with, due := strings.Cut(HolderOf(leg.Account), "@due."); due && e.Kind != KindCorrected && with != "" {
+			if e.Kind != KindCorrected && m.hasItems(leg.Account) {
 				m.putItem(&Break{Shard: m.Name, Account: leg.Account, Item: e.Payment + e.Item, Amount: leg.Amount})
 			}
 		}

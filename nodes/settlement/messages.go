@@ -9,7 +9,7 @@ import (
 )
 
 // Client requests and their replies. Any ledger node or router accepts them. Requests that the receiving node answers from its
-// own replica need a ledger node; a router replies to them with NotYet.
+// own replica need a ledger node; a router refuses them.
 
 // Pay requests a payment of Amount minor units from the account From to the account To, converting the currency if necessary.
 // Client names the payer as SHARD/NAME ("EU1/c3"). That shard is the client's home, and stores the payment. Key is the client's
@@ -57,7 +57,7 @@ type State string
 const (
 	Accepted State = "accepted" // durable, and not yet decided
 	Posted   State = "posted"   // all legs are or will be posted; this is irrevocable
-	Voided   State = "voided"   // not posted: it was denied, or funds were insufficient
+	Voided   State = "voided"   // not posted: it was denied, funds were insufficient, or a sum would overflow
 	Expired  State = "expired"  // not posted: it was not decided in time
 	Parked   State = "parked"   // not posted: compliance requires a manual review
 )
@@ -249,7 +249,8 @@ type Net struct {
 }
 
 // Reconcile asks a node to compare the shards' accounts with each other, and to correct each break with a compensating entry.
-// The reply is Reconciled, or NotYet if a shard did not answer; the request can then be repeated.
+// The reply is Reconciled, or NotYet if a shard did not answer before any correction. A later timeout is a wire.Error.
+// The request can be repeated.
 type Reconcile struct{}
 
 // Reconciled lists the breaks that were found and corrected, sorted by item. A payment in flight is not a break.
@@ -267,7 +268,8 @@ type Break struct {
 }
 
 // Plant creates a break, like a wrong manual booking. It posts Amount to the shard's account with another shard, against its
-// suspense account, and nothing in the other shard. An item is planted at most once. The reply is Done.
+// suspense account, and nothing in the other shard. An item is planted at most once. The reply is Done, or Refused
+// if the item was planted with another body.
 type Plant struct {
 	Shard    string `json:"shard" doc:"The shard that posts the break."`
 	With     string `json:"with" doc:"The other shard."`
@@ -302,10 +304,10 @@ type ConfirmExport struct {
 	Size  uint64 `json:"size" doc:"The auditor has stored the entries below this index. The largest confirmed size counts."`
 }
 
-// SetRules publishes a version of a region's rules. The reply is Refused if the rules are invalid, and otherwise the
-// region's newest Rules, once every shard has logged them or a later version. They differ from the request if the region
-// already had that version or a later one. Without a reply, only some shards may have the rules, and the sender must
-// repeat the request.
+// SetRules publishes a version of a region's rules. The reply is Refused if the rules are invalid, or redefine
+// the newest version. Otherwise it is the region's newest Rules, once every shard has logged them or a later version.
+// They differ from the request if the region already had a later version. Without a reply, only some shards may have
+// the rules, and the sender must repeat the request.
 type SetRules struct {
 	Rules Rules `json:"rules" doc:"The new version, which replaces all earlier rules of its region."`
 }
@@ -489,6 +491,7 @@ type Items struct {
 	Live []string `json:"live"`
 
 	Unconfirmed []string `json:"unconfirmed,omitempty"` // see [Matched]
+	Shadowed    []string `json:"shadowed,omitempty"`    // payment ids that earlier versions accepted as names of breaks
 }
 
 // Matched tells a shard that these items are on both sides. Items are forgotten after ten minutes. Unconfirmed items are

@@ -3,6 +3,7 @@ package settlement
 import (
 	"cmp"
 	"crypto/ed25519"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -125,9 +126,11 @@ func (n *node) local(env nodes.Env, client nodes.ID, shard string, answer func(*
 	case r != nil:
 		env.Send(client, answer(r))
 	case n.layout.Shard(shard) == nil:
-		env.Send(client, Refused{Why: "there is no shard " + shard})
+		env.Send(client, noShard(shard))
+	case !slices.Contains(n.layout.Ledger, env.ID()):
+		env.Send(client, Refused{Why: fmt.Sprintf("this node has no replica: use one of %v", n.layout.Ledger)})
 	default:
-		env.Send(client, NotYet{Why: "not a replica of " + shard})
+		env.Send(client, NotYet{Why: "this node is restoring its replica of " + shard})
 	}
 }
 
@@ -153,16 +156,7 @@ func (n *node) scrub(env nodes.Env) {
 
 // serve sets the behaviour of this node's service.
 func (n *node) serve(env nodes.Env, client nodes.ID, b Service) {
-	switch {
-	case b.Be != "up" && b.Be != "slow" && b.Be != "down":
-		env.Send(client, NotYet{Why: `a service is "up", "slow" or "down"`})
-		return
-	case n.service != nil:
-		n.service.be = b.Be
-	default:
-		env.Send(client, NotYet{Why: "not a service"})
-		return
-	}
+	n.service.be = b.Be
 	env.Reached("settlement: a service was told to be " + b.Be)
 	env.Send(client, Done{})
 }

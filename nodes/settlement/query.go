@@ -115,10 +115,14 @@ func (r *machine) heads(env nodes.Env, b GetHead) any {
 
 // consistency proves that an older tree is a prefix of a newer one.
 func (r *machine) consistency(env nodes.Env, b GetConsistency) any {
-	proof, wrong := tlog.ProveTree(int64(b.New), int64(b.Old), &r.tree)
 	before, older := r.head(env, b.Old)
 	after, newer := r.head(env, b.New)
-	if err := cmp.Or(older, newer, wrong); err != nil {
+	var proof tlog.TreeProof
+	err := cmp.Or(older, newer)
+	if err == nil { // ProveTree does not terminate for sizes above 2^62
+		proof, err = tlog.ProveTree(int64(b.New), int64(b.Old), &r.tree)
+	}
+	if err != nil {
 		return Refused{Why: fmt.Sprintf("there is no proof from %d entries to %d: %v", b.Old, b.New, err)}
 	}
 	return Consistency{Shard: r.Name, Old: before, New: after, Proof: hashes(proof)}

@@ -1,11 +1,13 @@
 package settlement
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
 )
 
 // This file implements reconciliation. Two shards record their mutual debts on two accounts: each has a @due account with the
@@ -14,6 +16,15 @@ import (
 //
 // A shard forgets a matched item only after the other shard has marked it as matched too. Otherwise a later reconciliation
 // would take the other shard's item for a break.
+//
+// The logs of earlier versions can overwrite one of a payment's two items: with an item on a customer's account whose
+// holder contains "@due.", or with a break that has the payment's id as its name. Such a payment is not a break.
+
+// hasItems reports whether the legs on an account are items.
+func (m *machine) hasItems(account string) bool {
+	before, with, _ := strings.Cut(HolderOf(account), "@due.")
+	return with != "" && (before == "" || !m.strict)
+}
 
 // findItem returns the position of an item in m.items, or the position at which it belongs.
 func (m *machine) findItem(name string) (at int, found bool) {
@@ -23,9 +34,18 @@ func (m *machine) findItem(name string) (at int, found bool) {
 // putItem adds an item, or replaces the item of the same name.
 func (m *machine) putItem(b *Break) {
 	if at, found := m.findItem(b.Item); found {
+		m.unmatch(m.items[at])
 		m.items[at] = b
 	} else {
 		m.items = slices.Insert(m.items, at, b)
+	}
+}
+
+// unmatch ends the retention of an item that is being replaced.
+func (m *machine) unmatch(b *Break) {
+	if b.Matched {
+		delete(m.unconfirmed, b.Item)
+		m.retiring = slices.DeleteFunc(m.retiring, func(r retiring) bool { return r.What == 'i' && r.Name == b.Item })
 	}
 }
 
@@ -47,16 +67,33 @@ func (m *machine) copyItems() []Break {
 	return all
 }
 
+// plantRefusal returns the reason why a break cannot be planted, or "".
+func (m *machine) plantRefusal(c *command) string {
+	if !m.planted[c.Item] {
+		return m.overflow(legChanges(m.against(c.From, c.Amount)))
+	}
+	if leg, known := m.plantedLegs[c.Item]; known && leg != (Leg{c.From, c.Amount}) {
+		return fmt.Sprintf("item %.40q was used for another break", c.Item)
+	}
+	return ""
+}
+
 // plant books an item on one side only.
 func (m *machine) plant(env nodes.Env, c *command) {
 	if !m.planted[c.Item] {
 		m.planted[c.Item] = true
+		if c.Strict {
+			m.plantedLegs[c.Item] = Leg{c.From, c.Amount}
+		}
 		m.write(env, Entry{Kind: KindPlanted, Item: c.Item, Legs: m.against(c.From, c.Amount)})
 	}
 }
 
 // correct undoes an open item.
 func (m *machine) correct(env nodes.Env, c *command) {
+	if !c.Strict && !m.planted[c.Item] {
+		return // an earlier version took a payment for a break, and stopped before it wrote the correction
+	}
 	if m.dropItem(c.Item) {
 		m.checkCorrected(c.Item)
 		if m.bug != reconcileRewrites {
@@ -92,6 +129,11 @@ func (m *machine) allItems() Items {
 	for _, p := range m.unfinished() {
 		items.Live = append(items.Live, p.ID)
 	}
+	for _, item := range sortedKeys(m.planted) {
+		if m.layout.isPaymentID(item) {
+			items.Shadowed = append(items.Shadowed, item)
+		}
+	}
 	return items
 }
 
@@ -121,11 +163,19 @@ func (n *node) ask(env nodes.Env, r *reconciler, shard string, request any, then
 		case r.failed:
 		case not || answer == nil || elapsed(env)-r.start > int64(outcomeRetention/2):
 			r.failed = true
-			env.Send(r.client, NotYet{Why: "a shard did not answer in time"})
+			env.Send(r.client, r.timeout())
 		default:
 			then(env, answer)
 		}
 	})
+}
+
+// timeout returns the reply if a shard does not answer. NotYet promises that no break is corrected.
+func (r *reconciler) timeout() any {
+	if len(r.breaks) == 0 {
+		return NotYet{Why: "a shard did not answer in time"}
+	}
+	return wire.Error{Code: wire.Timeout, Text: "a shard did not answer in time, and some breaks may be corrected"}
 }
 
 // look runs one round: it asks every shard for the items on its accounts with other shards.
@@ -152,13 +202,15 @@ func (n *node) compare(env nodes.Env, r *reconciler) {
 	there := func(shard, with, item string) bool { // in the last round
 		all := r.looks[2][shard].All
 		at, found := slices.BinarySearchFunc(all, item, func(b Break, item string) int { return strings.Compare(b.Item, item) })
-		return found && all[at].with() == with
+		return found && (all[at].with() == with || !own(all[at].Account))
 	}
+	shadowed := map[string]bool{}
 	unmatched := map[string]bool{} // in some shard, in the last round
 	for _, s := range n.layout.Shards {
 		for _, id := range r.looks[1][s.Name].Live {
 			live[id] = true
 		}
+		fill(shadowed, r.looks[2][s.Name].Shadowed)
 		for _, b := range r.looks[2][s.Name].All {
 			if !b.Matched {
 				unmatched[b.Item] = true
@@ -173,9 +225,11 @@ func (n *node) compare(env nodes.Env, r *reconciler) {
 			}
 		}
 		for _, b := range r.looks[0][s.Name].All {
+			planted := !n.layout.isPaymentID(b.Item) // two shards may each have a break of this name
+			overwritten := !own(b.Account) || shadowed[b.Item] && !slices.Contains(r.looks[2][s.Name].Shadowed, b.Item)
 			switch {
 			case b.Matched:
-			case there(b.with(), s.Name, b.Item):
+			case !planted && there(b.with(), s.Name, b.Item), overwritten && !live[b.Item]:
 				matched.Unconfirmed = append(matched.Unconfirmed, b.Item)
 			case !live[b.Item] && there(s.Name, b.with(), b.Item): // otherwise another run has corrected it
 				r.breaks = append(r.breaks, b)

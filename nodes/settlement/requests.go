@@ -1,25 +1,20 @@
 package settlement
 
 import (
-	"crypto/ed25519"
-	"strings"
 	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
 )
 
-// admit forwards a client's request to the responsible shard, or refuses it as invalid.
+// admit forwards a client's valid request to the responsible shard.
 func (n *node) admit(env nodes.Env, client nodes.ID, request any) {
-	shard, why := "", ""
+	shard := ""
 	switch b := request.(type) {
 	case Pay:
-		shard, why = ShardOf(b.Client), n.flaw(&b)
+		shard = ShardOf(b.Client)
 	case Reverse:
 		shard = ShardOf(b.Client)
-		if HomeOf(b.Payment) != shard || b.Key == "" {
-			why = "that is no payment of the client"
-		}
 	case Status:
 		shard = ShardOf(b.Client)
 	case GetBalance:
@@ -31,62 +26,23 @@ func (n *node) admit(env nodes.Env, client nodes.ID, request any) {
 	case GetQuote:
 		shard = ShardOf(b.Client)
 	case CloseWindow:
-		if shards := n.layout.Of(b.Region); len(shards) > 0 {
-			shard = shards[0].Name
-		}
+		shard = n.layout.Of(b.Region)[0].Name
 	case Plant:
 		shard = b.Shard
-		if n.layout.Shard(b.With) == nil || b.With == b.Shard || b.Item == "" || b.Amount == 0 {
-			why = "a break needs another shard, a name and an amount"
-		}
 	case ConfirmExport:
 		shard = b.Shard
 	case Compact:
 		shard = b.Shard
-	}
-	if why != "" {
-		env.Send(client, Refused{Why: why})
-		return
 	}
 	n.pass(env, client, shard, request)
 }
 
 func (n *node) pass(env nodes.Env, client nodes.ID, shard string, request any) {
 	if n.layout.Shard(shard) == nil {
-		env.Send(client, Refused{Why: "there is no shard " + shard})
+		env.Send(client, noShard(shard))
 		return
 	}
 	n.groups.Pass(env, client, shard, request)
-}
-
-// flaw returns the reason why a payment is invalid regardless of the ledger's state, or "".
-func (n *node) flaw(b *Pay) string {
-	switch {
-	case b.Key == "":
-		return "a payment needs a key"
-	case b.Amount < 1 || b.Amount > MaxAmount:
-		return "an amount must be from 1 to the largest"
-	case b.Within < 0 || b.Within > MaxExpiry.Milliseconds():
-		return "no such time to live"
-	case !n.account(b.From) || !n.account(b.To):
-		return "an account is SHARD/HOLDER/CURRENCY"
-	case b.From == b.To:
-		return "an account pays itself"
-	case b.Quote == nil:
-		return ""
-	case b.Quote.Client != b.Client || b.Quote.From != CurrencyOf(b.From) || b.Quote.To != CurrencyOf(b.To) || b.Quote.Rate < 1:
-		return "the quote is for something else"
-	case n.fx == nil || !ed25519.Verify(n.fx, QuoteBytes(b.Quote), b.Quote.Sig):
-		return "the quote is not the engine's"
-	}
-	return ""
-}
-
-// account reports whether name is a valid account that a client may use. Of the ledger's own accounts, only @issue qualifies.
-func (n *node) account(name string) bool {
-	holder, currency := HolderOf(name), CurrencyOf(name)
-	return n.layout.Shard(ShardOf(name)) != nil && strings.Count(name, "/") == 2 && holder != "" && len(currency) == 3 &&
-		(!own(name) || holder == "@issue")
 }
 
 // Read answers the read-only requests.

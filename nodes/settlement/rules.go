@@ -1,7 +1,10 @@
 package settlement
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
+	"math"
 	"slices"
 
 	"faultlab/nodes"
@@ -18,14 +21,13 @@ type adopted struct {
 }
 
 // publish has every shard adopt a version of a region's rules. The region's first shard decides which rules a version
-// has, and the other shards get its reply. The client gets no reply unless all shards have answered.
+// has, and the other shards get its reply. The client gets the rules only once all shards have answered.
 func (n *node) publish(env nodes.Env, client nodes.ID, b SetRules) {
-	if why := n.layout.rulesFlaw(&b.Rules); why != "" {
-		env.Send(client, Refused{Why: why})
-		return
-	}
 	first := n.layout.Of(b.Rules.Region)[0]
 	n.groups.Ask(env, first.Name, b, func(env nodes.Env, answer any) {
+		if refusal, ok := answer.(Refused); ok {
+			env.Send(client, refusal)
+		}
 		rules, ok := answer.(Rules)
 		if !ok {
 			return
@@ -67,6 +69,19 @@ func (l *Layout) rulesFlaw(r *Rules) string {
 		if !known(c.From) || !known(c.To) || c.From == c.To {
 			return "a corridor needs two different regions"
 		}
+	}
+	return ""
+}
+
+// rulesRefusal returns the reason why the first shard of a region does not adopt a version of its rules, or "".
+func (m *machine) rulesRefusal(r *Rules) string {
+	newest := cmp.Or(m.rulesAt(r.Region, m.tree.size), &Rules{})
+	switch {
+	case m.layout.Of(r.Region)[0].Name != m.Name:
+	case r.Version == newest.Version && !pack.Same(r, newest):
+		return fmt.Sprintf("version %d was used for other rules", r.Version)
+	case r.Version > math.MaxInt64 && r.Version-1 > newest.Version: // so that a higher version always remains
+		return fmt.Sprintf("version must be below 2^63, or directly follow the newest version, %d", newest.Version)
 	}
 	return ""
 }

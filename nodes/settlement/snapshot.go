@@ -2,6 +2,7 @@ package settlement
 
 import (
 	"slices"
+	"strings"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
@@ -31,12 +32,20 @@ type saved struct {
 	Marks    []mark
 	Opening  []SavedBalance
 
-	// The snapshots of earlier versions end before Rules, Offsets or Exported. So does the encoding, if the rest is empty.
+	// The snapshots of earlier versions end before Rules, Offsets, Exported or PlantedLegs. So does the encoding, if
+	// the rest is empty.
 	Rules     []*adopted
 	Offsets   offsets
 	Downtimes []savedDowntime
 	Forgotten []savedForgotten
 	Exported  uint64
+
+	PlantedLegs []savedLeg
+}
+
+type savedLeg struct {
+	item string
+	leg  Leg
 }
 
 type savedDowntime struct {
@@ -97,6 +106,9 @@ func (m *machine) saved() *saved {
 	for _, home := range sortedKeys(m.forgotten) {
 		s.Forgotten = append(s.Forgotten, savedForgotten{home, m.forgotten[home]})
 	}
+	for _, item := range sortedKeys(m.plantedLegs) {
+		s.PlantedLegs = append(s.PlantedLegs, savedLeg{item, m.plantedLegs[item]})
+	}
 	return s
 }
 
@@ -128,7 +140,11 @@ func (m *machine) restore(s *saved) {
 	for _, a := range s.Accounts {
 		m.accounts[a.name] = &account{a.posted, a.pending}
 	}
+	renamed := map[string]string{} // earlier versions quoted no client in the name of a key
 	for _, p := range s.Payments {
+		if strings.Contains(p.Client, "\n") {
+			renamed[p.Client+"\n"+p.Key] = m.keyName(p.Client, p.Key)
+		}
 		m.keys[m.keyName(p.Client, p.Key)] = p
 		if p.ID != "" {
 			m.payments[p.ID], m.open[p.ID] = p, p
@@ -141,8 +157,11 @@ func (m *machine) restore(s *saved) {
 	fill(m.used, s.Used)
 	fill(m.orders, s.Orders)
 	fill(m.planted, s.Planted)
+	for _, l := range s.PlantedLegs {
+		m.plantedLegs[l.item] = l.leg
+	}
 	for _, w := range s.Closed {
-		m.closed[w.window] = w.nets
+		m.recordClosed(w.window, w.nets)
 	}
 	for _, w := range s.Settled {
 		m.settled[w.window] = settled{w.nets, w.order}
@@ -153,7 +172,10 @@ func (m *machine) restore(s *saved) {
 			m.unconfirmed[b.Item] = true
 		}
 	}
-	for _, r := range s.Retiring {
+	for i, r := range s.Retiring {
+		if name, ok := renamed[r.Name]; ok && r.What == 'k' && m.keys[r.Name] == nil {
+			m.retiring[i].Name = name
+		}
 		if r.What == 'i' {
 			delete(m.unconfirmed, r.Name)
 		}
@@ -208,7 +230,8 @@ func (s *saved) pack(p *pack.Pack) {
 		pack.List(p, &m.Balances, (*SavedBalance).pack)
 	})
 	pack.List(p, &s.Opening, (*SavedBalance).pack)
-	extended := s.Exported > 0 || slices.ContainsFunc(s.Rules, func(a *adopted) bool { return a.Rules.extended() })
+	extended := s.Exported > 0 || len(s.PlantedLegs) > 0 ||
+		slices.ContainsFunc(s.Rules, func(a *adopted) bool { return a.Rules.extended() })
 	hasTimes := extended || s.Offsets != offsets{} || len(s.Forgotten) > 0
 	if hasTimes || len(s.Rules) > 0 || p.Reading() && p.Left() {
 		pack.List(p, &s.Rules, pack.New((*adopted).pack))
@@ -229,6 +252,12 @@ func (s *saved) pack(p *pack.Pack) {
 		for _, a := range s.Rules {
 			a.Rules.packExtension(p)
 		}
+	}
+	if len(s.PlantedLegs) > 0 || p.Reading() && p.Left() {
+		pack.List(p, &s.PlantedLegs, func(l *savedLeg, p *pack.Pack) {
+			p.Text(&l.item)
+			l.leg.pack(p)
+		})
 	}
 }
 

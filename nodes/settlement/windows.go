@@ -13,7 +13,7 @@ import (
 func (m *machine) close(env nodes.Env, c *command) {
 	if c.Window == m.window {
 		m.write(env, Entry{Kind: KindClosed, Region: m.Region, Size: m.window, Nets: m.nets})
-		m.closed[m.window] = m.nets
+		m.recordClosed(m.window, m.nets)
 		m.nets = nil
 		m.window++
 		m.opened = m.now
@@ -24,6 +24,14 @@ func (m *machine) close(env nodes.Env, c *command) {
 	}
 	if c.Window < m.window {
 		m.lead.shardClosed(env, c.Window)
+	}
+}
+
+// recordClosed stores the totals of a closed window.
+func (m *machine) recordClosed(window uint64, nets []Net) {
+	m.closed[window] = nets
+	for _, n := range nets {
+		m.closedNet[n.Currency] += n.In - n.Out
 	}
 }
 
@@ -43,6 +51,9 @@ func (m *machine) settle(env nodes.Env, c *command) {
 			e.Legs = append(e.Legs, Leg{m.Name + "/@settle/" + n.Currency, -net}, Leg{m.Name + "/@net/" + n.Currency, net})
 		}
 	}
+	if c.Strict && len(m.closed)-len(m.settled) > 1 && slices.ContainsFunc(e.Legs, m.wraps) {
+		return // another closed window must be settled first; the scheduler repeats this command
+	}
 	m.settled[c.Window] = settled{c.Nets, m.write(env, e)}
 	if m.bug == batchRerun {
 		m.orders[c.Item] = true
@@ -50,11 +61,16 @@ func (m *machine) settle(env nodes.Env, c *command) {
 	m.lead.windowSettled(env, c.Window)
 }
 
+// findNet returns the position of a currency in a list of totals, or the position at which it belongs.
+func findNet(nets []Net, currency string) (at int, found bool) {
+	return slices.BinarySearchFunc(nets, currency, func(n Net, c string) int { return strings.Compare(n.Currency, c) })
+}
+
 // add returns the sum of two lists of totals, by currency.
 func add(a, b []Net) []Net {
 	sum := slices.Clone(a)
 	for _, n := range b {
-		i, found := slices.BinarySearchFunc(sum, n.Currency, func(n Net, c string) int { return strings.Compare(n.Currency, c) })
+		i, found := findNet(sum, n.Currency)
 		if !found {
 			sum = slices.Insert(sum, i, n)
 			continue
