@@ -13,6 +13,7 @@ import (
 	"faultlab/labs/internal/standard"
 	"faultlab/nemesis"
 	"faultlab/nodes"
+	"faultlab/nodes/replicated"
 	s "faultlab/nodes/settlement"
 )
 
@@ -112,12 +113,18 @@ func ground(t nodes.Topology) nemesis.Ground {
 }
 
 // outcome classifies a reply.
-func outcome(_, out any) history.Outcome {
+func outcome(in, out any) history.Outcome {
 	switch out.(type) {
 	case s.Paid, s.Quote, s.Balance, s.Statement, s.Receipt, s.Head, s.Consistency, s.Entries, s.WindowClosed, s.Reconciled, s.Scrubbed, s.Done,
 		s.Proof, s.Rules:
 		return history.OK
-	case s.Conflict, s.Refused, s.NoQuote, s.NotYet:
+	case s.Conflict, s.Refused, s.NoQuote:
+		return history.Failed
+	case s.NotYet:
+		switch in.(type) {
+		case s.Lead, replicated.HandOver, replicated.Reseat: // the change may be under way
+			return history.Unknown
+		}
 		return history.Failed
 	}
 	return history.Unknown

@@ -13,7 +13,8 @@ const protocolIntro = "## The cluster\n\n" +
 	"US (`l2`, `l3`) and AP (`l4`, `l5`). Their clouds are aws (`l1`, `l2`), azure (`l3`, `l4`) and gcp (`l5`, `l6`). Each region also\n" +
 	"has a router and a compliance service, such as `router-eu` and `compliance-eu`. The node `fx` issues quotes for EUR, USD and JPY.\n\n" +
 	"Clients send requests to routers and ledger nodes. A request that reads one replica goes to a ledger node; a router may\n" +
-	"answer it with `not_yet`. In this lab, `not_yet` means that the request has had no effect.\n\n" +
+	"answer it with `refused` or `not_yet`. Except for `lead`, `not_yet` means that the request has had no effect.\n" +
+	"The built-in nodes also have [limits](REFERENCE.md#limits), which your own nodes need not have.\n\n" +
 	"## Accounts and entries\n\n" +
 	"An account is named SHARD/HOLDER/CURRENCY, and exists without being opened. A holder that starts with `@` belongs to the\n" +
 	"ledger, and may have a negative balance. Clients may name only `@issue`, the source of all money. A payment of a from account\n" +
@@ -101,8 +102,9 @@ func protocol() []labs.Endpoint {
 		standard.Endpoint("Returns proof, from one replica, that an entry is in a shard's log, even if the entry is compacted.",
 			s.GetProof{Shard: "EU1", Index: 20}, s.Proof{Head: head(22), Path: []s.Hash{hash}}),
 		standard.Endpoint("Publishes a version of a region's rules, which every shard logs as a `ruled` entry.\n\n"+
-			"The reply has the region's newest rules. They differ from the request if the region already had that version or a later\n"+
-			"one. Without a reply, only some shards may have the rules, so repeat the request.",
+			"The reply has the region's newest rules. They differ from the request if the region already had a later version.\n"+
+			"Other rules under the newest version are refused.\n"+
+			"Without a reply, only some shards may have the rules, so repeat the request.",
 			s.SetRules{Rules: rules}, rules),
 		standard.Operation("Confirms that an auditor has stored entries, so that an audited shard may compact them.\n\n"+
 			"A size beyond the end of the log is refused. `lab audit --export` verifies and stores entries, and sends this request.",
@@ -113,11 +115,13 @@ func protocol() []labs.Endpoint {
 			s.CloseWindow{Region: "EU", Window: 3},
 			s.WindowClosed{Region: "EU", Window: 3, Nets: []s.Net{{Currency: "EUR", Count: 1, Out: 250, In: 250}}, Order: 31}),
 		standard.Operation("Injects a discrepancy (a break): posts an amount to `SHARD/@due.WITH/CURRENCY` "+
-			"against `@suspense`, and nothing in the other shard.",
+			"against `@suspense`, and nothing in the other shard.\n\n"+
+			"This damages the books on purpose, until `reconcile`.",
 			s.Plant{Shard: "EU1", With: "US1", Currency: "EUR", Item: "b1", Amount: 5}),
 		standard.Endpoint("Compares the shards' accounts with each other, and corrects each discrepancy by one "+
 			"`corrected` entry.\n\n"+
-			"A payment that is under way is not a discrepancy. The reply is `not_yet` if a shard is unreachable.",
+			"A payment that is under way is not a discrepancy. The reply is `not_yet` if a shard is unreachable.\n"+
+			"Once corrections have started, a timeout leaves the outcome unknown.",
 			s.Reconcile{}, s.Reconciled{Breaks: []s.Break{{Shard: "EU1", Account: "EU1/@due.US1/EUR", Item: "b1", Amount: 5}}}),
 		standard.Endpoint("Makes one replica read its entries from disk and compare them with their hashes.",
 			s.Scrub{}, s.Scrubbed{Node: "l1", Entries: 4096}),
@@ -125,7 +129,8 @@ func protocol() []labs.Endpoint {
 			"It ignores the retention period. An audited shard compacts nothing unless all those entries are exported.",
 			s.Compact{Shard: "EU1"}),
 		standard.Operation("Makes the node take a snapshot of a shard's consensus group.", s.TakeSnapshot{Shard: "EU1"}),
-		standard.Operation("Transfers the leadership of a shard.", s.Lead{Shard: "EU1", Node: "l6"}),
+		standard.Operation("Transfers the leadership of a shard. After `not_yet`, the transfer may be under way.",
+			s.Lead{Shard: "EU1", Node: "l6"}),
 		standard.Operation("Makes the node `fx` or a compliance service slow, down or healthy.\n\n"+
 			"While it is down, a compliance service does not answer, and `fx` gives no quotes once its rates are stale.", s.Service{Be: "slow"}),
 	}
