@@ -17,8 +17,8 @@
 //
 // # Accounts
 //
-// An account need not be opened, and starts empty. A holder whose name starts with @ belongs to the ledger and may be overdrawn.
-// For every other account, the posted balance minus the pending amount never falls below zero.
+// An account need not be opened, and starts empty. A holder whose name starts with @ belongs to the ledger and may be
+// overdrawn. For every other account, the posted balance minus the pending amount never falls below zero.
 //
 //	@issue         the source and sink of money
 //	@fx            liquidity in each currency

@@ -90,7 +90,8 @@ func (n *node) paymentFlaw(b *Pay) string {
 		return "an account pays itself"
 	case b.Quote == nil:
 		return ""
-	case b.Quote.Client != b.Client || b.Quote.From != CurrencyOf(b.From) || b.Quote.To != CurrencyOf(b.To) || b.Quote.Rate < 1:
+	case b.Quote.Client != b.Client || b.Quote.From != CurrencyOf(b.From) || b.Quote.To != CurrencyOf(b.To),
+		b.Quote.Rate < 1:
 		return "the quote is for something else"
 	case n.fx == nil || !ed25519.Verify(n.fx, QuoteBytes(b.Quote), b.Quote.Sig):
 		return "the quote is not the engine's"
@@ -98,7 +99,7 @@ func (n *node) paymentFlaw(b *Pay) string {
 	return ""
 }
 
-// account reports whether name is a valid account that a client may use. Of the ledger's own accounts, only @issue qualifies.
+// account reports whether a client may use an account. Of the ledger's own accounts, only @issue qualifies.
 func (n *node) account(name string) bool {
 	holder, currency := HolderOf(name), CurrencyOf(name)
 	return n.layout.Shard(ShardOf(name)) != nil && strings.Count(name, "/") == 2 && holder != "" && len(currency) == 3 &&
