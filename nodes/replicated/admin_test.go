@@ -116,7 +116,7 @@ func TestReadDuringChangeToOneVoterDoesNotBlockLaterReads(t *testing.T) {
 			w.c.Call(client, "a1", Show{List: "A/x"}, time.Second, func(any, bool) {})
 		})
 	}
-	w.reseat("a1", nil, []nodes.ID{"a2"})
+	w.ask("a1", replicated.Reseat{Group: "A", Out: []nodes.ID{"a2"}})
 	if _, shown := w.ask("a1", Show{List: "A/x"}).(Shown); !shown {
 		t.Error("a read got no result")
 	}
