@@ -93,7 +93,12 @@ func outcome(in, out any) history.Outcome {
 			return history.Failed
 		}
 	}
-	return labs.Told(in, out)
+	return labs.ToldBut(isCompare)(in, out)
+}
+
+func isCompare(in any) bool {
+	_, compares := in.(r.Compare)
+	return compares
 }
 
 // isControl reports whether an operation is for the controllers. All of these count as writes for the cues of faults,

@@ -89,7 +89,9 @@ func (c *controller) Wake(env nodes.Env, timer string) {
 // decide returns what is to be entered in the log next, nil if nothing is.
 func (c *controller) decide(s *state) any {
 	for _, region := range s.regions {
-		if pool, wished := s.Wishes[region]; wished && c.ready(s, region, pool, c.used(s)...) && c.ready(s, region, 1-pool, c.used(s)...) {
+		pool, wished := s.Wishes[region]
+		due := wished && !s.Frozen // a freeze refuses the turn, which must not hold up a rollback
+		if due && c.ready(s, region, pool, c.used(s)...) && c.ready(s, region, 1-pool, c.used(s)...) {
 			return Turn{region, pool}
 		}
 	}

@@ -184,6 +184,7 @@ type (
 	Passed struct {
 		Number uint64 `json:"number"`
 		Why    string `json:"why,omitempty"`
+		Final  bool   `json:"final,omitempty"` // the program failed, so a retry would fail too
 		Answer
 	}
 	// Copy gives the version under way a request that the proven one has answered.

@@ -8,6 +8,8 @@ import (
 
 	"go.starlark.net/starlark"
 	"go.starlark.net/syntax"
+
+	"faultlab/internal/starmeter"
 )
 
 const (
@@ -18,6 +20,8 @@ const (
 	MaxProgram = 64 << 10
 	// MaxFlags is how many flags a server takes of one version.
 	MaxFlags = 100
+
+	textBytesMax = 64 << 10 // of an input, and of an output
 )
 
 // A Program is a version that is loaded. What it gives for an input depends on nothing but the input, the variant and the
@@ -47,13 +51,40 @@ type answer struct {
 //	def answer(input, variant, flags):
 //
 // that takes the input, "a" or "b", and a dict of the flags that are on, and returns a string or a number.
-func Load(text string) (*Program, error) {
+func Load(text string) (*Program, error) { return load(text, execMetered) }
+
+// execMetered runs the top level of a program, whose built-ins and operators may do only a limited amount of work.
+func execMetered(thread *starlark.Thread, text string) (starlark.StringDict, error) {
+	file, err := new(syntax.FileOptions).Parse("program", text, 0)
+	if err != nil {
+		return nil, err
+	}
+	predeclared := starlark.StringDict{}
+	compiled, err := starmeter.Compile(file, predeclared)
+	if err != nil {
+		return nil, err
+	}
+	starmeter.Reset(thread)
+	globals, err := compiled.Init(thread, predeclared)
+	if err != nil {
+		return nil, err
+	}
+	return globals, starmeter.Freeze(globals)
+}
+
+// execLogged runs the top level of a program in the log. Only the gateway limits the work, so that a change of the limit
+// does not change how a log replays.
+func execLogged(thread *starlark.Thread, text string) (starlark.StringDict, error) {
+	return starlark.ExecFileOptions(&syntax.FileOptions{}, thread, "program", text, nil)
+}
+
+func load(text string, exec func(*starlark.Thread, string) (starlark.StringDict, error)) (*Program, error) {
 	if len(text) > MaxProgram {
 		return nil, fmt.Errorf("%d bytes are more than %d", len(text), MaxProgram)
 	}
 	p := &Program{thread: starlark.Thread{Print: func(*starlark.Thread, string) {}}}
 	p.thread.SetMaxExecutionSteps(MaxSteps)
-	globals, err := starlark.ExecFileOptions(&syntax.FileOptions{}, &p.thread, "program", text, nil)
+	globals, err := exec(&p.thread, text)
 	if err != nil {
 		return nil, err
 	}
@@ -96,16 +127,27 @@ func (p *Program) Answer(input, variant string, flags Flags) (output string, ste
 func (p *Program) run(input, variant string, flags Flags) (output string, steps int, err error) {
 	p.thread.Uncancel()
 	p.thread.Steps = 0
+	starmeter.Reset(&p.thread)
 	v, err := starlark.Call(&p.thread, p.answer, starlark.Tuple{starlark.String(input), starlark.String(variant), flags.dict}, nil)
 	steps = int(p.thread.Steps)
 	if err != nil {
-		return "", steps, err
+		return "", steps, failed("%.200s", err)
 	}
 	switch v := v.(type) {
 	case starlark.String:
-		return string(v), steps, nil
+		output = string(v)
 	case starlark.Int:
-		return v.String(), steps, nil
+		output = v.String()
+	default:
+		return "", steps, failed("it returned a %s", v.Type())
 	}
-	return "", steps, fmt.Errorf("it returned a %s", v.Type())
+	if len(output) > textBytesMax {
+		return "", steps, failed("its output exceeds %d bytes", textBytesMax)
+	}
+	return output, steps, nil
 }
+
+// A programError is the failure of a program on an input. Every server fails in the same way.
+type programError struct{ error }
+
+func failed(format string, args ...any) error { return programError{fmt.Errorf(format, args...)} }

@@ -46,3 +46,15 @@ func TestFailingProgramIsIsolatedAndBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkAndOutputOfProgramAreLimited(t *testing.T) {
+	for _, result := range []string{`len(list(range(2000000000)))`, `len("x" * 900000000)`, `"x" * 100000`} {
+		p, err := Load("def answer(input, variant, flags): return " + result)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := p.Answer("", "a", FlagsOf(nil)); err == nil {
+			t.Errorf("%s succeeded", result)
+		}
+	}
+}

@@ -12,6 +12,7 @@
 package rollout
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -60,6 +61,7 @@ func System() nodes.System {
 		Probes: probes,
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return &role{bug: bug, n: n} },
 
+		Validate: validate,
 		Describe: description,
 	})
 }
@@ -93,7 +95,17 @@ func (r *role) Start(env nodes.Env) {
 // Receive handles a message. Of what nodes tell each other a client can tell nothing.
 func (r *role) Receive(env nodes.Env, m nodes.Message) {
 	switch m.Body.(type) {
-	case Ask, Compare:
+	case Ask:
+		if c, controls := r.Node.(*controller); controls {
+			me, _ := env.Topology().Member(env.ID())
+			env.Send(m.From, replicated.Refused{Why: fmt.Sprint("ask goes to a server: ", c.layout.Servers(me.Region))})
+			return
+		}
+	case Compare:
+		if s, serves := r.Node.(*server); serves {
+			env.Send(m.From, replicated.Refused{Why: fmt.Sprint("compare goes to a controller: ", s.layout.Controllers)})
+			return
+		}
 	default:
 		if _, member := env.Topology().Member(m.From); !member {
 			return

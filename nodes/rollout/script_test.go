@@ -4,6 +4,11 @@ import (
 	"testing"
 
 	"faultlab/nodes/nodestest"
+	"faultlab/nodes/wire"
 )
 
-func TestScripts(t *testing.T) { nodestest.Run(t, System(), "testdata") }
+func TestScripts(t *testing.T) {
+	system := System()
+	system.Bodies = append(system.Bodies, wire.Error{})
+	nodestest.Run(t, system, "testdata")
+}

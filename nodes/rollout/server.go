@@ -1,11 +1,13 @@
 package rollout
 
 import (
+	"errors"
 	"slices"
 	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
 )
 
 const (
@@ -131,7 +133,7 @@ func (s *server) see(env nodes.Env, j *job) {
 			s.catchUp(env)
 		}
 	case behind:
-		s.answer(env, j, nil, "this server lags behind what its user has seen")
+		s.answer(env, j, Passed{Why: "this server lags behind what its user has seen"})
 	default:
 		s.serve(env, j)
 	}
@@ -158,12 +160,16 @@ func (s *server) serve(env nodes.Env, j *job) {
 	if s.loaded[s.p.Proven.Number] == nil && s.bug != eighthServer && s.bug != turnsEarly && s.pass(env, j, pool, true) {
 		return
 	}
-	a, why := s.run(env, j, trial)
+	a, err := s.run(env, j, trial)
 	if a == nil && !s.up { // a rejection would keep the client from trying a server that has finished loading
 		s.jobs = slices.DeleteFunc(s.jobs, func(o *job) bool { return o == j })
 		return
 	}
-	s.answer(env, j, a, why)
+	if err != nil {
+		s.answer(env, j, Passed{Why: err.Error(), Final: errors.As(err, new(programError))})
+		return
+	}
+	s.answer(env, j, Passed{Answer: *a})
 }
 
 // pass gives a request to a server of a pool that has not had it; ok is false if there is none. One that knows less of the log
@@ -194,22 +200,23 @@ func (s *server) pass(env nodes.Env, j *job, pool int, all bool) (ok bool) {
 func (s *server) passed(env nodes.Env, b Passed) {
 	i := slices.IndexFunc(s.jobs, func(j *job) bool { return j.own == b.Number })
 	if i >= 0 { // or it was answered otherwise
-		s.answer(env, s.jobs[i], &b.Answer, b.Why)
+		s.answer(env, s.jobs[i], b)
 	}
 }
 
 // answer ends a request.
-func (s *server) answer(env nodes.Env, j *job, a *Answer, why string) {
+func (s *server) answer(env nodes.Env, j *job, result Passed) {
 	s.jobs = slices.DeleteFunc(s.jobs, func(o *job) bool { return o == j })
 	switch {
-	case j.hops > 0 && why != "":
-		env.Send(j.client, Passed{Number: j.number, Why: why})
 	case j.hops > 0:
-		env.Send(j.client, Passed{Number: j.number, Answer: *a})
-	case why != "":
-		env.Send(j.client, replicated.NotNow{Why: why})
+		result.Number = j.number
+		env.Send(j.client, result)
+	case result.Final: // not Refused, which the availability checks count as an answer
+		env.Send(j.client, wire.Error{Code: wire.Abort, Text: "the program failed on this input: " + result.Why})
+	case result.Why != "":
+		env.Send(j.client, replicated.NotNow{Why: result.Why})
 	default:
-		env.Send(j.client, *a)
+		env.Send(j.client, result.Answer)
 	}
 }
 

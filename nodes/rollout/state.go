@@ -83,7 +83,7 @@ func (s *state) do(request any, c *Changed) any {
 	switch b := request.(type) {
 	case Publish:
 		c.ID = b.ID
-		if _, err := Load(b.Program); err != nil {
+		if _, err := load(b.Program, execLogged); err != nil {
 			return refused("it does not load: %v", err)
 		}
 		if b.Start && s.Back {
@@ -238,7 +238,7 @@ func (s *state) flip(b Flip, refused func(string, ...any) any) any {
 	now, known := s.Pools[b.Region]
 	switch {
 	case !known || to < 0:
-		return refused("there is no %s pool of %s", b.To, b.Region)
+		return refused("there is no %.80s pool of %.80s", b.To, b.Region)
 	case now == to:
 		return replicated.Done{}
 	}

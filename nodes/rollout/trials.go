@@ -32,27 +32,27 @@ func (s *server) begin() {
 	s.tried = Tried{Since: t.Since}
 }
 
-// run answers a request: by the version under way if its user tries that, and it does not fail. why says that this server
-// cannot.
-func (s *server) run(env nodes.Env, j *job, trial bool) (a *Answer, why string) {
+// run answers a request: by the version under way if its user tries that, and it does not fail. It returns an error if
+// this server cannot.
+func (s *server) run(env nodes.Env, j *job, trial bool) (*Answer, error) {
 	v := &s.p.Proven
 	output, steps, err := s.ask(v, j.Ask)
 	if trial {
 		if t := s.loaded[s.p.Trial.Number]; t != nil {
 			s.tried.Proven.add(steps, err)
 			if a := s.try(t, j.Ask); a != nil {
-				return a, ""
+				return a, nil
 			}
 			env.Reached("rollout: a version under way failed, and the proven one answered")
 		}
 	}
 	if err != nil {
-		return nil, err.Error()
+		return nil, err
 	}
 	if t := s.p.Trial; t != nil && t.Step == shadow && home(j.User, len(s.layout.Regions)) == 0 {
 		s.copy(env, Copy{User: j.User, Input: j.Input, Version: t.Number, Since: t.Since, Output: output, Steps: steps})
 	}
-	return &Answer{Output: output, Version: v.Number, Variant: v.variant(j.User, s.bug), Entry: s.p.Entry}, ""
+	return &Answer{Output: output, Version: v.Number, Variant: v.variant(j.User, s.bug), Entry: s.p.Entry}, nil
 }
 
 // ask has the proven version answer.
