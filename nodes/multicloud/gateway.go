@@ -52,7 +52,7 @@ func (c *control) Receive(env nodes.Env, m nodes.Message) {
 			env.Send(m.From, answer)
 		})
 	case Trouble, Stray:
-		env.Send(m.From, replicated.NotNow{Why: "this is no provider"})
+		env.Send(m.From, refused("this request goes to a provider: aws, azure or gcp"))
 	default:
 		c.heard(env, m.From, b)
 	}

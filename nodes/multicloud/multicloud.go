@@ -38,6 +38,7 @@ func System() nodes.System {
 		Patience: patience,
 		Beside:   func(bug string, n *replicated.Node) nodes.Node { return &role{bug: bug, n: n} },
 
+		Validate: validate,
 		Describe: description,
 	})
 }

@@ -102,7 +102,10 @@ func (r *Resource) made(generation uint64) *Made {
 	return nil
 }
 
-const idMost = 64
+const (
+	idMost = 64
+	whyID  = "an id has from 1 to 64 bytes"
+)
 
 // Why something is refused, as clients are told.
 const (
@@ -179,7 +182,7 @@ func (s *state) do(env nodes.Env, request any) any {
 func (s *state) create(env nodes.Env, b Create) any {
 	switch {
 	case b.ID == "" || len(b.ID) > idMost:
-		return refused("an id has from 1 to 64 bytes")
+		return refused(whyID)
 	case !slices.Contains([]string{"machine", "bucket", "address"}, b.Kind):
 		return refused("a resource is a machine, a bucket or an address")
 	case b.Size < 1 || b.Size > 4:
@@ -235,7 +238,7 @@ func (s *state) delete(env nodes.Env, b Delete) any {
 
 func (s *state) evacuate(env nodes.Env, b Evacuate) any {
 	if cloudNumber(b.Cloud) < 0 {
-		return refused("there is no cloud " + b.Cloud)
+		return refused(fmt.Sprintf("there is no cloud %.80s", b.Cloud))
 	}
 	if c := s.cloud(b.Cloud); c.Closed == b.Off {
 		c.Closed = !b.Off
