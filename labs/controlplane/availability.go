@@ -23,7 +23,8 @@ func call(op *history.Op) (region string, gold, ok bool) {
 	if !ok || invalid(in) {
 		return "", false, false
 	}
-	return in.Service[:1], in.Service[1:] != bronze, true
+	name := withoutRegion(in.Service)
+	return in.Service[:len(in.Service)-len(name)], name != bronze, true
 }
 
 // local reports whether op is a call from a client in a region to a service of that region.

@@ -15,10 +15,13 @@ import (
 // mostUnits is the size of the largest valid call.
 const mostUnits = p.Able / 2
 
+// withoutRegion returns /s1 for A/s1. A request that a person typed may have any name.
+func withoutRegion(service string) string { return service[min(1, len(service)):] }
+
 // possible reports whether a want is valid in a region with the given number of machines. It ignores Want.If.
 func possible(w p.Want, machines int) bool {
 	own := []string{"v1"} // the volumes of the service
-	if w.Service[1:] == bronze {
+	if withoutRegion(w.Service) == bronze {
 		own = nil
 	}
 	class := w.Class == "gold" || w.Class == "bronze" && w.Min == 0
@@ -29,7 +32,7 @@ func possible(w p.Want, machines int) bool {
 
 // invalid reports whether a request other than a want must be rejected.
 func invalid(request any) bool {
-	known := func(service string) bool { return sizes[service[1:]] > 0 }
+	known := func(service string) bool { return sizes[withoutRegion(service)] > 0 }
 	switch in := request.(type) {
 	case p.Call:
 		return in.Units < 1 || in.Units > mostUnits

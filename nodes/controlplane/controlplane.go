@@ -28,6 +28,7 @@ func System() nodes.System {
 		Probes:   probes,
 		Beside:   func(bug string, n *replicated.Node) nodes.Node { return &role{bug: bug, n: n} },
 
+		Validate: validate,
 		Describe: description,
 	})
 }
@@ -65,12 +66,12 @@ func (r *role) Receive(env nodes.Env, m nodes.Message) {
 		switch m.Body.(type) {
 		case Call, Store, Read, Wear:
 			if controls {
-				env.Send(m.From, replicated.NotNow{Why: "a controller runs nothing: ask a machine"})
+				env.Send(m.From, replicated.Refused{Why: "a controller runs nothing: ask a machine"})
 				return
 			}
 		case Fleet:
 			if !controls {
-				env.Send(m.From, replicated.NotNow{Why: "a machine knows its own plans alone: ask a controller"})
+				env.Send(m.From, replicated.Refused{Why: "a machine knows its own plans alone: ask a controller"})
 				return
 			}
 		default:

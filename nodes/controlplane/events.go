@@ -107,7 +107,7 @@ type (
 )
 
 var bodies = []any{
-	Call{}, Served{}, Store{}, Stored{}, Read{}, Values{}, Fleet{}, Seen{}, Because{}, Wanted{}, Wear{}, Summary{}, Plans{}, Entered{},
+	Call{}, Served{}, Store{}, Stored{}, Read{}, Values{}, Fleet{}, Seen{}, Because{}, Wanted{}, Wear{}, Summary{}, Plans{}, Entered{}, findVolume{},
 	Enact{}, Confirm{}, Report{}, Silent{}, Leave{}, Left{}, AreYouReady{}, Ready{}, Restart{}, Have{},
 	Pass{}, Passed{}, Mirror{}, Mirrored{}, Fetch{}, Copy{},
 	Planned{}, Deleted{}, Repairs{}, Repaired{}, Undrained{}, Learned{}, Opened{}, Closed{}, Granted{}, Switched{}, Decided{},

@@ -108,7 +108,7 @@ func (m *machine) seeVolume(env nodes.Env, j *job) {
 	h := m.serves(v, 0, env.ID())
 	switch {
 	case v.Name == "":
-		m.answer(env, j, Passed{Why: "this machine knows of no such volume"})
+		m.lacksVolume(env, j)
 	case h != nil:
 		m.atVolume(env, j, h, v.Pair[1])
 	case v.Pair[0] == env.ID() || j.Hops > 0:
@@ -116,6 +116,22 @@ func (m *machine) seeVolume(env nodes.Env, j *job) {
 	default:
 		m.pass(env, j, v.Pair[0])
 	}
+}
+
+// lacksVolume ends a request for a volume that is in none of this machine's plans. The plans may be stale, so only the
+// controllers can refuse a write for good.
+func (m *machine) lacksVolume(env nodes.Env, j *job) {
+	result := Passed{Why: "this machine knows of no such volume"}
+	if starting := len(m.plans) < len(founding); starting || j.Store == nil {
+		m.answer(env, j, result)
+		return
+	}
+	m.n.Ask(env, m.region, findVolume{j.volume()}, func(env nodes.Env, answer any) {
+		if no, refused := answer.(replicated.Refused); refused {
+			result = Passed{Why: no.Why, Final: true}
+		}
+		m.answer(env, j, result)
+	})
 }
 
 // route has a call done by a replica: here, or by another machine of the service's endpoints, in turn.
@@ -243,6 +259,8 @@ func (m *machine) answer(env nodes.Env, j *job, b Passed) {
 	switch b.Number = j.Number; {
 	case j.Hops > 0:
 		env.Send(j.client, b)
+	case b.Final:
+		env.Send(j.client, replicated.Refused{Why: b.Why})
 	case b.Served != nil:
 		env.Send(j.client, *b.Served)
 	case b.Stored != nil:

@@ -212,6 +212,11 @@ type (
 	}
 )
 
+// findVolume asks a region whether it has or wants a volume. The reply is Entered or replicated.Refused.
+type findVolume struct {
+	Volume string `json:"volume"`
+}
+
 // Lost is asked by a machine that has lost its disk, before it does anything else.
 type Lost struct {
 	ID      string   `json:"id"`
@@ -308,6 +313,7 @@ type (
 	Passed struct {
 		Number uint64  `json:"number"`
 		Why    string  `json:"why,omitempty"`
+		Final  bool    `json:"final,omitempty"` // no retry can succeed
 		Served *Served `json:"served,omitempty"`
 		Stored *Stored `json:"stored,omitempty"`
 		Values *Values `json:"values,omitempty"`

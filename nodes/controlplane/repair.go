@@ -159,7 +159,7 @@ func (s *state) blame(env nodes.Env, b Blame) {
 func (s *state) drain(env nodes.Env, b Drain) any {
 	m := s.machine(b.Machine)
 	if m == nil {
-		return refused("there is no machine %s", b.Machine)
+		return refused("there is no machine %.80s", b.Machine)
 	}
 	m.Wished = !b.Off
 	switch {
@@ -188,7 +188,7 @@ func (s *state) drill(env nodes.Env, b Drill) any {
 	case b.ID == "":
 		return refused("a drill has an ID")
 	case x == nil:
-		return refused("nobody wants %s", b.Service)
+		return refused("nobody wants %.80s", b.Service)
 	case x.Drilled == b.ID:
 		return replicated.Done{}
 	}

@@ -271,7 +271,7 @@ func (s *state) turn(env nodes.Env, b Switch) any {
 	case "shadow":
 		s.Shadow = b.On
 	default:
-		return refused("there is no %q to turn on or off", b.What)
+		return refused("there is no %.80q to turn on or off", b.What)
 	}
 	s.Switches++
 	env.Emit(Switched{s.Switches, b})
@@ -280,13 +280,20 @@ func (s *state) turn(env nodes.Env, b Switch) any {
 
 // Read shows what can be asked of the state.
 func (s *state) Read(request any) (answer any, reads bool) {
+	if b, finds := request.(findVolume); finds {
+		wants := func(x Service) bool { return slices.Contains(x.Want.Volumes, b.Volume) }
+		if s.owner(b.Volume) == "" && !slices.ContainsFunc(s.Services, wants) {
+			return refused("there is no volume %.80q in region %s", b.Volume, s.region), true
+		}
+		return Entered{s.Generation}, true
+	}
 	b, reads := request.(Why)
 	if !reads {
 		return nil, false
 	}
 	x := s.service(b.Service)
 	if x == nil {
-		return refused("nobody wants %s", b.Service), true
+		return refused("nobody wants %.80s", b.Service), true
 	}
 	return Because{x.plan().Cause, x.plan().Remedy}, true
 }

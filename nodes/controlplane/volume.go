@@ -209,9 +209,12 @@ func (m *machine) mirrored(env nodes.Env, b Mirrored) {
 		if w.items > h.known || w.number > b.Number {
 			return false
 		}
-		if w.Store != nil {
+		switch {
+		case w.Store != nil && w.Store.Value != h.Items[w.items-1].Value:
+			m.answer(env, w.job, Passed{Why: "its id was already used for another value", Final: true})
+		case w.Store != nil:
 			m.answer(env, w.job, Passed{Stored: &Stored{w.items, h.Epoch}})
-		} else {
+		default:
 			all := &Values{make([]string, h.known), h.Epoch}
 			for i := range all.Values {
 				all.Values[i] = h.Items[i].Value
