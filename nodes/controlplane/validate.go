@@ -36,6 +36,8 @@ func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 				return refused("machines lists %s twice", id)
 			}
 		}
+	case Enact:
+		return refused("only a controller may send a plan")
 	}
 	return nil
 }
