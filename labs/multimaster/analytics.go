@@ -93,7 +93,7 @@ func pages(op *history.Op, f func(from, to string, rows []mm.Row)) {
 	}
 	for i, rows := range a.Pages {
 		to := s.Spans[i].To
-		if len(rows) >= s.Limit {
+		if s.Limit > 0 && len(rows) >= s.Limit {
 			to = rows[len(rows)-1].Key + "\x00"
 		}
 		f(s.Spans[i].From, to, rows)
@@ -177,7 +177,7 @@ func (j *judge) fresh(h *history.History, looks [][]glimpse) history.Result {
 		}
 		seen := looks[i]
 		q, is := op.In.(mm.Aggregate)
-		if a, _ := op.Out.(mm.Aggregated); is && a.Count == 0 {
+		if a, _ := op.Out.(mm.Aggregated); is && a.Count == 0 && len(q.Spans) > 0 {
 			seen = []glimpse{{Key: q.Spans[0].From}}
 		}
 		for _, l := range seen {
@@ -262,7 +262,7 @@ func framed(h *history.History) history.Result {
 					return wrong("the key %s, which is outside the span from %s to %s", row.Key, s.From, s.To)
 				case row.Key <= last:
 					return wrong("the key %s after %s, which is out of order", row.Key, last)
-				case n >= scan.Limit:
+				case scan.Limit > 0 && n >= scan.Limit:
 					return wrong("%s, but the limit was %d", judging.Count(len(out.Pages[k]), "row"), scan.Limit)
 				case row.Int != 0: // scans cover only lists
 					return wrong("the integer %d at key %s, which no client wrote", row.Int, row.Key)

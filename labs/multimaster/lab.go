@@ -13,6 +13,7 @@ import (
 	"faultlab/nemesis"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
+	"faultlab/nodes/replicated"
 )
 
 //go:embed README.md
@@ -80,12 +81,17 @@ func ground(t nodes.Topology) nemesis.Ground {
 }
 
 // outcome classifies a reply. The store reports an outcome only if it is certain.
-func outcome(_, out any) history.Outcome {
+func outcome(in, out any) history.Outcome {
 	switch out.(type) {
 	case mm.TxnOK, mm.Done, mm.Fenced, mm.Scanned, mm.Aggregated:
 		return history.OK
 	case mm.TxnAborted:
 		return history.Failed
+	case replicated.Refused:
+		switch in.(type) { // an external node may refuse one attempt of any other request
+		case mm.Lead, mm.Members, mm.MoveRange, mm.Compact, mm.Flip:
+			return history.Failed
+		}
 	}
 	return history.Unknown
 }

@@ -10,6 +10,7 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/labstest"
 	"faultlab/labs/multimaster"
+	"faultlab/nemesis"
 	"faultlab/nodes"
 	"faultlab/nodes/cluster/sim"
 )
@@ -69,5 +70,31 @@ func TestAnalyticsStayFreshWhileManyRangesSplit(t *testing.T) {
 	})
 	for _, j := range run.Violations() {
 		t.Errorf("%s: %s", j.ID, j.Reason)
+	}
+}
+
+func TestCheckersReadRequestsThatNoWorkloadSends(t *testing.T) {
+	var plan nemesis.Schedule
+	for i, request := range []string{
+		`{"type":"scan","spans":[{"from":"z","to":"a"},{}]}`,
+		`{"type":"aggregate"}`,
+		`{"type":"txn","session":"a","number":1,"ops":[{"f":"w","key":"A1/u1.99"},{"f":"r","key":"A1/t1.-1"}]}`,
+		`{"type":"txn","session":"b","number":1,"ops":[{"f":"find","key":"A1/u1.3","to":"A1/u1.99"}]}`,
+		`{"type":"txn","session":"c","number":1,"ops":[{"f":"find","key":"A1/u1.3","to":"A1/v"}]}`,
+		`{"type":"txn","session":"a","number":1,"ops":[{"f":"transfer"}]}`,
+		`{"type":"txn"}`, `{"type":"flip"}`, `{"type":"members"}`, `{"type":"move_range"}`, `{"type":"fence"}`,
+	} {
+		plan = append(plan, nemesis.Fault{
+			Kind: nemesis.Manual, Form: "request", Nodes: []nodes.ID{"a3"}, Request: request,
+			At: time.Duration(i) * 100 * time.Millisecond,
+		})
+	}
+	o := labs.Options{Seed: 1, Plan: plan, Time: 2 * time.Second, Rate: 40, Start: trial.Start}
+	run, err := labs.Do(t.Context(), trial.Lab, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(run.Broken)+len(run.Unfit) > 0 {
+		t.Errorf("crashes of nodes: %v; of checkers: %v", run.Broken, run.Unfit)
 	}
 }

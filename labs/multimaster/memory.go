@@ -24,7 +24,7 @@ func (j *judge) flippings(h *history.History) (list []flipping) { return flippin
 
 func flippings(h *history.History, find func(string) *mm.Range) (list []flipping) {
 	for i := range h.Ops {
-		if in, is := h.Ops[i].In.(mm.Flip); is && h.Ops[i].Node != "" {
+		if in, is := h.Ops[i].In.(mm.Flip); is && h.Ops[i].Node != "" && h.Ops[i].Outcome != history.Failed {
 			list = append(list, flipping{node: h.Ops[i].Node, group: find(in.Key).Group, key: in.Key, at: h.Ops[i].Call})
 		}
 	}

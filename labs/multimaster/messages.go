@@ -49,6 +49,9 @@ func protocol() []labs.Endpoint {
 				"- `negative_amount`: a transfer has a negative value.\n" +
 				"- `find_spans_ranges`: the transaction has a `find` step, and touches more than one range.\n" +
 				"- `stale_session`: the session has already used a higher number.\n" +
+				"- `reused_number`: the session has used this number for other steps.\n" +
+				"- `overflow`: a transfer would take the integer at `to` above 2^63 - 1.\n" +
+				"- `limit`: a list or the results would be too large, or the number is 0.\n" +
 				"- `timeout`: a commit across ranges took too long.\n" +
 				"- `conflict`: another transaction, a move or a split was in the way, or anything else.\n\n" +
 				"The first four count as answers for availability, unless the history contradicts them. If `cause` is absent, an abort\n" +
@@ -72,7 +75,8 @@ func protocol() []labs.Endpoint {
 		operation("Splits a range, so that a range starts at a key.", mm.Split{At: "A1/k5"}),
 		operation("Makes the node take a snapshot of a group and truncate its log.", mm.Compact{Group: "A1"}),
 		operation("Changes the members of a group.", mm.Members{Group: "A1", In: []nodes.ID{"a4"}, Out: []nodes.ID{"a1"}, After: 1}),
-		operation("Flips one bit in this node's memory, so that the other replicas can detect and repair the difference.", mm.Flip{Key: "A1/m1"}),
+		operation("Damages this node on purpose: flips one bit in its memory, so that the other replicas can detect "+
+			"and repair the difference.", mm.Flip{Key: "A1/m1"}),
 	}
 }
 

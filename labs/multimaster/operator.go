@@ -10,6 +10,7 @@ import (
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	mm "faultlab/nodes/multimaster"
+	"faultlab/nodes/replicated"
 	"faultlab/nodes/wire"
 )
 
@@ -282,7 +283,8 @@ func (o *operator) learn(op *history.Op) {
 	if e, refused := op.Out.(wire.Error); refused && e.Code == wire.NotSupported {
 		o.over = true
 	}
-	if op.Outcome == history.OK || o.orders[0].once || op.Outcome == history.Failed {
+	_, refused := op.Out.(replicated.Refused) // a valid order is repeated, so that O17 reports a lasting refusal
+	if op.Outcome == history.OK || o.orders[0].once || op.Outcome == history.Failed && !refused {
 		o.orders, o.turn = o.orders[1:], 0
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
+	"faultlab/nemesis"
 	mm "faultlab/nodes/multimaster"
 )
 
@@ -134,6 +135,18 @@ func (c causes) missingCause(op *history.Op, abort mm.TxnAborted) string {
 			return is && later.Session == t.Session && later.Number > t.Number && o.Call < op.Return
 		}) {
 			return "its session had submitted no later transaction"
+		}
+	case mm.CauseReused:
+		t := op.In.(mm.Txn)
+		if !slices.ContainsFunc(c.h.Ops, func(o history.Op) bool {
+			other, _ := o.In.(mm.Txn)
+			return other.Session == t.Session && other.Number == t.Number && !slices.Equal(other.Ops, t.Ops)
+		}) {
+			return "no other transaction had its session and number"
+		}
+	case mm.CauseOverflow, mm.CauseLimit:
+		if !slices.ContainsFunc(c.h.Ops, func(o history.Op) bool { return o.ClientFault == nemesis.Manual }) {
+			return "the workload stays within all limits"
 		}
 	case mm.CauseTimeout:
 		if !c.beforeLeaders(op) && !c.disturbed(op) && len(c.homes(c.h).kept(c.lockTimes(c.h), op)) == 0 {

@@ -107,6 +107,15 @@ var tableModel = func() linear.Model[linear.TableState] {
 	return m
 }()
 
+// inTable reports whether a step names only rows that a table has. A person's request may name any others.
+func inTable(step mm.Op) bool {
+	_, n := tableOf(step.Key)
+	if _, to := tableOf(step.To); step.F == mm.Find && (to < max(n, 1) || to > tableRows+1) {
+		return false
+	}
+	return 0 <= n && n <= tableRows
+}
+
 // tableView splits a transaction into one operation per table. A read of a journal counts as a read of its last entry.
 func tableView(op *history.Op) []linear.Op {
 	var parts []linear.TableIn
@@ -117,6 +126,9 @@ func tableView(op *history.Op) []linear.Op {
 			continue
 		}
 		journal, n := tableOf(step.Key)
+		if !inTable(step) {
+			continue
+		}
 		at := slices.IndexFunc(parts, func(in linear.TableIn) bool { return in.Key == journal })
 		if at < 0 {
 			at = len(parts)

@@ -7,6 +7,7 @@ import (
 
 // Admin requests. Any node accepts a request about a range; the members of a group accept requests about that group. A request
 // states a desired result, so it can be repeated until that result holds. The reply is Done, or NotYet after a step towards it.
+// A request that cannot succeed is refused.
 
 // Lead requests that a given member lead a group.
 type Lead struct {
@@ -86,7 +87,7 @@ type Flip struct {
 func (n *node) flip(env nodes.Env, from nodes.ID, f Flip) {
 	m := n.machine(n.layout.Find(f.Key).Name)
 	if m == nil || m.stage != owned || m.store.cells[f.Key] == nil || f.Session != "" && m.sessions[f.Session] == nil {
-		env.Send(from, NotYet{Why: "this replica holds nothing at " + f.Key})
+		env.Send(from, replicated.Refused{Why: "this node holds no replica of that key or session"})
 		return
 	}
 	if f.Session != "" {

@@ -1,6 +1,8 @@
 package multimaster
 
 import (
+	"slices"
+
 	"faultlab/nodes/pack"
 	"faultlab/nodes/replicated"
 )
@@ -25,6 +27,10 @@ type command struct {
 	To    string   `cbor:"16,keyasint,omitempty"`
 	State []byte   `cbor:"17,keyasint,omitempty"`
 	Mark  uint64   `cbor:"18,keyasint,omitempty"`
+
+	// Checked subjects an execute, begin, prepare or resolve to the rules on reused numbers, overflow and sizes. The
+	// entries of earlier releases lack it, and so replay to the state that their clients saw.
+	Checked bool `cbor:"19,keyasint,omitempty"`
 }
 
 type kind uint8
@@ -50,7 +56,7 @@ func (c *command) pack(p *pack.Pack) {
 	more := len(c.Parts) > 0 || c.Epoch > 0 || c.Mark > 0
 	p.Octet((*byte)(&c.Kind))
 	p.Flag(&c.Commit)
-	p.Flag(&c.Again)
+	c.packMode(p)
 	p.Flag(&more)
 	p.Text(&c.Range)
 	c.ID.pack(p)
@@ -71,6 +77,37 @@ func (c *command) pack(p *pack.Pack) {
 		c.State = []byte(state)
 		p.Number(&c.Mark)
 	}
+}
+
+// packMode encodes Again and Checked, which exclude each other, in one byte. Earlier releases read that byte as Again.
+func (c *command) packMode(p *pack.Pack) {
+	const again, checked = 1, 2
+	var mode byte
+	if c.Again {
+		mode = again
+	} else if c.Checked {
+		mode = checked
+	}
+	p.Octet(&mode)
+	c.Again, c.Checked = mode == again, mode == checked
+}
+
+// asLogged returns a program without the fields that the log omits: those of Find in other steps.
+func asLogged(ops []Op) []Op {
+	logged := func(op Op) Op {
+		if op.F != Find {
+			op.Low, op.High, op.Skip, op.Limit = 0, 0, 0, 0
+		}
+		return op
+	}
+	if !slices.ContainsFunc(ops, func(op Op) bool { return op != logged(op) }) {
+		return ops
+	}
+	list := make([]Op, len(ops))
+	for i, op := range ops {
+		list[i] = logged(op)
+	}
+	return list
 }
 
 func (id *ID) pack(p *pack.Pack) {

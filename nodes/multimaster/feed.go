@@ -95,6 +95,23 @@ func (f *feed) after(index uint64) (list []Change, ok bool) {
 	return f.changes[sort.Search(len(f.at), func(i int) bool { return f.at[i] > index }):], true
 }
 
+// withoutSuperseded returns a copy of changes with only the last version of a long list at each mark. A version holds
+// the whole list, and no query reads the other versions.
+func withoutSuperseded(changes []Change) []Change {
+	const long = 256 // values
+	type version struct {
+		key  string
+		mark uint64
+	}
+	last := map[version]uint64{}
+	for _, c := range changes {
+		if len(c.List) > long {
+			last[version{c.Key, c.Mark}] = c.N
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(changes), func(c Change) bool { return c.N < last[version{c.Key, c.Mark}] })
+}
+
 // closed returns the highest mark that no future write can get.
 func (m *machine) closed() uint64 {
 	closed := m.mark
@@ -124,17 +141,17 @@ func (n *node) onPull(env nodes.Env, from nodes.ID, p Pull) {
 	}
 	a := Pulled{
 		Range: m.name, Group: m.group.Name, From: m.from, To: m.to, Index: m.group.index, Mark: m.mark, Closed: m.closed(),
-		Epoch: m.epoch, Places: m.children,
+		Epoch: m.epoch, Places: m.children, Leader: env.ID(),
 	}
-	if leader := n.groups.Leader(a.Group); leader != env.ID() || m.group.lead != nil {
-		a.Leader = leader
+	if m.group.lead == nil {
+		a.Leader = n.referral(env, a.Group)
 	}
 	if m.stage == sealed {
 		a.Epoch-- // under the new epoch, the next owner has newer data
 	}
 	changes, ok := m.feed.after(p.After)
 	if p.Group == a.Group && ok {
-		a.After, a.Changes = p.After, slices.Clone(changes)
+		a.After, a.Changes = p.After, withoutSuperseded(changes)
 	} else {
 		a.Whole = true
 		for _, c := range m.save().Cells {

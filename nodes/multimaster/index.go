@@ -13,6 +13,10 @@ import (
 type index struct {
 	bug  string
 	rows []Row // without lists
+
+	// Changes are applied together by flush, so that a large transaction does not shift the rows once per key.
+	added   []Row `inspect:"-"`
+	dropped []int `inspect:"-"` // positions in rows
 }
 
 func (x *index) compare(a, b Row) int {
@@ -28,11 +32,11 @@ func (x *index) compareInts(a, b int64) int {
 
 // put adds a row and drop removes one. Both return the row's contribution to the range's checksum, or 0 if nothing changed.
 func (x *index) put(r Row) uint64 {
-	at, found := slices.BinarySearchFunc(x.rows, r, x.compare)
+	_, found := slices.BinarySearchFunc(x.rows, r, x.compare)
 	if found || r.Int == 0 {
 		return 0
 	}
-	x.rows = slices.Insert(x.rows, at, r)
+	x.added = append(x.added, r)
 	return r.sum()
 }
 
@@ -41,8 +45,36 @@ func (x *index) drop(r Row) uint64 {
 	if !found {
 		return 0
 	}
-	x.rows = slices.Delete(x.rows, at, at+1)
+	x.dropped = append(x.dropped, at)
 	return r.sum()
+}
+
+// flush applies the pending calls of put and drop.
+func (x *index) flush() {
+	slices.Sort(x.dropped)
+	for i, at := range x.dropped {
+		end := len(x.rows)
+		if i+1 < len(x.dropped) {
+			end = x.dropped[i+1]
+		}
+		copy(x.rows[at-i:], x.rows[at+1:end])
+	}
+	x.rows = merge(x.rows[:len(x.rows)-len(x.dropped)], x.added, x.compare)
+	x.added, x.dropped = x.added[:0], x.dropped[:0]
+}
+
+// merge inserts more elements into a sorted list, and moves each element of the list at most once. It sorts more.
+func merge[T any](list, more []T, compare func(a, b T) int) []T {
+	slices.SortFunc(more, compare)
+	end := len(list)
+	list = append(list, more...)
+	for i, v := range slices.Backward(more) {
+		at, _ := slices.BinarySearchFunc(list[:end], v, compare)
+		copy(list[at+i+1:], list[at:end])
+		list[at+i] = v
+		end = at
+	}
+	return list
 }
 
 func (r Row) sum() uint64 { return pack.Mix(pack.Mix(pack.Hash(r.Key)) ^ uint64(r.Int)) }
@@ -62,7 +94,7 @@ func (s *store) find(op *Op) []Row {
 		if x.compareInts(r.Int, op.High) > 0 || op.Limit > 0 && len(rows) > end {
 			break
 		}
-		if op.Covers(r.Key) && !slices.ContainsFunc(s.touched, func(t touched) bool { return t.key == r.Key }) {
+		if op.Covers(r.Key) && s.copyOf(r.Key) == nil {
 			rows = append(rows, r)
 		}
 	}

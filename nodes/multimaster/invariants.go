@@ -159,7 +159,7 @@ func (l *leader) checkDrives() {
 
 // checkWaiter panics if a request that waits for a lock or for a transaction's outcome can never be answered.
 func (g *group) checkWaiter(name string, w *replicated.Waiter) {
-	where, _, _ := strings.Cut(name, "\x00")
+	where, _, _ := strings.Cut(name, waitSeparator)
 	m := g.ranges[where]
 	if g.n.bug != "" || g.flipped || m == nil || m.lead == nil {
 		return

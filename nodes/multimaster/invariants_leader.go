@@ -38,7 +38,9 @@ func (m *machine) checkResolved(c *command, before memory) {
 			c.ID.Session, before.attempt, before.prepared, s.attempt, s.prepared)
 	}
 	sessionBehind := s.prepared < c.ID.Number || s.prepared == c.ID.Number && s.attempt < c.Attempt
-	if sessionBehind || c.Commit && m.mark+1 < c.Mark {
+	// In the log of an earlier release, another transaction with the same ID may have released a committed part.
+	markBehind := c.Checked && c.Commit && m.mark+1 < c.Mark
+	if sessionBehind || markBehind {
 		m.broken("attempt %d of %v was resolved at mark %d, but its session is at attempt %d of transaction %d and "+
 			"the range at mark %d", c.Attempt, c.ID, c.Mark, s.attempt, s.prepared, m.mark)
 	}

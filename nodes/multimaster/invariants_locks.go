@@ -18,14 +18,16 @@ func (m *machine) checkLocked(p *part) {
 
 // meets reports whether a program uses or searches for a locked key.
 func (m *machine) meets(ops []Op) bool {
-	for key := range m.locks {
-		if slices.ContainsFunc(ops, func(op Op) bool {
-			return op.Key == key || op.F == Transfer && op.To == key || op.F == Find && op.Covers(key)
-		}) {
-			return true
+	return slices.ContainsFunc(ops, func(op Op) bool {
+		if op.F == Find {
+			for key := range m.locks {
+				if op.Covers(key) {
+					return true
+				}
+			}
 		}
-	}
-	return false
+		return m.locks[op.Key] != nil || op.F == Transfer && m.locks[op.To] != nil
+	})
 }
 
 // checkWaits panics if a single-range transaction ignores a lock, or waits although its keys are free.
@@ -47,7 +49,7 @@ func (m *machine) checkAttempt(c *command, last *memory) {
 // votes no while holding them, unless the range is draining.
 func (l *leader) checkVote(c *command, v Vote) {
 	p := l.prepared[c.ID]
-	holds := p != nil && p.Attempt == c.Attempt
+	holds := p != nil && p.Attempt == c.Attempt && p.Coordinator == c.Coordinator
 	wrongYes, wrongNo := v.Yes && !holds, !v.Yes && holds && l.draining == 0
 	if c.Coordinator == "" || wrongYes || wrongNo {
 		l.broken("a vote must match its locks and have a coordinator: attempt %d of %v votes %t to coordinator %q",

@@ -76,7 +76,7 @@ func NewLayout(t nodes.Topology) *Layout {
 func (l *Layout) Groups() []*Range {
 	var all []*Range
 	for _, name := range slices.Sorted(maps.Keys(l.groups)) {
-		if !slices.Contains(l.Status, l.groups[name]) {
+		if !l.isStatus(name) {
 			all = append(all, l.groups[name])
 		}
 	}
@@ -88,6 +88,9 @@ func (l *Layout) Group(name string) *Range { return l.groups[name] }
 
 // Range returns the range or status group with the given name, or nil if it is unknown.
 func (l *Layout) Range(name string) *Range { return l.ranges[name] }
+
+// isStatus reports whether a status group has this name. Such a name cannot also be that of a range.
+func (l *Layout) isStatus(name string) bool { return slices.Contains(l.Status, l.groups[name]) }
 
 // Find returns the range that holds a key.
 func (l *Layout) Find(key string) *Range {

@@ -100,6 +100,7 @@ func (s *script) next(m *machine) *command {
 		return s.past[len(s.past)-1-s.chance.IntN(min(len(s.past), 1+s.chance.IntN(100)))] // usually a recent command
 	}
 	c := s.fresh(m)
+	c.Checked = len(s.past) > 100 && c.Kind != decide // the log starts with entries of an earlier release
 	s.past = append(s.past, c)
 	return c
 }
@@ -164,7 +165,7 @@ func (s *script) fresh(m *machine) *command {
 // apply applies a command as the leader that received the request would.
 func apply(env nodes.Env, m *machine, index uint64, c *command) {
 	if c.Kind == execute || c.Kind == begin {
-		m.group.lead.Wait(m.outcome(c.ID), replicated.Asker{}, c.ID)
+		m.group.lead.Wait(m.outcome(c.ID, c.Ops), replicated.Asker{}, c.ID)
 	}
 	if c.Kind == prepare {
 		c.Keys = uint64(len(keys(c.Ops, m.holds)))

@@ -6,7 +6,7 @@ import (
 )
 
 // A Txn is a transaction, submitted whole. Its Ops run in order and atomically. Session and Number identify it: a session has
-// one transaction outstanding at a time, numbers rise from 1, and a repeated number is a retry of the same transaction.
+// one transaction outstanding at a time, numbers rise from 1, and a retry repeats the number and the steps.
 type Txn struct {
 	Session string `json:"session" doc:"The name of the client's session."`
 	Number  uint64 `json:"number" doc:"The number of the transaction in its session. Numbers rise from 1."`
@@ -61,8 +61,8 @@ type TxnOK struct {
 // TxnAborted reports that a transaction has definitely not taken effect, and never will.
 type TxnAborted struct {
 	Reason string `json:"reason" doc:"The reason, for people."`
-	Cause  Cause  `json:"cause,omitempty" enum:"cas,insufficient_funds,negative_amount,find_spans_ranges,stale_session,timeout,conflict" doc:"Why the transaction aborted. See txn."`
-	Key    string `json:"key,omitempty" doc:"For the causes cas and insufficient_funds, the key of the step that failed."`
+	Cause  Cause  `json:"cause,omitempty" enum:"cas,insufficient_funds,negative_amount,find_spans_ranges,stale_session,timeout,conflict,overflow,reused_number,limit" doc:"Why the transaction aborted. See txn."`
+	Key    string `json:"key,omitempty" doc:"For the causes cas and insufficient_funds, the key of the step that failed. For overflow, the destination."`
 }
 
 // An ID names a transaction.

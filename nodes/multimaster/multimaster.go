@@ -18,10 +18,12 @@
 // Package replicated provides the consensus groups and routes requests to their leaders. The files, in the order in which a
 // transaction passes through them:
 //
+//   - validate.go: the limits of a request
 //   - router.go: finds the group for a request
 //   - group.go: the replicated state of a group, and its leader
 //   - leader.go: the leader of a range
 //   - machine.go: the replicated state of a range
+//   - sessions.go: retries, and reused or outdated numbers
 //   - program.go: the executor
 //   - index.go: the secondary index on values
 //   - coordinator.go: two-phase commit
@@ -69,8 +71,9 @@ func System() nodes.System {
 			}
 			return 0, whole
 		},
-		Entries: commands{},
-		Batch:   1,
+		Validate: validate,
+		Entries:  commands{},
+		Batch:    1,
 		Log: func(bug string, c *raftlog.Config) {
 			c.LazyCommit, c.NoJitter, c.Reformats = false, bug == stuckElection, bug == rejoinsAsVoter
 		},

@@ -82,7 +82,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		n.onPulled(env, b)
 		n.sendPulls(env)
 	case Scan, Aggregate:
-		n.ask(env, query{m.From, b, periods(queryWait, n.pullEvery)})
+		n.ask(env, query{from: m.From, body: b, left: periods(queryWait, n.pullEvery)})
 	}
 }
 
@@ -122,13 +122,26 @@ func (n *node) leading(env nodes.Env, from nodes.ID, name string) *leader {
 	case m == nil || m.stage != owned:
 		env.Send(from, n.elsewhere(name))
 	case m.lead == nil:
-		if id := n.leaderOf(name); id != env.ID() { // otherwise it knows no other leader
+		if id := n.referral(env, n.seat(name).Group); id != "" {
 			env.Send(from, NotLeader{Range: name, Leader: id})
 		}
 	default:
 		return m.lead
 	}
 	return nil
+}
+
+// referral returns the node to which a member that does not lead a group refers a sender, or "" if there is none. A
+// removed member never learns the leader from Raft, so successive guesses name the other nodes in turn.
+func (n *node) referral(env nodes.Env, group string) nodes.ID {
+	for range 3 { // a fresh hint survives one doubt
+		id := n.groups.Leader(group)
+		n.groups.Doubt(group)
+		if id != env.ID() {
+			return id
+		}
+	}
+	return ""
 }
 
 // elsewhere returns the location of a range and of the ranges split off it.

@@ -1,6 +1,7 @@
 package multimaster
 
 import (
+	"math"
 	"slices"
 
 	"faultlab/nodes/pack"
@@ -22,9 +23,11 @@ func (c *cell) values() []int64 { return slices.Clip(c.list) }
 
 // append adds v to the list. The versions of a list share one array, in which 0 marks a free slot. A slot may have been taken
 // by a program that only voted or then aborted. The list moves to a new array if that program appended another value.
-func (c *cell) append(v int64) {
+func (t *touched) append(v int64) {
+	c := &t.cell
 	n := len(c.list)
-	if n == cap(c.list) || v == 0 || c.list[:n+1][n] != 0 && c.list[:n+1][n] != v {
+	if n == cap(c.list) || !t.moved && (v == 0 || !slices.Contains([]int64{0, v}, c.list[:n+1][n])) {
+		t.moved = true
 		c.list = append(make([]int64, 0, n+min(n, 32)+n/8+4), c.list...)
 	}
 	if c.list = c.list[:n+1]; c.list[n] != v { // a reply that shares the slot may be being sent
@@ -49,23 +52,34 @@ type store struct {
 	mark    uint64                // the mark of the next write
 	sum     uint64
 	index   index
-	touched []touched `inspect:"-"` // scratch
+	touched []touched      `inspect:"-"` // scratch
+	places  map[string]int `inspect:"-"` // by key: the position in touched, for those after the first fewKeys
 }
 
+// fewKeys is the number of keys up to which a linear search is faster than a map.
+const fewKeys = 16
+
 type touched struct {
-	key  string
-	cell cell
+	key   string
+	cell  cell
+	moved bool // this program has moved the list to an array of its own
 }
 
 // run executes the steps of a program that lie in this range. The results are indexed by step of the whole program, and are nil
 // if no step has a result. If a condition fails, run changes nothing and returns the reason. If dry is set, it never changes
 // anything.
 func (s *store) run(ops []Op, dry bool) (results []Result, abort string) {
-	s.touched = s.touched[:0]
+	return s.execute(ops, dry, true)
+}
+
+// execute is like run, but enforces the limits on integers, lists and results only if checked is set.
+func (s *store) execute(ops []Op, dry, checked bool) (results []Result, abort string) {
+	s.touched, s.places = s.touched[:0], nil
+	size := 0
 	for i := range ops {
 		op := &ops[i]
 		if op.F == Transfer {
-			if abort = s.transfer(op); abort != "" {
+			if abort = s.transfer(op, checked); abort != "" {
 				return nil, abort
 			}
 			if s.epoch > 0 && s.holds(op.Key) {
@@ -79,7 +93,8 @@ func (s *store) run(ops []Op, dry bool) (results []Result, abort string) {
 		if !s.holds(op.Key) {
 			continue
 		}
-		c := s.touch(op.Key)
+		t := s.touch(op.Key)
+		c := &t.cell
 		if results == nil && (op.F == Read || op.F == Find || s.epoch > 0) {
 			results = make([]Result, len(ops))
 		}
@@ -92,19 +107,28 @@ func (s *store) run(ops []Op, dry bool) (results []Result, abort string) {
 		case Find:
 			results[i].Rows = s.find(op)
 		case Append:
-			c.append(op.Value)
+			if checked && len(c.list) >= listMax {
+				return nil, abortList
+			}
+			t.append(op.Value)
 			c.written(s.mark)
 		case Write:
 			c.value = op.Value
 			c.written(s.mark)
 		case CAS:
 			if c.value != op.Old {
-				return nil, AbortCAS + op.Key + " holds another value"
+				return nil, AbortCAS + op.Key + abortDiffers
 			}
 			c.value = op.Value
 			c.written(s.mark)
 		default:
 			return nil, "unknown step " + string(op.F)
+		}
+		if results != nil {
+			size += resultSize(results[i].List, results[i].Rows)
+		}
+		if checked && size > resultsMax {
+			return nil, abortResults
 		}
 	}
 	if !dry {
@@ -112,24 +136,28 @@ func (s *store) run(ops []Op, dry bool) (results []Result, abort string) {
 			s.checkWritten(&s.touched[i])
 			s.put(s.touched[i].key, s.touched[i].cell)
 		}
+		s.index.flush()
 	}
 	return results, ""
 }
 
-func (s *store) transfer(op *Op) (abort string) {
+func (s *store) transfer(op *Op, checked bool) (abort string) {
 	if op.Value < 0 {
 		return AbortNegative
 	}
 	if s.holds(op.Key) {
-		c := s.touch(op.Key)
+		c := &s.touch(op.Key).cell
 		if c.value < op.Value {
-			return AbortTransfer + op.Key + " holds too little"
+			return AbortTransfer + op.Key + abortTooLittle
 		}
 		c.value -= op.Value
 		c.written(s.mark)
 	}
 	if s.holds(op.To) {
-		c := s.touch(op.To)
+		c := &s.touch(op.To).cell
+		if checked && c.value > math.MaxInt64-op.Value {
+			return AbortTransfer + op.To + abortTooMuch
+		}
 		c.value += op.Value
 		c.written(s.mark)
 	}
@@ -137,20 +165,38 @@ func (s *store) transfer(op *Op) (abort string) {
 }
 
 // touch returns the program's private copy of a cell. The pointer is valid until the next call.
-func (s *store) touch(key string) *cell {
-	for i := range s.touched {
-		if s.touched[i].key == key {
-			return &s.touched[i].cell
-		}
+func (s *store) touch(key string) *touched {
+	if t := s.copyOf(key); t != nil {
+		return t
+	}
+	if len(s.touched) == fewKeys {
+		s.places = map[string]int{}
+	}
+	if s.places != nil {
+		s.places[key] = len(s.touched)
 	}
 	t := touched{key: key}
 	if c := s.cells[key]; c != nil {
 		t.cell = *c
 	}
 	s.touched = append(s.touched, t)
-	return &s.touched[len(s.touched)-1].cell
+	return &s.touched[len(s.touched)-1]
 }
 
+// copyOf returns the program's private copy of a cell, or nil if the program has not touched the key.
+func (s *store) copyOf(key string) *touched {
+	for i := range min(len(s.touched), fewKeys) {
+		if s.touched[i].key == key {
+			return &s.touched[i]
+		}
+	}
+	if i, found := s.places[key]; found {
+		return &s.touched[i]
+	}
+	return nil
+}
+
+// put replaces a cell. The caller must flush the index before it searches, or puts the same key again.
 func (s *store) put(key string, now cell) {
 	c := s.cells[key]
 	if c == nil {
@@ -167,10 +213,15 @@ func (s *store) put(key string, now cell) {
 // keys returns the keys of a program that a range holds, each once, in the order of the program.
 func keys(ops []Op, holds func(string) bool) []string {
 	list := make([]string, 0, len(ops))
+	later := map[string]bool{} // the keys after the first fewKeys
 	add := func(key string) {
-		if holds(key) && !slices.Contains(list, key) {
-			list = append(list, key)
+		if !holds(key) || slices.Contains(list[:min(len(list), fewKeys)], key) || later[key] {
+			return
 		}
+		if len(list) >= fewKeys {
+			later[key] = true
+		}
+		list = append(list, key)
 	}
 	for i := range ops {
 		add(ops[i].Key)

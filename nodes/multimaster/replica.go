@@ -1,11 +1,13 @@
 package multimaster
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/wire"
 )
 
 // A replica is an analytics replica. It holds a copy of all ranges and pulls their changes periodically, so no transaction
@@ -42,17 +44,19 @@ type held struct {
 }
 
 type query struct {
-	from nodes.ID
-	body any
-	left int // pulls until it is dropped
+	from  nodes.ID
+	body  any
+	left  int // pulls until it is refused
+	rises int // of the watermark while it has waited
 }
 
 const (
-	pulling    = "pull"                  // the timer
-	queryWait  = 1250 * time.Millisecond // a query is dropped after this time, because its client has given up
-	pullSilent = 500 * time.Millisecond  // a replica pulls from another member after this time without an answer
-	pullsMost  = 3                       // per range and interval, so that redirects cannot loop
-	pagesKept  = 256
+	pulling     = "pull"                  // the timer
+	queryWait   = 1250 * time.Millisecond // a query is refused after it has waited this long for its watermark
+	pullSilent  = 500 * time.Millisecond  // a replica pulls from another member after this time without an answer
+	pullsMost   = 3                       // per range and interval, so that redirects cannot loop
+	pagesKept   = 256
+	recountsMax = 1_000_000 // keys that an aggregate with overlapping spans may read beyond the number of all keys
 )
 
 // A Span is the keys from From up to To.
@@ -65,7 +69,7 @@ type Span struct {
 // is at least After, so that a session's reads are monotonic.
 type Scan struct {
 	Spans []Span `json:"spans" doc:"The spans to read."`
-	Limit int    `json:"limit" doc:"The maximum number of rows for each span."`
+	Limit int    `json:"limit" doc:"The maximum number of rows for each span. The built-in nodes take 0 for no limit."`
 	After uint64 `json:"after,omitempty" doc:"The lowest acceptable watermark: the highest that the client has seen."`
 }
 
@@ -95,18 +99,23 @@ type Aggregated struct {
 	Sum       int64  `json:"sum" doc:"The sum of their integers."`
 }
 
-// startReplica starts an analytics replica if this node is the last one of its region.
-func (n *node) startReplica(env nodes.Env) {
+// analyticsNode returns the analytics replica of this node's region, which is the region's last node.
+func analyticsNode(env nodes.Env) nodes.ID {
 	me, _ := env.Topology().Member(env.ID())
 	members := env.Topology().In(me.Region)
-	if members[len(members)-1] != env.ID() {
+	return members[len(members)-1]
+}
+
+// startReplica starts an analytics replica if this node is one.
+func (n *node) startReplica(env nodes.Env) {
+	if analyticsNode(env) != env.ID() {
 		return
 	}
 	n.replica = &replica{has: map[string]*row{}, copies: map[string]*held{}}
 	env.After(n.pullEvery, pulling)
 }
 
-// pull sends a Pull for every known range, and drops expired queries.
+// pull sends a Pull for every known range, and refuses expired queries.
 func (n *node) pull(env nodes.Env) {
 	r := n.replica
 	env.After(n.pullEvery, pulling)
@@ -117,7 +126,11 @@ func (n *node) pull(env nodes.Env) {
 	}
 	n.sendPulls(env)
 	for i := range r.waiting {
-		r.waiting[i].left--
+		q := &r.waiting[i]
+		q.left--
+		if q.left < 0 {
+			env.Send(q.from, q.expired(r.mark))
+		}
 	}
 	r.waiting = slices.DeleteFunc(r.waiting, func(q query) bool { return q.left < 0 })
 }
@@ -179,9 +192,14 @@ func (n *node) onPulled(env nodes.Env, p Pulled) {
 		}
 	}
 	c.epoch, c.group, c.from, c.to, c.index, c.mark, c.closed = p.Epoch, p.Group, p.From, p.To, p.Index, p.Mark, max(c.closed, p.Closed)
+	var added []string
 	for _, v := range p.Changes {
+		if r.has[v.Key] == nil {
+			added = append(added, v.Key)
+		}
 		r.put(v)
 	}
+	r.keys = merge(r.keys, added, strings.Compare)
 	n.advance(env)
 }
 
@@ -191,8 +209,6 @@ func (r *replica) put(v Change) {
 	if at == nil {
 		at = &row{}
 		r.has[v.Key] = at
-		i, _ := slices.BinarySearch(r.keys, v.Key)
-		r.keys = slices.Insert(r.keys, i, v.Key)
 	}
 	if n := len(at.versions); n > 0 {
 		switch last := at.versions[n-1]; {
@@ -233,6 +249,7 @@ func (n *node) advance(env nodes.Env) {
 	waiting := r.waiting
 	r.waiting = nil
 	for _, q := range waiting {
+		q.rises++
 		n.ask(env, q)
 	}
 }
@@ -248,12 +265,27 @@ func (q query) after() uint64 {
 	return 1
 }
 
+// expired returns the reply to a query whose watermark has not been reached. A replica whose watermark keeps rising is
+// up to date, so no replica has issued the requested one.
+func (q query) expired(mark uint64) wire.Error {
+	if q.rises > 0 {
+		return refuseQuery("after is %d, but the latest watermark is %d", q.after(), mark)
+	}
+	text := fmt.Sprintf("the query needs watermark %d, but an unavailable range holds it at %d", q.after(), mark)
+	return wire.Error{Code: wire.Unavailable, Text: text}
+}
+
+func refuseQuery(format string, args ...any) wire.Error {
+	return wire.Error{Code: wire.Precondition, Text: fmt.Sprintf(format, args...)}
+}
+
 // ask answers a query, or queues it until the watermark is high enough.
 func (n *node) ask(env nodes.Env, q query) {
 	r := n.replica
 	switch {
 	case r == nil:
-		return // no reply: this node is not an analytics replica
+		env.Send(q.from, refuseQuery("this node is not an analytics replica: send the query to %s", analyticsNode(env)))
+		return
 	case r.mark == 0 || r.mark < q.after() && n.bug != forgetsSession:
 		env.Reached("multi-master: a query waited for the watermark")
 		r.waiting = append(r.waiting, q)
@@ -261,23 +293,49 @@ func (n *node) ask(env nodes.Env, q query) {
 	}
 	switch b := q.body.(type) {
 	case Scan:
-		a := Scanned{Watermark: r.mark}
-		a.Pages = slices.Grow(a.Pages, len(b.Spans))
-		for _, s := range b.Spans {
-			a.Pages = append(a.Pages, n.page(s, b.Limit))
-		}
-		env.Send(q.from, a)
+		env.Send(q.from, n.scan(b))
 	case Aggregate:
-		a := Aggregated{Watermark: r.mark}
-		for _, s := range b.Spans {
-			n.each(s, func(v Change) bool {
-				a.Count++
-				a.Sum += v.Int
-				return true
-			})
-		}
-		env.Send(q.from, a)
+		env.Send(q.from, n.aggregate(b))
 	}
+}
+
+func (n *node) scan(q Scan) (reply any) {
+	a, size := Scanned{Watermark: n.replica.mark}, 0
+	a.Pages = slices.Grow(a.Pages, len(q.Spans))
+	for _, s := range q.Spans {
+		page := n.page(s, q.Limit)
+		size += resultSize(nil, page)
+		if size > resultsMax {
+			return refuseQuery("%s: use a lower limit or fewer spans", abortResults)
+		}
+		a.Pages = append(a.Pages, page)
+	}
+	return a
+}
+
+func (n *node) aggregate(q Aggregate) (reply any) {
+	a := Aggregated{Watermark: n.replica.mark}
+	carry := 0 // the exact sum is a.Sum + carry * 2^64
+	for _, s := range q.Spans {
+		n.each(s, func(v Change) bool {
+			sum := a.Sum + v.Int
+			if v.Int > 0 && sum < a.Sum {
+				carry++
+			} else if v.Int < 0 && sum > a.Sum {
+				carry--
+			}
+			a.Count++
+			a.Sum = sum
+			return true
+		})
+		if a.Count > len(n.replica.keys)+recountsMax {
+			return refuseQuery("the spans overlap in more keys than the limit of %d", recountsMax)
+		}
+	}
+	if carry != 0 {
+		return refuseQuery("the sum overflows a signed 64-bit integer: use smaller spans")
+	}
+	return a
 }
 
 // page returns the first rows of a span. Most lists no longer change, so a page often equals an earlier one.
@@ -286,7 +344,7 @@ func (n *node) page(s Span, limit int) []Row {
 	r.rows = r.rows[:0]
 	n.each(s, func(v Change) bool {
 		r.rows = append(r.rows, Row{v.Key, v.List, v.Int})
-		return len(r.rows) < limit
+		return len(r.rows) != limit
 	})
 	if len(r.rows) == 0 {
 		return []Row{}

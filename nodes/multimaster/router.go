@@ -3,6 +3,7 @@ package multimaster
 import (
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
 )
 
 // A way routes a request to its group. A transaction goes to its home range, and an admin request to the range that holds its
@@ -25,6 +26,9 @@ func (w *way) Group() string { return w.to().Group }
 
 // Heard implements replicated.Route.
 func (w *way) Heard(env nodes.Env, answer any, _ bool) (any, replicated.Next) {
+	if forgotten, is := answer.(replicated.NotNow); is && w.txn != nil { // see machine.verdict
+		return wire.Error{Code: wire.Timeout, Text: forgotten.Why}, replicated.End
+	}
 	b, moved := answer.(Moved)
 	if !moved {
 		return answer, replicated.End
@@ -43,7 +47,7 @@ func (n *node) home(t *Txn) *Range {
 	return n.layout.Home(t)
 }
 
-// route forwards a client's transaction and relays the outcome. It sends no reply if the outcome is unknown.
+// route forwards a client's transaction and relays the outcome. It sends no reply after a timeout.
 func (n *node) route(env nodes.Env, client nodes.ID, t Txn) {
 	if len(t.Ops) == 0 {
 		env.Send(client, TxnOK{})
@@ -66,8 +70,11 @@ func (n *node) route(env nodes.Env, client nodes.ID, t Txn) {
 		}
 	}
 	n.groups.Seek(env, &way{n: n, txn: &t}, t, func(env nodes.Env, answer any) {
-		if e, done := answer.(Executed); done {
+		switch e := answer.(type) {
+		case Executed:
 			tell(env, e.Reply)
+		case wire.Error:
+			env.Send(client, e)
 		}
 	})
 }
@@ -94,10 +101,8 @@ func (n *node) order(env nodes.Env, client nodes.ID, asked any, o Order) {
 func (n *node) manage(env nodes.Env, client nodes.ID, group string, asked any) {
 	n.groups.Ask(env, group, asked, answering(client, func(env nodes.Env, answer any) {
 		switch a := answer.(type) {
-		case Done, NotYet:
+		case Done, NotYet, replicated.Refused:
 			env.Send(client, a)
-		case replicated.Refused:
-			env.Send(client, NotYet{Why: a.Why})
 		default:
 			env.Send(client, NotYet{Why: "no leader of " + group + " has answered"})
 		}

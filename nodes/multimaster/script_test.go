@@ -10,6 +10,7 @@ import (
 	"faultlab/nodes/nodestest"
 	"faultlab/nodes/raftlog"
 	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
 )
 
 // The scripts are the store's specification. They show each transaction message that reaches a node able to act on it,
@@ -23,7 +24,7 @@ func TestScripts(t *testing.T) {
 		n := told{begin(bug).(*replicated.Node)}
 		return &nodestest.Teller{Node: n, Prefix: "multi-master: ", Words: n.words, Follows: n.follows, Many: many, State: n.state, Forgets: true}
 	}
-	s.Bodies = append(s.Bodies, Fill{})
+	s.Bodies = append(s.Bodies, Fill{}, wire.Error{})
 	nodestest.Run(t, s, "testdata")
 }
 

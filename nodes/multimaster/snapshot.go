@@ -3,6 +3,7 @@ package multimaster
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/fxamacker/cbor/v2"
@@ -31,6 +32,7 @@ type savedRange struct {
 	Prepared []part
 	Queue    []*command
 	Records  []*record
+	Usage    []usage `cbor:",omitempty"` // by position in Sessions; earlier releases did not store it
 }
 
 type savedCell struct {
@@ -90,8 +92,11 @@ func marshal(v any) []byte {
 	return data
 }
 
+// decoding accepts any number of keys and sessions. The default mode stops at 131,072.
+var decoding, _ = cbor.DecOptions{MaxArrayElements: math.MaxInt32}.DecMode() // the option is valid
+
 func unmarshal(data []byte, v any) {
-	if err := cbor.Unmarshal(data, v); err != nil {
+	if err := decoding.Unmarshal(data, v); err != nil {
 		panic(fmt.Sprintf("multimaster: decode the snapshot in the log: %v", err)) // lower layers verify checksums
 	}
 }
@@ -108,6 +113,7 @@ func (m *machine) save() savedRange {
 	for _, name := range slices.Sorted(maps.Keys(m.sessions)) {
 		v := m.sessions[name]
 		s.Sessions = append(s.Sessions, savedSession{Name: name, Number: v.Number, Prepared: v.Answer.prepared, Attempt: v.Answer.attempt, Reply: v.Answer.reply})
+		s.Usage = append(s.Usage, v.Answer.usage)
 	}
 	for _, p := range m.parts() {
 		s.Prepared = append(s.Prepared, *p)
@@ -131,8 +137,13 @@ func (m *machine) fill(s *savedRange) {
 		c.list = slices.Clip(saved.List)
 		m.store.put(saved.Key, c)
 	}
-	for _, v := range s.Sessions {
-		m.sessions[v.Name] = &replicated.Last[memory]{Number: v.Number, Answer: memory{v.Reply, v.Prepared, v.Attempt}}
+	m.store.index.flush()
+	for i, v := range s.Sessions {
+		last := &session{Number: v.Number, Answer: memory{reply: v.Reply, prepared: v.Prepared, attempt: v.Attempt}}
+		if i < len(s.Usage) {
+			last.Answer.usage = s.Usage[i]
+		}
+		m.sessions[v.Name] = last
 	}
 	for i := range s.Prepared {
 		p := &s.Prepared[i]
