@@ -14,6 +14,7 @@ import (
 
 	"faultlab/checker/history"
 	"faultlab/checker/linear"
+	"faultlab/internal/starmeter"
 )
 
 // An Input is an operation in the form that Check takes as linear.Op.In. Equal operations are equal Inputs.
@@ -95,7 +96,7 @@ func (p *Program) apply(state, op, result string) (next []string, cost int, err 
 	thread := newThread()
 	v, err := starlark.Call(thread, p.step, args(), nil)
 	const callCost = 20
-	cost = callCost + int(thread.ExecutionSteps()) + meterOf(thread).work/elementSize + len(state) + len(result)
+	cost = callCost + int(thread.ExecutionSteps()) + starmeter.Elements(thread) + len(state) + len(result)
 	if why, ok := errors.AsType[rejection](err); ok {
 		if why == "" {
 			why = rejection(fmt.Sprintf("%s:%d rejects it in the state %s", p.Name, lineOf(err, 1), show(state)))

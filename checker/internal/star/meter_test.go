@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"faultlab/internal/starmeter"
 )
 
 // loadWith loads a model whose top level runs the code first.
@@ -38,7 +40,7 @@ func TestLoadRefusesCostlyBuiltinsAndOperators(t *testing.T) {
 		shared + "y = max([1, 2], key = lambda _: x)",
 	} {
 		err := loadWith(code)
-		if !errors.Is(err, ErrBug) || !strings.Contains(err.Error(), errTooMuchWork.Error()) {
+		if !errors.Is(err, ErrBug) || !strings.Contains(err.Error(), starmeter.ErrTooMuchWork.Error()) {
 			t.Errorf("%q: error %v, want the limit on elements", code, err)
 		}
 	}

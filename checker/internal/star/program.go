@@ -5,7 +5,6 @@ package star
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -17,6 +16,8 @@ import (
 	"go.starlark.net/syntax"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"faultlab/internal/starmeter"
 )
 
 const (
@@ -61,6 +62,9 @@ func (m marker) Hash() (uint32, error) { return starlark.String(m).Hash() }
 type alternatives struct{ starlark.Tuple }
 
 func (alternatives) Type() string { return "either" }
+
+// Unwrap lets package starmeter measure the states.
+func (a alternatives) Unwrap() starlark.Tuple { return a.Tuple }
 
 // A rejection is the error that results when the Starlark model calls fail().
 type rejection string
@@ -115,10 +119,8 @@ func Load(name string, source []byte) (*Program, error) {
 		return nil, p.syntaxError(text, err)
 	}
 	rejects := p.prepare(file)
-	instrument(file)
 	builtins := predeclared()
-	maps.Copy(builtins, meterFunctions())
-	compiled, err := starlark.FileProgram(file, builtins.Has)
+	compiled, err := starmeter.Compile(file, builtins)
 	if err != nil {
 		return nil, p.syntaxError(text, err)
 	}
@@ -127,13 +129,9 @@ func Load(name string, source []byte) (*Program, error) {
 	if err != nil {
 		return nil, p.explain(err, thread, 1, "")
 	}
-	seen, left := map[starlark.Value]bool{}, maxCallElements
-	for _, name := range globals.Keys() {
-		if !freezable(globals[name], seen, &left, 0) {
-			return nil, p.bugAt(1, "%s: %v", name, errTooMuchWork)
-		}
+	if err := starmeter.Freeze(globals); err != nil {
+		return nil, p.bugAt(1, "%v", err)
 	}
-	globals.Freeze()
 	if err := p.bind(globals); err != nil {
 		return nil, err
 	}
@@ -237,7 +235,7 @@ func (p *Program) syntaxError(text string, err error) error {
 func newThread() *starlark.Thread {
 	thread := &starlark.Thread{Print: func(*starlark.Thread, string) {}}
 	thread.SetMaxExecutionSteps(maxCallSteps)
-	thread.SetLocal(meterKey, &meter{})
+	starmeter.Reset(thread)
 	return thread
 }
 
@@ -245,7 +243,7 @@ func newThread() *starlark.Thread {
 func (p *Program) call(f *starlark.Function, args ...starlark.Value) (starlark.Value, error) {
 	thread := newThread()
 	v, err := starlark.Call(thread, f, args, nil)
-	if err == nil && deepSize(v) > maxCallWork {
+	if err == nil && starmeter.TooLarge(v) {
 		err = fmt.Errorf("its result is invalid: %w, or is too large", errTooDeep)
 	}
 	if err != nil {
