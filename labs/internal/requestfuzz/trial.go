@@ -208,7 +208,9 @@ func (t *trial) attempt(x *Exchange, deadline time.Duration, done func()) {
 			if r, ok := x.Request.(interface{ Again(reply any) any }); ok { // see labs.Operation
 				x.Request = r.Again(reply)
 			}
-			t.cluster.After(retryInterval, func() { t.attempt(x, deadline, done) })
+			// Without a random backoff, two contradictory admin requests would undo each other for ever.
+			backoff := retryInterval * time.Duration(1+t.requests.IntN(min(x.Attempts, 20)))
+			t.cluster.After(backoff, func() { t.attempt(x, deadline, done) })
 		}
 	})
 }
