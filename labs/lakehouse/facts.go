@@ -110,7 +110,7 @@ func (f *facts) orderCommits() {
 		switch {
 		case isInvalid(first.In):
 		case acked >= 0:
-			f.applied = append(f.applied, applied{snapshotOf(attempts[acked]), first.In})
+			f.applied = append(f.applied, applied{snapshotOf(attempts[acked]), attempts[acked].In})
 		case slices.ContainsFunc(attempts, labs.Answered):
 		case logged[id] > 0:
 			f.applied = append(f.applied, applied{logged[id], first.In})

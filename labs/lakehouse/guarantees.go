@@ -138,6 +138,9 @@ func rows(op *history.Op) (s checker.SetOp[int64], ok bool) {
 
 func sold(in l.Append, table string) (sales []int64) {
 	for _, row := range in.Rows[table] {
+		if len(row) == 0 {
+			continue
+		}
 		n, err := strconv.ParseInt(string(row[0]), 10, 64)
 		if err == nil {
 			sales = append(sales, n)

@@ -67,7 +67,7 @@ func literal(v l.Value) string {
 	case v[0] == '"':
 		var s string
 		_ = json.Unmarshal([]byte(v), &s) // which the client has written
-		return "'" + strings.ReplaceAll(s, "'", "''") + "'"
+		return fmt.Sprintf("cast(x'%x' as text)", s)
 	}
 	return string(v)
 }

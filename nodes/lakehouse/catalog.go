@@ -1,6 +1,7 @@
 package lakehouse
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -19,6 +20,9 @@ type catalog struct {
 	Open     map[string]bool      // commits whose objects are promised
 	Done     map[string]uint64    // the snapshots that commits made; 0: it can no longer be done
 	Cold     map[string]bool      // tables
+
+	// Digests has the first [Begin.Digest] of each commit.
+	Digests map[string]uint64 `cbor:",omitempty"`
 }
 
 // A Life is that of an object: its table, and the first snapshot that has it no more; 0: the newest still has it.
@@ -30,6 +34,7 @@ type Life struct {
 func newCatalog(bug string) *catalog {
 	c := &catalog{
 		bug: bug, Versions: map[string][]Version{}, Objects: map[string]Life{}, Open: map[string]bool{}, Done: map[string]uint64{}, Cold: map[string]bool{},
+		Digests: map[string]uint64{},
 	}
 	for _, t := range Tables() {
 		c.Versions[t.Name] = []Version{{Table: t.Name}}
@@ -41,10 +46,16 @@ func newCatalog(bug string) *catalog {
 func (c *catalog) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Begin:
+		if first := c.Digests[b.ID]; first != 0 && b.Digest != 0 && first != b.Digest {
+			return replicated.Refused{Why: "its id was already used for another request"}
+		}
 		if _, ended := c.Done[b.ID]; ended {
 			return c.fate(b.ID)
 		}
 		c.Open[b.ID] = true
+		if b.Digest != 0 {
+			c.Digests[b.ID] = b.Digest
+		}
 		return c.tip(c.Newest)
 	case Commit:
 		return c.commit(env, b)
@@ -59,7 +70,7 @@ func (c *catalog) Do(env nodes.Env, request any) any {
 		c.expire(env, c.Newest, nil)
 	case Cool:
 		if _, known := TableOf(b.Table); !known {
-			return replicated.Refused{Why: "there is no table " + b.Table}
+			return replicated.Refused{Why: fmt.Sprintf("there is no table %.80s", b.Table)}
 		}
 		e := Logged{Cool: b.Table}
 		if b.Off {

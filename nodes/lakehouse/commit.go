@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"faultlab/nodes"
+	"faultlab/nodes/pack"
 	"faultlab/nodes/replicated"
 )
 
@@ -17,6 +18,7 @@ const (
 // A commit is a change on its way to the catalog.
 type commit struct {
 	id     string
+	digest uint64   // of the client's request; 0 for a compaction
 	client nodes.ID // "": nobody waits
 	begun  int      // by the engine's ticks
 	tables []string
@@ -30,17 +32,20 @@ type commit struct {
 	checks promised
 }
 
+// digestOf returns the digest of an [Append] or a [Delete]. The catalog stores it, so it must not change.
+func digestOf(request any) uint64 { return pack.Hash(fmt.Sprintf("%+q", request)) }
+
 // append checks rows and commits them.
 func (e *engine) append(env nodes.Env, client nodes.ID, b Append) {
-	c := &commit{id: b.ID, client: client, begun: e.ticks, tables: sorted(b.Rows)}
+	c := &commit{id: b.ID, digest: digestOf(b), client: client, begun: e.ticks}
 	added := map[string][]File{}
 	refuse := func(format string, args ...any) {
 		env.Send(client, replicated.Refused{Why: fmt.Sprintf(format, args...)})
 	}
-	for _, name := range c.tables {
+	for _, name := range sorted(b.Rows) {
 		t, known := TableOf(name)
 		if !known {
-			refuse("there is no table %s", name)
+			refuse("there is no table %.80s", name)
 			return
 		}
 		var rows []row
@@ -70,6 +75,7 @@ func (e *engine) append(env nodes.Env, client nodes.ID, b Append) {
 		}
 		if len(rows) > 0 {
 			added[name] = c.write(e, t, rows)
+			c.tables = append(c.tables, name)
 		}
 	}
 	if b.ID == "" || len(c.files) == 0 {
@@ -116,12 +122,13 @@ func (e *engine) delete(env nodes.Env, client nodes.ID, b Delete) {
 		return
 	default:
 		if err := e.sql().predicate(b.From, b.Where); err != nil {
-			env.Send(client, replicated.Refused{Why: err.Error()})
+			env.Send(client, refusal(err))
 			return
 		}
 	}
 	var files []string
-	e.begin(env, &commit{id: b.ID, client: client, begun: e.ticks, tables: []string{b.From}, next: func(_ *view, table *Snapshot) *Snapshot {
+	c := &commit{id: b.ID, digest: digestOf(b), client: client, begun: e.ticks, tables: []string{b.From}}
+	c.next = func(_ *view, table *Snapshot) *Snapshot {
 		d := Gone{Where: b.Where}
 		if e.bug == deleteByFile {
 			if files == nil {
@@ -130,7 +137,8 @@ func (e *engine) delete(env nodes.Env, client nodes.ID, b Delete) {
 			d.Files = files
 		}
 		return &Snapshot{Files: table.Files, Deletes: append(slices.Clone(table.Deletes), d)}
-	}})
+	}
+	e.begin(env, c)
 }
 
 // begin has the catalog promise that objects of a commit are kept, or hears what has become of it.
@@ -139,7 +147,7 @@ func (e *engine) begin(env nodes.Env, c *commit) {
 		e.end(env, c, nil)
 		return
 	}
-	e.n.Ask(env, Catalog, Begin{c.id}, func(env nodes.Env, answer any) {
+	e.n.Ask(env, Catalog, Begin{c.id, c.digest}, func(env nodes.Env, answer any) {
 		switch b := answer.(type) {
 		case Tip:
 			e.learn(b)

@@ -3,6 +3,7 @@ package lakehouse
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -67,7 +68,7 @@ func (e *engine) Receive(env nodes.Env, m nodes.Message) {
 		e.delete(env, m.From, b)
 	case Compact:
 		if _, known := TableOf(b.Table); !known {
-			env.Send(m.From, replicated.Refused{Why: "there is no table " + b.Table})
+			env.Send(m.From, replicated.Refused{Why: fmt.Sprintf("there is no table %.80s", b.Table)})
 			return
 		}
 		e.asked(env, m.From, b.Table)
@@ -164,7 +165,7 @@ func (e *engine) answer(env nodes.Env, q *query, tip Tip) {
 			}
 		})
 	case err != nil:
-		env.Send(q.client, replicated.Refused{Why: err.Error()})
+		env.Send(q.client, refusal(err))
 	default:
 		if !q.asked {
 			env.Reached("lakehouse: a snapshot was read without the catalog")

@@ -62,3 +62,12 @@ func TestLateReplyDoesNotReviveExpiredSnapshot(t *testing.T) {
 		t.Errorf("the engine goes by %v, from %d on", e.seen, e.oldest)
 	}
 }
+
+func TestCommitFromOldLogMatchesAnyRetry(t *testing.T) {
+	c := newCatalog("")
+	c.Do(nil, Begin{ID: "open"})
+	c.Done["done"] = 1
+	if got := c.Do(nil, Begin{"done", 7}); got != (Committed{1}) || len(c.Digests) > 0 {
+		t.Errorf("the retry got %v, and the catalog has the digests %v", got, c.Digests)
+	}
+}

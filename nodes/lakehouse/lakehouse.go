@@ -90,6 +90,7 @@ func System() nodes.System {
 		Probes:      probes,
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &member{bug: bug, n: n} },
 
+		Validate: validate,
 		Describe: description,
 	})
 }

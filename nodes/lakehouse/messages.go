@@ -83,7 +83,8 @@ type (
 	// Begin promises that the objects of a commit are kept until it is done, or can no longer be. It is answered with the Tip; with
 	// Committed, if it is done.
 	Begin struct {
-		ID string `json:"id"`
+		ID     string `json:"id"`
+		Digest uint64 `json:"digest,omitempty"` // of the client's request; 0 matches any request
 	}
 	// Look asks what a snapshot is made of, the newest if it is 0. It is answered with a Tip.
 	Look struct {

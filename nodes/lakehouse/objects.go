@@ -9,11 +9,12 @@ import (
 )
 
 const (
-	silent    = 7   // ticks after which another store is asked, or the same one again to store
-	avoided   = 100 // ticks for which a store that was silent is asked after all others
-	attempts  = 3   // rounds over all stores in which somebody was silent
-	spared    = 1   // stores that may not have an object yet when a commit names it
-	keepsMost = 400 // objects that an engine remembers
+	silent       = 7   // ticks after which another store is asked, or the same one again to store
+	avoided      = 100 // ticks for which a store that was silent is asked after all others
+	attempts     = 3   // rounds over all stores in which somebody was silent
+	spared       = 1   // stores that may not have an object yet when a commit names it
+	keepsMost    = 400 // objects that an engine remembers while its tables are small
+	keepsPerFile = 6   // objects for each file of the largest table, because a query needs all its files at once
 )
 
 // An exchange is an engine's dealings with stores.
@@ -23,6 +24,7 @@ type exchange struct {
 	objects map[string]*known
 	order   []string         // of objects, the oldest first
 	avoid   map[nodes.ID]int // stores that were silent, and the tick until which they are asked last
+	largest int              // the most files in any table version that was read
 }
 
 // A known object is one that this engine has in memory. What it says is worked out at its first use.
@@ -172,7 +174,7 @@ func (e *engine) remember(name string, k *known) {
 		e.order = append(e.order, name)
 	}
 	e.objects[name] = k
-	if len(e.order) > keepsMost {
+	if len(e.order) > max(keepsMost, keepsPerFile*e.largest) {
 		delete(e.objects, e.order[0])
 		e.order = e.order[1:]
 	}

@@ -1,7 +1,10 @@
 package lakehouse
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"math"
 	"runtime"
 	"slices"
 	"strings"
@@ -10,8 +13,16 @@ import (
 )
 
 const (
-	rowsMost = 2000      // of an answer
-	workMost = 2_000_000 // rows that a query may look at
+	rowsMost   = 2000      // of an answer
+	workMost   = 2_000_000 // rows that a query may look at
+	stepsMost  = 50_000    // thousands of SQLite instructions that a query may run
+	lengthMost = 1 << 20   // bytes of a value that a query computes
+	answerMost = 16 << 20  // bytes of the values in an answer
+
+	// The limits of a predicate keep it within SQLite's memory for any row.
+	predicateMost = 256 << 10 // bytes
+	concatsMost   = 16        // || operators
+	callsMost     = 100       // function calls
 
 	// What SQLite is told that it costs to look at all rows, and at those with a certain value.
 	allCost, someCost = 1000, 10
@@ -19,7 +30,7 @@ const (
 
 // A session is SQLite with the tables of whatever view is being read. Its memory is not Go's, and is given back with it.
 type session struct {
-	db  *sqlite3.Conn
+	db  *sqlite3.Conn // nil after SQLite has run out of memory
 	now *now
 }
 
@@ -28,12 +39,13 @@ type now struct {
 	view    *view
 	work    int
 	selects int    // of the query
+	calls   int    // of functions
 	only    string // the table that a predicate is about; "": it is a whole query
 }
 
 // sql returns the engine's session.
 func (e *engine) sql() *session {
-	if e.session != nil {
+	if e.session != nil && e.session.db != nil {
 		return e.session
 	}
 	db, err := sqlite3.Open(":memory:")
@@ -52,10 +64,9 @@ func (e *engine) sql() *session {
 			return &virtual{shown, t}, db.DeclareVTab("create table x(" + strings.Join(columns, ",") + ")")
 		}))
 	}
-	if err = errors.Join(err, db.SetAuthorizer(shown.allows)); err != nil {
+	if err = errors.Join(err, db.Exec("pragma temp_store=memory"), db.SetAuthorizer(shown.allows)); err != nil {
 		panic(err)
 	}
-	db.Limit(sqlite3.LIMIT_LENGTH, 1<<20)
 	runtime.AddCleanup(s, func(db *sqlite3.Conn) { _ = db.Close() }, db)
 	e.session = s
 	return s
@@ -72,6 +83,7 @@ func (n *now) allows(action sqlite3.AuthorizerActionCode, first, second, _, _ st
 		_, known := TableOf(first)
 		fine = known && (n.only == "" || n.only == first)
 	case sqlite3.AUTH_FUNCTION:
+		n.calls++
 		name := strings.ToLower(second)
 		fine = n.only == "" && !slices.Contains(impure, name) || slices.Contains(total, name)
 	}
@@ -90,10 +102,46 @@ var impure = []string{
 // total are the functions that a predicate may use: none of them fails, whatever the rows are that come after it was checked.
 var total = []string{"coalesce", "ifnull", "length", "lower", "nullif", "round", "trim", "upper"}
 
+// A stepLimit interrupts a query after the same amount of work on every machine. SQLite calls Err once for each row of
+// the result, and once per 1000 instructions.
+type stepLimit struct {
+	context.Context
+	steps int
+}
+
+// Err counts a step, and returns an error beyond the limit.
+func (l *stepLimit) Err() error {
+	l.steps++
+	if l.steps > stepsMost {
+		return fmt.Errorf("a query runs %d million instructions at most", stepsMost/1000)
+	}
+	return nil
+}
+
+// recoverMemory turns the panic of an SQLite that has run out of heap or stack into an error, and ends the session.
+// A violated invariant panics with a string, and is passed on.
+func (s *session) recoverMemory(err *error) {
+	switch cause := recover().(type) {
+	case nil:
+	case error:
+		*err = fmt.Errorf("the query is too large or too deeply nested: %w", cause)
+		_ = s.db.Close() // the cleanup tries again
+		s.db = nil
+	default:
+		panic(cause)
+	}
+}
+
 // each runs a query on a view.
 func (s *session) each(v *view, only, text string, row func(*sqlite3.Stmt) error) (err error) {
 	*s.now = now{view: v, only: only}
-	defer func() { *s.now = now{} }()
+	defer func() { s.now.view = nil }()
+	defer s.recoverMemory(&err)
+	length := lengthMost
+	if only != "" {
+		length = math.MaxInt32 // a committed predicate must not fail
+	}
+	s.db.Limit(sqlite3.LIMIT_LENGTH, length)
 	stmt, tail, err := s.db.Prepare(text)
 	if err != nil {
 		return err
@@ -101,24 +149,37 @@ func (s *session) each(v *view, only, text string, row func(*sqlite3.Stmt) error
 	if stmt == nil || strings.TrimSpace(tail) != "" {
 		return errors.Join(errors.New("one query is asked for"), stmt.Close())
 	}
+	defer stmt.Close() // its error repeats that of the last step
 	for err == nil && stmt.Step() {
 		err = row(stmt)
 	}
-	err = errors.Join(err, stmt.Err())
-	_ = stmt.Close() // it says what the last step said
-	return err
+	return errors.Join(err, stmt.Err())
 }
 
 // query answers a query. The error is why it cannot be answered.
 func (s *session) query(v *view, text string) (rows [][]Value, err error) {
+	db, limit := s.db, &stepLimit{Context: context.Background()}
+	db.SetInterrupt(limit)
+	defer db.SetInterrupt(limit.Context)
+	size := 0
 	rows = [][]Value{}
 	err = s.each(v, "", text, func(stmt *sqlite3.Stmt) error {
 		if len(rows) == rowsMost {
 			return errors.New("an answer has 2000 rows at most")
 		}
-		rows = append(rows, Answer(stmt))
+		row := Answer(stmt)
+		for _, x := range row {
+			size += len(x)
+		}
+		if size > answerMost {
+			return fmt.Errorf("an answer has %d bytes at most", answerMost)
+		}
+		rows = append(rows, row)
 		return nil
 	})
+	if errors.Is(err, sqlite3.INTERRUPT) {
+		err = limit.Err()
+	}
 	return rows, err
 }
 
@@ -154,10 +215,26 @@ func (s *session) where(v *view, table, predicate string) (places map[int64]bool
 
 // predicate says why a text is no predicate over the columns of a table.
 func (s *session) predicate(table, text string) error {
+	if len(text) > predicateMost || strings.Count(text, "||") > concatsMost {
+		return fmt.Errorf("where has %d bytes and %d || operators at most", predicateMost, concatsMost)
+	}
 	empty := &view{e: &engine{}, tip: Tip{Tables: []Version{{Table: table}}}}
 	fine := func(*sqlite3.Stmt) error { return nil }
 	// As a column it can bring neither a clause of its own nor another column.
-	return errors.Join(s.each(empty, table, "select ("+text+"\n) from "+table, fine), s.each(empty, table, "select rowid from "+table+" where ("+text+"\n)", fine))
+	column := "select (" + text + "\n) from " + table
+	if err := s.each(empty, table, column, fine); err != nil {
+		return err
+	}
+	if s.now.calls > callsMost {
+		return fmt.Errorf("where has %d function calls at most", callsMost)
+	}
+	if _, err := s.where(empty, table, text); err != nil {
+		return err
+	}
+	if s.each(empty, table, column+")", fine) == nil { // the syntax error is hidden
+		return errors.New("where has an unclosed comment")
+	}
+	return nil
 }
 
 // virtual is a table as SQLite sees it.

@@ -126,6 +126,7 @@ func TestPredicateMayOnlyFilterRows(t *testing.T) {
 		"": false, "margin=1": false, "1) or (1": true, "1),(2": false, "1) limit (1": false, "1) from sales where (1": false, "1; drop table sales": false,
 		"sale=(select max(sale) from sales)": false, "exists(select 1 from stock)": false, "random()>0": false, "abs(sale)>1": false, "city like 'u%'": false,
 		"json_extract(city,'$')": false, "count(*)>1": false, "/*": false,
+		"1) limit 1 /*": false, "1 /* all */": true, "1" + strings.Repeat("+length(city)", callsMost+1): false,
 	} {
 		if err := v.e.sql().predicate("sales", text); (err == nil) != fine {
 			t.Errorf("%q: %v", text, err)
@@ -134,5 +135,38 @@ func TestPredicateMayOnlyFilterRows(t *testing.T) {
 	places, err := v.e.sql().where(v, "sales", "day<3")
 	if err != nil || len(places) != 30 || !places[1] || places[31] {
 		t.Error(len(places), err)
+	}
+}
+
+func TestExpensiveQueryIsRejected(t *testing.T) {
+	v := shelf(t, some(400), 128)
+	for name, text := range map[string]string{
+		"steps":  "select count(*) from (values(1),(2))" + strings.Repeat(",(values(1),(2))", 50),
+		"answer": "select zeroblob(900000) from sales",
+		"memory": "select zeroblob(900000+sale) from sales order by 1",
+		"depth":  "select " + strings.Repeat("(select ", 900) + "1" + strings.Repeat(")", 900),
+		"file":   "vacuum into '" + t.TempDir() + "/copy'",
+	} {
+		if _, err := v.e.sql().query(v, text); err == nil {
+			t.Errorf("%s: the query was answered", name)
+		}
+		if rows, err := v.e.sql().query(v, "select count(*) from sales"); err != nil || rows[0][0] != "400" {
+			t.Errorf("%s: the next query got %v, %v", name, rows, err)
+		}
+	}
+}
+
+func TestDeepPredicateIsRejectedOrEvaluated(t *testing.T) {
+	v := shelf(t, some(10), 128)
+	for depth := 100; depth < 1100; depth += 220 {
+		for _, term := range []string{"+day", " or day>sale", " and day<5", " between 0 and day"} {
+			text := "sale" + strings.Repeat(term, depth)
+			if v.e.sql().predicate("sales", text) != nil {
+				continue
+			}
+			if _, err := v.e.sql().where(v, "sales", text); err != nil {
+				t.Errorf("%d times %q: %v", depth, term, err)
+			}
+		}
 	}
 }

@@ -49,6 +49,7 @@ func (v *view) table(name string) *Snapshot {
 		}
 		s.know(x.Number)
 		k.version = s
+		v.e.largest = max(v.e.largest, len(s.Files))
 	}
 	return k.version
 }
