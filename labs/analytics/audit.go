@@ -2,6 +2,7 @@ package analytics
 
 import (
 	"slices"
+	"strings"
 
 	"faultlab/checker/history"
 	"faultlab/labs"
@@ -21,7 +22,8 @@ func (f *facts) looksFor() secret {
 		switch b := f.h.Ops[i].In.(type) {
 		case a.Events:
 			for _, e := range b.Events {
-				l.home[e.Mark], l.users[e.User] = e.User[:1], true
+				l.home[e.Mark], _, _ = strings.Cut(e.User, "/")
+				l.users[e.User] = true
 			}
 		case a.Shared:
 			for _, user := range b.Users {

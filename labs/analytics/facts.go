@@ -139,7 +139,9 @@ func factsOf(h *history.History) *facts {
 		switch in := b.first.In.(type) {
 		case a.Events:
 			for _, e := range in.Events {
-				f.count(b, e.Metric, e.User, e.Bucket)
+				if e.Bucket >= 0 && e.Bucket < a.Buckets { // a refused manual request may have used the id first
+					f.count(b, e.Metric, e.User, e.Bucket)
+				}
 			}
 		case a.Shared:
 			for _, user := range in.Users {

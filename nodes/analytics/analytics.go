@@ -69,6 +69,7 @@ func System() nodes.System {
 		Probes: probes,
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, n: n} },
 
+		Validate: validate,
 		Describe: description,
 	})
 }

@@ -42,7 +42,10 @@ type bill struct {
 
 // Do has a question paid for, once.
 func (s *budget) Do(_ nodes.Env, request any) any {
-	b := request.(Pay)
+	b, ok := request.(Pay)
+	if !ok { // an old log may hold a request that named this group as its region
+		return replicated.Refused{Why: WhyInvalid}
+	}
 	x, known := s.Known[b.ID]
 	if !known {
 		x = bill{Ask: b.Ask, Left: s.left(b.Ask)}
@@ -58,7 +61,7 @@ func (s *budget) Do(_ nodes.Env, request any) any {
 		s.Known[b.ID] = x
 	}
 	switch {
-	case x.About() != b.About():
+	case x.Consumer != b.Consumer, x.About() != b.About():
 		return replicated.Refused{Why: WhyOther}
 	case x.Why != "":
 		return replicated.Refused{Why: x.Why}

@@ -5,15 +5,32 @@ import (
 	"strings"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/intake"
 	"faultlab/nodes/replicated"
 )
 
-// ask has a question paid for, then has each region write its part, and adds the parts up.
+// ask answers a query. It refuses an invalid query, or one about a distant window, before the consumer is charged.
 func (x *node) ask(env nodes.Env, from nodes.ID, b Ask) {
 	if !b.valid(env.Topology()) {
 		env.Send(from, replicated.Refused{Why: WhyInvalid})
 		return
 	}
+	if b.Window <= x.window+aheadMost {
+		x.answer(env, from, b)
+		return
+	}
+	// This node may lag behind, so the region decides. It refuses a proof only for a distant window.
+	x.n.Ask(env, b.Regions[0], Proof{Region: b.Regions[0], ID: windowID(b.Window)}, func(env nodes.Env, answer any) {
+		if _, distant := answer.(replicated.Refused); distant {
+			env.Send(from, intake.Malformed("window is more than %d windows ahead of the open window", aheadMost))
+		} else {
+			x.answer(env, from, b)
+		}
+	})
+}
+
+// answer has a question paid for, then has each region write its part, and adds the parts up.
+func (x *node) answer(env nodes.Env, from nodes.ID, b Ask) {
 	x.n.Ask(env, budgetGroup, Pay{Ask: b}, func(env nodes.Env, answer any) {
 		paid, ok := answer.(Paid)
 		if !ok {

@@ -5,7 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/fxamacker/cbor/v2"
+
 	"faultlab/nodes"
+	"faultlab/nodes/pack"
 	"faultlab/nodes/replicated"
 )
 
@@ -30,6 +33,9 @@ type region struct {
 	Batches map[string]int        // the window of each that came in the last idWindows
 	Parts   map[string]*part      // by question
 	Trail   trail
+
+	// Digests has a digest for each id in Batches. An old snapshot lacks them, so they affect only replies.
+	Digests map[string]uint64 `cbor:",omitempty"`
 }
 
 type window struct {
@@ -64,6 +70,7 @@ type part struct {
 func newRegion(bug, name string) *region {
 	return &region{
 		bug: bug, name: name, Keys: map[nodes.ID][][]byte{}, Batches: map[string]int{}, Parts: map[string]*part{},
+		Digests: map[string]uint64{},
 		Windows: []*window{{Number: 1, Metrics: map[string]*metric{}}},
 	}
 }
@@ -113,6 +120,9 @@ func (s *region) metric(number int, name string) *metric {
 func (s *region) take(env nodes.Env, b Batch) any {
 	w := s.open()
 	if at, known := s.Batches[b.ID]; known && !b.Looked {
+		if first, has := s.Digests[b.ID]; has && first != b.digest() {
+			return replicated.Refused{Why: WhyOther}
+		}
 		env.Reached("analytics: a batch came again")
 		return Taken{at}
 	}
@@ -125,6 +135,9 @@ func (s *region) take(env nodes.Env, b Batch) any {
 		}
 	}
 	s.Batches[b.ID] = w.Number
+	if !b.Looked { // otherwise the leader has changed the batch
+		s.Digests[b.ID] = b.digest()
+	}
 	s.Number++
 	w.Batches++
 	var skip []int
@@ -151,6 +164,13 @@ func (s *region) take(env nodes.Env, b Batch) any {
 	return Taken{w.Number}
 }
 
+// digest distinguishes a retry from another batch with the same id. Snapshots store it, so it must not change.
+func (b Batch) digest() uint64 {
+	data, err := cbor.Marshal([]any{b.Events, b.Sealed})
+	must(err)
+	return pack.Hash(string(data))
+}
+
 // close ends a window. Its names are forgotten.
 func (s *region) close(env nodes.Env, w *window) {
 	w.Entry = s.Trail.add(w.entry())
@@ -161,6 +181,7 @@ func (s *region) close(env nodes.Env, w *window) {
 	if len(s.Windows) > Keeps {
 		s.Windows = slices.Delete(s.Windows, 0, 1)
 		maps.DeleteFunc(s.Batches, func(_ string, at int) bool { return at <= w.Number-idWindows })
+		maps.DeleteFunc(s.Digests, func(id string, _ uint64) bool { return s.Batches[id] == 0 })
 	}
 	env.Emit(Closed{s.name, w.Number, w.Batches})
 }
@@ -264,9 +285,12 @@ func (s *region) Read(request any) (answer any, reads bool) {
 			return s.Trail.prove(p.entry(b.ID), p.Entry, b.Since), true
 		}
 		for _, w := range s.Windows[:len(s.Windows)-1] {
-			if b.ID == fmt.Sprint("window ", w.Number) {
+			if b.ID == windowID(w.Number) {
 				return s.Trail.prove(w.entry(), w.Entry, b.Since), true
 			}
+		}
+		if b.ID == "" || windowOf(b.ID) > s.open().Number+aheadMost {
+			return replicated.Refused{Why: WhyInvalid}, true
 		}
 		return replicated.NotNow{Why: WhyNoEntry}, true
 	}

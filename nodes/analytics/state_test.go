@@ -167,3 +167,20 @@ func TestBatchIsRecognizedAfterItsWindowIsDeleted(t *testing.T) {
 		s.Holds()
 	}
 }
+
+func TestBudgetSkipsRegionRequestInOldLog(t *testing.T) {
+	if got := new(budget).Do(quiet{}, Close{Region: budgetGroup}); got != (replicated.Refused{Why: WhyInvalid}) {
+		t.Errorf("the reply is %+v", got)
+	}
+}
+
+func TestSnapshotWithoutDigestsAgreesWithReplay(t *testing.T) {
+	replayed, loaded := newRegion("", "A"), newRegion("", "A")
+	for _, b := range []Batch{visit("a", 1), visit("a", 2), visit("b", 2)} {
+		replayed.Do(quiet{}, b)
+		clear(loaded.Digests)
+		if got := loaded.Do(quiet{}, b); got != (Taken{1}) || loaded.Sum() != replayed.Sum() {
+			t.Errorf("%+v got %+v, and the checksums are %x and %x", b, got, loaded.Sum(), replayed.Sum())
+		}
+	}
+}
