@@ -258,6 +258,9 @@ func (f *facts) refusals() history.Result {
 			continue
 		}
 		log := f.logs[slices.Index(regions, in.User[:1])].entries
+		if len(log) == 0 {
+			continue
+		}
 		if e := log[min(in.Seen, len(log))-1].Seen; e != nil && e.User == in.User && slices.Contains(e.Items, in.Item) {
 			return history.Refuted([]int{i}, "%s was rejected, although item %d had been shown to that user",
 				describe(&f.h.Ops[i]), in.Item)

@@ -77,7 +77,7 @@ func isInvalid(in any) bool {
 	case r.Promote:
 		return b.Model == "nothing"
 	case r.Experiment:
-		return !b.End && b.Variants[0].Name == "no"
+		return !b.End && (len(b.Variants) != 2 || b.Variants[0].Name == "no")
 	}
 	return false
 }

@@ -36,7 +36,7 @@ func newTastes() *tastes {
 
 // chance is how probable it is that somebody clicks an item that is shown.
 func (t *tastes) chance(person, item int) float64 {
-	if t.likes[person][t.theme[item]] {
+	if person >= 0 && person < people && t.likes[person][t.theme[item]] {
 		return t.appeal[item]
 	}
 	return 0.03

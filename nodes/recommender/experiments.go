@@ -109,21 +109,27 @@ const (
 	heaviest = 6
 )
 
+// The verdicts that name no variant.
+const (
+	draw    = "draw"
+	unsound = "unsound"
+)
+
 // Verdict names the variant whose users click more. They are unsound to compare if there are too many of one side for chance.
 func Verdict(v []Variant, sides []Side) string {
 	a, b := sides[0], sides[1]
 	all := float64(a.Users + b.Users)
 	wrong := float64(a.Users*v[1].Buckets - b.Users*v[0].Buckets)
 	if float64(wrong*wrong) > float64(float64(Sure*all)*float64(v[0].Buckets*v[1].Buckets)) {
-		return "unsound"
+		return unsound
 	}
 	if a.Users < few || b.Users < few {
-		return "draw"
+		return draw
 	}
 	x, y := a.mean(), b.mean()
 	switch apart := x - y; {
 	case float64(apart*apart) <= float64(Sure*(a.spread()+b.spread())):
-		return "draw"
+		return draw
 	case apart > 0:
 		return v[0].Name
 	}

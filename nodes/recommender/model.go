@@ -130,6 +130,9 @@ func (m Model) misses(rows []row) (sum float64) {
 			if r.clicked[j] {
 				miss = 1 - miss
 			}
+			if math.IsNaN(miss) { // the weights of a model in an old log may overflow
+				miss = 1
+			}
 			sum += float64(miss * miss)
 		}
 	}

@@ -58,6 +58,7 @@ func System() nodes.System {
 		Probes: probes,
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return newServer(bug, n) },
 
+		Validate: validate,
 		Describe: description,
 	})
 }

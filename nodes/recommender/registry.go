@@ -213,7 +213,7 @@ func (s *registry) experiment(env nodes.Env, b Experiment) any {
 		if r.From+r.size() <= o.From {
 			break
 		}
-		r.From = o.From + o.size()
+		r.From = o.From + max(0, o.size()) // a size in an old log may have overflowed
 	}
 	if r.From+r.size() > buckets {
 		return replicated.Refused{Why: "too few buckets are free"}

@@ -1,6 +1,7 @@
 package recommender
 
 import (
+	"math"
 	"slices"
 	"testing"
 
@@ -38,5 +39,16 @@ func TestALateAssignmentDoesNotReplaceANewerJob(t *testing.T) {
 		if s.assign(quiet{}, Assign{Job: late}); s.training != current {
 			t.Errorf("job %d in epoch %d replaced it", late.Number, late.Epoch)
 		}
+	}
+}
+
+func TestOverflowsInOldLogAreHarmless(t *testing.T) {
+	s := newRegistry("")
+	s.Do(quiet{}, Experiment{Name: "x", Variants: []Variant{{Buckets: math.MaxInt}, {Buckets: 1}}})
+	s.Do(quiet{}, Experiment{Name: "y", Variants: []Variant{{Buckets: 1}, {Buckets: 1}}})
+	s.Holds()
+	m := slices.Repeat(Model{-math.MaxFloat64}, weights)
+	if got := m.misses([]row{{[]int{1}, []int{2}, []int{0}, []bool{true}}}); got != 1 {
+		t.Errorf("a model whose score overflows misses by %v", got)
 	}
 }

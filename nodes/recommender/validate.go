@@ -1,0 +1,69 @@
+package recommender
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"faultlab/nodes"
+	"faultlab/nodes/internal/intake"
+	"faultlab/nodes/replicated"
+)
+
+const (
+	nameMost   = intake.NameBytes
+	weightMost = 1e100 // in magnitude, so that no score overflows
+)
+
+// validate is [replicated.Design.Validate].
+func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
+	switch b := request.(type) {
+	case Seen:
+		return cmp.Or(validateName("session", b.Session), validateName("user", b.User),
+			validateName("model", b.Model), validateLength("variant", b.Variant, 2*nameMost+1))
+	case Click:
+		return cmp.Or(validateName("session", b.Session), validateName("user", b.User))
+	case Log:
+		if groupOf(b) == "" {
+			return intake.Malformed("region must be one of %v", t.Regions())
+		}
+	case Report:
+		if b.Experiment == "" {
+			return replicated.Refused{Why: "the request names no experiment"}
+		}
+	case Offer:
+		if slices.ContainsFunc(b.Model, func(w float64) bool { return math.Abs(w) > weightMost }) {
+			return intake.Malformed("model has a number whose magnitude is above %g", weightMost)
+		}
+	case Experiment:
+		if !b.End && len(b.Variants) == 2 {
+			if b.Variants[0].Name == b.Variants[1].Name {
+				return intake.Malformed("the two variants have the same name")
+			}
+			return cmp.Or(validateName("name", b.Name), b.Variants[0].validate(), b.Variants[1].validate())
+		}
+	}
+	return nil
+}
+
+// validate refuses a variant whose buckets could overflow a sum, or whose name is ambiguous in events or reports.
+func (v Variant) validate() (refusal any) {
+	switch {
+	case v.Buckets > buckets:
+		return replicated.Refused{Why: fmt.Sprintf("there are only %d buckets", buckets)}
+	case strings.Contains(v.Name, "/"), v.Name == draw, v.Name == unsound:
+		return intake.Malformed("the name of a variant must not contain a slash, or be %q or %q", draw, unsound)
+	}
+	return validateName("the name of a variant", v.Name)
+}
+
+func validateName(field, name string) (refusal any) { return validateLength(field, name, nameMost) }
+
+func validateLength(field, text string, limit int) (refusal any) {
+	if len(text) > limit {
+		return intake.Malformed("%s is longer than %d bytes", field, limit)
+	}
+	return nil
+}
