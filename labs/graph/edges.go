@@ -14,7 +14,8 @@ import (
 
 // initial reports whether the initial graph has an edge.
 func initial(from, to int) bool {
-	return slices.ContainsFunc(graph.Founding()[from], func(t graph.Tie) bool { return t.Vertex == to })
+	return graph.Is(from) &&
+		slices.ContainsFunc(graph.Founding()[from], func(t graph.Tie) bool { return t.Vertex == to })
 }
 
 // linearizable checks B1. It models a vertex as the set of neighbours by which it differs from the initial graph.

@@ -50,7 +50,7 @@ func right(f *facts) history.Result {
 					describe(op), out.At, s.At)
 			}
 			for n, v := range op.In.(graph.Result).Of {
-				if !slices.Equal(out.Values[n], want[v]) {
+				if graph.Is(v) && !slices.Equal(out.Values[n], want[v]) {
 					return history.Refuted(append(f.starts(s.Job), op.Index), "%s (algorithm %q) returned %v for vertex %d, but the sequential program gives %v",
 						describe(op), s.what, out.Values[n], v, want[v])
 				}

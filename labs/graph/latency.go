@@ -9,6 +9,7 @@ import (
 	"faultlab/labs/internal/judging"
 	"faultlab/nodes"
 	"faultlab/nodes/graph"
+	"faultlab/nodes/replicated"
 )
 
 // Latency budgets while no fault is active.
@@ -45,7 +46,7 @@ func (l limits) latency(f *facts) history.Result {
 		if op.Phase == history.Final || !l.faultFree.During(f.h, op) {
 			continue
 		}
-		if op.Out == nil && f.queued(op) {
+		if _, waits := op.Out.(replicated.NotYet); (op.Out == nil || waits) && f.queued(op) {
 			continue
 		}
 		if op.Out == nil {

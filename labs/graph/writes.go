@@ -43,6 +43,7 @@ func (f *facts) collectWrites() {
 		}
 		w.settled = w.settled || labs.Answered(op)
 		if out, ok := op.Out.(graph.Written); ok && w.acked == nil {
+			w.Wrote = wanted // a refused manual request may have used the id first
 			w.acked, w.Stamp = op, out.Stamp
 		}
 	}

@@ -146,6 +146,7 @@ func (d *driver) logCheckpoints(env nodes.Env) {
 // Tick tells all again what to do: soon those who have not heard of it, and now and then those who have, since their leader may be
 // another one by now. One that has done the step is told too: others may lack what was lost with its last leader.
 func (d *driver) Tick(env nodes.Env) {
+	d.answer(env)
 	if d.s.running(d.Job, d.Attempt) == nil || d.task == nil {
 		return
 	}

@@ -3,6 +3,7 @@ package graph
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
@@ -95,11 +96,24 @@ func (d *driver) Applied(env nodes.Env) {
 	}
 }
 
-// answer tells clients of snapshots.
+// queuedTicks is how long a [Run] waits for earlier jobs until it gets not_yet. An HTTP client waits for 5 s.
+const queuedTicks = int(4 * time.Second / replicated.TickInterval)
+
+// answer replies to the waiting [Run] requests that have a snapshot, reuse an id, or have been queued for too long.
 func (d *driver) answer(env nodes.Env) {
-	d.l.Late(env, 0, func(id string, _ *replicated.Waiter) any {
-		if n := d.s.named(id); n > 0 && d.s.Jobs[n-1].Attempt > 0 {
-			return Running{fmt.Sprint("j", n), d.s.Jobs[n-1].Task.At}
+	d.l.Late(env, 0, func(id string, w *replicated.Waiter) any {
+		n := d.s.named(id)
+		if n == 0 {
+			return nil
+		}
+		b, j := w.Request.(Run), &d.s.Jobs[n-1]
+		switch current, _ := d.s.current(); {
+		case b.What != j.Task.What, b.What == "paths" && b.From != j.Task.From:
+			return replicated.Refused{Why: reusedID}
+		case j.Attempt > 0:
+			return Running{fmt.Sprint("j", n), j.Task.At}
+		case n > current && w.Ticks >= queuedTicks:
+			return replicated.NotYet{Why: fmt.Sprintf("job j%d waits for earlier jobs", n)}
 		}
 		return nil
 	})

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/intake"
 	"faultlab/nodes/replicated"
 )
 
@@ -50,11 +51,11 @@ func (r *role) Receive(env nodes.Env, m nodes.Message) {
 	}
 	switch b := m.Body.(type) {
 	case Link:
-		r.pass(env, m.From, b.From, b)
+		r.pass(env, m.From, b.From, b.Seen, b)
 	case Unlink:
-		r.pass(env, m.From, b.From, b)
+		r.pass(env, m.From, b.From, b.Seen, b)
 	case Drop:
-		r.pass(env, m.From, b.Vertex, b)
+		r.pass(env, m.From, b.Vertex, b.Seen, b)
 	case Near:
 		(&search{r: r, client: m.From, Near: b, seen: map[int]bool{b.Of: true}, stamp: b.Seen}).expand(env, []int{b.Of})
 	}
@@ -117,7 +118,11 @@ func (r *role) ask(env nodes.Env, community int, request any, then func(nodes.En
 }
 
 // pass sees a write through.
-func (r *role) pass(env nodes.Env, client nodes.ID, vertex int, request any) {
+func (r *role) pass(env nodes.Env, client nodes.ID, vertex int, seen uint64, request any) {
+	if nearOverflow(env, seen) {
+		env.Send(client, intake.Malformed("seen is too far above 2^63; it must be a stamp from an earlier reply"))
+		return
+	}
 	r.ask(env, CommunityOf(vertex), request, func(env nodes.Env, answer any) {
 		if answer != nil {
 			env.Send(client, answer)

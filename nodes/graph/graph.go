@@ -75,6 +75,7 @@ func System() nodes.System {
 		Probes: probes,
 		Beside: func(bug string, n *replicated.Node) nodes.Node { return newRole(bug, n) },
 
+		Validate: validate,
 		Describe: description,
 	})
 }

@@ -39,6 +39,8 @@ type Part struct {
 type Last struct {
 	Number uint64 `json:"number"`
 	Stamp  uint64 `json:"stamp"` // 0: it was refused
+	// Digest identifies the write. It is 0 in an old snapshot, so it affects only replies.
+	Digest uint64 `json:"digest,omitempty"`
 }
 
 // A Vertex has edges, and copies of those that come to it.
@@ -106,11 +108,13 @@ func (s *shard) next(seen uint64) uint64 {
 func (s *shard) Do(env nodes.Env, request any) any {
 	switch b := request.(type) {
 	case Link:
-		return s.write(b.ID, b.From, b.Seen, func(stamp uint64) { s.link(env, b.From, Edge{Vertex: b.To, Weight: b.Weight, Born: stamp}) })
+		return s.write(b.ID, b.From, Tie{b.To, b.Weight}, b.Seen, func(stamp uint64) {
+			s.link(env, b.From, Edge{Vertex: b.To, Weight: b.Weight, Born: stamp})
+		})
 	case Unlink:
-		return s.write(b.ID, b.From, b.Seen, func(stamp uint64) { s.unlink(env, b.From, b.To, stamp) })
+		return s.write(b.ID, b.From, Tie{b.To, 0}, b.Seen, func(stamp uint64) { s.unlink(env, b.From, b.To, stamp) })
 	case Drop:
-		return s.write(b.ID, b.Vertex, b.Seen, func(stamp uint64) { s.drop(env, b.Vertex, stamp) })
+		return s.write(b.ID, b.Vertex, Tie{}, b.Seen, func(stamp uint64) { s.drop(env, b.Vertex, stamp) })
 	case Copies:
 		if s.Parts[b.Community] == nil {
 			return s.gone(b.Community)
@@ -161,28 +165,33 @@ func (s *shard) Do(env nodes.Env, request any) any {
 	return Entered{}
 }
 
-// write does what a client asks of a vertex, once.
-func (s *shard) write(id string, vertex int, seen uint64, do func(stamp uint64)) any {
+// write does what a client asks of a vertex, once. The edge has no weight for an unlink, and is zero for a drop.
+func (s *shard) write(id string, vertex int, edge Tie, seen uint64, do func(stamp uint64)) any {
 	p := s.Parts[CommunityOf(vertex)]
 	if p == nil {
 		return s.gone(CommunityOf(vertex))
 	}
 	client, number := nameOf(id)
 	last := p.Done[client]
+	digest := EdgeSum(vertex, edge)
 	switch {
+	case number == last.Number && last.Digest != 0 && last.Digest != digest:
+		return replicated.Refused{Why: reusedID}
 	case number == last.Number && last.Stamp > 0:
 		return Written{last.Stamp}
 	case number < last.Number:
 		return replicated.Refused{Why: "its client has gone past this number"}
 	case number == last.Number || p.vertex(vertex).Dropped > 0:
-		p.Done[client] = Last{Number: number}
+		p.Done[client] = Last{Number: number, Digest: digest}
 		return replicated.Refused{Why: NoVertex}
+	case max(s.Stamp, seen)+1 < s.Stamp: // only an old log has such stamps
+		return replicated.Refused{Why: "its stamp would overflow"}
 	}
 	if s.bug == seenForgotten {
 		seen = 0
 	}
 	stamp := s.next(seen)
-	p.Done[client] = Last{number, stamp}
+	p.Done[client] = Last{number, stamp, digest}
 	do(stamp)
 	return Written{stamp}
 }

@@ -134,3 +134,15 @@ func TestJobReadsSnapshotDespiteLaterWrites(t *testing.T) {
 		t.Errorf("it had %d edges, and has %d", was.edges, now.edges)
 	}
 }
+
+func TestOldSnapshotAndLogStayValid(t *testing.T) {
+	v, c := first("A1")
+	s := newShard("", "A1")
+	s.Stamp, s.Parts[c].Done["c"] = 5, Last{Number: 1, Stamp: 5}
+	if got := s.Do(env, Drop{ID: "c/1", Vertex: v}); got != (Written{5}) {
+		t.Errorf("a retry of a write without a digest got %+v", got)
+	}
+	if got := s.Do(env, Drop{ID: "c/2", Vertex: v, Seen: 1<<64 - 1}); s.Stamp != 5 {
+		t.Errorf("a write whose stamp overflows got %+v", got)
+	}
+}
