@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/labs/internal/requestfuzz"
 	"faultlab/labs/internal/requesttest"
 	"faultlab/nodes/identity"
 	"faultlab/nodes/replicated"
@@ -71,3 +72,5 @@ func TestRequestNamesDoNotCollide(t *testing.T) {
 	}
 	requesttest.Want[identity.SamlOk](c, identity.Rotate{Org: "C", ID: "1"}, samlRequest("rotate", "1"))
 }
+
+func FuzzRequests(f *testing.F) { requestfuzz.Fuzz(f, requestfuzz.Design{Lab: Lab()}) }
