@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/labs/internal/requestfuzz"
 	"faultlab/labs/internal/requesttest"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/training"
@@ -19,4 +20,22 @@ func TestSubmitRefusesReusedAndLongIDs(t *testing.T) {
 	requesttest.Want[replicated.Refused](c, job)
 	job.ID = strings.Repeat("x", 1025)
 	requesttest.Want[wire.Error](c, job)
+}
+
+func TestImpossibleReadOfWeightsIsRefused(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	requesttest.Want[wire.Error](c, training.Weights{Job: "j1"})
+	c.Node = "sx"
+	requesttest.Want[replicated.Refused](c, training.Weights{Job: "1"})
+}
+
+func FuzzRequests(f *testing.F) {
+	requestfuzz.Fuzz(f, requestfuzz.Design{Lab: Lab(), Waits: func(request, reply any) bool {
+		switch request.(type) {
+		case training.Next, training.Weights: // a job has no checkpoint until it is submitted and has had its turn
+			_, waits := reply.(replicated.NotNow)
+			return waits
+		}
+		return false
+	}})
 }

@@ -3,6 +3,8 @@ package training
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/fxamacker/cbor/v2"
 
@@ -226,6 +228,10 @@ func (s *store) ask(env nodes.Env, m nodes.Message) {
 		job = b.Job
 	case Weights:
 		job = b.Job
+	}
+	if number, _ := strconv.Atoi(strings.TrimPrefix(job, "j")); number < 1 || name(number) != job {
+		env.Send(m.From, replicated.Refused{Why: NoJob})
+		return
 	}
 	now := s.served[job]
 	if now == nil {

@@ -16,6 +16,7 @@ import (
 	"faultlab/nodes/internal/intake"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/training/model"
+	"faultlab/nodes/wire"
 )
 
 const (
@@ -142,7 +143,7 @@ func (b *beside) Receive(env nodes.Env, m nodes.Message) {
 			s.ask(env, m)
 			return
 		}
-		env.Send(m.From, replicated.NotNow{Why: "stores alone have weights"})
+		env.Send(m.From, wire.Error{Code: wire.NotSupported, Text: "stores alone have weights"})
 	default:
 		if member { // of what nodes tell each other a client can tell nothing
 			b.Node.Receive(env, m)
