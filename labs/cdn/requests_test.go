@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"faultlab/labs/internal/requestfuzz"
 	"faultlab/labs/internal/requesttest"
+	"faultlab/nodes"
 	"faultlab/nodes/cdn"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/wire"
@@ -41,4 +43,27 @@ func TestLongFieldsAreRefused(t *testing.T) {
 	c := requesttest.Start(t, Lab())
 	requesttest.Want[wire.Error](c, cdn.Publish{ID: "a", Name: "x", Size: 1, Tags: make([]string, 257)})
 	requesttest.Want[wire.Error](c, cdn.Get{Name: "n1", Lang: strings.Repeat("x", 1025)})
+}
+
+func TestOnlyEdgesServeGets(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	c.Node = "a3"
+	requesttest.Want[wire.Error](c, cdn.Get{Name: "n1"})
+}
+
+func TestEdgeUsesOriginIfAllRegionalCachesAreDrained(t *testing.T) {
+	c := requesttest.Start(t, Lab())
+	for _, id := range []nodes.ID{"a3", "b3", "c3"} {
+		c.Node = id
+		requesttest.Want[replicated.Done](c, cdn.Drain{})
+	}
+	c.Node = "a1"
+	requesttest.Want[cdn.Object](c, cdn.Get{Name: "n1"})
+}
+
+func FuzzRequests(f *testing.F) {
+	requestfuzz.Fuzz(f, requestfuzz.Design{Lab: Lab(), Waits: func(request, _ any) bool {
+		get, _ := request.(cdn.Get)
+		return get.Wait > 0 && get.Wait < 1000 // the user's own timeout may be shorter than a fetch from the origin
+	}})
 }

@@ -9,6 +9,7 @@ import (
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
 	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
 )
 
 const (
@@ -66,7 +67,7 @@ func (c *cache) Receive(env nodes.Env, m nodes.Message) {
 	switch b := m.Body.(type) {
 	case Get:
 		if !c.edge {
-			env.Send(m.From, replicated.NotNow{Why: "edges alone answer users"})
+			env.Send(m.From, wire.Error{Code: wire.NotSupported, Text: "edges alone answer users"})
 			return
 		}
 		c.get(env, m.From, b)
@@ -124,7 +125,7 @@ func (c *cache) hand(env nodes.Env, to nodes.ID, b Fetch) {
 			own.From = "cluster"
 			p = &own
 		}
-		env.Send(to, Given{b.ID, p})
+		env.Send(to, Given{b.ID, p, c.drained})
 		told = true
 	}
 	if c.drained {

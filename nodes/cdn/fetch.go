@@ -33,6 +33,7 @@ type fetch struct {
 	to      []nodes.ID // clusters that are yet to answer, the one that was asked first; nil: the core was asked
 	asked   uint64     // the number that was given when a cluster was asked
 	quiet   int        // ticks since then
+	drained int        // clusters that rejected it because they are drained
 	ahead   bool       // nobody has asked for it yet
 }
 
@@ -103,7 +104,11 @@ func (c *cache) fetch(env nodes.Env, k Want, w waiter, ahead bool) {
 		c.ask(env, f)
 		return
 	}
-	c.n.Ask(env, Core, Read{w.Want, env.ID()}, func(env nodes.Env, answer any) {
+	c.askCore(env, f)
+}
+
+func (c *cache) askCore(env nodes.Env, f *fetch) {
+	c.n.Ask(env, Core, Read{f.waiters[0].Want, env.ID()}, func(env nodes.Env, answer any) {
 		if p, ok := answer.(Part); ok {
 			c.arrived(env, f, &p)
 		} else {
@@ -135,8 +140,12 @@ func (c *cache) route(name string) []nodes.ID {
 // avoided is for how many reports more a cluster is asked last. Where all are slow, that sets one apart that never answers.
 func (c *cache) avoided(id nodes.ID) int { return max(0, c.avoid[id]-c.reports) }
 
-// ask asks the next cluster for a part; if none is left, nobody gives it.
+// ask asks the next cluster for a part, or the core if all clusters are drained. Otherwise the fetch fails.
 func (c *cache) ask(env nodes.Env, f *fetch) {
+	if f.drained == len(c.clusters) {
+		c.askCore(env, f)
+		return
+	}
 	if len(f.to) == 0 {
 		c.arrived(env, f, nil)
 		return
@@ -188,6 +197,9 @@ func (c *cache) given(env nodes.Env, from nodes.ID, b Given) {
 		}
 		c.arrived(env, f, &p)
 	case len(f.to) > 0 && f.to[0] == from:
+		if b.Drained {
+			f.drained++
+		}
 		c.elsewhere(env, f)
 	}
 }

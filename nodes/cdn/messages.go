@@ -108,8 +108,9 @@ type (
 	}
 	// Given answers Fetch. Without a part the cluster cannot help.
 	Given struct {
-		ID   uint64 `json:"id"`
-		Part *Part  `json:"part,omitempty"`
+		ID      uint64 `json:"id"`
+		Part    *Part  `json:"part,omitempty"`
+		Drained bool   `json:"drained,omitempty"`
 	}
 	// A Part is one of a body of some version. With version 0 there is no such object.
 	Part struct {
