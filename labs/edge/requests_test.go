@@ -3,9 +3,12 @@ package edge
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"faultlab/checker/history"
+	"faultlab/labs/internal/requestfuzz"
 	"faultlab/labs/internal/requesttest"
+	"faultlab/nodes"
 	"faultlab/nodes/edge"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/wire"
@@ -40,6 +43,24 @@ func TestImpossibleRequestsGetDefiniteRefusals(t *testing.T) {
 		}
 		c.Node = "ak"
 		requesttest.Want[wire.Error](c, edge.KVPut{Tenant: "t"})
+	}
+}
+
+func TestEmptyStoreIsReadable(t *testing.T) {
+	requesttest.Want[edge.Got](requesttest.Start(t, Lab()), edge.KVGet{Tenant: "t", Key: "k"})
+}
+
+func TestEdgeServerStopsFollowingRemovedControlNode(t *testing.T) {
+	c := startDeployed(t)
+	c.Node = "c1"
+	remove := replicated.Reseat{Group: "core", Out: []nodes.ID{"ck"}}
+	c.Send(remove)
+	c.Wait(time.Second)
+	requesttest.Want[replicated.Done](c, remove)
+	requesttest.Want[edge.Put](c, edge.KVPut{Tenant: "t", Key: "k", Value: "v"})
+	c.Wait(4 * time.Second)
+	if got := requesttest.Want[edge.Got](c, edge.KVGet{Tenant: "t", Key: "k"}); got.Value != "v" {
+		t.Errorf("the read returned %+v", got)
 	}
 }
 
@@ -102,4 +123,11 @@ func TestCheckersAcceptWriteWithoutKey(t *testing.T) {
 	if len(f.written()) != 1 || len(f.puts()) != 1 {
 		t.Error("the write was not counted")
 	}
+}
+
+func FuzzRequests(f *testing.F) {
+	requestfuzz.Fuzz(f, requestfuzz.Design{Lab: Lab(), Damages: func(request any) bool {
+		drain, ok := request.(edge.Drain)
+		return ok && !drain.Off // a drained edge server ignores users
+	}})
 }

@@ -33,6 +33,7 @@ type pop struct {
 	n       *replicated.Node
 	control bool
 	unsure  int    // questions of a control node to core's leader since that has last answered one
+	due     uint64 // the index in that answer, which a control node must reach before the next answer
 	region  string // its own
 	regions []string
 	ticks   int
@@ -102,9 +103,15 @@ func (p *pop) makeSure(env nodes.Env) {
 	env.After(sureEach, sureTimer)
 	p.unsure++
 	p.n.Ask(env, coreGroup, Follow{After: math.MaxUint64}, func(_ nodes.Env, answer any) {
-		if _, told := answer.(World); told {
+		w, told := answer.(World)
+		if !told {
+			return
+		}
+		// A node that was removed from core still reaches the leader, but gets no entries.
+		if s, there := p.n.State(coreGroup).(*core); there && s.Index >= p.due {
 			p.unsure = 0
 		}
+		p.due = w.Index
 	})
 }
 
@@ -164,12 +171,7 @@ func (p *pop) Receive(env nodes.Env, m nodes.Message) {
 		return
 	}
 	if p.control {
-		const why = "a control node serves no users: ask a PoP"
-		if _, reads := m.Body.(KVGet); reads { // NotNow is definite only for a read
-			answer(env, replicated.NotNow{Why: why})
-		} else {
-			answer(env, wire.Error{Code: wire.NotSupported, Text: why})
-		}
+		answer(env, wire.Error{Code: wire.NotSupported, Text: "a control node serves no users: ask a PoP"})
 		return
 	}
 	if p.world.Drained[string(env.ID())].Off {
@@ -235,7 +237,7 @@ func (p *pop) hear(env nodes.Env, m nodes.Message) {
 
 // get reads a value from the copy.
 func (p *pop) get(env nodes.Env, b KVGet, answer func(nodes.Env, any)) {
-	if !p.known {
+	if !p.known && !p.coreEmpty {
 		answer(env, replicated.NotNow{Why: "this PoP has not heard of core yet"})
 		return
 	}
