@@ -20,29 +20,33 @@ type command interface {
 type kind byte
 
 const (
-	putKind         kind = iota + 1 // sends
-	claimKind                       // a consumer group reads a shard under a generation
-	commitKind                      // a consumer group has processed a shard up to an offset
-	openKind                        // a consumer group has finished all parents of a shard
-	sealKind                        // a shard ends, and names its children
-	formerAdoptKind                 // adoptKind in the encoding of earlier releases
-	handedKind                      // another group has adopted a child
-	startMergeKind                  // a shard becomes the left parent of a merge
-	cancelMergeKind                 // that merge is cancelled
-	ageKind                         // advance the clock and drop old data
-	snapshotKind                    // every member takes a snapshot
-	takeoverKind                    // promote a region for a keyspace; only in the directory group D
-	learntKind                      // a promotion takes effect in this group
-	copiedKind                      // data pulled from another region
-	freezeKind                      // pause sends, and report where shards end
-	putBackKind                     // append the records of a tail
-	repairKind                      // truncate mirrors to their correct prefix
-	enlistKind                      // set a consumer group's members and readable shards
-	deliverKind                     // deliver names to the sink
-	flipKind                        // corrupt a mirror
-	agreeKind                       // the checksum of a majority's state
-	adoptKind                       // start a shard whose parent is in another group
-	trimSinkKind                    // all other regions have a sink's oldest names
+	putKind            kind = iota + 1 // sends
+	claimKind                          // a consumer group reads a shard under a generation
+	commitKind                         // a consumer group has processed a shard up to an offset
+	openKind                           // a consumer group has finished all parents of a shard
+	sealKind                           // a shard ends, and names its children
+	formerAdoptKind                    // adoptKind in the encoding of earlier releases
+	handedKind                         // another group has adopted a child
+	startMergeKind                     // a shard becomes the left parent of a merge
+	cancelMergeKind                    // that merge is cancelled
+	ageKind                            // advance the clock and drop old data
+	snapshotKind                       // every member takes a snapshot
+	formerTakeoverKind                 // takeoverKind in the encoding of earlier releases
+	learntKind                         // a promotion takes effect in this group
+	copiedKind                         // data pulled from another region
+	freezeKind                         // pause sends, and report where shards end
+	putBackKind                        // append the records of a tail
+	repairKind                         // truncate mirrors to their correct prefix
+	enlistKind                         // set a consumer group's members and readable shards
+	deliverKind                        // deliver names to the sink
+	flipKind                           // corrupt a mirror
+	agreeKind                          // the checksum of a majority's state
+	adoptKind                          // start a shard whose parent is in another group
+	trimSinkKind                       // all other regions have a sink's oldest names
+	takeoverKind                       // promote a region for a keyspace; only in the directory group D
+	surveyKind                         // report where mirrors end, and pin those offsets
+	revokeKind                         // cancel the surveys of an abandoned promotion
+	kindLimit
 )
 
 var kinds = [...]func() command{
@@ -69,6 +73,10 @@ var kinds = [...]func() command{
 	deliverKind:     func() command { return new(deliver) },
 	flipKind:        func() command { return new(flip) },
 	agreeKind:       func() command { return new(agree) },
+	surveyKind:      func() command { return new(survey) },
+	revokeKind:      func() command { return new(revoke) },
+
+	formerTakeoverKind: func() command { return &takeover{former: true} },
 }
 
 // commands is the codec of the log.

@@ -196,6 +196,7 @@ func (k Keyspace) text() string {
 // snapshotText counts the shards, records and producers of a snapshot.
 func snapshotText(data []byte) string {
 	m := &machine{tuning: new(Tuning), frozen: map[string]int64{}, memberships: map[string]*membership{}, sinks: map[string]*sink{}}
+	m.revoked = map[string]uint64{}
 	pack.Share(data, m.pack)
 	records, producers := 0, 0
 	for _, s := range m.list {

@@ -34,12 +34,13 @@ type Stretch struct {
 }
 
 // Takeover asks the directory to make a region serve a keyspace with the given lineage. It succeeds only if the keyspace is
-// still at Generation.
+// still at Generation, and none of its surveys has been revoked.
 type Takeover struct {
 	Home       string    `json:"home"`
 	Generation uint64    `json:"generation"`
 	Region     string    `json:"region"`
 	Lineage    []Stretch `json:"lineage"`
+	Surveys    []uint64  `json:"surveys,omitempty"` // the Index of each group's Surveyed
 }
 
 // newRegimes returns the directory in which every region serves its own keyspace.
@@ -87,15 +88,26 @@ func successor(s Shard, generation uint64) Shard { return Shard{s.Range, generat
 func (s Shard) generation() uint64 { return s.Epoch / 1000 }
 
 // A takeover is a Takeover in the log of D.
-type takeover struct{ Takeover }
+type takeover struct {
+	Takeover
+	former bool // it has the encoding of earlier releases, which lacks Surveys
+}
 
-func (*takeover) kind() kind { return takeoverKind }
+func (c *takeover) kind() kind {
+	if c.former {
+		return formerTakeoverKind
+	}
+	return takeoverKind
+}
 
 func (c *takeover) pack(p *pack.Pack) {
 	packMark(p)
 	k := Keyspace{c.Home, c.Generation, c.Region, c.Lineage}
 	k.pack(p)
 	c.Home, c.Generation, c.Region, c.Lineage = k.Home, k.Generation, k.Region, k.Lineage
+	if !c.former {
+		pack.List(p, &c.Surveys, func(index *uint64, p *pack.Pack) { p.Number(index) })
+	}
 }
 
 // apply updates the directory. Of several promotions from one generation, the first in the log wins: each declares what its own
@@ -105,6 +117,9 @@ func (c *takeover) apply(env nodes.Env, m *machine) any {
 	if k.Generation != c.Generation {
 		env.Reached("queue: a promotion came too late")
 		return Refused{Why: "the keyspace was promoted meanwhile"}
+	}
+	if m.isRevoked(&c.Takeover) {
+		return Refused{Why: "the survey was revoked"}
 	}
 	d := Regimes{Version: m.directory.Version + 1, Keyspaces: slices.Clone(m.directory.Keyspaces)} // the old value is shared
 	*d.keyspace(c.Home) = Keyspace{c.Home, k.Generation + 1, c.Region, c.Lineage}

@@ -31,6 +31,7 @@ type machine struct {
 	memberships map[string]*membership // of consumer groups that are coordinated here
 	sinks       map[string]*sink       // by keyspace
 	directory   *Regimes               // set only in the group D
+	revoked     map[string]uint64      // in the group D: the log index of the last revoked survey; see surveysOf
 	index       uint64                 // of the last entry
 	changed     bool                   // a shard has started or ended since the last full check
 
@@ -51,6 +52,7 @@ func newMachine(bug string, l *Layout, g *Group) *machine {
 func (m *machine) clear() {
 	m.clock, m.shards, m.list, m.lives, m.handovers = 0, map[Shard]*shard{}, nil, nil, nil
 	m.regimes, m.tails, m.memberships, m.sinks, m.directory = nil, nil, map[string]*membership{}, map[string]*sink{}, nil
+	m.revoked = map[string]uint64{}
 	if m.Region == "" {
 		m.directory = newRegimes(m.layout.Regions)
 		return

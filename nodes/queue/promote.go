@@ -12,7 +12,7 @@ import (
 // own region's groups. Once those have caught up, or the serving groups time out, it sends a Takeover to the directory. Any
 // step may be lost or repeated: only the first Takeover from this generation in the log of D counts.
 //
-// A failed promotion needs no cleanup, because a freeze expires unless it is renewed. Each round therefore starts with a freeze
+// A freeze expires unless it is renewed, so a failed promotion blocks no sends. Each round therefore starts with a freeze
 // until the outcome is known, so that the declared lineage is still complete if the directory is slow.
 
 const (
@@ -41,6 +41,7 @@ type Survey struct {
 type Surveyed struct {
 	Generation uint64 `json:"generation"`
 	Held       []Held `json:"held,omitempty"`
+	Index      uint64 `json:"index,omitempty"` // of the survey in the group's log
 }
 
 // A move is a promotion that this node is running.
@@ -154,12 +155,14 @@ func (n *node) survey(env nodes.Env, m *move, ends []Cursor) {
 	n.askAll(env, n.region, Survey{m.home}, func(env nodes.Env, answers []any) {
 		m.asking, m.wait = false, roundTicks
 		var held []Held
+		var surveys []uint64
 		for _, a := range answers {
 			s, ok := a.(Surveyed)
 			if !ok || s.Generation != m.generation {
 				return
 			}
 			held = append(held, s.Held...)
+			surveys = append(surveys, s.Index)
 		}
 		all, ok := lineage(held)
 		missing := slices.ContainsFunc(ends, func(c Cursor) bool {
@@ -175,7 +178,7 @@ func (n *node) survey(env nodes.Env, m *move, ends []Cursor) {
 		}
 		m.asking, m.whole = true, ends != nil
 		// The reply only ends this round. The directory broadcasts the outcome.
-		n.groups.Ask(env, Directory, Takeover{m.home, m.generation, n.region, all}, func(env nodes.Env, _ any) {
+		n.groups.Ask(env, Directory, Takeover{m.home, m.generation, n.region, all, surveys}, func(env nodes.Env, _ any) {
 			m.asking, m.wait = false, roundTicks
 			if m.whole {
 				m.heard = m.ticks
@@ -229,15 +232,4 @@ func (l *leader) freeze(env nodes.Env, a replicated.Asker, b Freeze) {
 		l.frozen[b.Home] = l.ticks + freezeTicks
 	}
 	l.group.Propose(env, a, &freeze{b})
-}
-
-// survey returns the shards that this group holds of a keyspace.
-func (m *machine) survey(home string) Surveyed {
-	a := Surveyed{Generation: m.regime(home).Generation}
-	for _, s := range m.list {
-		if s.home == home {
-			a.Held = append(a.Held, Held{Location{s.Shard, m.Number}, s.Parents, s.end(), s.Sealed, s.Births})
-		}
-	}
-	return a
 }

@@ -16,6 +16,7 @@
 //
 //   - mirror.go: mirrors
 //   - promote.go, lineage.go and directory.go: promotions
+//   - pin.go: retention while a promotion is pending
 //   - regime.go: the effect of a promotion on a group
 //   - refusal.go: the refusal of a send, which must hold after a promotion
 //   - tail.go: the records that a promotion leaves behind
@@ -72,7 +73,7 @@ func System() nodes.System {
 		Requests: []any{
 			Send{}, Poll{}, Commit{}, Read{}, Describe{}, Split{}, Merge{}, SnapshotNow{}, Locate{}, Finish{}, SealRight{}, Adopt{},
 			Join{}, Leave{}, Deliver{}, Effects{}, Takeover{}, Freeze{}, Survey{}, TailOf{}, Stand{}, PutBack{}, Compare{}, SumsAt{},
-			Progress{}, Flip{}, confirmPassed{},
+			Progress{}, Flip{}, confirmPassed{}, revoke{},
 		},
 		Bodies: []any{
 			SendOK{}, Assigned{}, Committed{}, Records{}, Gone{}, Described{}, Delivered{}, Effected{},

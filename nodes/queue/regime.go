@@ -16,6 +16,7 @@ import (
 type regime struct {
 	Keyspace
 	known uint64 // the index in the origin's log up to which this group has all metadata
+	pin   pin
 }
 
 // regime returns the regime of a keyspace, or nil.
@@ -129,6 +130,7 @@ func (c *learnt) apply(env nodes.Env, m *machine) any {
 	}
 	env.Reached("queue: a promotion came into force")
 	r.Keyspace, r.known = k, 0
+	r.pin = pin{}
 	delete(m.frozen, k.Home)
 	affected := slices.DeleteFunc(slices.Clone(m.list), func(s *shard) bool {
 		return s.home != k.Home || k.continues(s) && m.superseded(s)

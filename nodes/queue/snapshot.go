@@ -40,6 +40,9 @@ func (m *machine) pack(p *pack.Pack) {
 	if !p.Reading() || p.Left() {
 		m.packArchives(p)
 	}
+	if !p.Reading() || p.Left() {
+		m.packPins(p)
+	}
 	if p.Reading() {
 		m.shards = map[Shard]*shard{}
 		for _, s := range m.list {
