@@ -40,7 +40,13 @@ func ThreeRegions(lab string, n int) (nodes.Topology, error) {
 }
 
 // RegionOf returns the region of a node in a [ThreeRegions] topology, derived from the node's name: a1 is in A.
-func RegionOf(id string) string { return string(id[0] - 'a' + 'A') }
+// It returns "" for an empty name.
+func RegionOf(id string) string {
+	if id == "" {
+		return ""
+	}
+	return string(id[0] - 'a' + 'A')
+}
 
 // OneDown reports whether the only effect of the given faults is that at most one node is down, paused or cut off from
 // all others. The parameter members is the number of nodes. OneDown examines the links that were cut, because a

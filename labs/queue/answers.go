@@ -58,7 +58,7 @@ func misfit(op *history.Op) string {
 	case q.Records:
 		return misread(op.In, out)
 	case q.Gone:
-		if shard, after, _ := reading(op.In); out.Shard != shard || out.First <= after+1 {
+		if shard, after, _ := reading(op.In); out.Shard != shard || max(out.First, 1)-1 <= after {
 			return fmt.Sprintf("reports offset %d of shard %s as dropped, but also that shard %s starts at offset %d", after+1, shard, out.Shard, out.First)
 		}
 	case q.Committed:

@@ -32,7 +32,8 @@ func (f *facts) cursorFacts() []cursorFact {
 		op := &f.h.Ops[i]
 		switch in := op.In.(type) {
 		case q.Commit:
-			if op.Outcome != history.Failed {
+			// A gateway may reject a commit after another of its own attempts took effect.
+			if op.Outcome != history.Failed || answers(in, op.Out) {
 				list = append(list, cursorFact{op.Call, true, i, in.Home + " " + in.Group, q.Cursor{Shard: in.Shard, Seq: in.Seq}})
 			}
 			if out, ok := op.Out.(q.Committed); ok {

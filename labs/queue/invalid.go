@@ -93,7 +93,7 @@ func isInvalid(in any) bool {
 	case q.Promote:
 		return in.Home == nowhere || in.To == nowhere
 	case q.Lead:
-		return !strings.HasPrefix(in.Group, labs.RegionOf(string(in.Node)))
+		return in.Node == "" || !strings.HasPrefix(in.Group, labs.RegionOf(string(in.Node)))
 	case q.SnapshotNow:
 		return in.Group == nowhere+"1"
 	case q.Split:

@@ -35,8 +35,6 @@ func Lab() labs.Lab {
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
-		FailureIsFinal: true, // a request with an effect is reported as failed only if its name was refused
-
 		ChecksLateReplies: true,
 		ClientForms:       nemesis.ClientForms,
 
@@ -79,7 +77,8 @@ func ground(t nodes.Topology) nemesis.Ground {
 	return g
 }
 
-// outcome classifies a reply. For a request with an effect, one failed attempt says nothing about the other attempts.
+// outcome classifies the reply to one attempt. A failure is not final: an earlier attempt of a refused commit may have
+// preceded the newer generation.
 func outcome(in, out any) history.Outcome {
 	if !answers(in, out) {
 		return history.Unknown
@@ -88,16 +87,18 @@ func outcome(in, out any) history.Outcome {
 	case q.SendOK, q.Assigned, q.Records, q.Gone, q.Committed, q.Described, q.Delivered, q.Effected, q.Reported, q.Reconciled, q.Done:
 		return history.OK
 	case q.Refused:
-		if _, commit := in.(q.Commit); commit {
-			return history.Unknown // an earlier attempt may have preceded the newer generation
-		}
 		return history.Failed
 	case q.NotNow:
 		switch in.(type) {
-		case q.Send, q.Commit, q.Deliver, q.Resend:
+		case q.Send, q.Deliver, q.Resend:
 			return history.Unknown
 		}
 		return history.Failed
 	}
 	return history.Unknown
+}
+
+// rejected reports whether an operation failed, or at least the attempt that got its reply.
+func rejected(op *history.Op) bool {
+	return op.Outcome == history.Failed || outcome(op.In, op.Out) == history.Failed
 }

@@ -2,15 +2,20 @@ package queue
 
 import (
 	"fmt"
+	"slices"
 
 	"faultlab/nodes"
 )
 
 // reload rebuilds this node's state of a group from a fresh snapshot, as a restart does.
 func (n *node) reload(env nodes.Env, from nodes.ID, b Reload) {
+	if voters := n.layout.Group(b.Group).Voters; !slices.Contains(voters, env.ID()) {
+		env.Send(from, Refused{Why: fmt.Sprintf("this node is not one of the members %v of group %s", voters, b.Group)})
+		return
+	}
 	m := n.machine(b.Group)
 	if m == nil {
-		env.Send(from, NotYet{Why: "not a member of " + b.Group})
+		env.Send(from, NotYet{Why: "the replica of " + b.Group + " has stopped"})
 		return
 	}
 	before, saved := m.Sum(), m.Save(nil)

@@ -23,6 +23,8 @@ type archived struct {
 	name  string
 	state string // see producer.packArchived
 	sum   uint64 // checksum of name and state
+
+	fingerprints string `inspect:"-"` // see packFingerprints; empty if an earlier release archived the producer
 }
 
 func (a archive) find(name string) (at int, found bool) {
@@ -48,6 +50,7 @@ func (a archive) with(entries []*archived) archive {
 func (p *producer) archived() *archived {
 	e := &archived{name: strings.Clone(p.Name), state: string(pack.Bytes(p.packArchived))}
 	e.sum = sumOf([]uint64{pack.Hash(e.name), pack.Hash(e.state)})
+	e.fingerprints = string(pack.Bytes(func(b *pack.Pack) { packFingerprints(b, p) }))
 	return e
 }
 
@@ -55,6 +58,9 @@ func (p *producer) archived() *archived {
 func (e *archived) restore() *producer {
 	p := &producer{Name: e.name}
 	pack.Copy([]byte(e.state), p.packArchived)
+	if e.fingerprints != "" {
+		pack.Read([]byte(e.fingerprints), func(b *pack.Pack) { packFingerprints(b, p) })
+	}
 	return p
 }
 
@@ -122,7 +128,7 @@ func (s *shard) inheritProducers(active []*producer, idle archive, at int64) {
 	for _, e := range idle.entries { // the second parent of a merge
 		_, outdated := slices.BinarySearchFunc(active, e.name, byName)
 		switch i, found := s.archive.find(e.name); {
-		case outdated, found && *s.archive.entries[i] == *e:
+		case outdated, found && s.archive.entries[i].state == e.state:
 		case found || s.producers[e.name] != nil:
 			s.inherit(e.restore(), at)
 		default:
@@ -206,6 +212,13 @@ func (c *archiveCodec) read(e **archived, p *pack.Pack) {
 		c.entries[at].pack(p)
 	}
 	*e = c.entries[at]
+}
+
+// packFingerprints encodes the fingerprints of the entries that have been encoded.
+func (c *archiveCodec) packFingerprints(p *pack.Pack) {
+	for _, e := range c.entries {
+		p.Text(&e.fingerprints)
+	}
 }
 
 func (e *archived) pack(p *pack.Pack) {

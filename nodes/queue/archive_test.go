@@ -94,7 +94,7 @@ func TestSnapshotStoresAnInheritedArchiveOnce(t *testing.T) {
 	m := groupOf()
 	s := m.list[0]
 	for i := range uint64(1000) {
-		s.remember(fmt.Sprint("p", i), run{1, 1, successor(s.Shard, 1), i + 1}, 0)
+		s.remember(fmt.Sprint("p", i), run{1, 1, successor(s.Shard, 1), i + 1, ""}, 0)
 	}
 	(&age{Ms: archiveEvery}).apply(silent{}, m)
 	if len(s.producers) > 0 {

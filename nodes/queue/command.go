@@ -25,7 +25,7 @@ const (
 	commitKind                         // a consumer group has processed a shard up to an offset
 	openKind                           // a consumer group has finished all parents of a shard
 	sealKind                           // a shard ends, and names its children
-	formerAdoptKind                    // adoptKind in the encoding of earlier releases
+	firstAdoptKind                     // adoptKind of earlier releases, without an archive or fingerprints
 	handedKind                         // another group has adopted a child
 	startMergeKind                     // a shard becomes the left parent of a merge
 	cancelMergeKind                    // that merge is cancelled
@@ -41,11 +41,12 @@ const (
 	deliverKind                        // deliver names to the sink
 	flipKind                           // corrupt a mirror
 	agreeKind                          // the checksum of a majority's state
-	adoptKind                          // start a shard whose parent is in another group
+	secondAdoptKind                    // adoptKind of earlier releases, without fingerprints
 	trimSinkKind                       // all other regions have a sink's oldest names
 	takeoverKind                       // promote a region for a keyspace; only in the directory group D
 	surveyKind                         // report where mirrors end, and pin those offsets
 	revokeKind                         // cancel the surveys of an abandoned promotion
+	adoptKind                          // start a shard whose parent is in another group
 	kindLimit
 )
 
@@ -56,7 +57,8 @@ var kinds = [...]func() command{
 	openKind:        func() command { return new(open) },
 	sealKind:        func() command { return new(seal) },
 	adoptKind:       func() command { return new(adopt) },
-	formerAdoptKind: func() command { return &adopt{former: true} },
+	firstAdoptKind:  func() command { return &adopt{former: firstAdoptKind} },
+	secondAdoptKind: func() command { return &adopt{former: secondAdoptKind} },
 	trimSinkKind:    func() command { return new(trimSink) },
 	handedKind:      func() command { return new(handed) },
 	startMergeKind:  func() command { return new(startMerge) },

@@ -82,10 +82,18 @@ func (k *Keyspace) stretch(s Shard) *Stretch {
 
 // successor returns the shard that continues s, the last shard of its range on a declared lineage. Its epoch is
 // generation*1000+1.
-func successor(s Shard, generation uint64) Shard { return Shard{s.Range, generation*1000 + 1} }
+func successor(s Shard, generation uint64) Shard { return Shard{s.Range, generation*epochs + 1} }
 
 // generation returns the generation of the keyspace in which the shard was created.
-func (s Shard) generation() uint64 { return s.Epoch / 1000 }
+func (s Shard) generation() uint64 { return s.Epoch / epochs }
+
+const (
+	epochs    = 1000       // that are reserved for each generation of a keyspace
+	lastEpoch = epochs - 1 // within a generation
+)
+
+// exhausted reports whether a child of the shard would have an epoch of the next generation.
+func (s Shard) exhausted() bool { return s.Epoch%epochs == lastEpoch }
 
 // A takeover is a Takeover in the log of D.
 type takeover struct {

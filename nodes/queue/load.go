@@ -56,7 +56,7 @@ func (l *leader) splitTick(env nodes.Env) {
 	for _, s := range l.m.lives {
 		now := l.load.of(s.Shard)
 		switch {
-		case s.Merging != nil:
+		case s.Merging != nil || s.exhausted():
 		case now.isHot(u) && s.size() > 1 && l.liveIn(s.home) < u.MaxShards:
 			l.offer(env, l.halves(s, s.middle()))
 			env.Reached("queue: a hot shard was split")

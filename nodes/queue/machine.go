@@ -139,9 +139,6 @@ func (c *put) apply(env nodes.Env, m *machine) any {
 	if ok, is := answer.(SendOK); is {
 		return m.taken(ok)
 	}
-	if no, is := answer.(Refused); is {
-		return m.tentative(no, &c.Send)
-	}
 	return answer
 }
 
@@ -155,16 +152,18 @@ func (m *machine) put(env nodes.Env, b *Send) any {
 		env.Reached("queue: a send found its shard sealed")
 		return m.elsewhere(b.Home, HashOf(b.Key))
 	}
-	how, where := s.standing(b.Producer, b.Number, uint64(len(b.Values)))
+	how, where := s.classify(b)
 	switch how {
 	case taken:
 		env.Reached("queue: a duplicate was answered with its place")
 		if where.Shard != s.Shard {
 			env.Reached("queue: a duplicate was answered with its place in a parent")
 		}
-		return SendOK{where.Shard, where.Seq}
+		return SendOK{where.Shard, where.Seq + b.Number - where.Number}
+	case reused:
+		return reuseRefusal(b)
 	case passed:
-		return Refused{Why: "its producer has gone past this number"}
+		return m.tentative(Refused{Why: "its producer has gone past this number"}, b)
 	case forgotten:
 		return NotNow{Why: TooOld}
 	}
@@ -177,13 +176,17 @@ func (m *machine) put(env nodes.Env, b *Send) any {
 	if p := s.producers[b.Producer]; p != nil && m.bug == producerExpiresEarly {
 		heard = p.At
 	}
-	s.remember(b.Producer, run{b.Number, uint64(len(b.Values)), s.Shard, seq}, heard)
+	s.remember(b.Producer, run{Number: b.Number, Count: uint64(len(b.Values)), Shard: s.Shard, Seq: seq}, heard)
+	lines := s.after(seq-1, len(b.Values))
+	lines[0].startsSend = true
+	s.producers[b.Producer].addFingerprints(s.Shard, lines)
 	if p := s.producers[b.Producer]; m.bug == dedupUnorderedCache && len(p.Runs) == s.window {
 		at := int(pack.Mix(seq) % uint64(s.window))
 		p.Runs = slices.Delete(p.own(), at, at+1)
 	}
 	if extra := len(s.Lines) - maxLines; extra >= maxLines/16 {
 		s.drop(min(s.First+uint64(extra), m.copiedTo(s)+1))
+		s.touched = m.index
 	}
 	m.lead.added(s, len(b.Values))
 	return SendOK{s.Shard, seq}

@@ -25,7 +25,7 @@ type Record struct {
 
 // Send appends values to the shard that holds Key, contiguously and atomically. Home is the keyspace. A producer gives its
 // values rising numbers from 1, and gaps are allowed. Number is that of the first value, and the others follow it. A send with
-// the same numbers is a retry, and is answered with the original offset.
+// the same numbers is a retry, and is answered with the original offset. It is refused if its key or values differ.
 type Send struct {
 	Home     string   `json:"home" doc:"The keyspace."`
 	Key      string   `json:"key" doc:"Selects the shard, by a 16-bit hash of the nodes' choice."`

@@ -61,8 +61,6 @@ func (n *node) promote(env nodes.Env, from nodes.ID, p Promote, now bool) {
 	k := n.known.keyspace(p.Home)
 	members := env.Topology().In(p.To)
 	switch {
-	case k == nil || len(members) == 0:
-		env.Send(from, NotYet{Why: "there is no keyspace " + p.Home + " or no region " + p.To})
 	case k.Region == p.To:
 		env.Send(from, Done{})
 	case n.region != p.To:

@@ -64,7 +64,7 @@ func TestGroupRejectsConsumersOfLaterPromotion(t *testing.T) {
 			t.Errorf("%T is answered with %#v", request, answer)
 		}
 	}
-	until[Committed](w, "A", time.Second, Commit{Home: "A", Group: "g", Member: "m", Generation: generations - 1, Shard: at.Shard, Seq: 1})
+	until[Committed](w, "A", time.Second, Commit{Home: "A", Group: "g", Member: "m", Generation: 1, Shard: at.Shard, Seq: 1})
 }
 
 func TestALateDuplicateOfAForwardedPromotionIsIgnored(t *testing.T) {
@@ -126,7 +126,7 @@ func TestMirrorConfirmsNoRefusalAcrossAPromotion(t *testing.T) {
 	layout := NewLayout(newWorld(t, "", 1).top)
 	l := &leader{m: newMachine("", layout, layout.Group("B1"))}
 	first := First("A")[0]
-	l.m.shards[first].remember("p", run{2, 1, first, 1}, 0)
+	l.m.shards[first].remember("p", run{2, 1, first, 1, ""}, 0)
 	for _, c := range []struct {
 		generation uint64
 		surveyed   int

@@ -6,10 +6,12 @@
 // send passes through them:
 //
 //   - node.go: the part of a member outside its groups
+//   - validate.go: invalid requests, and limits
 //   - route.go and atlas.go: find the group for a request
 //   - leader.go: the leader of a group
 //   - machine.go and shard.go: the replicated state
-//   - read.go and cursor.go: reads, and the cursors of consumer groups
+//   - fingerprint.go: sends that reuse a number
+//   - read.go, cursor.go and generation.go: reads, and the cursors of consumer groups
 //   - split.go and load.go: splits and merges
 //
 // Between regions:
@@ -62,6 +64,7 @@ func System() nodes.System {
 			return newMachine(bug, l, l.Group(g.Name))
 		},
 		Beside:      func(bug string, n *replicated.Node) nodes.Node { return &node{bug: bug, groups: n} },
+		Validate:    validate,
 		Leader:      addressee,
 		Patience:    patience,
 		Entries:     commands{},
@@ -73,7 +76,7 @@ func System() nodes.System {
 		Requests: []any{
 			Send{}, Poll{}, Commit{}, Read{}, Describe{}, Split{}, Merge{}, SnapshotNow{}, Locate{}, Finish{}, SealRight{}, Adopt{},
 			Join{}, Leave{}, Deliver{}, Effects{}, Takeover{}, Freeze{}, Survey{}, TailOf{}, Stand{}, PutBack{}, Compare{}, SumsAt{},
-			Progress{}, Flip{}, confirmPassed{}, revoke{},
+			Progress{}, Flip{}, confirmPassed{}, revoke{}, confirmIssued{},
 		},
 		Bodies: []any{
 			SendOK{}, Assigned{}, Committed{}, Records{}, Gone{}, Described{}, Delivered{}, Effected{},

@@ -43,7 +43,7 @@ func (m *machine) read(b Read) any {
 	switch {
 	case s == nil:
 		return Elsewhere{}
-	case b.After+1 < s.First:
+	case b.After < s.First-1:
 		return Gone{b.Shard, s.First}
 	}
 	return s.records(b.After, m.limited(b.Max), m.tuning.ReplyBytes)

@@ -47,10 +47,6 @@ type SumAt struct {
 
 // reconcile sends Compare to all groups of this region, and replies with the combined result.
 func (n *node) reconcile(env nodes.Env, from nodes.ID, home string) {
-	if n.known.keyspace(home) == nil {
-		env.Send(from, NotYet{Why: "there is no keyspace " + home})
-		return
-	}
 	n.askAll(env, n.region, Compare{home}, func(env nodes.Env, answers []any) {
 		var r Reconciled
 		for _, answer := range answers {

@@ -245,14 +245,19 @@ func (s *shard) cut(end uint64) {
 // recognize adds lines to the deduplication state in producers.
 func (s *shard) recognize(producers map[string]*producer, lines []line) {
 	var p *producer
+	from := 0 // the first line without a fingerprint
 	for i := range lines {
 		l := &lines[i]
 		if p == nil || p.Name != l.Producer {
 			p = s.activate(producers, l.Producer)
 		}
 		p.At = max(p.At, l.At)
-		p.grow(run{l.Number, 1, s.Shard, l.Seq})
+		p.grow(run{Number: l.Number, Count: 1, Shard: s.Shard, Seq: l.Seq})
 		p.trim(s.window)
+		if i+1 == len(lines) || lines[i+1].Producer != l.Producer || lines[i+1].Number != l.Number+1 {
+			p.addFingerprints(s.Shard, lines[from:i+1])
+			from = i + 1
+		}
 	}
 }
 

@@ -38,12 +38,13 @@ type route struct {
 	shard  Shard
 	hash   uint16
 	turn   int // groups that did not know the shard
+
+	generation uint64 // of a poll or commit
 }
 
 // accept validates and routes a client or admin request about a shard or a keyspace.
 func (n *node) accept(env nodes.Env, from nodes.ID, body any) {
 	r := &route{n: n, body: body}
-	var bad any = Refused{Why: "there is no such keyspace"}
 	switch b := body.(type) {
 	case Send:
 		if b.Number == 0 || b.Number > 1<<62 || len(b.Values) == 0 {
@@ -53,13 +54,14 @@ func (n *node) accept(env nodes.Env, from nodes.ID, body any) {
 		r.home, r.hash = b.Home, HashOf(b.Key)
 	case Poll:
 		r.home, r.shard = b.Shard.Home(), b.Shard
+		r.generation = b.Generation
 	case Commit:
 		r.home, r.shard = b.Shard.Home(), b.Shard
+		r.generation = b.Generation
 	case Read:
 		r.home, r.shard, r.region = b.Shard.Home(), b.Shard, n.region
 	case Flip:
 		r.home, r.shard, r.region = b.Shard.Home(), b.Shard, n.region
-		bad = NotYet{Why: "there is no such keyspace"}
 	case Join:
 		r.home, r.fixed = b.Home, numberOf(b.Group)
 	case Leave:
@@ -69,18 +71,20 @@ func (n *node) accept(env nodes.Env, from nodes.ID, body any) {
 	case Effects:
 		r.home, r.fixed = b.Home, numberOf(b.Home)
 	case Split:
-		bad = NotYet{Why: "there is no such range"}
-		if at, ok := spanOf(b.Range); ok {
-			r.home, r.hash = at.home, at.middle()
-		}
+		at, _ := spanOf(b.Range)
+		r.home, r.hash = at.home, at.middle()
 	case Merge:
 		at, _ := spanOf(b.Left)
-		r.home, r.hash, bad = at.home, at.to, NotYet{Why: "there is no such keyspace"}
+		r.home, r.hash = at.home, at.to
 	default:
 		return
 	}
+	if r.shard != (Shard{}) && !r.shard.possible() {
+		env.Send(from, Refused{Why: "there is no such shard; describe lists the ranges and epochs"})
+		return
+	}
 	if n.atlas[r.home] == nil {
-		env.Send(from, bad)
+		env.Send(from, Refused{Why: "there is no such keyspace"})
 		return
 	}
 	n.groups.Seek(env, r, body, func(env nodes.Env, answer any) { n.tell(env, from, body, answer) })
@@ -88,10 +92,6 @@ func (n *node) accept(env nodes.Env, from nodes.ID, body any) {
 
 // manage routes an admin request about a group.
 func (n *node) manage(env nodes.Env, from nodes.ID, group string, body any) {
-	if n.layout.Group(group) == nil {
-		env.Send(from, NotYet{Why: "there is no such group"})
-		return
-	}
 	n.groups.Ask(env, group, body, func(env nodes.Env, answer any) { n.tell(env, from, body, answer) })
 }
 
@@ -167,6 +167,9 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 			return nil, replicated.Elsewhere
 		}
 		answer = NotNow{Why: "no group knows this shard"}
+		if r.generation/generations > r.n.known.keyspace(r.home).Generation {
+			answer = NotNow{Why: "no group knows this generation; use the one that join returns"}
+		}
 	case Refused:
 		// Another attempt of a commit may have preceded the newer generation.
 		if _, commit := r.body.(Commit); !commit {

@@ -42,6 +42,8 @@ type line struct {
 	Record
 	Sum uint64 // checksum of all records up to this one
 	At  int64  // the machine's clock when it was appended
+
+	startsSend bool `inspect:"-"` // it is known to be the first of its send; this only affects the size of pulls
 }
 
 // A producer is a shard's deduplication state for one producer. Numbers above Last are new, and all sends above Floor are
@@ -86,6 +88,7 @@ type run struct {
 	Number, Count uint64
 	Shard         Shard
 	Seq           uint64
+	Fingerprints  string `inspect:"-"` // of its last records; see fingerprint.go
 }
 
 func (s *shard) end() uint64 { return s.First + uint64(len(s.Lines)) - 1 }
@@ -113,7 +116,7 @@ func (s *shard) add(r Record, at int64) {
 	if len(s.Lines) == cap(s.Lines) { // append grows a long slice by only 25%
 		s.Lines = slices.Grow(s.Lines, len(s.Lines))
 	}
-	s.Lines = append(s.Lines, line{r, Sum(s.sum(), &r), at})
+	s.Lines = append(s.Lines, line{Record: r, Sum: Sum(s.sum(), &r), At: at})
 }
 
 // after returns at most limit lines after an offset. Those lines must not have been dropped.
@@ -147,21 +150,22 @@ const (
 	taken                     // it was already appended
 	passed                    // it was not appended and never will be: its producer has moved on
 	forgotten                 // it is too old to tell
+	reused                    // another send has some of its numbers
 )
 
-// standing looks up a send in the deduplication state. If the send was already appended, it also returns where.
+// standing looks up a send in the deduplication state. If the send was already appended, it also returns its run.
 func (s *shard) standing(name string, number, count uint64) (standing, run) {
 	p := s.lookUp(s.producers, name)
 	if p == nil || number > p.Last {
 		return fresh, run{}
 	}
 	for i := len(p.Runs) - 1; i >= 0; i-- {
-		if r := p.Runs[i]; r.Number <= number && number < r.Number+r.Count {
-			if number+count > r.Number+r.Count {
-				return passed, run{} // the original send had different numbers
-			}
-			return taken, run{number, count, r.Shard, r.Seq + number - r.Number}
+		if r := p.Runs[i]; r.Number <= number && number+count <= r.Number+r.Count {
+			return taken, r
 		}
+	}
+	if slices.ContainsFunc(p.Runs, func(r run) bool { return r.Number < number+count && number < r.Number+r.Count }) {
+		return reused, run{}
 	}
 	if number <= p.Floor {
 		return forgotten, run{}
@@ -200,13 +204,16 @@ func (p *producer) find(number uint64) (at int, found bool) {
 // grow adds a run of one line. Mirrors and tails do not know which lines formed one send. Lines that may be one send are merged
 // into one run, which gives the right offset for every send within it.
 func (p *producer) grow(r run) {
-	at, _ := p.find(r.Number)
+	at, found := p.find(r.Number)
 	if at > 0 {
 		if b := &p.Runs[at-1]; b.Shard == r.Shard && b.Number+b.Count == r.Number && b.Seq+b.Count == r.Seq {
 			p.own()[at-1].Count++
 			p.taken(r)
 			return
 		}
+	}
+	if found { // the producer has expired in the serving region, and has used the number again
+		p.taken(r)
 	}
 	p.take(r)
 }
@@ -279,6 +286,9 @@ func (r *run) pack(p *pack.Pack) {
 	r.Shard.pack(p)
 	p.Number(&r.Seq)
 }
+
+// size returns the bytes of a record's producer, key and value.
+func (r *Record) size() int { return len(r.Producer) + len(r.Key) + len(r.Value) }
 
 func (r *Record) pack(p *pack.Pack) {
 	p.Text(&r.Producer)

@@ -37,8 +37,9 @@ func (m *machine) pack(p *pack.Pack) {
 	if !p.Reading() || p.Left() { // snapshots of earlier releases end before one of these parts
 		m.packFrozen(p)
 	}
+	var codec archiveCodec
 	if !p.Reading() || p.Left() {
-		m.packArchives(p)
+		m.packArchives(p, &codec)
 	}
 	if !p.Reading() || p.Left() {
 		m.packPins(p)
@@ -49,6 +50,23 @@ func (m *machine) pack(p *pack.Pack) {
 			m.shards[s.Shard], s.window = s, m.tuning.DedupWindow
 		}
 	}
+	if !p.Reading() || p.Left() {
+		m.packSends(p, &codec)
+	} else {
+		m.restoreFingerprints()
+	}
+}
+
+// packSends encodes the fingerprints of sends, and the lines at which sends start.
+func (m *machine) packSends(p *pack.Pack, codec *archiveCodec) {
+	for _, s := range m.list {
+		packFingerprints(p, sorted(s.base)...)
+		packFingerprints(p, sorted(s.producers)...)
+		for i := range s.Lines {
+			p.Flag(&s.Lines[i].startsSend)
+		}
+	}
+	codec.packFingerprints(p)
 }
 
 func (s *shard) pack(p *pack.Pack) {
@@ -128,8 +146,7 @@ func (m *machine) packFrozen(p *pack.Pack) {
 }
 
 // packArchives encodes the archives of the shards and the older names of the sinks.
-func (m *machine) packArchives(p *pack.Pack) {
-	var codec archiveCodec
+func (m *machine) packArchives(p *pack.Pack, codec *archiveCodec) {
 	for _, s := range m.list {
 		codec.pack(&s.archive, p)
 	}

@@ -1,6 +1,8 @@
 package queue
 
 import (
+	"cmp"
+	"fmt"
 	"math"
 	"slices"
 
@@ -115,15 +117,10 @@ type adopt struct {
 	Cursors    []*cursor // only their groups and generations are used
 	Archive    archive
 
-	former bool // it has the encoding of earlier releases, which lacks Archive
+	former kind // 0, or its kind if it has the encoding of an earlier release
 }
 
-func (c *adopt) kind() kind {
-	if c.former {
-		return formerAdoptKind
-	}
-	return adoptKind
-}
+func (c *adopt) kind() kind { return cmp.Or(c.former, adoptKind) }
 
 func (c *adopt) pack(p *pack.Pack) {
 	packMark(p)
@@ -132,8 +129,13 @@ func (c *adopt) pack(p *pack.Pack) {
 	c.From.pack(p)
 	pack.List(p, &c.Producers, pack.New((*producer).pack))
 	pack.List(p, &c.Cursors, pack.New((*cursor).pack))
-	if !c.former {
-		new(archiveCodec).pack(&c.Archive, p)
+	var codec archiveCodec
+	if c.kind() != firstAdoptKind {
+		codec.pack(&c.Archive, p)
+	}
+	if c.kind() == adoptKind {
+		packFingerprints(p, c.Producers...)
+		codec.packFingerprints(p)
 	}
 }
 
@@ -273,14 +275,22 @@ func (c *cancelMerge) apply(_ nodes.Env, m *machine) any {
 
 // The rest of this file runs on the leader.
 
+const (
+	maxOpenShards = 256 // of a keyspace, at which requested splits are refused
+
+	noEpochLeft = "these keys have had 998 splits and merges, the limit until the next promotion"
+)
+
 // split takes the next step towards a shard boundary at the middle of a range.
 func (l *leader) split(env nodes.Env, a replicated.Asker, b Split) {
 	at, _ := spanOf(b.Range)
 	switch s := l.m.live(at.home, at.middle()); {
 	case s == nil:
 		l.group.Answer(env, a, l.m.elsewhere(at.home, at.middle()))
-	case at.size() == 1:
-		l.group.Answer(env, a, NotYet{Why: "a range of one hash has no middle"})
+	case s.to > at.middle() && s.exhausted():
+		l.group.Answer(env, a, Refused{Why: noEpochLeft})
+	case s.to > at.middle() && l.liveIn(at.home) >= maxOpenShards:
+		l.group.Answer(env, a, Refused{Why: fmt.Sprintf("a keyspace has at most %d open shards", maxOpenShards)})
 	case s.to > at.middle() && s.Merging != nil:
 		l.group.Answer(env, a, NotYet{Why: "the shard is to be merged"})
 	case s.to > at.middle():
@@ -378,12 +388,7 @@ func (l *leader) due(about string) bool { return l.ticks >= l.errands[about] }
 
 // merge takes the next step towards one shard that spans the boundary between two ranges.
 func (l *leader) merge(env nodes.Env, a replicated.Asker, b Merge) {
-	left, ok := spanOf(b.Left)
-	right, ok2 := spanOf(b.Right)
-	if !ok || !ok2 || left.home != right.home || left.to == 1<<16-1 || left.to+1 != right.from {
-		l.group.Answer(env, a, NotYet{Why: "they are not neighbours"})
-		return
-	}
+	left, _ := spanOf(b.Left)
 	switch s := l.m.live(left.home, left.to); {
 	case s == nil:
 		l.group.Answer(env, a, l.m.elsewhere(left.home, left.to))
@@ -391,6 +396,8 @@ func (l *leader) merge(env nodes.Env, a replicated.Asker, b Merge) {
 		l.group.Answer(env, a, Done{})
 	case s.Merging != nil:
 		l.group.Answer(env, a, NotYet{Why: "the left shard is to be merged"})
+	case l.unmergeable[s.Shard]:
+		l.group.Answer(env, a, Refused{Why: noEpochLeft})
 	default:
 		l.findRight(env, s, false)
 		l.group.Answer(env, a, NotYet{Why: "the right shard is looked for"})
@@ -406,6 +413,8 @@ func (l *leader) findRight(env nodes.Env, s *shard, cold bool) {
 		at, _ := spanOf(b.At.Shard.Range)
 		switch {
 		case l.m.lead != l || s == nil || s.Sealed || s.Merging != nil || at.from != s.to+1:
+		case s.exhausted() || b.At.Shard.exhausted():
+			l.unmergeable[left] = true
 		case cold && (!b.Cold || int(s.from)/firstSize != int(at.to)/firstSize):
 		default:
 			child := Shard{span{s.home, s.from, at.to}.String(), max(s.Epoch, b.At.Shard.Epoch) + 1}

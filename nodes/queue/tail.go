@@ -18,6 +18,8 @@ type Name struct {
 	Producer string `json:"producer"`
 	Number   uint64 `json:"number"`
 	Key      string `json:"key"`
+
+	Fingerprint uint32 `json:"fingerprint,omitempty"` // of the record's key and value
 }
 
 // TailOf asks a group for its tail of a keyspace.
@@ -43,6 +45,7 @@ type Stand struct {
 type Stands struct {
 	Judged   []int `json:"judged,omitempty"`
 	Standing []int `json:"standing,omitempty"`
+	Reused   []int `json:"reused,omitempty"` // the names that other records have on the lineage
 }
 
 // PutBack asks a group to append those records whose keys it serves and whose names are not on the lineage. The reply is Done
@@ -55,7 +58,7 @@ type PutBack struct {
 
 // report replies with the records that this region acknowledged but that are not on the lineage.
 func (n *node) report(env nodes.Env, from nodes.ID, home string) {
-	n.tail(env, from, home, func(env nodes.Env, generation uint64, tail []Tail) {
+	n.tail(env, from, home, func(env nodes.Env, generation uint64, tail []Tail, _ []Record) {
 		env.Send(from, Reported{generation, tail})
 	})
 }
@@ -63,19 +66,14 @@ func (n *node) report(env nodes.Env, from nodes.ID, home string) {
 // resend sends a batch of the tail records that are not yet on the lineage. It replies with Done once none is left, so the
 // client must repeat the request.
 func (n *node) resend(env nodes.Env, from nodes.ID, home string) {
-	n.tail(env, from, home, func(env nodes.Env, generation uint64, tail []Tail) {
-		var missing []Record
-		for _, t := range tail {
-			for i, r := range t.Records {
-				if !slices.Contains(t.Resent, i) {
-					missing = append(missing, r)
-				}
-			}
-		}
+	n.tail(env, from, home, func(env nodes.Env, generation uint64, tail []Tail, missing []Record) {
 		k := n.known.keyspace(home)
 		switch {
 		case k.Generation != generation:
 			env.Send(from, NotYet{Why: "promoted meanwhile"})
+			return
+		case missing == nil && slices.ContainsFunc(tail, func(t Tail) bool { return len(t.Resent) < len(t.Records) }):
+			env.Send(from, Refused{Why: "producers have reused the numbers of the remaining records; report lists them"})
 			return
 		case missing == nil:
 			env.Send(from, Done{})
@@ -97,13 +95,12 @@ func nextBatch(records []Record, size int) []Record {
 	return records[:n]
 }
 
+// A tailHandler gets a tail, and those of its records whose names are not on the lineage.
+type tailHandler func(env nodes.Env, generation uint64, tail []Tail, missing []Record)
+
 // tail collects a tail from this region's groups, asks the serving region which records are on the lineage, and calls done. On
 // failure it replies with NotYet.
-func (n *node) tail(env nodes.Env, from nodes.ID, home string, done func(env nodes.Env, generation uint64, tail []Tail)) {
-	if n.known.keyspace(home) == nil {
-		env.Send(from, NotYet{Why: "there is no keyspace " + home})
-		return
-	}
+func (n *node) tail(env nodes.Env, from nodes.ID, home string, done tailHandler) {
 	n.askAll(env, n.region, TailOf{home}, func(env nodes.Env, answers []any) {
 		k := *n.known.keyspace(home)
 		var tail []Tail
@@ -119,22 +116,25 @@ func (n *node) tail(env nodes.Env, from nodes.ID, home string, done func(env nod
 		var names []Name
 		for _, t := range tail {
 			for _, r := range t.Records {
-				names = append(names, Name{r.Producer, r.Number, r.Key})
+				names = append(names, Name{r.Producer, r.Number, r.Key, fingerprint(r.Key, r.Value)})
 			}
 		}
 		if names == nil {
-			done(env, k.Generation, nil)
+			done(env, k.Generation, nil, nil)
 			return
 		}
 		n.askAll(env, k.Region, Stand{home, k.Generation, names}, func(env nodes.Env, answers []any) {
-			judged, standing := map[int]bool{}, map[int]bool{}
+			judged := map[int]standing{}
 			for _, a := range answers {
 				s, _ := a.(Stands)
 				for _, i := range s.Judged {
-					judged[i] = true
+					judged[i] = max(judged[i], fresh)
 				}
 				for _, i := range s.Standing {
-					standing[i] = true
+					judged[i] = taken
+				}
+				for _, i := range s.Reused {
+					judged[i] = reused
 				}
 			}
 			if len(judged) < len(names) {
@@ -142,15 +142,19 @@ func (n *node) tail(env nodes.Env, from nodes.ID, home string, done func(env nod
 				return
 			}
 			i := 0
+			var missing []Record
 			for t := range tail {
 				for r := range tail[t].Records {
-					if standing[i] {
+					switch judged[i] {
+					case fresh:
+						missing = append(missing, tail[t].Records[r])
+					case taken:
 						tail[t].Resent = append(tail[t].Resent, r)
 					}
 					i++
 				}
 			}
-			done(env, k.Generation, tail)
+			done(env, k.Generation, tail, missing)
 		})
 	})
 }
@@ -177,7 +181,10 @@ func (m *machine) stand(q Stand) (a Stands) {
 	for i, name := range q.Names {
 		if s := m.live(q.Home, HashOf(name.Key)); s != nil {
 			a.Judged = append(a.Judged, i)
-			if s.stands(name.Producer, name.Number) {
+			how, where := s.standing(name.Producer, name.Number, 1)
+			if how == taken && where.compare(name.Number, name.Fingerprint) == reused {
+				a.Reused = append(a.Reused, i)
+			} else if s.stands(name.Producer, name.Number) {
 				a.Standing = append(a.Standing, i)
 			}
 		}

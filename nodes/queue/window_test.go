@@ -19,10 +19,10 @@ func TestIdleProducerExpiresAfterWindow(t *testing.T) {
 	m := groupOf()
 	s := m.list[0]
 	for i := range 1000 {
-		s.remember(fmt.Sprint("p", i), run{1, 1, s.Shard, uint64(i + 1)}, m.clock)
+		s.remember(fmt.Sprint("p", i), run{1, 1, s.Shard, uint64(i + 1), ""}, m.clock)
 	}
 	(&age{Ms: m.tuning.ProducerExpiry.Milliseconds()}).apply(silent{}, m)
-	s.remember("p7", run{2, 1, s.Shard, 1001}, m.clock)
+	s.remember("p7", run{2, 1, s.Shard, 1001, ""}, m.clock)
 	if how, _ := s.standing("p8", 1, 1); how != taken {
 		t.Errorf("within the window a name that was taken is %v", how)
 	}
@@ -42,7 +42,7 @@ func TestIdleProducerExpiresAfterWindow(t *testing.T) {
 func TestProducerActiveSincePromotionDoesNotExpire(t *testing.T) {
 	m := groupOf()
 	s := m.list[0]
-	s.remember("p", run{1, 1, successor(s.Shard, 1), 1}, m.clock)
+	s.remember("p", run{1, 1, successor(s.Shard, 1), 1, ""}, m.clock)
 	(&age{Ms: 2 * m.tuning.ProducerExpiry.Milliseconds()}).apply(silent{}, m)
 	if !s.stands("p", 1) {
 		t.Error("it is forgotten")
@@ -52,7 +52,7 @@ func TestProducerActiveSincePromotionDoesNotExpire(t *testing.T) {
 func TestDeduplicationStateIsBoundedByWindow(t *testing.T) {
 	s := groupOf().list[0]
 	for i := range uint64(3 * Window) {
-		s.remember("p", run{i + 1, 1, s.Shard, i + 1}, 0)
+		s.remember("p", run{i + 1, 1, s.Shard, i + 1, ""}, 0)
 	}
 	if n := len(s.producers["p"].Runs); n != Window {
 		t.Errorf("%d are remembered", n)
@@ -77,14 +77,14 @@ func TestRejectedCommitDoesNotBlockRetention(t *testing.T) {
 func TestProducerCloneSharesNoState(t *testing.T) {
 	in := First("A")[0]
 	for name, change := range map[string]func(*producer){
-		"a send goes on":    func(p *producer) { p.grow(run{6, 1, in, 3}) },
-		"one comes last":    func(p *producer) { p.take(run{9, 1, in, 3}) },
-		"one comes between": func(p *producer) { p.take(run{3, 1, in, 3}) },
+		"a send goes on":    func(p *producer) { p.grow(run{6, 1, in, 3, ""}) },
+		"one comes last":    func(p *producer) { p.take(run{9, 1, in, 3, ""}) },
+		"one comes between": func(p *producer) { p.take(run{3, 1, in, 3, ""}) },
 	} {
 		for changed := range 2 {
 			p := &producer{Name: "p"}
-			p.take(run{1, 1, in, 1})
-			p.take(run{5, 1, in, 2})
+			p.take(run{1, 1, in, 1, ""})
+			p.take(run{5, 1, in, 2, ""})
 			before, both := slices.Clone(p.Runs), [2]*producer{p, p.clone()}
 			change(both[changed])
 			if slices.Equal(both[changed].Runs, before) || !slices.Equal(both[1-changed].Runs, before) {
