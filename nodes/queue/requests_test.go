@@ -205,3 +205,23 @@ func TestPullOfLargeRecordsIsBoundedAndKeepsSendsWhole(t *testing.T) {
 		t.Errorf("the reply has %d records", got)
 	}
 }
+
+func TestCommitOfUnknownShardGetsReplyWhenAllRemoteLeadersHaveMoved(t *testing.T) {
+	w := newWorld(t, "", 1)
+	w.top.RoundTrips = []nodes.RoundTrip{{A: "A", B: "C", Time: 120 * time.Millisecond}}
+	c, err := sim.Start(nodes.Spec{System: System(), Topology: w.top, Seed: 1, Observer: w})
+	must(t, err)
+	w.c = c
+	for i := range GroupsPerRegion {
+		g := NewLayout(w.top).Group(name("A", i+1))
+		until[Done](w, "A", 5*time.Second, Lead{g.Name, g.Voters[1]})
+	}
+	must(t, c.Kill(context.Background(), "c1"))
+	must(t, c.Boot(context.Background(), "c1"))
+	var reply any
+	c.Call(client("C"), "c1", Commit{Shard: Shard{"A/0000-1fff", 2}}, 2*time.Second, func(b any, _ bool) { reply = b })
+	w.run(2 * time.Second)
+	if _, rejected := reply.(NotNow); !rejected {
+		t.Errorf("the reply is %#v", reply)
+	}
+}

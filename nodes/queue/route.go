@@ -14,6 +14,9 @@ func patience(request any) (silence, whole time.Duration) {
 	if _, is := request.(confirmPassed); is {
 		return 0, confirmTicks * tick
 	}
+	if _, is := request.(Commit); is { // to reject an unknown shard, a gateway may have to find four remote leaders
+		return 0, (giveUpTicks + farTicks) * tick
+	}
 	b, is := request.(Poll)
 	if !is {
 		return 0, 0
