@@ -219,7 +219,7 @@ func (w *workload) target(c *labs.Client) (home, k string) {
 	}
 	k = key(home, c.Rand.IntN(keys))
 	if w.phase == history.Recovery {
-		k = w.thinned(home, k, c.Rand)
+		k = w.thinned(home, k, c)
 	}
 	return home, k
 }
@@ -287,15 +287,26 @@ func (w *workload) isQuietKey(key string) bool {
 	return w.phase == history.Recovery && quarterOf(key) == quiet
 }
 
-// thinned returns a key such that exactly one in quietShare sends goes to the quiet quarter of a keyspace.
-func (w *workload) thinned(home, at string, r *rand.Rand) string {
+// thinned returns a key such that one in quietShare sends goes to the quiet quarter of a keyspace. R1 needs a local
+// send there, so the turn passes to the next local producer once remote ones have had three turns in a row.
+func (w *workload) thinned(home, at string, c *labs.Client) string {
 	w.sent[home]++
 	due := w.sent[home]%quietShare == 0
+	switch {
+	case !due:
+	case home == c.Region:
+		w.remoteTurns[home] = 0
+	case w.remoteTurns[home] < 3:
+		w.remoteTurns[home]++
+	default:
+		w.sent[home]--
+		due = false
+	}
 	for range 100 {
 		if w.isQuietKey(at) == due {
 			break
 		}
-		at = key(home, r.IntN(keys))
+		at = key(home, c.Rand.IntN(keys))
 	}
 	return at
 }
