@@ -238,6 +238,9 @@ func (p *producer) shape(w *workload, c *labs.Client, s *q.Send) (values int, re
 		s.Key = p.hot
 		return burstMax/2 + r.IntN(burstMax/2), true
 	case w.isQuietKey(s.Key):
+		if local {
+			w.remoteTurns[s.Home] = 0
+		}
 	case w.huge && w.phase == history.Recovery && w.now > w.healed+w.aloneAfter:
 		w.huge, s.Values = false, []string{strings.Repeat("h", w.ReplyBytes+1024)}
 		return 1, false
@@ -293,9 +296,7 @@ func (w *workload) thinned(home, at string, c *labs.Client) string {
 	w.sent[home]++
 	due := w.sent[home]%quietShare == 0
 	switch {
-	case !due:
-	case home == c.Region:
-		w.remoteTurns[home] = 0
+	case !due || home == c.Region:
 	case w.remoteTurns[home] < 3:
 		w.remoteTurns[home]++
 	default:

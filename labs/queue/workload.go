@@ -98,8 +98,10 @@ func newWorkload(t nodes.Topology, r *rand.Rand) labs.Workload {
 		seen: seenRecords{}, away: map[string]bool{}, led: map[string]time.Duration{},
 		resends: r.IntN(5) > 0, watched: r.IntN(4) > 0, quiet: 1 + r.IntN(q.GroupsPerRegion-1),
 		operators: map[nodes.ID]*operator{}, moved: map[string]bool{}, sent: map[string]int{},
+
 		remoteTurns: map[string]int{},
-		producers:   map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
+
+		producers: map[nodes.ID]*producer{}, readers: map[nodes.ID]*reader{}, consumers: map[nodes.ID]*consumer{}, gateways: map[nodes.ID]nodes.ID{},
 		shards: map[view][]q.State{}, appended: map[q.Shard][]ack{}, busy: map[string]int{}, agreed: map[string][]q.State{}, said: map[view][]q.State{},
 	}
 	regions := t.Regions()
