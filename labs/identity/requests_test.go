@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"faultlab/labs/internal/requestfuzz"
 	"faultlab/labs/internal/requesttest"
 	"faultlab/nodes/identity"
 	"faultlab/nodes/replicated"
@@ -73,4 +72,4 @@ func TestRequestNamesDoNotCollide(t *testing.T) {
 	requesttest.Want[identity.SamlOk](c, identity.Rotate{Org: "C", ID: "1"}, samlRequest("rotate", "1"))
 }
 
-func FuzzRequests(f *testing.F) { requestfuzz.Fuzz(f, requestfuzz.Design{Lab: Lab()}) }
+func FuzzRequests(f *testing.F) { trial.Requests(f) }

@@ -7,14 +7,13 @@ import (
 	"testing"
 
 	"faultlab/checker/history"
-	"faultlab/labs/internal/requestfuzz"
 	"faultlab/labs/internal/requesttest"
 	"faultlab/nodes/lakehouse"
 	"faultlab/nodes/replicated"
 	"faultlab/nodes/wire"
 )
 
-func FuzzRequests(f *testing.F) { requestfuzz.Fuzz(f, requestfuzz.Design{Lab: Lab()}) }
+func FuzzRequests(f *testing.F) { trial.Requests(f) }
 
 func salesIn(id, city string, n int) lakehouse.Append {
 	row := []lakehouse.Value{"1", "1", lakehouse.Text(city), "2.5"}
