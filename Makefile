@@ -46,7 +46,7 @@ package: lab $(filter-out $(HERE),$(SYSTEMS))
 	docker/package $(VERSION) $(SYSTEMS)
 
 # The packages whose tests compare the output of scripts with files in testdata.
-SCRIPTED = ./labs/maelstrom $(addprefix ./nodes/,controlplane multimaster nodestest queue raftlog replicated rollout settlement)
+SCRIPTED = ./labs/maelstrom $(addprefix ./nodes/,controlplane multicloud multimaster nodestest queue raftlog replicated rollout settlement)
 
 # The program embeds the first files, so they are written before make docs builds it.
 generate:

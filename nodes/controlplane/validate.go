@@ -2,15 +2,12 @@ package controlplane
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/intake"
 	"faultlab/nodes/replicated"
-	"faultlab/nodes/wire"
 )
-
-const nameBytesMax = 1024
 
 // validate is [replicated.Design.Validate].
 func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
@@ -24,9 +21,9 @@ func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 		if len(slices.Compact(slices.Sorted(slices.Values(b.Volumes)))) < len(b.Volumes) {
 			return refused("volumes lists a volume twice")
 		}
-		return cmp.Or(checkNames("id", b.ID), checkNames("service", b.Service), checkNames("a volume", b.Volumes...))
+		return cmp.Or(intake.Names("id", b.ID), intake.Names("service", b.Service), intake.Names("volumes", b.Volumes...))
 	case Drill:
-		return checkNames("id", b.ID)
+		return intake.Names("id", b.ID)
 	case Wear:
 		for i, id := range b.Machines {
 			if _, member := t.Member(id); !member || !isMachine(id) {
@@ -38,18 +35,6 @@ func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 		}
 	case Enact:
 		return refused("only a controller may send a plan")
-	}
-	return nil
-}
-
-func malformed(format string, args ...any) any {
-	return wire.Error{Code: wire.Malformed, Text: fmt.Sprintf(format, args...)}
-}
-
-// checkNames returns the refusal of a request that has one of these names, or nil.
-func checkNames(field string, names ...string) (refusal any) {
-	if slices.ContainsFunc(names, func(name string) bool { return len(name) > nameBytesMax }) {
-		return malformed("%s exceeds %d bytes", field, nameBytesMax)
 	}
 	return nil
 }

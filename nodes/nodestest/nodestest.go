@@ -49,7 +49,7 @@ const settleMax = 100_000
 
 // Run runs every script in dir as a subtest.
 func Run(t *testing.T, system nodes.System, dir string) {
-	codec, err := wire.New(system.Bodies...)
+	codec, err := wire.New(append([]any{wire.Error{}}, system.Bodies...)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,10 +21,10 @@ const (
 func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 	switch b := request.(type) {
 	case Seen:
-		return cmp.Or(validateName("session", b.Session), validateName("user", b.User),
-			validateName("model", b.Model), validateLength("variant", b.Variant, 2*nameMost+1))
+		return cmp.Or(intake.Names("session", b.Session), intake.Names("user", b.User),
+			intake.Names("model", b.Model), intake.Length("variant", 2*nameMost+1, b.Variant))
 	case Click:
-		return cmp.Or(validateName("session", b.Session), validateName("user", b.User))
+		return cmp.Or(intake.Names("session", b.Session), intake.Names("user", b.User))
 	case Log:
 		if groupOf(b) == "" {
 			return intake.Malformed("region must be one of %v", t.Regions())
@@ -42,7 +42,7 @@ func validate(_ *replicated.Node, t nodes.Topology, request any) (refusal any) {
 			if b.Variants[0].Name == b.Variants[1].Name {
 				return intake.Malformed("the two variants have the same name")
 			}
-			return cmp.Or(validateName("name", b.Name), b.Variants[0].validate(), b.Variants[1].validate())
+			return cmp.Or(intake.Names("name", b.Name), b.Variants[0].validate(), b.Variants[1].validate())
 		}
 	}
 	return nil
@@ -56,14 +56,5 @@ func (v Variant) validate() (refusal any) {
 	case strings.Contains(v.Name, "/"), v.Name == draw, v.Name == unsound:
 		return intake.Malformed("the name of a variant must not contain a slash, or be %q or %q", draw, unsound)
 	}
-	return validateName("the name of a variant", v.Name)
-}
-
-func validateName(field, name string) (refusal any) { return validateLength(field, name, nameMost) }
-
-func validateLength(field, text string, limit int) (refusal any) {
-	if len(text) > limit {
-		return intake.Malformed("%s is longer than %d bytes", field, limit)
-	}
-	return nil
+	return intake.Names("variants.name", v.Name)
 }

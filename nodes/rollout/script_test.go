@@ -4,11 +4,6 @@ import (
 	"testing"
 
 	"faultlab/nodes/nodestest"
-	"faultlab/nodes/wire"
 )
 
-func TestScripts(t *testing.T) {
-	system := System()
-	system.Bodies = append(system.Bodies, wire.Error{})
-	nodestest.Run(t, system, "testdata")
-}
+func TestScripts(t *testing.T) { nodestest.Run(t, System(), "testdata") }

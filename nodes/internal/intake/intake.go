@@ -24,6 +24,19 @@ func Malformed(format string, args ...any) wire.Error {
 	return wire.Error{Code: wire.Malformed, Text: fmt.Sprintf(format, args...)}
 }
 
+// Length returns the refusal of a request whose field has a text of more than limit bytes, or nil.
+func Length(field string, limit int, texts ...string) (refusal any) {
+	for _, text := range texts {
+		if len(text) > limit {
+			return Malformed("the field %s has %d bytes, but the limit is %d", field, len(text), limit)
+		}
+	}
+	return nil
+}
+
+// Names is [Length] with the limit NameBytes.
+func Names(field string, names ...string) (refusal any) { return Length(field, NameBytes, names...) }
+
 // Limits has the maximum number of bytes of string fields, by JSON name. Other strings may have NameBytes.
 type Limits map[string]int
 
@@ -43,10 +56,8 @@ func (l Limits) Check(request any) (refusal any) {
 		if len(texts) > ListElements {
 			return Malformed("the field %s has %d elements, but the limit is %d", name, len(texts), ListElements)
 		}
-		for _, text := range texts {
-			if limit := cmp.Or(l[name], NameBytes); len(text) > limit {
-				return Malformed("the field %s has %d bytes, but the limit is %d", name, len(text), limit)
-			}
+		if refusal := Length(name, cmp.Or(l[name], NameBytes), texts...); refusal != nil {
+			return refusal
 		}
 	}
 	return nil
