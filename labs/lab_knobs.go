@@ -118,6 +118,17 @@ func (lab Lab) tuned(t nodes.Topology, s Settings) (nodes.Topology, error) {
 	return lab.System.Tuned(t, values)
 }
 
+// withRunDefaults returns t with a value for each knob that a real node would otherwise set to its Knob.Operated.
+func (lab Lab) withRunDefaults(t nodes.Topology) nodes.Topology {
+	pinned := lab.System.Operated(t)
+	for _, k := range lab.System.Knobs {
+		if k.Operated != 0 {
+			pinned.Knobs[k.Name] = int64(k.Duration(t))
+		}
+	}
+	return pinned
+}
+
 // shared returns a Run that holds only the configuration common to all seeds, with no history and no random knob
 // values. A multi-seed run takes its guarantee statements from this Run, so that they do not show bounds specific to
 // one seed.

@@ -117,6 +117,9 @@ func (o Options) spec(lab Lab, t nodes.Topology, observer nodes.Observer) nodes.
 	if o.thirdParty() && len(lab.Protocol) > 0 {
 		lab.System.CheckReply = lab.replyCheck()
 	}
+	if o.Real {
+		t = lab.withRunDefaults(t)
+	}
 	return nodes.Spec{
 		System: lab.System, Bug: o.Bug, Topology: t, Seed: o.Seed, Observer: observer, Recode: o.Recode,
 		Program: o.Program, Settings: o.Settings.Map(), DiskModel: o.DiskModel, Clocks: lab.skewsClocks(t, o),

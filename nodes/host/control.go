@@ -93,7 +93,7 @@ func (h *Host) init(a arrival, b Init) {
 }
 
 func (h *Host) prepare(b Init) (boots uint64, err error) {
-	h.topology = topologyOf(b)
+	h.topology = h.cfg.System.Operated(topologyOf(b))
 	h.members = map[nodes.ID]bool{}
 	for _, m := range h.topology.Members {
 		h.members[m.ID] = true

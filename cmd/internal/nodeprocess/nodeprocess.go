@@ -110,7 +110,6 @@ func (o Options) initMessage(lab labs.Lab, port string) (*host.Init, error) {
 	if _, known := lab.System.Bug(o.bug); o.bug != "" && !known {
 		return nil, usage.Errorf("%s has no bug %q", lab.Name, o.bug)
 	}
-	topology = lab.System.Operated(topology)
 	addresses := map[nodes.ID]string{}
 	for _, id := range topology.IDs() {
 		addresses[id] = net.JoinHostPort(string(id), port)
