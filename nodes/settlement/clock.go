@@ -56,6 +56,7 @@ func (l *leader) ledgerTime(env nodes.Env) int64 {
 // stamp sets the times of a command.
 func (l *leader) stamp(env nodes.Env, c *command) {
 	c.Now = l.ledgerTime(env)
+	c.KeyPeriod = int64(l.tuning.keyPeriod())
 	if l.bug != wallClockPeriods {
 		c.Offsets = &offsets{Downtime: l.downtime, Skew: c.Now - env.Now().UnixNano()}
 	}

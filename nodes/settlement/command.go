@@ -42,6 +42,8 @@ type command struct {
 	Balances []SavedBalance
 
 	Unconfirmed []string
+
+	KeyPeriod int64 // nanoseconds for which payments that end in this command are kept; 0 means idempotency-window
 }
 
 type deed uint8
@@ -69,8 +71,9 @@ const (
 
 // The flags in a command's first octet.
 const (
-	hasOffsets = 0x80
-	isStrict   = 0x40
+	hasOffsets   = 0x80
+	isStrict     = 0x40
+	hasKeyPeriod = 0x20
 )
 
 func (c *command) pack(p *pack.Pack) {
@@ -81,12 +84,18 @@ func (c *command) pack(p *pack.Pack) {
 	if c.Strict {
 		first |= isStrict
 	}
+	if c.KeyPeriod != 0 {
+		first |= hasKeyPeriod
+	}
 	p.Octet(&first)
-	c.Do = deed(first &^ (hasOffsets | isStrict))
+	c.Do = deed(first &^ (hasOffsets | isStrict | hasKeyPeriod))
 	c.Strict = first&isStrict != 0
 	p.Signed(&c.Now)
 	if first&hasOffsets != 0 {
 		pack.Optional(p, &c.Offsets, (*offsets).pack)
+	}
+	if first&hasKeyPeriod != 0 {
+		p.Signed(&c.KeyPeriod)
 	}
 	p.Text(&c.Payment)
 	switch c.Do {

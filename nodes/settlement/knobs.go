@@ -102,5 +102,15 @@ func TuningOf(t nodes.Topology) Tuning {
 	}
 }
 
+// keyPeriod returns the retention period if it extends the default idempotency window, and otherwise 0. A receipt is
+// found by its key, so the key must last as long as the entry. Commands carry the period, so that a change of the knob
+// does not change how a log replays.
+func (t *Tuning) keyPeriod() time.Duration {
+	if t.KeyWindow == Retention && t.RetentionPeriod > t.KeyWindow {
+		return t.RetentionPeriod
+	}
+	return 0
+}
+
 // ticks returns the number of whole ticks in d, and at least 1.
 func ticks(d time.Duration) int { return max(1, int(d/replicated.TickInterval)) }

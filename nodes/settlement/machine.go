@@ -56,6 +56,8 @@ type machine struct {
 	strict bool   // that command is Strict
 	lead   *leader
 
+	keyPeriod time.Duration // of the command that is being applied
+
 	writing Entry // the argument of write, which would otherwise be allocated for each entry
 }
 
@@ -132,6 +134,7 @@ func (m *machine) Do(env nodes.Env, request any) (answer any) {
 		return Refused{Why: why}
 	}
 	m.strict = c.Strict
+	m.keyPeriod = time.Duration(c.KeyPeriod)
 	m.now = max(m.now, c.Now)
 	if c.Offsets != nil {
 		m.offsets = *c.Offsets
@@ -266,7 +269,7 @@ func (m *machine) later(period time.Duration, what byte, name string) {
 
 // retireKey schedules a key, and its payment, to be forgotten when the idempotency window has passed.
 func (m *machine) retireKey(name string) {
-	window := m.tuning.KeyWindow
+	window := max(m.tuning.KeyWindow, m.keyPeriod)
 	if m.bug == idemExpiresEarly {
 		window -= window / 10
 	}

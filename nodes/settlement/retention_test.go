@@ -106,3 +106,33 @@ func TestAuditedShardCompactsOnlyExportedEntries(t *testing.T) {
 		}
 	}
 }
+
+type stoppedClock struct{ *desk }
+
+func (stoppedClock) Now() time.Time { return time.Unix(0, 0) }
+
+func TestOperatedLedgerKeepsKeysForADay(t *testing.T) {
+	shard := NewLayout(System().Operated(clouds())).Shard("EU1")
+	for name, c := range map[string]struct {
+		stamped bool
+		period  time.Duration
+	}{"new log": {true, 24 * time.Hour}, "log of an earlier version": {false, Retention}} {
+		m, env := newMachine("", shard), newDesk()
+		var stamp command
+		if c.stamped {
+			(&leader{machine: m}).stamp(stoppedClock{env}, &stamp)
+		}
+		do := func(at time.Duration, next command) {
+			next.Now, next.KeyPeriod = 1+int64(at), stamp.KeyPeriod
+			m.Do(env, decodeCommand(next.encode()))
+		}
+		do(0, command{Do: accept, Client: "EU1/c", Key: "k", From: "EU1/@issue/EUR", To: "EU1/a/EUR", Amount: 1, Within: 9})
+		do(0, command{Do: screen, Payment: "EU1-0", Region: "EU", Verdict: Allow})
+		for _, at := range []time.Duration{c.period, c.period + 1} {
+			do(at, command{Do: forget})
+			if _, kept := m.receipt(env, GetReceipt{Client: "EU1/c", Key: "k"}).(Receipt); kept != (at == c.period) {
+				t.Errorf("%s: after %v, a receipt is served: %v", name, at, kept)
+			}
+		}
+	}
+}
