@@ -48,3 +48,5 @@ func TestRunsReachEveryProbe(t *testing.T) {
 		"replicated: a replica was given the state of the others": "nothing changes a replica's memory",
 	})
 }
+
+func FuzzRequests(f *testing.F) { trial.Requests(f) }

@@ -71,5 +71,3 @@ func TestRequestNamesDoNotCollide(t *testing.T) {
 	}
 	requesttest.Want[identity.SamlOk](c, identity.Rotate{Org: "C", ID: "1"}, samlRequest("rotate", "1"))
 }
-
-func FuzzRequests(f *testing.F) { trial.Requests(f) }

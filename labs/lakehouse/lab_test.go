@@ -27,3 +27,5 @@ func TestGuaranteesHoldUnderFaults(t *testing.T) {
 func TestTheSameSeedGivesTheSameBytes(t *testing.T) {
 	trial.Repeats(t, labs.Options{Seed: 7, Time: 30 * time.Second, Nemesis: []string{"partition:region", "power-loss", "ops", "wipe"}}, "lakehouse: a table had moved on")
 }
+
+func FuzzRequests(f *testing.F) { trial.Requests(f) }

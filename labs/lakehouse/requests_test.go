@@ -13,8 +13,6 @@ import (
 	"faultlab/nodes/wire"
 )
 
-func FuzzRequests(f *testing.F) { trial.Requests(f) }
-
 func salesIn(id, city string, n int) lakehouse.Append {
 	row := []lakehouse.Value{"1", "1", lakehouse.Text(city), "2.5"}
 	all := slices.Repeat([][]lakehouse.Value{row}, n)
