@@ -20,8 +20,8 @@ const (
 	ordinaryRequests = 20 // that are sent before the restart, and again after it
 
 	step           = 10 * time.Millisecond
-	settleTime     = 6 * time.Second // for elections and background work
-	replyTimeout   = 10 * time.Second
+	settleTime     = 6 * time.Second  // for elections and background work
+	replyTimeout   = 15 * time.Second // a long poll may take 10 s
 	retryInterval  = 100 * time.Millisecond
 	outcomeTimeout = 30 * time.Second
 )
