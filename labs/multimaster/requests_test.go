@@ -146,12 +146,35 @@ func (s *state) apply(t mm.Txn, reply any) error {
 // A model compares the store with a sequential one. Admin requests must not change any data.
 type model struct {
 	state
-	nodes  []nodes.ID
-	layout *mm.Layout
-	number uint64 // of the model's own last transaction
+	nodes   []nodes.ID
+	layout  *mm.Layout
+	number  uint64 // of the model's own last transaction
+	largest int64  // the largest amount that it has transferred
 }
 
+// Step also takes the round's largest integer as an amount: it deposits that in two accounts, and transfers it from one
+// to the other. The generated transfers seldom meet accounts that hold money.
 func (m *model) Step(round []requestfuzz.Exchange, send requestfuzz.Send) error {
+	amount := m.largest
+	for _, x := range round {
+		t, _ := x.Request.(mm.Txn)
+		for _, op := range t.Ops {
+			amount = max(amount, op.Value, op.Old, op.Low, op.High)
+		}
+	}
+	if err := m.explain(round, send); err != nil || amount == m.largest {
+		return err
+	}
+	m.largest = amount
+	ranges := m.layout.Ranges
+	from, to := ranges[0].Name+"/payer", ranges[int(m.number)%len(ranges)].Name+"/payee"
+	x := m.submit(send, mm.Op{F: mm.Write, Key: from, Value: amount}, mm.Op{F: mm.Write, Key: to, Value: amount},
+		mm.Op{F: mm.Transfer, Key: from, To: to, Value: amount})
+	return m.explain([]requestfuzz.Exchange{x}, send)
+}
+
+// explain applies a round in an order that agrees with its replies, and with the values of the keys that it writes.
+func (m *model) explain(round []requestfuzz.Exchange, send requestfuzz.Send) error {
 	named := cells{}
 	for _, x := range round {
 		t, _ := x.Request.(mm.Txn)
@@ -184,12 +207,17 @@ func (m *model) Step(round []requestfuzz.Exchange, send requestfuzz.Send) error 
 	return err
 }
 
-// commit runs a transaction of the model's own. It tries again after an abort, which a move or a split may cause.
+// submit sends a transaction of the model's own.
+func (m *model) submit(send requestfuzz.Send, ops ...mm.Op) requestfuzz.Exchange {
+	m.number++
+	return send(m.nodes[int(m.number)%len(m.nodes)], mm.Txn{Session: "the model", Number: m.number, Ops: ops})
+}
+
+// commit submits a transaction, and tries again after an abort, which a move or a split may cause.
 func (m *model) commit(send requestfuzz.Send, ops []mm.Op) ([]mm.Result, error) {
 	var reply any
 	for range 3 {
-		m.number++
-		reply = send(m.nodes[int(m.number)%len(m.nodes)], mm.Txn{Session: "the model", Number: m.number, Ops: ops}).Reply
+		reply = m.submit(send, ops...).Reply
 		if ok, is := reply.(mm.TxnOK); is {
 			return ok.Results, nil
 		}
@@ -237,7 +265,8 @@ func (m *model) verifyAnalytics(send requestfuzz.Send) error {
 	var scan mm.Scanned
 	var err error
 	for range 20 { // the replica may lag by some watermarks
-		scan, _ = send(replica, mm.Scan{Spans: everything, Limit: len(m.cells) + 1, After: scan.Watermark + 1}).Reply.(mm.Scanned)
+		next := mm.Scan{Spans: everything, Limit: len(m.cells) + 1, After: scan.Watermark + 1}
+		scan, _ = send(replica, next).Reply.(mm.Scanned)
 		read := cells{}
 		for _, r := range slices.Concat(scan.Pages...) {
 			read[r.Key] = r
