@@ -119,6 +119,9 @@ func (w *workload) orders(c *labs.Client) (list []order) {
 		second,
 		order{body: mm.Split{At: here.Name + "/" + memoryKind}, to: routers},
 		order{body: mm.MoveRange{Range: key, To: there.Name}, to: routers},
+	)
+	list = append(list, w.readAtOldOwner(c, here.Name)...)
+	list = append(list,
 		second, // a retry: the stored reply moved with the range
 		order{body: mm.MoveRange{Range: key, To: here.Name}, to: routers},
 		order{body: mm.Fence{Range: key}, to: routers},

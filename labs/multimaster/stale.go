@@ -29,6 +29,25 @@ func (w *workload) staleOrders(c *labs.Client) []order {
 	}
 }
 
+// readAtOldOwner returns the orders that append to a list in a local range that has just moved, and then read the list
+// through another region. The router there has seldom heard of the move.
+func (w *workload) readAtOldOwner(c *labs.Client, rng string) []order {
+	if w.foreign {
+		return nil
+	}
+	list := key(rng, staleKind, 1)
+	remote := w.members[w.regions[(slices.Index(w.regions, c.Region)+1)%len(w.regions)]]
+	txn := func(number uint64, op mm.Op) mm.Txn {
+		return mm.Txn{Session: operatorSession + " moved", Number: number, Ops: []mm.Op{op}}
+	}
+	w.raced = append(w.raced, list)
+	w.value++
+	return []order{
+		{body: txn(1, mm.Op{F: mm.Append, Key: list, Value: w.value}), to: w.members[c.Region], once: true},
+		{body: txn(2, mm.Op{F: mm.Read, Key: list}), to: remote[:1], once: true},
+	}
+}
+
 // race generates a transaction on the list that the operator is splitting off or moving, and addresses it to the old
 // owner. ok is false if no such order is in flight, and for half of the requests while one is.
 func (w *workload) race(c *labs.Client) (r labs.Request, ok bool) {
