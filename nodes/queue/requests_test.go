@@ -167,6 +167,16 @@ func TestImpossibleRequestsAreRefused(t *testing.T) {
 	expect[SendOK](w, "A", anonymous(long[1:], 1<<62, strings.Repeat("v", 1<<20), ""))
 }
 
+func TestMissingShardIsRefusedLikeImpossibleShard(t *testing.T) {
+	w := newWorld(t, "", 2)
+	want := expect[Refused](w, "A", Read{Shard: Shard{"A/0000-3fff", 0}})
+	for _, request := range []any{Poll{Home: "A"}, Commit{Home: "A"}, Read{}} {
+		if got := expect[Refused](w, "A", request); got != want {
+			t.Errorf("a %T got %v, want %v", request, got, want)
+		}
+	}
+}
+
 func TestSplitsAndMergesStopAtLastEpoch(t *testing.T) {
 	w := &world{t: t, reached: map[string]int{}, sums: map[Cursor]uint64{}}
 	w.top.Members = []nodes.Member{{ID: "a1", Region: "A"}}

@@ -82,9 +82,12 @@ func (n *node) accept(env nodes.Env, from nodes.ID, body any) {
 	default:
 		return
 	}
-	if r.shard != (Shard{}) && !r.shard.possible() {
-		env.Send(from, Refused{Why: "there is no such shard; describe lists the ranges and epochs"})
-		return
+	switch body.(type) {
+	case Poll, Commit, Read, Flip:
+		if !r.shard.possible() {
+			env.Send(from, Refused{Why: "there is no such shard; describe lists the ranges and epochs"})
+			return
+		}
 	}
 	if n.atlas[r.home] == nil {
 		env.Send(from, Refused{Why: "there is no such keyspace"})
