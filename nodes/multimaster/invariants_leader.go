@@ -39,7 +39,9 @@ func (m *machine) checkResolved(c *command, before memory) {
 	}
 	sessionBehind := s.prepared < c.ID.Number || s.prepared == c.ID.Number && s.attempt < c.Attempt
 	// In the log of an earlier release, another transaction with the same ID may have released a committed part.
-	markBehind := c.Checked && c.Commit && m.mark+1 < c.Mark
+	// The coordinator may resend that commit after the upgrade.
+	old := !c.Checked || before.prepared >= c.ID.Number && before.Coordinator == ""
+	markBehind := !old && c.Commit && m.mark+1 < c.Mark
 	if sessionBehind || markBehind {
 		m.broken("attempt %d of %v was resolved at mark %d, but its session is at attempt %d of transaction %d and "+
 			"the range at mark %d", c.Attempt, c.ID, c.Mark, s.attempt, s.prepared, m.mark)

@@ -84,7 +84,10 @@ func (n *node) order(env nodes.Env, client nodes.ID, asked any, o Order) {
 	w := &way{n: n, key: o.Key}
 	n.groups.Seek(env, w, o, answering(client, func(env nodes.Env, answer any) {
 		_, fence := asked.(Fence)
+		_, refused := answer.(replicated.Refused)
 		switch a, answered := answer.(Ordered); {
+		case refused:
+			env.Send(client, answer)
 		case !answered:
 			env.Send(client, NotYet{Why: "range " + w.to().Name + " did not answer in time: perhaps no majority of its group is in reach"})
 		case !a.Done:

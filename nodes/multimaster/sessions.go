@@ -13,10 +13,12 @@ import (
 // range admits one transaction per ID, and recognizes its retries by a fingerprint of the steps. An ID and a
 // coordinator therefore identify a transaction at its participants.
 
-// A range keeps this many earlier transactions of each session, and the replies of the latest of them.
+// A range keeps this many earlier transactions of each session, and the replies of the latest of them. Snapshots and
+// moves carry these replies, so a large one is kept only until the session's next transaction.
 const (
 	fingerprintsKept = 256
 	repliesKept      = 16
+	replyKeptMax     = 16 << 10 // bytes; see resultSize
 )
 
 // A memory is the state that a range keeps for a session, besides the number of the last transaction admitted here.
@@ -92,12 +94,20 @@ func advance(s *session, c *command) {
 	case u.Fingerprint == 0:
 		u.Forgotten = s.Number
 	default:
-		u.push(admitted{Number: s.Number, Fingerprint: u.Fingerprint, Reply: s.Answer.reply})
+		u.push(admitted{Number: s.Number, Fingerprint: u.Fingerprint, Reply: ifSmall(s.Answer.reply)})
 	}
 	if c.Checked {
 		u.Fingerprint = fingerprint(c.Ops)
 	}
 	s.Number, s.Answer.reply = c.ID.Number, nil
+}
+
+// ifSmall returns r, or nil if r is too large to keep for an earlier transaction.
+func ifSmall(r *Reply) *Reply {
+	if r == nil || totalSize(r.Results) > replyKeptMax {
+		return nil
+	}
+	return r
 }
 
 // push appends a transaction to Earlier, and drops the reply and the transaction that have become too old.
@@ -125,7 +135,7 @@ func (m *machine) answer(env nodes.Env, id ID, ops []Op, r Reply) {
 	if s := m.sessions.Of(id.Session); s.Number == id.Number {
 		s.Answer.reply = &r
 	} else if a := s.Answer.find(id.Number); a != nil {
-		a.Reply = &r
+		a.Reply = ifSmall(&r)
 	}
 	m.lead.reply(env, id, ops, r)
 }

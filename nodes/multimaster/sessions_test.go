@@ -153,3 +153,32 @@ func TestOldLogAndOldSnapshotGiveStateThatClientsSaw(t *testing.T) {
 		t.Error("the replicas differ")
 	}
 }
+
+func TestCommitOfPartLostInOldLogCanBeResent(t *testing.T) {
+	env := newPaper()
+	m := newReplica(env)
+	for i, c := range []command{
+		{Kind: prepare, Coordinator: "S1", Ops: appends(1, "A1/k")},
+		{Kind: resolve, Coordinator: "S2"},
+		{Kind: resolve, Coordinator: "S1", Commit: true, Mark: 9},
+		{Kind: resolve, Coordinator: "S1", Commit: true, Mark: 9, Checked: true},
+	} {
+		c.ID, c.Attempt = ID{"s", 1}, 1
+		apply(env, m, uint64(2+i), &c)
+	}
+	defer func() {
+		if recover() == nil {
+			t.Error("a new commit without a part broke no invariant")
+		}
+	}()
+	apply(env, m, 6, &command{Kind: resolve, ID: ID{"s", 2}, Coordinator: "S1", Commit: true, Mark: 9, Checked: true})
+}
+
+func TestLargeReplyIsKeptOnlyUntilNextTransaction(t *testing.T) {
+	w := newWorld(t, "")
+	large := w.txn(append(slices.Repeat(appends(1, "A1/l"), replyKeptMax/4), Op{F: Read, Key: "A1/l"})...)
+	w.expect("a1", large, TxnOK{})
+	w.expect("a1", large, TxnOK{})
+	w.expect("a1", w.txn(appends(2, "A1/l")...), TxnOK{})
+	w.expect("a1", large, wire.Timeout)
+}

@@ -36,6 +36,13 @@ func resultSize(list []int64, rows []Row) int {
 	return size
 }
 
+func totalSize(results []Result) (size int) {
+	for i := range results {
+		size += resultSize(results[i].List, results[i].Rows)
+	}
+	return size
+}
+
 // validate is [replicated.Design.Validate].
 func validate(n *replicated.Node, _ nodes.Topology, request any) (refusal any) {
 	l := n.Beside().(*node).layout

@@ -184,3 +184,29 @@ func TestRemovedMembersReferSendersToLeader(t *testing.T) {
 		}
 	}
 }
+
+func TestRangeTooLargeToMoveKeepsServing(t *testing.T) {
+	w := newWorld(t, "")
+	w.expect("a1", w.txn(slices.Repeat(appends(math.MaxInt64, "A1/l"), stepsMax)...), TxnOK{})
+	ops := append(appends(1, "A1/k"), slices.Repeat([]Op{{F: Read, Key: "A1/l"}}, 50)...)
+	for session := range moveMax/resultsMax + 1 { // each session stores its reply
+		w.expect("a1", Txn{fmt.Sprint(session), 1, ops}, TxnOK{})
+	}
+	w.expect("b1", MoveRange{"A1", "A2"}, replicated.Refused{})
+	w.expect("a1", w.txn(appends(2, "A1/k")...), TxnOK{})
+}
+
+func TestRemovedMemberFollowsLaterLeaders(t *testing.T) {
+	w := newWorld(t, "")
+	for _, order := range []any{Lead{"B1", "b1"}, Members{Group: "B1", Out: []nodes.ID{"b3"}}, Lead{"B1", "b2"}} {
+		for range 5 {
+			w.call("b1", order)
+			w.run(200 * time.Millisecond)
+		}
+		w.expect("b1", order, Done{})
+	}
+	for range 6 { // under several coordinators
+		w.expect("b3", w.txn(appends(1, "B1/k", "B2/k")...), TxnOK{})
+		w.expect("b3", w.txn(appends(1, "A1/k", "B1/k")...), TxnOK{})
+	}
+}
