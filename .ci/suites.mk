@@ -2,6 +2,8 @@
 #
 # make test-builds         the tests that compile programs, grade submissions or start a browser
 # make test-designs        all designs under every fault, with their known bugs and probes
+# make test-requests       unusual requests for all designs; TIME=2m adds fresh seeds, PKG=./labs/queue chooses a design
+# make regress             the regression files of the designs' fixed bugs
 # make lint-python         mypy and flake8 on the Python client helper, labs/examples and the course
 # make test-real           the tests that run nodes as processes in real time; other work must have a low priority
 # make test-manual         every command of the manual, and the other end-to-end tests of the program
@@ -34,7 +36,7 @@
 #                          LAB=queue NUMBER=40 SEED=1 SEEDS=3 NEMESIS=all TIME=1m AT=FILE:LINE ASSERTIONS=true
 # make cross               ./lab for other systems, as lab-OS-ARCH, and go vet of all code and tests for those systems
 
-.PHONY: lint-python test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 \
+.PHONY: test-requests regress lint-python test-builds test-designs test-real test-race test-manual test-prefixes test-disks test-arm64 \
 	test-slow test-subjects test-paths test-go-modules test-docker test-docker-brief test-examples test-servers track-record \
 	test-regressions test-projects test-glomers test-sweeps test-bugbench test-toolchains test-cross test-track-record \
 	test-builds-brief test-manual-brief test-race-brief test-rest cpu-times bench bench-bugs mutants cross
@@ -76,6 +78,15 @@ test-builds-brief:
 test-designs:
 	$(LONG) $(DESIGNS) $(MAIN) -reached 60
 	LAB_PLAYGROUND=1 $(LONG) ./labs/serve -run 'EveryKnownBug|EveryPhase|EveryRequest'
+
+# requests_test.go has a design's fuzz target or its tests of single requests.
+REQUESTS = FuzzRequests $(shell sed -nE 's/^func (Test[A-Za-z0-9]*).*/\1/p' $(DESIGNS:=/requests_test.go))
+
+test-requests:
+	LAB_REQUESTS=$(TIME) $(if $(TIME),$(LONG),$(TEST)) -run '$(call exactly,$(REQUESTS))' $(or $(PKG),$(MAIN) $(DESIGNS))
+
+regress: lab
+	./lab regress labs/*/regressions
 
 test-real:
 	$(TEST) $(REAL)
