@@ -38,6 +38,7 @@ const protocolIntro = "## The cluster\n\n" +
 	"A shard compacts a full segment of 256 entries to their hashes once it is 20 s old (the knob `retention-period`), but keeps the\n" +
 	"last two full segments (`kept-segments`). A compacted entry cannot be read, but [`get_proof`](#get_proof) still proves it. If a\n" +
 	"region's rules have `audited`, its shards keep every entry until an auditor [confirms its export](#confirm_export).\n\n" +
+	"Outside a run, real nodes keep entries and idempotency keys for 24 hours by default.\n\n" +
 	"lab does not send `set_rules`, `get_proof` or `confirm_export` to your own nodes, and they need not compact automatically.\n\n" +
 	"## Hashes and signatures\n\n" +
 	"Hashes and signatures are computed over a canonical encoding, in which no field is omitted. An unsigned integer is a varint,\n" +

@@ -37,8 +37,8 @@ object. GET /health reports that the node runs, even without a quorum. The statu
   200            success; a payment's state says whether money moved
   504            unknown outcome; the node waits 5 s, or as in ?timeout=20s
   409            the design refused the request
-  503            the node has not started, or is overloaded
-  400, 404, 405  invalid JSON, or an unknown field, type or method
+  503            the node has not started, is overloaded, or lags behind
+  400, 404, 405  an invalid request, or an unknown field, type or method
   403            the request is from a web page, or for a foreign domain name
   408, 413, 431  the request is too slow or too large
 
