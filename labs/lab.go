@@ -65,6 +65,8 @@ type Lab struct {
 	// FailureIsFinal means that each request has a unique id, and the system applies an id at most once. Failed then holds for
 	// all attempts of an operation, not only for the attempt that got the reply.
 	FailureIsFinal bool
+	// LacksID selects the requests to which FailureIsFinal does not apply. It may be nil.
+	LacksID func(request any) bool
 	// ChecksLateReplies makes the engine check the safety guarantees a second time, with each [history.LateReply] as the
 	// result of its operation.
 	ChecksLateReplies bool

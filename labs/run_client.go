@@ -274,7 +274,8 @@ func (c *client) answered(reply any, ok bool) {
 func (lab Lab) outcome(request, reply any, repeated bool) history.Outcome {
 	outcome := lab.classify(request, reply)
 	_, refused := reply.(wire.Error)
-	if outcome == history.Failed && repeated && (refused || !lab.FailureIsFinal) {
+	final := lab.FailureIsFinal && (lab.LacksID == nil || !lab.LacksID(request))
+	if outcome == history.Failed && repeated && (refused || !final) {
 		return history.Unknown // this attempt failed, but another one may take effect
 	}
 	return outcome

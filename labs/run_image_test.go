@@ -116,3 +116,16 @@ func TestLabMayTreatErrorReplyAsResult(t *testing.T) {
 		}
 	}
 }
+
+func TestFailureOfRetryIsFinalUnlessRequestLacksID(t *testing.T) {
+	lab := Lab{
+		Outcome:        func(_, _ any) history.Outcome { return history.Failed },
+		FailureIsFinal: true,
+		LacksID:        func(request any) bool { return request == "commit" },
+	}
+	for request, want := range map[string]history.Outcome{"send": history.Failed, "commit": history.Unknown} {
+		if got := lab.outcome(request, "refused", true); got != want {
+			t.Errorf("a retried %s has the outcome %s, want %s", request, got, want)
+		}
+	}
+}

@@ -72,7 +72,7 @@ func (j *judge) safety() []labs.Guarantee {
 					checker.Func(j.refusedAreAbsent),
 				},
 				Needs: []checker.Need{checker.Ops("refused sends", func(op *history.Op) bool {
-					return isSend(op) && rejected(op)
+					return isSend(op) && op.Outcome == history.Failed
 				}, 1)},
 			},
 		}, {

@@ -35,6 +35,9 @@ func Lab() labs.Lab {
 		Outcome:  outcome,
 		Writes:   func(op *history.Op) bool { return writeKinds(op) != nil },
 
+		FailureIsFinal: true, // a send is reported as failed only if its name was refused
+		LacksID:        func(request any) bool { _, commit := request.(q.Commit); return commit },
+
 		ChecksLateReplies: true,
 		ClientForms:       nemesis.ClientForms,
 
@@ -77,8 +80,8 @@ func ground(t nodes.Topology) nemesis.Ground {
 	return g
 }
 
-// outcome classifies the reply to one attempt. A failure is not final: an earlier attempt of a refused commit may have
-// preceded the newer generation.
+// outcome classifies the reply to one attempt. An earlier attempt of a refused commit may have preceded the newer
+// generation.
 func outcome(in, out any) history.Outcome {
 	if !answers(in, out) {
 		return history.Unknown
@@ -96,9 +99,4 @@ func outcome(in, out any) history.Outcome {
 		return history.Failed
 	}
 	return history.Unknown
-}
-
-// rejected reports whether an operation failed, or at least the attempt that got its reply.
-func rejected(op *history.Op) bool {
-	return op.Outcome == history.Failed || outcome(op.In, op.Out) == history.Failed
 }

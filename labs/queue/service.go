@@ -69,7 +69,7 @@ func (f *facts) markIdleReads(idle []bool) {
 			_, early := f.early(s, after+2, op.Return)
 			idle[i] = gone.First > after+1 && !early
 		}
-		if in, is := op.In.(q.Read); is && rejected(op) {
+		if in, is := op.In.(q.Read); is && op.Outcome == history.Failed {
 			idle[i] = idle[i] || f.removed(in.Shard, op.Return)
 		}
 		out, ok := records(op)
