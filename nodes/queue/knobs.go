@@ -19,11 +19,8 @@ var (
 		"interval at which a leader advances the replicated clock that measures retention and producer expiry")
 	dedupWindow = nodes.IntKnob("dedup-window", Window, 8, 256,
 		"recent sends of a producer whose offsets a shard remembers")
-	producerExpiry = nodes.Knob{
-		Name: "producer-expiry", IsDuration: true, Operated: 24 * time.Hour,
-		Default: int64(5 * time.Minute), Min: int64(25 * time.Second), Max: int64(10 * time.Minute),
-		About: "time without a send after which a shard forgets a producer",
-	}
+	producerExpiry = nodes.DurationKnob("producer-expiry", 5*time.Minute, 25*time.Second, 10*time.Minute,
+		"time without a send after which a shard forgets a producer")
 
 	splitRate = nodes.IntKnob("split-rate", 40, 10, 200,
 		"records per second above which a shard is hot")
@@ -106,23 +103,6 @@ func TuningOf(t nodes.Topology) Tuning {
 	u.MirrorLag = u.MirrorRetry + 2*max(u.MirrorInterval, mirrorSlack)
 	u.PromotionTimeout = max(2*u.TakeoverTimeout, u.MirrorLag+time.Second)
 	return u
-}
-
-// impliedExpiryMs returns the producer expiry for an [age] that states none. Earlier releases accepted no value above
-// the knob's Max, so under such a value their logs replay with the default.
-func (u *Tuning) impliedExpiryMs() int64 {
-	if u.statedExpiryMs() != 0 {
-		return time.Duration(producerExpiry.Default).Milliseconds()
-	}
-	return u.ProducerExpiry.Milliseconds()
-}
-
-// statedExpiryMs returns the producer expiry that a new [age] must state, or 0.
-func (u *Tuning) statedExpiryMs() int64 {
-	if u.ProducerExpiry > time.Duration(producerExpiry.Max) {
-		return u.ProducerExpiry.Milliseconds()
-	}
-	return 0
 }
 
 func roundUp(d, unit time.Duration) time.Duration { return (d + unit - 1) / unit * unit }

@@ -219,26 +219,12 @@ func (m *machine) elsewhere(home string, hash uint16) Elsewhere {
 type age struct {
 	Ms     int64
 	Copied []Cursor
-
-	ExpiryMs int64 // of producers; 0 means Tuning.impliedExpiryMs
 }
-
-// hasExpiry is encoded in the place of Ms if ExpiryMs and Ms follow.
-const hasExpiry = -1 << 63
 
 func (*age) kind() kind { return ageKind }
 
 func (c *age) pack(p *pack.Pack) {
-	first := c.Ms
-	if c.ExpiryMs != 0 {
-		first = hasExpiry
-	}
-	if p.Signed(&first); first == hasExpiry {
-		p.Signed(&c.ExpiryMs)
-		p.Signed(&c.Ms)
-	} else {
-		c.Ms = first
-	}
+	p.Signed(&c.Ms)
 	pack.List(p, &c.Copied, (*Cursor).pack)
 }
 
@@ -256,7 +242,7 @@ func (c *age) apply(env nodes.Env, m *machine) any {
 		}
 	}
 	for _, s := range m.list {
-		if s.forget(m.clock - max(c.ExpiryMs, m.tuning.impliedExpiryMs())) {
+		if s.forget(m.clock - m.tuning.ProducerExpiry.Milliseconds()) {
 			env.Reached("queue: a producer expired")
 		}
 		if m.regime(s.home).Region == m.Region { // a mirror drops records when its origin does
