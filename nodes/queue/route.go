@@ -6,6 +6,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/replicated"
+	"faultlab/nodes/wire"
 )
 
 // patience returns a node's retry timeout and total timeout for a request. A poll gets longer ones, because it may wait for
@@ -114,7 +115,11 @@ func (n *node) tell(env nodes.Env, client nodes.ID, request, answer any) {
 		if none || answer == nil {
 			answer = NotYet{Why: "no leader has answered"}
 		}
-	case Poll, Read, Effects, Join, Leave:
+	case Join, Leave:
+		if answer == nil {
+			answer = wire.Error{Code: wire.Timeout, Text: "the coordinator did not answer in time"}
+		}
+	case Poll, Read, Effects:
 		if answer == nil {
 			answer = NotNow{Why: "no leader has taken it"}
 		}
@@ -127,7 +132,7 @@ func (n *node) tell(env nodes.Env, client nodes.ID, request, answer any) {
 // changes reports whether a request may have a lasting effect.
 func changes(request any) bool {
 	switch request.(type) {
-	case Poll, Read, Effects, Join, Leave:
+	case Poll, Read, Effects:
 		return false
 	}
 	return true
