@@ -29,7 +29,8 @@ const meterKey = "meter"
 func meterOf(thread *starlark.Thread) *meter { return thread.Local(meterKey).(*meter) }
 
 func (m *meter) charge(work int) error {
-	if m.work += work; m.work > maxCallWork {
+	m.work += work
+	if m.work > maxCallWork {
 		return ErrTooMuchWork
 	}
 	return nil
@@ -238,7 +239,8 @@ func ownSize(v starlark.Value) int {
 	case starlark.Iterable:
 		size := 0
 		for range starlark.Elements(v) {
-			if size += elementSize; size > maxCallWork {
+			size += elementSize
+			if size > maxCallWork {
 				break
 			}
 		}
@@ -250,7 +252,8 @@ func ownSize(v starlark.Value) int {
 // freezable reports whether Freeze can visit all that a value refers to within the limit. Freeze visits a list or a
 // dict once, but a tuple or a function each time that it occurs. *left is the number of visits that remain.
 func freezable(v starlark.Value, seen map[starlark.Value]bool, left *int, depth int) bool {
-	if *left--; *left < 0 || depth > maxNesting {
+	*left--
+	if *left < 0 || depth > maxNesting {
 		return false
 	}
 	var parts []starlark.Value
@@ -288,7 +291,8 @@ func deepSize(v starlark.Value) int { return min(addSize(0, v, 0), tooMuch) }
 
 func addSize(size int, v starlark.Value, depth int) int {
 	own := ownSize(v)
-	if size += own; size > maxCallWork || depth > maxNesting {
+	size += own
+	if size > maxCallWork || depth > maxNesting {
 		return tooMuch
 	}
 	var items starlark.Indexable
@@ -310,7 +314,8 @@ func addSize(size int, v starlark.Value, depth int) int {
 		}
 	case *starlark.Set:
 		for item := range v.Elements() {
-			if size = addSize(size, item, depth+1); size > maxCallWork {
+			size = addSize(size, item, depth+1)
+			if size > maxCallWork {
 				break
 			}
 		}

@@ -138,7 +138,8 @@ func (m *model) verifyRecords(s q.State, ask func(any) any) error {
 			continue
 		}
 		for _, r := range reply.(q.Records).Records {
-			if after++; r != want[after] {
+			after++
+			if r != want[after] {
 				return fmt.Errorf("offset %d does not hold the acknowledged record", after)
 			}
 		}

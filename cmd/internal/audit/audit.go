@@ -69,7 +69,8 @@ func (j Job) Run(ctx context.Context, out io.Writer) error {
 			return err
 		}
 	}
-	if log, err = j.currentLog(ctx); err != nil {
+	log, err = j.currentLog(ctx)
+	if err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "%s has compacted %d of its %d entries\n", j.Shard, log.Base, log.Head.Size)

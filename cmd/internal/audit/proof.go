@@ -74,7 +74,8 @@ func (c claims) add(source string, p settlement.Proof, e settlement.Entry) error
 		middle := at.first + 1<<(bits.Len64(at.end-at.first-1)-1)
 		left, right := span{e.Shard, at.first, middle}, span{e.Shard, middle, at.end}
 		halves = append(halves, [2]span{left, right})
-		if at = left; e.Index >= middle {
+		at = left
+		if e.Index >= middle {
 			at = right
 		}
 	}
