@@ -26,7 +26,7 @@ var bugs = []nodes.Bug{
 		Name: staleEnactor,
 		About: "a placement plan's generation is checked when the plan is sent, but not when it is applied (AWS " +
 			"DynamoDB, October 2025)",
-		Refutes: []string{"H1"}, Nemesis: "slow", Seeds: 2,
+		Refutes: []string{"H1"}, Nemesis: "slow", Seeds: 4,
 	}, {
 		Name:    cleanerByAge,
 		About:   "placement plans are deleted by age, even if they are still in use (AWS DynamoDB, October 2025)",
