@@ -199,7 +199,8 @@ func (m *model) explain(round []requestfuzz.Exchange, send requestfuzz.Send) err
 				err = s.apply(t, x.Reply)
 			}
 		}
-		if err = cmp.Or(err, s.agree(read)); err == nil {
+		err = cmp.Or(err, s.agree(read))
+		if err == nil {
 			m.state = s
 			break
 		}
@@ -271,7 +272,8 @@ func (m *model) verifyAnalytics(send requestfuzz.Send) error {
 		for _, r := range slices.Concat(scan.Pages...) {
 			read[r.Key] = r
 		}
-		if err = m.agree(read); err == nil && read.agree(m.cells) == nil {
+		err = m.agree(read)
+		if err == nil && read.agree(m.cells) == nil {
 			return m.verifySum(send(replica, mm.Aggregate{Spans: everything}))
 		}
 	}
