@@ -37,7 +37,7 @@ type held struct {
 	mark     uint64
 	closed   uint64
 	whole    uint64 // versions below this mark are missing, because the range was copied in full
-	quiet    int    // intervals in a row without an answer
+	quiet    int    // intervals in a row without an answer from the owning group
 
 	asked nodes.ID // the node that got the last pull
 	sent  int      // pulls in this interval
@@ -175,10 +175,12 @@ func (n *node) onPulled(env nodes.Env, p Pulled) {
 	if c == nil {
 		return
 	}
-	c.quiet = 0
 	n.learn(p.Places...)
 	if p.Group != n.seat(p.Range).Group { // a member of both the old and the new owner sends no redirect
 		n.learn(Place{p.Range, p.Epoch, p.Group})
+	}
+	if p.Group == n.seat(p.Range).Group { // a removed member may answer from a former owner's copy for ever
+		c.quiet = 0
 	}
 	if p.Leader != "" {
 		n.groups.Heard(p.Group, p.Leader)

@@ -210,3 +210,23 @@ func TestRemovedMemberFollowsLaterLeaders(t *testing.T) {
 		w.expect("b3", w.txn(appends(1, "A1/k", "B1/k")...), TxnOK{})
 	}
 }
+
+func TestAnalyticsReplicaLeavesNodeWithFormerOwnersCopy(t *testing.T) {
+	w := newWorld(t, "")
+	removed := []nodes.ID{"a1"}
+	for _, order := range []any{Members{Group: "A1", Out: removed}, Members{Group: "A2", Out: removed}} {
+		for range 10 {
+			w.call("a2", order)
+			w.run(200 * time.Millisecond)
+		}
+		w.expect("a2", order, Done{})
+	}
+	w.expect("a2", MoveRange{"A1", "B1"}, Done{}) // so that no other range reveals the leader of group A1
+	w.expect("a2", MoveRange{"A2", "A1"}, Done{})
+	w.run(time.Second)
+	n := w.c.Node("c3").(*replicated.Node)
+	n.Heard("A1", "a1")
+	w.run(3 * time.Second)
+	now, _ := w.call("c3", Scan{}).(Scanned)
+	w.expect("c3", Scan{After: now.Watermark + 1}, Scanned{})
+}
