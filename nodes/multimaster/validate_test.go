@@ -225,7 +225,10 @@ func TestAnalyticsReplicaLeavesNodeWithFormerOwnersCopy(t *testing.T) {
 	w.expect("a2", MoveRange{"A2", "A1"}, Done{})
 	w.run(time.Second)
 	n := w.c.Node("c3").(*replicated.Node)
-	n.Heard("A1", "a1")
+	for range 10 { // outlasts the replies in flight
+		n.Heard("A1", "a1")
+		w.run(50 * time.Millisecond)
+	}
 	w.run(3 * time.Second)
 	now, _ := w.call("c3", Scan{}).(Scanned)
 	w.expect("c3", Scan{After: now.Watermark + 1}, Scanned{})
