@@ -98,6 +98,8 @@ type NotLeader struct {
 type Moved struct {
 	Places  []Place `json:"places"`
 	Request uint64  `json:"request,omitempty"` // Deprecated: replicated.Relayed has one.
+
+	Lacks string `json:"lacks,omitempty"` // the range of the two-phase commit message that the sender could not handle
 }
 
 // A Place is the group that owns a range in an epoch.

@@ -51,7 +51,10 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	case NotLeader:
 		n.notLeader(env, b)
 	case Moved:
-		n.moved(env, b)
+		if !n.moved(env, b) && n.layout.Range(b.Lacks) != nil && n.leaderOf(b.Lacks) == m.From {
+			n.doubt(b.Lacks) // the sender may have left the owning group before the range arrived
+			n.redirected(env, b.Lacks)
+		}
 	case Prepare:
 		n.heard(b.Coordinator, m.From)
 		if l := n.leading(env, m.From, b.Range); l != nil {
@@ -120,7 +123,9 @@ func (n *node) learn(places ...Place) (news bool) {
 func (n *node) leading(env nodes.Env, from nodes.ID, name string) *leader {
 	switch m := n.machine(name); {
 	case m == nil || m.stage != owned:
-		env.Send(from, n.elsewhere(name))
+		b := n.elsewhere(name)
+		b.Lacks = name
+		env.Send(from, b)
 	case m.lead == nil:
 		if id := n.referral(env, n.seat(name).Group); id != "" {
 			env.Send(from, NotLeader{Range: name, Leader: id})
@@ -144,12 +149,13 @@ func (n *node) referral(env nodes.Env, group string) nodes.ID {
 	return ""
 }
 
-// elsewhere returns the location of a range and of the ranges split off it.
+// elsewhere returns the location of a range and of the ranges split off it. For an unknown range, it describes the
+// range that once held its keys, whose children lead to it.
 func (n *node) elsewhere(name string) Moved {
-	if m := n.machine(name); m != nil {
+	r := n.seat(name)
+	if m := n.machine(r.Name); m != nil {
 		return Moved{Places: append([]Place{m.place()}, m.children...)}
 	}
-	r := n.seat(name)
 	return Moved{Places: []Place{{r.Name, r.Epoch, r.Group}}}
 }
 
@@ -176,14 +182,16 @@ func (n *node) notLeader(env nodes.Env, b NotLeader) {
 	n.redirected(env, b.Range)
 }
 
-// moved records the new locations of ranges, and resends unanswered messages there.
-func (n *node) moved(env nodes.Env, b Moved) {
-	if n.learn(b.Places...) {
-		for _, p := range b.Places {
-			n.redirected(env, p.Range)
-		}
-		n.sendPulls(env)
+// moved records the new locations of ranges, and resends unanswered messages there. It reports whether any was news.
+func (n *node) moved(env nodes.Env, b Moved) bool {
+	if !n.learn(b.Places...) {
+		return false
 	}
+	for _, p := range b.Places {
+		n.redirected(env, p.Range)
+	}
+	n.sendPulls(env)
+	return true
 }
 
 // redirected makes the leaders on this node resend their unanswered messages for the named range.
