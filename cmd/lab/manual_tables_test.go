@@ -139,6 +139,8 @@ var explained = []string{
 	"flag of `go test` | in `lab go test`",
 	"client | its files",
 	"cause | limit",
+	"design | refused",
+	"design | requests",
 	"fault | moment",
 	"`image` | source",
 	"failure | signature | example",
