@@ -92,6 +92,8 @@ type NotLeader struct {
 	Group   string   `json:"group,omitempty"`   // Deprecated: replicated.Relayed says who leads a group.
 	Leader  nodes.ID `json:"leader,omitempty"`  // as far as is known
 	Request uint64   `json:"request,omitempty"` // Deprecated: replicated.Relayed has one.
+
+	Place Place `json:"place,omitzero"` // of Range; the receiver may know only a former owner
 }
 
 // Moved is the reply to any request sent to the wrong range or group. It lists the current locations of ranges.
@@ -119,6 +121,8 @@ type Prepare struct {
 	Priority    int64  `json:"priority"` // its start time; an older transaction waits for a younger one, never the reverse
 	Keys        uint64 `json:"keys"`     // number of keys expected in the participant; if it holds fewer, it has been split
 	Ops         []Op   `json:"ops"`
+
+	Place Place `json:"place,omitzero"` // of Coordinator, so that the vote need not retrace its moves
 }
 
 // A Vote answers Prepare. Results are of the Ops that lie in the participant, zero for the others.

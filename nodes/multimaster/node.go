@@ -56,6 +56,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 			n.redirected(env, b.Lacks)
 		}
 	case Prepare:
+		n.learn(b.Place)
 		n.heard(b.Coordinator, m.From)
 		if l := n.leading(env, m.From, b.Range); l != nil {
 			l.askPrepare(env, b)
@@ -128,7 +129,7 @@ func (n *node) leading(env nodes.Env, from nodes.ID, name string) *leader {
 		env.Send(from, b)
 	case m.lead == nil:
 		if id := n.referral(env, n.seat(name).Group); id != "" {
-			env.Send(from, NotLeader{Range: name, Leader: id})
+			env.Send(from, NotLeader{Range: name, Leader: id, Place: m.place()})
 		}
 	default:
 		return m.lead
@@ -178,6 +179,7 @@ func (n *node) doubt(name string) { n.groups.Doubt(n.seat(name).Group) }
 
 // notLeader records the leader that b names, and resends unanswered messages to it.
 func (n *node) notLeader(env nodes.Env, b NotLeader) {
+	n.learn(b.Place)
 	n.heard(b.Range, b.Leader)
 	n.redirected(env, b.Range)
 }

@@ -52,3 +52,15 @@ func TestRestartedCoordinatorFindsSplitParticipants(t *testing.T) {
 	w.run(4 * time.Second)
 	w.expect("c1", w.txn(appends(2, "A1/z")...), TxnOK{})
 }
+
+func TestMemberOfBothOwnersRedirectsToNewOwner(t *testing.T) {
+	for _, moved := range []string{"A1", "A2"} { // the coordinator, and the other participant
+		w := newWorld(t, "")
+		w.complete(Lead{"A1", "a1"}, Lead{"A2", "a1"}, MoveRange{moved, "C1"}, Lead{"C1", "c3"})
+		w.call("a1", w.txn(appends(1, "A1/k", "A2/k")...))
+		w.complete(MoveRange{moved, "S3"}, Lead{"S3", "b3"})
+		w.run(time.Second)
+		w.c.Node("a1").(*replicated.Node).Heard("C1", "c3")
+		w.expect("b3", w.txn(appends(2, "A1/k", "A2/k")...), TxnOK{})
+	}
+}
