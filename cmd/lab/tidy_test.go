@@ -105,7 +105,6 @@ var harmless = map[string][]string{
 	"math/rand/v2": {"Rand", "New", "PCG", "NewPCG", "ChaCha8", "NewChaCha8"},
 	"sync":         {"OnceValue", "Pool"},
 	"runtime":      {"AddCleanup"},
-	"context":      {"Context", "Background"}, // for a library that polls one; neither has a deadline
 	"unsafe":       {"String", "SliceData"},
 }
 

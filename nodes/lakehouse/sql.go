@@ -1,13 +1,13 @@
 package lakehouse
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math"
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ncruces/go-sqlite3"
 )
@@ -103,11 +103,12 @@ var impure = []string{
 var total = []string{"coalesce", "ifnull", "length", "lower", "nullif", "round", "trim", "upper"}
 
 // A stepLimit interrupts a query after the same amount of work on every machine. SQLite calls Err once for each row of
-// the result, and once per 1000 instructions.
-type stepLimit struct {
-	context.Context
-	steps int
-}
+// the result, and once per 1000 instructions. The other methods only complete context.Context.
+type stepLimit struct{ steps int }
+
+func (*stepLimit) Deadline() (time.Time, bool) { return time.Time{}, false }
+func (*stepLimit) Done() <-chan struct{}       { return nil }
+func (*stepLimit) Value(any) any               { return nil }
 
 // Err counts a step, and returns an error beyond the limit.
 func (l *stepLimit) Err() error {
@@ -158,9 +159,9 @@ func (s *session) each(v *view, only, text string, row func(*sqlite3.Stmt) error
 
 // query answers a query. The error is why it cannot be answered.
 func (s *session) query(v *view, text string) (rows [][]Value, err error) {
-	db, limit := s.db, &stepLimit{Context: context.Background()}
-	db.SetInterrupt(limit)
-	defer db.SetInterrupt(limit.Context)
+	db, limit := s.db, &stepLimit{}
+	unlimited := db.SetInterrupt(limit)
+	defer db.SetInterrupt(unlimited)
 	size := 0
 	rows = [][]Value{}
 	err = s.each(v, "", text, func(stmt *sqlite3.Stmt) error {
