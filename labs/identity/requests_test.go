@@ -40,7 +40,8 @@ func TestInvalidUserIsRefused(t *testing.T) {
 func TestReusedJTIIsRefused(t *testing.T) {
 	c := requesttest.Start(t, Lab())
 	first, second := tokenRequest(c, "1"), tokenRequest(c, "1")
-	if requesttest.Want[identity.Tokens](c, first, second) != requesttest.Want[identity.Tokens](c, first, second) {
+	issued := requesttest.Want[identity.Tokens](c, first, second)
+	if issued != requesttest.Want[identity.Tokens](c, first, second) {
 		t.Error("the retry got other tokens")
 	}
 }
