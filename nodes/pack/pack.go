@@ -8,19 +8,22 @@ package pack
 
 import (
 	"encoding/binary"
+	"io"
 	"slices"
 	"sync"
 	"unsafe"
 )
 
 // A Pack is a buffer that is being written or read. Its methods take a pointer to a field, and either encode the field or fill
-// it. A Pack is valid only during the call that it is passed to.
+// it. Encoding never modifies a field. A Pack is valid only during the call that it is passed to.
 type Pack struct {
 	data    []byte // the bytes written so far, or the whole input
 	at      int    // how much of it has been read
 	text    string // data as a string, once a string has been read; decoded strings are slices of it
 	reading bool
 	copying bool // each decoded string gets its own memory, and text is the last one
+
+	out io.Writer // see Stream
 }
 
 // Write returns the bytes that fill writes. size is an estimate of their length.
@@ -38,6 +41,31 @@ func Bytes(fill func(*Pack)) []byte {
 	data := append([]byte{}, p.data...)
 	spare.Put(p)
 	return slices.Clip(data)
+}
+
+// Stream is like [Bytes], but passes the bytes to w in pieces, so that a large value is never in memory as a whole. It
+// ignores errors, which w must record.
+func Stream(w io.Writer, fill func(*Pack)) {
+	p := spare.Get().(*Pack)
+	p.data, p.out = p.data[:0], w
+	fill(p)
+	p.flush()
+	p.out = nil
+	spare.Put(p)
+}
+
+// streamBytes is the size from which Stream flushes its buffer, at the end of a string or of an item of a list.
+const streamBytes = 256 << 10
+
+func (p *Pack) flushIfFull() {
+	if p.out != nil && len(p.data) >= streamBytes {
+		p.flush()
+	}
+}
+
+func (p *Pack) flush() {
+	_, _ = p.out.Write(p.data)
+	p.data = p.data[:0]
 }
 
 // spare pools buffers. Their old contents are never read, so one run cannot affect another.
@@ -104,7 +132,9 @@ func (p *Pack) Flag(v *bool) {
 		b = 1
 	}
 	p.Octet(&b)
-	*v = b == 1
+	if p.reading {
+		*v = b == 1
+	}
 }
 
 // Number writes or reads an unsigned varint, which suits numbers that are usually small.
@@ -169,6 +199,7 @@ func (p *Pack) Text(v *string) {
 	if !p.reading {
 		p.write(uint64(len(*v)))
 		p.data = append(p.data, *v...)
+		p.flushIfFull()
 		return
 	}
 	var n uint64
@@ -211,6 +242,7 @@ func List[T any](p *Pack, list *[]T, each func(*T, *Pack)) {
 	Count(p, list)
 	for i := range *list {
 		each(&(*list)[i], p)
+		p.flushIfFull()
 	}
 }
 
@@ -231,7 +263,7 @@ func Optional[T any](p *Pack, v **T, each func(*T, *Pack)) {
 	p.Flag(&there)
 	if there {
 		New(each)(v, p)
-	} else {
+	} else if p.reading {
 		*v = nil
 	}
 }
@@ -240,7 +272,9 @@ func Optional[T any](p *Pack, v **T, each func(*T, *Pack)) {
 func Name[S ~string](p *Pack, v *S) {
 	s := string(*v)
 	p.Text(&s)
-	*v = S(s)
+	if p.reading {
+		*v = S(s)
+	}
 }
 
 // Mix is the finalizer of SplitMix64 (Steele, Lea, Flood 2014). It maps nearby numbers to distant ones.

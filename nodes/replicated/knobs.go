@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/limits"
 )
 
 // Tuning parameters (knobs) that every design has. A design may choose its own default for the heartbeat and the
@@ -60,6 +61,7 @@ func withDefault(k nodes.Knob, value int64) nodes.Knob {
 // knobs returns the shared knobs, followed by the design's own.
 func (d Design) knobs() []nodes.Knob {
 	all := []nodes.Knob{ElectionTimeout, d.HeartbeatKnob(), d.SnapshotKnob(), appendBytes, appendsInFlight, catchUpEntries}
+	all = append(all, limits.Transfer)
 	if d.Batch != 1 {
 		all = append(all, entriesInFlight, d.batchKnob())
 	}

@@ -27,3 +27,6 @@ type booter interface{ Boot(nodes.Env) }
 
 // A digestEvent is an event that reports a state's checksum: a [StateDigest], or a result of Design.Digest.
 type digestEvent interface{ Told() StateDigest }
+
+// A sized value is a [State], or the unreplicated part of a node, that reports the approximate size of its data.
+type sized interface{ Bytes() int }
