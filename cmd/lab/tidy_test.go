@@ -34,6 +34,7 @@ var arrows = []struct {
 	{"labs/internal/compact", []string{"checker/history", "nodes/pack"}},
 	{"labs/internal/requestfuzz", []string{"labs", "labs/report", "checker/history", "nemesis", "nodes", "nodes/wire", "nodes/replicated", "nodes/cluster/sim"}},
 	{"labs/internal/requesttest", []string{"labs", "nodes", "nodes/cluster/sim"}},
+	{"labs/internal/sizetest", []string{"nodes", "nodes/wire", "nodes/host", "nodes/raftlog", "nodes/replicated"}},
 	{"labs/internal/standard", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/replicated"}},
 	{"labs/internal/project", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
 	{"labs/internal/project/*", []string{"labs", "checker", "checker/*", "nemesis", "nodes", "nodes/wire"}},
