@@ -11,7 +11,7 @@ import (
 
 // A Layout holds the roles of the nodes and the home regions of the shards. It is a function of the topology.
 type Layout struct {
-	Ledger     []nodes.ID // the ledger nodes, each with every shard
+	Ledger     []nodes.ID // the ledger nodes; by default, each has every shard
 	Routers    []nodes.ID
 	FX         nodes.ID            // "" if there is none
 	Compliance map[string]nodes.ID // by region
@@ -28,10 +28,14 @@ type Shard struct {
 	Region string
 	Voters []nodes.ID // the nodes in its region come first
 	layout *Layout
+
+	replicas []nodes.ID // the voters in the order of the topology
 }
 
 // NewLayout assigns roles by name. "fx" is the FX engine. "router..." and "compliance..." are the routers and the compliance
 // service of their region. All other nodes are ledger nodes. The first region has two shards, and each other region has one.
+//
+// Ledger nodes named "shard-eu2-..." store only the shard EU2. A shard without such nodes is on all undedicated ledger nodes.
 func NewLayout(t nodes.Topology) *Layout {
 	l := &Layout{Compliance: map[string]nodes.ID{}, cloud: map[nodes.ID]string{}, shards: map[string]*Shard{}}
 	l.tuning = TuningOf(t)
@@ -58,8 +62,9 @@ func NewLayout(t nodes.Topology) *Layout {
 		}
 		for k := range count {
 			s := &Shard{Name: fmt.Sprint(region, k+1), Region: region, layout: l}
+			s.replicas = l.replicasOf(s.Name)
 			var away []nodes.ID
-			for _, id := range l.Ledger {
+			for _, id := range s.replicas {
 				if m, _ := t.Member(id); m.Region == region {
 					s.Voters = append(s.Voters, id)
 				} else {
@@ -75,6 +80,27 @@ func NewLayout(t nodes.Topology) *Layout {
 		}
 	}
 	return l
+}
+
+// replicasOf returns the ledger nodes that store a shard. If no node is left for it, all of them do.
+func (l *Layout) replicasOf(shard string) []nodes.ID {
+	const dedicated = "shard-"
+	var own, shared []nodes.ID
+	for _, id := range l.Ledger {
+		switch rest, ok := strings.CutPrefix(string(id), dedicated); {
+		case !ok:
+			shared = append(shared, id)
+		case strings.HasPrefix(rest, strings.ToLower(shard)+"-"):
+			own = append(own, id)
+		}
+	}
+	switch {
+	case own != nil:
+		return own
+	case shared != nil:
+		return shared
+	}
+	return l.Ledger
 }
 
 // Shard returns the shard of that name, or nil.
