@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/spacing"
 	"faultlab/nodes/pack"
 	"faultlab/nodes/replicated"
 )
@@ -19,15 +20,24 @@ const (
 	checkFew   = 16
 )
 
-// Holds checks the whole state every checkEvery commands.
+// Holds checks the whole state every checkEvery commands, or less often if the state is large.
 func (m *machine) Holds() {
-	if m.at%checkEvery == 0 {
+	if m.at%checkEvery == 0 && m.checkDue(m.at/checkEvery) {
 		m.check()
 	}
 }
 
-// check panics if no valid log could have produced the state.
-func (m *machine) check() {
+// checkDue reports whether the whole state is read at an occasion, given the size of its largest collection. All
+// replicas get the same result. Occasion 0 is due unless the state is too large for the event loop.
+func (m *machine) checkDue(occasion uint64) bool {
+	const entriesPerItem = 8 // a payment has up to that many entries in its home shard
+	retained := int(m.tree.size-m.base) / entriesPerItem
+	return spacing.Due(occasion,
+		max(len(m.accounts), len(m.keys), len(m.ended), m.items.Len(), len(m.blocks), len(m.closed), retained))
+}
+
+// checkAccounts panics unless money is conserved, and the reservations are those of the prepared payments.
+func (m *machine) checkAccounts() {
 	reserved := map[string]int64{}
 	for _, p := range m.parts {
 		for _, leg := range legsOf(&p.Order, m.Name) {
@@ -47,6 +57,11 @@ func (m *machine) check() {
 	if currency, wrong := least(sums, func(_ string, sum int64) bool { return sum != 0 }); wrong {
 		panic(fmt.Sprintf("the accounts of %s sum to %d %s, not to 0", m.Name, sums[currency], currency))
 	}
+}
+
+// check panics if no valid log could have produced the state.
+func (m *machine) check() {
+	m.checkAccounts()
 	if n := uint64(len(m.blocks)); n != m.tree.size/m.blockSize {
 		panic(fmt.Sprintf("with %d entries per block, %s has %d entries but %d blocks", m.blockSize, m.Name, m.tree.size, n))
 	}
@@ -96,13 +111,14 @@ func (l *leader) checkDrives() {
 	}
 }
 
-// checkSaved panics if saving and restoring a snapshot loses state. Only leaders check. It returns the snapshot that it
-// has checked, or nil.
-func (m *machine) checkSaved() []byte {
-	if m.lead == nil || m.bug != "" {
-		return nil
-	}
-	was, is, again := m.saved(), new(saved), newMachine("", m.Shard)
+// checksSaved reports whether a snapshot of the current state is checked. Only leaders check.
+func (m *machine) checksSaved() bool {
+	return m.lead != nil && m.bug == "" && m.checkDue(pack.Mix(m.at))
+}
+
+// checkSaved returns the encoding of a snapshot. It panics if restoring the snapshot loses state.
+func (m *machine) checkSaved(was *saved) []byte {
+	is, again := new(saved), newMachine("", m.Shard)
 	snapshot := was.encode()
 	pack.Share(snapshot, is.pack)
 	if again.restore(is); !pack.Same(was, again.saved()) {
@@ -171,7 +187,7 @@ func (m *machine) checkSegments() {
 	}
 }
 
-// checkRetiring panics unless the expiry queue holds exactly the finished items, in time order, with none overdue.
+// checkRetiring panics unless the expiry queue holds exactly the finished items, with none overdue.
 func (m *machine) checkRetiring() {
 	over := [256]int{'e': len(m.ended), 'q': len(m.used)}
 	for _, p := range m.keys {
@@ -179,18 +195,16 @@ func (m *machine) checkRetiring() {
 			over['k']++
 		}
 	}
-	for _, item := range m.items {
+	for item := range m.items.Ascend {
 		if item.Matched && !m.unconfirmed[item.Item] {
 			over['i']++
 		}
 	}
-	if len(m.retiring) > 0 && m.retiring[0].Time < m.uptime() {
-		panic(fmt.Sprintf("%s still remembers %q after its retention", m.Name, m.retiring[0].Name))
+	if first, _ := m.retiring.Min(); m.overdue(m.uptime()) {
+		panic(fmt.Sprintf("%s still remembers %q after its retention", m.Name, first.Name))
 	}
-	for i, r := range m.retiring {
-		if over[r.What]--; i > 0 && r.Time < m.retiring[i-1].Time {
-			panic(fmt.Sprintf("the expiry queue of %s is not sorted: %q is before %q", m.Name, m.retiring[i-1].Name, r.Name))
-		}
+	for r := range m.retiring.Ascend {
+		over[r.What]--
 	}
 	if kind := slices.IndexFunc(over[:], func(n int) bool { return n != 0 }); kind >= 0 {
 		panic(fmt.Sprintf("the expiry queue of %s is off by %d items of kind %c", m.Name, over[kind], kind))
@@ -203,15 +217,24 @@ const wholeEvery = 1024
 // Sum returns a checksum of the state. It does not depend on iteration order.
 func (m *machine) Sum() uint64 {
 	sum := pack.Mix(m.tree.size) + pack.Mix(uint64(m.now)) + pack.Mix(m.window<<32|uint64(len(m.payments)))
-	sum += pack.Mix(uint64(len(m.parts))<<32 | uint64(len(m.items)))
-	for name, a := range m.accounts {
-		sum += pack.Mix(pack.Hash(name) ^ pack.Mix(uint64(a.posted)^pack.Mix(uint64(a.pending))))
+	sum += pack.Mix(uint64(len(m.parts))<<32 | uint64(m.items.Len()))
+	if spacing.Due(m.at/sumsEvery, len(m.accounts)) { // this also covers a balance that adjust did not change
+		for name, a := range m.accounts {
+			sum += a.sum(name)
+		}
+	} else {
+		sum += m.accountsSum
 	}
 	for name, p := range m.parts {
 		sum += pack.Mix(pack.Hash(name) ^ uint64(p.Order.Out))
 	}
-	if m.at%wholeEvery == 0 {
+	switch {
+	case m.at%wholeEvery != 0:
+	case m.checkDue(m.at / wholeEvery):
 		sum += pack.Hash(string(m.saved().encode()))
+	default:
+		root, _ := m.tree.root(m.tree.size) // it covers every step of every payment
+		sum += pack.Hash(string(root[:])) + pack.Mix(uint64(len(m.keys))<<32|uint64(m.retiring.Len()))
 	}
 	return sum
 }
@@ -272,7 +295,7 @@ func (m *machine) checkRepeats(env nodes.Env, c *command) {
 		return
 	}
 	shape := func() [6]int {
-		return [...]int{int(m.tree.size), len(m.keys), len(m.parts), len(m.retiring), len(m.items), int(m.window)}
+		return [...]int{int(m.tree.size), len(m.keys), len(m.parts), m.retiring.Len(), m.items.Len(), int(m.window)}
 	}
 	lead, before := m.lead, shape()
 	m.lead = nil

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/limits"
 	"faultlab/nodes/replicated"
 )
 
@@ -41,7 +42,7 @@ var (
 
 	knobs = []nodes.Knob{
 		keyWindow, paymentExpiry, quoteLifetime, quoteTimeout, rateInterval, windowLength, resendInterval, queryDelay,
-		earlyReply, scrubInterval, blockEntries, keptSegments, retentionPeriod,
+		earlyReply, scrubInterval, blockEntries, keptSegments, retentionPeriod, limits.Quota,
 	}
 )
 
@@ -75,6 +76,8 @@ type Tuning struct {
 	BlockEntries    uint64 // block-entries
 	KeptSegments    uint64 // kept-segments
 	SnapshotEntries uint64 // raft-snapshot-entries
+
+	transferBytes int // transfer-bytes
 }
 
 // TuningOf returns the tuning of the run that has topology t.
@@ -99,6 +102,8 @@ func TuningOf(t nodes.Topology) Tuning {
 		BlockEntries:    uint64(blockEntries.Int(t)),
 		KeptSegments:    uint64(keptSegments.Int(t)),
 		SnapshotEntries: uint64(design().SnapshotKnob().Int(t)),
+
+		transferBytes: limits.Transfer.Int(t),
 	}
 }
 

@@ -2,6 +2,7 @@ package settlement
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"faultlab/nodes"
@@ -13,7 +14,7 @@ import (
 type leader struct {
 	*machine
 	group     *replicated.Lead
-	drives    []*drive // oldest first
+	drives    []*drive // in the order of their acceptance
 	forget    []string // payments that are resolved everywhere
 	closers   []*closer
 	remembers map[string]*payment // bug idemInMemory: the only record of keys
@@ -39,7 +40,7 @@ func (m *machine) Lead(env nodes.Env, group *replicated.Lead) replicated.Leader 
 		p.ticks = 0
 	}
 	l.resumeWindows(env)
-	if l.bug == "" {
+	if l.bug == "" && l.checkDue(0) {
 		l.checkDrives()
 	}
 	return l
@@ -50,16 +51,7 @@ func (l *leader) Resign(nodes.Env) { l.machine.lead = nil }
 
 // unfinished returns the payments that have not ended in all shards, in the order of their acceptance.
 func (m *machine) unfinished() []*payment {
-	var all []*payment
-	for id, p := range m.open {
-		if p.Live || p.State == Accepted {
-			all = append(all, p)
-		} else {
-			delete(m.open, id)
-		}
-	}
-	slices.SortFunc(all, func(a, b *payment) int { return cmp.Compare(a.Accepted, b.Accepted) })
-	return all
+	return slices.SortedFunc(maps.Values(m.open), func(a, b *payment) int { return cmp.Compare(a.Accepted, b.Accepted) })
 }
 
 // sortedParts returns the parts that are prepared here, sorted by payment.

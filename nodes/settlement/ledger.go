@@ -29,7 +29,8 @@ type ledger struct {
 	scanned  uint64         // entries read in the current scrub round
 	ill      bool           // damage to the consensus log has been reported
 
-	blockSize uint64 // entries in a block
+	entryBytes int    `inspect:"-"` // of the indexed entries
+	blockSize  uint64 // entries in a block
 }
 
 // A sealed is the stored part of a block. Its root is computed from the tree.

@@ -116,8 +116,7 @@ func (m *machine) reserve(env nodes.Env, o *Order) (why string) {
 func (m *machine) hold(legs []Leg, sign int64) {
 	for _, leg := range legs {
 		if leg.Amount < 0 && !own(leg.Account) {
-			a := m.account(leg.Account)
-			if a.pending -= sign * leg.Amount; a.pending < 0 {
+			if a := m.adjust(leg.Account, 0, -sign*leg.Amount); a.pending < 0 {
 				panic(fmt.Sprintf("a release left %s with a negative reservation of %d", leg.Account, a.pending))
 			}
 		}

@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"slices"
 	"time"
+
+	"github.com/google/btree"
 
 	"faultlab/nodes"
 )
@@ -25,12 +26,17 @@ type machine struct {
 
 	accounts map[string]*account
 	payments map[string]*payment // the payments whose home is this shard, by id
-	open     map[string]*payment // those that may be unfinished; see unfinished
+	open     map[string]*payment // those that have not ended in all shards; the others are immutable
 	keys     map[string]*payment // all payments, including refused ones, by client and key
 	parts    map[string]*part    // prepared here, by payment
 	ended    map[string]bool     // payments that were resolved here, so that a late Prepare finds them over
 	used     map[string]bool     // ids of used quotes
-	retiring []retiring          // the expiry queue, in time order
+
+	retiring *btree.BTreeG[queued] // the expiry queue, in time order
+	enqueued uint64                `inspect:"-"` // items that this replica has put into that queue
+
+	accountsSum uint64 `inspect:"-"` // the sum of the accounts' checksums
+	dataBytes   int    `inspect:"-"` // the approximate size of accounts, keys and items
 
 	window  uint64 // the number of the open window
 	opened  int64
@@ -42,8 +48,8 @@ type machine struct {
 	closedNet map[string]int64 // by currency: the sum of In minus Out over closed
 	netLimit  int64            // this shard's share of an int64, because the scheduler adds up the totals of a region
 
-	items       []*Break        // the items on accounts with other shards, sorted by name
-	unconfirmed map[string]bool // matched items that the other shard may not have marked yet
+	items       *btree.BTreeG[Break] // the items on accounts with other shards, sorted by name
+	unconfirmed map[string]bool      // matched items that the other shard may not have marked yet
 	planted     map[string]bool
 	plantedLegs map[string]Leg // by item: its leg on the account @due, unless an earlier version planted it
 
@@ -60,8 +66,6 @@ type machine struct {
 
 	writing Entry // the argument of write, which would otherwise be allocated for each entry
 }
-
-type account struct{ posted, pending int64 }
 
 // A payment is a payment whose home is this shard. A refused one has no ID.
 type payment struct {
@@ -100,15 +104,22 @@ type retiring struct {
 	Name string
 }
 
+// A queued is a retiring with a serial number, which orders the items that have the same time.
+type queued struct {
+	retiring
+	serial uint64 `inspect:"-"`
+}
+
+func (a queued) before(b queued) bool {
+	return a.Time < b.Time || a.Time == b.Time && a.serial < b.serial
+}
+
+// degree is the degree of the machine's B-trees.
+const degree = 16
+
 type settled struct {
 	Nets  []Net
 	Order uint64
-}
-
-// A mark holds the balances at the end of a full segment.
-type mark struct {
-	Size     uint64
-	Balances []SavedBalance
 }
 
 func newMachine(bug string, s *Shard) *machine {
@@ -120,6 +131,8 @@ func newMachine(bug string, s *Shard) *machine {
 		window: 1, closed: map[uint64][]Net{}, settled: map[uint64]settled{}, orders: map[string]bool{},
 		planted: map[string]bool{}, downtimes: map[uint64]int64{}, forgotten: map[string]uint64{},
 		unconfirmed: map[string]bool{}, plantedLegs: map[string]Leg{},
+		retiring:  btree.NewG(degree, queued.before),
+		items:     btree.NewG(degree, func(a, b Break) bool { return a.Item < b.Item }),
 		closedNet: map[string]int64{}, netLimit: math.MaxInt64 / int64(len(s.layout.Of(s.Region))),
 	}
 }
@@ -178,8 +191,9 @@ func (m *machine) apply(env nodes.Env, c *command) {
 		m.decide(env, c)
 	case forget:
 		for _, id := range c.IDs {
-			if p := m.payments[id]; p != nil {
+			if p := m.open[id]; p != nil {
 				p.Live = false
+				m.closeIfFinished(p)
 			}
 		}
 	case prepare:
@@ -216,8 +230,8 @@ func (m *machine) write(env nodes.Env, entry Entry) uint64 {
 	m.checkEntry(e)
 	if posts(e.Kind) {
 		for _, leg := range e.Legs {
-			a := m.account(leg.Account)
-			if a.posted += leg.Amount; leg.Amount < 0 && !own(leg.Account) && a.posted < a.pending && m.bug == "" {
+			a := m.adjust(leg.Account, leg.Amount, 0)
+			if leg.Amount < 0 && !own(leg.Account) && a.posted < a.pending && m.bug == "" {
 				panic(fmt.Sprintf("entry %d overdraws %s: it holds %d, and %d are reserved", e.Index, leg.Account, a.posted, a.pending))
 			}
 			if e.Kind != KindCorrected && m.hasItems(leg.Account) {
@@ -227,8 +241,7 @@ func (m *machine) write(env nodes.Env, entry Entry) uint64 {
 	}
 	m.append(env, e)
 	if m.tree.size%SegmentSize == 0 {
-		m.marks = append(m.marks, mark{m.tree.size, m.balances()})
-		m.marks = m.marks[max(0, len(m.marks)-m.keptMarks()):]
+		m.addMark()
 		if m.offsets.Downtime != 0 {
 			m.downtimes[e.Index/SegmentSize] = m.offsets.Downtime
 		}
@@ -236,35 +249,20 @@ func (m *machine) write(env nodes.Env, entry Entry) uint64 {
 	return e.Index
 }
 
-func (m *machine) account(name string) *account {
-	a := m.accounts[name]
-	if a == nil {
-		a = &account{}
-		m.accounts[name] = a
-	}
-	return a
-}
-
-// balances returns all non-zero posted balances, sorted by account.
-func (m *machine) balances() (all []SavedBalance) {
-	for _, name := range sortedKeys(m.accounts) {
-		if posted := m.accounts[name].posted; posted != 0 {
-			all = append(all, SavedBalance{name, posted})
-		}
-	}
-	return all
-}
-
 // later schedules an item to be forgotten after a period of uptime.
 func (m *machine) later(period time.Duration, what byte, name string) {
-	at := m.uptime() + int64(period)
-	i, _ := slices.BinarySearchFunc(m.retiring, at+1, func(r retiring, at int64) int {
-		if r.Time < at {
-			return -1
-		}
-		return 1
-	})
-	m.retiring = slices.Insert(m.retiring, i, retiring{at, what, name})
+	m.enqueue(retiring{m.uptime() + int64(period), what, name})
+}
+
+func (m *machine) enqueue(r retiring) {
+	m.enqueued++
+	m.retiring.ReplaceOrInsert(queued{r, m.enqueued})
+}
+
+// overdue reports whether an item of the expiry queue must be forgotten by an uptime.
+func (m *machine) overdue(uptime int64) bool {
+	first, ok := m.retiring.Min()
+	return ok && first.Time < uptime
 }
 
 // retireKey schedules a key, and its payment, to be forgotten when the idempotency window has passed.
@@ -278,9 +276,8 @@ func (m *machine) retireKey(name string) {
 
 // retire forgets everything whose time has come by the command c.
 func (m *machine) retire(env nodes.Env, c *command) {
-	for len(m.retiring) > 0 && m.retiring[0].Time < m.uptime() {
-		r := m.retiring[0]
-		m.retiring = m.retiring[1:]
+	for m.overdue(m.uptime()) {
+		r, _ := m.retiring.DeleteMin()
 		switch r.What {
 		case 'e':
 			delete(m.ended, r.Name)
@@ -298,6 +295,7 @@ func (m *machine) retire(env nodes.Env, c *command) {
 				m.retireKey(r.Name)
 			default:
 				env.Reached("settlement: an idempotency key expired")
+				m.dataBytes -= p.bytes()
 				delete(m.keys, r.Name)
 				delete(m.payments, p.ID)
 				delete(m.open, p.ID)
@@ -306,23 +304,22 @@ func (m *machine) retire(env nodes.Env, c *command) {
 	}
 }
 
-// keptMarks returns how many marks a machine keeps. The retained segments lie between the oldest and the newest.
-func (m *machine) keptMarks() int { return int(m.tuning.KeptSegments) + 1 }
-
 // compactTo drops entries before the oldest mark.
 func (m *machine) compactTo(env nodes.Env) {
-	if len(m.marks) < m.keptMarks() || m.marks[0].Size <= m.base {
+	if len(m.marks) < m.keptMarks() || m.marks[0].size <= m.base {
 		return
 	}
-	if m.awaitsExport(m.marks[0].Size) {
+	if m.awaitsExport(m.marks[0].size) {
 		return
 	}
-	m.dropBelow(env, m.marks[0], "")
-	m.checkSaved() // after an automatic compaction, the snapshot that follows does this
+	m.dropBelow(env, saveMark(m.marks, m.sortedAccounts()), "")
+	if m.checksSaved() { // after an automatic compaction, the snapshot that follows does this
+		m.checkSaved(m.saved())
+	}
 }
 
 // dropBelow logs a compaction with its reason, and replaces the entries below a mark with their hashes and balances.
-func (m *machine) dropBelow(env nodes.Env, base mark, why string) {
+func (m *machine) dropBelow(env nodes.Env, base savedMark, why string) {
 	m.write(env, Entry{Kind: KindCompacted, Size: base.Size, Why: why})
 	m.compact(env, base.Size, base.Balances)
 	maps.DeleteFunc(m.downtimes, func(segment uint64, _ int64) bool { return segment < base.Size/SegmentSize })

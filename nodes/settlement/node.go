@@ -95,7 +95,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 		}
 	case Fetched:
 		if r := n.replica(b.Shard); r != nil {
-			r.fetched(env, b, m.From, n.layout.Ledger)
+			r.fetched(env, b, m.From, r.Voters)
 		}
 	case PriceQuote:
 		if n.engine != nil {
@@ -127,11 +127,18 @@ func (n *node) local(env nodes.Env, client nodes.ID, shard string, answer func(*
 		env.Send(client, answer(r))
 	case n.layout.Shard(shard) == nil:
 		env.Send(client, noShard(shard))
-	case !slices.Contains(n.layout.Ledger, env.ID()):
-		env.Send(client, Refused{Why: fmt.Sprintf("this node has no replica: use one of %v", n.layout.Ledger)})
+	case !slices.Contains(n.layout.Shard(shard).Voters, env.ID()):
+		env.Send(client, Refused{Why: fmt.Sprintf("this node has no replica: use one of %v", n.layout.replicas(shard))})
 	default:
 		env.Send(client, NotYet{Why: "this node is restoring its replica of " + shard})
 	}
+}
+
+// replicas returns the nodes that have a shard, in the order of the topology, or all ledger nodes for an unknown shard.
+func (l *Layout) replicas(shard string) []nodes.ID {
+	s := l.Shard(shard)
+	lacks := func(id nodes.ID) bool { return s != nil && !slices.Contains(s.Voters, id) }
+	return slices.DeleteFunc(slices.Clone(l.Ledger), lacks)
 }
 
 // scrub verifies one segment, taking the shards in turn, and requests lost segments. It also applies the retention
@@ -147,7 +154,7 @@ func (n *node) scrub(env nodes.Env) {
 		if uint64(i) == n.scrubs%uint64(len(n.layout.Shards)) {
 			r.scrub(env)
 		}
-		r.mend(env, n.layout.Ledger)
+		r.mend(env, r.Voters)
 		if r.lead != nil {
 			r.lead.retain(env)
 		}

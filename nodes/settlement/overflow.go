@@ -61,8 +61,8 @@ func (m *machine) promised() (all []change) {
 	for _, p := range m.sortedParts() {
 		all = append(all, m.changes(&p.Order)...)
 	}
-	for _, b := range m.items {
-		if m.planted[b.Item] {
+	for _, name := range sortedKeys(m.planted) {
+		if b, open := m.item(name); open {
 			all = append(all, legChanges(m.against(b.Account, -b.Amount))...)
 		}
 	}
@@ -89,7 +89,7 @@ func (m *machine) value(t total) (value, limit int64) {
 
 // overflow returns the reason why the changes may take a total beyond its limit, or "".
 func (m *machine) overflow(changes []change) string {
-	promises := int64(len(m.parts) + min(len(m.planted), len(m.items))) // an upper bound for each total
+	promises := int64(len(m.parts) + min(len(m.planted), m.items.Len())) // an upper bound for each total
 	for _, c := range changes {
 		value, limit := m.value(c.total)
 		sign, room := int64(1), limit-max(value, 0)

@@ -164,7 +164,7 @@ func (n *node) scrubNow(env nodes.Env, client nodes.ID) {
 		}
 		r.scrubRest(env)
 		s.Missing += r.missing()
-		r.mend(env, n.layout.Ledger)
+		r.mend(env, r.Voters)
 	}
 	env.Send(client, s)
 }

@@ -26,43 +26,44 @@ func (m *machine) hasItems(account string) bool {
 	return with != "" && (before == "" || !m.strict)
 }
 
-// findItem returns the position of an item in m.items, or the position at which it belongs.
-func (m *machine) findItem(name string) (at int, found bool) {
-	return slices.BinarySearchFunc(m.items, name, func(b *Break, name string) int { return strings.Compare(b.Item, name) })
-}
+func (m *machine) item(name string) (b Break, found bool) { return m.items.Get(Break{Item: name}) }
 
 // putItem adds an item, or replaces the item of the same name.
 func (m *machine) putItem(b *Break) {
-	if at, found := m.findItem(b.Item); found {
-		m.unmatch(m.items[at])
-		m.items[at] = b
-	} else {
-		m.items = slices.Insert(m.items, at, b)
+	m.dataBytes += b.bytes()
+	if old, found := m.items.ReplaceOrInsert(*b); found {
+		m.dataBytes -= old.bytes()
+		m.unmatch(&old)
 	}
 }
 
-// unmatch ends the retention of an item that is being replaced.
+// unmatch ends the retention of an item that is being replaced. Only the logs of earlier versions replace items.
 func (m *machine) unmatch(b *Break) {
-	if b.Matched {
-		delete(m.unconfirmed, b.Item)
-		m.retiring = slices.DeleteFunc(m.retiring, func(r retiring) bool { return r.What == 'i' && r.Name == b.Item })
+	if !b.Matched {
+		return
+	}
+	delete(m.unconfirmed, b.Item)
+	for r := range m.retiring.Clone().Ascend {
+		if r.What == 'i' && r.Name == b.Item {
+			m.retiring.Delete(r)
+		}
 	}
 }
 
 // dropItem removes an item, and reports whether it existed.
 func (m *machine) dropItem(name string) bool {
-	at, found := m.findItem(name)
+	b, found := m.items.Delete(Break{Item: name})
 	if found {
-		m.items = slices.Delete(m.items, at, at+1)
+		m.dataBytes -= b.bytes()
 	}
 	return found
 }
 
 // copyItems returns a copy of all items, sorted by name.
 func (m *machine) copyItems() []Break {
-	all := slices.Grow([]Break(nil), len(m.items))
-	for _, b := range m.items {
-		all = append(all, *b)
+	all := slices.Grow([]Break(nil), m.items.Len())
+	for b := range m.items.Ascend {
+		all = append(all, b)
 	}
 	return all
 }
@@ -110,14 +111,16 @@ func (m *machine) against(account string, amount int64) []Leg {
 // match marks items as being on both sides, and starts the retention of those that the other shard has marked too.
 func (m *machine) match(c *command) {
 	for _, name := range c.Unconfirmed {
-		if at, there := m.findItem(name); there && !m.items[at].Matched {
-			m.items[at].Matched = true
+		if b, there := m.item(name); there && !b.Matched {
+			b.Matched = true
+			m.items.ReplaceOrInsert(b)
 			m.unconfirmed[name] = true
 		}
 	}
 	for _, name := range c.IDs {
-		if at, there := m.findItem(name); there && (!m.items[at].Matched || m.unconfirmed[name]) {
-			m.items[at].Matched = true
+		if b, there := m.item(name); there && (!b.Matched || m.unconfirmed[name]) {
+			b.Matched = true
+			m.items.ReplaceOrInsert(b)
 			delete(m.unconfirmed, name)
 			m.later(outcomeRetention, 'i', name)
 		}

@@ -60,7 +60,7 @@ func TestItemIsKeptUntilBothShardsHaveMatchedIt(t *testing.T) {
 	if !codec.lost {
 		t.Fatal("no match command was lost")
 	}
-	if len(replica.items) > 0 {
-		t.Errorf("the item %+v is still kept", replica.items[0])
+	if item, kept := replica.items.Min(); kept {
+		t.Errorf("the item %+v is still kept", item)
 	}
 }

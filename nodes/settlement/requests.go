@@ -113,6 +113,9 @@ func (l *leader) Asked(env nodes.Env, a replicated.Asker, request any) {
 	case Matched:
 		l.order(env, a, &command{Do: match, IDs: b.Items, Unconfirmed: b.Unconfirmed})
 	case Plant:
+		if !l.planted[b.Item] && l.refusesData(env, a) {
+			return
+		}
 		l.order(env, a, &command{Do: plant, Item: b.Item, From: l.Name + "/@due." + b.With + "/" + b.Currency, Amount: b.Amount})
 	case CorrectBreak:
 		l.order(env, a, &command{Do: correct, Item: b.Break.Item, From: b.Break.Account, Amount: b.Break.Amount})

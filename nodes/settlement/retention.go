@@ -63,6 +63,6 @@ func (l *ledger) balancesAt(base uint64) (all []SavedBalance) {
 func (m *machine) expire(env nodes.Env, c *command) {
 	if c.Base > m.base && !m.awaitsExport(c.Base) {
 		env.Reached("settlement: entries outlived the retention period")
-		m.dropBelow(env, mark{c.Base, c.Balances}, RetentionEnded)
+		m.dropBelow(env, savedMark{c.Base, c.Balances}, RetentionEnded)
 	}
 }

@@ -1,6 +1,8 @@
 package settlement
 
 import (
+	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -29,7 +31,7 @@ type saved struct {
 	Orders   []string
 	Items    []Break
 	Planted  []string
-	Marks    []mark
+	Marks    []savedMark
 	Opening  []SavedBalance
 
 	// The snapshots of earlier versions end before Rules, Offsets, Exported or PlantedLegs. So does the encoding, if
@@ -41,6 +43,12 @@ type saved struct {
 	Exported  uint64
 
 	PlantedLegs []savedLeg
+}
+
+// A savedMark holds all non-zero balances at the end of a full segment, sorted by account.
+type savedMark struct {
+	Size     uint64
+	Balances []SavedBalance
 }
 
 type savedLeg struct {
@@ -70,24 +78,81 @@ type savedWindow struct {
 
 // Save returns the whole state except the entries. It ignores sessions, because payments have idempotency keys.
 func (m *machine) Save([]replicated.Session) []byte {
-	if snapshot := m.checkSaved(); snapshot != nil {
-		return snapshot
+	if m.checksSaved() {
+		return m.checkSaved(m.saved())
 	}
 	return m.saved().encode()
 }
 
+// Freeze returns a function that writes the current result of Save, while the machine goes on changing. The function
+// also checks the invariants that Holds skips in a large state.
+func (m *machine) Freeze([]replicated.Session) func(io.Writer) {
+	frozen, tree, checksSaved := m.clone(), m.tree.save(), m.checksSaved()
+	return func(w io.Writer) {
+		if frozen.bug == "" {
+			frozen.checkAccounts()
+			frozen.checkRetiring()
+		}
+		s := frozen.savedWith(tree)
+		if checksSaved {
+			_, _ = w.Write(frozen.checkSaved(s)) // w records its errors
+			return
+		}
+		pack.Stream(w, s.pack)
+	}
+}
+
+// clone returns a copy of the state that savedWith reads. The copy shares only immutable values with m, which include
+// the finished payments.
+func (m *machine) clone() *machine {
+	c := &machine{
+		Shard: m.Shard, bug: m.bug, at: m.at, now: m.now, offsets: m.offsets, exported: m.exported,
+		ledger:    ledger{blocks: m.blocks, base: m.base, opening: m.opening},
+		downtimes: maps.Clone(m.downtimes), forgotten: maps.Clone(m.forgotten),
+		accounts: cloneValues(m.accounts), parts: cloneValues(m.parts), keys: maps.Clone(m.keys),
+		ended: maps.Clone(m.ended), used: maps.Clone(m.used), retiring: m.retiring.Clone(),
+		window: m.window, opened: m.opened, nets: slices.Clone(m.nets),
+		closed: maps.Clone(m.closed), settled: maps.Clone(m.settled), orders: maps.Clone(m.orders),
+		items: m.items.Clone(), unconfirmed: maps.Clone(m.unconfirmed),
+		planted: maps.Clone(m.planted), plantedLegs: maps.Clone(m.plantedLegs), rules: slices.Clone(m.rules),
+	}
+	for _, p := range m.open {
+		c.detach(p)
+	}
+	for _, k := range m.marks {
+		c.marks = append(c.marks, mark{k.size, maps.Clone(k.posted)})
+	}
+	return c
+}
+
+// cloneValues copies a map and the values that it points to.
+func cloneValues[V any](of map[string]*V) map[string]*V {
+	clone, values := make(map[string]*V, len(of)), make([]V, 0, len(of))
+	for name, v := range of {
+		values = append(values, *v)
+		clone[name] = &values[len(values)-1]
+	}
+	return clone
+}
+
 func (s *saved) encode() []byte { return pack.Bytes(s.pack) }
 
-func (m *machine) saved() *saved {
+func (m *machine) saved() *saved { return m.savedWith(m.tree.save()) }
+
+func (m *machine) savedWith(tree savedTree) *saved {
 	s := &saved{
-		Now: m.now, Tree: m.tree.save(), Blocks: m.blocks, Base: m.base, Ended: sortedKeys(m.ended), Used: sortedKeys(m.used),
-		Retiring: m.retiring, Window: m.window, Opened: m.opened, Nets: m.nets, Orders: sortedKeys(m.orders),
-		Planted: sortedKeys(m.planted), Marks: m.marks, Opening: m.opening, Parts: m.sortedParts(), Rules: m.rules,
+		Now: m.now, Tree: tree, Blocks: m.blocks, Base: m.base, Ended: sortedKeys(m.ended), Used: sortedKeys(m.used),
+		Accounts: m.sortedAccounts(), Window: m.window, Opened: m.opened, Nets: m.nets, Orders: sortedKeys(m.orders),
+		Planted: sortedKeys(m.planted), Opening: m.opening, Parts: m.sortedParts(), Rules: m.rules,
 	}
-	for _, name := range sortedKeys(m.accounts) {
-		a := m.accounts[name]
-		s.Accounts = append(s.Accounts, savedAccount{name, a.posted, a.pending})
+	for i := range m.marks {
+		s.Marks = append(s.Marks, saveMark(m.marks[i:], s.Accounts))
 	}
+	s.Retiring = make([]retiring, 0, m.retiring.Len())
+	for r := range m.retiring.Ascend {
+		s.Retiring = append(s.Retiring, r.retiring)
+	}
+	s.Payments = make([]*payment, 0, len(m.keys))
 	for _, name := range sortedKeys(m.keys) {
 		s.Payments = append(s.Payments, m.keys[name])
 	}
@@ -125,8 +190,8 @@ func (m *machine) Load(env nodes.Env, snapshot []byte) []replicated.Session {
 }
 
 func (m *machine) restore(s *saved) {
-	m.now, m.base, m.blocks, m.retiring = s.Now, s.Base, s.Blocks, s.Retiring
-	m.window, m.opened, m.nets, m.marks, m.opening = s.Window, s.Opened, s.Nets, s.Marks, s.Opening
+	m.now, m.base, m.blocks = s.Now, s.Base, s.Blocks
+	m.window, m.opened, m.nets, m.opening = s.Window, s.Opened, s.Nets, s.Opening
 	m.rules = s.Rules
 	m.exported = s.Exported
 	m.offsets = s.Offsets
@@ -138,16 +203,23 @@ func (m *machine) restore(s *saved) {
 	}
 	m.tree.load(s.Tree)
 	for _, a := range s.Accounts {
-		m.accounts[a.name] = &account{a.posted, a.pending}
+		m.adjust(a.name, a.posted, a.pending)
 	}
+	m.marks = loadMarks(s.Marks, s.Accounts)
+	m.keys = make(map[string]*payment, len(s.Payments))
+	m.payments = make(map[string]*payment, len(s.Payments))
 	renamed := map[string]string{} // earlier versions quoted no client in the name of a key
 	for _, p := range s.Payments {
 		if strings.Contains(p.Client, "\n") {
 			renamed[p.Client+"\n"+p.Key] = m.keyName(p.Client, p.Key)
 		}
 		m.keys[m.keyName(p.Client, p.Key)] = p
+		m.dataBytes += p.bytes()
 		if p.ID != "" {
-			m.payments[p.ID], m.open[p.ID] = p, p
+			m.payments[p.ID] = p
+		}
+		if !p.finished() {
+			m.open[p.ID] = p
 		}
 	}
 	for _, p := range s.Parts {
@@ -172,10 +244,11 @@ func (m *machine) restore(s *saved) {
 			m.unconfirmed[b.Item] = true
 		}
 	}
-	for i, r := range s.Retiring {
+	for _, r := range s.Retiring {
 		if name, ok := renamed[r.Name]; ok && r.What == 'k' && m.keys[r.Name] == nil {
-			m.retiring[i].Name = name
+			r.Name = name
 		}
+		m.enqueue(r)
 		if r.What == 'i' {
 			delete(m.unconfirmed, r.Name)
 		}
@@ -225,7 +298,7 @@ func (s *saved) pack(p *pack.Pack) {
 		p.Flag(&b.Matched)
 	})
 	pack.List(p, &s.Planted, packText)
-	pack.List(p, &s.Marks, func(m *mark, p *pack.Pack) {
+	pack.List(p, &s.Marks, func(m *savedMark, p *pack.Pack) {
 		p.Number(&m.Size)
 		pack.List(p, &m.Balances, (*SavedBalance).pack)
 	})

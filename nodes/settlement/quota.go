@@ -1,0 +1,41 @@
+package settlement
+
+import (
+	"faultlab/nodes"
+	"faultlab/nodes/replicated"
+)
+
+// This file measures a shard's data, and refuses new data beyond the node's quota.
+
+// Approximate encoded sizes, in bytes.
+const (
+	numberBytes  = 8
+	hashBytes    = len(Hash{})
+	paymentBytes = 160 // without the texts that the client chooses
+	recordBytes  = 40  // an item of the expiry queue, a block, or the totals of a window
+)
+
+// nameBytes returns the approximate size of a name with a number.
+func nameBytes(name string) int { return len(name) + numberBytes }
+
+func (b *Break) bytes() int { return len(b.Shard) + len(b.Account) + nameBytes(b.Item) }
+
+// bytes returns the approximate size of a payment, which is constant. The expiry queue repeats its client and its key.
+func (p *payment) bytes() int {
+	return paymentBytes + 2*(len(p.Client)+len(p.Key)) + len(p.Order.From) + len(p.Order.To) + len(p.Memo)
+}
+
+// Bytes returns the approximate size of the replica's data: its snapshot, its entries and their leaf hashes.
+func (m *machine) Bytes() int {
+	records := m.retiring.Len() + len(m.blocks) + len(m.closed) + len(m.settled) + len(m.planted)
+	return m.dataBytes + records*recordBytes + m.entryBytes + int(m.tree.size)*hashBytes
+}
+
+// refusesData replies to a request that would add data if the node is beyond its quota, and reports whether it did.
+func (l *leader) refusesData(env nodes.Env, a replicated.Asker) bool {
+	refusal, over := l.group.Node.OverQuota()
+	if over {
+		l.group.Answer(env, a, refusal)
+	}
+	return over
+}
