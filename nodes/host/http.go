@@ -3,7 +3,6 @@ package host
 import (
 	"bytes"
 	"cmp"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -42,6 +41,7 @@ type httpAdapter struct {
 	h        *Host
 	requests *wire.Codec
 	server   *http.Server
+	sessions sessionPool
 	lastID   atomic.Uint64
 }
 
@@ -103,6 +103,8 @@ func (a *httpAdapter) route(w http.ResponseWriter, r *http.Request) *httpReply {
 	if rejection != nil {
 		return rejection
 	}
+	request, release := a.sessions.lend(request)
+	defer release()
 	return a.call(request, timeout)
 }
 
@@ -168,7 +170,6 @@ func (a *httpAdapter) decode(name string, text []byte) (request any, rejection *
 	if err != nil {
 		return nil, badRequest("%s: %.200s", typeName, err)
 	}
-	supplySession(value.Elem())
 	return value.Elem().Interface(), nil
 }
 
@@ -184,16 +185,6 @@ func validUnicode(text []byte) bool {
 		}
 	}
 	return utf8.Valid(text)
-}
-
-// supplySession gives a new session to a request that is deduplicated by session and number, but names no session. A node
-// would take all such requests for retries of the first one.
-func supplySession(request reflect.Value) {
-	session, number := request.FieldByName("Session"), request.FieldByName("Number")
-	if session.Kind() == reflect.String && session.IsZero() && number.CanUint() {
-		session.SetString("http-" + rand.Text())
-		number.SetUint(1)
-	}
 }
 
 // A replyLine is a Line for one reply. Its capacity is 1.

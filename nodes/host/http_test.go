@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"faultlab/nodes"
-	"faultlab/nodes/wire"
 )
 
 // startHTTP runs a teller, and returns the address of its transport and that of its HTTP-only port. The reply "no" is
@@ -139,17 +138,20 @@ func TestHTTPIsUnavailableUntilInitArrivesOnTheSamePort(t *testing.T) {
 	expectResponse(t, r, 200, "hi")
 }
 
-func TestHTTPRequestsWithoutASessionAreNotRetries(t *testing.T) {
+func TestHTTPRequestsWithoutASessionReuseIdleSessions(t *testing.T) {
 	type Put struct {
 		Session string
 		Number  uint64
 	}
-	adapter := httpAdapter{requests: wire.Must(Put{})}
-	first, _ := adapter.decode("put", nil)
-	second, _ := adapter.decode("put", nil)
-	named, _ := adapter.decode("put", []byte(`{"session":"s","number":7}`))
-	if first == second || named != (Put{"s", 7}) {
-		t.Errorf("got %v, %v and %v", first, second, named)
+	var pool sessionPool
+	first, release := pool.lend(Put{})
+	concurrent, _ := pool.lend(Put{})
+	release()
+	named, _ := pool.lend(Put{"s", 7})
+	later, _ := pool.lend(Put{})
+	session := first.(Put).Session
+	if concurrent.(Put).Session == session || named != (Put{"s", 7}) || later != (Put{session, 2}) {
+		t.Errorf("got %v, %v, %v and %v", first, concurrent, named, later)
 	}
 }
 
