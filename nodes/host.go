@@ -17,7 +17,7 @@ type Spec struct {
 	Topology Topology
 	Seed     uint64
 	Observer Observer // nil discards events, probes and log lines
-	Recode   bool     // pass every message through the wire format, which catches shared memory and undeclared bodies
+	Recode   bool     // pass every message through the wire format, which catches shared memory, undeclared bodies and excessive sizes
 
 	// Handling is how long a node takes to process each incoming message before the effects become visible. Messages are
 	// processed one at a time. Only the simulator uses Handling. 0 means that processing takes no time.

@@ -23,7 +23,12 @@ const reportPrefix = "lab: "
 func (c *Crash) Report() string { return reportPrefix + c.What + "\n" + string(c.Stack) }
 
 // crashed returns the Crash for a recovered panic value. Call it in the deferred function that recovered the value.
-func crashed(what any) *Crash { return &Crash{nodes.Panicked(what), debug.Stack()} }
+func crashed(what any) *Crash {
+	if c, ok := what.(*Crash); ok { // from the goroutine of a draft
+		return c
+	}
+	return &Crash{nodes.Panicked(what), debug.Stack()}
+}
 
 const wordsMax = 12 // lines
 

@@ -1,7 +1,6 @@
 package host
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -57,6 +56,7 @@ type log struct {
 	frames []int64 // the offset of each record's frame
 	bad    int64   // the offset of damage to synced data; -1 if there is none
 
+	draft *draft // nil unless a snapshot is being prepared
 	old   []generation
 	fresh bool // its file name is not yet durable
 	dirty bool
@@ -346,14 +346,22 @@ func (j job) do() error {
 		return err
 	}
 	for _, g := range j.remove {
-		if g.file != nil {
-			g.file.Close()
-		}
-		if err := os.Remove(g.name); err != nil {
+		if err := g.remove(); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// remove deletes the file. Freeing the blocks of a large file is slow, and happens when it is closed, so remove does
+// not wait for that.
+func (g generation) remove() error {
+	if os.Remove(g.name) == nil {
+		go g.file.Close()
+		return nil
+	}
+	g.file.Close() // Windows does not delete an open file
+	return os.Remove(g.name)
 }
 
 // complete ends the running fsync.
@@ -371,6 +379,7 @@ func (d *disk) close() {
 		d.complete(<-d.results)
 	}
 	for _, l := range d.logs {
+		l.discardDraft()
 		l.file.Close()
 		for _, g := range l.old {
 			if g.file != nil {
@@ -395,84 +404,6 @@ func (l *log) Append(rec []byte) uint64 {
 	l.buf = appendFrame(l.buf, l.salt, 'r', number, rec)
 	l.size += int64(len(l.buf) - before)
 	return number
-}
-
-// Snapshot implements nodes.Log. It writes a new generation (file) of the log, which gets its final name once it is
-// complete.
-func (l *log) Snapshot(upTo uint64, data []byte) {
-	d := l.d
-	d.limit()
-	if upTo+1 < l.first {
-		panic(fmt.Sprintf("cannot snapshot log %s up to record %d: an earlier snapshot already covers record %d",
-			l.stem, upTo, l.first-1))
-	}
-	l.markDirty()
-	d.flush() // all logs, so that a kill keeps the earlier writes
-	if d.err != nil {
-		return
-	}
-	d.fail("snapshot", l.replace(upTo, data))
-}
-
-func (l *log) replace(upTo uint64, data []byte) error {
-	if len(data) > dataSizeMax {
-		return fmt.Errorf("a snapshot of %d bytes is too large", len(data))
-	}
-	if l.d.faults.Full {
-		return syscall.ENOSPC
-	}
-	gone := int(min(upTo+1-l.first, uint64(len(l.frames))))
-	head := appendFrame(nil, l.salt, 's', upTo, data)
-	rest, err := l.tail(gone)
-	if err != nil {
-		return err
-	}
-	name := logName(l.d.dir, l.stem, l.gen+1)
-	file, err := os.OpenFile(name+tmpSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(append(head, rest...))
-	if err == nil {
-		err = os.Rename(name+tmpSuffix, name)
-	}
-	if err != nil {
-		file.Close()
-		return err
-	}
-	l.old = append(l.old, generation{l.file, logName(l.d.dir, l.stem, l.gen)})
-	at := int64(frameSize + len(data))
-	frames := make([]int64, 0, len(l.frames)-gone)
-	for len(rest) > 0 {
-		frames = append(frames, at)
-		n := frameSize + int(binary.LittleEndian.Uint32(rest))
-		at, rest = at+int64(n), rest[n:]
-	}
-	l.gen, l.file, l.size, l.first, l.frames, l.bad, l.fresh = l.gen+1, file, at, upTo+1, frames, -1, true
-	return nil
-}
-
-// tail returns the encoded frames of the records, starting at the given index. In a damaged log, some of them may lie
-// before the damage, and others may have been appended after it.
-func (l *log) tail(gone int) ([]byte, error) {
-	rest := l.frames[gone:]
-	behind := 0
-	for behind < len(rest) && rest[behind] < l.bad {
-		behind++
-	}
-	var frames []byte
-	if behind > 0 {
-		before, err := l.read(rest[0], l.bad)
-		if err != nil {
-			return nil, err
-		}
-		frames, rest = before, rest[behind:]
-	}
-	if len(rest) == 0 {
-		return frames, nil
-	}
-	after, err := l.read(rest[0], l.size)
-	return append(frames, after...), err
 }
 
 func (l *log) read(from, to int64) ([]byte, error) {

@@ -3,6 +3,7 @@ package host
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"math"
 )
 
 // This file defines the format of a log on disk. All numbers are little-endian, and all checksums are CRC-32C.
@@ -16,7 +17,7 @@ import (
 
 const (
 	frameSize   = 17 // without data
-	dataSizeMax = 1 << 30
+	dataSizeMax = min(math.MaxUint32, math.MaxInt-frameSize)
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -39,7 +40,7 @@ func readFrame(b []byte, salt uint32) (kind byte, number uint64, data []byte, ok
 		return 0, 0, nil, false
 	}
 	n := binary.LittleEndian.Uint32(b)
-	if n > dataSizeMax || len(b)-frameSize < int(n) {
+	if int64(len(b)-frameSize) < int64(n) {
 		return 0, 0, nil, false
 	}
 	b = b[: frameSize+int(n) : frameSize+int(n)]

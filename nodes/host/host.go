@@ -17,6 +17,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashtext"
+	"faultlab/nodes/internal/limits"
 	"faultlab/nodes/wire"
 )
 
@@ -261,7 +262,7 @@ func (h *Host) release(x held) {
 	case request:
 		back := h.asked[x.to]
 		delete(h.asked, x.to)
-		if back != nil {
+		if back != nil && h.fits(x.to, x.body) {
 			h.write(back, wire.To(h.group.Self, x.to, x.body))
 		}
 	case x.unencoded != nil:
@@ -270,10 +271,19 @@ func (h *Host) release(x held) {
 			h.err = &Crash{What: crashtext.Panic + err.Error()} // as if Send had panicked
 			return
 		}
-		h.t.Send(x.to, body)
-	case h.members[x.to]:
+		h.release(held{to: x.to, body: body})
+	case h.members[x.to] && h.fits(x.to, x.body):
 		h.t.Send(x.to, x.body)
 	}
+}
+
+// fits reports whether a message is small enough to be sent, and logs one that is not.
+func (h *Host) fits(to nodes.ID, body []byte) bool {
+	err := limits.CheckMessage(to, body)
+	if err != nil {
+		h.logf("%s", err)
+	}
+	return err == nil
 }
 
 func (h *Host) write(back Line, m wire.Message) bool {

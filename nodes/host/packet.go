@@ -9,6 +9,7 @@ import (
 	"io"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/limits"
 )
 
 // This file defines the format of the traffic between nodes.
@@ -22,7 +23,6 @@ import (
 const (
 	greeting   = "labpeer1"
 	packetHead = 12
-	packetMax  = 64 << 20
 )
 
 // A hello identifies the two ends of a connection.
@@ -50,14 +50,17 @@ func appendPacket(dst, data []byte) []byte {
 // errCorrupt means that a packet was corrupt, and that the next packet can still be read.
 var errCorrupt = errors.New("corrupt packet")
 
+// errLength means that the rest of the stream is unreadable.
+var errLength = fmt.Errorf("a packet's length is corrupt, or exceeds %d bytes", limits.MessageBytes)
+
 func readPacket(r io.Reader) ([]byte, error) {
 	var head [packetHead]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return nil, err
 	}
 	n := binary.LittleEndian.Uint32(head[:])
-	if crc32.Checksum(head[:4], castagnoli) != binary.LittleEndian.Uint32(head[4:]) || n > packetMax {
-		return nil, fmt.Errorf("host: a packet length is corrupt, so the rest of the stream is unreadable")
+	if crc32.Checksum(head[:4], castagnoli) != binary.LittleEndian.Uint32(head[4:]) || n > limits.MessageBytes {
+		return nil, errLength
 	}
 	data := make([]byte, n)
 	if _, err := io.ReadFull(r, data); err != nil {

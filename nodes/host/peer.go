@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"io"
+	"math/bits"
 	"net"
 	"sync"
 	"time"
@@ -28,10 +29,13 @@ type peer struct {
 	done    chan struct{} // closed when the goroutine has ended
 	reached func(bool)    // called with whether there is a connection
 
+	overflowed func(dropped uint64) // called whenever the number of packets that a full queue has dropped doubles
+
 	mu      sync.Mutex
 	address string
 	queue   []packet
 	bytes   int
+	dropped uint64
 	last    bool // no more packets will be queued
 	poke    chan struct{}
 }
@@ -60,6 +64,10 @@ func (p *peer) send(data []byte) {
 	p.queue = append(p.queue, packet{data, time.Now()})
 	p.bytes += len(data)
 	for len(p.queue) > queueMax || p.bytes > queueBytesMax && len(p.queue) > 1 {
+		p.dropped++
+		if bits.OnesCount64(p.dropped) == 1 && p.overflowed != nil {
+			p.overflowed(p.dropped)
+		}
 		p.drop()
 	}
 	p.nudge()

@@ -166,6 +166,9 @@ func (t *tcp) readPeer(conn net.Conn, r io.Reader) {
 		switch {
 		case errors.Is(err, errCorrupt):
 			t.corrupt(h.Src)
+		case errors.Is(err, errLength):
+			t.in.Logf("closed the connection from %s: %s", h.Src, err)
+			return
 		case err != nil:
 			return
 		default:
@@ -230,6 +233,9 @@ func (t *tcp) Join(g Group) error {
 				reached = func(ok bool) { t.gossip.reached(id, ok) }
 			}
 			t.peers[id] = newPeer(t.stop, hello{g.Self, id, g.System}, g.Addresses[id], reached)
+			t.peers[id].overflowed = func(n uint64) { // in a goroutine, because the event loop cannot wait for its own inbox
+				go t.in.Logf("dropped %d messages to %s so far, because its queue was full", n, id)
+			}
 		}
 	}
 	if t.rand == nil {

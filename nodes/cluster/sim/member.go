@@ -8,6 +8,7 @@ import (
 
 	"faultlab/nodes"
 	"faultlab/nodes/internal/crashtext"
+	"faultlab/nodes/internal/limits"
 	"faultlab/nodes/wire"
 )
 
@@ -264,7 +265,11 @@ func (m *member) Send(to nodes.ID, body any) {
 		}
 		m.sent.Add(body)
 	}
+	m.c.scratch = m.c.scratch[:0] // recoded leaves the encoding here, if there is one
 	body = m.c.recoded(body)
+	if err := limits.CheckMessage(to, m.c.scratch); err != nil {
+		panic(err)
+	}
 	var sent nodes.ActionID
 	if m.c.tracer != nil {
 		sent = m.c.traceSend(m.id, to, body)

@@ -1,0 +1,30 @@
+package host
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"faultlab/nodes"
+	"faultlab/nodes/internal/limits"
+)
+
+func TestOversizedMessageIsLoggedAndNotSent(t *testing.T) {
+	var out strings.Builder
+	h := Host{cfg: Config{Out: &out}, members: map[nodes.ID]bool{"a2": true}} // without a transport, sending would panic
+	h.release(held{to: "a2", body: make([]byte, limits.MessageBytes+1)})
+	if !strings.HasPrefix(out.String(), "cannot send 67108865 bytes to a2") {
+		t.Errorf("the log has %q", out.String())
+	}
+}
+
+func TestFullQueueReportsDroppedMessages(t *testing.T) {
+	var reports []uint64
+	p := peer{overflowed: func(n uint64) { reports = append(reports, n) }}
+	for range queueMax + 5 {
+		p.send([]byte("x"))
+	}
+	if !slices.Equal(reports, []uint64{1, 2, 4}) {
+		t.Errorf("the reported counts are %v", reports)
+	}
+}
