@@ -10,14 +10,17 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"strings"
 
 	"github.com/spf13/pflag"
 
 	"faultlab/checker/history"
+	"faultlab/cmd/internal/memory"
 	"faultlab/cmd/internal/usage"
 	"faultlab/labs"
 	"faultlab/nodes"
 	"faultlab/nodes/host"
+	"faultlab/nodes/replicated"
 )
 
 // Options are the flags of lab node.
@@ -86,6 +89,9 @@ func (o Options) Run(ctx context.Context, lab labs.Lab, log io.Writer) error {
 		t.Close(ctx)
 		return err
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go memory.PaceNode(ctx)
 	return h.Run(ctx, t)
 }
 
@@ -120,6 +126,9 @@ func (o Options) initMessage(lab labs.Lab, port string) (*host.Init, error) {
 // httpOf serves the lab's documented requests. A reply's status follows the outcome that the lab's checkers assume.
 func httpOf(lab labs.Lab) *host.HTTP {
 	config := &host.HTTP{Status: func(request, reply any) int {
+		if r, ok := reply.(replicated.NotNow); ok && strings.HasPrefix(r.Why, replicated.QuotaExceeded) {
+			return http.StatusInsufficientStorage
+		}
 		switch lab.Outcome(request, reply) {
 		case history.OK:
 			return http.StatusOK
