@@ -18,7 +18,7 @@ require (
 	github.com/fxamacker/cbor/v2 v2.9.6 // snapshots of the store: compact, and the same value gives the same bytes
 	github.com/go-jose/go-jose/v4 v4.1.9 // identity's tokens: signed JSON, with keys of Ed25519
 	github.com/gomodule/redigo v1.9.3 // the Redis adapter's client: it never retries, and compiles much faster than go-redis
-	github.com/google/btree v1.1.3
+	github.com/google/btree v1.1.3 // ordered maps of the designs; a snapshot clones one in constant time
 	github.com/google/go-containerregistry v0.22.1 // reads image archives, and pulls images for the simulator without Docker
 	github.com/google/nftables v0.3.0 // cuts and loses packets in a node's network namespace
 	github.com/hanwen/go-fuse/v2 v2.12.1 // nodes/powerfs, a disk that can lose power under any program

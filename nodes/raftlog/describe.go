@@ -25,7 +25,20 @@ func (x Describer) Describe(v any) (d nodes.Description, ok bool) {
 		if v.Message == nil {
 			return d, false
 		}
+		if o := v.Offer; o != nil {
+			text := fmt.Sprintf("term %d, offers a snapshot up to entry %d, of %d bytes", v.Message.Term, o.Index, o.Size)
+			return nodes.Description{Type: v.Sort(), Text: text, Group: v.Group, Body: o}, true
+		}
 		return x.message(v.Group, v.Message), true
+	case RaftFetch:
+		text := "requests " + v.Offer.partText(v.Offset, v.Bytes)
+		if v.Corrupt {
+			text = fmt.Sprintf("the snapshot up to entry %d has the wrong checksum", v.Offer.Index)
+		}
+		return nodes.Description{Type: "raft_fetch", Text: text, Group: v.Group}, true
+	case RaftPart:
+		text := v.Offer.partText(v.Offset, len(v.Data))
+		return nodes.Description{Type: "raft_part", Text: text, Group: v.Group, Body: v.Offer}, true
 	case nodes.LogRecord:
 		if v.Snapshot {
 			return x.base(v)
@@ -39,6 +52,10 @@ func (x Describer) Describe(v any) (d nodes.Description, ok bool) {
 		return nodes.Description{Type: "seats", Text: text, Group: v.Group}, true
 	}
 	return d, false
+}
+
+func (o Offer) partText(offset, size int) string {
+	return fmt.Sprintf("bytes %d to %d of the snapshot up to entry %d", offset, offset+size, o.Index)
 }
 
 // shown is the body of a message or a disk record in a trace.

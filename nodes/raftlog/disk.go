@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -39,6 +40,7 @@ type disk struct {
 	log   nodes.Log
 	last  uint64 // number of the last record
 	marks []mark // of records that hold entries, in order
+	head  int    // bytes of the snapshot that precede the machine's state
 	owes  bool   // a record or snapshot that messages will depend on is not yet synced
 }
 
@@ -73,30 +75,54 @@ func (d *disk) append(g *Group, entries []raftpb.Entry) int {
 	return len(rec)
 }
 
-// snapshot writes a snapshot to disk. It replaces all records except those that hold entries after the index b.tail.
-// It returns the part of the written bytes that equals machine, so that the caller need not keep a second copy.
-func (d *disk) snapshot(b base, machine []byte) (written []byte) {
-	upTo := d.last
-	for len(d.marks) > 0 && d.marks[0].index <= b.tail {
+// replaceable returns the last record that a snapshot replaces. Records with entries after the index b.tail must stay.
+func (d *disk) replaceable(b base) uint64 {
+	for _, m := range d.marks {
+		if m.index > b.tail {
+			return m.record - 1
+		}
+	}
+	return d.last
+}
+
+// snapshot replaces the records up to upTo with a snapshot. It returns bytes that equal machine. They are those that the
+// log holds, if any, so that the caller need not keep a second copy.
+func (d *disk) snapshot(b base, upTo uint64, machine []byte) (written []byte) {
+	head := b.encode()
+	d.replaced(upTo, len(head))
+	if log, ok := d.log.(fileLog); ok && len(machine) > largeBytes { // saves a copy
+		log.PrepareSnapshot(upTo, func(w io.Writer) {
+			_, _ = w.Write(head) // the log records errors
+			_, _ = w.Write(machine)
+		})
+		log.CommitSnapshot()
+		return machine
+	}
+	data := slices.Concat(head, machine)
+	d.log.Snapshot(upTo, data)
+	return slices.Clip(data[len(head):])
+}
+
+// replaced notes that a snapshot, whose base has head bytes, has replaced the records up to upTo.
+func (d *disk) replaced(upTo uint64, head int) {
+	for len(d.marks) > 0 && d.marks[0].record <= upTo {
 		d.marks = d.marks[1:]
 	}
-	if len(d.marks) > 0 {
-		upTo = d.marks[0].record - 1
-	}
+	d.head = head
+}
+
+func (b base) encode() []byte {
 	conf, err := b.conf.Marshal()
 	if err != nil {
 		panic(fmt.Sprintf("raftlog: members: %v", err))
 	}
-	data := make([]byte, 0, 9*binary.MaxVarintLen64+len(conf)+len(machine))
+	data := make([]byte, 0, 9*binary.MaxVarintLen64+len(conf))
 	data = binary.AppendUvarint(data, b.id)
 	data = appendHard(data, b.hard)
 	for _, n := range [...]uint64{b.index, b.term, b.tail, b.tailTerm, uint64(len(conf))} {
 		data = binary.AppendUvarint(data, n)
 	}
-	data = append(data, conf...)
-	data = append(data, machine...)
-	d.log.Snapshot(upTo, data)
-	return slices.Clip(data[len(data)-len(machine):])
+	return append(data, conf...)
 }
 
 // create starts a new log, discarding a damaged one if necessary. The log is durable after the next Sync. create first
@@ -110,7 +136,7 @@ func (d *disk) create(b base, machine []byte) {
 // replace replaces all records with a snapshot.
 func (d *disk) replace(b base, machine []byte) {
 	d.marks, d.owes = nil, true
-	d.snapshot(b, machine)
+	d.snapshot(b, d.last, machine)
 }
 
 func appendHard(rec []byte, h raftpb.HardState) []byte {
@@ -144,6 +170,7 @@ func (d *disk) recover() (b base, entries []raftpb.Entry, machine []byte, err er
 	if !ok {
 		return b, nil, nil, errDamaged
 	}
+	d.head = len(snapshot) - len(machine)
 	entries = make([]raftpb.Entry, 0, len(records))
 	for i, rec := range records {
 		r := reader{rest: rec}

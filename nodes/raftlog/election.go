@@ -68,6 +68,7 @@ func (g *Group) arm(env nodes.Env, after time.Duration) {
 
 func (g *Group) wake(env nodes.Env) {
 	g.checkAgrees()
+	g.serving = max(0, g.serving-g.armed)
 	g.armed, g.refused = 0, false
 	switch {
 	case g.leader:

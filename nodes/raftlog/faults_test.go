@@ -126,7 +126,11 @@ func TestUnderRandomFaultsMembersAgreeAndLoseNothing(t *testing.T) {
 	const seeds = uint64(60)
 	probes := map[string]int{}
 	for seed := range seeds {
-		c := start(t, seed, 3, 3, nil, seed%10 == 0)
+		tune := tinyParts
+		if seed%3 > 0 {
+			tune = nil
+		}
+		c := start(t, seed, 3, 3, tune, seed%10 == 0)
 		faults(c, seed, 10*time.Second)
 		for p, n := range c.probes {
 			probes[p] += n
@@ -135,7 +139,7 @@ func TestUnderRandomFaultsMembersAgreeAndLoseNothing(t *testing.T) {
 			t.Fatalf("seed %d", seed)
 		}
 	}
-	for _, p := range []string{"raft: new leader", "raft: stepped down", "raft: snapshot sent", "raft: snapshot installed", "raft: conflicting suffix overwritten"} {
+	for _, p := range []string{halfReceived, "raft: new leader", "raft: stepped down", "raft: snapshot sent", "raft: snapshot installed", "raft: conflicting suffix overwritten"} {
 		if probes[p] == 0 {
 			t.Errorf("in %d seeds %q was never reached", seeds, p)
 		}

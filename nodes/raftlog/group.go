@@ -14,6 +14,7 @@ import (
 const (
 	maxApplyBytes       = 256 << 10 // of entries that are applied in one round
 	maxUncommittedBytes = 64 << 20  // beyond this a leader drops proposals
+	maxInflightBytes    = 4 << 20   // of unacknowledged entries to one follower
 )
 
 // A Group is this node's replica of one Raft group.
@@ -54,6 +55,9 @@ type Group struct {
 	pulse any           `inspect:"-"` // the last reply to a heartbeat; see beat
 
 	refused bool // an append was rejected since the timer last fired; see pretend
+
+	draft    *draft    `inspect:"-"`
+	download *download `inspect:"-"`
 
 	watch  `inspect:"-"` // when to campaign
 	growth `inspect:"-"` // when to take a snapshot
@@ -102,6 +106,7 @@ func (g *Group) open() {
 		MaxSizePerMsg:             uint64(g.cfg.AppendBytes),
 		MaxCommittedSizePerReady:  maxApplyBytes,
 		MaxInflightMsgs:           g.cfg.AppendsInFlight,
+		MaxInflightBytes:          uint64(max(maxInflightBytes, g.cfg.AppendBytes)),
 		MaxUncommittedEntriesSize: maxUncommittedBytes,
 		CheckQuorum:               true,
 		PreVote:                   true,
@@ -119,7 +124,8 @@ func (g *Group) open() {
 
 // step handles a message from another member. Raft keeps the slice of entries and may append to it, but does not change its
 // elements. With no spare capacity, the slice can safely be shared with the sender and with duplicates of the message.
-func (g *Group) step(env nodes.Env, from nodes.ID, shared *raftpb.Message, seq uint64) {
+func (g *Group) step(env nodes.Env, from nodes.ID, r Raft) {
+	shared := r.Message
 	if shared.To != g.id {
 		g.mistaken(env, from, shared)
 		return
@@ -129,7 +135,11 @@ func (g *Group) step(env nodes.Env, from nodes.ID, shared *raftpb.Message, seq u
 	if (g.cfg.Reformats || g.cfg.Unsynced) && !g.pretend(&m) {
 		return
 	}
-	if !g.hear(&m, seq) {
+	if !g.hear(&m, r.Seq) {
+		return
+	}
+	if r.Offer != nil && r.Offer.Index > g.hard.Commit && m.Term >= g.hard.Term { // otherwise raft ignores the data
+		g.fetchFromLeader(env, from, m, *r.Offer)
 		return
 	}
 	if grantsPreVote(&m) && m.From == g.rival {
@@ -293,13 +303,11 @@ func (g *Group) send(env nodes.Env, m *raftpb.Message) {
 		g.lastSent++
 		out.Seq = g.lastSent
 	}
-	env.Send(g.logs.peers.node(m.To), out)
 	if m.Type == raftpb.MsgSnap {
-		env.Reached("raft: snapshot sent")
-		// The network does not report whether a snapshot arrived, so assume that it did. Raft's next probe of the
-		// follower detects a lost snapshot, which is then sent again.
-		g.rn.ReportSnapshot(m.To, raft.SnapshotFinish)
+		g.sendSnapshot(env, out)
+		return
 	}
+	env.Send(g.logs.peers.node(m.To), out)
 }
 
 // roles handles a change of the leader, or of this member's role.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"testing"
 	"time"
@@ -64,6 +65,11 @@ func (l *list) Snapshot() []byte {
 	return data
 }
 
+func (l *list) Freeze() (write func(io.Writer), saved func(nodes.Env)) {
+	frozen := list{values: l.values}
+	return func(w io.Writer) { w.Write(frozen.Snapshot()) }, func(nodes.Env) {}
+}
+
 func (l *list) Restore(index uint64, data []byte) {
 	l.values = nil
 	if err := json.Unmarshal(data, &l.values); err != nil {
@@ -90,6 +96,7 @@ type host struct {
 	*cluster
 	unsynced bool
 	acked    any
+	snapshot []byte // the bytes that the disk holds
 }
 
 func (h *host) Start(env nodes.Env) {
@@ -220,6 +227,7 @@ func (l strictLog) Read() ([]byte, uint64, [][]byte, error) {
 func (l strictLog) Snapshot(upTo uint64, data []byte) {
 	_, first, records, _ := l.Log.Read()
 	l.s.host.unsynced = l.s.host.unsynced || upTo == first+uint64(len(records))-1 // all was given up for it
+	l.s.host.snapshot = data
 	l.Log.Snapshot(upTo, data)
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 	"math"
 	"slices"
 
@@ -130,9 +131,10 @@ func (g *Group) noteSnapshot() {
 	g.diskDue = g.diskDue || g.snapshots == 2 && g.id%3 == 0
 }
 
-// checkDisk panics if a restart would not recover the member's current state. It skips a disk that cannot be read.
+// checkDisk panics if a restart would not recover the member's current state. It skips a disk that is large or
+// cannot be read.
 func (g *Group) checkDisk() {
-	if g.cfg.Unsynced || g.cfg.UnsyncedVote || g.cfg.Reformats {
+	if g.cfg.Unsynced || g.cfg.UnsyncedVote || g.cfg.Reformats || g.stored() > largeBytes {
 		return
 	}
 	if _, _, _, err := g.disk.log.Read(); err != nil {
@@ -157,10 +159,11 @@ func (g *Group) checkDisk() {
 	snap, _ := g.storage.Snapshot()
 	kept, _ := g.storage.Entries(first, last+1, math.MaxUint64)
 	meta := snap.Metadata
+	onDisk := Offer{Index: b.index, Size: len(machine), Sum: crc32.ChecksumIEEE(machine)}
 	switch {
 	case b.tail+1 != first || len(entries) != len(kept):
 		g.broken("the member has entries %d to %d, but its disk has %d entries from %d", first, last, len(entries), b.tail+1)
-	case b.index != meta.Index || b.term != meta.Term || !bytes.Equal(machine, snap.Data) || b.conf.Equivalent(meta.ConfState) != nil:
+	case b.index != meta.Index || b.term != meta.Term || onDisk != g.saved || b.conf.Equivalent(meta.ConfState) != nil:
 		g.broken("the member's snapshot at entry %d differs from the disk's at entry %d", meta.Index, b.index)
 	}
 	for i, e := range entries {

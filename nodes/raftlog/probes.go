@@ -4,6 +4,7 @@ package raftlog
 func Probes() []string {
 	return []string{
 		"raft: conflicting suffix overwritten",
+		"raft: half of a snapshot received",
 		"raft: members changed",
 		"raft: new leader",
 		"raft: rejoining without a disk",

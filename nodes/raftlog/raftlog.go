@@ -6,6 +6,7 @@
 // library leaves to its user:
 //   - elections driven by Env timers (the library takes its own timeouts from crypto/rand, so only leaders are ticked);
 //   - a disk format, snapshots and compaction;
+//   - the transfer of a snapshot in parts;
 //   - one disk sync for all groups of a node;
 //   - linearizable reads;
 //   - members that come back without their disk.
@@ -59,11 +60,12 @@ type Config struct {
 
 	AppendBytes     int // bytes of entries in one append message; 256 KiB if it is 0
 	AppendsInFlight int // unacknowledged append messages to one follower; 256 if it is 0
+	PartBytes       int // bytes of a snapshot in one message; 256 KiB if it is 0
 	CatchUpEntries  int // committed entries that a member may lack to become a voter or the leader; 64 if it is 0
 
 	// SnapshotEvery is the number of applied entries between snapshots, 1000 if it is 0. A snapshot also waits until the log
 	// has grown by the size of the previous snapshot, so that a large state does not raise the cost per entry (Ongaro's
-	// thesis, section 5.1.3).
+	// thesis, section 5.1.3). Fewer entries suffice if they hold 16 MiB.
 	SnapshotEvery int
 
 	// LazyCommit sends the commit index to followers with the next entries or the next heartbeat, and not immediately. They
@@ -87,6 +89,13 @@ func (c *Config) quorumTicks() int { return max(10, int((c.QuorumTimeout+c.Tick-
 
 // A Machine is the state machine that a group replicates. Its methods are called only from within calls to [Logs] and
 // [Group]. Every member applies the same entries in the same order.
+//
+// A Machine with a large state should also have the method
+//
+//	Freeze() (write func(io.Writer), saved func(nodes.Env))
+//
+// write is called later, possibly in another goroutine, and writes the bytes that Snapshot would have returned at the
+// time of Freeze. saved is called once those bytes have replaced the log. If write is nil, Snapshot is used.
 type Machine interface {
 	// Apply executes a committed entry. Entries are applied in order and once per boot; after a restart they are applied
 	// again from the last snapshot on. The effect on the state must depend only on the state, index and data. Apply may keep
@@ -123,6 +132,7 @@ func (l *Logs) Add(cfg Config, m Machine) *Group {
 	cfg.SnapshotEvery = cmp.Or(max(cfg.SnapshotEvery, 0), 1000)
 	cfg.AppendBytes = cmp.Or(max(cfg.AppendBytes, 0), 256<<10)
 	cfg.AppendsInFlight = cmp.Or(max(cfg.AppendsInFlight, 0), 256)
+	cfg.PartBytes = cmp.Or(max(cfg.PartBytes, 0), 256<<10)
 	cfg.CatchUpEntries = cmp.Or(max(cfg.CatchUpEntries, 0), 64)
 	if l.named[cfg.Name] != nil || cfg.Tick <= 0 || cfg.Election <= 0 || len(cfg.Voters) == 0 {
 		panic("raftlog: group " + cfg.Name + " already exists, or its Config lacks Tick, Election or Voters")
@@ -173,7 +183,15 @@ func (l *Logs) Receive(env nodes.Env, m nodes.Message) bool {
 	switch b := m.Body.(type) {
 	case Raft:
 		if g := l.Group(b.Group); g != nil && b.Message != nil {
-			g.step(env, m.From, b.Message, b.Seq)
+			g.step(env, m.From, b)
+		}
+	case RaftFetch:
+		if g := l.Group(b.Group); g != nil && l.peers.places[m.From] != 0 {
+			g.servePart(env, m.From, b)
+		}
+	case RaftPart:
+		if g := l.Group(b.Group); g != nil {
+			g.receivePart(env, b)
 		}
 	case Rejoin:
 		if g := l.Group(b.Group); g != nil {
@@ -186,7 +204,12 @@ func (l *Logs) Receive(env nodes.Env, m nodes.Message) bool {
 	return true
 }
 
-const timerPrefix = "raft/"
+// The name of a timer is timerPrefix, the name of a group, and possibly one of the suffixes.
+const (
+	timerPrefix = "raft/"
+	draftTimer  = "/draft"
+	fetchTimer  = "/fetch"
+)
 
 // Wake handles a timer if it belongs to this package, and reports whether it did. Those timers start with "raft/".
 func (l *Logs) Wake(env nodes.Env, timer string) bool {
@@ -197,6 +220,10 @@ func (l *Logs) Wake(env nodes.Env, timer string) bool {
 	if g := l.Group(name); g != nil {
 		g.wake(env)
 		l.touch(g)
+	} else if g := l.Group(strings.TrimSuffix(name, draftTimer)); g != nil {
+		g.pollDraft(env)
+	} else if g := l.Group(strings.TrimSuffix(name, fetchTimer)); g != nil {
+		g.retryParts(env)
 	}
 	l.Flush(env)
 	return true

@@ -12,7 +12,7 @@ import (
 
 func TestStorageAgreesWithMemoryStorage(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	ours, theirs := newStorage(base{}, nil, nil), raft.NewMemoryStorage()
+	ours, theirs := &storage{}, raft.NewMemoryStorage()
 	for term := uint64(1); term < 2000; term++ {
 		shared, _ := ours.Entries(ours.tail+1, ours.last()+1, 1<<30)
 		before := slices.Clone(shared)

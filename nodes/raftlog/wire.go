@@ -1,7 +1,6 @@
 package raftlog
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -9,10 +8,11 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/bulkjson"
 )
 
 // Bodies returns a zero value of each message body and event, for [nodes.System].
-func Bodies() []any { return []any{Raft{}, Rejoin{}, Leads{}, Seats{}} }
+func Bodies() []any { return []any{Raft{}, RaftFetch{}, RaftPart{}, Rejoin{}, Leads{}, Seats{}} }
 
 // A Raft is a message between members of a group. In JSON, the message is its protocol buffer in base64.
 type Raft struct {
@@ -21,6 +21,8 @@ type Raft struct {
 
 	// Seq numbers a leader's appends, heartbeats and snapshots within its term, from 1. It is 0 in other messages.
 	Seq uint64
+	// Offer, unless it is nil, replaces the data of a snapshot in Message.
+	Offer *Offer
 }
 
 // String shows a message as raft's own tests do, with ids instead of names.
@@ -49,33 +51,76 @@ type raftJSON struct {
 	Group   string `json:"group"`
 	Message []byte `json:"message"`
 	Seq     uint64 `json:"seq,omitempty"`
+	Offer   *Offer `json:"offer,omitempty"`
 }
 
 // MarshalJSON implements json.Marshaler.
 func (r Raft) MarshalJSON() ([]byte, error) {
-	j := raftJSON{Group: r.Group, Seq: r.Seq}
+	j := raftJSON{Group: r.Group, Seq: r.Seq, Offer: r.Offer}
 	if r.Message != nil {
 		var err error
 		if j.Message, err = r.Message.Marshal(); err != nil {
 			return nil, fmt.Errorf("raftlog: encode a message of group %s: %w", r.Group, err)
 		}
 	}
-	return json.Marshal(j)
+	return bulkjson.Marshal(&j, "message", &j.Message)
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (r *Raft) UnmarshalJSON(data []byte) error {
 	var j raftJSON
-	if err := json.Unmarshal(data, &j); err != nil {
+	if err := bulkjson.Unmarshal(data, &j, "message", &j.Message); err != nil {
 		return fmt.Errorf("raftlog: decode a message: %w", err)
 	}
 	m := new(raftpb.Message)
 	if err := m.Unmarshal(j.Message); err != nil {
 		return fmt.Errorf("raftlog: decode a message of group %s: %w", j.Group, err)
 	}
-	*r = Raft{Group: j.Group, Message: m, Seq: j.Seq}
+	*r = Raft{Group: j.Group, Message: m, Seq: j.Seq, Offer: j.Offer}
 	return nil
 }
+
+// BulkJSON lets package wire call the JSON methods directly.
+func (Raft) BulkJSON() {}
+
+// An Offer identifies a snapshot that is transferred in parts.
+type Offer struct {
+	Index uint64 `json:"index"` // of its last entry
+	Size  int    `json:"size"`  // in bytes
+	Sum   uint32 `json:"sum"`   // CRC-32
+}
+
+// A RaftFetch requests a part of a snapshot, or reports that the assembled parts had the wrong checksum.
+type RaftFetch struct {
+	Group   string `json:"group"`
+	Offer   Offer  `json:"offer"`
+	Offset  int    `json:"offset"`
+	Bytes   int    `json:"bytes"`
+	Corrupt bool   `json:"corrupt,omitempty"`
+}
+
+// A RaftPart is the reply to a [RaftFetch].
+type RaftPart struct {
+	Group  string `json:"group"`
+	Offer  Offer  `json:"offer"`
+	Offset int    `json:"offset"`
+	Data   []byte `json:"data"`
+}
+
+type partJSON RaftPart
+
+// MarshalJSON implements json.Marshaler.
+func (p RaftPart) MarshalJSON() ([]byte, error) {
+	return bulkjson.Marshal((*partJSON)(&p), "data", &p.Data)
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (p *RaftPart) UnmarshalJSON(data []byte) error {
+	return bulkjson.Unmarshal(data, (*partJSON)(p), "data", &p.Data)
+}
+
+// BulkJSON lets package wire call the JSON methods directly.
+func (RaftPart) BulkJSON() {}
 
 // A Rejoin notifies a leader that a member has lost its disk. The Raft field holds the member's new Raft id.
 type Rejoin struct {

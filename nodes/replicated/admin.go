@@ -70,6 +70,20 @@ func (n *Node) Snapshot(env nodes.Env, group string) (answer any) {
 	return Done{}
 }
 
+// SnapshotFor is like [Node.Snapshot], but a large state does not stall the node. The client gets the reply once the
+// snapshot is durable.
+func (n *Node) SnapshotFor(env nodes.Env, client nodes.ID, group string) {
+	m := n.member(group)
+	if m == nil || m.stopped != nil {
+		env.Send(client, n.Snapshot(env, group))
+		return
+	}
+	m.log.SnapshotThen(env, m.log.Applied(), func(env nodes.Env) {
+		env.Reached("replicated: a snapshot was asked for")
+		env.Send(client, Done{})
+	})
+}
+
 func noGroup(name string) Refused {
 	if name == "" {
 		return Refused{"the request names no group"}

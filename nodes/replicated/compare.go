@@ -124,13 +124,15 @@ func (m *member) ask(env nodes.Env) {
 	if s == nil {
 		return
 	}
-	if s.ticks++; s.ticks%askEvery != 1 {
+	m.resume(env) // the log may have reached the given state by an entry without requests
+	s.ticks++
+	if m.stopped == nil || s.ticks%askEvery != 1 {
 		return
 	}
 	others := slices.DeleteFunc(m.log.Voters(), func(id nodes.ID) bool { return id == env.ID() })
 	for _, id := range others {
 		if s.given == nil {
-			env.Send(id, GiveState{Group: m.Name, After: m.index})
+			env.Send(id, GiveState{Group: m.Name, After: s.at})
 		}
 	}
 	if m.log.Leading() && len(others) > 0 {
@@ -138,16 +140,31 @@ func (m *member) ask(env nodes.Env) {
 	}
 }
 
+// give sends a snapshot to a stopped replica, or offers it if it is large.
 func (n *Node) give(env nodes.Env, from nodes.ID, r GiveState) {
-	if m := n.member(r.Group); m != nil && m.stopped == nil && m.index >= r.After {
-		env.Send(from, GivenState{Group: r.Group, Index: m.index, State: m.whole()})
+	m := n.member(r.Group)
+	if m == nil || m.stopped != nil || m.index < r.After {
+		return
 	}
+	m.log.SnapshotThen(env, r.After, func(env nodes.Env) {
+		offer, data, whole := m.log.Offer()
+		reply := GivenState{Group: r.Group, Index: offer.Index, State: data}
+		if !whole {
+			reply.Offer = &offer
+		}
+		env.Send(from, reply)
+	})
 }
 
-func (n *Node) given(env nodes.Env, r GivenState) {
-	// Ignore a state from before the index at which this replica stopped. It is the reply to an earlier request, and
-	// m.stopped.missed lacks the entries that follow it.
-	if m := n.member(r.Group); m != nil && m.stopped != nil && m.stopped.given == nil && r.Index >= m.stopped.at {
+func (n *Node) given(env nodes.Env, from nodes.ID, r GivenState) {
+	switch m := n.member(r.Group); {
+	case m == nil || m.stopped == nil || m.stopped.given != nil:
+	case r.Index < m.stopped.at: // the reply to an earlier request; m.stopped.missed lacks the entries that follow it
+	case r.Offer != nil:
+		m.log.Fetch(env, from, *r.Offer, func(env nodes.Env, state []byte) {
+			n.given(env, from, GivenState{Group: r.Group, Index: r.Index, State: state})
+		})
+	default:
 		m.stopped.given = &r
 		m.resume(env)
 	}
@@ -157,7 +174,7 @@ func (n *Node) given(env nodes.Env, r GivenState) {
 // then applies the later entries.
 func (m *member) resume(env nodes.Env) {
 	s := m.stopped
-	if s.given == nil || s.given.Index > m.index {
+	if s.given == nil || s.given.Index > m.log.Applied() {
 		return
 	}
 	m.Restore(s.given.Index, s.given.State)

@@ -70,7 +70,10 @@ func (x describer) body(v any) (d nodes.Description) {
 	case GiveState:
 		d.Text, d.Group = fmt.Sprintf("asks for a copy of the state after entry %d or later", v.After), v.Group
 	case GivenState:
-		holds := x.snapshot(v.Group, v.State)
+		holds := "offered in parts"
+		if v.Offer == nil {
+			holds = x.snapshot(v.Group, v.State)
+		}
 		d.Text, d.Group = fmt.Sprintf("state after entry %d: %s", v.Index, holds), v.Group
 		d.Body = map[string]any{"group": v.Group, "index": v.Index, "state": holds}
 	case HandOver:

@@ -89,9 +89,16 @@ func (d *Design) patience(p *place, request any) (silence, whole int) {
 	return silence, whole
 }
 
+// find returns the position of a pending request. Requests are numbered in arrival order.
+func (g *gateway) find(number uint64) (i int, pending bool) {
+	return slices.BinarySearchFunc(g.requests, number, func(r *request, n uint64) int { return cmp.Compare(r.Number, n) })
+}
+
 // end removes a request, and delivers its reply to the client or the callback.
 func (n *Node) end(env nodes.Env, r *request, answer any) {
-	n.requests = slices.DeleteFunc(n.requests, func(o *request) bool { return o == r })
+	if i, pending := n.find(r.Number); pending {
+		n.requests = slices.Delete(n.requests, i, i+1)
+	}
 	switch {
 	case r.then != nil:
 		r.then(env, answer)
@@ -133,8 +140,8 @@ func (n *Node) answered(env nodes.Env, a Relayed) {
 		}
 		return
 	}
-	i := slices.IndexFunc(n.requests, func(r *request) bool { return r.Number == a.Number })
-	if i < 0 {
+	i, pending := n.find(a.Number)
+	if !pending {
 		return // already answered, abandoned, or sent before a restart
 	}
 	r := n.requests[i]

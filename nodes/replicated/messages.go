@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"faultlab/nodes"
+	"faultlab/nodes/raftlog"
 )
 
 // Replies that any request may get, in addition to those of its design.
@@ -92,6 +93,8 @@ type GivenState struct {
 	Group string `json:"group"`
 	Index uint64 `json:"index"`
 	State []byte `json:"state"`
+
+	Offer *raftlog.Offer `json:"offer,omitempty"` // replaces a State that needs several messages
 }
 
 // Diverged is the event of a replica that has found that its state differs from the majority's.

@@ -1,6 +1,10 @@
 package replicated
 
-import "faultlab/nodes"
+import (
+	"io"
+
+	"faultlab/nodes"
+)
 
 // This file names the optional methods that a design's types may have.
 
@@ -30,3 +34,8 @@ type digestEvent interface{ Told() StateDigest }
 
 // A sized value is a [State], or the unreplicated part of a node, that reports the approximate size of its data.
 type sized interface{ Bytes() int }
+
+// A freezingState is a [Saver] whose snapshots can be written in the background.
+type freezingState interface {
+	Freeze(sessions []Session) func(io.Writer)
+}

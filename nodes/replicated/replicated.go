@@ -12,6 +12,7 @@
 //   - sessions.go, duplicates.go: at-most-once execution
 //   - snapshot.go: snapshots
 //   - compare.go: detecting, stopping and repairing a diverged replica
+//   - quota.go: the limit on a node's data
 //   - admin.go: admin requests
 //   - optional.go: the optional methods of a design's types
 //   - bugs.go: bugs that any design can have
@@ -106,6 +107,7 @@ type Group struct {
 //   - Holds() is called after each entry, and panics if an invariant is violated, so that the run reports the file and line.
 //     It is not called when a known bug is switched on, because that bug must be caught through what clients see.
 //   - Sum() uint64 returns the state's checksum. It is for states that are too large to serialize every 16 entries.
+//   - Bytes() int returns the approximate size of the state's snapshot: see [Node.OverQuota].
 //   - At(index uint64) receives the index of each entry before the entry is applied, and the last index of a snapshot before
 //     the snapshot is loaded.
 //   - Lead(env nodes.Env, l *Lead) Leader creates the leader-only logic when the member starts to lead: see [Leader].

@@ -1,6 +1,8 @@
 package replicated
 
 import (
+	"bytes"
+	"io"
 	"maps"
 	"reflect"
 	"slices"
@@ -11,7 +13,13 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// A Saver is a [State] that writes snapshots, including the sessions, in the design's own format.
+// A Saver is a [State] that writes snapshots, including the sessions, in the design's own format. If its state can
+// be large, it should also have the method
+//
+//	Freeze(sessions []Session) func(io.Writer)
+//
+// Freeze must return quickly. Its result writes the bytes that Save would have returned. That function runs later, and
+// possibly in another goroutine, so it must share no mutable data with the state.
 type Saver interface {
 	Save(sessions []Session) []byte
 	// Load restores a snapshot, at a boot or because another member sent it. It is called on a state fresh from Design.New.
@@ -36,11 +44,43 @@ func (m *member) Snapshot() []byte {
 	if m.stopped != nil {
 		return nil
 	}
-	if kept := m.n.d.Kept; kept != nil {
-		m.n.env.Emit(kept(m.Name, m.index))
-	}
-	m.kept = m.index
+	m.noteSnapshot(m.n.env, m.index)
 	return m.whole()
+}
+
+func (m *member) noteSnapshot(env nodes.Env, index uint64) {
+	if kept := m.n.d.Kept; kept != nil {
+		env.Emit(kept(m.Name, index))
+	}
+	m.kept = index
+}
+
+// comparedBytes is the size up to which a frozen state is compared with the result of Save.
+const comparedBytes = 128 << 10
+
+// Freeze lets package raftlog write a snapshot in the background, if the state supports that.
+func (m *member) Freeze() (write func(io.Writer), saved func(nodes.Env)) {
+	s, ok := m.state.(freezingState)
+	if !ok || m.stopped != nil || m.n.bug == LoseSessions {
+		return nil, nil
+	}
+	write = s.Freeze(listSessions(m.sessions, m.digests))
+	if logBytes, snapshotBytes := m.log.Growth(); logBytes+snapshotBytes <= comparedBytes {
+		write = expectBytes(write, m.whole())
+	}
+	index := m.index
+	return write, func(env nodes.Env) { m.noteSnapshot(env, index) }
+}
+
+// expectBytes returns a function that is like write, but panics unless the written bytes equal want.
+func expectBytes(write func(io.Writer), want []byte) func(io.Writer) {
+	return func(w io.Writer) {
+		var got bytes.Buffer
+		write(io.MultiWriter(&got, w))
+		if !bytes.Equal(got.Bytes(), want) {
+			panic("replicated: a frozen state changed before its snapshot was written")
+		}
+	}
 }
 
 // whole returns the encoded state with its sessions.
@@ -56,7 +96,10 @@ func (m *member) save(sessions Sessions[[]byte], digests requestDigests) []byte 
 	if !own {
 		return marshal(saved{marshal(m.state), sessions, digests})
 	}
-	var list []Session
+	return s.Save(listSessions(sessions, digests))
+}
+
+func listSessions(sessions Sessions[[]byte], digests requestDigests) (list []Session) {
 	for _, name := range sortedKeys(sessions) {
 		answer := sessions[name].Answer
 		if digest, ok := digests[name]; ok {
@@ -64,7 +107,7 @@ func (m *member) save(sessions Sessions[[]byte], digests requestDigests) []byte 
 		}
 		list = append(list, Session{Once{name, sessions[name].Number}, answer})
 	}
-	return s.Save(list)
+	return list
 }
 
 // Restore implements raftlog.Machine.

@@ -18,6 +18,8 @@ import (
 	"strings"
 	"sync"
 	"unicode"
+
+	"faultlab/nodes/internal/bulkjson"
 )
 
 var (
@@ -117,12 +119,10 @@ func (c *Codec) Append(dst []byte, body any) ([]byte, error) {
 	}
 	e := c.spare.Get().(*encoder)
 	defer c.spare.Put(e)
-	e.buf.Reset()
-	if err := e.json.Encode(body); err != nil {
+	text, err := e.encode(body)
+	if err != nil {
 		return dst, fmt.Errorf("wire: %s: %w", tag.name, err)
 	}
-	text := e.buf.Bytes()
-	text = text[:len(text)-1] // drop the encoder's trailing newline
 	if text[0] != '{' {
 		return dst, fmt.Errorf("wire: %s: %w", tag.name, ErrNotObject)
 	}
@@ -131,6 +131,16 @@ func (c *Codec) Append(dst []byte, body any) ([]byte, error) {
 		dst = append(dst, ',')
 	}
 	return append(dst, text[1:]...), nil
+}
+
+// encode returns a body as JSON, which is valid until the next call.
+func (e *encoder) encode(body any) ([]byte, error) {
+	if b, ok := body.(bulkjson.Body); ok {
+		return b.MarshalJSON()
+	}
+	e.buf.Reset()
+	err := e.json.Encode(body)
+	return bytes.TrimSuffix(e.buf.Bytes(), []byte("\n")), err
 }
 
 // Decode decodes one JSON object, and returns a struct (not a pointer).
@@ -144,7 +154,12 @@ func (c *Codec) Decode(data []byte) (any, error) {
 		return nil, fmt.Errorf("wire: %s: %w", quote(name), ErrUnknown)
 	}
 	v := reflect.New(t)
-	if err := json.Unmarshal(data, v.Interface()); err != nil {
+	if b, ok := v.Interface().(bulkjson.Body); ok {
+		err = b.(json.Unmarshaler).UnmarshalJSON(data)
+	} else {
+		err = json.Unmarshal(data, v.Interface())
+	}
+	if err != nil {
 		return nil, fmt.Errorf("wire: %s: %w", name, err)
 	}
 	return v.Elem().Interface(), nil
