@@ -60,6 +60,9 @@ func description(v any) (d nodes.Description) {
 		d.Routine = true
 	case Pulled:
 		d = broughtDescription(v.From, v.Keyspaces)
+		if v.Entry != nil {
+			describe.Try(func() { d = commandDescription(decode(v.Entry)) })
+		}
 	case Regimes:
 		d.Text = fmt.Sprintf("directory version %d: %s", v.Version, describe.Join(v.Keyspaces, ", ", Keyspace.text))
 		d.Routine = true

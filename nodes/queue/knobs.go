@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/limits"
 )
 
 // The queue's knobs. Every combination of values in range is valid.
@@ -40,7 +41,7 @@ var (
 	mirrorHold = nodes.DurationKnob("mirror-hold", 800*time.Millisecond, 200*time.Millisecond, 1200*time.Millisecond,
 		"time that the serving region holds a pull for which it has no new data")
 	mirrorBatch = nodes.IntKnob("mirror-batch", 500, 50, 2000,
-		"records of a keyspace in the reply to one pull")
+		"records in one part of the reply to a pull")
 	takeoverTimeout = nodes.DurationKnob("takeover-timeout", 1500*time.Millisecond, time.Second, 2500*time.Millisecond,
 		"time that a promotion waits for a serving region that does not reply")
 	resendBatch = nodes.IntKnob("resend-batch", 200, 32, 1000,
@@ -82,6 +83,8 @@ type Tuning struct {
 	MirrorRetry      time.Duration // after which a pull without a reply is repeated
 	MirrorLag        time.Duration // by which a mirror trails at most, beyond a round trip, while no fault is active
 	PromotionTimeout time.Duration // for which a promotion waits for its mirrors to catch up
+
+	transferBytes int
 }
 
 // TuningOf returns the parameters of the run that has topology t.
@@ -96,7 +99,7 @@ func TuningOf(t nodes.Topology) Tuning {
 		DedupWindow: dedupWindow.Int(t), SplitRate: splitRate.Int(t), MergeRate: mergeRate.Int(t),
 		MaxShards: maxShards.Int(t), MirrorBatch: mirrorBatch.Int(t), ResendBatch: resendBatch.Int(t),
 		ReplyRecords: replyRecords.Int(t), ReplyBytes: replyBytes.Int(t),
-		Tick: tick, LoadWindow: loadWindow, Freeze: freezeTicks * tick,
+		Tick: tick, LoadWindow: loadWindow, Freeze: freezeTicks * tick, transferBytes: limits.Transfer.Int(t),
 	}
 	u.MirrorRetry = u.MirrorHold + mirrorSlack
 	// One pull is lost in a change of leader. The next brings the end of a shard, and a third the records of its child.

@@ -22,7 +22,7 @@ func TestFullPullReplyListsOmissions(t *testing.T) {
 	known := m.index
 	for _, left := range []uint64{1, 0} { // the second time it has all of the first
 		wanted := Wanted{Home: "A", Generation: m.regime("A").Generation, Known: known, Shards: []Cursor{{long.Shard, pullLines * (1 - left)}, {Shard: short.Shard}}}
-		all, _ := m.brought(&Pull{Keyspaces: []Wanted{wanted}})
+		all := m.brought(&Pull{Keyspaces: []Wanted{wanted}}, 1).last
 		last := all[0].Shards[len(all[0].Shards)-1]
 		if last.Shard != short.Shard || last.End != 1 || uint64(len(last.Records)) != 1-left {
 			t.Errorf("it ends with %d records of %v, which ends at %d", len(last.Records), last.Shard, last.End)
@@ -55,20 +55,6 @@ func TestStaleReplyDoesNotRewindCursors(t *testing.T) {
 	}
 }
 
-func TestAMirrorPullsAgainAtOnceAfterAFullReply(t *testing.T) {
-	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
-	for records, want := range map[int]int{1: inTicks(l.tuning.MirrorInterval), l.tuning.MirrorBatch: 1} {
-		m := newMachine("", l, l.Group("B1"))
-		m.lead = &leader{mirrors: newMirrors(l, m.Group)}
-		m.lead.pulls[0].asked = "a1"
-		u := Update{Shard: m.list[0].Shard, Records: make([]Record, records), End: 5000, First: 1}
-		(&copied{From: "A", Keyspaces: []Brought{{Home: "A", Shards: []Update{u}}}}).apply(silent{}, m)
-		if got := m.lead.pulls[0].wait; got != want {
-			t.Errorf("after %d records the mirror waits %d ticks, want %d", records, got, want)
-		}
-	}
-}
-
 func TestAMirrorThatMissedTheSealOfAnEmptyShardGetsItAgain(t *testing.T) {
 	l := NewLayout(nodes.Topology{Members: []nodes.Member{{ID: "a1", Region: "A"}, {ID: "b1", Region: "B"}}})
 	origin, mirror := newMachine("", l, l.Group("A1")), newMachine("", l, l.Group("B1"))
@@ -78,7 +64,8 @@ func TestAMirrorThatMissedTheSealOfAnEmptyShardGetsItAgain(t *testing.T) {
 	(&seal{Shard: empty, Births: []birth{child}}).apply(silent{}, origin)
 	mirror.regime("A").known = 5
 	for _, want := range []bool{true, false} {
-		all, news := origin.brought(&Pull{Keyspaces: mirror.wanted("A")})
+		r := origin.brought(&Pull{Keyspaces: mirror.wanted("A")}, 1)
+		all, news := r.last, r.news()
 		(&copied{From: "A", Keyspaces: all}).apply(silent{}, mirror)
 		if news != want || !mirror.shards[empty].Sealed {
 			t.Errorf("the pull has news: %t, want %t; the mirror is sealed: %t", news, want, mirror.shards[empty].Sealed)

@@ -16,7 +16,7 @@
 //
 // Between regions:
 //
-//   - mirror.go: mirrors
+//   - mirror.go and parts.go: mirrors
 //   - promote.go, lineage.go and directory.go: promotions
 //   - pin.go: retention while a promotion is pending
 //   - regime.go: the effect of a promotion on a group

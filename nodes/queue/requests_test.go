@@ -205,13 +205,13 @@ func TestMirrorsLearnThatLargeShardDroppedRecords(t *testing.T) {
 
 func TestPullOfLargeRecordsIsBoundedAndKeepsSendsWhole(t *testing.T) {
 	m := groupOf()
-	value := strings.Repeat("v", pullBytes/3+1)
+	value := strings.Repeat("v", m.tuning.transferBytes/3+1)
 	for i := range uint64(5) {
 		m.put(silent{}, new(anonymous("cat", 1+2*i, value, value)))
 	}
 	reloadState(m)
-	all, _ := m.brought(&Pull{Keyspaces: groupOf().wanted("A")})
-	if got := len(all[0].Shards[0].Records); got != 4 || !m.full(&all[0]) {
+	r := m.brought(&Pull{Keyspaces: groupOf().wanted("A")}, 1)
+	if got := len(r.last[0].Shards[0].Records); got != 4 || !r.more {
 		t.Errorf("the reply has %d records", got)
 	}
 }

@@ -93,6 +93,9 @@ type run struct {
 
 func (s *shard) end() uint64 { return s.First + uint64(len(s.Lines)) - 1 }
 
+// retains reports whether the shard has the record at an offset.
+func (s *shard) retains(seq uint64) bool { return s.First <= seq && seq <= s.end() }
+
 // sum returns the checksum of all records in the shard.
 func (s *shard) sum() uint64 {
 	if len(s.Lines) == 0 {
@@ -287,8 +290,8 @@ func (r *run) pack(p *pack.Pack) {
 	p.Number(&r.Seq)
 }
 
-// size returns the bytes of a record's producer, key and value.
-func (r *Record) size() int { return len(r.Producer) + len(r.Key) + len(r.Value) }
+// size returns the approximate bytes of a record's encoding.
+func (r *Record) size() int { return len(r.Producer) + len(r.Key) + len(r.Value) + 8 }
 
 func (r *Record) pack(p *pack.Pack) {
 	p.Text(&r.Producer)

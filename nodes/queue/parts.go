@@ -1,0 +1,197 @@
+package queue
+
+import (
+	"slices"
+
+	"faultlab/nodes"
+)
+
+// This file divides the reply to a pull into parts, and puts the parts in order again at the mirror.
+//
+// The origin sends one window of parts at once, and the mirror pulls again when it has applied them. Each part is a log
+// entry of its own, so an interrupted reply resumes after the last applied part. Only the last part has metadata. It
+// lists every shard that the reply has advanced, so it cannot make a mirror that missed a part seem complete.
+
+// A reply ends with the part that reaches one of these limits.
+const (
+	windowParts = 64
+	windowBytes = 2 << 20
+)
+
+// A reply is the reply to a pull.
+type reply struct {
+	earlier [][]Brought // the parts before the last
+	last    []Brought
+	more    bool // one part was not enough
+
+	tuning                 *Tuning
+	partsLeft, bytesLeft   int // in the window, after the last part
+	roomRecords, roomBytes int // in the last part
+}
+
+// brought returns the reply to a pull, in at most the given number of parts.
+func (m *machine) brought(p *Pull, parts int) reply {
+	r := reply{tuning: m.tuning, partsLeft: parts, bytesLeft: windowBytes}
+	r.startPart()
+	for i := range p.Keyspaces {
+		w := &p.Keyspaces[i]
+		served, sink := m.serves(w.Home, w.Generation), m.sinks[w.Home]
+		if !served && sink.after(w.Names, 1) == nil {
+			continue
+		}
+		r.last = append(r.last, Brought{Home: w.Home, Generation: w.Generation, Known: w.Known, After: w.Names})
+		b := &r.last[len(r.last)-1]
+		if served {
+			b.Served, b.Known = true, m.index
+			for _, s := range m.list {
+				if s.home == w.Home {
+					r.addShard(b, s, w)
+				}
+			}
+		}
+		r.addNames(b, sink)
+	}
+	return r
+}
+
+// news reports whether the reply has new data.
+func (r *reply) news() bool {
+	return slices.ContainsFunc(r.last, func(b Brought) bool { return len(b.Shards)+len(b.Names) > 0 })
+}
+
+// addShard adds a shard's update to b, unless the mirror is up to date. It does so even if no record fits, because the
+// mirror would otherwise seem complete.
+func (r *reply) addShard(b *Brought, s *shard, w *Wanted) {
+	after := s.end()
+	at, listed := slices.BinarySearchFunc(w.Shards, s.Shard, func(c Cursor, s Shard) int { return c.Shard.compare(s) })
+	if listed {
+		after = w.Shards[at].Seq
+	}
+	// A mirror lists an empty shard only until it has sealed it. It can have missed the seal, if the shard started
+	// there while a pull was in flight, and no record will bring that news along.
+	unsealed := listed && s.Sealed && s.end() == 0 && s.generation() == w.Generation
+	if !s.retains(after+1) && !unsealed && s.touched <= w.Known {
+		return
+	}
+	b.Shards = append(b.Shards, Update{
+		Shard: s.Shard, After: after, End: s.end(), Sealed: s.Sealed, Births: s.Births, First: s.First,
+	})
+	u := &b.Shards[len(b.Shards)-1]
+	for _, c := range s.groups {
+		u.Cursors = append(u.Cursors, *c)
+	}
+	for s.retains(after+1) && r.makeRoom() {
+		u.Records = recordsOf(s.whole(after, r.roomRecords, r.roomBytes))
+		r.use(len(u.Records), sizeOf(u.Records))
+		after += uint64(len(u.Records))
+		if after == s.end() && s.generation() < w.Generation {
+			r.partsLeft = 0 // these records start the shard's children, whose metadata a later part would mark as known
+		}
+	}
+}
+
+// addNames adds the names of a sink that the mirror lacks to b. Two names count as one record.
+func (r *reply) addNames(b *Brought, s *sink) {
+	for s.after(b.After+uint64(len(b.Names)), 1) != nil && r.makeRoom() {
+		names := s.after(b.After, 2*r.roomRecords)
+		for i := 0; i < len(names) && r.roomBytes > 0; i++ {
+			b.Names = names[:i+1]
+			r.use(i%2, len(names[i]))
+		}
+	}
+}
+
+func (r *reply) use(records, bytes int) {
+	r.roomRecords -= records
+	r.roomBytes -= bytes
+	r.bytesLeft -= bytes
+}
+
+func (r *reply) startPart() {
+	r.partsLeft--
+	r.roomRecords, r.roomBytes = r.tuning.MirrorBatch, r.tuning.transferBytes
+}
+
+// makeRoom moves the records and names of a full last part to a part of their own. It returns false if the window is
+// full too.
+func (r *reply) makeRoom() bool {
+	if min(r.roomRecords, r.roomBytes) > 0 {
+		return true
+	}
+	r.more = true
+	if min(r.partsLeft, r.bytesLeft) <= 0 {
+		return false
+	}
+	part := make([]Brought, len(r.last))
+	for i := range r.last {
+		part[i] = r.last[i].takeData()
+	}
+	r.earlier = append(r.earlier, part)
+	r.startPart()
+	return true
+}
+
+// takeData removes the records and names from b, and returns them without metadata.
+func (b *Brought) takeData() Brought {
+	data := Brought{Home: b.Home, Generation: b.Generation, After: b.After, Names: b.Names}
+	b.After += uint64(len(b.Names))
+	b.Names = nil
+	for i := range b.Shards {
+		if u := &b.Shards[i]; len(u.Records) > 0 {
+			data.Shards = append(data.Shards, Update{Shard: u.Shard, After: u.After, Records: u.Records})
+			u.After += uint64(len(u.Records))
+			u.Records = nil
+		}
+	}
+	return data
+}
+
+// sendReply sends the parts of a reply.
+func (l *leader) sendReply(env nodes.Env, p *Pull, r reply) {
+	part := Pulled{Group: p.By, From: l.Region, Asked: p.Asked, More: r.more}
+	for _, data := range r.earlier {
+		part.Entry = encode(&copied{From: l.Region, Keyspaces: data})
+		env.Send(p.Node, part)
+		part.Part++
+	}
+	part.Entry, part.Keyspaces = nil, r.last
+	env.Send(p.Node, part)
+}
+
+// An assembly is a mirror's state of the newest reply with several parts.
+type assembly struct {
+	asked uint64         // identifies the reply
+	next  int            // the first part that has not been proposed
+	early map[int]Pulled // the later parts that have arrived
+}
+
+// takePart proposes the parts of a reply in order. If a part is lost, the next pull fetches the rest again.
+func (l *leader) takePart(env nodes.Env, p *pull, b Pulled) {
+	a := &p.assembly
+	if b.Asked < a.asked && a.asked <= clock(env) {
+		return
+	}
+	if b.Asked != a.asked || a.early == nil {
+		*a = assembly{asked: b.Asked, early: map[int]Pulled{}}
+	}
+	if b.Part < a.next {
+		return
+	}
+	a.early[b.Part] = b
+	p.asked, p.wait = "", inTicks(l.m.tuning.MirrorRetry)
+	for part, arrived := a.early[a.next]; arrived; part, arrived = a.early[a.next] {
+		delete(a.early, a.next)
+		a.next++
+		if part.Entry == nil {
+			env.Reached("queue: a pull was answered in several parts")
+			l.take(env, p, part)
+			p.wait = 1
+			return
+		}
+		l.offerCopy(env, p, decode(part.Entry).(*copied))
+	}
+	if len(a.early) > 0 {
+		env.Reached("queue: a part of a pull was late or lost")
+		p.wait = inTicks(mirrorSlack)
+	}
+}
