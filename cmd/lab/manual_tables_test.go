@@ -139,6 +139,7 @@ var explained = []string{
 	"flag of `go test` | in `lab go test`",
 	"client | its files",
 	"cause | limit",
+	"subject | rule",
 	"design | refused",
 	"design | requests",
 	"fault | moment",

@@ -38,12 +38,13 @@ object. GET /health reports that the node runs, even without a quorum. The statu
   504            unknown outcome; the node waits 5 s, or as in ?timeout=20s
   409            the design refused the request
   503            the node has not started, is overloaded, or lags behind
+  507            the node's data exceeds the knob quota-bytes
   400, 404, 405  an invalid request, or an unknown field, type or method
   403            the request is from a web page, or for a foreign domain name
   408, 413, 431  the request is too slow or too large
 
-Any error but 504 means that this attempt had no effect. A transaction without a session gets a
-new one, so repeating it applies it again.
+Any error but 504 means that this attempt had no effect. A transaction without a session is
+never taken for a retry, so repeating it applies it again.
 
 On SIGTERM the node finishes the work in progress and exits. If it is killed, it recovers all
 acknowledged data when it restarts.
