@@ -16,6 +16,7 @@ import (
 type archive struct {
 	entries []*archived // sorted by name
 	sum     uint64      // of the entries' checksums
+	bytes   int         `pack:"-"`
 }
 
 // An archived is the state of one producer.
@@ -31,20 +32,27 @@ func (a archive) find(name string) (at int, found bool) {
 	return slices.BinarySearchFunc(a.entries, name, func(e *archived, name string) int { return strings.Compare(e.name, name) })
 }
 
-// with returns an archive that also has the given entries, in place of earlier ones with the same names.
+// with returns an archive that also has the given entries, in place of earlier ones with the same names. The entries
+// must be sorted.
 func (a archive) with(entries []*archived) archive {
-	a.entries = append(make([]*archived, 0, len(a.entries)+len(entries)), a.entries...)
+	merged := make([]*archived, 0, len(a.entries)+len(entries))
 	for _, e := range entries {
-		a.sum += e.sum
-		if at, found := a.find(e.name); found {
+		at, found := a.find(e.name)
+		merged = append(append(merged, a.entries[:at]...), e)
+		if found {
 			a.sum -= a.entries[at].sum
-			a.entries[at] = e
-		} else {
-			a.entries = slices.Insert(a.entries, at, e)
+			a.bytes -= a.entries[at].size()
+			at++
 		}
+		a.sum += e.sum
+		a.bytes += e.size()
+		a.entries = a.entries[at:]
 	}
+	a.entries = append(merged, a.entries...)
 	return a
 }
+
+func (e *archived) size() int { return len(e.name) + len(e.state) + len(e.fingerprints) + 12 }
 
 // archived returns the producer's entry for an archive.
 func (p *producer) archived() *archived {
@@ -66,8 +74,8 @@ func (e *archived) restore() *producer {
 
 // lookUp returns a producer's state in producers, which is s.base or s.producers, or else a copy of its archived state. It
 // returns nil for an unknown producer.
-func (s *shard) lookUp(producers map[string]*producer, name string) *producer {
-	if p := producers[name]; p != nil {
+func (s *shard) lookUp(producers *producerTable, name string) *producer {
+	if p := producers.get(name); p != nil {
 		return p
 	}
 	if at, found := s.archive.find(name); found {
@@ -77,16 +85,15 @@ func (s *shard) lookUp(producers map[string]*producer, name string) *producer {
 }
 
 // activate returns a producer's state in producers for modification. It adds the producer if necessary.
-func (s *shard) activate(producers map[string]*producer, name string) *producer {
-	p := producers[name]
-	if p == nil {
-		p = s.lookUp(producers, name)
-		if p == nil {
-			p = &producer{Name: name}
-		}
-		producers[name] = p
+func (s *shard) activate(producers *producerTable, name string) *producer {
+	if p := producers.edit(name); p != nil {
+		return p
 	}
-	return p
+	p := s.lookUp(producers, name)
+	if p == nil {
+		p = &producer{Name: strings.Clone(name)} // see detached
+	}
+	return producers.add(p)
 }
 
 // archiveEvery is the interval at which a group archives idle producers, in ms of its clock. A shorter one would archive and
@@ -97,8 +104,8 @@ const archiveEvery = 20_000
 // the state of such a producer, so one entry serves for both s.base and s.producers.
 func (m *machine) archiveIdle(s *shard) {
 	var idle []*archived
-	for _, p := range s.producers {
-		if p.Since != nil && (len(s.Lines) == 0 || p.At < s.Lines[0].At) {
+	for p := range s.producers.all {
+		if p.Since != nil && (s.Lines.len == 0 || p.At < s.Lines.at(0).At) {
 			idle = append(idle, p.archived())
 		}
 	}
@@ -108,8 +115,8 @@ func (m *machine) archiveIdle(s *shard) {
 	m.checkWindows(s)
 	s.archive = s.archive.with(idle)
 	for _, e := range idle {
-		delete(s.base, e.name)
-		delete(s.producers, e.name)
+		s.base.remove(e.name)
+		s.producers.remove(e.name)
 	}
 }
 
@@ -129,7 +136,7 @@ func (s *shard) inheritProducers(active []*producer, idle archive, at int64) {
 		_, outdated := slices.BinarySearchFunc(active, e.name, byName)
 		switch i, found := s.archive.find(e.name); {
 		case outdated, found && s.archive.entries[i].state == e.state:
-		case found || s.producers[e.name] != nil:
+		case found || s.producers.get(e.name) != nil:
 			s.inherit(e.restore(), at)
 		default:
 			unknown = append(unknown, e)
@@ -139,7 +146,7 @@ func (s *shard) inheritProducers(active []*producer, idle archive, at int64) {
 }
 
 // remembered returns the number of producer entries in a shard. An archived producer that has sent again has two.
-func (s *shard) remembered() int { return len(s.producers) + len(s.archive.entries) }
+func (s *shard) remembered() int { return s.producers.len() + len(s.archive.entries) }
 
 // packArchived encodes a producer without its name and the time of its last send, which matters only for expiry. Numbers
 // are stored as differences, and a run names its shard only if the previous run has another.
@@ -153,7 +160,7 @@ func (p *producer) packArchived(b *pack.Pack) {
 		if moved {
 			r.Shard.pack(b)
 			last.Seq = 0
-		} else {
+		} else if b.Reading() {
 			r.Shard = last.Shard
 		}
 		packAfter(b, &r.Number, last.Number)
@@ -168,13 +175,16 @@ func (p *producer) packArchived(b *pack.Pack) {
 func packAfter(p *pack.Pack, n *uint64, from uint64) {
 	distance := *n - from
 	p.Number(&distance)
-	*n = from + distance
+	if p.Reading() {
+		*n = from + distance
+	}
 }
 
 // An archiveCodec encodes archives. It stores an entry once, however many of the archives have it.
 type archiveCodec struct {
 	entries []*archived       // in order of first use
 	bySum   map[uint64]uint64 // the index of each written entry
+	decoded []*archive
 }
 
 func (c *archiveCodec) pack(a *archive, p *pack.Pack) {
@@ -183,8 +193,10 @@ func (c *archiveCodec) pack(a *archive, p *pack.Pack) {
 		return
 	}
 	pack.List(p, &a.entries, c.read)
+	c.decoded = append(c.decoded, a)
 	for _, e := range a.entries {
 		a.sum += e.sum
+		a.bytes += e.size()
 	}
 }
 
@@ -218,6 +230,11 @@ func (c *archiveCodec) read(e **archived, p *pack.Pack) {
 func (c *archiveCodec) packFingerprints(p *pack.Pack) {
 	for _, e := range c.entries {
 		p.Text(&e.fingerprints)
+	}
+	for _, a := range c.decoded {
+		for _, e := range a.entries {
+			a.bytes += len(e.fingerprints)
+		}
 	}
 }
 

@@ -31,7 +31,7 @@ func TestArchivedProducersGetTheSameAnswers(t *testing.T) {
 			sends = append(sends, send)
 			for _, send := range []Send{send, sends[r.IntN(len(sends))]} {
 				s := archiving.live("A", HashOf(send.Key))
-				if _, found := s.archive.find(send.Producer); found && s.producers[send.Producer] == nil {
+				if _, found := s.archive.find(send.Producer); found && s.producers.get(send.Producer) == nil {
 					restored++
 				}
 				if got, want := archiving.put(silent{}, &send), plain.put(silent{}, &send); got != want {
@@ -97,8 +97,8 @@ func TestSnapshotStoresAnInheritedArchiveOnce(t *testing.T) {
 		s.remember(fmt.Sprint("p", i), run{1, 1, successor(s.Shard, 1), i + 1, ""}, 0)
 	}
 	(&age{Ms: archiveEvery}).apply(silent{}, m)
-	if len(s.producers) > 0 {
-		t.Fatalf("%d idle producers were not archived", len(s.producers))
+	if s.producers.len() > 0 {
+		t.Fatalf("%d idle producers were not archived", s.producers.len())
 	}
 	before := len(m.Save(nil))
 	splitOrMerge(m)

@@ -47,6 +47,8 @@ const (
 	surveyKind                         // report where mirrors end, and pin those offsets
 	revokeKind                         // cancel the surveys of an abandoned promotion
 	adoptKind                          // start a shard whose parent is in another group
+	adoptPartKind                      // a part of a large adopt command
+	expireKind                         // drop more records than one ageKind may
 	kindLimit
 )
 
@@ -77,6 +79,8 @@ var kinds = [...]func() command{
 	agreeKind:       func() command { return new(agree) },
 	surveyKind:      func() command { return new(survey) },
 	revokeKind:      func() command { return new(revoke) },
+	adoptPartKind:   func() command { return new(adoptPart) },
+	expireKind:      func() command { return new(expire) },
 
 	formerTakeoverKind: func() command { return &takeover{former: true} },
 }
@@ -197,7 +201,9 @@ func packCommand(c command, p *pack.Pack) {
 // encode writes one command, and decode reads it.
 func encode(c command) []byte {
 	data := pack.Bytes(func(p *pack.Pack) { packCommand(c, p) })
-	checkCommand([]any{c}, data)
+	if len(data) <= maxBatchBytes { // checking a larger handover would stall the node
+		checkCommand([]any{c}, data)
+	}
 	return data
 }
 
@@ -208,6 +214,12 @@ func decode(data []byte) (c command) {
 		c = kinds[k]()
 		c.pack(p)
 	})
+	return c
+}
+
+// detached returns a deep copy of a value. A decoded value would keep its whole log entry in memory.
+func detached[T any](v T, each func(*T, *pack.Pack)) (c T) {
+	pack.Share(pack.Bytes(func(p *pack.Pack) { each(&v, p) }), func(p *pack.Pack) { each(&c, p) })
 	return c
 }
 

@@ -52,6 +52,8 @@ func description(v any) (d nodes.Description) {
 	case Adopt:
 		d = onShard(v.Child, "shard %s", v.Child)
 		describe.Try(func() { d = commandDescription(decode(v.Entry)) })
+	case adoptPart:
+		d = commandDescription(&v)
 	case Pull:
 		d = describe.Text("mirror %s asks for new records", v.By)
 		for _, k := range v.Keyspaces {
@@ -107,6 +109,10 @@ func commandDescription(c command) (d nodes.Description) {
 		d = onShard(c.Child.Shard, "%s from its parent %s, with the deduplication state of %s", c.Child.Shard, c.From,
 			describe.Count(len(c.Producers)+len(c.Archive.entries), "producer"))
 		d.Body = c.birth
+	case *adoptPart:
+		child := c.Birth.Child.Shard
+		d = onShard(child, "bytes %d to %d of %d for %s", c.Offset, c.Offset+uint64(len(c.Data)), c.Size, child)
+		d.Body = c.Birth
 	case *age:
 		d = describe.Text("the retention clock by %d ms", c.Ms)
 		d.Routine = true
@@ -203,7 +209,7 @@ func snapshotText(data []byte) string {
 	pack.Share(data, m.pack)
 	records, producers := 0, 0
 	for _, s := range m.list {
-		records, producers = records+len(s.Lines), producers+s.remembered()
+		records, producers = records+s.Lines.len, producers+s.remembered()
 	}
 	return fmt.Sprintf("%s, %s, the deduplication state of %s",
 		describe.Count(len(m.list), "shard"), describe.Count(records, "record"), describe.Count(producers, "producer"))

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strings"
 
 	"faultlab/nodes/pack"
 )
@@ -21,27 +22,34 @@ const (
 	maxFingerprints = 2 * maxValues
 )
 
-func fingerprint(key, value string) uint32 {
-	return uint32(pack.Mix(pack.Mix(pack.Hash(key)) ^ pack.Hash(value)))
+func fingerprint(key, value string) uint32 { return fingerprintOf(pack.Hash(key), pack.Hash(value)) }
+
+func fingerprintOf(keyHash, valueHash uint64) uint32 {
+	return uint32(pack.Mix(pack.Mix(keyHash) ^ valueHash))
 }
 
-// addFingerprints stores the fingerprints of lines with consecutive numbers, in the run that ends with them.
-func (p *producer) addFingerprints(in Shard, lines []line) {
-	last := &lines[len(lines)-1]
+// addFingerprints stores the fingerprints of a shard's lines from..to-1, which have consecutive numbers, in the run that
+// ends with them.
+func (p *producer) addFingerprints(in *shard, from, to int) {
+	last := in.Lines.at(to - 1)
 	at, _ := p.find(last.Number + 1)
 	if at == 0 {
 		return
 	}
 	r := &p.own()[at-1]
-	if r.Shard != in || r.Seq+r.Count-1 != last.Seq {
+	if r.Shard != in.Shard || r.Seq+r.Count-1 != last.Seq {
 		return
 	}
-	all := append(make([]byte, 0, 64), r.Fingerprints...) // this capacity avoids a heap allocation
-	for i := range lines {
-		all = binary.BigEndian.AppendUint32(all, fingerprint(lines[i].Key, lines[i].Value))
+	keep := int(min(r.Count, maxFingerprints))
+	from = max(from, to-keep)
+	older := r.Fingerprints[max(0, len(r.Fingerprints)-fingerprintSize*(keep-(to-from))):]
+	var all strings.Builder
+	all.Grow(len(older) + fingerprintSize*(to-from))
+	all.WriteString(older)
+	for i := from; i < to; i++ {
+		all.Write(binary.BigEndian.AppendUint32(make([]byte, 0, fingerprintSize), in.Lines.at(i).fingerprint))
 	}
-	keep := fingerprintSize * int(min(r.Count, maxFingerprints))
-	r.Fingerprints = string(all[max(0, len(all)-keep):])
+	r.Fingerprints = all.String()
 }
 
 // compare checks a record against the run's record with the same number. It returns taken, reused or forgotten.
@@ -58,18 +66,20 @@ func (r *run) compare(number uint64, fingerprint uint32) standing {
 	return taken
 }
 
-// classify is like standing, but also compares the send's records with those that have its numbers.
+// classify is like standing, but also compares the send's records with those that have its numbers. Beyond the
+// deduplication window, it looks at the last maxLines records.
 func (s *shard) classify(b *Send) (standing, run) {
 	count := uint64(len(b.Values))
 	how, where := s.standing(b.Producer, b.Number, count)
 	for i := 0; how == taken && i < len(b.Values); i++ {
 		how = where.compare(b.Number+uint64(i), fingerprint(b.Key, b.Values[i]))
 	}
-	if how == forgotten && slices.ContainsFunc(s.Lines, func(l line) bool {
+	for i := max(0, s.Lines.len-maxLines); how == forgotten && i < s.Lines.len; i++ {
+		l := s.Lines.at(i)
 		sameName := l.Number >= b.Number && l.Number-b.Number < count && l.Producer == b.Producer
-		return sameName && (l.Key != b.Key || l.Value != b.Values[l.Number-b.Number])
-	}) {
-		how = reused
+		if sameName && (l.Key != b.Key || l.Value != b.Values[l.Number-b.Number]) {
+			how = reused
+		}
 	}
 	return how, where
 }
@@ -93,11 +103,11 @@ func packFingerprints(p *pack.Pack, producers ...*producer) {
 // retains the records.
 func (m *machine) restoreFingerprints() {
 	for _, s := range m.list {
-		for _, p := range slices.Concat(sorted(s.base), sorted(s.producers)) {
+		for _, p := range slices.Concat(s.base.list(), s.producers.list()) {
 			for _, r := range p.Runs {
 				in, last := m.shards[r.Shard], r.Seq+r.Count-1
 				if in != nil && in.First <= last && last <= in.end() {
-					p.addFingerprints(r.Shard, in.Lines[max(r.Seq, in.First)-in.First:last+1-in.First])
+					p.addFingerprints(in, in.index(max(r.Seq, in.First)), in.index(last+1))
 				}
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"faultlab/nodes/internal/spacing"
 	"faultlab/nodes/pack"
 )
 
@@ -26,7 +27,7 @@ func (m *machine) Holds() {
 	if m.directory != nil { // the directory is small and gets few entries
 		often = 4
 	}
-	if m.lead != nil && m.bug == "" && m.index%often == 0 && (m.directory != nil || len(m.handovers) > 0 || slices.ContainsFunc(m.lives, func(s *shard) bool { return s.Merging != nil })) {
+	if m.index%often == 0 && m.inTransition() && m.roundTripDue(m.index/often) {
 		m.checkSaved(pack.Bytes(m.pack)) // real snapshots are seldom taken in these states
 	}
 	if m.changed || m.index%checkEvery == 0 {
@@ -43,9 +44,9 @@ func (m *machine) check() {
 	}
 	for i := range m.tails {
 		t := &m.tails[i]
-		if s := m.shards[t.Shard]; len(t.Records) == 0 || s != nil && s.end() >= t.Records[0].Seq {
+		if s := m.shards[t.Shard]; t.Lines.len == 0 || s != nil && s.end() >= t.Lines.at(0).Seq {
 			panic(fmt.Sprintf("%s: a tail is empty or overlaps its shard: it has %d records of %v (shard exists: %v)",
-				m.Name, len(t.Records), t.Shard, s != nil))
+				m.Name, t.Lines.len, t.Shard, s != nil))
 		}
 	}
 	if m.lead != nil && !m.lead.group.Leads() {
@@ -88,18 +89,18 @@ func (m *machine) check() {
 
 func (m *machine) checkShard(s *shard) {
 	m.checkTouched(s)
-	if n := uint64(len(s.Lines)); n > 0 { // sample one line, a different one each time
+	if n := uint64(s.Lines.len); n > 0 { // sample one line, a different one each time
 		at := pack.Mix(m.index) % n
 		before := s.Before
 		if at > 0 {
-			before = s.Lines[at-1].Sum
+			before = s.line(s.First + at - 1).Sum
 		}
-		l := &s.Lines[at]
+		l := s.line(s.First + at)
 		if l.Seq != s.First+at || l.Sum != Sum(before, &l.Record) {
 			panic(fmt.Sprintf("%s: shard %v has a wrong record at offset %d: its offset is %d and its running "+
 				"checksum %x", m.Name, s.Shard, s.First+at, l.Seq, l.Sum))
 		}
-		p := s.lookUp(s.producers, l.Producer)
+		p := s.lookUp(&s.producers, l.Producer)
 		forgotten := p == nil || p.Last < l.Number || s.generation() > 0 && !p.Since.has(l.Number)
 		if l.At > m.clock || forgotten && m.clock-l.At < m.tuning.ProducerExpiry.Milliseconds() {
 			panic(fmt.Sprintf("%s: shard %v has no valid deduplication state for record %s/%d, appended at %d ms; the "+
@@ -113,7 +114,8 @@ func (m *machine) checkShard(s *shard) {
 		panic(fmt.Sprintf("%s: the cursor of group %s in shard %v is at offset %d, but the shard ends at %d",
 			m.Name, c.Group, s.Shard, c.Seq, s.end()))
 	}
-	if m.index%(4*checkEvery) == 0 { // there are many producers, and a corrupt one stays corrupt
+	// There are many producers, and a corrupt one stays corrupt.
+	if m.index%(4*checkEvery) == 0 && spacing.Due(m.index/(4*checkEvery), s.producers.len()) {
 		m.checkWindows(s)
 	}
 }
@@ -124,7 +126,7 @@ func (m *machine) checkWindows(s *shard) {
 	if m.bug != "" {
 		return
 	}
-	p := least(s.producers, func(p *producer) bool {
+	p := firstOf(s.producers.list(), func(p *producer) bool {
 		n := len(p.Runs)
 		return n > s.window || n > 0 && p.Runs[n-1].Number+p.Runs[n-1].Count-1 > p.Last
 	})
@@ -193,18 +195,7 @@ func checkLineage(home string, all []Stretch) {
 	}
 }
 
-// least returns the value with the lowest key for which wrong returns true, or nil. The order keeps panics deterministic.
-func least[V any](of map[string]*V, wrong func(*V) bool) (found *V) {
-	first := ""
-	for name, v := range of {
-		if wrong(v) && (found == nil || name < first) {
-			found, first = v, name
-		}
-	}
-	return found
-}
-
-// firstOf is least for a list.
+// firstOf returns the first value for which wrong returns true, or nil.
 func firstOf[V any](of []*V, wrong func(*V) bool) *V {
 	if i := slices.IndexFunc(of, wrong); i >= 0 {
 		return of[i]
@@ -219,18 +210,28 @@ func (m *machine) checkEnds(s *shard) {
 	}
 }
 
-// checkKept is checkSaved for one snapshot in four.
-func (m *machine) checkKept(snapshot []byte) {
-	if pack.Mix(m.index)%4 == 0 {
-		m.checkSaved(snapshot)
-	}
+// inTransition reports whether the state is the directory, or has an unfinished handover or merge.
+func (m *machine) inTransition() bool {
+	merging := func(s *shard) bool { return s.Merging != nil }
+	return m.directory != nil || len(m.handovers)+len(m.arriving) > 0 || slices.ContainsFunc(m.lives, merging)
 }
 
-// checkSaved panics if a snapshot does not hold the whole state. Only leaders check.
+// itemBytes is the size of encoded data that counts as one item for [spacing.Due].
+const itemBytes = 1024
+
+// roundTripDue reports whether checkSaved is due at an occasion. Only leaders check.
+func (m *machine) roundTripDue(occasion uint64) bool {
+	return m.lead != nil && m.bug == "" && spacing.Due(occasion, m.Bytes()/itemBytes)
+}
+
+// checksSnapshot is roundTripDue for one snapshot in four.
+func (m *machine) checksSnapshot() bool {
+	random := pack.Mix(m.index)
+	return random%4 == 0 && m.roundTripDue(random/4)
+}
+
+// checkSaved panics if a snapshot does not hold the whole state.
 func (m *machine) checkSaved(snapshot []byte) {
-	if m.lead == nil || m.bug != "" {
-		return
-	}
 	again := newMachine("", m.layout, m.Group)
 	again.index = m.index
 	pack.Share(snapshot, again.pack)

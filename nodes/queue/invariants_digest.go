@@ -3,8 +3,8 @@ package queue
 import "faultlab/nodes/pack"
 
 // Sum returns a checksum of the state. It is the same on all members that applied the same entries, whether or not they started
-// from a snapshot. Long lists contribute only their ends and length. Producers are the most numerous, so each call covers those
-// of every fourth shard, in rotation.
+// from a snapshot. Long lists contribute only their ends and length. Each call covers the producers of every fourth shard,
+// in rotation. The logs of earlier releases hold such checksums, so the function must not change.
 func (m *machine) Sum() uint64 {
 	turn := int(m.index / checkEvery)
 	shards := inTurn(m.list, func(s *shard) uint64 {
@@ -12,9 +12,9 @@ func (m *machine) Sum() uint64 {
 		return s.digest(turn%4 == 0)
 	})
 	return sumOf([]uint64{
-		uint64(m.clock), shards, inTurn(m.handovers, (*handover).digest), ends(m.tails, (*Tail).digest),
+		uint64(m.clock), shards, inTurn(m.handovers, (*handover).digest), ends(m.tails, (*tail).digest),
 		added(m.regimes, (*regime).digest), inAnyTurn(m.memberships, (*membership).digest), inAnyTurn(m.sinks, (*sink).digest),
-		m.directory.digest() + m.pinsDigest(),
+		m.directory.digest() + m.pinsDigest() + inTurn(m.arriving, (*adoptPart).digest),
 	})
 }
 
@@ -67,21 +67,21 @@ func (l *Location) digest() uint64 { return l.Shard.digest() ^ pack.Mix(uint64(l
 func (s Shard) digest() uint64 { return pack.Hash(s.Range) ^ s.Epoch }
 
 func (s *shard) digest(whole bool) uint64 {
-	producers := uint64(len(s.base)<<32 | len(s.producers))
+	producers := uint64(s.base.len()<<32 | s.producers.len())
 	if whole {
-		producers = inAnyTurn(s.base, (*producer).digest) ^ pack.Mix(inAnyTurn(s.producers, (*producer).digest))
+		producers = s.base.settle().sum ^ pack.Mix(s.producers.settle().sum)
 	}
 	return sumOf([]uint64{
 		s.Shard.digest(), s.First, s.end(), s.sum(), s.Copied, ends(s.Parents, (*Location).digest), ends(s.Births, func(b *birth) uint64 { return b.Child.digest() }), flag(s.Sealed), flag(s.Own), flag(s.Merging != nil),
-		ends(s.Lines, func(l *line) uint64 { return uint64(l.At) }),
+		s.Lines.ends(func(l *line) uint64 { return uint64(l.At) }),
 		producers, s.archive.sum, added(s.groups, (*cursor).digest),
 	})
 }
 
 func (h *handover) digest() uint64 { return h.Child.Shard.digest() ^ h.From.digest() }
 
-func (t *Tail) digest() uint64 {
-	return t.Shard.digest() ^ ends(t.Records, func(r *Record) uint64 { return Sum(r.Seq, r) })
+func (t *tail) digest() uint64 {
+	return t.Shard.digest() ^ t.Lines.ends(func(l *line) uint64 { return Sum(l.Seq, &l.Record) })
 }
 
 func (p *producer) digest() uint64 {

@@ -58,6 +58,7 @@ func knobs() []nodes.Knob {
 		sessionTimeout, assignInterval, retention, clockStep, dedupWindow, producerExpiry,
 		splitRate, splitAfter, mergeRate, mergeAfter, maxShards, shardRetry,
 		mirrorInterval, mirrorHold, mirrorBatch, takeoverTimeout, resendBatch, replyRecords, replyBytes,
+		limits.Quota,
 	}
 }
 

@@ -22,12 +22,13 @@ type machine struct {
 	bug       string
 	clock     int64 // ms
 	shards    map[Shard]*shard
-	list      []*shard    // the same, parents before children
-	lives     []*shard    // the shards that accept sends
-	handovers []*handover // children that another group has yet to adopt
+	list      []*shard     // the same, parents before children
+	lives     []*shard     // the shards that accept sends
+	handovers []*handover  // children that another group has yet to adopt
+	arriving  []*adoptPart // the first parts of handovers from other groups
 
 	regimes     []*regime              // the serving region of each keyspace, sorted by keyspace
-	tails       []Tail                 // records that were acknowledged here but are not on the lineage
+	tails       []tail                 // records that were acknowledged here but are not on the lineage
 	memberships map[string]*membership // of consumer groups that are coordinated here
 	sinks       map[string]*sink       // by keyspace
 	directory   *Regimes               // set only in the group D
@@ -53,6 +54,7 @@ func (m *machine) clear() {
 	m.clock, m.shards, m.list, m.lives, m.handovers = 0, map[Shard]*shard{}, nil, nil, nil
 	m.regimes, m.tails, m.memberships, m.sinks, m.directory = nil, nil, map[string]*membership{}, map[string]*sink{}, nil
 	m.revoked = map[string]uint64{}
+	m.arriving = nil
 	if m.Region == "" {
 		m.directory = newRegimes(m.layout.Regions)
 		return
@@ -68,10 +70,7 @@ func (m *machine) clear() {
 
 func (m *machine) newShard(name Shard) *shard {
 	at, _ := spanOf(name.Range)
-	return &shard{
-		Shard: name, span: at, First: 1, base: map[string]*producer{}, producers: map[string]*producer{},
-		window: m.tuning.DedupWindow,
-	}
+	return &shard{Shard: name, span: at, First: 1, window: m.tuning.DedupWindow}
 }
 
 // add adds a shard to the machine.
@@ -172,22 +171,18 @@ func (m *machine) put(env nodes.Env, b *Send) any {
 		s.add(Record{Producer: b.Producer, Number: b.Number + uint64(i), Key: b.Key, Value: v}, m.clock)
 		m.prefix(env, s, s.end())
 	}
+	s.line(seq).startsSend = true
 	heard := m.clock
-	if p := s.producers[b.Producer]; p != nil && m.bug == producerExpiresEarly {
-		heard = p.At
+	if m.bug == producerExpiresEarly && s.producers.get(b.Producer) != nil {
+		heard = s.producers.get(b.Producer).At
 	}
-	s.remember(b.Producer, run{Number: b.Number, Count: uint64(len(b.Values)), Shard: s.Shard, Seq: seq}, heard)
-	lines := s.after(seq-1, len(b.Values))
-	lines[0].startsSend = true
-	s.producers[b.Producer].addFingerprints(s.Shard, lines)
-	if p := s.producers[b.Producer]; m.bug == dedupUnorderedCache && len(p.Runs) == s.window {
+	p := s.remember(b.Producer, run{Number: b.Number, Count: uint64(len(b.Values)), Shard: s.Shard, Seq: seq}, heard)
+	p.addFingerprints(s, s.index(seq), s.Lines.len)
+	if m.bug == dedupUnorderedCache && len(p.Runs) == s.window {
 		at := int(pack.Mix(seq) % uint64(s.window))
 		p.Runs = slices.Delete(p.own(), at, at+1)
 	}
-	if extra := len(s.Lines) - maxLines; extra >= maxLines/16 {
-		s.drop(min(s.First+uint64(extra), m.copiedTo(s)+1))
-		s.touched = m.index
-	}
+	m.shorten(s)
 	m.lead.added(s, len(b.Values))
 	return SendOK{s.Shard, seq}
 }
@@ -236,11 +231,7 @@ func (c *Cursor) pack(p *pack.Pack) {
 func (c *age) apply(env nodes.Env, m *machine) any {
 	archiving := m.clock/archiveEvery < (m.clock+c.Ms)/archiveEvery
 	m.clock += c.Ms
-	for _, at := range c.Copied {
-		if s := m.shards[at.Shard]; s != nil {
-			s.Copied = max(s.Copied, at.Seq)
-		}
-	}
+	m.noteCopied(c.Copied)
 	for _, s := range m.list {
 		if s.forget(m.clock - m.tuning.ProducerExpiry.Milliseconds()) {
 			env.Reached("queue: a producer expired")
@@ -249,7 +240,7 @@ func (c *age) apply(env nodes.Env, m *machine) any {
 			m.retain(s)
 		}
 		if s.remembered() > 0 && m.superseded(s) {
-			s.base, s.producers, s.archive = map[string]*producer{}, map[string]*producer{}, archive{}
+			s.base, s.producers, s.archive = producerTable{}, producerTable{}, archive{}
 		}
 		if archiving {
 			m.archiveIdle(s)
@@ -267,7 +258,7 @@ func (m *machine) young() bool { return m.clock < youngFor.Milliseconds() }
 // deduplication state, and so does its successor if a region that lacks the children is promoted. Neither can happen once
 // the children have started here and a descendant has dropped a record, because all regions then have that descendant.
 func (m *machine) superseded(s *shard) bool {
-	if m.young() || !s.Sealed || len(s.Lines) > 0 {
+	if m.young() || !s.Sealed || s.Lines.len > 0 {
 		return false
 	}
 	at, _ := slices.BinarySearchFunc(m.list, s, func(a, b *shard) int { return a.compare(b.Shard) })
@@ -275,45 +266,6 @@ func (m *machine) superseded(s *shard) bool {
 		overlaps := later.from <= s.to && s.from <= later.to && later.home == s.home
 		return overlaps && later.Epoch > s.Epoch && later.First > 1
 	})
-}
-
-// copiedTo returns the offset up to which all other regions have a shard. Later records must not be dropped: if a region that
-// lacks them is promoted, they become a tail that this region has to report.
-func (m *machine) copiedTo(s *shard) uint64 {
-	if len(m.layout.Regions) == 1 {
-		return s.end()
-	}
-	return min(s.Copied, s.end())
-}
-
-// retain drops the records that are old enough, fully mirrored, and committed by all known consumer groups.
-func (m *machine) retain(s *shard) {
-	if len(s.groups) == 0 {
-		return
-	}
-	if first := min(m.copiedTo(s), m.expiredTo(s, m.clock)) + 1; first > s.First {
-		s.drop(first)
-		s.touched = m.index
-	}
-}
-
-// expiredTo returns the offset up to which a shard's records are committed by all groups, and old enough at the given clock.
-func (m *machine) expiredTo(s *shard, clock int64) uint64 {
-	last := s.end()
-	for _, c := range s.groups {
-		last = min(last, c.Seq)
-	}
-	for i := range s.Lines {
-		if l := &s.Lines[i]; l.Seq > last || clock-l.At < m.tuning.Retention.Milliseconds() {
-			return min(last, l.Seq-1)
-		}
-	}
-	return last
-}
-
-// aging reports whether there are records or producers that may expire.
-func (m *machine) aging() bool {
-	return slices.ContainsFunc(m.list, func(s *shard) bool { return len(s.Lines)+s.remembered() > 0 })
 }
 
 // sorted returns the values of a map, sorted by key.

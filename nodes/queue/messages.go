@@ -231,13 +231,16 @@ type Reload struct {
 // Report asks a region for the records that it acknowledged but that are not on the canonical lineage of a keyspace. It changes
 // nothing, and can be repeated.
 type Report struct {
-	Home string `json:"home" doc:"The keyspace."`
+	Home  string `json:"home" doc:"The keyspace."`
+	Paged bool   `json:"paged,omitempty" doc:"The reply may hold only the first records. The workload never sets this field."`
+	After Cursor `json:"after,omitzero" doc:"The shard and offset of the last record of the previous page."`
 }
 
 // Reported is the reply to Report. It is sent once the region knows of the promotion and its tail is final.
 type Reported struct {
 	Generation uint64 `json:"generation" doc:"The number of promotions of the keyspace that this region knows."`
 	Tail       []Tail `json:"tail,omitempty" doc:"The records that this region acknowledged and that the canonical lineage lacks, by shard."`
+	More       bool   `json:"more,omitempty" doc:"Further records follow this page. It is true only if the request was paged."`
 }
 
 // A Tail holds records of one shard, with the offsets that were acknowledged. Resent lists the indices in Records of those that

@@ -84,7 +84,8 @@ func TestOnlyAShardWithoutConsumerGroupsDropsRecordsForItsSize(t *testing.T) {
 		m.put(silent{}, &Send{Home: "A", Key: "cat", Producer: "p", Number: 1, Values: make([]string, 2*maxLines)})
 		lead := &leader{Group: m.Group, m: m, mirrors: newMirrors(l, m.Group)}
 		lead.copies["B1"] = []Cursor{{s.Shard, s.end()}}
-		(&age{Copied: lead.copiedAll()}).apply(silent{}, m)
+		copied, _ := lead.copiedAll(0)
+		(&age{Copied: copied}).apply(silent{}, m)
 		m.put(silent{}, &Send{Home: "A", Key: "cat", Producer: "o", Number: 1, Values: []string{"v"}})
 		if kept := s.First == 1; kept != hasGroup {
 			t.Errorf("with a group: %t; the shard starts at offset %d", hasGroup, s.First)

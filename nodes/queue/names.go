@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/google/btree"
+
 	"faultlab/nodes/pack"
 )
 
@@ -13,8 +15,12 @@ import (
 type nameSet struct {
 	families []*family // in order of arrival
 	byPrefix map[string]*family
+	prefixes *btree.BTreeG[string] `inspect:"-"`
 	size     uint64
+	bytes    int // approximate, of the encoding
 }
+
+const intervalBytes = 4
 
 // A family holds the names that consist of one prefix and a number. The number 0 stands for the prefix alone.
 type family struct {
@@ -38,36 +44,90 @@ func (s *nameSet) add(name string) bool {
 	prefix, number := splitName(name)
 	f := s.byPrefix[prefix]
 	if f == nil {
-		if s.byPrefix == nil {
-			s.byPrefix = map[string]*family{}
-		}
 		f = &family{prefix: strings.Clone(prefix)} // the name may keep a whole log entry in memory
-		s.families, s.byPrefix[f.prefix] = append(s.families, f), f
+		s.families = append(s.families, f)
+		s.index(f)
 	}
 	if f.numbers.has(number) {
 		return false
 	}
+	intervals := len(f.numbers)
 	f.numbers = f.numbers.add(number)
+	s.bytes += intervalBytes * (len(f.numbers) - intervals)
 	s.size++
 	return true
 }
 
-// sorted returns all names, sorted by their bytes.
-func (s *nameSet) sorted() []string {
-	names := make([]string, 0, s.size)
-	for _, f := range s.families {
-		for _, i := range f.numbers {
-			for n := i.from; n <= i.to; n++ {
-				name := f.prefix
-				if n > 0 {
-					name += strconv.FormatUint(n, 10)
-				}
-				names = append(names, name)
+// index makes a family known by its prefix.
+func (s *nameSet) index(f *family) {
+	if s.byPrefix == nil {
+		s.byPrefix, s.prefixes = map[string]*family{}, btree.NewOrderedG[string](16)
+	}
+	s.byPrefix[f.prefix] = f
+	s.prefixes.ReplaceOrInsert(f.prefix)
+	s.bytes += len(f.prefix) + intervalBytes*len(f.numbers)
+}
+
+// page returns the first limit names after a name, sorted by their bytes.
+func (s *nameSet) page(after string, limit int) (names []string) {
+	if s.size == 0 {
+		return nil
+	}
+	for i := range len(after) {
+		if f := s.byPrefix[after[:i]]; f != nil {
+			names = f.appendNames(names, after, limit)
+		}
+	}
+	s.prefixes.AscendGreaterOrEqual(after, func(prefix string) bool {
+		if len(names) >= limit {
+			slices.Sort(names)
+			names = names[:limit]
+			if prefix > names[limit-1] {
+				return false
+			}
+		}
+		names = s.byPrefix[prefix].appendNames(names, after, limit)
+		return true
+	})
+	slices.Sort(names)
+	return names[:min(limit, len(names))]
+}
+
+// appendNames appends the family's first limit names after a name, for each number of digits. Names of one length sort
+// as their numbers do.
+func (f *family) appendNames(names []string, after string, limit int) []string {
+	if f.numbers.has(0) && f.prefix > after {
+		names = append(names, f.prefix)
+	}
+	nameOf := func(n uint64) string { return f.prefix + strconv.FormatUint(n, 10) }
+	highest := f.numbers[len(f.numbers)-1].to
+	for low := uint64(1); low <= highest; low *= 10 {
+		high := min(10*low-1, highest)
+		first := low
+		for end := high + 1; first < end; {
+			if middle := first + (end-first)/2; nameOf(middle) > after {
+				end = middle
+			} else {
+				first = middle + 1
+			}
+		}
+		full := len(names) + limit
+		for at, _ := f.numbers.find(first); at < len(f.numbers) && f.numbers[at].from <= high && len(names) < full; at++ {
+			for n := max(first, f.numbers[at].from); n <= min(high, f.numbers[at].to) && len(names) < full; n++ {
+				names = append(names, nameOf(n))
 			}
 		}
 	}
-	slices.Sort(names)
 	return names
+}
+
+// clone returns a copy of the set that can only be encoded.
+func (s *nameSet) clone() nameSet {
+	c := nameSet{families: copies(s.families), size: s.size}
+	for _, f := range c.families {
+		f.numbers = slices.Clone(f.numbers)
+	}
+	return c
 }
 
 func (s *nameSet) pack(p *pack.Pack) {
@@ -78,9 +138,9 @@ func (s *nameSet) pack(p *pack.Pack) {
 	if !p.Reading() {
 		return
 	}
-	s.byPrefix, s.size = make(map[string]*family, len(s.families)), 0
+	*s = nameSet{families: s.families}
 	for _, f := range s.families {
-		s.byPrefix[f.prefix] = f
+		s.index(f)
 		for _, i := range f.numbers {
 			s.size += i.to - i.from + 1
 		}

@@ -15,6 +15,7 @@ type node struct {
 	atlas  map[string]*atlas // by keyspace
 	known  Regimes           // this node's copy of the directory
 	moves  []*move
+	resent map[string]resending // by keyspace
 }
 
 // Boot restores the node's directory before any of its groups starts.
@@ -25,6 +26,7 @@ func (n *node) Boot(env nodes.Env) {
 	for _, region := range n.layout.Regions {
 		n.atlas[region] = newAtlas(region)
 	}
+	n.resent = map[string]resending{}
 	n.recall(env)
 }
 
@@ -46,7 +48,7 @@ func (n *node) Receive(env nodes.Env, m nodes.Message) {
 	case forwardedPromotion:
 		n.promoteForwarded(env, b)
 	case Report:
-		n.report(env, m.From, b.Home)
+		n.report(env, m.From, b)
 	case Resend:
 		n.resend(env, m.From, b.Home)
 	case Reconcile:

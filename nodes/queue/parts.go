@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/bulkjson"
 )
 
 // This file divides the reply to a pull into parts, and puts the parts in order again at the mirror.
@@ -81,7 +82,7 @@ func (r *reply) addShard(b *Brought, s *shard, w *Wanted) {
 		u.Cursors = append(u.Cursors, *c)
 	}
 	for s.retains(after+1) && r.makeRoom() {
-		u.Records = recordsOf(s.whole(after, r.roomRecords, r.roomBytes))
+		u.Records = s.Lines.sends(s.index(after+1), r.roomRecords, r.roomBytes)
 		r.use(len(u.Records), sizeOf(u.Records))
 		after += uint64(len(u.Records))
 		if after == s.end() && s.generation() < w.Generation {
@@ -157,6 +158,22 @@ func (l *leader) sendReply(env nodes.Env, p *Pull, r reply) {
 	part.Entry, part.Keyspaces = nil, r.last
 	env.Send(p.Node, part)
 }
+
+// pulledJSON is Pulled without its methods.
+type pulledJSON Pulled
+
+// MarshalJSON implements json.Marshaler.
+func (p Pulled) MarshalJSON() ([]byte, error) {
+	return bulkjson.Marshal((*pulledJSON)(&p), "entry", &p.Entry)
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (p *Pulled) UnmarshalJSON(data []byte) error {
+	return bulkjson.Unmarshal(data, (*pulledJSON)(p), "entry", &p.Entry)
+}
+
+// BulkJSON lets package wire call the JSON methods directly.
+func (Pulled) BulkJSON() {}
 
 // An assembly is a mirror's state of the newest reply with several parts.
 type assembly struct {

@@ -22,6 +22,7 @@ var probes = []string{
 	"queue: a send found its shard sealed",
 	"queue: a shard was handed over",
 	"queue: a shard was handed over again",
+	"queue: a shard was handed over in several parts",
 	"queue: a shard was split by an administrator",
 	"queue: a tail was sent again",
 	"queue: a tail was set aside",

@@ -40,7 +40,7 @@ func TestPlannedPromotionLosesNothingWithSlowDirectory(t *testing.T) {
 	}
 	must(t, heal(context.Background()))
 	w.run(4 * time.Second)
-	r := until[Reported](w, "A", 5*time.Second, Report{"A"})
+	r := until[Reported](w, "A", 5*time.Second, Report{Home: "A"})
 	if r.Generation != 1 || w.reached["queue: a promotion declares what was copied"] > 0 {
 		t.Errorf("generation %d; reached %v", r.Generation, w.reached)
 	}

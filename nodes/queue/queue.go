@@ -9,10 +9,12 @@
 //   - validate.go: invalid requests, and limits
 //   - route.go and atlas.go: find the group for a request
 //   - leader.go: the leader of a group
-//   - machine.go and shard.go: the replicated state
+//   - machine.go, shard.go, lines.go and producers.go: the replicated state
+//   - retention.go and quota.go: the limits of its size
+//   - recognize.go: deduplication state that is derived from records
 //   - fingerprint.go: sends that reuse a number
 //   - read.go, cursor.go and generation.go: reads, and the cursors of consumer groups
-//   - split.go and load.go: splits and merges
+//   - split.go, handover.go and load.go: splits and merges
 //
 // Between regions:
 //
@@ -39,7 +41,6 @@ import (
 const (
 	tick = 50 * time.Millisecond // of leaders and promotions
 
-	maxLines   = 20_000 // a shard without consumer groups that exceeds this by 1/16 drops its oldest mirrored records
 	maxWaitMs  = 10_000 // of a long poll
 	claimTicks = 10     // ticks that a poll waits for its claim, or for the end of a parent
 )
@@ -76,13 +77,13 @@ func System() nodes.System {
 		Requests: []any{
 			Send{}, Poll{}, Commit{}, Read{}, Describe{}, Split{}, Merge{}, SnapshotNow{}, Locate{}, Finish{}, SealRight{}, Adopt{},
 			Join{}, Leave{}, Deliver{}, Effects{}, Takeover{}, Freeze{}, Survey{}, TailOf{}, Stand{}, PutBack{}, Compare{}, SumsAt{},
-			Progress{}, Flip{}, confirmPassed{}, revoke{}, confirmIssued{},
+			Progress{}, Flip{}, confirmPassed{}, revoke{}, confirmIssued{}, adoptPart{},
 		},
 		Bodies: []any{
 			SendOK{}, Assigned{}, Committed{}, Records{}, Gone{}, Described{}, Delivered{}, Effected{},
 			Lead{}, Promote{}, PromoteNow{}, Reload{}, Report{}, Reported{}, Resend{}, Reconcile{}, Reconciled{},
 			Taken{}, Elsewhere{}, Located{}, Frozen{}, Surveyed{}, TailHeld{}, Stands{}, Compared{}, Sums{}, Progressed{},
-			Pull{}, Pulled{}, Regimes{}, forwardedPromotion{}, tentativeRefusal{},
+			Pull{}, Pulled{}, Regimes{}, forwardedPromotion{}, tentativeRefusal{}, partsLogged{},
 			Prefix{}, Serves{}, Sealed{}, Promoted{}, Learnt{}, Digest{},
 		},
 		// These leaders expose their proposals, including a duplicate that the log then drops.

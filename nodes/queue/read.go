@@ -8,25 +8,20 @@ func (m *machine) Read(any) (answer any, reads bool) { return nil, false }
 // records returns the records after an offset, up to limit records and about maxBytes bytes.
 func (s *shard) records(after uint64, limit, maxBytes int) Records {
 	r := Records{Shard: s.Shard, End: s.end(), Sealed: s.Sealed}
-	lines := s.after(after, limit)
-	bytes := 0
-	for i := range lines {
-		if bytes += len(lines[i].Key) + len(lines[i].Value); bytes > maxBytes && i > 0 {
-			lines = lines[:i]
+	if after >= s.end() {
+		return r
+	}
+	from := s.index(after + 1)
+	to := from
+	for ; to < min(from+limit, s.Lines.len); to++ {
+		l := s.Lines.at(to)
+		maxBytes -= len(l.Key) + len(l.Value)
+		if maxBytes < 0 && to > from {
 			break
 		}
 	}
-	r.Records = recordsOf(lines)
+	r.Records = s.Lines.records(from, to)
 	return r
-}
-
-// recordsOf returns the records of lines, nil if there are none.
-func recordsOf(lines []line) []Record {
-	all := slices.Grow([]Record(nil), len(lines))
-	for i := range lines {
-		all = append(all, lines[i].Record)
-	}
-	return all
 }
 
 // limited returns the number of records that a reply may hold if ask were requested. 0 requests the maximum.
@@ -58,8 +53,8 @@ func (m *machine) describe(home string) Described {
 			continue
 		}
 		st := State{Shard: s.Shard, Group: m.Name, End: s.end(), First: s.First, Sealed: s.Sealed, Sum: s.sum(), Cursors: slices.Grow([]Reading(nil), len(s.groups))}
-		if len(s.Lines) > 0 {
-			st.AgeMs = m.clock - s.Lines[0].At
+		if s.Lines.len > 0 {
+			st.AgeMs = m.clock - s.Lines.at(0).At
 		}
 		for _, p := range s.Parents {
 			st.Parents = append(st.Parents, p.Shard)

@@ -88,7 +88,7 @@ func (l *leader) compare(env nodes.Env, a replicated.Asker, b Compare) {
 	r := l.m.regime(b.Home)
 	c := &comparison{Keyspace: r.Keyspace}
 	for _, s := range l.m.list {
-		if s.home == b.Home && r.Region != l.Region && len(s.Lines) > 0 {
+		if s.home == b.Home && r.Region != l.Region && s.Lines.len > 0 {
 			c.differ = append(c.differ, &differing{shard: s.Shard, low: s.First - 1, high: s.end(), ask: s.end()})
 		}
 	}
@@ -187,7 +187,7 @@ func (s *shard) sumAt(seq uint64) (sum uint64, there bool) {
 	case seq < s.First || seq > s.end():
 		return 0, false
 	}
-	return s.Lines[seq-s.First].Sum, true
+	return s.line(seq).Sum, true
 }
 
 // A repair truncates mirrors before the first offsets at which they differ. The rest is pulled again.
@@ -228,7 +228,7 @@ func (c *repair) apply(env nodes.Env, m *machine) any {
 		// A mirror never holds part of a send. The corrupt record does not show which send it belongs to, so the send of the
 		// preceding record is dropped too.
 		end := first.Seq - 1
-		for end >= s.First && (end+1 == first.Seq || goesOn(&s.Lines[end-s.First].Record, &s.Lines[end+1-s.First].Record)) {
+		for end >= s.First && (end+1 == first.Seq || goesOn(&s.line(end).Record, &s.line(end+1).Record)) {
 			end--
 		}
 		s.cut(end)
@@ -254,15 +254,18 @@ func (c *flip) pack(p *pack.Pack) {
 func (c *flip) apply(env nodes.Env, m *machine) any {
 	s := m.shards[c.Shard]
 	if s == nil || !s.Sealed || m.regime(s.home).Region == m.Region || c.Seq < s.First || c.Seq > s.end() ||
-		m.clock-s.Lines[c.Seq-s.First].At > m.tuning.Retention.Milliseconds()/2 {
+		m.clock-s.line(c.Seq).At > m.tuning.Retention.Milliseconds()/2 {
 		return NotYet{Why: "there is no such record in a copy that is whole, or it is to be dropped soon"}
 	}
-	sum, _ := s.sumAt(c.Seq - 1)
-	s.Lines = slices.Clone(s.Lines)
-	s.Lines[c.Seq-s.First].Key += "?"
-	for i := c.Seq - s.First; i < uint64(len(s.Lines)); i++ {
-		sum = Sum(sum, &s.Lines[i].Record)
-		s.Lines[i].Sum = sum
+	rest := s.Lines.slice(s.index(c.Seq), s.Lines.len)
+	s.Lines = s.Lines.slice(0, s.index(c.Seq))
+	for l := range rest.all {
+		r := l.Record
+		if r.Seq == c.Seq {
+			r.Key += "?"
+		}
+		s.add(r, l.At)
+		s.line(r.Seq).startsSend = l.startsSend
 	}
 	env.Reached("queue: a copy was made to differ")
 	return Done{}

@@ -136,6 +136,7 @@ func (c *learnt) apply(env nodes.Env, m *machine) any {
 		return s.home != k.Home || k.continues(s) && m.superseded(s)
 	})
 	m.handovers = slices.DeleteFunc(m.handovers, func(h *handover) bool { return h.From.Home() == k.Home })
+	m.arriving = slices.DeleteFunc(m.arriving, func(c *adoptPart) bool { return c.From.Home() == k.Home })
 	for _, s := range affected { // parents before children
 		m.uphold(env, s)
 	}
@@ -168,7 +169,7 @@ func (m *machine) uphold(env nodes.Env, s *shard) {
 	}
 	if s.end() > end && s.Own && m.bug != healDiscardsMinority {
 		env.Reached("queue: a tail was set aside")
-		t := Tail{Shard: s.Shard, Records: recordsOf(s.after(max(end, s.First-1), len(s.Lines)))}
+		t := tail{s.Shard, s.Lines.slice(s.index(max(end+1, s.First)), s.Lines.len)}
 		m.tails = append(m.tails, t)
 	}
 	if d == nil {
@@ -214,7 +215,7 @@ func (m *machine) follow(env nodes.Env, s *shard) {
 	for _, b := range s.Births {
 		switch {
 		case b.Child.Number != m.Number:
-			m.handovers = append(m.handovers, &handover{b, s.Shard})
+			m.handovers = append(m.handovers, &handover{birth: b, From: s.Shard})
 		case m.ready(b):
 			m.adopt(env, m.adoption(b, s))
 		}
@@ -234,37 +235,10 @@ func (m *machine) remove(s *shard) {
 
 // cut truncates a shard after the offset end. If retention has dropped that offset, it removes all remaining records.
 func (s *shard) cut(end uint64) {
-	s.Lines = slices.Clone(s.Lines[:max(end+1, s.First)-s.First])
-	s.producers = cloned(s.base)
-	s.recognize(s.producers, s.Lines)
+	s.Lines = s.Lines.slice(0, s.index(max(end+1, s.First)))
+	s.producers = s.base.clone()
+	s.recognize(&s.producers, 0, s.Lines.len)
 	for _, c := range s.groups {
 		c.Seq = min(c.Seq, s.end())
 	}
-}
-
-// recognize adds lines to the deduplication state in producers.
-func (s *shard) recognize(producers map[string]*producer, lines []line) {
-	var p *producer
-	from := 0 // the first line without a fingerprint
-	for i := range lines {
-		l := &lines[i]
-		if p == nil || p.Name != l.Producer {
-			p = s.activate(producers, l.Producer)
-		}
-		p.At = max(p.At, l.At)
-		p.grow(run{Number: l.Number, Count: 1, Shard: s.Shard, Seq: l.Seq})
-		p.trim(s.window)
-		if i+1 == len(lines) || lines[i+1].Producer != l.Producer || lines[i+1].Number != l.Number+1 {
-			p.addFingerprints(s.Shard, lines[from:i+1])
-			from = i + 1
-		}
-	}
-}
-
-func cloned(producers map[string]*producer) map[string]*producer {
-	all := make(map[string]*producer, len(producers))
-	for name, p := range producers {
-		all[name] = p.clone()
-	}
-	return all
 }

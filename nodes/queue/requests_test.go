@@ -111,7 +111,7 @@ func TestMirrorTakesNumberThatExpiredProducerUsesAgain(t *testing.T) {
 	s := m.newShard(successor(m.list[0].Shard, 1))
 	s.remember("p", run{Number: 1, Count: 1, Shard: m.list[0].Shard, Seq: 1}, 0)
 	s.add(Record{Producer: "p", Number: 1}, 0)
-	s.recognize(s.producers, s.Lines)
+	s.recognize(&s.producers, 0, s.Lines.len)
 	m.checkShard(s)
 }
 
@@ -125,7 +125,7 @@ func TestTailRecordWithReusedNumberDoesNotCountAsResent(t *testing.T) {
 	must(t, heal(context.Background()))
 	w.run(3 * time.Second)
 	until[Refused](w, "A", 3*time.Second, Resend{"A"})
-	if tail := expect[Reported](w, "A", Report{"A"}).Tail[0]; len(tail.Resent) != 1 || tail.Resent[0] != 1 {
+	if tail := expect[Reported](w, "A", Report{Home: "A"}).Tail[0]; len(tail.Resent) != 1 || tail.Resent[0] != 1 {
 		t.Errorf("the tail is %+v", tail)
 	}
 }
@@ -147,7 +147,7 @@ func TestImpossibleRequestsAreRefused(t *testing.T) {
 	w := newWorld(t, "", 2)
 	long := strings.Repeat("n", maxNameBytes+1)
 	for _, request := range []any{
-		Promote{"A", "Z"}, PromoteNow{"", "A"}, Report{"Z"}, Resend{}, Reconcile{"a"}, SnapshotNow{"A5"}, Reload{},
+		Promote{"A", "Z"}, PromoteNow{"", "A"}, Report{Home: "Z"}, Resend{}, Reconcile{"a"}, SnapshotNow{"A5"}, Reload{},
 		Lead{}, Lead{"A1", "b1"}, Split{"A/0005-0005"}, Split{"A/3fff-0000"}, Split{"Z/0000-3fff"}, Merge{}, Flip{},
 		Merge{"A/c000-ffff", "A/0000-3fff"}, Merge{"A/0000-3fff", "B/4000-7fff"},
 		Join{"A", long, "m"}, Leave{"A", "g", long}, Poll{Group: long}, Commit{Group: long}, Deliver{"A", []string{""}},

@@ -97,7 +97,7 @@ func (n told) state() map[string]string {
 			now[m.Name+" has "+s.Shard.String()] = says
 		}
 		for i, t := range m.tails {
-			now[fmt.Sprintf("%s keeps as tail %d", m.Name, i+1)] = fmt.Sprintf("%s from %d to %d", t.Shard, t.Records[0].Seq, t.Records[0].Seq+uint64(len(t.Records))-1)
+			now[fmt.Sprintf("%s keeps as tail %d", m.Name, i+1)] = fmt.Sprintf("%s from %d to %d", t.Shard, t.Lines.at(0).Seq, t.Lines.at(t.Lines.len-1).Seq)
 		}
 	}
 	return now

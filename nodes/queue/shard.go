@@ -2,7 +2,6 @@ package queue
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"faultlab/nodes/pack"
@@ -24,9 +23,9 @@ type shard struct {
 
 	First     uint64 // offset of the first line; earlier ones have been dropped
 	Before    uint64 // checksum of the dropped records
-	Lines     []line
-	base      map[string]*producer // the producers' state as of just before First
-	producers map[string]*producer
+	Lines     lineLog
+	base      producerTable // the producers' state as of just before First
+	producers producerTable
 	archive   archive // the idle producers, which base and producers omit
 	window    int     // sends that are remembered of each producer
 	groups    cursors
@@ -35,15 +34,6 @@ type shard struct {
 
 	shown   shown
 	Merging *merging // set while it is the left parent of a pending merge; it cannot split then
-}
-
-// A line is a record in its shard.
-type line struct {
-	Record
-	Sum uint64 // checksum of all records up to this one
-	At  int64  // the machine's clock when it was appended
-
-	startsSend bool `inspect:"-"` // it is known to be the first of its send; this only affects the size of pulls
 }
 
 // A producer is a shard's deduplication state for one producer. Numbers above Last are new, and all sends above Floor are
@@ -57,14 +47,18 @@ type producer struct {
 	At    int64   // the machine's clock when it last sent
 
 	sharesSince bool `pack:"-"` // a clone may have the same Since; see mark
+
+	version uint64 `pack:"-" inspect:"-"` // see producerTable
+	share   share  `pack:"-" inspect:"-"`
 }
 
-// clone returns a copy of p. The two share their lists until one changes, because a shard inherits all producers and most of
-// them never send to it.
+// clone returns a copy of p, which must not change afterwards. The two share their lists until the copy changes, because a
+// shard inherits all producers and most of them never send to it.
 func (p *producer) clone() *producer {
-	p.Runs = slices.Clip(p.Runs)
-	p.sharesSince = true
-	return new(*p)
+	c := *p
+	c.Runs = slices.Clip(c.Runs)
+	c.sharesSince = true
+	return &c
 }
 
 // mark adds a number to p.Since.
@@ -91,57 +85,58 @@ type run struct {
 	Fingerprints  string `inspect:"-"` // of its last records; see fingerprint.go
 }
 
-func (s *shard) end() uint64 { return s.First + uint64(len(s.Lines)) - 1 }
+func (s *shard) end() uint64 { return s.First + uint64(s.Lines.len) - 1 }
 
 // retains reports whether the shard has the record at an offset.
 func (s *shard) retains(seq uint64) bool { return s.First <= seq && seq <= s.end() }
 
 // sum returns the checksum of all records in the shard.
 func (s *shard) sum() uint64 {
-	if len(s.Lines) == 0 {
+	if s.Lines.len == 0 {
 		return s.Before
 	}
-	return s.Lines[len(s.Lines)-1].Sum
+	return s.line(s.end()).Sum
 }
 
 // Sum returns the checksum of a shard's records up to r. before is the checksum of the earlier records, or 0 if there are none.
 func Sum(before uint64, r *Record) uint64 {
-	h := before
-	for _, v := range [...]uint64{r.Seq, pack.Hash(r.Producer), r.Number, pack.Hash(r.Key), pack.Hash(r.Value)} {
-		h = pack.Mix(h ^ v)
+	sum, _ := r.checksums(before)
+	return sum
+}
+
+// checksums returns the result of [Sum] and the record's fingerprint.
+func (r *Record) checksums(before uint64) (sum uint64, fingerprint uint32) {
+	key, value := pack.Hash(r.Key), pack.Hash(r.Value)
+	sum = before
+	for _, v := range [...]uint64{r.Seq, pack.Hash(r.Producer), r.Number, key, value} {
+		sum = pack.Mix(sum ^ v)
 	}
-	return h
+	return sum, fingerprintOf(key, value)
 }
 
 // add puts a record at the end.
 func (s *shard) add(r Record, at int64) {
-	r.Seq = s.end() + 1
-	if len(s.Lines) == cap(s.Lines) { // append grows a long slice by only 25%
-		s.Lines = slices.Grow(s.Lines, len(s.Lines))
-	}
-	s.Lines = append(s.Lines, line{Record: r, Sum: Sum(s.sum(), &r), At: at})
+	l := line{Record: r, At: at}
+	l.Seq = s.end() + 1
+	l.Sum, l.fingerprint = l.checksums(s.sum())
+	s.Lines.add(l)
 }
 
-// after returns at most limit lines after an offset. Those lines must not have been dropped.
-func (s *shard) after(seq uint64, limit int) []line {
-	if seq >= s.end() {
-		return nil
-	}
-	lines := s.Lines[seq+1-s.First:]
-	return lines[:min(limit, len(lines))]
-}
+// index returns the index in s.Lines of an offset.
+func (s *shard) index(seq uint64) int { return int(seq - s.First) }
+
+// line returns the line at a retained offset.
+func (s *shard) line(seq uint64) *line { return s.Lines.at(s.index(seq)) }
 
 // drop removes the lines before the offset first.
 func (s *shard) drop(first uint64) {
-	n := int(min(first, s.end()+1) - s.First)
+	n := s.index(min(first, s.end()+1))
 	if n <= 0 {
 		return
 	}
-	s.recognize(s.base, s.Lines[:n])
-	s.Before = s.Lines[n-1].Sum
-	if s.Lines = s.Lines[n:]; len(s.Lines) == 0 {
-		s.Lines = nil // free the old lines; a non-empty slice frees them when it is next reallocated
-	}
+	s.recognize(&s.base, 0, n)
+	s.Before = s.Lines.at(n - 1).Sum
+	s.Lines = s.Lines.slice(n, s.Lines.len)
 	s.First += uint64(n)
 }
 
@@ -158,7 +153,7 @@ const (
 
 // standing looks up a send in the deduplication state. If the send was already appended, it also returns its run.
 func (s *shard) standing(name string, number, count uint64) (standing, run) {
-	p := s.lookUp(s.producers, name)
+	p := s.lookUp(&s.producers, name)
 	if p == nil || number > p.Last {
 		return fresh, run{}
 	}
@@ -176,12 +171,13 @@ func (s *shard) standing(name string, number, count uint64) (standing, run) {
 	return passed, run{}
 }
 
-// remember records that a send was appended, and when.
-func (s *shard) remember(name string, r run, at int64) {
-	p := s.activate(s.producers, name)
+// remember records that a send was appended, and when. It returns the producer for modification.
+func (s *shard) remember(name string, r run, at int64) *producer {
+	p := s.activate(&s.producers, name)
 	p.take(r)
 	p.trim(s.window)
 	p.At = at
+	return p
 }
 
 // forget removes the producers that last sent before since, and reports whether there were any. A producer that has sent
@@ -190,11 +186,19 @@ func (s *shard) forget(since int64) (some bool) {
 	if since <= 0 {
 		return false
 	}
-	known := len(s.producers)
-	old := func(_ string, p *producer) bool { return p.At < since && p.Since == nil }
-	maps.DeleteFunc(s.base, old)
-	maps.DeleteFunc(s.producers, old)
-	return len(s.producers) < known
+	known := s.producers.len()
+	for _, table := range []*producerTable{&s.base, &s.producers} {
+		var old []string
+		for p := range table.all {
+			if p.At < since && p.Since == nil {
+				old = append(old, p.Name)
+			}
+		}
+		for _, name := range old {
+			table.remove(name)
+		}
+	}
+	return s.producers.len() < known
 }
 
 func (p *producer) find(number uint64) (at int, found bool) {
@@ -204,13 +208,13 @@ func (p *producer) find(number uint64) (at int, found bool) {
 	return slices.BinarySearchFunc(p.Runs, number, func(r run, number uint64) int { return cmp.Compare(r.Number, number) })
 }
 
-// grow adds a run of one line. Mirrors and tails do not know which lines formed one send. Lines that may be one send are merged
+// grow adds a run of lines. Mirrors and tails do not know which lines formed one send. Lines that may be one send are merged
 // into one run, which gives the right offset for every send within it.
 func (p *producer) grow(r run) {
 	at, found := p.find(r.Number)
 	if at > 0 {
 		if b := &p.Runs[at-1]; b.Shard == r.Shard && b.Number+b.Count == r.Number && b.Seq+b.Count == r.Seq {
-			p.own()[at-1].Count++
+			p.own()[at-1].Count += r.Count
 			p.taken(r)
 			return
 		}
@@ -252,14 +256,11 @@ func (p *producer) trim(window int) {
 
 // inherit adds a parent's state of a producer. It counts as a fresh send for expiry, because the parent had a different clock.
 func (s *shard) inherit(from *producer, at int64) {
-	p := s.lookUp(s.producers, from.Name)
-	if p == nil { // the common case
-		p = from.clone()
-		p.At = at
-		s.producers[from.Name] = p
+	if s.lookUp(&s.producers, from.Name) == nil { // the common case
+		s.producers.add(from.clone()).At = at
 		return
 	}
-	s.producers[from.Name] = p
+	p := s.activate(&s.producers, from.Name)
 	for _, r := range from.Runs {
 		p.take(r)
 	}
@@ -304,5 +305,7 @@ func (l *Location) pack(p *pack.Pack) {
 	l.Shard.pack(p)
 	n := uint64(l.Number)
 	p.Number(&n)
-	l.Number = int(n)
+	if p.Reading() {
+		l.Number = int(n)
+	}
 }

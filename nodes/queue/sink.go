@@ -3,7 +3,6 @@ package queue
 import (
 	"maps"
 	"slices"
-	"sort"
 
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
@@ -18,16 +17,22 @@ type sink struct {
 	again  map[string]uint64 // extra times that a name took effect; non-zero only with a bug
 	read   map[string]uint64 // by region: how many of its names are here
 
-	sorted []string // the sorted names; rebuilt after names were added
+	recentBytes int
 }
 
 func newSink() *sink { return &sink{again: map[string]uint64{}, read: map[string]uint64{}} }
+
+// clone returns a copy of the sink that can only be encoded.
+func (s *sink) clone() *sink {
+	return &sink{names: s.names.clone(), recent: s.recent, again: maps.Clone(s.again), read: maps.Clone(s.read)}
+}
 
 // add adds a name, and reports whether it is new.
 func (s *sink) add(name string) bool {
 	fresh := s.names.add(name)
 	if fresh {
 		s.recent = append(s.recent, name)
+		s.recentBytes += len(name)
 	}
 	return fresh
 }
@@ -74,12 +79,8 @@ func (s *sink) merge(region string, after uint64, names []string) {
 
 // effects returns up to max names after a name, in order, and how often each took effect.
 func (s *sink) effects(after string, max int) Effected {
-	if uint64(len(s.sorted)) != s.names.size {
-		s.sorted = s.names.sorted()
-	}
-	from := sort.Search(len(s.sorted), func(i int) bool { return s.sorted[i] > after })
-	to := min(len(s.sorted), from+max)
-	e := Effected{Names: s.sorted[from:to:to], More: to < len(s.sorted)}
+	names := s.names.page(after, max+1)
+	e := Effected{Names: names[:min(max, len(names))], More: len(names) > max}
 	for _, name := range e.Names {
 		e.Counts = append(e.Counts, 1+s.again[name])
 	}
@@ -95,6 +96,7 @@ func (s *sink) pack(p *pack.Pack) {
 	for _, name := range s.recent {
 		if p.Reading() {
 			s.names.add(name)
+			s.recentBytes += len(name)
 		}
 		n := 1 + s.again[name]
 		p.Number(&n)
@@ -157,7 +159,14 @@ func (c *trimSink) pack(p *pack.Pack) {
 
 func (c *trimSink) apply(_ nodes.Env, m *machine) any {
 	if s := m.sinks[c.Home]; c.Copied > s.trimmed() {
-		s.recent = slices.Clone(s.recent[c.Copied-s.trimmed():]) // a reply in flight may share the old list
+		n := int(c.Copied - s.trimmed())
+		for _, name := range s.recent[:n] {
+			s.recentBytes -= len(name)
+		}
+		s.recent = s.recent[n:]
+		if len(s.recent) <= 4*n { // free the trimmed names; a reply or a snapshot may share the old list
+			s.recent = slices.Clone(s.recent)
+		}
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -89,5 +90,24 @@ func TestSinkTrimsOnlyTheOrderOfItsNames(t *testing.T) {
 	}
 	if got := fmt.Sprint(s.after(997, 10), s.after(998, 2), s.after(1000, 10)); got != "[] [p/999 p/1000] [q/1]" {
 		t.Errorf("pulls get %s", got)
+	}
+}
+
+func TestPagesOfNamesAreSortedByBytes(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	prefixes := []string{"p", "p/", "p/0", "p/1/", "p/12/", "p1/", "q/"}
+	random := func() string { return fmt.Sprint(prefixes[r.IntN(len(prefixes))], r.IntN(1<<r.IntN(14))) }
+	var set nameSet
+	var all []string
+	for range 2000 {
+		if name := random(); set.add(name) {
+			at, _ := slices.BinarySearch(all, name)
+			all = slices.Insert(all, at, name)
+		}
+		after, limit := random(), 1+r.IntN(20)
+		from, _ := slices.BinarySearch(all, after+"\x00")
+		if got, want := set.page(after, limit), all[from:min(from+limit, len(all))]; !slices.Equal(got, want) {
+			t.Fatalf("the page after %s is %v, want %v", after, got, want)
+		}
 	}
 }

@@ -1,6 +1,10 @@
 package queue
 
 import (
+	"io"
+	"maps"
+	"slices"
+
 	"faultlab/nodes"
 	"faultlab/nodes/pack"
 	"faultlab/nodes/replicated"
@@ -9,8 +13,55 @@ import (
 // Save returns a snapshot of the whole state. It ignores sessions, because shards deduplicate sends themselves.
 func (m *machine) Save([]replicated.Session) []byte {
 	snapshot := pack.Bytes(m.pack)
-	m.checkKept(snapshot)
+	if m.checksSnapshot() {
+		m.checkSaved(snapshot)
+	}
 	return snapshot
+}
+
+// Freeze returns a function that writes the snapshot of the current state, while the machine goes on.
+func (m *machine) Freeze([]replicated.Session) func(io.Writer) {
+	frozen, check := m.clone(), m.checksSnapshot()
+	return func(w io.Writer) {
+		if !check {
+			pack.Stream(w, frozen.pack)
+			return
+		}
+		snapshot := pack.Bytes(frozen.pack)
+		frozen.checkSaved(snapshot)
+		_, _ = w.Write(snapshot) // w records errors
+	}
+}
+
+// clone returns a copy of the state that a snapshot holds. It shares with m only data that never changes.
+func (m *machine) clone() *machine {
+	c := &machine{
+		Group: m.Group, layout: m.layout, tuning: m.tuning, clock: m.clock, index: m.index,
+		list: copies(m.list), handovers: copies(m.handovers), regimes: copies(m.regimes),
+		arriving: slices.Clone(m.arriving), tails: slices.Clone(m.tails), sinks: map[string]*sink{},
+		memberships: maps.Clone(m.memberships), revoked: maps.Clone(m.revoked), frozen: maps.Clone(m.frozen),
+	}
+	for i, s := range c.list {
+		s.Lines = s.Lines.slice(0, s.Lines.len)
+		s.base, s.producers = m.list[i].base.clone(), m.list[i].producers.clone()
+		s.groups = copies(s.groups)
+	}
+	for home, s := range m.sinks {
+		c.sinks[home] = s.clone()
+	}
+	if m.directory != nil {
+		c.directory = new(detached(*m.directory, (*Regimes).pack))
+	}
+	return c
+}
+
+// copies returns a shallow copy of each value.
+func copies[V any](of []*V) []*V {
+	values, all := make([]V, len(of)), make([]*V, len(of))
+	for i, v := range of {
+		values[i], all[i] = *v, &values[i]
+	}
+	return all
 }
 
 // Load replaces the state with a snapshot.
@@ -22,7 +73,7 @@ func (m *machine) Load(_ nodes.Env, snapshot []byte) []replicated.Session {
 	m.sort()
 	if m.bug == dedupNotInSnapshot {
 		for _, s := range m.list {
-			s.producers, s.archive = map[string]*producer{}, archive{}
+			s.producers, s.archive = producerTable{}, archive{}
 		}
 	}
 	return nil
@@ -55,15 +106,18 @@ func (m *machine) pack(p *pack.Pack) {
 	} else {
 		m.restoreFingerprints()
 	}
+	if p.Reading() && p.Left() || !p.Reading() && len(m.arriving)+len(m.tails) > 0 {
+		m.packTransfers(p)
+	}
 }
 
 // packSends encodes the fingerprints of sends, and the lines at which sends start.
 func (m *machine) packSends(p *pack.Pack, codec *archiveCodec) {
 	for _, s := range m.list {
-		packFingerprints(p, sorted(s.base)...)
-		packFingerprints(p, sorted(s.producers)...)
-		for i := range s.Lines {
-			p.Flag(&s.Lines[i].startsSend)
+		packFingerprints(p, s.base.list()...)
+		packFingerprints(p, s.producers.list()...)
+		for l := range s.Lines.all {
+			p.Flag(&l.startsSend)
 		}
 	}
 	codec.packFingerprints(p)
@@ -78,10 +132,9 @@ func (s *shard) pack(p *pack.Pack) {
 	p.Number(&s.Copied)
 	p.Number(&s.First)
 	p.Sum(&s.Before)
-	pack.List(p, &s.Lines, (*line).pack)
-	base, producers := sorted(s.base), sorted(s.producers)
-	pack.List(p, &base, pack.New((*producer).pack))
-	pack.List(p, &producers, pack.New((*producer).pack))
+	s.Lines.pack(p, (*line).pack)
+	s.base.pack(p)
+	s.producers.pack(p)
 	pack.List(p, (*[]*cursor)(&s.groups), pack.New((*cursor).pack))
 	pack.Optional(p, &s.Merging, (*merging).pack)
 	if !p.Reading() {
@@ -91,19 +144,11 @@ func (s *shard) pack(p *pack.Pack) {
 	for _, b := range s.Births {
 		s.Children = append(s.Children, b.Child)
 	}
-	s.base, s.producers = make(map[string]*producer, len(base)), make(map[string]*producer, len(producers))
-	for _, v := range base {
-		s.base[v.Name] = v
-	}
-	for _, v := range producers {
-		s.producers[v.Name] = v
-	}
-	sum := s.Before
-	for i := range s.Lines {
-		l := &s.Lines[i]
-		l.Seq = s.First + uint64(i)
-		sum = Sum(sum, &l.Record)
-		l.Sum = sum
+	seq, sum := s.First, s.Before
+	for l := range s.Lines.all {
+		l.Seq = seq
+		l.Sum, l.fingerprint = l.checksums(sum)
+		seq, sum = seq+1, l.Sum
 	}
 }
 
@@ -122,7 +167,7 @@ func (m *machine) packPromotions(p *pack.Pack) {
 	}))
 	pack.List(p, &memberships, pack.New((*membership).pack))
 	pack.List(p, &sinks, pack.New((*sink).pack))
-	pack.List(p, &m.tails, (*Tail).pack)
+	pack.List(p, &m.tails, (*tail).pack)
 	if !p.Reading() {
 		return
 	}
@@ -155,10 +200,20 @@ func (m *machine) packArchives(p *pack.Pack, codec *archiveCodec) {
 	}
 }
 
-func (t *Tail) pack(p *pack.Pack) {
+func (t *tail) pack(p *pack.Pack) {
 	t.Shard.pack(p)
-	pack.List(p, &t.Records, func(r *Record, p *pack.Pack) {
-		p.Number(&r.Seq)
-		r.pack(p)
+	t.Lines.pack(p, func(l *line, p *pack.Pack) {
+		p.Number(&l.Seq)
+		l.Record.pack(p)
 	})
+}
+
+// packTransfers encodes the parts of unfinished handovers, and the lines of tails at which sends start.
+func (m *machine) packTransfers(p *pack.Pack) {
+	pack.List(p, &m.arriving, pack.New((*adoptPart).pack))
+	for _, t := range m.tails {
+		for l := range t.Lines.all {
+			p.Flag(&l.startsSend)
+		}
+	}
 }

@@ -41,6 +41,8 @@ func (b *birth) pack(p *pack.Pack) {
 type handover struct {
 	birth
 	From Shard // the parent, sealed here
+
+	sending *adoptPart `inspect:"-"` // not replicated: the whole command, and the offset of its next part
 }
 
 func (h *handover) pack(p *pack.Pack) {
@@ -79,12 +81,12 @@ func (c *seal) apply(env nodes.Env, m *machine) any {
 		return NotYet{Why: "the shard is sealed, or to be merged"}
 	}
 	m.end(env, s, c.Births)
-	for _, b := range c.Births {
+	for _, b := range s.Births {
 		if b.Child.Number == m.Number {
 			m.adopt(env, m.adoption(b, s))
 			continue
 		}
-		m.handovers = append(m.handovers, &handover{b, s.Shard})
+		m.handovers = append(m.handovers, &handover{birth: b, From: s.Shard})
 	}
 	m.lead.handOver(env)
 	return NotYet{Why: "it was sealed, and its children begin"}
@@ -94,6 +96,7 @@ func (c *seal) apply(env nodes.Env, m *machine) any {
 func (m *machine) end(env nodes.Env, s *shard, births []birth) {
 	m.checkEnds(s)
 	m.checkBirths(s, births)
+	births = detached(births, func(all *[]birth, p *pack.Pack) { pack.List(p, all, (*birth).pack) })
 	s.Sealed, s.Merging, s.Births, s.Children, s.touched = true, nil, births, nil, m.index
 	var children []Shard
 	for _, b := range births {
@@ -141,9 +144,10 @@ func (c *adopt) pack(p *pack.Pack) {
 
 // adoption returns the state that a sealed shard hands over to a child. The result shares memory with the shard.
 func (m *machine) adoption(b birth, from *shard) *adopt {
+	producers := from.producers.clone()
 	return &adopt{
 		birth: b, Generation: m.regime(from.home).Generation, From: from.Shard,
-		Producers: sorted(from.producers), Cursors: from.groups, Archive: from.archive,
+		Producers: producers.list(), Cursors: from.groups, Archive: from.archive,
 	}
 }
 
@@ -176,20 +180,18 @@ func (m *machine) adopt(env nodes.Env, c *adopt) bool {
 	for _, p := range c.Parents { // in a merge, find the left parent
 		if p.Shard != c.From {
 			left := m.shards[p.Shard]
-			switch {
-			case left == nil:
+			if !left.mergesInto(c.Child) {
 				return false
-			case left.Sealed && slices.Contains(left.Children, c.Child): // it is a mirror
-			case left.Merging != nil && left.Merging.Child == s.Shard:
+			}
+			if !left.Sealed { // a mirror has been sealed by its origin
 				m.end(env, left, []birth{c.birth})
 				env.Reached("queue: two shards were merged")
-			default:
-				return false
 			}
 			m.inherit(s, m.adoption(c.birth, left))
 		}
 	}
-	s.base = cloned(s.producers)
+	s.base = s.producers.clone()
+	m.arriving = slices.DeleteFunc(m.arriving, func(part *adoptPart) bool { return part.Birth.Child == c.Child })
 	s.touched = m.index
 	r.known = 0 // the new shard's metadata has not been pulled yet
 	m.lead.begin(env, s.home)
@@ -200,6 +202,11 @@ func (m *machine) adopt(env nodes.Env, c *adopt) bool {
 	m.close(env, s)
 	m.lead.stir(s.Shard)
 	return true
+}
+
+// mergesInto reports whether s, which may be nil, has ended with a child or waits to do so.
+func (s *shard) mergesInto(child Location) bool {
+	return s != nil && (slices.Contains(s.Children, child) || s.Merging != nil && s.Merging.Child == child.Shard)
 }
 
 // inherit copies a parent's deduplication state and consumer generations into a shard.
@@ -337,35 +344,6 @@ func (l *leader) idle(home string) int {
 		}
 	}
 	return best
-}
-
-// handOver asks other groups to adopt the children of shards that were sealed here.
-func (l *leader) handOver(env nodes.Env) {
-	if l == nil {
-		return
-	}
-	for _, h := range l.m.handovers {
-		about := "adopt " + h.Child.Shard.String()
-		if !l.due(about) {
-			continue
-		}
-		entry := encode(l.m.adoption(h.birth, l.m.shards[h.From]))
-		l.errand(env, about, h.Child.Number, Adopt{h.Child.Shard, entry}, func(env nodes.Env, l *leader, answer any) {
-			if answer == (Done{}) {
-				l.offer(env, &handed{h.Child.Shard, h.From})
-			}
-		})
-	}
-}
-
-// adopt proposes the shard that another group hands over.
-func (l *leader) adopt(env nodes.Env, a replicated.Asker, b Adopt) {
-	if l.m.shards[b.Child] != nil && l.m.bug != adoptAgain {
-		l.group.Answer(env, a, Done{})
-		return
-	}
-	l.group.Propose(env, a, decode(b.Entry).(*adopt))
-	env.Reached("queue: a shard was handed over")
 }
 
 // errand sends a request to the leader of another group in this region. Each subject has at most one request in flight,

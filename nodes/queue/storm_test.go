@@ -155,7 +155,7 @@ func TestPlannedPromotionLosesNothing(t *testing.T) {
 	if ok.Shard.generation() != 1 {
 		t.Errorf("sent to %v", ok)
 	}
-	if r := until[Reported](w, "A", 5*time.Second, Report{"A"}); len(r.Tail) > 0 || r.Generation != 1 {
+	if r := until[Reported](w, "A", 5*time.Second, Report{Home: "A"}); len(r.Tail) > 0 || r.Generation != 1 {
 		t.Errorf("reported: %+v", r)
 	}
 	w.alike("A")
@@ -214,7 +214,7 @@ func TestRecordsAcknowledgedByIsolatedRegionAreReportedAndResendable(t *testing.
 	}
 	must(t, heal(ctx))
 	w.run(2 * time.Second)
-	r := until[Reported](w, "A", 5*time.Second, Report{"A"})
+	r := until[Reported](w, "A", 5*time.Second, Report{Home: "A"})
 	n, resent := 0, 0
 	for _, tail := range r.Tail {
 		n, resent = n+len(tail.Records), resent+len(tail.Resent)
@@ -596,8 +596,8 @@ func (w *world) account(home string, all []*sent, shown map[Shard]map[uint64]Rec
 	tail := map[string]SendOK{}
 	both := map[string]bool{}
 	for _, region := range w.top.Regions() {
-		report := until[Reported](w, region, 10*time.Second, Report{home})
-		if again := until[Reported](w, region, 10*time.Second, Report{home}); fmt.Sprint(again) != fmt.Sprint(report) {
+		report := until[Reported](w, region, 10*time.Second, Report{Home: home})
+		if again := until[Reported](w, region, 10*time.Second, Report{Home: home}); fmt.Sprint(again) != fmt.Sprint(report) {
 			t.Errorf("%s reports %v and then %v", region, report, again)
 		}
 		for _, part := range report.Tail {

@@ -27,8 +27,8 @@ func TestIdleProducerExpiresAfterWindow(t *testing.T) {
 		t.Errorf("within the window a name that was taken is %v", how)
 	}
 	(&age{Ms: 1}).apply(silent{}, m)
-	if len(s.producers) != 1 {
-		t.Errorf("%d producers are remembered after the window, not the one that has sent since", len(s.producers))
+	if s.producers.len() != 1 {
+		t.Errorf("%d producers are remembered after the window, not the one that has sent since", s.producers.len())
 	}
 	if how, _ := s.standing("p7", 1, 1); how != taken {
 		t.Errorf("a name of a producer that has sent since is %v", how)
@@ -54,7 +54,7 @@ func TestDeduplicationStateIsBoundedByWindow(t *testing.T) {
 	for i := range uint64(3 * Window) {
 		s.remember("p", run{i + 1, 1, s.Shard, i + 1, ""}, 0)
 	}
-	if n := len(s.producers["p"].Runs); n != Window {
+	if n := len(s.producers.get("p").Runs); n != Window {
 		t.Errorf("%d are remembered", n)
 	}
 	if how, _ := s.standing("p", 1, 1); how != forgotten {
@@ -82,11 +82,14 @@ func TestProducerCloneSharesNoState(t *testing.T) {
 		"one comes between": func(p *producer) { p.take(run{3, 1, in, 3, ""}) },
 	} {
 		for changed := range 2 {
-			p := &producer{Name: "p"}
+			var tables [2]producerTable
+			p := tables[0].add(&producer{Name: "p"})
 			p.take(run{1, 1, in, 1, ""})
 			p.take(run{5, 1, in, 2, ""})
-			before, both := slices.Clone(p.Runs), [2]*producer{p, p.clone()}
-			change(both[changed])
+			before := slices.Clone(p.Runs)
+			tables[1] = tables[0].clone()
+			change(tables[changed].edit("p"))
+			both := [2]*producer{tables[0].get("p"), tables[1].get("p")}
 			if slices.Equal(both[changed].Runs, before) || !slices.Equal(both[1-changed].Runs, before) {
 				t.Errorf("%s in number %d: they have %v and %v", name, changed, both[0].Runs, both[1].Runs)
 			}
@@ -110,7 +113,7 @@ func TestARetryBetweenResendBatchesIsNotRefused(t *testing.T) {
 	for _, r := range nextBatch(tail, 2) {
 		s.add(r, m.clock)
 	}
-	s.recognize(s.producers, s.Lines)
+	s.recognize(&s.producers, 0, s.Lines.len)
 	if how, where := s.standing("p", 7, 2); how != taken || where.Seq != 2 {
 		t.Errorf("the retry is %v at offset %d, want %v at offset 2", how, where.Seq, taken)
 	}
@@ -128,18 +131,18 @@ func TestSealedShardKeepsProducersUntilAllRegionsHaveADescendant(t *testing.T) {
 	(&seal{parent.Shard, []birth{{child, []Location{{parent.Shard, m.Number}}}}}).apply(silent{}, m)
 	parent.drop(2)
 	send(2)
-	if pass(youngFor); len(parent.producers) != 1 {
+	if pass(youngFor); parent.producers.len() != 1 {
 		t.Fatal("the parent dropped its producers, although a region may lack its child")
 	}
 	m.shards[child.Shard].drop(2)
 	m.handovers = []*handover{{From: parent.Shard}}
-	if pass(time.Second); len(parent.producers) != 1 {
+	if pass(time.Second); parent.producers.len() != 1 {
 		t.Fatal("the parent dropped its producers during a handover")
 	}
 	m.handovers = nil
 	before := m.Sum()
-	if pass(0); len(parent.producers)+len(parent.base) != 0 || m.Sum() == before {
-		t.Fatalf("the parent still has %d producers", len(parent.producers))
+	if pass(0); parent.producers.len()+parent.base.len() != 0 || m.Sum() == before {
+		t.Fatalf("the parent still has %d producers", parent.producers.len())
 	}
 	if again := send(1); again != first {
 		t.Errorf("a retry got %v, and the first attempt %v", again, first)

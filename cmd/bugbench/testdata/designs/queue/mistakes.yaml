@@ -21,9 +21,9 @@
         }
         env.Send(p.asked, Pull{
     - file: nodes/queue/mirror.go
-      old: 'p.asked, p.wait = "", ticks'
+      old: "pause := tick"
       new: |-
-        p.asked, p.wait = "", ticks
+        pause := tick
         p.timeouts = 0
 
 - name: retention-ignores-silent-mirror
@@ -76,7 +76,7 @@
       new: |-
         type leader struct {
           agedAtMs int64
-    - file: nodes/queue/leader.go
+    - file: nodes/queue/retention.go
       old: "l.offer(env, &age{"
       new: |-
         if mistake("expiry-follows-wall-clock") {
