@@ -293,7 +293,7 @@ func (j *judge) halved(h *history.History) history.Result {
 			continue
 		}
 		shards := map[string]int{} // open shards by group, just before the split
-		for n := range q.GroupsPerRegion {
+		for n := range j.perRegion {
 			shards[serves[t.shard][:1]+fmt.Sprint(n+1)] = 0
 		}
 		for _, o := range turns[:i] {

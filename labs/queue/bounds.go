@@ -30,6 +30,8 @@ type bounds struct {
 	regions  []string
 	system   nodes.System
 
+	perRegion int // Raft groups
+
 	failover   time.Duration // after a fault, until every group has a leader again
 	roundTrip  time.Duration // between the two most distant regions
 	lagBound   time.Duration // by which a mirror trails at most while no fault is active
@@ -46,6 +48,9 @@ type bounds struct {
 
 func newBounds(t nodes.Topology) bounds {
 	b := bounds{Tuning: q.TuningOf(t), topology: t, regions: t.Regions(), system: q.System(), failover: judging.Failover(t)}
+	for _, g := range q.NewLayout(t).Groups {
+		b.perRegion = max(b.perRegion, g.Number)
+	}
 	for _, region := range b.regions {
 		b.roundTrip = max(b.roundTrip, b.farthest(region))
 	}

@@ -9,7 +9,6 @@ import (
 	"faultlab/labs"
 	"faultlab/labs/internal/judging"
 	"faultlab/labs/internal/standard"
-	q "faultlab/nodes/queue"
 )
 
 // checks returns the implementation checks whose ids start with Q.
@@ -229,7 +228,7 @@ func (j *judge) latencyChecks() []labs.Guarantee {
 			Statement: statement("A running gateway node replies to a read within %s, even if it can reach no other "+
 				"node. Without faults, it rejects an invalid request within three round trips plus %s. Rejecting an "+
 				"invalid poll or commit may take %d more round trips.",
-				requestDeadline, promptWithin, 2*q.GroupsPerRegion),
+				requestDeadline, promptWithin, 2*j.perRegion),
 			Checker: checker.Func(j.says),
 		},
 	}

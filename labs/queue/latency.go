@@ -24,13 +24,11 @@ const (
 
 // perSecond returns the budget of messages per second that do not depend on requests.
 func (j *judge) perSecond() int {
-	const (
-		perPull = 14 // the pull and its reply, a quorum read at the origin, and a log entry at the mirror
-		perLook = 2 * q.GroupsPerRegion
-	)
+	const perPull = 14 // the pull and its reply, a quorum read at the origin, and a log entry at the mirror
+	perLook := 2 * j.perRegion
 	rate := func(messages int, every time.Duration) int { return int(time.Duration(messages) * time.Second / every) }
 	regions := len(j.regions)
-	pulls, consumerGroups := regions*(regions-1)*q.GroupsPerRegion, 2*regions
+	pulls, consumerGroups := regions*(regions-1)*j.perRegion, 2*regions
 	return judging.Heartbeats(j.system, j.topology, j.groups) +
 		rate(perPull*pulls, min(j.MirrorInterval, j.MirrorHold)) +
 		rate(perLook*consumerGroups, j.AssignInterval)

@@ -120,7 +120,7 @@ func (o *operator) chores(w *workload, c *labs.Client) []any {
 	all := q.First(c.Region)
 	busy, quiet, other := w.quarters(c.Region)
 	left, right := halves(all[other].Range)
-	group := fmt.Sprint(c.Region, 1+c.Rand.IntN(q.GroupsPerRegion))
+	group := fmt.Sprint(c.Region, 1+c.Rand.IntN(w.perRegion))
 	list := []any{
 		q.Split{Range: all[quiet].Range}, q.Split{Range: all[busy].Range}, q.Split{Range: all[other].Range}, q.Merge{Left: left, Right: right},
 		q.SnapshotNow{Group: group},
@@ -146,7 +146,7 @@ func (o *operator) afterwards(w *workload, c *labs.Client) (list []any) {
 	if w.resends {
 		list = append(list, q.Resend{Home: c.Region})
 	}
-	for n := range q.GroupsPerRegion {
+	for n := range w.perRegion {
 		list = append(list, q.Reload{Group: fmt.Sprint(c.Region, n+1)})
 	}
 	return slices.DeleteFunc(list, c.Omits)
@@ -156,7 +156,7 @@ func (o *operator) next(w *workload, c *labs.Client) any {
 	switch {
 	case o.logs:
 		o.logs = false
-		return q.SnapshotNow{Group: fmt.Sprint(c.Region, 1+c.Rand.IntN(q.GroupsPerRegion))}
+		return q.SnapshotNow{Group: fmt.Sprint(c.Region, 1+c.Rand.IntN(w.perRegion))}
 	case w.eve(c.Region):
 		return o.half(c.Region)
 	case w.toGiveBack(c.Region): // a cut-off region believes that it still serves its keyspace, so this has no effect
@@ -165,7 +165,7 @@ func (o *operator) next(w *workload, c *labs.Client) any {
 		if o.turn++; o.turn%2 == 0 { // and one group may report a shard before another reports its parent's seal
 			return o.half(o.took)
 		}
-		group := fmt.Sprint(c.Region, 1+o.turn%q.GroupsPerRegion)
+		group := fmt.Sprint(c.Region, 1+o.turn%w.perRegion)
 		members := w.voters(group)
 		return q.Lead{Group: group, Node: members[o.turn%len(members)]}
 	case o.took != "" && c.Rand.IntN(3) == 0:

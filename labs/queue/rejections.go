@@ -2,6 +2,7 @@ package queue
 
 import (
 	"slices"
+	"time"
 
 	"faultlab/checker/history"
 	"faultlab/labs/internal/judging"
@@ -138,7 +139,7 @@ func (j *judge) says(h *history.History) history.Result {
 			switch op.In.(type) {
 			case q.Poll, q.Commit: // the gateway tries each group of the serving region, and each may redirect it once
 				region, _ := f.served(keyspaceOf(op.In), op.Call)
-				within += 2 * q.GroupsPerRegion * j.way(op.Region, region)
+				within += 2 * time.Duration(j.perRegion) * j.way(op.Region, region)
 			}
 			// A gateway is late only if the client waited for it beyond the limit. A client that moves on to the next gateway
 			// discards the reply of the previous one.

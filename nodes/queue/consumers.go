@@ -185,7 +185,8 @@ func (l *leader) join(env nodes.Env, a replicated.Asker, b Join) {
 	c := l.coordination(b.Home, b.Group)
 	c.heard[b.Member] = l.ticks
 	c.settled = l.ticks-c.since > settleTicks
-	if m := l.m.memberships[coordinated(b.Home, b.Group)]; m != nil && slices.Contains(m.Members, b.Member) && len(c.progress) == GroupsPerRegion {
+	m := l.m.memberships[coordinated(b.Home, b.Group)]
+	if m != nil && slices.Contains(m.Members, b.Member) && len(c.progress) == l.m.layout.perRegion {
 		l.group.Answer(env, a, l.assigned(c, m, b.Member))
 		return
 	}
@@ -215,7 +216,7 @@ func (l *leader) assigned(c *coordination, m *membership, member string) Assigne
 	a := Assigned{Generation: m.generation(l.m.regime(c.home).Generation)}
 	for _, s := range m.of(member) {
 		at := Cursor{Shard: s}
-		for number := range GroupsPerRegion {
+		for number := range l.m.layout.perRegion {
 			for _, st := range c.progress[number+1] {
 				if st.Shard == s {
 					at.Seq = st.Seq
@@ -229,11 +230,11 @@ func (l *leader) assigned(c *coordination, m *membership, member string) Assigne
 
 // spread proposes the current members and readable shards, if they differ from those in the log.
 func (l *leader) spread(env nodes.Env, c *coordination) {
-	if len(c.progress) < GroupsPerRegion {
+	if len(c.progress) < l.m.layout.perRegion {
 		return
 	}
 	all := make([]Standing, 0, 128) // this capacity avoids a heap allocation
-	for number := range GroupsPerRegion {
+	for number := range l.m.layout.perRegion {
 		all = append(all, c.progress[number+1]...)
 	}
 	e := &enlist{Generation: l.m.regime(c.home).Generation}
@@ -265,7 +266,7 @@ func (l *leader) lookAhead(env nodes.Env, c *coordination) {
 				c.progress[i+1] = a.Standing
 			}
 		}
-		if m := l.m.memberships[c.name]; m != nil && len(c.progress) == GroupsPerRegion {
+		if m := l.m.memberships[c.name]; m != nil && len(c.progress) == l.m.layout.perRegion {
 			l.assign(env, c, m) // members that are already in the log wait only for the progress
 		}
 		l.spread(env, c)

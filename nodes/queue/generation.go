@@ -33,7 +33,7 @@ func (m *machine) issued(c confirmIssued) any {
 func (l *leader) ifIssued(env nodes.Env, a replicated.Asker, c claim, serve func(nodes.Env)) {
 	s := l.m.shards[c.Shard]
 	if s == nil || l.m.outdated(s, c.Generation) {
-		l.group.Answer(env, a, Elsewhere{})
+		l.group.Answer(env, a, l.m.towards(c.Shard))
 		return
 	}
 	question := confirmIssued{s.home, c.Group, c.Generation}

@@ -39,7 +39,7 @@ func (l *leader) checkPolls() {
 // gateway retries.
 func (l *leader) checkJoining(c *coordination) {
 	m := l.m.memberships[c.name]
-	if m == nil || len(c.progress) < GroupsPerRegion {
+	if m == nil || len(c.progress) < l.m.layout.perRegion {
 		return
 	}
 	for _, w := range l.group.Waiters(c.name) {

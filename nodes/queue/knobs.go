@@ -56,7 +56,7 @@ var (
 func knobs() []nodes.Knob {
 	return []nodes.Knob{
 		sessionTimeout, assignInterval, retention, clockStep, dedupWindow, producerExpiry,
-		splitRate, splitAfter, mergeRate, mergeAfter, maxShards, shardRetry,
+		splitRate, splitAfter, mergeRate, mergeAfter, maxShards, shardRetry, placementKnob,
 		mirrorInterval, mirrorHold, mirrorBatch, takeoverTimeout, resendBatch, replyRecords, replyBytes,
 		limits.Quota,
 	}

@@ -9,7 +9,8 @@ import (
 	"faultlab/nodes/pack"
 )
 
-// GroupsPerRegion is the number of consensus groups in each region, and thus the initial number of shards in a keyspace.
+// GroupsPerRegion is the least number of consensus groups in each region, and the initial number of shards in a keyspace.
+// Any further groups get their shards from splits.
 const GroupsPerRegion = 4
 
 // A Group is one consensus group. "B2" is group 2 of region B: it holds shards of keyspace B, and mirrors of the shards in A2
@@ -30,21 +31,21 @@ type Layout struct {
 	Groups  []Group // by region, and the directory at the end
 	byName  map[string]*Group
 	tuning  Tuning
+
+	perRegion int // groups
 }
 
-// NewLayout returns the layout for a topology. Each group has three voters in its region. The first voter rotates, so that the
-// initial leaders are spread over the nodes.
+// NewLayout returns the layout for a topology. Each group has three voters in its region. The knob placement decides which.
 func NewLayout(t nodes.Topology) *Layout {
 	l := &Layout{Regions: t.Regions(), byName: map[string]*Group{}, tuning: TuningOf(t)}
+	rule := placementOf(t)
+	l.perRegion = rule.groups(t)
 	directory := Group{Name: Directory}
 	for _, region := range l.Regions {
 		members := t.In(region)
 		directory.Voters = append(directory.Voters, members[0])
-		for i := range GroupsPerRegion {
-			g := Group{Name: name(region, i+1), Region: region, Number: i + 1}
-			for k := range min(3, len(members)) {
-				g.Voters = append(g.Voters, members[(i+k)%len(members)])
-			}
+		for i := range l.perRegion {
+			g := Group{Name: name(region, i+1), Region: region, Number: i + 1, Voters: rule.voters(members, i)}
 			l.Groups = append(l.Groups, g)
 		}
 	}
@@ -57,6 +58,15 @@ func NewLayout(t nodes.Topology) *Layout {
 
 // Group returns the group of that name, or nil.
 func (l *Layout) Group(name string) *Group { return l.byName[name] }
+
+// groupsOf returns the names of a region's groups, in the order of their numbers.
+func (l *Layout) groupsOf(region string) []string {
+	names := make([]string, l.perRegion)
+	for i := range names {
+		names[i] = name(region, i+1)
+	}
+	return names
+}
 
 // Keyspace reports whether the named keyspace exists. Each region is home to one.
 func (l *Layout) Keyspace(home string) bool { return l.byName[name(home, 1)] != nil }

@@ -57,24 +57,20 @@ func (l *leader) splitTick(env nodes.Env) {
 		now := l.load.of(s.Shard)
 		switch {
 		case s.Merging != nil || s.exhausted():
-		case now.isHot(u) && s.size() > 1 && l.liveIn(s.home) < u.MaxShards:
-			l.offer(env, l.halves(s, s.middle()))
-			env.Reached("queue: a hot shard was split")
+		case now.isHot(u) && s.size() > 1:
+			l.splitHot(env, s)
 		case now.isCold(u) && s.size() < firstSize && s.to < 1<<16-1:
 			l.findRight(env, s, true)
 		}
 	}
 }
 
-// liveIn returns how many live shards a keyspace has in this region, as far as this node knows.
-func (l *leader) liveIn(home string) int {
-	n := 0
-	for _, m := range l.n.machines() {
-		for _, s := range m.lives {
-			if s.home == home {
-				n++
-			}
+// splitHot splits a hot shard, unless its keyspace has max-shards.
+func (l *leader) splitHot(env nodes.Env, s *shard) {
+	l.takeCensus(env, s.home, func(env nodes.Env, c census) {
+		if c.total() < l.m.tuning.MaxShards {
+			l.offer(env, l.halves(s, s.middle(), c))
+			env.Reached("queue: a hot shard was split")
 		}
-	}
-	return n
+	})
 }

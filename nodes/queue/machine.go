@@ -62,6 +62,9 @@ func (m *machine) clear() {
 	for _, home := range slices.Sorted(slices.Values(m.layout.Regions)) {
 		m.regimes = append(m.regimes, &regime{Keyspace: Keyspace{Home: home, Region: home}})
 		m.sinks[home] = newSink()
+		if m.Number > GroupsPerRegion {
+			continue // it has no initial shard
+		}
 		s := m.newShard(First(home)[m.Number-1])
 		s.Own = home == m.Region
 		m.add(s)

@@ -37,7 +37,7 @@ func (m *machine) read(b Read) any {
 	s := m.shards[b.Shard]
 	switch {
 	case s == nil:
-		return Elsewhere{}
+		return m.towards(b.Shard)
 	case b.After < s.First-1:
 		return Gone{b.Shard, s.First}
 	}

@@ -153,7 +153,7 @@ func (r *route) Group() string {
 	default:
 		number = r.n.numberOf(r.home, r.shard)
 	}
-	return name(region, (number-1+r.turn)%GroupsPerRegion+1)
+	return name(region, (number-1+r.turn)%r.n.layout.perRegion+1)
 }
 
 // Heard implements replicated.Route. It reports that a request had no effect only if no other attempt can have had one.
@@ -166,6 +166,7 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 		}
 		return b.At, replicated.End
 	case Elsewhere:
+		tried := r.Group()
 		for _, l := range b.Known {
 			if a := r.n.atlas[l.Shard.Home()]; a != nil {
 				a.learn(l)
@@ -174,7 +175,11 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 		if r.shard == (Shard{}) {
 			return nil, replicated.Elsewhere
 		}
-		if r.turn++; r.turn < GroupsPerRegion {
+		if r.Group() != tried { // the reply gave a better guess
+			r.turn = 0
+			return nil, replicated.Elsewhere
+		}
+		if r.turn++; r.turn < r.n.layout.perRegion {
 			return nil, replicated.Elsewhere
 		}
 		answer = NotNow{Why: "no group knows this shard"}
@@ -194,6 +199,16 @@ func (r *route) Heard(env nodes.Env, answer any, unsure bool) (any, replicated.N
 		return nil, replicated.End
 	}
 	return answer, replicated.End
+}
+
+// towards returns the reply to a request for a shard that this group cannot serve. A gateway tries the groups in turn.
+// That takes too long with more than the initial groups, so the reply then leads it along the shard's lineage.
+func (m *machine) towards(s Shard) Elsewhere {
+	if m.layout.perRegion == GroupsPerRegion || m.shards[s] != nil {
+		return Elsewhere{}
+	}
+	at, _ := spanOf(s.Range)
+	return m.elsewhere(at.home, at.from)
 }
 
 // numberOf returns the number of the group that holds a shard, or a guess if this node does not know the shard.
@@ -222,11 +237,7 @@ func (n *node) locate(env nodes.Env, at span, then func(nodes.Env, Located)) {
 
 // askAll calls askEach for all groups of a region.
 func (n *node) askAll(env nodes.Env, region string, body any, then func(env nodes.Env, answers []any)) {
-	var groups [GroupsPerRegion]string
-	for i := range groups {
-		groups[i] = name(region, i+1)
-	}
-	n.askEach(env, groups[:], body, then)
+	n.askEach(env, n.layout.groupsOf(region), body, then)
 }
 
 // askEach sends a request to the leaders of groups. It calls then with their answers in the same order, with nil for a
@@ -255,7 +266,7 @@ func (n *node) describe(env nodes.Env, from nodes.ID, b Describe) {
 	}
 	n.askAll(env, n.region, b, func(env nodes.Env, answers []any) {
 		var d Described
-		var shards [GroupsPerRegion][]State
+		shards := make([][]State, len(answers))
 		for i, answer := range answers {
 			part, ok := answer.(Described)
 			if !ok || i > 0 && part.Generation != d.Generation {
@@ -264,7 +275,7 @@ func (n *node) describe(env nodes.Env, from nodes.ID, b Describe) {
 			}
 			d, shards[i] = part, part.Shards
 		}
-		d.Shards = slices.Concat(shards[:]...)
+		d.Shards = slices.Concat(shards...)
 		slices.SortFunc(d.Shards, func(a, b State) int { return a.Shard.compare(b.Shard) })
 		env.Send(from, d)
 	})

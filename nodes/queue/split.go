@@ -296,13 +296,18 @@ func (l *leader) split(env nodes.Env, a replicated.Asker, b Split) {
 		l.group.Answer(env, a, l.m.elsewhere(at.home, at.middle()))
 	case s.to > at.middle() && s.exhausted():
 		l.group.Answer(env, a, Refused{Why: noEpochLeft})
-	case s.to > at.middle() && l.liveIn(at.home) >= maxOpenShards:
-		l.group.Answer(env, a, Refused{Why: fmt.Sprintf("a keyspace has at most %d open shards", maxOpenShards)})
 	case s.to > at.middle() && s.Merging != nil:
 		l.group.Answer(env, a, NotYet{Why: "the shard is to be merged"})
 	case s.to > at.middle():
-		l.group.Propose(env, a, l.halves(s, at.middle()))
-		env.Reached("queue: a shard was split by an administrator")
+		l.group.Keep(a)
+		l.takeCensus(env, s.home, func(env nodes.Env, c census) {
+			if c.total() >= maxOpenShards {
+				l.group.Answer(env, a, Refused{Why: fmt.Sprintf("a keyspace has at most %d open shards", maxOpenShards)})
+				return
+			}
+			l.group.Propose(env, a, l.halves(s, at.middle(), c))
+			env.Reached("queue: a shard was split by an administrator")
+		})
 	case slices.ContainsFunc(s.Parents, func(p Location) bool { return l.m.handing(p.Shard) }):
 		l.group.Answer(env, a, NotYet{Why: "the right half is being handed over"})
 	default:
@@ -315,35 +320,13 @@ func (m *machine) handing(from Shard) bool {
 }
 
 // halves returns the seal that splits a shard after the hash middle.
-func (l *leader) halves(s *shard, middle uint16) *seal {
+func (l *leader) halves(s *shard, middle uint16, c census) *seal {
+	idlest := c.idlest(l.Number, l.m.layout.perRegion)
 	parents := []Location{{s.Shard, l.Number}}
 	part := func(from, to uint16, number int) birth {
 		return birth{Location{Shard{span{s.home, from, to}.String(), s.Epoch + 1}, number}, parents}
 	}
-	return &seal{Shard: s.Shard, Births: []birth{part(s.from, middle, l.Number), part(middle+1, s.to, l.idle(s.home))}}
-}
-
-// idle returns the number of the group in this region with the fewest live shards of a keyspace, as far as this node knows.
-// Ties go to the next group after this one.
-func (l *leader) idle(home string) int {
-	best, fewest := l.Number, 1<<30
-	for k := range GroupsPerRegion {
-		number := (l.Number+k)%GroupsPerRegion + 1
-		m := l.n.machine(name(l.Region, number))
-		if m == nil {
-			continue
-		}
-		n := 0
-		for _, s := range m.lives {
-			if s.home == home {
-				n++
-			}
-		}
-		if n < fewest {
-			best, fewest = number, n
-		}
-	}
-	return best
+	return &seal{Shard: s.Shard, Births: []birth{part(s.from, middle, l.Number), part(middle+1, s.to, idlest)}}
 }
 
 // errand sends a request to the leader of another group in this region. Each subject has at most one request in flight,
