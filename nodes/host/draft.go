@@ -9,7 +9,11 @@ import (
 	"os"
 	"sync/atomic"
 	"syscall"
+
+	"faultlab/nodes/internal/filelog"
 )
+
+var _ filelog.Log = (*log)(nil)
 
 // draftSyncBytes is the most unsynced data in a draft. A file system may make the fsyncs of the logs wait for that data.
 const draftSyncBytes = 4 << 20
@@ -19,6 +23,7 @@ const draftSyncBytes = 4 << 20
 type draft struct {
 	upTo      uint64
 	discarded atomic.Bool
+	awaited   atomic.Bool   // the node waits, so the goroutine no longer syncs
 	done      chan struct{} // the goroutine owns the remaining fields until it closes this channel
 
 	file   *os.File
@@ -75,7 +80,7 @@ func (d *draft) Write(p []byte) (int, error) {
 		d.sum = crc32.Update(d.sum, castagnoli, piece)
 		d.size += int64(len(piece))
 		_, d.err = d.file.Write(piece)
-		if d.err == nil && d.size%draftSyncBytes == 0 {
+		if d.err == nil && d.size%draftSyncBytes == 0 && !d.awaited.Load() {
 			d.err = d.file.Sync()
 		}
 	}
@@ -106,6 +111,7 @@ func (l *log) SnapshotPrepared() bool {
 // function that wrote the snapshot.
 func (l *log) CommitSnapshot() {
 	l.d.limit()
+	l.draft.awaited.Store(true)
 	<-l.draft.done
 	if l.draft.crash != nil {
 		panic(l.draft.crash)

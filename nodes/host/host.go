@@ -262,7 +262,10 @@ func (h *Host) release(x held) {
 	case request:
 		back := h.asked[x.to]
 		delete(h.asked, x.to)
-		if back != nil && h.fits(x.to, x.body) {
+		if !h.fits(x.to, x.body) {
+			x.body, _ = h.codec.Encode(wire.Error{Code: wire.Crash, Text: "the reply is too large to send"})
+		}
+		if back != nil {
 			h.write(back, wire.To(h.group.Self, x.to, x.body))
 		}
 	case x.unencoded != nil:

@@ -29,7 +29,7 @@ type peer struct {
 	done    chan struct{} // closed when the goroutine has ended
 	reached func(bool)    // called with whether there is a connection
 
-	overflowed func(dropped uint64) // called whenever the number of packets that a full queue has dropped doubles
+	overflowed func(dropped uint64) // called whenever the number of unsent packets doubles
 
 	mu      sync.Mutex
 	address string
@@ -64,13 +64,18 @@ func (p *peer) send(data []byte) {
 	p.queue = append(p.queue, packet{data, time.Now()})
 	p.bytes += len(data)
 	for len(p.queue) > queueMax || p.bytes > queueBytesMax && len(p.queue) > 1 {
-		p.dropped++
-		if bits.OnesCount64(p.dropped) == 1 && p.overflowed != nil {
-			p.overflowed(p.dropped)
-		}
-		p.drop()
+		p.lose()
 	}
 	p.nudge()
+}
+
+// lose drops the oldest packet without sending it.
+func (p *peer) lose() {
+	p.drop()
+	p.dropped++
+	if bits.OnesCount64(p.dropped) == 1 && p.overflowed != nil {
+		p.overflowed(p.dropped)
+	}
 }
 
 func (p *peer) drop() {
@@ -99,7 +104,7 @@ func (p *peer) take(dst []byte) (out []byte, last bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.queue) > 0 && time.Since(p.queue[0].at) > staleTime {
-		p.drop()
+		p.lose()
 	}
 	for len(p.queue) > 0 && (len(dst) == 0 || len(dst)+len(p.queue[0].data) <= writeSize) {
 		dst = append(dst, p.queue[0].data...)

@@ -234,7 +234,7 @@ func (t *tcp) Join(g Group) error {
 			}
 			t.peers[id] = newPeer(t.stop, hello{g.Self, id, g.System}, g.Addresses[id], reached)
 			t.peers[id].overflowed = func(n uint64) { // in a goroutine, because the event loop cannot wait for its own inbox
-				go t.in.Logf("dropped %d messages to %s so far, because its queue was full", n, id)
+				go t.in.Logf("dropped %d messages to %s so far, because it was slow or unreachable", n, id)
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/filelog"
 )
 
 // On disk, each group is one log with this format:
@@ -22,7 +23,7 @@ import (
 // Every number is an unsigned varint. A later entry replaces an earlier entry with the same index, and all entries after that
 // one. The current term and vote are those of the last record, or of the snapshot if no record follows it. The commit index
 // is the highest one anywhere, because no record is written for a commit alone. The records after a snapshot hold at least
-// the entries after tail. tail is below index, so that followers that lag a little can still get entries.
+// the entries after tail. tail may be below index, so that followers that lag a little can still get entries.
 
 // A base is the metadata of a snapshot on disk.
 type base struct {
@@ -90,7 +91,7 @@ func (d *disk) replaceable(b base) uint64 {
 func (d *disk) snapshot(b base, upTo uint64, machine []byte) (written []byte) {
 	head := b.encode()
 	d.replaced(upTo, len(head))
-	if log, ok := d.log.(fileLog); ok && len(machine) > largeBytes { // saves a copy
+	if log, ok := d.log.(filelog.Log); ok && len(machine) > largeBytes { // saves a copy
 		log.PrepareSnapshot(upTo, func(w io.Writer) {
 			_, _ = w.Write(head) // the log records errors
 			_, _ = w.Write(machine)
@@ -185,6 +186,7 @@ func (d *disk) recover() (b base, entries []raftpb.Entry, machine []byte, err er
 			}
 			switch next := b.tail + 1 + uint64(len(entries)); {
 			case e.Index <= b.tail:
+				entries = entries[:0]
 			case e.Index <= next:
 				entries = append(entries[:e.Index-b.tail-1], e)
 			default:

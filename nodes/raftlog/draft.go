@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/filelog"
 )
 
 // This file writes a snapshot in the background, while the member continues to apply entries. A real node encodes the
@@ -18,14 +19,6 @@ const draftPoll = 10 * time.Millisecond
 // A freezer is a [Machine] whose snapshots can be written in the background.
 type freezer interface {
 	Freeze() (write func(io.Writer), saved func(nodes.Env))
-}
-
-// A fileLog is a [nodes.Log] that writes and reads a snapshot without holding it in memory. See package host.
-type fileLog interface {
-	PrepareSnapshot(upTo uint64, write func(io.Writer))
-	SnapshotPrepared() bool
-	CommitSnapshot()
-	ReadSnapshot(offset, size int) []byte
 }
 
 // A draft is a snapshot that is being written.
@@ -56,7 +49,7 @@ func (g *Group) startDraft(env nodes.Env, b base) bool {
 		return false
 	}
 	d := &draft{b, g.disk.replaceable(b), g.bytes, write, saved, Offer{Index: b.index}}
-	if log, ok := g.disk.log.(fileLog); ok {
+	if log, ok := g.disk.log.(filelog.Log); ok {
 		head := b.encode()
 		log.PrepareSnapshot(d.upTo, func(w io.Writer) {
 			_, _ = w.Write(head) // the log records errors
@@ -69,7 +62,7 @@ func (g *Group) startDraft(env nodes.Env, b base) bool {
 }
 
 func (g *Group) pollDraft(env nodes.Env) {
-	if log, ok := g.disk.log.(fileLog); ok && g.draft != nil && !log.SnapshotPrepared() {
+	if log, ok := g.disk.log.(filelog.Log); ok && g.draft != nil && !log.SnapshotPrepared() {
 		env.After(draftPoll, g.timer+draftTimer)
 		return
 	}
@@ -84,7 +77,7 @@ func (g *Group) commitDraft(env nodes.Env) {
 		return
 	}
 	g.draft = nil
-	if log, ok := g.disk.log.(fileLog); ok {
+	if log, ok := g.disk.log.(filelog.Log); ok {
 		log.CommitSnapshot()
 		g.disk.replaced(d.upTo, len(d.base.encode()))
 		g.storage.compact(d.base, nil)

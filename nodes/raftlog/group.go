@@ -267,6 +267,7 @@ func (g *Group) publish(env nodes.Env) {
 		g.conf, g.seated = rd.Snapshot.Metadata.ConfState, g.applied
 		g.checkMembers()
 		g.machine.Restore(g.applied, rd.Snapshot.Data)
+		g.notifyWaiters(env)
 	}
 	for i := range rd.CommittedEntries {
 		g.apply(env, &rd.CommittedEntries[i])

@@ -199,7 +199,13 @@ func (d strictDisk) Sync() {
 	d.Disk.Sync()
 }
 
-func (d strictDisk) Log(name string) nodes.Log { return strictLog{d.Disk.Log(name), d.s} }
+func (d strictDisk) Log(name string) nodes.Log {
+	log := strictLog{d.Disk.Log(name), d.s}
+	if d.s.host.fileLogs {
+		return &slowFileLog{strictLog: log}
+	}
+	return log
+}
 
 type strictLog struct {
 	nodes.Log
@@ -265,6 +271,8 @@ type cluster struct {
 	damaged map[nodes.ID]bool
 	story   []string // everything that happened, for comparing two runs
 	entries map[uint64]string
+
+	fileLogs bool // nodes that boot get a slowFileLog
 }
 
 var client = nodes.Member{ID: "c", Region: "a", Zone: "a1"}

@@ -3,11 +3,13 @@ package raftlog
 import (
 	"hash/crc32"
 	"slices"
+	"time"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"faultlab/nodes"
+	"faultlab/nodes/internal/filelog"
 )
 
 // This file transfers a snapshot that exceeds Config.PartBytes. The sender announces it with an [Offer]. The receiver
@@ -17,7 +19,9 @@ import (
 const (
 	windowBytes    = 2 << 20 // of requested parts that have not arrived
 	windowParts    = 256
-	silentTicksMax = 20 // ticks without a part, after which a download is abandoned
+	silentTicksMax = 20       // ticks without a part, after which a download is abandoned
+	stalledTicks   = 3        // ticks without a part, after which any other offer replaces a download
+	loadRate       = 16 << 10 // bytes per millisecond at which a slow member stores and loads a snapshot
 )
 
 // A download is a snapshot that this member is receiving.
@@ -51,14 +55,15 @@ func (g *Group) sendSnapshot(env nodes.Env, out Raft) {
 	// The network does not report whether a snapshot arrived, so assume that it did. Raft's next probe of the
 	// follower detects a missing snapshot, which is then sent again.
 	g.rn.ReportSnapshot(m.To, raft.SnapshotFinish)
-	if m.Snapshot.Metadata.Index != g.saved.Index {
-		return // a newer snapshot has replaced this one
+	meta := m.Snapshot.Metadata
+	if meta.Index != g.saved.Index || g.draft != nil && meta.Index < g.seated {
+		return // a newer snapshot has replaced this one, or is about to add the current members
 	}
 	offer, data, whole := g.Offer()
 	if !whole {
 		out.Offer = &offer
 	}
-	m.Snapshot = &raftpb.Snapshot{Data: data, Metadata: m.Snapshot.Metadata}
+	m.Snapshot = &raftpb.Snapshot{Data: data, Metadata: meta}
 	out.Message = &m
 	env.Send(g.logs.peers.node(m.To), out)
 	env.Reached("raft: snapshot sent")
@@ -70,7 +75,7 @@ func (g *Group) Fetch(env nodes.Env, from nodes.ID, offer Offer, done func(env n
 	switch d := g.download; {
 	case d != nil && d.offer == offer:
 		d.from, d.done = from, done
-	case d == nil, d.silent > 1, d.from == from && offer.Index > d.offer.Index:
+	case d == nil, d.silent > stalledTicks, d.from == from && offer.Index > d.offer.Index:
 		g.download = &download{offer: offer, from: from, done: done, data: make([]byte, offer.Size)}
 		g.fillWindow(env)
 		env.After(g.cfg.Election/2, g.timer+fetchTimer)
@@ -103,16 +108,24 @@ func (g *Group) requestPart(env nodes.Env, offset int) {
 }
 
 // retryParts handles a download's tick. While parts keep arriving, it repeats only the requests that later parts have
-// overtaken, so that a slow link does not carry each part twice.
+// overtaken, so that a slow link does not carry each part twice. When they stop, it repeats all requests once, and then
+// only one per tick.
 func (g *Group) retryParts(env nodes.Env) {
 	d := g.download
-	if d == nil || d.silent >= silentTicksMax {
+	switch {
+	case d == nil:
+		return
+	case d.silent >= silentTicksMax:
+		env.Logf("%s: %s stopped sending a snapshot after %d of %d bytes", g.cfg.Name, d.from, d.received, len(d.data))
 		g.download = nil
 		return
-	}
-	for _, offset := range d.awaited {
-		if d.silent > 0 || offset < d.passed {
-			g.requestPart(env, offset)
+	case d.silent > 1:
+		g.requestPart(env, d.awaited[len(d.awaited)-1])
+	default:
+		for _, offset := range d.awaited {
+			if d.silent == 1 || offset < d.passed {
+				g.requestPart(env, offset)
+			}
 		}
 	}
 	d.silent++
@@ -128,7 +141,7 @@ func (g *Group) servePart(env nodes.Env, to nodes.ID, r RaftFetch) {
 		env.Logf("%s: %s received a corrupt snapshot from this node, which takes a new one", g.cfg.Name, to)
 		g.snapshot(env)
 	case r.Offset >= 0 && r.Bytes > 0 && r.Bytes <= g.saved.Size-r.Offset:
-		g.serving = 2 * g.cfg.Election
+		g.serving = 2*g.cfg.Election + time.Duration(g.saved.Size/loadRate)*time.Millisecond
 		env.Send(to, RaftPart{Group: g.cfg.Name, Offer: r.Offer, Offset: r.Offset, Data: g.readPart(r.Offset, r.Bytes)})
 	}
 }
@@ -137,7 +150,7 @@ func (g *Group) readPart(offset, size int) []byte {
 	if data := g.storage.snapshot.Data; data != nil {
 		return data[offset : offset+size]
 	}
-	return g.disk.log.(fileLog).ReadSnapshot(g.disk.head+offset, size)
+	return g.disk.log.(filelog.Log).ReadSnapshot(g.disk.head+offset, size)
 }
 
 func (g *Group) receivePart(env nodes.Env, p RaftPart) {

@@ -52,6 +52,8 @@ type raftJSON struct {
 	Message []byte `json:"message"`
 	Seq     uint64 `json:"seq,omitempty"`
 	Offer   *Offer `json:"offer,omitempty"`
+	// Offered replaces Message if there is an Offer. An earlier release would otherwise install an empty snapshot.
+	Offered []byte `json:"offered,omitempty"`
 }
 
 // MarshalJSON implements json.Marshaler.
@@ -63,6 +65,9 @@ func (r Raft) MarshalJSON() ([]byte, error) {
 			return nil, fmt.Errorf("raftlog: encode a message of group %s: %w", r.Group, err)
 		}
 	}
+	if r.Offer != nil {
+		j.Offered, j.Message = j.Message, nil
+	}
 	return bulkjson.Marshal(&j, "message", &j.Message)
 }
 
@@ -71,6 +76,9 @@ func (r *Raft) UnmarshalJSON(data []byte) error {
 	var j raftJSON
 	if err := bulkjson.Unmarshal(data, &j, "message", &j.Message); err != nil {
 		return fmt.Errorf("raftlog: decode a message: %w", err)
+	}
+	if j.Offer != nil {
+		j.Message = j.Offered
 	}
 	m := new(raftpb.Message)
 	if err := m.Unmarshal(j.Message); err != nil {

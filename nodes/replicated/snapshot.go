@@ -52,7 +52,7 @@ func (m *member) noteSnapshot(env nodes.Env, index uint64) {
 	if kept := m.n.d.Kept; kept != nil {
 		env.Emit(kept(m.Name, index))
 	}
-	m.kept = index
+	m.kept = max(m.kept, index)
 }
 
 // comparedBytes is the size up to which a frozen state is compared with the result of Save.
