@@ -21,6 +21,7 @@ type shape struct {
 	isRecord bool         // it has no map, interface or cycle, so an element of this type can be one entry
 	hasText  bool         // it may hold a string
 	isID     bool         // it is a struct that identifies something, and is shown as "c3/17"
+	isTree   bool         // it is a btree.BTreeG
 	target   reflect.Type // T, if the type is atomic.Pointer[T]
 	fields   []field
 	optional []field // they have the tag inspect:"-"
@@ -62,6 +63,8 @@ func (all shapes) of(t reflect.Type) *shape {
 		*s = shape{hidden: true, isRecord: true}
 	case t == reflect.TypeFor[time.Time]():
 		*s = shape{isValue: true, isRecord: true}
+	case inPackage("github.com/google/btree") && strings.HasPrefix(t.Name(), "BTreeG["):
+		s.isTree = true
 	case kind == reflect.Interface:
 	case kind == reflect.Map:
 		s.hasText = all.of(t.Key()).hasText || all.of(t.Elem()).hasText

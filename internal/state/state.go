@@ -154,6 +154,8 @@ func (r *Reader) walk(v reflect.Value, selected bool) {
 		if !isEmpty(v) {
 			r.add("<nested too deeply>")
 		}
+	case s.isTree:
+		r.walkTree(v.FieldByName("root"), new(int), selected)
 	case s.target != nil:
 		r.walk(reflect.NewAt(s.target, v.FieldByName("v").UnsafePointer()), selected)
 	case kind == reflect.Interface:
@@ -186,6 +188,10 @@ func (r *Reader) walkField(v reflect.Value, f field, selected, optional bool) {
 		return
 	}
 	parent := len(r.path)
+	if f.name == "BTreeG" && !optional { // an embedded tree adds nothing to the path
+		r.walk(v.Field(f.index), selected)
+		return
+	}
 	if parent > 0 {
 		r.path = append(r.path, '.')
 	}
@@ -206,6 +212,31 @@ func (r *Reader) walkList(v reflect.Value, selected bool) {
 	for i := range v.Len() {
 		element := v.Index(i)
 		r.walkElement(r.shapes.label(element), i, element, selected)
+	}
+}
+
+// walkTree adds the items below a node of a B-tree, in order, like those of a slice. An item that has only the fields
+// key and value, in that order, is shown like an element of a map.
+func (r *Reader) walkTree(node reflect.Value, position *int, selected bool) {
+	if node.IsNil() {
+		return
+	}
+	items, children := node.Elem().FieldByName("items"), node.Elem().FieldByName("children")
+	fields := r.shapes.of(items.Type().Elem()).fields
+	isMap := len(fields) == 2 && fields[0].name == "key" && fields[1].name == "value"
+	for i := range items.Len() {
+		if children.Len() > 0 {
+			r.walkTree(children.Index(i), position, selected)
+		}
+		if item := items.Index(i); isMap {
+			r.walkElement(item.Field(fields[0].index), 0, item.Field(fields[1].index), selected)
+		} else {
+			r.walkElement(r.shapes.label(item), *position, item, selected)
+		}
+		*position++
+	}
+	if children.Len() > 0 {
+		r.walkTree(children.Index(items.Len()), position, selected)
 	}
 }
 

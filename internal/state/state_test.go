@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/google/btree"
 )
 
 type (
@@ -206,5 +208,25 @@ func TestDiffShowsChangesToAndFromZero(t *testing.T) {
 	n.term, n.idle = 0, true
 	if got := fmt.Sprint(Diff(before, r.Read(n))); got != "[idle: false -> true term: 3 -> 0]" {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestBTreeIsShownAsItsItems(t *testing.T) {
+	type pair struct{ key, value int }
+	var root struct {
+		byKey  struct{ *btree.BTreeG[pair] }
+		sorted *btree.BTreeG[int]
+	}
+	root.byKey.BTreeG = btree.NewG(2, func(a, b pair) bool { return a.key < b.key })
+	root.sorted = btree.NewOrderedG[int](2)
+	var byKey, sorted []Entry
+	for i := range 20 {
+		root.byKey.ReplaceOrInsert(pair{2 * i, i})
+		root.sorted.ReplaceOrInsert(19 - i)
+		byKey = append(byKey, Entry{fmt.Sprintf("byKey[%d]", 2*i), fmt.Sprint(i)})
+		sorted = append(sorted, Entry{fmt.Sprintf("sorted[#%d]", i), fmt.Sprint(i)})
+	}
+	if got := NewReader(Filter{}).Read(&root); !slices.Equal(got, append(byKey, sorted...)) {
+		t.Errorf("got\n%s", text(got))
 	}
 }
